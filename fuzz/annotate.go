@@ -15,21 +15,22 @@ import (
 // accepts the result, unless c contains something that a scenario can't express.
 func (c *Case) Annotated() string {
 	notes := c.annotate()
-	at := 0
+	at := 0 // the index of the next action
 	var text strings.Builder
 	for line := range strings.Lines(c.String()) {
 		line = strings.TrimSuffix(line, "\n")
 		isAction := strings.HasPrefix(line, "at ")
-		first := formatComment(notes.atStart)
-		if first != "" && at == 0 && (isAction || strings.HasPrefix(line, "run ")) {
+		isEnd := strings.HasPrefix(line, "run ")
+		if first := formatComment(notes.atStart); first != "" && (isAction || isEnd) {
 			text.WriteString(strings.TrimPrefix(first, " ") + "\n")
 			notes.atStart = nil
 		}
+
 		switch {
 		case isAction:
 			line += formatComment(notes.byAction[at])
 			at++
-		case strings.HasPrefix(line, "run "):
+		case isEnd:
 			line += formatComment(notes.atEnd)
 		}
 		text.WriteString(line + "\n")
@@ -62,6 +63,7 @@ func (c *Case) annotate() (s annotations) {
 	schedule := c.WithBugApplied().Config.Schedule
 	SortByTime(schedule)
 	s.byAction = make([][]string, len(schedule))
+
 	c.Replay(func(w *raftsim.World) {
 		done := 0 // actions executed so far; each takes one step, before other events with the same time
 		for next, ok := w.NextStepTime(); ok && next <= c.Length; next, ok = w.NextStepTime() {
@@ -69,6 +71,7 @@ func (c *Case) annotate() (s annotations) {
 				s.add(done, describeTarget(w, schedule[done].Action))
 				done++
 			}
+
 			w.Step()
 			events := w.Events()
 			for i := range events {
@@ -76,7 +79,8 @@ func (c *Case) annotate() (s annotations) {
 			}
 		}
 	})
-	if o, _ := Run(c, nil); o.Property != "" && len(s.atEnd) == 0 {
+
+	if o, _ := Run(c); o.Property != "" && len(s.atEnd) == 0 {
 		s.atEnd = append(s.atEnd, o.Property+" is violated: "+o.Detail)
 	}
 	return s
@@ -121,16 +125,14 @@ func describeOutcome(e *trace.Event) string {
 	}
 }
 
-// add appends the non-empty sentences to the notes of action actionIndex, or to atStart if the index is negative.
-func (s *annotations) add(actionIndex int, sentences ...string) {
-	for _, text := range sentences {
-		switch {
-		case text == "":
-		case actionIndex < 0:
-			s.atStart = append(s.atStart, text)
-		default:
-			s.byAction[actionIndex] = append(s.byAction[actionIndex], text)
-		}
+// add appends text, unless it is empty, to the notes of action actionIndex, or to atStart if the index is negative.
+func (s *annotations) add(actionIndex int, text string) {
+	switch {
+	case text == "":
+	case actionIndex < 0:
+		s.atStart = append(s.atStart, text)
+	default:
+		s.byAction[actionIndex] = append(s.byAction[actionIndex], text)
 	}
 }
 
@@ -148,6 +150,7 @@ func describeTarget(w *raftsim.World, act action.Action) string {
 	case action.Invoke:
 		return "" // the response names the member
 	}
+
 	leader := w.Leader()
 	if leader != 0 && slices.Contains(strings.Fields(fmt.Sprint(act)), action.Leader.String()) {
 		return "the leader is " + raft.Name(leader)
@@ -191,22 +194,16 @@ var annotatedKinds = []trace.Kind{
 // eventNote describes e for a comment in a scenario, such as "S1 leads term 2". It returns "" unless e is a leader
 // change, a skipped action, or listed in annotatedKinds.
 func eventNote(e *trace.Event) string {
-	switch e.Kind {
-	case trace.RoleChanged:
-		switch {
-		case e.Role == raft.Leader:
-			return fmt.Sprintf("%s leads term %d", raft.Name(e.Member), e.Term)
-		case e.Before == raft.Leader:
-			return raft.Name(e.Member) + " steps down"
-		}
-		return ""
-	case trace.ActionSkipped:
+	switch {
+	case e.Kind == trace.RoleChanged && e.Role == raft.Leader:
+		return fmt.Sprintf("%s leads term %d", raft.Name(e.Member), e.Term)
+	case e.Kind == trace.RoleChanged && e.Before == raft.Leader:
+		return raft.Name(e.Member) + " steps down"
+	case e.Kind == trace.ActionSkipped:
 		return "skipped: " + e.Cause.Describe("it")
-	default:
+	case slices.Contains(annotatedKinds, e.Kind):
+		sentence, _ := e.Sentence()
+		return sentence
 	}
-	if !slices.Contains(annotatedKinds, e.Kind) {
-		return ""
-	}
-	sentence, _ := e.Sentence()
-	return sentence
+	return ""
 }

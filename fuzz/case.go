@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/castaway-kv/castaway/internal/fuzz/monitor"
 	"github.com/castaway-kv/castaway/internal/mix"
@@ -14,7 +13,6 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
-	"github.com/castaway-kv/castaway/replica"
 )
 
 // Case is a test case: all inputs that determine a simulated run.
@@ -33,7 +31,7 @@ type Case struct {
 	CrossCheck bool
 	// Clones, if set, also checks ClonesAreIndependent, which takes several times as long as the run.
 	Clones bool
-	// Audit, if set, also checks the run with package audit, as `castaway run` does.
+	// Audit, if set, also checks the members' stores, and replays the requests against a model (StoreIsConsistent).
 	Audit bool
 }
 
@@ -49,14 +47,11 @@ func (c *Case) Text() (string, error) {
 // String formats c as a scenario. It prints Go type names for the parts that a scenario can't express.
 func (c *Case) String() string { return scenario.Describe(&c.Config, c.Length, c.Bug) }
 
-// digestLength is the number of hex digits in a result of Case.Digest.
-const digestLength = 16
-
-// Digest returns a hexadecimal hash of the case's scenario text, which identifies the case.
+// Digest returns a hash of the case's scenario text in 16 hexadecimal digits, which identifies the case.
 func (c *Case) Digest() string {
 	var h mix.Hash
 	h.String(c.String())
-	return fmt.Sprintf("%0*x", digestLength, h.Sum())
+	return fmt.Sprintf("%016x", h.Sum())
 }
 
 // Parse parses text in the scenario format (see package scenario) into a test case.
@@ -71,8 +66,7 @@ func Parse(text string) (Case, error) {
 // WithBugApplied returns a copy of c whose Config contains the injected bug that c.Bug names, if any, and the
 // monitor, which is active only without a bug.
 func (c *Case) WithBugApplied() Case {
-	p := *c
-	p.Config = c.Clone().Config
+	p := c.Clone()
 	p.Config.Monitor = monitor.New
 	if b, ok := bugs.Find(c.Bug); ok {
 		b.Apply(&p.Config)
@@ -92,8 +86,7 @@ func (c *Case) Clone() Case {
 			client.Workload = client.Workload.Clone()
 		}
 		if client.Watch != nil {
-			watch := *client.Watch
-			client.Watch = &watch
+			client.Watch = new(*client.Watch)
 		}
 	}
 	return x
@@ -114,34 +107,3 @@ func (c *Case) IsFair() bool {
 func SortByTime(schedule []action.Scheduled) {
 	slices.SortStableFunc(schedule, func(a, b action.Scheduled) int { return cmp.Compare(a.At, b.At) })
 }
-
-// IsDigest reports whether s has the format of a result of Case.Digest.
-func IsDigest(s string) bool {
-	return len(s) == digestLength && strings.Trim(s, "0123456789abcdef") == ""
-}
-
-// Core describes another Raft implementation, such as etcd's, to fuzz in place of package raft. A nil *Core selects
-// package raft.
-type Core struct {
-	Restore replica.RestoreFunc
-	// Restrict turns off the options that this Raft implementation does not support.
-	Restrict func(*raftsim.Config)
-	// Tolerates reports whether an action is within the fault model of this Raft implementation.
-	Tolerates func(action.Action) bool
-}
-
-// Apply makes the members of x run this Raft implementation, and removes the options and actions that the
-// implementation does not support. It does nothing if k is nil.
-func (k *Core) Apply(x *Case) {
-	if k == nil {
-		return
-	}
-	k.Restrict(&x.Config)
-	x.Config.Core = k.Restore
-	x.Config.Schedule = slices.DeleteFunc(slices.Clone(x.Config.Schedule), func(s action.Scheduled) bool {
-		return !k.Tolerates(s.Action)
-	})
-}
-
-// Allows reports whether this Raft implementation is designed to tolerate act. A nil Core allows every action.
-func (k *Core) Allows(act action.Action) bool { return k == nil || k.Tolerates(act) }

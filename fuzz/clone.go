@@ -5,7 +5,6 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -37,22 +36,25 @@ func CheckClones(config raftsim.Config, end unit.Time) (detail string, at unit.T
 		return err.Error(), 0
 	}
 	w, _ := raftsim.New(x.Clone().Config)
-	var d disturber
-	if !config.Benign { // otherwise its scenario has no seed
-		d.rng = mix.Hash(config.Seed)
+	seed := config.Seed
+	if config.Benign { // its scenario has no seed
+		seed = 0
 	}
+	rng := mix.NewSource(seed)
+
 	var other *raftsim.World
 	for next, ok := reference.NextStepTime(); ok && next <= end; next, ok = reference.NextStepTime() {
-		if d.rng.IntN(meanCloneInterval) == 0 {
+		if rng("clone", meanCloneInterval) == 0 {
 			other = w.Clone()
-			if d.rng.IntN(2) == 0 {
+			if !rng.CoinFlip("original continues") {
 				w, other = other, w
 			}
-			d.disturb(other)
-			for range d.rng.IntN(maxHeadStart) {
+			disturb(other, rng)
+			for range rng("head start", maxHeadStart) {
 				stepDisturbed(other)
 			}
 		}
+
 		reference.Step()
 		if p := tryStep(w); p != nil {
 			return fmt.Sprintf("step %d panics only if the run is cloned: %v", reference.Steps(), p), next
@@ -78,33 +80,30 @@ func tryStep(w *raftsim.World) (panicValue any) {
 // they could not be reproduced.
 func stepDisturbed(w *raftsim.World) { _ = tryStep(w) }
 
-// disturber makes a world take another course than the one that it was split from.
-type disturber struct{ rng mix.Hash }
-
-// disturb schedules some random requests and faults in w, and drops or hastens some of its messages.
-func (d *disturber) disturb(w *raftsim.World) {
+// disturb makes w take another course than the world that it was split from. It schedules some random requests and
+// faults, and drops or hastens some messages.
+func disturb(w *raftsim.World, rng mix.Source) {
 	schedule := func(a action.Action) {
 		_ = w.Schedule(action.Scheduled{At: w.Now() + 1, Action: a}) // invalid actions are skipped
 	}
 	for _, m := range w.InFlight() {
-		if m.Message != nil && d.rng.IntN(4) == 0 {
-			fault := []action.DeliveryFault{action.Drop, action.Deliver}[d.rng.IntN(2)]
-			schedule(action.MessageFault{Fault: fault, Message: m.Name})
+		if m.Message != nil && rng("message", 4) == 0 {
+			schedule(action.MessageFault{Fault: mix.Pick(rng, "fault", action.Drop, action.Deliver), Message: m.Name})
 		}
 	}
-	members := w.MemberIDs()
-	for i := range 1 + d.rng.IntN(4) {
+
+	for i := range 1 + rng("actions", 4) {
 		client := fmt.Sprint("disturber", i)
 		if w.AddClient(raftsim.Client{Name: client, Manual: true, Timeout: unit.Second}) == nil {
-			schedule(d.randomAction(w, client, members[d.rng.IntN(len(members))]))
+			schedule(randomAction(w, client, rng))
 		}
 	}
 }
 
-// randomAction returns a request of client to the given member, or a fault of that member.
-func (d *disturber) randomAction(w *raftsim.World, client string, id raft.ID) action.Action {
-	member := action.Target(id)
-	switch d.rng.IntN(12) {
+// randomAction returns a request of client to a random member, or a fault of that member.
+func randomAction(w *raftsim.World, client string, rng mix.Source) action.Action {
+	member := action.Target(mix.Pick(rng, "member", w.MemberIDs()...))
+	switch rng("action", 12) {
 	case 0:
 		return action.Timeout{Member: member}
 	case 1:
@@ -114,25 +113,24 @@ func (d *disturber) randomAction(w *raftsim.World, client string, id raft.ID) ac
 	case 3:
 		return action.StartWatch{Client: client, Member: member, Watch: action.Watch{Span: kv.Prefix(""), Start: 1}}
 	case 4:
-		all := w.Config().Clients
-		return action.Disconnect{Client: all[d.rng.IntN(len(all))].Name}
+		return action.Disconnect{Client: mix.Pick(rng, "client", w.Config().Clients...).Name}
 	default:
-		return action.Invoke{Client: client, Member: member, Request: d.randomRequest(w)}
+		return action.Invoke{Client: client, Member: member, Request: randomRequest(w, rng)}
 	}
 }
 
 // randomRequest returns a request that changes much of the store or, more often, one that was recently sent in w.
-func (d *disturber) randomRequest(w *raftsim.World) kv.Request {
-	if n := w.NumOps(); n > 0 && d.rng.IntN(3) > 0 {
-		return w.Op(n - 1 - d.rng.IntN(min(n, 16))).Request
+func randomRequest(w *raftsim.World, rng mix.Source) kv.Request {
+	if n := w.NumOps(); n > 0 && rng("repeat", 3) > 0 {
+		return w.Op(n - 1 - rng("age", min(n, 16))).Request
 	}
-	list := []kv.Request{
-		kv.PutRequest{Key: fmt.Sprint("k", d.rng.IntN(10)), Value: "disturbed"},
+
+	return mix.Pick[kv.Request](rng, "request",
+		kv.PutRequest{Key: fmt.Sprint("k", rng("key", 10)), Value: "disturbed"},
 		kv.DeleteRangeRequest{Span: kv.Prefix("")},
 		kv.CompactRequest{Revision: w.CommittedStore().Revision()},
 		kv.LeaseGrantRequest{TTL: 1},
-		kv.AlarmRequest{Action: kv.RaiseAlarm, Member: uint64(1 + d.rng.IntN(3)), Alarm: kv.NoSpace},
-		kv.AlarmRequest{Action: kv.DisarmAlarm, Member: uint64(1 + d.rng.IntN(3)), Alarm: kv.NoSpace},
-	}
-	return list[d.rng.IntN(len(list))]
+		kv.AlarmRequest{Action: kv.RaiseAlarm, Member: uint64(1 + rng("member", 3)), Alarm: kv.NoSpace},
+		kv.AlarmRequest{Action: kv.DisarmAlarm, Member: uint64(1 + rng("member", 3)), Alarm: kv.NoSpace},
+	)
 }

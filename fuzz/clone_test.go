@@ -42,7 +42,7 @@ func TestClonesAreIndependent(t *testing.T) {
 			Name: "A", Timeout: unit.Second, Think: unit.Range{Min: unit.Millisecond, Max: unit.Millisecond},
 			Workload: &counting{new(int), test.copyCount},
 		}}
-		if o, err := Run(&c, nil); err != nil || o.Property != test.want {
+		if o, err := Run(&c); err != nil || o.Property != test.want {
 			t.Errorf("%s: %+v, %v; want %q", test.name, o, err, test.want)
 		}
 	}

@@ -5,13 +5,7 @@
 // deterministic, and a case converts to and from a scenario, so every finding can be reproduced from a short text
 // file.
 //
-// Three packages build on this one:
-//
-//	generate  creates and mutates random cases, and injects faults at critical moments
-//	campaign  runs many cases, guided by coverage, and can be saved and resumed
-//	shrink    reduces a failing case to a small one that fails in the same way
-//
-// [Coverage] measures protocol behavior, not code. It hashes each event, and each pair of consecutive events at a
-// member, into a bitmap, much as AFL does with branches. It needs no instrumentation, and therefore also works in
-// the playground.
+// The command castaway fuzz searches for failing cases and shrinks them; see
+// https://github.com/castaway-kv/castaway/blob/main/docs/test/fuzz.md. Package
+// [github.com/castaway-kv/castaway/fuzz/simtest] does that in a Go test.
 package fuzz

@@ -21,7 +21,7 @@ func TestDocs(t *testing.T) {
 	if err != nil || !ok {
 		t.Fatalf("%v in\n%s", err, text)
 	}
-	if o, err := fuzz.Run(&c, nil); err != nil || o.Property == "" || !strings.Contains(text, o.Property+" is violated: "+o.Detail) || !fuzz.PassesWithoutBug(&c) {
+	if o, err := fuzz.Run(&c); err != nil || o.Property == "" || !strings.Contains(text, o.Property+" is violated: "+o.Detail) || !fuzz.PassesWithoutBug(&c) {
 		t.Errorf("%+v, %v of\n%s", o, err, text)
 	}
 	for _, p := range generate.Profiles {

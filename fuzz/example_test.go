@@ -3,30 +3,30 @@ package fuzz_test
 import (
 	"fmt"
 
-	"github.com/castaway-kv/castaway/internal/fuzz/campaign"
-	"github.com/castaway-kv/castaway/internal/fuzz/generate"
-	"github.com/castaway-kv/castaway/internal/fuzz/shrink"
+	"github.com/castaway-kv/castaway/fuzz"
 )
 
-// A campaign finds an injected bug, and the shrinker reduces the run to a short scenario.
+// A finding of castaway fuzz is a scenario, which a test can run again.
 func Example() {
-	profile, _ := generate.FindProfile("elections")
-	search := campaign.Campaign{Profile: &profile, Bug: "local-leader-read"}
-	for {
-		finding, err := search.Step()
-		if err != nil {
-			panic(err)
-		}
-		if finding == nil {
-			continue
-		}
-		shrinker := shrink.New(&finding.Case, finding.Outcome)
-		shrinker.Run()
-		fmt.Println(shrinker.Outcome.Property)
-		fmt.Println("short:", shrinker.Lines() <= 15) // shrinker.Best.String() is the scenario
-		return
+	c, err := fuzz.Parse(`castaway 1
+seed 12
+rules paper
+network latency 15ms
+bug rollback-on-follow
+at 1s bridge S1
+at 1.17s client you@leader put x 1
+run 1.24s`)
+	if err != nil {
+		panic(err)
 	}
+
+	outcome, err := fuzz.Run(&c)
+	if err != nil {
+		panic(err)
+	}
+	fmt.Println("violated:", outcome.Property)
+	fmt.Println("passes without the bug:", fuzz.PassesWithoutBug(&c))
 	// Output:
-	// Linearizability
-	// short: true
+	// violated: CommittedIsDurable
+	// passes without the bug: true
 }

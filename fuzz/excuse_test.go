@@ -31,7 +31,7 @@ at 200ms disk S2 corrupt-value k
 		if err != nil {
 			t.Fatal(err)
 		}
-		if o, err := Run(&c, nil); err != nil || o.Property != test.property || (o.Excuse != "") != test.excused {
+		if o, err := Run(&c); err != nil || o.Property != test.property || (o.Excuse != "") != test.excused {
 			t.Errorf("%+v, %v; want %q and excused %v for\n%s", o, err, test.property, test.excused, test.text)
 		}
 	}

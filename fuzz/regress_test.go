@@ -26,7 +26,7 @@ func TestRegressions(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if o, err := Run(&c, nil); err != nil || o.Property != "" && o.Excuse == "" || o.Undecided {
+			if o, err := Run(&c); err != nil || o.Property != "" && o.Excuse == "" || o.Undecided {
 				t.Errorf("%+v, %v", o, err)
 			}
 		})

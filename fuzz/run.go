@@ -62,11 +62,9 @@ func (o *Outcome) IsCastawayBug() bool {
 	return o.Property == NoPanic || o.Property == CheckersAgree || o.Property == ClonesAreIndependent
 }
 
-// Run simulates c and checks Raft's invariants and the client history. It records the run's events in coverage, which
-// may be nil. A violation is reported in the Outcome; an error means that the configuration is invalid.
-func Run(c *Case, coverage *Coverage) (Outcome, error) {
-	return RunWith(c, Options{Coverage: coverage})
-}
+// Run simulates c and checks Raft's invariants and the client history. A violation is reported in the Outcome; an error
+// means that the configuration is invalid.
+func Run(c *Case) (Outcome, error) { return RunWith(c, Options{}) }
 
 // Observer receives each event of a run, and may react by scheduling further actions in the simulation.
 type Observer interface {
@@ -78,8 +76,6 @@ type Observer interface {
 
 // Options holds the optional settings for simulating one test case with RunWith.
 type Options struct {
-	// Coverage, if not nil, accumulates the run's coverage.
-	Coverage *Coverage
 	// Observer, if not nil, receives every event. The actions that it schedules are added to the case, which then
 	// reproduces the run without the observer.
 	Observer Observer
@@ -101,7 +97,6 @@ const stopPollInterval = 1000
 
 // RunWith simulates c and checks its properties, like Run, but also supports an observer and cancellation.
 func RunWith(c *Case, options Options) (o Outcome, err error) {
-	cover, observer, stop := options.Coverage, options.Observer, options.Stop
 	var w *raftsim.World
 	defer func() {
 		if c.Check != nil {
@@ -110,30 +105,44 @@ func RunWith(c *Case, options Options) (o Outcome, err error) {
 		if p := recover(); p != nil {
 			o = Outcome{Property: NoPanic, Detail: strings.ReplaceAll(fmt.Sprint("panic: ", p), "\n", " ")}
 			if w != nil {
-				o.recordEnd(w, c, observer)
+				o.recordEnd(w, c, options.Observer)
 			}
 		}
 	}()
+
 	config := c.WithBugApplied().Config
 	config.MaxSteps = cmp.Or(config.MaxSteps, options.MaxSteps)
 	if w, err = raftsim.New(config); err != nil {
 		return Outcome{}, err
 	}
+
+	if err := o.simulate(w, c.Length, options); err != nil {
+		return Outcome{}, err
+	}
+	o.recordEnd(w, c, options.Observer)
+	o.check(w, c)
+	return o, nil
+}
+
+// simulate runs w until the time end, or until the cluster has settled or lost its quorum.
+func (o *Outcome) simulate(w *raftsim.World, end unit.Time, options Options) error {
+	observer := options.Observer
 	if observer != nil {
 		observer.Attach(w)
 	}
-	finished, steps := false, 0
-	for next, ok := w.NextStepTime(); ok && next <= c.Length && !finished; next, ok = w.NextStepTime() {
-		if steps++; stop != nil && steps%stopPollInterval == 0 && stop() {
-			return Outcome{}, ErrStopped
+
+	for steps := 1; !o.Settled && !o.QuorumLost; steps++ {
+		if next, ok := w.NextStepTime(); !ok || next > end {
+			break
 		}
+		if options.Stop != nil && steps%stopPollInterval == 0 && options.Stop() {
+			return ErrStopped
+		}
+
 		w.Step()
 		events := w.Events()
 		for i := range events {
 			e := &events[i]
-			if cover != nil {
-				cover.observe(e)
-			}
 			if observer != nil {
 				observer.Observe(e)
 			}
@@ -141,13 +150,23 @@ func RunWith(c *Case, options Options) (o Outcome, err error) {
 			case e.Kind == trace.RoleChanged && e.Role == raft.Leader:
 				o.Leaders++
 			case e.Kind == trace.Settled:
-				o.Settled, finished = true, true
+				o.Settled = true
 			case e.Kind == trace.QuorumLost:
-				o.QuorumLost, finished = true, true
+				o.QuorumLost = true
 			}
 		}
 	}
-	o.recordEnd(w, c, observer)
+	return nil
+}
+
+// failUnexcused records a violation that no fault excuses.
+func (o *Outcome) failUnexcused(property, detail string) {
+	o.Property, o.Detail = property, detail
+	o.Excuse = ""
+}
+
+// check runs the checks that c selects on its finished run w, until one fails. The cross-check runs in any case.
+func (o *Outcome) check(w *raftsim.World, c *Case) {
 	o.Excuse = w.Excuse()
 	var verdict *check.Verdict
 	if c.Check != nil {
@@ -155,29 +174,35 @@ func RunWith(c *Case, options Options) (o Outcome, err error) {
 	} else {
 		verdict = o.checkProperties(w)
 	}
+
 	if b, _ := bugs.Find(c.Bug); o.Property == "" && b.Violates == Stability && o.Leaders > maxStableElections {
 		o.Property, o.Detail = Stability, fmt.Sprintf("%d elections were won, one after the other", o.Leaders)
 	}
 	if c.Clones && o.Property == "" {
 		if detail, at := CheckClones(c.WithBugApplied().Config, o.At); detail != "" {
-			o.Property, o.Detail, o.Excuse, o.At = ClonesAreIndependent, detail, "", at
+			o.failUnexcused(ClonesAreIndependent, detail)
+			o.At = at
 		}
 	}
 	if c.Audit && o.Property == "" {
 		if violated := audit.Check(w); violated != nil {
-			o.Property, o.Detail, o.Excuse = string(violated.Name), violated.Reason, ""
+			o.failUnexcused(string(violated.Name), violated.Reason)
 		}
 	}
+
 	if c.CrossCheck {
 		o.crossCheck(w, verdict)
 	}
-	return o, nil
 }
 
 // recordEnd copies the final time, hash and counters of w into o. If observer is not nil, it also updates the schedule
 // of c to include the observer's actions. If the run has exceeded a limit on its steps, c gets that limit.
 func (o *Outcome) recordEnd(w *raftsim.World, c *Case, observer Observer) {
-	o.At, o.Events, o.Hash, o.Operations = w.Now(), w.Steps(), w.Hash(), w.NumOps()
+	o.At = w.Now()
+	o.Events = w.Steps()
+	o.Hash = w.Hash()
+	o.Operations = w.NumOps()
+
 	if observer != nil {
 		c.Config.Schedule = slices.Clone(w.Config().Schedule)
 	}
@@ -205,13 +230,16 @@ const maxStableElections = 2
 // the client history, or nil if a violated invariant made that check unnecessary.
 func (o *Outcome) checkProperties(w *raftsim.World) *check.Verdict {
 	if v := w.Violation(); v != nil {
-		o.Property, o.Detail, o.At = v.Property, v.Detail, v.Time
+		o.Property = v.Property
+		o.Detail = v.Detail
+		o.At = v.Time
 		return nil
 	}
 	if violated := linearize.FirstViolated(check.Invariants(w)); violated != nil {
 		o.Property, o.Detail = string(violated.Name), violated.Reason
 		return nil
 	}
+
 	v := checkHistory(w)
 	o.setVerdict(v)
 	return v
@@ -233,7 +261,8 @@ func (o *Outcome) setVerdict(v *check.Verdict) {
 	case v.Result == linearize.Violation:
 		o.Property, o.Detail = Linearizability, v.Reason()
 	case v.Result == linearize.Undecided:
-		o.Undecided, o.Detail = true, v.Reason()
+		o.Undecided = true
+		o.Detail = v.Reason()
 	}
 }
 
@@ -250,10 +279,12 @@ func (o *Outcome) crossCheck(w *raftsim.World, verdict *check.Verdict) {
 	if verdict == nil {
 		verdict = checkHistory(w)
 	}
+
 	end := w.Record().LogicalTime() + 1
 	c := check.CrossCheck(w, end, verdict.Store.Result)
-	if o.Agreement = c.Agreement(); o.Agreement == crosscheck.Disagreed {
-		o.Property, o.Detail, o.Excuse = CheckersAgree, c.String(), ""
+	o.Agreement = c.Agreement()
+	if o.Agreement == crosscheck.Disagreed {
+		o.failUnexcused(CheckersAgree, c.String())
 	}
 }
 
@@ -261,6 +292,6 @@ func (o *Outcome) crossCheck(w *raftsim.World, verdict *check.Verdict) {
 func PassesWithoutBug(c *Case) bool {
 	correct := *c
 	correct.Bug = ""
-	o, err := Run(&correct, nil)
+	o, err := Run(&correct)
 	return err == nil && o.Property == ""
 }

@@ -47,7 +47,7 @@ run 11s
 			t.Fatal(err)
 		}
 		c.Config.Options.Stickiness = stickiness
-		if o, err := Run(&c, nil); err != nil || o.Settled != stickiness || c.IsFair() != stickiness {
+		if o, err := Run(&c); err != nil || o.Settled != stickiness || c.IsFair() != stickiness {
 			t.Errorf("stickiness %v: settled %v, fair %v, error %v", stickiness, o.Settled, c.IsFair(), err)
 		}
 	}

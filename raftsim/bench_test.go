@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/castaway-kv/castaway/internal/fuzz/generate"
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv"
 	. "github.com/castaway-kv/castaway/raftsim"
@@ -67,7 +69,7 @@ func BenchmarkFaults(b *testing.B) {
 
 // longStressConfig returns a long run with five faults or repairs per second.
 func longStressConfig(seed uint64, length unit.Time) Config {
-	rng := simtestutil.SeededRand(seed)
+	rng := mix.NewSource(seed)
 	c := DefaultConfig(5)
 	c.Seed = seed
 	c.Options.LeaseRead = true
@@ -80,7 +82,7 @@ func longStressConfig(seed uint64, length unit.Time) Config {
 			Workload: &simtestutil.Counter{Key: fmt.Sprint("k", i/2), Remaining: -1},
 		})
 	}
-	c.Schedule = simtestutil.StressSchedule(rng, &c, length)
+	c.Schedule = generate.Everything.AllFaults(&c, length, 400, rng)
 	return c
 }
 

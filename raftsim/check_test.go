@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
@@ -179,7 +181,7 @@ func TestReplacedRules(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			const seeds = 400
 			for seed := range uint64(seeds) {
-				c := simtestutil.FaultyConfig(simtestutil.SeededRand(seed))
+				c := faulty.Config(mix.NewSource(seed))
 				test.change(&c.Rules.Raft)
 				if violatedProperty(t, c) != test.violates {
 					continue

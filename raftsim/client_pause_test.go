@@ -5,6 +5,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
 	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
@@ -82,7 +83,7 @@ func TestTimeoutDuringPause(t *testing.T) {
 func TestClientPausesWithFaults(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rng := simtestutil.RapidRand(t)
-		c := simtestutil.FaultyConfig(rng)
+		c := faulty.Config(rng)
 		for at := unit.Time(0); at < simtestutil.FaultPeriod; at += unit.Time(1+rng("interval", 600)) * unit.Millisecond {
 			a := action.PauseClient{Client: c.Clients[rng("client", len(c.Clients))].Name, For: unit.Time(1+rng("pause", 1000)) * unit.Millisecond}
 			c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: a})

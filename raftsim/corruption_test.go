@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
@@ -96,7 +98,7 @@ func TestCorruptValueIsNoViolation(t *testing.T) {
 // Equal stores never raise the alarm, whatever else happens.
 func TestCorruptCheckWithFaults(t *testing.T) {
 	for seed := range uint64(100) {
-		c := simtestutil.StressConfig(simtestutil.SeededRand(seed))
+		c := faulty.StressConfig(mix.NewSource(seed))
 		c.CorruptCheckTime = 20 * unit.Millisecond
 		w := runStress(t, c)
 		for _, id := range w.MemberIDs() {

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/raft"
 	. "github.com/castaway-kv/castaway/raftsim"
@@ -216,7 +218,7 @@ func TestReadErrorPreventsStart(t *testing.T) {
 }
 
 // addDiskCopies adds CopyDisk and RevertDisk actions to a schedule.
-func addDiskCopies(rng simtestutil.Rand, c *Config) {
+func addDiskCopies(rng mix.Source, c *Config) {
 	var list []action.Scheduled
 	for _, s := range c.Schedule {
 		member := action.Target(1 + rng("member", c.Members))
@@ -235,8 +237,8 @@ func addDiskCopies(rng simtestutil.Rand, c *Config) {
 func TestOldCopiesWithFaults(t *testing.T) {
 	seen := map[trace.Kind]int{}
 	for seed := range uint64(100) {
-		rng := simtestutil.SeededRand(seed)
-		c := simtestutil.StressConfig(rng)
+		rng := mix.NewSource(seed)
+		c := faulty.StressConfig(rng)
 		addDiskCopies(rng, &c)
 		w := simtestutil.NewWorld(t, c)
 		for w.Violation() == nil && w.Now() <= simtestutil.FaultPeriod+simtestutil.SettleTimeout && !w.HasSettled() {

@@ -4,11 +4,13 @@ import (
 	"slices"
 	"testing"
 
+	"pgregory.net/rapid"
+
+	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
 	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/trace"
-	"pgregory.net/rapid"
 )
 
 // A new cluster satisfies all properties and settles, no matter when it is created. Clients notice it only if
@@ -16,7 +18,7 @@ import (
 // checker must then suspect a violation.
 func TestNewClusters(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := simtestutil.NewWorld(t, simtestutil.RecoveryConfig(simtestutil.RapidRand(t)))
+		w := simtestutil.NewWorld(t, faulty.RecoveryConfig(simtestutil.RapidRand(t)))
 		settled := false
 		for next, ok := w.NextStepTime(); ok && next <= simtestutil.FaultPeriod+simtestutil.SettleTimeout && !settled; next, ok = w.NextStepTime() {
 			w.Step()

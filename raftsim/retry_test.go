@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
 	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
@@ -92,7 +93,7 @@ func TestRetriesEnd(t *testing.T) {
 func TestRetriesWithFaults(t *testing.T) {
 	retries, lost := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
-		c := simtestutil.FaultyConfig(simtestutil.RapidRand(t))
+		c := faulty.Config(simtestutil.RapidRand(t))
 		for i := range c.Clients {
 			c.Clients[i].Retries = 5
 		}

@@ -7,6 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"pgregory.net/rapid"
+
+	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
 	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
@@ -15,7 +18,6 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/unit"
-	"pgregory.net/rapid"
 )
 
 // A run that is controlled by calls is equal to a run with the resulting schedule, even if the
@@ -23,7 +25,7 @@ import (
 func TestDoEqualsSchedule(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rng := simtestutil.RapidRand(t)
-		c := simtestutil.FaultyConfig(rng)
+		c := faulty.Config(rng)
 		c.Clients = append(c.Clients, raftsim.Client{Name: "manual", Manual: true, Timeout: 300 * unit.Millisecond})
 		actions := append(slices.Clip(c.Schedule), action.Scheduled{Action: action.Reconfigure{Add: []action.Target{action.Target(c.Members + 1)}}})
 		c.Schedule = c.Schedule[:rng("scheduled", len(c.Schedule))]

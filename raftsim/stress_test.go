@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv/machine"
@@ -45,7 +46,7 @@ func runStress(t testingT, c Config) *World {
 // With all faults in any order, no property is violated, the history is linearizable, and the
 // cluster settles after the faults.
 func TestStressRuns(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) { runStress(t, simtestutil.StressConfig(simtestutil.RapidRand(t))) })
+	rapid.Check(t, func(t *rapid.T) { runStress(t, faulty.StressConfig(simtestutil.RapidRand(t))) })
 }
 
 // stressLock is the lock in stress runs.
@@ -70,8 +71,8 @@ func stressWorkload(n int) Workload {
 const numStressWorkloads = 7
 
 // stressClientsConfig returns a run with every kind of fault and client.
-func stressClientsConfig(rng simtestutil.Rand) Config {
-	c := simtestutil.StressConfig(rng)
+func stressClientsConfig(rng mix.Source) Config {
+	c := faulty.StressConfig(rng)
 	c.Clients = nil
 	for i := range 1 + rng("clients", 5) {
 		x := Client{
@@ -147,9 +148,9 @@ func TestStressSeeds(t *testing.T) {
 	for seed := range uint64(*seeds) {
 		ok := t.Run("", func(t *testing.T) {
 			if seed%2 == 0 {
-				runStress(t, simtestutil.StressConfig(simtestutil.SeededRand(seed)))
+				runStress(t, faulty.StressConfig(mix.NewSource(seed)))
 			} else {
-				runStressClients(t, stressClientsConfig(simtestutil.SeededRand(seed)))
+				runStressClients(t, stressClientsConfig(mix.NewSource(seed)))
 			}
 		})
 		if !ok {
@@ -166,7 +167,7 @@ var hashes = flag.Int("hashes", 10, "how many stress runs to hash")
 func TestHashes(t *testing.T) {
 	var all mix.Hash
 	for seed := range uint64(*hashes) {
-		c := stressClientsConfig(simtestutil.SeededRand(seed))
+		c := stressClientsConfig(mix.NewSource(seed))
 		w := simtestutil.NewWorld(t, c)
 		w.RunUntil(simtestutil.FaultPeriod + unit.Second)
 		again := simtestutil.NewWorld(t, c)
@@ -186,7 +187,7 @@ func TestHashes(t *testing.T) {
 func TestQuotaWithFaults(t *testing.T) {
 	raised := 0
 	for seed := range uint64(100) {
-		c := simtestutil.StressConfig(simtestutil.SeededRand(seed))
+		c := faulty.StressConfig(mix.NewSource(seed))
 		c.Quota = 1 << (10 + seed%3)
 		w := runStress(t, c)
 		for _, id := range w.MemberIDs() {

@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
 	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/mvcc"
@@ -111,7 +112,7 @@ func checkWatchers(t testingT, w *World) {
 func TestWatchers(t *testing.T) {
 	streams := map[trace.Cause]int{}
 	rapid.Check(t, func(t *rapid.T) {
-		c := withWatchers(simtestutil.FaultyConfig(simtestutil.RapidRand(t)), 700*unit.Millisecond)
+		c := withWatchers(faulty.Config(simtestutil.RapidRand(t)), 700*unit.Millisecond)
 		c.Options.NoOp = true // the last events must come without another request
 		w := simtestutil.NewWorld(t, c)
 		half := unit.Time(rapid.Int64Range(0, int64(simtestutil.FaultPeriod)).Draw(t, "half"))

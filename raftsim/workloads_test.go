@@ -7,6 +7,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
@@ -23,8 +25,8 @@ import (
 
 // leaseConfig returns a run with faults in which clients hold leases, and both clients and leaders are paused. After
 // the faults, the cluster must settle. The run is long enough for leases to expire.
-func leaseConfig(rng simtestutil.Rand, make func(i int) Workload) Config {
-	c := simtestutil.FaultyConfig(rng)
+func leaseConfig(rng mix.Source, make func(i int) Workload) Config {
+	c := faulty.Config(rng)
 	c.Clocks = Clocks{Offset: unit.Second, Drift: 1000}
 	c.Clients = nil
 	for i := range 3 {
@@ -170,7 +172,7 @@ func TestLeaseRuns(t *testing.T) {
 // A bank in a cluster with faults keeps its money, and all clients finish.
 func TestBankRun(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c := simtestutil.FaultyConfig(simtestutil.RapidRand(t))
+		c := faulty.Config(simtestutil.RapidRand(t))
 		bank := workload.Bank{Prefix: "b/", Accounts: 2 + rapid.IntRange(0, 3).Draw(t, "accounts"), Balance: 100, Transfers: 10}
 		for i := range c.Clients {
 			b := bank

@@ -6,6 +6,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
@@ -19,7 +21,7 @@ import (
 // clients finish.
 func TestFaultyRuns(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := simtestutil.NewWorld(t, simtestutil.FaultyConfig(simtestutil.RapidRand(t)))
+		w := simtestutil.NewWorld(t, faulty.Config(simtestutil.RapidRand(t)))
 		missing := "?"
 		for at := simtestutil.FaultPeriod; at <= simtestutil.FaultPeriod+simtestutil.SettleTimeout && missing != "" && w.Violation() == nil; at += unit.Second {
 			w.RunUntil(at)
@@ -38,7 +40,7 @@ func TestFaultyRuns(t *testing.T) {
 // With latencies above all timeouts there may be no progress, but no property is violated.
 func TestSlowNetwork(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c := simtestutil.FaultyConfig(simtestutil.RapidRand(t))
+		c := faulty.Config(simtestutil.RapidRand(t))
 		c.Network.Latency.Range = unit.Range{Min: action.MinLatency, Max: unit.Time(rapid.IntRange(20, 1500).Draw(t, "slowest")) * unit.Millisecond}
 		w := simtestutil.NewWorld(t, c)
 		w.RunUntil(3 * simtestutil.FaultPeriod)
@@ -52,7 +54,7 @@ func TestSlowNetwork(t *testing.T) {
 // The same configuration gives the same run, and a clone behaves like its original.
 func TestDeterminism(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c := simtestutil.FaultyConfig(simtestutil.RapidRand(t))
+		c := faulty.Config(simtestutil.RapidRand(t))
 		a, b := simtestutil.NewWorld(t, c), simtestutil.NewWorld(t, c)
 		half := unit.Time(rapid.Int64Range(0, int64(simtestutil.FaultPeriod)).Draw(t, "half"))
 		a.RunUntil(half)
@@ -74,8 +76,8 @@ func TestDeterminism(t *testing.T) {
 }
 
 // fixedTimingConfig returns a run with many events at the same time.
-func fixedTimingConfig(rng simtestutil.Rand) Config {
-	c := simtestutil.FaultyConfig(rng)
+func fixedTimingConfig(rng mix.Source) Config {
+	c := faulty.Config(rng)
 	if rng("tie", 2) == 1 {
 		c.Timing.Election.Max = c.Timing.Election.Min
 	}
@@ -92,7 +94,7 @@ func fixedTimingConfig(rng simtestutil.Rand) Config {
 // from the start.
 func TestReschedule(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c := rapid.SampledFrom([]func(simtestutil.Rand) Config{simtestutil.FaultyConfig, fixedTimingConfig}).Draw(t, "config")(simtestutil.RapidRand(t))
+		c := rapid.SampledFrom([]func(mix.Source) Config{faulty.Config, fixedTimingConfig}).Draw(t, "config")(simtestutil.RapidRand(t))
 		a := simtestutil.NewWorld(t, c)
 		c.Schedule = nil
 		b := simtestutil.NewWorld(t, c)

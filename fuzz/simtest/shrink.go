@@ -19,7 +19,7 @@ func Shrink(config raftsim.Config, maxDuration unit.Time, checkFn func(*raftsim.
 		}
 		return "", ""
 	}}
-	o, err := fuzz.Run(&c, nil)
+	o, err := fuzz.Run(&c)
 	if err != nil {
 		return nil, err
 	}

@@ -99,7 +99,7 @@ type runner struct {
 func (r *runner) testSeed(t *testing.T, seed uint64) {
 	t.Helper()
 	c := r.newCase(seed)
-	o, err := fuzz.Run(&c, nil)
+	o, err := fuzz.Run(&c)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -21,6 +21,7 @@ var pureLayers = []string{"fuzz", "raftsim", "linearize", "replica", "raft", "kv
 // impure lists the exceptions within pureLayers. No pure package may import them.
 var impure = []string{
 	"fuzz/simtest",
+	"internal/fuzz/faulty",
 	"internal/certtest",
 	"internal/cputime",
 	"internal/goruntime",
@@ -59,7 +60,7 @@ var pureImports = []string{
 
 // layerImports lists additional imports of single layers.
 var layerImports = map[string][]string{
-	// Explain replaces whichever rule a bug has injected, and rules have many types.
+	// The checks compare values of many types, and the statistics name actions by their types.
 	"fuzz": {"reflect"},
 	// Clones that share memory may be used in different goroutines. A counter decides only
 	// what is copied.

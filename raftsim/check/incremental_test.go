@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
@@ -35,7 +36,7 @@ func TestIncrementalSuspectsEveryViolation(t *testing.T) {
 	for seed := range uint64(300) {
 		w := simtestutil.NewWorld(t, mixedConfig(seed/10))
 		w.RunUntil(3 * unit.Second)
-		corrupt(w, simtestutil.SeededRand(seed))
+		corrupt(w, mix.NewSource(seed))
 		f := NewIncremental()
 		f.Advance(w, w.Record().LogicalTime())
 		v := RunUntil(w, w.Record().LogicalTime(), linearize.Options{})
@@ -104,7 +105,7 @@ func TestIncrementalAcceptsOldRevisions(t *testing.T) {
 }
 
 // corrupt changes one observation of a client.
-func corrupt(w *raftsim.World, rng simtestutil.Rand) {
+func corrupt(w *raftsim.World, rng mix.Source) {
 	if deliveries := w.Record().Deliveries().Slice(); rng("watch", 5) == 0 && len(deliveries) > 1 {
 		i, c := rng("delivery", len(deliveries)), rng("delivery", len(deliveries))
 		deliveries[i].Response = deliveries[c].Response

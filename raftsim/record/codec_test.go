@@ -4,6 +4,8 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim/record"
@@ -14,7 +16,7 @@ import (
 // equal.
 func TestOpCodecRoundTrip(t *testing.T) {
 	for seed := range uint64(20) {
-		c := simtestutil.StressConfig(simtestutil.SeededRand(seed))
+		c := faulty.StressConfig(mix.NewSource(seed))
 		w := simtestutil.NewWorld(t, c)
 		w.RunUntil(5 * unit.Second)
 		ops := make([]record.Op, w.NumOps())

@@ -151,7 +151,7 @@ func everyAction(t *rapid.T) []action.Action {
 		action.PauseClient{Client: client, For: span},
 		action.Reconfigure{AddVoter: []action.Target{action.MaxIDs}, Remove: []action.Target{1}, NotStarted: true},
 		action.Reconfigure{Promote: []action.Target{1}, Remove: []action.Target{action.Leader, 2}},
-		action.Invoke{Client: client, Member: m, Request: simtestutil.RequestGenerator().Draw(t, "request")},
+		action.Invoke{Client: client, Member: m, Request: simtestutil.Requests(t).Request()},
 		action.Invoke{Client: client, Member: m, Request: kv.TxnRequest{}, Then: kv.CompactRequest{Revision: kv.Revision(fromEnd + 1)}},
 		action.Invoke{Client: client, Member: m, Request: kv.AlarmRequest{}},
 		action.Invoke{Client: client, Member: m, Request: kv.AlarmRequest{}, Then: kv.AlarmRequest{Action: kv.DisarmAlarm}},

@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
 	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -51,7 +52,7 @@ func (s *referenceRun) at(t unit.Time) int64 {
 // The world at an event is the same no matter how the playhead got there.
 func TestTimeline(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c := simtestutil.FaultyConfig(simtestutil.RapidRand(t))
+		c := faulty.Config(simtestutil.RapidRand(t))
 		end := unit.Second + unit.Time(rapid.Int64Range(0, int64(unit.Second)).Draw(t, "end"))
 		s := runReference(t, c, end)
 		tl := New(simtestutil.NewWorld(t, c))
@@ -113,7 +114,7 @@ func move(t *rapid.T, tl *Timeline, s *referenceRun, end unit.Time) {
 func TestTimelineReschedule(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rng := simtestutil.RapidRand(t)
-		c := simtestutil.FaultyConfig(rng)
+		c := faulty.Config(rng)
 		actions := c.Schedule
 		c.Schedule = nil
 		tl := New(simtestutil.NewWorld(t, c))
@@ -157,7 +158,7 @@ func TestSeekTakesCheckpoint(t *testing.T) {
 // The playhead can go back to before a new cluster was founded, and forward again.
 func TestTimelineOfNewClusters(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c := simtestutil.RecoveryConfig(simtestutil.RapidRand(t))
+		c := faulty.RecoveryConfig(simtestutil.RapidRand(t))
 		s := runReference(t, c, simtestutil.FaultPeriod)
 		tl := New(simtestutil.NewWorld(t, c))
 		tl.branch.spacing = 1 + rapid.Int64Range(0, 60).Draw(t, "spacing")

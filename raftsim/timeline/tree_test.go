@@ -8,6 +8,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -35,7 +37,7 @@ func (f *branchTester) run(t interface{ Fatal(...any) }) *referenceRun {
 }
 
 // move performs a random seek, step, fork, switch or drop.
-func (f *branchTester) move(t *rapid.T, rng simtestutil.Rand, actions []action.Scheduled) {
+func (f *branchTester) move(t *rapid.T, rng mix.Source, actions []action.Scheduled) {
 	const much = 1 << 40
 	switch rng("move", 7) {
 	case 0, 1:
@@ -68,7 +70,7 @@ func (f *branchTester) move(t *rapid.T, rng simtestutil.Rand, actions []action.S
 func TestBranches(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rng := simtestutil.RapidRand(t)
-		c := simtestutil.FaultyConfig(rng)
+		c := faulty.Config(rng)
 		f := &branchTester{Timeline: New(simtestutil.NewWorld(t, c)), config: c, end: 600 * unit.Millisecond, runs: map[BranchID]*referenceRun{}}
 		f.branch.spacing = 1 + rapid.Int64Range(0, 60).Draw(t, "spacing")
 		for range rapid.IntRange(1, 12).Draw(t, "moves") {
@@ -83,7 +85,7 @@ func TestBranches(t *testing.T) {
 }
 
 // checkCompare compares two branches, and separate runs with their schedules step by step.
-func (f *branchTester) checkCompare(t *rapid.T, rng simtestutil.Rand) {
+func (f *branchTester) checkCompare(t *rapid.T, rng mix.Source) {
 	list := f.Branches()
 	left, right := list[rng("left", len(list))], list[rng("right", len(list))]
 	if left.ID != 0 && !slices.ContainsFunc(list, func(b Branch) bool { return b.ID == left.Parent }) {
@@ -116,7 +118,7 @@ func (d Difference) first() int64 { return min(d.Left.Count, d.Right.Count) }
 func TestMarks(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rng := simtestutil.RapidRand(t)
-		c := simtestutil.FaultyConfig(rng)
+		c := faulty.Config(rng)
 		end := unit.Second
 		marks := referenceMarks(simtestutil.NewWorld(t, c), end)
 		tl := New(simtestutil.NewWorld(t, c))

@@ -5,6 +5,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
 	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
@@ -34,7 +35,7 @@ func TestKindsAndCausesAreDescribed(t *testing.T) {
 // All events have a description.
 func TestEveryEventIsDescribed(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := simtestutil.NewWorld(t, simtestutil.FaultyConfig(simtestutil.RapidRand(t)))
+		w := simtestutil.NewWorld(t, faulty.Config(simtestutil.RapidRand(t)))
 		for next, ok := w.NextStepTime(); ok && next <= unit.Second; next, ok = w.NextStepTime() {
 			w.Step()
 			for i := range w.Events() {

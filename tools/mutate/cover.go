@@ -25,11 +25,13 @@ type block struct {
 
 // measureCoverage runs a campaign for the given time, and returns the blocks of the packages that match patterns.
 func measureCoverage(dir string, patterns []string, seed uint64, limit time.Duration) (list []block, err error) {
-	program, profile := filepath.Join(dir, "covered"), filepath.Join(dir, "profile")
+	program := filepath.Join(dir, "covered")
+	profile := filepath.Join(dir, "profile")
 	counters, err := os.MkdirTemp(dir, "counters")
 	if err != nil {
 		return nil, err
 	}
+
 	// Without the main package, the program would write no counters.
 	covered := strings.Join(append(patterns, "./cmd/castaway"), ",")
 	if _, err := goCommand("build", "-cover", "-coverpkg", covered, "-o", program, "./cmd/castaway"); err != nil {
@@ -40,10 +42,13 @@ func measureCoverage(dir string, patterns []string, seed uint64, limit time.Dura
 	if failure != "" {
 		return nil, fmt.Errorf("the campaign has failed: %s", failure)
 	}
+
 	if _, err := goCommand("tool", "covdata", "textfmt", "-i", counters, "-o", profile); err != nil {
 		return nil, err
 	}
 	text, err := os.ReadFile(profile)
+
+	// A line of the profile is "file:line.column,line.column statements count".
 	for line := range strings.Lines(strings.NewReplacer(module+"/", "", ":", " ").Replace(string(text))) {
 		var b block
 		var endColumn, count int
@@ -64,10 +69,12 @@ func reportCoverage(out io.Writer, s *source, blocks []block) {
 	for _, b := range blocks {
 		dir := path.Dir(b.file)
 		function, first, ok := s.locate(b)
-		if !ok || codecFile.MatchString(b.file) || formatsText.MatchString(function) ||
-			strings.HasPrefix(first, "panic(") {
+		isExempt := codecFile.MatchString(b.file) || formatsText.MatchString(function) ||
+			strings.HasPrefix(first, "panic(")
+		if !ok || isExempt {
 			continue
 		}
+
 		if total[dir] == 0 && b.size > 0 {
 			dirs = append(dirs, dir)
 		}
@@ -78,6 +85,7 @@ func reportCoverage(out io.Writer, s *source, blocks []block) {
 			_, _ = fmt.Fprintf(out, "never executed: %s:%d %s: %.80s\n", b.file, b.line, function, first)
 		}
 	}
+
 	for _, dir := range dirs {
 		_, _ = fmt.Fprintf(out, "%s: %d of %d statements executed, %.1f%%\n",
 			dir, executed[dir], total[dir], 100*float64(executed[dir])/float64(total[dir]))

@@ -39,7 +39,7 @@ func main() {
 	flag.Parse()
 	patterns := flag.Args()
 	if len(patterns) == 0 {
-		patterns = []string{"./raft", "./replica/...", "./kv/..."}
+		patterns = []string{"./raft", "./replica/...", "./kv/...", "./internal/kv/queue"}
 	}
 	if err := run(patterns); err != nil {
 		log.Fatal("mutate: ", err)
@@ -60,12 +60,17 @@ func run(patterns []string) error {
 		reportCoverage(os.Stdout, s, blocks)
 		return err
 	}
+
 	mutants := s.sample(*seed, *count, func(m *mutant) bool {
-		return *only == "" && !strings.Contains(equivalent, "\n"+m.id+" ") || strings.Contains(*only, m.id)
+		if *only != "" {
+			return strings.Contains(*only, m.id)
+		}
+		return !strings.Contains(equivalent, "\n"+m.id+" ")
 	})
 	if len(mutants) == 0 {
 		return errors.New("there is no such mutant: the code may have changed, or the packages are others")
 	}
+
 	log.Printf("building %d mutants", len(mutants))
 	r, err := newRunner(dir, mutants)
 	if err != nil {
@@ -108,6 +113,7 @@ func killAll(r *runner) ([]result, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var original result
 	err = cached(filepath.Join(saved, "original"), &original, func(x *result) error {
 		if *limit > 0 {
@@ -121,6 +127,7 @@ func killAll(r *runner) ([]result, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	results := make([]result, len(r.mutants))
 	var group errgroup.Group
 	group.SetLimit(max(*jobs, 1))
@@ -191,6 +198,7 @@ func printSummary(mutants []*mutant, results []result) {
 			fmt.Printf("%v: %v\n", mutants[i], r)
 		}
 	}
+
 	fmt.Printf("%d mutants: the fuzzer killed %d, the tests %d more, and %d survived\n",
 		len(results), byFuzzer, byTests, len(results)-byFuzzer-byTests)
 }

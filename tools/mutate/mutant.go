@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"go/ast"
 	"go/token"
+	"os"
 	"regexp"
 	"strings"
 )
@@ -22,6 +23,15 @@ type mutant struct {
 
 // line returns the line at which the change begins.
 func (m *mutant) line() int { return m.file.fset.Position(m.node.Pos()).Line }
+
+// layer returns the top-level folder to which m belongs. For example, internal/kv belongs to kv.
+func (m *mutant) layer() string {
+	top, _, _ := strings.Cut(strings.TrimPrefix(m.file.name, "internal/"), "/")
+	if _, err := os.Stat(top); err != nil {
+		return "internal"
+	}
+	return top
+}
 
 func (m *mutant) String() string {
 	oneLine := func(s string) string { return fmt.Sprintf("%.90s", strings.Join(strings.Fields(s), " ")) }

@@ -53,13 +53,15 @@ func newRunner(dir string, mutants []*mutant) (*runner, error) {
 		text := instrument(m.file, mutants, func(m *mutant) string { return "mutant.Is(0x" + m.id + ")" })
 		end := m.file.offset(m.file.syntax.Name.End())
 		texts[m.file.name] = text[:end] + `; import "` + module + `/internal/mutant"` + text[end:]
-		top, _, _ := strings.Cut(m.file.name, "/")
+
+		top := m.layer()
 		r.tests[top] = sync.OnceValues(func() ([]testProgram, error) {
 			building.Lock()
 			defer building.Unlock()
 			return r.buildTests(top)
 		})
 	}
+
 	replace := map[string]string{}
 	for name, text := range texts {
 		replace[name] = r.flatName(name)
@@ -88,17 +90,24 @@ type testProgram struct {
 	reached string
 }
 
-// buildTests builds the tests under a top-level folder, and runs them without a mutant. The fastest come first.
+// buildTests builds the tests in the folders top and internal/top, and runs them without a mutant. The fastest come
+// first.
 func (r *runner) buildTests(top string) (programs []testProgram, err error) {
-	list, err := goCommand("list", "-f", "{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}", "./"+top+"/...")
+	args := []string{"list", "-f", "{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}", "./" + top + "/..."}
+	if _, err := os.Stat("internal/" + top); err == nil {
+		args = append(args, "./internal/"+top+"/...")
+	}
+	list, err := goCommand(args...)
 	if err != nil {
 		return nil, err
 	}
+
 	for dir := range strings.FieldsSeq(strings.ReplaceAll(list, module+"/", "")) {
 		_, err := goCommand("test", "-c", "-vet=off", "-overlay", r.overlay, "-o", r.flatName(dir), "./"+dir)
 		if err := errors.Join(err, os.WriteFile(r.reachedFile(), nil, 0o600)); err != nil {
 			return nil, err
 		}
+
 		failure, cpu := r.runTests("", dir, 10*time.Minute)
 		if failure != "" {
 			return nil, fmt.Errorf("the tests of %s fail without a mutant: %s; fix that first", dir, failure)
@@ -133,6 +142,7 @@ func (r *runner) run(id, dir string, limit time.Duration, args ...string) (failu
 	if err != nil {
 		log.Fatal("mutate: ", err) //nolint:gocritic // this must not count as a kill, and nothing has started
 	}
+
 	for lines := bufio.NewReader(output); failure == ""; {
 		line, err := lines.ReadString('\n')
 		if reportsFailure(line) {
@@ -142,6 +152,7 @@ func (r *runner) run(id, dir string, limit time.Duration, args ...string) (failu
 			break
 		}
 	}
+
 	if err := cmd.Wait(); err != nil && failure == "" {
 		failure = err.Error()
 	}
@@ -165,10 +176,9 @@ func (r *runner) runTests(id, dir string, limit time.Duration) (failure string, 
 	return r.run(id, dir, limit, r.flatName(dir), "-test.short", "-test.failfast")
 }
 
-// test runs the tests of m's top-level folder that reach m, until one fails or takes far longer than without m.
+// test runs the tests of m's layer that reach m, until one fails or takes far longer than without m.
 func (r *runner) test(m *mutant) (failure string, err error) {
-	top, _, _ := strings.Cut(m.file.name, "/")
-	programs, err := r.tests[top]()
+	programs, err := r.tests[m.layer()]()
 	for _, p := range programs {
 		if failure == "" && strings.Contains(p.reached, m.id) {
 			failure, _ = r.runTests(m.id, p.dir, 5*p.cpu+10*time.Second)

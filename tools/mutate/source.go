@@ -50,6 +50,7 @@ func readSource(patterns []string) (*source, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	s := newSource()
 	for name := range strings.FieldsSeq(strings.ReplaceAll(list, module+"/", "")) {
 		text, err := os.ReadFile(name)
@@ -72,7 +73,6 @@ var unmutatedFile = regexp.MustCompile(`^kv/format\.go$|/kvtest/|/(describe|inva
 // sample returns up to n mutants that compile and that include accepts. The seed decides which.
 func (s *source) sample(seed uint64, n int, include func(*mutant) bool) (list []*mutant) {
 	var all []*mutant
-	rank := map[*mutant]string{}
 	for _, files := range s.packages {
 		for _, f := range files {
 			if !unmutatedFile.MatchString(f.name) {
@@ -80,10 +80,13 @@ func (s *source) sample(seed uint64, n int, include func(*mutant) bool) (list []
 			}
 		}
 	}
+
+	rank := map[*mutant]string{}
 	for _, m := range all {
 		rank[m] = fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, seed, m.id)))
 	}
 	slices.SortFunc(all, func(a, b *mutant) int { return cmp.Compare(rank[a], rank[b]) })
+
 	for _, m := range all {
 		if len(list) < n && include(m) && s.compiles(m) {
 			list = append(list, m)
@@ -99,6 +102,7 @@ func (s *source) compiles(m *mutant) bool {
 	if err != nil {
 		return false
 	}
+
 	files := []*ast.File{changed.syntax}
 	for _, f := range s.packages[path.Dir(m.file.name)] {
 		if f != m.file {
@@ -113,6 +117,7 @@ func (s *source) compiles(m *mutant) bool {
 func instrument(f *sourceFile, mutants []*mutant, condition func(*mutant) string) string {
 	mutants = slices.DeleteFunc(slices.Clone(mutants), func(m *mutant) bool { return m.file != f })
 	slices.SortStableFunc(mutants, func(a, b *mutant) int { return cmp.Compare(a.function.Pos(), b.function.Pos()) })
+
 	var b strings.Builder
 	done := 0
 	for _, m := range mutants {

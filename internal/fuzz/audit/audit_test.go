@@ -8,7 +8,6 @@ import (
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/internal/fuzz/audit"
 	"github.com/castaway-kv/castaway/internal/fuzz/generate"
-	"github.com/castaway-kv/castaway/internal/fuzz/storecase"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -16,14 +15,14 @@ import (
 )
 
 func storeCase(seed uint64) fuzz.Case {
-	return storecase.New(&generate.Profiles[len(generate.Profiles)-1], generate.NewSource(seed))
+	return generate.Store(&generate.Profiles[len(generate.Profiles)-1], generate.NewSource(seed))
 }
 
 // The cases for the store pass, and make the same runs as their scenarios.
 func TestStoreRequestsPass(t *testing.T) {
 	for seed := range uint64(60) {
 		c := storeCase(seed)
-		o, err := fuzz.Run(&c, nil)
+		o, err := fuzz.Run(&c)
 		if err != nil || o.Property != "" && o.Excuse == "" || o.Undecided {
 			t.Fatalf("seed %d: %+v, %v", seed, o, err)
 		}
@@ -31,7 +30,7 @@ func TestStoreRequestsPass(t *testing.T) {
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
-		if again, err := fuzz.Run(&parsed, nil); err != nil || again != o {
+		if again, err := fuzz.Run(&parsed); err != nil || again != o {
 			t.Fatalf("seed %d: %+v, but as a scenario %+v, %v", seed, o, again, err)
 		}
 	}

@@ -2,11 +2,11 @@ package campaign
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/internal/fuzz/generate"
-	"github.com/castaway-kv/castaway/internal/fuzz/storecase"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/internal/raftsim/bugs"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
@@ -39,7 +39,7 @@ type Campaign struct {
 	Bug   string
 	Shard Shard
 	// Core is the Raft implementation that all members run, or nil for package raft.
-	Core *fuzz.Core
+	Core *generate.Core
 	// Seed determines the sequence of runs, together with Shard.
 	Seed uint64
 	// Stop, if set, is polled during each simulated run. If Stop returns true, the run is abandoned.
@@ -51,31 +51,43 @@ type Campaign struct {
 	// cross-check.
 	CrossCheckEvery int
 
-	// Runs counts the simulated runs that have finished.
-	Runs int
-	// Simulated is the total simulated time of all finished runs.
-	Simulated unit.Time
-	// Undecided counts the runs on which the linearizability checker gave up.
-	Undecided int
-	// CrossChecks counts the runs whose linearizability verdict was double-checked with the porcupine library.
-	CrossChecks CrossChecks
+	Progress
 	// Coverage is the union of the coverage of all runs.
-	Coverage fuzz.Coverage
+	Coverage Coverage
 	Corpus   []CorpusEntry
+}
+
+// Progress holds the counters of a campaign. The JSON keys are part of the format of campaign directories.
+type Progress struct {
+	// Runs counts the simulated runs that have finished.
+	Runs int `json:"runs"`
+	// Simulated is the total simulated time of all finished runs.
+	Simulated unit.Time `json:"simulated_ns"`
+	// Undecided counts the runs on which the linearizability checker gave up.
+	Undecided int `json:"undecided"`
 	// Violations counts the failing runs by violated property. Reported counts the failing runs that were shown to
 	// the user; the caller updates Reported, and the campaign only persists it.
-	Violations, Reported map[string]int
+	Violations map[string]int `json:"broken"`
+	Reported   map[string]int `json:"told,omitempty"`
+	// CrossChecks counts the runs whose linearizability verdict was double-checked with the porcupine library.
+	CrossChecks CrossChecks `json:"cross_checks"`
 	// Counts says what has occurred in the runs, and Growth how the coverage has grown. The search uses neither.
-	Counts Counts
-	Growth []Sample
+	Counts Counts   `json:"counts,omitempty"`
+	Growth []Sample `json:"growth,omitempty"`
+}
 
-	runCoverage fuzz.Coverage
+func (p Progress) clone() Progress {
+	p.Violations = maps.Clone(p.Violations)
+	p.Reported = maps.Clone(p.Reported)
+	p.Counts = maps.Clone(p.Counts)
+	p.Growth = slices.Clone(p.Growth)
+	return p
 }
 
 // CorpusEntry is a test case that is kept for mutation because its run reached new coverage.
 type CorpusEntry struct {
 	Case     fuzz.Case
-	Coverage fuzz.Coverage
+	Coverage Coverage
 	// Saved is the serialized form of this entry, cached for Campaign.Save.
 	Saved SavedEntry
 }
@@ -86,19 +98,19 @@ const maxCorpus = 400
 // Step executes the next run, and returns a finding if it violated a property. If Stop aborted the run, the
 // error is fuzz.ErrStopped, and the next Step repeats the run.
 func (c *Campaign) Step() (*Finding, error) {
-	x, a, isSpecial := c.nextCase()
+	x, adversary, isSpecial := c.nextCase()
 	x.Bug = c.Bug
 	x.CrossCheck = c.CrossCheckEvery > 0 && c.Runs%c.CrossCheckEvery == 0
 	x.Clones = c.testsOwnCode() && c.Runs%clonesEvery == clonesEvery-1
 	x.Audit = x.Audit && isSpecial || c.testsOwnCode() && c.Runs%auditEvery == 0
 	c.Core.Apply(&x)
-	c.runCoverage = fuzz.Coverage{}
-	counts := newCounter(a)
-	options := fuzz.Options{Coverage: &c.runCoverage, Observer: counts, Stop: c.Stop, MaxSteps: fuzz.MaxSteps}
-	o, err := fuzz.RunWith(&x, options)
+
+	counts := newCounter(adversary)
+	o, err := fuzz.RunWith(&x, fuzz.Options{Observer: counts, Stop: c.Stop, MaxSteps: fuzz.MaxSteps})
 	if err != nil {
 		return nil, err
 	}
+
 	c.Runs++
 	c.Simulated += o.At
 	c.CrossChecks.count(o.Agreement)
@@ -108,10 +120,11 @@ func (c *Campaign) Step() (*Finding, error) {
 			err = c.OnUndecided(&Finding{x, o, c.Runs})
 		}
 	}
-	if !isSpecial && c.Coverage.Add(&c.runCoverage) > 0 && o.Property == "" {
-		c.addToCorpus(x)
+	if !isSpecial && c.Coverage.add(&counts.coverage) && o.Property == "" {
+		c.addToCorpus(x, &counts.coverage)
 	}
 	c.recordStatistics(counts, &x, o.At)
+
 	if o.Property == "" || o.Excuse != "" && c.Bug == "" {
 		return nil, err
 	}
@@ -138,7 +151,8 @@ func (c *Campaign) nextCase() (x fuzz.Case, adversary fuzz.Observer, isSpecial b
 	h := mix.Hash(c.Seed)
 	h.Word(uint64(c.Shard.I)<<32 | uint64(c.Shard.N))
 	h.Word(uint64(c.Runs))
-	rng := generate.NewSource(h.Sum())
+	rng := mix.NewSource(h.Sum())
+
 	switch run := c.Runs + 1; {
 	case run%64 == 0:
 		return generate.FaultFree(c.Profile, rng), nil, true
@@ -147,8 +161,9 @@ func (c *Campaign) nextCase() (x fuzz.Case, adversary fuzz.Observer, isSpecial b
 	case run%16 == 8 && c.testsOwnCode() && c.Profile.HasDisasters():
 		return generate.Disaster(c.Profile, rng), nil, true
 	case run%6 == 3 && c.testsOwnCode():
-		return storecase.New(c.Profile, rng), nil, true
+		return generate.Store(c.Profile, rng), nil, true
 	}
+
 	if len(c.Corpus) > 0 && rng("mutate", 5) == 4 {
 		parent := &c.Corpus[rng("parent", len(c.Corpus))].Case
 		other := &c.Corpus[rng("other", len(c.Corpus))].Case
@@ -158,6 +173,7 @@ func (c *Campaign) nextCase() (x fuzz.Case, adversary fuzz.Observer, isSpecial b
 			}
 		}
 	}
+
 	x = generate.Case(c.Profile, rng)
 	adversary = generate.Adversary(c.Profile, c.Core, rng, &x) // it may change x
 	return x, adversary, false
@@ -165,7 +181,7 @@ func (c *Campaign) nextCase() (x fuzz.Case, adversary fuzz.Observer, isSpecial b
 
 // addToCorpus adds x, the case that has just run, to the corpus. x is first formatted and parsed again, so that a
 // campaign that is resumed from files has an identical corpus.
-func (c *Campaign) addToCorpus(x fuzz.Case) {
+func (c *Campaign) addToCorpus(x fuzz.Case, coverage *Coverage) {
 	text, err := x.Text()
 	if err != nil {
 		return
@@ -174,11 +190,8 @@ func (c *Campaign) addToCorpus(x fuzz.Case) {
 	if err != nil {
 		return
 	}
-	c.Corpus = append(c.Corpus, CorpusEntry{
-		Case:     read,
-		Coverage: c.runCoverage,
-		Saved:    SavedEntry{read.Digest(), c.runCoverage.EncodeSparse()},
-	})
+
+	c.Corpus = append(c.Corpus, CorpusEntry{read, *coverage, SavedEntry{read.Digest(), coverage.encodeSparse()}})
 	if len(c.Corpus) > maxCorpus {
 		c.Corpus = minimizeCorpus(c.Corpus)
 	}
@@ -191,26 +204,26 @@ func minimizeCorpus(corpus []CorpusEntry) (list []CorpusEntry) {
 	slices.SortStableFunc(corpus, func(a, b CorpusEntry) int {
 		return cmp.Compare(len(a.Case.Config.Schedule), len(b.Case.Config.Schedule))
 	})
-	var all fuzz.Coverage
+
+	var all Coverage
 	for i := range corpus {
-		if all.Add(&corpus[i].Coverage) > 0 {
+		if all.add(&corpus[i].Coverage) {
 			list = append(list, corpus[i])
 		}
 	}
-	if len(list) > maxCorpus/2 {
-		list = list[:maxCorpus/2]
-	}
-	return list
+	return list[:min(len(list), maxCorpus/2)]
 }
 
 // Load runs x and adds it to the corpus if it passes and reaches new coverage.
 func (c *Campaign) Load(x fuzz.Case) error {
-	x.Bug, x.Audit = c.Bug, false
+	x.Bug = c.Bug
+	x.Audit = false
 	c.Core.Apply(&x)
-	c.runCoverage = fuzz.Coverage{}
-	o, err := fuzz.RunWith(&x, fuzz.Options{Coverage: &c.runCoverage, MaxSteps: fuzz.MaxSteps})
-	if err == nil && o.Property == "" && c.Coverage.Add(&c.runCoverage) > 0 {
-		c.addToCorpus(x)
+
+	counts := newCounter(nil)
+	o, err := fuzz.RunWith(&x, fuzz.Options{Observer: counts, MaxSteps: fuzz.MaxSteps})
+	if err == nil && o.Property == "" && c.Coverage.add(&counts.coverage) {
+		c.addToCorpus(x, &counts.coverage)
 	}
 	return err
 }

@@ -100,7 +100,7 @@ func TestAdversaryRunIsReproducible(t *testing.T) {
 			t.Fatal(err)
 		}
 		injected += len(x.Config.Schedule) - generated
-		without, err := fuzz.Run(&x, nil)
+		without, err := fuzz.Run(&x)
 		if err != nil || without != with {
 			t.Fatalf("run %d: %+v, %v\nand with the adversary %+v in\n%s", c.Runs, without, err, with, x.String())
 		}
@@ -108,7 +108,7 @@ func TestAdversaryRunIsReproducible(t *testing.T) {
 		if err != nil {
 			t.Fatalf("run %d: %v", c.Runs, err)
 		}
-		if again, err := fuzz.Run(&read, nil); err != nil || again.Hash != with.Hash {
+		if again, err := fuzz.Run(&read); err != nil || again.Hash != with.Hash {
 			t.Fatalf("run %d differs when it is read from its text: %+v, %v; want %+v", c.Runs, again, err, with)
 		}
 	}

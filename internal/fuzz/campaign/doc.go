@@ -4,6 +4,10 @@
 // case from the corpus. As in AFL, a passing run joins the corpus if it reached new coverage, so that rare behavior
 // is explored further. Every 64th run is a fault-free burst of requests.
 //
+// [Coverage] measures protocol behavior, not code. It hashes each event, and each pair of consecutive events at a
+// member, into a bitmap, much as AFL does with branches. It needs no instrumentation, and therefore also works in
+// the playground.
+//
 // Long searches must survive interruptions and spread over machines. The random source of a run is therefore
 // derived only from the seed, the [Shard] and the run's number. Shards need no coordination, and a campaign that is
 // restored from its [State] and corpus continues with exactly the runs that it would have generated anyway.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -12,54 +13,38 @@ import (
 // State is the persistent state of a campaign. A restored campaign generates the same runs as one that never
 // stopped. The JSON keys are part of the format of campaign directories.
 type State struct {
-	Profile    string         `json:"profile"`
-	Bug        string         `json:"bug,omitempty"`
-	Seed       uint64         `json:"seed"`
-	Shard      int            `json:"shard"`
-	Shards     int            `json:"shards"`
-	Runs       int            `json:"runs"`
-	Simulated  unit.Time      `json:"simulated_ns"`
-	Undecided  int            `json:"undecided"`
-	Violations map[string]int `json:"broken"`
-	Reported   map[string]int `json:"told,omitempty"`
-	Features   int            `json:"features"`
-	// CrossChecks counts the runs whose linearizability verdict was double-checked with the porcupine library.
-	CrossChecks CrossChecks `json:"cross_checks"`
+	Profile string `json:"profile"`
+	Bug     string `json:"bug,omitempty"`
+	Seed    uint64 `json:"seed"`
+	Shard   int    `json:"shard"`
+	Shards  int    `json:"shards"`
+	Progress
+	Features int `json:"features"`
 	// Corpus lists the corpus entries. Their order must be preserved, because later runs pick the cases to mutate by
 	// index.
 	Corpus []SavedEntry `json:"corpus"`
-	// Coverage is the union of all runs' coverage, as encoded by fuzz.Coverage.EncodeBitmap.
+	// Coverage is the union of all runs' coverage, as encoded by Coverage.encodeBitmap.
 	Coverage string `json:"coverage"`
-	// Counts and Growth are those of Campaign.
-	Counts Counts   `json:"counts,omitempty"`
-	Growth []Sample `json:"growth,omitempty"`
 }
 
 // SavedEntry is the serialized form of a CorpusEntry. The case itself is stored separately, under its digest.
 type SavedEntry struct {
 	Digest string `json:"digest"`
-	// Coverage is the run's coverage, as encoded by fuzz.Coverage.EncodeSparse.
+	// Coverage is the run's coverage, as encoded by Coverage.encodeSparse.
 	Coverage string `json:"shown"`
 }
 
 // Save returns a serializable copy of the campaign's progress, from which Restore can resume.
 func (c *Campaign) Save() State {
 	s := State{
-		Profile:     c.Profile.Name,
-		Bug:         c.Bug,
-		Seed:        c.Seed,
-		Shard:       c.Shard.I,
-		Shards:      c.Shard.N,
-		Runs:        c.Runs,
-		Simulated:   c.Simulated,
-		Undecided:   c.Undecided,
-		Violations:  maps.Clone(c.Violations),
-		Reported:    maps.Clone(c.Reported),
-		Features:    c.Coverage.Size(),
-		Coverage:    c.Coverage.EncodeBitmap(),
-		CrossChecks: c.CrossChecks,
-		Counts:      maps.Clone(c.Counts),
-		Growth:      slices.Clone(c.Growth),
+		Profile:  c.Profile.Name,
+		Bug:      c.Bug,
+		Seed:     c.Seed,
+		Shard:    c.Shard.I,
+		Shards:   c.Shard.N,
+		Progress: c.clone(),
+		Features: c.Coverage.Size(),
+		Coverage: c.Coverage.encodeBitmap(),
 	}
 	for i := range c.Corpus {
 		s.Corpus = append(s.Corpus, c.Corpus[i].Saved)
@@ -82,24 +67,26 @@ func (s *State) Validate() error {
 	if slices.ContainsFunc(s.Growth, func(x Sample) bool { return x.Runs < 1 || x.Runs > s.Runs }) {
 		return fmt.Errorf("fuzz: a sample of the coverage is not from one of the %d runs", s.Runs)
 	}
+
 	for _, run := range s.Corpus {
-		if err := new(fuzz.Coverage).DecodeSparse(run.Coverage); err != nil {
+		if err := new(Coverage).decodeSparse(run.Coverage); err != nil {
 			return err
 		}
-		if !fuzz.IsDigest(run.Digest) {
+		if len(run.Digest) != 16 || strings.Trim(run.Digest, "0123456789abcdef") != "" { // it becomes a file name
 			return fmt.Errorf("fuzz: invalid digest %q in the corpus", run.Digest)
 		}
 	}
-	return new(fuzz.Coverage).DecodeBitmap(s.Coverage)
+	return new(Coverage).decodeBitmap(s.Coverage)
 }
 
 // Restore continues the campaign from the saved state s. It calls readCase to load each corpus entry by its digest. If
 // readCase returns nil, that entry is skipped.
 func (c *Campaign) Restore(s *State, readCase func(digest string) (*fuzz.Case, error)) error {
-	var seen fuzz.Coverage
-	if err := seen.DecodeBitmap(s.Coverage); err != nil {
+	var seen Coverage
+	if err := seen.decodeBitmap(s.Coverage); err != nil {
 		return err
 	}
+
 	corpus := make([]CorpusEntry, 0, len(s.Corpus))
 	for _, run := range s.Corpus {
 		x, err := readCase(run.Digest)
@@ -110,17 +97,15 @@ func (c *Campaign) Restore(s *State, readCase func(digest string) (*fuzz.Case, e
 			continue
 		}
 		k := CorpusEntry{Case: *x, Saved: run}
-		if err := k.Coverage.DecodeSparse(run.Coverage); err != nil {
+		if err := k.Coverage.decodeSparse(run.Coverage); err != nil {
 			return err
 		}
 		corpus = append(corpus, k)
 	}
-	c.Corpus, c.Coverage = corpus, fuzz.Coverage{}
-	c.Coverage.Add(&seen)
-	c.CrossChecks = s.CrossChecks
-	c.Runs, c.Simulated, c.Undecided = s.Runs, s.Simulated, s.Undecided
-	c.Violations, c.Reported = maps.Clone(s.Violations), maps.Clone(s.Reported)
-	c.Counts, c.Growth = maps.Clone(s.Counts), slices.Clone(s.Growth)
+
+	c.Corpus = corpus
+	c.Coverage = seen
+	c.Progress = s.clone()
 	return nil
 }
 
@@ -138,24 +123,27 @@ type Total struct {
 	Counts Counts   `json:"-"`
 	Shards []*State `json:"-"`
 
-	coverage fuzz.Coverage
+	coverage Coverage
 }
 
 // Add merges the counters and coverage of s into t. It returns an error if the coverage can't be decoded.
 func (t *Total) Add(s *State) error {
-	var seen fuzz.Coverage
-	if err := seen.DecodeBitmap(s.Coverage); err != nil {
+	var seen Coverage
+	if err := seen.decodeBitmap(s.Coverage); err != nil {
 		return err
 	}
+
 	t.Campaigns++
 	t.Runs += s.Runs
 	t.Simulated += int64(s.Simulated / unit.Second)
 	t.Undecided += s.Undecided
 	t.CrossChecks.add(s.CrossChecks)
-	t.coverage.Add(&seen)
+	t.coverage.add(&seen)
 	t.Features = t.coverage.Size()
+
 	if t.Violations == nil {
-		t.Violations, t.Counts = map[string]int{}, Counts{}
+		t.Violations = map[string]int{}
+		t.Counts = Counts{}
 	}
 	t.Shards = append(t.Shards, s)
 	for _, key := range slices.Sorted(maps.Keys(s.Counts)) {

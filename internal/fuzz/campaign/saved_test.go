@@ -80,7 +80,7 @@ func saveAndRestore(t *testing.T, from, like *Campaign) *Campaign {
 		t.Fatal(err)
 	}
 	for i := range c.Corpus {
-		if c.Corpus[i].Coverage.EncodeBitmap() != from.Corpus[i].Coverage.EncodeBitmap() {
+		if c.Corpus[i].Coverage.encodeBitmap() != from.Corpus[i].Coverage.encodeBitmap() {
 			t.Errorf("run %d of the corpus has other features", i)
 		}
 	}

@@ -51,7 +51,9 @@ const maxCounts = 1000
 
 // add increases the count of key by n.
 func (c Counts) add(key string, n Count) {
-	if old, ok := c[key]; n.Times > 0 && (ok || len(c) < maxCounts || !strings.HasPrefix(key, Refusals.key(""))) {
+	old, isKnown := c[key]
+	hasRoom := isKnown || len(c) < maxCounts || !strings.HasPrefix(key, Refusals.key(""))
+	if n.Times > 0 && hasRoom {
 		c[key] = Count{old.Runs + n.Runs, old.Times + n.Times}
 	}
 }
@@ -71,6 +73,7 @@ func (c Counts) Rows(t Topic) (rows []Row) {
 			labels[name] = name
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(labels)) {
 		rows = append(rows, Row{labels[name], c[t.key(name)]})
 	}
@@ -118,10 +121,11 @@ func formatTypeName(name string) string {
 	return b.String()
 }
 
-// counter counts the events of one run, and passes them on to another observer, if there is one. Frequent events only
-// increment an element of an array.
+// counter records the events of one run and their coverage, and passes them on to another observer, if there is one.
+// Frequent events only increment an element of an array.
 type counter struct {
 	next                       fuzz.Observer
+	coverage                   Coverage
 	kinds, causes, messages    [256]int64
 	done, notSkipped, refusals map[string]int64
 }
@@ -141,6 +145,7 @@ func (c *counter) Attach(w *raftsim.World) {
 
 // Observe implements fuzz.Observer.
 func (c *counter) Observe(e *trace.Event) {
+	c.coverage.observe(e)
 	c.kinds[e.Kind]++
 	c.causes[e.Cause]++
 	switch e.Kind {
@@ -154,6 +159,7 @@ func (c *counter) Observe(e *trace.Event) {
 		c.refusals[e.Err.Error()]++
 	default:
 	}
+
 	if c.next != nil {
 		c.next.Observe(e)
 	}
@@ -170,6 +176,7 @@ func (c *counter) addTo(total Counts, schedule []action.Scheduled, end unit.Time
 	for _, name := range slices.Sorted(maps.Keys(c.notSkipped)) {
 		c.done[name] = max(c.done[name], c.notSkipped[name])
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(c.done)) {
 		total.add(Actions.key(name), Count{1, c.done[name]})
 	}

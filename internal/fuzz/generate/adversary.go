@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -18,7 +19,7 @@ type adversary struct {
 	rng Source
 	w   *raftsim.World
 	// core is the Raft implementation under test, or nil for package raft.
-	core *fuzz.Core
+	core *Core
 	// faultsEnd is the simulated time at which fault injection stops, so that the cluster can recover.
 	faultsEnd unit.Time
 	sequences []sequence
@@ -53,10 +54,11 @@ const expiryCheckInterval = 20 * ms
 //
 // If newCase is not nil, it must be a result of Case. Adversary may then remove the faults of newCase and change its
 // cluster to suit the attack. The observer keeps using rng during the run.
-func Adversary(p *Profile, core *fuzz.Core, rng Source, newCase *fuzz.Case) fuzz.Observer {
+func Adversary(p *Profile, core *Core, rng Source, newCase *fuzz.Case) fuzz.Observer {
 	if rng("adversary", 6) == 0 {
 		return nil
 	}
+
 	var setup *fuzz.Case
 	if newCase != nil && rng("alone", 4) > 0 {
 		setup = newCase
@@ -68,17 +70,16 @@ func Adversary(p *Profile, core *fuzz.Core, rng Source, newCase *fuzz.Case) fuzz
 // Attach implements fuzz.Observer. It reads the members and the end of the fault phase from the configuration of w.
 func (a *adversary) Attach(w *raftsim.World) {
 	c := w.Config()
-	a.w, a.newest, a.initialMembers, a.canRemove = w, raft.ID(c.Members), raft.ID(c.Members), c.Options.Stickiness
+	a.w = w
+	a.initialMembers = raft.ID(c.Members)
+	a.newest = raft.ID(newestMember(&c))
+	a.canRemove = c.Options.Stickiness
 	for _, s := range c.Schedule {
-		switch x := s.Action.(type) {
-		case action.Settle:
+		if _, ok := s.Action.(action.Settle); ok {
 			a.faultsEnd = s.At
-		case action.Reconfigure:
-			for _, t := range x.NewMembers() {
-				a.newest = max(a.newest, raft.ID(t))
-			}
 		}
 	}
+
 	for i := range a.sequences {
 		a.addWaiters(&a.sequences[i], 1)
 	}
@@ -117,9 +118,12 @@ func (a *adversary) Observe(e *trace.Event) {
 func (a *adversary) restartExpired() {
 	for i := range a.sequences {
 		s := &a.sequences[i]
-		if s.timeout > 0 && s.next > 0 && s.next < len(s.steps) && a.lastExpiryCheck > s.lastStepAt+s.timeout {
+		isUnfinished := s.next > 0 && s.next < len(s.steps)
+		if isUnfinished && s.timeout > 0 && a.lastExpiryCheck > s.lastStepAt+s.timeout {
 			a.addWaiters(s, -1)
-			s.next, s.skipped, s.bindings.held = 0, 0, nil
+			s.next = 0
+			s.skipped = 0
+			s.bindings.held = nil
 			a.addWaiters(s, 1)
 		}
 	}
@@ -131,6 +135,7 @@ func (a *adversary) advance(s *sequence, e *trace.Event) {
 	if s.next == len(s.steps) {
 		return
 	}
+
 	step := &s.steps[s.next]
 	if x := step.whileWaiting; x != nil {
 		if _, _, ok := a.matches(x, s, e); ok {
@@ -138,6 +143,7 @@ func (a *adversary) advance(s *sequence, e *trace.Event) {
 			a.inject(x, s, e)
 		}
 	}
+
 	member, peer, ok := a.matches(step, s, e)
 	if !ok {
 		return
@@ -146,12 +152,18 @@ func (a *adversary) advance(s *sequence, e *trace.Event) {
 		s.skipped++
 		return
 	}
+
 	a.addWaiters(s, -1)
 	s.bindings.bind(member, peer, s.next == 0)
-	s.bindings.message, s.bindings.client, s.bindings.term = e.N, e.Client, e.Term
+	s.bindings.message = e.N
+	s.bindings.client = e.Client
+	s.bindings.term = e.Term
 	a.inject(step, s, e)
-	s.skipped, s.lastStepAt = 0, e.Time
-	if s.next++; s.next == len(s.steps) && s.repeats > 0 {
+
+	s.skipped = 0
+	s.lastStepAt = e.Time
+	s.next++
+	if s.next == len(s.steps) && s.repeats > 0 {
 		s.repeats--
 		s.next = 0
 	}
@@ -171,16 +183,8 @@ func (a *adversary) matches(step *step, s *sequence, e *trace.Event) (member, pe
 // inject schedules the faults of step at a random delay after e, the event that fired the step.
 func (a *adversary) inject(step *step, s *sequence, e *trace.Event) {
 	at := e.Time + 1 + a.randomDuration(step.maxDelay)
-	for _, do := range step.do {
-		do(a, &s.bindings, at)
-	}
-}
-
-// schedule adds act to the run's schedule at time t. It does nothing if the fault phase is over by then, the schedule
-// is full, or the Raft implementation does not tolerate act.
-func (a *adversary) schedule(t unit.Time, act action.Action) {
-	if t < a.faultsEnd && len(a.w.Config().Schedule) < maxFaults && a.core.Allows(act) {
-		_ = a.w.Schedule(action.Scheduled{At: max(t, a.w.Now()+1), Action: act}) // invalid actions are skipped
+	if step.do != nil {
+		step.do(injector{a, &s.bindings, at})
 	}
 }
 
@@ -203,7 +207,7 @@ func (a *adversary) pickMember(list []raft.ID) raft.ID {
 	if len(list) == 0 {
 		return 0
 	}
-	return list[a.rng("who", len(list))]
+	return mix.Pick(a.rng, "who", list...)
 }
 
 // shuffled shuffles a list in place and returns it.

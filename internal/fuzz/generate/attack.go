@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/raftsim"
 )
 
 // attack is a pattern of faults that has exposed bugs in many consensus implementations.
@@ -11,7 +12,7 @@ type attack struct {
 	// requires is the fault type or option that a fuzzing profile must enable for this fault pattern to be chosen.
 	requires feature
 	// setup, if not nil, adjusts the cluster settings in c so that this fault pattern is more likely to expose a bug.
-	setup     func(rng Source, c *fuzz.Case)
+	setup     func(rng Source, c *raftsim.Config)
 	sequences func(rng Source) []sequence
 }
 
@@ -58,16 +59,16 @@ func attackSequences(p *Profile, rng Source, newCase *fuzz.Case) (list []sequenc
 		if !slices.Contains(p.features, m.requires) {
 			continue
 		}
-		if i == 0 && newCase != nil && m.setup != nil && rng("setup", 8) > 0 {
-			m.setup(rng, newCase)
+		canSetUp := i == 0 && newCase != nil && m.setup != nil
+		if canSetUp && rng("setup", 8) > 0 {
+			m.setup(rng, &newCase.Config)
+			newCase.Length = lastAction(&newCase.Config).At + settleLimit
 		}
 		list = append(list, m.sequences(rng)...)
 	}
+
 	if list == nil || rng.OneInThree("random sequences") {
 		list = append(list, randomSequences(p, rng)...)
 	}
 	return list
 }
-
-// oneSequence returns a slice that contains only s.
-func oneSequence(s sequence) []sequence { return []sequence{s} }

@@ -1,104 +1,98 @@
 package generate
 
-import "github.com/castaway-kv/castaway/raftsim/unit"
+import (
+	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
 
 // staleReads returns fault sequences that depose a leader, and then send reads to the deposed leader and to other
 // members.
 func staleReads(rng Source) []sequence {
-	return oneSequence(sequence{repeats: 3, steps: []step{
-		{when: []trigger{isElected, isElected, completesRequest}[rng("when", 3)], maxDelay: 100 * ms, do: []injection{
-			[]injection{isolate(leader), pause(leader, longDelay), partition(leader)}[rng("partition", 3)],
-			afterUpTo(100*ms, forceTimeout(other)),
-			afterUpTo(200*ms, forceTimeout(other)),
-		}},
-		{when: isElected, member: otherMember, maxDelay: 3 * ms, do: []injection{
+	return []sequence{{repeats: 3, steps: []step{
+		{when: mix.Pick(rng, "when", isElected, isElected, completesRequest), maxDelay: 100 * ms, do: together(
+			mix.Pick(rng, "partition", isolate(leader), pause(leader, longDelay), partition(leader)),
+			repeated(forceTimeout(other), 100*ms, 200*ms),
+		)},
+		{when: isElected, member: otherMember, maxDelay: 3 * ms, do: together(
 			maybe(writeAt(self)),
 			readAt(self),
-			afterUpTo(10*ms, readAt(first)),
-			afterUpTo(20*ms, readAt(first)),
-			afterUpTo(40*ms, readAt(first)),
+			repeated(readAt(first), 10*ms, 20*ms, 40*ms),
 			maybe(readAt(other)),
 			afterUpTo(longDelay, healAll),
-		}},
-	}})
+		)},
+	}}}
 }
 
 // staleLeases returns fault sequences that slow down a leader's clock, elect a new leader, and then read from the old
 // leader, which may still trust its lease.
 func staleLeases(rng Source) []sequence {
-	return oneSequence(sequence{repeats: 3, timeout: 2 * unit.Second, steps: []step{
-		{when: isElected, maxDelay: 100 * ms, do: []injection{
+	return []sequence{{repeats: 3, timeout: 2 * unit.Second, steps: []step{
+		{when: isElected, maxDelay: 100 * ms, do: together(
 			writeAt(self), slowClock(self), maybe(fastClock(other)), maybe(fastClock(other)),
-			afterUpTo(50*ms, []injection{
+			afterUpTo(50*ms, mix.Pick(rng, "partition",
 				isolate(self),
 				isolate(self),
 				transferTo(anyOther),
 				partition(self),
-			}[rng("partition", 4)]),
+			)),
 			afterElectionTimeout(forceTimeout(other)),
 			afterElectionTimeout(forceTimeout(other)),
 			afterElectionTimeout(forceTimeout(other)),
 			afterElectionTimeout(forceTimeout(other)),
-		}},
-		{when: isElected, member: otherMember, do: []injection{
+		)},
+		{when: isElected, member: otherMember, do: together(
 			writeAt(self),
-			afterUpTo(30*ms, readAt(first)),
-			afterUpTo(60*ms, readAt(first)),
-			afterUpTo(100*ms, readAt(first)),
+			repeated(readAt(first), 30*ms, 60*ms, 100*ms),
 			afterUpTo(longDelay, healAll),
-		}},
-	}})
+		)},
+	}}}
 }
 
 // interruptedTransfers returns fault sequences that start a leadership transfer, inject a fault when TimeoutNow is
 // sent or received, and then read from the old leader.
 func interruptedTransfers(rng Source) []sequence {
-	list := oneSequence(sequence{repeats: 5, steps: []step{
+	list := []sequence{{repeats: 5, steps: []step{
 		{
-			when:     []trigger{isElected, appliesEntry, sendsEntries}[rng("when", 3)],
+			when:     mix.Pick(rng, "when", isElected, appliesEntry, sendsEntries),
 			skip:     rng("skip", 20),
 			maxDelay: 50 * ms,
-			do: []injection{
-				transferTo(anyOther),
-			},
+			do:       transferTo(anyOther),
 		},
-	}})
+	}}}
+
 	if rng.CoinFlip("received") {
 		return append(list, sequence{repeats: 5, timeout: 700 * ms, steps: []step{
-			{when: receivesTimeoutNow, do: []injection{isolate(peer), afterUpTo(longDelay, healAll)}},
-			{when: isElected, member: sameMember, do: []injection{
+			{when: receivesTimeoutNow, do: together(isolate(peer), afterUpTo(longDelay, healAll))},
+			{when: isElected, member: sameMember, do: together(
 				writeAt(self),
 				afterUpTo(30*ms, writeAt(self)),
-				afterUpTo(40*ms, readAt(firstPeer)),
-				afterUpTo(80*ms, readAt(firstPeer)),
-				afterUpTo(160*ms, readAt(firstPeer)),
-			}},
+				repeated(readAt(firstPeer), 40*ms, 80*ms, 160*ms),
+			)},
 		}})
 	}
 	return append(list, sequence{repeats: 5, steps: []step{
-		{when: sendsTimeoutNow, maxDelay: 6 * ms, do: []injection{
-			[]injection{
+		{when: sendsTimeoutNow, maxDelay: 6 * ms, do: together(
+			mix.Pick(rng, "injection",
 				isolate(self),
 				partition(self),
 				crash(self, 20*ms),
 				crash(peer, 20*ms),
 				pause(self, 100*ms),
 				holdMessage,
-			}[rng("injection", 6)],
+			),
 			maybe(writeAt(peer)),
 			maybe(afterUpTo(30*ms, writeAt(peer))),
-			afterUpTo(30*ms, readAt(self)),
-			afterUpTo(60*ms, readAt(self)),
+			repeated(readAt(self), 30*ms, 60*ms),
 			afterUpTo(longDelay, healAll),
 			afterUpTo(longDelay, releaseHeld),
-		}},
+		)},
 	}})
 }
 
 // pausedLockHolders returns fault sequences that pause a client soon after it acquires a lock, so that its lease may
 // expire.
 func pausedLockHolders(rng Source) []sequence {
-	return oneSequence(sequence{repeats: 3, steps: []step{
-		{when: claimsLock, skip: rng("skip", 6), maxDelay: 200 * ms, do: []injection{pauseClient(3 * unit.Second)}},
-	}})
+	return []sequence{{repeats: 3, steps: []step{
+		{when: claimsLock, skip: rng("skip", 6), maxDelay: 200 * ms, do: pauseClient(3 * unit.Second)},
+	}}}
 }

@@ -1,10 +1,10 @@
 package generate
 
 import (
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/trace"
-	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // crashPoints returns fault sequences that stop a member between two disk operations while it truncates its log, saves
@@ -13,10 +13,10 @@ import (
 // The operations of one step only change the page cache, of which a crash keeps any part. So crashes right after steps
 // reach every state between two operations.
 func crashPoints(rng Source) []sequence {
-	begins := []trigger{
+	begins := mix.Pick(rng, "procedure",
 		truncatesLog(), truncatesLog(), receivesSnapshot, installsSnapshot, installsSnapshot, savesSnapshot,
 		memberStarts,
-	}[rng("procedure", 7)]
+	)
 	steps := stopAfter(rng, step{when: begins, skip: rng("skip", 3)})
 	for range rng("crashes in recovery", 3) {
 		steps = append(steps, stopAfter(rng, step{when: memberStarts, member: sameMember})...)
@@ -29,13 +29,13 @@ func crashPoints(rng Source) []sequence {
 func stopAfter(rng Source, begin step) []step {
 	steps := []step{begin}
 	if operations := rng("disk operations", 4); operations > 0 {
-		when := []trigger{writesDisk, syncsDisk}[rng("operation", 2)]
+		when := mix.Pick(rng, "operation", writesDisk, syncsDisk)
 		steps = append(steps, step{when: when, member: sameMember, skip: operations - 1})
 	}
-	steps[len(steps)-1].do = []injection{[]injection{
+	steps[len(steps)-1].do = mix.Pick(rng, "stop",
 		crashMidWrite(self), crashMidWrite(self), crash(self, 20*ms), kill(self, 0),
 		failSync(self, 50*ms), fillDisk(self), damageDisk(self, 0),
-	}[rng("stop", 7)]}
+	)
 	return steps
 }
 
@@ -48,6 +48,7 @@ func truncatesLog() trigger {
 		if r == nil {
 			return 0, 0, false
 		}
+
 		before := last[e.Member]
 		last[e.Member] = r.Node().Last()
 		entry, exists := a.w.Entry(e.Member, before.Index)
@@ -58,10 +59,10 @@ func truncatesLog() trigger {
 // fillDisk returns an injection that leaves member x room for only a part of its next writes. Soon afterwards, the
 // disk is repaired and x restarts.
 func fillDisk(x memberSelector) injection {
-	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
-		a.schedule(at, action.FillDisk{Member: id, Bytes: int64(a.rng("bytes", 300))})
-		at += ms + a.randomDuration(200*ms)
-		a.schedule(at, action.RepairDisk{Member: id})
-		a.schedule(at, action.Restart{Member: id})
+	return onMember(x, func(in injector, id action.Target) {
+		in.schedule(action.FillDisk{Member: id, Bytes: int64(in.rng("bytes", 300))})
+		in = in.soon(200 * ms)
+		in.schedule(action.RepairDisk{Member: id})
+		in.schedule(action.Restart{Member: id})
 	})
 }

@@ -1,10 +1,10 @@
 package generate
 
-import "github.com/castaway-kv/castaway/raftsim/unit"
+import "github.com/castaway-kv/castaway/internal/mix"
 
 // randomMembershipChange returns a randomly chosen injection that adds, removes or replaces members.
 func randomMembershipChange(rng Source) injection {
-	return []injection{
+	return mix.Pick(rng, "change",
 		addMembers,
 		addTwoMembers,
 		addTwoMembers,
@@ -13,40 +13,40 @@ func randomMembershipChange(rng Source) injection {
 		removeMember(previous),
 		replaceMember(anyOther),
 		removeMember(first),
-	}[rng("change", 8)]
+	)
 }
 
 // partitionedChanges returns fault sequences that partition the cluster in the middle of a membership change.
 func partitionedChanges(rng Source) []sequence {
-	when := []trigger{sendsConfig, sendsConfig, receivesConfig, commitsConfig}[rng("when", 4)]
-	split := []injection{partition(self), partitionFromSome(self), isolate(self), partition(peer)}[rng("partition", 4)]
+	when := mix.Pick(rng, "when", sendsConfig, sendsConfig, receivesConfig, commitsConfig)
+	split := mix.Pick(rng, "partition", partition(self), partitionFromSome(self), isolate(self), partition(peer))
 	return []sequence{
-		{repeats: 2, steps: []step{{when: isElected, maxDelay: 50 * ms, do: []injection{randomMembershipChange(rng)}}}},
+		{repeats: 2, steps: []step{{when: isElected, maxDelay: 50 * ms, do: randomMembershipChange(rng)}}},
 		{repeats: 2, steps: []step{
-			{when: when, skip: rng("skip", 4), maxDelay: 4 * ms, do: []injection{
+			{when: when, skip: rng("skip", 4), maxDelay: 4 * ms, do: together(
 				split,
 				afterUpTo(30*ms, forceTimeout(other)),
 				maybe(afterUpTo(30*ms, forceTimeout(other))),
-			}},
-			{when: isElected, member: otherMember, maxDelay: 5 * ms, do: []injection{
+			)},
+			{when: isElected, member: otherMember, maxDelay: 5 * ms, do: together(
 				maybe(partitionFromSome(self)),
 				maybe(randomMembershipChange(rng)),
 				maybe(crash(previous, 20*ms)),
-			}},
+			)},
 			{
-				when:     []trigger{commitsConfig, appliesEntry, acceptsEntries, receivesConfig}[rng("then", 4)],
+				when:     mix.Pick(rng, "then", commitsConfig, appliesEntry, acceptsEntries, receivesConfig),
 				maxDelay: 100 * ms,
-				do: []injection{
-					[]injection{
+				do: together(
+					mix.Pick(rng, "heal",
 						healAll,
 						partition(first),
 						together(healAll, isolate(self)),
-						together(healAll, blockLinkRandomly(self, first)),
-					}[rng("heal", 4)],
+						together(healAll, blockLink(self, first, oneOrBothWays)),
+					),
 					afterUpTo(20*ms, forceTimeout(first)),
 					maybe(afterUpTo(50*ms, forceTimeout(first))),
 					maybe(crash(first, 10*ms)),
-				},
+				),
 			},
 		}},
 	}
@@ -56,23 +56,23 @@ func partitionedChanges(rng Source) []sequence {
 // that few members receive, leader B starts a different change, and A then campaigns among the members that B can't
 // reach.
 func conflictingChanges(rng Source) []sequence {
-	change := []injection{
+	change := mix.Pick(rng, "change",
 		addUnreachable,
 		addUnreachable,
 		addUnreachable,
 		addTwoMembers,
 		addMembers,
 		removeMember(initialMember),
-	}[rng("change", 6)]
+	)
 	return []sequence{
-		{steps: []step{{when: isElected, maxDelay: 50 * ms, do: []injection{change}}}},
+		{steps: []step{{when: isElected, maxDelay: 50 * ms, do: change}}},
 		{repeats: rng("repeats", 2), timeout: 700 * ms, steps: []step{
 			partialChangeStep(rng),
-			{when: isElected, member: otherMember, do: []injection{
+			{when: isElected, member: otherMember, do: together(
 				removeWithNewest(first),
 				afterUpTo(150*ms, partitionInHalves(self)),
 				campaignAgain,
-			}},
+			)},
 		}},
 	}
 }
@@ -81,61 +81,46 @@ func conflictingChanges(rng Source) []sequence {
 // members receive. A then follows a new leader B, and is partitioned from B while B makes a different change.
 func revertedChanges(rng Source) []sequence {
 	begins := partialChangeStep(rng)
-	others := begins.do[1:]
-	begins.do = []injection{blockSendsToInitial(self)}
+	begins.do = blockSendsToInitial(self)
 	return []sequence{
-		{steps: []step{{when: isElected, maxDelay: 50 * ms, do: []injection{
+		{steps: []step{{when: isElected, maxDelay: 50 * ms, do: together(
 			addUnreachable,
 			slowDisk(self, longDelay),
-			afterUpTo(longDelay, writeAt(self)),
-			afterUpTo(longDelay, writeAt(self)),
-			afterUpTo(longDelay, writeAt(self)),
-			afterUpTo(longDelay, writeAt(self)),
-		}}}},
+			repeated(writeAt(self), longDelay, longDelay, longDelay, longDelay),
+		)}}},
 		{timeout: 700 * ms, steps: []step{
 			begins,
-			{when: savesSnapshot, member: sameMember, do: others},
-			{when: isElected, member: otherMember, do: []injection{
+			{when: savesSnapshot, member: sameMember, do: electInitialMember},
+			{when: isElected, member: otherMember, do: together(
 				removeWithNewest(first),
 				healAll,
-				blockLink(self, firstPeer),
-			}},
-			{when: sendsConfig, member: sameMember, do: []injection{
+				blockLink(self, firstPeer, bothWays),
+			)},
+			{when: sendsConfig, member: sameMember, do: together(
 				partitionInHalves(self),
 				crash(first, 5*ms),
 				campaignAgain,
-			}},
+			)},
 		}},
 	}
 }
 
-// campaignAgain schedules four election timeouts, within 900 ms, at member b.first. Fault sequences use it to make a
-// deposed leader run for election again.
-func campaignAgain(a *adversary, b *bindings, at unit.Time) {
-	do := together(
-		maybe(crash(first, 5*ms)),
-		afterUpTo(100*ms, forceTimeout(first)),
-		afterUpTo(300*ms, forceTimeout(first)),
-		afterUpTo(600*ms, forceTimeout(first)),
-		afterUpTo(900*ms, forceTimeout(first)),
-	)
-	do(a, b, at)
-}
+// campaignAgain makes a deposed leader, the member of the sequence's first step, run for election again.
+var campaignAgain = together(maybe(crash(first, 5*ms)), repeated(forceTimeout(first), 100*ms, 300*ms, 600*ms, 900*ms))
+
+// electInitialMember makes some of the initial members run for election.
+var electInitialMember = repeated(forceTimeout(initialMember), 20*ms, 100*ms, 300*ms)
 
 // partialChangeStep returns a step that partitions a leader as it sends a membership change, so that few members
 // (usually only the new members) receive the change, and then forces an election.
 func partialChangeStep(rng Source) step {
-	m := step{when: sendsNewVoter, do: []injection{
-		partitionFromInitial(self),
-		afterUpTo(20*ms, forceTimeout(initialMember)),
-		afterUpTo(100*ms, forceTimeout(initialMember)),
-		afterUpTo(300*ms, forceTimeout(initialMember)),
-	}}
-	if rng("otherwise", 4) == 3 {
-		m.when, m.skip, m.maxDelay = sendsConfig, rng("skip", 15), 2*ms
-		m.do[0] = []injection{isolate(self), partitionFromInitial(self), partition(self)}[rng("partition", 3)]
+	if rng("otherwise", 4) < 3 {
+		return step{when: sendsNewVoter, do: together(partitionFromInitial(self), electInitialMember)}
 	}
-	return m
+	return step{when: sendsConfig, skip: rng("skip", 15), maxDelay: 2 * ms, do: together(
+		mix.Pick(rng, "partition", isolate(self), partitionFromInitial(self), partition(self)),
+		electInitialMember,
+	)}
 }
 
 // lateChanges returns fault sequences that change the membership repeatedly, so that a change may still be in progress
@@ -150,18 +135,18 @@ func lateChanges(rng Source) []sequence {
 		addMembers,
 		addTwoMembers,
 	}
-	return oneSequence(sequence{repeats: 3, steps: []step{
+	return []sequence{{repeats: 3, steps: []step{
 		{
-			when:     []trigger{isElected, commitsConfig, appliesEntry}[rng("when", 3)],
+			when:     mix.Pick(rng, "when", isElected, commitsConfig, appliesEntry),
 			skip:     rng("skip", 10),
 			maxDelay: longDelay,
-			do: []injection{
-				list[rng("change", len(list))],
+			do: together(
+				mix.Pick(rng, "change", list...),
 				maybe(afterUpTo(20*ms, partitionFromSome(leader))),
 				afterUpTo(longDelay, healAll),
-			},
+			),
 		},
-	}})
+	}}}
 }
 
 // unreplicatedChanges returns fault sequences that crash a leader whose latest membership change no other member has
@@ -169,23 +154,21 @@ func lateChanges(rng Source) []sequence {
 func unreplicatedChanges(rng Source) []sequence {
 	return []sequence{
 		{repeats: 3, steps: []step{{
-			when:     []trigger{isElected, commitsConfig}[rng("when", 2)],
+			when:     mix.Pick(rng, "when", isElected, commitsConfig),
 			maxDelay: 100 * ms,
-			do: []injection{
-				[]injection{
-					addMembers,
-					addMembers,
-					addTwoMembers,
-					removeMember(anyOther),
-					replaceMember(anyOther),
-				}[rng("change", 5)],
-			},
+			do: mix.Pick(rng, "change",
+				addMembers,
+				addMembers,
+				addTwoMembers,
+				removeMember(anyOther),
+				replaceMember(anyOther),
+			),
 		}}},
-		{repeats: 2, steps: []step{{when: sendsConfig, skip: rng("skip", 8), maxDelay: ms, do: []injection{
+		{repeats: 2, steps: []step{{when: sendsConfig, skip: rng("skip", 8), maxDelay: ms, do: together(
 			isolate(self),
 			afterUpTo(30*ms, crash(self, 20*ms)),
 			afterUpTo(100*ms, healAll),
 			maybe(afterUpTo(100*ms, forceTimeout(self))),
-		}}}},
+		)}}},
 	}
 }

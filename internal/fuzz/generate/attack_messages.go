@@ -1,20 +1,24 @@
 package generate
 
-import "github.com/castaway-kv/castaway/raftsim/unit"
+import (
+	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
 
 // delayedMessages returns fault sequences that delay, duplicate or drop Raft messages of one or two random kinds.
 func delayedMessages(rng Source) []sequence {
-	by := []unit.Time{10 * ms, 50 * ms, longDelay}[rng("by", 3)]
-	edit := []injection{
+	by := mix.Pick(rng, "by", 10*ms, 50*ms, longDelay)
+	edit := mix.Pick(rng, "edit",
 		delayMessage(by),
 		duplicateMessage(by),
 		together(duplicateMessage(by), delayMessage(by/2)),
 		dropMessage,
-	}[rng("edit", 4)]
+	)
+
 	var list []sequence
 	for range 1 + rng("kinds", 2) {
 		list = append(list, sequence{repeats: 40, steps: []step{
-			{when: messageTriggers[rng("kind", len(messageTriggers))], skip: rng("skip", 4), do: []injection{edit}},
+			{when: mix.Pick(rng, "kind", messageTriggers...), skip: rng("skip", 4), do: edit},
 		}})
 	}
 	return list
@@ -26,21 +30,21 @@ func heldBackMessages(rng Source) []sequence {
 	until := []trigger{
 		isElected, startsElection, memberStarts, learnsTerm, installsSnapshot, commitsConfig, syncsDisk,
 		requestsReadIndex,
-		triggers[rng("trigger", len(triggers))],
+		mix.Pick(rng, "trigger", triggers...),
 	}
-	kind := messageTriggers[rng("kind", len(messageTriggers))]
+	kind := mix.Pick(rng, "kind", messageTriggers...)
+
 	s := sequence{repeats: 4, timeout: unit.Second}
 	for range 1 + rng("messages", 3) {
-		s.steps = append(s.steps, step{when: kind, skip: rng("skip", 4), do: []injection{holdMessage}})
+		s.steps = append(s.steps, step{when: kind, skip: rng("skip", 4), do: holdMessage})
 	}
-	s.steps = append(s.steps, step{when: until[rng("until", len(until))], maxDelay: 10 * ms, do: []injection{
-		releaseHeld,
-	}})
-	list := oneSequence(s)
+	s.steps = append(s.steps, step{when: mix.Pick(rng, "until", until...), maxDelay: 10 * ms, do: releaseHeld})
+
+	list := []sequence{s}
 	if rng.CoinFlip("elections") {
-		list = append(list, sequence{repeats: 5, steps: []step{{when: isElected, maxDelay: 100 * ms, do: []injection{
-			forceTimeout(anyOther),
-		}}}})
+		list = append(list, sequence{repeats: 5, steps: []step{
+			{when: isElected, maxDelay: 100 * ms, do: forceTimeout(anyOther)},
+		}})
 	}
 	return list
 }
@@ -56,76 +60,78 @@ func repliesAcrossRestart(rng Source) []sequence {
 	again := []trigger{
 		requestsReadIndex, requestsReadIndex, requestsReadIndex, sendsEntries, sendsSnapshot, requestsVote,
 	}[kind]
-	return oneSequence(sequence{repeats: 5, timeout: 700 * ms, steps: []step{
-		{when: reply, skip: rng("skip", 3), do: []injection{holdMessage, afterUpTo(10*ms, crash(peer, 5*ms))}},
+
+	return []sequence{{repeats: 5, timeout: 700 * ms, steps: []step{
+		{when: reply, skip: rng("skip", 3), do: together(holdMessage, afterUpTo(10*ms, crash(peer, 5*ms)))},
 		{when: memberStarts, member: peerMember},
-		{when: receivesAppend, member: sameMember, maxDelay: 10 * ms, do: []injection{
-			blockOneWay(leader, self),
+		{when: receivesAppend, member: sameMember, maxDelay: 10 * ms, do: together(
+			blockLink(leader, self, oneWay),
 			writeAt(leader),
 			afterUpTo(100*ms, readAt(self)),
 			maybe(afterUpTo(100*ms, readAt(self))),
-		}},
-		{when: again, member: sameMember, maxDelay: 10 * ms, do: []injection{healAll, releaseHeld}},
-	}})
+		)},
+		{when: again, member: sameMember, maxDelay: 10 * ms, do: together(healAll, releaseHeld)},
+	}}}
 }
 
 // laggingMembers returns fault sequences that isolate or pause a member, possibly with unreplicated entries, until its
 // log is far behind.
 func laggingMembers(rng Source) []sequence {
-	return oneSequence(sequence{repeats: 3, steps: []step{
-		{when: isElected, maxDelay: 50 * ms, do: []injection{
-			[]injection{
+	return []sequence{{repeats: 3, steps: []step{
+		{when: isElected, maxDelay: 50 * ms, do: together(
+			mix.Pick(rng, "partition",
 				isolate(self),
 				isolate(anyOther),
 				pause(anyOther, longDelay),
 				partition(self),
-			}[rng("partition", 4)],
+			),
 			writeAt(self), writeAt(self), maybe(writeAt(self)), afterUpTo(longDelay, forceTimeout(other)),
-		}},
+		)},
 		{
-			when:     []trigger{savesSnapshot, appliesEntry, isElected}[rng("then", 3)],
+			when:     mix.Pick(rng, "then", savesSnapshot, appliesEntry, isElected),
 			skip:     rng("skip", 30),
 			maxDelay: 100 * ms,
-			do: []injection{
+			do: together(
 				healAll, maybe(forceTimeout(first)), maybe(crash(first, 20*ms)),
-			},
+			),
 		},
-	}})
+	}}}
 }
 
 // overtakenAppends returns fault sequences that delay several AppendEntries to one follower and drop the later
 // appends. The delayed messages are delivered when the leader falls back to sending that follower a snapshot.
 func overtakenAppends(rng Source) []sequence {
-	holdStep := step{when: sendsEntries, member: firstPair, do: []injection{holdMessage}}
-	dropStep := step{when: sendsEntries, member: firstPair, do: []injection{dropMessage}}
-	return oneSequence(sequence{repeats: 5, timeout: 700 * ms, steps: []step{
+	holdStep := step{when: sendsEntries, member: firstPair, do: holdMessage}
+	dropStep := step{when: sendsEntries, member: firstPair, do: dropMessage}
+	return []sequence{{repeats: 5, timeout: 700 * ms, steps: []step{
 		{
-			when:     []trigger{appliesEntry, completesRequest, savesSnapshot}[rng("when", 3)],
+			when:     mix.Pick(rng, "when", appliesEntry, completesRequest, savesSnapshot),
 			skip:     rng("skip", 8),
 			maxDelay: 50 * ms,
-			do: []injection{
-				writeAt(leader), writeAt(leader), afterUpTo(2*ms, writeAt(leader)), afterUpTo(2*ms, writeAt(leader)),
-			},
+			do: together(
+				writeAt(leader), writeAt(leader), repeated(writeAt(leader), 2*ms, 2*ms),
+			),
 		},
-		{when: sendsEntries, do: []injection{holdMessage, bindFirst}},
-		{when: receivesAcceptance, member: firstMember, skip: rng("acks", 6), whileWaiting: &holdStep, do: []injection{
-			blockLink(self, peer),
-		}},
-		{when: sendsSnapshot, member: firstPair, whileWaiting: &dropStep, do: []injection{
+		{when: sendsEntries, do: together(holdMessage, bindFirst)},
+		{
+			when: receivesAcceptance, member: firstMember, skip: rng("acks", 6), whileWaiting: &holdStep,
+			do: blockLink(self, peer, bothWays),
+		},
+		{when: sendsSnapshot, member: firstPair, whileWaiting: &dropStep, do: together(
 			releaseHeld,
 			maybe(afterUpTo(10*ms, slowDisk(self, longDelay))),
 			after(50*ms, afterUpTo(50*ms, isolate(self))),
 			after(110*ms, forceTimeout(peer)),
 			afterUpTo(longDelay, healAll),
-		}},
-	}})
+		)},
+	}}}
 }
 
 // snapshotFaults returns fault sequences that inject faults while snapshots are saved, sent and installed.
 func snapshotFaults(rng Source) []sequence {
-	when := []trigger{
+	when := mix.Pick(rng, "when",
 		savesSnapshot, sendsSnapshot, sendsSnapshot, receivesSnapshot, acksSnapshot, installsSnapshot,
-	}[rng("when", 6)]
+	)
 	injections := []injection{
 		crash(self, 20*ms),
 		crash(peer, 20*ms),
@@ -138,17 +144,19 @@ func snapshotFaults(rng Source) []sequence {
 		holdMessage,
 		damageDisk(self, 20*ms), together(delayMessage(50*ms), duplicateMessage(longDelay)),
 	}
+
 	return append(laggingMembers(rng), sequence{repeats: 8, steps: []step{
-		{when: when, skip: rng("skip", 4), maxDelay: []unit.Time{0, 5 * ms}[rng("within", 2)], do: []injection{
-			injections[rng("injection", len(injections))],
-		}},
 		{
-			when:     []trigger{receivesEntries, acceptsEntries, isElected, sendsEntries}[rng("then", 4)],
+			when: when, skip: rng("skip", 4), maxDelay: mix.Pick(rng, "within", 0, 5*ms),
+			do: mix.Pick(rng, "injection", injections...),
+		},
+		{
+			when:     mix.Pick(rng, "then", receivesEntries, acceptsEntries, isElected, sendsEntries),
 			maxDelay: 10 * ms,
-			do: []injection{
+			do: together(
 				releaseHeld,
-				maybe(injections[rng("injection", len(injections))]),
-			},
+				maybe(mix.Pick(rng, "injection", injections...)),
+			),
 		},
 	}})
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -23,43 +24,64 @@ const (
 // end after a few seconds, and the cluster must then recover.
 func Case(p *Profile, rng Source) fuzz.Case {
 	s := p.randomSubset(rng)
-	c := raftsim.DefaultConfig(clusterSizes[rng("members", len(clusterSizes))])
+	c := raftsim.DefaultConfig(mix.Pick(rng, "members", clusterSizes...))
 	c.Seed = uint64(rng("seed", 1<<30))
 	c.StepBudget = []int{0, 0, 0, 1, 2, 8}[c.Seed%6]
 	randomizeOptions(rng, &s, &c)
 	randomizeCluster(rng, &s, &c)
 	randomizeRaftLimits(&c)
-	length := rng.Millis("length", 300, 600<<rng("longer", 4))
+
+	length := millis(rng, "length", 300, 600<<rng("longer", 4))
 	addRandomClients(rng, &s, &c, length)
-	settle := action.Scheduled{At: length, Action: action.Settle{Within: settleLimit}}
-	c.Schedule = append(randomSchedule(rng, &s, &c, length), settle)
-	return fuzz.Case{Config: c, Length: length + settleLimit}
+	c.Schedule = randomSchedule(rng, &s, &c, length, randomPace(rng))
+	return settledCase(c, length)
+}
+
+// settledCase returns a case of c in which all faults stop at faultsEnd, and the cluster must then recover.
+func settledCase(c raftsim.Config, faultsEnd unit.Time) fuzz.Case {
+	addAction(&c, faultsEnd, action.Settle{Within: settleLimit})
+	return fuzz.Case{Config: c, Length: faultsEnd + settleLimit}
+}
+
+// addAction appends a to the schedule of c.
+func addAction(c *raftsim.Config, at unit.Time, a action.Action) {
+	c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: a})
+}
+
+// lastAction returns the end of the schedule. In a generated case, that is the action.Settle that ends the faults.
+func lastAction(c *raftsim.Config) *action.Scheduled { return &c.Schedule[len(c.Schedule)-1] }
+
+// addManualClient adds a client that sends only the requests that the schedule lists.
+func addManualClient(c *raftsim.Config, name string, timeout unit.Time) {
+	c.Clients = append(c.Clients, raftsim.Client{Name: name, Manual: true, Timeout: timeout})
 }
 
 // FaultFree returns a random test case without faults, in which one member receives a burst of up to 256 concurrent
 // requests. It tests the Responsiveness property.
 func FaultFree(p *Profile, rng Source) fuzz.Case {
 	c := Case(p, rng).Config
-	c.Schedule, c.Network.Drop, c.Network.Bandwidth = nil, 0, 0
+	c.Schedule = nil
+	c.Network.Drop = 0
+	c.Network.Bandwidth = 0
 	c.RaftLimits.MaxUncommittedBytes, c.RaftLimits.Priorities = 0, 0 // they allow the leader to drop proposals
-	at := c.Timing.Election.Max + rng.Millis("burst at", 100, 400)
+
+	at := c.Timing.Election.Max + millis(rng, "burst at", 100, 400)
 	addBurst(rng, &c, at, 1+rng("burst size", 256), settleLimit/2, func(int) int { return rng("burst key", 8) })
-	end := at + 200*ms
-	c.Schedule = append(c.Schedule, action.Scheduled{At: end, Action: action.Settle{Within: settleLimit}})
-	return fuzz.Case{Config: c, Length: end + settleLimit}
+	return settledCase(c, at+200*ms)
 }
 
 // addBurst makes n new clients send one member a put or a get at the same time. Client i uses the key number keyOf(i).
 func addBurst(rng Source, c *raftsim.Config, at unit.Time, n int, timeout unit.Time, keyOf func(i int) int) {
-	member := action.Target(1 + rng("burst member", c.Members))
+	member := randomMember(rng, c)
 	for i := range n {
-		name, key := fmt.Sprint("b", i), fmt.Sprint("burst/", keyOf(i))
+		name := fmt.Sprint("b", i)
+		key := fmt.Sprint("burst/", keyOf(i))
 		invoke := action.Invoke{Client: name, Member: member, Request: kv.PutRequest{Key: key, Value: name}}
 		if rng.OneInThree("burst read") {
 			invoke.Request = kv.RangeRequest{Span: kv.Span{Key: key}}
 		}
-		c.Clients = append(c.Clients, raftsim.Client{Name: name, Manual: true, Timeout: timeout})
-		c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: invoke})
+		addManualClient(c, name, timeout)
+		addAction(c, at, invoke)
 	}
 }
 
@@ -85,13 +107,14 @@ func randomizeOptions(rng Source, s *featureSet, c *raftsim.Config) {
 func randomizeCluster(rng Source, s *featureSet, c *raftsim.Config) {
 	if s[clockFaults] {
 		c.Clocks = raftsim.Clocks{
-			Offset: rng.Millis("offset", 0, 2000),
+			Offset: millis(rng, "offset", 0, 2000),
 			Drift:  int64(rng("drift", 100_000<<rng("more drift", 3))),
 		}
 	}
-	c.Timing = timings[rng("timing", len(timings))]
-	c.Batch = []int{64, 64, 1, 2}[rng("batch", 4)]
-	longest := rng.Millis("latency", 1, 20)
+	c.Timing = mix.Pick(rng, "timing", timings...)
+	c.Batch = mix.Pick(rng, "batch", 64, 64, 1, 2)
+
+	longest := millis(rng, "latency", 1, 20)
 	c.Network.Latency = action.Latency{
 		Range: unit.Range{Min: longest / unit.Time(1+rng("shortest", 4)), Max: longest},
 		Shape: random.Shape(rng("shape", 3)),
@@ -104,12 +127,14 @@ func randomizeCluster(rng Source, s *featureSet, c *raftsim.Config) {
 	if s[duplicates] {
 		c.Network.Duplicate = unit.PerMillion(rng("duplicate", 200_000))
 	}
-	c.Disk.Sync.Max = c.Disk.Sync.Min + rng.Millis("sync", 0, 20)
+
+	c.Disk.Sync.Max = c.Disk.Sync.Min + millis(rng, "sync", 0, 20)
 	if s[slowDisks] {
-		c.Disk.Write.Max = c.Disk.Write.Min + rng.Millis("write", 0, 2)
+		c.Disk.Write.Max = c.Disk.Write.Min + millis(rng, "write", 0, 2)
 	}
+
 	if rng("corrupt check", 4) == 3 {
-		c.CorruptCheckTime = rng.Millis("corrupt check time", 20, 1000)
+		c.CorruptCheckTime = millis(rng, "corrupt check time", 20, 1000)
 	}
 	if s[snapshots] {
 		c.Snapshots = raftsim.Snapshots{
@@ -128,6 +153,9 @@ var timings = []raftsim.Timing{
 	{Election: unit.Range{Min: 1000 * ms, Max: 2000 * ms}, Heartbeat: 50 * ms},
 }
 
+// longTiming is the last of timings.
+var longTiming = timings[len(timings)-1]
+
 // addRandomClients adds clients to c: one to five with random workloads, the clients that send injected requests, and
 // watchers if s enables them. If s enables client faults, it schedules some before faultsEnd.
 func addRandomClients(rng Source, s *featureSet, c *raftsim.Config, faultsEnd unit.Time) {
@@ -135,24 +163,26 @@ func addRandomClients(rng Source, s *featureSet, c *raftsim.Config, faultsEnd un
 	for i := range 1 + rng("clients", 5) {
 		x := raftsim.Client{
 			Name: fmt.Sprint("c", i), Timeout: 300 * ms, Think: unit.Range{Min: ms, Max: 40 * ms},
-			Workload: kinds[rng("workload", len(kinds))].Clone(),
+			Workload: mix.Pick(rng, "workload", kinds...).Clone(),
 		}
 		if s[retries] {
 			x.Retries = rng("retries", 3)
 		}
 		if rng.OneInThree("entry") {
-			x.Endpoint = []action.Target{action.Leader, 1}[rng("which", 2)]
+			x.Endpoint = mix.Pick(rng, "which", action.Leader, 1)
 		}
 		c.Clients = append(c.Clients, x)
 	}
+
 	if s[clientPauses] {
-		for at := unit.Time(0); at < faultsEnd; at += rng.Millis("interval", 1, 1500) {
-			a := randomClientFault(rng, c.Clients[rng("client", len(c.Clients))].Name)
-			c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: a})
+		for at := unit.Time(0); at < faultsEnd; at += millis(rng, "interval", 1, 1500) {
+			a := randomClientFault(rng, mix.Pick(rng, "client", c.Clients...).Name)
+			addAction(c, at, a)
 		}
 	}
+
 	for _, name := range manualClients {
-		c.Clients = append(c.Clients, raftsim.Client{Name: name, Manual: true, Timeout: 200 * ms})
+		addManualClient(c, name, 200*ms)
 	}
 	if s[watches] {
 		c.Clients = append(c.Clients, watchClients()...)
@@ -168,10 +198,11 @@ func randomClientFault(rng Source, client string) action.Action {
 	case 1:
 		return edit
 	case 2:
-		edit.Fault, edit.By = action.Delay, rng.Millis("delay", 1, 1000)
+		edit.Fault = action.Delay
+		edit.By = millis(rng, "delay", 1, 1000)
 		return edit
 	default:
-		return action.PauseClient{Client: client, For: rng.Millis("pause", 1, 3000)}
+		return action.PauseClient{Client: client, For: millis(rng, "pause", 1, 3000)}
 	}
 }
 

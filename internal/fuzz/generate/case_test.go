@@ -44,8 +44,8 @@ func TestTextRoundTrip(t *testing.T) {
 		if got := again.String(); got != text || again.Bug != c.Bug || again.Length != c.Length {
 			t.Fatalf("seed %d: from\n%s came\n%s", seed, text, got)
 		}
-		before, err1 := fuzz.Run(&c, nil)
-		after, err2 := fuzz.Run(&again, nil)
+		before, err1 := fuzz.Run(&c)
+		after, err2 := fuzz.Run(&again)
 		if err1 != nil || err2 != nil || before.Hash != after.Hash || before.Property != after.Property {
 			t.Fatalf("seed %d: %+v (%v), then %+v (%v) from\n%s", seed, before, err1, after, err2, text)
 		}

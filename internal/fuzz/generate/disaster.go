@@ -20,25 +20,36 @@ func Disaster(p *Profile, rng Source) fuzz.Case {
 		return corruption(p, rng)
 	}
 	c := Case(p, rng)
-	s := extendSchedule(&c, rng)
-	for range 1 + rng("recoveries", 2) {
-		s.at = s.randomTime(&c)
-		s.recoverCluster(c.Length - settleLimit - 1)
-	}
-	s.finish(&c)
+	AddRecoveries(&c.Config, rng)
 	return c
 }
 
-// extendSchedule returns a builder that adds actions to c.
-func extendSchedule(c *fuzz.Case, rng Source) *scheduleBuilder {
-	newest := slices.Max(append(action.NewMembers(c.Config.Schedule), action.Target(c.Config.Members)))
-	return &scheduleBuilder{rng: rng, config: &c.Config, newestID: int(newest), actions: c.Config.Schedule}
+// AddRecoveries makes an operator create one or two new clusters during the faults of c, whose schedule must end with
+// an action.Settle.
+func AddRecoveries(c *raftsim.Config, rng Source) {
+	s := extendSchedule(c, rng)
+	faultsEnd := lastAction(c).At
+	for range 1 + rng("recoveries", 2) {
+		s.at = s.randomTime(faultsEnd)
+		s.recoverCluster(faultsEnd - 1)
+	}
+	s.finish()
 }
 
-// randomTime returns a time in the last three quarters of the faults of c, when the store is likely to have data.
-func (s *scheduleBuilder) randomTime(c *fuzz.Case) unit.Time {
-	end := int((c.Length - settleLimit) / ms)
-	return s.rng.Millis("at", end/4, end-1)
+// extendSchedule returns a builder that adds actions to c.
+func extendSchedule(c *raftsim.Config, rng Source) *scheduleBuilder {
+	return &scheduleBuilder{rng: rng, config: c, newestID: int(newestMember(c)), actions: c.Schedule}
+}
+
+// newestMember returns the highest member ID of c, including the members that its schedule adds.
+func newestMember(c *raftsim.Config) action.Target {
+	return slices.Max(append(action.NewMembers(c.Schedule), action.Target(c.Members)))
+}
+
+// randomTime returns a time in the last three quarters of the faults, when the store is likely to have data.
+func (s *scheduleBuilder) randomTime(faultsEnd unit.Time) unit.Time {
+	end := int(faultsEnd / ms)
+	return millis(s.rng, "at", end/4, end-1)
 }
 
 // add appends a to the schedule, at the current time.
@@ -46,11 +57,10 @@ func (s *scheduleBuilder) add(a action.Action) {
 	s.actions = append(s.actions, action.Scheduled{At: s.at, Action: a})
 }
 
-// finish makes the actions the schedule of c.
-func (s *scheduleBuilder) finish(c *fuzz.Case) {
-	c.Config.Schedule = s.actions
-	fuzz.SortByTime(c.Config.Schedule)
-	truncateAfterSettle(c)
+// finish makes the actions the schedule of the configuration.
+func (s *scheduleBuilder) finish() {
+	fuzz.SortByTime(s.actions)
+	s.config.Schedule = s.actions
 }
 
 // recoverCluster schedules the creation of a new cluster, from a member's disk or from a backup. Often the data is the
@@ -61,13 +71,14 @@ func (s *scheduleBuilder) recoverCluster(end unit.Time) {
 	if s.rng.OneInThree("any source") {
 		source = s.randomTarget()
 	}
+
 	if s.rng.CoinFlip("force") {
 		s.add(action.ForceNewCluster{Member: source})
 	} else {
 		s.add(action.SaveSnapshot{Name: "backup", Member: source})
 		restore := action.RestoreSnapshot{Name: "backup", Members: s.randomMembers()}
 		if s.rng.OneInThree("old backup") {
-			s.at = min(s.at+s.rng.Millis("age", 1, 300), end)
+			s.at = min(s.at+millis(s.rng, "age", 1, 300), end)
 		}
 		if s.rng("bump", 6) == 5 {
 			restore.Bump = 1000
@@ -77,8 +88,9 @@ func (s *scheduleBuilder) recoverCluster(end unit.Time) {
 		}
 		s.add(restore)
 	}
+
 	if s.rng.CoinFlip("grow") && s.newestID+2 < action.MaxIDs {
-		s.at = min(s.at+s.rng.Millis("later", 1, 200), end)
+		s.at = min(s.at+millis(s.rng, "later", 1, 200), end)
 		s.add(action.Reconfigure{Add: s.newMemberIDs(1 + s.rng("new members", 2))})
 	}
 }
@@ -91,20 +103,28 @@ func corruption(p *Profile, rng Source) fuzz.Case {
 		return slices.Contains([]feature{lostSyncs, diskDamage, wipes, clockFaults, paperRules}, f)
 	})
 	c := Case(&within, rng)
+	c.Config.BeyondModel = true
 	// A comparison is abandoned when the next one is due, so the interval must leave time for the leader's response.
-	c.Config.BeyondModel, c.Config.CorruptCheckTime = true, rng.Millis("corrupt check", 300, 1000)
-	s := extendSchedule(&c, rng)
-	from := s.randomTime(&c)
+	c.Config.CorruptCheckTime = millis(rng, "corrupt check", 300, 1000)
+
+	// Only a run shows which keys exist, and when.
+	s := extendSchedule(&c.Config, rng)
+	faultsEnd := lastAction(&c.Config).At
+	from := s.randomTime(faultsEnd)
+
 	c.Replay(func(w *raftsim.World) {
 		for range fuzz.MaxSteps { // time may stand still
 			next, ok := w.NextStepTime()
-			if !ok || next >= c.Length-settleLimit || next > max(from, w.Now()) && s.corruptValues(w) {
+			if !ok || next >= faultsEnd {
+				return
+			}
+			if next > max(from, w.Now()) && s.corruptValues(w) {
 				return
 			}
 			w.Step()
 		}
 	})
-	s.finish(&c)
+	s.finish()
 	return c
 }
 
@@ -115,6 +135,7 @@ func (s *scheduleBuilder) corruptValues(w *raftsim.World) bool {
 	if !w.IsResponsive(id) || w.Store(id).Len() == 0 {
 		return false
 	}
+
 	pairs := slices.Collect(w.Store(id).All())
 	s.at = w.Now() + 1
 	// The keys differ, because a second flip would repair a value. The member would then save the same snapshot twice,

@@ -9,8 +9,8 @@
 // trigger, and then schedules injections relative to the members that the trigger matched. This sequence looks for
 // stale reads:
 //
-//	{when: isElected, do: []injection{isolate(self)}},
-//	{when: isElected, member: otherMember, do: []injection{writeAt(self), after(50*ms, readAt(first))}},
+//	{when: isElected, do: isolate(self)},
+//	{when: isElected, member: otherMember, do: together(writeAt(self), after(50*ms, readAt(first)))},
 //
 // An attack is a hand-written family of such sequences with random parameters. All injections become ordinary
 // actions in the schedule, so the case can be replayed and shrunk without the adversary.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -26,35 +27,50 @@ type scheduleBuilder struct {
 	at       unit.Time
 }
 
-// randomSchedule returns c.Schedule merged with random faults of the types that s enables, all before faultsEnd.
-func randomSchedule(rng Source, s *featureSet, c *raftsim.Config, faultsEnd unit.Time) []action.Scheduled {
+// randomPace returns a bound on the time between two faults, in milliseconds.
+func randomPace(rng Source) int { return 50 << rng("pace", 5) }
+
+// randomSchedule returns c.Schedule merged with random faults of the types that s enables, all before end and at
+// most maxPause milliseconds apart.
+func randomSchedule(rng Source, s *featureSet, c *raftsim.Config, end unit.Time, maxPause int) []action.Scheduled {
 	x := scheduleBuilder{rng: rng, config: c, newestID: c.Members, actions: c.Schedule}
 	possible := slices.DeleteFunc(slices.Clone(faults), func(f faultGenerator) bool { return !s[f.feature] })
-	pause := 50 << rng("pace", 5)
 	for len(possible) > 0 {
-		if x.at += rng.Millis("pause", 1, pause); x.at >= faultsEnd {
+		x.at += millis(rng, "pause", 1, maxPause)
+		if x.at >= end {
 			break
 		}
-		f := &possible[rng("fault", len(possible))]
-		a := f.generate(&x)
-		x.actions = append(x.actions, action.Scheduled{At: x.at, Action: a})
+		a := mix.Pick(rng, "fault", possible...).generate(&x)
+		x.add(a)
+
 		// A sync that the disk only pretended to do has no effect until a power failure, so add a crash half the
 		// time.
 		if lost, ok := a.(action.LoseSync); ok && rng.CoinFlip("power") {
-			x.at = min(x.at+rng.Millis("soon", 1, 40), faultsEnd-1)
-			x.actions = append(x.actions, action.Scheduled{At: x.at, Action: action.Crash{Member: lost.Member}})
+			x.at = min(x.at+millis(rng, "soon", 1, 40), end-1)
+			x.add(action.Crash{Member: lost.Member})
 		}
 	}
+
 	fuzz.SortByTime(x.actions)
 	return x.actions
 }
 
-// Faults returns a fault schedule for c that uses a random subset of all fault types. The faults stop at faultsEnd,
+// Faults returns a fault schedule for c that uses a random subset of all fault types. The faults stop at end,
 // and the cluster must then recover.
 func Faults(c *raftsim.Config, faultsEnd unit.Time, rng Source) []action.Scheduled {
-	s := Profiles[len(Profiles)-1].randomSubset(rng)
+	s := Everything.randomSubset(rng)
 	settle := action.Scheduled{At: faultsEnd, Action: action.Settle{Within: settleLimit}}
-	return append(randomSchedule(rng, &s, c, faultsEnd), settle)
+	return append(randomSchedule(rng, &s, c, faultsEnd, randomPace(rng)), settle)
+}
+
+// AllFaults returns c.Schedule merged with faults and repairs of all types in p, rather than of a random subset. They
+// are at most maxPause milliseconds apart. The last one precedes faultsEnd, and may stay in effect.
+func (p *Profile) AllFaults(c *raftsim.Config, faultsEnd unit.Time, maxPause int, rng Source) []action.Scheduled {
+	var s featureSet
+	for _, f := range p.features {
+		s[f] = true
+	}
+	return randomSchedule(rng, &s, c, faultsEnd, maxPause)
 }
 
 // randomTarget returns the target of a fault: the leader with probability 1/3, otherwise a random initial member.
@@ -62,7 +78,7 @@ func (s *scheduleBuilder) randomTarget() action.Target {
 	if s.rng.OneInThree("leader") {
 		return action.Leader
 	}
-	return action.Target(1 + s.rng("member", s.config.Members))
+	return randomMember(s.rng, s.config)
 }
 
 // randomEndpoints generates the two ends of a link and whether only one direction is affected. An empty b
@@ -75,13 +91,10 @@ func (s *scheduleBuilder) randomEndpoints() (a, b []action.Target, oneWay bool) 
 	return []action.Target{x}, []action.Target{y}, s.rng.CoinFlip("one way")
 }
 
-// randomDiskPart picks at random which of a member's files a disk fault damages.
-func (s *scheduleBuilder) randomDiskPart() action.DiskPart { return action.DiskPart(s.rng("part", 2)) }
-
-// randomDiskOffset returns the position of disk damage as a random offset from the end of the file, or -1 to let the
-// simulator choose.
-func (s *scheduleBuilder) randomDiskOffset() int64 {
-	return int64(s.rng("bit", 2)*(1+s.rng("byte", 800))) - 1
+// randomDiskPosition returns the file that a fault damages, and the offset from its end, or -1 to let the simulator
+// choose.
+func randomDiskPosition(rng Source) (part action.DiskPart, fromEnd int64) {
+	return action.DiskPart(rng("part", 2)), int64(rng("bit", 2)*(1+rng("byte", 800))) - 1
 }
 
 // faults lists the generators of random faults and repairs. A repair is enabled by the same feature as its fault, so
@@ -94,11 +107,11 @@ var faults = []faultGenerator{
 	{crashes, restartAction},
 	{crashes, randomOutage},
 	{crashes, randomConditionalCrash},
-	{crashes, func(*scheduleBuilder) action.Action { return action.EndFaults{} }},
-	{kills, func(s *scheduleBuilder) action.Action { return action.Kill{Member: s.randomTarget()} }},
+	{crashes, always(action.EndFaults{})},
+	{kills, onRandomTarget[action.Kill]},
 	{kills, restartAction},
-	{pauses, func(s *scheduleBuilder) action.Action { return action.Pause{Member: s.randomTarget()} }},
-	{pauses, func(*scheduleBuilder) action.Action { return action.Resume{} }},
+	{pauses, onRandomTarget[action.Pause]},
+	{pauses, always(action.Resume{})},
 	{partitions, func(s *scheduleBuilder) action.Action {
 		return action.Partition{A: []action.Target{s.randomTarget()}}
 	}},
@@ -107,43 +120,57 @@ var faults = []faultGenerator{
 	{partialPartitions, healAction},
 	{flaps, func(s *scheduleBuilder) action.Action {
 		a, b, oneWay := s.randomEndpoints()
-		return action.Flap{A: a, B: b, OneWay: oneWay, Period: s.rng.Millis("period", 1, 300)}
+		return action.Flap{A: a, B: b, OneWay: oneWay, Period: millis(s.rng, "period", 1, 300)}
 	}},
 	{flaps, healAction},
 	{slowLinks, randomLinkFault},
 	{heldMessages, randomMessageFault},
-	{timeouts, func(s *scheduleBuilder) action.Action { return action.Timeout{Member: s.randomTarget()} }},
+	{timeouts, onRandomTarget[action.Timeout]},
 	{transfers, func(s *scheduleBuilder) action.Action { return action.Transfer{To: s.randomTarget()} }},
 	{slowDisks, func(s *scheduleBuilder) action.Action {
 		return action.SlowDisk{Member: s.randomTarget(), Factor: int64(1 + s.rng("factor", 100))}
 	}},
-	{failedSyncs, func(s *scheduleBuilder) action.Action { return action.FailSync{Member: s.randomTarget()} }},
+	{failedSyncs, onRandomTarget[action.FailSync]},
 	{failedSyncs, restartAction},
-	{lostSyncs, func(s *scheduleBuilder) action.Action { return action.LoseSync{Member: s.randomTarget()} }},
+	{lostSyncs, onRandomTarget[action.LoseSync]},
 	{lostSyncs, restartAction},
 	{diskDamage, randomDiskDamage},
 	{diskDamage, restartAction},
 	{diskDamage, func(s *scheduleBuilder) action.Action { return action.Crash{Member: s.randomTarget()} }},
-	{diskDamage, func(s *scheduleBuilder) action.Action { return action.RepairDisk{Member: s.randomTarget()} }},
+	{diskDamage, onRandomTarget[action.RepairDisk]},
 	{fullDisks, func(s *scheduleBuilder) action.Action {
 		return action.FillDisk{Member: s.randomTarget(), Bytes: int64(s.rng("bytes", 4000))}
 	}},
-	{fullDisks, func(s *scheduleBuilder) action.Action { return action.RepairDisk{Member: s.randomTarget()} }},
+	{fullDisks, onRandomTarget[action.RepairDisk]},
 	{fullDisks, restartAction},
-	{wipes, func(s *scheduleBuilder) action.Action { return action.Wipe{Member: s.randomTarget()} }},
+	{wipes, onRandomTarget[action.Wipe]},
 	{wipes, restartAction},
-	{wipes, func(s *scheduleBuilder) action.Action { return action.CopyDisk{Member: s.randomTarget()} }},
-	{wipes, func(s *scheduleBuilder) action.Action { return action.RevertDisk{Member: s.randomTarget()} }},
+	{wipes, onRandomTarget[action.CopyDisk]},
+	{wipes, onRandomTarget[action.RevertDisk]},
 	{clockFaults, randomClockFault},
 	{membershipChanges, randomReconfigure},
 	{membershipChanges, randomReconfigure},
 }
 
-// restartAction returns an action that restarts all stopped members.
-func restartAction(*scheduleBuilder) action.Action { return action.Restart{} }
+// always returns a generator of the action a.
+func always(a action.Action) func(*scheduleBuilder) action.Action {
+	return func(*scheduleBuilder) action.Action { return a }
+}
 
-// healAction returns an action that heals all partitions.
-func healAction(*scheduleBuilder) action.Action { return action.Heal{} }
+// onRandomTarget returns an action of type A on a random member.
+func onRandomTarget[A memberAction](s *scheduleBuilder) action.Action { return A{s.randomTarget()} }
+
+// memberAction is an action whose only parameter is a member.
+type memberAction interface {
+	~struct{ Member action.Target }
+	action.Action
+}
+
+// These repairs restart all stopped members, and heal all partitions.
+var (
+	restartAction = always(action.Restart{})
+	healAction    = always(action.Heal{})
+)
 
 // randomPartialPartition returns an action that blocks only some links: a bridge or ring topology, or a single link.
 func randomPartialPartition(s *scheduleBuilder) action.Action {
@@ -165,7 +192,9 @@ func randomMultiPartition(s *scheduleBuilder) action.Action {
 	if s.config.Members < groups {
 		return action.Ring{}
 	}
-	parts, first := make([][]action.Target, groups), s.rng("first", s.config.Members)
+
+	parts := make([][]action.Target, groups)
+	first := s.rng("first", s.config.Members)
 	for i := range s.config.Members {
 		group := i
 		if i >= groups {
@@ -209,7 +238,7 @@ func randomConditionalCrash(s *scheduleBuilder) action.Action {
 	events := []string{"disk-written", "disk-synced", "snapshot-saved", "snapshot-installed", "member-started"}
 	member := 1 + s.rng("member", s.config.Members)
 	return action.When{
-		Pattern: action.Pattern{Event: events[s.rng("event", len(events))], Member: raft.ID(member)},
+		Pattern: action.Pattern{Event: mix.Pick(s.rng, "event", events...), Member: raft.ID(member)},
 		Times:   s.rng("times", 4),
 		Action:  action.Crash{Member: action.Target(member), Torn: s.rng.CoinFlip("torn")},
 	}
@@ -220,8 +249,9 @@ func randomLinkFault(s *scheduleBuilder) action.Action {
 	if s.rng.OneInThree("normal") {
 		return action.SetLink{}
 	}
+
 	slow := s.config.Network
-	slow.Latency.Range = unit.Range{Min: ms, Max: s.rng.Millis("slow", 1, 400)}
+	slow.Latency.Range = unit.Range{Min: ms, Max: millis(s.rng, "slow", 1, 400)}
 	slow.Drop = unit.PerMillion(s.rng("loss", 500_000))
 	a, b, oneWay := s.randomEndpoints()
 	return action.SetLink{A: a, B: b, OneWay: oneWay, Link: &slow}
@@ -237,9 +267,9 @@ func randomMessageFault(s *scheduleBuilder) action.Action {
 		return action.Timeout{Member: action.Target(from)}
 	}
 	return action.MessageFault{
-		Fault: action.DeliveryFault(s.rng("edit", 3)), By: s.rng.Millis("by", 1, 1000),
+		Fault: action.DeliveryFault(s.rng("edit", 3)), By: millis(s.rng, "by", 1, 1000),
 		Message: action.MessageName{
-			From: raft.ID(from), To: raft.ID(to), Kind: kinds[s.rng("kind", len(kinds))],
+			From: raft.ID(from), To: raft.ID(to), Kind: mix.Pick(s.rng, "kind", kinds...),
 			Term: raft.Term(1 + s.rng("term", 8)), Ordinal: uint64(1 + s.rng("ordinal", 8)),
 		},
 	}
@@ -247,21 +277,22 @@ func randomMessageFault(s *scheduleBuilder) action.Action {
 
 // randomDiskDamage returns an action that flips a bit or makes a sector unreadable on a random member's disk.
 func randomDiskDamage(s *scheduleBuilder) action.Action {
-	if s.rng.OneInThree("unreadable") {
-		return action.UnreadableSector{
-			Member: s.randomTarget(), Part: s.randomDiskPart(), FromEnd: s.randomDiskOffset(),
-		}
+	isUnreadable := s.rng.OneInThree("unreadable")
+	member := s.randomTarget()
+	part, fromEnd := randomDiskPosition(s.rng)
+	if isUnreadable {
+		return action.UnreadableSector{Member: member, Part: part, FromEnd: fromEnd}
 	}
-	return action.FlipBit{Member: s.randomTarget(), Part: s.randomDiskPart(), FromEnd: s.randomDiskOffset()}
+	return action.FlipBit{Member: member, Part: part, FromEnd: fromEnd}
 }
 
 // randomClockFault returns an action that makes a random member's clock jump or change its rate.
 func randomClockFault(s *scheduleBuilder) action.Action {
 	if s.rng("wall", 8) == 7 {
-		return action.SetWallClock{Member: s.randomTarget(), By: s.rng.Millis("by", -5000, 5000)}
+		return action.SetWallClock{Member: s.randomTarget(), By: millis(s.rng, "by", -5000, 5000)}
 	}
 	if s.rng.CoinFlip("jump") {
-		by := s.rng.Millis("by", -500, 500)
+		by := millis(s.rng, "by", -500, 500)
 		if s.rng("far", 8) == 7 {
 			by *= 500
 		}
@@ -278,12 +309,14 @@ func randomReconfigure(s *scheduleBuilder) action.Action {
 	if kind == 5 {
 		return action.Reconfigure{Promote: old}
 	}
+
 	if !s.config.Options.Stickiness {
 		old = nil
 	}
 	if s.newestID+1 >= action.MaxIDs || kind == 0 && old == nil {
 		return action.Heal{}
 	}
+
 	switch kind {
 	case 0:
 		return action.Reconfigure{Remove: old}

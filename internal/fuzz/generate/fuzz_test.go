@@ -28,7 +28,7 @@ func FuzzWorld(f *testing.F) {
 	f.Add([]byte("all the same: a short one"))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		c := FromBytes(fuzzProfile, bug, data)
-		o, err := fuzz.Run(&c, nil)
+		o, err := fuzz.Run(&c)
 		if err != nil {
 			t.Fatalf("the bytes make an invalid case: %v", err)
 		}
@@ -65,19 +65,19 @@ func TestFuzzWorldFinds(t *testing.T) {
 			t.Fatalf("%s: there is no such bug", name)
 		}
 		c := FromBytes(fuzzProfile, b.Name, data)
-		if o, err := fuzz.Run(&c, nil); err != nil || o.Property != b.Violates || !fuzz.PassesWithoutBug(&c) {
+		if o, err := fuzz.Run(&c); err != nil || o.Property != b.Violates || !fuzz.PassesWithoutBug(&c) {
 			t.Errorf("%s: %+v, %v: if the bytes now generate a different case, find new ones:\nBUG=%s go test ./internal/fuzz/generate -run '^$' -fuzz FuzzWorld", name, o, err, b.Name)
 		}
 		right := FromBytes(fuzzProfile, "", data)
-		if o, err := fuzz.Run(&right, nil); err != nil || o.Property != "" {
+		if o, err := fuzz.Run(&right); err != nil || o.Property != "" {
 			t.Errorf("%s without its bug: %+v, %v", name, o, err)
 		}
 		again, err := fuzz.Parse(c.String())
 		if err != nil {
 			t.Fatal(err)
 		}
-		before, _ := fuzz.Run(&c, nil)
-		if after, err := fuzz.Run(&again, nil); err != nil || after != before {
+		before, _ := fuzz.Run(&c)
+		if after, err := fuzz.Run(&again); err != nil || after != before {
 			t.Errorf("%s: from bytes %+v, from the text %+v, %v", name, before, after, err)
 		}
 	}
@@ -93,7 +93,7 @@ func TestRandomBytesFind(t *testing.T) {
 			data[i] = byte(rng("byte", 256))
 		}
 		c := FromBytes(fuzzProfile, b.Name, data)
-		o, err := fuzz.Run(&c, nil)
+		o, err := fuzz.Run(&c)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -149,7 +149,7 @@ func TestBytesAffectRun(t *testing.T) {
 func hashOf(t *testing.T, data []byte) uint64 {
 	t.Helper()
 	c := FromBytes(fuzzProfile, "", data)
-	o, err := fuzz.Run(&c, nil)
+	o, err := fuzz.Run(&c)
 	if err != nil || o.Property != "" {
 		t.Fatalf("%+v, %v in\n%s", o, err, c.String())
 	}

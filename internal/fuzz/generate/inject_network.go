@@ -3,56 +3,48 @@ package generate
 import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
-	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // isolate returns an injection that partitions member x from all other members.
 func isolate(x memberSelector) injection {
-	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
-		a.schedule(at, action.Partition{A: []action.Target{id}})
+	return onMember(x, func(in injector, id action.Target) {
+		in.schedule(action.Partition{A: []action.Target{id}})
 	})
 }
 
-// blockLinkRandomly returns an injection that blocks messages from member x to y and, with probability 1/2, from y to
-// x.
-func blockLinkRandomly(x, y memberSelector) injection {
-	return func(a *adversary, b *bindings, at unit.Time) {
-		if from, to := x.resolve(a, b), y.resolve(a, b); from != to && from != 0 && to != 0 {
-			a.schedule(at, action.Partition{A: targets(from), B: targets(to), OneWay: a.rng.CoinFlip("one way")})
-		}
-	}
-}
+// direction says whether a blocked link still carries messages the other way.
+type direction uint8
 
-// blockLink returns an injection that blocks the link between members x and y in both directions.
-func blockLink(x, y memberSelector) injection {
-	return func(a *adversary, b *bindings, at unit.Time) {
-		if one, two := x.resolve(a, b), y.resolve(a, b); one != two && one != 0 && two != 0 {
-			a.schedule(at, action.Partition{A: targets(one), B: targets(two)})
-		}
-	}
-}
+const (
+	bothWays direction = iota
+	oneWay
+	oneOrBothWays // at random
+)
 
-// blockOneWay returns an injection that blocks the link between two members only in the direction from → to.
-func blockOneWay(from, to memberSelector) injection {
-	return func(a *adversary, b *bindings, at unit.Time) {
-		if one, two := from.resolve(a, b), to.resolve(a, b); one != two && one != 0 && two != 0 {
-			a.schedule(at, action.Partition{A: targets(one), B: targets(two), OneWay: true})
+// blockLink returns an injection that blocks the messages from member x to y and, depending on d, from y to x.
+func blockLink(x, y memberSelector, d direction) injection {
+	return func(in injector) {
+		from, to := in.resolve(x), in.resolve(y)
+		if from == to || from == 0 || to == 0 {
+			return
 		}
+		isOneWay := d == oneWay || d == oneOrBothWays && in.rng.CoinFlip("one way")
+		in.schedule(action.Partition{A: targets(from), B: targets(to), OneWay: isOneWay})
 	}
 }
 
 // partitionFromSome returns an injection that blocks the links from member x to a random subset of its peers, in one
 // direction or both.
 func partitionFromSome(x memberSelector) injection {
-	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
+	return onMember(x, func(in injector, id action.Target) {
 		var some []action.Target
-		for _, other := range a.membersExcept(raft.ID(id)) {
-			if a.rng.CoinFlip("blocked") {
+		for _, other := range in.membersExcept(raft.ID(id)) {
+			if in.rng.CoinFlip("blocked") {
 				some = append(some, action.Target(other))
 			}
 		}
 		if some != nil {
-			a.schedule(at, action.Partition{A: []action.Target{id}, B: some, OneWay: a.rng.CoinFlip("one way")})
+			in.schedule(action.Partition{A: []action.Target{id}, B: some, OneWay: in.rng.CoinFlip("one way")})
 		}
 	})
 }
@@ -60,39 +52,43 @@ func partitionFromSome(x memberSelector) injection {
 // partition returns an injection that replaces all partitions with a random two-way split, in which each other member
 // is on the side of x with probability 1/3.
 func partition(x memberSelector) injection {
-	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
+	return onMember(x, func(in injector, id action.Target) {
 		side := []action.Target{id}
-		for _, other := range a.membersExcept(raft.ID(id)) {
-			if a.rng.OneInThree("side") {
+		for _, other := range in.membersExcept(raft.ID(id)) {
+			if in.rng.OneInThree("side") {
 				side = append(side, action.Target(other))
 			}
 		}
-		a.schedule(at, action.Heal{})
-		a.schedule(at, action.Partition{A: side})
+		in.schedule(action.Heal{})
+		in.schedule(action.Partition{A: side})
 	})
 }
 
 // partitionInHalves returns an injection that splits the initial members evenly, so that two leaders can compete.
 // Member x is on one side. The sender and recipient of the message that started the fault sequence are on the other.
 func partitionInHalves(x memberSelector) injection {
-	return func(a *adversary, b *bindings, at unit.Time) {
-		one, two := b.first, x.resolve(a, b)
+	return func(in injector) {
+		one, two := in.first, in.resolve(x)
 		if one == two || two == 0 {
 			return
 		}
-		side, initialCount := targets(one), 1
-		for _, other := range a.shuffled(a.membersExcept(one, two)) {
-			joins := other == b.firstPeer || other > a.initialMembers && a.rng.CoinFlip("side") ||
-				other <= a.initialMembers && initialCount < int(a.initialMembers)/2
+
+		side := targets(one)
+		initialCount := 1
+		for _, other := range in.shuffled(in.membersExcept(one, two)) {
+			isInitial := other <= in.initialMembers
+			hasRoom := initialCount < int(in.initialMembers)/2
+			joins := other == in.firstPeer || isInitial && hasRoom || !isInitial && in.rng.CoinFlip("side")
 			if joins {
 				side = append(side, action.Target(other))
 			}
-			if joins && other <= a.initialMembers {
+			if joins && isInitial {
 				initialCount++
 			}
 		}
-		a.schedule(at, action.Heal{})
-		a.schedule(at, action.Partition{A: side})
+
+		in.schedule(action.Heal{})
+		in.schedule(action.Partition{A: side})
 	}
 }
 
@@ -107,18 +103,18 @@ func blockSendsToInitial(x memberSelector) injection { return blockLinksToInitia
 // blockLinksToInitial returns an injection that blocks messages from member x to the cluster's initial members and,
 // unless oneWay is set, in the reverse direction.
 func blockLinksToInitial(x memberSelector, oneWay bool) injection {
-	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
+	return onMember(x, func(in injector, id action.Target) {
 		var old []action.Target
-		for i := range a.w.Config().Members {
+		for i := range in.w.Config().Members {
 			if other := action.Target(i + 1); other != id {
 				old = append(old, other)
 			}
 		}
 		if old != nil {
-			a.schedule(at, action.Partition{A: []action.Target{id}, B: old, OneWay: oneWay})
+			in.schedule(action.Partition{A: []action.Target{id}, B: old, OneWay: oneWay})
 		}
 	})
 }
 
 // healAll schedules the end of all network partitions.
-func healAll(a *adversary, _ *bindings, at unit.Time) { a.schedule(at, action.Heal{}) }
+func healAll(in injector) { in.schedule(action.Heal{}) }

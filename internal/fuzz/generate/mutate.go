@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
@@ -13,7 +14,7 @@ import (
 func Mutate(c, donor *fuzz.Case, rng Source) fuzz.Case {
 	x := c.Clone()
 	for range 1 + rng("changes", 4) {
-		mutations[rng("mutation", len(mutations))](&x, donor, rng)
+		mix.Pick(rng, "mutation", mutations...)(&x, donor, rng)
 		// Keep Settle last, where no mutation picks it. A case without it would run for the whole settleLimit, and so
 		// reach new coverage, enter the corpus and pass its length on.
 		fuzz.SortByTime(x.Config.Schedule)
@@ -46,20 +47,20 @@ var mutations = []func(c, other *fuzz.Case, rng Source){
 	},
 	func(c, _ *fuzz.Case, rng Source) { // move a fault in time
 		if i, ok := pickAction(c, rng); ok {
-			c.Config.Schedule[i].At = max(0, c.Config.Schedule[i].At+rng.Millis("later", -200, 200))
+			c.Config.Schedule[i].At = max(0, c.Config.Schedule[i].At+millis(rng, "later", -200, 200))
 		}
 	},
 	func(c, _ *fuzz.Case, rng Source) { // repeat a fault
 		if i, ok := pickAction(c, rng); ok {
 			again := c.Config.Schedule[i]
-			again.At += rng.Millis("later", 1, 500)
+			again.At += millis(rng, "later", 1, 500)
 			c.Config.Schedule = append(c.Config.Schedule, again)
 		}
 	},
 	func(c, _ *fuzz.Case, rng Source) { // add a fault
 		s := scheduleBuilder{rng: rng, config: &c.Config, newestID: action.MaxIDs}
-		a := faults[rng("fault", len(faults))].generate(&s)
-		at := rng.Millis("at", 1, max(1, int((c.Length-settleLimit)/ms)))
+		a := mix.Pick(rng, "fault", faults...).generate(&s)
+		at := millis(rng, "at", 1, max(1, int((c.Length-settleLimit)/ms)))
 		c.Config.Schedule = slices.Insert(c.Config.Schedule, 0, action.Scheduled{At: at, Action: a})
 	},
 	func(c, other *fuzz.Case, rng Source) { // copy the other case's schedule
@@ -71,7 +72,7 @@ var mutations = []func(c, other *fuzz.Case, rng Source){
 	func(c, other *fuzz.Case, _ Source) { c.Config.Snapshots = other.Config.Snapshots },
 	func(c, _ *fuzz.Case, rng Source) { c.Config.Options.PreVote = rng.CoinFlip("pre-vote") },
 	func(c, _ *fuzz.Case, rng Source) {
-		c.Config.Options = []raft.Options{raft.EtcdOptions(), raft.PaperOptions()}[rng("rules", 2)]
+		c.Config.Options = mix.Pick(rng, "rules", raft.EtcdOptions(), raft.PaperOptions())
 	},
 	func(c, _ *fuzz.Case, rng Source) { c.Config.Members = 1 + rng("members", 7) },
 }

@@ -1,5 +1,7 @@
 package generate
 
+import "slices"
+
 // Profile is a named set of fault types, options and workloads for generated cases. Each case enables a random subset.
 type Profile struct {
 	Name        string
@@ -8,7 +10,7 @@ type Profile struct {
 }
 
 // feature is a fault type, option or workload that a run can enable. It is unrelated to the features of
-// fuzz.Coverage.
+// campaign.Coverage.
 type feature uint8
 
 const (
@@ -90,9 +92,15 @@ var Profiles = []Profile{
 	},
 }
 
+// Everything is the profile with every fault type, option and workload.
+var Everything = &Profiles[len(Profiles)-1]
+
+// CrashesAndPartitions is a profile for tests that need only the basic faults.
+var CrashesAndPartitions = &Profile{features: []feature{crashes, partitions}}
+
 // commonFeaturesAnd returns the fault types, options and workloads that all fuzzing profiles share, followed by list.
 func commonFeaturesAnd(list ...feature) []feature {
-	return append(append([]feature(nil), commonFeatures...), list...)
+	return slices.Concat(commonFeatures, list)
 }
 
 // allFeatures returns every fault type, option and workload that a generated run can enable.

@@ -17,6 +17,7 @@ func randomizeRaftLimits(c *raftsim.Config) {
 	if !rng.OneInThree("raft limits") {
 		return
 	}
+
 	// limit returns the default, or a number up to 2^bits. Each order of magnitude is equally likely.
 	limit := func(label string, bits int) int {
 		if rng.CoinFlip(label) {
@@ -29,6 +30,7 @@ func randomizeRaftLimits(c *raftsim.Config) {
 		MaxInflightBytes: limit("inflight bytes", 8), MaxUncommittedBytes: limit("uncommitted", 9),
 		MaxKeepEntries: limit("max keep", 5), Priorities: limit("priorities", 3),
 	}
+
 	if c.Network.Latency.Max <= 2*ms && c.Network.Drop == 0 { // otherwise a snapshot would take minutes
 		c.Snapshots.Chunk = min(c.Snapshots.Chunk, 16+rng("chunk", 64))
 	}
@@ -38,10 +40,9 @@ func randomizeRaftLimits(c *raftsim.Config) {
 func Stress(p *Profile, rng Source) fuzz.Case {
 	c := Case(p, rng)
 	if rng.CoinFlip("outage") {
-		addOutage(rng, &c)
-	} else {
-		addBurstDuringFaults(rng, &c.Config)
+		return withOutage(rng, &c.Config)
 	}
+	addBurstDuringFaults(rng, &c.Config)
 	fuzz.SortByTime(c.Config.Schedule)
 	return c
 }
@@ -49,30 +50,31 @@ func Stress(p *Profile, rng Source) fuzz.Case {
 // addBurstDuringFaults adds up to 512 concurrent requests at one member, on a network that duplicates and reorders
 // messages. They use many keys, so that the history can be checked even if most outcomes are unknown.
 func addBurstDuringFaults(rng Source, c *raftsim.Config) {
-	c.Network.Reorder, c.Network.Duplicate = unit.Always, unit.PerMillion(rng("duplicate", 300_000))
+	c.Network.Reorder = unit.Always
+	c.Network.Duplicate = unit.PerMillion(rng("duplicate", 300_000))
 	c.Network.Bandwidth = 0
-	faultsEnd := c.Schedule[len(c.Schedule)-1].At
+	faultsEnd := lastAction(c).At
 	at := faultsEnd * unit.Time(50+rng("burst at", 50)) / 100
 	addBurst(rng, c, at, 1+rng("burst size", 64<<rng("larger", 4)), 2*unit.Second, func(i int) int { return i / 2 })
 }
 
-// addOutage replaces the faults by a partition of all members that outlasts the time for which requests wait for a
+// withOutage replaces the faults by a partition of all members that outlasts the time for which requests wait for a
 // leader. It adds clients that wait even longer, and a watcher that requires a leader.
-func addOutage(rng Source, c *fuzz.Case) {
-	x := &c.Config
-	start := x.Timing.Election.Max + rng.Millis("outage at", 0, 300)
+func withOutage(rng Source, x *raftsim.Config) fuzz.Case {
+	start := x.Timing.Election.Max + millis(rng, "outage at", 0, 300)
 	end := start + 5*unit.Second + 5*x.Timing.Election.Max
 	x.Schedule = nil
 	for i := range x.Members {
-		x.Schedule = append(x.Schedule, action.Scheduled{
-			At: start, Action: action.Partition{A: []action.Target{action.Target(i + 1)}},
-		})
+		addAction(x, start, action.Partition{A: []action.Target{action.Target(i + 1)}})
 	}
+
 	for i := range x.Clients {
 		if client := &x.Clients[i]; client.Workload != nil {
-			client.Timeout, client.Think = rng.Millis("timeout", 1000, 12_000), unit.Range{Min: 20 * ms, Max: 400 * ms}
+			client.Timeout = millis(rng, "timeout", 1000, 12_000)
+			client.Think = unit.Range{Min: 20 * ms, Max: 400 * ms}
 		}
 	}
+
 	requests := []kv.Request{
 		kv.PutRequest{Key: "outage", Value: "1"},
 		kv.RangeRequest{Span: kv.Span{Key: "outage"}},
@@ -81,16 +83,15 @@ func addOutage(rng Source, c *fuzz.Case) {
 	}
 	for i, request := range requests {
 		name := fmt.Sprint("patient", i)
-		x.Clients = append(x.Clients, raftsim.Client{Name: name, Manual: true, Timeout: 20 * unit.Second})
-		x.Schedule = append(x.Schedule, action.Scheduled{
-			At:     start + x.Timing.Election.Max*unit.Time(rng("request at", 300))/100,
-			Action: action.Invoke{Client: name, Member: action.Target(1 + rng("member", x.Members)), Request: request},
-		})
+		addManualClient(x, name, 20*unit.Second)
+		at := start + x.Timing.Election.Max*unit.Time(rng("request at", 300))/100
+		addAction(x, at, action.Invoke{Client: name, Member: randomMember(rng, x), Request: request})
 	}
+
 	x.Clients = append(x.Clients, raftsim.Client{
 		Name: "led", Watch: &action.Watch{Span: kv.Prefix(""), Start: 1, RequireLeader: true}, Timeout: 500 * ms,
 		Think: unit.Range{Min: 50 * ms, Max: 300 * ms},
 	})
-	x.Schedule = append(x.Schedule, action.Scheduled{At: end, Action: action.Settle{Within: settleLimit}})
-	c.Length = end + settleLimit
+	fuzz.SortByTime(x.Schedule)
+	return settledCase(*x, end)
 }

@@ -37,7 +37,7 @@ type step struct {
 	skip int
 	// maxDelay bounds the random delay between the triggering event and the injected faults.
 	maxDelay unit.Time
-	do       []injection
+	do       injection
 	// whileWaiting, if not nil, injects additional faults while this step waits for its event. It has its own
 	// trigger, and may fire many times.
 	whileWaiting *step
@@ -58,9 +58,9 @@ type bindings struct {
 	held []action.MessageName
 }
 
-// bindFirst saves the member and peer of the latest matched event as b.first and b.firstPeer, so that later steps of a
+// bindFirst saves the member and peer of the latest matched event as first and firstPeer, so that later steps of a
 // fault sequence can target them. It schedules no fault.
-func bindFirst(_ *adversary, b *bindings, _ unit.Time) { b.first, b.firstPeer = b.member, b.peer }
+func bindFirst(in injector) { in.first, in.firstPeer = in.member, in.peer }
 
 // bind records the member and peer of the event that has just fired a step of a fault sequence. If isFirstStep is set,
 // they are also kept for the rest of the sequence.
@@ -71,7 +71,9 @@ func (b *bindings) bind(member, peer raft.ID, isFirstStep bool) {
 	if b.member == 0 {
 		b.member = member
 	}
-	b.previous, b.member, b.peer = b.member, member, peer
+	b.previous = b.member
+	b.member = member
+	b.peer = peer
 }
 
 // memberFilter restricts a step of a fault sequence to events at certain members, relative to the events of earlier
@@ -125,33 +127,33 @@ const (
 	anyOther                            // a random member, except the member that fired the current step
 )
 
-// resolve returns the ID of the member that x selects, given the matched events in b, or 0 if there is none.
-func (x memberSelector) resolve(a *adversary, b *bindings) raft.ID {
+// resolve returns the ID of the member that x selects, or 0 if there is none.
+func (in injector) resolve(x memberSelector) raft.ID {
 	switch x {
 	case self:
-		return b.member
+		return in.member
 	case peer:
-		return b.peer
+		return in.peer
 	case previous:
-		return b.previous
+		return in.previous
 	case first:
-		return b.first
+		return in.first
 	case firstPeer:
-		return b.firstPeer
+		return in.firstPeer
 	case leader:
-		return a.w.Leader()
+		return in.w.Leader()
 	case other:
-		if list := a.membersExcept(b.member, b.peer, b.first, b.previous); len(list) > 0 {
-			return a.pickMember(list)
+		if list := in.membersExcept(in.member, in.peer, in.first, in.previous); len(list) > 0 {
+			return in.pickMember(list)
 		}
-		return a.pickMember(a.membersExcept(b.member, b.previous))
+		return in.pickMember(in.membersExcept(in.member, in.previous))
 	case initialMember:
-		others := a.membersExcept(b.member, b.peer, b.first)
-		return a.pickMember(slices.DeleteFunc(others, func(id raft.ID) bool { return id > a.initialMembers }))
+		others := in.membersExcept(in.member, in.peer, in.first)
+		return in.pickMember(slices.DeleteFunc(others, func(id raft.ID) bool { return id > in.initialMembers }))
 	case newest:
-		return a.newest
+		return in.newest
 	default:
-		return a.pickMember(a.membersExcept(b.member))
+		return in.pickMember(in.membersExcept(in.member))
 	}
 }
 

@@ -3,6 +3,7 @@ package generate
 import (
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -11,24 +12,25 @@ import (
 func randomSequences(p *Profile, rng Source) (list []sequence) {
 	var some []trigger
 	for range 1 + rng("triggers", 3) {
-		some = append(some, triggers[rng("trigger", len(triggers))])
+		some = append(some, mix.Pick(rng, "trigger", triggers...))
 	}
 	var injections []injection
 	for range 1 + rng("injections", 4) {
 		injections = append(injections, randomInjection(p, rng))
 	}
+
 	for range 1 + rng("sequences", 3) {
 		s := sequence{repeats: rng("repeats", 8)}
 		for range 1 + rng("steps", 3) {
 			s.steps = append(s.steps, step{
-				when:     some[rng("trigger", len(some))],
+				when:     mix.Pick(rng, "trigger", some...),
 				member:   memberFilter(rng("member", int(firstPair)+1)),
 				skip:     rng("skip", 2) * rng("skipped", 12),
-				maxDelay: randomDelay(rng), do: []injection{injections[rng("injection", len(injections))]},
+				maxDelay: randomDelay(rng), do: mix.Pick(rng, "injection", injections...),
 			})
 			if rng.OneInThree("two injections") {
 				step := &s.steps[len(s.steps)-1]
-				step.do = append(step.do, injections[rng("injection", len(injections))])
+				step.do = together(step.do, mix.Pick(rng, "injection", injections...))
 			}
 		}
 		list = append(list, s)
@@ -38,7 +40,7 @@ func randomSequences(p *Profile, rng Source) (list []sequence) {
 
 // randomDelay returns a random upper bound for a delay: 0, 2 ms, 20 ms or longDelay.
 func randomDelay(rng Source) unit.Time {
-	return []unit.Time{0, 2 * ms, 20 * ms, longDelay}[rng("span", 4)]
+	return mix.Pick(rng, "span", 0, 2*ms, 20*ms, longDelay)
 }
 
 // randomMemberSelector returns a random rule for choosing the member that a fault targets, such as "the leader".
@@ -64,7 +66,7 @@ func randomInjection(p *Profile, rng Source) injection {
 		{transfers, transferTo(x)},
 		{partitions, isolate(x)},
 		{partitions, partition(x)},
-		{partialPartitions, blockLinkRandomly(x, y)},
+		{partialPartitions, blockLink(x, y, oneOrBothWays)},
 		{partialPartitions, partitionFromSome(x)},
 		{partitions, healAll},
 		{partitions, healAll},
@@ -87,6 +89,7 @@ func randomInjection(p *Profile, rng Source) injection {
 		{registers, writeAt(x)},
 		{clientPauses, pauseClient(longDelay)},
 	}
+
 	for {
 		if s := &all[rng("injection", len(all))]; slices.Contains(p.features, s.needs) {
 			return s.do

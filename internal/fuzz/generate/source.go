@@ -4,30 +4,25 @@ import (
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/random"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Source returns a random number in [0, n), from a seeded generator or from a fuzzer's input. label names what
-// is being chosen, such as "clients". Callers should map 0 to the simplest option, because fuzzers minimize their
-// input.
-type Source func(label string, n int) int
+// Source is the source of all random choices.
+type Source = mix.Source
 
 // NewSource returns a source that depends only on the seed.
-func NewSource(seed uint64) Source {
-	state := mix.Hash(seed)
-	return func(_ string, n int) int { return state.IntN(n) }
+func NewSource(seed uint64) Source { return mix.NewSource(seed) }
+
+// millis returns a random duration of whole milliseconds in [minimum, limit].
+func millis(rng Source, label string, minimum, limit int) unit.Time {
+	return unit.Time(minimum+rng(label, limit-minimum+1)) * ms
 }
 
-// CoinFlip returns true with probability 1/2. label names the choice being made.
-func (rng Source) CoinFlip(label string) bool { return rng(label, 2) == 1 }
-
-// OneInThree returns true with probability 1/3. label names the choice being made.
-func (rng Source) OneInThree(label string) bool { return rng(label, 3) == 2 }
-
-// Millis returns a random duration of whole milliseconds in [minimum, limit]. label names the choice being made.
-func (rng Source) Millis(label string, minimum, limit int) unit.Time {
-	return unit.Time(minimum+rng(label, limit-minimum+1)) * unit.Millisecond
+// randomMember returns one of the members that c starts with.
+func randomMember(rng Source, c *raftsim.Config) action.Target {
+	return action.Target(1 + rng("member", c.Members))
 }
 
 // caseBytes is the number of bytes at the start of a fuzzer input from which FromBytes generates the case. It is
@@ -53,6 +48,7 @@ func bytesSource(data []byte) Source {
 		if len(data) == 0 {
 			return rest(label, n)
 		}
+
 		value := 0
 		for limit := n - 1; limit > 0 && len(data) > 0; limit >>= 8 {
 			value = value<<8 | int(data[0])
@@ -75,19 +71,17 @@ func decodeChoices(c *fuzz.Case, data []byte) []random.Choice {
 		if len(data) == 0 || n < 2 {
 			return 0, false
 		}
+
 		value := scaleByte(data[0], n)
 		data = data[1:]
 		known[k] = value
 		list = append(list, random.Choice{Key: k, Value: value})
 		return value, true
 	}
-	w, err := raftsim.New(x.WithBugApplied().Config)
-	if err != nil {
-		return nil
-	}
-	for next, ok := w.NextStepTime(); ok && next <= c.Length && len(data) > 0; next, ok = w.NextStepTime() {
-		w.Step()
-	}
+
+	x.Replay(func(w *raftsim.World) {
+		w.RunWhile(func(*raftsim.World) bool { return len(data) > 0 }, c.Length)
+	})
 	return list
 }
 

@@ -1,6 +1,8 @@
 package generate
 
 import (
+	"slices"
+
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -105,10 +107,5 @@ func makesVoter(m *raft.AppendEntries, id raft.ID) bool {
 
 // hasConfig reports whether m contains a configuration change entry.
 func hasConfig(m *raft.AppendEntries) bool {
-	for i := range m.Entries {
-		if m.Entries[i].Kind == raft.ConfigChange {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(m.Entries, func(e raft.Entry) bool { return e.Kind == raft.ConfigChange })
 }

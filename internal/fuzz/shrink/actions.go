@@ -11,14 +11,11 @@ import (
 // simplifyActions tries to replace each scheduled action with a simpler action, and to merge adjacent actions.
 func (s *Shrinker) simplifyActions() {
 	for i := 0; i < len(s.Best.Config.Schedule); i++ {
-		for _, simpler := range s.simplifications(s.Best.Config.Schedule[i].Action) {
-			if s.trySameSeed(func(c *fuzz.Case) { c.Config.Schedule[i].Action = simpler }) {
-				break
-			}
-		}
+		s.simplifyAction(i)
 		if i+1 == len(s.Best.Config.Schedule) {
 			break
 		}
+
 		for _, both := range mergedActions(s.Best.Config.Schedule[i].Action, s.Best.Config.Schedule[i+1].Action) {
 			if s.tryWithSeeds(func(c *fuzz.Case) {
 				c.Config.Schedule[i].Action = both
@@ -30,16 +27,21 @@ func (s *Shrinker) simplifyActions() {
 	}
 }
 
+// simplifyAction replaces action i with the simplest variant with which the case still fails.
+func (s *Shrinker) simplifyAction(i int) {
+	for _, simpler := range s.simplifications(s.Best.Config.Schedule[i].Action) {
+		if s.trySameSeed(func(c *fuzz.Case) { c.Config.Schedule[i].Action = simpler }) {
+			return
+		}
+	}
+}
+
 // shortenSettle tries to shorten the deadline for recovery after the faults (action.Settle). This speeds up shrinking
 // if the cluster never recovers, because every candidate then runs until the deadline.
 func (s *Shrinker) shortenSettle() {
-	for i := range s.Best.Config.Schedule {
-		if a, ok := s.Best.Config.Schedule[i].Action.(action.Settle); ok {
-			for _, sooner := range s.simplifications(a) {
-				if s.trySameSeed(func(c *fuzz.Case) { c.Config.Schedule[i].Action = sooner }) {
-					break
-				}
-			}
+	for i, x := range s.Best.Config.Schedule {
+		if _, ok := x.Action.(action.Settle); ok {
+			s.simplifyAction(i)
 		}
 	}
 	s.shortenRun()
@@ -64,11 +66,7 @@ func (s *Shrinker) simplifications(a action.Action) (list []action.Action) {
 	case action.Bridge:
 		return []action.Action{action.Partition{A: []action.Target{a.Member}}}
 	case action.Flap:
-		return []action.Action{
-			action.Partition{A: a.A},
-			action.Partition{A: a.A, B: a.B},
-			action.Partition{A: a.A, B: a.B, OneWay: a.OneWay},
-		}
+		return partitionsOf(a.A, a.B, a.OneWay)
 	case action.Partition:
 		return simplerPartitions(a)
 	case action.Heal:
@@ -81,6 +79,15 @@ func (s *Shrinker) simplifications(a action.Action) (list []action.Action) {
 		return simplerMessageFaults(a)
 	}
 	return rounderNumbers(a)
+}
+
+// partitionsOf returns the partitions that may replace a fault of the links from a to b, the simplest first.
+func partitionsOf(a, b []action.Target, oneWay bool) []action.Action {
+	return []action.Action{
+		action.Partition{A: a},
+		action.Partition{A: a, B: b},
+		action.Partition{A: a, B: b, OneWay: oneWay},
+	}
 }
 
 // simplerPartitions returns simpler variants of the original partition for the shrinker to try. They block both
@@ -101,20 +108,16 @@ func simplerLinks(original action.SetLink) []action.Action {
 	if original.Link == nil || len(original.A) == 0 {
 		return nil
 	}
-	list := []action.Action{
-		action.Partition{A: original.A},
-		action.Partition{A: original.A, B: original.B},
-		action.Partition{A: original.A, B: original.B, OneWay: original.OneWay},
-	}
-	if original.Link.Drop > 0 {
-		lossless := *original.Link
-		lossless.Drop = 0
-		list = append(list, action.SetLink{A: original.A, B: original.B, OneWay: original.OneWay, Link: &lossless})
-		round := *original.Link
-		if round.Drop = roundProbability(round.Drop); round.Drop != original.Link.Drop {
-			list = append(list, action.SetLink{A: original.A, B: original.B, OneWay: original.OneWay, Link: &round})
+	list := partitionsOf(original.A, original.B, original.OneWay)
+	for _, drop := range []unit.PerMillion{0, roundProbability(original.Link.Drop)} {
+		if drop != original.Link.Drop {
+			simpler := original
+			simpler.Link = new(*original.Link)
+			simpler.Link.Drop = drop
+			list = append(list, simpler)
 		}
 	}
+
 	return list
 }
 
@@ -222,12 +225,13 @@ func union(a, b []action.Target) []action.Target {
 // useLeaderTargets makes the scenario easier to read by replacing member IDs in actions with `leader`, wherever the
 // outcome stays the same.
 func (s *Shrinker) useLeaderTargets() {
-	for i := range s.Best.Config.Schedule {
-		a := s.Best.Config.Schedule[i].Action
+	for i, scheduled := range s.Best.Config.Schedule {
+		a := scheduled.Action
 		switch a.(type) {
 		case action.MessageFault, action.Restart: // messages name members by ID, and a stopped member does not lead
 			continue
 		}
+
 		for t := action.Target(1); int(t) <= s.Best.Config.Members; t++ {
 			named := action.Retarget(a, func(x action.Target) action.Target {
 				if x == t {
@@ -247,6 +251,7 @@ func (s *Shrinker) tryCosmetic(editFn func(*fuzz.Case)) {
 	if !s.trySameSeed(editFn) {
 		return
 	}
+
 	after := s.Outcome
 	after.Hash = before.Hash
 	if after != before {

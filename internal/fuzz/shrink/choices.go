@@ -28,6 +28,8 @@ func (s *Shrinker) removeRandomness() {
 	if !s.holdsForAllRequests() {
 		return // the workloads can't be inlined, and they make too many random choices to list
 	}
+
+	// Pin every choice of the run, and then remove as many pins as possible.
 	kept := *s
 	all := recordChoices(&s.Best)
 	if len(all) > maxChoices || !s.trySameSeed(func(c *fuzz.Case) { c.Config.Benign, c.Config.Choices = true, all }) {
@@ -37,6 +39,8 @@ func (s *Shrinker) removeRandomness() {
 	if len(s.Best.Config.Choices) <= 3*maxPins {
 		s.runPasses()
 	}
+
+	// Too many pins are harder to read than a seed.
 	if len(s.Best.Config.Choices) > maxPins || s.Lines() > kept.Lines()+2 {
 		s.Best, s.Outcome = kept.Best, kept.Outcome
 	}
@@ -53,12 +57,13 @@ func (s *Shrinker) removePins() {
 // roundPins tries to round each value in Config.Choices (pin) to as few significant digits as possible. A pin fixes
 // the result of one random choice, such as a message's latency.
 func (s *Shrinker) roundPins() {
-	for i := range s.Best.Config.Choices {
-		value := s.Best.Config.Choices[i].Value
-		for granularity := floorPowerOfTen(value); granularity > 1; granularity /= 10 {
-			down := value / granularity * granularity
-			if down == value || s.trySameSeed(func(c *fuzz.Case) { c.Config.Choices[i].Value = down }) ||
-				s.trySameSeed(func(c *fuzz.Case) { c.Config.Choices[i].Value = down + granularity }) {
+	for i, pin := range s.Best.Config.Choices {
+		try := func(value uint64) bool {
+			return s.trySameSeed(func(c *fuzz.Case) { c.Config.Choices[i].Value = value })
+		}
+		for granularity := floorPowerOfTen(pin.Value); granularity > 1; granularity /= 10 {
+			down := pin.Value / granularity * granularity
+			if down == pin.Value || try(down) || try(down+granularity) {
 				break
 			}
 		}
@@ -86,6 +91,7 @@ func recordChoices(c *fuzz.Case) []random.Choice {
 			list = append(list, choice)
 		}
 	}
-	_, _ = fuzz.Run(&x, nil) // the case is known to be valid, and only the OnChoice calls matter
+
+	_, _ = fuzz.Run(&x) // the case is known to be valid, and only the OnChoice calls matter
 	return list
 }

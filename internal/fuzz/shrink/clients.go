@@ -58,7 +58,10 @@ var simplerSettings = []func(*raftsim.Client){
 	},
 	func(x *raftsim.Client) {
 		if x.Watch != nil {
-			x.Watch.Window, x.Watch.Progress, x.Watch.PrevKV, x.Watch.RequireLeader = 0, false, false, false
+			x.Watch.Window = 0
+			x.Watch.Progress = false
+			x.Watch.PrevKV = false
+			x.Watch.RequireLeader = false
 		}
 	},
 }
@@ -106,6 +109,7 @@ func defaultWorkload(w raftsim.Workload) raftsim.Workload {
 	default:
 		return nil
 	}
+
 	c, err := fuzz.Parse("castaway 1\nclient x " + words + "\nrun 1s\n")
 	if err != nil {
 		return nil
@@ -118,13 +122,13 @@ func (s *Shrinker) shortenClientNames() {
 	if s.hasCustomCode {
 		return // the user's requests and checks may depend on the client names
 	}
+
 	s.trySameSeed(func(c *fuzz.Case) {
 		next := 'A'
 		for i := range c.Config.Clients {
 			if x := &c.Config.Clients[i]; !x.Manual && next <= 'Z' {
-				old := x.Name
+				renameClient(c, x.Name, string(next))
 				x.Name = string(next)
-				renameClient(c, old, x.Name)
 				next++
 			}
 		}
@@ -164,10 +168,12 @@ func (s *Shrinker) inlineWorkloads() {
 	if s.hasCustomCode {
 		limit, replace = maxInlinedCustomRequests, replaceWorkload
 	}
+
 	for i := 0; i < len(s.Best.Config.Clients); i++ {
 		if s.Best.Config.Clients[i].Workload == nil {
 			continue
 		}
+
 		kept := *s
 		requests := recordRequests(&s.Best, i)
 		if len(requests) > 200 || !s.trySameSeed(func(c *fuzz.Case) { replace(c, i, requests) }) {
@@ -179,6 +185,7 @@ func (s *Shrinker) inlineWorkloads() {
 				replace(c, i, list)
 			})
 		})
+
 		if len(s.Best.Config.Schedule) > len(kept.Best.Config.Schedule)+limit {
 			s.Best, s.Outcome = kept.Best, kept.Outcome
 			continue
@@ -196,6 +203,7 @@ func recordRequests(c *fuzz.Case, client int) (list []action.Scheduled) {
 	if w == nil {
 		return nil
 	}
+
 	for i := range w.NumOps() {
 		op := w.Op(i)
 		if op.Client == client {
@@ -211,7 +219,9 @@ func recordRequests(c *fuzz.Case, client int) (list []action.Scheduled) {
 // replaceWorkload removes the workload of c.Config.Clients[client], and adds requests to the schedule instead.
 func replaceWorkload(c *fuzz.Case, client int, requests []action.Scheduled) {
 	x := &c.Config.Clients[client]
-	x.Workload, x.Manual, x.Think = nil, true, unit.Range{}
+	x.Workload = nil
+	x.Manual = true
+	x.Think = unit.Range{}
 	addActions(c, requests)
 }
 
@@ -226,10 +236,12 @@ func replaceClient(c *fuzz.Case, client int, requests []action.Scheduled) {
 			Timeout: unit.Second,
 		})
 	}
+
 	c.Config.Schedule = slices.DeleteFunc(c.Config.Schedule, func(x action.Scheduled) bool {
 		pause, ok := x.Action.(action.PauseClient)
 		return ok && pause.Client == name
 	})
+
 	requests = slices.Clone(requests)
 	for i := range requests {
 		invoke := requests[i].Action.(action.Invoke)
@@ -252,6 +264,7 @@ func (s *Shrinker) simplifyRequests() {
 		if !ok {
 			continue
 		}
+
 		candidates := []kv.Request{kv.PutRequest{Key: "x", Value: "1"}, kv.RangeRequest{Span: kv.Span{Key: "x"}}}
 		for _, simple := range candidates {
 			for _, member := range []action.Target{action.Leader, a.Member} {

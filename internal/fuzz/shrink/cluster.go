@@ -29,25 +29,22 @@ func (s *Shrinker) removeMembers() {
 // removeMember removes member m and its actions from c, and decrements all higher member IDs.
 func removeMember(c *fuzz.Case, m action.Target) {
 	c.Config.Members--
-	rename := func(t action.Target) (action.Target, bool) {
-		if t > m {
-			t--
-		}
-		return t, t != m || int(m) <= c.Config.Members
-	}
 	dropActionsOf(c, m)
-	for i := range c.Config.Schedule {
-		c.Config.Schedule[i].Action = action.Retarget(c.Config.Schedule[i].Action, func(t action.Target) action.Target {
-			t, _ = rename(t)
-			return t
-		})
-	}
-	for i := range c.Config.Clients {
-		if x := &c.Config.Clients[i]; x.Endpoint == m {
-			x.Endpoint = 0
-		} else {
-			x.Endpoint, _ = rename(x.Endpoint)
+
+	rename := func(t action.Target) action.Target {
+		switch {
+		case t == m:
+			return 0 // only the endpoint of a client can still name it
+		case t > m:
+			return t - 1
 		}
+		return t
+	}
+	for i, x := range c.Config.Schedule {
+		c.Config.Schedule[i].Action = action.Retarget(x.Action, rename)
+	}
+	for i, x := range c.Config.Clients {
+		c.Config.Clients[i].Endpoint = rename(x.Endpoint)
 	}
 	dropInvalidActions(c)
 }
@@ -71,23 +68,12 @@ func dropInvalidActions(c *fuzz.Case) {
 			x.Endpoint = 0
 		}
 	}
-	all := c.Config.Schedule
-	c.Config.Schedule = slices.DeleteFunc(slices.Clone(all), func(x action.Scheduled) bool {
-		alone := c.Config
-		alone.Schedule = append(memberAdditions(all), x)
-		return alone.Validate() != nil
-	})
-}
 
-// memberAdditions extracts the additions of members from the schedule list, and moves them to time zero. With them as
-// a prefix, an action that targets an added member can be validated without the rest of the schedule.
-func memberAdditions(list []action.Scheduled) (adding []action.Scheduled) {
-	for _, x := range list {
-		if r, ok := x.Action.(action.Reconfigure); ok && len(r.NewMembers()) > 0 {
-			adding = append(adding, action.Scheduled{Action: action.Reconfigure{Add: r.NewMembers()}})
-		}
-	}
-	return adding
+	whole := c.Config // the scope refers to the schedule as it is now
+	scope := whole.Scope()
+	c.Config.Schedule = slices.DeleteFunc(slices.Clone(whole.Schedule), func(x action.Scheduled) bool {
+		return x.Validate(scope) != nil
+	})
 }
 
 // resetSettings tries to reset each cluster setting to its default or a rounder value, and to find a seed below 100.
@@ -134,10 +120,12 @@ func (s *Shrinker) resetSettings() {
 		func(c *raftsim.Config) { c.Members = 3 },
 		func(c *raftsim.Config) { c.Seed = 1 },
 	} {
-		if s.makesShorter(func(c *fuzz.Case) { simplify(&c.Config) }) {
-			s.tryWithSeeds(func(c *fuzz.Case) { simplify(&c.Config) })
+		change := func(c *fuzz.Case) { simplify(&c.Config) }
+		if s.makesShorter(change) {
+			s.tryWithSeeds(change)
 		}
 	}
+
 	for seed := uint64(2); s.Best.Config.Seed > 99 && seed <= 99; seed++ {
 		s.trySameSeed(func(c *fuzz.Case) { c.Config.Seed = seed })
 	}
@@ -177,6 +165,7 @@ func (s *Shrinker) removeWordsInLine(i int) bool {
 	if len(words) == 0 || slices.Contains(kept, words[0]) {
 		return false
 	}
+
 	if s.tryText(slices.Concat(lines[:i], lines[i+1:])) {
 		return true
 	}
@@ -195,8 +184,11 @@ func (s *Shrinker) removeWordsInLine(i int) bool {
 // far, it replaces s.Best and tryText returns true.
 func (s *Shrinker) tryText(lines []string) bool {
 	x, err := fuzz.Parse(strings.Join(lines, "\n"))
-	x.CrossCheck, x.Clones, x.Audit = s.Best.CrossCheck, s.Best.Clones, s.Best.Audit
-	x.Config.Core = s.Best.Config.Core // the text lacks it
+	// The text lacks these settings.
+	x.CrossCheck = s.Best.CrossCheck
+	x.Clones = s.Best.Clones
+	x.Audit = s.Best.Audit
+	x.Config.Core = s.Best.Config.Core
 	return err == nil && len(x.String()) < len(s.Best.String()) && s.tryWithSeeds(func(c *fuzz.Case) { *c = x.Clone() })
 }
 
@@ -210,7 +202,8 @@ func (s *Shrinker) makesShorter(editFn func(*fuzz.Case)) bool {
 
 // wholeMillis widens a range of times to whole milliseconds.
 func wholeMillis(s unit.Range) unit.Range {
-	s.Min, s.Max = max(1, s.Min/ms)*ms, (s.Max+ms-1)/ms*ms
+	s.Min = max(1, s.Min/ms) * ms
+	s.Max = (s.Max + ms - 1) / ms * ms
 	return unit.Range{Min: min(s.Min, s.Max), Max: s.Max}
 }
 

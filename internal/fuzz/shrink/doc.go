@@ -10,6 +10,4 @@
 // making progress, the shrinker therefore retries each change with a few other seeds. Finally it replaces
 // randomness by benign defaults, and workloads by the few requests that matter. The result is a local minimum. Work
 // is limited by simulated events, not by time, so the result is the same on every machine.
-//
-// [Explain] uses reruns in a similar way to find the moment at which an injected bug caused the violation.
 package shrink

@@ -15,6 +15,8 @@ func (s *Shrinker) shortenRun() {
 	if at < s.Best.Length {
 		s.trySameSeed(func(c *fuzz.Case) { truncateAt(c, at) })
 	}
+
+	// The history is checked only at the end of a run, so the violation may be much earlier.
 	for step := s.Best.Length / 2; step >= 50*ms; step /= 2 {
 		for s.Best.Length > step {
 			if !s.trySameSeed(func(c *fuzz.Case) { truncateAt(c, (c.Length-step)/ms*ms) }) {
@@ -29,8 +31,8 @@ func (s *Shrinker) shortenRun() {
 func (s *Shrinker) roundEnd() {
 	for _, granularity := range []unit.Time{unit.Second, 100 * ms, 10 * ms, ms} {
 		at := (s.Best.Length + granularity - 1) / granularity * granularity
-		if at == s.Best.Length ||
-			at-s.Best.Length < granularity/2 && s.trySameSeed(func(c *fuzz.Case) { c.Length = at }) {
+		isNear := at-s.Best.Length < granularity/2
+		if at == s.Best.Length || isNear && s.trySameSeed(func(c *fuzz.Case) { c.Length = at }) {
 			return
 		}
 	}
@@ -54,12 +56,9 @@ const maxActionsForPairs = 30
 
 // removeActionPairs removes pairs of actions that depend on each other, such as a partition and its heal.
 func (s *Shrinker) removeActionPairs() {
-	saved := s.extraSeeds
-	defer func() { s.extraSeeds = saved }()
-	s.extraSeeds = 0
 	for i := 0; i < len(s.Best.Config.Schedule); i++ {
 		for k := i + 1; k < len(s.Best.Config.Schedule) && len(s.Best.Config.Schedule) <= maxActionsForPairs; {
-			if !s.tryWithSeeds(func(c *fuzz.Case) {
+			if !s.trySameSeed(func(c *fuzz.Case) {
 				c.Config.Schedule = slices.Delete(c.Config.Schedule, k, k+1)
 				c.Config.Schedule = slices.Delete(c.Config.Schedule, i, i+1)
 			}) {
@@ -73,12 +72,11 @@ func (s *Shrinker) removeActionPairs() {
 // earlier.
 func (s *Shrinker) removeIdleTime() {
 	for i := range s.Best.Config.Schedule {
-		for _, part := range []unit.Time{1, 2, 4} {
-			before := unit.Time(0)
-			if i > 0 {
-				before = s.Best.Config.Schedule[i-1].At
-			}
-			by := (s.Best.Config.Schedule[i].At - before) / part
+		idle := s.Best.Config.Schedule[i].At
+		if i > 0 {
+			idle -= s.Best.Config.Schedule[i-1].At
+		}
+		for _, by := range []unit.Time{idle, idle / 2, idle / 4} {
 			if by >= 10*ms && s.tryWithSeeds(func(c *fuzz.Case) { moveEarlier(c, i, by) }) {
 				break
 			}
@@ -105,8 +103,8 @@ func (s *Shrinker) roundTimes() {
 	for i := range s.Best.Config.Schedule {
 		for _, granularity := range roundingUnits {
 			at := s.Best.Config.Schedule[i].At
-			if at%granularity == 0 || s.moveTo(i, at/granularity*granularity) ||
-				s.moveTo(i, (at/granularity+1)*granularity) {
+			down := at / granularity * granularity
+			if down == at || s.moveTo(i, down) || s.moveTo(i, down+granularity) {
 				break
 			}
 		}
@@ -117,11 +115,13 @@ func (s *Shrinker) roundTimes() {
 // returns true if the case still fails.
 func (s *Shrinker) moveTo(i int, newTime unit.Time) bool {
 	list := s.Best.Config.Schedule
-	ordered := (i == 0 || list[i-1].At <= newTime) && (i == len(list)-1 || newTime <= list[i+1].At) &&
-		newTime <= s.Best.Length
-	if ordered && s.trySameSeed(func(c *fuzz.Case) { c.Config.Schedule[i].At = newTime }) {
+	if i > 0 && newTime < list[i-1].At {
+		return false
+	}
+
+	keepsOrder := (i == len(list)-1 || newTime <= list[i+1].At) && newTime <= s.Best.Length
+	if keepsOrder && s.trySameSeed(func(c *fuzz.Case) { c.Config.Schedule[i].At = newTime }) {
 		return true
 	}
-	by := list[i].At - newTime
-	return (i == 0 || list[i-1].At <= newTime) && s.trySameSeed(func(c *fuzz.Case) { moveEarlier(c, i, by) })
+	return s.trySameSeed(func(c *fuzz.Case) { moveEarlier(c, i, list[i].At-newTime) })
 }

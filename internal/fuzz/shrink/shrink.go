@@ -51,6 +51,7 @@ func New(c *fuzz.Case, o fuzz.Outcome) *Shrinker {
 	best.CrossCheck = c.CrossCheck && o.IsCastawayBug() // other properties do not depend on porcupine
 	best.Clones = o.Property == fuzz.ClonesAreIndependent
 	best.Audit = o.Property == string(audit.StoreIsConsistent)
+
 	return &Shrinker{
 		Best:          best,
 		Outcome:       o,
@@ -76,13 +77,17 @@ func (s *Shrinker) Run() {
 		s.snapshotMoreOften()
 		s.runPasses()
 	}
+
 	for s.extraSeeds = 4; s.extraSeeds <= 16 && s.Lines() > targetLines; s.extraSeeds *= 4 {
 		s.runPasses()
 	}
 	s.extraSeeds = 0
+
 	s.removeRandomness()
 	s.inlineWorkloads()
 	s.runPasses()
+
+	// The remaining passes only make the scenario easier to read.
 	s.roundPins()
 	s.useLeaderTargets()
 	s.shortenClientNames()
@@ -120,6 +125,7 @@ func (s *Shrinker) tryWithSeeds(editFn func(*fuzz.Case)) bool {
 	if s.Best.Config.Benign {
 		return false
 	}
+
 	for seed := range uint64(s.extraSeeds) {
 		if s.trySameSeed(func(c *fuzz.Case) {
 			editFn(c)
@@ -137,6 +143,7 @@ func (s *Shrinker) trySameSeed(editFn func(*fuzz.Case)) bool {
 	if s.isDone() {
 		return false
 	}
+
 	c := s.Best.Clone()
 	editFn(&c)
 	digest := c.Digest()
@@ -144,19 +151,23 @@ func (s *Shrinker) trySameSeed(editFn func(*fuzz.Case)) bool {
 		return false
 	}
 	s.tried[digest] = true
+
 	s.Runs++
 	o, err := fuzz.RunWith(&c, fuzz.Options{MaxSteps: s.maxSteps})
 	s.Events += o.Events
 	if c.Clones {
 		s.Events += 4 * o.Events // CheckClones repeats the run
 	}
-	if err != nil || c.Bug == "" && !c.IsFair() || o.Property != s.property ||
-		(o.Excuse != "") != s.excused || s.RequireBug && !s.passesWithoutBug(&c) {
+
+	failsAlike := err == nil && o.Property == s.property && (o.Excuse != "") == s.excused
+	isUnfair := c.Bug == "" && !c.IsFair()
+	if !failsAlike || isUnfair || s.RequireBug && !s.passesWithoutBug(&c) {
 		return false
 	}
 	if _, err := c.Text(); err != nil && !s.hasCustomCode {
 		return false // the result must still be expressible as a scenario
 	}
+
 	s.Best, s.Outcome = c, o
 	if s.Progress != nil {
 		s.Progress(s)
@@ -173,7 +184,7 @@ func (s *Shrinker) isDone() bool {
 func (s *Shrinker) passesWithoutBug(c *fuzz.Case) bool {
 	correct := c.Clone()
 	correct.Bug = ""
-	o, err := fuzz.Run(&correct, nil)
+	o, err := fuzz.Run(&correct)
 	s.Events += o.Events
 	return err == nil && o.Property == ""
 }

@@ -43,7 +43,7 @@ func editedRun(t *testing.T, bug string, seed uint64) (fuzz.Case, fuzz.Outcome) 
 		}
 	}
 	c.Config.Schedule = w.Config().Schedule
-	o, err := fuzz.Run(&c, nil)
+	o, err := fuzz.Run(&c)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -115,7 +115,7 @@ func TestShrinkHidden(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		o, err := fuzz.Run(&c, nil)
+		o, err := fuzz.Run(&c)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -123,7 +123,7 @@ func TestShrinkHidden(t *testing.T) {
 		for len(hidden.Config.Schedule) < len(c.Config.Schedule)+100 {
 			x := hidden.Clone()
 			addRandomEdit(&x, rng)
-			if after, err := fuzz.Run(&x, nil); err == nil && after.Property == o.Property && fuzz.PassesWithoutBug(&x) {
+			if after, err := fuzz.Run(&x); err == nil && after.Property == o.Property && fuzz.PassesWithoutBug(&x) {
 				hidden = x
 			}
 		}
@@ -158,7 +158,7 @@ func checkShrunk(t *testing.T, c *fuzz.Case, o fuzz.Outcome, lines int) string {
 	if err != nil {
 		t.Fatalf("%v in\n%s", err, text)
 	}
-	after, err := fuzz.Run(&again, nil)
+	after, err := fuzz.Run(&again)
 	if s.Lines() > lines || err != nil || after != s.Outcome || after.Property != o.Property || !fuzz.PassesWithoutBug(&s.Best) {
 		t.Errorf("%d actions became %d lines, which violate %q (%v), of\n%s", len(c.Config.Schedule), s.Lines(), after.Property, err, text)
 	}
@@ -182,7 +182,7 @@ func TestShrinkStops(t *testing.T) {
 		s := New(&c, o)
 		s.Stop = func() bool { return s.Runs >= limit }
 		s.Run()
-		if after, err := fuzz.Run(&s.Best, nil); err != nil || after.Property != o.Property || after != s.Outcome || s.Runs > limit || s.Lines() > last {
+		if after, err := fuzz.Run(&s.Best); err != nil || after.Property != o.Property || after != s.Outcome || s.Runs > limit || s.Lines() > last {
 			t.Errorf("after %d of %d runs: %d lines, %+v, %v", s.Runs, limit, s.Lines(), after, err)
 		}
 		last = s.Lines()
@@ -202,7 +202,7 @@ func TestShrinkCustomMachine(t *testing.T) {
 		c.Config.Seed = seed
 		c.Config.Schedule = generate.Faults(&config, 3*unit.Second, generate.NewSource(seed))
 		c.Length = 13 * unit.Second
-		o, err := fuzz.Run(&c, nil)
+		o, err := fuzz.Run(&c)
 		if err != nil || seed == 100 {
 			t.Fatalf("seed %d: %+v, %v", seed, o, err)
 		}
@@ -212,7 +212,7 @@ func TestShrinkCustomMachine(t *testing.T) {
 		s := New(&c, o)
 		s.Run()
 		t.Logf("seed %d, %d runs, %d events\n%s", seed, s.Runs, s.Events, s.Best.Annotated())
-		if after, err := fuzz.Run(&s.Best, nil); err != nil || after != s.Outcome || after.Property != o.Property {
+		if after, err := fuzz.Run(&s.Best); err != nil || after != s.Outcome || after.Property != o.Property {
 			t.Errorf("%+v, %v, want %+v", after, err, s.Outcome)
 		}
 		if n := len(s.Best.Config.Schedule); n > 8 || s.Best.Config.Machine == nil {

@@ -33,7 +33,7 @@ func TestScenarios(t *testing.T) {
 	for _, b := range bugs.All() {
 		t.Run(b.Name, func(t *testing.T) {
 			c := loadScenario(t, b.Name)
-			wrong, err := fuzz.Run(&c, nil)
+			wrong, err := fuzz.Run(&c)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -41,12 +41,12 @@ func TestScenarios(t *testing.T) {
 				t.Errorf("with the bug: %q is violated (%s; excuse %q), want %s", wrong.Property, wrong.Detail, wrong.Excuse, b.Violates)
 			}
 			c.Bug = ""
-			right, err := fuzz.Run(&c, nil)
+			right, err := fuzz.Run(&c)
 			if err != nil || right.Property != "" || right.Undecided {
 				t.Errorf("without the bug: %+v, %v", right, err)
 			}
 			settle(&c)
-			if end, err := fuzz.Run(&c, nil); err != nil || end.Property != "" || !end.Settled && !end.QuorumLost {
+			if end, err := fuzz.Run(&c); err != nil || end.Property != "" || !end.Settled && !end.QuorumLost {
 				t.Errorf("without the bug, after the faults: %+v, %v", end, err)
 			}
 			if lines := strings.Count(c.String(), "\n"); lines > 27 {

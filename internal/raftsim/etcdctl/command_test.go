@@ -226,14 +226,15 @@ func TestShortForm(t *testing.T) {
 // Formatting a request and parsing the result gives the same request.
 func TestRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		want := simtestutil.RequestGenerator().Draw(t, "request")
-		words := kv.Command(want)
-		got, err := ParseRequest(words)
-		if err != nil {
-			t.Fatalf("%s: %v", words, err)
-		}
-		if string(kv.AppendRequest(nil, got)) != string(kv.AppendRequest(nil, want)) {
-			t.Fatalf("%s means %#v, not %#v", words, got, want)
+		for _, want := range simtestutil.Requests(t).Requests() {
+			words := kv.Command(want)
+			got, err := ParseRequest(words)
+			if err != nil {
+				t.Fatalf("%s: %v", words, err)
+			}
+			if string(kv.AppendRequest(nil, got)) != string(kv.AppendRequest(nil, want)) {
+				t.Fatalf("%s means %#v, not %#v", words, got, want)
+			}
 		}
 	})
 }

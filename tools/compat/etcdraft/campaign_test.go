@@ -32,7 +32,7 @@ func TestCampaigns(t *testing.T) {
 	}
 }
 
-func runCampaign(t *testing.T, p *generate.Profile, core *fuzz.Core) {
+func runCampaign(t *testing.T, p *generate.Profile, core *generate.Core) {
 	c := campaign.Campaign{Profile: p, Core: core, Shard: campaign.Shard{I: 0, N: 1}, Seed: *seed}
 	for range *runs {
 		if found := step(t, &c); found != nil {
@@ -60,7 +60,7 @@ func TestDeterminism(t *testing.T) {
 		for k := range hashes {
 			c := generate.Case(&everything, generate.NewSource(seed))
 			[]Options{{}, mixed}[seed%2].Core().Apply(&c)
-			o, err := fuzz.Run(&c, nil)
+			o, err := fuzz.Run(&c)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -1,15 +1,15 @@
 package etcdraft
 
 import (
-	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/fuzz/generate"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
 // Core returns the adapter that makes a fuzz campaign run etcd's Raft with these options, omitting the faults that it
 // does not tolerate.
-func (o Options) Core() *fuzz.Core {
-	return &fuzz.Core{Restore: o.Restore, Restrict: o.restrict, Tolerates: o.tolerates}
+func (o Options) Core() *generate.Core {
+	return &generate.Core{Restore: o.Restore, Restrict: o.restrict, Tolerates: o.tolerates}
 }
 
 // restrict changes the Raft and snapshot options in c to a combination that etcd's Raft supports.

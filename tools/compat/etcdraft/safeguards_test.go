@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/fuzz/generate"
 )
 
 // Each scenario violates a property if one of the adapter's safeguards is disabled, and none otherwise or with our
@@ -37,10 +38,10 @@ func TestSafeguardsAreNeeded(t *testing.T) {
 	}
 }
 
-func expectViolation(t *testing.T, c fuzz.Case, core *fuzz.Core, want string) {
+func expectViolation(t *testing.T, c fuzz.Case, core *generate.Core, want string) {
 	t.Helper()
 	core.Apply(&c)
-	if got, err := fuzz.Run(&c, nil); err != nil || got.Property != want {
+	if got, err := fuzz.Run(&c); err != nil || got.Property != want {
 		t.Errorf("%+v, %v", got, err)
 	}
 }

@@ -57,7 +57,7 @@ func runLink(t *testing.T, fragment string) (bug, property string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	outcome, err := fuzz.Run(&c, nil)
+	outcome, err := fuzz.Run(&c)
 	if err != nil || outcome.Undecided {
 		t.Fatalf("%+v, %v", outcome, err)
 	}

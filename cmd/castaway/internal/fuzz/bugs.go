@@ -29,10 +29,7 @@ from other projects, and says whether each describes the same bug or a related o
 				//nolint:errcheck // table.Flush below reports write errors
 				fmt.Fprintf(table, "%s\t%s\t%s\n", b.Name, b.Violates, b.Summary)
 			}
-			if err := table.Flush(); err != nil {
-				return cli.Failure(err)
-			}
-			return nil
+			return cli.Failure(table.Flush())
 		},
 	}
 	cmd.AddCommand(newShowBugCommand(), newChallengeCommand())
@@ -103,11 +100,14 @@ func formatBug(b *bugs.Bug) string {
 			fmt.Fprintf(&text, "# %-8s %s\n", label, value)
 		}
 	}
+
+	// The version must stay in the first line, above the comments.
 	source, ok := examples.Bug(b.Name)
 	rest, _ := strings.CutPrefix(source, "castaway 1\n")
 	if ok {
 		text.WriteString("castaway 1\n")
 	}
+
 	line("bug", b.Name)
 	line("summary", b.Summary)
 	for _, s := range bugs.Sources()[b.Name] {

@@ -79,6 +79,7 @@ func (d *campaignDir) resume(list []*campaign.Campaign) error {
 			return otherCampaignError(name, s)
 		}
 	}
+
 	for _, c := range list {
 		saved, err := d.loadState(c)
 		if err != nil {
@@ -161,6 +162,7 @@ func (d *campaignDir) readCase(fileName string) (*fuzz.Case, error) {
 	if err != nil {
 		return nil, cli.Failure(err)
 	}
+
 	x, err := fuzz.Parse(string(text))
 	if err != nil {
 		return nil, d.quarantine(fileName, cli.FileError(fileName, err), "the campaign continues without it")
@@ -194,11 +196,13 @@ func readState(fileName string) (*campaign.State, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var saved campaign.State
-	if err := json.Unmarshal(data, &saved); err != nil {
-		return nil, fmt.Errorf("%s: %w: %w", fileName, errDamaged, err)
+	err = json.Unmarshal(data, &saved)
+	if err == nil {
+		err = saved.Validate()
 	}
-	if err := saved.Validate(); err != nil {
+	if err != nil {
 		return nil, fmt.Errorf("%s: %w: %w", fileName, errDamaged, err)
 	}
 	return &saved, nil
@@ -224,6 +228,7 @@ func (d *campaignDir) saveCorpus(c *campaign.Campaign) error {
 		if _, err := os.Stat(name); err == nil {
 			continue
 		}
+
 		text, err := kept.Case.Text()
 		if err != nil {
 			return err

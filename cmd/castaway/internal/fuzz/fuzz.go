@@ -60,6 +60,7 @@ invalid input.`,
 		Args:    cli.ArgCount(0, 0),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return runFuzz(cmd, &flags) },
 	}
+
 	f := cmd.Flags()
 	f.StringVar(&flags.profile, "profile", "everything",
 		"`name` of the fault profile: "+strings.Join(profileNames(), ", "))
@@ -99,6 +100,7 @@ func runFuzz(cmd *cobra.Command, flags *fuzzFlags) error {
 	if dir != nil {
 		defer dir.unlock()
 	}
+
 	cli.SetGracefulShutdown(true)
 	ctx, cancel := context.WithCancel(cmd.Context())
 	defer cancel()
@@ -106,6 +108,7 @@ func runFuzz(cmd *cobra.Command, flags *fuzzFlags) error {
 		ctx, cancel = context.WithTimeout(ctx, flags.duration)
 		defer cancel()
 	}
+
 	s := &search{
 		flags: flags, dir: dir, out: cmd.OutOrStdout(), stderr: cmd.ErrOrStderr(),
 		progress: cli.NewProgress(cmd.ErrOrStderr(), flags.quiet), started: time.Now(),
@@ -130,6 +133,7 @@ func (f *fuzzFlags) validate() error {
 			return fmt.Errorf("--bug: %w", err)
 		}
 	}
+
 	switch {
 	case f.jobs < 1 || f.jobs > maxJobs:
 		return fmt.Errorf("--jobs: expected a number from 1 to %d, found %d", maxJobs, f.jobs)
@@ -169,6 +173,7 @@ func openCampaigns(stderr io.Writer, flags *fuzzFlags) ([]*campaign.Campaign, *c
 	if err != nil {
 		return nil, nil, err
 	}
+
 	var list []*campaign.Campaign
 	for i := range flags.jobs {
 		list = append(list, &campaign.Campaign{
@@ -182,6 +187,7 @@ func openCampaigns(stderr io.Writer, flags *fuzzFlags) ([]*campaign.Campaign, *c
 	if flags.out == "" {
 		return list, nil, nil
 	}
+
 	dir, err := openDirectory(flags.out, stderr)
 	if err == nil {
 		err = dir.lock()
@@ -195,20 +201,20 @@ func openCampaigns(stderr io.Writer, flags *fuzzFlags) ([]*campaign.Campaign, *c
 // finish prints the final summary. It returns cli.ErrCheckFailed if a property was violated unexpectedly, or if the
 // bug named by --bug was not found.
 func (s *search) finish(campaigns []*campaign.Campaign) error {
-	var total campaign.Total
+	var states []*campaign.State
 	for _, c := range campaigns {
-		saved := c.Save()
-		if err := total.Add(&saved); err != nil {
+		states = append(states, new(c.Save()))
+	}
+	if s.dir != nil {
+		states = append(states, s.dir.otherShards(campaigns)...)
+	}
+	var total campaign.Total
+	for _, saved := range states {
+		if err := total.Add(saved); err != nil {
 			return err
 		}
 	}
-	if s.dir != nil {
-		for _, saved := range s.dir.otherShards(campaigns) {
-			if err := total.Add(saved); err != nil {
-				return err
-			}
-		}
-	}
+
 	report, reportErr := s.saveCampaignReport(&total)
 	if err := s.printSummary(&total, report); err != nil {
 		return cli.Failure(fmt.Errorf("can't write the summary: %w", err))
@@ -216,6 +222,7 @@ func (s *search) finish(campaigns []*campaign.Campaign) error {
 	if reportErr != nil {
 		return reportErr
 	}
+
 	if wanted := s.flags.bug != ""; wanted != (s.found > 0) || s.castawayBug {
 		return cli.ErrCheckFailed
 	}
@@ -231,6 +238,7 @@ func (s *search) saveCampaignReport(total *campaign.Total) (string, error) {
 	if name == "" {
 		return "", nil
 	}
+
 	r := campaignReport{total: total}
 	for _, f := range s.reported {
 		r.findings = append(r.findings, listedFinding{label: f.Property, shrunk: f.Scenario})
@@ -276,6 +284,7 @@ func (s *search) printSummary(total *campaign.Total, report string) error {
 	if s.flags.json {
 		return json.NewEncoder(s.out).Encode(jsonSummary{total, this, report})
 	}
+
 	text := formatTotal(total) + fmt.Sprintf("this invocation: "+
 		"%d runs of %d simulated seconds in %.1f s, %.0f per second; %d failed\n",
 		this.Runs, this.Simulated, seconds, float64(s.runs)/seconds, s.found)

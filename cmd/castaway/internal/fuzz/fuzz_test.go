@@ -14,6 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/internal/fuzz/campaign"
+	"github.com/castaway-kv/castaway/internal/fuzz/generate"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -71,7 +72,7 @@ func searchOnFullDisk(t *testing.T, room int, canPrint bool) {
 	if err != nil {
 		t.Fatalf("%v in\n%s", err, text)
 	}
-	if o, err := fuzz.Run(&x, nil); err != nil || o.Property == "" || !fuzz.PassesWithoutBug(&x) {
+	if o, err := fuzz.Run(&x); err != nil || o.Property == "" || !fuzz.PassesWithoutBug(&x) {
 		t.Errorf("the saved case violates %q, %v:\n%s", o.Property, err, text)
 	}
 }
@@ -111,7 +112,7 @@ func TestPanicIsAFinding(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	campaigns[0].Core = &fuzz.Core{
+	campaigns[0].Core = &generate.Core{
 		Restore: func(c raft.Config, base raft.Base, tail []raft.Record, n raft.Incarnation) (replica.Core, error) {
 			if n > 1 {
 				panic("injected\nat a restart")

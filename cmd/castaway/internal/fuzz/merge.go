@@ -28,6 +28,7 @@ func newFuzzMergeCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			text := formatTotal(total)
 			if into != "" {
 				report := filepath.Join(into, reportFile)
@@ -36,17 +37,16 @@ func newFuzzMergeCommand() *cobra.Command {
 				}
 				text += "report: " + report + "\n"
 			}
+
 			if asJSON {
 				err = json.NewEncoder(cmd.OutOrStdout()).Encode(total)
 			} else {
 				_, err = fmt.Fprint(cmd.OutOrStdout(), text)
 			}
-			if err != nil {
-				return cli.Failure(err)
-			}
-			return nil
+			return cli.Failure(err)
 		},
 	}
+
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the result as JSON")
 	cmd.Flags().StringVar(&into, "into", "", "copy all corpora and findings to this `directory`, and write a report")
 	return cmd
@@ -85,6 +85,7 @@ func mergeShard(total *campaign.Total, stateFile string, fileByShard map[string]
 	if err != nil {
 		return cli.Failure(err)
 	}
+
 	part := fmt.Sprintf("%s %s %d %d/%d", saved.Profile, saved.Bug, saved.Seed, saved.Shard, saved.Shards)
 	if other, ok := fileByShard[part]; ok {
 		return fmt.Errorf("%s: it is the same shard of the same campaign as %s: omit one of them", stateFile, other)
@@ -102,6 +103,7 @@ func copyCampaignFiles(srcDir, destDir string) error {
 	if _, err := openDirectory(destDir, io.Discard); err != nil {
 		return err
 	}
+
 	for _, files := range []string{corpusDir + "/*.scenario", foundDir + "/*.scenario", foundDir + "/*.html"} {
 		sub := filepath.Dir(files)
 		for _, name := range cli.Glob(srcDir, files) {

@@ -51,6 +51,7 @@ passes without the bug. A bug is skipped if its first three searches fail.`,
 			return s.printTable(cmd)
 		},
 	}
+
 	cmd.Flags().IntVar(&s.starts, "starts", 10, "`number` of searches for each bug")
 	cmd.Flags().DurationVar(&s.limit, "limit", time.Minute, "stop each search after this much CPU `time`")
 	cmd.Flags().IntVar(&s.maxShrinkRuns, "shrink", 3000, "maximum number of `runs` for shrinking; 0 turns it off")
@@ -82,6 +83,7 @@ func (s *scoreCommand) printTable(cmd *cobra.Command) error {
 	if _, err := fmt.Fprint(out, header); err != nil {
 		return cli.Failure(err)
 	}
+
 	for _, b := range bugs.All() {
 		if s.bug != "" && s.bug != b.Name {
 			continue
@@ -106,8 +108,8 @@ func (s *scoreCommand) printTable(cmd *cobra.Command) error {
 // It adds the measurements to result.
 func (s *scoreCommand) searchOnce(b *bugs.Bug, seed uint64, result *bugScore) error {
 	result.searches++
-	profile, _ := generate.FindProfile("everything")
-	c := &campaign.Campaign{Profile: &profile, Bug: b.Name, Seed: seed, Shard: campaign.Shard{I: 0, N: 1}}
+	c := &campaign.Campaign{Profile: generate.Everything, Bug: b.Name, Seed: seed, Shard: campaign.Shard{N: 1}}
+
 	began := cputime.Used()
 	for cputime.Used()-began < s.limit {
 		found, err := c.Step()
@@ -144,20 +146,18 @@ func (s *scoreCommand) shrink(f *campaign.Finding, result *bugScore) {
 
 // print writes the Markdown table row for bug b to out.
 func (r *bugScore) print(out io.Writer, b *bugs.Bug) error {
-	line := fmt.Sprintf("| %s | %s | %d of %d | ",
-		b.Name, cmp.Or(r.mostViolated(), b.Violates), len(r.runs), r.searches)
-	if len(r.runs) > 0 {
-		line += fmt.Sprintf("%d | %.1f | ", median(r.runs), median(r.seconds))
-	} else {
-		line += "| | "
-	}
-	if len(r.lines) > 0 {
-		line += fmt.Sprintf("%d | %.1f |", median(r.lines), median(r.shrinkSeconds))
-	} else {
-		line += "| |"
-	}
-	_, err := fmt.Fprintln(out, line)
+	_, err := fmt.Fprintf(out, "| %s | %s | %d of %d | %s %s\n",
+		b.Name, cmp.Or(r.mostViolated(), b.Violates), len(r.runs), r.searches,
+		formatMedians(r.runs, r.seconds), formatMedians(r.lines, r.shrinkSeconds))
 	return err
+}
+
+// formatMedians returns two cells of the table, which are empty if nothing was measured.
+func formatMedians(counts []int, seconds []float64) string {
+	if len(counts) == 0 {
+		return "| |"
+	}
+	return fmt.Sprintf("%d | %.1f |", median(counts), median(seconds))
 }
 
 // mostViolated returns the property that the searches violated most often, or "" if none found a violation.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 	"time"
 
@@ -77,13 +78,11 @@ func (s *search) run(ctx context.Context, cancel func(), campaigns []*campaign.C
 // splitRuns divides totalRuns among the campaigns and returns each campaign's share. If totalRuns is 0, each share is
 // -1 (unlimited). Campaigns with fewer past runs are served first, so that resuming does not change the distribution.
 func splitRuns(totalRuns int, campaigns []*campaign.Campaign) []int {
-	shares := make([]int, len(campaigns))
 	if totalRuns == 0 {
-		for i := range shares {
-			shares[i] = -1
-		}
-		return shares
+		return slices.Repeat([]int{-1}, len(campaigns))
 	}
+
+	shares := make([]int, len(campaigns))
 	for range totalRuns {
 		fewestRuns := 0
 		for i := range campaigns {
@@ -102,9 +101,11 @@ func (s *search) runJob(ctx context.Context, cancel func(), c *campaign.Campaign
 	defer func() { err = errors.Join(err, s.save(c)) }()
 	c.Stop = func() bool { return ctx.Err() != nil }
 	c.OnUndecided = func(f *campaign.Finding) error { return s.reportUndecided(c, f) }
+
 	saved := time.Now()
 	for made := 0; made != maxRuns && ctx.Err() == nil; made++ {
-		before, kept := c.Simulated, len(c.Corpus)
+		before := c.Simulated
+		kept := len(c.Corpus)
 		found, err := c.Step()
 		if errors.Is(err, fuzz.ErrStopped) {
 			return nil
@@ -113,6 +114,7 @@ func (s *search) runJob(ctx context.Context, cancel func(), c *campaign.Campaign
 			return fmt.Errorf("run %d of shard %d/%d: %w", c.Runs+1, c.Shard.I, c.Shard.N, err)
 		}
 		s.countRun(c, c.Simulated-before)
+
 		if found != nil && s.acceptFinding(c, found) {
 			if err := s.reportFinding(c, found); err != nil {
 				return err
@@ -121,6 +123,7 @@ func (s *search) runJob(ctx context.Context, cancel func(), c *campaign.Campaign
 				cancel()
 			}
 		}
+
 		switch {
 		case time.Since(saved) > s.flags.saveEvery:
 			saved = time.Now()
@@ -173,10 +176,12 @@ func (s *search) acceptFinding(c *campaign.Campaign, f *campaign.Finding) bool {
 	if b, ok := bugs.Find(f.Case.Bug); ok && !f.Outcome.IsCastawayBug() && !f.IsCausedBy(&b) {
 		return false
 	}
+
 	if c.Reported == nil {
 		c.Reported = map[string]int{}
 	}
 	c.Reported[f.Outcome.Property]++
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.found++
@@ -195,6 +200,7 @@ func (s *search) reportFinding(c *campaign.Campaign, f *campaign.Finding) error 
 	if c.Reported[f.Outcome.Property] > maxShrunk {
 		return nil
 	}
+
 	x := shrink.New(&f.Case, f.Outcome)
 	x.RequireBug = c.Bug != "" && !f.Outcome.IsCastawayBug()
 	x.Stop = func() bool { return x.Runs >= s.flags.maxShrinkRuns || s.interrupted() }
@@ -203,6 +209,7 @@ func (s *search) reportFinding(c *campaign.Campaign, f *campaign.Finding) error 
 		Property: f.Outcome.Property, Detail: x.Outcome.Detail, Run: f.Run, Shard: c.Shard.I, Shards: c.Shard.N,
 		Lines: x.Lines(), Scenario: x.Best.Annotated(),
 	}
+
 	if s.dir != nil {
 		name, err := s.dir.saveFinding(&x.Best, f.Outcome.Property)
 		if err == nil {
@@ -222,6 +229,7 @@ func (s *search) reportUndecided(c *campaign.Campaign, f *campaign.Finding) erro
 	if c.Undecided > maxSaved || c.Bug != "" {
 		return nil
 	}
+
 	next := "use --out to save such runs"
 	if s.dir != nil {
 		name, err := s.dir.saveFinding(&f.Case, undecidedLabel)
@@ -230,6 +238,7 @@ func (s *search) reportUndecided(c *campaign.Campaign, f *campaign.Finding) erro
 		}
 		next = "castaway run " + name + ".scenario has a larger budget"
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.progress.Clear()
@@ -247,21 +256,22 @@ func (s *search) printFinding(f *campaign.Finding, shrunk *reportedFinding, shri
 	if s.flags.json {
 		return nil
 	}
+
 	s.progress.Clear()
 	text := fmt.Sprintf("%s was violated in run %d of shard %d/%d; shrunk to %d lines in %d runs:\n\n%s\n",
 		shrunk.Property, f.Run, shrunk.Shard, shrunk.Shards, shrunk.Lines, shrinkRuns, shrunk.Scenario)
-	if shrunk.Property == fuzz.NoPanic {
+	switch shrunk.Property {
+	case fuzz.NoPanic:
 		text += "This is a bug in Castaway. castaway run with this scenario prints the stack trace.\n"
-	}
-	if shrunk.Property == fuzz.CheckersAgree {
+	case fuzz.CheckersAgree:
 		text += "This is a bug in Castaway. castaway run with this scenario prints the results of both checkers.\n"
-	}
-	if shrunk.Property == fuzz.ClonesAreIndependent {
+	case fuzz.ClonesAreIndependent:
 		text += "This is a bug in Castaway. castaway run --clones with this scenario repeats it.\n"
 	}
 	if shrunk.File != "" {
-		text = fmt.Sprintf("%s%s\n\n", text, shrunk.File)
+		text += shrunk.File + "\n\n"
 	}
+
 	if _, err := io.WriteString(s.out, text); err != nil {
 		io.WriteString(s.stderr, text) //nolint:errcheck // the error says enough
 		return cli.Failure(fmt.Errorf("can't write the output: %w", err))

@@ -60,6 +60,7 @@ func runShrink(cmd *cobra.Command, file string, flags *shrinkFlags) error {
 	if err != nil {
 		return err
 	}
+
 	cli.SetGracefulShutdown(true)
 	name := flags.outputBase(file)
 	bar := cli.NewProgress(cmd.ErrOrStderr(), flags.quiet)
@@ -69,6 +70,7 @@ func runShrink(cmd *cobra.Command, file string, flags *shrinkFlags) error {
 		bar.ShowStatus(fmt.Sprintf("%d lines after %d runs", s.Lines(), s.Runs))
 		return s.Runs >= flags.maxRuns || cmd.Context().Err() != nil
 	}
+
 	saved := time.Now()
 	s.Progress = func(s *shrink.Shrinker) {
 		if name != "" && time.Since(saved) > time.Second {
@@ -77,6 +79,7 @@ func runShrink(cmd *cobra.Command, file string, flags *shrinkFlags) error {
 			_ = cli.WriteFileAtomic(name+".scenario", []byte(s.Best.Annotated()))
 		}
 	}
+
 	s.Run()
 	bar.Clear()
 	return writeShrunk(cmd, s, name)
@@ -105,8 +108,9 @@ func readFailingCase(file string, stdin io.Reader) (fuzz.Case, fuzz.Outcome, err
 	if err != nil {
 		return c, fuzz.Outcome{}, cli.FileError(file, err)
 	}
+
 	c.CrossCheck, c.Clones = true, true
-	o, err := fuzz.Run(&c, nil)
+	o, err := fuzz.Run(&c)
 	if err != nil {
 		return c, o, cli.FileError(file, err)
 	}
@@ -128,6 +132,7 @@ func writeShrunk(cmd *cobra.Command, s *shrink.Shrinker, basePath string) error 
 	if basePath == "" {
 		return cli.Failure(failed)
 	}
+
 	if err := cli.WriteFileAtomic(basePath+".scenario", []byte(text)); err != nil {
 		return cli.Failure(errors.Join(failed, err))
 	}
@@ -146,6 +151,7 @@ func renderReport(c *fuzz.Case, o *fuzz.Outcome, title string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var file bytes.Buffer
 	about := report.Page{
 		Title:         title,

@@ -1,6 +1,7 @@
-package storecase
+package generate
 
 import (
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -8,13 +9,13 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// names are those of the users, and of the roles.
-var names = []string{auth.Root, "anna", "b c"}
+// authNames are those of the users, and of the roles.
+var authNames = []string{auth.Root, "anna", "b c"}
 
 // addAuth gives the requests and watches of c random callers, enables authentication, and schedules changes of users
 // and roles up to the time end. The checkers leave denied requests out of the log that they replay, so they notice if
 // one has had an effect.
-func addAuth(c *raftsim.Config, g *requestGenerator, end unit.Time) {
+func addAuth(c *raftsim.Config, g *storeGenerator, end unit.Time) {
 	for i, s := range c.Schedule {
 		switch a := s.Action.(type) {
 		case action.Invoke:
@@ -25,11 +26,14 @@ func addAuth(c *raftsim.Config, g *requestGenerator, end unit.Time) {
 			c.Schedule[i].Action = a
 		}
 	}
-	c.Clients = append(c.Clients, raftsim.Client{Name: "admin", Manual: true, Timeout: 500 * ms})
+
+	addManualClient(c, "admin", 500*ms)
 	add := func(at unit.Time, caller auth.Caller, r kv.AuthRequest) {
 		a := action.Invoke{Client: "admin", Member: action.Leader, Caller: caller, Request: r}
-		c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: a})
+		addAction(c, at, a)
 	}
+
+	// Enable authentication with two users, once a leader is likely.
 	begin := min(c.Timing.Election.Max, end)
 	for _, r := range []kv.AuthRequest{
 		{Action: kv.UserAdd, User: auth.Root},
@@ -42,42 +46,44 @@ func addAuth(c *raftsim.Config, g *requestGenerator, end unit.Time) {
 	} {
 		add(begin, auth.Caller{}, r)
 	}
+
 	for range g.rng("auth requests", 16) {
-		add(begin+g.rng.Millis("at", 0, int((end-begin)/ms)), g.caller(), g.authRequest())
+		add(begin+millis(g.rng, "at", 0, int((end-begin)/ms)), g.caller(), g.authRequest())
 	}
 }
 
 // caller returns root about half of the time, so that the store does not stay empty.
-func (g *requestGenerator) caller() auth.Caller {
+func (g *storeGenerator) caller() auth.Caller {
 	if !g.rng.CoinFlip("other caller") {
 		return auth.Caller{Credential: auth.Certificate, User: auth.Root}
 	}
-	user, revision := choose(g.rng, "user", names...), uint64(g.rng("auth revision", 12))
-	return choose(g.rng, "caller", auth.Caller{Credential: auth.Certificate, User: "anna"},
+
+	user, revision := mix.Pick(g.rng, "user", authNames...), uint64(g.rng("auth revision", 12))
+	return mix.Pick(g.rng, "caller", auth.Caller{Credential: auth.Certificate, User: "anna"},
 		auth.Caller{Credential: auth.Token, User: user, Revision: revision},
 		auth.Caller{Credential: auth.JWT, User: user, Revision: revision},
 		auth.Caller{}, auth.Caller{Credential: auth.Invalid}, auth.Caller{Credential: auth.Internal})
 }
 
 // authRequest sets only the fields that its action needs, so that a scenario can show it as a command.
-func (g *requestGenerator) authRequest() kv.AuthRequest {
+func (g *storeGenerator) authRequest() kv.AuthRequest {
 	r := kv.AuthRequest{Action: kv.AuthAction(g.rng("auth action", int(kv.RoleRevokePermission)+1))}
 	if r.Action > kv.UserList && r.Action < kv.RoleList {
-		r.User = choose(g.rng, "user", names...)
+		r.User = mix.Pick(g.rng, "user", authNames...)
 	}
 	if r.Action > kv.RoleList || r.Action == kv.UserGrantRole || r.Action == kv.UserRevokeRole {
-		r.Role = choose(g.rng, "role", names...)
+		r.Role = mix.Pick(g.rng, "role", authNames...)
 	}
 	if r.Action == kv.RoleGrantPermission {
 		r.Permission = g.permission()
 	}
 	if r.Action == kv.RoleRevokePermission {
-		r.Permission.Span = g.span()
+		r.Permission.Span = g.Span()
 	}
 	return r
 }
 
-func (g *requestGenerator) permission() kv.Permission {
-	access := choose(g.rng, "access", kv.ReadWriteAccess, kv.ReadAccess, kv.WriteAccess)
-	return kv.Permission{Access: access, Span: g.span()}
+func (g *storeGenerator) permission() kv.Permission {
+	access := mix.Pick(g.rng, "access", kv.ReadWriteAccess, kv.ReadAccess, kv.WriteAccess)
+	return kv.Permission{Access: access, Span: g.Span()}
 }

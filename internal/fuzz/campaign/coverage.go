@@ -1,4 +1,4 @@
-package fuzz
+package campaign
 
 import (
 	"encoding/base64"
@@ -19,25 +19,26 @@ const coverageBits = 1 << 16
 // type and the member's role, or two consecutive such tuples at one member.
 type Coverage struct {
 	bits [coverageBits / 64]uint64
-	size int
 	// roles and lastFeature hold each member's current role and most recent coverage feature, indexed by member ID.
 	roles       [action.MaxIDs + 1]raft.Role
 	lastFeature [action.MaxIDs + 1]uint64
 }
 
 // Size returns the number of bits that are set in the coverage bitmap.
-func (c *Coverage) Size() int { return c.size }
+func (c *Coverage) Size() (n int) {
+	for _, word := range &c.bits {
+		n += bits.OnesCount64(word)
+	}
+	return n
+}
 
-// Add merges other into c and returns the number of newly set bits.
-func (c *Coverage) Add(other *Coverage) int {
-	before := c.size
-	for i, word := range other.bits {
-		for fresh := word &^ c.bits[i]; fresh != 0; fresh &= fresh - 1 {
-			c.size++
-		}
+// add merges other into c, and reports whether that sets any new bit.
+func (c *Coverage) add(other *Coverage) (grew bool) {
+	for i, word := range &other.bits {
+		grew = grew || word&^c.bits[i] != 0
 		c.bits[i] |= word
 	}
-	return c.size - before
+	return grew
 }
 
 // observe records coverage for e by itself and, unless e is a send, paired with the previous event at the same member.
@@ -49,6 +50,8 @@ func (c *Coverage) observe(e *trace.Event) {
 	if e.Kind == trace.RoleChanged {
 		c.roles[m] = e.Role
 	}
+
+	// A feature has one byte each for the role, the kind, the cause and the type of the message.
 	feature := uint64(e.Kind)<<8 | uint64(e.Cause)<<16 | uint64(c.roles[m])
 	if e.Message != nil {
 		feature |= uint64(raft.KindOf(e.Message)+1) << 24
@@ -63,41 +66,31 @@ func (c *Coverage) observe(e *trace.Event) {
 // set hashes feature to a bit of the coverage bitmap and sets that bit.
 func (c *Coverage) set(feature uint64) {
 	bit := mix.Bits(feature) % coverageBits
-	if word := &c.bits[bit/64]; *word&(1<<(bit%64)) == 0 {
-		*word |= 1 << (bit % 64)
-		c.size++
-	}
+	c.bits[bit/64] |= 1 << (bit % 64)
 }
 
-// EncodeBitmap returns the whole bitmap in base64.
-func (c *Coverage) EncodeBitmap() string {
-	b := make([]byte, 0, coverageBits/8)
-	for _, word := range c.bits {
-		b = binary.LittleEndian.AppendUint64(b, word)
-	}
+// encodeBitmap returns the whole bitmap in base64.
+func (c *Coverage) encodeBitmap() string {
+	b, _ := binary.Append(nil, binary.LittleEndian, c.bits[:]) // it fails only for types without a fixed size
 	return base64.StdEncoding.EncodeToString(b)
 }
 
-// DecodeBitmap replaces the contents of c with text, which must come from EncodeBitmap.
-func (c *Coverage) DecodeBitmap(text string) error {
+// decodeBitmap replaces the contents of c with text, which must come from encodeBitmap.
+func (c *Coverage) decodeBitmap(text string) error {
 	b, err := base64.StdEncoding.DecodeString(text)
 	if err != nil || len(b) != coverageBits/8 {
 		return errors.New("fuzz: invalid coverage bitmap")
 	}
-	c.size = 0
-	for i := range c.bits {
-		c.bits[i] = binary.LittleEndian.Uint64(b[8*i:])
-		c.size += bits.OnesCount64(c.bits[i])
-	}
-	return nil
+	_, err = binary.Decode(b, binary.LittleEndian, c.bits[:])
+	return err
 }
 
-// errInvalidFeatureList is returned when the input of Coverage.DecodeSparse is malformed.
+// errInvalidFeatureList is returned when the input of Coverage.decodeSparse is malformed.
 var errInvalidFeatureList = errors.New("fuzz: invalid feature list")
 
-// EncodeSparse encodes the positions of the set bits as varint deltas, in base64. For the coverage of a single run
-// this is shorter than EncodeBitmap.
-func (c *Coverage) EncodeSparse() string {
+// encodeSparse encodes the positions of the set bits as varint deltas, in base64. For the coverage of a single run
+// this is shorter than encodeBitmap.
+func (c *Coverage) encodeSparse() string {
 	var b []byte
 	last := 0
 	for bit := range coverageBits {
@@ -109,20 +102,21 @@ func (c *Coverage) EncodeSparse() string {
 	return base64.StdEncoding.EncodeToString(b)
 }
 
-// DecodeSparse decodes text, which must come from EncodeSparse, into c, which must be empty.
-func (c *Coverage) DecodeSparse(text string) error {
+// decodeSparse decodes text, which must come from encodeSparse, into c, which must be empty.
+func (c *Coverage) decodeSparse(text string) error {
 	b, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {
 		return errInvalidFeatureList
 	}
+
 	for bit := uint64(0); len(b) > 0; {
 		gap, n := binary.Uvarint(b)
 		if n <= 0 || gap >= coverageBits || bit+gap >= coverageBits {
 			return errInvalidFeatureList
 		}
-		bit, b = bit+gap, b[n:]
+		bit += gap
+		b = b[n:]
 		c.bits[bit/64] |= 1 << (bit % 64)
-		c.size++
 	}
 	return nil
 }

@@ -1,18 +1,21 @@
-package storecase
+// Package kvgen generates random requests to the store, for the fuzzer and for property tests.
+package kvgen
 
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/fuzz/generate"
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// requestGenerator generates a sequence of requests without seeing the responses.
-type requestGenerator struct {
-	rng         generate.Source
-	numRequests int
+// Generator generates a sequence of requests without seeing the responses.
+type Generator struct {
+	rng mix.Source
+	// Length is the suggested number of requests. It is lower if they are expensive.
+	Length int
 	// kinds lists the generators that this run uses. Some are repeated to give them more weight.
 	kinds []func() kv.Request
 	// keys are the keys of most requests. If numKeys is not 0, there are as many numbered keys in addition.
@@ -20,6 +23,8 @@ type requestGenerator struct {
 	numKeys int
 	// hasLargeValues allows values up to the limit on the size of a request.
 	hasLargeValues bool
+	// isWellFormed rules out empty keys, and values of enumerations that have no name.
+	isWellFormed bool
 	// revision estimates the store's revision, and compacted that of the last compaction.
 	revision, compacted kv.Revision
 	// granted lists the leases that have been requested so far.
@@ -32,13 +37,13 @@ var someKeys = []string{
 	"-d", "#", "it's", `"\`, "é\n", "a b",
 }
 
-func newRequestGenerator(rng generate.Source) *requestGenerator {
-	g := &requestGenerator{rng: rng, numRequests: 4 + rng("requests", 16<<rng("more requests", 4)), revision: 1}
+// New returns a generator with a random mix of requests of all kinds, including invalid ones and ones at each limit.
+func New(rng mix.Source) *Generator {
+	g := &Generator{rng: rng, Length: 4 + rng("requests", 16<<rng("more requests", 4)), revision: 1}
 	g.keys = someKeys[:2+rng("keys", len(someKeys)-1)]
+
 	g.kinds = []func() kv.Request{g.put, g.put, g.put}
-	for _, kind := range []func() kv.Request{
-		g.put, g.get, g.get, g.deletion, g.txn, g.txn, g.compaction, g.leaseRequest, g.leaseRequest,
-	} {
+	for _, kind := range g.commonKinds() {
 		for range rng("weight", 4) {
 			g.kinds = append(g.kinds, kind)
 		}
@@ -48,11 +53,14 @@ func newRequestGenerator(rng generate.Source) *requestGenerator {
 			g.kinds = append(g.kinds, kind)
 		}
 	}
+
 	switch size := rng("size", 64); {
 	case size == 63:
-		g.hasLargeValues, g.numRequests = true, min(g.numRequests, 8)
+		g.hasLargeValues = true
+		g.Length = min(g.Length, 8)
 	case size >= 54:
-		g.numKeys, g.numRequests = 40<<rng("many keys", 6), min(g.numRequests, 48)
+		g.numKeys = 40 << rng("many keys", 6)
+		g.Length = min(g.Length, 48)
 		for range 1 + len(g.kinds)/3 {
 			g.kinds = append(g.kinds, g.bulkPut)
 		}
@@ -60,16 +68,39 @@ func newRequestGenerator(rng generate.Source) *requestGenerator {
 	return g
 }
 
-func choose[T any](rng generate.Source, label string, options ...T) T {
-	return options[rng(label, len(options))]
+// WellFormed returns a generator of the requests on keys and leases that etcdctl can express. They use the given keys,
+// also as values, and mostly the given leases. The store may still refuse them.
+func WellFormed(rng mix.Source, keys []string, leases ...kv.LeaseID) *Generator {
+	g := &Generator{rng: rng, Length: 60, keys: keys, isWellFormed: true, revision: 1, granted: slices.Clone(leases)}
+	g.kinds = append(g.commonKinds(), g.put, g.put)
+	return g
 }
 
-func (g *requestGenerator) rarely(label string) bool { return g.rng(label, 64) == 63 }
+func (g *Generator) commonKinds() []func() kv.Request {
+	return []func() kv.Request{
+		g.put, g.get, g.get, g.deletion, g.txn, g.txn, g.compaction, g.leaseRequest, g.leaseRequest,
+	}
+}
 
-func (g *requestGenerator) sometimes(label string) bool { return g.rng(label, 6) == 5 }
+// IsLarge reports whether the requests use many keys or large values.
+func (g *Generator) IsLarge() bool { return g.numKeys > 0 || g.hasLargeValues }
 
-func (g *requestGenerator) request() kv.Request {
-	r := choose(g.rng, "kind", g.kinds...)()
+// Requests returns the next g.Length requests.
+func (g *Generator) Requests() (list []kv.Request) {
+	for range g.Length {
+		list = append(list, g.Request())
+	}
+	return list
+}
+
+// malformed decides, rarely, to make a request malformed.
+func (g *Generator) malformed(label string) bool { return !g.isWellFormed && g.rng(label, 64) == 63 }
+
+func (g *Generator) sometimes(label string) bool { return g.rng(label, 6) == 5 }
+
+// Request returns the next request.
+func (g *Generator) Request() kv.Request {
+	r := mix.Pick(g.rng, "kind", g.kinds...)()
 	if _, isPut := r.(kv.PutRequest); isPut || kv.Grows(r) && g.rng.CoinFlip("writes") {
 		g.revision++
 	}
@@ -78,29 +109,30 @@ func (g *requestGenerator) request() kv.Request {
 
 func numberedKey(i int) string { return fmt.Sprintf("b/%04d", i) }
 
-func (g *requestGenerator) key() string {
+func (g *Generator) key() string {
 	switch {
-	case g.rarely("empty key") && g.rng.CoinFlip("really"):
+	case g.malformed("empty key") && g.rng.CoinFlip("really"):
 		return ""
 	case g.numKeys > 0 && !g.sometimes("other key"):
 		return numberedKey(g.rng("key", g.numKeys))
 	}
-	return choose(g.rng, "key", g.keys...)
+	return mix.Pick(g.rng, "key", g.keys...)
 }
 
-func (g *requestGenerator) value() string {
+func (g *Generator) value() string {
 	switch {
 	case g.hasLargeValues && g.rng.OneInThree("large"):
 		return strings.Repeat("v", 1<<(14+g.rng("length", 4)))
 	case g.rng("long", 16) == 15:
 		return strings.Repeat("v", g.rng("length", 800))
 	case g.sometimes("odd value"):
-		return choose(g.rng, "value", "", choose(g.rng, "key", g.keys...))
+		return mix.Pick(g.rng, "value", "", mix.Pick(g.rng, "key", g.keys...))
 	}
 	return fmt.Sprint(g.rng("value", 4))
 }
 
-func (g *requestGenerator) span() kv.Span {
+// Span returns a single key, a prefix or a range.
+func (g *Generator) Span() kv.Span {
 	key := g.key()
 	switch g.rng("span", 10) {
 	case 0, 1, 2:
@@ -118,8 +150,8 @@ func (g *requestGenerator) span() kv.Span {
 	return kv.Span{Key: min(key, other), End: max(key, other)}
 }
 
-// someRevision returns a revision that is likely to be near the current one or the last compaction, or between them.
-func (g *requestGenerator) someRevision() kv.Revision {
+// Revision returns a revision that is likely to be near the current one or the last compaction, or between them.
+func (g *Generator) Revision() kv.Revision {
 	near := kv.Revision(g.rng("near", 3) - 1)
 	switch g.rng("revision", 8) {
 	case 0, 1:
@@ -132,14 +164,14 @@ func (g *requestGenerator) someRevision() kv.Revision {
 	return g.revision - kv.Revision(g.rng("back", 1+int(max(0, g.revision-g.compacted))))
 }
 
-func (g *requestGenerator) leaseID() kv.LeaseID {
+func (g *Generator) leaseID() kv.LeaseID {
 	if len(g.granted) > 0 && !g.sometimes("any lease") {
-		return choose(g.rng, "lease", g.granted...)
+		return mix.Pick(g.rng, "lease", g.granted...)
 	}
 	return kv.LeaseID(g.rng("lease", 8) - 2)
 }
 
-func (g *requestGenerator) put() kv.Request {
+func (g *Generator) put() kv.Request {
 	r := kv.PutRequest{
 		Key: g.key(), PrevKV: g.rng.OneInThree("prev kv"),
 		IgnoreValue: g.rng("ignore value", 10) == 9, IgnoreLease: g.rng("ignore lease", 10) == 9,
@@ -153,65 +185,69 @@ func (g *requestGenerator) put() kv.Request {
 	return r
 }
 
-func (g *requestGenerator) get() kv.Request {
+func (g *Generator) get() kv.Request {
 	r := kv.RangeRequest{
-		Span: g.span(), KeysOnly: g.sometimes("keys only"), CountOnly: g.sometimes("count only"),
+		Span: g.Span(), KeysOnly: g.sometimes("keys only"), CountOnly: g.sometimes("count only"),
 		Serializable: g.sometimes("serializable"),
 	}
 	if g.rng.OneInThree("old") {
-		r.Revision = g.someRevision()
+		r.Revision = g.Revision()
 	}
 	if g.rng.CoinFlip("limit") {
-		r.Limit = choose(g.rng, "limit", 1, 1, 2, 3, int64(g.rng("limit", 8+g.numKeys)), -1, math.MaxInt64)
+		r.Limit = mix.Pick(g.rng, "limit", 1, 1, 2, 3, int64(g.rng("limit", 8+g.numKeys)), -1, math.MaxInt64)
 	}
+
 	if g.rng.CoinFlip("sort") {
-		r.Order, r.Target = kv.SortOrder(g.rng("order", 3)), kv.SortTarget(g.rng("target", 5))
+		r.Order = kv.SortOrder(g.rng("order", 3))
+		r.Target = kv.SortTarget(g.rng("target", 5))
 	}
-	if g.rarely("invalid sort") {
-		r.Order, r.Target = kv.SortOrder(2+g.rng("order", 2)), kv.SortTarget(4+g.rng("target", 2))
+	if g.malformed("invalid sort") {
+		r.Order = kv.SortOrder(2 + g.rng("order", 2))
+		r.Target = kv.SortTarget(4 + g.rng("target", 2))
 	}
+
 	for _, bound := range []*kv.Revision{
 		&r.MinModRevision, &r.MaxModRevision, &r.MinCreateRevision, &r.MaxCreateRevision,
 	} {
 		if g.rng("bound", 10) == 9 {
-			*bound = g.someRevision()
+			*bound = g.Revision()
 		}
 	}
 	return r
 }
 
-func (g *requestGenerator) deletion() kv.Request {
-	r := kv.DeleteRangeRequest{Span: g.span(), PrevKV: g.rng.CoinFlip("prev kv")}
+func (g *Generator) deletion() kv.Request {
+	r := kv.DeleteRangeRequest{Span: g.Span(), PrevKV: g.rng.CoinFlip("prev kv")}
 	if g.numKeys == 0 && g.rng.CoinFlip("one key") { // otherwise the store would mostly be empty
 		r.End = ""
 	}
 	return r
 }
 
-func (g *requestGenerator) compaction() kv.Request {
-	r := kv.CompactRequest{Revision: g.someRevision()}
+func (g *Generator) compaction() kv.Request {
+	r := kv.CompactRequest{Revision: g.Revision()}
 	g.compacted = max(g.compacted, min(r.Revision, g.revision))
 	return r
 }
 
-func (g *requestGenerator) txn() kv.Request {
+func (g *Generator) txn() kv.Request {
 	if g.sometimes("read-only") {
 		return g.txnOf(g.get)
 	}
 	return g.nestedTxn(2)
 }
 
-func (g *requestGenerator) nestedTxn(depth int) kv.Request {
+func (g *Generator) nestedTxn(depth int) kv.Request {
 	return g.txnOf(func() kv.Request {
 		if depth > 0 && g.sometimes("nested") {
 			return g.nestedTxn(depth - 1)
 		}
-		return choose(g.rng, "operation", g.put, g.put, g.get, g.deletion)()
+		return mix.Pick(g.rng, "operation", g.put, g.put, g.get, g.deletion)()
 	})
 }
 
 // txnOf returns a transaction of operations from op. It may change a key twice, which is invalid.
-func (g *requestGenerator) txnOf(op func() kv.Request) (r kv.TxnRequest) {
+func (g *Generator) txnOf(op func() kv.Request) (r kv.TxnRequest) {
 	for range g.rng("compares", 3) {
 		r.Compare = append(r.Compare, g.compare())
 	}
@@ -224,12 +260,13 @@ func (g *requestGenerator) txnOf(op func() kv.Request) (r kv.TxnRequest) {
 	return r
 }
 
-func (g *requestGenerator) compare() kv.Compare {
+func (g *Generator) compare() kv.Compare {
 	c := kv.Compare{Key: g.key(), Target: kv.Target(g.rng("target", 5)), Operator: kv.Operator(g.rng("operator", 4))}
 	if g.rng.OneInThree("range") {
-		span := g.span()
+		span := g.Span()
 		c.Key, c.End = span.Key, span.End
 	}
+
 	switch c.Target {
 	case kv.TargetValue:
 		c.Value = g.value()
@@ -238,23 +275,25 @@ func (g *requestGenerator) compare() kv.Compare {
 	case kv.TargetLease:
 		c.Number = int64(g.leaseID())
 	case kv.TargetCreate, kv.TargetMod:
-		c.Number = choose(g.rng, "revision", 0, int64(g.someRevision()))
+		c.Number = mix.Pick(g.rng, "revision", 0, int64(g.Revision()))
 	}
-	if g.rarely("unknown target") {
+
+	if g.malformed("unknown target") {
 		c.Target = kv.TargetLease + 1
 	}
-	if g.rarely("unknown operator") {
+	if g.malformed("unknown operator") {
 		c.Operator = kv.NotEqual + 1
 	}
 	return c
 }
 
 // bulkPut returns a transaction that puts many numbered keys, in ascending or descending order.
-func (g *requestGenerator) bulkPut() kv.Request {
+func (g *Generator) bulkPut() kv.Request {
 	var r kv.TxnRequest
-	first, stride := g.rng("first", g.numKeys), choose(g.rng, "stride", 1, 1, 3, g.numKeys-1)
-	lease := choose(g.rng, "lease", append([]kv.LeaseID{0, 0}, g.granted...)...)
-	for i := range min(g.numKeys, choose(g.rng, "puts", kv.MaxTxnOps, 1+g.rng("puts", kv.MaxTxnOps))) {
+	first := g.rng("first", g.numKeys)
+	stride := mix.Pick(g.rng, "stride", 1, 1, 3, g.numKeys-1)
+	lease := mix.Pick(g.rng, "lease", append([]kv.LeaseID{0, 0}, g.granted...)...)
+	for i := range min(g.numKeys, mix.Pick(g.rng, "puts", kv.MaxTxnOps, 1+g.rng("puts", kv.MaxTxnOps))) {
 		key := numberedKey((first + i*stride) % g.numKeys)
 		r.Success = append(r.Success, kv.PutRequest{Key: key, Value: fmt.Sprint(g.rng("value", 4)), Lease: lease})
 	}
@@ -262,7 +301,7 @@ func (g *requestGenerator) bulkPut() kv.Request {
 }
 
 // atLimit returns a request that is at a limit of kv.Validate, or just beyond it.
-func (g *requestGenerator) atLimit() kv.Request {
+func (g *Generator) atLimit() kv.Request {
 	n := kv.MaxTxnOps + g.rng("beyond", 2)
 	var r kv.TxnRequest
 	switch limit := g.rng("limit", 8); {
@@ -287,7 +326,7 @@ func (g *requestGenerator) atLimit() kv.Request {
 			r = kv.TxnRequest{Success: []kv.Request{r}}
 		}
 	default: // the last put may repeat a key
-		n = choose(g.rng, "puts", n, 2+g.rng("puts", 40), 2+g.rng("puts", 40), 2+g.rng("puts", 4))
+		n = mix.Pick(g.rng, "puts", n, 2+g.rng("puts", 40), 2+g.rng("puts", 40), 2+g.rng("puts", 4))
 		for i := range n - 1 {
 			r.Success = append(r.Success, kv.PutRequest{Key: numberedKey(i)})
 		}
@@ -296,34 +335,35 @@ func (g *requestGenerator) atLimit() kv.Request {
 	return r
 }
 
-func (g *requestGenerator) leaseRequest() kv.Request {
+func (g *Generator) leaseRequest() kv.Request {
 	if len(g.granted) > 0 && !g.rng.OneInThree("grant") {
-		return g.leaseUse(g.leaseID())
+		return g.LeaseUse(g.leaseID())
 	}
-	r := kv.LeaseGrantRequest{ID: kv.LeaseID(g.rng("lease", 8) - 2), TTL: choose[kv.TTL](g.rng, "ttl", 1, 1, 2, 5)}
+
+	r := kv.LeaseGrantRequest{ID: kv.LeaseID(g.rng("lease", 8) - 2), TTL: mix.Pick[kv.TTL](g.rng, "ttl", 1, 1, 2, 5)}
 	if g.sometimes("extreme") {
-		r.TTL = choose(g.rng, "ttl", 0, -1, kv.MaxTTL, kv.MaxTTL+1)
+		r.TTL = mix.Pick(g.rng, "ttl", 0, -1, kv.MaxTTL, kv.MaxTTL+1)
 	}
 	g.granted = append(g.granted, r.ID)
 	return r
 }
 
-// leaseUse returns a request that depends on whether a lease exists.
-func (g *requestGenerator) leaseUse(id kv.LeaseID) kv.Request {
-	return choose[kv.Request](g.rng, "use",
+// LeaseUse returns a request that depends on whether a lease exists.
+func (g *Generator) LeaseUse(id kv.LeaseID) kv.Request {
+	return mix.Pick[kv.Request](g.rng, "use",
 		kv.LeaseKeepAliveRequest{ID: id}, kv.LeaseKeepAliveRequest{ID: id}, kv.LeaseRevokeRequest{ID: id},
 		kv.LeaseTimeToLiveRequest{ID: id}, kv.LeaseTimeToLiveRequest{ID: id, Keys: true}, kv.LeaseListRequest{},
 		kv.PutRequest{Key: g.key(), Lease: id},
 	)
 }
 
-func (g *requestGenerator) alarm() kv.Request {
+func (g *Generator) alarm() kv.Request {
 	return kv.AlarmRequest{
-		Action: choose(g.rng, "action", kv.ListAlarms, kv.RaiseAlarm, kv.DisarmAlarm, kv.DisarmAlarm),
+		Action: mix.Pick(g.rng, "action", kv.ListAlarms, kv.RaiseAlarm, kv.DisarmAlarm, kv.DisarmAlarm),
 		Member: uint64(1 + g.rng("member", 2)), Alarm: kv.Alarm(g.rng("alarm", 3)),
 	}
 }
 
-func (g *requestGenerator) command() kv.Request {
+func (g *Generator) command() kv.Request {
 	return kv.CommandRequest{Command: g.value(), Query: g.rng.CoinFlip("query")}
 }
