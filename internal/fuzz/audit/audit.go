@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
@@ -28,13 +29,15 @@ func Check(w *raftsim.World) *linearize.Property {
 			requests = append(requests, w.Op(i).Request)
 		}
 	}
+
 	c := w.Config()
 	if c.Benign { // its scenario has no seed
 		c.Seed = 0
 	}
+
 	err := cmp.Or(checkMembers(w), checkSilence(w))
 	if err == nil {
-		err = replay(c.Seed, requests, machine.DefaultConfig(1))
+		err = Replay(c.Seed, requests, machine.DefaultConfig(1))
 	}
 	if err == nil {
 		return nil
@@ -54,16 +57,17 @@ func checkMembers(w *raftsim.World) error {
 	return nil
 }
 
-// replay runs all checks on requests, with the rules in config.
-func replay(seed uint64, requests []kv.Request, config machine.Config) (err error) {
+// Replay runs all checks on requests, with the rules in config, and returns the first failure. The seed selects the
+// limits and the interruptions.
+func Replay(seed uint64, requests []kv.Request, config machine.Config) (err error) {
 	a := &auditor{seed: seed, state: mix.Hash(seed)}
 	defer func() {
-		if p := recover(); p != nil {
-			if err = a.failure; err == nil {
-				panic(p)
-			}
+		if a.failure != nil { // any other panic continues
+			_ = recover()
+			err = a.failure
 		}
 	}()
+
 	for _, r := range requests {
 		a.begin(r)
 		a.checkRequest(r)
@@ -85,14 +89,16 @@ type auditor struct {
 
 // begin makes r the current request, and derives the following choices from it.
 func (a *auditor) begin(r kv.Request) {
-	a.request, a.state = r, mix.Hash(a.seed)
+	a.request = r
+	a.state = mix.Hash(a.seed)
 	encoding := kv.AppendRequest(nil, r)
 	a.state.Bytes(encoding[:min(len(encoding), 256)])
 }
 
 // restart begins a replay, whose choices don't depend on those of the others.
 func (a *auditor) restart(name string) {
-	a.request, a.state = nil, mix.Hash(a.seed)
+	a.request = nil
+	a.state = mix.Hash(a.seed)
 	a.state.String(name)
 }
 
@@ -101,9 +107,12 @@ func (a *auditor) choose(n int) int { return a.state.IntN(n) }
 
 func (a *auditor) oneIn(n int) bool { return a.choose(n) == 0 }
 
+// pick returns one of the options at random.
+func pick[T any](a *auditor, options ...T) T { return options[a.choose(len(options))] }
+
 // limit returns a limit from 1 up, or 0 for the default.
 func (a *auditor) limit(usual int) int {
-	return [...]int{0, 1 + a.choose(4), 1 + a.choose(usual), 1 + a.choose(usual)}[a.choose(4)]
+	return pick(a, 0, 1+a.choose(4), 1+a.choose(usual), 1+a.choose(usual))
 }
 
 // failf ends the replay, like testing.T.Fatalf.
@@ -142,19 +151,22 @@ func equal[T any](a *auditor, what string, got, want T) {
 // numbers, such as tags and lengths, so those are the replacements that get past the first check.
 func (a *auditor) damage(b []byte) []byte {
 	i := a.choose(len(b))
-	damaged, rest := append([]byte(nil), b[:i]...), b[i:]
+	damaged, rest := slices.Clone(b[:i]), b[i:]
+
 	switch a.choose(8) {
-	case 0, 1:
-		damaged, rest = append(damaged, b[i]+byte(2*a.choose(2))-1), rest[1:]
-	case 2, 3:
-		damaged, rest = append(damaged, byte(a.choose(7)+a.choose(2)*a.choose(9))), rest[1:]
-	case 4:
+	case 0, 1: // a byte is off by one
+		damaged = append(damaged, b[i]+byte(2*a.choose(2))-1)
+		rest = rest[1:]
+	case 2, 3: // a byte is replaced
+		damaged = append(damaged, byte(a.choose(7)+a.choose(2)*a.choose(9)))
+		rest = rest[1:]
+	case 4: // bytes are inserted
 		for range 1 + a.choose(2) {
 			damaged = append(damaged, byte(a.choose(7)))
 		}
-	case 5:
+	case 5: // bytes are missing
 		rest = rest[a.choose(min(len(rest), 12))+1:]
-	case 6:
+	case 6: // bytes are repeated
 		damaged = append(damaged, rest[:a.choose(min(len(rest), 12))+1]...)
 	default:
 		damaged = append(damaged, 0x80|byte(a.choose(2))) // an integer gets longer

@@ -14,16 +14,17 @@ const bytesPerKey = 256
 
 // checkGrowth checks the machine's estimate of what r adds to its size.
 func (x *machineReplay) checkGrowth(r kv.Request) {
-	want := costOf(r, func(put kv.PutRequest) int64 { return putCost + int64(len(put.Key)+len(put.Value)) })
-	if _, ok := r.(kv.LeaseGrantRequest); ok {
-		want = leaseCost
-	}
+	want := quotaCost(r)
 	equal(x.auditor, "that it can grow the store", kv.Grows(r), want > 0)
+
+	// A put that keeps the old value copies it.
 	want += costOf(r, func(put kv.PutRequest) int64 {
-		if !put.IgnoreValue || len(x.read(kv.Span{Key: put.Key})) == 0 {
-			return 0
+		if put.IgnoreValue {
+			if old := x.read(kv.Span{Key: put.Key}); len(old) > 0 {
+				return int64(len(old[0].Value))
+			}
 		}
-		return int64(len(x.read(kv.Span{Key: put.Key})[0].Value))
+		return 0
 	})
 	wantCopies := costOf(r, func(put kv.PutRequest) int64 {
 		if put.IgnoreValue {
@@ -33,6 +34,7 @@ func (x *machineReplay) checkGrowth(r kv.Request) {
 	})
 	bytes, copies := x.machine.Growth(r)
 	equal(x.auditor, "its growth in bytes and copies", [...]int64{bytes, copies}, [...]int64{want, wantCopies})
+
 	if kv.Validate(r) == nil && x.oneIn(8) {
 		x.checkWriteCost(r)
 	}
@@ -48,6 +50,7 @@ func (x *machineReplay) checkWriteCost(r kv.Request) {
 	}
 	slices.Sort(keys)
 	keys = slices.Compact(keys)
+
 	var want mvcc.WriteCost
 	scan := func(span kv.Span, weight int) {
 		n := 0
@@ -57,7 +60,7 @@ func (x *machineReplay) checkWriteCost(r kv.Request) {
 		}
 		want.Keys += int64(max(n, 1) * weight)
 	}
-	for op := range operations(r) {
+	for _, op := range operations(r) {
 		switch op := op.(type) {
 		case kv.PutRequest:
 			want.Puts++
@@ -73,6 +76,7 @@ func (x *machineReplay) checkWriteCost(r kv.Request) {
 			}
 		}
 	}
+
 	equal(x.auditor, "its cost", s.WriteCost(r, int(want.Keys)+x.choose(2)), want)
 	if want.Keys > 0 {
 		if maxKeys := x.choose(int(want.Keys)); s.WriteCost(r, maxKeys).Keys <= int64(maxKeys) {
@@ -108,8 +112,11 @@ func (x *machineReplay) boundWork(r kv.Request) (b workBounds) {
 		if !x.machine.Store().Reclaiming() { // otherwise it may step over versions that no longer count
 			b.maxKeys = everything
 		}
-		if isSorted && !r.CountOnly && r.Revision <= 0 && r.End != "" {
-			pairs, bytes := x.read(r.Span), 0
+
+		sortsCurrentRange := isSorted && !r.CountOnly && r.Revision <= 0 && r.End != ""
+		if sortsCurrentRange {
+			pairs := x.read(r.Span)
+			bytes := 0
 			for _, pair := range pairs {
 				bytes += len(pair.Key)
 				if r.Target == kv.SortByValue {
@@ -127,7 +134,8 @@ func (x *machineReplay) boundWork(r kv.Request) (b workBounds) {
 
 // checkWork checks that a request was charged for its work, and that a read was deferred if and only if it is long.
 func (x *machineReplay) checkWork(b workBounds, response kv.Response, changed bool, spent, numDeferred int) {
-	budget, minKeys := int(x.machine.Budget()), b.minKeys
+	budget := int(x.machine.Budget())
+	minKeys := b.minKeys
 	if changed {
 		minKeys += len(x.machine.Store().LatestEvents())
 	}
@@ -137,8 +145,9 @@ func (x *machineReplay) checkWork(b workBounds, response kv.Response, changed bo
 	case kv.LeaseTimeToLiveResponse:
 		minKeys += len(r.Keys)
 	case kv.RangeResponse, kv.TxnResponse:
-		eachRange(r, func(r kv.RangeResponse) { minKeys += len(r.KVs) })
+		minKeys += countPairs(r)
 	}
+
 	switch {
 	case numDeferred > 0 && b.maxKeys > 0 && b.maxKeys <= budget:
 		x.failf("it is deferred, although it visits at most %d keys", b.maxKeys)
@@ -149,16 +158,17 @@ func (x *machineReplay) checkWork(b workBounds, response kv.Response, changed bo
 	}
 }
 
-// eachRange calls visit for each range in r.
-func eachRange(r kv.Response, visit func(kv.RangeResponse)) {
+// countPairs returns the number of pairs in the ranges of r.
+func countPairs(r kv.Response) (n int) {
 	switch r := r.(type) {
 	case kv.RangeResponse:
-		visit(r)
+		n = len(r.KVs)
 	case kv.TxnResponse:
 		for _, inner := range r.Responses {
-			eachRange(inner, visit)
+			n += countPairs(inner)
 		}
 	}
+	return n
 }
 
 // responseSize returns the bytes of r that count against mvcc.Finisher.MaxBytes.
@@ -174,6 +184,7 @@ func responseSize(r kv.Response) (bytes int64) {
 			bytes += responseSize(inner)
 		}
 	}
+
 	for _, pair := range pairs {
 		bytes += int64(len(pair.Key) + len(pair.Value) + mvcc.VersionOverhead)
 	}
@@ -189,6 +200,7 @@ func (x *machineReplay) checkFinisher(unfinished, response kv.Response, numDefer
 	finished, err := mvcc.Finisher{MaxBytes: size}.Finish(unfinished)
 	x.noError("a limit of the response's size", err)
 	equal(x.auditor, "the response with a limit", finished, response)
+
 	if size > 0 {
 		_, err = mvcc.Finisher{MaxBytes: size - 1}.Finish(unfinished)
 		x.wantError("a limit below the response's size", err, kv.ErrResponseTooLarge)
@@ -211,6 +223,7 @@ func (x *machineReplay) checkReclaiming(s *mvcc.Store) {
 	if changes < 2 || s.Compacted() == s.Revision() {
 		return
 	}
+
 	s = s.Clone()
 	budget := mvcc.Budget(changes - x.choose(2))
 	isShort := int(budget) < changes
@@ -220,6 +233,7 @@ func (x *machineReplay) checkReclaiming(s *mvcc.Store) {
 	if s.Reclaiming() != isShort {
 		x.failf("compacting %d changes is not limited by the budget, or deferred although it fits", changes)
 	}
+
 	if x.oneIn(2) {
 		s.Reclaim(1)
 	} else { // writes pay for it, so that it catches up with them

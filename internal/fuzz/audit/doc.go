@@ -10,6 +10,8 @@
 //   - Snapshots, histories, hashes and estimates of cost agree with each other.
 //   - Many watchers with all options receive exactly their events, however slowly their streams are read.
 //
+// The property tests of the store call [Replay] with random requests.
+//
 // The result depends only on the run, so a finding is an ordinary scenario that can be shrunk. The choices around a
 // request depend on the request and not on its position, so that removing others changes little.
 package audit

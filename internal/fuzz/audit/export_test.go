@@ -1,6 +1,3 @@
 package audit
 
-var (
-	Replay       = replay
-	CheckSilence = checkSilence
-)
+var CheckSilence = checkSilence

@@ -27,6 +27,7 @@ func (x *machineReplay) checkLessorHash() {
 	if len(ids) == 0 {
 		return
 	}
+
 	a, b := x.machine.Leases().Clone(), x.machine.Leases().Clone()
 	a.Attach(padding[:1000], ids[0])
 	b.Attach(padding[:1000+x.choose(2)], ids[x.choose(len(ids))])
@@ -44,6 +45,7 @@ func (x *machineReplay) checkMassExpiry() {
 		_, _ = l.Grant(0, id, kv.TTL(1+x.choose(2))) // it may exist
 	}
 	l.Promote(0, 0)
+
 	var deadlines []time.Duration
 	for i, id := range l.List() {
 		want := time.Duration(l.TTL(id)) * time.Second
@@ -62,7 +64,8 @@ func (x *machineReplay) checkMassExpiry() {
 // their turns in the order of their arrival.
 func (x *machineReplay) checkQueue() {
 	const name = "queue"
-	ids, s := x.model.leaseIDs(deadlineOf), x.machine.Store().Clone()
+	ids := x.model.leaseIDs(deadlineOf)
+	s := x.machine.Store().Clone()
 	execute := func(r kv.Request) kv.Response {
 		response, err := s.Execute(r, x.machine.Leases())
 		x.noError("a request of a lock", err)
@@ -74,6 +77,7 @@ func (x *machineReplay) checkQueue() {
 		}
 		return key
 	}
+
 	execute(kv.DeleteRangeRequest{Span: kv.Prefix(name)})
 	line := []string{""} // nobody is ahead of the first
 	for range min(8, 3*len(ids)) {
@@ -83,11 +87,14 @@ func (x *machineReplay) checkQueue() {
 		if !wasQueued {
 			line = append(line, w.Key)
 		}
+
 		i := slices.Index(line, w.Key)
-		if (existing != nil) != wasQueued || w.First != (i == 1) || w.Enqueued != s.Revision() ||
-			firstKey(w.Predecessor()) != line[i-1] || firstKey(queue.Head(name)) != line[1] {
+		knowsPlace := (existing != nil) == wasQueued && w.First == (i == 1) && w.Enqueued == s.Revision()
+		findsOthers := firstKey(w.Predecessor()) == line[i-1] && firstKey(queue.Head(name)) == line[1]
+		if !knowsPlace || !findsOthers {
 			x.failf("the waiter %+v has the wrong place in the queue %q", w, line[1:])
 		}
+
 		if x.oneIn(3) {
 			line = slices.Delete(line, i, i+1)
 			for _, want := range [...]bool{true, false} {

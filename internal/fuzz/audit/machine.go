@@ -42,18 +42,21 @@ type revisionHash struct {
 
 func (a *auditor) replayMachine(requests []kv.Request, config machine.Config) {
 	a.restart("machine")
-	config.Budget, config.Lease.MinTTL = a.limit(16<<a.choose(8)), kv.TTL(1+a.choose(3))
-	config.Quota = [...]int64{-1, 0, 0, int64(1 + a.choose(512<<a.choose(8)))}[a.choose(4)]
+	config.Budget = a.limit(16 << a.choose(8))
+	config.Lease.MinTTL = kv.TTL(1 + a.choose(3))
+	config.Quota = pick(a, -1, 0, 0, int64(1+a.choose(512<<a.choose(8))))
 	if a.oneIn(2) {
 		config.User = new(counter)
 	}
 	a.setting = fmt.Sprintf(" (budget %d, quota %d)", config.Budget, config.Quota)
+
 	x := machineReplay{
 		auditor: a, machine: machine.New(config), spec: kvcheck.NewSequential(),
 		model: model{config: config, leases: map[kv.LeaseID]modelLease{}, alarmAt: lease.Never},
 		now:   time.Duration(a.choose(2)) * lease.Never / 2, // late enough for the longest TTL to overflow
 	}
 	x.setPrimary(true)
+
 	for _, r := range requests {
 		a.begin(r)
 		x.advanceClock()
@@ -64,6 +67,7 @@ func (a *auditor) replayMachine(requests []kv.Request, config machine.Config) {
 			_, _ = x.stray.ApplyWithin(x.now, requests[a.choose(len(requests))], &budget)
 		}
 	}
+
 	x.checkState()
 	x.checkClones()
 	for _, d := range x.deferred {
@@ -83,9 +87,14 @@ func (x *machineReplay) advanceClock() {
 	} else if x.oneIn(2) {
 		x.now += time.Duration(x.choose(100<<x.choose(5))) * time.Millisecond
 	}
-	if x.oneIn(2) {
-		return
+
+	if !x.oneIn(2) {
+		x.checkProposals()
 	}
+}
+
+// checkProposals compares some or all of the proposals that are due with the model's, and applies most of them.
+func (x *machineReplay) checkProposals() {
 	var proposals []kv.Request
 	stopped := false
 	for r := range x.machine.DueProposals(x.now) {
@@ -94,13 +103,16 @@ func (x *machineReplay) advanceClock() {
 			x.failf("%v is proposed at %v, want %v at %v", r, x.now, want, at)
 		}
 		x.model.proposed(r, x.now)
-		if proposals, stopped = append(proposals, r), x.oneIn(4); stopped {
+		proposals = append(proposals, r)
+		stopped = x.oneIn(4)
+		if stopped {
 			break
 		}
 	}
 	if want, at := x.model.nextProposal(x.now); at <= x.now && !stopped {
 		x.failf("%v is not proposed at %v, although it is due at %v", want, x.now, at)
 	}
+
 	for _, r := range proposals {
 		if !x.oneIn(3) { // the others are lost
 			x.apply(r)
@@ -127,12 +139,15 @@ func (x *machineReplay) interrupt() {
 	if !x.model.isPrimary && x.oneIn(3) {
 		x.setPrimary(true)
 	}
+
 	switch x.choose(40) {
 	case 0:
 		x.setPrimary(x.oneIn(2))
 	case 1, 2:
 		x.checkClones()
-		x.stray, x.frozen, x.frozenState = m.Clone(), m.CloneState(), x.save(m)
+		x.stray = m.Clone()
+		x.frozen = m.CloneState()
+		x.frozenState = x.save(m)
 		if x.oneIn(2) {
 			x.machine, x.stray = x.stray, m
 		}
@@ -167,17 +182,23 @@ func (x *machineReplay) checkClones() {
 
 // apply applies r and checks everything about its result.
 func (x *machineReplay) apply(r kv.Request) {
-	m, before := x.machine, x.machine.Store().Revision()
+	m := x.machine
+	before := x.machine.Store().Revision()
 	equal(x.auditor, "the size", m.Size(), m.Store().Size()+leaseCost*int64(len(x.model.leases)))
-	refusal, comparesHold := x.model.admit(x.now, r, m.Size()), x.comparesHold(r)
+
+	// These expectations depend on the state before the request.
+	refusal := x.model.admit(x.now, r, m.Size())
+	comparesHold := x.comparesHold(r)
 	x.checkGrowth(r)
 	bounds := x.boundWork(r)
+
 	budget := m.Budget()
 	unfinished, err := m.ApplyWithin(x.now, r, &budget)
 	response, numDeferred := unfinished, 0
 	if err == nil {
 		response, numDeferred, err = finish(unfinished)
 	}
+
 	_, isCompaction := r.(kv.CompactRequest)
 	switch {
 	case refusal != nil:
@@ -189,6 +210,7 @@ func (x *machineReplay) apply(r kv.Request) {
 	default:
 		x.checkAgainstModel(r, response, err)
 	}
+
 	equal(x.auditor, "the list of alarms", append([]kv.MemberAlarm(nil), m.Alarms()...), x.model.alarms)
 	changed := m.Store().Revision() != before
 	if _, isRevocation := r.(kv.LeaseRevokeRequest); err != nil || !isRevocation {
@@ -197,6 +219,7 @@ func (x *machineReplay) apply(r kv.Request) {
 	if err != nil {
 		return
 	}
+
 	if txn, ok := response.(kv.TxnResponse); ok {
 		equal(x.auditor, "that the comparisons hold", comparesHold, txn.Succeeded)
 	}
@@ -216,6 +239,7 @@ func (x *machineReplay) checkAgainstModel(r kv.Request, response kv.Response, er
 	default:
 		x.noError("the result", x.spec.Step(r, response, err))
 	}
+
 	want, wantErr := x.model.apply(x.now, r, kv.Header{Revision: x.machine.Store().Revision()})
 	x.wantError("the request", err, wantErr)
 	if ttl, ok := response.(kv.LeaseTimeToLiveResponse); ok {

@@ -35,11 +35,6 @@ type modelLease struct {
 	deadline, revokeAt time.Duration
 }
 
-func newLease(from time.Duration, ttl kv.TTL) modelLease {
-	deadline := from + min(time.Duration(ttl)*time.Second, lease.Never-from)
-	return modelLease{ttl, deadline, deadline}
-}
-
 // leaseIDs returns the leases ordered by the given time, and then by ID.
 func (m *model) leaseIDs(by func(modelLease) time.Duration) []kv.LeaseID {
 	ids := slices.Sorted(maps.Keys(m.leases))
@@ -59,11 +54,13 @@ func (m *model) setPrimary(isPrimary bool, from time.Duration) {
 	}
 }
 
+// renew restarts the lifetime of a lease, which ends at lease.Never at the latest.
 func (m *model) renew(id kv.LeaseID, ttl kv.TTL, now time.Duration) {
-	m.leases[id] = (modelLease{ttl: ttl})
+	var deadline time.Duration
 	if m.isPrimary {
-		m.leases[id] = newLease(now, ttl)
+		deadline = now + min(time.Duration(ttl)*time.Second, lease.Never-now)
 	}
+	m.leases[id] = modelLease{ttl, deadline, deadline}
 }
 
 // nextProposal returns what the leader proposes next, and when.
@@ -94,20 +91,19 @@ func (m *model) isRaised(alarm kv.Alarm) bool {
 
 // admit returns the error with which the quota or an alarm refuses r, if the store has the given size.
 func (m *model) admit(now time.Duration, r kv.Request, size int64) error {
-	cost := costOf(r, func(put kv.PutRequest) int64 { return putCost + int64(len(put.Key)+len(put.Value)) })
-	if _, ok := r.(kv.LeaseGrantRequest); ok {
-		cost = leaseCost
-	}
+	cost := quotaCost(r)
 	if m.config.Quota > 0 && cost > 0 && size+cost >= m.config.Quota {
 		if m.alarmAt == lease.Never && !m.isRaised(kv.NoSpace) {
 			m.alarmAt = now
 		}
 		return kv.ErrNoSpace
 	}
+
 	_, isAlarm := r.(kv.AlarmRequest)
 	_, isKeepAlive := r.(kv.LeaseKeepAliveRequest)
+	isAllowedIfCorrupt := isAlarm || isKeepAlive || isReadOnly(r)
 	switch {
-	case m.isRaised(kv.Corrupt) && !isAlarm && !isKeepAlive && !isReadOnly(r):
+	case m.isRaised(kv.Corrupt) && !isAllowedIfCorrupt:
 		return cmp.Or(kv.Validate(r), kv.ErrCorrupt)
 	case m.isRaised(kv.NoSpace) && cost > 0:
 		return cmp.Or(kv.Validate(r), kv.ErrNoSpace)
@@ -115,11 +111,20 @@ func (m *model) admit(now time.Duration, r kv.Request, size int64) error {
 	return nil
 }
 
+// quotaCost returns the bytes that must be free for r.
+func quotaCost(r kv.Request) int64 {
+	if _, ok := r.(kv.LeaseGrantRequest); ok {
+		return leaseCost
+	}
+	return costOf(r, func(put kv.PutRequest) int64 { return putCost + int64(len(put.Key)+len(put.Value)) })
+}
+
 // costOf returns the greatest sum of the costs of the puts that r can execute.
 func costOf(r kv.Request, cost func(kv.PutRequest) int64) (maxCost int64) {
 	if put, ok := r.(kv.PutRequest); ok {
 		return cost(put)
 	}
+
 	txn, _ := r.(kv.TxnRequest)
 	for _, ops := range [...][]kv.Request{txn.Success, txn.Failure} {
 		var sum int64
@@ -154,12 +159,13 @@ func (m *model) apply(now time.Duration, r kv.Request, header kv.Header) (kv.Res
 		}
 		return kv.LeaseKeepAliveResponse{Header: header, ID: r.ID, TTL: l.ttl}, nil
 	case kv.LeaseTimeToLiveRequest:
-		response := kv.LeaseTimeToLiveResponse{Header: header, ID: r.ID, TTL: -1}
-		l, ok := m.leases[r.ID]
 		if !m.isPrimary {
 			return nil, kv.ErrNotLeader
-		} else if ok {
-			response.TTL, response.Granted = kv.TTL((l.deadline-now)/time.Second), l.ttl
+		}
+		response := kv.LeaseTimeToLiveResponse{Header: header, ID: r.ID, TTL: -1}
+		if l, ok := m.leases[r.ID]; ok {
+			response.TTL = kv.TTL((l.deadline - now) / time.Second)
+			response.Granted = l.ttl
 		}
 		return response, nil
 	case kv.LeaseListRequest:
@@ -167,6 +173,7 @@ func (m *model) apply(now time.Duration, r kv.Request, header kv.Header) (kv.Res
 	case kv.AlarmRequest:
 		return kv.AlarmResponse{Header: header, Alarms: m.applyAlarm(r)}, nil
 	}
+
 	switch command := r.(kv.CommandRequest); {
 	case m.config.User == nil:
 		return nil, kv.ErrNoStateMachine
@@ -186,6 +193,7 @@ func (m *model) grant(now time.Duration, r kv.LeaseGrantRequest, header kv.Heade
 	case exists:
 		return nil, kv.ErrLeaseExists
 	}
+
 	m.renew(r.ID, max(r.TTL, m.config.Lease.MinTTL), now)
 	return kv.LeaseGrantResponse{Header: header, ID: r.ID, TTL: m.leases[r.ID].ttl}, nil
 }
@@ -195,14 +203,16 @@ func (m *model) applyAlarm(r kv.AlarmRequest) (alarms []kv.MemberAlarm) {
 	named := kv.MemberAlarm{Member: r.Member, Alarm: r.Alarm}
 	var others []kv.MemberAlarm
 	for _, x := range m.alarms {
-		if r.Action == kv.ListAlarms && (r.Alarm == kv.NoAlarm || r.Alarm == x.Alarm) ||
-			r.Action == kv.DisarmAlarm && x == named {
+		isListed := r.Action == kv.ListAlarms && (r.Alarm == kv.NoAlarm || r.Alarm == x.Alarm)
+		isDisarmed := r.Action == kv.DisarmAlarm && x == named
+		if isListed || isDisarmed {
 			alarms = append(alarms, x)
 		}
 		if x != named {
 			others = append(others, x)
 		}
 	}
+
 	switch {
 	case r.Action == kv.DisarmAlarm:
 		m.alarms = others

@@ -3,7 +3,6 @@ package audit
 import (
 	"bytes"
 	"errors"
-	"iter"
 	"slices"
 	"strings"
 	"unicode"
@@ -30,12 +29,14 @@ func (a *auditor) checkRequest(r kv.Request) {
 	if bound := kv.MaxEncodedSize(r); bound < len(encoding) {
 		a.failf("its encoding has %d bytes, but the upper bound is %d", len(encoding), bound)
 	}
+
 	if invalid := kv.Validate(r); invalid == nil {
 		a.checkLimits(r, len(encoding))
 	} else {
 		_, err := mvcc.New().Apply(r)
 		a.wantError("a store without a machine", err, invalid)
 	}
+
 	if len(encoding) > maxShortRequest {
 		return
 	}
@@ -47,21 +48,27 @@ func (a *auditor) checkRequest(r kv.Request) {
 	}
 }
 
-// operations iterates over r and all requests that are nested in it.
-func operations(r kv.Request) iter.Seq[kv.Request] {
-	var visit func(r kv.Request, yield func(kv.Request) bool) bool
-	visit = func(r kv.Request, yield func(kv.Request) bool) bool {
-		more := yield(r)
-		if txn, ok := r.(kv.TxnRequest); ok {
-			for _, ops := range [...][]kv.Request{txn.Success, txn.Failure} {
-				for _, op := range ops {
-					more = more && visit(op, yield)
-				}
-			}
-		}
-		return more
+// operations returns r and all requests that are nested in it.
+func operations(r kv.Request) []kv.Request {
+	all := []kv.Request{r}
+	for _, op := range branches(r) {
+		all = append(all, operations(op)...)
 	}
-	return func(yield func(kv.Request) bool) { visit(r, yield) }
+	return all
+}
+
+// branches returns the operations in both branches of r, if it is a transaction.
+func branches(r kv.Request) []kv.Request {
+	txn, _ := r.(kv.TxnRequest)
+	return slices.Concat(txn.Success, txn.Failure)
+}
+
+// nest wraps r in the given number of transactions.
+func nest(r kv.Request, levels int) kv.Request {
+	for range levels {
+		r = kv.TxnRequest{Success: []kv.Request{r}}
+	}
+	return r
 }
 
 // isSameRequest compares two requests. A nil list equals an empty one.
@@ -82,18 +89,18 @@ func (a *auditor) checkLimits(r kv.Request, size int) {
 	if ops > 1 {
 		a.wantError("a lower limit on operations", kv.Limits{TxnOps: ops - 1}.Validate(r), kv.ErrTooManyOps)
 	}
+
 	want := kv.ErrTooLarge
 	if isReadOnly(r) {
 		want = nil
 	}
 	a.wantError("a lower limit on bytes", kv.Limits{RequestBytes: size - 1}.Validate(r), want)
-	generous, nested := kv.Limits{TxnOps: 4 * kv.MaxTxnOps, RequestBytes: 2 * kv.MaxRequestBytes}, r
+
+	generous := kv.Limits{TxnOps: 4 * kv.MaxTxnOps, RequestBytes: 2 * kv.MaxRequestBytes}
 	if !isOperation(r) {
 		a.wantError("nesting it", generous.Validate(kv.TxnRequest{Failure: []kv.Request{r}}), kv.ErrNotAnOperation)
 	} else if a.oneIn(100) { // a member must be able to decode what it has accepted
-		for range kv.MaxTxnOps + a.choose(3) {
-			nested = kv.TxnRequest{Success: []kv.Request{nested}}
-		}
+		nested := nest(r, kv.MaxTxnOps+a.choose(3))
 		_, err := kv.DecodeRequest(kv.AppendRequest(nil, nested))
 		equal(a, "that it is valid when deeply nested", generous.Validate(nested) == nil, err == nil)
 	}
@@ -102,7 +109,7 @@ func (a *auditor) checkLimits(r kv.Request, size int) {
 // neededOps returns the lowest limit on operations that r meets.
 func neededOps(r kv.Request) (n int) {
 	txn, _ := r.(kv.TxnRequest)
-	for _, op := range slices.Concat(txn.Success, txn.Failure) {
+	for _, op := range branches(r) {
 		n = max(n, neededOps(op))
 	}
 	return n + max(len(txn.Compare), len(txn.Success), len(txn.Failure))
@@ -126,7 +133,7 @@ func isReadOnly(r kv.Request) bool {
 	case kv.CommandRequest:
 		return r.Query
 	case kv.TxnRequest:
-		return !slices.ContainsFunc(slices.Concat(r.Success, r.Failure), func(op kv.Request) bool {
+		return !slices.ContainsFunc(branches(r), func(op kv.Request) bool {
 			_, isRange := op.(kv.RangeRequest)
 			return !isRange
 		})
@@ -141,6 +148,7 @@ func (a *auditor) checkDamagedRequest(encoding []byte) {
 		return
 	}
 	a.noError("decoding a damaged encoding", err)
+
 	if !bytes.Equal(kv.AppendRequest(nil, r), encoding) {
 		a.failf("%x is decoded as %v, which has another encoding", encoding, r)
 	}
@@ -153,14 +161,15 @@ func (a *auditor) checkDamagedRequest(encoding []byte) {
 // checkText checks that r's keys survive quoting, and that r survives being written as a command if etcdctl has one.
 func (a *auditor) checkText(r kv.Request) {
 	hasCommand := kv.Validate(r) == nil
-	for op := range operations(r) {
+	for _, op := range operations(r) {
 		switch op := op.(type) {
 		case kv.AlarmRequest, kv.CommandRequest:
 			hasCommand = false
 		case kv.TxnRequest:
 			hasCommand = hasCommand && !slices.ContainsFunc(op.Compare, func(c kv.Compare) bool {
-				return c.Target > kv.TargetLease || c.Operator > kv.NotEqual ||
-					c.Target == kv.TargetValue && c.Number != 0 || c.Target != kv.TargetValue && c.Value != ""
+				hasUnusedOperand := c.Target == kv.TargetValue && c.Number != 0 ||
+					c.Target != kv.TargetValue && c.Value != ""
+				return c.Target > kv.TargetLease || c.Operator > kv.NotEqual || hasUnusedOperand
 			})
 		case kv.PutRequest:
 			a.checkQuote(op.Key)
@@ -170,12 +179,11 @@ func (a *auditor) checkText(r kv.Request) {
 	if !hasCommand {
 		return
 	}
+
 	if isOperation(r) && a.oneIn(16) { // its escapes must not double with each level
 		const levels = 16
 		maxLength := 4 * levels * (len(kv.Command(r)) + 4*levels)
-		for range levels {
-			r = kv.TxnRequest{Success: []kv.Request{r}}
-		}
+		r = nest(r, levels)
 		if n := len(kv.Command(r)); n > maxLength {
 			a.failf("nested %d times, its command has %d bytes", levels, n)
 		}
@@ -190,11 +198,14 @@ func (a *auditor) checkQuote(text string) {
 	isPrintable := func(s string) bool {
 		return utf8.ValidString(s) && !strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsGraphic(r) })
 	}
+
 	quoted := kv.Quote(text)
 	words, _, err := syntax.Split(quoted)
-	if err != nil || len(words) != 1 || words[0].Text != text || !isPrintable(quoted) || quoted[0] == '-' ||
-		(quoted[0] == '"') != (!isPrintable(text) || strings.Contains(text, "'")) ||
-		quoted != text && text != "" && strings.Trim(text, "abc0123/") == "" {
+	isOneWord := err == nil && len(words) == 1 && words[0].Text == text && quoted[0] != '-'
+	needsEscapes := !isPrintable(text) || strings.Contains(text, "'")
+	isPlain := text != "" && strings.Trim(text, "abc0123/") == ""
+	isMinimal := strings.HasPrefix(quoted, `"`) == needsEscapes && (!isPlain || quoted == text)
+	if !isOneWord || !isPrintable(quoted) || !isMinimal {
 		a.failf("%q is quoted as %s", text, quoted)
 	}
 }

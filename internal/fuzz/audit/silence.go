@@ -21,6 +21,7 @@ func checkSilence(w *raftsim.World) error {
 	if c.Core != nil || w.Excuse() != "" || !faultsHaveEnded(c.Schedule, w.Now()) {
 		return nil
 	}
+
 	var silent []uint64
 	var longest unit.Time
 	watchers := w.Watchers()
@@ -34,9 +35,12 @@ func checkSilence(w *raftsim.World) error {
 		}
 		patience := window*client.Think.Max + 4*c.Network.Latency.Max
 		if s.Closed == 0 && patience <= maxSilence && isOwedEvents(w, watchers, &s) {
-			silent, longest = append(silent, id), max(longest, patience)
+			silent = append(silent, id)
+			longest = max(longest, patience)
 		}
 	}
+
+	// A stream is no longer silent once it has delivered an event, or is closed.
 	seen := w.Record().Deliveries().Len()
 	isAnySilent := func(w *raftsim.World) bool {
 		for ; seen < w.Record().Deliveries().Len(); seen++ {
@@ -75,6 +79,7 @@ func isOwedEvents(w *raftsim.World, watchers []raftsim.WatcherView, s *record.Wa
 	if i < 0 || watchers[i].Next == 0 || !w.IsResponsive(s.Member) {
 		return false
 	}
+
 	history, err := w.Replica(s.Member).Store().Events(max(watchers[i].Next, s.Create.Start))
 	if err != nil {
 		return false

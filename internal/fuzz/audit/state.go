@@ -22,9 +22,12 @@ const maxSmallSnapshot = 1500
 func (x *machineReplay) checkState() {
 	m := x.machine
 	x.noError("the machine", machine.CheckInvariants(m))
-	snapshot, versions := x.save(m), slices.Collect(m.Store().Versions())
+	snapshot := x.save(m)
+	versions := slices.Collect(m.Store().Versions())
 	x.checkReads(m.Store(), versions)
-	restored, idle := machine.New(x.model.config), m.Clone()
+
+	restored := machine.New(x.model.config)
+	idle := m.Clone()
 	x.noError("restoring a snapshot", restored.Restore(bytes.NewReader(snapshot)))
 	for steps := 0; idle.Busy(); steps++ {
 		idle.Work()
@@ -35,11 +38,12 @@ func (x *machineReplay) checkState() {
 	equal(x.auditor, "that an idle machine has compacted versions", idle.Store().Reclaiming(), false)
 	for _, twin := range []*machine.Machine{restored, idle} {
 		x.noError("a restored or idle machine", machine.CheckInvariants(twin))
-		if !bytes.Equal(x.save(twin), snapshot) || twin.Hash() != m.Hash() || twin.Size() != m.Size() ||
-			!slices.Equal(slices.Collect(twin.Store().Versions()), versions) {
+		isSame := bytes.Equal(x.save(twin), snapshot) && twin.Hash() == m.Hash() && twin.Size() == m.Size()
+		if !isSame || !slices.Equal(slices.Collect(twin.Store().Versions()), versions) {
 			x.failf("restoring a snapshot, or background work, has changed the state")
 		}
 	}
+
 	x.checkReclaiming(idle.Store())
 	x.checkRebuild(versions)
 	x.checkDeadlines()
@@ -49,15 +53,18 @@ func (x *machineReplay) checkState() {
 		x.checkMassExpiry()
 	}
 	x.checkOperatorTools(versions)
+
 	if len(snapshot) > maxSmallSnapshot {
 		return
 	}
 	x.wantError("saving to a full disk", m.Save(&fullDisk{x.choose(len(snapshot))}), errRefused)
 	truncated := bytes.NewReader(snapshot[:x.choose(len(snapshot))])
 	x.wantError("restoring a truncated snapshot", restored.Restore(truncated), mvcc.ErrDamaged)
+
 	if x.oneIn(2) { // most fields are only saved for compacted versions
 		_, _ = restored.Apply(0, kv.CompactRequest{Revision: m.Store().Revision() - kv.Revision(x.choose(3))})
-		snapshot, versions = x.save(restored), slices.Collect(restored.Store().Versions())
+		snapshot = x.save(restored)
+		versions = slices.Collect(restored.Store().Versions())
 	}
 	for range 8 {
 		x.checkDamagedSnapshot(restored, snapshot)
@@ -86,7 +93,8 @@ func (d *fullDisk) Write(b []byte) (int, error) {
 // firstOf returns up to n elements of seq, and stops it early.
 func firstOf[T any](seq iter.Seq[T], n int) (list []T) {
 	for x := range seq {
-		if list = append(list, x); len(list) == n {
+		list = append(list, x)
+		if len(list) == n {
 			break
 		}
 	}
@@ -95,12 +103,15 @@ func firstOf[T any](seq iter.Seq[T], n int) (list []T) {
 
 // checkReads compares the store's ways to read with its list of versions.
 func (x *machineReplay) checkReads(s *mvcc.Store, versions []mvcc.Change) {
-	a, pairs := x.auditor, x.read(kv.Prefix(""))
+	a := x.auditor
+	pairs := x.read(kv.Prefix(""))
 	equal(a, "the number of keys", s.Len(), int64(len(pairs)))
-	if n := 1 + x.choose(len(versions)+1); !slices.Equal(firstOf(s.All(), n), pairs[:min(n, len(pairs))]) ||
+	n := 1 + x.choose(len(versions)+1)
+	if !slices.Equal(firstOf(s.All(), n), pairs[:min(n, len(pairs))]) ||
 		!slices.Equal(firstOf(s.Versions(), n), versions[:min(n, len(versions))]) {
 		x.failf("iterating over the first %d keys or versions gives others", n)
 	}
+
 	for _, h := range append(x.hashes, revisionHash{0, s.Hash()}, revisionHash{revision: s.Revision() + 1}) {
 		hash, err := s.HashAt(h.revision)
 		_, readErr := s.Range(kv.RangeRequest{Span: kv.Span{Key: "k"}, Revision: h.revision})
@@ -114,11 +125,13 @@ func (x *machineReplay) checkReads(s *mvcc.Store, versions []mvcc.Change) {
 		}
 		x.wantError("a read at the revision of a hash", readErr, err)
 	}
+
 	if len(versions) == 0 {
 		return
 	}
-	key := versions[x.choose(len(versions))].Key
-	prefix, n := key[:x.choose(len(key)+1)], 1+x.choose(4)
+	key := pick(a, versions...).Key
+	prefix := key[:x.choose(len(key)+1)]
+	n = 1 + x.choose(4)
 	var history []kv.KeyValue
 	for _, c := range versions {
 		if c.Key == key {
@@ -130,6 +143,7 @@ func (x *machineReplay) checkReads(s *mvcc.Store, versions []mvcc.Change) {
 	}
 	equal(a, "the history of a key", slices.Collect(s.History(key)), history)
 	equal(a, "the start of the history of a key", firstOf(s.History(key), n), history[:min(n, len(history))])
+
 	_, err := s.Events(s.Compacted() - 1)
 	x.wantError("reading compacted events", err, kv.ErrCompacted)
 }
@@ -156,8 +170,10 @@ func (x *machineReplay) checkRebuild(versions []mvcc.Change) {
 	if !bytes.Equal(x.save(s), x.save(m.Store())) {
 		x.failf("the store that is rebuilt from its versions has another snapshot")
 	}
+
 	_, err = rebuild(versions[:min(1, len(versions))], m.Store().Compacted(), errRefused)
 	x.wantError("rebuilding from an unreadable history", err, errRefused)
+
 	_, err = machine.Assemble(x.model.config, s.Clone(), func(func(kv.LeaseID, kv.TTL) bool) {}, m.Auth())
 	hasLeases := slices.ContainsFunc(x.read(kv.Prefix("")), func(p kv.KeyValue) bool { return p.Lease != 0 })
 	equal(x.auditor, "that assembling the machine without its leases fails", err != nil, hasLeases)
@@ -170,9 +186,10 @@ func (x *machineReplay) checkRebuild(versions []mvcc.Change) {
 
 // checkOperatorTools checks the changes that bypass the log, on a clone of the store.
 func (x *machineReplay) checkOperatorTools(versions []mvcc.Change) {
-	s, pairs := x.machine.Store().Clone(), x.read(kv.Prefix(""))
+	s := x.machine.Store().Clone()
+	pairs := x.read(kv.Prefix(""))
 	if len(versions) > 0 && x.oneIn(2) {
-		key := versions[x.choose(len(versions))].Key
+		key := pick(x.auditor, versions...).Key
 		pair := x.read(kv.Span{Key: key})
 		hasValue := len(pair) > 0 && pair[0].Value != ""
 		equal(x.auditor, "that a value can be corrupted", s.Corrupt(key), hasValue)
@@ -181,10 +198,12 @@ func (x *machineReplay) checkOperatorTools(versions []mvcc.Change) {
 	} else {
 		want := s.Revision() + kv.Revision(1+x.choose(3))
 		x.noError("bumping the revision", s.BumpRevision(want-s.Revision()))
-		if s.Revision() != want || s.Compacted() != want || s.Reclaiming() || s.Hash() == x.machine.Store().Hash() {
+		isBumped := s.Revision() == want && s.Compacted() == want && !s.Reclaiming()
+		if !isBumped || s.Hash() == x.machine.Store().Hash() {
 			x.failf("a bump to revision %d leads to %d, compacted at %d", want, s.Revision(), s.Compacted())
 		}
 	}
+
 	x.noError("the store after a bump or corruption", mvcc.CheckInvariants(s))
 	if !slices.Equal(slices.Collect(s.All()), pairs) {
 		x.failf("a bump, or corrupting a value twice, has changed the keys")
@@ -195,7 +214,9 @@ func (x *machineReplay) checkOperatorTools(versions []mvcc.Change) {
 // build a consistent state that loses nothing of it. The hash must show whether that state is another one.
 func (x *machineReplay) checkDamagedSnapshot(m *machine.Machine, snapshot []byte) {
 	var damaged bytes.Buffer
-	source, inStore := bytes.NewBuffer(snapshot), !x.oneIn(3)
+	source := bytes.NewBuffer(snapshot)
+	inStore := !x.oneIn(3)
+	// A snapshot has two parts, of which the store is the second.
 	for _, isDamaged := range [...]bool{!inStore, inStore} {
 		x.noError("damaging a snapshot", blocks.Edit(&damaged, source, func(contents []byte) []byte {
 			if isDamaged {
@@ -204,12 +225,14 @@ func (x *machineReplay) checkDamagedSnapshot(m *machine.Machine, snapshot []byte
 			return contents
 		}))
 	}
+
 	twin := m.CloneState()
 	if err := twin.Restore(bytes.NewReader(damaged.Bytes())); err != nil {
 		x.wantError("restoring a damaged snapshot", err, mvcc.ErrDamaged)
 		equal(x.auditor, "the hash after that", twin.Hash(), m.Hash())
 		return
 	}
+
 	x.noError("a machine from a damaged snapshot", machine.CheckInvariants(twin))
 	// Restore sorts leases and alarms, and raises TTLs to the minimum.
 	if again := x.save(twin); len(again) != damaged.Len() || inStore && !bytes.Equal(again, damaged.Bytes()) {
@@ -239,7 +262,8 @@ func describe(m *machine.Machine) string {
 // checkDamagedHistory changes one of versions. Rebuild must reject that, or build a store that survives a snapshot.
 func (x *machineReplay) checkDamagedHistory(versions []mvcc.Change, compacted kv.Revision) {
 	versions = slices.Clone(versions)
-	i, delta := x.choose(len(versions)), kv.Revision(2*x.choose(2)-1)
+	i := x.choose(len(versions))
+	delta := kv.Revision(2*x.choose(2) - 1)
 	c := &versions[i]
 	switch x.choose(7) {
 	case 0:
@@ -257,6 +281,7 @@ func (x *machineReplay) checkDamagedHistory(versions []mvcc.Change, compacted kv
 	default:
 		compacted += delta
 	}
+
 	s, err := rebuild(versions, compacted, nil)
 	if err != nil {
 		return

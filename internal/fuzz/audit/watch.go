@@ -54,27 +54,36 @@ func (a *auditor) replayWatches(requests []kv.Request, config machine.Config) {
 		return isAlarm || isReadOnly(r)
 	})
 	x := &watchReplay{auditor: a, leader: machine.New(config), events: make([][]kv.Event, 2), spans: spansOf(requests)}
+
 	x.maxBurst, x.maxActive = 3, 8
-	scale, rounds, pause := 1, 1, 1
+	scale := 1  // multiplies the sizes of the buffers
+	rounds := 1 // how often the writes are repeated
+	pause := 1  // the average number of writes between two actions of the clients
 	switch a.choose(24) {
 	case 0, 1: // responses need fragments
 		scale = 1000
 	case 2: // watchers lag by more revisions than fit into one response
-		rounds, pause = min(300, 2500/max(1, len(writes))), 400
+		rounds = min(300, 2500/max(1, len(writes)))
+		pause = 400
 	case 3, 4, 5:
 		x.maxBurst, x.maxActive = 150, 150
 	}
-	if len(writes) > 100 || x.leaderGrowth(writes) > 50_000 {
-		rounds, x.maxBurst, x.maxActive = 1, 3, 8
+	if len(writes) > 100 || x.leaderGrowth(writes) > 50_000 { // limit the work on a large run
+		rounds = 1
+		x.maxBurst = 3
+		x.maxActive = 8
 	}
+
 	config.Budget = a.limit(64)
-	config.Watch.MaxWatchers = [...]int{0, 0, 1 + a.choose(30), 1000 + a.choose(2000)}[a.choose(4)]
-	config.Watch.Buffer, config.Watch.TotalBuffer = a.limit(4000*scale*pause), a.limit(8000*scale*pause)
+	config.Watch.MaxWatchers = pick(a, 0, 0, 1+a.choose(30), 1000+a.choose(2000))
+	config.Watch.Buffer = a.limit(4000 * scale * pause)
+	config.Watch.TotalBuffer = a.limit(8000 * scale * pause)
 	if a.oneIn(4) {
 		config.Watch.Buffer, config.Watch.TotalBuffer = unlimited, unlimited
 	}
 	a.setting = fmt.Sprintf(" (budget %d, watch buffer %d, in total %d)",
 		config.Budget, config.Watch.Buffer, config.Watch.TotalBuffer)
+
 	x.config = config
 	x.addMember(1 + a.choose(4))
 	for round := range rounds {
@@ -87,6 +96,7 @@ func (a *auditor) replayWatches(requests []kv.Request, config machine.Config) {
 			x.write(r, pause)
 		}
 	}
+
 	for _, m := range x.members {
 		m.finish()
 	}
@@ -119,7 +129,8 @@ func spansOf(requests []kv.Request) []kv.Span {
 // inflate gives a put a long value.
 func (x *watchReplay) inflate(r kv.Request) kv.Request {
 	if put, ok := r.(kv.PutRequest); ok && !put.IgnoreValue {
-		put.Value = padding[:len(padding)/(1+x.choose(2)*x.choose(4))-x.choose(512)]
+		divisor := 1 + x.choose(2)*x.choose(4)
+		put.Value = padding[:len(padding)/divisor-x.choose(512)]
 		return put
 	}
 	return r
@@ -141,11 +152,13 @@ func (x *watchReplay) write(r kv.Request, pause int) {
 		x.events = append(x.events, s.LatestEvents())
 		x.maxEvents = max(x.maxEvents, len(x.events[s.Revision()]))
 	}
+
 	for _, m := range x.members {
 		if !m.isBehind {
 			budget := m.machine.Budget()
 			m.meter(func() { _, _ = m.machine.ApplyWithin(0, r, &budget) })
 		}
+
 		if x.oneIn(4) { // one step applies several entries
 			continue
 		}
@@ -209,7 +222,8 @@ func (m *member) act() {
 		m.checkProgressIsSent(c)
 	case n == 58:
 		m.meter(s.Close)
-		m.clients[i], m.hasClosed = m.open(), true
+		m.clients[i] = m.open()
+		m.hasClosed = true
 	case n == 59 && len(m.members) == 1:
 		m.members = append(m.members, m.clone())
 	case n == 60:
@@ -231,7 +245,8 @@ func (m *member) catchUp() {
 
 func (m *member) clone() *member {
 	twin := *m
-	twin.machine, twin.clients = m.machine.Clone(), nil
+	twin.machine = m.machine.Clone()
+	twin.clients = nil
 	for _, c := range m.clients {
 		twin.clients = append(twin.clients, c.clone())
 	}
@@ -265,11 +280,14 @@ func (m *member) send(c *client, r watch.Response) {
 			m.failf("%d bytes are unacknowledged, but stream %d gets a second or a long response", total, c.stream)
 		}
 	}
+
 	size := eventsSize(r.Events)
 	if !r.Fragment {
 		size += eventOverhead
 	}
-	c.credit, c.inFlight, c.unacknowledged = c.credit-1, append(c.inFlight, size), c.unacknowledged+size
+	c.credit -= 1
+	c.inFlight = append(c.inFlight, size)
+	c.unacknowledged += size
 }
 
 func (m *member) grant(c *client, n int) {
@@ -283,10 +301,12 @@ func (m *member) drain(c *client) (responses []watch.Response) {
 	s := m.hub().Stream(c.stream)
 	for r, ok := s.Next(); ok; r, ok = s.Next() {
 		m.receive(c, r)
-		if responses = append(responses, r); len(responses) > maxSteps {
+		responses = append(responses, r)
+		if len(responses) > maxSteps {
 			m.failf("the responses of stream %d don't end", c.stream)
 		}
 	}
+
 	m.checkComplete(c)
 	c.acknowledge(len(c.inFlight))
 	c.setUpToDate(true)
@@ -322,6 +342,7 @@ func (m *member) finish() {
 		m.checkComplete(c)
 	}
 	m.checkInvariants()
+
 	for _, c := range m.clients {
 		m.hub().Stream(c.stream).Close()
 		equal(m.auditor, "that a closed stream is gone", m.hub().Stream(c.stream) == nil, true)

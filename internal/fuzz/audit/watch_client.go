@@ -58,6 +58,7 @@ func (m *member) open() *client {
 		c.stream = m.hub().Open().ID()
 		return c
 	}
+
 	for _, other := range m.clients {
 		c.stream = max(c.stream, other.stream)
 	}
@@ -67,15 +68,18 @@ func (m *member) open() *client {
 
 func (c *client) clone() *client {
 	twin := *c
-	twin.weights, twin.controls = maps.Clone(c.weights), slices.Clone(c.controls)
-	twin.watchers, twin.fragments = slices.Clone(c.watchers), slices.Clone(c.fragments)
+	twin.weights = maps.Clone(c.weights)
+	twin.controls = slices.Clone(c.controls)
+	twin.watchers = slices.Clone(c.watchers)
+	twin.fragments = slices.Clone(c.fragments)
 	twin.inFlight = slices.Clone(c.inFlight)
 	return &twin
 }
 
 func (c *client) acknowledge(n int) {
 	for ; n > 0 && len(c.inFlight) > 0; n-- {
-		c.unacknowledged, c.inFlight = c.unacknowledged-c.inFlight[0], c.inFlight[1:]
+		c.unacknowledged -= c.inFlight[0]
+		c.inFlight = c.inFlight[1:]
 	}
 }
 
@@ -94,19 +98,24 @@ func (m *member) mayLag(w *watcher) bool { return !w.isUpToDate || m.config.Watc
 // create requests a random watcher.
 func (m *member) create(c *client) {
 	r := watch.CreateRequest{
-		Span: m.spans[m.choose(len(m.spans))*min(1, m.choose(3))], PrevKV: m.oneIn(2), Fragment: m.oneIn(2),
+		Span:   m.spans[m.choose(len(m.spans))*min(1, m.choose(3))], // often the first one, which has all keys
+		PrevKV: m.oneIn(2), Fragment: m.oneIn(2),
 		ProgressNotify: m.oneIn(2), NoPut: m.oneIn(6), NoDelete: m.oneIn(6),
 	}
-	now, compacted := m.revision(), m.machine.Store().Compacted()
-	r.Start = [...]kv.Revision{0, 0, now - 1, now - 1, compacted - 1, kv.Revision(m.choose(int(now)))}[m.choose(6)]
+
+	now := m.revision()
+	compacted := m.machine.Store().Compacted()
+	r.Start = pick(m.auditor, 0, 0, now-1, now-1, compacted-1, kv.Revision(m.choose(int(now))))
 	if r.Start != 0 {
 		r.Start += kv.Revision(m.choose(4))
 	}
+
 	if m.oneIn(3) {
 		if r.ID = watch.ID(m.choose(m.maxActive+2) - 2); r.ID == watch.NoID {
 			r.ID = 0
 		}
 	}
+
 	if limit := m.config.Watch.MaxWatchers; limit > 0 {
 		if m.hasClosed {
 			m.settle(false)
@@ -115,6 +124,7 @@ func (m *member) create(c *client) {
 			r.Span = kv.Span{Key: padding[:1+m.choose(limit*spanBytesPerWeight/3)]}
 		}
 	}
+
 	c.controls = append(c.controls, m.expectCreation(c, r))
 	m.hub().Stream(c.stream).Create(r)
 }
@@ -125,13 +135,20 @@ func (m *member) expectCreation(c *client, r watch.CreateRequest) control {
 	weight := 1 + (len(r.Key)+len(r.End))/spanBytesPerWeight
 	response := watch.Response{ID: watch.NoID, Revision: m.revision(), Created: true}
 	if err := m.refusal(c, r, weight); err != nil {
-		response.Canceled, response.Reason = true, err.Error()
+		response.Canceled = true
+		response.Reason = err.Error()
 		return control{response: response}
 	}
-	for isTaken := r.ID == 0; isTaken; c.nextID++ {
-		r.ID, isTaken = c.nextID, c.weights[c.nextID] > 0
+
+	if r.ID == 0 { // the stream assigns the next free ID
+		for c.weights[c.nextID] > 0 {
+			c.nextID++
+		}
+		r.ID = c.nextID
+		c.nextID++
 	}
-	response.ID, c.weights[r.ID] = r.ID, weight
+	response.ID = r.ID
+	c.weights[r.ID] = weight
 	next := cmp.Or(r.Start, m.revision()+1)
 	return control{response, watcher{CreateRequest: r, next: next, isUpToDate: next > m.revision()}}
 }
@@ -147,7 +164,10 @@ func (m *member) refusal(c *client, r watch.CreateRequest, weight int) error {
 	case m.config.Watch.MaxWatchers == 0:
 		return nil
 	}
-	limit, total, own := m.config.Watch.MaxWatchers, weight, weight
+
+	limit := m.config.Watch.MaxWatchers
+	total := weight
+	own := weight
 	for _, other := range m.clients {
 		//castaway:unordered a sum does not depend on the order
 		for _, n := range other.weights {
@@ -157,7 +177,10 @@ func (m *member) refusal(c *client, r watch.CreateRequest, weight int) error {
 			}
 		}
 	}
-	if total > limit || c.id != 0 && own > limit/1000 && total > limit-limit/10 {
+
+	// The last tenth is reserved for the clients that have few watchers.
+	hasMany := c.id != 0 && own > limit/1000
+	if total > limit || hasMany && total > limit-limit/10 {
 		return watch.ErrTooManyWatchers
 	}
 	return nil
@@ -197,8 +220,8 @@ func (m *member) receive(c *client, r watch.Response) {
 		m.failf("the response %v is for a watcher that does not exist or was canceled", r)
 	case r.CompactRevision != 0:
 		w := &c.watchers[i]
-		if !r.Canceled || r.CompactRevision > m.machine.Store().Compacted() || w.next >= r.CompactRevision ||
-			!m.mayLag(w) {
+		isOvertaken := w.next < r.CompactRevision && r.CompactRevision <= m.machine.Store().Compacted()
+		if !r.Canceled || !isOvertaken || !m.mayLag(w) {
 			m.failf("a watcher at revision %d gets %v", w.next, r)
 		}
 		w.isCompacted = true
@@ -232,12 +255,15 @@ func (m *member) joinFragments(w *watcher, parts []watch.Response) watch.Respons
 	var lengths []int
 	for i, part := range parts {
 		size := eventOverhead + eventsSize(part.Events)
-		if w.Fragment && size > watch.FragmentBytes && len(part.Events) > 1 ||
-			part.Fragment && (!w.Fragment || size+eventsSize(parts[i+1].Events[:1]) <= watch.FragmentBytes) {
+		isTooLong := w.Fragment && size > watch.FragmentBytes && len(part.Events) > 1
+		endsEarly := part.Fragment && (!w.Fragment || size+eventsSize(parts[i+1].Events[:1]) <= watch.FragmentBytes)
+		if isTooLong || endsEarly {
 			m.failf("watcher %d gets %d bytes as part %d of %d", w.ID, size, i+1, len(parts))
 		}
-		whole.Events, lengths = append(whole.Events, part.Events...), append(lengths, len(part.Events))
+		whole.Events = append(whole.Events, part.Events...)
+		lengths = append(lengths, len(part.Events))
 	}
+
 	if w.Fragment && !slices.EqualFunc(whole.Fragments(), parts, func(a, b watch.Response) bool {
 		return len(a.Events) == len(b.Events) && a.Events[0] == b.Events[0] && a.Fragment == b.Fragment
 	}) {
@@ -249,10 +275,13 @@ func (m *member) joinFragments(w *watcher, parts []watch.Response) watch.Respons
 // receiveEvents checks that r has the next events of w, in whole revisions, and is not too long.
 func (m *member) receiveEvents(w *watcher, r watch.Response) {
 	last := r.Events[len(r.Events)-1].KV.ModRevision
-	if r.Revision < last || r.Revision > m.revision() || !m.mayLag(w) && r.Revision != r.Events[0].KV.ModRevision {
+	isLate := !m.mayLag(w) && r.Revision != r.Events[0].KV.ModRevision
+	if r.Revision < last || r.Revision > m.revision() || isLate {
 		m.failf("at revision %d, a response of revision %d has events of %d", m.revision(), r.Revision, last)
 	}
-	want, rest := m.eventsFor(w, last), r.Events
+
+	want := m.eventsFor(w, last)
+	rest := r.Events
 	for _, e := range slices.Backward(want) {
 		if n := len(rest) - 1; n >= 0 && m.isSameEvent(rest[n], e.Event) {
 			rest = rest[:n]
@@ -263,6 +292,7 @@ func (m *member) receiveEvents(w *watcher, r watch.Response) {
 	if len(rest) > 0 {
 		m.failf("watcher %d at revision %d gets %.300v, of which %d events are not due", w.ID, w.next, r, len(rest))
 	}
+
 	w.next = last + 1
 	if !endsInTime(r.Events, cmp.Or(m.config.Watch.Buffer, watch.DefaultBuffer)) {
 		m.failf("a response with %d events of %d bytes is too long", len(r.Events), eventsSize(r.Events))
@@ -274,7 +304,8 @@ func endsInTime(events []kv.Event, maxSize int) bool {
 	revisions, lastStart := 1, 0
 	for i := 1; i < len(events); i++ {
 		if events[i].KV.ModRevision != events[i-1].KV.ModRevision {
-			revisions, lastStart = revisions+1, i
+			revisions++
+			lastStart = i
 		}
 	}
 	return revisions == 1 || revisions <= maxBatchRevisions && eventOverhead+eventsSize(events[:lastStart]) < maxSize
@@ -293,8 +324,8 @@ func (m *member) isSameEvent(got, want kv.Event) bool {
 
 // receiveProgress checks that a progress notification neither overtakes an event nor goes back.
 func (m *member) receiveProgress(w *watcher, r watch.Response) {
-	if w.isCompacted || w.Start > r.Revision || r.Revision+1 < w.next || r.Revision > m.revision() ||
-		m.misses(w, r.Revision) {
+	goesBack := r.Revision < max(w.Start, w.next-1)
+	if w.isCompacted || goesBack || r.Revision > m.revision() || m.misses(w, r.Revision) {
 		m.failf("watcher %+v at revision %d gets %v", w.CreateRequest, w.next, r)
 	}
 	w.next = r.Revision + 1
@@ -316,9 +347,11 @@ func (m *member) eventsFor(w *watcher, last kv.Revision) (events []dueEvent) {
 	for revision := w.next; revision <= last; revision++ {
 		for i, e := range m.events[revision] {
 			isPut := e.Kind == kv.EventPut
-			if !w.Contains(e.KV.Key) || isPut && w.NoPut || !isPut && w.NoDelete {
+			isFiltered := isPut && w.NoPut || !isPut && w.NoDelete
+			if !w.Contains(e.KV.Key) || isFiltered {
 				continue
 			}
+
 			if !w.PrevKV || isPut && e.KV.CreateRevision == revision {
 				e.Prev = nil
 			}
@@ -357,6 +390,7 @@ func (m *member) checkProgressIsSent(c *client) {
 	if mayReportAll {
 		want = append(want, watch.NoID)
 	}
+
 	s := m.hub().Stream(c.stream)
 	s.Tick() // it skips the watchers that have had events
 	m.drain(c)

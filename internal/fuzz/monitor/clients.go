@@ -59,8 +59,10 @@ func (m *monitor) recordForClients() {
 	c := &m.clients
 	c.raftSteps++
 	c.changed = c.changed || len(m.out.Refused)+len(m.out.Reads) > 0 || m.out.Installed != nil
+
 	submit := func(id raft.RequestID, isRead bool) {
-		c.submitted, c.added = append(c.submitted, submission{id: id, term: m.before.Term, isRead: isRead}), c.added+1
+		c.submitted = append(c.submitted, submission{id: id, term: m.before.Term, isRead: isRead})
+		c.added++
 	}
 	switch in := m.in.(type) {
 	case raft.Propose:
@@ -78,6 +80,7 @@ func (m *monitor) recordForClients() {
 			c.queries = slices.Delete(c.queries, i, i+1)
 		}
 	}
+
 	for _, x := range m.out.Refused {
 		c.find(x.Request).refusal = &x
 	}
@@ -98,9 +101,13 @@ func (m *monitor) recordForClients() {
 			s.index, s.decided = e.Index, true
 		}
 	}
-	for i := 0; m.out.Installed != nil && i < len(c.submitted); i++ {
-		if s := &c.submitted[i]; !s.isRead && s.term <= m.out.Installed.Last.Term {
-			s.unknown, s.decided = true, false
+
+	if installed := m.out.Installed; installed != nil {
+		for i := range c.submitted {
+			if s := &c.submitted[i]; !s.isRead && s.term <= installed.Last.Term {
+				s.unknown = true
+				s.decided = false
+			}
 		}
 	}
 }
@@ -128,6 +135,8 @@ func (c *clients) find(id raft.RequestID) *submission {
 func (m *monitor) checkRequests(r *replica.Replica, in replica.Input, e *replica.Effects) {
 	c := &m.clients
 	replies := responses{m, append(c.replies[:0], e.Replies...)}
+
+	// New requests go to Raft, and so do the waiting ones once there is a leader.
 	passed := m.checkArrival(in, &replies)
 	c.waiting = slices.DeleteFunc(c.waiting, func(x waitingRequest) bool {
 		switch {
@@ -141,11 +150,14 @@ func (m *monitor) checkRequests(r *replica.Replica, in replica.Input, e *replica
 		}
 		return true
 	})
+
+	// They are the newest submissions, in the same order.
 	expect(m, requests, "the number of requests that it passes to Raft", c.added, len(passed))
 	for i := 0; i < len(passed) && m.violation == nil; i++ {
 		s := &c.submitted[len(c.submitted)-len(passed)+i]
 		s.ticket, s.request = passed[i].Ticket, passed[i].Request
 	}
+
 	var appliedTerm raft.Term
 	if n := len(e.Applied); n > 0 {
 		appliedTerm = e.Applied[n-1].Position.Term
@@ -160,8 +172,14 @@ func (m *monitor) checkRequests(r *replica.Replica, in replica.Input, e *replica
 		x := &replies.rest[0]
 		m.fail(requests, "sends a response that is not due, or a second one: %v, error %v", x.Response, x.Err)
 	}
+
 	m.checkQueries(r)
-	c.leader, c.wasLearner, c.raftSteps, c.added, c.replies = m.after.Leader, m.isLearner(), 0, 0, replies.rest
+
+	c.leader = m.after.Leader
+	c.wasLearner = m.isLearner()
+	c.raftSteps = 0
+	c.added = 0
+	c.replies = replies.rest
 }
 
 // checkArrival checks the response to a request that needs no consensus. It returns the request if it must be passed to
@@ -175,6 +193,7 @@ func (m *monitor) checkArrival(in replica.Input, replies *responses) []replica.R
 		}
 		return []replica.Request{{Ticket: in.Ticket}}
 	}
+
 	x, ok := in.(replica.Request)
 	if !ok {
 		return nil
@@ -206,6 +225,7 @@ func (m *monitor) checkQueries(r *replica.Replica) {
 	if m.after.Role != raft.Leader {
 		c.queries = nil
 	}
+
 	for _, q := range c.queries {
 		if q.Index > r.Applied() {
 			continue

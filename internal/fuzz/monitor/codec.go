@@ -13,20 +13,26 @@ const codecInterval = 32
 // checkCodec checks that the received message would survive a real network, and that damage to it would be noticed.
 func (m *monitor) checkCodec() {
 	m.received++
-	kind := raft.KindOf(m.message)
-	if (kind == raft.KindAppendEntries || kind == raft.KindAppendEntriesReply) && m.received%codecInterval != 0 ||
-		m.received%4 != 0 {
+	interval := 4
+	if kind := raft.KindOf(m.message); kind == raft.KindAppendEntries || kind == raft.KindAppendEntriesReply {
+		interval = codecInterval
+	}
+	if m.received%interval != 0 {
 		return
 	}
+
 	const prefix = "earlier message"
 	b := raft.AppendMessage([]byte(prefix), m.from, m.ID(), m.message)[len(prefix):]
 	got, err := raft.DecodeMessage(b, m.ID())
 	// DeepEqual is fast, but tells empty slices from nil.
-	if err != nil || got.From != m.from ||
-		!reflect.DeepEqual(got.Message, m.message) && fmt.Sprintf("%+v", got.Message) != fmt.Sprintf("%+v", m.message) {
+	isSame := reflect.DeepEqual(got.Message, m.message) ||
+		fmt.Sprintf("%+v", got.Message) == fmt.Sprintf("%+v", m.message)
+	if err != nil || got.From != m.from || !isSame {
 		m.fail(messages, "encodes %+v, and decodes it as %+v with the error %v", m.message, got.Message, err)
 	}
-	receiver, at := m.ID(), int(m.now/1000)%len(b)
+
+	receiver := m.ID()
+	at := int(m.now/1000) % len(b)
 	switch m.received / codecInterval % 8 {
 	case 0:
 		b[at] ^= 1 << m.choose(8)

@@ -39,10 +39,13 @@ func (m *monitor) checkDisk() {
 	d, a := &m.disk, &m.after
 	if in, ok := m.in.(raft.Written); ok {
 		expect(m, durability, "the last synced write", in.Number, d.syncing)
-		for d.durable = in.Number; len(d.pending) > 0 && d.pending[0].number <= d.durable; d.pending = d.pending[1:] {
+		d.durable = in.Number
+		for len(d.pending) > 0 && d.pending[0].number <= d.durable {
 			d.index = d.pending[0].last
+			d.pending = d.pending[1:]
 		}
 	}
+
 	oldTermWrite := d.termWrite
 	for _, w := range m.out.Writes {
 		m.recordWrite(w)
@@ -52,12 +55,14 @@ func (m *monitor) checkDisk() {
 	expect(m, durability, "the written extent of its loss", d.lost, a.Lost)
 	expect(m, durability, "the last durable index", a.Durable, d.index)
 	m.checkRecovery()
+
 	for _, s := range m.out.Sends {
 		termWrite := d.termWrite
 		if s.Message.MessageTerm() != a.Term || raft.KindOf(s.Message) == raft.KindRequestPreVoteReply {
 			termWrite = min(termWrite, oldTermWrite) // it may have been sent before the term changed
 		}
-		if max(termWrite, d.writeOf(acknowledged(s.Message))) > max(s.After, d.durable) {
+		neededWrite := max(termWrite, d.writeOf(acknowledged(s.Message)))
+		if neededWrite > max(s.After, d.durable) {
 			m.fail(durability, "sends %v %+v before that is durable", raft.KindOf(s.Message), s.Message)
 		}
 		if s.To == m.ID() || s.To == 0 {
@@ -76,25 +81,31 @@ func (m *monitor) recordWrite(w raft.Write) {
 		if r == d.written {
 			m.fail(durability, "writes its term and vote again")
 		}
-		d.written, d.termWrite = r, w.Number
+		d.written = r
+		d.termWrite = w.Number
 	case *raft.Append:
 		expect(m, durability, "the first index of a write", r.Entries[0].Index, d.last.Index+1)
 		d.last = r.Entries[len(r.Entries)-1].Position()
 		d.pending = append(d.pending, entriesWrite{w.Number, d.last.Index})
 	case raft.Truncate:
-		d.last, d.index = r.Last, min(d.index, r.Last.Index)
+		d.last = r.Last
+		d.index = min(d.index, r.Last.Index)
 		for i := range d.pending {
 			d.pending[i].last = min(d.pending[i].last, r.Last.Index)
 		}
 	case raft.Loss:
 		d.lost = r.Last
 	case raft.Base:
-		d.written, d.lost, d.last, d.baseWrite = r.TermVote, r.Lost, r.Snapshot.Last, w.Number
+		d.written = r.TermVote
+		d.lost = r.Lost
+		d.last = r.Snapshot.Last
+		d.baseWrite = w.Number
 		if len(r.Entries) > 0 {
 			d.last = r.Entries[len(r.Entries)-1].Position()
 		}
 		if m.out.Installed != nil {
-			d.index, d.pending = 0, []entriesWrite{{w.Number, d.last.Index}}
+			d.index = 0
+			d.pending = []entriesWrite{{w.Number, d.last.Index}}
 		}
 	}
 }
@@ -148,13 +159,16 @@ func (m *monitor) checkSync(in replica.Input, e *replica.Effects) {
 		if d.started { // Open can write a checkpoint too
 			expect(m, limits, "whether to delete old records", e.Trim > 0, trims)
 		}
-		d.isSyncing, d.started = false, true
+		d.isSyncing = false
+		d.started = true
 	} else if e.Trim > 0 {
 		m.fail(durability, "deletes records without a sync")
 	}
+
 	expect(m, durability, "whether to start a sync", e.Sync, !d.isSyncing && (d.newest > d.durable || !d.started))
 	if e.Sync {
-		d.isSyncing, d.syncing = true, d.newest
+		d.isSyncing = true
+		d.syncing = d.newest
 	}
 	m.checkSends(e.Sends, synced)
 }
@@ -165,6 +179,7 @@ func (m *monitor) checkSends(sends []replica.Envelope, synced bool) {
 	if synced {
 		d.checked = 0
 	}
+
 	kept := slices.DeleteFunc(d.held[d.checked:], func(s raft.Send) bool {
 		if !d.started || s.After > d.durable {
 			return false
@@ -178,6 +193,7 @@ func (m *monitor) checkSends(sends []replica.Envelope, synced bool) {
 	})
 	d.checked += len(kept)
 	d.held = d.held[:d.checked]
+
 	if len(sends) > 0 {
 		m.fail(durability, "sends %v before its sync has ended", raft.KindOf(sends[0].Message))
 	}

@@ -29,18 +29,21 @@ func isOlder(a, b raft.Position) bool {
 // checkElection checks the member's term, its votes and its election timer, and that it campaigns exactly if it has a
 // reason.
 func (m *monitor) checkElection() {
-	e, b, a, options := &m.election, &m.before, &m.after, &m.config.Raft.Options
-	reset := !e.started || b.Role == raft.Leader && a.Role != raft.Leader
+	e, options := &m.election, &m.config.Raft.Options
+	b, a := &m.before, &m.after
+	reset := !e.started || b.Role == raft.Leader && a.Role != raft.Leader // whether the timer must restart
 	if !e.started && options.LeaseRead && a.Incarnation > 1 {
 		e.leaseUntil = m.now + m.timeout
 	}
 	e.started = true
+
 	term := m.adoptedTerm()
 	if term > b.Term {
 		e.attempts = 0
 	}
 	if isFromLeader(m.message) && m.message.MessageTerm() == term {
-		reset, e.stickyUntil = true, m.now+m.timeout
+		reset = true
+		e.stickyUntil = m.now + m.timeout
 		if options.LeaseRead {
 			e.leaseUntil = e.stickyUntil
 		}
@@ -48,6 +51,7 @@ func (m *monitor) checkElection() {
 		expect(m, messages, "its leader", a.Leader, m.from)
 	}
 	reset = m.checkVote(term) || reset
+
 	won := term == b.Term && m.countVote()
 	if a.Role == raft.Leader {
 		expect(m, messages, "whether it has won the election", b.Role != raft.Leader, won)
@@ -57,10 +61,13 @@ func (m *monitor) checkElection() {
 	if won && b.Role == raft.Candidate {
 		m.fail(messages, "has a quorum of votes, but does not lead")
 	}
+
+	// It campaigns after a won pre-vote, for a transfer, or when its timer expires.
 	_, forced := m.in.(raft.Campaign)
 	_, transfer := m.message.(*raft.TimeoutNow)
 	transfer = transfer && m.message.MessageTerm() == b.Term && m.from == b.Leader && m.mayCampaign()
-	expired := !reset && !won && !transfer && (m.now >= b.TimerUntil || forced && m.now >= e.leaseUntil)
+	isDue := m.now >= b.TimerUntil || forced && m.now >= e.leaseUntil
+	expired := isDue && !reset && !won && !transfer
 	if expired {
 		e.attempts++
 	}
@@ -92,8 +99,8 @@ func (m *monitor) adoptedTerm() raft.Term {
 // isSticky reports whether the member must disregard candidates (thesis §4.2.3).
 func (m *monitor) isSticky() bool {
 	e, b := &m.election, &m.before
-	return m.config.Raft.Options.Stickiness &&
-		(b.Role == raft.Leader || m.now < e.leaseUntil || b.Leader != 0 && m.now < e.stickyUntil)
+	hasRecentLeader := b.Leader != 0 && m.now < e.stickyUntil
+	return m.config.Raft.Options.Stickiness && (b.Role == raft.Leader || m.now < e.leaseUntil || hasRecentLeader)
 }
 
 // checkVote checks the reply to a request for a vote or pre-vote, and reports whether the member has voted.
@@ -113,8 +120,10 @@ func (m *monitor) checkVote(term raft.Term) (granted bool) {
 			expect(m, messages, "the number of replies to a disruptive candidate", n, 0)
 			return false
 		}
-		granted = x.Term == term && (x.Transfer || m.now >= m.election.leaseUntil) && isUpToDate(x.Last) &&
-			(term > b.Term || b.Vote == 0 || b.Vote == m.from)
+
+		hasFreeVote := term > b.Term || b.Vote == 0 || b.Vote == m.from
+		isBoundByLease := !x.Transfer && m.now < m.election.leaseUntil
+		granted = x.Term == term && hasFreeVote && !isBoundByLease && isUpToDate(x.Last)
 		expectMessage(m, m.from, raft.RequestVoteReply{Term: term, Granted: granted})
 		if granted {
 			expect(m, durability, "its vote", m.after.Vote, m.from)
@@ -132,6 +141,8 @@ func (m *monitor) countVote() bool {
 	case *raft.RequestPreVoteReply:
 		return b.Role == raft.PreCandidate && (!x.Granted || x.Term == b.Term+1) && m.addVote(m.from, x.Granted)
 	}
+
+	// A candidate's own vote counts once it is durable.
 	_, written := m.in.(raft.Written)
 	return written && b.Role == raft.Candidate && m.disk.durable >= m.election.voteWrite && m.addVote(b.ID, true)
 }
@@ -142,6 +153,7 @@ func (m *monitor) addVote(voter raft.ID, granted bool) bool {
 	if slices.Contains(e.voted, voter) || !m.before.Members.IsVoter(voter) {
 		return false
 	}
+
 	e.voted = append(e.voted, voter)
 	if granted {
 		e.granted = append(e.granted, voter)
@@ -159,7 +171,8 @@ func (m *monitor) mayCampaign() bool {
 	case a.Members.IsVoter(a.ID):
 		return true
 	}
-	return a.MembersAt > a.Commit && a.Role != raft.Follower && (a.TimerFrom == m.now || a.Term > b.Term)
+	hasCampaigned := a.Role != raft.Follower && (a.TimerFrom == m.now || a.Term > b.Term)
+	return a.MembersAt > a.Commit && hasCampaigned
 }
 
 // checkCampaign checks that the member, which was in term, asks all voters for a pre-vote, or for a vote if binding.
@@ -167,10 +180,14 @@ func (m *monitor) checkCampaign(term raft.Term, binding, transfer bool) {
 	e, a := &m.election, &m.after
 	e.voted, e.granted = e.voted[:0], e.granted[:0]
 	role := raft.PreCandidate
-	if binding || m.addVote(a.ID, true) {
-		role, term, e.attempts, e.voted, e.granted = raft.Candidate, term+1, 0, nil, nil
+	if binding || m.addVote(a.ID, true) { // a sole voter wins its pre-vote at once
+		role = raft.Candidate
+		term++
+		e.attempts = 0
+		e.voted, e.granted = nil, nil
 		e.voteWrite = m.disk.termWrite
 	}
+
 	expect(m, timers, "its role in a new election", a.Role, role)
 	expect(m, messages, "its term", a.Term, term)
 	expect(m, messages, "its leader", a.Leader, 0)
@@ -195,6 +212,7 @@ func (m *monitor) checkNoCampaign(term raft.Term, reset bool) {
 	if term > b.Term || reset {
 		role = raft.Follower
 	}
+
 	expect(m, timers, "its role without a reason for an election", a.Role, role)
 	expect(m, messages, "its term", a.Term, term)
 	if !isFromLeader(m.message) || m.message.MessageTerm() != term {

@@ -35,6 +35,7 @@ func (m *monitor) inspectLog() (f logFacts) {
 	case *raft.ForwardProposal:
 		f.fits = m.fitsUncommitted(len(x.Data))
 	}
+
 	switch in := m.in.(type) {
 	case raft.SnapshotReceived:
 		f.contains = m.contains(in.Snapshot.Last)
@@ -74,7 +75,8 @@ func (m *monitor) header(round uint64, sent time.Duration) raft.ReplyHeader {
 // checkFollower checks the replies to a leader, and how its messages change the log.
 func (m *monitor) checkFollower(log logFacts) {
 	b, a := &m.before, &m.after
-	commit, chunks := b.Commit, 0
+	commit := b.Commit
+	chunks := 0
 	switch x := m.message.(type) {
 	case *raft.AppendEntries:
 		commit = max(commit, m.checkAppend(x, log))
@@ -86,6 +88,7 @@ func (m *monitor) checkFollower(log logFacts) {
 	if in, ok := m.in.(raft.SnapshotReceived); ok {
 		commit = max(commit, m.checkInstall(in, log))
 	}
+
 	expect(m, messages, "the number of snapshot chunks to write", len(m.out.Chunks), chunks)
 	if b.Role != raft.Leader && a.Role != raft.Leader {
 		expect(m, messages, "its commit index", a.Commit, commit)
@@ -101,7 +104,8 @@ func (m *monitor) checkAppend(x *raft.AppendEntries, log logFacts) (commit raft.
 	want := raft.AppendEntriesReply{Term: x.Term, Prev: x.Prev.Index, ReplyHeader: m.header(x.Round, x.Sent)}
 	switch {
 	case x.Term < b.Term:
-		want.Term, want.ReplyHeader = b.Term, m.header(0, 0)
+		want.Term = b.Term
+		want.ReplyHeader = m.header(0, 0)
 	case x.Prev.Index+1 < b.First:
 		want.Success, want.Match = true, b.Commit
 	case !log.contains:
@@ -113,6 +117,7 @@ func (m *monitor) checkAppend(x *raft.AppendEntries, log logFacts) (commit raft.
 			m.fail(messages, "lacks the entries that it has accepted")
 		}
 	}
+
 	if len(x.Entries) == 0 { // the reply to a heartbeat does not wait for the disk
 		want.Match = min(want.Match, b.Durable)
 	}
@@ -127,7 +132,8 @@ func (m *monitor) checkChunk(x *raft.InstallSnapshot, log logFacts) (commit raft
 	want := raft.InstallSnapshotReply{Term: x.Term, Checksum: s.Checksum, ReplyHeader: m.header(x.Round, x.Sent)}
 	switch {
 	case x.Term < b.Term:
-		want.Term, want.ReplyHeader = b.Term, m.header(0, 0)
+		want.Term = b.Term
+		want.ReplyHeader = m.header(0, 0)
 	case log.contains || s.Last.Index <= b.Commit:
 		want.Offset, want.Match = s.Size, s.Last.Index
 	default:
@@ -136,7 +142,8 @@ func (m *monitor) checkChunk(x *raft.InstallSnapshot, log logFacts) (commit raft
 		}
 		in.from = m.from
 		if x.Offset == in.offset && x.Length > 0 {
-			in.offset, chunks = in.offset+x.Length, 1
+			in.offset += x.Length
+			chunks = 1
 		}
 		want.Offset = in.offset
 	}
@@ -149,11 +156,12 @@ func (m *monitor) checkChunk(x *raft.InstallSnapshot, log logFacts) (commit raft
 func (m *monitor) checkInstall(x raft.SnapshotReceived, log logFacts) (commit raft.Index) {
 	in, s := m.incoming, &x.Snapshot
 	complete := isSameFile(&in.snapshot, s) && in.offset == s.Size
-	expect(m, messages, "whether to install the snapshot", m.out.Installed != nil,
-		complete && x.OK && !log.contains && s.Last.Index > m.before.Commit)
+	isNeeded := !log.contains && s.Last.Index > m.before.Commit
+	expect(m, messages, "whether to install the snapshot", m.out.Installed != nil, complete && x.OK && isNeeded)
 	if !complete {
 		return 0
 	}
+
 	m.incoming = incoming{}
 	want := raft.InstallSnapshotReply{Term: m.before.Term, Checksum: s.Checksum, ReplyHeader: m.header(0, 0)}
 	if x.OK {
@@ -174,35 +182,50 @@ func (m *monitor) checkCompaction() {
 		expect(m, messages, "whether it has the snapshot's members", a.Members.Equal(s.Members), true)
 		return
 	}
+
 	in, ok := m.in.(raft.SnapshotTaken)
 	if !ok || in.Index <= b.Snapshot {
 		expect(m, limits, "the start of its log", a.First, b.First)
 		expect(m, limits, "the index of its snapshot", a.Snapshot, b.Snapshot)
 		return
 	}
+
 	expect(m, limits, "the index of its snapshot", a.Snapshot, in.Index)
 	expect(m, durability, "whether it writes a checkpoint", m.disk.baseWrite > 0, true)
-	usual := in.Index - min(in.Index, raft.Index(c.KeepEntries))
-	low, high := usual, usual
+	m.checkKeptEntries(in.Index)
+}
+
+// checkKeptEntries checks the start of the log after a snapshot at index. A leader keeps more entries than usual for
+// followers that receive a snapshot or have forwarded proposals.
+func (m *monitor) checkKeptEntries(index raft.Index) {
+	b, a, c := &m.before, &m.after, &m.config.Raft
+	usual := index - min(index, raft.Index(c.KeepEntries))
+	earliest := index - min(index, raft.Index(c.MaxKeepEntries))
+
+	low, high := usual, usual // bounds on the last index that is trimmed
 	for i := range b.Followers {
 		s := &b.Followers[i]
 		f := m.lead.follower(s.ID)
 		if f == nil { // the member has stepped down in this step
 			return
 		}
+
 		reached := s.Match
 		if s.State == snapshotting {
 			reached = max(reached, f.snapshot.Last.Index)
 		}
-		if f.snapshot.Last.Index > 0 || m.lead.forwarders[f.id] > 0 {
-			low = min(low, max(s.Match, in.Index-min(in.Index, raft.Index(c.MaxKeepEntries))))
+		hasForwarded := m.lead.forwarders[f.id] > 0
+		if f.snapshot.Last.Index > 0 || hasForwarded {
+			low = min(low, max(s.Match, earliest))
 		}
-		if (s.State == snapshotting || m.lead.forwarders[f.id] > 0) && m.isResponsive(f) &&
-			reached+raft.Index(c.MaxKeepEntries) >= in.Index {
+		needsEntries := s.State == snapshotting || hasForwarded
+		if needsEntries && m.isResponsive(f) && reached >= earliest {
 			high = min(high, max(s.Match, f.snapshot.Last.Index))
 		}
 	}
-	if low, high = max(low+1, b.First), max(high+1, b.First); a.First < low || a.First > high {
+
+	low, high = max(low+1, b.First), max(high+1, b.First)
+	if a.First < low || a.First > high {
 		m.fail(limits, "keeps its log from index %d on, instead of from %d to %d", a.First, low, high)
 	}
 }

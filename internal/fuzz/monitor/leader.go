@@ -49,6 +49,7 @@ func (m *monitor) checkLeader() {
 		*l = leader{firstIndex: last + 1, nextReview: m.now + m.timeout, reviewed: [2]raft.Index{last, last}}
 		expect(m, messages, "whether it has appended a no-op", a.Last.Term == a.Term, m.config.Raft.Options.NoOp)
 	}
+
 	accepted := m.recordReply()
 	if b.Role != raft.Leader || a.MembersAt != b.MembersAt {
 		m.updateFollowers()
@@ -57,6 +58,7 @@ func (m *monitor) checkLeader() {
 	if accepted {
 		replied = l.follower(m.from)
 	}
+
 	review := m.now >= l.nextReview
 	m.checkStepDown(review)
 	if a.Role != raft.Leader {
@@ -64,11 +66,14 @@ func (m *monitor) checkLeader() {
 		*l = leader{}
 		return
 	}
+
 	m.checkPromotion()
 	if review {
-		l.nextReview, l.reviewed = m.now+m.timeout, [2]raft.Index{l.reviewed[1], b.Last.Index}
+		l.nextReview = m.now + m.timeout
+		l.reviewed = [2]raft.Index{l.reviewed[1], b.Last.Index}
 	}
 	m.expectWake(l.nextReview, "checking its quorum")
+
 	beat := m.checkHeartbeat()
 	for i := range a.Followers {
 		m.checkReplication(&a.Followers[i], replied, beat)
@@ -113,7 +118,8 @@ func (m *monitor) checkStepDown(review bool) {
 // them.
 func (m *monitor) checkHeartbeat() bool {
 	l, b, a := &m.lead, &m.before, &m.after
-	beat, round := b.Role != raft.Leader || m.now >= b.TimerUntil, l.round
+	beat := b.Role != raft.Leader || m.now >= b.TimerUntil
+	round := l.round
 	for _, s := range m.out.Sends {
 		switch x := s.Message.(type) {
 		case *raft.AppendEntries:
@@ -122,6 +128,7 @@ func (m *monitor) checkHeartbeat() bool {
 			round = x.Round
 		}
 	}
+
 	if len(b.Followers) == 0 || len(a.Followers) == 0 { // rounds without followers are invisible
 		for i := range l.reads {
 			l.reads[i].after = round
@@ -129,13 +136,17 @@ func (m *monitor) checkHeartbeat() bool {
 		l.previousRound, l.round = round, round
 		return true
 	}
+
 	if round != l.round {
-		if _, arrives := m.arrivingRead(); round != l.round+1 || len(l.reads) == 0 && !arrives {
+		_, arrives := m.arrivingRead()
+		isNeeded := len(l.reads) > 0 || arrives
+		if round != l.round+1 || !isNeeded {
 			m.fail(messages, "starts round %d of heartbeats, which no read needs", round)
 		}
 		beat = true
 	}
 	l.previousRound, l.round = l.round, round
+
 	want := b.TimerUntil
 	if beat {
 		want = m.now + m.config.Raft.HeartbeatInterval
@@ -153,8 +164,12 @@ func (m *monitor) checkCommit(replied *follower) {
 	if a.MembersAt != b.MembersAt || !reached {
 		return
 	}
+
 	if isQuorum(&a.Members, func(id raft.ID) bool {
-		return id == a.ID && a.Durable >= i || id != a.ID && m.lead.follower(id).match >= i
+		if id == a.ID {
+			return a.Durable >= i
+		}
+		return m.lead.follower(id).match >= i
 	}) {
 		m.fail(messages, "does not commit index %d, which a quorum has", i)
 	}
@@ -170,6 +185,7 @@ func (m *monitor) checkPromotion() {
 			m.fail(messages, "promotes %s, which has only the entries up to %d", raft.Name(id), f.match)
 		}
 	}
+
 	if a.Members.Joint() && a.MembersAt <= a.Commit && a.Commit >= m.lead.firstIndex {
 		m.fail(messages, "stays in a joint configuration that is committed")
 	}
@@ -180,15 +196,19 @@ func (m *monitor) checkTransfer(replied *follower, review bool) {
 	l, b, a := &m.lead, &m.before, &m.after
 	target := b.TransferTo
 	if in, ok := m.in.(raft.Transfer); ok && target == 0 {
-		target, l.transferDeadline = m.transferTarget(in.To), m.now+m.timeout
+		target = m.transferTarget(in.To)
+		l.transferDeadline = m.now + m.timeout
 	}
 	if target != 0 && m.now >= l.transferDeadline {
-		target, l.transferFailed = 0, true
+		target = 0
+		l.transferFailed = true
 	}
 	if target == 0 && review && !l.transferFailed {
-		target, l.transferDeadline = m.preferredLeader(), m.now+m.timeout
+		target = m.preferredLeader()
+		l.transferDeadline = m.now + m.timeout
 	}
 	expect(m, timers, "the target of its transfer", a.TransferTo, target)
+
 	for _, s := range m.out.Sends {
 		if _, ok := s.Message.(*raft.TimeoutNow); !ok {
 			continue
@@ -198,11 +218,14 @@ func (m *monitor) checkTransfer(replied *follower, review bool) {
 			m.fail(messages, "tells %s to take over, without a transfer or before it has caught up", raft.Name(s.To))
 		}
 	}
+
 	if target == 0 {
 		return
 	}
 	m.expectWake(l.transferDeadline, "the end of a transfer")
-	if f := l.follower(target); f != nil && f.match == a.Last.Index && (f == replied || b.TransferTo == 0) {
+	f := l.follower(target)
+	hasCaughtUp := f != nil && f.match == a.Last.Index
+	if hasCaughtUp && (f == replied || b.TransferTo == 0) {
 		expectMessage(m, target, raft.TimeoutNow{Term: a.Term})
 	}
 }
@@ -212,7 +235,11 @@ func (m *monitor) transferTarget(id raft.ID) raft.ID {
 	var best *follower
 	for _, voter := range m.after.Members.Voters {
 		f := m.lead.follower(voter)
-		if f != nil && (voter == id || id == 0 && (best == nil || f.match > best.match)) {
+		if f == nil {
+			continue
+		}
+		isFurthest := best == nil || f.match > best.match
+		if voter == id || id == 0 && isFurthest {
 			best = f
 		}
 	}
@@ -225,13 +252,16 @@ func (m *monitor) transferTarget(id raft.ID) raft.ID {
 // preferredLeader returns the first voter with the highest priority that could take over now, or 0 if that is the
 // leader.
 func (m *monitor) preferredLeader() raft.ID {
-	priority, best := m.config.Raft.Priority, m.ID()
+	priority := m.config.Raft.Priority
+	best := m.ID()
 	if priority == nil {
 		return 0
 	}
+
 	for _, id := range m.after.Members.Voters {
 		f := m.lead.follower(id)
-		if f != nil && f.match == m.after.Last.Index && m.isResponsive(f) && priority(id) > priority(best) {
+		isReady := f != nil && f.match == m.after.Last.Index && m.isResponsive(f)
+		if isReady && priority(id) > priority(best) {
 			best = id
 		}
 	}

@@ -66,23 +66,31 @@ func (m *monitor) Step(now time.Duration, in raft.Input) *raft.Output {
 	if m.violation != nil {
 		return m.Node.Step(now, in)
 	}
-	m.now, m.in, m.before, m.from, m.message = max(m.now, now), in, m.after, 0, nil
+
+	m.now = max(m.now, now)
+	m.in = in
+	m.before = m.after
+	m.from = 0
+	m.message = nil
 	if r, ok := in.(raft.Receive); ok {
 		m.from, m.message = r.From, r.Message
 		m.checkCodec()
 	}
 	log := m.inspectLog()
+
 	m.out = m.Node.Step(now, in)
 	m.after = m.State()
 	if m.violation == nil {
 		m.violation = m.out.Violation
 	}
 	if m.before.Role == raft.Leader && isFromLeader(m.message) && m.message.MessageTerm() == m.before.Term {
-		m.violation, m.reported = &raft.Violation{}, true // two leaders in one term, which ElectionSafety reports
+		m.violation = &raft.Violation{}
+		m.reported = true // two leaders in one term, which ElectionSafety reports
 	}
 	if m.violation != nil {
 		return m.out
 	}
+
 	if m.out.Ignored == raft.Malformed {
 		m.fail(messages, "considers its input malformed")
 	}
@@ -96,6 +104,7 @@ func (m *monitor) Step(now time.Duration, in raft.Input) *raft.Output {
 	m.checkForwardedReads()
 	m.checkLeader()
 	m.checkCompaction()
+
 	m.recordForClients()
 	m.recordBackground()
 	m.probe()
@@ -105,7 +114,8 @@ func (m *monitor) Step(now time.Duration, in raft.Input) *raft.Output {
 // Stepped checks a step of the replica, which consists of one or more steps of the Raft node.
 func (m *monitor) Stepped(r *replica.Replica, now time.Duration, in replica.Input, e *replica.Effects) {
 	if m.violation == nil {
-		m.now, m.in = max(m.now, now), nil
+		m.now = max(m.now, now)
+		m.in = nil
 		m.checkSync(in, e)
 		m.checkApplying(r, e)
 		m.checkLessor(r)
@@ -114,8 +124,10 @@ func (m *monitor) Stepped(r *replica.Replica, now time.Duration, in replica.Inpu
 		m.checkCorruptionCheck(r, e)
 		m.checkRequests(r, in, e)
 	}
+
 	if m.violation != nil && !m.reported {
-		e.Violation, m.reported = m.violation, true
+		e.Violation = m.violation
+		m.reported = true
 	}
 }
 
@@ -124,6 +136,7 @@ func (m *monitor) fail(property, format string, args ...any) {
 	if m.violation != nil {
 		return
 	}
+
 	detail := raft.Name(m.ID()) + " " + fmt.Sprintf(format, args...)
 	switch {
 	case m.in != nil && m.message != nil:
@@ -152,7 +165,8 @@ func (m *monitor) expectWake(deadline time.Duration, purpose string) {
 func sent[M raft.Message](m *monitor, to raft.ID) (last M, n int) {
 	for i := range m.out.Sends {
 		if x, ok := m.out.Sends[i].Message.(M); ok && m.out.Sends[i].To == to {
-			last, n = x, n+1
+			last = x
+			n++
 		}
 	}
 	return last, n

@@ -22,13 +22,14 @@ func (m *monitor) choose(n int) int {
 // probe sometimes runs one of the checks on a clone.
 func (m *monitor) probe() {
 	interval := probeInterval
-	if m.message != nil && (raft.KindOf(m.message) == raft.KindInstallSnapshot ||
-		raft.KindOf(m.message) == raft.KindInstallSnapshotReply) { // they are rare
+	switch m.message.(type) {
+	case *raft.InstallSnapshot, *raft.InstallSnapshotReply: // they are rare
 		interval /= 10
 	}
 	if m.violation != nil || m.choose(interval) > 0 {
 		return
 	}
+
 	switch m.choose(8) {
 	case 0:
 		m.probeCheckpoint()
@@ -41,18 +42,20 @@ func (m *monitor) probe() {
 
 // probeMalformed checks that the node ignores a damaged copy of its last input.
 func (m *monitor) probeMalformed() {
-	in, reason := m.damagedInput(), raft.Malformed
+	in := m.damagedInput()
+	reason := raft.Malformed
 	if in == nil {
 		return
 	}
 	if r, ok := in.(raft.Receive); ok && r.From == stranger {
 		reason = raft.UnknownSender
 	}
+
 	n := m.Clone()
 	before := n.State()
 	out := n.Step(m.now, in)
-	if out.Ignored != reason || len(out.Sends)+len(out.Writes)+len(out.Chunks) > 0 ||
-		!reflect.DeepEqual(n.State(), before) {
+	hasEffects := len(out.Sends)+len(out.Writes)+len(out.Chunks) > 0
+	if out.Ignored != reason || hasEffects || !reflect.DeepEqual(n.State(), before) {
 		m.fail(messages, "would not ignore the input %+v (%v)", in, reason)
 	}
 }
@@ -70,10 +73,12 @@ func (m *monitor) damagedInput() raft.Input {
 	if m.message == nil || m.message.MessageTerm() != a.Term {
 		return nil
 	}
+
 	receive := func(x raft.Message) raft.Input { return raft.Receive{From: m.from, Message: x} }
 	if m.choose(4) == 0 {
 		return raft.Receive{From: []raft.ID{0, a.ID}[m.choose(2)], Message: m.message}
 	}
+
 	accepted := a.Role == raft.Leader && m.out.Ignored == raft.NotIgnored && m.lead.follower(m.from) != nil
 	switch x := m.message.(type) {
 	case *raft.AppendEntries:
@@ -131,20 +136,24 @@ func (m *monitor) invalidEntry(last raft.Position, term raft.Term) raft.Entry {
 // invalidConfiguration returns the encoding of the member's configuration with one mistake.
 func (m *monitor) invalidConfiguration() string {
 	c := m.after.Members
-	voter, other := c.Voters[:1], []raft.ID{stranger}
+	voter := c.Voters[:1]
+	other := []raft.ID{stranger}
 	switch m.choose(8) {
 	case 0:
 		c.Voters = nil
 	case 1:
 		c.Voters = slices.Concat(voter, c.Voters)
 	case 2:
-		c.Learners, c.Promoting, c.Removing = voter, nil, nil
+		c.Learners = voter
+		c.Promoting = nil
+		c.Removing = nil
 	case 3:
 		c.Promoting = other
 	case 4:
 		c.Demoting = [][]raft.ID{voter, other}[m.choose(2)]
 	case 5:
-		c.Promoting, c.Removing = nil, voter
+		c.Promoting = nil
+		c.Removing = voter
 	case 6:
 		c.Learners, c.Promoting, c.Removing = other, other, other
 	default:
@@ -175,16 +184,20 @@ func (m *monitor) damagedChunk(x raft.InstallSnapshot) raft.Message {
 
 // probeCheckpoint checks that a checkpoint restores the persistent state, and that an invalid record is refused.
 func (m *monitor) probeCheckpoint() {
-	a, base := &m.after, m.Base()
+	a := &m.after
+	base := m.Base()
 	n, err := raft.Restore(m.config.Raft, base, nil, a.Incarnation+1)
 	if err != nil {
 		m.fail(durability, "could not restart from a checkpoint: %v", err)
 		return
 	}
-	if s := n.State(); s.Term != a.Term || s.Vote != a.Vote || s.Last != a.Last || s.Lost != a.Lost ||
-		!s.Members.Equal(a.Members) {
+	s := n.State()
+	hasSameVote := s.Term == a.Term && s.Vote == a.Vote
+	hasSameLog := s.Last == a.Last && s.Lost == a.Lost
+	if !hasSameVote || !hasSameLog || !s.Members.Equal(a.Members) {
 		m.fail(durability, "would restart from a checkpoint as %v with %v", s, s.Members)
 	}
+
 	invalid := []raft.Record{
 		&raft.Append{Entries: []raft.Entry{m.invalidEntry(a.Last, a.Term)}},
 		raft.TermVote{Term: a.Term - 1}, // in term 0, this is beyond the highest term
@@ -206,8 +219,10 @@ func (m *monitor) probeBatch() {
 			id.Member++
 		}
 		p := raft.Propose{Request: id, Data: "proposal"}
-		batch.Proposals, refused = append(batch.Proposals, p), append(refused, single.Step(m.now, p).Refused...)
+		batch.Proposals = append(batch.Proposals, p)
+		refused = append(refused, single.Step(m.now, p).Refused...)
 	}
+
 	out := batched.Step(m.now, batch)
 	written := m.after.Last
 	for _, w := range out.Writes {

@@ -8,10 +8,12 @@ import (
 
 // fitsUncommitted reports whether a leader may append a proposal of that size.
 func (m *monitor) fitsUncommitted(bytes int) bool {
-	b, limit := &m.before, m.config.Raft.MaxUncommittedBytes
+	b := &m.before
+	limit := m.config.Raft.MaxUncommittedBytes
 	if b.Role != raft.Leader || b.Last.Term < b.Term || limit >= 1<<30 { // no simulation reaches the default
 		return true
 	}
+
 	uncommitted := 0
 	for i := b.Commit + 1; i <= b.Last.Index; i++ {
 		e, _ := m.Entry(i)
@@ -41,15 +43,19 @@ func (m *monitor) checkProposal(log logFacts) {
 	case raft.Change:
 		m.checkChange(in)
 	}
+
+	// A leader appends a forwarded proposal only once, even if the network duplicates it.
 	x, ok := m.message.(*raft.ForwardProposal)
 	l := &m.lead
 	if ok && b.Role == raft.Leader {
 		fresh := x.Term == b.Term && !l.proposals[x.Request] && x.Request.Incarnation >= l.forwarders[m.from]
 		if fresh {
 			if l.proposals == nil {
-				l.proposals, l.forwarders = map[raft.RequestID]bool{}, map[raft.ID]raft.Incarnation{}
+				l.proposals = map[raft.RequestID]bool{}
+				l.forwarders = map[raft.ID]raft.Incarnation{}
 			}
-			l.proposals[x.Request], l.forwarders[m.from] = true, x.Request.Incarnation
+			l.proposals[x.Request] = true
+			l.forwarders[m.from] = x.Request.Incarnation
 		}
 		m.expectAppended(x.Request, fresh && b.TransferTo == 0 && log.fits)
 	}
@@ -58,6 +64,7 @@ func (m *monitor) checkProposal(log logFacts) {
 // checkChange checks that a membership change is appended, unless there is a reason to refuse it.
 func (m *monitor) checkChange(in raft.Change) {
 	b := &m.before
+	changesVotersEarly := len(in.Target.Removing) > 0 && !slices.Equal(in.Target.Voters, b.Members.Voters)
 	switch {
 	case b.Leader == 0:
 		m.expectRefusal(in.Request, raft.NoLeader)
@@ -65,8 +72,7 @@ func (m *monitor) checkChange(in raft.Change) {
 		m.expectRefusal(in.Request, raft.NotLeader)
 	case b.TransferTo != 0:
 		m.expectRefusal(in.Request, raft.Transferring)
-	case in.Target.Validate() != nil || in.Target.Equal(b.Members) ||
-		len(in.Target.Removing) > 0 && !slices.Equal(in.Target.Voters, b.Members.Voters):
+	case in.Target.Validate() != nil || in.Target.Equal(b.Members) || changesVotersEarly:
 		m.expectRefusal(in.Request, raft.BadChange)
 	case b.Members.Joint() || b.MembersAt > b.Commit || b.Commit < m.lead.firstIndex:
 		m.expectRefusal(in.Request, raft.ChangePending)

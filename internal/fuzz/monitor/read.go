@@ -28,30 +28,37 @@ func (m *monitor) checkForwardedReads() {
 	if b.Role == raft.Leader {
 		return
 	}
+
 	asked, ready := 0, 0
 	if in, ok := m.in.(raft.Read); ok && m.checkForwarding(in.Request) {
 		if len(f.reads) == 0 {
 			f.retryAt = m.now + m.timeout
 		}
-		f.reads, asked = append(f.reads, in), 1
+		f.reads = append(f.reads, in)
+		asked = 1
 	}
 	if x, ok := m.message.(*raft.ReadIndexReply); ok && x.Term == b.Term {
 		if i := slices.IndexFunc(f.reads, func(r raft.Read) bool { return r.Request == x.Request }); i >= 0 {
-			f.reads, ready = slices.Delete(f.reads, i, i+1), 1
+			f.reads = slices.Delete(f.reads, i, i+1)
+			ready = 1
 			if !slices.Contains(m.out.Reads, raft.ReadReady{Request: x.Request, Index: x.Index, Result: x.Result}) {
 				m.fail(requests, "does not complete a read")
 			}
 		}
 	}
 	expect(m, requests, "the number of completed reads", len(m.out.Reads), ready)
+
 	aborted := 0
 	if a.Leader != b.Leader || a.Term != b.Term {
-		f.reads, aborted = nil, len(f.reads)
+		aborted = len(f.reads)
+		f.reads = nil
 	}
 	m.expectAborted(aborted)
+
 	if len(f.reads) > 0 {
 		if m.now >= f.retryAt {
-			f.retryAt, asked = m.now+m.timeout, asked+len(f.reads)
+			f.retryAt = m.now + m.timeout
+			asked += len(f.reads)
 		}
 		m.expectWake(f.retryAt, "repeating a read")
 	}
@@ -96,6 +103,7 @@ func (m *monitor) checkAbortedReads() {
 			n--
 		}
 	}
+
 	m.expectAborted(n)
 	expect(m, requests, "the number of waiting reads", m.after.Reads, 0)
 }
@@ -113,7 +121,8 @@ func (m *monitor) checkReads(replied *follower) {
 			raft.ReadIndexReply{Term: a.Term, Request: r.Request, Index: r.Index, Result: in.Result})
 		return
 	}
-	isCurrent := a.Commit >= l.firstIndex || a.Commit == a.Last.Index
+
+	isCurrent := a.Commit >= l.firstIndex || a.Commit == a.Last.Index // it knows what earlier terms have committed
 	in, arrives := m.arrivingRead()
 	if arrives && (in.Query != "" || !isCurrent) {
 		expect(m, requests, "the term of its last entry", a.Last.Term, a.Term)
@@ -127,6 +136,7 @@ func (m *monitor) checkReads(replied *follower) {
 			l.reads = append(l.reads, r)
 		}
 	}
+
 	waiting := len(l.reads)
 	for _, r := range m.out.Reads {
 		m.completeRead(r.Request, r.Index, leased)
@@ -137,6 +147,7 @@ func (m *monitor) checkReads(replied *follower) {
 		}
 	}
 	expect(m, requests, "the number of waiting reads", a.Reads, len(l.reads))
+
 	switch {
 	case leased && len(l.reads) == waiting:
 		m.fail(requests, "does not use its lease for a read")

@@ -51,6 +51,7 @@ func (m *monitor) checkApplying(r *replica.Replica, e *replica.Effects) {
 		m.expectReplicaWake(e, m.now, "the work that is left")
 	}
 	m.background.backlog = backlog
+
 	m.expectReplicaWake(e, m.out.Wake, "a timer of Raft")
 	if m.clients.raftSteps == 0 {
 		m.fail(timers, "has not let Raft run its timers")
@@ -68,17 +69,21 @@ func (m *monitor) checkLessor(r *replica.Replica) {
 
 // checkSnapshotting checks that a snapshot is saved exactly if one is due, and only one at a time.
 func (m *monitor) checkSnapshotting(r *replica.Replica, in replica.Input, e *replica.Effects) {
-	g, every := &m.background, raft.Index(m.config.SnapshotEvery)
+	g := &m.background
+	every := raft.Index(m.config.SnapshotEvery)
 	switch in.(type) {
 	case replica.SnapshotAborted:
 		g.saving = false
 	case replica.TakeSnapshot:
 		g.requested = true
 	}
-	due := !g.saving && (g.requested || every > 0 && r.Applied() >= m.after.Snapshot+every)
+
+	isAtInterval := every > 0 && r.Applied() >= m.after.Snapshot+every
+	due := !g.saving && (g.requested || isAtInterval)
 	expect(m, limits, "whether to save a snapshot", e.Save != nil, due)
 	if e.Save != nil {
-		g.saving, g.requested = true, false
+		g.saving = true
+		g.requested = false
 		expect(m, limits, "the index of the snapshot", e.Save.Last.Index, r.Applied())
 	}
 }
@@ -101,27 +106,34 @@ func (m *monitor) checkWatches(in replica.Input, e *replica.Effects) {
 	case replica.WatchClose:
 		g.streams = slices.DeleteFunc(g.streams, func(id uint64) bool { return id == in.Stream })
 	}
+
 	if !g.leaderless {
 		g.leaderlessSince = m.now
 	}
 	g.leaderless = m.after.Leader == 0
-	deadline, refusal, canceled := g.leaderlessSince+3*m.timeout, "", false
+	deadline := g.leaderlessSince + 3*m.timeout
+	isOverdue := g.leaderless && m.now >= deadline
+
+	refusal := ""
+	canceled := false
 	for i := range e.WatchResponses {
 		stream, x := e.WatchResponses[i].Stream, &e.WatchResponses[i].Response
 		switch k := slices.Index(g.streams, stream); {
 		case x.Reason != kv.ErrNoLeader.Error() && x.Reason != kv.ErrNotSupportedForLearner.Error():
 		case x.Created && x.Canceled:
 			refusal = x.Reason
-		case !x.Canceled || k < 0 || !g.leaderless || m.now < deadline:
+		case !x.Canceled || k < 0 || !isOverdue:
 			m.fail(requests, "ends a watch for lack of a leader, but has no reason")
 		default:
-			g.streams, canceled = slices.Delete(g.streams, k, k+1), true
+			g.streams = slices.Delete(g.streams, k, k+1)
+			canceled = true
 		}
 	}
 	expect(m, requests, "the reason to refuse a watch", refusal, reason)
+
 	if g.leaderless && len(g.streams) > 0 {
 		m.expectReplicaWake(e, deadline, "ending watches without a leader")
-		if m.now >= deadline && !canceled {
+		if isOverdue && !canceled {
 			m.fail(timers, "keeps a watch that requires a leader")
 		}
 	}
@@ -133,13 +145,16 @@ func isHashQuery(query string) bool { return query != "" && query[0] == 0 }
 // checkCorruptionCheck checks that a follower compares its store with the leader's at the configured interval, and
 // proposes an alarm exactly if they differ.
 func (m *monitor) checkCorruptionCheck(r *replica.Replica, e *replica.Effects) {
-	g, interval, a := &m.background, m.config.CorruptCheckTime, &m.after
+	g := &m.background
+	interval := m.config.CorruptCheckTime
+	a := &m.after
 	queries := 0
 	if interval > 0 && m.now >= g.nextHash {
 		g.nextHash = m.now + interval
 		raised := slices.Contains(r.Machine().Alarms(), kv.MemberAlarm{Member: uint64(a.ID), Alarm: kv.Corrupt})
 		if a.Leader != 0 && a.Leader != a.ID && !raised {
-			queries, g.hash = 1, hashAt(r, r.Store().Revision())
+			queries = 1
+			g.hash = hashAt(r, r.Store().Revision())
 		} else {
 			g.hashRead = raft.RequestID{}
 		}
@@ -147,6 +162,7 @@ func (m *monitor) checkCorruptionCheck(r *replica.Replica, e *replica.Effects) {
 	if interval > 0 {
 		m.expectReplicaWake(e, g.nextHash, "comparing its store")
 	}
+
 	for _, x := range g.hashResponses {
 		revision, _ := binary.Uvarint([]byte(x.Read.Query[1:]))
 		if kv.Revision(revision) > r.Store().Revision() {
@@ -155,9 +171,11 @@ func (m *monitor) checkCorruptionCheck(r *replica.Replica, e *replica.Effects) {
 			m.fail(requests, "sends a wrong hash of its store")
 		}
 	}
+
 	expect(m, timers, "the number of requests for the leader's hash", g.hashQueries, queries)
 	expect(m, requests, "the number of alarms about its store", g.alarms, g.mismatches)
-	g.hashQueries, g.mismatches, g.alarms, g.hashResponses = 0, 0, 0, nil
+	g.hashQueries, g.mismatches, g.alarms = 0, 0, 0
+	g.hashResponses = nil
 }
 
 // hashAt returns the hash of the store as members exchange it, or "" if the revision can't be read.
@@ -177,7 +195,8 @@ func (m *monitor) recordBackground() {
 		g.saving = false
 	case raft.Read:
 		if isHashQuery(in.Query) {
-			g.hashQueries, g.hashRead = g.hashQueries+1, in.Request
+			g.hashQueries++
+			g.hashRead = in.Request
 		}
 	case raft.QueryResponse:
 		if isHashQuery(in.Read.Query) {
@@ -192,6 +211,7 @@ func (m *monitor) recordBackground() {
 			g.alarms++
 		}
 	}
+
 	for _, x := range m.out.Reads {
 		if x.Request == g.hashRead && x.Result != "" && x.Result != g.hash {
 			g.mismatches++

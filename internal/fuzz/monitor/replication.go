@@ -55,17 +55,26 @@ func (m *monitor) recordReply() bool {
 	default:
 		return false
 	}
+
 	f := m.lead.follower(m.from)
 	if f == nil || m.message.MessageTerm() != m.before.Term || h.Incarnation < f.incarnation {
 		return false
 	}
-	if f.restarted = f.incarnation > 0 && h.Incarnation > f.incarnation; f.restarted {
-		f.match, f.inflight, f.inflightBytes = 0, nil, 0
+
+	f.restarted = f.incarnation > 0 && h.Incarnation > f.incarnation
+	if f.restarted {
+		f.match = 0
+		f.inflight, f.inflightBytes = nil, 0
 	}
-	f.incarnation, f.lastReply, f.round, f.sent = h.Incarnation, m.now, max(f.round, h.Round), max(f.sent, h.Sent)
+	f.incarnation = h.Incarnation
+	f.lastReply = m.now
+	f.round = max(f.round, h.Round)
+	f.sent = max(f.sent, h.Sent)
 	f.match = max(f.match, acknowledged(m.message))
-	for ; len(f.inflight) > 0 && f.inflight[0].last <= acknowledged(m.message); f.inflight = f.inflight[1:] {
+
+	for len(f.inflight) > 0 && f.inflight[0].last <= acknowledged(m.message) {
 		f.inflightBytes -= f.inflight[0].bytes
+		f.inflight = f.inflight[1:]
 	}
 	f.waiting = f.waiting && !f.restarted && m.out.Ignored == raft.Stale
 	return true
@@ -79,22 +88,26 @@ func (m *monitor) hasRoom(f *follower) bool {
 // checkReplication checks that a leader sends follower s all that it needs and flow control allows, and no more. beat
 // is set if the step sends heartbeats.
 func (m *monitor) checkReplication(s *raft.FollowerState, replied *follower, beat bool) {
-	f, a := m.lead.follower(s.ID), &m.after
+	f := m.lead.follower(s.ID)
+	a := &m.after
 	if f == nil {
 		m.fail(messages, "replicates its log to %s, which is not a member", raft.Name(s.ID))
 		return
 	}
+
 	if s.State != replicating {
 		f.inflight, f.inflightBytes = nil, 0
 	}
 	f.waiting = f.waiting && !beat
-	snapshot, offset, payloads := f.snapshot, f.offset, 0
+	snapshot, offset := f.snapshot, f.offset // before this step's chunks
+	payloads := 0
 	for _, send := range m.out.Sends {
 		if send.To == s.ID && isFromLeader(send.Message) {
 			f.lastSent = m.now
 			payloads += m.checkSend(f, s, send.Message, beat)
 		}
 	}
+
 	expect(m, messages, "the match index of a follower", s.Match, f.match)
 	expect(m, limits, "the number of messages in flight", s.Inflight, len(f.inflight))
 	m.expectWake(f.lastSent+m.config.Raft.HeartbeatInterval, "a heartbeat")
@@ -105,6 +118,7 @@ func (m *monitor) checkReplication(s *raft.FollowerState, replied *follower, bea
 	case f.commit < min(a.Commit, f.match):
 		m.fail(messages, "does not tell %s that index %d is committed", raft.Name(s.ID), min(a.Commit, f.match))
 	}
+
 	if replied == nil || replied.id != s.ID {
 		return
 	}
@@ -113,9 +127,10 @@ func (m *monitor) checkReplication(s *raft.FollowerState, replied *follower, bea
 	case *raft.AppendEntriesReply:
 		m.checkAppendReply(x, f, &m.before.Followers[i], s, payloads)
 	case *raft.InstallSnapshotReply:
-		advances := m.before.Followers[i].State == snapshotting && !f.restarted && x.Match == 0 &&
-			x.Checksum == snapshot.Checksum && x.Offset > offset && x.Offset < snapshot.Size
-		if advances && m.out.Ignored != raft.Stale && isSameFile(&snapshot, &f.snapshot) {
+		isCurrent := m.before.Followers[i].State == snapshotting && !f.restarted && m.out.Ignored != raft.Stale
+		isSameSnapshot := x.Checksum == snapshot.Checksum && isSameFile(&snapshot, &f.snapshot)
+		advances := x.Match == 0 && x.Offset > offset && x.Offset < snapshot.Size
+		if isCurrent && isSameSnapshot && advances {
 			expect(m, messages, "the offset of the next chunk", f.offset, x.Offset)
 		}
 		if x.Match > 0 && s.Next >= a.First {
@@ -124,30 +139,40 @@ func (m *monitor) checkReplication(s *raft.FollowerState, replied *follower, bea
 	}
 }
 
+// checkSentChunk checks a chunk of a snapshot for f against the limits, and adds it to the account.
+func (m *monitor) checkSentChunk(f *follower, x *raft.InstallSnapshot, beat bool) {
+	expect(m, limits, "the length of a chunk", x.Length, min(uint64(m.config.Raft.MaxChunk), x.Snapshot.Size-x.Offset))
+	expect(m, messages, "the send time of a chunk", x.Sent, m.now)
+
+	switch {
+	case !isSameFile(&f.snapshot, &x.Snapshot):
+		expect(m, messages, "the index of a snapshot to send", x.Snapshot.Last.Index, m.after.Snapshot)
+		expect(m, messages, "the offset of the first chunk", x.Offset, 0)
+	case beat: // a heartbeat may repeat a chunk
+	case f.waiting && f.sentChunk:
+		m.fail(limits, "sends %s a chunk while another is in flight", raft.Name(f.id))
+	case !slices.ContainsFunc(m.Snapshots(), func(s raft.Snapshot) bool { return isSameFile(&s, &f.snapshot) }):
+		m.fail(messages, "may delete the snapshot that it is sending")
+	}
+
+	f.snapshot, f.offset = x.Snapshot, x.Offset
+	f.waiting, f.sentChunk = true, true
+}
+
 // checkSend checks one message to a follower against the limits, and returns 1 if it has entries or a chunk, or else 0.
 func (m *monitor) checkSend(f *follower, s *raft.FollowerState, message raft.Message, beat bool) (payloads int) {
 	c := &m.config.Raft
 	if x, ok := message.(*raft.InstallSnapshot); ok {
-		expect(m, limits, "the length of a chunk", x.Length, min(uint64(c.MaxChunk), x.Snapshot.Size-x.Offset))
-		expect(m, messages, "the send time of a chunk", x.Sent, m.now)
-		if !isSameFile(&f.snapshot, &x.Snapshot) {
-			expect(m, messages, "the index of a snapshot to send", x.Snapshot.Last.Index, m.after.Snapshot)
-			expect(m, messages, "the offset of the first chunk", x.Offset, 0)
-		} else if f.waiting && f.sentChunk && !beat {
-			m.fail(limits, "sends %s a chunk while another is in flight", raft.Name(f.id))
-		}
-		if !slices.ContainsFunc(m.Snapshots(), func(s raft.Snapshot) bool { return isSameFile(&s, &f.snapshot) }) &&
-			isSameFile(&f.snapshot, &x.Snapshot) && !beat {
-			m.fail(messages, "may delete the snapshot that it is sending")
-		}
-		f.snapshot, f.offset, f.waiting, f.sentChunk = x.Snapshot, x.Offset, true, true
+		m.checkSentChunk(f, x, beat)
 		return 1
 	}
+
 	x := message.(*raft.AppendEntries)
 	n, bytes := len(x.Entries), dataSize(x.Entries)
 	last := x.Prev.Index + raft.Index(n)
 	news := min(x.Commit, last) > f.commit
 	f.commit = max(f.commit, min(x.Commit, last))
+
 	expect(m, messages, "the send time of a message", x.Sent, m.now)
 	switch {
 	case n == 0 && !beat && !news:
@@ -159,20 +184,26 @@ func (m *monitor) checkSend(f *follower, s *raft.FollowerState, message raft.Mes
 	case s.State == replicating && !m.hasRoom(f), s.State == probing && f.waiting && !beat:
 		m.fail(limits, "sends %s entries while too many are in flight", raft.Name(f.id))
 	case s.State == replicating:
-		f.inflight, f.inflightBytes = append(f.inflight, inflight{last, bytes}), f.inflightBytes+bytes
+		f.inflight = append(f.inflight, inflight{last, bytes})
+		f.inflightBytes += bytes
 	}
+
 	// An empty heartbeat later in the step allows another probe.
-	f.waiting, f.sentChunk = s.State == probing && (!beat || !c.Options.EmptyHeartbeat), false
+	f.waiting = s.State == probing && (!beat || !c.Options.EmptyHeartbeat)
+	f.sentChunk = false
 	return 1
 }
 
 // checkAppendReply checks that a success resumes pipelining, and that a current rejection leads to a probe of an
 // earlier index (§5.3). b and a are the leader's view of the follower before and after the step.
 func (m *monitor) checkAppendReply(x *raft.AppendEntriesReply, f *follower, b, a *raft.FollowerState, payloads int) {
-	late := b.State == snapshotting || x.Prev <= b.Match || x.Prev >= b.Next || b.State == probing && x.Prev != b.Next-1
-	if !x.Success && !late && !f.restarted && b.State == replicating && m.before.Last.Index > b.Match+maxCheapBacklog {
+	isOtherProbe := b.State == probing && x.Prev != b.Next-1
+	late := b.State == snapshotting || x.Prev <= b.Match || x.Prev >= b.Next || isOtherProbe
+	endsPipeline := !x.Success && !late && !f.restarted && b.State == replicating
+	if endsPipeline && m.before.Last.Index > b.Match+maxCheapBacklog {
 		f.rejectedAt = m.now
 	}
+
 	switch {
 	case x.Success && x.Sent < f.rejectedAt: // it may belong to an abandoned pipeline, which must not multiply
 		if b.State == probing && a.State != probing && a.Next >= m.after.First {
@@ -205,6 +236,7 @@ func (m *monitor) nextProbe(x *raft.AppendEntriesReply, b *raft.FollowerState) (
 	case x.Conflict.Term == 0:
 		return min(x.Prev, x.Conflict.Index), true
 	}
+
 	for i := m.after.Last.Index; ; i-- {
 		switch e, ok := m.Entry(i); {
 		case !ok:
