@@ -26,7 +26,7 @@ func TestMinTTL(t *testing.T) {
 
 // Deadlines do not overflow, even with the longest TTL at the latest time.
 func TestDeadlinesSaturate(t *testing.T) {
-	l := newPair().lessor
+	l := newLessor()
 	l.Promote(0, 0)
 	mustGrant(t, l, Never-1, 1, kv.MaxTTL)
 	if l.Wake() != Never || len(slices.Collect(l.Expired(Never-1))) != 0 {
@@ -40,7 +40,7 @@ func TestDeadlinesSaturate(t *testing.T) {
 
 // If the caller stops early, the next call returns the remaining leases.
 func TestExpiredMayStop(t *testing.T) {
-	l := newPair().lessor
+	l := newLessor()
 	l.Promote(0, 0)
 	for id := range kv.LeaseID(10) {
 		mustGrant(t, l, 0, id+1, 5)
@@ -65,7 +65,7 @@ func TestExpiredMayStop(t *testing.T) {
 
 // After a promotion, expirations are spread over time. A lease may be extended, but never shortened.
 func TestPromoteSpreads(t *testing.T) {
-	l := newPair().lessor
+	l := newLessor()
 	const leases = 10_000
 	for id := range kv.LeaseID(leases) {
 		mustGrant(t, l, 0, id+1, 10+kv.TTL(id%3))
@@ -145,11 +145,11 @@ func TestAttachToUnknownLeasePanics(t *testing.T) {
 			t.Error("no panic")
 		}
 	}()
-	newPair().lessor.Attach("k", 1)
+	newLessor().Attach("k", 1)
 }
 
 func BenchmarkRenew(b *testing.B) {
-	l := newPair().lessor
+	l := newLessor()
 	l.Promote(0, 0)
 	for id := range kv.LeaseID(100_000) {
 		_, _ = l.Grant(0, id+1, 60)
@@ -165,12 +165,51 @@ func BenchmarkRenew(b *testing.B) {
 }
 
 func BenchmarkClone(b *testing.B) {
-	l := newPair().lessor
+	l := newLessor()
 	for id := range kv.LeaseID(100_000) {
 		_, _ = l.Grant(0, id+1, 60)
 	}
 	b.ReportAllocs()
 	for b.Loop() {
 		_ = l.Clone()
+	}
+}
+
+func newLessor() *Lessor { return New(Config{MinTTL: 2, Rules: StandardRules()}) }
+
+// The hash depends on the applied requests, but not on which member was the leader.
+func TestHash(t *testing.T) {
+	leader, follower := newLessor(), newLessor()
+	leader.Promote(0, 0)
+	for _, l := range []*Lessor{leader, follower} {
+		for id := range kv.LeaseID(5) {
+			if _, err := l.Grant(7, id+1, 10); err != nil {
+				t.Fatal(err)
+			}
+		}
+		l.Attach("k", 1)
+	}
+	if leader.Hash() != follower.Hash() {
+		t.Error("a leader and a follower differ")
+	}
+	for what, change := range map[string]func(*Lessor){
+		"key moved": func(l *Lessor) { l.Attach("k", 2) },
+		"key more":  func(l *Lessor) { l.Attach("l", 1) },
+		"key less":  func(l *Lessor) { l.Attach("k", 0) },
+		"lease less": func(l *Lessor) {
+			if _, err := l.Revoke(5); err != nil {
+				t.Fatal(err)
+			}
+		},
+		"another TTL": func(l *Lessor) {
+			_, _ = l.Revoke(5)
+			_, _ = l.Grant(0, 5, 11)
+		},
+	} {
+		changed := follower.Clone()
+		change(changed)
+		if changed.Hash() == follower.Hash() {
+			t.Errorf("%s: the same hash", what)
+		}
 	}
 }

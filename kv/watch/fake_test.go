@@ -49,10 +49,6 @@ func (f *fakeHistory) before(e kv.Event) *kv.KeyValue {
 	return nil
 }
 
-func (f *fakeHistory) clone() *fakeHistory {
-	return &fakeHistory{slices.Clone(f.events), slices.Clone(f.states), f.compacted}
-}
-
 // change is a put, or a deletion if value is "-".
 type change struct{ key, value string }
 

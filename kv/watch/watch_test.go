@@ -237,3 +237,19 @@ func TestNotifyOutOfOrderPanics(t *testing.T) {
 	}()
 	h.Notify(f.apply(change{"k", "v"}))
 }
+
+var (
+	someKey = rapid.SampledFrom([]string{"a", "b", "ba", "c", "\xff"})
+	someEnd = rapid.SampledFrom([]string{"", "", "\x00", "b", "c", "d", "\xff"})
+)
+
+// failer is a *testing.T or a *rapid.T.
+type failer interface {
+	Fatalf(format string, args ...any)
+}
+
+func checkInvariants(t failer, h *Hub) {
+	if err := CheckInvariants(h); err != nil {
+		t.Fatalf("%v", err)
+	}
+}
