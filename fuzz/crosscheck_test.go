@@ -10,6 +10,7 @@ import (
 
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/internal/fuzz/generate"
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
@@ -34,7 +35,7 @@ func TestCheckersAgreeOnMutatedHistories(t *testing.T) {
 			t.Fatal(err)
 		}
 		w := c.Replay(func(w *raftsim.World) { w.RunUntil(c.Length) })
-		rng := generate.NewSource(seed)
+		rng := mix.NewSource(seed)
 		for range 20 {
 			h := mutateHistory(w.History(), rng)
 			for _, log := range [][]linearize.AppliedEntry{nil, w.Record().AppliedLog()} {

@@ -30,6 +30,7 @@ import (
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/fuzz/generate"
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -176,7 +177,7 @@ const (
 func (r *runner) newCase(seed uint64) fuzz.Case {
 	config := r.config(seed)
 	if len(config.Schedule) == 0 {
-		config.Schedule = generate.Faults(&config, faultPhaseLength, generate.NewSource(seed))
+		config.Schedule = generate.Faults(&config, faultPhaseLength, mix.NewSource(seed))
 	}
 
 	var last, length unit.Time

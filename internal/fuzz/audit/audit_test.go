@@ -8,6 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/internal/fuzz/audit"
 	"github.com/castaway-kv/castaway/internal/fuzz/generate"
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -15,7 +16,7 @@ import (
 )
 
 func storeCase(seed uint64) fuzz.Case {
-	return generate.Store(&generate.Profiles[len(generate.Profiles)-1], generate.NewSource(seed))
+	return generate.Store(&generate.Profiles[len(generate.Profiles)-1], mix.NewSource(seed))
 }
 
 // The cases for the store pass, and make the same runs as their scenarios.

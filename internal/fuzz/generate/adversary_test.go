@@ -4,13 +4,14 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
 // An adversary injects nothing after the end of all faults.
 func TestAdversaryEnds(t *testing.T) {
 	for seed := range uint64(100) {
-		rng := NewSource(seed)
+		rng := mix.NewSource(seed)
 		x := Case(&Profiles[len(Profiles)-1], rng)
 		a := &adversary{rng: rng, sequences: attackSequences(&Profiles[len(Profiles)-1], rng, nil)}
 		if _, err := fuzz.RunWith(&x, fuzz.Options{Observer: a}); err != nil {

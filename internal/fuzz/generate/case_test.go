@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
@@ -11,7 +12,7 @@ import (
 func TestSwarm(t *testing.T) {
 	seen := map[string]int{}
 	for seed := range uint64(200) {
-		c := Case(&Profiles[0], NewSource(seed))
+		c := Case(&Profiles[0], mix.NewSource(seed))
 		for _, s := range c.Config.Schedule {
 			switch s.Action.(type) {
 			case action.Wipe, action.FlipBit, action.Reconfigure:
@@ -31,7 +32,7 @@ func TestSwarm(t *testing.T) {
 // A case makes the same run after a round trip through text.
 func TestTextRoundTrip(t *testing.T) {
 	for seed := range uint64(300) {
-		c := Case(&Profiles[seed%uint64(len(Profiles))], NewSource(seed))
+		c := Case(&Profiles[seed%uint64(len(Profiles))], mix.NewSource(seed))
 		c.Bug = []string{"", "commit-old-term"}[seed%2]
 		text, err := c.Text()
 		if err != nil {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
@@ -53,7 +54,7 @@ func TestEveryFault(t *testing.T) {
 		"CorruptValue": {action.CorruptValue{Member: 1, Key: "a"}, 1}, // only Disaster generates it
 	}
 	for seed := range uint64(2000) {
-		c := Case(&Profiles[seed%uint64(len(Profiles))], NewSource(seed))
+		c := Case(&Profiles[seed%uint64(len(Profiles))], mix.NewSource(seed))
 		for _, s := range c.Config.Schedule {
 			members := c.Config.Members
 			if r, ok := s.Action.(action.Reconfigure); ok && len(r.Add)+len(r.AddLearner) == 0 {

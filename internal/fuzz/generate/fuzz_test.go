@@ -10,6 +10,7 @@ import (
 
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/internal/fuzz/shrink"
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/internal/raftsim/bugs"
 )
 
@@ -87,7 +88,7 @@ func TestFuzzWorldFinds(t *testing.T) {
 func TestRandomBytesFind(t *testing.T) {
 	b, _ := bugs.Find("truncate-without-conflict")
 	for seed := range uint64(300) {
-		rng := NewSource(seed)
+		rng := mix.NewSource(seed)
 		data := make([]byte, caseBytes+400)
 		for i := range data {
 			data[i] = byte(rng("byte", 256))

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/internal/raftsim/bugs"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -16,7 +17,7 @@ import (
 func TestIncrementalChecker(t *testing.T) {
 	for _, p := range Profiles {
 		for seed := range uint64(100) {
-			c := Case(&p, NewSource(seed))
+			c := Case(&p, mix.NewSource(seed))
 			if suspected, violation := runBothCheckers(t, &c); suspected != "" || violation != "" {
 				t.Errorf("%s, seed %d: the incremental checker suspects %q, the full checker reports %q", p.Name, seed, suspected, violation)
 			}
@@ -24,7 +25,7 @@ func TestIncrementalChecker(t *testing.T) {
 	}
 	for _, b := range bugs.All() {
 		for seed := range uint64(12) {
-			c := Case(&Profiles[seed%uint64(len(Profiles))], NewSource(seed))
+			c := Case(&Profiles[seed%uint64(len(Profiles))], mix.NewSource(seed))
 			c.Bug = b.Name
 			if suspected, violation := runBothCheckers(t, &c); suspected == "" && violation != "" {
 				t.Errorf("%s, seed %d: the incremental checker misses the violation %q", b.Name, seed, violation)

@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -17,7 +18,7 @@ func TestMessagesCanBeEncoded(t *testing.T) {
 	kinds := map[string]int{}
 	for i := range Profiles {
 		for seed := range uint64(8) {
-			c := Case(&Profiles[i], NewSource(seed))
+			c := Case(&Profiles[i], mix.NewSource(seed))
 			// Few generated runs transfer leadership, which is the only source of TimeoutNow.
 			transfer := action.Transfer{To: action.Target(c.Config.Members)}
 			c.Config.Schedule = append(c.Config.Schedule, action.Scheduled{At: unit.Second, Action: transfer})

@@ -3,12 +3,13 @@ package generate
 import (
 	"testing"
 
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
 // However often a case is mutated, its faults end no later than those of its ancestors.
 func TestMutationsDoNotLengthenRuns(t *testing.T) {
-	rng, p := NewSource(1), &Profiles[len(Profiles)-1]
+	rng, p := mix.NewSource(1), &Profiles[len(Profiles)-1]
 	for range 50 {
 		c, donor := Case(p, rng), Case(p, rng)
 		limit := max(c.Length, donor.Length)

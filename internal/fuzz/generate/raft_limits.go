@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -13,7 +14,7 @@ import (
 // randomizeRaftLimits lowers a random subset of the limits of the Raft core in a third of the cases. Its choices depend
 // only on c.Seed.
 func randomizeRaftLimits(c *raftsim.Config) {
-	rng := NewSource(c.Seed)
+	rng := mix.NewSource(c.Seed)
 	if !rng.OneInThree("raft limits") {
 		return
 	}

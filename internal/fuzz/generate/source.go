@@ -12,9 +12,6 @@ import (
 // Source is the source of all random choices.
 type Source = mix.Source
 
-// NewSource returns a source that depends only on the seed.
-func NewSource(seed uint64) Source { return mix.NewSource(seed) }
-
 // millis returns a random duration of whole milliseconds in [minimum, limit].
 func millis(rng Source, label string, minimum, limit int) unit.Time {
 	return unit.Time(minimum+rng(label, limit-minimum+1)) * ms
@@ -43,7 +40,7 @@ func FromBytes(p *Profile, bug string, data []byte) fuzz.Case {
 // bytesSource returns a source that reads its numbers from data, and from a fixed seed when the
 // data is used up.
 func bytesSource(data []byte) Source {
-	rest := NewSource(1)
+	rest := mix.NewSource(1)
 	return func(label string, n int) int {
 		if len(data) == 0 {
 			return rest(label, n)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/internal/fuzz/generate"
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/internal/raftsim/bugs"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -35,7 +36,7 @@ func editedRun(t *testing.T, bug string, seed uint64) (fuzz.Case, fuzz.Outcome) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	rng := generate.NewSource(seed)
+	rng := mix.NewSource(seed)
 	for next, ok := w.NextStepTime(); ok && next <= c.Length && w.Violation() == nil; next, ok = w.NextStepTime() {
 		w.Step()
 		for _, a := range editMessages(w, rng) {
@@ -119,7 +120,7 @@ func TestShrinkHidden(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		hidden, rng := c, generate.NewSource(1)
+		hidden, rng := c, mix.NewSource(1)
 		for len(hidden.Config.Schedule) < len(c.Config.Schedule)+100 {
 			x := hidden.Clone()
 			addRandomEdit(&x, rng)
@@ -200,7 +201,7 @@ func TestShrinkCustomMachine(t *testing.T) {
 	c := fuzz.Case{Config: config}
 	for seed := uint64(0); ; seed++ {
 		c.Config.Seed = seed
-		c.Config.Schedule = generate.Faults(&config, 3*unit.Second, generate.NewSource(seed))
+		c.Config.Schedule = generate.Faults(&config, 3*unit.Second, mix.NewSource(seed))
 		c.Length = 13 * unit.Second
 		o, err := fuzz.Run(&c)
 		if err != nil || seed == 100 {

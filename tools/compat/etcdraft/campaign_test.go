@@ -7,6 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/internal/fuzz/campaign"
 	"github.com/castaway-kv/castaway/internal/fuzz/generate"
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
@@ -58,7 +59,7 @@ func TestDeterminism(t *testing.T) {
 	for seed := range uint64(20) {
 		var hashes [2]uint64
 		for k := range hashes {
-			c := generate.Case(&everything, generate.NewSource(seed))
+			c := generate.Case(&everything, mix.NewSource(seed))
 			[]Options{{}, mixed}[seed%2].Core().Apply(&c)
 			o, err := fuzz.Run(&c)
 			if err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/internal/fuzz/generate"
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/internal/raftsim/bugs"
 	"github.com/castaway-kv/castaway/internal/raftsim/link"
 	"github.com/castaway-kv/castaway/kv"
@@ -151,7 +152,7 @@ func TestRoundTripOfGeneratedRuns(t *testing.T) {
 	checkHistory := commandRunner(t, "check", "--quiet")
 	rapid.Check(t, func(t *rapid.T) {
 		profile := rapid.SampledFrom(generate.Profiles).Draw(t, "profile")
-		c := generate.Case(&profile, generate.NewSource(rapid.Uint64().Draw(t, "seed")))
+		c := generate.Case(&profile, mix.NewSource(rapid.Uint64().Draw(t, "seed")))
 		c.Bug = rapid.SampledFrom([]string{"", "quorum-miscounted", "local-leader-read"}).Draw(t, "bug")
 		c.Length = unit.Time(rapid.IntRange(500, 3000).Draw(t, "milliseconds")) * unit.Millisecond
 		c.Config.Schedule = slices.DeleteFunc(c.Config.Schedule, func(s action.Scheduled) bool { return s.At > c.Length })
