@@ -175,7 +175,7 @@ func isSameFile(a, b *raft.Snapshot) bool { return a.Last == b.Last && a.Checksu
 
 // checkCompaction checks that a snapshot trims the log as configured, and that nothing else does.
 func (m *monitor) checkCompaction() {
-	b, a, c := &m.before, &m.after, &m.config.Raft
+	b, a := &m.before, &m.after
 	if s := m.out.Installed; s != nil {
 		expect(m, messages, "the end of its log", a.Last, s.Last)
 		expect(m, messages, "the start of its log", a.First, s.Last.Index+1)
