@@ -96,7 +96,7 @@ var Profiles = []Profile{
 var Everything = &Profiles[len(Profiles)-1]
 
 // CrashesAndPartitions is a profile for tests that need only the basic faults.
-var CrashesAndPartitions = &Profile{features: []feature{crashes, partitions}}
+var CrashesAndPartitions = &Profile{features: []feature{crashes, partitions, partialPartitions}}
 
 // commonFeaturesAnd returns the fault types, options and workloads that all fuzzing profiles share, followed by list.
 func commonFeaturesAnd(list ...feature) []feature {
