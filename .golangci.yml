@@ -74,9 +74,9 @@ linters:
       - linters: [revive]
         text: "^exported: comment on exported"
         source: '^\s*// \w+: '
-      # Only World.exec must handle every action. Other switches select a few.
+      # Only World.exec and action.Retarget must handle every action. Other switches select a few.
       - linters: [gochecksumtype]
-        path-except: raftsim/exec\.go
+        path-except: raftsim/(exec|action/retarget)\.go
       # They read as users write them.
       - linters: [errcheck]
         path: etcdtest/internal/programs/

@@ -15,11 +15,13 @@ func (w *World) reportViolation(v *trace.Violation) {
 	if v == nil || w.violation != nil {
 		return
 	}
+
 	if !w.excusesCluster {
 		w.excuse = ""
 	}
 	v.Time, v.Step, v.Excuse = w.now, w.steps, w.excuse
 	w.violation = v
+
 	e := trace.Event{Kind: trace.PropertyViolated, Err: v}
 	if len(v.Members) > 0 {
 		e.Member = v.Members[0]
@@ -112,7 +114,11 @@ func (w *World) checkResponses() {
 			return
 		}
 	}
-	c.round, c.roundStart, c.roundIndex = c.round+1, w.now, w.host(w.Leader()).replica.Node().Last().Index
+
+	c.round = c.round + 1
+	c.roundStart = w.now
+	c.roundIndex = w.host(w.Leader()).replica.Node().Last().Index
+
 	if p := c.pending[0]; c.round >= p.round+maxResponseRounds {
 		w.violate("Responsiveness", []raft.ID{p.member}, "there was no fault, but %s", w.formatPending(p))
 	}

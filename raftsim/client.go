@@ -106,12 +106,14 @@ func (w *World) newClient(i int) client {
 	if config.Manual {
 		return c
 	}
+
 	c.endpoint = raft.ID(1 + w.rng.Choose(c.nextKey(random.Endpoint, i), uint64(w.config.Members)))
 	if config.Watch != nil {
 		c.watcher = watcher{watch: config.Watch, target: config.Endpoint, next: config.Watch.Start}
 		w.scheduleWatchOpen(i, w.rng.Duration(c.nextKey(random.ThinkTime, i), config.Think))
 		return c
 	}
+
 	c.workload = config.Workload.Clone()
 	w.scheduleTurn(&c, i, 0)
 	return c
@@ -146,7 +148,9 @@ func (c *client) connection(member raft.ID) *connection {
 // sendToMember schedules the arrival of c's message x at member, after a random latency but in FIFO order.
 func (w *World) sendToMember(c *client, member raft.ID, x scheduledEvent) {
 	at := &c.connection(member).lastRequestArrival
-	*at = max(*at, w.now+w.rng.Duration(c.nextKey(random.RequestLatency, x.client), w.config.Network.Latency.Range))
+	latency := w.rng.Duration(c.nextKey(random.RequestLatency, x.client), w.config.Network.Latency.Range)
+	*at = max(*at, w.now+latency)
+
 	x.member, x.sent = member, w.now
 	w.queue.add(*at, x)
 }
@@ -155,7 +159,9 @@ func (w *World) sendToMember(c *client, member raft.ID, x scheduledEvent) {
 func (w *World) sendToClient(member raft.ID, x scheduledEvent) {
 	c := &w.clients[x.client]
 	at := &c.connection(member).lastReplyArrival
-	*at = max(*at, w.now+w.rng.Duration(c.nextKey(random.ResponseLatency, x.client), w.config.Network.Latency.Range))
+	latency := w.rng.Duration(c.nextKey(random.ResponseLatency, x.client), w.config.Network.Latency.Range)
+	*at = max(*at, w.now+latency)
+
 	x.from, x.sent = member, w.now
 	w.queue.add(*at, x)
 }
@@ -190,7 +196,9 @@ func (w *World) memberFor(c *client, t action.Target) raft.ID {
 func (w *World) invoke(i int, target action.Target, caller auth.Caller, request kv.Request, fromAction bool) {
 	c := &w.clients[i]
 	c.op = w.record.BeginOp(i, w.config.Clients[i].Name, request, w.now)
-	c.target, c.caller, c.isManual = target, nil, fromAction
+	c.target = target
+	c.caller = nil
+	c.isManual = fromAction
 	if caller.Credential != auth.Anonymous {
 		c.caller = new(caller)
 	}
@@ -202,10 +210,13 @@ func (w *World) sendRequest(i int, kind trace.Kind) {
 	c := &w.clients[i]
 	op := w.record.Op(c.op)
 	e := trace.Event{Kind: kind, Client: op.Name, Op: c.op, Request: op.Request, Cause: op.Cause, Err: op.Err}
-	op.Member, op.Cause, op.Err = w.memberFor(c, c.target), trace.NoCause, nil
+
+	op.Member = w.memberFor(c, c.target)
+	op.Cause, op.Err = trace.NoCause, nil // the event keeps why the previous attempt failed
 	e.Member = op.Member
 	w.record.SetOp(c.op, op)
 	w.emit(e)
+
 	current := newAttempt(c.op, op.Retries)
 	w.sendToMember(c, op.Member, scheduledEvent{kind: doRequest, client: i, number: uint64(current), caller: c.caller})
 	w.setTimer(&c.timer, w.now+w.config.Clients[i].Timeout, scheduledEvent{kind: doTimeout, client: i})
@@ -214,17 +225,20 @@ func (w *World) sendRequest(i int, kind trace.Kind) {
 // handleClientEvent handles x, a message to a client or one of its timers. If the client is paused, x is postponed.
 func (w *World) handleClientEvent(x scheduledEvent) {
 	c := &w.clients[x.client]
-	if w.isPaused(c) && x.kind != doResume {
-		w.postpone(c, x)
+	if c.isPaused() && x.kind != doResume {
+		c.postpone(x)
 		return
 	}
+
 	switch x.kind {
 	case doTurn:
 		w.runTurn(x.client)
 	case doReply:
 		w.receiveReply(x)
 	case doConnectionLost:
-		w.onConnectionLost(x)
+		if w.isAwaiting(x.client, attempt(x.number)) {
+			w.endWithoutResponse(c.op, trace.CauseConnection)
+		}
 	case doTimeout:
 		c.timer = stoppedTimer
 		w.endWithoutResponse(c.op, trace.CauseTimeout)
@@ -248,6 +262,7 @@ func (w *World) deliverRequest(x scheduledEvent) {
 	if h.postponeIfSuspended(x) {
 		return
 	}
+
 	e := trace.Event{
 		Kind: trace.OpArrived, Member: x.member, Client: op.Name, Op: a.opIndex(), Request: op.Request, Sent: x.sent,
 	}
@@ -257,8 +272,10 @@ func (w *World) deliverRequest(x scheduledEvent) {
 		w.sendReply(x.member, replica.Reply{Ticket: a.ticket(), Err: ErrConnectionRefused})
 		return
 	}
+
 	w.emit(e)
 	w.expectResponse(h, a)
+
 	timeout := time.Duration(w.config.Clients[x.client].Timeout)
 	in := replica.Request{Ticket: a.ticket(), Request: op.Request, Timeout: timeout}
 	if x.caller != nil {
@@ -278,6 +295,7 @@ func (w *World) sendReply(member raft.ID, r replica.Reply) {
 		w.handleOperatorReply(r.Ticket, r.Err)
 		return
 	}
+
 	a := attempt(r.Ticket - 1)
 	w.responses.remove(a)
 	x := scheduledEvent{
@@ -287,6 +305,7 @@ func (w *World) sendReply(member raft.ID, r replica.Reply) {
 		number:      uint64(a),
 		reply:       &reply{r.Response, r.Err},
 	}
+
 	w.sendToClient(member, x)
 	w.applyResponseFault(&w.clients[x.client], a)
 }
@@ -310,24 +329,27 @@ func (w *World) receiveReply(x scheduledEvent) {
 	if !w.isAwaiting(x.client, attempt(x.number)) {
 		return
 	}
+
 	number := attempt(x.number).opIndex()
 	op := w.record.Op(number)
 	e := trace.Event{
 		Kind: trace.OpCompleted, Member: x.from, Client: op.Name, Op: number, Request: op.Request, Sent: x.sent,
 	}
+
 	op.Outcome = linearize.Completed
 	op.Response, op.Err = finishReads(x.reply.response, x.reply.err)
 	op.Incarnation = uint64(x.incarnation)
 	if op.Err != nil {
 		e.Kind, op.Outcome = trace.OpRefused, linearize.Refused
 	}
+
 	e.Response, e.Err = op.Response, op.Err
-	if w.clients[op.Client].isManual {
-		manual := &w.clients[op.Client].manual
-		e.Manual, e.Ranged, e.JSON = true, manual.Ranged, manual.JSON
+	if c := &w.clients[op.Client]; c.isManual {
+		e.Manual, e.Ranged, e.JSON = true, c.manual.Ranged, c.manual.JSON
 		e.FailedCompares = w.failedCompares(op.Request, op.Response)
-		w.queueFollowUps(&w.clients[op.Client], op)
+		w.queueFollowUps(c, op)
 	}
+
 	w.endAttempt(number, op, e)
 }
 
@@ -337,14 +359,6 @@ func (w *World) queueFollowUps(c *client, op record.Op) {
 	for i, request := range c.manual.FollowUps(op.Response) {
 		next := action.Invoke{Client: op.Name, Member: c.target, Request: request, Caller: c.manual.Caller}
 		c.queued = slices.Insert(c.queued, i, next)
-	}
-}
-
-// onConnectionLost handles the broken-connection event x. If the client still awaits the affected request, its outcome
-// becomes unknown.
-func (w *World) onConnectionLost(x scheduledEvent) {
-	if w.isAwaiting(x.client, attempt(x.number)) {
-		w.endWithoutResponse(attempt(x.number).opIndex(), trace.CauseConnection)
 	}
 }
 
@@ -361,21 +375,26 @@ func (w *World) endWithoutResponse(opIndex int, cause trace.Cause) {
 // records op at opIndex in the history, emits endEvent, and lets the client send its next request.
 func (w *World) endAttempt(opIndex int, op record.Op, endEvent trace.Event) {
 	c := &w.clients[op.Client]
-	c.timer.deadline, c.arrived = never, false
+	c.timer.deadline = never
+	c.arrived = false
 	w.chooseEndpoint(c, op)
 	if w.mayRetry(op) {
 		w.retryLater(opIndex, op)
 		return
 	}
+
 	w.record.EndOp(opIndex, &op, w.now)
 	w.emit(endEvent)
-	c.op, c.lastOpPlusOne = -1, opIndex+1
+
+	c.op = -1
+	c.lastOpPlusOne = opIndex + 1
 	if !c.isManual {
 		c.lastResult = &LastResult{op.Request, op.Called, op.Response, op.Err}
 	}
 	if c.watcher.resyncOpPlusOne == opIndex+1 {
 		w.finishResync(&op)
 	}
+
 	if !w.invokeQueued(op.Client) && c.workload != nil {
 		minPause := unit.Time(0)
 		if op.Outcome != linearize.Completed {
@@ -392,8 +411,10 @@ func (w *World) invokeQueued(i int) bool {
 	if len(c.queued) == 0 {
 		return false
 	}
+
 	next := c.queued[0]
-	c.queued, c.manual = c.queued[1:], next
+	c.queued = c.queued[1:]
+	c.manual = next
 	w.invoke(i, next.Member, next.Caller, next.Request, true)
 	return true
 }
@@ -406,12 +427,14 @@ func (w *World) mayRetry(op record.Op) bool {
 
 // isTransient reports whether op failed in a way that a retry may fix. An error from the store itself is final.
 func isTransient(op record.Op) bool {
-	var notLeader *replica.NotLeaderError
-	return op.Outcome == linearize.Unknown || errors.Is(op.Err, ErrConnectionRefused) ||
-		errors.As(op.Err, &notLeader) ||
-		errors.Is(op.Err, kv.ErrNoLeader) || errors.Is(op.Err, kv.ErrLeaderChanged) ||
-		errors.Is(op.Err, kv.ErrTimeout) || errors.Is(op.Err, kv.ErrDeadlineExceeded) ||
-		errors.Is(op.Err, replica.ErrTransferring) || errors.Is(op.Err, replica.ErrTooManyRequests)
+	_, notLeader := errors.AsType[*replica.NotLeaderError](op.Err)
+	isCause := func(err error) bool { return errors.Is(op.Err, err) }
+	return op.Outcome == linearize.Unknown || notLeader || slices.ContainsFunc(transientErrors, isCause)
+}
+
+var transientErrors = []error{
+	ErrConnectionRefused, kv.ErrNoLeader, kv.ErrLeaderChanged, kv.ErrTimeout, kv.ErrDeadlineExceeded,
+	replica.ErrTransferring, replica.ErrTooManyRequests,
 }
 
 // retryLater schedules a retry of op, which is at opIndex in the history, with exponential backoff.
@@ -426,7 +449,7 @@ func (w *World) retryLater(opIndex int, op record.Op) {
 // chooseEndpoint makes client c fail over if op failed and was addressed to AnyMember: to the leader if op.Err names
 // one, and otherwise to the next member.
 func (w *World) chooseEndpoint(c *client, op record.Op) {
-	if c.target != 0 || op.Outcome == linearize.Completed {
+	if c.target != action.AnyMember || op.Outcome == linearize.Completed {
 		return
 	}
 	if refusal, ok := errors.AsType[*replica.NotLeaderError](op.Err); ok && refusal.Leader != 0 {

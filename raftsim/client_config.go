@@ -68,6 +68,7 @@ func (c *Config) validateClients() error {
 	if c.Rules.Host.TrustsDisk == nil {
 		return fmt.Errorf("rules: Host is not set: use StandardRules")
 	}
+
 	index, active := indexClients(c.Clients), 0
 	for i := range c.Clients {
 		client := &c.Clients[i]
@@ -78,6 +79,7 @@ func (c *Config) validateClients() error {
 			active++
 		}
 	}
+
 	if active > MaxClients {
 		return fmt.Errorf("clients: %d with a workload or a watch are more than %d", active, MaxClients)
 	}

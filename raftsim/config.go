@@ -25,8 +25,8 @@ const (
 	MaxClients = 1000
 	// MaxBatch is the upper limit of Config.Batch, the number of log entries per AppendEntries message.
 	MaxBatch = 1024
-	// MinHeartbeat is the shortest valid heartbeat interval. It keeps heartbeats from swamping a run.
-	MinHeartbeat = unit.Millisecond
+	// minHeartbeat is the shortest valid heartbeat interval. It keeps heartbeats from swamping a run.
+	minHeartbeat = unit.Millisecond
 )
 
 // never is the deadline of a timer that is not set. It is later than any moment of a run.
@@ -58,7 +58,7 @@ type Config struct {
 	Batch int
 	// RaftLimits sets the other limits of the Raft core.
 	RaftLimits RaftLimits
-	// Monitor, if set, checks each step of each member; see package internal/fuzz/monitor. It does not change the run.
+	// Monitor, if set, checks each step of each member, as the fuzzer does. It does not change the run.
 	Monitor replica.MonitorFunc
 	// Core replaces the members' Raft implementation; nil means package raft. Scenario files can't express it, and a
 	// World with another implementation can't be cloned.
@@ -124,7 +124,8 @@ type RaftLimits struct {
 
 // applyTo sets the limits in c.
 func (l RaftLimits) applyTo(c *raft.Config) {
-	c.MaxMessageBytes, c.MaxInflight = cmp.Or(l.MaxMessageBytes, c.MaxMessageBytes), cmp.Or(l.MaxInflight, 64)
+	c.MaxMessageBytes = cmp.Or(l.MaxMessageBytes, c.MaxMessageBytes)
+	c.MaxInflight = cmp.Or(l.MaxInflight, 64)
 	c.MaxInflightBytes = cmp.Or(l.MaxInflightBytes, c.MaxInflightBytes)
 	c.MaxUncommittedBytes = cmp.Or(l.MaxUncommittedBytes, c.MaxUncommittedBytes)
 	c.MaxKeepEntries = cmp.Or(l.MaxKeepEntries, c.MaxKeepEntries)
@@ -200,7 +201,7 @@ func (c *Config) Validate() error {
 	if c.Batch < 1 || c.Batch > MaxBatch {
 		return fmt.Errorf("batch: %d is not between 1 and %d", c.Batch, MaxBatch)
 	}
-	if c.Timing.Heartbeat < MinHeartbeat || c.Timing.Heartbeat >= c.Timing.Election.Min {
+	if c.Timing.Heartbeat < minHeartbeat || c.Timing.Heartbeat >= c.Timing.Election.Min {
 		return errors.New(
 			"timing: the heartbeat interval must be at least 1ms and less than the shortest election timeout")
 	}
@@ -220,6 +221,7 @@ func (c *Config) Validate() error {
 	if c.Quota < 0 || c.StepBudget < 0 {
 		return fmt.Errorf("quota %d, step-budget %d: neither may be less than 0", c.Quota, c.StepBudget)
 	}
+
 	for _, s := range []struct {
 		name      string
 		durations unit.Range
@@ -232,6 +234,7 @@ func (c *Config) Validate() error {
 			return fmt.Errorf("%s: %w", s.name, err)
 		}
 	}
+
 	if err := c.Network.Validate(); err != nil {
 		return fmt.Errorf("network %w", err)
 	}

@@ -17,7 +17,7 @@
 //
 // # Faults
 //
-// docs/reference/faults.md is the fault model: which faults the cluster must survive, and which the simulation
+// The [fault model] says which faults the cluster must survive, and which the simulation
 // prevents unless Config.BeyondModel permits them. Raft's safety properties are checked after every step, and the first
 // violation ends the run ([World.Violation]). [action.Settle] ends all faults and checks that the cluster recovers.
 //
@@ -42,6 +42,6 @@
 //   - timeline: seeking backward and forward, and branching
 //   - workload: ready-made workloads
 //   - scenario: the text format of a run
-//   - bugs: known bugs, as replaced rules
-//   - report: a run as an HTML page
+//
+// [fault model]: https://github.com/castaway-kv/castaway/blob/main/docs/reference/faults.md
 package raftsim

@@ -40,9 +40,9 @@ func (w *World) exec(a action.Action) (skipReason trace.Cause) {
 	case action.Transfer:
 		return w.execTransfer(a)
 	case action.ClockRate:
-		return w.execClockRate(a)
+		return w.onMember(a.Member, func(h *host) trace.Cause { return w.setClock(h, a.Rate, 0) })
 	case action.ClockJump:
-		return w.execClockJump(a)
+		return w.onMember(a.Member, func(h *host) trace.Cause { return w.setClock(h, h.clock.Rate(), a.By) })
 	case action.SetWallClock:
 		return w.execSetWallClock(a)
 	case action.Partition:
@@ -62,15 +62,15 @@ func (w *World) exec(a action.Action) (skipReason trace.Cause) {
 	case action.MessageFault:
 		return w.execMessageFault(a)
 	case action.SlowDisk:
-		return w.execSlowDisk(a)
+		return w.onDisk(a.Member, a, func(h *host) { w.setDiskSlowdown(h, a.Factor) })
 	case action.FillDisk:
-		return w.execFillDisk(a)
+		return w.onDisk(a.Member, a, func(h *host) { h.storage.LimitFreeSpace(a.Bytes) })
 	case action.FailSync:
 		return w.execFailSync(a)
 	case action.LoseSync:
 		return w.execLoseSync(a)
 	case action.RepairDisk:
-		return w.execRepairDisk(a)
+		return w.onDisk(a.Member, a, w.repairDisk)
 	case action.Wipe:
 		return w.execWipe(a)
 	case action.FlipBit:
@@ -78,7 +78,7 @@ func (w *World) exec(a action.Action) (skipReason trace.Cause) {
 	case action.UnreadableSector:
 		return w.execUnreadableSector(a)
 	case action.CopyDisk:
-		return w.execCopyDisk(a)
+		return w.onDisk(a.Member, a, func(h *host) { h.storage.SaveCopy() })
 	case action.RevertDisk:
 		return w.execRevertDisk(a)
 	case action.CorruptValue:
@@ -185,12 +185,14 @@ func (w *World) fireTriggers(e *trace.Event) {
 	for w.firstArmed < len(w.triggers) && w.triggers[w.firstArmed].disarmed {
 		w.firstArmed++
 	}
+
 	for i := w.firstArmed; i < len(w.triggers); i++ {
 		x := &w.triggers[i]
 		if x.disarmed || !e.Matches(&x.Pattern) {
 			continue
 		}
-		if x.matches++; x.matches >= x.Times {
+		x.matches++
+		if x.matches >= x.Times {
 			x.disarmed = true
 			w.queue.add(w.now, scheduledEvent{kind: doTrigger, number: uint64(i)})
 		}

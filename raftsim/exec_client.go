@@ -12,14 +12,16 @@ func (w *World) execInvoke(a action.Invoke) (skipReason trace.Cause) {
 	if i < 0 {
 		return trace.CauseNoClient
 	}
+
 	c := &w.clients[i]
-	if c.op >= 0 || w.isPaused(c) {
+	if c.op >= 0 || c.isPaused() {
 		if len(c.queued) == maxQueuedRequests {
 			return trace.CauseBusy
 		}
 		c.queued = append(c.queued, a)
 		return trace.NoCause
 	}
+
 	c.manual = a
 	w.invoke(i, a.Member, a.Caller, a.Request, true)
 	return trace.NoCause
@@ -33,6 +35,7 @@ func (w *World) execStartWatch(a action.StartWatch) (skipReason trace.Cause) {
 	if c.watcher.stream != 0 {
 		w.cancelStream(i, trace.CauseReplaced)
 	}
+
 	watch := a.Watch
 	c.watcher = watcher{watch: &watch, target: a.Member, caller: a.Caller, next: watch.Start}
 	w.scheduleWatchOpen(i, 0)
@@ -71,6 +74,7 @@ func (w *World) execPauseClient(a action.PauseClient) (skipReason trace.Cause) {
 	if i < 0 {
 		return trace.CauseNoClient
 	}
+
 	c := &w.clients[i]
 	until := w.now + a.For
 	w.traceAction(a)
@@ -90,10 +94,10 @@ type clientPause struct {
 }
 
 // isPaused reports whether action.PauseClient has suspended c.
-func (w *World) isPaused(c *client) bool { return c.pause.until > 0 }
+func (c *client) isPaused() bool { return c.pause.until > 0 }
 
 // postpone buffers x, a message or timer for the paused client c, until c resumes.
-func (w *World) postpone(c *client, x scheduledEvent) {
+func (c *client) postpone(x scheduledEvent) {
 	if x.kind == doTimeout {
 		c.timer.queuedAt = never // resumeClient checks whether the request has timed out
 		return
@@ -104,12 +108,14 @@ func (w *World) postpone(c *client, x scheduledEvent) {
 // resumeClient ends client i's pause if it is over. Postponed events run first, and then an expired request timeout.
 func (w *World) resumeClient(i int) {
 	c := &w.clients[i]
-	if !w.isPaused(c) || w.now < c.pause.until {
+	if !c.isPaused() || w.now < c.pause.until {
 		return // the client has already resumed, or its pause was extended
 	}
+
 	postponed := c.pause.postponed
 	c.pause = clientPause{}
 	w.emit(trace.Event{Kind: trace.ClientResumed, Client: w.config.Clients[i].Name})
+
 	for _, x := range postponed {
 		w.handleClientEvent(x)
 	}
@@ -123,7 +129,7 @@ func (w *World) resumeClient(i int) {
 // resumeAllClients ends the pause of every paused client early.
 func (w *World) resumeAllClients() {
 	for i := range w.clients {
-		if c := &w.clients[i]; w.isPaused(c) {
+		if c := &w.clients[i]; c.isPaused() {
 			c.pause.until = w.now
 			w.resumeClient(i)
 		}
@@ -136,6 +142,7 @@ func (w *World) execRequestFault(a action.RequestFault) (skipReason trace.Cause)
 	if i < 0 {
 		return trace.CauseNotInFlight
 	}
+
 	c := &w.clients[i]
 	current := newAttempt(c.op, w.record.Op(c.op).Retries)
 	if !a.Response {
@@ -143,8 +150,9 @@ func (w *World) execRequestFault(a action.RequestFault) (skipReason trace.Cause)
 			return trace.CauseNotInFlight
 		}
 	} else if !w.queue.applyRequestFault(a, i, doReply, current) {
-		c.responseFault = pendingResponseFault{current.ticket(), a}
+		c.responseFault = pendingResponseFault{current.ticket(), a} // the member has not responded yet
 	}
+
 	w.emit(trace.Event{Kind: trace.ActionDone, Action: a, Client: w.config.Clients[i].Name})
 	return trace.NoCause
 }
@@ -199,10 +207,12 @@ func (w *World) execDisconnect(a action.Disconnect) (skipReason trace.Cause) {
 	}
 	c := &w.clients[i]
 	w.traceAction(a)
+
 	if c.op >= 0 && !c.backingOff {
 		current := newAttempt(c.op, w.record.Op(c.op).Retries)
 		w.handleClientEvent(scheduledEvent{kind: doConnectionLost, client: i, number: uint64(current)})
 	}
+
 	if number := c.watcher.stream; number != 0 {
 		w.sendToMember(c, c.endpoint, scheduledEvent{kind: doWatchClose, client: i, number: number})
 		w.handleClientEvent(scheduledEvent{kind: doStreamLost, client: i, number: number, cause: trace.CauseConnection})

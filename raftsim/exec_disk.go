@@ -9,16 +9,6 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// execSlowDisk multiplies the latency of a.Member's disk by a.Factor.
-func (w *World) execSlowDisk(a action.SlowDisk) (skipReason trace.Cause) {
-	return w.onDisk(a.Member, a, func(h *host) { w.setDiskSlowdown(h, a.Factor) })
-}
-
-// execFillDisk leaves only a.Bytes of free space on a.Member's disk.
-func (w *World) execFillDisk(a action.FillDisk) (skipReason trace.Cause) {
-	return w.onDisk(a.Member, a, func(h *host) { h.storage.LimitFreeSpace(a.Bytes) })
-}
-
 // execFailSync makes a.Member's next fsync return an error.
 func (w *World) execFailSync(a action.FailSync) (skipReason trace.Cause) {
 	return w.onDisk(a.Member, a, func(h *host) {
@@ -35,11 +25,6 @@ func (w *World) execLoseSync(a action.LoseSync) (skipReason trace.Cause) {
 	})
 }
 
-// execRepairDisk restores the normal speed of a.Member's disk and clears its injected faults.
-func (w *World) execRepairDisk(a action.RepairDisk) (skipReason trace.Cause) {
-	return w.onDisk(a.Member, a, w.repairDisk)
-}
-
 // repairDisk restores the normal speed of h's disk and clears its injected faults. Corrupted data stays corrupted.
 func (w *World) repairDisk(h *host) {
 	w.setDiskSlowdown(h, 1)
@@ -53,6 +38,7 @@ func (w *World) execWipe(a action.Wipe) (skipReason trace.Cause) {
 			w.crashMember(h, false)
 		}
 		w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: action.Wipe{Member: action.Target(h.id)}})
+
 		h.storage.MarkFault()
 		h.storage.Wipe()
 		h.storage.Close()
@@ -96,6 +82,7 @@ func (w *World) damageByte(
 	if h == nil {
 		return missingTargetCause(t)
 	}
+
 	prefix := storage.LogDir
 	if part == action.SnapshotPart {
 		prefix = storage.SnapshotDir
@@ -104,6 +91,7 @@ func (w *World) damageByte(
 	if size == 0 {
 		return trace.CauseEmpty
 	}
+
 	at := size - 1 - fromEnd
 	if fromEnd < 0 {
 		h.damageChoices++
@@ -113,15 +101,11 @@ func (w *World) damageByte(
 	if at < 0 {
 		return trace.CauseEmpty
 	}
+
 	h.storage.MarkFault()
 	corruptFn(h, name, at)
 	w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: a, N: uint64(at)})
 	return trace.NoCause
-}
-
-// execCopyDisk saves a copy of a.Member's disk for a later RevertDisk.
-func (w *World) execCopyDisk(a action.CopyDisk) (skipReason trace.Cause) {
-	return w.onDisk(a.Member, a, func(h *host) { h.storage.SaveCopy() })
 }
 
 // execRevertDisk stops a.Member and rolls its disk back to the copy that CopyDisk saved.
@@ -133,6 +117,7 @@ func (w *World) execRevertDisk(a action.RevertDisk) (skipReason trace.Cause) {
 		case h.fatalErr != nil:
 			return trace.CauseDead
 		}
+
 		a.Member = action.Target(h.id)
 		w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: a})
 		if h.replica != nil {
@@ -157,12 +142,18 @@ func (w *World) execCorruptValue(a action.CorruptValue) (skipReason trace.Cause)
 		case !h.replica.Store().Corrupt(a.Key):
 			return trace.CauseEmpty
 		}
+
 		a.Member = action.Target(h.id)
 		w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: a})
-		excused := w.excusesCluster || w.config.CorruptCheckTime == 0 || !w.config.Options.Forward
+
+		// Members that compare their stores must continue, and raise the alarm. So unlike other faults beyond the
+		// model, this one then excuses only the history.
+		comparesStores := w.config.CorruptCheckTime != 0 && w.config.Options.Forward
+		excused := w.excusesCluster || !comparesStores
 		w.allowBeyondModel(h, "a value in its store was corrupted")
-		w.excusesCluster = excused // members that compare their stores must continue, and raise the alarm
+		w.excusesCluster = excused
 		w.safety.SetStoresMayDiffer(true)
+
 		w.stepMember(h, replica.TakeSnapshot{})
 		return trace.NoCause
 	})

@@ -55,8 +55,10 @@ func (w *World) execPause(a action.Pause) (skipReason trace.Cause) {
 		case h.paused:
 			return trace.CausePaused
 		}
+
 		w.traceAction(action.Pause{Member: action.Target(h.id)})
-		h.paused, h.timer.deadline = true, never
+		h.paused = true
+		h.timer.deadline = never
 		return trace.NoCause
 	})
 }
@@ -84,6 +86,7 @@ func (w *World) execTimeout(a action.Timeout) (skipReason trace.Cause) {
 		case h.stalled:
 			return trace.CauseDiskStalled
 		}
+
 		w.traceAction(action.Timeout{Member: action.Target(h.id)})
 		w.stepMember(h, replica.Campaign{})
 		return trace.NoCause
@@ -100,6 +103,7 @@ func (w *World) execTransfer(a action.Transfer) (skipReason trace.Cause) {
 		case leader.stalled:
 			return trace.CauseDiskStalled
 		}
+
 		w.traceAction(action.Transfer{To: action.Target(h.id)})
 		w.stepMember(leader, replica.Transfer{To: h.id})
 		if cause := w.transferObstacle(leader, h); cause != trace.NoCause {
@@ -130,16 +134,6 @@ func (w *World) transferObstacle(leader, h *host) trace.Cause {
 	}
 }
 
-// execClockRate sets the drift of a.Member's clock to a.Rate parts per million.
-func (w *World) execClockRate(a action.ClockRate) (skipReason trace.Cause) {
-	return w.onMember(a.Member, func(h *host) trace.Cause { return w.setClock(h, a.Rate, 0) })
-}
-
-// execClockJump steps a.Member's clock by a.By.
-func (w *World) execClockJump(a action.ClockJump) (skipReason trace.Cause) {
-	return w.onMember(a.Member, func(h *host) trace.Cause { return w.setClock(h, h.clock.Rate(), a.By) })
-}
-
 // execSetWallClock only traces the action, because members use nothing but their monotonic clocks.
 func (w *World) execSetWallClock(a action.SetWallClock) (skipReason trace.Cause) {
 	return w.onMember(a.Member, func(h *host) trace.Cause {
@@ -157,11 +151,13 @@ func (w *World) setClock(h *host, rate int64, delta unit.Time) (skipReason trace
 		!w.allowBeyondModel(h, "its clock error exceeds what lease reads allow") {
 		return trace.CauseBeyondModel
 	}
+
 	if delta != 0 {
 		w.traceAction(action.ClockJump{Member: action.Target(h.id), By: delta})
 	} else {
 		w.traceAction(action.ClockRate{Member: action.Target(h.id), Rate: rate})
 	}
+
 	h.clock.Jump(w.now, delta)
 	h.clock.SetRate(w.now, rate)
 	w.armMemberTimer(h)

@@ -53,9 +53,11 @@ func (w *World) execBridge(a action.Bridge) (skipReason trace.Cause) {
 func (w *World) execRing(a action.Ring) (skipReason trace.Cause) {
 	all := w.targetsOf(network.Everyone)
 	w.traceAction(a)
+
 	for i, t := range all {
 		for j := i + 2; j < len(all); j++ {
-			if i > 0 || j < len(all)-1 {
+			closesRing := i == 0 && j == len(all)-1
+			if !closesRing {
 				w.network.Partition(network.LinkSet{A: 1 << t, B: 1 << all[j]})
 			}
 		}
@@ -87,6 +89,7 @@ func (w *World) execSetLink(a action.SetLink) (skipReason trace.Cause) {
 	if cause != trace.NoCause {
 		return cause
 	}
+
 	w.network.SetLink(s, a.Link)
 	if len(a.A) == 0 && len(a.B) == 0 {
 		w.traceAction(a)
@@ -107,6 +110,7 @@ func (w *World) resolveLinks(groupA, groupB []action.Target, oneWay bool) (s net
 	if s.B, cause = w.resolveSet(groupB); cause != trace.NoCause {
 		return s, cause
 	}
+
 	switch {
 	case len(groupA) == 0:
 		s.A = network.Everyone
@@ -165,6 +169,7 @@ func (w *World) execMessageFault(a action.MessageFault) (skipReason trace.Cause)
 	if len(list) == 0 {
 		return trace.CauseNotInFlight
 	}
+
 	w.traceAction(a)
 	for _, x := range list {
 		switch a.Fault {

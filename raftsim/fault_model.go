@@ -16,9 +16,13 @@ import (
 // only if the other members can tolerate it, or with Config.BeyondModel. Otherwise the loss is undone.
 func (w *World) openReplica(h *host) (*replica.Replica, replica.OpenReport, error) {
 	r, report, err := w.openUnchecked(h)
-	if err != nil || w.isAbandoned(h) || !w.safety.HasLostState(h.id, r.Node()) || w.isAwareOfLoss(h, r, &report) {
+	if err != nil || w.isAbandoned(h) {
 		return r, report, err
 	}
+	if !w.safety.HasLostState(h.id, r.Node()) || w.isAwareOfLoss(h, r, &report) {
+		return r, report, err
+	}
+
 	switch {
 	case w.safety.ToleratesLoss(h.id, r.Node(), w.configsInUse()):
 		term, index := w.safety.AcceptLoss(h.id, r.Node())
@@ -32,6 +36,7 @@ func (w *World) openReplica(h *host) (*replica.Replica, replica.OpenReport, erro
 		}
 		return r, report, err
 	}
+
 	h.storage.Accept()
 	return r, report, nil
 }
@@ -85,7 +90,8 @@ func (w *World) allowBeyondModel(h *host, description string) bool {
 	if !w.config.BeyondModel {
 		return false
 	}
-	w.excuse, w.excusesCluster = cmp.Or(w.excuse, fmt.Sprintf("%s: %s", raft.Name(h.id), description)), true
+	w.excuse = cmp.Or(w.excuse, fmt.Sprintf("%s: %s", raft.Name(h.id), description))
+	w.excusesCluster = true
 	w.emit(trace.Event{Kind: trace.BeyondModel, Member: h.id})
 	return true
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/internal/clock"
 	"github.com/castaway-kv/castaway/raftsim/internal/safety"
 	"github.com/castaway-kv/castaway/raftsim/internal/storage"
-	"github.com/castaway-kv/castaway/raftsim/internal/usercode"
 	"github.com/castaway-kv/castaway/raftsim/random"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -98,8 +97,12 @@ func (w *World) addHost(id raft.ID) {
 		w.hosts = append(w.hosts, host{id: raft.ID(len(w.hosts) + 1), absent: true, timer: stoppedTimer})
 	}
 	w.safety.AddMember(id)
+
 	h := w.host(id)
-	h.absent, h.cluster, h.diskSlowdown = false, w.cluster, 1
+	h.absent = false
+	h.cluster = w.cluster
+	h.diskSlowdown = 1
+
 	k := random.Key{Purpose: random.ClockOffset, From: uint16(id)}
 	offset := unit.Time(w.rng.Choose(k, uint64(w.config.Clocks.Offset)+1))
 	k.Purpose = random.ClockRate
@@ -118,14 +121,20 @@ func (w *World) replicaConfig(h *host) replica.Config {
 	for i := range c.Members {
 		members.Voters = append(members.Voters, raft.ID(i+1))
 	}
+
 	core := raft.DefaultConfig(h.id)
-	core.Options, core.Rules, core.CheckInvariants = c.Options, c.Rules.Raft, !c.SkipInvariants
+	core.Options = c.Options
+	core.Rules = c.Rules.Raft
+	core.CheckInvariants = !c.SkipInvariants
 	core.ElectionTimeout = w.rng.ElectionTimeout(c.Timing.Election)
 	core.MinElectionTimeout = time.Duration(c.Timing.Election.Min)
 	core.HeartbeatInterval = time.Duration(c.Timing.Heartbeat)
 	core.MaxEntries = c.Batch
 	c.RaftLimits.applyTo(&core)
-	core.KeepEntries, core.MaxChunk, core.ClockDrift = c.Snapshots.Keep, c.Snapshots.Chunk, c.Clocks.Drift
+	core.KeepEntries = c.Snapshots.Keep
+	core.MaxChunk = c.Snapshots.Chunk
+	core.ClockDrift = c.Clocks.Drift
+
 	state := machine.DefaultConfig(uint64(h.id))
 	state.Quota, state.Budget = c.Quota, c.StepBudget
 	if c.StepBudget > 0 && c.StepBudget < machine.DefaultBudget { // so that watchers lag and their events are evicted
@@ -133,7 +142,10 @@ func (w *World) replicaConfig(h *host) replica.Config {
 		state.Watch.TotalBuffer = 2 * state.Watch.Buffer
 	}
 	state.Lease.MinTTL = cmp.Or(max(0, c.Timing.MinTTL), lease.MinTTL(time.Duration(c.Timing.Election.Max)))
-	state.Lease.Rules, state.Watch.Rules, state.User = c.Rules.Lease, c.Rules.Watch, usercode.Wrap(c.Machine)
+	state.Lease.Rules = c.Rules.Lease
+	state.Watch.Rules = c.Rules.Watch
+	state.User = wrapUserMachine(c.Machine)
+
 	return replica.Config{
 		Raft: core, Core: c.Core, Members: members, FirstStart: !w.safety.HasSynced(h.id), Machine: state,
 		Wal: c.Rules.Wal, Rules: c.Rules.Replica, SnapshotEvery: c.Snapshots.Every,
@@ -146,6 +158,7 @@ func (w *World) startMember(h *host) {
 	if h.absent || h.replica != nil {
 		return
 	}
+
 	r, report, err := w.openReplica(h)
 	if !h.storage.HadFault() {
 		w.reportViolation(safety.CheckCleanRecovery(h.id, &report, err))
@@ -154,13 +167,17 @@ func (w *World) startMember(h *host) {
 		w.failStart(h, err)
 		return
 	}
+
 	h.storage.OpenLog(report.Torn, report.End)
 	h.incarnation++
-	h.replica, h.offlineCore, h.paused = r, nil, false
+	h.replica = r
+	h.offlineCore = nil
+	h.paused = false
 	h.role, h.term = raft.Follower, r.Node().Term()
 	w.emit(trace.Event{
 		Kind: trace.MemberStarted, Member: h.id, Term: h.term, Index: r.Node().Last().Index, N: uint64(h.incarnation),
 	})
+
 	lostData := report.Loss != nil || report.SnapshotErr != nil
 	if lostData {
 		w.emit(trace.Event{
@@ -171,6 +188,7 @@ func (w *World) startMember(h *host) {
 			Err:    report.SnapshotErr,
 		})
 	}
+
 	w.reportViolation(w.safety.Started(h.id, r.Node(), lostData))
 	w.stepMember(h, replica.Wake{})
 	w.connectLater(h)
@@ -193,10 +211,15 @@ func (w *World) crashMember(h *host, torn bool) {
 
 // stopMember ends a member's process without changing its disk.
 func (w *World) stopMember(h *host) {
-	h.replica, h.inbox, h.paused, h.stalled, h.timer.deadline = nil, nil, false, false, never
-	h.logSyncs, h.wakeAt = 0, raft.Never
+	h.replica = nil
+	h.inbox = nil
+	h.paused, h.stalled = false, false
+	h.timer.deadline = never
+	h.logSyncs = 0
+	h.wakeAt = raft.Never
 	w.safety.Stopped(h.id)
 	h.storage.Close()
+
 	h.offlineCore = w.readOfflineCore(h)
 	w.breakConnections(h.id)
 	w.breakStreams(h.id)
@@ -234,6 +257,7 @@ func (w *World) stepMember(h *host, input replica.Input) {
 	if h.replica == nil {
 		return // the disk has failed
 	}
+
 	w.traceRoleChange(h)
 	if s := e.Installed; s != nil {
 		w.emit(trace.Event{
@@ -243,9 +267,13 @@ func (w *World) stepMember(h *host, input replica.Input) {
 		w.reportViolation(w.safety.SnapshotInstalled(h.id, s.Last.Index))
 	}
 	w.reportViolation(w.safety.LogChanged(h.id, h.replica.Node(), e.Appended))
-	unreadable, removed := false, e.Removed
+
+	unreadable := false
+	removed := e.Removed
 	for i := range e.Sends {
-		unreadable = !w.sendEnvelope(h, &e.Sends[i]) || unreadable
+		if !w.sendEnvelope(h, &e.Sends[i]) {
+			unreadable = true
+		}
 	}
 	for i := range e.Applied {
 		w.traceApplied(h, &e.Applied[i])
@@ -254,12 +282,15 @@ func (w *World) stepMember(h *host, input replica.Input) {
 		w.sendReply(h.id, e.Replies[i])
 	}
 	w.sendWatchResponses(h, e.WatchResponses)
+
 	h.wakeAt = e.Wake
 	w.armMemberTimer(h)
+
 	w.reportViolation(w.safety.AdvanceCommit(h.id, h.replica.Node()))
 	if e.Violation != nil {
 		w.violate(e.Violation.Name, []raft.ID{h.id}, "%v", e.Violation)
 	}
+
 	if unreadable && w.violation == nil {
 		w.emit(trace.Event{Kind: trace.SnapshotDamaged, Member: h.id})
 		w.stepMember(h, replica.SnapshotUnreadable{})
@@ -291,10 +322,12 @@ func (w *World) traceRoleChange(h *host) {
 	if n.Role() == h.role && n.Term() == h.term {
 		return
 	}
+
 	before := h.role
 	w.reportViolation(w.safety.RoleChanged(h.id, n.Role(), n.Term()))
 	h.role, h.term = n.Role(), n.Term()
 	w.responses.excusePending()
+
 	e := trace.Event{
 		Kind: trace.RoleChanged, Member: h.id, Term: h.term, Role: h.role, Before: before, Index: n.Last().Index,
 	}
@@ -302,6 +335,7 @@ func (w *World) traceRoleChange(h *host) {
 		e.N = uint64(n.Last().Index - n.Commit())
 	}
 	w.emit(e)
+
 	switch {
 	case h.role != raft.Leader:
 	case w.isAbandoned(h):
@@ -319,6 +353,7 @@ func (w *World) traceApplied(h *host, a *replica.AppliedEntry) {
 		Kind: trace.EntryApplied, Member: h.id, Term: a.Position.Term, Index: a.Position.Index,
 		N: a.Ticket, Request: a.Request, Response: a.Response, Err: a.Err, First: first,
 	})
+
 	if v := w.safety.Applied(h.id, a); v != nil {
 		v.Detail = cmp.Or(w.describeResultMismatch(h, a), v.Detail)
 		w.reportViolation(v)
@@ -331,6 +366,7 @@ func (w *World) traceApplied(h *host, a *replica.AppliedEntry) {
 // recordFirstApply records entry a, with any membership change or alarm, when h is the first member to apply it.
 func (w *World) recordFirstApply(h *host, a *replica.AppliedEntry) {
 	w.record.Apply(a, opOfTicket(a.Ticket), w.now, w.steps)
+
 	term, index := a.Position.Term, a.Position.Index
 	if a.Members != nil {
 		w.markRemoved(w.safety.Config(), a)

@@ -12,15 +12,18 @@ func (w *World) sendMessage(from, to raft.ID, m raft.Message) {
 	if int(to) > len(w.hosts) {
 		return // the member does not exist
 	}
+
 	id, term := w.network.NextID(), m.MessageTerm()
 	e := trace.Event{Kind: trace.MessageSent, Member: from, Peer: to, Term: term, Message: m, N: id, Sent: w.now}
 	w.emit(e)
+
 	route := w.network.Route(w.now, from, to, m)
 	if route.Dropped != trace.NoCause {
 		e.Kind, e.Cause = trace.MessageDropped, route.Dropped
 		w.emit(e)
 		return
 	}
+
 	x := scheduledEvent{kind: doDeliver, from: from, member: to, number: id, sent: w.now, message: m, name: route.Name}
 	w.queue.add(route.Arrival, x)
 	if route.DuplicateArrival != 0 {
@@ -44,18 +47,23 @@ func (w *World) deliverMessage(x scheduledEvent) {
 	if to.postponeIfSuspended(x) {
 		return
 	}
+
 	e := trace.Event{
 		Kind: trace.MessageDelivered, Member: x.from, Peer: x.member,
 		Term: x.message.MessageTerm(), Message: x.message, N: x.number, Sent: x.sent,
 	}
+
+	// The sender may have moved to the new cluster while its message was in flight.
+	predatesCluster := w.cluster > 0 && to.cluster == w.cluster && x.sent <= w.clusterCreatedAt
 	switch {
 	case w.network.IsBlocked(x.from, x.member):
 		e.Kind, e.Cause = trace.MessageDropped, trace.CausePartition
 	case to.replica == nil:
 		e.Kind, e.Cause = trace.MessageDropped, trace.CauseDown
-	case w.host(x.from).cluster != to.cluster, w.cluster > 0 && to.cluster == w.cluster && x.sent <= w.clusterCreatedAt:
+	case w.host(x.from).cluster != to.cluster, predatesCluster:
 		e.Kind, e.Cause = trace.MessageDropped, trace.CauseOtherCluster
 	}
+
 	w.emit(e)
 	if e.Kind == trace.MessageDelivered {
 		w.stepMember(to, replica.Receive{From: x.from, Message: x.message})

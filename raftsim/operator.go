@@ -83,6 +83,7 @@ func (w *World) enqueueChange(a action.Reconfigure) {
 	if len(o.changes) == 0 {
 		o.startedAt = w.now
 	}
+
 	o.changes = append(o.changes, a)
 	if !o.running {
 		o.running = true
@@ -94,15 +95,19 @@ func (w *World) enqueueChange(a action.Reconfigure) {
 // it to the leader if possible. It reschedules itself while changes remain.
 func (w *World) stepOperator() {
 	o := &w.operator
-	if o.running = len(o.changes) > 0; !o.running {
+	o.running = len(o.changes) > 0
+	if !o.running {
 		return
 	}
+
 	w.queue.add(w.now+operatorInterval, scheduledEvent{kind: doOperatorStep})
 	w.dropSupersededChange()
 	w.traceObstacle()
+
 	leader := w.resolveTarget(action.Leader)
+	awaitsReply := o.ticket != 0 && w.now < o.retryAt
 	switch {
-	case o.ticket != 0 && w.now < o.retryAt, leader == nil, !leader.isResponsive():
+	case awaitsReply, leader == nil, !leader.isResponsive():
 		return
 	case w.isChangeComplete(o.changes[0]):
 		w.finishChange()
@@ -110,8 +115,10 @@ func (w *World) stepOperator() {
 	case w.isChangeBlocked():
 		return
 	}
+
 	o.requests++
-	o.ticket, o.retryAt = operatorTicket|o.requests, w.now+operatorTimeout
+	o.ticket = operatorTicket | o.requests
+	o.retryAt = w.now + operatorTimeout
 	w.stepMember(leader, replica.Reconfigure{Ticket: o.ticket, Change: o.changes[0].Change()})
 }
 
@@ -135,7 +142,9 @@ func (w *World) dropSupersededChange() {
 			}
 			o.changes[0] = a
 			o.changes = slices.Delete(o.changes, i+1, i+2)
-			o.ticket, o.startedAt, o.lastObstacle = 0, w.now, ""
+			o.ticket = 0
+			o.startedAt = w.now
+			o.lastObstacle = ""
 			return
 		}
 	}
@@ -159,6 +168,7 @@ func (w *World) describeObstacle() string {
 	list := c.Promoting
 	var text string
 	leader := w.resolveTarget(action.Leader)
+
 	switch {
 	case leader != nil && leader.core().Last().Term < leader.term:
 		return fmt.Sprintf("until a client writes: %s must first commit an entry of its term", raft.Name(leader.id))
@@ -171,6 +181,7 @@ func (w *World) describeObstacle() string {
 		list = c.Voters
 		text = "for " + english.Plural(len(list), "", "a majority of ") + raft.Names(list)
 	}
+
 	down := slices.DeleteFunc(slices.Clone(list), func(id raft.ID) bool { return w.host(id).isResponsive() })
 	slices.Sort(down)
 	down = slices.Compact(down)
@@ -222,6 +233,7 @@ func (w *World) handleOperatorReply(ticket uint64, err error) {
 		return
 	}
 	o.ticket = 0
+
 	if w.isChangeComplete(o.changes[0]) {
 		w.finishChange()
 		return
@@ -229,6 +241,7 @@ func (w *World) handleOperatorReply(ticket uint64, err error) {
 	if err == nil {
 		return
 	}
+
 	// The leader may have refused because of a configuration that is not committed yet. The
 	// change is impossible only if it contradicts the committed one.
 	_, impossible := o.changes[0].Change().Target(w.safety.Config())
@@ -242,7 +255,9 @@ func (w *World) handleOperatorReply(ticket uint64, err error) {
 func (w *World) finishChange() {
 	o := &w.operator
 	o.changes = o.changes[1:]
-	o.ticket, o.startedAt, o.lastObstacle = 0, w.now, ""
+	o.ticket = 0
+	o.startedAt = w.now
+	o.lastObstacle = ""
 }
 
 // execReconfigure creates any new members of membership change a, and queues a for the simulated operator.
@@ -252,10 +267,12 @@ func (w *World) execReconfigure(a action.Reconfigure) (skipReason trace.Cause) {
 			return w.duplicateMemberCause(raft.ID(t))
 		}
 	}
+
 	// A canceled change may have left the cluster above MaxMembers, so reject only changes that enlarge it further.
 	if n := w.clusterSizeAfter(a); n > action.MaxMembers && n > len(w.committedMembers()) {
 		return trace.CauseTooMany
 	}
+
 	a.Promote, a.Remove = slices.Clone(a.Promote), slices.Clone(a.Remove) // the schedule is shared
 	for _, list := range [][]action.Target{a.Promote, a.Remove} {
 		for i, t := range list {
@@ -266,6 +283,7 @@ func (w *World) execReconfigure(a action.Reconfigure) (skipReason trace.Cause) {
 			list[i] = action.Target(h.id)
 		}
 	}
+
 	w.traceAction(a)
 	for _, t := range a.NewMembers() {
 		w.addHost(raft.ID(t))

@@ -66,6 +66,7 @@ func (q *queue) add(at unit.Time, x scheduledEvent) {
 		}
 		q.arena = append(q.arena, x)
 	}
+
 	q.heap = append(q.heap, heapKey{at, q.rank(&q.arena[slot])<<slotBits | uint64(slot)})
 	q.siftUp(len(q.heap) - 1)
 }
@@ -109,6 +110,7 @@ func (q *queue) pop() (unit.Time, scheduledEvent) {
 	q.heap[0] = q.heap[last]
 	q.heap = q.heap[:last]
 	q.siftDown(0)
+
 	slot := k.slot()
 	x := q.arena[slot]
 	q.arena[slot] = scheduledEvent{}
@@ -121,6 +123,11 @@ func (q *queue) reschedule(newTime func(x *scheduledEvent, at unit.Time) unit.Ti
 	for i := range q.heap {
 		q.heap[i].at = newTime(&q.arena[q.heap[i].slot()], q.heap[i].at)
 	}
+	q.heapify()
+}
+
+// heapify restores the order of the heap after arbitrary changes.
+func (q *queue) heapify() {
 	for i := len(q.heap)/2 - 1; i >= 0; i-- {
 		q.siftDown(i)
 	}
@@ -175,16 +182,16 @@ func (q *queue) remove(matches func(*scheduledEvent) bool) []timedEvent {
 	slices.SortFunc(found, func(a, b heapKey) int {
 		return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.order, b.order))
 	})
+
 	var list []timedEvent
 	for _, k := range found {
 		list = append(list, timedEvent{k.at, q.arena[k.slot()]})
 		q.arena[k.slot()] = scheduledEvent{}
 		q.free = append(q.free, k.slot())
 	}
+
 	q.heap = slices.DeleteFunc(q.heap, func(k heapKey) bool { return slices.Contains(found, k) })
-	for i := len(q.heap)/2 - 1; i >= 0; i-- {
-		q.siftDown(i)
-	}
+	q.heapify()
 	return list
 }
 

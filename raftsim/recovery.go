@@ -27,14 +27,20 @@ func (w *World) isAbandoned(h *host) bool { return h.cluster != w.cluster }
 // committed log up to index lastKept. Later entries are lost.
 func (w *World) createCluster(members raft.Configuration, lastKept raft.Index) {
 	w.cluster++
-	w.clusterCreatedAt, w.inheritedIndexes = w.now, append(slices.Clip(w.inheritedIndexes), lastKept)
+	w.clusterCreatedAt = w.now
+	w.inheritedIndexes = append(slices.Clip(w.inheritedIndexes), lastKept)
 	for _, id := range members.Voters {
 		h := w.host(id)
-		h.cluster, h.fatalErr, h.removedAt = w.cluster, nil, 0
+		h.cluster = w.cluster
+		h.fatalErr = nil
+		h.removedAt = 0
 	}
-	first, before := members.Voters[0], w.safety.CommitIndex()
+
+	first := members.Voters[0]
+	before := w.safety.CommitIndex()
 	w.safety.NewCluster(members, lastKept, w.host(first).offlineCore.Snapshot().Last.Index)
 	lostOps := w.record.DiscardAfter(lastKept, w.now)
+
 	w.emit(trace.Event{
 		Kind: trace.ClusterCreated, Member: first, Index: lastKept, N: uint64(len(lostOps)), Members: &members,
 	})
@@ -46,10 +52,12 @@ func (w *World) createCluster(members raft.Configuration, lastKept raft.Index) {
 		w.excuse = cmp.Or(w.excuse, fmt.Sprintf("%s restarted without the entries committed after index %d",
 			raft.Names(members.Voters), lastKept))
 	}
+
 	for _, a := range w.operator.changes {
 		w.emit(trace.Event{Kind: trace.ActionSkipped, Action: a, Cause: trace.CauseNewCluster})
 	}
 	w.operator.changes, w.operator.ticket = nil, 0
+
 	for i := range w.hosts {
 		if x := &w.hosts[i]; x.replica != nil && x.role == raft.Leader && w.isAbandoned(x) {
 			w.reportSplitBrain(x)
@@ -92,12 +100,15 @@ func (w *World) execSaveSnapshot(a action.SaveSnapshot) (skipReason trace.Cause)
 		case h.replica.Applied() == 0: // the member has not learned the commit index yet
 			return trace.CauseNoLeader
 		}
+
 		a.Member = action.Target(h.id)
 		w.traceAction(a)
+
 		var state bytes.Buffer
 		_ = h.replica.Machine().Save(&state) // writing to memory can't fail
 		b := backup{name: a.Name, last: raft.Position{Term: h.term, Index: h.replica.Applied()}, state: state.String()}
 		b.digest = w.safety.CommittedDigest(b.last.Index)
+
 		others := slices.DeleteFunc(slices.Clone(w.backups), func(old backup) bool { return old.name == a.Name })
 		w.backups = slices.Concat(others, []backup{b})
 		return trace.NoCause
@@ -114,18 +125,20 @@ func (w *World) execRestoreSnapshot(a action.RestoreSnapshot) (skipReason trace.
 	if w.safety.CommittedDigest(b.last.Index) != b.digest {
 		return trace.CauseOtherCluster // an earlier recovery has discarded entries that the backup contains
 	}
+
 	var members raft.Configuration
+	a.Members = slices.Clone(a.Members) // the schedule is shared
 	for i, t := range a.Members {
 		h := w.resolveTarget(t)
 		if h == nil {
 			return missingTargetCause(t)
 		}
-		a.Members = slices.Clone(a.Members)
 		a.Members[i] = action.Target(h.id)
 		members.Voters = append(members.Voters, h.id)
 	}
 	slices.Sort(members.Voters)
 	members.Voters = slices.Compact(members.Voters)
+
 	w.traceAction(a)
 	w.restoreBackup(&b, members, a.Bump)
 	return trace.NoCause
@@ -140,6 +153,7 @@ func (w *World) restoreBackup(b *backup, members raft.Configuration, bump kv.Rev
 	if err != nil {
 		panic("raftsim: " + err.Error()) // the state was saved by a member, and can't be damaged
 	}
+
 	for _, id := range members.Voters {
 		w.replaceDisk(w.host(id), &name, file.String(), log)
 	}
@@ -148,6 +162,7 @@ func (w *World) restoreBackup(b *backup, members raft.Configuration, bump kv.Rev
 		w.excuse = cmp.Or(w.excuse, fmt.Sprintf("%s restarted with a revision that is %d higher",
 			raft.Names(members.Voters), bump))
 	}
+
 	for _, id := range members.Voters {
 		w.startMember(w.host(id))
 	}
@@ -159,7 +174,8 @@ func (w *World) replaceDisk(h *host, snapshot *raft.Snapshot, data string, log w
 	if h.replica != nil {
 		w.stopMember(h)
 	}
-	h.storage, h.diskSlowdown = storage.FromBackup(snapshot, data, log), 1
+	h.storage = storage.FromBackup(snapshot, data, log)
+	h.diskSlowdown = 1
 	h.offlineCore = w.readOfflineCore(h)
 }
 
@@ -169,6 +185,7 @@ func (w *World) execForceNewCluster(a action.ForceNewCluster) (skipReason trace.
 		if h.fatalErr != nil {
 			return trace.CauseDead
 		}
+
 		w.traceAction(action.ForceNewCluster{Member: action.Target(h.id)})
 		if h.replica != nil {
 			w.stopMember(h)
@@ -177,6 +194,7 @@ func (w *World) execForceNewCluster(a action.ForceNewCluster) (skipReason trace.
 			w.failStart(h, err)
 			return trace.NoCause
 		}
+
 		h.offlineCore = w.readOfflineCore(h)
 		before := h.cluster
 		w.createCluster(h.offlineCore.Members(), w.committedPrefix(h))

@@ -72,11 +72,13 @@ func (w *World) connectRemovedMember(x scheduledEvent) {
 	if h.replica == nil || h.incarnation != x.incarnation {
 		return
 	}
+
+	mayLearn := h.isResponsive() && !w.safety.Config().IsMember(h.id)
 	for i := range w.hosts {
 		other := &w.hosts[i]
-		reachable := other != h && h.isResponsive() && other.isResponsive() &&
-			!w.IsBlocked(h.id, other.id) && !w.IsBlocked(other.id, h.id) && !w.safety.Config().IsMember(h.id)
-		if reachable && other.replica.Applied() >= h.removedAt && w.connectsTo(h, other) {
+		knows := other != h && other.isResponsive() && other.replica.Applied() >= h.removedAt
+		reachable := !w.IsBlocked(h.id, other.id) && !w.IsBlocked(other.id, h.id)
+		if mayLearn && knows && reachable && w.connectsTo(h, other) {
 			w.stopRemovedMember(h, other.id)
 			return
 		}

@@ -1,7 +1,6 @@
 package raftsim
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -29,6 +28,7 @@ func (w *World) Do(a action.Action) error {
 	if a == nil {
 		return errors.New("raftsim: the action is missing")
 	}
+
 	at := w.now + 1
 	if err := w.Schedule(action.Scheduled{At: at, Action: a}); err != nil {
 		return err
@@ -70,10 +70,13 @@ func (w *World) Send(client string, member action.Target, request kv.Request) (k
 	if err := w.validateNewAction(invoke); err != nil {
 		return nil, fmt.Errorf("raftsim: %w", err)
 	}
+
 	c := &w.clients[w.clientIndex(client)]
-	if w.RunWhile(func(w *World) bool { return c.op >= 0 || w.isPaused(c) }, unit.MaxDuration) && w.violation == nil {
+	isBusy := func(*World) bool { return c.op >= 0 || c.isPaused() }
+	if w.RunWhile(isBusy, unit.MaxDuration) && w.violation == nil {
 		return nil, fmt.Errorf("raftsim: client %s was busy for more than an hour", client)
 	}
+
 	number := w.NumOps()
 	if err := w.Do(invoke); err != nil {
 		return nil, err
@@ -82,6 +85,7 @@ func (w *World) Send(client string, member action.Target, request kv.Request) (k
 	if number >= w.NumOps() || !w.Op(number).Ended {
 		return nil, ErrRunEnded
 	}
+
 	op := w.Op(number)
 	switch op.Outcome {
 	case linearize.Completed:
@@ -102,20 +106,20 @@ func (w *World) AddClient(c Client) error {
 	if err := w.config.validateClient(&c, w.clientIndex(c.Name) >= 0); err != nil {
 		return fmt.Errorf("raftsim: %w", err)
 	}
+
 	if !w.ownsClients {
 		w.config.Clients, w.clientIndexes = slices.Clone(w.config.Clients), maps.Clone(w.clientIndexes)
 		w.ownsClients = true
 	}
-	w.config.Clients, w.clientIndexes[c.Name] = append(w.config.Clients, c), len(w.clients)
+	w.config.Clients = append(w.config.Clients, c)
+	w.clientIndexes[c.Name] = len(w.clients)
 	w.clients = append(w.clients, w.newClient(len(w.clients)))
 	return nil
 }
 
 // Reschedule replaces the run's list of timed actions. The new list must start with those already executed, in order.
 func (w *World) Reschedule(schedule []action.Scheduled) {
-	schedule = slices.Clone(schedule)
-	slices.SortStableFunc(schedule, func(a, b action.Scheduled) int { return cmp.Compare(a.At, b.At) })
-	w.ShareSchedule(schedule)
+	w.ShareSchedule(action.Sorted(schedule))
 	w.ownsSchedule = true
 }
 
@@ -139,12 +143,15 @@ func (w *World) Schedule(s action.Scheduled) error {
 	if err := w.validateNewAction(s.Action); err != nil {
 		return fmt.Errorf("raftsim: %w", err)
 	}
+
 	if !w.ownsSchedule {
 		w.config.Schedule, w.ownsSchedule = slices.Clone(w.config.Schedule), true
 	}
+
 	rest := w.config.Schedule[w.actionsDone:]
 	later := sort.Search(len(rest), func(i int) bool { return rest[i].At > s.At })
 	w.config.Schedule = slices.Insert(w.config.Schedule, w.actionsDone+later, s)
+
 	w.armActionTimer()
 	w.skipEarlyTimers()
 	return nil

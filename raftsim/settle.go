@@ -16,7 +16,8 @@ import (
 // execSettle ends all injected faults, and starts checking that the cluster recovers within a.Within.
 func (w *World) execSettle(a action.Settle) (skipReason trace.Cause) {
 	w.traceAction(a)
-	w.settleDeadline, w.draining = w.now+a.Within, true
+	w.settleDeadline = w.now + a.Within
+	w.draining = true
 	w.quorumDeadline = min(w.settleDeadline, w.now+quorumTimeout)
 	w.endFaults()
 	w.queue.add(w.now+settleCheckInterval, scheduledEvent{kind: doSettleCheck})
@@ -31,6 +32,7 @@ func (w *World) endFaults() {
 			w.endMemberFaults(h)
 		}
 	}
+
 	w.resumeAllClients()
 	for i := range w.clients {
 		w.clients[i].responseFault = pendingResponseFault{}
@@ -73,8 +75,8 @@ func (w *World) endMemberFaults(h *host) {
 // replaceIfDead queues a membership change that replaces h, if h can never start again. It is called repeatedly,
 // because an earlier change may still add a dead member to the configuration.
 func (w *World) replaceIfDead(h *host) {
-	if h.fatalErr != nil && !w.operator.hasPendingRemoval(h.id) && w.safety.Config().IsMember(h.id) &&
-		len(w.hosts) < action.MaxIDs {
+	needsReplacement := h.fatalErr != nil && !w.operator.hasPendingRemoval(h.id) && w.safety.Config().IsMember(h.id)
+	if needsReplacement && len(w.hosts) < action.MaxIDs {
 		w.execReconfigure(action.Reconfigure{
 			Add: []action.Target{action.Target(len(w.hosts) + 1)}, Remove: []action.Target{action.Target(h.id)},
 		})
@@ -87,6 +89,7 @@ func (w *World) checkSettled() {
 		w.replaceIfDead(w.host(raft.ID(i + 1)))
 	}
 	w.proposeNoOp()
+
 	missing := w.whyNotSettled()
 	switch {
 	case w.violation != nil: // the run has ended
@@ -122,6 +125,8 @@ func (w *World) hasIntactQuorum() bool {
 			intact = append(intact, h.id)
 		}
 	}
+
+	// Members can disagree on the configuration. Each one that is in use needs a quorum.
 	for i := range w.hosts {
 		h := &w.hosts[i]
 		if n := h.core(); n != nil && !h.isRemoved() && !w.isAbandoned(h) && !safety.IsQuorum(intact, n.Members()) {
@@ -159,6 +164,7 @@ func (w *World) whyNotSettled() string {
 	case w.safety.IsReconfiguring():
 		return "the configuration is still changing"
 	}
+
 	for i := range w.clients {
 		c := &w.config.Clients[i]
 		if w.clients[i].op >= 0 {
@@ -168,6 +174,7 @@ func (w *World) whyNotSettled() string {
 	if pending := w.responses.pending; len(pending) > 0 {
 		return w.formatPending(pending[0])
 	}
+
 	last := w.host(leader).replica.Node().Last()
 	for _, id := range w.committedMembers() {
 		if text := w.describeLag(w.host(id), last); text != "" {

@@ -25,6 +25,7 @@ func (w *World) persist(h *host, e *replica.Effects) {
 		}
 		w.emit(trace.Event{Kind: trace.DiskWritten, Member: h.id, N: uint64(n)})
 	}
+
 	if e.Sync {
 		s.BeginSync(storage.LogDir)
 		h.logSyncs++
@@ -33,6 +34,7 @@ func (w *World) persist(h *host, e *replica.Effects) {
 	if e.Trim > 0 {
 		s.Trim(e.Trim, h.replica.Node())
 	}
+
 	for i := range e.Chunks {
 		w.receiveChunk(h, &e.Chunks[i])
 		if h.replica == nil {
@@ -52,6 +54,7 @@ func (w *World) scheduleSyncEnd(h *host, syncID uint64, x scheduledEvent) unit.T
 	k.Purpose = random.DiskSync
 	duration += w.rng.Duration(k, w.config.Disk.Sync)
 	duration *= unit.Time(h.diskSlowdown)
+
 	x.member, x.incarnation = h.id, h.incarnation
 	w.queue.add(w.now+duration, x)
 	return duration
@@ -68,10 +71,12 @@ func (w *World) saveSnapshot(h *host, save *replica.SnapshotJob) {
 	size, checksum, _ := save.Encode(&file) // writing to memory can't fail
 	name := raft.Snapshot{Last: save.Last, Size: size, Checksum: checksum}
 	w.copiedBytes += int64(file.Len())
+
 	// Members usually save identical snapshots, so reuse the previous string to share its memory between their disks.
 	if text := file.String(); w.lastSnapshot != text {
 		w.lastSnapshot = text
 	}
+
 	if err := h.storage.WriteSnapshot(&name, w.lastSnapshot); err != nil {
 		w.diskFailed(h, err)
 		return
@@ -115,10 +120,12 @@ func (w *World) onSnapshotSaved(x scheduledEvent) {
 	if !w.endSync(h, &x, name) || h.postponeIfSuspended(x) {
 		return
 	}
+
 	if v := w.safety.SnapshotSaved(h.id, x.snapshot); v != nil {
 		v.Detail += w.describeSnapshotMismatch(h, x.snapshot)
 		w.reportViolation(v)
 	}
+
 	s := x.snapshot
 	w.emit(trace.Event{Kind: trace.SnapshotSaved, Member: h.id, Term: s.Last.Term, Index: s.Last.Index, N: s.Size})
 	w.stepMember(h, replica.SnapshotSaved{Index: s.Last.Index, Size: s.Size, Checksum: s.Checksum})
@@ -131,6 +138,7 @@ func (w *World) onSnapshotReceived(x scheduledEvent) {
 	if !w.endSync(h, &x, name) || h.postponeIfSuspended(x) {
 		return
 	}
+
 	data, err := h.storage.Read(name) // empty if the file was trimmed: it is no longer needed
 	if err != nil && !errors.Is(err, disk.ErrNotExist) {
 		w.diskFailed(h, err)
@@ -149,18 +157,19 @@ func (w *World) endSync(h *host, x *scheduledEvent, prefix string) bool {
 		return true // the sync completed while the member was suspended; only the notification remains
 	}
 	x.syncEnded = true
+
 	if h.storage.SyncFails() {
 		h.storage.EndFailedSync(prefix, w.sectorLoss(h))
-		if w.config.Rules.Host.TrustsDisk(errSync) {
-			w.emit(trace.Event{Kind: trace.DiskSynced, Member: h.id, N: bit(prefix != storage.LogDir)})
-			return true
+		if !w.config.Rules.Host.TrustsDisk(errSync) {
+			w.diskFailed(h, errSync)
+			w.powerLoss(h, false) // the page cache can no longer be trusted
+			h.offlineCore = w.readOfflineCore(h)
+			return false
 		}
-		w.diskFailed(h, errSync)
-		w.powerLoss(h, false) // the page cache can no longer be trusted
-		h.offlineCore = w.readOfflineCore(h)
-		return false
+	} else {
+		h.storage.EndSync(prefix)
 	}
-	h.storage.EndSync(prefix)
+
 	w.emit(trace.Event{Kind: trace.DiskSynced, Member: h.id, N: bit(prefix != storage.LogDir)})
 	return true
 }
@@ -209,7 +218,9 @@ func (w *World) stall(h *host, duration unit.Time) {
 	if h.stalled || !w.config.Options.BlockingSync || duration <= w.config.Timing.Heartbeat {
 		return
 	}
-	h.stalled, h.timer.deadline = true, never
+
+	h.stalled = true
+	h.timer.deadline = never
 	if h.role == raft.Leader && duration >= w.config.Timing.Election.Min && len(w.committedMembers()) > 1 {
 		w.emit(trace.Event{Kind: trace.DiskStalled, Member: h.id})
 	}
@@ -221,7 +232,8 @@ func (w *World) endStall(h *host, x scheduledEvent) bool {
 	if !h.stalled {
 		return false
 	}
-	h.stalled, h.inbox = false, append(h.inbox, x)
+	h.stalled = false
+	h.inbox = append(h.inbox, x)
 	if !h.paused {
 		w.resumeMember(h)
 	}
@@ -235,11 +247,13 @@ func (w *World) setDiskSlowdown(h *host, factor int64) {
 	if factor == before {
 		return
 	}
+
 	w.queue.reschedule(func(x *scheduledEvent, at unit.Time) unit.Time {
 		isDisk := x.kind == doLogSynced || x.kind == doSnapshotSaved || x.kind == doSnapshotReceived
 		if !isDisk || x.syncEnded || x.member != h.id || x.incarnation != h.incarnation {
 			return at
 		}
+
 		remaining := (at - w.now) / unit.Time(before) * unit.Time(factor)
 		if x.kind == doLogSynced && h.replica != nil {
 			w.stall(h, remaining)

@@ -8,7 +8,6 @@ import (
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/internal/storage"
-	"github.com/castaway-kv/castaway/raftsim/internal/usercode"
 	"github.com/castaway-kv/castaway/replica"
 )
 
@@ -18,10 +17,11 @@ func (w *World) recoverUserPanic() {
 	if x == nil {
 		return
 	}
-	wrapped, ok := x.(usercode.Panic)
+	wrapped, ok := x.(userPanic)
 	if !ok {
 		panic(x)
 	}
+
 	var members []raft.ID
 	text := "the state machine panics"
 	if w.lastStepped != 0 {
@@ -82,6 +82,7 @@ func (w *World) userStateInSnapshot(h *host, file string) (string, bool) {
 	if err != nil || w.config.Machine == nil {
 		return "", false
 	}
+
 	m := machine.New(w.replicaConfig(h).Machine)
 	if err := m.Restore(bytes.NewReader(data)); err != nil {
 		return "", false
@@ -93,4 +94,59 @@ func (w *World) userStateInSnapshot(h *host, file string) (string, bool) {
 func commandResult(r kv.Response) string {
 	command, _ := r.(kv.CommandResponse)
 	return command.Result
+}
+
+// userPanic wraps a panic value from the user's state machine (Config.Machine), as opposed to a simulator bug.
+type userPanic struct{ Value any }
+
+// userMachine wraps the user's state machine, so that its panics can be distinguished from our own.
+type userMachine struct{ machine.StateMachine }
+
+// wrapUserMachine wraps m so that its panics become userPanic values. It returns nil if m is nil.
+func wrapUserMachine(m machine.StateMachine) machine.StateMachine {
+	if m == nil {
+		return nil
+	}
+	return userMachine{m}
+}
+
+// markPanic, deferred around a call into the user's state machine, rethrows any panic as a userPanic.
+func markPanic() {
+	if x := recover(); x != nil {
+		panic(userPanic{x})
+	}
+}
+
+// Apply implements machine.StateMachine.
+func (u userMachine) Apply(command string) string {
+	defer markPanic()
+	return u.StateMachine.Apply(command)
+}
+
+// Query implements machine.StateMachine.
+func (u userMachine) Query(query string) string {
+	defer markPanic()
+	return u.StateMachine.Query(query)
+}
+
+// Clone implements machine.StateMachine.
+func (u userMachine) Clone() machine.StateMachine {
+	defer markPanic()
+	return userMachine{u.StateMachine.Clone()}
+}
+
+// Save implements machine.StateMachine.
+func (u userMachine) Save() string {
+	defer markPanic()
+	return u.StateMachine.Save()
+}
+
+// Restore implements machine.StateMachine.
+func (u userMachine) Restore(state string) (machine.StateMachine, error) {
+	defer markPanic()
+	m, err := u.StateMachine.Restore(state)
+	if err != nil {
+		return nil, err
+	}
+	return userMachine{m}, nil
 }

@@ -20,9 +20,9 @@ import (
 type MemberView struct {
 	raft.State
 	Up bool
-	// Absent means that the member never existed, Paused that its process is suspended, Dead
-	// that it can never start again, and Removed that it is not in the committed configuration.
-	Absent, Paused, Dead, Removed bool
+	// Paused means that the member's process is suspended, Dead that it can never start again, and Removed that it is
+	// not in the committed configuration.
+	Paused, Dead, Removed bool
 	// DeadReason is the error that prevents a dead member from starting.
 	DeadReason error
 	// Clock is the reading of the member's clock, and ClockRate its drift in parts per million.
@@ -45,7 +45,6 @@ func (w *World) Member(id raft.ID) MemberView {
 		DiskBytes:     h.storage.Size(),
 		UnsyncedBytes: h.storage.Unsynced(),
 		Isolated:      w.isIsolated(id),
-		Absent:        h.absent,
 		Paused:        h.paused,
 		Dead:          h.fatalErr != nil,
 		Removed:       !h.absent && !w.safety.Config().IsMember(id),
@@ -54,6 +53,7 @@ func (w *World) Member(id raft.ID) MemberView {
 		DeadReason:    h.fatalErr,
 		Disk:          DiskView{max(1, h.diskSlowdown), h.storage.Faults()},
 	}
+
 	if n := h.core(); n != nil {
 		v.State = n.State()
 		v.TimerFrom = time.Duration(h.clock.ToWorldTime(v.TimerFrom))
@@ -202,6 +202,7 @@ func (w *World) InFlight() []MessageView {
 		}
 		list = append(list, f)
 	}
+
 	slices.SortFunc(list, func(a, b MessageView) int { return cmp.Compare(a.ID, b.ID) })
 	return list
 }
@@ -222,17 +223,22 @@ func (w *World) fillClientMessage(view *MessageView, x *scheduledEvent) {
 	a := attempt(x.number)
 	view.Op, view.Retry = a.opIndex(), a.retries()
 	view.Client = w.record.Op(view.Op).Name
+	// Raft messages have the positive IDs. Requests get odd negative ones, and replies even ones.
 	if x.kind == doRequest {
-		view.ID, view.Lost = -int64(2*x.number+1), w.host(view.To).replica == nil
+		view.ID = -int64(2*x.number + 1)
+		view.Lost = w.host(view.To).replica == nil
 		return
 	}
-	view.ID, view.Lost = -int64(2*x.number+2), !w.isAwaiting(x.client, a)
+	view.ID = -int64(2*x.number + 2)
+	view.Lost = !w.isAwaiting(x.client, a)
 	view.Response, view.Err = finishReads(x.reply.response, x.reply.err)
 }
 
 // fillStreamMessage sets view's client and watch fields from x, a message in flight on a watch stream.
 func (w *World) fillStreamMessage(view *MessageView, x *scheduledEvent) {
-	view.Stream, view.Client, view.WatchResponse = x.number, w.config.Clients[x.client].Name, x.response
+	view.Stream = x.number
+	view.Client = w.config.Clients[x.client].Name
+	view.WatchResponse = x.response
 	view.StreamKind = map[scheduledKind]StreamMessageKind{
 		doWatchCreate:   StreamOpen,
 		doWatchCredit:   StreamCredit,
@@ -251,10 +257,14 @@ func (w *World) fillStreamMessage(view *MessageView, x *scheduledEvent) {
 type DiskView struct {
 	// Slow is the factor by which all operations are slower, at least 1.
 	Slow int64
-	disk.Faults
+	DiskFaults
 }
 
-// FileView describes a file on a member's disk.
+// DiskFaults summarizes the injected faults that affect a disk: whether its space is Limited and how much is Free,
+// NextSyncFails and NextSyncLost, and the numbers of Unreadable and Differing sectors.
+type DiskFaults = disk.Faults
+
+// FileView describes a file on a member's disk: its Name, its Size, how many bytes are Synced, and its Sectors.
 type FileView = disk.File
 
 // SectorState says whether the latest contents of a disk sector are durable, only cached, being synced, or damaged.

@@ -49,6 +49,7 @@ func (w *World) Client(i int) ClientView {
 		Stream:      c.watcher.stream,
 		Next:        c.watcher.next,
 	}
+
 	if c.op >= 0 {
 		v.Member = w.record.Op(c.op).Member
 	} else if h := w.resolveTarget(cmp.Or(w.config.Clients[i].Endpoint, c.target)); h != nil {
@@ -130,10 +131,12 @@ func (w *World) IsStaleRead(op *record.Op) bool {
 	if !ok || !isRange || op.Outcome != linearize.Completed || read.Revision > 0 {
 		return false
 	}
+
 	committed, ok := w.record.RevisionBefore(op.Call)
 	if !ok || committed <= response.At() {
 		return false
 	}
+
 	read.Revision = committed
 	expected, err := w.CommittedStore().Range(read)
 	return err == nil && (expected.Count != response.Count || !slices.Equal(expected.KVs, response.KVs))
@@ -145,6 +148,7 @@ func (w *World) HasLostWrite() bool {
 	if leader == 0 || w.safety.HasCommitted(leader, last) {
 		return false
 	}
+
 	for i := range w.record.NumOps() {
 		op := w.record.Op(i)
 		if op.Outcome == linearize.Completed && op.Effect.Applied && !w.safety.HasCommitted(leader, op.Effect.Index) {

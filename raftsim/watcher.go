@@ -58,7 +58,7 @@ func (w *World) scheduleWatchOpen(i int, delay unit.Time) {
 func (w *World) resumeWatch(i int) {
 	x := &w.clients[i].watcher
 	switch {
-	case x.watch == nil || x.stream != 0 || x.resyncOpPlusOne != 0:
+	case x.watch == nil || x.stream != 0 || x.resyncOpPlusOne != 0: // stopped, open, or rereading its keys
 	case x.compactRevision != 0 && w.config.Rules.Client.MustRead(x.next, x.compactRevision):
 		w.startResync(i)
 	default:
@@ -86,7 +86,9 @@ func (w *World) finishResync(op *record.Op) {
 		w.retryWatchLater(op.Client)
 		return
 	}
-	x.next, x.compactRevision = max(x.next, op.Response.At()+1), 0
+
+	x.next = max(x.next, op.Response.At()+1)
+	x.compactRevision = 0
 	w.scheduleWatchOpen(op.Client, 0)
 }
 
@@ -95,14 +97,22 @@ func (w *World) openStream(i int, startRev kv.Revision) {
 	c, config := &w.clients[i], &w.config.Clients[i]
 	x := &c.watcher
 	c.endpoint = w.memberFor(c, x.target)
+
 	create := watch.CreateRequest{Span: x.watch.Span, Start: startRev, PrevKV: x.watch.PrevKV}
 	s := record.WatchStream{
 		Client: i, Name: config.Name, Member: c.endpoint, Create: create, Next: x.next,
 	}
 	number := w.record.OpenStream(s)
-	x.stream, x.compactRevision, x.lastResponseAt, x.progressRequested, x.busyUntil = number, 0, w.now, false, w.now
+
+	x.stream = number
+	x.compactRevision = 0
+	x.lastResponseAt = w.now
+	x.progressRequested = false
+	x.busyUntil = w.now
+
 	w.emit(trace.Event{Kind: trace.WatchOpened, Member: s.Member, Client: s.Name, N: number, Watch: &s.Create})
 	w.sendToMember(c, s.Member, scheduledEvent{kind: doWatchCreate, client: i, number: number})
+
 	if x.watch.Progress {
 		w.queue.add(w.now+config.Timeout/2, scheduledEvent{kind: doIdleCheck, client: i, number: number})
 	}
@@ -118,6 +128,7 @@ func (w *World) deliverToStream(x scheduledEvent) {
 	if h.postponeIfSuspended(x) {
 		return
 	}
+
 	switch {
 	case x.kind == doWatchCreate && h.replica == nil:
 		w.sendToClient(x.member, scheduledEvent{
@@ -135,7 +146,7 @@ func (w *World) deliverToStream(x scheduledEvent) {
 	case x.kind == doWatchProgress && h.replica != nil:
 		w.stepMember(h, replica.WatchProgress{Stream: x.number})
 		w.sendToClient(x.member, scheduledEvent{kind: doStreamAlive, client: x.client, number: x.number})
-	case x.kind == doWatchProgress:
+	case x.kind == doWatchProgress: // the member is down
 	case x.kind == doWatchClose:
 		w.stepIfUp(h, replica.WatchClose{Stream: x.number})
 	default:
@@ -180,7 +191,7 @@ func (w *World) handleWatcherEvent(event scheduledEvent) {
 	switch {
 	case event.kind == doOpenStream:
 		w.resumeWatch(event.client)
-	case event.number != x.stream:
+	case event.number != x.stream: // the stream is closed
 	case event.kind == doWatchResponse:
 		w.receiveWatchResponse(event)
 	case event.kind == doResponseProcessed:
@@ -190,7 +201,8 @@ func (w *World) handleWatcherEvent(event scheduledEvent) {
 	case event.kind == doIdleCheck:
 		w.checkIdleStream(event)
 	case event.kind == doStreamAlive:
-		x.lastResponseAt, x.progressRequested = w.now, false
+		x.lastResponseAt = w.now
+		x.progressRequested = false
 	case event.kind == doStreamLost:
 		w.closeStream(event.client, event.cause)
 		w.openAtNextMember(event.client)
@@ -214,13 +226,16 @@ func (w *World) receiveWatchResponse(event scheduledEvent) {
 		WatchResponse: event.response,
 		Sent:          event.sent,
 	})
+
 	x := &c.watcher
-	x.lastResponseAt, x.progressRequested = w.now, false
+	x.lastResponseAt = w.now
+	x.progressRequested = false
 	if !r.Created || !r.Canceled { // Created together with Canceled means that the member refused the watch
 		x.failures = 0
 	}
 	x.events += int64(len(r.Events))
 	x.next = nextRevision(x.next, &r)
+
 	switch {
 	case r.CompactRevision != 0:
 		w.cancelStream(event.client, trace.CauseCompacted)
@@ -234,6 +249,7 @@ func (w *World) receiveWatchResponse(event scheduledEvent) {
 		w.openAtNextMember(event.client)
 		return
 	}
+
 	think := w.rng.Duration(c.nextKey(random.ThinkTime, event.client), w.config.Clients[event.client].Think)
 	x.busyUntil = max(x.busyUntil, w.now) + think
 	w.queue.add(x.busyUntil, scheduledEvent{
@@ -264,7 +280,8 @@ func nextRevision(resumeRev kv.Revision, r *watch.Response) kv.Revision {
 // and fails over if the member stays silent for the other half. Like etcd, a member reports no progress for a watch
 // that starts in the future, so a connection-level acknowledgment (doStreamAlive) also counts as a response.
 func (w *World) checkIdleStream(event scheduledEvent) {
-	c, half := &w.clients[event.client], w.config.Clients[event.client].Timeout/2
+	c := &w.clients[event.client]
+	half := w.config.Clients[event.client].Timeout / 2
 	x := &c.watcher
 	switch {
 	case x.progressRequested:
@@ -301,6 +318,7 @@ func (w *World) openAtNextMember(i int) {
 	if c.watcher.watch.Once {
 		return
 	}
+
 	if h := w.resolveTarget(c.watcher.target); h != nil && h.isRemoved() {
 		c.watcher.target = action.AnyMember
 	}

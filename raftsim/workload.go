@@ -123,6 +123,7 @@ func (w *World) scheduleTurn(c *client, i int, minPause unit.Time) {
 	if c.turnScheduled {
 		return
 	}
+
 	c.turnScheduled = true
 	pause := max(minPause, w.rng.Duration(c.nextKey(random.ThinkTime, i), w.config.Clients[i].Think))
 	w.queue.add(w.now+pause, scheduledEvent{kind: doTurn, client: i})
@@ -137,9 +138,13 @@ func (w *World) runTurn(i int) {
 		w.finishWorkload(c, i)
 		return
 	}
-	if c.op >= 0 || c.nextRequest == nil && !w.pollWorkload(c, i) {
+	if c.op >= 0 {
 		return
 	}
+	if c.nextRequest == nil && !w.pollWorkload(c, i) {
+		return
+	}
+
 	request := c.nextRequest
 	c.nextRequest = nil
 	w.invoke(i, w.config.Clients[i].Endpoint, auth.Caller{}, request, false)
@@ -157,13 +162,16 @@ func (w *World) pollWorkload(c *client, i int) bool {
 		source: &c.source,
 	}
 	c.lastResult = nil
+
 	request, more := c.workload.Next(&t)
 	if !more {
 		w.finishWorkload(c, i)
 		return false
 	}
+
 	w.setClaim(c, i, t.Claim)
 	c.nextRequest = request
+
 	pause := t.Pause
 	if request == nil && pause <= 0 {
 		pause = minBackoff
@@ -200,6 +208,7 @@ func (w *World) setClaim(c *client, i int, claim trace.Claim) {
 		w.emit(trace.Event{Kind: trace.LockReleased, Client: held.Name, Claim: &held.Claim})
 		c.lockHold = -1
 	}
+
 	if claim != (trace.Claim{}) {
 		held := record.LockHold{Client: i, Name: w.config.Clients[i].Name, Claim: claim, Since: w.now}
 		c.lockHold = w.record.BeginLockHold(held)

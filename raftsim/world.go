@@ -10,6 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/internal/network"
 	"github.com/castaway-kv/castaway/raftsim/internal/safety"
+	"github.com/castaway-kv/castaway/raftsim/internal/tracehash"
 	"github.com/castaway-kv/castaway/raftsim/random"
 	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -87,6 +88,7 @@ func New(c Config) (*World, error) {
 	if err := c.Validate(); err != nil {
 		return nil, fmt.Errorf("raftsim: %w", err)
 	}
+
 	rng := random.New(random.Options{
 		Pinned: c.Choices, Override: c.Choose, Benign: c.Benign, Seed: c.Seed, OnChoice: c.OnChoice,
 	})
@@ -98,8 +100,10 @@ func New(c Config) (*World, error) {
 		actionTimer:   stoppedTimer,
 		clientIndexes: indexClients(c.Clients),
 	}
+
 	w.responses.disabled = c.Network.Drop > 0 || c.Network.Bandwidth > 0 ||
 		c.RaftLimits.MaxUncommittedBytes > 0 || c.RaftLimits.Priorities > 1 // the leader may drop forwarded proposals
+
 	for i := range c.Members {
 		w.addHost(raft.ID(i + 1))
 		w.queue.add(0, scheduledEvent{kind: doStart, member: raft.ID(i + 1)})
@@ -108,6 +112,8 @@ func New(c Config) (*World, error) {
 	for i := range c.Clients {
 		w.clients = append(w.clients, w.newClient(i))
 	}
+
+	// Report now what only a replica validates, rather than as a failed start.
 	if _, _, err := replica.Open(w.replicaConfig(w.host(1)), replica.DiskContents{}); err != nil {
 		return nil, fmt.Errorf("raftsim: %w", err)
 	}
@@ -167,21 +173,26 @@ func (w *World) RunUntil(t unit.Time) {
 
 // Step runs the next event, if there is one.
 func (w *World) Step() {
-	w.events, w.copiedBytes = w.events[:0], 0
+	w.events = w.events[:0]
+	w.copiedBytes = 0
 	if _, ok := w.NextStepTime(); !ok {
 		return
 	}
+
 	at, x := w.queue.pop()
 	w.now = at
 	if at/unit.Second != w.second {
 		w.second, w.stepsThisSecond = at/unit.Second, 0
 	}
 	w.steps++
+
 	if w.config.Machine != nil {
 		defer w.recoverUserPanic()
 	}
 	w.handleEvent(x)
-	if w.stepsThisSecond++; w.config.MaxSteps > 0 && w.stepsThisSecond > w.config.MaxSteps {
+
+	w.stepsThisSecond++
+	if w.config.MaxSteps > 0 && w.stepsThisSecond > w.config.MaxSteps {
 		w.violate("Progress", nil, "one simulated second takes more than %d steps", w.config.MaxSteps)
 	}
 	w.checkResponses()
@@ -240,7 +251,7 @@ func (w *World) handleEvent(x scheduledEvent) {
 func (w *World) emit(e trace.Event) {
 	e.Time = w.now
 	if e.Kind != trace.ActionWithoutEffect {
-		e.Hash(&w.hash)
+		tracehash.Event(&w.hash, &e)
 	}
 	w.events = append(w.events, e)
 	if len(w.triggers) > 0 {
@@ -253,11 +264,14 @@ func (w *World) Clone() *World {
 	if w.config.Core != nil {
 		return nil
 	}
+
 	w.ownsSchedule, w.ownsClients = false, false
 	c := *w
+
 	c.queue = w.queue.clone()
 	c.network = w.network.Clone()
-	c.operator, c.triggers = w.operator.clone(), slices.Clone(w.triggers)
+	c.operator = w.operator.clone()
+	c.triggers = slices.Clone(w.triggers)
 	c.hosts = slices.Clone(w.hosts)
 	for i := range c.hosts {
 		c.hosts[i] = w.hosts[i].clone()
@@ -266,6 +280,7 @@ func (w *World) Clone() *World {
 	for i := range c.clients {
 		c.clients[i] = w.clients[i].clone()
 	}
+
 	c.record = w.record.Clone()
 	c.safety = w.safety.Clone()
 	c.responses.pending = slices.Clone(w.responses.pending)
@@ -282,10 +297,12 @@ func (w *World) Leader() raft.ID {
 	var leader raft.ID
 	var term raft.Term
 	for i := range w.hosts {
-		r := w.hosts[i].replica
-		if r != nil && !w.hosts[i].paused && !w.isAbandoned(&w.hosts[i]) &&
-			r.Node().Role() == raft.Leader && r.Node().Term() > term {
-			leader, term = w.hosts[i].id, r.Node().Term()
+		h := &w.hosts[i]
+		if h.replica == nil || h.paused || w.isAbandoned(h) {
+			continue
+		}
+		if n := h.replica.Node(); n.Role() == raft.Leader && n.Term() > term {
+			leader, term = h.id, n.Term()
 		}
 	}
 	return leader

@@ -1,6 +1,7 @@
 package action
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,8 +19,6 @@ type Action interface {
 	String() string
 	// validate returns an error if the action is malformed, or names a member, client or event that the run lacks.
 	validate(Scope) error
-	// retarget returns a copy of the action in which each member t is replaced by rename(t); see [Retarget].
-	retarget(rename func(Target) Target) Action
 }
 
 // Types returns the zero value of each type of action.
@@ -105,9 +104,12 @@ func Validate(s Scope, a Action) error {
 	return a.validate(s)
 }
 
-// Retarget returns a copy of a in which each member t is replaced by rename(t). The wildcards AllMembers and
-// AnyMember, and members that a adds to the cluster, stay unchanged.
-func Retarget(a Action, rename func(Target) Target) Action { return a.retarget(rename) }
+// Sorted returns a copy of schedule in order of time. Simultaneous actions keep their order.
+func Sorted(schedule []Scheduled) []Scheduled {
+	schedule = slices.Clone(schedule)
+	slices.SortStableFunc(schedule, func(a, b Scheduled) int { return cmp.Compare(a.At, b.At) })
+	return schedule
+}
 
 // Scheduled is an action and the time at which it runs. It runs before all other events with the same time.
 type Scheduled struct {

@@ -31,8 +31,10 @@ func formatCaller(c auth.Caller) string {
 // validateCaller rejects a caller that formatCaller can't express, because a saved run would differ.
 func validateCaller(c auth.Caller) error {
 	hasRevision := c.Credential == auth.Token || c.Credential == auth.JWT
-	if c.Credential > auth.Internal || c.Revision > math.MaxInt64 || c.Revision != 0 && !hasRevision ||
-		c.User != "" && !hasRevision && c.Credential != auth.Certificate {
+	hasUser := hasRevision || c.Credential == auth.Certificate
+	badRevision := c.Revision > math.MaxInt64 || c.Revision != 0 && !hasRevision
+	badUser := c.User != "" && !hasUser
+	if c.Credential > auth.Internal || badRevision || badUser {
 		return fmt.Errorf("the caller %+v is invalid: only a token has a revision, and only a token or a certificate "+
 			"has a user", c)
 	}

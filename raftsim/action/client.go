@@ -52,7 +52,6 @@ func (a Invoke) FormatAs(command string) string {
 	return fmt.Sprintf("client %s@%v %s%s", a.Client, a.Member, formatCaller(a.Caller), command)
 }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Invoke) validate(s Scope) error {
 	if a.Request == nil {
 		return fmt.Errorf("client %s: the request is missing", a.Client)
@@ -63,6 +62,7 @@ func (a Invoke) validate(s Scope) error {
 		errors.Is(err, kv.ErrUnknownAlarm) || errors.Is(err, kv.ErrUnknownAuthAction) {
 		return err
 	}
+
 	if _, compacts := a.Then.(kv.CompactRequest); a.Then != nil && !compacts && !a.disarmsAllAlarms() {
 		return fmt.Errorf("client %s: %v can't follow: only a compaction can, or the end of an alarm", a.Client, a.Then)
 	}
@@ -93,18 +93,13 @@ func (a Invoke) FollowUps(response kv.Response) (list []kv.Request) {
 	return list
 }
 
-// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
-func (a Invoke) retarget(rename func(Target) Target) Action {
-	a.Member = a.Member.rename(rename)
-	return a
-}
-
 // command formats the request in etcdctl syntax. If a.Ranged is set, it prints both ends of the key range instead of a
 // prefix.
 func (a Invoke) command() string {
 	if a.disarmsAllAlarms() {
 		return kv.Command(disarmAll)
 	}
+
 	text := kv.Command(a.Request)
 	span := kv.Span{}
 	switch r := a.Request.(type) {
@@ -113,6 +108,7 @@ func (a Invoke) command() string {
 	case kv.DeleteRangeRequest:
 		span = r.Span
 	}
+
 	if !a.Ranged || span.End == "" {
 		return text
 	}
@@ -138,7 +134,6 @@ type PauseClient struct {
 
 func (a PauseClient) String() string { return "pause client " + a.Client + " " + a.For.String() }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a PauseClient) validate(s Scope) error {
 	if err := validateClient(s, a.Client); err != nil {
 		return err
@@ -148,9 +143,6 @@ func (a PauseClient) validate(s Scope) error {
 	}
 	return nil
 }
-
-// retarget implements Action. The action names no member, so it is returned unchanged.
-func (a PauseClient) retarget(func(Target) Target) Action { return a }
 
 // RequestFault drops or delays a client's current request, or the response to it. Neither the client nor the member
 // is notified.
@@ -180,7 +172,6 @@ func (a RequestFault) String() string {
 	return text
 }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a RequestFault) validate(s Scope) error {
 	if a.Fault != Drop && a.Fault != Delay {
 		return fmt.Errorf("%v: a request can only be dropped or delayed", a)
@@ -194,20 +185,13 @@ func (a RequestFault) validate(s Scope) error {
 	return validateClient(s, a.Client)
 }
 
-// retarget implements Action. The action names no member, so it is returned unchanged.
-func (a RequestFault) retarget(func(Target) Target) Action { return a }
-
 // Disconnect breaks a client's connection. The outcome of its current request becomes unknown, and its watch stream
 // ends.
 type Disconnect struct{ Client string }
 
 func (a Disconnect) String() string { return "disconnect " + a.Client }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Disconnect) validate(s Scope) error { return validateClient(s, a.Client) }
-
-// retarget implements Action. The action names no member, so it is returned unchanged.
-func (a Disconnect) retarget(func(Target) Target) Action { return a }
 
 // CheckClientName returns an error unless a scenario can have a client of that name: 1 to 32 letters, digits, -, _ and
 // /, not starting with -.

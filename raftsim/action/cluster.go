@@ -72,7 +72,6 @@ func (a Reconfigure) String() string {
 	return "members " + strings.Join(words, " ")
 }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Reconfigure) validate(s Scope) error {
 	if len(a.NewMembers())+len(a.Promote)+len(a.Remove) == 0 {
 		return fmt.Errorf("members: the change is empty")
@@ -80,6 +79,7 @@ func (a Reconfigure) validate(s Scope) error {
 	if len(a.AddVoter) > 0 && len(a.Add)+len(a.Promote) > 0 {
 		return fmt.Errorf("members: %v gets a vote at once, and other members later: make two changes", a.AddVoter[0])
 	}
+
 	for _, t := range a.NewMembers() {
 		if t <= Target(s.InitialMembers()) || t > MaxIDs {
 			return fmt.Errorf("members: a new member needs a number from %d to %d, not %d",
@@ -92,12 +92,6 @@ func (a Reconfigure) validate(s Scope) error {
 		}
 	}
 	return nil
-}
-
-// retarget implements Action. It returns a copy with the members to promote or remove mapped through rename.
-func (a Reconfigure) retarget(rename func(Target) Target) Action {
-	a.Promote, a.Remove = renameAll(a.Promote, rename), renameAll(a.Remove, rename)
-	return a
 }
 
 // MaxBump is the most that RestoreSnapshot.Bump may add to the revision of a restored store.
@@ -113,18 +107,11 @@ func (a SaveSnapshot) String() string {
 	return fmt.Sprintf("snapshot save %s %v", kv.Quote(a.Name), a.Member)
 }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a SaveSnapshot) validate(s Scope) error {
 	if a.Name == "" {
 		return errors.New("snapshot: the name is missing")
 	}
 	return a.Member.Validate(s)
-}
-
-// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
-func (a SaveSnapshot) retarget(rename func(Target) Target) Action {
-	a.Member = a.Member.rename(rename)
-	return a
 }
 
 // RestoreSnapshot replaces the data of some members by a saved state and starts them as a new
@@ -144,7 +131,6 @@ func (a RestoreSnapshot) String() string {
 	return text
 }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a RestoreSnapshot) validate(s Scope) error {
 	switch {
 	case a.Name == "":
@@ -154,18 +140,7 @@ func (a RestoreSnapshot) validate(s Scope) error {
 	case a.Bump < 0 || a.Bump > MaxBump:
 		return fmt.Errorf("snapshot: the revision can be raised by at most %d, not %d", int64(MaxBump), a.Bump)
 	}
-	for _, t := range a.Members {
-		if err := t.Validate(s); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// retarget implements Action. It returns a copy with a.Members mapped through rename.
-func (a RestoreSnapshot) retarget(rename func(Target) Target) Action {
-	a.Members = renameAll(a.Members, rename)
-	return a
+	return validateGroups(s, a.Members, nil)
 }
 
 // ForceNewCluster restarts a member as a single-member cluster with its own data, like etcd's --force-new-cluster. It
@@ -175,11 +150,4 @@ type ForceNewCluster struct{ Member Target }
 
 func (a ForceNewCluster) String() string { return "force-new-cluster " + a.Member.String() }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a ForceNewCluster) validate(s Scope) error { return a.Member.Validate(s) }
-
-// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
-func (a ForceNewCluster) retarget(rename func(Target) Target) Action {
-	a.Member = a.Member.rename(rename)
-	return a
-}

@@ -32,7 +32,6 @@ func (a When) String() string {
 // wait for.
 const MaxWhenDepth = 10
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a When) validate(s Scope) error {
 	if !s.HasEvent(a.Event) {
 		return fmt.Errorf("when: there is no event %q", a.Event)
@@ -43,26 +42,19 @@ func (a When) validate(s Scope) error {
 	if a.Times < 0 {
 		return fmt.Errorf("when: %d times is negative", a.Times)
 	}
+
 	depth := 1
 	for next, ok := a.Action.(When); ok; next, ok = next.Action.(When) {
-		if depth++; depth > MaxWhenDepth {
+		depth++
+		if depth > MaxWhenDepth {
 			return fmt.Errorf("when: an action can wait for at most %d events", MaxWhenDepth)
 		}
 	}
+
 	if a.Action == nil {
 		return fmt.Errorf("when: the action is missing")
 	}
 	return Validate(s, a.Action)
-}
-
-// retarget implements Action. It returns a copy with the members of its pattern and inner action mapped through
-// rename.
-func (a When) retarget(rename func(Target) Target) Action {
-	if a.Member != 0 {
-		a.Member = raft.ID(max(1, rename(Target(a.Member)))) // a Pattern needs a member ID, not Leader
-	}
-	a.Action = a.Action.retarget(rename)
-	return a
 }
 
 // Innermost unwraps any nested When actions in a, and returns the action that they finally execute.
@@ -122,7 +114,6 @@ func (a Each) String() string {
 	return strings.Replace(a.Action.String(), a.Members[0].String(), FormatTargets(a.Members), 1)
 }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Each) validate(s Scope) error {
 	if a.Action == nil || len(a.Members) == 0 {
 		return errors.New("each: the action or its members are missing")
@@ -138,14 +129,9 @@ func (a Each) validate(s Scope) error {
 // Expand returns a copy of a.Action for each of a.Members, directed at that member.
 func (a Each) Expand() (list []Action) {
 	for _, t := range a.Members {
-		list = append(list, a.Action.retarget(func(Target) Target { return t }))
+		list = append(list, Retarget(a.Action, func(Target) Target { return t }))
 	}
 	return list
-}
-
-// retarget implements Action. It returns a copy with a.Members and the inner action mapped through rename.
-func (a Each) retarget(rename func(Target) Target) Action {
-	return Each{a.Action.retarget(rename), renameAll(a.Members, rename)}
 }
 
 // Settle ends all faults and requires the cluster to recover. It heals partitions, makes links and disks fast and
@@ -156,7 +142,6 @@ type Settle struct{ Within unit.Time }
 
 func (a Settle) String() string { return "settle " + a.Within.String() }
 
-// validate implements Action. It returns an error unless the recovery deadline a.Within is between 1 ns and 1 h.
 func (a Settle) validate(Scope) error {
 	if a.Within <= 0 || a.Within > unit.MaxDuration {
 		return fmt.Errorf("settle: %d ns is not between 1 ns and 1 h", a.Within)
@@ -164,17 +149,10 @@ func (a Settle) validate(Scope) error {
 	return nil
 }
 
-// retarget implements Action. The action names no member, so it is returned unchanged.
-func (a Settle) retarget(func(Target) Target) Action { return a }
-
 // EndFaults ends all injected faults: it heals the network, repairs disks and restarts members. Unlike Settle, it sets
 // no deadline for recovery, and workloads continue.
 type EndFaults struct{}
 
 func (EndFaults) String() string { return "end-faults" }
 
-// validate implements Action. EndFaults has no parameters, so it is always valid.
 func (EndFaults) validate(Scope) error { return nil }
-
-// retarget implements Action. The action names no member, so it is returned unchanged.
-func (a EndFaults) retarget(func(Target) Target) Action { return a }

@@ -17,19 +17,12 @@ type SlowDisk struct {
 
 func (a SlowDisk) String() string { return fmt.Sprintf("disk %v slow %d", a.Member, a.Factor) }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a SlowDisk) validate(s Scope) error {
 	const maxFactor = 1_000_000
 	if a.Factor < 1 || a.Factor > maxFactor {
 		return fmt.Errorf("disk: a factor of %d is not between 1 and %d", a.Factor, maxFactor)
 	}
 	return a.Member.Validate(s)
-}
-
-// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
-func (a SlowDisk) retarget(rename func(Target) Target) Action {
-	a.Member = a.Member.rename(rename)
-	return a
 }
 
 // FillDisk limits the free space on Member's disk to Bytes. A write that needs more fails, and the member stops. A
@@ -46,14 +39,7 @@ func (a FillDisk) String() string {
 	return fmt.Sprintf("disk %v full %s", a.Member, unit.FormatSize(a.Bytes))
 }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a FillDisk) validate(s Scope) error { return a.Member.Validate(s) }
-
-// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
-func (a FillDisk) retarget(rename func(Target) Target) Action {
-	a.Member = a.Member.rename(rename)
-	return a
-}
 
 // FailSync makes a member's next fsync fail. The member stops, because it can't know which data
 // is durable.
@@ -61,14 +47,7 @@ type FailSync struct{ Member Target }
 
 func (a FailSync) String() string { return fmt.Sprintf("disk %v fail-sync", a.Member) }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a FailSync) validate(s Scope) error { return a.Member.Validate(s) }
-
-// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
-func (a FailSync) retarget(rename func(Target) Target) Action {
-	a.Member = a.Member.rename(rename)
-	return a
-}
 
 // LoseSync makes a member's next fsync report success without making anything durable. A crash
 // then loses the data, unless another fsync has succeeded since.
@@ -76,14 +55,7 @@ type LoseSync struct{ Member Target }
 
 func (a LoseSync) String() string { return fmt.Sprintf("disk %v lose-sync", a.Member) }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a LoseSync) validate(s Scope) error { return a.Member.Validate(s) }
-
-// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
-func (a LoseSync) retarget(rename func(Target) Target) Action {
-	a.Member = a.Member.rename(rename)
-	return a
-}
 
 // RepairDisk makes all sectors of Member's disk readable again, and ends FillDisk and SlowDisk. Corrupted data stays
 // corrupted.
@@ -91,14 +63,7 @@ type RepairDisk struct{ Member Target }
 
 func (a RepairDisk) String() string { return fmt.Sprintf("disk %v repair", a.Member) }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a RepairDisk) validate(s Scope) error { return a.Member.Validate(s) }
-
-// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
-func (a RepairDisk) retarget(rename func(Target) Target) Action {
-	a.Member = a.Member.rename(rename)
-	return a
-}
 
 // Wipe erases a member's disk, and stops the member first if it is running. The member can't
 // start again and must be replaced.
@@ -106,14 +71,7 @@ type Wipe struct{ Member Target }
 
 func (a Wipe) String() string { return fmt.Sprintf("disk %v wipe", a.Member) }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Wipe) validate(s Scope) error { return a.Member.Validate(s) }
-
-// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
-func (a Wipe) retarget(rename func(Target) Target) Action {
-	a.Member = a.Member.rename(rename)
-	return a
-}
 
 // DiskPart selects the file that a corruption fault damages: a member's WAL or its snapshot.
 type DiskPart uint8
@@ -139,14 +97,7 @@ type FlipBit struct {
 
 func (a FlipBit) String() string { return formatDamage("flip", a.Member, a.Part, a.FromEnd) }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a FlipBit) validate(s Scope) error { return a.Part.validate(s, a.Member) }
-
-// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
-func (a FlipBit) retarget(rename func(Target) Target) Action {
-	a.Member = a.Member.rename(rename)
-	return a
-}
 
 // UnreadableSector makes reads of one sector of Member's WAL or snapshot fail. The member detects that at its next
 // start.
@@ -162,14 +113,7 @@ func (a UnreadableSector) String() string {
 	return formatDamage("unreadable", a.Member, a.Part, a.FromEnd)
 }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a UnreadableSector) validate(s Scope) error { return a.Part.validate(s, a.Member) }
-
-// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
-func (a UnreadableSector) retarget(rename func(Target) Target) Action {
-	a.Member = a.Member.rename(rename)
-	return a
-}
 
 // validate checks the target of a corruption fault: d must be a known DiskPart, and member must be in scope s.
 func (d DiskPart) validate(s Scope, member Target) error {
@@ -195,14 +139,7 @@ type CopyDisk struct{ Member Target }
 
 func (a CopyDisk) String() string { return "disk " + a.Member.String() + " copy" }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a CopyDisk) validate(s Scope) error { return a.Member.Validate(s) }
-
-// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
-func (a CopyDisk) retarget(rename func(Target) Target) Action {
-	a.Member = a.Member.rename(rename)
-	return a
-}
 
 // RevertDisk stops a member and replaces its files with the copy from CopyDisk. The member loses everything that it
 // has written since, and can't detect that.
@@ -210,14 +147,7 @@ type RevertDisk struct{ Member Target }
 
 func (a RevertDisk) String() string { return "disk " + a.Member.String() + " revert" }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a RevertDisk) validate(s Scope) error { return a.Member.Validate(s) }
-
-// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
-func (a RevertDisk) retarget(rename func(Target) Target) Action {
-	a.Member = a.Member.rename(rename)
-	return a
-}
 
 // CorruptValue flips a bit of a key's value in the store of one member. The member then saves a snapshot, so the
 // corruption survives a restart. This is beyond the fault model; raftsim.Config.CorruptCheckTime lets members detect
@@ -231,16 +161,9 @@ func (a CorruptValue) String() string {
 	return "disk " + a.Member.String() + " corrupt-value " + kv.Quote(a.Key)
 }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a CorruptValue) validate(s Scope) error {
 	if a.Key == "" {
 		return errors.New("disk: corrupt-value needs a key")
 	}
 	return a.Member.Validate(s)
-}
-
-// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
-func (a CorruptValue) retarget(rename func(Target) Target) Action {
-	a.Member = a.Member.rename(rename)
-	return a
 }

@@ -11,5 +11,7 @@
 //
 //	When{Pattern: Pattern{Event: "becomes-leader"}, Action: Crash{Member: Leader}}
 //
-// docs/reference/faults.md describes the faults, and which of them a cluster must survive.
+// The [fault model] describes the faults, and which of them a cluster must survive.
+//
+// [fault model]: https://github.com/castaway-kv/castaway/blob/main/docs/reference/faults.md
 package action

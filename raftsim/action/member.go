@@ -20,14 +20,7 @@ func (a Crash) String() string {
 	return "crash " + a.Member.String()
 }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Crash) validate(s Scope) error { return a.Member.Validate(s) }
-
-// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
-func (a Crash) retarget(rename func(Target) Target) Action {
-	a.Member = a.Member.rename(rename)
-	return a
-}
 
 // Kill kills a member's process. Nothing that it has written is lost, because the machine keeps
 // running.
@@ -35,56 +28,28 @@ type Kill struct{ Member Target }
 
 func (a Kill) String() string { return "kill " + a.Member.String() }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Kill) validate(s Scope) error { return a.Member.Validate(s) }
-
-// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
-func (a Kill) retarget(rename func(Target) Target) Action {
-	a.Member = a.Member.rename(rename)
-	return a
-}
 
 // Restart starts Member from its disk if it is down. AllMembers restarts every member that is down.
 type Restart struct{ Member Target }
 
 func (a Restart) String() string { return formatOptionalTarget("restart", a.Member) }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Restart) validate(s Scope) error { return validateOrAll(s, a.Member) }
-
-// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
-func (a Restart) retarget(rename func(Target) Target) Action {
-	a.Member = a.Member.rename(rename)
-	return a
-}
 
 // Pause suspends a member's process. Its clock continues, and messages to it wait.
 type Pause struct{ Member Target }
 
 func (a Pause) String() string { return "pause " + a.Member.String() }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Pause) validate(s Scope) error { return a.Member.Validate(s) }
-
-// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
-func (a Pause) retarget(rename func(Target) Target) Action {
-	a.Member = a.Member.rename(rename)
-	return a
-}
 
 // Resume continues Member after a Pause. AllMembers resumes every paused member.
 type Resume struct{ Member Target }
 
 func (a Resume) String() string { return formatOptionalTarget("resume", a.Member) }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Resume) validate(s Scope) error { return validateOrAll(s, a.Member) }
-
-// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
-func (a Resume) retarget(rename func(Target) Target) Action {
-	a.Member = a.Member.rename(rename)
-	return a
-}
 
 // Timeout makes a member's election timer expire now. With lease reads, a member that has heard
 // from its leader recently still waits.
@@ -92,28 +57,14 @@ type Timeout struct{ Member Target }
 
 func (a Timeout) String() string { return "timeout " + a.Member.String() }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Timeout) validate(s Scope) error { return a.Member.Validate(s) }
-
-// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
-func (a Timeout) retarget(rename func(Target) Target) Action {
-	a.Member = a.Member.rename(rename)
-	return a
-}
 
 // Transfer makes the leader transfer its leadership to a member (thesis §3.10).
 type Transfer struct{ To Target }
 
 func (a Transfer) String() string { return "transfer " + a.To.String() }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Transfer) validate(s Scope) error { return a.To.Validate(s) }
-
-// retarget implements Action. It returns a copy with the member a.To mapped through rename.
-func (a Transfer) retarget(rename func(Target) Target) Action {
-	a.To = a.To.rename(rename)
-	return a
-}
 
 // ClockRate makes a member's clock run fast by Rate parts per million, or slow if Rate is negative.
 type ClockRate struct {
@@ -125,19 +76,12 @@ func (a ClockRate) String() string {
 	return fmt.Sprintf("clock %v rate %s", a.Member, unit.FormatRate(a.Rate))
 }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a ClockRate) validate(s Scope) error {
 	if a.Rate < -unit.MaxDrift || a.Rate > unit.MaxDrift {
 		return fmt.Errorf("clock: a rate of %d millionths is not between -%d and %d",
 			a.Rate, unit.MaxDrift, unit.MaxDrift)
 	}
 	return a.Member.Validate(s)
-}
-
-// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
-func (a ClockRate) retarget(rename func(Target) Target) Action {
-	a.Member = a.Member.rename(rename)
-	return a
 }
 
 // ClockJump moves a member's monotonic clock forward or backward, as a hypervisor may do after it
@@ -152,18 +96,11 @@ func (a ClockJump) String() string {
 	return fmt.Sprintf("clock %v jump %s", a.Member, formatSigned(a.By))
 }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a ClockJump) validate(s Scope) error {
 	if a.By < -unit.MaxDuration || a.By > unit.MaxDuration {
 		return fmt.Errorf("clock: %d ns are more than 1 h", a.By)
 	}
 	return a.Member.Validate(s)
-}
-
-// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
-func (a ClockJump) retarget(rename func(Target) Target) Action {
-	a.Member = a.Member.rename(rename)
-	return a
 }
 
 // SetWallClock sets a member's wall clock forward or backward, as NTP does. No member reads that
@@ -177,14 +114,7 @@ func (a SetWallClock) String() string {
 	return fmt.Sprintf("clock %v wall %s", a.Member, formatSigned(a.By))
 }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a SetWallClock) validate(s Scope) error { return ClockJump(a).validate(s) }
-
-// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
-func (a SetWallClock) retarget(rename func(Target) Target) Action {
-	a.Member = a.Member.rename(rename)
-	return a
-}
 
 // formatSigned formats t with an explicit sign, such as "+20ms" or "-1s".
 func formatSigned(t unit.Time) string {

@@ -58,7 +58,6 @@ func (a MessageFault) String() string {
 	return text
 }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a MessageFault) validate(s Scope) error {
 	if a.Fault > Deliver {
 		return fmt.Errorf("delivery fault %d does not exist", a.Fault)
@@ -72,11 +71,4 @@ func (a MessageFault) validate(s Scope) error {
 		}
 	}
 	return nil
-}
-
-// retarget implements Action. It returns a copy with the message's sender and receiver mapped through rename.
-func (a MessageFault) retarget(rename func(Target) Target) Action {
-	a.Message.From = raft.ID(Target(a.Message.From).rename(rename))
-	a.Message.To = raft.ID(Target(a.Message.To).rename(rename))
-	return a
 }

@@ -24,18 +24,11 @@ func (a Partition) String() string {
 	return formatGroups("partition", a.A, a.B, a.OneWay)
 }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Partition) validate(s Scope) error {
 	if len(a.A) == 0 {
 		return fmt.Errorf("partition: no member is named")
 	}
 	return validateGroups(s, a.A, a.B)
-}
-
-// retarget implements Action. It returns a copy with the members in a.A and a.B mapped through rename.
-func (a Partition) retarget(rename func(Target) Target) Action {
-	a.A, a.B = renameAll(a.A, rename), renameAll(a.B, rename)
-	return a
 }
 
 // MultiPartition splits the network into the member groups in Parts, and blocks all links between different groups.
@@ -50,7 +43,6 @@ func (a MultiPartition) String() string {
 	return "partition " + strings.Join(parts, " | ")
 }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a MultiPartition) validate(s Scope) error {
 	if len(a.Parts) < 2 {
 		return fmt.Errorf("partition: expected at least two parts, found %d", len(a.Parts))
@@ -66,15 +58,6 @@ func (a MultiPartition) validate(s Scope) error {
 	return nil
 }
 
-// retarget implements Action. It returns a copy with the members in a.Parts mapped through rename.
-func (a MultiPartition) retarget(rename func(Target) Target) Action {
-	parts := slices.Clone(a.Parts)
-	for i := range parts {
-		parts[i] = renameAll(parts[i], rename)
-	}
-	return MultiPartition{parts}
-}
-
 // Heal ends the network partitions between the member groups A and B, including flapping ones. If both groups are
 // empty, it ends all partitions.
 type Heal struct {
@@ -84,28 +67,14 @@ type Heal struct {
 
 func (a Heal) String() string { return formatGroups("heal", a.A, a.B, a.OneWay) }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Heal) validate(s Scope) error { return validateGroups(s, a.A, a.B) }
-
-// retarget implements Action. It returns a copy with the members in a.A and a.B mapped through rename.
-func (a Heal) retarget(rename func(Target) Target) Action {
-	a.A, a.B = renameAll(a.A, rename), renameAll(a.B, rename)
-	return a
-}
 
 // Bridge partitions all members except Member into two halves. Member stays connected to both halves.
 type Bridge struct{ Member Target }
 
 func (a Bridge) String() string { return "bridge " + a.Member.String() }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Bridge) validate(s Scope) error { return a.Member.Validate(s) }
-
-// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
-func (a Bridge) retarget(rename func(Target) Target) Action {
-	a.Member = a.Member.rename(rename)
-	return a
-}
 
 // Ring partitions the network so that each member reaches only the members with the next lower and higher ID,
 // wrapping around.
@@ -113,11 +82,7 @@ type Ring struct{}
 
 func (Ring) String() string { return "ring" }
 
-// validate implements Action. Ring has no parameters, so it is always valid.
 func (Ring) validate(Scope) error { return nil }
-
-// retarget implements Action. The action names no member, so it is returned unchanged.
-func (a Ring) retarget(func(Target) Target) Action { return a }
 
 // Flap alternately blocks and unblocks the links between A and B, each time for Period, until Heal ends it.
 type Flap struct {
@@ -130,7 +95,6 @@ func (a Flap) String() string {
 	return formatGroups("flap "+a.Period.String(), a.A, a.B, a.OneWay)
 }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Flap) validate(s Scope) error {
 	if len(a.A) == 0 {
 		return fmt.Errorf("flap: no member is named")
@@ -139,12 +103,6 @@ func (a Flap) validate(s Scope) error {
 		return fmt.Errorf("flap: a period of %d ns is not between 1 ms and 1 h", a.Period)
 	}
 	return validateGroups(s, a.A, a.B)
-}
-
-// retarget implements Action. It returns a copy with the members in a.A and a.B mapped through rename.
-func (a Flap) retarget(rename func(Target) Target) Action {
-	a.A, a.B = renameAll(a.A, rename), renameAll(a.B, rename)
-	return a
 }
 
 // SetLink applies Link to every link between A and B; a nil Link restores the network's
@@ -164,7 +122,6 @@ func (a SetLink) String() string {
 	return text + " " + a.Link.String()
 }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a SetLink) validate(s Scope) error {
 	if a.Link != nil {
 		if err := a.Link.Validate(); err != nil {
@@ -172,12 +129,6 @@ func (a SetLink) validate(s Scope) error {
 		}
 	}
 	return validateGroups(s, a.A, a.B)
-}
-
-// retarget implements Action. It returns a copy with the members in a.A and a.B mapped through rename.
-func (a SetLink) retarget(rename func(Target) Target) Action {
-	a.A, a.B = renameAll(a.A, rename), renameAll(a.B, rename)
-	return a
 }
 
 // Link holds the settings of a one-way network link between members: latency, loss, duplication, reordering and

@@ -2,8 +2,11 @@ package action
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/castaway-kv/castaway/internal/syntax"
 )
 
 // Target selects the member that an action applies to: a member ID (from 1), or Leader, which is resolved when the
@@ -29,11 +32,7 @@ func (t Target) String() string {
 
 // FormatTargets returns the members in ts separated by spaces, such as "S1 S2 leader".
 func FormatTargets(ts []Target) string {
-	var names []string
-	for _, t := range ts {
-		names = append(names, t.String())
-	}
-	return strings.Join(names, " ")
+	return strings.Join(syntax.Names(ts), " ")
 }
 
 // formatGroups formats keyword and the member groups a and b: "heal S1 | S2 S3", or with ">" if oneWay is set.
@@ -79,33 +78,16 @@ func validateOrAll(s Scope, t Target) error {
 
 // validateGroups checks that all members of groups a and b exist in scope s, and that none is in both groups.
 func validateGroups(s Scope, a, b []Target) error {
-	for _, t := range append(append([]Target(nil), a...), b...) {
+	for _, t := range slices.Concat(a, b) {
 		if err := t.Validate(s); err != nil {
 			return err
 		}
 	}
+
 	for _, t := range a {
-		for _, u := range b {
-			if t == u {
-				return fmt.Errorf("%v is in both groups", t)
-			}
+		if slices.Contains(b, t) {
+			return fmt.Errorf("%v is in both groups", t)
 		}
 	}
 	return nil
-}
-
-// rename returns the member that mapping substitutes for t. The wildcards AllMembers and AnyMember stay unchanged.
-func (t Target) rename(mapping func(Target) Target) Target {
-	if t == AllMembers || t == AnyMember {
-		return t
-	}
-	return mapping(t)
-}
-
-// renameAll returns a new slice with rename applied to each member in list.
-func renameAll(list []Target, rename func(Target) Target) (renamed []Target) {
-	for _, t := range list {
-		renamed = append(renamed, rename(t))
-	}
-	return renamed
 }

@@ -22,15 +22,8 @@ func (a StartWatch) String() string {
 	return fmt.Sprintf("client %s@%v %swatch %v", a.Client, a.Member, formatCaller(a.Caller), &a.Watch)
 }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a StartWatch) validate(s Scope) error {
 	return cmp.Or(validateManualClient(s, a.Client), a.Watch.Validate(), validateCaller(a.Caller), a.Member.Validate(s))
-}
-
-// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
-func (a StartWatch) retarget(rename func(Target) Target) Action {
-	a.Member = a.Member.rename(rename)
-	return a
 }
 
 // StopWatch cancels the watch that StartWatch opened for Client.
@@ -38,11 +31,7 @@ type StopWatch struct{ Client string }
 
 func (a StopWatch) String() string { return "client " + a.Client + " unwatch" }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a StopWatch) validate(s Scope) error { return validateManualClient(s, a.Client) }
-
-// retarget implements Action. The action names no member, so it is returned unchanged.
-func (a StopWatch) retarget(func(Target) Target) Action { return a }
 
 // RequestProgress makes a watching client request a progress notification. The member sends none while it still has
 // events to deliver.
@@ -50,11 +39,7 @@ type RequestProgress struct{ Client string }
 
 func (a RequestProgress) String() string { return "client " + a.Client + " progress" }
 
-// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a RequestProgress) validate(s Scope) error { return validateManualClient(s, a.Client) }
-
-// retarget implements Action. The action names no member, so it is returned unchanged.
-func (a RequestProgress) retarget(func(Target) Target) Action { return a }
 
 // validateManualClient returns an error unless the named client exists and is driven only by scheduled actions, with
 // no configured workload or watch.

@@ -86,6 +86,8 @@ func (c *commandChecker) boundQueries() {
 	}
 	slices.SortFunc(ended, func(a, b timedPosition) int { return cmp.Compare(a.logicalTime, b.logicalTime) })
 	slices.SortFunc(called, func(a, b timedPosition) int { return cmp.Compare(b.logicalTime, a.logicalTime) })
+
+	// Sweep forward in time. The queries are in the order of their calls.
 	minPosition, k := 0, 0
 	for i := range c.queries {
 		q := &c.queries[i]
@@ -94,6 +96,8 @@ func (c *commandChecker) boundQueries() {
 		}
 		q.minPosition = minPosition
 	}
+
+	// Sweep backward in time, from the query that returned last.
 	byReturn := make([]*boundedQuery, len(c.queries))
 	for i := range c.queries {
 		byReturn[i] = &c.queries[i]
@@ -101,6 +105,7 @@ func (c *commandChecker) boundQueries() {
 	slices.SortFunc(byReturn, func(a, b *boundedQuery) int {
 		return cmp.Compare(c.history[b.op].Return, c.history[a.op].Return)
 	})
+
 	maxPosition, k := len(c.commands), 0
 	for _, q := range byReturn {
 		for ; k < len(called) && called[k].logicalTime > c.history[q.op].Return; k++ {
@@ -125,6 +130,7 @@ func (c *commandChecker) replay() {
 			c.verdict.Result, c.verdict.Reason = linearize.Undecided, fmt.Sprintf("the state machine panics: %v", x)
 		}
 	}()
+
 	m := c.machine.Clone()
 	latest := -1 // history index of the most recently called command among those replayed so far
 	ok := c.linearizeQueries(m.Query, 0)
@@ -139,6 +145,7 @@ func (c *commandChecker) replay() {
 		if latest < 0 || op.Call > c.history[latest].Call {
 			latest = i
 		}
+
 		c.verdict.Order = append(c.verdict.Order, i)
 		if result := m.Apply(c.command(i)); op.Outcome == linearize.Completed && commandResult(op.Response) != result {
 			c.reportViolation([]int{i}, "%q returned %q, but replaying the log gives %q",
@@ -154,8 +161,10 @@ func (c *commandChecker) replay() {
 // returns false if a query has no later point left to try.
 func (c *commandChecker) linearizeQueries(runQuery func(string) string, numApplied int) bool {
 	for len(c.queries) > 0 && c.queries[0].minPosition <= numApplied {
-		c.waiting, c.queries = append(c.waiting, c.queries[0]), c.queries[1:]
+		c.waiting = append(c.waiting, c.queries[0])
+		c.queries = c.queries[1:]
 	}
+
 	waiting := c.waiting[:0]
 	first := int64(math.MaxInt64) // earliest return time of the queries that are not linearized yet
 	for _, q := range c.waiting {
@@ -170,6 +179,7 @@ func (c *commandChecker) linearizeQueries(runQuery func(string) string, numAppli
 				c.command(q.op), commandResult(op.Response))
 			return false
 		}
+
 		first = min(first, op.Return)
 		waiting = append(waiting, q)
 	}
@@ -190,5 +200,7 @@ func commandResult(r kv.Response) string {
 
 // reportViolation sets the verdict to a violation. conflict holds the history indexes of the operations involved.
 func (c *commandChecker) reportViolation(conflict []int, format string, args ...any) {
-	c.verdict.Result, c.verdict.Conflict, c.verdict.Reason = linearize.Violation, conflict, fmt.Sprintf(format, args...)
+	c.verdict.Result = linearize.Violation
+	c.verdict.Conflict = conflict
+	c.verdict.Reason = fmt.Sprintf(format, args...)
 }

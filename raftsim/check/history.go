@@ -24,6 +24,7 @@ func WriteHistory(w *raftsim.World, out io.Writer) error {
 			return err
 		}
 	}
+
 	for a := range w.Record().SurvivingEntries() {
 		if err := file.WriteApplied(&a); err != nil {
 			return err

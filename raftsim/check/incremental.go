@@ -70,9 +70,12 @@ func (c *Incremental) Advance(w *raftsim.World, logicalTime int64) {
 	if c.history != nil {
 		c.history.Log = func(recorded int) linearize.AppliedEntry { return w.Record().Applied(recorded - 1) }
 	}
-	for c.processApplied(w); c.logicalTime < logicalTime; c.processApplied(w) {
+
+	c.processApplied(w)
+	for c.logicalTime < logicalTime {
 		c.logicalTime++
 		c.processClientEvent(w)
+		c.processApplied(w)
 	}
 }
 
@@ -86,11 +89,16 @@ func (c *Incremental) processApplied(w *raftsim.World) {
 			c.counts.Entries++
 		}
 	}
+
 	if c.history != nil && c.history.SuspectedViolation() != "" {
-		c.suspectedAt, c.suspicion, c.history = c.logicalTime, c.history.SuspectedViolation(), nil
+		c.suspectedAt = c.logicalTime
+		c.suspicion = c.history.SuspectedViolation()
+		c.history = nil
 	}
 	if lost, _ := w.Record().FirstLoss(); c.history != nil && lost > 0 && lost <= c.logicalTime {
-		c.suspectedAt, c.suspicion, c.history = c.logicalTime, "a new cluster lacks records that were applied", nil
+		c.suspectedAt = c.logicalTime
+		c.suspicion = "a new cluster lacks records that were applied"
+		c.history = nil
 	}
 }
 
@@ -105,16 +113,19 @@ func (c *Incremental) processClientEvent(w *raftsim.World) {
 		c.ends++
 		return
 	}
+
 	if c.ops < w.NumOps() && w.Op(c.ops).Call == c.logicalTime {
 		c.processCall(new(w.Op(c.ops)))
 		return
 	}
-	if c.lockHolds < w.Record().LockHolds().Len() && w.Record().LockHolds().At(c.lockHolds).From == c.logicalTime {
-		x := w.Record().LockHolds().At(c.lockHolds)
+
+	if holds := w.Record().LockHolds(); c.lockHolds < holds.Len() && holds.At(c.lockHolds).From == c.logicalTime {
+		x := holds.At(c.lockHolds)
 		c.invariants.processLockHold(w, c.logicalTime, &x)
 		c.lockHolds++
 		return
 	}
+
 	if c.history != nil {
 		c.processWatchEvent(w)
 	}
@@ -144,6 +155,7 @@ func (c *Incremental) processReturn(w *raftsim.World, opIndex int, op *record.Op
 			c.counts.Unknown++
 		}
 	}
+
 	c.invariants.processReturn(w, c.logicalTime, opIndex, op)
 	if c.OnOpEnd != nil {
 		c.OnOpEnd(op)
@@ -153,8 +165,9 @@ func (c *Incremental) processReturn(w *raftsim.World, opIndex int, op *record.Op
 // processWatchEvent checks the watch event that w recorded at c.logicalTime, if any: a stream opening, or
 // delivering a response.
 func (c *Incremental) processWatchEvent(w *raftsim.World) {
-	if c.streams < w.Record().Streams().Len() && w.Record().Streams().At(c.streams).Opened == c.logicalTime {
-		s := w.Record().Streams().At(c.streams)
+	streams := w.Record().Streams()
+	if c.streams < streams.Len() && streams.At(c.streams).Opened == c.logicalTime {
+		s := streams.At(c.streams)
 		c.streams++
 		c.counts.Watches++
 		if s.Create.Start > 0 {
@@ -162,11 +175,13 @@ func (c *Incremental) processWatchEvent(w *raftsim.World) {
 		}
 		return
 	}
+
 	deliveries := w.Record().Deliveries()
 	if c.deliveries < deliveries.Len() && deliveries.At(c.deliveries).LogicalTime == c.logicalTime {
 		d := deliveries.At(c.deliveries)
 		c.deliveries++
 		c.counts.Events += len(d.Response.Events)
+		// A watch without a start revision is checked from the response that reveals its start.
 		if s := w.Record().Stream(d.Stream); d.Response.Created && !d.Response.Canceled && s.Create.Start == 0 {
 			x := record.WatchRecord(&s)
 			x.From = d.Response.Revision + 1

@@ -28,7 +28,9 @@ func (f *InvariantResult) countCheck(logicalTime int64) bool {
 		return false
 	}
 	if f.Checked == 0 {
-		f.Result, f.Reason, f.CheckedSince = linearize.Holds, "", logicalTime+1
+		f.Result = linearize.Holds
+		f.Reason = ""
+		f.CheckedSince = logicalTime + 1
 	}
 	f.Checked++
 	return true
@@ -36,7 +38,10 @@ func (f *InvariantResult) countCheck(logicalTime int64) bool {
 
 // setViolated records that the invariant was violated at logicalTime by the operations with the given history indexes.
 func (f *InvariantResult) setViolated(logicalTime int64, reason string, operations ...int) {
-	f.Result, f.Reason, f.Operations, f.ViolatedAt = linearize.Violated, reason, operations, logicalTime
+	f.Result = linearize.Violated
+	f.Reason = reason
+	f.Operations = operations
+	f.ViolatedAt = logicalTime
 }
 
 // invariantChecker incrementally checks three things during a run: no two clients hold a lock with the same fencing
@@ -103,6 +108,7 @@ func newInvariantChecker(w *raftsim.World) *invariantChecker {
 	v := &invariantChecker{owners: map[trace.Claim]int{}, knownLeases: map[kv.LeaseID]*leaseState{}}
 	v.locks.Property = unchecked(LockOwnership)
 	v.leases.Property = unchecked(LeaseIsKept)
+
 	clients := w.Config().Clients
 	for i := range clients {
 		x, ok := clients[i].Workload.(raftsim.CheckedWorkload)
@@ -169,10 +175,12 @@ func (v *invariantChecker) processApplied(w *raftsim.World, logicalTime int64, a
 		}
 		v.processExpiration(w, logicalTime, expiries.At(v.numExpirations))
 	}
+
 	if r, ok := a.Request.(kv.LeaseRevokeRequest); ok {
 		v.lease(r.ID).exists = false
 		v.releaseLease(r.ID)
 	}
+
 	grant, grants := a.Request.(kv.LeaseGrantRequest)
 	if a.Op < 0 || len(v.declared) == 0 && !grants {
 		return
@@ -180,7 +188,9 @@ func (v *invariantChecker) processApplied(w *raftsim.World, logicalTime int64, a
 	if op := w.Op(a.Op); uint64(op.Effect.Index) == a.Index && op.Effect.Response != nil {
 		if grants {
 			l := v.lease(grant.ID)
-			l.exists, l.grantedAt, l.longest = true, op.Effect.At, keepAlive{}
+			l.exists = true
+			l.grantedAt = op.Effect.At
+			l.longest = keepAlive{}
 		}
 		v.observe(logicalTime, a.Op, &op, op.Effect.Response)
 	}
@@ -199,13 +209,16 @@ func (v *invariantChecker) processReturn(w *raftsim.World, logicalTime int64, op
 	if op.Outcome == linearize.Completed && !op.Effect.Applied {
 		v.observe(logicalTime, opIndex, op, op.Response)
 	}
+
 	r, isKeepAlive := op.Request.(kv.LeaseKeepAliveRequest)
 	if !isKeepAlive {
 		return
 	}
+
 	l := v.lease(r.ID)
 	l.renewing--
 	defer v.releaseLease(r.ID)
+
 	response, ok := op.Response.(kv.LeaseKeepAliveResponse)
 	if !ok || response.TTL <= 0 {
 		return
@@ -213,6 +226,7 @@ func (v *invariantChecker) processReturn(w *raftsim.World, logicalTime int64, op
 	if l.grantedAt > op.Called {
 		return // the keep-alive may have renewed an earlier lease with the same ID
 	}
+
 	k := keepAlive{opIndex, op.Called, op.Called + shortestTTL(w, response.TTL)}
 	for _, end := range l.expirations {
 		v.checkExpiration(w, logicalTime, k, end)
@@ -241,6 +255,7 @@ func (v *invariantChecker) processExpiration(w *raftsim.World, logicalTime int64
 	if v.hasClockFault(w) || !v.leases.countCheck(logicalTime) {
 		return
 	}
+
 	l := v.lease(expiry.Lease)
 	l.expirations = append(l.expirations, expiry)
 	v.checkExpiration(w, logicalTime, l.longest, expiry)
@@ -254,6 +269,7 @@ func (v *invariantChecker) checkExpiration(
 	if v.leases.Result == linearize.Violated || expiry.At <= k.from || k.until <= expiry.At || !clocksWithinDrift(w) {
 		return
 	}
+
 	op := w.Op(k.op)
 	ttl := unit.Time(op.Response.(kv.LeaseKeepAliveResponse).TTL) * unit.Second
 	v.leases.setViolated(logicalTime, fmt.Sprintf(
@@ -284,6 +300,7 @@ func Invariants(w *raftsim.World) []linearize.Property {
 		f := Incremental{invariants: v}
 		f.Advance(w, w.Record().LogicalTime())
 	}
+
 	var list []linearize.Property
 	for _, x := range v.results() {
 		list = append(list, x.Property)
@@ -304,7 +321,8 @@ const (
 func (v *invariantChecker) hasClockFault(w *raftsim.World) bool {
 	s := w.Config().Schedule
 	if len(s) != len(v.scheduleSeen) || len(s) > 0 && &s[0] != &v.scheduleSeen[0] {
-		v.clocksChange, v.scheduleSeen = !clocksWithinDrift(w), s
+		v.clocksChange = !clocksWithinDrift(w)
+		v.scheduleSeen = s
 	}
 	return v.clocksChange
 }

@@ -65,6 +65,7 @@ func checkUntil(
 		Violation: w.Violation(), History: recorded.History,
 		Guarantees: append(guarantee.Check(recorded), invariants...),
 	}
+
 	store, numbers := storeHistory(v.History)
 	if options.Applied == nil {
 		options.Applied = renumberApplied(recorded.Applied, numbers)
@@ -75,6 +76,7 @@ func checkUntil(
 			list[i] = numbers[list[i]]
 		}
 	}
+
 	v.Commands = checkCommands(w, logicalTime)
 	switch {
 	case v.Violation != nil, linearize.FirstViolated(v.Guarantees) != nil,
@@ -103,10 +105,12 @@ func renumberApplied(applied []linearize.AppliedEntry, originalIndexes []int) []
 // storeHistory returns fullHistory with only the requests on keys and leases. h[i] is
 // fullHistory[originalIndexes[i]].
 func storeHistory(fullHistory linearize.History) (h linearize.History, originalIndexes []int) {
-	h, originalIndexes = make(linearize.History, 0, len(fullHistory)), make([]int, 0, len(fullHistory))
+	h = make(linearize.History, 0, len(fullHistory))
+	originalIndexes = make([]int, 0, len(fullHistory))
 	for i := range fullHistory {
 		if isStoreRequest(fullHistory[i].Request) {
-			h, originalIndexes = append(h, fullHistory[i]), append(originalIndexes, i)
+			h = append(h, fullHistory[i])
+			originalIndexes = append(originalIndexes, i)
 		}
 	}
 	return h, originalIndexes

@@ -205,6 +205,7 @@ func (s *Source) decide(k Key, n uint64) uint64 {
 	if s.options.Benign {
 		return 0
 	}
+
 	h := mix.Hash(s.options.Seed)
 	h.Word(uint64(k.Purpose)<<40 | uint64(k.Kind)<<32 | uint64(k.From)<<16 | uint64(k.To))
 	h.Word(k.Term)

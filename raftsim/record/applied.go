@@ -66,11 +66,13 @@ func (l *Log) DiscardAfter(lastKept raft.Index, now unit.Time) (lostOps []int) {
 	if from < n {
 		l.losses = append(slices.Clip(l.losses), lostRange{from, n, l.logicalTime, now})
 	}
+
 	for i := range l.ops.Len() {
 		op := l.ops.At(i)
 		if !op.Effect.Applied || op.Effect.Lost || op.Effect.Index <= lastKept {
 			continue
 		}
+
 		if op.Outcome == linearize.Completed && kv.Wrote(op.Response) {
 			lostOps = append(lostOps, i)
 		}
@@ -108,6 +110,7 @@ func (l *Log) appendApplied(a *replica.AppliedEntry, op int, now unit.Time) {
 		a.Err != nil && slices.Contains(auth.Denials(), a.Err) {
 		return
 	}
+
 	before := kv.Revision(1)
 	if last := l.lastSurviving(l.applied.Len()); last >= 0 {
 		before = l.applied.At(last).Revision
@@ -116,6 +119,7 @@ func (l *Log) appendApplied(a *replica.AppliedEntry, op int, now unit.Time) {
 	case nil, kv.CommandRequest, kv.AlarmRequest, kv.AuthRequest:
 		return
 	}
+
 	x := appliedEntry{
 		AppliedEntry: linearize.AppliedEntry{
 			Index:    uint64(a.Position.Index),
@@ -130,6 +134,7 @@ func (l *Log) appendApplied(a *replica.AppliedEntry, op int, now unit.Time) {
 		x.Request = nil
 	}
 	l.applied.Append(x)
+
 	if r, ok := a.Request.(kv.LeaseRevokeRequest); ok && a.Ticket == 0 && a.Err == nil {
 		l.expiries.Append(LeaseExpiry{r.ID, a.Position.Index, now})
 	}

@@ -115,7 +115,8 @@ func (l *Log) BeginLockHold(hold LockHold) int {
 // BeginLockHold returned.
 func (l *Log) EndLockHold(i int, now unit.Time) LockHold {
 	hold := l.lockHolds.At(i)
-	hold.Until, hold.To = l.tick(), now
+	hold.Until = l.tick()
+	hold.To = now
 	l.lockHolds.Set(i, hold)
 	return hold
 }

@@ -82,7 +82,9 @@ func (l *Log) SetOp(i int, op Op) { l.ops.Set(i, op) }
 
 // EndOp marks op as returned, and stores it as operation i.
 func (l *Log) EndOp(i int, op *Op, now unit.Time) {
-	op.Return, op.Returned, op.Ended = l.tick(), now, true
+	op.Return = l.tick()
+	op.Returned = now
+	op.Ended = true
 	l.ops.Set(i, *op)
 	l.ends.Append(End{LogicalTime: op.Return, Op: int32(i)})
 }
@@ -94,6 +96,7 @@ func (l *Log) HistoryUntil(logicalTime int64) linearize.History {
 	if n == 0 {
 		return nil
 	}
+
 	h := make(linearize.History, 0, n)
 	for i := range n {
 		op := l.ops.At(i).Operation

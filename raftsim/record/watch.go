@@ -53,7 +53,8 @@ func (l *Log) OpenStream(s WatchStream) uint64 {
 // CloseStream records that the watch stream has ended for the given cause, and returns its updated record.
 func (l *Log) CloseStream(streamID uint64, cause trace.Cause) WatchStream {
 	s := l.Stream(streamID)
-	s.Closed, s.Cause = l.tick(), cause
+	s.Closed = l.tick()
+	s.Cause = cause
 	l.streams.Set(int(streamID-1), s)
 	l.ends.Append(End{LogicalTime: s.Closed, Op: -1, Stream: uint32(streamID)})
 	return s
@@ -85,12 +86,14 @@ func (l *Log) GuaranteeInput(logicalTime int64) *guarantee.Record {
 		op := l.ops.At(i)
 		r.ServedBy = append(r.ServedBy, guarantee.Process{Member: uint64(op.Member), Incarnation: op.Incarnation})
 	}
+
 	for i := range l.streams.Len() {
 		s := l.streams.At(i)
 		if s.Opened <= logicalTime {
 			r.Watches = append(r.Watches, WatchRecord(&s))
 		}
 	}
+
 	for i := range l.deliveries.Len() {
 		d := l.deliveries.At(i)
 		if d.LogicalTime > logicalTime {

@@ -119,8 +119,13 @@ func (b *branch) restore(c *checkpoint) *raftsim.World {
 
 // restoreBefore returns a copy of the simulation at the last checkpoint at or before the given step.
 func (b *branch) restoreBefore(step int64) *raftsim.World {
-	k := sort.Search(len(b.checkpoints), func(i int) bool { return b.checkpoints[i].world.Steps() > step })
-	return b.restore(&b.checkpoints[max(0, k-1)])
+	return b.restore(b.lastCheckpoint(func(w *raftsim.World) bool { return w.Steps() <= step }))
+}
+
+// lastCheckpoint returns the last checkpoint for which isBeforeTarget is true, or else the first.
+func (b *branch) lastCheckpoint(isBeforeTarget func(*raftsim.World) bool) *checkpoint {
+	k := sort.Search(len(b.checkpoints), func(i int) bool { return !isBeforeTarget(b.checkpoints[i].world) })
+	return &b.checkpoints[max(0, k-1)]
 }
 
 // worldAt returns the simulation right after the given step, by replaying from a checkpoint. b must already have been
@@ -136,7 +141,9 @@ func (b *branch) worldAt(step int64) *raftsim.World {
 // recordStep saves the notable events, such as elections and commits, of simulation w's latest step, so that a user
 // can jump to them. It also makes that step the end of b, so it must not be called for replayed steps.
 func (b *branch) recordStep(w *raftsim.World) {
-	b.count, b.head = w.Steps(), max(b.head, w.Now())
+	b.count = w.Steps()
+	b.head = max(b.head, w.Now())
+
 	var seen [numMarks]bool
 	for i := range w.Events() {
 		e := &w.Events()[i]
@@ -147,9 +154,12 @@ func (b *branch) recordStep(w *raftsim.World) {
 			seen[m] = true
 		}
 	}
+
 	if n := int(w.CommitIndex()); n > b.committed {
-		b.committed, seen[MarkCommit] = n, true
+		b.committed = n
+		seen[MarkCommit] = true
 	}
+
 	for m := range seen {
 		if seen[m] {
 			b.marks[m].Append(b.count)
@@ -164,6 +174,7 @@ func (b *branch) addCheckpoint(w *raftsim.World, maxBytes int) bool {
 	if b.cost < b.spacing {
 		return false
 	}
+
 	b.cost = 0
 	b.checkpoints = append(b.checkpoints, newCheckpoint(w, b.version))
 	b.dropCheckpoints(maxBytes)
@@ -210,12 +221,16 @@ func (b *branch) truncate(w *raftsim.World) {
 	k := sort.Search(len(b.checkpoints), func(i int) bool { return b.checkpoints[i].world.Steps() > count })
 	clear(b.checkpoints[k:])
 	b.checkpoints = b.checkpoints[:k]
+
 	b.landmarks.truncate(b.landmarks.countUntil(count), w)
 	for m := range b.marks {
 		list := &b.marks[m]
 		list.Truncate(sort.Search(list.Len(), func(i int) bool { return list.At(i) > count }))
 	}
-	b.count, b.head, b.cost = count, w.Now(), 0
+
+	b.count = count
+	b.head = w.Now()
+	b.cost = 0
 	b.committed = int(w.CommitIndex())
 }
 

@@ -1,8 +1,6 @@
 package timeline
 
 import (
-	"sort"
-
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -22,12 +20,13 @@ func (t *Timeline) WorldOf(id BranchID, targetTime unit.Time, maxNewSteps int64)
 	if err != nil {
 		return nil, err
 	}
+
 	s := &t.sidePlayhead
-	k := sort.Search(len(b.checkpoints), func(i int) bool { return b.checkpoints[i].world.Now() > targetTime })
-	from := &b.checkpoints[max(0, k-1)]
+	from := b.lastCheckpoint(func(w *raftsim.World) bool { return w.Now() <= targetTime })
 	if s.branch != b || s.world.Now() > targetTime || from.world.Steps() > s.world.Steps() {
 		*s = sidePlayhead{b, b.restore(from)}
 	}
+
 	for last := b.count + maxNewSteps; s.world.Steps() < last; {
 		if next, ok := s.world.NextStepTime(); !ok || next > targetTime {
 			s.world.RunUntil(targetTime)
@@ -49,8 +48,7 @@ func (t *Timeline) WorldOf(id BranchID, targetTime unit.Time, maxNewSteps int64)
 // simulated.
 func (t *Timeline) HashAt(targetTime unit.Time) uint64 {
 	b := t.branch
-	k := sort.Search(len(b.checkpoints), func(i int) bool { return b.checkpoints[i].world.Now() > targetTime })
-	w := b.restore(&b.checkpoints[max(0, k-1)])
+	w := b.restore(b.lastCheckpoint(func(w *raftsim.World) bool { return w.Now() <= targetTime }))
 	w.RunUntil(targetTime)
 	return w.Hash()
 }

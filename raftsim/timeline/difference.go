@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/internal/tracehash"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -44,6 +45,7 @@ func (t *Timeline) Compare(
 	if err != nil {
 		return Difference{}, false, err
 	}
+
 	x, y := a.restoreBefore(0), b.restoreBefore(0)
 	if filter == nil { // skip the steps before the fork, which the branches share
 		shared := t.sharedSteps(a, b)
@@ -58,7 +60,8 @@ func (t *Timeline) Compare(
 func FirstDifference(
 	left, right *raftsim.World, filter func(*trace.Event) bool, endTime unit.Time, maxSteps int64,
 ) (Difference, bool, error) {
-	x, y := newEventIterator(left, filter, endTime, maxSteps), newEventIterator(right, filter, endTime, maxSteps)
+	x := newEventIterator(left, filter, endTime, maxSteps)
+	y := newEventIterator(right, filter, endTime, maxSteps)
 	var d Difference
 	for {
 		d.Left, d.Right = x.next(), y.next()
@@ -67,7 +70,7 @@ func FirstDifference(
 			return Difference{}, false, ErrBudget
 		case d.Left.Ended && d.Right.Ended:
 			return Difference{}, false, nil
-		case d.Left.Ended != d.Right.Ended || !d.Left.Event.Equal(&d.Right.Event):
+		case d.Left.Ended != d.Right.Ended || !tracehash.Equal(&d.Left.Event, &d.Right.Event):
 			return d, true, nil
 		}
 		d.EqualEvents++
@@ -103,10 +106,12 @@ func (s *eventIterator) next() Side {
 				return Side{Event: *e, Count: s.w.Steps()}
 			}
 		}
+
 		if next, ok := s.w.NextStepTime(); !ok || next > s.until {
 			return Side{Ended: true}
 		}
-		if s.budget--; s.budget < 0 {
+		s.budget--
+		if s.budget < 0 {
 			return Side{}
 		}
 		s.w.Step()

@@ -16,6 +16,7 @@ func (t *Timeline) Extend(clients []raftsim.Client, actions []action.Scheduled) 
 	if t.numBranches > 1 {
 		return errors.New("timeline: a timeline with several branches can't be extended")
 	}
+
 	moving := append([]*raftsim.World{t.world}, t.near...)
 	if t.sidePlayhead.world != nil {
 		moving = append(moving, t.sidePlayhead.world)
@@ -25,6 +26,7 @@ func (t *Timeline) Extend(clients []raftsim.Client, actions []action.Scheduled) 
 			return err
 		}
 	}
+
 	if len(actions) == 0 {
 		return nil
 	}

@@ -50,14 +50,17 @@ func classifyEvent(e *trace.Event) (Mark, bool) {
 // Next seeks to the next event of category m, such as an election, and reports whether it found one. If not, it stops
 // at endTime, or after maxNewSteps steps that were never simulated before.
 func (t *Timeline) Next(m Mark, endTime unit.Time, maxNewSteps int64) bool {
-	list, now := &t.branch.marks[m], t.world.Steps()
+	list := &t.branch.marks[m]
+	now := t.world.Steps()
 	if i := sort.Search(list.Len(), func(i int) bool { return list.At(i) > now }); i < list.Len() {
 		return t.seekStepUntil(list.At(i), endTime)
 	}
+
 	if t.branch.head > endTime {
 		t.Seek(max(endTime, t.world.Now()), 1)
 		return false
 	}
+
 	t.SeekEvent(t.branch.count, 0)
 	seen := list.Len()
 	return t.Find(func(*raftsim.World) bool { return list.Len() > seen }, endTime, maxNewSteps)
@@ -78,7 +81,8 @@ func (t *Timeline) seekStepUntil(targetStep int64, endTime unit.Time) bool {
 // Previous seeks back to the previous event of category m, such as an election. If there is none, it returns false and
 // does not move.
 func (t *Timeline) Previous(m Mark) bool {
-	list, now := &t.branch.marks[m], t.world.Steps()
+	list := &t.branch.marks[m]
+	now := t.world.Steps()
 	i := sort.Search(list.Len(), func(i int) bool { return list.At(i) >= now })
 	if i == 0 {
 		return false

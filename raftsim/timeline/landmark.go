@@ -67,7 +67,8 @@ func (l *landmarkList) truncate(n int, w *raftsim.World) {
 		}
 	}
 	l.list.Truncate(n)
-	l.recent, l.ops = nil, w.Record().CloneOps()
+	l.recent = nil
+	l.ops = w.Record().CloneOps()
 }
 
 // add appends e, a notable event that w's last step emitted.
@@ -80,10 +81,12 @@ func (l *landmarkList) add(w *raftsim.World, e *trace.Event) {
 		x.ref = int32(-1 - l.fullEvents.Len())
 		l.fullEvents.Append(*e)
 	}
+
 	l.list.Append(x)
 	l.recent = append(l.recent, trimEvent(e))
 	if len(l.recent) == maxRecent {
-		l.recent, l.ops = l.recent[:0], w.Record().CloneOps()
+		l.recent = l.recent[:0]
+		l.ops = w.Record().CloneOps()
 	}
 }
 
@@ -121,6 +124,7 @@ func (l *landmarkList) at(i int) Landmark {
 	if k := i - (l.list.Len() - len(l.recent)); k >= 0 {
 		return Landmark{l.recent[k], int64(x.count)}
 	}
+
 	op := l.ops.At(int(x.ref))
 	e := trace.Event{
 		Time: x.time, Kind: x.kind, Member: raft.ID(x.member), Client: op.Name, Op: int(x.ref),

@@ -116,14 +116,18 @@ func (t *Timeline) hasStepUntil(endTime unit.Time) bool {
 // stays at the current position if that is closer to its target.
 func (t *Timeline) restore(isBeforeTarget func(*raftsim.World) bool, backward bool) {
 	b := t.branch
-	k := sort.Search(len(b.checkpoints), func(i int) bool { return !isBeforeTarget(b.checkpoints[i].world) })
-	from := &b.checkpoints[max(0, k-1)]
+	from := b.lastCheckpoint(isBeforeTarget)
 	near := t.near[:sort.Search(len(t.near), func(i int) bool { return !isBeforeTarget(t.near[i]) })]
+
 	switch {
 	case backward && len(near) > 0 && near[len(near)-1].Steps() > from.world.Steps():
-		t.world, t.near, t.nearCost = near[len(near)-1].Clone(), near, 0
+		t.world = near[len(near)-1].Clone()
+		t.near = near
+		t.nearCost = 0
 	case backward || from.world.Steps() > t.world.Steps():
-		t.world, t.near, t.nearCost = b.restore(from), nil, 0
+		t.world = b.restore(from)
+		t.near = nil
+		t.nearCost = 0
 	}
 }
 
@@ -138,6 +142,7 @@ func (t *Timeline) advance() {
 	if t.observer != nil {
 		t.observer.After(t.world)
 	}
+
 	if t.world.Steps() <= b.count {
 		t.cloneNearby()
 		return
@@ -159,6 +164,7 @@ func (t *Timeline) cloneNearby() {
 	if t.nearCost < t.branch.spacing/maxNearClones {
 		return
 	}
+
 	t.nearCost = 0
 	if len(t.near) == maxNearClones {
 		t.near = append(t.near[:0], t.near[1:]...)

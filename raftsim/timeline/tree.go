@@ -1,7 +1,6 @@
 package timeline
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -48,7 +47,9 @@ func (t *Timeline) Branches() []Branch {
 	for _, b := range t.branches {
 		if b != nil {
 			x := b.Branch
-			x.Head, x.Events, x.Schedule = b.head, b.count, slices.Clone(b.version.schedule)
+			x.Head = b.head
+			x.Events = b.count
+			x.Schedule = slices.Clone(b.version.schedule)
 			list = append(list, x)
 		}
 	}
@@ -77,12 +78,14 @@ func (t *Timeline) Fork(schedule []action.Scheduled) (BranchID, error) {
 	if t.numBranches == MaxBranches {
 		return NoBranch, ErrTooManyBranches
 	}
+
 	b := t.branch.clone()
 	b.Branch = Branch{ID: BranchID(len(t.branches)), Parent: t.branch.ID, At: t.world.Now(), Shared: t.world.Steps()}
 	b.truncate(t.world)
 	t.branches = append(t.branches, b)
 	t.branch = b
 	t.numBranches++
+
 	for _, b := range t.branches {
 		if b != nil {
 			b.dropCheckpoints(b.checkpointBudget(t.numBranches))
@@ -95,17 +98,8 @@ func (t *Timeline) Fork(schedule []action.Scheduled) (BranchID, error) {
 // ForkWithAction creates an alternative run in which a happens one nanosecond after the current position, and switches
 // to it. See Fork.
 func (t *Timeline) ForkWithAction(a action.Action) (BranchID, error) {
-	return t.Fork(withAction(t.branch.version.schedule, action.Scheduled{At: t.world.Now() + 1, Action: a}))
-}
-
-// withAction returns a copy of schedule, sorted by time, with s inserted after any other actions at s.At.
-func withAction(schedule []action.Scheduled, s action.Scheduled) []action.Scheduled {
-	list := slices.Clone(schedule)
-	slices.SortStableFunc(list, func(a, b action.Scheduled) int { return cmp.Compare(a.At, b.At) })
-	i, _ := slices.BinarySearchFunc(list, s.At+1, func(x action.Scheduled, at unit.Time) int {
-		return cmp.Compare(x.At, at)
-	})
-	return slices.Insert(list, i, s)
+	added := action.Scheduled{At: t.world.Now() + 1, Action: a}
+	return t.Fork(action.Sorted(append(slices.Clip(t.branch.version.schedule), added)))
 }
 
 // setSchedule replaces the current branch's timed actions, and drops cached copies of the simulation. The caller must
@@ -113,7 +107,9 @@ func withAction(schedule []action.Scheduled, s action.Scheduled) []action.Schedu
 func (t *Timeline) setSchedule(schedule []action.Scheduled) {
 	t.branch.version = &scheduleVersion{slices.Clone(schedule)}
 	t.world.Reschedule(schedule)
-	t.near, t.nearCost, t.sidePlayhead = nil, 0, sidePlayhead{}
+	t.near = nil
+	t.nearCost = 0
+	t.sidePlayhead = sidePlayhead{}
 }
 
 // validateSchedule returns an error if schedule has an invalid action, or would change what happened before the
@@ -124,12 +120,13 @@ func (t *Timeline) validateSchedule(schedule []action.Scheduled) error {
 	if err := c.Validate(); err != nil {
 		return fmt.Errorf("timeline: %w", err)
 	}
-	list := slices.Clone(schedule)
-	slices.SortStableFunc(list, func(a, b action.Scheduled) int { return cmp.Compare(a.At, b.At) })
+
+	list := action.Sorted(schedule)
 	done := t.world.ActionsDone()
 	if len(list) < done {
 		return fmt.Errorf("timeline: %d actions are already done, but the schedule has only %d", done, len(list))
 	}
+
 	same := func(a, b action.Scheduled) bool { return a.At == b.At && fmt.Sprint(a.Action) == fmt.Sprint(b.Action) }
 	old := t.world.Config().Schedule
 	for i, s := range list[:done] {
@@ -138,6 +135,7 @@ func (t *Timeline) validateSchedule(schedule []action.Scheduled) error {
 				s.Action, s.At.String(), old[i].Action, old[i].At.String())
 		}
 	}
+
 	for i, s := range list[done:] {
 		// The simulation may have stopped between two simultaneous actions, so an action at the current time is
 		// allowed if the old schedule also had it pending.
@@ -158,8 +156,12 @@ func (t *Timeline) Switch(id BranchID, maxNewSteps int64) error {
 	if b == t.branch {
 		return nil
 	}
+
 	now := t.world.Now()
-	t.branch, t.world, t.near, t.nearCost = b, b.restore(&b.checkpoints[0]), nil, 0
+	t.branch = b
+	t.world = b.restore(&b.checkpoints[0])
+	t.near = nil
+	t.nearCost = 0
 	t.Seek(now, maxNewSteps)
 	return nil
 }
@@ -176,12 +178,14 @@ func (t *Timeline) Drop(id BranchID) error {
 	case id == 0:
 		return errors.New("timeline: the first branch can't be dropped")
 	}
+
 	for _, child := range t.branches {
 		if child != nil && child.Parent == id {
 			child.Parent = b.Parent
 			child.At, child.Shared = min(child.At, b.At), min(child.Shared, b.Shared)
 		}
 	}
+
 	t.branches[id] = nil
 	t.numBranches--
 	if t.sidePlayhead.branch == b {

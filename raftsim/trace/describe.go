@@ -231,6 +231,7 @@ func (e *Event) deliverySentence() (string, bool) {
 	if len(r.Events) == 0 {
 		return "", false
 	}
+
 	const maxShown = 3
 	words := make([]string, 0, maxShown+1)
 	for i := range r.Events[:min(maxShown, len(r.Events))] {
@@ -389,6 +390,7 @@ func (e *Event) Describe() string {
 	if e.Message != nil {
 		message = fmt.Sprintf("%v of term %d (number %d)", raft.KindOf(e.Message), e.Term, e.N)
 	}
+
 	switch e.Kind {
 	case TimerFired:
 		return "a timer of " + name + " expires"
@@ -411,24 +413,17 @@ func (e *Event) Describe() string {
 		return fmt.Sprintf("%s receives from %s: %v", e.Client, name, e.WatchResponse)
 	case RoleChanged:
 		return fmt.Sprintf("%s follows in term %d", name, e.Term)
+	case MemberStarted:
+		return name + " starts"
+	case DiskWritten:
+		return fmt.Sprintf("%s writes %d bytes", name, e.N)
+	case DiskSynced:
+		return name + " has synced its disk"
+	case SnapshotSaved:
+		return fmt.Sprintf("%s has saved a snapshot up to index %d", name, e.Index)
+	case LinkFlapped:
+		return fmt.Sprintf("%v: now %s", e.Action, [...]string{"healed", "partitioned"}[e.N&1])
 	default:
-		return e.describeRoutineEvent()
+		panic(fmt.Sprintf("trace: event %d has no description", e.Kind))
 	}
-}
-
-// describeRoutineEvent describes in English a member's first start, a disk write, an fsync, a saved snapshot or a
-// flapping link. It panics for any other kind of event.
-func (e *Event) describeRoutineEvent() string {
-	name := raft.Name(e.Member)
-	words, ok := map[Kind]string{
-		MemberStarted: name + " starts",
-		DiskWritten:   fmt.Sprintf("%s writes %d bytes", name, e.N),
-		DiskSynced:    name + " has synced its disk",
-		SnapshotSaved: fmt.Sprintf("%s has saved a snapshot up to index %d", name, e.Index),
-		LinkFlapped:   fmt.Sprintf("%v: now %s", e.Action, [...]string{"healed", "partitioned"}[e.N&1]),
-	}[e.Kind]
-	if !ok {
-		panic(fmt.Sprintf("raftsim: event %d has no description", e.Kind))
-	}
-	return words
 }

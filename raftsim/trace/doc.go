@@ -1,4 +1,4 @@
-// Package trace defines the events that a simulation emits, and describes, matches and hashes them.
+// Package trace defines the events that a simulation emits, and describes and matches them.
 //
 // The playground, the command line, test failures and the fuzzer all observe a run through the same stream of events,
 // so they can't disagree about what happened. An [Event] is one flat struct whose [Kind] determines which fields are
@@ -6,7 +6,6 @@
 //
 //   - [Event.Sentence] describes significant events, such as "S2 crashes". [Event.Describe] also covers routine ones.
 //   - [Event.Matches] tests an event against an action.Pattern, for triggers and expectations in scenarios.
-//   - [Event.Hash] adds an event to the hash that identifies a run.
 //
-// The hash covers no wording, but it does cover the numeric values of [Kind] and [Cause]. Add new values at the end.
+// A run's hash covers no wording, but does cover the numeric values of [Kind] and [Cause]. Add new values at the end.
 package trace

@@ -29,7 +29,7 @@ type Event struct {
 	Role, Before raft.Role
 	// Message that was sent, delivered or dropped.
 	Message raft.Message
-	// Sent is the time at which a delivered or dropped message was sent. [Event.Hash] ignores it.
+	// Sent is the time at which a delivered or dropped message was sent. The run's hash ignores it.
 	Sent unit.Time
 	// Request and Response of a client's operation or of an applied entry.
 	Request  kv.Request
@@ -40,7 +40,7 @@ type Event struct {
 	Manual, Ranged, JSON bool
 	// FailedCompares lists the comparisons that made a scripted transaction fail. It does not affect the run's hash.
 	FailedCompares []FailedCompare
-	// First is set in an EntryApplied event if Member is the first to apply the entry. [Event.Hash] ignores it.
+	// First is set in an EntryApplied event if Member is the first to apply the entry. The run's hash ignores it.
 	First bool
 	// Claim is the distributed lock that a client acquired or gave up, in a LockClaimed or LockReleased event.
 	Claim *Claim

@@ -23,21 +23,17 @@ func FailedCompares(store *mvcc.Store, txn kv.TxnRequest, response kv.TxnRespons
 	if kv.Wrote(response) {
 		before--
 	}
-	return failedComparesAt(store, txn.Compare, before)
-}
-
-// failedComparesAt evaluates the single-key comparisons in compares against store at revision rev, and returns the
-// false ones.
-func failedComparesAt(store *mvcc.Store, compares []kv.Compare, rev kv.Revision) []FailedCompare {
-	if rev < 1 {
+	if before < 1 {
 		return nil
 	}
+
 	var list []FailedCompare
-	for _, c := range compares {
-		r, err := store.Range(kv.RangeRequest{Span: kv.Span{Key: c.Key}, Revision: rev})
+	for _, c := range txn.Compare {
+		r, err := store.Range(kv.RangeRequest{Span: kv.Span{Key: c.Key}, Revision: before})
 		if err != nil || c.End != "" {
 			continue
 		}
+
 		u := FailedCompare{Compare: c}
 		var pair kv.KeyValue
 		if len(r.KVs) > 0 {
@@ -82,6 +78,7 @@ func (u FailedCompare) String() string {
 	case u.Target == kv.TargetLease:
 		return fmt.Sprintf("%s is %v", operand, u.Found.Lease)
 	}
+
 	text := fmt.Sprintf("%s is %d", operand, u.Target.Number(*u.Found))
 	if u.Target == kv.TargetCreate && u.Operator == kv.Equal && u.Number == 0 {
 		return text + ": the key exists"
@@ -122,6 +119,7 @@ func (e *Event) hint() string {
 	if reason := e.FailureReason(); reason != "" {
 		return " (" + reason + ")"
 	}
+
 	span := kv.Span{}
 	switch r := e.Request.(type) {
 	case kv.RangeRequest:
@@ -132,6 +130,7 @@ func (e *Event) hint() string {
 	if span.End == "" || span.End == "\x00" || span == kv.Prefix(span.Key) && !e.Ranged {
 		return ""
 	}
+
 	from, to := kv.Span{Key: span.Key}, kv.Span{Key: span.End}
 	if span.End <= span.Key {
 		return fmt.Sprintf(" (two arguments are a range, from %v up to, not including, %v: there is nothing in it)",

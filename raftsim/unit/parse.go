@@ -72,6 +72,7 @@ func parseDecimal(text string, scale int64) (int64, error) {
 		return 0, fmt.Errorf("the number is too large")
 	}
 	n *= scale
+
 	for _, digit := range fraction {
 		d := int64(digit - '0')
 		if d*scale%10 != 0 || d > 0 && scale == 0 {
@@ -97,6 +98,7 @@ func ParseRange(text string) (Range, error) {
 	if !varies {
 		return Range{Min: from, Max: from}, nil
 	}
+
 	to, err := ParseTime(high)
 	if err != nil {
 		return Range{}, err
@@ -109,38 +111,26 @@ func ParseRange(text string) (Range, error) {
 
 // ParseSignedTime reads a time with a sign, such as +1s or -20ms.
 func ParseSignedTime(text string) (Time, error) {
-	digits, negative, err := cutSign(text, "a shift", "+20ms or -1s")
-	if err != nil {
-		return 0, err
-	}
-	t, err := ParseTime(digits)
-	if negative {
-		t = -t
-	}
-	return t, err
+	return parseSigned(text, "a shift", "+20ms or -1s", ParseTime)
 }
 
 // ParseRate parses a signed clock drift such as "+100ppm", and returns it in parts per million. A negative drift
 // means a slow clock.
 func ParseRate(text string) (int64, error) {
-	digits, negative, err := cutSign(text, "a rate", "+100ppm or -100ppm")
-	if err != nil {
-		return 0, err
+	return parseSigned(text, "a rate", "+100ppm or -100ppm", ParsePPM)
+}
+
+// parseSigned reads a mandatory + or -, and the rest with parse. kind and example describe the value in an error.
+func parseSigned[T ~int64](text, kind, example string, parse func(string) (T, error)) (T, error) {
+	if text == "" || text[0] != '+' && text[0] != '-' {
+		return 0, fmt.Errorf("%s is not %s: expected a sign first, as in %s", syntax.Quote(text), kind, example)
 	}
-	n, err := ParsePPM(digits)
-	if negative {
+
+	n, err := parse(text[1:])
+	if text[0] == '-' {
 		n = -n
 	}
 	return n, err
-}
-
-// cutSign removes the mandatory leading + or - from text. kind and example describe the expected value in the error
-// message.
-func cutSign(text, kind, example string) (rest string, negative bool, err error) {
-	if text == "" || text[0] != '+' && text[0] != '-' {
-		return "", false, fmt.Errorf("%s is not %s: expected a sign first, as in %s", syntax.Quote(text), kind, example)
-	}
-	return text[1:], text[0] == '-', nil
 }
 
 // ParsePPM reads parts per million such as 100ppm, up to MaxDrift.

@@ -77,6 +77,7 @@ func formatDecimal(n, scale int64) string {
 	if n%scale == 0 {
 		return text
 	}
+	// Adding scale keeps the fraction's leading zeros, behind a 1 that is cut off.
 	fraction := strconv.FormatInt(scale+n%scale, 10)[1:]
 	return text + "." + strings.TrimRight(fraction, "0")
 }
@@ -102,8 +103,5 @@ const MaxDrift = 900_000
 
 // FormatRate formats a clock drift in parts per million, with its sign: "+100ppm".
 func FormatRate(millionths int64) string {
-	if millionths < 0 {
-		return strconv.FormatInt(millionths, 10) + "ppm"
-	}
-	return "+" + strconv.FormatInt(millionths, 10) + "ppm"
+	return fmt.Sprintf("%+dppm", millionths)
 }

@@ -94,9 +94,11 @@ func (b *Bank) transfer(t *raftsim.Turn, accounts []kv.KeyValue) kv.Request {
 	if len(funded) == 0 || len(accounts) < 2 {
 		return nil
 	}
+
 	from := funded[t.Choose(uint64(len(funded)))]
 	to := (from + 1 + int(t.Choose(uint64(len(accounts)-1)))) % len(accounts)
 	amount := 1 + int64(t.Choose(uint64(balances[from])))
+
 	isUnchanged := func(i int) kv.Compare {
 		return kv.Compare{Key: accounts[i].Key, Target: kv.TargetMod, Number: int64(accounts[i].ModRevision)}
 	}
@@ -153,6 +155,7 @@ func (b *Bank) checkTotal(r kv.Request, response kv.Response) string {
 	if len(all.KVs) != b.Accounts {
 		return fmt.Sprintf("reads %d accounts of the bank; there are %d", len(all.KVs), b.Accounts)
 	}
+
 	sum := int64(0)
 	for _, account := range all.KVs {
 		balance, err := strconv.ParseInt(account.Value, 10, 64)

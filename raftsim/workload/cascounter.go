@@ -79,7 +79,8 @@ func (c *CASCounter) Clone() raftsim.Workload {
 // increment returns a compare-and-swap that adds 1 to the counter value in lastRead. It returns false if the value is
 // not a number or would overflow.
 func (c *CASCounter) increment(lastRead kv.RangeResponse) (kv.Request, bool) {
-	compare, n := kv.Compare{Key: c.Key, Target: kv.TargetCreate}, int64(0)
+	compare := kv.Compare{Key: c.Key, Target: kv.TargetCreate}
+	n := int64(0)
 	if len(lastRead.KVs) > 0 {
 		value := lastRead.KVs[0].Value
 		var err error
@@ -88,6 +89,7 @@ func (c *CASCounter) increment(lastRead kv.RangeResponse) (kv.Request, bool) {
 		}
 		compare = kv.Compare{Key: c.Key, Target: kv.TargetValue, Value: value}
 	}
+
 	put := kv.PutRequest{Key: c.Key, Value: strconv.FormatInt(n+1, 10)}
 	txn := kv.TxnRequest{Compare: []kv.Compare{compare}, Success: []kv.Request{put}}
 	if c.Else {
@@ -107,6 +109,7 @@ func IsIncrement(r kv.Request, key string) bool {
 		len(txn.Failure) == 1 && txn.Failure[0] != kv.Request(kv.RangeRequest{Span: kv.Span{Key: key}}) {
 		return false
 	}
+
 	put, ok := txn.Success[0].(kv.PutRequest)
 	if !ok || put.Key != key {
 		return false
@@ -115,6 +118,7 @@ func IsIncrement(r kv.Request, key string) bool {
 	if err != nil || next == math.MinInt64 {
 		return false
 	}
+
 	switch txn.Compare[0] {
 	case kv.Compare{Key: key, Target: kv.TargetValue, Value: strconv.FormatInt(next-1, 10)}:
 		return true

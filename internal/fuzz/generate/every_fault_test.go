@@ -29,7 +29,7 @@ func actionTypes(t *testing.T) (names []string) {
 			t.Fatal(err)
 		}
 		for _, d := range source.Decls {
-			if f, ok := d.(*ast.FuncDecl); ok && f.Recv != nil && f.Name.Name == "retarget" {
+			if f, ok := d.(*ast.FuncDecl); ok && f.Recv != nil && f.Name.Name == "validate" && f.Type.Params.NumFields() == 1 {
 				names = append(names, f.Recv.List[0].Type.(*ast.Ident).Name)
 			}
 		}

@@ -63,6 +63,7 @@ func IsSplitVote(w *raftsim.World) bool {
 			candidates++
 		}
 	}
+
 	return candidates > 1 && 2*(slices.Max(votes[:])+open) <= voters
 }
 

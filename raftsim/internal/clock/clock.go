@@ -31,7 +31,9 @@ const million = 1_000_000
 
 // RawReading returns the clock's value at simulation time now. The value decreases after a backward clock jump.
 func (c *Clock) RawReading(now unit.Time) unit.Time {
-	d, rate := now-c.since, unit.Time(million+c.rate)
+	d := now - c.since
+	rate := unit.Time(million + c.rate)
+	// This adds d*rate/million, in two parts so that the product can't overflow.
 	return c.reading + d/million*rate + d%million*rate/million
 }
 
@@ -51,16 +53,19 @@ func (c *Clock) TimeOfReading(t time.Duration, now unit.Time) unit.Time {
 	if t == raft.Never {
 		return math.MaxInt64
 	}
-	x, rate := unit.Time(t)-c.reading, unit.Time(million+c.rate)
+	x := unit.Time(t) - c.reading
+	rate := unit.Time(million + c.rate)
 	if x <= 0 {
 		return now
 	}
+	// This adds x*million/rate rounded up, in two parts so that the product can't overflow.
 	return max(now, c.since+x/rate*million+(x%rate*million+rate-1)/rate)
 }
 
 // ToWorldTime converts clock reading t to simulation time, approximately: it ignores earlier rates and jumps.
 func (c *Clock) ToWorldTime(t time.Duration) unit.Time {
-	x, rate := unit.Time(t)-c.reading, unit.Time(million+c.rate)
+	x := unit.Time(t) - c.reading
+	rate := unit.Time(million + c.rate)
 	return c.since + x/rate*million + x%rate*million/rate
 }
 

@@ -102,6 +102,7 @@ func appendTo[T []byte | string](d *Disk, name string, data T) (err error) {
 	if free := d.Free(); int64(len(data)) > free {
 		data, err = data[:free], ErrFull
 	}
+
 	f := d.visibleFile(name)
 	if f == nil {
 		f = d.create(name)
@@ -128,6 +129,7 @@ func appendToCache[T []byte | string](f *file, data T) {
 		n := min(len(data), SectorSize-int(f.cache.size%SectorSize))
 		contents := f.cache.at(index) + string(data[:n])
 		f.cache.put(index, contents)
+
 		if k := len(f.dirty); k > 0 && f.dirty[k-1].index == index {
 			f.dirty[k-1].contents = contents
 		} else {
@@ -147,11 +149,13 @@ func (d *Disk) Truncate(name string, size int64) error {
 	if size >= f.cache.size {
 		return nil
 	}
+
 	f.cache.truncate(size)
 	f.medium = f.cache.clone()
 	f.durable, f.inSync = true, false
 	f.dirty, f.syncing, f.skipped = nil, nil, nil
 	f.synced, f.syncingSize = size, 0
+
 	sectors := f.cache.sectors.Len()
 	f.expected = slices.DeleteFunc(f.expected, func(w sectorWrite) bool { return w.index >= sectors-1 })
 	f.unreadable = slices.DeleteFunc(f.unreadable, func(i int) bool { return i >= sectors })
@@ -165,6 +169,7 @@ func (d *Disk) Remove(name string) {
 	if !ok || !d.files[i].present {
 		return
 	}
+
 	f := &d.files[i]
 	if !f.durable {
 		d.files = slices.Delete(d.files, i, i+1)
@@ -182,7 +187,8 @@ func (d *Disk) PersistOldRemovals(prefix string) {
 	files, bytes := 0, int64(0)
 	for i := len(d.files) - 1; i >= 0; i-- {
 		if f := &d.files[i]; !f.present && !f.inSync && strings.HasPrefix(f.name, prefix) {
-			files, bytes = files+1, bytes+f.medium.size
+			files = files + 1
+			bytes = bytes + f.medium.size
 			f.durable = f.durable && files <= maxRemovedFiles && bytes <= maxRemovedBytes
 		}
 	}
@@ -207,6 +213,7 @@ func (d *Disk) Read(name string) ([]byte, error) {
 	if f == nil {
 		return nil, fmt.Errorf("%w: %s", ErrNotExist, name)
 	}
+
 	data := f.cache.bytes()
 	var err error
 	for _, i := range f.unreadable {
@@ -228,6 +235,7 @@ func (d *Disk) ReadPart(name string, offset, n int) (string, bool) {
 	if f == nil || int64(offset+n) > f.cache.size || slices.ContainsFunc(f.unreadable, f.readsFromMedium) {
 		return "", false
 	}
+
 	var part strings.Builder
 	part.Grow(n + 2*SectorSize)
 	for i := offset / SectorSize; i*SectorSize < offset+n; i++ {

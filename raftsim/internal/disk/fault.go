@@ -29,17 +29,20 @@ func (d *Disk) FlipBit(name string, bit int64) bool {
 	if !ok || bit < 0 || bit/8 >= d.files[i].medium.size {
 		return false
 	}
+
 	f := &d.files[i]
 	index := int(bit / 8 / SectorSize)
 	original := f.medium.at(index)
 	flipped := []byte(original)
 	flipped[bit/8%SectorSize] ^= 1 << (bit % 8)
 	contents := string(flipped)
+
 	expected, ok := f.expectedAt(index)
 	if !ok {
 		expected = original
 	}
 	f.setExpected(index, expected, contents)
+
 	f.medium.put(index, contents)
 	if f.present && f.cache.at(index) == original {
 		f.cache.put(index, contents)
@@ -54,6 +57,7 @@ func (d *Disk) MakeUnreadable(name string, sector int) bool {
 	if !ok || sector < 0 || sector >= d.files[i].medium.sectors.Len() {
 		return false
 	}
+
 	f := &d.files[i]
 	if at, ok := slices.BinarySearch(f.unreadable, sector); !ok {
 		f.unreadable = slices.Insert(f.unreadable, at, sector)
@@ -79,6 +83,7 @@ func (d *Disk) Repair() {
 			f.unreadable = nil
 			continue
 		}
+
 		for _, w := range f.expected {
 			f.medium.put(w.index, w.contents)
 		}

@@ -46,6 +46,7 @@ func (d *Disk) BeginSync(prefix string) {
 		if f.inSync {
 			panic(fmt.Sprintf("disk: a sync of %s while one is in progress", f.name))
 		}
+
 		f.inSync, f.syncingSize = true, f.cache.size
 		f.syncing, f.dirty = f.dirty, nil
 	}
@@ -119,6 +120,7 @@ func (d *Disk) Crash(isLost LossFunc, keptBytes TearFunc) {
 			synced: f.medium.size, expected: f.expected, unreadable: f.unreadable,
 		}
 	}
+
 	d.loseNextSync, d.failNextSync = false, false
 	d.dropDeletedFiles()
 }
@@ -141,6 +143,7 @@ func (f *file) persist(w sectorWrite, n int) {
 		// bytes.
 		f.setExpected(w.index, overwrite(w.contents[:n], expected), contents)
 	}
+
 	f.medium.put(w.index, contents)
 	sameSector := func(x sectorWrite) bool { return x.index == w.index }
 	f.skipped = slices.DeleteFunc(f.skipped, sameSector)

@@ -49,11 +49,14 @@ func (f *file) sectorStates() []SectorState {
 			states[i] = Differs
 		}
 	}
+
 	set := func(index int, s SectorState) {
 		if index < len(states) {
 			states[index] = s
 		}
 	}
+
+	// Later states take precedence.
 	for _, w := range f.expected {
 		set(w.index, Differs)
 	}

@@ -56,7 +56,8 @@ func (n *Network) IsBlocked(from, to raft.ID) bool { return n.link(from, to).blo
 // is nil.
 func (n *Network) SetLink(s LinkSet, settings *action.Link) {
 	n.forEachLink(s, func(l *link) {
-		if l.hasOverride = settings != nil; l.hasOverride {
+		l.hasOverride = settings != nil
+		if l.hasOverride {
 			l.override = *settings
 		}
 	})
@@ -104,6 +105,7 @@ func (n *Network) ToggleFlap(id uint64) (Flap, bool) {
 	if i < 0 {
 		return Flap{}, false
 	}
+
 	f := &n.flaps[i]
 	f.Blocked = !f.Blocked
 	n.forEachLink(f.LinkSet, func(l *link) { l.blocked = f.Blocked })

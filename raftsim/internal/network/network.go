@@ -62,7 +62,8 @@ func (n *Network) AddMember() {
 	n.members++
 	n.links = make([]link, n.members*n.members)
 	for i := range old {
-		n.links[i/(n.members-1)*n.members+i%(n.members-1)] = old[i]
+		from, to := i/(n.members-1), i%(n.members-1)
+		n.links[from*n.members+to] = old[i]
 	}
 }
 
@@ -95,6 +96,7 @@ func (n *Network) Route(now unit.Time, from, to raft.ID, m raft.Message) (r Rout
 	if l.blocked {
 		return Route{Dropped: trace.CausePartition}
 	}
+
 	settings := &n.defaults
 	if l.hasOverride {
 		settings = &l.override
@@ -103,8 +105,10 @@ func (n *Network) Route(now unit.Time, from, to raft.ID, m raft.Message) (r Rout
 	if n.rng.Happens(key, settings.Drop) {
 		return Route{Dropped: trace.CauseLoss}
 	}
+
 	r.Name = action.MessageName{From: from, To: to, Kind: key.Kind, Term: raft.Term(key.Term), Ordinal: key.Ordinal}
 	r.Arrival = n.arrivalTime(now, l, settings, key, m)
+
 	key.Purpose = random.Duplicate
 	if n.rng.Happens(key, settings.Duplicate) {
 		key.Purpose = random.DuplicateLatency
@@ -133,8 +137,10 @@ func (n *Network) arrivalTime(now unit.Time, l *link, settings *action.Link, key
 		l.busyUntil = max(l.busyUntil, now) + unit.Time(messageBytes(m)*int64(unit.Second)/settings.Bandwidth)
 		at = l.busyUntil
 	}
+
 	key.Purpose = random.Latency
 	at += n.rng.Sample(key, settings.Latency.Range, settings.Latency.Shape)
+
 	key.Purpose = random.Reorder
 	if settings.Reorder < unit.Always && !n.rng.Happens(key, settings.Reorder) {
 		l.lastOrderedArrival = max(l.lastOrderedArrival, at)

@@ -78,12 +78,16 @@ func New(n int) Checker {
 // Clone returns an independent copy.
 func (c *Checker) Clone() Checker {
 	d := *c
-	d.members, d.leaders, d.snapshots = slices.Clone(c.members), slices.Clone(c.leaders), slices.Clone(c.snapshots)
+	d.members = slices.Clone(c.members)
+	d.leaders = slices.Clone(c.leaders)
+	d.snapshots = slices.Clone(c.snapshots)
 	for i := range d.members {
 		d.members[i].log.digests = c.members[i].log.digests.Clone()
 		d.members[i].lostLog.digests = c.members[i].lostLog.digests.Clone()
 	}
-	d.seen, d.applied, d.committed = c.seen.Clone(), c.applied.Clone(), c.committed.Clone()
+	d.seen = c.seen.Clone()
+	d.applied = c.applied.Clone()
+	d.committed = c.committed.Clone()
 	return d
 }
 
@@ -110,7 +114,9 @@ func (c *Checker) Started(id raft.ID, n replica.Core, lostData bool) *trace.Viol
 	if lostData && m.lostIndex == 0 {
 		m.lostLog, m.lostIndex = m.log, m.acked.index
 	}
-	m.role, m.term, m.log = raft.Follower, n.Term(), hashChain{base: n.First() - 1}
+	m.role = raft.Follower
+	m.term = n.Term()
+	m.log = hashChain{base: n.First() - 1}
 	return c.LogChanged(id, n, n.First())
 }
 
@@ -125,6 +131,7 @@ func (c *Checker) RoleChanged(id raft.ID, role raft.Role, term raft.Term) *trace
 	if role == raft.Leader {
 		m.acked.advance(term, id) // record the vote for itself here, because a sole voter sends no RequestVote
 	}
+
 	if term < m.acked.term {
 		return newViolation("MonotonicTerm", id,
 			"%s is in term %d but has sent messages in term %d", raft.Name(id), term, m.acked.term)
@@ -169,15 +176,21 @@ func (c *Checker) NewCluster(config raft.Configuration, lastKept, snapshotIndex 
 	}
 	for _, id := range config.Voters {
 		m := c.member(id)
-		m.abandoned, m.acked, m.lostLog, m.lostIndex = false, ackedState{hasSynced: true}, hashChain{}, 0
+		m.abandoned = false
+		m.acked = ackedState{hasSynced: true}
+		m.lostLog = hashChain{}
+		m.lostIndex = 0
 	}
+
 	c.committed.Truncate(int(lastKept))
 	c.applied.Truncate(min(int(lastKept), c.applied.Len()))
 	for c.applied.Len() < int(snapshotIndex) {
 		c.applied.Append(0)
 	}
+
 	c.snapshots = slices.DeleteFunc(c.snapshots, func(s snapshotChecksum) bool { return s.index > lastKept })
 	c.seen.Truncate(0)
-	c.leaders, c.commitTerm = nil, 0
+	c.leaders = nil
+	c.commitTerm = 0
 	c.config, c.stableConfig = config, config
 }

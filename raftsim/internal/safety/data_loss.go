@@ -65,7 +65,8 @@ func (c *Checker) Sent(sender, receiver raft.ID, message raft.Message) {
 // Synced records that member id has synced its log during the given process lifetime (incarnation).
 func (c *Checker) Synced(id raft.ID, incarnation raft.Incarnation) {
 	m := c.member(id)
-	m.acked.hasSynced, m.durableIncarnation = true, incarnation
+	m.acked.hasSynced = true
+	m.durableIncarnation = incarnation
 }
 
 // HasSynced reports whether a member has ever synced its log.
@@ -105,7 +106,8 @@ func (c *Checker) hasLostEntries(m *member, n replica.Core) bool {
 // knows its term, its vote and how long its log was. n is its recovered Raft node. Corruption in several places can
 // make a member underestimate what it lost.
 func (c *Checker) KnowsExtentOfLoss(id raft.ID, n replica.Core, lostIndex raft.Index) bool {
-	acked, s := &c.member(id).acked, n.State()
+	acked := &c.member(id).acked
+	s := n.State()
 	return acked.keepsTermAndVote(&s) && max(lostIndex, s.Lost.Index, n.Last().Index) >= acked.index
 }
 
@@ -113,15 +115,18 @@ func (c *Checker) KnowsExtentOfLoss(id raft.ID, n replica.Core, lostIndex raft.I
 // entries. That requires a quorum of other members to still have that state, in the committed configuration and in
 // each of configs. In doubtful cases, it returns false.
 func (c *Checker) ToleratesLoss(id raft.ID, n replica.Core, configs []raft.Configuration) bool {
-	m, s := c.member(id), n.State()
+	m := c.member(id)
+	s := n.State()
 	acked := &m.acked
 	hasEntries := func(x *member) bool {
 		return x.acked.index >= acked.index && c.digestAt(&x.log, acked.index) == acked.digest
 	}
 	hasTerm := func(x *member) bool { return x.acked.term >= acked.term }
+
 	lostTerm := s.Term < acked.term
 	lostVote := acked.vote != 0 && (lostTerm || s.Vote != acked.vote)
 	lostPreviousVote := s.Term < acked.previousVoteTerm || s.Term > 0 && s.Term == acked.previousVoteTerm && s.Vote == 0
+
 	switch {
 	case s.Incarnation <= m.durableIncarnation, lostPreviousVote,
 		c.hasLostEntries(m, n) && !c.hasQuorumWithout(id, configs, hasEntries),
@@ -138,10 +143,12 @@ func (c *Checker) mayVoteAgain(id raft.ID, configs []raft.Configuration) bool {
 	if vote == id {
 		return false // the member could win the same term again, with votes cast for its former log
 	}
+
 	if slices.Contains(c.leaders, termLeader{term, vote}) {
 		hasSameVote := func(x *member) bool { return x.acked.term == term && x.acked.vote == vote }
 		return c.hasQuorumWithout(id, configs, hasSameVote)
 	}
+
 	candidate := c.member(vote)
 	return candidate.term != term || candidate.role != raft.Candidate
 }
@@ -155,6 +162,7 @@ func (c *Checker) hasQuorumWithout(id raft.ID, configs []raft.Configuration, con
 			ids = append(ids, other)
 		}
 	}
+
 	lacksQuorum := func(config raft.Configuration) bool { return !IsQuorum(ids, config) }
 	return !lacksQuorum(c.config) && !slices.ContainsFunc(configs, lacksQuorum)
 }
@@ -162,7 +170,8 @@ func (c *Checker) hasQuorumWithout(id raft.ID, configs []raft.Configuration, con
 // AcceptLoss resets what member id must remember to the state of its recovered Raft node n, after a data loss that
 // the cluster tolerates. It returns the term and log index that the member had acknowledged before.
 func (c *Checker) AcceptLoss(id raft.ID, n replica.Core) (raft.Term, raft.Index) {
-	m, s := c.member(id), n.State()
+	m := c.member(id)
+	s := n.State()
 	old := m.acked
 	m.acked = ackedState{hasSynced: true, term: s.Term, vote: s.Vote, previousVoteTerm: old.previousVoteTerm}
 	return old.term, old.index

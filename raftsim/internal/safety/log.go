@@ -90,6 +90,7 @@ func (c *Checker) LogChanged(id raft.ID, n replica.Core, firstWritten raft.Index
 	if m.abandoned {
 		return nil
 	}
+
 	log := &m.log
 	if firstWritten > 0 {
 		if firstWritten <= log.lastIndex() && m.role == raft.Leader && n.Role() == raft.Leader {
@@ -99,10 +100,12 @@ func (c *Checker) LogChanged(id raft.ID, n replica.Core, firstWritten raft.Index
 		log.digests.Truncate(int(max(firstWritten-1, log.base) - log.base))
 		v = cmp.Or(v, c.extendChain(id, log, n))
 	}
+
 	c.compactChain(log, n.First()-1)
 	if m.lostIndex > 0 && n.State().Lost == (raft.Position{}) {
 		m.lostLog, m.lostIndex = hashChain{}, 0
 	}
+
 	m.acked.index = min(n.Durable(), log.lastIndex())
 	m.acked.digest = c.digestAt(log, m.acked.index)
 	return v
@@ -141,6 +144,7 @@ func (c *Checker) recordDigest(i raft.Index, term raft.Term, digest uint64) bool
 	for int(i) > c.seen.Len() {
 		c.seen.Append(nil)
 	}
+
 	list := c.seen.At(int(i - 1))
 	for _, d := range list {
 		if d.term == term {
@@ -154,19 +158,24 @@ func (c *Checker) recordDigest(i raft.Index, term raft.Term, digest uint64) bool
 // AdvanceCommit extends the committed log up to a member's commit index. It checks CommittedLogAppendOnly,
 // LeaderCompleteness, and CommittedIsDurable: an entry is on the disks of a quorum when it is committed.
 func (c *Checker) AdvanceCommit(id raft.ID, n replica.Core) (v *trace.Violation) {
-	m, commit, before := c.member(id), n.Commit(), c.CommitIndex()
+	m := c.member(id)
+	commit := n.Commit()
+	before := c.CommitIndex()
 	if commit <= before || m.abandoned {
 		return nil
 	}
+
 	if !c.HasCommitted(id, before) {
 		v = newViolation("CommittedLogAppendOnly", id,
 			"%s considers index %d committed, but its log differs from what was committed up to %d",
 			raft.Name(id), commit, before)
 	}
+
 	for i := before + 1; i <= commit; i++ {
 		c.committed.Append(c.digestAt(&m.log, i))
 	}
 	c.commitTerm = m.term
+
 	var holders []raft.ID
 	for i := range c.members {
 		other, otherID := &c.members[i], raft.ID(i+1)
@@ -177,6 +186,7 @@ func (c *Checker) AdvanceCommit(id raft.ID, n replica.Core) (v *trace.Violation)
 			v = c.checkLeaderCompleteness(otherID)
 		}
 	}
+
 	if config := n.CommittedBy(); v == nil && !IsQuorum(holders, config) {
 		v = newViolation("CommittedIsDurable", id,
 			"%s considers index %d committed, but only %d of the %d voters have it on disk",

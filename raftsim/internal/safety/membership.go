@@ -19,10 +19,13 @@ func (c *Checker) IsReconfiguring() bool { return c.config.Joint() || len(c.conf
 // membership change, the cluster tolerates as many failures as before it or as after it, whichever is less.
 func (c *Checker) ConfigCommitted(id raft.ID, config *raft.Configuration) *trace.Violation {
 	c.config = *config
-	now, before, after := faultTolerance(config), faultTolerance(&c.stableConfig), maxFailures(finalVoters(config))
+	now := faultTolerance(config)
+	before := faultTolerance(&c.stableConfig)
+	after := maxFailures(finalVoters(config))
 	if !c.IsReconfiguring() {
 		c.stableConfig = c.config
 	}
+
 	if now < min(before, after) {
 		return newViolation("ToleranceIsKept", id,
 			"the voters are now %s: the cluster survives %d failures during the change, but %d before and %d after it",
@@ -66,10 +69,8 @@ func IsQuorum(ids []raft.ID, c raft.Configuration) bool {
 func isMajority(list, voters []raft.ID) bool {
 	n := 0
 	for _, id := range voters {
-		for _, x := range list {
-			if x == id {
-				n++
-			}
+		if slices.Contains(list, id) {
+			n++
 		}
 	}
 	return n > len(voters)/2

@@ -61,7 +61,8 @@ func (termDigestsCodec) Unpack(block cow.Block) (lists [][]termDigest) {
 		for i := range list {
 			list[i] = termDigest{raft.Term(words[1+2*i]), words[2+2*i]}
 		}
-		lists, words = append(lists, list), words[1+2*len(list):]
+		lists = append(lists, list)
+		words = words[1+2*len(list):]
 	}
 	return lists
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/internal/tracehash"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/replica"
 )
@@ -34,13 +35,15 @@ func (c *Checker) Applied(id raft.ID, a *replica.AppliedEntry) *trace.Violation 
 	if m.abandoned {
 		return nil
 	}
+
 	var h mix.Hash
 	h.Word(c.digestAt(&m.log, a.Position.Index))
 	h.Word(uint64(a.Revision))
-	trace.HashResponse(&h, a.Response)
+	tracehash.Response(&h, a.Response)
 	if a.Err != nil {
 		h.String(a.Err.Error())
 	}
+
 	if i := int(a.Position.Index - 1); i >= c.applied.Len() {
 		c.applied.Append(h.Sum())
 	} else if first := c.applied.At(i); first == 0 {
@@ -59,6 +62,7 @@ func (c *Checker) SnapshotSaved(id raft.ID, s *raft.Snapshot) *trace.Violation {
 	if c.member(id).abandoned {
 		return nil
 	}
+
 	index := s.Last.Index
 	i, found := slices.BinarySearchFunc(c.snapshots, index, func(s snapshotChecksum, i raft.Index) int {
 		return cmp.Compare(s.index, i)

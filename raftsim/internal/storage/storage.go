@@ -80,6 +80,7 @@ func (s *Storage) OpenLog(torn bool, validEnd wal.LogEnd) {
 	s.beforeRevert = nil
 	s.BeginSync(LogDir)
 	s.EndSync(LogDir)
+
 	names := s.List(LogDir)
 	for i, name := range names {
 		switch {
@@ -115,6 +116,7 @@ func (s *Storage) ReplaceLog(baseRecord wal.Encoded) error {
 		s.Remove(name)
 		return err
 	}
+
 	for _, old := range s.List(LogDir) {
 		if old != name {
 			s.Remove(old)
@@ -122,6 +124,7 @@ func (s *Storage) ReplaceLog(baseRecord wal.Encoded) error {
 	}
 	s.BeginSync(LogDir)
 	s.EndSync(LogDir)
+
 	s.Accept()                             // damage to the old log no longer needs to be undone
 	s.savedCopy, s.beforeRevert = nil, nil // these disk copies predate the disaster recovery
 	return nil
@@ -144,6 +147,7 @@ func (s *Storage) Trim(firstKept uint64, n replica.Core) {
 			s.Remove(name)
 		}
 	}
+
 	var needed []string
 	for _, x := range n.Snapshots() {
 		needed = append(needed, SnapshotName(&x))
@@ -185,6 +189,7 @@ func (s *Storage) SaveCopy() {
 		data, _ := s.Read(name)
 		_ = c.Append(name, data) // can't fail, because the copy has unlimited space
 	}
+
 	c.BeginSync("")
 	c.EndSync("")
 	s.savedCopy = &c

@@ -1,4 +1,5 @@
-package trace
+// Package tracehash computes the hash that identifies a run from its trace events.
+package tracehash
 
 import (
 	"fmt"
@@ -8,11 +9,12 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// Hash adds e to h, the hash that identifies a run. It omits text that Castaway formats, so that rewording changes no
+// Event adds e to h, the hash that identifies a run. It omits text that Castaway formats, so that rewording changes no
 // hash. It also omits an action's parameters, because the resulting events already reflect them.
-func (e *Event) Hash(h *mix.Hash) {
+func Event(h *mix.Hash, e *trace.Event) {
 	h.Word(uint64(e.Time))
 	h.Word(uint64(e.Kind) | uint64(e.Cause)<<8 | uint64(e.Role)<<16 | uint64(e.Member)<<24 |
 		uint64(e.Peer)<<32 | uint64(e.Op)<<40)
@@ -21,10 +23,10 @@ func (e *Event) Hash(h *mix.Hash) {
 	if e.Message != nil {
 		hashMessage(h, e.Message)
 	}
-	if e.Request != nil && e.Kind != OpArrived { // OpInvoked has already hashed that request
+	if e.Request != nil && e.Kind != trace.OpArrived { // OpInvoked has already hashed that request
 		h.Bytes(kv.AppendRequest(make([]byte, 0, 128), e.Request))
 	}
-	HashResponse(h, e.Response)
+	Response(h, e.Response)
 	if e.Claim != nil {
 		h.String(e.Claim.Key)
 		h.Word(uint64(e.Claim.Token))
@@ -120,8 +122,8 @@ func hashReplyHeader(h *mix.Hash, e raft.ReplyHeader) {
 	h.Word(uint64(e.Incarnation)<<1 | bit(e.Lost))
 }
 
-// HashResponse adds the complete response to the hash. It adds nothing for nil.
-func HashResponse(h *mix.Hash, r kv.Response) {
+// Response adds the complete response to the hash. It adds nothing for nil.
+func Response(h *mix.Hash, r kv.Response) {
 	if r == nil {
 		return
 	}
@@ -171,7 +173,7 @@ func HashResponse(h *mix.Hash, r kv.Response) {
 	case kv.TxnResponse:
 		h.Word(uint64(len(r.Responses))<<1 | bit(r.Succeeded))
 		for _, x := range r.Responses {
-			HashResponse(h, x)
+			Response(h, x)
 		}
 	}
 }
@@ -217,14 +219,14 @@ func hashPosition(h *mix.Hash, p raft.Position) {
 }
 
 // Equal reports whether two events are equal, including their times.
-func (e *Event) Equal(f *Event) bool {
+func Equal(e, f *trace.Event) bool {
 	var x, y mix.Hash
-	e.Hash(&x)
-	f.Hash(&y)
+	Event(&x, e)
+	Event(&y, f)
 	if x != y || e.Client != f.Client {
 		return false
 	}
-	// Event.Hash ignores the parameters of actions and most error messages, so compare those as text.
+	// The hash ignores the parameters of actions and most error messages, so compare those as text.
 	return e.Action == nil && e.Err == nil || fmt.Sprint(e.Action, e.Err) == fmt.Sprint(f.Action, f.Err)
 }
 
