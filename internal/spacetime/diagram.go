@@ -68,6 +68,7 @@ func (p *Diagram) Draw(out *markup.Writer, from, to time.Duration) {
 	v.top = rows*rowHeight + 6
 	v.bottom = v.top + len(p.Members)*memberHeight
 	height := v.bottom + len(v.lanes)*clientHeight + axisHeight
+
 	v.drawBands()
 	v.drawAxis(height)
 	v.drawMembers()
@@ -75,6 +76,7 @@ func (p *Diagram) Draw(out *markup.Writer, from, to time.Duration) {
 	v.drawStateLabels()
 	v.drawMarks()
 	v.drawClients()
+
 	out.Printf(`<div class="strip"><svg class="names" width="64" height="%d" viewBox="0 0 64 %d" aria-hidden="true">`,
 		height, height)
 	for i, m := range p.Members {
@@ -141,6 +143,7 @@ func (v *stripRenderer) layoutLabels() (rows int) {
 			}
 		}
 	}
+
 	for _, b := range v.Bands {
 		if v.overlaps(b.From, b.To) {
 			add(v.clampedX(b.From), v.clampedX(min(b.To, v.End)), b.Text)
@@ -166,13 +169,15 @@ func (v *stripRenderer) beginsBand(m Mark) bool {
 // drawBands draws partitions as bands across all members, and other cluster-wide faults as lines, with their labels.
 func (v *stripRenderer) drawBands() {
 	for _, l := range v.labels {
-		y, room := l.row*rowHeight, stripWidth
+		y := l.row * rowHeight
+		room := stripWidth
 		if l.until > l.x {
 			room = max(l.until-l.x, 60)
 			v.Printf(`<rect class="band" x="%d" y="%d" width="%d" height="%d"/>`, l.x, y, l.until-l.x, v.bottom-y)
 		} else {
 			v.Printf(`<line class="moment" x1="%d" x2="%d" y1="%d" y2="%d"/>`, l.x, l.x, y, v.bottom)
 		}
+
 		x, anchor := l.x+3, "start"
 		if stripWidth-l.x < charWidth*len([]rune(markup.Clip(l.text, room/charWidth))) {
 			x, anchor = l.x-3, "end"
@@ -214,7 +219,10 @@ func (v *stripRenderer) drawMembers() {
 		if !v.overlaps(s.From, s.To) || s.From == s.To {
 			continue
 		}
-		from, to, height := v.clampedX(s.From), v.clampedX(min(s.To, v.End)), barHeight
+
+		from := v.clampedX(s.From)
+		to := v.clampedX(min(s.To, v.End))
+		height := barHeight
 		if s.State == Follower {
 			height = barHeight / 3
 		}
@@ -231,10 +239,13 @@ func (v *stripRenderer) drawStateLabels() {
 		if !v.overlaps(s.From, s.To) {
 			continue
 		}
-		from, to, y := v.clampedX(s.From), v.clampedX(min(s.To, v.End)), v.memberY(s.Member)+4
+		from := v.clampedX(s.From)
+		to := v.clampedX(min(s.To, v.End))
+		y := v.memberY(s.Member) + 4
 		text := fmt.Sprintf("%s · term %d", s.State, s.Term)
 		if s.State == Follower {
-			text, y = fmt.Sprintf("term %d", s.Term), y-8
+			text = fmt.Sprintf("term %d", s.Term)
+			y = y - 8
 		}
 		if len([]rune(text))*charWidth < to-from {
 			v.Printf(`<text class="t%d" x="%d" y="%d">%s</text>`, int(s.State), from+4, y, text)
@@ -263,6 +274,7 @@ func (v *stripRenderer) drawClients() {
 				here = append(here, o)
 			}
 		}
+
 		for i, o := range here {
 			labelEnd := stripWidth
 			if i+1 < len(here) {
@@ -285,6 +297,7 @@ func (v *stripRenderer) drawOperation(o *Operation, y, labelEnd int) {
 		v.Printf(`<rect class="%s" x="%d" y="%d" width="%d" height="%d"/>`, class, from, y, max(to-from, 2), barHeight)
 		return
 	}
+
 	v.Printf(`<g><title>%s</title><rect class="%s" x="%d" y="%d" width="%d" height="%d" rx="2"/>`,
 		o.title(), class, from, y, max(to-from, 2), barHeight)
 	if room := (max(labelEnd, to) - from - 6) / charWidth; room > 2 {

@@ -1,6 +1,9 @@
 package spacetime
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // drawMessages draws messages as lines between the members' lanes. Messages of one style share an SVG path, so that
 // thousands still give a small file. A lost message ends in a cross.
@@ -17,6 +20,7 @@ func (v *stripRenderer) drawMessages() {
 		if !v.VisibleClasses[m.Class] || !v.overlaps(m.Sent, ended) {
 			continue
 		}
+
 		from, to := 10*v.memberY(m.From), 10*v.memberY(m.To)
 		x1, x2 := v.x10(m.Sent), v.x10(ended)
 		if m.Status == Dropped {
@@ -27,15 +31,18 @@ func (v *stripRenderer) drawMessages() {
 			}
 			crosses.cross(x2, to)
 		}
+
 		if m.Text != "" {
 			v.drawMessage(m, x1, from, x2, to)
 			continue
 		}
 		paths[m.Class].line(x1, from, x2, to)
 	}
-	for c := range NumClasses {
-		if k := int(NumClasses) - 1 - int(c); paths[k].text != nil {
-			v.Printf(`<path class="%s" d="%s"/>`, classStyle[k], string(paths[k].text))
+
+	// The most important class is drawn last, on top.
+	for c, path := range slices.Backward(paths[:]) {
+		if path.text != nil {
+			v.Printf(`<path class="%s" d="%s"/>`, classStyle[c], string(path.text))
 		}
 	}
 	if crosses.text != nil {
@@ -54,6 +61,7 @@ func (v *stripRenderer) drawMessage(m *Message, x1, y1, x2, y2 int) {
 	if m.Status != Dropped {
 		y2 -= edge
 	}
+
 	var p svgPath
 	p.line(x1, y1, x2, y2)
 	if m.Status == Delivered {
@@ -84,6 +92,7 @@ func (p *svgPath) arrowhead(x1, y1, x2, y2 int) {
 	dx, dy := x2-x1, y2-y1
 	long, short := max(abs(dx), abs(dy)), min(abs(dx), abs(dy))
 	length := max(long+short/2, 1)
+
 	const size = 80
 	bx, by := x2-dx*size/length, y2-dy*size/length
 	wx, wy := dy*size/length/2, dx*size/length/2

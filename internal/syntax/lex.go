@@ -34,6 +34,7 @@ func Split(line string) (words []Word, comment string, err error) {
 		if words == nil {
 			words = make([]Word, 0, 8)
 		}
+
 		at := len(line) - len(rest)
 		var w Word
 		if w, rest, err = cutWord(rest); err != nil {
@@ -46,12 +47,14 @@ func Split(line string) (words []Word, comment string, err error) {
 
 // cutWord parses the first shell-like word of s, resolving quotes and escapes, and returns it with the remaining text.
 func cutWord(s string) (w Word, rest string, err error) {
-	if end := strings.IndexAny(s, " \t'\"\\"); end < 0 || end > 0 && (s[end] == ' ' || s[end] == '\t') {
-		if end < 0 {
-			end = len(s)
-		}
+	end := strings.IndexAny(s, " \t'\"\\")
+	if end < 0 {
+		return Word{Text: s}, "", nil
+	}
+	if s[end] == ' ' || s[end] == '\t' { // a word without quotes or escapes needs no copy
 		return Word{Text: s[:end]}, s[end:], nil
 	}
+
 	var text strings.Builder
 	w.Literal = strings.IndexByte(`'"\`, s[0]) >= 0
 	for s != "" && s[0] != ' ' && s[0] != '\t' {

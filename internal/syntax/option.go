@@ -45,7 +45,9 @@ func (x *OptionSet) Parse(r *Reader) (args []string, err error) {
 		if len(args) > 0 && !w.Literal && slices.Contains(x.Stops, w.Text) {
 			break
 		}
-		r.remaining, r.at = r.remaining[1:], w.Offset
+
+		r.remaining = r.remaining[1:]
+		r.at = w.Offset
 		switch {
 		case x.isArgument(w):
 			args = append(args, w.Text)
@@ -78,6 +80,7 @@ func takeOption(arg string, options []Option, seen map[string]bool, r *Reader) e
 		return fmt.Errorf("%s is given twice", name)
 	}
 	seen[name] = true
+
 	if o.Flag != nil {
 		if hasValue {
 			return fmt.Errorf("%s takes no value, found %s", name, Quote(arg))
@@ -85,6 +88,7 @@ func takeOption(arg string, options []Option, seen map[string]bool, r *Reader) e
 		*o.Flag = true
 		return nil
 	}
+
 	if !hasValue {
 		if value, err = r.Next("a value after " + name); err != nil {
 			return err
@@ -105,6 +109,7 @@ func findOption(name string, options []Option) (Option, error) {
 		}
 		valid = append(valid, "--"+o.Name)
 	}
+
 	const hint = " (quote an argument that begins with a dash)"
 	if len(valid) == 0 {
 		return Option{}, fmt.Errorf("unknown option %s: there are none%s", Quote(name), hint)

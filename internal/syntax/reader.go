@@ -54,7 +54,8 @@ func (r *Reader) Next(expected string) (string, error) {
 		return "", fmt.Errorf("the line ends too early: expected %s", expected)
 	}
 	w := r.remaining[0]
-	r.remaining, r.at = r.remaining[1:], w.Offset
+	r.remaining = r.remaining[1:]
+	r.at = w.Offset
 	return w.Text, nil
 }
 
@@ -63,7 +64,8 @@ func (r *Reader) Accept(text string) bool {
 	if r.Done() || r.remaining[0].Literal || r.Peek() != text && r.Aliases[r.Peek()] != text {
 		return false
 	}
-	r.at, r.remaining = r.remaining[0].Offset, r.remaining[1:]
+	r.at = r.remaining[0].Offset
+	r.remaining = r.remaining[1:]
 	return true
 }
 

@@ -62,7 +62,7 @@ var actions = []keywordParser[action.Action]{
 // actionNames lists the action keywords. timedKeywords adds the other keywords that can follow `at TIME`.
 var (
 	actionNames   = keywordsOf(actions)
-	timedKeywords = append(slices.Clip(actionNames), lessonKeywords()...)
+	timedKeywords = append(slices.Clip(actionNames), keywordsOf(lessonStatements)...)
 )
 
 func namesOf[T any](list []T, name func(T) string) []string {
@@ -102,18 +102,17 @@ func (s *Scenario) readAction(text string) (d parsedAction, errOffset int, err e
 	if err != nil {
 		return parsedAction{}, syntax.OffsetOf(err, 0), err
 	}
+
 	r := newParser(s, words, 0)
 	name, err := r.Choice("action", actionNames...)
 	if err != nil {
 		return parsedAction{}, r.Offset(), err
 	}
+
 	if d, err = parseActionArgs(r, name); err == nil {
 		err = r.ExpectEnd()
 	}
-	if err != nil {
-		err = fmt.Errorf("%s: %w", name, err)
-	}
-	return d, syntax.OffsetOf(err, r.Offset()), err
+	return d, syntax.OffsetOf(err, r.Offset()), inKeyword(name, err)
 }
 
 // action reads a fault or a request, such as `crash S2`: a keyword and its arguments.
@@ -123,10 +122,7 @@ func (r *parser) action() (parsedAction, error) {
 		return parsedAction{}, err
 	}
 	d, err := parseActionArgs(r, name)
-	if err != nil {
-		err = fmt.Errorf("%s: %w", name, err)
-	}
-	return d, err
+	return d, inKeyword(name, err)
 }
 
 // parseActionArgs reads the arguments of the action whose keyword, such as "crash", is given in name.
@@ -146,9 +142,11 @@ func parseActionArgs(r *parser, name string) (parsedAction, error) {
 
 // parseWhen reads the rest of `when EVENT [times N] ACTION`, which defers ACTION until EVENT occurs.
 func parseWhen(r *parser) (parsedAction, error) {
-	if r.depth++; r.depth > action.MaxWhenDepth {
+	r.depth++
+	if r.depth > action.MaxWhenDepth {
 		return parsedAction{}, fmt.Errorf("an action can wait for at most %d events", action.MaxWhenDepth)
 	}
+
 	p, err := parsePattern(r)
 	if err != nil {
 		return parsedAction{}, err
@@ -157,6 +155,7 @@ func parseWhen(r *parser) (parsedAction, error) {
 	if when.Times, err = parseTimes(r); err != nil {
 		return parsedAction{}, err
 	}
+
 	d, err := r.action()
 	if err != nil {
 		return parsedAction{}, err
@@ -166,91 +165,47 @@ func parseWhen(r *parser) (parsedAction, error) {
 	return parsedAction{action: when, text: text}, nil
 }
 
-// timedStatement is a statement that begins with `at TIME`.
-type timedStatement interface {
-	statement
-	scheduledAt() unit.Time
-}
-
-// statementTime is the TIME of an `at TIME …` line. Statements embed it to implement timedStatement.
-type statementTime unit.Time
-
-func (m statementTime) scheduledAt() unit.Time { return unit.Time(m) }
-
-func (m statementTime) formatAtClause() string { return "at " + m.scheduledAt().String() + " " }
-
-// advanceSchedule sets sc.lastTime to m. It fails if m precedes the previous `at` line or is past the run's end.
-func (m statementTime) advanceSchedule(sc *Scenario) error {
-	at := m.scheduledAt()
-	if at < sc.lastTime {
-		return fmt.Errorf("%v is earlier than %v in a line before: put the lines in order of time", at, sc.lastTime)
-	}
-	if at > sc.length {
-		return fmt.Errorf("%v is after the end of the run at %v: make the run longer, or choose an earlier time",
-			at, sc.length)
-	}
-	sc.lastTime = at
-	return nil
-}
-
-// atStatement is the line `at TIME ACTION`, which schedules a fault or a request at a virtual time.
-type atStatement struct {
-	statementTime
-	parsedAction
-}
-
 // parseAtStatement reads the rest of an `at TIME …` line: a fault, a request, a caption, a bookmark or a quiz.
-func parseAtStatement(r *parser) (statement, error) {
-	at, err := parseWord(r, "a time", r.sc.parseTime)
-	if err != nil {
-		return nil, err
+func parseAtStatement(r *parser) (string, error) {
+	sc, l := r.sc, r.line
+	var err error
+	if l.at, err = parseWord(r, "a time", sc.parseTime); err != nil {
+		return "", err
 	}
-	pos := r.Offset()
+	if l.at < sc.lastTime {
+		return "", fmt.Errorf("%v is earlier than %v in a line before: put the lines in order of time",
+			l.at, sc.lastTime)
+	}
+	if l.at > sc.length {
+		return "", fmt.Errorf("%v is after the end of the run at %v: make the run longer, or choose an earlier time",
+			l.at, sc.length)
+	}
+	sc.lastTime = l.at
+
 	name, err := r.Choice("action", timedKeywords...)
 	if err != nil {
-		return nil, err
+		return "", err
 	}
-	var st timedStatement
-	if parse := findLessonParser(name); parse != nil {
-		st, err = parse(r, statementTime(at))
-	} else {
-		var d parsedAction
-		d, err = parseActionArgs(r, name)
-		st = &atStatement{statementTime(at), d}
+	if i := slices.Index(timedKeywords, name) - len(actions); i >= 0 {
+		text, err := lessonStatements[i].parse(r)
+		return joinWords(l.at.String(), name, text), inKeyword(name, err)
 	}
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
-	}
-	if err := st.(interface{ advanceSchedule(*Scenario) error }).advanceSchedule(r.sc); err != nil {
-		return nil, syntax.ErrorAt(pos, err)
-	}
-	return st, nil
+
+	l.scheduled, err = parseActionArgs(r, name)
+	sc.config.Schedule = append(sc.config.Schedule, action.Scheduled{At: l.at, Action: l.scheduled.action})
+	return "", inKeyword(name, err)
 }
 
-func (s *atStatement) canonicalText() string {
-	return s.formatAtClause() + s.parsedAction.canonicalText()
+// formatAt returns the line that schedules d.
+func (d parsedAction) formatAt(at unit.Time) string {
+	return "at " + at.String() + " " + d.canonicalText()
 }
 
-func (s *atStatement) applyTo(sc *Scenario) error {
-	sc.config.Schedule = append(sc.config.Schedule, action.Scheduled{At: s.scheduledAt(), Action: s.action})
-	return nil
-}
-
-// runStatement is the line `run TIME`, which sets the virtual duration of the run.
-type runStatement unit.Time
-
-func parseRunStatement(r *parser) (statement, error) {
-	length, err := parseWord(r, "how long to run, such as 20s", r.sc.parseTime)
-	if err == nil && length == 0 {
+// parseRunStatement reads the rest of `run TIME`, which sets the virtual duration of the run.
+func parseRunStatement(r *parser) (text string, err error) {
+	r.sc.length, err = parseWord(r, "how long to run, such as 20s", r.sc.parseTime)
+	if err == nil && r.sc.length == 0 {
 		err = errors.New("expected more than 0")
 	}
-	return runStatement(length), err
-}
-
-func (s runStatement) canonicalText() string { return "run " + unit.Time(s).String() }
-
-// applyTo sets the virtual duration of sc to the TIME of its `run TIME` line.
-func (s runStatement) applyTo(sc *Scenario) error {
-	sc.length = unit.Time(s)
-	return nil
+	return r.sc.length.String(), err
 }

@@ -32,23 +32,27 @@ func parseInvoke(r *parser) (parsedAction, error) {
 	if name, err = r.sc.parseClientName(name); err != nil {
 		return parsedAction{}, err
 	}
+
 	member := action.Leader
 	if addressed {
 		if member, err = r.sc.parseMember(at); err != nil {
 			return parsedAction{}, fmt.Errorf("%s: %w", name, err)
 		}
 	}
+
 	switch {
 	case r.Accept("unwatch"):
 		return parsedAction{action: action.StopWatch{Client: name}}, r.sc.checkManual(name, r.Offset())
 	case r.Accept("progress"):
 		return parsedAction{action: action.RequestProgress{Client: name}}, r.sc.checkManual(name, r.Offset())
 	}
+
 	pos := r.Offset()
 	caller, c, err := etcdctl.ReadWithCaller(&r.Reader)
 	if err != nil {
 		return parsedAction{}, err
 	}
+
 	if c.Watch == nil {
 		a := action.Invoke{
 			Client: name, Member: member, Caller: caller,

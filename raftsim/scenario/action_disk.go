@@ -22,6 +22,7 @@ func parseDisk(r *parser) (action.Action, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	switch fault {
 	case "slow":
 		factor, err := r.Int("a slowdown factor", 1, 1_000_000)

@@ -64,6 +64,7 @@ func parsePause(r *parser) (action.Action, error) {
 		}
 		return forMembers(members, action.Pause{Member: members[0]}), nil
 	}
+
 	name, err := parseWord(r, "a client's name", r.sc.parseClientName)
 	if err != nil {
 		return nil, err
@@ -89,6 +90,7 @@ func parseClock(r *parser) (action.Action, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if what == "rate" {
 		rate, err := parseWord(r, "a rate such as +100ppm", unit.ParseRate)
 		return action.ClockRate{Member: member, Rate: rate}, err
@@ -185,6 +187,7 @@ func parseSnapshotAction(r *parser) (action.Action, error) {
 		member, err := r.member()
 		return action.SaveSnapshot{Name: name, Member: member}, err
 	}
+
 	a := action.RestoreSnapshot{Name: name}
 	if a.Members, err = r.members("bump"); err == nil && r.Accept("bump") {
 		a.Bump, err = parseWord(r, "a revision increment", func(text string) (kv.Revision, error) {

@@ -36,6 +36,7 @@ func parseMultiwayPartition(r *parser) (action.Action, error) {
 				return nil, fmt.Errorf("%v is in two parts", t)
 			}
 		}
+
 		a.Parts = append(a.Parts, part)
 		if !r.Accept("|") {
 			return a, nil
@@ -57,6 +58,7 @@ func parseFlap(r *parser) (action.Action, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	a, b, oneWay, err := r.groups()
 	if err == nil && a == nil {
 		_, err = r.Next("the members whose links flap")
@@ -70,11 +72,14 @@ const resetLinkKeyword = "normal"
 // parseLink reads the rest of the action `link [GROUPS] normal|SETTINGS`, which changes the quality of network links.
 // Omitted settings default to those of the `network` statement.
 func parseLink(r *parser) (parsedAction, error) {
-	words := append(settingNames(linkSettings), resetLinkKeyword)
+	quality := r.sc.config.Network
+	settings := linkSettings(&quality)
+	words := append(settingNames(settings), resetLinkKeyword)
 	a, b, oneWay, err := r.groups(words...)
 	if err != nil {
 		return parsedAction{}, err
 	}
+
 	act := action.SetLink{A: a, B: b, OneWay: oneWay}
 	if r.Done() {
 		_, err := r.Next(syntax.OneOf(words))
@@ -83,20 +88,12 @@ func parseLink(r *parser) (parsedAction, error) {
 	if r.Accept(resetLinkKeyword) {
 		return parsedAction{action: act}, nil
 	}
-	list, err := parseSettings(r, "setting", linkSettings)
-	if err != nil {
-		return parsedAction{}, err
-	}
-	quality := r.sc.config.Network
-	for _, c := range list {
-		c.set(&quality)
-	}
+
 	// SetLink.String would print every link setting, so build a text with only those that the user wrote.
-	d := parsedAction{action: act, text: act.String()}
-	d.text = d.text[:len(d.text)-len(" "+resetLinkKeyword)] + formatSettings(list)
+	written, err := parseSettings(r, "setting", settings)
+	text := strings.TrimSuffix(act.String(), resetLinkKeyword) + written
 	act.Link = &quality
-	d.action = act
-	return d, nil
+	return parsedAction{act, text}, err
 }
 
 // messageFaultParser returns the parser of the action that applies fault (drop, delay, …) to a message in flight.
@@ -107,6 +104,7 @@ func messageFaultParser(fault action.DeliveryFault) func(*parser) (action.Action
 				return parseRequestFault(r, fault, response)
 			}
 		}
+
 		name, err := parseMessage(r, "a message such as S1>S2 AppendEntries 3.7")
 		if err != nil {
 			return nil, err
@@ -116,10 +114,12 @@ func messageFaultParser(fault action.DeliveryFault) func(*parser) (action.Action
 				return nil, err
 			}
 		}
+
 		term, ordinal, err := parseOrdinal(r)
 		name.Term, name.Ordinal = raft.Term(term), ordinal
 		a := action.MessageFault{Fault: fault, Message: name}
-		if err != nil || fault != action.Delay && fault != action.Duplicate || fault == action.Duplicate && r.Done() {
+		hasDelay := fault == action.Delay || fault == action.Duplicate && !r.Done()
+		if err != nil || !hasDelay {
 			return a, err
 		}
 		if _, err = r.Choice("word", "by"); err == nil {
@@ -139,10 +139,6 @@ func parseMessage(r *parser, errorHint string) (action.MessageName, error) {
 	if err != nil {
 		return name, err
 	}
-	kinds := raft.MessageKinds()
-	kind, err := r.Choice("message", syntax.Names(kinds)...)
-	if err == nil {
-		name.Kind = kinds[slices.Index(syntax.Names(kinds), kind)]
-	}
+	name.Kind, err = parseEnum(r, "message", raft.MessageKinds())
 	return name, err
 }

@@ -3,11 +3,9 @@ package scenario
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/castaway-kv/castaway/internal/raftsim/etcdctl"
 	"github.com/castaway-kv/castaway/internal/syntax"
-	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -24,71 +22,68 @@ const (
 	defaultThink   = 20 * unit.Millisecond
 )
 
-// clientStatement is the line `client NAME… WORKLOAD …`, which declares clients that run the same workload.
-type clientStatement struct {
-	names    []string
-	workload *clientKind
-	args     []string
-	watch    action.Watch
-	settings []parsedSetting[raftsim.Client]
-}
-
-func parseClientStatement(r *parser) (statement, error) {
-	s := &clientStatement{}
-	if err := s.parseNames(r); err != nil {
-		return nil, err
+// parseClientStatement reads the rest of `client NAME… WORKLOAD …`, which declares clients with the same workload.
+func parseClientStatement(r *parser) (string, error) {
+	names, kind, err := parseClientNames(r)
+	if err != nil {
+		return "", err
 	}
-	for _, expected := range s.workload.args {
-		text, err := r.NonEmpty(expected)
-		if err != nil {
-			return nil, err
-		}
-		s.args = append(s.args, text)
-	}
-	settings := s.workload.allSettings()
-	if s.workload.watches {
-		var err error
-		if s.watch, err = etcdctl.ReadWatch(&r.Reader, s.workload.watchStopWords()); err != nil {
-			return nil, err
+	args := make([]string, len(kind.args))
+	for i, expected := range kind.args {
+		if args[i], err = r.NonEmpty(expected); err != nil {
+			return "", err
 		}
 	}
-	var err error
-	s.settings, err = parseSettings(r, "setting of a client", settings)
-	return s, err
+
+	client := kind.newClient(args)
+	if kind.watches {
+		if *client.Watch, err = etcdctl.ReadWatch(&r.Reader, watchStopWords(&client)); err != nil {
+			return "", err
+		}
+	}
+	settings, err := parseSettings(r, "setting of a client", acceptedSettings(&client))
+	if err != nil {
+		return "", err
+	}
+
+	text := joinWords(joinWords(names...), formatWorkload(kind.keyword, args, &client), settings)
+	return text, r.sc.addClients(names, client)
 }
 
-// parseNames reads the client names into s.names, and the workload keyword that ends them into s.workload.
-func (s *clientStatement) parseNames(r *parser) error {
+// parseClientNames reads the names of new clients, and the workload keyword that ends them.
+func parseClientNames(r *parser) (names []string, kind *clientKind, err error) {
 	seen := map[string]bool{}
 	for {
 		text, err := r.Next("a workload: " + syntax.OneOf(workloadNames()))
 		if err != nil {
-			return s.suggestWorkload(err)
+			return nil, nil, suggestWorkload(names, err)
 		}
-		if s.workload = findClientKind(text); s.workload != nil {
+		if kind = findClientKind(text); kind != nil {
 			break
 		}
+
 		if err := action.CheckClientName(text); err != nil {
-			return err
+			return nil, nil, err
 		}
 		if seen[text] {
-			return fmt.Errorf("client %s is named twice", text)
+			return nil, nil, fmt.Errorf("client %s is named twice", text)
 		}
 		if r.sc.hasClient(text) {
-			return fmt.Errorf("client %s already exists", text)
+			return nil, nil, fmt.Errorf("client %s already exists", text)
 		}
 		seen[text] = true
-		s.names = append(s.names, text)
+		names = append(names, text)
 	}
-	if len(s.names) == 0 {
-		return fmt.Errorf("expected a name before %s", s.workload.keyword)
+
+	if len(names) == 0 {
+		return nil, nil, fmt.Errorf("expected a name before %s", kind.keyword)
 	}
-	return nil
+	return names, kind, nil
 }
 
 // suggestWorkload returns err, or a "did you mean" error if a client name looks like a misspelled workload keyword.
-func (s *clientStatement) suggestWorkload(err error) error {
-	for _, name := range s.names {
+func suggestWorkload(names []string, err error) error {
+	for _, name := range names {
 		if near := syntax.Nearest(name, workloadNames()); near != "" {
 			return fmt.Errorf("unknown workload %s: did you mean %q?", syntax.Quote(name), near)
 		}
@@ -96,54 +91,46 @@ func (s *clientStatement) suggestWorkload(err error) error {
 	return err
 }
 
-func (s *clientStatement) canonicalText() string {
-	return "client " + strings.Join(s.names, " ") + " " + s.formatWorkload() + formatSettings(s.settings)
+// formatWorkload returns the workload keyword of c with its arguments.
+func formatWorkload(keyword string, args []string, c *raftsim.Client) string {
+	if c.Watch != nil {
+		return joinWords(keyword, etcdctl.FormatWatch(*c.Watch, watchStopWords(c)))
+	}
+	return joinWords(keyword, quoteWords(args...))
 }
 
-// formatWorkload returns the workload keyword with its arguments.
-func (s *clientStatement) formatWorkload() string {
-	var words strings.Builder
-	words.WriteString(s.workload.keyword)
-	for _, arg := range s.args {
-		words.WriteString(" " + kv.Quote(arg))
+// addClients adds client under each of the names. They share its workload and watch until Config copies them.
+func (s *Scenario) addClients(names []string, client raftsim.Client) error {
+	if !client.Manual {
+		s.activeClients += len(names)
 	}
-	if s.workload.watches {
-		words.WriteString(" " + etcdctl.FormatWatch(s.watch, s.workload.watchStopWords()))
+	if s.activeClients > raftsim.MaxClients {
+		return fmt.Errorf("too many clients: expected at most %d that are not manual", raftsim.MaxClients)
 	}
-	return words.String()
-}
+	if v, ok := client.Workload.(interface{ Validate() error }); ok {
+		if err := v.Validate(); err != nil {
+			return err
+		}
+	}
 
-func (s *clientStatement) applyTo(sc *Scenario) error {
-	if s.workload.keyword != "manual" {
-		if sc.activeClients += len(s.names); sc.activeClients > raftsim.MaxClients {
-			return fmt.Errorf("too many clients: expected at most %d that are not manual", raftsim.MaxClients)
-		}
-	}
-	for _, name := range s.names {
-		client := s.client(name)
-		if v, ok := client.Workload.(interface{ Validate() error }); ok {
-			if err := v.Validate(); err != nil {
-				return err
-			}
-		}
-		sc.addClient(client)
+	for _, name := range names {
+		client.Name = name
+		s.addClient(client)
 	}
 	return nil
 }
 
-// client returns the configuration of the client called name, with the workload and settings of s.
-func (s *clientStatement) client(name string) raftsim.Client {
-	client := newManualClient(name)
+// newClient returns a client of this kind with default settings and no name.
+func (k *clientKind) newClient(args []string) raftsim.Client {
+	client := raftsim.Client{Timeout: defaultTimeout}
 	switch {
-	case s.workload.watches:
-		watch := s.watch
-		client.Watch, client.Manual, client.Think = &watch, false, unit.Range{}
-	case s.workload.newWorkload != nil:
-		client.Workload, client.Manual = s.workload.newWorkload(s.args), false
+	case k.watches:
+		client.Watch = &action.Watch{}
+	case k.newWorkload != nil:
+		client.Workload = k.newWorkload(args)
 		client.Think = unit.Range{Min: defaultThink, Max: 4 * defaultThink}
-	}
-	for _, c := range s.settings {
-		c.set(&client)
+	default:
+		client.Manual = true
 	}
 	return client
 }
@@ -160,52 +147,32 @@ type clientKind struct {
 	args []string
 	// newWorkload returns the workload with default settings. It is nil for clients that generate no requests.
 	newWorkload func(args []string) raftsim.Workload
-	// settings lists the `NAME VALUE` options that this workload accepts beyond those common to all clients.
-	settings []setting[raftsim.Client]
 	// watches is set for clients that only watch keys. Their arguments are those of `etcdctl watch`.
 	watches bool
 }
 
 const second = unit.Second
 
-// workloads lists the workload keywords of the `client` statement, with their defaults and settings.
+// workloads lists the workload keywords of the `client` statement, with their defaults.
 var workloads = []clientKind{
 	{
 		keyword: "register", args: []string{"a prefix of keys"},
 		newWorkload: func(args []string) raftsim.Workload {
 			return &workload.Register{Prefix: args[0], Keys: 1, Writes: unit.Always / 2}
 		},
-		settings: []setting[raftsim.Client]{
-			intSetting("keys", 1, maxNumber, inWorkload(func(w *workload.Register) *int { return &w.Keys })),
-			probabilitySetting("writes", inWorkload(func(w *workload.Register) *unit.PerMillion { return &w.Writes })),
-			probabilitySetting("serializable",
-				inWorkload(func(w *workload.Register) *unit.PerMillion { return &w.Serializable })),
-			intSetting("requests", 1, maxNumber, inWorkload(func(w *workload.Register) *int { return &w.Requests })),
-		},
 	},
 	{
 		keyword: "cas-counter", args: []string{"the counter's key"},
 		newWorkload: func(args []string) raftsim.Workload { return &workload.CASCounter{Key: args[0]} },
-		settings: []setting[raftsim.Client]{
-			intSetting("increments", 1, maxNumber,
-				inWorkload(func(w *workload.CASCounter) *int { return &w.Increments })),
-			flagSetting("else", inWorkload(func(w *workload.CASCounter) *bool { return &w.Else })),
-		},
 	},
 	{
 		keyword: "bank", args: []string{"a prefix of accounts"},
 		newWorkload: func(args []string) raftsim.Workload {
 			return &workload.Bank{Prefix: args[0], Accounts: 3, Balance: 100}
 		},
-		settings: []setting[raftsim.Client]{
-			intSetting("accounts", 2, workload.MaxAccounts,
-				inWorkload(func(w *workload.Bank) *int { return &w.Accounts })),
-			int64Setting("balance", 1, 1<<40, inWorkload(func(w *workload.Bank) *int64 { return &w.Balance })),
-			intSetting("transfers", 1, maxNumber, inWorkload(func(w *workload.Bank) *int { return &w.Transfers })),
-		},
 	},
-	{keyword: "lock", args: lockArgs, newWorkload: newLock(false), settings: lockSettings},
-	{keyword: "fenced-lock", args: lockArgs, newWorkload: newLock(true), settings: lockSettings},
+	{keyword: "lock", args: lockArgs, newWorkload: newLock(false)},
+	{keyword: "fenced-lock", args: lockArgs, newWorkload: newLock(true)},
 	{
 		keyword: "election", args: []string{"a prefix of candidates"},
 		newWorkload: func(args []string) raftsim.Workload {
@@ -213,12 +180,6 @@ var workloads = []clientKind{
 				Prefix: args[0], TTL: 2, Term: unit.Range{Min: second, Max: 3 * second},
 				Pause: unit.Range{Min: second / 10, Max: second / 2},
 			}
-		},
-		settings: []setting[raftsim.Client]{
-			ttlSetting("ttl", inWorkload(func(w *workload.Election) *kv.TTL { return &w.TTL })),
-			rangeSetting("term", inWorkload(func(w *workload.Election) *unit.Range { return &w.Term })),
-			rangeSetting("pause", inWorkload(func(w *workload.Election) *unit.Range { return &w.Pause })),
-			intSetting("terms", 1, maxNumber, inWorkload(func(w *workload.Election) *int { return &w.Terms })),
 		},
 	},
 	{
@@ -229,12 +190,6 @@ var workloads = []clientKind{
 				Expire: unit.Always / 2,
 			}
 		},
-		settings: []setting[raftsim.Client]{
-			ttlSetting("ttl", inWorkload(func(w *workload.Lease) *kv.TTL { return &w.TTL })),
-			rangeSetting("lifetime", inWorkload(func(w *workload.Lease) *unit.Range { return &w.Lifetime })),
-			probabilitySetting("expire", inWorkload(func(w *workload.Lease) *unit.PerMillion { return &w.Expire })),
-			intSetting("rounds", 1, maxNumber, inWorkload(func(w *workload.Lease) *int { return &w.Rounds })),
-		},
 	},
 	{
 		keyword: "mixed", args: []string{"a prefix of keys"},
@@ -244,23 +199,8 @@ var workloads = []clientKind{
 				Leases: unit.Always / 10, TTL: 2,
 			}
 		},
-		settings: []setting[raftsim.Client]{
-			intSetting("keys", 1, workload.MaxMixedKeys, inWorkload(func(w *workload.Mixed) *int { return &w.Keys })),
-			probabilitySetting("serializable",
-				inWorkload(func(w *workload.Mixed) *unit.PerMillion { return &w.Serializable })),
-			probabilitySetting("compact", inWorkload(func(w *workload.Mixed) *unit.PerMillion { return &w.Compact })),
-			probabilitySetting("leases", inWorkload(func(w *workload.Mixed) *unit.PerMillion { return &w.Leases })),
-			ttlSetting("ttl", inWorkload(func(w *workload.Mixed) *kv.TTL { return &w.TTL })),
-			intSetting("requests", 1, maxNumber, inWorkload(func(w *workload.Mixed) *int { return &w.Requests })),
-		},
 	},
-	{
-		keyword: "watch", watches: true,
-		settings: []setting[raftsim.Client]{
-			intSetting("window", 1, 1<<20, func(c *raftsim.Client) *int { return &c.Watch.Window }),
-			flagSetting("progress", func(c *raftsim.Client) *bool { return &c.Watch.Progress }),
-		},
-	},
+	{keyword: "watch", watches: true},
 	{keyword: "manual"},
 }
 
@@ -277,57 +217,100 @@ func newLock(fenced bool) func(args []string) raftsim.Workload {
 	}
 }
 
-var lockSettings = []setting[raftsim.Client]{
-	ttlSetting("ttl", inWorkload(func(w *workload.Lock) *kv.TTL { return &w.TTL })),
-	rangeSetting("work", inWorkload(func(w *workload.Lock) *unit.Range { return &w.Work })),
-	intSetting("writes", 1, maxNumber, inWorkload(func(w *workload.Lock) *int { return &w.Writes })),
-	intSetting("rounds", 1, maxNumber, inWorkload(func(w *workload.Lock) *int { return &w.Rounds })),
+// workloadSettings returns the settings that are specific to c's watch or kind of workload.
+func workloadSettings(c *raftsim.Client) []setting {
+	if c.Watch != nil {
+		return []setting{intSetting("window", 1, 1<<20, &c.Watch.Window), flagSetting("progress", &c.Watch.Progress)}
+	}
+
+	switch w := c.Workload.(type) {
+	case *workload.Register:
+		return []setting{
+			countSetting("keys", &w.Keys),
+			probabilitySetting("writes", &w.Writes),
+			probabilitySetting("serializable", &w.Serializable),
+			countSetting("requests", &w.Requests),
+		}
+	case *workload.CASCounter:
+		return []setting{countSetting("increments", &w.Increments), flagSetting("else", &w.Else)}
+	case *workload.Bank:
+		return []setting{
+			intSetting("accounts", 2, workload.MaxAccounts, &w.Accounts),
+			intSetting("balance", 1, 1<<40, &w.Balance),
+			countSetting("transfers", &w.Transfers),
+		}
+	case *workload.Lock:
+		return []setting{
+			ttlSetting("ttl", &w.TTL),
+			rangeSetting("work", &w.Work),
+			countSetting("writes", &w.Writes),
+			countSetting("rounds", &w.Rounds),
+		}
+	case *workload.Election:
+		return []setting{
+			ttlSetting("ttl", &w.TTL),
+			rangeSetting("term", &w.Term),
+			rangeSetting("pause", &w.Pause),
+			countSetting("terms", &w.Terms),
+		}
+	case *workload.Lease:
+		return []setting{
+			ttlSetting("ttl", &w.TTL),
+			rangeSetting("lifetime", &w.Lifetime),
+			probabilitySetting("expire", &w.Expire),
+			countSetting("rounds", &w.Rounds),
+		}
+	case *workload.Mixed:
+		return []setting{
+			intSetting("keys", 1, workload.MaxMixedKeys, &w.Keys),
+			probabilitySetting("serializable", &w.Serializable),
+			probabilitySetting("compact", &w.Compact),
+			probabilitySetting("leases", &w.Leases),
+			ttlSetting("ttl", &w.TTL),
+			countSetting("requests", &w.Requests),
+		}
+	}
+	return nil
 }
 
-// inWorkload turns field, an accessor on workloads of type W, into an accessor on clients that run a W.
-func inWorkload[W, T any](field func(*W) *T) func(*raftsim.Client) *T {
-	return func(c *raftsim.Client) *T { return field(any(c.Workload).(*W)) }
+// clientSettings returns all settings of c, even those that make no sense for its kind.
+func clientSettings(c *raftsim.Client) []setting {
+	return append(workloadSettings(c),
+		newSetting("endpoint", parseEndpoint, formatEndpoint, &c.Endpoint),
+		wordSetting("timeout", "a time such as 20ms", unit.ParsePositiveTime, unit.Time.String, &c.Timeout),
+		rangeSetting("think", &c.Think),
+		intSetting("retries", 1, 1000, &c.Retries),
+	)
 }
 
-// clientSettings lists the settings of the `client` statement that don't depend on the workload.
-var clientSettings = []setting[raftsim.Client]{
-	{
-		"endpoint", parseEndpoint,
-		fieldDiff(action.Target.String, func(c *raftsim.Client) *action.Target { return &c.Endpoint }),
-	},
-	positiveDurationSetting("timeout", func(c *raftsim.Client) *unit.Time { return &c.Timeout }),
+// acceptedSettings returns the settings that a `client` line accepts for c's kind of client.
+func acceptedSettings(c *raftsim.Client) []setting {
+	return slices.DeleteFunc(clientSettings(c), func(s setting) bool {
+		if c.Manual {
+			return s.name != "timeout"
+		}
+		return c.Watch != nil && s.name == "retries"
+	})
 }
 
-// workloadClientSettings lists the settings for clients that generate their own requests.
-var workloadClientSettings = []setting[raftsim.Client]{
-	rangeSetting("think", func(c *raftsim.Client) *unit.Range { return &c.Think }),
-	intSetting("retries", 1, 1000, func(c *raftsim.Client) *int { return &c.Retries }),
-}
-
-// parseEndpoint implements setting.parse for `endpoint`, the member to which a client sends its requests.
-func parseEndpoint(r *parser) (string, func(*raftsim.Client), error) {
+// parseEndpoint reads the member to which a client sends its requests.
+func parseEndpoint(r *parser) (action.Target, error) {
 	if r.Accept(anyLeader) {
-		return anyLeader, func(c *raftsim.Client) { c.Endpoint = 0 }, nil
+		return action.AnyMember, nil
 	}
-	t, err := r.memberOrSuggest("a member, or any", []string{anyLeader})
-	return t.String(), func(c *raftsim.Client) { c.Endpoint = t }, err
+	return r.memberOrSuggest("a member, or any", []string{anyLeader})
 }
 
-// allSettings returns every `NAME VALUE` option that a `client` line accepts for this kind of workload.
-func (w *clientKind) allSettings() []setting[raftsim.Client] {
-	switch w.keyword {
-	case "manual":
-		return []setting[raftsim.Client]{clientSettings[1]}
-	case "watch":
-		return slices.Concat(w.settings, clientSettings, workloadClientSettings[:1])
-	default:
-		return slices.Concat(w.settings, clientSettings, workloadClientSettings)
+func formatEndpoint(t action.Target) string {
+	if t == action.AnyMember {
+		return anyLeader
 	}
+	return t.String()
 }
 
 // watchStopWords returns the setting names, which end the etcdctl arguments in a `client NAME watch …` line.
-func (w *clientKind) watchStopWords() []string {
-	return append(settingNames(w.allSettings()), endpointAlias)
+func watchStopWords(c *raftsim.Client) []string {
+	return append(settingNames(acceptedSettings(c)), endpointAlias)
 }
 
 func findClientKind(keyword string) *clientKind {

@@ -52,6 +52,7 @@ func parseCondition(r *parser) (condition, error) {
 	}
 	i := slices.Index(keywordsOf(conditions), name)
 	c, err := conditions[i].parse(r)
+
 	if c.text != "" {
 		name += " " + c.text
 	}
@@ -102,39 +103,39 @@ func memberCondition(predicate func(*raftsim.MemberView) bool) func(*parser) (co
 
 // parseLoggedCondition reads the rest of the goal condition `logged KEY VALUE at MEMBER`.
 func parseLoggedCondition(r *parser) (condition, error) {
-	e, err := parseExpectValue(r)
+	key, value, err := parseKeyValue(r)
 	if err == nil {
 		_, err = r.Choice("word", atMember)
 	}
 	if err != nil {
 		return condition{}, err
 	}
-	want := e.(expectValue)
+
 	t, err := r.numberedMember()
-	text := kv.Quote(want.key) + " " + kv.Quote(want.value) + " at " + t.String()
-	return condition{text, func(w *raftsim.World) bool {
-		return state.HasLogged(w, raft.ID(t), want.key, want.value)
+	return condition{quoteWords(key, value) + " at " + t.String(), func(w *raftsim.World) bool {
+		return state.HasLogged(w, raft.ID(t), key, value)
 	}}, err
 }
 
-func parseLeaderCondition(r *parser) (condition, error) {
-	e, err := parseExpectLeader(r)
-	if err != nil {
-		return condition{}, err
+// parseLeaderCondition reads the rest of `leader [S2|any|none]`.
+func parseLeaderCondition(r *parser) (c condition, err error) {
+	want := anyLeader
+	if !r.Done() {
+		want, err = r.Choice("leader", append(r.sc.memberNames(), anyLeader, noLeader)...)
 	}
-	leader := e.(expectLeader)
-	return condition{leader.want, func(w *raftsim.World) bool { return leader.matches(w.Leader()) }}, nil
+	return condition{want, func(w *raftsim.World) bool {
+		return want == anyLeader && w.Leader() != 0 || want == leaderName(w)
+	}}, err
 }
 
 // parseValueCondition reads the rest of the goal condition `value KEY VALUE [at MEMBER]`.
 func parseValueCondition(r *parser) (condition, error) {
-	e, err := parseExpectValue(r)
+	key, want, err := parseKeyValue(r)
 	if err != nil {
 		return condition{}, err
 	}
-	want := e.(expectValue)
-	text := kv.Quote(want.key) + " " + kv.Quote(want.value)
-	return parseKeyCondition(r, want.key, text, func(value string, ok bool) bool { return ok && value == want.value })
+	matches := func(value string, ok bool) bool { return ok && value == want }
+	return parseKeyCondition(r, key, quoteWords(key, want), matches)
 }
 
 // parseAbsentCondition reads the rest of the goal condition `absent KEY [at MEMBER]`.

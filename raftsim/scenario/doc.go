@@ -15,10 +15,9 @@
 // including edits by the playground, and [Scenario.Format] returns it in canonical form. [Run] executes the scenario
 // and checks the client history. [Write] is the inverse of Parse: it turns a configuration into a scenario.
 //
-// Each line is one statement, selected by its first keyword from the table statementKinds. A statement can refer to a
-// later line, such as an action to a client, so lines are parsed in phases: member count, cluster settings, clients,
-// schedule, expectations. Every statement can format itself, and settings are declared in tables that serve both
-// parsing and writing. Keywords of earlier versions are listed in alias.go.
+// Each line is one statement, selected by its first keyword. A statement can refer to a later line, such as an action
+// to a client, so lines are parsed in phases: member count, cluster settings, clients, schedule, expectations.
+// The [reference] describes every keyword.
 //
-// Package etcdctl parses client commands. docs/reference/scenario.md describes every keyword.
+// [reference]: https://github.com/castaway-kv/castaway/blob/main/docs/reference/scenario.md
 package scenario

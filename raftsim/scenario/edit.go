@@ -12,7 +12,7 @@ import (
 
 // WithSeed returns a copy of s whose `seed` line is set to seed.
 func (s *Scenario) WithSeed(seed uint64) *Scenario {
-	text := seedStatement(seed).canonicalText()
+	text := "seed " + formatNumber(seed)
 	lines := slices.Clone(s.lines)
 	if i := s.findLine("seed"); i >= 0 {
 		lines[i].text = syntax.ReplaceWords(lines[i].text, text, lines[i].comment)
@@ -33,13 +33,17 @@ func (s *Scenario) WithAction(actionTime unit.Time, actionText string) (*Scenari
 	if actionTime < 0 || actionTime > unit.MaxDuration {
 		return nil, &Error{Text: actionTime.String() + " lies outside of every run"}
 	}
-	added := &atStatement{statementTime(actionTime), act}
+
 	lines := s.lines
 	if actionTime > s.length {
 		lines = s.withLength(min(unit.MaxDuration, (actionTime/unit.Second+1)*unit.Second))
 	}
-	edited := (&Scenario{lines: lines}).insertLine(s.insertionIndex(actionTime), added.canonicalText())
-	next, err := Parse((&Scenario{lines: edited}).String())
+	return parseEdited((&Scenario{lines: lines}).insertLine(s.insertionIndex(actionTime), act.formatAt(actionTime)))
+}
+
+// parseEdited parses edited lines. Its *Error has no position, because the user has never seen their text.
+func parseEdited(lines []line) (*Scenario, error) {
+	next, err := Parse((&Scenario{lines: lines}).String())
 	if problem := (*Error)(nil); errors.As(err, &problem) {
 		return nil, &Error{Text: problem.Text}
 	}
@@ -49,17 +53,20 @@ func (s *Scenario) WithAction(actionTime unit.Time, actionText string) (*Scenari
 // insertionIndex returns where in s.lines to insert an action for actionTime, so that the `at` lines stay sorted. The
 // first action goes before `run`. Comments directly above a line stay with that line.
 func (s *Scenario) insertionIndex(actionTime unit.Time) int {
-	pos := -1
-	for i, l := range s.lines {
-		if a, ok := l.statement.(timedStatement); ok && a.scheduledAt() <= actionTime {
-			pos = i + 1
+	for i, l := range slices.Backward(s.lines) {
+		if l.kind != nil && l.kind.keyword == "at" && l.at <= actionTime {
+			return i + 1
 		}
 	}
-	if pos >= 0 {
-		return pos
-	}
-	if pos = s.findLine("at"); pos < 0 {
-		pos = s.findLine("run")
+	return s.indexBefore("at", "run")
+}
+
+// indexBefore returns the index of the first line with the first of keywords that s has, or of the comments above it.
+func (s *Scenario) indexBefore(keywords ...string) (pos int) {
+	for _, keyword := range keywords {
+		if pos = s.findLine(keyword); pos >= 0 {
+			break
+		}
 	}
 	for pos > 1 && isCommentOnly(s.lines[pos-1]) {
 		pos--
@@ -82,11 +89,11 @@ func (s *Scenario) insertLine(i int, text string) []line {
 func (s *Scenario) withLength(length unit.Time) []line {
 	lines := slices.Clone(s.lines)
 	i := s.findLine("run")
-	lines[i].text = syntax.ReplaceWords(lines[i].text, runStatement(length).canonicalText(), lines[i].comment)
+	lines[i].text = syntax.ReplaceWords(lines[i].text, "run "+length.String(), lines[i].comment)
 	return lines
 }
 
-func isCommentOnly(l line) bool { return l.statement == nil && l.comment != "" }
+func isCommentOnly(l line) bool { return l.kind == nil && l.comment != "" }
 
 // mustParse parses edited lines, and panics if they are not a valid scenario.
 func (s *Scenario) mustParse(lines []line) *Scenario {
@@ -97,27 +104,18 @@ func (s *Scenario) mustParse(lines []line) *Scenario {
 	return s
 }
 
-// bugStatement is the line `bug NAME`, which injects a known bug from package bugs.
-type bugStatement string
-
-func parseBugStatement(r *parser) (statement, error) {
+// parseBugStatement reads the rest of `bug NAME`, which injects a known bug from package bugs.
+func parseBugStatement(r *parser) (text string, err error) {
 	if _, ok := bugs.Find(r.Peek()); ok {
-		name, err := r.Next("")
-		return bugStatement(name), err // keep an opaque alias (Bug.Code) as is: the name would spoil an exercise
+		r.sc.bug, err = r.Next("") // keep an opaque alias (Bug.Code) as is: the name would spoil an exercise
+	} else {
+		r.sc.bug, err = r.Choice("bug", bugNames()...)
 	}
-	name, err := r.Choice("bug", bugNames()...)
-	return bugStatement(name), err
+	return r.sc.bug, err
 }
 
 func bugNames() []string {
 	return namesOf(bugs.All(), func(x bugs.Bug) string { return x.Name })
-}
-
-func (s bugStatement) canonicalText() string { return "bug " + string(s) }
-
-func (s bugStatement) applyTo(sc *Scenario) error {
-	sc.bug = string(s)
-	return nil
 }
 
 // injectBug applies the bug named by the `bug` statement, if any, to s.config.
@@ -138,21 +136,7 @@ func (s *Scenario) WithBug(name string) (*Scenario, error) {
 		return nil, &Error{Text: syntax.UnknownWord("bug", name, bugNames()).Error()}
 	}
 	s = s.WithoutBug()
-	pos := s.findLine("client")
-	if pos < 0 {
-		pos = s.findLine("at")
-	}
-	if pos < 0 {
-		pos = s.findLine("run")
-	}
-	for pos > 1 && isCommentOnly(s.lines[pos-1]) {
-		pos--
-	}
-	next, err := Parse((&Scenario{lines: s.insertLine(pos, bugStatement(name).canonicalText())}).String())
-	if problem := (*Error)(nil); errors.As(err, &problem) {
-		return nil, &Error{Text: problem.Text}
-	}
-	return next, err
+	return parseEdited(s.insertLine(s.indexBefore("client", "at", "run"), "bug "+name))
 }
 
 // WithoutBug returns s without its `bug` statement, so that no bug is injected.
@@ -161,6 +145,5 @@ func (s *Scenario) WithoutBug() *Scenario {
 	if i < 0 {
 		return s
 	}
-	lines := append(append([]line(nil), s.lines[:i]...), s.lines[i+1:]...)
-	return s.mustParse(lines)
+	return s.mustParse(slices.Concat(s.lines[:i], s.lines[i+1:]))
 }

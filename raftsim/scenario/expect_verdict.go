@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/guarantee"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -19,21 +18,12 @@ var verdicts = []string{
 	linearize.Linearizable.String(), linearize.Violation.String(), verdictExcused, linearize.Undecided.String(),
 }
 
-// expectVerdict is the assertion `expect verdict linearizable|violation|excused|undecided`; see Result.VerdictName.
-type expectVerdict struct {
-	alwaysValid
-	verdict string
-}
-
+// parseExpectVerdict reads the rest of `expect verdict VERDICT`; see Result.VerdictName.
 func parseExpectVerdict(r *parser) (expectation, error) {
-	verdict, err := r.Choice("verdict", verdicts...)
-	return expectVerdict{verdict: verdict}, err
-}
-
-func (e expectVerdict) canonicalText() string { return "verdict " + e.verdict }
-
-func (e expectVerdict) check(r *Result) (actual string, met bool) {
-	return r.VerdictName(), r.VerdictName() == e.verdict
+	want, err := r.Choice("verdict", verdicts...)
+	return expectation{want, func(run *Result) (string, bool) {
+		return run.VerdictName(), run.VerdictName() == want
+	}}, err
 }
 
 // linearizability is the property name under which the linearizability verdict is reported.
@@ -61,51 +51,30 @@ var guaranteeNames = func() (names []string) {
 	return names
 }()
 
-// expectHolds is the assertion `expect holds PROPERTY`: the run must not violate the named property.
-type expectHolds struct {
-	alwaysValid
-	property string
-}
-
-// parseExpectHolds reads the PROPERTY of `expect holds PROPERTY`, which the run must not violate.
+// parseExpectHolds reads the rest of `expect holds PROPERTY`. A property that was never tested counts as not met.
 func parseExpectHolds(r *parser) (expectation, error) {
 	property, err := r.Choice("property", propertyNames()...)
-	return expectHolds{property: property}, err
+	return expectation{property, func(run *Result) (string, bool) {
+		if p := run.findGuarantee(property); p != nil {
+			return p.String(), p.Result == linearize.Holds
+		}
+		if property == "Progress" && run.World.Config().MaxSteps == 0 {
+			return "it is checked only with max-steps", false
+		}
+		found, violated := run.findViolation(property)
+		return found, !violated
+	}}, err
 }
 
-func (e expectHolds) canonicalText() string { return "holds " + kv.Quote(e.property) }
-
-// check reports whether the run verified e.property. A property that was never tested counts as not met.
-func (e expectHolds) check(r *Result) (actual string, met bool) {
-	if p := r.findGuarantee(e.property); p != nil {
-		return p.String(), p.Result == linearize.Holds
-	}
-	if e.property == "Progress" && r.World.Config().MaxSteps == 0 {
-		return "it is checked only with max-steps", false
-	}
-	found, violation := r.findViolation(e.property)
-	return found, !violation
-}
-
-// expectViolated is the assertion `expect violated PROPERTY`: the run must violate the named property.
-type expectViolated struct {
-	alwaysValid
-	property string
-}
-
+// parseExpectViolated reads the rest of `expect violated PROPERTY`.
 func parseExpectViolated(r *parser) (expectation, error) {
 	property, err := r.Choice("property", propertyNames()...)
-	return expectViolated{property: property}, err
-}
-
-func (e expectViolated) canonicalText() string { return "violated " + kv.Quote(e.property) }
-
-// check reports whether the run violated e.property, as the scenario expects.
-func (e expectViolated) check(r *Result) (actual string, met bool) {
-	if p := r.findGuarantee(e.property); p != nil {
-		return p.String(), p.Result == linearize.Violated
-	}
-	return r.findViolation(e.property)
+	return expectation{property, func(run *Result) (string, bool) {
+		if p := run.findGuarantee(property); p != nil {
+			return p.String(), p.Result == linearize.Violated
+		}
+		return run.findViolation(property)
+	}}, err
 }
 
 // findGuarantee returns the result for the named client-visible guarantee, such as Fencing, or nil if there is no such
@@ -140,13 +109,8 @@ func (r *Result) findViolation(property string) (string, bool) {
 	}
 }
 
-// expectSettled is the assertion `expect settled`: the cluster must have recovered after a `settle` action.
-type expectSettled struct{ alwaysValid }
-
-func (expectSettled) canonicalText() string { return "settled" }
-
-// check reports whether the cluster recovered in the time that the `settle` action allowed.
-func (expectSettled) check(r *Result) (actual string, met bool) {
+// checkSettled checks `expect settled`: the cluster recovered in the time that the `settle` action allowed.
+func checkSettled(r *Result) (actual string, met bool) {
 	if r.SettledAt == 0 {
 		return "the cluster did not recover", false
 	}

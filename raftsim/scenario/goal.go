@@ -47,11 +47,13 @@ func (g *Goal) advance(p goalProgress, w *raftsim.World) goalProgress {
 	events := w.Events()
 	for i := range events {
 		if s := g.nextStep(p); s != nil && s.state == nil && events[i].Matches(&s.event) {
-			if p.Seen++; p.Seen == s.times {
+			p.Seen++
+			if p.Seen == s.times {
 				p = goalProgress{Steps: p.Steps + 1}
 			}
 		}
 	}
+
 	for s := g.nextStep(p); s != nil && s.state != nil; s = g.nextStep(p) {
 		if !s.holds(w) {
 			return goalProgress{Steps: p.Steps}
@@ -105,23 +107,33 @@ const (
 	maxGoalSteps = 20
 )
 
-// goalStatement is the line `goal TEXT [then] STEP then STEP …`, which defines a task for the user of a lesson.
-type goalStatement Goal
-
-// parseGoal reads the rest of a `goal` line: a lesson's task, and the events or states that complete it.
-func parseGoal(r *parser) (statement, error) {
+// parseGoal reads the rest of `goal TEXT [then] STEP then STEP …`: a lesson's task, and what completes it.
+func parseGoal(r *parser) (string, error) {
 	text, err := r.NonEmpty("a description in quotes")
-	s := goalStatement{Text: text, continues: err == nil && r.Accept("then")}
-	for more := err == nil; more; more = r.Accept("then") {
-		x, err := parseGoalStep(r)
-		if err != nil {
-			return s, err
-		}
-		if s.steps = append(s.steps, x); len(s.steps) > maxGoalSteps {
-			return s, fmt.Errorf("too many steps: expected at most %d", maxGoalSteps)
-		}
+	if err != nil {
+		return "", err
 	}
-	return s, err
+
+	g := Goal{Text: text, continues: r.Accept("then")}
+	for more := true; more; more = r.Accept("then") {
+		step, err := parseGoalStep(r)
+		if err != nil {
+			return "", err
+		}
+		if len(g.steps) == maxGoalSteps {
+			return "", fmt.Errorf("too many steps: expected at most %d", maxGoalSteps)
+		}
+		g.steps = append(g.steps, step)
+	}
+
+	if len(r.sc.goals) == maxGoals {
+		return "", fmt.Errorf("too many goals: expected at most %d", maxGoals)
+	}
+	if g.continues && len(r.sc.goals) == 0 {
+		return "", errors.New(`there is no goal before it: remove the first "then"`)
+	}
+	r.sc.goals = append(r.sc.goals, g)
+	return strings.TrimPrefix(g.String(), "goal "), nil
 }
 
 // parseGoalStep reads `EVENT … [times N]` or `is CONDITION and CONDITION … [for TIME]`.
@@ -132,6 +144,7 @@ func parseGoalStep(r *parser) (s goalStep, err error) {
 		}
 		return s, err
 	}
+
 	for more := true; more; more = r.Accept("and") {
 		c, err := parseCondition(r)
 		if err != nil {
@@ -139,6 +152,7 @@ func parseGoalStep(r *parser) (s goalStep, err error) {
 		}
 		s.state = append(s.state, c)
 	}
+
 	if r.Accept("for") {
 		s.minDuration, err = parseWord(r, "a duration such as 500ms", unit.ParsePositiveTime)
 	}
@@ -167,8 +181,6 @@ func (s *goalStep) canonicalText() string {
 	return words
 }
 
-func (s goalStatement) canonicalText() string { return (*Goal)(&s).String() }
-
 // String returns the goal as a line of a scenario.
 func (g *Goal) String() string {
 	words := "goal " + kv.Quote(g.Text)
@@ -187,34 +199,15 @@ func (g *Goal) Steps() string {
 	return strings.Join(steps, " then ")
 }
 
-func (s goalStatement) applyTo(sc *Scenario) error {
-	if len(sc.goals) == maxGoals {
-		return fmt.Errorf("too many goals: expected at most %d", maxGoals)
-	}
-	if s.continues && len(sc.goals) == 0 {
-		return errors.New(`there is no goal before it: remove the first "then"`)
-	}
-	sc.goals = append(sc.goals, Goal(s))
-	return nil
-}
-
-// hintStatement is the line `hint TEXT`, which adds a hint to the preceding `goal` line.
-type hintStatement string
-
-func parseHintStatement(r *parser) (statement, error) {
+// parseHintStatement reads the rest of `hint TEXT`, which adds a hint to the preceding `goal` line.
+func parseHintStatement(r *parser) (string, error) {
 	text, err := r.NonEmpty("a sentence in quotes")
-	return hintStatement(text), err
-}
-
-func (s hintStatement) canonicalText() string { return "hint " + kv.Quote(string(s)) }
-
-func (s hintStatement) applyTo(sc *Scenario) error {
-	g := sc.lastGoal()
+	g := r.sc.lastGoal()
 	if g == nil {
-		return errors.New("there is no goal before it: expected a goal, and then its hints")
+		return "", errors.New("there is no goal before it: expected a goal, and then its hints")
 	}
-	g.Hints = append(g.Hints, string(s))
-	return nil
+	g.Hints = append(g.Hints, text)
+	return kv.Quote(text), err
 }
 
 // lastGoal returns the lesson task of the most recently parsed `goal` line, or nil if there is none.
@@ -255,6 +248,7 @@ func (s *Scenario) updateGoals(w *raftsim.World, before any) any {
 		old = make([]goalState, len(s.goals))
 		before = old
 	}
+
 	var changed []goalState
 	for i := range s.goals {
 		if s.goals[i].continues && !s.goals[i-1].isReached(old[i-1].goalProgress) {
@@ -269,6 +263,7 @@ func (s *Scenario) updateGoals(w *raftsim.World, before any) any {
 		}
 		changed[i] = goalState{p, w.Now()}
 	}
+
 	if changed == nil {
 		return before
 	}
@@ -303,40 +298,26 @@ type Offer struct {
 // maxOffers is the maximum number of suggested actions (`offer` lines) per goal.
 const maxOffers = 20
 
-// offerStatement is the line `offer TEXT ACTION`, which suggests an action for reaching the preceding `goal`.
-type offerStatement struct {
-	text string
-	parsedAction
-}
-
-// parseOfferStatement reads the rest of `offer TEXT ACTION`, which adds a button labeled TEXT to a lesson.
-func parseOfferStatement(r *parser) (statement, error) {
+// parseOfferStatement reads the rest of `offer TEXT ACTION`, a button that helps to reach the preceding `goal`.
+func parseOfferStatement(r *parser) (string, error) {
 	text, err := r.NonEmpty("a button label in quotes")
 	if err != nil {
-		return nil, err
+		return "", err
 	}
 	d, err := r.action()
-	return offerStatement{text, d}, err
-}
 
-func (s offerStatement) canonicalText() string {
-	return "offer " + kv.Quote(s.text) + " " + s.parsedAction.canonicalText()
-}
-
-// applyTo adds the suggested action to sc's most recent lesson goal.
-func (s offerStatement) applyTo(sc *Scenario) error {
-	g := sc.lastGoal()
+	g := r.sc.lastGoal()
 	switch {
+	case err != nil:
+		return "", err
 	case g == nil:
-		return errors.New("there is no goal before it: expected a goal, and then its offers")
+		return "", errors.New("there is no goal before it: expected a goal, and then its offers")
 	case len(g.Offers) == maxOffers:
-		return fmt.Errorf("too many offers: expected at most %d for a goal", maxOffers)
+		return "", fmt.Errorf("too many offers: expected at most %d for a goal", maxOffers)
 	}
-	if err := action.Validate(offerScope{sc.scope, s.action}, s.action); err != nil {
-		return err
-	}
-	g.Offers = append(g.Offers, Offer{s.text, s.action, s.parsedAction.canonicalText()})
-	return nil
+
+	g.Offers = append(g.Offers, Offer{text, d.action, d.canonicalText()})
+	return kv.Quote(text) + " " + d.canonicalText(), action.Validate(offerScope{r.sc.scope, d.action}, d.action)
 }
 
 // offerScope is what an offer may refer to: all that the schedule may, and the members that the offer itself adds.

@@ -68,6 +68,7 @@ func (s *Scenario) parseMember(text string) (action.Target, error) {
 	if ok && (int(t) <= s.config.Members || slices.Contains(s.joining, t)) {
 		return t, nil
 	}
+
 	names := append(s.memberNames(), action.Leader.String())
 	digits, named := strings.CutPrefix(text, "S")
 	if named && syntax.IsDigits(digits) && digits[0] != '0' {
@@ -90,13 +91,17 @@ func (s *Scenario) memberNames() []string {
 
 // groups reads the two sides of a network fault, up to one of stopWords: `A…`, `A… | B…` or one-way `A… > B…`.
 func (r *parser) groups(stopWords ...string) (a, b []action.Target, oneWay bool, err error) {
-	group, sides := &a, 1
+	group := &a
+	sides := 1
 	for !r.Done() && (r.Remaining()[0].Literal || !slices.Contains(stopWords, r.Peek())) {
 		if r.Peek() == "|" || r.Peek() == ">" {
 			sign, _ := r.Next("")
-			group, sides, oneWay = &b, sides+1, sign == ">"
+			group = &b
+			sides = sides + 1
+			oneWay = sign == ">"
 			continue
 		}
+
 		member, err := r.memberOrSuggest("a member", stopWords)
 		if err != nil {
 			return nil, nil, false, err
@@ -106,6 +111,7 @@ func (r *parser) groups(stopWords ...string) (a, b []action.Target, oneWay bool,
 		}
 		*group = append(*group, member)
 	}
+
 	if sides > 2 || sides == 2 && (a == nil || b == nil) {
 		return nil, nil, false, fmt.Errorf("expected members on both sides of one | or >, such as S1 S2 | S3 S4 S5")
 	}
@@ -123,6 +129,7 @@ func (r *parser) memberOrSuggest(errorHint string, otherKeywords []string) (acti
 	if err == nil {
 		return member, nil
 	}
+
 	if near := syntax.Nearest(text, otherKeywords); near != "" && syntax.Nearest(text, r.sc.memberNames()) == "" {
 		return 0, fmt.Errorf("unknown word %s: did you mean %q?", syntax.Quote(text), near)
 	}

@@ -8,8 +8,11 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/syntax"
+	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Limits of a scenario's text.
@@ -29,6 +32,8 @@ type parser struct {
 	syntax.Reader
 	// sc is the scenario, as far as it has been parsed.
 	sc *Scenario
+	// line is the line being parsed, or nil for an action on its own.
+	line *line
 	// depth counts the `when EVENT ACTION` clauses that enclose the action being parsed.
 	depth int
 }
@@ -60,19 +65,36 @@ func keywordsOf[T any](table []keywordParser[T]) []string {
 	return namesOf(table, func(k keywordParser[T]) string { return k.keyword })
 }
 
-// statement is a parsed line of a scenario.
-type statement interface {
-	// canonicalText formats the statement as a scenario line with normalized spelling and spacing.
-	canonicalText() string
-	// applyTo adds the statement to the scenario. It fails if the statement conflicts with one applied earlier.
-	applyTo(*Scenario) error
+// parseEnum reads the name of one of values. kind describes it in errors.
+func parseEnum[T fmt.Stringer](r *parser, kind string, values []T) (value T, err error) {
+	names := syntax.Names(values)
+	name, err := r.Choice(kind, names...)
+	if err != nil {
+		return value, err
+	}
+	return values[slices.Index(names, name)], nil
 }
+
+// inKeyword prefixes err, unless it is nil, with the keyword in whose arguments it occurred.
+func inKeyword(keyword string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%s: %w", keyword, err)
+}
+
+// joinWords joins words with blanks. The last one may be empty.
+func joinWords(words ...string) string { return strings.TrimSuffix(strings.Join(words, " "), " ") }
+
+// quoteWords joins words with blanks, and quotes those that need it.
+func quoteWords(words ...string) string { return joinWords(namesOf(words, kv.Quote)...) }
 
 // statementKind describes the statements that begin with one keyword.
 type statementKind struct {
 	keyword string
-	// parse reads the words after the keyword. It can rely on statements from earlier parsing passes.
-	parse func(*parser) (statement, error)
+	// parse reads the words after the keyword, applies them to the scenario, and returns them in canonical form. It
+	// can rely on statements from earlier parsing passes. After an error, the scenario is unusable.
+	parse func(*parser) (string, error)
 	// repeatable is set if the statement can appear more than once.
 	repeatable bool
 	// phase is the parsing pass that handles this kind. Several passes let a line refer to a later line.
@@ -91,23 +113,23 @@ const (
 
 // statementKinds lists every keyword that can begin a scenario line, with the parser for such lines.
 var statementKinds = []statementKind{
-	{keyword: "members", parse: membersSetting.parse},
-	{keyword: "seed", parse: parseSeedStatement, phase: phaseCluster},
+	{keyword: "members", parse: parseClusterStatement},
+	{keyword: "seed", parse: parseClusterStatement, phase: phaseCluster},
 	{keyword: "rules", parse: parseRulesStatement, phase: phaseCluster},
-	{keyword: "batch", parse: batchSetting.parse, phase: phaseCluster},
-	{keyword: "timing", parse: clusterSettingsParser("timing", timingSettings), phase: phaseCluster},
-	{keyword: "raft-limits", parse: clusterSettingsParser("raft-limits", raftLimitsSettings), phase: phaseCluster},
-	{keyword: "clocks", parse: clusterSettingsParser("clocks", clocksSettings), phase: phaseCluster},
-	{keyword: "network", parse: parseNetworkStatement, phase: phaseCluster},
-	{keyword: "disk", parse: clusterSettingsParser("disk", diskSettings), phase: phaseCluster},
-	{keyword: "snapshots", parse: clusterSettingsParser("snapshots", snapshotsSettings), phase: phaseCluster},
-	{keyword: "quota-backend-bytes", parse: parseQuotaStatement, phase: phaseCluster},
-	{keyword: "step-budget", parse: stepBudgetSetting.parse, phase: phaseCluster},
-	{keyword: "corrupt-check-time", parse: parseCorruptCheck, phase: phaseCluster},
-	{keyword: "beyond-model", parse: parseBeyondModel, phase: phaseCluster},
-	{keyword: "benign", parse: parseBenignStatement, phase: phaseCluster},
+	{keyword: "batch", parse: parseClusterStatement, phase: phaseCluster},
+	{keyword: "timing", parse: parseClusterStatement, phase: phaseCluster},
+	{keyword: "raft-limits", parse: parseClusterStatement, phase: phaseCluster},
+	{keyword: "clocks", parse: parseClusterStatement, phase: phaseCluster},
+	{keyword: "network", parse: parseClusterStatement, phase: phaseCluster},
+	{keyword: "disk", parse: parseClusterStatement, phase: phaseCluster},
+	{keyword: "snapshots", parse: parseClusterStatement, phase: phaseCluster},
+	{keyword: "quota-backend-bytes", parse: parseClusterStatement, phase: phaseCluster},
+	{keyword: "step-budget", parse: parseClusterStatement, phase: phaseCluster},
+	{keyword: "corrupt-check-time", parse: parseClusterStatement, phase: phaseCluster},
+	{keyword: "beyond-model", parse: parseClusterStatement, phase: phaseCluster},
+	{keyword: "benign", parse: parseClusterStatement, phase: phaseCluster},
 	{keyword: "pin", parse: parsePinStatement, repeatable: true, phase: phaseCluster},
-	{keyword: "max-steps", parse: maxStepsSetting.parse, phase: phaseCluster},
+	{keyword: "max-steps", parse: parseClusterStatement, phase: phaseCluster},
 	{keyword: "checker", parse: parseCheckerStatement, phase: phaseCluster},
 	{keyword: "run", parse: parseRunStatement, phase: phaseCluster},
 	{keyword: "bug", parse: parseBugStatement, phase: phaseClients},
@@ -123,11 +145,15 @@ var statementKinds = []statementKind{
 type line struct {
 	// text is the line's source text, including its line break.
 	text string
-	// kind and statement are nil for a blank or comment line. args are the words after the keyword.
-	kind      *statementKind
-	statement statement
-	args      []syntax.Word
-	comment   string
+	// kind is nil for a blank or comment line. args are the words after the keyword.
+	kind          *statementKind
+	args          []syntax.Word
+	canonicalArgs string
+	comment       string
+	// at is the time of an `at` line, and scheduled its action, if it has one. A saved run can have very many
+	// actions, so they are formatted on demand instead of into canonicalArgs.
+	at        unit.Time
+	scheduled parsedAction
 }
 
 // Read parses a scenario from r, up to MaxBytes. The error is an *Error, or an error of r.
@@ -156,8 +182,13 @@ func parse(text string, long bool) (*Scenario, error) {
 	if text == "" {
 		return nil, &Error{Line: 1, Column: 1, Text: fmt.Sprintf("the file is empty: expected %q", versionLine)}
 	}
-	s := &Scenario{rules: rulesEtcd, config: raftsim.DefaultConfig(defaultMembers), clients: map[string]int{}}
-	s.config.Seed, s.long = defaultSeed, long
+
+	s := &Scenario{
+		rules: rulesEtcd, config: raftsim.DefaultConfig(defaultMembers), long: long,
+		clients: map[string]int{}, pinned: map[random.Key]bool{},
+	}
+	s.config.Seed = defaultSeed
+
 	for text := range strings.Lines(text) {
 		if len(s.lines) == MaxLines && !long {
 			return nil, &Error{
@@ -190,6 +221,7 @@ func splitLine(text string, first bool) (line, error) {
 	if err != nil {
 		return l, err
 	}
+
 	l.comment = comment
 	if first {
 		return l, checkLanguageVersion(words)
@@ -197,6 +229,7 @@ func splitLine(text string, first bool) (line, error) {
 	if len(words) == 0 {
 		return l, nil
 	}
+
 	l.args = words[1:]
 	if l.kind, err = findStatementKind(words[0].Text); err != nil {
 		return l, syntax.ErrorAt(words[0].Offset, err)
@@ -241,6 +274,7 @@ func (s *Scenario) build() error {
 	if err := s.checkStatementCounts(); err != nil {
 		return err
 	}
+
 	for phase := range numPhases {
 		for i := range s.lines {
 			if l := &s.lines[i]; l.kind != nil && l.kind.phase == phase {
@@ -251,6 +285,7 @@ func (s *Scenario) build() error {
 		}
 		s.endPhase(phase)
 	}
+
 	if err := s.config.Validate(); err != nil {
 		return s.locateConfigError(err)
 	}
@@ -263,9 +298,10 @@ func (s *Scenario) locateConfigError(err error) error {
 	if !errors.As(err, &invalid) {
 		return &Error{Line: 1, Column: 1, Text: err.Error()}
 	}
+
 	actions := 0
 	for i, l := range s.lines {
-		if _, ok := l.statement.(*atStatement); !ok {
+		if l.scheduled.action == nil {
 			continue
 		}
 		if actions == invalid.Index {
@@ -281,13 +317,11 @@ func (s *Scenario) parseStatement(i int) error {
 	l := &s.lines[i]
 	end := len(strings.TrimRight(strings.TrimSuffix(l.text, l.comment), "\r\n\t "))
 	r := newParser(s, l.args, end)
-	st, err := l.kind.parse(r)
-	if err == nil {
+	r.line = l
+
+	var err error
+	if l.canonicalArgs, err = l.kind.parse(r); err == nil {
 		err = r.ExpectEnd()
-	}
-	if err == nil {
-		l.statement = st
-		err = st.applyTo(s)
 	}
 	if err != nil {
 		return s.errorInLine(i, r.Offset(), fmt.Errorf("%s: %w", l.kind.keyword, err))
@@ -305,7 +339,8 @@ func (s *Scenario) endPhase(phase int) {
 		s.injectBug()
 		s.findJoining()
 	case phaseSchedule:
-		s.joining, s.scope = action.NewMembers(s.config.Schedule), s.config.Scope()
+		s.joining = action.NewMembers(s.config.Schedule)
+		s.scope = s.config.Scope()
 	case phaseExpectations:
 		s.scope = nil
 	}
@@ -321,6 +356,7 @@ func (s *Scenario) findJoining() {
 		if l.kind == nil || l.kind.keyword != "at" || from < 0 {
 			continue
 		}
+
 		adds := false
 		for _, w := range words[from:] {
 			t, named := memberByName(w)
@@ -347,6 +383,7 @@ func (s *Scenario) checkStatementCounts() error {
 		}
 		seen[l.kind.keyword] = i + 1
 	}
+
 	if seen["run"] == 0 {
 		return s.errorInLine(len(s.lines)-1, 0, errors.New(
 			`the length of the run is missing: add a line such as "run 20s"`))

@@ -2,7 +2,6 @@ package scenario
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -12,35 +11,18 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/random"
 )
 
-// benignStatement is the line `benign`, which makes every random choice default to its fault-free outcome.
-type benignStatement struct{}
-
-// parseBenignStatement parses the line `benign`, which makes every random choice default to its fault-free outcome.
-func parseBenignStatement(*parser) (statement, error) { return benignStatement{}, nil }
-
-func (benignStatement) canonicalText() string { return "benign" }
-
-// applyTo makes every random choice in sc default to its fault-free outcome.
-func (benignStatement) applyTo(sc *Scenario) error {
-	sc.config.Benign = true
-	return nil
-}
-
-// pinStatement is the line `pin KIND … VALUE`, which fixes the outcome of one random choice regardless of the seed.
-type pinStatement random.Choice
-
-// parsePinStatement reads the rest of a `pin` line, which fixes one random choice, such as a message's latency.
-func parsePinStatement(r *parser) (statement, error) {
-	kinds := random.Purposes()
-	names := syntax.Names(kinds)
-	name, err := r.Choice("kind of choice", names...)
-	if err != nil {
-		return nil, err
+// parsePinStatement reads the rest of `pin KIND … VALUE`, which fixes one random choice, such as a message's latency.
+func parsePinStatement(r *parser) (text string, err error) {
+	var p random.Choice
+	if p.Key.Purpose, err = parseEnum(r, "kind of choice", random.Purposes()); err != nil {
+		return "", err
 	}
-	p := pinStatement{Key: random.Key{Purpose: kinds[slices.Index(names, name)]}}
+
 	switch p.Key.Purpose.Scope() {
 	case random.PerLink:
-		err = p.parseLink(r)
+		var name action.MessageName
+		name, err = parseMessage(r, "a link such as S1>S2")
+		p.Key.From, p.Key.To, p.Key.Kind = uint16(name.From), uint16(name.To), name.Kind
 	case random.PerMember:
 		var t action.Target
 		t, err = parseWord(r, "a member", parseMemberID)
@@ -56,14 +38,16 @@ func parsePinStatement(r *parser) (statement, error) {
 	if err == nil {
 		p.Value, err = parseWord(r, "the choice: a number, 0 is the benign one", parseUint64)
 	}
-	return p, err
-}
+	if err != nil {
+		return "", err
+	}
 
-// parseLink reads a network link and a message kind, such as `S1>S2 AppendEntries`, into p.Key.
-func (p *pinStatement) parseLink(r *parser) error {
-	name, err := parseMessage(r, "a link such as S1>S2")
-	p.Key.From, p.Key.To, p.Key.Kind = uint16(name.From), uint16(name.To), name.Kind
-	return err
+	if r.sc.pinned[p.Key] {
+		return "", fmt.Errorf("there is already a pin for %v", p.Key)
+	}
+	r.sc.pinned[p.Key] = true
+	r.sc.config.Choices = append(r.sc.config.Choices, p)
+	return formatChoice(p), nil
 }
 
 func parseUint64(text string) (uint64, error) {
@@ -81,6 +65,7 @@ func parseOrdinal(r *parser) (term, ordinal uint64, err error) {
 	if err != nil {
 		return 0, 0, err
 	}
+
 	left, right, ok := strings.Cut(text, ".")
 	term, err = strconv.ParseUint(left, 10, 64)
 	ordinal, err2 := strconv.ParseUint(right, 10, 64)
@@ -90,17 +75,4 @@ func parseOrdinal(r *parser) (term, ordinal uint64, err error) {
 	return term, ordinal, nil
 }
 
-func (p pinStatement) canonicalText() string { return fmt.Sprintf("pin %v %d", p.Key, p.Value) }
-
-// applyTo records the fixed outcome of a random choice in sc. It fails if that choice is already fixed.
-func (p pinStatement) applyTo(sc *Scenario) error {
-	if sc.pinned[p.Key] {
-		return fmt.Errorf("there is already a pin for %v", p.Key)
-	}
-	if sc.pinned == nil {
-		sc.pinned = map[random.Key]bool{}
-	}
-	sc.pinned[p.Key] = true
-	sc.config.Choices = append(sc.config.Choices, random.Choice(p))
-	return nil
-}
+func formatChoice(c random.Choice) string { return fmt.Sprintf("%v %d", c.Key, c.Value) }

@@ -1,8 +1,8 @@
 package scenario
 
 import (
+	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/castaway-kv/castaway/internal/raftsim/state"
 	"github.com/castaway-kv/castaway/kv"
@@ -53,9 +53,9 @@ type Result struct {
 	// SettledAt is when the cluster recovered after a `settle` action ended all faults, or 0 if it never did.
 	SettledAt unit.Time
 
-	// expects holds the parsed `expect` lines. counts[i] is how many events matched the ith `expect count` line.
-	expects []expectation
-	counts  []int
+	scenario *Scenario
+	// counts[i] is how many events matched the ith `expect count` line.
+	counts []int
 	// audit is the result of Options.Audit, which no fault excuses.
 	audit *linearize.Property
 }
@@ -90,36 +90,40 @@ func Run(s *Scenario, options Options) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Result{World: world, counts: make([]int, len(s.countPatterns))}
-	watch := eventCounter{s, r}
+
+	r := &Result{World: world, scenario: s, counts: make([]int, len(s.countPatterns))}
 	s.TrackGoals(world)
 	for next, ok := world.NextStepTime(); ok && next <= s.length; next, ok = world.NextStepTime() {
 		world.Step()
 		for i := range world.Events() {
-			watch.observe(&world.Events()[i], options.Observe)
+			r.observe(&world.Events()[i], options.Observe)
 		}
 		if options.AfterStep != nil {
 			options.AfterStep(world)
 		}
 	}
 	world.RunUntil(s.length)
+
 	if options.Check.Steps == 0 {
-		options.Check.Steps = int64(s.checkerSteps)
+		options.Check.Steps = s.checkerSteps
 	}
 	whole := check.RunWithOptions(world, options.Check)
 	r.Goals = s.GoalsAt(world)
-	r.History, r.Verdict, r.Guarantees = whole.History, whole.Store, whole.Guarantees
+	r.History = whole.History
+	r.Verdict = whole.Store
+	r.Guarantees = whole.Guarantees
 	r.CrossCheck = check.CrossCheck(world, world.Record().LogicalTime()+1, r.Verdict.Result)
+
 	if options.Audit != nil && r.OverallResult() != linearize.Violation {
 		if r.audit = options.Audit(world); r.audit != nil {
 			r.Guarantees = append(r.Guarantees, *r.audit)
 		}
 	}
+
 	r.collectCounters(s)
 	for _, e := range s.expects {
-		r.expects = append(r.expects, e.(expectStatement).expectation)
 		found, holds := e.check(r)
-		r.Expectations = append(r.Expectations, Expectation{e.canonicalText(), holds, found})
+		r.Expectations = append(r.Expectations, Expectation{e.text, holds, found})
 	}
 	return r, nil
 }
@@ -197,42 +201,31 @@ func (r *Result) OK() bool {
 	if r.CrossCheck.Agreement() == crosscheck.Disagreed {
 		return false
 	}
-	asExpected := r.OverallResult() == linearize.Linearizable
-	for i, e := range r.Expectations {
+
+	for _, e := range r.Expectations {
 		if !e.Holds {
 			return false
 		}
-		switch r.expects[i].(type) {
-		case expectVerdict, expectViolated:
-			asExpected = true
-		}
 	}
-	return asExpected
+	return r.OverallResult() == linearize.Linearizable || r.scenario != nil && r.scenario.statesVerdict
 }
 
 // Hash returns the run's fingerprint, a hash of all its trace events, as 16 hexadecimal digits.
 func (r *Result) Hash() string {
-	digits := strconv.FormatUint(r.World.Hash(), 16)
-	return "0000000000000000"[len(digits):] + digits
+	return fmt.Sprintf("%016x", r.World.Hash())
 }
 
-// eventCounter counts won elections and the matches of `expect count` patterns during a run.
-type eventCounter struct {
-	sc     *Scenario
-	result *Result
-}
-
-// observe counts e in w.result, and then passes it to forward, which may be nil.
-func (w *eventCounter) observe(e *trace.Event, forward func(*trace.Event)) {
+// observe counts e as an election or for `expect count`, and then passes it to forward, which may be nil.
+func (r *Result) observe(e *trace.Event, forward func(*trace.Event)) {
 	switch {
 	case e.Kind == trace.RoleChanged && e.Role == raft.Leader:
-		w.result.Elections++
+		r.Elections++
 	case e.Kind == trace.Settled:
-		w.result.SettledAt = e.Time
+		r.SettledAt = e.Time
 	}
-	for i := range w.sc.countPatterns {
-		if e.Matches(&w.sc.countPatterns[i]) {
-			w.result.counts[i]++
+	for i := range r.scenario.countPatterns {
+		if e.Matches(&r.scenario.countPatterns[i]) {
+			r.counts[i]++
 		}
 	}
 	if forward != nil {

@@ -119,7 +119,7 @@ func TestMeanings(t *testing.T) {
 func TestExpectedViolation(t *testing.T) {
 	text := strings.Replace(examples.All()["split-minority"], "expect verdict linearizable", "expect verdict violation", 1)
 	s := mustRead(t, text)
-	s.expects = slices.DeleteFunc(s.expects, func(e expectation) bool { return e.canonicalText() != "expect verdict violation" })
+	s.expects = slices.DeleteFunc(s.expects, func(e expectation) bool { return e.text != "expect verdict violation" })
 	s.config.Rules.Raft.IsQuorum = func(votes, voters int) bool { return votes >= voters/2 }
 	r, err := Run(s, Options{})
 	if err != nil || !r.OK() {

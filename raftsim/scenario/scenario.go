@@ -30,16 +30,16 @@ type Scenario struct {
 	bug    string
 	length unit.Time
 	// checkerSteps is the step budget of the linearizability checker, or 0 for the default.
-	checkerSteps int
+	checkerSteps int64
 	lesson       lesson
 	goals        []Goal
 
 	expects []expectation
 	// countPatterns are the event patterns of the `expect count` statements.
 	countPatterns []action.Pattern
-	// seenExpects holds the text of each `expect` line parsed so far, to detect duplicates.
-	seenExpects map[string]bool
-	pinned      map[random.Key]bool
+	// statesVerdict is set by `expect verdict` and `expect violated`. The run then need not be linearizable.
+	statesVerdict bool
+	pinned        map[random.Key]bool
 	// scope is what offers may refer to. It is set only while they are parsed, and indexes the schedule once for all.
 	scope action.Scope
 	// joining lists the members added during the run. lastTime is the time of the last `at TIME` line parsed.
@@ -63,13 +63,7 @@ func (s *Scenario) String() string {
 func (s *Scenario) Format() string {
 	var text strings.Builder
 	for i, l := range s.lines {
-		words := ""
-		switch {
-		case i == 0:
-			words = versionLine
-		case l.statement != nil:
-			words = l.statement.canonicalText()
-		}
+		words := s.canonicalLine(i)
 		if words != "" && l.comment != "" {
 			words += " "
 		}
@@ -78,17 +72,25 @@ func (s *Scenario) Format() string {
 	return text.String()
 }
 
+// canonicalLine returns the statement of line i with normalized spelling and spacing, or "" if it has none.
+func (s *Scenario) canonicalLine(i int) string {
+	l := &s.lines[i]
+	switch {
+	case i == 0:
+		return versionLine
+	case l.kind == nil:
+		return ""
+	case l.scheduled.action != nil:
+		return l.scheduled.formatAt(l.at)
+	}
+	return joinWords(l.kind.keyword, l.canonicalArgs)
+}
+
 // Lines yields each line's statement in canonical form and its comment without the #. Either can be empty.
 func (s *Scenario) Lines() iter.Seq2[string, string] {
 	return func(yield func(string, string) bool) {
 		for i, l := range s.lines {
-			words := ""
-			if i == 0 {
-				words = versionLine
-			} else if l.statement != nil {
-				words = l.statement.canonicalText()
-			}
-			if !yield(words, strings.TrimSpace(strings.TrimLeft(l.comment, "#"))) {
+			if !yield(s.canonicalLine(i), strings.TrimSpace(strings.TrimLeft(l.comment, "#"))) {
 				return
 			}
 		}
@@ -125,7 +127,8 @@ func (s *Scenario) hasClient(name string) bool {
 }
 
 func (s *Scenario) addClient(c raftsim.Client) {
-	s.clients[c.Name], s.config.Clients = len(s.config.Clients), append(s.config.Clients, c)
+	s.clients[c.Name] = len(s.config.Clients)
+	s.config.Clients = append(s.config.Clients, c)
 }
 
 // parseTime reads the time of an `at` or `run` statement.

@@ -5,139 +5,115 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// setting describes how to parse and format one `NAME VALUE` option of a statement, such as `drop 1%` in a `network`
-// line. C is the configuration struct that stores the value.
-type setting[C any] struct {
+// setting is one `NAME VALUE` option of a statement, such as `drop 1%` in a `network` line. Like a flag of package
+// flag, it is bound to the variable that stores its value.
+type setting struct {
 	name string
-	// parse reads the setting's value. It returns the value's canonical text, and a function that stores it in a C.
-	parse func(*parser) (canonical string, set func(*C), err error)
-	// diff formats the setting's value in c, and reports whether it differs from the default configuration's.
-	diff func(defaults, c *C) (value string, differs bool)
+	// parse reads and stores the value, and returns its canonical text.
+	parse func(*parser) (string, error)
+	// current returns the stored value, and its canonical text.
+	current func() (any, string)
 }
 
-// parsedSetting is a parsed `NAME VALUE` option: its canonical text, and a function that stores the value in a C.
-type parsedSetting[C any] struct {
-	text string
-	set  func(*C)
-}
-
-// newSetting returns a `NAME VALUE` option that stores its value in field. errorHint describes a valid value.
-func newSetting[C any, T comparable](
-	name, errorHint string, parse func(string) (T, error), format func(T) string, field func(*C) *T,
-) setting[C] {
-	return setting[C]{name, func(r *parser) (string, func(*C), error) {
-		v, err := parseWord(r, errorHint, parse)
-		if err != nil {
-			return "", nil, err
-		}
-		return format(v), func(c *C) { *field(c) = v }, nil
-	}, fieldDiff(format, field)}
-}
-
-// fieldDiff returns a function that formats a field of c, or returns false if the field equals that of defaults.
-func fieldDiff[C any, T comparable](format func(T) string, field func(*C) *T) func(defaults, c *C) (string, bool) {
-	return func(defaults, c *C) (string, bool) {
-		if *field(c) == *field(defaults) {
-			return "", false
-		}
-		return format(*field(c)), true
+// newSetting returns a setting that stores the result of read in field.
+func newSetting[T comparable](name string, read func(*parser) (T, error), format func(T) string, field *T) setting {
+	parse := func(r *parser) (text string, err error) {
+		*field, err = read(r)
+		return format(*field), err
 	}
+	return setting{name, parse, func() (any, string) { return *field, format(*field) }}
 }
 
-// rangeSetting returns a setting that stores a range of durations, such as 1ms..5ms, in field.
-func rangeSetting[C any](name string, field func(*C) *unit.Range) setting[C] {
-	return newSetting(name, "a time such as 5ms, or 1ms..5ms", unit.ParseRange, unit.Range.String, field)
+// wordSetting returns a setting whose value is one word. errorHint describes a valid value.
+func wordSetting[T comparable](
+	name, errorHint string, parse func(string) (T, error), format func(T) string, field *T,
+) setting {
+	return newSetting(name, func(r *parser) (T, error) { return parseWord(r, errorHint, parse) }, format, field)
 }
 
-func durationSetting[C any](name string, field func(*C) *unit.Time) setting[C] {
-	return newSetting(name, "a time such as 20ms", unit.ParseTime, unit.Time.String, field)
+func rangeSetting(name string, field *unit.Range) setting {
+	return wordSetting(name, "a time such as 5ms, or 1ms..5ms", unit.ParseRange, unit.Range.String, field)
 }
 
-// positiveDurationSetting returns a setting whose value is a time longer than 0.
-func positiveDurationSetting[C any](name string, field func(*C) *unit.Time) setting[C] {
-	return newSetting(name, "a time such as 20ms", unit.ParsePositiveTime, unit.Time.String, field)
+func durationSetting(name string, field *unit.Time) setting {
+	return wordSetting(name, "a time such as 20ms", unit.ParseTime, unit.Time.String, field)
 }
 
-func probabilitySetting[C any](name string, field func(*C) *unit.PerMillion) setting[C] {
-	return newSetting(name, "a percentage such as 0.5%", unit.ParsePercent, unit.PerMillion.String, field)
+func probabilitySetting(name string, field *unit.PerMillion) setting {
+	return wordSetting(name, "a percentage such as 0.5%", unit.ParsePercent, unit.PerMillion.String, field)
 }
 
 // intSetting returns a setting that stores an integer in [low, high] in field.
-func intSetting[C any](name string, low, high int64, field func(*C) *int) setting[C] {
-	return newSetting(name, "a number"+syntax.FormatBounds(low, high), func(text string) (int, error) {
+func intSetting[T int | int64](name string, low, high int64, field *T) setting {
+	return wordSetting(name, "a number"+syntax.FormatBounds(low, high), intParser[T](low, high), formatNumber, field)
+}
+
+// countSetting returns a setting that stores a positive integer in field.
+func countSetting(name string, field *int) setting { return intSetting(name, 1, maxNumber, field) }
+
+func intParser[T int | int64](low, high int64) func(string) (T, error) {
+	return func(text string) (T, error) {
 		n, err := syntax.ParseInt(text, low, high)
-		return int(n), err
-	}, strconv.Itoa, field)
+		return T(n), err
+	}
 }
 
-// int64Setting returns a setting that stores an integer in [low, high] in field.
-func int64Setting[C any](name string, low, high int64, field func(*C) *int64) setting[C] {
-	return newSetting(name, "a number"+syntax.FormatBounds(low, high), func(text string) (int64, error) {
-		return syntax.ParseInt(text, low, high)
-	}, func(n int64) string { return strconv.FormatInt(n, 10) }, field)
-}
+func formatNumber[T int | int64 | uint64](n T) string { return fmt.Sprint(n) }
 
-func ttlSetting[C any](name string, field func(*C) *kv.TTL) setting[C] {
-	return newSetting(name, "whole seconds such as 5s", parseTTL, formatTTL, field)
+func ttlSetting(name string, field *kv.TTL) setting {
+	return wordSetting(name, "whole seconds such as 5s", parseTTL, formatTTL, field)
 }
 
 // flagSetting returns a setting that takes no value: its name alone sets field to true.
-func flagSetting[C any](name string, field func(*C) *bool) setting[C] {
-	return setting[C]{name, func(*parser) (string, func(*C), error) {
-		return "", func(c *C) { *field(c) = true }, nil
-	}, fieldDiff(func(bool) string { return "" }, field)}
+func flagSetting(name string, field *bool) setting {
+	return newSetting(name, func(*parser) (bool, error) { return true, nil }, func(bool) string { return "" }, field)
 }
 
-func settingNames[C any](settings []setting[C]) []string {
-	return namesOf(settings, func(x setting[C]) string { return x.name })
+func settingNames(settings []setting) []string {
+	return namesOf(settings, func(x setting) string { return x.name })
 }
 
-// parseSettings reads the rest of the line as settings, each at most once. kind is what errors call a setting.
-func parseSettings[C any](r *parser, kind string, settings []setting[C]) ([]parsedSetting[C], error) {
-	var list []parsedSetting[C]
+// parseSettings reads the rest of the line as settings, each at most once, and returns them in canonical form. kind is
+// what errors call a setting.
+func parseSettings(r *parser, kind string, settings []setting) (string, error) {
+	var words []string
+	names := settingNames(settings)
 	seen := map[string]bool{}
 	for !r.Done() {
-		name, err := r.Choice(kind, settingNames(settings)...)
+		name, err := r.Choice(kind, names...)
 		if err != nil {
-			return nil, err
+			return "", err
 		}
 		if seen[name] {
-			return nil, fmt.Errorf("%s is given twice", name)
+			return "", fmt.Errorf("%s is given twice", name)
 		}
 		seen[name] = true
-		i := slices.IndexFunc(settings, func(s setting[C]) bool { return s.name == name })
-		words, set, err := settings[i].parse(r)
+
+		value, err := settings[slices.Index(names, name)].parse(r)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", name, err)
+			return "", inKeyword(name, err)
 		}
-		list = append(list, parsedSetting[C]{strings.TrimRight(name+" "+words, " "), set})
+		words = append(words, joinWords(name, value))
 	}
-	return list, nil
+	return joinWords(words...), nil
 }
 
-func formatSettings[C any](list []parsedSetting[C]) string {
-	var words strings.Builder
-	for _, c := range list {
-		words.WriteString(" " + c.text)
-	}
-	return words.String()
-}
-
-// formatChanged formats the settings of c that differ from defaults, each with a leading space.
-func formatChanged[C any](settings []setting[C], defaults, c *C) (text string) {
-	for _, s := range settings {
-		if value, differs := s.diff(defaults, c); differs {
-			text += strings.TrimRight(" "+s.name+" "+value, " ")
+// formatChanged formats the settings whose values differ from those at the same index of defaults.
+func formatChanged(defaults, settings []setting) string {
+	var words []string
+	for i, s := range settings {
+		defaultValue, _ := defaults[i].current()
+		if value, text := s.current(); value != defaultValue {
+			words = append(words, joinWords(s.name, text))
 		}
 	}
-	return text
+	return joinWords(words...)
 }
 
 // maxNumber is the upper bound for counts in a scenario that have no more specific limit.

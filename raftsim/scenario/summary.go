@@ -30,6 +30,7 @@ func (r *Result) String() string {
 	for _, e := range r.Expectations {
 		fmt.Fprintf(&text, "%v\n", e)
 	}
+
 	fmt.Fprintf(&text, "checkers: %v\n", r.CrossCheck)
 	if name := r.ViolatedProperty(); name != "" && check.Meaning(name) != "" {
 		fmt.Fprintf(&text, "%s means: %s\n", name, check.Meaning(name))

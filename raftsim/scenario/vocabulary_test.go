@@ -8,6 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/raftsim/etcdctl"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/random"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
@@ -16,14 +17,16 @@ import (
 func vocabulary() []string {
 	words := slices.Concat(
 		statementKeywords(), timedKeywords, etcdctl.Commands(), workloadNames(), keywordsOf(expectations), keywordsOf(conditions), trace.EventNames(), diskFaults,
-		settingNames(timingSettings), settingNames(clocksSettings), settingNames(diskSettings), settingNames(snapshotsSettings),
-		settingNames(linkSettings), syntax.Names(latencyShapes)[1:], settingNames(clientSettings), settingNames(workloadClientSettings),
+		syntax.Names(latencyShapes)[1:],
 		syntax.Names(raft.MessageKinds()), syntax.Names(random.Purposes()), verdicts,
 	)
-	for i := range workloads {
-		words = append(words, settingNames(workloads[i].settings)...)
+	for _, keyword := range []string{"timing", "clocks", "disk", "snapshots", "network"} {
+		words = append(words, settingNames(clusterSettings(keyword, &raftsim.Config{}))...)
 	}
-	for _, o := range ruleOptions {
+	for i := range workloads {
+		words = append(words, settingNames(clientSettings(new(workloads[i].newClient([]string{"a", "b"}))))...)
+	}
+	for _, o := range ruleOptions(&raft.Options{}) {
 		words = append(words, o.name)
 	}
 	for _, c := range membershipChanges {

@@ -3,7 +3,6 @@ package scenario
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/raftsim/etcdctl"
@@ -46,13 +45,12 @@ func describe(c *raftsim.Config, length unit.Time, bug string) *printer {
 	if bug != "" {
 		w.writeLine("bug " + bug)
 	}
+
 	w.writeClients(c.Clients)
-	schedule := slices.Clone(c.Schedule)
-	slices.SortStableFunc(schedule, func(a, b action.Scheduled) int { return cmp.Compare(a.At, b.At) })
-	for _, s := range schedule {
+	for _, s := range action.Sorted(c.Schedule) {
 		w.writeLine(FormatScheduled(&c.Network, s))
 	}
-	w.writeLine(runStatement(length).canonicalText())
+	w.writeLine("run " + length.String())
 	return w
 }
 
@@ -73,53 +71,36 @@ func (w *printer) typeName(label string, x any) string {
 
 func (w *printer) writeLine(words string) { w.text.WriteString(words + "\n") }
 
-// writeSettings writes a keyword and its formatted settings, unless there are none.
-func (w *printer) writeSettings(keyword, settings string) {
-	if settings != "" {
-		w.writeLine(keyword + settings)
+// writeChanged writes the statements with the given keywords, each only if c differs from the defaults in it.
+func (w *printer) writeChanged(c *raftsim.Config, keywords ...string) {
+	for _, keyword := range keywords {
+		settings := clusterSettings(keyword, c)
+		changed := formatChanged(clusterSettings(keyword, &w.defaults), settings)
+		switch {
+		case changed == "":
+		case settings[0].name == keyword: // a single value, which already follows its name
+			w.writeLine(changed)
+		default:
+			w.writeLine(keyword + " " + changed)
+		}
 	}
 }
 
 func (w *printer) writeClusterSettings(c *raftsim.Config) {
-	defaults := &w.defaults
-	if c.Members != defaultMembers {
-		w.writeLine(countStatement{membersSetting, c.Members}.canonicalText())
+	w.defaults.Seed = defaultSeed
+	w.defaults.MaxSteps = min(0, c.MaxSteps) // like 0, a negative value means no limit
+
+	w.writeChanged(c, "members")
+	if !c.Benign {
+		w.writeChanged(c, "seed")
 	}
-	if c.Seed != defaultSeed && !c.Benign {
-		w.writeLine(seedStatement(c.Seed).canonicalText())
+	if c.Options != w.defaults.Options {
+		w.writeLine(formatRules(c.Options))
 	}
-	if c.Options != defaults.Options {
-		w.writeLine(rulesStatementFor(c.Options).canonicalText())
-	}
-	if c.Batch != defaults.Batch {
-		w.writeLine(countStatement{batchSetting, c.Batch}.canonicalText())
-	}
-	w.writeSettings("raft-limits", formatChanged(raftLimitsSettings, defaults, c))
-	w.writeSettings("timing", formatChanged(timingSettings, defaults, c))
-	w.writeSettings("clocks", formatChanged(clocksSettings, defaults, c))
-	w.writeSettings("network", formatChanged(linkSettings, &defaults.Network, &c.Network))
-	w.writeSettings("disk", formatChanged(diskSettings, defaults, c))
-	w.writeSettings("snapshots", formatChanged(snapshotsSettings, defaults, c))
-	if c.Quota != 0 {
-		w.writeLine(quotaStatement(c.Quota).canonicalText())
-	}
-	if c.StepBudget != 0 {
-		w.writeLine(countStatement{stepBudgetSetting, c.StepBudget}.canonicalText())
-	}
-	if c.CorruptCheckTime != 0 {
-		w.writeLine(corruptCheckStatement(c.CorruptCheckTime).canonicalText())
-	}
-	if c.MaxSteps > 0 {
-		w.writeLine(countStatement{maxStepsSetting, c.MaxSteps}.canonicalText())
-	}
-	if c.BeyondModel {
-		w.writeLine("beyond-model")
-	}
-	if c.Benign {
-		w.writeLine("benign")
-	}
+	w.writeChanged(c, "batch", "raft-limits", "timing", "clocks", "network", "disk", "snapshots",
+		"quota-backend-bytes", "step-budget", "corrupt-check-time", "max-steps", "beyond-model", "benign")
 	for _, choice := range c.Choices {
-		w.writeLine(pinStatement(choice).canonicalText())
+		w.writeLine("pin " + formatChoice(choice))
 	}
 }
 
@@ -135,35 +116,37 @@ func formatAction(network *action.Link, a action.Action) string {
 			return x.FormatAs(command)
 		}
 	}
+
 	link, ok := a.(action.SetLink)
 	if !ok || link.Link == nil {
 		return a.String()
 	}
-	settings := cmp.Or(formatChanged(linkSettings, network, link.Link), " latency "+network.Latency.String())
+	changed := formatChanged(linkSettings(network), linkSettings(link.Link))
 	link.Link = nil
-	return strings.TrimSuffix(link.String(), " "+resetLinkKeyword) + settings
+	return strings.TrimSuffix(link.String(), resetLinkKeyword) + cmp.Or(changed, "latency "+network.Latency.String())
 }
 
-// rulesStatementFor returns the shortest `rules` statement for the options: a preset, and the differences from it.
-func rulesStatementFor(o raft.Options) rulesStatement {
-	from := func(set string, base raft.Options) rulesStatement {
-		s := rulesStatement{preset: set}
-		for _, option := range ruleOptions {
-			switch on := *option.field(&o); {
-			case on == *option.field(&base):
+// formatRules returns the shortest `rules` statement for the options: a preset, and the differences from it.
+func formatRules(o raft.Options) string {
+	from := func(preset string, base raft.Options) []string {
+		words := []string{"rules", preset}
+		for i, option := range ruleOptions(&o) {
+			switch on := *option.field; {
+			case on == *ruleOptions(&base)[i].field:
 			case on:
-				s.options = append(s.options, option.name)
+				words = append(words, option.name)
 			default:
-				s.options = append(s.options, disableOptionPrefix+option.name)
+				words = append(words, disableOptionPrefix+option.name)
 			}
 		}
-		return s
+		return words
 	}
+
 	etcd, paper := from(rulesEtcd, raft.EtcdOptions()), from(rulesPaper, raft.PaperOptions())
-	if len(paper.options) < len(etcd.options) {
-		return paper
+	if len(paper) < len(etcd) {
+		return joinWords(paper...)
 	}
-	return etcd
+	return joinWords(etcd...)
 }
 
 // writeClients writes the `client` lines. Consecutive clients with equal settings share a line. A trailing
@@ -189,20 +172,22 @@ func (w *printer) formatClient(c raftsim.Client) string {
 		normalized.Writes = 1 // Lock treats 0 as 1, but the parser rejects 0
 		c.Workload = &normalized
 	}
+
 	keyword, args := clientKeyword(&c)
-	s := clientStatement{workload: findClientKind(keyword), args: args}
-	if s.workload == nil {
-		s.workload = &clientKind{
+	kind := findClientKind(keyword)
+	if kind == nil {
+		kind = &clientKind{
 			keyword:     w.typeName("the workload", c.Workload),
 			newWorkload: func([]string) raftsim.Workload { return c.Workload },
 		}
 	}
-	defaults := s.client(c.Name)
-	if s.workload.watches {
-		s.watch = *c.Watch
+
+	defaults := kind.newClient(args)
+	if c.Manual {
+		c.Workload, c.Watch = nil, nil // an invalid client must not have more settings than its kind
 	}
-	settings := slices.Concat(s.workload.settings, clientSettings, workloadClientSettings)
-	return s.formatWorkload() + formatChanged(settings, &defaults, &c)
+	changed := formatChanged(clientSettings(&defaults), clientSettings(&c))
+	return joinWords(formatWorkload(kind.keyword, args, &c), changed)
 }
 
 // clientKeyword returns the workload keyword of a client and its positional arguments, or "" for a custom workload.

@@ -58,6 +58,7 @@ func (e *Election) Next(t *raftsim.Turn) (kv.Request, bool) {
 	if !e.isLeader && e.Terms > 0 && e.termsWon >= e.Terms {
 		return e.shutDown()
 	}
+
 	request := e.session.grantOrKeepAlive(t, e.TTL)
 	e.step = electionLease
 	switch {
@@ -90,6 +91,7 @@ func (e *Election) handleResult(t *raftsim.Turn) {
 			e.handleOldestKey(t, response)
 		}
 	}
+
 	e.session.resetIfExpired(t.Now)
 	if !e.session.granted {
 		e.dropCandidacy(t)
@@ -119,7 +121,8 @@ func (e *Election) handleOldestKey(t *raftsim.Turn, response kv.RangeResponse) {
 	case len(response.KVs) == 0 || response.KVs[0].CreateRevision > e.token:
 		e.dropCandidacy(t)
 	case response.KVs[0].CreateRevision == e.token:
-		e.isLeader, e.resignAt = true, t.Now+t.Duration(e.Term)
+		e.isLeader = true
+		e.resignAt = t.Now + t.Duration(e.Term)
 		e.termsWon++
 		t.Claim = trace.Claim{Key: e.Prefix, Token: e.token}
 	}
@@ -153,6 +156,7 @@ func (e *Election) proclaim(t *raftsim.Turn) kv.Request {
 // resign returns a request that gives up leadership: at random, it revokes the lease or deletes the candidate key.
 func (e *Election) resign(t *raftsim.Turn) kv.Request {
 	e.step = electionResign
+
 	key, token := e.key(), e.token
 	e.dropCandidacy(t)
 	if t.Choose(2) == 0 {

@@ -46,12 +46,14 @@ func (l *Lease) Next(t *raftsim.Turn) (kv.Request, bool) {
 	case l.registeredLease != 0 && t.Now >= l.deregisterAt:
 		return l.deregister(t), true
 	}
+
 	if request := l.session.grantOrKeepAlive(t, l.TTL); request != nil {
 		return request, true
 	}
 	if l.registeredLease == 0 {
 		return kv.PutRequest{Key: l.key(t), Value: t.Name, Lease: l.session.id}, true
 	}
+
 	if t.Choose(3) == 2 {
 		return kv.LeaseTimeToLiveRequest{ID: l.session.id, Keys: true}, true
 	}
@@ -72,7 +74,8 @@ func (l *Lease) handleResult(t *raftsim.Turn) {
 		switch response := t.Last.Response.(type) {
 		case kv.PutResponse:
 			if l.session.granted {
-				l.registeredLease, l.deregisterAt = l.session.id, t.Now+t.Duration(l.Lifetime)
+				l.registeredLease = l.session.id
+				l.deregisterAt = t.Now + t.Duration(l.Lifetime)
 				l.rounds++
 			}
 		case kv.LeaseTimeToLiveResponse:
@@ -81,6 +84,7 @@ func (l *Lease) handleResult(t *raftsim.Turn) {
 			}
 		}
 	}
+
 	l.session.resetIfExpired(t.Now)
 	if !l.session.granted {
 		l.registeredLease = 0

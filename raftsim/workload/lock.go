@@ -68,6 +68,7 @@ func (l *Lock) Next(t *raftsim.Turn) (kv.Request, bool) {
 	if l.token == 0 && l.Rounds > 0 && l.rounds >= l.Rounds {
 		return l.shutDown()
 	}
+
 	request := l.session.grantOrKeepAlive(t, l.TTL)
 	l.step = lockLease
 	switch {
@@ -94,6 +95,7 @@ func (l *Lock) handleResult(t *raftsim.Turn) {
 			l.markNotHeld(t)
 		}
 	}
+
 	l.session.resetIfExpired(t.Now)
 	if !l.session.granted {
 		l.markNotHeld(t)
@@ -125,7 +127,9 @@ func singleKeyValue(response kv.TxnResponse) (kv.KeyValue, bool) {
 // markHeld records that the client holds the lock with the given fencing token, and reports that to the simulator
 // through t.Claim.
 func (l *Lock) markHeld(t *raftsim.Turn, token kv.Revision) {
-	l.token, l.written, l.workDoneAt = token, 0, 0
+	l.token = token
+	l.written = 0
+	l.workDoneAt = 0
 	l.rounds++
 	t.Claim = trace.Claim{Key: l.Key, Token: token}
 }
@@ -163,7 +167,9 @@ func (l *Lock) work(t *raftsim.Turn) kv.Request {
 		t.Pause = maxPause
 		return nil
 	}
-	l.step, l.workDoneAt = lockWrite, 0
+
+	l.step = lockWrite
+	l.workDoneAt = 0
 	l.written++
 	l.totalWrites++
 	put := kv.PutRequest{Key: l.Resource, Value: fmt.Sprintf("%d %s.%d", l.token, t.Name, l.totalWrites)}

@@ -47,6 +47,7 @@ func (m *Mixed) Next(t *raftsim.Turn) (kv.Request, bool) {
 	if m.Requests > 0 && m.sent == m.Requests {
 		return nil, false
 	}
+
 	m.sent++
 	switch {
 	case t.Happens(m.Compact):
@@ -171,6 +172,7 @@ func (m *Mixed) branch(t *raftsim.Turn, depth int) (ops []kv.Request) {
 				op = m.randomTxn(t, depth-1)
 			}
 		}
+
 		if !kv.ReadOnly(op) && changes {
 			continue
 		}
@@ -193,6 +195,7 @@ func (m *Mixed) leaseRequest(t *raftsim.Turn) kv.Request {
 		m.leases = append(slices.Clone(m.leases[max(0, len(m.leases)-maxMixedLeases+1):]), id)
 		return kv.LeaseGrantRequest{ID: id, TTL: m.TTL}
 	}
+
 	id := m.randomLease(t)
 	switch kind {
 	case 1:

@@ -31,6 +31,7 @@ func (g *Register) Next(t *raftsim.Turn) (kv.Request, bool) {
 	if g.Requests > 0 && g.sent == g.Requests {
 		return nil, false
 	}
+
 	g.sent++
 	key := withNumber(g.Prefix, int(t.Choose(uint64(max(1, g.Keys)))))
 	if t.Happens(g.Writes) {

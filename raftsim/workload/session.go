@@ -32,7 +32,8 @@ type session struct {
 // Otherwise it returns nil.
 func (s *session) grantOrKeepAlive(t *raftsim.Turn, ttl kv.TTL) kv.Request {
 	if s.id == 0 {
-		s.id, s.requestedAt = kv.LeaseID(t.ID()), t.Now
+		s.id = kv.LeaseID(t.ID())
+		s.requestedAt = t.Now
 	}
 	switch {
 	case !s.granted:
@@ -72,9 +73,11 @@ func (s *session) handleGrant(r kv.LeaseGrantRequest, e *raftsim.LastResult) {
 	switch response, ok := e.Response.(kv.LeaseGrantResponse); {
 	case r.ID != s.id:
 	case ok:
-		s.granted, s.validUntil = true, e.Called+ttlDuration(response.TTL)
+		s.granted = true
+		s.validUntil = e.Called + ttlDuration(response.TTL)
 	case errors.Is(e.Err, kv.ErrLeaseExists):
-		s.granted, s.validUntil = true, s.requestedAt+ttlDuration(r.TTL)
+		s.granted = true
+		s.validUntil = s.requestedAt + ttlDuration(r.TTL)
 	}
 }
 

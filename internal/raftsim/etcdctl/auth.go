@@ -56,9 +56,11 @@ func parseAuthCommand(r *syntax.Reader, group string) (kv.Request, error) {
 	var actions []kv.AuthAction
 	for a := range kv.RoleRevokePermission + 1 {
 		if name, ok := strings.CutPrefix(a.String(), group+" "); ok {
-			names, actions = append(names, name), append(actions, a)
+			names = append(names, name)
+			actions = append(actions, a)
 		}
 	}
+
 	name, err := r.Choice(group+" command", names...)
 	if err != nil {
 		return nil, err
@@ -80,6 +82,7 @@ func parseAuthArguments(r *syntax.Reader, a kv.AuthAction) (x kv.AuthRequest, er
 	var fields []*string
 	var expected string
 	x.Action = a
+
 	switch a {
 	case kv.RoleGrantPermission, kv.RoleRevokePermission:
 		return parsePermission(r, a)
@@ -98,6 +101,7 @@ func parseAuthArguments(r *syntax.Reader, a kv.AuthAction) (x kv.AuthRequest, er
 	default:
 		return x, r.ExpectEnd()
 	}
+
 	args, err := set.Parse(r)
 	if err != nil {
 		return x, err
@@ -105,6 +109,7 @@ func parseAuthArguments(r *syntax.Reader, a kv.AuthAction) (x kv.AuthRequest, er
 	if len(args) != len(fields) {
 		return x, fmt.Errorf("expected %s, found %s", expected, formatWordCount(args))
 	}
+
 	for i, field := range fields {
 		*field = args[i]
 	}
@@ -124,13 +129,17 @@ func parsePermission(r *syntax.Reader, a kv.AuthAction) (x kv.AuthRequest, err e
 	case len(args) < 2:
 		return x, fmt.Errorf("expected a role and a permission, found %s", formatWordCount(args))
 	}
-	x.Action, x.Role, args = a, args[0], args[1:]
+
+	x.Action = a
+	x.Role = args[0]
+	args = args[1:]
 	if a == kv.RoleGrantPermission {
 		i := slices.Index(accessNames, args[0])
 		if i < 0 {
 			return x, syntax.UnknownWord("access", args[0], accessNames)
 		}
-		x.Permission.Access, args = kv.Access(i), args[1:]
+		x.Permission.Access = kv.Access(i)
+		args = args[1:]
 	}
 	x.Permission.Span, err = span.span(args)
 	return x, err

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -98,6 +99,7 @@ func parseCommand(r *syntax.Reader, depth int) (Command, error) {
 	if err != nil {
 		return Command{}, err
 	}
+
 	var c Command
 	switch name {
 	case "put":
@@ -121,6 +123,7 @@ func parseCommand(r *syntax.Reader, depth int) (Command, error) {
 	default:
 		c.Request, err = parseCompaction(r)
 	}
+
 	if err != nil {
 		return Command{}, fmt.Errorf("%s: %w", name, err)
 	}
@@ -151,6 +154,7 @@ func parsePut(r *syntax.Reader, writeOut syntax.Option) (kv.Request, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if put.IgnoreValue && len(args) == 1 {
 		args = append(args, "")
 	}
@@ -212,10 +216,7 @@ func intSetter[N ~int64](n *N) func(string) error {
 
 // formatWordCount returns len(args) as "1 word" or "N words", for error messages.
 func formatWordCount(args []string) string {
-	if len(args) == 1 {
-		return "1 word"
-	}
-	return strconv.Itoa(len(args)) + " words"
+	return english.Count(len(args), "word")
 }
 
 // isPrefixWithExplicitEnd reports whether args spell span as a start and an end key, although --prefix would select

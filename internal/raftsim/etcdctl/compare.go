@@ -88,10 +88,13 @@ func cutKeys(c *kv.Compare, s string) (rest string, err error) {
 	var span spanOptions
 	rest = strings.TrimSpace(s)
 	if cut, ok := strings.CutPrefix(rest, "--prefix "); ok {
-		span.prefix, rest = true, cut
+		span.prefix = true
+		rest = cut
 	} else if cut, ok := strings.CutPrefix(rest, "--from-key "); ok {
-		span.fromKey, rest = true, cut
+		span.fromKey = true
+		rest = cut
 	}
+
 	var args []string
 	for len(args) < 2 && (len(args) == 0 || rest == "" || rest[0] != ')') {
 		var arg string
@@ -104,6 +107,7 @@ func cutKeys(c *kv.Compare, s string) (rest string, err error) {
 			break
 		}
 	}
+
 	rest, ok := strings.CutPrefix(rest, ")")
 	if !ok {
 		return "", fmt.Errorf("expected ) after the key")
@@ -143,6 +147,7 @@ func cutOperand(s, stopChars string) (operand, rest string, err error) {
 		operand, rest, err = syntax.CutPiece(s)
 		return operand, strings.TrimSpace(rest), err
 	}
+
 	end := strings.IndexAny(s, stopChars)
 	if end < 0 {
 		end = len(s)

@@ -50,6 +50,7 @@ func parseEncoded(r *syntax.Reader) (c Command, err error) {
 	if err != nil {
 		return c, fmt.Errorf("%s: %w", encodedKeyword, err)
 	}
+
 	encoding, err := base64.StdEncoding.DecodeString(text)
 	if err == nil {
 		c.Request, err = kv.DecodeRequest(encoding)

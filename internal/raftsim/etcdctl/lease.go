@@ -32,6 +32,7 @@ func parseLeaseArguments(r *syntax.Reader, name string) (kv.Request, error) {
 	case "list":
 		return kv.LeaseListRequest{}, r.ExpectEnd()
 	}
+
 	var keys, once bool
 	x := syntax.OptionSet{Dashes: true}
 	switch name {
@@ -40,6 +41,7 @@ func parseLeaseArguments(r *syntax.Reader, name string) (kv.Request, error) {
 	case "keep-alive":
 		x.Options = []syntax.Option{{Name: "once", Flag: &once}}
 	}
+
 	args, err := x.Parse(r)
 	if err != nil {
 		return nil, err
@@ -51,6 +53,7 @@ func parseLeaseArguments(r *syntax.Reader, name string) (kv.Request, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	switch name {
 	case "revoke":
 		return kv.LeaseRevokeRequest{ID: id}, nil
@@ -72,6 +75,7 @@ func parseGrant(r *syntax.Reader) (kv.Request, error) {
 	if len(args) != 1 {
 		return nil, fmt.Errorf("expected a time to live in seconds, found %s", formatWordCount(args))
 	}
+
 	ttl, err := syntax.ParseInt(args[0], math.MinInt64, math.MaxInt64)
 	grant.TTL = kv.TTL(ttl)
 	return grant, err

@@ -50,10 +50,7 @@ func parseGet(r *syntax.Reader, writeOut syntax.Option) (request kv.Request, exp
 
 // enumSetter returns a setter for an option with a fixed set of values. It matches their names case-insensitively,
 // and stores the result in field. Errors describe the option as kind.
-func enumSetter[T interface {
-	comparable
-	String() string
-}](kind string, values []T, field *T) func(string) error {
+func enumSetter[T fmt.Stringer](kind string, values []T, field *T) func(string) error {
 	return func(text string) error {
 		names := syntax.Names(values)
 		i := slices.Index(names, strings.ToUpper(text))
@@ -78,6 +75,7 @@ func ReadWatch(r *syntax.Reader, stopWords []string) (action.Watch, error) {
 	if err != nil {
 		return watch, err
 	}
+
 	if watch.Start < 0 {
 		return watch, fmt.Errorf(`--rev: expected a number of at least 0, found "%d"`, watch.Start)
 	}

@@ -46,6 +46,7 @@ func parseTxn(r *syntax.Reader, depth int) (Command, error) {
 		err = fmt.Errorf("unexpected %s: expected --compare, --then, --else, --key or --action before it",
 			syntax.Quote(args[0]))
 	}
+
 	c.Request, c.Then = t.TxnRequest, t.then
 	if t.short {
 		c.ShortForm = "txn" + t.canonical.String()
@@ -91,6 +92,7 @@ func parseTxnOp(text string, depth int) (kv.Request, error) {
 			return nil, fmt.Errorf("%s can't be in a transaction: expected put, get, del or txn", words[0].Text)
 		}
 	}
+
 	r := syntax.NewReader(words, 0)
 	c, err := parseCommand(&r, depth)
 	if err == nil && c.JSON {
@@ -126,6 +128,7 @@ func (t *txnBuilder) addCompare(text string) error {
 		}
 		return err
 	}
+
 	c, err := t.shortCompare(strings.TrimSpace(name), text[len(name):])
 	if err != nil {
 		return fmt.Errorf("comparison %s: %w", syntax.Quote(text), err)
@@ -142,6 +145,7 @@ func (t *txnBuilder) shortCompare(name, rest string) (kv.Compare, error) {
 	if t.key == "" {
 		return c, fmt.Errorf(`expected --key before it, or a comparison such as value("counter") = "5"`)
 	}
+
 	var err error
 	if c.Target, err = parseCompareTarget(name); err != nil {
 		return c, err
@@ -149,6 +153,7 @@ func (t *txnBuilder) shortCompare(name, rest string) (kv.Compare, error) {
 	if c.Operator, rest, err = cutOperator(rest); err != nil {
 		return c, err
 	}
+
 	if c.Target == kv.TargetValue && c.Operator == kv.Equal && rest == "" {
 		c.Target = kv.TargetCreate
 		return c, nil
@@ -173,6 +178,7 @@ func (t *txnBuilder) addAction(text string) error {
 		return fmt.Errorf("%s is not an action: expected one such as /counter,put,6 or /counter,delete or compaction",
 			syntax.Quote(text))
 	}
+
 	key, verb := parts[0], parts[1]
 	switch {
 	case verb == "delete" && len(parts) == 2:

@@ -47,6 +47,7 @@ func Make(s *scenario.Scenario, engineVersion string) (*Link, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	m := NewMarker(s)
 	for next, ok := w.NextStepTime(); ok && next <= s.Length(); next, ok = w.NextStepTime() {
 		w.Step()
@@ -75,6 +76,7 @@ func MarkTimes(s *scenario.Scenario) []unit.Time {
 		times = append(times, s.Length()/evenMarks*unit.Time(i+1))
 	}
 	times[evenMarks-1] = s.Length()
+
 	for _, named := range s.Marks() {
 		if named.At <= s.Length() && len(times) < MaxMarks {
 			times = append(times, named.At)

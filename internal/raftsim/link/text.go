@@ -52,6 +52,7 @@ func (l *Link) String() string {
 	if err != nil {
 		panic(err) // neither a buffer nor a valid level returns an error
 	}
+
 	sum := binary.LittleEndian.AppendUint32(packed.Bytes(), crc32.Checksum(payload, crcTable))
 	return prefix + version + base64.RawURLEncoding.EncodeToString(sum)
 }
@@ -61,6 +62,7 @@ func (l *Link) payload() []byte {
 	b := binary.AppendUvarint(nil, uint64(len(l.Engine)))
 	b = append(b, l.Engine...)
 	b = binary.AppendUvarint(b, uint64(len(l.Marks)))
+
 	at := unit.Time(0)
 	for _, m := range l.Marks {
 		b = binary.AppendUvarint(b, uint64(m.At-at))
@@ -79,6 +81,7 @@ func ParseAtMost(text string, maxBytes int) (*Link, error) {
 	if len(text) > MaxText {
 		return nil, fmt.Errorf("%w: %d bytes, at most %d", ErrTooLarge, len(text), MaxText)
 	}
+
 	text = strings.TrimSpace(text)
 	if i := strings.Index(text, prefix); i >= 0 {
 		text = text[i+len(prefix):]
@@ -91,6 +94,7 @@ func ParseAtMost(text string, maxBytes int) (*Link, error) {
 	case number+"." != version && number+"." != oldVersion:
 		return nil, ErrVersion
 	}
+
 	payload, err := unpack(data, maxBytes+maxHeader)
 	if err != nil {
 		return nil, err
@@ -108,6 +112,7 @@ func unpack(data string, maxPayload int) ([]byte, error) {
 	if err != nil || len(packed) < crc32.Size {
 		return nil, ErrDamaged
 	}
+
 	packed, sum := packed[:len(packed)-crc32.Size], packed[len(packed)-crc32.Size:]
 	r := flate.NewReaderDict(bytes.NewReader(packed), []byte(dictionary))
 	payload, err := io.ReadAll(io.LimitReader(r, int64(maxPayload)+1))
@@ -128,6 +133,7 @@ func decodePayload(payload []byte) (*Link, error) {
 		return nil, ErrDamaged
 	}
 	l := &Link{Engine: string(engine)}
+
 	at := unit.Time(0)
 	for range readUvarint(r, MaxMarks) {
 		at += unit.Time(readUvarint(r, uint64(unit.MaxDuration)))
@@ -137,6 +143,7 @@ func decodePayload(payload []byte) (*Link, error) {
 		}
 		l.Marks = append(l.Marks, Mark{at, binary.LittleEndian.Uint32(hash[:])})
 	}
+
 	var err error
 	l.Scenario, err = scenario.Parse(string(payload[len(payload)-r.Len():]))
 	if err != nil {

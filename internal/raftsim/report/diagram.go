@@ -78,10 +78,12 @@ func diagramOperations(result *scenario.Result) []spacetime.Operation {
 	for i := range w.NumOps() {
 		list = append(list, newOperation(i, w.Op(i), w.Now()))
 	}
+
 	at := time.Duration(0)
 	for n, i := range result.Verdict.Order {
 		at = max(at, list[i].From) // the earliest linearization point that keeps the order
-		list[i].Place, list[i].At = n+1, at
+		list[i].Place = n + 1
+		list[i].At = at
 	}
 	for _, i := range result.Verdict.Conflict {
 		list[i].Conflict = true
@@ -98,6 +100,7 @@ func newOperation(i int, op record.Op, now unit.Time) spacetime.Operation {
 	if op.Ended {
 		o.To = time.Duration(op.Returned)
 	}
+
 	switch {
 	case op.Outcome == linearize.Completed:
 		o.Class, o.Outcome = "succeeded", fmt.Sprintf("%v (revision %d)", op.Response, op.Response.At())

@@ -48,6 +48,7 @@ func (r *Recorder) recordMemberStates(w *raftsim.World) {
 		next := spacetime.Span{
 			Member: int(id), From: now(w), To: spacetime.Forever, State: laneState(v), Term: uint64(v.Term),
 		}
+
 		if k := r.currentSpans[id]; k > 0 {
 			old := &r.spans[k-1]
 			if old.State == next.State && (old.Term == next.Term || next.State >= spacetime.Down) {
@@ -77,7 +78,8 @@ func (r *Recorder) recordPartitions(w *raftsim.World) {
 	for _, from := range ids {
 		for _, to := range ids {
 			l := link{from, to}
-			is, was := from != to && w.IsBlocked(from, to), r.blocked[l]
+			is := from != to && w.IsBlocked(from, to)
+			was := r.blocked[l]
 			if is && !was {
 				fresh = append(fresh, l)
 			}
@@ -86,11 +88,13 @@ func (r *Recorder) recordPartitions(w *raftsim.World) {
 			}
 		}
 	}
+
 	for i := range r.bands {
 		if b := &r.bands[i]; b.To == spacetime.Forever && !r.isPartitioned(b) {
 			b.To = now(w)
 		}
 	}
+
 	if len(fresh) > 0 {
 		r.bands = append(r.bands, partitionBand{
 			spacetime.Band{From: now(w), To: spacetime.Forever, Text: describePartition(w)}, fresh,

@@ -126,6 +126,7 @@ func writeSummary(w *markup.Writer, info Page, s *scenario.Scenario, result *sce
 	if info.Violation == nil || !strings.Contains(result.Reason(), info.Violation.Detail) {
 		writeVerdict(w, result)
 	}
+
 	c := result.World.Config()
 	writeResults(w, result)
 	w.Printf("<dl><dt>members</dt><dd>%d</dd><dt>seed</dt><dd>%s</dd><dt>length</dt><dd>%s, %d events</dd>"+
@@ -240,6 +241,7 @@ func (p *runDiagram) writeStrips(w *markup.Writer) {
 		p.Operations = p.Operations[:maxDrawnOps]
 		unseen = append(unseen, fmt.Sprintf("the last %d operations", n))
 	}
+
 	w.Printf("<h2>Space and time</h2>\n<p class=\"soft\">Time goes to the right, and on to the next strip. " +
 		"A lane is a member, below them a client; " +
 		"a slanted line is a message. A number in a bar is the operation's place in the linearization order, the " +
@@ -254,6 +256,7 @@ func (p *runDiagram) writeStrips(w *markup.Writer) {
 	if omitted > 0 {
 		w.Printf("<p class=\"soft\">%d strips are omitted because little happens in them.</p>\n", omitted)
 	}
+
 	w.Printf(`<div class="strips" tabindex="0">`)
 	at := time.Duration(0)
 	for _, s := range strips {
@@ -308,6 +311,7 @@ func (r *Recorder) writeTrace(w *markup.Writer, s *scenario.Scenario) {
 		if l.isCaption {
 			class = "caption"
 		}
+
 		w.Printf(`<tr class="%s"><td>%s</td><td>%s</td></tr>`+"\n", class, spacetime.FormatTime(l.at),
 			markup.Clip(l.text, 4*spacetime.MaxTitle))
 	}

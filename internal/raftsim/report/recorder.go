@@ -6,7 +6,6 @@ import (
 	"github.com/castaway-kv/castaway/internal/spacetime"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
-	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
@@ -66,7 +65,8 @@ type traceLine struct {
 // Observe records the events of w's last step, and any change of member states or partitions. Call it after every
 // step.
 func (r *Recorder) Observe(w *raftsim.World) {
-	changed, links := w.Steps() == 1, false
+	changed := w.Steps() == 1
+	links := false
 	events := w.Events()
 	for i := range events {
 		e := &events[i]
@@ -74,6 +74,7 @@ func (r *Recorder) Observe(w *raftsim.World) {
 		changed = changed || changesMemberState(e.Kind)
 		links = links || e.Kind == trace.ActionDone || e.Kind == trace.LinkFlapped
 	}
+
 	if changed {
 		r.recordMemberStates(w)
 	}
@@ -95,14 +96,15 @@ func (r *Recorder) recordEvent(e *trace.Event) {
 	default:
 		r.recordMark(e)
 	}
-	if _, ok := scenario.FormatEvent(e); !ok {
+
+	text, ok := e.Sentence()
+	if !ok {
 		return
 	}
 	if len(r.lines) == maxTraceLines {
 		r.omittedLines++
 		return
 	}
-	text, _ := e.Sentence()
 	r.lines = append(r.lines, traceLine{at: time.Duration(e.Time), kind: e.Kind, text: text})
 }
 
@@ -122,7 +124,8 @@ func (r *Recorder) recordSend(e *trace.Event) {
 // recordStatus records that the in-flight message of event e was delivered or dropped, as status says.
 func (r *Recorder) recordStatus(e *trace.Event, status spacetime.Status) {
 	if i, ok := r.inFlight[e.N]; ok {
-		r.messages[i].Ended, r.messages[i].Status = time.Duration(e.Time), status
+		r.messages[i].Ended = time.Duration(e.Time)
+		r.messages[i].Status = status
 		delete(r.inFlight, e.N)
 	}
 }
@@ -155,6 +158,7 @@ func (r *Recorder) recordMark(e *trace.Event) {
 	default:
 		return
 	}
+
 	if len(r.marks) < maxMarks || score >= 10_000 {
 		text, _ := e.Sentence()
 		r.marks = append(r.marks, mark{

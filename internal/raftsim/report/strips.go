@@ -45,6 +45,7 @@ func (p *runDiagram) strips() (list []strip, omitted int) {
 			break
 		}
 	}
+
 	for from := time.Duration(0); from < p.End || from == 0; from += size {
 		if s := (strip{from: from, to: from + size}); from == 0 || !p.isQuiet(s) {
 			list = append(list, s)
@@ -53,6 +54,7 @@ func (p *runDiagram) strips() (list []strip, omitted int) {
 	if len(list) <= maxStrips {
 		return list, 0
 	}
+
 	omitted = len(list) - maxStrips
 	score := p.scores(list)
 	numbers := make([]int, len(list))
@@ -62,6 +64,7 @@ func (p *runDiagram) strips() (list []strip, omitted int) {
 	slices.SortStableFunc(numbers, func(a, b int) int { return cmp.Compare(score[b], score[a]) })
 	numbers = numbers[:maxStrips]
 	slices.Sort(numbers)
+
 	var kept []strip
 	for _, i := range numbers {
 		kept = append(kept, list[i])
@@ -87,6 +90,7 @@ func (p *runDiagram) scores(list []strip) []int {
 		i, _ := slices.BinarySearchFunc(list, t, func(s strip, t time.Duration) int { return cmp.Compare(s.to, t+1) })
 		score[min(i, len(list)-1)] += n
 	}
+
 	for _, m := range p.marks {
 		add(m.at, m.score)
 	}
@@ -113,6 +117,7 @@ func (p *runDiagram) closeUps() []strip {
 			list = append(list, strip{from: from, to: from + size, title: title})
 		}
 	}
+
 	for _, m := range p.marks {
 		switch {
 		case m.kind == trace.PropertyViolated, m.kind == trace.RoleChanged && len(list) < maxCloseUps-1:
@@ -137,6 +142,7 @@ func (p *runDiagram) conflictStrip() []strip {
 	if s.from >= s.to || s.to-s.from > limit {
 		return nil
 	}
+
 	margin := (s.to - s.from) / 4
 	s.from, s.to = max(0, s.from-margin), s.to+margin
 	s.from -= s.from % time.Millisecond
@@ -153,9 +159,11 @@ func (p *runDiagram) chooseClasses(strips []strip) (omitted []string) {
 			count[m.Class]++
 		}
 	}
+
 	room := maxDrawnMessages
 	for c := range spacetime.NumClasses {
-		if room -= count[c]; room >= 0 {
+		room -= count[c]
+		if room >= 0 {
 			p.VisibleClasses[c] = true
 		} else if count[c] > 0 {
 			omitted = append(omitted, fmt.Sprintf("%d %s", count[c], c))

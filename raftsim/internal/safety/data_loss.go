@@ -92,7 +92,8 @@ func CheckCleanRecovery(id raft.ID, report *replica.OpenReport, err error) *trac
 // HasLostState reports whether n, the Raft node recovered from member id's disk, lacks an acknowledged term, vote or
 // entry. Reusing a start counter (incarnation) also counts, because peers could mistake new messages for old ones.
 func (c *Checker) HasLostState(id raft.ID, n replica.Core) bool {
-	m, s := c.member(id), n.State()
+	m := c.member(id)
+	s := n.State()
 	return !m.acked.keepsTermAndVote(&s) || c.hasLostEntries(m, n) || s.Incarnation <= m.durableIncarnation
 }
 
