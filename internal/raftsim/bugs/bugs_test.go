@@ -14,7 +14,7 @@ import (
 
 func loadScenario(t *testing.T, name string) fuzz.Case {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join("../../examples/bugs", name+".scenario"))
+	text, err := os.ReadFile(filepath.Join("../../../examples/bugs", name+".scenario"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -45,7 +45,7 @@ func TestDocumentedCounts(t *testing.T) {
 	}
 	count := regexp.MustCompile(`(\d+) \[?(known |real )?bugs`)
 	for _, file := range []string{"README.md", "CHANGELOG.md", "docs/learn/bugs.md", "docs/reference/performance.md"} {
-		source, err := os.ReadFile("../../" + file)
+		source, err := os.ReadFile("../../../" + file)
 		if err != nil {
 			t.Fatal(err)
 		}
