@@ -3,8 +3,10 @@
 package main
 
 import (
-	"bytes"
 	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
 	"os"
 	"path/filepath"
 )
@@ -55,11 +57,15 @@ func main() {
 func (o output) path() string { return filepath.Join(root, "web/src/engine", o.module+".ts") }
 
 func (o output) generate() ([]byte, error) {
-	pkg, err := load(filepath.Join(root, o.dir))
-	if err != nil {
-		return nil, err
+	sources, _ := filepath.Glob(filepath.Join(root, o.dir, "*.go")) // the pattern is valid
+	set := token.NewFileSet()
+	var files []*ast.File
+	for _, source := range sources {
+		file, err := parser.ParseFile(set, source, nil, parser.ParseComments)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, file)
 	}
-	var text bytes.Buffer
-	err = pkg.write(&text, o.types...)
-	return text.Bytes(), err
+	return translate(set, files, o.types...)
 }

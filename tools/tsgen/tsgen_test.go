@@ -29,17 +29,13 @@ func TestOutputIsCurrent(t *testing.T) {
 
 func generate(t *testing.T, source string) (string, error) {
 	t.Helper()
-	file, err := parser.ParseFile(token.NewFileSet(), "source.go", "package p\n"+source, parser.ParseComments)
+	set := token.NewFileSet()
+	file, err := parser.ParseFile(set, "source.go", "package p\n"+source, parser.ParseComments)
 	if err != nil {
 		t.Fatal(err)
 	}
-	pkg, err := collectTypes([]*ast.File{file})
-	if err != nil {
-		t.Fatal(err)
-	}
-	var out bytes.Buffer
-	err = pkg.write(&out, "Root")
-	return strings.TrimPrefix(out.String(), header+"\n"), err
+	out, err := translate(set, []*ast.File{file}, "Root")
+	return strings.TrimPrefix(string(out), header+"\n"), err
 }
 
 func TestGenerate(t *testing.T) {
