@@ -7,22 +7,22 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/internal/raftsim/bugs"
 	"github.com/castaway-kv/castaway/internal/raftsim/link"
 	"github.com/castaway-kv/castaway/internal/teach/figure"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/wasm/internal/bugpage"
 )
 
-// Building a page checks its text against both runs. This test checks the runs that the page links to.
+// Building a page checks its text against both runs. This test checks the runs that the page links to, and that
+// the committed TypeScript files are current.
 func TestPages(t *testing.T) {
-	pages, err := buildPages(os.DirFS("../../.."))
+	all, err := buildPages("../../..")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, bug := range bugs.All() {
+	for _, bug := range all {
 		t.Run(bug.Name, func(t *testing.T) {
-			page := pages[bug.Name]
+			page := bug.Page
 			if check.Meaning(bug.Violates) == "" {
 				t.Errorf("nothing explains %s", bug.Violates)
 			}
@@ -40,9 +40,15 @@ func TestPages(t *testing.T) {
 			}
 		})
 	}
-	const path = "../../../web/src/engine/narratives.ts"
-	if got, err := os.ReadFile(path); err != nil || !bytes.Equal(got, generateNarratives(pages)) {
-		t.Errorf("%s is out of date: run go generate ./tools/... and commit it (%v)", path, err)
+
+	files, err := generateTypeScript(all)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{"bugs.ts", "narratives.ts", "properties.ts", "sources.ts"} {
+		if got, err := os.ReadFile("../../../web/src/engine/" + name); err != nil || !bytes.Equal(got, files[name]) {
+			t.Errorf("%s is out of date: run make generate and commit it (%v)", name, err)
+		}
 	}
 }
 

@@ -75,7 +75,7 @@ export const narrativeTexts: Readonly<Record<string, NarrativeText>> = {
     title: "The longer log wins",
     violation: "An acknowledged write vanishes.",
     steps: [
-      { title: "S1 has the longest log", text: "It is isolated, and appends three writes alone. S2 leads term 2, and commits x = 1 with S3.", at: 55000000 },
+      { title: "S1 has the longest log", text: "It is isolated, and appends three writes alone. S2 leads term 2, and commits x\u00a0=\u00a01 with S3.", at: 55000000 },
       { title: "S3 votes for S1", text: "S2 has crashed, and S3 has restarted. S1’s log is longer, although it ends in an older term.", at: 112000000 },
       { title: "S1 overwrites the write", text: "It leads term 3, and replaces the log of S3 with its own. B finds no x.", at: 113020000 },
     ],
@@ -145,7 +145,7 @@ export const narrativeTexts: Readonly<Record<string, NarrativeText>> = {
     steps: [
       { title: "S3 appends a write alone", text: "It leads term 1, but is isolated. No other member gets entry 2.", at: 65000000 },
       { title: "S1 and S2 continue without it", text: "S1 leads term 2, and commits a different entry at index 2.", at: 110000000 },
-      { title: "S3 commits its own entry", text: "A heartbeat says “commitIndex 2”, so S3 applies x = 1 and replies OK. B reads at S1, and finds no x.", at: 154020000 },
+      { title: "S3 commits its own entry", text: "A heartbeat says “commitIndex 2”, so S3 applies x\u00a0=\u00a01 and replies OK. B reads at S1, and finds no x.", at: 154020000 },
     ],
     until: 154020000,
   },
@@ -153,7 +153,7 @@ export const narrativeTexts: Readonly<Record<string, NarrativeText>> = {
     title: "Half counts as a majority",
     violation: "Each half of the cluster commits its own entries.",
     steps: [
-      { title: "S1 commits with two of four", text: "A partition splits the cluster in half. S1 and S2 store x = 1, and A gets OK.", at: 24510000 },
+      { title: "S1 commits with two of four", text: "A partition splits the cluster in half. S1 and S2 store x\u00a0=\u00a01, and A gets OK.", at: 24510000 },
     ],
     until: 24510000,
   },
@@ -162,7 +162,7 @@ export const narrativeTexts: Readonly<Record<string, NarrativeText>> = {
     violation: "An acknowledged write vanishes.",
     steps: [
       { title: "Two leaders append alone", text: "S3 wrote two entries in term 1, and S1 two others in term 2. Neither has reached another member.", at: 145000000 },
-      { title: "S3 acknowledges too much", text: "A heartbeat compares only entry 1, but S3 replies “3”. S1 takes that for a copy of x = 1, and replies OK.", at: 185020000 },
+      { title: "S3 acknowledges too much", text: "A heartbeat compares only entry 1, but S3 replies “3”. S1 takes that for a copy of x\u00a0=\u00a01, and replies OK.", at: 185020000 },
     ],
     until: 185020000,
   },
@@ -179,7 +179,7 @@ export const narrativeTexts: Readonly<Record<string, NarrativeText>> = {
     title: "A write without a leader",
     violation: "A write is acknowledged, but only one member applies it.",
     steps: [
-      { title: "S1 steps down, but takes a write", text: "S2 has requested its vote in term 2. S1 is a follower now, yet it appends x = 1 in that term.", at: 52600000 },
+      { title: "S1 steps down, but takes a write", text: "S2 has requested its vote in term 2. S1 is a follower now, yet it appends x\u00a0=\u00a01 in that term.", at: 52600000 },
       { title: "S2 writes the same index", text: "S2 leads term 2, and appends its own entry 2. Index and term are equal, so S1 sees no conflict.", at: 53020000 },
     ],
     until: 53020000,
@@ -227,7 +227,7 @@ export const narrativeTexts: Readonly<Record<string, NarrativeText>> = {
     title: "Elected by an old configuration",
     violation: "An acknowledged write vanishes.",
     steps: [
-      { title: "Three voters commit a write", text: "The cluster has grown from S1 alone to three members. S2 and S3 commit x = 1 while S1 is isolated.", at: 235000000 },
+      { title: "Three voters commit a write", text: "The cluster has grown from S1 alone to three members. S2 and S3 commit x\u00a0=\u00a01 while S1 is isolated.", at: 235000000 },
       { title: "S1 elects itself", text: "After a power failure, S1 knows of no committed entry. So it believes that it is still the only voter.", at: 260510000 },
     ],
     until: 260510000,
@@ -274,9 +274,9 @@ export const narrativeTexts: Readonly<Record<string, NarrativeText>> = {
     title: "A leader that nobody follows",
     violation: "A client reads a value that was already overwritten.",
     steps: [
-      { title: "S1 is isolated", text: "It has committed x = old, and still believes that it leads.", at: 65000000 },
-      { title: "S2 commits a new value", text: "S2 leads term 2, with the vote of S3. A gets OK for x = new.", at: 95000000 },
-      { title: "S1 serves a stale read", text: "B asks S1, which responds from its own store: x = old.", at: 113000000 },
+      { title: "S1 is isolated", text: "It has committed x\u00a0=\u00a0old, and still believes that it leads.", at: 65000000 },
+      { title: "S2 commits a new value", text: "S2 leads term 2, with the vote of S3. A gets OK for x\u00a0=\u00a0new.", at: 95000000 },
+      { title: "S1 serves a stale read", text: "B asks S1, which responds from its own store: x\u00a0=\u00a0old.", at: 113000000 },
     ],
     until: 113000000,
   },
@@ -284,9 +284,9 @@ export const narrativeTexts: Readonly<Record<string, NarrativeText>> = {
     title: "A read from a leader too new",
     violation: "A client reads a value that was already overwritten.",
     steps: [
-      { title: "S1 commits a write, and crashes", text: "A gets OK for x = new. S2 and S3 have the entry, but never learn that it is committed.", at: 71000000 },
-      { title: "S2 leads term 2", text: "Its disk is slow, so its first entry is not committed yet. It has not applied x = new.", at: 86000000 },
-      { title: "S2 serves a stale read", text: "S3 confirms that S2 leads, and S2 responds from its store: x = old.", at: 95000000 },
+      { title: "S1 commits a write, and crashes", text: "A gets OK for x\u00a0=\u00a0new. S2 and S3 have the entry, but never learn that it is committed.", at: 71000000 },
+      { title: "S2 leads term 2", text: "Its disk is slow, so its first entry is not committed yet. It has not applied x\u00a0=\u00a0new.", at: 86000000 },
+      { title: "S2 serves a stale read", text: "S3 confirms that S2 leads, and S2 responds from its store: x\u00a0=\u00a0old.", at: 95000000 },
     ],
     until: 95000000,
   },
@@ -295,8 +295,8 @@ export const narrativeTexts: Readonly<Record<string, NarrativeText>> = {
     violation: "A client reads a value that was already overwritten.",
     steps: [
       { title: "A read index is delayed", text: "S2 has asked S1 on behalf of B. It crashes and restarts before the reply arrives.", at: 260000000 },
-      { title: "S2 reuses the ID", text: "A writes x = new, which does not reach S2. B reads again, and S2’s request gets the old ID.", at: 410000000 },
-      { title: "The old reply releases the read", text: "Its ID matches, and S2 has already applied that old index. B gets x = old.", at: 607000000 },
+      { title: "S2 reuses the ID", text: "A writes x\u00a0=\u00a0new, which does not reach S2. B reads again, and S2’s request gets the old ID.", at: 410000000 },
+      { title: "The old reply releases the read", text: "Its ID matches, and S2 has already applied that old index. B gets x\u00a0=\u00a0old.", at: 607000000 },
     ],
     until: 607000000,
   },
@@ -305,8 +305,8 @@ export const narrativeTexts: Readonly<Record<string, NarrativeText>> = {
     violation: "A client reads a value that was already overwritten.",
     steps: [
       { title: "S1 hands over to S2", text: "S2 is elected at once. S1 is isolated just then, and does not learn the result.", at: 500000000 },
-      { title: "S2 commits a new value", text: "A gets OK for x = new. The lease of S1 has not expired yet.", at: 780000000 },
-      { title: "S1 serves a stale read", text: "It trusts its lease, and asks nobody. B gets x = old.", at: 1150000000 },
+      { title: "S2 commits a new value", text: "A gets OK for x\u00a0=\u00a0new. The lease of S1 has not expired yet.", at: 780000000 },
+      { title: "S1 serves a stale read", text: "It trusts its lease, and asks nobody. B gets x\u00a0=\u00a0old.", at: 1150000000 },
     ],
     until: 1150000000,
   },
@@ -315,8 +315,8 @@ export const narrativeTexts: Readonly<Record<string, NarrativeText>> = {
     violation: "A client reads a value that was already overwritten.",
     steps: [
       { title: "S1 is isolated", text: "It still has a lease of one second. But its clock is slow, and the other clocks are fast.", at: 700000000 },
-      { title: "S2 commits a new value", text: "For S2 and S3, the second is over. S2 leads term 2, and A gets OK for x = new.", at: 1580000000 },
-      { title: "S1 serves a stale read", text: "By its slow clock, the lease has not expired. B gets x = old.", at: 1750000000 },
+      { title: "S2 commits a new value", text: "For S2 and S3, the second is over. S2 leads term 2, and A gets OK for x\u00a0=\u00a0new.", at: 1580000000 },
+      { title: "S1 serves a stale read", text: "By its slow clock, the lease has not expired. B gets x\u00a0=\u00a0old.", at: 1750000000 },
     ],
     until: 1750000000,
   },
@@ -366,7 +366,7 @@ export const narrativeTexts: Readonly<Record<string, NarrativeText>> = {
     steps: [
       { title: "W falls behind", text: "A writes four values. W reads its stream slowly, and has received only the first.", at: 395000000 },
       { title: "A compacts the history", text: "The revisions before 5 are discarded. The event of revision 3 was already queued for W, but not that of 4.", at: 510000000 },
-      { title: "The watch skips revision 4", text: "W gets revision 5 next. It never learns that x = 3 existed.", at: 660000000 },
+      { title: "The watch skips revision 4", text: "W gets revision 5 next. It never learns that x\u00a0=\u00a03 existed.", at: 660000000 },
     ],
     until: 660000000,
   },
@@ -431,7 +431,7 @@ export const narrativeTexts: Readonly<Record<string, NarrativeText>> = {
     title: "An applied index without its data",
     violation: "One member silently loses its keys.",
     steps: [
-      { title: "The members take snapshots", text: "Each snapshot holds x = 1 and y = 1, and replaces the log up to index 3.", at: 100000000 },
+      { title: "The members take snapshots", text: "Each snapshot holds x\u00a0=\u00a01 and y\u00a0=\u00a01, and replaces the log up to index 3.", at: 100000000 },
       { title: "S3 restarts with a damaged snapshot", text: "Its store is empty, but it believes that it has applied everything up to index 3.", at: 121000000 },
       { title: "S3 serves reads from what is left", text: "It applies entry 4 like the others. But when B reads x at S3, there is none.", at: 204510000 },
     ],
