@@ -19,6 +19,7 @@ func Describe(t *interleave.Task) (*Exercise, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	e := &Exercise{Title: t.Title, About: t.About, Notes: t.Notes, Scope: t.Scope, Hints: t.Hints, Passed: t.Passed}
 	for _, r := range t.Rules {
 		e.Rules = append(e.Rules, r.Text)
@@ -26,7 +27,9 @@ func Describe(t *interleave.Task) (*Exercise, error) {
 	for _, b := range t.Blanks {
 		e.Blanks = append(e.Blanks, Blank{b.Name, b.Note})
 	}
+
 	for i, c := range t.Clients {
+		// Clients that run the same program share its slice.
 		if i > 0 && &c.Program[0] == &t.Clients[i-1].Program[0] {
 			e.Programs[len(e.Programs)-1].Name += " and " + c.Name
 			continue
@@ -44,7 +47,6 @@ func Describe(t *interleave.Task) (*Exercise, error) {
 type Check struct {
 	search *interleave.Search
 	answer interleave.Answer
-	ended  bool
 }
 
 // NewCheck begins to check an answer to a task from [Parse]. It returns the answer's mistakes instead if it has any.
@@ -53,6 +55,7 @@ func NewCheck(t *interleave.Task, lines []Line) (*Check, []Mistake, error) {
 	for _, line := range lines {
 		c.answer = append(c.answer, interleave.AnswerLine(line))
 	}
+
 	filled, errs := t.Fill(c.answer)
 	var mistakes []Mistake
 	for _, e := range errs {
@@ -61,6 +64,7 @@ func NewCheck(t *interleave.Task, lines []Line) (*Check, []Mistake, error) {
 	if mistakes != nil {
 		return nil, mistakes, nil
 	}
+
 	var err error
 	if c.search, err = interleave.NewSearch(filled); err != nil {
 		return nil, nil, err
@@ -74,6 +78,7 @@ func Grade(t *interleave.Task, file string) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var lines []Line
 	for _, line := range answer {
 		lines = append(lines, Line(line))
@@ -85,6 +90,7 @@ func Grade(t *interleave.Task, file string) (*Result, error) {
 	case mistakes != nil:
 		return nil, source[mistakes[0].Line].Error(errors.New(mistakes[0].Text))
 	}
+
 	for {
 		if result := c.Advance(); result.Status != Running {
 			return result, nil
@@ -101,16 +107,18 @@ const maxSquares = 136
 // Advance continues the check, and returns its result so far.
 func (c *Check) Advance() *Result {
 	s := c.search
-	if c.ended = s.Advance(statesPerAdvance); !c.ended {
+	if !s.Advance(statesPerAdvance) {
 		return &Result{
 			Status: Running, Headline: "Checking…",
 			Remark: fmt.Sprintf("%s different states found so far.", formatCount(int64(s.States()))),
 		}
 	}
+
 	r := &Result{Status: statuses[s.Verdict()], Rules: c.rules(), File: c.answer.String()}
 	if path := s.Counterexample(); path != nil {
-		r.Schedule = c.draw("The shortest counterexample", path)
+		r.Schedule = c.draw("The shortest counterexample", path, anyRule)
 	}
+
 	if !s.Complete() {
 		r.Headline = "Too many schedules to check"
 		r.Remark = fmt.Sprintf("The check reached its limit after %s states.", formatCount(int64(s.States())))
@@ -121,8 +129,10 @@ func (c *Check) Advance() *Result {
 		}
 		return r
 	}
+
 	total := s.Schedules()
-	r.Headline, r.SquareSize = formatOutcome(s.Failing(0, total), total), c.squareSize()
+	r.Headline = formatOutcome(s.Failing(0, total), total)
+	r.SquareSize = c.squareSize()
 	for from := int64(0); from < total; from += r.SquareSize {
 		r.Squares = append(r.Squares, c.square(from, min(from+r.SquareSize, total)))
 	}
@@ -193,7 +203,7 @@ var errNoSchedule = errors.New("there is no such schedule")
 // Square returns the first schedule of a square that fails, or else its first one.
 func (c *Check) Square(index int) (*Schedule, error) {
 	total, size := c.search.Schedules(), c.squareSize()
-	if !c.ended || !c.search.Complete() || index < 0 || index >= maxSquares || int64(index)*size >= total {
+	if !c.search.Complete() || index < 0 || index >= maxSquares || int64(index)*size >= total {
 		return nil, errNoSchedule
 	}
 	from := int64(index) * size
@@ -211,20 +221,21 @@ func (c *Check) Rule(index int) (*Schedule, error) {
 
 func (c *Check) drawNumber(number int64) *Schedule {
 	path, _ := c.search.Schedule(number)
-	s := c.draw(c.square(number, number+1).Label, path)
-	s.Square = int(number / c.squareSize())
-	return s
+	return c.draw(c.square(number, number+1).Label, path, anyRule)
 }
 
-// draw returns the schedule of a path from the search. If its last step violates several rules, it explains the first
-// of those in preferredRules, or else the first of all.
-func (c *Check) draw(title string, path interleave.Path, preferredRules ...int) *Schedule {
+const anyRule = -1
+
+// draw returns the schedule of a path from the search. If its last step violates several rules, it explains
+// preferredRule, or the first of them if that is anyRule.
+func (c *Check) draw(title string, path interleave.Path, preferredRule int) *Schedule {
 	start := c.search.Start()
 	steps, _ := start.Replay(path) // the search has made the same moves
 	s := &Schedule{Title: title, Square: -1, History: start.DrawHistory(steps)}
 	if c.search.Complete() {
 		s.Square = int(c.search.Number(path) / c.squareSize())
 	}
+
 	initialRows := len(s.History.Rows) - len(steps)
 	s.Frames = []Frame{drawFrame(start, nil, initialRows)}
 	for i, step := range steps {
@@ -234,8 +245,9 @@ func (c *Check) draw(title string, path interleave.Path, preferredRules ...int) 
 	if len(steps) == 0 || steps[len(steps)-1].Violations == nil {
 		return s
 	}
+
 	last := steps[len(steps)-1]
-	isPreferred := func(v interleave.Violation) bool { return slices.Contains(preferredRules, v.Rule) }
+	isPreferred := func(v interleave.Violation) bool { return v.Rule == preferredRule }
 	violation := last.Violations[max(0, slices.IndexFunc(last.Violations, isPreferred))]
 	text := violation.Explain(last)
 	if text == "" {
@@ -246,11 +258,16 @@ func (c *Check) draw(title string, path interleave.Path, preferredRules ...int) 
 		// This comes first, because the rule's own text assumes that the answer uses the client's keys.
 		text = fmt.Sprintf("`%s` is plain text in your answer. For the variable, write `$%[1]s`. %s", names[0], text)
 	}
-	if s.Violation, s.Explanation, _ = strings.Cut(text, ". "); s.Explanation != "" {
+
+	// The first sentence is the headline.
+	s.Violation, s.Explanation, _ = strings.Cut(text, ". ")
+	if s.Explanation != "" {
 		s.Violation += "."
 	}
+
 	if txn, ok := last.Response.(kv.TxnResponse); ok && last.Blank() != "" {
-		s.Blank, s.Branch = last.Blank(), "else"
+		s.Blank = last.Blank()
+		s.Branch = "else"
 		if txn.Succeeded {
 			s.Branch = "then"
 		}
@@ -274,16 +291,20 @@ func retitle(row *figure.Row, step *interleave.Step) {
 	if i < 0 {
 		return
 	}
-	row.Title, row.Request = row.Client+" "+task.Blanks[i].Verb, ""
+
+	row.Title = row.Client + " " + task.Blanks[i].Verb
+	row.Request = ""
 	if step.Move.Kind == interleave.Arrive {
 		row.Title = row.Client + "’s delayed request arrives"
 	}
 	if strings.HasPrefix(row.Note, "compare: ") {
 		row.Note = figure.RevisionRow(step.Events, task.LeaseOwner).Note
 	}
+
 	if txn, _ := step.Response.(kv.TxnResponse); !txn.Succeeded || step.Move.Kind.TimesOut() {
 		return
 	}
+
 	var held []string
 	for _, compare := range step.Request.(kv.TxnRequest).Compare {
 		c := figure.Compare(step.Before.Machine().Store(), compare, task.LeaseOwner)

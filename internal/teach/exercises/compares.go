@@ -17,9 +17,12 @@ func explainCompares(step *interleave.Step, text string) string {
 	if !executed || step.Blank() == "" {
 		return text
 	}
+
 	store := step.Before.Machine().Store()
 	// appearsToSucceed is the result if values were numbers, and a missing key were empty or 0.
-	appearsToSucceed, surprise, remark := true, "", ""
+	appearsToSucceed := true
+	surprise := ""
+	remark := ""
 	for _, c := range step.Request.(kv.TxnRequest).Compare {
 		holds := figure.Compare(store, c, nil).Holds
 		appearsToHold, why := holds, ""
@@ -27,12 +30,14 @@ func explainCompares(step *interleave.Step, text string) string {
 			found, _ := store.Range(kv.RangeRequest{Span: c.Span()}) // the transaction has read the same keys
 			appearsToHold, why = readAsNumbers(c, found.KVs)
 		}
+
 		appearsToSucceed = appearsToSucceed && appearsToHold
 		if appearsToHold != holds {
 			surprise = cmp.Or(surprise, why)
 		}
 		remark = cmp.Or(remark, why)
 	}
+
 	switch {
 	case appearsToSucceed != response.Succeeded:
 		return surprise + " " + text
@@ -52,6 +57,7 @@ func readAsNumbers(c kv.Compare, pairs []kv.KeyValue) (holds bool, why string) {
 			fmt.Sprintf("A compare of a missing key’s value is always false. `%v` did not exist. "+
 				"To test for that, compare its create revision with 0.", c.Span())
 	}
+
 	holds = true
 	for _, pair := range pairs {
 		asNumbers, asBytes := compareNumbers(pair.Value, c.Value), cmp.Compare(pair.Value, c.Value)

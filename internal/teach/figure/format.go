@@ -1,6 +1,7 @@
 package figure
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -34,11 +35,13 @@ func formatTxn(r kv.TxnRequest, owners LeaseOwners) string {
 	if len(r.Compare) == 0 {
 		return text
 	}
+
 	compares := make([]string, len(r.Compare))
 	for i, c := range r.Compare {
-		expected := operand(c, owners).Text
+		expected := side(c.Target, c.Number, c.Value, owners).Text
 		compares[i] = fmt.Sprintf("%v(%v) %s %s", c.Target, c.Span(), formatOperator(c.Operator), expected)
 	}
+
 	text = "if " + strings.Join(compares, " and ") + " then " + text
 	if !kv.ReadOnly(kv.TxnRequest{Failure: r.Failure}) {
 		text += " else " + formatBranch(r.Failure, owners)
@@ -47,14 +50,11 @@ func formatTxn(r kv.TxnRequest, owners LeaseOwners) string {
 }
 
 func formatBranch(requests []kv.Request, owners LeaseOwners) string {
-	if len(requests) == 0 {
-		return "nothing"
+	var texts []string
+	for _, r := range requests {
+		texts = append(texts, FormatRequest(r, owners))
 	}
-	texts := make([]string, len(requests))
-	for i, r := range requests {
-		texts[i] = FormatRequest(r, owners)
-	}
-	return strings.Join(texts, "; ")
+	return cmp.Or(strings.Join(texts, "; "), "nothing")
 }
 
 // FormatResponse returns the Status, Response and Tone of a Row.
@@ -92,6 +92,7 @@ func formatRange(r kv.RangeResponse) string {
 	case len(r.KVs) == 1:
 		return fmt.Sprintf("%s, mod revision %d", formatPair(r.KVs[0]), r.KVs[0].ModRevision)
 	}
+
 	pairs := make([]string, len(r.KVs))
 	for i, pair := range r.KVs {
 		pairs[i] = formatPair(pair)
@@ -101,12 +102,7 @@ func formatRange(r kv.RangeResponse) string {
 
 func formatPair(pair kv.KeyValue) string { return pair.Key + " = " + formatValue(pair.Value) }
 
-func formatValue(value string) string {
-	if value == "" {
-		return `""`
-	}
-	return value
-}
+func formatValue(value string) string { return cmp.Or(value, `""`) }
 
 func formatOperator(o kv.Operator) string {
 	if o == kv.NotEqual {

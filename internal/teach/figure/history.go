@@ -1,7 +1,9 @@
 package figure
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -94,11 +96,13 @@ func (s Step) Row() Row {
 		row = RevisionRow(s.After.LatestEvents(), s.Owners)
 	}
 	row.Client, row.Request = s.Client, FormatRequest(s.Request, s.Owners)
+
 	if s.Err != nil {
 		row.Status, row.Response, row.Tone = "error", strings.TrimPrefix(s.Err.Error(), "etcdserver: "), Unknown
 	} else {
 		row.Status, row.Response, row.Tone = FormatResponse(s.Response)
 	}
+
 	switch r := s.Request.(type) {
 	case kv.RangeRequest:
 		row.Kind = ReadRow
@@ -158,55 +162,39 @@ func InitialRows(store *mvcc.Store, owners LeaseOwners) (rows []Row) {
 	return rows
 }
 
-// Compare evaluates one compare on a store. The store itself decides whether it holds.
+// Compare evaluates one compare on a store.
 func Compare(store *mvcc.Store, c kv.Compare, owners LeaseOwners) Comparison {
-	result := Comparison{
+	found, _ := store.Range(kv.RangeRequest{Span: c.Span()})
+	pairs := found.KVs
+	if len(pairs) == 0 {
+		pairs = []kv.KeyValue{{}} // the zero pair stands for a missing key
+	}
+
+	actual := side(c.Target, c.Target.Number(pairs[0]), pairs[0].Value, owners)
+	if len(pairs) > 1 {
+		actual = Value{Text: "several"}
+	} else if len(found.KVs) == 0 && c.Target == kv.TargetValue {
+		actual = Value{Text: "no key"}
+	}
+
+	return Comparison{
 		Subject:  fmt.Sprintf("%v(%v)", c.Target, c.Span()),
 		Operator: formatOperator(c.Operator),
-		Expected: operand(c, owners),
+		Expected: side(c.Target, c.Number, c.Value, owners),
+		Actual:   actual,
+		Holds:    !slices.ContainsFunc(pairs, func(p kv.KeyValue) bool { return !c.Holds(p) }),
 	}
-	response, _ := store.Clone().Apply(kv.TxnRequest{Compare: []kv.Compare{c}})
-	txn, _ := response.(kv.TxnResponse)
-	result.Holds = txn.Succeeded
-
-	found, _ := store.Range(kv.RangeRequest{Span: c.Span()})
-	switch {
-	case len(found.KVs) > 1:
-		result.Actual = Value{Text: "several"}
-	case len(found.KVs) == 1:
-		result.Actual = field(found.KVs[0], c.Target, owners)
-	case c.Target == kv.TargetValue:
-		result.Actual = Value{Text: "no key"}
-	default:
-		result.Actual = field(kv.KeyValue{}, c.Target, owners)
-	}
-	return result
 }
 
-// operand returns the right side of a compare.
-func operand(c kv.Compare, owners LeaseOwners) Value {
-	n := c.Number
-	return field(kv.KeyValue{
-		Value: c.Value, Version: n, CreateRevision: kv.Revision(n), ModRevision: kv.Revision(n), Lease: kv.LeaseID(n),
-	}, c.Target, owners)
-}
-
-// field returns the field of a key that a compare with this target tests.
-func field(pair kv.KeyValue, target kv.Target, owners LeaseOwners) Value {
+// side returns one side of a compare: the value if values are compared, and otherwise the number.
+func side(target kv.Target, number int64, value string, owners LeaseOwners) Value {
 	switch target {
-	case kv.TargetCreate:
-		return Revision(pair.CreateRevision)
-	case kv.TargetMod:
-		return Revision(pair.ModRevision)
-	case kv.TargetVersion:
-		return Value{Text: strconv.FormatInt(pair.Version, 10)}
+	case kv.TargetValue:
+		return Value{Text: formatValue(value)}
 	case kv.TargetLease:
-		if pair.Lease == 0 {
-			return Value{Text: "0"}
-		}
-		return Value{Text: owners.name(pair.Lease)}
+		return Value{Text: cmp.Or(owners.name(kv.LeaseID(number)), "0")}
 	default:
-		return Value{Text: formatValue(pair.Value)}
+		return Value{Text: strconv.FormatInt(number, 10), IsRevision: target != kv.TargetVersion}
 	}
 }
 

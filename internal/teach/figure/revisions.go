@@ -59,18 +59,21 @@ func NewRevisions(events []kv.Event, compacted kv.Revision) Revisions {
 		if n == 0 {
 			r.First = r.Current
 		}
+
 		i, found := slices.BinarySearchFunc(r.Keys, e.KV.Key, func(k KeyVersions, key string) int {
 			return strings.Compare(k.Key, key)
 		})
 		if !found {
 			r.Keys = slices.Insert(r.Keys, i, KeyVersions{Key: e.KV.Key})
 		}
+
 		versions := r.Keys[i].Versions
+		// A compaction discards the versions that had been replaced by then.
 		if len(versions) > 0 && r.Current <= r.Compacted {
 			versions[len(versions)-1].Discarded = true
 		}
 		deleted := e.Kind == kv.EventDelete
-		r.Keys[i].Versions = append(r.Keys[i].Versions, Version{
+		r.Keys[i].Versions = append(versions, Version{
 			Revision: r.Current, Value: e.KV.Value, Deleted: deleted, Discarded: deleted && r.Current < r.Compacted,
 		})
 	}

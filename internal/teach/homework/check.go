@@ -10,9 +10,8 @@ package homework
 
 import (
 	"cmp"
-	"errors"
+	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -55,12 +54,14 @@ func Check(task, run *scenario.Scenario, afterStep func(*raftsim.World)) Result 
 	if r.Reason = cmp.Or(exceededLimit(task, run), mismatch(task, run)); r.Reason != "" {
 		return r
 	}
+
 	w, err := replay(run, afterStep)
 	if err != nil {
 		r.Reason = err.Error()
 		return r
 	}
 	r.Hash = w.Hash()
+
 	results := run.GoalsAt(w)
 	for i, result := range results {
 		reason := "not reached: " + goals[i].Text + " (exactly: " + goals[i].Steps() + ")"
@@ -69,15 +70,18 @@ func Check(task, run *scenario.Scenario, afterStep func(*raftsim.World)) Result 
 		} else if result.Reached {
 			reason = objection(run, w, i)
 		}
-		r.Earned[i], r.Reason = reason == "", cmp.Or(r.Reason, reason)
+		r.Earned[i] = reason == ""
+		r.Reason = cmp.Or(r.Reason, reason)
 	}
+
 	if !slices.Contains(r.Earned, true) {
 		return r
 	}
 	if unneeded := unneededActions(task, run, results); len(unneeded) > MaxUnneeded {
 		clear(r.Earned)
-		r.Reason = "more than " + strconv.Itoa(MaxUnneeded) + " of its actions make no difference, such as " +
-			strconv.Quote(unneeded[0]) + ": keep only those that matter"
+		r.Reason = fmt.Sprintf(
+			"more than %d of its actions make no difference, such as %q: keep only those that matter",
+			MaxUnneeded, unneeded[0])
 	}
 	return r
 }
@@ -97,12 +101,11 @@ func exceededLimit(task, run *scenario.Scenario) string {
 	actions := len(run.Config().Schedule) - len(task.Config().Schedule)
 	switch {
 	case len(run.String()) > MaxBytes:
-		return "the scenario is longer than " + strconv.Itoa(MaxBytes) + " bytes"
+		return fmt.Sprintf("the scenario is longer than %d bytes", MaxBytes)
 	case actions > maxActions:
-		return "the run adds " + strconv.Itoa(actions) + " actions, but at most " + strconv.Itoa(maxActions) +
-			" are allowed"
+		return fmt.Sprintf("the run adds %d actions, but at most %d are allowed", actions, maxActions)
 	case run.Length() > maxLength:
-		return "the run lasts " + run.Length().String() + ", but at most " + maxLength.String() + " are allowed"
+		return fmt.Sprintf("the run lasts %v, but at most %v are allowed", run.Length(), maxLength)
 	}
 	return ""
 }
@@ -114,9 +117,10 @@ func replay(sc *scenario.Scenario, afterStep func(*raftsim.World)) (*raftsim.Wor
 		return nil, err
 	}
 	sc.TrackGoals(w)
+
 	for next, ok := w.NextStepTime(); ok && next <= sc.Length(); next, ok = w.NextStepTime() {
 		if w.Steps() >= maxSteps {
-			return nil, errors.New("the run has more than " + strconv.Itoa(maxSteps) + " events")
+			return nil, fmt.Errorf("the run has more than %d events", maxSteps)
 		}
 		w.Step()
 		if afterStep != nil {
@@ -140,12 +144,14 @@ func objection(run *scenario.Scenario, w *raftsim.World, goal int) string {
 			return "settle must give the cluster at least " + minSettleTime.String() + " to recover"
 		}
 	}
+
 	if run.Bug() == "" || !needsViolation && !g.Requires("lost") && !g.Requires("op-lost") {
 		return ""
 	}
 	if w.Excuse() != "" {
 		return "the run has a fault that no cluster survives: " + w.Excuse()
 	}
+
 	control := run.WithoutBug()
 	correct, err := replay(control, nil)
 	switch {

@@ -15,6 +15,7 @@ func mismatch(task, run *scenario.Scenario) string {
 	if !slices.Equal(goalConditions(task), goalConditions(run)) {
 		return "its goals are not those of the task"
 	}
+
 	wanted, wantedActions := canonicalLines(task)
 	found, foundActions := canonicalLines(run)
 	for _, line := range wanted {
@@ -33,6 +34,8 @@ func mismatch(task, run *scenario.Scenario) string {
 	if !slices.Equal(wanted, found) { // random choices depend on the position of a client
 		return "its clients or pins are not in the order of the task"
 	}
+
+	// The task's actions must be among those of the run, in the same order.
 	for _, line := range wantedActions {
 		i := slices.Index(foundActions, line)
 		if i < 0 {

@@ -21,12 +21,16 @@ func unneededActions(task, run *scenario.Scenario, reached []scenario.GoalResult
 			until = max(until, g.At+maxDelay)
 		}
 	}
+
 	var unneeded []string
-	schedule, budget := run.Config().Schedule, maxTrialSteps
-	given, setup := map[string]int{}, task.Config()
+	schedule := run.Config().Schedule
+	budget := maxTrialSteps
+	given := map[string]int{}
+	setup := task.Config()
 	for _, a := range setup.Schedule {
 		given[scenario.FormatScheduled(&setup.Network, a)]++
 	}
+
 	untried := len(schedule) - len(setup.Schedule)
 	for i := len(schedule) - 1; len(unneeded)+untried > MaxUnneeded && len(unneeded) <= MaxUnneeded; i-- {
 		config := run.Config()
@@ -35,12 +39,14 @@ func unneededActions(task, run *scenario.Scenario, reached []scenario.GoalResult
 			given[line]--
 			continue
 		}
+
 		untried--
 		config.Schedule = slices.Delete(slices.Clone(schedule), i, i+1)
 		w, err := raftsim.New(config)
 		if err != nil { // a later action needs the member that this one adds
 			continue
 		}
+
 		run.TrackGoals(w)
 		for next, ok := w.NextStepTime(); ok && next <= until && budget > 0; next, ok = w.NextStepTime() {
 			w.Step()

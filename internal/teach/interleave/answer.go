@@ -38,14 +38,15 @@ func (t *Task) Fill(answer Answer) (*Task, []LineError) {
 	if len(answer) > maxAnswerLines {
 		return nil, []LineError{{maxAnswerLines, fmt.Errorf("an answer has at most %d lines", maxAnswerLines)}}
 	}
-	var mistakes []LineError
-	txns := make([]Statement, len(t.Blanks))
 	for i, line := range answer {
 		if t.blankIndex(line.Blank) < 0 || !slices.Contains(txnParts, line.Part) {
 			return nil, []LineError{{i, fmt.Errorf("this exercise has no transaction %s with a part %s",
 				syntax.Quote(line.Blank), syntax.Quote(line.Part))}}
 		}
 	}
+
+	var mistakes []LineError
+	txns := make([]Statement, len(t.Blanks))
 	for _, part := range txnParts {
 		for i, line := range answer {
 			text := strings.TrimSpace(line.Text)
@@ -60,6 +61,7 @@ func (t *Task) Fill(answer Answer) (*Task, []LineError) {
 	if mistakes != nil {
 		return nil, mistakes
 	}
+
 	filled := *t
 	filled.Clients = slices.Clone(t.Clients)
 	for i := range filled.Clients {
@@ -85,6 +87,7 @@ func (t *Task) fillLine(s *Statement, part, text string) error {
 	if part != "if" && isAssignment(text) {
 		return errors.New("a transaction can't set variables: write only the request, such as get n")
 	}
+
 	if part == "if" && len(s.compares) > 0 {
 		part = "and"
 	}
@@ -116,19 +119,18 @@ func checkTypography(text string) error {
 }
 
 // String returns the answer in the format of [ParseAnswer].
-func (a Answer) String() string {
-	var text strings.Builder
+func (a Answer) String() (text string) {
 	blank := ""
 	for _, line := range a {
 		if line.Blank != blank {
 			blank = line.Blank
-			text.WriteString("txn " + blank + "\n")
+			text += "txn " + blank + "\n"
 		}
 		if trimmed := strings.TrimSpace(line.Text); trimmed != "" {
-			fmt.Fprintf(&text, "  %-4s %s\n", line.Part, trimmed)
+			text += fmt.Sprintf("  %-4s %s\n", line.Part, trimmed)
 		}
 	}
-	return text.String()
+	return text
 }
 
 // ParseAnswer reads an answer file, and returns the file's line for each line of the answer. The error is a
@@ -139,24 +141,28 @@ func (a Answer) String() string {
 //	  then del leader
 func ParseAnswer(text string) (answer Answer, source []SourceLine, err error) {
 	lines, err := splitLines(text)
+
 	blank, defined := "", map[string]int{}
 	for _, line := range lines {
 		part := line.Keyword
 		if part == "and" {
 			part = "if"
 		}
+
 		switch {
 		case part == "txn" && defined[line.Text] > 0:
 			return nil, nil, line.Error(fmt.Errorf("the transaction %s is defined twice, here and in line %d: keep one",
 				syntax.Quote(line.Text), defined[line.Text]))
 		case part == "txn" && line.Text != "":
-			blank, defined[line.Text] = line.Text, line.Number
+			blank = line.Text
+			defined[line.Text] = line.Number
 		case blank == "":
 			return nil, nil, line.Error(errors.New(`not an answer: expected "txn" and the name of a transaction`))
 		case !slices.Contains(txnParts, part):
 			return nil, nil, line.Error(syntax.UnknownWord("part", part, txnParts))
 		default:
-			answer, source = append(answer, AnswerLine{blank, part, line.Text}), append(source, line)
+			answer = append(answer, AnswerLine{blank, part, line.Text})
+			source = append(source, line)
 		}
 	}
 	return answer, source, err
@@ -176,6 +182,7 @@ func (t *Task) UnmarkedVariables() (names []string) {
 			}
 		}
 	}
+
 	for _, name := range t.Variables {
 		if slices.Contains(written, name) && !slices.Contains(given, name) {
 			names = append(names, name)
@@ -193,6 +200,7 @@ func (s *Statement) literalNames() (names []string) {
 	for _, op := range slices.Concat(s.success, s.failure) {
 		texts = append(texts, op.values[1:]...)
 	}
+
 	for _, e := range slices.Concat(texts...) {
 		if !e.literal {
 			continue

@@ -11,7 +11,8 @@ import (
 // Row returns the step as a row of the history of revisions.
 func (s *Step) Row() figure.Row {
 	task := s.Before.Task
-	name, owners := task.Clients[s.Move.Client].Name, task.LeaseOwner
+	name := task.Clients[s.Move.Client].Name
+	owners := task.LeaseOwner
 	row := figure.Row{Kind: figure.PendingRow, Client: name}
 	switch {
 	case s.Request == nil:
@@ -24,6 +25,7 @@ func (s *Step) Row() figure.Row {
 			Before: s.Before.machine.Store(), After: s.After.machine.Store(),
 		}.Row()
 	}
+
 	timeout := func(reason string) { row.Status, row.Response, row.Tone = "timeout", reason, figure.Unknown }
 	switch s.Move.Kind {
 	case Serve:
@@ -43,6 +45,7 @@ func (s *Step) Row() figure.Row {
 			row.Note = "it had no keys"
 		}
 	}
+
 	row.Violation = s.Violations != nil
 	return row
 }
@@ -56,10 +59,12 @@ func (s *State) DrawClient(client int, steps []*Step) figure.Client {
 			last = step
 		}
 	}
+
 	c := figure.Client{Name: s.Task.Clients[client].Name}
 	if s.Done(client) {
 		c.Status = "stopped"
 	}
+
 	for i, statement := range s.Task.Clients[client].Program {
 		drawn := statement.draw()
 		if last != nil && last.Statement == i && last.Move.Kind == Serve {
@@ -68,6 +73,7 @@ func (s *State) DrawClient(client int, steps []*Step) figure.Client {
 		drawn.Next = i == s.Clients[client].Next
 		c.Program = append(c.Program, drawn)
 	}
+
 	for i, name := range s.Task.Variables {
 		assigned, isRevision := assigns(s.Task.Clients[client].Program, i)
 		if !assigned || name == "LEASE" {
@@ -90,12 +96,14 @@ func (s Statement) draw() (drawn figure.Statement) {
 	if s.Blank != "" {
 		drawn.Caption = "your transaction “" + s.Blank + "”"
 	}
+
 	for _, text := range s.Lines {
-		line := figure.Line{Code: text}
-		if s.Kind == Txn && !strings.HasPrefix(text, "txn ") {
-			line.Keyword, line.Code = cutWord(text)
-		} else if s.Kind == Txn {
+		if s.Kind == Txn && strings.HasPrefix(text, "txn ") {
 			continue
+		}
+		line := figure.Line{Code: text}
+		if s.Kind == Txn {
+			line.Keyword, line.Code = cutWord(text)
 		}
 		drawn.Lines = append(drawn.Lines, line)
 	}
@@ -108,10 +116,12 @@ func (s *Step) markBranches(lines []figure.Line) {
 	if !ok || s.Err != nil {
 		return
 	}
+
 	branch, tone := "then", figure.Good
 	if s.outcome() == failed {
 		branch, tone = "else", figure.Stale
 	}
+
 	for i := range lines {
 		switch line := &lines[i]; {
 		case i >= len(txn.Compare) && line.Keyword == branch:
@@ -130,8 +140,10 @@ func (s *Step) markBranches(lines []figure.Line) {
 func assigns(program []Statement, variable int) (assigned, isRevision bool) {
 	for _, s := range program {
 		for _, op := range slices.Concat(s.success, s.failure) {
-			field, command := slices.Index(op.targets, variable), op.words[0].Text
+			field := slices.Index(op.targets, variable)
+			command := op.words[0].Text
 			assigned = assigned || field >= 0
+			// A get returns the value, the mod revision and the create revision. A write returns its revision.
 			isRevision = isRevision || command == "get" && (field == 1 || field == 2) ||
 				(command == "put" || command == "del") && field == 0
 		}
@@ -147,22 +159,15 @@ func assigns(program []Statement, variable int) (assigned, isRevision bool) {
 // DrawKeys returns the table of keys, with the columns that the programs' compares examine.
 func (s *State) DrawKeys() figure.Keys {
 	var columns []figure.Column
-	for _, c := range []struct {
-		target kv.Target
-		column figure.Column
-	}{
-		{kv.TargetCreate, figure.CreateColumn},
-		{kv.TargetMod, figure.ModColumn},
-		{kv.TargetVersion, figure.VersionColumn},
-		{kv.TargetLease, figure.LeaseColumn},
-	} {
+	for _, target := range []kv.Target{kv.TargetCreate, kv.TargetMod, kv.TargetVersion, kv.TargetLease} {
 		compared := s.Task.hasStatement(func(s Statement) bool {
-			return slices.ContainsFunc(s.compares, func(p comparePattern) bool { return p.target == c.target })
+			return slices.ContainsFunc(s.compares, func(p comparePattern) bool { return p.target == target })
 		})
-		if compared || c.target == kv.TargetLease && s.Task.expireWhen != nil {
-			columns = append(columns, c.column)
+		if compared || target == kv.TargetLease && s.Task.LeasesExpire() {
+			columns = append(columns, figure.Column(target.String()))
 		}
 	}
+
 	if columns == nil {
 		columns = []figure.Column{figure.ModColumn}
 	}

@@ -1,6 +1,7 @@
 package interleave
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -51,6 +52,7 @@ func (t *Task) ParseText(source string) (text Text, err error) {
 		if !found {
 			return text, nil
 		}
+
 		var inner string
 		if inner, source, found = strings.Cut(rest, "}"); !found {
 			return nil, errors.New("a { is never closed")
@@ -59,12 +61,7 @@ func (t *Task) ParseText(source string) (text Text, err error) {
 		if err != nil {
 			return nil, err
 		}
-		text = append(text, &Expr{eval: func(s scope) string {
-			if value := e.eval(s); value != "" {
-				return value
-			}
-			return "empty"
-		}})
+		text = append(text, &Expr{eval: func(s scope) string { return cmp.Or(e.eval(s), "empty") }})
 	}
 }
 
@@ -130,6 +127,7 @@ func operate(a, operator, b string) string {
 	if operator == "=" || operator == "!=" {
 		return formatBool((a == b) == (operator == "="))
 	}
+
 	x, xOK := toNumber(a)
 	y, yOK := toNumber(b)
 	switch numbers := xOK && yOK; {
@@ -142,7 +140,11 @@ func operate(a, operator, b string) string {
 	case !numbers:
 		x, y = int64(strings.Compare(a, b)), 0
 	}
-	return formatBool(x < y && operator[0] == '<' || x > y && operator[0] == '>' || x == y && len(operator) == 2)
+
+	if x == y {
+		return formatBool(operator == "<=" || operator == ">=")
+	}
+	return formatBool((x < y) == (operator[0] == '<'))
 }
 
 // exprParser is a recursive-descent parser. The length limit of a line bounds its depth.
@@ -182,13 +184,15 @@ func (p *exprParser) binary(level int) (*Expr, error) {
 	if level == len(operators) {
 		return p.operand()
 	}
+
 	if level == comparisonLevel && p.accept("not") {
 		e, err := p.binary(level)
 		return predicate(func(s scope) bool { return !isTrue(e.eval(s)) }), err
 	}
+
 	left, err := p.binary(level + 1)
 	for err == nil {
-		i := slices.IndexFunc(operators[level], p.accept)
+		i := slices.IndexFunc(operators[level], p.accept) // consumes the operator
 		if i < 0 {
 			break
 		}
@@ -223,6 +227,7 @@ func (p *exprParser) operand() (*Expr, error) {
 		p.accept(digits)
 		return literal(digits), nil
 	}
+
 	p.accept("$")
 	name := p.name()
 	switch i := slices.Index(p.task.Variables, name); {

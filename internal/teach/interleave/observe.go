@@ -71,10 +71,12 @@ func (s *Step) overlooked(key string) string {
 	if s.outcome() != succeeded || !slices.ContainsFunc(txn.Compare, rulesOut) {
 		return ""
 	}
+
 	value := "1000"
 	for slices.ContainsFunc(txn.Compare, func(c kv.Compare) bool { return c.Value == value }) {
 		value = operate(value, "+", "1")
 	}
+
 	store := s.Before.machine.Store().Clone()
 	if _, err := store.Apply(kv.PutRequest{Key: key, Value: value}); err != nil {
 		return ""
@@ -160,11 +162,14 @@ func (p *exprParser) call(function string) (*Expr, error) {
 		e, err := p.parenthesized()
 		return &Expr{eval: func(s scope) string { return e.eval(scope{s.step.sentWith, s.step, s.step.Before}) }}, err
 	}
+
 	argument, rest, closed := strings.Cut(p.rest, ")")
 	if !closed {
 		return nil, errors.New("a ( is never closed")
 	}
-	argument, p.rest = strings.Trim(argument, ` "`), strings.TrimSpace(rest)
+	argument = strings.Trim(argument, ` "`)
+	p.rest = strings.TrimSpace(rest)
+
 	switch function {
 	case "ran":
 		if p.task.blankIndex(argument) < 0 {
@@ -181,6 +186,7 @@ func (p *exprParser) call(function string) (*Expr, error) {
 			return sum
 		}}, err
 	}
+
 	f := keyFunctions[function]
 	if f == nil {
 		names := append(slices.Sorted(maps.Keys(keyFunctions)), "old", "ran", "total")

@@ -104,19 +104,21 @@ func (p *parser) parseProgramLine(line SourceLine) error {
 		return fmt.Errorf("expected statement number %s, found %s", next, syntax.Quote(line.Keyword))
 	default:
 		last := p.program[len(p.program)-1]
-		if near := syntax.Nearest(line.Keyword, taskKeywords); near != "" && kindOf(text) == Local &&
-			!strings.ContainsAny(text, ":=") && text != "stop" {
+		isNoStatement := kindOf(text) == Local && !strings.ContainsAny(text, ":=") && text != "stop"
+		if isNoStatement && syntax.Nearest(line.Keyword, taskKeywords) != "" {
 			return syntax.UnknownWord("keyword", line.Keyword, taskKeywords)
 		}
 		if last.Kind == Request || kindOf(text) != last.Kind || strings.HasPrefix(last.Lines[0], "txn ") {
 			return fmt.Errorf("this line does not continue the statement before it: begin it with the number %s", next)
 		}
 	}
+
 	client, index := p.runners[0], len(p.program)-1
 	p.program[index].Lines = append(p.program[index].Lines, text)
 	if name, ok := strings.CutPrefix(text, "txn "); ok {
 		p.program[index].Blank = name
 	}
+
 	p.later(line, func() error {
 		program := p.Clients[client].Program
 		return p.compileLine(&program[index], text, len(program))
@@ -162,6 +164,7 @@ func (p *parser) declareAssigned(text string) error {
 	case kindOf(text) == Local:
 		_, actions = cutGuard(text)
 	}
+
 	for _, action := range actions {
 		names, _ := cutTargets(action)
 		for _, name := range names {
@@ -184,8 +187,10 @@ func cutGuard(text string) (guard string, actions []string) {
 			guard, text = strings.TrimSpace(text[:i]), text[i+1:]
 		}
 	}
+
 	for i := indexUnquoted(text, ';'); i >= 0; i = indexUnquoted(text, ';') {
-		actions, text = append(actions, strings.TrimSpace(text[:i])), text[i+1:]
+		actions = append(actions, strings.TrimSpace(text[:i]))
+		text = text[i+1:]
 	}
 	return guard, append(actions, strings.TrimSpace(text))
 }
@@ -233,6 +238,7 @@ func (t *Task) compileTxnLine(s *Statement, part, text string) error {
 		s.compares = append(s.compares, c)
 		return err
 	}
+
 	op, err := t.parseOperation(text, branchCommands)
 	if part == "then" {
 		s.success = append(s.success, op)
@@ -253,6 +259,7 @@ func (t *Task) parseDecision(text string, length int) (d decision, err error) {
 	} else {
 		return d, syntax.UnknownWord("outcome", guard, outcomeNames[1:])
 	}
+
 	d.target = noJump
 	for _, action := range actions {
 		names, value := cutTargets(action)
@@ -290,10 +297,12 @@ func (c *ClientState) runLocal(program []Statement, last outcome) error {
 		if n == maxLocalStatements {
 			return errors.New("its program loops without sending a request")
 		}
+
 		decisions := program[c.Next].decisions
 		c.Next++
 		for _, d := range decisions {
-			if d.on != noOutcome && d.on != last || d.when != nil && !isTrue(d.when.eval(scope{vars: c.Vars})) {
+			matchesOutcome := d.on == noOutcome || d.on == last
+			if !matchesOutcome || d.when != nil && !isTrue(d.when.eval(scope{vars: c.Vars})) {
 				continue
 			}
 			for _, a := range d.assigns {

@@ -1,6 +1,7 @@
 package interleave
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -32,6 +33,7 @@ func (t *Task) parseWord(word string) (text Text, err error) {
 		if !found {
 			return text, nil
 		}
+
 		var source string
 		if source, word = cutSubstitution(rest); source == "" {
 			return nil, fmt.Errorf("expected $name or $((name+1)), found %s", syntax.Quote("$"+rest))
@@ -54,7 +56,9 @@ func (t *Task) parseOperand(word string, quoted bool) (Text, error) {
 		if term == nil || rest[0] != '+' && rest[0] != '-' {
 			return t.parseWord(word)
 		}
-		sum, rest, hasVariables = combine(sum, rest[:1], term), after, hasVariables || !term.literal
+		sum = combine(sum, rest[:1], term)
+		rest = after
+		hasVariables = hasVariables || !term.literal
 	}
 	if !hasVariables {
 		return t.parseWord(word)
@@ -68,12 +72,14 @@ func (t *Task) cutTerm(text string, quoted bool) (term *Expr, rest string) {
 	if rest = strings.TrimLeft(unsigned, "0123456789"); rest != unsigned {
 		return literal(text[:len(text)-len(rest)]), rest
 	}
+
 	source, rest := text[:nameLength(text)], text[nameLength(text):]
 	if after, marked := strings.CutPrefix(text, "$"); marked {
 		source, rest = cutSubstitution(after)
 	} else if quoted {
 		return nil, text
 	}
+
 	term, err := t.parseExpr(source, programScope)
 	if err != nil {
 		return nil, text
@@ -144,6 +150,7 @@ func (t *Task) parseOperation(text string, commands []string) (op operation, err
 			op.revisionTarget = slices.Index(t.Variables, name)
 		}
 	}
+
 	if op.words, _, err = syntax.Split(joinArithmetic(text)); err != nil {
 		return op, err
 	}
@@ -155,6 +162,7 @@ func (t *Task) parseOperation(text string, commands []string) (op operation, err
 	if op.values, err = t.parseArguments(op.words); err != nil {
 		return op, err
 	}
+
 	// Any variable could be 1, so this finds the mistakes that do not depend on the run.
 	parsed, err := op.command(slices.Repeat([]string{"1"}, len(t.Variables)))
 	if parsed.Watch != nil && parsed.Watch.Start == 0 {
@@ -168,6 +176,7 @@ func (t *Task) parseOperation(text string, commands []string) (op operation, err
 		}
 		return op, err
 	}
+
 	if !slices.ContainsFunc(op.values, Text.hasVariables) {
 		op.constant = parsed.Request
 	}
@@ -182,13 +191,14 @@ func (t *Task) parseOperation(text string, commands []string) (op operation, err
 func (t *Task) parseArguments(words []syntax.Word) (values []Text, err error) {
 	// keys is the number of positional arguments that are keys, or the subcommand of `lease`.
 	keys := map[string]int{"put": 1, "get": 2, "del": 2, "watch": 2, "lease": 1}[words[0].Text]
-	values = []Text{Text{}.appendLiteral(words[0].Text)}
+	values = []Text{{literal(words[0].Text)}}
 	for i, w := range words[1:] {
 		var value Text
 		switch option, argument, _ := strings.Cut(w.Text, "="); {
 		case !w.Literal && strings.HasPrefix(option, "--"):
 			value, err = t.parseOperand(argument, false)
-			value = append(Text{}.appendLiteral(w.Text[:len(w.Text)-len(argument)]), value...)
+			value = slices.Insert(value, 0, literal(strings.TrimSuffix(w.Text, argument)))
+			// words[i] is the word before w.
 		case keys == 0 || words[i].Text == "--lease" || words[i].Text == "--rev":
 			value, err = t.parseOperand(w.Text, w.Literal)
 		default:
@@ -232,6 +242,7 @@ func (op *operation) assign(c *ClientState, response kv.Response) {
 	if op.targets == nil {
 		return
 	}
+
 	fields := []string{formatNumber(response.At())}
 	switch r := response.(type) {
 	case kv.RangeResponse:
@@ -249,6 +260,7 @@ func (op *operation) assign(c *ClientState, response kv.Response) {
 	case kv.LeaseTimeToLiveResponse:
 		fields[0] = formatNumber(r.TTL)
 	}
+
 	for i, variable := range op.targets {
 		if variable >= 0 {
 			c.set(variable, fields[i])
@@ -273,6 +285,7 @@ func (t *Task) parseCompare(text string) (p comparePattern, err error) {
 	if !found {
 		return p, errors.New(`expected a compare such as value("key") = "text" or mod("key") = "3"`)
 	}
+
 	// Only a compare of the value accepts any operand, so the target is parsed separately.
 	target, err := etcdctl.ParseCompare(name + "(k) = 0")
 	if err != nil {
@@ -282,19 +295,21 @@ func (t *Task) parseCompare(text string) (p comparePattern, err error) {
 	if err != nil || strings.HasPrefix(c.Value, "=") && strings.HasSuffix(text, c.Value) {
 		return p, explainCompareError(text, errors.Unwrap(err))
 	}
+
 	p.target, p.operator = target.Target, c.Operator
 	if p.prefix = c.Span() == kv.Prefix(c.Key); p.prefix {
 		c.End = ""
 	}
+
 	var errs [3]error
 	p.key, errs[0] = t.parseWord(c.Key)
 	p.end, errs[1] = t.parseWord(c.End)
 	p.operand, errs[2] = t.parseOperand(c.Value, strings.HasSuffix(text, `"`) || strings.HasSuffix(text, "'"))
-	for _, err := range errs {
-		if err != nil {
-			return p, err
-		}
+	if err := cmp.Or(errs[:]...); err != nil {
+		return p, err
 	}
+
+	// Any variable could be 1, so this finds the mistakes that do not depend on the run.
 	_, err = p.expand(slices.Repeat([]string{"1"}, len(t.Variables)))
 	if err != nil && slices.Contains(t.Variables, c.Value) {
 		err = fmt.Errorf(`%w: for the variable, write "$%s"`, err, c.Value)
@@ -327,6 +342,7 @@ func (p *comparePattern) expand(vars []string) (c kv.Compare, err error) {
 	if p.prefix {
 		c.End = kv.Prefix(c.Key).End
 	}
+
 	operand := p.operand.expand(s)
 	switch {
 	case max(len(c.Key), len(c.End), len(operand)) > maxValueBytes:
@@ -349,6 +365,7 @@ func (s *Statement) request(vars []string) (kv.Request, error) {
 	if s.Kind == Request {
 		return s.success[0].parse(vars)
 	}
+
 	var txn kv.TxnRequest
 	for i := range s.compares {
 		c, err := s.compares[i].expand(vars)
@@ -357,6 +374,7 @@ func (s *Statement) request(vars []string) (kv.Request, error) {
 		}
 		txn.Compare = append(txn.Compare, c)
 	}
+
 	var err error
 	if txn.Success, err = parseAll(s.success, vars); err == nil {
 		txn.Failure, err = parseAll(s.failure, vars)
@@ -382,6 +400,7 @@ func (s *Statement) assign(c *ClientState, response kv.Response) {
 		s.success[0].assign(c, response)
 		return
 	}
+
 	ops := s.failure
 	if txn.Succeeded {
 		ops = s.success

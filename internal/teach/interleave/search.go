@@ -66,6 +66,7 @@ func NewSearch(t *Task) (*Search, error) {
 	case len(t.Rules) == 0:
 		return nil, errors.New(`there is nothing to check: add a "rule"`)
 	}
+
 	start, err := t.Start()
 	if err != nil {
 		return nil, err
@@ -95,20 +96,30 @@ func (s *Search) Advance(n int) (ended bool) {
 
 // expand adds the successors of the first state in the queue.
 func (s *Search) expand() {
-	from, state := int32(len(s.nodes)-len(s.queue)), s.queue[0]
-	s.queue[0], s.queue = nil, s.queue[1:]
+	from := int32(len(s.nodes) - len(s.queue))
+	state := s.queue[0]
+	s.queue[0] = nil
+	s.queue = s.queue[1:]
+
+	// Only states of the same depth are merged, so the index starts afresh with each depth.
 	if int(from) == s.levelStart {
 		clear(s.level)
-		s.levelStart, s.levelBytes = len(s.nodes), 0
+		s.levelStart = len(s.nodes)
+		s.levelBytes = 0
 	}
-	reached, clean := s.nodes[from].reached, from == 0 || s.nodes[from].via >= 0
+
+	reached := s.nodes[from].reached
+	clean := from == 0 || s.nodes[from].via >= 0 // some path gets here without a violation
 	moves := state.Moves()
-	s.nodes[from].first, s.nodes[from].last = int32(len(s.edges)), int32(len(s.edges)+len(moves))
+	s.nodes[from].first = int32(len(s.edges))
+	s.nodes[from].last = int32(len(s.edges) + len(moves))
 	if len(moves) == 0 {
 		s.ended = s.add(s.ended, reached)
 	}
+
 	for _, m := range moves {
-		step, e := state.apply(m), int32(len(s.edges))
+		step := state.apply(m)
+		e := int32(len(s.edges))
 		to := s.find(step.After)
 		s.edges = append(s.edges, edge{from, to, step.Violations != nil})
 		next := &s.nodes[to]
@@ -116,6 +127,7 @@ func (s *Search) expand() {
 		if clean && step.Violations == nil && next.via < 0 {
 			next.via = e
 		}
+
 		for _, v := range step.Violations {
 			s.violated |= 1 << v.Rule
 			if clean && s.shortest[v.Rule] < 0 {
@@ -138,7 +150,8 @@ func (s *Search) find(state *State) int32 {
 	if !found {
 		i = int32(len(s.nodes))
 		s.level[string(s.identity)] = i
-		s.nodes, s.queue = append(s.nodes, node{via: -1}), append(s.queue, state)
+		s.nodes = append(s.nodes, node{via: -1})
+		s.queue = append(s.queue, state)
 		s.levelBytes += stateBytes + 4*len(s.identity)
 	}
 	return i
@@ -190,10 +203,11 @@ func (s *Search) Verdict() Verdict {
 // that had already failed. It is also undecided if it may hold vacuously: if every schedule fails for other reasons,
 // or if some client does not finish.
 func (s *Search) RuleVerdict(rule int) Verdict {
+	ruleOrUnfinished := uint32(1<<rule | 1<<len(s.start.Task.Rules))
 	switch {
 	case s.shortest[rule] >= 0:
 		return Failed
-	case s.Complete() && s.violated&(1<<rule|1<<len(s.start.Task.Rules)) == 0 && s.nodes[0].passing > 0:
+	case s.Complete() && s.violated&ruleOrUnfinished == 0 && s.nodes[0].passing > 0:
 		return Passed
 	default:
 		return Undecided
@@ -225,7 +239,8 @@ func (s *Search) RuleCounterexample(rule int) Path { return s.pathTo(s.shortest[
 func (s *Search) pathTo(e int32) (path Path) {
 	for e >= 0 {
 		from := s.nodes[s.edges[e].from]
-		path, e = append(path, int(e-from.first)), from.via
+		path = append(path, int(e-from.first))
+		e = from.via
 	}
 	slices.Reverse(path)
 	return path
@@ -238,11 +253,15 @@ func (s *Search) Schedule(number int64) (path Path, failingBefore int64) {
 	if number >= n.total {
 		return nil, n.total - n.passing
 	}
+
+	// At each node, skip the edges whose schedules all come before the one that is wanted.
 	for n.first < n.last {
 		for i, e := range s.edges[n.first:n.last] {
 			next := s.nodes[e.to]
 			if number < next.total {
-				path, n, clean = append(path, i), next, clean && !e.violates
+				path = append(path, i)
+				n = next
+				clean = clean && !e.violates
 				break
 			}
 			number -= next.total
@@ -267,6 +286,8 @@ func (s *Search) FirstFailing(from, to int64) int64 {
 	if s.Failing(from, to) == 0 {
 		return from
 	}
+
+	// Bisect: [from, to) always contains the first failure.
 	for to-from > 1 {
 		if middle := from + (to-from)/2; s.Failing(from, middle) > 0 {
 			to = middle
@@ -298,7 +319,8 @@ func (s *State) Replay(path Path) (steps []*Step, err error) {
 			return nil, ErrImpossibleMove
 		}
 		step := s.apply(moves[i])
-		steps, s = append(steps, step), step.After
+		steps = append(steps, step)
+		s = step.After
 		if step.Violations != nil {
 			break
 		}

@@ -78,6 +78,7 @@ func (t *Task) LeaseOwner(id kv.LeaseID) string {
 func (t *Task) newMachine(setup []kv.Request) (*machine.Machine, error) {
 	m := machine.New(machine.DefaultConfig(1))
 	m.Promote(0, 0)
+
 	var grants []kv.Request
 	for i := 0; i < len(t.Clients) && t.leaseTTL > 0; i++ {
 		grants = append(grants, kv.LeaseGrantRequest{ID: leaseID(i, 0), TTL: t.leaseTTL})
@@ -97,6 +98,7 @@ func (t *Task) Start() (*State, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	s := &State{Task: t, machine: m, pairs: slices.Collect(m.Store().All())}
 	for i, client := range t.Clients {
 		c := ClientState{Vars: make([]string, len(t.Variables)), counts: make([]int, len(t.counters))}
@@ -104,9 +106,10 @@ func (t *Task) Start() (*State, error) {
 		if t.leaseTTL > 0 {
 			c.Vars[slices.Index(t.Variables, "LEASE")] = leaseID(i, 0).String()
 		}
-		for _, pair := range client.initial {
-			c.Vars[slices.Index(t.Variables, pair[0])] = pair[1]
+		for _, a := range client.initial {
+			c.Vars[a.variable] = a.value.eval(scope{})
 		}
+
 		if err := c.runLocal(client.Program, noOutcome); err != nil {
 			return nil, fmt.Errorf("client %s can't start: %w", client.Name, err)
 		}
@@ -121,7 +124,8 @@ func (s *State) Machine() *machine.Machine { return s.machine }
 // Clone returns a copy whose clock, clients and watchers the caller may change. Keys change only by moves.
 func (s *State) Clone() *State {
 	c := *s
-	c.machine, c.Clients = s.machine.Clone(), slices.Clone(s.Clients)
+	c.machine = s.machine.Clone()
+	c.Clients = slices.Clone(s.Clients)
 	return &c
 }
 
@@ -175,10 +179,12 @@ func (s *State) appendIdentity(b []byte, withHistory bool) []byte {
 	for _, pair := range s.pairs {
 		b = appendStrings(appendPair(b, pair), s.writer(pair.ModRevision))
 	}
+
 	for _, c := range s.Clients {
 		b = appendStrings(appendNumbers(b, c.Next, c.Sent), c.Vars...)
 		b = appendNumbers(b, c.counts...)
 	}
+
 	b = appendNumbers(b, len(s.Delayed), s.machine.Leases().Len())
 	for _, d := range s.Delayed {
 		b = appendStrings(appendNumbers(b, d.Client, d.Statement), d.vars...)
@@ -189,6 +195,7 @@ func (s *State) appendIdentity(b []byte, withHistory bool) []byte {
 			b = appendNumbers(b, int64(id), int64(leases.TTL(id)))
 		}
 	}
+
 	if withHistory {
 		// A compacted store still has the keys that were written earlier, so the events alone are not enough.
 		oldest := max(store.Compacted(), 1)

@@ -114,12 +114,14 @@ func (s *State) Moves() (moves []Move) {
 				moves = append(moves, Move{Client: i, Kind: Expire})
 			}
 		}
+
 		if !s.Done(i) {
 			moves = append(moves, Move{Client: i})
 			if s.timeouts < t.timeouts && s.expects(i, timedOut) && !t.Clients[i].Program[s.Clients[i].Next].isWatch() {
 				moves = append(moves, Move{i, LoseResponse, 0}, Move{i, LoseRequest, 0}, Move{i, Delay, 0})
 			}
 		}
+
 		for j, d := range s.Delayed {
 			if d.Client == i {
 				moves = append(moves, Move{i, Arrive, j})
@@ -131,7 +133,8 @@ func (s *State) Moves() (moves []Move) {
 
 // expects reports whether the statement after a client's next request has a line for the outcome.
 func (s *State) expects(client int, o outcome) bool {
-	program, after := s.Task.Clients[client].Program, s.Clients[client].Next+1
+	program := s.Task.Clients[client].Program
+	after := s.Clients[client].Next + 1
 	return after < len(program) && program[after].handles(o)
 }
 
@@ -150,6 +153,7 @@ func (s *State) apply(m Move) *Step {
 	after := *s
 	after.Clients = slices.Clone(s.Clients)
 	step := &Step{Move: m, Before: s, After: &after, Statement: -1, sentWith: s.Clients[m.Client].Vars}
+
 	var stuck string
 	switch m.Kind {
 	case Expire:
@@ -159,13 +163,16 @@ func (s *State) apply(m Move) *Step {
 	case Arrive:
 		d := s.Delayed[m.Delayed]
 		after.Delayed = slices.Delete(slices.Clone(s.Delayed), m.Delayed, m.Delayed+1)
-		step.Statement, step.Request, step.sentWith = d.Statement, d.Request, d.vars
+		step.Statement = d.Statement
+		step.Request = d.Request
+		step.sentWith = d.vars
 		step.execute()
 	default:
 		if stuck = step.send(); stuck != "" {
 			after.Clients[m.Client].Next = len(s.Task.Clients[m.Client].Program)
 		}
 	}
+
 	step.check(stuck)
 	return step
 }
@@ -174,15 +181,18 @@ func (s *State) apply(m Move) *Step {
 // returns a sentence that says why.
 func (s *Step) send() (stuck string) {
 	i, kind := s.Move.Client, s.Move.Kind
-	c, client := &s.After.Clients[i], s.Before.Task.Clients[i]
+	c := &s.After.Clients[i]
+	client := s.Before.Task.Clients[i]
 	c.Watching = false
 	s.Statement = c.Next
 	statement := &client.Program[c.Next]
 	c.Next++
 	c.Sent++
+
 	if statement.isWatch() {
 		return s.watch(statement)
 	}
+
 	request, err := statement.request(c.Vars)
 	s.Err = err
 	if err != nil {
@@ -192,11 +202,13 @@ func (s *Step) send() (stuck string) {
 		request = kv.LeaseGrantRequest{ID: leaseID(i, c.Sent), TTL: grant.TTL}
 	}
 	s.Request = request
+
 	if kind == Delay {
 		s.After.Delayed = append(slices.Clip(s.After.Delayed), DelayedRequest{i, s.Statement, request, c.Vars})
 	} else if kind != LoseRequest {
 		s.execute()
 	}
+
 	seen := s.outcome()
 	switch {
 	case kind.TimesOut():
@@ -211,7 +223,9 @@ func (s *Step) send() (stuck string) {
 // proceed runs the client's program up to its next request, given what it has seen. The result is that of send.
 func (s *Step) proceed(seen outcome) (stuck string) {
 	i, task := s.Move.Client, s.Before.Task
-	c, client := &s.After.Clients[i], task.Clients[i]
+	c := &s.After.Clients[i]
+	client := task.Clients[i]
+
 	if seen == rejected && !s.Before.expects(i, rejected) {
 		return fmt.Sprintf("The store rejected %s’s request. The error is “%v”.", client.Name, s.Err)
 	}
@@ -230,13 +244,16 @@ func (s *Step) execute() {
 	if !kv.ReadOnly(s.Request) {
 		state.machine = state.machine.Clone()
 	}
+
 	store := state.machine.Store()
 	before := store.Revision()
 	s.Response, s.Err = state.machine.Apply(state.Now, s.Request)
 	if store.Revision() == before {
 		return
 	}
-	s.Events, state.pairs = store.LatestEvents(), slices.Collect(store.All())
+
+	s.Events = store.LatestEvents()
+	state.pairs = slices.Collect(store.All())
 	state.writers = make([]byte, store.Revision()+1)
 	copy(state.writers, s.Before.writers)
 	state.writers[store.Revision()] = byte(s.Move.Client + 1)
@@ -244,7 +261,8 @@ func (s *Step) execute() {
 
 // check updates the counters, and records the violations. stuck is the result of send.
 func (s *Step) check(stuck string) {
-	task, c := s.Before.Task, &s.After.Clients[s.Move.Client]
+	task := s.Before.Task
+	c := &s.After.Clients[s.Move.Client]
 	for i, counter := range task.counters {
 		if counter.when.Holds(s) {
 			c.counts = slices.Clone(c.counts)
@@ -255,11 +273,13 @@ func (s *Step) check(stuck string) {
 			c.counts[i] = int(n)
 		}
 	}
+
 	// A client that is stuck counts as done only so that the schedule ends. Rules about its result would mislead.
 	if stuck != "" {
 		s.Violations = []Violation{{len(task.Rules), Text{literal(stuck)}}}
 		return
 	}
+
 	for i, rule := range task.Rules {
 		if j := slices.IndexFunc(rule.checks, func(c check) bool { return c.never.Holds(s) }); j >= 0 {
 			s.Violations = append(s.Violations, Violation{i, rule.checks[j].say})

@@ -66,7 +66,7 @@ type Client struct {
 	Name    string
 	Program []Statement
 	// initial holds the assignments of the client's declaration, such as amount=30.
-	initial [][2]string
+	initial []assignment
 }
 
 // Blank is a transaction that the learner writes.
@@ -109,17 +109,20 @@ func Parse(text string, extraKeywords ...string) (*Task, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	p := parser{Task: &Task{Variables: []string{"ME"}}, extraKeywords: extraKeywords}
 	for _, line := range lines {
 		if err := p.parseLine(line); err != nil {
 			return nil, line.Error(err)
 		}
 	}
+
 	for _, job := range append(p.deferred, p.last...) {
 		if err := job.run(); err != nil {
 			return nil, job.line.Error(err)
 		}
 	}
+
 	if len(p.Clients) == 0 {
 		return nil, SourceLine{Number: 1}.Error(errors.New(`the task has no clients: add a line such as "client A"`))
 	}
@@ -136,6 +139,7 @@ func splitLines(text string) (lines []SourceLine, err error) {
 	if len(text) > MaxTextBytes {
 		return nil, SourceLine{Number: 1}.Error(fmt.Errorf("the file is larger than %d KiB", MaxTextBytes>>10))
 	}
+
 	for i, text := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
 		line := SourceLine{Number: i + 1}
 		if text = strings.TrimSpace(text); text == "" || text[0] == '#' {
@@ -192,6 +196,7 @@ func (p *parser) parseLine(line SourceLine) error {
 	if p.runners != nil && (!isKeyword || isAssignment(line.Keyword+" "+line.Text)) {
 		return p.parseProgramLine(line)
 	}
+
 	p.runners = nil
 	switch {
 	case extra:
@@ -207,19 +212,17 @@ func (p *parser) parseLine(line SourceLine) error {
 
 func (p *parser) parseDeclaration(line SourceLine) error {
 	text := line.Text
+	paragraphs := map[string]*[]string{
+		"about": &p.About, "note": &p.Notes, "scope": &p.Scope, "hint": &p.Hints, "passed": &p.Passed,
+	}[line.Keyword]
+	if paragraphs != nil {
+		*paragraphs = append(*paragraphs, text)
+		return nil
+	}
+
 	switch line.Keyword {
 	case "title":
 		p.Title = text
-	case "about":
-		p.About = append(p.About, text)
-	case "note":
-		p.Notes = append(p.Notes, text)
-	case "scope":
-		p.Scope = append(p.Scope, text)
-	case "hint":
-		p.Hints = append(p.Hints, text)
-	case "passed":
-		p.Passed = append(p.Passed, text)
 	case "setup":
 		return p.parseSetup(line)
 	case "client":
@@ -249,14 +252,15 @@ func (p *parser) parseDeclaration(line SourceLine) error {
 func (p *parser) parseSetup(line SourceLine) error {
 	request, err := etcdctl.ParseRequest(line.Text)
 	p.setup = append(p.setup, request)
-	if n := len(p.setup); n > maxRequests {
+	n := len(p.setup)
+	if n > maxRequests {
 		return fmt.Errorf("a task has at most %d setup requests", maxRequests)
-	} else if err == nil {
-		p.later(line, func() error {
-			_, err := p.newMachine(p.setup[:n])
-			return err
-		})
 	}
+
+	p.later(line, func() error {
+		_, err := p.newMachine(p.setup[:n])
+		return err
+	})
 	return err
 }
 
@@ -273,6 +277,7 @@ func (p *parser) parseClient(line SourceLine) error {
 	case len(p.Clients) == maxClients:
 		return fmt.Errorf("a task has at most %d clients", maxClients)
 	}
+
 	c := Client{Name: words[0].Text}
 	for _, word := range words[1:] {
 		name, value, ok := strings.Cut(word.Text, "=")
@@ -282,9 +287,10 @@ func (p *parser) parseClient(line SourceLine) error {
 		if err := p.declare(name); err != nil {
 			return err
 		}
-		c.initial = append(c.initial, [2]string{name, value})
+		c.initial = append(c.initial, assignment{slices.Index(p.Variables, name), literal(value)})
 	}
 	p.Clients = append(p.Clients, c)
+
 	p.later(line, func() error {
 		if len(p.Clients[p.clientIndex(c.Name)].Program) == 0 {
 			return fmt.Errorf(`client %s has no program: add "program %[1]s" and its statements`, c.Name)
@@ -337,6 +343,7 @@ func (p *parser) parseBlank(line SourceLine) error {
 		p.Blanks[len(p.Blanks)-1].Verb = line.Text
 		return nil
 	}
+
 	name, note := cutWord(line.Text)
 	if !isName(name) || p.blankIndex(name) >= 0 {
 		return fmt.Errorf("expected a new name for the transaction, found %s", syntax.Quote(name))
@@ -401,6 +408,7 @@ func (p *parser) parseCounter(line SourceLine) error {
 	case len(p.counters) == maxVariables:
 		return fmt.Errorf("a task has at most %d counters", maxVariables)
 	}
+
 	i := len(p.counters)
 	p.counters = append(p.counters, counter{name: name})
 	p.later(line, func() (err error) {
@@ -428,6 +436,7 @@ func (p *parser) parseRule(line SourceLine) error {
 		})
 		return nil
 	}
+
 	if r < 0 {
 		return fmt.Errorf(`expected a "rule" line before %q`, line.Keyword)
 	}
@@ -438,6 +447,7 @@ func (p *parser) parseRule(line SourceLine) error {
 	if c < 0 {
 		return errors.New(`expected a "never" line before "say"`)
 	}
+
 	p.later(line, func() (err error) {
 		check := &p.Rules[r].checks[c]
 		if line.Keyword == "never" {
@@ -454,14 +464,13 @@ func (p *parser) parseRule(line SourceLine) error {
 func isName(s string) bool { return s != "" && nameLength(s) == len(s) }
 
 // nameLength returns the length of the name at the start of s, or 0 if there is none.
-func nameLength(s string) (n int) {
-	for ; n < len(s); n++ {
-		c := s[n]
-		if letter := c == '_' || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z'; !letter && (n == 0 || !isDigit(c)) {
-			break
-		}
+func nameLength(s string) int {
+	if s == "" || isDigit(s[0]) {
+		return 0
 	}
-	return n
+	return len(s) - len(strings.TrimLeft(s, nameCharacters))
 }
+
+const nameCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_0123456789"
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }

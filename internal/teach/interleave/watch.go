@@ -19,12 +19,14 @@ func (s Statement) isWatch() bool {
 // Watches are resumable, so opening one for each step gives the same events as keeping it open. That keeps streams
 // out of the state.
 func (s *Step) watch(statement *Statement) (stuck string) {
-	c, op := &s.After.Clients[s.Move.Client], &statement.success[0]
+	c := &s.After.Clients[s.Move.Client]
+	op := &statement.success[0]
 	command, err := op.command(c.Vars)
 	s.Err = err
 	if err != nil {
 		return fmt.Sprintf("%s can't open its watch. It is not valid: %v.", c.Vars[0], err)
 	}
+
 	s.Watch = &watch.CreateRequest{Span: command.Watch.Span, Start: command.Watch.Start}
 	stream := s.Before.machine.CloneState().Watches().Open()
 	stream.Create(*s.Watch)
@@ -39,10 +41,13 @@ func (s *Step) watch(statement *Statement) (stuck string) {
 	if s.Err != nil {
 		return s.proceed(rejected)
 	}
+
 	if len(s.Received) == 0 {
-		c.Next, c.Watching = s.Statement, true
+		c.Next = s.Statement
+		c.Watching = true
 		return ""
 	}
+
 	last := s.Received[len(s.Received)-1].KV
 	op.assign(c, kv.RangeResponse{Header: kv.Header{Revision: last.ModRevision}, KVs: []kv.KeyValue{last}})
 	stuck = s.proceed(succeeded)

@@ -36,34 +36,38 @@ func buildChallenge(b *bugs.Bug) (*scenario.Scenario, error) {
 	case b.BeyondModel:
 		return nil, errors.New("it is a fault that no cluster survives, not a wrong rule")
 	}
+
 	text, _ := examples.Bug(b.Name)
 	example, err := scenario.Parse(text)
 	if err != nil {
 		return nil, err
 	}
-	var setup, actions strings.Builder
+
+	var setup, actions string
 	for line := range example.Lines() {
 		switch word, _, _ := strings.Cut(line, " "); word {
 		case "", "expect", "run":
 		case "at":
-			actions.WriteString(line + "\n")
+			actions += line + "\n"
 		case "bug":
-			setup.WriteString("bug " + b.Code() + "\n")
+			setup += "bug " + b.Code() + "\n"
 		default:
-			setup.WriteString(line + "\n")
+			setup += line + "\n"
 		}
 	}
 	goal := "One rule of this cluster is wrong. Make it violate " + b.Violates + "."
-	fmt.Fprintf(&setup, "run 60s\ngoal %s is violated %s\nhint %s\n",
+	setup += fmt.Sprintf("run 60s\ngoal %s is violated %s\nhint %s\n",
 		kv.Quote(goal), b.Violates, kv.Quote(b.Violates+" means: "+check.Meaning(b.Violates)))
-	task, err := scenario.Parse(setup.String())
+
+	task, err := scenario.Parse(setup)
 	if err != nil {
 		return nil, err
 	}
-	solution, err := scenario.Parse(setup.String() + actions.String())
+	solution, err := scenario.Parse(setup + actions)
 	if err != nil {
 		return nil, err
 	}
+
 	if reason := homework.Check(task, solution, nil).Reason; reason != "" {
 		return nil, fmt.Errorf("its own example would not be accepted: %s", reason)
 	}

@@ -48,7 +48,8 @@ func Weaknesses(task *scenario.Scenario) (names []string) {
 
 // applyTo returns task with the actions of g, half a second apart. It skips those that are invalid in task's cluster.
 func (g genericSubmission) applyTo(task *scenario.Scenario) *scenario.Scenario {
-	run, actions := task, strings.Split(g.actions, "; ")
+	run := task
+	actions := strings.Split(g.actions, "; ")
 	for i := range homework.MaxUnneeded {
 		if i == len(actions) {
 			actions = append(actions, strings.Split(strings.TrimPrefix(g.actions, elect), "; ")...)

@@ -10,7 +10,6 @@ package lessons
 
 import (
 	"embed"
-	"errors"
 	"fmt"
 	"io/fs"
 	"path"
@@ -25,11 +24,6 @@ var files embed.FS
 // English is the language that all others are translated from.
 const English = "en"
 
-const (
-	scenarioSuffix = ".scenario"
-	pageSuffix     = ".md"
-)
-
 // Lesson is an interactive tutorial for the playground.
 type Lesson struct {
 	// Name is the base name of the lesson's files, such as 04-two-leaders.
@@ -42,28 +36,32 @@ type Lesson struct {
 
 // Find returns an English lesson by its name, or by the number that the name begins with.
 func Find(name string) (*Lesson, error) {
-	names, err := lessonNames(files, English)
+	all, err := All(English)
 	if err != nil {
 		return nil, err
 	}
-	for _, known := range names {
-		number, _, _ := strings.Cut(known, "-")
-		if name == known || name == number || name == strings.TrimLeft(number, "0") {
-			return readLesson(files, English, known)
+
+	var names []string
+	for _, l := range all {
+		number, _, _ := strings.Cut(l.Name, "-")
+		if name == l.Name || name == number || name == strings.TrimLeft(number, "0") {
+			return l, nil
 		}
+		names = append(names, l.Name)
 	}
 	return nil, fmt.Errorf("there is no lesson %q: expected one of %s", name, strings.Join(names, ", "))
 }
 
 // All returns the lessons of a language in their order.
 func All(language string) ([]*Lesson, error) {
-	names, err := lessonNames(files, language)
-	if err != nil {
-		return nil, err
+	pages, _ := fs.Glob(files, language+"/*.md") // a malformed pattern matches nothing
+	if pages == nil {
+		return nil, fmt.Errorf("lessons: there is no language %q", language)
 	}
+
 	var list []*Lesson
-	for _, name := range names {
-		l, err := readLesson(files, language, name)
+	for _, page := range pages {
+		l, err := readLesson(files, language, strings.TrimSuffix(path.Base(page), ".md"))
 		if err != nil {
 			return nil, err
 		}
@@ -72,42 +70,20 @@ func All(language string) ([]*Lesson, error) {
 	return list, nil
 }
 
-// lessonNames returns the names of all lessons of a language, in order.
-func lessonNames(fsys fs.FS, language string) ([]string, error) {
-	list, err := fs.ReadDir(fsys, language)
-	if err != nil {
-		return nil, fmt.Errorf("lessons: there is no language %q", language)
-	}
-	var names []string
-	for _, file := range list {
-		if name, ok := strings.CutSuffix(file.Name(), pageSuffix); ok {
-			names = append(names, name)
-		}
-	}
-	return names, nil
-}
-
 // readLesson loads the scenario and the Markdown text of the lesson called name. Its errors begin with the file name.
 func readLesson(fsys fs.FS, language, name string) (*Lesson, error) {
-	text, err := fs.ReadFile(fsys, path.Join(language, name+pageSuffix))
+	base := path.Join(language, name)
+	text, err := fs.ReadFile(fsys, base+".md")
 	if err != nil {
 		return nil, err
 	}
-	sc, err := readScenario(fsys, path.Join(language, name+scenarioSuffix))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	return &Lesson{Name: name, Scenario: sc, Markdown: text}, nil
-}
+	l := &Lesson{Name: name, Markdown: text}
 
-func readScenario(fsys fs.FS, file string) (*scenario.Scenario, error) {
-	text, err := fs.ReadFile(fsys, file)
-	if err != nil {
-		return nil, err
+	// Only the Raft track has scenarios.
+	if source, err := fs.ReadFile(fsys, base+".scenario"); err == nil {
+		if l.Scenario, err = scenario.Parse(string(source)); err != nil {
+			return nil, fmt.Errorf("%s.scenario: %w", base, err)
+		}
 	}
-	sc, err := scenario.Parse(string(text))
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", file, err)
-	}
-	return sc, nil
+	return l, nil
 }

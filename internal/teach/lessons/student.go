@@ -18,8 +18,10 @@ func ForStudent(task *scenario.Scenario, id string) (*scenario.Scenario, error) 
 	h := fnv.New64a()
 	h.Write([]byte(strings.ToLower(strings.TrimSpace(id))))
 	first := 1 + h.Sum64()%numSeeds
+
 	// No lesson or challenge has a weakness. A lecturer's own task may, and then usually has it with every seed.
-	offered, known := offeredGoals(task), Weaknesses(task)
+	offered := offeredGoals(task)
+	known := Weaknesses(task)
 	isNew := func(weakness string) bool { return !slices.Contains(known, weakness) }
 	for i := range uint64(maxAttempts) {
 		own := task.WithSeed(first + i)

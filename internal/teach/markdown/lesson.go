@@ -49,17 +49,20 @@ func ParseLesson(source []byte) (*Lesson, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	intro, rest := sections[0], sections[1:]
-	n := len(rest) - 3
+	n := len(rest) - 3 // the number of goals
 	if n < 1 {
 		return nil, fmt.Errorf("1: found %d sections that begin with ##: expected one for each goal, "+
 			"then the summary, the reference, and the notes for the lecturer", len(rest))
 	}
+
 	l := &Lesson{Title: intro.Title, Intro: intro.Blocks, Goals: rest[:n:n], Summary: rest[n], Reference: rest[n+1]}
 	if !l.Reference.hasSpan(func(s Span) bool { return s.URL != "" }) ||
 		!l.Reference.hasSpan(func(s Span) bool { return s.Code }) {
 		return nil, fmt.Errorf("%d: the reference must have a link to its source, and a `command`", l.Reference.line)
 	}
+
 	notes := rest[n+2]
 	if err := l.setNotes(notes.Blocks); err != nil {
 		return nil, fmt.Errorf("%d: %w", notes.line, err)
@@ -80,6 +83,7 @@ func (l *Lesson) setNotes(blocks []Block) error {
 	for _, block := range blocks {
 		items = append(items, block.Items...)
 	}
+
 	var notes []Note
 	for i, label := range noteLabels {
 		if i >= len(items) || len(items[i]) == 0 || !strings.HasPrefix(items[i][0].Text, label+": ") {
@@ -92,11 +96,16 @@ func (l *Lesson) setNotes(blocks []Block) error {
 	if n := len(notes); len(items) > n {
 		return fmt.Errorf("the notes for the lecturer end with %q: found %q after it", noteLabels[n-1], items[n])
 	}
+
+	// The indexes are those of noteLabels.
 	minutes, err := strconv.Atoi(notes[1].Text.String())
 	if err != nil || minutes < 1 {
 		return fmt.Errorf("minutes: expected a number, found %q", notes[1].Text)
 	}
-	l.Objective, l.Minutes, l.Figure = notes[0].Text.String(), minutes, notes[3].Text.String()
+
+	l.Objective = notes[0].Text.String()
+	l.Minutes = minutes
+	l.Figure = notes[3].Text.String()
 	l.Notes = slices.Concat(notes[1:3], notes[5:])
 	if buildsOn := notes[2].Text.String(); buildsOn != "nothing" {
 		l.BuildsOn = slices.Sorted(strings.SplitSeq(buildsOn, ", "))

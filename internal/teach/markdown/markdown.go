@@ -29,12 +29,11 @@ type Span struct {
 type Text []Span
 
 // String returns the text without formatting.
-func (t Text) String() string {
-	var out strings.Builder
+func (t Text) String() (plain string) {
 	for _, span := range t {
-		out.WriteString(span.Text)
+		plain += span.Text
 	}
-	return out.String()
+	return plain
 }
 
 // add returns t with s appended. It extends the last span if that span has the same style.
@@ -98,6 +97,7 @@ func parseSections(source []byte) ([]Section, error) {
 	if h, ok := first.(*ast.Heading); !ok || h.Level != 1 {
 		return nil, fmt.Errorf("1: %s", wantTitle)
 	}
+
 	c := &converter{source: source}
 	var sections []Section
 	for n := first; n != nil && c.err == nil; n = n.NextSibling() {
@@ -113,6 +113,7 @@ func parseSections(source []byte) ([]Section, error) {
 			sections = append(sections, Section{Title: c.appendInlines(nil, h, Style{}).String(), line: c.line})
 		}
 	}
+
 	for _, s := range sections {
 		if len(s.Blocks) == 0 {
 			c.line = s.line

@@ -61,14 +61,18 @@ func ParseNarrative(source []byte) (*Narrative, error) {
 	if len(sections) != 3 || sections[1].Title != "Wrong" || sections[2].Title != "Right" {
 		return nil, errors.New(`1: expected a title, and the sections "## Wrong" and "## Right"`)
 	}
+
 	head, right := sections[0], sections[2]
 	if len(head.Blocks) != 1 || head.Blocks[0].Kind != Paragraph || len(head.comment) != 1 {
 		return nil, errors.New("1: expected a paragraph, and a comment with one line that names the figure")
 	}
+
 	n := &Narrative{Title: head.Title, Intro: head.Blocks[0].Items[0], Figure: head.comment[0]}
 	if last := len(right.Blocks) - 1; right.Blocks[last].Kind == Paragraph {
-		n.Note, right.Blocks = right.Blocks[last].Items[0], right.Blocks[:last]
+		n.Note = right.Blocks[last].Items[0]
+		right.Blocks = right.Blocks[:last]
 	}
+
 	if n.Wrong, err = parseReplay(sections[1]); err != nil {
 		return nil, err
 	}
@@ -86,7 +90,9 @@ func parseReplay(s Section) (r Replay, err error) {
 	if len(s.comment) != len(r.Steps) {
 		return r, fmt.Errorf("%d: expected a comment with one line for each step", s.line)
 	}
-	r.Rule, r.Outcome = s.Blocks[0].Items[0], s.Blocks[1].Items[0].String()
+
+	r.Rule = s.Blocks[0].Items[0]
+	r.Outcome = s.Blocks[1].Items[0].String()
 	for i, item := range s.Blocks[2].Items {
 		if len(item) < 2 || !item[0].Bold ||
 			!strings.HasSuffix(item[0].Text, ".") || !strings.HasSuffix(item.String(), ".") {

@@ -24,7 +24,8 @@ func quorumQuestion(rng *rand.Rand) *Question {
 }
 
 func learnersQuestion(rng *rand.Rand) *Question {
-	voters, learners := 2+rng.IntN(6), rng.IntN(3)
+	voters := 2 + rng.IntN(6)
+	learners := rng.IntN(3)
 	q := &Question{Text: fmt.Sprintf("A cluster has %d voters and %s. How many voters can crash before it stops "+
 		"committing?", voters, []string{"no learner", "one learner", "two learners"}[learners])}
 	for n := range 5 {
@@ -39,9 +40,10 @@ func partitionQuestion(rng *rand.Rand) *Question {
 	n := 4 + rng.IntN(3)
 	groups := make([][]string, 2+rng.IntN(2))
 	for i := range n {
-		k := rng.IntN(len(groups)) * min(i, 1)
+		k := rng.IntN(len(groups)) * min(i, 1) // S1 is in the first group
 		groups[k] = append(groups[k], fmt.Sprint("S", i+1))
 	}
+
 	q := &Question{Text: fmt.Sprintf("S1 leads a cluster of %d. Then a partition splits it into these groups. "+
 		"Which can commit writes a few seconds later?", n)}
 	for _, group := range groups {
@@ -60,6 +62,7 @@ func votesQuestion(rng *rand.Rand) *Question {
 	n := 5 + 2*rng.IntN(2)
 	candidates := slices.Sorted(slices.Values(rng.Perm(n)[:2+rng.IntN(2)]))
 	q := &Question{Text: fmt.Sprintf("This is an election in a cluster of %d. Who leads the term?", n)}
+
 	votes := map[int]int{}
 	for i := range n {
 		choice := candidates[rng.IntN(len(candidates))]
@@ -74,6 +77,7 @@ func votesQuestion(rng *rand.Rand) *Question {
 			votes[choice]++
 		}
 	}
+
 	var counts []string
 	for _, c := range candidates {
 		q.offer(votes[c] >= quorum(n), "S%d", c+1)
@@ -86,7 +90,9 @@ func votesQuestion(rng *rand.Rand) *Question {
 }
 
 func preVoteQuestion(rng *rand.Rand) *Question {
-	term, timeouts, preVote := 2+rng.IntN(6), 2+rng.IntN(4), rng.IntN(2) == 0
+	term := 2 + rng.IntN(6)
+	timeouts := 2 + rng.IntN(4)
+	preVote := rng.IntN(2) == 0
 	q := &Question{Text: fmt.Sprintf("A cluster %s pre-vote is in term %d. A follower is isolated, times out %d "+
 		"times, and is then reconnected. What happens to it?",
 		map[bool]string{true: "with", false: "without"}[preVote], term, timeouts)}

@@ -17,6 +17,7 @@ func electionQuestion(r *run) *Question {
 	}
 	q := &Question{Multiple: true, Text: "All five members have just restarted with these logs. " +
 		"Which of them could win an election?" + termsLegend}
+
 	lengthMisleads := false
 	for _, id := range r.MemberIDs() {
 		last := r.Member(id).Last
@@ -32,6 +33,7 @@ func electionQuestion(r *run) *Question {
 		q.explain("%s ends with term %d at index %d, so it can get %d of 5 votes: %s.",
 			raft.Name(id), last.Term, last.Index, len(voters), strings.ReplaceAll(raft.Names(voters), " ", ", "))
 	}
+
 	if !lengthMisleads {
 		return nil
 	}
@@ -54,6 +56,7 @@ func askCommit(r *run, rows []Row, onDisk bool) (q *Question, committed, replica
 	leader := &rows[r.Leader()-1]
 	q = &Question{Logs: rows, Text: fmt.Sprintf("%s leads term %d, and knows what each follower has. "+
 		"What is the highest index that it may commit by counting copies?"+termsLegend, leader.Name, leader.Term)}
+
 	var counts []string
 	for _, e := range leader.Log {
 		n := copies(rows, e, onDisk)
@@ -65,6 +68,7 @@ func askCommit(r *run, rows []Row, onDisk bool) (q *Question, committed, replica
 			}
 		}
 	}
+
 	q.offer(committed == 0, "None")
 	for _, e := range leader.Log {
 		q.offer(e.Index == committed, "%d", e.Index)
@@ -101,6 +105,7 @@ func durableQuestion(r *run) *Question {
 	for i := range rows {
 		rows[i].Durable = raft.Index(max(1, len(rows[i].Log)-r.rng.IntN(3)))
 	}
+
 	_, inMemory, _ := askCommit(r, rows, false)
 	q, onDisk, _ := askCommit(r, rows, true)
 	if onDisk == inMemory {
@@ -116,6 +121,7 @@ func repairQuestion(r *run) *Question {
 	if !r.diverge() || follower == r.Leader() {
 		return nil
 	}
+
 	leader, own := r.rows()[r.Leader()-1], r.row(follower)
 	common := 0
 	for common < min(len(leader.Log), len(own.Log)) && leader.Log[common] == own.Log[common] {
@@ -125,6 +131,7 @@ func repairQuestion(r *run) *Question {
 	if common == len(leader.Log) || len(own.Log) < 3 {
 		return nil
 	}
+
 	q := &Question{Logs: []Row{leader, own}, Text: fmt.Sprintf("The leader %s repairs the log of %s. "+
 		"From which index on does %[2]s delete its entries?"+termsLegend, leader.Name, own.Name)}
 	for i := range own.Log {
@@ -154,6 +161,7 @@ func readsQuestion(r *run) *Question {
 		Multiple: true, Logs: r.rows(),
 		Text: "A client sends a serializable read of x to one of these members. Which values can it get?",
 	}
+
 	var served []string
 	for i := range q.Logs {
 		row := &q.Logs[i]
@@ -164,6 +172,7 @@ func readsQuestion(r *run) *Question {
 		value, _ := state.Value(r.Store(row.ID), "x")
 		served = append(served, value)
 	}
+
 	for value := 1; value <= r.writes; value++ {
 		q.offer(slices.Contains(served, fmt.Sprint(value)), "x = %d", value)
 	}

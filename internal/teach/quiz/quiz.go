@@ -65,26 +65,35 @@ func Generate(kind string, n int) (list []*Question, err error) {
 		return nil, fmt.Errorf("there is no quiz %q: expected one of %s", kind,
 			strings.Join(slices.Sorted(maps.Keys(kinds)), ", "))
 	}
-	seen, answers, positions := map[string]bool{}, map[string]int{}, map[uint]int{}
+
+	seen := map[string]bool{}
+	answers := map[string]int{}
+	positions := map[uint]int{}
 	situations := map[string]int{}
 	for seed := uint64(0); seed < maxAttempts && len(list) < n; seed++ {
 		q := generate(rand.New(rand.NewPCG(seed, 0)))
-		if q == nil || seen[fmt.Sprint(*q)] || answers[q.answer()] >= (n+1)/2 ||
-			q.situation != "" && situations[q.situation] >= (n+3)/4 {
+		if q == nil || seen[fmt.Sprint(*q)] {
 			continue
 		}
+		if answers[q.answer()] >= (n+1)/2 || q.situation != "" && situations[q.situation] >= (n+3)/4 {
+			continue
+		}
+
 		// The page starts anywhere in the list, and continues with the first question after the last.
 		at := q.positions()
-		if positions[at] > n/3 || len(list) > 0 &&
-			(at == list[len(list)-1].positions() || len(list) == n-1 && at == list[0].positions()) {
+		repeatsPrevious := len(list) > 0 && at == list[len(list)-1].positions()
+		repeatsFirst := len(list) > 0 && len(list) == n-1 && at == list[0].positions()
+		if positions[at] > n/3 || repeatsPrevious || repeatsFirst {
 			continue
 		}
+
 		positions[at]++
 		situations[q.situation]++
 		seen[fmt.Sprint(*q)] = true
 		answers[q.answer()]++
 		list = append(list, q)
 	}
+
 	if len(list) < n {
 		return nil, fmt.Errorf("the quiz %s has only %d questions, not %d", kind, len(list), n)
 	}

@@ -100,6 +100,7 @@ func (r *run) diverge() bool {
 	r.write()
 	for term := range 2 + r.rng.IntN(3) {
 		if term > 0 {
+			// Isolate the old leader, reconnect the others, and try to elect one of them.
 			previous := r.Leader()
 			r.do("isolate %s", raft.Name(max(1, previous)))
 			for id := raft.ID(1); id <= numMembers; id++ {
@@ -112,6 +113,7 @@ func (r *run) diverge() bool {
 			r.do("isolate %s", r.randomMember())
 			r.do("timeout %s", r.randomMember())
 		}
+
 		for range r.rng.IntN(4) {
 			if r.rng.IntN(2) == 0 {
 				r.do("isolate %s", r.randomMember())
@@ -121,6 +123,7 @@ func (r *run) diverge() bool {
 			}
 		}
 	}
+
 	for _, id := range r.MemberIDs() {
 		if r.Member(id).Last.Index > maxIndex {
 			return false

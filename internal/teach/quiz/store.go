@@ -1,6 +1,7 @@
 package quiz
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -67,10 +68,13 @@ func revisionsQuestion(rng *rand.Rand) *Question {
 			written = append(written, fmt.Sprintf("`%v` is {%d}", request, t.Store().Revision()))
 		}
 	}
-	x, past := t.get("x", 0), kv.Revision(2+rng.IntN(4))
+
+	x := t.get("x", 0)
+	past := kv.Revision(2 + rng.IntN(4))
 	if x.Version == 0 || past >= t.Store().Revision() {
 		return nil
 	}
+
 	t.Text = "An empty store is at revision 1. What is true after these requests?"
 	t.Multiple = true
 	// Each claim is either right or off by one.
@@ -83,6 +87,7 @@ func revisionsQuestion(rng *rand.Rand) *Question {
 	claim("version", x.Version)
 	then, claimed := t.get("x", past), t.get("x", past+kv.Revision(rng.IntN(2)))
 	t.offer(claimed.Value == then.Value, "get x --rev=%d returns %s", past, formatFound(claimed))
+
 	t.explain("Each write creates the next revision, and a read creates none: %s.", english.List(written))
 	t.explain("So `x` has create revision {%d}, mod revision {%d} and version %d. A read at {%d} returns %s.",
 		x.CreateRevision, x.ModRevision, x.Version, past, formatFound(then))
@@ -90,10 +95,7 @@ func revisionsQuestion(rng *rand.Rand) *Question {
 }
 
 func formatFound(pair kv.KeyValue) string {
-	if pair.Version == 0 {
-		return "nothing"
-	}
-	return pair.Value
+	return cmp.Or(pair.Value, "nothing")
 }
 
 // advance moves the clock a second at a time, and revokes the leases that expire. It returns when the last of them
@@ -111,7 +113,8 @@ func (t *transcript) advance(seconds int) (expiredAt time.Duration) {
 
 func leasesQuestion(rng *rand.Rand) *Question {
 	const id = 1
-	t, ttl := newTranscript(), 5+rng.IntN(5)
+	t := newTranscript()
+	ttl := 5 + rng.IntN(5)
 	at := func(text string) { t.list("at %2d s  %s", t.now/time.Second, text) }
 	t.apply(kv.LeaseGrantRequest{ID: id, TTL: kv.TTL(ttl)})
 	at(fmt.Sprint("lease grant ", ttl))
@@ -134,7 +137,8 @@ func leasesQuestion(rng *rand.Rand) *Question {
 		}
 		at("lease keep-alive --once ID")
 	}
-	last, full := t.now, time.Duration(ttl)*time.Second
+	last := t.now
+	full := time.Duration(ttl) * time.Second
 	deleted += t.advance(ttl)
 
 	t.Text = "When does the lease expire and delete x?"
@@ -144,6 +148,7 @@ func leasesQuestion(rng *rand.Rand) *Question {
 	for _, option := range slices.Compact(slices.Sorted(slices.Values(options))) {
 		t.offer(option == deleted, "At %d s", option/time.Second)
 	}
+
 	if renewed == 0 {
 		t.explain("No keep-alive came within %d s of the grant, and a put does not renew a lease.", ttl)
 	} else {
@@ -166,7 +171,9 @@ func watchQuestion(rng *rand.Rand) *Question {
 			all = append(all, t.Store().Revision())
 		}
 	}
-	compacted, start := kv.Revision(2+rng.IntN(4)), kv.Revision(3+rng.IntN(3))
+
+	compacted := kv.Revision(2 + rng.IntN(4))
+	start := kv.Revision(3 + rng.IntN(3))
 	t.apply(kv.CompactRequest{Revision: compacted})
 	t.list("compaction %d", compacted)
 	t.list("watch x --rev=%d", start)
@@ -181,7 +188,9 @@ func watchQuestion(rng *rand.Rand) *Question {
 			received = append(received, e.KV.ModRevision)
 		}
 	}
-	t.Text, t.Multiple = "What does the watch receive?", true
+
+	t.Text = "What does the watch receive?"
+	t.Multiple = true
 	for _, revision := range all {
 		t.offer(slices.Contains(received, revision), "The event at revision %d", revision)
 	}

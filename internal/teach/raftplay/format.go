@@ -96,6 +96,7 @@ func describeNetwork(w *raftsim.World) (headline, text string) {
 	unreachable := func(from raft.ID) []raft.ID {
 		return filter(ids, func(to raft.ID) bool { return w.IsBlocked(from, to) })
 	}
+
 	var parts []string
 	var described []raft.ID
 	// Members that are separated from the most others come first, so that an isolated one is the subject.
@@ -105,9 +106,11 @@ func describeNetwork(w *raftsim.World) (headline, text string) {
 		isNew := func(x raft.ID) bool { return !slices.Contains(described, x) }
 		if others := filter(unreachable(id), isNew); isNew(id) && len(others) > 0 {
 			group := filter(ids, func(x raft.ID) bool { return slices.Equal(unreachable(x), unreachable(id)) })
-			parts, described = append(parts, names(group)+" from "+names(others)), append(described, group...)
+			parts = append(parts, names(group)+" from "+names(others))
+			described = append(described, group...)
 		}
 	}
+
 	if len(parts) == 0 {
 		return wholeNetwork, "No partition remains."
 	}

@@ -45,7 +45,8 @@ type narrator struct {
 func newNarrator(w *raftsim.World) *narrator {
 	n := &narrator{members: map[raft.ID]raftsim.MemberView{}, logs: map[raft.ID][]raft.Entry{}}
 	for _, id := range w.MemberIDs() {
-		n.members[id], n.logs[id] = w.Member(id), state.Log(w, id)
+		n.members[id] = w.Member(id)
+		n.logs[id] = state.Log(w, id)
 	}
 	return n
 }
@@ -62,11 +63,12 @@ const mergeWindow = 3 * unit.Millisecond
 // already has.
 func (n *narrator) sayOf(id raft.ID, headline, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
-	for i := range n.remarks {
-		if b := &n.remarks[i]; b.text == text && slices.Contains(b.subjects, id) {
+	for _, b := range n.remarks {
+		if b.text == text && slices.Contains(b.subjects, id) {
 			return
 		}
 	}
+
 	subjects := []raft.ID{id}
 	isSame := func(b remark) bool { return b.text == text && b.at >= n.now-mergeWindow }
 	if i := slices.IndexFunc(n.remarks, isSame); i >= 0 {
@@ -74,6 +76,7 @@ func (n *narrator) sayOf(id raft.ID, headline, format string, args ...any) {
 		n.remarks = slices.Delete(n.remarks, i, i+1) // it is true of all its subjects only from now on
 		slices.Sort(subjects)
 	}
+
 	if headline != "" {
 		headline = names(subjects) + " " + headline
 	}
@@ -83,18 +86,22 @@ func (n *narrator) sayOf(id raft.ID, headline, format string, args ...any) {
 // observe describes the step that w has just made.
 func (n *narrator) observe(w *raftsim.World) {
 	n.now = w.Now()
-	events := w.Events()
-	for i := range events {
-		n.describeEvent(w, &events[i])
+	for _, e := range w.Events() {
+		n.describeEvent(w, &e)
 	}
+
 	for _, id := range w.MemberIDs() {
-		before, after, log := n.members[id], w.Member(id), state.Log(w, id)
+		before := n.members[id]
+		after := w.Member(id)
+		log := state.Log(w, id)
 		if before.Up && after.Up {
 			n.describeRole(&before, &after)
 			n.describeLog(&before, &after, n.logs[id], log)
 		}
-		n.members[id], n.logs[id] = after, log
+		n.members[id] = after
+		n.logs[id] = log
 	}
+
 	if v := w.Violation(); v != nil {
 		n.say("A guarantee is violated", "**%s** is violated: %s.", v.Property, v.Detail)
 	}
@@ -106,6 +113,7 @@ func (n *narrator) finish(w *raftsim.World) []remark {
 	if len(n.remarks) == 0 {
 		n.say("Nothing changed", "Time passed without an election or a change to any log.")
 	}
+
 	facts := standingFacts(w)
 	for i := range facts {
 		// An election that was lost in an earlier turn is no news.
@@ -170,7 +178,9 @@ func (n *narrator) describeAction(w *raftsim.World, e *trace.Event) {
 
 // describeDelivery describes how the receiver of a message has refused it, if it has.
 func (n *narrator) describeDelivery(w *raftsim.World, e *trace.Event) {
-	sender, before, after := raft.Name(e.Member), n.members[e.Peer], w.Member(e.Peer)
+	sender := raft.Name(e.Member)
+	before := n.members[e.Peer]
+	after := w.Member(e.Peer)
 	switch m := e.Message.(type) {
 	case *raft.RequestVote:
 		switch {
@@ -188,7 +198,8 @@ func (n *narrator) describeDelivery(w *raftsim.World, e *trace.Event) {
 		}
 	case *raft.AppendEntries:
 		entry, ok := w.Entry(e.Peer, m.Prev.Index)
-		if m.Term >= before.Term && (m.Prev.Index > before.Last.Index || ok && entry.Term != m.Prev.Term) {
+		lacksPrev := m.Prev.Index > before.Last.Index || ok && entry.Term != m.Prev.Term
+		if m.Term >= before.Term && lacksPrev {
 			n.sayOf(e.Peer, "", "rejected AppendEntries from %s, having no entry of term %d at index %d.",
 				sender, m.Prev.Term, m.Prev.Index)
 		}
@@ -235,6 +246,7 @@ func (n *narrator) describeRole(before, after *raftsim.MemberView) {
 			n.sayOf(id, "stepped down", "stopped leading term %d.", before.Term)
 		}
 	}
+
 	switch {
 	case after.Role == raft.Candidate && after.Term > before.Term:
 		n.candidates = append(n.candidates, id)
@@ -255,18 +267,21 @@ func (n *narrator) describeLog(before, after *raftsim.MemberView, old, log []raf
 		}
 	}
 	added, removed := filter(log, missingFrom(old)), filter(old, missingFrom(log))
+
 	if conflicts := filter(removed, func(e raft.Entry) bool { return e.Index > after.Snapshot }); len(conflicts) > 0 {
 		n.sayOf(id, "lost entries", "deleted %s, in conflict with the leader's log.", formatEntries(conflicts))
 	} else if len(removed) > 0 && after.Last == before.Last {
 		n.sayOf(id, "compacted the log", "discarded the log up to index %d, which the snapshot replaces.",
 			removed[len(removed)-1].Index)
 	}
+
 	switch {
 	case len(added) > 0 && after.Role == raft.Leader:
 		n.sayOf(id, "", "appended %s.", formatEntries(added))
 	case len(added) > 0:
 		n.sayOf(id, "", "received %s.", formatEntries(added))
 	}
+
 	if after.Role == raft.Leader && after.Commit > before.Commit {
 		committed := filter(log, func(e raft.Entry) bool { return e.Index > before.Commit && e.Index <= after.Commit })
 		if len(committed) > 0 && committed[len(committed)-1].Kind != raft.ConfigChange && !after.Members.Joint() {
@@ -277,17 +292,12 @@ func (n *narrator) describeLog(before, after *raftsim.MemberView, old, log []raf
 }
 
 // acknowledgers returns the voters that, as far as the leader knows, have its log up to index on disk.
-func acknowledgers(leader *raftsim.MemberView, index raft.Index) (list []raft.ID) {
-	if leader.Durable >= index {
-		list = append(list, leader.ID)
-	}
+func acknowledgers(leader *raftsim.MemberView, index raft.Index) []raft.ID {
+	matches := map[raft.ID]raft.Index{leader.ID: leader.Durable}
 	for _, f := range leader.Followers {
-		if f.Match >= index {
-			list = append(list, f.ID)
-		}
+		matches[f.ID] = f.Match
 	}
-	slices.Sort(list)
-	return filter(list, func(id raft.ID) bool { return slices.Contains(leader.Members.Voters, id) })
+	return filter(leader.Members.Voters, func(id raft.ID) bool { return matches[id] >= index })
 }
 
 // standingFacts describes what is unresolved in w: outdated leaders, stalled elections and uncommitted entries.
@@ -308,11 +318,14 @@ func standingFacts(w *raftsim.World) []remark {
 			n.sayOf(id, "", "still acts as the leader of term %d, because it has not heard of term %d.",
 				m.Term, w.Member(w.Leader()).Term)
 		}
+
 		if m.Up && m.Disk.Differing > 0 {
 			n.say("", "The disk of %s lacks data that it has reported as synced.", raft.Name(id))
 		}
+
 		if last, ok := w.Entry(id, m.Last.Index); ok && m.Up && m.Role == raft.Leader && last.Index > m.Commit {
-			entry, have := formatEntries([]raft.Entry{last}), acknowledgers(&m, last.Index)
+			entry := formatEntries([]raft.Entry{last})
+			have := acknowledgers(&m, last.Index)
 			// The newest leader has every committed entry, but a restart or an election can leave it unaware of that.
 			if newest, _ := w.Entry(w.Leader(), last.Index); last.Index <= w.CommitIndex() && newest.Term == last.Term {
 				n.sayOf(id, "", "does not know that %s is already committed: its commitIndex is only %d.",
@@ -326,6 +339,7 @@ func standingFacts(w *raftsim.World) []remark {
 			}
 		}
 	}
+
 	if w.HasLostWrite() {
 		n.say("An acknowledged write is lost", "The leader lacks a write that was acknowledged to a client.")
 	} else if w.Leader() == 0 {

@@ -33,20 +33,24 @@ func (p *position) offers() (list []offer) {
 	if p.isDone() || p.world.Violation() != nil {
 		return nil
 	}
+
 	if p.isFree() {
 		list = freeMoves(p.world)
 	}
 	for i, o := range p.goals[p.goal].Offers {
 		if bit := uint32(1) << i; p.spent&bit == 0 {
-			list = append(list, offer{view.Offer{Text: o.Text, Move: o.ActionText}, o.Action, bit})
-			x := &list[len(list)-1]
-			x.Member, x.Client = target(p.world, o.Action)
+			button := view.Offer{Text: o.Text, Move: o.ActionText}
+			button.Member, button.Client = target(p.world, o.Action)
+			list = append(list, offer{button, o.Action, bit})
 		}
 	}
+
 	now := summarize(p.world, false)
 	list = slices.DeleteFunc(list, func(o offer) bool { return !hasEffect(p.world, now, o.action) })
 	// The order must not give the solution away.
 	slices.SortStableFunc(list, func(a, b offer) int { return strings.Compare(a.Text, b.Text) })
+
+	// Waiting is offered only if it changes something.
 	wait := offer{Offer: view.Offer{Text: "Wait", Move: Wait}}
 	later := p.after(&wait, nil)
 	if later.goal != p.goal || summarize(later.world, false) != now {
@@ -85,6 +89,7 @@ func hasEffect(w *raftsim.World, summary string, a action.Action) bool {
 	if slices.ContainsFunc(after.Events(), func(e trace.Event) bool { return e.Kind == trace.ActionSkipped }) {
 		return false
 	}
+
 	switch a := a.(type) {
 	case action.Invoke:
 		return a.Member != action.Leader || w.Leader() != 0

@@ -25,8 +25,8 @@ func pace(start, end unit.Time, remarks []remark) (stops []view.Stop) {
 			now = t
 		}
 	}
-	for i := range remarks {
-		b := &remarks[i]
+
+	for _, b := range remarks {
 		if b.at >= end {
 			break
 		}
@@ -39,6 +39,7 @@ func pace(start, end unit.Time, remarks []remark) (stops []view.Stop) {
 			stops[len(stops)-1].Hold = longHoldMs
 		}
 	}
+
 	idleUntil(end)
 	return stops
 }

@@ -1,6 +1,7 @@
 package raftplay
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -59,32 +60,24 @@ type position struct {
 // Start returns the run before the first move, at the time of the lesson's question. It returns an error if the
 // scenario has no goals.
 func Start(lesson *scenario.Scenario) (*Run, error) {
-	p, err := startPosition(lesson)
+	if len(lesson.Goals()) == 0 {
+		return nil, errors.New("the scenario is not a lesson: add a line that begins with goal")
+	}
+	w, err := raftsim.New(lesson.Config())
 	if err != nil {
 		return nil, err
 	}
-	r := &Run{position: p, scenario: lesson, remarks: standingFacts(p.world)}
-	r.offers = p.offers()
-	return r, nil
-}
+	lesson.TrackGoals(w)
 
-func startPosition(lesson *scenario.Scenario) (position, error) {
-	p := position{lesson: lesson, goals: lesson.Goals(), solvable: map[string]bool{}}
-	if len(p.goals) == 0 {
-		return p, errors.New("the scenario is not a lesson: add a line that begins with goal")
-	}
-	var err error
-	if p.world, err = raftsim.New(lesson.Config()); err != nil {
-		return p, err
-	}
-	lesson.TrackGoals(p.world)
 	start := unit.Second
 	if questions := lesson.Questions(); len(questions) > 0 {
 		start = questions[0].At
 	}
-	runTurn(p.world, start, nil)
+	runTurn(w, start, nil)
+
+	p := position{lesson: lesson, goals: lesson.Goals(), world: w, solvable: map[string]bool{}}
 	p.updateGoal()
-	return p, nil
+	return &Run{position: p, scenario: lesson, remarks: standingFacts(w), offers: p.offers()}, nil
 }
 
 // Play returns the run after one more move. It returns an error if the move is not on offer.
@@ -93,6 +86,7 @@ func (r *Run) Play(move string) (*Run, error) {
 	if i < 0 {
 		return nil, fmt.Errorf("the move %.40q is not on offer", move)
 	}
+
 	o := &r.offers[i]
 	next := &Run{Previous: r, Move: move, scenario: r.scenario, label: o.Text, moves: r.moves + 1}
 	if o.action != nil {
@@ -101,11 +95,14 @@ func (r *Run) Play(move string) (*Run, error) {
 			return nil, err
 		}
 	}
+
 	n := newNarrator(r.world)
 	next.position = r.after(o, n)
 	next.remarks = n.finish(next.world)
+
 	// The learner may play on in a dead end, to see why it is one.
-	if next.deadEnd = r.deadEnd; next.deadEnd == "" {
+	next.deadEnd = r.deadEnd
+	if next.deadEnd == "" {
 		next.deadEnd = next.explainDeadEnd()
 	}
 	if next.moves < maxMoves {
@@ -122,6 +119,7 @@ func (p position) after(o *offer, n *narrator) position {
 	if o.action != nil {
 		_ = w.Schedule(action.Scheduled{At: w.Now() + 1, Action: o.action}) // an offer is a valid action
 	}
+
 	runTurn(w, w.Now()+turnLength, n)
 	if w.NumOps() > ops && isAcceptedWrite(w, ops) {
 		p.spent |= o.bit
@@ -149,8 +147,10 @@ func runTurn(w *raftsim.World, end unit.Time, n *narrator) {
 }
 
 func (p *position) updateGoal() {
-	for results := p.lesson.GoalsAt(p.world); p.goal < len(results) && results[p.goal].Reached; {
-		p.goal, p.spent = p.goal+1, 0
+	results := p.lesson.GoalsAt(p.world)
+	for p.goal < len(results) && results[p.goal].Reached {
+		p.goal++
+		p.spent = 0
 	}
 }
 
@@ -170,6 +170,7 @@ func (r *Run) explainDeadEnd() string {
 	case r.isFree():
 		return ""
 	}
+
 	found := r.search(maxPositions, r.solvable)
 	if !found.exhausted {
 		return ""
@@ -206,30 +207,33 @@ func (r *Run) View(w *raftsim.World) (*view.Lesson, *view.Playback) {
 			l.Question.Choices = append(l.Question.Choices, view.Choice{Text: a.Text, Correct: a.Right})
 		}
 	}
-	for i := range r.remarks {
-		if b := &r.remarks[i]; b.at <= w.Now() {
+
+	for _, b := range r.remarks {
+		if b.at <= w.Now() {
 			l.Narration = append(l.Narration, b.sentence())
-			if b.headline != "" {
-				l.Headline = b.headline
-			}
+			l.Headline = cmp.Or(b.headline, l.Headline)
 		}
 	}
+
 	if w.Now() >= r.End() {
 		l.DeadEnd = r.deadEnd
 		for _, o := range r.offers {
 			l.Offers = append(l.Offers, o.Offer)
 		}
 	}
+
 	playback := &view.Playback{Start: int64(r.End()), Requests: requests(w), Free: r.isFree()}
 	if r.Previous != nil {
-		playback.Start, playback.Stops = int64(r.Previous.End()), pace(r.Previous.End(), r.End(), r.remarks)
+		playback.Start = int64(r.Previous.End())
+		playback.Stops = pace(r.Previous.End(), r.End(), r.remarks)
 	}
 	return l, playback
 }
 
 // Goals returns a view with only the goals of a scenario, as far as w has reached them. w must track them.
 func Goals(sc *scenario.Scenario, w *raftsim.World) *view.Lesson {
-	l, goals := &view.Lesson{}, sc.Goals()
+	l := &view.Lesson{}
+	goals := sc.Goals()
 	for i, result := range sc.GoalsAt(w) {
 		l.Goals = append(l.Goals, view.Goal{Text: result.Text, Reached: result.Reached, Hints: goals[i].Hints})
 	}

@@ -42,6 +42,8 @@ func (p position) search(budget int, solvable map[string]bool) searchResult {
 	if solvable[start] {
 		return result
 	}
+
+	// queues[level] holds the positions that have reached that many goals.
 	for level := p.goal; level >= 0; {
 		if len(queues[level]) == 0 {
 			level--
@@ -56,6 +58,7 @@ func (p position) search(budget int, solvable map[string]bool) searchResult {
 				continue
 			}
 			seen[key] = true
+
 			next := node{after, append(slices.Clip(from.moves), o.Move), append(slices.Clip(from.keys), key)}
 			if next.goal > result.best.goal {
 				result.best = next
@@ -69,7 +72,8 @@ func (p position) search(budget int, solvable map[string]bool) searchResult {
 			if len(seen) > budget {
 				return result
 			}
-			queues[next.goal], level = append(queues[next.goal], next), max(level, next.goal)
+			queues[next.goal] = append(queues[next.goal], next)
+			level = max(level, next.goal)
 		}
 	}
 	result.exhausted = true
@@ -95,14 +99,17 @@ func (p *position) key() string {
 func summarize(w *raftsim.World, byRank bool) string {
 	ids := w.MemberIDs()
 	var terms []raft.Term
-	members, logs := make([]raftsim.MemberView, len(ids)), make([][]raft.Entry, len(ids))
+	members := make([]raftsim.MemberView, len(ids))
+	logs := make([][]raft.Entry, len(ids))
 	for i, id := range ids {
-		members[i], logs[i] = w.Member(id), state.Log(w, id)
+		members[i] = w.Member(id)
+		logs[i] = state.Log(w, id)
 		terms = append(terms, members[i].Term)
 		for _, e := range logs[i] {
 			terms = append(terms, e.Term)
 		}
 	}
+
 	slices.Sort(terms)
 	terms = slices.Compact(terms)
 	term := func(t raft.Term) int {
@@ -111,12 +118,12 @@ func summarize(w *raftsim.World, byRank bool) string {
 		}
 		return int(t)
 	}
+
 	var text []byte
 	for i := range members {
 		m := &members[i]
 		text = appendInts(text, toInt(m.Up), toInt(m.Paused), int(m.Role), term(m.Term), int(m.Vote), int(m.Commit),
-			int(m.Snapshot),
-			toInt(m.Disk.NextSyncLost), toInt(m.Disk.Differing > 0), int(m.MembersAt))
+			int(m.Snapshot), toInt(m.Disk.NextSyncLost), toInt(m.Disk.Differing > 0), int(m.MembersAt))
 		for _, other := range ids {
 			text = appendInts(text, toInt(w.IsBlocked(m.ID, other)))
 		}
@@ -146,16 +153,13 @@ func toInt(b bool) int {
 // completed, or not within the bound, the run reaches fewer goals.
 func Solve(lesson *scenario.Scenario) (*Run, error) {
 	r, err := Start(lesson)
-	for err == nil && !r.isDone() {
+	for err == nil && !r.isDone() && r.deadEnd == "" {
 		moves := r.search(maxPositions, map[string]bool{}).best.moves
 		if len(moves) == 0 {
 			break
 		}
 		for i := 0; i < len(moves) && err == nil && r.deadEnd == ""; i++ {
 			r, err = r.Play(moves[i])
-		}
-		if err == nil && r.deadEnd != "" {
-			break
 		}
 	}
 	return r, err

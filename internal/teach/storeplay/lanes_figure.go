@@ -35,6 +35,7 @@ func (r *Run) lanesFigure() *figure.Lanes {
 			b.addLease(id, 0, ttl(r.part.start, id))
 		}
 	}
+
 	for _, run := range r.history() {
 		for _, renewal := range run.renewals {
 			b.renew(renewal.lease, renewal.at)
@@ -46,6 +47,7 @@ func (r *Run) lanesFigure() *figure.Lanes {
 			b.addClientState(run, i)
 		}
 	}
+
 	b.finish(r.state.Now)
 	return &b.Lanes
 }
@@ -57,6 +59,7 @@ func newLanesBuilder(p *part, now time.Duration) *lanesBuilder {
 	}
 	b.End = max(b.present, lanesWindow.Milliseconds())
 	b.Start = b.End - lanesWindow.Milliseconds()
+
 	add := func(indexes map[string]int, name string, lane figure.Lane) {
 		indexes[name] = len(b.Lanes.Lanes)
 		b.Lanes.Lanes = append(b.Lanes.Lanes, lane)
@@ -67,6 +70,7 @@ func newLanesBuilder(p *part, now time.Duration) *lanesBuilder {
 			add(b.keyLanes, name, figure.Lane{Name: name})
 			continue
 		}
+
 		// A lease lies on its client's outer side, which leaves the inner side to the arrows.
 		hasLease := p.start.Var(i, "LEASE") != "" || slices.ContainsFunc(p.task.Clients[i].Program, grantsLease)
 		above := len(b.clientLanes) == 0
@@ -88,14 +92,16 @@ func (b *lanesBuilder) begin(lane int, at time.Duration, bar figure.Bar) {
 	bars := b.Lanes.Lanes[lane].Bars
 	bar.From, bar.To = at.Milliseconds(), b.present
 	if n := len(bars) - 1; n >= 0 && bars[n].To == b.present {
-		if last := bars[n]; bar.Revision == 0 && last.Kind == bar.Kind && last.Tone == bar.Tone &&
-			slices.Equal(last.Labels, bar.Labels) {
+		last := bars[n]
+		continues := last.Kind == bar.Kind && last.Tone == bar.Tone && slices.Equal(last.Labels, bar.Labels)
+		if continues && bar.Revision == 0 {
 			return
 		}
 		bars[n].To = bar.From
 	}
+
 	if bar.Kind != "" {
-		b.Lanes.Lanes[lane].Bars = append(b.Lanes.Lanes[lane].Bars, bar)
+		b.Lanes.Lanes[lane].Bars = append(bars, bar)
 	}
 }
 
@@ -117,6 +123,7 @@ func (b *lanesBuilder) addClientState(run *Run, i int) {
 	if !ok {
 		return
 	}
+
 	var bar figure.Bar
 	status := b.part.status(run.state, i)
 	_, hadLease := run.previous.state.Lease(i)
@@ -124,6 +131,7 @@ func (b *lanesBuilder) addClientState(run *Run, i int) {
 		// The request of this move was still sent in the old belief.
 		status = b.part.status(run.previous.state, i)
 	}
+
 	if run.paused[i] {
 		bar = figure.Bar{Kind: figure.PausedBar, Labels: []string{"paused: sends nothing, notices nothing", "paused"}}
 	} else if status != "" {
@@ -142,6 +150,7 @@ func (b *lanesBuilder) addStep(s *interleave.Step) {
 	}
 	now := s.Before.Now
 	b.addEvents(s.Events, now, tone)
+
 	switch response := s.Response.(type) {
 	case nil:
 	case kv.LeaseGrantResponse:
@@ -152,7 +161,8 @@ func (b *lanesBuilder) addStep(s *interleave.Step) {
 		}
 	case kv.LeaseRevokeResponse:
 		if span := b.span(s.Request.(kv.LeaseRevokeRequest).ID); span != nil {
-			span.To, span.Expired = now.Milliseconds(), s.Move.Kind == interleave.Expire
+			span.To = now.Milliseconds()
+			span.Expired = s.Move.Kind == interleave.Expire
 		}
 	default:
 		b.addArrow(s, tone)
@@ -165,6 +175,7 @@ func (b *lanesBuilder) addArrow(s *interleave.Step, tone figure.Tone) {
 	if !ok {
 		return
 	}
+
 	requests := []kv.Request{s.Request}
 	if txn, isTxn := s.Request.(kv.TxnRequest); isTxn {
 		requests = txn.Success
@@ -173,7 +184,7 @@ func (b *lanesBuilder) addArrow(s *interleave.Step, tone figure.Tone) {
 		key, arrow := arrowFor(request, s.Response, tone)
 		if lane, ok := b.keyLanes[key]; ok && (lane == client-1 || lane == client+1) {
 			arrow.At, arrow.From, arrow.To = s.Before.Now.Milliseconds(), client, lane
-			if arrow.Tone == figure.Muted {
+			if arrow.Tone == figure.Muted { // a read points at the client
 				arrow.From, arrow.To = lane, client
 			}
 			b.Arrows = append(b.Arrows, arrow)
@@ -189,6 +200,7 @@ func arrowFor(request kv.Request, response kv.Response, tone figure.Tone) (key s
 		}
 		return put.Key, figure.Arrow{Labels: []string{"writes " + put.Value, put.Value}, Tone: tone}
 	}
+
 	get, isGet := request.(kv.RangeRequest)
 	found, isRange := response.(kv.RangeResponse)
 	if !isGet || !isRange {
@@ -235,12 +247,14 @@ func (b *lanesBuilder) finish(now time.Duration) {
 			lane.Leases[i].To = min(lane.Leases[i].To, now.Milliseconds())
 		}
 	}
+
 	b.Ticks = []int64{now.Milliseconds()}
 	for t := time.Duration(0); t < now; t += 2 * time.Second {
 		if t.Milliseconds() >= b.Start {
 			b.Ticks = append(b.Ticks, t.Milliseconds())
 		}
 	}
+
 	b.Description = "Over time, up to " + formatSeconds(now) + ": " + strings.Join(names, ", ") +
 		". The history of revisions lists the same requests."
 }

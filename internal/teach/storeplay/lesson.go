@@ -80,6 +80,7 @@ func Parse(text string) (*Lesson, error) {
 	if len(text) > interleave.MaxTextBytes {
 		return nil, errorInLine(1, fmt.Errorf("the file is larger than %d KiB", interleave.MaxTextBytes>>10))
 	}
+
 	lines := strings.Split(text, "\n")
 	var starts []int
 	for i, line := range lines {
@@ -93,6 +94,7 @@ func Parse(text string) (*Lesson, error) {
 	if starts == nil {
 		starts = []int{0}
 	}
+
 	l := &Lesson{}
 	for i, end := range append(starts[1:], len(lines)) {
 		// A part consists of the lines before the first part, and its own. Blank lines keep the line numbers right.
@@ -115,12 +117,14 @@ func parsePart(text string, firstLine int) (*part, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	p := &part{task: task}
 	for _, line := range task.Extra {
 		if err := p.parseLine(line); err != nil {
 			return nil, line.Error(err)
 		}
 	}
+
 	if err = p.validate(); err == nil {
 		p.start, err = task.Start()
 	}
@@ -143,6 +147,7 @@ func (p *part) validate() error {
 	case p.lanes != nil && !p.clock:
 		return errors.New(`lanes show time: add the line "clock"`)
 	}
+
 	for _, g := range p.goals {
 		if g.reached == nil {
 			return fmt.Errorf(`the goal %s needs a line "reached CONDITION"`, syntax.Quote(g.text))
@@ -158,6 +163,7 @@ func (p *part) parseLine(line interleave.SourceLine) (err error) {
 	if line.Text == "" && line.Keyword != "clock" {
 		return fmt.Errorf("the line ends too early: expected more after %q", line.Keyword)
 	}
+
 	switch line.Keyword {
 	case "part":
 		p.label = line.Text
@@ -174,7 +180,9 @@ func (p *part) parseLine(line interleave.SourceLine) (err error) {
 	case "headline", "text", "explain":
 		return p.parseRemarkLine(line)
 	case "clock":
-		if p.clock, p.sessions = true, line.Text != ""; p.sessions && line.Text != "with keep-alives" {
+		p.clock = true
+		p.sessions = line.Text != ""
+		if p.sessions && line.Text != "with keep-alives" {
 			return errors.New(`expected "clock" or "clock with keep-alives"`)
 		}
 		if !p.task.LeasesExpire() {
@@ -190,6 +198,7 @@ func (p *part) parseGoalLine(line interleave.SourceLine) (err error) {
 	if len(p.goals) == 0 {
 		return fmt.Errorf(`expected a "goal" line before %q`, line.Keyword)
 	}
+
 	g := &p.goals[len(p.goals)-1]
 	switch line.Keyword {
 	case "reached":
@@ -211,6 +220,7 @@ func (p *part) parseRemarkLine(line interleave.SourceLine) error {
 	if line.Keyword == "explain" && strings.Contains(line.Text, "{") {
 		return errors.New(`"explain" is for what is true of every run: use "text" for a sentence with {…}`)
 	}
+
 	text, err := p.task.ParseText(line.Text)
 	r := &p.remarks[len(p.remarks)-1]
 	if line.Keyword == "headline" {
@@ -261,9 +271,12 @@ func (p *part) parseStatementText(keyword string, words []string) error {
 		}
 		s.statements = append(s.statements, int(n))
 	}
-	if s.text = strings.Join(words, " "); (s.text == "") != (keyword == "hide") || s.statements == nil {
+
+	s.text = strings.Join(words, " ")
+	if s.statements == nil || (s.text == "") != (keyword == "hide") {
 		return errors.New(`expected the numbers of statements, as in "hide 3 7" or "status 4 5 holds the lock"`)
 	}
+
 	if keyword == "status" {
 		p.statuses = append(p.statuses, s)
 	} else {

@@ -1,11 +1,13 @@
 package storeplay
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/teach/figure"
 	"github.com/castaway-kv/castaway/internal/teach/interleave"
 	"github.com/castaway-kv/castaway/kv"
@@ -17,14 +19,17 @@ func (r *Run) narrate() (headline string, paragraphs []string) {
 	if r.previous == nil {
 		return r.part.opening[0], r.part.opening[1:]
 	}
+
 	headline, paragraphs = r.describeMove()
 	remarked := false
 	for _, s := range r.steps {
 		title, facts := r.describeStep(s)
 		paragraphs = append(paragraphs, facts)
+
 		remark := r.part.remarkOn(s)
 		if remark.headline != nil {
-			headline, remarked = formatText(remark.headline, s), true
+			headline = formatText(remark.headline, s)
+			remarked = true
 		} else if !remarked {
 			headline = title
 		}
@@ -60,26 +65,27 @@ func (r *Run) describeMove() (headline string, paragraphs []string) {
 	if r.last.action == wait {
 		return formatSeconds(waitTime) + " have passed", r.describeLeases()
 	}
+
 	name := r.part.clientName(r.last.client)
-	switch {
-	case r.last.action == pause:
-		return name + " is paused", append([]string{
-			name + " is frozen, as in a long garbage collection. It sends nothing, not even keep-alives.",
-		}, r.describeLeases()...)
-	case r.last.action == resume:
-		return name + " is running again", append([]string{
-			name + " continues where it stopped. Nothing tells it how long it was paused.",
-		}, r.describeLeases()...)
-	case r.last.action == disconnect:
+	switch r.last.action {
+	case pause:
+		return name + " is paused", r.describeLeases(
+			name + " is frozen, as in a long garbage collection. It sends nothing, not even keep-alives.")
+	case resume:
+		return name + " is running again", r.describeLeases(
+			name + " continues where it stopped. Nothing tells it how long it was paused.")
+	case disconnect:
 		return name + " is disconnected", []string{name + "’s watch has ended. Its next step opens a new one."}
-	case r.previous.paused[r.last.client] && !r.paused[r.last.client]:
-		return "", []string{name + " woke up and continued where it had stopped."}
+	default:
+		if r.previous.paused[r.last.client] && !r.paused[r.last.client] {
+			paragraphs = []string{name + " woke up and continued where it had stopped."}
+		}
+		return "", paragraphs
 	}
-	return "", nil
 }
 
-// describeLeases says how much time each lease has left.
-func (r *Run) describeLeases() []string {
+// describeLeases appends a paragraph that says how much time each lease has left.
+func (r *Run) describeLeases(paragraphs ...string) []string {
 	var sentences []string
 	for i := range r.state.Clients {
 		if id, exists := r.state.Lease(i); exists {
@@ -87,13 +93,11 @@ func (r *Run) describeLeases() []string {
 			sentences = append(sentences, fmt.Sprintf("%s’s lease has %s left.", r.part.clientName(i), left))
 		}
 	}
+
 	if sentences == nil && len(r.steps) > 0 {
-		return nil // the expiry says enough
+		return paragraphs // the expiry says enough
 	}
-	if sentences == nil {
-		return []string{"No client has a lease."}
-	}
-	return []string{strings.Join(sentences, " ")}
+	return append(paragraphs, cmp.Or(strings.Join(sentences, " "), "No client has a lease."))
 }
 
 // describeStep says what the store did in a step, and what the client learned.
@@ -112,6 +116,7 @@ func (r *Run) describeStep(s *interleave.Step) (headline, facts string) {
 		return name + " timed out", name + "’s request is held up in the network, so the store has not seen it yet. " +
 			name + " timed out."
 	}
+
 	headline, facts = r.describeRequest(name, s)
 	switch s.Move.Kind {
 	case interleave.LoseResponse:
@@ -171,6 +176,7 @@ func describeWrite(name string, events []kv.Event) (headline, facts string) {
 	if len(events) == 0 {
 		return name + " changed nothing", name + " changed nothing, so there is no new revision."
 	}
+
 	changes := make([]string, len(events))
 	for i, e := range events {
 		changes[i] = fmt.Sprintf("set `%s` to %s", e.KV.Key, formatValue(e.KV.Value))
@@ -181,6 +187,7 @@ func describeWrite(name string, events []kv.Event) (headline, facts string) {
 			}
 		}
 	}
+
 	headline = name + " " + strings.ReplaceAll(changes[0], "`", "")
 	if len(events) > 1 {
 		headline = fmt.Sprintf("%s changed %d keys at once", name, len(events))
@@ -206,6 +213,7 @@ func (r *Run) describeTxn(name string, s *interleave.Step) (headline, facts stri
 			held = append(held, describeField(s, compare, c.Actual))
 			continue
 		}
+
 		if len(s.Request.(kv.TxnRequest).Failure) == 0 {
 			facts = "So the transaction wrote nothing."
 		} else if len(s.Events) == 0 {
@@ -213,14 +221,12 @@ func (r *Run) describeTxn(name string, s *interleave.Step) (headline, facts stri
 		}
 		return name + "’s compare failed", r.describeMismatch(name, s, compare, c) + " " + facts
 	}
-	switch len(held) {
-	case 0:
+
+	if held == nil {
 		return headline, facts
-	case 1:
-		return headline, fmt.Sprintf("%s’s compare was true: %s. %s", name, held[0], facts)
-	default:
-		return headline, fmt.Sprintf("%s’s compares were true: %s. %s", name, strings.Join(held, ", and "), facts)
 	}
+	subject := english.Plural(len(held), "compare was", "compares were")
+	return headline, fmt.Sprintf("%s’s %s true: %s. %s", name, subject, strings.Join(held, ", and "), facts)
 }
 
 var (
@@ -249,7 +255,9 @@ func describeField(s *interleave.Step, c kv.Compare, actual figure.Value) string
 
 // describeMismatch says what a false compare expected, what it found, and who had written that.
 func (r *Run) describeMismatch(name string, s *interleave.Step, compare kv.Compare, c figure.Comparison) string {
-	key, field, found := compare.Span(), fieldNames[compare.Target], lookup(s, compare)
+	key := compare.Span()
+	field := fieldNames[compare.Target]
+	found := lookup(s, compare)
 	text := fmt.Sprintf("%s expected the %s of `%v` to be %s%s, but ",
 		name, field, key, relations[compare.Operator], formatOperand(c.Expected, " stale"))
 	switch {
@@ -261,6 +269,7 @@ func (r *Run) describeMismatch(name string, s *interleave.Step, compare kv.Compa
 	default:
 		text += "it was " + formatOperand(c.Actual, "") + "."
 	}
+
 	verb, revision := "changed", found[0].ModRevision
 	if compare.Target == kv.TargetCreate {
 		verb, revision = "created", found[0].CreateRevision
@@ -275,18 +284,21 @@ func (r *Run) describeMismatch(name string, s *interleave.Step, compare kv.Compa
 }
 
 func describeWatch(name string, s *interleave.Step) (headline, facts string) {
-	start, isOpen := s.Watch.Start, s.Before.Clients[s.Move.Client].Watching
+	start := s.Watch.Start
+	isOpen := s.Before.Clients[s.Move.Client].Watching
 	if s.Err != nil {
 		return name + "’s watch was canceled", fmt.Sprintf(
 			"%s asked for the events from revision {%d stale} on, but the history had been compacted at %s.",
 			name, start, pill(s.Before.Machine().Store().Compacted()))
 	}
+
 	if !isOpen {
 		facts = fmt.Sprintf("%s opened a watch on `%v` from revision %s. ", name, s.Watch.Span, pill(start))
 	}
 	if len(s.Received) == 0 {
 		return name + " is watching", facts + name + " has no new event, and waits for the next change."
 	}
+
 	events := make([]string, len(s.Received))
 	for i, e := range s.Received {
 		events[i] = formatValue(e.KV.Value)
@@ -295,6 +307,7 @@ func describeWatch(name string, s *interleave.Step) (headline, facts string) {
 		}
 		events[i] += " at " + pill(e.KV.ModRevision)
 	}
+
 	headline = name + " received an event"
 	if len(events) > 1 {
 		headline = fmt.Sprintf("%s received %d events", name, len(events))

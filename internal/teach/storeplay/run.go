@@ -128,6 +128,7 @@ func (r *Run) appendClientOffers(moves []move, i int) []move {
 	can := func(kind interleave.MoveKind) bool {
 		return slices.Contains(possible, interleave.Move{Client: i, Kind: kind})
 	}
+
 	offer(step, can(interleave.Serve))
 	offer(loseResponse, can(interleave.LoseResponse))
 	// One delayed request is enough to make the point, and needs only one button.
@@ -148,10 +149,12 @@ func (r *Run) play(m move) *Run {
 	if m.action == nextPart {
 		return r.lesson.startPart(r.partIndex()+1, r.moves+1)
 	}
+
 	next := &Run{
 		lesson: r.lesson, part: r.part, previous: r, moves: r.moves + 1, partMoves: r.partMoves + 1,
 		state: r.state, paused: r.paused, reached: slices.Clone(r.reached), deadEnd: r.deadEnd, last: m,
 	}
+
 	switch m.action {
 	case pause:
 		next.paused[m.client] = true
@@ -180,13 +183,16 @@ func (r *Run) apply(m interleave.Move) {
 	if err != nil {
 		return // an expiry that the task's "fault expiry when" does not allow yet
 	}
-	r.state, r.steps = s.After, append(r.steps, s)
+	r.state = s.After
+	r.steps = append(r.steps, s)
+
 	for i, g := range r.part.goals {
 		r.reached[i] = r.reached[i] || g.reached.Holds(s)
 		if !r.reached[i] && r.deadEnd == "" && g.lost != nil && g.lost.Holds(s) {
 			r.deadEnd = formatText(g.reason, s)
 		}
 	}
+
 	for i := range r.state.Clients {
 		if len(s.Events) > 0 && r.state.Clients[i].Watching && r.hasEvents(i) {
 			r.apply(interleave.Move{Client: i})
@@ -219,6 +225,7 @@ func (r *Run) passTime(d time.Duration) {
 				r.keepAlive(i)
 			}
 		}
+
 		for i := range r.state.Clients {
 			if id, exists := r.state.Lease(i); exists && remaining(r.state, id) <= 0 {
 				r.apply(interleave.Move{Client: i, Kind: interleave.Expire})
@@ -267,11 +274,9 @@ func (r *Run) allSteps() (steps []*interleave.Step) {
 
 // lastStep returns the newest step of the part that matches, or nil.
 func (r *Run) lastStep(matches func(*interleave.Step) bool) *interleave.Step {
-	for ; r != nil; r = r.previous {
-		for _, s := range slices.Backward(r.steps) {
-			if matches(s) {
-				return s
-			}
+	for _, s := range slices.Backward(r.allSteps()) {
+		if matches(s) {
+			return s
 		}
 	}
 	return nil

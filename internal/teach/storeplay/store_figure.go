@@ -16,7 +16,8 @@ import (
 const maxInitialRows = 2
 
 func (r *Run) storeFigure() figure.Store {
-	p, steps := r.part, r.allSteps()
+	p := r.part
+	steps := r.allSteps()
 	f := figure.Store{
 		Keys:    figure.NewKeys(r.state.Machine().Store(), p.task.LeaseOwner, p.columns...),
 		History: p.start.DrawHistory(nil),
@@ -27,6 +28,7 @@ func (r *Run) storeFigure() figure.Store {
 	if len(r.steps) == 1 && failed(r.steps[0]) && len(r.steps[0].Events) == 0 {
 		f.Keys.Note = "unchanged by " + p.clientName(r.steps[0].Move.Client)
 	}
+
 	f.History.Rows = f.History.Rows[max(0, len(f.History.Rows)-maxInitialRows):]
 	for _, s := range steps {
 		f.History.Rows = append(f.History.Rows, p.row(s))
@@ -53,12 +55,15 @@ func (r *Run) clientFigure(i int, steps []*interleave.Step) figure.Client {
 			c.Program = append(c.Program, statement)
 		}
 	}
-	c.Status, c.Lease, c.Variables = cmp.Or(c.Status, r.status(i)), r.lease(i), nil
+
+	c.Status = cmp.Or(c.Status, r.status(i))
+	c.Lease = r.lease(i)
+	c.Variables = nil
 	for _, shown := range r.part.variables {
-		v := figure.Variable{Name: shown.name}
+		v := figure.Variable{Name: shown.name, Value: figure.Value{Text: r.state.Var(i, shown.name)}}
 		if j := slices.IndexFunc(assigned, func(a figure.Variable) bool { return a.Name == v.Name }); j >= 0 {
 			v = assigned[j]
-		} else if v.Value.Text = r.state.Var(i, v.Name); v.Value.Text == "" {
+		} else if v.Value.Text == "" {
 			continue // a variable of the other client
 		}
 		v.Value.IsRevision = shown.isRevision
@@ -107,7 +112,8 @@ func (p *part) row(s *interleave.Step) figure.Row {
 		row = watchRow(p.clientName(s.Move.Client), s)
 	}
 	if len(s.Violations) > 0 && !isStuck(s) {
-		row.Violation, row.Note = true, s.Violations[0].Explain(s)
+		row.Violation = true
+		row.Note = s.Violations[0].Explain(s)
 	}
 	return row
 }
@@ -123,6 +129,7 @@ func watchRow(name string, s *interleave.Step) figure.Row {
 	if s.Err != nil {
 		row.Status, row.Response, row.Tone = "canceled", formatError(s.Err), figure.Unknown
 	}
+
 	var events []string
 	for _, e := range s.Received {
 		change := figure.RevisionRow([]kv.Event{e}, nil).Changes[0]
@@ -153,6 +160,7 @@ func (r *Run) revisionsFigure() *figure.Revisions {
 		events = append(events, s.Events...)
 	}
 	f := figure.NewRevisions(events, r.state.Machine().Store().Compacted())
+
 	for i := range r.state.Clients {
 		var revision int64
 		if _, err := fmt.Sscan(r.state.Var(i, interleave.RevisionVariable), &revision); err != nil {

@@ -25,6 +25,7 @@ func Play(source string, moves []string) (*View, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	run := lesson.Start()
 	for _, name := range moves {
 		if run, err = run.Play(name); err != nil {
@@ -59,6 +60,7 @@ func (r *Run) Lesson() view.Lesson {
 			l.Goals = append(l.Goals, view.Goal{Text: g.text, Reached: reached, Hints: hints})
 		}
 	}
+
 	offers := r.offers()
 	for _, m := range offers {
 		offer := view.Offer{Text: r.label(m), Move: r.moveName(m)}
@@ -67,6 +69,7 @@ func (r *Run) Lesson() view.Lesson {
 		}
 		l.Offers = append(l.Offers, offer)
 	}
+
 	sends := func(m move) bool { return m.action == step || m.action == deliver }
 	switch {
 	case r.partDone() || l.DeadEnd != "":
@@ -75,6 +78,7 @@ func (r *Run) Lesson() view.Lesson {
 	case !slices.ContainsFunc(offers, sends) && r.state.Machine().Leases().Len() == 0:
 		l.DeadEnd = "Every client has finished its program."
 	}
+
 	l.Headline, l.Narration = r.narrate()
 	return l
 }

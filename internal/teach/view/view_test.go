@@ -2,7 +2,6 @@ package view_test
 
 import (
 	"encoding/json"
-	"fmt"
 	"os"
 	"regexp"
 	"slices"
@@ -16,12 +15,6 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
-
-func Example() {
-	text, _ := json.Marshal(view.Offer{Text: "Crash S1", Move: "crash S1", Member: 1})
-	fmt.Println(string(text))
-	// Output: {"text":"Crash S1","move":"crash S1","member":1,"client":""}
-}
 
 // maxMoves is the number of moves that are played in each lesson.
 const maxMoves = 6
