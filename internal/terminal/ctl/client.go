@@ -119,14 +119,19 @@ type call struct {
 
 func (c *call) run(ctx context.Context) int {
 	err := c.dispatch(ctx)
-	var silent silentExit
-	f := &exitError{status: exitFailure}
-	switch isExitError := errors.As(err, &f); {
+	f, isExitError := errors.AsType[*exitError](err)
+	if !isExitError {
+		f = &exitError{status: exitFailure}
+	}
+	silent, isSilent := errors.AsType[silentExit](err)
+
+	switch {
 	case err == nil:
 		f.status = 0
-	case !isExitError && ctx.Err() != nil || errors.Is(err, context.Canceled) && f.status != exitFailure:
+	// lock and elect report Ctrl-C as an ordinary failure, as in etcdctl.
+	case !isExitError && ctx.Err() != nil, errors.Is(err, context.Canceled) && f.status != exitFailure:
 		return shell.Interrupted
-	case !isExitError && errors.As(err, &silent):
+	case !isExitError && isSilent:
 		f.status = int(silent)
 	default:
 		c.Errorf("Error: %v\n", err)
@@ -138,6 +143,7 @@ func (c *call) run(ctx context.Context) int {
 			c.Unsupported()
 		}
 	}
+
 	for _, hint := range c.hints {
 		c.Note(hint)
 	}
@@ -148,6 +154,7 @@ func (c *call) dispatch(ctx context.Context) (err error) {
 	if c.commandLine, err = parseCommandLine(root, c.Args); err != nil {
 		return err
 	}
+
 	switch cmd := c.command; {
 	case c.isSet("help") || cmd.run == nil && cmd.refusal == "":
 		c.Printf("%s", cmd.help())
@@ -164,6 +171,7 @@ func (c *call) dispatch(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+
 	if c.Getenv("ETCDCTL_API") == "2" {
 		c.hint("etcdctl 3.7 ignores ETCDCTL_API, and speaks only version 3")
 	}

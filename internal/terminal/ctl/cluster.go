@@ -1,6 +1,7 @@
 package ctl
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -33,10 +34,8 @@ func (c *call) endpoint() string {
 	case strings.Contains(given, ","):
 		c.hint("there is only one node here")
 		return defaultEndpoint
-	case given == "":
-		return defaultEndpoint
 	default:
-		return given
+		return cmp.Or(given, defaultEndpoint)
 	}
 }
 
@@ -49,6 +48,7 @@ func (c *call) runAlarm(ctx context.Context) error {
 		c.lab("alarm " + name)
 		return nil
 	}
+
 	response, err := do[kv.AlarmResponse](ctx, c, kv.AlarmRequest{})
 	if name == "disarm" {
 		for _, a := range response.Alarms {
@@ -94,7 +94,9 @@ func (c *call) runMemberList(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	p, hexID := printer{isHex: c.isHex()}, fmt.Sprintf("%x", node.Member)
+
+	p := printer{isHex: c.isHex()}
+	hexID := fmt.Sprintf("%x", node.Member)
 	row := []string{hexID, "started", memberName, peerURL, clientURL, "false"}
 	switch c.format() {
 	case "simple":
@@ -102,7 +104,8 @@ func (c *call) runMemberList(ctx context.Context) error {
 	case "table":
 		p.table([]string{"ID", "STATUS", "NAME", "PEER ADDRS", "CLIENT ADDRS", "IS LEARNER"}, row)
 	case "json":
-		header, id := jsonHeader(node, 0), any(node.Member)
+		header := jsonHeader(node, 0)
+		id := any(node.Member)
 		if p.isHex {
 			id = hexID
 			header = object{{"cluster_id", fmt.Sprintf("%x", node.Cluster)}, {"member_id", id}}.
@@ -128,6 +131,7 @@ func (c *call) checkHealth(ctx context.Context) (problem string) {
 	if _, err := do[kv.Response](ctx, c, kv.RangeRequest{Span: kv.Span{Key: "health"}}); err != nil {
 		return err.Error()
 	}
+
 	response, err := do[kv.AlarmResponse](ctx, c, kv.AlarmRequest{})
 	if err != nil {
 		return "Unable to fetch the alarm list"
@@ -143,9 +147,12 @@ func (c *call) checkHealth(ctx context.Context) (problem string) {
 
 func (c *call) runHealth(ctx context.Context) error {
 	var p printer
-	start, endpoint := time.Now(), c.endpoint()
+	start := time.Now()
+	endpoint := c.endpoint()
 	problem := c.checkHealth(ctx)
-	took, isHealthy := time.Since(start).String(), problem == ""
+	took := time.Since(start).String()
+	isHealthy := problem == ""
+
 	switch format := c.format(); {
 	case format == "table":
 		row := []string{endpoint, fmt.Sprint(isHealthy), took, problem}
@@ -163,6 +170,7 @@ func (c *call) runHealth(ctx context.Context) error {
 	default:
 		c.Errorf("%s is unhealthy: failed to commit proposal: %s\n", endpoint, problem)
 	}
+
 	c.Printf("%s", &p)
 	if !isHealthy {
 		return fail(exitFailure, "unhealthy cluster")
@@ -187,12 +195,16 @@ func (c *call) runStatus(ctx context.Context) error {
 		c.Errorf("Failed to get the status of endpoint %s (%v)\n", endpoint, err)
 		return silentExit(exitFailure)
 	}
-	p, problems, size := printer{isHex: c.isHex()}, jsonList(alarms.Alarms, formatAlarm), max(node.Size, 1)
+
+	p := printer{isHex: c.isHex()}
+	problems := jsonList(alarms.Alarms, formatAlarm)
+	size := max(node.Size, 1)
 	row := []string{
 		endpoint, fmt.Sprintf("%x", node.Member), version, storageVersion, formatBytes(size), formatBytes(size), "0%",
 		formatBytes(node.Quota), "true", "false", fmt.Sprint(node.Term), fmt.Sprint(node.Index), fmt.Sprint(node.Index),
 		strings.Join(problems, ", "), "", "false",
 	}
+
 	switch c.format() {
 	case "simple":
 		p.line("%s", strings.Join(row, ", "))
@@ -214,19 +226,15 @@ func (c *call) runStatus(ctx context.Context) error {
 		p.header(node, node.Revision)
 		p.textField("Version", version)
 		p.textField("StorageVersion", storageVersion)
-		for _, m := range (object{
-			{"DBSize", size},
-			{"DBSizeInUse", size},
-			{"DBSizeQuota", node.Quota},
-			{"Leader", node.Member},
-			{"IsLearner", false},
-			{"RaftIndex", node.Index},
-			{"RaftTerm", node.Term},
-			{"RaftAppliedIndex", node.Index},
-			{"Errors", problems},
-		}) {
-			p.field(m.name, m.value)
-		}
+		p.field("DBSize", size)
+		p.field("DBSizeInUse", size)
+		p.field("DBSizeQuota", node.Quota)
+		p.field("Leader", node.Member)
+		p.field("IsLearner", false)
+		p.field("RaftIndex", node.Index)
+		p.field("RaftTerm", node.Term)
+		p.field("RaftAppliedIndex", node.Index)
+		p.field("Errors", problems)
 		p.textField("Endpoint", endpoint)
 		p.line("\"DowngradeTargetVersion\" : \"\"\n\"DowngradeEnabled\" : false\n")
 	}
@@ -239,11 +247,14 @@ func formatBytes(n int64) string {
 	if n < 10 {
 		return fmt.Sprintf("%d B", max(n, 0))
 	}
-	value, units := float64(n), []string{"B", "kB", "MB", "GB", "TB", "PB", "EB"}
+
+	value := float64(n)
+	units := []string{"B", "kB", "MB", "GB", "TB", "PB", "EB"}
 	for ; value >= 1000; units = units[1:] {
 		value /= 1000
 	}
-	if value = math.Floor(value*10+0.5) / 10; value < 10 {
+	value = math.Floor(value*10+0.5) / 10
+	if value < 10 {
 		return fmt.Sprintf("%.1f %s", value, units[0])
 	}
 	return fmt.Sprintf("%.0f %s", value, units[0])

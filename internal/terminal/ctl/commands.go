@@ -39,6 +39,22 @@ type flag struct {
 	help        string
 }
 
+// String returns the flag as in "-w, --write-out".
+func (f flag) String() string {
+	if f.short == "" {
+		return "--" + f.name
+	}
+	return "-" + f.short + ", --" + f.name
+}
+
+// unlisted returns flags without a help text. names are separated by spaces.
+func unlisted(kind flagKind, names string) (flags []flag) {
+	for name := range strings.FieldsSeq(names) {
+		flags = append(flags, flag{name: name, kind: kind})
+	}
+	return flags
+}
+
 // root is the command etcdctl. Its children have the order in which etcdctl suggests them after a typing error. It is
 // set by init, because help refers to it.
 var root *command
@@ -50,37 +66,26 @@ const (
 )
 
 var (
-	helpFlag    = flag{"help", "h", boolFlag, ""}
 	prefixFlag  = flag{"prefix", "", boolFlag, "all keys that begin with the key"}
 	fromKeyFlag = flag{"from-key", "", boolFlag, "the key and all keys after it"}
 	prevKVFlag  = flag{"prev-kv", "", boolFlag, "also print what was stored before"}
 	clusterFlag = flag{"cluster", "", boolFlag, "all members, of which there is one"}
 )
 
-var globalFlags = []flag{
-	helpFlag,
-	{"write-out", "w", textFlag, "the output format: simple, json, fields or table"},
-	{"hex", "", boolFlag, "print keys and values in hexadecimal"},
-	{"command-timeout", "", durationFlag, "how long to wait for a response (default 5s)"},
-	{"endpoints", "", textFlag, "ignored here, like all flags for connections, certificates and users"},
-	{"debug", "", boolFlag, ""},
-	{"dial-timeout", "", durationFlag, ""},
-	{"keepalive-time", "", durationFlag, ""},
-	{"keepalive-timeout", "", durationFlag, ""},
-	{"max-request-bytes", "", intFlag, ""},
-	{"max-recv-bytes", "", intFlag, ""},
-	{"insecure-transport", "", boolFlag, ""},
-	{"insecure-discovery", "", boolFlag, ""},
-	{"insecure-skip-tls-verify", "", boolFlag, ""},
-	{"cert", "", textFlag, ""},
-	{"key", "", textFlag, ""},
-	{"cacert", "", textFlag, ""},
-	{"auth-jwt-token", "", textFlag, ""},
-	{"user", "", textFlag, ""},
-	{"password", "", textFlag, ""},
-	{"discovery-srv", "d", textFlag, ""},
-	{"discovery-srv-name", "", textFlag, ""},
-}
+var globalFlags = slices.Concat(
+	[]flag{
+		{"help", "h", boolFlag, ""},
+		{"write-out", "w", textFlag, "the output format: simple, json, fields or table"},
+		{"hex", "", boolFlag, "print keys and values in hexadecimal"},
+		{"command-timeout", "", durationFlag, "how long to wait for a response (default 5s)"},
+		{"endpoints", "", textFlag, "ignored here, like all flags for connections, certificates and users"},
+		{"discovery-srv", "d", textFlag, ""},
+	},
+	unlisted(boolFlag, "debug insecure-transport insecure-discovery insecure-skip-tls-verify"),
+	unlisted(durationFlag, "dial-timeout keepalive-time keepalive-timeout"),
+	unlisted(intFlag, "max-request-bytes max-recv-bytes"),
+	unlisted(textFlag, "cert key cacert auth-jwt-token user password discovery-srv-name"),
+)
 
 // operationCommands returns the commands that can also be part of a transaction.
 func operationCommands() []*command {
@@ -160,16 +165,12 @@ func init() {
 		name: "etcdctl", summary: "The command-line client of etcd, as this terminal imitates it", flags: globalFlags,
 	}
 	root.adopt(slices.Concat(operationCommands(), []*command{{
-		name: "txn", summary: "Run a transaction", details: txnDetails, run: (*call).runTxn, inLab: true, flags: []flag{
-			{"interactive", "i", boolFlag, "prompt for each list"},
-			{"compare", "", textFlag, ""},
-			{"then", "", textFlag, ""},
-			{"else", "", textFlag, ""},
-			{"action", "", textFlag, ""},
-		},
+		name: "txn", summary: "Run a transaction", details: txnDetails, run: (*call).runTxn, inLab: true,
+		flags: append(unlisted(textFlag, "compare then else action"),
+			flag{"interactive", "i", boolFlag, "prompt for each list"}),
 	}, {
 		name: "compaction", arguments: "REVISION", summary: "Discard the history before a revision",
-		run: (*call).runCompaction, inLab: true, flags: []flag{{"physical", "", boolFlag, ""}},
+		run: (*call).runCompaction, inLab: true, flags: unlisted(boolFlag, "physical"),
 	}, {
 		name: "alarm", summary: "List or disarm alarms", children: []*command{
 			{name: "disarm", summary: "Disarm all alarms", run: (*call).runAlarm, inLab: true},
@@ -199,7 +200,7 @@ func init() {
 	}, {
 		name: "member", summary: "List the members", children: append([]*command{{
 			name: "list", summary: "Print the members", run: (*call).runMemberList,
-			flags: []flag{{"consistency", "", textFlag, ""}},
+			flags: unlisted(textFlag, "consistency"),
 		}}, refused(oneMember, "add", "remove", "update", "promote")...),
 	}}, refused(noFiles, "snapshot"), refused("this terminal has no second cluster", "make-mirror"), []*command{{
 		name: "lock", arguments: "NAME [COMMAND]", summary: "Hold a lock until you stop it, or while COMMAND runs",
@@ -258,41 +259,34 @@ func (c *command) help() string {
 }
 
 func (c *command) usage() string {
-	var text strings.Builder
-	arguments := c.arguments
+	text := "Usage:\n  " + strings.TrimSpace(strings.Join(c.path(), " ")+" "+c.arguments)
 	if len(c.children) > 0 {
-		arguments = "COMMAND"
+		text += " COMMAND\n\nCommands:"
 	}
-	fmt.Fprintf(&text, "Usage:\n  %s\n", strings.TrimSpace(strings.Join(c.path(), " ")+" "+arguments))
-	if len(c.children) > 0 {
-		text.WriteString("\nCommands:\n")
-	}
+	text += "\n"
 	for _, child := range c.children {
 		if child.refusal == "" {
-			fmt.Fprintf(&text, "  %-12s%s\n", child.name, child.summary)
+			text += fmt.Sprintf("  %-12s%s\n", child.name, child.summary)
 		}
 	}
+
 	if own := formatFlags(c.flags); own != "" {
-		text.WriteString("\nFlags:\n" + own)
+		text += "\nFlags:\n" + own
 	}
 	if c.details != "" {
-		text.WriteString("\n" + c.details)
+		text += "\n" + c.details
 	}
-	return text.String()
+	return text
 }
 
-func formatFlags(flags []flag) string {
-	var text strings.Builder
+func formatFlags(flags []flag) (text string) {
 	for _, f := range flags {
-		name := "--" + f.name + [...]string{"", " N", " TIME", " TEXT"}[f.kind]
-		if f.short != "" {
-			name = "-" + f.short + ", " + name
-		}
 		if f.help != "" {
-			fmt.Fprintf(&text, "  %-24s%s\n", name, f.help)
+			value := []string{intFlag: " N", durationFlag: " TIME", textFlag: " TEXT"}[f.kind]
+			text += fmt.Sprintf("  %-24s%s\n", f.String()+value, f.help)
 		}
 	}
-	return text.String()
+	return text
 }
 
 func (c *call) runHelp(context.Context) error {
@@ -311,6 +305,7 @@ func (c *call) runOptions(context.Context) error {
 
 // Complete returns the lines that result from completing the last word of line: a command of etcdctl, or a flag.
 func Complete(line string) (lines []string) {
+	// Only the complete words of the line's last command count, without the name etcdctl.
 	begin := strings.LastIndexByte(line, ' ') + 1
 	words := strings.Fields(line[strings.LastIndexAny(line[:begin], ";|&(")+1 : begin])
 	words = words[slices.Index(words, root.name)+1:]
@@ -318,6 +313,7 @@ func Complete(line string) (lines []string) {
 	if err != nil {
 		return nil
 	}
+
 	var candidates []string
 	if begin == 0 {
 		candidates = append(candidates, root.name+" ")
@@ -332,6 +328,7 @@ func Complete(line string) (lines []string) {
 			candidates = append(candidates, "--"+f.name+map[bool]string{true: " ", false: "="}[f.kind == boolFlag])
 		}
 	}
+
 	for _, candidate := range candidates {
 		if strings.HasPrefix(candidate, line[begin:]) {
 			lines = append(lines, line[:begin]+candidate)

@@ -50,12 +50,15 @@ func parseCommandLine(top *command, words []string) (l commandLine, err error) {
 	if l.command, words, err = findCommand(top, words); err != nil || l.command.refusal != "" {
 		return l, err
 	}
-	for l.dash = -1; len(words) > 0; {
+
+	l.dash = -1
+	for len(words) > 0 {
 		word := words[0]
 		words = words[1:]
 		switch {
 		case word == "--":
-			l.dash, l.args = len(l.args), append(l.args, words...)
+			l.dash = len(l.args)
+			l.args = append(l.args, words...)
 			return l, nil
 		case len(word) < 2 || word[0] != '-':
 			l.args = append(l.args, word)
@@ -65,7 +68,8 @@ func parseCommandLine(top *command, words []string) (l commandLine, err error) {
 			words, err = l.takeShortFlags(word[1:], words)
 		}
 		if err != nil {
-			return l, &exitError{status: exitFailure, err: err, note: l.explainFlag(word), epilogue: l.command.usage()}
+			note := l.explainFlag(word)
+			return l, &exitError{status: exitFailure, err: err, note: note, epilogue: l.command.usage()}
 		}
 	}
 	return l, nil
@@ -77,6 +81,7 @@ func findCommand(cmd *command, words []string) (*command, []string, error) {
 	if i < 0 || len(cmd.children) == 0 {
 		return cmd, words, nil
 	}
+
 	matches := slices.DeleteFunc(slices.Clone(cmd.children), func(c *command) bool {
 		return !strings.HasPrefix(c.name, words[i])
 	})
@@ -169,42 +174,40 @@ func (l *commandLine) add(f flag, text string) (err error) {
 		_, err = time.ParseDuration(text)
 	case textFlag:
 	}
+
 	if err != nil {
-		name := "--" + f.name
-		if f.short != "" {
-			name = "-" + f.short + ", " + name
-		}
-		return fmt.Errorf("invalid argument %q for %q flag: %w", text, name, err)
+		return fmt.Errorf("invalid argument %q for %q flag: %w", text, f, err)
 	}
-	if l.flags = append(l.flags, flagValue{f.name, fmt.Sprint(value)}); len(l.flags) > maxFlags {
+
+	l.flags = append(l.flags, flagValue{f.name, fmt.Sprint(value)})
+	if len(l.flags) > maxFlags {
 		return fmt.Errorf("castaway: there are more than %d flags", maxFlags)
 	}
 	return nil
 }
 
 // explainFlag returns the note for a flag that was refused.
-func (l *commandLine) explainFlag(word string) shell.Note {
+func (l *commandLine) explainFlag(word string) (note shell.Note) {
 	name, _, _ := strings.Cut(word, "=")
 	var names []string
 	for _, f := range l.command.allFlags() {
 		names = append(names, "--"+f.name)
 	}
+
 	switch near := syntax.Nearest(name, names); {
 	case near == name:
-		return shell.Note{}
 	case name == "--ttl":
-		return shell.Note{Text: "version 3 has leases instead: lease grant SECONDS, then put --lease=ID"}
+		note.Text = "version 3 has leases instead: lease grant SECONDS, then put --lease=ID"
 	case name == "--recursive":
-		return shell.Note{Text: "version 3 has --prefix instead"}
+		note.Text = "version 3 has --prefix instead"
 	case name == "--version":
-		return shell.Note{Text: "it is a command", Suggestion: "etcdctl version"}
+		note = shell.Note{Text: "it is a command", Suggestion: "etcdctl version"}
 	case near != "" && len(name) > 2:
-		return shell.Note{Text: "did you mean " + near + "?"}
+		note.Text = "did you mean " + near + "?"
 	case l.command.name == "put":
-		return shell.Note{Text: "write -- before a value that begins with a dash"}
-	default:
-		return shell.Note{}
+		note.Text = "write -- before a value that begins with a dash"
 	}
+	return note
 }
 
 // replacements has what to use instead of commands that etcdctl lacks. Most are from version 2.
@@ -220,12 +223,14 @@ func unknownCommand(name string) error {
 	if instead := replacements[name]; instead != "" {
 		f = f.explain("version 3 has no %s: use %s", name, instead)
 	}
+
 	for _, c := range root.children {
 		lower := strings.ToLower(name)
 		if c.name != "help" && (strings.HasPrefix(c.name, lower) || isWithinEdits(lower, c.name, 2)) {
 			f.epilogue += "\t" + c.name + "\n"
 		}
 	}
+
 	if f.epilogue != "" {
 		f.epilogue = "\nDid you mean this?\n" + f.epilogue + "\n"
 	}

@@ -19,43 +19,33 @@ var clientFlags = []string{"print-value-only", "stream", "range", "physical", "i
 
 // parse returns the request of a command line, with args in place of its arguments.
 func (l *commandLine) parse(args ...string) (etcdctl.Command, error) {
-	var words []syntax.Word
-	for _, name := range l.command.path()[1:] {
-		words = append(words, syntax.Word{Text: name})
-	}
+	options := l.command.path()[1:]
 	for _, f := range l.command.flags {
 		switch value := l.value(f.name); {
 		case !l.has(f.name) || slices.Contains(clientFlags, f.name):
 		case value == "" && (f.name == "order" || f.name == "sort-by"):
 		case f.kind != boolFlag:
-			words = append(words, syntax.Word{Text: "--" + f.name + "=" + value})
+			options = append(options, "--"+f.name+"="+value)
 		case l.isSet(f.name):
-			words = append(words, syntax.Word{Text: "--" + f.name})
+			options = append(options, "--"+f.name)
 		}
 	}
-	for _, arg := range args {
-		words = append(words, syntax.Word{Text: arg, Literal: true})
-	}
-	return readCommand(words)
+	return readCommand(options, args)
 }
 
-func readCommand(words []syntax.Word) (etcdctl.Command, error) {
+// readCommand parses a command with its options, followed by args, which are never taken for options.
+func readCommand(command, args []string) (etcdctl.Command, error) {
+	var words []syntax.Word
+	for i, text := range slices.Concat(command, args) {
+		words = append(words, syntax.Word{Text: text, Literal: i >= len(command)})
+	}
 	r := syntax.NewReader(words, 0)
 	return etcdctl.Read(&r)
 }
 
-// numberError returns the error of strconv for text, which etcdctl includes in its messages.
-func numberError(text string, base int) error {
-	_, err := strconv.ParseInt(text, base, 64)
-	return err
-}
-
 // rephrase turns an error of the parser into etcdctl's error for the same mistake in a get, put or del.
 func rephrase(err error) error {
-	var bad *syntax.ValueError
-	switch isValue := errors.As(err, &bad); {
-	case err == nil:
-		return nil
+	switch bad, isValue := errors.AsType[*syntax.ValueError](err); {
 	case errors.Is(err, etcdctl.ErrPrefixAndFromKey):
 		return fail(exitBadArguments, "`--prefix` and `--from-key` cannot be set at the same time, choose one")
 	case errors.Is(err, etcdctl.ErrTwoKeys):
@@ -64,7 +54,8 @@ func rephrase(err error) error {
 	case !isValue:
 		return fail(exitBadArguments, "%w", err)
 	case bad.Option == "lease":
-		return fail(exitBadArguments, "bad lease ID (%w), expecting ID in Hex", numberError(bad.Value, 16)).
+		_, err := strconv.ParseInt(bad.Value, 16, 64) // etcdctl quotes this error
+		return fail(exitBadArguments, "bad lease ID (%w), expecting ID in Hex", err).
 			explain("use an ID that lease grant has printed")
 	case bad.Option == "order":
 		return fail(exitBadFeature, "bad sort order %s", bad.Value).explain("it is ASCEND or DESCEND")
@@ -94,6 +85,7 @@ func (c *call) parseOperation(ctx context.Context, l *commandLine) (kv.Request, 
 	if err != nil {
 		return nil, err
 	}
+
 	if len(args) > 2 {
 		c.hint("etcdctl ignores the words after %s; a text with spaces needs quotes", syntax.Quote(args[1]))
 	}
@@ -101,6 +93,7 @@ func (c *call) parseOperation(ctx context.Context, l *commandLine) (kv.Request, 
 	if err != nil {
 		return nil, rephrase(err)
 	}
+
 	if put, ok := parsed.Request.(kv.PutRequest); ok && put.Lease != 0 {
 		c.lease = put.Lease
 	}
@@ -156,6 +149,7 @@ func checkGet(l *commandLine) error {
 			return fail(exitBadFeature, "getMin%sRev(=%d) > getMax%[1]sRev(=%[3]d)", bound[1], low, high)
 		}
 	}
+
 	// etcdctl does not send negative revisions.
 	l.flags = slices.DeleteFunc(l.flags, func(f flagValue) bool {
 		return strings.HasSuffix(f.name, "rev") && strings.HasPrefix(f.value, "-")
@@ -168,6 +162,7 @@ func (c *call) runOperation(ctx context.Context) error {
 	if err != nil || c.sendToLab(request) {
 		return err
 	}
+
 	response, err := do[kv.Response](ctx, c, request)
 	switch {
 	case err != nil:
@@ -179,10 +174,14 @@ func (c *call) runOperation(ctx context.Context) error {
 	case c.isSet("print-value-only") && c.format() != "simple":
 		return fail(exitBadArguments, "print-value-only is only for `--write-out=simple`")
 	}
+
 	if err := c.print(response); err != nil {
 		return err
 	}
-	c.noteChange(response)
+
+	if kv.Wrote(response) {
+		c.NoteOutput(shell.Note{Revision: int64(response.At())})
+	}
 	if r, ok := response.(kv.RangeResponse); ok && len(r.KVs) == 0 && c.format() == "simple" {
 		if len(c.args) > 1 {
 			c.NoteOutput(shell.Note{Text: "no key is in this range; to read two keys, use two commands"})
@@ -191,13 +190,6 @@ func (c *call) runOperation(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// noteChange notes the revision of a response, if its request has changed the store.
-func (c *call) noteChange(r kv.Response) {
-	if kv.Wrote(r) {
-		c.NoteOutput(shell.Note{Revision: int64(r.At())})
-	}
 }
 
 func (c *call) runCompaction(ctx context.Context) error {

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/raftsim/etcdctl"
-	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/internal/terminal/shell"
 	"github.com/castaway-kv/castaway/kv"
 )
@@ -35,9 +34,10 @@ func scenarioCommand(args []string) (line string, ok bool) {
 	if len(args) == 1 && slices.Contains(labCommands, args[0]) {
 		return args[0], true
 	}
-	words, quoted := make([]syntax.Word, len(args)), make([]string, len(args))
+
+	quoted := make([]string, len(args))
 	for i, arg := range args {
-		words[i].Text, quoted[i] = arg, kv.Quote(arg)
+		quoted[i] = kv.Quote(arg)
 		name, value, hasValue := strings.Cut(arg, "=")
 		if strings.HasPrefix(arg, "-") && !slices.Contains(args[:i], "--") {
 			quoted[i] = name
@@ -46,7 +46,8 @@ func scenarioCommand(args []string) (line string, ok bool) {
 			}
 		}
 	}
-	parsed, err := readCommand(words)
+
+	parsed, err := readCommand(args, nil)
 	txn, isTxn := parsed.Request.(kv.TxnRequest)
 	readsInput := isTxn && len(txn.Compare)+len(txn.Success)+len(txn.Failure) == 0 && parsed.Then == nil
 	return strings.Join(quoted, " "), err == nil && !readsInput
@@ -79,6 +80,7 @@ func (c *call) sendToLab(request kv.Request) bool {
 	if c.lab == nil {
 		return false
 	}
+
 	command, isEncoded := etcdctl.Encoded(request)
 	if !isEncoded {
 		command = kv.Command(request)

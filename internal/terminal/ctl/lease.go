@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -26,6 +27,7 @@ func (c *call) runGrant(ctx context.Context) error {
 	if c.sendToLab(request) {
 		return nil
 	}
+
 	response, err := do[kv.LeaseGrantResponse](ctx, c, request)
 	if err != nil {
 		return fmt.Errorf("failed to grant lease (%w)", err)
@@ -40,19 +42,14 @@ func (c *call) parseLeaseArgument(need string) (kv.Request, error) {
 	if len(c.args) != 1 {
 		return nil, fail(exitBadArguments, "lease %s command needs %s", c.command.name, need)
 	}
-	request, err := c.parseNumber(16)
-	switch r := request.(type) {
-	case kv.LeaseRevokeRequest:
-		c.lease = r.ID
-	case kv.LeaseKeepAliveRequest:
-		c.lease = r.ID
-	case kv.LeaseTimeToLiveRequest:
-		c.lease = r.ID
-	default:
-		err = fail(exitBadArguments, "bad lease ID arg (%w), expecting ID in Hex", err).
+
+	id, err := strconv.ParseInt(c.args[0], 16, 64)
+	if err != nil {
+		return nil, fail(exitBadArguments, "bad lease ID arg (%w), expecting ID in Hex", err).
 			explain("use an ID that lease grant has printed")
 	}
-	return request, err
+	c.lease = kv.LeaseID(id)
+	return c.parseNumber(16)
 }
 
 func (c *call) runRevoke(ctx context.Context) error {
@@ -98,6 +95,7 @@ func (c *call) runKeepAlive(ctx context.Context) error {
 	if err != nil || c.sendToLab(request) {
 		return err
 	}
+
 	response, err := do[kv.LeaseKeepAliveResponse](ctx, c, request)
 	if c.isSet("once") && err == nil && response.TTL <= 0 {
 		err = kv.ErrLeaseNotFound
@@ -110,6 +108,7 @@ func (c *call) runKeepAlive(ctx context.Context) error {
 	case response.TTL <= 0:
 		c.hints = append(c.hints, c.offerLease(ctx))
 	}
+
 	for response.TTL > 0 {
 		c.Block("renewing the lease")
 		c.Renew()
@@ -120,6 +119,7 @@ func (c *call) runKeepAlive(ctx context.Context) error {
 			return err
 		}
 	}
+
 	if c.format() == "simple" {
 		c.Printf("lease %s expired or revoked.\n", FormatLease(c.lease))
 	}
@@ -146,16 +146,20 @@ func (c *call) offerLease(ctx context.Context) shell.Note {
 	if last != 0 && last == c.lease {
 		return shell.Note{Text: "this lease has expired or was revoked"}
 	}
+
 	list, err := do[kv.LeaseListResponse](ctx, c, kv.LeaseListRequest{})
 	// Any other lease may be another tab's, and revoking it would release that tab's lock.
 	if err != nil || len(list.Leases) == 0 || c.command.name == "revoke" && !slices.Contains(list.Leases, last) {
 		return shell.Note{Text: "the server chooses each ID: use one that lease grant prints here"}
 	}
+
 	note := shell.Note{Text: "the server chooses each ID, and yours is " + FormatLease(last)}
 	if !slices.Contains(list.Leases, last) {
 		last = list.Leases[len(list.Leases)-1]
 		note.Text = "the server chooses each ID; one that exists is " + FormatLease(last)
 	}
+
+	// Suggest the same command with that lease.
 	args := slices.Clone(c.Args)
 	for i, arg := range args {
 		if id, isFlag := strings.CutPrefix(arg, "--lease="); isFlag && id == c.value("lease") {

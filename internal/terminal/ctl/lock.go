@@ -30,6 +30,7 @@ func (c *call) openSession(ctx context.Context, ttl kv.TTL) (*leaseSession, erro
 	if err != nil {
 		return nil, err
 	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	alive, end := context.WithCancel(context.Background())
 	s := &leaseSession{lease: grant.ID, alive: alive}
@@ -37,6 +38,7 @@ func (c *call) openSession(ctx context.Context, ttl kv.TTL) (*leaseSession, erro
 		cancel()
 		<-alive.Done()
 	}
+
 	go func() {
 		defer end()
 		for ttl := grant.TTL; ttl > 0; {
@@ -58,19 +60,20 @@ func (c *call) awaitTurn(ctx context.Context, w *queue.Waiter, value, state stri
 			err = fail(exitFailure, "%w", ctx.Err()) // etcdctl catches Ctrl-C here
 		}
 	}()
+
 	joined, err := do[kv.TxnResponse](ctx, c, w.Join(value))
 	if err != nil {
 		return err
 	}
-	for w.Joined(joined); !w.First; {
+
+	w.Joined(joined)
+	for !w.First {
 		ahead, err := do[kv.RangeResponse](ctx, c, w.Predecessor())
 		if err != nil || len(ahead.KVs) == 0 {
 			return err
 		}
 		c.Block(state)
-		err = c.follow(ctx, kv.Span{Key: ahead.KVs[0].Key}, ahead.Revision+1, func(_ kv.Revision, e kv.Event) bool {
-			return e.Kind != kv.EventDelete
-		})
+		err = c.awaitDeletion(ctx, ahead.KVs[0].Key, ahead.Revision)
 		if err != nil && !errors.Is(err, kv.ErrCompacted) { // after a compaction, it suffices to read again
 			return err
 		}
@@ -78,12 +81,17 @@ func (c *call) awaitTurn(ctx context.Context, w *queue.Waiter, value, state stri
 	return nil
 }
 
-// acquire is awaitTurn, followed by a read of w's key. That key is missing if its lease has expired meanwhile.
-func (c *call) acquire(ctx context.Context, w *queue.Waiter, value, state string) (kv.RangeResponse, error) {
+// acquire is awaitTurn, followed by a read of w's key. expired is the error if its lease has expired meanwhile.
+func (c *call) acquire(ctx context.Context, w *queue.Waiter, value, state, expired string) (kv.RangeResponse, error) {
 	if err := c.awaitTurn(ctx, w, value, state); err != nil {
 		return kv.RangeResponse{}, err
 	}
-	return do[kv.RangeResponse](context.WithoutCancel(ctx), c, kv.RangeRequest{Span: kv.Span{Key: w.Key}})
+
+	own, err := do[kv.RangeResponse](context.WithoutCancel(ctx), c, kv.RangeRequest{Span: kv.Span{Key: w.Key}})
+	if err == nil && len(own.KVs) == 0 {
+		err = fail(exitFailure, "%s", expired)
+	}
+	return own, err
 }
 
 // follow calls visit with each event in span from the revision start on, until it returns false.
@@ -97,6 +105,13 @@ func (c *call) follow(
 			}
 		}
 		return true
+	})
+}
+
+// awaitDeletion returns when a key is deleted after the given revision.
+func (c *call) awaitDeletion(ctx context.Context, key string, after kv.Revision) error {
+	return c.follow(ctx, kv.Span{Key: key}, after+1, func(_ kv.Revision, e kv.Event) bool {
+		return e.Kind != kv.EventDelete
 	})
 }
 
@@ -118,13 +133,12 @@ func (c *call) hold(
 		return err
 	}
 	c.NoteOutput(shell.Note{Text: fmt.Sprintf("its create revision, %d, is the fencing token", w.Created)})
+
 	// etcdctl does not notice that its key is deleted, but the job's state must not claim that it still has its turn.
-	err := c.follow(s.alive, kv.Span{Key: w.Key}, own.Revision+1, func(_ kv.Revision, e kv.Event) bool {
-		return e.Kind != kv.EventDelete
-	})
-	if err == nil {
+	if c.awaitDeletion(s.alive, w.Key, own.Revision) == nil {
 		c.Block("lost its key")
 	}
+
 	<-s.alive.Done()
 	if ctx.Err() == nil {
 		return fail(exitFailure, "%s", expired).explain("the lease has expired or was revoked")
@@ -137,6 +151,7 @@ func (c *call) runLock(ctx context.Context) error {
 	if len(c.args) == 0 {
 		return fail(exitBadArguments, "lock takes a lock name argument and an optional command to execute")
 	}
+
 	ttl := lockTTL
 	if c.has("ttl") {
 		if ttl = kv.TTL(c.number("ttl")); ttl <= 0 {
@@ -148,13 +163,12 @@ func (c *call) runLock(ctx context.Context) error {
 		return err
 	}
 	defer s.stop()
+
 	w := queue.NewWaiter(c.args[0], s.lease)
-	own, err := c.acquire(ctx, &w, "", "waiting for the lock")
+	own, err := c.acquire(ctx, &w, "", "waiting for the lock", "mutex: session is expired")
 	switch {
 	case err != nil:
 		return err
-	case len(own.KVs) == 0:
-		return fail(exitFailure, "mutex: session is expired")
 	case len(c.args) == 1:
 		return c.hold(ctx, s, &w, own, holding, "session expired")
 	case w.First:
@@ -162,6 +176,7 @@ func (c *call) runLock(ctx context.Context) error {
 	default:
 		c.Block(holding)
 	}
+
 	env := []string{"ETCD_LOCK_KEY=" + w.Key, fmt.Sprint("ETCD_LOCK_REV=", int64(own.Revision))}
 	status := c.Run(ctx, c.args[1:], env, holding)
 	err = c.leave(ctx, &w)
@@ -182,11 +197,13 @@ func (c *call) runElect(ctx context.Context) error {
 	case len(c.args) == 2 && listen:
 		return fail(exitBadArguments, "proposal given but -l is set")
 	}
+
 	s, err := c.openSession(ctx, sessionTTL)
 	if err != nil {
 		return err
 	}
 	defer s.stop()
+
 	if c.isSet("listen") {
 		for err == nil || errors.Is(err, kv.ErrCompacted) {
 			err = c.observeLeader(ctx, c.args[0])
@@ -196,13 +213,11 @@ func (c *call) runElect(ctx context.Context) error {
 		}
 		return err
 	}
+
 	w := queue.NewWaiter(c.args[0], s.lease)
-	own, err := c.acquire(ctx, &w, c.args[1], "waiting to lead")
-	switch {
-	case err != nil:
+	own, err := c.acquire(ctx, &w, c.args[1], "waiting to lead", "elect: session expired")
+	if err != nil {
 		return err
-	case len(own.KVs) == 0:
-		return fail(exitFailure, "elect: session expired")
 	}
 	return c.hold(ctx, s, &w, own, "leading", "elect: session expired")
 }
@@ -213,6 +228,7 @@ func (c *call) observeLeader(ctx context.Context, election string) error {
 	if err != nil {
 		return err
 	}
+
 	c.Block("listening")
 	leader := kv.RangeResponse{Header: head.Header, KVs: head.KVs}
 	if len(head.KVs) == 0 { // without candidates, the next event is the put of one
@@ -221,6 +237,7 @@ func (c *call) observeLeader(ctx context.Context, election string) error {
 			return e.Kind == kv.EventDelete
 		})
 	}
+
 	c.Renew()
 	if err == nil {
 		err = c.print(leader)
@@ -228,6 +245,7 @@ func (c *call) observeLeader(ctx context.Context, election string) error {
 	if err != nil {
 		return err
 	}
+
 	return c.follow(ctx, kv.Span{Key: leader.KVs[0].Key}, leader.Revision+1, func(at kv.Revision, e kv.Event) bool {
 		c.Renew()
 		leader.Revision, leader.KVs = at, []kv.KeyValue{e.KV}

@@ -34,17 +34,15 @@ func (c *call) prepareOutput(ctx context.Context) (err error) {
 
 // print prints a kv.Response or a watch.Response.
 func (c *call) print(response any) error {
-	text, err := c.render(response)
+	text, err := c.render(c.node, response)
 	if err == nil {
 		c.Printf("%s", text)
 	}
 	return err
 }
 
-func (c *call) render(response any) (string, error) { return c.renderFor(c.node, response) }
-
-// renderFor formats a response whose header has the IDs of node.
-func (c *call) renderFor(node Status, response any) (string, error) {
+// render formats a response whose header has the IDs of node.
+func (c *call) render(node Status, response any) (string, error) {
 	p := printer{isHex: c.isHex(), valueOnly: c.isSet("print-value-only"), withKeys: c.isSet("keys"), lease: c.lease}
 	switch c.format() {
 	case "simple":
@@ -121,13 +119,6 @@ func (p *printer) simple(response any) {
 		for _, a := range r.Alarms {
 			p.line("%s", formatAlarm(a))
 		}
-	default:
-		p.simpleLease(response)
-	}
-}
-
-func (p *printer) simpleLease(response any) {
-	switch r := response.(type) {
 	case kv.LeaseGrantResponse:
 		p.line("lease %s granted with TTL(%ds)", FormatLease(r.ID), r.TTL)
 	case kv.LeaseRevokeResponse:
@@ -247,13 +238,6 @@ func (p *printer) fields(node Status, response any) {
 			p.field("AlarmType", a.Alarm)
 			p.line("")
 		}
-	default:
-		p.leaseFields(response)
-	}
-}
-
-func (p *printer) leaseFields(response any) {
-	switch r := response.(type) {
 	case kv.LeaseGrantResponse:
 		p.leaseField("ID", r.ID)
 		p.field("TTL", int64(r.TTL))

@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/raftsim/etcdctl"
-	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/internal/terminal/shell"
 	"github.com/castaway-kv/castaway/kv"
 )
@@ -41,6 +40,7 @@ func (c *call) runTxn(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+
 	if c.lab != nil && parsed.Then != nil {
 		c.lab(parsed.ShortForm)
 		return nil
@@ -48,6 +48,7 @@ func (c *call) runTxn(ctx context.Context) (err error) {
 	if c.sendToLab(parsed.Request) {
 		return nil
 	}
+
 	request := parsed.Request.(kv.TxnRequest)
 	response, err := do[kv.TxnResponse](ctx, c, request)
 	var reason string
@@ -56,6 +57,7 @@ func (c *call) runTxn(ctx context.Context) (err error) {
 		reason = c.client.OnTxn(ctx, request, response, err)
 		cancel()
 	}
+
 	if err == nil {
 		err = c.printTxn(response, reason)
 	}
@@ -71,10 +73,11 @@ func (c *call) printTxn(response kv.TxnResponse, reason string) error {
 	if kv.Wrote(response) {
 		note.Revision = int64(response.Revision)
 	}
-	text, err := c.render(response)
+	text, err := c.render(c.node, response)
 	if err != nil {
 		return err
 	}
+
 	// In the simple format, the note belongs to the first line.
 	end := len(text)
 	if c.format() == "simple" {
@@ -95,6 +98,7 @@ func (c *call) readTxn(ctx context.Context) (kv.Request, error) {
 			Text: "txn now reads compares, success requests and failure requests; an empty line ends each list",
 		})
 	}
+
 	var txn kv.TxnRequest
 	for list, prompt := range txnPrompts {
 		if c.isSet("interactive") {
@@ -115,8 +119,10 @@ func (c *call) readTxnList(ctx context.Context, txn *kv.TxnRequest, list int) er
 		if isTranscript && list == 2 && len(c.Pasted(1)) == 0 { // a web page does not show the last empty line
 			break
 		}
+
 		line, err := c.ReadLine(ctx)
-		switch line = strings.TrimSpace(line); {
+		line = strings.TrimSpace(line)
+		switch {
 		case errors.Is(err, io.EOF):
 			f := fail(exitInvalidInput, "EOF").
 				explain("each of the three lists must end with an empty line, even the last one")
@@ -129,6 +135,7 @@ func (c *call) readTxnList(ctx context.Context, txn *kv.TxnRequest, list int) er
 		case n > 100*kv.MaxTxnOps:
 			return kv.ErrTooManyOps
 		}
+
 		if err := c.addTxnLine(ctx, txn, list, line); err != nil {
 			if f, ok := errors.AsType[*exitError](err); ok && promptIndex(line) >= 0 {
 				f.note.Text = "this line is a prompt that txn --interactive prints, not input: remove it"
@@ -158,6 +165,7 @@ func (c *call) skipPastedPrompt(ctx context.Context, list int) bool {
 	if i < 0 || promptIndex(lines[i].Text) != list {
 		return false
 	}
+
 	for range i + 1 {
 		c.Discard(ctx)
 	}
@@ -187,12 +195,12 @@ func (c *call) pastedListEnds(ctx context.Context, list int) bool {
 // discardPastedTxn drops the rest of a pasted transaction after an error. The shell would otherwise run the requests of
 // both branches, because it accepts them without the word etcdctl.
 func (c *call) discardPastedTxn(ctx context.Context) {
-	n := 0
+	discarded := false
 	for next := c.Pasted(1); len(next) > 0 && !next[0].ForShell && ctx.Err() == nil; next = c.Pasted(1) {
 		c.Discard(ctx)
-		n++
+		discarded = true
 	}
-	if n > 0 {
+	if discarded {
 		c.hint("the pasted lines up to the next etcdctl command are ignored")
 	}
 }
@@ -203,6 +211,7 @@ func (c *call) addTxnLine(ctx context.Context, txn *kv.TxnRequest, list int, lin
 		txn.Compare = append(txn.Compare, compare)
 		return err
 	}
+
 	words, err := splitRequest(line)
 	if err != nil {
 		return err
@@ -210,6 +219,7 @@ func (c *call) addTxnLine(ctx context.Context, txn *kv.TxnRequest, list int, lin
 	if len(words) < 2 {
 		return fail(exitInvalidInput, "invalid txn compare request: %s", line).explain("a request needs a key")
 	}
+
 	l, err := parseCommandLine(operations, words)
 	if err != nil || l.command == operations {
 		f := fail(exitInvalidInput, "invalid txn request: %s", line)
@@ -218,9 +228,13 @@ func (c *call) addTxnLine(ctx context.Context, txn *kv.TxnRequest, list int, lin
 		}
 		return f.explain("expected get, put or del, or an empty line to end this list")
 	}
+
 	request, err := c.parseOperation(ctx, &l)
-	branch := []*[]kv.Request{1: &txn.Success, 2: &txn.Failure}[list]
-	*branch = append(*branch, request)
+	if list == 1 {
+		txn.Success = append(txn.Success, request)
+	} else {
+		txn.Failure = append(txn.Failure, request)
+	}
 	return err
 }
 
@@ -229,6 +243,7 @@ func parseCompare(line string) (kv.Compare, error) {
 	target, rest, hasParenthesis := strings.Cut(line, "(")
 	var key, operator, operand string
 	n, _ := fmt.Sscanf(rest, "%q) %s %q", &key, &operator, &operand)
+
 	var f *exitError
 	switch {
 	case !hasParenthesis:
@@ -246,6 +261,7 @@ func parseCompare(line string) (kv.Compare, error) {
 		}
 		return compare, nil
 	}
+
 	if meant, err := etcdctl.ParseCompare(line); err == nil && meant.End == "" {
 		return meant, f.explain("etcdctl needs exactly these quotes and spaces: %s", formatCompare(meant))
 	}
@@ -271,8 +287,11 @@ func splitRequest(line string) (words []string, err error) {
 		}
 		word := line[:end]
 		if quote := line[0]; quote == '"' || quote == '\'' {
-			if end = closingQuote(line) + 1; end == 0 {
-				if line, unclosed = line[1:], unclosed+1; unclosed > 100 { // each one costs a scan of the line
+			end = closingQuote(line) + 1
+			if end == 0 {
+				line = line[1:]
+				unclosed++
+				if unclosed > 100 { // each one costs a scan of the line
 					return nil, fail(exitInvalidInput, "castaway: too many quotes are never closed")
 				}
 				continue
@@ -284,7 +303,8 @@ func splitRequest(line string) (words []string, err error) {
 				}
 			}
 		}
-		words, line = append(words, word), line[end:]
+		words = append(words, word)
+		line = line[end:]
 	}
 	return words, nil
 }
@@ -303,20 +323,19 @@ func closingQuote(line string) int {
 
 // parseTxnOptions parses a transaction whose parts are options, and adds a note with etcdctl's real syntax.
 func (c *call) parseTxnOptions() (etcdctl.Command, error) {
-	words := []syntax.Word{{Text: "txn"}}
+	options := []string{"txn"}
 	for _, f := range c.flags {
 		if f.name == "key" || slices.Contains(txnOptions, f.name) {
-			words = append(words, syntax.Word{Text: "--" + f.name + "=" + f.value})
+			options = append(options, "--"+f.name+"="+f.value)
 		}
 	}
-	for _, arg := range c.args {
-		words = append(words, syntax.Word{Text: arg, Literal: true})
-	}
+
 	const invented = "etcdctl has no such options for txn, although some tutorials show them"
-	parsed, err := readCommand(words)
+	parsed, err := readCommand(options, c.args)
 	if err != nil {
 		return parsed, fail(exitBadArguments, "castaway: %w", err).explain("%s: see etcdctl help txn", invented)
 	}
+
 	note := shell.Note{Text: invented + ", and can't express this transaction"}
 	if script, ok := formatTxn(parsed.Request.(kv.TxnRequest)); ok {
 		note = shell.Note{Text: invented + ". It reads the transaction from standard input:", Suggestion: script}

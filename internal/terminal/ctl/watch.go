@@ -1,6 +1,7 @@
 package ctl
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,10 +36,12 @@ type watcher struct {
 func (c *call) parseWatch(l *commandLine) (w watcher, err error) {
 	keys := l.args
 	if l.dash >= 0 {
-		if keys, w.exec = l.args[:l.dash], l.args[l.dash:]; len(w.exec) == 0 {
+		keys, w.exec = l.args[:l.dash], l.args[l.dash:]
+		if len(w.exec) == 0 {
 			return w, fail(exitBadArguments, "bad number of arguments (found separator --, but no commands)")
 		}
 	}
+
 	if key, end := c.Getenv("ETCDCTL_WATCH_KEY"), c.Getenv("ETCDCTL_WATCH_RANGE_END"); key != "" && len(keys) > 0 {
 		return w, fail(exitBadArguments, "bad number of arguments (found conflicting environment key)").
 			explain("unset ETCDCTL_WATCH_KEY first")
@@ -52,12 +55,15 @@ func (c *call) parseWatch(l *commandLine) (w watcher, err error) {
 		c.hint("with more than two keys, etcdctl watches only the first")
 		keys = keys[:1]
 	}
-	if keys = slices.Clone(keys); keys[0] == "" && !l.isSet("prefix") {
+
+	keys = slices.Clone(keys)
+	if keys[0] == "" && !l.isSet("prefix") {
 		keys[0] = "\x00" // as the server does
 	}
 	if l.number("rev") < 0 {
 		return w, kv.ErrCompacted
 	}
+
 	parsed, err := l.parse(keys...)
 	switch {
 	case errors.Is(err, etcdctl.ErrEmptyRange):
@@ -80,6 +86,7 @@ func (c *call) runWatch(ctx context.Context) error {
 		}
 		return err
 	}
+
 	if err == nil {
 		err = c.watch(ctx, w)
 	}
@@ -98,6 +105,7 @@ func (c *call) watch(ctx context.Context, w watcher) error {
 	} else if w.Start > 0 && w.Start < status.Compacted {
 		return kv.ErrCompacted
 	}
+
 	var printErr error
 	request := watch.CreateRequest{Span: w.Span, Start: w.Start, PrevKV: w.PrevKV}
 	err := c.client.Backend.Watch(ctx, request, func(r watch.Response) bool {
@@ -105,10 +113,7 @@ func (c *call) watch(ctx context.Context, w watcher) error {
 		printErr = c.printEvents(ctx, w, r)
 		return printErr == nil
 	})
-	if err != nil {
-		return err
-	}
-	return printErr
+	return cmp.Or(err, printErr)
 }
 
 // reportCanceled prints that the server has canceled a watch, if that is what err means.
@@ -117,12 +122,13 @@ func (c *call) reportCanceled(ctx context.Context, err error) bool {
 		return false
 	}
 	c.Errorf("watch was canceled (%v)\n", err)
+
 	r, node := watch.Response{Canceled: true}, Status{} // etcdctl has no header for a watch that was never created
 	if errors.Is(err, kv.ErrCompacted) {
 		node, _ = c.status(ctx) // the message above has the reason, even if this fails
 		r.CompactRevision = node.Compacted
 	}
-	if text, err := c.renderFor(node, r); err == nil {
+	if text, err := c.render(node, r); err == nil {
 		c.Printf("%s", text)
 	}
 	return true
@@ -132,18 +138,17 @@ func (c *call) printEvents(ctx context.Context, w watcher, r watch.Response) err
 	if len(r.Events) == 0 {
 		return nil
 	}
+
 	c.Renew()
-	if c.format() != "simple" {
-		if err := c.print(r); err != nil {
-			return err
-		}
-	}
-	for _, e := range r.Events {
-		if c.format() == "simple" {
+	if c.format() == "simple" {
+		for _, e := range r.Events {
 			_ = c.print(watch.Response{Events: []kv.Event{e}}) // the simple format has everything
 			c.NoteOutput(shell.Note{Revision: int64(e.KV.ModRevision)})
 		}
+	} else if err := c.print(r); err != nil {
+		return err
 	}
+
 	for _, e := range r.Events {
 		if len(w.exec) == 0 {
 			break
@@ -179,6 +184,7 @@ func (c *call) watchInteractively(ctx context.Context) error {
 	defer g.running.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	for {
 		line, err := g.readLine(ctx)
 		if errors.Is(err, io.EOF) && c.Interactive() && len(g.delivered) > 0 {
@@ -188,6 +194,7 @@ func (c *call) watchInteractively(ctx context.Context) error {
 		} else if errors.Is(err, io.EOF) {
 			return fail(exitInvalidInput, "error reading watch request line: EOF")
 		}
+
 		var words []string
 		if err == nil {
 			words, err = splitRequest(line)
@@ -230,6 +237,7 @@ func (g *watchGroup) add(ctx context.Context, words []string) error {
 	if len(g.delivered) == maxWatchers {
 		return fail(exitFailure, "castaway: one command can have at most %d watchers", maxWatchers)
 	}
+
 	l, err := parseCommandLine(root, words)
 	if err != nil {
 		return err
@@ -240,7 +248,9 @@ func (g *watchGroup) add(ctx context.Context, words []string) error {
 	} else if err != nil {
 		return err
 	}
-	delivered, started := new(atomic.Int64), make(chan struct{})
+
+	delivered := new(atomic.Int64)
+	started := make(chan struct{})
 	g.delivered = append(g.delivered, delivered)
 	signal := sync.OnceFunc(func() { close(started) })
 	g.running.Go(func() {
@@ -251,12 +261,14 @@ func (g *watchGroup) add(ctx context.Context, words []string) error {
 			defer signal()
 			switch {
 			case len(r.Events) > 0:
+				// Deferred, because the events count as delivered only once they are printed.
 				defer delivered.Store(int64(r.Events[len(r.Events)-1].KV.ModRevision))
 			case r.Created && w.Start == 0:
 				delivered.Store(int64(r.Revision))
 			case r.Created:
 				delivered.Store(int64(max(w.Start-1, 1))) // revision 1 has no events
 			}
+
 			r.Events = slices.DeleteFunc(slices.Clone(r.Events), func(e kv.Event) bool { return !w.Contains(e.KV.Key) })
 			g.printing.Lock()
 			defer g.printing.Unlock()

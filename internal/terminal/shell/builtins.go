@@ -63,9 +63,11 @@ func (p *Process) options(spec string) (values map[byte]string, operands []strin
 			operands = append(operands, arg)
 			continue
 		}
+
 		for rest := arg[1:]; rest != ""; {
 			letter := rest[0]
-			switch rest = rest[1:]; {
+			rest = rest[1:]
+			switch {
 			case letter == ':' || strings.IndexByte(spec, letter) < 0:
 				return nil, nil, false
 			case !strings.Contains(spec, string(letter)+":"):
@@ -88,6 +90,7 @@ func echo(_ context.Context, p *Process) int {
 	for len(args) > 0 && len(args[0]) > 1 && args[0][0] == '-' && strings.Trim(args[0][1:], "neE") == "" {
 		args, options = args[1:], options+args[0]
 	}
+
 	text := strings.Join(args, " ")
 	if strings.LastIndexByte(options, 'e') > strings.LastIndexByte(options, 'E') {
 		text = interpretEscapes(text, false)
@@ -105,7 +108,10 @@ func printf(ctx context.Context, p *Process) int {
 	if len(p.Args) == 0 || slices.Contains(conversion.FindAllString(p.Args[0], -1), "%") {
 		return p.usage("printf FORMAT [ARGUMENT…], with %s, %d, %x and %b")
 	}
-	format, args, status := p.Args[0], p.Args[1:], 0
+
+	format := p.Args[0]
+	args := p.Args[1:]
+	status := 0
 	literals, verbs := conversion.Split(format, -1), conversion.FindAllString(format, -1)
 	for ctx.Err() == nil && p.runner.task.spend(0, len(format)) { // the format is reused while there are arguments
 		before := len(args)
@@ -126,6 +132,7 @@ func printf(ctx context.Context, p *Process) int {
 			}
 			out.WriteString(text)
 		}
+
 		p.Printf("%s%s", &out, interpretEscapes(literals[len(verbs)], true))
 		if len(args) == 0 || len(args) == before {
 			break
@@ -154,12 +161,14 @@ func seq(ctx context.Context, p *Process) int {
 	if len(p.Args) != 1 && len(p.Args) != 2 {
 		return p.usage(forms)
 	}
-	bounds := append([]string{"1"}, p.Args...)[len(p.Args)-1:]
+
+	bounds := append([]string{"1"}, p.Args...)[len(p.Args)-1:] // FIRST is 1 by default
 	first, err1 := strconv.ParseInt(bounds[0], 10, 32)
 	last, err2 := strconv.ParseInt(bounds[1], 10, 32)
 	if err1 != nil || err2 != nil {
 		return p.usage(forms)
 	}
+
 	for i := first; i <= last && ctx.Err() == nil && p.runner.task.spend(0, lineCost); i++ {
 		p.Printf("%d\n", i)
 	}
@@ -175,6 +184,7 @@ func sleep(ctx context.Context, p *Process) int {
 	if err != nil {
 		return p.usage("sleep SECONDS")
 	}
+
 	if p.runner.sleepState != "" {
 		p.Block(p.runner.sleepState)
 	}
@@ -195,6 +205,7 @@ func test(_ context.Context, p *Process) int {
 		}
 		args = args[:len(args)-1]
 	}
+
 	switch {
 	case len(args) < 2:
 		return statusOf(len(args) == 1 && args[0] != "")
@@ -205,6 +216,7 @@ func test(_ context.Context, p *Process) int {
 	case args[1] == "=" || args[1] == "==" || args[1] == "!=":
 		return statusOf((args[0] == args[2]) == (args[1] != "!="))
 	}
+
 	a, err1 := strconv.ParseInt(args[0], 10, 64)
 	b, err2 := strconv.ParseInt(args[2], 10, 64)
 	holds, known := map[string]bool{
@@ -225,6 +237,7 @@ func jump(_ context.Context, p *Process) int {
 		}
 		return p.runner.status
 	}
+
 	if p.runner.loops == 0 || len(p.Args) > 0 {
 		return p.usage(p.name + " without arguments, in a loop")
 	}
@@ -271,9 +284,11 @@ func env(ctx context.Context, p *Process) int {
 			r.set(name, value, true)
 		}
 	}
+
 	if len(args) > 0 {
 		return r.nested(func() int { return r.runCommand(ctx, args) })
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(r.vars.byName)) {
 		if v := r.vars.byName[name]; v.exported {
 			p.Printf("%s=%s\n", name, v.value)
@@ -322,11 +337,13 @@ func kill(ctx context.Context, p *Process) int {
 	if len(args) == 0 || strings.HasPrefix(args[0], "-") {
 		return p.usage("kill %JOB or kill $!, which act like Ctrl-C")
 	}
+
 	tasks := p.otherJobs(args)
 	if len(tasks) == 0 {
 		p.Errorf("kill: %s: no such job\n", args[0])
 		return 1
 	}
+
 	for _, t := range tasks {
 		t.cancel(nil)
 	}

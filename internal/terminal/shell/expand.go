@@ -45,17 +45,20 @@ func (r *runner) expandFields(ctx context.Context, words []*syntax.Word) []strin
 			e.endField()
 			continue
 		}
-		first, _ := strconv.Atoi(m[2])
-		last, _ := strconv.Atoi(m[3])
+
+		prefix, from, to, suffix := m[1], m[2], m[3], m[4]
+		first, _ := strconv.Atoi(from)
+		last, _ := strconv.Atoi(to)
 		width, step := 0, 1
-		if len(m[2]) > 1 && m[2][0] == '0' || len(m[3]) > 1 && m[3][0] == '0' {
-			width = max(len(m[2]), len(m[3]))
+		if from != strconv.Itoa(first) || to != strconv.Itoa(last) { // a leading zero pads all numbers
+			width = max(len(from), len(to))
 		}
 		if last < first {
 			step = -1
 		}
+
 		for i := first; i != last+step && ctx.Err() == nil; i += step {
-			e.add(fmt.Sprintf("%s%0*d%s", m[1], width, i, m[4]))
+			e.add(fmt.Sprintf("%s%0*d%s", prefix, width, i, suffix))
 			e.endField()
 		}
 	}
@@ -79,12 +82,14 @@ func (r *runner) expandHereDocument(ctx context.Context, redirect *syntax.Redire
 	if redirect.Hdoc == nil {
 		return ""
 	}
+
 	e := expansion{runner: r}
 	if delimiter := redirect.Word.Lit(); delimiter == "" || strings.Contains(delimiter, `\`) { // it is quoted
 		e.add(redirect.Hdoc.Lit())
 	} else {
 		e.addParts(ctx, redirect.Hdoc.Parts, inHereDocument)
 	}
+
 	if redirect.Op != syntax.DashHdoc {
 		return e.current.String()
 	}
@@ -118,18 +123,19 @@ func (e *expansion) addExpanded(ctx context.Context, text, escapable string) {
 		e.add(text)
 		return
 	}
+
 	e.runner.task.spend(0, len(text))
 	for text != "" && ctx.Err() == nil {
 		end := strings.IndexAny(text, " \t\n")
 		if end < 0 {
-			end = len(text)
+			e.add(text)
+			return
 		}
+
 		if end > 0 {
 			e.add(text[:end])
 		}
-		if end < len(text) {
-			e.endField()
-		}
+		e.endField()
 		text = strings.TrimLeft(text[end:], " \t\n")
 	}
 }
@@ -149,7 +155,7 @@ func (e *expansion) addParts(ctx context.Context, parts []syntax.WordPart, escap
 				e.add(p.Value)
 			}
 		case *syntax.DblQuoted:
-			e.add("")
+			e.add("") // even "" is a field
 			e.addParts(ctx, p.Parts, inDoubleQuotes)
 		case *syntax.ParamExp:
 			if p.Exp == nil {
@@ -162,7 +168,8 @@ func (e *expansion) addParts(ctx context.Context, parts []syntax.WordPart, escap
 		case *syntax.CmdSubst:
 			var out strings.Builder
 			sub := e.runner.subshell()
-			sub.stdout, sub.inSubstitution = &capture{&out, sub.task, func() {}}, true
+			sub.stdout = &capture{&out, sub.task, func() {}}
+			sub.inSubstitution = true
 			e.status = sub.runList(ctx, p.Stmts)
 			e.addExpanded(ctx, strings.TrimRight(out.String(), "\n"), escapable)
 		case *syntax.ArithmExp:
@@ -202,11 +209,14 @@ var escape = regexp.MustCompile(`\\(?:[abfnrtv\\"']|x[0-9a-fA-F]{1,2}|0[0-7]{0,3
 // interpretEscapes replaces sequences such as \n and \x41. With quotes, it also replaces \" and \'.
 func interpretEscapes(text string, quotes bool) string {
 	return escape.ReplaceAllStringFunc(text, func(s string) string {
-		if i := strings.IndexByte(`abfnrtv\"'`, s[1]); i >= 8 && !quotes {
+		if !quotes && (s == `\"` || s == `\'`) {
 			return s
-		} else if i >= 0 {
+		}
+		if i := strings.IndexByte(`abfnrtv\"'`, s[1]); i >= 0 {
 			return "\a\b\f\n\r\t\v\\\"'"[i : i+1]
 		}
+
+		// The sequence is octal, or else hexadecimal after its x.
 		n, err := strconv.ParseUint(s[1:], 8, 16)
 		if err != nil {
 			n, _ = strconv.ParseUint(s[2:], 16, 8)

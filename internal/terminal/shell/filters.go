@@ -28,6 +28,7 @@ func (p *Process) lines(ctx context.Context) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for ctx.Err() == nil && p.runner.task.spend(0, lineCost) {
 			line, err := p.ReadLine(ctx)
+			// A last line without a line break comes together with the error.
 			if err != nil && line == "" || !yield(line) || err != nil {
 				return
 			}
@@ -53,11 +54,13 @@ func cut(ctx context.Context, p *Process) int {
 	if !ok || len(operands) > 0 || len(delimiter) != 1 || ranges == nil || p.Interactive() {
 		return p.usage("cut [-d CHARACTER] -f LIST" + piped)
 	}
+
 	for line := range p.lines(ctx) {
 		var kept []string
 		n := 0
 		for field := range strings.SplitSeq(line, delimiter) {
 			n++
+			// A line without the delimiter is kept whole.
 			if field == line || slices.ContainsFunc(ranges, func(r [2]int) bool { return r[0] <= n && n <= r[1] }) {
 				kept = append(kept, field)
 			}
@@ -103,6 +106,8 @@ func awk(ctx context.Context, p *Process) int {
 	if !ok || len(operands) != 1 || m == nil || len(m[0]) > maxPatternBytes || p.Interactive() {
 		return p.usage(forms)
 	}
+
+	lineNumber, linePattern, columns := m[1], m[2], m[3]
 	split, separator := strings.Fields, options['F']
 	switch {
 	case separator == "" || separator == " ":
@@ -117,22 +122,28 @@ func awk(ctx context.Context, p *Process) int {
 	default:
 		return p.usage(forms)
 	}
-	condition, err := p.compile(m[2])
+
+	condition, err := p.compile(linePattern)
 	if err != nil {
 		return p.usage(forms)
 	}
+
 	n := 0
 	for line := range p.lines(ctx) {
-		if n++; m[1] != "" && m[1] != strconv.Itoa(n) || !condition.matches(line) {
+		n++
+		if lineNumber != "" && lineNumber != strconv.Itoa(n) || !condition.matches(line) {
 			continue
 		}
-		fields := append([]string{line}, split(line)...)
-		for i, name := range strings.Split(m[3], ",") {
+
+		fields := append([]string{line}, split(line)...) // $0 is the whole line
+		for i, name := range strings.Split(columns, ",") {
 			column, _ := strconv.Atoi(strings.Trim(name, "$ \t\n"))
 			if strings.Contains(name, "NF") {
 				column = len(fields) - 1
 			}
-			p.Printf("%s", strings.Repeat(" ", min(i, 1)))
+			if i > 0 {
+				p.Printf(" ")
+			}
 			if column < len(fields) {
 				p.Printf("%s", fields[column])
 			}
@@ -154,6 +165,7 @@ func (p *Process) compile(text string) (pattern, error) {
 	if len(text) > maxPatternBytes {
 		return pattern{}, fmt.Errorf("the pattern has more than %d bytes", maxPatternBytes)
 	}
+
 	tree, err := syntax.Parse(text, syntax.Perl)
 	if err != nil {
 		return pattern{}, err
@@ -162,6 +174,7 @@ func (p *Process) compile(text string) (pattern, error) {
 	if err != nil {
 		return pattern{}, err
 	}
+
 	p.runner.task.spend(0, lineCost*len(program.Inst))
 	compiled, err := regexp.Compile(text)
 	return pattern{compiled, p.runner.task, len(program.Inst)}, err
@@ -191,7 +204,9 @@ func grep(ctx context.Context, p *Process) int {
 	if !ok || len(operands) != 1 || p.Interactive() {
 		return p.usage(forms)
 	}
-	has, text := func(letter byte) bool { return options[letter] != "" }, operands[0]
+
+	has := func(letter byte) bool { return options[letter] != "" }
+	text := operands[0]
 	if has('F') {
 		text = regexp.QuoteMeta(text)
 	} else if !has('E') && !has('P') && p.name != "egrep" {
@@ -208,6 +223,7 @@ func grep(ctx context.Context, p *Process) int {
 		p.Errorf("%s: %v\n", p.name, err)
 		return statusUsage
 	}
+
 	count := 0
 	for line := range p.lines(ctx) {
 		if wanted.matches(line) == has('v') {
@@ -228,6 +244,7 @@ func grep(ctx context.Context, p *Process) int {
 			p.Printf("%s\n", line)
 		}
 	}
+
 	if has('c') {
 		p.Printf("%d\n", count)
 	}
@@ -264,6 +281,7 @@ func tail(ctx context.Context, p *Process) int {
 	if !ok {
 		return p.usage("tail [-n LINES] or tail -n +FIRST" + piped)
 	}
+
 	lines := slices.Collect(p.lines(ctx))
 	first := len(lines) - n
 	if fromStart {
@@ -280,10 +298,11 @@ func tr(ctx context.Context, p *Process) int {
 	isRange := func(set string) bool {
 		return strings.Contains(strings.Trim(set, "-"), "-") || strings.Contains(set, "[:")
 	}
-	if !ok || len(sets) != 2-len(options) || slices.ContainsFunc(sets, isRange) || slices.Contains(sets, "") ||
-		len(sets[0]) > maxPatternBytes || p.Interactive() {
+	hasSets := len(sets) == 2-len(options) && !slices.Contains(sets, "") // -d takes only one
+	if !ok || !hasSets || slices.ContainsFunc(sets, isRange) || len(sets[0]) > maxPatternBytes || p.Interactive() {
 		return p.usage("tr CHARACTERS CHARACTERS or tr -d CHARACTERS, without ranges" + piped)
 	}
+
 	from, to := interpretEscapes(sets[0], false), interpretEscapes(sets[len(sets)-1], false)
 	text, err := p.ReadAll(ctx)
 	var out []byte
@@ -317,6 +336,7 @@ func base64Filter(ctx context.Context, p *Process) int {
 	if !slices.Contains([]string{"", "-d", "-D", "--decode"}, option) || p.Interactive() {
 		return p.usage("base64 [-d]" + piped)
 	}
+
 	text, err := p.ReadAll(ctx)
 	if option == "" {
 		for line := range slices.Chunk(base64.StdEncoding.AppendEncode(nil, []byte(text)), 76) {
@@ -324,6 +344,8 @@ func base64Filter(ctx context.Context, p *Process) int {
 		}
 		return statusOf(err == nil)
 	}
+
+	// The input may consist of several encoded texts, each with its own padding.
 	for word := range strings.FieldsSeq(strings.ReplaceAll(strings.ReplaceAll(text, "\n", ""), "=", " ")) {
 		data, err := base64.RawStdEncoding.DecodeString(word)
 		p.Printf("%s", data)

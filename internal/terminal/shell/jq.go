@@ -25,11 +25,13 @@ func jq(ctx context.Context, p *Process) int {
 	var steps []string
 	rest := strings.TrimSpace(strings.Join(operands, " "))
 	for step := jqStep.FindString(rest); step != "" && len(steps) < maxDepth; step = jqStep.FindString(rest) {
-		steps, rest = append(steps, step), rest[len(step):]
+		steps = append(steps, step)
+		rest = rest[len(step):]
 	}
 	if !ok || len(operands) > 1 || rest != "" || p.Interactive() {
 		return p.usage("jq [-rc] PATH, such as '.kvs[0].value | @base64d'" + piped)
 	}
+
 	show := func(value json.RawMessage) error {
 		var out bytes.Buffer
 		var text string
@@ -46,6 +48,7 @@ func jq(ctx context.Context, p *Process) int {
 		p.Printf("%s\n", &out)
 		return nil
 	}
+
 	for decoder := json.NewDecoder(p.runner.stdin); ctx.Err() == nil; {
 		var value json.RawMessage
 		err := decoder.Decode(&value)
@@ -91,6 +94,7 @@ func (p *Process) followPath(value json.RawMessage, steps []string, show func(js
 	if len(steps) == 0 {
 		return show(value)
 	}
+
 	selected, err := applyStep(value, strings.TrimSpace(steps[0]))
 	if err != nil {
 		return fmt.Errorf("%s does not apply to %.40s", steps[0], value)

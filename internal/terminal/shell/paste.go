@@ -40,6 +40,7 @@ func splitPaste(text string, subcommands []string) []inputLine {
 	if len(texts) > 1 {
 		dedent(texts)
 	}
+
 	lines := make([]inputLine, len(texts))
 	for i, text := range texts {
 		if trimmed := strings.TrimRight(text, " \t"); len(texts) > 1 && strings.HasSuffix(trimmed, ` \`) {
@@ -54,6 +55,7 @@ func splitPaste(text string, subcommands []string) []inputLine {
 			prompted: prompt != "", pasted: len(texts) > 1,
 		}
 	}
+
 	recognizeRootPrompts(lines, subcommands)
 	markOutput(lines, subcommands)
 	markTxnInput(lines, subcommands)
@@ -65,10 +67,12 @@ func dedent(lines []string) {
 	shared := -1
 	for i, line := range lines {
 		indent := len(line) - len(strings.TrimLeft(line, " \t"))
-		if indent < len(line) && (i > 0 || indent > 0) && (shared < 0 || indent < shared) {
+		counts := indent < len(line) && (i > 0 || indent > 0)
+		if counts && (shared < 0 || indent < shared) {
 			shared = indent
 		}
 	}
+
 	// The lines of a quoted text are its value, however they are indented.
 	if first := lines[0]; strings.TrimLeft(first, " \t") == first &&
 		(strings.Count(first, "'")%2 == 1 || strings.Count(first, `"`)%2 == 1) {
@@ -98,11 +102,16 @@ func recognizeRootPrompts(lines []inputLine, subcommands []string) {
 			hasOutput = hasOutput || !slices.Contains(subcommands, firstWord(line.command))
 		}
 	}
+
 	for i, line := range lines {
 		command := line.text[len(tightPrompt.FindString(line.text)):]
-		if hasOutput && isComment(line.text) && (strings.HasPrefix(command, "export ") ||
-			isEtcdctl(command) && isFollowedByOutput(subcommandOf(command, subcommands), lines[i:])) {
-			lines[i].command, lines[i].prompted = command, true
+		if !hasOutput || !isComment(line.text) {
+			continue
+		}
+		hasRun := isEtcdctl(command) && isFollowedByOutput(subcommandOf(command, subcommands), lines[i:])
+		if hasRun || strings.HasPrefix(command, "export ") {
+			lines[i].command = command
+			lines[i].prompted = true
 		}
 	}
 }
@@ -152,6 +161,8 @@ func markTxnInput(lines []inputLine, subcommands []string) {
 			isRequest := slices.Contains(subcommands, firstWord(line.command))
 			line.output = line.output || isRequest || !looksLikeShell(line.command)
 		}
+
+		// Join the lines of a command that is continued with backslashes.
 		parts := []string{line.command}
 		for ; i+1 < len(lines) && endsInBackslash(lines[i].text); i++ {
 			parts = append(parts, lines[i+1].text)
@@ -160,9 +171,11 @@ func markTxnInput(lines []inputLine, subcommands []string) {
 		if line.output || isComment(command) && !isEtcdctl(strings.TrimLeft(command, "# ")) {
 			continue
 		}
+
 		inTxn = inTxn || slices.ContainsFunc(listSeparator.Split(command, -1), func(part string) bool {
 			return subcommandOf(part, subcommands) == "txn" && !otherTxnInput.MatchString(part)
 		})
+		// The body of a here-document is not for the shell, so skip to its delimiter.
 		if m := hereDocument.FindStringSubmatch(command); m != nil && !isComment(command) {
 			for i+1 < len(lines) && strings.TrimLeft(lines[i].text, "> \t") != m[1] {
 				i++
@@ -181,6 +194,7 @@ func isIndependent(text string) bool {
 	if len(text) > maxBytes {
 		return false
 	}
+
 	file, err := parseBash(text)
 	if err != nil {
 		file, err = parseBash(placeholder.ReplaceAllString(text, "x"))
@@ -188,6 +202,7 @@ func isIndependent(text string) bool {
 	if err != nil {
 		return false
 	}
+
 	independent := true
 	syntax.Walk(file, func(node syntax.Node) bool {
 		switch n := node.(type) {
@@ -255,11 +270,14 @@ func looksLikeShell(line string) bool {
 	if assignment.MatchString(name) || name == "wait" || name == "jobs" {
 		return true
 	}
-	_, isBuiltin := builtins[name]
-	return name != strings.TrimSpace(line) && !strings.HasPrefix(line, "etcdctl version:") &&
-		(isBuiltin || name == "export" || syntax.IsKeyword(name) && name != "{" || strings.Contains(line, "etcdctl ") ||
-			slices.Contains(otherPrograms, name) || slices.Contains(stateCommands, name) ||
-			name[0] == '$' || words.Nearest(name, []string{"etcdctl"}) != "")
+	hasArguments := name != strings.TrimSpace(line)
+	if !hasArguments || strings.HasPrefix(line, "etcdctl version:") {
+		return false
+	}
+
+	isProgram := builtins[name] != nil || slices.Contains(otherPrograms, name) || slices.Contains(stateCommands, name)
+	isSyntax := name == "export" || syntax.IsKeyword(name) && name != "{" || strings.HasPrefix(name, "$")
+	return isProgram || isSyntax || strings.Contains(line, "etcdctl ") || words.Nearest(name, []string{"etcdctl"}) != ""
 }
 
 // subcommandOutput matches output that begins with the name of a command: a report on a lease or a watch, or a line of

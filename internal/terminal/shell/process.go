@@ -104,7 +104,8 @@ func (p *Process) Renew() {
 // command sleeps, it blocks with the given state.
 func (p *Process) Run(ctx context.Context, args, env []string, state string) int {
 	r := p.runner.subshell()
-	r.stdin, r.sleepState = emptyInput(), state
+	r.stdin = emptyInput()
+	r.sleepState = state
 	for _, assignment := range env {
 		name, value, _ := strings.Cut(assignment, "=")
 		r.set(name, value, true)
@@ -125,6 +126,7 @@ func (p *Process) ReadLine(ctx context.Context) (string, error) {
 		line, err := r.stdin.ReadString('\n')
 		return strings.TrimSuffix(line, "\n"), err
 	}
+
 	line, err := r.task.awaitLine(ctx, InputPrompt)
 	if err != nil {
 		return "", err

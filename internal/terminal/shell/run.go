@@ -76,6 +76,7 @@ func (r *runner) runText(ctx context.Context, text string) int {
 		r.task.refuse("%w", err)
 		return statusUsage
 	}
+
 	defer func(outer string) { r.source = outer }(r.source)
 	r.source = text
 	return r.nested(func() int { return r.runList(ctx, statements) })
@@ -101,6 +102,7 @@ func (r *runner) startJob(parent context.Context, s *syntax.Stmt) int {
 	if parent.Err() != nil {
 		return Interrupted
 	}
+
 	ctx, t := r.newJob()
 	end := min(int(s.End().Offset()), len(r.source))
 	t.text = r.source[min(int(s.Pos().Offset()), end):end]
@@ -108,13 +110,17 @@ func (r *runner) startJob(parent context.Context, s *syntax.Stmt) int {
 		r.task.cancel(context.Cause(ctx))
 		return statusUsage
 	}
+
 	r.set("!", fmt.Sprint(t.job), false)
 	sub := r.subshell()
-	sub.task, sub.sleepState = t, "running"
+	sub.task = t
+	sub.sleepState = "running"
 	sub.streams = streams{emptyInput(), screen{t, Stdout}, screen{t, Stderr}}
 	if r.stdout == io.Discard {
 		sub.stdout = io.Discard
 	}
+
+	// Until the job has settled, interrupting its parent also ends the job.
 	defer context.AfterFunc(parent, func() { t.cancel(nil) })()
 	return t.start(ctx, func() int { return sub.runStatement(ctx, s) })
 }
@@ -123,10 +129,12 @@ func (r *runner) runStatement(ctx context.Context, s *syntax.Stmt) int {
 	if ctx.Err() != nil || !r.task.spend(1, 0) {
 		return Interrupted
 	}
+
 	defer func(outer streams) { r.streams = outer }(r.streams)
 	for _, redirect := range s.Redirs {
 		r.redirect(ctx, redirect)
 	}
+
 	status := r.runCompound(ctx, s.Cmd)
 	if s.Negated {
 		return statusOf(status != 0)
@@ -172,7 +180,9 @@ func (r *runner) runCompound(ctx context.Context, command syntax.Command) int {
 		if c.Op == syntax.Pipe || c.Op == syntax.PipeAll {
 			return r.runPipe(ctx, c)
 		}
-		if r.status = r.runStatement(ctx, c.X); r.jump != "" || (r.status == 0) != (c.Op == syntax.AndStmt) {
+		r.status = r.runStatement(ctx, c.X)
+		needsRight := (r.status == 0) == (c.Op == syntax.AndStmt)
+		if r.jump != "" || !needsRight {
 			return r.status
 		}
 		return r.runStatement(ctx, c.Y)
@@ -195,12 +205,13 @@ func (r *runner) runCompound(ctx context.Context, command syntax.Command) int {
 	case *syntax.ForClause:
 		loop := c.Loop.(*syntax.WordIter)
 		items := r.expandFields(ctx, loop.Items)
-		return r.runLoop(ctx, c.Do, func() (more bool) {
-			if more = len(items) > 0; more {
-				r.set(loop.Name.Value, items[0], false)
-				items = items[1:]
+		return r.runLoop(ctx, c.Do, func() bool {
+			if len(items) == 0 {
+				return false
 			}
-			return more
+			r.set(loop.Name.Value, items[0], false)
+			items = items[1:]
+			return true
 		})
 	default:
 		panic(fmt.Sprintf("shell: checkSupported has accepted a %T", c))
@@ -217,6 +228,7 @@ func (r *runner) runLoop(ctx context.Context, body []*syntax.Stmt, next func() b
 			r.jump = ""
 		}
 	}
+
 	if r.jump != "exit" {
 		r.jump = ""
 	}
@@ -229,16 +241,19 @@ func (r *runner) runPipe(ctx context.Context, c *syntax.BinaryCmd) int {
 	defer cancel()
 	in, out := io.Pipe()
 	left, right := r.subshell(), r.subshell()
-	left.stdout, right.stdin = &capture{out, r.task, cancel}, bufio.NewReader(in)
+	left.stdout = &capture{out, r.task, cancel}
+	right.stdin = bufio.NewReader(in)
 	if c.Op == syntax.PipeAll {
 		left.stderr = left.stdout
 	}
+
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		left.runStatement(leftCtx, c.X)
 		_ = out.Close()
 	}()
+
 	status := right.runStatement(ctx, c.Y)
 	_ = in.Close()
 	<-done
@@ -272,6 +287,7 @@ func (r *runner) runCall(ctx context.Context, c *syntax.CallExpr) int {
 			return sub.runText(ctx, text+" "+Join(r.expandFields(ctx, c.Args[1:])))
 		}
 	}
+
 	args := r.expandFields(ctx, c.Args)
 	if len(args) == 0 {
 		return r.assign(ctx, c.Assigns, false)
@@ -288,7 +304,9 @@ func (r *runner) runCommand(ctx context.Context, args []string) int {
 	if ctx.Err() != nil || !r.task.spend(1, 0) {
 		return Interrupted
 	}
-	config, name := r.task.session.config, args[0]
+
+	config := r.task.session.config
+	name := args[0]
 	p := &Process{Args: args[1:], name: name, runner: r}
 	base := strings.TrimPrefix(strings.TrimPrefix(name, "/usr"), "/bin/")
 	program := builtins[base]
@@ -299,7 +317,9 @@ func (r *runner) runCommand(ctx context.Context, args []string) int {
 	case isEtcdctlPath(name):
 		program = config.Etcdctl
 	case slices.Contains(config.Subcommands, name) && (name != "help" || len(args) > 1):
-		program, p.Args, p.Bare = config.Etcdctl, args, true
+		program = config.Etcdctl
+		p.Args = args
+		p.Bare = true
 	case program == nil:
 		program = notFound
 	}
@@ -321,6 +341,7 @@ func notFound(ctx context.Context, p *Process) int {
 			}
 		}
 	}
+
 	p.Errorf("shell: %s: command not found\n", p.name)
 	note := Note{Text: "this terminal has etcdctl and a few tools; type help for a list"}
 	names := append([]string{"etcdctl"}, p.runner.task.session.config.Subcommands...)

@@ -34,11 +34,9 @@ type Session struct {
 	running sync.WaitGroup
 
 	// mu guards the following fields, the session's tasks and all variables, and is held during Config.Emit.
-	mu    sync.Mutex
-	queue []inputLine
-	// queuedBytes is the size of the text in queue, with line breaks.
-	queuedBytes int
-	pastes      int
+	mu     sync.Mutex
+	queue  []inputLine
+	pastes int
 	// isUsed is set by the first input. A Ready before it could be mistaken for the end of its output.
 	isUsed bool
 	// changed is closed and replaced when there is new input, or a task has left the foreground.
@@ -76,16 +74,22 @@ func (s *Session) Input(text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	defer s.wake()
-	if s.queuedBytes+len(text) > maxQueuedBytes || len(s.queue)+strings.Count(text, "\n") > maxQueuedLines {
+
+	bytes := len(text)
+	for _, line := range s.queue {
+		bytes += len(line.text) + 1
+	}
+	if bytes > maxQueuedBytes || len(s.queue)+strings.Count(text, "\n") > maxQueuedLines {
 		s.config.Emit(Event{Kind: Stderr, Text: fmt.Sprintf(
 			"shell: the input is ignored, because it has more than %d lines or %d MiB",
 			maxQueuedLines, maxQueuedBytes>>20)})
 		return
 	}
+
 	s.pastes++
 	for _, line := range splitPaste(text, s.config.Subcommands) {
 		line.paste = s.pastes
-		s.queue, s.queuedBytes = append(s.queue, line), s.queuedBytes+len(line.text)+1
+		s.queue = append(s.queue, line)
 	}
 }
 
@@ -94,7 +98,7 @@ func (s *Session) EndInput() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.queue) < maxQueuedLines {
-		s.queue, s.queuedBytes = append(s.queue, inputLine{eof: true}), s.queuedBytes+1
+		s.queue = append(s.queue, inputLine{eof: true})
 	}
 	s.wake()
 }
@@ -105,7 +109,9 @@ func (s *Session) Interrupt(job int) {
 	defer s.mu.Unlock()
 	t := s.jobs[job]
 	if job == 0 {
-		t, s.queue, s.queuedBytes, s.isUsed = s.foreground, nil, 0, true
+		t = s.foreground
+		s.queue = nil
+		s.isUsed = true
 	}
 	if t != nil {
 		t.cancel(nil)
@@ -121,12 +127,14 @@ func (s *Session) wake() {
 
 // serve reads and runs commands until ctx ends.
 func (s *Session) serve(ctx context.Context) {
-	vars, status := newVariables(s.config.Variables), 0
+	vars := newVariables(s.config.Variables)
+	status := 0
 	for ctx.Err() == nil {
 		lineCtx, t := s.newTask(ctx, newBudget())
 		s.mu.Lock()
 		s.foreground = t
 		s.mu.Unlock()
+
 		statements, err := t.readCommand(lineCtx)
 		switch {
 		case lineCtx.Err() != nil || err == nil && len(statements) == 0:
@@ -136,6 +144,7 @@ func (s *Session) serve(ctx context.Context) {
 			t.cancel(refusal{err})
 			statements = nil
 		}
+
 		r := t.newRunner(ctx, vars)
 		r.status = status
 		status = t.start(lineCtx, func() int { return r.runList(lineCtx, statements) })
@@ -159,10 +168,12 @@ func (t *task) awaitLine(ctx context.Context, prompt Prompt) (inputLine, error) 
 		case len(s.queue) > 0:
 			return s.queue[0], nil
 		}
+
 		t.flush()
 		if s.isUsed {
 			s.config.Emit(Event{Kind: Ready, Prompt: prompt})
 		}
+
 		changed := s.changed
 		s.mu.Unlock()
 		select {
@@ -175,7 +186,6 @@ func (t *task) awaitLine(ctx context.Context, prompt Prompt) (inputLine, error) 
 
 // pop removes the first line of the queue. mu must be held.
 func (s *Session) pop() {
-	s.queuedBytes -= len(s.queue[0].text) + 1
 	s.queue[0] = inputLine{}
 	s.queue = s.queue[1:]
 }
@@ -217,6 +227,7 @@ func (t *task) readCommand(ctx context.Context) ([]*syntax.Stmt, error) {
 		t.consume(ctx, Event{Kind: Skipped, Text: first.text})
 		return nil, nil
 	}
+
 	t.consume(ctx, Event{Kind: Echo, Prompt: CommandPrompt, Text: first.command})
 	t.text = first.command
 	for parsed := 0; parsed < maxParsedBytes; parsed += len(t.text) {
@@ -228,26 +239,30 @@ func (t *task) readCommand(ctx context.Context) ([]*syntax.Stmt, error) {
 			}
 			incomplete = err
 		}
+
 		next, err := t.awaitLine(ctx, ContinuationPrompt)
 		if err != nil {
 			return nil, incomplete
 		}
+		// A transcript also has the shell's continuation prompts.
 		if first.prompted && (next.text == ">" || strings.HasPrefix(next.text, "> ")) {
 			next.text = strings.TrimPrefix(next.text[1:], " ")
 		}
 		t.consume(ctx, Event{Kind: Echo, Prompt: ContinuationPrompt, Text: next.text})
 		t.text += "\n" + next.text
 	}
+
 	t.session.mu.Lock()
 	defer t.session.mu.Unlock()
-	t.session.queue, t.session.queuedBytes = nil, 0 // the rest of a here-document must not run as commands
+	t.session.queue = nil // the rest of a here-document must not run as commands
 	return nil, errors.New("the command is too long; the rest of the input is ignored")
 }
 
 // endsInBackslash reports whether the last line of text continues on the next one.
 func endsInBackslash(text string) bool {
 	last := text[strings.LastIndexByte(text, '\n')+1:]
-	return (len(last)-len(strings.TrimRight(last, `\`)))%2 == 1 && !strings.HasPrefix(strings.TrimSpace(last), "#")
+	backslashes := len(last) - len(strings.TrimRight(last, `\`))
+	return backslashes%2 == 1 && !isComment(last)
 }
 
 func isIncomplete(err error) bool {
@@ -264,13 +279,12 @@ func parse(text string) ([]*syntax.Stmt, error) {
 	if err == nil {
 		err = checkSupported(file, text)
 	}
-	switch {
-	case err == nil:
+	if err == nil {
 		return file.Stmts, nil
-	case !isIncomplete(err):
-		if name := placeholder.FindString(text); name != "" {
-			err = fmt.Errorf("%s is a placeholder: replace it, including the angle brackets", name)
-		}
+	}
+
+	if name := placeholder.FindString(text); name != "" && !isIncomplete(err) {
+		err = fmt.Errorf("%s is a placeholder: replace it, including the angle brackets", name)
 	}
 	return nil, err
 }

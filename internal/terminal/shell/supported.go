@@ -17,7 +17,7 @@ const maxDepth = 100
 func checkSupported(file *syntax.File, text string) (err error) {
 	depth := 0
 	syntax.Walk(file, func(node syntax.Node) bool {
-		if node == nil {
+		if node == nil { // Walk leaves a node
 			depth--
 			return true
 		}

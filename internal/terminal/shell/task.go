@@ -68,6 +68,7 @@ func (t *task) start(ctx context.Context, run func() int) int {
 	s := t.session
 	s.running.Go(func() { t.end(ctx, run()) })
 	<-t.settled
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if t.job != 0 {
@@ -82,9 +83,9 @@ func (t *task) end(ctx context.Context, status int) {
 	s := t.session
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	t.flush()
-	var refused refusal
-	if errors.As(context.Cause(ctx), &refused) {
+	if refused, ok := errors.AsType[refusal](context.Cause(ctx)); ok {
 		status = statusUsage
 		t.emit(Event{Kind: Stderr, Text: "shell: " + refused.Error()})
 		// With an empty variable, a line such as del "$prefix" --prefix would delete every key.
@@ -93,6 +94,7 @@ func (t *task) end(ctx context.Context, status int) {
 			t.emit(Event{Kind: Stderr, Text: text})
 		}
 	}
+
 	t.status = status
 	t.emit(Event{Kind: Ended, Status: status})
 	delete(s.jobs, t.job)
@@ -109,6 +111,7 @@ func (t *task) becomeJob(state string) bool {
 	s := t.session
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	switch {
 	case t.job == 0 && len(s.jobs) >= maxJobs:
 		t.refuse("%d jobs are running: stop one first", maxJobs)
@@ -116,7 +119,8 @@ func (t *task) becomeJob(state string) bool {
 	case t.job == 0:
 		t.flush()
 		s.lastJob++
-		t.job, s.jobs[s.lastJob] = s.lastJob, t
+		t.job = s.lastJob
+		s.jobs[s.lastJob] = t
 		t.emit(Event{Kind: Started, Text: t.text, State: state})
 		if s.foreground == t {
 			s.foreground = nil
@@ -133,8 +137,10 @@ func (t *task) becomeJob(state string) bool {
 func (t *task) spend(commands, bytes int) bool {
 	t.session.mu.Lock()
 	defer t.session.mu.Unlock()
+
 	b := t.budget
-	b.commands, b.handledBytes = b.commands-commands, b.handledBytes-bytes
+	b.commands -= commands
+	b.handledBytes -= bytes
 	switch {
 	case b.commands < 0:
 		t.refuse("stopped after %d commands", maxCommands)
@@ -175,10 +181,12 @@ func (w screen) Write(p []byte) (int, error) {
 	if t.budget.handledBytes < 0 { // a filter's result would be that of a part of its input
 		return 0, errOverBudget
 	}
+
 	if t.unfinishedKind != w.kind {
 		t.flush()
 		t.unfinishedKind = w.kind
 	}
+
 	for line := range bytes.Lines(p) {
 		text, complete := bytes.CutSuffix(line, []byte("\n"))
 		t.budget.printedBytes -= len(line)
@@ -189,6 +197,7 @@ func (w screen) Write(p []byte) (int, error) {
 			t.refuse("stopped after %d lines or %d MiB of output", maxPrintedLines, maxPrintedBytes>>20)
 			return 0, errOverBudget
 		}
+
 		t.unfinished = append(t.unfinished, text...)
 		if complete {
 			t.emit(Event{Kind: w.kind, Text: string(t.unfinished)})

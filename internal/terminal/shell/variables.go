@@ -73,17 +73,20 @@ func (r *runner) expandVariable(name string) string {
 func (r *runner) set(name, value string, export bool) {
 	r.task.session.mu.Lock()
 	defer r.task.session.mu.Unlock()
+
 	v := r.vars
 	old, exists := v.byName[name]
 	bytes := v.bytes + len(value) - len(old.value)
 	if !exists {
 		bytes += len(name)
 	}
+
 	if bytes > maxVariableBytes || !exists && len(v.byName) >= maxVariables {
 		r.task.refuse("there can be at most %d variables, with %d MiB in all", maxVariables, maxVariableBytes>>20)
 		return
 	}
-	v.byName[name], v.bytes = variable{value, export || old.exported}, bytes
+	v.byName[name] = variable{value, export || old.exported}
+	v.bytes = bytes
 }
 
 func (r *runner) unset(name string) {

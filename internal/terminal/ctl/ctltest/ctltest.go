@@ -97,7 +97,8 @@ func (t *Terminal) Until(last func(shell.Event) bool) (events []shell.Event) {
 		for len(t.events) == 0 {
 			t.changed.Wait()
 		}
-		events, t.events = append(events, t.events[0]), t.events[1:]
+		events = append(events, t.events[0])
+		t.events = t.events[1:]
 	}
 	return events
 }

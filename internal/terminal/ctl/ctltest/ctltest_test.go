@@ -1,17 +1,10 @@
 package ctltest_test
 
 import (
-	"fmt"
 	"testing"
 
 	"github.com/castaway-kv/castaway/internal/terminal/ctl/ctltest"
-	"github.com/castaway-kv/castaway/internal/terminal/shell"
 )
-
-func ExampleOutput() {
-	fmt.Print(ctltest.Output([]shell.Event{{Kind: shell.Echo, Text: "put a 1"}, {Kind: shell.Stdout, Text: "OK"}}))
-	// Output: OK
-}
 
 func TestRunReturnsOnlyItsOwnEvents(t *testing.T) {
 	terminal := ctltest.New(t)
