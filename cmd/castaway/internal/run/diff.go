@@ -62,6 +62,7 @@ Exit status: 0 if the runs are the same, 1 if not, 2 for invalid input.`,
 				return fmt.Errorf("--only: unknown kind of events %q: use one of %s",
 					filterName, strings.Join(eventFilterNames, ", "))
 			}
+
 			var worlds []*raftsim.World
 			var ends []unit.Time
 			for _, name := range args {
@@ -73,8 +74,10 @@ Exit status: 0 if the runs are the same, 1 if not, 2 for invalid input.`,
 				if err != nil {
 					return cli.FileError(name, err)
 				}
-				worlds, ends = append(worlds, w), append(ends, s.Length())
+				worlds = append(worlds, w)
+				ends = append(ends, s.Length())
 			}
+
 			text, err := describeDifference(worlds[0], worlds[1], filter, slices.Min(ends))
 			if text != "" {
 				if _, err := fmt.Fprintln(cmd.OutOrStdout(), text); err != nil {

@@ -28,10 +28,8 @@ answers to either.`,
 			if err != nil {
 				return err
 			}
-			if _, err := io.WriteString(cmd.OutOrStdout(), text); err != nil {
-				return cli.Failure(err)
-			}
-			return nil
+			_, err = io.WriteString(cmd.OutOrStdout(), text)
+			return cli.Failure(err)
 		},
 	}
 }
@@ -45,6 +43,7 @@ func formatExercises(args []string) (text string, err error) {
 		}
 		return source, nil
 	}
+
 	for _, name := range exercises.Names() {
 		task, err := openExercise(name)
 		if err != nil {
@@ -63,6 +62,7 @@ func openExercise(nameOrPath string) (task *interleave.Task, err error) {
 	} else if !found {
 		return nil, nil
 	}
+
 	if err == nil {
 		task, err = exercises.Parse(source)
 	}
@@ -79,6 +79,7 @@ func gradeAnswers(task *interleave.Task, texts []submittedText) gradeResult {
 	if len(texts) == 0 {
 		return gradeResult{reason: "it contains no answer"}
 	}
+
 	var best gradeResult
 	for _, t := range texts {
 		result, err := exercises.Grade(task, t.text)

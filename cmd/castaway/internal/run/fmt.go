@@ -53,6 +53,7 @@ func (f *formatter) format(fileName string, stdin io.Reader, stdout io.Writer) e
 	if err != nil {
 		return err
 	}
+
 	if f.list && s.Format() != s.String() {
 		if _, err := fmt.Fprintln(stdout, fileName); err != nil {
 			return cli.Failure(err)
@@ -77,8 +78,5 @@ func rewrite(fileName string, s *scenario.Scenario) error {
 	if err == nil {
 		err = cli.WriteFile(fileName, []byte(s.Format()), info.Mode().Perm())
 	}
-	if err != nil {
-		return cli.Failure(err)
-	}
-	return nil
+	return cli.Failure(err)
 }

@@ -56,6 +56,7 @@ invalid input.`,
 			if err != nil {
 				return err
 			}
+
 			out := cli.Buffered(cmd.OutOrStdout())
 			g.table = csv.NewWriter(out)
 			if g.links {
@@ -66,11 +67,9 @@ invalid input.`,
 			if err != nil {
 				return err
 			}
+
 			g.table.Flush()
-			if err := errors.Join(g.table.Error(), out.Flush()); err != nil {
-				return cli.Failure(err)
-			}
-			return nil
+			return cli.Failure(errors.Join(g.table.Error(), out.Flush()))
 		},
 	}
 	cmd.Flags().BoolVar(&g.seedFromID, "seed-from-id", false, "derive each student's seed from the ID")
@@ -106,6 +105,7 @@ func openLesson(nameOrPath string, stderr io.Writer) (*scenario.Scenario, error)
 		}
 		return l.Scenario, nil
 	}
+
 	s, err := cli.ReadScenario(nameOrPath, nil)
 	if err != nil {
 		return nil, err
@@ -181,6 +181,7 @@ func escapeCell(text string) string {
 		}
 		return r
 	}, text))
+
 	if strings.IndexAny(text, "=+-@＝＋－＠") == 0 {
 		return "'" + text
 	}
@@ -196,9 +197,11 @@ func (g *grader) grade(paths []string) error {
 	if err != nil {
 		return err
 	}
+
 	g.writeRow("id", "goals", "all", "hash", "seed", "reason")
 	for _, s := range list {
-		r, all := g.gradeSubmission(s), "no"
+		r := g.gradeSubmission(s)
+		all := "no"
 		if r.goals == g.goals() {
 			all = "yes"
 		}
@@ -228,6 +231,7 @@ func (g *grader) gradeSubmission(s submission) (r gradeResult) {
 			r = gradeResult{reason: fmt.Sprintf("grade this one by hand: it hits a bug in castaway (panic: %v)", p)}
 		}
 	}()
+
 	texts, err := s.read()
 	if err != nil {
 		return gradeResult{reason: err.Error()}

@@ -38,8 +38,10 @@ func gradeRuns(task *scenario.Scenario, texts []submittedText) gradeResult {
 	case len(attempts) > maxAttempts:
 		return gradeResult{reason: fmt.Sprintf("it contains more than %d runs", maxAttempts)}
 	}
+
 	var best gradeResult
 	for _, a := range attempts {
+		// Of equal results, prefer one that was not rejected, and then the later one.
 		if r := a.grade(task); r.goals > best.goals || r.goals == best.goals && (r.hash != "" || best.hash == "") {
 			best = r
 		}
@@ -78,6 +80,7 @@ func (a attempt) parse() (*link.Link, error) {
 		}
 		return &link.Link{Scenario: run}, nil
 	}
+
 	// A dash or underscore at the end may belong to the link, or to the text around it.
 	text := a.text
 	l, err := link.ParseAtMost(text, homework.MaxBytes)
@@ -93,6 +96,7 @@ func (a attempt) grade(task *scenario.Scenario) gradeResult {
 	if err != nil {
 		return gradeResult{reason: err.Error()}
 	}
+
 	marks := link.NewReplay(l)
 	result := homework.Check(task, l.Scenario, marks.Observe)
 	r := gradeResult{seed: strconv.FormatUint(l.Scenario.Config().Seed, 10), reason: result.Reason}

@@ -41,7 +41,8 @@ func collectSubmissions(paths []string) (merged []submission, err error) {
 	list, err := listSubmissions(paths)
 	parts := map[string][]submission{}
 	for _, s := range list {
-		if parts[s.id] = append(parts[s.id], s); len(parts[s.id]) == 1 {
+		parts[s.id] = append(parts[s.id], s)
+		if len(parts[s.id]) == 1 {
 			merged = append(merged, submission{s.id, func() ([]submittedText, error) { return readAll(parts[s.id]) }})
 		}
 	}
@@ -66,19 +67,22 @@ func readAll(parts []submission) (texts []submittedText, err error) {
 // listSubmissions returns a submission for each path. If the only path is a directory, it returns one for each of its
 // entries instead, and if it is a table, one for each row.
 func listSubmissions(paths []string) ([]submission, error) {
+	if info, err := os.Stat(paths[0]); err == nil && len(paths) == 1 {
+		switch ext := strings.ToLower(filepath.Ext(paths[0])); {
+		case info.IsDir():
+			return collectDirectory(paths[0])
+		case ext == ".csv":
+			return collectTable(paths[0])
+		case ext == ".tsv":
+			// Some programs quote its cells and some don't, so one student's text could swallow the next rows.
+			return nil, fmt.Errorf("%s: TSV has no reliable quoting: export the table as CSV", paths[0])
+		}
+	}
+
 	var list []submission
 	for _, path := range paths {
-		info, err := os.Stat(path)
-		switch ext := strings.ToLower(filepath.Ext(path)); {
-		case len(paths) == 1 && err == nil && info.IsDir():
-			return collectDirectory(path)
-		case len(paths) == 1 && err == nil && ext == ".csv":
-			return collectTable(path)
-		case len(paths) == 1 && err == nil && ext == ".tsv":
-			// Some programs quote its cells and some don't, so one student's text could swallow the next rows.
-			return nil, fmt.Errorf("%s: TSV has no reliable quoting: export the table as CSV", path)
-		}
-		if info, err = os.Lstat(path); err != nil {
+		info, err := os.Lstat(path)
+		if err != nil {
 			return nil, cli.FileError(path, err)
 		}
 		list = append(list, submissionAt(path, info.IsDir()))
@@ -91,6 +95,7 @@ func collectDirectory(dir string) ([]submission, error) {
 	if err != nil {
 		return nil, cli.FileError(dir, err)
 	}
+
 	var list []submission
 	for _, e := range entries {
 		if !strings.HasPrefix(e.Name(), ".") {
@@ -130,6 +135,7 @@ func readFiles(root string) ([]submittedText, error) {
 			}
 			return nil
 		}
+
 		if visited++; visited > maxSubmissionFiles {
 			return fmt.Errorf("it has more than %d files and directories", maxSubmissionFiles)
 		}
@@ -145,6 +151,7 @@ func readFiles(root string) ([]submittedText, error) {
 		}
 		return nil
 	})
+
 	if err == nil && len(texts) == 0 {
 		err = cmp.Or(skipped, errors.New("it contains no file"))
 	}
@@ -162,6 +169,7 @@ func readText(path string, maxBytes int) (string, error) {
 	if len(data) > maxBytes {
 		return "", fmt.Errorf("the file is larger than %d MiB", maxBytes>>20)
 	}
+
 	if rest, ok := bytes.CutPrefix(data, []byte("\xff\xfe")); ok {
 		units := make([]uint16, len(rest)/2)
 		for i := range units {
@@ -179,6 +187,7 @@ func collectTable(path string) ([]submission, error) {
 	if err != nil {
 		return nil, cli.FileError(path, err)
 	}
+
 	reader := csv.NewReader(strings.NewReader(text))
 	reader.FieldsPerRecord = -1
 	firstLine, _, _ := strings.Cut(text, "\n")
@@ -189,13 +198,16 @@ func collectTable(path string) ([]submission, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w: export the table again, with quotes around its cells", path, err)
 	}
+
 	column := 0
 	if len(rows) > 0 {
 		isID := func(cell string) bool { return strings.EqualFold(strings.TrimSpace(cell), "id") }
 		if i := slices.IndexFunc(rows[0], isID); i >= 0 {
-			column, rows = i, rows[1:]
+			column = i
+			rows = rows[1:]
 		}
 	}
+
 	var list []submission
 	for _, row := range rows {
 		if column >= len(row) {

@@ -82,11 +82,17 @@ func (j *jsonPrinter) event(e *trace.Event) {
 	line := eventLine{
 		Type: "event", Time: int64(e.Time), Kind: e.Kind.String(),
 		Member: memberName(e.Member), Peer: memberName(e.Peer), Term: uint64(e.Term), Index: uint64(e.Index),
-		Number: e.N, Client: e.Client, Request: formatRequest(e.Request), Response: history.ResponseJSON(e.Response),
-		Error: errorText(e.Err), Cause: e.Cause.Name(),
+		Number: e.N, Client: e.Client, Response: history.ResponseJSON(e.Response), Cause: e.Cause.Name(),
 	}
+
 	if e.Kind == trace.RoleChanged {
-		line.Role = roleNames[e.Role]
+		line.Role = e.Role.String()
+	}
+	if e.Request != nil {
+		line.Request = kv.Command(e.Request)
+	}
+	if e.Err != nil {
+		line.Error = e.Err.Error()
 	}
 	if e.Message != nil {
 		line.Message = messageNames[raft.KindOf(e.Message)]
@@ -140,6 +146,7 @@ func (j *jsonPrinter) end(r *scenario.Result) error {
 	for _, e := range r.Expectations {
 		j.writeLine(expectationLine{"expectation", e.Text, e.Holds, e.Found})
 	}
+
 	j.writeLine(resultLine{
 		Type: "result", OK: r.OK(), Verdict: r.VerdictName(), Operations: r.Verdict.Operations,
 		Reason: r.Reason(), Conflict: r.Verdict.Conflict, Elections: r.Elections, Hash: r.Hash(),
@@ -159,42 +166,18 @@ func memberName(id raft.ID) string {
 	return raft.Name(id)
 }
 
-// formatRequest formats r as an etcdctl command. It returns "" if r is nil.
-func formatRequest(r kv.Request) string {
-	if r == nil {
-		return ""
-	}
-	return kv.Command(r)
-}
-
-// errorText returns err.Error(), or "" if err is nil.
-func errorText(err error) string {
-	if err == nil {
-		return ""
-	}
-	return err.Error()
-}
-
 // These names are part of the JSON format and must not change.
-var (
-	messageNames = [...]string{
-		raft.KindRequestVote:          "request-vote",
-		raft.KindRequestVoteReply:     "request-vote-reply",
-		raft.KindRequestPreVote:       "request-pre-vote",
-		raft.KindRequestPreVoteReply:  "request-pre-vote-reply",
-		raft.KindAppendEntries:        "append-entries",
-		raft.KindAppendEntriesReply:   "append-entries-reply",
-		raft.KindForwardProposal:      "forward-proposal",
-		raft.KindReadIndex:            "read-index",
-		raft.KindReadIndexReply:       "read-index-reply",
-		raft.KindInstallSnapshot:      "install-snapshot",
-		raft.KindInstallSnapshotReply: "install-snapshot-reply",
-		raft.KindTimeoutNow:           "timeout-now",
-	}
-	roleNames = [...]string{
-		raft.Follower:     "follower",
-		raft.PreCandidate: "pre-candidate",
-		raft.Candidate:    "candidate",
-		raft.Leader:       "leader",
-	}
-)
+var messageNames = [...]string{
+	raft.KindRequestVote:          "request-vote",
+	raft.KindRequestVoteReply:     "request-vote-reply",
+	raft.KindRequestPreVote:       "request-pre-vote",
+	raft.KindRequestPreVoteReply:  "request-pre-vote-reply",
+	raft.KindAppendEntries:        "append-entries",
+	raft.KindAppendEntriesReply:   "append-entries-reply",
+	raft.KindForwardProposal:      "forward-proposal",
+	raft.KindReadIndex:            "read-index",
+	raft.KindReadIndexReply:       "read-index-reply",
+	raft.KindInstallSnapshot:      "install-snapshot",
+	raft.KindInstallSnapshotReply: "install-snapshot-reply",
+	raft.KindTimeoutNow:           "timeout-now",
+}

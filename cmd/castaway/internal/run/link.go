@@ -1,7 +1,6 @@
 package run
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -11,7 +10,6 @@ import (
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/internal/raftsim/link"
 	"github.com/castaway-kv/castaway/raftsim"
-	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
 // newLinkCommand returns castaway link, which encodes a scenario as a playground URL.
@@ -35,6 +33,7 @@ input.`,
 			if err != nil {
 				return err
 			}
+
 			text := strings.TrimSuffix(base, "#") + l.String()
 			if len(text) > link.MaxText {
 				return fmt.Errorf("%s: the link has %d characters, but only %d are allowed: share the file instead",
@@ -90,13 +89,10 @@ func parseLink(text string, stdin io.Reader) (*link.Link, error) {
 		}
 		text = string(all)
 	}
+
 	l, err := link.Parse(text)
-	var problem *scenario.Error
-	switch {
-	case errors.As(err, &problem):
+	if err != nil {
 		return nil, cli.FileError("link", err)
-	case err != nil:
-		return nil, fmt.Errorf("link: %w", err)
 	}
 	return l, nil
 }
@@ -105,32 +101,12 @@ func parseLink(text string, stdin io.Reader) (*link.Link, error) {
 // fails or the replay diverges from the original run. It writes an HTML report if reportPath is not "".
 func replayLink(l *link.Link, out *cli.Output, reportPath string) error {
 	marks := link.NewReplay(l)
-	r := &runOutput{
-		printer:    &replayPrinter{textPrinter{out: out}, marks},
-		out:        out,
-		name:       "link",
-		reportPath: reportPath,
-		observers:  []func(*raftsim.World){marks.Observe},
-	}
-	if err := execute(l.Scenario, r); err != nil {
-		return err
-	}
-	if marks.Differs {
+	err := execute(l.Scenario, &runOutput{
+		printer: &textPrinter{out: out, marks: marks}, out: out, name: "link", reportPath: reportPath,
+		observers: []func(*raftsim.World){marks.Observe},
+	})
+	if err == nil && marks.Differs {
 		return cli.ErrCheckFailed
 	}
-	return nil
-}
-
-// replayPrinter prints the replay of a run that was shared as a playground URL. The URL holds hashes of the original
-// run's events, so the printer can also report whether the replay diverged.
-type replayPrinter struct {
-	textPrinter
-	marks *link.Replay
-}
-
-// end prints the verdict of a run replayed from a shared URL, and whether the replay reproduced the original run.
-func (r *replayPrinter) end(result *scenario.Result) error {
-	err := r.textPrinter.end(result)
-	_, again := fmt.Fprintf(r.out, "link: %s\n", r.marks.Describe("castaway "+cli.Version()))
-	return errors.Join(err, again)
+	return err
 }

@@ -64,6 +64,7 @@ input. Errors begin with FILE:LINE:COLUMN.`,
 				}
 				s = s.WithSeed(n)
 			}
+
 			out := cli.Buffered(cmd.OutOrStdout())
 			var r printer = &textPrinter{out: out}
 			if asJSON {
@@ -104,10 +105,12 @@ func execute(s *scenario.Scenario, r *runOutput) error {
 			observe(w)
 		}
 	}
+
 	result, err := scenario.Run(s, options)
 	if err != nil {
 		return err
 	}
+
 	if err := errors.Join(r.end(result), r.out.Flush()); err != nil {
 		return cli.Failure(err)
 	}
@@ -116,6 +119,7 @@ func execute(s *scenario.Scenario, r *runOutput) error {
 			return cli.Failure(err)
 		}
 	}
+
 	if r.clones {
 		if detail, at := fuzz.CheckClones(s.Config(), s.Length()); detail != "" {
 			return cli.Failure(fmt.Errorf("%s is violated at %v: %s", fuzz.ClonesAreIndependent, at, detail))
@@ -138,6 +142,7 @@ func (r *runOutput) writeReport(
 	if text := again.String(); len(text) <= maxLinkLength {
 		about.RerunCommands = append(about.RerunCommands, "castaway open '"+text+"'")
 	}
+
 	var html bytes.Buffer
 	if err := recorder.HTML(&html, about, s, result); err != nil {
 		return err

@@ -6,6 +6,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/internal/raftsim/link"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -18,10 +20,15 @@ type textPrinter struct {
 	lines repeatFolder
 	// captions holds the scenario's timed narration lines that have not been printed yet.
 	captions []scenario.Caption
+	// marks compares the run with the hashes in a link. It is nil if the run is not from a link.
+	marks *link.Replay
 }
 
 // begin implements printer. It loads the narration lines of sc, which are printed later between the events.
-func (s *textPrinter) begin(sc *scenario.Scenario) { s.lines.out, s.captions = s.out, sc.Captions() }
+func (s *textPrinter) begin(sc *scenario.Scenario) {
+	s.lines.out = s.out
+	s.captions = sc.Captions()
+}
 
 // event implements printer. It prints e.Sentence(), and skips events that have no such description.
 func (s *textPrinter) event(e *trace.Event) {
@@ -44,7 +51,11 @@ func (s *textPrinter) printCaptions(now unit.Time) {
 func (s *textPrinter) end(r *scenario.Result) error {
 	s.printCaptions(math.MaxInt64)
 	s.lines.flush()
+
 	_, err := fmt.Fprint(s.out, r)
+	if err == nil && s.marks != nil {
+		_, err = fmt.Fprintf(s.out, "link: %s\n", s.marks.Describe("castaway "+cli.Version()))
+	}
 	return err
 }
 
@@ -76,24 +87,24 @@ const maxGroupLines = 20
 
 // addLine prints text with its timestamp, or buffers the line if it may be part of a repeating group of lines.
 func (f *repeatFolder) addLine(timestamp unit.Time, text string) {
-	if f.period > 0 && !f.continuesRepeat(text) {
+	if f.period > 0 && text != f.printed[f.period-1-len(f.partial)].text { // not the group's next line
 		f.flush()
 	}
 	if f.period == 0 {
 		f.period = 1 + slices.IndexFunc(f.printed, func(x traceLine) bool { return x.text == text })
 	}
+
 	if f.period == 0 {
 		f.print(traceLine{timestamp, text})
 		return
 	}
-	if f.partial = append(f.partial, traceLine{timestamp, text}); len(f.partial) == f.period {
-		f.repetitions, f.lastComplete, f.partial = f.repetitions+1, f.partial, nil
-	}
-}
 
-// continuesRepeat reports whether text is the next expected line of the group that is currently repeating.
-func (f *repeatFolder) continuesRepeat(text string) bool {
-	return f.printed[f.period-1-len(f.partial)].text == text
+	f.partial = append(f.partial, traceLine{timestamp, text})
+	if len(f.partial) == f.period {
+		f.repetitions++
+		f.lastComplete = f.partial
+		f.partial = nil
+	}
 }
 
 // flush prints the buffered lines. A group that repeated more than once is replaced by a count.
@@ -113,7 +124,11 @@ func (f *repeatFolder) flush() {
 	default:
 		partial = slices.Concat(last, partial)
 	}
-	f.period, f.repetitions, f.lastComplete, f.partial = 0, 0, nil, nil
+
+	f.period = 0
+	f.repetitions = 0
+	f.lastComplete = nil
+	f.partial = nil
 	for _, x := range partial {
 		f.print(x)
 	}
