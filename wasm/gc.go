@@ -32,18 +32,21 @@ func startGCPacer() {
 		{Name: "/gc/scan/globals:bytes"},
 		{Name: "/gc/scan/stack:bytes"},
 	}
+
 	var pace func()
 	pace = func() {
 		metrics.Read(sizes)
 		live := int(sizes[0].Value.Uint64())
 		scanned := 1 + live + int(sizes[1].Value.Uint64()+sizes[2].Value.Uint64())
 		target := max(minHeap, min(minHeap+4*(live-smallLiveHeap), maxHeap))
+
 		var m runtime.MemStats
 		runtime.ReadMemStats(&m)
 		target = max(target-2*max(0, int(m.HeapSys)-target), live*7/5)
 		debug.SetGCPercent(min(maxGCPercent, 100*(target-live)/scanned))
 		runtime.SetFinalizer(&gcSentinel{}, func(*gcSentinel) { pace() })
 	}
+
 	// The live heap is unknown before the first collection, and measuring it would delay startup.
 	debug.SetGCPercent(maxGCPercent)
 	runtime.SetFinalizer(&gcSentinel{}, func(*gcSentinel) { pace() })

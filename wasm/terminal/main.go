@@ -40,7 +40,8 @@ func (m *mailbox) drain() {
 		m.queue = m.queue[1:]
 		run()
 	}
-	m.queue, m.isRunning = nil, false
+	m.queue = nil
+	m.isRunning = false
 }
 
 func connect(_ js.Value, args []js.Value) any {
@@ -51,6 +52,7 @@ func connect(_ js.Value, args []js.Value) any {
 		toNode.Invoke(id, bytes)
 	})
 	engine := terminal.NewEngine(node, func(json []byte) { onMessage.Invoke(string(json)) })
+
 	// A command can wait for the node's replies, so these have a mailbox of their own.
 	var commands, replies mailbox
 	return map[string]any{

@@ -183,7 +183,6 @@ export const frame: Frame = {
       paused: false,
     },
   ],
-  clientCount: 2,
   store: {
     member: 3,
     revision: 31,
@@ -232,7 +231,6 @@ export const frame: Frame = {
   ],
   verdict: { result: "linearizable", operations: 128, checks: [] },
   membership: {
-    index: 0,
     committed: true,
     joint: false,
     voters: [1, 2, 3, 4, 5],
@@ -264,7 +262,6 @@ export const forked: Frame = {
     at: 1900 * ms,
     left: "S1 is isolated from S2 S3 S4 S5",
     right: "S1 sends AppendEntries to S2",
-    summary: "S1 leads term 4",
     members: frame.members.map((m) => ({
       ...m,
       role: m.id === 1 ? "leader" : "follower",

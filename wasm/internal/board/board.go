@@ -77,6 +77,7 @@ func (b *Board) read(ctx context.Context) (Figures, kv.Revision, error) {
 	if err != nil {
 		return Figures{}, 0, err
 	}
+
 	now := extent{oldest: max(1, status.Compacted), current: status.Revision}
 	if failure != nil {
 		now.pinned = failure.key
@@ -89,6 +90,7 @@ func (b *Board) read(ctx context.Context) (Figures, kv.Revision, error) {
 		b.keys = keys
 		b.mu.Unlock()
 	}
+
 	leases, err := b.readLeases(ctx, keys.leases())
 	if err != nil {
 		return Figures{}, 0, err
@@ -118,20 +120,21 @@ const (
 // display returns a key or value as one line of about limit characters at most. Text that would be invisible or
 // ambiguous is quoted, with Go's escapes.
 func display(text string, limit int) string {
-	end := 0
-	for n := 0; n < limit && end < len(text); n++ {
-		_, size := utf8.DecodeRuneInString(text[end:])
-		end += size
-	}
-	shown, clipped := text[:end], end < len(text)
+	shown := fmt.Sprintf("%.*s", limit, text)
+	clipped := shown != text
+
 	unprintable := func(r rune) bool { return r == utf8.RuneError || !strconv.IsPrint(r) }
-	if shown == "" || shown[0] == ' ' || !clipped && shown[end-1] == ' ' || strings.ContainsFunc(shown, unprintable) {
+	hasOuterSpace := strings.HasPrefix(shown, " ") || !clipped && strings.HasSuffix(shown, " ")
+	if shown == "" || hasOuterSpace || strings.ContainsFunc(shown, unprintable) {
+		// Escapes make the text longer.
 		for utf8.RuneCountInString(strconv.Quote(shown)) > limit+2 && utf8.RuneCountInString(shown) > 1 {
 			_, size := utf8.DecodeLastRuneInString(shown)
-			shown, clipped = shown[:len(shown)-size], true
+			shown = shown[:len(shown)-size]
+			clipped = true
 		}
 		shown = strconv.Quote(shown)
 	}
+
 	if clipped {
 		shown += "…"
 	}

@@ -45,6 +45,7 @@ func (b *Board) RecordTxn(ctx context.Context, request kv.TxnRequest, response k
 	if err == nil && !response.Succeeded {
 		f, note = b.explain(ctx, request, response)
 	}
+
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.failure = f
@@ -54,17 +55,20 @@ func (b *Board) RecordTxn(ctx context.Context, request kv.TxnRequest, response k
 // explain finds out why a transaction failed, by reading the compared keys at the revision that it saw.
 func (b *Board) explain(ctx context.Context, request kv.TxnRequest, response kv.TxnResponse) (f *Failure, note string) {
 	f = &Failure{Outcome: "no new revision"}
-	seen, wrote := response.Revision, kv.Wrote(response)
+	seen := response.Revision
+	wrote := kv.Wrote(response)
 	if wrote {
 		f.Outcome = fmt.Sprint("new revision ", response.Revision)
 		seen--
 	}
+
 	if m, found := b.findMismatch(ctx, request.Compare, seen); found {
 		note = m.note()
 		m.explain(f)
 	} else {
 		f.say("A compare was false, but its keys could not be read to find out which. ")
 	}
+
 	f.describeBranch(request.Failure)
 	if wrote {
 		f.say(", which created revision %d.", response.Revision)
@@ -145,6 +149,7 @@ func (m mismatch) differenceStart() int {
 	for n < min(len(m.Value), len(m.pair.Value)) && m.Value[n] == m.pair.Value[n] {
 		n++
 	}
+
 	if n < maxShortText || m.Value == m.pair.Value {
 		return 0
 	}
@@ -182,6 +187,7 @@ func (m mismatch) note() string {
 	case m.Number == 0 && m.Operator == kv.Equal && m.Target != kv.TargetValue && m.Target != kv.TargetLease:
 		return key + " already exists"
 	}
+
 	text := fmt.Sprintf("the %s of %s is %s", m.fieldName(), key, m.actual().Text)
 	switch expected := m.expected().Text; {
 	case m.Operator == kv.Greater:
@@ -211,6 +217,7 @@ func (m mismatch) explain(f *Failure) {
 	if m.End != "" {
 		subject = fmt.Sprintf("%v(%s)", m.Target, display(m.Span().String(), maxShortText))
 	}
+
 	f.key = m.pair.Key
 	f.Comparison = &figure.Comparison{
 		Subject: subject, Operator: strings.Replace(m.Operator.String(), "!=", "≠", 1),
@@ -219,6 +226,7 @@ func (m mismatch) explain(f *Failure) {
 	if m.actual().IsRevision && m.Operator == kv.Equal {
 		f.expected, f.actual = kv.Revision(m.Number), kv.Revision(m.Target.Number(m.pair))
 	}
+
 	operand := m.Value
 	if m.Target != kv.TargetValue {
 		operand = m.expected().Text

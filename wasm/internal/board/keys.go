@@ -53,6 +53,7 @@ func (b *Board) readKeys(ctx context.Context, e extent) (keysFigure, error) {
 			return keysFigure{}, err
 		}
 	}
+
 	all, err := call[kv.RangeResponse](ctx, b.node,
 		kv.RangeRequest{Span: kv.Prefix(""), Revision: e.current, Limit: maxRows, KeysOnly: true})
 	if err != nil {
@@ -116,7 +117,7 @@ func (b *Board) completeRow(ctx context.Context, key string, base kv.Revision, c
 }
 
 func clipValue(event kv.Event) kv.Event {
-	event.KV.Value = string([]byte(display(event.KV.Value, maxText))) // a copy, so that a large value can be freed
+	event.KV.Value = display(event.KV.Value, maxText) // a copy, so that a large value can be freed
 	return event
 }
 
@@ -137,13 +138,16 @@ func (f keysFigure) draw(gauges map[kv.LeaseID]*figure.Lease, failure *Failure) 
 	if f.oldest > 1 {
 		out.Compacted = int64(f.oldest)
 	}
+
 	var expected kv.Revision
 	if failure != nil && failure.actual >= f.first() {
-		if expected = failure.expected; expected > 0 && expected <= f.current {
+		expected = failure.expected
+		if expected > 0 && expected <= f.current {
 			out.Markers = []figure.Marker{{Revision: int64(expected), Label: "expected", Tone: figure.Stale}}
 		}
 		out.Markers = append(out.Markers, figure.Marker{Revision: int64(failure.actual), Label: "actual"})
 	}
+
 	for _, key := range slices.Sorted(maps.Keys(f.rows)) {
 		events := f.rows[key]
 		row := figure.KeyVersions{Key: display(key, maxText)}

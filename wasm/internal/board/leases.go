@@ -39,6 +39,7 @@ func (b *Board) readLeases(ctx context.Context, others []kv.LeaseID) (leasesFigu
 	if err != nil {
 		return leasesFigure{}, err
 	}
+
 	// In the order of expiry, rows would swap places at each keep-alive.
 	next := slices.Sorted(slices.Values(all.Leases[:min(len(all.Leases), maxLeases)]))
 	f := leasesFigure{more: len(all.Leases) - len(next), gauges: map[kv.LeaseID]*figure.Lease{}, revision: all.Revision}
@@ -51,6 +52,7 @@ func (b *Board) readLeases(ctx context.Context, others []kv.LeaseID) (leasesFigu
 		if err != nil {
 			return leasesFigure{}, err
 		}
+
 		f.revision = r.Revision
 		if !r.Exists() {
 			continue

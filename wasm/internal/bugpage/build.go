@@ -22,6 +22,7 @@ func Build(narrative *markdown.Narrative, scenarioText string) (*Page, error) {
 		Title: narrative.Title, Intro: spans(narrative.Intro), Note: spans(narrative.Note),
 		Figure: spec.kind, Focus: uint64(spec.focus),
 	}
+
 	var wrongErr, rightErr error
 	if p.Wrong, wrongErr = buildRun(&narrative.Wrong, scenarioText, spec); wrongErr != nil {
 		wrongErr = fmt.Errorf("under the wrong rule: %w", wrongErr)
@@ -29,6 +30,7 @@ func Build(narrative *markdown.Narrative, scenarioText string) (*Page, error) {
 	if p.Right, rightErr = buildRun(&narrative.Right, RightScenario(scenarioText), spec); rightErr != nil {
 		rightErr = fmt.Errorf("under the right rule: %w", rightErr)
 	}
+
 	p.Sandbox, err = linkTo(sandbox(scenarioText))
 	return p, errors.Join(wrongErr, rightErr, err)
 }
@@ -40,6 +42,7 @@ func buildRun(text *markdown.Replay, scenarioText string, spec figureSpec) (Run,
 	if err != nil {
 		return run, err
 	}
+
 	for i, s := range text.Steps {
 		step, err := r.buildStep(s)
 		if err != nil {
@@ -50,6 +53,8 @@ func buildRun(text *markdown.Replay, scenarioText string, spec figureSpec) (Run,
 	if spec.kind == KindVotes {
 		run.Election = &Election{slices.Clone(r.periods), r.voteArrows()}
 	}
+
+	// Run on to the first violation, at which the lab would stop.
 	for r.violation == nil && r.step(r.length) {
 	}
 	if r.violation != nil {
@@ -69,9 +74,11 @@ func (r *replay) buildStep(text markdown.Step) (Step, error) {
 	if err := r.advanceTo(script.moment); err != nil {
 		return Step{}, err
 	}
+
 	unbroken := strings.ReplaceAll(text.Text, " = ", "\u00a0=\u00a0") // "x = 1" stays on one line
 	step := Step{Title: text.Title, Text: unbroken, At: int64(r.world.Now())}
 	r.draw(&step)
+
 	prose := text.Title + ". " + text.Text
 	for _, m := range script.marks {
 		if err := r.addMark(&step, m); err != nil {
@@ -113,15 +120,14 @@ func sandbox(text string) string {
 }
 
 // keepLines returns the statements of a scenario whose words satisfy keep, without comments.
-func keepLines(text string, keep func(words []string) bool) string {
-	var out strings.Builder
+func keepLines(text string, keep func(words []string) bool) (kept string) {
 	for line := range strings.Lines(text) {
 		line, _, _ = strings.Cut(line, "#")
 		if words := strings.Fields(line); len(words) > 0 && keep(words) {
-			out.WriteString(strings.TrimSpace(line) + "\n")
+			kept += strings.TrimSpace(line) + "\n"
 		}
 	}
-	return out.String()
+	return kept
 }
 
 // linkTo returns the URL fragment, without "#", that opens a scenario in the lab.

@@ -38,6 +38,7 @@ func (r *replay) memberFacts(m *protocol.Member) (facts []string) {
 			add("%s=%s", pair.Key, pair.Value)
 		}
 	}
+
 	log := "log"
 	if m.SnapshotIndex > 0 {
 		log += fmt.Sprintf(" snapshot(%d)", m.SnapshotIndex)
@@ -48,6 +49,7 @@ func (r *replay) memberFacts(m *protocol.Member) (facts []string) {
 	add("%s", log)
 	add("disk %d", m.Durable-m.Missing)
 	add("term %d vote %d", m.Term, m.Vote)
+
 	add("voters %s", raft.Names(r.world.Member(id).Members.Voters))
 	if m.Role == protocol.RoleLeader {
 		for _, p := range m.Peers {
@@ -64,7 +66,8 @@ func (r *replay) memberFacts(m *protocol.Member) (facts []string) {
 func (r *replay) checkClaims(claims []string, firstEvent int) (err error) {
 	facts := r.facts()
 	for _, claim := range claims {
-		if !slices.Contains(facts, claim) && (strings.Count(claim, " ") == 0 || !r.hasEvent(claim, firstEvent)) {
+		isEvent := strings.Contains(claim, " ") && r.hasEvent(claim, firstEvent)
+		if !isEvent && !slices.Contains(facts, claim) {
 			subject, _, _ := strings.Cut(claim, " ")
 			related := slices.DeleteFunc(slices.Clone(facts), func(f string) bool {
 				return !strings.HasPrefix(f, subject)
@@ -114,6 +117,7 @@ func Trace(scenarioText string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	var out strings.Builder
 	var before []string
 	for r.step(r.length) {
@@ -123,10 +127,13 @@ func Trace(scenarioText string) (string, error) {
 				parts = append(parts, "("+e.Describe()+")")
 			}
 		}
+
 		facts := r.facts()
-		parts = append(parts, slices.DeleteFunc(slices.Clone(facts), func(f string) bool {
-			return slices.Contains(before, f)
-		})...)
+		for _, fact := range facts {
+			if !slices.Contains(before, fact) {
+				parts = append(parts, fact)
+			}
+		}
 		before = facts
 		if len(parts) > 0 {
 			fmt.Fprintf(&out, "%v %s\n", r.world.Now(), strings.Join(parts, "; "))

@@ -13,6 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/record"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -27,6 +28,7 @@ func (r *replay) storeMarks() (marks []Mark) {
 		for pair := range r.world.Store(id).All() {
 			marks = append(marks, Mark{Member: int(id), Text: pair.Key + " = " + pair.Value})
 		}
+
 		const ppmPerPercent = 10_000
 		if percent := m.ClockRate / ppmPerPercent; percent > 0 {
 			marks = append(marks, Mark{Member: int(id), Text: fmt.Sprintf("clock %d%% fast", percent)})
@@ -58,9 +60,10 @@ func (r *replay) history() *figure.History {
 		}
 	}
 	slices.SortStableFunc(rows, func(a, b timedRow) int { return cmp.Compare(a.at, b.at) })
+
 	h := &figure.History{}
 	for _, c := range r.world.Config().Clients {
-		if c.Name != "you" {
+		if c.Name != scenario.ConsoleClient {
 			h.Clients = append(h.Clients, c.Name)
 		}
 	}
@@ -86,16 +89,18 @@ func (r *replay) rowsOf(op *record.Op) (rows []timedRow) {
 	if len(rows) == 0 {
 		rows = []timedRow{{op.Called, figure.Row{Kind: figure.PendingRow, Client: op.Name, Request: request}}}
 	}
+
 	last := &rows[len(rows)-1]
 	if len(r.world.MemberIDs()) > 1 {
-		last.Title = strings.TrimSpace(last.Title + " at " + raft.Name(op.Member) + ":")
-		last.Title = strings.Replace(last.Title, ": at", " at", 1)
+		last.Title = strings.TrimSpace(strings.TrimSuffix(last.Title, ":") + " at " + raft.Name(op.Member) + ":")
 	}
+
 	if !op.Ended || op.Outcome != linearize.Completed {
 		last.Response, _ = raftplay.FormatResult(op)
 		last.Tone = figure.Unknown
 		return rows
 	}
+
 	last.Status, last.Response, last.Tone = figure.FormatResponse(op.Response)
 	switch {
 	case kv.ReadOnly(op.Request):
@@ -133,7 +138,8 @@ func markHistory(h *figure.History, m mark) bool {
 	}
 	for i, row := range slices.Backward(h.Rows) {
 		if row.Client == m.target {
-			h.Rows[i].Violation, h.Rows[i].Note = m.bad, cmp.Or(m.text, row.Note)
+			h.Rows[i].Violation = m.bad
+			h.Rows[i].Note = cmp.Or(m.text, row.Note)
 			return true
 		}
 	}
@@ -147,6 +153,7 @@ func (r *replay) revisions() *figure.Revisions {
 		events = append(events, w.events...)
 	}
 	out := figure.NewRevisions(events, r.world.CommittedStore().Compacted())
+
 	for _, e := range slices.Backward(r.events) {
 		if e.Kind == trace.WatchDelivered && len(e.WatchResponse.Events) > 0 {
 			last := e.WatchResponse.Events[len(e.WatchResponse.Events)-1]

@@ -34,7 +34,8 @@ const roleSamples = 400
 
 // sampleRoles extends the members' bars up to a time before which there are no events.
 func (r *replay) sampleRoles(until unit.Time) {
-	w, interval := r.world, (r.spec.until-r.spec.from)/roleSamples
+	w := r.world
+	interval := (r.spec.until - r.spec.from) / roleSamples
 	for at := (w.Now()/interval + 1) * interval; at < until; at += interval {
 		w.RunUntil(at)
 		for _, id := range w.MemberIDs() {
@@ -42,6 +43,7 @@ func (r *replay) sampleRoles(until unit.Time) {
 			if !m.Up || m.Role != raft.Leader {
 				continue
 			}
+
 			leads := fmt.Sprint("leads term ", m.Term)
 			bar := figure.Bar{Kind: figure.ActiveBar, From: millis(at), Labels: []string{leads, "leads"}}
 			switch {
@@ -51,6 +53,7 @@ func (r *replay) sampleRoles(until unit.Time) {
 			default:
 				bar.Kind, bar.Labels = figure.PausedBar, []string{leads + ", without a lease", "no lease"}
 			}
+
 			bars := r.roles[id]
 			if n := len(bars); n == 0 || !slices.Equal(bars[n-1].Labels, bar.Labels) {
 				bars = append(bars, bar)
@@ -64,35 +67,26 @@ func (r *replay) sampleRoles(until unit.Time) {
 // lanes returns the leases, keys, leaders and clients up to the present.
 func (r *replay) lanes() *figure.Lanes {
 	f := &figure.Lanes{Start: millis(r.spec.from), End: millis(r.spec.until)}
-	add := func(lane figure.Lane) { f.Lanes = append(f.Lanes, lane) }
-	member := func(id raft.ID) {
-		add(figure.Lane{Name: raft.Name(id), Dotted: true, Bars: slices.Clone(r.roles[id])})
+	member := func(id raft.ID) figure.Lane {
+		return figure.Lane{Name: raft.Name(id), Dotted: true, Bars: slices.Clone(r.roles[id])}
 	}
+	lock, a, b := r.keyLane("lock"), r.clientLane("A"), r.clientLane("B")
+
 	// There are three layouts: for a lock, a leader lease, and a client's lease. They rely on the names that those
 	// scenarios use. Lanes that exchange requests are neighbours, so that few arrows cross a lane.
 	switch {
 	case r.hasLock():
-		add(r.leaseLane())
-		add(r.keyLane("lock"))
-		add(r.clientLane("A"))
-		add(r.keyLane("data"))
-		add(r.clientLane("B"))
+		f.Lanes = []figure.Lane{r.leaseLane(), lock, a, r.keyLane("data"), b}
 	case r.world.Config().Options.LeaseRead:
-		add(r.clientLane("B"))
-		member(1)
-		member(2)
-		add(r.clientLane("A"))
-		add(r.keyLane("x"))
+		f.Lanes = []figure.Lane{b, member(1), member(2), a, r.keyLane("x")}
 	default:
-		add(r.leaseLane())
-		add(r.keyLane("lock"))
-		member(1)
-		add(r.clientLane("A"))
-		member(2)
+		f.Lanes = []figure.Lane{r.leaseLane(), lock, member(1), a, member(2)}
 	}
+
 	for _, op := range r.ops() {
 		if arrow, ok := r.arrowOf(f, &op); ok {
-			f.Arrows, f.Ticks = append(f.Arrows, arrow), append(f.Ticks, roundTick(arrow.At))
+			f.Arrows = append(f.Arrows, arrow)
+			f.Ticks = append(f.Ticks, roundTick(arrow.At))
 		}
 	}
 	for _, e := range r.events {
@@ -104,6 +98,7 @@ func (r *replay) lanes() *figure.Lanes {
 			})
 		}
 	}
+
 	var parts []string
 	for _, lane := range f.Lanes {
 		for _, bar := range lane.Bars {
@@ -151,16 +146,17 @@ func (r *replay) leaseLane() figure.Lane {
 func (r *replay) leaseSpan(id kv.LeaseID) figure.LeaseSpan {
 	span := figure.LeaseSpan{To: millis(r.world.Now())}
 	for _, op := range r.ops() {
-		grant, granted := op.Response.(kv.LeaseGrantResponse)
-		if granted && grant.ID == id {
+		grant, _ := op.Response.(kv.LeaseGrantResponse)
+		renewal, _ := op.Response.(kv.LeaseKeepAliveResponse)
+		if grant.ID == id {
 			span.TTL = int64(grant.TTL) * 1000
 			span.Labels = []string{fmt.Sprintf("%s’s lease, TTL %d s", op.Name, grant.TTL), op.Name + "’s"}
 		}
-		if renewal, ok := op.Response.(kv.LeaseKeepAliveResponse); granted && grant.ID == id ||
-			ok && renewal.ID == id && renewal.TTL > 0 {
+		if grant.ID == id || renewal.ID == id && renewal.TTL > 0 {
 			span.Renewals = append(span.Renewals, millis(op.Returned))
 		}
 	}
+
 	for _, expiry := range r.world.Record().LeaseExpiries().Slice() {
 		if expiry.Lease == id {
 			span.To = millis(expiry.At)
@@ -191,31 +187,31 @@ func (r *replay) keyLane(key string) figure.Lane {
 		if e.KV.Key != key {
 			continue
 		}
-		bar := figure.Bar{
-			Kind: figure.ValueBar, From: millis(w.at), To: millis(r.world.Now()), Labels: r.formatValue(&e.KV),
-			Revision: int64(e.KV.ModRevision),
-		}
+		bar := figure.Bar{Kind: figure.ValueBar, Labels: r.formatValue(&e.KV), Revision: int64(e.KV.ModRevision)}
 		if e.Kind == kv.EventDelete {
 			bar.Kind, bar.Labels = figure.DeletedBar, []string{"deleted"}
 		}
-		if n := len(lane.Bars); n > 0 {
-			lane.Bars[n-1].To = bar.From
-		}
-		lane.Bars = append(lane.Bars, bar)
+		r.beginBar(&lane, w.at, bar)
 	}
 	return lane
+}
+
+// beginBar adds a bar that lasts until the present, and ends the one before it.
+func (r *replay) beginBar(lane *figure.Lane, at unit.Time, bar figure.Bar) {
+	bar.From, bar.To = millis(at), millis(r.world.Now())
+	if n := len(lane.Bars); n > 0 {
+		lane.Bars[n-1].To = bar.From
+	}
+	lane.Bars = append(lane.Bars, bar)
 }
 
 // clientLane returns the times at which a client believed that it held a lock, and its pauses.
 func (r *replay) clientLane(name string) figure.Lane {
 	lane := figure.Lane{Name: "client " + name, Dotted: true}
 	begin := func(at unit.Time, kind figure.BarKind, labels ...string) {
-		if n := len(lane.Bars); n > 0 {
-			lane.Bars[n-1].To = millis(at)
-		}
-		bar := figure.Bar{Kind: kind, From: millis(at), To: millis(r.world.Now()), Labels: labels}
-		lane.Bars = append(lane.Bars, bar)
+		r.beginBar(&lane, at, figure.Bar{Kind: kind, Labels: labels})
 	}
+
 	for _, e := range r.events {
 		switch pause, _ := e.Action.(action.PauseClient); {
 		case e.Kind == trace.ActionDone && pause.Client == name:
@@ -243,13 +239,16 @@ func (r *replay) arrowOf(f *figure.Lanes, op *record.Op) (figure.Arrow, bool) {
 	}
 	put, isPut := request.(kv.PutRequest)
 	result, _ := raftplay.FormatResult(op)
+
 	switch txn, isTxn := op.Effect.Response.(kv.TxnResponse); {
 	case r.hasLock() && put.Key != "data", op.Called < r.spec.from, put.Lease != 0:
 		return arrow, false
 	case r.hasLock() && isTxn && !txn.Succeeded:
 		compare := figure.Compare(r.world.CommittedStore(), op.Request.(kv.TxnRequest).Compare[0], nil)
 		text := fmt.Sprintf("expected %s, actual %s", compare.Expected.Text, compare.Actual.Text)
-		arrow.To, arrow.Tone, arrow.Labels = lane(put.Key), figure.Stale, []string{"FAILURE: " + text, "FAILURE"}
+		arrow.To = lane(put.Key)
+		arrow.Tone = figure.Stale
+		arrow.Labels = []string{"FAILURE: " + text, "FAILURE"}
 	case r.hasLock():
 		arrow.To, arrow.Labels = lane(put.Key), []string{"writes"}
 	case isPut:
@@ -281,7 +280,8 @@ func markLanes(f *figure.Lanes, m mark) bool {
 	for i, lane := range f.Lanes {
 		if n := len(lane.Bars); lane.Name == m.target && n > 0 {
 			bar := &lane.Bars[n-1]
-			bar.Tone, bar.Labels = figure.Bad, append([]string{cmp.Or(m.text, bar.Labels[0])}, bar.Labels...)
+			bar.Tone = figure.Bad
+			bar.Labels = append([]string{cmp.Or(m.text, bar.Labels[0])}, bar.Labels...)
 			return true
 		}
 		for k, arrow := range slices.Backward(f.Arrows) {
@@ -310,6 +310,7 @@ func (r *replay) holders() *figure.Store {
 	if !r.hasLock() {
 		return nil
 	}
+
 	w := r.world
 	store := &figure.Store{Keys: figure.NewKeys(w.CommittedStore(), nil, figure.CreateColumn)}
 	var current kv.Revision
@@ -320,6 +321,7 @@ func (r *replay) holders() *figure.Store {
 			store.Keys.Rows[i].Value = r.formatValue(&kv.KeyValue{Value: row.Value})[1]
 		}
 	}
+
 	for i, config := range w.Config().Clients {
 		if config.Workload == nil {
 			continue
@@ -327,7 +329,8 @@ func (r *replay) holders() *figure.Store {
 		c := w.Client(i)
 		client := figure.Client{Name: c.Name, Status: "no lock", Variables: []figure.Variable{{Name: "token"}}}
 		if token := c.Claim.Token; token != 0 {
-			client.Status, client.Variables[0].Value = "“I hold the lock”", figure.Revision(token)
+			client.Status = "“I hold the lock”"
+			client.Variables[0].Value = figure.Revision(token)
 			if token != current {
 				client.Variables[0].Value.Tone = figure.Stale
 			}

@@ -16,6 +16,7 @@ func newMember(m *protocol.Member, withLog bool) Member {
 	if !withLog {
 		return out
 	}
+
 	out.Commit, out.Durable, out.Missing, out.SnapshotIndex = m.Commit, m.Durable, m.Missing, m.SnapshotIndex
 	out.DiskState = m.DiskState
 	if m.Role == protocol.RoleLeader {
@@ -38,10 +39,10 @@ func (r *replay) clients() (list []Client) {
 	for _, op := range r.ops() {
 		list = slices.DeleteFunc(list, func(c Client) bool { return c.Name == op.Name })
 		response, outcome := raftplay.FormatResult(&op)
-		request := fmt.Sprint(op.Request)
 		// Both types name these outcomes alike.
-		c := Client{Name: op.Name, Request: request, Response: response, Outcome: protocol.OpOutcome(outcome)}
-		list = append(list, c)
+		list = append(list, Client{
+			Name: op.Name, Request: op.Request.String(), Response: response, Outcome: protocol.OpOutcome(outcome),
+		})
 	}
 	return list[max(0, len(list)-maxClients):]
 }
@@ -49,17 +50,20 @@ func (r *replay) clients() (list []Client) {
 // copies says how many disks really have the entry in focus. That is the first entry that any step has counted at
 // this index, so that the count follows it when others replace it.
 func (r *replay) copies() string {
-	ids, count := r.world.MemberIDs(), 0
+	ids := r.world.MemberIDs()
+	count := 0
 	if leader := r.world.Leader(); r.focusTerm == 0 && leader != 0 {
 		e, _ := r.world.Entry(leader, r.spec.focus)
 		r.focusTerm = e.Term
 	}
+
 	for _, m := range r.members() {
 		e, ok := r.world.Entry(raft.ID(m.ID), r.spec.focus)
 		if ok && e.Term == r.focusTerm && uint64(r.spec.focus) <= m.Durable-m.Missing {
 			count++
 		}
 	}
+
 	if len(ids) == 1 {
 		return []string{"not on disk", "on disk"}[count]
 	}
@@ -78,6 +82,7 @@ func addMemberMark(step *Step, member *Member, m mark) error {
 		"missing":     !present,
 		"committed":   present && m.number <= member.Commit,
 	}[m.text]
+
 	if known && !holds {
 		return fmt.Errorf("entry %d of %s is not %q", m.number, member.Name, m.text)
 	}

@@ -1,6 +1,7 @@
 package bugpage
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -65,13 +66,13 @@ func (r *replay) step(limit unit.Time) bool {
 	if !ok || next > limit {
 		return false
 	}
+
 	revision := w.CommittedStore().Revision()
 	w.Step()
 	r.events = append(r.events, w.Events()...)
-	if r.violation == nil {
-		r.violation = w.Violation()
-	}
+	r.violation = cmp.Or(r.violation, w.Violation())
 	w.IgnoreViolation()
+
 	r.recordWrites(revision)
 	for _, m := range view.Members(w) {
 		if m.Role != protocol.RoleDown {
@@ -110,6 +111,7 @@ func (r *replay) advanceTo(moment string) error {
 		r.world.RunUntil(at)
 		return nil
 	}
+
 	for first := len(r.events); r.step(r.length); first = len(r.events) {
 		if r.hasEvent(moment, first) {
 			return nil
@@ -146,30 +148,31 @@ func (r *replay) members() []protocol.Member {
 
 // draw fills in the parts of the figure at the present moment.
 func (r *replay) draw(step *Step) {
-	members := r.members()
-	for i := range members {
-		if m := &members[i]; m.Role == protocol.RoleDown && m.Last == 0 && m.Term == 0 && len(r.lastLogs[m.ID]) > 0 &&
-			m.DiskBytes > 0 {
-			m.Log, m.DiskState = r.lastLogs[m.ID], "recovery rejects it"
+	for _, m := range r.members() {
+		recoversNothing := m.Role == protocol.RoleDown && m.Last == 0 && m.Term == 0
+		if recoversNothing && m.DiskBytes > 0 && len(r.lastLogs[m.ID]) > 0 {
+			m.Log = r.lastLogs[m.ID]
+			m.DiskState = "recovery rejects it"
 		}
-		step.Members = append(step.Members, newMember(&members[i], r.spec.kind == KindLogs))
-		for _, to := range members {
-			if from := members[i].ID; r.world.IsBlocked(raft.ID(from), raft.ID(to.ID)) {
-				step.Blocked = append(step.Blocked, protocol.BlockedLink{From: from, To: to.ID})
-			}
-		}
+		step.Members = append(step.Members, newMember(&m, r.spec.kind == KindLogs))
 	}
+	step.Blocked = view.BlockedLinks(r.world)
+
 	switch r.spec.kind {
 	case KindLogs:
 		step.Clients = r.clients()
 	case KindVotes:
 		step.Marks = r.voteMarks()
 	case KindStore:
-		step.Marks, step.History = r.storeMarks(), r.history()
+		step.Marks = r.storeMarks()
+		step.History = r.history()
 	case KindLanes:
-		step.Marks, step.Lanes, step.Holders = r.storeMarks(), r.lanes(), r.holders()
+		step.Marks = r.storeMarks()
+		step.Lanes = r.lanes()
+		step.Holders = r.holders()
 	case KindRevisions:
-		step.Revisions, step.History = r.revisions(), r.history()
+		step.Revisions = r.revisions()
+		step.History = r.history()
 	}
 }
 
@@ -182,15 +185,18 @@ func (r *replay) addMark(step *Step, m mark) error {
 		step.Caption = &Caption{strings.TrimSpace(m.text + " " + r.copies()), m.bad}
 		return nil
 	}
+
 	found := false
 	for i := range step.Clients {
 		if step.Clients[i].Name == m.target {
-			step.Clients[i].Bad, found = m.bad, true
+			step.Clients[i].Bad = m.bad
+			found = true
 		}
 	}
 	found = markHistory(step.History, m) || found
 	found = markLanes(step.Lanes, m) || found
-	if found = markRevisions(step.Revisions, m) || found; !found {
+	found = markRevisions(step.Revisions, m) || found
+	if !found {
 		return fmt.Errorf("the figure has no %s to mark", m.target)
 	}
 	return nil

@@ -27,7 +27,8 @@ func parseFigure(line string) (figureSpec, error) {
 	switch spec.kind {
 	case KindLogs:
 		n, err := strconv.ParseUint(arguments, 10, 64)
-		spec.focus, ok = raft.Index(n), err == nil
+		spec.focus = raft.Index(n)
+		ok = err == nil
 	case KindLanes:
 		from, until, _ := strings.Cut(arguments, " ")
 		spec.from, ok = parseTime(from)
@@ -36,6 +37,7 @@ func parseFigure(line string) (figureSpec, error) {
 	case KindVotes, KindStore, KindRevisions:
 		ok = arguments == ""
 	}
+
 	if !ok {
 		return spec, fmt.Errorf("the figure is %q: expected %s", line,
 			"logs INDEX, votes, store, lanes FROM UNTIL or revisions")
@@ -77,6 +79,7 @@ func parseScript(line string) (script, error) {
 			s.claims = append(s.claims, field)
 		}
 	}
+
 	if len(s.claims) == 0 {
 		return s, errors.New("the script claims nothing: add the facts that the text relies on")
 	}

@@ -13,7 +13,8 @@ import (
 
 // recordPeriod ends a member's period if the last step has ended it, and begins the next one.
 func (r *replay) recordPeriod(m *protocol.Member) {
-	now, labels := int64(r.world.Now()), periodLabels(m)
+	now := int64(r.world.Now())
+	labels := periodLabels(m)
 	open := slices.IndexFunc(r.periods, func(p Period) bool { return p.Member == m.ID && p.Until == 0 })
 	switch {
 	case now == 0 && m.Role == protocol.RoleDown: // it has not started yet
@@ -83,7 +84,8 @@ func (r *replay) voteMarks() (marks []Mark) {
 
 // votesOf lists the votes that reached a member while it was a candidate in term, beginning with its own.
 func (r *replay) votesOf(id raft.ID, term raft.Term) string {
-	votes, candidate := []string{raft.Name(id)}, false
+	votes := []string{raft.Name(id)}
+	candidate := false
 	for _, e := range r.events {
 		switch {
 		case e.Kind == trace.RoleChanged && e.Member == id:

@@ -1,6 +1,7 @@
 package describe
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -21,6 +22,7 @@ func Entry(e *raft.Entry) (label, detail string) {
 	if e.Kind == raft.NoOp {
 		return "∅", fmt.Sprintf("the empty entry with which a leader starts term %d", e.Term)
 	}
+
 	if e.Kind == raft.ConfigChange {
 		members, err := raft.DecodeConfiguration(e.Data)
 		if err != nil {
@@ -28,20 +30,12 @@ func Entry(e *raft.Entry) (label, detail string) {
 		}
 		return "cfg", "configuration: " + members.String()
 	}
+
 	in, err := replica.DecodeEntry(e.Data)
 	if err != nil {
 		return "?", err.Error()
 	}
 	return requestLabel(in.Request), Clip(fmt.Sprint(in.Request))
-}
-
-// Proposal describes the client request encoded in data, the payload of a Raft proposal or log entry.
-func Proposal(data string) string {
-	in, err := replica.DecodeEntry(data)
-	if err != nil {
-		return err.Error()
-	}
-	return Clip(fmt.Sprint(in.Request))
 }
 
 // Request formats r for display. A transaction gets one line per comparison and operation, each starting with "if",
@@ -51,22 +45,12 @@ func Request(r kv.Request) string {
 	if !ok {
 		return Clip(fmt.Sprint(r))
 	}
-	var out strings.Builder
-	out.WriteString("txn")
-	add := func(first string, parts []string) {
-		for i, part := range parts {
-			if i > 0 {
-				first = "and"
-			}
-			out.WriteString("\n" + first + " " + part)
-		}
-	}
-	add("if", formatEach(txn.Compare))
-	add("then", formatTxnBranch(txn.Success))
+
+	text := "txn" + formatLines("if", txn.Compare) + cmp.Or(formatLines("then", txn.Success), "\nthen do nothing")
 	if len(txn.Compare) > 0 {
-		add("else", formatTxnBranch(txn.Failure))
+		text += cmp.Or(formatLines("else", txn.Failure), "\nelse do nothing")
 	}
-	return Truncate(out.String(), 3*MaxText)
+	return Truncate(text, 3*MaxText)
 }
 
 // ExpandTxn rewrites text, a message that mentions transaction r in abbreviated form, to spell r out as "if … then …
@@ -90,20 +74,13 @@ func TxnCommand(r kv.Request) string {
 	return ""
 }
 
-// formatTxnBranch describes the requests in the success or failure branch of a transaction.
-func formatTxnBranch(list []kv.Request) []string {
-	if len(list) == 0 {
-		return []string{"do nothing"}
-	}
-	return formatEach(list)
-}
-
-// formatEach formats each element of list with fmt.Sprint, truncated to MaxText characters.
-func formatEach[T any](list []T) (out []string) {
+// formatLines puts each element of list on a new line. The first begins with keyword, and the others with "and".
+func formatLines[T any](keyword string, list []T) (text string) {
 	for _, x := range list {
-		out = append(out, Clip(fmt.Sprint(x)))
+		text += "\n" + keyword + " " + Clip(fmt.Sprint(x))
+		keyword = "and"
 	}
-	return out
+	return text
 }
 
 // requestLabel abbreviates r to a few characters, such as "x=4". A transaction is labeled by its first write.

@@ -18,21 +18,17 @@ func Sentence(w *raftsim.World, text string) string {
 	for i := len(clients) - 1; i >= 0; i-- { // replace "client 12" before "client 1"
 		text = strings.ReplaceAll(text, fmt.Sprintf("client %d", i), clients[i].Name)
 	}
+
 	text = Clip(text)
-	if r, size := utf8.DecodeRuneInString(text); size > 0 && !startsWithClientName(text, clients) {
+	first, _, _ := strings.Cut(text, " ")
+	isClient := slices.ContainsFunc(clients, func(c raftsim.Client) bool { return c.Name == first })
+	if r, size := utf8.DecodeRuneInString(text); size > 0 && !isClient {
 		text = string(unicode.ToUpper(r)) + text[size:]
 	}
 	if !strings.HasSuffix(text, ".") && !strings.HasSuffix(text, "…") {
 		text += "."
 	}
 	return text
-}
-
-// startsWithClientName reports whether a text begins with the name of a client, which must not be
-// capitalised.
-func startsWithClientName(text string, clients []raftsim.Client) bool {
-	first, _, _ := strings.Cut(text, " ")
-	return slices.ContainsFunc(clients, func(c raftsim.Client) bool { return c.Name == first })
 }
 
 // MaxText is the maximum displayed length of a key, a value or a request, in characters.
@@ -47,12 +43,7 @@ func Truncate(text string, n int) string {
 	if utf8.RuneCountInString(text) <= n {
 		return text
 	}
-	end := 0
-	for range n - 1 {
-		_, size := utf8.DecodeRuneInString(text[end:])
-		end += size
-	}
-	return text[:end] + "…"
+	return fmt.Sprintf("%.*s…", n-1, text)
 }
 
 // ClusterSummary returns a one-line status of the cluster, such as "S1 leads term 3". Problems such as a violation or
@@ -61,6 +52,7 @@ func ClusterSummary(w *raftsim.World) string {
 	if v := w.Violation(); v != nil {
 		return v.Error()
 	}
+
 	ids := w.MemberIDs()
 	up := 0
 	var isolatedLeader, candidate string
@@ -79,6 +71,7 @@ func ClusterSummary(w *raftsim.World) string {
 		}
 		up++
 	}
+
 	leader := w.Leader()
 	switch {
 	case 2*up <= len(ids):
@@ -103,6 +96,7 @@ func leaderSummary(w *raftsim.World, leader raft.ID) string {
 			behind++
 		}
 	}
+
 	text := fmt.Sprintf("%s leads term %d", raft.Name(leader), m.Term)
 	switch {
 	case behind > 0:

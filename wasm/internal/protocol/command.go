@@ -16,7 +16,8 @@ type Command struct {
 	// Time is in simulated nanoseconds: a duration for CmdAdvance, and the target time for CmdSeek and CmdRestore.
 	Time int64 `json:"time,omitempty"`
 	// Events is the command's count argument, whose meaning depends on Kind:
-	//   - CmdStep, CmdFind: how many events to move by; negative moves backwards.
+	//   - CmdStep: how many events to move by; negative moves backwards.
+	//   - CmdFind: 1 for the next event, and -1 for the previous one.
 	//   - CmdRestore: how many events precede the saved playback position.
 	Events int `json:"events,omitempty"`
 	// Heads holds, for each timeline branch of a saved session, the simulated time up to which CmdRestore replays it.

@@ -43,11 +43,10 @@ type Frame struct {
 	BlockedLinks []BlockedLink `json:"blockedLinks"`
 	// Links lists the network links whose settings differ from the default.
 	Links []LinkState `json:"links,omitempty"`
-	// Clients lists up to 12 clients. ClientCount is the total number.
-	Clients     []ClientState `json:"clients"`
-	ClientCount int           `json:"clientCount"`
-	Messages    []Message     `json:"messages"`
-	Store       Store         `json:"store"`
+	// Clients lists up to 12 clients.
+	Clients  []ClientState `json:"clients"`
+	Messages []Message     `json:"messages"`
+	Store    Store         `json:"store"`
 	// Trace lists the latest notable events, oldest first. Half of its capacity is reserved for responses to clients
 	// and half for other events, so that neither displaces the other.
 	Trace []TraceLine `json:"trace"`
@@ -187,9 +186,7 @@ const (
 
 // Membership is a Raft configuration: the IDs of the voters and learners.
 type Membership struct {
-	// Index is the log index of the configuration's entry, or 0 for the initial configuration.
-	Index     uint64 `json:"index"`
-	Committed bool   `json:"committed"`
+	Committed bool `json:"committed"`
 	// Joint is set during joint consensus, when elections and commits need a majority of both the new voters (Voters)
 	// and the old voters (Outgoing).
 	Joint    bool  `json:"joint"`
@@ -607,8 +604,6 @@ type Comparison struct {
 	// Left describes the first differing event in the current branch, and Right its counterpart in the other branch.
 	Left  string `json:"left"`
 	Right string `json:"right"`
-	// Summary is a one-line cluster status, such as "S1 leads term 3", for the branch shown beside the current one.
-	Summary string `json:"summary"`
 	// Members holds the state of each member in the branch shown beside the current one, at the same simulated time.
 	Members []Member `json:"members"`
 	Store   Store    `json:"store"`

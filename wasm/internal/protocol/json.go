@@ -52,17 +52,21 @@ func (e *DeltaEncoder) Encode(f *Frame) {
 	if len(f.Members) == 0 {
 		return // no run is open, and the UI keeps the previous frame
 	}
+
 	logs := make(map[int][]Entry, len(f.Members))
 	for i := range f.Members {
 		m := &f.Members[i]
 		logs[m.ID] = m.Log
 		if removed, added := diff(e.logs[m.ID], m.Log); len(added) < len(m.Log) {
-			m.LogPatch, m.Log = &LogPatch{removed, added}, nil
+			m.LogPatch = &LogPatch{removed, added}
+			m.Log = nil
 		}
 	}
+
 	trace := f.Trace
 	if removed, added := diff(e.trace, trace); len(added) < len(trace) {
-		f.TracePatch, f.Trace = &TracePatch{removed, added}, nil
+		f.TracePatch = &TracePatch{removed, added}
+		f.Trace = nil
 	}
 	e.trace, e.logs = trace, logs
 }

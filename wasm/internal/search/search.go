@@ -29,8 +29,8 @@ type bugSearch struct {
 	shrinker *shrink.Shrinker
 	next     func() (struct{}, bool)
 	stop     func()
+	// scenario is the minimized run, or "" until the search is done.
 	scenario string
-	done     bool
 }
 
 // Do executes up to c.Runs more fuzzing or shrinking runs to expose c.Bug, and returns the progress. It starts over
@@ -41,11 +41,12 @@ func (e *Engine) Do(c protocol.SearchCommand) protocol.SearchState {
 		if err != nil {
 			return protocol.SearchState{Problem: err.Error()}
 		}
-		if e.search != nil {
-			e.search.cancel()
+		if e.search != nil && e.search.stop != nil {
+			e.search.stop()
 		}
 		e.search = fresh
 	}
+
 	runs := max(1, min(c.Runs, maxRuns))
 	for ; runs > 0 && e.search.shrinker == nil; runs-- {
 		if err := e.search.fuzzOnce(); err != nil {
@@ -79,6 +80,7 @@ func (s *bugSearch) fuzzOnce() error {
 	if err != nil || found == nil || !found.Outcome.IsCastawayBug() && !found.IsCausedBy(&s.bug) {
 		return err
 	}
+
 	s.shrinker = shrink.New(&found.Case, found.Outcome)
 	s.shrinker.RequireBug = !found.Outcome.IsCastawayBug()
 	s.next, s.stop = iter.Pull(func(yield func(struct{}) bool) {
@@ -95,21 +97,14 @@ func (s *bugSearch) fuzzOnce() error {
 // shrink makes up to maxTries attempts to minimize the failing scenario that fuzzing has found, if any. When
 // minimization is complete, it stores the result in s.scenario.
 func (s *bugSearch) shrink(maxTries int) {
-	if s.shrinker == nil || s.done {
+	if s.shrinker == nil || s.scenario != "" {
 		return
 	}
 	for ; maxTries > 0; maxTries-- {
 		if _, more := s.next(); !more {
-			s.scenario, s.done = s.shrinker.Best.Annotated(), true
+			s.scenario = s.shrinker.Best.Annotated()
 			return
 		}
-	}
-}
-
-// cancel stops the coroutine that minimizes a failing scenario, if one was started.
-func (s *bugSearch) cancel() {
-	if s.stop != nil {
-		s.stop()
 	}
 }
 
@@ -122,10 +117,12 @@ func (s *bugSearch) state() protocol.SearchState {
 		Simulated: int64(c.Simulated),
 		Features:  c.Coverage.Size(),
 		Scenario:  s.scenario,
-		Done:      s.done,
+		Done:      s.scenario != "",
 	}
 	if x := s.shrinker; x != nil {
-		state.Property, state.ShrinkAttempts, state.Lines = x.Outcome.Property, x.Runs, x.Lines()
+		state.Property = x.Outcome.Property
+		state.ShrinkAttempts = x.Runs
+		state.Lines = x.Lines()
 	}
 	return state
 }

@@ -55,11 +55,13 @@ func (s *Session) act(actionText string) error {
 // scheduleAction adds actionText, such as "crash S2", to the scenario just after the playback position, and executes
 // it. If the user has rewound, it forks a branch. The new branch omits the user's later actions.
 func (s *Session) scheduleAction(actionText string) error {
-	br, at := s.currentBranch(), s.timeline.World().Now()+1
+	br := s.currentBranch()
+	at := s.timeline.World().Now() + 1
 	keep := sort.Search(len(br.actions), func(i int) bool { return br.actions[i].at > at })
 	if keep >= maxActions {
 		return fmt.Errorf("this run already has %d actions: open a scenario to start a new run", maxActions)
 	}
+
 	before := br.scenario
 	if keep < len(br.actions) {
 		before = br.actions[keep].before
@@ -68,9 +70,11 @@ func (s *Session) scheduleAction(actionText string) error {
 	if err != nil {
 		return err
 	}
+
 	actions := append(slices.Clone(br.actions[:keep]), userAction{at, actionText, before})
 	if s.atHead() {
-		br.actions, br.scenario = actions, next
+		br.actions = actions
+		br.scenario = next
 		s.timeline.Reschedule(next.Config().Schedule)
 	} else {
 		label := describe.Truncate(actionText, maxLabelLength)
@@ -110,13 +114,17 @@ func (s *Session) undo() error {
 	if !br.canUndo() {
 		return errors.New("there is nothing to undo in this branch")
 	}
+
 	last := br.actions[len(br.actions)-1]
 	if len(br.actions)-1 == br.numInherited && br.forkedByAction {
 		return s.undoFork(br, last)
 	}
+
 	s.timeline.Seek(last.at-1, maxEvents)
 	s.timeline.Reschedule(last.before.Config().Schedule)
-	br.actions, br.undone, br.scenario = br.actions[:len(br.actions)-1], append(br.undone, last), last.before
+	br.actions = br.actions[:len(br.actions)-1]
+	br.undone = append(br.undone, last)
+	br.scenario = last.before
 	s.builder.Invalidate(s.timeline.Branch())
 	return nil
 }
@@ -125,7 +133,8 @@ func (s *Session) undo() error {
 // deletes br.
 func (s *Session) undoFork(br *branch, forkAction userAction) error {
 	id := s.timeline.Branch()
-	parent := s.timelineBranch(id).Parent
+	branches := s.timeline.Branches()
+	parent := branches[slices.IndexFunc(branches, func(b timeline.Branch) bool { return b.ID == id })].Parent
 	s.timeline.Seek(forkAction.at-1, maxEvents)
 	if err := s.timeline.Switch(parent, maxEvents); err != nil {
 		return err
@@ -140,11 +149,14 @@ func (s *Session) redo() error {
 	if len(br.undone) == 0 {
 		return errors.New("there is nothing to redo in this branch")
 	}
-	last, rest := br.undone[len(br.undone)-1], br.undone[:len(br.undone)-1]
+
+	last := br.undone[len(br.undone)-1]
+	rest := br.undone[:len(br.undone)-1]
 	s.timeline.Seek(last.at-1, maxEvents)
 	if err := s.scheduleAction(last.text); err != nil {
 		return err
 	}
+	// If the action has forked a branch, the rest of the redo stack moves there.
 	br.undone = nil
 	s.currentBranch().undone = rest
 	return nil
@@ -175,6 +187,7 @@ func (s *Session) dropBranch(id timeline.BranchID) error {
 	case id == 0:
 		return errors.New("the first branch can't be deleted")
 	}
+
 	if err := s.timeline.Drop(id); err != nil {
 		return err
 	}
@@ -186,19 +199,8 @@ func (s *Session) dropBranch(id timeline.BranchID) error {
 	return nil
 }
 
-// timelineBranch returns the parent, fork time and extent of branch id. It panics if there is no such branch.
-func (s *Session) timelineBranch(id timeline.BranchID) timeline.Branch {
-	for _, b := range s.timeline.Branches() {
-		if b.ID == id {
-			return b
-		}
-	}
-	panic(fmt.Sprintf("session: no branch %d", id))
-}
-
 // listBranches describes all branches of the timeline for the UI.
-func (s *Session) listBranches() []protocol.Branch {
-	var list []protocol.Branch
+func (s *Session) listBranches() (list []protocol.Branch) {
 	for _, b := range s.timeline.Branches() {
 		list = append(list, protocol.Branch{
 			ID:     int(b.ID),

@@ -223,8 +223,10 @@ func TestFind(t *testing.T) {
 	for _, kind := range []protocol.MarkKind{protocol.MarkElection, protocol.MarkResponse, protocol.MarkCommit} {
 		mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek})
 		first := mustDo(t, s, protocol.Command{Kind: protocol.CmdFind, Mark: kind, Events: 1})
-		third := mustDo(t, s, protocol.Command{Kind: protocol.CmdFind, Mark: kind, Events: 2})
-		back := mustDo(t, s, protocol.Command{Kind: protocol.CmdFind, Mark: kind, Events: -2})
+		mustDo(t, s, protocol.Command{Kind: protocol.CmdFind, Mark: kind, Events: 1})
+		third := mustDo(t, s, protocol.Command{Kind: protocol.CmdFind, Mark: kind, Events: 1})
+		mustDo(t, s, protocol.Command{Kind: protocol.CmdFind, Mark: kind, Events: -1})
+		back := mustDo(t, s, protocol.Command{Kind: protocol.CmdFind, Mark: kind, Events: -1})
 		if canonicalJSON(t, back) != canonicalJSON(t, first) || third.Time <= first.Time {
 			t.Errorf("%s: %s", kind, firstDifference(canonicalJSON(t, back), canonicalJSON(t, first)))
 		}

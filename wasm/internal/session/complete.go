@@ -93,87 +93,56 @@ func previewTxn(text string) string {
 }
 
 // complete returns autocomplete suggestions for the last word of text, a partly typed etcdctl command.
-func (s *Session) complete(text string) []protocol.Completion {
+func (s *Session) complete(text string) (out []protocol.Completion) {
 	if len(text) > describe.MaxText*4 {
 		return nil
 	}
+
 	begin := strings.LastIndexByte(text, ' ') + 1
 	before, last := text[:begin], text[begin:]
-	words := strings.Fields(before)
-	var out []protocol.Completion
-	offer := func(h suggestion) {
+	for _, h := range s.suggest(strings.Fields(before), last) {
 		if len(out) < maxCompletions && strings.HasPrefix(h.word, last) && h.word != last {
 			out = append(out, protocol.Completion{Text: before + h.word, Word: strings.TrimSpace(h.word), Hint: h.hint})
 		}
 	}
-	if len(words) == 0 {
-		for _, h := range commandSuggestions {
-			offer(h)
-		}
-		return out
-	}
-	name, arguments := words[0], words[1:]
-	if name == "lease" {
-		if len(arguments) == 0 {
-			for _, h := range leaseSuggestions {
-				offer(h)
-			}
-			return out
-		}
-		name, arguments = "lease "+arguments[0], arguments[1:]
-	}
-	if strings.HasPrefix(last, "-") {
-		s.suggestFlags(name, last, arguments, offer)
-		return out
-	}
-	for _, h := range s.suggestArguments(name, arguments) {
-		offer(h)
-	}
-	if last == "" {
-		s.suggestFlags(name, last, arguments, offer)
-	}
 	return out
 }
 
-// suggestFlags calls emit for each flag of an etcdctl command that may follow typedArgs. If partialWord, the word
-// being typed, starts with --lease=, it suggests the existing lease IDs instead.
-func (s *Session) suggestFlags(command, partialWord string, typedArgs []string, emit func(suggestion)) {
-	if strings.HasPrefix(partialWord, "--lease=") {
-		for _, h := range s.suggestLeases() {
-			emit(suggestion{"--lease=" + h.word, h.hint})
-		}
-		return
+// suggest returns what can follow words. last is the word that is being typed.
+func (s *Session) suggest(words []string, last string) (list []suggestion) {
+	if len(words) == 0 {
+		return commandSuggestions
 	}
-	for _, h := range flagSuggestions[command] {
-		if command == "txn" || !slices.Contains(typedArgs, h.word) {
-			emit(h)
+	command, arguments := words[0], words[1:]
+	if command == "lease" {
+		if len(arguments) == 0 {
+			return leaseSuggestions
 		}
+		command, arguments = "lease "+arguments[0], arguments[1:]
 	}
-}
+	if strings.HasPrefix(last, "--lease=") {
+		return s.suggestLeases("--lease=")
+	}
 
-// suggestArguments returns candidates for a command's first positional argument, unless it has already been typed.
-func (s *Session) suggestArguments(command string, arguments []string) []suggestion {
-	n := 0
-	for _, a := range arguments {
-		if !strings.HasPrefix(a, "-") {
-			n++
-		}
-	}
-	switch command {
-	case "get", "put", "del", "watch":
-		if n == 0 {
-			return s.suggestKeys()
-		}
-	case "alarm":
-		if n == 0 {
+	// Of the positional arguments, only the first has suggestions.
+	isPositional := func(word string) bool { return !strings.HasPrefix(word, "-") }
+	if isPositional(last) && !slices.ContainsFunc(arguments, isPositional) {
+		switch command {
+		case "get", "put", "del", "watch":
+			list = s.suggestKeys()
+		case "alarm":
 			return alarmSuggestions
-		}
-	case "lease revoke", "lease keep-alive", "lease timetolive":
-		if n == 0 {
-			return s.suggestLeases()
+		case "lease revoke", "lease keep-alive", "lease timetolive":
+			list = s.suggestLeases("")
 		}
 	}
-	return nil
+
+	for _, h := range flagSuggestions[command] {
+		if command == "txn" || !slices.Contains(arguments, h.word) {
+			list = append(list, h)
+		}
+	}
+	return list
 }
 
 // suggestKeys returns the keys of the most up-to-date store as autocomplete suggestions, with their values as hints.
@@ -193,15 +162,14 @@ func (s *Session) suggestKeys() []suggestion {
 	return list
 }
 
-// suggestLeases returns the IDs of the existing leases as autocomplete suggestions.
-func (s *Session) suggestLeases() []suggestion {
-	var list []suggestion
+// suggestLeases returns the IDs of the existing leases as autocomplete suggestions, each after prefix.
+func (s *Session) suggestLeases(prefix string) (list []suggestion) {
 	lessor := view.Lessor(s.timeline.World())
 	if lessor == nil {
 		return nil
 	}
 	for id, ttl := range lessor.All() {
-		list = append(list, suggestion{id.String(), "granted for " + (unit.Time(ttl) * unit.Second).String()})
+		list = append(list, suggestion{prefix + id.String(), "granted for " + (unit.Time(ttl) * unit.Second).String()})
 	}
 	return list
 }

@@ -7,8 +7,8 @@
 // line such as "at 1.5s crash S2", and the same action in the past forks a branch with a scenario of its own.
 //
 // The engine is single-threaded and must stay responsive, so each command does a bounded amount of work. Long tasks
-// (seeking far ahead, restoring a run, searching for a bug) return early with Frame.Seeking, Frame.Restoring or an
-// unfinished Frame.Search, and the UI repeats the command.
+// (seeking far ahead, restoring a run) return early with Frame.Seeking or Frame.Restoring, and the UI repeats the
+// command.
 //
 // Package view builds the frames.
 package session

@@ -18,7 +18,9 @@ func (s *Session) edit(text string) error {
 		return err
 	}
 	s.result.end = next.Length()
-	now, br := s.timeline.World().Now(), s.currentBranch()
+
+	now := s.timeline.World().Now()
+	br := s.currentBranch()
 	before, schedule := br.scenario.Config().Schedule, next.Config().Schedule
 	if !sameCluster(br.scenario, next) || !sameScheduleUntil(before, schedule, now) {
 		if err := s.startRun(next); err != nil {
@@ -27,6 +29,7 @@ func (s *Session) edit(text string) error {
 		s.seek(now)
 		return nil
 	}
+
 	// Only edits to scheduled actions affect the simulation; captions, expectations and the run's length don't.
 	if !sameScheduleUntil(before, schedule, unit.MaxDuration) {
 		if !s.atHead() {
@@ -34,15 +37,10 @@ func (s *Session) edit(text string) error {
 		}
 		s.timeline.Reschedule(schedule)
 	}
-	br.scenario = next
-	br.clearUndoHistory()
-	return nil
-}
 
-// clearUndoHistory empties the undo and redo stacks. After a text edit, the user's actions are ordinary scenario
-// lines.
-func (br *branch) clearUndoHistory() {
-	br.actions, br.undone, br.numInherited, br.forkedByAction = nil, nil, 0, false
+	// After an edit, the user's actions are ordinary lines of the scenario, and can't be undone.
+	*br = branch{scenario: next, label: br.label}
+	return nil
 }
 
 // sameCluster reports whether a and b have the same configuration, injected bug and goals, so that a simulation of a
@@ -66,13 +64,12 @@ func sameScheduleUntil(a, b []action.Scheduled, endTime unit.Time) bool {
 }
 
 // formatSchedule returns one line for each action in list at or before endTime, sorted by time.
-func formatSchedule(list []action.Scheduled, endTime unit.Time) []string {
-	var words []string
+func formatSchedule(list []action.Scheduled, endTime unit.Time) (words []string) {
 	list = slices.Clone(list)
 	slices.SortStableFunc(list, func(a, b action.Scheduled) int { return cmp.Compare(a.At, b.At) })
 	for _, x := range list {
 		if x.At <= endTime {
-			words = append(words, x.At.String()+" "+fmt.Sprint(x.Action))
+			words = append(words, fmt.Sprint(x.At, " ", x.Action))
 		}
 	}
 	return words

@@ -33,9 +33,9 @@ func taskView(sc *scenario.Scenario, w *raftsim.World) *view.Lesson {
 }
 
 // grade stores the link to the current run in s.result, and the grade that it would get for the task in taskText.
-func (s *Session) grade(taskText string) error {
+func (s *Session) grade(taskText string) (err error) {
 	run := s.submission()
-	task, err := run, error(nil)
+	task := run
 	if strings.HasPrefix(taskText, "castaway") {
 		task, err = scenario.Parse(taskText)
 	} else if taskText != "" {
@@ -47,6 +47,7 @@ func (s *Session) grade(taskText string) error {
 	if err != nil {
 		return err
 	}
+
 	if err := s.share(run); err != nil {
 		return err
 	}
@@ -66,6 +67,7 @@ func (s *Session) submission() *scenario.Scenario {
 	if last <= sc.Length() {
 		return sc
 	}
+
 	text := ""
 	for line := range strings.Lines(sc.Format()) {
 		if strings.HasPrefix(line, "run ") {

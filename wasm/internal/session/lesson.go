@@ -46,7 +46,8 @@ func (s *Session) showLesson(run *raftplay.Run, at unit.Time) error {
 		return err
 	}
 	s.lesson = run
-	for s.seek(at); s.seeking; {
+	s.seek(at)
+	for s.seeking {
 		s.seek(at)
 	}
 	return nil

@@ -32,14 +32,12 @@ var (
 // follow starts replaying the run of an external `castaway cluster` process in the browser. c.Text is a scenario with
 // the requests and faults that the process has executed so far.
 func (s *Session) follow(c *protocol.Command) error {
-	part, err := scenario.Parse(c.Text)
-	if err != nil {
+	if err := s.open(c.Text); err != nil {
 		return err
 	}
-	if err := s.startRun(part); err != nil {
-		return err
-	}
+	part := s.currentBranch().scenario
 	s.live = &liveRun{until: part.Length(), hash: c.Hash, bug: part.Bug()}
+
 	// An external cluster's list of requests and faults grows without bound, so omit it from the displayed scenario.
 	config := part.Config()
 	config.Schedule = nil
@@ -65,7 +63,8 @@ func (s *Session) extend(c *protocol.Command) error {
 		if err := s.appendInputs(part); err != nil {
 			return err
 		}
-		s.live.until, s.live.hash = part.Length(), c.Hash
+		s.live.until = part.Length()
+		s.live.hash = c.Hash
 	}
 	return s.catchUp(c.SeekToEnd)
 }
@@ -77,6 +76,7 @@ func (s *Session) appendInputs(newInputs *scenario.Scenario) error {
 	if config.Members != known.Members || config.Seed != known.Seed || newInputs.Length() < s.live.until {
 		return errors.New("this part does not belong to the run")
 	}
+
 	clients := slices.DeleteFunc(config.Clients, func(c raftsim.Client) bool {
 		return slices.ContainsFunc(known.Clients, func(k raftsim.Client) bool { return k.Name == c.Name })
 	})
@@ -92,6 +92,7 @@ func (s *Session) catchUp(seekToEnd bool) error {
 	if seekToEnd {
 		s.seekAndCheck(until)
 	}
+
 	w := s.timeline.World()
 	if !seekToEnd && w.Now() < until {
 		var err error
@@ -100,6 +101,7 @@ func (s *Session) catchUp(seekToEnd bool) error {
 		}
 		s.seeking = w.Now() < until && w.Violation() == nil
 	}
+
 	if !s.seeking && s.live.hash != "" && s.live.hash != view.Hash(w) {
 		return fmt.Errorf("the playground's run has diverged from the cluster's: the hashes differ at %v", until)
 	}
@@ -129,8 +131,7 @@ func (s *Session) regenerateScenario(config *raftsim.Config, length unit.Time) e
 	if err != nil {
 		return err
 	}
-	br := s.currentBranch()
-	br.scenario = next
+	s.currentBranch().scenario = next
 	s.sentSave = false
 	return nil
 }

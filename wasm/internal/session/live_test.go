@@ -118,8 +118,8 @@ func TestFollow(t *testing.T) {
 		f.inject("crash leader")
 		f.writers.Go(func() { f.putLoop(ctx, "c3") })
 		time.Sleep(300 * time.Millisecond)
-		if now := f.sync(true); now.Time != int64(f.until) || now.ClientCount != 4 {
-			t.Errorf("the playhead is at %d of %d, and there are %d clients", now.Time, f.until, now.ClientCount)
+		if now := f.sync(true); now.Time != int64(f.until) || len(now.Clients) != 4 {
+			t.Errorf("the playhead is at %d of %d, and there are %d clients", now.Time, f.until, len(now.Clients))
 		}
 		f.checkDetach(t)
 	})

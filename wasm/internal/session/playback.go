@@ -17,12 +17,8 @@ func (s *Session) seekAndCheck(targetTime unit.Time) {
 	targetTime = min(targetTime, s.timeLimit())
 	if now := s.timeline.World().Now(); targetTime > 0 && targetTime != now {
 		s.seek(targetTime - 1)
+		s.seeking = s.seeking || s.timeline.World().Now() == targetTime-1 && !s.builder.PrepareVerdict()
 		if s.seeking {
-			return
-		}
-		w := s.timeline.World()
-		if w.Now() == targetTime-1 && !s.builder.PrepareVerdict() {
-			s.seeking = true
 			return
 		}
 	}

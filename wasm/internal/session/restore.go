@@ -18,8 +18,6 @@ type restoreJob struct {
 	// current is the index of the branch that was on screen when the session was saved. compared is the index of the
 	// branch shown beside it, or -1 if there was none.
 	current, compared int
-	// heads records how far each timeline branch had been simulated when the session was saved.
-	heads []position
 	// playhead is the playback position at which the session was saved.
 	playhead position
 
@@ -56,6 +54,7 @@ func (s *Session) restore(c *protocol.Command) error {
 		s.stopRestoring()
 		s.restoreJob = r
 	}
+
 	r := s.restoreJob
 	if r == nil {
 		return errors.New("there is no run to restore")
@@ -63,6 +62,7 @@ func (s *Session) restore(c *protocol.Command) error {
 	if _, more := r.step(); more {
 		return nil
 	}
+
 	s.restoreJob = nil
 	if r.err != nil {
 		return fmt.Errorf("the saved run can't be replayed: %w", r.err)
@@ -88,16 +88,20 @@ func newRestoreJob(c *protocol.Command) (*restoreJob, error) {
 	if len(c.Text) > maxSavedBytes || in.readString() != savedFormat {
 		return nil, errCorruptSave
 	}
+
 	r := &restoreJob{session: New(), playhead: newPosition(c.Time, int64(c.Events))}
 	n := in.readInt(1, timeline.MaxBranches)
-	r.current, r.compared = in.readInt(0, n-1), in.readInt(-1, n-1)
+	r.current = in.readInt(0, n-1)
+	r.compared = in.readInt(-1, n-1)
 	for i := range n {
-		r.branches = append(r.branches, in.readBranch(i))
-		r.heads = append(r.heads, savedHead(c, i, n, r.playhead))
+		b := in.readBranch(i)
+		b.head = savedHead(c, i, n, r.playhead)
+		r.branches = append(r.branches, b)
 	}
 	if in.failed || in.rest != "" {
 		return nil, errCorruptSave
 	}
+
 	r.step, r.stop = iter.Pull(func(yield func(struct{}) bool) {
 		r.err = r.replay(func() bool { return yield(struct{}{}) })
 	})
@@ -121,8 +125,9 @@ func (r *restoreJob) replay(pause func() bool) error {
 		if err := r.createBranch(i); err != nil {
 			return err
 		}
+
 		for more := true; more; {
-			more = r.moveTowards(r.heads[i])
+			more = r.moveTowards(b.head)
 			// Index the operations' apply times now: they come from the simulator's state, which is replaced when the
 			// next branch is restored.
 			r.session.builder.IndexRun()
@@ -131,6 +136,7 @@ func (r *restoreJob) replay(pause func() bool) error {
 			}
 		}
 	}
+
 	if err := r.switchTo(r.current); err != nil {
 		return err
 	}
@@ -138,6 +144,7 @@ func (r *restoreJob) replay(pause func() bool) error {
 	if r.compared >= 0 && r.compared != r.current {
 		r.session.compared = timeline.BranchID(r.compared)
 	}
+
 	for !r.session.builder.PrepareVerdict() {
 		if !pause() {
 			return errStopped
@@ -167,11 +174,8 @@ func (b *savedBranch) buildScenario(pause func() bool) error {
 			}
 		}
 	}
-	if err != nil {
-		return err
-	}
 	b.scenario = next
-	return nil
+	return err
 }
 
 // savedHead returns how far timeline branch i had been simulated when the session was saved. It returns defaultPos
@@ -195,13 +199,14 @@ func (r *restoreJob) createBranch(i int) error {
 		r.session.branches[0] = &b.branch
 		return err
 	}
+
 	if !sameCluster(r.branches[b.parent].scenario, b.scenario) {
 		return errCorruptSave
 	}
 	if err := r.switchTo(b.parent); err != nil {
 		return err
 	}
-	r.moveTowards(position{b.at, min(r.heads[i].events, r.session.timeline.NumEvents())})
+	r.moveTowards(position{b.at, min(b.head.events, r.session.timeline.NumEvents())})
 	return r.session.fork(&b.branch)
 }
 
@@ -224,6 +229,8 @@ func (r *restoreJob) moveTowards(targetPos position) bool {
 			return !r.session.isFull()
 		}
 	}
+
+	// Several events can have the target's time, so approach it one event at a time.
 	for last := t.NumEvents() + maxEvents; t.World().Steps() < last; t.Step(1) {
 		if next, ok := t.World().NextStepTime(); !ok || next > targetPos.time || t.World().Steps() >= targetPos.events {
 			if t.World().Now() < targetPos.time {

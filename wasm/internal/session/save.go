@@ -1,6 +1,7 @@
 package session
 
 import (
+	"fmt"
 	"strconv"
 	"strings"
 
@@ -26,6 +27,7 @@ func (s *Session) save() string {
 	for i := range branches {
 		index[branches[i].ID] = i
 	}
+
 	w.writeHeader(len(branches), index[s.timeline.Branch()], index[s.compared])
 	bases := map[timeline.BranchID]string{}
 	for _, b := range branches {
@@ -33,6 +35,7 @@ func (s *Session) save() string {
 		bases[b.ID] = br.baseScenario()
 		w.writeBranch(br, index[b.Parent], b.At, bases[b.Parent])
 	}
+
 	if len(w) > maxSavedBytes {
 		w = nil
 		w.writeHeader(1, 0, -1)
@@ -44,12 +47,16 @@ func (s *Session) save() string {
 // saveWriter is a buffer into which a session is serialized. saveReader decodes the result.
 type saveWriter []byte
 
-// writeInt appends n in decimal, followed by a colon.
-func (w *saveWriter) writeInt(n int) { *w = append(strconv.AppendInt(*w, int64(n), 10), ':') }
+// writeInts appends each number in decimal, followed by a colon.
+func (w *saveWriter) writeInts(numbers ...int) {
+	for _, n := range numbers {
+		*w = fmt.Append(*w, n, ":")
+	}
+}
 
 // writeString appends s, prefixed with its length.
 func (w *saveWriter) writeString(s string) {
-	w.writeInt(len(s))
+	w.writeInts(len(s))
 	*w = append(*w, s...)
 }
 
@@ -57,9 +64,7 @@ func (w *saveWriter) writeString(s string) {
 // the branch being shown, and compared is the branch shown beside it, or -1 if there is none.
 func (w *saveWriter) writeHeader(branches, current, compared int) {
 	w.writeString(savedFormat)
-	w.writeInt(branches)
-	w.writeInt(current)
-	w.writeInt(compared)
+	w.writeInts(branches, current, compared)
 }
 
 // baseScenario returns br's scenario text as it was before the user added faults or requests interactively.
@@ -73,30 +78,30 @@ func (br *branch) baseScenario() string {
 // writeBranch serializes br, which forked at forkTime from the branch at parentIndex. It omits br's scenario text
 // (without user actions) if that equals parentText.
 func (w *saveWriter) writeBranch(br *branch, parentIndex int, forkTime unit.Time, parentText string) {
-	w.writeInt(parentIndex)
-	w.writeInt(int(forkTime))
+	w.writeInts(parentIndex, int(forkTime))
 	w.writeString(br.label)
 	if base := br.baseScenario(); base != parentText {
 		w.writeString(base)
 	} else {
 		w.writeString("")
 	}
+
 	w.writeActions(br.actions)
 	w.writeActions(br.undone)
-	w.writeInt(br.numInherited)
+	w.writeInts(br.numInherited)
 	if br.forkedByAction {
-		w.writeInt(1)
+		w.writeInts(1)
 	} else {
-		w.writeInt(0)
+		w.writeInts(0)
 	}
 }
 
 // writeActions appends the length of list, and then the time and text of each action.
 func (w *saveWriter) writeActions(list []userAction) {
-	w.writeInt(len(list))
-	for i := range list {
-		w.writeInt(int(list[i].at))
-		w.writeString(list[i].text)
+	w.writeInts(len(list))
+	for _, a := range list {
+		w.writeInts(int(a.at))
+		w.writeString(a.text)
 	}
 }
 
@@ -112,7 +117,8 @@ func (r *saveReader) readInt(lo, hi int) int {
 	n, err := strconv.Atoi(digits)
 	r.rest = rest
 	if !ended || err != nil || n < lo || n > hi {
-		r.failed, r.rest = true, ""
+		r.failed = true
+		r.rest = ""
 		return lo
 	}
 	return n
@@ -122,7 +128,8 @@ func (r *saveReader) readInt(lo, hi int) int {
 func (r *saveReader) readString() string {
 	n := r.readInt(0, maxSavedBytes)
 	if n > len(r.rest) {
-		r.failed, r.rest = true, ""
+		r.failed = true
+		r.rest = ""
 		return ""
 	}
 	s := r.rest[:n]
@@ -147,6 +154,8 @@ type savedBranch struct {
 	branch
 	parent int
 	at     unit.Time
+	// head is how far the branch had been simulated.
+	head position
 	// base is the scenario text without the user's actions, or "" if it equals that of the parent branch.
 	base string
 }
@@ -155,7 +164,10 @@ type savedBranch struct {
 func (r *saveReader) readBranch(i int) savedBranch {
 	b := savedBranch{parent: r.readInt(min(i-1, 0), i-1), at: r.readTime()}
 	b.label = describe.Truncate(r.readString(), maxLabelLength)
-	b.base, b.actions, b.undone = r.readString(), r.readActions(), r.readActions()
-	b.numInherited, b.forkedByAction = r.readInt(0, len(b.actions)), r.readInt(0, 1) == 1
+	b.base = r.readString()
+	b.actions = r.readActions()
+	b.undone = r.readActions()
+	b.numInherited = r.readInt(0, len(b.actions))
+	b.forkedByAction = r.readInt(0, 1) == 1
 	return b
 }

@@ -22,8 +22,6 @@ const (
 	maxEvents = 4000
 	// maxActions is the maximum number of user actions in one branch.
 	maxActions = 1000
-	// maxMarks is the maximum number of matching events (elections, faults, …) that one CmdFind moves over.
-	maxMarks = 100
 	// maxLandmarks bounds memory use by limiting the notable events (landmarks) that the timeline retains for one
 	// branch. Each client operation produces two or three.
 	maxLandmarks = 600_000
@@ -92,15 +90,21 @@ func (s *Session) DoAndRecover(c protocol.Command) (f protocol.Frame) {
 // Do executes a command and returns the new frame. If the command fails, Frame.Problem says
 // why, and nothing has changed.
 func (s *Session) Do(c protocol.Command) (f protocol.Frame) {
-	s.result, s.seeking = commandResult{}, false
+	s.result = commandResult{}
+	s.seeking = false
 	err := s.dispatch(c)
 	if s.timeline != nil {
 		s.continueLinkVerification()
 		f = s.frame()
 	}
+
 	f.Start, f.End = int64(s.result.start), int64(s.result.end)
-	f.Notice, f.Link, f.History, f.Completions = s.result.notice, s.result.link, s.result.history, s.result.completions
-	f.TxnPreview, f.Grade = s.result.txnPreview, s.result.grade
+	f.Notice = s.result.notice
+	f.Link = s.result.link
+	f.History = s.result.history
+	f.Completions = s.result.completions
+	f.TxnPreview = s.result.txnPreview
+	f.Grade = s.result.grade
 	f.Restoring = s.restoreJob != nil
 	f.Problem = toProblem(err)
 	return f
@@ -114,18 +118,24 @@ func (s *Session) frame() protocol.Frame {
 		Live:        s.live != nil,
 		Seeking:     s.seeking,
 	})
+
 	br := s.currentBranch()
 	if s.lesson != nil {
 		f.Lesson, f.Playback = s.lesson.View(s.timeline.World())
 	} else if len(br.scenario.Goals()) > 0 {
 		f.Lesson = taskView(br.scenario, s.timeline.World())
 	}
-	f.Branches, f.CanUndo, f.CanRedo = s.listBranches(), br.canUndo(), len(br.undone) > 0
+
+	f.Branches = s.listBranches()
+	f.CanUndo = br.canUndo()
+	f.CanRedo = len(br.undone) > 0
 	if text := br.scenario.String(); text != s.sentScenario {
-		f.Scenario, s.sentScenario = text, text
+		f.Scenario = text
+		s.sentScenario = text
 	}
 	if !s.sentSave {
-		f.Saved, s.sentSave = s.save(), true
+		f.Saved = s.save()
+		s.sentSave = true
 	}
 	return f
 }
@@ -136,8 +146,7 @@ func toProblem(err error) *protocol.Problem {
 	if err == nil {
 		return nil
 	}
-	var problem *scenario.Error
-	if errors.As(err, &problem) {
+	if problem, ok := errors.AsType[*scenario.Error](err); ok {
 		return &protocol.Problem{
 			Line:   problem.Line,
 			Column: problem.Column,
@@ -184,6 +193,7 @@ func (s *Session) dispatchPlayback(c protocol.Command) error {
 		return fmt.Errorf("this run is too large to continue: it has %d important events. "+
 			"Go back to an earlier time, or open a shorter run", maxLandmarks)
 	}
+
 	switch c.Kind {
 	case protocol.CmdAdvance:
 		to := min(s.timeLimit(), s.timeline.World().Now()+unit.Time(max(0, c.Time)))
@@ -199,7 +209,7 @@ func (s *Session) dispatchPlayback(c protocol.Command) error {
 		}
 		s.timeline.Step(n)
 	case protocol.CmdFind:
-		return s.find(c.Mark, c.Events)
+		return s.find(c.Mark, c.Events > 0)
 	case protocol.CmdSetView:
 		return s.setView(c.View)
 	case protocol.CmdShowViolation:
@@ -243,6 +253,7 @@ func (s *Session) dispatchEditing(c protocol.Command) error {
 	if s.live != nil && c.Kind != protocol.CmdDetach && c.Kind != protocol.CmdExport && c.Kind != protocol.CmdComplete {
 		return errLiveReadOnly
 	}
+
 	s.sentSave = false
 	switch c.Kind {
 	case protocol.CmdDetach:
@@ -270,7 +281,8 @@ func (s *Session) dispatchEditing(c protocol.Command) error {
 	case protocol.CmdExport:
 		return s.export()
 	case protocol.CmdComplete:
-		s.result.completions, s.result.txnPreview = s.complete(c.Text), previewTxn(c.Text)
+		s.result.completions = s.complete(c.Text)
+		s.result.txnPreview = previewTxn(c.Text)
 		return nil
 	default:
 		return fmt.Errorf("unknown command %q", describe.Truncate(string(c.Kind), 40))
@@ -293,6 +305,7 @@ func (s *Session) startRun(parsed *scenario.Scenario) error {
 		return err
 	}
 	parsed.TrackGoals(world)
+
 	s.close()
 	t := timeline.New(world)
 	branches := map[timeline.BranchID]*branch{0: {scenario: parsed, label: "main"}}

@@ -30,6 +30,7 @@ func (s *Session) openLink(text string) error {
 	if err := s.startRun(l.Scenario); err != nil {
 		return err
 	}
+
 	if len(l.Marks) == 0 {
 		return nil
 	}
@@ -48,10 +49,12 @@ func (s *Session) continueLinkVerification() {
 	if r == nil {
 		return
 	}
+
 	limit := maxEvents / 4
 	if r.world.Steps() == 0 {
 		limit = 3 * maxEvents // the command that opens a link simulates little else, so it can verify more
 	}
+
 	for range limit {
 		next, more := r.world.NextStepTime()
 		if !more || next > r.until || r.marks.Differs {
@@ -72,12 +75,14 @@ func (s *Session) share(sc *scenario.Scenario) error {
 	if len(Engine) > link.MaxEngine {
 		l.Engine = ""
 	}
+
 	head := s.timeline.Head()
 	for _, at := range link.MarkTimes(sc) {
 		if at <= head {
 			l.Marks = append(l.Marks, link.Mark{At: at, Hash: uint32(s.timeline.HashAt(at))})
 		}
 	}
+
 	text := l.String()
 	if len(text) > link.MaxText {
 		return fmt.Errorf("the link would be too long: it has %d characters, and browsers accept %d. "+
@@ -99,6 +104,7 @@ func (s *Session) export() error {
 	if w.NumOps() == 0 {
 		return errors.New("the history is empty: no client has sent a request yet")
 	}
+
 	var out exportBuffer
 	if err := check.WriteHistory(w, &out); err != nil {
 		return err

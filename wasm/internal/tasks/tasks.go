@@ -67,6 +67,7 @@ func (e *Engine) Call(command []byte) []byte {
 	if err != nil {
 		reply = Reply{Problem: err.Error()}
 	}
+
 	data, err := json.Marshal(reply)
 	if err != nil {
 		panic(fmt.Sprintf("tasks: encoding a reply: %v", err))
@@ -75,17 +76,25 @@ func (e *Engine) Call(command []byte) []byte {
 }
 
 func (e *Engine) do(c Command) (r Reply, err error) {
+	if e.check == nil && (c.Op == Continue || c.Op == ShowSquare || c.Op == ShowRule) {
+		return r, errors.New("no answer has been checked")
+	}
+
 	switch c.Op {
 	case Describe, Check:
 		return e.open(c)
-	case Continue, ShowSquare, ShowRule:
-		return e.useCheck(c)
+	case Continue:
+		r.Result = e.check.Advance()
+	case ShowSquare:
+		r.Schedule, err = e.check.Square(c.Index)
+	case ShowRule:
+		r.Schedule, err = e.check.Rule(c.Index)
 	case Play:
 		r.Lesson, err = storeplay.Play(c.Source, c.Moves)
-		return r, err
 	default:
-		return r, fmt.Errorf("unknown operation %q", c.Op)
+		err = fmt.Errorf("unknown operation %q", c.Op)
 	}
+	return r, err
 }
 
 func (e *Engine) open(c Command) (r Reply, err error) {
@@ -95,22 +104,12 @@ func (e *Engine) open(c Command) (r Reply, err error) {
 	}
 	if c.Op == Describe {
 		r.Exercise, err = exercises.Describe(task)
-	} else if e.check, r.Mistakes, err = exercises.NewCheck(task, c.Answer); e.check != nil {
-		r.Result = e.check.Advance()
+		return r, err
 	}
-	return r, err
-}
 
-func (e *Engine) useCheck(c Command) (r Reply, err error) {
-	switch {
-	case e.check == nil:
-		err = errors.New("no answer has been checked")
-	case c.Op == Continue:
+	e.check, r.Mistakes, err = exercises.NewCheck(task, c.Answer)
+	if e.check != nil {
 		r.Result = e.check.Advance()
-	case c.Op == ShowSquare:
-		r.Schedule, err = e.check.Square(c.Index)
-	default:
-		r.Schedule, err = e.check.Rule(c.Index)
 	}
 	return r, err
 }

@@ -1,5 +1,5 @@
-// Package terminal is the engine of the Terminal page: it connects the shell and etcdctl of wasm/terminal to the page
-// and to a node. tools/tsgen generates the TypeScript types from [Command] and [Message].
+// Package terminal is the engine of the Terminal page: it connects the shell and etcdctl of internal/terminal to the
+// page and to a node. tools/tsgen generates the TypeScript types from [Command] and [Message].
 package terminal
 
 import (
@@ -78,16 +78,6 @@ func (e *Engine) Call(command []byte) {
 	if err != nil {
 		e.post(Message{Problem: err.Error()})
 	}
-}
-
-// Close ends all commands and jobs.
-func (e *Engine) Close() {
-	for _, s := range []*shell.Session{e.session, e.lab} {
-		if s != nil {
-			s.Close()
-		}
-	}
-	e.session, e.lab = nil, nil
 }
 
 func (e *Engine) do(c Command) error {

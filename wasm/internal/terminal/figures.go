@@ -5,6 +5,7 @@ import (
 	"errors"
 	"reflect"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/castaway-kv/castaway/wasm/internal/board"
@@ -18,36 +19,26 @@ type refresher struct {
 	board *board.Board
 	post  func(Message)
 
-	mu        sync.Mutex
-	isRunning bool
 	// isWanted is set if a refresh was requested after the last read began.
-	isWanted bool
-	// shown is what the page has, or nil after an error. Only the running goroutine uses it.
+	isWanted atomic.Bool
+
+	// mu is held during a read.
+	mu sync.Mutex
+	// shown is what the page has, or nil after an error.
 	shown *board.Figures
 }
 
 func (r *refresher) request() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.isWanted = true
-	if !r.isRunning {
-		r.isRunning = true
-		go func() {
-			for r.next() {
-				r.refresh()
-			}
-		}()
+	if !r.isWanted.Swap(true) {
+		go r.refresh()
 	}
 }
 
-func (r *refresher) next() bool {
+func (r *refresher) refresh() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.isRunning, r.isWanted = r.isWanted, false
-	return r.isRunning
-}
+	r.isWanted.Store(false)
 
-func (r *refresher) refresh() {
 	ctx, cancel := context.WithTimeout(context.Background(), figuresTimeout)
 	defer cancel()
 	switch figures, err := r.board.Figures(ctx); {

@@ -35,6 +35,7 @@ func (n *Node) Receive(id uint32, data []byte) {
 	if err != nil {
 		reply = nodewire.Reply{Err: &nodewire.Error{Code: nodewire.OutcomeUnknown, Text: err.Error()}}
 	}
+
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	select {
@@ -134,6 +135,7 @@ func (n *Node) Watch(ctx context.Context, request watch.CreateRequest, receive f
 			case !r.Created || request.Start == 0: // everything up to r.Revision has been delivered
 				request.Start = max(request.Start, r.Revision+1)
 			}
+
 			if r.Created && isCreated {
 				return true
 			}
@@ -152,6 +154,7 @@ func (n *Node) watchOnce(
 	id, replies := n.start(nodewire.Call{Kind: nodewire.Watch, Watch: request})
 	defer n.finish(id)
 	defer n.signal(id, nodewire.Cancel)
+
 	for {
 		select {
 		case reply, open := <-replies:

@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"iter"
+	"math"
 	"math/bits"
 
 	"github.com/castaway-kv/castaway/linearize"
@@ -41,7 +42,7 @@ type Checker struct {
 
 // NewChecker returns a history checker for a run whose scenario ends at the given simulated time.
 func NewChecker(end unit.Time) *Checker {
-	c := &Checker{end: end, incremental: check.NewIncremental()}
+	c := &Checker{end: end, incremental: check.NewIncremental(), undecided: map[int64]check.Verdict{}}
 	c.incremental.OnOpEnd = c.coverage.add
 	return c
 }
@@ -74,11 +75,13 @@ func (c *Checker) Verdict(w *raftsim.World, allowStale bool) protocol.Verdict {
 	if allowStale && c.lastKey.valid && !c.isCheap(w) {
 		return c.last
 	}
+
 	c.incremental.Advance(w, now)
 	c.checkInvariants(w)
 	c.checkAfterDataLoss(w)
 	logicalTime := c.fullCheckHorizon(w)
 	v := c.fullCheck(w, logicalTime)
+
 	key := verdictKey{
 		valid:           true,
 		logicalTime:     now,
@@ -91,8 +94,10 @@ func (c *Checker) Verdict(w *raftsim.World, allowStale bool) protocol.Verdict {
 	} else if logicalTime > 0 {
 		key.logicalTime = logicalTime // later operations have not been checked yet
 	}
+
 	if key != c.lastKey {
-		c.last, c.lastKey = c.buildVerdict(w, key.logicalTime, &v, key.clientViolation), key
+		c.last = c.buildVerdict(w, key.logicalTime, &v, key.clientViolation)
+		c.lastKey = key
 	}
 	return c.last
 }
@@ -114,13 +119,14 @@ func roundToGrid(logicalTime int64) int64 { return logicalTime - logicalTime%gri
 // short run, or one stopped by a safety violation, is checked completely.
 func (c *Checker) fullCheckHorizon(w *raftsim.World) int64 {
 	suspectedAt, _ := c.incremental.SuspectedViolation()
-	if suspectedAt == 0 || w.Record().LogicalTime() < suspectedAt {
+	now := w.Record().LogicalTime()
+	if suspectedAt == 0 || now < suspectedAt {
 		return 0
 	}
-	now := w.Record().LogicalTime()
 	if w.Violation() != nil || gridStep(now) == 1 {
 		return now
 	}
+
 	// Full checks cover the history up to a multiple of gridStep. Stay one step behind the latest multiple, so that
 	// the check for that one can be computed gradually without blocking the UI.
 	logicalTime := max(suspectedAt, roundToGrid(now-gridStep(now)))
@@ -160,19 +166,19 @@ func (c *Checker) fullCheck(w *raftsim.World, logicalTime int64) check.Verdict {
 	if v, ok := c.undecided[logicalTime]; ok {
 		return v
 	}
+
 	c.startFullCheck(w, logicalTime)
-	v := c.pending.finish()
+	c.pending.runUntil(math.MaxInt64)
+	v := c.pending.value
 	c.stepRate = float64(c.pending.steps) / float64(max(1, logicalTime))
 	c.Stop()
+
 	switch {
 	case clientChecksPassed(&v):
 		c.passedUntil = logicalTime
 	case clientChecksFailed(&v):
 		c.recordViolation(w, logicalTime, &v)
 	default:
-		if c.undecided == nil {
-			c.undecided = map[int64]check.Verdict{}
-		}
 		c.undecided[logicalTime] = v
 	}
 	return v
@@ -214,7 +220,8 @@ func (c *Checker) checkAfterDataLoss(w *raftsim.World) {
 // per UI frame, so that no single frame has to do all the work.
 func (c *Checker) Prefetch(w *raftsim.World) {
 	now := w.Record().LogicalTime()
-	logicalTime, step := roundToGrid(now), gridStep(now)
+	logicalTime := roundToGrid(now)
+	step := gridStep(now)
 	suspectedAt, _ := c.incremental.SuspectedViolation()
 	needsFullCheck := suspectedAt != 0 && logicalTime >= suspectedAt && logicalTime > c.passedUntil
 	if !needsFullCheck || step == 1 || c.violation != nil || w.Violation() != nil {
@@ -223,18 +230,11 @@ func (c *Checker) Prefetch(w *raftsim.World) {
 	if _, ok := c.undecided[logicalTime]; ok {
 		return
 	}
+
 	c.startFullCheck(w, logicalTime)
 	// Pace the background history check so that it finishes halfway through the interval before the next check.
-	goal := 1 + 2*(now-logicalTime)*c.estimateSteps(logicalTime)/step
-	for x := c.pending; !x.done && x.steps < goal; {
-		x.advance()
-	}
-}
-
-// estimateSteps estimates how many slices of work, of about a millisecond each, it takes to check the client history
-// up to logicalTime from scratch.
-func (c *Checker) estimateSteps(logicalTime int64) int64 {
-	return 1 + int64(float64(logicalTime)*max(c.stepRate, minStepRate))
+	estimatedSteps := 1 + int64(float64(logicalTime)*max(c.stepRate, minStepRate))
+	c.pending.runUntil(1 + 2*(now-logicalTime)*estimatedSteps/step)
 }
 
 // startFullCheck starts a non-incremental check of w's history up to logicalTime, and stores it in c.pending. It does
@@ -274,14 +274,14 @@ func (c *Checker) Prepare(w *raftsim.World) bool {
 	if c.isCheap(w) {
 		return true
 	}
+
 	if now := w.Record().LogicalTime(); c.incremental.LogicalTime() < now {
 		c.incremental.Advance(w, min(now, c.incremental.LogicalTime()+maxCatchUp))
 		return false
 	}
+
 	c.startFullCheck(w, c.fullCheckHorizon(w))
-	for i := 0; i < maxStepsPerCall && !c.pending.done; i++ {
-		c.pending.advance()
-	}
+	c.pending.runUntil(c.pending.steps + maxStepsPerCall)
 	return c.pending.done
 }
 
@@ -317,19 +317,12 @@ func newPendingCheck(w *raftsim.World, logicalTime int64) *pendingCheck {
 	return x
 }
 
-// advance resumes the check for one slice of work, about a millisecond, and sets x.done if it finishes.
-func (x *pendingCheck) advance() {
-	if !x.done {
+// runUntil resumes the check until it is done, or has had that many slices of work in all. A slice takes about a
+// millisecond.
+func (x *pendingCheck) runUntil(steps int64) {
+	for !x.done && x.steps < steps {
 		_, more := x.step()
 		x.done = !more
 		x.steps++
 	}
-}
-
-// finish runs the check to completion and returns its verdict.
-func (x *pendingCheck) finish() check.Verdict {
-	for !x.done {
-		x.advance()
-	}
-	return x.value
 }

@@ -23,15 +23,18 @@ type coverage struct {
 
 // add records the completed operation op and the guarantees that it exercises. Call it in order of completion.
 func (c *coverage) add(op *record.Op) {
-	stale, succeeded := describe.IsSerializable(op.Request), op.Outcome == linearize.Completed
+	stale := describe.IsSerializable(op.Request)
+	succeeded := op.Outcome == linearize.Completed
 	if op.Outcome != linearize.Refused && !stale {
 		c.returnTimes = append(c.returnTimes, uint32(op.Return))
 	}
+
 	get, _ := op.Request.(kv.RangeRequest)
 	c.markExercised(guarantee.SerializableReads, op.Return, stale && succeeded)
 	outOfRange := errors.Is(op.Err, kv.ErrCompacted) || errors.Is(op.Err, kv.ErrFutureRevision)
 	c.markExercised(guarantee.ExplicitRevisions, op.Return, get.Revision > 0 && (succeeded || outOfRange))
 	c.markExercised(guarantee.Honesty, op.Return, op.Outcome == linearize.Refused)
+
 	changed := kv.Wrote(op.Response)
 	switch op.Request.(type) {
 	case kv.LeaseGrantRequest, kv.LeaseRevokeRequest, kv.CompactRequest:
@@ -43,13 +46,10 @@ func (c *coverage) add(op *record.Op) {
 // markExercised records logicalTime as the first time that an operation tested the named guarantee. It does nothing if
 // isTested is false or a time is already recorded.
 func (c *coverage) markExercised(name linearize.PropertyName, logicalTime int64, isTested bool) {
-	if !isTested {
-		return
-	}
 	if c.firstExercised == nil {
 		c.firstExercised = map[linearize.PropertyName]int64{}
 	}
-	if c.firstExercised[name] == 0 {
+	if isTested && c.firstExercised[name] == 0 {
 		c.firstExercised[name] = logicalTime
 	}
 }

@@ -26,6 +26,7 @@ func (c *Checker) AddCrossCheck(w *raftsim.World, v protocol.Verdict) protocol.V
 	if w.Now() < c.end && w.Violation() == nil {
 		return v
 	}
+
 	if pastEnd := w.Now() > c.end; c.crossCheck == nil || !c.crossCheck.final || !pastEnd {
 		logicalTime := lastLogicalTime(w, min(w.NumOps(), check.MaxCrossCheckOps+1), c.end)
 		if c.crossCheck == nil || c.crossCheck.logicalTime != logicalTime {
@@ -52,6 +53,7 @@ func withCrossCheck(v protocol.Verdict, c crosscheck.Report, endTime unit.Time) 
 	if c.Agreement() == crosscheck.Agreed && c.Porcupine.Operations == 0 {
 		return v
 	}
+
 	v.CrossCheck = &protocol.CrossCheck{
 		Text:      fmt.Sprintf("Cross-check up to %s: %v.", formatTime(endTime), c),
 		Disagreed: c.Agreement() == crosscheck.Disagreed,
@@ -59,18 +61,17 @@ func withCrossCheck(v protocol.Verdict, c crosscheck.Report, endTime unit.Time) 
 	if !v.CrossCheck.Disagreed {
 		return v
 	}
+
 	v.Checks = slices.Clone(v.Checks)
 	for i := range v.Checks {
-		if v.Checks[i].Name == linearizability {
-			v.Checks[i] = protocol.Check{
-				Name:   linearizability,
-				Result: protocol.ResultUndecided,
-				Reason: "the checkers disagree",
-			}
+		if x := &v.Checks[i]; x.Name == linearizability {
+			x.Result, x.Reason = protocol.ResultUndecided, "the checkers disagree"
 		}
 	}
 	if !slices.ContainsFunc(v.Checks, func(c protocol.Check) bool { return c.Result == protocol.ResultViolation }) {
-		v.Result, v.Reason, v.Cause = protocol.ResultUndecided, "The checkers disagree.", nil
+		v.Result = protocol.ResultUndecided
+		v.Reason = "The checkers disagree."
+		v.Cause = nil
 	}
 	return v
 }

@@ -33,20 +33,26 @@ func (c *Checker) buildVerdict(
 	if knownViolation != nil && !clientChecksFailed(v) {
 		v = &knownViolation.verdict
 	}
-	names, checked := listedGuarantees, c.coverage.exercised(w, logicalTime)
+
+	names := listedGuarantees
+	checked := c.coverage.exercised(w, logicalTime)
 	for _, x := range c.incremental.Invariants() {
 		names = append(names, x.Name)
 		checked[x.Name] = x.Checked > 0 && x.CheckedSince <= logicalTime
 	}
+
 	out := protocol.Verdict{
 		Operations: c.coverage.numOps(logicalTime),
 		ExcusedBy:  describe.Clip(w.Excuse()),
 		Checks:     listChecks(w, v, names, checked),
 	}
 	switch {
-	case w.Violation() != nil || clientChecksFailed(v):
-		out.Result, out.Cause = protocol.ResultViolation, explainViolation(w, v)
-		out.Reason = describe.Clip(violationReason(w, v))
+	case w.Violation() != nil:
+		out.Result, out.Reason = protocol.ResultViolation, describe.Clip(w.Violation().Error())
+		out.Cause = explainSafetyViolation(w)
+	case clientChecksFailed(v):
+		out.Result, out.Reason = protocol.ResultViolation, describe.Clip(v.Reason())
+		out.Cause = explainViolation(w, v)
 	case passedOrSkipped(v):
 		out.Result = protocol.ResultLinearizable
 	default:
@@ -60,50 +66,32 @@ func passedOrSkipped(v *check.Verdict) bool {
 	return clientChecksPassed(v) || v.Result == linearize.Linearizable && v.Guarantees == nil
 }
 
-// violationReason describes w's Raft safety violation if there is one, and otherwise the violation in v.
-func violationReason(w *raftsim.World, v *check.Verdict) string {
-	if x := w.Violation(); x != nil {
-		return x.Error()
-	}
-	return v.Reason()
-}
-
 // unrecordedGuarantees lists the etcd API guarantees that can't be checked, because simulations don't record the data.
 var unrecordedGuarantees = []linearize.PropertyName{guarantee.Compaction}
 
 // listedGuarantees names the client-visible guarantees, other than linearizability, for which the UI shows a result.
-var listedGuarantees = func() (names []linearize.PropertyName) {
-	for _, name := range guarantee.Names() {
-		if !slices.Contains(unrecordedGuarantees, name) {
-			names = append(names, name)
-		}
-	}
-	return slices.Clip(names)
-}()
+var listedGuarantees = slices.Clip(slices.DeleteFunc(guarantee.Names(), func(name linearize.PropertyName) bool {
+	return slices.Contains(unrecordedGuarantees, name)
+}))
 
 // listChecks returns one UI row for each Raft safety property, for linearizability, for each of guaranteeNames, and
 // for any other violated property. wasTested says which guarantees some operation has tested.
 func listChecks(
 	w *raftsim.World, v *check.Verdict, guaranteeNames []linearize.PropertyName,
 	wasTested map[linearize.PropertyName]bool,
-) []protocol.Check {
-	var list []protocol.Check
-	violated := w.Violation()
+) (list []protocol.Check) {
 	for _, name := range safetyProperties {
-		c := protocol.Check{Name: name, Result: protocol.ResultLinearizable}
-		if violated != nil && violated.Property == name {
-			c.Result, c.Reason = protocol.ResultViolation, describe.Clip(violated.Detail)
-			violated = nil
+		list = append(list, protocol.Check{Name: name, Result: protocol.ResultLinearizable})
+	}
+	if x := w.Violation(); x != nil {
+		violated := protocol.Check{Name: x.Property, Result: protocol.ResultViolation, Reason: describe.Clip(x.Detail)}
+		if i := slices.Index(safetyProperties, x.Property); i >= 0 {
+			list[i] = violated
+		} else {
+			list = append(list, violated)
 		}
-		list = append(list, c)
 	}
-	if violated != nil {
-		list = append(list, protocol.Check{
-			Name:   violated.Property,
-			Result: protocol.ResultViolation,
-			Reason: describe.Clip(violated.Detail),
-		})
-	}
+
 	c := protocol.Check{Name: linearizability, Result: protocol.ResultLinearizable}
 	if v.Store.Result == linearize.Violation {
 		c.Result, c.Reason = protocol.ResultViolation, describe.Clip(v.Store.Reason)
@@ -111,11 +99,12 @@ func listChecks(
 		c.Result, c.Reason = protocol.ResultUndecided, describe.Clip(v.Store.Reason)
 	}
 	list = append(list, c)
+
 	for _, name := range guaranteeNames {
 		list = append(list, guaranteeCheck(name, v, wasTested[name]))
 	}
-	for i := range v.Guarantees {
-		if p := &v.Guarantees[i]; p.Result == linearize.Violated && !slices.Contains(guaranteeNames, p.Name) {
+	for _, p := range v.Guarantees {
+		if p.Result == linearize.Violated && !slices.Contains(guaranteeNames, p.Name) {
 			list = append(list, guaranteeCheck(p.Name, v, true))
 		}
 	}
@@ -125,8 +114,8 @@ func listChecks(
 // guaranteeCheck returns v's result for the named guarantee, for display. If wasTested is false, no operation tested
 // the guarantee, and it is reported as undecided instead of passed.
 func guaranteeCheck(name linearize.PropertyName, v *check.Verdict, wasTested bool) protocol.Check {
-	for i := range v.Guarantees {
-		if p := &v.Guarantees[i]; p.Name == name && p.Result == linearize.Violated {
+	for _, p := range v.Guarantees {
+		if p.Name == name && p.Result == linearize.Violated {
 			return protocol.Check{Name: string(name), Result: protocol.ResultViolation, Reason: describe.Clip(p.Reason)}
 		}
 	}
@@ -136,22 +125,25 @@ func guaranteeCheck(name linearize.PropertyName, v *check.Verdict, wasTested boo
 	return protocol.Check{Name: string(name), Result: protocol.ResultUndecided, Reason: "there was nothing to check"}
 }
 
-// explainViolation describes w's Raft safety violation, or else the violation in v, with the operations and members
-// involved.
-func explainViolation(w *raftsim.World, v *check.Verdict) *protocol.Cause {
-	if x := w.Violation(); x != nil {
-		c := &protocol.Cause{Time: int64(x.Time), Property: x.Property, Text: []string{describe.Sentence(w, x.Detail)}}
-		for _, id := range x.Members {
-			c.Members = append(c.Members, int(id))
-		}
-		if x.Excuse != "" {
-			excuse := "this is excused, because no replicated system survives it: " + x.Excuse
-			c.Text = append(c.Text, describe.Sentence(w, excuse))
-		}
-		return c
+// explainSafetyViolation describes the violation that has stopped w, with the members involved.
+func explainSafetyViolation(w *raftsim.World) *protocol.Cause {
+	x := w.Violation()
+	c := &protocol.Cause{Time: int64(x.Time), Property: x.Property, Text: []string{describe.Sentence(w, x.Detail)}}
+	for _, id := range x.Members {
+		c.Members = append(c.Members, int(id))
 	}
+	if x.Excuse != "" {
+		excuse := "this is excused, because no replicated system survives it: " + x.Excuse
+		c.Text = append(c.Text, describe.Sentence(w, excuse))
+	}
+	return c
+}
+
+// explainViolation describes the violation in v, with the operations and members involved.
+func explainViolation(w *raftsim.World, v *check.Verdict) *protocol.Cause {
 	c := &protocol.Cause{Property: linearizability, Ops: slices.Sorted(slices.Values(conflictingOps(v)))}
 	c.Time = int64(newViolation(w, w.Record().LogicalTime(), v).time)
+
 	p := linearize.FirstViolated(v.Guarantees)
 	switch {
 	case v.Store.Result == linearize.Violation:
@@ -163,6 +155,7 @@ func explainViolation(w *raftsim.World, v *check.Verdict) *protocol.Cause {
 		c.Property = string(p.Name)
 		c.Text = append(c.Text, describe.Sentence(w, p.Reason))
 	}
+
 	for _, i := range c.Ops {
 		op := w.Op(i)
 		c.Text = append(c.Text, describe.Sentence(w, formatOp(&op, i)))

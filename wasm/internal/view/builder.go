@@ -75,7 +75,8 @@ func NewBuilder(
 // cache returns the event index and checker of branch id. It creates them on first use, and updates the checker if the
 // branch's scenario has changed.
 func (b *Builder) cache(id timeline.BranchID) *branchCache {
-	c, sc := b.branches[id], b.scenarioOf(id)
+	c := b.branches[id]
+	sc := b.scenarioOf(id)
 	if c == nil {
 		c = &branchCache{scenario: sc, index: newRunIndex(), checker: verdict.NewChecker(sc.Length())}
 		b.branches[id] = c
@@ -101,6 +102,7 @@ func (b *Builder) Invalidate(id timeline.BranchID) {
 func (b *Builder) Frame(options Options) protocol.Frame {
 	b.options = options
 	b.syncRecorder()
+
 	at := b.playhead()
 	w, sc := at.world, b.scenarioOf(at.branch)
 	comparison := b.comparison() // may simulate more of the other branch
@@ -116,10 +118,11 @@ func (b *Builder) Frame(options Options) protocol.Frame {
 		Caption:      captionAt(sc, w.Now()),
 		Members:      b.members(w),
 		Membership:   membership(w),
-		BlockedLinks: blockedLinks(w),
+		BlockedLinks: BlockedLinks(w),
 		Links:        linkStates(w),
 		Messages:     messagesInFlight(w),
 		Store:        b.store(at),
+		Clients:      listClients(w, options.Live),
 		Trace:        b.traceLines(),
 		Console:      b.consoleOps(),
 		Verdict:      b.verdictAt(at),
@@ -129,11 +132,12 @@ func (b *Builder) Frame(options Options) protocol.Frame {
 		Comparison:   comparison,
 		Seeking:      options.Seeking,
 	}
-	f.Clients, f.ClientCount = listClients(w, options.Live)
+
 	if next, ok := w.NextStepTime(); ok {
 		f.Next = int64(next)
 	}
 	f.Tracks, f.TracksPatch = b.tracksUpdate(&b.sentCurrent, at)
+
 	if !options.Seeking {
 		b.cache(at.branch).checker.Prefetch(w)
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
@@ -11,22 +12,21 @@ import (
 // maxClients is the maximum number of clients that the UI shows at once.
 const maxClients = 12
 
-// listClients returns the clients to display, and the total number of clients. It picks the first clients, or the most
-// recently active ones if preferRecent is set. The console's client is always included.
-func listClients(w *raftsim.World, preferRecent bool) ([]protocol.ClientState, int) {
-	config := w.Config()
-	n := len(config.Clients)
+// listClients returns the clients to display. It picks the first clients, or the most recently active ones if
+// preferRecent is set. The console's client is always included.
+func listClients(w *raftsim.World, preferRecent bool) (list []protocol.ClientState) {
+	clients := w.Config().Clients
 	shown := func(i int) bool { return i < maxClients-1 }
 	if preferRecent {
-		shown = recentlyActive(w, n)
+		shown = recentlyActive(w, len(clients))
 	}
-	var list []protocol.ClientState
-	for i := range config.Clients {
-		if shown(i) || config.Clients[i].Name == consoleClient {
+
+	for i := range clients {
+		if shown(i) || clients[i].Name == scenario.ConsoleClient {
 			list = append(list, clientState(w, i))
 		}
 	}
-	return list, n
+	return list
 }
 
 // recentlyActive returns a predicate that reports whether client i is among the most recently active of w's n clients.
@@ -54,9 +54,11 @@ func clientState(w *raftsim.World, i int) protocol.ClientState {
 		Paused:   v.PausedUntil > w.Now(),
 		Workload: describe.Clip(v.Workload),
 	}
+
 	if v.Op >= 0 {
 		op := w.Op(v.Op)
-		c.Request, c.Since = describe.Request(op.Request), int64(op.Called)
+		c.Request = describe.Request(op.Request)
+		c.Since = int64(op.Called)
 		c.Serializable = describe.IsSerializable(op.Request)
 	}
 	if v.LastOp >= 0 {

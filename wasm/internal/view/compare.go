@@ -26,16 +26,17 @@ type divergence struct {
 func (b *Builder) comparison() *protocol.Comparison {
 	other, ok := b.comparedPlayhead()
 	if !ok {
-		b.sentCompared, b.divergence = sentTracks{}, nil
+		b.sentCompared = sentTracks{}
+		b.divergence = nil
 		return nil
 	}
+
 	d := b.findDivergence(b.timeline.Branch(), other.branch)
 	out := &protocol.Comparison{
 		Branch:  int(other.branch),
 		At:      int64(d.at),
 		Left:    d.left,
 		Right:   d.right,
-		Summary: describe.ClusterSummary(other.world),
 		Members: b.members(other.world),
 		Store:   b.store(other),
 		Verdict: b.verdictAt(other),
@@ -61,13 +62,18 @@ func (b *Builder) findDivergence(currentID, otherID timeline.BranchID) *divergen
 	forkedAt, until := unit.Time(0), unit.Time(math.MaxInt64)
 	for _, br := range b.timeline.Branches() {
 		if br.ID == currentID || br.ID == otherID {
-			forkedAt, until = max(forkedAt, br.At), min(until, br.Head)
+			forkedAt = max(forkedAt, br.At)
+			until = min(until, br.Head)
 		}
 	}
-	if d := b.divergence; d != nil && d.current == currentID && d.other == otherID &&
-		(d.final || until <= d.searchedUntil+max(0, d.searchedUntil-forkedAt)/8) {
-		return d
+
+	if d := b.divergence; d != nil && d.current == currentID && d.other == otherID {
+		retryAfter := d.searchedUntil + max(0, d.searchedUntil-forkedAt)/8
+		if d.final || until <= retryAfter {
+			return d
+		}
 	}
+
 	d := &divergence{current: currentID, other: otherID, searchedUntil: until, at: -1}
 	if diff, found, err := b.timeline.Compare(currentID, otherID, nil, until, b.eventBudget); err == nil && found {
 		d.at = diff.Left.Event.Time
@@ -77,6 +83,7 @@ func (b *Builder) findDivergence(currentID, otherID timeline.BranchID) *divergen
 		d.left, d.right = formatSide(&diff.Left), formatSide(&diff.Right)
 		d.final = !diff.Left.Ended && !diff.Right.Ended
 	}
+
 	b.divergence = d
 	return d
 }

@@ -8,15 +8,13 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
-
-// consoleClient is the name of the client that sends the user's requests.
-const consoleClient = "you"
 
 // The maximum numbers of role periods, fault periods and operations in the timeline panel. The newest are kept.
 const (
@@ -44,9 +42,9 @@ type runIndex struct {
 	clients, manualClients []string
 	// watchDeliveries maps a client's name to the indexes of the events (landmarks) that delivered its watch events.
 	watchDeliveries map[string][]int32
-	// These slices map a member ID to its ongoing periods, so that a later event can end them. roleSpan points into
+	// These arrays map a member ID to its ongoing periods, so that a later event can end them. roleSpan points into
 	// runIndex.roles; downSpan (crashes) and pauseSpan point into runIndex.faults. Indexes are 1-based; 0 means none.
-	roleSpan, downSpan, pauseSpan []int
+	roleSpan, downSpan, pauseSpan [action.MaxIDs + 1]int
 	// partitions lists the network partitions in effect.
 	partitions []activePartition
 	// flapSpans tracks partitions that repeatedly form and heal, keyed by the text of their `flap` action. Each value
@@ -97,6 +95,7 @@ func (b *Builder) updateIndex(pos playhead) *runIndex {
 	if c.index.numLandmarks > marks {
 		c.index = newRunIndex()
 	}
+
 	idx := c.index
 	idx.addClients(pos.world)
 	for ; idx.numLandmarks < marks; idx.numLandmarks++ {
@@ -114,17 +113,13 @@ func newRunIndex() *runIndex {
 		cachedOps:         map[int]protocol.Op{},
 		lineCache:         map[int32]protocol.TraceLine{},
 		watchDeliveries:   map[string][]int32{},
-		roleSpan:          make([]int, action.MaxIDs+1),
-		downSpan:          make([]int, action.MaxIDs+1),
-		pauseSpan:         make([]int, action.MaxIDs+1),
 		safetyViolationAt: -1,
 	}
 }
 
 // addClients appends to idx.clients the names of the clients that w has gained since the last call.
 func (idx *runIndex) addClients(w *raftsim.World) {
-	config := w.Config()
-	for _, c := range config.Clients[len(idx.clients):] {
+	for _, c := range w.Config().Clients[len(idx.clients):] {
 		idx.clients = append(idx.clients, c.Name)
 		if c.Manual {
 			idx.manualClients = append(idx.manualClients, c.Name)
@@ -137,7 +132,9 @@ func (idx *runIndex) addEffects(w *raftsim.World) {
 	for ; idx.numEffects < w.Record().NumEffects(); idx.numEffects++ {
 		i := w.Record().OpOfEffect(idx.numEffects)
 		e, x := w.Op(i).Effect, idx.ops.At(i)
-		x.effect, x.revision, x.effectEvent = int64(e.At), int64(e.Revision), e.Step
+		x.effect = int64(e.At)
+		x.revision = int64(e.Revision)
+		x.effectEvent = e.Step
 		idx.ops.Set(i, x)
 		delete(idx.cachedOps, i)
 	}
@@ -154,6 +151,7 @@ func (b *Builder) opAt(id timeline.BranchID, idx *runIndex, i int, numEvents int
 	if ok && numEvents == afterAllEvents {
 		return o
 	}
+
 	called := b.timeline.LandmarkOf(id, int(x.called-1))
 	if !ok {
 		o = protocol.Op{
@@ -172,17 +170,22 @@ func (b *Builder) opAt(id timeline.BranchID, idx *runIndex, i int, numEvents int
 		}
 		if x.ended > 0 {
 			end := b.timeline.LandmarkOf(id, int(x.ended-1))
-			o.Member, o.Return = int(end.Member), int64(end.Time)
+			o.Member = int(end.Member)
+			o.Return = int64(end.Time)
 			o.Outcome, o.Response = describe.EventResult(&end.Event)
 		}
 		idx.cachedOps[i] = o
 		idx.evictCachedOps(i)
 	}
+
+	// Take back what had not happened yet.
 	if x.effectEvent > numEvents {
 		o.Effect, o.Revision = 0, 0
 	}
 	if x.ended > 0 && b.timeline.LandmarkOf(id, int(x.ended-1)).Count > numEvents {
-		o.Member, o.Return, o.Outcome, o.Response = int(called.Member), 0, protocol.OpPending, ""
+		o.Member = int(called.Member)
+		o.Return = 0
+		o.Outcome, o.Response = protocol.OpPending, ""
 	}
 	return o
 }
@@ -206,27 +209,29 @@ func (idx *runIndex) evictCachedOps(newestOpIndex int) {
 // addLandmark indexes m, a landmark: a notable simulation event, such as a crash or a client's response. It lists m
 // for the UI's event log, and records any Raft role, fault or client operation that m starts or ends.
 func (idx *runIndex) addLandmark(m *timeline.Landmark) {
+	number := int32(idx.numLandmarks)
 	switch m.Kind {
 	case trace.OpInvoked:
 	case trace.OpCompleted, trace.OpRefused:
-		idx.lines[0].Append(int32(idx.numLandmarks))
+		idx.lines[0].Append(number)
 	case trace.WatchDelivered:
 		switch {
 		case len(m.WatchResponse.Events) > 0:
-			idx.lines[0].Append(int32(idx.numLandmarks))
-			idx.watchDeliveries[m.Client] = append(idx.watchDeliveries[m.Client], int32(idx.numLandmarks))
+			idx.lines[0].Append(number)
+			idx.watchDeliveries[m.Client] = append(idx.watchDeliveries[m.Client], number)
 		case m.WatchResponse.Reason != "":
-			idx.lines[1].Append(int32(idx.numLandmarks))
+			idx.lines[1].Append(number)
 		}
 	default:
-		idx.lines[1].Append(int32(idx.numLandmarks))
+		idx.lines[1].Append(number)
 	}
+
 	switch m.Kind {
 	case trace.MemberStarted:
 		idx.addRole(m, protocol.RoleFollower)
 		idx.closeFault(&idx.downSpan[m.Member], m)
 	case trace.RoleChanged:
-		idx.addRole(m, toProtocolRole(m.Role))
+		idx.addRole(m, protocol.Role(m.Role.String()))
 	case trace.MemberCrashed, trace.MemberRemoved, trace.DiskFailed:
 		idx.addRole(m, protocol.RoleDown)
 		idx.closeFault(&idx.pauseSpan[m.Member], m)
@@ -238,13 +243,13 @@ func (idx *runIndex) addLandmark(m *timeline.Landmark) {
 	case trace.ActionDone:
 		idx.addAction(m)
 	case trace.OpInvoked:
-		if m.Client == consoleClient {
+		if m.Client == scenario.ConsoleClient {
 			idx.console = append(idx.console, idx.ops.Len())
 		}
-		idx.ops.Append(indexedOp{called: int32(idx.numLandmarks + 1)})
+		idx.ops.Append(indexedOp{called: number + 1})
 	case trace.OpCompleted, trace.OpRefused, trace.OpUnknown:
 		x := idx.ops.At(m.Op)
-		x.ended = int32(idx.numLandmarks + 1)
+		x.ended = number + 1
 		idx.ops.Set(m.Op, x)
 		delete(idx.cachedOps, m.Op)
 	default:
@@ -294,6 +299,7 @@ func (idx *runIndex) addAction(m *timeline.Landmark) {
 	if len(targets) == 1 {
 		m.Member = raft.ID(targets[0])
 	}
+
 	switch a := m.Action.(type) {
 	case action.Partition:
 		idx.addPartition(m, targets, pairsBetween(a.A, a.B), a.String())
@@ -302,6 +308,7 @@ func (idx *runIndex) addAction(m *timeline.Landmark) {
 	case action.Settle:
 		idx.healAll(m)
 	case action.Ring:
+		// No pair of members matches this one, so only healing everything ends a ring.
 		idx.addPartition(m, nil, []memberPair{{}}, "ring")
 	case action.Kill:
 		idx.addRole(m, protocol.RoleDown)
@@ -347,10 +354,7 @@ func smallerSide(a, b []action.Target) []action.Target {
 func (idx *runIndex) addPartition(
 	m *timeline.Landmark, shownMembers []action.Target, cutPairs []memberPair, label string,
 ) {
-	span := protocol.FaultSpan{From: int64(m.Time), Label: describe.Clip(label)}
-	for _, t := range shownMembers {
-		span.Members = append(span.Members, int(t))
-	}
+	span := protocol.FaultSpan{From: int64(m.Time), Members: toInts(shownMembers), Label: describe.Clip(label)}
 	idx.partitions = append(idx.partitions, activePartition{len(idx.faults), cutPairs})
 	idx.faults = append(idx.faults, span)
 }
@@ -373,6 +377,7 @@ func (idx *runIndex) heal(m *timeline.Landmark, healAction action.Heal) {
 		idx.healAll(m)
 		return
 	}
+
 	healed := pairsBetween(healAction.A, healAction.B)
 	idx.partitions = slices.DeleteFunc(idx.partitions, func(c activePartition) bool {
 		for _, p := range c.pairs {
@@ -391,10 +396,10 @@ func (idx *runIndex) healAll(m *timeline.Landmark) {
 		idx.faults[c.fault].Until = int64(m.Time)
 	}
 	idx.partitions = nil
-	for label, span := range idx.flapSpans {
+	for _, span := range idx.flapSpans {
 		idx.closeFault(&span, m)
-		idx.flapSpans[label] = span
 	}
+	clear(idx.flapSpans)
 }
 
 // pairsBetween returns every pair of one member from a and one from b.

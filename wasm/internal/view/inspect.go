@@ -1,7 +1,9 @@
 package view
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/castaway-kv/castaway/raft"
@@ -25,11 +27,9 @@ func (b *Builder) inspection(w *raftsim.World) *protocol.Inspection {
 	if id == 0 {
 		return nil
 	}
+
 	now := w.Member(id)
-	var previous *raftsim.MemberView
-	if b.recorder != nil {
-		previous = b.recorder.previousState(w)
-	}
+	previous := cmp.Or(b.recorder.previousState(w), &now)
 	return &protocol.Inspection{
 		Member:     int(id),
 		Persistent: fieldsWithChanges(persistentFields, &now, previous),
@@ -40,29 +40,17 @@ func (b *Builder) inspection(w *raftsim.World) *protocol.Inspection {
 	}
 }
 
-// fieldsWithChanges formats newState with formatFields, and sets Changed on each field that differs from oldState.
-// oldState may be nil.
-func fieldsWithChanges(
-	formatFields func(*raftsim.MemberView) fieldList, newState, oldState *raftsim.MemberView,
-) []protocol.Field {
-	list := formatFields(newState)
-	if oldState == nil {
-		return list
-	}
-	old := map[string]string{}
-	for _, f := range formatFields(oldState) {
-		old[f.Name] = f.Value
-	}
-	for i := range list {
-		value, ok := old[list[i].Name]
-		list[i].Changed = !ok || value != list[i].Value
+// fieldsWithChanges formats newState with format, and sets Changed on each field that differs from oldState.
+func fieldsWithChanges(format func(*raftsim.MemberView) fieldList, newState, oldState *raftsim.MemberView) fieldList {
+	list, old := format(newState), format(oldState)
+	for i, f := range list {
+		list[i].Changed = !slices.Contains(old, f)
 	}
 	return list
 }
 
 // persistentFields formats the persistent state from Figure 2 of the Raft paper: currentTerm, votedFor and the log.
-func persistentFields(v *raftsim.MemberView) fieldList {
-	var f fieldList
+func persistentFields(v *raftsim.MemberView) (f fieldList) {
 	f.add("currentTerm", v.Term)
 	f.add("votedFor", memberOrNone(v.Vote))
 	f.add("log[]", formatLogRange(v))
@@ -86,28 +74,28 @@ func memberOrNone(id raft.ID) string {
 }
 
 // volatileFields formats the volatile state from Figure 2 of the Raft paper: commitIndex and lastApplied.
-func volatileFields(v *raftsim.MemberView) fieldList {
-	var f fieldList
+func volatileFields(v *raftsim.MemberView) (f fieldList) {
 	f.add("commitIndex", v.Commit)
 	f.add("lastApplied", v.Applied)
 	return f
 }
 
 // extraFields formats the member state that Figure 2 of the Raft paper omits, such as the snapshot and configuration.
-func extraFields(v *raftsim.MemberView) fieldList {
-	var f fieldList
+func extraFields(v *raftsim.MemberView) (f fieldList) {
 	if v.Up {
 		f.add("state", v.Role)
 		f.add("leader", memberOrNone(v.Leader))
 	} else {
 		f.add("state", "down")
 	}
+
 	f.add("durable log", fmt.Sprintf("up to index %d", v.Durable))
 	f.add("snapshot", formatSnapshot(v.Snapshot))
 	f.add("configuration", v.Members)
 	f.add("configuration from index", v.MembersAt)
 	f.add("incarnation", v.Incarnation)
 	f.add("store revision", v.Revision)
+
 	if v.Reads > 0 {
 		f.add("pending reads", v.Reads)
 	}
@@ -129,34 +117,28 @@ func formatSnapshot(i raft.Index) string {
 }
 
 // peersWithChanges returns a leader's follower progress, or a candidate's votes, from newState. It sets Changed on
-// each peer that differs from oldState, which may be nil.
+// each peer that differs from oldState.
 func peersWithChanges(newState, oldState *raftsim.MemberView) []protocol.Peer {
-	list := peersOf(newState)
-	if oldState == nil {
-		return list
-	}
-	old := map[int]protocol.Peer{}
-	for _, p := range peersOf(oldState) {
-		old[p.ID] = p
-	}
-	for i := range list {
-		list[i].Changed = old[list[i].ID] != list[i]
+	list, old := peersOf(newState), peersOf(oldState)
+	for i, p := range list {
+		list[i].Changed = !slices.Contains(old, p)
 	}
 	return list
 }
 
 // peersOf returns each follower's replication progress if v is a leader, or the votes received if v is a candidate.
-func peersOf(v *raftsim.MemberView) []protocol.Peer {
-	var list []protocol.Peer
+func peersOf(v *raftsim.MemberView) (list []protocol.Peer) {
 	if !v.Up {
-		return list
+		return nil
 	}
+
 	if v.Role == raft.Leader {
 		for _, p := range v.Followers {
 			list = append(list, protocol.Peer{ID: int(p.ID), Next: uint64(p.Next), Match: uint64(p.Match)})
 		}
 		return list
 	}
+
 	for _, id := range v.Granted {
 		if id != v.ID {
 			list = append(list, protocol.Peer{ID: int(id), Vote: "granted"})
@@ -169,17 +151,16 @@ func peersOf(v *raftsim.MemberView) []protocol.Peer {
 }
 
 // diskFiles describes the last maxFiles files on member id's simulated disk, including the newest WAL records.
-func diskFiles(w *raftsim.World, id raft.ID) []protocol.File {
-	var list []protocol.File
+func diskFiles(w *raftsim.World, id raft.ID) (list []protocol.File) {
 	views := w.Files(id)
 	newest := ""
-	for i := range views {
-		if raftsim.IsLogFile(views[i].Name) {
-			newest = views[i].Name
+	for _, v := range views {
+		if raftsim.IsLogFile(v.Name) {
+			newest = v.Name
 		}
 	}
-	for i := max(0, len(views)-maxFiles); i < len(views); i++ {
-		v := &views[i]
+
+	for _, v := range tail(views, maxFiles) {
 		f := protocol.File{Name: v.Name, Cached: v.Size, Durable: v.Synced, Sectors: formatSectors(v.Sectors)}
 		if v.Name == newest {
 			f.Records = wal.Describe(w.FileTail(id, v.Name, maxTailBytes), maxRecords)
@@ -193,7 +174,7 @@ func diskFiles(w *raftsim.World, id raft.ID) []protocol.File {
 // (damaged).
 func formatSectors(states []raftsim.SectorState) string {
 	var text strings.Builder
-	for _, state := range states[max(0, len(states)-maxSectors):] {
+	for _, state := range tail(states, maxSectors) {
 		switch state {
 		case raftsim.SectorDurable:
 			text.WriteByte('d')

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/raftsim/state"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -19,6 +20,7 @@ func Members(w *raftsim.World) []protocol.Member { return new(Builder).members(w
 
 // members returns the displayed state of all current and former members of w, including their log tails.
 func (b *Builder) members(w *raftsim.World) []protocol.Member {
+	// All logs are shown from the same index, so that they line up.
 	ids := w.MemberIDs()
 	first := raft.Index(1)
 	views := make([]raftsim.MemberView, len(ids))
@@ -28,6 +30,7 @@ func (b *Builder) members(w *raftsim.World) []protocol.Member {
 			first = last - maxLogEntries + 1
 		}
 	}
+
 	newest := memberWithNewestConfig(w).Members
 	failed := failedTransactions(w, first)
 	list := make([]protocol.Member, len(ids))
@@ -46,11 +49,8 @@ func (b *Builder) selectedValue(w *raftsim.World, id raft.ID) string {
 	if b.options.Key == "" || store == nil {
 		return ""
 	}
-	r, err := store.Range(kv.RangeRequest{Span: kv.Span{Key: b.options.Key}})
-	if err != nil || len(r.KVs) == 0 {
-		return ""
-	}
-	return describe.Clip(r.KVs[0].Value)
+	value, _ := state.Value(store, b.options.Key)
+	return describe.Clip(value)
 }
 
 // memberState converts v to the UI's representation. The caller fills in Kind, Log and Value.
@@ -65,6 +65,7 @@ func memberState(w *raftsim.World, v *raftsim.MemberView) protocol.Member {
 		DiskState: formatDiskFaults(&v.Disk), SnapshotIndex: uint64(v.Snapshot), LostLog: formatLostLog(v.Lost),
 		Peers: peersOf(v),
 	}
+
 	if v.Disk.Differing > 0 && v.DiskBytes <= maxRecoveredBytes {
 		m.Missing = MissingEntries(w, v.ID)
 	}
@@ -72,24 +73,11 @@ func memberState(w *raftsim.World, v *raftsim.MemberView) protocol.Member {
 		m.FatalError = describe.Clip(fmt.Sprint(v.DeadReason))
 	}
 	if v.Up {
-		m.Role, m.Leader = toProtocolRole(v.Role), int(v.Leader)
+		m.Role = protocol.Role(v.Role.String())
+		m.Leader = int(v.Leader)
 		m.TimerFrom, m.TimerUntil = int64(v.TimerFrom), int64(v.TimerUntil)
 	}
 	return m
-}
-
-func toProtocolRole(r raft.Role) protocol.Role {
-	switch r {
-	case raft.Follower:
-		return protocol.RoleFollower
-	case raft.PreCandidate:
-		return protocol.RolePreCandidate
-	case raft.Candidate:
-		return protocol.RoleCandidate
-	case raft.Leader:
-		return protocol.RoleLeader
-	}
-	panic(fmt.Sprintf("view: unknown role %d", r))
 }
 
 // maxRecoveredBytes bounds the size of a damaged disk that MissingEntries reads for a frame.
@@ -136,6 +124,7 @@ func (b *Builder) logEntries(
 		if !ok {
 			continue // the entry has been compacted into a snapshot
 		}
+
 		entry := protocol.Entry{Index: uint64(i), Term: uint64(e.Term)}
 		entry.Label, entry.Detail = b.entryCache.describe(&e)
 		entry.Unchanged = i <= v.Commit && slices.Contains(failed, i)
@@ -187,17 +176,11 @@ func memberWithNewestConfig(w *raftsim.World) raftsim.MemberView {
 	var newest raftsim.MemberView
 	for _, id := range w.MemberIDs() {
 		v := w.Member(id)
-		if newest.ID == 0 || len(v.Members.Voters) > 0 && isMoreUpToDate(v.Last, newest.Last) {
+		if newest.ID == 0 || len(v.Members.Voters) > 0 && !raft.UpToDate(newest.Last, v.Last) {
 			newest = v
 		}
 	}
 	return newest
-}
-
-// isMoreUpToDate reports whether a log that ends at a is more up-to-date than one that ends at b, by term and then
-// index.
-func isMoreUpToDate(a, b raft.Position) bool {
-	return a.Term > b.Term || a.Term == b.Term && a.Index > b.Index
 }
 
 // membership returns the cluster's newest Raft configuration, committed or not, for display.
@@ -205,15 +188,14 @@ func membership(w *raftsim.World) protocol.Membership {
 	v := memberWithNewestConfig(w)
 	c := &v.Members
 	return protocol.Membership{
-		Index: uint64(v.MembersAt), Committed: v.MembersAt <= v.Commit, Joint: c.Joint(),
-		Voters: idsToInts(c.Voters), Outgoing: idsToInts(c.Outgoing), Learners: idsToInts(c.Learners),
+		Committed: v.MembersAt <= v.Commit, Joint: c.Joint(),
+		Voters: toInts(c.Voters), Outgoing: toInts(c.Outgoing), Learners: toInts(c.Learners),
 	}
 }
 
-func idsToInts(ids []raft.ID) []int {
-	list := make([]int, len(ids))
-	for i, id := range ids {
-		list[i] = int(id)
+func toInts[T raft.ID | action.Target](ids []T) (list []int) {
+	for _, id := range ids {
+		list = append(list, int(id))
 	}
 	return list
 }
@@ -236,10 +218,8 @@ func memberKind(c *raft.Configuration, id raft.ID) protocol.MemberKind {
 
 // existingMember returns id as a raft.ID, or 0 if the cluster has no such member.
 func existingMember(w *raftsim.World, id int) raft.ID {
-	for _, member := range w.MemberIDs() {
-		if member == raft.ID(id) {
-			return member
-		}
+	if slices.Contains(w.MemberIDs(), raft.ID(id)) {
+		return raft.ID(id)
 	}
 	return 0
 }
@@ -256,6 +236,7 @@ func (c *entryCache) describe(e *raft.Entry) (label, detail string) {
 	if e.Kind != raft.Normal {
 		return describe.Entry(e)
 	}
+
 	parts, ok := (*c)[e.Data]
 	if !ok {
 		if *c == nil || len(*c) >= maxCachedEntries {

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -39,6 +40,7 @@ func toProtocolMessage(w *raftsim.World, x *raftsim.MessageView) protocol.Messag
 		Lost:        x.Lost,
 		Significant: IsSignificant(w, x),
 	}
+
 	switch {
 	case x.Message != nil:
 		m.Name = x.Name.String()
@@ -57,18 +59,21 @@ func newestMessages(list []protocol.Message) []protocol.Message {
 	if len(list) <= maxMessages {
 		return list
 	}
+
 	sent := make([]int64, len(list))
 	for i := range list {
 		sent[i] = list[i].Sent
 	}
-	from := nthLargest(sent, maxMessages)
-	kept := make([]protocol.Message, 0, maxMessages)
+	slices.Sort(sent)
+	oldest := sent[len(sent)-maxMessages]
+
+	kept := list[:0]
 	for i := range list {
-		if list[i].Sent >= from && len(kept) < maxMessages {
+		if list[i].Sent >= oldest {
 			kept = append(kept, list[i])
 		}
 	}
-	return kept
+	return kept[:maxMessages]
 }
 
 // describeRaftMessage fills in m's kind, term and label from the Raft message x.
@@ -81,9 +86,13 @@ func describeRaftMessage(m *protocol.Message, x raft.Message) {
 	case *raft.RequestPreVote:
 		m.Kind, m.Label = protocol.MsgPreVoteRequest, fmt.Sprintf("requests a pre-vote for term %d", x.Term)
 	case *raft.RequestVoteReply:
-		m.Kind, m.Positive, m.Label = protocol.MsgVoteReply, x.Granted, formatVote(x.Granted, "the vote")
+		m.Kind = protocol.MsgVoteReply
+		m.Positive = x.Granted
+		m.Label = formatVote(x.Granted, "the vote")
 	case *raft.RequestPreVoteReply:
-		m.Kind, m.Positive, m.Label = protocol.MsgPreVoteReply, x.Granted, formatVote(x.Granted, "the pre-vote")
+		m.Kind = protocol.MsgPreVoteReply
+		m.Positive = x.Granted
+		m.Label = formatVote(x.Granted, "the pre-vote")
 	case *raft.AppendEntries:
 		m.Count = len(x.Entries)
 		m.Kind, m.Label = protocol.MsgHeartbeat, fmt.Sprintf("heartbeat; commit index %d", x.Commit)
@@ -172,11 +181,19 @@ func raftMessageFields(x *raftsim.MessageView) fieldList {
 	case *raft.AppendEntries:
 		f.add("leaderId", raft.Name(x.From))
 		f.addPosition("prev", m.Prev)
-		f.add("entries", formatEntries(m.Entries))
+		f.add("entries", cmp.Or(formatFirst(m.Entries, formatEntry), "none: a heartbeat"))
 		f.add("leaderCommit", m.Commit)
 		f.add("round", m.Round)
 	case *raft.AppendEntriesReply:
-		f.addAppendReply(m)
+		f.add("success", m.Success)
+		f.add("prevLogIndex", m.Prev)
+		if m.Success {
+			f.add("matchIndex", m.Match)
+		} else {
+			f.add("conflictIndex", m.Conflict.Index)
+			f.add("conflictTerm", m.Conflict.Term)
+		}
+		f.addReplyHeader(m.ReplyHeader)
 	case *raft.InstallSnapshot:
 		f.add("leaderId", raft.Name(x.From))
 		f.add("lastIncludedIndex", m.Snapshot.Last.Index)
@@ -191,7 +208,8 @@ func raftMessageFields(x *raftsim.MessageView) fieldList {
 		f.addReplyHeader(m.ReplyHeader)
 	case *raft.ForwardProposal:
 		f.add("leaderId", raft.Name(m.Leader))
-		f.add("request", describe.Proposal(m.Data))
+		_, request := describe.Entry(&raft.Entry{Kind: raft.Normal, Data: m.Data})
+		f.add("request", request)
 	case *raft.ReadIndex:
 		f.add("request", formatRequestID(m.Request))
 	case *raft.ReadIndexReply:
@@ -199,19 +217,6 @@ func raftMessageFields(x *raftsim.MessageView) fieldList {
 		f.add("index", m.Index)
 	}
 	return f
-}
-
-// addAppendReply appends display rows for m: whether it succeeded, and its match index or conflict hint.
-func (f *fieldList) addAppendReply(m *raft.AppendEntriesReply) {
-	f.add("success", m.Success)
-	f.add("prevLogIndex", m.Prev)
-	if m.Success {
-		f.add("matchIndex", m.Match)
-	} else {
-		f.add("conflictIndex", m.Conflict.Index)
-		f.add("conflictTerm", m.Conflict.Term)
-	}
-	f.addReplyHeader(m.ReplyHeader)
 }
 
 // addReplyHeader adds the fields that all replies to a leader have in common.
@@ -228,22 +233,25 @@ func formatRequestID(id raft.RequestID) string {
 	return fmt.Sprintf("number %d of %s", id.Sequence, raft.Name(id.Member))
 }
 
-// formatEntries lists the positions and short labels of the first few entries, and counts the rest.
-func formatEntries(entries []raft.Entry) string {
+// formatFirst lists the first few items, and counts the rest.
+func formatFirst[T any](items []T, format func(*T) string) string {
 	const limit = 6
-	if len(entries) == 0 {
-		return "none: a heartbeat"
-	}
 	var parts []string
-	for i := range entries[:min(limit, len(entries))] {
-		label, _ := describe.Entry(&entries[i])
-		parts = append(parts, fmt.Sprintf("%v %s", entries[i].Position(), label))
+	for i := range min(limit, len(items)) {
+		parts = append(parts, format(&items[i]))
 	}
+
 	text := strings.Join(parts, ", ")
-	if more := len(entries) - limit; more > 0 {
+	if more := len(items) - limit; more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}
 	return text
+}
+
+// formatEntry returns the position and the short label of e.
+func formatEntry(e *raft.Entry) string {
+	label, _ := describe.Entry(e)
+	return fmt.Sprintf("%v %s", e.Position(), label)
 }
 
 // describeClientMessage fills in m's kind, label and fields from x, the request or the response of operation op.
@@ -255,9 +263,14 @@ func describeClientMessage(m *protocol.Message, op record.Op, x *raftsim.Message
 	if x.Retry > 0 {
 		f.add("attempt", x.Retry+1)
 	}
-	m.Kind, m.Label, m.Read = protocol.MsgClientRequest, request, readKind(op.Request)
+
+	m.Kind = protocol.MsgClientRequest
+	m.Label = request
+	m.Read = readKind(op.Request)
 	if x.To == 0 {
-		m.Kind, m.Positive, m.Label = protocol.MsgClientReply, x.Err == nil, "response to "+request
+		m.Kind = protocol.MsgClientReply
+		m.Positive = x.Err == nil
+		m.Label = "response to " + request
 		if x.Err != nil {
 			f.add("error", describe.Clip(x.Err.Error()))
 		} else if x.Response != nil {
@@ -283,36 +296,24 @@ func describeWatchMessage(m *protocol.Message, x *raftsim.MessageView) {
 	case raftsim.StreamClose:
 		m.Label = "cancels the watch"
 	case raftsim.StreamResponse:
-		m.Kind, m.Positive = protocol.MsgWatchResponse, !x.WatchResponse.Canceled
+		m.Kind = protocol.MsgWatchResponse
+		m.Positive = !x.WatchResponse.Canceled
 		m.Label = describe.Clip(x.WatchResponse.String())
 		m.Count = len(x.WatchResponse.Events)
 		f.add("revision", x.WatchResponse.Revision)
-		f.add("events", formatWatchEvents(x.WatchResponse.Events))
+		f.add("events", cmp.Or(formatFirst(x.WatchResponse.Events, formatWatchEvent), "none"))
 	case raftsim.NoStream:
 	}
 	m.Fields = f
 }
 
-// formatWatchEvents lists the first few events as "key=value", or "−key" for a deletion, and counts the rest.
-func formatWatchEvents(events []kv.Event) string {
-	const limit = 6
-	if len(events) == 0 {
-		return "none"
+// formatWatchEvent returns "key=value", or "−key" for a deletion.
+func formatWatchEvent(e *kv.Event) string {
+	key := describe.Truncate(e.KV.Key, 20)
+	if e.Kind == kv.EventDelete {
+		return "−" + key
 	}
-	var parts []string
-	for i := range events[:min(limit, len(events))] {
-		e := &events[i]
-		word := fmt.Sprintf("%s=%s", describe.Truncate(e.KV.Key, 20), describe.Truncate(e.KV.Value, 20))
-		if e.Kind == kv.EventDelete {
-			word = "−" + describe.Truncate(e.KV.Key, 20)
-		}
-		parts = append(parts, word)
-	}
-	text := strings.Join(parts, ", ")
-	if more := len(events) - limit; more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
-	}
-	return text
+	return key + "=" + describe.Truncate(e.KV.Value, 20)
 }
 
 // IsSignificant reports whether x advances an election, replication or a client's request. Heartbeats, redundant
@@ -343,13 +344,6 @@ func matchIndex(w *raftsim.World, leader, follower raft.ID) raft.Index {
 		}
 	}
 	return 0
-}
-
-// nthLargest returns the n-th largest value of a list.
-func nthLargest(list []int64, n int) int64 {
-	list = slices.Clone(list)
-	slices.Sort(list)
-	return list[len(list)-n]
 }
 
 // readKind returns the consistency level of r, or "" if r is not read-only.

@@ -9,9 +9,8 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// blockedLinks returns the directed links between members that a partition currently blocks.
-func blockedLinks(w *raftsim.World) []protocol.BlockedLink {
-	var list []protocol.BlockedLink
+// BlockedLinks returns the directed links between members that a partition currently blocks.
+func BlockedLinks(w *raftsim.World) (list []protocol.BlockedLink) {
 	ids := w.MemberIDs()
 	for _, from := range ids {
 		for _, to := range ids {
@@ -24,13 +23,10 @@ func blockedLinks(w *raftsim.World) []protocol.BlockedLink {
 }
 
 // linkStates describes the network links whose latency, loss or other settings differ from the default.
-func linkStates(w *raftsim.World) []protocol.LinkState {
-	views := w.Links()
-	var list []protocol.LinkState
-	config := w.Config()
-	for i := range views {
-		v := &views[i]
-		list = append(list, protocol.LinkState{From: int(v.From), To: int(v.To), Text: formatLink(&config.Network, v)})
+func linkStates(w *raftsim.World) (list []protocol.LinkState) {
+	defaults := w.Config().Network
+	for _, v := range w.Links() {
+		list = append(list, protocol.LinkState{From: int(v.From), To: int(v.To), Text: formatLink(&defaults, &v)})
 	}
 	return list
 }

@@ -37,14 +37,16 @@ const (
 // space-time diagram display. It stops recording if both panels are closed.
 func (b *Builder) syncRecorder() {
 	w := b.timeline.World()
-	member, window := existingMember(w, b.options.Inspect), unit.Time(b.options.Window)
+	member := existingMember(w, b.options.Inspect)
+	window := unit.Time(b.options.Window)
 	if member == 0 && window == 0 {
 		b.recorder = nil
 		b.timeline.SetObserver(nil)
 		return
 	}
+
 	if x := b.recorder; x == nil || x.member != member || (x.window == 0) != (window == 0) {
-		b.recorder = &eventRecorder{count: outOfSync, member: member, window: window}
+		b.recorder = &eventRecorder{count: outOfSync, member: member}
 	}
 	b.recorder.window = window
 	b.timeline.SetObserver(b.recorder)
@@ -56,8 +58,7 @@ func (b *Builder) syncRecorder() {
 func (x *eventRecorder) Before(w *raftsim.World) {
 	x.beforeStep = nil // the member may not exist yet
 	if id := existingMember(w, int(x.member)); id != 0 {
-		v := w.Member(id)
-		x.beforeStep = &v
+		x.beforeStep = new(w.Member(id))
 	}
 }
 
@@ -73,16 +74,12 @@ func (x *eventRecorder) After(w *raftsim.World) {
 	if x.count == outOfSync && count != 1 { // events were missed, unless this is the run's first one
 		return
 	}
-	x.count = count
-	x.recordStep(w)
-}
 
-// recordStep adds w's latest step to the space-time diagram. If the step affected the inspected member, it also keeps
-// that member's previous state.
-func (x *eventRecorder) recordStep(w *raftsim.World) {
+	x.count = count
 	events := w.Events()
 	if x.member != 0 && affectsMember(events, x.member) {
-		x.beforeChange, x.changedAt = x.beforeStep, w.Steps()
+		x.beforeChange = x.beforeStep
+		x.changedAt = w.Steps()
 	}
 	if x.window != 0 {
 		x.diagram.add(w, events)
@@ -106,21 +103,22 @@ func (x *eventRecorder) catchUp(t *timeline.Timeline, w *raftsim.World) {
 	if x.count == w.Steps() {
 		return
 	}
-	*x = eventRecorder{count: outOfSync, member: x.member, window: x.window}
+
+	*x = eventRecorder{member: x.member, window: x.window}
 	replay := t.WorldAt(w.Steps() - maxRecentEvents)
-	x.count, x.diagram.commit = replay.Steps(), replay.CommitIndex()
+	x.count = replay.Steps()
+	x.diagram.commit = replay.CommitIndex()
 	for replay.Steps() < w.Steps() {
 		x.Before(replay)
 		replay.Step()
-		x.count = replay.Steps()
-		x.recordStep(replay)
+		x.After(replay)
 	}
 }
 
 // previousState returns the state that x.member, the member selected in the UI, had before the last event that
 // affected it. It returns nil if none of w's last maxRecentEvents events did.
 func (x *eventRecorder) previousState(w *raftsim.World) *raftsim.MemberView {
-	if x.beforeChange == nil || x.changedAt <= w.Steps()-maxRecentEvents {
+	if x.changedAt <= w.Steps()-maxRecentEvents {
 		return nil
 	}
 	return x.beforeChange

@@ -51,6 +51,7 @@ func (r *diagramBuffer) add(w *raftsim.World, stepEvents []trace.Event) {
 			r.points = append(r.points, numbered[protocol.Point]{count, p})
 		}
 	}
+
 	if committed := w.CommitIndex(); committed > r.commit {
 		if id := w.Leader(); id != 0 {
 			text := fmt.Sprintf("index %d is committed", committed)
@@ -59,7 +60,9 @@ func (r *diagramBuffer) add(w *raftsim.World, stepEvents []trace.Event) {
 		}
 		r.commit = committed
 	}
-	r.arrows, r.points = trimOld(r.arrows, count), trimOld(r.points, count)
+
+	r.arrows = trimOld(r.arrows, count)
+	r.points = trimOld(r.points, count)
 }
 
 // trimOld drops the elements of list that are more than maxRecentEvents events older than latestEventNumber. To
@@ -68,8 +71,7 @@ func trimOld[T any](list []numbered[T], latestEventNumber int64) []numbered[T] {
 	if len(list) == 0 || list[0].count > latestEventNumber-3*maxRecentEvents {
 		return list
 	}
-	k := sort.Search(len(list), func(i int) bool { return list[i].count > latestEventNumber-maxRecentEvents })
-	return append(list[:0], list[k:]...)
+	return append(list[:0], afterEvent(list, latestEventNumber-maxRecentEvents)...)
 }
 
 // afterEvent returns the suffix of list that was produced after the simulation event with the number eventNumber.
@@ -82,13 +84,16 @@ func (b *Builder) spaceTime() *protocol.SpaceTime {
 	if b.recorder == nil || b.recorder.window == 0 {
 		return nil
 	}
-	w, r := b.timeline.World(), &b.recorder.diagram
+
+	w := b.timeline.World()
+	r := &b.recorder.diagram
 	now := w.Now()
 	from := max(0, now-min(b.recorder.window, maxWindow))
 	first := w.Steps() - maxRecentEvents
 	if moments := afterEvent(r.eventTimes, first); first > 0 && len(moments) > 0 {
 		from = max(from, moments[0].value)
 	}
+
 	out := &protocol.SpaceTime{From: int64(from), Until: int64(now)}
 	for _, a := range afterEvent(r.arrows, first) {
 		if a.value.Arrived >= int64(from) {
@@ -103,8 +108,9 @@ func (b *Builder) spaceTime() *protocol.SpaceTime {
 			out.Points = append(out.Points, p.value)
 		}
 	}
-	out.Arrows = out.Arrows[max(0, len(out.Arrows)-maxArrows):]
-	out.Points = out.Points[max(0, len(out.Points)-maxPoints):]
+
+	out.Arrows = tail(out.Arrows, maxArrows)
+	out.Points = tail(out.Points, maxPoints)
 	return out
 }
 
@@ -138,18 +144,13 @@ func diagramArrow(w *raftsim.World, e *trace.Event) (protocol.Arrow, bool) {
 	case trace.OpArrived, trace.OpCompleted, trace.OpRefused:
 		m = clientMessage(w, e)
 	case trace.WatchDelivered:
-		m = protocol.Message{
-			ID:       -int64(e.N),
-			From:     int(e.Member),
-			Client:   e.Client,
-			Kind:     protocol.MsgWatchResponse,
-			Positive: !e.WatchResponse.Canceled,
-			Label:    describe.Clip(e.WatchResponse.String()),
-			Count:    len(e.WatchResponse.Events),
-		}
+		m = protocol.Message{ID: -int64(e.N), From: int(e.Member), Client: e.Client}
+		x := raftsim.MessageView{StreamKind: raftsim.StreamResponse, WatchResponse: e.WatchResponse}
+		describeWatchMessage(&m, &x)
 	default:
 		return protocol.Arrow{}, false
 	}
+
 	m.Sent, m.Arrives = int64(e.Sent), int64(e.Time)
 	a := inFlightArrow(&m)
 	a.InFlight = false
@@ -164,16 +165,12 @@ func diagramArrow(w *raftsim.World, e *trace.Event) (protocol.Arrow, bool) {
 
 // clientMessage reconstructs, for display, the client request or response whose arrival e records.
 func clientMessage(w *raftsim.World, e *trace.Event) protocol.Message {
-	op := w.Op(e.Op)
-	x := raftsim.MessageView{Op: e.Op, From: e.Member, Client: e.Client, Err: e.Err}
-	m := protocol.Message{ID: -int64(2*e.Op + 2), From: int(e.Member), Client: e.Client}
+	x := raftsim.MessageView{ID: -int64(2*e.Op + 2), Op: e.Op, From: e.Member, Client: e.Client, Err: e.Err}
 	if e.Kind == trace.OpArrived {
-		m.ID++
-		m.From, m.To = 0, int(e.Member)
+		x.ID++
 		x.From, x.To = 0, e.Member
 	}
-	describeClientMessage(&m, op, &x)
-	return m
+	return toProtocolMessage(w, &x)
 }
 
 // diagramPoints returns the markers that the space-time diagram draws for e, one per affected member. Client events
@@ -182,6 +179,7 @@ func diagramPoints(e *trace.Event) (points []protocol.Point) {
 	if isClientEvent(e.Kind) {
 		return nil
 	}
+
 	targets := []action.Target{action.Target(e.Member)}
 	if e.Member == 0 {
 		if e.Kind != trace.ActionDone {

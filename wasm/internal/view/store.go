@@ -1,8 +1,8 @@
 package view
 
 import (
+	"cmp"
 	"fmt"
-	"iter"
 	"slices"
 	"sort"
 
@@ -30,16 +30,14 @@ const (
 // or else the member with the most up-to-date store.
 func (b *Builder) store(pos playhead) protocol.Store {
 	w := pos.world
-	id := existingMember(w, b.options.Member)
-	if id == 0 {
-		id = w.Leader()
-	}
+	id := cmp.Or(existingMember(w, b.options.Member), w.Leader())
 	from := w.CommittedStore()
 	if id != 0 && w.Store(id) != nil {
 		from = w.Store(id)
 	} else {
 		id = 0
 	}
+
 	out := protocol.Store{
 		Member: int(id), Revision: int64(from.Revision()), Compacted: max(0, int64(from.Compacted())),
 		Leases: listLeases(w, id), Watchers: b.watchers(pos),
@@ -51,27 +49,22 @@ func (b *Builder) store(pos playhead) protocol.Store {
 // keysAt reads store at wantedRev, or at its current revision if wantedRev is 0 or unavailable. It returns the
 // revision that it read, the first maxKeys keys, and the total number of keys.
 func keysAt(store *mvcc.Store, wantedRev int64) (revision int64, keys []protocol.Key, count int64) {
-	revision, all := int64(store.Revision()), store.All()
-	if wantedRev > 0 && wantedRev < revision {
+	if wantedRev > 0 {
 		r, err := store.Range(kv.RangeRequest{Span: kv.Prefix(""), Revision: kv.Revision(wantedRev), Limit: maxKeys})
 		if err == nil {
-			return wantedRev, toProtocolKeys(slices.Values(r.KVs)), r.Count
+			for _, p := range r.KVs {
+				keys = append(keys, toProtocolKey(&p))
+			}
+			return wantedRev, keys, r.Count
 		}
 	}
-	for p := range all {
+
+	for p := range store.All() {
 		if count++; count <= maxKeys {
 			keys = append(keys, toProtocolKey(&p))
 		}
 	}
-	return revision, keys, count
-}
-
-func toProtocolKeys(all iter.Seq[kv.KeyValue]) []protocol.Key {
-	var keys []protocol.Key
-	for p := range all {
-		keys = append(keys, toProtocolKey(&p))
-	}
-	return keys
+	return int64(store.Revision()), keys, count
 }
 
 // toProtocolKey converts p to the UI's representation, truncating a long key or value.
@@ -101,8 +94,7 @@ func Lessor(w *raftsim.World) *lease.Lessor {
 
 // listLeases returns up to maxLeases leases of member id, or of Lessor(w) if id is 0. Their remaining time is measured
 // by the leader's clock.
-func listLeases(w *raftsim.World, id raft.ID) []protocol.Lease {
-	var list []protocol.Lease
+func listLeases(w *raftsim.World, id raft.ID) (list []protocol.Lease) {
 	lessor := Lessor(w)
 	if id != 0 {
 		lessor = w.Leases(id)
@@ -110,6 +102,7 @@ func listLeases(w *raftsim.World, id raft.ID) []protocol.Lease {
 	if lessor == nil {
 		return list
 	}
+
 	for x, ttl := range lessor.All() {
 		if len(list) == maxLeases {
 			break
@@ -127,8 +120,7 @@ func listLeases(w *raftsim.World, id raft.ID) []protocol.Lease {
 }
 
 // watchers describes up to maxWatchers watches at timeline position pos, each with its most recent events.
-func (b *Builder) watchers(pos playhead) []protocol.Watcher {
-	var list []protocol.Watcher
+func (b *Builder) watchers(pos playhead) (list []protocol.Watcher) {
 	marks := b.updateIndex(pos).watchDeliveries
 	newest := pos.world.CommittedStore().Revision()
 	for _, v := range pos.world.Watchers() {
@@ -153,6 +145,7 @@ func (b *Builder) watchers(pos playhead) []protocol.Watcher {
 func (b *Builder) recentChanges(pos playhead, deliveries []int32, count int) []string {
 	mark := func(i int) timeline.Landmark { return b.timeline.LandmarkOf(pos.branch, int(deliveries[i])) }
 	n := sort.Search(len(deliveries), func(i int) bool { return mark(i).Count > pos.world.Steps() })
+
 	var list []string
 	for ; n > 0 && len(list) < count; n-- {
 		for _, e := range slices.Backward(mark(n - 1).WatchResponse.Events) {

@@ -14,6 +14,7 @@ func (b *Builder) traceLines() []protocol.TraceLine {
 	var all []int32
 	idx := b.updateIndex(b.playhead())
 	until := b.timeline.NumLandmarksUntil(b.timeline.World().Steps())
+	// Responses and other events each get half of the lines.
 	for k := range idx.lines {
 		numbers := &idx.lines[k]
 		n := sort.Search(numbers.Len(), func(i int) bool { return int(numbers.At(i)) >= until })
@@ -24,6 +25,7 @@ func (b *Builder) traceLines() []protocol.TraceLine {
 			}
 		}
 	}
+
 	slices.Sort(all)
 	var list []protocol.TraceLine
 	for _, number := range all {
@@ -74,16 +76,17 @@ func lineKind(k trace.Kind) protocol.LineKind {
 
 // consoleOps returns the latest requests typed into the playground's console, with their state at the playback
 // position.
-func (b *Builder) consoleOps() []protocol.Op {
-	var list []protocol.Op
+func (b *Builder) consoleOps() (list []protocol.Op) {
 	count := b.timeline.World().Steps()
 	id := b.timeline.Branch()
 	idx := b.updateIndex(b.playhead())
+
+	// Skip the requests that were sent after the playhead.
 	n := len(idx.console)
 	for n > 0 && b.timeline.Landmark(int(idx.ops.At(idx.console[n-1]).called-1)).Count > count {
 		n--
 	}
-	for _, i := range idx.console[max(0, n-maxConsoleOps):n] {
+	for _, i := range tail(idx.console[:n], maxConsoleOps) {
 		list = append(list, b.opAt(id, idx, i, count))
 	}
 	return list

@@ -1,31 +1,39 @@
 package view
 
 import (
-	"slices"
 	"sort"
 
 	"github.com/castaway-kv/castaway/raftsim/timeline"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // sentTracks records the timeline panel data (protocol.Tracks) last sent to the UI, so that only changes need to be
 // sent. The zero value means that nothing was sent.
 type sentTracks struct {
-	branch   timeline.BranchID
-	index    *runIndex
-	scenario string
-	// numLandmarks and numEffects count the notable events and the applied operations at the time of the last UI
-	// update. They are compared with the current counts to detect new data.
-	numLandmarks, numEffects int
-	numClients               int
-	violation                int64
-	// until is the simulated time at which the sent data was cut off (ViewOptions.Until), or 0 for no limit.
-	until int64
+	basis    tracksBasis
+	progress tracksProgress
 	// roles and faults hold the end time last sent to the UI for each period of a Raft role or a fault. No other
 	// field of a period can change.
 	roles, faults sentList[int64]
 	// ops holds each client operation's progress (called, applied, returned) as last sent to the UI.
 	ops sentList[indexedOp]
+}
+
+// tracksBasis is what a patch can't change. If it differs, the tracks are sent in full.
+type tracksBasis struct {
+	// index also identifies the branch.
+	index      *runIndex
+	scenario   string
+	numClients int
+	// until is the simulated time at which the data is cut off (ViewOptions.Until), or 0 for no limit.
+	until int64
+}
+
+// tracksProgress changes whenever there is something to patch.
+type tracksProgress struct {
+	numLandmarks, numEffects int
+	violation                unit.Time
 }
 
 // sentList mirrors the part of a growing list that was last sent to the UI: the elements from index first on.
@@ -39,13 +47,17 @@ type sentList[T comparable] struct {
 func (x *sentList[T]) diff(n, maxLen int, elementAt func(i int) T) (removed int, changed []int) {
 	first := max(0, n-maxLen)
 	removed = min(first-x.first, len(x.items))
-	x.first, x.items = first, x.items[removed:]
+	x.first = first
+	x.items = x.items[removed:]
+
 	for i := range n - first {
 		switch value := elementAt(first + i); {
 		case i == len(x.items):
-			x.items, changed = append(x.items, value), append(changed, i)
+			x.items = append(x.items, value)
+			changed = append(changed, i)
 		case x.items[i] != value:
-			x.items[i], changed = value, append(changed, i)
+			x.items[i] = value
+			changed = append(changed, i)
 		}
 	}
 	return removed, changed
@@ -54,43 +66,43 @@ func (x *sentList[T]) diff(n, maxLen int, elementAt func(i int) T) (removed int,
 // tracksUpdate returns the timeline panel's data for pos.branch, either in full or as a patch against lastSent, and
 // updates lastSent. Both results are nil if nothing has changed.
 func (b *Builder) tracksUpdate(lastSent *sentTracks, pos playhead) (*protocol.Tracks, *protocol.TracksPatch) {
-	id, idx, c := pos.branch, b.updateIndex(pos), b.cache(pos.branch)
-	text, violation := c.scenario.String(), int64(c.firstViolationTime())
-	resend := lastSent.index != idx || lastSent.branch != id || lastSent.scenario != text ||
-		lastSent.until != b.options.Until ||
-		lastSent.numClients != len(idx.clients)
-	if !resend && lastSent.numLandmarks == idx.numLandmarks && lastSent.numEffects == idx.numEffects &&
-		lastSent.violation == violation {
-		return nil, nil
+	idx := b.updateIndex(pos)
+	c := b.cache(pos.branch)
+	basis := tracksBasis{idx, c.scenario.String(), len(idx.clients), b.options.Until}
+	progress := tracksProgress{idx.numLandmarks, idx.numEffects, c.firstViolationTime()}
+
+	switch {
+	case basis != lastSent.basis:
+		*lastSent = sentTracks{basis: basis, progress: progress}
+		b.patchTracks(lastSent, pos.branch) // records what is sent
+		return b.Tracks(pos.branch), nil
+	case progress != lastSent.progress:
+		lastSent.progress = progress
+		return nil, b.patchTracks(lastSent, pos.branch)
 	}
-	if resend {
-		*lastSent = sentTracks{}
-	}
-	lastSent.branch, lastSent.index, lastSent.scenario, lastSent.until, lastSent.numClients =
-		id, idx, text, b.options.Until, len(idx.clients)
-	lastSent.numLandmarks, lastSent.numEffects, lastSent.violation = idx.numLandmarks, idx.numEffects, violation
-	patch := b.patchTracks(lastSent, id, idx)
-	if resend {
-		return b.Tracks(id), nil
-	}
-	return nil, patch
+	return nil, nil
 }
 
 // patchTracks returns how the timeline panel's data for branch id differs from lastSent, and updates lastSent.
-func (b *Builder) patchTracks(lastSent *sentTracks, id timeline.BranchID, idx *runIndex) *protocol.TracksPatch {
-	p := &protocol.TracksPatch{Violation: lastSent.violation}
-	roles, faults, ops := b.countUntil(id, idx, lastSent.until)
+func (b *Builder) patchTracks(lastSent *sentTracks, id timeline.BranchID) *protocol.TracksPatch {
+	c := b.cache(id)
+	idx := c.index
+	p := &protocol.TracksPatch{Violation: int64(c.firstViolationTime())}
+	roles, faults, ops := b.countUntil(id, idx, b.options.Until)
+
 	p.RolesRemoved, p.RolesAt = lastSent.roles.diff(roles, maxRoleSpans,
 		func(i int) int64 { return idx.roles[i].Until })
 	for _, i := range p.RolesAt {
 		p.Roles = append(p.Roles, idx.roles[lastSent.roles.first+i])
 	}
+
 	p.FaultsRemoved, p.FaultsAt = lastSent.faults.diff(faults, maxFaultSpans,
 		func(i int) int64 { return idx.faults[i].Until })
 	for _, i := range p.FaultsAt {
 		p.Faults = append(p.Faults, idx.faults[lastSent.faults.first+i])
 	}
-	p.OpsRemoved, p.OpsAt = lastSent.ops.diff(ops, maxTrackOps, func(i int) indexedOp { return idx.ops.At(i) })
+
+	p.OpsRemoved, p.OpsAt = lastSent.ops.diff(ops, maxTrackOps, idx.ops.At)
 	for _, i := range p.OpsAt {
 		p.Ops = append(p.Ops, b.opAt(id, idx, lastSent.ops.first+i, afterAllEvents))
 	}
@@ -113,20 +125,12 @@ func (b *Builder) countUntil(id timeline.BranchID, idx *runIndex, timeNanos int6
 // Tracks returns the timeline panel's data for branch id (roles, faults and operations), as far as it is indexed.
 func (b *Builder) Tracks(id timeline.BranchID) *protocol.Tracks {
 	c := b.cache(id)
-	idx := c.index
-	roles, faults, ops := b.countUntil(id, idx, b.options.Until)
-	out := &protocol.Tracks{
-		Roles:     cloneTail(idx.roles[:roles], maxRoleSpans),
-		Faults:    cloneTail(idx.faults[:faults], maxFaultSpans),
-		Clients:   idx.clients,
-		Marks:     Marks(c.scenario),
-		Violation: int64(c.firstViolationTime()),
+	all := b.patchTracks(&sentTracks{}, id) // a patch against nothing has everything
+	return &protocol.Tracks{
+		Roles: all.Roles, Faults: all.Faults, Ops: all.Ops, Violation: all.Violation,
+		Clients: c.index.clients, Marks: Marks(c.scenario),
 	}
-	for i := max(0, ops-maxTrackOps); i < ops; i++ {
-		out.Ops = append(out.Ops, b.opAt(id, idx, i, afterAllEvents))
-	}
-	return out
 }
 
-// cloneTail returns a copy of the last n elements of a list.
-func cloneTail[T any](list []T, n int) []T { return slices.Clone(list[max(0, len(list)-n):]) }
+// tail returns the last n elements of a list.
+func tail[T any](list []T, n int) []T { return list[max(0, len(list)-n):] }

@@ -21,7 +21,8 @@ export interface Command {
   time?: number;
   /**
    * Events is the command's count argument, whose meaning depends on Kind:
-   *   - CmdStep, CmdFind: how many events to move by; negative moves backwards.
+   *   - CmdStep: how many events to move by; negative moves backwards.
+   *   - CmdFind: 1 for the next event, and -1 for the previous one.
    *   - CmdRestore: how many events precede the saved playback position.
    */
   events?: number;
@@ -104,9 +105,8 @@ export interface Frame {
   blockedLinks: BlockedLink[];
   /** Links lists the network links whose settings differ from the default. */
   links?: LinkState[];
-  /** Clients lists up to 12 clients. ClientCount is the total number. */
+  /** Clients lists up to 12 clients. */
   clients: ClientState[];
-  clientCount: number;
   messages: Message[];
   store: Store;
   /**
@@ -395,8 +395,6 @@ export interface Member {
 
 /** Membership is a Raft configuration: the IDs of the voters and learners. */
 export interface Membership {
-  /** Index is the log index of the configuration's entry, or 0 for the initial configuration. */
-  index: number;
   committed: boolean;
   /**
    * Joint is set during joint consensus, when elections and commits need a majority of both the new voters (Voters)
@@ -616,8 +614,6 @@ export interface Comparison {
   /** Left describes the first differing event in the current branch, and Right its counterpart in the other branch. */
   left: string;
   right: string;
-  /** Summary is a one-line cluster status, such as "S1 leads term 3", for the branch shown beside the current one. */
-  summary: string;
   /** Members holds the state of each member in the branch shown beside the current one, at the same simulated time. */
   members: Member[];
   store: Store;
