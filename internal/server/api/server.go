@@ -266,6 +266,8 @@ func (s *Server) Shutdown(ctx context.Context) error {
 
 // Stop closes all listeners and connections, and waits for the server's goroutines. Requests that are in progress may
 // take effect without a response. It may be called more than once, and during or after Shutdown.
+//
+// After a request whose body was cut off, a goroutine of net/http may sleep for another half second.
 func (s *Server) Stop() error { return s.stop() }
 
 func (s *Server) gates() [3]*admission.Gate {

@@ -321,6 +321,10 @@ func TestShutdownDoesNotWaitForClients(t *testing.T) {
 		began := time.Now()
 		f.noError(f.server.Shutdown(f.ctx))
 		f.expect("virtual time with stalled clients", time.Since(began), admission.DrainInterval)
+
+		// Since Go 1.27, net/http sleeps for this long after a request whose body was cut off, even if the connection is
+		// closed. Nothing can wake that goroutine, and the bubble must outlast it.
+		time.Sleep(500 * time.Millisecond)
 	})
 }
 
