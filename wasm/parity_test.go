@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/examples"
+	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 	"github.com/castaway-kv/castaway/wasm/internal/session"
@@ -68,8 +69,9 @@ func startNode(t *testing.T) nodeEngine {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build: %v\n%s", err, out)
 	}
-	if out, err := exec.Command("go", "run", "../tools/slim", wasm, wasm).CombinedOutput(); err != nil || len(out) > 0 {
-		t.Fatalf("the engine is not slimmed: %v\n%s", err, out)
+	warning, err := exec.Command("go", "run", "../tools/slim", wasm, wasm).CombinedOutput()
+	if err != nil || len(warning) > 0 && goruntime.IsKnown() {
+		t.Fatalf("the engine is not slimmed: %v\n%s", err, warning)
 	}
 	root, err := exec.Command("go", "env", "GOROOT").Output()
 	if err != nil {

@@ -3,11 +3,14 @@ package main
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/castaway-kv/castaway/internal/goruntime"
 )
 
 // A module that slim does not recognise is copied unchanged, with one line that says so, and it
@@ -42,6 +45,21 @@ func TestUnknownModulesAreCopied(t *testing.T) {
 				checkRuns(t, out)
 			}
 		})
+	}
+}
+
+// With an unknown release of Go, even a module that looks familiar is copied.
+func TestUnknownRelease(t *testing.T) {
+	module := buildTestProgram(t)
+	defer func(r string) { goruntime.Release = r }(goruntime.Release)
+	goruntime.Release = "go1.99"
+	name := filepath.Join(t.TempDir(), "engine.wasm")
+	var log strings.Builder
+	if err := errors.Join(os.WriteFile(name, module, 0o600), run(name, name, &log)); err != nil {
+		t.Fatal(err)
+	}
+	if got, _ := os.ReadFile(name); !bytes.Equal(got, module) || !strings.Contains(log.String(), "go1.99 is not supported") {
+		t.Errorf("got %d of %d bytes, and the log %q", len(got), len(module), log.String())
 	}
 }
 
@@ -96,6 +114,7 @@ func TestDamagedTables(t *testing.T) {
 // buildTestProgram compiles the test program to WebAssembly.
 func buildTestProgram(t *testing.T) []byte {
 	t.Helper()
+	goruntime.SkipIfUnknown(t)
 	out := filepath.Join(t.TempDir(), "whole.wasm")
 	build := exec.Command("../scripts/go-wasm", "build", "-o", out, "./testdata/program")
 	if text, err := build.CombinedOutput(); err != nil {

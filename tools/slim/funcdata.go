@@ -4,15 +4,14 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+
+	"github.com/castaway-kv/castaway/internal/goruntime"
 )
 
 // Field offsets and sizes in runtime.moduledata and runtime._func, and FUNCDATA and PCDATA indexes from internal/abi.
 // TestLayout checks them against Go's source.
 const (
 	moduleNames         = 8
-	moduleGoFunc        = 320
-	moduleEndOfTable    = 328
-	moduleSize          = 336
 	nfuncdataOffset     = 43
 	funcDataInlTree     = 3
 	funcDataArgInfo     = 5
@@ -23,18 +22,23 @@ const (
 	noData              = 0xffffffff
 )
 
+// moduleGoFunc is the offset of runtime.moduledata.gofunc, which epclntab follows. slim must be built by the same
+// release of Go as its input.
+var moduleGoFunc = map[string]int{"go1.26": 320, "go1.27": 344}[goruntime.Release]
+
 // funcData returns the part of m that holds the Go runtime's FUNCDATA, located through runtime.moduledata. table is
 // the offset of the pclntab in m.bytes.
 func (m *memory) funcData(table int) ([]byte, error) {
 	pointer := binary.LittleEndian.AppendUint64(nil, uint64(m.base+table))
 	for at := 0; ; at++ {
 		i := bytes.Index(m.bytes[at:], pointer)
-		if i < 0 || at+i+moduleSize > len(m.bytes) {
+		if i < 0 || at+i+moduleGoFunc+16 > len(m.bytes) {
 			return nil, errors.New("this version of Go has an unknown runtime.moduledata layout")
 		}
 		at += i
+
 		word := func(offset int) int { return int(binary.LittleEndian.Uint64(m.bytes[at+offset:])) - m.base }
-		names, gofunc, end := word(moduleNames), word(moduleGoFunc), word(moduleEndOfTable)
+		names, gofunc, end := word(moduleNames), word(moduleGoFunc), word(moduleGoFunc+8)
 		if names == table+headerSize && table < gofunc && gofunc < end && end <= len(m.bytes) {
 			return m.bytes[gofunc:end], nil
 		}

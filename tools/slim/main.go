@@ -1,7 +1,7 @@
 // Command slim makes the engine's WebAssembly file smaller to download. It removes data that Go's
 // runtime needs only to print stack traces, merges the data segments, and shortens the code.
 //
-// It relies on tables inside Go's linker output. If a new version of Go writes them differently,
+// It relies on tables inside Go's linker output. With a release of Go that it does not know,
 // slim copies the file unchanged and says so. docs/internals/decisions/0008-slim-wasm-engine.md explains why it
 // exists and how to update it.
 package main
@@ -12,6 +12,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+
+	"github.com/castaway-kv/castaway/internal/goruntime"
 )
 
 func main() {
@@ -32,10 +34,15 @@ func run(inPath, outPath string, log io.Writer) error {
 	if err != nil {
 		return err
 	}
-	slim, err := shrink(module)
+
+	// Even if the tables look the same, the runtime of another release may need what slim removes.
+	slim, err := module, fmt.Errorf("%s is not supported yet", goruntime.Release)
+	if goruntime.IsKnown() {
+		slim, err = shrink(module)
+	}
 	if err != nil {
 		slim = module
-		_, _ = fmt.Fprintf(log, "slim: leaving the engine unchanged, %.1f MB to download: %v "+
+		_, _ = fmt.Fprintf(log, "slim: warning: leaving the engine unchanged, %.1f MB to download: %v "+
 			"(see docs/internals/decisions/0008-slim-wasm-engine.md)\n",
 			float64(gzipSize(module))/1e6, err)
 	}
