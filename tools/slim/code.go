@@ -41,10 +41,9 @@ func shrinkCode(section []byte) ([]byte, error) {
 		if err != nil {
 			return nil, fmt.Errorf("function %d: %w", k, err)
 		}
+
 		f.hoistFuncAddr(int64(firstFunction+k) << 16)
-		body = f.encode()
-		out = binary.AppendUvarint(out, uint64(len(body)))
-		out = append(out, body...)
+		out = appendSized(out, f.encode())
 	}
 	return out, nil
 }
@@ -72,11 +71,12 @@ type function struct {
 // readFunction decodes a WebAssembly function body, applying peephole optimizations as it goes.
 func readFunction(body []byte) (*function, error) {
 	r := reader{b: body}
-	for n := r.uint(); n > 0 && r.err == nil; n-- {
+	for n := r.uint(); n > 0 && r.err == nil; n-- { // skip the groups of locals: a count and a type each
 		r.uint()
 		r.byte()
 	}
 	f := &function{locals: body[:len(body)-len(r.b)]}
+
 	var code []instruction
 	for len(r.b) > 0 && r.err == nil {
 		code = append(code, r.instruction())
@@ -84,9 +84,12 @@ func readFunction(body []byte) (*function, error) {
 	if r.err != nil {
 		return nil, r.err
 	}
-	f.usesGoABI = len(f.locals) > 2 && f.locals[1] == 1 && f.locals[2] == typeI32 &&
-		len(code) > 2 && code[0].is(opGlobalGet, 0) && code[1].is(opLocalSet, localSP)
+
+	firstLocalIsI32 := len(f.locals) > 2 && f.locals[1] == 1 && f.locals[2] == typeI32
+	copiesSP := len(code) > 2 && code[0].is(opGlobalGet, 0) && code[1].is(opLocalSet, localSP)
+	f.usesGoABI = firstLocalIsI32 && copiesSP
 	f.unwinds = hasUnwindExit(code)
+
 	for _, i := range code {
 		f.add(i)
 	}
@@ -144,6 +147,7 @@ func (f *function) add(i instruction) {
 			return
 		}
 	}
+
 	// Fold "SP + constant" into the offset of a load. The sum can't wrap around, because a stack frame never crosses
 	// the end of memory.
 	t := f.matchTail(opLocalGet, opI32Const, opI32Add)
@@ -161,6 +165,7 @@ func (f *function) readJumpTable(brTable instruction) {
 	if f.resumeBlocks != nil || before < 0 || !f.code[before].is(opLocalGet, localResumePoint) {
 		return
 	}
+
 	blocks := 0
 	for blocks < before && f.code[before-1-blocks].op == opBlock {
 		blocks++
@@ -168,7 +173,9 @@ func (f *function) readJumpTable(brTable instruction) {
 	if blocks == before || f.code[before-1-blocks].op != opLoop {
 		return
 	}
-	f.loopDepth, f.openDepth = f.depth-blocks, f.depth
+
+	f.loopDepth = f.depth - blocks
+	f.openDepth = f.depth
 	for _, label := range brTable.labels {
 		f.resumeBlocks = append(f.resumeBlocks, f.depth-label)
 	}
@@ -176,14 +183,9 @@ func (f *function) readJumpTable(brTable instruction) {
 
 // matchTail returns the last len(ops) instructions of f.code if their opcodes equal ops, and otherwise nil.
 func (f *function) matchTail(ops ...byte) []instruction {
-	if len(f.code) < len(ops) {
+	t := f.code[max(0, len(f.code)-len(ops)):]
+	if !slices.EqualFunc(t, ops, func(i instruction, op byte) bool { return i.op == op }) {
 		return nil
-	}
-	t := f.code[len(f.code)-len(ops):]
-	for k, op := range ops {
-		if t[k].op != op {
-			return nil
-		}
 	}
 	return t
 }
@@ -200,7 +202,10 @@ func (f *function) hoistFuncAddr(addr int64) {
 	if !f.usesGoABI || !slices.ContainsFunc(f.code, within) {
 		return
 	}
+
+	// Locals are a number of groups, then each group's count and type. Insert one i64 after the first group.
 	f.locals = slices.Concat([]byte{f.locals[0] + 1}, f.locals[1:3], []byte{1, typeI64}, f.locals[3:])
+
 	code := []instruction{opWith(opI64Const, addr), opWith(opLocalSet, localFuncAddr)}
 	for _, i := range f.code {
 		switch {

@@ -52,6 +52,7 @@ func (t *funcTable) stripFuncData(f []byte, npcdata int) error {
 	if funcSize+4*(npcdata+n) > len(f) {
 		return errTruncated
 	}
+
 	for k := range n {
 		offset := f[funcSize+4*(npcdata+k):][:4]
 		at := binary.LittleEndian.Uint32(offset)
@@ -61,13 +62,14 @@ func (t *funcTable) stripFuncData(f []byte, npcdata int) error {
 		if int(at) >= len(t.data) {
 			return errors.New("this version of Go has an unknown runtime.moduledata layout: funcdata is out of range")
 		}
+
 		switch k {
 		case funcDataInlTree:
-			count, err := t.countInlinedCalls(binary.LittleEndian.Uint32(f[funcSize+4*inlTreeIndex:]))
+			_, lastCall, err := t.readPCValues(uint32At(f, funcSize+4*inlTreeIndex))
 			if err != nil {
 				return err
 			}
-			t.dropped[at] = max(t.dropped[at], inlinedCallSize*count)
+			t.dropped[at] = max(t.dropped[at], inlinedCallSize*(lastCall+1))
 		case funcDataArgInfo:
 			t.dropped[at] = max(t.dropped[at], bytes.IndexByte(t.data[at:], traceArgsEndSeq)+1)
 		case funcDataArgLiveInfo:
@@ -78,36 +80,6 @@ func (t *funcTable) stripFuncData(f []byte, npcdata int) error {
 		binary.LittleEndian.PutUint32(offset, noData)
 	}
 	return nil
-}
-
-// countInlinedCalls returns the number of entries in a function's inline tree. offset locates the function's
-// PCDATA_InlTreeIndex table.
-func (t *funcTable) countInlinedCalls(offset uint32) (int, error) {
-	if offset == noTable {
-		return 0, nil
-	}
-	values := t.b[t.values:t.functions]
-	value, maxIndex := int64(-1), int64(-1)
-	for first := true; int(offset) < len(values); first = false {
-		delta, n := binary.Uvarint(values[offset:])
-		if n <= 0 {
-			break
-		}
-		if delta == 0 && !first {
-			return int(maxIndex) + 1, nil
-		}
-		value += int64(delta>>1) ^ -int64(delta&1)
-		maxIndex = max(maxIndex, value)
-		offset += uint32(n)
-		if int(offset) >= len(values) {
-			break
-		}
-		if _, n = binary.Uvarint(values[offset:]); n <= 0 {
-			break
-		}
-		offset += uint32(n)
-	}
-	return 0, errTruncated
 }
 
 // clearData zeroes the FUNCDATA that stripFuncData has unlinked, except for data that another function still needs.

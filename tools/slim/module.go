@@ -1,19 +1,19 @@
 package main
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
 )
 
-// The file header, section IDs and opcodes of the WebAssembly binary format.
+// The file header and section IDs of the WebAssembly binary format.
 const (
 	preamble    = "\x00asm\x01\x00\x00\x00"
 	codeSection = 10
 	dataSection = 11
-	constI32    = 0x41
-	endOfExpr   = 0x0b
 	// maxMemory is the highest start address that is accepted for a data segment.
 	maxMemory = 1 << 30
 )
@@ -23,19 +23,21 @@ var errTruncated = errors.New("the module is truncated")
 
 // shrink returns a smaller, equivalent module, or an error if it does not recognise the module's layout.
 func shrink(module []byte) ([]byte, error) {
-	if len(module) < len(preamble) || string(module[:len(preamble)]) != preamble {
+	sections, ok := bytes.CutPrefix(module, []byte(preamble))
+	if !ok {
 		return nil, errors.New("this is not a WebAssembly module of version 1")
 	}
+
 	out := []byte(preamble)
 	found := false
-	for rest := module[len(preamble):]; len(rest) > 0; {
-		id := rest[0]
-		r := reader{b: rest[1:]}
+	r := reader{b: sections}
+	for len(r.b) > 0 {
+		id := r.byte()
 		body := r.bytes(r.uint())
 		if r.err != nil {
 			return nil, r.err
 		}
-		rest = r.b
+
 		var err error
 		switch id {
 		case codeSection:
@@ -47,10 +49,9 @@ func shrink(module []byte) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, id)
-		out = binary.AppendUvarint(out, uint64(len(body)))
-		out = append(out, body...)
+		out = appendSized(append(out, id), body)
 	}
+
 	if !found {
 		return nil, errors.New("the module has no data")
 	}
@@ -93,7 +94,7 @@ func readData(section []byte) (*memory, error) {
 		switch {
 		case r.err != nil:
 			return nil, r.err
-		case mode != 0 || op != constI32 || last != endOfExpr || at < 0 || at > maxMemory:
+		case mode != 0 || op != opI32Const || last != opEnd || at < 0 || at > maxMemory:
 			return nil, fmt.Errorf("this version of Go writes data segment %d without a constant address", len(list))
 		}
 		list = append(list, s)
@@ -102,6 +103,7 @@ func readData(section []byte) (*memory, error) {
 	if len(list) == 0 {
 		return nil, errors.New("the module has no data")
 	}
+
 	m := &memory{first, make([]byte, end-first)}
 	for _, s := range list {
 		copy(m.bytes[s.at-first:], s.bytes)
@@ -118,40 +120,21 @@ const minZeroGap = 4096
 func (m *memory) encode() []byte {
 	var body []byte
 	count := 0
-	for at := 0; at < len(m.bytes); {
-		begin := at + zeroRun(m.bytes[at:])
-		end := begin
-		for end < len(m.bytes) {
-			if m.bytes[end] != 0 {
-				end++
-				continue
-			}
-			n := zeroRun(m.bytes[end:])
-			if n >= minZeroGap || end+n == len(m.bytes) {
-				break
-			}
-			end += n
-		}
-		if begin < end {
-			body = append(body, 0, constI32)
-			body = appendInt(body, int64(m.base+begin))
-			body = append(body, endOfExpr)
-			body = binary.AppendUvarint(body, uint64(end-begin))
-			body = append(body, m.bytes[begin:end]...)
-			count++
-		}
-		at = max(end, begin)
+	gap := make([]byte, minZeroGap)
+	for rest := bytes.TrimLeft(m.bytes, "\x00"); len(rest) > 0; count++ {
+		address := m.base + len(m.bytes) - len(rest)
+		segment, after, _ := bytes.Cut(rest, gap)
+		rest = bytes.TrimLeft(after, "\x00")
+
+		body = appendInt(append(body, 0, opI32Const), int64(address))
+		body = appendSized(append(body, opEnd), bytes.TrimRight(segment, "\x00"))
 	}
 	return append(binary.AppendUvarint(nil, uint64(count)), body...)
 }
 
-// zeroRun returns the number of zeros at the beginning of b.
-func zeroRun(b []byte) int {
-	n := 0
-	for n < len(b) && b[n] == 0 {
-		n++
-	}
-	return n
+// appendSized appends the length of content, and content.
+func appendSized(b, content []byte) []byte {
+	return append(binary.AppendUvarint(b, uint64(len(content))), content...)
 }
 
 // reader decodes values in the WebAssembly binary format from a byte slice. The first error is kept in err, so callers
@@ -162,11 +145,7 @@ type reader struct {
 }
 
 // fail sets r.err to err, unless an earlier error is already set.
-func (r *reader) fail(err error) {
-	if r.err == nil {
-		r.err = err
-	}
-}
+func (r *reader) fail(err error) { r.err = cmp.Or(r.err, err) }
 
 // byte consumes and returns the next byte. If none remains, it sets r.err and returns 0.
 func (r *reader) byte() byte {

@@ -37,20 +37,15 @@ type funcTable struct {
 	names, units, files, values, functions int
 	// total is the number of functions in the table.
 	total int
-	// kept lists the function names that the runtime needs, which are restored after the name table is zeroed.
-	kept []funcName
+	// stripped replaces b[:functions] in the end. It starts with only the header, and gets the names and pc-value tables
+	// that the runtime needs.
+	stripped []byte
 	// data holds the Go runtime's per-function metadata (funcdata), which is stored outside the pclntab.
 	data []byte
 	// dropped maps the offset of each funcdata record that only stack traces use to its size.
 	dropped map[uint32]int
 	// needed is the set of offsets of the funcdata records that the runtime needs to run the program.
 	needed map[uint32]bool
-}
-
-// funcName is a function name and its byte offset in the pclntab.
-type funcName struct {
-	at   int
-	text string
 }
 
 // stripTraceData zeroes the file names, line numbers, inline trees and function names in the pclntab in m. It keeps
@@ -68,22 +63,15 @@ func stripTraceData(m *memory) error {
 	if t.data, err = m.funcData(at); err != nil {
 		return err
 	}
-	used := make([]bool, t.functions-t.values)
+
+	t.stripped = make([]byte, t.functions)
+	copy(t.stripped, t.b[:t.names])
 	for i := range t.total {
-		if err := t.stripFunc(i, used); err != nil {
+		if err := t.stripFunc(i); err != nil {
 			return err
 		}
 	}
-	values := t.b[t.values:t.functions]
-	for i := range values {
-		if !used[i] {
-			values[i] = 0
-		}
-	}
-	clear(t.b[t.names:t.values])
-	for _, name := range t.kept {
-		copy(t.b[name.at:], name.text)
-	}
+	copy(t.b, t.stripped)
 	t.clearData()
 	return nil
 }
@@ -105,6 +93,7 @@ func readFuncTable(b []byte) (*funcTable, error) {
 		dropped:   map[uint32]int{},
 		needed:    map[uint32]bool{},
 	}
+
 	ordered := slices.IsSorted([]int{headerSize, t.names, t.units, t.files, t.values, t.functions})
 	if t.total <= 0 || t.total > maxFunctions || !ordered || t.functions+8*t.total > len(b) {
 		return nil, fmt.Errorf("this version of Go writes an unknown function table format (%d functions)", t.total)
@@ -112,89 +101,85 @@ func readFuncTable(b []byte) (*funcTable, error) {
 	return t, nil
 }
 
-// stripFunc removes the stack trace metadata of function i. It sets used[k] for each byte k of the pc-value tables
-// that the function still needs.
-func (t *funcTable) stripFunc(i int, used []bool) error {
-	at := t.functions + int(binary.LittleEndian.Uint32(t.b[t.functions+8*i+4:]))
+// stripFunc removes the stack trace metadata of function i.
+func (t *funcTable) stripFunc(i int) error {
+	at := t.functions + uint32At(t.b, t.functions+8*i+4) // the index has an entry PC and an offset for each function
 	if at+funcSize > len(t.b) {
 		return errTruncated
 	}
 	f := t.b[at:]
-	word := func(at int) *[4]byte { return (*[4]byte)(f[at:]) }
-	for _, field := range []int{pcfileOffset, pclnOffset, cuOffset, startLineOffset} {
-		*word(field) = [4]byte{}
-	}
-	t.stripName(word(nameOffset))
-	n := int(binary.LittleEndian.Uint32(f[npcdataOffset:]))
-	if n > maxTables || at+funcSize+4*n > len(t.b) {
+	n := uint32At(f, npcdataOffset)
+	if n > maxTables || funcSize+4*n > len(f) {
 		return fmt.Errorf("this version of Go writes an unknown function table format (function %d, %d tables)", i, n)
+	}
+
+	t.stripName(f)
+	for _, field := range []int{pcfileOffset, pclnOffset, cuOffset, startLineOffset} {
+		clear(f[field:][:4])
 	}
 	if err := t.stripFuncData(f, n); err != nil {
 		return fmt.Errorf("function %d: %w", i, err)
 	}
-	kept := []int{int(binary.LittleEndian.Uint32(f[pcspOffset:]))}
+
 	for k := range n {
-		if k == stackMapIndex {
-			kept = append(kept, int(binary.LittleEndian.Uint32(f[funcSize+4*k:])))
-		} else {
-			*word(funcSize + 4*k) = [4]byte{}
-		}
-	}
-	for _, offset := range kept {
-		if err := t.markPCValues(offset, used); err != nil {
+		field := funcSize + 4*k
+		if k != stackMapIndex {
+			clear(f[field:][:4])
+		} else if err := t.keepPCValues(uint32At(f, field)); err != nil {
 			return err
 		}
 	}
-	return nil
+	return t.keepPCValues(uint32At(f, pcspOffset))
 }
+
+func uint32At(b []byte, offset int) int { return int(binary.LittleEndian.Uint32(b[offset:])) }
 
 // keptNames lists the functions that the runtime recognises by their names
 // (runtime.stkframe.argMapInternal).
 var keptNames = []string{"reflect.makeFuncStub", "reflect.methodValueCall"}
 
 // stripName zeroes the nameOff field of a runtime._func, unless the runtime looks the function up by name.
-func (t *funcTable) stripName(nameOff *[4]byte) {
-	begin := t.names + int(binary.LittleEndian.Uint32(nameOff[:]))
+func (t *funcTable) stripName(f []byte) {
+	begin := t.names + uint32At(f, nameOffset)
 	if begin >= t.units {
 		return
 	}
 	name, _, _ := bytes.Cut(t.b[begin:t.units], []byte{0})
 	if slices.Contains(keptNames, string(name)) {
-		t.kept = append(t.kept, funcName{begin, string(name)})
+		copy(t.stripped[begin:], name)
 	} else {
-		*nameOff = [4]byte{}
+		clear(f[nameOffset:][:4])
 	}
 }
 
-// markPCValues sets used[k] for each byte k of the pc-value table at offset. Such a table is a zero-terminated list of
-// varint pairs.
-func (t *funcTable) markPCValues(offset int, used []bool) error {
-	if offset == noTable {
-		return nil
+// keepPCValues keeps the pc-value table at offset.
+func (t *funcTable) keepPCValues(offset int) error {
+	table, _, err := t.readPCValues(offset)
+	if err == nil {
+		copy(t.stripped[t.values+offset:], table)
 	}
-	values := t.b[t.values:t.functions]
-	begin := offset
-	for first := true; ; first = false {
-		if offset >= len(values) {
-			return errTruncated
-		}
-		_, n := binary.Uvarint(values[offset:])
-		if n <= 0 {
-			return errTruncated
-		}
-		if values[offset] == 0 && !first {
-			offset++
+	return err
+}
+
+// readPCValues returns the pc-value table at offset, and its highest value. Such a table lists pairs of differences, to
+// the previous value and to the previous PC. The value starts at -1, and the table ends where it does not change.
+func (t *funcTable) readPCValues(offset int) (table []byte, highest int, err error) {
+	if offset == noTable {
+		return nil, -1, nil
+	}
+	r := reader{b: t.b[t.values:t.functions]}
+	r.bytes(offset)
+	table = r.b
+
+	value, highest := -1, -1
+	for first := true; r.err == nil; first = false {
+		delta := r.uint()
+		if delta == 0 && !first {
 			break
 		}
-		offset += n
-		_, n = binary.Uvarint(values[offset:])
-		if n <= 0 {
-			return errTruncated
-		}
-		offset += n
+		value += delta>>1 ^ -(delta & 1) // zigzag encoding
+		highest = max(highest, value)
+		r.uint()
 	}
-	for k := begin; k < offset; k++ {
-		used[k] = true
-	}
-	return nil
+	return table[:len(table)-len(r.b)], highest, r.err
 }
