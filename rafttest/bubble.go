@@ -31,6 +31,7 @@ func simulate(t *testing.T, start Start, seed uint64, plan faults.Plan, configur
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	defer func(r io.Reader) { crand.Reader = r }(crand.Reader)
 	crand.Reader = seededReader{}
+
 	done, never := make(chan struct{}), make(chan struct{})
 	var run *trace.Run
 	var setupErr error
@@ -41,8 +42,10 @@ func simulate(t *testing.T, start Start, seed uint64, plan faults.Plan, configur
 		c := newCluster(start, faults.BaseSeed(seed), plan)
 		configure(c)
 		c.run()
-		run, setupErr = c.buildTrace(), c.setupErr
+		setupErr = c.setupErr
+		run = c.buildTrace()
 		run.Seed = seed
+
 		c.stop()
 		done <- struct{}{}
 		if runtime.NumGoroutine() > before+2 { // the bubble's main goroutine, and the one that waits for it

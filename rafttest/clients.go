@@ -40,6 +40,7 @@ func (c *cluster) serviceStarted(m *member, s *lab.Server) {
 	if len(c.clients) > 0 {
 		return
 	}
+
 	c.describeSnapshotLimit(m.node.maxRaftState())
 	for i := range clientCount {
 		client := &serviceClient{
@@ -49,6 +50,7 @@ func (c *cluster) serviceStarted(m *member, s *lab.Server) {
 			observedVersions: map[string]uint64{},
 		}
 		c.clients = append(c.clients, client)
+
 		start := func() {
 			clerk := s.NewClient(labNode{client.node})
 			c.post(client.node.id, func() { c.startOperation(client, clerk) })
@@ -76,10 +78,12 @@ func (c *cluster) startOperation(client *serviceClient, clerk lab.Client) {
 	client.currentOp = o
 	c.history = append(c.history, o)
 	c.record(trace.Event{Kind: trace.ClientCall, Member: -1, Peer: -1, Text: clients.Name(o.Client) + " calls"})
+
 	go func() {
 		response, outcome := clerk.Do(o)
 		c.post(client.node.id, func() {
-			o.Response, o.Outcome, o.Return = response, outcome, c.now()
+			o.Response, o.Outcome = response, outcome
+			o.Return = c.now()
 			c.operationReturned(client, o)
 			thinkTime := time.Duration((0.05 + 0.3*rng()) * float64(c.electionTimeout()))
 			c.after(thinkTime, func() { c.startOperation(client, clerk) })
@@ -105,6 +109,7 @@ func (c *cluster) generateOperation(client *serviceClient, rng func() float64) *
 	if !write {
 		return o
 	}
+
 	o.Value = fmt.Sprintf("%s%d ", clients.Name(o.Client), len(c.history))
 	switch version, seen := client.observedVersions[o.Key]; {
 	case client.versioned && (seen || c.recovery.start > 0):
@@ -130,6 +135,7 @@ func (c *cluster) operationReturned(client *serviceClient, o *clients.Operation)
 	default:
 		client.observedVersions[o.Key] = o.Response.Version
 	}
+
 	c.recorder.hash.String(fmt.Sprint(o.Client, o.Key, o.Value, o.Response.Value, o.Response.Version,
 		o.Response.VersionMismatch))
 	text := fmt.Sprintf("has responded to client %s: %v: %s", clients.Name(o.Client), o, o.FormatResult())
@@ -138,6 +144,7 @@ func (c *cluster) operationReturned(client *serviceClient, o *clients.Operation)
 	for _, m := range c.members {
 		c.countSnapshot(m)
 	}
+
 	if c.recovery.start == 0 || client.recoveryOps <= len(clientKeys) {
 		return
 	}
@@ -164,8 +171,10 @@ func (c *cluster) recordClientMessage(call *rpcCall, kind trace.Kind) {
 			c.fireTrigger(triggerEvent{faults.OnPropose, call.to, -1})
 		}
 	case trace.ReplySent:
-		o.Member, o.TermChanged = call.to, c.checker.MaxLeaderTerm() > call.receiverTerm
-		e.Text, e.Fields = fmt.Sprintf("replies to client %s", name), message.FormatFields(call.decoded[1])
+		o.Member = call.to
+		o.TermChanged = c.checker.MaxLeaderTerm() > call.receiverTerm
+		e.Text = "replies to client " + name
+		e.Fields = message.FormatFields(call.decoded[1])
 		if !o.RepliedLocally {
 			c.fireTrigger(triggerEvent{faults.OnApply, call.to, -1})
 		}
@@ -181,7 +190,7 @@ func (c *cluster) recordClientMessage(call *rpcCall, kind trace.Kind) {
 // returns nil if f is not a partition.
 func (c *cluster) isolatedClients(f faults.Fault) (list []int) {
 	for i, client := range c.clients {
-		if f.Action <= faults.IsolateExceptOne && (i+f.Number)%2 == 0 {
+		if f.IsPartition() && (i+f.Number)%2 == 0 {
 			list = append(list, client.node.id)
 		}
 	}
@@ -203,8 +212,7 @@ func (c *cluster) checkHistory() *trace.Finding {
 	f := clients.Check(c.history, c.snapshotEvery > 0)
 	if f != nil {
 		c.checker.AddEvidence(f)
-	}
-	if f == nil && !clients.IsDecided(c.history) {
+	} else if !clients.IsDecided(c.history) {
 		c.undecided = "the history is too complex to check its linearizability."
 	}
 	return f
@@ -221,6 +229,7 @@ func (c *cluster) explainStuckClient(f *trace.Finding, stuckCall *rpcCall, arriv
 		Text: fmt.Sprintf("gets a request from client %s in term %d, and never replies: %v",
 			name, stuckCall.receiverTerm, stuckCall.operation),
 	}}
+
 	if now := c.checker.Term(stuckCall.to); now != stuckCall.receiverTerm && c.checker.IsReplicating(arrivalTime) {
 		f.Notes = append(f.Notes, fmt.Sprintf("Member %d has since reached term %d.", stuckCall.to, now))
 		clients.TermChanged.Explain(f)
@@ -233,6 +242,7 @@ func trimAfterViolation(run *trace.Run) {
 	if run.Finding == nil || run.Finding.Property != clients.Linearizability {
 		return
 	}
+
 	violation := run.Events[len(run.Events)-1]
 	violation.At = run.Finding.Steps[len(run.Finding.Steps)-1].At
 	run.Length = violation.At

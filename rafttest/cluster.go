@@ -13,7 +13,6 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/clients"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
-	"github.com/castaway-kv/castaway/rafttest/internal/pauses"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
@@ -48,7 +47,7 @@ type cluster struct {
 	// mayPause is set if the mutexes of the code under test work in virtual time, as far as is known.
 	mayPause bool
 	// schedule chooses pauses. It is nil until the faults begin, and in runs without pauses.
-	schedule atomic.Pointer[pauses.Schedule]
+	schedule atomic.Pointer[pauseSchedule]
 	// locked is set once a member has taken a substituted mutex.
 	locked atomic.Bool
 	// pauseEnds maps the end of each pause to its beginning.
@@ -115,6 +114,7 @@ func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 	}
 	c.network.seedHash.Word(seed)
 	c.checker.OnDeviation = c.followDeviation
+
 	for _, f := range plan.Faults {
 		if f.IsPause() || f.Action == faults.Snapshots && testedPart < trace.Snapshots {
 			continue
@@ -136,6 +136,7 @@ func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 		}
 		c.recorder.addFault(trace.Fault{Number: f.Number, Text: text})
 	}
+
 	for id := range plan.Members {
 		c.members = append(c.members, &member{id: id})
 	}
@@ -152,6 +153,7 @@ func (c *cluster) run() {
 	}
 	c.awaitProgress(0, c.explainNoLeader)
 	c.after(50*time.Millisecond, c.proposeCommands)
+
 	for !c.finished && len(c.queue) > 0 {
 		c.step()
 		c.processOutputs()
@@ -184,24 +186,29 @@ func (c *cluster) processOutputs() {
 		}
 	}
 	c.checker.SetTime(c.now())
+
 	c.mu.Lock()
 	calls, replies, callbacks := c.newCalls, c.newReplies, c.callbacks
 	c.newCalls, c.newReplies, c.callbacks = nil, nil, nil
 	c.mu.Unlock()
+
 	slices.SortStableFunc(replies, func(a, b handledCall) int { return a.call.number - b.call.number })
 	for _, a := range replies {
 		c.sendReply(a)
 	}
+
 	slices.SortStableFunc(callbacks, func(a, b callback) int { return a.member - b.member })
 	for _, n := range callbacks {
 		if c.checker.Violation() == nil { // the trace ends with the event that has caused it
 			n.fn()
 		}
 	}
+
 	slices.SortStableFunc(calls, compareCalls)
 	for _, call := range calls {
 		c.sendRequest(call)
 	}
+
 	if f := c.checker.Violation(); f != nil { // even if the same event has completed the run
 		c.finish(f)
 	}
@@ -215,6 +222,7 @@ func (c *cluster) finish(f *trace.Finding) {
 	if f == nil {
 		f = c.checker.Deviation()
 	}
+
 	if f != nil && len(c.unexportedFields) > 0 {
 		message.BlameUnexportedFields(f, c.unexportedFields)
 	}
@@ -222,6 +230,7 @@ func (c *cluster) finish(f *trace.Finding) {
 		f.Consequence += " Your Raft has saved nothing. " +
 			"As long as it can't, add the option rafttest.NoCrashes() to Run."
 	}
+
 	c.recorder.finding = f
 	if f != nil {
 		c.record(trace.Event{Kind: trace.Violation, Member: -1, Peer: -1, Text: f.Summary})

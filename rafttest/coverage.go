@@ -41,10 +41,13 @@ func (c *cluster) countSnapshot(m *member) {
 // finalCoverage returns the coverage of a finished run.
 func (c *cluster) finalCoverage() (all trace.Coverage) {
 	all.Add(c.coverage)
-	all.Elections, all.Commits, all.Operations = c.checker.Elections(), len(c.appliedHashes), len(c.history)
+	all.Elections = c.checker.Elections()
+	all.Commits = len(c.appliedHashes)
+	all.Operations = len(c.history)
 	if c.electionsOnly {
 		all.Commits = 0 // whatever was applied can't be matched with a proposal
 	}
+
 	var logs bool
 	if all.VotesFollowed, logs = c.checker.Followed(); logs {
 		all.CommitsFollowed = all.Commits
@@ -64,6 +67,7 @@ func reportPass(t *testing.T, headline string, c trace.Coverage, warnings int) {
 		logf(t, "%s", text)
 		return
 	}
+
 	// Without -v, the log of a test that passes is dropped. "go test PACKAGE" drops its standard output, too.
 	out := os.Stdout
 	if terminal, err := os.OpenFile("/dev/tty", os.O_WRONLY, 0); err == nil {

@@ -9,7 +9,8 @@
 //
 // [Run] simulates hundreds of runs, each with different faults. The first one that violates a property of the Raft
 // paper fails the test. The output names the likely mistake and the few faults that matter, links to an HTML report,
-// and ends with the command that repeats the run. See docs/teach/your-raft.md.
+// and ends with the command that repeats the run. The guide is at
+// https://github.com/castaway-kv/castaway/blob/main/docs/teach/your-raft.md.
 //
 // # Design
 //

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
+	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
-	"github.com/castaway-kv/castaway/rafttest/internal/pauses"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
@@ -33,8 +33,9 @@ type triggerEvent struct {
 func (c *cluster) scheduleFaults() {
 	if c.mayPause && slices.ContainsFunc(c.plan.Faults, faults.Fault.IsPause) {
 		end := c.now() + c.electionTimeouts(faults.PhaseLength)
-		c.schedule.Store(&pauses.Schedule{Seed: c.seed, Faults: c.plan.Faults, Timeout: c.electionTimeout(), End: end})
+		c.schedule.Store(&pauseSchedule{end: end, lineOf: map[locks.Stack]string{}, counts: map[[2]int]uint64{}})
 	}
+
 	for _, f := range c.network.plannedFaults {
 		if f.When == faults.OnDeviation {
 			continue
@@ -71,6 +72,7 @@ func (c *cluster) fireTrigger(event triggerEvent) {
 		c.after(1, arrive)
 	}
 	delete(c.lateReplies, key)
+
 	c.armedFaults = slices.DeleteFunc(c.armedFaults, func(f faults.Fault) bool {
 		if f.When != event.kind {
 			return false
@@ -103,23 +105,22 @@ func (c *cluster) observeRequest(call *rpcCall) {
 		}
 		return
 	}
-	if r.Term <= c.checker.Term(call.from) && (r.Class == trace.RequestVote || c.checker.IsLeader(call.from)) {
+	known := c.checker.Term(call.from)
+	if r.Term < known {
 		return
 	}
-	switch r.Class {
-	case trace.RequestVote:
+	isNewTerm := r.Term > known
+
+	switch {
+	case r.Class == trace.RequestVote && isNewTerm:
 		c.note(trace.BecameCandidate, call.from, fmt.Sprintf("becomes a candidate in term %d", r.Term),
 			trace.Event{Term: r.Term})
 		c.fireTrigger(triggerEvent{faults.OnCampaign, call.from, call.to})
 		c.lastCampaign = c.now()
-	case trace.AppendEntries, trace.Heartbeat, trace.InstallSnapshot:
-		if r.Term < c.checker.Term(call.from) {
-			return
-		}
+	case r.Class != trace.RequestVote && (isNewTerm || !c.checker.IsLeader(call.from)):
 		c.note(trace.BecameLeader, call.from, fmt.Sprintf("leads term %d", r.Term), trace.Event{Term: r.Term})
 		c.leaderSeen()
 		c.fireTrigger(triggerEvent{faults.OnElected, call.from, call.to})
-	case trace.OtherRPC:
 	}
 }
 
@@ -168,14 +169,16 @@ func (c *cluster) inject(f faults.Fault, trigger triggerEvent) {
 	if c.noCrashes && (f.Action == faults.Crash || f.Action == faults.CrashAll) {
 		f.Action = faults.Isolate
 	}
+
 	targets := c.resolveTargets(f, trigger)
 	a := &activeFault{f, targets, c.isolatedClients(f)}
 	recorded := trace.Fault{Number: f.Number, From: c.now(), To: c.now() + c.electionTimeouts(f.For), Text: a.String()}
 	if len(a.clients) > 0 {
 		recorded.Text += "; clients on its side: " + c.formatClients(a.clients)
 	}
-	c.record(trace.Event{Kind: trace.FaultBegan, Member: targets[0], Peer: -1, RPC: f.Number, Text: recorded.Text})
+	c.note(trace.FaultBegan, targets[0], recorded.Text, trace.Event{RPC: f.Number})
 	c.recorder.addFault(recorded)
+
 	end := func() {}
 	switch f.Action {
 	case faults.Crash, faults.CrashAll:
@@ -203,6 +206,7 @@ func (c *cluster) inject(f faults.Fault, trigger triggerEvent) {
 			c.network.activeFaults = slices.DeleteFunc(c.network.activeFaults, isThis)
 		}
 	}
+
 	c.after(c.electionTimeouts(f.For), func() {
 		if c.recovery.start == 0 {
 			c.note(trace.FaultEnded, targets[0], "ends: "+recorded.Text, trace.Event{RPC: f.Number})
@@ -214,11 +218,12 @@ func (c *cluster) inject(f faults.Fault, trigger triggerEvent) {
 // resolveTargets returns the IDs of the members that f affects, given the event that triggered it.
 func (c *cluster) resolveTargets(f faults.Fault, trigger triggerEvent) []int {
 	n := len(c.members)
-	self := max(trigger.member, 0)
-	if trigger.member < 0 {
+	self := trigger.member
+	if self < 0 {
 		self = f.Number % n // there is no leader
 	}
 	other := (self + 1 + f.Number%max(n-1, 1)) % n // equal to self in a cluster of one
+
 	switch {
 	case f.Action == faults.CrashAll:
 		all := make([]int, n)
@@ -226,14 +231,12 @@ func (c *cluster) resolveTargets(f faults.Fault, trigger triggerEvent) []int {
 			all[i] = i
 		}
 		return all
-	case f.Action == faults.IsolateExceptOne:
+	case f.Action == faults.IsolateExceptOne, f.Target == faults.Minority && n > 3:
 		return []int{self, other}
 	case f.Target == faults.Peer && trigger.peer >= 0:
 		return []int{trigger.peer}
 	case f.Target == faults.Other || f.Target == faults.Peer:
 		return []int{other}
-	case f.Target == faults.Minority && n > 3:
-		return []int{self, other}
 	default:
 		return []int{self}
 	}
@@ -274,16 +277,16 @@ func (a *activeFault) isolates(id int) bool {
 // partitioned reports whether an active fault blocks messages from one node to another.
 func (c *cluster) partitioned(from, to int) bool {
 	return slices.ContainsFunc(c.network.activeFaults, func(a *activeFault) bool {
-		f, t := a.isolates(from), a.isolates(to)
+		fromInside, toInside := a.isolates(from), a.isolates(to)
 		switch a.Action {
 		case faults.Isolate:
-			return f != t
+			return fromInside != toInside
 		case faults.IsolateOutbound:
-			return f && !t
+			return fromInside && !toInside
 		case faults.IsolateInbound:
-			return t && !f
+			return toInside && !fromInside
 		case faults.IsolateExceptOne:
-			return f != t && (from == a.members[0] || to == a.members[0])
+			return fromInside != toInside && (from == a.members[0] || to == a.members[0])
 		default:
 			return false
 		}
@@ -299,6 +302,7 @@ func (c *cluster) route(call *rpcCall, isReply bool, rng func() float64) (delay 
 	}
 	delay = 300*time.Microsecond + time.Duration(rng()*float64(time.Millisecond))
 	dropped = c.partitioned(from, to)
+
 	vote := call.request.Class == trace.RequestVote
 	for _, a := range c.network.activeFaults {
 		switch {
@@ -314,7 +318,7 @@ func (c *cluster) route(call *rpcCall, isReply bool, rng func() float64) (delay 
 			dropped = dropped || rng() < a.dropRate()
 		}
 	}
-	return delay | 1, dropped
+	return delay | 1, dropped // odd, as in electionTimeouts
 }
 
 // duplicateDelay decides whether a request is duplicated (ok), and how much later than the original the copy arrives.

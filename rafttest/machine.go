@@ -24,6 +24,7 @@ type stateMachine struct {
 func (n *Node) Apply(index int, command any) {
 	c := n.cluster
 	text := message.FormatCommand(command)
+
 	c.mu.Lock()
 	if n.crashed {
 		c.mu.Unlock()
@@ -41,6 +42,7 @@ func (n *Node) Apply(index int, command any) {
 		s.sinceSnapshot = 0
 	}
 	c.mu.Unlock()
+
 	c.post(n.id, func() { c.entryApplied(n, index, text, hash) })
 	if s, ok := raft.(Snapshotter); ok && snapshotDue {
 		c.post(n.id, func() { c.snapshotTaken(n, index) })
@@ -60,11 +62,13 @@ func (n *Node) ApplySnapshot(index int, snapshot []byte) {
 	if crashed {
 		return
 	}
+
 	c.post(n.id, func() {
 		if ok && contained == index {
 			c.snapshotApplied(n, index, hash.Sum())
 			return
 		}
+
 		f := &trace.Finding{Property: "StateMachineSafety", Summary: fmt.Sprintf(
 			"Member %d has applied a snapshot of entries up to %d as one that ends at %d.", n.id, contained, index)}
 		switch {
@@ -88,7 +92,8 @@ func (n *Node) restoreSnapshot() (index int, saved bool) {
 	}
 	index, hash, ok := decodeSnapshot(n.snapshot)
 	if ok {
-		n.machine, n.restoredIndex = stateMachine{hash: hash}, index
+		n.machine = stateMachine{hash: hash}
+		n.restoredIndex = index
 	}
 	return index, ok
 }
@@ -116,7 +121,7 @@ func (c *cluster) entryApplied(n *Node, index int, command string, hash uint64) 
 	if _, ok := c.appliedHashes[index]; !ok {
 		c.appliedHashes[index] = hash
 	}
-	c.fireTrigger(triggerEvent{kind: faults.OnApply, member: n.id, peer: -1})
+	c.fireTrigger(triggerEvent{faults.OnApply, n.id, -1})
 	c.trackRecovery(n.id, index, command)
 }
 
@@ -140,6 +145,7 @@ func (c *cluster) snapshotApplied(n *Node, index int, hash uint64) {
 		m.maxSnapshotIndex = index
 		c.coverage.SnapshotsInstalled++
 	}
+
 	if want, ok := c.appliedHashes[index]; ok && want != hash {
 		c.finish(&trace.Finding{
 			Property: "StateMachineSafety",

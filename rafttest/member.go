@@ -7,12 +7,10 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/mix"
-	"github.com/castaway-kv/castaway/rafttest/internal/drive"
 	"github.com/castaway-kv/castaway/rafttest/internal/lab"
 	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
-	"github.com/castaway-kv/castaway/rafttest/internal/wire"
 )
 
 // member is the identity and disk of one cluster member. Unlike its Node and Raft, it survives crashes and restarts.
@@ -27,7 +25,7 @@ type member struct {
 	// maxSnapshotIndex is the end of the newest snapshot that any incarnation has taken or installed.
 	maxSnapshotIndex int
 	// coreDisk is used only if Drive starts the member.
-	coreDisk drive.Disk
+	coreDisk coreDisk
 }
 
 // boot starts or restarts m from its persisted state. It does nothing if m is running.
@@ -35,6 +33,7 @@ func (c *cluster) boot(m *member) {
 	if m.node != nil {
 		return
 	}
+
 	node := &Node{
 		cluster: c, id: m.id, pendingCalls: map[*rpcCall]time.Duration{}, state: m.state, snapshot: m.snapshot,
 	}
@@ -47,6 +46,7 @@ func (c *cluster) boot(m *member) {
 		c.checker.Restarted(m.id, index, saved)
 	}
 	c.record(trace.Event{Kind: trace.Started, Member: m.id, Peer: -1, Text: "starts"})
+
 	go func() {
 		node.goroutines.Enter()
 		raft := c.start(node)
@@ -61,12 +61,14 @@ func (c *cluster) boot(m *member) {
 // receive RPCs. It does not attach raft if m has crashed in the meantime.
 func (c *cluster) memberStarted(m *member, node *Node, raft Raft) {
 	if u, ok := raft.(invalidRaft); ok {
-		c.setupErr, c.finished = u.err, true
+		c.setupErr = u.err
+		c.finished = true
 		return
 	}
 	if m.node != node {
 		return
 	}
+
 	m.raft = raft
 	c.redeliver(func(old *rpcCall) bool { return old.to == m.id && old.request.Term == c.checker.Term(m.id) })
 	if m.incarnation == 1 {
@@ -88,6 +90,7 @@ func (c *cluster) crash(m *member) {
 	c.mu.Lock()
 	m.node.crashed = true
 	c.mu.Unlock()
+
 	c.abortUnreachableCalls(m.node)
 	if raft := m.raft; raft != nil {
 		go raft.Stop()
@@ -180,18 +183,20 @@ func (m *member) handle(method string, data []byte) (value any, reply []byte) {
 		return nil, nil
 	}
 	args := newArguments(f)
-	if err := wire.Decode(data, args.Interface()); err != nil {
+	if err := gobDecode(data, args.Interface()); err != nil {
 		return nil, nil
 	}
 	if f.Type().In(0).Kind() != reflect.Pointer {
 		args = args.Elem()
 	}
+
 	out := reflect.New(f.Type().In(1).Elem())
 	results := f.Call([]reflect.Value{args, out})
 	if len(results) == 1 && results[0].Kind() == reflect.Interface && !results[0].IsNil() {
 		return nil, nil // net/rpc sends an error instead
 	}
-	reply, err := wire.Encode(out.Interface())
+
+	reply, err := gobEncode(out.Interface())
 	if err != nil {
 		return nil, nil
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
-	"github.com/castaway-kv/castaway/rafttest/internal/wire"
 )
 
 // rpcCall is an RPC in the simulated network, from its request to its reply.
@@ -91,9 +90,12 @@ func (n *network) newRNG(l link) func() float64 {
 	h.Word(n.linkCounts[l])
 	return func() float64 {
 		h.Word(0)
-		return float64(h.Sum()>>11) / (1 << 53)
+		return fraction(h)
 	}
 }
+
+// fraction maps a hash to [0, 1), using the 53 bits of precision that a float64 has.
+func fraction(h mix.Hash) float64 { return float64(h.Sum()>>11) / (1 << 53) }
 
 // callEncoded sends an RPC to member peer and waits for the reply. args and reply are gob-encoded. ok is false if no
 // reply arrived.
@@ -105,6 +107,7 @@ func (n *Node) callEncoded(peer int, method string, args []byte) (reply []byte, 
 		n.cluster.newCalls = append(n.cluster.newCalls, c)
 	}
 	n.cluster.mu.Unlock()
+
 	if dead {
 		time.Sleep(time.Second) // a retry loop must not stall virtual time
 		return nil, false
@@ -120,28 +123,32 @@ func (c *cluster) sendRequest(call *rpcCall) {
 	call.number = c.network.callCount
 	const maxBytes, overhead = 20 << 20, 300
 	if c.network.bytes += len(call.args) + overhead; c.network.bytes > maxBytes {
-		c.finished, c.recorder.events = true, nil
+		c.finished = true
+		c.recorder.events = nil
 		c.undecided = "the members send more than 20 MB. Do they repeat a request without waiting?"
 	}
 	if call.caller.crashed {
 		c.failCall(call)
 		return
 	}
+
 	if client := call.from - len(c.members); client >= 0 {
 		call.operation = c.clients[client].currentOp
 	}
 	call.request.Class = trace.OtherRPC
 	args := c.newArgumentsFor(call.method)
-	if args != nil && call.operation == nil && wire.Decode(call.args, args) == nil {
+	if args != nil && call.operation == nil && gobDecode(call.args, args) == nil {
 		call.decoded[0] = c.decode(args)
 		call.request = message.ReadRequest(call.method, call.decoded[0])
 	}
+
 	c.recordMessage(call, trace.RequestSent)
 	c.noteUnreadable(&call.request)
 	c.noteActivity(call)
 	c.observeRequest(call)
 	c.checker.RequestSent(call.from, &call.request)
 	c.keepForReplay(call)
+
 	rng := c.network.newRNG(link{from: call.from, to: call.to})
 	delay, dropped := c.route(call, false, rng)
 	if dropped {
@@ -152,6 +159,7 @@ func (c *cluster) sendRequest(call *rpcCall) {
 		return
 	}
 	c.after(delay, func() { c.deliverRequest(call) })
+
 	if again, ok := c.duplicateDelay(rng); ok && call.operation == nil {
 		copied := *call
 		copied.isDuplicate = true
@@ -177,11 +185,13 @@ func (c *cluster) deliverRequest(call *rpcCall) {
 		c.failCall(call)
 		return
 	}
+
 	c.recordMessage(call, trace.RequestArrived)
 	node := m.node
 	node.pendingCalls[call] = c.now()
 	c.checker.RequestArrived(call.to, &call.request)
 	call.diskHashOnArrival = m.diskHash()
+
 	go func() {
 		node.goroutines.Enter()
 		value, reply := m.handle(call.method, call.args)
@@ -205,6 +215,7 @@ func (c *cluster) sendReply(h handledCall) {
 		c.failCall(call)
 		return
 	}
+
 	call.decoded[1] = h.value
 	if call.operation == nil {
 		call.decoded[1] = c.decode(h.value)
@@ -217,19 +228,24 @@ func (c *cluster) sendReply(h handledCall) {
 	} else {
 		c.noteUnreadable(&reply)
 	}
+
 	c.recordMessage(call, trace.ReplySent)
 	c.observeReply(call, &reply)
 	if !reply.Readable && call.operation == nil && saved && c.checker.Leader() < 0 {
 		c.guessElection(call)
 	}
+
 	if !waiting { // a partition has already made the call fail
 		c.recordMessage(call, trace.ReplyLost)
+	} else if !call.isDuplicate {
+		c.routeReply(call, &reply, h.reply)
 	}
-	if call.isDuplicate || !waiting {
-		return
-	}
+}
+
+// routeReply schedules the delivery or loss of the reply to call.
+func (c *cluster) routeReply(call *rpcCall, reply *message.Message, encoded []byte) {
 	delay, dropped := c.route(call, true, c.network.newRNG(link{from: call.to, to: call.from, reply: true}))
-	dropped = dropped || c.isRedundant(call, &reply)
+	dropped = dropped || c.isRedundant(call, reply)
 	arrive := sync.OnceFunc(func() {
 		if dropped || call.caller.crashed || c.partitioned(call.to, call.from) {
 			c.recordMessage(call, trace.ReplyLost)
@@ -237,10 +253,11 @@ func (c *cluster) sendReply(h handledCall) {
 			return
 		}
 		c.recordMessage(call, trace.ReplyArrived)
-		c.checker.ReplyArrived(call.from, call.to, &call.request, &reply)
-		call.result <- rpcResult{h.reply, true}
+		c.checker.ReplyArrived(call.from, call.to, &call.request, reply)
+		call.result <- rpcResult{encoded, true}
 	})
 	c.after(delay, arrive)
+
 	if delay > c.electionTimeout() { // a late reply does the most harm when its receiver is in the same role again
 		again := triggerEvent{faults.OnElected, call.from, -1}
 		if call.request.Class == trace.RequestVote {
@@ -270,6 +287,7 @@ func (c *cluster) abortUnreachableCalls(n *Node) {
 			delete(n.pendingCalls, pending)
 		}
 	}
+
 	slices.SortFunc(dropped, func(a, b *rpcCall) int { return a.number - b.number })
 	for _, call := range dropped {
 		c.failCall(call)

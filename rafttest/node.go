@@ -9,7 +9,6 @@ import (
 
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/locks"
-	"github.com/castaway-kv/castaway/rafttest/internal/wire"
 )
 
 // Raft is one member of the implementation under test.
@@ -64,6 +63,13 @@ func (n *Node) ID() int { return n.id }
 // Members returns the number of members.
 func (n *Node) Members() int { return len(n.cluster.members) }
 
+// hasCrashed reports whether this incarnation is over.
+func (n *Node) hasCrashed() bool {
+	n.cluster.mu.Lock()
+	defer n.cluster.mu.Unlock()
+	return n.crashed
+}
+
 // Call calls a method of another member, such as "Raft.RequestVote" or "RequestVote", and waits for the reply. It
 // returns false if no reply came: the request or the reply was lost, or the other member has crashed. Arguments and
 // replies are encoded with encoding/gob, so that only exported fields arrive.
@@ -74,7 +80,7 @@ func (n *Node) Call(peer int, method string, args, reply any) bool {
 
 // prepare encodes args, which may change afterwards, and returns the rest of Call.
 func (n *Node) prepare(peer int, method string, args any) func(reply any) bool {
-	data, err := wire.Encode(args)
+	data, err := gobEncode(args)
 	if err != nil {
 		panic(fmt.Sprintf("rafttest: the arguments of %s can't be sent: %v", method, err))
 	}
@@ -83,7 +89,7 @@ func (n *Node) prepare(peer int, method string, args any) func(reply any) bool {
 		if !ok {
 			return false
 		}
-		if err := wire.Decode(encodedReply, reply); err != nil {
+		if err := gobDecode(encodedReply, reply); err != nil {
 			panic(fmt.Sprintf("rafttest: the reply of %s can't be read: %v", method, err))
 		}
 		return true
@@ -92,7 +98,9 @@ func (n *Node) prepare(peer int, method string, args any) func(reply any) bool {
 
 // Client returns a client of net/rpc for another member. A call without a reply returns an error.
 func (n *Node) Client(peer int) *rpc.Client {
-	return wire.NewClient(func(method string, args []byte) ([]byte, bool) { return n.callEncoded(peer, method, args) })
+	return rpc.NewClientWithCodec(&clientCodec{
+		node: n, peer: peer, replies: make(chan codecReply), closed: make(chan struct{}),
+	})
 }
 
 // Save replaces the state on the member's disk. It may take some virtual time. Saved state survives a crash.

@@ -4,14 +4,32 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/goruntime"
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/rafttest/internal/failure"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
+
+// pauseSchedule decides when goroutines of the code under test are delayed as they lock, save or apply. A scheduler, a
+// disk or a state machine may do that at any time.
+type pauseSchedule struct {
+	// end is when all faults end.
+	end time.Duration
+
+	mu sync.Mutex
+	// lines holds the lines that take a lock, in the order of their first use. Unlike a line number, that order does
+	// not change when the user adds a print statement.
+	lines []string
+	// lineOf caches the line of each stack.
+	lineOf map[locks.Stack]string
+	// counts numbers the opportunities to pause, for each member and fault.
+	counts map[[2]int]uint64
+}
 
 // beforeLock is called by a goroutine of n that is about to take a substituted mutex.
 func (n *Node) beforeLock() {
@@ -25,26 +43,90 @@ func (n *Node) beforeLock() {
 // pause may delay the calling goroutine of n, if the run has a fault with the given action.
 func (n *Node) pause(action faults.Action) {
 	c := n.cluster
-	schedule := c.schedule.Load()
-	if schedule == nil || c.now() >= schedule.End {
+	s := c.schedule.Load()
+	mayPause := func(f faults.Fault) bool { return f.Action == action || f.Action == faults.SlowDisk }
+	if s == nil || c.now() >= s.end || !slices.ContainsFunc(c.plan.Faults, mayPause) {
 		return
 	}
+
 	c.mu.Lock()
 	running := n.raft != nil && !n.crashed
 	c.mu.Unlock()
-	p := schedule.Choose(c.now(), n.id, action)
-	if p.For > 0 && running && (!n.savesInTwoSteps || !strings.Contains(p.Line, "(*Persister).")) {
-		c.post(n.id, func() {
-			if !slices.ContainsFunc(c.recorder.faults, func(f trace.Fault) bool { return f.Text == p.Fault.Text }) {
-				c.recorder.addFault(p.Fault)
-			}
-			text := fmt.Sprintf("pauses until %.4f s at %s", (c.now() + p.For).Seconds(), p.Line)
-			c.record(trace.Event{Kind: trace.Paused, Member: n.id, Peer: -1, RPC: p.Fault.Number, Text: text})
-			c.checker.Paused(n.id, c.now()+p.For)
-			c.pauseEnds[c.now()+p.For] = trace.Step{At: c.now(), Member: n.id, Kind: trace.Paused, Text: text}
-		})
-		time.Sleep(p.For)
+	fault, line, length := s.choose(n, action)
+	splitsSave := n.savesInTwoSteps && strings.Contains(line, "(*Persister).")
+	if length <= 0 || !running || splitsSave {
+		return
 	}
+
+	c.post(n.id, func() {
+		if !slices.ContainsFunc(c.recorder.faults, func(f trace.Fault) bool { return f.Text == fault.Text }) {
+			c.recorder.addFault(fault)
+		}
+		end := c.now() + length
+		text := fmt.Sprintf("pauses until %.4f s at %s", end.Seconds(), line)
+		c.note(trace.Paused, n.id, text, trace.Event{RPC: fault.Number})
+		c.checker.Paused(n.id, end)
+		c.pauseEnds[end] = trace.Step{At: c.now(), Member: n.id, Kind: trace.Paused, Text: text}
+	})
+	time.Sleep(length)
+}
+
+// choose returns the pause, usually of length 0, of a goroutine of n that is about to take a lock (faults.Pauses) or to
+// save (faults.SlowDisk), or has applied an entry (faults.SlowApply).
+func (s *pauseSchedule) choose(n *Node, action faults.Action) (fault trace.Fault, line string, length time.Duration) {
+	c := n.cluster
+	stack := locks.Callers() // this is expensive
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if s.lineOf[stack] == "" {
+		s.lineOf[stack] = failure.CallingLine(stack)
+	}
+	line = s.lineOf[stack]
+	if _, method, ok := strings.Cut(line, "(*Persister)."); ok { // the disk of MIT's labs takes a lock to save
+		if !strings.HasPrefix(method, "Save") {
+			return fault, line, 0
+		}
+		action = faults.SlowDisk
+	}
+
+	fault = trace.Fault{From: c.now(), To: s.end}
+	group := 0
+	longest := c.electionTimeout() / 4 // short, as the member usually holds its lock
+	switch action {
+	case faults.SlowDisk:
+		fault.Text = "saving is sometimes slow"
+	case faults.SlowApply:
+		fault.Text = "state machines are sometimes slow"
+		line = "the state machine"
+	default:
+		fault.Text = "goroutines sometimes pause at " + line
+		if !slices.Contains(s.lines, line) {
+			s.lines = append(s.lines, line)
+		}
+		group = slices.Index(s.lines, line) % faults.LockGroups
+		longest = 2 * c.electionTimeout()
+	}
+
+	for _, f := range c.plan.Faults {
+		if f.Action == action && int(f.Strength) == group {
+			fault.Number = f.Number
+			return fault, line, min(s.nextLength(n, f.Number, longest), s.end-c.now())
+		}
+	}
+	return fault, line, 0
+}
+
+// nextLength returns the random length of the next pause that a fault causes at n. The caller holds s.mu.
+func (s *pauseSchedule) nextLength(n *Node, fault int, longest time.Duration) time.Duration {
+	key := [2]int{n.id, fault}
+	s.counts[key]++
+	h := mix.Hash(n.cluster.seed)
+	h.Word(uint64(n.id)<<48 | uint64(fault)<<32 | s.counts[key]) //nolint:gosec // small and not negative
+
+	// A quarter of the calls pause: most of them briefly, and some for long enough that an election fits in.
+	x := max(0, 4*fraction(h)-3)
+	return time.Duration(x * x * float64(longest))
 }
 
 // explainLocks adds what locks contribute to f, with which the run ends: a pause that ends at this very moment, or a
@@ -53,6 +135,7 @@ func (c *cluster) explainLocks(f *trace.Finding) *trace.Finding {
 	if step, ok := c.pauseEnds[c.now()]; ok && f != nil {
 		f.Steps = append(f.Steps, step)
 	}
+
 	waits := slices.DeleteFunc(locks.Stuck(5*time.Second), func(w locks.Wait) bool {
 		running := func(m *member) bool { return m.node != nil && m.node.goroutines == w.Waiter.Member }
 		return !slices.ContainsFunc(c.members, running)

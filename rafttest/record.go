@@ -69,6 +69,7 @@ func (c *cluster) recordMessage(call *rpcCall, kind trace.Kind) {
 		c.recordClientMessage(call, kind)
 		return
 	}
+
 	at := c.now()
 	h := &c.recorder.hash
 	h.Word(uint64(at))                                                      //nolint:gosec // never negative
@@ -101,13 +102,12 @@ func (c *cluster) buildTrace() *trace.Run {
 	if run.Finding == nil && c.recorder.stream != nil {
 		return run // a worker does not report its events, and formatting them is expensive
 	}
+
 	for _, t := range c.recorder.events {
 		t.fillFromCall()
 		run.Events = append(run.Events, t.Event)
 	}
-	if len(c.clients) > 0 {
-		trimAfterViolation(run)
-	}
+	trimAfterViolation(run)
 	return run
 }
 
@@ -117,9 +117,12 @@ func (t *recordedEvent) fillFromCall() {
 		return
 	}
 	r := &t.call.request
-	t.Member, t.Peer, t.RPC, t.Class, t.Term = t.call.from, t.call.to, t.call.number, r.Class, r.Term
+	t.Member, t.Peer = t.call.from, t.call.to
+	t.RPC = t.call.number
+	t.Class, t.Term = r.Class, r.Term
+
 	value := t.call.decoded[0]
-	if t.Kind == trace.ReplySent || t.Kind == trace.ReplyArrived || t.Kind == trace.ReplyLost {
+	if t.Kind.IsReply() {
 		t.Member, t.Peer = t.Peer, t.Member
 		value = t.call.decoded[1]
 		if value != nil {
@@ -128,11 +131,10 @@ func (t *recordedEvent) fillFromCall() {
 			t.Text = formatReply(t.call, &reply)
 		}
 	} else {
-		t.Text, t.Index = formatRequest(t.call, r), r.Index
+		t.Text = formatRequest(t.call, r)
+		t.Index = r.Index
 		if t.Kind == trace.RequestSent {
-			for _, e := range r.Entries {
-				t.Entries = append(t.Entries, trace.Entry(e))
-			}
+			t.Entries = r.Entries
 		}
 	}
 	t.Fields = message.FormatFields(value)

@@ -53,6 +53,7 @@ func (c *cluster) leaderSeen() {
 		c.after(minObservation-c.now(), c.leaderSeen)
 		return
 	}
+
 	// Split votes delay the last campaign, but don't lengthen the silence before an election.
 	silence := max(c.longestWait, min(c.now()-c.lastRequest, minObservation))
 	estimate := min(cmp.Or(c.lastCampaign, silence), max(silence, time.Second))
@@ -83,8 +84,9 @@ func (c *cluster) awaitProgress(since time.Duration, explain func() *trace.Findi
 		}
 		limit = max(limit, silence)
 	}
+
 	switch left := since + limit - c.now(); {
-	case since == 0 && c.measuredTimeout > 0:
+	case since == 0 && c.measuredTimeout > 0: // the first leader is elected
 	case left > 0:
 		c.after(min(left, minLivenessLimit), func() { c.awaitProgress(since, explain) })
 	default:
@@ -105,6 +107,7 @@ func (c *cluster) startRecovery() {
 	}
 	c.network.activeFaults, c.armedFaults = nil, nil
 	c.record(trace.Event{Kind: trace.AllFaultsEnded, Member: -1, Peer: -1, Text: "all faults have ended"})
+
 	if leader := c.checker.Leader(); c.stopLeader && leader >= 0 && !c.electionsOnly && len(c.members) >= 3 {
 		c.depose(c.members[leader], c.checker.Term(leader))
 	}
@@ -114,12 +117,14 @@ func (c *cluster) startRecovery() {
 			c.after(startDelay(i), func() { c.boot(m) })
 		}
 	}
+
 	if len(c.clients) > 0 { // a service's progress is visible only to its clients
 		clear(c.recovery.waitingFor)
 	}
 	for _, k := range c.clients {
 		c.recovery.waitingFor[k.node.id] = true
 	}
+
 	c.awaitProgress(c.recovery.start, c.explainNoProgress)
 	if c.replayStale {
 		c.replayStaleRequests()
@@ -155,6 +160,7 @@ func (c *cluster) proposeCommands() {
 			c.propose(m)
 		}
 	}
+
 	period := c.electionTimeout()
 	if c.recovery.start > 0 { // in a cluster that is stuck, a growing log makes each request and save more expensive
 		period = max(period, (c.now()-c.recovery.start)/5)
@@ -169,12 +175,15 @@ func (c *cluster) propose(m *member) {
 	}
 	c.lastCommand++
 	command, raft, node := c.lastCommand, m.raft, m.node
+
 	go func() {
 		node.goroutines.Enter()
-		index, term, ok, began := -1, 0, true, c.now()
+		began := c.now()
+		index, term, ok := -1, 0, true // what the labs' stub returns
 		if testedPart > trace.Elections {
 			index, term, ok = raft.Propose(command)
 		}
+
 		if ok && index < 0 {
 			if term, ok = raft.State(); ok {
 				c.post(m.id, func() { c.leadershipClaimed(node, term) })
@@ -194,6 +203,7 @@ func (c *cluster) leadershipClaimed(node *Node, term int) {
 	c.electionsOnly = true
 	c.checker.ClaimedLeadership(node.id, term)
 	c.leaderSeen()
+
 	switch r := &c.recovery; {
 	case r.start == 0 || c.now() <= r.start+startDelay(len(c.members)) || c.finished: // members are still starting
 	case r.deposed == nil && len(c.members) >= 3:
@@ -268,11 +278,11 @@ func (c *cluster) explainNoProgress() *trace.Finding {
 	if f := c.checkHistory(); f != nil {
 		return f
 	}
+
 	text, waited := "No new command was committed", c.now()-c.recovery.start
 	switch r := &c.recovery; {
 	case r.targetIndex != math.MaxInt:
-		late := slices.Sorted(maps.Keys(c.recovery.waitingFor))
-		text = fmt.Sprintf("Member %d has not caught up", late[0])
+		text = fmt.Sprintf("Member %d has not caught up", slices.Sorted(maps.Keys(r.waitingFor))[0])
 	case r.deposed != nil && c.checker.MaxLeaderTerm() <= r.deposedTerm:
 		text = fmt.Sprintf("Member %d, the leader, was stopped. No other member became leader", r.deposed.id)
 	case c.checker.Leader() < 0 || c.electionsOnly:
@@ -285,6 +295,7 @@ func (c *cluster) explainNoProgress() *trace.Finding {
 		Property: "Liveness",
 		Summary:  text + fmt.Sprintf(" in the %.0f seconds after all faults ended.", waited.Seconds()),
 	}
+
 	switch pending, at := c.oldestStuckCall(-1); {
 	case pending != nil && pending.operation != nil:
 		c.explainStuckClient(f, pending, at)

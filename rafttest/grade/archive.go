@@ -52,6 +52,7 @@ func (u *unpacker) extractZip(name string) error {
 		return err
 	}
 	defer z.Close() //nolint:errcheck // it is only read
+
 	for _, f := range z.File {
 		if !f.Mode().IsRegular() {
 			continue
@@ -78,6 +79,7 @@ func (u *unpacker) extractTar(name string) error {
 	if err != nil {
 		return err
 	}
+
 	for files := tar.NewReader(content); ; {
 		header, err := files.Next()
 		if err == io.EOF { //nolint:errorlint // Next does not wrap it
@@ -102,6 +104,7 @@ func (u *unpacker) writeFile(name string, content io.Reader) error {
 	if err != nil {
 		return err
 	}
+
 	n, err := io.Copy(file, io.LimitReader(content, u.remainingBytes+1))
 	u.remainingBytes -= n
 	if u.remainingBytes < 0 {

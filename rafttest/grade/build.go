@@ -50,6 +50,7 @@ func (g *grader) build(ctx context.Context, r raftPackage, dir string) (program 
 			return "", nil, err
 		}
 	}
+
 	tests, err := goFiles(r.dir, true)
 	if err != nil {
 		return "", nil, err
@@ -62,6 +63,7 @@ func (g *grader) build(ctx context.Context, r raftPackage, dir string) (program 
 	if err := os.WriteFile(test, text, 0o600); err != nil {
 		return "", nil, err
 	}
+
 	work, err := writeWorkspace(dir, r.module)
 	if err != nil {
 		return "", nil, err
@@ -73,11 +75,13 @@ func (g *grader) build(ctx context.Context, r raftPackage, dir string) (program 
 		cmd.Env = append(os.Environ(), "GOWORK="+work)
 		return cmd
 	}
+
 	// The test can't rebuild itself where it runs, so substitute its mutexes now, unless that does not compile.
 	substituted := maps.Clone(replace)
 	if list, err := goCommand(replace, locks.ListFiles...).Output(); err == nil {
 		_ = locks.Rewrite(list, dir, substituted) // the compiler reports a syntax error better
 	}
+
 	program = filepath.Join(dir, "raft.test")
 	for _, replace := range []map[string]string{substituted, replace} {
 		cmd := goCommand(replace, "test", "-c", "-vet=off", "-ldflags=-w", "-o", program)
@@ -156,6 +160,7 @@ func writeWorkspace(dir string, modules ...string) (string, error) {
 			return "", err
 		}
 	}
+
 	text := fmt.Appendf(nil, "go %s\n", strings.TrimPrefix(runtime.Version(), "go"))
 	for _, module := range append(modules, source) {
 		text = fmt.Appendf(text, "use %q\n", module)

@@ -39,6 +39,7 @@ func (g *grader) evaluate(ctx context.Context, s submission, dir string) (outcom
 	if err != nil {
 		return outcome{}, err
 	}
+
 	constructor, _ := g.entryPoints()
 	raft, err := findRaft(root, g.pkg, constructor)
 	if err != nil {
@@ -56,6 +57,7 @@ func (g *grader) evaluate(ctx context.Context, s submission, dir string) (outcom
 		}
 		raft.module, raft.dir = root, root+strings.TrimPrefix(raft.dir, src)
 	}
+
 	program, output, err := g.build(ctx, raft, dir)
 	switch {
 	case ctx.Err() != nil:
@@ -89,6 +91,7 @@ func (g *grader) runTest(ctx context.Context, program, dir string) (outcome, err
 		"GOMAXPROCS=1", "GOTRACEBACK=crash", "PATH=" + os.Getenv("PATH"),
 		"HOME=" + temp, "TMPDIR=" + temp, "TMP=" + temp,
 	}
+
 	output, failed := runAndCapture(cmd)
 	if cmd.Process == nil {
 		return outcome{}, failed
@@ -96,6 +99,7 @@ func (g *grader) runTest(ctx context.Context, program, dir string) (outcome, err
 	if ctx.Err() != nil {
 		return g.timeoutOutcome(output), nil
 	}
+
 	r, err := readResult(result)
 	text, _ := os.ReadFile(page) // the row is useful even without a report
 	switch {
@@ -136,6 +140,7 @@ func (g *grader) passRow(r trace.Result) row {
 	if len(missing) > 0 {
 		x.Result = resultIncomplete
 	}
+
 	var remarks []string
 	for _, gap := range append(missing, r.Coverage.Unobserved()...) {
 		remarks = append(remarks, "Not checked: "+gap+".")
@@ -157,6 +162,7 @@ func failureRow(r trace.Result) row {
 		Result: resultFailed, Property: f.Property, Mistake: f.Mistake, Sentence: f.Summary,
 		Seed: strconv.FormatUint(r.Failure.Seed, 10), Runs: r.Runs,
 	}
+
 	var numbers []string
 	for _, f := range r.Failure.Faults {
 		numbers = append(numbers, strconv.Itoa(f.Number))

@@ -28,6 +28,7 @@ func copyAsModule(src, dst string) error {
 	if err != nil {
 		return err
 	}
+
 	// Up to Go 1.21, all iterations of a loop share its variable, as they did when these labs were written.
 	return os.WriteFile(filepath.Join(dst, "go.mod"), []byte("module lab\n\ngo 1.21\n"), 0o600)
 }
@@ -39,11 +40,13 @@ func rewriteImports(text []byte, src string) []byte {
 	if err != nil {
 		return text // the compiler reports it
 	}
+
 	for _, spec := range slices.Backward(file.Imports) {
 		parts := strings.Split(strings.Trim(spec.Path.Value, "\"`"), "/")
 		for i := range parts {
 			files, _ := goFiles(filepath.Join(src, filepath.Join(parts[i:]...)), false)
-			if len(files) > 0 && parts[i] != ".." && (i == 0 || strings.Contains(parts[0], ".")) { // not "net/rpc"
+			mayBeOwn := parts[i] != ".." && (i == 0 || strings.Contains(parts[0], ".")) // not the rpc of "net/rpc"
+			if len(files) > 0 && mayBeOwn {
 				from, to := spec.Path.Pos()-file.FileStart, spec.Path.End()-file.FileStart
 				text = slices.Concat(text[:from], []byte(`"lab/`+strings.Join(parts[i:], "/")+`"`), text[to:])
 				break

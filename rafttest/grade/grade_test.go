@@ -69,7 +69,6 @@ func rowsOf(t *testing.T, out string) map[string]row {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer table.close()
 	rows := map[string]row{}
 	for _, r := range table.rows {
 		rows[r.ID] = r

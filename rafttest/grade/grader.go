@@ -36,9 +36,10 @@ func newGrader(o options, stdout io.Writer) (*grader, error) {
 	if err != nil {
 		return nil, err
 	}
-	name, flags := filepath.Join(o.out, "flags.txt"), fmt.Appendf(nil, "-part %v -runs %d", &o.part, o.runs)
+
+	name := filepath.Join(o.out, "flags.txt")
+	flags := fmt.Appendf(nil, "-part %v -runs %d", &o.part, o.runs)
 	if old, err := os.ReadFile(name); err == nil && len(t.rows) > 0 && !slices.Equal(old, flags) {
-		t.close()
 		return nil, fmt.Errorf("the results in %s are for %s: repeat these flags, or choose another -out", o.out, old)
 	}
 	return &grader{options: o, stdout: stdout, table: t, started: time.Now()}, os.WriteFile(name, flags, 0o644)
@@ -50,30 +51,27 @@ func (g *grader) gradeAll(ctx context.Context, submissions []submission) error {
 		return slices.ContainsFunc(g.table.rows, func(r row) bool { return r.ID == s.id })
 	})
 	if n := len(g.table.rows); n > 0 {
-		g.printf("Submissions in %s already: %d. To test one again, delete its line.\n",
-			filepath.Join(g.out, "results.csv"), n)
+		g.printf("Submissions in %s already: %d. To test one again, delete its line.\n", g.table.name, n)
 	}
+
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	next := make(chan submission)
+	slots := make(chan bool, g.parallel)
 	var workers sync.WaitGroup
-	for range g.parallel {
+	for _, s := range todo {
+		slots <- true
+		if ctx.Err() != nil {
+			break
+		}
 		workers.Go(func() {
-			for s := range next {
-				if err := g.gradeOne(ctx, s, len(todo)); err != nil {
-					fail(err)
-				}
+			if err := g.gradeOne(ctx, s, len(todo)); err != nil {
+				fail(err)
 			}
+			<-slots
 		})
 	}
-	for _, s := range todo {
-		select {
-		case next <- s:
-		case <-ctx.Done():
-		}
-	}
-	close(next)
 	workers.Wait()
+
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
@@ -92,6 +90,7 @@ func (g *grader) gradeOne(ctx context.Context, s submission, total int) error {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
+
 	limited, cancel := context.WithTimeout(ctx, g.timeout)
 	defer cancel()
 	o, err := g.evaluate(limited, s, dir)
@@ -101,7 +100,9 @@ func (g *grader) gradeOne(ctx context.Context, s submission, total int) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", s.id, err)
 	}
-	o.ID, o.Seconds = s.id, time.Since(began).Seconds()
+
+	o.ID = s.id
+	o.Seconds = time.Since(began).Seconds()
 	if len(o.page) > 0 {
 		o.Page = s.id + ".html"
 		if err := os.WriteFile(filepath.Join(g.out, o.Page), o.page, 0o644); err != nil {
@@ -119,6 +120,7 @@ func (g *grader) recordRow(r row, total int) error {
 	if err := g.table.add(r); err != nil {
 		return err
 	}
+
 	g.done++
 	left := time.Since(g.started) / time.Duration(g.done) * time.Duration(total-g.done)
 	g.printf("%*d of %d, %v left: %s: %s\n",

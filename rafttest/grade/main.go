@@ -3,7 +3,7 @@
 //
 //	go run github.com/castaway-kv/castaway/rafttest/grade submissions/*
 //
-// docs/teach/grading.md describes it.
+// See https://github.com/castaway-kv/castaway/blob/main/docs/teach/grading.md.
 package main
 
 import (
@@ -66,6 +66,7 @@ func run(ctx context.Context, args []string, stdout io.Writer) error {
 			"Each submission is a directory, a .zip or a .tar.gz.\n\n")
 		flags.PrintDefaults()
 	}
+
 	if err := flags.Parse(args); err != nil {
 		return flag.ErrHelp // Parse has printed the error
 	}
@@ -73,6 +74,7 @@ func run(ctx context.Context, args []string, stdout io.Writer) error {
 		flags.Usage()
 		return flag.ErrHelp
 	}
+
 	submissions, err := listSubmissions(flags.Args())
 	if err != nil {
 		return err
@@ -84,7 +86,6 @@ func run(ctx context.Context, args []string, stdout io.Writer) error {
 	if err != nil {
 		return err
 	}
-	defer g.table.close()
 	return g.gradeAll(ctx, submissions)
 }
 

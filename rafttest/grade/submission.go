@@ -32,6 +32,7 @@ func listSubmissions(paths []string) ([]submission, error) {
 		}
 		all = append(all, submission{path: path})
 	}
+
 	for _, name := range []func(string) string{
 		func(path string) string { return strings.TrimSuffix(filepath.Base(path), archiveSuffix(path)) },
 		func(path string) string { return filepath.Base(filepath.Dir(path)) },
@@ -79,6 +80,7 @@ func findRaft(root, pkg, constructor string) (raftPackage, error) {
 	if len(files) == 0 {
 		return raftPackage{}, errors.New(missing)
 	}
+
 	r := raftPackage{dir: filepath.Dir(files[0])}
 	for _, file := range files {
 		if dir := filepath.Dir(file); dir != r.dir {
@@ -86,11 +88,13 @@ func findRaft(root, pkg, constructor string) (raftPackage, error) {
 				constructor, displayPath(r.dir, root), displayPath(dir, root))
 		}
 	}
+
 	source, err := parser.ParseFile(token.NewFileSet(), files[0], nil, parser.PackageClauseOnly)
 	if err != nil {
 		return r, err
 	}
 	r.name = source.Name.Name
+
 	for r.module = r.dir; ; r.module = filepath.Dir(r.module) {
 		if _, err := os.Stat(filepath.Join(r.module, "go.mod")); err == nil {
 			return r, nil
@@ -116,15 +120,16 @@ func goFiles(dir string, tests bool) (files []string, err error) {
 // findFiles returns the Go files below root that match pattern.
 func findFiles(root string, pattern *regexp.Regexp) (files []string, err error) {
 	err = filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
-		name := entry.Name()
-		switch {
-		case err != nil:
+		if err != nil {
 			return err
+		}
+		switch name := entry.Name(); {
 		case entry.IsDir() && path != root && (strings.HasPrefix(name, ".") || name == "vendor" || name == "testdata"):
 			return fs.SkipDir
 		case !entry.Type().IsRegular() || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go"):
 			return nil
 		}
+
 		text, err := os.ReadFile(path)
 		if pattern.Match(text) {
 			files = append(files, path)

@@ -79,7 +79,7 @@ func parseRow(fields []string) (r row, err error) {
 
 // table is the file results.csv. Rows are written immediately, so that an interrupted session can be resumed.
 type table struct {
-	file *os.File
+	name string
 	rows []row
 }
 
@@ -94,10 +94,11 @@ func openTable(name string) (*table, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	t := &table{}
+	t := &table{name: name}
 	if len(lines) > 0 && !slices.Equal(lines[0], columns) {
 		return nil, fmt.Errorf("%s has unexpected columns: choose another directory with -out", name)
 	}
+
 	for i := 1; i < len(lines); i++ {
 		r, err := parseRow(lines[i])
 		if err != nil {
@@ -105,34 +106,22 @@ func openTable(name string) (*table, error) {
 		}
 		t.rows = append(t.rows, r)
 	}
-	if t.file, err = os.OpenFile(name, os.O_WRONLY|os.O_CREATE, 0o644); err != nil {
-		return nil, err
-	}
-	if err := t.file.Truncate(int64(len(text))); err != nil {
-		return nil, err
-	}
-	if _, err := t.file.Seek(int64(len(text)), 0); err != nil {
-		return nil, err
-	}
+
 	if len(lines) == 0 {
-		return t, t.write(columns)
+		return t, os.WriteFile(name, []byte(strings.Join(columns, ",")+"\n"), 0o644)
 	}
-	return t, nil
+	return t, os.Truncate(name, int64(len(text)))
 }
 
 // add appends one submission's result to results.csv.
 func (t *table) add(r row) error {
 	t.rows = append(t.rows, r)
-	return t.write(r.fields())
+	file, err := os.OpenFile(t.name, os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
+		return err
+	}
+	return errors.Join(csv.NewWriter(file).WriteAll([][]string{r.fields()}), file.Close())
 }
-
-// write appends one CSV record.
-func (t *table) write(fields []string) error {
-	return csv.NewWriter(t.file).WriteAll([][]string{fields})
-}
-
-// close closes results.csv.
-func (t *table) close() { _ = t.file.Close() } // every row has been written
 
 // sanitizeCell makes text from students safe for a spreadsheet: a single line that is not interpreted as a formula.
 func sanitizeCell(text string) string {

@@ -1,18 +1,19 @@
 package sync_test
 
 import (
-	"fmt"
 	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/rafttest/sync"
 )
 
 // A name that a new version of Go adds to package sync would make the rebuild fail for code that uses it.
 func TestHasAllNames(t *testing.T) {
+	goruntime.SkipIfUnknown(t)
 	names := func(path string) (list []string) {
 		out, err := exec.Command("go", "doc", "-all", path).Output()
 		if err != nil {
@@ -29,13 +30,14 @@ func TestHasAllNames(t *testing.T) {
 }
 
 // Outside a simulation, the mutexes behave like the standard ones.
-func Example() {
+func TestOutsideSimulation(t *testing.T) {
 	var mu sync.Mutex
 	mu.Lock()
-	fmt.Println(mu.TryLock())
+	if mu.TryLock() {
+		t.Error("a held lock was taken")
+	}
 	mu.Unlock()
-	fmt.Println(mu.TryLock())
-	// Output:
-	// false
-	// true
+	if !mu.TryLock() {
+		t.Error("a free lock was refused")
+	}
 }

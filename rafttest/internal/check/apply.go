@@ -14,6 +14,7 @@ func (c *Checker) Applied(id, index int, command string) {
 	if p, ok := c.positions[command]; ok && c.isProposed(command) {
 		e.position = p
 	}
+
 	if index < m.nextApply {
 		c.reportReapplied(m, e)
 	}
@@ -24,11 +25,13 @@ func (c *Checker) Applied(id, index int, command string) {
 	if e.term != 0 {
 		c.checkCommitted(m, e.position)
 	}
+
 	known, ok := c.applied[index]
 	if !ok {
 		c.applied[index] = e
 		if e.term != 0 {
-			c.committed[e.index], c.lastCommitted = e, e
+			c.committed[e.index] = e
+			c.lastCommitted = e
 		}
 		if by, ok := c.skippedBy[index]; ok {
 			c.violate("ApplyOrder", entryScope(e.index, e.index),
@@ -84,6 +87,9 @@ func (c *Checker) reportReapplied(m *memberModel, e committedEntry) {
 // that accepted e had accepted one at that index.
 func (c *Checker) checkSkipped(m *memberModel, skipped int, e committedEntry) {
 	_, applied := c.applied[skipped]
+	p := c.proposals[e.command]
+	acceptedBySameLeader := p != nil && p.index == e.applyIndex && c.assigned[position{skipped, p.term}] != nil
+
 	if applied && m.nextApply == 0 && m.lastApply.kind == trace.Started {
 		mistake := AppliedIndexSaved
 		if m.savedSnapshot {
@@ -91,8 +97,7 @@ func (c *Checker) checkSkipped(m *memberModel, skipped int, e committedEntry) {
 		}
 		c.violateBy(mistake, "ApplyOrder", fmt.Sprintf("Member %d has restarted with an empty state machine, "+
 			"and has begun with entry %d.", m.id, e.applyIndex), m.restartStep(), e.applyStep())
-	} else if p := c.proposals[e.command]; applied ||
-		p != nil && p.index == e.applyIndex && c.assigned[position{skipped, p.term}] != nil {
+	} else if applied || acceptedBySameLeader {
 		c.violate("ApplyOrder", entryScope(c.logIndex(skipped), e.index),
 			fmt.Sprintf("Member %d has applied entry %d, but not entry %d.", m.id, e.applyIndex, skipped),
 			e.applyStep())
@@ -121,6 +126,7 @@ func (c *Checker) checkAppliedOnce(e committedEntry) {
 			p.step("accepts “%s” as entry %d", p.command, p.index), e.applyStep())
 	}
 	p.appliedIndex = e.applyIndex
+
 	// With e, the entry that the same leader has accepted before it is committed, too.
 	before, applied := c.assigned[position{p.index - 1, p.term}], c.applied[p.index-1]
 	if before != nil && applied.kind != "" && applied.command != before.command {
@@ -179,6 +185,7 @@ func (c *Checker) SnapshotApplied(id, index int) {
 			m.lastApply.step("has applied the entries up to %d", m.nextApply-1),
 			c.now.step("applies a snapshot of entries up to %d", index))
 	}
+
 	if !c.hasApplied(m, last) {
 		m.log.installSnapshot(last, c.applied[index].term, c.now)
 	}

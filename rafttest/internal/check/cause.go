@@ -96,6 +96,7 @@ func (c *Checker) violate(property string, s scope, summary string, steps ...tra
 		c.violation.Notes = []string{fmt.Sprintf(
 			"Entry %d for Propose and Apply is entry %d in messages.", e.applyIndex, e.index)}
 	}
+
 	c.explain(c.violation, func(d *deviation) bool {
 		unsaved := d.mistake == VoteNotSaved || d.mistake == LogNotSaved
 		if unsaved && len(d.Steps) == 1 && c.members[d.member].restart.at < d.at {

@@ -155,7 +155,8 @@ func (c *Checker) SetTime(now time.Duration) { c.now.at = now }
 
 // begin makes an event of the given kind at member id the current one, and returns the member's model.
 func (c *Checker) begin(id int, kind trace.Kind) *memberModel {
-	c.now.member, c.now.kind, c.uncertain = id, kind, false
+	c.now.member, c.now.kind = id, kind
+	c.uncertain = false
 	return c.members[id]
 }
 
@@ -191,13 +192,18 @@ func (c *Checker) HasOverwritten(id int) bool { return c.members[id].log.overwri
 // Restarted records the restart of member id. If hasSnapshot is set, its state machine resumes after snapshotIndex.
 func (c *Checker) Restarted(id int, snapshotIndex int, hasSnapshot bool) {
 	m := c.begin(id, trace.Started)
-	m.restart, m.termBeforeRestart = c.now, m.term
-	m.leader, m.campaignTerm, m.votesReceived = false, 0, nil
+	m.restart = c.now
+	m.termBeforeRestart = m.term
+	m.leader = false
+	m.campaignTerm = 0
+	m.votesReceived = nil
+
 	m.nextApply, m.lastApply = snapshotIndex+1, c.now
 	snapshotIndex = c.logIndex(snapshotIndex)
 	if !hasSnapshot {
 		snapshotIndex, m.nextApply = noIndex, 0
 	}
+
 	for r := range m.pendingRequests { // the member may have saved their effects before it crashed
 		c.RequestAborted(id, r)
 	}
@@ -207,11 +213,14 @@ func (c *Checker) Restarted(id int, snapshotIndex int, hasSnapshot bool) {
 // logIsKnown reports whether the checker's model of m's log is reliable. It is not while m is handling a request,
 // which may already have changed the real log.
 func (c *Checker) logIsKnown(m *memberModel) bool {
-	return c.commandsSeen && !c.logsUnreadable && len(m.pendingRequests) == 0
+	return c.followsLogs() && len(m.pendingRequests) == 0
 }
+
+// followsLogs reports whether messages have shown proposed commands, and all of them could be read.
+func (c *Checker) followsLogs() bool { return c.commandsSeen && !c.logsUnreadable }
 
 // Followed reports whether the checker could reconstruct the members' votes and logs from the messages of this run.
 // Otherwise the checks that need them were off.
 func (c *Checker) Followed() (votes, logs bool) {
-	return c.votesReadable, c.commandsSeen && !c.logsUnreadable
+	return c.votesReadable, c.followsLogs()
 }

@@ -36,6 +36,7 @@ func (c *Checker) reportEarlyCommit(m *memberModel, commitIndex int) {
 	copies := c.countReplicas(m, p)
 	s := entryScope(m.commit+1, commitIndex)
 	had := e.step("has entry %d of term %d", p.index, p.term)
+
 	switch {
 	case e.Term == 0: // the entry was seen in no message
 	case copies <= len(c.members)/2:

@@ -14,6 +14,7 @@ func (c *Checker) checkVoteRequest(m *memberModel, r *message.Message) {
 	if r.Term <= m.campaignTerm {
 		return // this campaign was already checked, with an earlier request
 	}
+
 	m.campaignTerm, m.campaign = r.Term, exchange{c.now, *r, m.id}
 	c.checkSingleVote(m, m.id, r.Term)
 	if r.Term == m.term {
@@ -29,23 +30,27 @@ func (c *Checker) checkSingleVote(m *memberModel, candidate, term int) {
 	if !ok || earlier.candidate == candidate {
 		return
 	}
+
 	first := earlier.step("votes for member %d in term %d", earlier.candidate, term)
 	if earlier.candidate == m.id {
 		first = earlier.step("becomes a candidate in term %d", term)
 	}
 	second := c.now.step("votes for member %d in the same term", candidate)
 	s := electionScope(term)
+	restarted := m.restart.at > earlier.at
+	const summary = "A member has voted twice in one term."
+
 	switch {
-	case m.restart.at > earlier.at && c.HasDeviation(TermNotSaved):
-		c.deviate(TermNotSaved, s, "A member has voted twice in one term.", first, m.restartStep(), second)
-	case m.restart.at > earlier.at && earlier.candidate == m.id:
-		c.deviate(OwnVoteLost, s, "A member has voted twice in one term.", first, m.restartStep(), second)
-	case m.restart.at > earlier.at && m.heartbeatSaved < earlier.at && !c.HasDeviation(VotesTwice):
-		c.deviate(VoteNotSaved, s, "A member has voted twice in one term.", first, m.restartStep(), second)
+	case restarted && c.HasDeviation(TermNotSaved):
+		c.deviate(TermNotSaved, s, summary, first, m.restartStep(), second)
+	case restarted && earlier.candidate == m.id:
+		c.deviate(OwnVoteLost, s, summary, first, m.restartStep(), second)
+	case restarted && m.heartbeatSaved < earlier.at && !c.HasDeviation(VotesTwice):
+		c.deviate(VoteNotSaved, s, summary, first, m.restartStep(), second)
 	case earlier.candidate == m.id:
 		c.hint(CandidateVotesForRival, s, "A candidate has given its vote to another one.", first, second)
 	default:
-		c.deviate(VotesTwice, s, "A member has voted twice in one term.", first, second)
+		c.deviate(VotesTwice, s, summary, first, second)
 	}
 }
 
@@ -61,6 +66,7 @@ func (c *Checker) checkVoteAllowed(m *memberModel, candidate int, r *message.Mes
 		c.deviate(OldTermAccepted, termScope(r.Term, r.Term), "A member has voted in a stale term.",
 			c.now.step("votes for member %d in term %d, although it knows term %d", candidate, r.Term, m.term))
 	}
+
 	if had, missing, ok := c.entriesBeyond(m, r); ok {
 		vote := c.now.step("votes for member %d, whose %s", candidate, r.FormatLastEntry())
 		switch l := &m.log; {
@@ -106,7 +112,8 @@ func (c *Checker) ClaimedLeadership(id, term int) {
 func (c *Checker) checkOnlyLeader(term int) {
 	first, ok := c.leaders[term]
 	if !ok {
-		c.leaders[term], c.maxLeaderTerm = c.now, max(c.maxLeaderTerm, term)
+		c.leaders[term] = c.now
+		c.maxLeaderTerm = max(c.maxLeaderTerm, term)
 	} else if first.member != c.now.member {
 		steps := []trace.Step{first.step("leads term %d", term), c.now.step("leads term %d, too", term)}
 		c.violate("ElectionSafety", electionScope(term),
@@ -131,6 +138,7 @@ func (c *Checker) checkElected(m *memberModel, term int) {
 	if !c.votesReadable || missing <= 0 {
 		return
 	}
+
 	const summary = "A member leads without the votes of a majority."
 	began := m.campaign.step("becomes a candidate in term %d", term)
 	leads := c.now.step("leads term %d, but only %d of %d members have voted for it in this term",
@@ -201,6 +209,7 @@ func (c *Checker) checkCandidateLog(m *memberModel, r *message.Message) {
 	if !ok {
 		return
 	}
+
 	now := c.now.step("says that its %s", r.FormatLastEntry())
 	switch {
 	case l.last == l.snapshotIndex && r.Index > l.last && r.EntryTerm > 0:
@@ -234,12 +243,14 @@ func (c *Checker) entriesBeyond(m *memberModel, r *message.Message) (had trace.S
 	if !c.logIsKnown(m) || !settled || !beyond(l.last) || last.Term >= r.Term {
 		return had, missing, false
 	}
+
 	// A leader need not save what a majority of its followers has: Ongaro's dissertation, §10.2.1.
 	c.uncertain = c.uncertain || last.writtenAsLeader && m.restart.at > last.at
 	first := l.last
 	for beyond(first - 1) {
 		first--
 	}
+
 	had = last.step("has entry %d of term %d", l.last, last.Term)
 	if last.Command == "" && l.last == l.snapshotIndex {
 		had = last.step("gets a snapshot that ends with entry %d of term %d", l.last, last.Term)

@@ -27,6 +27,7 @@ func (c *Checker) ExplainNoProgress(f *trace.Finding, since time.Duration) {
 			"becomes a candidate in term %d, does not win, and starts no other election", newest.term))
 		return
 	}
+
 	if c.explain(f, func(d *deviation) bool { return d.terms.overlaps(between(newest.term, newest.term)) }) {
 		return
 	}
@@ -58,8 +59,8 @@ func (c *Checker) explainRefusedVote(f *trace.Finding, m *memberModel, since tim
 func (c *Checker) checkVoteRefused(m *memberModel, candidate int, r *message.Message) {
 	_, voted := m.votes[r.Term]
 	own := &m.campaign.request
-	if !voted && r.Term >= m.term && m.campaign.at > c.lastLeaderRequest &&
-		cmp.Or(cmp.Compare(r.EntryTerm, own.EntryTerm), cmp.Compare(r.Index, own.Index)) >= 0 {
+	upToDate := cmp.Or(cmp.Compare(r.EntryTerm, own.EntryTerm), cmp.Compare(r.Index, own.Index)) >= 0
+	if !voted && upToDate && r.Term >= m.term && m.campaign.at > c.lastLeaderRequest {
 		m.refusal = exchange{c.now, *r, candidate}
 	}
 }
@@ -71,6 +72,7 @@ func (c *Checker) explainStuckFollower(f *trace.Finding, m *memberModel, since t
 	maxNoOps := len(c.members) // a rough allowance for no-ops, which need not be applied
 	last := &m.lastAppend.request
 	learned := min(last.Commit, last.Index+len(last.Entries)) // m.commit is only a bound on what m may know
+
 	switch leader := c.members[m.lastAppend.sender]; {
 	case m.lastAppend.at < since || !c.logIsKnown(m):
 		return false

@@ -1,6 +1,9 @@
 package check
 
-import "github.com/castaway-kv/castaway/rafttest/internal/message"
+import (
+	"github.com/castaway-kv/castaway/rafttest/internal/message"
+	"github.com/castaway-kv/castaway/rafttest/internal/trace"
+)
 
 // logModel is a member's log as inferred from its messages. Entries that no message has revealed are missing.
 type logModel struct {
@@ -27,7 +30,7 @@ const noIndex = -1
 
 // logEntry is an entry in the model of a member's log, with the event at which the member wrote it.
 type logEntry struct {
-	message.Entry
+	trace.Entry
 	event
 	// writtenAsLeader is set if the member wrote the entry as leader. It may replicate such an entry before it has
 	// saved it.
@@ -55,6 +58,7 @@ func (l *logModel) set(index int, e logEntry) {
 			l.overwritten = e.event
 		}
 	}
+
 	l.writeCount++
 	l.entries[index] = e
 	l.last = max(l.last, index)
@@ -69,9 +73,7 @@ func (l *logModel) markUnknown(index int) {
 
 // truncate removes the entries from index on.
 func (l *logModel) truncate(index int) {
-	for i := index; i <= l.last; i++ {
-		delete(l.entries, i)
-	}
+	l.markUnknown(index)
 	l.last = min(l.last, index-1)
 }
 
@@ -85,6 +87,7 @@ func (l *logModel) appendEntries(m *message.Message, now event) int {
 			delete(l.entries, i)
 		}
 	}
+
 	end := m.Index + len(m.Entries)
 	for i, e := range m.Entries {
 		l.set(m.Index+1+i, logEntry{Entry: e, event: now})
@@ -95,6 +98,7 @@ func (l *logModel) appendEntries(m *message.Message, now event) int {
 			l.entries[i] = e
 		}
 	}
+
 	if end < l.last {
 		l.shortAppend, l.shortAppendEnd = now, end
 	}
@@ -109,9 +113,10 @@ func (l *logModel) installSnapshot(index, term int, now event) {
 	if e, ok := l.entries[index]; term != 0 && (!ok || e.Term != term) {
 		l.discardedLast = max(l.discardedLast, l.last, l.maybeLast)
 		l.truncate(index)
-		l.entries[index] = logEntry{Entry: message.Entry{Term: term}, event: now}
+		l.entries[index] = logEntry{Entry: trace.Entry{Term: term}, event: now}
 	}
-	l.snapshotIndex, l.last = index, max(l.last, index)
+	l.snapshotIndex = index
+	l.last = max(l.last, index)
 }
 
 // mayContain reports whether the log may contain entry p. Compacted entries and entries of unknown term are assumed to

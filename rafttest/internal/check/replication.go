@@ -15,13 +15,17 @@ func (c *Checker) RequestSent(senderID int, r *message.Message) {
 		c.logsUnreadable = c.logsUnreadable || r.Detached || r.Class != trace.OtherRPC && r.Class != trace.RequestVote
 		return
 	}
+
 	m := c.begin(senderID, trace.RequestSent)
-	if known, ok := c.committed[r.Index]; ok && r.Index == m.log.snapshotIndex && c.hasApplied(m, r.Index) &&
-		r.EntryTerm > 0 && r.EntryTerm != known.term && r.Term >= known.maxCommitTerm && c.showsCurrentLog(m, r) {
+	known, committed := c.committed[r.Index]
+	endsSnapshot := committed && r.Index == m.log.snapshotIndex && c.hasApplied(m, r.Index)
+	wrongTerm := r.EntryTerm > 0 && r.EntryTerm != known.term
+	if endsSnapshot && wrongTerm && r.Term >= known.maxCommitTerm && c.showsCurrentLog(m, r) {
 		c.deviate(WrongSnapshotTerm, scope{terms: between(r.Term, r.Term), entries: between(r.Index, r.Index+1)},
 			"A member has the wrong term for the last entry of its snapshot.",
 			c.now.step("says that entry %d is of term %d, not %d", r.Index, r.EntryTerm, known.term))
 	}
+
 	switch r.Class {
 	case trace.RequestVote:
 		c.checkVoteRequest(m, r)
@@ -50,13 +54,16 @@ func (c *Checker) showsCurrentLog(m *memberModel, r *message.Message) bool {
 func (c *Checker) Proposed(id, index, term int, command string) {
 	m := c.begin(id, trace.Proposed)
 	c.checkLeader(m, term)
+
 	p := &proposal{c.now, position{index, term}, command, noIndex}
 	if old := c.assigned[p.position]; old != nil {
 		c.violate("Index", termScope(term, term),
 			fmt.Sprintf("Member %d has returned index %d and term %d for two commands.", id, index, term),
 			old.step("accepts “%s” as entry %d", old.command, index), p.step("accepts “%s” there, too", command))
 	}
-	c.proposals[command], c.assigned[p.position] = p, p
+	c.proposals[command] = p
+	c.assigned[p.position] = p
+
 	if known, ok := c.applied[index]; ok && c.committedBefore(known, term) {
 		c.reportIncompleteLeader(m, term, known, "puts a new command there")
 	}
@@ -69,6 +76,7 @@ func (c *Checker) checkSentEntries(m *memberModel, r *message.Message) {
 	if c.logsUnreadable || len(r.Entries) == 0 {
 		return
 	}
+
 	if known, ok := c.committed[r.Index]; ok && c.committedBefore(known, r.Term) &&
 		r.EntryTerm > 0 && known.term != r.EntryTerm {
 		c.reportIncompleteLeader(m, r.Term, known, fmt.Sprintf("has an entry of term %d there", r.EntryTerm))
@@ -77,6 +85,7 @@ func (c *Checker) checkSentEntries(m *memberModel, r *message.Message) {
 	if c.showsCurrentLog(m, r) {
 		c.checkLogMatching(r, "sends")
 	}
+
 	for i, e := range r.Entries {
 		p := position{r.Index + 1 + i, e.Term}
 		if e.Term > r.Term {
@@ -101,8 +110,10 @@ func (c *Checker) locateCommands(r *message.Message) {
 		if !seen {
 			c.positions[e.Command] = p
 		}
+
+		moved := seen && old != p && c.isProposed(e.Command)
 		c.commandsSeen = c.commandsSeen || c.isProposed(e.Command)
-		c.logsUnreadable = c.logsUnreadable || e.Term <= 0 || seen && old != p && c.isProposed(e.Command)
+		c.logsUnreadable = c.logsUnreadable || e.Term <= 0 || moved
 	}
 }
 
@@ -111,7 +122,8 @@ func (c *Checker) locateCommands(r *message.Message) {
 func (c *Checker) checkLogMatching(r *message.Message, verb string) {
 	prevTerm := r.EntryTerm
 	for i, entry := range r.Entries {
-		p, e := position{r.Index + 1 + i, entry.Term}, seenEntry{c.now, verb, entry.Command, prevTerm}
+		p := position{r.Index + 1 + i, entry.Term}
+		e := seenEntry{c.now, verb, entry.Command, prevTerm}
 		switch old, ok := c.seen[p]; {
 		case !ok:
 			c.seen[p] = e
@@ -147,5 +159,5 @@ func (c *Checker) reportIncompleteLeader(m *memberModel, term int, lost committe
 // committedBefore reports whether e was certainly committed before term. Unless the leaders' messages can be read, a
 // later leader may have gone unnoticed.
 func (c *Checker) committedBefore(e committedEntry, term int) bool {
-	return c.commandsSeen && !c.logsUnreadable && e.maxCommitTerm < term
+	return c.followsLogs() && e.maxCommitTerm < term
 }

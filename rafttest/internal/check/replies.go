@@ -7,7 +7,8 @@ import (
 
 // RequestArrived records that member id starts to handle request r.
 func (c *Checker) RequestArrived(id int, r *message.Message) {
-	c.members[id].pendingRequests[r], c.lastActivity = c.now.at, c.now.at
+	c.members[id].pendingRequests[r] = c.now.at
+	c.lastActivity = c.now.at
 }
 
 // RequestAborted records that member id will not reply to request r, although r may already have changed its log and
@@ -19,6 +20,7 @@ func (c *Checker) RequestAborted(id int, r *message.Message) {
 	if r.Term < m.term || m.leader {
 		return
 	}
+
 	switch r.Class {
 	case trace.AppendEntries, trace.Heartbeat:
 		if len(r.Entries) > 0 {
@@ -45,10 +47,12 @@ func (c *Checker) RequestHandled(id, senderID int, r, reply *message.Message, sa
 		c.logsUnreadable = c.logsUnreadable || r.Class != trace.RequestVote
 		return
 	}
+
 	if saved && r.Class == trace.Heartbeat && r.Term == m.term {
 		m.heartbeatSaved = c.now.at
 	}
 	c.checkReplyTerm(m, r, reply)
+	isAppend := r.Class == trace.AppendEntries || r.Class == trace.Heartbeat
 	switch {
 	case r.Class == trace.RequestVote && reply.OK:
 		c.checkVoteGranted(m, senderID, r, saved)
@@ -57,7 +61,7 @@ func (c *Checker) RequestHandled(id, senderID int, r, reply *message.Message, sa
 	case r.Class == trace.InstallSnapshot && r.Term >= max(m.term, reply.Term) && !c.hasApplied(m, r.Index):
 		m.log.installSnapshot(r.Index, r.EntryTerm, c.now)
 		m.commit = max(m.commit, r.Index)
-	case r.Class != trace.AppendEntries && r.Class != trace.Heartbeat:
+	case !isAppend:
 	case reply.LogSkipped:
 		m.commit = max(m.commit, r.Commit)
 	case reply.OK:
@@ -65,7 +69,8 @@ func (c *Checker) RequestHandled(id, senderID int, r, reply *message.Message, sa
 	default:
 		c.checkAppendRejected(m, r, reply)
 	}
-	if (r.Class == trace.AppendEntries || r.Class == trace.Heartbeat) && r.Term >= m.term {
+
+	if isAppend && r.Term >= m.term {
 		m.lastAppend = exchange{c.now, *r, senderID}
 		old := &m.rejection.request
 		if reply.OK {
@@ -87,6 +92,7 @@ func (c *Checker) checkVoteGranted(m *memberModel, candidate int, r *message.Mes
 	if again && earlier.candidate == candidate {
 		return // the same reply as before needs no new comparison
 	}
+
 	c.checkVoteAllowed(m, candidate, r)
 	c.checkSingleVote(m, candidate, r.Term)
 	if !again && !saved {
@@ -104,6 +110,7 @@ func (c *Checker) checkAppendAccepted(m *memberModel, leaderID int, r *message.M
 				r.Term, leaderID, m.term))
 		return
 	}
+
 	unverified := entryScope(min(m.commit+1, r.Index), r.Index+len(r.Entries))
 	switch e, ok := m.log.entries[r.Index]; {
 	case !c.logIsKnown(m) || r.Index <= m.log.snapshotIndex || r.EntryTerm <= 0:
@@ -121,8 +128,10 @@ func (c *Checker) checkAppendAccepted(m *memberModel, leaderID int, r *message.M
 	if !c.logsUnreadable {
 		c.checkLogMatching(r, "accepts")
 	}
+
 	before := m.log.writeCount
-	m.commit = max(m.commit, min(r.Commit, m.log.appendEntries(r, c.now)))
+	lastNew := m.log.appendEntries(r, c.now)
+	m.commit = max(m.commit, min(r.Commit, lastNew))
 	if last := min(r.Commit, m.log.last); m.log.entries[last].Term == r.Term { // only this leader can have sent it
 		m.commit = max(m.commit, last)
 	}
@@ -145,9 +154,10 @@ func (c *Checker) checkAppendRejected(m *memberModel, r, reply *message.Message)
 		return
 	}
 	m.commit = max(m.commit, min(r.Commit, r.Index)) // some followers commit even though they reject the request
+
 	had := e.step("has entry %d of term %d", r.Index, e.Term)
 	rejects := c.now.step("rejects entries that follow entry %d of term %d", r.Index, r.EntryTerm)
-	s := (scope{terms: between(r.Term, r.Term), entries: between(r.Index, m.log.last)})
+	s := scope{terms: between(r.Term, r.Term), entries: between(r.Index, m.log.last)}
 	switch {
 	case m.restart.at > e.at:
 		c.hint(LogNotSaved, s, "A member has forgotten entries.", had, m.restartStep(), rejects)

@@ -13,21 +13,21 @@ import (
 type script struct{ *Checker }
 
 // parseLog parses a log such as "a1 b1 c2".
-func parseLog(log string) (list []message.Entry) {
+func parseLog(log string) (list []trace.Entry) {
 	for _, word := range strings.Fields(log) {
 		term, err := strconv.Atoi(word[1:])
 		if err != nil {
 			panic(err)
 		}
-		list = append(list, message.Entry{Term: term, Command: word[:1]})
+		list = append(list, trace.Entry{Term: term, Command: word[:1]})
 	}
 	return list
 }
 
 // entryAt returns the entry of a log at a 1-based index.
-func entryAt(log string, index int) message.Entry {
+func entryAt(log string, index int) trace.Entry {
 	if index == 0 {
-		return message.Entry{}
+		return trace.Entry{}
 	}
 	return parseLog(log)[index-1]
 }

@@ -16,9 +16,7 @@ const Linearizability = "Linearizability"
 
 // IsDecided reports whether the linearizability checker reaches a verdict on ops within its step budget. If not, a nil
 // result of Check proves nothing.
-func IsDecided(ops []*Operation) bool {
-	return linearize.CheckModel(storeModel, toEvents(ops), linearize.Options{}).Result != linearize.Undecided
-}
+func IsDecided(ops []*Operation) bool { return verdict(ops, 0).Result != linearize.Undecided }
 
 // Check explains why a client history is not linearizable, or returns nil if it finds no violation. If the service
 // took snapshots, a request that was applied twice is blamed on sessions missing from them.
@@ -26,6 +24,7 @@ func Check(ops []*Operation, snapshots bool) *trace.Finding {
 	if !isViolation(ops) {
 		return nil
 	}
+
 	ops, violating := shortestViolatingPrefix(ops)
 	cause, affected := diagnose(ops, violating)
 	if cause == appliedTwice && snapshots {
@@ -34,25 +33,28 @@ func Check(ops []*Operation, snapshots bool) *trace.Finding {
 	if affected.Kind == Get {
 		violating = affected
 	}
+
 	conflicting := conflictingOps(ops, affected, violating)
 	f := &trace.Finding{Property: Linearizability, Summary: formatViolation(cause, affected, violating, conflicting)}
 	cause.Explain(f)
 	for _, o := range conflicting {
 		f.Steps = append(f.Steps, operationStep(o))
 	}
-	slices.SortStableFunc(f.Steps, func(a, b trace.Step) int { return cmp.Compare(a.At, b.At) })
+	trace.SortSteps(f.Steps)
 	return f
 }
 
-// isViolation reports whether the checker proves that the history ops is not linearizable.
-func isViolation(ops []*Operation) bool {
-	return linearize.CheckModel(storeModel, toEvents(ops), linearize.Options{}).Result == linearize.Violation
+// verdict checks the history ops with a budget of steps, or with the default one if that is 0.
+func verdict(ops []*Operation, steps int64) linearize.Verdict {
+	return linearize.CheckModel(storeModel, toEvents(ops), linearize.Options{Steps: steps})
 }
+
+// isViolation reports whether the checker proves that the history ops is not linearizable.
+func isViolation(ops []*Operation) bool { return verdict(ops, 0).Result == linearize.Violation }
 
 // isClearlyLinearizable reports whether the checker finds a linearization of ops within a small step budget.
 func isClearlyLinearizable(ops []*Operation) bool {
-	return linearize.CheckModel(storeModel, toEvents(ops),
-		linearize.Options{Steps: 50_000}).Result == linearize.Linearizable
+	return verdict(ops, 50_000).Result == linearize.Linearizable
 }
 
 // shortestViolatingPrefix returns the shortest prefix of the history ops that is not linearizable, and the operation
@@ -65,6 +67,7 @@ func shortestViolatingPrefix(ops []*Operation) (prefix []*Operation, violating *
 		}
 	}
 	slices.SortStableFunc(completed, byReturn)
+
 	n := sort.Search(len(completed)-1, func(i int) bool { return isViolation(historyAt(ops, completed[i].Return)) })
 	return historyAt(ops, completed[n].Return), completed[n]
 }
@@ -98,10 +101,9 @@ func modifiedCopy(o *Operation, change func(*Operation)) *Operation {
 // conflictingOps returns the operations to show in a report: suspects, plus a small subset of ops whose responses
 // contradict each other.
 func conflictingOps(ops []*Operation, suspects ...*Operation) []*Operation {
-	history := toEvents(ops)
-	verdict := linearize.CheckModel(storeModel, history, linearize.Options{})
+	core := linearize.FindModelCore(storeModel, toEvents(ops), verdict(ops, 0), linearize.Options{})
 	conflicting := slices.Compact(suspects)
-	for _, i := range linearize.FindModelCore(storeModel, history, verdict, linearize.Options{}).Operations {
+	for _, i := range core.Operations {
 		if !slices.Contains(conflicting, ops[i]) {
 			conflicting = append(conflicting, ops[i])
 		}

@@ -63,6 +63,7 @@ func matchesObservedOrder(ops []linearize.Event[*Operation, Response]) func(keyS
 			}
 		}
 	}
+
 	return func(c keyState) bool {
 		rest, last := splitLast(c.value)
 		_, before := splitLast(rest)

@@ -19,11 +19,13 @@ func diagnose(ops []*Operation, badOp *Operation) (*trace.Mistake, *Operation) {
 	if o := findWriteToOtherKey(ops, badOp); o != nil {
 		return resultOfOtherEntry, o
 	}
+
 	isLocalRead := func(o *Operation) bool { return o.Kind == Get && o.RepliedLocally }
 	allowStale := func(o *Operation) { o.Call = 0 }
 	if o := findByRelaxing(ops, isLocalRead, allowStale); o != nil {
 		return readsWithoutLog, o
 	}
+
 	lost := findLostAppend(ops, badOp)
 	if lost != nil && lost.RepliedLocally {
 		return ackBeforeCommit, lost
@@ -53,6 +55,7 @@ func findLostAppend(ops []*Operation, readOp *Operation) *Operation {
 			}
 		}
 	}
+
 	for _, o := range ops {
 		mustBeVisible := o.Key == readOp.Key && o.Outcome == Completed && o.Call > put && o.Return < readOp.Call
 		if o.Kind == Append && mustBeVisible && !strings.Contains(readOp.Response.Value, o.Value) {
@@ -75,6 +78,7 @@ func findByRelaxing(ops []*Operation, matches func(*Operation) bool, relax func(
 	if !isClearlyLinearizable(other) {
 		return nil
 	}
+
 	for i, o := range ops {
 		other[i] = o
 		if isViolation(other) {

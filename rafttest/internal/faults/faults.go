@@ -18,6 +18,9 @@ type Fault struct {
 	Strength float64
 }
 
+// IsPartition reports whether f isolates members.
+func (f Fault) IsPartition() bool { return f.Action <= IsolateExceptOne }
+
 // Trigger is the Raft event at which a fault is injected, such as a granted vote or a won election.
 type Trigger int
 

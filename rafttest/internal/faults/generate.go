@@ -19,15 +19,9 @@ type Plan struct {
 // Generate derives a fault plan from seed, for a cluster of the given size. If members is 0, the seed also chooses the
 // size.
 func Generate(seed uint64, members int) Plan {
-	r := &rng{rand.New(rand.NewPCG(BaseSeed(seed), 0))} //nolint:gosec // must be reproducible
-	p := Plan{Members: members}
-	five := r.oneIn(3)
-	if members == 0 {
-		p.Members = 3
-		if five {
-			p.Members = 5
-		}
-	}
+	r := newRNG(BaseSeed(seed), 0)
+	p := Plan{Members: cmp.Or(members, pick(r, 5, 3, 3))}
+
 	every := 1 + r.IntN(8)
 	if r.oneIn(2) && BaseSeed(seed)%32 != lateSnapshotsSeed {
 		p.Faults = append(p.Faults, Fault{Action: Snapshots, Strength: float64(every)})
@@ -38,9 +32,12 @@ func Generate(seed uint64, members int) Plan {
 	if r.oneIn(5) {
 		p.Faults = append(p.Faults, Fault{Action: StopLeader}, Fault{Action: ReplayStale})
 	}
+
 	count := 1 + r.IntN(2)
 	if generate, ok := sequences[BaseSeed(seed)%32]; ok {
-		p.Members, p.Faults, count = cmp.Or(members, 3), append(p.Faults, generate(r)...), 0
+		p.Members = cmp.Or(members, 3)
+		p.Faults = append(p.Faults, generate(r)...)
+		count = 0
 	}
 	for range count {
 		a := pick(r, strategies...)
@@ -51,11 +48,12 @@ func Generate(seed uint64, members int) Plan {
 	}
 	p.Faults = slices.DeleteFunc(p.Faults, func(f Fault) bool { return f.After >= PhaseLength }) // never injected
 	slices.SortStableFunc(p.Faults, func(a, b Fault) int { return cmp.Compare(a.After, b.After) })
+
 	p.Faults = append(p.Faults, pauses(BaseSeed(seed))...)
 	if seed != BaseSeed(seed) {
-		r = &rng{rand.New(rand.NewPCG(seed, 1))} //nolint:gosec // must be reproducible
-		p.Faults = append(p.Faults, exploitDeviation(r)...)
+		p.Faults = append(p.Faults, exploitDeviation(newRNG(seed, 1))...)
 	}
+
 	for i := range p.Faults {
 		p.Faults[i].Number = i + 1
 	}
@@ -104,6 +102,11 @@ var strategies = []struct {
 
 // rng adds helpers to a seeded random source.
 type rng struct{ *rand.Rand }
+
+// newRNG returns one of the independent random sources of a seed.
+func newRNG(seed, stream uint64) *rng {
+	return &rng{rand.New(rand.NewPCG(seed, stream))} //nolint:gosec // must be reproducible
+}
 
 // oneIn returns true with probability 1/n.
 func (r *rng) oneIn(n int) bool { return r.IntN(n) == 0 }

@@ -1,7 +1,5 @@
 package faults
 
-import "math/rand/v2"
-
 // LockGroups is the number of groups into which the lines that take a lock are divided. A Pauses fault affects one
 // group, which in most Rafts is one line, so shrinking finds the line that matters.
 const LockGroups = 16
@@ -14,7 +12,7 @@ func (f Fault) IsPause() bool {
 // pauses generates the faults that pause goroutines. They have their own random source and come last, so the other
 // faults of a seed don't depend on them.
 func pauses(seed uint64) (list []Fault) {
-	r := &rng{rand.New(rand.NewPCG(seed, 2))} //nolint:gosec // must be reproducible
+	r := newRNG(seed, 2)
 	if r.oneIn(3) {
 		for _, group := range r.Perm(LockGroups)[:LockGroups/3] {
 			list = append(list, Fault{Action: Pauses, Strength: float64(group)})

@@ -25,6 +25,7 @@ func (l *ServiceAdapter) canMakeClerk() bool {
 	if !l.versioned && !t.Out(0).Implements(reflect.TypeFor[appendClerk]()) {
 		return false
 	}
+
 	switch t.NumIn() {
 	case 1:
 		return t.In(0) == reflect.SliceOf(reflect.PointerTo(l.clientEndType))
@@ -40,13 +41,9 @@ func (l *ServiceAdapter) isClnt(t reflect.Type) bool {
 	if !isPointerToStruct(t) {
 		return false
 	}
-	ends, ok := t.Elem().FieldByName("ends")
-	if !ok || ends.Type.Kind() != reflect.Map || ends.Type.Key().Kind() != reflect.String ||
-		ends.Type.Elem().Kind() != reflect.Struct {
-		return false
-	}
-	end, ok := ends.Type.Elem().FieldByName("end")
-	return ok && end.Type == reflect.PointerTo(l.clientEndType)
+	end, ok := structIn(t.Elem(), "ends", reflect.Map)
+	return ok && fieldType(t.Elem(), "ends").Key().Kind() == reflect.String &&
+		fieldType(end, "end") == reflect.PointerTo(l.clientEndType)
 }
 
 // isVersionedClerk reports whether t has the methods of the key-value client (Clerk) in MIT's labs since 2025:
@@ -57,22 +54,27 @@ func isVersionedClerk(t reflect.Type) bool {
 	if !ok || !ok2 {
 		return false
 	}
+
 	self := 1 // the receiver is a parameter, except in an interface
 	if t.Kind() == reflect.Interface {
 		self = 0
 	}
 	g, p := get.Type, put.Type
-	return g.NumIn() == self+1 && g.NumOut() == 3 && p.NumIn() == self+3 && p.NumOut() == 1 &&
-		g.Out(1).Kind() == reflect.Uint64 && p.In(self+2) == g.Out(1) &&
-		g.Out(2).Kind() == reflect.String && p.Out(0) == g.Out(2)
+	if g.NumIn() != self+1 || g.NumOut() != 3 || p.NumIn() != self+3 || p.NumOut() != 1 {
+		return false
+	}
+
+	version, status := g.Out(1), g.Out(2)
+	return version.Kind() == reflect.Uint64 && p.In(self+2) == version &&
+		status.Kind() == reflect.String && p.Out(0) == status
 }
 
 // newClient creates a key-value client with the student's constructor, MakeClerk. The client sends its requests from
 // m's network node.
 func (l *ServiceAdapter) newClient(m *raftMember) Client {
 	ends := l.newPeers(m)
-	args := []reflect.Value{ends}
-	if t := l.makeClerk.Type(); t.NumIn() == 2 {
+	args := []any{ends.Interface()}
+	if t := l.makeClerk.Type(); t.NumIn() == 2 { // a *Clnt, and the names by which it knows the servers
 		names := make([]string, ends.Len())
 		clnt := reflect.New(t.In(0).Elem())
 		known := unexportedField(clnt.Elem(), "ends")
@@ -83,9 +85,10 @@ func (l *ServiceAdapter) newClient(m *raftMember) Client {
 			unexportedField(end, "end").Set(ends.Index(i))
 			known.SetMapIndex(reflect.ValueOf(names[i]), end)
 		}
-		args = []reflect.Value{clnt, reflect.ValueOf(names)}
+		args = []any{clnt.Interface(), names}
 	}
-	made := l.makeClerk.Call(args)[0]
+
+	made := call(l.makeClerk, args...)[0]
 	if !l.versioned {
 		return appendClient{made.Interface().(appendClerk)}
 	}
@@ -129,11 +132,12 @@ type versionedClient struct{ get, put reflect.Value }
 // o.Version. The outcome is Indeterminate if Put returns ErrMaybe.
 func (c versionedClient) Do(o *clients.Operation) (response clients.Response, outcome clients.Outcome) {
 	if o.Kind == clients.Get {
-		out := c.get.Call([]reflect.Value{reflect.ValueOf(o.Key)})
+		out := call(c.get, o.Key)
 		return clients.Response{Value: out[0].String(), Version: out[1].Uint()}, clients.Completed
 	}
+
 	version := reflect.ValueOf(o.Version).Convert(c.put.Type().In(2))
-	switch c.put.Call([]reflect.Value{reflect.ValueOf(o.Key), reflect.ValueOf(o.Value), version})[0].String() {
+	switch call(c.put, o.Key, o.Value, version.Interface())[0].String() {
 	case "OK":
 		return response, clients.Completed
 	case "ErrVersion", "ErrNoKey":

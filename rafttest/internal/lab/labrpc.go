@@ -1,8 +1,6 @@
 package lab
 
-import (
-	"reflect"
-)
+import "reflect"
 
 // labrpc.ClientEnd sends its requests to the channel ch, and each request has a channel for its reply. The following
 // unexported fields have had the same names in every year of the course:
@@ -14,24 +12,41 @@ import (
 // isClientEnd reports whether t has the unexported fields of labrpc.ClientEnd through which the adapter intercepts
 // RPCs.
 func isClientEnd(t reflect.Type) bool {
-	ch, ok := t.FieldByName("ch")
-	if !ok || ch.Type.Kind() != reflect.Chan || ch.Type.Elem().Kind() != reflect.Struct {
+	request, ok := structIn(t, "ch", reflect.Chan)
+	if !ok || !hasField[string](request, "svcMeth") || !hasField[[]byte](request, "args") {
 		return false
 	}
-	request := ch.Type.Elem()
-	replyCh, ok := request.FieldByName("replyCh")
-	if !ok || replyCh.Type.Kind() != reflect.Chan || replyCh.Type.Elem().Kind() != reflect.Struct {
-		return false
-	}
-	reply := replyCh.Type.Elem()
-	return hasField[string](request, "svcMeth") && hasField[[]byte](request, "args") &&
-		hasField[bool](reply, "ok") && hasField[[]byte](reply, "reply")
+	reply, ok := structIn(request, "replyCh", reflect.Chan)
+	return ok && hasField[bool](reply, "ok") && hasField[[]byte](reply, "reply")
+}
+
+// fieldType returns the type of a field of the struct type t, or nil if it has no such field.
+func fieldType(t reflect.Type, name string) reflect.Type {
+	f, _ := t.FieldByName(name)
+	return f.Type
 }
 
 // hasField reports whether the struct type t has a field of type T with the given name.
 func hasField[T any](t reflect.Type, name string) bool {
-	f, ok := t.FieldByName(name)
-	return ok && f.Type == reflect.TypeFor[T]()
+	return fieldType(t, name) == reflect.TypeFor[T]()
+}
+
+// structIn returns the element type of a field of t, and whether that field is such a container of structs.
+func structIn(t reflect.Type, name string, container reflect.Kind) (reflect.Type, bool) {
+	f := fieldType(t, name)
+	if f == nil || f.Kind() != container {
+		return nil, false
+	}
+	return f.Elem(), f.Elem().Kind() == reflect.Struct
+}
+
+// call calls a function of the student's.
+func call(function reflect.Value, args ...any) []reflect.Value {
+	var values []reflect.Value
+	for _, arg := range args {
+		values = append(values, reflect.ValueOf(arg))
+	}
+	return function.Call(values)
 }
 
 // newPeers returns the []*labrpc.ClientEnd through which m reaches each member over the simulated network.
@@ -50,8 +65,7 @@ func (l *RaftAdapter) newPeers(m *raftMember) reflect.Value {
 // forwardRequests passes each RPC from requests, the channel of peer's ClientEnd, to the simulated network, until m is
 // stopped.
 func (m *raftMember) forwardRequests(peer int, requests reflect.Value) {
-	for {
-		request, _ := requests.Recv()
+	for request := range requests.Seq() {
 		if m.stopped.Load() {
 			return
 		}
@@ -62,13 +76,14 @@ func (m *raftMember) forwardRequests(peer int, requests reflect.Value) {
 // forwardCall sends reqMsg, a labrpc request, to the given peer over the simulated network. It passes the result to
 // the request's reply channel.
 func (m *raftMember) forwardCall(peer int, reqMsg reflect.Value) {
-	request := reflect.New(reqMsg.Type()).Elem()
+	request := reflect.New(reqMsg.Type()).Elem() // unexportedField needs an addressable copy
 	request.Set(reqMsg)
 	reply, ok := m.node.CallEncoded(peer, unexportedField(request, "svcMeth").String(),
 		unexportedField(request, "args").Bytes())
 	if m.stopped.Load() {
 		return
 	}
+
 	replyCh := unexportedField(request, "replyCh")
 	response := reflect.New(replyCh.Type().Elem()).Elem()
 	unexportedField(response, "ok").SetBool(ok)

@@ -49,9 +49,10 @@ type raftMember struct {
 func (l *RaftAdapter) Start(n Node) Member {
 	m := &raftMember{node: n, disk: l.newPersister(n.Saved())}
 	applied := reflect.MakeChan(l.applyChanType, 0)
-	raft := l.makeRaft.Call([]reflect.Value{l.newPeers(m), reflect.ValueOf(n.ID()), reflect.ValueOf(m.disk), applied})
+	raft := call(l.makeRaft, l.newPeers(m).Interface(), n.ID(), m.disk, applied.Interface())
 	m.raft = raft[0].Interface().(studentRaft)
 	go m.forwardApplied(applied)
+
 	if s, ok := m.raft.(snapshotter); ok {
 		return snapshottingMember{m, s}
 	}
@@ -95,11 +96,7 @@ type snapshottingMember struct {
 
 // forwardApplied passes each ApplyMsg from applyCh to the state machine, until the channel is closed.
 func (m *raftMember) forwardApplied(applyCh reflect.Value) {
-	for {
-		message, open := applyCh.Recv()
-		if !open {
-			return
-		}
+	for message := range applyCh.Seq() {
 		// Keep receiving after Stop: a sender that blocks while it holds its lock would stall virtual time.
 		if !m.stopped.Load() {
 			m.applyMessage(message)
@@ -116,6 +113,7 @@ func (m *raftMember) applyMessage(message reflect.Value) {
 		return f.IsValid() && f.Bool()
 	}
 	number := func(name string) int { return int(message.FieldByName(name).Int()) }
+
 	switch {
 	case is("SnapshotValid"):
 		index, snapshot := number("SnapshotIndex"), message.FieldByName("Snapshot").Bytes()

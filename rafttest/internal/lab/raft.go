@@ -29,6 +29,7 @@ func NewRaftAdapter(makeRaft any) (*RaftAdapter, error) {
 		return nil, fmt.Errorf("rafttest.Labrpc can't call %v: the lab's Make has four parameters and one result. "+
 			"Write a function that calls yours:\n\t%s", t, makeSignature)
 	}
+
 	parameters := []struct {
 		fits func(reflect.Type) bool
 		want string
@@ -48,6 +49,7 @@ func NewRaftAdapter(makeRaft any) (*RaftAdapter, error) {
 		return nil, fmt.Errorf("rafttest.Labrpc can't use the result of Make: %v should have the methods "+
 			"Start(command interface{}) (int, int, bool) and GetState() (int, bool)", t.Out(0))
 	}
+
 	return &RaftAdapter{
 		makeRaft:      fn,
 		clientEndType: t.In(0).Elem().Elem(),
@@ -72,13 +74,10 @@ func isApplyChannel(t reflect.Type) bool {
 	if t.Kind() != reflect.Chan || t.ChanDir() != reflect.BothDir || t.Elem().Kind() != reflect.Struct {
 		return false
 	}
-	has := func(kind reflect.Kind, names ...string) bool {
-		for _, name := range names {
-			if f, ok := t.Elem().FieldByName(name); !ok || f.Type.Kind() != kind {
-				return false
-			}
-		}
-		return true
+
+	has := func(kind reflect.Kind, name string) bool {
+		f := fieldType(t.Elem(), name)
+		return f != nil && f.Kind() == kind
 	}
 	return has(reflect.Interface, "Command") &&
 		(has(reflect.Int, "CommandIndex") && has(reflect.Bool, "CommandValid") || has(reflect.Int, "Index"))
@@ -107,9 +106,8 @@ func (l *RaftAdapter) newPersister(state, snapshot []byte) persister {
 // SavesInTwoSteps reports whether the function constructor takes a Persister with SaveSnapshot, as before 2018. Such a
 // disk can't save state and snapshot atomically, so a crash between the two is not the student's fault.
 func SavesInTwoSteps(constructor any) bool {
-	t := reflect.TypeOf(constructor)
-	for i := range t.NumIn() {
-		if _, ok := t.In(i).MethodByName("SaveSnapshot"); ok {
+	for parameter := range reflect.TypeOf(constructor).Ins() {
+		if _, ok := parameter.MethodByName("SaveSnapshot"); ok {
 			return true
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 )
 
 // ServiceAdapter runs a student's key-value service from MIT's 6.5840 labs under rafttest. It calls the constructors
@@ -30,22 +31,22 @@ func NewServiceAdapter(startKVServer, makeClerk any) (*ServiceAdapter, error) {
 	if server.Kind() != reflect.Func || clerk.Kind() != reflect.Func || server.IsNil() || clerk.IsNil() {
 		return nil, errors.New("rafttest.LabKV takes two functions: rafttest.LabKV(StartKVServer, MakeClerk)")
 	}
+
 	t := server.Type()
 	groups := t.NumIn() == 5
-	parameters := make([]reflect.Type, 0, 5)
-	for i := range t.NumIn() {
-		if !groups || i != 1 {
-			parameters = append(parameters, t.In(i))
-		}
+	parameters := slices.Collect(t.Ins())
+	if groups {
+		parameters = slices.Delete(parameters, 1, 2)
 	}
 	number := reflect.TypeFor[int]()
-	if len(parameters) != 4 || !isPeerList(parameters[0]) || parameters[1] != number ||
-		!isPersister(parameters[2]) || parameters[3] != number ||
-		t.NumOut() != 1 || !isServer(t.Out(0)) {
+	parametersFit := len(parameters) == 4 && isPeerList(parameters[0]) && parameters[1] == number &&
+		isPersister(parameters[2]) && parameters[3] == number
+	if !parametersFit || t.NumOut() != 1 || !isServer(t.Out(0)) {
 		return nil, fmt.Errorf("rafttest.LabKV can't call %v. Write a function that calls yours:\n\t%s\n"+
 			"KVServer must have its Raft in the field rf",
 			t, serverSignature)
 	}
+
 	l := &ServiceAdapter{
 		RaftAdapter:       RaftAdapter{clientEndType: parameters[0].Elem().Elem(), persisterType: parameters[2].Elem()},
 		startServer:       server,
@@ -91,6 +92,7 @@ func (l *ServiceAdapter) Start(n Node, maxRaftState int) *Server {
 		args = append(args, reflect.Zero(l.startServer.Type().In(1)))
 	}
 	args = append(args, reflect.ValueOf(n.ID()), reflect.ValueOf(m.disk), reflect.ValueOf(maxRaftState))
+
 	s := &Server{raftMember: m, adapter: l, services: servicesOf(l.startServer.Call(args)[0])}
 	for _, service := range s.services {
 		if r, ok := service.(studentRaft); ok {

@@ -31,12 +31,17 @@ var ListFiles = []string{"list", "-deps", "-test", "-f", `{{if and .Module .Modu
 func Rewrite(list []byte, dir string, replace map[string]string) error {
 	for line := range strings.Lines(string(list)) {
 		f := strings.Split(strings.TrimSpace(line), "\t")
-		if len(f) != 3 || filepath.IsAbs(f[2]) || // the generated main function
-			strings.HasPrefix(f[0], ownModule+"/") && !strings.Contains(f[0], "/internal/rafts") &&
-				!strings.Contains(f[0], "/tools/") {
+		if len(f) != 3 {
 			continue
 		}
-		name := filepath.Join(f[1], f[2])
+		pkg, folder, base := f[0], f[1], f[2]
+		isGeneratedMain := filepath.IsAbs(base)
+		isSample := strings.Contains(pkg, "/internal/rafts") || strings.Contains(pkg, "/tools/")
+		if isGeneratedMain || strings.HasPrefix(pkg, ownModule+"/") && !isSample {
+			continue
+		}
+
+		name := filepath.Join(folder, base)
 		text, err := os.ReadFile(cmp.Or(replace[name], name)) //nolint:gosec // the code under test
 		if err != nil {
 			return err
@@ -45,6 +50,7 @@ func Rewrite(list []byte, dir string, replace map[string]string) error {
 		if err != nil {
 			return err
 		}
+
 		for _, i := range file.Imports {
 			at := int(i.Path.Pos() - file.FileStart)
 			if i.Path.Value == `"sync"` {
@@ -79,6 +85,7 @@ func Rebuild(ctx context.Context, dir, debugFile string) (string, error) {
 	if err != nil || Substituted {
 		return self, err
 	}
+
 	// The go command removes its own directory after the test. Until then, all tests and child processes share a build.
 	program := filepath.Join(filepath.Dir(self), "locks-"+filepath.Base(self))
 	if debugFile != "" || !strings.HasPrefix(filepath.Base(filepath.Dir(filepath.Dir(self))), "go-build") {
@@ -86,6 +93,7 @@ func Rebuild(ctx context.Context, dir, debugFile string) (string, error) {
 	} else if _, err := os.Stat(program); err == nil {
 		return program, nil
 	}
+
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
 		return "", errors.New("the test was built without modules")
@@ -102,6 +110,7 @@ func Rebuild(ctx context.Context, dir, debugFile string) (string, error) {
 	if debugFile != "" {
 		flags = append(flags, "-ldflags=", "-gcflags=all=-N -l")
 	}
+
 	run := func(args ...string) ([]byte, error) {
 		var stderr bytes.Buffer
 		args = slices.Concat(args, flags, []string{strings.TrimSuffix(info.Path, ".test")})
@@ -114,6 +123,7 @@ func Rebuild(ctx context.Context, dir, debugFile string) (string, error) {
 		}
 		return out, err
 	}
+
 	list, err := run(ListFiles...)
 	if err != nil {
 		return "", err
@@ -126,6 +136,7 @@ func Rebuild(ctx context.Context, dir, debugFile string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	partial := fmt.Sprint(program, os.Getpid())
 	if _, err := run("test", "-c", "-vet=off", "-overlay", overlay, "-o", partial); err != nil {
 		return "", err

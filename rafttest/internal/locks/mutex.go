@@ -73,6 +73,7 @@ func (m *RWMutex) acquire(try func() bool, block func()) bool {
 		member.pause()
 		call = newCall(member)
 	}
+
 	if m.waiting.Load() > 0 && !m.external.Load() || !try() {
 		if block == nil {
 			return false
@@ -86,10 +87,11 @@ func (m *RWMutex) acquire(try func() bool, block func()) bool {
 // identify prepares m for the calling goroutine, and returns that goroutine's member, or nil.
 func (m *RWMutex) identify() *Member {
 	member := currentMember()
-	if member == nil && time.Now().Year() > 2020 { // a bubble's clock starts in 2000
+	if member == nil && !inBubble() {
 		m.external.Store(true)
 		return nil
 	}
+
 	if run := currentRun.Load(); m.run.Load() != run {
 		m.mu.Lock()
 		if old := m.run.Load(); old != run && old != 0 && !m.external.Load() {
@@ -101,6 +103,7 @@ func (m *RWMutex) identify() *Member {
 		m.run.Store(run)
 		m.mu.Unlock()
 	}
+
 	switch first := m.member.Load(); {
 	case member == nil: // the goroutines of time.AfterFunc inherit no labels
 		return first
@@ -110,12 +113,16 @@ func (m *RWMutex) identify() *Member {
 	return member
 }
 
+// inBubble reports whether the caller is in a synctest bubble, whose clock starts in 2000.
+func inBubble() bool { return time.Now().Year() <= 2020 }
+
 // wait queues the caller until it has taken m.inner.
 func (m *RWMutex) wait(call *Call, try func() bool, block func()) {
 	if m.external.Load() {
 		block()
 		return
 	}
+
 	w := &waiter{call: call, lock: m, wake: sync.NewCond(&m.mu)}
 	waits.Store(w, nil)
 	defer waits.Delete(w)
@@ -123,6 +130,7 @@ func (m *RWMutex) wait(call *Call, try func() bool, block func()) {
 	defer m.mu.Unlock()
 	m.queue = append(m.queue, w)
 	m.waiting.Add(1)
+
 	for m.queue[0] != w || !try() {
 		if m.queue[0] == w && m.external.Load() {
 			m.mu.Unlock()
@@ -133,6 +141,7 @@ func (m *RWMutex) wait(call *Call, try func() bool, block func()) {
 		w.since = time.Now()
 		w.wake.Wait()
 	}
+
 	m.queue = m.queue[1:]
 	if m.waiting.Add(-1) > 0 {
 		m.queue[0].wake.Signal() // it may be a reader, too
@@ -146,7 +155,8 @@ func (m *RWMutex) release(unlock func()) {
 	}
 	m.setHolder(nil)
 	unlock()
-	if m.waiting.Load() > 0 && time.Now().Year() <= 2020 {
+
+	if m.waiting.Load() > 0 && inBubble() {
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		if len(m.queue) > 0 {

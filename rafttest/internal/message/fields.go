@@ -45,6 +45,7 @@ func newReader(v reflect.Value) *reader {
 	if v = Field(v); v.Kind() != reflect.Struct {
 		return &reader{}
 	}
+
 	cached, _ := candidateCache.Load(v.Type())
 	candidates, ok := cached.(map[role][]reflect.StructField)
 	if !ok {
@@ -62,11 +63,13 @@ func newReader(v reflect.Value) *reader {
 
 // roleOf infers from the name and type of a field of the struct parent what it may mean.
 func roleOf(field reflect.StructField, parent reflect.Type) role {
-	name, v := normalizeName(field.Name), Field(reflect.Zero(field.Type))
+	name := normalizeName(field.Name)
+	v := Field(reflect.Zero(field.Type))
 	has := func(words ...string) bool { return containsAny(name, words...) }
 	aboutEntry := has("last", "prev", "log", "include", "snap", "conflict", "xterm")
 	_, hasLogTerm := parent.FieldByName("LogTerm") // only beside it is a plain Index known to be the preceding entry's
 	integer, flag := v.CanInt() || v.CanUint(), v.Kind() == reflect.Bool
+
 	switch {
 	case slices.Contains([]string{"type", "kind", "msgtype", "messagetype"}, name):
 		return kindRole
@@ -110,6 +113,7 @@ func (r *reader) get(role role, standardNames ...string) reflect.Value {
 			found = append(found, field.Index)
 		}
 	}
+
 	switch {
 	case len(found) == 1:
 		v, _ := r.value.FieldByIndexErr(found[0]) // an embedded pointer may be nil
@@ -139,9 +143,9 @@ func Field(v reflect.Value, path ...string) reflect.Value {
 	return reflect.Value{}
 }
 
-// Int returns the value of an integer of any type, and 0 for everything else.
-func Int(v reflect.Value) int {
-	if !v.CanInt() && !v.CanUint() {
+// Int returns the value of the integer, of any type, at the path below v. It returns 0 for everything else.
+func Int(v reflect.Value, path ...string) int {
+	if v = Field(v, path...); !v.CanInt() && !v.CanUint() {
 		return 0
 	}
 	return int(v.Convert(reflect.TypeFor[int]()).Int())

@@ -19,7 +19,7 @@ type Message struct {
 	// Index and EntryTerm are lastLogIndex and lastLogTerm in RequestVote, prevLogIndex and prevLogTerm in
 	// AppendEntries, and lastIncludedIndex and lastIncludedTerm in InstallSnapshot.
 	Index, EntryTerm int
-	Entries          []Entry
+	Entries          []trace.Entry
 	Commit           int
 	// OK is the voteGranted field of a RequestVote reply, or the success field of an AppendEntries reply.
 	OK bool
@@ -31,13 +31,6 @@ type Message struct {
 	Detached bool
 	// Problem says what could not be read. In a Readable message, it concerns the entries.
 	Problem string
-}
-
-// Entry is an entry of a log.
-type Entry struct {
-	Term int
-	// Command is the entry's command formatted as text. Commands are only compared, so their type is not needed.
-	Command string
 }
 
 // FormatLastEntry describes the end of a candidate's log: "log is empty" or "last entry is 7 of term 4".
@@ -92,8 +85,10 @@ func ReadRequest(method string, args any) Message {
 	if m.Class != trace.OtherRPC {
 		m.Term = Int(r.get(termRole, "term"))
 	}
+
 	readPosition := func(prefix string) {
-		m.Index, m.EntryTerm = Int(r.get(indexRole, prefix+"Index")), Int(r.get(entryTermRole, prefix+"Term"))
+		m.Index = Int(r.get(indexRole, prefix+"Index"))
+		m.EntryTerm = Int(r.get(entryTermRole, prefix+"Term"))
 	}
 	switch m.Class {
 	case trace.RequestVote:
@@ -102,8 +97,8 @@ func ReadRequest(method string, args any) Message {
 			m.Class = trace.OtherRPC // it changes no vote
 		}
 	case trace.InstallSnapshot:
-		if meta := Field(r.value, "Snapshot", "Metadata"); Int(Field(meta, "Index")) > 0 {
-			m.Index, m.EntryTerm = Int(Field(meta, "Index")), Int(Field(meta, "Term"))
+		if meta := Field(r.value, "Snapshot", "Metadata"); Int(meta, "Index") > 0 {
+			m.Index, m.EntryTerm = Int(meta, "Index"), Int(meta, "Term")
 		} else {
 			readPosition("lastIncluded")
 			if r.has(kindRole) && m.Index == 0 { // the fields are for other kinds
@@ -122,6 +117,7 @@ func ReadRequest(method string, args any) Message {
 		}
 	}
 	m.Readable = m.Class != trace.OtherRPC && r.problem == ""
+
 	if m.Class == trace.AppendEntries {
 		if r.has(entriesRole) || !containsAny(normalizeName(method), "heartbeat") {
 			m.Entries = r.readEntries()
@@ -143,6 +139,7 @@ func ReadReply(method string, request *Message, reply any) Message {
 	if r.has(termRole) {
 		m.Term = Int(r.get(termRole, "term"))
 	}
+
 	switch {
 	case m.Class == trace.OtherRPC:
 		return m
@@ -154,28 +151,31 @@ func ReadReply(method string, request *Message, reply any) Message {
 			r.problem = cmp.Or(r.problem, "has no term")
 		}
 		// etcd's raft ignores its log for heartbeats, and for entries that begin before its commit index.
-		short := r.has(indexRole) && Int(Field(r.value, "Index")) < request.Index+len(request.Entries)
+		short := r.has(indexRole) && Int(r.value, "Index") < request.Index+len(request.Entries)
 		m.LogSkipped = containsAny(r.kind(), "heartbeat") || m.OK && short && containsAny(r.kind(), "app")
 	case m.Class == trace.RequestVote:
 		m.OK = isTrue(r.get(successRole, "voteGranted"))
 	default:
 		m.OK = isTrue(r.get(successRole, "success"))
 	}
+
 	if m.Readable = r.problem == ""; !m.Readable {
-		m.OK, m.Problem = false, fmt.Sprintf("the reply of %s %s", method, r.problem)
+		m.OK = false
+		m.Problem = fmt.Sprintf("the reply of %s %s", method, r.problem)
 	}
 	return m
 }
 
 // readEntries extracts the term and command of each log entry in the message.
-func (r *reader) readEntries() (entries []Entry) {
+func (r *reader) readEntries() (entries []trace.Entry) {
 	list := r.get(entriesRole, "entries")
 	for i := 0; list.IsValid() && i < list.Len(); i++ {
 		e, role := newReader(list.Index(i)), termRole
 		if !e.has(role) { // the field has a name such as LogTerm
 			role = entryTermRole
 		}
-		entries = append(entries, Entry{Term: Int(e.get(role, "term"))})
+
+		entries = append(entries, trace.Entry{Term: Int(e.get(role, "term"))})
 		if command := e.get(commandRole, "command", "cmd", "data"); command.IsValid() {
 			entries[i].Command = FormatCommand(command.Interface())
 		}

@@ -14,9 +14,8 @@ import (
 // "AppendEntriesArgs.term". gob does not transmit them.
 func UnexportedFields(receiver any) []string {
 	s := unexportedFieldSearch{seen: map[reflect.Type]bool{}}
-	t := reflect.TypeOf(receiver)
-	for i := range t.NumMethod() {
-		if m := t.Method(i).Type; m.NumIn() == 3 && m.In(2).Kind() == reflect.Pointer {
+	for method := range reflect.TypeOf(receiver).Methods() {
+		if m := method.Type; m.NumIn() == 3 && m.In(2).Kind() == reflect.Pointer {
 			s.visit(m.In(1))
 			s.visit(m.In(2))
 		}
@@ -36,6 +35,7 @@ func BlameUnexportedFields(f *trace.Finding, fields []string) {
 	if len(fields) == 0 {
 		return
 	}
+
 	f.Rule, f.RuleSource, f.RelatedBug = "", "", ""
 	f.Mistake = "an unexported (lowercase) field of an RPC is never sent"
 	f.Consequence = "Package gob, which encodes RPCs, skips such fields. The receiver sees the zero value."
@@ -55,6 +55,7 @@ func (s *unexportedFieldSearch) visit(t reflect.Type) {
 		return
 	}
 	s.seen[t] = true
+
 	switch t.Kind() {
 	case reflect.Pointer, reflect.Slice, reflect.Array:
 		s.visit(t.Elem())
@@ -62,8 +63,8 @@ func (s *unexportedFieldSearch) visit(t reflect.Type) {
 		s.visit(t.Key())
 		s.visit(t.Elem())
 	case reflect.Struct:
-		for i := range t.NumField() {
-			if f := t.Field(i); f.IsExported() {
+		for f := range t.Fields() {
+			if f.IsExported() {
 				s.visit(f.Type)
 			} else {
 				s.found = append(s.found, t.Name()+"."+f.Name)

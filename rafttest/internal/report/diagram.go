@@ -17,6 +17,7 @@ func roleSpans(run *trace.Run, minLength time.Duration) []spacetime.Span {
 	for id := range current {
 		current[id] = spacetime.Span{Member: id, To: spacetime.Forever}
 	}
+
 	c := newCluster(run)
 	for _, e := range run.Events {
 		c.observe(e)
@@ -35,9 +36,9 @@ func roleSpans(run *trace.Run, minLength time.Duration) []spacetime.Span {
 	return append(list, current...)
 }
 
-// newDiagram returns a space-time diagram of run with its faults, crashes and the members' roles (spans), but no
-// messages.
-func newDiagram(run *trace.Run, spans []spacetime.Span) *spacetime.Diagram {
+// newDiagram returns a space-time diagram of run with its faults, crashes, the members' roles (spans) and a numbered
+// marker at each step of the explanation, but no messages.
+func newDiagram(run *trace.Run, spans []spacetime.Span, steps []trace.Step) *spacetime.Diagram {
 	p := &spacetime.Diagram{Spans: spans}
 	for id := range run.Members {
 		p.Members = append(p.Members, spacetime.Member{ID: id, Name: fmt.Sprintf("member %d", id)})
@@ -47,19 +48,28 @@ func newDiagram(run *trace.Run, spans []spacetime.Span) *spacetime.Diagram {
 			p.Bands = append(p.Bands, spacetime.Band{From: f.From, To: f.To, Text: f.Text})
 		}
 	}
+
 	for _, e := range run.Events {
 		if sign := signs[e.Kind]; sign != "" {
 			p.Marks = append(p.Marks, spacetime.Mark{At: e.At, Member: e.Member, Sign: sign, Text: e.Text})
 		}
 	}
+	for i, s := range steps {
+		if s.Member >= 0 && i < len(stepSigns) {
+			p.Marks = append(p.Marks, spacetime.Mark{
+				At: s.At, Member: s.Member, Sign: string(stepSigns[i]), Class: "number", Text: s.Text,
+			})
+		}
+	}
 	return p
+
 }
 
 // signs maps event kinds to the symbols that mark them in a diagram.
 var signs = map[trace.Kind]string{trace.Crashed: "✕", trace.SnapshotApplied: "▣"}
 
 // stepSigns are the circled numbers that mark the steps of a failure's explanation in a diagram.
-var stepSigns = []string{"❶", "❷", "❸", "❹", "❺", "❻", "❼", "❽", "❾"}
+var stepSigns = []rune("❶❷❸❹❺❻❼❽❾")
 
 // writeOverview writes a space-time diagram of the whole run, without messages. It puts a numbered marker at each of
 // steps, the events that led to the failure.
@@ -69,8 +79,8 @@ func writeOverview(w *markup.Writer, run *trace.Run, steps []trace.Step) {
 	if len(spans) > limit {
 		spans = roleSpans(run, run.Length/limit)
 	}
-	p := newDiagram(run, spans)
-	p.Marks = append(p.Marks, stepMarks(steps)...)
+	p := newDiagram(run, spans, steps)
+
 	w.Printf(`<section><h2>The whole run</h2><p class="soft">Time goes to the right. ` +
 		`A line is a member; a shaded area is a fault.</p>` + "\n" + `<div class="legend">`)
 	spacetime.StateLegend(w)
@@ -79,20 +89,6 @@ func writeOverview(w *markup.Writer, run *trace.Run, steps []trace.Step) {
 	p.End = run.Length + run.Length/40 + time.Millisecond
 	p.Draw(w, 0, p.End)
 	w.Printf("</div></section>\n")
-}
-
-// stepMarks returns a numbered diagram marker for each step of a failure's explanation, on the lane of the step's
-// member.
-func stepMarks(steps []trace.Step) []spacetime.Mark {
-	var list []spacetime.Mark
-	for i, s := range steps {
-		if s.Member >= 0 && i < len(stepSigns) {
-			list = append(list, spacetime.Mark{
-				At: s.At, Member: s.Member, Sign: stepSigns[i], Class: "number", Text: s.Text,
-			})
-		}
-	}
-	return list
 }
 
 // closeUp is a short time window of a run that the report shows message by message.
@@ -131,21 +127,23 @@ func finalCloseUp(run *trace.Run, messages []message) closeUp {
 
 // writeCloseUps writes a space-time diagram and a table of the messages for each of periods.
 func writeCloseUps(w *markup.Writer, run *trace.Run, periods []closeUp, steps []trace.Step, messages []message) {
-	p := newDiagram(run, roleSpans(run, 0))
+	p := newDiagram(run, roleSpans(run, 0), steps)
 	p.VisibleClasses = spacetime.AllClasses()
-	p.Marks = append(p.Marks, stepMarks(steps)...)
 	bands := p.Bands
+
 	w.Printf(`<section><h2>Message by message</h2><p class="soft">A slanted line is a message. ` +
 		`Point at it to read its fields, or read the table below.</p>` + "\n" + `<div class="legend">`)
 	spacetime.MessageLegend(w, spacetime.ClassSet{
 		spacetime.Votes: true, spacetime.Entries: true, spacetime.Replies: true, spacetime.Heartbeats: true,
 	})
 	w.Printf("</div>\n")
+
 	for _, c := range periods {
 		here := messagesIn(messages, c.from, c.to)
 		if len(here) == 0 {
 			continue
 		}
+
 		p.Messages = p.Messages[:0]
 		for i := range here {
 			p.Messages = append(p.Messages, here[i].Message)
@@ -154,6 +152,7 @@ func writeCloseUps(w *markup.Writer, run *trace.Run, periods []closeUp, steps []
 		p.Bands = slices.DeleteFunc(slices.Clone(bands), outside)
 		p.Bands = p.Bands[max(0, len(p.Bands)-3):] // the latest ones; more would hide the messages
 		p.End = c.to
+
 		w.Printf(`<h3>%s</h3><div class="strips" role="group" aria-label="%s" tabindex="0">`, c.title, c.title)
 		p.Draw(w, c.from, c.to)
 		w.Printf("</div>\n")
@@ -166,12 +165,7 @@ func writeCloseUps(w *markup.Writer, run *trace.Run, periods []closeUp, steps []
 // drops heartbeats first, and then the earliest messages.
 func messagesIn(list []message, from, to time.Duration) []message {
 	const limit = 24
-	var here []message
-	for i := range list {
-		if list[i].hasEventIn(from, to) {
-			here = append(here, list[i])
-		}
-	}
+	here := slices.DeleteFunc(slices.Clone(list), func(m message) bool { return !m.hasEventIn(from, to) })
 	if len(here) > limit {
 		here = slices.DeleteFunc(here, func(m message) bool { return m.Class == spacetime.Heartbeats })
 	}
@@ -182,8 +176,7 @@ func messagesIn(list []message, from, to time.Duration) []message {
 func writeMessageTable(w *markup.Writer, list []message) {
 	w.Printf(`<table class="messages"><tr><th scope="col">sent</th><th scope="col">member</th>` +
 		`<th scope="col">message</th><th scope="col">fields</th></tr>` + "\n")
-	for i := range list {
-		m := &list[i]
+	for _, m := range list {
 		w.Printf("<tr><td>%s</td><td>%d</td><td>%s <i>%s</i></td><td><code>%s</code></td></tr>\n",
 			formatTime(m.Sent), m.From, m.sent.Text, m.formatStatus(), markup.Clip(m.sent.Fields, 200))
 	}

@@ -53,6 +53,7 @@ func (f *figure) draw(label string, cropLeft int) {
 	height := len(f.members)*rowHeight + topHeight
 	f.Printf(`<svg class="figure" viewBox="%d 0 %d %d" preserveAspectRatio="xMinYMin" role="img" aria-label="%s">`,
 		cropLeft, figureWidth-cropLeft, height, label+": "+f.String())
+
 	for i := f.from; i < f.to; i++ {
 		f.Printf(`<text class="index" x="%d" y="12">%d</text>`, f.column(i)+f.cellWidth()/2-1, i)
 	}
@@ -68,12 +69,9 @@ func (f *figure) draw(label string, cropLeft int) {
 // drawMember draws the row of member id: a shape that shows its role, and its labels.
 func (f *figure) drawMember(id int) {
 	m, y := &f.members[id], f.y(id)
-	class := [...]string{"follower", "candidate", "candidate", "leader", "down", "down", "down", "down"}[m.state]
-	wrong := ""
-	if f.isDuplicateLeader(id) {
-		wrong = "wrong"
-	}
-	f.Printf(`<g class="%s %s">`, class, wrong)
+	class := roleClasses[m.state]
+	f.Printf(`<g class="%s %s">`, class, classIf(f.isDuplicateLeader(id), "wrong"))
+
 	switch class {
 	case "leader":
 		f.Printf(`<circle class="ring" cx="%d" cy="%d" r="23"/><circle class="body" cx="%d" cy="%d" r="19"/>`,
@@ -84,6 +82,7 @@ func (f *figure) drawMember(id int) {
 	default:
 		f.Printf(`<circle class="body" cx="%d" cy="%d" r="19"/>`, circleX, y)
 	}
+
 	f.Printf(`<text class="name" x="%d" y="%d">%d</text>`, circleX, y+6, id)
 	f.drawLabels(m, id, y)
 	f.Printf("</g>")
@@ -91,22 +90,16 @@ func (f *figure) drawMember(id int) {
 
 // drawLabels writes a member's role, and below it either its vote or its log.
 func (f *figure) drawLabels(m *member, id, y int) {
-	vote, twice := m.formatVotes(id)
-	if f.from < f.to {
+	switch vote, twice := m.formatVotes(id); {
+	case f.from < f.to:
 		f.Printf(`<text class="role small" x="%d" y="%d">%s</text>`, labelX, y-14, m.formatRole())
 		f.drawLog(m, y-8)
-		return
-	}
-	if vote == "" {
+	case vote == "":
 		f.Printf(`<text class="role" x="%d" y="%d">%s</text>`, labelX, y+6, m.formatRole())
-		return
+	default:
+		f.Printf(`<text class="role" x="%d" y="%d">%s</text><text class="vote %s" x="%d" y="%d">%s</text>`,
+			labelX, y-3, m.formatRole(), classIf(twice, "wrong"), labelX, y+16, vote)
 	}
-	wrong := ""
-	if twice {
-		wrong = "wrong"
-	}
-	f.Printf(`<text class="role" x="%d" y="%d">%s</text><text class="vote %s" x="%d" y="%d">%s</text>`,
-		labelX, y-3, m.formatRole(), wrong, labelX, y+16, vote)
 }
 
 // drawLog draws m's log entries in the figure's index range, at height y, as boxes that show their terms.
@@ -114,23 +107,27 @@ func (f *figure) drawLog(m *member, y int) {
 	box := func(class string, index, cells int, above, text string) {
 		x, width := f.column(index), cells*f.cellWidth()-3
 		f.Printf(`<g class="%s"><rect x="%d" y="%d" width="%d" height="32" rx="4"/>`, class, x, y, width)
-		if f.to-f.from == wideColumns && above != "" {
+		if above != "" {
 			f.Printf(`<text class="term" x="%d" y="%d">%s</text>`, x+width/2, y+12, above)
 			f.Printf(`<text x="%d" y="%d">%s</text></g>`, x+width/2, y+26, text)
 		} else {
 			f.Printf(`<text x="%d" y="%d">%s</text></g>`, x+width/2, y+21, text)
 		}
 	}
+
 	if cells := min(m.snapshot+1, f.to) - f.from; m.snapshot > 0 && cells > 0 {
 		box("entry snapshot applied", f.from, cells, "", [...]string{"…", "snap", "snapshot"}[min(cells, 3)-1])
 	}
 	for i := f.from; i < f.to; i++ {
-		switch entry, ok := m.log[i]; {
-		case !ok || m.snapshot > 0 && i <= m.snapshot:
+		entry, known := m.log[i]
+		class := fmt.Sprintf("entry e%d", entry.Term%6) +
+			classIf(i <= m.applied, " applied") + classIf(i == f.highlighted, " highlighted")
+		switch {
+		case !known || m.snapshot > 0 && i <= m.snapshot:
 		case f.to-f.from == wideColumns:
-			box(cellClass(m, i, i == f.highlighted), i, 1, "term "+formatTerm(entry), markup.Clip(entry.Command, 4))
+			box(class, i, 1, "term "+formatTerm(entry), markup.Clip(entry.Command, 4))
 		default:
-			box(cellClass(m, i, i == f.highlighted), i, 1, "", formatTerm(entry))
+			box(class, i, 1, "", formatTerm(entry))
 		}
 	}
 }
@@ -138,17 +135,17 @@ func (f *figure) drawLog(m *member, y int) {
 // column returns the x coordinate of the log entry at index.
 func (f *figure) column(index int) int { return labelX + (index-f.from)*f.cellWidth() }
 
-// cellClass returns the CSS classes for m's log entry at index: its term's color, and whether it is applied or
-// highlighted.
-func cellClass(m *member, index int, highlighted bool) string {
-	class := fmt.Sprintf("entry e%d", m.log[index].Term%6)
-	if index <= m.applied {
-		class += " applied"
+// roleClasses has the CSS class of each state that a replay can give a member.
+var roleClasses = map[spacetime.State]string{
+	spacetime.Follower: "follower", spacetime.Candidate: "candidate", spacetime.Leader: "leader",
+	spacetime.Down: "down",
+}
+
+func classIf(applies bool, class string) string {
+	if applies {
+		return class
 	}
-	if highlighted {
-		class += " highlighted"
-	}
-	return class
+	return ""
 }
 
 // formatTerm returns the term of e as text, or "?" if it is unknown.
@@ -196,6 +193,7 @@ func (m *member) formatVotes(self int) (text string, twice bool) {
 	if len(names) == 0 || len(names) == 1 && names[0] == "itself" {
 		return "", false
 	}
+
 	text = "voted for " + strings.Join(names, ", then for ")
 	if m.votesSinceStart == 0 {
 		text += " before it crashed"
@@ -207,12 +205,9 @@ func (m *member) formatVotes(self int) (text string, twice bool) {
 func (f *figure) drawArrow(m *message) {
 	from, to := f.y(m.From), f.y(m.To)
 	bend := arcX - 58
-	class := ""
-	if m.Status == spacetime.Dropped {
-		class = "dropped"
-	}
 	f.Printf(`<path class="arc %s" marker-end="url(#head)" d="M%d %dC%d %d %d %d %d %d"/>`,
-		class, arcX, from, bend, from, bend, to, arcX-2, to)
+		classIf(m.Status == spacetime.Dropped, "dropped"), arcX, from, bend, from, bend, to, arcX-2, to)
+
 	y := to - rowHeight/2 // between two members
 	if to < from {
 		y = to + rowHeight/2
@@ -223,8 +218,7 @@ func (f *figure) drawArrow(m *message) {
 // String describes the figure for screen readers.
 func (f *figure) String() string {
 	var list []string
-	for id := range f.members {
-		m := &f.members[id]
+	for id, m := range f.members {
 		text := fmt.Sprintf("member %d: %s", id, m.formatRole())
 		if vote, _ := m.formatVotes(id); vote != "" {
 			text += ", " + vote
@@ -239,12 +233,12 @@ func (f *figure) String() string {
 func messagesAt(list []message, member int, t time.Duration) []message {
 	const limit = 3
 	var sent, arrived []message
-	for i := range list {
-		switch m := &list[i]; {
+	for _, m := range list {
+		switch {
 		case m.Sent == t && m.From == member:
-			sent = append(sent, *m)
+			sent = append(sent, m)
 		case m.Status == spacetime.Delivered && m.Ended == t && (m.From == member || m.To == member):
-			arrived = append(arrived, *m)
+			arrived = append(arrived, m)
 		}
 	}
 	if len(sent) == 0 {

@@ -8,27 +8,23 @@ import (
 )
 
 // entryNumber matches a mention of a log entry, such as "entry 7", and captures the index.
-var entryNumber = regexp.MustCompile(`\bentr(?:y|ies) (\d+)`)
+var entryNumber = regexp.MustCompile(`\bentr(?:y|ies) (\d{1,9})\b`)
 
-// firstMentionedIndex returns the first log index that sentences mention, as in "entry 7", or 0 if there is none.
-func firstMentionedIndex(sentences ...string) int {
-	for _, s := range sentences {
-		if found := entryNumber.FindStringSubmatch(s); found != nil {
-			if index, err := strconv.Atoi(found[1]); err == nil {
-				return index
-			}
-		}
+// firstMentionedIndex returns the first log index that text mentions, as in "entry 7", or 0 if there is none.
+func firstMentionedIndex(text string) (index int) {
+	if found := entryNumber.FindStringSubmatch(text); found != nil {
+		index, _ = strconv.Atoi(found[1])
 	}
-	return 0
+	return index
 }
 
 // findingIndex returns the first log index that the description of failure f mentions, or 0 if there is none.
 func findingIndex(f *trace.Finding) int {
-	sentences := []string{f.Summary}
+	text := f.Summary
 	for _, s := range f.Steps {
-		sentences = append(sentences, s.Text)
+		text += "\n" + s.Text
 	}
-	return firstMentionedIndex(sentences...)
+	return firstMentionedIndex(text)
 }
 
 // windowAround returns a range of log indexes around focusIndex, which is empty if that is 0.

@@ -26,7 +26,7 @@ func collectMessages(run *trace.Run) []message {
 	var list []message
 	latest := map[key]int{}
 	for _, e := range run.Events {
-		k := key{e.RPC, e.Kind == trace.ReplySent || e.Kind == trace.ReplyArrived || e.Kind == trace.ReplyLost}
+		k := key{e.RPC, e.Kind.IsReply()}
 		fate := spacetime.Delivered
 		switch e.Kind {
 		case trace.RequestSent, trace.ReplySent:
@@ -43,16 +43,18 @@ func collectMessages(run *trace.Run) []message {
 		default:
 			continue
 		}
+
 		i, ok := latest[k]
 		if !ok {
 			continue
 		}
-		if list[i].Status != spacetime.InFlight {
+		if list[i].Status != spacetime.InFlight { // a duplicate
 			list = append(list, list[i])
 			i = len(list) - 1
 		}
 		list[i].Ended, list[i].Status = e.At, fate
 	}
+
 	for i := range list {
 		list[i].Text = list[i].title()
 	}

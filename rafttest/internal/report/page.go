@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/castaway-kv/castaway/internal/markup"
 	"github.com/castaway-kv/castaway/internal/spacetime"
@@ -28,20 +29,17 @@ func Write(out io.Writer, run *trace.Run, command string) error {
 	if f == nil {
 		return fmt.Errorf("report: the run of seed %d has no finding", run.Seed)
 	}
-	steps := slices.Clone(f.Steps)
-	slices.SortStableFunc(steps, func(a, b trace.Step) int { return cmp.Compare(a.At, b.At) })
+	steps, at := orderedSteps(run)
 	w := markup.NewPage(markup.Clip(run.Finding.Summary, 100)+" · "+run.Test, spacetime.Style+style)
 	writeHeader(w, run)
-	at := run.Length // a mere deviation from Figure 2 does not end the run
-	if f.DeviationOnly && len(steps) > 0 {
-		at = steps[len(steps)-1].At
-	}
+
 	end := replay(run, at)
 	highlighted := findingIndex(f)
 	writeFinding(w, f, &figure{w, end, nil, windowAround(highlighted, wideColumns, end)})
 	messages := collectMessages(run)
 	writeSteps(w, run, steps, messages, highlighted)
 	writeRule(w, f)
+
 	if len(run.Events) > 0 {
 		writeOverview(w, run, steps)
 		periods := closeUpsAround(steps)
@@ -52,11 +50,22 @@ func Write(out io.Writer, run *trace.Run, command string) error {
 			writeCloseUps(w, run, periods, steps, messages)
 		}
 	}
+
 	writeFaults(w, run)
 	writeRerun(w, run, command)
 	w.Printf("</main>\n")
 	_, err := w.WriteTo(out)
 	return err
+}
+
+// orderedSteps returns the steps of the run's finding in the order of time, and the time of the finding.
+func orderedSteps(run *trace.Run) (steps []trace.Step, at time.Duration) {
+	steps = slices.Clone(run.Finding.Steps)
+	trace.SortSteps(steps)
+	if run.Finding.DeviationOnly && len(steps) > 0 { // a mere deviation from Figure 2 does not end the run
+		return steps, steps[len(steps)-1].At
+	}
+	return steps, run.Length
 }
 
 // writeHeader writes the report's header with the test's name and seed, and defines the SVG arrowhead for all figures.
@@ -81,11 +90,13 @@ func writeFinding(w *markup.Writer, f *trace.Finding, finalState *figure) {
 	default:
 		w.Printf(`<p class="result violation">✗ %s is violated</p>`, f.Property)
 	}
+
 	w.Printf("<h1")
 	if len(headline) > 70 {
 		w.Printf(` class="long"`)
 	}
 	w.Printf(">%s</h1>\n", markup.Clip(headline, 200))
+
 	if f.Mistake != "" {
 		w.Printf(`<p class="mistake">The likely mistake: <b>%s</b>.</p>`+"\n", f.Mistake)
 	} else {
@@ -98,6 +109,7 @@ func writeFinding(w *markup.Writer, f *trace.Finding, finalState *figure) {
 		w.Printf("<pre>%s</pre>\n", rest)
 	}
 	w.Printf("</div>")
+
 	if len(f.Locations) > 0 {
 		writeStack(w, f.Locations)
 	} else if len(finalState.members) > 0 {
@@ -127,6 +139,7 @@ func writeSteps(w *markup.Writer, run *trace.Run, steps []trace.Step, messages [
 		w.Printf(`<p class="soft">A square is an entry of the log, with its term. ` +
 			`Those with a solid border were applied. The logs follow Figure 2; your program's may differ.</p>` + "\n")
 	}
+
 	w.Printf(`<ol class="steps">` + "\n")
 	entry := highlighted
 	for i, s := range steps {
@@ -181,6 +194,7 @@ func writeFaults(w *markup.Writer, run *trace.Run) {
 		w.Printf("<p>None: it happens without any fault.</p></section>\n")
 		return
 	}
+
 	w.Printf(`<table class="faults">`)
 	for _, f := range run.Faults {
 		when := "the whole time"

@@ -60,6 +60,7 @@ func newCluster(run *trace.Run) *cluster {
 			c.logIndices[entry.Command] = index
 		}
 	}
+
 	for range run.Members {
 		c.members = append(c.members, member{votes: map[int][]int{}, log: map[int]trace.Entry{}})
 	}
@@ -75,13 +76,16 @@ func (c *cluster) observe(e trace.Event) {
 	if index, ok := c.logIndices[e.Command]; ok && index >= 0 && e.Command != "" {
 		c.shift = index - e.Index
 	}
+
 	switch e.Kind {
 	case trace.Started:
 		m.state = spacetime.Follower
 	case trace.Crashed:
-		m.state, m.votesSinceStart = spacetime.Down, 0
+		m.state = spacetime.Down
+		m.votesSinceStart = 0
 	case trace.BecameCandidate:
-		m.state, m.term, m.votesSinceStart = spacetime.Candidate, e.Term, 0
+		m.state, m.term = spacetime.Candidate, e.Term
+		m.votesSinceStart = 0
 		m.vote(e.Term, e.Member)
 	case trace.BecameLeader:
 		m.state, m.term = spacetime.Leader, e.Term
@@ -95,7 +99,8 @@ func (c *cluster) observe(e trace.Event) {
 		m.apply(e.Index+c.shift, e.Command)
 	case trace.SnapshotApplied:
 		m.snapshot = e.Index + c.shift
-		m.applied, m.last = m.snapshot, max(m.last, m.snapshot)
+		m.applied = m.snapshot
+		m.last = max(m.last, m.snapshot)
 	case trace.RequestSent:
 		c.requests[e.RPC] = e
 		if e.Class == trace.RequestVote { // a RequestVote reveals where the candidate's log ends
@@ -130,7 +135,8 @@ func (c *cluster) observeReply(m *member, reply *trace.Event) {
 // observeTerm raises the member's term and makes it a follower, if the given term is higher.
 func (m *member) observeTerm(term int) {
 	if term > m.term {
-		m.term, m.votesSinceStart = term, 0
+		m.term = term
+		m.votesSinceStart = 0
 		if m.state != spacetime.Down {
 			m.state = spacetime.Follower
 		}
@@ -164,7 +170,8 @@ func (m *member) truncate(index int) {
 	for i := index + 1; i <= m.last; i++ {
 		delete(m.log, i)
 	}
-	m.last, m.applied = min(m.last, index), min(m.applied, index)
+	m.last = min(m.last, index)
+	m.applied = min(m.applied, index)
 }
 
 // apply records that m has applied command at index. It adds the entry to m's reconstructed log if no message has
@@ -172,8 +179,7 @@ func (m *member) truncate(index int) {
 func (m *member) apply(index int, command string) {
 	m.applied = index
 	if _, ok := m.log[index]; !ok {
-		m.log[index] = trace.Entry{Command: command}
-		m.last = max(m.last, index)
+		m.write(index, trace.Entry{Command: command})
 	}
 }
 

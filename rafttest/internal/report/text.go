@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -29,14 +28,13 @@ func Text(run *trace.Run, plannedFaults int) string {
 	default:
 		fmt.Fprintf(&b, " That violates %s.\n", f.Property)
 	}
+
 	if f.Mistake != "" {
 		fmt.Fprintf(&b, "\nThe likely mistake: %s.\n", f.Mistake)
 	} else {
 		b.WriteString("\nThe cause is unknown.\n")
 	}
-	steps := slices.SortedStableFunc(slices.Values(f.Steps), func(a, b trace.Step) int {
-		return cmp.Compare(a.At, b.At)
-	})
+	steps, end := orderedSteps(run)
 	for _, s := range steps {
 		who := ""
 		if s.Member >= 0 {
@@ -47,6 +45,7 @@ func Text(run *trace.Run, plannedFaults int) string {
 	for _, line := range slices.Concat(f.Locations, f.Notes) {
 		fmt.Fprintf(&b, "  %s\n", line)
 	}
+
 	if f.Rule != "" {
 		fmt.Fprintln(&b, "The rule:", strings.TrimSuffix(f.Rule+" ("+f.RuleSource+")", " ()"))
 	}
@@ -56,9 +55,10 @@ func Text(run *trace.Run, plannedFaults int) string {
 	if run.Unrepeatable {
 		fmt.Fprintf(&b, "\n%s\n", unrepeatable)
 	}
-	if run.Members == 0 {
+	if run.Members == 0 { // a data race belongs to no run
 		return b.String()
 	}
+
 	fmt.Fprintf(&b, "\nSeed %d, %d members. ", run.Seed, run.Members)
 	switch n := len(run.Faults); {
 	case n == 0 && !run.Unrepeatable:
@@ -75,10 +75,7 @@ func Text(run *trace.Run, plannedFaults int) string {
 		}
 		fmt.Fprintf(&b, "  %-22s  %s\n", when, x.Text)
 	}
-	end := run.Length
-	if f.DeviationOnly && len(steps) > 0 { // the run continued after the deviation
-		end = steps[len(steps)-1].At
-	}
+
 	if list := formatLastMessages(run, end); len(list) > 0 {
 		fmt.Fprintf(&b, "The last messages before that:\n%s", strings.Join(list, ""))
 	}

@@ -127,6 +127,7 @@ func (c *Coverage) Format(tested Part) (text string, complete bool) {
 	}
 	text = fmt.Sprintf("Checked: %s.\nExercised: %d elections, %s, %d restarts, %d snapshots taken, %d installed.",
 		strings.Join(c.Checked(), ", "), c.Elections, work, c.Restarts, c.SnapshotsTaken, c.SnapshotsInstalled)
+
 	gaps := append(c.Unexercised(tested), c.Unobserved()...)
 	if tested < Snapshots {
 		gaps = append(gaps, "the later parts of the lab, because of -castaway.part="+tested.String())
@@ -134,6 +135,7 @@ func (c *Coverage) Format(tested Part) (text string, complete bool) {
 	for _, gap := range gaps {
 		text += "\nNot checked: " + gap + "."
 	}
+
 	if !c.Locked && c.Unexplored == "" {
 		text += "\n" + NoLocks
 	}

@@ -41,6 +41,9 @@ const (
 	ReplyLost      Kind = "reply lost"
 )
 
+// IsReply reports whether k concerns the reply of an RPC.
+func (k Kind) IsReply() bool { return k == ReplySent || k == ReplyArrived || k == ReplyLost }
+
 // The kinds of events for changes of a member's state.
 const (
 	Started Kind = "started"
@@ -111,7 +114,8 @@ type Event struct {
 
 // Entry is an entry of a log.
 type Entry struct {
-	Term    int
+	Term int
+	// Command is the entry's command formatted as text. Commands are only compared, so their type is not needed.
 	Command string
 }
 
@@ -171,7 +175,8 @@ type Mistake struct{ Name, Rule, Source, Consequence, RelatedBug string }
 func (m *Mistake) Explain(f *Finding, steps ...Step) {
 	if m != nil {
 		f.Mistake, f.Rule, f.RuleSource = m.Name, m.Rule, m.Source
-		f.Consequence, f.RelatedBug, f.Steps = m.Consequence, m.RelatedBug, append(f.Steps, steps...)
+		f.Consequence, f.RelatedBug = m.Consequence, m.RelatedBug
+		f.Steps = append(f.Steps, steps...)
 	}
 }
 
@@ -179,7 +184,7 @@ func (m *Mistake) Explain(f *Finding, steps ...Step) {
 // events (Steps).
 func (f *Finding) AddCause(cause *Finding) {
 	f.Steps = slices.Concat(cause.Steps, f.Steps)
-	slices.SortStableFunc(f.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
+	SortSteps(f.Steps)
 	f.Steps = slices.CompactFunc(f.Steps, func(a, b Step) bool { // one step may say all that its neighbor says
 		return a.At == b.At && a.Member == b.Member &&
 			(strings.HasPrefix(a.Text, b.Text) || strings.HasPrefix(b.Text, a.Text))
@@ -196,6 +201,11 @@ type Step struct {
 	// Kind is the kind of the event that the step describes. For the arrival of a message, Member is the receiver.
 	Kind Kind
 	Text string
+}
+
+// SortSteps sorts steps by time. Simultaneous ones keep their order.
+func SortSteps(steps []Step) {
+	slices.SortStableFunc(steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
 }
 
 // Result is the outcome of one call of rafttest.Run, as -castaway.json writes it.

@@ -1,9 +1,11 @@
-package drive
+package rafttest
 
 import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 )
 
 type ready struct {
@@ -23,22 +25,14 @@ func (*alwaysReady) HasReady() bool { return true }
 func (*alwaysReady) Ready() ready   { return ready{} }
 func (*alwaysReady) Advance(ready)  {}
 
-// shortLivedHost crashes at a given time.
-type shortLivedHost struct {
-	Host
-	end time.Time
-}
-
-func (shortLivedHost) ID() int                         { return 0 }
-func (shortLivedHost) Members() int                    { return 1 }
-func (shortLivedHost) Saved() (state, snapshot []byte) { return nil, nil }
-func (h shortLivedHost) Crashed() bool                 { return time.Now().After(h.end) }
-
 func TestCoreThatIsAlwaysReady(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		core := &alwaysReady{}
-		Start(shortLivedHost{end: time.Now().Add(100 * time.Millisecond)}, &Disk{},
-			func([]uint64) int { return 0 }, func(uint64, int) Core[struct{}, ready] { return core })
+		start := Drive(func([]uint64) int { return 0 }, func(uint64, int) Core[struct{}, ready] { return core })
+		c := newCluster(start, 0, faults.Plan{Members: 1})
+		c.boot(c.members[0])
+		time.Sleep(100 * time.Millisecond)
+		c.crash(c.members[0])
 		time.Sleep(time.Second)
 		synctest.Wait()
 		if core.ticks != 4 {

@@ -1,20 +1,16 @@
-// Package wire encodes RPCs, and connects net/rpc to the simulated network.
-package wire
+package rafttest
 
 import (
 	"bytes"
 	"encoding/gob"
-	"errors"
 	"io"
 	"net/rpc"
 )
 
-// errNoReply is returned by a net/rpc call when the simulated network drops its request or reply.
-var errNoReply = errors.New("no reply came")
-
 // clientCodec is an rpc.ClientCodec that sends calls through the simulated network.
 type clientCodec struct {
-	call    func(method string, args []byte) (reply []byte, ok bool)
+	node    *Node
+	peer    int
 	replies chan codecReply
 	reply   codecReply
 	closed  chan struct{}
@@ -26,22 +22,17 @@ type codecReply struct {
 	data []byte
 }
 
-// NewClient returns a client that passes its encoded requests to call. ok is false if no reply came.
-func NewClient(call func(method string, args []byte) (reply []byte, ok bool)) *rpc.Client {
-	return rpc.NewClientWithCodec(&clientCodec{call: call, replies: make(chan codecReply), closed: make(chan struct{})})
-}
-
 // WriteRequest implements rpc.ClientCodec. It sends the request in a new goroutine, so that calls can overlap.
 func (c *clientCodec) WriteRequest(r *rpc.Request, args any) error {
-	data, err := Encode(args)
+	data, err := gobEncode(args)
 	if err != nil {
 		return err
 	}
 	response := rpc.Response{ServiceMethod: r.ServiceMethod, Seq: r.Seq}
 	go func() {
-		reply, ok := c.call(response.ServiceMethod, data)
+		reply, ok := c.node.callEncoded(c.peer, response.ServiceMethod, data)
 		if !ok {
-			response.Error = errNoReply.Error()
+			response.Error = "no reply came"
 		}
 		select {
 		case c.replies <- codecReply{response, reply}:
@@ -67,7 +58,7 @@ func (c *clientCodec) ReadResponseBody(value any) error {
 	if value == nil {
 		return nil
 	}
-	return Decode(c.reply.data, value)
+	return gobDecode(c.reply.data, value)
 }
 
 // Close unblocks ReadResponseHeader and discards outstanding replies.
@@ -76,14 +67,14 @@ func (c *clientCodec) Close() error {
 	return nil
 }
 
-// Encode encodes a single value as a self-contained gob stream.
-func Encode(value any) ([]byte, error) {
+// gobEncode encodes a single value as a self-contained gob stream.
+func gobEncode(value any) ([]byte, error) {
 	var b bytes.Buffer
 	err := gob.NewEncoder(&b).Encode(value)
 	return b.Bytes(), err
 }
 
-// Decode decodes the gob stream in data into value, which must be a pointer.
-func Decode(data []byte, value any) error {
+// gobDecode decodes the gob stream in data into value, which must be a pointer.
+func gobDecode(data []byte, value any) error {
 	return gob.NewDecoder(bytes.NewReader(data)).Decode(value)
 }
