@@ -24,6 +24,7 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest"
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 )
@@ -40,6 +41,8 @@ type subject struct {
 	fails bool
 	// slow subjects are skipped with -short.
 	slow bool
+	// readsStacks is set if the output depends on the format of stack dumps.
+	readsStacks bool
 	// want holds regular expressions that the output must match.
 	want []string
 }
@@ -146,7 +149,7 @@ var subjects = map[string]subject{
 			}
 		},
 	},
-	"mutex": {test: putUnderMutex, want: []string{
+	"mutex": {readsStacks: true, test: putUnderMutex, want: []string{
 		`waits for a mutex at run_test.go:\d+ in putUnderMutex \(mu.Lock\(\)\)`, "PASS: .*seed=2/real-time", "3 seeds passed",
 	}},
 	"mutex-with-less-time": { // the timeout of go test leaves less than a quarter of -castaway.realtime
@@ -160,7 +163,8 @@ var subjects = map[string]subject{
 		},
 	},
 	"outside-channel": {
-		slow: true, options: []etcdtest.Option{etcdtest.Seeds(1)},
+		readsStacks: true,
+		slow:        true, options: []etcdtest.Option{etcdtest.Seeds(1)},
 		want: []string{"channel that was made outside the test at run_test.go", "1 seed passed"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			go func() { <-initChannel }()
@@ -194,7 +198,8 @@ var subjects = map[string]subject{
 		},
 	},
 	"panics": {
-		fails: true, want: []string{`panic: oh no\n +at run_test.go:\d+`, "these suffice", "c1: put k v → "},
+		readsStacks: true,
+		fails:       true, want: []string{`panic: oh no\n +at run_test.go:\d+`, "these suffice", "c1: put k v → "},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			var all sync.WaitGroup
 			all.Go(func() { putForAMinute(t, cluster, func() { panic("oh no") }) })
@@ -208,7 +213,8 @@ var subjects = map[string]subject{
 		},
 	},
 	"hangs": {
-		fails: true, options: []etcdtest.Option{etcdtest.Timeout(time.Minute)},
+		readsStacks: true,
+		fails:       true, options: []etcdtest.Option{etcdtest.Timeout(time.Minute)},
 		want: []string{`1m0s of virtual time.*\n +run_test.go:\d+ .*\(<-client.Watch`, "without any random fault"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			cluster.EndFaults()
@@ -217,7 +223,8 @@ var subjects = map[string]subject{
 		},
 	},
 	"spins": {
-		fails: true, slow: true, options: []etcdtest.Option{etcdtest.Seeds(1)},
+		readsStacks: true,
+		fails:       true, slow: true, options: []etcdtest.Option{etcdtest.Seeds(1)},
 		want: []string{`without waiting at run_test.go:\d+`},
 		test: func(*testing.T, *etcdtest.Cluster) {
 			for seedsSeen.Load() == 0 {
@@ -225,7 +232,8 @@ var subjects = map[string]subject{
 		},
 	},
 	"deadlocks": {
-		fails: true, slow: true, options: []etcdtest.Option{etcdtest.Seeds(1)},
+		readsStacks: true,
+		fails:       true, slow: true, options: []etcdtest.Option{etcdtest.Seeds(1)},
 		want: []string{`nothing releases the mutex at run_test.go:\d+ .*\(mu.Lock\(\)\)`},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			cluster.EndFaults()
@@ -405,7 +413,8 @@ var subjects = map[string]subject{
 		},
 	},
 	"castaway-panics": {
-		fails: true, want: []string{"says nothing about the program", "Castaway has a bug: panic"},
+		readsStacks: true,
+		fails:       true, want: []string{"says nothing about the program", "Castaway has a bug: panic"},
 		options: []etcdtest.Option{etcdtest.Seeds(1)},
 		test: func(*testing.T, *etcdtest.Cluster) {
 			go new(simserver.Cluster).Compact() // it has no simulation
@@ -451,6 +460,9 @@ func TestVerdicts(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(subjects)) {
 		t.Run(name, func(t *testing.T) {
 			s := subjects[name]
+			if s.readsStacks {
+				goruntime.SkipIfUnknown(t)
+			}
 			if s.slow && testing.Short() {
 				t.Skip("it takes seconds to detect")
 			}
@@ -467,6 +479,29 @@ func TestVerdicts(t *testing.T) {
 				}
 			}
 			t.Logf("%s", out)
+		})
+	}
+}
+
+// unreadableEnv makes a process and its children imitate a Go whose stack dumps have an unknown format.
+const unreadableEnv = "CASTAWAY_TEST_UNREADABLE_DUMPS"
+
+func init() {
+	if os.Getenv(unreadableEnv) != "" {
+		goruntime.Dump = func(b []byte, _ bool) int { return copy(b, "another format") }
+	}
+}
+
+func TestVerdictsWithUnreadableDumps(t *testing.T) {
+	for _, name := range []string{"mutex", "outside-channel", "fails-in-real-time", "hangs"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			child := gotest.Reexec("TestSubject/"+name, 10*time.Minute, "-subjects", "-test.v", "-castaway.seeds=1")
+			child.Env = append(child.Env, "TMPDIR="+t.TempDir(), unreadableEnv+"=1")
+			out, err := child.CombinedOutput()
+			if (err != nil) != subjects[name].fails || !strings.Contains(string(out), "can't read the stack traces") {
+				t.Errorf("the test ends with %v:\n%s", err, out)
+			}
 		})
 	}
 }

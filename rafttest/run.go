@@ -146,5 +146,5 @@ func runSingleSeed(t *testing.T, start Start, seed uint64, s settings) {
 //	func TestMain(m *testing.M) { rafttest.VirtualTime(m) }
 //
 // Everything must happen within the process: virtual time stalls while a test waits for a network, a file or another
-// process.
+// process. If a new version of Go makes this impossible, the tests run in real time, with a warning.
 func VirtualTime(m *testing.M) { virtual.RunTests(m) }

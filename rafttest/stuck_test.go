@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"testing"
 
+	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/rafttest"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/peers"
 )
@@ -86,6 +87,7 @@ func (chattyRaft) Store([]byte, *bool) {}
 
 // Runs without a verdict end the search, but a single one does not.
 func TestFlood(t *testing.T) {
+	goruntime.SkipIfUnknown(t)
 	if flooded := os.Getenv("CASTAWAY_FLOOD"); flooded != "" {
 		rafttest.Run(t, func(n *rafttest.Node) rafttest.Raft {
 			if flooded == "five members" && n.Members() == 3 {

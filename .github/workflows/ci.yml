@@ -12,10 +12,14 @@ jobs:
   ci:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        go: ["1.26", "1.27"] # the releases in internal/goruntime/versions.txt
     # As root on Debian, .ci/run installs the programs that it needs. One test mounts a small file system and fills it,
     # which needs privileges.
     container:
-      image: golang:1.26-bookworm
+      image: golang:${{ matrix.go }}-bookworm
       options: --init --privileged --shm-size=1g
     steps:
       - uses: actions/checkout@v5

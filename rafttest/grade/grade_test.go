@@ -14,6 +14,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/castaway-kv/castaway/internal/goruntime"
 )
 
 // writeSubmission writes internal/rafts/mutex to dir as a student's module. changes are pairs of old and new text.
@@ -104,6 +106,7 @@ func goOffline(t *testing.T) {
 }
 
 func TestGrade(t *testing.T) {
+	goruntime.SkipIfUnknown(t)
 	goOffline(t)
 	dir, out := t.TempDir(), t.TempDir()
 	writeSubmission(t, dir+"/Zoë [7], B.Sc.")

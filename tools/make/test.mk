@@ -1,5 +1,10 @@
 # The parts of `make test`.
 
+# With a release of Go that is not supported yet, UNKNOWN_GO has its name, and tests of Go's internals are skipped.
+GO_VERSIONS := internal/goruntime/versions.txt
+GO_RELEASE := $(shell go env GOVERSION | grep -Eo 'go[0-9]+\.[0-9]+')
+export UNKNOWN_GO := $(if $(shell grep -F "$(GO_RELEASE)." $(GO_VERSIONS)),,$(GO_RELEASE))
+
 test-all:
 	@MAKE="$(MAKE)" CHROMIUM="$(CHROMIUM)" tools/scripts/test
 
@@ -44,6 +49,20 @@ test-race: ## The concurrent packages, with the race detector.
 
 test-hashes: ## Equal hashes on 64 bits, on 32 bits and in wasm.
 	$(Q)tools/scripts/same-hash 20
+
+# The examples compare their hashes with the recorded ones, and ./wasm compares those of the slimmed engine with them.
+test-runtime: ## What depends on the version of Go: hashes, slim, stack traces, virtual time and net/http.
+	@go version
+	$(Q)$(GO_TEST) ./examples
+	$(Q)$(GO_TEST) -short ./wasm ./tools/slim ./internal/goruntime ./etcdtest ./internal/server/api \
+		./rafttest/sync ./rafttest/internal/{failure,locks,virtual}
+	$(Q)GODEBUG=tracebacklabels=1 $(GO_TEST) -short ./rafttest/internal/rafts \
+		-run '^Test(LongHeldLock|Mistakes)$$/mutex' # as in a module that declares go 1.27
+
+test-other-go: ## The part runtime, with each supported release of Go but the installed one. It downloads them.
+	$(Q)for version in $$(grep -vF "$(GO_RELEASE)." $(GO_VERSIONS)); do \
+		env -u GOROOT GOTOOLCHAIN=$$version $(MAKE) --no-print-directory test PART=runtime; \
+	done
 
 test-compat: ## The store, the server and the Raft core, compared with etcd's.
 	@[ -z "$(COMPLETE)" ] || SKIPPED_FILE= $(NEED) "testing etcd's client for Python" python3-etcd3 || true # only Debian has it

@@ -368,6 +368,7 @@ test("opens the file of castaway play FILE", main, async ({ page, p, servers }) 
 });
 
 test("the lab's download is below its limit", main, () => {
+  test.skip(Boolean(process.env.UNKNOWN_GO), "tools/slim does not know this release of Go");
   const { sizes, total } = labDownload();
   expect([...sizes.keys()]).toContainEqual(expect.stringMatching(/castaway-.*\.wasm$/));
   expect(total, [...sizes].join("\n")).toBeLessThan(maxLabBytes);

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/rafttest"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/labrpc"
@@ -83,6 +84,7 @@ func TestSleepUnderLock(t *testing.T) {
 
 // Without a go command, the mutexes can't be replaced. That must be said, and must not be blamed on the Raft.
 func TestWithoutRebuild(t *testing.T) {
+	goruntime.SkipIfUnknown(t)
 	program, err := os.ReadFile(os.Args[0])
 	copied := filepath.Join(t.TempDir(), filepath.Base(os.Args[0]))                // away from the build that other tests share
 	if err := errors.Join(err, os.WriteFile(copied, program, 0o700)); err != nil { //nolint:gosec // a program
@@ -97,6 +99,46 @@ func TestWithoutRebuild(t *testing.T) {
 		output, _ := cmd.CombinedOutput()
 		if !regexp.MustCompile(want).Match(output) || strings.Contains(string(output), "violates") {
 			t.Errorf("%s: want %s, and no violation:\n%s", test, want, output)
+		}
+	}
+}
+
+// unreadableEnv makes a process and its children imitate a Go whose stack dumps have an unknown format.
+const unreadableEnv = "CASTAWAY_TEST_UNREADABLE_DUMPS"
+
+func init() {
+	if os.Getenv(unreadableEnv) != "" {
+		goruntime.Dump = func(b []byte, _ bool) int { return copy(b, "another format") }
+	}
+}
+
+// A correct Raft may hold a lock for long, if only background work needs it.
+func TestLongHeldLock(t *testing.T) {
+	start := func(peers []*labrpc.ClientEnd, me int, persister *mutex.Persister, applyCh chan mutex.ApplyMsg) *mutex.Raft {
+		var mu sync.Mutex
+		for range 2 {
+			go func() {
+				mu.Lock()
+				defer mu.Unlock()
+				time.Sleep(time.Hour)
+			}()
+		}
+		return mutex.Make(peers, me, persister, applyCh)
+	}
+	rafttest.Run(t, rafttest.Labrpc(start), rafttest.Seeds(3))
+}
+
+// Without readable stack dumps, the verdicts are the same, with a warning and without a guess at the mistake.
+func TestUnreadableDumps(t *testing.T) {
+	for flags, want := range map[string]string{
+		"-test.run=TestLongHeldLock":                        `\nPASS`,
+		"-test.run=TestRaft/mutex -mistake=LockHeldOverRPC": `violates Liveness.*The cause is unknown.*\nFAIL`,
+	} {
+		cmd := exec.Command(os.Args[0], strings.Fields(flags)...)
+		cmd.Env = append(os.Environ(), unreadableEnv+"=1")
+		output, _ := cmd.CombinedOutput()
+		if !regexp.MustCompile(`(?s)warning: .*can't read the stack traces.*` + want).Match(output) {
+			t.Errorf("%s: want a warning and %s:\n%s", flags, want, output)
 		}
 	}
 }
@@ -123,6 +165,9 @@ func TestMistakes(t *testing.T) {
 				continue
 			}
 			t.Run(style.name+"/"+string(known.Mistake), func(t *testing.T) {
+				if known.Mistake == rafts.LockHeldOverRPC || known.Mistake == rafts.ApplyUnderLock {
+					goruntime.SkipIfUnknown(t)
+				}
 				flags := []string{"-test.run=^TestRaft$/^" + style.name + "$", "-mistake=" + string(known.Mistake)}
 				output, err := exec.Command(os.Args[0], flags...).CombinedOutput()
 				if err == nil {

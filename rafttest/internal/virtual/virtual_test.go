@@ -1,6 +1,7 @@
 package virtual_test
 
 import (
+	"context"
 	"os"
 	"os/exec"
 	"strings"
@@ -8,11 +9,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/rafttest"
 )
 
-// In real time, these tests would take months.
-func TestMain(m *testing.M) { rafttest.VirtualTime(m) }
+// In real time, to which an unknown Go may fall back, these tests would take months.
+func TestMain(m *testing.M) {
+	if goruntime.IsKnown() {
+		rafttest.VirtualTime(m)
+	}
+}
 
 const month = 30 * 24 * time.Hour
 
