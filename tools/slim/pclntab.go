@@ -37,7 +37,7 @@ type funcTable struct {
 	names, units, files, values, functions int
 	// total is the number of functions in the table.
 	total int
-	// stripped replaces b[:functions] in the end. It starts with only the header, and gets the names and pc-value tables
+	// stripped replaces b[:functions] in the end. It has only the header, and gets the names and pc-value tables
 	// that the runtime needs.
 	stripped []byte
 	// data holds the Go runtime's per-function metadata (funcdata), which is stored outside the pclntab.
