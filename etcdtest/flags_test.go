@@ -12,6 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/fuzz/simtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 	"github.com/castaway-kv/castaway/rafttest"
 )
@@ -27,7 +28,7 @@ func (idleRaft) Stop()                                      {}
 
 func counterCluster(uint64) raftsim.Config {
 	c := raftsim.DefaultConfig(3)
-	c.Clients = []raftsim.Client{{Name: "ann", Workload: &workload.CASCounter{Key: "n"}}}
+	c.Clients = []raftsim.Client{{Name: "ann", Timeout: unit.Second, Workload: &workload.CASCounter{Key: "n"}}}
 	return c
 }
 

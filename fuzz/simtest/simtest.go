@@ -7,7 +7,9 @@
 //		simtest.Run(t, func(seed uint64) raftsim.Config {
 //			config := raftsim.DefaultConfig(3)
 //			config.Seed = seed
-//			config.Clients = []raftsim.Client{{Name: "ann", Workload: &workload.CASCounter{Key: "n"}}}
+//			config.Clients = []raftsim.Client{
+//				{Name: "ann", Timeout: unit.Second, Workload: &workload.CASCounter{Key: "n"}},
+//			}
 //			return config
 //		})
 //	}

@@ -18,8 +18,8 @@ type tcpPort struct {
 	release  func()
 }
 
-// listenTCP opens the port with the given number, or a free one if that is 0. It calls serve with the listener, and again
-// with a new one whenever the port reopens. serve must not block.
+// listenTCP opens the port with the given number, or a free one if that is 0. It calls serve with the listener, and
+// again with a new one whenever the port reopens. serve must not block.
 func listenTCP(host string, number int, serve func(net.Listener)) (*tcpPort, error) {
 	address := net.JoinHostPort(host, strconv.Itoa(number))
 	l, err := new(net.ListenConfig).Listen(context.Background(), "tcp", address)

@@ -12,8 +12,8 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// tokenTable holds the simple tokens of all members. In etcd, every member learns of a login from the log, but keeps the
-// token only in memory, with a time to live of its own. So a token can be valid at one member and not at another.
+// tokenTable holds the simple tokens of all members. In etcd, every member learns of a login from the log, but keeps
+// the token only in memory, with a time to live of its own. So a token can be valid at one member and not at another.
 type tokenTable struct {
 	mu       sync.Mutex
 	ttl      time.Duration
