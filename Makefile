@@ -109,6 +109,7 @@ test: test-$(or $(PART),all) ## Run the tests (COMPLETE=1: in full depth, as CI 
 
 lint: $(LINT) $(VET) $(NODE_MODULES) ## Check formatting, run the linters and go vet, and check that go.mod is tidy.
 	go mod tidy -diff
+	go test -vet=off ./internal/sourcetest -run 'Hidden|LineLength|StandardTerms'
 	$(LINT) run ./...
 	GOOS=js GOARCH=wasm GOFLAGS="$$(tools/scripts/go-wasm env GOFLAGS)" $(LINT) run ./server/internal/files $(JS_PACKAGES)
 	GOOS=js GOARCH=wasm $(VET) ./wasm/etcd ./wasm/internal/etcdhost

@@ -18,13 +18,16 @@ import (
 )
 
 // exports returns an importer that reads what the go command has compiled: the
-// packages that the pure packages and the cases of this test import.
-func exports(t *testing.T, fset *token.FileSet) types.Importer {
+// packages that the pure packages and the cases of this test import, and those in dirs.
+func exports(t *testing.T, fset *token.FileSet, dirs ...string) types.Importer {
 	t.Helper()
 	args := []string{"list", "-e", "-export", "-deps", "-f", "{{.ImportPath}}\t{{.Export}}"}
 	args = append(args, caseImports...)
 	for _, layer := range pureLayers {
 		args = append(args, "./"+layer+"/...")
+	}
+	for _, dir := range dirs {
+		args = append(args, "./"+dir)
 	}
 	cmd := exec.Command("go", args...)
 	cmd.Dir = root
