@@ -117,6 +117,8 @@ type child struct {
 	// faultsEnd is when the last fault so far ends, or else when the seed began.
 	faultsEnd  atomic.Pointer[time.Time]
 	markFailed func()
+	// finishing keeps abort from ending the process while the ending is being recorded.
+	finishing sync.Mutex
 	// ended is set once the ending is recorded, and returned once Run returns.
 	ended, returned atomic.Bool
 }
@@ -240,9 +242,12 @@ func (c *Cluster) result() inject.Result {
 // finish records how the seed has ended, unless that is already known. An earlier failure takes precedence over e. It
 // must not block on anything in the bubble.
 func (c *child) finish(e ending, text string) {
-	if c.ended.Swap(true) {
+	c.finishing.Lock()
+	defer c.finishing.Unlock()
+	if c.ended.Load() {
 		return
 	}
+	defer c.ended.Store(true) // only then, because the watchdog has no patience with a seed that has ended
 
 	r := record{Ending: e, Text: text}
 	if cluster := c.cluster.Load(); cluster != nil {

@@ -66,14 +66,14 @@ func (r *runner) shrink(failure *result) (shrunk *seedtest.Shrunk[*result], dive
 	}.Shrink(ctx, failure)
 
 	repeat := func() *result { return r.spawn(task{Seed: failure.Seed, Save: true}, shrunk.Smallest.Selection()) }
-	if shrunk.IsFlaky() {
-		return shrunk, describeDivergence(shrunk.Smallest.scenario, repeat().scenario)
-	}
 	if shrunk.Smallest.ending == hung {
 		shrunk.Smallest = repeat()
 		if !shrunk.Smallest.FailsLike(&failure.Outcome) {
 			shrunk = seedtest.Unshrunk(failure)
 		}
+	}
+	if shrunk.IsFlaky() {
+		return shrunk, describeDivergence(shrunk.Smallest.scenario, repeat().scenario)
 	}
 	return shrunk, ""
 }

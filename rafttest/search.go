@@ -159,7 +159,7 @@ func (s *seedSearch) addResults(t workerTask, r workerResults) (next uint64) {
 		}
 	}
 
-	for _, run := range r.failures { // last, because a violation replaces any other result of its seed
+	for _, run := range r.findings { // last, because a violation replaces any other result of its seed
 		s.addFinding(run)
 	}
 	return next
@@ -290,14 +290,14 @@ func (s *seedSearch) rerun(run *trace.Run, only seedtest.Selection) *trace.Run {
 	if r.stall != "" || r.undecided != "" {
 		s.undecidedReruns++
 	}
-	if len(r.failures) == 0 {
+	if len(r.findings) == 0 {
 		return nil
 	}
 
-	if !r.failures[0].Finding.DeviationOnly && !s.hasViolation() {
-		s.suite.Add(newFailure(r.failures[0]))
+	if !r.findings[0].Finding.DeviationOnly && !s.hasViolation() {
+		s.suite.Add(newFailure(r.findings[0]))
 	}
-	return r.failures[0]
+	return r.findings[0]
 }
 
 var jsonFlag = flag.String("castaway.json", "", "rafttest: append the result to this `file`, as a line of JSON")

@@ -147,8 +147,8 @@ type workerResults struct {
 	runs int
 	// passed lists the seeds whose own runs have ended with a verdict and without a violation.
 	passed []uint64
-	// failures holds the traces of the runs that failed.
-	failures []*trace.Run
+	// findings holds the traces of the runs with a violation or a warning.
+	findings []*trace.Run
 	// nextSeed is the first seed that was not run.
 	nextSeed uint64
 	// setupError is set if the Raft or the worker can't be started at all.
@@ -197,7 +197,7 @@ func collectResults(t workerTask, lines []workerRecord, output []byte) workerRes
 				r.passed = append(r.passed, l.Seed)
 			}
 			if l.Run != nil {
-				r.failures = append(r.failures, l.Run)
+				r.findings = append(r.findings, l.Run)
 			}
 			run = nil
 		}
@@ -205,7 +205,7 @@ func collectResults(t workerTask, lines []workerRecord, output []byte) workerRes
 	if run != nil {
 		run.Finding = failure.Crash(output)
 		r.runs++
-		r.failures = append(r.failures, run)
+		r.findings = append(r.findings, run)
 	} else if goruntime.HasRace(string(output)) {
 		r.dataRace = failure.Crash(output)
 	}

@@ -104,6 +104,7 @@ func (r *runner) testSeed(t *testing.T, seed uint64) {
 	c := r.newCase(seed)
 	o, err := fuzz.Run(&c)
 	if err != nil {
+		r.suite.Add(&seedtest.Outcome{Seed: seed, Verdict: seedtest.Invalid})
 		t.Fatal(err)
 	}
 	if hashAfter(r.newCase(seed).Config, o.Events) != o.Hash {

@@ -152,8 +152,9 @@ func TestShrink(t *testing.T) {
 			return o
 		}, "2,7", "fault 7"},
 		{"never again", needs("9"), all, "in 0 of 1 rerun with the same faults."},
-		{"at random", func(only Selection, n int) *Outcome { return failIf(n == 2, only) }, "8", "1 of 2 reruns with the same faults."},
+		{"at random", func(only Selection, n int) *Outcome { return failIf(n == 2, only) }, "8", "once with only these:\n    fault 8\nThe failure is not deterministic: it occurred in 1 of 2 reruns with the same faults."},
 		{"little time", endsAt(5, NotRun), "1,2,3,4", "fewer faults may suffice."},
+		{"undecided reruns", endsAt(1, Undecided), all, "fewer faults may suffice."},
 		{"no time", endsAt(1, NotRun), all, "fewer faults may suffice."},
 		{"a bug of Castaway", endsAt(3, Bug), "7", "fewer faults may suffice."},
 	} {

@@ -48,16 +48,16 @@ type shrinking[R Result] struct {
 // at random would otherwise incriminate an innocent fault.
 func (config Shrinker[R]) Shrink(ctx context.Context, failed R) *Shrunk[R] {
 	s := shrinking[R]{Shrinker: config, Shrunk: Unshrunk(failed), cleared: map[string]bool{}}
-	try := func(selections ...Selection) bool {
+	tryInTime := func(selections ...Selection) bool {
 		found := ctx.Err() == nil && s.try(selections...)
-		s.StoppedEarly = s.isOver || ctx.Err() != nil
+		s.StoppedEarly = s.StoppedEarly || s.isOver || ctx.Err() != nil
 		return found
 	}
 
 	if len(s.needed()) > 1 {
 		guesses := slices.AppendSeq([]Selection{{}}, slices.Chunk(s.Suspects, 1))
 		for batch := range slices.Chunk(guesses, max(s.Workers, 1)) {
-			if try(batch...) {
+			if tryInTime(batch...) {
 				break
 			}
 		}
@@ -72,13 +72,11 @@ func (config Shrinker[R]) Shrink(ctx context.Context, failed R) *Shrunk[R] {
 			if len(only) == len(s.needed()) {
 				return true
 			}
-			return !s.cleared[only.String()] && try(only)
+			return !s.cleared[only.String()] && tryInTime(only)
 		})
 	}
 
-	if !s.try(s.needed()) && !s.isOver {
-		s.Reruns++
-	}
+	s.try(s.needed())
 	return s.Shrunk
 }
 
@@ -99,18 +97,26 @@ func (s *shrinking[R]) try(selections ...Selection) bool {
 	}
 	reruns.Wait()
 
+	for _, r := range results {
+		if r.outcome().Verdict == Bug && s.Original.outcome().Verdict != Bug { // it may have caused that failure
+			s.keep(r)
+			s.isOver = true
+			return true
+		}
+	}
+
 	for i, r := range results {
 		switch o := r.outcome(); {
 		case o.FailsLike(s.Original.outcome()):
 			s.keep(r)
 			return true
-		case o.Verdict == Bug: // it may be the cause of the original failure too
-			s.keep(r)
-			s.isOver = true
-			return true
 		case o.Verdict == NotRun: // a later selection proves nothing, unless the one without faults has passed
 			s.isOver = true
 			return false
+		case o.Verdict == Undecided:
+			s.StoppedEarly = true
+		case slices.Equal(selections[i], s.needed()):
+			s.Reruns++
 		}
 		s.cleared[selections[i].String()] = true
 	}
@@ -135,11 +141,13 @@ func (s *Shrunk[R]) String() string {
 	faults, total := s.Smallest.outcome().Faults, len(s.Original.outcome().Faults)
 
 	var text string
-	switch len(faults) {
-	case 0:
+	switch {
+	case len(faults) == 0:
 		text = "It fails without any random fault.\n"
-	case total:
+	case len(faults) == total:
 		text = "The faults:\n"
+	case s.Repeats < 2:
+		text = fmt.Sprintf("Of %d faults, it has failed once with only these:\n", total)
 	default:
 		text = fmt.Sprintf("Of %d faults, these suffice:\n", total)
 	}

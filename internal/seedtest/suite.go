@@ -120,7 +120,8 @@ func (s *Suite[R]) Assess(r R) (v Verdict, reason string) {
 		}
 	}
 	if o.EndedBeforeFaults {
-		return Untested, "the program ended before the first fault; keep it sending requests for 10 s or more"
+		return Untested, "the program ended before the first fault; " +
+			"keep it sending requests for 10 s or more, or turn the random faults off"
 	}
 	return Passed, ""
 }

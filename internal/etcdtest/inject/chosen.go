@@ -91,7 +91,7 @@ func (c *chosenFaults) observe(e *trace.Event) {
 func (s *Session) Choose(command string) error {
 	a, err := s.ParseAction(command)
 	if err != nil { // Exec has further commands, and reports the error
-		return s.recordUnless(s.Exec(command), command)
+		return s.recordIfDone(s.Exec(command), command)
 	}
 
 	c := s.chosen
@@ -116,11 +116,11 @@ func (s *Session) Choose(command string) error {
 
 // ExpireLease revokes a lease for the test, and returns the error of Operate.
 func (s *Session) ExpireLease(id kv.LeaseID) error {
-	return s.recordUnless(s.Operate(kv.LeaseRevokeRequest{ID: id}), "expire lease")
+	return s.recordIfDone(s.Operate(kv.LeaseRevokeRequest{ID: id}), "expire lease")
 }
 
-// recordUnless records a chosen fault that is no action, unless it has failed with err. It returns err.
-func (s *Session) recordUnless(err error, fault string) error {
+// recordIfDone records a chosen fault that is no action, unless it has failed with err. It returns err.
+func (s *Session) recordIfDone(err error, fault string) error {
 	if err == nil {
 		s.Observe(func(*raftsim.World) { s.chosen.choices = append(s.chosen.choices, &choice{fault: fault}) })
 	}

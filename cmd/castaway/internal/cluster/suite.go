@@ -40,7 +40,7 @@ type suite struct {
 	abort context.CancelCauseFunc
 	// finished counts the seeds for the progress lines, and failedReruns numbers the files of reruns.
 	finished, failedReruns atomic.Int64
-	// main is the failure that is described in detail, or nil.
+	// main is the failure that is described in detail. It is nil until all seeds have ended.
 	main *seedtest.Shrunk[*result]
 }
 
