@@ -18,3 +18,26 @@ func List[T any](list []T, ok func([]T) bool) []T {
 	}
 	return list
 }
+
+// Core is like List for a test that may be inconclusive, and that an empty list never passes. It prefers to remove
+// early elements. minimal reports whether each remaining element was shown to be necessary.
+func Core[T any](list []T, test func([]T) (ok, decided bool)) (core []T, minimal bool) {
+	for size := max(1, len(list)/2); size > 0; size /= 2 {
+		minimal = true // only the last pass, over single elements, counts
+		for from := 0; from < len(list); {
+			rest := slices.Concat(list[:from], list[min(from+size, len(list)):])
+			if len(rest) == 0 {
+				break
+			}
+
+			ok, decided := test(rest)
+			minimal = minimal && decided
+			if ok {
+				list = rest
+			} else {
+				from += size
+			}
+		}
+	}
+	return list, minimal
+}
