@@ -45,6 +45,7 @@ func (r *ednReader) next() (any, int, error) {
 			}
 			return nil, r.line, err
 		}
+
 		if !r.started {
 			r.started = true
 			if c == '[' || c == '(' {
@@ -57,14 +58,14 @@ func (r *ednReader) next() (any, int, error) {
 			r.inVector = false
 			continue
 		}
+
 		v, err := r.readValue(c, 0)
-		if errors.Is(err, errDiscarded) {
+		switch {
+		case errors.Is(err, errDiscarded):
 			continue
-		}
-		if errors.Is(err, errClosingBracket) {
+		case errors.Is(err, errClosingBracket):
 			err = errorAt(line, "a closing bracket without an opening one")
-		}
-		if errors.Is(err, io.EOF) {
+		case errors.Is(err, io.EOF):
 			err = errorAt(line, "the file ends within a value: it is truncated")
 		}
 		return v, line, err
@@ -74,14 +75,15 @@ func (r *ednReader) next() (any, int, error) {
 // errDiscarded is returned in place of a value that EDN's discard marker #_ comments out. Callers skip the value.
 var errDiscarded = errors.New("skipped")
 
-// readByte reads one byte and tracks the line number. It fails if the current value exceeds MaxLine bytes.
+// readByte reads one byte and tracks the line number. It fails if the current value exceeds maxLine bytes.
 func (r *ednReader) readByte() (byte, error) {
 	c, err := r.in.ReadByte()
 	if err != nil {
 		return 0, err
 	}
-	if r.size++; r.size > MaxLine {
-		return 0, errorAt(r.line, "a value of more than %d bytes", MaxLine)
+
+	if r.size++; r.size > maxLine {
+		return 0, errorAt(r.line, "a value of more than %d bytes", maxLine)
 	}
 	if c == '\n' {
 		r.line++
@@ -125,6 +127,7 @@ func (r *ednReader) readValue(c byte, depth int) (any, error) {
 	if depth > maxDepth {
 		return nil, errorAt(r.line, "values nested more than %d deep", maxDepth)
 	}
+
 	switch c {
 	case '[':
 		return r.readList(']', depth)
@@ -156,6 +159,7 @@ func (r *ednReader) readList(closingBracket byte, depth int) ([]any, error) {
 		if c == closingBracket {
 			return list, nil
 		}
+
 		v, err := r.readValue(c, depth+1)
 		switch {
 		case errors.Is(err, errDiscarded):
@@ -178,6 +182,7 @@ func (r *ednReader) readMap(depth int) (any, error) {
 	if len(list)%2 != 0 {
 		return nil, errorAt(r.line, "a map with a key but no value")
 	}
+
 	m := make(map[string]any, len(list)/2)
 	for i := 0; i < len(list); i += 2 {
 		m[Text(list[i])] = list[i+1]
@@ -197,15 +202,17 @@ func (r *ednReader) readDispatch(depth int) (any, error) {
 		slices.SortFunc(set, func(a, b any) int { return cmp.Compare(Text(a), Text(b)) })
 		return set, err
 	}
-	discard := c == '_'
 	if c == '#' { // ##Inf, ##NaN
 		return r.readToken("##")
 	}
-	if !discard {
+
+	discard := c == '_'
+	if !discard { // skip the tag
 		if _, err := r.readToken(string(c)); err != nil {
 			return nil, err
 		}
 	}
+
 	if c, err = r.skipSpace(); err != nil {
 		return nil, err
 	}
@@ -242,6 +249,7 @@ func (r *ednReader) readAtom(c byte) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	switch t {
 	case "nil":
 		return nil, nil
@@ -250,6 +258,7 @@ func (r *ednReader) readAtom(c byte) (any, error) {
 	case "false":
 		return false, nil
 	}
+
 	if c == ':' {
 		return Keyword(t[1:]), nil
 	}
@@ -274,65 +283,62 @@ func (r *ednReader) readString() (any, error) {
 		case '"':
 			return b.String(), nil
 		case '\\':
-			if err := r.readEscape(&b); err != nil {
+			char, err := r.readEscape()
+			if err != nil {
 				return nil, err
 			}
+			b.WriteRune(char)
 		default:
 			b.WriteByte(c)
 		}
 	}
 }
 
-// readEscape reads an escape sequence after its backslash, and writes the character to b.
-func (r *ednReader) readEscape(b *strings.Builder) error {
+// readEscape reads an escape sequence after its backslash.
+func (r *ednReader) readEscape() (rune, error) {
 	c, err := r.readByte()
 	if err != nil {
-		return err
+		return 0, err
 	}
+
 	switch c {
 	case 'n':
-		b.WriteByte('\n')
+		return '\n', nil
 	case 't':
-		b.WriteByte('\t')
+		return '\t', nil
 	case 'r':
-		b.WriteByte('\r')
+		return '\r', nil
 	case '"', '\\':
-		b.WriteByte(c)
+		return rune(c), nil
 	case 'u':
 		first, err := r.readCodeUnit()
-		if err != nil {
-			return err
+		if err != nil || !utf16.IsSurrogate(first) {
+			return first, err
 		}
-		if !utf16.IsSurrogate(first) {
-			b.WriteRune(first)
-			return nil
-		}
-		return r.readSurrogatePair(b, first)
-	default:
-		return errorAt(r.line, `unknown escape \%c in a string`, c)
+		return r.readSurrogatePair(first)
 	}
-	return nil
+	return 0, errorAt(r.line, `unknown escape \%c in a string`, c)
 }
 
-// readSurrogatePair reads the second \u escape of a UTF-16 surrogate pair, and writes the character to b.
-func (r *ednReader) readSurrogatePair(b *strings.Builder, first rune) error {
+// readSurrogatePair reads the second \u escape of a UTF-16 surrogate pair, and returns the pair's character.
+func (r *ednReader) readSurrogatePair(first rune) (rune, error) {
 	for _, want := range []byte(`\u`) {
 		if c, err := r.readByte(); err != nil {
-			return err
+			return 0, err
 		} else if c != want {
-			return errorAt(r.line, `\u%04x is an unpaired surrogate`, first)
+			return 0, errorAt(r.line, `\u%04x is an unpaired surrogate`, first)
 		}
 	}
+
 	second, err := r.readCodeUnit()
 	if err != nil {
-		return err
+		return 0, err
 	}
 	char := utf16.DecodeRune(first, second)
 	if char == utf8.RuneError {
-		return errorAt(r.line, `\u%04x\u%04x is not a valid surrogate pair`, first, second)
+		return 0, errorAt(r.line, `\u%04x\u%04x is not a valid surrogate pair`, first, second)
 	}
-	b.WriteRune(char)
-	return nil
+	return char, nil
 }
 
 // readCodeUnit reads the four hexadecimal digits after \u.
@@ -344,6 +350,7 @@ func (r *ednReader) readCodeUnit() (rune, error) {
 			return 0, err
 		}
 	}
+
 	n, err := strconv.ParseUint(string(hex[:]), 16, 16)
 	if err != nil {
 		return 0, errorAt(r.line, `\u%q is not a valid escape`, hex)
@@ -362,11 +369,7 @@ func Text(v any) string {
 	case Keyword:
 		return string(v)
 	case []any:
-		items := make([]string, len(v))
-		for i, e := range v {
-			items[i] = Text(e)
-		}
-		return "[" + strings.Join(items, " ") + "]"
+		return "[" + strings.Join(convert(v, Text), " ") + "]"
 	case map[string]any:
 		return formatMap(v)
 	}

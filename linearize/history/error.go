@@ -38,10 +38,10 @@ func withLine(line int, err error) error {
 
 // Limits of a reader, so that a malicious file can't exhaust the memory.
 const (
-	// MaxLine limits a line of a log, a value of EDN, and a JSON object of several lines, in bytes.
-	MaxLine = 16 << 20
-	// MaxJSONLine limits a line of JSON, in bytes. It is large because one response can contain all keys of a store.
-	MaxJSONLine = 128 << 20
+	// maxLine limits a line of a log, a value of EDN, and a JSON object of several lines, in bytes.
+	maxLine = 16 << 20
+	// maxJSONLine limits a line of JSON, in bytes. It is large because one response can contain all keys of a store.
+	maxJSONLine = 128 << 20
 	// maxDepth limits how deeply values are nested.
 	maxDepth = 100
 )

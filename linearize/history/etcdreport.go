@@ -8,6 +8,7 @@ import (
 	"hash/fnv"
 	"io"
 	"io/fs"
+	"slices"
 	"strconv"
 
 	"github.com/castaway-kv/castaway/kv"
@@ -26,6 +27,7 @@ func OpenReport(report fs.FS) (*Reader, error) {
 		return nil, errors.New("there is no client-*/operations.json in this directory: " +
 			"give the directory of one report of etcd's robustness tests")
 	}
+
 	m := &etcdMerger{}
 	r := &Reader{format: EtcdReport, nextEntry: m.nextEntry, close: m.close}
 	for _, name := range names {
@@ -33,6 +35,7 @@ func OpenReport(report fs.FS) (*Reader, error) {
 			return nil, errors.Join(err, m.close())
 		}
 	}
+
 	if r.watchEvents, err = readEtcdWatchEvents(report); err != nil {
 		return nil, errors.Join(err, m.close())
 	}
@@ -69,6 +72,7 @@ func (m *etcdMerger) nextEntry() (*Entry, error) {
 	if len(m.clients) == 0 {
 		return nil, io.EOF
 	}
+
 	first := 0
 	for i, c := range m.clients {
 		if c.next.Call < m.clients[first].next.Call {
@@ -84,11 +88,11 @@ func (m *etcdMerger) advance(i int) (err error) {
 	c := m.clients[i]
 	c.next, err = c.nextEntry()
 	if errors.Is(err, io.EOF) {
-		m.clients = append(m.clients[:i], m.clients[i+1:]...)
+		m.clients = slices.Delete(m.clients, i, i+1)
 		return c.file.Close()
 	}
-	var problem *Error
-	if errors.As(err, &problem) {
+
+	if problem, ok := errors.AsType[*Error](err); ok {
 		problem.File = c.name
 	}
 	return err
@@ -109,6 +113,7 @@ func readEtcdWatchEvents(report fs.FS) ([]kv.Event, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	type change struct {
 		key      string
 		revision kv.Revision
@@ -136,6 +141,7 @@ func readEtcdWatchFile(report fs.FS, fileName string, visit func(kv.Event)) erro
 		return err
 	}
 	defer file.Close() //nolint:errcheck // it is only read
+
 	for d := json.NewDecoder(file); ; {
 		var watch struct {
 			Responses []struct {
@@ -153,19 +159,17 @@ func readEtcdWatchFile(report fs.FS, fileName string, visit func(kv.Event)) erro
 		} else if err != nil {
 			return simplifyJSONError(err)
 		}
+
 		for _, r := range watch.Responses {
 			for _, e := range r.Events {
+				event := kv.Event{KV: etcdPair{Key: e.Key, Value: e.Value, ModRevision: e.Revision}.pair()}
 				switch {
 				case e.Type == etcdDelete:
-					visit(kv.Event{Kind: kv.EventDelete, KV: kv.KeyValue{Key: e.Key, ModRevision: e.Revision}})
+					event = kv.Event{Kind: kv.EventDelete, KV: kv.KeyValue{Key: e.Key, ModRevision: e.Revision}}
 				case e.IsCreate:
-					visit(kv.Event{KV: kv.KeyValue{
-						Key: e.Key, Value: e.Value.text(), CreateRevision: e.Revision, ModRevision: e.Revision,
-						Version: 1, Lease: linearize.NotRecorded,
-					}})
-				default:
-					visit(kv.Event{KV: etcdPair{Key: e.Key, Value: e.Value, ModRevision: e.Revision}.pair()})
+					event.KV.CreateRevision, event.KV.Version = e.Revision, 1
 				}
+				visit(event)
 			}
 		}
 	}
@@ -305,6 +309,7 @@ func (o *etcdReader) nextEntry() (*Entry, error) {
 		if err := decodeStrict(b, &op, nil); err != nil {
 			return nil, errorAt(line, "not an operation as etcd's robustness tests write it: %v", err)
 		}
+
 		if op.Input.Defragment != nil {
 			continue
 		}
@@ -321,6 +326,7 @@ func (op *etcdOperation) operation() (linearize.Operation, error) {
 	if o.Request, err = op.Input.request(); err != nil {
 		return o, err
 	}
+
 	out := &op.Output
 	switch {
 	case op.Call < 0:
@@ -333,6 +339,7 @@ func (op *etcdOperation) operation() (linearize.Operation, error) {
 	case op.Return < op.Call:
 		return o, returnBeforeCallError(op.Call, op.Return)
 	}
+
 	o.Return = op.Return
 	if out.ClientError != "" {
 		o.Outcome, o.Err = linearize.Refused, errors.New(out.ClientError)
@@ -377,12 +384,14 @@ func (t *etcdTxn) request() (_ kv.Request, err error) {
 		}
 		txn.Compare = append(txn.Compare, compare)
 	}
-	if txn.Success, err = convertEtcdBranch(t.OperationsOnSuccess); err != nil {
+
+	if txn.Success, err = tryConvert(t.OperationsOnSuccess, etcdTxnOp.request); err != nil {
 		return nil, err
 	}
-	if txn.Failure, err = convertEtcdBranch(t.OperationsOnFailure); err != nil {
+	if txn.Failure, err = tryConvert(t.OperationsOnFailure, etcdTxnOp.request); err != nil {
 		return nil, err
 	}
+
 	if t.isSingleOp() {
 		return txn.Success[0], nil
 	}
@@ -394,24 +403,18 @@ func (t *etcdTxn) isSingleOp() bool {
 	return len(t.Conditions) == 0 && len(t.OperationsOnSuccess) == 1 && len(t.OperationsOnFailure) == 0
 }
 
-// convertEtcdBranch converts the operations in the success or failure branch of a recorded transaction.
-func convertEtcdBranch(ops []etcdTxnOp) ([]kv.Request, error) {
-	var branch []kv.Request
-	for i := range ops {
-		c := &ops[i]
-		switch c.Type {
-		case etcdGet:
-			branch = append(branch, c.Range.request())
-		case etcdPut:
-			branch = append(branch, kv.PutRequest{Key: c.Put.Key, Value: c.Put.Value.text(), Lease: c.Put.LeaseID})
-		case etcdDelete:
-			branch = append(branch, kv.DeleteRangeRequest{Span: kv.Span{Key: c.Delete.Key}})
-		default:
-			return nil, fmt.Errorf("unknown operation %s in a transaction: use %s, %s or %s",
-				quoteExcerpt(c.Type), etcdGet, etcdPut, etcdDelete)
-		}
+// request converts an operation in a branch of a recorded transaction.
+func (op etcdTxnOp) request() (kv.Request, error) {
+	switch op.Type {
+	case etcdGet:
+		return op.Range.request(), nil
+	case etcdPut:
+		return kv.PutRequest{Key: op.Put.Key, Value: op.Put.Value.text(), Lease: op.Put.LeaseID}, nil
+	case etcdDelete:
+		return kv.DeleteRangeRequest{Span: kv.Span{Key: op.Delete.Key}}, nil
 	}
-	return branch, nil
+	return nil, fmt.Errorf("unknown operation %s in a transaction: use %s, %s or %s",
+		quoteExcerpt(op.Type), etcdGet, etcdPut, etcdDelete)
 }
 
 // response converts op's response from the format of etcd's robustness reports.
@@ -433,11 +436,8 @@ func (op *etcdOperation) response() (kv.Response, error) {
 
 // rangeResponse converts r to the response to request, with header h.
 func (r *etcdResult) rangeResponse(h kv.Header, request *etcdRange) kv.Response {
-	resp := kv.RangeResponse{Header: h, Count: r.Count, More: request.Limit > 0 && r.Count > int64(len(r.KVs))}
-	for _, p := range r.KVs {
-		resp.KVs = append(resp.KVs, p.pair())
-	}
-	return resp
+	more := request.Limit > 0 && r.Count > int64(len(r.KVs))
+	return kv.RangeResponse{Header: h, KVs: convert(r.KVs, etcdPair.pair), Count: r.Count, More: more}
 }
 
 // txnResponse converts the response to a transaction. The report omits the revisions of inner responses: they are the
@@ -452,6 +452,7 @@ func (op *etcdOperation) txnResponse(h kv.Header) (kv.Response, error) {
 		return nil, fmt.Errorf("a transaction's branch has %d operations, but %d results",
 			len(branch), len(out.Results))
 	}
+
 	changes := func(i int) bool { return branch[i].Type == etcdPut || out.Results[i].Deleted > 0 }
 	now := h
 	for i := range branch {
@@ -459,6 +460,7 @@ func (op *etcdOperation) txnResponse(h kv.Header) (kv.Response, error) {
 			now.Revision = h.Revision - 1
 		}
 	}
+
 	resp := kv.TxnResponse{Header: h, Succeeded: !out.Failure}
 	for i := range branch {
 		if changes(i) {
@@ -475,6 +477,7 @@ func (op *etcdOperation) txnResponse(h kv.Header) (kv.Response, error) {
 		}
 		resp.Responses = append(resp.Responses, inner)
 	}
+
 	if t.isSingleOp() {
 		return resp.Responses[0], nil
 	}

@@ -54,6 +54,7 @@ func closestName(name string, validNames []string) (string, bool) {
 	if len(name) > longest {
 		return "", false
 	}
+
 	lower := strings.ToLower(name)
 	best, minDistance := "", 3
 	for _, k := range validNames {
@@ -66,7 +67,8 @@ func closestName(name string, validNames []string) (string, bool) {
 		case lower[0] != k[0]:
 			d++
 		}
-		if d < minDistance || d == minDistance && best != "" && len(k) < len(best) {
+		winsTie := d == minDistance && len(k) < len(best)
+		if d < minDistance || winsTie {
 			best, minDistance = k, d
 		}
 	}

@@ -19,25 +19,19 @@ func endsFault(f string) bool {
 	})
 }
 
-// ednEvents returns a function that reads the next call or return from r: a map with :process, :type, :f and :value,
-// as Jepsen and porcupine write it. If independent is set, each value is a pair [key value].
-func ednEvents(r *ednReader, independent bool) func() (event, error) {
-	return func() (event, error) {
-		v, line, err := r.next()
-		if err != nil {
-			return event{line: line}, err
-		}
-		m, ok := v.(map[string]any)
-		if !ok {
-			return event{}, errorAt(line, "expected a map such as {:process 0, :type :invoke, :f :read, :value nil}, "+
-				"found %s", quoteExcerpt(Text(v)))
-		}
-		e, err := parseEDNEvent(m, line)
-		if err == nil && independent {
-			err = e.splitIndependentKey()
-		}
-		return e, err
+// nextEvent reads the next call or return: a map with :process, :type, :f and :value, as Jepsen and porcupine write it.
+func (r *ednReader) nextEvent() (event, error) {
+	v, line, err := r.next()
+	if err != nil {
+		return event{}, err
 	}
+
+	m, ok := v.(map[string]any)
+	if !ok {
+		return event{}, errorAt(line, "expected a map such as {:process 0, :type :invoke, :f :read, :value nil}, "+
+			"found %s", quoteExcerpt(Text(v)))
+	}
+	return parseEDNEvent(m, line)
 }
 
 // parseEDNEvent converts m, one of Jepsen's operation maps, to a call or return event. line is its line number.
@@ -48,6 +42,7 @@ func parseEDNEvent(m map[string]any, line int) (event, error) {
 			return e, errorAt(line, "an operation without :%s", field)
 		}
 	}
+
 	switch p := m["process"].(type) {
 	case int64:
 		e.client = strconv.FormatInt(p, 10)
@@ -60,10 +55,11 @@ func parseEDNEvent(m map[string]any, line int) (event, error) {
 	if err := checkValueSpelling(m); err != nil {
 		return e, withLine(line, err)
 	}
-	if key, ok := m["key"]; ok && key != nil {
+
+	if key := m["key"]; key != nil {
 		e.key = Text(key)
 	}
-	if failed, ok := m["error"]; ok && failed != nil {
+	if failed := m["error"]; failed != nil {
 		e.errorText = Text(failed)
 	}
 	return e, e.setKind(Text(m["type"]))
@@ -105,18 +101,21 @@ func (e *event) setKind(name string) error {
 // splitIndependentKey splits e's value, a pair [key value], into its two parts. Multi-key tests that use
 // jepsen.independent record their values in this form.
 func (e *event) splitIndependentKey() error {
-	of := &e.value
-	if e.kind == eventOK {
-		of = &e.result
-	}
-	if e.kind == eventFail || e.kind == eventInfo || e.fromNemesis || e.result == false {
+	hasValue := !e.fromNemesis && (e.kind == eventInvoke || e.kind == eventOK)
+	if !hasValue || e.result == false {
 		return nil // a failed cas returns false, without a key
 	}
-	pair, ok := (*of).([]any)
-	if !ok || len(pair) != 2 {
-		return errorAt(e.line, "independent values are pairs [key value], found %s", quoteExcerpt(Text(*of)))
+
+	field := &e.value
+	if e.kind == eventOK {
+		field = &e.result
 	}
-	e.key, *of = Text(pair[0]), pair[1]
+	pair, ok := (*field).([]any)
+
+	if !ok || len(pair) != 2 {
+		return errorAt(e.line, "independent values are pairs [key value], found %s", quoteExcerpt(Text(*field)))
+	}
+	e.key, *field = Text(pair[0]), pair[1]
 	return nil
 }
 
@@ -127,20 +126,18 @@ func (e *event) splitIndependentKey() error {
 //	2024-05-06 07:08:09,010{GMT}	INFO	[jepsen worker 0] jepsen.util: 0	:invoke	:write	3
 //	INFO  jepsen.util - 0	:invoke	:write	3
 //
-// Other lines are skipped. If independent is set, each value is a pair [key value].
-func logEvents(in *bufio.Reader, independent bool) func() (event, error) {
+// Other lines are skipped.
+func logEvents(in *bufio.Reader) func() (event, error) {
 	line := 0
 	return func() (event, error) {
 		for {
-			text, err := readLine(in, line+1, MaxLine)
-			if err != nil {
-				return event{line: line}, err
-			}
 			line++
-			e, ok, err := parseLogLine(string(text), line)
-			if err == nil && ok && independent {
-				err = e.splitIndependentKey()
+			text, err := readLine(in, line, maxLine)
+			if err != nil {
+				return event{}, err
 			}
+
+			e, ok, err := parseLogLine(string(text), line)
 			if ok || err != nil {
 				return e, err
 			}
@@ -156,9 +153,11 @@ func parseLogLine(text string, lineNumber int) (event, bool, error) {
 	if !logged {
 		rest = text
 	}
+
 	client, rest := cutWord(rest)
 	number := isNumber(client)
-	if !number && !strings.HasPrefix(client, ":") || !logged && !strings.HasPrefix(rest, "\t:") {
+	isClient := number || strings.HasPrefix(client, ":")
+	if !isClient || !logged && !strings.HasPrefix(rest, "\t:") {
 		return event{}, false, nil
 	}
 	kind, rest := cutWord(rest)
@@ -166,6 +165,7 @@ func parseLogLine(text string, lineNumber int) (event, bool, error) {
 	if !strings.HasPrefix(kind, ":") || f != "" && f[0] != ':' {
 		return event{}, false, nil
 	}
+
 	value, failed, err := parseLogValue(rest, lineNumber)
 	if f == "" || errors.Is(err, io.EOF) {
 		return event{}, false, errorAt(lineNumber, "the line ends before its value: it is truncated")
@@ -173,9 +173,11 @@ func parseLogLine(text string, lineNumber int) (event, bool, error) {
 	if err != nil {
 		return event{}, false, withLine(lineNumber, err)
 	}
+
 	e := event{line: lineNumber, client: client, fromNemesis: !number, f: f[1:], value: value, errorText: failed}
 	err = e.setKind(kind[1:])
-	if old && e.kind == eventFail && e.f == "cas" && e.errorText == "" {
+	failedSwap := e.kind == eventFail && e.f == "cas"
+	if old && failedSwap && e.errorText == "" {
 		// In Jepsen's old log format, a cas that fails without an error was executed, and found a different value.
 		e.kind, e.result = eventOK, false
 	}
@@ -191,7 +193,8 @@ func isNumber(word string) bool {
 // parseLogValue parses the end of a Jepsen log line: an EDN value, and the error message that may follow it.
 func parseLogValue(text string, line int) (value any, opError string, err error) {
 	r := newEDNReader(bufio.NewReaderSize(strings.NewReader(text), 16))
-	r.started, r.line = true, line
+	r.started = true // a vector is a value here, not the list of all operations
+	r.line = line
 	if value, _, err = r.next(); err != nil {
 		return nil, "", err
 	}
@@ -222,6 +225,7 @@ func readLine(in *bufio.Reader, lineNumber, maxBytes int) ([]byte, error) {
 		if len(part) > maxBytes {
 			return nil, errorAt(lineNumber, "a line of more than %d bytes", maxBytes)
 		}
+
 		switch {
 		case errors.Is(err, bufio.ErrBufferFull):
 			continue

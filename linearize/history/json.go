@@ -44,7 +44,8 @@ func (o *jsonSplitter) next() ([]byte, int, error) {
 			o.inArray = true
 		case o.rest[0] == ']' && o.inArray:
 			o.inArray = false
-		case o.rest[0] != ',' || !o.inArray:
+		case o.rest[0] == ',' && o.inArray:
+		default:
 			o.started = true
 			return o.readObject()
 		}
@@ -55,7 +56,7 @@ func (o *jsonSplitter) next() ([]byte, int, error) {
 
 // nextLine reads the next line of the file into o.rest, or returns io.EOF.
 func (o *jsonSplitter) nextLine() (err error) {
-	o.rest, err = readLine(o.in, o.line+1, MaxJSONLine)
+	o.rest, err = readLine(o.in, o.line+1, maxJSONLine)
 	if err == nil {
 		o.line++
 	}
@@ -68,6 +69,7 @@ func (o *jsonSplitter) readObject() ([]byte, int, error) {
 	if o.rest[0] != '{' {
 		return nil, first, errorAt(first, "expected a JSON object, found %s", quoteExcerpt(string(o.rest)))
 	}
+
 	o.unknownField = ""
 	var before []byte // the object's earlier lines
 	for depth := 0; ; {
@@ -75,6 +77,7 @@ func (o *jsonSplitter) readObject() ([]byte, int, error) {
 		if err != nil {
 			return nil, first, err
 		}
+
 		object := o.rest[:end]
 		o.rest = o.rest[end:]
 		if before != nil || depth > 0 {
@@ -84,8 +87,9 @@ func (o *jsonSplitter) readObject() ([]byte, int, error) {
 		if depth == 0 {
 			return object, first, nil
 		}
-		if len(before) > MaxLine {
-			return nil, first, errorAt(first, "a JSON object of more than %d bytes, or one that is truncated", MaxLine)
+
+		if len(before) > maxLine {
+			return nil, first, errorAt(first, "a JSON object of more than %d bytes, or one that is truncated", maxLine)
 		}
 		if err := o.nextLine(); err != nil {
 			if errors.Is(err, io.EOF) {
@@ -127,7 +131,8 @@ func (o *jsonSplitter) checkField(name, followingText []byte) {
 	for len(followingText) > 0 && (followingText[0] == ' ' || followingText[0] == '\t') {
 		followingText = followingText[1:]
 	}
-	if o.unknownField == "" && len(followingText) > 0 && followingText[0] == ':' && !o.isKnownField(name) {
+	isName := len(followingText) > 0 && followingText[0] == ':'
+	if isName && o.unknownField == "" && !o.isKnownField(name) {
 		o.unknownField = string(name)
 	}
 }
@@ -153,6 +158,7 @@ func decodeValue(b json.RawMessage) (any, error) {
 	if v, ok := decodeScalar(b); ok {
 		return v, nil
 	}
+
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.UseNumber()
 	var v any
@@ -201,6 +207,7 @@ func parseNumber(text string) any {
 	if !strings.ContainsAny(text, ".eE") {
 		return text
 	}
+
 	f, err := strconv.ParseFloat(text, 64)
 	switch {
 	case err != nil:

@@ -66,7 +66,7 @@ type jsonReader struct {
 // newJSONReader returns a reader for a history in the JSON lines format.
 func newJSONReader(in *bufio.Reader, options *Options) *jsonReader {
 	j := &jsonReader{objects: jsonSplitter{in: in, isKnownField: isLineField}, options: options}
-	j.pairer = newEventPairer(j.nextEvent)
+	j.pairer = newEventPairer(j.nextEvent, false)
 	return j
 }
 
@@ -86,6 +86,7 @@ func (j *jsonReader) nextEntry() (*Entry, error) {
 	case j.hasOperations:
 		return nil, j.mixedFormsError()
 	}
+
 	j.hasEvents = true
 	e, err := j.toEvent(l)
 	if err == nil {
@@ -142,16 +143,20 @@ func (j *jsonReader) nextLine() (*jsonLine, error) {
 		return nil, err
 	}
 	j.lineNumber = number
+
 	l := &j.current
 	*l = jsonLine{}
 	if err := json.Unmarshal(b, l); err != nil {
 		return nil, errorAt(j.lineNumber, "not a JSON object with known fields: %v", simplifyJSONError(err))
 	}
+
 	if j.objects.unknownField != "" && !isIgnoredType(l.Type) {
 		return nil, withLine(j.lineNumber, unknownFieldError(j.objects.unknownField, lineFields))
 	}
 	if l.Type != "" && l.Type[0] == ':' {
-		l.Type, l.F, l.usesKeywords = l.Type[1:], strings.TrimPrefix(l.F, ":"), true
+		l.Type = l.Type[1:]
+		l.F = strings.TrimPrefix(l.F, ":")
+		l.usesKeywords = true
 	}
 	return l, nil
 }
@@ -206,6 +211,7 @@ func (j *jsonReader) toEntry(l *jsonLine) (*Entry, error) {
 		return nil, errors.New(`an operation has no "client"`)
 	}
 	e.Client = j.pairer.clientID(e.Name)
+
 	if err := l.readTimes(e); err != nil {
 		return nil, err
 	}
@@ -224,6 +230,7 @@ func (l *jsonLine) readTimes(e *Entry) error {
 	if l.Return != nil {
 		e.Return = *l.Return
 	}
+
 	switch {
 	case e.Call < 0 || e.Return < 0:
 		return fmt.Errorf("a negative timestamp (call %d, return %d): timestamps begin at 0", e.Call, e.Return)
@@ -261,12 +268,14 @@ func (j *jsonReader) readOutcome(l *jsonLine, e *Entry) (err error) {
 	if e.Outcome, err = parseEnum("outcome", l.Outcome, outcomes); err != nil {
 		return err
 	}
+
 	if text := errorText(l.Error); text != "" {
 		e.Err = parseError(text)
 	}
 	if e.Outcome == linearize.Refused && e.Err == nil {
 		e.Err = errors.New("refused")
 	}
+
 	switch {
 	case e.Outcome != linearize.Unknown && e.Return < e.Call:
 		return fmt.Errorf(`an operation with the outcome %v has no "return"`, e.Outcome)
@@ -292,6 +301,7 @@ func (j *jsonReader) parseRequest(b json.RawMessage) (kv.Request, error) {
 	case j.options.Command == nil:
 		return nil, errors.New("a request can't be written as a command here: use an object")
 	}
+
 	var command string
 	if err := json.Unmarshal(b, &command); err != nil {
 		return nil, err
@@ -317,6 +327,7 @@ func (j *jsonReader) toEvent(l *jsonLine) (e event, err error) {
 		e.client = scalarText(l.Process)
 		e.fromNemesis = strings.TrimPrefix(e.client, ":") == "nemesis"
 	}
+
 	switch {
 	case e.client == "":
 		return e, errors.New(`an event has no "client"`)
@@ -333,10 +344,12 @@ func (j *jsonReader) toEvent(l *jsonLine) (e event, err error) {
 		e.value, err = l.decodeValue(l.Value)
 		return e, err
 	}
+
 	if l.Response != nil {
 		response := l.Response
 		e.response = func(r kv.Request) (kv.Response, error) { return decodeResponse(response, r) }
 	}
+
 	result := l.Result
 	if result == nil {
 		result = l.Value // Jepsen records results in "value"
@@ -375,10 +388,7 @@ func errorText(b json.RawMessage) string {
 
 // scalarText returns a string or a number as text, and "" for anything else.
 func scalarText(b json.RawMessage) string {
-	v, err := decodeValue(b)
-	if err != nil {
-		return ""
-	}
+	v, _ := decodeValue(b) // nil after an error
 	switch v := v.(type) {
 	case string:
 		return v

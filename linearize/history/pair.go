@@ -40,7 +40,9 @@ type event struct {
 // event is its position in the file.
 type eventPairer struct {
 	// nextEvent reads the next call or return from the file, or returns io.EOF.
-	nextEvent   func() (event, error)
+	nextEvent func() (event, error)
+	// independent is set if each value is a pair [key value].
+	independent bool
 	logicalTime int64
 	// queue buffers operations so that they are delivered in call order. The oldest operation holds up the others
 	// until its return has been read.
@@ -62,9 +64,10 @@ type pendingEntry struct {
 }
 
 // newEventPairer returns an eventPairer that reads calls and returns from nextEvent and combines them into operations.
-func newEventPairer(nextEvent func() (event, error)) *eventPairer {
+func newEventPairer(nextEvent func() (event, error), independent bool) *eventPairer {
 	return &eventPairer{
-		nextEvent: nextEvent, inFlight: map[string]*pendingEntry{}, clientIDs: map[string]int{}, openBand: -1,
+		nextEvent: nextEvent, independent: independent,
+		inFlight: map[string]*pendingEntry{}, clientIDs: map[string]int{}, openBand: -1,
 	}
 }
 
@@ -79,6 +82,9 @@ func (p *eventPairer) nextEntry() (*Entry, error) {
 			p.handleEOF()
 			continue
 		}
+		if err == nil && p.independent {
+			err = e.splitIndependentKey()
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -86,6 +92,7 @@ func (p *eventPairer) nextEntry() (*Entry, error) {
 			return nil, withLine(e.line, err)
 		}
 	}
+
 	first := p.queue[0]
 	p.queue[0] = nil
 	p.queue = p.queue[1:]
@@ -111,18 +118,20 @@ func (p *eventPairer) addEvent(e *event) error {
 	if e.kind == eventInvoke {
 		return p.addCall(e)
 	}
-	w := p.inFlight[e.client]
-	if w == nil {
+
+	op := p.inFlight[e.client]
+	if op == nil {
 		return errorAt(e.line, "client %s has an %q, but no operation in flight: "+
 			"each needs an \"invoke\" line before it", e.client, e.kind)
 	}
-	if e.f != "" && w.F != "" && e.f != w.F {
-		return errorAt(e.line, "client %s gets a response to %s, but line %d called %s", e.client, e.f, w.Line, w.F)
+	if e.f != "" && op.F != "" && e.f != op.F {
+		return errorAt(e.line, "client %s gets a response to %s, but line %d called %s", e.client, e.f, op.Line, op.F)
 	}
+
 	delete(p.inFlight, e.client)
-	w.done = true
-	w.Return = p.logicalTime
-	return w.finish(e)
+	op.done = true
+	op.Return = p.logicalTime
+	return op.finish(e)
 }
 
 // addCall starts an operation for the invoke event e. It fails if the client already has one in flight.
@@ -130,19 +139,20 @@ func (p *eventPairer) addCall(e *event) error {
 	if e.request == nil && e.f == "" {
 		return errorAt(e.line, "client %s calls a function without a name", e.client)
 	}
-	if w := p.inFlight[e.client]; w != nil {
+	if op := p.inFlight[e.client]; op != nil {
 		return errorAt(e.line, "client %s calls while its operation of line %d is in flight: "+
 			"a client has one operation at a time; "+
-			"give concurrent ones different clients, or end one with \"info\" if it has no response", e.client, w.Line)
+			"give concurrent ones different clients, or end one with \"info\" if it has no response", e.client, op.Line)
 	}
-	w := &pendingEntry{Entry: Entry{
+
+	op := &pendingEntry{Entry: Entry{
 		Line: e.line, Name: e.client, F: e.f, Key: e.key, Value: e.value,
 		Operation: linearize.Operation{
 			Client: p.clientID(e.client), Call: p.logicalTime, Request: e.request, Outcome: linearize.Unknown,
 		},
 	}}
-	p.inFlight[e.client] = w
-	p.queue = append(p.queue, w)
+	p.inFlight[e.client] = op
+	p.queue = append(p.queue, op)
 	return nil
 }
 
@@ -157,25 +167,25 @@ func (p *eventPairer) clientID(client string) int {
 }
 
 // finish sets the operation's outcome, and its response or error, from the return event e.
-func (w *pendingEntry) finish(e *event) error {
+func (op *pendingEntry) finish(e *event) error {
 	switch e.kind {
 	case eventOK:
-		w.Outcome, w.Result = linearize.Completed, e.result
-		if w.Request == nil {
+		op.Outcome, op.Result = linearize.Completed, e.result
+		if op.Request == nil {
 			return nil
 		}
 		if e.response == nil {
 			return errorAt(e.line, "an answered request needs its \"response\"")
 		}
-		resp, err := e.response(w.Request)
-		w.Response = resp
+		resp, err := e.response(op.Request)
+		op.Response = resp
 		return err
 	case eventFail:
-		w.Outcome, w.Err = linearize.Refused, parseError(cmp.Or(e.errorText, "failed"))
+		op.Outcome, op.Err = linearize.Refused, parseError(cmp.Or(e.errorText, "failed"))
 	case eventInfo:
-		w.Outcome = linearize.Unknown
+		op.Outcome = linearize.Unknown
 		if e.errorText != "" {
-			w.Err = errors.New(e.errorText)
+			op.Err = errors.New(e.errorText)
 		}
 	case eventInvoke:
 	}

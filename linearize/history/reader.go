@@ -90,14 +90,15 @@ func NewReader(in io.Reader, options Options) (*Reader, error) {
 			return nil, err
 		}
 	}
+
 	first, _, _ := bytes.Cut(head, []byte("\n"))
 	r := &Reader{format: options.Format, firstLine: string(bytes.TrimSpace(first))}
 	switch options.Format {
 	case EDN:
-		r.pairer = newEventPairer(ednEvents(newEDNReader(b), options.Independent))
+		r.pairer = newEventPairer(newEDNReader(b).nextEvent, options.Independent)
 		r.nextEntry = r.pairer.nextEntry
 	case Log:
-		r.pairer = newEventPairer(logEvents(b, options.Independent))
+		r.pairer = newEventPairer(logEvents(b), options.Independent)
 		r.nextEntry = r.pairer.nextEntry
 	case EtcdReport:
 		r.nextEntry = newEtcdReader(b).nextEntry
@@ -116,6 +117,7 @@ func peekStart(b *bufio.Reader) ([]byte, error) {
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}
+
 	switch {
 	case bytes.HasPrefix(head, []byte("\x1f\x8b")):
 		return nil, errorAt(1, "the file is compressed: decompress it with gunzip -c")
@@ -130,8 +132,9 @@ func peekStart(b *bufio.Reader) ([]byte, error) {
 
 // isUTF16 reports whether a file starts with a UTF-16 byte order mark or a two-byte ASCII character.
 func isUTF16(head []byte) bool {
-	return bytes.HasPrefix(head, []byte("\xff\xfe")) || bytes.HasPrefix(head, []byte("\xfe\xff")) ||
-		len(head) > 1 && (head[0] == 0) != (head[1] == 0)
+	hasMark := bytes.HasPrefix(head, []byte("\xff\xfe")) || bytes.HasPrefix(head, []byte("\xfe\xff"))
+	hasOneZeroByte := len(head) > 1 && (head[0] == 0) != (head[1] == 0)
+	return hasMark || hasOneZeroByte
 }
 
 const byteOrderMark = "\ufeff"
@@ -146,6 +149,7 @@ func detectFormat(head []byte) (Format, error) {
 			return JSONLines, nil
 		}
 	}
+
 	switch {
 	case first == '{' && bytes.HasPrefix(rest, []byte(`"ClientId"`)):
 		return EtcdReport, nil
@@ -173,6 +177,7 @@ func (r *Reader) noOperationsError() error {
 	if r.firstLine == "" {
 		return errorAt(1, "no operations found: the file is empty")
 	}
+
 	expected := ""
 	switch r.format {
 	case JSONLines, Detect:
@@ -199,7 +204,8 @@ func (r *Reader) Next() (*Entry, error) {
 	if errors.Is(err, io.EOF) && !r.started {
 		err = r.noOperationsError()
 	}
-	r.started, r.err = true, err
+	r.started = true
+	r.err = err
 	return e, err
 }
 

@@ -2,6 +2,7 @@ package history
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -14,6 +15,27 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 )
+
+// convert returns the result of f for each element of list, or nil if list is empty.
+func convert[A, B any](list []A, f func(A) B) []B {
+	results := slices.Grow([]B(nil), len(list))
+	for _, a := range list {
+		results = append(results, f(a))
+	}
+	return results
+}
+
+// tryConvert is like convert, but stops at the first error.
+func tryConvert[A, B any](list []A, f func(A) (B, error)) (results []B, err error) {
+	for _, a := range list {
+		b, err := f(a)
+		if err != nil {
+			return nil, err
+		}
+		results = append(results, b)
+	}
+	return results, nil
+}
 
 // byteString is a string of arbitrary bytes. If it is not UTF-8, its JSON form is {"hex": "…"}.
 type byteString string
@@ -39,10 +61,8 @@ func (t *byteString) UnmarshalJSON(b []byte) error {
 		*t = byteString(bytes)
 		return err
 	}
-	var s string
-	err := json.Unmarshal(b, &s)
-	*t = byteString(s)
-	return err
+
+	return json.Unmarshal(b, (*string)(t))
 }
 
 // requestJSON is the JSON form of a kv.Request, such as {"put": {…}}. Exactly one field is set.
@@ -137,12 +157,8 @@ func parseEnum[T fmt.Stringer](enumName, name string, values []T) (T, error) {
 	}
 	i := slices.IndexFunc(values, func(v T) bool { return v.String() == name })
 	if i < 0 {
-		names := make([]string, len(values))
-		for i := range values {
-			names[i] = values[i].String()
-		}
 		return values[0], fmt.Errorf("unknown %s %s: use one of %s",
-			enumName, quoteExcerpt(name), strings.Join(names, ", "))
+			enumName, quoteExcerpt(name), strings.Join(convert(values, T.String), ", "))
 	}
 	return values[i], nil
 }
@@ -180,6 +196,7 @@ func decodeStrict(b []byte, dst any, validNames []string) error {
 	if err == nil {
 		return nil
 	}
+
 	if _, quoted, ok := strings.Cut(err.Error(), "unknown field "); ok {
 		if name, err := strconv.Unquote(quoted); err == nil {
 			return unknownFieldError(name, validNames)
@@ -239,31 +256,20 @@ func (r *rangeJSON) request() (kv.Request, error) {
 
 // request converts t, with its comparisons and both branches, to a kv.TxnRequest.
 func (t *txnJSON) request() (kv.Request, error) {
-	txn := kv.TxnRequest{}
-	for _, c := range t.Compare {
-		target, err1 := parseAPIEnum("target", c.Target, compareTargets)
-		operator, err2 := parseAPIEnum("operator", c.Operator, operators)
-		if err := errors.Join(err1, err2); err != nil {
-			return nil, err
-		}
-		txn.Compare = append(txn.Compare, kv.Compare{
-			Key: string(c.Key), End: string(c.End), Target: target, Operator: operator,
-			Value: string(c.Value), Number: c.Number,
-		})
-	}
-	for _, branch := range []struct {
-		from []*requestJSON
-		to   *[]kv.Request
-	}{{t.Success, &txn.Success}, {t.Failure, &txn.Failure}} {
-		for i := range branch.from {
-			op, err := branch.from[i].request()
-			if err != nil {
-				return nil, err
-			}
-			*branch.to = append(*branch.to, op)
-		}
-	}
-	return txn, nil
+	compare, err1 := tryConvert(t.Compare, compareJSON.compare)
+	success, err2 := tryConvert(t.Success, (*requestJSON).request)
+	failure, err3 := tryConvert(t.Failure, (*requestJSON).request)
+	return kv.TxnRequest{Compare: compare, Success: success, Failure: failure}, cmp.Or(err1, err2, err3)
+}
+
+// compare converts c to a kv.Compare. It fails if the target or operator is unknown.
+func (c compareJSON) compare() (kv.Compare, error) {
+	target, err1 := parseAPIEnum("target", c.Target, compareTargets)
+	operator, err2 := parseAPIEnum("operator", c.Operator, operators)
+	return kv.Compare{
+		Key: string(c.Key), End: string(c.End), Target: target, Operator: operator,
+		Value: string(c.Value), Number: c.Number,
+	}, errors.Join(err1, err2)
 }
 
 // encodeRequest converts r to its JSON form. It fails for requests that are not about keys or leases.
@@ -318,31 +324,19 @@ func encodeRange(r kv.RangeRequest) *rangeJSON {
 
 // encodeTxn converts r, with its comparisons and both branches, to its JSON form.
 func encodeTxn(r kv.TxnRequest) (*requestJSON, error) {
-	txn := &txnJSON{}
-	for _, c := range r.Compare {
-		txn.Compare = append(txn.Compare, compareJSON{
+	compare := convert(r.Compare, func(c kv.Compare) compareJSON {
+		return compareJSON{
 			byteString(c.Key), byteString(c.End), c.Target.String(), c.Operator.String(), byteString(c.Value), c.Number,
-		})
-	}
-	for _, branch := range []struct {
-		from []kv.Request
-		to   *[]*requestJSON
-	}{{r.Success, &txn.Success}, {r.Failure, &txn.Failure}} {
-		for _, op := range branch.from {
-			j, err := encodeRequest(op)
-			if err != nil {
-				return nil, err
-			}
-			*branch.to = append(*branch.to, j)
 		}
-	}
-	return &requestJSON{Txn: txn}, nil
+	})
+	success, err1 := tryConvert(r.Success, encodeRequest)
+	failure, err2 := tryConvert(r.Failure, encodeRequest)
+	return &requestJSON{Txn: &txnJSON{compare, success, failure}}, cmp.Or(err1, err2)
 }
 
 // simplifyJSONError rewrites a json.UnmarshalTypeError without Go type names, and returns other errors unchanged.
 func simplifyJSONError(err error) error {
-	var typed *json.UnmarshalTypeError
-	if errors.As(err, &typed) {
+	if typed, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		return fmt.Errorf("%q can't be a %s", typed.Field, typed.Value)
 	}
 	return err

@@ -8,6 +8,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
 // responseJSON has the fields of all responses, with etcd's names. The request determines which of them are used.
@@ -39,6 +40,7 @@ func (id *leaseID) UnmarshalJSON(b []byte) error {
 	if b[0] == '"' {
 		digits, base = strings.Trim(digits, `"`), 16
 	}
+
 	n, err := strconv.ParseInt(digits, base, 64)
 	if err != nil {
 		return fmt.Errorf("%s is not the ID of a lease: use a number, or hexadecimal digits in quotes",
@@ -84,14 +86,6 @@ func (p pairJSON) pair() kv.KeyValue {
 	}
 }
 
-func decodePairs(list []pairJSON) []kv.KeyValue {
-	var all []kv.KeyValue
-	for _, p := range list {
-		all = append(all, p.pair())
-	}
-	return all
-}
-
 // decodeResponse decodes the JSON object b as the response to r.
 func decodeResponse(b []byte, r kv.Request) (kv.Response, error) {
 	var j responseJSON
@@ -110,16 +104,15 @@ func (j *responseJSON) response(r kv.Request) (kv.Response, error) {
 		if len(j.KVs) > 0 {
 			count = decodeOptional(count)
 		}
-		return kv.RangeResponse{Header: h, KVs: decodePairs(j.KVs), More: j.More, Count: count}, nil
+		return kv.RangeResponse{Header: h, KVs: convert(j.KVs, pairJSON.pair), More: j.More, Count: count}, nil
 	case kv.PutRequest:
 		resp := kv.PutResponse{Header: h}
 		if j.PrevKV != nil {
-			p := j.PrevKV.pair()
-			resp.PrevKV = &p
+			resp.PrevKV = new(j.PrevKV.pair())
 		}
 		return resp, nil
 	case kv.DeleteRangeRequest:
-		return kv.DeleteRangeResponse{Header: h, Deleted: j.Deleted, PrevKVs: decodePairs(j.PrevKVs)}, nil
+		return kv.DeleteRangeResponse{Header: h, Deleted: j.Deleted, PrevKVs: convert(j.PrevKVs, pairJSON.pair)}, nil
 	case kv.TxnRequest:
 		return j.txnResponse(h, r)
 	case kv.CompactRequest:
@@ -151,14 +144,12 @@ func (j *responseJSON) response(r kv.Request) (kv.Response, error) {
 // txnResponse converts j to the response to r, with header h. It fails unless j has a response for each operation in
 // the executed branch.
 func (j *responseJSON) txnResponse(h kv.Header, r kv.TxnRequest) (kv.Response, error) {
-	branch := r.Failure
-	if j.Succeeded {
-		branch = r.Success
-	}
+	branch := spec.Branch(r, j.Succeeded)
 	if len(branch) != len(j.Responses) {
 		return nil, fmt.Errorf("a transaction's branch has %d operations, but %d responses",
 			len(branch), len(j.Responses))
 	}
+
 	resp := kv.TxnResponse{Header: h, Succeeded: j.Succeeded}
 	for i := range branch {
 		inner, err := j.Responses[i].response(branch[i])
@@ -181,14 +172,6 @@ func encodePair(p kv.KeyValue) pairJSON {
 	}
 }
 
-func encodePairs(list []kv.KeyValue) []pairJSON {
-	var all []pairJSON
-	for _, p := range list {
-		all = append(all, encodePair(p))
-	}
-	return all
-}
-
 // ResponseJSON returns resp in the JSON form of history files, ready for json.Marshal. It returns nil if resp is nil
 // or is not about keys or leases.
 func ResponseJSON(resp kv.Response) any {
@@ -203,34 +186,32 @@ func ResponseJSON(resp kv.Response) any {
 }
 
 // encodeResponse converts resp to its JSON form. It fails for responses that are not about keys or leases.
-func encodeResponse(resp kv.Response) (responseJSON, error) {
-	j := responseJSON{Revision: resp.At()}
+func encodeResponse(resp kv.Response) (j responseJSON, err error) {
+	j.Revision = resp.At()
 	switch resp := resp.(type) {
 	case kv.RangeResponse:
-		j.KVs, j.More, j.Count = encodePairs(resp.KVs), resp.More, encodeOptional(resp.Count)
+		j.KVs = convert(resp.KVs, encodePair)
+		j.More = resp.More
+		j.Count = encodeOptional(resp.Count)
 	case kv.PutResponse:
 		if resp.PrevKV != nil {
-			p := encodePair(*resp.PrevKV)
-			j.PrevKV = &p
+			j.PrevKV = new(encodePair(*resp.PrevKV))
 		}
 	case kv.DeleteRangeResponse:
-		j.Deleted, j.PrevKVs = resp.Deleted, encodePairs(resp.PrevKVs)
+		j.Deleted = resp.Deleted
+		j.PrevKVs = convert(resp.PrevKVs, encodePair)
 	case kv.TxnResponse:
 		j.Succeeded = resp.Succeeded
-		for _, inner := range resp.Responses {
-			i, err := encodeResponse(inner)
-			if err != nil {
-				return j, err
-			}
-			j.Responses = append(j.Responses, i)
-		}
+		j.Responses, err = tryConvert(resp.Responses, encodeResponse)
 	case kv.CompactResponse, kv.LeaseRevokeResponse:
 	case kv.LeaseGrantResponse:
 		j.ID, j.TTL = leaseID(resp.ID), resp.TTL
 	case kv.LeaseKeepAliveResponse:
 		j.ID, j.TTL = leaseID(resp.ID), resp.TTL
 	case kv.LeaseTimeToLiveResponse:
-		j.ID, j.TTL, j.Granted = leaseID(resp.ID), resp.TTL, resp.Granted
+		j.ID = leaseID(resp.ID)
+		j.TTL = resp.TTL
+		j.Granted = resp.Granted
 		for _, k := range resp.Keys {
 			j.Keys = append(j.Keys, byteString(k))
 		}
@@ -241,5 +222,5 @@ func encodeResponse(resp kv.Response) (responseJSON, error) {
 	default:
 		return j, fmt.Errorf("history: a %T can't be written", resp)
 	}
-	return j, nil
+	return j, err
 }

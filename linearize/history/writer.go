@@ -50,6 +50,7 @@ func (w *Writer) Write(e *Entry) (err error) {
 	if e.Err != nil {
 		j.Error = e.Err.Error()
 	}
+
 	switch e.Request.(type) {
 	case kv.AlarmRequest:
 		j.Type = "alarm"
@@ -62,6 +63,7 @@ func (w *Writer) Write(e *Entry) (err error) {
 		}
 		return w.encoder.Encode(j)
 	}
+
 	if j.Request, err = encodeRequest(e.Request); err != nil {
 		return err
 	}
@@ -84,6 +86,7 @@ func (w *Writer) WriteApplied(a *linearize.AppliedEntry) (err error) {
 		Op       *int         `json:"op,omitempty"`
 		Request  *requestJSON `json:"request"`
 	}{Type: "applied", Index: a.Index}
+
 	if a.Changed {
 		j.Revision = a.Revision
 	}
@@ -127,7 +130,8 @@ func (w *Writer) Return(client string, response kv.Response, outcome linearize.O
 		if err != nil {
 			return err
 		}
-		line.Type, line.Response = string(eventOK), &r
+		line.Type = string(eventOK)
+		line.Response = &r
 	case linearize.Refused:
 		line.Type = string(eventFail)
 	case linearize.Unknown:

@@ -32,10 +32,12 @@ func (s *Store) ApplyLogged(r kv.Request) error {
 	if !IsLeaseRequest(r) {
 		return s.Apply(r)
 	}
+
 	grant, grants := r.(kv.LeaseGrantRequest)
 	if l := s.leases[grant.ID]; grants && l != nil && l.state != leaseAbsent {
 		return kv.ErrLeaseExists
 	}
+
 	if !s.ApplyLease(r, nil) {
 		return kv.ErrLeaseNotFound
 	}
@@ -94,6 +96,7 @@ func (s *Store) checkPut(r *kv.PutRequest) error {
 func (s *Store) put(r *kv.PutRequest, out *responseBuffer) {
 	c := s.ensureKey(r.Key)
 	s.changed = true
+
 	now := s.pendingRevision()
 	pair := kv.KeyValue{
 		Key: c.pair.Key, Value: r.Value, CreateRevision: now, ModRevision: now, Version: 1, Lease: r.Lease,
@@ -110,6 +113,7 @@ func (s *Store) put(r *kv.PutRequest, out *responseBuffer) {
 			out.prev, out.hasPrev = c.pair, true
 		}
 	}
+
 	s.setKey(c, pair, true)
 	out.revision = now
 }
@@ -143,6 +147,7 @@ func (s *Store) compact(r kv.CompactRequest) error {
 	case r.Revision > s.revision:
 		return kv.ErrFutureRevision
 	}
+
 	s.journalStart()
 	s.compacted = r.Revision
 	s.out.revision = s.revision
@@ -154,6 +159,7 @@ func (s *Store) txn(r kv.TxnRequest) error {
 	if err := s.checkTxn(r, &openEndedDeletes{}); err != nil {
 		return err
 	}
+
 	next := 0
 	s.runTxn(r, &s.out, &next)
 	s.out.revision = s.pendingRevision()
@@ -172,7 +178,8 @@ func (s *Store) checkTxn(r kv.TxnRequest, deletedRanges *openEndedDeletes) error
 		succeeded = succeeded && s.evalCompare(c)
 	}
 	s.branchesTaken = append(s.branchesTaken, succeeded)
-	for _, op := range branchOf(r, succeeded) {
+
+	for _, op := range Branch(r, succeeded) {
 		var err error
 		switch op := op.(type) {
 		case kv.RangeRequest:
@@ -216,8 +223,8 @@ func (s *Store) checkReadInTxn(r kv.Revision) error {
 	return nil
 }
 
-// branchOf returns r.Success if succeeded is set, and r.Failure otherwise.
-func branchOf(r kv.TxnRequest, succeeded bool) []kv.Request {
+// Branch returns r.Success if succeeded is set, and r.Failure otherwise.
+func Branch(r kv.TxnRequest, succeeded bool) []kv.Request {
 	if succeeded {
 		return r.Success
 	}
@@ -229,7 +236,7 @@ func branchOf(r kv.TxnRequest, succeeded bool) []kv.Request {
 func (s *Store) runTxn(r kv.TxnRequest, out *responseBuffer, next *int) {
 	out.succeeded = s.branchesTaken[*next]
 	*next++
-	for _, op := range branchOf(r, out.succeeded) {
+	for _, op := range Branch(r, out.succeeded) {
 		inner := out.appendInner()
 		switch op := op.(type) {
 		case kv.RangeRequest:
@@ -255,6 +262,7 @@ func (s *Store) evalCompare(c kv.Compare) bool {
 		}
 		return all
 	})
+
 	if found {
 		return all
 	}

@@ -60,7 +60,8 @@ func (s *Store) Undo(mark int) {
 				last.grant.used = false
 			}
 		default:
-			s.revision, s.compacted, s.digest = last.revision, last.compacted, last.digest
+			s.revision, s.compacted = last.revision, last.compacted
+			s.digest = last.digest
 		}
 		s.journal = s.journal[:len(s.journal)-1]
 	}
@@ -90,6 +91,8 @@ func (s *Store) EventsSince(mark int) []kv.Event {
 		if u.key == nil {
 			continue
 		}
+
+		// The key's current state is the result of its last change. That of an earlier one is in the next undo record.
 		c, again := latest[u.key]
 		if again {
 			events[c.event] = u.event(c.before)

@@ -2,6 +2,7 @@ package spec
 
 import (
 	"iter"
+	"maps"
 	"slices"
 	"strings"
 
@@ -46,6 +47,7 @@ func (s *Store) setLease(l *lease, state leaseState, ttl kv.TTL) {
 		s.journalStart()
 		s.journal = append(s.journal, undoRecord{lease: l, state: l.state, ttl: l.ttl})
 	}
+
 	s.toggleLeaseDigest(l)
 	l.state, l.ttl = state, ttl
 	s.toggleLeaseDigest(l)
@@ -106,7 +108,7 @@ func (s *Store) UsesLeases() bool { return len(s.leases) > 0 }
 // LiveLeases returns the leases that are alive, in random order.
 func (s *Store) LiveLeases() iter.Seq[kv.LeaseID] {
 	return func(yield func(kv.LeaseID) bool) {
-		//castaway:unordered callers only build sets and sums, which do not depend on iteration order
+		//castaway:unordered callers sort the IDs, or build sets and sums
 		for id, l := range s.leases {
 			if l.state != leaseAbsent && !yield(id) {
 				return
@@ -154,6 +156,7 @@ func (s *Store) useUnknownGrant(id kv.LeaseID, ttl kv.TTL) bool {
 	if i < 0 {
 		return false
 	}
+
 	s.setLease(s.ensureLease(id), leaseAlive, ttl)
 	s.unknownGrants[i].used = true
 	if s.journaling {
@@ -199,7 +202,8 @@ func (s *Store) observeTTL(id kv.LeaseID, ttl kv.TTL) bool {
 	if l.ttl == 0 || l.ttl == ttl && inDoubt {
 		s.setLease(l, leaseAlive, ttl)
 	}
-	return l.ttl == ttl || (len(l.keys) == 0 || inDoubt) && s.useUnknownGrant(id, ttl)
+	mayBeRegranted := len(l.keys) == 0 || inDoubt
+	return l.ttl == ttl || mayBeRegranted && s.useUnknownGrant(id, ttl)
 }
 
 // observeGone reports whether a response may claim that lease id does not exist. It may if the lease is absent, or has
@@ -243,6 +247,7 @@ func (s *Store) ForgetLeases() {
 	for i := range s.journal {
 		journaled[s.journal[i].lease] = true
 	}
+
 	//castaway:unordered each lease is handled independently of the others
 	for id, l := range s.leases {
 		if l.state == leaseAbsent && len(l.keys) == 0 && !journaled[l] {
@@ -253,13 +258,9 @@ func (s *Store) ForgetLeases() {
 
 // sortedKeys returns the lease's keys in order.
 func (l *lease) sortedKeys() []*KeyState {
-	all := make([]*KeyState, 0, len(l.keys))
-	//castaway:unordered the results are sorted after the loop
-	for c := range l.keys {
-		all = append(all, c)
-	}
-	slices.SortFunc(all, func(a, b *KeyState) int { return strings.Compare(a.pair.Key, b.pair.Key) })
-	return all
+	return slices.SortedFunc(maps.Keys(l.keys), func(a, b *KeyState) int {
+		return strings.Compare(a.pair.Key, b.pair.Key)
+	})
 }
 
 // ApplyLease executes the lease request r, and reports whether clientResp is a valid response. clientResp is nil if
@@ -310,11 +311,13 @@ func (s *Store) executeLease(r kv.Request, clientResp kv.Response) bool {
 func (s *Store) grant(r kv.LeaseGrantRequest, clientResp kv.Response) bool {
 	id, ttl := r.ID, r.TTL
 	if resp, ok := clientResp.(kv.LeaseGrantResponse); ok {
-		if r.ID != 0 && resp.ID != r.ID || resp.TTL < r.TTL || resp.ID == 0 {
+		validID := resp.ID != 0 && (r.ID == 0 || resp.ID == r.ID)
+		if !validID || resp.TTL < r.TTL {
 			return false
 		}
 		id, ttl = resp.ID, resp.TTL
 	}
+
 	if id == 0 || r.TTL > kv.MaxTTL || !s.observeGone(id) {
 		return false
 	}
@@ -332,17 +335,19 @@ func (s *Store) timeToLive(r kv.LeaseTimeToLiveRequest, clientResp kv.Response) 
 	if resp.ID != r.ID {
 		return false
 	}
+
 	if !resp.Exists() {
 		return len(resp.Keys) == 0 && s.observeGone(r.ID)
 	}
 	if !s.observeAlive(r.ID) || !s.observeTTL(r.ID, resp.Granted) {
 		return false
 	}
+
 	if !r.Keys {
 		return len(resp.Keys) == 0
 	}
-	cells := s.leases[r.ID].sortedKeys()
-	return slices.EqualFunc(cells, resp.Keys, func(c *KeyState, key string) bool { return c.pair.Key == key })
+	keys := s.leases[r.ID].sortedKeys()
+	return slices.EqualFunc(keys, resp.Keys, func(c *KeyState, key string) bool { return c.pair.Key == key })
 }
 
 // listLeases reports whether clientResp is a valid LeaseList response: the listed leases can be alive, and all others
@@ -357,22 +362,12 @@ func (s *Store) listLeases(clientResp kv.Response) bool {
 			return false
 		}
 	}
+
 	listed := slices.Sorted(slices.Values(resp.Leases))
-	for _, id := range s.leaseIDs() {
-		if _, ok := slices.BinarySearch(listed, id); s.leases[id].state != leaseAbsent && !ok && !s.observeGone(id) {
+	for _, id := range slices.Sorted(s.LiveLeases()) {
+		if _, ok := slices.BinarySearch(listed, id); !ok && !s.observeGone(id) {
 			return false
 		}
 	}
 	return true
-}
-
-// leaseIDs returns the sorted IDs of all recorded leases, including ended ones.
-func (s *Store) leaseIDs() []kv.LeaseID {
-	all := make([]kv.LeaseID, 0, len(s.leases))
-	//castaway:unordered the results are sorted after the loop
-	for id := range s.leases {
-		all = append(all, id)
-	}
-	slices.Sort(all)
-	return all
 }

@@ -23,10 +23,10 @@ func (s *Store) storeWith(r kv.Revision) *Store {
 // MatchesAt reports whether resp was a correct response to r, which must only read keys, when the store was at an
 // earlier revision and compacted up to compacted. The store must keep past versions.
 func (s *Store) MatchesAt(revision, compacted kv.Revision, r kv.Request, resp kv.Response) bool {
-	s.revision, revision = revision, s.revision
-	s.compacted, compacted = compacted, s.compacted
-	matches := s.Step(r, resp)
+	currentRevision, currentCompacted := s.revision, s.compacted
 	s.revision, s.compacted = revision, compacted
+	matches := s.Step(r, resp)
+	s.revision, s.compacted = currentRevision, currentCompacted
 	return matches
 }
 
@@ -60,7 +60,9 @@ func (e *Expectation) Matches(resp kv.Response) bool {
 // clone returns a copy that shares no slice with the buffer.
 func (a *responseBuffer) clone() responseBuffer {
 	c := *a
-	c.kvs, c.tieEnds, c.inner = clonePairs(a.kvs), slices.Clone(a.tieEnds), make([]responseBuffer, len(a.inner))
+	c.kvs = clonePairs(a.kvs)
+	c.tieEnds = slices.Clone(a.tieEnds)
+	c.inner = make([]responseBuffer, len(a.inner))
 	for i := range a.inner {
 		c.inner[i] = a.inner[i].clone()
 	}

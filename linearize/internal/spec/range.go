@@ -29,16 +29,18 @@ func (s *Store) readRange(r *kv.RangeRequest, out *responseBuffer) {
 	if r.Revision > 0 {
 		at = r.Revision
 	}
+
 	keep := int64(-1) // the number of pairs to collect, or −1 for all
 	switch {
 	case r.CountOnly:
 		keep = 0
-	case r.Limit > 0 && scansInKeyOrder(r) && !HasRevisionBounds(r):
+	case limitsScan(r):
 		keep = r.Limit
 		if r.Target != kv.SortByKey {
 			keep++
 		}
 	}
+
 	s.storeWith(at).eachInSpan(r.Span, func(c *KeyState) bool {
 		p := c.pairAt(at)
 		if p == nil {
@@ -50,6 +52,7 @@ func (s *Store) readRange(r *kv.RangeRequest, out *responseBuffer) {
 		}
 		return true
 	})
+
 	if !r.CountOnly {
 		s.finishRange(r, out)
 	}
@@ -58,14 +61,16 @@ func (s *Store) readRange(r *kv.RangeRequest, out *responseBuffer) {
 // finishRange sorts out.kvs, applies r.Limit, and strips the values if r.KeysOnly is set.
 func (s *Store) finishRange(r *kv.RangeRequest, out *responseBuffer) {
 	sortPairs(r, out.kvs)
+
 	found := int64(len(out.kvs))
-	if r.Limit > 0 && scansInKeyOrder(r) && !HasRevisionBounds(r) {
+	if limitsScan(r) {
 		found = out.count
 	}
 	if r.Limit > 0 && found > r.Limit {
 		out.more = true
 		out.kvs = out.kvs[:min(r.Limit, int64(len(out.kvs)))]
 	}
+
 	if r.Target != kv.SortByKey {
 		allTied := s.valuesOnly && r.Target != kv.SortByValue
 		for end := 1; end <= len(out.kvs); end++ {
@@ -74,6 +79,7 @@ func (s *Store) finishRange(r *kv.RangeRequest, out *responseBuffer) {
 			}
 		}
 	}
+
 	if !r.KeysOnly {
 		return
 	}
@@ -85,10 +91,10 @@ func (s *Store) finishRange(r *kv.RangeRequest, out *responseBuffer) {
 	}
 }
 
-// scansInKeyOrder reports whether r's sort order lets etcd apply the limit while it scans the keys in ascending
-// order.
-func scansInKeyOrder(r *kv.RangeRequest) bool {
-	return r.Order == kv.SortNone || r.Order == kv.SortAscend && r.Target == kv.SortByKey
+// limitsScan reports whether r has a limit that etcd applies while it scans the keys in ascending order.
+func limitsScan(r *kv.RangeRequest) bool {
+	inKeyOrder := r.Order == kv.SortNone || r.Order == kv.SortAscend && r.Target == kv.SortByKey
+	return r.Limit > 0 && inKeyOrder && !HasRevisionBounds(r)
 }
 
 // HasRevisionBounds reports whether a range request filters by mod or create revision.

@@ -24,18 +24,18 @@ func IsSerializable(r kv.Request) bool {
 	case kv.RangeRequest:
 		return r.Serializable
 	case kv.TxnRequest:
-		n := 0
-		for _, ops := range [...][]kv.Request{r.Success, r.Failure} {
-			for _, op := range ops {
-				if get, ok := op.(kv.RangeRequest); !ok || !get.Serializable {
-					return false
-				}
-				n++
-			}
+		needsQuorum := func(op kv.Request) bool {
+			get, ok := op.(kv.RangeRequest)
+			return !ok || !get.Serializable
 		}
-		return n > 0
+		return len(r.Success)+len(r.Failure) > 0 && !anyOp(r, needsQuorum)
 	}
 	return false
+}
+
+// anyOp reports whether test is true for an operation in either branch of r.
+func anyOp(r kv.TxnRequest, test func(kv.Request) bool) bool {
+	return slices.ContainsFunc(r.Success, test) || slices.ContainsFunc(r.Failure, test)
 }
 
 // MayWrite reports whether a request can create a revision.
@@ -44,7 +44,7 @@ func MayWrite(r kv.Request) bool {
 	case kv.PutRequest, kv.DeleteRangeRequest, kv.LeaseRevokeRequest:
 		return true
 	case kv.TxnRequest:
-		return slices.ContainsFunc(r.Success, MayWrite) || slices.ContainsFunc(r.Failure, MayWrite)
+		return anyOp(r, MayWrite)
 	}
 	return false
 }
@@ -62,7 +62,7 @@ func ReadsPast(r kv.Request) bool {
 	case kv.RangeRequest:
 		return r.Revision > 0
 	case kv.TxnRequest:
-		return slices.ContainsFunc(r.Success, ReadsPast) || slices.ContainsFunc(r.Failure, ReadsPast)
+		return anyOp(r, ReadsPast)
 	}
 	return false
 }
@@ -84,7 +84,7 @@ func EachPair(r kv.Request, resp kv.Response, visit func(p *kv.KeyValue, at kv.R
 			visit(&resp.KVs[i], at)
 		}
 	case kv.TxnResponse:
-		branch := branchOf(r.(kv.TxnRequest), resp.Succeeded)
+		branch := Branch(r.(kv.TxnRequest), resp.Succeeded)
 		for i, inner := range resp.Responses {
 			EachPair(branch[i], inner, visit)
 		}
@@ -98,7 +98,7 @@ func EachPut(r kv.Request, resp kv.Response, visit func(kv.PutRequest)) {
 		visit(r)
 	case kv.TxnRequest:
 		txn := resp.(kv.TxnResponse)
-		for i, op := range branchOf(r, txn.Succeeded) {
+		for i, op := range Branch(r, txn.Succeeded) {
 			EachPut(op, txn.Responses[i], visit)
 		}
 	}
@@ -125,12 +125,14 @@ func EachKey(r kv.Request, visit func(key string)) (complete bool) {
 		complete = complete && s.End == ""
 		visit(s.Key)
 	}
+
 	if txn, ok := r.(kv.TxnRequest); ok {
-		complete = !hasNestedTxn(txn)
+		complete = !anyOp(txn, isTxn) // the comparisons of nested transactions are not visited
 		for _, c := range txn.Compare {
 			visitSpan(c.Span())
 		}
 	}
+
 	EachOp(r, func(op kv.Request) {
 		switch op := op.(type) {
 		case kv.RangeRequest:
@@ -146,16 +148,9 @@ func EachKey(r kv.Request, visit func(key string)) (complete bool) {
 	return complete
 }
 
-// hasNestedTxn reports whether either branch of r contains another transaction.
-func hasNestedTxn(r kv.TxnRequest) bool {
-	for _, ops := range [...][]kv.Request{r.Success, r.Failure} {
-		for _, op := range ops {
-			if _, ok := op.(kv.TxnRequest); ok {
-				return true
-			}
-		}
-	}
-	return false
+func isTxn(r kv.Request) bool {
+	_, ok := r.(kv.TxnRequest)
+	return ok
 }
 
 // SingleKey returns the only key that a request accesses, or "" if there is not exactly one.

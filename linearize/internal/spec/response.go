@@ -46,8 +46,11 @@ type responseBuffer struct {
 
 // reset empties the buffer for the next response, and keeps the capacity of its slices.
 func (a *responseBuffer) reset() {
-	a.revision, a.count, a.more, a.hasPrev, a.succeeded = 0, 0, false, false, false
-	a.kvs, a.inner, a.tieEnds = a.kvs[:0], a.inner[:0], a.tieEnds[:0]
+	a.revision, a.count = 0, 0
+	a.more, a.hasPrev, a.succeeded = false, false, false
+	a.kvs = a.kvs[:0]
+	a.inner = a.inner[:0]
+	a.tieEnds = a.tieEnds[:0]
 }
 
 // appendInner appends an empty response for one operation of a transaction, and returns it.
@@ -74,6 +77,7 @@ func (a *responseBuffer) matches(r kv.Request, clientResp kv.Response, opts matc
 	if !opts.valuesOnly && a.revision != clientResp.At() {
 		return false
 	}
+
 	switch clientResp := clientResp.(type) {
 	case kv.RangeResponse:
 		return sameNumber(clientResp.Count, a.count) && a.more == clientResp.More &&
@@ -98,7 +102,8 @@ func (a *responseBuffer) matchesTxn(r kv.TxnRequest, clientResp *kv.TxnResponse,
 	if a.succeeded != clientResp.Succeeded || len(a.inner) != len(clientResp.Responses) {
 		return false
 	}
-	branch := branchOf(r, clientResp.Succeeded)
+
+	branch := Branch(r, clientResp.Succeeded)
 	for i := range a.inner {
 		if !a.inner[i].matches(branch[i], clientResp.Responses[i], opts) {
 			return false
@@ -142,8 +147,10 @@ func (a *responseBuffer) matchesSorted(clientKVs []kv.KeyValue, opts matchOption
 	if same := matchPairs(a.kvs, clientKVs, opts); same || len(a.tieEnds) == 0 || len(clientKVs) != len(a.kvs) {
 		return same
 	}
+
 	byKey := func(x, y kv.KeyValue) int { return strings.Compare(x.Key, y.Key) }
-	want, got, start := slices.Clone(a.kvs), slices.Clone(clientKVs), 0
+	want, got := slices.Clone(a.kvs), slices.Clone(clientKVs)
+	start := 0
 	for _, end := range a.tieEnds {
 		slices.SortFunc(want[start:end], byKey)
 		slices.SortFunc(got[start:end], byKey)
@@ -160,15 +167,14 @@ func (a *responseBuffer) response(r kv.Request) kv.Response {
 		return kv.RangeResponse{Header: h, KVs: clonePairs(a.kvs), More: a.more, Count: a.count}
 	case kv.PutRequest:
 		if a.hasPrev {
-			p := a.prev
-			return kv.PutResponse{Header: h, PrevKV: &p}
+			return kv.PutResponse{Header: h, PrevKV: new(a.prev)}
 		}
 		return kv.PutResponse{Header: h}
 	case kv.DeleteRangeRequest:
 		return kv.DeleteRangeResponse{Header: h, Deleted: a.count, PrevKVs: clonePairs(a.kvs)}
 	case kv.TxnRequest:
 		resp := kv.TxnResponse{Header: h, Succeeded: a.succeeded}
-		for i, op := range branchOf(r, a.succeeded) {
+		for i, op := range Branch(r, a.succeeded) {
 			resp.Responses = append(resp.Responses, a.inner[i].response(op))
 		}
 		return resp

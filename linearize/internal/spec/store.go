@@ -148,16 +148,18 @@ func (s *Store) pendingRevision() kv.Revision {
 // setKey sets key c to pair, which is a tombstone unless live is set. It updates the key's past versions, its lease,
 // the undo journal and the store's hash.
 func (s *Store) setKey(c *KeyState, pair kv.KeyValue, live bool) {
-	grew := s.keepPast && c.pair.ModRevision > 0 && c.pair.ModRevision <= s.revision
+	// A version that the current request has itself written does not become a past one.
+	addsPast := s.keepPast && c.pair.ModRevision > 0 && c.pair.ModRevision <= s.revision
 	if s.journaling {
 		s.journalStart()
-		s.journal = append(s.journal, undoRecord{key: c, keyVersion: keyVersion{c.pair, c.live}, addedPast: grew})
+		s.journal = append(s.journal, undoRecord{key: c, keyVersion: keyVersion{c.pair, c.live}, addedPast: addsPast})
 		s.touched = append(s.touched, c)
 	}
+
 	if s.digesting {
 		s.toggleKeyDigest(c)
 	}
-	if grew {
+	if addsPast {
 		c.past = append(c.past, keyVersion{c.pair, c.live})
 	}
 	s.detachFromLease(c)
@@ -193,7 +195,8 @@ func (c *KeyState) versionsUpTo(r kv.Revision) int {
 func (s *Store) ForgetBefore(r kv.Revision) {
 	forget := func(c *KeyState) (dropped bool) {
 		if c.pair.ModRevision <= r {
-			c.past, dropped = nil, !c.live
+			c.past = nil
+			dropped = !c.live
 		} else if n := c.versionsUpTo(r); n > 1 { // keep the newest version at or below r, which a read at r sees
 			c.past = slices.Clone(c.past[n-1:])
 		}
@@ -202,6 +205,7 @@ func (s *Store) ForgetBefore(r kv.Revision) {
 		}
 		return dropped
 	}
+
 	for i, chunk := range s.sorted.chunks {
 		s.sorted.chunks[i] = slices.DeleteFunc(chunk, forget)
 	}
@@ -219,6 +223,7 @@ func (s *Store) LimitPast(maxVersions int) {
 	if versions <= maxVersions {
 		return
 	}
+
 	//castaway:unordered each key is handled independently of the others
 	for _, c := range s.keys {
 		c.past = nil
@@ -234,8 +239,9 @@ func (s *Store) toggleKeyDigest(c *KeyState) {
 	if !c.live {
 		return
 	}
+
 	var a, b mix.Hash
-	b.Word(1)
+	b.Word(1) // makes the two hashes differ
 	for _, h := range []*mix.Hash{&a, &b} {
 		h.String(c.pair.Key)
 		h.String(c.pair.Value)
@@ -246,6 +252,7 @@ func (s *Store) toggleKeyDigest(c *KeyState) {
 			h.Word(uint64(c.pair.Version))
 		}
 	}
+
 	s.digest.a ^= a.Sum()
 	s.digest.b ^= b.Sum()
 }
@@ -263,6 +270,7 @@ func (s *Store) commitRequest() {
 	if !s.changed {
 		return
 	}
+
 	s.revision++
 	s.changed = false
 	if s.digesting && s.keepPast && !s.valuesOnly {
@@ -284,11 +292,13 @@ func (o *sortedKeys) insert(c *KeyState) {
 		o.chunks = [][]*KeyState{{c}}
 		return
 	}
+
 	n := o.chunkIndex(c.pair.Key)
 	chunk := o.chunks[n]
 	i, _ := findKey(chunk, c.pair.Key)
 	chunk = slices.Insert(chunk, i, c)
 	o.chunks[n] = chunk
+
 	if len(chunk) > chunkSize {
 		half := slices.Clone(chunk[chunkSize/2:])
 		o.chunks[n] = chunk[:chunkSize/2]
@@ -325,11 +335,13 @@ func (s *Store) eachInSpan(span kv.Span, visit func(*KeyState) bool) {
 	if len(s.sorted.chunks) == 0 {
 		return
 	}
+
 	n := s.sorted.chunkIndex(span.Key)
 	i, _ := findKey(s.sorted.chunks[n], span.Key)
 	for ; n < len(s.sorted.chunks); n++ {
 		for _, c := range s.sorted.chunks[n][i:] {
-			if span.End != "\x00" && c.pair.Key >= span.End || !visit(c) {
+			pastEnd := span.End != "\x00" && c.pair.Key >= span.End
+			if pastEnd || !visit(c) {
 				return
 			}
 		}

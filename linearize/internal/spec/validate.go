@@ -16,6 +16,7 @@ func checkRequest(r kv.Request, maxOps int) error {
 	if !ok {
 		return nil
 	}
+
 	for _, branch := range [][]kv.Request{txn.Success, txn.Failure} {
 		if _, err := writeSetOf(branch); err != nil {
 			return err
@@ -42,11 +43,13 @@ func checkShape(r kv.Request, maxOps int) error {
 		if longest > maxOps {
 			return kv.ErrTooManyOps
 		}
+
 		for _, c := range r.Compare {
 			if err := checkKey(c.Key); err != nil {
 				return err
 			}
 		}
+
 		for _, branch := range [][]kv.Request{r.Success, r.Failure} {
 			for _, op := range branch {
 				if err := checkShape(op, maxOps-longest); err != nil {
@@ -107,6 +110,7 @@ func writeSetOf(ops []kv.Request) (writeSet, error) {
 			all.dels = append(all.dels, del.Span)
 		}
 	}
+
 	for _, op := range ops {
 		if txn, ok := op.(kv.TxnRequest); ok {
 			if err := all.addTxn(txn); err != nil {
@@ -114,6 +118,7 @@ func writeSetOf(ops []kv.Request) (writeSet, error) {
 			}
 		}
 	}
+
 	for _, op := range ops {
 		if put, ok := op.(kv.PutRequest); ok {
 			if all.contains(put.Key) {
@@ -135,22 +140,23 @@ func (c *writeSet) addTxn(txn kv.TxnRequest) error {
 	if err != nil {
 		return err
 	}
+
 	// Check both branches before adding either: only one of them runs, so they may write the same key.
-	for _, branch := range []writeSet{success, failure} {
-		if slices.ContainsFunc(branch.puts, c.contains) {
-			return kv.ErrDuplicateKey
-		}
+	puts := slices.Concat(success.puts, failure.puts)
+	if slices.ContainsFunc(puts, c.contains) {
+		return kv.ErrDuplicateKey
 	}
-	for _, branch := range []writeSet{success, failure} {
-		c.puts = append(c.puts, branch.puts...)
-		c.dels = append(c.dels, branch.dels...)
-	}
+	c.puts = append(c.puts, puts...)
+	c.dels = slices.Concat(c.dels, success.dels, failure.dels)
 	return nil
 }
 
 // contains reports whether c has a put of key, or a deletion whose range covers key.
 func (c *writeSet) contains(key string) bool {
 	return slices.Contains(c.puts, key) || slices.ContainsFunc(c.dels, func(d kv.Span) bool {
-		return key == d.Key && d.End == "" || d.Key <= key && key < d.End
+		if d.End == "" {
+			return key == d.Key
+		}
+		return d.Key <= key && key < d.End
 	})
 }

@@ -1,0 +1,6 @@
+package history
+
+const (
+	MaxLine     = maxLine
+	MaxJSONLine = maxJSONLine
+)
