@@ -4,15 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"runtime"
 	"slices"
 
 	"github.com/castaway-kv/castaway/linearize/internal/budget"
+	"github.com/castaway-kv/castaway/linearize/internal/format"
 )
-
-// yieldInterval is the number of steps after which other goroutines can run and the caller can stop the search. In a
-// browser all goroutines share one thread, and a search is never preempted.
-const yieldInterval = 1024
 
 // modelChecker checks the linearizability of one history against a Model, within a budget of steps.
 type modelChecker[S, I, O any] struct {
@@ -21,13 +17,8 @@ type modelChecker[S, I, O any] struct {
 	// historyIndices[i] is the original index of history[i], if only an excerpt of a streamed history is being
 	// checked. Otherwise historyIndices is nil.
 	historyIndices []int
-	// maxSteps limits how often an operation may be applied to the model. steps is the count so far.
-	maxSteps, steps int64
-	poll            func(steps int64) bool
-	// stopped is set when the budget is used up or poll cancels the check.
-	stopped bool
-	// relaxed[i] is set if the response of operation i is ignored, to test whether a violation depends on it.
-	relaxed []bool
+	clientName     func(int) string
+	budget         budget.Budget
 	// resultOnly is set if the caller needs only pass or fail, without a linearization or an explanation.
 	resultOnly bool
 	// maxConfigs is the most model states to track at once before falling back on a depth-first search.
@@ -40,13 +31,13 @@ const defaultMaxConfigs = 512
 
 // newModelChecker returns a checker of history against m. It uses the default step budget if opts sets none.
 func newModelChecker[S, I, O any](m Model[S, I, O], history []Event[I, O], opts Options) *modelChecker[S, I, O] {
-	mc := &modelChecker[S, I, O]{
-		Model: m, history: history, maxSteps: opts.Steps, poll: opts.Poll, maxConfigs: defaultMaxConfigs,
+	if opts.Steps <= 0 {
+		opts.Steps = DefaultModelSteps(len(history))
 	}
-	if mc.maxSteps <= 0 {
-		mc.maxSteps = DefaultModelSteps(len(history))
+	return &modelChecker[S, I, O]{
+		Model: m, history: history, clientName: opts.ClientName, maxConfigs: defaultMaxConfigs,
+		budget: budget.Budget{Limit: opts.Steps, Poll: opts.Poll},
 	}
-	return mc
 }
 
 // segment is the suffix of a partition's history that needs a depth-first search, because too many operations are
@@ -66,10 +57,11 @@ type segment[S any] struct {
 // if too many operations are concurrent. The same history takes the same steps on every machine.
 func (mc *modelChecker[S, I, O]) run(v *Verdict) {
 	v.recordAlgorithm(Sweep)
-	parts := mc.partitions()
-	orders := make([][]int, 0, len(parts))
+	defer func() { v.Steps = mc.budget.Steps }()
+
+	var orders [][]int
 	var unfinished []segment[S]
-	for _, part := range parts {
+	for _, part := range mc.partitions() {
 		feasible := mc.feasibleFunc(part)
 		s := mc.sweepPartition(part, feasible)
 		if s.stuck != nil && feasible != nil {
@@ -79,6 +71,7 @@ func (mc *modelChecker[S, I, O]) run(v *Verdict) {
 				s = again
 			}
 		}
+
 		switch {
 		case s.stuck != nil:
 			var possible []S
@@ -93,6 +86,7 @@ func (mc *modelChecker[S, I, O]) run(v *Verdict) {
 			orders = append(orders, s.configs[0].last.order())
 		}
 	}
+
 	mc.searchSegments(v, unfinished, orders)
 }
 
@@ -111,18 +105,15 @@ func (mc *modelChecker[S, I, O]) sweepPartition(opIndices []int, feasible func(S
 
 // sweepOp returns operation i of the history in the input format of the single-pass checker (sweep).
 func (mc *modelChecker[S, I, O]) sweepOp(i int) sweepOp[I, O] {
-	t := sweepOp[I, O]{Event: &mc.history[i], index: i}
-	if mc.hasResponse(i) {
-		t.out = &t.Output
-	}
-	return t
+	op := &mc.history[i]
+	return sweepOp[I, O]{Event: op, index: i, out: op.output()}
 }
 
 // rationales holds, for each algorithm of CheckModel, the text that tells the user why it was used.
 var rationales = [...]string{
 	Sweep:        "the responses contain no revisions",
 	UniqueValues: "many operations are concurrent, and each value shows which operation wrote it",
-	Porcupine:    "many operations are concurrent",
+	DepthFirst:   "many operations are concurrent",
 }
 
 // recordAlgorithm records that algorithm contributed to the verdict. v keeps the most expensive algorithm used.
@@ -132,12 +123,13 @@ func (v *Verdict) recordAlgorithm(algorithm Algorithm) {
 	}
 }
 
-// sortedByCall returns a copy of opIndices, which index the history, sorted by the operations' call times.
+// sortedByCall returns opIndices, which index the history, in call order. It does not change its argument.
 func (mc *modelChecker[S, I, O]) sortedByCall(opIndices []int) []int {
 	order := func(a, b int) int { return cmp.Compare(mc.history[a].Call, mc.history[b].Call) }
 	if slices.IsSortedFunc(opIndices, order) {
 		return opIndices
 	}
+
 	sorted := slices.Clone(opIndices)
 	slices.SortStableFunc(sorted, order)
 	return sorted
@@ -146,54 +138,53 @@ func (mc *modelChecker[S, I, O]) sortedByCall(opIndices []int) []int {
 // Step limits for the rounds of the depth-first search. Each partition gets few steps at first and more later, so
 // that an obvious violation is found before a difficult partition uses up the budget.
 const (
-	quickStepsPerOp   = 48 // for the quickSearch before the first round
-	firstRoundSteps   = 4096
-	roundGrowthFactor = 16
+	firstRoundStepsPerOp = 48
+	roundGrowthFactor    = 16
 )
 
 // searchSegments searches for linearizations of the unfinished partitions, in rounds with growing step limits, and
 // stores the overall result in v. orders holds the linearizations of the finished partitions.
 func (mc *modelChecker[S, I, O]) searchSegments(v *Verdict, unfinished []segment[S], orders [][]int) {
 	outOfMemory := false
-	for share := int64(0); len(unfinished) > 0; share = max(firstRoundSteps, share*roundGrowthFactor) {
+	for stepsPerOp := int64(firstRoundStepsPerOp); len(unfinished) > 0; stepsPerOp *= roundGrowthFactor {
 		var hard []segment[S]
-		for _, part := range unfinished {
-			if share == 0 {
+		for _, seg := range unfinished {
+			if stepsPerOp == firstRoundStepsPerOp {
 				v.recordAlgorithm(UniqueValues)
-				order, violation := checkRegister(mc, part)
+				order, violation := checkRegister(mc, seg)
 				if violation != nil {
-					mc.reportRegisterViolation(v, part, violation)
+					mc.reportRegisterViolation(v, seg, violation)
 					return
 				}
 				if order != nil {
-					orders = append(orders, append(part.before.order(), order...))
+					orders = append(orders, append(seg.before.order(), order...))
 					continue
 				}
 			}
-			v.recordAlgorithm(Porcupine)
-			s, ok := mc.searchSegment(part, share)
+
+			v.recordAlgorithm(DepthFirst)
+			s := newSearch(mc, seg)
+			result := s.run(stepsPerOp * int64(len(seg.ops)))
 			switch {
-			case s.outOfMemory:
-				outOfMemory = true
-			case s.stopped && (mc.stopped || mc.steps >= mc.maxSteps):
-				v.Result, v.Steps, v.Order = Undecided, mc.steps, nil
+			case result == Linearizable:
+				orders = append(orders, s.deepest.order.order())
+			case result == Violation:
+				s.reportViolation(v)
+				return
+			case mc.budget.Exhausted:
 				v.Reason = fmt.Sprintf("after %d steps, %d of %d operations were in order: "+
 					"give more steps or time, or check a shorter history",
-					mc.steps, s.longestLength(), part.partitionSize)
+					mc.budget.Steps, s.deepest.order.length(), seg.partitionSize)
 				return
-			case s.stopped:
-				hard = append(hard, part)
-			case !ok:
-				v.Result, v.Steps, v.Rule, v.Order = Violation, mc.steps, RuleNoOrder, s.order()
-				v.Reason, v.Conflict = s.explain()
-				return
+			case s.bytes > budget.MaxSearchBytes:
+				outOfMemory = true // another partition may still have a violation
 			default:
-				orders = append(orders, s.order())
+				hard = append(hard, seg)
 			}
 		}
 		unfinished = hard
 	}
-	v.Steps = mc.steps
+
 	if outOfMemory {
 		v.Reason = fmt.Sprintf("too many operations are concurrent: a search would need more than %d MB; "+
 			"check a shorter history, or one with fewer clients", budget.MaxSearchBytes>>20)
@@ -206,24 +197,15 @@ func (mc *modelChecker[S, I, O]) searchSegments(v *Verdict, unfinished []segment
 // violation. seg is the part of a register's history in which the violation was found.
 func (mc *modelChecker[S, I, O]) reportRegisterViolation(v *Verdict, seg segment[S], violation *registerViolation) {
 	v.Algorithm, v.Rationale = UniqueValues, rationales[UniqueValues]
-	v.Result, v.Steps, v.Rule, v.Order = Violation, mc.steps, RuleNoOrder, seg.before.order()
+	v.Result, v.Rule = Violation, RuleNoOrder
+	v.Order = seg.before.order()
 	v.Reason = mc.describeOp(violation.conflict[0].index) + " " + violation.reason
-	for _, a := range violation.conflict {
-		if a.index >= 0 && !slices.Contains(v.Conflict, a.index) {
-			v.Conflict = append(v.Conflict, a.index)
+
+	for _, op := range violation.conflict {
+		if op.index >= 0 && !slices.Contains(v.Conflict, op.index) {
+			v.Conflict = append(v.Conflict, op.index)
 		}
 	}
-}
-
-// searchSegment searches for a linearization of the operations in seg within maxSteps, and reports whether it found
-// one. If maxSteps is 0, it runs the cheaper quickSearch for a few steps per operation instead of porcupine.
-func (mc *modelChecker[S, I, O]) searchSegment(seg segment[S], maxSteps int64) (*modelSearch[S, I, O], bool) {
-	if maxSteps == 0 {
-		s := newModelSearch(mc, seg, int64(quickStepsPerOp*len(seg.ops)))
-		return s, s.runQuick()
-	}
-	s := newModelSearch(mc, seg, maxSteps)
-	return s, s.runPorcupine()
 }
 
 // partitions groups the history's indices by Model.Partition. It omits refused operations, and reads with an unknown
@@ -234,13 +216,11 @@ func (mc *modelChecker[S, I, O]) partitions() [][]int {
 	capacity := len(mc.history) // most histories have a single partition
 	for i := range mc.history {
 		op := &mc.history[i]
-		if op.Outcome == Refused || !mc.hasResponse(i) && mc.ReadOnly != nil && mc.ReadOnly(op.Input, nil) {
+		if mc.canSkip(op) {
 			continue
 		}
-		name := ""
-		if mc.Partition != nil {
-			name = mc.Partition(op.Input)
-		}
+
+		name := mc.partitionOf(op.Input)
 		n, ok := numbers[name]
 		if !ok {
 			n = len(parts)
@@ -259,40 +239,27 @@ func (mc *modelChecker[S, I, O]) mergeOrders(orders [][]int) []int {
 	if len(orders) == 1 {
 		return orders[0]
 	}
-	type placement struct {
-		number int
-		at     int64
-	}
-	var placed []placement
+
+	effectTime := make([]int64, len(mc.history))
 	for _, order := range orders {
 		at := int64(math.MinInt64)
 		for _, i := range order {
 			at = max(at, mc.history[i].Call)
-			placed = append(placed, placement{i, at})
+			effectTime[i] = at
 		}
 	}
-	slices.SortStableFunc(placed, func(a, b placement) int { return cmp.Compare(a.at, b.at) })
-	all := make([]int, len(placed))
-	for i, p := range placed {
-		all[i] = p.number
-	}
-	return all
+
+	merged := slices.Concat(orders...)
+	slices.SortStableFunc(merged, func(a, b int) int { return cmp.Compare(effectTime[a], effectTime[b]) })
+	return merged
 }
 
-// spend counts one step of work against the check's step limit. It returns false if the check must stop.
-func (mc *modelChecker[S, I, O]) spend() bool {
-	if mc.stopped || mc.steps >= mc.maxSteps {
-		mc.stopped = true
-		return false
+// size returns Model.Size of state, or 0 if the model's states are small.
+func (mc *modelChecker[S, I, O]) size(state S) int {
+	if mc.Size == nil {
+		return 0
 	}
-	mc.steps++
-	if mc.steps%yieldInterval == 0 {
-		runtime.Gosched()
-		if mc.poll != nil && !mc.poll(mc.steps) {
-			mc.stopped = true
-		}
-	}
-	return !mc.stopped
+	return mc.Size(state)
 }
 
 // equal compares two model states with Model.Equal, or with == if that is nil.
@@ -317,28 +284,20 @@ func (mc *modelChecker[S, I, O]) feasibleFunc(opIndices []int) func(S) bool {
 	if mc.Feasible == nil {
 		return nil
 	}
+
 	ops := make([]Event[I, O], len(opIndices))
 	for n, i := range opIndices {
 		ops[n] = mc.history[i]
-		if !mc.hasResponse(i) {
-			ops[n].Outcome = Unknown
-		}
 	}
 	return mc.Feasible(ops)
 }
 
 // returnTime returns the time at which operation i returned, or the maximum time if its outcome is unknown.
 func (mc *modelChecker[S, I, O]) returnTime(i int) int64 {
-	if mc.hasResponse(i) {
+	if mc.history[i].Outcome == Completed {
 		return mc.history[i].Return
 	}
 	return math.MaxInt64
-}
-
-// hasResponse reports whether operation i has a response that must be checked. Some responses are ignored while a
-// violation is being reduced to a minimal example.
-func (mc *modelChecker[S, I, O]) hasResponse(i int) bool {
-	return mc.history[i].Outcome == Completed && (mc.relaxed == nil || !mc.relaxed[i])
 }
 
 // describeOp formats operation i with its index, client, input and output, for Verdict.Reason.
@@ -347,5 +306,5 @@ func (mc *modelChecker[S, I, O]) describeOp(i int) string {
 	if mc.historyIndices != nil {
 		number = mc.historyIndices[i]
 	}
-	return fmt.Sprintf("operation %d (client %d: %s)", number, op.Client, mc.DescribeEvent(op))
+	return format.Operation(number, format.Client(op.Client, mc.clientName), mc.DescribeEvent(op))
 }

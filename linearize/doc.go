@@ -67,13 +67,10 @@
 //
 // The general algorithm repeatedly picks an operation that no remaining one precedes in real time, applies it, and
 // backtracks if the model rejects it (Wing and Gong, "Testing and Verifying Concurrent Objects", 1993). It caches
-// the visited combinations of state and linearized operations (Lowe). A lightweight implementation gets a few
-// steps per operation, which is enough for most histories. Then [porcupine] takes over, with a model that hides
-// equivalent orders from it:
-//
-//   - A read-only operation that is valid now is linearized at once.
-//   - An operation with an unknown outcome takes effect directly before one that depends on it, or never.
-//   - Identical operations with unknown outcomes take effect in call order.
+// the visited combinations of state and linearized operations (Lowe). [porcupine] does the same, but stores a bit
+// for every operation with every state, which takes quadratic memory. This search stores only the operations that
+// may come next, because they determine all others. A read-only operation that is valid now is linearized at once,
+// and an operation with an unknown outcome only where it changes the state.
 //
 // # Minimal explanations
 //

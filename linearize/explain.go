@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/linearize/internal/format"
 )
 
 // Explanation is a Verdict prepared for display, as text or as JSON.
@@ -41,12 +42,13 @@ type Explanation struct {
 	Order []int `json:"order"`
 }
 
-// CoreOperation is one of the operations that an Explanation lists as contradicting each other.
+// CoreOperation is an operation prepared for display, such as one of those that contradict each other.
 type CoreOperation struct {
-	Op     int    `json:"op"`
-	Client string `json:"client"`
-	Call   int64  `json:"call"`
-	Return int64  `json:"return,omitempty"`
+	Op      int     `json:"op"`
+	Client  string  `json:"client"`
+	Call    int64   `json:"call"`
+	Return  int64   `json:"return,omitempty"`
+	Outcome Outcome `json:"-"`
 	// Description shows the request and its response.
 	Description string `json:"words"`
 }
@@ -60,8 +62,13 @@ func NewExplanation(v Verdict, c Contradiction, describeOp func(i int) CoreOpera
 		Serializable: v.Serializable, Steps: v.Steps, Rule: v.Rule.String(), Reason: v.Reason,
 		Unconditional: c.Unconditional, Minimal: c.Minimal, Order: v.Order,
 	}
+
 	for _, i := range c.Operations {
-		e.Core = append(e.Core, describeOp(i))
+		op := describeOp(i)
+		if op.Outcome == Unknown {
+			op.Return = 0
+		}
+		e.Core = append(e.Core, op)
 	}
 	return e
 }
@@ -77,12 +84,14 @@ func (e Explanation) String() string {
 		fmt.Fprintf(&b, ", %d serializable ones skipped", e.Serializable)
 	}
 	b.WriteString(")")
+
 	if e.Algorithm != NoAlgorithm.String() {
 		fmt.Fprintf(&b, "\nalgorithm: %s, because %s", e.Algorithm, e.Rationale)
 	}
 	if e.GuessReason != "" {
 		fmt.Fprintf(&b, "\nmodel: %s", e.FormatModel())
 	}
+
 	if e.Rule != "" {
 		fmt.Fprintf(&b, "\nrule: %s", e.Rule)
 	}
@@ -91,10 +100,11 @@ func (e Explanation) String() string {
 	}
 	if len(e.Core) > 0 {
 		fmt.Fprintf(&b, "\n%s:", e.CoreHeading())
-		for _, w := range e.Core {
-			fmt.Fprintf(&b, "\n  %s", w)
+		for _, op := range e.Core {
+			fmt.Fprintf(&b, "\n  %s", op)
 		}
 	}
+
 	for _, hint := range e.Hints {
 		fmt.Fprintf(&b, "\nhint: %s", hint)
 	}
@@ -136,24 +146,21 @@ func (e Explanation) CoreHeading() string {
 }
 
 // String returns a line such as `operation 3 of client 2, from 5 to 9: get x: x=1 at revision 2`.
-func (w CoreOperation) String() string {
+func (op CoreOperation) String() string {
 	until := "on, without a response"
-	if w.Return > 0 {
-		until = fmt.Sprintf("to %d", w.Return)
+	if op.Return > 0 {
+		until = fmt.Sprintf("to %d", op.Return)
 	}
-	return fmt.Sprintf("operation %d of client %s, from %d %s: %s", w.Op, w.Client, w.Call, until, w.Description)
+	return fmt.Sprintf("operation %d of client %s, from %d %s: %s", op.Op, op.Client, op.Call, until, op.Description)
 }
 
 // ExplainModel prepares verdict v of CheckModel for display. For a violation, it finds the contradicting operations.
 func ExplainModel[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdict, opts Options) Explanation {
 	return NewExplanation(v, FindModelCore(m, history, v, opts), func(i int) CoreOperation {
 		op := &history[i]
-		w := CoreOperation{
-			Op: i, Client: fmt.Sprint(op.Client), Call: op.Call, Return: op.Return, Description: m.DescribeEvent(op),
+		return CoreOperation{
+			Op: i, Client: format.Client(op.Client, opts.ClientName), Call: op.Call, Return: op.Return,
+			Outcome: op.Outcome, Description: m.DescribeEvent(op),
 		}
-		if op.Outcome == Unknown {
-			w.Return = 0
-		}
-		return w
 	})
 }

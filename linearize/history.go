@@ -59,11 +59,6 @@ type Operation struct {
 // 1, without keys) at the beginning. Operations are identified by their index.
 type History []Operation
 
-// Describe formats operation i with its index, client, request and response.
-func (h History) Describe(i int) string {
-	return fmt.Sprintf("operation %d (client %d: %s)", i, h[i].Client, h[i].Describe())
-}
-
 // Describe formats the operation's request and response.
 func (op *Operation) Describe() string {
 	response := "no response"

@@ -1,6 +1,12 @@
 package linearize
 
-import "slices"
+import (
+	"math"
+	"slices"
+	"sort"
+
+	"github.com/castaway-kv/castaway/internal/minimize"
+)
 
 // These constants limit the work of reducing a non-linearizable history to a few contradicting operations.
 const (
@@ -21,21 +27,23 @@ func FindModelCore[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdi
 	if v.Result != Violation || len(v.Conflict) == 0 {
 		return Contradiction{}
 	}
+
 	c := &modelMinimizer[S, I, O]{
 		model:         m,
+		history:       history,
 		stepsLeft:     maxCoreSteps,
 		stepsPerTrial: max(coreTrialSteps, min(v.Steps, maxCoreSteps/10)),
 		poll:          opts.Poll,
 	}
-	suspects := suspectOperations(m, history, v)
-	c.ops = c.shortestViolatingPrefix(partitionContaining(m, history, v.Conflict[0]), v.Conflict)
-	c.minimize(suspects)
-	found := Contradiction{Minimal: c.minimal}
-	for n, op := range c.ops {
-		if !c.relaxed[n] {
-			found.Operations = append(found.Operations, op.index)
+	name := m.partitionOf(history[v.Conflict[0]].Input)
+	for i := range history {
+		if history[i].Outcome != Refused && m.partitionOf(history[i].Input) == name {
+			c.partition = append(c.partition, i)
 		}
 	}
+
+	suspects := suspectOperations(m, history, v)
+	found := c.minimize(c.firstViolationTime(v.Conflict), suspects)
 	if !found.Minimal || len(found.Operations) > maxCoreSize {
 		found = Contradiction{Operations: suspects}
 	}
@@ -49,25 +57,24 @@ func suspectOperations[S, I, O any](m Model[S, I, O], history []Event[I, O], v V
 	stuck := &history[v.Conflict[0]]
 	state := m.InitialState(stuck.Input)
 	_, fitted := m.Step(state, stuck.Input, &stuck.Output)
-	made, ended := -1, -1
+
+	// Find the operations that began and ended the last period in which the response would have been valid.
+	began, ended := -1, -1
 	for _, i := range v.Order {
-		var out *O
-		if history[i].Outcome == Completed {
-			out = &history[i].Output
-		}
-		state, _ = m.Step(state, history[i].Input, out)
+		state, _ = m.Step(state, history[i].Input, history[i].output())
 		_, fits := m.Step(state, stuck.Input, &stuck.Output)
 		switch {
 		case fits && !fitted:
-			made, ended = i, -1
+			began, ended = i, -1
 		case fitted && !fits:
 			ended = i
 		}
 		fitted = fits
 	}
+
 	var suspects []int
-	if made >= 0 && m.ReadOnly != nil && m.ReadOnly(stuck.Input, &stuck.Output) {
-		suspects = append(suspects, made)
+	if began >= 0 && m.isReadOnly(stuck) {
+		suspects = append(suspects, began)
 	}
 	if ended >= 0 {
 		suspects = append(suspects, ended)
@@ -83,155 +90,88 @@ func suspectOperations[S, I, O any](m Model[S, I, O], history []Event[I, O], v V
 // modelMinimizer reduces a violating history to a minimal set of contradicting responses.
 type modelMinimizer[S, I, O any] struct {
 	model   Model[S, I, O]
-	ops     []indexedEvent[I, O]
-	relaxed []bool
+	history []Event[I, O]
+	// partition holds the history indices of the operations in the violating partition.
+	partition []int
 	// stepsLeft is the remaining budget of model steps. Each recheck of the history may use up to stepsPerTrial.
 	stepsLeft, stepsPerTrial int64
 	poll                     func(int64) bool
-	// minimal is set if every remaining response was shown to be necessary, without running out of budget.
-	minimal bool
 }
 
-// indexedEvent is an operation with its index in the original history.
-type indexedEvent[I, O any] struct {
-	Event[I, O]
-	index int
-}
-
-// partitionContaining returns the operations in the same partition as operation i.
-func partitionContaining[S, I, O any](m Model[S, I, O], history []Event[I, O], i int) []indexedEvent[I, O] {
-	var ops []indexedEvent[I, O]
-	for n := range history {
-		op := &history[n]
-		if op.Outcome == Refused || m.Partition != nil && m.Partition(op.Input) != m.Partition(history[i].Input) {
-			continue
-		}
-		ops = append(ops, indexedEvent[I, O]{*op, n})
-	}
-	return ops
-}
-
-// shortestViolatingPrefix truncates ops at the earliest time at which they are not linearizable. The search for that
-// time starts from blamedOps, the history indices of the operations that the verdict names.
-func (c *modelMinimizer[S, I, O]) shortestViolatingPrefix(
-	ops []indexedEvent[I, O], blamedOps []int,
-) []indexedEvent[I, O] {
-	last := int64(0)
+// firstViolationTime returns the earliest time at which the partition is not linearizable. blamedOps holds the history
+// indices of the operations that the verdict names.
+func (c *modelMinimizer[S, I, O]) firstViolationTime(blamedOps []int) int64 {
 	var returns []int64
-	for _, op := range ops {
-		if op.Outcome == Completed {
-			returns = append(returns, op.Return)
-			if slices.Contains(blamedOps, op.index) {
-				last = max(last, op.Return)
-			}
+	blamedReturn := int64(math.MinInt64)
+	for _, i := range c.responsesUntil(math.MaxInt64) {
+		returns = append(returns, c.history[i].Return)
+		if slices.Contains(blamedOps, i) {
+			blamedReturn = max(blamedReturn, c.history[i].Return)
 		}
 	}
 	slices.Sort(returns)
-	// Binary search for the first return at which the history stops being linearizable. That is usually the return of
-	// the conflicting operation, so try it first.
-	low, high := 0, len(returns)-1
-	at, _ := slices.BinarySearch(returns, last)
-	if c.isViolation(truncateAt(ops, last), nil) {
-		high = at
-		if at > 0 && !c.isViolation(truncateAt(ops, returns[at-1]), nil) {
-			low = at
+	violatedAt := func(k int) bool { return c.check(returns[k], c.responsesUntil(returns[k])) == Violation }
+
+	// It is usually the return of the blamed operation, so try that before a binary search.
+	last := len(returns) - 1
+	if k, _ := slices.BinarySearch(returns, blamedReturn); violatedAt(k) {
+		if k == 0 || !violatedAt(k-1) {
+			return returns[k]
 		}
+		last = k
 	}
-	for low < high {
-		mid := (low + high) / 2
-		if c.isViolation(truncateAt(ops, returns[mid]), nil) {
-			high = mid
-		} else {
-			low = mid + 1
-		}
-	}
-	return truncateAt(ops, returns[high])
+	return returns[sort.Search(last, violatedAt)]
 }
 
-// truncateAt returns ops as they were known at endTime: later calls are dropped, and pending ones become Unknown.
-func truncateAt[I, O any](ops []indexedEvent[I, O], endTime int64) []indexedEvent[I, O] {
-	var truncated []indexedEvent[I, O]
-	for _, op := range ops {
-		if op.Call > endTime {
-			continue
-		}
-		if op.Outcome == Completed && op.Return > endTime {
+// responsesUntil returns the history indices of the partition's operations that had a response at endTime.
+func (c *modelMinimizer[S, I, O]) responsesUntil(endTime int64) []int {
+	return slices.DeleteFunc(slices.Clone(c.partition), func(i int) bool {
+		return c.history[i].Outcome != Completed || c.history[i].Return > endTime
+	})
+}
+
+// check checks the operations that were called by endTime, as if only those at the history indices in responses had
+// a known outcome.
+func (c *modelMinimizer[S, I, O]) check(endTime int64, responses []int) Result {
+	if c.stepsLeft <= 0 {
+		return Undecided
+	}
+
+	responses = slices.Sorted(slices.Values(responses))
+	var relaxed []Event[I, O]
+	for _, i := range c.partition {
+		op := c.history[i]
+		if _, kept := slices.BinarySearch(responses, i); !kept {
 			op.Outcome = Unknown
 		}
-		truncated = append(truncated, op)
+		if op.Call <= endTime {
+			relaxed = append(relaxed, op)
+		}
 	}
-	return truncated
-}
 
-// isViolation reports whether ops is not linearizable, even without the response of each ops[i] for which
-// ignoreResponse[i] is set. It returns false if the step budget runs out.
-func (c *modelMinimizer[S, I, O]) isViolation(ops []indexedEvent[I, O], ignoreResponse []bool) bool {
-	if c.stepsLeft <= 0 {
-		return false
-	}
-	history := make([]Event[I, O], len(ops))
-	for i := range ops {
-		history[i] = ops[i].Event
-	}
-	mc := newModelChecker(c.model, history, Options{Steps: min(c.stepsPerTrial, c.stepsLeft), Poll: c.poll})
-	mc.relaxed, mc.resultOnly = ignoreResponse, true
+	mc := newModelChecker(c.model, relaxed, Options{Steps: min(c.stepsPerTrial, c.stepsLeft), Poll: c.poll})
+	mc.resultOnly = true
 	var v Verdict
 	mc.run(&v)
-	c.stepsLeft -= max(1, mc.steps)
-	if v.Result == Undecided {
-		c.minimal = false
-	}
-	return v.Result == Violation
+	c.stepsLeft -= max(1, v.Steps)
+	return v.Result
 }
 
-// minimize ignores as many responses as it can while the history stays non-linearizable. It first tries to keep only
-// the responses at the history indices in suspects, and then drops ever smaller chunks.
-func (c *modelMinimizer[S, I, O]) minimize(suspects []int) {
-	c.relaxed = make([]bool, len(c.ops))
-	var kept, others []int
-	for i, op := range c.ops {
-		switch {
-		case op.Outcome != Completed:
-			c.relaxed[i] = true
-		case slices.Contains(suspects, op.index):
-			kept = append(kept, i)
-		default:
-			others = append(others, i)
-		}
+// minimize ignores as many responses as it can while the history up to endTime stays non-linearizable, and returns
+// the others. It first tries to keep only the responses at the history indices in suspects.
+func (c *modelMinimizer[S, I, O]) minimize(endTime int64, suspects []int) Contradiction {
+	kept := c.responsesUntil(endTime)
+	likely := slices.DeleteFunc(slices.Clone(kept), func(i int) bool { return !slices.Contains(suspects, i) })
+	if c.check(endTime, likely) == Violation {
+		kept = likely
 	}
-	if rest := c.relaxChunks(others, max(1, len(others))); len(rest) > 0 {
-		if len(rest) > maxCoreCandidates {
-			return
-		}
-		kept = append(kept, rest...)
-		slices.Sort(kept)
+	if len(kept)-len(likely) > maxCoreCandidates {
+		return Contradiction{}
 	}
-	for size := max(1, len(kept)/2); ; size /= 2 {
-		c.minimal = true
-		kept = c.relaxChunks(kept, size)
-		if size == 1 {
-			break
-		}
-	}
-	if c.stepsLeft <= 0 {
-		c.minimal = false
-	}
-}
 
-// relaxChunks splits opIndices, which index c.ops, into chunks of the given size, and ignores the responses of each
-// chunk that the violation does not depend on. It returns the indices whose responses are still needed.
-func (c *modelMinimizer[S, I, O]) relaxChunks(opIndices []int, size int) []int {
-	var stay []int
-	for chunk := range slices.Chunk(opIndices, max(1, size)) {
-		trial := slices.Clone(c.relaxed)
-		for _, i := range chunk {
-			trial[i] = true
-		}
-		if c.isViolation(c.ops, trial) {
-			c.relaxed = trial
-		} else {
-			stay = append(stay, chunk...)
-		}
-	}
-	return stay
+	core, minimal := minimize.Core(kept, func(responses []int) (violated, decided bool) {
+		result := c.check(endTime, responses)
+		return result == Violation, result != Undecided
+	})
+	return Contradiction{Operations: core, Minimal: minimal}
 }

@@ -17,6 +17,9 @@ type Model[S, I, O any] struct {
 	Equal func(a, b S) bool
 	// Hash returns equal numbers for equal states. It may be nil, but makes searches faster.
 	Hash func(S) uint64
+	// Size, if not nil, returns the size of a state in bytes. Set it if Step copies a state that can grow large, so
+	// that the budgets of steps and memory account for that.
+	Size func(S) int
 	// Partition, if not nil, names the independent part of the state that an operation accesses, such as a key. Each
 	// partition is checked separately, which gives the same verdict much faster.
 	Partition func(I) string
@@ -38,10 +41,7 @@ type Model[S, I, O any] struct {
 
 // DescribeEvent formats an operation's input and output, with Describe if that is set.
 func (m *Model[S, I, O]) DescribeEvent(op *Event[I, O]) string {
-	var out *O
-	if op.Outcome == Completed {
-		out = &op.Output
-	}
+	out := op.output()
 	switch {
 	case m.Describe != nil:
 		return m.Describe(op.Input, out)
@@ -59,6 +59,24 @@ func (m *Model[S, I, O]) InitialState(in I) S {
 	return m.InitPartition(m.Partition(in))
 }
 
+// partitionOf returns the name of the partition that an input belongs to, or "" if the model has no partitions.
+func (m *Model[S, I, O]) partitionOf(in I) string {
+	if m.Partition == nil {
+		return ""
+	}
+	return m.Partition(in)
+}
+
+// isReadOnly reports whether op is known never to change the state.
+func (m *Model[S, I, O]) isReadOnly(op *Event[I, O]) bool {
+	return m.ReadOnly != nil && m.ReadOnly(op.Input, op.output())
+}
+
+// canSkip reports whether op has neither an effect nor a response to check.
+func (m *Model[S, I, O]) canSkip(op *Event[I, O]) bool {
+	return op.Outcome == Refused || op.Outcome == Unknown && m.isReadOnly(op)
+}
+
 // Event is one operation on a Model, as a client saw it. See Operation for Client, Call, Return and Outcome.
 type Event[I, O any] struct {
 	Client       int
@@ -69,15 +87,24 @@ type Event[I, O any] struct {
 	Output O
 }
 
+// output returns op's output for the functions of a Model: nil if there was no response.
+func (op *Event[I, O]) output() *O {
+	if op.Outcome != Completed {
+		return nil
+	}
+	return &op.Output
+}
+
 // DefaultModelSteps returns the default step budget of CheckModel for n operations: about a second if n is small.
 func DefaultModelSteps(n int) int64 { return 1<<22 + 64*int64(n) }
 
-// CheckModel decides whether a history is linearizable with respect to a model. Of the options it uses Steps and
-// Poll. The result is Undecided if the budget runs out or the history is malformed.
+// CheckModel decides whether a history is linearizable with respect to a model. Of the options it uses Steps, Poll
+// and ClientName. The result is Undecided if the budget runs out or the history is malformed.
 func CheckModel[S, I, O any](m Model[S, I, O], history []Event[I, O], opts Options) Verdict {
 	if err := ValidateEvents(history); err != nil {
 		return Verdict{Err: err, Reason: err.Error()}
 	}
+
 	var v Verdict
 	for i := range history {
 		v.Count(history[i].Outcome)

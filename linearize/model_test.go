@@ -160,19 +160,10 @@ func VerifyModelChecker(
 		if want == Linearizable {
 			verifyOrder(t, m, h, alone.Order)
 		}
-		for _, quick := range []bool{false, true} {
-			mc := newModelChecker(m, h, Options{})
-			ok := true
-			for _, ops := range mc.partitions() {
-				s := newModelSearch(mc, segment[int]{ops: mc.sortedByCall(ops)}, 1<<30)
-				if quick {
-					ok = s.runQuick()
-				} else {
-					ok = s.runPorcupine()
-				}
-			}
-			if ok != (want == Linearizable) {
-				t.Fatalf("brute force says %v, a search (quick: %v) %v\n%+v", want, quick, ok, h)
+		mc := newModelChecker(m, h, Options{})
+		for _, ops := range mc.partitions() {
+			if got := newSearch(mc, segment[int]{ops: ops}).run(1 << 30); got != want {
+				t.Fatalf("brute force says %v, the search %v\n%+v", want, got, h)
 			}
 		}
 		for maxConfigs := range 4 { // a sweep that gives up early leaves the rest to a search

@@ -47,6 +47,8 @@ type valueGroup struct {
 	reads  []*registerOp
 	// next is the valueGroup of the value that replaced this one by a compare-and-swap, or nil.
 	next *valueGroup
+	// inBlock is set once the group has been added to a valueBlock.
+	inBlock bool
 }
 
 // valueBlock is a write, the chain of compare-and-swaps that build on it, and all reads of their values. These
@@ -75,19 +77,19 @@ func checkRegister[S, I, O any](
 	if !known {
 		return nil, nil
 	}
+
 	r := &registerChecker{
 		writers: map[any][]*registerOp{}, byValue: map[any]*valueGroup{}, ops: make([]registerOp, len(seg.ops)),
 	}
 	for n, i := range seg.ops {
-		a := &r.ops[n]
-		a.index, a.hasResponse, a.call, a.ret = i, mc.hasResponse(i), mc.history[i].Call, mc.returnTime(i)
-		var out *O
-		if a.hasResponse {
-			out = &mc.history[i].Output
+		op := &mc.history[i]
+		r.ops[n] = registerOp{
+			Access: mc.Access(op.Input, op.output()), index: i,
+			hasResponse: op.Outcome == Completed, call: op.Call, ret: mc.returnTime(i),
 		}
-		a.Access = mc.Access(mc.history[i].Input, out)
 	}
-	mc.steps += int64(len(seg.ops))
+	mc.budget.Steps += int64(len(seg.ops))
+
 	start := registerOp{
 		Access:      Access{Writes: true, Written: initial},
 		index:       -1,
@@ -99,10 +101,11 @@ func checkRegister[S, I, O any](
 	if violation != nil || !decided {
 		return nil, violation
 	}
+
 	order = make([]int, 0, len(r.order))
-	for _, a := range r.order {
-		if a.index >= 0 {
-			order = append(order, a.index)
+	for _, op := range r.order {
+		if op.index >= 0 {
+			order = append(order, op.index)
 		}
 	}
 	return order, nil
@@ -117,6 +120,7 @@ func (r *registerChecker) check(initialWrite *registerOp) (decided bool, violati
 	if violation = r.linkGroups(); violation != nil {
 		return true, violation
 	}
+
 	blocks, violation := r.sortedBlocks()
 	if violation == nil {
 		violation = r.concatenate(blocks)
@@ -132,51 +136,58 @@ func (r *registerChecker) check(initialWrite *registerOp) (decided bool, violati
 func (r *registerChecker) groupByValue(initialWrite *registerOp) (decided bool, violation *registerViolation) {
 	var readers []*registerOp
 	for n := range r.ops {
-		a := &r.ops[n]
-		if a.Reads && a.Read == a.Written {
-			a.Writes = false // it did not change the value
+		op := &r.ops[n]
+		if op.Reads && op.Read == op.Written {
+			op.Writes = false // it did not change the value
 		}
 		switch {
-		case a.Mismatch:
-			r.failedSwaps = append(r.failedSwaps, a)
+		case op.Mismatch:
+			r.failedSwaps = append(r.failedSwaps, op)
 			continue
-		case a.Writes:
-			r.writers[a.Written] = append(r.writers[a.Written], a)
+		case op.Writes:
+			r.writers[op.Written] = append(r.writers[op.Written], op)
 		}
-		if a.hasResponse && a.Reads {
-			readers = append(readers, a)
+		if op.hasResponse && op.Reads {
+			readers = append(readers, op)
 		}
 	}
+
 	r.byValue[initialWrite.Written] = r.newGroup(initialWrite)
 	decided = true
+	// The loop appends to readers.
 	for k := 0; k < len(readers); k++ {
-		a := readers[k]
-		c, writers := r.byValue[a.Read], r.writers[a.Read]
+		op := readers[k]
+		group, writers := r.byValue[op.Read], r.writers[op.Read]
+		isInitial := group != nil && group.writer == initialWrite
 		switch {
-		case len(writers) > 1 || len(writers) == 1 && c != nil && c.writer == initialWrite:
+		case len(writers) > 1 || len(writers) == 1 && isInitial:
 			decided = false // ambiguous writer; continue, because another value may have no writer
 			continue
-		case c == nil && len(writers) == 0:
-			return true, &registerViolation{fmt.Sprintf("found %v, which no operation wrote", a.Read), []*registerOp{a}}
-		case c == nil:
+		case group == nil && len(writers) == 0:
+			reason := fmt.Sprintf("found %v, which no operation wrote", op.Read)
+			return true, &registerViolation{reason, []*registerOp{op}}
+		case group == nil:
 			w := writers[0]
-			c = r.newGroup(w)
-			r.byValue[a.Read] = c
+			group = r.newGroup(w)
+			r.byValue[op.Read] = group
 			if !w.hasResponse && w.Reads {
 				readers = append(readers, w) // the compare-and-swap took effect, so it also read
 			}
 		}
-		if !a.Writes {
-			c.reads = append(c.reads, a)
+		if !op.Writes {
+			group.reads = append(group.reads, op)
 		}
 	}
 	if !decided {
 		return false, nil
 	}
+
 	for n := range r.ops {
-		a := &r.ops[n]
-		if a.hasResponse && a.Writes && (r.byValue[a.Written] == nil || r.byValue[a.Written].writer != a) {
-			r.newGroup(a) // no operation read the written value
+		op := &r.ops[n]
+		group := r.byValue[op.Written]
+		hasGroup := group != nil && group.writer == op
+		if op.hasResponse && op.Writes && !hasGroup {
+			r.newGroup(op) // no operation read the written value
 		}
 	}
 	return true, nil
@@ -184,25 +195,26 @@ func (r *registerChecker) groupByValue(initialWrite *registerOp) (decided bool, 
 
 // newGroup records and returns a group that will collect the reads of the value that writer wrote.
 func (r *registerChecker) newGroup(writer *registerOp) *valueGroup {
-	c := &valueGroup{writer: writer}
-	r.groups = append(r.groups, c)
-	return c
+	group := &valueGroup{writer: writer}
+	r.groups = append(r.groups, group)
+	return group
 }
 
 // linkGroups links each value to the value that replaced it by a compare-and-swap. It returns a violation if the same
 // value was replaced twice.
 func (r *registerChecker) linkGroups() *registerViolation {
-	for _, c := range r.groups {
-		if !c.writer.Reads {
+	for _, group := range r.groups {
+		if !group.writer.Reads {
 			continue
 		}
-		before := r.byValue[c.writer.Read]
+
+		before := r.byValue[group.writer.Read]
 		if before.next != nil {
 			reason := fmt.Sprintf("replaced %v, which was written only once and had already been replaced",
-				c.writer.Read)
-			return &registerViolation{reason, []*registerOp{c.writer, before.next.writer}}
+				group.writer.Read)
+			return &registerViolation{reason, []*registerOp{group.writer, before.next.writer}}
 		}
-		before.next = c
+		before.next = group
 	}
 	return nil
 }
@@ -211,31 +223,30 @@ func (r *registerChecker) linkGroups() *registerViolation {
 // come between them. It sorts these blocks by real time. A cycle of compare-and-swaps is a violation.
 func (r *registerChecker) sortedBlocks() ([]valueBlock, *registerViolation) {
 	blocks := make([]valueBlock, 0, len(r.groups))
-	unreached := make(map[*valueGroup]bool, len(r.groups))
-	for _, c := range r.groups {
-		unreached[c] = true
-	}
-	for _, c := range r.groups {
-		if c.writer.Reads {
-			continue
+	for _, group := range r.groups {
+		if group.writer.Reads {
+			continue // a compare-and-swap continues the block of the value that it replaced
 		}
-		b := valueBlock{firstToReturn: c.writer, lastCalled: c.writer}
-		for ; c != nil; c = c.next {
-			delete(unreached, c)
-			slices.SortStableFunc(c.reads, func(a, b *registerOp) int { return cmp.Compare(a.call, b.call) })
-			b.add(c.writer)
-			for _, a := range c.reads {
-				b.add(a)
+
+		b := valueBlock{firstToReturn: group.writer, lastCalled: group.writer}
+		for ; group != nil; group = group.next {
+			group.inBlock = true
+			slices.SortStableFunc(group.reads, func(a, b *registerOp) int { return cmp.Compare(a.call, b.call) })
+			b.add(group.writer)
+			for _, read := range group.reads {
+				b.add(read)
 			}
 		}
 		blocks = append(blocks, b)
 	}
-	for _, c := range r.groups {
-		if unreached[c] {
-			reason := fmt.Sprintf("found %v, which could only result from its own write", c.writer.Read)
-			return nil, &registerViolation{reason, []*registerOp{c.writer}}
+
+	for _, group := range r.groups {
+		if !group.inBlock {
+			reason := fmt.Sprintf("found %v, which could only result from its own write", group.writer.Read)
+			return nil, &registerViolation{reason, []*registerOp{group.writer}}
 		}
 	}
+
 	slices.SortStableFunc(blocks, func(a, b valueBlock) int {
 		// On a tie, prefer the block whose operations can all take effect at the same instant.
 		return cmp.Or(cmp.Compare(a.sortTime(), b.sortTime()), a.tieBreak()-b.tieBreak())
@@ -272,14 +283,14 @@ func (r *registerChecker) concatenate(blocks []valueBlock) *registerViolation {
 	var latestBlock *valueBlock
 	for k := range blocks {
 		b := &blocks[k]
-		for _, a := range b.ops {
-			if latest != nil && a.ret < latest.call {
-				return realTimeViolation(latestBlock, latest, b, a)
+		for _, op := range b.ops {
+			if latest != nil && op.ret < latest.call {
+				return realTimeViolation(latestBlock, latest, b, op)
 			}
-			if latest == nil || a.call > latest.call {
-				latest, latestBlock = a, b
+			if latest == nil || op.call > latest.call {
+				latest, latestBlock = op, b
 			}
-			r.order = append(r.order, a)
+			r.order = append(r.order, op)
 		}
 	}
 	return nil
@@ -288,14 +299,15 @@ func (r *registerChecker) concatenate(blocks []valueBlock) *registerViolation {
 // realTimeViolation returns the violation that the register's values force lateOp to precede earlyOp, although lateOp
 // was called after earlyOp returned. lateOp belongs to block a, and earlyOp to block b.
 func realTimeViolation(a *valueBlock, lateOp *registerOp, b *valueBlock, earlyOp *registerOp) *registerViolation {
-	m := &registerViolation{conflict: []*registerOp{lateOp, earlyOp}}
+	violation := &registerViolation{conflict: []*registerOp{lateOp, earlyOp}}
 	if a == b {
-		m.reason = fmt.Sprintf("had to come before operation %d, which had already returned", earlyOp.index)
-		return m
+		violation.reason = fmt.Sprintf("had to come before operation %d, which had already returned", earlyOp.index)
+		return violation
 	}
-	m.reason = "found a value that was written once and had been replaced"
-	m.conflict = append(m.conflict, a.ops[0], a.firstToReturn, b.ops[0], b.lastCalled)
-	return m
+
+	violation.reason = "found a value that was written once and had been replaced"
+	violation.conflict = append(violation.conflict, a.ops[0], a.firstToReturn, b.ops[0], b.lastCalled)
+	return violation
 }
 
 // insertFailedSwaps inserts each failed compare-and-swap into r.order at a position where the register differs from
@@ -304,108 +316,45 @@ func (r *registerChecker) insertFailedSwaps() bool {
 	if len(r.failedSwaps) == 0 {
 		return true
 	}
-	slices.SortFunc(r.failedSwaps, func(a, b *registerOp) int { return cmp.Compare(a.call, b.call) })
-	places := newInsertionIndex(r.order)
-	at := make(map[*registerOp]int, len(r.failedSwaps))
-	byReturn := slices.Clone(r.failedSwaps)
-	slices.SortFunc(byReturn, func(a, b *registerOp) int { return cmp.Compare(a.ret, b.ret) })
-	floor := 0 // the highest position of a failed compare-and-swap that has already returned
-	for _, a := range r.failedSwaps {
-		for len(byReturn) > 0 && byReturn[0].ret < a.call {
-			floor, byReturn = max(floor, at[byReturn[0]]), byReturn[1:]
-		}
-		place := max(floor, places.minPosition(a.call))
-		if places.values[place] == a.Read {
-			place = places.nextChange[place]
-		}
-		if place > places.maxPosition(a.ret) {
+
+	// firstReturn[k] is the earliest return in r.order[k:].
+	firstReturn := make([]int64, len(r.order)+1)
+	firstReturn[len(r.order)] = math.MaxInt64
+	for k, op := range slices.Backward(r.order) {
+		firstReturn[k] = min(firstReturn[k+1], op.ret)
+	}
+
+	// Each swap takes the first position that its value and real time allow. None can precede r.order[0], the initial
+	// write.
+	waiting := r.failedSwaps
+	slices.SortFunc(waiting, func(a, b *registerOp) int { return cmp.Compare(a.call, b.call) })
+	var merged []*registerOp
+	var value any
+	swapDeadline := int64(math.MaxInt64) // the earliest return of a swap that waits for another value
+	for k, op := range r.order {
+		if op.call > swapDeadline {
 			return false
 		}
-		at[a] = place
-	}
-	slices.SortStableFunc(r.failedSwaps, func(a, b *registerOp) int { return at[a] - at[b] })
-	order, remaining := make([]*registerOp, 0, len(r.order)+len(r.failedSwaps)), r.failedSwaps
-	for n, a := range r.order {
-		for ; len(remaining) > 0 && at[remaining[0]] == n; remaining = remaining[1:] {
-			order = append(order, remaining[0])
+		merged = append(merged, op)
+		if op.Writes {
+			value = op.Written
 		}
-		order = append(order, a)
-	}
-	r.order = slices.Concat(order, remaining)
-	return true
-}
 
-// insertionIndex finds the positions at which an operation can be inserted into a linearization without violating
-// real-time order. Position n is before the n-th operation.
-type insertionIndex struct {
-	// values holds the register's value at each position in the linearization.
-	values []any
-	// nextChange[n] is the first position after n in the linearization at which the register's value differs.
-	nextChange []int
-	// byReturn and byCall say where real-time order allows an operation to be inserted into the linearization.
-	// byReturn holds lower bounds, sorted by return time. byCall holds upper bounds, sorted by call time.
-	byReturn, byCall []positionBound
-}
-
-// positionBound pairs a time with a position in a linearization. As a lower bound, it says that operations called
-// after that time can't be inserted earlier. As an upper bound, it applies to operations that returned before that
-// time.
-type positionBound struct {
-	time     int64
-	position int
-}
-
-// newInsertionIndex indexes order, a linearization of a register's operations, by call time, return time and value.
-func newInsertionIndex(order []*registerOp) *insertionIndex {
-	n := len(order)
-	p := &insertionIndex{
-		values:     make([]any, n+1),
-		nextChange: make([]int, n+1),
-		byReturn:   make([]positionBound, n),
-		byCall:     make([]positionBound, n),
-	}
-	for k, a := range order {
-		p.values[k+1] = p.values[k]
-		if a.Writes {
-			p.values[k+1] = a.Written
+		var blocked []*registerOp
+		swapDeadline = math.MaxInt64
+		n := 0
+		for ; n < len(waiting) && waiting[n].call <= min(firstReturn[k+1], swapDeadline); n++ {
+			if swap := waiting[n]; swap.Read != value {
+				merged = append(merged, swap)
+			} else {
+				blocked = append(blocked, swap)
+				swapDeadline = min(swapDeadline, swap.ret)
+			}
 		}
-		p.byReturn[k], p.byCall[k] = positionBound{a.ret, k + 1}, positionBound{a.call, k}
+		waiting = waiting[n-len(blocked):]
+		copy(waiting, blocked)
 	}
-	p.nextChange[n] = n + 1
-	for k := n - 1; k >= 0; k-- {
-		p.nextChange[k] = p.nextChange[k+1]
-		if p.values[k] != p.values[k+1] {
-			p.nextChange[k] = k + 1
-		}
-	}
-	byMoment := func(a, b positionBound) int { return cmp.Compare(a.time, b.time) }
-	slices.SortFunc(p.byReturn, byMoment)
-	slices.SortFunc(p.byCall, byMoment)
-	for k := 1; k < n; k++ {
-		p.byReturn[k].position = max(p.byReturn[k].position, p.byReturn[k-1].position)
-		p.byCall[n-1-k].position = min(p.byCall[n-1-k].position, p.byCall[n-k].position)
-	}
-	return p
-}
 
-// minPosition returns the first position in the linearization after all operations that returned before callTime.
-func (p *insertionIndex) minPosition(callTime int64) int {
-	k, _ := slices.BinarySearchFunc(p.byReturn, callTime, func(e positionBound, m int64) int {
-		return cmp.Compare(e.time, m)
-	})
-	if k == 0 {
-		return 0
-	}
-	return p.byReturn[k-1].position
-}
-
-// maxPosition returns the last position in the linearization before all operations called after returnTime.
-func (p *insertionIndex) maxPosition(returnTime int64) int {
-	k, _ := slices.BinarySearchFunc(p.byCall, returnTime+1, func(e positionBound, m int64) int {
-		return cmp.Compare(e.time, m)
-	})
-	if k == len(p.byCall) {
-		return len(p.byCall)
-	}
-	return p.byCall[k].position
+	r.order = merged
+	return len(waiting) == 0
 }

@@ -1,268 +1,151 @@
 package linearize
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
-	"github.com/anishathalye/porcupine"
-
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/linearize/internal/budget"
 )
 
-// searchNodeBytes is the approximate size of a searchNode, including its entry in the cache of visited states.
+// searchNodeBytes is the approximate size of a searchNode with a small state, including its entry in search.visited.
 const searchNodeBytes = 256
 
-// modelSearch is a depth-first search, by porcupine or quickSearch, for a linearization of the unchecked suffix of a
-// partition. Porcupine runs it in one goroutine while the caller waits, so the fields need no lock.
-//
-// The search skips orders of operations that are equivalent to one that it does try; "Depth-first search" in the
-// package documentation gives the rules.
-type modelSearch[S, I, O any] struct {
+// search looks for a linearization of a segment. See "Depth-first search" in the package documentation.
+type search[S, I, O any] struct {
 	*modelChecker[S, I, O]
 	segment[S]
-	// completed is the number of operations with a response, all of which the search must linearize.
-	completed int32
-	deepest   *searchNode[S]
-	arena     []searchNode[S]
-	// stepLimit is the step count at which this search stops, and bytesLeft the memory that it may still use.
-	stepLimit, bytesLeft int64
-	// bytesPerNode is the memory that is charged for each new node.
-	bytesPerNode int64
-	// stopped is set if the search ended without a result, and outOfMemory if the memory limit was the cause.
-	stopped, outOfMemory bool
-	// duplicates links each operation with an unknown outcome to the previous one with the same input.
-	duplicates map[int]duplicateBits
+	// visited holds all nodes by their hash, so that none is explored twice.
+	visited map[uint64]*searchNode[S]
+	// deepest is the complete linearization if one was found, and otherwise the longest partial one.
+	deepest *searchNode[S]
+	// bytes is the estimated size of all nodes.
+	bytes int
+	// scratch holds the candidates of a node until it turns out to be new.
+	scratch []int32
 }
-
-// duplicateBits lets the search try identical timed-out operations only in call order. It holds two masks for the bit
-// set searchNode.usedUnknown: one for an operation, and one for the identical operation before it (0 if none).
-type duplicateBits struct{ own, previous uint64 }
 
 // searchNode is a partial linearization and the state that it leads to.
 type searchNode[S any] struct {
 	state  S
+	order  *orderList
 	parent *searchNode[S]
-	// linearized counts the operations linearized so far, and completed counts those that have a response.
-	linearized, completed int32
-	// last is the history index of the operation that was linearized last.
-	last int32
-	// noEffect is set if the operation linearized last has an unknown outcome and left the state unchanged.
-	noEffect bool
-	// lastUnknown is set if the operation linearized last has an unknown outcome. To prune the search, only
-	// operations that depend on its effect may follow.
-	lastUnknown bool
-	// usedUnknown has a bit for each linearized operation with an unknown outcome.
-	usedUnknown uint64
-	// closed is set once this node has been extended by a read-only operation. Linearizing a valid read at once is
-	// always safe, so the search tries no other extension.
-	closed bool
+	// candidates holds the history indices of the operations that may come next, in call order. All others among the
+	// segment's first called operations are linearized.
+	candidates []int32
+	called     int
+	// tried counts the candidates that need not be tried any more.
+	tried int
+	// sameHash is the previous node with the same hash, or nil.
+	sameHash *searchNode[S]
 }
 
-// newModelSearch prepares a depth-first search of up to maxSteps for a linearization of the operations in seg.
-func newModelSearch[S, I, O any](mc *modelChecker[S, I, O], seg segment[S], maxSteps int64) *modelSearch[S, I, O] {
-	s := &modelSearch[S, I, O]{
-		modelChecker: mc, segment: seg, stepLimit: mc.steps + maxSteps, bytesLeft: budget.MaxSearchBytes,
-	}
-	for _, i := range seg.ops {
-		if mc.hasResponse(i) {
-			s.completed++
-		}
-	}
-	s.deepest = &searchNode[S]{state: seg.start, last: -1}
+func newSearch[S, I, O any](mc *modelChecker[S, I, O], seg segment[S]) *search[S, I, O] {
+	seg.ops = mc.sortedByCall(seg.ops)
+	s := &search[S, I, O]{modelChecker: mc, segment: seg, visited: map[uint64]*searchNode[S]{}}
+	s.deepest = &searchNode[S]{state: seg.start, order: seg.before}
+	s.deepest.candidates, s.deepest.called = s.addCandidates(nil, 0)
 	return s
 }
 
-// longestLength returns the length of the longest partial linearization found, counted from the partition's start.
-func (s *modelSearch[S, I, O]) longestLength() int {
-	return int(s.before.length() + s.deepest.linearized)
-}
+// run searches for up to maxSteps. The result is Undecided if those, the check's budget or the memory run out.
+func (s *search[S, I, O]) run(maxSteps int64) Result {
+	stepLimit := s.budget.Steps + maxSteps
+	hasResponse := func(i int32) bool { return s.history[i].Outcome == Completed }
 
-// newNode allocates a search node that extends parent by the operation at opIndex, and has the given state.
-func (s *modelSearch[S, I, O]) newNode(state S, parent *searchNode[S], opIndex int) *searchNode[S] {
-	if len(s.arena) == 0 {
-		s.arena = make([]searchNode[S], min(max(32, len(s.ops)), 4096))
-	}
-	p := &s.arena[0]
-	s.arena = s.arena[1:]
-	*p = searchNode[S]{
-		state:       state,
-		parent:      parent,
-		linearized:  parent.linearized + 1,
-		completed:   parent.completed,
-		last:        int32(opIndex),
-		usedUnknown: parent.usedUnknown,
-	}
-	if p.linearized > s.deepest.linearized {
-		s.deepest = p
-	}
-	s.bytesLeft -= s.bytesPerNode
-	return p
-}
-
-// runPorcupine reports whether porcupine finds a linearization. The result is meaningless if s.stopped is set.
-func (s *modelSearch[S, I, O]) runPorcupine() bool {
-	start := s.deepest
-	s.duplicates = s.findDuplicates()
-	s.bytesPerNode = int64(len(s.ops)/8) + searchNodeBytes
-	ops := make([]porcupine.Operation, len(s.ops))
-	for n, i := range s.ops {
-		ops[n] = porcupine.Operation{
-			ClientId: s.history[i].Client, Input: i, Call: s.history[i].Call, Return: s.returnTime(i),
+	for node := s.deepest; node != nil; {
+		switch {
+		case node.tried == 0 && !slices.ContainsFunc(node.candidates, hasResponse):
+			s.deepest = node // a dead end may have been deeper, with more operations of unknown outcome
+			return Linearizable
+		case node.tried == len(node.candidates):
+			node = node.parent
+		case s.budget.Steps >= stepLimit, s.bytes > budget.MaxSearchBytes, !s.budget.SpendOn(s.size(node.state)):
+			return Undecided
+		default:
+			node = cmp.Or(s.tryNext(node), node)
 		}
 	}
-	model := porcupine.Model{
-		Init: func() any { return start },
-		Step: func(from, input, _ any) (bool, any) {
-			next := s.step(from.(*searchNode[S]), input.(int))
-			return next != nil, next
-		},
-		Equal: func(a, b any) bool { return s.equivalent(a.(*searchNode[S]), b.(*searchNode[S])) },
-	}
-	if s.Hash != nil {
-		model.Hash = func(p any) uint64 { return s.Hash(p.(*searchNode[S]).state) }
-	}
-	return porcupine.CheckOperations(model, ops)
+	return Violation
 }
 
-// equivalent reports whether two nodes with the same set of operations allow the same continuations.
-func (s *modelSearch[S, I, O]) equivalent(a, b *searchNode[S]) bool {
-	if a.lastUnknown != b.lastUnknown || !s.equal(a.state, b.state) {
-		return false
-	}
-	return !a.lastUnknown || a.last == b.last && s.equal(a.parent.state, b.parent.state)
-}
+// tryNext extends parent by its next candidate. It returns nil if that is impossible or leads to a visited node.
+func (s *search[S, I, O]) tryNext(parent *searchNode[S]) *searchNode[S] {
+	k := parent.tried
+	parent.tried++
 
-// step returns the partial linearization that extends parent by operation i. It returns nil if the model or a pruning
-// rule rejects the operation.
-func (s *modelSearch[S, I, O]) step(parent *searchNode[S], i int) *searchNode[S] {
-	if !s.takeStep() || parent.closed {
+	op := &s.history[parent.candidates[k]]
+	state, ok := s.Step(parent.state, op.Input, op.output())
+	switch {
+	case !ok, s.feasible != nil && !s.feasible(state):
 		return nil
+	case op.Outcome == Unknown && s.equal(state, parent.state):
+		return nil // it may just as well take effect later, or never
+	case s.isReadOnly(op):
+		parent.tried = len(parent.candidates) // delaying a valid read can't help
 	}
-	if !s.hasResponse(i) {
-		return s.stepUnknown(parent, i)
-	}
-	op := &s.history[i]
-	state, ok := s.Step(parent.state, op.Input, &op.Output)
-	if !ok || s.feasible != nil && !s.feasible(state) || parent.lastUnknown && !s.dependsOnLast(parent, state, i) {
-		return nil
-	}
-	if s.ReadOnly != nil && s.ReadOnly(op.Input, &op.Output) {
-		parent.closed = true
-	}
-	next := s.newNode(state, parent, i)
-	next.completed++
-	return next
+	return s.visit(parent, k, state)
 }
 
-// stepUnknown extends the partial linearization parent by operation i, whose outcome is unknown. It returns nil if i
-// would not change the state. But once all operations with a response are linearized, it accepts i as a no-op.
-func (s *modelSearch[S, I, O]) stepUnknown(parent *searchNode[S], i int) *searchNode[S] {
-	if parent.completed == s.completed {
-		next := s.newNode(parent.state, parent, i)
-		next.noEffect = true
-		return next
-	}
-	t := s.duplicates[i]
-	if t.previous&^parent.usedUnknown != 0 {
-		return nil
-	}
-	state, ok := s.Step(parent.state, s.history[i].Input, nil)
-	if !ok || s.equal(state, parent.state) || s.feasible != nil && !s.feasible(state) ||
-		parent.lastUnknown && !s.dependsOnLast(parent, state, i) {
-		return nil
-	}
-	next := s.newNode(state, parent, i)
-	next.lastUnknown = true
-	next.usedUnknown |= t.own
-	return next
-}
+// visit returns the node in which parent.candidates[k] has led to state, or nil if an equal node exists.
+func (s *search[S, I, O]) visit(parent *searchNode[S], k int, state S) *searchNode[S] {
+	others := slices.Delete(append(s.scratch[:0], parent.candidates...), k, k+1)
+	candidates, called := s.addCandidates(others, parent.called)
+	s.scratch = candidates
 
-// dependsOnLast reports whether operation i, which turns parent.state into newState, depends on the last operation of
-// parent. It does if omitting that operation changes the result, and so does swapping the two.
-func (s *modelSearch[S, I, O]) dependsOnLast(parent *searchNode[S], newState S, i int) bool {
-	op := &s.history[i]
-	var out *O
-	if s.hasResponse(i) {
-		out = &op.Output
+	hash := s.hash(state)
+	for _, i := range candidates {
+		hash += mix.Bits(^uint64(i))
 	}
-	without, ok := s.Step(parent.parent.state, op.Input, out)
-	if !ok {
-		return true
-	}
-	if s.equal(without, newState) {
-		return false
-	}
-	if out == nil && !s.calledBefore(i, int(parent.last)) {
-		// If two operations with an unknown outcome can be swapped, the one called first comes first.
-		return true
-	}
-	after, ok := s.Step(without, s.history[parent.last].Input, nil)
-	return !ok || !s.equal(after, newState)
-}
-
-// calledBefore reports whether operation a was called before b. Ties are resolved by index.
-func (s *modelSearch[S, I, O]) calledBefore(a, b int) bool {
-	callA, callB := s.history[a].Call, s.history[b].Call
-	return callA < callB || callA == callB && a < b
-}
-
-// findDuplicates links operations with an unknown outcome and identical inputs, so that the search tries them only in
-// call order. The result is keyed by history index, and covers the first 64 operations with an unknown outcome.
-func (s *modelSearch[S, I, O]) findDuplicates() map[int]duplicateBits {
-	duplicates := map[int]duplicateBits{}
-	latest := map[string]uint64{}
-	own := uint64(1)
-	for _, i := range s.sortedByCall(slices.DeleteFunc(slices.Clone(s.ops), s.hasResponse)) {
-		if own == 0 {
-			break
-		}
-		input := fmt.Sprintf("%#v", s.history[i].Input)
-		duplicates[i] = duplicateBits{own, latest[input]}
-		latest[input] = own
-		own <<= 1
-	}
-	return duplicates
-}
-
-// takeStep charges one step, and returns false if the search must stop. The model then rejects everything, so that
-// porcupine returns as soon as possible.
-func (s *modelSearch[S, I, O]) takeStep() bool {
-	if !s.stopped && (s.steps >= s.stepLimit || s.bytesLeft < 0 || !s.spend()) {
-		s.stopped, s.outOfMemory = true, s.bytesLeft < 0
-	}
-	return !s.stopped
-}
-
-// order returns the longest linearization found, as indices into the history. It omits operations that never took
-// effect.
-func (s *modelSearch[S, I, O]) order() []int {
-	order := make([]int, 0, s.deepest.linearized)
-	for p := s.deepest; p.linearized > 0; p = p.parent {
-		if !p.noEffect {
-			order = append(order, int(p.last))
+	first := s.visited[hash]
+	for old := first; old != nil; old = old.sameHash {
+		if slices.Equal(old.candidates, candidates) && s.equal(old.state, state) {
+			return nil
 		}
 	}
-	slices.Reverse(order)
-	return append(s.before.order(), order...)
+
+	node := &searchNode[S]{
+		state: state, order: parent.order.extend(int(parent.candidates[k])), parent: parent,
+		candidates: slices.Clone(candidates), called: called, sameHash: first,
+	}
+	s.visited[hash] = node
+	s.bytes += searchNodeBytes + s.size(state) + 4*len(candidates)
+	if node.order.length() > s.deepest.order.length() {
+		s.deepest = node
+	}
+	return node
 }
 
-// explain returns Verdict.Reason and Verdict.Conflict for a failed search. It blames the first operation to return
-// among those that are missing from the longest partial linearization.
-func (s *modelSearch[S, I, O]) explain() (string, []int) {
-	placed := make(map[int]bool, s.deepest.linearized)
-	for p := s.deepest; p.linearized > 0; p = p.parent {
-		placed[int(p.last)] = true
+// addCandidates appends the operations from s.ops[next] on that were called before any candidate returned. It also
+// returns the position in s.ops of the first that was not.
+func (s *search[S, I, O]) addCandidates(candidates []int32, next int) ([]int32, int) {
+	firstReturn := int64(math.MaxInt64)
+	for _, i := range candidates {
+		firstReturn = min(firstReturn, s.returnTime(int(i)))
 	}
-	stuck := -1
-	for _, i := range s.ops {
-		if s.hasResponse(i) && !placed[i] && (stuck < 0 || s.history[i].Return < s.history[stuck].Return) {
-			stuck = i
-		}
+
+	for ; next < len(s.ops) && s.history[s.ops[next]].Call <= firstReturn; next++ {
+		candidates = append(candidates, int32(s.ops[next]))
+		firstReturn = min(firstReturn, s.returnTime(s.ops[next]))
 	}
-	reason := s.describeOp(stuck) + fmt.Sprintf(" fits nowhere: the longest order has %d of %d operations",
-		s.longestLength(), s.partitionSize)
-	if s.longestLength() > 0 {
-		reason += fmt.Sprintf(" and ends in the state %v", s.deepest.state)
+	return candidates, next
+}
+
+// reportViolation stores in v that the search has failed. It blames the first operation to return among those that
+// are missing from the longest partial linearization.
+func (s *search[S, I, O]) reportViolation(v *Verdict) {
+	stuck := int(slices.MinFunc(s.deepest.candidates, func(a, b int32) int {
+		return cmp.Compare(s.returnTime(int(a)), s.returnTime(int(b)))
+	}))
+
+	v.Result, v.Rule = Violation, RuleNoOrder
+	v.Order = s.deepest.order.order()
+	v.Conflict = []int{stuck}
+	v.Reason = fmt.Sprintf("%s fits nowhere: the longest order has %d of %d operations",
+		s.describeOp(stuck), len(v.Order), s.partitionSize)
+	if len(v.Order) > 0 {
+		v.Reason += fmt.Sprintf(" and ends in the state %v", s.deepest.state)
 	}
-	return reason, []int{stuck}
 }

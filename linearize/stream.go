@@ -57,8 +57,9 @@ func NewModelStream[S, I, O any](m Model[S, I, O], opts Options) *ModelStream[S,
 	checker := newModelChecker(m, nil, opts)
 	checker.resultOnly = true
 	if opts.Steps <= 0 {
-		checker.maxSteps = math.MaxInt64
+		checker.budget.Limit = math.MaxInt64
 	}
+
 	return &ModelStream[S, I, O]{
 		checker:    checker,
 		opts:       opts,
@@ -77,36 +78,38 @@ func (s *ModelStream[S, I, O]) Add(op Event[I, O]) (more bool, err error) {
 	if op.Call < s.lastCall {
 		return false, fmt.Errorf("linearize: operation %d of client %d: %w", s.count, op.Client, ErrNotInCallOrder)
 	}
+
 	s.lastCall = op.Call
 	s.verdict.Count(op.Outcome)
-	t := sweepOp[I, O]{Event: &op, index: s.count}
+	t := sweepOp[I, O]{Event: &op, index: s.count, out: op.output()}
 	s.count++
-	if op.Outcome == Completed {
-		t.out = &op.Output
+	if s.checker.Size != nil && s.opts.Steps <= 0 {
+		// Without a limit, a state that keeps growing would take quadratic time.
+		s.checker.budget.Limit = DefaultModelSteps(s.count)
 	}
-	if op.Outcome == Refused || t.out == nil && s.checker.ReadOnly != nil && s.checker.ReadOnly(op.Input, nil) {
+	if s.checker.canSkip(&op) {
 		return true, nil
 	}
+
 	p := s.partitionFor(op.Input)
 	p.newer.ops = append(p.newer.ops, t)
 	if !p.add(t) {
 		s.violated = p
 		return false, nil
 	}
+
 	if p.gaveUp {
 		s.buffered++
 	} else if len(p.newer.ops) >= s.windowSize && len(p.configs) == 1 {
-		p.older, p.newer = p.newer, opWindow[S, I, O]{p.checkpoint.state, p.remainingOps()}
+		p.older = p.newer
+		p.newer = opWindow[S, I, O]{p.checkpoint.state, p.remainingOps()}
 	}
-	return s.buffered < maxBufferedOps && !s.checker.stopped, nil
+	return s.buffered < maxBufferedOps && !s.checker.budget.Exhausted, nil
 }
 
 // partitionFor returns the partition that an input belongs to, and creates it if necessary.
 func (s *ModelStream[S, I, O]) partitionFor(in I) *streamPartition[S, I, O] {
-	name := ""
-	if s.checker.Partition != nil {
-		name = s.checker.Partition(in)
-	}
+	name := s.checker.partitionOf(in)
 	p := s.byName[name]
 	if p == nil {
 		start := s.checker.InitialState(in)
@@ -127,8 +130,9 @@ func (s *ModelStream[S, I, O]) Finish() (Verdict, Contradiction) {
 			s.violated = p
 		}
 	}
+
 	switch {
-	case s.checker.stopped:
+	case s.checker.budget.Exhausted:
 		s.verdict.Reason = fmt.Sprintf("the budget ran out after %d operations: give more steps or time", s.count)
 		return s.verdict, Contradiction{}
 	case s.violated != nil:
@@ -138,6 +142,7 @@ func (s *ModelStream[S, I, O]) Finish() (Verdict, Contradiction) {
 			"check a shorter history", maxBufferedOps)
 		return s.verdict, Contradiction{}
 	}
+
 	for _, p := range s.partitions {
 		if !p.gaveUp {
 			continue
@@ -148,7 +153,9 @@ func (s *ModelStream[S, I, O]) Finish() (Verdict, Contradiction) {
 		}
 		s.verdict.recordAlgorithm(v.Algorithm)
 	}
-	s.verdict.Result, s.verdict.Steps = Linearizable, s.checker.steps
+
+	s.verdict.Result = Linearizable
+	s.verdict.Steps = s.checker.budget.Steps
 	return s.verdict, Contradiction{}
 }
 
@@ -157,6 +164,7 @@ func (p *streamPartition[S, I, O]) mergedWindows() opWindow[S, I, O] {
 	if len(p.older.ops) == 0 {
 		return p.newer
 	}
+
 	all := slices.Concat(p.older.ops, p.newer.ops)
 	byNumber := func(a, b sweepOp[I, O]) int { return cmp.Compare(a.index, b.index) }
 	slices.SortFunc(all, byNumber)
@@ -167,18 +175,26 @@ func (p *streamPartition[S, I, O]) mergedWindows() opWindow[S, I, O] {
 // checkWindow checks the operations in w, starting from w.start. The results use indices into the whole history.
 func (s *ModelStream[S, I, O]) checkWindow(w opWindow[S, I, O]) (Verdict, Contradiction) {
 	m := s.checker.Model
-	m.Init, m.InitPartition, m.Feasible = w.start, nil, nil // Feasible would need the whole history
-	history, numbers := make([]Event[I, O], len(w.ops)), make([]int, len(w.ops))
+	m.Init, m.InitPartition = w.start, nil
+	m.Feasible = nil // it would need the whole history
+
+	history := make([]Event[I, O], len(w.ops))
+	numbers := make([]int, len(w.ops))
 	s.lastWindow = w.ops
 	for k, t := range w.ops {
-		history[k], numbers[k] = *t.Event, t.index
+		history[k] = *t.Event
+		numbers[k] = t.index
 	}
+
 	mc := newModelChecker(m, history, s.opts)
 	mc.historyIndices = numbers
 	v := s.verdict
 	mc.run(&v)
 	core := FindModelCore(m, history, v, s.opts)
-	v.Renumber(numbers)
+
+	for k, i := range v.Conflict {
+		v.Conflict[k] = numbers[i]
+	}
 	for k, i := range core.Operations {
 		core.Operations[k] = numbers[i]
 	}

@@ -44,8 +44,7 @@ type sweep[S, I, O any] struct {
 	probeStates []S
 }
 
-// sweepOp is an operation with its index in the history. out is nil if its outcome is unknown or its response is
-// ignored.
+// sweepOp is an operation with its index in the history. out is nil if its outcome is unknown.
 type sweepOp[I, O any] struct {
 	*Event[I, O]
 	index int
@@ -89,28 +88,30 @@ func newSweep[S, I, O any](mc *modelChecker[S, I, O], start S, feasible func(S) 
 	return s
 }
 
-// add feeds t, the next operation in call order, to the single-pass checker. It returns false if the history so far is
+// add feeds op, the next operation in call order, to the single-pass checker. It returns false if the history so far is
 // not linearizable.
-func (s *sweep[S, I, O]) add(t sweepOp[I, O]) bool {
+func (s *sweep[S, I, O]) add(op sweepOp[I, O]) bool {
 	s.count++
-	if !s.advanceTo(t.Call) {
+	if !s.advanceTo(op.Call) {
 		return false
 	}
+
 	switch {
-	case t.out == nil:
-		s.addUnknown(t)
+	case op.out == nil:
+		s.addUnknown(op)
 		return true
 	case s.usedSlots == math.MaxUint64:
 		s.giveUp()
 	}
-	s.sinceCheckpoint = append(s.sinceCheckpoint, t)
+	s.sinceCheckpoint = append(s.sinceCheckpoint, op)
 	if s.gaveUp {
 		return true
 	}
+
 	slot := bits.TrailingZeros64(^s.usedSlots)
-	s.inFlight[slot] = t
+	s.inFlight[slot] = op
 	s.usedSlots |= 1 << slot
-	if t.index != s.probe && s.ReadOnly != nil && s.ReadOnly(t.Input, t.out) {
+	if op.index != s.probe && s.isReadOnly(op.Event) {
 		s.readOnlySlots |= 1 << slot
 		for k := range s.configs {
 			s.linearizeReads(&s.configs[k])
@@ -119,29 +120,32 @@ func (s *sweep[S, I, O]) add(t sweepOp[I, O]) bool {
 	return true
 }
 
-// addUnknown records t, whose outcome is unknown, grouped with earlier operations that would have the same effect.
-func (s *sweep[S, I, O]) addUnknown(t sweepOp[I, O]) {
+// addUnknown records op, whose outcome is unknown, grouped with earlier operations that would have the same effect.
+func (s *sweep[S, I, O]) addUnknown(op sweepOp[I, O]) {
 	if s.unknownByInput == nil {
-		s.unknownByInput, s.unknownByWritten = map[any]*unknownClass[I, O]{}, map[any][]*unknownClass[I, O]{}
+		s.unknownByInput = map[any]*unknownClass[I, O]{}
+		s.unknownByWritten = map[any][]*unknownClass[I, O]{}
 	}
+
 	var effect Access
 	var kind any
 	if s.Access != nil {
-		effect = s.Access(t.Input, nil)
+		effect = s.Access(op.Input, nil)
 		kind = effect
 	} else {
-		kind = fmt.Sprintf("%#v", t.Input)
+		kind = fmt.Sprintf("%#v", op.Input)
 	}
-	c := s.unknownByInput[kind]
-	if c == nil {
-		c = &unknownClass[I, O]{access: effect}
-		s.unknownByInput[kind] = c
-		s.unknown = append(s.unknown, c)
+
+	class := s.unknownByInput[kind]
+	if class == nil {
+		class = &unknownClass[I, O]{access: effect}
+		s.unknownByInput[kind] = class
+		s.unknown = append(s.unknown, class)
 		if s.Access != nil {
-			s.unknownByWritten[effect.Written] = append(s.unknownByWritten[effect.Written], c)
+			s.unknownByWritten[effect.Written] = append(s.unknownByWritten[effect.Written], class)
 		}
 	}
-	c.ops = append(c.ops, t)
+	class.ops = append(class.ops, op)
 }
 
 // finish checks the operations still in flight at the end. It returns false if there is a violation.
@@ -156,6 +160,7 @@ func (s *sweep[S, I, O]) advanceTo(endTime int64) bool {
 				first = slot
 			}
 		}
+
 		if s.inFlight[first].Return >= endTime && endTime != math.MaxInt64 {
 			break
 		}
@@ -167,14 +172,19 @@ func (s *sweep[S, I, O]) advanceTo(endTime int64) bool {
 // processReturn handles the return of s.inFlight[slot]. It linearizes that operation in every possible state, if
 // necessary after other pending operations, and sets s.stuck if no state allows its response.
 func (s *sweep[S, I, O]) processReturn(slot int) {
-	bit, op := uint64(1)<<slot, s.inFlight[slot]
+	bit := uint64(1) << slot
+	op := s.inFlight[slot]
 	s.next = s.next[:0]
 	var relevant []*unknownClass[I, O]
+
+	// A configuration that includes op goes to s.next. One in which another operation comes first is appended to
+	// s.configs, where this loop reaches it later.
 	for k := 0; k < len(s.configs); k++ {
-		if len(s.configs)+len(s.next) > s.maxConfigs || s.stopped {
+		if len(s.configs)+len(s.next) > s.maxConfigs || s.budget.Exhausted {
 			s.giveUp()
 			return
 		}
+
 		from := s.configs[k]
 		if from.linearized&bit != 0 {
 			from.linearized &^= bit
@@ -188,7 +198,9 @@ func (s *sweep[S, I, O]) processReturn(slot int) {
 				continue // the other operations in flight can take effect later
 			}
 		}
-		for slots := s.usedSlots &^ from.linearized &^ bit &^ s.readOnlySlots; slots != 0; slots &= slots - 1 {
+
+		otherWrites := s.usedSlots &^ (from.linearized | bit | s.readOnlySlots)
+		for slots := otherWrites; slots != 0; slots &= slots - 1 {
 			other := bits.TrailingZeros64(slots)
 			if after, ok := s.linearize(&from, &s.inFlight[other], 1<<other); ok {
 				s.configs = s.appendIfNew(s.configs, &after)
@@ -201,10 +213,12 @@ func (s *sweep[S, I, O]) processReturn(slot int) {
 			s.linearizeUnknown(&from, c)
 		}
 	}
+
 	if len(s.next) == 0 {
-		s.stuck = &op
+		s.stuck = new(op)
 		return
 	}
+
 	s.configs, s.next = s.next, s.configs
 	s.inFlight[slot] = sweepOp[I, O]{}
 	s.usedSlots &^= bit
@@ -219,16 +233,19 @@ func (s *sweep[S, I, O]) processReturn(slot int) {
 func (s *sweep[S, I, O]) linearize(
 	config *configuration[S], t *sweepOp[I, O], inFlightMask uint64,
 ) (configuration[S], bool) {
-	s.spend()
+	s.budget.SpendOn(s.size(config.state))
 	if t.index == s.probe {
 		after := *config
-		after.linearized, after.probeState = config.linearized|inFlightMask, s.recordProbeState(config.state)
+		after.linearized = config.linearized | inFlightMask
+		after.probeState = s.recordProbeState(config.state)
 		return after, true
 	}
+
 	state, ok := s.Step(config.state, t.Input, t.out)
 	if !ok || s.feasible != nil && !s.feasible(state) {
 		return configuration[S]{}, false
 	}
+
 	after := configuration[S]{
 		state:             state,
 		hash:              s.hash(state),
@@ -250,6 +267,7 @@ func (s *sweep[S, I, O]) linearizeUnknown(config *configuration[S], c *unknownCl
 		if placed {
 			continue
 		}
+
 		after, ok := s.linearize(config, t, 0)
 		if ok && !s.equal(after.state, config.state) {
 			after.linearizedUnknown = slices.Insert(slices.Clone(config.linearizedUnknown), at, int32(t.index))
@@ -264,7 +282,7 @@ func (s *sweep[S, I, O]) linearizeReads(c *configuration[S]) {
 	for slots := s.readOnlySlots &^ c.linearized; slots != 0; slots &= slots - 1 {
 		slot := bits.TrailingZeros64(slots)
 		t := &s.inFlight[slot]
-		s.spend()
+		s.budget.Spend()
 		if _, ok := s.Step(c.state, t.Input, t.out); ok {
 			c.linearized |= 1 << slot
 			c.last = s.extendOrder(c.last, t.index)
@@ -282,6 +300,7 @@ func (s *sweep[S, I, O]) relevantUnknown() []*unknownClass[I, O] {
 	if len(s.unknown) == 0 {
 		return found
 	}
+
 	var values []any
 	want := func(a Access) {
 		if a.Reads && !slices.Contains(values, a.Read) {
@@ -295,10 +314,12 @@ func (s *sweep[S, I, O]) relevantUnknown() []*unknownClass[I, O] {
 		}
 		effect := s.Access(t.Input, t.out)
 		if effect.Mismatch {
-			return s.unknown
+			return s.unknown // any write can have made a compare-and-swap fail
 		}
 		want(effect)
 	}
+
+	// A compare-and-swap that writes a wanted value makes its old value wanted too.
 	for k := 0; k < len(values); k++ {
 		for _, c := range s.unknownByWritten[values[k]] {
 			found = append(found, c)
@@ -313,8 +334,10 @@ func (s *sweep[S, I, O]) relevantUnknown() []*unknownClass[I, O] {
 func (s *sweep[S, I, O]) appendIfNew(list []configuration[S], c *configuration[S]) []configuration[S] {
 	for k := range list {
 		old := &list[k]
-		if old.hash == c.hash && old.linearized == c.linearized && old.probeState == c.probeState &&
-			containsAll(c.linearizedUnknown, old.linearizedUnknown) && s.equal(old.state, c.state) {
+		if old.hash != c.hash || old.linearized != c.linearized || old.probeState != c.probeState {
+			continue
+		}
+		if containsAll(c.linearizedUnknown, old.linearizedUnknown) && s.equal(old.state, c.state) {
 			return list
 		}
 	}
@@ -345,6 +368,7 @@ func (s *sweep[S, I, O]) takeCheckpoint() {
 		}
 		c.linearizedUnknown = nil
 	}
+
 	s.checkpoint = *c
 	clear(s.sinceCheckpoint)
 	s.sinceCheckpoint = s.sinceCheckpoint[:0]
@@ -355,8 +379,10 @@ func (s *sweep[S, I, O]) takeCheckpoint() {
 
 // giveUp abandons the single-pass check, and leaves all operations after s.checkpoint to a depth-first search.
 func (s *sweep[S, I, O]) giveUp() {
-	s.gaveUp, s.usedSlots = true, 0
-	s.configs, s.next, s.inFlight = nil, nil, [64]sweepOp[I, O]{}
+	s.gaveUp = true
+	s.usedSlots = 0
+	s.configs, s.next = nil, nil
+	clear(s.inFlight[:])
 }
 
 // remainingOps returns the operations not yet linearized at s.checkpoint, a saved point at which only one state was
@@ -391,7 +417,9 @@ func (s *sweep[S, I, O]) reportViolation(v *Verdict, possibleStates []S) {
 			longest = c.last
 		}
 	}
-	v.Result, v.Steps, v.Rule, v.Order = Violation, s.steps, RuleNoOrder, longest.order()
+
+	v.Result, v.Rule = Violation, RuleNoOrder
+	v.Order = longest.order()
 	v.Conflict = []int{s.stuck.index}
 	v.Reason = fmt.Sprintf("%s can't be right: between its call and its return the state could %s",
 		s.describeOp(s.stuck.index), formatStates(possibleStates))
@@ -402,7 +430,12 @@ func (s *sweep[S, I, O]) extendOrder(prefix *orderList, opIndex int) *orderList 
 	if s.resultOnly {
 		return nil
 	}
-	return &orderList{prefix, int32(opIndex), prefix.length() + 1}
+	return prefix.extend(opIndex)
+}
+
+// extend returns the linearization in which opIndex follows l.
+func (l *orderList) extend(opIndex int) *orderList {
+	return &orderList{l, int32(opIndex), l.length() + 1}
 }
 
 // length returns the number of operations in the linearization. A nil list is empty.
@@ -440,8 +473,13 @@ func (s *sweep[S, I, O]) recordProbeState(state S) int {
 // possibleStates returns the states that the operation at probeIndex in the history could have observed, given the
 // responses of the other operations at opIndices. It returns nil if there are too many states to track.
 func (mc *modelChecker[S, I, O]) possibleStates(opIndices []int, probeIndex int) []S {
-	checker, op := *mc, &mc.history[probeIndex]
-	checker.maxSteps, checker.resultOnly = 2*mc.steps+firstRoundSteps, true
+	// Repeat the sweep, with somewhat more steps than the check has taken so far.
+	const extraSteps = 4096
+	checker := *mc
+	checker.budget.Limit = 2*mc.budget.Steps + extraSteps
+	checker.resultOnly = true
+
+	op := &mc.history[probeIndex]
 	s := newSweep(&checker, mc.InitialState(op.Input), nil)
 	s.probe = probeIndex
 	for _, i := range mc.sortedByCall(opIndices) {
@@ -449,12 +487,14 @@ func (mc *modelChecker[S, I, O]) possibleStates(opIndices []int, probeIndex int)
 			s.add(mc.sweepOp(i))
 		}
 	}
+
 	s.advanceTo(op.Return)
 	slot := slices.IndexFunc(s.inFlight[:], func(t sweepOp[I, O]) bool { return t.Event == op })
 	if slot < 0 {
 		return nil
 	}
 	s.processReturn(slot)
+
 	var states []S
 	for k := range s.probeStates {
 		if slices.ContainsFunc(s.configs, func(c configuration[S]) bool { return c.probeState == k+1 }) {
@@ -475,6 +515,7 @@ func formatStates[S any](states []S) string {
 		}
 		texts = append(texts, format.Shorten(fmt.Sprint(s)))
 	}
+
 	switch n := len(states); {
 	case n == 0:
 		return "have many values, none of which fits"

@@ -44,7 +44,7 @@ func (h History) validate(valuesOnly bool) error {
 // validateClients checks that each client waits for a response before its next request.
 func (h History) validateClients() error {
 	byCall := func(a, b int) int { return cmp.Compare(h[a].Call, h[b].Call) }
-	var order []int
+	var order []int // nil if h is in call order
 	if !slices.IsSortedFunc(h, func(a, b Operation) int { return cmp.Compare(a.Call, b.Call) }) {
 		order = make([]int, len(h))
 		for i := range order {
@@ -52,6 +52,7 @@ func (h History) validateClients() error {
 		}
 		slices.SortStableFunc(order, byCall)
 	}
+
 	var latest latestOpByClient
 	for k := range h {
 		i := k
@@ -90,6 +91,7 @@ func (c *latestOpByClient) set(client, opIndex int) {
 		c.small[client] = int32(opIndex + 1)
 		return
 	}
+
 	if c.others == nil {
 		c.others = map[int]int{}
 	}
@@ -101,10 +103,12 @@ func (op *Operation) validate(valuesOnly bool) error {
 	if err := validateRequest(op.Request, valuesOnly); err != nil {
 		return err
 	}
-	if op.Return < op.Call && (op.Outcome != Unknown || op.Return != 0) {
+	neverReturned := op.Outcome == Unknown && op.Return == 0
+	if op.Return < op.Call && !neverReturned {
 		return fmt.Errorf("it returns at %d, before its call at %d: take all timestamps from one counter",
 			op.Return, op.Call)
 	}
+
 	switch op.Outcome {
 	case Unknown, Refused:
 		if op.Response != nil {
@@ -130,6 +134,7 @@ func validateResponse(r kv.Request, resp kv.Response) error {
 	if resp == nil {
 		return fmt.Errorf("it is answered without a response: make the outcome unknown")
 	}
+
 	fits := false
 	switch r := r.(type) {
 	case kv.RangeRequest:
@@ -155,6 +160,7 @@ func validateResponse(r kv.Request, resp kv.Response) error {
 	case kv.LeaseListRequest:
 		_, fits = resp.(kv.LeaseListResponse)
 	}
+
 	if !fits {
 		return fmt.Errorf("a %T is not a response to a %T", resp, r)
 	}
@@ -163,14 +169,12 @@ func validateResponse(r kv.Request, resp kv.Response) error {
 
 // validateTxnResponse checks that resp has one response of the right type for each operation in r's executed branch.
 func validateTxnResponse(r kv.TxnRequest, resp kv.TxnResponse) error {
-	branch := r.Failure
-	if resp.Succeeded {
-		branch = r.Success
-	}
+	branch := spec.Branch(r, resp.Succeeded)
 	if len(resp.Responses) != len(branch) {
 		return fmt.Errorf("a transaction's branch has %d operations, but %d responses",
 			len(branch), len(resp.Responses))
 	}
+
 	for i, op := range branch {
 		if err := validateResponse(op, resp.Responses[i]); err != nil {
 			return fmt.Errorf("in operation %d of a transaction: %w", i, err)
@@ -186,8 +190,8 @@ func validateRequest(r kv.Request, valuesOnly bool) error {
 	case nil:
 		return fmt.Errorf("it has no request")
 	case kv.RangeRequest:
-		if valuesOnly &&
-			(r.Revision > 0 || spec.HasRevisionBounds(&r) || r.Target != kv.SortByKey && r.Target != kv.SortByValue) {
+		sortsByNumber := r.Target != kv.SortByKey && r.Target != kv.SortByValue
+		if valuesOnly && (r.Revision > 0 || spec.HasRevisionBounds(&r) || sortsByNumber) {
 			return fmt.Errorf("%q contains a revision, which can't be checked by values alone", r)
 		}
 	case kv.PutRequest, kv.DeleteRangeRequest, kv.CompactRequest,
@@ -215,6 +219,7 @@ func validateTxnRequest(r kv.TxnRequest, valuesOnly bool) error {
 			}
 		}
 	}
+
 	for _, branch := range [][]kv.Request{r.Success, r.Failure} {
 		for i, op := range branch {
 			if op == nil {

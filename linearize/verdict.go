@@ -46,6 +46,8 @@ type Options struct {
 	// Poll, if not nil, is called from time to time with the number of steps taken. It can
 	// show progress or enforce a time limit: if it returns false, the check ends undecided.
 	Poll func(steps int64) bool
+	// ClientName, if not nil, returns the name by which reasons and explanations refer to a client.
+	ClientName func(client int) string
 }
 
 // DefaultSteps returns the default step budget for a history of n operations. Using it up takes about a second.
@@ -63,13 +65,15 @@ const (
 	Sweep
 	// UniqueValues orders the operations on a register whose values were each written only once.
 	UniqueValues
-	// Porcupine is a depth-first search for a linearization.
+	// Porcupine is the search of the porcupine library. See package crosscheck.
 	Porcupine
+	// DepthFirst tries one order after another, and backtracks.
+	DepthFirst
 )
 
 // String returns the algorithm's name.
-func (j Algorithm) String() string {
-	switch j {
+func (a Algorithm) String() string {
+	switch a {
 	case NoAlgorithm:
 		return "none"
 	case RevisionOrder:
@@ -80,8 +84,10 @@ func (j Algorithm) String() string {
 		return "order of values"
 	case Porcupine:
 		return "porcupine"
+	case DepthFirst:
+		return "depth-first search"
 	}
-	return fmt.Sprintf("algorithm %d", uint8(j))
+	return fmt.Sprintf("algorithm %d", uint8(a))
 }
 
 // Verdict is the outcome of a linearizability check: its result and, for a violation, the reason.
@@ -103,8 +109,7 @@ type Verdict struct {
 	// Steps is the number of model steps that the check took, out of Options.Steps.
 	Steps int64
 	// Order is the linearization, as indices into the history. If the history is not linearizable, it is the longest
-	// partial one that was found. Operations with an unknown outcome are included only if some response depends on
-	// them.
+	// partial one that was found. Operations with an unknown outcome are included only if they take effect in it.
 	Order []int
 	// Conflict holds, for a violation, the history indices of the operations that Reason refers to.
 	Conflict []int
@@ -134,15 +139,6 @@ func (v *Verdict) Count(o Outcome) {
 		fallthrough
 	case Unknown:
 		v.Operations++
-	}
-}
-
-// Renumber replaces each index i in Order and Conflict by indices[i]. Use it after checking a subset of a history.
-func (v *Verdict) Renumber(indices []int) {
-	for _, list := range [][]int{v.Order, v.Conflict} {
-		for k, i := range list {
-			list[k] = indices[i]
-		}
 	}
 }
 

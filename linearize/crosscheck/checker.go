@@ -10,6 +10,7 @@ import (
 
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/internal/budget"
+	"github.com/castaway-kv/castaway/linearize/internal/format"
 )
 
 // Checker checks one history with porcupine alone. Create it with ForStore, ForValues or ForModel.
@@ -26,6 +27,10 @@ type Checker struct {
 	// lookAhead, if set, prunes the search: a write is not linearized until all operations that returned an older
 	// revision have been.
 	lookAhead bool
+
+	clientName func(int) string
+	// size returns Model.Size of a state, or 0 if the model's states are small.
+	size func(state any) int
 
 	budget budget.Budget
 	// maxBytes limits the memory of one search, and bytes is the amount used so far. Memory is estimated rather than
@@ -55,15 +60,26 @@ func ForModel[S, I, O any](m linearize.Model[S, I, O], history []linearize.Event
 	if err := linearize.ValidateEvents(history); err != nil {
 		return &Checker{counts: linearize.Verdict{Err: err, Reason: err.Error()}}
 	}
+
 	c := &Checker{maxBytes: budget.MaxSearchBytes}
 	for i := range history {
 		c.counts.Count(history[i].Outcome)
 	}
+
 	if m.Equal == nil {
 		m.Equal = func(a, b S) bool { return any(a) == any(b) }
 	}
+	c.size = func(state any) int {
+		if m.Size == nil {
+			return 0
+		}
+		s, _ := state.(S) // fails only if S is an interface and the state is nil
+		return m.Size(s)
+	}
+
 	a := &porcupineAdapter[S, I, O]{Model: m, history: history, responses: map[string]int{}}
-	c.partitions, c.model = a.partitions(), a.model()
+	c.partitions = a.partitions()
+	c.model = a.model()
 	return c
 }
 
@@ -90,14 +106,17 @@ func (a *porcupineAdapter[S, I, O]) partitions() (all [][]porcupine.Operation) {
 	index := map[string]int{}
 	for i := range a.history {
 		e := &a.history[i]
-		if e.Outcome == linearize.Refused ||
-			e.Outcome == linearize.Unknown && a.ReadOnly != nil && a.ReadOnly(e.Input, nil) {
+		isUnknownRead := e.Outcome == linearize.Unknown && a.ReadOnly != nil && a.ReadOnly(e.Input, nil)
+		if e.Outcome == linearize.Refused || isUnknownRead {
 			continue
 		}
+
 		name := a.partitionOf(e.Input)
 		if _, ok := index[name]; !ok {
-			index[name], all = len(all), append(all, nil)
+			index[name] = len(all)
+			all = append(all, nil)
 		}
+
 		op := porcupine.Operation{ClientId: e.Client, Input: i, Call: e.Call, Return: math.MaxInt64}
 		if e.Outcome == linearize.Completed {
 			op.Return = e.Return
@@ -114,6 +133,7 @@ func (a *porcupineAdapter[S, I, O]) model() porcupine.Model {
 		s, _ := p.(*partialLinearization).state.(S) // fails only if S is an interface and the state is nil
 		return s
 	}
+
 	m := porcupine.Model{
 		// The initial state depends on the partition, which only the first operation reveals.
 		Init: func() any { return nil },
@@ -143,12 +163,15 @@ func (a *porcupineAdapter[S, I, O]) step(prefix *partialLinearization, state S, 
 	if prefix.pending == 0 {
 		return prefix
 	}
-	e, pending := &a.history[i], prefix.pending
+
+	e := &a.history[i]
+	pending := prefix.pending
 	var out *O
 	if e.Outcome == linearize.Completed {
 		out = &e.Output
 		pending--
 	}
+
 	next, ok := a.Step(state, e.Input, out)
 	if !ok || out == nil && a.Equal(state, next) {
 		return nil
@@ -156,7 +179,7 @@ func (a *porcupineAdapter[S, I, O]) step(prefix *partialLinearization, state S, 
 	return &partialLinearization{state: next, pending: pending, last: i, length: prefix.length + 1, parent: prefix}
 }
 
-// Check returns porcupine's verdict. Of the options it uses only Steps and Poll. Every call of
+// Check returns porcupine's verdict. Of the options it uses Steps, Poll and ClientName. Every call of
 // the model is a step, whether or not the model accepts the operation. The verdict has an Order
 // unless it is undecided or combines the results of several partitions.
 func (c *Checker) Check(opts linearize.Options) linearize.Verdict {
@@ -164,11 +187,15 @@ func (c *Checker) Check(opts linearize.Options) linearize.Verdict {
 	if v.Err != nil {
 		return v
 	}
+
 	v.Algorithm, v.Rationale = linearize.Porcupine, "it was selected as the only checker"
 	if opts.Steps <= 0 {
 		opts.Steps = linearize.DefaultModelSteps(v.Operations)
 	}
-	c.budget, c.decided = budget.Budget{Limit: opts.Steps, Poll: opts.Poll}, nil
+	c.budget = budget.Budget{Limit: opts.Steps, Poll: opts.Poll}
+	c.decided = nil
+	c.clientName = opts.ClientName
+
 	c.checkPartitions(&v)
 	v.Steps = c.budget.Steps
 	return v
@@ -183,6 +210,7 @@ func (c *Checker) checkPartitions(v *linearize.Verdict) {
 		if len(undecided) == 1 {
 			share = math.MaxInt64
 		}
+
 		var unfinished [][]porcupine.Operation
 		for _, ops := range undecided {
 			result, longest := c.search(ops, share)
@@ -206,8 +234,10 @@ func (c *Checker) checkPartitions(v *linearize.Verdict) {
 		}
 		undecided = unfinished
 	}
+
 	if v.Reason == "" {
-		v.Result, c.decided = linearize.Linearizable, c.partitions
+		v.Result = linearize.Linearizable
+		c.decided = c.partitions
 	}
 }
 
@@ -215,20 +245,28 @@ func (c *Checker) checkPartitions(v *linearize.Verdict) {
 // linearization. Only a timeout can cancel porcupine, so when the steps run out, the model rejects every operation
 // and the result is Undecided. The caller waits for porcupine's goroutine, so no lock is needed.
 func (c *Checker) search(ops []porcupine.Operation, maxSteps int64) (linearize.Result, *partialLinearization) {
-	longest, start, stopped := &partialLinearization{}, c.budget.Steps, false
+	longest := &partialLinearization{}
+	start := c.budget.Steps
+	stopped := false
 	var panicked any
 	c.bytes = 0
+	cacheEntryBytes := func(p any) int64 { // porcupine's cache has one bit per operation
+		return int64(bytesPerState + len(ops)/8 + c.size(p.(*partialLinearization).state))
+	}
+
 	m := c.model
 	m.Step = func(from, input, output any) (ok bool, next any) {
-		if stopped = stopped || c.budget.Steps-start >= maxSteps || !c.spend(); stopped {
+		stopped = stopped || c.budget.Steps-start >= maxSteps || !c.spend()
+		if stopped {
 			return false, nil
 		}
 		defer func() {
 			panicked = recover()
 			stopped = panicked != nil || c.exhausted()
 		}()
+
 		if ok, next = c.model.Step(from, input, output); ok {
-			c.bytes += bytesPerState + int64(len(ops)/8) // the cache has one bit per operation
+			c.bytes += cacheEntryBytes(next)
 			if p := next.(*partialLinearization); p.length > longest.length || p.pending == 0 {
 				longest = p
 			}
@@ -238,10 +276,11 @@ func (c *Checker) search(ops []porcupine.Operation, maxSteps int64) (linearize.R
 	m.Equal = func(p, q any) bool {
 		equal := c.model.Equal(p, q)
 		if equal {
-			c.bytes -= bytesPerState + int64(len(ops)/8) // the state is already cached: refund its memory
+			c.bytes -= cacheEntryBytes(p) // the state is already cached: refund its memory
 		}
 		return equal
 	}
+
 	ok := porcupine.CheckOperations(m, ops)
 	switch {
 	case panicked != nil:
@@ -261,6 +300,7 @@ func (c *Checker) withoutLookAhead(ops []porcupine.Operation, firstResult *parti
 	if !c.lookAhead {
 		return firstResult
 	}
+
 	defer func(b budget.Budget) { c.budget = b }(c.budget)
 	c.lookAhead = false
 	c.budget = budget.Budget{Limit: 10 * (c.budget.Steps + budget.YieldInterval), Poll: c.budget.Poll}
@@ -291,7 +331,9 @@ func (p *partialLinearization) order() []int {
 func (c *Checker) describeViolation(
 	v *linearize.Verdict, ops []porcupine.Operation, longestPrefix *partialLinearization,
 ) {
-	v.Result, v.Rule, v.Order = linearize.Violation, linearize.RuleNoOrder, longestPrefix.order()
+	v.Result, v.Rule = linearize.Violation, linearize.RuleNoOrder
+	v.Order = longestPrefix.order()
+
 	linearized := make(map[int]bool, len(v.Order))
 	for _, i := range v.Order {
 		linearized[i] = true
@@ -300,16 +342,18 @@ func (c *Checker) describeViolation(
 		return linearized[op.Input.(int)]
 	})
 	first := slices.MinFunc(rest, func(a, b porcupine.Operation) int { return cmp.Compare(a.Return, b.Return) })
+
 	v.Conflict = []int{first.Input.(int)}
-	v.Reason = fmt.Sprintf("the longest partial linearization has %d of %d operations, "+
-		"and operation %d (client %d: %s) can't follow it",
-		len(v.Order), len(ops), first.Input, first.ClientId, c.model.DescribeOperation(first.Input, nil))
+	client := format.Client(first.ClientId, c.clientName)
+	v.Reason = fmt.Sprintf("the longest partial linearization has %d of %d operations, and %s can't follow it",
+		len(v.Order), len(ops), format.Operation(v.Conflict[0], client, c.model.DescribeOperation(first.Input, nil)))
 }
 
 // Decided returns the model and the partitions for porcupine's HTML visualization of the last Check. That is all
 // partitions if the history is linearizable, the failing one after a violation, and none if the check was undecided.
 // The model has no step limit, and is not safe for concurrent use.
 func (c *Checker) Decided() (porcupine.Model, [][]porcupine.Operation) {
-	c.budget, c.bytes = budget.Budget{Limit: math.MaxInt64}, math.MinInt64
+	c.budget = budget.Budget{Limit: math.MaxInt64}
+	c.bytes = math.MinInt64
 	return c.model, c.decided
 }

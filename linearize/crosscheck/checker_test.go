@@ -35,7 +35,7 @@ func TestPorcupineLimits(t *testing.T) {
 			kvtest.Completed(1, 100+2*i, 101+2*i, kv.PutRequest{Key: fmt.Sprint(i), Lease: id}, kvtest.PutOK(kv.Revision(i+2))))
 	}
 	h = append(h, kvtest.Completed(1, 200, 201, kvtest.Get("a"), kvtest.NotFound(46)))
-	if c := Run(h, linearize.Linearizable); c.Agreement() != OutOfBudget || c.Porcupine.Steps != MaxSteps {
+	if c := Run(h, linearize.Linearizable); c.Agreement() != OutOfBudget || c.Porcupine.Steps != maxRunSteps {
 		t.Errorf("steps: %v", c)
 	}
 	c := ForStore(h)

@@ -9,8 +9,8 @@ import (
 // These constants limit the cost of double-checking a history with porcupine. They count steps and estimated bytes
 // rather than time, so that the result is the same on every machine.
 const (
-	// MaxSteps limits how often porcupine may apply an operation to the model while it checks one history.
-	MaxSteps    = 100_000
+	// maxRunSteps limits how often porcupine may apply an operation to the model while it checks one history.
+	maxRunSteps = 100_000
 	maxRunBytes = 64 << 20
 )
 
@@ -38,12 +38,12 @@ type Report struct {
 	Porcupine linearize.Verdict
 }
 
-// Run checks h with porcupine, within MaxSteps. The report pairs porcupine's verdict with mainResult, the result of
-// Castaway's own checker for h.
+// Run checks h with porcupine, within 100,000 steps and 64 MB. The report pairs porcupine's verdict with mainResult,
+// the result of Castaway's own checker for h.
 func Run(h linearize.History, mainResult linearize.Result) Report {
 	c := ForStore(h)
 	c.maxBytes = maxRunBytes
-	return Report{Main: mainResult, Porcupine: c.Check(linearize.Options{Steps: MaxSteps})}
+	return Report{Main: mainResult, Porcupine: c.Check(linearize.Options{Steps: maxRunSteps})}
 }
 
 // Agreement says whether porcupine confirms the result of Castaway's own linearizability checker.
@@ -64,6 +64,7 @@ func (c Report) String() string {
 	if c.Porcupine.Err != nil {
 		return fmt.Sprintf("porcupine could not check the history: %v", c.Porcupine.Err)
 	}
+
 	is := [...]string{
 		linearize.Undecided:    "undecided",
 		linearize.Linearizable: "linearizable",

@@ -81,6 +81,7 @@ func newStoreChecker(h linearize.History, valuesOnly bool) *Checker {
 	if err := validate(); err != nil {
 		return &Checker{counts: linearize.Verdict{Err: err, Reason: err.Error()}}
 	}
+
 	m := &storeModel{history: h, valuesOnly: valuesOnly, written: map[kv.Revision]bool{}}
 	counts := linearize.Verdict{ValuesOnly: valuesOnly}
 	events := make([]linearize.Event[int, struct{}], len(h))
@@ -89,6 +90,7 @@ func newStoreChecker(h linearize.History, valuesOnly bool) *Checker {
 	}
 	slices.Sort(m.revisions)
 	m.initStore()
+
 	model := linearize.Model[storeState, int, struct{}]{
 		Init: storeState{model: m, versions: []*storeVersion{m.current}, grantsUntil: math.MinInt64},
 		Step: m.step, Equal: storeState.equal, Hash: storeState.hash,
@@ -98,8 +100,10 @@ func newStoreChecker(h linearize.History, valuesOnly bool) *Checker {
 	if valuesOnly && !slices.ContainsFunc(h, spansKeys) {
 		model.Partition = func(i int) string { return spec.SingleKey(h[i].Request) }
 	}
+
 	m.checker = ForModel(model, events)
-	m.checker.counts, m.checker.lookAhead = counts, !valuesOnly
+	m.checker.counts = counts
+	m.checker.lookAhead = !valuesOnly
 	return m.checker
 }
 
@@ -113,6 +117,7 @@ func (m *storeModel) addOperation(i int, verdict *linearize.Verdict) linearize.E
 		return skipped
 	}
 	verdict.Count(op.Outcome)
+
 	e := linearize.Event[int, struct{}]{
 		Client: op.Client, Call: op.Call, Return: op.Return, Input: i, Outcome: op.Outcome,
 	}
@@ -130,6 +135,7 @@ func (m *storeModel) addOperation(i int, verdict *linearize.Verdict) linearize.E
 		// Skip operations that no response can depend on. A revoke without a response is modeled as an expiry.
 		return skipped
 	}
+
 	m.readsPast = m.readsPast || spec.ReadsPast(op.Request)
 	return e
 }
@@ -160,13 +166,15 @@ func (m *storeModel) step(s storeState, i int, _ *struct{}) (storeState, bool) {
 		s.grantsUntil = max(s.grantsUntil, op.Call)
 		return s, true
 	}
+
 	var results versionSet
 	for k, v := range m.withExpiries(s) {
-		if k > 0 && !m.checker.spend() {
+		if k > 0 && !m.checker.spend() { // the search has paid for the first
 			break
 		}
 		results.add(m.applyOperation(s, v, op))
 	}
+
 	s.versions = results.list
 	if op.Outcome == linearize.Completed {
 		s.responses++
@@ -184,6 +192,7 @@ func (m *storeModel) withExpiries(s storeState) []*storeVersion {
 		if !m.mayAdvanceUnobserved(s, v) {
 			continue
 		}
+
 		m.moveTo(v)
 		for _, id := range m.store.LeasesWithKeys() {
 			if !m.checker.spend() {
@@ -203,9 +212,14 @@ func (m *storeModel) applyOperation(s storeState, v *storeVersion, op *linearize
 	if op.Outcome == linearize.Unknown && !m.mayAdvanceUnobserved(s, v) {
 		return nil
 	}
+
 	next := m.derive(v, storeChange{op: op, grantsUntil: s.grantsUntil})
-	if next == nil || op.Outcome == linearize.Unknown && next == v ||
-		next.id.revision > v.id.revision && !m.mayAdvance(s, v) {
+	switch {
+	case next == nil:
+		return nil
+	case op.Outcome == linearize.Unknown && next == v:
+		return nil // it may just as well take effect later, or never
+	case next.id.revision > v.id.revision && !m.mayAdvance(s, v):
 		return nil
 	}
 	return next
@@ -255,11 +269,13 @@ func (m *storeModel) moveTo(v *storeVersion) {
 	var redo []*storeVersion
 	for ancestor := v; ancestor != m.current; {
 		if ancestor.journalLen > m.current.journalLen {
-			redo, ancestor = append(redo, ancestor), ancestor.parent
+			redo = append(redo, ancestor)
+			ancestor = ancestor.parent
 		} else {
 			m.current = m.current.parent
 		}
 	}
+
 	m.store.Undo(m.current.journalLen)
 	for _, next := range slices.Backward(redo) {
 		m.checker.spend()
@@ -297,6 +313,7 @@ func (s *versionSet) contains(v *storeVersion) bool {
 	if len(s.list) <= 1 {
 		return len(s.list) == 1 && s.list[0].id == v.id
 	}
+
 	if s.index == nil {
 		s.index = map[storeID]bool{}
 	}
@@ -326,6 +343,7 @@ func (s storeState) String() string {
 	const maxKeys = 12
 	store := s.model.store
 	s.model.moveTo(s.versions[0])
+
 	var pairs []string
 	for pair := range store.Pairs() {
 		if len(pairs) == maxKeys {
@@ -334,6 +352,7 @@ func (s storeState) String() string {
 		}
 		pairs = append(pairs, format.Shorten(pair.String()))
 	}
+
 	text := "{" + strings.Join(pairs, ", ") + "}"
 	if !s.model.valuesOnly {
 		text += fmt.Sprintf(" at revision %d", store.Revision())

@@ -33,6 +33,7 @@ func (a *archive) advance(r kv.Revision, log func(n int) linearize.AppliedEntry)
 		a.store.ClearJournal()
 		revision, compacted := a.store.Revision(), a.store.Compacted()
 		a.store.ApplyLogged(log(a.entries).Request) //nolint:errcheck // a replay has the same result as the first time
+
 		switch {
 		case a.store.Revision() != revision:
 			a.history.events = append(a.history.events, a.store.EventsSince(0))
@@ -62,6 +63,7 @@ func (inc *Incremental) archiveAt(r kv.Revision, member uint64) *archive {
 // dropEventsBefore frees the events of the revisions below r.
 func (log *replayedLog) dropEventsBefore(r kv.Revision) {
 	if r > log.firstRevision {
-		log.events, log.firstRevision = slices.Delete(log.events, 0, int(r-log.firstRevision)), r
+		log.events = slices.Delete(log.events, 0, int(r-log.firstRevision))
+		log.firstRevision = r
 	}
 }

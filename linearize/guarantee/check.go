@@ -5,6 +5,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/internal/format"
 )
 
 // The names of the guarantees. They are the same in verdicts, scenario files, fuzzer reports and the playground.
@@ -45,6 +46,14 @@ type Record struct {
 	Hashes []MemberHash
 	// Poll, if not nil, is called from time to time, so that the caller can do other work.
 	Poll func()
+	// ClientName, if not nil, returns the name by which reasons refer to a client.
+	ClientName func(client int) string
+}
+
+// describe formats operation i of the history with its index, client, request and response.
+func (r *Record) describe(i int) string {
+	op := &r.History[i]
+	return format.Operation(i, format.Client(op.Client, r.ClientName), op.Describe())
 }
 
 // Process identifies one incarnation of a member, from a start until the next restart.
@@ -85,7 +94,7 @@ func (p *result) finish(missingInput string) linearize.Property {
 func Check(r *Record) []linearize.Property {
 	log := newReplayedLog(r.Applied, r.Poll)
 	return []linearize.Property{
-		log.checkAppliedLog(),
+		log.result.finish(log.missingInput()),
 		checkSerializableReads(r, log), checkExplicitRevisions(r, log), checkWatches(r, log),
 		checkCompaction(r), checkDurability(r, log), checkHonesty(r, log),
 	}

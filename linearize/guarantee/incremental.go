@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sort"
 
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
@@ -139,10 +140,11 @@ func (inc *Incremental) suspectf(message string, args ...any) {
 
 // Call records that the operation at opIndex in the history was called at callTime, a logical time.
 func (inc *Incremental) Call(opIndex int, callTime int64) {
-	u := &inFlightOp{
+	call := &inFlightOp{
 		call: callTime, entriesAtCall: inc.entries, minPosition: inc.maxPosition, minRevision: inc.maxRevision,
 	}
-	inc.inFlight[opIndex], inc.calls = u, append(inc.calls, u)
+	inc.inFlight[opIndex] = call
+	inc.calls = append(inc.calls, call)
 }
 
 // Apply records a, the next committed log entry. Call it once per entry, when a member first applies it.
@@ -152,14 +154,17 @@ func (inc *Incremental) Apply(a *linearize.AppliedEntry) {
 	err := inc.store.ApplyLogged(a.Request)
 	inc.entries++
 	inc.recent = append(inc.recent, recentEntry{a.Request, mark, inc.store.Revision(), err == nil})
+
 	if grant, ok := a.Request.(kv.LeaseGrantRequest); ok && err == nil {
 		inc.grants[grant.ID] = append(inc.grants[grant.ID], leaseGrant{entry: inc.entries, ttl: grant.TTL})
 	}
+
 	changed := inc.store.Revision() != before
-	if a.Changed != changed || changed && a.Revision != 0 && a.Revision != inc.store.Revision() {
+	if contradictsReplay(a, before, inc.store.Revision()) {
 		inc.suspectf("log entry %d claims to have created revision %d, but by the specification it creates %s",
 			a.Index, a.Revision, formatNewRevision(changed, inc.store.Revision()))
 	}
+
 	if c, ok := a.Request.(kv.CompactRequest); ok && err == nil {
 		list := inc.watchLog.compactions
 		list = append(list, compaction{inc.entries - 1, before, c.Revision})
@@ -168,7 +173,9 @@ func (inc *Incremental) Apply(a *linearize.AppliedEntry) {
 	if changed {
 		inc.watchLog.events = append(inc.watchLog.events, inc.store.EventsSince(mark))
 	}
-	inc.attributeEntry(a, err == nil, changed || err == nil && spec.IsRevisionless(a.Request))
+
+	hadEffect := changed || err == nil && spec.IsRevisionless(a.Request)
+	inc.attributeEntry(a, err == nil, hadEffect)
 	inc.dropOldEntries()
 }
 
@@ -186,17 +193,20 @@ func (inc *Incremental) attributeEntry(entry *linearize.AppliedEntry, succeeded,
 		}
 		return
 	}
-	if u := inc.inFlight[entry.Op]; u != nil {
-		if hadEffect && u.changed {
+
+	if call := inc.inFlight[entry.Op]; call != nil {
+		if hadEffect && call.changed {
 			inc.suspectf("operation %d takes effect twice", entry.Op)
 		}
 		caused := causedEntry{number: inc.entries, request: entry.Request}
 		if succeeded {
 			caused.expected = inc.store.Expect(entry.Request)
 		}
-		u.entries, u.changed = append(u.entries, caused), u.changed || hadEffect
+		call.entries = append(call.entries, caused)
+		call.changed = call.changed || hadEffect
 		return
 	}
+
 	if !hadEffect {
 		return
 	}
@@ -231,9 +241,11 @@ func (inc *Incremental) dropOldEntries() {
 	if n < keep {
 		return
 	}
+
 	inc.baseRevision = inc.recent[n-1].revision
 	from := inc.recent[n].mark
 	inc.store.TrimJournal(from)
+
 	for _, e := range inc.recent[:n] {
 		if revoke, ok := e.request.(kv.LeaseRevokeRequest); ok && e.succeeded {
 			inc.grants.dropOldest(revoke.ID)
@@ -243,6 +255,7 @@ func (inc *Incremental) dropOldEntries() {
 	for i := range inc.recent {
 		inc.recent[i].mark -= from
 	}
+
 	inc.store.SetArchive(inc.baseRevision, func(r kv.Revision) *spec.Store {
 		return inc.archiveAt(r, inc.servedBy).store
 	})
@@ -257,38 +270,43 @@ func (inc *Incremental) dropOldEntries() {
 // Return records the end of operation o, whose history index is op, and checks the response, which came from
 // servedBy.
 func (inc *Incremental) Return(op int, o *linearize.Operation, servedBy Process) {
-	u := inc.inFlight[op]
+	call := inc.inFlight[op]
 	delete(inc.inFlight, op)
-	defer func() { u.entries = nil }()
-	for u.returned = true; len(inc.calls) > 0 && inc.calls[0].returned; {
+	defer func() { call.entries = nil }() // inc.calls may hold on to the record for long
+	call.returned = true
+	for len(inc.calls) > 0 && inc.calls[0].returned {
 		inc.calls = inc.calls[1:]
 	}
+
 	if err := o.Validate(); err != nil {
 		inc.suspectf("operation %d: %v", op, err)
 		return
 	}
-	for _, e := range u.entries {
+	for _, e := range call.entries {
 		if !isLoggedAs(hashRequest(o.Request), e.request) {
 			inc.suspectf("operation %d has a different request in the log", op)
 			return
 		}
 	}
+
 	inc.servedBy = servedBy.Member
 	fits := true
 	switch {
 	case o.Outcome == linearize.Refused:
-		fits = !u.changed && inc.mayRefuse(u, o)
+		fits = !call.changed && inc.mayRefuse(call, o)
 	case o.Outcome == linearize.Unknown:
-		if !u.changed && !isUnlogged(o.Request) {
+		if !call.changed && !isUnlogged(o.Request) {
 			inc.unknownWrites[op] = hashRequest(o.Request)
 		}
 	case spec.IsSerializable(o.Request):
-		fits = inc.matchesStaleRead(o) && inc.checkMonotonicRead(u, o, servedBy)
+		fits = inc.matchesStaleRead(o) && inc.checkMonotonicRead(call, o, servedBy)
 	default:
-		at := inc.findPosition(u, o)
-		inc.maxPosition, inc.maxRevision = max(inc.maxPosition, at), max(inc.maxRevision, o.Response.At())
+		at := inc.findPosition(call, o)
+		inc.maxPosition = max(inc.maxPosition, at)
+		inc.maxRevision = max(inc.maxRevision, o.Response.At())
 		fits = at > 0
 	}
+
 	if !fits {
 		inc.suspectf("operation %d (%s) was %v in a way that contradicts the log: %s",
 			op, format.Shorten(o.Request.String()), o.Outcome, format.Shorten(formatResult(o)))
@@ -333,19 +351,22 @@ func (inc *Incremental) mayRefuse(callRecord *inFlightOp, o *linearize.Operation
 func (inc *Incremental) findPosition(callRecord *inFlightOp, o *linearize.Operation) position {
 	for _, e := range callRecord.entries {
 		at := position(2 * e.number)
-		if at > callRecord.minPosition && e.expected != nil && e.expected.Matches(o.Response) &&
-			inc.grants.observe(e.number, o.Response) {
+		fits := at > callRecord.minPosition && e.expected != nil && e.expected.Matches(o.Response)
+		if fits && inc.grants.observe(e.number, o.Response) {
 			return at
 		}
 	}
 	if len(callRecord.entries) > 0 || !isUnlogged(o.Request) {
 		return 0
 	}
+
+	// A read has no entry. It follows entry k, the first that its revision and real time allow.
 	r := o.Response.At()
 	k := max(inc.droppedEntries()+inc.entriesToReach(r), int(callRecord.minPosition/2))
 	if k > inc.entries || inc.revisionAfter(k) != r {
 		return 0
 	}
+
 	if spec.IsLeaseRequest(o.Request) {
 		return inc.findLeasePosition(k, o)
 	}
@@ -360,10 +381,12 @@ func (inc *Incremental) findPosition(callRecord *inFlightOp, o *linearize.Operat
 // leases, matches the store, or 0 if there is none. Leases can change within one revision, and have no past versions.
 // So it undoes the later entries, and tries after each as it applies them again.
 func (inc *Incremental) findLeasePosition(k int, o *linearize.Operation) (at position) {
-	s, n := inc.store, k-inc.droppedEntries()
+	s := inc.store
+	n := k - inc.droppedEntries()
 	if n < len(inc.recent) {
 		s.Undo(inc.recent[n].mark)
 	}
+
 	for ; ; n++ {
 		mark := s.Mark()
 		if at == 0 && s.Revision() == o.Response.At() {
@@ -385,10 +408,7 @@ func (inc *Incremental) entriesToReach(r kv.Revision) int {
 	if r <= inc.baseRevision {
 		return 0
 	}
-	n, _ := slices.BinarySearchFunc(inc.recent, r, func(x recentEntry, r kv.Revision) int {
-		return int(x.revision - r)
-	})
-	return n + 1
+	return 1 + sort.Search(len(inc.recent), func(i int) bool { return inc.recent[i].revision >= r })
 }
 
 // revisionAfter returns the store's revision after log entry k, which must be in inc.recent or directly precede it.
@@ -410,16 +430,17 @@ func (inc *Incremental) matchesStaleRead(o *linearize.Operation) bool {
 // compares o with the serializable reads that servedBy had completed before the call time in callRecord.
 func (inc *Incremental) checkMonotonicRead(callRecord *inFlightOp, o *linearize.Operation, servedBy Process) bool {
 	reads := inc.serializableReads[servedBy]
-	n, _ := slices.BinarySearchFunc(reads, callRecord.call, func(x serializableRead, call int64) int {
-		return int(x.returned - call)
-	})
+	n := sort.Search(len(reads), func(i int) bool { return reads[i].returned >= callRecord.call })
 	r := o.Response.At()
 	if n > 0 && reads[n-1].revision > r {
 		return false
 	}
+
 	if k := len(reads); k == 0 || reads[k-1].revision < r {
 		reads = append(reads, serializableRead{o.Return, r})
 	}
+
+	// Of the reads that precede all operations in flight, only the last is still needed.
 	oldest := o.Return // earliest call of the operations in flight
 	if len(inc.calls) > 0 {
 		oldest = inc.calls[0].call

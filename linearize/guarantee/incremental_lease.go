@@ -26,15 +26,18 @@ func (grants leaseGrants) observe(entry int, response kv.Response) bool {
 	if !ok {
 		return true
 	}
+
 	list := grants[id]
 	n := sort.Search(len(list), func(i int) bool { return list[i].entry > entry })
 	if n == 0 {
 		return false
 	}
+
 	g := &list[n-1]
 	if ttl < g.ttl || g.exact && ttl != g.ttl {
 		return false
 	}
+
 	// Any other response may just as well be about a later lease with the same ID.
 	if _, isGrant := response.(kv.LeaseGrantResponse); isGrant || n == len(list) {
 		g.ttl, g.exact = ttl, true

@@ -25,6 +25,7 @@ func (inc *Incremental) Receive(id int, b *Batch) {
 	if w == nil {
 		return
 	}
+
 	switch {
 	case !w.checkBatch(b):
 		delete(inc.watches, id)
@@ -57,6 +58,7 @@ func (inc *Incremental) dropOldEvents() {
 		}
 	}
 	slices.Sort(keys)
+
 	//castaway:unordered each watch is handled independently of the others
 	for _, w := range inc.watches {
 		i, _ := slices.BinarySearch(keys, w.Span.Key)
@@ -66,5 +68,6 @@ func (inc *Incremental) dropOldEvents() {
 			w.next = max(w.next, log.lastRevision()+1)
 		}
 	}
+
 	log.dropEventsBefore(inc.baseRevision + 1)
 }

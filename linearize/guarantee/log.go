@@ -26,11 +26,10 @@ type replayedLog struct {
 	compactions []compaction
 	// effective lists the indices in replayedLog.applied of the entries that changed keys or leases, or compacted.
 	effective []int
-	mismatch  *result // the first entry that disagrees with the specification, or nil
-	// indexed is set once the log's revisions, events and compactions are recorded, so that later replays skip that
-	// work.
-	indexed bool
-	poll    func()
+	// result is the outcome of the guarantee AppliedLog: each applied entry had the same effect on the cluster's
+	// revision as it has on the reference store.
+	result result
+	poll   func()
 }
 
 // compaction is a successful compaction up to revision, which was applied while the store was at storeRevision. entry
@@ -43,52 +42,64 @@ type compaction struct {
 // newReplayedLog replays appliedLog on the reference store, and indexes its revisions, events and compactions. If poll
 // is not nil, it is called periodically so that the caller can do other work.
 func newReplayedLog(appliedLog []linearize.AppliedEntry, poll func()) *replayedLog {
-	log := &replayedLog{applied: appliedLog, firstRevision: 2, poll: poll}
-	log.replay(func(int, *spec.Store) {})
+	log := &replayedLog{
+		applied: appliedLog, firstRevision: 2, poll: poll, result: result{Name: AppliedLog, Checked: len(appliedLog)},
+	}
+	log.replay(log.indexEntry)
 	return log
 }
 
-// replay applies the log to a new store. After each entry, it calls visit with the entry's index in log.applied.
-func (log *replayedLog) replay(visit func(k int, s *spec.Store)) {
+// replay applies the log to a new store, and returns it. After each entry, it calls visit with the entry's index in
+// log.applied and its error.
+func (log *replayedLog) replay(visit func(k int, s *spec.Store, err error)) *spec.Store {
 	s := spec.New(spec.Options{KeepPast: true, Journal: true})
-	first := !log.indexed
-	log.indexed = true
+
 	for k := range log.applied {
 		if log.poll != nil && k%budget.YieldInterval == budget.YieldInterval-1 {
 			log.poll()
 		}
-		a := &log.applied[k]
-		before := s.Revision()
+
 		s.ClearJournal()
-		err := s.ApplyLogged(a.Request)
-		if first {
-			log.indexEntry(k, s, before, err)
-		}
-		visit(k, s)
+		err := s.ApplyLogged(log.applied[k].Request)
+		visit(k, s, err)
 	}
+	return s
 }
 
-// indexEntry records the revision, events or compaction that log.applied[k] has just produced in s. prevRevision is
-// the revision before the entry, and err is the result of applying the entry.
-func (log *replayedLog) indexEntry(k int, s *spec.Store, prevRevision kv.Revision, err error) {
+// indexEntry records the revision, events or compaction that log.applied[k] has just produced in s. err is the result
+// of applying the entry.
+func (log *replayedLog) indexEntry(k int, s *spec.Store, err error) {
+	prevRevision := log.lastRevision()
 	a := &log.applied[k]
 	changed := s.Revision() != prevRevision
 	if changed {
 		log.entryOfRevision = append(log.entryOfRevision, k)
 		log.events = append(log.events, s.EventsSince(0))
 	}
-	if a.Changed || err == nil && spec.IsRevisionless(a.Request) && !isUnlogged(a.Request) {
+
+	revisionless := spec.IsRevisionless(a.Request) && !isUnlogged(a.Request)
+	if a.Changed || revisionless && err == nil {
 		log.effective = append(log.effective, k)
 	}
+
 	if c, ok := a.Request.(kv.CompactRequest); ok && err == nil {
 		log.compactions = append(log.compactions, compaction{k, prevRevision, c.Revision})
 	}
-	if log.mismatch == nil && (a.Changed != changed || changed && a.Revision != 0 && a.Revision != s.Revision()) {
-		log.mismatch = &result{}
-		log.mismatch.violatef(opsOf(a), s.Revision(),
+
+	if contradictsReplay(a, prevRevision, s.Revision()) {
+		log.result.violatef(opsOf(a), s.Revision(),
 			"log entry %d (%s) claims to have created revision %d, but by the specification it creates %s",
 			a.Index, format.Shorten(a.Request.String()), a.Revision, formatNewRevision(changed, s.Revision()))
 	}
+}
+
+// contradictsReplay reports whether entry claims another effect than it had on the reference store, where it led from
+// revision before to after.
+func contradictsReplay(entry *linearize.AppliedEntry, before, after kv.Revision) bool {
+	if before == after {
+		return entry.Changed
+	}
+	return !entry.Changed || entry.Revision != 0 && entry.Revision != after
 }
 
 // formatNewRevision returns "revision r" if a log entry changed the store, and "none" otherwise.
@@ -105,16 +116,6 @@ func opsOf(entry *linearize.AppliedEntry) []int {
 		return nil
 	}
 	return []int{entry.Op}
-}
-
-// checkAppliedLog returns the result of the guarantee AppliedLog: each applied entry had the same effect on the
-// cluster's revision as it has on the reference store.
-func (log *replayedLog) checkAppliedLog() linearize.Property {
-	p := result{Name: AppliedLog, Checked: len(log.applied)}
-	if log.mismatch != nil {
-		p.violatef(log.mismatch.Operations, log.mismatch.Revision, "%s", log.mismatch.Reason)
-	}
-	return p.finish(log.missingInput())
 }
 
 // missingInput names the data whose absence prevents a check, for the user. It returns "the applied log" if the run

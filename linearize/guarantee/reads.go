@@ -24,6 +24,7 @@ func checkSerializableReads(r *Record, log *replayedLog) linearize.Property {
 	if len(reads) == 0 {
 		return p.finish("")
 	}
+
 	r.checkReadContents(reads, log, &p)
 	r.checkMonotonicReads(reads, &p)
 	return p.finish(log.missingInput())
@@ -38,6 +39,7 @@ func (r *Record) checkReadContents(readIndices []int, log *replayedLog, p *resul
 	h := r.History
 	byRevision := slices.Clone(readIndices)
 	slices.SortStableFunc(byRevision, func(a, b int) int { return cmp.Compare(h[a].Response.At(), h[b].Response.At()) })
+
 	next := 0
 	checkReadsUpTo := func(s *spec.Store) {
 		for ; next < len(byRevision) && h[byRevision[next]].Response.At() <= s.Revision(); next++ {
@@ -45,17 +47,19 @@ func (r *Record) checkReadContents(readIndices []int, log *replayedLog, p *resul
 			mark := s.Mark()
 			if s.Revision() != h[i].Response.At() || !s.Step(h[i].Request, h[i].Response) {
 				p.violatef([]int{i}, h[i].Response.At(), "%s is not what the store held at that revision",
-					h.Describe(i))
+					r.describe(i))
 			}
 			s.Undo(mark)
 		}
 	}
+
 	checkReadsUpTo(spec.New(spec.Options{}))
-	log.replay(func(_ int, s *spec.Store) { checkReadsUpTo(s) })
+	log.replay(func(_ int, s *spec.Store, _ error) { checkReadsUpTo(s) })
+
 	if next < len(byRevision) {
 		i := byRevision[next]
 		p.violatef([]int{i}, h[i].Response.At(), "%s names a revision that the log never reached: it ends at %d",
-			h.Describe(i), log.lastRevision())
+			r.describe(i), log.lastRevision())
 	}
 }
 
@@ -65,6 +69,7 @@ func (r *Record) checkMonotonicReads(readIndices []int, p *result) {
 	if len(r.ServedBy) != len(r.History) {
 		return
 	}
+
 	h := r.History
 	byProcess := map[Process][]int{}
 	var processes []Process
@@ -74,11 +79,14 @@ func (r *Record) checkMonotonicReads(readIndices []int, p *result) {
 		}
 		byProcess[r.ServedBy[i]] = append(byProcess[r.ServedBy[i]], i)
 	}
+
 	for _, process := range processes {
 		calls := slices.Clone(byProcess[process])
 		returns := slices.Clone(byProcess[process])
 		slices.SortStableFunc(calls, func(a, b int) int { return cmp.Compare(h[a].Call, h[b].Call) })
 		slices.SortStableFunc(returns, func(a, b int) int { return cmp.Compare(h[a].Return, h[b].Return) })
+
+		// newest is the read with the highest revision among those that returned before read i was called.
 		newest, n := -1, 0
 		for _, i := range calls {
 			for ; n < len(returns) && h[returns[n]].Return < h[i].Call; n++ {
@@ -89,7 +97,7 @@ func (r *Record) checkMonotonicReads(readIndices []int, p *result) {
 			if newest >= 0 && h[newest].Response.At() > h[i].Response.At() {
 				p.violatef([]int{newest, i}, h[i].Response.At(),
 					"member %d went back to an older revision without a restart: %s came before %s",
-					process.Member, h.Describe(newest), h.Describe(i))
+					process.Member, r.describe(newest), r.describe(i))
 			}
 		}
 	}
@@ -118,12 +126,13 @@ func checkExplicitRevisions(r *Record, log *replayedLog) linearize.Property {
 			r.checkFutureRevisionError(i, get, &p)
 		}
 	}
+
 	p.Checked += len(reads)
-	if len(reads) > 0 && log.applied != nil {
-		r.checkPastReads(reads, log, &p)
-	}
 	if len(reads) == 0 {
 		return p.finish("")
+	}
+	if log.applied != nil {
+		r.checkPastReads(reads, log, &p)
 	}
 	return p.finish(log.missingInput())
 }
@@ -132,21 +141,18 @@ func checkExplicitRevisions(r *Record, log *replayedLog) linearize.Property {
 // that revision was compacted later. It records a mismatch in p.
 func (r *Record) checkPastReads(readIndices []int, log *replayedLog, p *result) {
 	h := r.History
-	var last *spec.Store
-	log.replay(func(_ int, s *spec.Store) { last = s })
-	if last == nil {
-		last = spec.New(spec.Options{})
-	}
+	last := log.replay(func(int, *spec.Store, error) {})
+
 	for _, i := range readIndices {
 		get := h[i].Request.(kv.RangeRequest)
 		if get.Revision > last.Revision() {
 			p.violatef([]int{i}, get.Revision, "%s reads a revision that the log never reached: it ends at %d",
-				h.Describe(i), last.Revision())
+				r.describe(i), last.Revision())
 			continue
 		}
 		if !last.MatchesRange(get, h[i].Response) {
 			p.violatef([]int{i}, get.Revision, "%s is not what the store held at revision %d",
-				h.Describe(i), get.Revision)
+				r.describe(i), get.Revision)
 		}
 	}
 }
@@ -164,7 +170,7 @@ func (r *Record) checkCompactedError(i int, readRevision kv.Revision, log *repla
 		}
 	}
 	p.violatef([]int{i}, readRevision, "%s, but nothing above revision %d had been compacted",
-		r.History.Describe(i), readRevision)
+		r.describe(i), readRevision)
 }
 
 // checkFutureRevisionError examines operation i, whose request req failed with ErrFutureRevision. It records a
@@ -177,7 +183,7 @@ func (r *Record) checkFutureRevisionError(i int, req kv.RangeRequest, p *result)
 		op := &r.History[k]
 		if op.Outcome == linearize.Completed && op.Return < r.History[i].Call && op.Response.At() >= req.Revision {
 			p.violatef([]int{k, i}, req.Revision, "%s, but %s had returned before",
-				r.History.Describe(i), r.History.Describe(k))
+				r.describe(i), r.describe(k))
 			return
 		}
 	}

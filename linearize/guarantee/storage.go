@@ -34,6 +34,7 @@ func checkCompaction(r *Record) linearize.Property {
 		}
 		latest[c.Process] = c.Revision
 	}
+
 	type revisions struct{ at, compacted kv.Revision }
 	reported := map[revisions]MemberHash{}
 	for _, h := range r.Hashes {
@@ -62,25 +63,28 @@ func checkDurability(r *Record, log *replayedLog) linearize.Property {
 		if log.applied == nil {
 			continue
 		}
+
 		at := op.Response.At()
 		if !kv.Wrote(op.Response) {
 			if !unclaimed.claim(i, op) {
-				p.violatef([]int{i}, at, "%s was acknowledged, but is not in the log", r.History.Describe(i))
+				p.violatef([]int{i}, at, "%s was acknowledged, but is not in the log", r.describe(i))
 			}
 			continue
 		}
+
 		if at < 2 || at > log.lastRevision() {
 			p.violatef([]int{i}, at, "%s was acknowledged, but the log ends at revision %d",
-				r.History.Describe(i), log.lastRevision())
+				r.describe(i), log.lastRevision())
 			continue
 		}
 		a := &log.applied[log.entryOfRevision[at-2]]
 		if a.Op != i && a.Op >= 0 || !spec.SameRequest(a.Request, op.Request) {
 			p.violatef(append([]int{i}, opsOf(a)...), at,
 				"%s was acknowledged, but in the log that revision was made by %s",
-				r.History.Describe(i), format.Shorten(a.Request.String()))
+				r.describe(i), format.Shorten(a.Request.String()))
 		}
 	}
+
 	if p.Checked == 0 {
 		return p.finish("")
 	}
@@ -111,7 +115,8 @@ type entryIndex map[entryKey][]kv.Revision
 
 // revisionlessEntries indexes the log's grants, revokes and compactions.
 func (log *replayedLog) revisionlessEntries() entryIndex {
-	index, revision := entryIndex{}, kv.Revision(1)
+	index := entryIndex{}
+	revision := kv.Revision(1)
 	for k := range log.applied {
 		if revision < log.lastRevision() && log.entryOfRevision[revision-1] == k {
 			revision++
@@ -135,6 +140,7 @@ func (index entryIndex) claim(i int, op *linearize.Operation) bool {
 	if index[entryKey{i, requested}] != nil || index[entryKey{i, done}] != nil {
 		return true
 	}
+
 	for _, key := range []entryKey{{-1, done}, {-1, requested}} {
 		// Taking the latest leaves the earlier entries to the operations that can't have any other.
 		if n, _ := slices.BinarySearch(index[key], op.Response.At()+1); n > 0 {
@@ -149,25 +155,21 @@ func (index entryIndex) claim(i int, op *linearize.Operation) bool {
 // That includes its leases and its compacted revision.
 func checkHonesty(r *Record, log *replayedLog) linearize.Property {
 	p := result{Name: Honesty}
-	refused := 0
 	for i := range r.History {
 		if r.History[i].Outcome == linearize.Refused {
-			refused++
+			p.Checked++
 		}
 	}
-	p.Checked = refused
-	if refused == 0 {
+	if p.Checked == 0 {
 		return p.finish("")
 	}
-	if r.Applied == nil {
-		return p.finish("the applied log")
-	}
+
 	for _, k := range log.effective {
 		if a := &r.Applied[k]; a.Op >= 0 && a.Op < len(r.History) && r.History[a.Op].Outcome == linearize.Refused {
 			p.violatef([]int{a.Op}, a.Revision, "%s (%v), but the log has it at index %d",
-				r.History.Describe(a.Op), r.History[a.Op].Err, a.Index)
+				r.describe(a.Op), r.History[a.Op].Err, a.Index)
 			break
 		}
 	}
-	return p.finish("")
+	return p.finish(log.missingInput())
 }

@@ -101,6 +101,7 @@ func (w *watchChecker) run() {
 			return
 		}
 	}
+
 	w.skipComplete(w.lastRevision())
 	if w.Drained && w.next <= w.lastRevision() {
 		w.violatef(w.next, "watch %s never got revision %d, although it had time to catch up", w.Name, w.next)
@@ -127,6 +128,7 @@ func (w *watchChecker) checkBatch(b *Batch) bool {
 			return false
 		}
 	}
+
 	if w.offset > 0 && !b.Fragment && !w.finishIfCompacted() {
 		w.violatef(w.next, "watch %s gets only a part of revision %d", w.Name, w.next)
 		return false
@@ -184,7 +186,8 @@ func (w *watchChecker) skipUnmatched(last kv.Revision) {
 // The watch may still get those, so call it only when its responses have left revision last behind.
 func (w *watchChecker) skipComplete(last kv.Revision) {
 	last = min(last, w.lastRevision())
-	for w.skipUnmatched(last); w.next <= last && w.finishIfCompacted(); {
+	w.skipUnmatched(last)
+	for w.next <= last && w.finishIfCompacted() {
 		w.skipUnmatched(last)
 	}
 }
@@ -192,15 +195,18 @@ func (w *watchChecker) skipComplete(last kv.Revision) {
 // finishIfCompacted finishes revision w.next if the watch has received just what a compaction has kept of it.
 func (w *watchChecker) finishIfCompacted() bool {
 	kept, ok := w.keptEvents()
-	if ok = ok && len(kept) == w.offset; ok {
-		w.finishRevision()
+	if !ok || len(kept) != w.offset {
+		return false
 	}
-	return ok
+	w.finishRevision()
+	return true
 }
 
 // finishRevision records that the watch has received all of revision w.next.
 func (w *watchChecker) finishRevision() {
-	w.next, w.offset, w.wanted, w.deliveredThrough = w.next+1, 0, nil, w.next
+	w.deliveredThrough = w.next
+	w.next++
+	w.offset, w.wanted = 0, nil
 }
 
 // keptEvents returns the matching events of revision w.next that survive a compaction at that revision: the last one of
@@ -210,10 +216,13 @@ func (w *watchChecker) keptEvents() (kept []kv.Event, ok bool) {
 	if w.compactedBefore(func(c compaction) bool { return c.revision > w.next }) != w.next {
 		return nil, false
 	}
-	events, last := w.allEvents(w.next), map[string]int{}
+
+	events := w.allEvents(w.next)
+	last := map[string]int{}
 	for i := range events {
 		last[events[i].KV.Key] = i
 	}
+
 	for i := range events {
 		if last[events[i].KV.Key] == i && w.matches(&events[i]) {
 			kept = append(kept, events[i])
@@ -234,10 +243,12 @@ func (w *watchChecker) checkEvent(e *kv.Event) bool {
 		w.wanted = w.matchingEvents(w.next)
 	}
 	if len(w.wanted) > 0 && !sameChange(*e, w.wanted[w.offset]) {
+		// A compaction at this revision may have discarded the expected event.
 		if kept, ok := w.keptEvents(); ok && len(kept) > w.offset {
 			w.wanted = kept
 		}
 	}
+
 	wanted := w.wanted
 	switch {
 	case r < w.next:
@@ -252,6 +263,7 @@ func (w *watchChecker) checkEvent(e *kv.Event) bool {
 			w.Name, r, w.progress)
 		return false
 	}
+
 	want := wanted[w.offset]
 	if !sameChange(*e, want) {
 		w.violatef(r, "watch %s gets a wrong event at revision %d: %s, but the log contains %s",
@@ -262,6 +274,7 @@ func (w *watchChecker) checkEvent(e *kv.Event) bool {
 		w.violatef(r, "watch %s gets a wrong previous pair in the event of revision %d for %s", w.Name, r, e.KV.Key)
 		return false
 	}
+
 	w.offset++
 	if w.offset == len(wanted) {
 		w.finishRevision()
@@ -307,7 +320,8 @@ func (w *watchChecker) isCompacted(r kv.Revision) bool {
 // records a violation if not.
 func (w *watchChecker) checkProgress(r kv.Revision) bool {
 	w.skipComplete(r)
-	w.progress, w.deliveredThrough = max(w.progress, r), max(w.deliveredThrough, r)
+	w.progress = max(w.progress, r)
+	w.deliveredThrough = max(w.deliveredThrough, r)
 	if w.next <= min(r, w.lastRevision()) {
 		w.violatef(w.next, "watch %s gets a progress notification of revision %d before the events of %d",
 			w.Name, r, w.next)

@@ -3,12 +3,10 @@ package kvcheck
 import (
 	"fmt"
 	"testing"
-	"time"
-
-	"github.com/anishathalye/porcupine"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
@@ -120,61 +118,20 @@ func BenchmarkWithoutLog(b *testing.B) {
 	}
 }
 
-// For comparison: porcupine without the revision order. The metric "finished" is the share of runs that don't time
-// out.
+// For comparison: porcupine alone. The metric "finished" is the share of runs that it decides.
 func BenchmarkPorcupineAlone(b *testing.B) {
 	for _, n := range []int{100, 1000} {
 		b.Run(fmt.Sprintf("clients=64/operations=%d", n), func(b *testing.B) {
 			h, _ := busyHistory(1, n, 64, 100, 10)
 			finished := 0.0
 			for b.Loop() {
-				if porcupineAlone(h, 2*time.Second) != porcupine.Unknown {
+				if crosscheck.ForStore(h).Check(linearize.Options{}).Result != linearize.Undecided {
 					finished++
 				}
 			}
 			b.ReportMetric(finished/float64(b.N), "finished")
 		})
 	}
-}
-
-// porcupineAlone passes a history to porcupine unchanged. Operations with an unknown outcome return at the end.
-func porcupineAlone(h linearize.History, timeout time.Duration) porcupine.CheckResult {
-	tree := newStateTree(h, spec.Options{})
-	end := int64(2 * len(h))
-	ops := make([]porcupine.Operation, len(h))
-	for i := range h {
-		ops[i] = porcupine.Operation{ClientId: h[i].Client, Input: i, Call: h[i].Call, Return: end}
-		if h[i].Outcome == linearize.Completed {
-			ops[i].Return = h[i].Return
-		}
-	}
-	return porcupine.CheckOperationsTimeout(porcupine.Model{
-		Init: func() any { return tree.path[0] },
-		Step: func(s, input, _ any) (bool, any) {
-			i := input.(int)
-			tree.moveTo(s.(*stateNode))
-			mark := tree.store.Mark()
-			err := tree.store.Apply(h[i].Request)
-			if h[i].Outcome == linearize.Completed && (err != nil || !tree.store.Matches(h[i].Request, h[i].Response)) {
-				tree.store.Undo(mark)
-				return false, s
-			}
-			next := &stateNode{
-				tree:     tree,
-				parent:   s.(*stateNode),
-				op:       i,
-				depth:    s.(*stateNode).depth + 1,
-				revision: tree.store.Revision(),
-				digest:   tree.store.Digest(),
-			}
-			tree.path, tree.marks = append(tree.path, next), append(tree.marks, mark)
-			return true, next
-		},
-		Equal: func(a, b any) bool {
-			return a.(*stateNode).digest == b.(*stateNode).digest && a.(*stateNode).revision == b.(*stateNode).revision
-		},
-		Hash: func(s any) uint64 { return s.(*stateNode).digest.Hash() },
-	}, ops, timeout)
 }
 
 // A history that is checked while it is read.

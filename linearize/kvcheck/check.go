@@ -5,6 +5,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/linearize/internal/budget"
 )
 
@@ -23,16 +24,18 @@ func Check(h linearize.History, opts linearize.Options) linearize.Verdict {
 		v.Rationale = "no response contains a revision; " + v.Rationale
 		return v
 	}
-	var v linearize.Verdict
 	if err := h.Validate(); err != nil {
-		v.Err, v.Reason = err, err.Error()
-		return v
+		return linearize.Verdict{Err: err, Reason: err.Error()}
 	}
+
+	var v linearize.Verdict
 	c := &checker{opts: opts, verdict: &v, replayPlan: newReplayPlan(h, &v)}
+	c.clientName = opts.ClientName
 	c.budget.Limit, c.budget.Poll = opts.Steps, opts.Poll
 	if c.budget.Limit <= 0 {
 		c.budget.Limit = linearize.DefaultSteps(len(h))
 	}
+
 	c.run()
 	v.Steps = c.budget.Steps
 	return v
@@ -51,18 +54,20 @@ func (c *checker) run() {
 	v := c.verdict
 	v.Algorithm = linearize.RevisionOrder
 	v.Rationale = "each response contains a revision, which shows the order of writes"
+
 	if found := c.checkRevisions(); found != nil {
-		c.reportViolation(found)
+		found.report(v)
 		return
 	}
 	if found := c.findGaps(c.maxExpiries()); found != nil {
-		c.reportViolation(found)
+		found.report(v)
 		return
 	}
+
 	if len(c.gaps) > 0 && len(c.opts.Applied) > 0 {
 		rp := newReplayer(c.replayPlan, &c.budget, c.opts.Applied)
 		if rp.useLogFiller(c.opts.Applied) && rp.run() {
-			v.Result, v.Order = linearize.Linearizable, rp.linearization()
+			v.Result, v.Order = linearize.Linearizable, toInts(rp.linearized)
 			v.Rationale += fmt.Sprintf("; the applied log shows which operations created %s", c.formatGaps())
 			return
 		}
@@ -71,31 +76,35 @@ func (c *checker) run() {
 }
 
 // search replays the history in revision order, and backtracks over the writes that may have created each
-// unacknowledged revision. If that takes too many steps, it falls back on linearize.CheckModel.
+// unacknowledged revision. If that takes too many steps, it falls back on porcupine.
 func (c *checker) search() {
 	v := c.verdict
 	if len(c.gaps) > 0 {
 		if found := c.findConflictingPair(); found != nil {
-			c.reportViolation(found)
+			found.report(v)
 			return
 		}
 		v.Rationale += fmt.Sprintf("; a search chose the operations that created %s", c.formatGaps())
 	}
+
 	total := c.budget.Limit
 	canFallBack := c.canFallBack()
 	if canFallBack {
 		c.budget.Limit = min(total, linearize.DefaultSteps(len(c.history))/2)
 	}
+
 	rp := newReplayer(c.replayPlan, &c.budget, c.opts.Applied)
 	rp.useSearchFiller(c.opts.WatchEvents)
 	ok := rp.run()
-	v.Order = rp.linearization()
+	v.Order = toInts(rp.linearized)
+
 	switch {
 	case c.budget.Exhausted:
 		v.Reason = fmt.Sprintf("the budget of %d steps ran out with %d of %d responses linearized "+
 			"and %d unacknowledged revisions: give more steps or time, the applied log, or a shorter history",
 			total, rp.deepest, len(c.order), len(c.gaps))
-		if canFallBack && c.budget.Steps < total && (c.opts.Poll == nil || c.opts.Poll(c.budget.Steps)) {
+		canContinue := canFallBack && c.budget.Steps < total
+		if canContinue && (c.opts.Poll == nil || c.opts.Poll(c.budget.Steps)) {
 			c.runFallback(total)
 		}
 	case ok:
@@ -104,7 +113,7 @@ func (c *checker) search() {
 		v.Reason = rp.violation().reason + "; but concurrent requests on leases could have another order: " +
 			"add the applied log to decide"
 	default:
-		c.reportViolation(rp.violation())
+		rp.violation().report(v)
 	}
 }
 
@@ -116,29 +125,27 @@ func (c *checker) formatGaps() string {
 	return fmt.Sprintf("the %d unacknowledged revisions", len(c.gaps))
 }
 
-// maxFallbackOps is the longest history that is passed to the generic linearize.CheckModel when checking in revision
-// order is inconclusive. The generic search needs quadratic memory.
+// maxFallbackOps is the longest history that is passed to porcupine when checking in revision order is inconclusive.
+// porcupine needs quadratic memory.
 const maxFallbackOps = 4000
 
-// canFallBack reports whether runFallback can check the history. Its model lacks lease expiries and the times of
-// timed-out grants.
+// canFallBack reports whether the history is short, and has unacknowledged revisions but no leases or compactions.
 func (c *checker) canFallBack() bool {
 	return len(c.gaps) > 0 && !c.hasRevisionless && !c.hasUnknownGrant &&
 		len(c.order)+len(c.unknownWrites) <= maxFallbackOps
 }
 
-// runFallback checks the history with linearize.CheckModel, after raising the step budget to maxSteps. It updates the
-// verdict unless that check is undecided too.
+// runFallback gives porcupine what is left of maxSteps. It replaces the verdict unless porcupine is undecided too.
 func (c *checker) runFallback(maxSteps int64) {
-	c.budget.Limit, c.budget.Exhausted = maxSteps, false
-	v := checkAsModel(c.replayPlan, &c.budget)
-	if v.Result == linearize.Undecided {
-		return
+	opts := c.opts
+	opts.Steps = maxSteps - c.budget.Steps
+	v := crosscheck.ForStore(c.history).Check(opts)
+	c.budget.Steps += v.Steps
+
+	if v.Result != linearize.Undecided {
+		v.Rationale = "the revisions left too many possible orders"
+		*c.verdict = v
 	}
-	was := c.verdict
-	was.Result, was.Rule, was.Order, was.Conflict, was.Reason = v.Result, v.Rule, v.Order, v.Conflict, v.Reason
-	was.Algorithm = v.Algorithm
-	was.Rationale = "the revisions left too many possible orders"
 }
 
 // maxExpiries returns an upper bound on the number of revisions created by lease expiries and revokes.
@@ -155,14 +162,4 @@ func (c *checker) maxExpiries() int {
 		}
 	}
 	return n
-}
-
-// reportViolation stores the rule, operations and reason of f in c.verdict.
-func (c *checker) reportViolation(f *violation) {
-	v := c.verdict
-	v.Result, v.Rule, v.Conflict = linearize.Violation, f.rule, f.conflict
-	v.Reason = f.reason
-	if v.Reason == "" {
-		v.Reason = c.formatReason(f)
-	}
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
-	"github.com/castaway-kv/castaway/linearize/internal/budget"
 	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
 )
 
@@ -45,24 +44,12 @@ func checkByRevisionOrder(h linearize.History, steps int64) linearize.Result {
 	return linearize.Violation
 }
 
-func checkByFallback(h linearize.History, steps int64) linearize.Result {
-	var v linearize.Verdict
-	p := newReplayPlan(h, &v)
-	if p.findGaps(len(p.unknownWrites)+len(h)) != nil {
-		return linearize.Violation
-	}
-	return checkAsModel(p, &budget.Budget{Limit: steps}).Result
-}
-
-// verifyAlgorithmsAgree checks that the replay, the fallback search and the cross-check don't contradict each other.
+// verifyAlgorithmsAgree checks that the replay and porcupine don't contradict each other.
 func verifyAlgorithmsAgree(t kvtest.TB, h linearize.History) linearize.Result {
 	t.Helper()
-	a, b := checkByRevisionOrder(h, 1<<20), checkByFallback(h, 1<<20)
+	a, b := checkByRevisionOrder(h, 1<<20), crosscheck.ForStore(h).Check(linearize.Options{Steps: 1 << 20}).Result
 	if a != b && a != linearize.Undecided && b != linearize.Undecided {
-		t.Fatalf("the replay says %v, the fallback %v\n%s", a, b, kvtest.Format(h))
-	}
-	if c := crosscheck.Run(h, a); c.Agreement() == crosscheck.Disagreed {
-		t.Fatalf("%v\n%s", c, kvtest.Format(h))
+		t.Fatalf("the replay says %v, porcupine %v\n%s", a, b, kvtest.Format(h))
 	}
 	return a
 }

@@ -45,7 +45,7 @@
 // So the search tracks the keys on which the mismatch depends, and jumps back to the latest gap that can affect
 // one of them (conflict-directed backjumping: Prosser, "Hybrid Algorithms for the Constraint Satisfaction
 // Problem", 1993). If that still takes too many steps, a short history without leases or compactions is passed to
-// [linearize.CheckModel].
+// porcupine.
 //
 // # Leases and compactions
 //

@@ -2,6 +2,7 @@ package kvcheck
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/castaway-kv/castaway/kv"
@@ -75,6 +76,7 @@ func newGapEvidence(p *replayPlan, watchEvents []kv.Event) *gapEvidence {
 			e.noteRepeatedChanges(txn.Failure)
 		}
 	}
+
 	last := p.slots[len(p.slots)-1].revision() // p does not show which writes can have created later revisions
 	for i := range watchEvents {
 		if event := &watchEvents[i]; event.KV.ModRevision <= last && !e.factsFor(event.KV.Key).mayChangeTwice {
@@ -84,13 +86,8 @@ func newGapEvidence(p *replayPlan, watchEvents []kv.Event) *gapEvidence {
 	for k, i := range p.order {
 		e.addResponse(&p.history[i], p.slots[k])
 	}
-	keys := make([]string, 0, len(e.facts))
-	//castaway:unordered the results are sorted after the loop
-	for key := range e.facts {
-		keys = append(keys, key)
-	}
-	slices.Sort(keys)
-	for _, key := range keys {
+
+	for _, key := range slices.Sorted(maps.Keys(e.facts)) {
 		e.deriveConstraints(key, e.facts[key])
 	}
 	slices.SortStableFunc(e.constraints, func(a, b gapConstraint) int { return cmp.Compare(a.to, b.to) })
@@ -122,12 +119,19 @@ func (e *gapEvidence) factsFor(key string) *keyFacts {
 	return f
 }
 
+// addAbsence records that key did not exist at revision rev.
+func (e *gapEvidence) addAbsence(key string, rev kv.Revision) {
+	f := e.factsFor(key)
+	f.absentAt = append(f.absentAt, rev)
+}
+
 // addVersion records that key had modRevision when it was read at readRevision. p is the key-value pair that was read,
 // or nil if only modRevision is known.
 func (e *gapEvidence) addVersion(key string, modRevision, readRevision kv.Revision, p *kv.KeyValue) {
 	if modRevision == linearize.NotRecorded {
 		return
 	}
+
 	f := e.factsFor(key)
 	if n := len(f.versions); n > 0 && f.versions[n-1].mod == modRevision {
 		f.versions[n-1].merge(observedVersion{modRevision, readRevision, p})
@@ -150,20 +154,20 @@ func (e *gapEvidence) addResponse(op *linearize.Operation, s slot) {
 	spec.EachPair(op.Request, op.Response, func(p *kv.KeyValue, at kv.Revision) {
 		e.addVersion(p.Key, p.ModRevision, at, p)
 	})
+
 	switch r := op.Request.(type) {
 	case kv.RangeRequest:
 		if resp := op.Response.(kv.RangeResponse); r.End == "" && resp.Count == 0 && r.Revision <= 0 {
-			f := e.factsFor(r.Key)
-			f.absentAt = append(f.absentAt, s.revision())
+			e.addAbsence(r.Key, s.revision())
 		}
 	case kv.DeleteRangeRequest:
 		if resp := op.Response.(kv.DeleteRangeResponse); r.End == "" && resp.Deleted == 0 {
-			f := e.factsFor(r.Key)
-			f.absentAt = append(f.absentAt, s.revision())
+			e.addAbsence(r.Key, s.revision())
 		}
 	case kv.TxnRequest:
 		e.addComparisons(r, op.Response.(kv.TxnResponse), s)
 	}
+
 	if !s.isRead() {
 		spec.EachPut(op.Request, op.Response, func(put kv.PutRequest) {
 			f := e.factsFor(put.Key)
@@ -194,16 +198,15 @@ func (e *gapEvidence) addComparisons(r kv.TxnRequest, resp kv.TxnResponse, s slo
 	if !resp.Succeeded {
 		return
 	}
-	before := s.revision()
-	if !s.isRead() {
-		before--
-	}
+
+	before := s.revisionBefore()
 	for _, c := range r.Compare {
+		comparesCounter := c.Target != kv.TargetValue && c.Target != kv.TargetLease
 		switch {
-		case c.End != "" || c.Operator != kv.Equal || c.Target == kv.TargetValue || c.Target == kv.TargetLease:
+		case c.End != "" || c.Operator != kv.Equal || !comparesCounter:
 		case c.Number == 0:
-			f := e.factsFor(c.Key)
-			f.absentAt = append(f.absentAt, before)
+			e.addAbsence(c.Key, before)
+
 		case c.Target == kv.TargetMod:
 			e.addVersion(c.Key, kv.Revision(c.Number), before, nil)
 		}
@@ -217,8 +220,8 @@ func (e *gapEvidence) addWatchEvent(event *kv.Event) {
 		e.addVersion(event.KV.Key, r, r, &event.KV)
 		return
 	}
-	f := e.factsFor(event.KV.Key)
-	f.absentAt = append(f.absentAt, r)
+
+	e.addAbsence(event.KV.Key, r)
 	if e.isGap(r) {
 		e.requiredWrites[r] = append(e.requiredWrites[r], requiredWrite{key: event.KV.Key, deleted: true})
 	}
@@ -232,37 +235,45 @@ func (e *gapEvidence) deriveConstraints(key string, f *keyFacts) {
 		slices.SortStableFunc(f.versions, byMod)
 		f.mergeVersions()
 	}
-	for _, s := range f.versions {
-		if s.pair != nil && s.pair.CreateRevision > 1 && !f.mayChangeTwice {
-			f.absentAt = append(f.absentAt, s.pair.CreateRevision-1)
+
+	// A key did not exist just before its creation.
+	for _, version := range f.versions {
+		if version.pair != nil && version.pair.CreateRevision > 1 && !f.mayChangeTwice {
+			f.absentAt = append(f.absentAt, version.pair.CreateRevision-1)
 		}
 	}
 	slices.Sort(f.absentAt)
 	f.absentAt = slices.Compact(f.absentAt)
+
 	var last *kv.KeyValue
-	for _, s := range f.versions {
-		if e.isGap(s.mod) {
-			e.requiredWrites[s.mod] = append(e.requiredWrites[s.mod], requiredWrite{key: key, pair: s.pair})
+	for _, version := range f.versions {
+		if e.isGap(version.mod) {
+			put := requiredWrite{key: key, pair: version.pair}
+			e.requiredWrites[version.mod] = append(e.requiredWrites[version.mod], put)
 		}
-		if s.pair != nil {
-			e.inferPuts(f, last, s.pair)
-			e.inferDeletion(f, s)
-			last = s.pair
+		if version.pair != nil {
+			e.inferPuts(f, last, version.pair)
+			e.inferDeletion(f, version)
+			last = version.pair
 		}
 	}
 }
 
-// inferDeletion records that an unacknowledged write must have deleted version s of a key, if the observations f show
+// inferDeletion records that an unacknowledged write must have deleted a version of a key, if the observations f show
 // the key missing later and no acknowledged deletion explains that.
-func (e *gapEvidence) inferDeletion(f *keyFacts, s observedVersion) {
-	n, _ := slices.BinarySearch(f.absentAt, s.until+1)
-	if n == len(f.absentAt) ||
-		countBetween(f.deletes, s.until, f.absentAt[n]+1)+countBetween(e.rangeDeletes, s.until, f.absentAt[n]+1) > 0 {
+func (e *gapEvidence) inferDeletion(f *keyFacts, version observedVersion) {
+	n, _ := slices.BinarySearch(f.absentAt, version.until+1)
+	if n == len(f.absentAt) || e.hasDeletion(f, version.until, f.absentAt[n]+1) {
 		return
 	}
 	e.constraints = append(e.constraints, gapConstraint{
-		key: s.pair.Key, from: s.until, to: f.absentAt[n] + 1, observed: s.pair, deletes: true,
+		key: version.pair.Key, from: version.until, to: f.absentAt[n] + 1, observed: version.pair, deletes: true,
 	})
+}
+
+// hasDeletion reports whether an acknowledged request may have deleted f's key at a revision r with from < r < to.
+func (e *gapEvidence) hasDeletion(f *keyFacts, from, to kv.Revision) bool {
+	return countBetween(f.deletes, from, to) > 0 || countBetween(e.rangeDeletes, from, to) > 0
 }
 
 // inferPuts records the unacknowledged puts that are needed to get from prev (which may be nil) to next, two
@@ -271,16 +282,19 @@ func (e *gapEvidence) inferPuts(f *keyFacts, prev, next *kv.KeyValue) {
 	if next.CreateRevision == linearize.NotRecorded || next.Version == linearize.NotRecorded {
 		return
 	}
+
 	sameGeneration := prev != nil && prev.CreateRevision == next.CreateRevision && prev.Version != linearize.NotRecorded
 	if !sameGeneration && next.CreateRevision != next.ModRevision && e.isGap(next.CreateRevision) {
 		e.requiredWrites[next.CreateRevision] = append(e.requiredWrites[next.CreateRevision],
 			requiredWrite{key: next.Key, created: true})
 	}
+
 	from, version := next.CreateRevision, int64(1)
 	if sameGeneration {
 		from, version = prev.ModRevision, prev.Version
 	}
-	if next.ModRevision > from && next.Version-version-1-f.putsBetween(from, next.ModRevision) > 0 {
+	putsInBetween := next.Version - version - 1
+	if next.ModRevision > from && putsInBetween > f.putsBetween(from, next.ModRevision) {
 		e.constraints = append(e.constraints, gapConstraint{
 			key: next.Key, from: from, to: next.ModRevision, observed: next,
 		})
@@ -323,6 +337,7 @@ func (e *gapEvidence) allowsKeyState(c *spec.KeyState, rev kv.Revision) bool {
 	if f == nil {
 		return true
 	}
+
 	n, _ := slices.BinarySearchFunc(f.versions, rev, func(s observedVersion, r kv.Revision) int {
 		return cmp.Compare(s.mod, r)
 	})
@@ -332,6 +347,8 @@ func (e *gapEvidence) allowsKeyState(c *spec.KeyState, rev kv.Revision) bool {
 	if c.Exists() && !e.mayBeDeletedInTime(c.Pair().Key, f, rev) {
 		return false
 	}
+
+	// The next version whose pair was observed decides.
 	for ; n < len(f.versions); n++ {
 		next := f.versions[n].pair
 		switch {
@@ -345,9 +362,10 @@ func (e *gapEvidence) allowsKeyState(c *spec.KeyState, rev kv.Revision) bool {
 			next.Version == linearize.NotRecorded:
 			return true
 		}
-		need := next.Version - c.Pair().Version - 1 - f.putsBetween(rev, next.ModRevision)
-		return c.Exists() && c.Pair().CreateRevision == next.CreateRevision &&
-			need >= 0 && need <= countBetween(e.gaps, rev, next.ModRevision)
+
+		missingPuts := next.Version - c.Pair().Version - 1 - f.putsBetween(rev, next.ModRevision)
+		sameGeneration := c.Exists() && c.Pair().CreateRevision == next.CreateRevision
+		return sameGeneration && missingPuts >= 0 && missingPuts <= countBetween(e.gaps, rev, next.ModRevision)
 	}
 	return true
 }
@@ -360,8 +378,7 @@ func (e *gapEvidence) mayBeDeletedInTime(key string, f *keyFacts, rev kv.Revisio
 		return true
 	}
 	at := f.absentAt[n]
-	return countBetween(f.deletes, rev, at+1) > 0 || countBetween(e.rangeDeletes, rev, at+1) > 0 ||
-		e.mayDelete(key) && countBetween(e.gaps, rev, at+1) > 0
+	return e.hasDeletion(f, rev, at+1) || e.mayDelete(key) && countBetween(e.gaps, rev, at+1) > 0
 }
 
 // missingWrites returns how many unacknowledged writes to d.key are still needed, at revision rev or later, to satisfy

@@ -1,10 +1,11 @@
 package kvcheck
 
 import (
-	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/minimize"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/internal/format"
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
@@ -14,14 +15,12 @@ func Explain(h linearize.History, v linearize.Verdict, opts linearize.Options) l
 	c := FindCore(h, v, opts)
 	e := linearize.NewExplanation(v, c, func(i int) linearize.CoreOperation {
 		op := &h[i]
-		w := linearize.CoreOperation{
-			Op: i, Client: fmt.Sprint(op.Client), Call: op.Call, Return: op.Return, Description: op.Describe(),
+		return linearize.CoreOperation{
+			Op: i, Client: format.Client(op.Client, opts.ClientName), Call: op.Call, Return: op.Return,
+			Outcome: op.Outcome, Description: op.Describe(),
 		}
-		if op.Outcome == linearize.Unknown {
-			w.Return = 0
-		}
-		return w
 	})
+
 	if v.Result == linearize.Violation && v.Algorithm == linearize.RevisionOrder {
 		e.ValuesResult = CheckValues(h, linearize.Options{Steps: maxValuesSteps, Poll: opts.Poll}).Result.String()
 	}
@@ -45,83 +44,51 @@ func FindCore(h linearize.History, v linearize.Verdict, opts linearize.Options) 
 	if v.ValuesOnly {
 		return findValuesCore(h, v, opts)
 	}
-	k := &coreMinimizer{history: h, stepsLeft: maxMinimizeSteps, poll: opts.Poll}
+
+	conflict := slices.Sorted(slices.Values(v.Conflict))
 	if v.Rule == linearize.RuleRealTime || v.Rule == linearize.RuleOneWriter {
-		return sortedCore(linearize.Contradiction{
-			Operations: slices.Clone(v.Conflict), Unconditional: true, Minimal: true,
-		})
+		return linearize.Contradiction{Operations: conflict, Unconditional: true, Minimal: true}
 	}
-	var scratch linearize.Verdict
-	if found := newReplayPlan(h, &scratch).findConflictingPair(); found != nil {
-		return sortedCore(linearize.Contradiction{Operations: found.conflict, Unconditional: true, Minimal: true})
+	plan := newReplayPlan(h, new(linearize.Verdict))
+	if found := plan.findConflictingPair(); found != nil {
+		slices.Sort(found.conflict)
+		return linearize.Contradiction{Operations: found.conflict, Unconditional: true, Minimal: true}
 	}
 	if len(h) > maxMinimizeOps {
-		return sortedCore(linearize.Contradiction{Operations: slices.Clone(v.Conflict)})
+		return linearize.Contradiction{Operations: conflict}
 	}
-	k.minimize(v)
-	return sortedCore(linearize.Contradiction{Operations: k.kept, Minimal: k.minimal})
+
+	// Start from the responses that the verdict names if they suffice, and otherwise from all.
+	k := &coreMinimizer{history: h, stepsLeft: maxMinimizeSteps, poll: opts.Poll}
+	if violated, _ := k.check(conflict); !violated {
+		conflict = toInts(plan.order)
+		slices.Sort(conflict)
+	}
+	core, minimal := minimize.Core(conflict, k.check)
+	return linearize.Contradiction{Operations: core, Minimal: minimal}
 }
 
-// sortedCore sorts c.Operations in place and returns c.
-func sortedCore(c linearize.Contradiction) linearize.Contradiction {
-	slices.Sort(c.Operations)
-	return c
-}
-
-// coreMinimizer searches for a minimal set of contradicting responses.
+// coreMinimizer checks a history again and again with some responses ignored, within one budget.
 type coreMinimizer struct {
 	history   linearize.History
-	kept      []int // history indices of the responses that are not ignored
 	stepsLeft int64
 	poll      func(int64) bool
-	minimal   bool // every kept response was shown to be necessary
 }
 
-// minimize reduces k.kept to the responses that violation v depends on. It discards halves, quarters, and so on down
-// to single responses, as long as the history stays non-linearizable.
-func (k *coreMinimizer) minimize(v linearize.Verdict) {
-	for i := range k.history {
-		op := &k.history[i]
-		if op.Outcome == linearize.Completed && !spec.IsSerializable(op.Request) {
-			k.kept = append(k.kept, i)
-		}
-	}
-	if k.isViolation(v.Conflict) {
-		k.kept = slices.Clone(v.Conflict)
-	}
-	for size := max(1, len(k.kept)/2); ; size /= 2 {
-		k.minimal = true
-		for from := 0; from < len(k.kept); {
-			to := min(from+size, len(k.kept))
-			rest := slices.Concat(k.kept[:from], k.kept[to:])
-			if len(rest) > 0 && k.isViolation(rest) {
-				k.kept = rest
-			} else {
-				from = to
-			}
-		}
-		if size <= 1 {
-			return
-		}
-	}
-}
-
-// isViolation reports whether the responses at opIndices in the history contradict each other, with all other
-// responses ignored. It returns false if the step budget runs out.
-func (k *coreMinimizer) isViolation(opIndices []int) bool {
+// check reports whether the responses at opIndices in the history contradict each other, with all other responses
+// ignored.
+func (k *coreMinimizer) check(opIndices []int) (violated, decided bool) {
+	const setupSteps = 100
 	if k.stepsLeft <= 0 {
-		k.minimal = false
-		return false
+		return false, false
 	}
+
 	var v linearize.Verdict
 	c := &checker{verdict: &v, replayPlan: newReplayPlan(k.relaxedHistory(opIndices), &v)}
 	c.budget.Limit, c.budget.Poll = min(maxTrialSteps, k.stepsLeft), k.poll
 	c.run()
-	k.stepsLeft -= c.budget.Steps + 100
-	if v.Result == linearize.Undecided {
-		k.minimal = false
-	}
-	return v.Result == linearize.Violation
+	k.stepsLeft -= c.budget.Steps + setupSteps
+	return v.Result == linearize.Violation, v.Result != linearize.Undecided
 }
 
 // relaxedHistory returns a copy of the history in which only the operations at opIndices keep their responses. Other
@@ -131,6 +98,7 @@ func (k *coreMinimizer) relaxedHistory(opIndices []int) linearize.History {
 	for _, i := range opIndices {
 		keep[i] = true
 	}
+
 	var h linearize.History
 	for i, op := range k.history {
 		switch {

@@ -18,6 +18,7 @@ func (f *searchFiller) undoChoice(fr *searchFrame) {
 		delete(f.earlyRevokes, fr.chosen.index)
 	case chooseExpiry:
 	}
+
 	f.store.Undo(fr.journalLen)
 	f.linearized = f.linearized[:fr.linearizedLen]
 }
@@ -34,12 +35,15 @@ func (f *searchFiller) backtrack(keys *keySet) int {
 		touches := keys.all || fr.chosen.kind != chooseCandidate || f.candidates[fr.chosen.index].keys.intersects(keys)
 		f.undoChoice(fr)
 		fr.conflicts.union(keys)
-		if touches && f.chooseNext(fr) || !touches && f.chooseAffecting(fr, keys) {
-			return fr.pos
-		}
+
 		if touches {
+			if f.chooseNext(fr) {
+				return fr.pos
+			}
 			keys.union(&fr.conflicts)
 			f.addCandidateKeys(fr, keys)
+		} else if f.chooseAffecting(fr, keys) {
+			return fr.pos
 		}
 		f.frames = f.frames[:len(f.frames)-1]
 	}
@@ -54,6 +58,7 @@ func (f *searchFiller) chooseAffecting(fr *searchFrame, conflictKeys *keySet) bo
 		conflictKeys.all = true // a lease expiry could delete any key
 		return f.chooseNext(fr)
 	}
+
 	var list []int32
 	for _, key := range slices.Sorted(maps.Keys(conflictKeys.named)) {
 		list = append(list, f.byKey[key]...)
@@ -61,6 +66,7 @@ func (f *searchFiller) chooseAffecting(fr *searchFrame, conflictKeys *keySet) bo
 	list = append(list, f.unindexed...)
 	slices.Sort(list)
 	list = slices.Compact(list)
+
 	hasCandidate := false
 	for _, n := range slices.Backward(list) {
 		if f.history[f.candidates[n].op].Call > f.firstReturn[fr.pos] || !f.coversRequiredWrites(fr, n) {
@@ -71,6 +77,7 @@ func (f *searchFiller) chooseAffecting(fr *searchFrame, conflictKeys *keySet) bo
 		if !fr.hasRequiredPut && f.candidates[n].reserved {
 			continue
 		}
+
 		c := gapChoice{kind: chooseCandidate, index: n}
 		if f.Exhausted {
 			return false
@@ -81,6 +88,7 @@ func (f *searchFiller) chooseAffecting(fr *searchFrame, conflictKeys *keySet) bo
 		}
 		f.store.Undo(fr.journalLen)
 	}
+
 	if hasCandidate {
 		conflictKeys.union(&fr.conflicts)
 	}
@@ -104,6 +112,7 @@ func (f *searchFiller) addCandidateKeys(fr *searchFrame, dst *keySet) {
 		dst.all = true
 		return
 	}
+
 	for _, m := range f.requiredWrites[fr.gap] {
 		for _, n := range f.byKey[m.key] {
 			dst.union(&f.candidates[n].keys)
@@ -137,6 +146,7 @@ func (k *keySet) intersects(other *keySet) bool {
 	if k.all || other.all {
 		return true
 	}
+
 	small, large := k.named, other.named
 	if len(small) > len(large) {
 		small, large = large, small

@@ -3,6 +3,7 @@ package kvcheck
 import (
 	"cmp"
 	"slices"
+	"sort"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
@@ -28,6 +29,7 @@ func (f *searchFiller) reserveCandidates() {
 	if len(f.unindexed) > 0 {
 		return // a put that keeps the old value may match any pair
 	}
+
 	need := map[kv.KeyValue]int{}
 	for _, gap := range f.gaps {
 		for _, m := range f.requiredWrites[gap] {
@@ -68,6 +70,7 @@ func (f *searchFiller) indexCandidate(n int32, r kv.Request) {
 			unindexed = true
 		}
 	})
+
 	if unindexed {
 		f.unindexed = append(f.unindexed, n)
 	}
@@ -81,6 +84,7 @@ func (f *searchFiller) addLikelyChoices(fr *searchFrame) {
 	// deletion, which may also come from a lease expiry.
 	put := slices.IndexFunc(required, func(w requiredWrite) bool { return !w.deleted })
 	fr.hasRequiredPut = put >= 0
+
 	for k := fr.pos; k < len(f.order) && f.slots[k].revision() == fr.gap; k++ {
 		op := &f.history[f.order[k]]
 		_, isRevoke := op.Request.(kv.LeaseRevokeRequest)
@@ -88,21 +92,19 @@ func (f *searchFiller) addLikelyChoices(fr *searchFrame) {
 			fr.choices = append(fr.choices, gapChoice{kind: chooseRevoke, index: f.order[k]})
 		}
 	}
-	if len(required) > 0 && !fr.hasRequiredPut {
+
+	switch {
+	case len(required) == 0:
+		f.addConstrainedChoices(fr)
+		return
+	case !fr.hasRequiredPut:
 		f.addCandidates(fr, f.byDelete[required[0].key])
-		f.addCandidates(fr, f.unindexed)
-		return
+	case required[put].pair == nil:
+		f.addCandidates(fr, f.byKey[required[put].key])
+	default:
+		f.addCandidates(fr, f.byPut[kv.KeyValue{Key: required[put].key, Value: required[put].pair.Value}])
 	}
-	if fr.hasRequiredPut {
-		list := f.byKey[required[put].key]
-		if p := required[put].pair; p != nil {
-			list = f.byPut[kv.KeyValue{Key: p.Key, Value: p.Value}]
-		}
-		f.addCandidates(fr, list)
-		f.addCandidates(fr, f.unindexed)
-		return
-	}
-	f.addConstrainedChoices(fr)
+	f.addCandidates(fr, f.unindexed)
 }
 
 // addConstrainedChoices adds to fr.choices the writes that would explain a later version increase or disappearance of
@@ -110,9 +112,7 @@ func (f *searchFiller) addLikelyChoices(fr *searchFrame) {
 // comes first, because most operations take effect soon after their call.
 func (f *searchFiller) addConstrainedChoices(fr *searchFrame) {
 	revokes := len(fr.choices)
-	first, _ := slices.BinarySearchFunc(f.constraints, fr.gap+1, func(d gapConstraint, r kv.Revision) int {
-		return cmp.Compare(d.to, r)
-	})
+	first := sort.Search(len(f.constraints), func(n int) bool { return f.constraints[n].to > fr.gap })
 	for n := first; n < len(f.constraints); n++ {
 		d := &f.constraints[n]
 		if d.from >= fr.gap {
@@ -122,6 +122,7 @@ func (f *searchFiller) addConstrainedChoices(fr *searchFrame) {
 		if missing <= 0 {
 			continue
 		}
+
 		if missing > countBetween(f.gaps, fr.gap, d.to) {
 			fr.choices = fr.choices[:revokes]
 			f.addChoicesFor(fr, d)
@@ -129,6 +130,7 @@ func (f *searchFiller) addConstrainedChoices(fr *searchFrame) {
 		}
 		f.addChoicesFor(fr, d)
 	}
+
 	slices.SortStableFunc(fr.choices, func(a, b gapChoice) int {
 		if a.kind != b.kind || a.kind != chooseCandidate {
 			return cmp.Compare(b.kind, a.kind)
@@ -150,10 +152,11 @@ func (f *searchFiller) addChoicesFor(fr *searchFrame, d *gapConstraint) {
 // addCandidates adds to fr.choices the unused writes in list (indices into f.candidates) that were called early
 // enough to create revision fr.gap, latest call first.
 func (f *searchFiller) addCandidates(fr *searchFrame, list []int32) {
-	for k := len(list) - 1; k >= 0; k-- {
-		c := &f.candidates[list[k]]
-		if !c.used && (fr.hasRequiredPut || !c.reserved) && f.history[c.op].Call <= f.firstReturn[fr.pos] {
-			fr.choices = append(fr.choices, gapChoice{kind: chooseCandidate, index: list[k]})
+	for _, n := range slices.Backward(list) {
+		c := &f.candidates[n]
+		available := !c.used && (fr.hasRequiredPut || !c.reserved)
+		if available && f.history[c.op].Call <= f.firstReturn[fr.pos] {
+			fr.choices = append(fr.choices, gapChoice{kind: chooseCandidate, index: n})
 		}
 	}
 }
@@ -166,13 +169,11 @@ func (f *searchFiller) addRemainingChoices(fr *searchFrame) bool {
 		return false
 	}
 	fr.exhaustive = true
-	last, _ := slices.BinarySearchFunc(f.candidates, f.firstReturn[fr.pos], func(c candidateWrite, deadline int64) int {
-		if f.history[c.op].Call <= deadline {
-			return -1
-		}
-		return 1
+
+	calledInTime := sort.Search(len(f.candidates), func(n int) bool {
+		return f.history[f.candidates[n].op].Call > f.firstReturn[fr.pos]
 	})
-	for n := last - 1; n >= 0; n-- {
+	for n := calledInTime - 1; n >= 0; n-- {
 		if !f.candidates[n].used && !f.candidates[n].reserved {
 			fr.choices = append(fr.choices, gapChoice{kind: chooseCandidate, index: int32(n)})
 		}

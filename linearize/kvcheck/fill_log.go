@@ -31,10 +31,13 @@ func newLogFiller(rp *replayer, appliedLog []linearize.AppliedEntry) *logFiller 
 		if a.Revision != 0 {
 			revision = a.Revision
 		}
-		if n := len(f.entryOfGap); n < len(rp.gaps) && rp.gaps[n] == revision && (a.Op < 0 || a.Op < len(rp.history)) {
+
+		n := len(f.entryOfGap)
+		if n < len(rp.gaps) && rp.gaps[n] == revision && a.Op < len(rp.history) {
 			f.entryOfGap = append(f.entryOfGap, int32(k))
 		}
 	}
+
 	if len(f.entryOfGap) < len(rp.gaps) {
 		return nil
 	}
@@ -47,35 +50,38 @@ func (f *logFiller) fill(pos int) bool {
 	if f.nextGap >= len(f.gaps) || f.gaps[f.nextGap] != f.store.Revision()+1 {
 		return false
 	}
-	a := f.applied[f.entryOfGap[f.nextGap]]
-	if a.Op < 0 && !spec.IsLeaseRequest(a.Request) { // only a lease expiry has no client operation
-		if a.Op = f.findWriter(a.Request); a.Op < 0 {
+
+	entry := f.applied[f.entryOfGap[f.nextGap]]
+	if entry.Op < 0 && !spec.IsLeaseRequest(entry.Request) { // only a lease expiry has no client operation
+		if entry.Op = f.findWriter(entry.Request); entry.Op < 0 {
 			return false
 		}
 	}
 	f.nextGap++
+
 	before := f.store.Revision()
 	f.store.SetGrantDeadline(f.firstReturn[pos])
 	ok := false
 	switch {
 	case !f.Spend():
 		return false
-	case a.Op >= 0 && !f.mayFill(a, pos):
+	case entry.Op >= 0 && !f.mayFill(entry, pos):
 		return false
-	case spec.IsLeaseRequest(a.Request):
-		revoke, _ := a.Request.(kv.LeaseRevokeRequest)
+	case spec.IsLeaseRequest(entry.Request):
+		revoke, _ := entry.Request.(kv.LeaseRevokeRequest)
 		ok = f.store.Expire(revoke.ID)
 	default:
-		ok = f.store.Apply(a.Request) == nil
+		ok = f.store.Apply(entry.Request) == nil
 	}
 	if !ok || f.store.Revision() != before+1 {
 		return false
 	}
-	if a.Op >= 0 {
-		f.used[a.Op] = true
-		f.linearized = append(f.linearized, int32(a.Op))
-		if f.history[a.Op].Outcome == linearize.Completed {
-			f.earlyRevokes[int32(a.Op)] = true // mayFill allows a response only for a lease revoke
+
+	if entry.Op >= 0 {
+		f.used[entry.Op] = true
+		f.linearized = append(f.linearized, int32(entry.Op))
+		if f.history[entry.Op].Outcome == linearize.Completed {
+			f.earlyRevokes[int32(entry.Op)] = true // mayFill allows a response only for a lease revoke
 		}
 	}
 	return true
@@ -101,7 +107,8 @@ func (f *logFiller) mayFill(entry linearize.AppliedEntry, pos int) bool {
 		return false
 	}
 	_, revoked := op.Response.(kv.LeaseRevokeResponse) // a revoke may or may not create a revision
-	return op.Outcome == linearize.Unknown || revoked && op.Response.At() == f.store.Revision()+1
+	revokedNow := revoked && op.Response.At() == f.store.Revision()+1
+	return op.Outcome == linearize.Unknown || revokedNow
 }
 
 // backtrack implements gapFiller. It always returns −1, because the log leaves no alternatives to try.

@@ -80,6 +80,7 @@ func newSearchFiller(rp *replayer, watchEvents []kv.Event) *searchFiller {
 		byKey:       map[string][]int32{},
 		byDelete:    map[string][]int32{},
 	}
+
 	classes := map[string]int32{}
 	f.candidates = make([]candidateWrite, len(rp.unknownWrites))
 	var encoded []byte
@@ -91,11 +92,13 @@ func newSearchFiller(rp *replayer, watchEvents []kv.Event) *searchFiller {
 			class = int32(len(classes))
 			classes[string(encoded)] = class
 		}
+
 		f.candidates[n] = candidateWrite{op: i, requestID: class}
 		f.candidates[n].keys.addRequest(r)
 		f.indexCandidate(int32(n), r)
 	}
 	f.reserveCandidates()
+
 	leases := slices.ContainsFunc(rp.history, func(op linearize.Operation) bool {
 		return spec.IsLeaseRequest(op.Request)
 	})
@@ -113,6 +116,7 @@ func (f *searchFiller) fill(pos int) bool {
 	if f.chooseNext(&f.frames[len(f.frames)-1]) {
 		return true
 	}
+
 	f.conflictKeys = &keySet{}
 	f.addCandidateKeys(&f.frames[len(f.frames)-1], f.conflictKeys)
 	f.frames = f.frames[:len(f.frames)-1]
@@ -160,16 +164,14 @@ func (f *searchFiller) tryChoice(fr *searchFrame, c gapChoice) bool {
 			return false
 		}
 		fr.triedRequests = append(fr.triedRequests, p.requestID)
-		if !f.store.Step(f.history[p.op].Request, nil) || f.store.Revision() != fr.gap ||
-			!f.agreesWithEvidence(fr.gap) {
+		if !f.store.Step(f.history[p.op].Request, nil) || !f.agreesWithEvidence(fr.gap) {
 			return false
 		}
 		p.used = true
 		f.linearized = append(f.linearized, p.op)
 	case chooseRevoke:
 		op := &f.history[c.index]
-		if !f.Spend() || !f.store.ApplyLease(op.Request, op.Response) || f.store.Revision() != fr.gap ||
-			!f.agreesWithEvidence(fr.gap) {
+		if !f.Spend() || !f.store.ApplyLease(op.Request, op.Response) || !f.agreesWithEvidence(fr.gap) {
 			return false
 		}
 		f.earlyRevokes[c.index] = true
@@ -180,20 +182,25 @@ func (f *searchFiller) tryChoice(fr *searchFrame, c gapChoice) bool {
 	return true
 }
 
-// agreesWithEvidence reports whether the write just applied at revision rev agrees with all reads and watch events.
+// agreesWithEvidence reports whether the request just applied has created revision rev, in agreement with all reads
+// and watch events.
 func (f *searchFiller) agreesWithEvidence(rev kv.Revision) bool {
+	if f.store.Revision() != rev {
+		return false
+	}
+
 	for _, c := range f.store.ChangedKeys() {
 		if c.Pair().ModRevision == rev && !f.allowsKeyState(c, rev) {
 			return false
 		}
 	}
-	for _, m := range f.requiredWrites[rev] {
-		c := f.store.Lookup(m.key)
-		if m.deleted && c != nil && !c.Exists() && c.Pair().ModRevision == rev {
-			continue
+
+	for _, required := range f.requiredWrites[rev] {
+		key := f.store.Lookup(required.key)
+		if key == nil || key.Pair().ModRevision != rev || key.Exists() == required.deleted {
+			return false
 		}
-		if m.deleted || c == nil || !c.Exists() || c.Pair().ModRevision != rev ||
-			m.created && c.Pair().CreateRevision != rev {
+		if required.created && key.Pair().CreateRevision != rev {
 			return false
 		}
 	}

@@ -37,12 +37,14 @@ func (p *replayPlan) findConflictingPair() *violation {
 		if p.slots[k].isRead() {
 			continue
 		}
-		op, r := &p.history[i], p.slots[k].revision()
+		op := &p.history[i]
+		r := p.slots[k].revision()
 		writerOf[r] = int(i)
 		spec.EachPut(op.Request, op.Response, func(put kv.PutRequest) {
 			puts[put.Key] = append(puts[put.Key], acknowledgedPut{int(i), r, put.Value, put.IgnoreValue})
 		})
 	}
+
 	seen := map[kv.KeyValue]observedPair{} // by key and ModRevision
 	for _, i := range p.order {
 		var found *violation
@@ -68,25 +70,29 @@ func (p *replayPlan) checkObservedPair(
 	if w.pair.ModRevision == linearize.NotRecorded {
 		return nil
 	}
+
 	n, ok := slices.BinarySearchFunc(keyPuts, w.pair.ModRevision, func(q acknowledgedPut, r kv.Revision) int {
 		return cmp.Compare(q.revision, r)
 	})
-	maker, made := writerOf[w.pair.ModRevision]
+	writer, hasWriter := writerOf[w.pair.ModRevision]
+	putMatches := ok && (keyPuts[n].ignoreValue || keyPuts[n].value == w.pair.Value)
 	switch {
-	case made && maker != w.op && (!ok || !keyPuts[n].ignoreValue && keyPuts[n].value != w.pair.Value):
-		return w.conflictWith(maker, fmt.Sprintf("%s shows %s as of revision %d, but %s created that revision",
-			p.describe(w.op), format.Shorten(w.pair.String()), w.pair.ModRevision, p.describe(maker)))
+	case hasWriter && writer != w.op && !putMatches:
+		return w.conflictWith(writer, fmt.Sprintf("%s shows %s as of revision %d, but %s created that revision",
+			p.describe(w.op), format.Shorten(w.pair.String()), w.pair.ModRevision, p.describe(writer)))
 	case w.pair.ModRevision > w.at:
 		return w.conflictWith(w.op, fmt.Sprintf("%s shows %s, which is newer than the revision %d that it reads",
 			p.describe(w.op), format.KeyValue(*w.pair), w.at))
 	}
+
 	if ok {
-		n++
+		n++ // the first put after the version that was read
 	}
 	if n < len(keyPuts) && keyPuts[n].revision <= w.at && keyPuts[n].op != w.op {
 		return w.conflictWith(keyPuts[n].op, fmt.Sprintf("%s shows %s as of revision %d, but %s had overwritten it",
 			p.describe(w.op), format.Shorten(w.pair.String()), w.pair.ModRevision, p.describe(keyPuts[n].op)))
 	}
+
 	id := kv.KeyValue{Key: w.pair.Key, ModRevision: w.pair.ModRevision}
 	if first, ok := earlierReads[id]; !ok {
 		earlierReads[id] = w

@@ -2,6 +2,7 @@ package kvcheck
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"slices"
 
@@ -26,6 +27,14 @@ func slotOf(op *linearize.Operation) slot {
 // revision returns the response revision that the sort key s encodes.
 func (s slot) revision() kv.Revision { return kv.Revision(s >> 1) }
 
+// revisionBefore returns the store's revision just before an operation with the sort key s.
+func (s slot) revisionBefore() kv.Revision {
+	if s.isRead() {
+		return s.revision()
+	}
+	return s.revision() - 1
+}
+
 // isRead reports whether s is the sort key of an operation that changed no key, and so created no revision.
 func (s slot) isRead() bool { return s&1 == 1 }
 
@@ -47,6 +56,7 @@ type replayPlan struct {
 	// historyIndices[i] is the original index of history[i]. It is set only when an excerpt of a streamed history is
 	// being checked.
 	historyIndices  []int
+	clientName      func(int) string
 	readsPast       bool // some request reads at an explicit revision
 	hasRevisionless bool // some compaction or lease request has a response
 	hasUnknownGrant bool // some lease grant has an unknown outcome
@@ -57,8 +67,15 @@ type violation struct {
 	rule linearize.Rule
 	// conflict holds the history indices of the operations that contradict each other.
 	conflict []int
-	// reason describes the violation to the user. If it is empty, a text is generated from the other fields.
+	// reason describes the violation to the user.
 	reason string
+}
+
+// report stores the violation in v.
+func (f *violation) report(v *linearize.Verdict) {
+	v.Result, v.Rule = linearize.Violation, f.rule
+	v.Conflict = f.conflict
+	v.Reason = f.reason
 }
 
 // newReplayPlan sorts the operations of h, which must be valid, by revision. It adds them to the counters in v.
@@ -70,16 +87,17 @@ func newReplayPlan(h linearize.History, v *linearize.Verdict) *replayPlan {
 			v.Refused++
 			continue
 		}
-		c := classifyRequest(op.Request)
+
+		traits := classifyRequest(op.Request)
 		switch {
-		case c.serializable:
+		case traits.serializable:
 			v.Serializable++
 			continue
 		case op.Outcome == linearize.Completed:
 			v.Completed++
 			p.order = append(p.order, int32(i))
-			p.readsPast = p.readsPast || c.readsPast
-			p.hasRevisionless = p.hasRevisionless || c.revisionless
+			p.readsPast = p.readsPast || traits.readsPast
+			p.hasRevisionless = p.hasRevisionless || traits.revisionless
 		case spec.MayWrite(op.Request):
 			p.unknownWrites = append(p.unknownWrites, int32(i))
 			p.readsPast = p.readsPast || spec.ReadsPast(op.Request)
@@ -89,6 +107,7 @@ func newReplayPlan(h linearize.History, v *linearize.Verdict) *replayPlan {
 		}
 		v.Operations++
 	}
+
 	p.sortBySlot()
 	byCall := func(a, b int32) int { return cmp.Compare(h[a].Call, h[b].Call) }
 	if !slices.IsSortedFunc(p.unknownWrites, byCall) {
@@ -119,7 +138,8 @@ func classifyRequest(r kv.Request) requestTraits {
 func (p *replayPlan) sortBySlot() {
 	n := len(p.order)
 	p.slots = make([]slot, n)
-	highest, byCall := slot(0), true
+	highest := slot(0)
+	byCall := true
 	for k, i := range p.order {
 		s := slotOf(&p.history[i])
 		p.slots[k] = s
@@ -130,6 +150,8 @@ func (p *replayPlan) sortBySlot() {
 		p.sortByComparing()
 		return
 	}
+
+	// places[s] becomes the position of the next operation with the sort key s.
 	places := make([]int32, highest+2)
 	for _, s := range p.slots {
 		places[s+1]++
@@ -137,6 +159,7 @@ func (p *replayPlan) sortBySlot() {
 	for s := 1; s < len(places); s++ {
 		places[s] += places[s-1]
 	}
+
 	order, slots := make([]int32, n), make([]slot, n)
 	for k, i := range p.order {
 		s := p.slots[k]
@@ -174,23 +197,32 @@ func (p *replayPlan) checkRevisions() *violation {
 	for from := 0; from < len(p.order); {
 		to := p.slotEnd(from)
 		s := p.slots[from]
+		first := int(p.order[from])
 		switch {
-		case s.revision() < 1 || !s.isRead() && s.revision() < 2:
-			return &violation{rule: linearize.RuleEveryRevision, conflict: []int{int(p.order[from])}}
+		case s.revisionBefore() < 1:
+			reason := p.describe(first) +
+				" has an impossible revision: an empty store is at 1, and the first change creates 2"
+			return &violation{linearize.RuleEveryRevision, []int{first}, reason}
 		case !s.isRead() && to-from > 1:
-			return &violation{rule: linearize.RuleOneWriter, conflict: []int{int(p.order[from]), int(p.order[from+1])}}
+			second := int(p.order[from+1])
+			reason := fmt.Sprintf("%s and %s both created revision %d",
+				p.describe(first), p.describe(second), p.history[first].Response.At())
+			return &violation{linearize.RuleOneWriter, []int{first, second}, reason}
 		}
+
 		last := latest
 		for _, i := range p.order[from:to] {
 			op := &p.history[i]
 			if latest >= 0 && p.history[latest].Call > op.Return {
-				return &violation{rule: linearize.RuleRealTime, conflict: []int{latest, int(i)}}
+				reason := p.formatRealTimeViolation(latest, int(i))
+				return &violation{linearize.RuleRealTime, []int{latest, int(i)}, reason}
 			}
 			if last < 0 || op.Call > p.history[last].Call {
 				last = int(i)
 			}
 		}
-		latest, from = last, to
+		latest = last
+		from = to
 	}
 	return nil
 }
@@ -205,7 +237,7 @@ func (p *replayPlan) findGaps(maxExpiries int) *violation {
 // returns a violation if there are more than maxGaps.
 func (p *replayPlan) findGapsFrom(startRevision kv.Revision, maxGaps int) *violation {
 	for k, s := range p.slots {
-		end := s.revision()
+		end := s.revision() // all revisions below end exist before this operation
 		if s.isRead() && end < math.MaxInt64 {
 			end++
 		}
@@ -223,6 +255,7 @@ func (p *replayPlan) findGapsFrom(startRevision kv.Revision, maxGaps int) *viola
 			startRevision++
 		}
 	}
+
 	if len(p.gaps) > 0 || p.hasRevisionless || p.hasUnknownGrant {
 		p.firstReturn = make([]int64, len(p.order)+1)
 		p.firstReturn[len(p.order)] = math.MaxInt64

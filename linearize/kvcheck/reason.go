@@ -9,23 +9,6 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// formatReason derives the text of Verdict.Reason from f's rule and operations. It is used if f.reason is empty.
-func (p *replayPlan) formatReason(f *violation) string {
-	h := p.history
-	a := p.describe(f.conflict[0])
-	switch f.rule {
-	case linearize.RuleRealTime:
-		return p.formatRealTimeViolation(f.conflict[0], f.conflict[1])
-	case linearize.RuleOneWriter:
-		return fmt.Sprintf("%s and %s both created revision %d",
-			a, p.describe(f.conflict[1]), h[f.conflict[0]].Response.At())
-	case linearize.RuleEveryRevision:
-		return fmt.Sprintf("%s has an impossible revision: an empty store is at 1, and the first change creates 2", a)
-	case linearize.NoRule, linearize.RuleResponse, linearize.RuleNoOrder:
-	}
-	return a + " fits no order"
-}
-
 // formatRealTimeViolation explains that firstOp precedes secondOp in revision order, but was called after secondOp
 // returned. Both are history indices.
 func (p *replayPlan) formatRealTimeViolation(firstOp, secondOp int) string {
@@ -41,34 +24,36 @@ func (p *replayPlan) formatRealTimeViolation(firstOp, secondOp int) string {
 // formatTooFewWrites explains that there are too few writes to reach the revision that operation i observed. gap is
 // the first revision left without a writer, and maxGaps the number of possible unacknowledged writes.
 func (p *replayPlan) formatTooFewWrites(i int, gap kv.Revision, maxGaps int) string {
-	a := p.describe(i)
+	subject := p.describe(i)
 	if maxGaps == 0 {
 		return fmt.Sprintf("%s saw revision %d, but no operation can have created revision %d",
-			a, p.history[i].Response.At(), gap)
+			subject, p.history[i].Response.At(), gap)
 	}
 	return fmt.Sprintf("%s saw revision %d, but there are too few operations to create all revisions up to it, "+
 		"even with the %d without a response",
-		a, p.history[i].Response.At(), maxGaps)
+		subject, p.history[i].Response.At(), maxGaps)
 }
 
 // violation explains why the replay failed. It blames the response at which the furthest-reaching attempt got stuck.
 func (rp *replayer) violation() *violation {
-	s := rp.mismatch
-	f := &violation{rule: linearize.RuleResponse, conflict: []int{s.op}}
-	a := rp.describe(s.op)
-	op := &rp.history[s.op]
+	mismatch := rp.mismatch
+	f := &violation{rule: linearize.RuleResponse, conflict: []int{mismatch.op}}
+	subject := rp.describe(mismatch.op)
+	op := &rp.history[mismatch.op]
+
 	switch {
-	case s.gap != 0:
+	case mismatch.gap != 0:
 		f.rule = linearize.RuleEveryRevision
 		f.reason = fmt.Sprintf("%s saw revision %d, "+
 			"but no operation without a response can have created revision %d in a way that fits the reads",
-			a, op.Response.At(), s.gap)
-	case s.want == nil && s.err == nil:
-		f.reason = fmt.Sprintf("%s can't have this response at revision %d", a, s.revision)
+			subject, op.Response.At(), mismatch.gap)
+	case mismatch.want == nil && mismatch.err == nil:
+		f.reason = fmt.Sprintf("%s can't have this response at revision %d", subject, mismatch.revision)
 	default:
-		f.reason = fmt.Sprintf("%s: at revision %d the %s", a, op.Response.At(), formatExpected(op, s))
+		f.reason = fmt.Sprintf("%s: at revision %d the %s", subject, op.Response.At(), formatExpected(op, mismatch))
 	}
-	if len(rp.gaps) > 0 && s.gap == 0 {
+
+	if len(rp.gaps) > 0 && mismatch.gap == 0 {
 		f.reason += ", whichever operations created the unacknowledged revisions"
 	}
 	return f
@@ -92,6 +77,7 @@ func formatDifference(op *linearize.Operation, want kv.Response) string {
 	var saw, right []kv.KeyValue
 	spec.EachPair(op.Request, op.Response, func(p *kv.KeyValue, _ kv.Revision) { saw = append(saw, *p) })
 	spec.EachPair(op.Request, want, func(p *kv.KeyValue, _ kv.Revision) { right = append(right, *p) })
+
 	for i := range min(len(saw), len(right)) {
 		if saw[i] != right[i] {
 			return fmt.Sprintf("%s, not %s", format.KeyValue(right[i]), format.KeyValue(saw[i]))
@@ -106,5 +92,6 @@ func (p *replayPlan) describe(i int) string {
 	if p.historyIndices != nil {
 		number = p.historyIndices[i]
 	}
-	return fmt.Sprintf("operation %d (client %d: %s)", number, p.history[i].Client, p.history[i].Describe())
+	op := &p.history[i]
+	return format.Operation(number, format.Client(op.Client, p.clientName), op.Describe())
 }

@@ -69,6 +69,7 @@ func newReplayer(p *replayPlan, b *budget.Budget, appliedLog []linearize.Applied
 		linearized:   make([]int32, 0, len(p.order)+len(p.gaps)),
 		earlyRevokes: map[int32]bool{},
 	}
+
 	if p.hasRevisionless {
 		rp.logIndices = make(map[int32]uint64, len(appliedLog))
 		for _, a := range appliedLog {
@@ -121,7 +122,10 @@ func (rp *replayer) runTo(end int) bool {
 			return false
 		}
 		if next < 0 {
-			next = rp.backtrack(rp.failedKeys(at))
+			if rp.filler == nil {
+				return false
+			}
+			next = rp.filler.backtrack(rp.failedKeys(at))
 			if next < 0 {
 				return false
 			}
@@ -135,11 +139,7 @@ func (rp *replayer) runTo(end int) bool {
 // It returns the index in rp.order at which to continue, or −1 on a mismatch.
 func (rp *replayer) advance(pos int) int {
 	s := rp.slots[pos]
-	before := s.revision()
-	if !s.isRead() {
-		before--
-	}
-	if rp.store.Revision() < before {
+	if rp.store.Revision() < s.revisionBefore() {
 		if rp.filler == nil || !rp.filler.fill(pos) {
 			rp.recordMismatch(pos, &replayMismatch{
 				op: int(rp.order[pos]), revision: rp.store.Revision(), gap: rp.store.Revision() + 1,
@@ -148,6 +148,7 @@ func (rp *replayer) advance(pos int) int {
 		}
 		return pos
 	}
+
 	if s.isRead() && rp.hasRevisionless {
 		return rp.linearizeReadSlot(pos)
 	}
@@ -164,10 +165,12 @@ func (rp *replayer) linearizeOp(pos int) bool {
 	if !rp.Spend() {
 		return false
 	}
+	// A read needs the store at the revision of its response, and a write must not find it there yet.
 	if rp.slots[pos].isRead() != (rp.store.Revision() == rp.slots[pos].revision()) {
 		rp.recordMismatch(pos, &replayMismatch{op: int(i), revision: rp.store.Revision()})
 		return false
 	}
+
 	until := op.Return
 	if rp.firstReturn != nil && !rp.slots[pos].isRead() {
 		until = rp.firstReturn[pos]
@@ -204,6 +207,7 @@ func (rp *replayer) recordWrongResponse(pos int) {
 	if rp.mismatch != nil && pos <= rp.deepest {
 		return
 	}
+
 	op := &rp.history[rp.order[pos]]
 	s := &replayMismatch{op: int(rp.order[pos]), revision: rp.store.Revision()}
 	switch {
@@ -218,11 +222,10 @@ func (rp *replayer) recordWrongResponse(pos int) {
 
 // failedKeys returns the keys on which the failure to replay rp.order[pos] depends. They direct backtracking.
 func (rp *replayer) failedKeys(pos int) *keySet {
-	if rp.filler != nil {
-		if keys := rp.filler.takeConflictKeys(); keys != nil {
-			return keys
-		}
+	if keys := rp.filler.takeConflictKeys(); keys != nil {
+		return keys
 	}
+
 	keys := &keySet{}
 	if rp.hasRevisionless && rp.slots[pos].isRead() {
 		keys.all = true
@@ -232,20 +235,11 @@ func (rp *replayer) failedKeys(pos int) *keySet {
 	return keys
 }
 
-// backtrack revises an earlier guess about which write created an unacknowledged revision, in a way that could affect
-// conflictKeys. It returns the index in rp.order at which to continue, or −1 if no alternative is left.
-func (rp *replayer) backtrack(conflictKeys *keySet) int {
-	if rp.filler == nil {
-		return -1
+// toInts converts history indices to the type that verdicts use.
+func toInts(indices []int32) []int {
+	ints := make([]int, len(indices))
+	for k, i := range indices {
+		ints[k] = int(i)
 	}
-	return rp.filler.backtrack(conflictKeys)
-}
-
-// linearization returns the linearization so far, as indices of the history.
-func (rp *replayer) linearization() []int {
-	order := make([]int, len(rp.linearized))
-	for k, i := range rp.linearized {
-		order[k] = int(i)
-	}
-	return order
+	return ints
 }

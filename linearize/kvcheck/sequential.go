@@ -25,6 +25,7 @@ func (s Sequential) Step(r kv.Request, response kv.Response, failure error) erro
 		}
 		return nil
 	}
+
 	switch want := s.store.Apply(r); {
 	case !errors.Is(failure, want):
 		return fmt.Errorf("the error is %q, but the specification's is %q", fmt.Sprint(failure), fmt.Sprint(want))

@@ -24,16 +24,18 @@ func (rp *replayer) linearizeReadSlot(from int) int {
 		}
 		return to
 	}
-	until := int64(math.MaxInt64)
+
+	deadline := int64(math.MaxInt64)
 	if rp.firstReturn != nil {
-		until = rp.firstReturn[to]
+		deadline = rp.firstReturn[to]
 	}
-	g := &slotSearch{replayer: rp, remaining: ops, bestScore: math.MinInt64, nextReturn: until}
+	g := &slotSearch{replayer: rp, remaining: ops, bestScore: math.MinInt64, nextReturn: deadline}
 	slices.SortStableFunc(g.remaining, func(a, b int32) int {
 		return cmp.Or(cmp.Compare(rp.logIndex(a), rp.logIndex(b)), cmp.Compare(rp.history[a].Call, rp.history[b].Call))
 	})
 	g.needed = rp.neededLeases(to)
 	g.maxScore = g.maxLeaseScore(ops)
+
 	journaling := rp.store.SetJournaling(true)
 	mark := rp.store.Mark()
 	g.run()
@@ -46,17 +48,20 @@ func (rp *replayer) linearizeReadSlot(from int) int {
 		rp.recordMismatch(from, &replayMismatch{op: int(g.opToBlame(rp.order[from:to])), revision: rp.store.Revision()})
 		return -1
 	}
-	untils := make([]int64, len(g.best))
+
+	// Replay the best order. Each operation takes effect before any later one returns.
+	deadlines := make([]int64, len(g.best))
 	for k := len(g.best) - 1; k >= 0; k-- {
-		until = min(until, rp.history[g.best[k]].Return)
-		untils[k] = until
+		deadline = min(deadline, rp.history[g.best[k]].Return)
+		deadlines[k] = deadline
 	}
 	for k, i := range g.best {
-		rp.replay(&rp.history[i], untils[k])
+		rp.replay(&rp.history[i], deadlines[k])
 	}
 	rp.linearized = append(rp.linearized, g.best...)
-	rp.ambiguousLeases = rp.ambiguousLeases || g.bestScore < g.maxScore && g.ordersFound > 1 ||
-		g.hasConflictingTTLs(ops)
+
+	mayNotBeBest := g.bestScore < g.maxScore && g.ordersFound > 1
+	rp.ambiguousLeases = rp.ambiguousLeases || mayNotBeBest || g.hasConflictingTTLs(ops)
 	return to
 }
 
@@ -102,10 +107,12 @@ func (g *slotSearch) run() bool {
 		}
 		return g.bestScore == g.maxScore || g.ordersFound >= maxSlotOrders
 	}
+
 	soonest := g.nextReturn
 	for _, i := range g.remaining {
 		soonest = min(soonest, g.history[i].Return)
 	}
+
 	for k, i := range g.remaining {
 		op := &g.history[i]
 		if op.Call > soonest {
@@ -114,17 +121,22 @@ func (g *slotSearch) run() bool {
 		if !g.Spend() {
 			return true
 		}
+
 		mark, revision := g.store.Mark(), g.store.Revision()
 		if !g.replay(op, soonest) || g.store.Revision() != revision {
 			g.store.Undo(mark)
 			continue
 		}
+
 		changed := g.store.Mark() != mark
 		remaining := g.remaining
-		g.remaining, g.order = slices.Delete(slices.Clone(remaining), k, k+1), append(g.order, i)
+		g.remaining = slices.Delete(slices.Clone(remaining), k, k+1)
+		g.order = append(g.order, i)
 		done := g.run()
-		g.remaining, g.order = remaining, g.order[:len(g.order)-1]
+		g.remaining = remaining
+		g.order = g.order[:len(g.order)-1]
 		g.store.Undo(mark)
+
 		if done {
 			return true
 		}
@@ -139,16 +151,19 @@ func (g *slotSearch) run() bool {
 // it is at least as good as any other for all later responses.
 func (g *slotSearch) maxLeaseScore(ops []int32) int64 {
 	// mayBeAlive ignores timed-out grants that no order must use.
-	mayBeAlive, usedGrants := map[kv.LeaseID]bool{}, g.store.UsedGrants()
+	mayBeAlive := map[kv.LeaseID]bool{}
+	usedGrants := g.store.UsedGrants()
 	for id := range g.store.LiveLeases() {
 		mayBeAlive[id] = true
 	}
 	granted := map[kv.LeaseID]bool{}
 	for _, i := range ops {
 		if resp, ok := g.history[i].Response.(kv.LeaseGrantResponse); ok {
-			mayBeAlive[resp.ID], granted[resp.ID] = true, true
+			mayBeAlive[resp.ID] = true
+			granted[resp.ID] = true
 		}
 	}
+
 	for _, i := range ops {
 		eachObservedLease(&g.history[i], func(id kv.LeaseID, exists bool) {
 			if exists && !mayBeAlive[id] {
@@ -162,6 +177,7 @@ func (g *slotSearch) maxLeaseScore(ops []int32) int64 {
 			mayBeAlive[revoke.ID] = false
 		}
 	}
+
 	n := -g.grantCost(usedGrants)
 	//castaway:unordered the loop computes a sum, which does not depend on iteration order
 	for id, exists := range mayBeAlive {
@@ -251,6 +267,7 @@ func eachObservedLease(op *linearize.Operation, visit func(id kv.LeaseID, exists
 func (g *slotSearch) opToBlame(ops []int32) int32 {
 	journaling := g.store.SetJournaling(true)
 	defer g.store.SetJournaling(journaling)
+
 	for _, i := range ops {
 		mark := g.store.Mark()
 		ok := g.replay(&g.history[i], g.history[i].Return)

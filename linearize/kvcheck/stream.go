@@ -1,7 +1,6 @@
 package kvcheck
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -70,6 +69,7 @@ func NewStream(opts linearize.Options) *Stream {
 		threshold: streamThreshold,
 		lastCall:  math.MinInt64,
 	}
+
 	s.verdict.Algorithm = linearize.RevisionOrder
 	s.verdict.Rationale = "each response contains a revision, which shows the order of writes; " +
 		"the history was checked while it was read"
@@ -94,6 +94,7 @@ func (s *Stream) Add(op linearize.Operation) (more bool, err error) {
 			s.count, op.Client, linearize.ErrNotInCallOrder)
 	}
 	s.lastCall = op.Call
+
 	if before, ok := s.clients[op.Client]; ok && before.hasReturned {
 		if before.returned > op.Call {
 			return false, fmt.Errorf("linearize: operation %d of client %d is called at %d, "+
@@ -104,6 +105,7 @@ func (s *Stream) Add(op linearize.Operation) (more bool, err error) {
 			s.completeBelow = max(s.completeBelow, before.slot)
 		}
 	}
+
 	s.enqueue(op)
 	if len(s.pending) >= s.threshold {
 		s.checkBelow(s.completeBelow)
@@ -116,6 +118,7 @@ func (s *Stream) Add(op linearize.Operation) (more bool, err error) {
 func (s *Stream) enqueue(op linearize.Operation) {
 	number := s.count
 	s.count++
+
 	switch {
 	case op.Outcome == linearize.Refused:
 		s.verdict.Refused++
@@ -136,8 +139,10 @@ func (s *Stream) enqueue(op linearize.Operation) {
 			return
 		}
 	}
+
 	s.verdict.Operations++
-	s.pending, s.historyIndices = append(s.pending, op), append(s.historyIndices, number)
+	s.pending = append(s.pending, op)
+	s.historyIndices = append(s.historyIndices, number)
 }
 
 // Finish checks the remaining operations and returns the verdict, which includes no linearization (Verdict.Order).
@@ -157,12 +162,15 @@ func (s *Stream) Finish() linearize.Verdict {
 func (s *Stream) checkBelow(upperBound slot) {
 	var counts linearize.Verdict
 	p := newReplayPlan(s.pending, &counts)
-	p.historyIndices, p.readsPast = s.historyIndices, true
+	p.historyIndices = s.historyIndices
+	p.readsPast = true
+	p.clientName = s.opts.ClientName
 	end, _ := slices.BinarySearch(p.slots, upperBound)
 	if found := s.checkRevisions(p); found != nil {
 		s.reportViolation(p, found)
 		return
 	}
+
 	if end == 0 && upperBound != math.MaxUint64 {
 		s.threshold *= 2 // an operation has been in flight for a long time
 		return
@@ -180,12 +188,14 @@ func (s *Stream) checkBelow(upperBound slot) {
 		s.reportUndecided("a response has a revision far ahead of the writes read so far: check the history as a whole")
 		return
 	}
+
 	rp := &replayer{replayPlan: p, Budget: &s.budget, store: s.store, earlyRevokes: map[int32]bool{}}
 	rp.useSearchFiller(s.opts.WatchEvents)
 	if f, ok := rp.filler.(*searchFiller); ok && upperBound != math.MaxUint64 {
 		f.mayDelete = func(string) bool { return true } // later operations may delete any key
 	}
 	ok := rp.runTo(end)
+
 	switch {
 	case s.budget.Exhausted:
 		s.reportUndecided(fmt.Sprintf("the budget of %d steps ran out after %d operations: give more steps or time",
@@ -208,9 +218,11 @@ func (s *Stream) checkRevisions(p *replayPlan) *violation {
 	if found := p.checkRevisions(); found != nil {
 		return found
 	}
+
 	for _, i := range p.order {
 		op := &p.history[i]
-		if s.lastChecked != nil && s.lastChecked.Call > op.Return || slotOf(op) < slot(s.store.Revision())<<1 {
+		returnedTooEarly := s.lastChecked != nil && s.lastChecked.Call > op.Return
+		if returnedTooEarly || slotOf(op).revision() < s.store.Revision() {
 			return &violation{rule: linearize.RuleRealTime, conflict: []int{int(i)}, reason: fmt.Sprintf(
 				"%s was called after operation %d, or returned before operation %d was called, "+
 					"but its revision contradicts that", p.describe(int(i)), s.lastCheckedIndex, s.lastCheckedIndex)}
@@ -230,6 +242,7 @@ func (s *Stream) dropChecked(rp *replayer, end int) {
 			s.lastChecked, s.lastCheckedIndex = &last, s.historyIndices[i]
 		}
 	}
+
 	if f, ok := rp.filler.(*searchFiller); ok {
 		for k := range f.frames {
 			fr := &f.frames[k]
@@ -241,16 +254,20 @@ func (s *Stream) dropChecked(rp *replayer, end int) {
 			}
 		}
 	}
+
 	kept := 0
 	for i := range s.pending {
 		if !checked[i] {
-			s.pending[kept], s.historyIndices[kept] = s.pending[i], s.historyIndices[i]
+			s.pending[kept] = s.pending[i]
+			s.historyIndices[kept] = s.historyIndices[i]
 			kept++
 		}
 	}
 	clear(s.pending[kept:])
-	s.pending, s.historyIndices = s.pending[:kept], s.historyIndices[:kept]
+	s.pending = s.pending[:kept]
+	s.historyIndices = s.historyIndices[:kept]
 	s.threshold = max(streamThreshold, 2*kept)
+
 	s.store.ClearJournal()
 	s.store.SetJournaling(false)
 	s.store.LimitPast(maxPastVersions)
@@ -265,13 +282,9 @@ func (s *Stream) reportUndecided(reason string) {
 // reportViolation ends the check with violation f, whose operation indices refer to p.history.
 func (s *Stream) reportViolation(p *replayPlan, f *violation) {
 	s.done = true
-	v := &s.verdict
-	v.Result, v.Rule, v.Reason = linearize.Violation, f.rule, f.reason
-	if v.Reason == "" {
-		v.Reason = p.formatReason(f)
+	for k, i := range f.conflict {
+		f.conflict[k] = p.historyIndices[i]
 	}
-	for _, i := range f.conflict {
-		v.Conflict = append(v.Conflict, p.historyIndices[i])
-	}
-	slices.SortFunc(v.Conflict, cmp.Compare[int])
+	slices.Sort(f.conflict)
+	f.report(&s.verdict)
 }

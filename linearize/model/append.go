@@ -40,6 +40,7 @@ var appendKVModel = linearize.Model[appendState, appendInput, string]{
 		case "append":
 			return appendState{s.text + in.value, s.unknownPrefix}, true
 		}
+
 		if s.unknownPrefix && out != nil {
 			return appendState{text: *out}, strings.HasSuffix(*out, s.text)
 		}
@@ -54,13 +55,10 @@ var appendKVModel = linearize.Model[appendState, appendInput, string]{
 		if in.f != "get" {
 			desc += " " + quoteSuffix(in.value)
 		}
-		switch {
-		case out == nil:
-			return desc + ": no response"
-		case in.f == "get":
+		if in.f == "get" && out != nil {
 			return desc + ": " + quoteSuffix(*out)
 		}
-		return desc + ": ok"
+		return withOutcome(desc, out != nil)
 	},
 }
 
@@ -78,6 +76,7 @@ func appendFeasible(ops []linearize.Event[appendInput, string]) func(appendState
 			}
 		}
 	}
+
 	return func(s appendState) bool {
 		return s.unknownPrefix || strings.HasPrefix(longest, s.text) || strings.HasPrefix(s.text, longest)
 	}
@@ -115,6 +114,7 @@ func parseAppend(e *history.Entry) (in appendInput, out string, err error) {
 	case "put", "write":
 		in.f = "put"
 	}
+
 	if e.Value == nil {
 		return in, out, fmt.Errorf("%s needs a value", e.F)
 	}

@@ -37,6 +37,8 @@ var bankModel = linearize.Model[bankState, bankInput, sortedMap]{
 		if s.known {
 			return s, s.balances.sameBalances(*out)
 		}
+
+		// The first read can show any balances, but must list each account that the transfers have changed.
 		for _, c := range s.balances {
 			if _, ok := out.find(c.key); !ok && c.value != int64(0) {
 				return s, false
@@ -50,17 +52,13 @@ var bankModel = linearize.Model[bankState, bankInput, sortedMap]{
 	// a response count as read-only.
 	ReadOnly: func(in bankInput, out *sortedMap) bool { return !in.transfer && out == nil },
 	Describe: func(in bankInput, out *sortedMap) string {
-		desc := "read"
 		if in.transfer {
-			desc = fmt.Sprintf("transfer %d from %s to %s", in.amount, in.from, in.to)
+			return withOutcome(fmt.Sprintf("transfer %d from %s to %s", in.amount, in.from, in.to), out != nil)
 		}
-		switch {
-		case out == nil:
-			return desc + ": no response"
-		case in.transfer:
-			return desc + ": ok"
+		if out == nil {
+			return "read: no response"
 		}
-		return desc + ": " + out.String()
+		return "read: " + out.String()
 	},
 }
 
@@ -104,17 +102,18 @@ func parseBank(e *history.Entry) (in bankInput, out sortedMap, err error) {
 	if e.Key != "" {
 		return in, out, fmt.Errorf("a %s of a bank must not have a key, found %s", e.F, e.Key)
 	}
+
 	if e.F == "transfer" {
-		in.transfer = true
 		m, ok := e.Value.(map[string]any)
 		amount, isNumber := toScalar(m["amount"]).(int64)
 		if !ok || !isNumber || m["from"] == nil || m["to"] == nil {
 			return in, out, fmt.Errorf(`the value of a transfer must have "from", "to" and a whole "amount", found %s`,
 				history.Text(e.Value))
 		}
-		in.from, in.to, in.amount = history.Text(m["from"]), history.Text(m["to"]), amount
+		in = bankInput{transfer: true, from: history.Text(m["from"]), to: history.Text(m["to"]), amount: amount}
 		return in, out, expectAck(e)
 	}
+
 	if e.Outcome != linearize.Completed {
 		return in, out, nil
 	}
@@ -125,6 +124,7 @@ func parseBank(e *history.Entry) (in bankInput, out sortedMap, err error) {
 	if !ok {
 		return in, out, fmt.Errorf("the result of a read must be a map of balances, found %s", history.Text(e.Result))
 	}
+
 	//castaway:unordered the result is sorted by key
 	for k, v := range m {
 		n, ok := toScalar(v).(int64)

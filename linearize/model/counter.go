@@ -79,19 +79,21 @@ func parseCounter(e *history.Entry) (in counterInput, out int64, err error) {
 		case !ok && (e.Value != nil || e.F == "add" || e.F == "add-and-get"):
 			return in, 0, fmt.Errorf("the value of %s must be a whole number, found %s", e.F, history.Text(e.Value))
 		case !ok:
-			n = 1
+			n = 1 // an increment or decrement without an amount
 		}
 		in.add = n
 		if e.F == "decrement" {
 			in.add = -n
 		}
 	}
+
 	if !in.read {
 		if err = expectAck(e); err != nil {
 			err = fmt.Errorf("%w; if it returns the new value, call it add-and-get", err)
 		}
 		return in, 0, err
 	}
+
 	result := e.Result
 	if e.F == "read" {
 		if result, err = readResult(e); err != nil {

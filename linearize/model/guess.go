@@ -17,6 +17,7 @@ func Guess(entries []history.Entry) (name, why string, err error) {
 	if entries[0].Request != nil {
 		return "etcd", "", nil // only histories of etcd contain requests
 	}
+
 	s := shapeOf(entries)
 	switch {
 	case s.appends:
@@ -88,6 +89,7 @@ func shapeOf(entries []history.Entry) *historyShape {
 			s.functions[e.F] = true
 			s.functionOrder = append(s.functionOrder, e.F)
 		}
+
 		switch e.F {
 		case "read":
 			switch r := e.Result.(type) {
@@ -102,6 +104,7 @@ func shapeOf(entries []history.Entry) *historyShape {
 		case "txn":
 			s.appends = s.appends || hasListAppend(e.Value)
 		}
+
 		_, named := clientOf(e)
 		s.namesClients = s.namesClients || named
 	}
@@ -131,7 +134,8 @@ func SplitKeys(entries []history.Entry) ([]history.Entry, bool) {
 			return entries, false
 		}
 		resultKey, _, isPair := asKeyValue(e.Result)
-		if e.Result != nil && e.Result != false && (!isPair || resultKey != key) {
+		hasResult := e.Result != nil && e.Result != false // a failed cas returns false, without a key
+		if hasResult && (!isPair || resultKey != key) {
 			return entries, false
 		}
 		marked = marked || value == nil
@@ -139,6 +143,7 @@ func SplitKeys(entries []history.Entry) ([]history.Entry, bool) {
 	if !marked {
 		return entries, false
 	}
+
 	split := slices.Clone(entries)
 	for i := range split {
 		SplitKey(&split[i])
@@ -152,6 +157,7 @@ func SplitKey(e *history.Entry) {
 	if !ok {
 		return
 	}
+
 	e.Key, e.Value = key, value
 	if _, result, ok := asKeyValue(e.Result); ok {
 		e.Result = result

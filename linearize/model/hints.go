@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/minimize"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/history"
 )
@@ -39,6 +40,7 @@ func (p *prepared[S, I, O]) Hints(v linearize.Verdict, opts linearize.Options) [
 	if v.Result != linearize.Violation || len(v.Conflict) == 0 {
 		return nil
 	}
+
 	t := &hintSearch{named: p.named, options: p.options, subject: "it", stepsLeft: maxHintSteps, poll: opts.Poll}
 	in := p.ops[v.Conflict[0]].Input
 	for i := range p.entries {
@@ -50,6 +52,7 @@ func (p *prepared[S, I, O]) Hints(v linearize.Verdict, opts linearize.Options) [
 	if len(t.entries) > maxHintOps {
 		return nil
 	}
+
 	if p.model.Partition != nil {
 		if t.key = p.entries[v.Conflict[0]].Key; t.key != "" {
 			t.subject = t.key
@@ -58,24 +61,20 @@ func (p *prepared[S, I, O]) Hints(v linearize.Verdict, opts linearize.Options) [
 	return slices.Concat(t.initialValueHints(), t.failedOpHints(), t.similarValueHints())
 }
 
-// check checks entries, a modified copy of the history, from the given initial state. The verdict is undecided if the
-// step budget is used up or the model rejects the input.
-func (t *hintSearch) check(entries []history.Entry, initial Initial) linearize.Verdict {
+// isLinearizable reports whether entries, a modified copy of the history, are linearizable from the given initial
+// state. It returns false if the step budget is used up or the model rejects the input.
+func (t *hintSearch) isLinearizable(entries []history.Entry, initial Initial) bool {
 	if t.stepsLeft <= 0 {
-		return linearize.Verdict{}
+		return false
 	}
 	p, err := t.named.prepare(t.named, entries, Options{Initial: initial})
 	if err != nil {
-		return linearize.Verdict{}
+		return false
 	}
+
 	v := p.Check(linearize.Options{Steps: min(maxTrialSteps, t.stepsLeft), Poll: t.poll})
 	t.stepsLeft -= v.Steps + int64(len(entries))
-	return v
-}
-
-// isLinearizable reports whether entries are proven linearizable when starting from the given initial state.
-func (t *hintSearch) isLinearizable(entries []history.Entry, initial Initial) bool {
-	return t.check(entries, initial).Result == linearize.Linearizable
+	return v.Result == linearize.Linearizable
 }
 
 // initialValueHints returns a hint if another initial value would make the history linearizable. The hint names the
@@ -84,10 +83,12 @@ func (t *hintSearch) initialValueHints() []string {
 	if t.options.Initial.forKey(t.key).observed || !t.isLinearizable(t.entries, observedInitial) {
 		return nil
 	}
+
 	flag := ""
 	if len(t.options.Initial.keys) > 0 && t.key != "" {
 		flag = t.key + "="
 	}
+
 	var tried []any
 	for i := range t.entries {
 		for _, v := range append(scalarsIn(t.entries[i].Result), scalarsIn(t.entries[i].Value)...) {
@@ -110,10 +111,10 @@ func (t *hintSearch) initialValueHints() []string {
 
 // needsNoQuotes reports whether a value can be passed to --initial without quotes.
 func needsNoQuotes(v any) bool {
+	const safe = "-_.:/0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 	text := history.Text(v)
-	return text != "observed" && parseScalar(text) == v && !strings.ContainsFunc(text, func(r rune) bool {
-		return !strings.ContainsRune("-_.:/", r) && (r < '0' || r > '9') && (r < 'A' || r > 'Z') && (r < 'a' || r > 'z')
-	}) && text != ""
+	isWord := text != "" && strings.Trim(text, safe) == ""
+	return isWord && text != "observed" && parseScalar(text) == v
 }
 
 // scalarsIn flattens v, a scalar or nested lists, into its scalars. It skips maps.
@@ -143,22 +144,12 @@ func (t *hintSearch) failedOpHints() []string {
 	if len(failed) == 0 || !t.passesIfUnknown(failed) {
 		return nil
 	}
-	for size := max(1, len(failed)/2); ; size /= 2 {
-		for from := 0; from < len(failed); {
-			rest := slices.Concat(failed[:from], failed[min(from+size, len(failed)):])
-			if len(rest) > 0 && t.passesIfUnknown(rest) {
-				failed = rest
-			} else {
-				from += size
-			}
-		}
-		if size == 1 {
-			break
-		}
-	}
+
+	failed, _ = minimize.Core(failed, func(rest []int) (passes, decided bool) { return t.passesIfUnknown(rest), true })
 	if len(failed) > maxHintCandidates {
 		return nil
 	}
+
 	names := make([]string, len(failed))
 	for k, i := range failed {
 		e := &t.entries[i]
@@ -186,7 +177,7 @@ func (t *hintSearch) passesIfUnknown(failedIndices []int) bool {
 // history linearizable.
 func (t *hintSearch) similarValueHints() []string {
 	alike := map[string][]any{}
-	var order []string
+	var order []string // the normalized values that have several spellings
 	for i := range t.entries {
 		for _, v := range append(scalarsIn(t.entries[i].Value), scalarsIn(t.entries[i].Result)...) {
 			normalized := normalizeLoosely(v)
@@ -197,11 +188,13 @@ func (t *hintSearch) similarValueHints() []string {
 			}
 		}
 	}
+
 	for _, normalized := range order[:min(len(order), maxHintCandidates)] {
 		one, other := alike[normalized][0], alike[normalized][1]
 		if _, isText := one.(string); !isText {
 			one, other = other, one
 		}
+
 		entries := slices.Clone(t.entries)
 		for i := range entries {
 			entries[i].Value = replaceScalar(entries[i].Value, one, other)
@@ -238,6 +231,7 @@ func normalizeLoosely(v any) string {
 	case "", "null", "none":
 		return "nil"
 	}
+
 	if whole, fraction, ok := strings.Cut(text, "."); ok && strings.Trim(fraction, "0") == "" {
 		text = whole
 	}

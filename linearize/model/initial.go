@@ -44,6 +44,7 @@ func ParseInitial(args []string) (Initial, error) {
 			i.allKeys = parseInitialValue(arg)
 			continue
 		}
+
 		if key == "" {
 			return i, fmt.Errorf("%q has no key before its =: write KEY=VALUE, or quote a text that has a =", arg)
 		}
@@ -69,6 +70,7 @@ func parseInitialValue(text string) initialValue {
 	if !isList || !closed {
 		return initialValue{given: true, value: parseScalar(text)}
 	}
+
 	list := []any{}
 	quoted := false
 	for word := range strings.FieldsFuncSeq(inner, func(r rune) bool {
@@ -110,6 +112,7 @@ func (i Initial) unusedKey(entries []history.Entry) string {
 	if len(i.keys) == 0 {
 		return ""
 	}
+
 	known := map[string]bool{}
 	for n := range entries {
 		known[entries[n].Key] = true
@@ -120,6 +123,7 @@ func (i Initial) unusedKey(entries []history.Entry) string {
 			}
 		}
 	}
+
 	for _, key := range slices.Sorted(maps.Keys(i.keys)) {
 		if !known[key] {
 			return key
@@ -137,18 +141,6 @@ func (i Initial) anyObserved() bool {
 		}
 	}
 	return i.allKeys.observed
-}
-
-// listElements returns the initial elements of the queues, stacks or sets of all keys, in no particular order.
-func (i Initial) listElements() []any {
-	list, _ := i.allKeys.value.([]any)
-	all := slices.Clone(list)
-	//castaway:unordered callers use the result only for lookups
-	for _, s := range i.keys {
-		list, _ := s.value.([]any)
-		all = append(all, list...)
-	}
-	return all
 }
 
 // list returns the initial elements of a set, queue or stack.
@@ -179,6 +171,7 @@ func firstObserverFunc[I, O any](
 			}
 		}
 	}
+
 	return func(call int64, key string) bool {
 		at, ok := settled[key]
 		return !ok || call <= at
@@ -203,6 +196,7 @@ func (u unknownValue) exclude(v any) unknownValue {
 	if !u.mayBe(v) {
 		return u
 	}
+
 	names := append(strings.SplitAfter(u.excluded, "\n"), u.encode(v))
 	slices.Sort(names)
 	return unknownValue{strings.Join(names, "")}

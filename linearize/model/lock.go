@@ -29,10 +29,33 @@ func (s lockState) String() string {
 	return fmt.Sprintf("held by %s %d times", s.owner, s.count)
 }
 
-// lockInput is an operation in which a client acquires or releases a named lock.
+// lockInput is an operation that acquires or releases a named mutex, lock or semaphore.
 type lockInput struct {
 	acquire    bool
-	key, owner string
+	key, owner string // a mutex has no owner
+	permits    int64  // only for a semaphore
+}
+
+func (in lockInput) partition() string { return in.key }
+
+// describe formats the operation, such as "acquire x by a: ok". fence is nil if there was no response, and 0 if the
+// response has no fencing token.
+func (in lockInput) describe(fence *int64) string {
+	desc := withKey("release", in.key)
+	if in.acquire {
+		desc = withKey("acquire", in.key)
+	}
+	if in.permits > 1 {
+		desc += fmt.Sprintf(" %d", in.permits)
+	}
+	if in.owner != "" {
+		desc += " by " + in.owner
+	}
+
+	if fence != nil && *fence > 0 {
+		return fmt.Sprintf("%s: fence %d", desc, *fence)
+	}
+	return withOutcome(desc, fence != nil)
 }
 
 // lockModel returns the model of an initially free lock. Its owner may acquire it up to maxDepth times, and must
@@ -50,14 +73,18 @@ func lockModel(maxDepth int) linearize.Model[lockState, lockInput, int64] {
 				}
 				return s, true
 			}
-			if s.count > 0 && s.owner != in.owner || s.count == maxDepth {
+
+			heldByOther := s.count > 0 && s.owner != in.owner
+			if heldByOther || s.count == maxDepth {
 				return s, false
 			}
 			s.owner = in.owner
 			s.count++
+
 			if out == nil || *out == 0 || *out == s.ownerToken {
 				return s, true
 			}
+			// An owner has one token, which exceeds those of all earlier owners.
 			fits := s.ownerToken == 0 && *out > s.maxToken
 			s.maxToken, s.ownerToken = *out, *out
 			return s, fits
@@ -65,14 +92,8 @@ func lockModel(maxDepth int) linearize.Model[lockState, lockInput, int64] {
 		Hash: func(s lockState) uint64 {
 			return hashUint(hashString(s.owner) ^ uint64(s.count) ^ uint64(s.maxToken)<<32)
 		},
-		Partition: func(in lockInput) string { return in.key },
-		Describe: func(in lockInput, out *int64) string {
-			desc := formatLockOp(in.acquire, in.key) + " by " + in.owner
-			if out != nil && *out > 0 {
-				return fmt.Sprintf("%s: fence %d", desc, *out)
-			}
-			return withOutcome(desc, out != nil)
-		},
+		Partition: lockInput.partition,
+		Describe:  lockInput.describe,
 	}
 }
 
@@ -89,6 +110,7 @@ func lockAdapter(maxDepth int) func([]history.Entry, Initial) *adapter[lockState
 				if in.owner, err = owners.owner(e); err != nil {
 					return in, 0, err
 				}
+
 				if _, named := clientOf(e); !named {
 					return in, 0, expectAck(e)
 				}
@@ -137,6 +159,7 @@ func (o ownerResolver) owner(e *history.Entry) (string, error) {
 	if name, ok := o.names[e.Name]; ok {
 		return name, nil
 	}
+
 	if !o.valueIsOwner {
 		return e.Name, nil
 	}
@@ -164,16 +187,9 @@ type semaphoreState struct {
 // String returns text such as `1 free`.
 func (p semaphoreState) String() string { return fmt.Sprintf("%d free", p.free) }
 
-// semaphoreInput is an operation in which a client acquires or releases permits of a named semaphore.
-type semaphoreInput struct {
-	acquire    bool
-	key, owner string
-	permits    int64
-}
-
 // semaphoreModel is a counting semaphore. A client can acquire only free permits, and release only permits it holds.
-var semaphoreModel = linearize.Model[semaphoreState, semaphoreInput, struct{}]{
-	Step: func(s semaphoreState, in semaphoreInput, _ *struct{}) (semaphoreState, bool) {
+var semaphoreModel = linearize.Model[semaphoreState, lockInput, int64]{
+	Step: func(s semaphoreState, in lockInput, _ *int64) (semaphoreState, bool) {
 		n := in.permits
 		if !in.acquire {
 			n = -n
@@ -186,23 +202,18 @@ var semaphoreModel = linearize.Model[semaphoreState, semaphoreInput, struct{}]{
 	},
 	Equal:     func(a, b semaphoreState) bool { return a.free == b.free && slices.Equal(a.held, b.held) },
 	Hash:      func(s semaphoreState) uint64 { return s.held.hash() },
-	Partition: func(in semaphoreInput) string { return in.key },
-	Describe: func(in semaphoreInput, out *struct{}) string {
-		desc := formatLockOp(in.acquire, in.key)
-		if in.permits != 1 {
-			desc += fmt.Sprintf(" %d", in.permits)
-		}
-		return withOutcome(desc+" by "+in.owner, out != nil)
-	},
+	Partition: lockInput.partition,
+	Describe:  lockInput.describe,
 }
 
 // semaphoreAdapter returns the model and the entry parser for semaphores. An operation's value is its number of
 // permits, unless the results in entries have a "client" field: then each operation is for one permit.
-func semaphoreAdapter(entries []history.Entry, _ Initial) *adapter[semaphoreState, semaphoreInput, struct{}] {
+func semaphoreAdapter(entries []history.Entry, _ Initial) *adapter[semaphoreState, lockInput, int64] {
 	owners := newOwnerResolver(entries)
 	owners.valueIsOwner = false
-	parse := func(e *history.Entry) (in semaphoreInput, out struct{}, err error) {
-		in = semaphoreInput{acquire: isAcquire(e), key: e.Key, permits: 1}
+
+	parse := func(e *history.Entry) (in lockInput, out int64, err error) {
+		in = lockInput{acquire: isAcquire(e), key: e.Key, permits: 1}
 		in.owner, _ = owners.owner(e)
 		if len(owners.names) > 0 {
 			return in, out, nil
@@ -217,7 +228,8 @@ func semaphoreAdapter(entries []history.Entry, _ Initial) *adapter[semaphoreStat
 		}
 		return in, out, expectAck(e)
 	}
-	return &adapter[semaphoreState, semaphoreInput, struct{}]{
+
+	return &adapter[semaphoreState, lockInput, int64]{
 		model: semaphoreModel,
 		parse: parse,
 		initialState: func(s initialValue) (semaphoreState, error) {

@@ -87,19 +87,21 @@ func multiRegisterModel(initial Initial) linearize.Model[sortedMap, multiInput, 
 					s = s.with(op.key, op.value)
 					continue
 				}
-				if out != nil {
-					value := (*out)[reads]
-					if i, ok := s.find(op.key); ok {
-						if s[i].value != value {
-							return s, false
-						}
-					} else if began := initial.forKey(op.key); began.observed {
-						s = s.with(op.key, value)
-					} else if toScalar(began.value) != value {
+				if out == nil {
+					continue
+				}
+
+				value := (*out)[reads]
+				reads++
+				if i, known := s.find(op.key); known {
+					if s[i].value != value {
 						return s, false
 					}
+				} else if start := initial.forKey(op.key); start.observed {
+					s = s.with(op.key, value)
+				} else if toScalar(start.value) != value {
+					return s, false
 				}
-				reads++
 			}
 			return s, true
 		},
@@ -147,6 +149,7 @@ func multiRegisterAdapter(_ []history.Entry, initial Initial) *adapter[sortedMap
 				}
 				return keys
 			})
+
 			for i := range ops {
 				for k := range ops[i].Input {
 					op := &ops[i].Input[k]
@@ -167,6 +170,7 @@ func parseMulti(e *history.Entry) (in multiInput, out multiOutput, err error) {
 	if err != nil || e.Outcome != linearize.Completed {
 		return requested, nil, err
 	}
+
 	returned := requested
 	if e.Result != nil || slices.ContainsFunc(requested, func(op microOp) bool { return !op.write }) {
 		if returned, err = parseMicroOps(e.Result); err != nil {
@@ -177,8 +181,10 @@ func parseMulti(e *history.Entry) (in multiInput, out multiOutput, err error) {
 		return nil, nil, fmt.Errorf("the request has %d micro-operations, but the response has %d",
 			len(requested), len(returned))
 	}
+
 	for i, op := range requested {
-		if returned[i].key != op.key || returned[i].write != op.write || op.write && returned[i].value != op.value {
+		sameTarget := returned[i].key == op.key && returned[i].write == op.write
+		if !sameTarget || op.write && returned[i].value != op.value {
 			return nil, nil, fmt.Errorf("micro-operation %d of the response differs from the one in the request", i)
 		}
 		if !op.write {
@@ -197,6 +203,7 @@ func parseSingleOp(e *history.Entry) (in multiInput, out multiOutput, err error)
 	if e.F == "write" {
 		return multiInput{{write: true, key: e.Key, value: toScalar(e.Value)}}, nil, expectAck(e)
 	}
+
 	value, err := readResult(e)
 	return multiInput{{key: e.Key}}, multiOutput{toScalar(value)}, err
 }
@@ -207,21 +214,19 @@ func parseMicroOps(v any) ([]microOp, error) {
 	if !ok {
 		return nil, fmt.Errorf("expected a list of [f key value] with f read or write, found %s", history.Text(v))
 	}
+
 	var ops []microOp
 	for _, item := range list {
 		op, ok := item.([]any)
 		if !ok || len(op) != 3 {
 			return nil, fmt.Errorf("a micro-operation must be [f key value], found %s", history.Text(item))
 		}
+
 		f := history.Text(op[0])
-		switch f {
-		case "r", "read":
-			ops = append(ops, microOp{key: history.Text(op[1]), value: toScalar(op[2])})
-		case "w", "write":
-			ops = append(ops, microOp{write: true, key: history.Text(op[1]), value: toScalar(op[2])})
-		default:
+		if !slices.Contains([]string{"r", "read", "w", "write"}, f) {
 			return nil, fmt.Errorf("unknown micro-operation %q: use read or write", f)
 		}
+		ops = append(ops, microOp{write: f[0] == 'w', key: history.Text(op[1]), value: toScalar(op[2])})
 	}
 	return ops, nil
 }

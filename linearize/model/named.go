@@ -13,9 +13,8 @@ import (
 
 // Named is a built-in sequential model that can be selected by name, such as "register" or "queue".
 type Named struct {
-	// Name is the argument of `castaway check --model`. Doc describes the model in one
-	// line.
-	Name, Doc string
+	// Name is the argument of `castaway check --model`.
+	Name string
 	// Functions lists the operation names that the model accepts, such as "read" and "write".
 	Functions []string
 	prepare   prepareFunc
@@ -49,62 +48,24 @@ type Prepared interface {
 	Stream(linearize.Options) (Stream, error)
 }
 
-// All lists the built-in models. Stores with revisions are checked by package kvcheck instead.
+// All lists the built-in models, which the [guide] describes. Stores with revisions are checked by package kvcheck
+// instead.
+//
+// [guide]: https://github.com/castaway-kv/castaway/blob/main/docs/test/histories.md#models
 var All = []Named{
-	{
-		Name: "register", Doc: "a value that is read and written",
-		Functions: []string{"read", "get", "write", "put"}, prepare: prepareWith(registerAdapter),
-	},
-	{
-		Name: "cas-register", Doc: "a register with compare-and-swap: cas [old new]",
-		Functions: []string{"read", "get", "write", "put", "cas"}, prepare: prepareWith(registerAdapter),
-	},
-	{
-		Name:      "multi-register",
-		Doc:       "transactions of reads and writes over many registers: [[read x nil] [write y 1]]",
-		Functions: []string{"txn", "read", "write"}, prepare: prepareWith(multiRegisterAdapter),
-	},
-	{
-		Name: "append-kv", Doc: "keys with strings: get, put, append",
-		Functions: []string{"get", "read", "put", "write", "append"}, prepare: prepareWith(appendKVAdapter),
-	},
-	{
-		Name: "counter", Doc: "a number: add, increment, decrement, read",
-		Functions: []string{"add", "increment", "decrement", "add-and-get", "read"},
-		prepare:   prepareWith(counterAdapter),
-	},
-	{
-		Name: "set", Doc: "elements: add, remove, contains, read",
-		Functions: []string{"add", "remove", "contains", "read"}, prepare: prepareWith(setAdapter),
-	},
-	{
-		Name: "queue", Doc: "first in, first out: enqueue, dequeue",
-		Functions: []string{"enqueue", "dequeue"}, prepare: prepareWith(queueAdapter),
-	},
-	{
-		Name: "stack", Doc: "last in, first out: push, pop",
-		Functions: []string{"push", "pop"}, prepare: prepareWith(stackAdapter),
-	},
-	{
-		Name: "mutex", Doc: "a lock that anybody may release: acquire, release",
-		Functions: lockFunctions, prepare: prepareWith(mutexAdapter),
-	},
-	{
-		Name: "lock", Doc: "a lock that only its owner may release: acquire, release",
-		Functions: lockFunctions, prepare: prepareWith(lockAdapter(1)),
-	},
-	{
-		Name: "reentrant-lock", Doc: "a lock that its owner may acquire again",
-		Functions: lockFunctions, prepare: prepareWith(lockAdapter(1 << 30)),
-	},
-	{
-		Name: "semaphore", Doc: "permits, as many as --initial says: acquire, release",
-		Functions: lockFunctions[:2], prepare: prepareWith(semaphoreAdapter),
-	},
-	{
-		Name: "bank", Doc: "accounts: transfer {from, to, amount}, read",
-		Functions: []string{"transfer", "read"}, prepare: prepareWith(bankAdapter),
-	},
+	{"register", []string{"read", "get", "write", "put"}, prepareWith(registerAdapter)},
+	{"cas-register", []string{"read", "get", "write", "put", "cas"}, prepareWith(registerAdapter)},
+	{"multi-register", []string{"txn", "read", "write"}, prepareWith(multiRegisterAdapter)},
+	{"append-kv", []string{"get", "read", "put", "write", "append"}, prepareWith(appendKVAdapter)},
+	{"counter", []string{"add", "increment", "decrement", "add-and-get", "read"}, prepareWith(counterAdapter)},
+	{"set", []string{"add", "remove", "contains", "read"}, prepareWith(setAdapter)},
+	{"queue", []string{"enqueue", "dequeue"}, prepareWith(listAdapter("enqueue"))},
+	{"stack", []string{"push", "pop"}, prepareWith(listAdapter("push"))},
+	{"mutex", lockFunctions, prepareWith(mutexAdapter)},
+	{"lock", lockFunctions, prepareWith(lockAdapter(1))},
+	{"reentrant-lock", lockFunctions, prepareWith(lockAdapter(1 << 30))},
+	{"semaphore", []string{"acquire", "release"}, prepareWith(semaphoreAdapter)},
+	{"bank", []string{"transfer", "read"}, prepareWith(bankAdapter)},
 }
 
 // lockFunctions lists the operation names that the lock models accept.
@@ -174,25 +135,30 @@ type prepared[S, I, O any] struct {
 // their type parameters, so that all models fit in one list.
 func prepareWith[S, I, O any](newAdapter func([]history.Entry, Initial) *adapter[S, I, O]) prepareFunc {
 	return func(n Named, entries []history.Entry, options Options) (Prepared, error) {
-		r := newAdapter(entries, options.Initial)
-		ops, err := r.toEvents(entries)
-		if err != nil {
-			return nil, err
+		a := newAdapter(entries, options.Initial)
+		ops := make([]linearize.Event[I, O], len(entries))
+		var err error
+		for i := range entries {
+			if ops[i], err = toEvent(&entries[i], a.parse); err != nil {
+				return nil, err
+			}
 		}
-		m := r.model
+
+		m := a.model
 		if options.Initial.anyObserved() {
-			if r.markFirstObservers != nil {
-				r.markFirstObservers(ops)
+			if a.markFirstObservers != nil {
+				a.markFirstObservers(ops)
 			} else {
 				m.ReadOnly = readOnlyIfUnknown(m.ReadOnly)
 			}
 		}
-		if m.Init, err = r.initialState(options.Initial.allKeys); err != nil {
+
+		if m.Init, err = a.initialState(options.Initial.allKeys); err != nil {
 			return nil, initialError(n, err)
 		}
 		states := map[string]S{}
 		for _, key := range slices.Sorted(maps.Keys(options.Initial.keys)) {
-			if states[key], err = r.initialState(options.Initial.keys[key]); err != nil {
+			if states[key], err = a.initialState(options.Initial.keys[key]); err != nil {
 				return nil, initialError(n, err)
 			}
 		}
@@ -202,20 +168,9 @@ func prepareWith[S, I, O any](newAdapter func([]history.Entry, Initial) *adapter
 			}
 			return m.Init
 		}
-		return &prepared[S, I, O]{n, entries, options, m, ops, r.parse}, nil
-	}
-}
 
-// toEvents converts entries to the model's typed operations. It stops at the first entry that can't be parsed.
-func (r *adapter[S, I, O]) toEvents(entries []history.Entry) ([]linearize.Event[I, O], error) {
-	ops := make([]linearize.Event[I, O], len(entries))
-	for i := range entries {
-		var err error
-		if ops[i], err = toEvent(&entries[i], r.parse); err != nil {
-			return nil, err
-		}
+		return &prepared[S, I, O]{n, entries, options, m, ops, a.parse}, nil
 	}
-	return ops, nil
 }
 
 // toEvent converts e to a typed operation, whose input and output come from parse. An error includes e's line number.
@@ -248,6 +203,7 @@ func (n Named) unknownFunctionText(f string, modelInferred bool) string {
 		desc += ", which was guessed,"
 	}
 	desc += " has " + strings.Join(n.Functions, ", ")
+
 	var others []string
 	for _, m := range All {
 		if slices.Contains(m.Functions, f) {

@@ -255,3 +255,18 @@ func TestInitialOfKeys(t *testing.T) {
 		}
 	}
 }
+
+// Copying a large state costs more than one step.
+func TestLargeStatesUseUpTheBudget(t *testing.T) {
+	m, _ := model.Find("queue")
+	for size, want := range map[int]linearize.Result{1: linearize.Linearizable, 4096: linearize.Undecided} {
+		enqueue := "enqueue " + strings.Repeat("x", size) + " => ok\n"
+		p, err := m.Prepare(parseEntries(t, strings.Repeat(enqueue, 20)), model.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if v := p.Check(linearize.Options{Steps: 100}); v.Result != want {
+			t.Errorf("elements of %d bytes: %v, want %v", size, v, want)
+		}
+	}
+}

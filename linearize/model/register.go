@@ -38,6 +38,7 @@ var registerModel = linearize.Model[any, *registerInput, registerOutput]{
 		if u, ok := s.(unknownValue); ok && in.f != write {
 			return u.step(in, out)
 		}
+
 		switch in.f {
 		case write:
 			return in.value, true
@@ -53,7 +54,11 @@ var registerModel = linearize.Model[any, *registerInput, registerOutput]{
 	Hash:      hashValue,
 	Partition: func(in *registerInput) string { return in.key },
 	ReadOnly: func(in *registerInput, out *registerOutput) bool {
-		return (in.f == read || in.f == cas && out != nil && !out.ok) && (out == nil || !in.mayRevealInitial)
+		if out == nil {
+			return in.f == read
+		}
+		failedSwap := in.f == cas && !out.ok
+		return (in.f == read || failedSwap) && !in.mayRevealInitial
 	},
 	Access: func(in *registerInput, out *registerOutput) linearize.Access {
 		switch {
@@ -131,10 +136,11 @@ func registerAdapter([]history.Entry, Initial) *adapter[any, *registerInput, reg
 		markFirstObservers: func(ops []linearize.Event[*registerInput, registerOutput]) {
 			first := firstObserverFunc(ops, func(op *linearize.Event[*registerInput, registerOutput]) []string {
 				if op.Input.f == cas && !op.Output.ok {
-					return nil
+					return nil // it only rules one value out
 				}
 				return []string{op.Input.key}
 			})
+
 			for i := range ops {
 				ops[i].Input.mayRevealInitial = first(ops[i].Call, ops[i].Input.key)
 			}
@@ -154,11 +160,14 @@ func parseRegister(e *history.Entry) (in *registerInput, out registerOutput, err
 		in.f, in.value = write, toScalar(e.Value)
 		return in, out, expectAck(e)
 	}
+
 	pair, ok := e.Value.([]any)
 	if !ok || len(pair) != 2 {
 		return in, out, fmt.Errorf("the value of a cas is a pair [old new], found %s", history.Text(e.Value))
 	}
-	in.f, in.old, in.value = cas, toScalar(pair[0]), toScalar(pair[1])
+	in.f = cas
+	in.old = toScalar(pair[0])
+	in.value = toScalar(pair[1])
 	out.ok = e.Result != false
 	if out.ok && expectAck(e) != nil {
 		err = fmt.Errorf("a cas returned %s: it must return true, or false if it found another value",

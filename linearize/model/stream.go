@@ -3,6 +3,7 @@ package model
 import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/history"
+	"github.com/castaway-kv/castaway/linearize/internal/format"
 )
 
 // Stream checks the linearizability of a history one entry at a time, while the history's file is being read.
@@ -19,18 +20,17 @@ type Stream interface {
 // stream implements Stream by parsing each history entry and passing it to a linearize.ModelStream.
 type stream[S, I, O any] struct {
 	*linearize.ModelStream[S, I, O]
-	named   Named
-	guessed bool
-	model   linearize.Model[S, I, O]
-	parse   func(*history.Entry) (I, O, error)
-	// clients maps client IDs to their names in the history file.
-	clients map[int]string
+	named      Named
+	guessed    bool
+	model      linearize.Model[S, I, O]
+	parse      func(*history.Entry) (I, O, error)
+	clientName func(int) string
 }
 
 // Stream implements Prepared. It returns a checker that has consumed p's operations and accepts further ones.
 func (p *prepared[S, I, O]) Stream(opts linearize.Options) (Stream, error) {
 	m := p.modelForSubset()
-	s := &stream[S, I, O]{linearize.NewModelStream(m, opts), p.named, p.options.Guessed, m, p.parse, map[int]string{}}
+	s := &stream[S, I, O]{linearize.NewModelStream(m, opts), p.named, p.options.Guessed, m, p.parse, opts.ClientName}
 	for i := range p.ops {
 		if more, err := s.add(&p.entries[i], p.ops[i]); err != nil || !more {
 			return s, err
@@ -53,7 +53,6 @@ func (s *stream[S, I, O]) Add(e *history.Entry) (more bool, err error) {
 
 // add checks op, the parsed form of e, and reports whether further operations can still change the result.
 func (s *stream[S, I, O]) add(e *history.Entry, op linearize.Event[I, O]) (more bool, err error) {
-	s.clients[e.Client] = e.Name
 	if more, err = s.ModelStream.Add(op); err != nil {
 		err = &history.Error{Line: e.Line, Text: err.Error()}
 	}
@@ -64,17 +63,10 @@ func (s *stream[S, I, O]) add(e *history.Entry, op linearize.Event[I, O]) (more 
 func (s *stream[S, I, O]) AroundViolation() []linearize.CoreOperation {
 	var all []linearize.CoreOperation
 	for i, op := range s.ModelStream.AroundViolation() {
-		w := linearize.CoreOperation{
-			Op:          i,
-			Client:      s.clients[op.Client],
-			Call:        op.Call,
-			Return:      op.Return,
-			Description: s.model.DescribeEvent(&op),
-		}
-		if op.Outcome == linearize.Unknown {
-			w.Return = 0
-		}
-		all = append(all, w)
+		all = append(all, linearize.CoreOperation{
+			Op: i, Client: format.Client(op.Client, s.clientName), Call: op.Call, Return: op.Return,
+			Outcome: op.Outcome, Description: s.model.DescribeEvent(&op),
+		})
 	}
 	return all
 }

@@ -35,6 +35,7 @@ func toScalar(v any) any {
 		}
 		return composite("{" + strings.Join(items, ", ") + "}")
 	}
+
 	text := history.Text(v)
 	if n, err := strconv.ParseInt(text, 10, 64); err == nil && strconv.FormatInt(n, 10) == text {
 		return n
@@ -57,6 +58,7 @@ func readResult(e *history.Entry) (any, error) {
 	if e.Outcome != linearize.Completed || e.Value == nil || toScalar(e.Value) == toScalar(e.Result) {
 		return e.Result, nil
 	}
+
 	if e.Result == nil {
 		return nil, fmt.Errorf(`a %s with the value %s but without a result: put the value that was read in "result"`,
 			e.F, history.Text(e.Value))
@@ -71,11 +73,13 @@ func expectAck(e *history.Entry) error {
 	if e.Outcome != linearize.Completed {
 		return nil
 	}
+
 	result := toScalar(e.Result)
 	text, _ := result.(string)
 	if strings.EqualFold(text, "ok") || result == nil || result == true || result == toScalar(e.Value) {
 		return nil
 	}
+
 	if result == false {
 		return fmt.Errorf(`%s returned false: record an operation that had no effect as "fail" or refused`, e.F)
 	}

@@ -1,11 +1,11 @@
 package report
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/markup"
 	"github.com/castaway-kv/castaway/linearize"
 )
@@ -23,6 +23,7 @@ func HTML(out io.Writer, title string, e linearize.Explanation, p *Picture) erro
 		detail += fmt.Sprintf(" checked by %s, because %s", e.Algorithm, e.Rationale)
 	}
 	w.Verdict(e.Result, e.Result, detail)
+
 	paragraph := func(title, text string) {
 		if text != "" {
 			w.Printf("<p><b>%s</b> %s</p>\n", title, text)
@@ -31,8 +32,9 @@ func HTML(out io.Writer, title string, e linearize.Explanation, p *Picture) erro
 	paragraph("Model:", e.FormatModel())
 	paragraph("Rule:", e.Rule)
 	paragraph("Reason:", e.Reason)
+
 	if len(e.Core) > 0 {
-		w.Printf("<h2>%s</h2>\n<ul>\n", capitalize(e.CoreHeading()))
+		w.Printf("<h2>%s</h2>\n<ul>\n", english.Capitalize(e.CoreHeading()))
 		for _, o := range e.Core {
 			w.Printf("<li><code>%s</code></li>\n", o)
 		}
@@ -40,6 +42,7 @@ func HTML(out io.Writer, title string, e linearize.Explanation, p *Picture) erro
 		p.closeUp().draw(w)
 		w.Printf("</div>\n")
 	}
+
 	for _, hint := range e.Hints {
 		paragraph("Hint:", hint)
 	}
@@ -49,12 +52,14 @@ func HTML(out io.Writer, title string, e linearize.Explanation, p *Picture) erro
 			paragraph("Guarantee:", property.String())
 		}
 	}
+
 	w.Printf("<h2>The history</h2>\n<p class=\"soft\">A row is a client, time goes to the right and then on to the " +
 		"next rows, by events. " +
 		"A number and a dot are the place in the linearization order; a dashed bar has no response. " +
 		"Point at a bar to read all of it.</p>\n<div class=\"picture\" tabindex=\"0\">\n")
 	p.draw(w)
 	w.Printf("</div>\n")
+
 	if err := w.JSON("explanation", e); err != nil {
 		return err
 	}
@@ -71,14 +76,6 @@ func (p *Picture) closeUp() *Picture {
 		}
 	}
 	return core
-}
-
-// capitalize returns s with its first letter, which must be ASCII, in upper case.
-func capitalize(s string) string {
-	if s == "" {
-		return s
-	}
-	return string(bytes.ToUpper([]byte(s[:1]))) + s[1:]
 }
 
 // Model writes an HTML report with the given title to out. v must be the verdict of linearize.CheckModel on m and

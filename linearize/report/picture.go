@@ -6,22 +6,14 @@ package report
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
 // Bar is an operation, drawn as a horizontal bar from its call to its return.
-type Bar struct {
-	// Op is the operation's index in the history.
-	Op int
-	// Client is the name of the client.
-	Client       string
-	Call, Return int64
-	Outcome      linearize.Outcome
-	// Description is the formatted request and response.
-	Description string
-}
+type Bar = linearize.CoreOperation
 
 // Picture is a timeline diagram of a history, with a bar for each operation and a shaded band for each fault.
 type Picture struct {
@@ -74,6 +66,7 @@ func (p *Picture) layout() *layout {
 	l := &layout{violation: len(p.Core) > 0}
 	bars := p.visibleBars()
 	l.omitted = len(p.Bars) - len(bars)
+
 	for _, b := range bars {
 		l.times = append(l.times, b.Call)
 		if b.Outcome != linearize.Unknown {
@@ -87,6 +80,7 @@ func (p *Picture) layout() *layout {
 	l.times = slices.Compact(l.times)
 	l.columnWidth = max(minColumnWidth, min(maxColumnWidth, minColumnWidth*columnsPerRow/(len(l.times)+1)))
 	slices.SortStableFunc(l.clients, compareNames)
+
 	for _, b := range bars {
 		d := positionedBar{
 			Bar: b, from: l.column(b.Call), core: slices.Contains(p.Core, b.Op), open: b.Outcome == linearize.Unknown,
@@ -98,6 +92,7 @@ func (p *Picture) layout() *layout {
 		l.bars = append(l.bars, d)
 	}
 	l.assignOrder(p.Order)
+
 	for _, b := range p.Bands {
 		if len(l.times) > 0 && b.To >= l.times[0] && b.From <= l.times[len(l.times)-1] {
 			l.bands = append(l.bands, b)
@@ -116,6 +111,7 @@ func (p *Picture) visibleBars() []Bar {
 	if len(p.Core) == 0 {
 		return bars[:maxBars]
 	}
+
 	keep := make([]bool, len(bars))
 	for i, b := range bars {
 		if slices.Contains(p.Core, b.Op) {
@@ -124,6 +120,7 @@ func (p *Picture) visibleBars() []Bar {
 			}
 		}
 	}
+
 	var some []Bar
 	for i, b := range bars {
 		if keep[i] && len(some) < maxBars {
@@ -140,11 +137,13 @@ func (l *layout) assignOrder(order []int) {
 	for i := range l.bars {
 		byOp[l.bars[i].Op] = &l.bars[i]
 	}
+
 	at := 0
 	for n, op := range order {
 		if d := byOp[op]; d != nil {
 			at = max(at, d.from)
-			d.ordinal, d.effectColumn = n+1, at
+			d.ordinal = n + 1
+			d.effectColumn = at
 		}
 	}
 }
@@ -162,10 +161,8 @@ func compareNames(a, b string) int {
 
 // digits returns s if it consists only of digits, and "" otherwise.
 func digits(s string) string {
-	for _, r := range s {
-		if r < '0' || r > '9' {
-			return ""
-		}
+	if strings.Trim(s, "0123456789") != "" {
+		return ""
 	}
 	return s
 }

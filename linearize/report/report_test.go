@@ -163,14 +163,3 @@ func BenchmarkSVG(b *testing.B) {
 		}
 	}
 }
-
-func ExamplePicture_SVG() {
-	p := report.Picture{
-		Bars:  []report.Bar{{Client: "alice", Call: 1, Return: 2, Outcome: linearize.Completed, Description: "put x 1"}},
-		Order: []int{0},
-	}
-	var svg strings.Builder
-	err := p.SVG(&svg)
-	fmt.Println(strings.Contains(svg.String(), "1·put x 1"), err)
-	// Output: true <nil>
-}

@@ -3,7 +3,6 @@ package report
 import (
 	_ "embed" // for the style sheet
 	"fmt"
-	"io"
 	"slices"
 	"unicode/utf8"
 
@@ -32,17 +31,9 @@ const (
 //go:embed svg.css
 var style string
 
-// SVG writes p to out as an SVG image. Each client has a lane, and time runs from left to right, wrapping into rows.
+// draw writes p to w as an <svg> element. Each client has a lane, and time runs from left to right, wrapping into rows.
 // A numbered dot marks a linearization point, and a dashed bar an operation without a response. Contradicting
 // operations are highlighted.
-func (p *Picture) SVG(out io.Writer) error {
-	w := &markup.Writer{}
-	p.draw(w)
-	_, err := w.WriteTo(out)
-	return err
-}
-
-// draw writes p to w as an <svg> element.
 func (p *Picture) draw(w *markup.Writer) {
 	l := p.layout()
 	body := &markup.Writer{}
@@ -55,6 +46,7 @@ func (p *Picture) draw(w *markup.Writer) {
 		body.Printf(`<text x="%d" y="%d" class="name">%d operations are not drawn</text>`, margin, y+4, l.omitted)
 		y += 16
 	}
+
 	w.Printf(`<svg xmlns="http://www.w3.org/2000/svg" class="h" width="%d" height="%d" viewBox="0 0 %d %d" `+
 		`role="img" aria-label="%s">`,
 		width, y, width, y, l.summary())
@@ -78,6 +70,7 @@ func (l *layout) drawRow(w *markup.Writer, row, y int) int {
 		top += bandHeight
 	}
 	height := laneHeight * len(here)
+
 	for _, band := range l.bands {
 		from, to := max(l.column(band.From), first), min(l.column(band.To)+1, last)
 		if from < to {
@@ -87,12 +80,14 @@ func (l *layout) drawRow(w *markup.Writer, row, y int) int {
 				truncate(band.Label, l.columnWidth*(to-from)/charWidth))
 		}
 	}
+
 	for n, client := range here {
 		centerY := top + laneHeight*n + laneHeight/2
 		w.Printf(`<text class="name" x="6" y="%d">%s</text><line class="lane" x1="%d" x2="%d" y1="%d" y2="%d"/>`+"\n",
 			centerY+4, truncate(client, 9), margin, l.x(max(1, last-first)), centerY, centerY)
 		l.drawLane(w, client, first, last, centerY)
 	}
+
 	if first < len(l.times) {
 		w.Printf(`<text class="time" x="%d" y="%d">%d</text>`+"\n", margin, top+height+10, l.times[first])
 	}
@@ -132,6 +127,7 @@ func (l *layout) drawLane(w *markup.Writer, client string, first, last, centerY 
 			here = append(here, d)
 		}
 	}
+
 	for n, d := range here {
 		labelEnd := last
 		if n+1 < len(here) {
@@ -148,7 +144,9 @@ func (l *layout) drawBar(w *markup.Writer, d *positionedBar, first, last, labelE
 	if d.open {
 		to = min(labelEnd, last)
 	}
-	left, barWidth := l.x(from-first)+1, max(l.columnWidth*(to-from), l.columnWidth/2)-2
+	left := l.x(from-first) + 1
+	barWidth := max(l.columnWidth*(to-from), l.columnWidth/2) - 2
+
 	class := "bar"
 	switch d.Outcome {
 	case linearize.Unknown:
@@ -160,6 +158,7 @@ func (l *layout) drawBar(w *markup.Writer, d *positionedBar, first, last, labelE
 	if d.core {
 		class += " core"
 	}
+
 	if l.violation && !d.core {
 		w.Printf(`<g class="dim">`)
 	} else {
@@ -167,11 +166,13 @@ func (l *layout) drawBar(w *markup.Writer, d *positionedBar, first, last, labelE
 	}
 	w.Printf(`<title>%s</title><rect class="%s" x="%d" y="%d" width="%d" height="%d" rx="3"/>`,
 		d.title(), class, left, centerY-barHeight/2, barWidth, barHeight)
+
 	room := (l.x(min(labelEnd, last)-first) - left - 4) / charWidth
 	label := truncate(d.label(d.from < first), room)
 	if utf8.RuneCountInString(label) >= minLabelChars {
 		w.Printf(`<text x="%d" y="%d">%s</text>`, left+3, centerY+4, label)
 	}
+
 	if d.ordinal > 0 && d.effectColumn >= first && d.effectColumn < last {
 		w.Printf(`<circle class="dot" cx="%d" cy="%d" r="2"/>`, l.x(d.effectColumn-first)+2, centerY-barHeight/2)
 	}

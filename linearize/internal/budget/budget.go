@@ -27,6 +27,7 @@ func (b *Budget) Spend() bool {
 		b.Exhausted = true
 		return false
 	}
+
 	b.Steps++
 	if b.Steps%YieldInterval == 0 {
 		runtime.Gosched()
@@ -36,4 +37,12 @@ func (b *Budget) Spend() bool {
 		}
 	}
 	return true
+}
+
+// SpendOn is like Spend for a step that copies a state of the given size. Each full kilobyte costs another step.
+func (b *Budget) SpendOn(stateBytes int) bool {
+	for range stateBytes >> 10 {
+		b.Spend()
+	}
+	return b.Spend()
 }

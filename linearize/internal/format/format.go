@@ -20,6 +20,19 @@ func Shorten(s string) string {
 	return strings.ToValidUTF8(s[:maxBytes], "") + "…"
 }
 
+// Client returns name(client), or the client's number if name is nil.
+func Client(client int, name func(int) string) string {
+	if name == nil {
+		return fmt.Sprint(client)
+	}
+	return name(client)
+}
+
+// Operation returns the phrase by which a reason refers to the operation with the given index in a history.
+func Operation(index int, client, description string) string {
+	return fmt.Sprintf("operation %d (client %s: %s)", index, client, description)
+}
+
 // Response formats a response, with its revision if it has one.
 func Response(resp kv.Response) string {
 	if resp.At() == 0 {

@@ -71,7 +71,7 @@ func Granted(client int, callTime, returnTime int64, id kv.LeaseID, ttl kv.TTL) 
 func Format(h linearize.History) string {
 	var b strings.Builder
 	for i, op := range h {
-		fmt.Fprintf(&b, "%s %v [%d, %d]\n", h.Describe(i), op.Outcome, op.Call, op.Return)
+		fmt.Fprintf(&b, "%d (client %d: %s) %v [%d, %d]\n", i, op.Client, op.Describe(), op.Outcome, op.Call, op.Return)
 	}
 	return b.String()
 }

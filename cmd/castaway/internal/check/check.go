@@ -52,6 +52,7 @@ input, 3 if one is undecided. Errors begin with FILE:LINE.`,
 			return runCheck(cmd, args, &flags)
 		},
 	}
+
 	f := cmd.Flags()
 	f.StringVar(&flags.model, "model", "",
 		"`name` of the model: "+strings.Join(modelNames(), ", ")+" (default: inferred from the history)")
@@ -97,6 +98,7 @@ func runCheck(cmd *cobra.Command, args []string, flags *checkFlags) error {
 		return fmt.Errorf("--checker: unknown checker %q: use %s or %s",
 			flags.checker, castawayChecker, porcupineChecker)
 	}
+
 	format, err := history.ParseFormat(flags.format)
 	if err != nil {
 		return fmt.Errorf("--format: %w", err)
@@ -108,6 +110,7 @@ func runCheck(cmd *cobra.Command, args []string, flags *checkFlags) error {
 	if err != nil {
 		return fmt.Errorf("--initial: %w", err)
 	}
+
 	if flags.report != "" && len(args) > 1 {
 		return fmt.Errorf("--report: expected a single history, found %d files: call castaway check once for each",
 			len(args))
@@ -116,6 +119,7 @@ func runCheck(cmd *cobra.Command, args []string, flags *checkFlags) error {
 		return fmt.Errorf("--report: %s is the history itself, which the report would overwrite: choose another name",
 			flags.report)
 	}
+
 	out := cli.Buffered(cmd.OutOrStdout())
 	var worst error
 	for _, name := range args {
@@ -127,10 +131,12 @@ func runCheck(cmd *cobra.Command, args []string, flags *checkFlags) error {
 			out:           out,
 			ctx:           cmd.Context(),
 			multipleFiles: len(args) > 1,
+			clientNames:   map[int]string{},
+			progress:      cli.NewProgress(cmd.ErrOrStderr(), flags.quiet),
 		}
-		c.progress = cli.NewProgress(cmd.ErrOrStderr(), flags.quiet)
 		err := c.checkFile(cmd.InOrStdin())
 		c.progress.Clear()
+
 		if err != nil && !errors.Is(err, cli.ErrCheckFailed) && !errors.Is(err, cli.ErrUndecided) {
 			return errors.Join(err, out.Flush())
 		}
@@ -138,6 +144,7 @@ func runCheck(cmd *cobra.Command, args []string, flags *checkFlags) error {
 			worst = err
 		}
 	}
+
 	if err := out.Flush(); err != nil {
 		return cli.Failure(err)
 	}

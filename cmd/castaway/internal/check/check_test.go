@@ -12,13 +12,26 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-func TestInsertClientNames(t *testing.T) {
-	names := map[int]string{3: "alice"}
-	got := insertClientNames("operation 3 (client 0: get), operation 4 (client 1: put)", func(op int) string {
-		return names[op]
-	})
-	if want := "operation 3 (client alice: get), operation 4 (client 1: put)"; got != want {
-		t.Errorf("got %q, want %q", got, want)
+// Every checker refers to an operation by its index in the file and its client's name.
+func TestReasonNamesClients(t *testing.T) {
+	const input = `{"type":"invoke","client":"alice","request":"put x 1"}
+{"type":"ok","client":"alice","response":{"revision":2}}
+{"type":"invoke","client":"bob","request":"get x"}
+{"type":"ok","client":"bob","response":{"revision":1}}`
+	defer func(n int) { maxInMemoryOps = n }(maxInMemoryOps)
+	for _, maxInMemoryOps = range []int{1, 100} {
+		for _, flag := range []string{"--model=etcd", "--model=" + valuesModel, "--checker=porcupine"} {
+			var out strings.Builder
+			cmd := newCheckCommand()
+			cmd.SetIn(strings.NewReader(input))
+			cmd.SetOut(&out)
+			cmd.SetErr(&out)
+			cmd.SetArgs([]string{flag})
+			err := cmd.ExecuteContext(t.Context())
+			if err == nil || !strings.Contains(out.String(), "operation 1 (client bob: get x") {
+				t.Errorf("%s, streaming from %d operations: %v\n%s", flag, maxInMemoryOps, err, &out)
+			}
+		}
 	}
 }
 

@@ -44,11 +44,17 @@ type fileChecker struct {
 	reader   *history.Reader
 	entries  []history.Entry
 	deadline time.Time
+	// clientNames maps the numbers of the clients that have been read so far to their names in the file.
+	clientNames map[int]string
 }
 
 // checkFile checks the history in the file or directory c.name, or in stdin if the name is "-", and reports the
 // verdict.
 func (c *fileChecker) checkFile(stdin io.Reader) error {
+	if c.flags.timeout > 0 {
+		c.deadline = time.Now().Add(c.flags.timeout)
+	}
+
 	in, size := stdin, int64(-1)
 	if c.name != "-" {
 		file, err := os.Open(c.name)
@@ -56,6 +62,7 @@ func (c *fileChecker) checkFile(stdin io.Reader) error {
 			return cli.FileError(c.name, err)
 		}
 		defer file.Close() //nolint:errcheck // read-only
+
 		info, err := file.Stat()
 		switch {
 		case err == nil && info.IsDir():
@@ -65,7 +72,7 @@ func (c *fileChecker) checkFile(stdin io.Reader) error {
 		}
 		in = file
 	}
-	c.setDeadline()
+
 	var err error
 	options := history.Options{Format: c.format, Command: etcdctl.ParseRequest, Independent: c.flags.independent}
 	c.reader, err = history.NewReader(c.progress.Reader(in, size), options)
@@ -94,19 +101,11 @@ func rejectPartialReport(filePath string) error {
 
 // checkEtcdReport reads and checks a report directory of etcd's robustness tests.
 func (c *fileChecker) checkEtcdReport() (err error) {
-	c.setDeadline()
 	if c.reader, err = history.OpenReport(os.DirFS(c.name)); err != nil {
 		return historyError(c.name, err)
 	}
 	defer c.reader.Close() //nolint:errcheck // read-only
 	return c.readAndCheck()
-}
-
-// setDeadline starts the --timeout period for this file, if the flag is set.
-func (c *fileChecker) setDeadline() {
-	if c.flags.timeout > 0 {
-		c.deadline = time.Now().Add(c.flags.timeout)
-	}
 }
 
 // readAndCheck reads the history from c.reader and checks it: in memory if it is short, and otherwise as a stream.
@@ -119,12 +118,14 @@ func (c *fileChecker) readAndCheck() error {
 			return c.reportTimeout("while reading the history")
 		}
 		c.entries = append(c.entries, *e)
-		// Switch to streaming for a long history, except with the checkers that need all operations in memory.
-		if len(c.entries) == maxInMemoryOps && c.flags.checker != porcupineChecker &&
-			cmp.Or(c.flags.model, c.reader.Model()) != valuesModel {
+		c.clientNames[e.Client] = e.Name
+
+		needsWholeHistory := c.flags.checker == porcupineChecker || c.givenModel() == valuesModel
+		if len(c.entries) == maxInMemoryOps && !needsWholeHistory {
 			return c.checkStreaming()
 		}
 	}
+
 	if !c.hasTimeLeft() {
 		return c.reportTimeout("before checking began")
 	}
@@ -134,8 +135,8 @@ func (c *fileChecker) readAndCheck() error {
 // reportTimeout reports an undecided verdict because --timeout has expired. phaseText tells the user how far the check
 // got, such as "before checking began".
 func (c *fileChecker) reportTimeout(phaseText string) error {
-	reason := "the time limit was reached " + phaseText + ": use a longer --timeout"
-	return c.reportVerdict(linearize.Verdict{Reason: reason}, nil)
+	v := linearize.Verdict{Reason: "the time limit was reached " + phaseText + ": use a longer --timeout"}
+	return c.reportVerdict(v, &reportData{Explanation: linearize.NewExplanation(v, linearize.Contradiction{}, nil)})
 }
 
 // hasTimeLeft reports whether checking may continue. It is false after cancellation or once --timeout expires.
@@ -145,22 +146,19 @@ func (c *fileChecker) hasTimeLeft() bool {
 
 // options returns checker options that enforce --steps and --timeout, and update the progress bar.
 func (c *fileChecker) options() linearize.Options {
-	return linearize.Options{Steps: c.flags.steps, WatchEvents: c.reader.WatchEvents(), Poll: func(steps int64) bool {
-		c.progress.ShowSteps(steps)
-		return c.hasTimeLeft()
-	}}
+	return linearize.Options{
+		Steps:       c.flags.steps,
+		WatchEvents: c.reader.WatchEvents(),
+		ClientName:  func(client int) string { return c.clientNames[client] },
+		Poll: func(steps int64) bool {
+			c.progress.ShowSteps(steps)
+			return c.hasTimeLeft()
+		},
+	}
 }
 
-// modelName returns the name of the sequential model from --model, or else from the history file. If neither names a
-// model, it is inferred from the operations, and guessReason explains the choice.
-func (c *fileChecker) modelName() (name, guessReason string, err error) {
-	for _, name := range []string{c.flags.model, c.reader.Model()} {
-		if name != "" {
-			return name, "", nil
-		}
-	}
-	return model.Guess(c.entries)
-}
+// givenModel returns the name of the model from --model, or else from the history file, or "" if neither has one.
+func (c *fileChecker) givenModel() string { return cmp.Or(c.flags.model, c.reader.Model()) }
 
 // historyError prefixes err, an error in a history file, with fileName and, if known, the line number.
 func historyError(fileName string, err error) error {

@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"regexp"
-	"strconv"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/linearize"
@@ -16,25 +14,15 @@ import (
 // reportData holds what is needed to print a verdict and to render its HTML report.
 type reportData struct {
 	linearize.Explanation
-	// clientName returns the name of an operation's client, or "" if the operation is no longer in memory.
-	clientName func(op int) string
-	// bars returns the timeline of the HTML report, with one bar for each operation that is still in memory.
-	bars func() []report.Bar
+	// bars is the timeline of the HTML report, with one bar for each operation that is still in memory.
+	bars []report.Bar
 	// visualize, if not nil, writes porcupine's HTML visualization, which replaces the default report.
 	visualize func(io.Writer) error
 }
 
 // reportVerdict prints v and writes the HTML report, if requested. It returns nil, cli.ErrCheckFailed or
-// cli.ErrUndecided according to the verdict. e may be nil if no details are available.
+// cli.ErrUndecided according to the verdict.
 func (c *fileChecker) reportVerdict(v linearize.Verdict, e *reportData) error {
-	c.progress.Clear()
-	if e == nil {
-		e = &reportData{
-			Explanation: linearize.NewExplanation(v, linearize.Contradiction{}, nil),
-			clientName:  func(int) string { return "" },
-			bars:        func() []report.Bar { return nil },
-		}
-	}
 	if v.Result == linearize.Linearizable && v.Completed == 0 {
 		v.Result = linearize.Undecided
 		e.Result, e.Reason = v.Result.String(), "no operation had a response that can be checked"
@@ -44,7 +32,8 @@ func (c *fileChecker) reportVerdict(v linearize.Verdict, e *reportData) error {
 		e.Result, e.Reason = v.Result.String(), p.Reason
 	}
 	e.Model, e.GuessReason = c.model, c.guessReason
-	e.Reason = insertClientNames(e.Reason, e.clientName)
+
+	c.progress.Clear()
 	if err := c.print(&e.Explanation); err != nil {
 		return err
 	}
@@ -53,6 +42,7 @@ func (c *fileChecker) reportVerdict(v linearize.Verdict, e *reportData) error {
 			return cli.Failure(err)
 		}
 	}
+
 	switch v.Result {
 	case linearize.Violation:
 		return cli.ErrCheckFailed
@@ -73,26 +63,12 @@ func (c *fileChecker) print(e *linearize.Explanation) error {
 			*linearize.Explanation
 		}{cli.DisplayName(c.name), e})
 	}
+
 	if c.multipleFiles {
 		fmt.Fprintf(c.out, "%s: ", c.name) //nolint:errcheck // Flush returns the error
 	}
 	fmt.Fprintln(c.out, e) //nolint:errcheck // Flush returns the error
 	return nil
-}
-
-// operationRefPattern matches a reference to an operation and its client number in a checker's message.
-var operationRefPattern = regexp.MustCompile(`operation (\d+) \(client -?\d+:`)
-
-// insertClientNames replaces the client numbers in reason, a checker's message, with names. clientName(op) must return
-// the name of the client that sent operation op.
-func insertClientNames(reason string, clientName func(op int) string) string {
-	return operationRefPattern.ReplaceAllStringFunc(reason, func(match string) string {
-		number, _ := strconv.Atoi(operationRefPattern.FindStringSubmatch(match)[1])
-		if name := clientName(number); name != "" {
-			return fmt.Sprintf("operation %d (client %s:", number, name)
-		}
-		return match
-	})
 }
 
 // writeReport writes the HTML report of a verdict to the file named by --report.
@@ -110,7 +86,8 @@ func (c *fileChecker) renderReport(out io.Writer, e *reportData) error {
 	if e.visualize != nil {
 		return e.visualize(out)
 	}
-	p := &report.Picture{Bars: e.bars(), Bands: c.reader.Bands(), Order: e.Order}
+
+	p := &report.Picture{Bars: e.bars, Bands: c.reader.Bands(), Order: e.Order}
 	for _, w := range e.Core {
 		p.Core = append(p.Core, w.Op)
 	}

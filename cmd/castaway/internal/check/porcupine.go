@@ -28,9 +28,9 @@ func (c *fileChecker) checkWithPorcupine(checker *crosscheck.Checker, describe f
 	if v.Err != nil {
 		return cli.FileError(c.name, v.Err)
 	}
+
 	e := &reportData{
 		Explanation: linearize.NewExplanation(v, linearize.Contradiction{}, nil),
-		clientName:  c.clientName,
 		bars:        c.timelineBars(describe),
 	}
 	if model, partitions := checker.Decided(); len(partitions) > 0 {
@@ -50,13 +50,15 @@ func (c *fileChecker) visualize(w io.Writer, model porcupine.Model, partitions [
 	assignRows(partitions)
 	for _, ops := range partitions {
 		for i := range ops {
-			ops[i].Metadata = html.EscapeString("client " + c.clientName(ops[i].Input.(int)))
+			ops[i].Metadata = html.EscapeString("client " + c.entries[ops[i].Input.(int)].Name)
 		}
 	}
+
 	m := withStepLock(model)
 	m.Partition = func([]porcupine.Operation) [][]porcupine.Operation { return partitions }
 	// porcupine's visualization inserts states and metadata as raw HTML, so they must be escaped here.
 	m.DescribeState = func(state any) string { return html.EscapeString(model.DescribeState(state)) }
+
 	_, info := porcupine.CheckOperationsVerbose(m, slices.Concat(partitions...), 0)
 	return porcupine.Visualize(m, info, w)
 }
@@ -75,6 +77,7 @@ func assignRows(partitions [][]porcupine.Operation) {
 			}
 		}
 	}
+
 	var rows [][]*porcupine.Operation
 	for _, client := range slices.Sorted(maps.Keys(byClient)) {
 		rows = append(rows, byClient[client])

@@ -3,12 +3,12 @@ package check
 import (
 	"errors"
 	"io"
+	"slices"
 
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/history"
 	"github.com/castaway-kv/castaway/linearize/kvcheck"
 	"github.com/castaway-kv/castaway/linearize/model"
-	"github.com/castaway-kv/castaway/linearize/report"
 )
 
 // checkStreaming checks a history that is too long to keep in memory: first c.entries, and then each further operation
@@ -19,12 +19,14 @@ func (c *fileChecker) checkStreaming() error {
 		return historyError(c.name, err)
 	}
 	c.entries = nil
+
 	for more := true; more && c.hasTimeLeft(); {
 		e, err := c.reader.Next()
 		if errors.Is(err, io.EOF) {
 			break
 		}
 		if err == nil {
+			c.clientNames[e.Client] = e.Name
 			if c.keyedValues {
 				model.SplitKey(e)
 			}
@@ -37,34 +39,13 @@ func (c *fileChecker) checkStreaming() error {
 	if !c.hasTimeLeft() {
 		return c.reportTimeout("while reading the history")
 	}
+
 	v, core := s.Finish()
-	held := s.AroundViolation()
-	around := make(map[int]linearize.CoreOperation, len(held))
-	for _, op := range held {
-		around[op.Op] = op
-	}
-	return c.reportVerdict(v, &reportData{
-		Explanation: linearize.NewExplanation(v, core, func(i int) linearize.CoreOperation { return around[i] }),
-		clientName:  func(i int) string { return around[i].Client },
-		bars: func() []report.Bar {
-			var bars []report.Bar
-			for _, op := range held {
-				b := report.Bar{
-					Op:          op.Op,
-					Client:      op.Client,
-					Call:        op.Call,
-					Return:      op.Return,
-					Outcome:     linearize.Completed,
-					Description: op.Description,
-				}
-				if op.Return == 0 {
-					b.Outcome = linearize.Unknown
-				}
-				bars = append(bars, b)
-			}
-			return bars
-		},
+	around := s.AroundViolation()
+	e := linearize.NewExplanation(v, core, func(i int) linearize.CoreOperation {
+		return around[slices.IndexFunc(around, func(op linearize.CoreOperation) bool { return op.Op == i })]
 	})
+	return c.reportVerdict(v, &reportData{Explanation: e, bars: around})
 }
 
 // newStream returns a streaming checker to which the operations in c.entries have already been added.
@@ -76,6 +57,7 @@ func (c *fileChecker) newStream() (model.Stream, error) {
 	if p != nil {
 		return p.Stream(c.options())
 	}
+
 	s := storeStream{kvcheck.NewStream(c.options())}
 	for i := range c.entries {
 		if more, err := s.Add(&c.entries[i]); err != nil || !more {
