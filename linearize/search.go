@@ -13,12 +13,16 @@ import (
 // searchNodeBytes is the approximate size of a searchNode with a small state, including its entry in search.visited.
 const searchNodeBytes = 256
 
+// opsPerTable is the number of consecutive operations whose nodes share a table in search.visited.
+const opsPerTable = 256
+
 // search looks for a linearization of a segment. See "Depth-first search" in the package documentation.
 type search[S, I, O any] struct {
 	*modelChecker[S, I, O]
 	segment[S]
-	// visited holds all nodes by their hash, so that none is explored twice.
-	visited map[uint64]*searchNode[S]
+	// visited holds all nodes by their hash, so that none is explored twice. Each stretch of opsPerTable operations
+	// has its own table, because small tables are faster.
+	visited []map[uint64]*searchNode[S]
 	// deepest is the complete linearization if one was found, and otherwise the longest partial one.
 	deepest *searchNode[S]
 	// bytes is the estimated size of all nodes.
@@ -44,7 +48,11 @@ type searchNode[S any] struct {
 
 func newSearch[S, I, O any](mc *modelChecker[S, I, O], seg segment[S]) *search[S, I, O] {
 	seg.ops = mc.sortedByCall(seg.ops)
-	s := &search[S, I, O]{modelChecker: mc, segment: seg, visited: map[uint64]*searchNode[S]{}}
+	s := &search[S, I, O]{modelChecker: mc, segment: seg}
+	for range len(seg.ops)/opsPerTable + 1 {
+		s.visited = append(s.visited, map[uint64]*searchNode[S]{})
+	}
+
 	s.deepest = &searchNode[S]{state: seg.start, order: seg.before}
 	s.deepest.candidates, s.deepest.called = s.addCandidates(nil, 0)
 	return s
@@ -99,7 +107,8 @@ func (s *search[S, I, O]) visit(parent *searchNode[S], k int, state S) *searchNo
 	for _, i := range candidates {
 		hash += mix.Bits(^uint64(i))
 	}
-	first := s.visited[hash]
+	table := s.visited[called/opsPerTable] // equal candidates imply an equal number of calls
+	first := table[hash]
 	for old := first; old != nil; old = old.sameHash {
 		if slices.Equal(old.candidates, candidates) && s.equal(old.state, state) {
 			return nil
@@ -110,7 +119,7 @@ func (s *search[S, I, O]) visit(parent *searchNode[S], k int, state S) *searchNo
 		state: state, order: parent.order.extend(int(parent.candidates[k])), parent: parent,
 		candidates: slices.Clone(candidates), called: called, sameHash: first,
 	}
-	s.visited[hash] = node
+	table[hash] = node
 	s.bytes += searchNodeBytes + s.size(state) + 4*len(candidates)
 	if node.order.length() > s.deepest.order.length() {
 		s.deepest = node
