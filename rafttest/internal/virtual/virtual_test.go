@@ -1,7 +1,6 @@
 package virtual_test
 
 import (
-	"context"
 	"os"
 	"os/exec"
 	"strings"
