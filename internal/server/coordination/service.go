@@ -6,6 +6,7 @@ import (
 	"errors"
 	"unsafe"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -246,7 +247,7 @@ func (s *Service) leaderResponse(at kv.Revision, leader *kv.KeyValue) *LeaderRes
 }
 
 // header returns the header of a response that reflects a revision.
-func (s *Service) header(at kv.Revision) *Header {
+func (s *Service) header(at kv.Revision) *pb.ResponseHeader {
 	id, term := s.backend.Identity(), s.backend.Status().Term
-	return &Header{ClusterId: id.Cluster, MemberId: id.Member, Revision: int64(at), RaftTerm: uint64(term)}
+	return &pb.ResponseHeader{ClusterId: id.Cluster, MemberId: id.Member, Revision: int64(at), RaftTerm: uint64(term)}
 }
