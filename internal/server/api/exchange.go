@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/gorilla/websocket"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -94,7 +95,7 @@ func (x *exchange) serve(next http.Handler, r *http.Request) error {
 
 	isStream := (r.URL.Path == watchPath || r.URL.Path == keepAlivePath) && !x.server.config.NoGateway
 	switch {
-	case isStream && isWebSocket(r):
+	case isStream && websocket.IsWebSocketUpgrade(r):
 		x.serveWebSocket(next, r)
 		return nil
 	case isStream && r.ContentLength < 0:

@@ -138,7 +138,7 @@ type bufferedResponse struct {
 
 func (b *bufferedResponse) Write(p []byte) (int, error) {
 	b.parts = append(b.parts, bytes.Clone(p))
-	b.size = b.size + len(p)
+	b.size += len(p)
 	return len(p), nil
 }
 

@@ -11,8 +11,6 @@ import (
 	"github.com/castaway-kv/castaway/internal/server/admission"
 )
 
-func isWebSocket(r *http.Request) bool { return websocket.IsWebSocketUpgrade(r) }
-
 // serveWebSocket serves a stream of the gateway over a WebSocket, with one JSON object in each message.
 func (x *exchange) serveWebSocket(gateway http.Handler, r *http.Request) {
 	// Browsers do not apply CORS to WebSockets, so the server must turn other origins away.

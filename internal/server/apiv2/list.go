@@ -120,7 +120,7 @@ func (l *listing) add(ctx context.Context, e entry, contents []kv.KeyValue, leve
 
 		if l.Len() > smallListingBytes {
 			l.parts = append(l.parts, bytes.Clone(l.Bytes()))
-			l.partBytes = l.partBytes + l.Len()
+			l.partBytes += l.Len()
 			l.Reset()
 		}
 		if int64(l.partBytes+l.Len()+len(c.path)+len(next.pair.Value)) > l.maxBytes {

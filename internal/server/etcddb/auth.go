@@ -88,7 +88,7 @@ func readAuth(tx *bbolt.Tx, disable bool) (auth.State, error) {
 	}
 	if enabled && disable {
 		enabled = false
-		revision = revision + 1 // as after "auth disable", so that no earlier JWT becomes valid again
+		revision++ // as after "auth disable", so that no earlier JWT becomes valid again
 	}
 
 	users, errUsers := readNamed(tx.Bucket(userBucket), "user", decodeUser)

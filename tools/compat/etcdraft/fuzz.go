@@ -14,9 +14,11 @@ func (o Options) Core() *generate.Core {
 
 // restrict changes the Raft and snapshot options in c to a combination that etcd's Raft supports.
 func (o Options) restrict(c *raftsim.Config) {
-	c.Options.NoOp, c.CorruptCheckTime = true, 0
+	c.Options.NoOp = true
 	c.Snapshots.Chunk = 1 << 30
-	c.RaftLimits, c.CorruptCheckTime = raftsim.RaftLimits{}, 0
+	c.RaftLimits = raftsim.RaftLimits{}
+	c.CorruptCheckTime = 0
+
 	c.Options.LeaseRead = c.Options.LeaseRead && o.LeaseReads
 	c.Options.CheckQuorum = c.Options.Stickiness || c.Options.LeaseRead
 	c.Options.Stickiness = c.Options.CheckQuorum

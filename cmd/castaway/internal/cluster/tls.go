@@ -91,6 +91,7 @@ func (t *tlsOptions) generate(host string) (err error) {
 	if t.dir, err = os.MkdirTemp("", "castaway-tls-"); err != nil {
 		return fmt.Errorf("--auto-tls: %w", err)
 	}
+
 	ca, err := t.issue("ca", &x509.Certificate{IsCA: true, KeyUsage: x509.KeyUsageCertSign}, nil)
 	if err == nil {
 		_, err = t.issue("member", memberTemplate(host), ca)
@@ -101,6 +102,7 @@ func (t *tlsOptions) generate(host string) (err error) {
 	if err != nil {
 		return fmt.Errorf("--auto-tls: %w", err)
 	}
+
 	t.Auto, t.CertFile, t.KeyFile = false, t.path("member.crt"), t.path("member.key")
 	if t.ClientCertAuth {
 		t.CAFile = t.path("ca.crt")
@@ -119,6 +121,7 @@ func memberTemplate(host string) *x509.Certificate {
 	} else {
 		c.DNSNames = append(c.DNSNames, host)
 	}
+
 	if name, err := os.Hostname(); err == nil {
 		c.DNSNames = append(c.DNSNames, name)
 	}
@@ -138,11 +141,13 @@ func (t *tlsOptions) issue(name string, template *x509.Certificate, issuer *tls.
 	if err != nil {
 		return nil, err
 	}
+
 	// etcd's JSON gateway takes a common name for a user's name, so the subject has none.
 	template.Subject = pkix.Name{Organization: []string{"Castaway"}, OrganizationalUnit: []string{name}}
 	template.NotBefore, template.NotAfter = time.Now().Add(-time.Hour), time.Now().AddDate(1, 0, 0)
 	template.KeyUsage |= x509.KeyUsageDigitalSignature
 	template.BasicConstraintsValid = true
+
 	signer := issuer
 	if signer == nil {
 		signer = &tls.Certificate{Leaf: template, PrivateKey: key}
@@ -151,6 +156,7 @@ func (t *tlsOptions) issue(name string, template *x509.Certificate, issuer *tls.
 	if err != nil {
 		return nil, err
 	}
+
 	keyDER, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
 		return nil, err
@@ -159,6 +165,7 @@ func (t *tlsOptions) issue(name string, template *x509.Certificate, issuer *tls.
 	if issuer != nil {
 		err = errors.Join(err, t.writePEM(name+".key", "PRIVATE KEY", keyDER))
 	}
+
 	leaf, parseErr := x509.ParseCertificate(der)
 	return &tls.Certificate{Leaf: leaf, PrivateKey: key}, errors.Join(err, parseErr)
 }
