@@ -64,27 +64,25 @@ func (g *grader) build(ctx context.Context, r raftPackage, dir string) (program 
 		return "", nil, err
 	}
 
-	work, err := writeWorkspace(dir, r.module)
-	if err != nil {
+	if err := writeWorkspace(dir, r.module); err != nil {
 		return "", nil, err
 	}
-	goCommand := func(replace map[string]string, args ...string) *exec.Cmd {
+	withOverlay := func(replace map[string]string, args ...string) *exec.Cmd {
 		overlay, err := locks.WriteOverlay(dir, replace)
-		cmd := limitedCommand(ctx, "go", append(args, "-mod=readonly", "-overlay", overlay, ".")...)
-		cmd.Dir, cmd.Err = r.dir, cmp.Or(cmd.Err, err)
-		cmd.Env = append(os.Environ(), "GOWORK="+work)
+		cmd := goCommand(ctx, dir, r.dir, append(args, "-mod=readonly", "-overlay", overlay, ".")...)
+		cmd.Err = cmp.Or(cmd.Err, err)
 		return cmd
 	}
 
 	// The test can't rebuild itself where it runs, so substitute its mutexes now, unless that does not compile.
 	substituted := maps.Clone(replace)
-	if list, err := goCommand(replace, locks.ListFiles...).Output(); err == nil {
+	if list, err := withOverlay(replace, locks.ListFiles...).Output(); err == nil {
 		_ = locks.Rewrite(list, dir, substituted) // the compiler reports a syntax error better
 	}
 
 	program = filepath.Join(dir, "raft.test")
 	for _, replace := range []map[string]string{substituted, replace} {
-		cmd := goCommand(replace, "test", "-c", "-vet=off", "-ldflags=-w", "-o", program)
+		cmd := withOverlay(replace, "test", "-c", "-vet=off", "-ldflags=-w", "-o", program)
 		if output, err = runAndCapture(cmd); err == nil || cmd.Process == nil {
 			return program, nil, err
 		}
@@ -103,11 +101,16 @@ func (g *grader) entryPoints() (constructor, adapter string) {
 // hasCompileError reports whether the compiler rejects the submission even without the test. A module that can't be
 // downloaded is no such error. It must be called after build, with the same dir.
 func hasCompileError(ctx context.Context, r raftPackage, dir string) bool {
-	cmd := limitedCommand(ctx, "go", "build", "-mod=readonly", "-o", os.DevNull, ".")
-	cmd.Dir = r.dir
-	cmd.Env = append(os.Environ(), "GOWORK="+filepath.Join(dir, "go.work"))
-	output, err := runAndCapture(cmd)
+	output, err := runAndCapture(goCommand(ctx, dir, r.dir, "build", "-mod=readonly", "-o", os.DevNull, "."))
 	return err != nil && strings.Contains("\n"+string(output), "\n# ") // the go command's heading for compiler output
+}
+
+// goCommand returns a go command that runs in dir, with the go.work in the directory workspace.
+func goCommand(ctx context.Context, workspace, dir string, args ...string) *exec.Cmd {
+	cmd := limitedCommand(ctx, "go", args...)
+	cmd.Dir = dir
+	cmd.Env = append(os.Environ(), "GOWORK="+filepath.Join(workspace, "go.work"))
+	return cmd
 }
 
 // runAndCapture runs a command, kills any processes that it leaves behind, and returns the end of its output.
@@ -128,36 +131,24 @@ func checkToolchain(ctx context.Context) error {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	work, err := writeWorkspace(dir)
-	if err != nil {
+
+	if err := writeWorkspace(dir); err != nil {
 		return err
 	}
-	cmd := limitedCommand(ctx, "go", "build", "-mod=readonly", rafttestPath)
-	cmd.Dir = dir
-	cmd.Env = append(os.Environ(), "GOWORK="+work)
-	if output, err := runAndCapture(cmd); err != nil {
+	if output, err := runAndCapture(goCommand(ctx, dir, dir, "build", "-mod=readonly", rafttestPath)); err != nil {
 		return fmt.Errorf("rafttest can't be built: %w\n%s", err, output)
 	}
 	return nil
 }
 
-// writeWorkspace writes a go.work with the given modules and this program's version of rafttest, and returns its
-// path.
-func writeWorkspace(dir string, modules ...string) (string, error) {
+// writeWorkspace writes a go.work with the given modules and this program's version of rafttest to dir.
+func writeWorkspace(dir string, modules ...string) error {
 	_, source, _, _ := runtime.Caller(0)
 	source = filepath.Join(filepath.Dir(source), "..", "..")
 	if _, err := os.Stat(filepath.Join(source, "go.mod")); err != nil || strings.Contains(source, "@") { // not a clone
-		version, err := ownVersion()
-		if err != nil {
-			return "", err
-		}
 		source = filepath.Join(dir, "version")
-		if err := os.Mkdir(source, 0o700); err != nil {
-			return "", err
-		}
-		text := fmt.Appendf(nil, "module version\n\ngo 1.26.0\n\nrequire %s %s\n", ownModule, version)
-		if err := os.WriteFile(filepath.Join(source, "go.mod"), text, 0o600); err != nil {
-			return "", err
+		if err := writeVersionModule(source); err != nil {
+			return err
 		}
 	}
 
@@ -165,19 +156,23 @@ func writeWorkspace(dir string, modules ...string) (string, error) {
 	for _, module := range append(modules, source) {
 		text = fmt.Appendf(text, "use %q\n", module)
 	}
-	name := filepath.Join(dir, "go.work")
-	return name, os.WriteFile(name, text, 0o600)
+	return os.WriteFile(filepath.Join(dir, "go.work"), text, 0o600)
 }
 
-// ownVersion returns the version of rafttest from which this program was built.
-func ownVersion() (string, error) {
+// writeVersionModule creates a module in the new directory dir that requires this program's version of rafttest.
+func writeVersionModule(dir string) error {
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		return err
+	}
+
 	info, _ := debug.ReadBuildInfo()
 	if info != nil {
 		for _, m := range append(info.Deps, &info.Main) {
 			if m.Path == ownModule {
-				return m.Version, nil
+				text := fmt.Appendf(nil, "module version\n\ngo 1.26.0\n\nrequire %s %s\n", ownModule, m.Version)
+				return os.WriteFile(filepath.Join(dir, "go.mod"), text, 0o600)
 			}
 		}
 	}
-	return "", errors.New("this program does not know its version: build it with go build or go run, with modules")
+	return errors.New("this program does not know its version: build it with go build or go run, with modules")
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"net/url"
 	"os"
 	"slices"
@@ -27,28 +28,18 @@ func formatResultCounts(rows []row) string {
 	return strings.Join(parts, ", ")
 }
 
-// mistakeGroup is a mistake, with the result rows of all submissions that made it.
-type mistakeGroup struct {
-	Name string
-	Rows []row
-}
-
 // groupByMistake groups the rows of failed submissions by mistake, the most frequent mistake first.
-func groupByMistake(rows []row) []mistakeGroup {
-	byName := map[string][]row{}
+func groupByMistake(rows []row) [][]row {
+	groups := map[string][]row{}
 	for _, r := range rows {
-		if name := r.groupName(); name != "" {
-			byName[name] = append(byName[name], r)
+		if r.Result == resultFailed {
+			groups[r.groupName()] = append(groups[r.groupName()], r)
 		}
 	}
-	var list []mistakeGroup
-	for name, rows := range byName {
-		list = append(list, mistakeGroup{name, rows})
-	}
-	slices.SortFunc(list, func(a, b mistakeGroup) int {
-		return cmp.Or(cmp.Compare(len(b.Rows), len(a.Rows)), cmp.Compare(a.Name, b.Name))
+
+	return slices.SortedFunc(maps.Values(groups), func(a, b []row) int {
+		return cmp.Or(cmp.Compare(len(b), len(a)), cmp.Compare(a[0].groupName(), b[0].groupName()))
 	})
-	return list
 }
 
 // writeIndex writes the HTML overview of all results to the named file.
@@ -61,11 +52,11 @@ func writeIndex(name string, rows []row) error {
 		w.Printf("<h2>What to explain again</h2>\n")
 		w.Table("runs", "Students", "Mistake", "Who")
 		for _, group := range groups {
-			who := link(group.Rows[0])
-			for _, r := range group.Rows[1:] {
+			who := link(group[0])
+			for _, r := range group[1:] {
 				who.Printf(", %s", link(r))
 			}
-			w.Row("", len(group.Rows), group.Name, who)
+			w.Row("", len(group), group[0].groupName(), who)
 		}
 		w.EndTable()
 	}

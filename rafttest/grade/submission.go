@@ -95,12 +95,12 @@ func findRaft(root, pkg, constructor string) (raftPackage, error) {
 	}
 	r.name = source.Name.Name
 
-	for r.module = r.dir; ; r.module = filepath.Dir(r.module) {
-		if _, err := os.Stat(filepath.Join(r.module, "go.mod")); err == nil {
+	for dir := r.dir; ; dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
+			r.module = dir
 			return r, nil
 		}
-		if r.module == root {
-			r.module = ""
+		if dir == root {
 			return r, nil
 		}
 	}

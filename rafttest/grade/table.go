@@ -50,14 +50,8 @@ func (r *row) fields() []string {
 	}
 }
 
-// groupName returns the heading under which index.html groups this row: usually the likely mistake, or "" if the
-// submission has not failed.
-func (r *row) groupName() string {
-	if r.Result != resultFailed {
-		return ""
-	}
-	return cmp.Or(r.Mistake, r.Property+" is violated")
-}
+// groupName returns the heading under which index.html lists a failed submission: usually the likely mistake.
+func (r *row) groupName() string { return cmp.Or(r.Mistake, r.Property+" is violated") }
 
 // formatResult summarizes a submission's result for the line that is printed when it has been graded.
 func (r *row) formatResult() string {
@@ -94,8 +88,12 @@ func openTable(name string) (*table, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
+
 	t := &table{name: name}
-	if len(lines) > 0 && !slices.Equal(lines[0], columns) {
+	if len(lines) == 0 {
+		return t, os.WriteFile(name, []byte(strings.Join(columns, ",")+"\n"), 0o644)
+	}
+	if !slices.Equal(lines[0], columns) {
 		return nil, fmt.Errorf("%s has unexpected columns: choose another directory with -out", name)
 	}
 
@@ -105,10 +103,6 @@ func openTable(name string) (*table, error) {
 			return nil, fmt.Errorf("%s: row %d: %w", name, i+1, err)
 		}
 		t.rows = append(t.rows, r)
-	}
-
-	if len(lines) == 0 {
-		return t, os.WriteFile(name, []byte(strings.Join(columns, ",")+"\n"), 0o644)
 	}
 	return t, os.Truncate(name, int64(len(text)))
 }

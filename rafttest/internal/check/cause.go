@@ -138,8 +138,11 @@ func (c *Checker) AddEvidence(f *trace.Finding) {
 func (c *Checker) best(matches func(*deviation) bool) (best *deviation) {
 	for i := range c.deviations {
 		d := &c.deviations[i]
-		if matches(d) && (best == nil || best.hint && !d.hint ||
-			best.hint == d.hint && best.mistake == d.mistake && len(d.Steps) > len(best.Steps)) {
+		switch {
+		case !matches(d):
+		case best == nil, best.hint && !d.hint:
+			best = d
+		case best.hint == d.hint && best.mistake == d.mistake && len(d.Steps) > len(best.Steps):
 			best = d
 		}
 	}

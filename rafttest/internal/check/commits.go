@@ -35,7 +35,7 @@ func (c *Checker) reportEarlyCommit(m *memberModel, commitIndex int) {
 	p := position{commitIndex, e.Term}
 	copies := c.countReplicas(m, p)
 	s := entryScope(m.commit+1, commitIndex)
-	had := e.step("has entry %d of term %d", p.index, p.term)
+	had := e.storedStep(p.index)
 
 	switch {
 	case e.Term == 0: // the entry was seen in no message

@@ -79,7 +79,7 @@ func (c *Checker) checkVoteAllowed(m *memberModel, candidate int, r *message.Mes
 		case l.shortAppend.at > had.At && l.shortAppendEnd < missing.entries.from && r.Index < l.last &&
 			!c.HasDeviation(LogsNotCompared): // the vote is right if the log ends where that request did
 			c.deviate(TruncateAlways, missing, "A member has deleted entries without a conflict.",
-				had, c.truncationStep(m), vote)
+				had, m.truncationStep(), vote)
 		case l.last == l.snapshotIndex && l.discardedLast > l.last:
 			c.hint(SuffixKept, missing, "A member has kept entries that its snapshot contradicts.", had, vote)
 		default:
@@ -196,7 +196,7 @@ func (c *Checker) observeTerm(m *memberModel, term int) {
 
 // truncationStep returns an explanation line about the AppendEntries after which m has probably truncated its log by
 // mistake.
-func (c *Checker) truncationStep(m *memberModel) trace.Step {
+func (m *memberModel) truncationStep() trace.Step {
 	return m.log.shortAppend.step(
 		"accepts AppendEntries that end at entry %d, such as a heartbeat or an old message", m.log.shortAppendEnd)
 }
@@ -220,7 +220,7 @@ func (c *Checker) checkCandidateLog(m *memberModel, r *message.Message) {
 		c.deviate(WrongIndexAfterSnapshot, missing, "The log of a member is older than its snapshot.", had, now)
 	case l.shortAppend.at > had.At && l.shortAppendEnd == r.Index:
 		c.deviate(TruncateAlways, missing, "A member has deleted entries without a conflict.",
-			had, c.truncationStep(m), now)
+			had, m.truncationStep(), now)
 	case m.restart.at > had.At:
 		c.deviate(LogNotSaved, missing, "A member has forgotten entries.", had, m.restartStep(), now)
 	default:
@@ -251,7 +251,7 @@ func (c *Checker) entriesBeyond(m *memberModel, r *message.Message) (had trace.S
 		first--
 	}
 
-	had = last.step("has entry %d of term %d", l.last, last.Term)
+	had = last.storedStep(l.last)
 	if last.Command == "" && l.last == l.snapshotIndex {
 		had = last.step("gets a snapshot that ends with entry %d of term %d", l.last, last.Term)
 	}

@@ -37,6 +37,11 @@ type logEntry struct {
 	writtenAsLeader bool
 }
 
+// storedStep says that the member has had e, at index, since it wrote it.
+func (e logEntry) storedStep(index int) trace.Step {
+	return e.step("has entry %d of term %d", index, e.Term)
+}
+
 // newLog returns an empty model of a member's log.
 func newLog() logModel {
 	return logModel{entries: map[int]logEntry{}, last: noIndex, snapshotIndex: noIndex}

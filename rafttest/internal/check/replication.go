@@ -77,9 +77,9 @@ func (c *Checker) checkSentEntries(m *memberModel, r *message.Message) {
 		return
 	}
 
-	if known, ok := c.committed[r.Index]; ok && c.committedBefore(known, r.Term) &&
-		r.EntryTerm > 0 && known.term != r.EntryTerm {
-		c.reportIncompleteLeader(m, r.Term, known, fmt.Sprintf("has an entry of term %d there", r.EntryTerm))
+	prev, ok := c.committed[r.Index]
+	if ok && c.committedBefore(prev, r.Term) && r.EntryTerm > 0 && prev.term != r.EntryTerm {
+		c.reportIncompleteLeader(m, r.Term, prev, fmt.Sprintf("has an entry of term %d there", r.EntryTerm))
 	}
 	// A deposed leader may have read its log while that was overwritten. Then only an acceptance in r's term counts.
 	if c.showsCurrentLog(m, r) {
@@ -149,7 +149,7 @@ func (c *Checker) checkLogMatching(r *message.Message, verb string) {
 func (c *Checker) reportIncompleteLeader(m *memberModel, term int, lost committedEntry, evidence string) {
 	if e, ok := m.log.entries[lost.index]; ok && e.Term == lost.term && m.restart.at > e.at {
 		c.hint(LogNotSaved, entryScope(lost.index, lost.index), "A member has forgotten entries.",
-			e.step("has entry %d of term %d", lost.index, e.Term), m.restartStep())
+			e.storedStep(lost.index), m.restartStep())
 	}
 	c.violate("LeaderCompleteness", c.scopeOf(lost, lost),
 		fmt.Sprintf("Member %d leads term %d without entry %d, which was committed.", m.id, term, lost.applyIndex),

@@ -122,7 +122,7 @@ func (c *Checker) checkAppendAccepted(m *memberModel, leaderID int, r *message.M
 				leaderID, r.Index, r.EntryTerm))
 	case ok:
 		c.deviate(PreviousNotCompared, unverified, "A member has accepted entries that don't match its log.",
-			e.step("has entry %d of term %d", r.Index, e.Term),
+			e.storedStep(r.Index),
 			c.now.step("accepts entries of member %d that follow entry %d of term %d", leaderID, r.Index, r.EntryTerm))
 	}
 	if !c.logsUnreadable {
@@ -155,14 +155,14 @@ func (c *Checker) checkAppendRejected(m *memberModel, r, reply *message.Message)
 	}
 	m.commit = max(m.commit, min(r.Commit, r.Index)) // some followers commit even though they reject the request
 
-	had := e.step("has entry %d of term %d", r.Index, e.Term)
+	had := e.storedStep(r.Index)
 	rejects := c.now.step("rejects entries that follow entry %d of term %d", r.Index, r.EntryTerm)
 	s := scope{terms: between(r.Term, r.Term), entries: between(r.Index, m.log.last)}
 	switch {
 	case m.restart.at > e.at:
 		c.hint(LogNotSaved, s, "A member has forgotten entries.", had, m.restartStep(), rejects)
 	case m.log.shortAppend.at > e.at && m.log.shortAppendEnd < r.Index && r.Index >= m.commit:
-		c.hint(TruncateAlways, s, "A member has deleted entries without a conflict.", had, c.truncationStep(m), rejects)
+		c.hint(TruncateAlways, s, "A member has deleted entries without a conflict.", had, m.truncationStep(), rejects)
 	case len(r.Entries) > 0 && !c.hasApplied(m, r.Index) && !e.writtenAsLeader:
 		c.hint(EntriesLost, s, "A member lacks entries that it has acknowledged.",
 			e.step("acknowledges entry %d of term %d", r.Index, e.Term), rejects)

@@ -66,14 +66,11 @@ func shortestViolatingPrefix(ops []*Operation) (prefix []*Operation, violating *
 			completed = append(completed, o)
 		}
 	}
-	slices.SortStableFunc(completed, byReturn)
+	slices.SortStableFunc(completed, func(a, b *Operation) int { return cmp.Compare(a.Return, b.Return) })
 
 	n := sort.Search(len(completed)-1, func(i int) bool { return isViolation(historyAt(ops, completed[i].Return)) })
 	return historyAt(ops, completed[n].Return), completed[n]
 }
-
-// byReturn orders operations by their return time.
-func byReturn(a, b *Operation) int { return cmp.Compare(a.Return, b.Return) }
 
 // historyAt returns the history ops as of time t: operations called later are omitted, and operations in flight are
 // marked Pending.

@@ -16,13 +16,14 @@ func diagnose(ops []*Operation, badOp *Operation) (*trace.Mistake, *Operation) {
 			return appliedTwice, o
 		}
 	}
-	if o := findWriteToOtherKey(ops, badOp); o != nil {
-		return resultOfOtherEntry, o
+	for _, o := range ops {
+		writesOtherKey := o.Kind != Get && o.Key != badOp.Key
+		if badOp.Kind == Get && writesOtherKey && strings.Contains(badOp.Response.Value, o.Value) {
+			return resultOfOtherEntry, o
+		}
 	}
 
-	isLocalRead := func(o *Operation) bool { return o.Kind == Get && o.RepliedLocally }
-	allowStale := func(o *Operation) { o.Call = 0 }
-	if o := findByRelaxing(ops, isLocalRead, allowStale); o != nil {
+	if o := findStaleRead(ops); o != nil {
 		return readsWithoutLog, o
 	}
 
@@ -65,14 +66,14 @@ func findLostAppend(ops []*Operation, readOp *Operation) *Operation {
 	return nil
 }
 
-// findByRelaxing looks for an operation to blame for a non-linearizable history. For each o with matches(o), it calls
-// relax on a copy of o to loosen its constraints. If that makes the history linearizable, it restores the originals
-// one by one, and returns the first that brings the violation back. Otherwise it returns nil.
-func findByRelaxing(ops []*Operation, matches func(*Operation) bool, relax func(*Operation)) *Operation {
+// findStaleRead returns a read to blame for a non-linearizable history, or nil. It allows all reads that a member
+// served locally to be stale. If that makes the history linearizable, it restores them one by one, and returns the
+// first that brings the violation back.
+func findStaleRead(ops []*Operation) *Operation {
 	other := slices.Clone(ops)
 	for i, o := range ops {
-		if matches(o) {
-			other[i] = modifiedCopy(o, relax)
+		if o.Kind == Get && o.RepliedLocally {
+			other[i] = modifiedCopy(o, func(o *Operation) { o.Call = 0 })
 		}
 	}
 	if !isClearlyLinearizable(other) {
@@ -82,18 +83,6 @@ func findByRelaxing(ops []*Operation, matches func(*Operation) bool, relax func(
 	for i, o := range ops {
 		other[i] = o
 		if isViolation(other) {
-			return o
-		}
-	}
-	return nil
-}
-
-// findWriteToOtherKey returns a write whose value appears in readOp's result although it was written to another key.
-// It returns nil if there is none.
-func findWriteToOtherKey(ops []*Operation, readOp *Operation) *Operation {
-	for _, o := range ops {
-		if readOp.Kind == Get && o.Kind != Get && o.Key != readOp.Key &&
-			strings.Contains(readOp.Response.Value, o.Value) {
 			return o
 		}
 	}

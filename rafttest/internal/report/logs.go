@@ -32,16 +32,13 @@ func windowAround(focusIndex, columns int, c *cluster) logWindow {
 	if focusIndex == 0 {
 		return logWindow{}
 	}
-	from := max(firstIndex(c), focusIndex-(columns+1)/2)
-	return logWindow{from, from + columns, focusIndex}
-}
 
-// firstIndex returns the index at which the logs of the Raft under test start: 0 or 1.
-func firstIndex(c *cluster) int {
-	for id := range c.members {
-		if _, ok := c.members[id].log[0]; ok {
-			return 0
+	firstIndex := 1
+	for _, m := range c.members {
+		if _, ok := m.log[0]; ok { // this Raft counts from 0
+			firstIndex = 0
 		}
 	}
-	return 1
+	from := max(firstIndex, focusIndex-(columns+1)/2)
+	return logWindow{from, from + columns, focusIndex}
 }

@@ -55,8 +55,9 @@ func collectMessages(run *trace.Run) []message {
 		list[i].Ended, list[i].Status = e.At, fate
 	}
 
-	for i := range list {
-		list[i].Text = list[i].title()
+	for i, m := range list {
+		list[i].Text = fmt.Sprintf("member %d %s\n%s\nsent at %s, %s",
+			m.From, m.sent.Text, m.sent.Fields, formatTime(m.Sent), m.formatStatus())
 	}
 	return list
 }
@@ -76,12 +77,6 @@ func diagramClass(class trace.Class, reply bool) spacetime.Class {
 	default:
 		return spacetime.Heartbeats
 	}
-}
-
-// title returns the message's tooltip: its sender, contents, send time and delivery status.
-func (m *message) title() string {
-	return fmt.Sprintf("member %d %s\n%s\nsent at %s, %s",
-		m.From, m.sent.Text, m.sent.Fields, formatTime(m.Sent), m.formatStatus())
 }
 
 // formatStatus formats the delivery status of a message.
