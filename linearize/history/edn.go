@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -24,6 +25,8 @@ type ednReader struct {
 	// inVector is set while reading a top-level vector that wraps all operations. started is set after the first
 	// token.
 	inVector, started bool
+	// err is the first error. Once it is set, no more input is consumed, and the values that are read are meaningless.
+	err error
 }
 
 // Keyword is EDN's :name, without the colon.
@@ -34,61 +37,69 @@ func newEDNReader(in *bufio.Reader) *ednReader { return &ednReader{in: in, line:
 // errClosingBracket is returned when the EDN reader finds a closing bracket where it expected a value.
 var errClosingBracket = errors.New("closing bracket")
 
+// discarded stands in for a value that EDN's discard marker #_ comments out.
+type discarded struct{}
+
 // next returns the file's next value and the line where it begins, or io.EOF.
 func (r *ednReader) next() (any, int, error) {
 	for {
 		r.size = 0
-		c, err := r.skipSpace()
-		if err != nil {
-			if errors.Is(err, io.EOF) && r.inVector {
-				err = errorAt(r.line, "the file ends within its vector: it is truncated")
-			}
-			return nil, r.line, err
-		}
-
-		if !r.started {
-			r.started = true
-			if c == '[' || c == '(' {
-				r.inVector = true
-				continue
-			}
-		}
+		c := r.skipSpace()
 		line := r.line
-		if r.inVector && (c == ']' || c == ')') {
+		isFirst := !r.started
+		r.started = true
+
+		switch {
+		case errors.Is(r.err, io.EOF) && r.inVector:
+			return nil, line, errorAt(line, "the file ends within its vector: it is truncated")
+		case r.err != nil:
+			return nil, line, r.err
+		case isFirst && (c == '[' || c == '('):
+			r.inVector = true
+			continue
+		case r.inVector && (c == ']' || c == ')'):
 			r.inVector = false
 			continue
 		}
 
-		v, err := r.readValue(c, 0)
+		v := r.readValue(c, 0)
 		switch {
-		case errors.Is(err, errDiscarded):
+		case errors.Is(r.err, errClosingBracket):
+			r.err = errorAt(line, "a closing bracket without an opening one")
+		case errors.Is(r.err, io.EOF):
+			r.err = errorAt(line, "the file ends within a value: it is truncated")
+		case v == discarded{}:
 			continue
-		case errors.Is(err, errClosingBracket):
-			err = errorAt(line, "a closing bracket without an opening one")
-		case errors.Is(err, io.EOF):
-			err = errorAt(line, "the file ends within a value: it is truncated")
 		}
-		return v, line, err
+		return v, line, r.err
 	}
 }
 
-// errDiscarded is returned in place of a value that EDN's discard marker #_ comments out. Callers skip the value.
-var errDiscarded = errors.New("skipped")
+// failf records an error at the current line, unless there is one already.
+func (r *ednReader) failf(format string, args ...any) {
+	if r.err == nil {
+		r.err = errorAt(r.line, format, args...)
+	}
+}
 
 // readByte reads one byte and tracks the line number. It fails if the current value exceeds maxLine bytes.
-func (r *ednReader) readByte() (byte, error) {
+func (r *ednReader) readByte() byte {
+	if r.err != nil {
+		return 0
+	}
 	c, err := r.in.ReadByte()
 	if err != nil {
-		return 0, err
+		r.err = err
+		return 0
 	}
 
 	if r.size++; r.size > maxLine {
-		return 0, errorAt(r.line, "a value of more than %d bytes", maxLine)
+		r.failf("a value of more than %d bytes", maxLine)
 	}
 	if c == '\n' {
 		r.line++
 	}
-	return c, nil
+	return c
 }
 
 // unreadByte pushes back c, the byte that was just read, and restores the line number.
@@ -101,21 +112,15 @@ func (r *ednReader) unreadByte(c byte) {
 }
 
 // skipSpace returns the next byte that is not white space, a comma or part of a comment.
-func (r *ednReader) skipSpace() (byte, error) {
+func (r *ednReader) skipSpace() byte {
 	for {
-		c, err := r.readByte()
-		if err != nil {
-			return 0, err
-		}
-		switch {
+		switch c := r.readByte(); {
 		case c == ';':
-			for c != '\n' {
-				if c, err = r.readByte(); err != nil {
-					return 0, err
-				}
+			for c != '\n' && r.err == nil {
+				c = r.readByte()
 			}
 		case c != ',' && !isSpace(c):
-			return c, nil
+			return c
 		}
 	}
 }
@@ -123,9 +128,12 @@ func (r *ednReader) skipSpace() (byte, error) {
 func isSpace(c byte) bool { return c == ' ' || c == '\n' || c == '\t' || c == '\r' || c == '\f' }
 
 // readValue reads an EDN value whose first byte, c, was already consumed. depth is the current nesting level.
-func (r *ednReader) readValue(c byte, depth int) (any, error) {
+func (r *ednReader) readValue(c byte, depth int) any {
 	if depth > maxDepth {
-		return nil, errorAt(r.line, "values nested more than %d deep", maxDepth)
+		r.failf("values nested more than %d deep", maxDepth)
+	}
+	if r.err != nil {
+		return nil
 	}
 
 	switch c {
@@ -136,8 +144,8 @@ func (r *ednReader) readValue(c byte, depth int) (any, error) {
 	case '{':
 		return r.readMap(depth)
 	case ']', ')', '}':
-		r.unreadByte(c)
-		return nil, errClosingBracket
+		r.err = errClosingBracket
+		return nil
 	case '"':
 		return r.readString()
 	case '#':
@@ -149,213 +157,159 @@ func (r *ednReader) readValue(c byte, depth int) (any, error) {
 }
 
 // readList reads EDN values up to closingBracket. depth is the current nesting level.
-func (r *ednReader) readList(closingBracket byte, depth int) ([]any, error) {
+func (r *ednReader) readList(closingBracket byte, depth int) []any {
 	list := []any{}
-	for {
-		c, err := r.skipSpace()
-		if err != nil {
-			return nil, err
+	for c := r.skipSpace(); c != closingBracket && r.err == nil; c = r.skipSpace() {
+		v := r.readValue(c, depth+1)
+		if errors.Is(r.err, errClosingBracket) {
+			r.err = errorAt(r.line, "%q where %q was expected", c, closingBracket)
 		}
-		if c == closingBracket {
-			return list, nil
+		if _, skip := v.(discarded); !skip {
+			list = append(list, v)
 		}
-
-		v, err := r.readValue(c, depth+1)
-		switch {
-		case errors.Is(err, errDiscarded):
-			continue
-		case errors.Is(err, errClosingBracket):
-			return nil, errorAt(r.line, "%q where %q was expected", c, closingBracket)
-		case err != nil:
-			return nil, err
-		}
-		list = append(list, v)
 	}
+	return list
 }
 
 // readMap reads an EDN map after its opening brace, as a map[string]any. depth is the current nesting level.
-func (r *ednReader) readMap(depth int) (any, error) {
-	list, err := r.readList('}', depth)
-	if err != nil {
-		return nil, err
-	}
+func (r *ednReader) readMap(depth int) any {
+	list := r.readList('}', depth)
 	if len(list)%2 != 0 {
-		return nil, errorAt(r.line, "a map with a key but no value")
+		r.failf("a map with a key but no value")
+	}
+	if r.err != nil {
+		return nil
 	}
 
 	m := make(map[string]any, len(list)/2)
 	for i := 0; i < len(list); i += 2 {
 		m[Text(list[i])] = list[i+1]
 	}
-	return m, nil
+	return m
 }
 
 // readDispatch reads a value that begins with #: a set, a discarded value, or a tagged one.
-func (r *ednReader) readDispatch(depth int) (any, error) {
-	c, err := r.readByte()
-	if err != nil {
-		return nil, err
-	}
-	if c == '{' {
-		set, err := r.readList('}', depth)
+func (r *ednReader) readDispatch(depth int) any {
+	switch c := r.readByte(); c {
+	case '{':
+		set := r.readList('}', depth)
 		// Sort the elements, so that equal sets become equal lists.
 		slices.SortFunc(set, func(a, b any) int { return cmp.Compare(Text(a), Text(b)) })
-		return set, err
-	}
-	if c == '#' { // ##Inf, ##NaN
+		return set
+	case '#': // ##Inf, ##NaN
 		return r.readToken("##")
+	case '_':
+		r.readValue(r.skipSpace(), depth+1)
+		return discarded{}
+	default:
+		r.readToken(string(c)) // the tag
+		return r.readValue(r.skipSpace(), depth+1)
 	}
-
-	discard := c == '_'
-	if !discard { // skip the tag
-		if _, err := r.readToken(string(c)); err != nil {
-			return nil, err
-		}
-	}
-
-	if c, err = r.skipSpace(); err != nil {
-		return nil, err
-	}
-	v, err := r.readValue(c, depth+1)
-	if err == nil && discard {
-		return nil, errDiscarded
-	}
-	return v, err
 }
 
 // readToken reads up to the next delimiter and returns the whole token. prefix is the part that was already consumed.
-func (r *ednReader) readToken(prefix string) (string, error) {
-	var b strings.Builder
-	b.WriteString(prefix)
-	for {
-		c, err := r.readByte()
-		if errors.Is(err, io.EOF) && b.Len() > 0 {
-			return b.String(), nil
-		}
-		if err != nil {
-			return "", err
-		}
+func (r *ednReader) readToken(prefix string) string {
+	token := []byte(prefix)
+	for c := r.readByte(); r.err == nil; c = r.readByte() {
 		if isSpace(c) || strings.IndexByte(`,;"()[]{}`, c) >= 0 {
 			r.unreadByte(c)
-			return b.String(), nil
+			break
 		}
-		b.WriteByte(c)
+		token = append(token, c)
 	}
+
+	if errors.Is(r.err, io.EOF) && len(token) > 0 {
+		r.err = nil // the end of the input is a delimiter, too
+	}
+	return string(token)
 }
 
 // readAtom reads nil, a boolean, a keyword, a number or a symbol whose first byte, c, was already consumed.
-func (r *ednReader) readAtom(c byte) (any, error) {
-	t, err := r.readToken(string([]byte{c}))
-	if err != nil {
-		return nil, err
-	}
-
+func (r *ednReader) readAtom(c byte) any {
+	t := r.readToken(string([]byte{c}))
 	switch t {
 	case "nil":
-		return nil, nil
+		return nil
 	case "true":
-		return true, nil
+		return true
 	case "false":
-		return false, nil
+		return false
 	}
 
 	if c == ':' {
-		return Keyword(t[1:]), nil
+		return Keyword(t[1:])
 	}
 	if digits := strings.TrimLeft(t, "+-"); digits != "" && digits[0] >= '0' && digits[0] <= '9' {
-		return parseNumber(strings.TrimRight(t, "NM")), nil
+		return parseNumber(strings.TrimRight(t, "NM"))
 	}
 	if !utf8.ValidString(t) {
-		return nil, errorAt(r.line, "%q is not valid UTF-8", t)
+		r.failf("%q is not valid UTF-8", t)
 	}
-	return t, nil
+	return t
 }
 
 // readString reads a string after its opening quote.
-func (r *ednReader) readString() (any, error) {
+func (r *ednReader) readString() string {
 	var b strings.Builder
-	for {
-		c, err := r.readByte()
-		if err != nil {
-			return nil, err
-		}
-		switch c {
-		case '"':
-			return b.String(), nil
-		case '\\':
-			char, err := r.readEscape()
-			if err != nil {
-				return nil, err
-			}
-			b.WriteRune(char)
-		default:
+	for c := r.readByte(); c != '"' && r.err == nil; c = r.readByte() {
+		if c == '\\' {
+			b.WriteRune(r.readEscape())
+		} else {
 			b.WriteByte(c)
 		}
 	}
+	return b.String()
 }
 
 // readEscape reads an escape sequence after its backslash.
-func (r *ednReader) readEscape() (rune, error) {
-	c, err := r.readByte()
-	if err != nil {
-		return 0, err
-	}
-
-	switch c {
+func (r *ednReader) readEscape() rune {
+	switch c := r.readByte(); c {
 	case 'n':
-		return '\n', nil
+		return '\n'
 	case 't':
-		return '\t', nil
+		return '\t'
 	case 'r':
-		return '\r', nil
+		return '\r'
 	case '"', '\\':
-		return rune(c), nil
+		return rune(c)
 	case 'u':
-		first, err := r.readCodeUnit()
-		if err != nil || !utf16.IsSurrogate(first) {
-			return first, err
-		}
-		return r.readSurrogatePair(first)
+		return r.readUnicodeEscape()
+	default:
+		r.failf(`unknown escape \%c in a string`, c)
+		return 0
 	}
-	return 0, errorAt(r.line, `unknown escape \%c in a string`, c)
 }
 
-// readSurrogatePair reads the second \u escape of a UTF-16 surrogate pair, and returns the pair's character.
-func (r *ednReader) readSurrogatePair(first rune) (rune, error) {
-	for _, want := range []byte(`\u`) {
-		if c, err := r.readByte(); err != nil {
-			return 0, err
-		} else if c != want {
-			return 0, errorAt(r.line, `\u%04x is an unpaired surrogate`, first)
-		}
+// readUnicodeEscape reads the character after \u, which takes a second escape if it is a UTF-16 surrogate pair.
+func (r *ednReader) readUnicodeEscape() rune {
+	first := r.readCodeUnit()
+	if !utf16.IsSurrogate(first) {
+		return first
 	}
 
-	second, err := r.readCodeUnit()
-	if err != nil {
-		return 0, err
+	if r.readByte() != '\\' || r.readByte() != 'u' {
+		r.failf(`\u%04x is an unpaired surrogate`, first)
 	}
+	second := r.readCodeUnit()
 	char := utf16.DecodeRune(first, second)
 	if char == utf8.RuneError {
-		return 0, errorAt(r.line, `\u%04x\u%04x is not a valid surrogate pair`, first, second)
+		r.failf(`\u%04x\u%04x is not a valid surrogate pair`, first, second)
 	}
-	return char, nil
+	return char
 }
 
 // readCodeUnit reads the four hexadecimal digits after \u.
-func (r *ednReader) readCodeUnit() (rune, error) {
+func (r *ednReader) readCodeUnit() rune {
 	var hex [4]byte
 	for i := range hex {
-		var err error
-		if hex[i], err = r.readByte(); err != nil {
-			return 0, err
-		}
+		hex[i] = r.readByte()
 	}
 
 	n, err := strconv.ParseUint(string(hex[:]), 16, 16)
 	if err != nil {
-		return 0, errorAt(r.line, `\u%q is not a valid escape`, hex)
+		r.failf(`\u%q is not a valid escape`, hex)
 	}
-	return rune(n), nil
+	return rune(n)
 }
 
 // Text formats a decoded value. Strings and keywords are not quoted, lists look like [1 2], and maps like {a 1, b 2},
@@ -371,7 +325,8 @@ func Text(v any) string {
 	case []any:
 		return "[" + strings.Join(convert(v, Text), " ") + "]"
 	case map[string]any:
-		return formatMap(v)
+		items := convert(slices.Sorted(maps.Keys(v)), func(key string) string { return key + " " + Text(v[key]) })
+		return "{" + strings.Join(items, ", ") + "}"
 	}
 	return fmt.Sprint(v)
 }

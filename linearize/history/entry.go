@@ -2,9 +2,6 @@ package history
 
 import (
 	"fmt"
-	"maps"
-	"slices"
-	"strings"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
@@ -58,15 +55,6 @@ type AppliedEntry struct {
 	Index    uint64
 	Revision kv.Revision
 	Request  kv.Request
-}
-
-// formatMap formats m as "{a 1, b 2}", sorted by key.
-func formatMap(m map[string]any) string {
-	items := make([]string, 0, len(m))
-	for _, k := range slices.Sorted(maps.Keys(m)) {
-		items = append(items, k+" "+Text(m[k]))
-	}
-	return "{" + strings.Join(items, ", ") + "}"
 }
 
 // DescribeCall formats the operation without its response, such as `write 3` or `put x 1`.

@@ -2,6 +2,7 @@ package history
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -28,16 +29,16 @@ func OpenReport(report fs.FS) (*Reader, error) {
 			"give the directory of one report of etcd's robustness tests")
 	}
 
-	m := &etcdMerger{}
-	r := &Reader{format: EtcdReport, nextEntry: m.nextEntry, close: m.close}
+	r := &Reader{format: EtcdReport}
+	r.nextEntry = r.report.nextEntry
 	for _, name := range names {
-		if err := m.open(report, name); err != nil {
-			return nil, errors.Join(err, m.close())
+		if err := r.report.open(report, name); err != nil {
+			return nil, errors.Join(err, r.Close())
 		}
 	}
 
 	if r.watchEvents, err = readEtcdWatchEvents(report); err != nil {
-		return nil, errors.Join(err, m.close())
+		return nil, errors.Join(err, r.Close())
 	}
 	return r, nil
 }
@@ -50,10 +51,10 @@ type etcdMerger struct {
 
 // etcdClient is one client's open operations.json in an etcd robustness report. next is its first unmerged operation.
 type etcdClient struct {
-	*etcdReader
-	name string
-	file fs.File
-	next *Entry
+	objects jsonSplitter
+	name    string
+	file    fs.File
+	next    *Entry
 }
 
 // open opens fileName, one client's operations.json in report, reads its first operation, and adds it to m.
@@ -63,7 +64,7 @@ func (m *etcdMerger) open(report fs.FS, fileName string) error {
 		return err
 	}
 	m.clients = append(m.clients,
-		&etcdClient{etcdReader: newEtcdReader(bufio.NewReader(file)), name: fileName, file: file})
+		&etcdClient{objects: jsonSplitter{in: bufio.NewReader(file)}, name: fileName, file: file})
 	return m.advance(len(m.clients) - 1)
 }
 
@@ -86,7 +87,7 @@ func (m *etcdMerger) nextEntry() (*Entry, error) {
 // advance reads the next operation of m.clients[i]. At the end of the file, it closes and removes that client.
 func (m *etcdMerger) advance(i int) (err error) {
 	c := m.clients[i]
-	c.next, err = c.nextEntry()
+	c.next, err = c.objects.nextEtcdEntry()
 	if errors.Is(err, io.EOF) {
 		m.clients = slices.Delete(m.clients, i, i+1)
 		return c.file.Close()
@@ -290,32 +291,24 @@ func (p etcdPair) pair() kv.KeyValue {
 	}
 }
 
-// etcdReader reads one client's operations.json from a report of etcd's robustness tests.
-type etcdReader struct{ objects jsonSplitter }
-
-// newEtcdReader returns a reader for one client's operations.json from an etcd robustness report.
-func newEtcdReader(in *bufio.Reader) *etcdReader {
-	return &etcdReader{jsonSplitter{in: in}}
-}
-
-// nextEntry returns the next operation on keys or leases, or io.EOF.
-func (o *etcdReader) nextEntry() (*Entry, error) {
+// nextEtcdEntry returns the next operation on keys or leases in one client's operations.json, or io.EOF.
+func (o *jsonSplitter) nextEtcdEntry() (*Entry, error) {
 	for {
-		b, line, err := o.objects.next()
+		b, err := o.next()
 		if err != nil {
 			return nil, err
 		}
 		var op etcdOperation
 		if err := decodeStrict(b, &op, nil); err != nil {
-			return nil, errorAt(line, "not an operation as etcd's robustness tests write it: %v", err)
+			return nil, errorAt(o.objectLine, "not an operation as etcd's robustness tests write it: %v", err)
 		}
 
 		if op.Input.Defragment != nil {
 			continue
 		}
-		e := &Entry{Line: line, Name: strconv.Itoa(op.ClientID)}
+		e := &Entry{Line: o.objectLine, Name: strconv.Itoa(op.ClientID)}
 		e.Operation, err = op.operation()
-		return e, withLine(line, err)
+		return e, withLine(e.Line, err)
 	}
 }
 
@@ -375,25 +368,23 @@ func (r *etcdRange) request() kv.Request {
 }
 
 // request converts t to a kv.Request. etcd's reports wrap plain puts and deletes in transactions, which it unwraps.
-func (t *etcdTxn) request() (_ kv.Request, err error) {
-	txn := kv.TxnRequest{}
+func (t *etcdTxn) request() (kv.Request, error) {
+	success, err1 := tryConvert(t.OperationsOnSuccess, etcdTxnOp.request)
+	failure, err2 := tryConvert(t.OperationsOnFailure, etcdTxnOp.request)
+	if err := cmp.Or(err1, err2); err != nil {
+		return nil, err
+	}
+	if t.isSingleOp() {
+		return success[0], nil
+	}
+
+	txn := kv.TxnRequest{Success: success, Failure: failure}
 	for _, c := range t.Conditions {
 		compare := kv.Compare{Key: c.Key, Target: kv.TargetMod, Operator: kv.Equal, Number: c.ExpectedRevision}
 		if c.ExpectedVersion > 0 {
 			compare.Target, compare.Number = kv.TargetVersion, c.ExpectedVersion
 		}
 		txn.Compare = append(txn.Compare, compare)
-	}
-
-	if txn.Success, err = tryConvert(t.OperationsOnSuccess, etcdTxnOp.request); err != nil {
-		return nil, err
-	}
-	if txn.Failure, err = tryConvert(t.OperationsOnFailure, etcdTxnOp.request); err != nil {
-		return nil, err
-	}
-
-	if t.isSingleOp() {
-		return txn.Success[0], nil
 	}
 	return txn, nil
 }

@@ -31,11 +31,7 @@ func (r *ednReader) nextEvent() (event, error) {
 		return event{}, errorAt(line, "expected a map such as {:process 0, :type :invoke, :f :read, :value nil}, "+
 			"found %s", quoteExcerpt(Text(v)))
 	}
-	return parseEDNEvent(m, line)
-}
 
-// parseEDNEvent converts m, one of Jepsen's operation maps, to a call or return event. line is its line number.
-func parseEDNEvent(m map[string]any, line int) (event, error) {
 	e := event{line: line, f: Text(m["f"]), value: m["value"]}
 	for _, field := range []string{"process", "type", "f"} {
 		if m[field] == nil {
@@ -110,8 +106,8 @@ func (e *event) splitIndependentKey() error {
 	if e.kind == eventOK {
 		field = &e.result
 	}
-	pair, ok := (*field).([]any)
 
+	pair, ok := (*field).([]any)
 	if !ok || len(pair) != 2 {
 		return errorAt(e.line, "independent values are pairs [key value], found %s", quoteExcerpt(Text(*field)))
 	}
@@ -155,7 +151,8 @@ func parseLogLine(text string, lineNumber int) (event, bool, error) {
 	}
 
 	client, rest := cutWord(rest)
-	number := isNumber(client)
+	_, err := strconv.Atoi(client)
+	number := err == nil
 	isClient := number || strings.HasPrefix(client, ":")
 	if !isClient || !logged && !strings.HasPrefix(rest, "\t:") {
 		return event{}, false, nil
@@ -182,12 +179,6 @@ func parseLogLine(text string, lineNumber int) (event, bool, error) {
 		e.kind, e.result = eventOK, false
 	}
 	return e, true, err
-}
-
-// isNumber reports whether word is a decimal integer.
-func isNumber(word string) bool {
-	_, err := strconv.Atoi(word)
-	return err == nil
 }
 
 // parseLogValue parses the end of a Jepsen log line: an EDN value, and the error message that may follow it.

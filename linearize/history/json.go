@@ -19,16 +19,18 @@ type jsonSplitter struct {
 	// line is the current line number, and rest the unread part of that line.
 	line int
 	rest []byte
+	// objectLine is the line on which the object last read begins.
+	objectLine int
 	// inArray is set while reading a top-level array that wraps all objects. started is set after the first token.
 	inArray, started bool
-	// isKnownField, if not nil, reports whether name is a valid top-level field of a JSON object.
-	isKnownField func(name []byte) bool
+	// checksFields is set if the objects are lines of a history, whose top-level fields must be known.
+	checksFields bool
 	// unknownField is the first invalid field name in the object last read, or "" if there is none.
 	unknownField string
 }
 
-// next returns the next object and the line where it begins, or io.EOF. The bytes are valid until the next call.
-func (o *jsonSplitter) next() ([]byte, int, error) {
+// next returns the next object, or io.EOF. The bytes are valid until the next call.
+func (o *jsonSplitter) next() ([]byte, error) {
 	for {
 		o.rest = bytes.TrimLeft(o.rest, " \t\r\n")
 		switch {
@@ -37,7 +39,7 @@ func (o *jsonSplitter) next() ([]byte, int, error) {
 				if errors.Is(err, io.EOF) && o.inArray {
 					err = errorAt(max(1, o.line), "the file ends within its array: it is truncated")
 				}
-				return nil, o.line, err
+				return nil, err
 			}
 			continue
 		case o.rest[0] == '[' && !o.started:
@@ -63,11 +65,11 @@ func (o *jsonSplitter) nextLine() (err error) {
 	return err
 }
 
-// readObject returns the JSON object at the start of o.rest, which may span lines, and the number of its first line.
-func (o *jsonSplitter) readObject() ([]byte, int, error) {
-	first := o.line
+// readObject returns the JSON object at the start of o.rest, which may span lines.
+func (o *jsonSplitter) readObject() ([]byte, error) {
+	o.objectLine = o.line
 	if o.rest[0] != '{' {
-		return nil, first, errorAt(first, "expected a JSON object, found %s", quoteExcerpt(string(o.rest)))
+		return nil, errorAt(o.objectLine, "expected a JSON object, found %s", quoteExcerpt(string(o.rest)))
 	}
 
 	o.unknownField = ""
@@ -75,7 +77,7 @@ func (o *jsonSplitter) readObject() ([]byte, int, error) {
 	for depth := 0; ; {
 		end, err := o.scan(&depth)
 		if err != nil {
-			return nil, first, err
+			return nil, err
 		}
 
 		object := o.rest[:end]
@@ -85,17 +87,17 @@ func (o *jsonSplitter) readObject() ([]byte, int, error) {
 			object = before
 		}
 		if depth == 0 {
-			return object, first, nil
+			return object, nil
 		}
 
 		if len(before) > maxLine {
-			return nil, first, errorAt(first, "a JSON object of more than %d bytes, or one that is truncated", maxLine)
+			return nil, errorAt(o.objectLine, "a JSON object of more than %d bytes, or one that is truncated", maxLine)
 		}
 		if err := o.nextLine(); err != nil {
 			if errors.Is(err, io.EOF) {
-				err = errorAt(first, "the JSON object that begins here has no end: it is truncated")
+				err = errorAt(o.objectLine, "the JSON object that begins here has no end: it is truncated")
 			}
-			return nil, first, err
+			return nil, err
 		}
 	}
 }
@@ -116,7 +118,7 @@ func (o *jsonSplitter) scan(depth *int) (end int, err error) {
 			if n < 0 {
 				return 0, errorAt(o.line, "a string without its closing quote: the line is truncated")
 			}
-			if *depth == 1 && o.isKnownField != nil {
+			if *depth == 1 && o.checksFields {
 				o.checkField(o.rest[i+1:i+1+n], o.rest[i+n+2:])
 			}
 			i += n + 1
@@ -132,7 +134,7 @@ func (o *jsonSplitter) checkField(name, followingText []byte) {
 		followingText = followingText[1:]
 	}
 	isName := len(followingText) > 0 && followingText[0] == ':'
-	if isName && o.unknownField == "" && !o.isKnownField(name) {
+	if isName && o.unknownField == "" && !isLineField(name) {
 		o.unknownField = string(name)
 	}
 }
@@ -150,34 +152,23 @@ func stringEnd(b []byte) int {
 	return -1
 }
 
-// decodeValue decodes any JSON value, with integers as int64. It returns nil if b is empty.
+// decodeValue decodes any valid JSON value, with integers as int64. It returns nil if b is empty.
 func decodeValue(b json.RawMessage) (any, error) {
-	if len(b) == 0 {
+	// Numbers and strings without escapes need no decoder, which is slow.
+	switch {
+	case len(b) == 0:
 		return nil, nil
-	}
-	if v, ok := decodeScalar(b); ok {
-		return v, nil
+	case b[0] == '-' || b[0] >= '0' && b[0] <= '9':
+		return parseNumber(string(b)), nil
+	case b[0] == '"' && bytes.IndexByte(b, '\\') < 0 && utf8.Valid(b):
+		return string(b[1 : len(b)-1]), nil
 	}
 
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.UseNumber()
 	var v any
-	if err := d.Decode(&v); err != nil {
-		return nil, err
-	}
-	return normalizeNumbers(v), nil
-}
-
-// decodeScalar is a fast path for decoding a number or a string without escapes. It returns false for other values. b
-// must be valid JSON.
-func decodeScalar(b []byte) (any, bool) {
-	switch {
-	case b[0] == '-' || b[0] >= '0' && b[0] <= '9':
-		return parseNumber(string(b)), true
-	case b[0] == '"' && bytes.IndexByte(b, '\\') < 0 && utf8.Valid(b):
-		return string(b[1 : len(b)-1]), true
-	}
-	return nil, false
+	err := d.Decode(&v)
+	return normalizeNumbers(v), err
 }
 
 // normalizeNumbers replaces each json.Number in v, in place, by an int64 or by its canonical text, and returns v.

@@ -1,8 +1,7 @@
 package history
 
 import (
-	"bufio"
-	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -48,10 +47,9 @@ type jsonLine struct {
 // types of lines that `castaway run --json` prints.
 type jsonReader struct {
 	objects jsonSplitter
-	// current is the object that was read last, and lineNumber the line on which it begins.
-	current    jsonLine
-	lineNumber int
-	options    *Options
+	// current is the object that was read last.
+	current      jsonLine
+	parseCommand func(string) (kv.Request, error)
 	// hasOperations and hasEvents record which form the file uses: whole operations, or separate calls and returns.
 	hasOperations, hasEvents bool
 	pairer                   *eventPairer
@@ -63,102 +61,93 @@ type jsonReader struct {
 	skippedOps []int
 }
 
-// newJSONReader returns a reader for a history in the JSON lines format.
-func newJSONReader(in *bufio.Reader, options *Options) *jsonReader {
-	j := &jsonReader{objects: jsonSplitter{in: in, isKnownField: isLineField}, options: options}
-	j.pairer = newEventPairer(j.nextEvent, false)
-	return j
-}
-
 // nextEntry returns the next operation, or io.EOF. It pairs calls and returns if they are on separate lines.
 func (j *jsonReader) nextEntry() (*Entry, error) {
 	if j.hasEvents {
 		return j.pairer.nextEntry()
 	}
-	l, err := j.nextClientLine()
-	switch {
-	case err != nil:
+	if err := j.nextClientLine(); err != nil {
 		return nil, err
-	case l.Type == "operation":
-		j.hasOperations = true
-		e, err := j.toEntry(l)
-		return e, withLine(j.lineNumber, err)
-	case j.hasOperations:
-		return nil, j.mixedFormsError()
+	}
+	if j.hasOperations {
+		e, err := j.toEntry(&j.current)
+		return e, j.locate(err)
 	}
 
-	j.hasEvents = true
-	e, err := j.toEvent(l)
+	// This is the file's first event. The pairer reads the others itself.
+	e, err := j.toEvent(&j.current)
 	if err == nil {
 		err = j.pairer.addEvent(&e)
 	}
 	if err != nil {
-		return nil, withLine(j.lineNumber, err)
+		return nil, j.locate(err)
 	}
 	return j.pairer.nextEntry()
 }
 
-// mixedFormsError returns the error for a file that mixes whole operations with separate call and return lines.
-func (j *jsonReader) mixedFormsError() error {
-	return errorAt(j.lineNumber, `"operation" lines and "invoke", "ok", "fail", "info" lines can't be mixed: `+
-		`they count time differently`)
-}
-
-// isEvent reports whether kind is the type of a separate call or return line: invoke, ok, fail or info.
-func isEvent(kind string) bool {
-	return slices.Contains([]eventType{eventInvoke, eventOK, eventFail, eventInfo}, eventType(kind))
+// locate adds the number of the current line to err.
+func (j *jsonReader) locate(err error) error {
+	return withLine(j.objects.objectLine, err)
 }
 
 // nextEvent returns the next call or return, or io.EOF.
 func (j *jsonReader) nextEvent() (event, error) {
-	l, err := j.nextClientLine()
-	switch {
-	case err != nil:
+	if err := j.nextClientLine(); err != nil {
 		return event{}, err
-	case l.Type == "operation":
-		return event{}, j.mixedFormsError()
 	}
-	e, err := j.toEvent(l)
-	return e, withLine(j.lineNumber, err)
+	e, err := j.toEvent(&j.current)
+	return e, j.locate(err)
 }
 
-// nextClientLine returns the next line with an operation, a call or a return. It records any metadata lines before
-// it.
-func (j *jsonReader) nextClientLine() (*jsonLine, error) {
+// nextClientLine advances j.current to the next operation, call or return. It records any metadata lines before it.
+func (j *jsonReader) nextClientLine() error {
 	for {
-		l, err := j.nextLine()
-		if err != nil || l.Type == "operation" || isEvent(l.Type) {
-			return l, err
+		if err := j.nextLine(); err != nil {
+			return err
 		}
-		if err := j.readMetadata(l); err != nil {
-			return nil, withLine(j.lineNumber, err)
+
+		switch eventType(j.current.Type) {
+		case "operation":
+			j.hasOperations = true
+		case eventInvoke, eventOK, eventFail, eventInfo:
+			j.hasEvents = true
+		default:
+			if err := j.readMetadata(&j.current); err != nil {
+				return j.locate(err)
+			}
+			continue
 		}
+
+		if j.hasOperations && j.hasEvents {
+			return j.locate(errors.New(`"operation" lines and "invoke", "ok", "fail", "info" lines can't be mixed: ` +
+				`they count time differently`))
+		}
+		return nil
 	}
 }
 
-// nextLine decodes the next JSON object, even if it spans lines. The result is valid until the next call.
-func (j *jsonReader) nextLine() (*jsonLine, error) {
-	b, number, err := j.objects.next()
+// nextLine decodes the next JSON object into j.current, even if it spans lines.
+func (j *jsonReader) nextLine() error {
+	b, err := j.objects.next()
 	if err != nil {
-		return nil, err
+		return err
 	}
-	j.lineNumber = number
 
 	l := &j.current
 	*l = jsonLine{}
 	if err := json.Unmarshal(b, l); err != nil {
-		return nil, errorAt(j.lineNumber, "not a JSON object with known fields: %v", simplifyJSONError(err))
+		return errorAt(j.objects.objectLine, "not a JSON object with known fields: %v", simplifyJSONError(err))
 	}
 
 	if j.objects.unknownField != "" && !isIgnoredType(l.Type) {
-		return nil, withLine(j.lineNumber, unknownFieldError(j.objects.unknownField, lineFields))
+		return j.locate(unknownFieldError(j.objects.unknownField, lineFields))
 	}
 	if l.Type != "" && l.Type[0] == ':' {
 		l.Type = l.Type[1:]
 		l.F = strings.TrimPrefix(l.F, ":")
 		l.usesKeywords = true
 	}
-	return l, nil
+	return nil
 }
 
 // isIgnoredType reports whether kind is a line type of castaway run --json that the checkers do not need.
@@ -182,7 +171,7 @@ func (j *jsonReader) readMetadata(l *jsonLine) error {
 			j.skippedOps = append(j.skippedOps, *l.Op)
 		}
 	case "applied":
-		a := AppliedEntry{Line: j.lineNumber, Op: -1, Index: l.Index, Revision: l.Revision}
+		a := AppliedEntry{Line: j.objects.objectLine, Op: -1, Index: l.Index, Revision: l.Revision}
 		if l.Op != nil {
 			skipped, _ := slices.BinarySearch(j.skippedOps, *l.Op)
 			a.Op = *l.Op - skipped
@@ -203,10 +192,7 @@ func (j *jsonReader) readMetadata(l *jsonLine) error {
 
 // toEntry converts a line that contains both call and return.
 func (j *jsonReader) toEntry(l *jsonLine) (*Entry, error) {
-	e := &Entry{Line: j.lineNumber, Name: scalarText(l.Client), F: l.F}
-	if e.Name == "" {
-		e.Name = scalarText(l.Process)
-	}
+	e := &Entry{Line: j.objects.objectLine, Name: cmp.Or(scalarText(l.Client), scalarText(l.Process)), F: l.F}
 	if e.Name == "" {
 		return nil, errors.New(`an operation has no "client"`)
 	}
@@ -294,19 +280,16 @@ func (j *jsonReader) readOutcome(l *jsonLine, e *Entry) (err error) {
 // if b is empty or null.
 func (j *jsonReader) parseRequest(b json.RawMessage) (kv.Request, error) {
 	switch {
-	case len(b) == 0 || bytes.Equal(b, []byte("null")):
+	case len(b) == 0 || string(b) == "null":
 		return nil, nil
 	case b[0] != '"':
 		return decodeRequest(b)
-	case j.options.Command == nil:
+	case j.parseCommand == nil:
 		return nil, errors.New("a request can't be written as a command here: use an object")
 	}
 
-	var command string
-	if err := json.Unmarshal(b, &command); err != nil {
-		return nil, err
-	}
-	r, err := j.options.Command(command)
+	command := scalarText(b)
+	r, err := j.parseCommand(command)
 	if err != nil {
 		return nil, fmt.Errorf("request %s: %w", quoteExcerpt(command), err)
 	}
@@ -316,7 +299,7 @@ func (j *jsonReader) parseRequest(b json.RawMessage) (kv.Request, error) {
 // toEvent converts a line of type invoke, ok, fail or info to a call or return event.
 func (j *jsonReader) toEvent(l *jsonLine) (e event, err error) {
 	e = event{
-		line:      j.lineNumber,
+		line:      j.objects.objectLine,
 		kind:      eventType(l.Type),
 		client:    scalarText(l.Client),
 		f:         l.F,
@@ -345,11 +328,7 @@ func (j *jsonReader) toEvent(l *jsonLine) (e event, err error) {
 		return e, err
 	}
 
-	if l.Response != nil {
-		response := l.Response
-		e.response = func(r kv.Request) (kv.Response, error) { return decodeResponse(response, r) }
-	}
-
+	e.response = l.Response
 	result := l.Result
 	if result == nil {
 		result = l.Value // Jepsen records results in "value"

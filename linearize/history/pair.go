@@ -29,7 +29,8 @@ type event struct {
 	f, key      string
 	value       any
 	request     kv.Request
-	response    func(kv.Request) (kv.Response, error)
+	// response is JSON, which can only be decoded once its request is known.
+	response []byte
 	// result is the return value of a Jepsen-style function such as "read".
 	result any
 	// errorText is the error message of an operation that failed or has an unknown outcome.
@@ -52,9 +53,9 @@ type eventPairer struct {
 	// clientIDs assigns IDs to client names, in order of first appearance.
 	clientIDs map[string]int
 	bands     []Band
-	// openBand is the index in bands of the fault period in progress, or −1 if there is none.
-	openBand int
-	atEOF    bool
+	// inFault is set while the last of bands has not ended.
+	inFault bool
+	atEOF   bool
 }
 
 // pendingEntry is an operation whose call has been read. done is set once its return has been read too.
@@ -64,10 +65,10 @@ type pendingEntry struct {
 }
 
 // newEventPairer returns an eventPairer that reads calls and returns from nextEvent and combines them into operations.
-func newEventPairer(nextEvent func() (event, error), independent bool) *eventPairer {
-	return &eventPairer{
+func newEventPairer(nextEvent func() (event, error), independent bool) eventPairer {
+	return eventPairer{
 		nextEvent: nextEvent, independent: independent,
-		inFlight: map[string]*pendingEntry{}, clientIDs: map[string]int{}, openBand: -1,
+		inFlight: map[string]*pendingEntry{}, clientIDs: map[string]int{},
 	}
 }
 
@@ -79,7 +80,8 @@ func (p *eventPairer) nextEntry() (*Entry, error) {
 		}
 		e, err := p.nextEvent()
 		if errors.Is(err, io.EOF) {
-			p.handleEOF()
+			p.atEOF = true // operations in flight keep their unknown outcome
+			p.endFault()
 			continue
 		}
 		if err == nil && p.independent {
@@ -99,11 +101,11 @@ func (p *eventPairer) nextEntry() (*Entry, error) {
 	return &first.Entry, nil
 }
 
-// handleEOF handles the end of the input. Operations in flight keep their unknown outcome.
-func (p *eventPairer) handleEOF() {
-	p.atEOF = true
-	if p.openBand >= 0 {
-		p.bands[p.openBand].To = p.logicalTime
+// endFault ends the fault period in progress, if there is one.
+func (p *eventPairer) endFault() {
+	if p.inFault {
+		p.bands[len(p.bands)-1].To = p.logicalTime
+		p.inFault = false
 	}
 }
 
@@ -167,7 +169,7 @@ func (p *eventPairer) clientID(client string) int {
 }
 
 // finish sets the operation's outcome, and its response or error, from the return event e.
-func (op *pendingEntry) finish(e *event) error {
+func (op *pendingEntry) finish(e *event) (err error) {
 	switch e.kind {
 	case eventOK:
 		op.Outcome, op.Result = linearize.Completed, e.result
@@ -177,9 +179,7 @@ func (op *pendingEntry) finish(e *event) error {
 		if e.response == nil {
 			return errorAt(e.line, "an answered request needs its \"response\"")
 		}
-		resp, err := e.response(op.Request)
-		op.Response = resp
-		return err
+		op.Response, err = decodeResponse(e.response, op.Request)
 	case eventFail:
 		op.Outcome, op.Err = linearize.Refused, parseError(cmp.Or(e.errorText, "failed"))
 	case eventInfo:
@@ -189,18 +189,17 @@ func (op *pendingEntry) finish(e *event) error {
 		}
 	case eventInvoke:
 	}
-	return nil
+	return err
 }
 
 // addNemesisEvent starts or ends a fault period (Band) for e, an event of Jepsen's fault injector, the nemesis.
 func (p *eventPairer) addNemesisEvent(e *event) {
-	ends := endsFault(e.f)
-	if p.openBand >= 0 && (ends || p.bands[p.openBand].Label != e.f) {
-		p.bands[p.openBand].To = p.logicalTime
-		p.openBand = -1
-	}
-	if !ends && p.openBand < 0 {
-		p.openBand = len(p.bands)
+	switch {
+	case endsFault(e.f):
+		p.endFault()
+	case !p.inFault || p.bands[len(p.bands)-1].Label != e.f:
+		p.endFault()
 		p.bands = append(p.bands, Band{From: p.logicalTime, To: p.logicalTime, Label: e.f})
+		p.inFault = true
 	}
 }

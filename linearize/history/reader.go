@@ -64,18 +64,18 @@ type Options struct {
 // Reader reads a history operation by operation.
 type Reader struct {
 	nextEntry func() (*Entry, error)
-	json      *jsonReader
-	pairer    *eventPairer
-	format    Format
-	err       error
+	// Those of json, pairer and report that the format does not need stay empty.
+	json   jsonReader
+	pairer eventPairer
+	report etcdMerger
+	format Format
+	err    error
 	// started is set after the first call of Next.
 	started bool
 	// firstLine is the file's first line, for the error message if the file contains no operations.
 	firstLine string
 	// watchEvents holds the events that watchers received, if the input is an etcd robustness report.
 	watchEvents []kv.Event
-	// close closes the files that OpenReport opened. It is nil for other readers.
-	close func() error
 }
 
 // NewReader returns a reader for a history. It reads ahead as far as necessary to detect the format.
@@ -93,18 +93,19 @@ func NewReader(in io.Reader, options Options) (*Reader, error) {
 
 	first, _, _ := bytes.Cut(head, []byte("\n"))
 	r := &Reader{format: options.Format, firstLine: string(bytes.TrimSpace(first))}
+	r.nextEntry = r.pairer.nextEntry
 	switch options.Format {
 	case EDN:
 		r.pairer = newEventPairer(newEDNReader(b).nextEvent, options.Independent)
-		r.nextEntry = r.pairer.nextEntry
 	case Log:
 		r.pairer = newEventPairer(logEvents(b), options.Independent)
-		r.nextEntry = r.pairer.nextEntry
 	case EtcdReport:
-		r.nextEntry = newEtcdReader(b).nextEntry
+		r.nextEntry = (&jsonSplitter{in: b}).nextEtcdEntry
 	case JSONLines, Detect:
-		r.json = newJSONReader(b, &options)
-		r.pairer = r.json.pairer
+		r.pairer = newEventPairer(r.json.nextEvent, false)
+		r.json = jsonReader{
+			objects: jsonSplitter{in: b, checksFields: true}, parseCommand: options.Command, pairer: &r.pairer,
+		}
 		r.nextEntry = r.json.nextEntry
 	}
 	return r, nil
@@ -222,42 +223,24 @@ func (r *Reader) All() iter.Seq2[*Entry, error] {
 }
 
 // Close closes the files that OpenReport opened. It does not close the argument of NewReader.
-func (r *Reader) Close() error {
-	if r.close == nil {
-		return nil
-	}
-	return r.close()
-}
+func (r *Reader) Close() error { return r.report.close() }
 
 // Format returns the format of the file.
 func (r *Reader) Format() Format { return r.format }
 
 // Model returns the model name in the file's header line, such as "register", or "" if no such line has been read.
-func (r *Reader) Model() string {
-	if r.json == nil {
-		return ""
-	}
-	return r.json.model
-}
+func (r *Reader) Model() string { return r.json.model }
 
 // Bands returns the periods during which faults were active, in the part of the file that has been read.
 func (r *Reader) Bands() []Band {
-	switch {
-	case r.json != nil && len(r.json.bands) > 0:
+	if len(r.json.bands) > 0 {
 		return r.json.bands
-	case r.pairer != nil:
-		return r.pairer.bands
 	}
-	return nil
+	return r.pairer.bands
 }
 
 // Applied returns the applied Raft log entries that the history file has listed so far.
-func (r *Reader) Applied() []AppliedEntry {
-	if r.json == nil {
-		return nil
-	}
-	return r.json.applied
-}
+func (r *Reader) Applied() []AppliedEntry { return r.json.applied }
 
 // WatchEvents returns the distinct watch events in an etcd robustness report, for linearize.Options.WatchEvents.
 func (r *Reader) WatchEvents() []kv.Event { return r.watchEvents }
