@@ -74,29 +74,57 @@ func (p *result) violatef(operations []int, revision kv.Revision, message string
 	p.Operations, p.Revision = operations, revision
 }
 
-// finish ends the check and returns its outcome. A non-empty missingInput names required data that was not recorded,
-// such as the applied log. The guarantee is then reported as not checked rather than as holding.
-func (p *result) finish(missingInput string) linearize.Property {
-	switch {
-	case p.Result == linearize.Violated:
-	case missingInput != "":
-		p.Reason = "it needs " + missingInput
-	case p.Checked > 0:
-		p.Result = linearize.Holds
-	default:
-		p.Reason = "there was nothing to check"
+// checker checks one guarantee of a recorded run.
+type checker struct {
+	*Record
+	log *replayedLog
+	result
+	// lacksLog is set if the check needed the applied log, which was not recorded.
+	lacksLog bool
+}
+
+// requireLog reports whether the applied log was recorded. If not, the guarantee will not be reported as holding.
+func (c *checker) requireLog() bool {
+	c.lacksLog = c.Applied == nil
+	return !c.lacksLog
+}
+
+// checkLog reports what the replay of the applied log has found.
+func (c *checker) checkLog() {
+	if c.requireLog() {
+		c.result = c.log.result
 	}
-	return linearize.Property(*p)
 }
 
 // Check checks the recorded run r against etcd's guarantees other than linearizability, such as those on watches and
 // durability. It returns one result per guarantee.
 func Check(r *Record) []linearize.Property {
 	log := newReplayedLog(r.Applied, r.Poll)
+	run := func(name linearize.PropertyName, check func(*checker)) linearize.Property {
+		c := checker{Record: r, log: log}
+		check(&c)
+
+		c.Name = name
+		switch {
+		case c.Result == linearize.Violated:
+		case c.lacksLog:
+			c.Reason = "it needs the applied log"
+		case c.Checked > 0:
+			c.Result = linearize.Holds
+		default:
+			c.Reason = "there was nothing to check"
+		}
+		return linearize.Property(c.result)
+	}
+
 	return []linearize.Property{
-		log.result.finish(log.missingInput()),
-		checkSerializableReads(r, log), checkExplicitRevisions(r, log), checkWatches(r, log),
-		checkCompaction(r), checkDurability(r, log), checkHonesty(r, log),
+		run(AppliedLog, (*checker).checkLog),
+		run(SerializableReads, (*checker).checkSerializableReads),
+		run(ExplicitRevisions, (*checker).checkExplicitRevisions),
+		run(WatchIsComplete, (*checker).checkWatches),
+		run(Compaction, (*checker).checkCompaction),
+		run(Durability, (*checker).checkDurability),
+		run(Honesty, (*checker).checkHonesty),
 	}
 }
 

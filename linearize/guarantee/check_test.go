@@ -515,7 +515,7 @@ func TestDurabilityWithoutRevision(t *testing.T) {
 		for k, op := range test.ops {
 			r.Applied[k].Op = op
 		}
-		if p := checkDurability(r, newReplayedLog(r.Applied, nil)); p.Result != test.want {
+		if p := Check(r)[slices.Index(Names(), Durability)]; p.Result != test.want {
 			t.Errorf("%s: %v, want %v", name, p, test.want)
 		}
 	}

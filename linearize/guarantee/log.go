@@ -43,7 +43,7 @@ type compaction struct {
 // is not nil, it is called periodically so that the caller can do other work.
 func newReplayedLog(appliedLog []linearize.AppliedEntry, poll func()) *replayedLog {
 	log := &replayedLog{
-		applied: appliedLog, firstRevision: 2, poll: poll, result: result{Name: AppliedLog, Checked: len(appliedLog)},
+		applied: appliedLog, firstRevision: 2, poll: poll, result: result{Checked: len(appliedLog)},
 	}
 	log.replay(log.indexEntry)
 	return log
@@ -116,15 +116,6 @@ func opsOf(entry *linearize.AppliedEntry) []int {
 		return nil
 	}
 	return []int{entry.Op}
-}
-
-// missingInput names the data whose absence prevents a check, for the user. It returns "the applied log" if the run
-// did not record its log, and "" if nothing is missing.
-func (log *replayedLog) missingInput() string {
-	if log.applied == nil {
-		return "the applied log"
-	}
-	return ""
 }
 
 // lastRevision returns the store's revision at the end of the log.

@@ -12,31 +12,25 @@ import (
 
 // checkSerializableReads checks that a serializable read with header revision r shows the store at r, which may be
 // stale, and that r never decreases within one incarnation of a member.
-func checkSerializableReads(r *Record, log *replayedLog) linearize.Property {
-	p := result{Name: SerializableReads}
+func (c *checker) checkSerializableReads() {
 	var reads []int
-	for i := range r.History {
-		if op := &r.History[i]; op.Outcome == linearize.Completed && spec.IsSerializable(op.Request) {
+	for i := range c.History {
+		if op := &c.History[i]; op.Outcome == linearize.Completed && spec.IsSerializable(op.Request) {
 			reads = append(reads, i)
 		}
 	}
-	p.Checked = len(reads)
-	if len(reads) == 0 {
-		return p.finish("")
-	}
 
-	r.checkReadContents(reads, log, &p)
-	r.checkMonotonicReads(reads, &p)
-	return p.finish(log.missingInput())
+	c.Checked = len(reads)
+	if len(reads) > 0 && c.requireLog() {
+		c.checkReadContents(reads)
+	}
+	c.checkMonotonicReads(reads)
 }
 
 // checkReadContents compares each read at readIndices in the history with the store at the revision in its response
-// header. It records a mismatch in p.
-func (r *Record) checkReadContents(readIndices []int, log *replayedLog, p *result) {
-	if log.applied == nil {
-		return
-	}
-	h := r.History
+// header.
+func (c *checker) checkReadContents(readIndices []int) {
+	h := c.History
 	byRevision := slices.Clone(readIndices)
 	slices.SortStableFunc(byRevision, func(a, b int) int { return cmp.Compare(h[a].Response.At(), h[b].Response.At()) })
 
@@ -46,43 +40,43 @@ func (r *Record) checkReadContents(readIndices []int, log *replayedLog, p *resul
 			i := byRevision[next]
 			mark := s.Mark()
 			if s.Revision() != h[i].Response.At() || !s.Step(h[i].Request, h[i].Response) {
-				p.violatef([]int{i}, h[i].Response.At(), "%s is not what the store held at that revision",
-					r.describe(i))
+				c.violatef([]int{i}, h[i].Response.At(), "%s is not what the store held at that revision",
+					c.describe(i))
 			}
 			s.Undo(mark)
 		}
 	}
 
 	checkReadsUpTo(spec.New(spec.Options{}))
-	log.replay(func(_ int, s *spec.Store, _ error) { checkReadsUpTo(s) })
+	c.log.replay(func(_ int, s *spec.Store, _ error) { checkReadsUpTo(s) })
 
 	if next < len(byRevision) {
 		i := byRevision[next]
-		p.violatef([]int{i}, h[i].Response.At(), "%s names a revision that the log never reached: it ends at %d",
-			r.describe(i), log.lastRevision())
+		c.violatef([]int{i}, h[i].Response.At(), "%s names a revision that the log never reached: it ends at %d",
+			c.describe(i), c.log.lastRevision())
 	}
 }
 
-// checkMonotonicReads examines the reads at readIndices in the history. It records a violation in p if a member
+// checkMonotonicReads examines the reads at readIndices in the history. It records a violation if a member
 // returns an older revision than it has returned before, without a restart in between.
-func (r *Record) checkMonotonicReads(readIndices []int, p *result) {
-	if len(r.ServedBy) != len(r.History) {
+func (c *checker) checkMonotonicReads(readIndices []int) {
+	if len(c.ServedBy) != len(c.History) {
 		return
 	}
 
-	h := r.History
+	h := c.History
 	byProcess := map[Process][]int{}
 	var processes []Process
 	for _, i := range readIndices {
-		if byProcess[r.ServedBy[i]] == nil {
-			processes = append(processes, r.ServedBy[i])
+		if byProcess[c.ServedBy[i]] == nil {
+			processes = append(processes, c.ServedBy[i])
 		}
-		byProcess[r.ServedBy[i]] = append(byProcess[r.ServedBy[i]], i)
+		byProcess[c.ServedBy[i]] = append(byProcess[c.ServedBy[i]], i)
 	}
 
 	for _, process := range processes {
-		calls := slices.Clone(byProcess[process])
-		returns := slices.Clone(byProcess[process])
+		calls := byProcess[process]
+		returns := slices.Clone(calls)
 		slices.SortStableFunc(calls, func(a, b int) int { return cmp.Compare(h[a].Call, h[b].Call) })
 		slices.SortStableFunc(returns, func(a, b int) int { return cmp.Compare(h[a].Return, h[b].Return) })
 
@@ -95,9 +89,9 @@ func (r *Record) checkMonotonicReads(readIndices []int, p *result) {
 				}
 			}
 			if newest >= 0 && h[newest].Response.At() > h[i].Response.At() {
-				p.violatef([]int{newest, i}, h[i].Response.At(),
+				c.violatef([]int{newest, i}, h[i].Response.At(),
 					"member %d went back to an older revision without a restart: %s came before %s",
-					process.Member, r.describe(newest), r.describe(i))
+					process.Member, c.describe(newest), c.describe(i))
 			}
 		}
 	}
@@ -106,11 +100,10 @@ func (r *Record) checkMonotonicReads(readIndices []int, p *result) {
 // checkExplicitRevisions checks reads at explicit revisions. Each must show the state after that
 // revision, or be refused: as compacted if a member had compacted it, or as a future
 // revision if no earlier response had reached it.
-func checkExplicitRevisions(r *Record, log *replayedLog) linearize.Property {
-	p := result{Name: ExplicitRevisions}
+func (c *checker) checkExplicitRevisions() {
 	var reads []int
-	for i := range r.History {
-		op := &r.History[i]
+	for i := range c.History {
+		op := &c.History[i]
 		get, ok := op.Request.(kv.RangeRequest)
 		if !ok || get.Revision <= 0 {
 			continue
@@ -119,71 +112,67 @@ func checkExplicitRevisions(r *Record, log *replayedLog) linearize.Property {
 		case op.Outcome == linearize.Completed:
 			reads = append(reads, i)
 		case op.Outcome == linearize.Refused && errors.Is(op.Err, kv.ErrCompacted):
-			p.Checked++
-			r.checkCompactedError(i, get.Revision, log, &p)
+			c.Checked++
+			c.checkCompactedError(i, get.Revision)
 		case op.Outcome == linearize.Refused && errors.Is(op.Err, kv.ErrFutureRevision):
-			p.Checked++
-			r.checkFutureRevisionError(i, get, &p)
+			c.Checked++
+			c.checkFutureRevisionError(i, get)
 		}
 	}
 
-	p.Checked += len(reads)
-	if len(reads) == 0 {
-		return p.finish("")
+	c.Checked += len(reads)
+	if len(reads) > 0 && c.requireLog() {
+		c.checkPastReads(reads)
 	}
-	if log.applied != nil {
-		r.checkPastReads(reads, log, &p)
-	}
-	return p.finish(log.missingInput())
 }
 
 // checkPastReads compares each read at readIndices in the history with the store at the requested revision, even if
-// that revision was compacted later. It records a mismatch in p.
-func (r *Record) checkPastReads(readIndices []int, log *replayedLog, p *result) {
-	h := r.History
-	last := log.replay(func(int, *spec.Store, error) {})
+// that revision was compacted later.
+func (c *checker) checkPastReads(readIndices []int) {
+	h := c.History
+	last := c.log.replay(func(int, *spec.Store, error) {})
 
 	for _, i := range readIndices {
 		get := h[i].Request.(kv.RangeRequest)
 		if get.Revision > last.Revision() {
-			p.violatef([]int{i}, get.Revision, "%s reads a revision that the log never reached: it ends at %d",
-				r.describe(i), last.Revision())
+			c.violatef([]int{i}, get.Revision, "%s reads a revision that the log never reached: it ends at %d",
+				c.describe(i), last.Revision())
 			continue
 		}
 		if !last.MatchesRange(get, h[i].Response) {
-			p.violatef([]int{i}, get.Revision, "%s is not what the store held at revision %d",
-				r.describe(i), get.Revision)
+			c.violatef([]int{i}, get.Revision, "%s is not what the store held at revision %d",
+				c.describe(i), get.Revision)
 		}
 	}
 }
 
 // checkCompactedError examines operation i, a read at readRevision that failed with ErrCompacted. It records a
-// violation in p if no compaction above readRevision can have preceded the read.
-func (r *Record) checkCompactedError(i int, readRevision kv.Revision, log *replayedLog, p *result) {
-	if log.applied == nil {
+// violation if no compaction above readRevision can have preceded the read.
+func (c *checker) checkCompactedError(i int, readRevision kv.Revision) {
+	if c.Applied == nil {
 		return
 	}
-	for _, c := range log.compactions {
-		op := log.applied[c.entry].Op
-		if c.revision > readRevision && (op < 0 || r.History[op].Call <= r.History[i].Return) {
+	for _, compaction := range c.log.compactions {
+		op := c.Applied[compaction.entry].Op
+		if compaction.revision > readRevision && (op < 0 || c.History[op].Call <= c.History[i].Return) {
 			return
 		}
 	}
-	p.violatef([]int{i}, readRevision, "%s, but nothing above revision %d had been compacted",
-		r.describe(i), readRevision)
+	c.violatef([]int{i}, readRevision, "%s, but nothing above revision %d had been compacted",
+		c.describe(i), readRevision)
 }
 
 // checkFutureRevisionError examines operation i, whose request req failed with ErrFutureRevision. It records a
-// violation in p if some response had reached req.Revision before the operation was called.
-func (r *Record) checkFutureRevisionError(i int, req kv.RangeRequest, p *result) {
+// violation if some response had reached req.Revision before the operation was called.
+func (c *checker) checkFutureRevisionError(i int, req kv.RangeRequest) {
 	if req.Serializable {
 		return // a serializable read may be served by a lagging member
 	}
-	for k := range r.History {
-		op := &r.History[k]
-		if op.Outcome == linearize.Completed && op.Return < r.History[i].Call && op.Response.At() >= req.Revision {
-			p.violatef([]int{k, i}, req.Revision, "%s, but %s had returned before",
-				r.describe(i), r.describe(k))
+	for k := range c.History {
+		op := &c.History[k]
+		if op.Outcome == linearize.Completed && op.Return < c.History[i].Call && op.Response.At() >= req.Revision {
+			c.violatef([]int{k, i}, req.Revision, "%s, but %s had returned before",
+				c.describe(i), c.describe(k))
 			return
 		}
 	}

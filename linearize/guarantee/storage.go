@@ -25,70 +25,64 @@ type MemberHash struct {
 
 // checkCompaction checks that a member's compacted revision never decreases within an incarnation, and that members
 // report equal hashes for equal ranges of revisions.
-func checkCompaction(r *Record) linearize.Property {
-	p := result{Name: Compaction, Checked: len(r.Compactions) + len(r.Hashes)}
+func (c *checker) checkCompaction() {
+	c.Checked = len(c.Compactions) + len(c.Hashes)
+
 	latest := map[Process]kv.Revision{}
-	for _, c := range r.Compactions {
-		if was := latest[c.Process]; c.Revision < was {
-			p.violatef(nil, c.Revision, "member %d is compacted at %d after it was at %d", c.Member, c.Revision, was)
+	for _, m := range c.Compactions {
+		if was := latest[m.Process]; m.Revision < was {
+			c.violatef(nil, m.Revision, "member %d is compacted at %d after it was at %d", m.Member, m.Revision, was)
 		}
-		latest[c.Process] = c.Revision
+		latest[m.Process] = m.Revision
 	}
 
 	type revisions struct{ at, compacted kv.Revision }
 	reported := map[revisions]MemberHash{}
-	for _, h := range r.Hashes {
+	for _, h := range c.Hashes {
 		key := revisions{h.Revision, h.Compacted}
 		if first, ok := reported[key]; ok && first.Hash != h.Hash {
-			p.violatef(nil, h.Revision, "members %d and %d differ at revision %d: their hashes are %016x and %016x",
+			c.violatef(nil, h.Revision, "members %d and %d differ at revision %d: their hashes are %016x and %016x",
 				first.Member, h.Member, h.Revision, first.Hash, h.Hash)
 		} else if !ok {
 			reported[key] = h
 		}
 	}
-	return p.finish("")
 }
 
 // checkDurability checks that every acknowledged change is in the final log: a write of keys at the acknowledged
 // revision, and a grant, revoke or compaction in an entry of its own.
-func checkDurability(r *Record, log *replayedLog) linearize.Property {
-	p := result{Name: Durability}
-	unclaimed := log.revisionlessEntries()
-	for i := range r.History {
-		op := &r.History[i]
+func (c *checker) checkDurability() {
+	unclaimed := c.log.revisionlessEntries()
+	for i := range c.History {
+		op := &c.History[i]
 		if op.Outcome != linearize.Completed || !kv.Wrote(op.Response) && revisionlessChange(op.Request) == nil {
 			continue
 		}
-		p.Checked++
-		if log.applied == nil {
+		c.Checked++
+		if !c.requireLog() {
 			continue
 		}
 
 		at := op.Response.At()
 		if !kv.Wrote(op.Response) {
 			if !unclaimed.claim(i, op) {
-				p.violatef([]int{i}, at, "%s was acknowledged, but is not in the log", r.describe(i))
+				c.violatef([]int{i}, at, "%s was acknowledged, but is not in the log", c.describe(i))
 			}
 			continue
 		}
 
-		if at < 2 || at > log.lastRevision() {
-			p.violatef([]int{i}, at, "%s was acknowledged, but the log ends at revision %d",
-				r.describe(i), log.lastRevision())
+		if at < 2 || at > c.log.lastRevision() {
+			c.violatef([]int{i}, at, "%s was acknowledged, but the log ends at revision %d",
+				c.describe(i), c.log.lastRevision())
 			continue
 		}
-		a := &log.applied[log.entryOfRevision[at-2]]
+		a := &c.Applied[c.log.entryOfRevision[at-2]]
 		if a.Op != i && a.Op >= 0 || !spec.SameRequest(a.Request, op.Request) {
-			p.violatef(append([]int{i}, opsOf(a)...), at,
+			c.violatef(append([]int{i}, opsOf(a)...), at,
 				"%s was acknowledged, but in the log that revision was made by %s",
-				r.describe(i), format.Shorten(a.Request.String()))
+				c.describe(i), format.Shorten(a.Request.String()))
 		}
 	}
-
-	if p.Checked == 0 {
-		return p.finish("")
-	}
-	return p.finish(log.missingInput())
 }
 
 // revisionlessChange returns r without its options if it is a grant, revoke or compaction, and otherwise nil.
@@ -153,23 +147,21 @@ func (index entryIndex) claim(i int, op *linearize.Operation) bool {
 
 // checkHonesty checks that every request that the cluster reported as definitely failed left the store unchanged.
 // That includes its leases and its compacted revision.
-func checkHonesty(r *Record, log *replayedLog) linearize.Property {
-	p := result{Name: Honesty}
-	for i := range r.History {
-		if r.History[i].Outcome == linearize.Refused {
-			p.Checked++
+func (c *checker) checkHonesty() {
+	for i := range c.History {
+		if c.History[i].Outcome == linearize.Refused {
+			c.Checked++
 		}
 	}
-	if p.Checked == 0 {
-		return p.finish("")
+	if c.Checked == 0 || !c.requireLog() {
+		return
 	}
 
-	for _, k := range log.effective {
-		if a := &r.Applied[k]; a.Op >= 0 && a.Op < len(r.History) && r.History[a.Op].Outcome == linearize.Refused {
-			p.violatef([]int{a.Op}, a.Revision, "%s (%v), but the log has it at index %d",
-				r.describe(a.Op), r.History[a.Op].Err, a.Index)
+	for _, k := range c.log.effective {
+		if a := &c.Applied[k]; a.Op >= 0 && a.Op < len(c.History) && c.History[a.Op].Outcome == linearize.Refused {
+			c.violatef([]int{a.Op}, a.Revision, "%s (%v), but the log has it at index %d",
+				c.describe(a.Op), c.History[a.Op].Err, a.Index)
 			break
 		}
 	}
-	return p.finish(log.missingInput())
 }

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/internal/format"
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
@@ -53,17 +52,13 @@ type Batch struct {
 // checkWatches checks that each watch received the matching events of the log in order, exactly once, and in whole
 // revisions. A resumed watch misses nothing in between. A progress notification never overtakes an event, a watch is
 // canceled by compaction only if it needs a compacted revision, and a drained watch has reached the end of the log.
-func checkWatches(r *Record, log *replayedLog) linearize.Property {
-	p := result{Name: WatchIsComplete, Checked: len(r.Watches)}
-	if len(r.Watches) == 0 {
-		return p.finish("")
-	}
-	if log.applied != nil {
-		for i := range r.Watches {
-			newWatchChecker(&r.Watches[i], log, &p).run()
+func (c *checker) checkWatches() {
+	c.Checked = len(c.Watches)
+	if c.Checked > 0 && c.requireLog() {
+		for i := range c.Watches {
+			newWatchChecker(&c.Watches[i], c.log, &c.result).run()
 		}
 	}
-	return p.finish(log.missingInput())
 }
 
 // watchChecker compares the responses of one watch with the events that the applied log should have produced.
