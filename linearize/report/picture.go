@@ -37,7 +37,7 @@ type positionedBar struct {
 	Bar
 	// from and to are the columns of the time axis at which the operation was called and returned.
 	from, to int
-	// open is set if the operation never returned.
+	// open is set if the operation never returned. Then to equals from.
 	open bool
 	// core is set if the operation is among those that prove a linearizability violation.
 	core bool
@@ -85,7 +85,7 @@ func (p *Picture) layout() *layout {
 		d := positionedBar{
 			Bar: b, from: l.column(b.Call), core: slices.Contains(p.Core, b.Op), open: b.Outcome == linearize.Unknown,
 		}
-		d.to = len(l.times)
+		d.to = d.from
 		if !d.open {
 			d.to = l.column(b.Return)
 		}

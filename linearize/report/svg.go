@@ -39,8 +39,9 @@ func (p *Picture) draw(w *markup.Writer) {
 	body := &markup.Writer{}
 	rows := max(1, (len(l.times)+columnsPerRow-1)/columnsPerRow)
 	y := 8
-	for row := range rows {
-		y = l.drawRow(body, row, y)
+	for n := range rows {
+		r := row{l, body, n * columnsPerRow, min((n+1)*columnsPerRow, len(l.times))}
+		y = r.draw(y)
 	}
 	if l.omitted > 0 {
 		body.Printf(`<text x="%d" y="%d" class="name">%d operations are not drawn</text>`, margin, y+4, l.omitted)
@@ -48,104 +49,85 @@ func (p *Picture) draw(w *markup.Writer) {
 	}
 
 	w.Printf(`<svg xmlns="http://www.w3.org/2000/svg" class="h" width="%d" height="%d" viewBox="0 0 %d %d" `+
-		`role="img" aria-label="%s">`,
-		width, y, width, y, l.summary())
+		`role="img" aria-label="history of %d operations of %d clients">`,
+		width, y, width, y, len(p.Bars), len(l.clients))
 	w.Style(style)
 	w.Printf("<rect class=\"bg\" width=\"%d\" height=\"%d\"/>\n", width, y)
 	w.Append(body)
 	w.Printf("</svg>\n")
 }
 
-// summary returns the image's label for screen readers.
-func (l *layout) summary() string {
-	return fmt.Sprintf("history of %d operations of %d clients", len(l.bars)+l.omitted, len(l.clients))
+// row draws the columns [first, last) of the wrapped time axis.
+type row struct {
+	*layout
+	*markup.Writer
+	first, last int
 }
 
-// drawRow draws the given row of the wrapped time axis, y pixels from the top, and returns the y of the next row.
-func (l *layout) drawRow(w *markup.Writer, row, y int) int {
-	first, last := row*columnsPerRow, min((row+1)*columnsPerRow, len(l.times))
-	here := l.lanes(first, last)
+// draw draws the row y pixels from the top, and returns the y of the next row.
+func (r *row) draw(y int) int {
+	clients := slices.DeleteFunc(slices.Clone(r.clients), func(client string) bool { return r.barsOf(client) == nil })
 	top := y
-	if len(l.bands) > 0 {
+	if len(r.bands) > 0 {
 		top += bandHeight
 	}
-	height := laneHeight * len(here)
+	bottom := top + laneHeight*len(clients)
 
-	for _, band := range l.bands {
-		from, to := max(l.column(band.From), first), min(l.column(band.To)+1, last)
-		if from < to {
-			w.Printf(`<rect class="band" x="%d" y="%d" width="%d" height="%d"/>`+
+	for _, band := range r.bands {
+		left, right := r.x(r.column(band.From)), r.x(r.column(band.To)+1)
+		if left < right {
+			r.Printf(`<rect class="band" x="%d" y="%d" width="%d" height="%d"/>`+
 				`<text class="fault" x="%d" y="%d">%s</text>`+"\n",
-				l.x(from-first), y, l.columnWidth*(to-from), height+top-y, l.x(from-first)+3, y+12,
-				truncate(band.Label, l.columnWidth*(to-from)/charWidth))
+				left, y, right-left, bottom-y, left+3, y+12, truncate(band.Label, (right-left)/charWidth))
 		}
 	}
 
-	for n, client := range here {
-		centerY := top + laneHeight*n + laneHeight/2
-		w.Printf(`<text class="name" x="6" y="%d">%s</text><line class="lane" x1="%d" x2="%d" y1="%d" y2="%d"/>`+"\n",
-			centerY+4, truncate(client, 9), margin, l.x(max(1, last-first)), centerY, centerY)
-		l.drawLane(w, client, first, last, centerY)
+	for n, client := range clients {
+		r.drawLane(client, top+laneHeight*n+laneHeight/2)
 	}
 
-	if first < len(l.times) {
-		w.Printf(`<text class="time" x="%d" y="%d">%d</text>`+"\n", margin, top+height+10, l.times[first])
+	if r.first < len(r.times) {
+		r.Printf(`<text class="time" x="%d" y="%d">%d</text>`+"\n", margin, bottom+10, r.times[r.first])
 	}
-	return top + height + rowGap
+	return bottom + rowGap
 }
 
-// x returns the x coordinate in pixels of a column of the time axis, counted from the start of its row.
-func (l *layout) x(column int) int { return margin + l.columnWidth*column }
+// x returns the x coordinate in pixels of a column of the time axis. Columns outside the row are at its ends.
+func (r *row) x(column int) int { return margin + r.columnWidth*max(0, min(column, r.last)-r.first) }
 
-// lanes returns the clients with operations in the columns [first, last) of the time axis, or all clients if the
-// history fits in one row.
-func (l *layout) lanes(first, last int) []string {
-	if len(l.times) <= columnsPerRow {
-		return l.clients
+// barsOf returns client's operations in the row. One without a response is drawn only in the row of its call.
+func (r *row) barsOf(client string) (bars []*positionedBar) {
+	for i := range r.bars {
+		if d := &r.bars[i]; d.Client == client && d.from < r.last && d.to >= r.first {
+			bars = append(bars, d)
+		}
 	}
-	return slices.DeleteFunc(slices.Clone(l.clients), func(client string) bool {
-		return !slices.ContainsFunc(l.bars, func(d positionedBar) bool {
-			return d.Client == client && d.appearsIn(first, last)
-		})
-	})
+	return bars
 }
 
-// appearsIn reports whether d is drawn in the row that covers the columns [first, last) of the time axis. An
-// operation without a response is drawn only in the row of its call.
-func (d *positionedBar) appearsIn(first, last int) bool {
+// drawLane draws client's name and operations, centered vertically on centerY.
+func (r *row) drawLane(client string, centerY int) {
+	r.Printf(`<text class="name" x="6" y="%d">%s</text><line class="lane" x1="%d" x2="%d" y1="%d" y2="%d"/>`+"\n",
+		centerY+4, truncate(client, 9), margin, r.x(r.last), centerY, centerY)
+
+	bars := r.barsOf(client)
+	for n, d := range bars {
+		labelEnd := r.last
+		if n+1 < len(bars) {
+			labelEnd = bars[n+1].from
+		}
+		r.drawBar(d, max(labelEnd, d.from+1), centerY)
+	}
+}
+
+// drawBar draws the row's part of d, centered vertically on centerY. The label may extend to column labelEnd.
+func (r *row) drawBar(d *positionedBar, labelEnd, centerY int) {
+	to := d.to
 	if d.open {
-		return d.from >= first && d.from < last
+		to = labelEnd
 	}
-	return d.from < last && d.to >= first
-}
-
-// drawLane draws client's operations in the columns [first, last) of the time axis, centered vertically on centerY.
-func (l *layout) drawLane(w *markup.Writer, client string, first, last, centerY int) {
-	var here []*positionedBar
-	for i := range l.bars {
-		if d := &l.bars[i]; d.Client == client && d.appearsIn(first, last) {
-			here = append(here, d)
-		}
-	}
-
-	for n, d := range here {
-		labelEnd := last
-		if n+1 < len(here) {
-			labelEnd = here[n+1].from
-		}
-		l.drawBar(w, d, first, last, max(labelEnd, d.from+1), centerY)
-	}
-}
-
-// drawBar draws the part of d in the columns [first, last) of the time axis, centered vertically on centerY. The
-// label may extend to column labelEnd.
-func (l *layout) drawBar(w *markup.Writer, d *positionedBar, first, last, labelEnd, centerY int) {
-	from, to := max(d.from, first), min(d.to, last)
-	if d.open {
-		to = min(labelEnd, last)
-	}
-	left := l.x(from-first) + 1
-	barWidth := max(l.columnWidth*(to-from), l.columnWidth/2) - 2
+	left := r.x(d.from) + 1
+	barWidth := max(r.x(to)-r.x(d.from), r.columnWidth/2) - 2
 
 	class := "bar"
 	switch d.Outcome {
@@ -159,24 +141,24 @@ func (l *layout) drawBar(w *markup.Writer, d *positionedBar, first, last, labelE
 		class += " core"
 	}
 
-	if l.violation && !d.core {
-		w.Printf(`<g class="dim">`)
+	if r.violation && !d.core {
+		r.Printf(`<g class="dim">`)
 	} else {
-		w.Printf("<g>")
+		r.Printf("<g>")
 	}
-	w.Printf(`<title>%s</title><rect class="%s" x="%d" y="%d" width="%d" height="%d" rx="3"/>`,
+	r.Printf(`<title>%s</title><rect class="%s" x="%d" y="%d" width="%d" height="%d" rx="3"/>`,
 		d.title(), class, left, centerY-barHeight/2, barWidth, barHeight)
 
-	room := (l.x(min(labelEnd, last)-first) - left - 4) / charWidth
-	label := truncate(d.label(d.from < first), room)
+	room := (r.x(labelEnd) - left - 4) / charWidth
+	label := truncate(d.label(d.from < r.first), room)
 	if utf8.RuneCountInString(label) >= minLabelChars {
-		w.Printf(`<text x="%d" y="%d">%s</text>`, left+3, centerY+4, label)
+		r.Printf(`<text x="%d" y="%d">%s</text>`, left+3, centerY+4, label)
 	}
 
-	if d.ordinal > 0 && d.effectColumn >= first && d.effectColumn < last {
-		w.Printf(`<circle class="dot" cx="%d" cy="%d" r="2"/>`, l.x(d.effectColumn-first)+2, centerY-barHeight/2)
+	if d.ordinal > 0 && d.effectColumn >= r.first && d.effectColumn < r.last {
+		r.Printf(`<circle class="dot" cx="%d" cy="%d" r="2"/>`, r.x(d.effectColumn)+2, centerY-barHeight/2)
 	}
-	w.Printf("</g>\n")
+	r.Printf("</g>\n")
 }
 
 // label returns the text on the bar: the operation's position in the linearization and its description. If the bar is
