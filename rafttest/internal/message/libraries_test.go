@@ -45,7 +45,7 @@ type typedEntry struct {
 
 func TestRequestsOfLibraries(t *testing.T) {
 	entries := []*typedEntry{{Index: 8, Term: 5, Data: []byte("31")}}
-	appended := Message{Class: trace.AppendEntries, Term: 5, Index: 7, EntryTerm: 4, Commit: 6, Entries: []trace.Entry{{5, "31"}}, Readable: true}
+	appended := Message{Class: trace.AppendEntries, Term: 5, Index: 7, EntryTerm: 4, Commit: 6, Entries: []trace.Entry{{Term: 5, Command: "31"}}, Readable: true}
 	for _, x := range []struct {
 		method string
 		args   any

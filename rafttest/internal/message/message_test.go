@@ -62,7 +62,7 @@ func TestRequests(t *testing.T) {
 				Entries                                   []entry
 				LeaderCommit                              int
 			}{5, 2, 7, 4, []entry{{5, 31}, {5, op{"x", number5()}}}, 6},
-			Message{Class: trace.AppendEntries, Term: 5, Index: 7, EntryTerm: 4, Commit: 6, Entries: []trace.Entry{{5, "31"}, {5, `{"Key":"x","Value":5}`}}, Readable: true},
+			Message{Class: trace.AppendEntries, Term: 5, Index: 7, EntryTerm: 4, Commit: 6, Entries: []trace.Entry{{Term: 5, Command: "31"}, {Term: 5, Command: `{"Key":"x","Value":5}`}}, Readable: true},
 		},
 		{
 			"Raft.AppendEntries",
@@ -81,7 +81,7 @@ func TestRequests(t *testing.T) {
 				Log                           []struct{ LogTerm, Cmd int }
 				CommitIdx                     int
 			}{5, 7, 4, []struct{ LogTerm, Cmd int }{{5, 31}}, 6},
-			Message{Class: trace.AppendEntries, Term: 5, Index: 7, EntryTerm: 4, Commit: 6, Entries: []trace.Entry{{5, "31"}}, Readable: true},
+			Message{Class: trace.AppendEntries, Term: 5, Index: 7, EntryTerm: 4, Commit: 6, Entries: []trace.Entry{{Term: 5, Command: "31"}}, Readable: true},
 		},
 		{
 			"Raft.AppendEntries", struct{ Term, LeaderId int }{5, 2}, // as long as only elections exist

@@ -62,7 +62,6 @@ func newDiagram(run *trace.Run, spans []spacetime.Span, steps []trace.Step) *spa
 		}
 	}
 	return p
-
 }
 
 // signs maps event kinds to the symbols that mark them in a diagram.
