@@ -24,14 +24,9 @@ type commandChecker struct {
 	commands []int
 	// Both lists hold read-only requests that still need a linearization point. A request moves from c.queries to
 	// c.waiting once the replay of the log reaches the earliest point that real-time order allows for it.
-	queries, waiting []boundedQuery
-}
-
-// boundedQuery is a completed read-only query, with the earliest and latest position in the command sequence at which
-// real-time order allows it to be linearized.
-type boundedQuery struct {
-	op                       int
-	minPosition, maxPosition int
+	queries, waiting []int
+	// firstReturn[k] is the earliest time at which one of commands[k:] was acknowledged.
+	firstReturn []int64
 }
 
 // checkCommands checks that the requests to the custom state machine (Config.Machine) up to logicalTime are
@@ -42,7 +37,7 @@ func checkCommands(w *raftsim.World, logicalTime int64) linearize.Verdict {
 	if c.machine != nil {
 		c.history = w.Record().HistoryUntil(logicalTime)
 		c.collect(w)
-		c.boundQueries()
+		c.findFirstReturns()
 		c.replay()
 	}
 	return c.verdict
@@ -62,7 +57,7 @@ func (c *commandChecker) collect(w *raftsim.World) {
 			c.verdict.Refused++
 			continue
 		case r.Query && op.Outcome == linearize.Completed:
-			c.queries = append(c.queries, boundedQuery{op: i})
+			c.queries = append(c.queries, i)
 		case !r.Query && op.Effect.Applied && !op.Effect.Lost:
 			c.commands = append(c.commands, i)
 		case !r.Query && op.Outcome == linearize.Completed:
@@ -70,56 +65,20 @@ func (c *commandChecker) collect(w *raftsim.World) {
 		}
 		c.verdict.Operations++
 	}
+
 	slices.SortFunc(c.commands, func(a, b int) int { return cmp.Compare(w.Op(a).Effect.Index, w.Op(b).Effect.Index) })
 }
 
-// boundQueries computes where in the command sequence each query may be linearized: after all commands that returned
-// before its call, and before all commands that were called after its return.
-func (c *commandChecker) boundQueries() {
-	var ended, called []timedPosition
-	for k, i := range c.commands {
-		op := &c.history[i]
-		called = append(called, timedPosition{op.Call, k})
-		if op.Outcome == linearize.Completed {
-			ended = append(ended, timedPosition{op.Return, k + 1})
+// findFirstReturns fills in c.firstReturn.
+func (c *commandChecker) findFirstReturns() {
+	c.firstReturn = make([]int64, len(c.commands))
+	first := int64(math.MaxInt64)
+	for k, i := range slices.Backward(c.commands) {
+		if op := &c.history[i]; op.Outcome == linearize.Completed {
+			first = min(first, op.Return)
 		}
+		c.firstReturn[k] = first
 	}
-	slices.SortFunc(ended, func(a, b timedPosition) int { return cmp.Compare(a.logicalTime, b.logicalTime) })
-	slices.SortFunc(called, func(a, b timedPosition) int { return cmp.Compare(b.logicalTime, a.logicalTime) })
-
-	// Sweep forward in time. The queries are in the order of their calls.
-	minPosition, k := 0, 0
-	for i := range c.queries {
-		q := &c.queries[i]
-		for ; k < len(ended) && ended[k].logicalTime < c.history[q.op].Call; k++ {
-			minPosition = max(minPosition, ended[k].position)
-		}
-		q.minPosition = minPosition
-	}
-
-	// Sweep backward in time, from the query that returned last.
-	byReturn := make([]*boundedQuery, len(c.queries))
-	for i := range c.queries {
-		byReturn[i] = &c.queries[i]
-	}
-	slices.SortFunc(byReturn, func(a, b *boundedQuery) int {
-		return cmp.Compare(c.history[b.op].Return, c.history[a.op].Return)
-	})
-
-	maxPosition, k := len(c.commands), 0
-	for _, q := range byReturn {
-		for ; k < len(called) && called[k].logicalTime > c.history[q.op].Return; k++ {
-			maxPosition = min(maxPosition, called[k].position)
-		}
-		q.maxPosition = maxPosition
-	}
-}
-
-// timedPosition pairs the logical time of a command's call or return with the position just before or after that
-// command in the sequence of applied commands.
-type timedPosition struct {
-	logicalTime int64
-	position    int
 }
 
 // replay applies the committed commands, in log order, to a fresh copy of the custom state machine. It records a
@@ -160,7 +119,14 @@ func (c *commandChecker) replay() {
 // succeeds if runQuery, which reads the state at that point, returns what the client saw. It records a violation and
 // returns false if a query has no later point left to try.
 func (c *commandChecker) linearizeQueries(runQuery func(string) string, numApplied int) bool {
-	for len(c.queries) > 0 && c.queries[0].minPosition <= numApplied {
+	// A query must follow all commands that returned before its call, and precede those called after its return.
+	nextReturn, nextCall := int64(math.MaxInt64), int64(math.MaxInt64)
+	if numApplied < len(c.commands) {
+		nextReturn = c.firstReturn[numApplied]
+		nextCall = c.history[c.commands[numApplied]].Call
+	}
+
+	for len(c.queries) > 0 && c.history[c.queries[0]].Call <= nextReturn {
 		c.waiting = append(c.waiting, c.queries[0])
 		c.queries = c.queries[1:]
 	}
@@ -168,15 +134,15 @@ func (c *commandChecker) linearizeQueries(runQuery func(string) string, numAppli
 	waiting := c.waiting[:0]
 	first := int64(math.MaxInt64) // earliest return time of the queries that are not linearized yet
 	for _, q := range c.waiting {
-		op := &c.history[q.op]
-		if first >= op.Call && runQuery(c.command(q.op)) == commandResult(op.Response) {
-			c.verdict.Order = append(c.verdict.Order, q.op)
+		op := &c.history[q]
+		if first >= op.Call && runQuery(c.command(q)) == commandResult(op.Response) {
+			c.verdict.Order = append(c.verdict.Order, q)
 			continue
 		}
-		if q.maxPosition <= numApplied {
-			c.reportViolation([]int{q.op},
+		if op.Return < nextCall {
+			c.reportViolation([]int{q},
 				"the query %q returned %q, which fits no state between its call and its return",
-				c.command(q.op), commandResult(op.Response))
+				c.command(q), commandResult(op.Response))
 			return false
 		}
 

@@ -25,7 +25,7 @@ func TestCommandChecker(t *testing.T) {
 		if bruteForce(c, nil, 0, c.queryOps()) {
 			want = linearize.Linearizable
 		}
-		c.boundQueries()
+		c.findFirstReturns()
 		c.replay()
 		if c.verdict.Result != want {
 			t.Fatalf("%+v; got %v, want %v", c.history, c.verdict, want)
@@ -56,7 +56,7 @@ func generateCommands(t *rapid.T) *commandChecker {
 		op := &c.history[i]
 		if op.Request.(kv.CommandRequest).Query {
 			op.Response = kv.CommandResponse{Result: strconv.Itoa(rapid.IntRange(0, n).Draw(t, "result"))}
-			c.queries = append(c.queries, boundedQuery{op: i})
+			c.queries = append(c.queries, i)
 			continue
 		}
 		c.commands = append(c.commands, i)
@@ -83,7 +83,7 @@ func countTo(n int) func(func(int64) bool) {
 
 func (c *commandChecker) queryOps() (list []int) {
 	for _, q := range c.queries {
-		list = append(list, q.op)
+		list = append(list, q)
 	}
 	return list
 }

@@ -1,6 +1,8 @@
 package check
 
 import (
+	"cmp"
+
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/guarantee"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -90,14 +92,16 @@ func (c *Incremental) processApplied(w *raftsim.World) {
 		}
 	}
 
-	if c.history != nil && c.history.SuspectedViolation() != "" {
-		c.suspectedAt = c.logicalTime
-		c.suspicion = c.history.SuspectedViolation()
-		c.history = nil
+	if c.history == nil {
+		return
 	}
-	if lost, _ := w.Record().FirstLoss(); c.history != nil && lost > 0 && lost <= c.logicalTime {
+
+	c.suspicion = c.history.SuspectedViolation()
+	if lost, _ := w.Record().FirstLoss(); lost > 0 && lost <= c.logicalTime {
+		c.suspicion = cmp.Or(c.suspicion, "a new cluster lacks records that were applied")
+	}
+	if c.suspicion != "" {
 		c.suspectedAt = c.logicalTime
-		c.suspicion = "a new cluster lacks records that were applied"
 		c.history = nil
 	}
 }
@@ -181,6 +185,7 @@ func (c *Incremental) processWatchEvent(w *raftsim.World) {
 		d := deliveries.At(c.deliveries)
 		c.deliveries++
 		c.counts.Events += len(d.Response.Events)
+
 		// A watch without a start revision is checked from the response that reveals its start.
 		if s := w.Record().Stream(d.Stream); d.Response.Created && !d.Response.Canceled && s.Create.Start == 0 {
 			x := record.WatchRecord(&s)

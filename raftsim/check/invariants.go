@@ -109,9 +109,8 @@ func newInvariantChecker(w *raftsim.World) *invariantChecker {
 	v.locks.Property = unchecked(LockOwnership)
 	v.leases.Property = unchecked(LeaseIsKept)
 
-	clients := w.Config().Clients
-	for i := range clients {
-		x, ok := clients[i].Workload.(raftsim.CheckedWorkload)
+	for _, client := range w.Config().Clients {
+		x, ok := client.Workload.(raftsim.CheckedWorkload)
 		if !ok {
 			continue
 		}
@@ -185,6 +184,7 @@ func (v *invariantChecker) processApplied(w *raftsim.World, logicalTime int64, a
 	if a.Op < 0 || len(v.declared) == 0 && !grants {
 		return
 	}
+
 	if op := w.Op(a.Op); uint64(op.Effect.Index) == a.Index && op.Effect.Response != nil {
 		if grants {
 			l := v.lease(grant.ID)
@@ -266,7 +266,8 @@ func (v *invariantChecker) processExpiration(w *raftsim.World, logicalTime int64
 func (v *invariantChecker) checkExpiration(
 	w *raftsim.World, logicalTime int64, k keepAlive, expiry record.LeaseExpiry,
 ) {
-	if v.leases.Result == linearize.Violated || expiry.At <= k.from || k.until <= expiry.At || !clocksWithinDrift(w) {
+	isEarly := k.from < expiry.At && expiry.At < k.until
+	if !isEarly || v.leases.Result == linearize.Violated || v.hasClockFault(w) {
 		return
 	}
 
@@ -275,14 +276,6 @@ func (v *invariantChecker) checkExpiration(
 	v.leases.setViolated(logicalTime, fmt.Sprintf(
 		"lease %d expires at %v, at index %d of the log, although %s renewed it at %v for %v",
 		expiry.Lease, expiry.At, expiry.Index, op.Name, op.Called, ttl), k.op)
-}
-
-// clocksWithinDrift reports whether w's schedule is free of clock jumps and rate changes. Only then are leases
-// guaranteed to last for their TTL.
-func clocksWithinDrift(w *raftsim.World) bool {
-	return !slices.ContainsFunc(w.Config().Schedule, func(s action.Scheduled) bool {
-		return action.ChangesClock(s.Action)
-	})
 }
 
 // shortestTTL returns the virtual time after which ttl has elapsed on the fastest clock that w's configured drift
@@ -316,12 +309,13 @@ const (
 	LeaseIsKept linearize.PropertyName = "LeaseIsKept"
 )
 
-// hasClockFault is the opposite of clocksWithinDrift, but searches a long schedule only when it has changed. Its length
-// alone does not show that, because World.ForgetActions replaces it by a shorter one.
+// hasClockFault reports whether w's schedule has a clock jump or rate change, so that leases need not last for their
+// TTL. It searches the schedule only when that has changed. Its length alone does not show that, because
+// World.ForgetActions replaces it by a shorter one.
 func (v *invariantChecker) hasClockFault(w *raftsim.World) bool {
 	s := w.Config().Schedule
 	if len(s) != len(v.scheduleSeen) || len(s) > 0 && &s[0] != &v.scheduleSeen[0] {
-		v.clocksChange = !clocksWithinDrift(w)
+		v.clocksChange = slices.ContainsFunc(s, func(x action.Scheduled) bool { return action.ChangesClock(x.Action) })
 		v.scheduleSeen = s
 	}
 	return v.clocksChange
