@@ -47,6 +47,7 @@ func (b *Bank) Next(t *raftsim.Turn) (kv.Request, bool) {
 			}
 		}
 	}
+
 	if b.Transfers > 0 && b.completed >= b.Transfers {
 		return nil, false
 	}
@@ -62,16 +63,14 @@ func (b *Bank) afterRead(t *raftsim.Turn, allAccounts kv.RangeResponse) (kv.Requ
 	if len(allAccounts.KVs) == 0 {
 		return b.createAccounts(), true
 	}
-	if request := b.transfer(t, allAccounts.KVs); request != nil {
-		return request, true
-	}
-	return nil, false
+	request := b.transfer(t, allAccounts.KVs)
+	return request, request != nil
 }
 
 // createAccounts returns a transaction that creates b.Accounts keys with the initial balance, unless the first one
 // exists.
 func (b *Bank) createAccounts() kv.Request {
-	r := kv.TxnRequest{Compare: []kv.Compare{{Key: withNumber(b.Prefix, 0), Target: kv.TargetCreate}}}
+	r := ifCreatedAt(withNumber(b.Prefix, 0), 0)
 	for i := range b.Accounts {
 		r.Success = append(r.Success, kv.PutRequest{
 			Key: withNumber(b.Prefix, i), Value: strconv.FormatInt(b.Balance, 10),
@@ -118,20 +117,14 @@ func (b *Bank) isTransfer(r kv.Request) bool {
 }
 
 // Clone implements raftsim.Workload.
-func (b *Bank) Clone() raftsim.Workload {
-	clone := *b
-	return &clone
-}
+func (b *Bank) Clone() raftsim.Workload { return new(*b) }
 
 // Validate returns an error that names the first invalid field.
 func (b *Bank) Validate() error {
-	if b.Accounts < 2 || b.Accounts > MaxAccounts {
-		return fmt.Errorf("accounts: %d is not between 2 and %d", b.Accounts, MaxAccounts)
-	}
-	if b.Balance < 1 || b.Balance > maxBalance {
-		return fmt.Errorf("balance: %d is not between 1 and %d", b.Balance, int64(maxBalance))
-	}
-	return cmp.Or(checkNotEmpty("prefix", b.Prefix), checkNotNegative("transfers", b.Transfers))
+	return cmp.Or(
+		checkBetween("accounts", int64(b.Accounts), 2, MaxAccounts), checkBetween("balance", b.Balance, 1, maxBalance),
+		checkNotEmpty("prefix", b.Prefix), checkNotNegative("transfers", b.Transfers),
+	)
 }
 
 // String reports how many transfers the client has completed.
@@ -149,7 +142,8 @@ func (b *Bank) Invariant() raftsim.Invariant {
 // wrong total. Otherwise it returns "". An empty response passes, because the accounts may not exist yet.
 func (b *Bank) checkTotal(r kv.Request, response kv.Response) string {
 	all, ok := response.(kv.RangeResponse)
-	if read, isRange := r.(kv.RangeRequest); !ok || !isRange || read.Span != b.readAccounts().Span || all.Count == 0 {
+	read, _ := r.(kv.RangeRequest)
+	if !ok || read.Span != b.readAccounts().Span || all.Count == 0 {
 		return ""
 	}
 	if len(all.KVs) != b.Accounts {

@@ -56,7 +56,9 @@ const (
 func (e *Election) Next(t *raftsim.Turn) (kv.Request, bool) {
 	e.handleResult(t)
 	if !e.isLeader && e.Terms > 0 && e.termsWon >= e.Terms {
-		return e.shutDown()
+		e.step = electionResign
+		e.token = 0
+		return e.session.close()
 	}
 
 	request := e.session.grantOrKeepAlive(t, e.TTL)
@@ -102,12 +104,8 @@ func (e *Election) handleResult(t *raftsim.Turn) {
 // client's candidate key. A failed proclaim ends the candidacy.
 func (e *Election) handleTxn(t *raftsim.Turn, response kv.TxnResponse) {
 	switch {
-	case e.step == electionCampaign && response.Succeeded:
-		e.token = response.Revision
 	case e.step == electionCampaign:
-		if own, ok := singleKeyValue(response); ok && own.Lease == e.session.id {
-			e.token = own.CreateRevision
-		}
+		e.token = e.session.ownToken(response)
 	case e.step == electionProclaim && !response.Succeeded:
 		e.dropCandidacy(t)
 	}
@@ -145,41 +143,21 @@ func (e *Election) proclaim(t *raftsim.Turn) kv.Request {
 	t.Pause = min(t.Duration(e.Pause), ttlDuration(e.TTL)/3)
 	e.step = electionProclaim
 	e.proclamations++
-	return kv.TxnRequest{
-		Compare: []kv.Compare{{Key: e.key(), Target: kv.TargetCreate, Number: int64(e.token)}},
-		Success: []kv.Request{kv.PutRequest{
-			Key: e.key(), Value: withNumber(t.Name+".", e.proclamations), Lease: e.session.id,
-		}},
-	}
+
+	put := kv.PutRequest{Key: e.key(), Value: withNumber(t.Name+".", e.proclamations), Lease: e.session.id}
+	return ifCreatedAt(put.Key, e.token, put)
 }
 
 // resign returns a request that gives up leadership: at random, it revokes the lease or deletes the candidate key.
 func (e *Election) resign(t *raftsim.Turn) kv.Request {
 	e.step = electionResign
-
-	key, token := e.key(), e.token
+	token := e.token
 	e.dropCandidacy(t)
-	if t.Choose(2) == 0 {
-		return e.session.revoke()
-	}
-	return deleteIfCreatedAt(key, token)
-}
-
-// shutDown returns a request that revokes the client's lease, or false if no lease is left and the client is done.
-func (e *Election) shutDown() (kv.Request, bool) {
-	e.step = electionResign
-	e.token = 0
-	if e.session.id != 0 {
-		return e.session.revoke(), true
-	}
-	return nil, false
+	return e.session.giveUp(t, e.key(), token)
 }
 
 // Clone implements raftsim.Workload.
-func (e *Election) Clone() raftsim.Workload {
-	clone := *e
-	return &clone
-}
+func (e *Election) Clone() raftsim.Workload { return new(*e) }
 
 // Validate returns an error that names the first invalid field.
 func (e *Election) Validate() error {

@@ -69,6 +69,7 @@ func (l *Lease) handleResult(t *raftsim.Turn) {
 	if l.awaitingExpiry {
 		return // the lease expires without further requests
 	}
+
 	l.session.handleResult(t.Last)
 	if t.Last != nil {
 		switch response := t.Last.Response.(type) {
@@ -108,14 +109,11 @@ func (l *Lease) deregister(t *raftsim.Turn) kv.Request {
 func (l *Lease) readAfterExpiry(t *raftsim.Turn) kv.Request {
 	l.awaitingExpiry = false
 	l.session.reset()
-	return kv.RangeRequest{Span: kv.Span{Key: l.key(t)}}
+	return get(l.key(t))
 }
 
 // Clone implements raftsim.Workload.
-func (l *Lease) Clone() raftsim.Workload {
-	clone := *l
-	return &clone
-}
+func (l *Lease) Clone() raftsim.Workload { return new(*l) }
 
 // Validate returns an error that names the first invalid field.
 func (l *Lease) Validate() error {

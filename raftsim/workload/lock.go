@@ -66,7 +66,8 @@ const (
 func (l *Lock) Next(t *raftsim.Turn) (kv.Request, bool) {
 	l.handleResult(t)
 	if l.token == 0 && l.Rounds > 0 && l.rounds >= l.Rounds {
-		return l.shutDown()
+		l.step = lockRelease
+		return l.session.close()
 	}
 
 	request := l.session.grantOrKeepAlive(t, l.TTL)
@@ -75,7 +76,8 @@ func (l *Lock) Next(t *raftsim.Turn) (kv.Request, bool) {
 	case request != nil:
 		return request, true
 	case l.token == 0:
-		return l.acquire(t), true
+		l.step = lockAcquire
+		return createOrGet(l.Key, t.Name, l.session.id), true
 	case l.written < max(1, l.Writes):
 		return l.work(t), true
 	default:
@@ -90,7 +92,9 @@ func (l *Lock) handleResult(t *raftsim.Turn) {
 		response, ok := t.Last.Response.(kv.TxnResponse)
 		switch {
 		case ok && l.step == lockAcquire:
-			l.handleAcquire(t, response)
+			if token := l.session.ownToken(response); token != 0 {
+				l.markHeld(t, token)
+			}
 		case ok && l.step == lockWrite && !response.Succeeded:
 			l.markNotHeld(t)
 		}
@@ -100,28 +104,6 @@ func (l *Lock) handleResult(t *raftsim.Turn) {
 	if !l.session.granted {
 		l.markNotHeld(t)
 	}
-}
-
-// handleAcquire processes the response to an attempt to create the lock's key. The client also holds the lock if the
-// key already exists with its lease: an earlier attempt succeeded, but the response was lost.
-func (l *Lock) handleAcquire(t *raftsim.Turn, response kv.TxnResponse) {
-	if response.Succeeded {
-		l.markHeld(t, response.Revision)
-		return
-	}
-	if found, ok := singleKeyValue(response); ok && found.Lease == l.session.id {
-		l.markHeld(t, found.CreateRevision)
-	}
-}
-
-// singleKeyValue returns the key-value pair in response, or false unless response is one read that found one key.
-func singleKeyValue(response kv.TxnResponse) (kv.KeyValue, bool) {
-	if len(response.Responses) == 1 {
-		if found, ok := response.Responses[0].(kv.RangeResponse); ok && len(found.KVs) == 1 {
-			return found.KVs[0], true
-		}
-	}
-	return kv.KeyValue{}, false
 }
 
 // markHeld records that the client holds the lock with the given fencing token, and reports that to the simulator
@@ -138,21 +120,6 @@ func (l *Lock) markHeld(t *raftsim.Turn, token kv.Revision) {
 func (l *Lock) markNotHeld(t *raftsim.Turn) {
 	l.token = 0
 	t.Claim = trace.Claim{}
-}
-
-// acquire returns the request that creates the lock's key, or reads it if it exists.
-func (l *Lock) acquire(t *raftsim.Turn) kv.Request {
-	l.step = lockAcquire
-	return createOrGet(l.Key, t.Name, l.session.id)
-}
-
-// createOrGet returns a transaction that creates key with value and lease, or reads key if it already exists.
-func createOrGet(key, value string, lease kv.LeaseID) kv.Request {
-	return kv.TxnRequest{
-		Compare: []kv.Compare{{Key: key, Target: kv.TargetCreate}},
-		Success: []kv.Request{kv.PutRequest{Key: key, Value: value, Lease: lease}},
-		Failure: []kv.Request{kv.RangeRequest{Span: kv.Span{Key: key}}},
-	}
 }
 
 // work simulates a critical section by setting t.Pause, and returns the write to l.Resource that ends it. If the
@@ -172,14 +139,12 @@ func (l *Lock) work(t *raftsim.Turn) kv.Request {
 	l.workDoneAt = 0
 	l.written++
 	l.totalWrites++
+
 	put := kv.PutRequest{Key: l.Resource, Value: fmt.Sprintf("%d %s.%d", l.token, t.Name, l.totalWrites)}
 	if !l.Fenced {
 		return put
 	}
-	return kv.TxnRequest{
-		Compare: []kv.Compare{{Key: l.Key, Target: kv.TargetCreate, Number: int64(l.token)}},
-		Success: []kv.Request{put},
-	}
+	return ifCreatedAt(l.Key, l.token, put)
 }
 
 // release returns a request that releases the lock: at random, it revokes the lease or deletes the lock's key.
@@ -187,34 +152,11 @@ func (l *Lock) release(t *raftsim.Turn) kv.Request {
 	l.step = lockRelease
 	token := l.token
 	l.markNotHeld(t)
-	if t.Choose(2) == 0 {
-		return l.session.revoke()
-	}
-	return deleteIfCreatedAt(l.Key, token)
-}
-
-// deleteIfCreatedAt returns the request that deletes a key if it still has the given create revision.
-func deleteIfCreatedAt(key string, created kv.Revision) kv.Request {
-	return kv.TxnRequest{
-		Compare: []kv.Compare{{Key: key, Target: kv.TargetCreate, Number: int64(created)}},
-		Success: []kv.Request{kv.DeleteRangeRequest{Span: kv.Span{Key: key}}},
-	}
-}
-
-// shutDown returns a request that revokes the client's lease, or false if no lease is left and the client is done.
-func (l *Lock) shutDown() (kv.Request, bool) {
-	l.step = lockRelease
-	if l.session.id != 0 {
-		return l.session.revoke(), true
-	}
-	return nil, false
+	return l.session.giveUp(t, l.Key, token)
 }
 
 // Clone implements raftsim.Workload.
-func (l *Lock) Clone() raftsim.Workload {
-	clone := *l
-	return &clone
-}
+func (l *Lock) Clone() raftsim.Workload { return new(*l) }
 
 // Validate returns an error that names the first invalid field.
 func (l *Lock) Validate() error {
@@ -297,6 +239,7 @@ func (l *Lock) writtenToken(r kv.Request, response kv.Response) (kv.Revision, bo
 	if !ok || put.Key != l.Resource {
 		return 0, false
 	}
+
 	word, _, _ := strings.Cut(put.Value, " ")
 	token, err := strconv.ParseInt(word, 10, 64)
 	return kv.Revision(token), err == nil

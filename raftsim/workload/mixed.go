@@ -55,6 +55,7 @@ func (m *Mixed) Next(t *raftsim.Turn) (kv.Request, bool) {
 	case t.Happens(m.Leases):
 		return m.leaseRequest(t), true
 	}
+
 	switch t.Choose(8) {
 	case 0, 1, 2:
 		return m.randomGet(t), true
@@ -213,22 +214,17 @@ func (m *Mixed) leaseRequest(t *raftsim.Turn) kv.Request {
 
 // Clone implements raftsim.Workload. Clones can share the list of leases, because it is never modified
 // in place.
-func (m *Mixed) Clone() raftsim.Workload {
-	clone := *m
-	return &clone
-}
+func (m *Mixed) Clone() raftsim.Workload { return new(*m) }
 
 // Validate returns an error that names the first invalid field.
 func (m *Mixed) Validate() error {
-	if m.Keys < 1 || m.Keys > MaxMixedKeys {
-		return fmt.Errorf("keys: %d is not between 1 and %d", m.Keys, MaxMixedKeys)
-	}
+	var ttlErr error
 	if m.Leases > 0 {
-		if err := checkTTL(m.TTL); err != nil {
-			return err
-		}
+		ttlErr = checkTTL(m.TTL)
 	}
+
 	return cmp.Or(
+		checkBetween("keys", int64(m.Keys), 1, MaxMixedKeys), ttlErr,
 		checkNotEmpty("prefix", m.Prefix), checkProbability("serializable", m.Serializable),
 		checkProbability("compact", m.Compact),
 		checkProbability("leases", m.Leases), checkNotNegative("requests", m.Requests),

@@ -41,10 +41,7 @@ func (g *Register) Next(t *raftsim.Turn) (kv.Request, bool) {
 }
 
 // Clone implements raftsim.Workload.
-func (g *Register) Clone() raftsim.Workload {
-	clone := *g
-	return &clone
-}
+func (g *Register) Clone() raftsim.Workload { return new(*g) }
 
 // Validate returns an error that names the first invalid field.
 func (g *Register) Validate() error {

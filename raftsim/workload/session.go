@@ -35,6 +35,7 @@ func (s *session) grantOrKeepAlive(t *raftsim.Turn, ttl kv.TTL) kv.Request {
 		s.id = kv.LeaseID(t.ID())
 		s.requestedAt = t.Now
 	}
+
 	switch {
 	case !s.granted:
 		return kv.LeaseGrantRequest{ID: s.id, TTL: ttl}
@@ -50,6 +51,7 @@ func (s *session) handleResult(e *raftsim.LastResult) {
 	if e == nil || s.id == 0 {
 		return
 	}
+
 	switch r := e.Request.(type) {
 	case kv.LeaseGrantRequest:
 		s.handleGrant(r, e)
@@ -93,6 +95,39 @@ func (s *session) resetIfExpired(clientNow unit.Time) {
 func (s *session) revoke() kv.Request {
 	defer s.reset()
 	return kv.LeaseRevokeRequest{ID: s.id}
+}
+
+// close returns a request that revokes the lease, or false if no lease is left and the client is done.
+func (s *session) close() (kv.Request, bool) {
+	if s.id == 0 {
+		return nil, false
+	}
+	return s.revoke(), true
+}
+
+// ownToken returns the create revision of the key of a createOrGet, or 0 if another client owns it. A key that already
+// exists with this lease is the client's own: an earlier attempt succeeded, but the response was lost.
+func (s *session) ownToken(response kv.TxnResponse) kv.Revision {
+	if response.Succeeded {
+		return response.Revision
+	}
+
+	if len(response.Responses) == 1 {
+		found, _ := response.Responses[0].(kv.RangeResponse)
+		if len(found.KVs) == 1 && found.KVs[0].Lease == s.id {
+			return found.KVs[0].CreateRevision
+		}
+	}
+	return 0
+}
+
+// giveUp returns a request that removes the key that the client created at revision token: at random, it revokes the
+// lease or deletes the key.
+func (s *session) giveUp(t *raftsim.Turn, key string, token kv.Revision) kv.Request {
+	if t.Choose(2) == 0 {
+		return s.revoke()
+	}
+	return ifCreatedAt(key, token, kv.DeleteRangeRequest{Span: kv.Span{Key: key}})
 }
 
 // reset forgets the client's lease without revoking it.

@@ -15,6 +15,14 @@ func checkNotNegative(field string, n int) error {
 	return nil
 }
 
+// checkBetween returns an error, prefixed with the name in field, unless low <= n <= high.
+func checkBetween(field string, n, low, high int64) error {
+	if n < low || n > high {
+		return fmt.Errorf("%s: %d is not between %d and %d", field, n, low, high)
+	}
+	return nil
+}
+
 // checkNotEmpty returns an error, prefixed with the name in field, if text is empty.
 func checkNotEmpty(field, text string) error {
 	if text == "" {
