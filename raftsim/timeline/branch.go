@@ -9,7 +9,6 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
-	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // branch is one of a timeline's alternative runs, with the checkpoints and event indexes for seeking in the part
@@ -23,10 +22,6 @@ type branch struct {
 	// A copy of the simulation is saved whenever b.cost, the estimated CPU time simulated since the last copy,
 	// reaches b.spacing. Both are in units of about 250 ns.
 	spacing, cost int64
-	// count is the number of steps simulated on this branch so far.
-	count int64
-	// head is the furthest virtual time to which this branch has been simulated.
-	head unit.Time
 	// landmarks holds the run's notable events, such as elections, faults and client operations.
 	landmarks landmarkList
 	// marks lists, for each category of event (election, commit, …), the simulation steps at which one occurred.
@@ -117,11 +112,6 @@ func (b *branch) restore(c *checkpoint) *raftsim.World {
 	return w
 }
 
-// restoreBefore returns a copy of the simulation at the last checkpoint at or before the given step.
-func (b *branch) restoreBefore(step int64) *raftsim.World {
-	return b.restore(b.lastCheckpoint(func(w *raftsim.World) bool { return w.Steps() <= step }))
-}
-
 // lastCheckpoint returns the last checkpoint for which isBeforeTarget is true, or else the first.
 func (b *branch) lastCheckpoint(isBeforeTarget func(*raftsim.World) bool) *checkpoint {
 	k := sort.Search(len(b.checkpoints), func(i int) bool { return !isBeforeTarget(b.checkpoints[i].world) })
@@ -131,7 +121,7 @@ func (b *branch) lastCheckpoint(isBeforeTarget func(*raftsim.World) bool) *check
 // worldAt returns the simulation right after the given step, by replaying from a checkpoint. b must already have been
 // simulated that far.
 func (b *branch) worldAt(step int64) *raftsim.World {
-	w := b.restoreBefore(step)
+	w := b.restore(b.lastCheckpoint(func(w *raftsim.World) bool { return w.Steps() <= step }))
 	for w.Steps() < step {
 		w.Step()
 	}
@@ -141,8 +131,8 @@ func (b *branch) worldAt(step int64) *raftsim.World {
 // recordStep saves the notable events, such as elections and commits, of simulation w's latest step, so that a user
 // can jump to them. It also makes that step the end of b, so it must not be called for replayed steps.
 func (b *branch) recordStep(w *raftsim.World) {
-	b.count = w.Steps()
-	b.head = max(b.head, w.Now())
+	b.Events = w.Steps()
+	b.Head = max(b.Head, w.Now())
 
 	var seen [numMarks]bool
 	for i := range w.Events() {
@@ -162,7 +152,7 @@ func (b *branch) recordStep(w *raftsim.World) {
 
 	for m := range seen {
 		if seen[m] {
-			b.marks[m].Append(b.count)
+			b.marks[m].Append(b.Events)
 		}
 	}
 }
@@ -224,20 +214,24 @@ func (b *branch) truncate(w *raftsim.World) {
 
 	b.landmarks.truncate(b.landmarks.countUntil(count), w)
 	for m := range b.marks {
-		list := &b.marks[m]
-		list.Truncate(sort.Search(list.Len(), func(i int) bool { return list.At(i) > count }))
+		b.marks[m].Truncate(b.marksUntil(Mark(m), count))
 	}
 
-	b.count = count
-	b.head = w.Now()
+	b.Events = count
+	b.Head = w.Now()
 	b.cost = 0
 	b.committed = int(w.CommitIndex())
+}
+
+// marksUntil returns how many steps up to and including the given one had an event of category m.
+func (b *branch) marksUntil(m Mark, step int64) int {
+	return sort.Search(b.marks[m].Len(), func(i int) bool { return b.marks[m].At(i) > step })
 }
 
 // clone returns an independent copy of b, which shares checkpoints and recorded events copy-on-write.
 func (b *branch) clone() *branch {
 	c := *b
-	c.checkpoints = append([]checkpoint(nil), b.checkpoints...)
+	c.checkpoints = slices.Clone(b.checkpoints)
 	c.landmarks = b.landmarks.clone()
 	for m := range c.marks {
 		c.marks[m] = b.marks[m].Clone()

@@ -27,16 +27,17 @@ func (t *Timeline) WorldOf(id BranchID, targetTime unit.Time, maxNewSteps int64)
 		*s = sidePlayhead{b, b.restore(from)}
 	}
 
-	for last := b.count + maxNewSteps; s.world.Steps() < last; {
-		if next, ok := s.world.NextStepTime(); !ok || next > targetTime {
+	for last := b.Events + maxNewSteps; s.world.Steps() < last; {
+		if !hasStepUntil(s.world, targetTime) {
 			s.world.RunUntil(targetTime)
-			if s.world.Steps() == b.count {
-				b.head = max(b.head, s.world.Now())
+			if s.world.Steps() == b.Events {
+				b.Head = max(b.Head, s.world.Now())
 			}
 			break
 		}
+
 		s.world.Step()
-		if s.world.Steps() > b.count {
+		if s.world.Steps() > b.Events {
 			b.recordStep(s.world)
 			b.addCheckpoint(s.world, b.checkpointBudget(t.numBranches))
 		}

@@ -46,12 +46,11 @@ func (t *Timeline) Compare(
 		return Difference{}, false, err
 	}
 
-	x, y := a.restoreBefore(0), b.restoreBefore(0)
+	var shared int64
 	if filter == nil { // skip the steps before the fork, which the branches share
-		shared := t.sharedSteps(a, b)
-		x, y = a.worldAt(shared), b.worldAt(shared)
+		shared = t.sharedSteps(a, b)
 	}
-	return FirstDifference(x, y, filter, endTime, maxSteps)
+	return FirstDifference(a.worldAt(shared), b.worldAt(shared), filter, endTime, maxSteps)
 }
 
 // FirstDifference runs two simulations up to endTime, and returns the first trace event in which they differ, or false
@@ -60,8 +59,9 @@ func (t *Timeline) Compare(
 func FirstDifference(
 	left, right *raftsim.World, filter func(*trace.Event) bool, endTime unit.Time, maxSteps int64,
 ) (Difference, bool, error) {
-	x := newEventIterator(left, filter, endTime, maxSteps)
-	y := newEventIterator(right, filter, endTime, maxSteps)
+	x := eventIterator{w: left, match: filter, until: endTime, budget: maxSteps, i: len(left.Events())}
+	y := eventIterator{w: right, match: filter, until: endTime, budget: maxSteps, i: len(right.Events())}
+
 	var d Difference
 	for {
 		d.Left, d.Right = x.next(), y.next()
@@ -88,14 +88,6 @@ type eventIterator struct {
 	i int
 }
 
-// newEventIterator returns an iterator over w's future trace events that pass filter, or all of them if filter is nil.
-// The iterator stops at endTime, or after maxSteps steps.
-func newEventIterator(
-	w *raftsim.World, filter func(*trace.Event) bool, endTime unit.Time, maxSteps int64,
-) eventIterator {
-	return eventIterator{w, filter, endTime, maxSteps, len(w.Events())}
-}
-
 // next steps the simulation to the next matching event and returns it, or a Side with Ended set if there is none. The
 // result is invalid if s.budget has become negative.
 func (s *eventIterator) next() Side {
@@ -107,7 +99,7 @@ func (s *eventIterator) next() Side {
 			}
 		}
 
-		if next, ok := s.w.NextStepTime(); !ok || next > s.until {
+		if !hasStepUntil(s.w, s.until) {
 			return Side{Ended: true}
 		}
 		s.budget--

@@ -3,6 +3,7 @@ package timeline
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -21,9 +22,16 @@ func (t *Timeline) Extend(clients []raftsim.Client, actions []action.Scheduled) 
 	if t.sidePlayhead.world != nil {
 		moving = append(moving, t.sidePlayhead.world)
 	}
+	all := slices.Clone(moving)
+	for _, c := range t.branch.checkpoints {
+		all = append(all, c.world)
+	}
+
 	for _, c := range clients {
-		if err := t.addClient(moving, c); err != nil {
-			return err
+		for _, w := range all {
+			if err := w.AddClient(c); err != nil {
+				return err
+			}
 		}
 	}
 
@@ -35,25 +43,10 @@ func (t *Timeline) Extend(clients []raftsim.Client, actions []action.Scheduled) 
 	if err := t.validateExtension(schedule, len(actions)); err != nil {
 		return err
 	}
+
 	t.branch.version = &scheduleVersion{schedule} // checkpoints get the new schedule when they are restored
 	for _, w := range moving {
 		w.ShareSchedule(schedule)
-	}
-	return nil
-}
-
-// addClient adds client c to each simulation in worlds, and to every saved checkpoint. On an error, nothing has
-// changed.
-func (t *Timeline) addClient(worlds []*raftsim.World, c raftsim.Client) error {
-	for _, w := range worlds {
-		if err := w.AddClient(c); err != nil {
-			return err
-		}
-	}
-	for i := range t.branch.checkpoints {
-		if err := t.branch.checkpoints[i].world.AddClient(c); err != nil {
-			return err
-		}
 	}
 	return nil
 }
@@ -65,7 +58,7 @@ func (t *Timeline) validateExtension(schedule []action.Scheduled, n int) error {
 	c.Schedule = schedule
 	for i := len(schedule) - n; i < len(schedule); i++ {
 		a := schedule[i]
-		if a.At <= t.branch.head || i > 0 && a.At < schedule[i-1].At {
+		if a.At <= t.branch.Head || i > 0 && a.At < schedule[i-1].At {
 			return fmt.Errorf("timeline: %v at %s comes too late", a.Action, a.At.String())
 		}
 		if err := action.Validate(c.Scope(), a.Action); err != nil {

@@ -1,8 +1,6 @@
 package timeline
 
 import (
-	"sort"
-
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -51,17 +49,16 @@ func classifyEvent(e *trace.Event) (Mark, bool) {
 // at endTime, or after maxNewSteps steps that were never simulated before.
 func (t *Timeline) Next(m Mark, endTime unit.Time, maxNewSteps int64) bool {
 	list := &t.branch.marks[m]
-	now := t.world.Steps()
-	if i := sort.Search(list.Len(), func(i int) bool { return list.At(i) > now }); i < list.Len() {
+	if i := t.branch.marksUntil(m, t.world.Steps()); i < list.Len() {
 		return t.seekStepUntil(list.At(i), endTime)
 	}
 
-	if t.branch.head > endTime {
+	if t.branch.Head > endTime {
 		t.Seek(max(endTime, t.world.Now()), 1)
 		return false
 	}
 
-	t.SeekEvent(t.branch.count, 0)
+	t.SeekEvent(t.branch.Events, 0)
 	seen := list.Len()
 	return t.Find(func(*raftsim.World) bool { return list.Len() > seen }, endTime, maxNewSteps)
 }
@@ -81,20 +78,18 @@ func (t *Timeline) seekStepUntil(targetStep int64, endTime unit.Time) bool {
 // Previous seeks back to the previous event of category m, such as an election. If there is none, it returns false and
 // does not move.
 func (t *Timeline) Previous(m Mark) bool {
-	list := &t.branch.marks[m]
-	now := t.world.Steps()
-	i := sort.Search(list.Len(), func(i int) bool { return list.At(i) >= now })
+	i := t.branch.marksUntil(m, t.world.Steps()-1)
 	if i == 0 {
 		return false
 	}
-	t.SeekEvent(list.At(i-1), 0)
+	t.SeekEvent(t.branch.marks[m].At(i-1), 0)
 	return true
 }
 
 // Find steps forward until match(w) is true, and reports whether that happened. It gives up at endTime, or after
 // maxNewSteps steps that were never simulated before.
 func (t *Timeline) Find(match func(*raftsim.World) bool, endTime unit.Time, maxNewSteps int64) bool {
-	for last := t.stepLimit(maxNewSteps); t.hasStepUntil(endTime); {
+	for last := t.stepLimit(maxNewSteps); hasStepUntil(t.world, endTime); {
 		if t.world.Steps() >= last {
 			return false
 		}

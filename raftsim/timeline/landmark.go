@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"slices"
 	"sort"
 
 	"github.com/castaway-kv/castaway/internal/cow"
@@ -47,7 +48,7 @@ type packedLandmark struct {
 const maxRecent = 256
 
 func (l *landmarkList) clone() landmarkList {
-	return landmarkList{l.list.Clone(), l.fullEvents.Clone(), append([]trace.Event(nil), l.recent...), l.ops.Clone()}
+	return landmarkList{l.list.Clone(), l.fullEvents.Clone(), slices.Clone(l.recent), l.ops.Clone()}
 }
 
 // len returns the number of stored events.
@@ -66,6 +67,7 @@ func (l *landmarkList) truncate(n int, w *raftsim.World) {
 			break
 		}
 	}
+
 	l.list.Truncate(n)
 	l.recent = nil
 	l.ops = w.Record().CloneOps()

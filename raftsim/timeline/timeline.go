@@ -45,7 +45,7 @@ func (t *Timeline) SetObserver(o Observer) { t.observer = o }
 // WorldAt returns a copy of the current branch's simulation right after the given step, which is clamped to the steps
 // simulated so far. The caller may keep the copy.
 func (t *Timeline) WorldAt(step int64) *raftsim.World {
-	return t.branch.worldAt(min(max(0, step), t.branch.count))
+	return t.branch.worldAt(min(max(0, step), t.branch.Events))
 }
 
 // New returns a timeline that takes ownership of w, which must not have been stepped yet. It returns nil if w can't
@@ -62,7 +62,7 @@ func New(w *raftsim.World) *Timeline {
 func (t *Timeline) World() *raftsim.World { return t.world }
 
 // Head returns the furthest virtual time to which the current branch has been simulated.
-func (t *Timeline) Head() unit.Time { return t.branch.head }
+func (t *Timeline) Head() unit.Time { return t.branch.Head }
 
 // NumLandmarks returns the number of notable events (landmarks) recorded for the current branch.
 func (t *Timeline) NumLandmarks() int { return t.branch.landmarks.len() }
@@ -74,16 +74,16 @@ func (t *Timeline) NumLandmarksUntil(step int64) int { return t.branch.landmarks
 func (t *Timeline) Landmark(i int) Landmark { return t.branch.landmarks.at(i) }
 
 // NumEvents returns how many scheduled events (one per simulation step) the current branch has run so far.
-func (t *Timeline) NumEvents() int64 { return t.branch.count }
+func (t *Timeline) NumEvents() int64 { return t.branch.Events }
 
 // Seek moves the timeline's position to just after all events at targetTime. It stops early after maxNewSteps steps
 // that were never simulated before; replayed steps do not count.
 func (t *Timeline) Seek(targetTime unit.Time, maxNewSteps int64) {
 	t.restore(func(w *raftsim.World) bool { return w.Now() <= targetTime }, targetTime < t.world.Now())
 	for last := t.stepLimit(maxNewSteps); t.world.Steps() < last; {
-		if !t.hasStepUntil(targetTime) {
+		if !hasStepUntil(t.world, targetTime) {
 			t.world.RunUntil(targetTime)
-			t.branch.head = max(t.branch.head, t.world.Now())
+			t.branch.Head = max(t.branch.Head, t.world.Now())
 			return
 		}
 		t.advance()
@@ -95,7 +95,7 @@ func (t *Timeline) Seek(targetTime unit.Time, maxNewSteps int64) {
 func (t *Timeline) SeekEvent(step, maxNewSteps int64) {
 	step = max(0, step)
 	t.restore(func(w *raftsim.World) bool { return w.Steps() <= step }, step < t.world.Steps())
-	for last := min(step, t.stepLimit(maxNewSteps)); t.world.Steps() < last && t.hasStepUntil(math.MaxInt64); {
+	for last := min(step, t.stepLimit(maxNewSteps)); t.world.Steps() < last && hasStepUntil(t.world, math.MaxInt64); {
 		t.advance()
 	}
 }
@@ -104,11 +104,11 @@ func (t *Timeline) SeekEvent(step, maxNewSteps int64) {
 func (t *Timeline) Step(n int64) { t.SeekEvent(t.world.Steps()+n, max(0, n)) }
 
 // stepLimit returns the last step that a seek may reach: maxNewSteps past the steps simulated so far.
-func (t *Timeline) stepLimit(maxNewSteps int64) int64 { return t.branch.count + maxNewSteps }
+func (t *Timeline) stepLimit(maxNewSteps int64) int64 { return t.branch.Events + maxNewSteps }
 
-// hasStepUntil reports whether the next step from the current position is due at or before endTime.
-func (t *Timeline) hasStepUntil(endTime unit.Time) bool {
-	next, ok := t.world.NextStepTime()
+// hasStepUntil reports whether the next step of w is due at or before endTime.
+func hasStepUntil(w *raftsim.World, endTime unit.Time) bool {
+	next, ok := w.NextStepTime()
 	return ok && next <= endTime
 }
 
@@ -143,7 +143,7 @@ func (t *Timeline) advance() {
 		t.observer.After(t.world)
 	}
 
-	if t.world.Steps() <= b.count {
+	if t.world.Steps() <= b.Events {
 		t.cloneNearby()
 		return
 	}

@@ -92,7 +92,7 @@ func move(t *rapid.T, tl *Timeline, s *referenceRun, end unit.Time) {
 	case 1:
 		to := unit.Time(rapid.Int64Range(0, int64(end)).Draw(t, "to"))
 		budget := rapid.Int64Range(0, 50).Draw(t, "budget")
-		last := tl.branch.count + budget
+		last := tl.branch.Events + budget
 		tl.Seek(to, budget)
 		if got := tl.World().Steps(); got != min(s.at(to), last) {
 			t.Fatalf("Seek(%d, %d) is at event %d, want %d or at most %d", to, budget, got, s.at(to), last)

@@ -47,8 +47,6 @@ func (t *Timeline) Branches() []Branch {
 	for _, b := range t.branches {
 		if b != nil {
 			x := b.Branch
-			x.Head = b.head
-			x.Events = b.count
 			x.Schedule = slices.Clone(b.version.schedule)
 			list = append(list, x)
 		}
@@ -132,7 +130,7 @@ func (t *Timeline) validateSchedule(schedule []action.Scheduled) error {
 	for i, s := range list[:done] {
 		if !same(s, old[i]) {
 			return fmt.Errorf("timeline: the schedule has %v at %s, but %v was done at %s",
-				s.Action, s.At.String(), old[i].Action, old[i].At.String())
+				s.Action, s.At, old[i].Action, old[i].At)
 		}
 	}
 
@@ -140,7 +138,7 @@ func (t *Timeline) validateSchedule(schedule []action.Scheduled) error {
 		// The simulation may have stopped between two simultaneous actions, so an action at the current time is
 		// allowed if the old schedule also had it pending.
 		if s.At <= t.world.Now() && (done+i >= len(old) || !same(s, old[done+i])) {
-			return fmt.Errorf("timeline: %v at %s lies in the past", s.Action, s.At.String())
+			return fmt.Errorf("timeline: %v at %s lies in the past", s.Action, s.At)
 		}
 	}
 	return nil
@@ -204,7 +202,7 @@ func (t *Timeline) branchOf(id BranchID) (*branch, error) {
 
 // sharedSteps returns the number of initial steps that branches a and b have in common, before they forked.
 func (t *Timeline) sharedSteps(a, b *branch) int64 {
-	shared := min(a.count, b.count)
+	shared := min(a.Events, b.Events)
 	for a != b {
 		if a.ID < b.ID { // walk up from the branch with the higher ID, which can't be the other's ancestor
 			a, b = b, a
