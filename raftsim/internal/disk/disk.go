@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -62,8 +63,8 @@ type file struct {
 	// skipped holds the writes that a faulty fsync reported as durable without persisting them.
 	skipped []sectorWrite
 	// expected holds the correct contents of each sector that a lost sync or a flipped bit has left wrong on stable
-	// storage, sorted by sector index. Disk.Repair restores them.
-	expected []sectorWrite
+	// storage, by sector index. Disk.Repair restores them.
+	expected map[int]string
 	// unreadable holds the sorted indexes of the sectors whose reads from stable storage fail.
 	unreadable []int
 }
@@ -157,7 +158,7 @@ func (d *Disk) Truncate(name string, size int64) error {
 	f.synced, f.syncingSize = size, 0
 
 	sectors := f.cache.sectors.Len()
-	f.expected = slices.DeleteFunc(f.expected, func(w sectorWrite) bool { return w.index >= sectors-1 })
+	maps.DeleteFunc(f.expected, func(i int, _ string) bool { return i >= sectors-1 })
 	f.unreadable = slices.DeleteFunc(f.unreadable, func(i int) bool { return i >= sectors })
 	return nil
 }
@@ -187,8 +188,8 @@ func (d *Disk) PersistOldRemovals(prefix string) {
 	files, bytes := 0, int64(0)
 	for i := len(d.files) - 1; i >= 0; i-- {
 		if f := &d.files[i]; !f.present && !f.inSync && strings.HasPrefix(f.name, prefix) {
-			files = files + 1
-			bytes = bytes + f.medium.size
+			files++
+			bytes += f.medium.size
 			f.durable = f.durable && files <= maxRemovedFiles && bytes <= maxRemovedBytes
 		}
 	}
@@ -266,6 +267,7 @@ func (d *Disk) Tail(name string, n int64) []byte {
 	if f == nil {
 		return nil
 	}
+
 	var tail []byte
 	sectors := f.cache.sectors.Len()
 	for i := max(0, sectors-int((n+SectorSize-1)/SectorSize)); i < sectors; i++ {
@@ -312,7 +314,8 @@ func (d *Disk) Clone() Disk {
 		f, from := &c.files[i], &d.files[i]
 		f.cache, f.medium = from.cache.clone(), from.medium.clone()
 		f.dirty, f.syncing = slices.Clone(from.dirty), slices.Clone(from.syncing)
-		f.skipped, f.expected = slices.Clone(from.skipped), slices.Clone(from.expected)
+		f.skipped = slices.Clone(from.skipped)
+		f.expected = maps.Clone(from.expected)
 		f.unreadable = slices.Clone(from.unreadable)
 	}
 	return c

@@ -1,7 +1,7 @@
 package disk
 
 import (
-	"cmp"
+	"maps"
 	"slices"
 )
 
@@ -37,7 +37,7 @@ func (d *Disk) FlipBit(name string, bit int64) bool {
 	flipped[bit/8%SectorSize] ^= 1 << (bit % 8)
 	contents := string(flipped)
 
-	expected, ok := f.expectedAt(index)
+	expected, ok := f.expected[index]
 	if !ok {
 		expected = original
 	}
@@ -79,22 +79,17 @@ func (d *Disk) ClearFaults() {
 func (d *Disk) Repair() {
 	for i := range d.files {
 		f := &d.files[i]
+		f.unreadable = nil
 		if len(f.expected) == 0 {
-			f.unreadable = nil
 			continue
 		}
 
-		for _, w := range f.expected {
-			f.medium.put(w.index, w.contents)
+		for _, sector := range slices.Sorted(maps.Keys(f.expected)) {
+			f.medium.put(sector, f.expected[sector])
 		}
-		*f = file{
-			name:    f.name,
-			present: true,
-			durable: true,
-			cache:   f.medium.clone(),
-			medium:  f.medium,
-			synced:  f.medium.size,
-		}
+		f.expected = nil
+		f.durable = true
+		f.dropCache()
 	}
 }
 
@@ -115,34 +110,16 @@ func (f *file) loseSync() {
 	f.skipped = append(f.skipped, f.syncing...)
 }
 
-// findExpected searches for sector i in f.expected, the sorted list of damaged sectors with their correct contents.
-// Its results are those of slices.BinarySearch.
-func (f *file) findExpected(i int) (int, bool) {
-	return slices.BinarySearchFunc(f.expected, i, func(w sectorWrite, i int) int {
-		return cmp.Compare(w.index, i)
-	})
-}
-
-// expectedAt returns what sector i would contain if no injected fault had corrupted it, or false if the sector is
-// intact.
-func (f *file) expectedAt(i int) (string, bool) {
-	if i, ok := f.findExpected(i); ok {
-		return f.expected[i].contents, true
-	}
-	return "", false
-}
-
 // setExpected records that a sector should hold correctData but holds actualData, so that Disk.Repair can restore it.
 // If the two are equal, it deletes the record instead.
 func (f *file) setExpected(sectorIndex int, correctData, actualData string) {
-	i, ok := f.findExpected(sectorIndex)
-	switch {
-	case correctData == actualData && ok:
-		f.expected = slices.Delete(f.expected, i, i+1)
-	case correctData == actualData:
-	case ok:
-		f.expected[i].contents = correctData
-	default:
-		f.expected = slices.Insert(f.expected, i, sectorWrite{sectorIndex, correctData})
+	if correctData == actualData {
+		delete(f.expected, sectorIndex)
+		return
 	}
+
+	if f.expected == nil {
+		f.expected = map[int]string{}
+	}
+	f.expected[sectorIndex] = correctData
 }

@@ -30,6 +30,7 @@ func (m *image) put(i int, contents string) {
 	for m.sectors.Len() < i {
 		m.sectors.Append(padSector(""))
 	}
+
 	switch {
 	case i > last:
 		m.sectors.Append(contents)

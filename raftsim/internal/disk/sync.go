@@ -115,14 +115,19 @@ func (d *Disk) Crash(isLost LossFunc, keptBytes TearFunc) {
 			f.durable = x.nextKeptBytes(0) < 0
 		}
 		f.persistSurvivors(slices.Concat(f.skipped, f.syncing, f.dirty), &x)
-		*f = file{
-			name: f.name, present: f.durable, durable: f.durable, cache: f.medium.clone(), medium: f.medium,
-			synced: f.medium.size, expected: f.expected, unreadable: f.unreadable,
-		}
+		f.dropCache()
 	}
 
 	d.loseNextSync, d.failNextSync = false, false
 	d.dropDeletedFiles()
+}
+
+// dropCache forgets everything about f that is not on stable storage.
+func (f *file) dropCache() {
+	*f = file{
+		name: f.name, present: f.durable, durable: f.durable, cache: f.medium.clone(), medium: f.medium,
+		synced: f.medium.size, expected: f.expected, unreadable: f.unreadable,
+	}
 }
 
 // persistSurvivors persists as much of each unsynced write as filter x lets survive a crash or a failed sync.
@@ -138,7 +143,7 @@ func (f *file) persistSurvivors(writes []sectorWrite, x *writeFilter) {
 // persist copies the first n bytes of sector write w to stable storage.
 func (f *file) persist(w sectorWrite, n int) {
 	contents := overwrite(f.medium.at(w.index), w.contents[:n])
-	if expected, ok := f.expectedAt(w.index); ok {
+	if expected, ok := f.expected[w.index]; ok {
 		// w appended to a damaged sector, so the correct contents are the old expected bytes followed by w's new
 		// bytes.
 		f.setExpected(w.index, overwrite(w.contents[:n], expected), contents)

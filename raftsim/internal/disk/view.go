@@ -1,5 +1,7 @@
 package disk
 
+import "slices"
+
 // SectorState says whether the latest contents of a sector are durable, only cached, being synced, or damaged.
 type SectorState uint8
 
@@ -45,29 +47,21 @@ func (d *Disk) Files() []File {
 func (f *file) sectorStates() []SectorState {
 	states := make([]SectorState, f.cache.sectors.Len())
 	for i := range states {
-		if f.cache.at(i) != f.medium.at(i) {
+		_, isDamaged := f.expected[i]
+		switch {
+		case slices.Contains(f.unreadable, i):
+			states[i] = Unreadable
+		case isDamaged || f.cache.at(i) != f.medium.at(i):
 			states[i] = Differs
 		}
 	}
 
-	set := func(index int, s SectorState) {
-		if index < len(states) {
-			states[index] = s
-		}
-	}
-
-	// Later states take precedence.
-	for _, w := range f.expected {
-		set(w.index, Differs)
-	}
-	for _, index := range f.unreadable {
-		set(index, Unreadable)
-	}
+	// A pending write takes precedence.
 	for _, w := range f.syncing {
-		set(w.index, Syncing)
+		states[w.index] = Syncing
 	}
 	for _, w := range f.dirty {
-		set(w.index, Dirty)
+		states[w.index] = Dirty
 	}
 	return states
 }
