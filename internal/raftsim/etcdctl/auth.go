@@ -36,6 +36,7 @@ func parseUser(r *syntax.Reader) (c auth.Caller, err error) {
 	if c.User, err = r.Next("a user's name"); err != nil {
 		return c, err
 	}
+
 	switch {
 	case r.Accept("--token"):
 		c.Credential = auth.Token
@@ -45,6 +46,7 @@ func parseUser(r *syntax.Reader) (c auth.Caller, err error) {
 		c.Credential = auth.Certificate
 		return c, nil
 	}
+
 	revision, err := r.Int("the auth revision of the login", 0, math.MaxInt64)
 	c.Revision = uint64(revision)
 	return c, err
@@ -79,8 +81,7 @@ func parseAuthArguments(r *syntax.Reader, a kv.AuthAction) (x kv.AuthRequest, er
 		return nil
 	}}
 	var set syntax.OptionSet
-	var fields []*string
-	var expected string
+	fields, expected := []*string{&x.User}, "a user"
 	x.Action = a
 
 	switch a {
@@ -88,12 +89,9 @@ func parseAuthArguments(r *syntax.Reader, a kv.AuthAction) (x kv.AuthRequest, er
 		return parsePermission(r, a)
 	case kv.UserAdd:
 		set.Options = []syntax.Option{label, {Name: "no-password", Flag: &x.NoPassword}}
-		fields, expected = []*string{&x.User}, "a user"
 	case kv.UserChangePassword:
 		set.Options = []syntax.Option{label}
-		fields, expected = []*string{&x.User}, "a user"
 	case kv.UserGet, kv.UserDelete:
-		fields, expected = []*string{&x.User}, "a user"
 	case kv.UserGrantRole, kv.UserRevokeRole:
 		fields, expected = []*string{&x.User, &x.Role}, "a user and a role"
 	case kv.RoleGet, kv.RoleAdd, kv.RoleDelete:
@@ -107,7 +105,7 @@ func parseAuthArguments(r *syntax.Reader, a kv.AuthAction) (x kv.AuthRequest, er
 		return x, err
 	}
 	if len(args) != len(fields) {
-		return x, fmt.Errorf("expected %s, found %s", expected, formatWordCount(args))
+		return x, wrongArguments(expected, args)
 	}
 
 	for i, field := range fields {
@@ -122,12 +120,12 @@ var accessNames = []string{"read", "write", "readwrite"}
 // parsePermission reads `ROLE ACCESS KEY [END]` for a grant, or `ROLE KEY [END]` for a revocation.
 func parsePermission(r *syntax.Reader, a kv.AuthAction) (x kv.AuthRequest, err error) {
 	var span spanOptions
-	args, err := (&syntax.OptionSet{Options: span.options()}).Parse(r)
+	args, err := (&syntax.OptionSet{Options: span.options(nil)}).Parse(r)
 	switch {
 	case err != nil:
 		return x, err
 	case len(args) < 2:
-		return x, fmt.Errorf("expected a role and a permission, found %s", formatWordCount(args))
+		return x, wrongArguments("a role and a permission", args)
 	}
 
 	x.Action = a

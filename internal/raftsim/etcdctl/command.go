@@ -79,6 +79,7 @@ func Parse(text string) (Command, error) {
 	if err != nil {
 		return Command{}, syntax.WithoutOffset(err)
 	}
+
 	r := syntax.NewReader(words, 0)
 	c, err := parseCommand(&r, 0)
 	return c, syntax.WithoutOffset(err)
@@ -103,13 +104,13 @@ func parseCommand(r *syntax.Reader, depth int) (Command, error) {
 	var c Command
 	switch name {
 	case "put":
-		c.Request, err = parsePut(r, c.writeOutOption())
+		err = c.parsePut(r)
 	case "get":
-		c.Request, c.Ranged, err = parseGet(r, c.writeOutOption())
+		err = c.parseGet(r)
 	case "del":
-		c.Request, c.Ranged, err = parseDel(r, c.writeOutOption())
+		err = c.parseDel(r)
 	case "txn":
-		c, err = parseTxn(r, depth)
+		err = c.parseTxn(r, depth)
 	case "lease":
 		c.Request, err = parseLeaseCommand(r)
 	case "alarm":
@@ -117,9 +118,8 @@ func parseCommand(r *syntax.Reader, depth int) (Command, error) {
 	case "auth", "user", "role":
 		c.Request, err = parseAuthCommand(r, name)
 	case "watch":
-		var watch action.Watch
-		watch, err = ReadWatch(r, nil)
-		c.Watch = &watch
+		c.Watch = new(action.Watch)
+		*c.Watch, err = ReadWatch(r, nil)
 	default:
 		c.Request, err = parseCompaction(r)
 	}
@@ -141,41 +141,52 @@ func (c *Command) writeOutOption() syntax.Option {
 	}}
 }
 
-// parsePut reads the arguments of `put`. It also accepts writeOut, the shared --write-out option.
-func parsePut(r *syntax.Reader, writeOut syntax.Option) (kv.Request, error) {
+// parsePut reads the arguments of `put`.
+func (c *Command) parsePut(r *syntax.Reader) error {
 	var put kv.PutRequest
-	args, err := (&syntax.OptionSet{Options: []syntax.Option{
+	set := syntax.OptionSet{Options: []syntax.Option{
 		{Name: "lease", Set: leaseIDSetter(&put.Lease)},
 		{Name: "prev-kv", Flag: &put.PrevKV},
 		{Name: "ignore-value", Flag: &put.IgnoreValue},
 		{Name: "ignore-lease", Flag: &put.IgnoreLease},
-		writeOut,
-	}}).Parse(r)
+		c.writeOutOption(),
+	}}
+	args, err := set.Parse(r)
 	if err != nil {
-		return nil, err
+		return err
 	}
 
 	if put.IgnoreValue && len(args) == 1 {
 		args = append(args, "")
 	}
 	if len(args) != 2 {
-		return nil, fmt.Errorf("expected a key and a value, found %s", formatWordCount(args))
+		return wrongArguments("a key and a value", args)
 	}
 	put.Key, put.Value = args[0], args[1]
-	return put, nil
+	c.Request = put
+	return nil
 }
 
-// parseDel reads the arguments of `del`, including writeOut, the shared --write-out option. explicitEnd reports that
-// the user spelled a prefix range as two keys, as in `del a b`, instead of using --prefix.
-func parseDel(r *syntax.Reader, writeOut syntax.Option) (request kv.Request, explicitEnd bool, err error) {
+// parseDel reads the arguments of `del`.
+func (c *Command) parseDel(r *syntax.Reader) error {
 	var del kv.DeleteRangeRequest
-	var span spanOptions
-	set := syntax.OptionSet{Options: span.options(syntax.Option{Name: "prev-kv", Flag: &del.PrevKV}, writeOut)}
+	err := c.parseKeys(r, &del.Span, []syntax.Option{{Name: "prev-kv", Flag: &del.PrevKV}})
+	c.Request = del
+	return err
+}
+
+// parseKeys reads the keys of `get` or `del` into span, along with the command's own options and the shared ones.
+func (c *Command) parseKeys(r *syntax.Reader, span *kv.Span, own []syntax.Option) error {
+	var flags spanOptions
+	set := syntax.OptionSet{Options: append(flags.options(own), c.writeOutOption())}
 	args, err := set.Parse(r)
-	if err == nil {
-		del.Span, err = span.span(args)
+	if err != nil {
+		return err
 	}
-	return del, isPrefixWithExplicitEnd(del.Span, args), err
+
+	*span, err = flags.span(args)
+	c.Ranged = len(args) == 2 && *span == kv.Prefix(args[0])
+	return err
 }
 
 // parseCompaction reads the revision argument of etcdctl's `compaction` command.
@@ -214,15 +225,9 @@ func intSetter[N ~int64](n *N) func(string) error {
 	}
 }
 
-// formatWordCount returns len(args) as "1 word" or "N words", for error messages.
-func formatWordCount(args []string) string {
-	return english.Count(len(args), "word")
-}
-
-// isPrefixWithExplicitEnd reports whether args spell span as a start and an end key, although --prefix would select
-// the same keys.
-func isPrefixWithExplicitEnd(span kv.Span, args []string) bool {
-	return len(args) == 2 && span == kv.Prefix(args[0])
+// wrongArguments returns the error for too few or too many arguments.
+func wrongArguments(expected string, args []string) error {
+	return fmt.Errorf("expected %s, found %s", expected, english.Count(len(args), "word"))
 }
 
 // spanOptions holds the --prefix and --from-key flags, which widen a key argument to a key range.
@@ -231,7 +236,7 @@ type spanOptions struct {
 }
 
 // options returns the definitions of --prefix and --from-key, which set o's fields, followed by extraOptions.
-func (o *spanOptions) options(extraOptions ...syntax.Option) []syntax.Option {
+func (o *spanOptions) options(extraOptions []syntax.Option) []syntax.Option {
 	return append([]syntax.Option{
 		{Name: "prefix", Flag: &o.prefix},
 		{Name: "from-key", Flag: &o.fromKey},
@@ -263,16 +268,14 @@ func (o *spanOptions) span(args []string) (kv.Span, error) {
 	}
 }
 
-// alarmCommands are the words that can follow `alarm`.
-var alarmCommands = []string{"list", "disarm"}
-
 // parseAlarm reads `list` or `disarm`. Like etcdctl's, `disarm` lists the alarms and then disarms
 // each of them.
 func parseAlarm(r *syntax.Reader) (Command, error) {
-	name, err := r.Choice("alarm command", alarmCommands...)
+	name, err := r.Choice("alarm command", "list", "disarm")
 	if err != nil {
 		return Command{}, err
 	}
+
 	c := Command{Request: kv.AlarmRequest{}}
 	if name == "disarm" {
 		c.Then = kv.AlarmRequest{Action: kv.DisarmAlarm}

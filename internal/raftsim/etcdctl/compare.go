@@ -21,17 +21,6 @@ var compareTargets = []struct {
 	{"lease", "l", kv.TargetLease},
 }
 
-// compareOperators lists the comparison operators, longest first.
-var compareOperators = []struct {
-	sign     string
-	operator kv.Operator
-}{
-	{"!=", kv.NotEqual},
-	{"=", kv.Equal},
-	{"<", kv.Less},
-	{">", kv.Greater},
-}
-
 // ParseCompare reads a comparison such as `value("counter") = "5"` or `mod(config)=7`.
 // etcdctl requires quotes around both operands; here they are optional.
 func ParseCompare(text string) (kv.Compare, error) {
@@ -48,6 +37,7 @@ func parseCompareFields(text string) (c kv.Compare, err error) {
 	if !ok {
 		return c, fmt.Errorf(`expected one such as value("counter") = "5"`)
 	}
+
 	if c.Target, err = parseCompareTarget(strings.TrimSpace(name)); err != nil {
 		return c, err
 	}
@@ -57,6 +47,7 @@ func parseCompareFields(text string) (c kv.Compare, err error) {
 	if c.Operator, rest, err = cutOperator(strings.TrimSpace(rest)); err != nil {
 		return c, err
 	}
+
 	value, rest, err := cutOperand(rest, "")
 	if err != nil {
 		return c, err
@@ -86,24 +77,21 @@ func setOperand(c *kv.Compare, text string) (err error) {
 // range is one key, two keys, or --prefix or --from-key with a key.
 func cutKeys(c *kv.Compare, s string) (rest string, err error) {
 	var span spanOptions
-	rest = strings.TrimSpace(s)
-	if cut, ok := strings.CutPrefix(rest, "--prefix "); ok {
-		span.prefix = true
-		rest = cut
-	} else if cut, ok := strings.CutPrefix(rest, "--from-key "); ok {
-		span.fromKey = true
-		rest = cut
+	rest, span.prefix = strings.CutPrefix(strings.TrimSpace(s), "--prefix ")
+	if !span.prefix {
+		rest, span.fromKey = strings.CutPrefix(rest, "--from-key ")
 	}
 
 	var args []string
-	for len(args) < 2 && (len(args) == 0 || rest == "" || rest[0] != ')') {
+	for range 2 {
 		var arg string
 		if arg, rest, err = cutOperand(rest, ") \t"); err != nil {
 			return "", err
 		}
-		rest = strings.TrimSpace(rest)
 		args = append(args, arg)
-		if rest == "" {
+
+		rest = strings.TrimSpace(rest)
+		if rest == "" || rest[0] == ')' {
 			break
 		}
 	}
@@ -131,9 +119,9 @@ func parseCompareTarget(name string) (kv.Target, error) {
 
 // cutOperator parses the comparison operator at the start of s, and returns it with the rest of s.
 func cutOperator(s string) (kv.Operator, string, error) {
-	for _, o := range compareOperators {
-		if rest, ok := strings.CutPrefix(s, o.sign); ok {
-			return o.operator, rest, nil
+	for _, o := range []kv.Operator{kv.NotEqual, kv.Equal, kv.Less, kv.Greater} {
+		if rest, ok := strings.CutPrefix(s, o.String()); ok {
+			return o, rest, nil
 		}
 	}
 	return 0, "", fmt.Errorf("expected =, !=, < or > after the key, found %s", syntax.Quote(s))

@@ -2,18 +2,14 @@ package etcdctl
 
 import (
 	"fmt"
-	"math"
 
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// leaseCommands are the words that can follow `lease`.
-var leaseCommands = []string{"grant", "revoke", "keep-alive", "timetolive", "list"}
-
 // parseLeaseCommand reads a subcommand of etcdctl's `lease`, such as `grant 60`.
 func parseLeaseCommand(r *syntax.Reader) (kv.Request, error) {
-	name, err := r.Choice("lease command", leaseCommands...)
+	name, err := r.Choice("lease command", "grant", "revoke", "keep-alive", "timetolive", "list")
 	if err != nil {
 		return nil, err
 	}
@@ -26,57 +22,40 @@ func parseLeaseCommand(r *syntax.Reader) (kv.Request, error) {
 
 // parseLeaseArguments reads the arguments of the `lease` subcommand called name, such as "grant".
 func parseLeaseArguments(r *syntax.Reader, name string) (kv.Request, error) {
+	var id kv.LeaseID
+	readID := func(options ...syntax.Option) error {
+		return parseSoleArgument(r, "the id of a lease", leaseIDSetter(&id), options...)
+	}
+
 	switch name {
 	case "grant":
-		return parseGrant(r)
-	case "list":
-		return kv.LeaseListRequest{}, r.ExpectEnd()
-	}
-
-	var keys, once bool
-	x := syntax.OptionSet{Dashes: true}
-	switch name {
-	case "timetolive":
-		x.Options = []syntax.Option{{Name: "keys", Flag: &keys}}
-	case "keep-alive":
-		x.Options = []syntax.Option{{Name: "once", Flag: &once}}
-	}
-
-	args, err := x.Parse(r)
-	if err != nil {
-		return nil, err
-	}
-	if len(args) != 1 {
-		return nil, fmt.Errorf("expected the id of a lease, found %s", formatWordCount(args))
-	}
-	id, err := parseLeaseID(args[0])
-	if err != nil {
-		return nil, err
-	}
-
-	switch name {
+		var ttl kv.TTL
+		idOption := syntax.Option{Name: "id", Set: leaseIDSetter(&id)} // etcdctl lacks it
+		err := parseSoleArgument(r, "a time to live in seconds", intSetter(&ttl), idOption)
+		return kv.LeaseGrantRequest{ID: id, TTL: ttl}, err
 	case "revoke":
-		return kv.LeaseRevokeRequest{ID: id}, nil
+		err := readID()
+		return kv.LeaseRevokeRequest{ID: id}, err
 	case "keep-alive":
-		return kv.LeaseKeepAliveRequest{ID: id}, nil
+		err := readID(syntax.Option{Name: "once", Flag: new(bool)})
+		return kv.LeaseKeepAliveRequest{ID: id}, err
+	case "timetolive":
+		var keys bool
+		err := readID(syntax.Option{Name: "keys", Flag: &keys})
+		return kv.LeaseTimeToLiveRequest{ID: id, Keys: keys}, err
 	default:
-		return kv.LeaseTimeToLiveRequest{ID: id, Keys: keys}, nil
+		return kv.LeaseListRequest{}, r.ExpectEnd()
 	}
 }
 
-// parseGrant reads the arguments of `lease grant`: a TTL in seconds, and an optional --id, which etcdctl lacks.
-func parseGrant(r *syntax.Reader) (kv.Request, error) {
-	var grant kv.LeaseGrantRequest
-	set := syntax.OptionSet{Dashes: true, Options: []syntax.Option{{Name: "id", Set: leaseIDSetter(&grant.ID)}}}
-	args, err := set.Parse(r)
+// parseSoleArgument reads options and one argument, which may be a negative number. It passes the argument to set.
+func parseSoleArgument(r *syntax.Reader, expected string, set func(string) error, options ...syntax.Option) error {
+	args, err := (&syntax.OptionSet{Dashes: true, Options: options}).Parse(r)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if len(args) != 1 {
-		return nil, fmt.Errorf("expected a time to live in seconds, found %s", formatWordCount(args))
+		return wrongArguments(expected, args)
 	}
-
-	ttl, err := syntax.ParseInt(args[0], math.MinInt64, math.MaxInt64)
-	grant.TTL = kv.TTL(ttl)
-	return grant, err
+	return set(args[0])
 }

@@ -17,35 +17,30 @@ var (
 	sortTargets = []kv.SortTarget{kv.SortByKey, kv.SortByVersion, kv.SortByCreate, kv.SortByMod, kv.SortByValue}
 )
 
-// parseGet reads the arguments of `get`, including writeOut, the shared --write-out option. explicitEnd reports that
-// the user spelled a prefix range as two keys, as in `get a b`, instead of using --prefix.
-func parseGet(r *syntax.Reader, writeOut syntax.Option) (request kv.Request, explicitEnd bool, err error) {
+// parseGet reads the arguments of `get`.
+func (c *Command) parseGet(r *syntax.Reader) error {
 	var get kv.RangeRequest
-	var span spanOptions
-	args, err := (&syntax.OptionSet{Options: span.options(
-		syntax.Option{Name: "rev", Set: intSetter(&get.Revision)},
-		syntax.Option{Name: "limit", Set: intSetter(&get.Limit)},
-		syntax.Option{Name: "order", Set: enumSetter("order", sortOrders, &get.Order)},
-		syntax.Option{Name: "sort-by", Set: enumSetter("target", sortTargets, &get.Target)},
-		syntax.Option{Name: "min-mod-rev", Set: intSetter(&get.MinModRevision)},
-		syntax.Option{Name: "max-mod-rev", Set: intSetter(&get.MaxModRevision)},
-		syntax.Option{Name: "min-create-rev", Set: intSetter(&get.MinCreateRevision)},
-		syntax.Option{Name: "max-create-rev", Set: intSetter(&get.MaxCreateRevision)},
-		syntax.Option{Name: "keys-only", Flag: &get.KeysOnly},
-		syntax.Option{Name: "count-only", Flag: &get.CountOnly},
-		syntax.Option{Name: "consistency", Set: func(text string) error {
+	err := c.parseKeys(r, &get.Span, []syntax.Option{
+		{Name: "rev", Set: intSetter(&get.Revision)},
+		{Name: "limit", Set: intSetter(&get.Limit)},
+		{Name: "order", Set: enumSetter("order", sortOrders, &get.Order)},
+		{Name: "sort-by", Set: enumSetter("target", sortTargets, &get.Target)},
+		{Name: "min-mod-rev", Set: intSetter(&get.MinModRevision)},
+		{Name: "max-mod-rev", Set: intSetter(&get.MaxModRevision)},
+		{Name: "min-create-rev", Set: intSetter(&get.MinCreateRevision)},
+		{Name: "max-create-rev", Set: intSetter(&get.MaxCreateRevision)},
+		{Name: "keys-only", Flag: &get.KeysOnly},
+		{Name: "count-only", Flag: &get.CountOnly},
+		{Name: "consistency", Set: func(text string) error {
 			if text != "l" && text != "s" {
 				return syntax.UnknownWord("consistency", text, []string{"l", "s"})
 			}
 			get.Serializable = text == "s"
 			return nil
 		}},
-		writeOut,
-	)}).Parse(r)
-	if err == nil {
-		get.Span, err = span.span(args)
-	}
-	return get, isPrefixWithExplicitEnd(get.Span, args), err
+	})
+	c.Request = get
+	return err
 }
 
 // enumSetter returns a setter for an option with a fixed set of values. It matches their names case-insensitively,
@@ -66,12 +61,13 @@ func enumSetter[T fmt.Stringer](kind string, values []T, field *T) func(string) 
 func ReadWatch(r *syntax.Reader, stopWords []string) (action.Watch, error) {
 	var watch action.Watch
 	var span spanOptions
-	args, err := (&syntax.OptionSet{Stops: stopWords, Options: span.options(
-		syntax.Option{Name: "rev", Set: intSetter(&watch.Start)},
-		syntax.Option{Name: "prev-kv", Flag: &watch.PrevKV},
-		syntax.Option{Name: "require-leader", Flag: &watch.RequireLeader},
-		syntax.Option{Name: "once", Flag: &watch.Once},
-	)}).Parse(r)
+	set := syntax.OptionSet{Stops: stopWords, Options: span.options([]syntax.Option{
+		{Name: "rev", Set: intSetter(&watch.Start)},
+		{Name: "prev-kv", Flag: &watch.PrevKV},
+		{Name: "require-leader", Flag: &watch.RequireLeader},
+		{Name: "once", Flag: &watch.Once},
+	})}
+	args, err := set.Parse(r)
 	if err != nil {
 		return watch, err
 	}
@@ -82,7 +78,9 @@ func ReadWatch(r *syntax.Reader, stopWords []string) (action.Watch, error) {
 	if watch.Span, err = span.span(args); err != nil {
 		return watch, err
 	}
-	if watch.Key == "" || watch.End != "" && watch.End != "\x00" && watch.End <= watch.Key {
+
+	hasEnd := watch.End != "" && watch.End != "\x00"
+	if watch.Key == "" || hasEnd && watch.End <= watch.Key {
 		return watch, fmt.Errorf("the range from %v up to %v is empty: %w",
 			kv.Span{Key: watch.Key}, kv.Span{Key: watch.End}, ErrEmptyRange)
 	}

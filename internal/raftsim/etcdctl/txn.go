@@ -28,12 +28,12 @@ type txnBuilder struct {
 // that some tutorials use:
 //
 //	txn --key=/counter --compare=value=5 --action=/counter,put,6 --action=/status,put,success
-func parseTxn(r *syntax.Reader, depth int) (Command, error) {
+func (c *Command) parseTxn(r *syntax.Reader, depth int) error {
 	if depth > kv.MaxTxnOps {
-		return Command{}, fmt.Errorf("transactions are nested more than %d levels deep", kv.MaxTxnOps)
+		return fmt.Errorf("transactions are nested more than %d levels deep", kv.MaxTxnOps)
 	}
+
 	t := txnBuilder{depth: depth}
-	var c Command
 	args, err := (&syntax.OptionSet{Options: []syntax.Option{
 		{Name: "compare", Repeated: true, Set: t.addCompare},
 		{Name: "then", Repeated: true, Set: t.branchSetter(&t.Success, "--then")},
@@ -54,20 +54,22 @@ func parseTxn(r *syntax.Reader, depth int) (Command, error) {
 			c.ShortForm += " -w json"
 		}
 	}
-	return c, err
+	return err
 }
 
 // branchSetter returns the setter of --then or --else, which parses a command and appends it to ops.
 func (t *txnBuilder) branchSetter(ops *[]kv.Request, flagName string) func(string) error {
 	return func(text string) error {
 		op, err := parseTxnOp(text, t.depth+1)
-		if err == nil {
-			*ops = append(*ops, op)
+		if err != nil {
+			return err
 		}
-		if err == nil && t.depth == 0 {
+
+		*ops = append(*ops, op)
+		if t.depth == 0 {
 			t.canonical.WriteString(" " + flagName + " " + kv.Quote(kv.Command(op)))
 		}
-		return err
+		return nil
 	}
 }
 
@@ -203,6 +205,7 @@ func (t *txnBuilder) setCompaction(rest []string) error {
 	if t.then != nil {
 		return fmt.Errorf("there is already a compaction")
 	}
+
 	var n int64
 	if len(rest) > 0 {
 		var err error
