@@ -41,9 +41,7 @@ func membershipBugs() []Bug {
 			Rule:     "Raft.RemovalWaits",
 			Violates: "ToleranceIsKept",
 			Summary:  "Voters that are replaced lose their votes before the new members have caught up and get theirs.",
-			apply: func(c *raftsim.Config) {
-				c.Rules.Raft.RemovalWaits = func() bool { return false }
-			},
+			apply:    func(c *raftsim.Config) { c.Rules.Raft.RemovalWaits = never },
 		},
 		{
 			Name:     "learner-refuses-vote",
