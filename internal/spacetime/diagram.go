@@ -85,6 +85,7 @@ func (p *Diagram) Draw(out *markup.Writer, from, to time.Duration) {
 	for i, name := range v.lanes {
 		out.Printf(`<text x="4" y="%d">%s</text>`, v.bottom+i*clientHeight+barHeight-3, markup.Clip(name, 8))
 	}
+
 	out.Printf(`</svg><svg class="lanes" width="%d" height="%d" viewBox="0 0 %d %d" role="img" `+
 		`aria-label="from %s to %s">`,
 		stripWidth, height, stripWidth, height, FormatTime(from), FormatTime(to))
@@ -215,6 +216,7 @@ func (v *stripRenderer) drawMembers() {
 	for i := range v.Members {
 		v.Printf(`<line class="lane" x1="0" x2="%d" y1="%d" y2="%d"/>`, v.clampedX(v.End), v.laneY(i), v.laneY(i))
 	}
+
 	for _, s := range v.Spans {
 		if !v.overlaps(s.From, s.To) || s.From == s.To {
 			continue
@@ -239,14 +241,16 @@ func (v *stripRenderer) drawStateLabels() {
 		if !v.overlaps(s.From, s.To) {
 			continue
 		}
+
 		from := v.clampedX(s.From)
 		to := v.clampedX(min(s.To, v.End))
 		y := v.memberY(s.Member) + 4
 		text := fmt.Sprintf("%s · term %d", s.State, s.Term)
 		if s.State == Follower {
 			text = fmt.Sprintf("term %d", s.Term)
-			y = y - 8
+			y -= 8
 		}
+
 		if len([]rune(text))*charWidth < to-from {
 			v.Printf(`<text class="t%d" x="%d" y="%d">%s</text>`, int(s.State), from+4, y, text)
 		}
@@ -268,6 +272,7 @@ func (v *stripRenderer) drawClients() {
 	for lane, name := range v.lanes {
 		y := v.bottom + lane*clientHeight
 		v.Printf(`<line class="lane" x1="0" x2="%d" y1="%d" y2="%d"/>`, v.clampedX(v.End), y+barHeight/2, y+barHeight/2)
+
 		var here []*Operation
 		for i := range v.Operations {
 			if o := &v.Operations[i]; o.Client == name && v.overlaps(o.From, o.To) {

@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -24,19 +25,23 @@ type runDiagram struct {
 // newRunDiagram builds a space-time diagram from the events that r recorded and the client operations in result.
 func newRunDiagram(r *Recorder, result *scenario.Result) *runDiagram {
 	p := &runDiagram{Recorder: r, Diagram: spacetime.Diagram{
-		End: now(result.World), Members: recordedMembers(r), Spans: r.spans, Messages: r.messages,
-		Operations: diagramOperations(result),
+		End: now(result.World), Spans: r.spans, Messages: r.messages, Operations: diagramOperations(result),
 	}}
-	p.Clients = clientNames(p.Operations)
-	for i := range r.bands {
-		p.Bands = append(p.Bands, r.bands[i].Band)
+
+	for _, id := range slices.Sorted(maps.Keys(r.currentSpans)) {
+		p.Members = append(p.Members, spacetime.Member{ID: int(id), Name: raft.Name(id)})
 	}
-	for i := range r.marks {
-		m := &r.marks[i]
-		p.Marks = append(p.Marks, spacetime.Mark{
-			At: m.at, Member: int(m.member), Sign: eventSymbols[m.kind],
-			Class: fmt.Sprintf("k%d", m.kind), Text: m.text,
-		})
+	for _, o := range p.Operations {
+		if !slices.Contains(p.Clients, o.Client) {
+			p.Clients = append(p.Clients, o.Client)
+		}
+	}
+
+	for _, b := range r.bands {
+		p.Bands = append(p.Bands, b.Band)
+	}
+	for _, m := range r.marks {
+		p.Marks = append(p.Marks, m.Mark)
 	}
 	return p
 }
@@ -115,15 +120,4 @@ func newOperation(i int, op record.Op, now unit.Time) spacetime.Operation {
 		o.Class, o.Outcome = "unknown", "no response yet"
 	}
 	return o
-}
-
-// clientNames returns the names of the clients in the order of their first requests.
-func clientNames(list []spacetime.Operation) []string {
-	var names []string
-	for i := range list {
-		if !slices.Contains(names, list[i].Client) {
-			names = append(names, list[i].Client)
-		}
-	}
-	return names
 }

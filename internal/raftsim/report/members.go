@@ -1,6 +1,7 @@
 package report
 
 import (
+	"slices"
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/spacetime"
@@ -22,6 +23,7 @@ func laneState(v raftsim.MemberView) spacetime.State {
 	case v.Paused:
 		return spacetime.Paused
 	}
+
 	switch v.Role {
 	case raft.Leader:
 		return spacetime.Leader
@@ -41,23 +43,20 @@ func now(w *raftsim.World) time.Duration { return time.Duration(w.Now()) }
 // has changed.
 func (r *Recorder) recordMemberStates(w *raftsim.World) {
 	for _, id := range w.MemberIDs() {
-		for len(r.currentSpans) <= int(id) {
-			r.currentSpans = append(r.currentSpans, 0)
-		}
 		v := w.Member(id)
 		next := spacetime.Span{
 			Member: int(id), From: now(w), To: spacetime.Forever, State: laneState(v), Term: uint64(v.Term),
 		}
 
-		if k := r.currentSpans[id]; k > 0 {
-			old := &r.spans[k-1]
+		if k, ok := r.currentSpans[id]; ok {
+			old := &r.spans[k]
 			if old.State == next.State && (old.Term == next.Term || next.State >= spacetime.Down) {
 				continue
 			}
 			old.To = now(w)
 		}
-		r.spans = append(r.spans, next)
 		r.currentSpans[id] = len(r.spans)
+		r.spans = append(r.spans, next)
 	}
 }
 
@@ -78,19 +77,17 @@ func (r *Recorder) recordPartitions(w *raftsim.World) {
 	for _, from := range ids {
 		for _, to := range ids {
 			l := link{from, to}
-			is := from != to && w.IsBlocked(from, to)
-			was := r.blocked[l]
-			if is && !was {
+			isBlocked := from != to && w.IsBlocked(from, to)
+			if isBlocked && !r.blocked[l] {
 				fresh = append(fresh, l)
 			}
-			if is != was {
-				r.blocked[l] = is
-			}
+			r.blocked[l] = isBlocked
 		}
 	}
 
+	stillBlocked := func(l link) bool { return r.blocked[l] }
 	for i := range r.bands {
-		if b := &r.bands[i]; b.To == spacetime.Forever && !r.isPartitioned(b) {
+		if b := &r.bands[i]; b.To == spacetime.Forever && !slices.ContainsFunc(b.links, stillBlocked) {
 			b.To = now(w)
 		}
 	}
@@ -100,16 +97,6 @@ func (r *Recorder) recordPartitions(w *raftsim.World) {
 			spacetime.Band{From: now(w), To: spacetime.Forever, Text: describePartition(w)}, fresh,
 		})
 	}
-}
-
-// isPartitioned reports whether any link of a partition is still blocked.
-func (r *Recorder) isPartitioned(b *partitionBand) bool {
-	for _, l := range b.links {
-		if r.blocked[l] {
-			return true
-		}
-	}
-	return false
 }
 
 // describePartition returns a label for the network partition that w's last step created, such as "S1 is partitioned

@@ -65,6 +65,7 @@ func (r *Recorder) WorldHTML(out io.Writer, info Page, w *raftsim.World) error {
 func (r *Recorder) writeHTML(out io.Writer, info Page, s *scenario.Scenario, result *scenario.Result) error {
 	w := markup.NewPage(info.Title, spacetime.Style+style)
 	p := newRunDiagram(r, result)
+
 	w.Printf("<h1>%s</h1>\n", info.Title)
 	writeSummary(w, info, s, result)
 	p.writeOverview(w)
@@ -72,6 +73,7 @@ func (r *Recorder) writeHTML(out io.Writer, info Page, s *scenario.Scenario, res
 	p.writeStrips(w)
 	r.writeTrace(w, s)
 	writeRerun(w, info, s)
+
 	_, err := w.WriteTo(out)
 	return err
 }
@@ -82,6 +84,7 @@ func writeRerun(w *markup.Writer, info Page, s *scenario.Scenario) {
 	if s == nil && len(info.RerunCommands) == 0 {
 		return
 	}
+
 	w.Printf("<h2>Run it again</h2>\n")
 	if s != nil {
 		w.Printf("<p>The same text gives the same run on every machine, to the last bit of its hash.</p>\n")
@@ -102,6 +105,7 @@ func (b *Violation) write(w *markup.Writer, s *scenario.Scenario) {
 	if b.Excuse != "" {
 		w.Printf("<p class=\"soft\">It is excused by a fault that no replication survives: %s.</p>\n", b.Excuse)
 	}
+
 	if s != nil {
 		w.Printf("<h2>Steps to reproduce</h2>\n<table class=\"steps\">\n")
 		for step, comment := range s.Lines() {
@@ -123,6 +127,7 @@ func writeSummary(w *markup.Writer, info Page, s *scenario.Scenario, result *sce
 	if info.Violation != nil || info.Steps != "" {
 		w.Printf("<h2>The run</h2>\n")
 	}
+
 	if info.Violation == nil || !strings.Contains(result.Reason(), info.Violation.Detail) {
 		writeVerdict(w, result)
 	}
@@ -195,13 +200,13 @@ func (r *Recorder) annotate(s *scenario.Scenario) {
 		r.lines = append(r.lines, traceLine{at: time.Duration(c.At), isCaption: true, text: c.Text})
 	}
 	for _, m := range s.Marks() {
-		r.lines = append(r.lines, traceLine{at: time.Duration(m.At), isCaption: true, text: "◆ " + m.Name})
-		r.marks = append(r.marks, mark{
-			at: time.Duration(m.At), kind: trace.ActionDone, text: "◆ " + m.Name, score: 200, named: true,
-		})
+		drawn := spacetime.Mark{At: time.Duration(m.At), Text: "◆ " + m.Name}
+		r.lines = append(r.lines, traceLine{at: drawn.At, isCaption: true, text: drawn.Text})
+		r.marks = append(r.marks, mark{Mark: drawn, kind: trace.ActionDone, score: 200, named: true})
 	}
+
 	slices.SortStableFunc(r.lines, func(a, b traceLine) int { return cmp.Compare(a.at, b.at) })
-	slices.SortStableFunc(r.marks, func(a, b mark) int { return cmp.Compare(a.at, b.at) })
+	slices.SortStableFunc(r.marks, func(a, b mark) int { return cmp.Compare(a.At, b.At) })
 }
 
 // writeOverview draws the whole run as a single space-time diagram, without messages.
@@ -222,6 +227,7 @@ func (p *runDiagram) writeCloseUps(w *markup.Writer) {
 	if len(list) == 0 {
 		return
 	}
+
 	w.Printf("<h2>A closer look</h2>\n")
 	p.VisibleClasses = spacetime.AllClasses()
 	for _, s := range list {
@@ -316,6 +322,7 @@ func (r *Recorder) writeTrace(w *markup.Writer, s *scenario.Scenario) {
 			markup.Clip(l.text, 4*spacetime.MaxTitle))
 	}
 	w.Printf("</table>\n")
+
 	if r.omittedLines > 0 {
 		hint := ""
 		if s != nil {

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/spacetime"
@@ -24,9 +25,8 @@ type Recorder struct {
 	// omittedMessages counts the messages that were not recorded because maxMessages was reached.
 	omittedMessages int
 	spans           []spacetime.Span
-	// currentSpans locates, by member ID, the diagram segment that shows the member's current role. Each element is
-	// an index in Recorder.spans plus one, or 0 if the member has no segment yet.
-	currentSpans []int
+	// currentSpans maps each member to the index in Recorder.spans of the segment that shows its current role.
+	currentSpans map[raft.ID]int
 	bands        []partitionBand
 	blocked      map[link]bool
 	marks        []mark
@@ -38,15 +38,15 @@ type Recorder struct {
 }
 
 // New returns an empty Recorder, which collects the events of one simulation for an HTML report.
-func New() *Recorder { return &Recorder{inFlight: map[uint64]int{}, blocked: map[link]bool{}} }
+func New() *Recorder {
+	return &Recorder{inFlight: map[uint64]int{}, currentSpans: map[raft.ID]int{}, blocked: map[link]bool{}}
+}
 
-// mark is a notable event to show in the diagram, such as a crash or an election. member is 0 if the event concerns
+// mark is a notable event to show in the diagram, such as a crash or an election. Member is 0 if the event concerns
 // the whole cluster.
 type mark struct {
-	at     time.Duration
-	member raft.ID
-	kind   trace.Kind
-	text   string
+	spacetime.Mark
+	kind trace.Kind
 	// score is the event's importance. If a run is too long to draw in full, the highest-scoring periods are drawn.
 	score int
 	// named is set if this is not a simulator event, but a point in time that the scenario's author gave a name.
@@ -115,6 +115,7 @@ func (r *Recorder) recordSend(e *trace.Event) {
 		r.omittedMessages++
 		return
 	}
+
 	r.inFlight[e.N] = len(r.messages)
 	r.messages = append(r.messages, spacetime.Message{
 		From: int(e.Member), To: int(e.Peer), Sent: time.Duration(e.Time), Class: messageClass(e.Message),
@@ -161,9 +162,11 @@ func (r *Recorder) recordMark(e *trace.Event) {
 
 	if len(r.marks) < maxMarks || score >= 10_000 {
 		text, _ := e.Sentence()
-		r.marks = append(r.marks, mark{
-			at: time.Duration(e.Time), member: e.Member, kind: e.Kind, text: text, score: score,
-		})
+		drawn := spacetime.Mark{
+			At: time.Duration(e.Time), Member: int(e.Member), Text: text,
+			Sign: eventSymbols[e.Kind], Class: fmt.Sprintf("k%d", e.Kind),
+		}
+		r.marks = append(r.marks, mark{Mark: drawn, kind: e.Kind, score: score})
 	}
 }
 

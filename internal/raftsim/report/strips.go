@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/spacetime"
-	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
@@ -27,6 +26,8 @@ type strip struct {
 	title string
 	// conflict is set if the interval shows the client operations that violate linearizability.
 	conflict bool
+	// score says how eventful the interval is.
+	score int
 }
 
 // stripLengths lists the durations that one row (strip) of the diagram may cover, in ascending order.
@@ -38,10 +39,9 @@ var stripLengths = []time.Duration{
 // strips splits the run into intervals of equal length, one per diagram row, and skips those in which nothing
 // happens. It keeps the maxStrips most eventful intervals; omitted counts the excess.
 func (p *runDiagram) strips() (list []strip, omitted int) {
-	size := stripLengths[len(stripLengths)-1]
-	for _, s := range stripLengths {
-		if s*maxStrips >= p.End {
-			size = s
+	var size time.Duration
+	for _, size = range stripLengths {
+		if size*maxStrips >= p.End {
 			break
 		}
 	}
@@ -56,53 +56,41 @@ func (p *runDiagram) strips() (list []strip, omitted int) {
 	}
 
 	omitted = len(list) - maxStrips
-	score := p.scores(list)
-	numbers := make([]int, len(list))
-	for i := range numbers {
-		numbers[i] = i
-	}
-	slices.SortStableFunc(numbers, func(a, b int) int { return cmp.Compare(score[b], score[a]) })
-	numbers = numbers[:maxStrips]
-	slices.Sort(numbers)
-
-	var kept []strip
-	for _, i := range numbers {
-		kept = append(kept, list[i])
-	}
-	return kept, omitted
+	p.setScores(list)
+	slices.SortStableFunc(list, func(a, b strip) int { return cmp.Compare(b.score, a.score) })
+	list = list[:maxStrips]
+	slices.SortFunc(list, func(a, b strip) int { return cmp.Compare(a.from, b.from) })
+	return list, omitted
 }
 
 // isQuiet reports whether interval s has only Raft messages: no notable event, client call or return, or change of a
 // member's state or a partition.
 func (p *runDiagram) isQuiet(s strip) bool {
 	here := func(t time.Duration) bool { return t >= s.from && t < s.to }
-	return !slices.ContainsFunc(p.marks, func(m mark) bool { return here(m.at) }) &&
+	return !slices.ContainsFunc(p.marks, func(m mark) bool { return here(m.At) }) &&
 		!slices.ContainsFunc(p.Operations, func(o spacetime.Operation) bool { return here(o.From) || here(o.To) }) &&
 		!slices.ContainsFunc(p.Spans, func(x spacetime.Span) bool { return here(x.From) }) &&
 		!slices.ContainsFunc(p.Bands, func(x spacetime.Band) bool { return here(x.From) || here(x.To) })
 }
 
-// scores rates how eventful each time interval in list is, by its notable events and client operations. Violations
+// setScores rates how eventful each time interval in list is, by its notable events and client operations. Violations
 // weigh most.
-func (p *runDiagram) scores(list []strip) []int {
-	score := make([]int, len(list))
+func (p *runDiagram) setScores(list []strip) {
 	add := func(t time.Duration, n int) {
 		i, _ := slices.BinarySearchFunc(list, t, func(s strip, t time.Duration) int { return cmp.Compare(s.to, t+1) })
-		score[min(i, len(list)-1)] += n
+		list[min(i, len(list)-1)].score += n
 	}
 
 	for _, m := range p.marks {
-		add(m.at, m.score)
+		add(m.At, m.score)
 	}
-	for i := range p.Operations {
-		o := &p.Operations[i]
+	for _, o := range p.Operations {
 		add(o.From, 1)
 		if o.Conflict {
 			add(o.From, 5000)
 			add(o.To, 5000)
 		}
 	}
-	return score
 }
 
 // closeUps returns the short intervals to draw zoomed in: around violations, the first elections, and moments that
@@ -121,9 +109,9 @@ func (p *runDiagram) closeUps() []strip {
 	for _, m := range p.marks {
 		switch {
 		case m.kind == trace.PropertyViolated, m.kind == trace.RoleChanged && len(list) < maxCloseUps-1:
-			add(m.at, size*3/4, m.text)
+			add(m.At, size*3/4, m.Text)
 		case m.named && len(list) < maxCloseUps-1:
-			add(m.at, size/4, m.text)
+			add(m.At, size/4, m.Text)
 		}
 	}
 	return list
@@ -134,8 +122,8 @@ func (p *runDiagram) closeUps() []strip {
 func (p *runDiagram) conflictStrip() []strip {
 	const limit = 2 * time.Second
 	s := strip{from: p.End, title: "the operations that contradict each other", conflict: true}
-	for i := range p.Operations {
-		if o := &p.Operations[i]; o.Conflict {
+	for _, o := range p.Operations {
+		if o.Conflict {
 			s.from, s.to = min(s.from, o.From), max(s.to, o.To)
 		}
 	}
@@ -153,8 +141,7 @@ func (p *runDiagram) conflictStrip() []strip {
 // for each omitted class, such as "900 heartbeats".
 func (p *runDiagram) chooseClasses(strips []strip) (omitted []string) {
 	var count [spacetime.NumClasses]int
-	for i := range p.Messages {
-		m := &p.Messages[i]
+	for _, m := range p.Messages {
 		if slices.ContainsFunc(strips, func(s strip) bool { return m.Sent < s.to && m.Sent >= s.from }) {
 			count[m.Class]++
 		}
@@ -170,15 +157,4 @@ func (p *runDiagram) chooseClasses(strips []strip) (omitted []string) {
 		}
 	}
 	return omitted
-}
-
-// recordedMembers returns every member that existed at some time during the run that r recorded.
-func recordedMembers(r *Recorder) []spacetime.Member {
-	var list []spacetime.Member
-	for id, k := range r.currentSpans {
-		if k > 0 {
-			list = append(list, spacetime.Member{ID: id, Name: raft.Name(raft.ID(id))})
-		}
-	}
-	return list
 }
