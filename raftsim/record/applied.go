@@ -110,14 +110,14 @@ func (l *Log) appendApplied(a *replica.AppliedEntry, op int, now unit.Time) {
 		a.Err != nil && slices.Contains(auth.Denials(), a.Err) {
 		return
 	}
+	switch a.Request.(type) {
+	case nil, kv.CommandRequest, kv.AlarmRequest, kv.AuthRequest:
+		return
+	}
 
 	before := kv.Revision(1)
 	if last := l.lastSurviving(l.applied.Len()); last >= 0 {
 		before = l.applied.At(last).Revision
-	}
-	switch a.Request.(type) {
-	case nil, kv.CommandRequest, kv.AlarmRequest, kv.AuthRequest:
-		return
 	}
 
 	x := appliedEntry{
@@ -146,6 +146,7 @@ func (l *Log) isRequestOf(opIndex int, r kv.Request) bool {
 	if opIndex < 0 || opIndex >= l.ops.Len() {
 		return false
 	}
+
 	b := kv.AppendRequest(make([]byte, 0, 128), l.ops.At(opIndex).Request)
 	n := len(b)
 	b = kv.AppendRequest(b, r)

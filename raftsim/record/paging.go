@@ -17,6 +17,7 @@ func (l *Log) PageOut(store Store, clients int) {
 	for l.firstInFlight < l.ops.Len() && l.ops.At(l.firstInFlight).Ended {
 		l.firstInFlight++
 	}
+
 	l.ops.PageOut(store, l.firstInFlight)
 	l.applied.PageOut(store, l.applied.Len())
 	l.effects.PageOut(store, recentRecords)

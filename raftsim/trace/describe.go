@@ -18,10 +18,15 @@ import (
 // routine events, such as Raft messages and disk writes; Describe covers those too.
 func (e *Event) Sentence() (string, bool) {
 	switch e.Kind {
-	case MemberStarted, StartFailed, DataLossDetected, DataLossUndetected, FaultSkipped, BeyondModel,
+	case MemberStarted:
+		if e.N == 1 { // the first start is routine
+			return "", false
+		}
+		return e.memberSentence(), true
+	case StartFailed, DataLossDetected, DataLossUndetected, FaultSkipped, BeyondModel,
 		MemberCrashed, DiskFailed, DiskStalled, SnapshotDamaged, SnapshotInstalled, MembersChanged, AlarmRaised,
 		Settled, QuorumLost, MemberRemoved, ClusterCreated, ClusterSplit:
-		return e.memberSentence()
+		return e.memberSentence(), true
 	case RoleChanged:
 		return e.roleSentence()
 	case OpRetried, OpCompleted, OpRefused, OpUnknown, OpLost:
@@ -49,60 +54,54 @@ func (e *Event) Sentence() (string, bool) {
 	panic(fmt.Sprintf("trace: unknown event %d", e.Kind))
 }
 
-// memberSentence describes in English a change in the state of a member or the cluster, such as a crash. It returns
-// false for a member's first start, which is not worth reporting.
-func (e *Event) memberSentence() (string, bool) {
+// memberSentence describes in English a change in the state of a member or the cluster, such as a crash.
+func (e *Event) memberSentence() string {
 	name := raft.Name(e.Member)
 	switch e.Kind {
 	case MemberStarted:
-		if e.N == 1 {
-			return "", false
-		}
-		return fmt.Sprintf("%s restarts from its disk: term %d, log up to index %d", name, e.Term, e.Index), true
+		return fmt.Sprintf("%s restarts from its disk: term %d, log up to index %d", name, e.Term, e.Index)
 	case StartFailed:
-		return fmt.Sprintf("%s can't start: %v", name, e.Err), true
+		return fmt.Sprintf("%s can't start: %v", name, e.Err)
 	case DataLossDetected:
-		return e.lossSentence(), true
+		return e.lossSentence()
 	case DataLossUndetected:
 		return fmt.Sprintf("%s has lost synced data up to index %d without noticing; the other members still have it",
-			name, e.Index), true
+			name, e.Index)
 	case FaultSkipped:
 		return fmt.Sprintf("the disk of %s is restored, "+
-			"because the cluster needs the lost data and no member could detect the loss", name), true
+			"because the cluster needs the lost data and no member could detect the loss", name)
 	case BeyondModel:
-		return fmt.Sprintf("%s has a fault that no replicated system survives: later violations are excused",
-			name), true
+		return name + " has a fault that no replicated system survives: later violations are excused"
 	case DiskFailed:
-		return fmt.Sprintf("the disk of %s fails, so it stops: %v", name, e.Err), true
+		return fmt.Sprintf("the disk of %s fails, so it stops: %v", name, e.Err)
 	case DiskStalled:
-		return fmt.Sprintf("the disk of %s stalls: until its log is synced, it sends no heartbeats", name), true
+		return fmt.Sprintf("the disk of %s stalls: until its log is synced, it sends no heartbeats", name)
 	case SnapshotDamaged:
-		return fmt.Sprintf("%s finds that its snapshot is damaged, and makes a new one", name), true
+		return name + " finds that its snapshot is damaged, and makes a new one"
 	case SnapshotInstalled:
-		return fmt.Sprintf("%s installs a snapshot up to index %d", name, e.Index), true
+		return fmt.Sprintf("%s installs a snapshot up to index %d", name, e.Index)
 	case MembersChanged:
-		return fmt.Sprintf("the members are now %s", formatConfig(e.Members)), true
+		return fmt.Sprintf("the members are now %s", formatConfig(e.Members))
 	case AlarmRaised:
 		raised, _ := e.Request.(kv.AlarmRequest)
-		return alarmSentence(name, raised.Alarm), true
+		return alarmSentence(name, raised.Alarm)
 	case MemberRemoved:
 		if e.Peer != 0 {
 			return fmt.Sprintf("%s learns from %s that it was removed from the cluster: it stops permanently",
-				name, raft.Name(e.Peer)), true
+				name, raft.Name(e.Peer))
 		}
-		return name + " was removed from the cluster: it stops permanently", true
+		return name + " was removed from the cluster: it stops permanently"
 	case Settled:
 		return fmt.Sprintf("the cluster has settled: %s leads, all requests have completed, and all members agree",
-			name), true
+			name)
 	case QuorumLost:
-		return "the cluster must stay without a leader: the voters with intact data can't elect one", true
+		return "the cluster must stay without a leader: the voters with intact data can't elect one"
 	case ClusterCreated:
-		return e.newClusterSentence(), true
+		return e.newClusterSentence()
 	case ClusterSplit:
-		return fmt.Sprintf("%s leads a former cluster (split brain): each cluster now accepts its own writes",
-			name), true
+		return name + " leads a former cluster (split brain): each cluster now accepts its own writes"
 	default:
-		return name + " crashes", true
+		return name + " crashes"
 	}
 }
 
@@ -123,6 +122,7 @@ func (e *Event) newClusterSentence() string {
 	if len(e.Members.Voters) > 1 {
 		text = raft.Names(e.Members.Voters) + " are a new cluster: "
 	}
+
 	switch e.N {
 	case 0:
 		return text + "no acknowledged write is lost"
@@ -183,20 +183,22 @@ func (e *Event) roleSentence() (string, bool) {
 // opSentence describes the retry, outcome or loss of a client operation in English.
 func (e *Event) opSentence() string {
 	name := raft.Name(e.Member)
+	op := fmt.Sprintf("%s: %v", e.Client, e.Request)
+
 	switch e.Kind {
 	case OpRetried:
-		return fmt.Sprintf("%s: %v is sent again, to %s", e.Client, e.Request, name)
+		return op + " is sent again, to " + name
 	case OpCompleted:
 		if e.JSON {
-			return fmt.Sprintf("%s: %v → %s%s", e.Client, e.Request, etcdjson.Format(e.Response), e.hint())
+			return op + " → " + etcdjson.Format(e.Response) + e.hint()
 		}
-		return fmt.Sprintf("%s: %v → %v%s", e.Client, e.Request, e.Response, e.hint())
+		return op + " → " + fmt.Sprint(e.Response) + e.hint()
 	case OpLost:
-		return fmt.Sprintf("%s: %v was acknowledged, but is lost", e.Client, e.Request)
+		return op + " was acknowledged, but is lost"
 	case OpRefused:
-		return fmt.Sprintf("%s: %v → refused by %s, it did not happen: %v", e.Client, e.Request, name, e.Err)
+		return fmt.Sprintf("%s → refused by %s, it did not happen: %v", op, name, e.Err)
 	default:
-		text := fmt.Sprintf("%s: %v → unknown, %s", e.Client, e.Request, e.Cause.Describe(name))
+		text := op + " → unknown, " + e.Cause.Describe(name)
 		if kv.ReadOnly(e.Request) {
 			return text
 		}
@@ -386,6 +388,7 @@ func (e *Event) Describe() string {
 	if text, ok := e.Sentence(); ok {
 		return text
 	}
+
 	name, message := raft.Name(e.Member), ""
 	if e.Message != nil {
 		message = fmt.Sprintf("%v of term %d (number %d)", raft.KindOf(e.Message), e.Term, e.N)

@@ -65,6 +65,7 @@ var confusableTargets = []struct {
 func (u FailedCompare) String() string {
 	operand := kv.Compare{Key: u.Key, Target: u.Target}.String()
 	operand = operand[:strings.LastIndex(operand, "=")]
+
 	switch {
 	case u.Found == nil && u.Target == kv.TargetValue:
 		return fmt.Sprintf("%s does not exist, and no comparison with its value holds: use create=0 to test for that",
@@ -84,8 +85,8 @@ func (u FailedCompare) String() string {
 		return text + ": the key exists"
 	}
 	for _, n := range confusableTargets {
-		if u.Operator == kv.Equal && n.target != u.Target && n.target.Number(*u.Found) == u.Number &&
-			u.expectsImpossibleValue() {
+		otherFits := n.target != u.Target && n.target.Number(*u.Found) == u.Number
+		if otherFits && u.Operator == kv.Equal && u.expectsImpossibleValue() {
 			return fmt.Sprintf("%s; its %s is %d: did you mean %v=%d?", text, n.name, u.Number, n.target, u.Number)
 		}
 	}
@@ -127,7 +128,9 @@ func (e *Event) hint() string {
 	case kv.DeleteRangeRequest:
 		span = r.Span
 	}
-	if span.End == "" || span.End == "\x00" || span == kv.Prefix(span.Key) && !e.Ranged {
+	hasEnd := span.End != "" && span.End != "\x00"
+	usesPrefixFlag := span == kv.Prefix(span.Key) && !e.Ranged
+	if !hasEnd || usesPrefixFlag {
 		return ""
 	}
 

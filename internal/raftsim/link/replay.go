@@ -46,17 +46,15 @@ func (r *Replay) Describe(engineVersion string) string {
 	case !r.Differs:
 		return "this is exactly the run that was shared"
 	}
-	text := "this is not the run that was shared: they differ before " + formatSeconds(r.link.Marks[r.Passed].At)
+
+	at := r.link.Marks[r.Passed].At
+	text := fmt.Sprintf("this is not the run that was shared: they differ before %d.%09d s",
+		at/unit.Second, at%unit.Second)
 	if r.link.Engine == "" {
 		return text
 	}
 	return fmt.Sprintf("%s. The link was made by castaway %s, and this is %s",
 		text, printable(r.link.Engine), engineVersion)
-}
-
-// formatSeconds formats a time in seconds with nine decimals.
-func formatSeconds(t unit.Time) string {
-	return fmt.Sprintf("%d.%09d s", t/unit.Second, t%unit.Second)
 }
 
 // printable escapes the control characters in s, which a terminal would otherwise interpret.

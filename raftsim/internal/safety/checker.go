@@ -81,10 +81,12 @@ func (c *Checker) Clone() Checker {
 	d.members = slices.Clone(c.members)
 	d.leaders = slices.Clone(c.leaders)
 	d.snapshots = slices.Clone(c.snapshots)
+
 	for i := range d.members {
 		d.members[i].log.digests = c.members[i].log.digests.Clone()
 		d.members[i].lostLog.digests = c.members[i].lostLog.digests.Clone()
 	}
+
 	d.seen = c.seen.Clone()
 	d.applied = c.applied.Clone()
 	d.committed = c.committed.Clone()
@@ -114,6 +116,7 @@ func (c *Checker) Started(id raft.ID, n replica.Core, lostData bool) *trace.Viol
 	if lostData && m.lostIndex == 0 {
 		m.lostLog, m.lostIndex = m.log, m.acked.index
 	}
+
 	m.role = raft.Follower
 	m.term = n.Term()
 	m.log = hashChain{base: n.First() - 1}

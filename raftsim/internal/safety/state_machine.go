@@ -83,6 +83,7 @@ func (c *Checker) SnapshotInstalled(id raft.ID, index raft.Index) *trace.Violati
 	if m.abandoned {
 		return nil
 	}
+
 	m.log = hashChain{base: index}
 	if index > c.CommitIndex() {
 		return newViolation("StateMachineSafety", id,
@@ -107,7 +108,9 @@ func (c *Checker) IsSettled(m, leader *machine.Machine) bool {
 	if !c.storesMayDiffer {
 		return m.Hash() == leader.Hash()
 	}
+
 	hash, err := leader.Store().HashAt(m.Store().Revision())
-	return errors.Is(err, kv.ErrCompacted) || err == nil && hash == m.Store().Hash() ||
-		slices.ContainsFunc(leader.Alarms(), func(a kv.MemberAlarm) bool { return a.Alarm == kv.Corrupt })
+	isUndetectable := errors.Is(err, kv.ErrCompacted) || err == nil && hash == m.Store().Hash()
+	isCorrupt := func(a kv.MemberAlarm) bool { return a.Alarm == kv.Corrupt }
+	return isUndetectable || slices.ContainsFunc(leader.Alarms(), isCorrupt)
 }

@@ -20,6 +20,7 @@ func Event(h *mix.Hash, e *trace.Event) {
 		uint64(e.Peer)<<32 | uint64(e.Op)<<40)
 	h.Word(uint64(e.Term))
 	h.Word(uint64(e.Index) ^ e.N<<32)
+
 	if e.Message != nil {
 		hashMessage(h, e.Message)
 	}
@@ -127,6 +128,7 @@ func Response(h *mix.Hash, r kv.Response) {
 	if r == nil {
 		return
 	}
+
 	h.Word(uint64(r.At()))
 	switch r := r.(type) {
 	case kv.RangeResponse:
@@ -188,7 +190,7 @@ func hashKeyValue(h *mix.Hash, p *kv.KeyValue) {
 	h.Word(uint64(p.Lease))
 }
 
-// hashPrevKV adds p, a put's previous key-value pair, to h unless p is nil.
+// hashPrevKV adds p, a previous key-value pair, to h unless p is nil.
 func hashPrevKV(h *mix.Hash, p *kv.KeyValue) {
 	if p != nil {
 		hashKeyValue(h, p)
@@ -201,14 +203,13 @@ func hashWatchResponse(h *mix.Hash, r *watch.Response) {
 	h.Word(uint64(r.Revision))
 	h.Word(uint64(r.CompactRevision)<<3 | bit(r.Created)<<2 | bit(r.Canceled)<<1 | bit(r.Fragment))
 	hashError(h, r.Reason)
+
 	h.Word(uint64(len(r.Events)))
 	for i := range r.Events {
 		e := &r.Events[i]
 		h.Word(uint64(e.Kind)<<1 | bit(e.Prev != nil))
 		hashKeyValue(h, &e.KV)
-		if e.Prev != nil {
-			hashKeyValue(h, e.Prev)
-		}
+		hashPrevKV(h, e.Prev)
 	}
 }
 
