@@ -60,8 +60,7 @@ type annotations struct {
 
 // annotate replays the case and collects notes on what happened after each scheduled action.
 func (c *Case) annotate() (s annotations) {
-	schedule := c.WithBugApplied().Config.Schedule
-	SortByTime(schedule)
+	schedule := action.Sorted(c.WithBugApplied().Config.Schedule)
 	s.byAction = make([][]string, len(schedule))
 
 	c.Replay(func(w *raftsim.World) {

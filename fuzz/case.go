@@ -1,7 +1,6 @@
 package fuzz
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -101,9 +100,4 @@ func (c *Case) IsFair() bool {
 		r, ok := x.Action.(action.Reconfigure)
 		return ok && len(r.Remove)+len(r.AddVoter) > 0
 	})
-}
-
-// SortByTime sorts a schedule by time. Simultaneous actions keep their order.
-func SortByTime(schedule []action.Scheduled) {
-	slices.SortStableFunc(schedule, func(a, b action.Scheduled) int { return cmp.Compare(a.At, b.At) })
 }

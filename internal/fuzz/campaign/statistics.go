@@ -183,7 +183,8 @@ func (c *counter) addTo(total Counts, schedule []action.Scheduled, end unit.Time
 	for _, text := range slices.Sorted(maps.Keys(c.refusals)) {
 		total.add(Refusals.key(text), Count{1, c.refusals[text]})
 	}
-	for i := range len(c.kinds) {
+
+	for i := range c.kinds {
 		if n := c.kinds[i]; n > 0 {
 			total.add(Events.key(trace.Kind(i).String()), Count{1, n})
 		}

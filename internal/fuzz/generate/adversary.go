@@ -137,15 +137,12 @@ func (a *adversary) advance(s *sequence, e *trace.Event) {
 	}
 
 	step := &s.steps[s.next]
-	if x := step.whileWaiting; x != nil {
-		if _, _, ok := a.matches(x, s, e); ok {
-			s.bindings.message = e.N
-			a.inject(x, s, e)
-		}
+	if x := step.whileWaiting; x != nil && a.matches(x, s, e) {
+		s.bindings.message = e.N
+		a.inject(x, s, e)
 	}
 
-	member, peer, ok := a.matches(step, s, e)
-	if !ok {
+	if !a.matches(step, s, e) {
 		return
 	}
 	if s.skipped < step.skip {
@@ -154,6 +151,7 @@ func (a *adversary) advance(s *sequence, e *trace.Event) {
 	}
 
 	a.addWaiters(s, -1)
+	member, peer := a.parties(e)
 	s.bindings.bind(member, peer, s.next == 0)
 	s.bindings.message = e.N
 	s.bindings.client = e.Client
@@ -170,14 +168,13 @@ func (a *adversary) advance(s *sequence, e *trace.Event) {
 	a.addWaiters(s, 1)
 }
 
-// matches reports whether e satisfies the conditions of step, which belongs to s. It also returns the member at which
-// e occurred and, for a message, the other endpoint.
-func (a *adversary) matches(step *step, s *sequence, e *trace.Event) (member, peer raft.ID, ok bool) {
+// matches reports whether e satisfies the conditions of step, which belongs to s.
+func (a *adversary) matches(step *step, s *sequence, e *trace.Event) bool {
 	if step.when.kind != e.Kind || step.sameTerm && e.Term != s.bindings.term {
-		return 0, 0, false
+		return false
 	}
-	member, peer, ok = step.when.match(a, e)
-	return member, peer, ok && step.member.matches(&s.bindings, member, peer)
+	member, peer := a.parties(e)
+	return step.when.match(a, e) && step.member.matches(&s.bindings, member, peer)
 }
 
 // inject schedules the faults of step at a random delay after e, the event that fired the step.

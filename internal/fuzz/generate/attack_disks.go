@@ -43,16 +43,16 @@ func stopAfter(rng Source, begin step) []step {
 // last when the trigger saw it write before.
 func truncatesLog() trigger {
 	var last [action.MaxIDs + 1]raft.Position
-	return trigger{trace.DiskWritten, func(a *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
+	return trigger{trace.DiskWritten, func(a *adversary, e *trace.Event) bool {
 		r := a.w.Replica(e.Member)
 		if r == nil {
-			return 0, 0, false
+			return false
 		}
 
 		before := last[e.Member]
 		last[e.Member] = r.Node().Last()
 		entry, exists := a.w.Entry(e.Member, before.Index)
-		return e.Member, 0, last[e.Member].Index < before.Index || exists && entry.Term != before.Term
+		return last[e.Member].Index < before.Index || exists && entry.Term != before.Term
 	}}
 }
 

@@ -52,17 +52,16 @@ func heldBackMessages(rng Source) []sequence {
 // repliesAcrossRestart returns fault sequences that delay a reply until the requesting member has restarted and sent a
 // new request.
 func repliesAcrossRestart(rng Source) []sequence {
-	kind := rng("kind", 6)
-	reply := []trigger{
-		repliesToReadIndex, repliesToReadIndex, repliesToReadIndex, acceptsEntries, acksSnapshot,
-		grantsVote,
-	}[kind]
-	again := []trigger{
-		requestsReadIndex, requestsReadIndex, requestsReadIndex, sendsEntries, sendsSnapshot, requestsVote,
-	}[kind]
+	type exchange struct{ request, reply trigger }
+	read := exchange{requestsReadIndex, repliesToReadIndex}
+	kind := mix.Pick(rng, "kind", read, read, read,
+		exchange{sendsEntries, acceptsEntries},
+		exchange{sendsSnapshot, acksSnapshot},
+		exchange{requestsVote, grantsVote},
+	)
 
 	return []sequence{{repeats: 5, timeout: 700 * ms, steps: []step{
-		{when: reply, skip: rng("skip", 3), do: together(holdMessage, afterUpTo(10*ms, crash(peer, 5*ms)))},
+		{when: kind.reply, skip: rng("skip", 3), do: together(holdMessage, afterUpTo(10*ms, crash(peer, 5*ms)))},
 		{when: memberStarts, member: peerMember},
 		{when: receivesAppend, member: sameMember, maxDelay: 10 * ms, do: together(
 			blockLink(leader, self, oneWay),
@@ -70,7 +69,7 @@ func repliesAcrossRestart(rng Source) []sequence {
 			afterUpTo(100*ms, readAt(self)),
 			maybe(afterUpTo(100*ms, readAt(self))),
 		)},
-		{when: again, member: sameMember, maxDelay: 10 * ms, do: together(healAll, releaseHeld)},
+		{when: kind.request, member: sameMember, maxDelay: 10 * ms, do: together(healAll, releaseHeld)},
 	}}}
 }
 

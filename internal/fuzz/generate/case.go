@@ -39,6 +39,7 @@ func Case(p *Profile, rng Source) fuzz.Case {
 
 // settledCase returns a case of c in which all faults stop at faultsEnd, and the cluster must then recover.
 func settledCase(c raftsim.Config, faultsEnd unit.Time) fuzz.Case {
+	c.Schedule = action.Sorted(c.Schedule)
 	addAction(&c, faultsEnd, action.Settle{Within: settleLimit})
 	return fuzz.Case{Config: c, Length: faultsEnd + settleLimit}
 }

@@ -58,10 +58,7 @@ func (s *scheduleBuilder) add(a action.Action) {
 }
 
 // finish makes the actions the schedule of the configuration.
-func (s *scheduleBuilder) finish() {
-	fuzz.SortByTime(s.actions)
-	s.config.Schedule = s.actions
-}
+func (s *scheduleBuilder) finish() { s.config.Schedule = action.Sorted(s.actions) }
 
 // recoverCluster schedules the creation of a new cluster, from a member's disk or from a backup. Often the data is the
 // leader's newest, and the old cluster is stopped: then nothing is lost, and nothing is excused. No action is later
@@ -84,7 +81,7 @@ func (s *scheduleBuilder) recoverCluster(end unit.Time) {
 			restore.Bump = 1000
 		}
 		if s.rng("stop old", 4) > 0 {
-			s.add(onEach(s.initialMembers(), action.Kill{Member: 1}))
+			s.add(onEach(initialMembers(s.config), action.Kill{Member: 1}))
 		}
 		s.add(restore)
 	}
@@ -131,7 +128,7 @@ func corruption(p *Profile, rng Source) fuzz.Case {
 // corruptValues schedules the corruption of up to three values of a random member, just after the present moment of w.
 // It returns false if that member is down or has no keys.
 func (s *scheduleBuilder) corruptValues(w *raftsim.World) bool {
-	id := raft.ID(1 + s.rng("member", s.config.Members))
+	id := raft.ID(randomMember(s.rng, s.config))
 	if !w.IsResponsive(id) || w.Store(id).Len() == 0 {
 		return false
 	}

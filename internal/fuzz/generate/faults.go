@@ -3,7 +3,6 @@ package generate
 import (
 	"slices"
 
-	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -51,8 +50,7 @@ func randomSchedule(rng Source, s *featureSet, c *raftsim.Config, end unit.Time,
 		}
 	}
 
-	fuzz.SortByTime(x.actions)
-	return x.actions
+	return action.Sorted(x.actions)
 }
 
 // Faults returns a fault schedule for c that uses a random subset of all fault types. The faults stop at end,
@@ -86,9 +84,9 @@ func (s *scheduleBuilder) randomTarget() action.Target {
 func (s *scheduleBuilder) randomEndpoints() (a, b []action.Target, oneWay bool) {
 	x, y := s.randomTarget(), s.randomTarget()
 	if x == y {
-		return []action.Target{x}, nil, false
+		return targets(x), nil, false
 	}
-	return []action.Target{x}, []action.Target{y}, s.rng.CoinFlip("one way")
+	return targets(x), targets(y), s.rng.CoinFlip("one way")
 }
 
 // randomDiskPosition returns the file that a fault damages, and the offset from its end, or -1 to let the simulator
@@ -113,7 +111,7 @@ var faults = []faultGenerator{
 	{pauses, onRandomTarget[action.Pause]},
 	{pauses, always(action.Resume{})},
 	{partitions, func(s *scheduleBuilder) action.Action {
-		return action.Partition{A: []action.Target{s.randomTarget()}}
+		return action.Partition{A: targets(s.randomTarget())}
 	}},
 	{partitions, healAction},
 	{partialPartitions, randomPartialPartition},
@@ -206,8 +204,8 @@ func randomMultiPartition(s *scheduleBuilder) action.Action {
 }
 
 // initialMembers returns the members that the cluster starts with.
-func (s *scheduleBuilder) initialMembers() (list []action.Target) {
-	for i := range s.config.Members {
+func initialMembers(c *raftsim.Config) (list []action.Target) {
+	for i := range c.Members {
 		list = append(list, action.Target(1+i))
 	}
 	return list
@@ -215,7 +213,7 @@ func (s *scheduleBuilder) initialMembers() (list []action.Target) {
 
 // randomMembers returns some of the initial members: at least one, and often all.
 func (s *scheduleBuilder) randomMembers() []action.Target {
-	all := s.initialMembers()
+	all := initialMembers(s.config)
 	return all[s.rng("some", 2)*s.rng("first", len(all)):]
 }
 
@@ -236,11 +234,11 @@ func onEach(members []action.Target, a action.Action) action.Action {
 // randomConditionalCrash returns an action that crashes a member right after one of its next events of a random kind.
 func randomConditionalCrash(s *scheduleBuilder) action.Action {
 	events := []string{"disk-written", "disk-synced", "snapshot-saved", "snapshot-installed", "member-started"}
-	member := 1 + s.rng("member", s.config.Members)
+	member := randomMember(s.rng, s.config)
 	return action.When{
 		Pattern: action.Pattern{Event: mix.Pick(s.rng, "event", events...), Member: raft.ID(member)},
 		Times:   s.rng("times", 4),
-		Action:  action.Crash{Member: action.Target(member), Torn: s.rng.CoinFlip("torn")},
+		Action:  action.Crash{Member: member, Torn: s.rng.CoinFlip("torn")},
 	}
 }
 

@@ -236,4 +236,6 @@ func pauseClient(limit unit.Time) injection {
 }
 
 // targets returns a target list with a single member.
-func targets(id raft.ID) []action.Target { return []action.Target{action.Target(id)} }
+func targets[ID raft.ID | action.Target](id ID) []action.Target {
+	return []action.Target{action.Target(id)}
+}

@@ -39,7 +39,7 @@ func addUnreachable(in injector) {
 func removeMember(x memberSelector) injection {
 	return onMember(x, func(in injector, id action.Target) {
 		if in.canRemove {
-			in.schedule(action.Reconfigure{Remove: []action.Target{id}})
+			in.schedule(action.Reconfigure{Remove: targets(id)})
 		}
 	})
 }
@@ -59,7 +59,7 @@ func replaceMember(x memberSelector) injection {
 	return onMember(x, func(in injector, id action.Target) {
 		if in.canRemove && in.newest+1 < action.MaxIDs {
 			in.newest++
-			in.schedule(action.Reconfigure{Add: targets(in.newest), Remove: []action.Target{id}})
+			in.schedule(action.Reconfigure{Add: targets(in.newest), Remove: targets(id)})
 		}
 	})
 }

@@ -8,24 +8,14 @@ import (
 )
 
 // delayMessage returns an injection that reacts to the sending of a Raft message by delaying it by up to limit.
-func delayMessage(limit unit.Time) injection {
-	return func(in injector) {
-		in.scheduleMessageFault(action.MessageFault{Fault: action.Delay, By: in.randomDuration(limit)})
-	}
-}
+func delayMessage(limit unit.Time) injection { return messageFault(action.Delay, limit) }
 
 // duplicateMessage returns an injection that reacts to the sending of a Raft message by duplicating it. The copy is
 // delayed by up to limit.
-func duplicateMessage(limit unit.Time) injection {
-	return func(in injector) {
-		in.scheduleMessageFault(action.MessageFault{Fault: action.Duplicate, By: in.randomDuration(limit)})
-	}
-}
+func duplicateMessage(limit unit.Time) injection { return messageFault(action.Duplicate, limit) }
 
 // dropMessage schedules the loss of the Raft message that a fault sequence has just matched.
-func dropMessage(in injector) {
-	in.scheduleMessageFault(action.MessageFault{Fault: action.Drop})
-}
+var dropMessage = messageFault(action.Drop, 0)
 
 // holdMessage delays by two seconds the Raft message that a fault sequence has just matched. It records the message in
 // in.held, so that a later step can deliver it sooner.
@@ -68,11 +58,13 @@ func healForHeld(x memberSelector) injection {
 	}
 }
 
-// scheduleMessageFault schedules fault for the Raft message that a fault sequence has just matched. It does nothing if
-// that message is no longer in flight.
-func (in injector) scheduleMessageFault(fault action.MessageFault) {
-	if name, ok := in.w.MessageName(in.message); ok {
-		fault.Message = name
-		in.schedule(fault)
+// messageFault returns an injection of fault, with a delay of up to limit, for the Raft message that a fault sequence
+// has just matched. It does nothing if that message is no longer in flight.
+func messageFault(fault action.DeliveryFault, limit unit.Time) injection {
+	return func(in injector) {
+		by := in.randomDuration(limit)
+		if name, ok := in.w.MessageName(in.message); ok {
+			in.schedule(action.MessageFault{Fault: fault, Message: name, By: by})
+		}
 	}
 }

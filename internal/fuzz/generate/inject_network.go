@@ -8,7 +8,7 @@ import (
 // isolate returns an injection that partitions member x from all other members.
 func isolate(x memberSelector) injection {
 	return onMember(x, func(in injector, id action.Target) {
-		in.schedule(action.Partition{A: []action.Target{id}})
+		in.schedule(action.Partition{A: targets(id)})
 	})
 }
 
@@ -37,14 +37,8 @@ func blockLink(x, y memberSelector, d direction) injection {
 // direction or both.
 func partitionFromSome(x memberSelector) injection {
 	return onMember(x, func(in injector, id action.Target) {
-		var some []action.Target
-		for _, other := range in.membersExcept(raft.ID(id)) {
-			if in.rng.CoinFlip("blocked") {
-				some = append(some, action.Target(other))
-			}
-		}
-		if some != nil {
-			in.schedule(action.Partition{A: []action.Target{id}, B: some, OneWay: in.rng.CoinFlip("one way")})
+		if some := in.someOthers(id, in.rng.CoinFlip); some != nil {
+			in.schedule(action.Partition{A: targets(id), B: some, OneWay: in.rng.CoinFlip("one way")})
 		}
 	})
 }
@@ -53,15 +47,20 @@ func partitionFromSome(x memberSelector) injection {
 // is on the side of x with probability 1/3.
 func partition(x memberSelector) injection {
 	return onMember(x, func(in injector, id action.Target) {
-		side := []action.Target{id}
-		for _, other := range in.membersExcept(raft.ID(id)) {
-			if in.rng.OneInThree("side") {
-				side = append(side, action.Target(other))
-			}
-		}
+		side := append(targets(id), in.someOthers(id, in.rng.OneInThree)...)
 		in.schedule(action.Heal{})
 		in.schedule(action.Partition{A: side})
 	})
+}
+
+// someOthers returns the members other than id for which a random choice comes out true.
+func (in injector) someOthers(id action.Target, choose func(label string) bool) (some []action.Target) {
+	for _, other := range in.membersExcept(raft.ID(id)) {
+		if choose("side") {
+			some = append(some, action.Target(other))
+		}
+	}
+	return some
 }
 
 // partitionInHalves returns an injection that splits the initial members evenly, so that two leaders can compete.
@@ -111,7 +110,7 @@ func blockLinksToInitial(x memberSelector, oneWay bool) injection {
 			}
 		}
 		if old != nil {
-			in.schedule(action.Partition{A: []action.Target{id}, B: old, OneWay: oneWay})
+			in.schedule(action.Partition{A: targets(id), B: old, OneWay: oneWay})
 		}
 	})
 }

@@ -17,7 +17,7 @@ func Mutate(c, donor *fuzz.Case, rng Source) fuzz.Case {
 		mix.Pick(rng, "mutation", mutations...)(&x, donor, rng)
 		// Keep Settle last, where no mutation picks it. A case without it would run for the whole settleLimit, and so
 		// reach new coverage, enter the corpus and pass its length on.
-		fuzz.SortByTime(x.Config.Schedule)
+		x.Config.Schedule = action.Sorted(x.Config.Schedule)
 		truncateAfterSettle(&x)
 	}
 	return x

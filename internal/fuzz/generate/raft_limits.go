@@ -44,7 +44,7 @@ func Stress(p *Profile, rng Source) fuzz.Case {
 		return withOutage(rng, &c.Config)
 	}
 	addBurstDuringFaults(rng, &c.Config)
-	fuzz.SortByTime(c.Config.Schedule)
+	c.Config.Schedule = action.Sorted(c.Config.Schedule)
 	return c
 }
 
@@ -65,8 +65,8 @@ func withOutage(rng Source, x *raftsim.Config) fuzz.Case {
 	start := x.Timing.Election.Max + millis(rng, "outage at", 0, 300)
 	end := start + 5*unit.Second + 5*x.Timing.Election.Max
 	x.Schedule = nil
-	for i := range x.Members {
-		addAction(x, start, action.Partition{A: []action.Target{action.Target(i + 1)}})
+	for _, id := range initialMembers(x) {
+		addAction(x, start, action.Partition{A: targets(id)})
 	}
 
 	for i := range x.Clients {
@@ -93,6 +93,5 @@ func withOutage(rng Source, x *raftsim.Config) fuzz.Case {
 		Name: "led", Watch: &action.Watch{Span: kv.Prefix(""), Start: 1, RequireLeader: true}, Timeout: 500 * ms,
 		Think: unit.Range{Min: 50 * ms, Max: 300 * ms},
 	})
-	fuzz.SortByTime(x.Schedule)
 	return settledCase(*x, end)
 }

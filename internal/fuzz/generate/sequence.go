@@ -157,41 +157,48 @@ func (in injector) resolve(x memberSelector) raft.ID {
 	}
 }
 
-// trigger is the condition for which a step of a fault sequence waits. match is called for each event of the given
-// kind, and returns the event's member, the other endpoint of its message, and whether the step may fire.
+// trigger is the condition for which a step of a fault sequence waits: an event of that kind for which match is true.
 type trigger struct {
 	kind  trace.Kind
-	match func(a *adversary, e *trace.Event) (member, peer raft.ID, ok bool)
+	match func(a *adversary, e *trace.Event) bool
 }
 
-// roleChange returns a trigger that fires when a member changes its Raft role, if the event satisfies filter.
-func roleChange(filter func(e *trace.Event) bool) trigger {
-	return trigger{trace.RoleChanged, func(_ *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
-		return e.Member, 0, filter(e)
-	}}
+// parties returns the member at which e occurred and, for a message, the other endpoint.
+func (a *adversary) parties(e *trace.Event) (member, peer raft.ID) {
+	switch e.Kind {
+	case trace.MessageDelivered:
+		return e.Peer, e.Member
+	case trace.MembersChanged:
+		return a.w.Leader(), 0
+	default:
+		return e.Member, e.Peer
+	}
 }
 
-// memberEvent returns a trigger that fires on every event of the given kind at any member.
+// becomes returns a trigger that fires when a member takes on a Raft role.
+func becomes(role raft.Role) trigger {
+	return trigger{trace.RoleChanged, func(_ *adversary, e *trace.Event) bool { return e.Role == role }}
+}
+
+// anyEvent returns a trigger that fires on every event of the given kind.
+func anyEvent(kind trace.Kind) trigger {
+	return trigger{kind, func(*adversary, *trace.Event) bool { return true }}
+}
+
+// memberEvent is like anyEvent, but ignores events that name no member.
 func memberEvent(kind trace.Kind) trigger {
-	return trigger{kind, func(_ *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
-		return e.Member, e.Peer, e.Member > 0
-	}}
+	return trigger{kind, func(_ *adversary, e *trace.Event) bool { return e.Member > 0 }}
 }
 
 // sends returns a trigger that fires when a message of type M is sent. If filter is not nil, the message must
 // satisfy it.
 func sends[M raft.Message](filter func(M) bool) trigger {
-	return trigger{trace.MessageSent, func(_ *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
+	return trigger{trace.MessageSent, func(_ *adversary, e *trace.Event) bool {
 		m, ok := e.Message.(M)
-		return e.Member, e.Peer, ok && e.Cause == trace.NoCause && (filter == nil || filter(m))
+		return ok && e.Cause == trace.NoCause && (filter == nil || filter(m))
 	}}
 }
 
-// receives returns a trigger that fires when a message of type M is delivered and satisfies filter, which may be nil.
-// By then, the recipient has already sent any reply that needs no disk sync.
-func receives[M raft.Message](filter func(M) bool) trigger {
-	return trigger{trace.MessageDelivered, func(_ *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
-		m, ok := e.Message.(M)
-		return e.Peer, e.Member, ok && (filter == nil || filter(m))
-	}}
-}
+// onDelivery turns a trigger of sends into one that fires when such a message is delivered. By then, the recipient has
+// already sent any reply that needs no disk sync.
+func onDelivery(sent trigger) trigger { return trigger{trace.MessageDelivered, sent.match} }

@@ -51,7 +51,6 @@ func Store(p *Profile, rng Source) fuzz.Case {
 		addAuth(&c, g, end-ms)
 	}
 
-	fuzz.SortByTime(c.Schedule)
 	x := settledCase(c, end)
 	x.Audit = true
 	return x

@@ -10,30 +10,32 @@ import (
 
 // These triggers match the events right after which a fault is most likely to expose a bug.
 var (
-	startsElection = roleChange(func(e *trace.Event) bool { return e.Role == raft.Candidate })
-	isElected      = roleChange(func(e *trace.Event) bool { return e.Role == raft.Leader })
-	stepsDown      = roleChange(func(e *trace.Event) bool { return e.Before == raft.Leader && e.Role != raft.Leader })
+	startsElection = becomes(raft.Candidate)
+	isElected      = becomes(raft.Leader)
+	stepsDown      = trigger{trace.RoleChanged, func(_ *adversary, e *trace.Event) bool {
+		return e.Before == raft.Leader && e.Role != raft.Leader
+	}}
 	// learnsTerm fires when a member has learned of a higher term, but has not persisted it yet.
-	learnsTerm = trigger{trace.RoleChanged, func(a *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
-		return e.Member, 0, e.Term > a.terms[e.Member] && e.Role == raft.Follower
+	learnsTerm = trigger{trace.RoleChanged, func(a *adversary, e *trace.Event) bool {
+		return e.Term > a.terms[e.Member] && e.Role == raft.Follower
 	}}
 
 	requestsVote        = sends[*raft.RequestVote](nil)
-	receivesVoteRequest = receives[*raft.RequestVote](nil)
+	receivesVoteRequest = onDelivery(requestsVote)
 	grantsVote          = sends(func(m *raft.RequestVoteReply) bool { return m.Granted })
-	sendsEntries        = sends(hasEntries)
-	receivesEntries     = receives(hasEntries)
+	sendsEntries        = sends(func(m *raft.AppendEntries) bool { return len(m.Entries) > 0 })
+	receivesEntries     = onDelivery(sendsEntries)
 	sendsHeartbeat      = sends(func(m *raft.AppendEntries) bool { return len(m.Entries) == 0 })
 	acceptsEntries      = sends(func(m *raft.AppendEntriesReply) bool { return m.Success })
-	receivesAcceptance  = receives(func(m *raft.AppendEntriesReply) bool { return m.Success })
-	receivesAppend      = receives[*raft.AppendEntries](nil)
+	receivesAcceptance  = onDelivery(acceptsEntries)
+	receivesAppend      = onDelivery(sends[*raft.AppendEntries](nil))
 	rejectsEntries      = sends(func(m *raft.AppendEntriesReply) bool { return !m.Success })
 	sendsConfig         = sends(hasConfig)
-	receivesConfig      = receives(hasConfig)
+	receivesConfig      = onDelivery(sendsConfig)
 	sendsSnapshot       = sends[*raft.InstallSnapshot](nil)
-	receivesSnapshot    = receives[*raft.InstallSnapshot](nil)
+	receivesSnapshot    = onDelivery(sendsSnapshot)
 	acksSnapshot        = sends[*raft.InstallSnapshotReply](nil)
-	receivesTimeoutNow  = receives[*raft.TimeoutNow](nil)
+	receivesTimeoutNow  = onDelivery(sendsTimeoutNow)
 	sendsTimeoutNow     = sends[*raft.TimeoutNow](nil)
 	requestsReadIndex   = sends[*raft.ReadIndex](nil)
 	repliesToReadIndex  = sends[*raft.ReadIndexReply](nil)
@@ -48,27 +50,23 @@ var (
 	receivesRequest  = memberEvent(trace.OpArrived)
 	completesRequest = memberEvent(trace.OpCompleted)
 	appliesEntry     = memberEvent(trace.EntryApplied)
-	claimsLock       = trigger{trace.LockClaimed, func(_ *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
-		return 0, 0, true
-	}}
-	deliversWatch = memberEvent(trace.WatchDelivered)
+	claimsLock       = anyEvent(trace.LockClaimed)
+	deliversWatch    = memberEvent(trace.WatchDelivered)
 
 	// commitsConfig fires at the current leader when a membership change is committed.
-	commitsConfig = trigger{trace.MembersChanged, func(a *adversary, _ *trace.Event) (member, peer raft.ID, ok bool) {
-		return a.w.Leader(), 0, true
-	}}
+	commitsConfig = anyEvent(trace.MembersChanged)
 	// sendsNewVoter fires when a leader sends a newly added member the configuration that makes that member a voter.
-	sendsNewVoter = trigger{trace.MessageSent, func(a *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
+	sendsNewVoter = trigger{trace.MessageSent, func(a *adversary, e *trace.Event) bool {
 		m, ok := e.Message.(*raft.AppendEntries)
-		return e.Member, e.Peer, ok && e.Cause == trace.NoCause && e.Peer > a.initialMembers && makesVoter(m, e.Peer)
+		return ok && e.Cause == trace.NoCause && e.Peer > a.initialMembers && makesVoter(m, e.Peer)
 	}}
 	// changesLease fires when a member applies a lease grant, renewal or revocation.
-	changesLease = trigger{trace.EntryApplied, func(_ *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
+	changesLease = trigger{trace.EntryApplied, func(_ *adversary, e *trace.Event) bool {
 		switch e.Request.(type) {
 		case kv.LeaseGrantRequest, kv.LeaseKeepAliveRequest, kv.LeaseRevokeRequest:
-			return e.Member, 0, true
+			return true
 		}
-		return 0, 0, false
+		return false
 	}}
 )
 
@@ -89,16 +87,13 @@ var messageTriggers = []trigger{
 	acksSnapshot, sendsTimeoutNow, requestsReadIndex, repliesToReadIndex, forwardsProposal,
 }
 
-// hasEntries reports whether m carries log entries, unlike a heartbeat.
-func hasEntries(m *raft.AppendEntries) bool { return len(m.Entries) > 0 }
-
 // makesVoter reports whether m contains a configuration entry in which member id is a voter.
 func makesVoter(m *raft.AppendEntries, id raft.ID) bool {
-	for i := range m.Entries {
-		if m.Entries[i].Kind != raft.ConfigChange {
+	for _, e := range m.Entries {
+		if e.Kind != raft.ConfigChange {
 			continue
 		}
-		if c, err := raft.DecodeConfiguration(m.Entries[i].Data); err == nil && c.IsVoter(id) {
+		if c, err := raft.DecodeConfiguration(e.Data); err == nil && c.IsVoter(id) {
 			return true
 		}
 	}

@@ -33,10 +33,7 @@ func (s *Shrinker) simplifyClients() {
 	}
 	for i := range s.Best.Config.Clients {
 		for _, simple := range changes {
-			change := func(c *fuzz.Case) { simple(&c.Config.Clients[i]) }
-			if s.makesShorter(change) {
-				s.tryWithSeeds(change)
-			}
+			s.tryIfShorter(func(c *fuzz.Case) { simple(&c.Config.Clients[i]) })
 		}
 	}
 }
@@ -253,8 +250,7 @@ func replaceClient(c *fuzz.Case, client int, requests []action.Scheduled) {
 
 // addActions merges list into the schedule of c, keeping it sorted by time.
 func addActions(c *fuzz.Case, list []action.Scheduled) {
-	c.Config.Schedule = append(c.Config.Schedule, list...)
-	fuzz.SortByTime(c.Config.Schedule)
+	c.Config.Schedule = action.Sorted(append(c.Config.Schedule, list...))
 }
 
 // simplifyRequests tries to replace each scheduled client request with a plain put or get of the key "x".

@@ -120,10 +120,7 @@ func (s *Shrinker) resetSettings() {
 		func(c *raftsim.Config) { c.Members = 3 },
 		func(c *raftsim.Config) { c.Seed = 1 },
 	} {
-		change := func(c *fuzz.Case) { simplify(&c.Config) }
-		if s.makesShorter(change) {
-			s.tryWithSeeds(change)
-		}
+		s.tryIfShorter(func(c *fuzz.Case) { simplify(&c.Config) })
 	}
 
 	for seed := uint64(2); s.Best.Config.Seed > 99 && seed <= 99; seed++ {
@@ -189,7 +186,12 @@ func (s *Shrinker) tryText(lines []string) bool {
 	x.Clones = s.Best.Clones
 	x.Audit = s.Best.Audit
 	x.Config.Core = s.Best.Config.Core
-	return err == nil && len(x.String()) < len(s.Best.String()) && s.tryWithSeeds(func(c *fuzz.Case) { *c = x.Clone() })
+	return err == nil && s.tryIfShorter(func(c *fuzz.Case) { *c = x.Clone() })
+}
+
+// tryIfShorter is like tryWithSeeds, but runs nothing unless editFn shortens the text of the case.
+func (s *Shrinker) tryIfShorter(editFn func(*fuzz.Case)) bool {
+	return s.makesShorter(editFn) && s.tryWithSeeds(editFn)
 }
 
 // makesShorter reports whether editFn would shorten the text of the smallest failing case so far. It does not run the

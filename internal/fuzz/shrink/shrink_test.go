@@ -145,7 +145,7 @@ func addRandomEdit(c *fuzz.Case, rng generate.Source) {
 	}
 	at := unit.Time(rng("at", int(c.Length)))
 	c.Config.Schedule = append(c.Config.Schedule, action.Scheduled{At: at, Action: a})
-	fuzz.SortByTime(c.Config.Schedule)
+	c.Config.Schedule = action.Sorted(c.Config.Schedule)
 }
 
 // checkShrunk shrinks a case, checks the result, and returns it.

@@ -1,12 +1,10 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/url"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -94,8 +92,7 @@ func endsFaults(a action.Action) bool {
 
 // followFile stops the random faults whenever FILE ends all faults, until the cluster is closed.
 func (s *session) followFile(schedule []action.Scheduled) {
-	slices.SortStableFunc(schedule, func(a, b action.Scheduled) int { return cmp.Compare(a.At, b.At) })
-	for _, a := range schedule {
+	for _, a := range action.Sorted(schedule) {
 		isDue := func(w *raftsim.World) bool { return w.Now() >= a.At }
 		if endsFaults(a.Action) && s.cluster.Await(context.Background(), isDue) == nil {
 			s.commands <- struct{}{}
