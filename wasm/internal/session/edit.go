@@ -1,7 +1,6 @@
 package session
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -65,9 +64,7 @@ func sameScheduleUntil(a, b []action.Scheduled, endTime unit.Time) bool {
 
 // formatSchedule returns one line for each action in list at or before endTime, sorted by time.
 func formatSchedule(list []action.Scheduled, endTime unit.Time) (words []string) {
-	list = slices.Clone(list)
-	slices.SortStableFunc(list, func(a, b action.Scheduled) int { return cmp.Compare(a.At, b.At) })
-	for _, x := range list {
+	for _, x := range action.Sorted(list) {
 		if x.At <= endTime {
 			words = append(words, fmt.Sprint(x.At, " ", x.Action))
 		}
