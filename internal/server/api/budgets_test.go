@@ -224,7 +224,7 @@ func TestWaitingCampaignsHoldNoMemory(t *testing.T) {
 			for range candidates {
 				r := &coordination.CampaignRequest{Name: []byte(c.name), Value: make([]byte, valueBytes)}
 				if c.json {
-					body := must(marshaler.Marshal(asProto(r)))
+					body := must(marshaler.Marshal(r))
 					p.send(fmt.Sprintf("POST %s HTTP/1.1\r\nHost: h\r\nContent-Length: %d\r\n\r\n%s", campaignPath, len(body), body))
 				} else {
 					f.request(conn, "/v3electionpb.Election/Campaign", r)

@@ -5,7 +5,6 @@ import (
 
 	"google.golang.org/grpc/mem"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/protoadapt"
 
 	"github.com/castaway-kv/castaway/internal/server/admission"
 )
@@ -40,11 +39,6 @@ type gogoMessage interface {
 	Unmarshal([]byte) error
 }
 
-// asProto adapts a message for package proto. Those of package coordination only have the older interface.
-func asProto(message any) proto.Message {
-	return protoadapt.MessageV2Of(message.(protoadapt.MessageV1))
-}
-
 // contiguous turns data into one buffer.
 func contiguous(data mem.BufferSlice) mem.Buffer {
 	if len(data) == 1 {
@@ -62,7 +56,7 @@ func unmarshal(data []byte, message any) error {
 	if m, ok := message.(gogoMessage); ok {
 		return m.Unmarshal(data)
 	}
-	return proto.Unmarshal(data, asProto(message))
+	return proto.Unmarshal(data, message.(proto.Message))
 }
 
 // response is a message with its encoded size.
@@ -75,7 +69,7 @@ func newResponse(message any) response {
 	if m, ok := message.(gogoMessage); ok {
 		return response{m, m.Size()}
 	}
-	return response{message, proto.Size(asProto(message))}
+	return response{message, proto.Size(message.(proto.Message))}
 }
 
 // marshalTo encodes r into data, whose length is r's size.
@@ -83,7 +77,7 @@ func (r response) marshalTo(data []byte) (err error) {
 	if m, ok := r.message.(gogoMessage); ok {
 		_, err = m.MarshalToSizedBuffer(data)
 	} else {
-		_, err = proto.MarshalOptions{UseCachedSize: true}.MarshalAppend(data[:0], asProto(r.message))
+		_, err = proto.MarshalOptions{UseCachedSize: true}.MarshalAppend(data[:0], r.message.(proto.Message))
 	}
 	return err
 }

@@ -15,7 +15,6 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/protoadapt"
 
 	"github.com/castaway-kv/castaway/internal/server/coordination"
 )
@@ -125,7 +124,7 @@ func registerCoordination(_ context.Context, mux *runtime.ServeMux, conn *grpc.C
 
 	for path, route := range map[string]struct {
 		method            string
-		request, response protoadapt.MessageV1
+		request, response proto.Message
 	}{
 		lockPath:                {lock + "Lock", &coordination.LockRequest{}, &coordination.LockResponse{}},
 		"/v3/lock/unlock":       {lock + "Unlock", &coordination.UnlockRequest{}, done},
@@ -136,10 +135,9 @@ func registerCoordination(_ context.Context, mux *runtime.ServeMux, conn *grpc.C
 		observePath:             {election + "Observe", &coordination.LeaderRequest{}, leader},
 	} {
 		handle := func(w http.ResponseWriter, r *http.Request, _ map[string]string) {
-			request := proto.Clone(asProto(route.request))
-			ctx, stream, err := forward(mux, conn, r, route.method, request, path == observePath)
+			ctx, stream, err := forward(mux, conn, r, route.method, proto.Clone(route.request), path == observePath)
 			receive := func() (proto.Message, error) {
-				response := proto.Clone(asProto(route.response))
+				response := proto.Clone(route.response)
 				return response, stream.RecvMsg(response)
 			}
 

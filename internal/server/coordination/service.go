@@ -6,7 +6,6 @@ import (
 	"errors"
 	"unsafe"
 
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -247,7 +246,7 @@ func (s *Service) leaderResponse(at kv.Revision, leader *kv.KeyValue) *LeaderRes
 }
 
 // header returns the header of a response that reflects a revision.
-func (s *Service) header(at kv.Revision) *pb.ResponseHeader {
+func (s *Service) header(at kv.Revision) *Header {
 	id, term := s.backend.Identity(), s.backend.Status().Term
-	return &pb.ResponseHeader{ClusterId: id.Cluster, MemberId: id.Member, Revision: int64(at), RaftTerm: uint64(term)}
+	return &Header{ClusterId: id.Cluster, MemberId: id.Member, Revision: int64(at), RaftTerm: uint64(term)}
 }

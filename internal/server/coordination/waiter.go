@@ -7,7 +7,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
-	"google.golang.org/protobuf/protoadapt"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/castaway-kv/castaway/internal/kv/queue"
 	"github.com/castaway-kv/castaway/kv"
@@ -73,9 +73,9 @@ func WithRelease(ctx context.Context, release func()) context.Context {
 const maxFreeNameBytes = 4 << 10
 
 // awaitTurn blocks until the keys of all clients ahead of w have been deleted. It first clears the request, which can
-// have a large value. On failure, w leaves the queue.
-func (s *Service) awaitTurn(ctx context.Context, w waiter, request protoadapt.MessageV1) error {
-	request.Reset()
+// have a large value or unknown fields. On failure, w leaves the queue.
+func (s *Service) awaitTurn(ctx context.Context, w waiter, request proto.Message) error {
+	proto.Reset(request)
 	if release, ok := ctx.Value(releaseKey{}).(func()); ok && len(w.Queue) <= maxFreeNameBytes {
 		release()
 	}
