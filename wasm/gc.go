@@ -37,11 +37,13 @@ func startGCPacer() {
 	pace = func() {
 		metrics.Read(sizes)
 		live := int(sizes[0].Value.Uint64())
+		// GOGC is a percentage of the live heap plus the globals and stacks. The 1 prevents a division by zero.
 		scanned := 1 + live + int(sizes[1].Value.Uint64()+sizes[2].Value.Uint64())
 		target := max(minHeap, min(minHeap+4*(live-smallLiveHeap), maxHeap))
 
 		var m runtime.MemStats
 		runtime.ReadMemStats(&m)
+		// Lower the target by twice the amount that the heap has overshot it, but stay 40% above the live heap.
 		target = max(target-2*max(0, int(m.HeapSys)-target), live*7/5)
 		debug.SetGCPercent(min(maxGCPercent, 100*(target-live)/scanned))
 		runtime.SetFinalizer(&gcSentinel{}, func(*gcSentinel) { pace() })

@@ -22,6 +22,7 @@ func main() {
 	}, func(id int, result []byte) {
 		global.Call("onEnd", id, string(result))
 	})
+
 	export := func(name string, f func(id int, args []js.Value)) {
 		global.Set(name, js.FuncOf(func(_ js.Value, args []js.Value) any {
 			f(args[0].Int(), args[1:])
@@ -38,6 +39,7 @@ func main() {
 		}
 		host.Write(id, data)
 	})
+
 	// Most instances live for one short test, and would otherwise spend much of it collecting a small heap.
 	debug.SetGCPercent(400)
 	debug.SetMemoryLimit(512 << 20)

@@ -104,8 +104,10 @@ func (s *session) maintain(id uint32, run func() error) {
 	})
 }
 
+// execute serves a request and replies. admitted is called once the request's place in the order is fixed.
 func (s *session) execute(id uint32, request kv.Request, admitted func()) {
 	if _, isCompaction := request.(kv.CompactRequest); isCompaction {
+		// Give the watches a revision to resume from that survives the compaction.
 		s.requestProgress()
 	}
 

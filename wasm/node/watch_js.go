@@ -34,6 +34,7 @@ func (s *session) startWatch(id uint32, request watch.CreateRequest) {
 	w.stream.Create(request)
 	go func() {
 		err := s.forward(id, w)
+		// Unregister the watch, in case it has ended by itself.
 		s.signalWatch(id, nodewire.Cancel)
 		w.stream.Close()
 		s.reply(id, nil, err, false)
@@ -43,6 +44,7 @@ func (s *session) startWatch(id uint32, request watch.CreateRequest) {
 // forward sends the responses of a watch until it fails, or returns nil when it is canceled.
 func (s *session) forward(id uint32, w *activeWatch) error {
 	for {
+		// Wait until the window has room for another unacknowledged response.
 		select {
 		case w.unacknowledged <- struct{}{}:
 		case <-w.canceled:

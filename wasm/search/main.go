@@ -18,6 +18,7 @@ func main() {
 	// A run allocates much and keeps little, so it would otherwise spend most of its time collecting a tiny heap.
 	debug.SetGCPercent(800)
 	debug.SetMemoryLimit(256 << 20)
+
 	var engine search.Engine
 	js.Global().Set("castaway", js.FuncOf(func(_ js.Value, args []js.Value) any {
 		state := protocol.SearchState{Problem: "castaway takes one command as a JSON string"}

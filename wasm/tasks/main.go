@@ -16,6 +16,7 @@ func main() {
 	// A check allocates much and keeps little, so it would otherwise spend most of its time collecting a tiny heap.
 	debug.SetGCPercent(800)
 	debug.SetMemoryLimit(256 << 20)
+
 	var engine tasks.Engine
 	js.Global().Set("castaway", js.FuncOf(func(_ js.Value, args []js.Value) any {
 		command := ""

@@ -137,6 +137,7 @@ func (c *Check) Advance() *Result {
 		r.Squares = append(r.Squares, c.square(from, min(from+r.SquareSize, total)))
 	}
 	if r.Status == Passed {
+		// There is no counterexample, so show the middle schedule as an example.
 		r.Schedule = c.drawNumber(total / 2)
 	}
 	return r
@@ -149,6 +150,7 @@ func (c *Check) rules() (results []RuleResult) {
 	for i, rule := range task.Rules {
 		results = append(results, RuleResult{rule.Text, statuses[c.search.RuleVerdict(i)]})
 	}
+	// The index after the task's own rules stands for the built-in rule that every client finishes.
 	if c.search.RuleVerdict(len(task.Rules)) == interleave.Failed {
 		text := fmt.Sprintf("Every client finishes within %d requests, without an error.", task.Limit)
 		results = append(results, RuleResult{text, Failed})
@@ -156,6 +158,7 @@ func (c *Check) rules() (results []RuleResult) {
 	return results
 }
 
+// squareSize returns how many schedules each square of the page's result grid stands for.
 func (c *Check) squareSize() int64 { return (c.search.Schedules() + maxSquares - 1) / maxSquares }
 
 // square describes the schedules with the numbers [from, to). The page counts from 1.
@@ -212,6 +215,7 @@ func (c *Check) Square(index int) (*Schedule, error) {
 
 // Rule returns the shortest counterexample for an element of Result.Rules that has failed.
 func (c *Check) Rule(index int) (*Schedule, error) {
+	// The index len(Rules) is valid: it stands for the rule that every client finishes.
 	if index < 0 || index > len(c.search.Start().Task.Rules) || c.search.RuleVerdict(index) != interleave.Failed {
 		return nil, errNoSchedule
 	}
@@ -236,6 +240,7 @@ func (c *Check) draw(title string, path interleave.Path, preferredRule int) *Sch
 		s.Square = int(c.search.Number(path) / c.squareSize())
 	}
 
+	// The history begins with rows for the revisions that existed before the first step.
 	initialRows := len(s.History.Rows) - len(steps)
 	s.Frames = []Frame{drawFrame(start, nil, initialRows)}
 	for i, step := range steps {
@@ -297,6 +302,7 @@ func retitle(row *figure.Row, step *interleave.Step) {
 	if step.Move.Kind == interleave.Arrive {
 		row.Title = row.Client + "’s delayed request arrives"
 	}
+	// The compares move to the response below, so restore the note that they had replaced.
 	if strings.HasPrefix(row.Note, "compare: ") {
 		row.Note = figure.RevisionRow(step.Events, task.LeaseOwner).Note
 	}

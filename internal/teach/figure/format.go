@@ -13,6 +13,7 @@ import (
 func FormatRequest(request kv.Request, owners LeaseOwners) string {
 	switch r := request.(type) {
 	case kv.PutRequest:
+		// Format the put without the lease's ID, and name the lease by its owner instead.
 		lease := r.Lease
 		r.Lease = 0
 		if lease != 0 {

@@ -128,6 +128,7 @@ func (row *Row) addCompares(before *mvcc.Store, compares []kv.Compare, owners Le
 		}
 		held = append(held, c.Actual.Text+" "+c.Operator+" "+c.Expected.Text)
 	}
+	// In a row without a revision, a note would replace the words "no new revision".
 	if len(held) > 0 && row.Revision != 0 {
 		row.Note = "compare: " + strings.Join(held, ", ")
 	}

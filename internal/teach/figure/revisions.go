@@ -72,6 +72,7 @@ func NewRevisions(events []kv.Event, compacted kv.Revision) Revisions {
 		if len(versions) > 0 && r.Current <= r.Compacted {
 			versions[len(versions)-1].Discarded = true
 		}
+		// A tombstone at exactly the compacted revision is kept.
 		deleted := e.Kind == kv.EventDelete
 		r.Keys[i].Versions = append(versions, Version{
 			Revision: r.Current, Value: e.KV.Value, Deleted: deleted, Discarded: deleted && r.Current < r.Compacted,

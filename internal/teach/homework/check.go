@@ -90,6 +90,7 @@ func Check(task, run *scenario.Scenario, afterStep func(*raftsim.World)) Result 
 func isReachedByWaiting(task *scenario.Scenario, length unit.Time, goal int) bool {
 	w, err := replay(task, nil)
 	if err != nil {
+		// A goal that can't be checked is not earned.
 		return true
 	}
 	w.RunWhile(func(w *raftsim.World) bool { return w.Steps() < maxSteps }, length-w.Now())
@@ -145,6 +146,7 @@ func objection(run *scenario.Scenario, w *raftsim.World, goal int) string {
 		}
 	}
 
+	// Only a goal about harm from an injected bug needs a control run without that bug.
 	if run.Bug() == "" || !needsViolation && !g.Requires("lost") && !g.Requires("op-lost") {
 		return ""
 	}

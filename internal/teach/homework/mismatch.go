@@ -51,6 +51,7 @@ func mismatch(task, run *scenario.Scenario) string {
 func describeCounterpart(runLines []string, line string) string {
 	word, _, _ := strings.Cut(line, " ")
 	for _, other := range runLines {
+		// A scenario can have many client and pin lines, so the keyword does not identify a counterpart.
 		if strings.HasPrefix(other, word+" ") && word != "client" && word != "pin" {
 			return "has " + strconv.Quote(other)
 		}

@@ -25,6 +25,7 @@ func unneededActions(task, run *scenario.Scenario, reached []scenario.GoalResult
 	var unneeded []string
 	schedule := run.Config().Schedule
 	budget := maxTrialSteps
+	// given counts the task's own actions, which are never removed.
 	given := map[string]int{}
 	setup := task.Config()
 	for _, a := range setup.Schedule {
@@ -32,6 +33,7 @@ func unneededActions(task, run *scenario.Scenario, reached []scenario.GoalResult
 	}
 
 	untried := len(schedule) - len(setup.Schedule)
+	// Continue while the limit is not exceeded, but the untried actions could still exceed it.
 	for i := len(schedule) - 1; len(unneeded)+untried > MaxUnneeded && len(unneeded) <= MaxUnneeded; i-- {
 		config := run.Config()
 		line := scenario.FormatScheduled(&config.Network, schedule[i])

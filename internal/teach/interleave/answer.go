@@ -47,6 +47,7 @@ func (t *Task) Fill(answer Answer) (*Task, []LineError) {
 
 	var mistakes []LineError
 	txns := make([]Statement, len(t.Blanks))
+	// Compile part by part, because compares must precede the branches, whatever the order of the answer.
 	for _, part := range txnParts {
 		for i, line := range answer {
 			text := strings.TrimSpace(line.Text)
@@ -77,6 +78,7 @@ func (t *Task) Fill(answer Answer) (*Task, []LineError) {
 	return &filled, nil
 }
 
+// fillLine checks a line of an answer, and adds it to the transaction s. part is if, then or else.
 func (t *Task) fillLine(s *Statement, part, text string) error {
 	if err := checkLine(text); err != nil {
 		return err
@@ -140,6 +142,7 @@ func (a Answer) String() (text string) {
 //	  if   value("leader") = "$ME"
 //	  then del leader
 func ParseAnswer(text string) (answer Answer, source []SourceLine, err error) {
+	// After an error there are no lines, and the last statement returns err.
 	lines, err := splitLines(text)
 
 	blank, defined := "", map[string]int{}
@@ -198,6 +201,7 @@ func (s *Statement) literalNames() (names []string) {
 		texts = append(texts, c.key, c.end, c.operand)
 	}
 	for _, op := range slices.Concat(s.success, s.failure) {
+		// The first value is the command's name.
 		texts = append(texts, op.values[1:]...)
 	}
 
@@ -206,6 +210,7 @@ func (s *Statement) literalNames() (names []string) {
 			continue
 		}
 		if text := e.eval(scope{}); !strings.HasPrefix(text, "--") {
+			// The "a" lets digits pass, which a name may contain but not begin with.
 			names = append(names, strings.FieldsFunc(text, func(c rune) bool { return !isName("a" + string(c)) })...)
 		}
 	}

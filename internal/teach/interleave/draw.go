@@ -15,6 +15,7 @@ func (s *Step) Row() figure.Row {
 	owners := task.LeaseOwner
 	row := figure.Row{Kind: figure.PendingRow, Client: name}
 	switch {
+	// The client's variables did not make a valid request.
 	case s.Request == nil:
 		row.Status, row.Tone = "not sent", figure.Unknown
 	case s.Move.Kind == LoseRequest || s.Move.Kind == Delay:
@@ -53,6 +54,7 @@ func (s *Step) Row() figure.Row {
 // DrawClient returns a client's program and variables in the state s. steps are the steps that led there, from which
 // it marks the branch that ran and the values that were replaced.
 func (s *State) DrawClient(client int, steps []*Step) figure.Client {
+	// Find the client's last request. An expiry or a late arrival does not run its program.
 	var last *Step
 	for _, step := range steps {
 		if step.Move.Client == client && step.Move.Kind != Expire && step.Move.Kind != Arrive {
@@ -122,6 +124,7 @@ func (s *Step) markBranches(lines []figure.Line) {
 		branch, tone = "else", figure.Stale
 	}
 
+	// The first len(txn.Compare) lines are the compares, and the others belong to the branches.
 	for i := range lines {
 		switch line := &lines[i]; {
 		case i >= len(txn.Compare) && line.Keyword == branch:

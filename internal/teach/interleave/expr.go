@@ -138,6 +138,7 @@ func operate(a, operator, b string) string {
 	case operator == "+" || operator == "-":
 		return a + operator + b
 	case !numbers:
+		// Order texts as bytes: a is to b as the result of Compare is to 0.
 		x, y = int64(strings.Compare(a, b)), 0
 	}
 
@@ -180,6 +181,7 @@ func (p *exprParser) name() string {
 	return name
 }
 
+// binary reads an expression whose operators are those of operators[level], or bind more tightly.
 func (p *exprParser) binary(level int) (*Expr, error) {
 	if level == len(operators) {
 		return p.operand()
@@ -228,11 +230,13 @@ func (p *exprParser) operand() (*Expr, error) {
 		return literal(digits), nil
 	}
 
+	// The $ before a name is optional.
 	p.accept("$")
 	name := p.name()
 	switch i := slices.Index(p.task.Variables, name); {
 	case name == "":
 		return nil, fmt.Errorf("expected a number, a quoted text or a name, found %s", syntax.Quote(p.rest))
+	// Only a rule can call a function, or refer to the step, the store or another client.
 	case p.kind == ruleScope && (i < 0 || strings.HasPrefix(p.rest, "(") || strings.HasPrefix(p.rest, ".")):
 		return p.observation(name)
 	case i < 0:

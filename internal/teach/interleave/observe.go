@@ -72,6 +72,7 @@ func (s *Step) overlooked(key string) string {
 		return ""
 	}
 
+	// Find a value that no compare mentions. The starting point is arbitrary.
 	value := "1000"
 	for slices.ContainsFunc(txn.Compare, func(c kv.Compare) bool { return c.Value == value }) {
 		value = operate(value, "+", "1")
@@ -148,6 +149,7 @@ func (p *exprParser) clientField(name string) (func(s *State, client int) string
 	if fact := clientFacts[name]; fact != nil {
 		return fact, nil
 	}
+
 	names := slices.Concat(p.task.Variables, slices.Sorted(maps.Keys(stepFacts)),
 		slices.Sorted(maps.Keys(stepNumbers)), slices.Sorted(maps.Keys(clientFacts)))
 	for _, c := range p.task.counters {
@@ -159,6 +161,7 @@ func (p *exprParser) clientField(name string) (func(s *State, client int) string
 // call reads a function's argument and the closing parenthesis.
 func (p *exprParser) call(function string) (*Expr, error) {
 	if function == "old" {
+		// old(e) is the value of e before the step, with the variables that the request was sent with.
 		e, err := p.parenthesized()
 		return &Expr{eval: func(s scope) string { return e.eval(scope{s.step.sentWith, s.step, s.step.Before}) }}, err
 	}

@@ -75,6 +75,7 @@ func (s Statement) handles(o outcome) bool {
 
 // beginProgram reads `program A B`.
 func (p *parser) beginProgram(line SourceLine) error {
+	// The named clients become p.runners, which share the statements on the following lines.
 	p.program = nil
 	for name := range strings.FieldsSeq(line.Text) {
 		i := p.clientIndex(name)
@@ -104,6 +105,7 @@ func (p *parser) parseProgramLine(line SourceLine) error {
 		return fmt.Errorf("expected statement number %s, found %s", next, syntax.Quote(line.Keyword))
 	default:
 		last := p.program[len(p.program)-1]
+		// A line that is no statement and resembles a keyword is probably a misspelled declaration.
 		isNoStatement := kindOf(text) == Local && !strings.ContainsAny(text, ":=") && text != "stop"
 		if isNoStatement && syntax.Nearest(line.Keyword, taskKeywords) != "" {
 			return syntax.UnknownWord("keyword", line.Keyword, taskKeywords)
@@ -119,6 +121,7 @@ func (p *parser) parseProgramLine(line SourceLine) error {
 		p.program[index].Blank = name
 	}
 
+	// Compile in the second pass, when all variables and the length of the program are known.
 	p.later(line, func() error {
 		program := p.Clients[client].Program
 		return p.compileLine(&program[index], text, len(program))
@@ -219,6 +222,7 @@ func (t *Task) compileLine(s *Statement, text string, length int) error {
 		s.success = append(s.success, op)
 		return err
 	case word == "txn":
+		// Task.Fill supplies this transaction later, from the learner's answer.
 		if t.blankIndex(rest) < 0 || len(s.Lines) > 1 {
 			return fmt.Errorf(`expected a numbered statement "txn NAME", and a line "blank NAME" that declares it`)
 		}
@@ -248,6 +252,7 @@ func (t *Task) compileTxnLine(s *Statement, part, text string) error {
 	return err
 }
 
+// parseDecision reads a line of a local statement. length is the number of statements in the program.
 func (t *Task) parseDecision(text string, length int) (d decision, err error) {
 	guard, actions := cutGuard(text)
 	if condition, ok := strings.CutPrefix(guard, "when "); ok {
@@ -255,6 +260,7 @@ func (t *Task) parseDecision(text string, length int) (d decision, err error) {
 			return d, err
 		}
 	} else if i := slices.Index(outcomeNames, guard); i >= 0 {
+		// A line without a guard matches outcomeNames[0], which is "", and so gets noOutcome.
 		d.on = outcome(i)
 	} else {
 		return d, syntax.UnknownWord("outcome", guard, outcomeNames[1:])
@@ -274,6 +280,7 @@ func (t *Task) parseDecision(text string, length int) (d decision, err error) {
 			if err != nil {
 				return d, fmt.Errorf("go to: %w", err)
 			}
+			// Statements are numbered from 1.
 			d.target = int(n) - 1
 		case len(names) == 1 && names[0] != "_":
 			e, err := t.parseExpr(value, programScope)

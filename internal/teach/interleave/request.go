@@ -52,6 +52,7 @@ func (t *Task) parseOperand(word string, quoted bool) (Text, error) {
 	sum, rest := t.cutTerm(word, quoted)
 	hasVariables := sum != nil && !sum.literal
 	for sum != nil && rest != "" {
+		// rest[0] must be the operator, and the next term follows it.
 		term, after := t.cutTerm(rest[1:], quoted)
 		if term == nil || rest[0] != '+' && rest[0] != '-' {
 			return t.parseWord(word)
@@ -145,6 +146,7 @@ type operation struct {
 func (t *Task) parseOperation(text string, commands []string) (op operation, err error) {
 	names, text := cutTargets(text)
 	for _, name := range names {
+		// The name _ is never declared, so its index is -1, which skips the field.
 		op.targets = append(op.targets, slices.Index(t.Variables, name))
 		if name == RevisionVariable {
 			op.revisionTarget = slices.Index(t.Variables, name)
@@ -197,6 +199,7 @@ func (t *Task) parseArguments(words []syntax.Word) (values []Text, err error) {
 		switch option, argument, _ := strings.Cut(w.Text, "="); {
 		case !w.Literal && strings.HasPrefix(option, "--"):
 			value, err = t.parseOperand(argument, false)
+			// Put the "--name=" back before the argument.
 			value = slices.Insert(value, 0, literal(strings.TrimSuffix(w.Text, argument)))
 			// words[i] is the word before w.
 		case keys == 0 || words[i].Text == "--lease" || words[i].Text == "--rev":
@@ -243,6 +246,7 @@ func (op *operation) assign(c *ClientState, response kv.Response) {
 		return
 	}
 
+	// Unless a case below applies, the only field is the store's revision.
 	fields := []string{formatNumber(response.At())}
 	switch r := response.(type) {
 	case kv.RangeResponse:
@@ -262,10 +266,12 @@ func (op *operation) assign(c *ClientState, response kv.Response) {
 	}
 
 	for i, variable := range op.targets {
+		// A target of -1 is the name _.
 		if variable >= 0 {
 			c.set(variable, fields[i])
 		}
 	}
+	// 0 means none: variable 0 is ME, which can't be assigned.
 	if op.revisionTarget > 0 {
 		c.set(op.revisionTarget, formatNumber(response.At()))
 	}
@@ -292,11 +298,13 @@ func (t *Task) parseCompare(text string) (p comparePattern, err error) {
 		return p, errors.Unwrap(err)
 	}
 	c, err := etcdctl.ParseCompare("value(" + rest)
+	// In `mod(k) ==3`, the parser takes the second = for the start of the value.
 	if err != nil || strings.HasPrefix(c.Value, "=") && strings.HasSuffix(text, c.Value) {
 		return p, explainCompareError(text, errors.Unwrap(err))
 	}
 
 	p.target, p.operator = target.Target, c.Operator
+	// The end of a prefix depends on the key's variables, so expand computes it again.
 	if p.prefix = c.Span() == kv.Prefix(c.Key); p.prefix {
 		c.End = ""
 	}

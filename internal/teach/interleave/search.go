@@ -74,6 +74,7 @@ func NewSearch(t *Task) (*Search, error) {
 	return &Search{
 		start: start, withHistory: t.readsHistory(), maxStates: maxStates,
 		nodes: []node{{via: -1, reached: 1}}, queue: []*State{start}, level: map[string]int32{},
+		// The extra element is for the built-in rule that every client finishes.
 		shortest: slices.Repeat([]int32{-1}, len(t.Rules)+1),
 	}, nil
 }
@@ -161,6 +162,7 @@ func (s *Search) find(state *State) int32 {
 func (s *Search) count() {
 	for i := len(s.nodes) - 1; i >= 0; i-- {
 		n := &s.nodes[i]
+		// A node without edges ends exactly one schedule.
 		if n.first == n.last {
 			n.total, n.passing = 1, 1
 		}
@@ -203,6 +205,7 @@ func (s *Search) Verdict() Verdict {
 // that had already failed. It is also undecided if it may hold vacuously: if every schedule fails for other reasons,
 // or if some client does not finish.
 func (s *Search) RuleVerdict(rule int) Verdict {
+	// The bit after the task's own rules is set if some client does not finish.
 	ruleOrUnfinished := uint32(1<<rule | 1<<len(s.start.Task.Rules))
 	switch {
 	case s.shortest[rule] >= 0:
@@ -225,6 +228,7 @@ type Path []int
 
 // Counterexample returns a shortest path whose last step is the first to violate a rule, or nil if none was found.
 func (s *Search) Counterexample() Path {
+	// shortest has an edge for each rule, or -1. Edges are numbered breadth first, so the lowest is the nearest.
 	found := slices.DeleteFunc(slices.Clone(s.shortest), func(e int32) bool { return e < 0 })
 	if len(found) == 0 {
 		return nil
@@ -265,6 +269,7 @@ func (s *Search) Schedule(number int64) (path Path, failingBefore int64) {
 				break
 			}
 			number -= next.total
+			// The skipped schedules all fail if the path to them has a violation. Otherwise next.passing of them pass.
 			failingBefore += next.total
 			if clean && !e.violates {
 				failingBefore -= next.passing

@@ -68,6 +68,7 @@ func leaseID(client, n int) kv.LeaseID { return kv.LeaseID(n<<4 + 0xa + client) 
 
 // LeaseOwner returns the name of the client that was granted a lease, or "" if there is none.
 func (t *Task) LeaseOwner(id kv.LeaseID) string {
+	// leaseID puts the client into the last hexadecimal digit, counting from a.
 	if i := int(id&0xf) - 0xa; i >= 0 && i < len(t.Clients) {
 		return t.Clients[i].Name
 	}
@@ -77,6 +78,7 @@ func (t *Task) LeaseOwner(id kv.LeaseID) string {
 // newMachine returns a store with the clients' leases, to which setup has been applied.
 func (t *Task) newMachine(setup []kv.Request) (*machine.Machine, error) {
 	m := machine.New(machine.DefaultConfig(1))
+	// Only a leader's machine tracks when leases expire.
 	m.Promote(0, 0)
 
 	var grants []kv.Request
@@ -102,6 +104,7 @@ func (t *Task) Start() (*State, error) {
 	s := &State{Task: t, machine: m, pairs: slices.Collect(m.Store().All())}
 	for i, client := range t.Clients {
 		c := ClientState{Vars: make([]string, len(t.Variables)), counts: make([]int, len(t.counters))}
+		// Variable 0 is ME.
 		c.Vars[0] = client.Name
 		if t.leaseTTL > 0 {
 			c.Vars[slices.Index(t.Variables, "LEASE")] = leaseID(i, 0).String()

@@ -96,6 +96,7 @@ func (s *Step) outcome() outcome {
 	switch {
 	case s.Err != nil:
 		return rejected
+	// The request has not reached the store, or the step is an expiry, which no client requested.
 	case s.Response == nil && s.Watch == nil || s.Move.Kind == Expire:
 		return noOutcome
 	case isTxn && !txn.Succeeded:
@@ -117,6 +118,7 @@ func (s *State) Moves() (moves []Move) {
 
 		if !s.Done(i) {
 			moves = append(moves, Move{Client: i})
+			// A request can time out only if the program has a TIMEOUT line for it.
 			if s.timeouts < t.timeouts && s.expects(i, timedOut) && !t.Clients[i].Program[s.Clients[i].Next].isWatch() {
 				moves = append(moves, Move{i, LoseResponse, 0}, Move{i, LoseRequest, 0}, Move{i, Delay, 0})
 			}
@@ -149,6 +151,7 @@ func (s *State) Apply(m Move) (*Step, error) {
 	return s.apply(m), nil
 }
 
+// apply makes a move that must be among s.Moves, and checks the rules.
 func (s *State) apply(m Move) *Step {
 	after := *s
 	after.Clients = slices.Clone(s.Clients)
@@ -169,6 +172,7 @@ func (s *State) apply(m Move) *Step {
 		step.execute()
 	default:
 		if stuck = step.send(); stuck != "" {
+			// A client that can't continue skips to the end of its program.
 			after.Clients[m.Client].Next = len(s.Task.Clients[m.Client].Program)
 		}
 	}
@@ -198,6 +202,7 @@ func (s *Step) send() (stuck string) {
 	if err != nil {
 		return fmt.Sprintf("%s can't send its request. It is not valid: %v.", client.Name, err)
 	}
+	// Choose an ID from which LeaseOwner can tell the client.
 	if grant, ok := request.(kv.LeaseGrantRequest); ok && grant.ID == 0 {
 		request = kv.LeaseGrantRequest{ID: leaseID(i, c.Sent), TTL: grant.TTL}
 	}
@@ -232,6 +237,7 @@ func (s *Step) proceed(seen outcome) (stuck string) {
 	if err := c.runLocal(client.Program, seen); err != nil {
 		return fmt.Sprintf("%s can't continue. The reason: %v.", client.Name, err)
 	}
+	// A Limit of 0 means none, and never matches, because Sent is at least 1.
 	if c.Sent == task.Limit && !s.After.Done(i) {
 		return fmt.Sprintf("%s has not finished after %d requests. That is the limit.", client.Name, c.Sent)
 	}
@@ -241,6 +247,7 @@ func (s *Step) proceed(seen outcome) (stuck string) {
 // execute applies the step's request to the store.
 func (s *Step) execute() {
 	state := s.After
+	// The machine is shared with the previous state until a request may change it.
 	if !kv.ReadOnly(s.Request) {
 		state.machine = state.machine.Clone()
 	}
@@ -256,6 +263,7 @@ func (s *Step) execute() {
 	state.pairs = slices.Collect(store.All())
 	state.writers = make([]byte, store.Revision()+1)
 	copy(state.writers, s.Before.writers)
+	// Add 1, because 0 means that no client caused the revision.
 	state.writers[store.Revision()] = byte(s.Move.Client + 1)
 }
 
@@ -266,6 +274,7 @@ func (s *Step) check(stuck string) {
 	for i, counter := range task.counters {
 		if counter.when.Holds(s) {
 			c.counts = slices.Clone(c.counts)
+			// A "count" line adds 1, and a "remember" line has a value to store.
 			n := int64(c.counts[i] + 1)
 			if counter.value != nil {
 				n, _ = toNumber(counter.value.eval(s.scope()))

@@ -117,6 +117,7 @@ func Parse(text string, extraKeywords ...string) (*Task, error) {
 		}
 	}
 
+	// The second pass compiles what refers to names, which are all declared by now.
 	for _, job := range append(p.deferred, p.last...) {
 		if err := job.run(); err != nil {
 			return nil, job.line.Error(err)
@@ -193,6 +194,7 @@ func (p *parser) later(line SourceLine, run func() error) {
 func (p *parser) parseLine(line SourceLine) error {
 	extra := slices.Contains(p.extraKeywords, line.Keyword)
 	isKeyword := extra || slices.Contains(taskKeywords, line.Keyword)
+	// runners is set within a program. A keyword ends the program, unless it names a variable, as in `count = 1`.
 	if p.runners != nil && (!isKeyword || isAssignment(line.Keyword+" "+line.Text)) {
 		return p.parseProgramLine(line)
 	}
@@ -257,6 +259,7 @@ func (p *parser) parseSetup(line SourceLine) error {
 		return fmt.Errorf("a task has at most %d setup requests", maxRequests)
 	}
 
+	// Try the setup up to this request, so that a rejection is reported at its line.
 	p.later(line, func() error {
 		_, err := p.newMachine(p.setup[:n])
 		return err
@@ -364,6 +367,7 @@ func (p *parser) parseFault(line SourceLine) error {
 	case "timeout":
 		n, err := syntax.ParseInt(rest, 1, maxTimeouts)
 		p.timeouts = int(n)
+		// Without N, any number of requests may time out.
 		if rest == "" {
 			p.timeouts, err = math.MaxInt, nil
 		}
@@ -377,6 +381,7 @@ func (p *parser) parseFault(line SourceLine) error {
 	case "expiry":
 		condition, ok := strings.CutPrefix(rest, "when ")
 		if rest == "" {
+			// This condition is always true.
 			condition = "1"
 		} else if !ok {
 			return fmt.Errorf(`expected "when" and a condition, found %s`, syntax.Quote(rest))
@@ -422,6 +427,7 @@ func (p *parser) parseCounter(line SourceLine) error {
 
 // parseRule reads a `rule` line, or one of the `never` and `say` lines after it.
 func (p *parser) parseRule(line SourceLine) error {
+	// r is the latest rule before this line, or -1. A new rule gets the index r+1.
 	r := len(p.Rules) - 1
 	if line.Keyword == "rule" {
 		if len(p.Rules) == maxRules {

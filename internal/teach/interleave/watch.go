@@ -24,6 +24,7 @@ func (s *Step) watch(statement *Statement) (stuck string) {
 	command, err := op.command(c.Vars)
 	s.Err = err
 	if err != nil {
+		// Variable 0 is the client's name.
 		return fmt.Sprintf("%s can't open its watch. It is not valid: %v.", c.Vars[0], err)
 	}
 
@@ -51,6 +52,7 @@ func (s *Step) watch(statement *Statement) (stuck string) {
 	last := s.Received[len(s.Received)-1].KV
 	op.assign(c, kv.RangeResponse{Header: kv.Header{Revision: last.ModRevision}, KVs: []kv.KeyValue{last}})
 	stuck = s.proceed(succeeded)
+	// The watch stays open if the program has looped back to it.
 	c.Watching = c.Next == s.Statement
 	return stuck
 }

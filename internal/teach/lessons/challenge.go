@@ -43,6 +43,7 @@ func buildChallenge(b *bugs.Bug) (*scenario.Scenario, error) {
 		return nil, err
 	}
 
+	// The example's actions are the solution, and its other settings make the task.
 	var setup, actions string
 	for line := range example.Lines() {
 		switch word, _, _ := strings.Cut(line, " "); word {

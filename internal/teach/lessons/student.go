@@ -48,6 +48,7 @@ func offeredGoals(task *scenario.Scenario) int {
 // without any action by the student.
 func CheckTask(task *scenario.Scenario) error {
 	untouched := homework.Check(task, task, nil)
+	// Only a run that was rejected has no hash.
 	if untouched.Hash == 0 {
 		return fmt.Errorf("no submission would be accepted: %s", untouched.Reason)
 	}

@@ -106,6 +106,7 @@ func (l *Lesson) setNotes(blocks []Block) error {
 	l.Objective = notes[0].Text.String()
 	l.Minutes = minutes
 	l.Figure = notes[3].Text.String()
+	// The objective, the figure and the ending are not listed among the notes.
 	l.Notes = slices.Concat(notes[1:3], notes[5:])
 	if buildsOn := notes[2].Text.String(); buildsOn != "nothing" {
 		l.BuildsOn = slices.Sorted(strings.SplitSeq(buildsOn, ", "))

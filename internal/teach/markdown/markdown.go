@@ -149,6 +149,7 @@ func (c *converter) addBlock(s *Section, n ast.Node) {
 		if n.HTMLBlockType != ast.HTMLBlockType2 { // type 2 is a comment
 			c.fail(unsupported)
 		}
+		// Skip the first line, which has the <!--.
 		for i := 1; i < n.Lines().Len(); i++ {
 			line := n.Lines().At(i)
 			s.comment = append(s.comment, string(bytes.TrimSpace(line.Value(c.source))))
@@ -173,6 +174,7 @@ func (c *converter) appendInlines(t Text, parent ast.Node, style Style) Text {
 		case *ast.CodeSpan:
 			inner.Code = true
 		case *ast.Emphasis:
+			// Level 2 is bold, and level 1 is italic.
 			if n.Level != 2 {
 				c.fail(unsupported)
 			}

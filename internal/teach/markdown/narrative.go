@@ -68,6 +68,7 @@ func ParseNarrative(source []byte) (*Narrative, error) {
 	}
 
 	n := &Narrative{Title: head.Title, Intro: head.Blocks[0].Items[0], Figure: head.comment[0]}
+	// A paragraph after the last list of steps is the optional note.
 	if last := len(right.Blocks) - 1; right.Blocks[last].Kind == Paragraph {
 		n.Note = right.Blocks[last].Items[0]
 		right.Blocks = right.Blocks[:last]

@@ -11,6 +11,7 @@ func quorum(voters int) int { return voters/2 + 1 }
 
 func quorumQuestion(rng *rand.Rand) *Question {
 	q := &Question{Text: "Which of these clusters can still elect a leader?", Multiple: true}
+	// Take four of the sizes 2 to 7, each with about half of its members down.
 	for _, i := range slices.Sorted(slices.Values(rng.Perm(6)[:4])) {
 		n := i + 2
 		down := max(1, n/2-1+rng.IntN(3))
@@ -52,6 +53,7 @@ func partitionQuestion(rng *rand.Rand) *Question {
 		}
 		q.offer(len(group) >= quorum(n), "%s", strings.Join(group, ", "))
 	}
+	// This choice is correct if none of the others is.
 	q.offer(q.answer() == "", "None of them")
 	q.explain("A group needs a quorum of the whole cluster, which is %d of %d. With one, it can elect a leader "+
 		"if it has none. Without one, having the old leader does not help.", quorum(n), n)
@@ -59,6 +61,7 @@ func partitionQuestion(rng *rand.Rand) *Question {
 }
 
 func votesQuestion(rng *rand.Rand) *Question {
+	// There are five or seven members, two or three of which are candidates.
 	n := 5 + 2*rng.IntN(2)
 	candidates := slices.Sorted(slices.Values(rng.Perm(n)[:2+rng.IntN(2)]))
 	q := &Question{Text: fmt.Sprintf("This is an election in a cluster of %d. Who leads the term?", n)}
@@ -83,6 +86,7 @@ func votesQuestion(rng *rand.Rand) *Question {
 		q.offer(votes[c] >= quorum(n), "S%d", c+1)
 		counts = append(counts, fmt.Sprintf("S%d has %d", c+1, votes[c]))
 	}
+	// This choice is correct if none of the others is.
 	q.offer(q.answer() == "", "Nobody")
 	q.explain("The winner needs %d votes, a majority of all %d members. Having the most votes is not enough. "+
 		"Each candidate votes for itself, so %s.", quorum(n), n, strings.Join(counts, ", "))

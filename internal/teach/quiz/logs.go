@@ -18,6 +18,7 @@ func electionQuestion(r *run) *Question {
 	q := &Question{Multiple: true, Text: "All five members have just restarted with these logs. " +
 		"Which of them could win an election?" + termsLegend}
 
+	// The question is worth asking only if some member would vote for one with a shorter log.
 	lengthMisleads := false
 	for _, id := range r.MemberIDs() {
 		last := r.Member(id).Last
@@ -103,11 +104,13 @@ func durableQuestion(r *run) *Question {
 	r.fallBehind("")
 	rows := r.rows()
 	for i := range rows {
+		// Pretend that up to two of the last entries are not synced yet.
 		rows[i].Durable = raft.Index(max(1, len(rows[i].Log)-r.rng.IntN(3)))
 	}
 
 	_, inMemory, _ := askCommit(r, rows, false)
 	q, onDisk, _ := askCommit(r, rows, true)
+	// The question is worth asking only if the unsynced entries change the answer.
 	if onDisk == inMemory {
 		return nil
 	}
@@ -146,6 +149,7 @@ func repairQuestion(r *run) *Question {
 func snapshotQuestion(r *run) *Question {
 	r.fallBehind(fmt.Sprintf("snapshots every %d keep 0", 3+r.rng.IntN(2)))
 	q := &Question{Multiple: true, Logs: r.rows(), Text: "Which followers need a snapshot to catch up?"}
+	// The first member, S1, is the leader.
 	compacted := q.Logs[0].SnapshotIndex
 	for _, id := range r.MemberIDs()[1:] {
 		q.offer(r.Member(id).Last.Index < compacted, "%s", raft.Name(id))
@@ -167,6 +171,7 @@ func readsQuestion(r *run) *Question {
 		row := &q.Logs[i]
 		row.Commit = r.Member(row.ID).Commit
 		for k := range row.Log {
+			// The n-th entry is the run's n-th write, which sets x to n.
 			row.Log[k].Label = fmt.Sprint("x=", k+1)
 		}
 		value, _ := state.Value(r.Store(row.ID), "x")

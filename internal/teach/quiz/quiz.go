@@ -75,6 +75,7 @@ func Generate(kind string, n int) (list []*Question, err error) {
 		if q == nil || seen[fmt.Sprint(*q)] {
 			continue
 		}
+		// An answer may cover half of the questions, and a situation a quarter, rounded up.
 		if answers[q.answer()] >= (n+1)/2 || q.situation != "" && situations[q.situation] >= (n+3)/4 {
 			continue
 		}

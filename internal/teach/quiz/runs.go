@@ -102,6 +102,7 @@ func (r *run) diverge() bool {
 		if term > 0 {
 			// Isolate the old leader, reconnect the others, and try to elect one of them.
 			previous := r.Leader()
+			// previous is 0 if there is no leader. S1 is isolated then.
 			r.do("isolate %s", raft.Name(max(1, previous)))
 			for id := raft.ID(1); id <= numMembers; id++ {
 				for other := id + 1; other <= numMembers && id != previous; other++ {

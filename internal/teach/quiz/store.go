@@ -126,6 +126,8 @@ func leasesQuestion(rng *rand.Rand) *Question {
 	// No keep-alive comes at the very moment of the expiry, which would be a trick question.
 	inTime := rng.IntN(4)
 	t.situation = fmt.Sprint(inTime, " in time")
+	// The first inTime keep-alives are in time, and the next is late. The lease expires once, so only one call of
+	// advance adds to deleted.
 	for i := range 3 {
 		wait := 2 + rng.IntN(ttl-3)
 		if i == inTime {

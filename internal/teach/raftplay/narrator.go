@@ -129,6 +129,7 @@ func (n *narrator) describeEvent(w *raftsim.World, e *trace.Event) {
 	case trace.MemberCrashed:
 		n.sayOf(e.Member, "crashed", "lost power and stopped.")
 	case trace.MemberStarted:
+		// N is the member's incarnation, which is 1 at its first start.
 		if e.N == 1 {
 			n.sayOf(e.Member, "started", "started with an empty log.")
 		} else {
@@ -268,6 +269,7 @@ func (n *narrator) describeLog(before, after *raftsim.MemberView, old, log []raf
 	}
 	added, removed := filter(log, missingFrom(old)), filter(old, missingFrom(log))
 
+	// Entries that have vanished beyond the snapshot were overwritten. The others were compacted.
 	if conflicts := filter(removed, func(e raft.Entry) bool { return e.Index > after.Snapshot }); len(conflicts) > 0 {
 		n.sayOf(id, "lost entries", "deleted %s, in conflict with the leader's log.", formatEntries(conflicts))
 	} else if len(removed) > 0 && after.Last == before.Last {
@@ -284,6 +286,7 @@ func (n *narrator) describeLog(before, after *raftsim.MemberView, old, log []raf
 
 	if after.Role == raft.Leader && after.Commit > before.Commit {
 		committed := filter(log, func(e raft.Entry) bool { return e.Index > before.Commit && e.Index <= after.Commit })
+		// A committed configuration has a sentence of its own, and a joint quorum is not a single count.
 		if len(committed) > 0 && committed[len(committed)-1].Kind != raft.ConfigChange && !after.Members.Joint() {
 			n.sayOf(id, "", "**committed** %s, with acknowledgements from %s.",
 				formatEntries(committed), formatShare(acknowledgers(after, after.Commit), after))

@@ -38,6 +38,7 @@ func (p *position) offers() (list []offer) {
 		list = freeMoves(p.world)
 	}
 	for i, o := range p.goals[p.goal].Offers {
+		// An offer is spent, and withdrawn, once the cluster has accepted its write.
 		if bit := uint32(1) << i; p.spent&bit == 0 {
 			button := view.Offer{Text: o.Text, Move: o.ActionText}
 			button.Member, button.Client = target(p.world, o.Action)
@@ -69,7 +70,9 @@ func target(w *raftsim.World, a action.Action) (member int, client string) {
 	if request, ok := a.(action.Invoke); ok {
 		client = request.Client
 	}
+
 	switch {
+	// An action on several members, or on none, yields member 0.
 	case len(targets) != 1:
 		return 0, client
 	case targets[0] == action.Leader:
@@ -92,6 +95,7 @@ func hasEffect(w *raftsim.World, summary string, a action.Action) bool {
 
 	switch a := a.(type) {
 	case action.Invoke:
+		// A request to "the leader" can be sent only if there is one.
 		return a.Member != action.Leader || w.Leader() != 0
 	case action.Reconfigure: // the operator needs a moment to begin
 		after.Run(100 * unit.Millisecond)
@@ -123,6 +127,7 @@ func freeMoves(w *raftsim.World) (list []offer) {
 		add("Time out", "timeout %s", name)
 		add("Isolate", "isolate %s", name)
 		add("Reconnect", "heal %s", name)
+		// Each write gets a value that no earlier one has used.
 		value := w.NumOps() + 1
 		if writer >= 0 && w.IsResponsive(id) {
 			add(fmt.Sprint("Write x = ", value), "client %s@%s put x %d", clients[writer].Name, name, value)

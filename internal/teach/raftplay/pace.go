@@ -26,6 +26,7 @@ func pace(start, end unit.Time, remarks []remark) (stops []view.Stop) {
 		}
 	}
 
+	// Hurry to shortly before each remark, play the rest in slow motion, and then hold the figure still.
 	for _, b := range remarks {
 		if b.at >= end {
 			break

@@ -91,6 +91,7 @@ func (r *Run) Play(move string) (*Run, error) {
 	next := &Run{Previous: r, Move: move, scenario: r.scenario, label: o.Text, moves: r.moves + 1}
 	if o.action != nil {
 		var err error
+		// As in position.after, the action happens a nanosecond after the end of the previous turn.
 		if next.scenario, err = r.scenario.WithAction(r.world.Now()+1, move); err != nil {
 			return nil, err
 		}
@@ -121,6 +122,7 @@ func (p position) after(o *offer, n *narrator) position {
 	}
 
 	runTurn(w, w.Now()+turnLength, n)
+	// A write is offered only until the cluster has accepted it.
 	if w.NumOps() > ops && isAcceptedWrite(w, ops) {
 		p.spent |= o.bit
 	}
@@ -167,6 +169,7 @@ func (r *Run) explainDeadEnd() string {
 		goal := &r.goals[r.goal]
 		return withFirstHint(goal, fmt.Sprintf("You have found a violation of **%s**. It ends the simulation before "+
 			"the goal “%s”", r.world.Violation().Property, goal.Text))
+	// The learner may make any move, so a search would not end.
 	case r.isFree():
 		return ""
 	}

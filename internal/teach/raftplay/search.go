@@ -114,6 +114,7 @@ func summarize(w *raftsim.World, byRank bool) string {
 	terms = slices.Compact(terms)
 	term := func(t raft.Term) int {
 		if byRank && t > maxExactTerm {
+			// Ranks are negative, so that they can't be mistaken for exact terms.
 			return -1 - slices.Index(terms, t)
 		}
 		return int(t)
@@ -153,6 +154,7 @@ func toInt(b bool) int {
 // completed, or not within the bound, the run reaches fewer goals.
 func Solve(lesson *scenario.Scenario) (*Run, error) {
 	r, err := Start(lesson)
+	// A search ends at the next goal with free moves, so several may be needed.
 	for err == nil && !r.isDone() && r.deadEnd == "" {
 		moves := r.search(maxPositions, map[string]bool{}).best.moves
 		if len(moves) == 0 {

@@ -94,6 +94,7 @@ func (b *lanesBuilder) begin(lane int, at time.Duration, bar figure.Bar) {
 	if n := len(bars) - 1; n >= 0 && bars[n].To == b.present {
 		last := bars[n]
 		continues := last.Kind == bar.Kind && last.Tone == bar.Tone && slices.Equal(last.Labels, bar.Labels)
+		// An unchanged state keeps its bar, but a new revision gets its own even if the value is the same.
 		if continues && bar.Revision == 0 {
 			return
 		}
@@ -118,6 +119,7 @@ func (b *lanesBuilder) addEvents(events []kv.Event, at time.Duration, tone figur
 	}
 }
 
+// addClientState shows in client i's lane whether it was paused during run's last move, or what it believed.
 func (b *lanesBuilder) addClientState(run *Run, i int) {
 	lane, ok := b.clientLanes[b.part.clientName(i)]
 	if !ok {
@@ -156,6 +158,7 @@ func (b *lanesBuilder) addStep(s *interleave.Step) {
 	case kv.LeaseGrantResponse:
 		b.addLease(response.ID, now, ttl(s.After, response.ID))
 	case kv.LeaseKeepAliveResponse:
+		// A keep-alive for a lease that no longer exists returns no TTL.
 		if response.TTL > 0 {
 			b.renew(response.ID, now)
 		}
@@ -248,6 +251,7 @@ func (b *lanesBuilder) finish(now time.Duration) {
 		}
 	}
 
+	// The present comes first, because the figure skips a label that overlaps an earlier one.
 	b.Ticks = []int64{now.Milliseconds()}
 	for t := time.Duration(0); t < now; t += 2 * time.Second {
 		if t.Milliseconds() >= b.Start {

@@ -239,6 +239,7 @@ func (p *part) parseFigureLine(keyword string, words []string) error {
 			if !slices.Contains(p.task.Variables, name) {
 				return syntax.UnknownWord("variable", name, p.task.Variables)
 			}
+			// Brackets, as in `show [r]`, mark a variable that holds a revision.
 			p.variables = append(p.variables, shownVariable{name, name != word})
 		}
 	case "columns":
@@ -250,6 +251,7 @@ func (p *part) parseFigureLine(keyword string, words []string) error {
 		}
 	case "status", "caption", "hide":
 		return p.parseStatementText(keyword, words)
+	// The keyword is "draw".
 	default:
 		p.drawRevisions = slices.Equal(words, []string{"revisions"})
 		if words[0] == "lanes" && len(words) > 1 {
@@ -273,6 +275,7 @@ func (p *part) parseStatementText(keyword string, words []string) error {
 	}
 
 	s.text = strings.Join(words, " ")
+	// "hide" takes no text, and the others require one.
 	if s.statements == nil || (s.text == "") != (keyword == "hide") {
 		return errors.New(`expected the numbers of statements, as in "hide 3 7" or "status 4 5 holds the lock"`)
 	}
@@ -294,6 +297,7 @@ func (p *part) status(state *interleave.State, client int) string {
 // textOf returns the text for the statement with an index.
 func textOf(texts []statementText, index int) (text string, found bool) {
 	for _, s := range texts {
+		// Lessons number their statements from 1.
 		if slices.Contains(s.statements, index+1) {
 			return s.text, true
 		}

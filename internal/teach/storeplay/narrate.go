@@ -21,6 +21,7 @@ func (r *Run) narrate() (headline string, paragraphs []string) {
 	}
 
 	headline, paragraphs = r.describeMove()
+	// The last headline from the lesson's own remarks wins over the generated ones.
 	remarked := false
 	for _, s := range r.steps {
 		title, facts := r.describeStep(s)
@@ -182,6 +183,7 @@ func describeWrite(name string, events []kv.Event) (headline, facts string) {
 		changes[i] = fmt.Sprintf("set `%s` to %s", e.KV.Key, formatValue(e.KV.Value))
 		if e.Kind == kv.EventDelete {
 			changes[i] = "`" + e.KV.Key + "`"
+			// Consecutive deletions share one verb.
 			if i == 0 || events[i-1].Kind != kv.EventDelete {
 				changes[i] = "deleted " + changes[i]
 			}
@@ -204,6 +206,7 @@ func describeLeaseEnd(s *interleave.Step) string {
 	return facts
 }
 
+// describeTxn explains the first compare that was false or, if all hold, what they found and what was written.
 func (r *Run) describeTxn(name string, s *interleave.Step) (headline, facts string) {
 	headline, facts = describeWrite(name, s.Events)
 	var held []string
@@ -315,8 +318,10 @@ func describeWatch(name string, s *interleave.Step) (headline, facts string) {
 	return headline, fmt.Sprintf("%s%s: %s.", facts, headline, strings.Join(events, ", "))
 }
 
+// pill returns the markup that the page draws as a revision.
 func pill(r kv.Revision) string { return fmt.Sprintf("{%d}", r) }
 
+// formatOperand formats one side of a compare. style is "" or " stale", and applies only to a revision.
 func formatOperand(v figure.Value, style string) string {
 	if v.IsRevision {
 		return "{" + v.Text + style + "}"

@@ -166,6 +166,7 @@ func (r *Run) play(m move) *Run {
 	case wait:
 		next.passTime(waitTime)
 	default:
+		// Sending a request ends a pause. Delivering a delayed one does not involve the client.
 		if m.action != deliver && r.paused[m.client] {
 			next.wake(m.client)
 		}
@@ -237,6 +238,7 @@ func (r *Run) passTime(d time.Duration) {
 // keepAlive renews a client's lease in the background, if that is due. r.state must be a clone.
 func (r *Run) keepAlive(client int) {
 	id, exists := r.state.Lease(client)
+	// sessions is set if the lesson's clients send keep-alives in the background.
 	if !r.part.sessions || !exists || ttl(r.state, id)-remaining(r.state, id) < keepAliveInterval {
 		return
 	}

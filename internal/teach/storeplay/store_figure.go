@@ -47,6 +47,7 @@ func (r *Run) clientFigure(i int, steps []*interleave.Step) figure.Client {
 	assigned, program := c.Variables, c.Program
 	c.Program = nil
 	for n, statement := range program {
+		// A caption replaces the statement's code, and an empty one hides the statement.
 		caption, found := textOf(r.part.captions, n)
 		if found {
 			statement = figure.Statement{Lines: []figure.Line{{Code: caption}}, Next: statement.Next}
@@ -93,6 +94,8 @@ func (r *Run) lease(i int) *figure.Lease {
 	if exists {
 		return &figure.Lease{TTL: seconds(ttl(r.state, id)), Remaining: seconds(remaining(r.state, id))}
 	}
+
+	// An expired lease is still shown, with no time remaining.
 	expiry := r.lastStep(func(s *interleave.Step) bool {
 		revoke, ok := s.Request.(kv.LeaseRevokeRequest)
 		return ok && revoke.ID == id && s.Move.Kind == interleave.Expire
@@ -163,6 +166,7 @@ func (r *Run) revisionsFigure() *figure.Revisions {
 
 	for i := range r.state.Clients {
 		var revision int64
+		// A client whose variable holds no revision yet gets no marker.
 		if _, err := fmt.Sscan(r.state.Var(i, interleave.RevisionVariable), &revision); err != nil {
 			continue
 		}

@@ -75,6 +75,7 @@ func (r *Run) Lesson() view.Lesson {
 	case r.partDone() || l.DeadEnd != "":
 	case r.partMoves == maxMoves:
 		l.DeadEnd = fmt.Sprintf("A run is limited to %d moves.", maxMoves)
+	// While a lease exists, its expiry could still reach a goal.
 	case !slices.ContainsFunc(offers, sends) && r.state.Machine().Leases().Len() == 0:
 		l.DeadEnd = "Every client has finished its program."
 	}

@@ -82,6 +82,7 @@ func (b *Board) read(ctx context.Context) (Figures, kv.Revision, error) {
 	if failure != nil {
 		now.pinned = failure.key
 	}
+	// The cached figure is valid while the readable revisions and the key of the failed compare stay the same.
 	if now != keys.extent {
 		if keys, err = b.readKeys(ctx, now); err != nil {
 			return Figures{}, 0, err
@@ -127,6 +128,7 @@ func display(text string, limit int) string {
 	hasOuterSpace := strings.HasPrefix(shown, " ") || !clipped && strings.HasSuffix(shown, " ")
 	if shown == "" || hasOuterSpace || strings.ContainsFunc(shown, unprintable) {
 		// Escapes make the text longer.
+		// The two quotation marks don't count.
 		for utf8.RuneCountInString(strconv.Quote(shown)) > limit+2 && utf8.RuneCountInString(shown) > 1 {
 			_, size := utf8.DecodeLastRuneInString(shown)
 			shown = shown[:len(shown)-size]

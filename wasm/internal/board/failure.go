@@ -59,6 +59,7 @@ func (b *Board) explain(ctx context.Context, request kv.TxnRequest, response kv.
 	wrote := kv.Wrote(response)
 	if wrote {
 		f.Outcome = fmt.Sprint("new revision ", response.Revision)
+		// The compares saw the store before the failure branch wrote.
 		seen--
 	}
 
@@ -117,6 +118,7 @@ func (b *Board) findMismatch(ctx context.Context, compares []kv.Compare, at kv.R
 			break
 		}
 		if len(r.KVs) == 0 {
+			// A pair with version 0 stands for a missing key.
 			r.KVs = []kv.KeyValue{{Key: c.Key}}
 		}
 		for _, pair := range r.KVs {
@@ -153,6 +155,7 @@ func (m mismatch) differenceStart() int {
 	if n < maxShortText || m.Value == m.pair.Value {
 		return 0
 	}
+	// Keep some of the common text before the difference, and start at a whole character.
 	n -= maxShortText / 2
 	for n > 0 && !utf8.RuneStart(m.Value[n]) {
 		n--
@@ -184,6 +187,7 @@ func (m mismatch) note() string {
 		return "the range has no keys"
 	case !m.exists():
 		return key + " does not exist"
+	// Comparing a revision or the version with 0 is the idiom for "the key does not exist".
 	case m.Number == 0 && m.Operator == kv.Equal && m.Target != kv.TargetValue && m.Target != kv.TargetLease:
 		return key + " already exists"
 	}
@@ -196,6 +200,7 @@ func (m mismatch) note() string {
 		return text + ", not less than " + expected + m.orderRemark()
 	case m.Operator == kv.NotEqual:
 		return text
+	// The values differ, but look the same once they are shortened.
 	case expected == m.actual().Text:
 		return "the value of " + key + " differs after the first characters"
 	default:

@@ -42,6 +42,7 @@ func (b *Board) readKeys(ctx context.Context, e extent) (keysFigure, error) {
 	base := max(e.first(), e.oldest)
 	changes := map[string][]kv.Event{}
 	var recent []string // the keys of changes, the last changed one first
+	// Revision 1 is the empty store, which has no event to wait for.
 	if base > 1 {
 		err := b.readEvents(ctx, base, e.current, func(event kv.Event) {
 			key := event.KV.Key
@@ -77,6 +78,7 @@ func (b *Board) readKeys(ctx context.Context, e extent) (keysFigure, error) {
 			continue
 		}
 		f.rows[key] = versions
+		// more began as the number of existing keys, which excludes deleted ones.
 		if versions[len(versions)-1].Kind == kv.EventPut {
 			f.more--
 		}
@@ -140,6 +142,7 @@ func (f keysFigure) draw(gauges map[kv.LeaseID]*figure.Lease, failure *Failure) 
 	}
 
 	var expected kv.Revision
+	// actual is 0, and so before the first column, unless the compare tested a revision for equality.
 	if failure != nil && failure.actual >= f.first() {
 		expected = failure.expected
 		if expected > 0 && expected <= f.current {

@@ -66,6 +66,7 @@ func (r *replay) memberFacts(m *protocol.Member) (facts []string) {
 func (r *replay) checkClaims(claims []string, firstEvent int) (err error) {
 	facts := r.facts()
 	for _, claim := range claims {
+		// A single word would match too many events to prove anything.
 		isEvent := strings.Contains(claim, " ") && r.hasEvent(claim, firstEvent)
 		if !isEvent && !slices.Contains(facts, claim) {
 			subject, _, _ := strings.Cut(claim, " ")
@@ -96,6 +97,7 @@ func (r *replay) hasHad(name string) bool {
 	words := strings.Fields(strings.ToLower(name))
 	number, _ := strconv.ParseUint(words[len(words)-1], 10, 64) // 0 for members, which need none
 	members := r.members()
+	// The forms are "S1", "x = 1", "S1 leads term 2", "term 2", and lastly "entry 3" or "index 3".
 	switch {
 	case len(words) == 1:
 		return slices.ContainsFunc(members, func(m protocol.Member) bool { return m.Name == name })

@@ -77,6 +77,7 @@ func (r *replay) history() *figure.History {
 func (r *replay) rowsOf(op *record.Op) (rows []timedRow) {
 	request := figure.FormatRequest(op.Request, nil)
 	for _, w := range r.writes {
+		// An operation has two revisions if a retry was applied again.
 		if op.Effect.Applied && (w.index == op.Effect.Index || w.index == op.Effect.ReappliedAt) {
 			row := figure.RevisionRow(w.events, nil)
 			row.Client, row.Request, row.Response, row.Tone = op.Name, request, "no response", figure.Unknown
@@ -90,6 +91,7 @@ func (r *replay) rowsOf(op *record.Op) (rows []timedRow) {
 		rows = []timedRow{{op.Called, figure.Row{Kind: figure.PendingRow, Client: op.Name, Request: request}}}
 	}
 
+	// Only the last row gets the response.
 	last := &rows[len(rows)-1]
 	if len(r.world.MemberIDs()) > 1 {
 		last.Title = strings.TrimSpace(strings.TrimSuffix(last.Title, ":") + " at " + raft.Name(op.Member) + ":")
@@ -105,11 +107,13 @@ func (r *replay) rowsOf(op *record.Op) (rows []timedRow) {
 	switch {
 	case kv.ReadOnly(op.Request):
 		last.Kind = figure.ReadRow
+		// The read is stale if a newer revision existed before it was sent.
 		if slices.ContainsFunc(r.writes, func(w write) bool {
 			return w.at < op.Called && w.events[0].KV.ModRevision > op.Response.At()
 		}) {
 			last.ReadAt = int64(op.Response.At())
 		}
+	// The request has completed without writing, so its row is no longer pending.
 	case last.Revision == 0:
 		last.Kind = figure.WriteRow
 	}

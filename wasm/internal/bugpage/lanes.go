@@ -131,6 +131,7 @@ func (r *replay) leaseLane() figure.Lane {
 		if id := w.events[0].KV.Lease; id != 0 {
 			span := r.leaseSpan(id)
 			// A client that waits for the lock has a lease too, which would hide the holder's.
+			// So begin at the last renewal before the key was written.
 			if first := slices.IndexFunc(span.Renewals, func(t int64) bool { return t > millis(w.at) }); first > 1 {
 				span.Renewals = span.Renewals[first-1:]
 			} else if first < 0 {
@@ -168,6 +169,7 @@ func (r *replay) leaseSpan(id kv.LeaseID) figure.LeaseSpan {
 }
 
 // formatValue returns a value in words. A lock's clients write their token, their name and a counter.
+// The results are alternative labels, the longest first: two for a lock's data or a leased key, and otherwise one.
 func (r *replay) formatValue(pair *kv.KeyValue) []string {
 	if _, writer, ok := strings.Cut(pair.Value, " "); ok && r.hasLock() {
 		name, _, _ := strings.Cut(writer, ".")
@@ -241,6 +243,7 @@ func (r *replay) arrowOf(f *figure.Lanes, op *record.Op) (figure.Arrow, bool) {
 	result, _ := raftplay.FormatResult(op)
 
 	switch txn, isTxn := op.Effect.Response.(kv.TxnResponse); {
+	// Omit requests for the lock itself, those before the figure begins, and puts that attach a lease.
 	case r.hasLock() && put.Key != "data", op.Called < r.spec.from, put.Lease != 0:
 		return arrow, false
 	case r.hasLock() && isTxn && !txn.Succeeded:
@@ -313,11 +316,13 @@ func (r *replay) holders() *figure.Store {
 
 	w := r.world
 	store := &figure.Store{Keys: figure.NewKeys(w.CommittedStore(), nil, figure.CreateColumn)}
+	// The valid fencing token is the create revision of the key "lock".
 	var current kv.Revision
 	for i, row := range store.Keys.Rows {
 		if row.Key == "lock" {
 			current = kv.Revision(row.Create)
 		} else {
+			// Take the shorter of the two labels.
 			store.Keys.Rows[i].Value = r.formatValue(&kv.KeyValue{Value: row.Value})[1]
 		}
 	}

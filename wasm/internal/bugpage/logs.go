@@ -59,6 +59,7 @@ func (r *replay) copies() string {
 
 	for _, m := range r.members() {
 		e, ok := r.world.Entry(raft.ID(m.ID), r.spec.focus)
+		// Missing counts the entries that the member believes to be synced, but that its faulty disk lacks.
 		if ok && e.Term == r.focusTerm && uint64(r.spec.focus) <= m.Durable-m.Missing {
 			count++
 		}

@@ -71,6 +71,7 @@ func (r *replay) step(limit unit.Time) bool {
 	w.Step()
 	r.events = append(r.events, w.Events()...)
 	r.violation = cmp.Or(r.violation, w.Violation())
+	// The simulator would stop at a violation, but the page shows what follows from it.
 	w.IgnoreViolation()
 
 	r.recordWrites(revision)
@@ -88,11 +89,13 @@ func (r *replay) step(limit unit.Time) bool {
 // recordWrites records the revisions after the given one, which the last step has created.
 func (r *replay) recordWrites(revision kv.Revision) {
 	for _, e := range r.world.Events() {
+		// Every member applies each entry. Count only the first one, and only if it creates a revision.
 		if e.Kind != trace.EntryApplied || !e.First || e.Response == nil || e.Response.At() <= revision {
 			continue
 		}
 		revision = e.Response.At()
 		later, _ := r.world.CommittedStore().Events(revision) // a revision that new is not compacted
+		// Only the first of these revisions belongs to this entry.
 		for _, events := range later {
 			r.writes = append(r.writes, write{e.Time, e.Index, events})
 			break
@@ -149,6 +152,7 @@ func (r *replay) members() []protocol.Member {
 // draw fills in the parts of the figure at the present moment.
 func (r *replay) draw(step *Step) {
 	for _, m := range r.members() {
+		// If a member can't recover its disk, show the log that it had when it last ran.
 		recoversNothing := m.Role == protocol.RoleDown && m.Last == 0 && m.Term == 0
 		if recoversNothing && m.DiskBytes > 0 && len(r.lastLogs[m.ID]) > 0 {
 			m.Log = r.lastLogs[m.ID]

@@ -15,6 +15,7 @@ import (
 func (r *replay) recordPeriod(m *protocol.Member) {
 	now := int64(r.world.Now())
 	labels := periodLabels(m)
+	// Until is 0 while a period lasts.
 	open := slices.IndexFunc(r.periods, func(p Period) bool { return p.Member == m.ID && p.Until == 0 })
 	switch {
 	case now == 0 && m.Role == protocol.RoleDown: // it has not started yet
@@ -30,6 +31,7 @@ func (r *replay) recordPeriod(m *protocol.Member) {
 }
 
 // periodLabels describes a member's part in an election, or returns nil if it has none.
+// The results are alternative labels, the longest first.
 func periodLabels(m *protocol.Member) []string {
 	term := fmt.Sprint("term ", m.Term)
 	switch {

@@ -111,6 +111,7 @@ func abbreviateKey(key string) string {
 		return Truncate(key, 3)
 	}
 	key = key[strings.LastIndexByte(key, '/')+1:]
+	// The last segment is empty if the key ends with a slash.
 	return string([]rune(Truncate(key, 3))[:min(1, len(key))])
 }
 
@@ -165,6 +166,7 @@ func formatResponse(request kv.Request, response kv.Response) string {
 	switch r := response.(type) {
 	case kv.RangeResponse:
 		if read, _ := request.(kv.RangeRequest); read.KeysOnly {
+			// The added space lets the pattern match the last key too.
 			text = strings.TrimSpace(strings.ReplaceAll(text+" ", `="" `, " "))
 		}
 	case kv.TxnResponse:

@@ -39,6 +39,7 @@ func (h *Host) startCluster(config *ClusterConfig, urls []string) error {
 	}
 
 	injection := inject.Config{Seed: config.Seed, Length: inject.PhaseLength}
+	// An empty Only selects all faults.
 	if err := injection.Only.Set(config.Only); err != nil && config.Only != "" {
 		return fmt.Errorf("CASTAWAY_FAULTS: %w", err)
 	}
@@ -82,6 +83,7 @@ func (c *cluster) dial(ctx context.Context, l link) (net.Conn, error) {
 	if i < 0 {
 		return nil, errNoMember
 	}
+
 	if err := c.serve(ids[i]); err != nil {
 		return nil, err
 	}
@@ -94,6 +96,7 @@ func (c *cluster) serve(id raft.ID) error {
 	if c.served[id] {
 		return nil
 	}
+
 	m := c.sim.Member(id)
 	s, err := api.New(m, api.Config{
 		Name: raft.Name(id), Quota: machine.DefaultQuota, Unlimited: true, Authenticator: m.Authenticator(),
@@ -121,6 +124,7 @@ func (c *cluster) control(ctx context.Context, command *Command) error {
 			return fmt.Errorf("expected the ID of a lease as a decimal number, found %q", command.Text)
 		}
 		err = c.sim.ExpireLease(kv.LeaseID(id))
+		// A lease that is already gone counts as expired.
 		if err != nil && !errors.Is(err, kv.ErrLeaseNotFound) {
 			return fmt.Errorf("expireLease: lease %d may still exist: %w", id, err)
 		}

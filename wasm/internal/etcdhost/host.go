@@ -125,6 +125,7 @@ func (h *Host) startNode(urls []string) error {
 	if err != nil {
 		return err
 	}
+
 	h.dial = func(ctx context.Context, l link) (net.Conn, error) {
 		if l.member != 1 {
 			return nil, errNoMember
@@ -150,6 +151,7 @@ func (o *operation) push(data []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.input = append(o.input, data)
+	// If a signal is already pending, forward will see this data too.
 	select {
 	case o.arrived <- struct{}{}:
 	default:
@@ -164,11 +166,14 @@ func (o *operation) forward(ctx context.Context, write func([]byte) error) {
 		case <-ctx.Done():
 			return
 		}
+
 		o.mu.Lock()
 		input := o.input
 		o.input = nil
 		o.mu.Unlock()
+
 		for _, data := range input {
+			// nil marks the end of the input.
 			if data == nil || write(data) != nil {
 				return
 			}

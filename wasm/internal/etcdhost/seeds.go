@@ -78,6 +78,7 @@ func (o *operation) runTrial(ctx context.Context, t Trial) (r inject.Result) {
 	r.Seed = t.Seed
 	o.forward(ctx, func(response []byte) error {
 		var a Attempt
+		// A Signature is present only if the JavaScript program has failed.
 		if json.Unmarshal(response, &a) == nil && json.Unmarshal([]byte(a.Result), &r) == nil && a.Signature != "" {
 			r.Raise(seedtest.Failed, a.Failure, a.Signature)
 		}

@@ -20,6 +20,7 @@ func (h *Host) socket(ctx context.Context, o *operation, l link) error {
 	if err != nil {
 		return err
 	}
+
 	go func() {
 		defer o.cancel()
 		o.forward(ctx, func(data []byte) error {
@@ -28,6 +29,7 @@ func (h *Host) socket(ctx context.Context, o *operation, l link) error {
 		})
 	}()
 	context.AfterFunc(ctx, func() { _ = conn.Close() }) // the operation's context always ends
+
 	for buffer := make([]byte, 32<<10); ; {
 		n, err := conn.Read(buffer)
 		if n > 0 {
@@ -69,25 +71,31 @@ func (h *Host) call(ctx context.Context, o *operation, l link, c *CallOptions) e
 	if len(c.Metadata)%2 != 0 {
 		return errors.New("the metadata ends with a key")
 	}
+
 	conn, err := h.conn(l)
 	if err != nil {
 		return err
 	}
+
+	// On the wire, every kind of call is a special case of a bidirectional stream.
 	stream, err := conn.NewStream(metadata.AppendToOutgoingContext(ctx, c.Metadata...),
 		&grpc.StreamDesc{ServerStreams: true, ClientStreams: true}, c.Method,
 		grpc.ForceCodec(rawCodec{}), grpc.WaitForReady(c.WaitForReady), grpc.MaxCallRecvMsgSize(c.MaxResponseBytes))
 	if err != nil {
+		// Otherwise, a client that retries at once would keep virtual time from advancing.
 		if h.cluster != nil {
 			time.Sleep(failureDelay)
 		}
 		return err
 	}
+
 	go func() {
 		o.forward(ctx, func(data []byte) error { return stream.SendMsg(data) })
 		if ctx.Err() == nil {
 			_ = stream.CloseSend() // errors are those of RecvMsg
 		}
 	}()
+
 	for {
 		var data []byte
 		if err := stream.RecvMsg(&data); errors.Is(err, io.EOF) {

@@ -57,6 +57,7 @@ func (e *DeltaEncoder) Encode(f *Frame) {
 	for i := range f.Members {
 		m := &f.Members[i]
 		logs[m.ID] = m.Log
+		// A patch is shorter if it reuses at least one element.
 		if removed, added := diff(e.logs[m.ID], m.Log); len(added) < len(m.Log) {
 			m.LogPatch = &LogPatch{removed, added}
 			m.Log = nil

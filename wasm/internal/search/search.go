@@ -53,6 +53,7 @@ func (e *Engine) Do(c protocol.SearchCommand) protocol.SearchState {
 			return protocol.SearchState{Problem: err.Error()}
 		}
 	}
+	// Shrinking gets the runs that fuzzing has left over.
 	e.search.shrink(runs)
 	return e.search.state()
 }
@@ -83,6 +84,7 @@ func (s *bugSearch) fuzzOnce() error {
 
 	s.shrinker = shrink.New(&found.Case, found.Outcome)
 	s.shrinker.RequireBug = !found.Outcome.IsCastawayBug()
+	// The shrinker polls Stop between its attempts. Yielding there lets s.next run it an attempt at a time.
 	s.next, s.stop = iter.Pull(func(yield func(struct{}) bool) {
 		stopped := false
 		s.shrinker.Stop = func() bool {

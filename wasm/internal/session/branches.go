@@ -120,6 +120,7 @@ func (s *Session) undo() error {
 		return s.undoFork(br, last)
 	}
 
+	// Return to the playback position at which the user acted, a nanosecond before the action.
 	s.timeline.Seek(last.at-1, maxEvents)
 	s.timeline.Reschedule(last.before.Config().Schedule)
 	br.actions = br.actions[:len(br.actions)-1]
@@ -135,6 +136,7 @@ func (s *Session) undoFork(br *branch, forkAction userAction) error {
 	id := s.timeline.Branch()
 	branches := s.timeline.Branches()
 	parent := branches[slices.IndexFunc(branches, func(b timeline.Branch) bool { return b.ID == id })].Parent
+	// Return to the playback position at which the user acted, a nanosecond before the action.
 	s.timeline.Seek(forkAction.at-1, maxEvents)
 	if err := s.timeline.Switch(parent, maxEvents); err != nil {
 		return err
@@ -152,6 +154,7 @@ func (s *Session) redo() error {
 
 	last := br.undone[len(br.undone)-1]
 	rest := br.undone[:len(br.undone)-1]
+	// scheduleAction adds a nanosecond, so the action gets its original time.
 	s.timeline.Seek(last.at-1, maxEvents)
 	if err := s.scheduleAction(last.text); err != nil {
 		return err

@@ -138,6 +138,7 @@ func (s *Session) suggest(words []string, last string) (list []suggestion) {
 	}
 
 	for _, h := range flagSuggestions[command] {
+		// Only the flags of txn can be repeated.
 		if command == "txn" || !slices.Contains(arguments, h.word) {
 			list = append(list, h)
 		}

@@ -36,6 +36,7 @@ func taskView(sc *scenario.Scenario, w *raftsim.World) *view.Lesson {
 func (s *Session) grade(taskText string) (err error) {
 	run := s.submission()
 	task := run
+	// A scenario begins with "castaway". Any other text is a link, and without one, the run is its own task.
 	if strings.HasPrefix(taskText, "castaway") {
 		task, err = scenario.Parse(taskText)
 	} else if taskText != "" {

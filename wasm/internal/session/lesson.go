@@ -32,6 +32,7 @@ func (s *Session) playLesson(c *protocol.Command) error {
 		if err != nil {
 			return err
 		}
+		// The move happens a nanosecond after the end of the previous turn.
 		return s.showLesson(run, s.lesson.End()+1)
 	case s.lesson.Previous == nil:
 		return errors.New("there is no move to undo")
@@ -47,6 +48,7 @@ func (s *Session) showLesson(run *raftplay.Run, at unit.Time) error {
 	}
 	s.lesson = run
 	s.seek(at)
+	// Each seek simulates a limited number of events, and sets s.seeking if it has not arrived.
 	for s.seeking {
 		s.seek(at)
 	}

@@ -102,6 +102,7 @@ func (s *Session) catchUp(seekToEnd bool) error {
 		s.seeking = w.Now() < until && w.Violation() == nil
 	}
 
+	// The hashes are comparable only once the replay has caught up.
 	if !s.seeking && s.live.hash != "" && s.live.hash != view.Hash(w) {
 		return fmt.Errorf("the playground's run has diverged from the cluster's: the hashes differ at %v", until)
 	}

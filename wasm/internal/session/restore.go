@@ -116,6 +116,7 @@ var errStopped = errors.New("stopped")
 func (r *restoreJob) replay(pause func() bool) error {
 	for i := range r.branches {
 		b := &r.branches[i]
+		// A branch's scenario text is not saved if it equals that of its parent.
 		if b.base == "" && i > 0 {
 			b.base = r.branches[b.parent].base
 		}
@@ -167,6 +168,7 @@ func (b *savedBranch) buildScenario(pause func() bool) error {
 		}
 		b.actions[i].before = next
 		next, err = next.WithAction(b.actions[i].at, b.actions[i].text)
+		// Each added action counts as parsing the whole scenario again.
 		if read += len(b.base); read > maxParseBytes {
 			read = 0
 			if !pause() {
@@ -185,6 +187,7 @@ func savedHead(c *protocol.Command, i, numBranches int, defaultPos position) pos
 	case len(c.Heads) != numBranches: // only the current branch was saved
 		return defaultPos
 	case len(c.Counts) != numBranches:
+		// Without a count, include all events at that time.
 		return newPosition(c.Heads[i], math.MaxInt64)
 	}
 	return newPosition(c.Heads[i], c.Counts[i])

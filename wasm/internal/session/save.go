@@ -23,6 +23,7 @@ const (
 func (s *Session) save() string {
 	var w saveWriter
 	branches := s.timeline.Branches()
+	// A saved run refers to branches by position, because deleted branches leave gaps in the IDs.
 	index := map[timeline.BranchID]int{timeline.NoBranch: -1}
 	for i := range branches {
 		index[branches[i].ID] = i
@@ -38,6 +39,7 @@ func (s *Session) save() string {
 
 	if len(w) > maxSavedBytes {
 		w = nil
+		// One branch, which is the current one. -1 means no compared branch here, and no parent below.
 		w.writeHeader(1, 0, -1)
 		w.writeBranch(&branch{scenario: s.currentBranch().scenario, label: "main"}, -1, 0, "")
 	}
@@ -162,6 +164,7 @@ type savedBranch struct {
 
 // readBranch decodes the saved branch with index i, and checks that its parent has a lower index.
 func (r *saveReader) readBranch(i int) savedBranch {
+	// The parent of branch 0 must be -1, for none.
 	b := savedBranch{parent: r.readInt(min(i-1, 0), i-1), at: r.readTime()}
 	b.label = describe.Truncate(r.readString(), maxLabelLength)
 	b.base = r.readString()

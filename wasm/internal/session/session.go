@@ -78,6 +78,7 @@ func (s *Session) DoAndRecover(c protocol.Command) (f protocol.Frame) {
 				Panicked: true,
 				Problem:  toProblem(fmt.Errorf("this is a bug in Castaway (panic: %v)", p)),
 			}
+			// Link to the run that panicked. If opening a new run has panicked early, the old one is not to blame.
 			if s.timeline != nil && (s.timeline != before || !opensRun(&c)) {
 				f.Link = (&link.Link{Scenario: s.currentBranch().scenario}).String()
 			}
@@ -205,6 +206,7 @@ func (s *Session) dispatchPlayback(c protocol.Command) error {
 	case protocol.CmdStep:
 		n := int64(max(-maxEvents, min(c.Events, maxEvents)))
 		if s.live != nil {
+			// The external cluster's next inputs are unknown, so stay within what has been simulated.
 			n = min(n, s.timeline.NumEvents()-s.timeline.World().Steps())
 		}
 		s.timeline.Step(n)
@@ -254,6 +256,7 @@ func (s *Session) dispatchEditing(c protocol.Command) error {
 		return errLiveReadOnly
 	}
 
+	// The command may change the session, so the next frame must serialize it again.
 	s.sentSave = false
 	switch c.Kind {
 	case protocol.CmdDetach:
@@ -318,6 +321,7 @@ func (s *Session) startRun(parsed *scenario.Scenario) error {
 		options:  s.options,
 		result:   commandResult{start: playbackStart(parsed), end: parsed.Length()},
 	}
+	// Execute the events at time 0.
 	s.seek(0)
 	return nil
 }

@@ -60,6 +60,7 @@ func (n *Node) start(call nodewire.Call) (uint32, <-chan nodewire.Reply) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.lastID++
+	// A watch can send a full window of responses, and then its final reply.
 	replies := make(chan nodewire.Reply, nodewire.WatchWindow+1)
 	n.pending[n.lastID] = replies
 	n.send(n.lastID, nodewire.AppendCall(nil, call))
@@ -93,6 +94,7 @@ func (n *Node) call(ctx context.Context, call nodewire.Call) (nodewire.Reply, er
 				return reply, reply.Err
 			case open:
 				return reply, nil
+			// Reset has closed the channel. A write may have taken effect, but any other call is safe to repeat.
 			case call.Kind == nodewire.Request && !kv.ReadOnly(call.Request):
 				return reply, errOutcomeUnknown
 			}
@@ -129,6 +131,7 @@ func (n *Node) Watch(ctx context.Context, request watch.CreateRequest, receive f
 	isCreated := false
 	for {
 		wasReset, err := n.watchOnce(ctx, request, func(r watch.Response) bool {
+			// Keep request.Start at the revision from which to resume. 0 means "from now on".
 			switch {
 			case len(r.Events) > 0:
 				request.Start = r.Events[len(r.Events)-1].KV.ModRevision + 1
@@ -148,6 +151,7 @@ func (n *Node) Watch(ctx context.Context, request watch.CreateRequest, receive f
 	}
 }
 
+// watchOnce runs a watch on the current node. wasReset is set if it ended because another node took over.
 func (n *Node) watchOnce(
 	ctx context.Context, request watch.CreateRequest, receive func(watch.Response) bool,
 ) (wasReset bool, err error) {

@@ -108,6 +108,7 @@ func gridStep(logicalTime int64) int64 {
 	if logicalTime < 1024 {
 		return 1
 	}
+	// This is 1/32 of the largest power of two that does not exceed logicalTime.
 	return 1 << (bits.Len64(uint64(logicalTime)) - 6)
 }
 
@@ -130,6 +131,7 @@ func (c *Checker) fullCheckHorizon(w *raftsim.World) int64 {
 	// Full checks cover the history up to a multiple of gridStep. Stay one step behind the latest multiple, so that
 	// the check for that one can be computed gradually without blocking the UI.
 	logicalTime := max(suspectedAt, roundToGrid(now-gridStep(now)))
+	// Once the scenario has ended, the check must cover all of its operations.
 	if w.Now() < c.end {
 		return logicalTime
 	}
@@ -157,6 +159,7 @@ func lastLogicalTime(w *raftsim.World, n int, endTime unit.Time) int64 {
 
 // fullCheck returns the full (non-incremental) checker's verdict on w's history up to logicalTime. It caches results.
 func (c *Checker) fullCheck(w *raftsim.World, logicalTime int64) check.Verdict {
+	// This includes logicalTime 0, which means that no full check is needed.
 	if logicalTime <= c.passedUntil {
 		return check.Verdict{Result: linearize.Linearizable, Violation: w.Violation()}
 	}
@@ -211,6 +214,7 @@ func (c *Checker) checkInvariants(w *raftsim.World) {
 // checkAfterDataLoss handles runs in which disaster recovery has discarded data: it checks w's history up to the first
 // such loss. This makes the first reported violation independent of how the user moved through the run.
 func (c *Checker) checkAfterDataLoss(w *raftsim.World) {
+	// lost is the logical time of the first loss, or 0 if there is none.
 	if lost, _ := w.Record().FirstLoss(); lost > 0 && lost < w.Record().LogicalTime() && c.violation == nil {
 		c.fullCheck(w, lost+1)
 	}
@@ -224,6 +228,7 @@ func (c *Checker) Prefetch(w *raftsim.World) {
 	step := gridStep(now)
 	suspectedAt, _ := c.incremental.SuspectedViolation()
 	needsFullCheck := suspectedAt != 0 && logicalTime >= suspectedAt && logicalTime > c.passedUntil
+	// With a step of 1, the history is short enough to check on demand.
 	if !needsFullCheck || step == 1 || c.violation != nil || w.Violation() != nil {
 		return
 	}

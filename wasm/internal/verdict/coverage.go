@@ -35,6 +35,7 @@ func (c *coverage) add(op *record.Op) {
 	c.markExercised(guarantee.ExplicitRevisions, op.Return, get.Revision > 0 && (succeeded || outOfRange))
 	c.markExercised(guarantee.Honesty, op.Return, op.Outcome == linearize.Refused)
 
+	// The requests below change durable state even if they write no key.
 	changed := kv.Wrote(op.Response)
 	switch op.Request.(type) {
 	case kv.LeaseGrantRequest, kv.LeaseRevokeRequest, kv.CompactRequest:

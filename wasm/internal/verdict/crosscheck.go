@@ -27,7 +27,9 @@ func (c *Checker) AddCrossCheck(w *raftsim.World, v protocol.Verdict) protocol.V
 		return v
 	}
 
+	// A result from past the scenario's end is final, and is reused while the playhead stays past the end.
 	if pastEnd := w.Now() > c.end; c.crossCheck == nil || !c.crossCheck.final || !pastEnd {
+		// One operation beyond the limit is enough to show that the history is too long.
 		logicalTime := lastLogicalTime(w, min(w.NumOps(), check.MaxCrossCheckOps+1), c.end)
 		if c.crossCheck == nil || c.crossCheck.logicalTime != logicalTime {
 			c.crossCheck = &cachedCrossCheck{logicalTime: logicalTime, result: c.runCrossCheck(w, logicalTime)}
@@ -50,6 +52,7 @@ func (c *Checker) runCrossCheck(w *raftsim.World, logicalTime int64) crosscheck.
 // withCrossCheck returns v with porcupine's report c added, which covers the history up to endTime. If the checkers
 // disagree, linearizability becomes undecided. So does the whole verdict, unless another property is violated.
 func withCrossCheck(v protocol.Verdict, c crosscheck.Report, endTime unit.Time) protocol.Verdict {
+	// There is nothing to say about an empty history.
 	if c.Agreement() == crosscheck.Agreed && c.Porcupine.Operations == 0 {
 		return v
 	}

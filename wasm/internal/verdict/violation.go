@@ -28,6 +28,7 @@ func newViolation(w *raftsim.World, logicalTime int64, v *check.Verdict) *violat
 			b.time = max(b.time, op.Called, op.Returned)
 		}
 	}
+	// The time is still -1 if the verdict names no operations.
 	if b.time < 0 {
 		b.time = approximateTime(w, logicalTime)
 	}

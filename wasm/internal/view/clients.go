@@ -16,6 +16,7 @@ const maxClients = 12
 // preferRecent is set. The console's client is always included.
 func listClients(w *raftsim.World, preferRecent bool) (list []protocol.ClientState) {
 	clients := w.Config().Clients
+	// One place is reserved for the console's client.
 	shown := func(i int) bool { return i < maxClients-1 }
 	if preferRecent {
 		shown = recentlyActive(w, len(clients))
@@ -40,6 +41,7 @@ func recentlyActive(w *raftsim.World, n int) func(i int) bool {
 			lastOp[i] = w.NumOps()
 		}
 	}
+	// Keep maxClients-1 clients, which leaves a place for the console's. One that has sent nothing has -1.
 	threshold := max(0, slices.Sorted(slices.Values(lastOp))[max(0, n-maxClients+1)])
 	return func(i int) bool { return lastOp[i] >= threshold }
 }
@@ -55,6 +57,7 @@ func clientState(w *raftsim.World, i int) protocol.ClientState {
 		Workload: describe.Clip(v.Workload),
 	}
 
+	// Op and LastOp are the history indexes of the pending and the last completed operation, or -1.
 	if v.Op >= 0 {
 		op := w.Op(v.Op)
 		c.Request = describe.Request(op.Request)

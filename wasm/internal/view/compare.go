@@ -76,6 +76,7 @@ func (b *Builder) findDivergence(currentID, otherID timeline.BranchID) *divergen
 
 	d := &divergence{current: currentID, other: otherID, searchedUntil: until, at: -1}
 	if diff, found, err := b.timeline.Compare(currentID, otherID, nil, until, b.eventBudget); err == nil && found {
+		// Take the earlier of the two events. A side that has ended has none.
 		d.at = diff.Left.Event.Time
 		if diff.Left.Ended || !diff.Right.Ended && diff.Right.Event.Time < d.at {
 			d.at = diff.Right.Event.Time

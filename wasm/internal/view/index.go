@@ -92,6 +92,7 @@ func (b *Builder) playhead() playhead { return playhead{b.timeline.Branch(), b.t
 func (b *Builder) updateIndex(pos playhead) *runIndex {
 	c := b.cache(pos.branch)
 	marks := b.timeline.NumLandmarksOf(pos.branch)
+	// The branch has lost events since it was indexed, so start over.
 	if c.index.numLandmarks > marks {
 		c.index = newRunIndex()
 	}
@@ -152,6 +153,7 @@ func (b *Builder) opAt(id timeline.BranchID, idx *runIndex, i int, numEvents int
 		return o
 	}
 
+	// called and ended are 1-based indexes of recorded events. ended is 0 while the operation is pending.
 	called := b.timeline.LandmarkOf(id, int(x.called-1))
 	if !ok {
 		o = protocol.Op{
@@ -210,6 +212,7 @@ func (idx *runIndex) evictCachedOps(newestOpIndex int) {
 // for the UI's event log, and records any Raft role, fault or client operation that m starts or ends.
 func (idx *runIndex) addLandmark(m *timeline.Landmark) {
 	number := int32(idx.numLandmarks)
+	// lines[0] has the responses to clients, and lines[1] all other events.
 	switch m.Kind {
 	case trace.OpInvoked:
 	case trace.OpCompleted, trace.OpRefused:
@@ -246,6 +249,7 @@ func (idx *runIndex) addLandmark(m *timeline.Landmark) {
 		if m.Client == scenario.ConsoleClient {
 			idx.console = append(idx.console, idx.ops.Len())
 		}
+		// called and ended are 1-based, so that 0 can mean "not yet".
 		idx.ops.Append(indexedOp{called: number + 1})
 	case trace.OpCompleted, trace.OpRefused, trace.OpUnknown:
 		x := idx.ops.At(m.Op)
@@ -281,6 +285,7 @@ func (idx *runIndex) closeFault(span *int, m *timeline.Landmark) {
 
 // addRole records that m.Member takes role r at the time of event m, which ends its previous role.
 func (idx *runIndex) addRole(m *timeline.Landmark, r protocol.Role) {
+	// k is the 1-based index of the member's current role, or 0 if it has had none.
 	if k := idx.roleSpan[m.Member]; k > 0 {
 		idx.roles[k-1].Until = int64(m.Time)
 	}
@@ -333,6 +338,8 @@ func affectedMembers(a action.Action) []action.Target {
 	case action.SetLink:
 		return smallerSide(a.A, a.B)
 	}
+
+	// Retarget serves only to visit the targets.
 	var list []action.Target
 	action.Retarget(a, func(t action.Target) action.Target {
 		list = append(list, t)
@@ -373,6 +380,7 @@ func (idx *runIndex) addFlap(m *timeline.Landmark) {
 
 // heal ends each recorded partition whose links are all restored by healAction. The end time is that of event m.
 func (idx *runIndex) heal(m *timeline.Landmark, healAction action.Heal) {
+	// A heal of the whole network has two equal groups.
 	if slices.Equal(healAction.A, healAction.B) {
 		idx.healAll(m)
 		return

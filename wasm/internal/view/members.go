@@ -66,6 +66,7 @@ func memberState(w *raftsim.World, v *raftsim.MemberView) protocol.Member {
 		Peers: peersOf(v),
 	}
 
+	// MissingEntries recovers a clone of the disk, so do that only if the disk is damaged and small.
 	if v.Disk.Differing > 0 && v.DiskBytes <= maxRecoveredBytes {
 		m.Missing = MissingEntries(w, v.ID)
 	}
@@ -127,6 +128,7 @@ func (b *Builder) logEntries(
 
 		entry := protocol.Entry{Index: uint64(i), Term: uint64(e.Term)}
 		entry.Label, entry.Detail = b.entryCache.describe(&e)
+		// An uncommitted entry at that index may not be the transaction that failed.
 		entry.Unchanged = i <= v.Commit && slices.Contains(failed, i)
 		if e.Kind == raft.ConfigChange {
 			c, _ := raft.DecodeConfiguration(e.Data) // Detail reports the error
@@ -173,9 +175,11 @@ func memberWithNewestConfig(w *raftsim.World) raftsim.MemberView {
 	if leader := w.Leader(); leader != 0 {
 		return w.Member(leader)
 	}
+
 	var newest raftsim.MemberView
 	for _, id := range w.MemberIDs() {
 		v := w.Member(id)
+		// A member without voters does not know any configuration yet.
 		if newest.ID == 0 || len(v.Members.Voters) > 0 && !raft.UpToDate(newest.Last, v.Last) {
 			newest = v
 		}
@@ -233,6 +237,7 @@ const maxCachedEntries = 500
 
 // describe returns a short label and the full description of e, from the cache if possible.
 func (c *entryCache) describe(e *raft.Entry) (label, detail string) {
+	// Only a normal entry is described by its data alone, which is the cache's key.
 	if e.Kind != raft.Normal {
 		return describe.Entry(e)
 	}

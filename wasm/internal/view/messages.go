@@ -73,6 +73,7 @@ func newestMessages(list []protocol.Message) []protocol.Message {
 			kept = append(kept, list[i])
 		}
 	}
+	// There can be too many if several were sent at the time oldest.
 	return kept[:maxMessages]
 }
 
@@ -267,6 +268,7 @@ func describeClientMessage(m *protocol.Message, op record.Op, x *raftsim.Message
 	m.Kind = protocol.MsgClientRequest
 	m.Label = request
 	m.Read = readKind(op.Request)
+	// Member 0 stands for the client.
 	if x.To == 0 {
 		m.Kind = protocol.MsgClientReply
 		m.Positive = x.Err == nil

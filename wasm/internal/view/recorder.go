@@ -45,6 +45,7 @@ func (b *Builder) syncRecorder() {
 		return
 	}
 
+	// Start over if another member is selected, or the diagram was opened or closed.
 	if x := b.recorder; x == nil || x.member != member || (x.window == 0) != (window == 0) {
 		b.recorder = &eventRecorder{count: outOfSync, member: member}
 	}
@@ -90,6 +91,7 @@ func (x *eventRecorder) After(w *raftsim.World) {
 func affectsMember(events []trace.Event, id raft.ID) bool {
 	for i := range events {
 		e := &events[i]
+		// In the events of a message, Member is the sender and Peer the receiver.
 		if e.Member == id && e.Kind != trace.MessageDelivered && e.Kind != trace.MessageDropped ||
 			e.Peer == id && e.Kind == trace.MessageDelivered {
 			return true

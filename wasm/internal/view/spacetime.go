@@ -89,6 +89,7 @@ func (b *Builder) spaceTime() *protocol.SpaceTime {
 	r := &b.recorder.diagram
 	now := w.Now()
 	from := max(0, now-min(b.recorder.window, maxWindow))
+	// The diagram also reaches back no further than maxRecentEvents events.
 	first := w.Steps() - maxRecentEvents
 	if moments := afterEvent(r.eventTimes, first); first > 0 && len(moments) > 0 {
 		from = max(from, moments[0].value)
@@ -144,6 +145,7 @@ func diagramArrow(w *raftsim.World, e *trace.Event) (protocol.Arrow, bool) {
 	case trace.OpArrived, trace.OpCompleted, trace.OpRefused:
 		m = clientMessage(w, e)
 	case trace.WatchDelivered:
+		// A negative ID can't collide with that of a Raft message.
 		m = protocol.Message{ID: -int64(e.N), From: int(e.Member), Client: e.Client}
 		x := raftsim.MessageView{StreamKind: raftsim.StreamResponse, WatchResponse: e.WatchResponse}
 		describeWatchMessage(&m, &x)
@@ -156,6 +158,7 @@ func diagramArrow(w *raftsim.World, e *trace.Event) (protocol.Arrow, bool) {
 	a.InFlight = false
 	if e.Kind == trace.MessageDropped {
 		a.Dropped = e.Cause.Describe(raft.Name(e.Peer))
+		// With these two causes, the message got as far as its receiver.
 		a.LostInTransit = e.Cause != trace.CauseDown && e.Cause != trace.CauseOtherCluster
 	} else if e.Kind == trace.OpArrived && e.Cause == trace.CauseDown {
 		a.Dropped = e.Cause.Describe(raft.Name(e.Member))
@@ -165,6 +168,7 @@ func diagramArrow(w *raftsim.World, e *trace.Event) (protocol.Arrow, bool) {
 
 // clientMessage reconstructs, for display, the client request or response whose arrival e records.
 func clientMessage(w *raftsim.World, e *trace.Event) protocol.Message {
+	// Negative IDs can't collide with those of Raft messages. Each operation has two: a response and a request.
 	x := raftsim.MessageView{ID: -int64(2*e.Op + 2), Op: e.Op, From: e.Member, Client: e.Client, Err: e.Err}
 	if e.Kind == trace.OpArrived {
 		x.ID++
@@ -181,12 +185,14 @@ func diagramPoints(e *trace.Event) (points []protocol.Point) {
 	}
 
 	targets := []action.Target{action.Target(e.Member)}
+	// An event without a member is drawn only if it is an action, at the members that it targets.
 	if e.Member == 0 {
 		if e.Kind != trace.ActionDone {
 			return nil
 		}
 		targets = affectedMembers(e.Action)
 	}
+
 	text, ok := e.Sentence()
 	for _, t := range targets {
 		if ok {

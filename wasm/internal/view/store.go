@@ -85,6 +85,7 @@ func Lessor(w *raftsim.World) *lease.Lessor {
 		return w.Leases(leader)
 	}
 	for _, id := range w.MemberIDs() {
+		// Only a running member has a store.
 		if w.Store(id) != nil {
 			return w.Leases(id)
 		}
