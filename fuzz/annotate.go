@@ -21,6 +21,7 @@ func (c *Case) Annotated() string {
 		line = strings.TrimSuffix(line, "\n")
 		isAction := strings.HasPrefix(line, "at ")
 		isEnd := strings.HasPrefix(line, "run ")
+		// The notes from before the first action get a line of their own, once.
 		if first := formatComment(notes.atStart); first != "" && (isAction || isEnd) {
 			text.WriteString(strings.TrimPrefix(first, " ") + "\n")
 			notes.atStart = nil
@@ -79,6 +80,7 @@ func (c *Case) annotate() (s annotations) {
 		}
 	})
 
+	// The checks at the end of a run leave no event in the trace, so only Run finds their violations.
 	if o, _ := Run(c); o.Property != "" && len(s.atEnd) == 0 {
 		s.atEnd = append(s.atEnd, o.Property+" is violated: "+o.Detail)
 	}

@@ -247,12 +247,14 @@ func (o *Outcome) checkProperties(w *raftsim.World) *check.Verdict {
 
 // checkHistory checks the client history of w for linearizability and other guarantees, within maxCheckerSteps.
 func checkHistory(w *raftsim.World) *check.Verdict {
+	// Add 1 to the logical time, so that the whole history is included.
 	v := check.RunUntil(w, w.Record().LogicalTime()+1, linearize.Options{Steps: maxCheckerSteps})
 	return &v
 }
 
 // setVerdict sets Property, Detail and Undecided from v, the verdict on the run's client history.
 func (o *Outcome) setVerdict(v *check.Verdict) {
+	// Result also covers the other guarantees, so look at the more specific verdicts first.
 	switch violated := linearize.FirstViolated(v.Guarantees); {
 	case v.Store.Result == linearize.Violation:
 		o.Property, o.Detail = Linearizability, v.Store.Reason

@@ -158,6 +158,7 @@ func (r *runner) summarize(t *testing.T) {
 	violations := map[string]int{}
 	for _, o := range results {
 		if o.Verdict == seedtest.Failed {
+			// The signature of a failure is the violated property.
 			violations[o.Signature[0]]++
 		}
 	}

@@ -51,6 +51,7 @@ func (x *machineReplay) checkWriteCost(r kv.Request) {
 	slices.Sort(keys)
 	keys = slices.Compact(keys)
 
+	// A span costs as much as its keys, and at least as much as one.
 	var want mvcc.WriteCost
 	scan := func(span kv.Span, weight int) {
 		n := 0
@@ -77,6 +78,7 @@ func (x *machineReplay) checkWriteCost(r kv.Request) {
 		}
 	}
 
+	// The cost is exact if it is within the given limit. Otherwise it only has to exceed the limit.
 	equal(x.auditor, "its cost", s.WriteCost(r, int(want.Keys)+x.choose(2)), want)
 	if want.Keys > 0 {
 		if maxKeys := x.choose(int(want.Keys)); s.WriteCost(r, maxKeys).Keys <= int64(maxKeys) {
@@ -225,6 +227,7 @@ func (x *machineReplay) checkReclaiming(s *mvcc.Store) {
 	}
 
 	s = s.Clone()
+	// The budget is exactly enough, or one short. Then all the work is deferred, and Reclaim leaves one change.
 	budget := mvcc.Budget(changes - x.choose(2))
 	isShort := int(budget) < changes
 	_, err := s.ExecuteValid(kv.CompactRequest{Revision: s.Revision()}, nil, &budget)

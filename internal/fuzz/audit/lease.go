@@ -28,6 +28,7 @@ func (x *machineReplay) checkLessorHash() {
 		return
 	}
 
+	// Attach a key in both clones. At random, the key or the lease differs.
 	a, b := x.machine.Leases().Clone(), x.machine.Leases().Clone()
 	a.Attach(padding[:1000], ids[0])
 	b.Attach(padding[:1000+x.choose(2)], ids[x.choose(len(ids))])
@@ -71,6 +72,8 @@ func (x *machineReplay) checkQueue() {
 		x.noError("a request of a lock", err)
 		return response
 	}
+
+	// firstKey returns "" for an empty range. It joins the keys, so that a second one would fail the check.
 	firstKey := func(r kv.RangeRequest) (key string) {
 		for _, pair := range execute(r).(kv.RangeResponse).KVs {
 			key += pair.Key
@@ -97,6 +100,7 @@ func (x *machineReplay) checkQueue() {
 
 		if x.oneIn(3) {
 			line = slices.Delete(line, i, i+1)
+			// Only the first attempt to leave succeeds.
 			for _, want := range [...]bool{true, false} {
 				equal(x.auditor, "that a waiter can leave", execute(w.Leave()).(kv.TxnResponse).Succeeded, want)
 			}

@@ -40,10 +40,12 @@ type revisionHash struct {
 	hash     uint64
 }
 
+// replayMachine applies requests to one machine with random limits, and checks each result.
 func (a *auditor) replayMachine(requests []kv.Request, config machine.Config) {
 	a.restart("machine")
 	config.Budget = a.limit(16 << a.choose(8))
 	config.Lease.MinTTL = kv.TTL(1 + a.choose(3))
+	// A negative quota means no limit, and 0 the default.
 	config.Quota = pick(a, -1, 0, 0, int64(1+a.choose(512<<a.choose(8))))
 	if a.oneIn(2) {
 		config.User = new(counter)
@@ -62,6 +64,7 @@ func (a *auditor) replayMachine(requests []kv.Request, config machine.Config) {
 		x.advanceClock()
 		x.apply(r)
 		x.interrupt()
+		// The stray clone gets other requests, which would damage any memory that it wrongly shares.
 		if x.stray != nil {
 			budget := x.stray.Budget()
 			_, _ = x.stray.ApplyWithin(x.now, requests[a.choose(len(requests))], &budget)
@@ -156,6 +159,7 @@ func (x *machineReplay) interrupt() {
 			x.machine = machine.New(x.model.config)
 		}
 		x.noError("restoring a snapshot", x.machine.Restore(bytes.NewReader(x.save(m))))
+		// A restored machine is not the primary, and has no alarm to propose.
 		x.model.setPrimary(false, 0)
 		x.model.alarmAt = lease.Never
 	case 4, 5:
@@ -213,6 +217,7 @@ func (x *machineReplay) apply(r kv.Request) {
 
 	equal(x.auditor, "the list of alarms", append([]kv.MemberAlarm(nil), m.Alarms()...), x.model.alarms)
 	changed := m.Store().Revision() != before
+	// The response to a revocation does not show whether it has deleted keys.
 	if _, isRevocation := r.(kv.LeaseRevokeRequest); err != nil || !isRevocation {
 		equal(x.auditor, "that the response shows a write", kv.Wrote(response), changed)
 	}
@@ -234,6 +239,7 @@ func (x *machineReplay) apply(r kv.Request) {
 
 // checkAgainstModel checks the result of a request that is not on keys.
 func (x *machineReplay) checkAgainstModel(r kv.Request, response kv.Response, err error) {
+	// Only the model covers alarms and commands. Lease requests must also match the specification.
 	switch r.(type) {
 	case kv.AlarmRequest, kv.CommandRequest:
 	default:

@@ -68,6 +68,8 @@ func (m *model) nextProposal(now time.Duration) (kv.Request, time.Duration) {
 	if !m.isPrimary {
 		return nil, lease.Never
 	}
+
+	// An alarm that is due goes before all revocations. If none is pending, alarmAt is lease.Never.
 	if ids := m.leaseIDs(revocationOf); len(ids) > 0 && m.alarmAt > max(now, m.leases[ids[0]].revokeAt) {
 		return kv.LeaseRevokeRequest{ID: ids[0]}, m.leases[ids[0]].revokeAt
 	}
@@ -102,6 +104,7 @@ func (m *model) admit(now time.Duration, r kv.Request, size int64) error {
 	_, isAlarm := r.(kv.AlarmRequest)
 	_, isKeepAlive := r.(kv.LeaseKeepAliveRequest)
 	isAllowedIfCorrupt := isAlarm || isKeepAlive || isReadOnly(r)
+	// An invalid request gets its validation error, even during an alarm.
 	switch {
 	case m.isRaised(kv.Corrupt) && !isAllowedIfCorrupt:
 		return cmp.Or(kv.Validate(r), kv.ErrCorrupt)
@@ -162,6 +165,8 @@ func (m *model) apply(now time.Duration, r kv.Request, header kv.Header) (kv.Res
 		if !m.isPrimary {
 			return nil, kv.ErrNotLeader
 		}
+
+		// As in etcd, a TTL of -1 means that the lease does not exist.
 		response := kv.LeaseTimeToLiveResponse{Header: header, ID: r.ID, TTL: -1}
 		if l, ok := m.leases[r.ID]; ok {
 			response.TTL = kv.TTL((l.deadline - now) / time.Second)

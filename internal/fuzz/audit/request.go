@@ -86,10 +86,12 @@ func isSameRequest(a, b kv.Request) bool {
 func (a *auditor) checkLimits(r kv.Request, size int) {
 	ops := neededOps(r)
 	a.noError("the limits that it just meets", kv.Limits{TxnOps: ops, RequestBytes: size}.Validate(r))
+	// A limit of 0 would select the default.
 	if ops > 1 {
 		a.wantError("a lower limit on operations", kv.Limits{TxnOps: ops - 1}.Validate(r), kv.ErrTooManyOps)
 	}
 
+	// Only writes are limited in size.
 	want := kv.ErrTooLarge
 	if isReadOnly(r) {
 		want = nil
@@ -112,6 +114,8 @@ func neededOps(r kv.Request) (n int) {
 	for _, op := range branches(r) {
 		n = max(n, neededOps(op))
 	}
+
+	// A nested transaction may use only what the longest list of its parent leaves of the limit.
 	return n + max(len(txn.Compare), len(txn.Success), len(txn.Failure))
 }
 
@@ -203,6 +207,7 @@ func (a *auditor) checkQuote(text string) {
 	words, _, err := syntax.Split(quoted)
 	isOneWord := err == nil && len(words) == 1 && words[0].Text == text && quoted[0] != '-'
 	needsEscapes := !isPrintable(text) || strings.Contains(text, "'")
+	// The trimmed characters are a sample of those that never need quotes.
 	isPlain := text != "" && strings.Trim(text, "abc0123/") == ""
 	isMinimal := strings.HasPrefix(quoted, `"`) == needsEscapes && (!isPlain || quoted == text)
 	if !isOneWord || !isPrintable(quoted) || !isMinimal {

@@ -18,6 +18,7 @@ const maxSilence = 10 * unit.Second
 // until each watcher that its member owes events gets a response. That requires that all faults have ended.
 func checkSilence(w *raftsim.World) error {
 	c := w.Config()
+	// Skip runs of another Raft implementation, and runs with a fault outside the fault model.
 	if c.Core != nil || w.Excuse() != "" || !faultsHaveEnded(c.Schedule, w.Now()) {
 		return nil
 	}
@@ -76,6 +77,7 @@ func faultsHaveEnded(schedule []action.Scheduled, now unit.Time) bool {
 // isOwedEvents reports whether the member of the open stream s has an event that the client has not received.
 func isOwedEvents(w *raftsim.World, watchers []raftsim.WatcherView, s *record.WatchStream) bool {
 	i := slices.IndexFunc(watchers, func(x raftsim.WatcherView) bool { return x.Name == s.Name })
+	// Next is 0 while the client does not know which revision it needs.
 	if i < 0 || watchers[i].Next == 0 || !w.IsResponsive(s.Member) {
 		return false
 	}

@@ -112,6 +112,7 @@ func (x *machineReplay) checkReads(s *mvcc.Store, versions []mvcc.Change) {
 		x.failf("iterating over the first %d keys or versions gives others", n)
 	}
 
+	// Besides the recorded hashes, try revision 0, which means the current one, and a future revision.
 	for _, h := range append(x.hashes, revisionHash{0, s.Hash()}, revisionHash{revision: s.Revision() + 1}) {
 		hash, err := s.HashAt(h.revision)
 		_, readErr := s.Range(kv.RangeRequest{Span: kv.Span{Key: "k"}, Revision: h.revision})
@@ -149,6 +150,7 @@ func (x *machineReplay) checkReads(s *mvcc.Store, versions []mvcc.Change) {
 }
 
 // rebuild builds a store from a list of versions.
+// If last is not nil, reading the list fails with that error after the final version.
 func rebuild(versions []mvcc.Change, compacted kv.Revision, last error) (*mvcc.Store, error) {
 	return mvcc.Rebuild(func(yield func(mvcc.Change, error) bool) {
 		for _, c := range versions {

@@ -47,12 +47,14 @@ type member struct {
 	hasClosed bool
 }
 
+// replayWatches applies the writes among requests while random clients watch, and checks what they receive.
 func (a *auditor) replayWatches(requests []kv.Request, config machine.Config) {
 	a.restart("watches")
 	writes := slices.DeleteFunc(slices.Clone(requests), func(r kv.Request) bool {
 		_, isAlarm := r.(kv.AlarmRequest)
 		return isAlarm || isReadOnly(r)
 	})
+	// events is indexed by revision, and the first write creates revision 2.
 	x := &watchReplay{auditor: a, leader: machine.New(config), events: make([][]kv.Event, 2), spans: spansOf(requests)}
 
 	x.maxBurst, x.maxActive = 3, 8
@@ -111,6 +113,7 @@ func (x *watchReplay) leaderGrowth(writes []kv.Request) (total int64) {
 	return total
 }
 
+// spansOf returns two spellings of the span of all keys, and then the spans that requests name.
 func spansOf(requests []kv.Request) []kv.Span {
 	spans := []kv.Span{kv.Prefix(""), {End: "\x00"}}
 	for _, r := range requests {
@@ -184,6 +187,7 @@ func (m *member) meter(call func()) { m.meterAs(false, call) }
 
 func (m *member) work() { m.meterAs(true, m.machine.Work) }
 
+// meterAs implements meter. isWork is set if the call is the machine's background work.
 func (m *member) meterAs(isWork bool, call func()) {
 	if m.oneIn(m.maxActive) {
 		m.noError("the watch hub", watch.CheckWork(m.hub(), isWork, m.maxEvents, call))
@@ -197,6 +201,7 @@ func (m *member) act() {
 	i := m.choose(len(m.clients))
 	c := m.clients[i]
 	s := m.hub().Stream(c.stream)
+	// The width of a case's range is its weight.
 	switch n := m.choose(64); {
 	case n < 12 && len(c.weights) < m.maxActive:
 		for range 1 + m.choose(m.maxBurst) {
@@ -212,6 +217,7 @@ func (m *member) act() {
 			m.flush()
 		}
 	case n < 47:
+		// The ID may be negative or unused.
 		m.cancel(c, watch.ID(m.choose(m.maxActive+2)-2))
 	case n < 52:
 		m.meter(s.RequestProgress)
@@ -233,6 +239,7 @@ func (m *member) act() {
 	}
 }
 
+// catchUp gives a member that has missed writes the leader's state, as a snapshot would.
 func (m *member) catchUp() {
 	if m.isBehind {
 		m.meter(func() { m.machine.Adopt(m.leader.CloneState()) })
@@ -274,6 +281,8 @@ func (m *member) send(c *client, r watch.Response) {
 	for _, other := range m.clients {
 		total += other.unacknowledged
 	}
+
+	// Once half of the total buffer is in use, each stream may have only one short response in flight.
 	if total > cmp.Or(m.config.Watch.TotalBuffer, watch.DefaultTotalBuffer)/2 {
 		limit := cmp.Or(m.config.Watch.Buffer, watch.DefaultBuffer) / scarceDivisor
 		if len(c.inFlight) > 0 || len(c.fragments) == 0 && !endsInTime(r.Events, limit) {

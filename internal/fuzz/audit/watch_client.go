@@ -52,6 +52,7 @@ type watcher struct {
 	isUpToDate bool
 }
 
+// open opens a stream for one of three clients. The ID 0 stands for an unknown client.
 func (m *member) open() *client {
 	c := &client{weights: map[watch.ID]int{}, id: watch.ClientID(m.choose(3))}
 	if c.id == 0 {
@@ -105,6 +106,7 @@ func (m *member) create(c *client) {
 
 	now := m.revision()
 	compacted := m.machine.Store().Compacted()
+	// A start of 0 means the next revision. The others lie around the current, the compacted or a random one.
 	r.Start = pick(m.auditor, 0, 0, now-1, now-1, compacted-1, kv.Revision(m.choose(int(now))))
 	if r.Start != 0 {
 		r.Start += kv.Revision(m.choose(4))
@@ -117,6 +119,7 @@ func (m *member) create(c *client) {
 	}
 
 	if limit := m.config.Watch.MaxWatchers; limit > 0 {
+		// The watchers of a closed stream may count against the limit until the member is idle.
 		if m.hasClosed {
 			m.settle(false)
 		}
@@ -131,6 +134,7 @@ func (m *member) create(c *client) {
 
 // expectCreation returns the response that r must get.
 func (m *member) expectCreation(c *client, r watch.CreateRequest) control {
+	// An empty key stands for the smallest key.
 	r.Key = cmp.Or(r.Key, "\x00")
 	weight := 1 + (len(r.Key)+len(r.End))/spanBytesPerWeight
 	response := watch.Response{ID: watch.NoID, Revision: m.revision(), Created: true}
@@ -153,6 +157,7 @@ func (m *member) expectCreation(c *client, r watch.CreateRequest) control {
 	return control{response, watcher{CreateRequest: r, next: next, isUpToDate: next > m.revision()}}
 }
 
+// refusal returns the error that r must get, or nil. weight is what r counts against MaxWatchers.
 func (m *member) refusal(c *client, r watch.CreateRequest, weight int) error {
 	switch {
 	case r.Start < 0:
@@ -206,6 +211,7 @@ func (m *member) receive(c *client, r watch.Response) {
 			m.failf("the response %v belongs to no request", r)
 		}
 		equal(m.auditor, "the response to a watch request", r, c.controls[0].response)
+		// A refused creation has both Created and Canceled set, and changes no watcher.
 		if !r.Canceled {
 			c.watchers = append(c.watchers, c.controls[0].watcher)
 		} else if !r.Created {
@@ -213,6 +219,7 @@ func (m *member) receive(c *client, r watch.Response) {
 		}
 		c.controls = c.controls[1:]
 	case r.ID == watch.NoID && len(r.Events) == 0 && len(c.watchers) > 0:
+		// This is a progress notification for the whole stream.
 		for i := range c.watchers {
 			m.receiveProgress(&c.watchers[i], r)
 		}
@@ -280,6 +287,7 @@ func (m *member) receiveEvents(w *watcher, r watch.Response) {
 		m.failf("at revision %d, a response of revision %d has events of %d", m.revision(), r.Revision, last)
 	}
 
+	// Match the events from the end, because an optional event precedes the one that replaced it.
 	want := m.eventsFor(w, last)
 	rest := r.Events
 	for _, e := range slices.Backward(want) {

@@ -125,6 +125,7 @@ func (c *Campaign) Step() (*Finding, error) {
 	}
 	c.recordStatistics(counts, &x, o.At)
 
+	// A fault outside the fault model excuses a violation, but some injected bugs need such a fault.
 	if o.Property == "" || o.Excuse != "" && c.Bug == "" {
 		return nil, err
 	}
@@ -153,6 +154,7 @@ func (c *Campaign) nextCase() (x fuzz.Case, adversary fuzz.Observer, isSpecial b
 	h.Word(uint64(c.Runs))
 	rng := mix.NewSource(h.Sum())
 
+	// The remainders are chosen so that no run matches two cases.
 	switch run := c.Runs + 1; {
 	case run%64 == 0:
 		return generate.FaultFree(c.Profile, rng), nil, true
@@ -167,6 +169,7 @@ func (c *Campaign) nextCase() (x fuzz.Case, adversary fuzz.Observer, isSpecial b
 	if len(c.Corpus) > 0 && rng("mutate", 5) == 4 {
 		parent := &c.Corpus[rng("parent", len(c.Corpus))].Case
 		other := &c.Corpus[rng("other", len(c.Corpus))].Case
+		// A mutation may be unfair or invalid. After four of those, generate a new case.
 		for range 4 {
 			if x := generate.Mutate(parent, other, rng); x.IsFair() && x.Config.Validate() == nil {
 				return x, generate.Adversary(c.Profile, c.Core, rng, nil), false

@@ -54,6 +54,7 @@ func (c *Coverage) observe(e *trace.Event) {
 	// A feature has one byte each for the role, the kind, the cause and the type of the message.
 	feature := uint64(e.Kind)<<8 | uint64(e.Cause)<<16 | uint64(c.roles[m])
 	if e.Message != nil {
+		// Add 1, because 0 stands for an event without a message.
 		feature |= uint64(raft.KindOf(e.Message)+1) << 24
 	}
 	c.set(feature)

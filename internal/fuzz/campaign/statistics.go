@@ -52,6 +52,7 @@ const maxCounts = 1000
 // add increases the count of key by n.
 func (c Counts) add(key string, n Count) {
 	old, isKnown := c[key]
+	// Only refusals are limited. The other topics have fixed sets of names.
 	hasRoom := isKnown || len(c) < maxCounts || !strings.HasPrefix(key, Refusals.key(""))
 	if n.Times > 0 && hasRoom {
 		c[key] = Count{old.Runs + n.Runs, old.Times + n.Times}
@@ -95,6 +96,7 @@ func (t Topic) labels() map[string]string {
 		}
 		delete(labels, trace.PropertyViolated.String()) // its absence is no gap
 	case Causes:
+		// The first cause is trace.NoCause.
 		for _, cause := range trace.Causes()[1:] {
 			labels[cause.Name()] = cause.Describe("the member")
 		}
@@ -154,6 +156,7 @@ func (c *counter) Observe(e *trace.Event) {
 	case trace.ActionDone:
 		c.done[actionName(e.Action)]++
 	case trace.ActionSkipped:
+		// This goes negative until addTo adds the scheduled actions.
 		c.notSkipped[actionName(e.Action)]--
 	case trace.OpRefused:
 		c.refusals[e.Err.Error()]++

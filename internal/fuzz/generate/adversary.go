@@ -62,6 +62,7 @@ func Adversary(p *Profile, core *Core, rng Source, newCase *fuzz.Case) fuzz.Obse
 	var setup *fuzz.Case
 	if newCase != nil && rng("alone", 4) > 0 {
 		setup = newCase
+		// Keep only the last action, the Settle that ends the faults.
 		setup.Config.Schedule = setup.Config.Schedule[len(setup.Config.Schedule)-1:]
 	}
 	return &adversary{rng: rng, core: core, sequences: attackSequences(p, rng, setup)}
@@ -109,6 +110,8 @@ func (a *adversary) Observe(e *trace.Event) {
 			a.advance(&a.sequences[i], e)
 		}
 	}
+
+	// Update the term last, so that the trigger learnsTerm still sees the old one.
 	if e.Kind == trace.RoleChanged {
 		a.terms[e.Member] = max(a.terms[e.Member], e.Term)
 	}
@@ -179,6 +182,7 @@ func (a *adversary) matches(step *step, s *sequence, e *trace.Event) bool {
 
 // inject schedules the faults of step at a random delay after e, the event that fired the step.
 func (a *adversary) inject(step *step, s *sequence, e *trace.Event) {
+	// The earliest time for a new action is one nanosecond after the event.
 	at := e.Time + 1 + a.randomDuration(step.maxDelay)
 	if step.do != nil {
 		step.do(injector{a, &s.bindings, at})

@@ -62,6 +62,7 @@ func attackSequences(p *Profile, rng Source, newCase *fuzz.Case) (list []sequenc
 		canSetUp := i == 0 && newCase != nil && m.setup != nil
 		if canSetUp && rng("setup", 8) > 0 {
 			m.setup(rng, &newCase.Config)
+			// The setup may have moved the Settle that ends the schedule.
 			newCase.Length = lastAction(&newCase.Config).At + settleLimit
 		}
 		list = append(list, m.sequences(rng)...)

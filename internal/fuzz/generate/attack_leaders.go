@@ -36,6 +36,8 @@ func rivalCandidates(rng Source) []sequence {
 		{when: startsElection, do: forceTimeout(other)},
 		{when: startsElection, member: otherMember, sameTerm: true},
 	}
+
+	// Hold two of the rival's vote requests or, one time in four, three.
 	for range 2 + rng("held", 4)/3 {
 		steps = append(steps, step{when: requestsVote, member: sameMember, do: together(
 			holdMessage,

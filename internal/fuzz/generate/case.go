@@ -26,6 +26,7 @@ func Case(p *Profile, rng Source) fuzz.Case {
 	s := p.randomSubset(rng)
 	c := raftsim.DefaultConfig(mix.Pick(rng, "members", clusterSizes...))
 	c.Seed = uint64(rng("seed", 1<<30))
+	// Half of the cases keep the default budget, 0. The others spread their work over many steps.
 	c.StepBudget = []int{0, 0, 0, 1, 2, 8}[c.Seed%6]
 	randomizeOptions(rng, &s, &c)
 	randomizeCluster(rng, &s, &c)
@@ -197,6 +198,7 @@ func randomClientFault(rng Source, client string) action.Action {
 	case 0:
 		return action.Disconnect{Client: client}
 	case 1:
+		// The zero value of Fault drops the request or response.
 		return edit
 	case 2:
 		edit.Fault = action.Delay

@@ -81,6 +81,7 @@ func (s *scheduleBuilder) recoverCluster(end unit.Time) {
 			restore.Bump = 1000
 		}
 		if s.rng("stop old", 4) > 0 {
+			// onEach repeats the action for all members. Member 1 is only the first of them.
 			s.add(onEach(initialMembers(s.config), action.Kill{Member: 1}))
 		}
 		s.add(restore)
@@ -115,6 +116,8 @@ func corruption(p *Profile, rng Source) fuzz.Case {
 			if !ok || next >= faultsEnd {
 				return
 			}
+
+			// Wait until all steps of the present moment have run, so that the store is final for that moment.
 			if next > max(from, w.Now()) && s.corruptValues(w) {
 				return
 			}

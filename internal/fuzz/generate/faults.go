@@ -194,6 +194,7 @@ func randomMultiPartition(s *scheduleBuilder) action.Action {
 	parts := make([][]action.Target, groups)
 	first := s.rng("first", s.config.Members)
 	for i := range s.config.Members {
+		// The first three members go to different groups, so that none is empty.
 		group := i
 		if i >= groups {
 			group = s.rng("group", groups)
@@ -261,6 +262,7 @@ func randomMessageFault(s *scheduleBuilder) action.Action {
 	kinds := raft.MessageKinds()
 	from := 1 + s.rng("from", s.config.Members)
 	to := 1 + s.rng("to", s.config.Members)
+	// A member sends itself no messages, so substitute another fault.
 	if from == to {
 		return action.Timeout{Member: action.Target(from)}
 	}
@@ -296,6 +298,8 @@ func randomClockFault(s *scheduleBuilder) action.Action {
 		}
 		return action.ClockJump{Member: s.randomTarget(), By: by}
 	}
+
+	// The rate is in parts per million: up to 2% slow or fast.
 	return action.ClockRate{Member: s.randomTarget(), Rate: int64(s.rng("rate", 40_000) - 20_000)}
 }
 
@@ -311,6 +315,8 @@ func randomReconfigure(s *scheduleBuilder) action.Action {
 	if !s.config.Options.Stickiness {
 		old = nil
 	}
+
+	// If the change is impossible, for lack of IDs or of a member to remove, substitute a harmless action.
 	if s.newestID+1 >= action.MaxIDs || kind == 0 && old == nil {
 		return action.Heal{}
 	}
@@ -324,6 +330,7 @@ func randomReconfigure(s *scheduleBuilder) action.Action {
 		return action.Reconfigure{Add: s.newMemberIDs(1), Remove: old}
 	case 3:
 		if old != nil && s.newestID > 1 {
+			// Also remove the member with the next ID, wrapping around to 1.
 			old = append(old, 1+old[0]%action.Target(s.newestID))
 		}
 		return action.Reconfigure{Add: s.newMemberIDs(2), Remove: old}

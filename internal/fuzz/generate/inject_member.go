@@ -30,6 +30,7 @@ func addUnreachable(in injector) {
 	in.newest++
 	added := targets(in.newest)
 	in.schedule(action.Reconfigure{Add: added})
+	// The partition follows a nanosecond later, so that it comes after the addition.
 	in.after(1).schedule(action.Partition{A: added})
 	in.after(in.w.Config().Timing.Heartbeat + in.randomDuration(200*ms)).schedule(action.Heal{A: added})
 }

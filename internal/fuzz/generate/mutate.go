@@ -58,6 +58,7 @@ var mutations = []func(c, other *fuzz.Case, rng Source){
 		}
 	},
 	func(c, _ *fuzz.Case, rng Source) { // add a fault
+		// With newestID at its maximum, the fault adds no member, whose ID the schedule might already use.
 		s := scheduleBuilder{rng: rng, config: &c.Config, newestID: action.MaxIDs}
 		a := mix.Pick(rng, "fault", faults...).generate(&s)
 		at := millis(rng, "at", 1, max(1, int((c.Length-settleLimit)/ms)))

@@ -68,6 +68,8 @@ func (b *bindings) bind(member, peer raft.ID, isFirstStep bool) {
 	if isFirstStep {
 		b.first, b.firstPeer = member, peer
 	}
+
+	// Before the first event there is no previous member, so use this one.
 	if b.member == 0 {
 		b.member = member
 	}
@@ -167,6 +169,7 @@ type trigger struct {
 func (a *adversary) parties(e *trace.Event) (member, peer raft.ID) {
 	switch e.Kind {
 	case trace.MessageDelivered:
+		// In the event of a delivery, Member is the sender and Peer the recipient.
 		return e.Peer, e.Member
 	case trace.MembersChanged:
 		return a.w.Leader(), 0

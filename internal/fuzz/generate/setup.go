@@ -36,6 +36,8 @@ func noPreVote(rng Source, c *raftsim.Config) {
 	if rng("no stickiness", 4) > 0 { // usually disable leader stickiness too
 		c.Options.Stickiness, c.Options.LeaseRead = false, false
 	}
+
+	// timings begins with the default twice. Skip one, so that all are equally likely.
 	c.Timing = timings[1+rng("timing", len(timings)-1)]
 	prepareForAttack(c, rng)
 }
@@ -57,6 +59,7 @@ func smallBatches(rng Source, c *raftsim.Config) {
 	c.Batch = mix.Pick(rng, "batch", 1, 1, 2, 64)
 	c.Options.PreVote = rng("pre-vote", 4) == 3
 	c.Options.Stickiness, c.Options.LeaseRead = false, false
+	// Two times in three, this picks the last timing, which is the long one.
 	c.Timing = timings[len(timings)-1-rng("timing", 2)*rng("usual", 3)]
 	prepareForAttack(c, rng)
 }
@@ -72,6 +75,7 @@ func evenCluster(rng Source, c *raftsim.Config) {
 	c.Members = mix.Pick(rng, "members", 4, 4, 4, 4, 4, 6)
 	c.Options.PreVote = rng.CoinFlip("pre-vote")
 	c.Options.LeaseRead = false
+	// Pick the default or the short timing.
 	c.Timing = timings[1+rng("timing", 2)]
 	if rng.CoinFlip("snapshots") {
 		smallSnapshots(rng, c)
@@ -97,6 +101,7 @@ func lingeringLeaders(rng Source, c *raftsim.Config) {
 func driftingClocks(rng Source, c *raftsim.Config) {
 	c.Options.CheckQuorum, c.Options.Stickiness, c.Options.LeaseRead = true, true, true
 	c.Clocks.Drift = mix.Pick[int64](rng, "drift", 0, 200_000, 400_000, 400_000)
+	// Two times in three, this picks the last timing, which is the long one.
 	c.Timing = timings[len(timings)-1-rng("timing", 2)*rng("usual", 3)]
 	prepareForAttack(c, rng)
 }

@@ -46,6 +46,7 @@ func bytesSource(data []byte) Source {
 			return rest(label, n)
 		}
 
+		// Consume as many bytes as n-1 has.
 		value := 0
 		for limit := n - 1; limit > 0 && len(data) > 0; limit >>= 8 {
 			value = value<<8 | int(data[0])
@@ -65,6 +66,8 @@ func decodeChoices(c *fuzz.Case, data []byte) []random.Choice {
 		if value, ok := known[k]; ok {
 			return value, true
 		}
+
+		// Returning false leaves the choice to the seed.
 		if len(data) == 0 || n < 2 {
 			return 0, false
 		}

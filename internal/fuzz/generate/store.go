@@ -97,6 +97,7 @@ func scheduleRequests(c *raftsim.Config, g *storeGenerator) (end unit.Time) {
 		at += millis(rng, "pause", 0, longestPause)
 		r := g.Request()
 		add(at, action.Invoke{Client: client(), Member: member(), Request: r})
+		// Use the lease at about the time when it expires.
 		if grant, ok := r.(kv.LeaseGrantRequest); ok && grant.TTL == 1 && rng.CoinFlip("at expiry") {
 			expiry := at + unit.Second + millis(rng, "around", -10, 20)
 			add(expiry, action.Invoke{Client: client(), Member: member(), Request: g.LeaseUse(grant.ID)})

@@ -68,6 +68,7 @@ func (g *storeGenerator) caller() auth.Caller {
 // authRequest sets only the fields that its action needs, so that a scenario can show it as a command.
 func (g *storeGenerator) authRequest() kv.AuthRequest {
 	r := kv.AuthRequest{Action: kv.AuthAction(g.rng("auth action", int(kv.RoleRevokePermission)+1))}
+	// The actions on one user lie between UserList and RoleList, and those on one role follow RoleList.
 	if r.Action > kv.UserList && r.Action < kv.RoleList {
 		r.User = mix.Pick(g.rng, "user", authNames...)
 	}

@@ -102,6 +102,7 @@ func (m *monitor) recordForClients() {
 		}
 	}
 
+	// The snapshot may contain any proposal up to its last term, and the member never sees those entries.
 	if installed := m.out.Installed; installed != nil {
 		for i := range c.submitted {
 			if s := &c.submitted[i]; !s.isRead && s.term <= installed.Last.Term {
@@ -187,6 +188,7 @@ func (m *monitor) checkRequests(r *replica.Replica, in replica.Input, e *replica
 func (m *monitor) checkArrival(in replica.Input, replies *responses) []replica.Request {
 	c := &m.clients
 	if in, ok := in.(replica.Reconfigure); ok {
+		// A leader refuses an invalid change without passing it to Raft.
 		if _, err := in.Change.Target(m.after.Members); c.leader == m.ID() && c.added == 0 && err != nil {
 			replies.expectError(in.Ticket, err)
 			return nil
@@ -207,6 +209,7 @@ func (m *monitor) checkArrival(in replica.Input, replies *responses) []replica.R
 	case c.wasLearner:
 		replies.expectError(x.Ticket, kv.ErrNotSupportedForLearner)
 	case c.leader == 0 && m.config.Raft.Options.Forward:
+		// The request waits for a leader, at most for etcd's request timeout.
 		limit := 5*time.Second + 2*m.timeout
 		silent := x.Timeout > 0 && x.Timeout < limit
 		if silent {
@@ -320,8 +323,10 @@ func (r *responses) settle(s *submission, member *replica.Replica, appliedTerm r
 	case complete:
 		expect(r.m, requests, "the index in a response", r.expectResult(s.ticket).Index, s.index)
 	case s.isRead || appliedTerm <= s.term:
+		// A proposal can still be committed until an entry of a later term is applied.
 		return false
 	case !s.unknown:
+		// The proposal is lost. If its outcome were unknown, it would end without a response.
 		r.expectError(s.ticket, kv.ErrLeaderChanged)
 	}
 	return true

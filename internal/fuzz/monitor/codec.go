@@ -21,6 +21,7 @@ func (m *monitor) checkCodec() {
 		return
 	}
 
+	// The prefix checks that the encoding does not depend on what the buffer already holds.
 	const prefix = "earlier message"
 	b := raft.AppendMessage([]byte(prefix), m.from, m.ID(), m.message)[len(prefix):]
 	got, err := raft.DecodeMessage(b, m.ID())
@@ -31,6 +32,7 @@ func (m *monitor) checkCodec() {
 		m.fail(messages, "encodes %+v, and decodes it as %+v with the error %v", m.message, got.Message, err)
 	}
 
+	// Sometimes flip a bit, truncate the message or misdeliver it. The clock serves as a random position.
 	receiver := m.ID()
 	at := int(m.now/1000) % len(b)
 	switch m.received / codecInterval % 8 {

@@ -103,6 +103,8 @@ func (m *monitor) recordWrite(w raft.Write) {
 		if len(r.Entries) > 0 {
 			d.last = r.Entries[len(r.Entries)-1].Position()
 		}
+
+		// An installed snapshot replaces the log, so nothing is durable until this write is.
 		if m.out.Installed != nil {
 			d.index = 0
 			d.pending = []entriesWrite{{w.Number, d.last.Index}}
@@ -131,6 +133,8 @@ func (d *disk) writeOf(i raft.Index) uint64 {
 			return w.number
 		}
 	}
+
+	// No write has the entry, so return one that is yet to come.
 	return d.newest + 1
 }
 
@@ -165,6 +169,7 @@ func (m *monitor) checkSync(in replica.Input, e *replica.Effects) {
 		m.fail(durability, "deletes records without a sync")
 	}
 
+	// The first sync is due even without a write of Raft, for the record of the start.
 	expect(m, durability, "whether to start a sync", e.Sync, !d.isSyncing && (d.newest > d.durable || !d.started))
 	if e.Sync {
 		d.isSyncing = true

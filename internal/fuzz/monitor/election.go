@@ -32,6 +32,7 @@ func (m *monitor) checkElection() {
 	e, options := &m.election, &m.config.Raft.Options
 	b, a := &m.before, &m.after
 	reset := !e.started || b.Role == raft.Leader && a.Role != raft.Leader // whether the timer must restart
+	// A restarted member may have supported a leader's lease just before it stopped.
 	if !e.started && options.LeaseRead && a.Incarnation > 1 {
 		e.leaseUntil = m.now + m.timeout
 	}
@@ -81,6 +82,7 @@ func (m *monitor) checkElection() {
 
 // adoptedTerm returns the member's term after it has read that of the message (§5.1).
 func (m *monitor) adoptedTerm() raft.Term {
+	// A pre-vote request and its grant carry a term that has not begun.
 	ignored := false
 	switch x := m.message.(type) {
 	case nil, *raft.RequestPreVote:
@@ -115,6 +117,7 @@ func (m *monitor) checkVote(term raft.Term) (granted bool) {
 		}
 		expectMessage(m, m.from, want)
 	case *raft.RequestVote:
+		// The member has not adopted the candidate's term, so it is disregarding the candidate.
 		if x.Term > term {
 			_, n := sent[*raft.RequestVoteReply](m, m.from)
 			expect(m, messages, "the number of replies to a disruptive candidate", n, 0)
@@ -139,6 +142,7 @@ func (m *monitor) countVote() bool {
 	case *raft.RequestVoteReply:
 		return b.Role == raft.Candidate && x.Term == b.Term && m.addVote(m.from, x.Granted)
 	case *raft.RequestPreVoteReply:
+		// A granted pre-vote carries the proposed term, and a refusal carries the voter's own.
 		return b.Role == raft.PreCandidate && (!x.Granted || x.Term == b.Term+1) && m.addVote(m.from, x.Granted)
 	}
 
@@ -203,6 +207,7 @@ func (m *monitor) checkCampaign(term raft.Term, binding, transfer bool) {
 }
 
 // checkNoCampaign checks that a member without a reason to campaign keeps its role and leader, or becomes a follower.
+// term is the member's term after the message, and reset says whether its election timer must restart.
 func (m *monitor) checkNoCampaign(term raft.Term, reset bool) {
 	b, a := &m.before, &m.after
 	role, leader := b.Role, b.Leader

@@ -107,6 +107,7 @@ func (m *monitor) checkAppend(x *raft.AppendEntries, log logFacts) (commit raft.
 		want.Term = b.Term
 		want.ReplyHeader = m.header(0, 0)
 	case x.Prev.Index+1 < b.First:
+		// Prev is compacted. The committed part of the log matches that of every leader.
 		want.Success, want.Match = true, b.Commit
 	case !log.contains:
 		want.Conflict = log.conflict
@@ -135,6 +136,7 @@ func (m *monitor) checkChunk(x *raft.InstallSnapshot, log logFacts) (commit raft
 		want.Term = b.Term
 		want.ReplyHeader = m.header(0, 0)
 	case log.contains || s.Last.Index <= b.Commit:
+		// The member needs no snapshot, and replies as if it had received all of it.
 		want.Offset, want.Match = s.Size, s.Last.Index
 	default:
 		if !isSameFile(&in.snapshot, s) {
@@ -224,6 +226,7 @@ func (m *monitor) checkKeptEntries(index raft.Index) {
 		}
 	}
 
+	// Convert the bounds to the first index that is kept.
 	low, high = max(low+1, b.First), max(high+1, b.First)
 	if a.First < low || a.First > high {
 		m.fail(limits, "keeps its log from index %d on, instead of from %d to %d", a.First, low, high)

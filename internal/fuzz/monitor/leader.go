@@ -59,6 +59,7 @@ func (m *monitor) checkLeader() {
 		replied = l.follower(m.from)
 	}
 
+	// A review is the leader's check of its quorum and of priorities, once per election timeout.
 	review := m.now >= l.nextReview
 	m.checkStepDown(review)
 	if a.Role != raft.Leader {
@@ -109,6 +110,7 @@ func (m *monitor) isResponsive(f *follower) bool { return m.now < f.lastReply+m.
 // it has lost its quorum.
 func (m *monitor) checkStepDown(review bool) {
 	b, a := &m.before, &m.after
+	// A removed leader stays until both its removal and an entry of its own term are committed.
 	removed := !a.Members.IsVoter(a.ID) && a.MembersAt <= a.Commit && a.Commit >= m.lead.firstIndex
 	isolated := review && m.config.Raft.Options.CheckQuorum && !m.hasQuorum(m.isResponsive)
 	expect(m, timers, "whether to step down", a.Role != raft.Leader, a.Term > b.Term || removed || isolated)
@@ -156,6 +158,7 @@ func (m *monitor) checkHeartbeat() bool {
 }
 
 // checkCommit checks that a leader commits an entry of its term as soon as it learns that a quorum has it.
+// replied is the follower whose reply is the input of this step, or nil.
 func (m *monitor) checkCommit(replied *follower) {
 	b, a := &m.before, &m.after
 	_, written := m.in.(raft.Written)
@@ -181,6 +184,7 @@ func (m *monitor) checkPromotion() {
 	b, a := &m.before, &m.after
 	for _, id := range b.Members.Promoting {
 		f := m.lead.follower(id)
+		// reviewed[0] is where the log ended at the last quorum check but one, or at the election.
 		if f != nil && a.Members.IsVoter(id) && f.match < max(1, m.lead.reviewed[0]) {
 			m.fail(messages, "promotes %s, which has only the entries up to %d", raft.Name(id), f.match)
 		}
@@ -192,6 +196,7 @@ func (m *monitor) checkPromotion() {
 }
 
 // checkTransfer checks the start, the TimeoutNow and the deadline of a leadership transfer (thesis §3.10).
+// replied is the follower whose reply is the input, or nil. review is set once per election timeout.
 func (m *monitor) checkTransfer(replied *follower, review bool) {
 	l, b, a := &m.lead, &m.before, &m.after
 	target := b.TransferTo
@@ -231,6 +236,7 @@ func (m *monitor) checkTransfer(replied *follower, review bool) {
 }
 
 // transferTarget returns the member that a request to transfer leadership to id selects, or 0 if there is none.
+// An id of 0 selects the voter with the highest match index.
 func (m *monitor) transferTarget(id raft.ID) raft.ID {
 	var best *follower
 	for _, voter := range m.after.Members.Voters {

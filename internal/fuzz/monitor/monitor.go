@@ -97,6 +97,9 @@ func (m *monitor) Step(now time.Duration, in raft.Input) *raft.Output {
 	if m.out.Wake <= m.now {
 		m.fail(timers, "has not run a timer that expired")
 	}
+
+	// The order matters: checkDisk updates the account of writes that later checks read, and checkLeader discards the
+	// account of a leader that steps down.
 	m.checkDisk()
 	m.checkElection()
 	m.checkFollower(log)
@@ -122,6 +125,7 @@ func (m *monitor) Stepped(r *replica.Replica, now time.Duration, in replica.Inpu
 		m.checkSnapshotting(r, in, e)
 		m.checkWatches(in, e)
 		m.checkCorruptionCheck(r, e)
+		// This comes last, because it resets the fields of m.clients that the other checks read.
 		m.checkRequests(r, in, e)
 	}
 

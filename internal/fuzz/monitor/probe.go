@@ -75,6 +75,7 @@ func (m *monitor) damagedInput() raft.Input {
 	}
 
 	receive := func(x raft.Message) raft.Input { return raft.Receive{From: m.from, Message: x} }
+	// No message can come from member 0, or from the recipient itself.
 	if m.choose(4) == 0 {
 		return raft.Receive{From: []raft.ID{0, a.ID}[m.choose(2)], Message: m.message}
 	}
@@ -215,6 +216,7 @@ func (m *monitor) probeBatch() {
 	single, batched := m.Clone(), m.Clone()
 	for i := range 1 + m.choose(4) {
 		id := raft.RequestID{Member: m.ID(), Incarnation: m.after.Incarnation, Sequence: uint64(i)}
+		// Sometimes make the proposal malformed, with the ID of another member.
 		if m.choose(8) == 0 {
 			id.Member++
 		}

@@ -19,6 +19,8 @@ func (m *monitor) fitsUncommitted(bytes int) bool {
 		e, _ := m.Entry(i)
 		uncommitted += len(e.Data)
 	}
+
+	// If nothing is uncommitted, even a proposal above the limit fits.
 	return uncommitted == 0 || uncommitted+bytes <= limit
 }
 
@@ -64,6 +66,7 @@ func (m *monitor) checkProposal(log logFacts) {
 // checkChange checks that a membership change is appended, unless there is a reason to refuse it.
 func (m *monitor) checkChange(in raft.Change) {
 	b := &m.before
+	// The voters in Removing must stay until the learners that replace them are promoted.
 	changesVotersEarly := len(in.Target.Removing) > 0 && !slices.Equal(in.Target.Voters, b.Members.Voters)
 	switch {
 	case b.Leader == 0:
@@ -76,6 +79,7 @@ func (m *monitor) checkChange(in raft.Change) {
 		m.expectRefusal(in.Request, raft.BadChange)
 	case b.Members.Joint() || b.MembersAt > b.Commit || b.Commit < m.lead.firstIndex:
 		m.expectRefusal(in.Request, raft.ChangePending)
+		// A change needs a committed entry of the leader's term, so the leader must at least have appended one.
 		expect(m, requests, "the term of its last entry", m.after.Last.Term, b.Term)
 	default:
 		m.expectAppended(in.Request, true)

@@ -89,6 +89,7 @@ func (m *monitor) arrivingRead() (raft.Read, bool) {
 
 // checkAbortedReads checks that a leader that steps down completes or refuses each read of its own clients.
 func (m *monitor) checkAbortedReads() {
+	// Count the member's own reads: the arriving one and the queued ones, less those that this step completes.
 	n := 0
 	if _, ok := m.in.(raft.Read); ok {
 		n++
@@ -109,6 +110,7 @@ func (m *monitor) checkAbortedReads() {
 }
 
 // checkReads checks that a leader completes each read as soon as a quorum or its lease confirms it, and no sooner.
+// replied is the follower whose reply is the input of this step, or nil.
 func (m *monitor) checkReads(replied *follower) {
 	l, b, a := &m.lead, &m.before, &m.after
 	if b.Role != raft.Leader {
@@ -125,6 +127,7 @@ func (m *monitor) checkReads(replied *follower) {
 	isCurrent := a.Commit >= l.firstIndex || a.Commit == a.Last.Index // it knows what earlier terms have committed
 	in, arrives := m.arrivingRead()
 	if arrives && (in.Query != "" || !isCurrent) {
+		// Such a read needs an entry of the leader's term, so the log must end with one by now.
 		expect(m, requests, "the term of its last entry", a.Last.Term, a.Term)
 	}
 	leased := arrives && isCurrent && m.holdsLease()
@@ -160,6 +163,7 @@ func (m *monitor) checkReads(replied *follower) {
 }
 
 // completeRead checks that the leader may serve a read at index, and removes it from the account.
+// leased is set if the leader's lease confirms the read that arrives in this step.
 func (m *monitor) completeRead(request raft.RequestID, index raft.Index, leased bool) {
 	l := &m.lead
 	i := slices.IndexFunc(l.reads, func(r queuedRead) bool { return r.request == request })
@@ -185,6 +189,7 @@ func (m *monitor) isConfirmed(r *queuedRead) bool {
 func (m *monitor) holdsLease() bool {
 	const million = 1_000_000
 	c := &m.config.Raft
+	// ClockDrift is in millionths. Adding 1 rounds towards a shorter lease.
 	length := m.timeout - (m.timeout/million+1)*time.Duration(c.ClockDrift)
 	return c.Options.LeaseRead && !m.lead.leaseEnded &&
 		m.hasQuorum(func(f *follower) bool { return f.sent > 0 && m.now < f.sent+length })

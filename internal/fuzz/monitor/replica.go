@@ -164,6 +164,7 @@ func (m *monitor) checkCorruptionCheck(r *replica.Replica, e *replica.Effects) {
 	}
 
 	for _, x := range g.hashResponses {
+		// The query is a zero byte, followed by the follower's revision.
 		revision, _ := binary.Uvarint([]byte(x.Read.Query[1:]))
 		if kv.Revision(revision) > r.Store().Revision() {
 			expect(m, requests, "whether to contradict a follower that is ahead", x.Result != "", true)
@@ -213,6 +214,7 @@ func (m *monitor) recordBackground() {
 	}
 
 	for _, x := range m.out.Reads {
+		// An empty result means that the leader could not read that revision.
 		if x.Request == g.hashRead && x.Result != "" && x.Result != g.hash {
 			g.mismatches++
 		}

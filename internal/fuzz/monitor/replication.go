@@ -61,6 +61,7 @@ func (m *monitor) recordReply() bool {
 		return false
 	}
 
+	// The incarnation is 0 until the first reply. A restarted member may have lost entries that it acknowledged.
 	f.restarted = f.incarnation > 0 && h.Incarnation > f.incarnation
 	if f.restarted {
 		f.match = 0
@@ -76,6 +77,8 @@ func (m *monitor) recordReply() bool {
 		f.inflightBytes -= f.inflight[0].bytes
 		f.inflight = f.inflight[1:]
 	}
+
+	// Any reply ends the wait for a probe or chunk, except a stale one from the same incarnation.
 	f.waiting = f.waiting && !f.restarted && m.out.Ignored == raft.Stale
 	return true
 }
@@ -87,6 +90,7 @@ func (m *monitor) hasRoom(f *follower) bool {
 
 // checkReplication checks that a leader sends follower s all that it needs and flow control allows, and no more. beat
 // is set if the step sends heartbeats.
+// replied is the follower whose reply is the input of this step, or nil.
 func (m *monitor) checkReplication(s *raft.FollowerState, replied *follower, beat bool) {
 	f := m.lead.follower(s.ID)
 	a := &m.after
@@ -129,6 +133,7 @@ func (m *monitor) checkReplication(s *raft.FollowerState, replied *follower, bea
 	case *raft.InstallSnapshotReply:
 		isCurrent := m.before.Followers[i].State == snapshotting && !f.restarted && m.out.Ignored != raft.Stale
 		isSameSnapshot := x.Checksum == snapshot.Checksum && isSameFile(&snapshot, &f.snapshot)
+		// Match is 0 until the follower has the whole snapshot, or needs none.
 		advances := x.Match == 0 && x.Offset > offset && x.Offset < snapshot.Size
 		if isCurrent && isSameSnapshot && advances {
 			expect(m, messages, "the offset of the next chunk", f.offset, x.Offset)
@@ -170,6 +175,7 @@ func (m *monitor) checkSend(f *follower, s *raft.FollowerState, message raft.Mes
 	x := message.(*raft.AppendEntries)
 	n, bytes := len(x.Entries), dataSize(x.Entries)
 	last := x.Prev.Index + raft.Index(n)
+	// Between heartbeats, a message without entries is allowed only to announce a higher commit index.
 	news := min(x.Commit, last) > f.commit
 	f.commit = max(f.commit, min(x.Commit, last))
 
@@ -196,6 +202,7 @@ func (m *monitor) checkSend(f *follower, s *raft.FollowerState, message raft.Mes
 
 // checkAppendReply checks that a success resumes pipelining, and that a current rejection leads to a probe of an
 // earlier index (§5.3). b and a are the leader's view of the follower before and after the step.
+// payloads counts the messages with entries or a chunk that the step sends to the follower.
 func (m *monitor) checkAppendReply(x *raft.AppendEntriesReply, f *follower, b, a *raft.FollowerState, payloads int) {
 	isOtherProbe := b.State == probing && x.Prev != b.Next-1
 	late := b.State == snapshotting || x.Prev <= b.Match || x.Prev >= b.Next || isOtherProbe
@@ -234,9 +241,11 @@ func (m *monitor) nextProbe(x *raft.AppendEntriesReply, b *raft.FollowerState) (
 	case !m.config.Raft.Options.FastBacktrack:
 		return x.Prev, true
 	case x.Conflict.Term == 0:
+		// The follower's log is too short, and Conflict.Index is its next free index.
 		return min(x.Prev, x.Conflict.Index), true
 	}
 
+	// Continue after the leader's last entry of the conflicting term. If it has none, skip that whole term.
 	for i := m.after.Last.Index; ; i-- {
 		switch e, ok := m.Entry(i); {
 		case !ok:

@@ -70,6 +70,7 @@ func (s *Shrinker) simplifications(a action.Action) (list []action.Action) {
 	case action.Partition:
 		return simplerPartitions(a)
 	case action.Heal:
+		// A Heal without members heals all links.
 		if a.A != nil {
 			return []action.Action{action.Heal{}}
 		}
@@ -168,6 +169,7 @@ func rounderNumbers(a action.Action) (list []action.Action) {
 		}
 	case action.FlipBit:
 		if a.FromEnd > 0 {
+			// An offset of -1 lets the simulator choose the position.
 			list = append(list, action.FlipBit{Member: a.Member, Part: a.Part, FromEnd: -1})
 		}
 	case action.UnreadableSector:
@@ -207,6 +209,7 @@ func mergedActions(a, b action.Action) []action.Action {
 // mergedPartitions returns single partitions that combine the sides of a and b, as candidates to replace both.
 func mergedPartitions(a, b action.Partition) []action.Action {
 	list := []action.Action{action.Partition{A: union(a.A, b.A)}}
+	// A nil B stands for all other members, so it can't be combined with a list.
 	if a.B != nil && b.B != nil {
 		list = append(list,
 			action.Partition{A: union(a.A, b.A), B: union(a.B, b.B)},

@@ -19,6 +19,7 @@ const (
 // removeRandomness tries to make the case independent of its seed. Every random choice gets its default outcome
 // (shortest delay, no loss), except for the few that the violation requires, which are listed in Config.Choices.
 func (s *Shrinker) removeRandomness() {
+	// Benign is the setting that gives every choice its default outcome.
 	if s.Best.Config.Benign || s.property == "Liveness" && !s.RequireBug {
 		return // without randomized election timeouts, even a correct cluster may never elect a leader
 	}
@@ -36,6 +37,7 @@ func (s *Shrinker) removeRandomness() {
 		return
 	}
 	s.removePins()
+	// If the pins are near the limit, shrinking the rest of the case may make more of them unnecessary.
 	if len(s.Best.Config.Choices) <= 3*maxPins {
 		s.runPasses()
 	}

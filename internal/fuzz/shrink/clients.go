@@ -173,6 +173,7 @@ func (s *Shrinker) inlineWorkloads() {
 
 		kept := *s
 		requests := recordRequests(&s.Best, i)
+		// Keep a workload that sends too many requests to minimize.
 		if len(requests) > 200 || !s.trySameSeed(func(c *fuzz.Case) { replace(c, i, requests) }) {
 			continue
 		}
@@ -183,6 +184,7 @@ func (s *Shrinker) inlineWorkloads() {
 			})
 		})
 
+		// Restore the workload if too many of its requests are needed.
 		if len(s.Best.Config.Schedule) > len(kept.Best.Config.Schedule)+limit {
 			s.Best, s.Outcome = kept.Best, kept.Outcome
 			continue

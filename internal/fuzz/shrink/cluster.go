@@ -53,6 +53,7 @@ func removeMember(c *fuzz.Case, m action.Target) {
 func dropActionsOf(c *fuzz.Case, m action.Target) {
 	c.Config.Schedule = slices.DeleteFunc(c.Config.Schedule, func(x action.Scheduled) bool {
 		named := false
+		// Retarget only serves to visit the members that the action names.
 		action.Retarget(x.Action, func(t action.Target) action.Target {
 			named = named || t == m
 			return t
@@ -65,6 +66,7 @@ func dropActionsOf(c *fuzz.Case, m action.Target) {
 func dropInvalidActions(c *fuzz.Case) {
 	for i := range c.Config.Clients {
 		if x := &c.Config.Clients[i]; int(x.Endpoint) > c.Config.Members {
+			// With endpoint 0, the client may use any member.
 			x.Endpoint = 0
 		}
 	}
@@ -147,6 +149,8 @@ func (s *Shrinker) removeConfigWords() {
 	if s.hasCustomCode {
 		return // user code would be lost in a round trip through scenario text
 	}
+
+	// Line 0 is the version header.
 	for i := 1; i < s.Lines(); i++ {
 		for s.removeWordsInLine(i) {
 		}

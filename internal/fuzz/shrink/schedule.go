@@ -57,6 +57,7 @@ const maxActionsForPairs = 30
 // removeActionPairs removes pairs of actions that depend on each other, such as a partition and its heal.
 func (s *Shrinker) removeActionPairs() {
 	for i := 0; i < len(s.Best.Config.Schedule); i++ {
+		// After a removal, i and k already index other actions, so k advances only after a failure.
 		for k := i + 1; k < len(s.Best.Config.Schedule) && len(s.Best.Config.Schedule) <= maxActionsForPairs; {
 			if !s.trySameSeed(func(c *fuzz.Case) {
 				c.Config.Schedule = slices.Delete(c.Config.Schedule, k, k+1)
@@ -115,13 +116,17 @@ func (s *Shrinker) roundTimes() {
 // returns true if the case still fails.
 func (s *Shrinker) moveTo(i int, newTime unit.Time) bool {
 	list := s.Best.Config.Schedule
+	// The action may move earlier or later, but not before its predecessor.
 	if i > 0 && newTime < list[i-1].At {
 		return false
 	}
 
+	// Alone, it must also not pass its successor or the end of the run.
 	keepsOrder := (i == len(list)-1 || newTime <= list[i+1].At) && newTime <= s.Best.Length
 	if keepsOrder && s.trySameSeed(func(c *fuzz.Case) { c.Config.Schedule[i].At = newTime }) {
 		return true
 	}
+
+	// For a later time, the difference is negative, and moveEarlier postpones the actions.
 	return s.trySameSeed(func(c *fuzz.Case) { moveEarlier(c, i, list[i].At-newTime) })
 }

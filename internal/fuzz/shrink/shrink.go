@@ -46,6 +46,7 @@ const MaxEvents = 12_000_000
 
 // New returns a Shrinker for the failing case c. o must be the outcome of running c.
 func New(c *fuzz.Case, o fuzz.Outcome) *Shrinker {
+	// Text fails if the case has user code, which a scenario can't express.
 	_, err := c.Text()
 	best := c.Clone()
 	best.CrossCheck = c.CrossCheck && o.IsCastawayBug() // other properties do not depend on porcupine
@@ -122,6 +123,8 @@ func (s *Shrinker) tryWithSeeds(editFn func(*fuzz.Case)) bool {
 	if s.trySameSeed(editFn) {
 		return true
 	}
+
+	// A benign case has no randomness, so another seed would change nothing.
 	if s.Best.Config.Benign {
 		return false
 	}
@@ -159,7 +162,9 @@ func (s *Shrinker) trySameSeed(editFn func(*fuzz.Case)) bool {
 		s.Events += 4 * o.Events // CheckClones repeats the run
 	}
 
+	// The candidate must have a fault outside the fault model (an excuse) exactly if the original has one.
 	failsAlike := err == nil && o.Property == s.property && (o.Excuse != "") == s.excused
+	// In an unfair case, even a correct cluster may fail.
 	isUnfair := c.Bug == "" && !c.IsFair()
 	if !failsAlike || isUnfair || s.RequireBug && !s.passesWithoutBug(&c) {
 		return false

@@ -104,6 +104,7 @@ func (c *fileChecker) checkStore() error {
 
 // notStoreRequestError returns the error for a Jepsen-style operation in a history of etcd requests.
 func notStoreRequestError(e *history.Entry) error {
+	// The first two names are the etcd models, which don't fit this operation.
 	return &history.Error{Line: e.Line, Text: fmt.Sprintf("%q is not a request to a store: use --model with one of %s",
 		e.F, strings.Join(modelNames()[2:], ", "))}
 }
@@ -111,6 +112,7 @@ func notStoreRequestError(e *history.Entry) error {
 // appliedLog returns the history file's optional list of applied Raft entries, which refer to operations in h.
 func (c *fileChecker) appliedLog(h linearize.History) (log []linearize.AppliedEntry, err error) {
 	for _, a := range c.reader.Applied() {
+		// Op is negative for an entry that no operation caused, such as the expiry of a lease.
 		if a.Op >= len(h) || a.Request == nil && a.Op < 0 {
 			problem := fmt.Sprintf("an applied record belongs to operation %d, which is not in the history, and has "+
 				"no request: add one of them", a.Op)

@@ -55,6 +55,7 @@ func (c *fileChecker) checkFile(stdin io.Reader) error {
 		c.deadline = time.Now().Add(c.flags.timeout)
 	}
 
+	// The size is only for the progress bar. -1 means unknown.
 	in, size := stdin, int64(-1)
 	if c.name != "-" {
 		file, err := os.Open(c.name)
@@ -114,6 +115,7 @@ func (c *fileChecker) readAndCheck() error {
 		switch {
 		case err != nil:
 			return historyError(c.name, err)
+		// Look at the clock only once in 4096 operations.
 		case len(c.entries)%4096 == 4095 && !c.hasTimeLeft():
 			return c.reportTimeout("while reading the history")
 		}
@@ -135,6 +137,7 @@ func (c *fileChecker) readAndCheck() error {
 // reportTimeout reports an undecided verdict because --timeout has expired. phaseText tells the user how far the check
 // got, such as "before checking began".
 func (c *fileChecker) reportTimeout(phaseText string) error {
+	// The zero Result is Undecided.
 	v := linearize.Verdict{Reason: "the time limit was reached " + phaseText + ": use a longer --timeout"}
 	return c.reportVerdict(v, &reportData{Explanation: linearize.NewExplanation(v, linearize.Contradiction{}, nil)})
 }

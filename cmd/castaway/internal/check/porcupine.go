@@ -50,6 +50,7 @@ func (c *fileChecker) visualize(w io.Writer, model porcupine.Model, partitions [
 	assignRows(partitions)
 	for _, ops := range partitions {
 		for i := range ops {
+			// An operation's Input is its index in c.entries.
 			ops[i].Metadata = html.EscapeString("client " + c.entries[ops[i].Input.(int)].Name)
 		}
 	}

@@ -54,6 +54,8 @@ func (c *fileChecker) newStream() (model.Stream, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// p is nil for the etcd models, which have their own checker.
 	if p != nil {
 		return p.Stream(c.options())
 	}

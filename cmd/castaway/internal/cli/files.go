@@ -71,6 +71,7 @@ func FileError(name string, err error) error {
 		return fmt.Errorf("%s:%d:%d: %s", name, problem.Line, problem.Column, problem.Text)
 	}
 
+	// Unwrap a PathError, whose text would repeat the name.
 	if path, ok := errors.AsType[*fs.PathError](err); ok {
 		err = path.Err
 	}
@@ -112,6 +113,7 @@ func WriteFileAtomic(name string, data []byte) error {
 		return fmt.Errorf("can't write %s: %w", name, err)
 	}
 
+	// Sync the directory, so that the rename survives a power failure.
 	if dir, err := os.Open(filepath.Dir(name)); err == nil {
 		dir.Sync()  //nolint:errcheck // not supported by every file system
 		dir.Close() //nolint:errcheck // read-only

@@ -51,6 +51,7 @@ func exitOnSignal(cancel func(cause error), stdout *Output) {
 		}
 
 		status := statusSignal + int(s.(syscall.Signal))
+		// The timer ends the process if a blocked write holds exitMu.
 		time.AfterFunc(exitGracePeriod, func() { os.Exit(status) })
 		exitMu.Lock()
 		stdout.writeLines()

@@ -235,8 +235,10 @@ func (o *options) complete(cmd *cobra.Command, args []string) (err error) {
 func (o *options) validate(isSet func(flag string) bool, hasFile bool) error {
 	hasCommand := len(o.command) > 0
 	skipsAll := inject.SkipsAll(o.skip)
+	// Faults that start-faults injects have a dot in their number. The others exist only with a seed.
 	selectsFirstRound := len(o.only) > 0 && !strings.Contains(o.only[0], ".")
 
+	// A rule applies to each flag that it names, but only if that flag was given.
 	for _, rule := range []struct {
 		flags   string
 		invalid bool

@@ -123,6 +123,7 @@ func (l *eventLog) print(line string) {
 // start writes the queued and future lines to out. The returned function writes the remaining ones, and stops.
 func (l *eventLog) start(out io.Writer) (flush func()) {
 	done := inBackground(func() {
+		// An empty line is the signal to stop, which flush sends.
 		for line := <-l.lines; line != ""; line = <-l.lines {
 			printf(out, "%s\n", line)
 			if len(l.lines) == 0 && l.dropped.Load() > 0 {

@@ -42,13 +42,16 @@ func startControlServer(ctx context.Context, s *session) (c *controlServer, err 
 			port = play.DefaultPort // where the browser has the playground's settings and cached files
 		}
 	}
+
 	var config net.ListenConfig
 	listener, err := config.Listen(ctx, "tcp", fmt.Sprint("127.0.0.1:", port))
 	if err != nil {
+		// The preferred port may be in use, so take any free one.
 		if listener, err = config.Listen(ctx, "tcp", "127.0.0.1:0"); err != nil {
 			return nil, fmt.Errorf("can't serve the control API: %w", err)
 		}
 	}
+
 	c.url = "http://" + listener.Addr().String()
 	// An interrupted program still needs the API while it tears down.
 	serving, cancel := context.WithCancel(context.WithoutCancel(ctx))
@@ -98,6 +101,7 @@ func (c *controlServer) handleCommand(w http.ResponseWriter, r *http.Request) er
 	if err != nil {
 		return c.session.reject(string(command), err)
 	}
+
 	output, err := c.session.execute(string(command))
 	if err == nil && output != "" {
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")

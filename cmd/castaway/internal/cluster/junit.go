@@ -54,6 +54,7 @@ func (s *suite) writeJUnit(w io.Writer) error {
 		}
 		verdict, reason := s.Assess(r)
 		message := &junitMessage{Message: cmp.Or(reason, verdict.String())}
+		// Only a run that did not pass has a name, which is that of its saved files.
 		if r.name != "" {
 			message.Text = r.text(reason) + "\n" + s.formatRepetition(r)
 		}

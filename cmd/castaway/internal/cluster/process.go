@@ -25,6 +25,7 @@ func runProcess(ctx context.Context, args, env []string, output io.Writer) (fail
 		return "", err
 	}
 	defer reader.Close() //nolint:errcheck // read-only
+
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), env...), writer, writer
 	group, err := startGroup(cmd)
@@ -33,6 +34,7 @@ func runProcess(ctx context.Context, args, env []string, output io.Writer) (fail
 		return "", fmt.Errorf("COMMAND can't be run: %w", err)
 	}
 	defer group.release()
+
 	exited := inBackground(func() { _ = cmd.Wait() }) // cmd.ProcessState has the result
 	drained := inBackground(func() { _, _ = io.Copy(output, reader) })
 	select {
@@ -43,6 +45,8 @@ func runProcess(ctx context.Context, args, env []string, output io.Writer) (fail
 		group.signal(syscall.SIGINT)
 		awaitBriefly(exited)
 	}
+
+	// Even after a normal exit, the command may have left children behind.
 	group.signal(syscall.SIGTERM)
 	awaitBriefly(drained) // the pipe closes when the last process that inherited it exits
 	group.signal(syscall.SIGKILL)
@@ -52,6 +56,7 @@ func runProcess(ctx context.Context, args, env []string, output io.Writer) (fail
 		<-drained
 		printf(output, "\ncastaway: a process has left the command's process group, and is still running\n")
 	}
+
 	if err != nil || cmd.ProcessState.Success() {
 		return "", err
 	}

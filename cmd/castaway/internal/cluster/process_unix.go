@@ -27,7 +27,9 @@ func startGroup(cmd *exec.Cmd) (*processGroup, error) {
 	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
+
 	g := &processGroup{id: cmd.Process.Pid}
+	// The shell blocks in read until this process closes the pipe by dying. $0 is the group's ID.
 	g.watchdog = exec.Command("/bin/sh", "-c", `read _; kill -s KILL -- "-$0"`, strconv.Itoa(g.id))
 	g.watchdog.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if _, err := g.watchdog.StdinPipe(); err != nil || g.watchdog.Start() != nil {

@@ -81,6 +81,7 @@ func (s *suite) writeHTML(out io.Writer) error {
 
 	var others markup.Writer
 	for _, r := range s.Results() {
+		// Only a run that did not pass has a name, which is that of its saved files.
 		if r.name != "" && !detailed[r] && len(detailed) < maxDetailedSeeds {
 			s.writeFailure(&others, seedtest.Unshrunk(r), false)
 			detailed[r] = true

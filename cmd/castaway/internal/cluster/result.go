@@ -57,6 +57,7 @@ func (r *result) note(format string, args ...any) {
 // command that never reached the cluster has failed for another reason than one that did.
 func (r *result) report(v seedtest.Verdict, finding string) {
 	r.findings = append(r.findings, finding)
+	// The arguments after the reason are the signature by which failures are compared.
 	r.Raise(v, finding, finding, fmt.Sprint("has clients: ", r.hasClients()))
 }
 

@@ -73,6 +73,7 @@ func newSession(ctx context.Context, o *options, t trial, log *eventLog) (*sessi
 	}
 
 	if o.random {
+		// This is round 0. Each command start-faults begins another round.
 		s.cluster.StartFaults(0)
 	}
 	if o.file != nil {
@@ -95,6 +96,7 @@ func (s *session) followFile(schedule []action.Scheduled) {
 	for _, a := range action.Sorted(schedule) {
 		isDue := func(w *raftsim.World) bool { return w.Now() >= a.At }
 		if endsFaults(a.Action) && s.cluster.Await(context.Background(), isDue) == nil {
+			// The channel is a lock, which keeps commands from running at the same time.
 			s.commands <- struct{}{}
 			s.cluster.StopFaults()
 			<-s.commands
@@ -163,6 +165,7 @@ var errEnded = errors.New("the run has ended")
 // execute runs one command of the console or the control API, and returns its output. If the command is invalid, the
 // run can no longer succeed: whoever sent it may not notice that their fault was never injected.
 func (s *session) execute(command string) (output string, err error) {
+	// The channel is a lock, so that commands run one at a time.
 	s.commands <- struct{}{}
 	defer func() { <-s.commands }()
 	if s.ended {

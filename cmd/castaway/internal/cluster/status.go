@@ -34,6 +34,7 @@ func (s *session) status() clusterStatus {
 	status := clusterStatus{
 		Seed: s.trial.seed, RandomFaults: s.cluster.IsInjecting(), Summary: s.cluster.Summary(),
 	}
+
 	var ids []raft.ID
 	s.cluster.Observe(func(w *raftsim.World) {
 		status.Seconds = time.Duration(w.Now()).Seconds()
@@ -45,6 +46,7 @@ func (s *session) status() clusterStatus {
 			status.Members = append(status.Members, newMemberStatus(w, id))
 		}
 	})
+
 	for i := 0; i < len(ids) && s.ports != nil; i++ {
 		status.Members[i].URL = s.ports.URL(ids[i])
 	}

@@ -78,6 +78,7 @@ func (s *suite) run(ctx context.Context) (cli.ExitStatus, error) {
 	}
 
 	status, err := exitStatus[verdict], context.Cause(ctx)
+	// A signal cancels ctx with its exit status as the cause.
 	if interrupted, ok := errors.AsType[cli.ExitStatus](err); ok {
 		status, err = interrupted, nil
 	}
@@ -126,6 +127,7 @@ func (s *suite) shrink(ctx context.Context, r *result) {
 		Suspects: suspects, Workers: s.jobs,
 	}.Shrink(ctx, r)
 
+	// A rerun may have exposed a bug in Castaway, which must then decide the suite's verdict.
 	if s.main.Smallest.Verdict == seedtest.Bug {
 		r.report(seedtest.Bug, s.main.Smallest.Reason)
 	}
@@ -160,6 +162,7 @@ func (s *suite) runTrial(ctx context.Context, t trial, label string, fileName fu
 		return &result{}
 	}
 
+	// Any error below comes from the environment, and ends the whole suite.
 	var err error
 	defer func() {
 		if err != nil && ctx.Err() == nil {

@@ -103,6 +103,7 @@ func (t *tlsOptions) generate(host string) (err error) {
 		return fmt.Errorf("--auto-tls: %w", err)
 	}
 
+	// From here on, treat the generated files as if the flags had named them.
 	t.Auto, t.CertFile, t.KeyFile = false, t.path("member.crt"), t.path("member.key")
 	if t.ClientCertAuth {
 		t.CAFile = t.path("ca.crt")

@@ -75,6 +75,7 @@ func (d *campaignDir) unlock() { _ = d.fileLock.Unlock() } // exiting releases t
 func (d *campaignDir) resume(list []*campaign.Campaign) error {
 	for _, name := range cli.Glob(d.path, "shard-*.json") {
 		s, err := readState(name) // a shard that is in use reports the error when it is loaded
+		// All shards in list have the same profile, bug and seed.
 		if c := list[0]; err == nil && (s.Profile != c.Profile.Name || s.Bug != c.Bug || s.Seed != c.Seed) {
 			return otherCampaignError(name, s)
 		}

@@ -174,6 +174,7 @@ func openCampaigns(stderr io.Writer, flags *fuzzFlags) ([]*campaign.Campaign, *c
 		return nil, nil, err
 	}
 
+	// Each job is a shard of its own, so --shard i/n selects --jobs consecutive shards.
 	var list []*campaign.Campaign
 	for i := range flags.jobs {
 		list = append(list, &campaign.Campaign{

@@ -58,6 +58,7 @@ func readFindings(dir, report string) (list []listedFinding, err error) {
 
 	files, err := os.ReadDir(found)
 	for _, file := range files {
+		// The files are named LABEL-DIGEST.scenario.
 		name, ok := strings.CutSuffix(file.Name(), ".scenario")
 		digest := strings.LastIndex(name, "-")
 		if !ok || digest < 0 {
@@ -130,6 +131,7 @@ func (r *campaignReport) writeSummary(w *markup.Writer) {
 	case t.Runs == 0:
 		w.Verdict("undecided", "no run has finished", detail)
 	default:
+		// The first argument is the style sheet's name for the color of a success.
 		w.Verdict("linearizable", "no violation", detail)
 	}
 
@@ -218,6 +220,7 @@ const maxCurves = 32
 // writeCoverage plots the coverage of each shard over its runs. The labels are positioned in percent, outside the
 // scaled drawing, so that they keep their size at any width.
 func (r *campaignReport) writeCoverage(w *markup.Writer) {
+	// The axis spans at least 10 runs, which also keeps its logarithm above 0.
 	shards, maxRuns := r.total.Shards[:min(len(r.total.Shards), maxCurves)], 10
 	for _, s := range shards {
 		maxRuns = max(maxRuns, s.Runs)
@@ -343,6 +346,7 @@ func formatNumber(n int) string {
 // formatShort formats n with at most four digits and a suffix for thousands, millions and so on, such as "120k".
 func formatShort(n int64) string {
 	suffix := 0
+	// Round thousands are shortened too: 2000 becomes "2k".
 	for ; n >= 10_000 || n >= 1000 && n%1000 == 0; suffix++ {
 		n = (n + 500) / 1000
 	}

@@ -90,6 +90,7 @@ func (s *scoreCommand) printTable(cmd *cobra.Command) error {
 		}
 		result := bugScore{violations: map[string]int{}}
 		for start := range s.starts {
+			// Give up on a bug that the first three searches have missed.
 			if result.searches == 3 && len(result.runs) == 0 {
 				break
 			}
@@ -135,11 +136,13 @@ func (s *scoreCommand) shrink(f *campaign.Finding, result *bugScore) {
 	if s.maxShrinkRuns == 0 {
 		return
 	}
+
 	began := cputime.Used()
 	x := shrink.New(&f.Case, f.Outcome)
 	x.RequireBug = true
 	x.Stop = func() bool { return x.Runs >= s.maxShrinkRuns }
 	x.Run()
+
 	result.lines = append(result.lines, x.Lines())
 	result.shrinkSeconds = append(result.shrinkSeconds, (cputime.Used() - began).Seconds())
 }

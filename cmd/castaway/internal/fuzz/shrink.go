@@ -109,6 +109,7 @@ func readFailingCase(file string, stdin io.Reader) (fuzz.Case, fuzz.Outcome, err
 		return c, fuzz.Outcome{}, cli.FileError(file, err)
 	}
 
+	// A scenario does not say which check has found it, so enable the optional ones.
 	c.CrossCheck, c.Clones = true, true
 	o, err := fuzz.Run(&c)
 	if err != nil {

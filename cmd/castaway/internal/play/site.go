@@ -190,6 +190,7 @@ func acceptsEncoding(accept, encoding string) bool {
 		}
 
 		q, weighted := strings.CutPrefix(strings.ReplaceAll(weight, " ", ""), "q=")
+		// Nothing remains of a weight such as 0 or 0.000.
 		return !weighted || strings.Trim(q, "0.") != ""
 	}
 	return false
@@ -211,6 +212,7 @@ func RequireLocalHost(next http.Handler) http.Handler {
 func isLocal(host string) bool {
 	name, _, err := net.SplitHostPort(host)
 	if err != nil {
+		// There is no port, but an IPv6 address still has its brackets.
 		name = strings.Trim(host, "[]")
 	}
 

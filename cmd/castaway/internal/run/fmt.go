@@ -54,6 +54,7 @@ func (f *formatter) format(fileName string, stdin io.Reader, stdout io.Writer) e
 		return err
 	}
 
+	// String returns the text as it was read, and Format its canonical form.
 	if f.list && s.Format() != s.String() {
 		if _, err := fmt.Fprintln(stdout, fileName); err != nil {
 			return cli.Failure(err)

@@ -42,6 +42,7 @@ func gradeRuns(task *scenario.Scenario, texts []submittedText) gradeResult {
 	var best gradeResult
 	for _, a := range attempts {
 		// Of equal results, prefer one that was not rejected, and then the later one.
+		// A rejected run has no hash.
 		if r := a.grade(task); r.goals > best.goals || r.goals == best.goals && (r.hash != "" || best.hash == "") {
 			best = r
 		}
@@ -91,12 +92,14 @@ func (a attempt) parse() (*link.Link, error) {
 	return l, err
 }
 
+// grade replays the attempt, and counts the goals of task that it earns. A rejected run gets no hash.
 func (a attempt) grade(task *scenario.Scenario) gradeResult {
 	l, err := a.parse()
 	if err != nil {
 		return gradeResult{reason: err.Error()}
 	}
 
+	// marks compares the replay with the hashes of the original run, if the link has any.
 	marks := link.NewReplay(l)
 	result := homework.Check(task, l.Scenario, marks.Observe)
 	r := gradeResult{seed: strconv.FormatUint(l.Scenario.Config().Seed, 10), reason: result.Reason}

@@ -42,6 +42,7 @@ func collectSubmissions(paths []string) (merged []submission, err error) {
 	parts := map[string][]submission{}
 	for _, s := range list {
 		parts[s.id] = append(parts[s.id], s)
+		// The closure runs later, when parts has all submissions with this ID.
 		if len(parts[s.id]) == 1 {
 			merged = append(merged, submission{s.id, func() ([]submittedText, error) { return readAll(parts[s.id]) }})
 		}
@@ -165,11 +166,13 @@ func readText(path string, maxBytes int) (string, error) {
 		return "", err
 	}
 	defer in.Close() //nolint:errcheck // read-only
+
 	data, err := io.ReadAll(io.LimitReader(in, int64(maxBytes)+1))
 	if len(data) > maxBytes {
 		return "", fmt.Errorf("the file is larger than %d MiB", maxBytes>>20)
 	}
 
+	// This is the byte order mark of little-endian UTF-16.
 	if rest, ok := bytes.CutPrefix(data, []byte("\xff\xfe")); ok {
 		units := make([]uint16, len(rest)/2)
 		for i := range units {
@@ -188,6 +191,7 @@ func collectTable(path string) ([]submission, error) {
 		return nil, cli.FileError(path, err)
 	}
 
+	// Rows may differ in length. Spreadsheets separate cells with a comma or a semicolon, depending on the locale.
 	reader := csv.NewReader(strings.NewReader(text))
 	reader.FieldsPerRecord = -1
 	firstLine, _, _ := strings.Cut(text, "\n")

@@ -97,6 +97,8 @@ func (j *jsonPrinter) event(e *trace.Event) {
 	if e.Message != nil {
 		line.Message = messageNames[raft.KindOf(e.Message)]
 	}
+
+	// These are the events of client operations. Op is a pointer, so that operation 0 is not omitted.
 	if e.Kind >= trace.OpInvoked && e.Kind <= trace.OpUnknown {
 		line.Op = &e.Op
 	}

@@ -91,6 +91,7 @@ func (f *repeatFolder) addLine(timestamp unit.Time, text string) {
 		f.flush()
 	}
 	if f.period == 0 {
+		// printed is newest first, so a match at index i suggests a group of i+1 lines. No match gives 0.
 		f.period = 1 + slices.IndexFunc(f.printed, func(x traceLine) bool { return x.text == text })
 	}
 

@@ -70,6 +70,7 @@ func (o *serveOptions) finishConfig() (err error) {
 		return errors.New("--max-request-bytes and --max-txn-ops must be at least 1")
 	case o.electionMillis < 1 || o.electionMillis > maxElectionMillis:
 		return fmt.Errorf("--election-timeout must be from 1 to %d milliseconds", maxElectionMillis)
+	// A validity of 0 selects the default.
 	case o.validityYears < 0 || o.validityYears > maxValidityYears:
 		return fmt.Errorf("--self-signed-cert-validity must be from 1 to %d years", maxValidityYears)
 	}
@@ -133,6 +134,7 @@ func parseCompaction(mode, retention string) (c server.Compaction, err error) {
 	case "revision":
 		c.Revisions, err = number, notNumber
 	case "periodic":
+		// As in etcd, a number without a unit means hours.
 		c.Age = time.Duration(number) * time.Hour
 		if notNumber != nil {
 			c.Age, err = time.ParseDuration(retention)

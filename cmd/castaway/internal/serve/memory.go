@@ -36,6 +36,7 @@ func paceGC(ctx context.Context) {
 		garbage := min(max(total-allocated, 6<<20), 128<<20) // bytes allocated in the last second, clamped
 		allocated = total
 
+		// GOGC is the garbage that is allowed between collections, as a percentage of the live heap.
 		if p := min(max(100*garbage/max(live, 1), minGCPercent), 400); p != percent {
 			percent = p
 			debug.SetGCPercent(int(p))

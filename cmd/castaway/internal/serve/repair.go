@@ -55,6 +55,7 @@ func repair(dir, backupDir string, skipPrompt bool, stdin io.Reader, stdout io.W
 	r.Backup = cmp.Or(backupDir, r.Backup)
 
 	lost := "Later writes are lost, if there were any."
+	// Last is 0 if no lost entry is known.
 	if r.Last > 0 {
 		lost = fmt.Sprintf("Later writes are lost: the entries %d to %d of the log, and others if there were any.",
 			r.First, r.Last)

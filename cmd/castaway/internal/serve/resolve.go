@@ -25,6 +25,7 @@ func (o *serveOptions) resolve(table []*setting, flags []assignment, environ []s
 	}
 
 	r := resolver{applied: map[*setting]assignment{}, warnings: warnings}
+	// Later assignments override earlier ones: flags override variables, and the file overrides both.
 	if err := r.applyAll(slices.Concat(variables, flags)); err != nil {
 		return nil, err
 	}
@@ -54,6 +55,7 @@ func (r *resolver) applyAll(assignments []assignment) error {
 // hide behind another source.
 func (r *resolver) apply(a assignment) error {
 	s := a.setting
+	// An empty value requests nothing, so it needs neither a warning nor a refusal.
 	if a.value == "" && s.treatment != implemented {
 		return nil
 	}

@@ -82,6 +82,7 @@ func (o *restoreOptions) restore(file string, out io.Writer) error {
 	}
 
 	store := state.Store()
+	// Suggest a larger quota if the data already fills half of the default.
 	quota := ""
 	if state.Size() > machine.DefaultQuota/2 {
 		quota = fmt.Sprint(" --quota-backend-bytes ", 2*state.Size())

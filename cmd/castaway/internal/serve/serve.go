@@ -58,6 +58,7 @@ func runServe(cmd *cobra.Command, args []string) error {
 		return err
 	}
 
+	// Apply --version and --list-flags first, so that they work even if other settings are invalid.
 	for _, a := range flags {
 		if a.setting.isAction {
 			_ = a.setting.value.Set(a.value) // resolve reports an invalid value
@@ -110,6 +111,7 @@ func serve(ctx context.Context, config embed.Config) error {
 	case <-s.Done():
 	}
 
+	// Wait for Close as long as it takes, unless the disk has stalled.
 	closed := make(chan error, 1)
 	go func() { closed <- s.Close() }()
 	for {
