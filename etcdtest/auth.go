@@ -56,6 +56,7 @@ const setupTimeout = 2 * time.Minute
 func retryWhileUnavailable(attempt func() error) error {
 	for began := time.Now(); ; time.Sleep(time.Second) {
 		err := attempt()
+		// The error may come from gRPC, from clientv3, or directly from the simulated cluster.
 		code := status.Code(err)
 		if fromClient, ok := errors.AsType[rpctypes.EtcdError](err); ok {
 			code = fromClient.Code()
@@ -123,6 +124,7 @@ func (x *client) shareLogin(
 	case <-login.done:
 	}
 	if login.isAbandoned {
+		// The sender's context has ended, which must not fail this login.
 		return x.shareLogin(ctx, r, reply, send)
 	}
 	reply.Header, reply.Token = login.header, login.token

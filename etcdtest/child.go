@@ -193,6 +193,7 @@ func runInBubble(t *testing.T, test func(*testing.T)) {
 func (c *child) run(t *testing.T, test func(*testing.T, *Cluster), s *settings) {
 	onEvent := func(e *trace.Event) {
 		isNewInstant := c.virtualTime.Swap(int64(e.Time)) != int64(e.Time)
+		// Virtual time has moved, so the test has printed all messages of the instant in which it failed.
 		if isNewInstant && t.Failed() {
 			c.markFailed()
 		}
@@ -213,6 +214,7 @@ func (c *child) run(t *testing.T, test func(*testing.T, *Cluster), s *settings) 
 		cancel()
 		c.finish(completed, "")
 	})
+	// In real time, runChild enforces the limit instead.
 	if c.RealTime == 0 {
 		go awaitHang(ctx, cluster, s.timeout, func(text string) { c.abort(hung, text) })
 	}
@@ -250,6 +252,7 @@ func (c *child) finish(e ending, text string) {
 	defer c.ended.Store(true) // only then, because the watchdog has no patience with a seed that has ended
 
 	r := record{Ending: e, Text: text}
+	// There is no cluster if the seed ends while it is being started.
 	if cluster := c.cluster.Load(); cluster != nil {
 		r.Result = new(cluster.result())
 		if r.Result.Verdict.IsFailure() {
@@ -308,7 +311,8 @@ const (
 	maxBusyRequests = 50_000
 )
 
-// awaitHang calls onHang if the test takes too much virtual time, unless ctx ends first.
+// awaitHang calls onHang if the test takes too much virtual time, unless ctx ends first. A timeout of 0 selects the
+// default limits.
 func awaitHang(ctx context.Context, cluster *Cluster, timeout time.Duration, onHang func(text string)) {
 	step := maxBusyTime
 	if timeout > 0 {

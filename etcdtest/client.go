@@ -86,6 +86,7 @@ func (c *Cluster) Endpoints() []string {
 	if c.inProcess {
 		return c.inProcessEndpoints()
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.ports == nil {
@@ -118,6 +119,7 @@ func (c *Cluster) inProcessEndpoints() (urls []string) {
 // dialOptionsFor returns the options for a new gRPC connection, or nil unless its target is a simulated member. The
 // target of clientv3 consists of the address of the Client in memory, and its first endpoint.
 func dialOptionsFor(target *url.URL) []grpc.DialOption {
+	// The first label of the endpoint names the member, and the rest its cluster.
 	_, domain, _ := strings.Cut(target.Path, ".")
 	cluster, ok := clusters.Load(domain)
 	if !ok {
@@ -162,6 +164,7 @@ type client struct {
 // newClient names a new client.
 func (c *Cluster) newClient() *client {
 	number := c.numClients.Add(1)
+	// Negated, because the random faults use the same seed with their own, positive numbers.
 	rng := rand.New(rand.NewPCG(c.seed, -uint64(number))) //nolint:gosec // must be reproducible
 	return &client{
 		cluster: c, number: int(number), name: fmt.Sprint("c", number),
@@ -173,9 +176,11 @@ func (c *Cluster) newClient() *client {
 func (c *Cluster) clientAt(address string) *client {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	// Forget closed clients first: a new one may have the same address.
 	maps.DeleteFunc(c.clients, func(_ string, x *client) bool { return x.conn.GetState() == connectivity.Shutdown })
 	x := c.clients[address]
 	if x == nil {
+		// takeTurn adds it to c.clients at its first call, when its connection is known.
 		x = c.newClient()
 		x.address = address
 	}
@@ -247,6 +252,7 @@ func (x *client) takeTurn(conn *grpc.ClientConn, own *call) uint64 {
 
 	x.mu.Lock()
 	defer x.mu.Unlock()
+	// The first call to wake assigns the turns of all calls of its instant. The others find theirs already set.
 	n := 0
 	for n < len(x.waiting) && !x.waiting[n].at.After(own.at) {
 		n++

@@ -114,6 +114,7 @@ func (c *Cluster) hasFailed() bool { return c.t.Failed() || c.lockViolation.Load
 func (c *Cluster) serve(id raft.ID) (*simserver.Member, error) {
 	exists := false
 	c.sim.Observe(func(w *raftsim.World) { exists = slices.Contains(w.MemberIDs(), id) })
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !exists || c.ctx.Err() != nil {
@@ -186,6 +187,7 @@ func (c *Cluster) Check() {
 
 func (c *Cluster) check() error {
 	err := c.sim.Check()
+	// A bug of Castaway comes first, because it may be why the lock was lost.
 	if violation := c.lockViolation.Load(); violation != nil && !errors.Is(err, simserver.ErrBug) {
 		return *violation
 	}

@@ -61,6 +61,7 @@ func (s *settings) config() raftsim.Config {
 		c.Disk = raftsim.Disk{}
 		return c
 	}
+
 	c := simserver.DefaultConfig(cmp.Or(s.members, 3))
 	c.Seed = s.seed
 	return c

@@ -84,6 +84,7 @@ func (r *runner) shrinkInRealTime(failure *result) *seedtest.Shrunk[*result] {
 		Rerun: func(only seedtest.Selection) *result {
 			remaining := time.Until(r.realTimeEnd)
 			if remaining < failure.elapsed {
+				// A rerun would not end in time. The empty result is no failure, so the shrinker keeps the faults.
 				return &result{}
 			}
 			return r.spawn(task{Seed: failure.Seed, RealTime: remaining}, only)

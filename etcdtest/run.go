@@ -47,6 +47,7 @@ func Run(t *testing.T, test func(t *testing.T, cluster *Cluster), options ...Opt
 
 	r := &runner{t: t, test: test, settings: s, call: identifyCall(t)}
 	if ownTask != nil {
+		// This is a child process. It runs its seed in one call of Run, and skips all others.
 		if ownTask.Test == t.Name() && ownTask.Call == r.call && !ownTask.NoSeed {
 			runChild(t, test, &s)
 		}
@@ -76,6 +77,7 @@ var calls sync.Map
 // have the same lines, and over a map not even the same order, so the second of them fails the test.
 func identifyCall(t *testing.T) (lines string) {
 	t.Helper()
+	// Skip the frames of identifyCall and Run.
 	for skip := 2; ; skip++ {
 		_, file, line, ok := runtime.Caller(skip)
 		if !ok {
@@ -83,6 +85,7 @@ func identifyCall(t *testing.T) (lines string) {
 		}
 		lines += fmt.Sprint(path.Base(file), ":", line, " ")
 	}
+
 	key := [2]any{t, lines}
 	if _, repeated := calls.LoadOrStore(key, nil); repeated {
 		t.Fatal("etcdtest: Run is called in a loop: give each call a subtest of its own, with t.Run")
@@ -117,6 +120,7 @@ func (r *runner) runIsolated() {
 			t.Fatalf("etcdtest: seed %d and those after it were not tested: raise -timeout, or use fewer seeds", seed)
 		}
 
+		// If all seeds so far have stalled, assume that this one does too. It is then run in real time below.
 		x := newResult(task{Seed: seed})
 		x.ending = stalled
 		if !r.alwaysStalls() {
@@ -159,6 +163,7 @@ func realTimeWorkers() int { return min(16*runtime.GOMAXPROCS(0), 64) }
 // runInRealTime repeats seeds without a bubble. It starts a seed only if it can finish in time.
 func (r *runner) runInRealTime(seeds []*result) {
 	r.realTimeEnd = time.Now().Add(*realTimeFlag)
+	// Leave time to report before go test's own timeout.
 	if deadline, ok := r.t.Deadline(); ok && deadline.Add(-15*time.Second).Before(r.realTimeEnd) {
 		r.realTimeEnd = deadline.Add(-15 * time.Second)
 	}
@@ -233,6 +238,7 @@ func (r *runner) needsSameProcess() bool {
 	case i < 0:
 		return false
 	case !r.realTimeEnd.IsZero():
+		// Some seeds have needed real time, which runInThisProcess does not offer.
 		r.t.Errorf("etcdtest: the code around Run must not depend on the seeds, which need processes of their own:\n%s",
 			all[i].outsideOutput)
 		return false

@@ -65,6 +65,7 @@ func (r *runner) spawn(t task, only seedtest.Selection) *result {
 	began := time.Now()
 	err = command.Run()
 	x.elapsed = time.Since(began)
+	// A child that has failed, or left its output open, has still run.
 	if _, exited := errors.AsType[*exec.ExitError](err); err != nil && !exited && !errors.Is(err, exec.ErrWaitDelay) {
 		x.Raise(seedtest.Undecided, fmt.Sprintf("can't start a process: %v; try -castaway.isolate=false", err))
 		return x
@@ -118,6 +119,7 @@ func (x *result) readRecords() {
 		if decoder.Decode(&r) != nil {
 			break
 		}
+		// unreached is the zero value, so such a record says nothing about the ending.
 		if r.Ending != unreached {
 			x.ending, x.text = r.Ending, r.Text
 		}
@@ -156,6 +158,7 @@ func (x *result) interpret(output string, state *os.ProcessState) {
 	lastPanic, panicked := goruntime.LastPanic(inside)
 	switch {
 	case x.ending == unreached:
+		// A child with NoSeed is not meant to begin a seed, so only its exit status counts.
 		x.failsAroundRun = !x.task.NoSeed || !state.Success()
 	case x.ending == castawayBug, x.Verdict == seedtest.Bug:
 	case !ended && panicked:
@@ -166,6 +169,7 @@ func (x *result) interpret(output string, state *os.ProcessState) {
 	case !x.ending.verdict().IsFailure() && goruntime.HasRace(inside):
 		x.ending, x.text = failed, "the race detector has found a data race"
 	case x.ending == failed && x.text == "":
+		// The test has failed by itself. The signature lets shrinking recognize the same failure.
 		untilFailure, _, _ := strings.Cut(inside, failedMarker)
 		x.Signature = failurePlaces(untilFailure)
 	case x.ending.verdict().IsFailure():
@@ -189,6 +193,7 @@ func failurePlaces(output string) (places []string) {
 		if n := len(all); n > 0 {
 			last := all[n-1]
 			all = slices.DeleteFunc(all, func(p string) bool { return p == last })
+			// If only one element was deleted, the line has occurred once.
 			if places == nil || len(all) == n-1 {
 				places = append(places, last)
 			}
@@ -206,8 +211,10 @@ func (x *result) interpretPanic(p goruntime.Panic) {
 	if f, ok := stall.ProgramFrame(p.Goroutine); ok {
 		x.Signature = []string{f.String()}
 	} else if x.ending == crashed && slices.ContainsFunc(p.Goroutine.Frames, stall.IsCastaway) {
+		// No frame belongs to the program, so Castaway itself has panicked.
 		x.ending, x.text = castawayBug, simserver.ErrBug.Error()+": "+x.text
 	}
+	// Castaway's own frames are shown only for its own bug.
 	for _, f := range p.Goroutine.Frames {
 		if !f.IsStandard() && x.ending != stalled && (x.ending == castawayBug || !stall.IsCastaway(f)) {
 			x.text += "\n    at " + f.String()

@@ -90,6 +90,7 @@ func (c *cluster) stop() {
 		k.node.crashed = true
 	}
 	c.mu.Unlock()
+
 	for _, m := range c.members {
 		c.crash(m)
 	}

@@ -73,6 +73,7 @@ func (c *cluster) describeSnapshotLimit(bytes int) {
 // startOperation runs client's next operation on clerk, in a new goroutine. When the operation returns, the next one
 // is scheduled after a random pause.
 func (c *cluster) startOperation(client *serviceClient, clerk lab.Client) {
+	// The receiver -1 gives the client a random source that no message uses.
 	rng := c.network.newRNG(link{from: client.node.id, to: -1})
 	o := c.generateOperation(client, rng)
 	client.currentOp = o
@@ -110,6 +111,7 @@ func (c *cluster) generateOperation(client *serviceClient, rng func() float64) *
 		return o
 	}
 
+	// The length of the history makes the value unique. The space separates appended values.
 	o.Value = fmt.Sprintf("%s%d ", clients.Name(o.Client), len(c.history))
 	switch version, seen := client.observedVersions[o.Key]; {
 	case client.versioned && (seen || c.recovery.start > 0):
@@ -190,6 +192,7 @@ func (c *cluster) recordClientMessage(call *rpcCall, kind trace.Kind) {
 // returns nil if f is not a partition.
 func (c *cluster) isolatedClients(f faults.Fault) (list []int) {
 	for i, client := range c.clients {
+		// Every other client is isolated. The fault's number decides which ones.
 		if f.IsPartition() && (i+f.Number)%2 == 0 {
 			list = append(list, client.node.id)
 		}
@@ -243,6 +246,7 @@ func trimAfterViolation(run *trace.Run) {
 		return
 	}
 
+	// The last event is the violation. Move it back to the last step of the explanation.
 	violation := run.Events[len(run.Events)-1]
 	violation.At = run.Finding.Steps[len(run.Finding.Steps)-1].At
 	run.Length = violation.At

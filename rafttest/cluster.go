@@ -115,8 +115,10 @@ func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 	c.network.seedHash.Word(seed)
 	c.checker.OnDeviation = c.followDeviation
 
+	// Apply the faults that are settings for the whole run, and keep the others for scheduleFaults.
 	for _, f := range plan.Faults {
 		if f.IsPause() || f.Action == faults.Snapshots && testedPart < trace.Snapshots {
+			// Pauses are not scheduled: Node.pause looks them up in the plan.
 			continue
 		}
 		text := ""
@@ -192,6 +194,7 @@ func (c *cluster) processOutputs() {
 	c.newCalls, c.newReplies, c.callbacks = nil, nil, nil
 	c.mu.Unlock()
 
+	// Each list is sorted, so that the order in which the goroutines ran does not matter.
 	slices.SortStableFunc(replies, func(a, b handledCall) int { return a.call.number - b.call.number })
 	for _, a := range replies {
 		c.sendReply(a)
@@ -224,6 +227,7 @@ func (c *cluster) finish(f *trace.Finding) {
 	}
 
 	if f != nil && len(c.unexportedFields) > 0 {
+		// Fields that gob does not send may be the real cause.
 		message.BlameUnexportedFields(f, c.unexportedFields)
 	}
 	if f != nil && f.Consequence != "" && !c.noCrashes && !slices.ContainsFunc(c.members, (*member).hasSaved) {

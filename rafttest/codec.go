@@ -28,6 +28,7 @@ func (c *clientCodec) WriteRequest(r *rpc.Request, args any) error {
 	if err != nil {
 		return err
 	}
+
 	response := rpc.Response{ServiceMethod: r.ServiceMethod, Seq: r.Seq}
 	go func() {
 		reply, ok := c.node.callEncoded(c.peer, response.ServiceMethod, data)

@@ -37,6 +37,7 @@ func Drive[S, M, R any](newStorage func(ids []uint64) S, open func(id uint64, st
 			ids = append(ids, id+1)
 		}
 		d := &driver[M, R]{coreDisk: &n.cluster.members[n.id].coreDisk, node: n, applied: make(chan struct{})}
+		// The first call of the state machine has no earlier one to wait for.
 		close(d.applied)
 		if d.lock == nil { // the first start
 			d.lock = make(chan struct{}, 1)
@@ -50,6 +51,7 @@ func Drive[S, M, R any](newStorage func(ids []uint64) S, open func(id uint64, st
 				n.ApplySnapshot(d.snapshotIndex, d.snapshot)
 			}
 		})
+
 		go func() {
 			for !n.hasCrashed() {
 				d.step(nil, d.core.Tick)
@@ -86,6 +88,7 @@ type driver[M, R any] struct {
 const maxReadies = 8
 
 // step calls f, and processes the core's output. It returns the first response to request instead of sending it.
+// request is nil unless f handles an RPC.
 func (d *driver[M, R]) step(request any, f func()) (response *M) {
 	d.lock <- struct{}{}
 	defer func() { <-d.lock }()
@@ -105,6 +108,7 @@ func (d *driver[M, R]) step(request any, f func()) (response *M) {
 			if response == nil && toSender && message.IsResponse(m) {
 				response = new(m.Interface().(M)) //nolint:forcetypeassert // see Core
 			} else {
+				// A core's IDs start at 1, and those of nodes at 0.
 				go d.send(d.node.prepare(message.Int(m, "To")-1, "Step", m.Interface()))
 			}
 		}
@@ -137,6 +141,7 @@ func (d *driver[M, R]) saveAndApply(ready reflect.Value) {
 func (d *driver[M, R]) save(snapshotIndex int, snapshot []byte) {
 	d.snapshotIndex, d.snapshot = snapshotIndex, snapshot
 	d.writes++
+	// The counter stands in for the state: it only has to differ after each write.
 	d.node.SaveSnapshot(fmt.Append(nil, d.writes), snapshot)
 }
 
@@ -173,6 +178,7 @@ func (d *driver[M, R]) Propose(command any) (index, term int, leader bool) {
 	d.step(nil, func() {
 		t, leads := d.core.Leads()
 		term = int(t) //nolint:gosec // terms are small
+		// step sets index when it saves the new entry. It stays 0 if the core appends none.
 		d.proposed = &index
 		leader = leads && d.core.Propose(fmt.Append(nil, command)) == nil
 	})

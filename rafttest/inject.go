@@ -38,6 +38,7 @@ func (c *cluster) scheduleFaults() {
 
 	for _, f := range c.network.plannedFaults {
 		if f.When == faults.OnDeviation {
+			// followDeviation schedules these.
 			continue
 		}
 		c.after(c.electionTimeouts(f.After), func() {
@@ -67,6 +68,7 @@ func (c *cluster) electionTimeout() time.Duration {
 
 // fireTrigger injects the faults that are waiting for this kind of protocol event, such as a granted vote.
 func (c *cluster) fireTrigger(event triggerEvent) {
+	// Some delayed replies wait for this event, whatever its peer. They arrive 1 ns from now.
 	key := triggerEvent{event.kind, event.member, -1}
 	for _, arrive := range c.lateReplies[key] {
 		c.after(1, arrive)
@@ -105,6 +107,7 @@ func (c *cluster) observeRequest(call *rpcCall) {
 		}
 		return
 	}
+
 	known := c.checker.Term(call.from)
 	if r.Term < known {
 		return
@@ -118,6 +121,7 @@ func (c *cluster) observeRequest(call *rpcCall) {
 		c.fireTrigger(triggerEvent{faults.OnCampaign, call.from, call.to})
 		c.lastCampaign = c.now()
 	case r.Class != trace.RequestVote && (isNewTerm || !c.checker.IsLeader(call.from)):
+		// Only a leader sends entries, heartbeats and snapshots.
 		c.note(trace.BecameLeader, call.from, fmt.Sprintf("leads term %d", r.Term), trace.Event{Term: r.Term})
 		c.leaderSeen()
 		c.fireTrigger(triggerEvent{faults.OnElected, call.from, call.to})
@@ -131,6 +135,7 @@ func (c *cluster) observeReply(call *rpcCall, reply *message.Message) {
 		c.coverage.SnapshotsInstalled += min(len(c.clients), 1) // a service does not show what it applies
 		c.fireTrigger(triggerEvent{faults.OnSnapshot, call.to, call.from})
 	}
+
 	if !reply.OK {
 		return
 	}
@@ -154,6 +159,7 @@ func (c *cluster) observeReply(call *rpcCall, reply *message.Message) {
 // made its receiver save while no leader is known: the member has probably voted, or won.
 func (c *cluster) guessElection(call *rpcCall) {
 	trigger := faults.OnVote
+	// The member whose request has caused the previous save is probably the candidate.
 	if call.to == c.lastSaveSender {
 		trigger = faults.OnElected
 	}
@@ -163,6 +169,7 @@ func (c *cluster) guessElection(call *rpcCall) {
 
 // inject starts fault f and schedules its end. The triggering event determines which members f affects.
 func (c *cluster) inject(f faults.Fault, trigger triggerEvent) {
+	// No fault starts once the recovery has begun.
 	if c.recovery.start > 0 || f.Action == faults.Burst && len(c.clients) > 0 { // a service proposes by itself
 		return
 	}
@@ -208,6 +215,7 @@ func (c *cluster) inject(f faults.Fault, trigger triggerEvent) {
 	}
 
 	c.after(c.electionTimeouts(f.For), func() {
+		// startRecovery ends all faults by itself.
 		if c.recovery.start == 0 {
 			c.note(trace.FaultEnded, targets[0], "ends: "+recorded.Text, trace.Event{RPC: f.Number})
 			end()
@@ -222,6 +230,7 @@ func (c *cluster) resolveTargets(f faults.Fault, trigger triggerEvent) []int {
 	if self < 0 {
 		self = f.Number % n // there is no leader
 	}
+	// The fault's number picks among the others, so the choice stays the same when other faults are removed.
 	other := (self + 1 + f.Number%max(n-1, 1)) % n // equal to self in a cluster of one
 
 	switch {
@@ -286,6 +295,7 @@ func (c *cluster) partitioned(from, to int) bool {
 		case faults.IsolateInbound:
 			return toInside && !fromInside
 		case faults.IsolateExceptOne:
+			// Only members[0] is cut off. members[1] is on its side, but still reaches everybody.
 			return fromInside != toInside && (from == a.members[0] || to == a.members[0])
 		default:
 			return false
@@ -312,6 +322,7 @@ func (c *cluster) route(call *rpcCall, isReply bool, rng func() float64) (delay 
 			if rng() < 0.7 {
 				delay += time.Duration(rng() * a.Strength * float64(c.electionTimeout()))
 			}
+		// For Favor, isolates means that the candidate is one of the favored members.
 		case a.Action == faults.Favor && vote && !a.isolates(call.from):
 			dropped = true
 		case a.Action == faults.Drop:

@@ -54,6 +54,7 @@ func (n *Node) Apply(index int, command any) {
 // ApplySnapshot replaces the state machine by a snapshot that contains all entries up to index.
 func (n *Node) ApplySnapshot(index int, snapshot []byte) {
 	c := n.cluster
+	// contained is the last index according to the snapshot itself, which must agree with the Raft's index.
 	contained, hash, ok := decodeSnapshot(snapshot)
 	c.mu.Lock()
 	n.machine = stateMachine{hash: hash}

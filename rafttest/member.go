@@ -70,6 +70,7 @@ func (c *cluster) memberStarted(m *member, node *Node, raft Raft) {
 	}
 
 	m.raft = raft
+	// With the fault ReplayStale, the member gets old requests of its current term again.
 	c.redeliver(func(old *rpcCall) bool { return old.to == m.id && old.request.Term == c.checker.Term(m.id) })
 	if m.incarnation == 1 {
 		for _, r := range m.rpcReceivers() {
@@ -101,6 +102,7 @@ func (c *cluster) crash(m *member) {
 
 // persistedState returns the contents of a running member's disk.
 func (m *member) persistedState() (state, snapshot []byte) {
+	// A Raft from MIT's labs saves to its Persister, not to its node.
 	if k, ok := m.raft.(lab.Member); ok {
 		return k.PersistedState()
 	}

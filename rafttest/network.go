@@ -83,6 +83,7 @@ func compareCalls(a, b *rpcCall) int {
 func (n *network) newRNG(l link) func() float64 {
 	n.linkCounts[l]++
 	h := n.seedHash
+	// The numbers depend only on the seed, the link and its count, so traffic on other links does not change them.
 	h.Word(uint64(l.from)<<32 | uint64(l.to)<<1) //nolint:gosec // node IDs are small
 	if l.reply {
 		h.Word(1)
@@ -121,6 +122,7 @@ func (n *Node) callEncoded(peer int, method string, args []byte) (reply []byte, 
 func (c *cluster) sendRequest(call *rpcCall) {
 	c.network.callCount++
 	call.number = c.network.callCount
+	// The trace keeps every request in memory, so a flood of them ends the run without a verdict.
 	const maxBytes, overhead = 20 << 20, 300
 	if c.network.bytes += len(call.args) + overhead; c.network.bytes > maxBytes {
 		c.finished = true
@@ -132,6 +134,7 @@ func (c *cluster) sendRequest(call *rpcCall) {
 		return
 	}
 
+	// The IDs of clients follow those of the members.
 	if client := call.from - len(c.members); client >= 0 {
 		call.operation = c.clients[client].currentOp
 	}
@@ -170,6 +173,7 @@ func (c *cluster) sendRequest(call *rpcCall) {
 // failCall simulates an RPC timeout: after a random delay, call returns to its sender without a reply.
 func (c *cluster) failCall(call *rpcCall) {
 	if call.isDuplicate {
+		// The sender waits only for the original.
 		return
 	}
 	rng := c.network.newRNG(link{from: call.from, to: call.to, reply: true})
@@ -221,9 +225,11 @@ func (c *cluster) sendReply(h handledCall) {
 		call.decoded[1] = c.decode(h.value)
 	}
 	reply := message.ReadReply(call.method, &call.request, call.decoded[1])
+	// Without crashes, persistence is not checked, so everything counts as saved.
 	saved := c.noCrashes || c.members[call.to].diskHash() != call.diskHashOnArrival
 	c.checker.RequestHandled(call.to, call.from, &call.request, &reply, saved)
 	if call.operation != nil {
+		// A round trip to another member would have taken virtual time.
 		call.operation.RepliedLocally = arrived == c.now()
 	} else {
 		c.noteUnreadable(&reply)
@@ -246,6 +252,7 @@ func (c *cluster) sendReply(h handledCall) {
 func (c *cluster) routeReply(call *rpcCall, reply *message.Message, encoded []byte) {
 	delay, dropped := c.route(call, true, c.network.newRNG(link{from: call.to, to: call.from, reply: true}))
 	dropped = dropped || c.isRedundant(call, reply)
+	// The reply arrives after its delay or at the trigger below, whichever is first.
 	arrive := sync.OnceFunc(func() {
 		if dropped || call.caller.crashed || c.partitioned(call.to, call.from) {
 			c.recordMessage(call, trace.ReplyLost)
@@ -273,6 +280,7 @@ func (c *cluster) isRedundant(call *rpcCall, reply *message.Message) bool {
 	if !reply.Readable || reply.OK || reply.Class == trace.InstallSnapshot {
 		return false
 	}
+	// Equal rejections are counted per period of one election timeout.
 	key := [5]int{call.to, call.from, call.request.Term, call.request.Index, int(c.now() / c.electionTimeout())}
 	c.network.rejections[key]++
 	return c.network.rejections[key] > 10
@@ -288,6 +296,7 @@ func (c *cluster) abortUnreachableCalls(n *Node) {
 		}
 	}
 
+	// Sorted, because the order of a map would make the run irreproducible.
 	slices.SortFunc(dropped, func(a, b *rpcCall) int { return a.number - b.number })
 	for _, call := range dropped {
 		c.failCall(call)

@@ -44,6 +44,7 @@ func (n *Node) beforeLock() {
 func (n *Node) pause(action faults.Action) {
 	c := n.cluster
 	s := c.schedule.Load()
+	// SlowDisk always qualifies, because the Persister of MIT's labs shows a save only by taking a lock.
 	mayPause := func(f faults.Fault) bool { return f.Action == action || f.Action == faults.SlowDisk }
 	if s == nil || c.now() >= s.end || !slices.ContainsFunc(c.plan.Faults, mayPause) {
 		return
@@ -53,6 +54,7 @@ func (n *Node) pause(action faults.Action) {
 	running := n.raft != nil && !n.crashed
 	c.mu.Unlock()
 	fault, line, length := s.choose(n, action)
+	// An old Persister saves state and snapshot separately. A pause would let a crash fall between the two.
 	splitsSave := n.savesInTwoSteps && strings.Contains(line, "(*Persister).")
 	if length <= 0 || !running || splitsSave {
 		return
@@ -72,7 +74,8 @@ func (n *Node) pause(action faults.Action) {
 }
 
 // choose returns the pause, usually of length 0, of a goroutine of n that is about to take a lock (faults.Pauses) or to
-// save (faults.SlowDisk), or has applied an entry (faults.SlowApply).
+// save (faults.SlowDisk), or has applied an entry (faults.SlowApply). It also returns the fault to record, and the
+// source line at which the goroutine pauses.
 func (s *pauseSchedule) choose(n *Node, action faults.Action) (fault trace.Fault, line string, length time.Duration) {
 	c := n.cluster
 	stack := locks.Callers() // this is expensive
@@ -108,6 +111,7 @@ func (s *pauseSchedule) choose(n *Node, action faults.Action) (fault trace.Fault
 		longest = 2 * c.electionTimeout()
 	}
 
+	// The Strength of a Pauses fault is the group of lines that it affects. For the other two actions, it is 0.
 	for _, f := range c.plan.Faults {
 		if f.Action == action && int(f.Strength) == group {
 			fault.Number = f.Number
@@ -142,6 +146,7 @@ func (c *cluster) explainLocks(f *trace.Finding) *trace.Finding {
 	})
 	if len(waits) > 0 && (f == nil || f.Property == "Liveness") {
 		all, _ := goruntime.Goroutines() // Deadlock can do without
+		// A wait that is no certain deadlock only explains a run that has already failed.
 		if found, certain := failure.Deadlock(all, waits); certain || f != nil && found != nil {
 			return found
 		}

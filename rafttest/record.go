@@ -65,6 +65,7 @@ func (s *recorder) addFault(f trace.Fault) {
 
 // recordMessage records that a request or reply was sent, delivered or dropped.
 func (c *cluster) recordMessage(call *rpcCall, kind trace.Kind) {
+	// Only the calls of clients have an operation.
 	if call.operation != nil {
 		c.recordClientMessage(call, kind)
 		return
@@ -116,11 +117,13 @@ func (t *recordedEvent) fillFromCall() {
 	if t.call == nil {
 		return
 	}
+
 	r := &t.call.request
 	t.Member, t.Peer = t.call.from, t.call.to
 	t.RPC = t.call.number
 	t.Class, t.Term = r.Class, r.Term
 
+	// decoded holds the request, and then the reply. Either is nil if it was not decoded.
 	value := t.call.decoded[0]
 	if t.Kind.IsReply() {
 		t.Member, t.Peer = t.Peer, t.Member
@@ -171,6 +174,7 @@ func formatRequest(c *rpcCall, r *message.Message) string {
 // 3".
 func formatReply(c *rpcCall, reply *message.Message) string {
 	own := ""
+	// The term is 0 if the reply has none that could be read.
 	if reply.Term != 0 {
 		own = fmt.Sprintf("; its own term is %d", reply.Term)
 	}

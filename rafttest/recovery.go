@@ -65,8 +65,10 @@ func (c *cluster) leaderSeen() {
 // noteActivity measures the silence that the request of call ends, unless faults may have caused it.
 func (c *cluster) noteActivity(call *rpcCall) {
 	if call.operation != nil {
+		// A client's request says nothing about the Raft's timers.
 		return
 	}
+	// Faults occur only between the first leader, which sets measuredTimeout, and the recovery.
 	if c.measuredTimeout == 0 || c.recovery.start > 0 {
 		c.longestWait = max(c.longestWait, c.now()-max(c.lastRequest, c.recovery.start))
 	}
@@ -108,6 +110,7 @@ func (c *cluster) startRecovery() {
 	c.network.activeFaults, c.armedFaults = nil, nil
 	c.record(trace.Event{Kind: trace.AllFaultsEnded, Member: -1, Peer: -1, Text: "all faults have ended"})
 
+	// With fewer than three members, the others would be no majority.
 	if leader := c.checker.Leader(); c.stopLeader && leader >= 0 && !c.electionsOnly && len(c.members) >= 3 {
 		c.depose(c.members[leader], c.checker.Term(leader))
 	}
@@ -137,6 +140,7 @@ func (c *cluster) trackRecovery(id, index int, command string) {
 	if c.recovery.start == 0 {
 		return
 	}
+	// Commands are consecutive integers, so a higher one was proposed later.
 	if n, err := strconv.Atoi(command); err == nil && n >= c.recovery.firstCommand {
 		c.recovery.targetIndex = min(c.recovery.targetIndex, index)
 	}
@@ -151,8 +155,10 @@ func (c *cluster) trackRecovery(id, index int, command string) {
 // proposeCommands periodically proposes a command to each apparent leader, and sometimes to all members.
 func (c *cluster) proposeCommands() {
 	if len(c.clients) > 0 {
+		// A key-value service gets its commands from its clients.
 		return
 	}
+	// A link without ends gives proposals a random source that no message uses.
 	rng := c.network.newRNG(link{from: -1, to: -1})
 	everywhere := c.recovery.start > 0 || rng() < 0.2
 	for _, m := range c.members {
@@ -184,11 +190,14 @@ func (c *cluster) propose(m *member) {
 			index, term, ok = raft.Propose(command)
 		}
 
+		// A leader that returns no index has no log yet, so only its election can be checked.
 		if ok && index < 0 {
 			if term, ok = raft.State(); ok {
 				c.post(m.id, func() { c.leadershipClaimed(node, term) })
 			}
 		} else if ok && (c.now() == began || !isAdapter(raft)) {
+			// Otherwise the proposal is ignored: an adapter that took time may have read index and term at different
+			// moments.
 			c.post(m.id, func() { c.proposalAccepted(node, index, term, command) })
 		}
 	}()
@@ -229,6 +238,7 @@ func (c *cluster) redeliver(matches func(*rpcCall) bool) {
 		copied := *call
 		if matches(call) {
 			copied.isDuplicate = true
+			// The copies arrive about a microsecond apart.
 			c.after(time.Duration(len(c.network.staleRequests)-i)*1001, func() { c.deliverRequest(&copied) })
 		}
 	}
@@ -264,6 +274,7 @@ func (c *cluster) oldestStuckCall(sender int) (oldest *rpcCall, arrivalTime time
 			continue
 		}
 		for pending, arrived := range m.node.pendingCalls {
+			// The call's number breaks ties, so that the order of the map does not matter.
 			older := arrived < arrivalTime || arrived == arrivalTime && oldest != nil && pending.number < oldest.number
 			if older && (sender < 0 || sender == pending.from) {
 				oldest, arrivalTime = pending, arrived
@@ -282,6 +293,7 @@ func (c *cluster) explainNoProgress() *trace.Finding {
 	text, waited := "No new command was committed", c.now()-c.recovery.start
 	switch r := &c.recovery; {
 	case r.targetIndex != math.MaxInt:
+		// Some member has applied a new command.
 		text = fmt.Sprintf("Member %d has not caught up", slices.Sorted(maps.Keys(r.waitingFor))[0])
 	case r.deposed != nil && c.checker.MaxLeaderTerm() <= r.deposedTerm:
 		text = fmt.Sprintf("Member %d, the leader, was stopped. No other member became leader", r.deposed.id)
@@ -311,6 +323,7 @@ func (c *cluster) explainNoProgress() *trace.Finding {
 			check.BlockedByRPC.Explain(f)
 		}
 	case (c.recovery.deposed != nil || c.checker.Leader() < 0) && c.lastRequest < (c.recovery.start+c.now())/2:
+		// There is no leader, and no member has sent a request in the second half of the recovery.
 		f.Notes = append(f.Notes, check.NoElection)
 		fallthrough
 	default:

@@ -22,6 +22,7 @@ func reportFailure(t *testing.T, run *trace.Run, plannedFaults int) {
 	} else if run.Members == 0 { // a data race belongs to no run
 		label, command = "To search again", gotest.Command(t.Name(), "-race")
 	}
+
 	var page bytes.Buffer
 	_ = report.Write(&page, run, command) // it fails only without a finding
 	saved := gotest.SaveReport(t, ".html", page.Bytes())

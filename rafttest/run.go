@@ -57,6 +57,7 @@ func Run(t *testing.T, start Start, options ...Option) {
 	}
 	s.members = gotest.Members(s.members)
 	s.noCrashes = s.noCrashes || testedPart < trace.Persistence
+
 	plain := start
 	if s.decode != nil {
 		start = func(n *Node) Raft {
@@ -64,8 +65,10 @@ func Run(t *testing.T, start Start, options ...Option) {
 			return plain(n)
 		}
 	}
+
 	virtual.OutsideBubble(t, func() {
 		t.Helper()
+		// A child process runs the same test, and finds its task in the environment.
 		if task, ok := taskFromEnv(t.Name()); ok {
 			runWorker(t, start, task)
 			os.Exit(0)
@@ -103,6 +106,7 @@ func rebuild(t *testing.T) (program, failure string) {
 // runSingleSeed runs one seed, in this process if it needs no rebuild.
 func runSingleSeed(t *testing.T, start Start, seed uint64, s settings) {
 	t.Helper()
+	// unexplored is the reason why the rebuild has failed, or "". After a failure, no goroutine is paused.
 	program, unexplored := rebuild(t)
 	if self, _ := os.Executable(); unexplored == "" && program != self {
 		gotest.RunIn(t, program)
@@ -117,6 +121,7 @@ func runSingleSeed(t *testing.T, start Start, seed uint64, s settings) {
 		fmt.Fprintln(os.Stderr, "This Raft could not be tested.", reason)
 		os.Exit(1)
 	})
+
 	var c *cluster
 	run, err := simulate(t, start, seed, plan, func(made *cluster) {
 		c, made.noCrashes, made.mayPause = made, s.noCrashes, unexplored == ""
@@ -125,6 +130,7 @@ func runSingleSeed(t *testing.T, start Start, seed uint64, s settings) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if c.undecided != "" && (run.Finding == nil || run.Finding.DeviationOnly) {
 		t.Fatalf("This Raft could not be tested. With seed %d, %s", seed, c.undecided)
 	}
@@ -134,6 +140,7 @@ func runSingleSeed(t *testing.T, start Start, seed uint64, s settings) {
 		reportPass(t, text, c.finalCoverage(), 0)
 		return
 	}
+
 	if reduced { // as by the search that has printed this command
 		check.ExplainByFaults(run, plan.Faults)
 	}

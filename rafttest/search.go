@@ -125,6 +125,7 @@ func (s *seedSearch) run() {
 func (s *seedSearch) runBatch(t workerTask) {
 	for t.From < t.To {
 		s.mu.Lock()
+		// Since the last worker, the search may have been cut short, or pauses turned off.
 		t.To, t.Pauses = min(t.To, s.suite.End()), s.coverage.Unexplored == ""
 		s.mu.Unlock()
 
@@ -148,6 +149,7 @@ func (s *seedSearch) addResults(t workerTask, r workerResults) (next uint64) {
 		s.suite.Stop()
 	}
 
+	// Advance even if the worker has started no run. Its last seed is then next-1.
 	next = max(r.nextSeed, t.From+1)
 	if r.stall != "" && t.Pauses { // a pause under a library's mutex may be the cause, so try again without
 		s.coverage.Unexplored = "they stall the test. " + strings.TrimSuffix(r.stall, ".")
@@ -172,6 +174,7 @@ func (s *seedSearch) addFinding(run *trace.Run) {
 		return
 	}
 
+	// Keep only the lowest seed for each mistake.
 	s.warnings = append(s.warnings, run)
 	slices.SortFunc(s.warnings, func(a, b *trace.Run) int {
 		return cmp.Or(cmp.Compare(a.Finding.Mistake, b.Finding.Mistake), cmp.Compare(a.Seed, b.Seed))
@@ -210,12 +213,14 @@ func (s *seedSearch) spawnWorker(t workerTask) workerResults {
 	if err != nil {
 		return workerResults{setupError: err.Error()}
 	}
+
 	var output tail.Buffer
 	run := gotest.Reexec(t.Test, 0)
 	run.Path = s.program
 	run.Env = append(run.Env, taskEnv+"="+string(text), "GOTRACEBACK=all")
 	run.Stdout, run.Stderr = &output, &output
 	_ = run.Run() // the result file shows how far the worker got
+
 	lines, err := readRecords(t.ResultFile)
 	if err != nil {
 		return workerResults{setupError: fmt.Sprintf("rafttest: the worker process exited before its first run: %v\n%s",
@@ -250,6 +255,7 @@ func (s *seedSearch) shrink(failedRun *trace.Run) *trace.Run {
 		// With the same faults, the run must be the same too. One that has crashed its process has no events yet.
 		isRepetition := slices.Equal(only, best.Selection()) && len(best.run.Events) > 0
 		if run == nil || !sameFinding(best.run, run) || isRepetition && run.Length != best.run.Length {
+			// For the shrinker, any other outcome is a pass.
 			return newResult(failedRun.Seed, seedtest.Passed, "")
 		}
 		best = newFailure(run)
@@ -285,6 +291,7 @@ func (s *settings) plan(seed uint64, only seedtest.Selection) faults.Plan {
 func (s *seedSearch) rerun(run *trace.Run, only seedtest.Selection) *trace.Run {
 	r := s.spawnWorker(workerTask{
 		From: run.Seed, To: run.Seed + 1, Plan: new(s.settings.plan(run.Seed, only)),
+		// A run without a hash has crashed its process, so its events must be written as they happen.
 		Stream: run.Hash == "", Pauses: true,
 	})
 	if r.stall != "" || r.undecided != "" {
@@ -308,6 +315,7 @@ func (s *seedSearch) writeJSON(failedRun *trace.Run, untestable string) {
 	if *jsonFlag == "" {
 		return
 	}
+
 	r := trace.Result{Test: s.t.Name(), Runs: s.runs, Coverage: s.coverage, SetupError: s.setupError}
 	if failedRun == nil {
 		r.Untestable = untestable
@@ -320,6 +328,7 @@ func (s *seedSearch) writeJSON(failedRun *trace.Run, untestable string) {
 		r.Warnings = append(r.Warnings, *run)
 		r.Warnings[len(r.Warnings)-1].Events = nil
 	}
+
 	file, err := os.OpenFile(*jsonFlag, os.O_APPEND|os.O_WRONLY|os.O_CREATE, 0o600)
 	if err == nil {
 		err = errors.Join(json.NewEncoder(file).Encode(r), file.Close())

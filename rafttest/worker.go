@@ -72,22 +72,26 @@ func runWorker(t *testing.T, start Start, task workerTask) {
 		t.Fatal(err)
 	}
 	defer func() { _ = out.Close() }()
+
 	lines := json.NewEncoder(out)
 	write := func(l workerRecord) {
 		if err := lines.Encode(l); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	go watchForStall(t.Context(), maxEventTime, func(reason string) {
 		write(workerRecord{Stall: reason})
 		os.Exit(0)
 	})
+
 	task.forEachSeed(func(seed uint64) (f *trace.Finding, ok bool) {
 		plan := faults.Generate(seed, task.Members)
 		if task.Plan != nil {
 			plan = *task.Plan
 		}
 		write(workerRecord{Seed: seed, StartedMembers: plan.Members})
+
 		var c *cluster
 		run, err := simulate(t, start, seed, plan, func(made *cluster) {
 			c = made
@@ -101,6 +105,7 @@ func runWorker(t *testing.T, start Start, task workerTask) {
 			write(workerRecord{SetupError: err.Error()})
 			return nil, false
 		}
+
 		l := workerRecord{Seed: seed, Coverage: c.finalCoverage(), Undecided: c.undecided}
 		// A follow-up's warning is not new.
 		if c.isReportable(run.Finding) && (!run.Finding.DeviationOnly || seed < task.To) {
@@ -117,6 +122,7 @@ func (t *workerTask) forEachSeed(run func(seed uint64) (f *trace.Finding, ok boo
 	followUps := uint64(12) // halved for each further lead
 	for seed, ok := t.From, true; seed < t.To && ok; seed++ {
 		var f *trace.Finding
+		// A task with a plan repeats one known run, and needs no follow-ups.
 		if f, ok = run(seed); f == nil || t.Plan != nil {
 			continue
 		}
@@ -188,6 +194,7 @@ func collectResults(t workerTask, lines []workerRecord, output []byte) workerRes
 			}
 			return r
 		default:
+			// This record marks the end of a run.
 			r.runs++
 			r.coverage.Add(l.Coverage)
 			if l.Undecided != "" {
@@ -202,6 +209,7 @@ func collectResults(t workerTask, lines []workerRecord, output []byte) workerRes
 			run = nil
 		}
 	}
+
 	if run != nil {
 		run.Finding = failure.Crash(output)
 		r.runs++

@@ -69,6 +69,7 @@ func (p *Diagram) Draw(out *markup.Writer, from, to time.Duration) {
 	v.bottom = v.top + len(p.Members)*memberHeight
 	height := v.bottom + len(v.lanes)*clientHeight + axisHeight
 
+	// Later layers cover earlier ones.
 	v.drawBands()
 	v.drawAxis(height)
 	v.drawMembers()
@@ -133,6 +134,7 @@ func (v *stripRenderer) visibleClients() []string {
 // layoutLabels places the captions of cluster-wide faults and events in rows, so that they don't overlap. It returns
 // the number of rows used.
 func (v *stripRenderer) layoutLabels() (rows int) {
+	// free holds the x coordinate from which each row is free. A caption that fits in no row is omitted.
 	free := make([]int, maxRows)
 	add := func(x, until int, text string) {
 		for row := range free {
@@ -151,6 +153,7 @@ func (v *stripRenderer) layoutLabels() (rows int) {
 		}
 	}
 	for _, m := range v.Marks {
+		// A mark without a lane concerns the whole cluster.
 		if v.laneIndex(m.Member) < 0 && v.contains(m.At) && !v.beginsBand(m) {
 			x := v.clampedX(m.At)
 			add(x, x, m.Text)
@@ -181,6 +184,7 @@ func (v *stripRenderer) drawBands() {
 
 		x, anchor := l.x+3, "start"
 		if stripWidth-l.x < charWidth*len([]rune(markup.Clip(l.text, room/charWidth))) {
+			// The caption would cross the right edge, so it goes to the left.
 			x, anchor = l.x-3, "end"
 		}
 		v.Printf(`<text class="fault" x="%d" y="%d" text-anchor="%s">%s<title>%s</title></text>`,
@@ -191,6 +195,7 @@ func (v *stripRenderer) drawBands() {
 // drawAxis draws the time axis.
 func (v *stripRenderer) drawAxis(height int) {
 	step := tickInterval(v.to - v.from)
+	// The first tick is v.from, rounded up to a multiple of step.
 	for t := (v.from + step - 1) / step * step; t < v.to; t += step {
 		x := v.x(t)
 		v.Printf(`<line class="tick" x1="%d" x2="%d" y1="%d" y2="%d"/>`, x, x, v.top, height-axisHeight+4)
@@ -248,6 +253,7 @@ func (v *stripRenderer) drawStateLabels() {
 		text := fmt.Sprintf("%s · term %d", s.State, s.Term)
 		if s.State == Follower {
 			text = fmt.Sprintf("term %d", s.Term)
+			// A follower's bar is thin, so its label goes above it.
 			y -= 8
 		}
 
@@ -308,6 +314,7 @@ func (v *stripRenderer) drawOperation(o *Operation, y, labelEnd int) {
 	if room := (max(labelEnd, to) - from - 6) / charWidth; room > 2 {
 		v.Printf(`<text x="%d" y="%d">%s</text>`, from+3, y+barHeight-4, markup.Clip(o.label(), room-1))
 	}
+	// A dot marks the linearization point. Place is 0 if there is none.
 	if o.Place > 0 && v.contains(o.At) {
 		v.Printf(`<circle r="2" cx="%d" cy="%d"/>`, v.x(o.At), y)
 	}

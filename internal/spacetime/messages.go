@@ -10,6 +10,7 @@ import (
 func (v *stripRenderer) drawMessages() {
 	var paths [NumClasses]svgPath
 	var crosses svgPath
+	// Coordinates in this group are in tenths of a pixel.
 	v.Printf(`<g transform="scale(.1)">`)
 	for i := range v.Messages {
 		m := &v.Messages[i]
@@ -32,6 +33,7 @@ func (v *stripRenderer) drawMessages() {
 			crosses.cross(x2, to)
 		}
 
+		// A message with a tooltip needs an element of its own.
 		if m.Text != "" {
 			v.drawMessage(m, x1, from, x2, to)
 			continue
@@ -52,6 +54,7 @@ func (v *stripRenderer) drawMessages() {
 }
 
 // drawMessage draws a single message with an arrowhead. A wide invisible line makes its tooltip easy to reach.
+// Coordinates are in tenths of a pixel.
 func (v *stripRenderer) drawMessage(m *Message, x1, y1, x2, y2 int) {
 	edge := 5 * barHeight // half the height of a bar
 	if y2 < y1 {
@@ -91,9 +94,11 @@ func (p *svgPath) cross(x, y int) {
 func (p *svgPath) arrowhead(x1, y1, x2, y2 int) {
 	dx, dy := x2-x1, y2-y1
 	long, short := max(abs(dx), abs(dy)), min(abs(dx), abs(dy))
+	// This approximates the Euclidean length.
 	length := max(long+short/2, 1)
 
 	const size = 80
+	// (bx, by) is the middle of the head's base, and wx and wy are the offsets to its corners.
 	bx, by := x2-dx*size/length, y2-dy*size/length
 	wx, wy := dy*size/length/2, dx*size/length/2
 	p.text = fmt.Appendf(p.text, "M%d %dL%d %dL%d %d", bx+wx, by-wy, x2, y2, bx-wx, by+wy)

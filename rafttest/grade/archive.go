@@ -105,6 +105,7 @@ func (u *unpacker) writeFile(name string, content io.Reader) error {
 		return err
 	}
 
+	// The extra byte shows whether the limit is exceeded.
 	n, err := io.Copy(file, io.LimitReader(content, u.remainingBytes+1))
 	u.remainingBytes -= n
 	if u.remainingBytes < 0 {

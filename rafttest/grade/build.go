@@ -57,6 +57,7 @@ func (g *grader) build(ctx context.Context, r raftPackage, dir string) (program 
 	}
 	replace := map[string]string{}
 	for _, name := range tests {
+		// In an overlay, an empty path hides the file.
 		replace[name] = ""
 	}
 	replace[filepath.Join(r.dir, "castaway_test.go")] = test
@@ -83,6 +84,7 @@ func (g *grader) build(ctx context.Context, r raftPackage, dir string) (program 
 	program = filepath.Join(dir, "raft.test")
 	for _, replace := range []map[string]string{substituted, replace} {
 		cmd := withOverlay(replace, "test", "-c", "-vet=off", "-ldflags=-w", "-o", program)
+		// Without a process, the go command has not started, which is not the submission's fault.
 		if output, err = runAndCapture(cmd); err == nil || cmd.Process == nil {
 			return program, nil, err
 		}
@@ -143,6 +145,7 @@ func checkToolchain(ctx context.Context) error {
 
 // writeWorkspace writes a go.work with the given modules and this program's version of rafttest to dir.
 func writeWorkspace(dir string, modules ...string) error {
+	// Use the source tree from which this program was built. A path with "@" is in the module cache.
 	_, source, _, _ := runtime.Caller(0)
 	source = filepath.Join(filepath.Dir(source), "..", "..")
 	if _, err := os.Stat(filepath.Join(source, "go.mod")); err != nil || strings.Contains(source, "@") { // not a clone

@@ -47,6 +47,7 @@ func (g *grader) evaluate(ctx context.Context, s submission, dir string) (outcom
 	}
 	hasModule := raft.module != ""
 	if !hasModule {
+		// Copy the sibling packages too, such as labrpc.
 		src := root
 		if raft.dir != root {
 			src = filepath.Dir(raft.dir)
@@ -93,6 +94,7 @@ func (g *grader) runTest(ctx context.Context, program, dir string) (outcome, err
 	}
 
 	output, failed := runAndCapture(cmd)
+	// A test that could not be started is not the submission's fault.
 	if cmd.Process == nil {
 		return outcome{}, failed
 	}
@@ -167,6 +169,7 @@ func failureRow(r trace.Result) row {
 	for _, f := range r.Failure.Faults {
 		numbers = append(numbers, strconv.Itoa(f.Number))
 	}
+	// Faults are numbered from 1, so "0" selects none.
 	x.Faults = cmp.Or(strings.Join(numbers, ","), "0")
 	return x
 }

@@ -41,8 +41,10 @@ func rewriteImports(text []byte, src string) []byte {
 		return text // the compiler reports it
 	}
 
+	// Backward, so that a replacement does not move the imports that remain.
 	for _, spec := range slices.Backward(file.Imports) {
 		parts := strings.Split(strings.Trim(spec.Path.Value, "\"`"), "/")
+		// Find the longest suffix of the import path that is a package in src.
 		for i := range parts {
 			files, _ := goFiles(filepath.Join(src, filepath.Join(parts[i:]...)), false)
 			mayBeOwn := parts[i] != ".." && (i == 0 || strings.Contains(parts[0], ".")) // not the rpc of "net/rpc"

@@ -37,6 +37,7 @@ func newGrader(o options, stdout io.Writer) (*grader, error) {
 		return nil, err
 	}
 
+	// Rows that were graded with different flags must not be mixed.
 	name := filepath.Join(o.out, "flags.txt")
 	flags := fmt.Appendf(nil, "-part %v -runs %d", &o.part, o.runs)
 	if old, err := os.ReadFile(name); err == nil && len(t.rows) > 0 && !slices.Equal(old, flags) {

@@ -32,6 +32,7 @@ func main() {
 		os.Exit(2)
 	case ctx.Err() != nil:
 		fmt.Fprintln(os.Stderr, "\nStopped. The same command resumes from here.")
+		// This is the shell's status for SIGINT.
 		os.Exit(130)
 	default:
 		fmt.Fprintln(os.Stderr, "grade:", err)

@@ -87,12 +87,14 @@ func fallbackReport(r row, f *trace.Finding, output []byte) []byte {
 	if len(output) > maxOutputBytes {
 		output = append([]byte("…"), output[len(output)-maxOutputBytes:]...)
 	}
+
 	w := markup.NewPage(r.Result, "")
 	optional := func(format, text string) {
 		if text != "" {
 			w.Printf(format, text)
 		}
 	}
+
 	w.Printf("<p>%s</p>\n<h1>%s</h1>\n", r.Result, f.Summary)
 	optional("<p>The likely mistake: <b>%s</b>.</p>\n", f.Mistake)
 	optional("<pre>%s</pre>\n", strings.Join(f.Locations, "\n"))

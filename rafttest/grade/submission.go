@@ -95,6 +95,7 @@ func findRaft(root, pkg, constructor string) (raftPackage, error) {
 	}
 	r.name = source.Name.Name
 
+	// Look upward for go.mod, but not beyond the submission.
 	for dir := r.dir; ; dir = filepath.Dir(dir) {
 		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
 			r.module = dir

@@ -58,7 +58,7 @@ func (r *row) formatResult() string {
 	return strings.TrimSuffix(r.Result+": "+cmp.Or(r.Mistake, r.Sentence, r.Remark), ": ")
 }
 
-// parseRow parses one record of results.csv.
+// parseRow parses one record of results.csv. Its fields are in the order of columns.
 func parseRow(fields []string) (r row, err error) {
 	for i, f := range []*string{&r.ID, &r.Result, &r.Property, &r.Mistake, &r.Sentence, &r.Seed, &r.Faults} {
 		*f = fields[i]

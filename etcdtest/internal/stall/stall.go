@@ -79,7 +79,9 @@ func isDeadlock(process []goruntime.Goroutine) (found bool) {
 		caller := slices.IndexFunc(g.Frames, func(f goruntime.Frame) bool { return !f.IsStandard() })
 		switch {
 		case !inProgram, g.Calls("testing.(*T).Run"):
+			// This goroutine is not the program's, or only waits for a subtest.
 		case !isProgram(g.Frames[caller]):
+			// It waits inside a library, for example for a response, which may still come.
 			return false
 		case waitsForMutex(g):
 			found = true
@@ -111,6 +113,7 @@ func Waiting(function string) (lines []string) {
 
 	for _, g := range all {
 		for _, f := range g.Frames {
+			// Frames are innermost first, so those before function are the calls that it has made.
 			if strings.HasPrefix(f.Function, function) || !g.Calls(function) {
 				break
 			}

@@ -46,6 +46,7 @@ func newChosenFaults(w *raftsim.World) *chosenFaults {
 	return c
 }
 
+// newChoices returns a choice for each fault in a. An action on several members gives one for each of them.
 func newChoices(a action.Scheduled) (list []*choice) {
 	parts := []action.Action{action.Innermost(a.Action)}
 	if each, ok := parts[0].(action.Each); ok {
@@ -104,6 +105,7 @@ func (s *Session) Choose(command string) error {
 		case action.When, action.Reconfigure: // these are executed later
 		default:
 			for _, x := range added {
+				// The action has been executed, so a later skip with the same text is not about this choice.
 				x.mayBeSkipped = false
 			}
 		}
@@ -173,6 +175,7 @@ func (c *chosenFaults) describe(w *raftsim.World, r *Result) {
 // round of a loop, or a random fault with the same text, waits in vain.
 func (c *chosenFaults) hasFired(a action.Action, pending map[string]int) bool {
 	for when, ok := a.(action.When); ok; when, ok = when.Action.(action.When) {
+		// If it still waits as many times as it was armed, it has never fired.
 		if text := when.String(); pending[text] >= max(1, c.armed[text]) {
 			return false
 		}

@@ -80,6 +80,7 @@ func pick[T any](g *generator, list []T) (element T) {
 // nanosecond, because events at the same instant as a client's timer would have no deterministic order.
 func logUniform(rng *rand.Rand, low, high time.Duration) time.Duration {
 	for {
+		// Choose one of eight doublings, then a point within it. Try again if that is too high.
 		from := low << rng.IntN(8)
 		if d := from + time.Duration(rng.Int64N(int64(from))); d <= high {
 			return d
@@ -105,6 +106,7 @@ func (g *generator) some(n int) []string {
 	return names[:n]
 }
 
+// partition isolates the leader or a minority, or blocks one direction of a link. With one member, the result is zero.
 func (g *generator) partition() fault {
 	if len(g.members) < 2 {
 		return fault{}
@@ -116,9 +118,11 @@ func (g *generator) partition() fault {
 
 func (g *generator) slowDisk() fault {
 	member := pick(g, g.members)
+	// The disk becomes 20 to 640 times slower. A factor of 1 ends that.
 	return g.lasting(fmt.Sprintf("disk %s slow %d", member, 20<<g.IntN(6)), "disk "+member+" slow 1")
 }
 
+// quorumLoss crashes all members, separates all of them, or crashes just enough to leave no majority.
 func (g *generator) quorumLoss() fault {
 	all := g.some(len(g.members))
 	switch g.IntN(3) {
@@ -172,10 +176,13 @@ func (g *generator) leaseOutage() (f fault) {
 	if len(leases) == 0 {
 		return f
 	}
+
 	lease := pick(g, leases)
 	if g.IntN(3) > 0 {
+		// The leases are sorted by their TTL.
 		lease.TTL = leases[len(leases)-1].TTL
 	}
+
 	switch g.IntN(4) {
 	case 0:
 		f = g.quorumLoss()
@@ -188,6 +195,7 @@ func (g *generator) leaseOutage() (f fault) {
 	return f
 }
 
+// compaction compacts the store while a client that watches is cut off. Without such a client, the result is zero.
 func (g *generator) compaction() fault {
 	client := pick(g, g.Watchers)
 	if client == "" {

@@ -61,6 +61,8 @@ func (i *injector) inject(ctx context.Context) {
 		ctx, cancel = context.WithTimeout(ctx, i.config.Length)
 		defer cancel()
 	}
+	// Half of the seeds get an early lease outage. Faults are numbered from 1, so none of them uses the random source
+	// 0.
 	if rng := i.newRNG(0); rng.IntN(2) == 0 {
 		i.leaseOutageFrom = 1 + rng.IntN(3)
 	}
@@ -80,6 +82,7 @@ func (i *injector) inject(ctx context.Context) {
 		if !ok {
 			continue
 		}
+		// A fault that is not admitted still takes its time, so that later ones stay as they were.
 		enabled := i.admit(f)
 		injected = injected || enabled
 		if !i.run(ctx, f, enabled) {
@@ -99,6 +102,7 @@ func (i *injector) newRNG(number int) *rand.Rand {
 // remaining returns the time that is left for faults.
 func (i *injector) remaining() time.Duration {
 	if i.config.Length == 0 {
+		// There is no limit.
 		return 1 << 62
 	}
 	return i.config.Length - time.Since(i.began)
@@ -118,6 +122,7 @@ func (i *injector) choose(rng *rand.Rand, number int) (fault, bool) {
 	isOutageDue := i.leaseOutageFrom != 0 && number >= i.leaseOutageFrom
 	isFirstHalf := i.remaining() > i.config.Length/2
 	if isOutageDue && isFirstHalf && !slices.Contains(i.config.Skip, faults.LeaseOutage) {
+		// Once in a round, an outage may outlast a long lease, even beyond the time that remains.
 		long := g
 		long.maxTTL = maxTTL
 		if len(long.leases()) > 0 {
@@ -135,6 +140,7 @@ func (i *injector) choose(rng *rand.Rand, number int) (fault, bool) {
 		if slices.Contains(i.config.Skip, k.kind) {
 			continue
 		}
+		// Begin is "" if the kind has no target at the moment.
 		if f := k.generate(&g); f.Begin != "" {
 			f.Number, f.Kind = number, k.kind
 			f.Length = min(f.Length, i.remaining())

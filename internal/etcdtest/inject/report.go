@@ -56,6 +56,7 @@ func FormatPass[R interface{ result() *Result }](passed []R) string {
 		denied += s.Denied
 		faults += len(r.result().Faults)
 
+		// These count the seeds with at least one occurrence.
 		seedsWith.Watches += min(1, s.Watches)
 		seedsWith.Leases += min(1, s.Leases)
 		seedsWith.UnknownOutcomes += min(1, s.UnknownOutcomes)

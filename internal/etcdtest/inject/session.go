@@ -80,6 +80,7 @@ func (s *Session) StartFaults(round int) {
 
 	i := injector{cluster: s.Cluster, config: s.config}
 	idPrefix := ""
+	// Round 0 has the plain seed and IDs. Later ones derive a seed, and have IDs such as "2.1".
 	if round > 0 {
 		i.config.Seed = mix.Bits(mix.Bits(s.config.Seed) + uint64(round))
 		idPrefix = fmt.Sprint(round, ".")

@@ -98,6 +98,7 @@ func newActivity() activity {
 
 // observe takes note of e. client is the real client that e concerns, or "".
 func (a *activity) observe(e *trace.Event, client string) {
+	// Every member applies the entry, but only the first counts.
 	if revoke, ok := e.Request.(kv.LeaseRevokeRequest); ok && e.Kind == trace.EntryApplied && e.First {
 		a.endLease(revoke.ID, e.Time)
 	}
@@ -105,9 +106,11 @@ func (a *activity) observe(e *trace.Event, client string) {
 		a.hasChangedUsers = true
 	}
 
+	// The rest concerns only the program under test. The operator sends the requests of faults.
 	if client == "" || client == operator || isHealthCheck(e.Request) {
 		return
 	}
+
 	switch e.Kind {
 	case trace.OpInvoked:
 		a.recentClients[a.summary.Requests%len(a.recentClients)] = client
@@ -149,6 +152,7 @@ func (a *activity) holdLease(id kv.LeaseID, l Lease, now unit.Time, isRenewal bo
 	if l.TTL <= 0 {
 		return
 	}
+	// A lease counts as a session from its first renewal.
 	if old := a.leases[id]; old.isLost(now) || isRenewal && !old.renewed {
 		a.endLease(id, now) // a client that renews a lease after it should have given up begins a new session
 		a.summary.Leases++

@@ -35,6 +35,7 @@ func (m *Member) awaitLogin(ctx context.Context) error {
 	}
 	return m.await(ctx, func(r *replica.Replica) bool {
 		if r == nil {
+			// The member has been removed, and will learn nothing more.
 			return true
 		}
 		state := r.Machine().Auth()

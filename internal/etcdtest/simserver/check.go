@@ -57,6 +57,8 @@ func (c *Cluster) upkeep() {
 // advanceChecker checks what has happened since the previous call.
 func (c *Cluster) advanceChecker() {
 	c.checker.Advance(c.world, c.world.Record().LogicalTime())
+	// suspectedAt is 0 while nothing is wrong. An excuse is a fault that Raft is not designed to survive, and covers
+	// only later violations.
 	if suspectedAt, _ := c.checker.SuspectedViolation(); suspectedAt == 0 {
 		c.consistentUntil = c.world.Now()
 	} else if c.world.Excuse() == "" {
@@ -86,6 +88,7 @@ func (c *Cluster) Check() error {
 	case violation != "" && c.excuse() == "":
 		return fmt.Errorf("%w: %s", ErrBug, violation)
 	case err != nil && c.excuse() == "", c.failure != nil:
+		// If the records can't be read, err is c.failure, which no fault excuses.
 		return fmt.Errorf("%w: %w", ErrUndecided, err)
 	case c.activity.summary == Summary{}:
 		return ErrNoRequests
@@ -128,6 +131,8 @@ func (c *Cluster) findViolation() (violation string, err error) {
 	}
 
 	_, suspicion := c.checker.SuspectedViolation()
+	// For the standard store, the incremental checker suffices. A suspicion is checked again only if the record is
+	// small.
 	if w.Config().Machine == nil && (suspicion == "" || c.records.spool.size() > maxRecheckBytes) {
 		return describeSuspicion(suspicion, c.consistentUntil), nil
 	}

@@ -55,6 +55,7 @@ func isClientName(name string) bool {
 func (c *Cluster) addSlot(x *clientSlots) error {
 	name := x.base
 	for {
+		// The first slot has no suffix: c1, c1/2, c1/3.
 		if x.lastSuffix++; x.lastSuffix > 1 {
 			name = fmt.Sprintf("%s/%d", x.base, x.lastSuffix)
 		}
@@ -98,6 +99,7 @@ func (c *Cluster) Join(client string) error {
 		if c.clients[client] != nil {
 			return nil
 		}
+		// Acquiring a slot creates the first simulated client, which stays after its release.
 		number, err := c.acquireSlot(client)
 		if err == nil {
 			c.releaseSlot(client, number)
@@ -147,6 +149,7 @@ func (c *Cluster) slotNames(client string) []string {
 	x := c.clients[client]
 	switch {
 	case x == nil:
+		// The name may be that of a simulated client, for example from a scenario.
 		return []string{client}
 	case len(x.names) > 0 && x.names[0] == client:
 		return x.names

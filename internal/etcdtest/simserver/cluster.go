@@ -124,6 +124,8 @@ func Start(w *raftsim.World, observe func(*trace.Event)) *Cluster {
 		c.simulatedNames[client.Name] = true
 	}
 	c.requestTimeout = requestTimeout(&c.config)
+	// Lease IDs are odd, so that no float64 equals one. The length of the schedule sets them apart from those of a
+	// saved run.
 	c.lastLeaseID = server.LeaseIDPrefix<<48 | kv.LeaseID(len(c.config.Schedule))<<16 | 1
 
 	c.initMembers()
@@ -168,6 +170,7 @@ func (c *Cluster) submitAndWait(in input, schedule func(at unit.Time) error) err
 	done := make(chan error, 1)
 	in.schedule = func(at unit.Time) { done <- schedule(at) }
 	c.submit(in)
+
 	select {
 	case err := <-done:
 		c.Observe(func(*raftsim.World) {}) // the simulation holds the lock until then
@@ -239,6 +242,7 @@ func (c *Cluster) runUntil(t unit.Time) {
 		}
 		c.upkeep()
 	}
+	// No step is left, but the world's clock must still reach t.
 	c.world.RunUntil(t)
 }
 
@@ -268,6 +272,7 @@ func (c *Cluster) dispatch(e *trace.Event) {
 		c.onEvent(e)
 	}
 
+	// client stays "" unless the event belongs to a real client's request or watch.
 	sub, client := c.subscriptions[e.Client], ""
 	if sub != nil {
 		client = sub.client

@@ -73,6 +73,7 @@ func (c *Cluster) parseMembers(names []string) (members []raft.ID, text string, 
 	if len(names) == 0 {
 		return all, "all members", nil
 	}
+
 	for _, name := range names {
 		i := slices.IndexFunc(all, func(id raft.ID) bool { return raft.Name(id) == name })
 		if i < 0 {
@@ -166,6 +167,7 @@ func (c *Cluster) Compact() {
 func (c *Cluster) Operate(request kv.Request) (err error) {
 	for range maxOperatorAttempts {
 		var leader raft.ID
+		// Without a leader, which is 0, try S1.
 		c.Observe(func(w *raftsim.World) { leader = max(1, w.Leader()) })
 		ctx := metadata.NewIncomingContext(context.Background(), metadata.Pairs(api.ClientKey, operator))
 		ctx, cancel := context.WithTimeout(server.WithFullAccess(ctx), operatorTimeout)
@@ -173,6 +175,7 @@ func (c *Cluster) Operate(request kv.Request) (err error) {
 
 		retry := isAmbiguous(err) || errors.Is(err, kv.ErrNoLeader)
 		if retry {
+			// Wait out the attempt's timeout, so that a quick error does not use up all attempts at once.
 			select {
 			case <-ctx.Done():
 			case <-c.closing:

@@ -49,6 +49,7 @@ func ScenarioConfig(s *scenario.Scenario) raftsim.Config {
 		return campaigns && s.At < etcdTiming.Election.Min
 	}) {
 		first := action.Scheduled{At: unit.Microsecond, Action: action.Timeout{Member: 1}}
+		// Keep the schedule in the order of time.
 		i := 0
 		for i < len(c.Schedule) && c.Schedule[i].At <= first.At {
 			i++
@@ -62,6 +63,7 @@ func ScenarioConfig(s *scenario.Scenario) raftsim.Config {
 // the first election. Call it before Start. It returns false if there is no leader after ten election timeouts.
 func Elect(w *raftsim.World) bool {
 	timing := w.Config().Timing
+	// RunWhile returns true if its condition still holds at the limit.
 	if w.RunWhile(func(w *raftsim.World) bool { return w.Leader() == 0 }, 10*timing.Election.Max) {
 		return false
 	}

@@ -127,6 +127,7 @@ func (c *Cluster) updateConns(e *trace.Event) {
 	case trace.ActionDone:
 		switch a := e.Action.(type) {
 		case action.StartWatch, action.StopWatch, action.RequestProgress:
+			// These affect no connection.
 			return
 		case action.PauseClient:
 			if isFurtherSlot(a.Client) {
@@ -207,6 +208,7 @@ func (m *Member) accept(rawConn net.Conn, client string) (*serverConn, error) {
 		_ = rawConn.Close()
 		return nil, errRefused
 	}
+
 	m.cluster.conns[x] = struct{}{}
 	m.cluster.updateConn(x)
 	return x, nil
@@ -229,9 +231,11 @@ func (m *Member) Dial(ctx context.Context, client string) (net.Conn, error) {
 		return nil, err
 	}
 
+	// Whether the member is up must be decided at the present, and the simulation may lag behind.
 	m.cluster.catchUp()
 	serverEnd, err := m.accept(<-ends, client)
 	if err != nil {
+		// A refusal takes time too, so that a client that redials at once can't stall virtual time.
 		m.cluster.sleep(ctx, m.cluster.roundTrip())
 		return nil, err
 	}

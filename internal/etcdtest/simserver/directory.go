@@ -49,6 +49,7 @@ func (d directory) Entry(id raft.ID) *memberEntry {
 // Commit notes that a configuration has been committed.
 func (d directory) Commit(config raft.Configuration) {
 	for id, e := range d {
+		// A member that was never committed is still joining, not removed.
 		e.Removed = e.Committed && !config.IsMember(id)
 		e.Committed = e.Committed || config.IsMember(id)
 	}
@@ -102,6 +103,7 @@ func (v memberView) MayAdd(learner bool) error {
 	switch voters := v.Config.Voters; {
 	case len(voters) == 1: // it could never grow otherwise
 	case !learner && count(voters, v.isPublished) < quorum(len(voters)+1):
+		// Too few voters have ever started. A learner is exempt, because it does not raise the quorum.
 		return replica.ErrNoVoter
 	case count(voters, v.isHealthy) < quorum(len(voters)+1):
 		return rpctypes.ErrGRPCUnhealthy
@@ -113,10 +115,12 @@ func (v memberView) MayAdd(learner bool) error {
 func (v memberView) MayRemove(id raft.ID) error {
 	switch rest := without(v.Config.Voters, id); {
 	case slices.Contains(v.Config.Learners, id):
+		// A learner is not part of any quorum.
 	case count(rest, v.isPublished) < quorum(len(rest)):
 		return replica.ErrNoVoter
 	case !v.Config.IsMember(id) || !v.IsConnected(id, 0): // its removal can't do harm
 	case count(v.Config.Voters, v.isHealthy)-1 < quorum(len(rest)):
+		// The member to remove is connected, so it is taken to be one of the healthy ones.
 		return rpctypes.ErrGRPCUnhealthy
 	}
 	return nil

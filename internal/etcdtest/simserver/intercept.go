@@ -29,6 +29,7 @@ func (m *Member) Intercept(ctx context.Context, call api.Call, handle func(conte
 	if err != nil {
 		return err
 	}
+	// Only a stream that requires a leader gets this context.
 	if leaderless == nil {
 		return m.noteFailedLogin(ctx, handle(ctx))
 	}

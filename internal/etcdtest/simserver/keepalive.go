@@ -97,7 +97,9 @@ func (q *renewalQueue) take() (ids []kv.LeaseID, end error) {
 	ids = q.ids[:n:n]
 	q.ids, q.times = q.ids[n:], q.times[n:]
 	signal(q.taken)
+
 	if len(q.ids) > 0 {
+		// The rest has arrived in this instant, and needs another round.
 		signal(q.arrived)
 		return ids, nil
 	}

@@ -158,6 +158,7 @@ func (c *Cluster) updateMembers(e *trace.Event) {
 		}
 	default:
 	}
+
 	for _, m := range c.roster.list {
 		m.update()
 	}
@@ -172,6 +173,7 @@ func (m *Member) restart(up bool) {
 		m.linger()
 	}
 	if m.up {
+		// As in etcd, a member keeps tokens only in memory.
 		m.cluster.tokens.Forget(m.id)
 	}
 
@@ -208,6 +210,7 @@ func (m *Member) update() {
 	}
 
 	if m.port != nil {
+		// Repeated at each update, in case another program had the port when the member started.
 		m.port.SetOpen(true)
 	}
 	if leader := r.Node().Leader(); leader != m.leader {
@@ -272,6 +275,7 @@ func (m *Member) setLeader(leader raft.ID) {
 // isConnected reports whether m and the member id can exchange messages, and have both been running for the given time.
 func (m *Member) isConnected(id raft.ID, duration unit.Time) bool {
 	w, other := m.cluster.world, m.cluster.member(id)
+	// A member always reaches itself, and never one that is down.
 	if id == m.id || !other.up {
 		return id == m.id
 	}

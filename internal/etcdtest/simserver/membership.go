@@ -33,6 +33,8 @@ func (m *Member) Members(ctx context.Context, linearizable bool) (list []api.Mem
 			return nil, err
 		}
 	}
+
+	// withReplica replaces this error unless the member is down.
 	err = server.ErrStopped
 	m.withReplica(func(r *replica.Replica) { list, err = m.cluster.roster.directory.Describe(r.Members()), nil })
 	return list, err
@@ -133,6 +135,7 @@ func (m *Member) changeMembers(ctx context.Context, change memberChange) (list [
 		}
 	}
 
+	// Retry until the member is up to date. The initial error only starts the loop.
 	for err = kv.ErrTimeout; errors.Is(err, kv.ErrTimeout) || errors.Is(err, kv.ErrLeaderChanged); {
 		err = m.confirmState(ctx)
 	}

@@ -54,11 +54,13 @@ func (n *narrative) Observe(e *trace.Event, client string) {
 		trace.DiskSynced, trace.OpInvoked, trace.OpArrived, trace.OpRefused, trace.OpUnknown, trace.WatchOpened,
 		trace.WatchClosed:
 	case trace.EntryApplied:
+		// N is the ticket of the request. A revocation without one is taken for an expiry.
 		if revoke, ok := e.Request.(kv.LeaseRevokeRequest); ok && e.First && e.N == 0 && e.Err == nil {
 			n.AddText(e.Time, fmt.Sprintf("lease %v expires", revoke.ID))
 		}
 	case trace.OpCompleted:
 		if client != operator {
+			// A success is notable only if the client's previous request has failed.
 			n.add(narrated{event: *e}, n.surprised[client])
 			delete(n.surprised, client)
 		}
@@ -73,6 +75,7 @@ func (n *narrative) Observe(e *trace.Event, client string) {
 		_, hasSentence := e.Sentence()
 		switch {
 		case endsFaults && n.count > n.lastEndOfFaults:
+			// Omit the end of all faults if nothing has happened since the previous one.
 			n.add(narrated{event: *e}, len(n.notable) > 0)
 			n.lastEndOfFaults = n.count
 		case !endsFaults && hasSentence && (e.Kind != trace.RoleChanged || e.Role == raft.Leader):
@@ -136,9 +139,11 @@ func (n *narrative) add(x narrated, isNotable bool) bool {
 func (n *narrative) String() string {
 	events := slices.Concat(n.notable, n.recent)
 	if len(n.notable) > 0 {
+		// The narrative begins with the first notable event.
 		events = slices.DeleteFunc(events, func(x narrated) bool { return x.number < n.notable[0].number })
 	}
 	slices.SortFunc(events, func(a, b narrated) int {
+		// The errors of one instant arrive in a random order.
 		if a.isError && b.isError && a.event.Time == b.event.Time {
 			return strings.Compare(a.text, b.text)
 		}
@@ -148,6 +153,7 @@ func (n *narrative) String() string {
 	var text strings.Builder
 	for i := range events {
 		x := &events[i]
+		// Mark omitted events, but not within an instant, whose errors were just reordered.
 		if i > 0 && x.number > events[i-1].number+1 && x.event.Time > events[i-1].event.Time {
 			fmt.Fprintf(&text, "%17s\n", "…")
 		}

@@ -70,6 +70,7 @@ func (p *Ports) openAll() error {
 	if c.roster.ports != nil {
 		return errors.New("simserver: the cluster is listening already")
 	}
+
 	c.roster.ports = p
 	for _, m := range c.roster.list {
 		if err := p.open(m, p.numberFor(m)); err != nil {
@@ -90,6 +91,7 @@ func (p *Ports) numberFor(m *Member) int {
 // add opens the port of a member that is new in the cluster.
 func (p *Ports) add(m *Member) {
 	if p.open(m, p.numberFor(m)) != nil {
+		// The member's regular port can't be opened, so take any free one.
 		p.errs = append(p.errs, p.open(m, 0))
 	}
 }

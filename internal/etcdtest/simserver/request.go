@@ -49,10 +49,12 @@ func (m *Member) Do(ctx context.Context, request kv.Request) (kv.Response, error
 	return response, err
 }
 
+// do is Do without concealing passwords and recording errors.
 func (m *Member) do(ctx context.Context, request kv.Request) (kv.Response, error) {
 	if err := kv.Validate(request); err != nil {
 		return nil, err
 	}
+
 	c := m.cluster
 	caller := server.Caller(ctx)
 	if caller.Credential == auth.Invalid && new(m.Status().Auth).Enabled() {
@@ -60,6 +62,7 @@ func (m *Member) do(ctx context.Context, request kv.Request) (kv.Response, error
 	}
 
 	call := &pendingCall{ctx: ctx, member: m, caller: caller, request: request, route: routeOf(request)}
+	// A replica serves a serializable range without a quorum too, so that goes through the simulation.
 	if _, isRange := request.(kv.RangeRequest); call.route == routeLocal && !isRange {
 		return m.readLocally(ctx, caller, request)
 	}
@@ -79,6 +82,7 @@ func (m *Member) do(ctx context.Context, request kv.Request) (kv.Response, error
 			c.sleep(ctx, time.Duration(r.delay))
 			return r.response, r.err
 		case <-timeout.C:
+			// The outcome still arrives on call.reply.
 			c.submit(input{member: m.id, client: call.client, schedule: func(unit.Time) { call.expire() }})
 		case <-ctx.Done():
 			c.Observe(func(*raftsim.World) { call.stopWaiting() })
@@ -127,6 +131,7 @@ type outcome struct {
 // begin takes on a new request.
 func (c *pendingCall) begin(at unit.Time) {
 	last := &c.member.cluster.lastLeaseID
+	// An ID of 0 asks the cluster to choose one.
 	if grant, ok := c.request.(kv.LeaseGrantRequest); ok && grant.ID == 0 {
 		*last += 2 // it stays odd
 		c.request = kv.LeaseGrantRequest{ID: *last, TTL: grant.TTL}
@@ -164,6 +169,7 @@ func (c *pendingCall) send(at unit.Time) {
 // resumeRequests continues with the requests that have waited for a new leader.
 func (m *Member) resumeRequests() {
 	if m.firstRead != nil {
+		// As in etcd, only the oldest linearizable read fails. Those behind it are sent again.
 		m.firstRead.finish(outcome{err: kv.ErrLeaderChanged, delay: m.cluster.config.Network.Latency.Min})
 	}
 
@@ -206,6 +212,7 @@ func (c *pendingCall) timeOut() {
 		m.failedProposals++
 		switch waited := m.cluster.world.Now() - c.began; {
 		case c.began < m.electedAt && m.electedAt < c.began+2*m.cluster.config.Timing.Election.Min:
+			// This member became the leader soon after the request began, so the previous leader has probably lost it.
 			err = rpctypes.ErrGRPCTimeoutDueToLeaderFail
 		case m.leader == m.id && !m.view().HasQuorum(waited),
 			m.leader != 0 && !m.isConnected(m.leader, waited):
@@ -244,6 +251,7 @@ func (c *pendingCall) arrive() {
 	switch m := c.member; {
 	case c.done || !m.up:
 	case c.route == routeRead && !c.delayed:
+		// Remember the oldest read, which a change of leader will fail. One that has timed out no longer counts.
 		if m.firstRead == nil || m.firstRead.began+m.cluster.requestTimeout < c.began {
 			m.firstRead = c
 		}
@@ -271,6 +279,7 @@ func (c *pendingCall) respondAsIsolatedLeader() {
 		deadline, exists := r.Machine().Leases().Deadline(renewal.ID)
 		maxLeadership := time.Duration(config.Timing.Election.Min + 2*config.Timing.Heartbeat)
 		if exists && deadline-now < maxLeadership {
+			// The lease could expire before the member steps down.
 			return
 		}
 	}
@@ -291,6 +300,7 @@ func (c *pendingCall) refuse(err error) {
 		if c.expired {
 			c.timeOut()
 		} else if !c.done && c.route != routeLog && c != m.firstRead {
+			// As in etcd, a proposal is never repeated and times out, and the oldest read fails at the next leader.
 			c.send(m.cluster.world.Now() + 1)
 		}
 	case notLeader:

@@ -13,10 +13,12 @@ func reserve(address *net.TCPAddr) (release func()) {
 	if ip := address.IP.To4(); ip != nil {
 		family, local = syscall.AF_INET, &syscall.SockaddrInet4{Port: address.Port, Addr: [4]byte(ip)}
 	}
+
 	fd, err := syscall.Socket(family, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return nil
 	}
+
 	// Without the reservation the port refuses connections too, so errors don't matter.
 	_ = syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1) // old connections may linger
 	_ = syscall.Bind(fd, local)

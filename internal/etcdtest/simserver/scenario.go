@@ -43,11 +43,13 @@ func (s *savedActions) save(w *raftsim.World) {
 	for _, a := range config.Schedule[s.kept:w.ActionsDone()] {
 		s.lines.append(scenario.FormatScheduled(&config.Network, a), "\n")
 	}
+	// Batches serve only the playground, which can't follow a run beyond MaxDuration.
 	if n := len(s.batches); n == 0 || s.batches[n-1].last <= unit.MaxDuration {
 		s.batches = append(s.batches, batch)
 	}
 
 	w.ForgetActions()
+	// The world keeps some executed actions, which must not be saved twice.
 	s.kept = w.ActionsDone()
 }
 
@@ -105,6 +107,7 @@ func (r *savedRun) write(out io.Writer) error {
 // Close. It fails if out does, or if the configuration has Go code of its own, such as a custom workload.
 func (c *Cluster) WriteScenario(out io.Writer) error {
 	c.mu.Lock()
+	// The time -1 is before every action.
 	r := c.snapshotRun(-1)
 	c.mu.Unlock()
 	return r.write(out)

@@ -36,6 +36,7 @@ func (s *spool) append(parts ...string) (offset int64) {
 		s.buffer = append(s.buffer, part...)
 	}
 	if len(s.buffer) > max(maxBuffered, s.retryAt) && s.flush() != nil {
+		// After a failure, try the file again only when the buffer has doubled.
 		s.retryAt = 2 * len(s.buffer)
 	}
 	return offset
@@ -135,6 +136,7 @@ func (s *blockStore) Get(address int64) (b cow.Block) {
 		return data
 	}
 
+	// A block has its size, its number of values and an index for each value, in 8 bytes each, and then its bytes.
 	header := read(16)
 	size, numValues := binary.LittleEndian.Uint64(header), binary.LittleEndian.Uint64(header[8:])
 	data := read(8*numValues + size)

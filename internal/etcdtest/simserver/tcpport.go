@@ -38,6 +38,7 @@ func (p *tcpPort) Number() int { return p.address.Port }
 func (p *tcpPort) SetOpen(open bool) {
 	switch {
 	case open && p.listener == nil:
+		// This ends the reservation of the address.
 		p.Close()
 		if l, err := net.ListenTCP("tcp", p.address); err == nil {
 			p.listener = l

@@ -81,6 +81,7 @@ func (t memberTokens) Issue(user string, revision uint64) (string, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
+	// Deleting expired tokens only when their number has doubled keeps a login cheap on average.
 	if len(t.sessions) >= t.sweepAt {
 		maps.DeleteFunc(t.sessions, func(_ string, s *session) bool { return now.Sub(s.lastUsedAnywhere) > t.ttl })
 		t.sweepAt = 2 * len(t.sessions)

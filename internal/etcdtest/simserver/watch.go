@@ -196,6 +196,7 @@ func (s *watchStream) send(p position, r watch.Response) {
 func (s *watchStream) flush() {
 	for len(s.queue) > 0 && len(s.responses) < cap(s.responses) {
 		due := max(s.queue[0].due+s.skew, s.nextDelivery)
+		// The simulation may still produce an earlier response, so wait until it has run that far.
 		if due > s.complete {
 			delay := time.Duration(due - s.cluster.now())
 			if s.timer == nil {
@@ -215,6 +216,7 @@ func (s *watchStream) flush() {
 			s.lastEvent = max(s.lastEvent, r.Events[len(r.Events)-1].KV.ModRevision)
 		}
 		if r.ID == watch.NoID && !r.Canceled && r.Revision < s.lastEvent {
+			// Drop a progress notification that is older than a delivered event. Next requests a new one.
 			s.progressOvertaken = true
 		} else {
 			s.responses <- r
@@ -271,9 +273,11 @@ func (s *watchStream) Create(r watch.CreateRequest) {
 
 // add validates a new watcher, and assigns it an ID if it has none. That happens in the order of the client's requests.
 func (s *watchStream) add(x *watcher) error {
+	// Even an invalid watcher is queued, because its error must keep its place among the responses.
 	s.unannounced = append(s.unannounced, x)
 	switch r := &x.create; {
 	case r.End != "" && r.End != "\x00" && r.End <= r.Key:
+		// An End of "" means a single key, and "\x00" all keys from Key on.
 		return watch.ErrEmptyRange
 	case r.ID != 0 && s.watchers[r.ID] != nil:
 		return watch.ErrDuplicateID
@@ -310,6 +314,7 @@ func (s *watchStream) Cancel(id watch.ID) {
 	s.submit(fmt.Sprint("cancel ", id), func(at unit.Time) {
 		if x != nil {
 			x.canceled = true
+			// Otherwise forward cancels it after its first response.
 			if x.isCreated() {
 				x.cancel(at)
 			}
@@ -368,6 +373,7 @@ func (s *watchStream) mergeProgress(p position) {
 	}
 
 	s.progressWanted = false
+	// lowest is 0 if no watcher is left. NoID addresses the whole stream.
 	if lowest != 0 {
 		s.send(p, watch.Response{ID: watch.NoID, Revision: lowest})
 	}
@@ -413,8 +419,11 @@ func (x *watcher) handleEvent(e *trace.Event) bool {
 	switch e.Kind {
 	case trace.WatchDelivered:
 		if x.stream.skew == 0 {
+			// Each stream is late by an amount of its own, so that streams don't wake in the same instant. 0 means not
+			// yet chosen.
 			x.stream.skew = 1 + (e.Time-e.Sent)%maxSkew
 		}
+		// A watcher that has been stopped has no slot, and gets no more responses.
 		if x.slotName != "" {
 			x.forward(x.stream.sentAt(e.Sent), *e.WatchResponse, e.Time+1)
 		}
@@ -439,6 +448,7 @@ func (x *watcher) fail(err error) { x.stream.finish(err) }
 // forward sends a response of the simulated watch to the stream, under the client's watch ID. next is the earliest
 // time for further actions.
 func (x *watcher) forward(p position, r watch.Response, next unit.Time) {
+	// The refusal of a new watcher keeps NoID.
 	if r.ID != watch.NoID || !r.Canceled {
 		r.ID = x.id
 	}
@@ -456,6 +466,7 @@ func (x *watcher) forward(p position, r watch.Response, next unit.Time) {
 	case len(r.Events) > 0:
 		x.forwardEvents(p, r)
 	case x.progressPending:
+		// This is the watcher's share of a progress notification for the whole stream.
 		x.progressPending = false
 		x.progress = r.Revision
 	default:
@@ -498,6 +509,7 @@ func (x *watcher) send(p position, r watch.Response) {
 	}
 
 	x.backlog = append(x.backlog, timedResponse{p, r})
+	// A watcher is announced by its first response. Announce, in the order of their requests, all that now have one.
 	for len(s.unannounced) > 0 && len(s.unannounced[0].backlog) > 0 {
 		next := s.unannounced[0]
 		s.unannounced = s.unannounced[1:]

@@ -10,6 +10,7 @@ import (
 // Safety.
 func (c *Checker) Applied(id, index int, command string) {
 	m := c.begin(id, trace.Applied)
+	// Unless a message has shown the command, its log index is an estimate, and its term is 0 for unknown.
 	e := committedEntry{c.now, index, command, position{index: c.logIndex(index)}, c.maxLeaderTerm}
 	if p, ok := c.positions[command]; ok && c.isProposed(command) {
 		e.position = p
@@ -73,6 +74,7 @@ func (c *Checker) logIndex(applyIndex int) int {
 // reportReapplied records a violation: m has applied e, which its state machine already included.
 func (c *Checker) reportReapplied(m *memberModel, e committedEntry) {
 	summary := fmt.Sprintf("Member %d has applied entry %d again, after entry %d.", m.id, e.applyIndex, m.nextApply-1)
+	// Only the first violation is kept, so the more specific one comes first.
 	if m.lastApply.kind != trace.Applied {
 		c.violateBy(AppliedAfterSnapshot, "ApplyOrder",
 			fmt.Sprintf("Member %d has a snapshot of entries up to %d, and then applied entry %d again.",
@@ -129,6 +131,7 @@ func (c *Checker) checkAppliedOnce(e committedEntry) {
 
 	// With e, the entry that the same leader has accepted before it is committed, too.
 	before, applied := c.assigned[position{p.index - 1, p.term}], c.applied[p.index-1]
+	// The kind is empty if no member has applied that entry.
 	if before != nil && applied.kind != "" && applied.command != before.command {
 		c.violate("Index", entryScope(e.index-1, e.index),
 			fmt.Sprintf("Entry %d was accepted as “%s” and committed, but applied as “%s”.",
@@ -143,12 +146,14 @@ func (c *Checker) checkCommitted(m *memberModel, p position) {
 	switch e := m.log.entries[index]; {
 	case !c.logIsKnown(m):
 	case e.Term > p.term && !e.writtenAsLeader && e.at > m.restart.at && index > m.log.snapshotIndex:
+		// Since its restart, m has accepted an entry of a later term at this index.
 		c.deviate(ConflictKept, entryScope(index, index), "A member has applied an entry that it should have replaced.",
 			e.step("accepts entry %d of term %d", index, e.Term),
 			c.now.step("applies the entry of term %d instead", p.term))
 	case m.leader:
 		c.checkCommit(m, index)
 	case index <= m.commit:
+		// The follower was told that the entry is committed.
 	case m.restart.at > m.lastAppend.at:
 		c.hint(CommitAtRestart, entryScope(index, index), "A member has applied an entry that was not committed.",
 			m.restartStep(), c.now.step("applies entry %d before it has heard from a leader", index))

@@ -99,6 +99,7 @@ func (c *Checker) violate(property string, s scope, summary string, steps ...tra
 
 	c.explain(c.violation, func(d *deviation) bool {
 		unsaved := d.mistake == VoteNotSaved || d.mistake == LogNotSaved
+		// With a single step, the deviation shows only a missing write to disk, and no loss yet.
 		if unsaved && len(d.Steps) == 1 && c.members[d.member].restart.at < d.at {
 			return false // without a restart, nothing was lost
 		}

@@ -199,6 +199,7 @@ func (c *Checker) Restarted(id int, snapshotIndex int, hasSnapshot bool) {
 	m.votesReceived = nil
 
 	m.nextApply, m.lastApply = snapshotIndex+1, c.now
+	// Convert the index of Apply to a log index. They can differ, for example if a Raft hides its no-ops.
 	snapshotIndex = c.logIndex(snapshotIndex)
 	if !hasSnapshot {
 		snapshotIndex, m.nextApply = noIndex, 0

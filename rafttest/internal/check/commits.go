@@ -41,6 +41,7 @@ func (c *Checker) reportEarlyCommit(m *memberModel, commitIndex int) {
 	case e.Term == 0: // the entry was seen in no message
 	case copies <= len(c.members)/2:
 		mistake, steps := CommitWithoutMajority, []trace.Step{had}
+		// Blame a follower instead if it has accepted a heartbeat of this term that did not match its log.
 		misled := func(d *deviation) bool {
 			return d.mistake == HeartbeatNotCompared && d.terms.from == m.term && d.entries.to > commitIndex
 		}

@@ -46,8 +46,10 @@ func (c *Checker) checkSingleVote(m *memberModel, candidate, term int) {
 	case restarted && earlier.candidate == m.id:
 		c.deviate(OwnVoteLost, s, summary, first, m.restartStep(), second)
 	case restarted && m.heartbeatSaved < earlier.at && !c.HasDeviation(VotesTwice):
+		// If a heartbeat has changed the disk since the first vote, that may have cleared it, rather than the restart.
 		c.deviate(VoteNotSaved, s, summary, first, m.restartStep(), second)
 	case earlier.candidate == m.id:
+		// Only a hint: this is safe if the candidate no longer counts its own vote.
 		c.hint(CandidateVotesForRival, s, "A candidate has given its vote to another one.", first, second)
 	default:
 		c.deviate(VotesTwice, s, summary, first, second)
@@ -69,6 +71,7 @@ func (c *Checker) checkVoteAllowed(m *memberModel, candidate int, r *message.Mes
 
 	if had, missing, ok := c.entriesBeyond(m, r); ok {
 		vote := c.now.step("votes for member %d, whose %s", candidate, r.FormatLastEntry())
+		// The vote is wrong for the log that m should have. First look for signs that its real log differs.
 		switch l := &m.log; {
 		case m.restart.at > had.At && c.HasDeviation(LogNotSaved):
 			c.deviate(LogNotSaved, missing, "A member has forgotten entries.", had, m.restartStep(), vote)
@@ -118,6 +121,7 @@ func (c *Checker) checkOnlyLeader(term int) {
 		steps := []trace.Step{first.step("leads term %d", term), c.now.step("leads term %d, too", term)}
 		c.violate("ElectionSafety", electionScope(term),
 			fmt.Sprintf("Members %d and %d have both led term %d.", first.member, c.now.member, term),
+			// A step without a kind is from ClaimedLeadership, and has no event in the trace.
 			slices.DeleteFunc(steps, func(s trace.Step) bool { return s.Kind == "" })...)
 	}
 }
@@ -131,6 +135,8 @@ func (c *Checker) checkElected(m *memberModel, term int) {
 		if v.term == term {
 			voters[v.voter] = true
 		} else if v.at > m.campaign.at || v.term == term-1 && (!led || leader.member != m.id) {
+			// m may have counted this old vote: it came during this campaign, or is from the previous term, which m has
+			// not won.
 			stale = append(stale, v.step("gets the vote of member %d for term %d", v.voter, v.term))
 		}
 	}
@@ -146,12 +152,14 @@ func (c *Checker) checkElected(m *memberModel, term int) {
 	s := termScope(term, term)
 	switch {
 	case len(stale) > 0 && stale[len(stale)-1].At == c.now.at:
+		// m leads at the very moment at which an old vote arrives.
 		c.deviate(StaleVotesCounted, s, summary, stale[len(stale)-1], leads)
 	case m.campaignTerm != term:
 		c.deviate(NotElected, s, summary, c.now.step("acts as leader of term %d, in which it was no candidate", term))
 	case len(stale) >= missing && !c.HasDeviation(TooFewVotes):
 		c.deviate(StaleVotesCounted, s, summary, append(stale[len(stale)-missing:], began, leads)...)
 	case len(voters) == 1 && c.hasLed(m):
+		// Nobody else has voted for m, so it probably still acts on an earlier victory.
 		c.deviate(NotElected, s, summary, began, leads)
 	default:
 		c.deviate(TooFewVotes, s, summary, began, leads)
@@ -160,6 +168,7 @@ func (c *Checker) checkElected(m *memberModel, term int) {
 
 // hasLed reports whether m has led any term since its last restart.
 func (c *Checker) hasLed(m *memberModel) bool {
+	// votesReceived is cleared at a restart, so it has only the terms since then.
 	return slices.ContainsFunc(m.votesReceived, func(v receivedVote) bool {
 		leader, led := c.leaders[v.term]
 		return led && leader.member == m.id
@@ -171,6 +180,7 @@ func (c *Checker) checkReplyTerm(m *memberModel, r, reply *message.Message) {
 	if reply.Term == 0 || reply.Term < m.term && reply.Term == r.Term && !reply.OK {
 		return // the reply has no term, or may just repeat the request's
 	}
+	// observeTerm reports a term that was lost in a restart.
 	if reply.Term < m.term && m.term > m.termBeforeRestart {
 		c.deviate(TermDecreases, termScope(reply.Term, m.term), "The term of a member has decreased.",
 			c.now.step("replies in term %d, although it was in term %d before", reply.Term, m.term))
@@ -213,6 +223,7 @@ func (c *Checker) checkCandidateLog(m *memberModel, r *message.Message) {
 	now := c.now.step("says that its %s", r.FormatLastEntry())
 	switch {
 	case l.last == l.snapshotIndex && r.Index > l.last && r.EntryTerm > 0:
+		// The real log is longer than the model's, but ends in an older term.
 		c.deviate(SuffixKept, missing, "A member has kept entries that its snapshot contradicts.", had, now)
 	case r.Index > l.last && r.EntryTerm > 0 && m.restart.at < had.At:
 		c.deviate(ConflictKept, missing, "A member has kept entries after one that it has replaced.", had, now)
@@ -226,6 +237,7 @@ func (c *Checker) checkCandidateLog(m *memberModel, r *message.Message) {
 	default:
 		c.deviate(EntriesLost, missing, "A member has lost entries of its log.", had, now)
 	}
+	// From here on, the model's log is no longer than m says.
 	l.truncate(r.Index + 1)
 }
 

@@ -22,6 +22,7 @@ func (c *Checker) ExplainNoProgress(f *trace.Finding, since time.Duration) {
 	newest := slices.MaxFunc(c.members, func(a, b *memberModel) int {
 		return cmp.Or(cmp.Compare(a.term, b.term), cmp.Compare(a.campaignTerm, b.campaignTerm))
 	})
+	// A campaignTerm of 0 means no campaign, so it must not match term 0.
 	if _, led := c.leaders[newest.term]; !led && newest.campaignTerm == max(newest.term, 1) && c.lastActivity < since {
 		NoSecondElection.Explain(f, newest.campaign.step(
 			"becomes a candidate in term %d, does not win, and starts no other election", newest.term))
@@ -40,6 +41,7 @@ func (c *Checker) ExplainNoProgress(f *trace.Finding, since time.Duration) {
 
 // IsReplicating reports whether every member has accepted the last AppendEntries that it got since the given time.
 func (c *Checker) IsReplicating(since time.Duration) bool {
+	// An accepted request resets rejection, whose time is then 0.
 	rejects := func(m *memberModel) bool { return m.lastAppend.at > since && m.rejection.at > 0 }
 	return !slices.ContainsFunc(c.members, rejects)
 }
@@ -60,6 +62,7 @@ func (c *Checker) checkVoteRefused(m *memberModel, candidate int, r *message.Mes
 	_, voted := m.votes[r.Term]
 	own := &m.campaign.request
 	upToDate := cmp.Or(cmp.Compare(r.EntryTerm, own.EntryTerm), cmp.Compare(r.Index, own.Index)) >= 0
+	// m's own vote request shows where its log ends only if no leader has sent AppendEntries since.
 	if !voted && upToDate && r.Term >= m.term && m.campaign.at > c.lastLeaderRequest {
 		m.refusal = exchange{c.now, *r, candidate}
 	}
@@ -68,6 +71,7 @@ func (c *Checker) checkVoteRefused(m *memberModel, candidate int, r *message.Mes
 // explainStuckFollower reports whether m's leader keeps sending it what it rejects, or m does not apply what it knows
 // to be committed, or the leader does not commit what it could.
 func (c *Checker) explainStuckFollower(f *trace.Finding, m *memberModel, since time.Duration) bool {
+	// first is the start of m's current series of rejections. Its time is 0 if m has accepted the last request.
 	first, r := m.rejection, &m.rejection.request
 	maxNoOps := len(c.members) // a rough allowance for no-ops, which need not be applied
 	last := &m.lastAppend.request

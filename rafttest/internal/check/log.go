@@ -54,6 +54,7 @@ func (l *logModel) set(index int, e logEntry) {
 	}
 	if old, ok := l.entries[index]; ok {
 		if old.Term == e.Term {
+			// Once a member has accepted the entry as a follower, it must have saved it.
 			old.writtenAsLeader = old.writtenAsLeader && e.writtenAsLeader
 			l.entries[index] = old
 			return
@@ -142,6 +143,7 @@ func (l *logModel) restart(snapshotIndex, commitIndex int) {
 	l.snapshotIndex = snapshotIndex
 	for i := max(commitIndex, l.snapshotIndex) + 1; i <= l.last; i++ {
 		if l.entries[i].writtenAsLeader {
+			// The entries may have been saved after all.
 			l.maybeLast = max(l.maybeLast, l.last)
 			l.truncate(i)
 		}

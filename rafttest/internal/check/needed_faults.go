@@ -39,6 +39,7 @@ func ExplainByFaults(run *trace.Run, needed []faults.Fault) {
 // between. It returns both events.
 func lastReelection(events []trace.Event) (steps []trace.Step, ok bool) {
 	for _, e := range slices.Backward(events) {
+		// In the event of a reply, Member is the voter and Peer the candidate.
 		switch vote := events[len(events)-1]; {
 		case vote.Kind != trace.ReplyArrived || vote.Class != trace.RequestVote || !vote.OK,
 			e.Member == vote.Peer && e.Kind == trace.Started:

@@ -12,11 +12,13 @@ import (
 func (c *Checker) RequestSent(senderID int, r *message.Message) {
 	c.lastActivity = c.now.at
 	if !r.Readable {
+		// The logs can't be followed if this request may change one, or is a response that was sent on its own.
 		c.logsUnreadable = c.logsUnreadable || r.Detached || r.Class != trace.OtherRPC && r.Class != trace.RequestVote
 		return
 	}
 
 	m := c.begin(senderID, trace.RequestSent)
+	// Check the term that m gives for the last entry of its snapshot. A term of 0 means that r gives none.
 	known, committed := c.committed[r.Index]
 	endsSnapshot := committed && r.Index == m.log.snapshotIndex && c.hasApplied(m, r.Index)
 	wrongTerm := r.EntryTerm > 0 && r.EntryTerm != known.term
@@ -78,6 +80,7 @@ func (c *Checker) checkSentEntries(m *memberModel, r *message.Message) {
 	}
 
 	prev, ok := c.committed[r.Index]
+	// An EntryTerm of 0 or less means that r gives no term for the preceding entry.
 	if ok && c.committedBefore(prev, r.Term) && r.EntryTerm > 0 && prev.term != r.EntryTerm {
 		c.reportIncompleteLeader(m, r.Term, prev, fmt.Sprintf("has an entry of term %d there", r.EntryTerm))
 	}
@@ -134,6 +137,7 @@ func (c *Checker) checkLogMatching(r *message.Message, verb string) {
 				old.step("%s “%s” as entry %d", old.verb, old.command, p.index),
 				e.step("%s “%s” instead", verb, e.command))
 		case old.prevTerm != e.prevTerm && min(old.prevTerm, e.prevTerm) > 0:
+			// Terms start at 1. A lower prevTerm means that the request gave none, which contradicts nothing.
 			c.violate("LogMatching", entryScope(p.index-1, p.index),
 				fmt.Sprintf("Two logs have the same entry %d of term %d, but different ones before it.",
 					p.index, p.term),

@@ -18,6 +18,7 @@ func (c *Checker) RequestAborted(id int, r *message.Message) {
 	delete(m.pendingRequests, r)
 	m.commit = max(m.commit, min(r.Commit, r.Index+len(r.Entries))) // r may have been current when it arrived
 	if r.Term < m.term || m.leader {
+		// A leader, or a member in a later term, is assumed not to have changed its log for r.
 		return
 	}
 
@@ -28,6 +29,7 @@ func (c *Checker) RequestAborted(id int, r *message.Message) {
 			m.log.maybeLast = max(m.log.maybeLast, r.Index+len(r.Entries))
 		}
 	case trace.InstallSnapshot:
+		// The snapshot may have replaced the whole log.
 		m.log.markUnknown(0)
 		m.commit = max(m.commit, r.Index)
 	case trace.RequestVote, trace.OtherRPC:
@@ -63,6 +65,7 @@ func (c *Checker) RequestHandled(id, senderID int, r, reply *message.Message, sa
 		m.commit = max(m.commit, r.Index)
 	case !isAppend:
 	case reply.LogSkipped:
+		// The member has not compared r with its log, as etcd's raft does for heartbeats. Only its commit index moves.
 		m.commit = max(m.commit, r.Commit)
 	case reply.OK:
 		c.checkAppendAccepted(m, senderID, r, saved)
@@ -70,6 +73,7 @@ func (c *Checker) RequestHandled(id, senderID int, r, reply *message.Message, sa
 		c.checkAppendRejected(m, r, reply)
 	}
 
+	// Remember since when m has rejected the same position, to explain a follower that is stuck.
 	if isAppend && r.Term >= m.term {
 		m.lastAppend = exchange{c.now, *r, senderID}
 		old := &m.rejection.request
@@ -114,6 +118,7 @@ func (c *Checker) checkAppendAccepted(m *memberModel, leaderID int, r *message.M
 	unverified := entryScope(min(m.commit+1, r.Index), r.Index+len(r.Entries))
 	switch e, ok := m.log.entries[r.Index]; {
 	case !c.logIsKnown(m) || r.Index <= m.log.snapshotIndex || r.EntryTerm <= 0:
+		// The preceding entry can't be compared: the model is unreliable, it is compacted, or r gives no term for it.
 	case m.log.mayContain(position{r.Index, r.EntryTerm}):
 	case len(r.Entries) == 0: // harmless if the leader draws no conclusion from the reply
 		unverified.terms = between(r.Term, r.Term)
@@ -145,6 +150,7 @@ func (c *Checker) checkAppendAccepted(m *memberModel, leaderID int, r *message.M
 // checkAppendRejected updates the model of m, which has rejected the AppendEntries r. If r should have matched m's
 // log, m has probably lost entries.
 func (c *Checker) checkAppendRejected(m *memberModel, r, reply *message.Message) {
+	// A compacted entry, a short log and a stale term are valid reasons to reject.
 	if r.Index <= m.log.snapshotIndex || r.Index > m.log.last || r.Term < max(m.term, reply.Term) {
 		return
 	}
@@ -182,6 +188,7 @@ func (c *Checker) ReplyArrived(id, peerID int, r, reply *message.Message) {
 	case r.Class == trace.RequestVote:
 		m.votesReceived = append(m.votesReceived, receivedVote{c.now, peerID, r.Term})
 	case m.leader:
+		// With this acknowledgment, the leader may have advanced its commit index.
 		m.commit = c.maxCommittable(m)
 	}
 }

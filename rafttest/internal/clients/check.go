@@ -31,6 +31,7 @@ func Check(ops []*Operation, snapshots bool) *trace.Finding {
 		cause = sessionsNotInSnapshot
 	}
 	if affected.Kind == Get {
+		// A stale read is the wrong response, even if only a later one has proved that.
 		violating = affected
 	}
 
@@ -68,6 +69,7 @@ func shortestViolatingPrefix(ops []*Operation) (prefix []*Operation, violating *
 	}
 	slices.SortStableFunc(completed, func(a, b *Operation) int { return cmp.Compare(a.Return, b.Return) })
 
+	// The whole history is a violation, so the last operation needs no check.
 	n := sort.Search(len(completed)-1, func(i int) bool { return isViolation(historyAt(ops, completed[i].Return)) })
 	return historyAt(ops, completed[n].Return), completed[n]
 }

@@ -51,6 +51,7 @@ var storeModel = linearize.Model[keyState, *Operation, Response]{
 // appends contradict the order that reads in ops observed. Without it, each pair of concurrent appends would double
 // the states until the next read.
 func matchesObservedOrder(ops []linearize.Event[*Operation, Response]) func(keyState) bool {
+	// next maps each appended value to the one that reads show after it, or to several, which is no possible value.
 	const several = " "
 	next := map[string]string{}
 	for _, e := range ops {

@@ -31,6 +31,8 @@ func diagnose(ops []*Operation, badOp *Operation) (*trace.Mistake, *Operation) {
 	if lost != nil && lost.RepliedLocally {
 		return ackBeforeCommit, lost
 	}
+
+	// If a second, optional copy of a retried write makes the history linearizable, it was probably applied twice.
 	for _, o := range ops {
 		retriedWrite := o.Kind != Get && o.Key == badOp.Key && o.Attempts > 1
 		duplicate := modifiedCopy(o, func(o *Operation) { o.Outcome = Indeterminate })
@@ -52,6 +54,7 @@ func findLostAppend(ops []*Operation, readOp *Operation) *Operation {
 		if o.Kind == Put && o.Key == readOp.Key {
 			put = max(put, o.Return)
 			if o.Outcome != Completed {
+				// A put without a response may take effect at any later time.
 				return nil
 			}
 		}
@@ -73,6 +76,7 @@ func findStaleRead(ops []*Operation) *Operation {
 	other := slices.Clone(ops)
 	for i, o := range ops {
 		if o.Kind == Get && o.RepliedLocally {
+			// A read that is called at time 0 may return any earlier value.
 			other[i] = modifiedCopy(o, func(o *Operation) { o.Call = 0 })
 		}
 	}

@@ -49,6 +49,7 @@ func Deadlock(all []goruntime.Goroutine, waits []locks.Wait) (f *trace.Finding, 
 		return nil, false
 	}
 
+	// The lowest cause is the most certain one. Locations break ties, so that the report is reproducible.
 	return slices.MinFunc(found, func(a, b lockWait) int {
 		return cmp.Or(cmp.Compare(a.cause, b.cause), slices.Compare(locations(a.lines), locations(b.lines)))
 	}).explain(), certain
@@ -60,6 +61,7 @@ type waitGraph map[int]*locks.Call
 // inCycle reports whether a goroutine waits, directly or through others, for itself.
 func (g waitGraph) inCycle(goroutine int) bool {
 	holder := g[goroutine]
+	// The limit ends the walk in a cycle that goroutine is not part of.
 	for steps := 0; holder != nil && steps < len(g); steps++ {
 		if holder.Goroutine == goroutine {
 			return true
@@ -74,6 +76,7 @@ func classify(w locks.Wait, cycle bool, goroutines map[int]goruntime.Goroutine) 
 	waiter, readable := goroutines[w.Waiter.Goroutine]
 	holder, alive := goroutines[w.Holder.Goroutine]
 	atLock := stackOf(w.Holder.Stack)
+	// The lines are where the holder is now, where it took the lock, and where the waiter is blocked.
 	b := lockWait{lines: []goruntime.Frame{userFrame(atLock), userFrame(atLock), userFrame(stackOf(w.Waiter.Stack))}}
 	if alive {
 		b.lines[0] = userFrame(holder)
@@ -87,6 +90,7 @@ func classify(w locks.Wait, cycle bool, goroutines map[int]goruntime.Goroutine) 
 	case !cycle:
 		b.cause = blockedOn(holder, waiter)
 	case inApply(holder) && !inApply(atLock):
+		// The holder took the lock before it called Apply, and the state machine has called back.
 		b.cause = heldDuringApply
 	case holder.ID == waiter.ID:
 		b.cause = takenTwice

@@ -15,6 +15,7 @@ func isUserCode(f goruntime.Frame) bool {
 	case f.IsStandard(), strings.Contains(f.Function, "(*ClientEnd)."):
 		return false
 	case strings.HasPrefix(f.Function, rafttestPath):
+		// rafttest's own tests and sample Rafts count as code under test.
 		return strings.HasSuffix(f.File, "_test.go") || strings.HasPrefix(f.Function, rafttestPath+"/internal/rafts/")
 	default:
 		return true

@@ -46,5 +46,6 @@ func FormatStall(s goruntime.Stall) string {
 		reason = "A goroutine waits for a sync.Mutex whose holder sleeps, waits or has not released it. " +
 			"Virtual time can't pass during that wait, so the test can't tell whether it is a deadlock."
 	}
+	// Any of the lines will do, but the choice must not depend on the order of goroutines.
 	return stallsAt + slices.Min(lines) + ". " + reason
 }

@@ -23,6 +23,7 @@ func Generate(seed uint64, members int) Plan {
 	p := Plan{Members: cmp.Or(members, pick(r, 5, 3, 3))}
 
 	every := 1 + r.IntN(8)
+	// The sequence lateSnapshots has a Snapshots fault of its own.
 	if r.oneIn(2) && BaseSeed(seed)%32 != lateSnapshotsSeed {
 		p.Faults = append(p.Faults, Fault{Action: Snapshots, Strength: float64(every)})
 	}
@@ -33,6 +34,7 @@ func Generate(seed uint64, members int) Plan {
 		p.Faults = append(p.Faults, Fault{Action: StopLeader}, Fault{Action: ReplayStale})
 	}
 
+	// Most seeds combine one or two strategies. Some get a fixed sequence instead, which other faults would disturb.
 	count := 1 + r.IntN(2)
 	if generate, ok := sequences[BaseSeed(seed)%32]; ok {
 		p.Members = cmp.Or(members, 3)
@@ -50,6 +52,7 @@ func Generate(seed uint64, members int) Plan {
 	slices.SortStableFunc(p.Faults, func(a, b Fault) int { return cmp.Compare(a.After, b.After) })
 
 	p.Faults = append(p.Faults, pauses(BaseSeed(seed))...)
+	// A follow-up has the faults of its base seed, and more that wait for a deviation from Figure 2.
 	if seed != BaseSeed(seed) {
 		p.Faults = append(p.Faults, exploitDeviation(newRNG(seed, 1))...)
 	}
@@ -70,6 +73,7 @@ func BaseSeed(seed uint64) uint64 { return seed % FollowUp }
 // exploitDeviation generates faults that remove the member which has deviated, or others, so that the rest must elect
 // leaders from what they have.
 func exploitDeviation(r *rng) (list []Fault) {
+	// Half of the time, a fault starts together with the previous one.
 	for at := 0.0; len(list) < 4; at += 2 * r.Float64() * float64(r.IntN(2)) {
 		list = append(list, Fault{
 			After: at, When: OnDeviation, Action: pick(r, Isolate, Crash, IsolateExceptOne),

@@ -23,6 +23,7 @@ func (r *rng) repeat(period float64, round ...Fault) (list []Fault) {
 // twoWinners hides an election from one member, and restarts the voter or the winner while the other stays down. If
 // the restarted member has lost its vote, it elects the third one in the same term.
 func twoWinners(r *rng) []Fault {
+	// down is how long the voter and the winner are down, in election timeouts.
 	down := pick(r, [2]float64{0.02, 2}, [2]float64{2, 0.02})
 	return r.repeat(4,
 		Fault{Action: CrashAll, For: 0.05},

@@ -26,6 +26,7 @@ func (l *ServiceAdapter) canMakeClerk() bool {
 		return false
 	}
 
+	// MakeClerk takes either the servers' ClientEnds, or a *Clnt and the servers' names.
 	switch t.NumIn() {
 	case 1:
 		return t.In(0) == reflect.SliceOf(reflect.PointerTo(l.clientEndType))

@@ -81,6 +81,7 @@ func (m *raftMember) forwardCall(peer int, reqMsg reflect.Value) {
 	reply, ok := m.node.CallEncoded(peer, unexportedField(request, "svcMeth").String(),
 		unexportedField(request, "args").Bytes())
 	if m.stopped.Load() {
+		// The caller then blocks forever, so that a stopped member uses no CPU.
 		return
 	}
 

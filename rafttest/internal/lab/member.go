@@ -121,6 +121,7 @@ func (m *raftMember) applyMessage(message reflect.Value) {
 			m.node.ApplySnapshot(index, snapshot)
 		}
 	case is("CommandValid") && m.installed > 0 && number("CommandIndex") <= m.installed:
+		// The snapshot that CondInstallSnapshot has accepted already contains this entry.
 	case is("CommandValid"):
 		m.node.Apply(number("CommandIndex"), message.FieldByName("Command").Interface())
 	case message.FieldByName("Index").IsValid():

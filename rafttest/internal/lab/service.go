@@ -33,6 +33,7 @@ func NewServiceAdapter(startKVServer, makeClerk any) (*ServiceAdapter, error) {
 	}
 
 	t := server.Type()
+	// Since 2025, the second of five parameters is a group ID.
 	groups := t.NumIn() == 5
 	parameters := slices.Collect(t.Ins())
 	if groups {

@@ -37,6 +37,7 @@ func Rewrite(list []byte, dir string, replace map[string]string) error {
 		pkg, folder, base := f[0], f[1], f[2]
 		isGeneratedMain := filepath.IsAbs(base)
 		isSample := strings.Contains(pkg, "/internal/rafts") || strings.Contains(pkg, "/tools/")
+		// Castaway's own packages keep the real sync, except for those with Rafts to test.
 		if isGeneratedMain || strings.HasPrefix(pkg, ownModule+"/") && !isSample {
 			continue
 		}
@@ -54,6 +55,7 @@ func Rewrite(list []byte, dir string, replace map[string]string) error {
 		for _, i := range file.Imports {
 			at := int(i.Path.Pos() - file.FileStart)
 			if i.Path.Value == `"sync"` {
+				// at+1 is just after the opening quote.
 				text = slices.Insert(text, at+1, []byte(ownModule+"/rafttest/")...)
 				replace[name] = filepath.Join(dir, fmt.Sprintf("%x.go", sha256.Sum256([]byte(name))))
 				if err := os.WriteFile(replace[name], text, 0o600); err != nil {
@@ -100,6 +102,7 @@ func Rebuild(ctx context.Context, dir, debugFile string) (string, error) {
 	}
 	flags := []string{"-ldflags=-w"}
 	for _, s := range info.Settings {
+		// The flag -N turns off optimizations, as in a build for a debugger.
 		if s.Key == "-gcflags" && strings.Contains(s.Value, "-N") && debugFile == "" {
 			return "", errors.New("breakpoints would not work in another process; use -castaway.debug")
 		}
@@ -129,6 +132,7 @@ func Rebuild(ctx context.Context, dir, debugFile string) (string, error) {
 		return "", err
 	}
 	replace := map[string]string{}
+	// If no file imports sync, this binary will do.
 	if err := Rewrite(list, dir, replace); err != nil || len(replace) == 0 && debugFile == "" {
 		return self, err
 	}
@@ -137,6 +141,7 @@ func Rebuild(ctx context.Context, dir, debugFile string) (string, error) {
 		return "", err
 	}
 
+	// Build under another name, so that no other process finds a half-written program.
 	partial := fmt.Sprint(program, os.Getpid())
 	if _, err := run("test", "-c", "-vet=off", "-overlay", overlay, "-o", partial); err != nil {
 		return "", err

@@ -70,10 +70,14 @@ func (r *readLocker) Unlock() { (*RWMutex)(r).RUnlock() }
 func (m *RWMutex) acquire(try func() bool, block func()) bool {
 	var call *Call
 	if member := m.identify(); member != nil && member.pause != nil {
+		// The simulation may delay a member's goroutine here, so that others get the lock first. That explores
+		// schedules.
 		member.pause()
 		call = newCall(member)
 	}
 
+	// Don't overtake the queue, unless the lock is external: used outside the synctest bubble, so that callers don't
+	// queue.
 	if m.waiting.Load() > 0 && !m.external.Load() || !try() {
 		if block == nil {
 			return false
@@ -94,6 +98,7 @@ func (m *RWMutex) identify() *Member {
 
 	if run := currentRun.Load(); m.run.Load() != run {
 		m.mu.Lock()
+		// A run of 0 means that no run has used the lock yet.
 		if old := m.run.Load(); old != run && old != 0 && !m.external.Load() {
 			// A package-level lock outlives a run, whose abandoned goroutines may still hold it or wait for it.
 			m.inner, m.queue = sync.RWMutex{}, nil
@@ -108,6 +113,7 @@ func (m *RWMutex) identify() *Member {
 	case member == nil: // the goroutines of time.AfterFunc inherit no labels
 		return first
 	case first == nil && member.pause != nil:
+		// Without a pause function, the goroutine belongs to the simulation itself.
 		m.member.Store(member)
 	}
 	return member
@@ -118,6 +124,7 @@ func inBubble() bool { return time.Now().Year() <= 2020 }
 
 // wait queues the caller until it has taken m.inner.
 func (m *RWMutex) wait(call *Call, try func() bool, block func()) {
+	// An external lock is also used outside the synctest bubble, from where a waiter in the queue can't be woken.
 	if m.external.Load() {
 		block()
 		return
@@ -156,6 +163,7 @@ func (m *RWMutex) release(unlock func()) {
 	m.setHolder(nil)
 	unlock()
 
+	// A goroutine outside the synctest bubble can't wake one inside.
 	if m.waiting.Load() > 0 && inBubble() {
 		m.mu.Lock()
 		defer m.mu.Unlock()
@@ -207,6 +215,7 @@ func Stuck(d time.Duration) (list []Wait) {
 	for key := range waits.Range {
 		w := key.(*waiter) //nolint:forcetypeassert // nothing else is stored
 		w.lock.mu.Lock()
+		// call is nil for a goroutine of no member. A release wakes only the first waiter, so only its time is current.
 		if w.call != nil && time.Since(w.lock.queue[0].since) >= d {
 			list = append(list, Wait{w.call, w.lock.holder})
 		}

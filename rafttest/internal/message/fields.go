@@ -70,6 +70,7 @@ func roleOf(field reflect.StructField, parent reflect.Type) role {
 	_, hasLogTerm := parent.FieldByName("LogTerm") // only beside it is a plain Index known to be the preceding entry's
 	integer, flag := v.CanInt() || v.CanUint(), v.Kind() == reflect.Bool
 
+	// The first match wins: "prevLogTerm" must not be taken for the sender's term.
 	switch {
 	case slices.Contains([]string{"type", "kind", "msgtype", "messagetype"}, name):
 		return kindRole

@@ -97,6 +97,7 @@ func ReadRequest(method string, args any) Message {
 			m.Class = trace.OtherRPC // it changes no vote
 		}
 	case trace.InstallSnapshot:
+		// etcd's raft keeps the position in the snapshot's metadata.
 		if meta := Field(r.value, "Snapshot", "Metadata"); Int(meta, "Index") > 0 {
 			m.Index, m.EntryTerm = Int(meta, "Index"), Int(meta, "Term")
 		} else {
@@ -116,9 +117,11 @@ func ReadRequest(method string, args any) Message {
 			r.problem = "carries a response that can't be matched with its request"
 		}
 	}
+	// This is decided before the entries are read: a problem with them leaves the other fields usable.
 	m.Readable = m.Class != trace.OtherRPC && r.problem == ""
 
 	if m.Class == trace.AppendEntries {
+		// A separate RPC for heartbeats needs no field for entries.
 		if r.has(entriesRole) || !containsAny(normalizeName(method), "heartbeat") {
 			m.Entries = r.readEntries()
 		}
@@ -144,6 +147,7 @@ func ReadReply(method string, request *Message, reply any) Message {
 	case m.Class == trace.OtherRPC:
 		return m
 	case m.Class == trace.InstallSnapshot:
+		// In the paper, this reply has only a term.
 	case r.has(rejectRole) && !r.has(successRole):
 		// Neither an empty reply nor one that only announces a newer term is a success.
 		m.OK = !isTrue(r.get(rejectRole, "reject")) && m.Term > 0 && m.Term <= request.Term

@@ -15,6 +15,7 @@ import (
 func UnexportedFields(receiver any) []string {
 	s := unexportedFieldSearch{seen: map[reflect.Type]bool{}}
 	for method := range reflect.TypeOf(receiver).Methods() {
+		// A handler's parameters are the receiver, the arguments and a pointer to the reply.
 		if m := method.Type; m.NumIn() == 3 && m.In(2).Kind() == reflect.Pointer {
 			s.visit(m.In(1))
 			s.visit(m.In(2))

@@ -44,6 +44,7 @@ func newDiagram(run *trace.Run, spans []spacetime.Span, steps []trace.Step) *spa
 		p.Members = append(p.Members, spacetime.Member{ID: id, Name: fmt.Sprintf("member %d", id)})
 	}
 	for _, f := range run.Faults {
+		// A fault without a duration, such as a setting for the whole run, gets no band.
 		if f.From < f.To {
 			p.Bands = append(p.Bands, spacetime.Band{From: f.From, To: f.To, Text: f.Text})
 		}
@@ -85,6 +86,7 @@ func writeOverview(w *markup.Writer, run *trace.Run, steps []trace.Step) {
 	spacetime.StateLegend(w)
 	w.Printf(`<span>✕ crash</span><span>❶ a step of the explanation</span></div>` +
 		`<div class="strips ending" role="group" aria-label="the whole run" tabindex="0">`)
+	// Leave a margin after the last event.
 	p.End = run.Length + run.Length/40 + time.Millisecond
 	p.Draw(w, 0, p.End)
 	w.Printf("</div></section>\n")
@@ -120,6 +122,7 @@ func finalCloseUp(run *trace.Run, messages []message) closeUp {
 	if len(messages) > limit {
 		c.from = messages[len(messages)-limit].Sent
 	}
+	// Leave a margin after the last message.
 	c.to += (c.to-c.from)/20 + time.Microsecond
 	return c
 }

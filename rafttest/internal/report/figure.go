@@ -115,11 +115,13 @@ func (f *figure) drawLog(m *member, y int) {
 		}
 	}
 
+	// One box covers all entries of the snapshot, with the longest label that fits.
 	if cells := min(m.snapshot+1, f.to) - f.from; m.snapshot > 0 && cells > 0 {
 		box("entry snapshot applied", f.from, cells, "", [...]string{"…", "snap", "snapshot"}[min(cells, 3)-1])
 	}
 	for i := f.from; i < f.to; i++ {
 		entry, known := m.log[i]
+		// Terms cycle through six colors.
 		class := fmt.Sprintf("entry e%d", entry.Term%6) +
 			classIf(i <= m.applied, " applied") + classIf(i == f.highlighted, " highlighted")
 		switch {
@@ -212,6 +214,7 @@ func (f *figure) drawArrow(m *message) {
 	if to < from {
 		y = to + rowHeight/2
 	}
+	// Move a long label to the right, so that it is not cut off. A character is about 9 pixels wide.
 	f.Printf(`<text class="label" x="%d" y="%d">%s</text>`, max(arcX-43, 9*len(m.arrowLabel())/2), y+5, m.arrowLabel())
 }
 

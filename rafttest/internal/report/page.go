@@ -43,6 +43,7 @@ func Write(out io.Writer, run *trace.Run, command string) error {
 	if len(run.Events) > 0 {
 		writeOverview(w, run, steps)
 		periods := closeUpsAround(steps)
+		// Also show the end of the run, unless it is already shown, or the finding is only a warning.
 		if len(steps) == 0 || !f.DeviationOnly && at > periods[len(periods)-1].to {
 			periods = append(periods, finalCloseUp(run, messages))
 		}

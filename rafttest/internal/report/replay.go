@@ -55,6 +55,7 @@ func newCluster(run *trace.Run) *cluster {
 		for i, entry := range e.Entries {
 			index := e.Index + 1 + i
 			if old, ok := c.logIndices[entry.Command]; ok && old != index {
+				// A command at several indices, such as a no-op, identifies no entry.
 				index = -1
 			}
 			c.logIndices[entry.Command] = index
@@ -73,6 +74,7 @@ func (c *cluster) observe(e trace.Event) {
 		return
 	}
 	m := &c.members[e.Member]
+	// shift converts the indices of Propose and Apply to those of messages. They differ if a Raft hides its no-ops.
 	if index, ok := c.logIndices[e.Command]; ok && index >= 0 && e.Command != "" {
 		c.shift = index - e.Index
 	}
@@ -111,6 +113,7 @@ func (c *cluster) observe(e trace.Event) {
 		m.observeTerm(e.Term)
 		c.observeReply(m, &e)
 	case trace.ReplyArrived:
+		// Peer is the receiver of the reply.
 		if e.Peer >= 0 && e.Peer < len(c.members) {
 			c.members[e.Peer].observeTerm(e.Term)
 		}
@@ -158,6 +161,7 @@ func (m *member) appendEntries(request *trace.Event) {
 
 // write stores entry at index in m's reconstructed log, first truncating the log there if the terms conflict.
 func (m *member) write(index int, entry trace.Entry) {
+	// A term of 0 is unknown, and conflicts with nothing.
 	if old, ok := m.log[index]; ok && old.Term != entry.Term && old.Term != 0 {
 		m.truncate(index - 1)
 	}

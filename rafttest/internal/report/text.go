@@ -70,6 +70,7 @@ func Text(run *trace.Run, plannedFaults int) string {
 	}
 	for _, x := range run.Faults {
 		when := "always"
+		// To is 0 for a setting that applies to the whole run.
 		if x.To > 0 {
 			when = formatTime(x.From) + " to " + formatTime(x.To)
 		}

@@ -113,6 +113,7 @@ func (c *Coverage) Checked() []string {
 		}
 	}
 	add(c.Elections > 0, "ElectionSafety")
+	// These two count only if the logs could be reconstructed for at least half of the commits.
 	add(c.Commits > 0 && c.CommitsFollowed >= c.Commits/2, "LogMatching", "LeaderCompleteness")
 	add(c.Commits > 0, "StateMachineSafety", "ApplyOrder", "AppliedOnce", "Index")
 	add(c.Operations > 0, "Linearizability")

@@ -34,6 +34,7 @@ func runInBubble(t *testing.T, test func(*testing.T)) {
 	e := bubbleExit{make(chan func()), make(chan bool)}
 	bubbleExits.Store(t.Name(), e)
 	began, took := time.Now(), startBubble(t, test)
+
 	interval := time.Second
 	for {
 		select {
@@ -44,6 +45,7 @@ func runInBubble(t *testing.T, test func(*testing.T)) {
 			}
 			return
 		case f := <-e.functions:
+			// The test has called OutsideBubble.
 			e.returned <- returnsNormally(f)
 		case <-time.After(interval):
 			checkProgress(t, interval)
@@ -67,6 +69,7 @@ func startBubble(t *testing.T, test func(*testing.T)) (took chan time.Duration) 
 		}()
 		<-returned
 		took <- time.Since(began)
+		// Waiting for a channel from outside freezes the bubble's clock, so leaked goroutines never wake.
 		<-never
 	})
 	return took
@@ -124,9 +127,11 @@ func OutsideBubble(t *testing.T, f func()) {
 		f()
 		return
 	}
+
 	e := found.(bubbleExit) //nolint:forcetypeassert // nothing else is stored
 	e.functions <- f
 	if !<-e.returned {
+		// f has called t.FailNow or t.SkipNow in another goroutine, so end the test's goroutine too.
 		runtime.Goexit()
 	}
 }
