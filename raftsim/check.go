@@ -16,6 +16,7 @@ func (w *World) reportViolation(v *trace.Violation) {
 		return
 	}
 
+	// A fault that can explain only a wrong history does not excuse a violation of the cluster's properties.
 	if !w.excusesCluster {
 		w.excuse = ""
 	}
@@ -109,6 +110,8 @@ func (w *World) checkResponses() {
 	if len(c.pending) == 0 || w.now < c.roundStart+w.config.responseRound() {
 		return
 	}
+
+	// A round lasts until every member has applied what the leader's log held at its start.
 	for i := range w.hosts {
 		if r := w.hosts[i].replica; r == nil || r.Applied() < c.roundIndex {
 			return
@@ -117,6 +120,7 @@ func (w *World) checkResponses() {
 
 	c.round = c.round + 1
 	c.roundStart = w.now
+	// There is a leader: requests are tracked only while one exists, and a role change clears them.
 	c.roundIndex = w.host(w.Leader()).replica.Node().Last().Index
 
 	if p := c.pending[0]; c.round >= p.round+maxResponseRounds {

@@ -101,6 +101,7 @@ func finishReads(response kv.Response, err error) (kv.Response, error) {
 
 // newClient returns the initial state of Config.Clients[i], and schedules its first request or watch.
 func (w *World) newClient(i int) client {
+	// An index of -1 means that the client has no operation in progress, and holds no lock.
 	c := client{op: -1, lockHold: -1, timer: stoppedTimer, source: turnSource{rng: w.rng}}
 	config := &w.config.Clients[i]
 	if config.Manual {
@@ -183,11 +184,14 @@ func (w *World) memberFor(c *client, t action.Target) raft.ID {
 	if h := w.resolveTarget(t); h != nil {
 		return h.id
 	}
+
 	for i := range w.hosts {
 		if w.hosts[i].replica != nil {
 			return w.hosts[i].id
 		}
 	}
+
+	// All members are down, so it does not matter which one refuses the connection.
 	return 1
 }
 
@@ -256,6 +260,7 @@ func (w *World) handleClientEvent(x scheduledEvent) {
 func (w *World) deliverRequest(x scheduledEvent) {
 	a := attempt(x.number)
 	h, op := w.host(x.member), w.record.Op(a.opIndex())
+	// From now on, a crash of the member breaks the connection, even if the request is only postponed.
 	if h.replica != nil && w.isAwaiting(x.client, a) {
 		w.clients[x.client].arrived = true
 	}
@@ -296,6 +301,7 @@ func (w *World) sendReply(member raft.ID, r replica.Reply) {
 		return
 	}
 
+	// A client's ticket is its attempt plus one, because ticket 0 means none.
 	a := attempt(r.Ticket - 1)
 	w.responses.remove(a)
 	x := scheduledEvent{
@@ -314,6 +320,7 @@ func (w *World) sendReply(member raft.ID, r replica.Reply) {
 func (w *World) breakConnections(id raft.ID) {
 	for i := range w.clients {
 		c := &w.clients[i]
+		// Skip idle clients, and those whose request has yet to reach the member.
 		if c.op < 0 || !c.arrived {
 			continue
 		}
@@ -344,6 +351,7 @@ func (w *World) receiveReply(x scheduledEvent) {
 	}
 
 	e.Response, e.Err = op.Response, op.Err
+	// A manual request comes from an Invoke action, which says how to print the response and what to send next.
 	if c := &w.clients[op.Client]; c.isManual {
 		e.Manual, e.Ranged, e.JSON = true, c.manual.Ranged, c.manual.JSON
 		e.FailedCompares = w.failedCompares(op.Request, op.Response)
@@ -388,10 +396,12 @@ func (w *World) endAttempt(opIndex int, op record.Op, endEvent trace.Event) {
 
 	c.op = -1
 	c.lastOpPlusOne = opIndex + 1
+	// A workload sees only the results of its own requests, not those of Invoke actions.
 	if !c.isManual {
 		c.lastResult = &LastResult{op.Request, op.Called, op.Response, op.Err}
 	}
 	if c.watcher.resyncOpPlusOne == opIndex+1 {
+		// This was the read with which the client recovers from a compacted watch.
 		w.finishResync(&op)
 	}
 
@@ -441,6 +451,7 @@ var transientErrors = []error{
 func (w *World) retryLater(opIndex int, op record.Op) {
 	w.clients[op.Client].backingOff = true
 	op.Retries++
+	// An operation in progress counts as unknown, even if its last attempt was refused.
 	op.Outcome = linearize.Unknown
 	w.record.SetOp(opIndex, op)
 	w.queue.add(w.now+backoff(op.Retries-1), scheduledEvent{kind: doRetry, client: op.Client})

@@ -72,6 +72,7 @@ func (c *Config) validateClients() error {
 	index, active := indexClients(c.Clients), 0
 	for i := range c.Clients {
 		client := &c.Clients[i]
+		// The index holds the last client of each name, so a mismatch means a duplicate.
 		if err := c.validateClient(client, index[client.Name] != i); err != nil {
 			return err
 		}
@@ -137,6 +138,7 @@ func (x *Client) validateRole() error {
 	case x.Watch != nil:
 		return x.Watch.Validate()
 	}
+
 	if v, ok := x.Workload.(interface{ Validate() error }); ok {
 		if err := v.Validate(); err != nil {
 			return fmt.Errorf("workload: %w", err)

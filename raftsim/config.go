@@ -123,6 +123,7 @@ type RaftLimits struct {
 }
 
 // applyTo sets the limits in c.
+// A limit of 0 keeps c's value, except that the simulator has its own default for MaxInflight.
 func (l RaftLimits) applyTo(c *raft.Config) {
 	c.MaxMessageBytes = cmp.Or(l.MaxMessageBytes, c.MaxMessageBytes)
 	c.MaxInflight = cmp.Or(l.MaxInflight, 64)

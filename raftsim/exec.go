@@ -146,6 +146,8 @@ func (w *World) onMembers(t action.Target, fn func(*host) trace.Cause) (skipReas
 	if t != action.AllMembers {
 		return w.onMember(t, fn)
 	}
+
+	// If fn succeeds nowhere, report that all members are running: only Restart and Resume accept AllMembers.
 	cause := trace.CauseUp
 	for i := range w.hosts {
 		if h := &w.hosts[i]; !h.absent && !w.isAbandoned(h) && fn(h) == trace.NoCause {
@@ -202,6 +204,7 @@ func (w *World) fireTriggers(e *trace.Event) {
 // PendingTriggers returns the conditional actions that have not fired, even those that EndFaults or Settle disarmed.
 func (w *World) PendingTriggers() (list []action.When) {
 	for _, x := range w.triggers {
+		// A Times of 0 means 1.
 		if x.matches < max(1, x.Times) {
 			list = append(list, x.When)
 		}

@@ -14,6 +14,7 @@ func (w *World) execInvoke(a action.Invoke) (skipReason trace.Cause) {
 	}
 
 	c := &w.clients[i]
+	// A client has one operation at a time, and c.op is -1 between them.
 	if c.op >= 0 || c.isPaused() {
 		if len(c.queued) == maxQueuedRequests {
 			return trace.CauseBusy
@@ -48,6 +49,7 @@ func (w *World) execStopWatch(a action.StopWatch) (skipReason trace.Cause) {
 	if w.clients[i].watcher.watch == nil {
 		return trace.CauseNoWatch
 	}
+
 	w.emit(trace.Event{Kind: trace.ActionDone, Action: a, Client: a.Client})
 	if w.clients[i].watcher.stream != 0 {
 		w.cancelStream(i, trace.CauseStopped)
@@ -188,6 +190,7 @@ func (w *World) applyResponseFault(c *client, a attempt) {
 // applyRequestFault drops or delays, as a specifies, the request (kind doRequest) or response (doReply) of the
 // client's current attempt. It reports whether that message was in flight.
 func (q *queue) applyRequestFault(a action.RequestFault, client int, kind scheduledKind, current attempt) bool {
+	// Removing the message drops it. A delayed one is added again.
 	list := q.remove(func(x *scheduledEvent) bool {
 		return x.kind == kind && x.client == client && attempt(x.number) == current
 	})
@@ -205,9 +208,11 @@ func (w *World) execDisconnect(a action.Disconnect) (skipReason trace.Cause) {
 	if i < 0 {
 		return trace.CauseNoClient
 	}
+
 	c := &w.clients[i]
 	w.traceAction(a)
 
+	// A client that waits to retry has no request in flight.
 	if c.op >= 0 && !c.backingOff {
 		current := newAttempt(c.op, w.record.Op(c.op).Retries)
 		w.handleClientEvent(scheduledEvent{kind: doConnectionLost, client: i, number: uint64(current)})

@@ -154,6 +154,7 @@ func (w *World) execCorruptValue(a action.CorruptValue) (skipReason trace.Cause)
 		w.excusesCluster = excused
 		w.safety.SetStoresMayDiffer(true)
 
+		// The snapshot makes the corruption survive a restart.
 		w.stepMember(h, replica.TakeSnapshot{})
 		return trace.NoCause
 	})

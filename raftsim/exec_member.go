@@ -106,6 +106,8 @@ func (w *World) execTransfer(a action.Transfer) (skipReason trace.Cause) {
 
 		w.traceAction(action.Transfer{To: action.Target(h.id)})
 		w.stepMember(leader, replica.Transfer{To: h.id})
+
+		// The leader gets the request in any case. The obstacle only explains the outcome in the trace.
 		if cause := w.transferObstacle(leader, h); cause != trace.NoCause {
 			w.emit(trace.Event{Kind: trace.ActionWithoutEffect, Member: h.id, Action: a, Cause: cause})
 		}
@@ -146,6 +148,7 @@ func (w *World) execSetWallClock(a action.SetWallClock) (skipReason trace.Cause)
 // drift above Clocks.Drift is outside the fault model, and so is any step: forward, it ends a follower's support of a
 // lease early, and backward, it extends the leader's lease (thesis §6.4.1).
 func (w *World) setClock(h *host, rate int64, delta unit.Time) (skipReason trace.Cause) {
+	// Drift bounds the difference between two clocks, so each may deviate by half of it.
 	drifts := delta != 0 || 2*rate > w.config.Clocks.Drift || -2*rate > w.config.Clocks.Drift
 	if drifts && w.config.Options.LeaseRead &&
 		!w.allowBeyondModel(h, "its clock error exceeds what lease reads allow") {

@@ -91,6 +91,8 @@ func (w *World) execSetLink(a action.SetLink) (skipReason trace.Cause) {
 	}
 
 	w.network.SetLink(s, a.Link)
+
+	// Two empty groups mean all links, so there are no members to resolve for the trace.
 	if len(a.A) == 0 && len(a.B) == 0 {
 		w.traceAction(a)
 		return trace.NoCause
@@ -149,6 +151,7 @@ func (w *World) targetsOf(set network.MemberSet) []action.Target {
 
 // isIsolated reports whether partitions keep member id from exchanging messages directly with a majority.
 func (w *World) isIsolated(id raft.ID) bool {
+	// The member counts toward its own majority.
 	reached, all := 1, 0
 	for i := range w.hosts {
 		other := &w.hosts[i]
@@ -165,6 +168,7 @@ func (w *World) isIsolated(id raft.ID) bool {
 
 // execMessageFault drops, duplicates, delays or immediately delivers the in-flight Raft message a.Message.
 func (w *World) execMessageFault(a action.MessageFault) (skipReason trace.Cause) {
+	// There can be several matches, because duplicates have the name of their original.
 	list := w.queue.remove(func(x *scheduledEvent) bool { return x.kind == doDeliver && x.name == a.Message })
 	if len(list) == 0 {
 		return trace.CauseNotInFlight

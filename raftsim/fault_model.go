@@ -16,6 +16,7 @@ import (
 // only if the other members can tolerate it, or with Config.BeyondModel. Otherwise the loss is undone.
 func (w *World) openReplica(h *host) (*replica.Replica, replica.OpenReport, error) {
 	r, report, err := w.openUnchecked(h)
+	// A member that disaster recovery has left in an old cluster is no longer checked.
 	if err != nil || w.isAbandoned(h) {
 		return r, report, err
 	}
@@ -37,6 +38,7 @@ func (w *World) openReplica(h *host) (*replica.Replica, replica.OpenReport, erro
 		return r, report, err
 	}
 
+	// The loss is allowed, so make it permanent: a later UndoLoss must not reverse it.
 	h.storage.Accept()
 	return r, report, nil
 }

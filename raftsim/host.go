@@ -92,6 +92,7 @@ func (h *host) postponeIfSuspended(x scheduledEvent) bool {
 
 // addHost creates the simulated machine of member id, with a random clock offset and drift, but does not start it.
 func (w *World) addHost(id raft.ID) {
+	// Hosts are indexed by ID, so any skipped IDs get absent placeholders.
 	for len(w.hosts) < int(id) {
 		w.network.AddMember()
 		w.hosts = append(w.hosts, host{id: raft.ID(len(w.hosts) + 1), absent: true, timer: stoppedTimer})
@@ -109,6 +110,7 @@ func (w *World) addHost(id raft.ID) {
 	drift := w.config.Clocks.Drift
 	rate := int64(w.rng.Choose(k, uint64(drift)+1)) - drift/2
 	if w.config.Benign {
+		// Benign makes every random choice 0, which here would select the slowest clock.
 		rate = 0
 	}
 	h.clock = clock.New(offset, rate)
@@ -191,6 +193,8 @@ func (w *World) startMember(h *host) {
 
 	w.reportViolation(w.safety.Started(h.id, r.Node(), lostData))
 	w.stepMember(h, replica.Wake{})
+
+	// If h was removed from the cluster, it learns that by connecting to its peers.
 	w.connectLater(h)
 }
 
@@ -269,6 +273,7 @@ func (w *World) stepMember(h *host, input replica.Input) {
 	w.reportViolation(w.safety.LogChanged(h.id, h.replica.Node(), e.Appended))
 
 	unreadable := false
+	// Copy this now: the nested step below reuses e.
 	removed := e.Removed
 	for i := range e.Sends {
 		if !w.sendEnvelope(h, &e.Sends[i]) {
@@ -332,6 +337,7 @@ func (w *World) traceRoleChange(h *host) {
 		Kind: trace.RoleChanged, Member: h.id, Term: h.term, Role: h.role, Before: before, Index: n.Last().Index,
 	}
 	if h.role == raft.Leader && !w.config.Options.NoOp {
+		// Without a no-op entry, this many entries stay uncommitted until the next proposal.
 		e.N = uint64(n.Last().Index - n.Commit())
 	}
 	w.emit(e)
@@ -355,6 +361,7 @@ func (w *World) traceApplied(h *host, a *replica.AppliedEntry) {
 	})
 
 	if v := w.safety.Applied(h.id, a); v != nil {
+		// Prefer the more specific description that exists for a command of the user's state machine.
 		v.Detail = cmp.Or(w.describeResultMismatch(h, a), v.Detail)
 		w.reportViolation(v)
 	}

@@ -124,6 +124,7 @@ func (w *World) stepOperator() {
 
 // isChangeBlocked reports whether the first queued membership change must wait for an earlier one to complete.
 func (w *World) isChangeBlocked() bool {
+	// Only the error matters here, not the configuration that the change would produce.
 	_, err := w.operator.changes[0].Change().Target(w.safety.Config())
 	return errors.Is(err, replica.ErrChangePending)
 }
@@ -141,6 +142,7 @@ func (w *World) dropSupersededChange() {
 				a.Remove = slices.Concat(a.Remove, o.changes[0].Remove)
 			}
 			o.changes[0] = a
+			// i counts from the second change, so a was at i+1.
 			o.changes = slices.Delete(o.changes, i+1, i+2)
 			o.ticket = 0
 			o.startedAt = w.now
@@ -165,6 +167,7 @@ func (w *World) traceObstacle() {
 // describeObstacle describes what the current membership change is waiting for.
 func (w *World) describeObstacle() string {
 	c := w.newestConfig()
+	// list holds the members that the change waits for.
 	list := c.Promoting
 	var text string
 	leader := w.resolveTarget(action.Leader)
@@ -230,6 +233,7 @@ func (w *World) isChangeComplete(a action.Reconfigure) bool {
 func (w *World) handleOperatorReply(ticket uint64, err error) {
 	o := &w.operator
 	if ticket != o.ticket {
+		// The request has since been retried, completed or canceled.
 		return
 	}
 	o.ticket = 0
@@ -239,6 +243,7 @@ func (w *World) handleOperatorReply(ticket uint64, err error) {
 		return
 	}
 	if err == nil {
+		// The leader has accepted the change, and stepOperator polls for its completion.
 		return
 	}
 
@@ -274,6 +279,7 @@ func (w *World) execReconfigure(a action.Reconfigure) (skipReason trace.Cause) {
 	}
 
 	a.Promote, a.Remove = slices.Clone(a.Promote), slices.Clone(a.Remove) // the schedule is shared
+	// Resolve Leader now, so that the change keeps its meaning across elections.
 	for _, list := range [][]action.Target{a.Promote, a.Remove} {
 		for i, t := range list {
 			h := w.resolveTarget(t)

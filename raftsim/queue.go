@@ -77,6 +77,7 @@ func (q *queue) rank(x *scheduledEvent) uint64 {
 	case doMemberTimer:
 		return classTimer | uint64(x.member)
 	case doTimeout:
+		// The offset puts client timeouts after the timers of all members.
 		return classTimer | uint64(action.MaxIDs+1+x.client)
 	case doStart:
 		return classStart | q.nextSequence()
@@ -209,6 +210,7 @@ var stoppedTimer = timer{never, never}
 // setTimer sets a timer's deadline. x is the event to run when it expires.
 func (w *World) setTimer(t *timer, deadline unit.Time, x scheduledEvent) {
 	t.deadline = deadline
+	// A later deadline needs no new event: skipIfEarly requeues the existing one when it comes up.
 	if t.deadline < t.queuedAt {
 		t.queuedAt = max(t.deadline, w.now)
 		w.queue.add(t.queuedAt, x)
@@ -221,7 +223,9 @@ func (w *World) skipIfEarly(t *timer, queuedTime unit.Time, x scheduledEvent) bo
 	if t.deadline <= queuedTime {
 		return false
 	}
+
 	w.queue.pop()
+	// A timer can have several events in the queue. Only the one that t tracks is replaced.
 	if t.queuedAt == queuedTime {
 		t.queuedAt = never
 		w.setTimer(t, t.deadline, x)

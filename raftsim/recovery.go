@@ -28,6 +28,7 @@ func (w *World) isAbandoned(h *host) bool { return h.cluster != w.cluster }
 func (w *World) createCluster(members raft.Configuration, lastKept raft.Index) {
 	w.cluster++
 	w.clusterCreatedAt = w.now
+	// Clip forces a copy, because clones of the world share the slice.
 	w.inheritedIndexes = append(slices.Clip(w.inheritedIndexes), lastKept)
 	for _, id := range members.Voters {
 		h := w.host(id)
@@ -49,6 +50,7 @@ func (w *World) createCluster(members raft.Configuration, lastKept raft.Index) {
 		w.emit(trace.Event{Kind: trace.OpLost, Member: first, Client: op.Name, Op: number, Request: op.Request})
 	}
 	if lastKept < before {
+		// Committed entries were discarded on purpose, so a history that lacks them does not indicate a bug.
 		w.excuse = cmp.Or(w.excuse, fmt.Sprintf("%s restarted without the entries committed after index %d",
 			raft.Names(members.Voters), lastKept))
 	}
@@ -74,6 +76,7 @@ func (w *World) reportSplitBrain(h *host) {
 // committedPrefix returns the last index up to which the log of stopped member h matches the committed log.
 func (w *World) committedPrefix(h *host) raft.Index {
 	limit := w.safety.CommitIndex()
+	// Each disaster recovery since h's cluster has kept only a prefix of that cluster's log.
 	for _, kept := range w.inheritedIndexes[h.cluster:] { // the member may have compacted the entries that differ
 		limit = min(limit, kept)
 	}
@@ -109,6 +112,7 @@ func (w *World) execSaveSnapshot(a action.SaveSnapshot) (skipReason trace.Cause)
 		b := backup{name: a.Name, last: raft.Position{Term: h.term, Index: h.replica.Applied()}, state: state.String()}
 		b.digest = w.safety.CommittedDigest(b.last.Index)
 
+		// Clones of the world share w.backups, so replace the slice instead of modifying it.
 		others := slices.DeleteFunc(slices.Clone(w.backups), func(old backup) bool { return old.name == a.Name })
 		w.backups = slices.Concat(others, []backup{b})
 		return trace.NoCause
@@ -121,6 +125,7 @@ func (w *World) execRestoreSnapshot(a action.RestoreSnapshot) (skipReason trace.
 	if i < 0 {
 		return trace.CauseNoBackup
 	}
+
 	b := w.backups[i]
 	if w.safety.CommittedDigest(b.last.Index) != b.digest {
 		return trace.CauseOtherCluster // an earlier recovery has discarded entries that the backup contains
@@ -192,6 +197,7 @@ func (w *World) execForceNewCluster(a action.ForceNewCluster) (skipReason trace.
 		}
 		if err := w.rewriteAsSingleMember(h); err != nil {
 			w.failStart(h, err)
+			// The action was executed, not skipped; failStart has traced the error.
 			return trace.NoCause
 		}
 
@@ -206,6 +212,7 @@ func (w *World) execForceNewCluster(a action.ForceNewCluster) (skipReason trace.
 
 // rewriteAsSingleMember rewrites stopped member h's WAL to make h the only member, like etcd's --force-new-cluster.
 func (w *World) rewriteAsSingleMember(h *host) error {
+	// First check that the member can recover from its disk, including its snapshot.
 	_, report, err := w.openUnchecked(h)
 	if err != nil {
 		return err
@@ -213,6 +220,7 @@ func (w *World) rewriteAsSingleMember(h *host) error {
 	if report.SnapshotErr != nil {
 		return report.SnapshotErr
 	}
+
 	found, err := h.storage.Contents()
 	if err != nil {
 		return err

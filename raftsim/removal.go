@@ -70,6 +70,7 @@ func (w *World) connectsTo(h, peer *host) bool {
 func (w *World) connectRemovedMember(x scheduledEvent) {
 	h := w.host(x.member)
 	if h.replica == nil || h.incarnation != x.incarnation {
+		// The process that scheduled this attempt has stopped. A restart schedules its own.
 		return
 	}
 

@@ -77,6 +77,7 @@ func (w *World) Send(client string, member action.Target, request kv.Request) (k
 		return nil, fmt.Errorf("raftsim: client %s was busy for more than an hour", client)
 	}
 
+	// This is the history index that the new operation will get.
 	number := w.NumOps()
 	if err := w.Do(invoke); err != nil {
 		return nil, err
@@ -107,6 +108,7 @@ func (w *World) AddClient(c Client) error {
 		return fmt.Errorf("raftsim: %w", err)
 	}
 
+	// Copy on first write: clones of the world and the caller's Config may share these.
 	if !w.ownsClients {
 		w.config.Clients, w.clientIndexes = slices.Clone(w.config.Clients), maps.Clone(w.clientIndexes)
 		w.ownsClients = true
@@ -144,6 +146,7 @@ func (w *World) Schedule(s action.Scheduled) error {
 		return fmt.Errorf("raftsim: %w", err)
 	}
 
+	// Copy on first write: other worlds may share the schedule.
 	if !w.ownsSchedule {
 		w.config.Schedule, w.ownsSchedule = slices.Clone(w.config.Schedule), true
 	}

@@ -97,6 +97,7 @@ func (w *World) checkSettled() {
 		w.emit(trace.Event{Kind: trace.Settled, Member: w.Leader(), N: uint64(w.now)})
 		w.settleDeadline = 0
 	case w.now >= w.quorumDeadline && !w.hasIntactQuorum():
+		// Too many members have lost data to elect a leader safely, which is not a violation.
 		w.emit(trace.Event{Kind: trace.QuorumLost})
 		w.settleDeadline = 0
 	case w.now >= w.settleDeadline:
@@ -111,6 +112,7 @@ func (w *World) checkSettled() {
 // exists, so revoking it changes nothing.
 func (w *World) proposeNoOp() {
 	if h := w.resolveTarget(action.Leader); h != nil && h.isResponsive() && h.core().Last().Term < h.term {
+		// No operator request has the bare operatorTicket, so the reply is ignored.
 		w.stepMember(h, replica.Request{Ticket: operatorTicket, Request: kv.LeaseRevokeRequest{}})
 	}
 }
@@ -121,6 +123,7 @@ func (w *World) hasIntactQuorum() bool {
 	var intact []raft.ID
 	for i := range w.hosts {
 		h := &w.hosts[i]
+		// Lost is zero unless the member knows that it is missing entries.
 		if h.replica != nil && !w.isAbandoned(h) && h.replica.Node().State().Lost == (raft.Position{}) {
 			intact = append(intact, h.id)
 		}
@@ -133,6 +136,7 @@ func (w *World) hasIntactQuorum() bool {
 			return false
 		}
 	}
+
 	return w.Leader() != 0 || slices.ContainsFunc(intact, func(id raft.ID) bool { return w.canWinElection(id, intact) })
 }
 
@@ -157,6 +161,7 @@ func (w *World) whyNotSettled() string {
 	switch {
 	case leader == 0:
 		return "there is no leader"
+	// A removed leader must step down, but only after it has committed an entry of its own term.
 	case !w.safety.Config().IsVoter(leader) && w.safety.CommitTerm() >= w.host(leader).term:
 		return raft.Name(leader) + " leads and is no voter any more"
 	case len(w.operator.changes) > 0:
@@ -194,6 +199,7 @@ func (w *World) describeLag(h *host, leaderLast raft.Position) string {
 	if h.replica == nil {
 		return raft.Name(h.id) + " is down"
 	}
+
 	n := h.replica.Node()
 	if n.Last() != leaderLast || h.replica.Applied() != leaderLast.Index || n.Durable() != leaderLast.Index {
 		return fmt.Sprintf("%s has the log up to %v, durable up to %d, applied up to %d; the leader's ends at %v",

@@ -38,6 +38,7 @@ func (w *World) persist(h *host, e *replica.Effects) {
 	for i := range e.Chunks {
 		w.receiveChunk(h, &e.Chunks[i])
 		if h.replica == nil {
+			// The write failed and stopped the member.
 			return
 		}
 	}
@@ -67,6 +68,7 @@ const snapshotOrdinalBase = 1 << 40
 // saveSnapshot writes a snapshot of member h's own state machine to its disk, and starts syncing the file.
 func (w *World) saveSnapshot(h *host, save *replica.SnapshotJob) {
 	var file strings.Builder
+	// Expect the size of the previous snapshot, plus some growth.
 	file.Grow(len(w.lastSnapshot) + len(w.lastSnapshot)/4)
 	size, checksum, _ := save.Encode(&file) // writing to memory can't fail
 	name := raft.Snapshot{Last: save.Last, Size: size, Checksum: checksum}
@@ -106,6 +108,7 @@ func (w *World) syncSnapshot(h *host, snapshot *raft.Snapshot, onDone scheduledK
 // onLogSynced completes a WAL fsync of x.member, and notifies the replica that its records are durable.
 func (w *World) onLogSynced(x scheduledEvent) {
 	h := w.host(x.member)
+	// endStall and postponeIfSuspended return true if they have queued x to be handled again later.
 	if !w.endSync(h, &x, storage.LogDir) || w.endStall(h, x) || h.postponeIfSuspended(x) {
 		return
 	}
@@ -170,6 +173,7 @@ func (w *World) endSync(h *host, x *scheduledEvent, prefix string) bool {
 		h.storage.EndSync(prefix)
 	}
 
+	// N is 0 for a sync of the WAL, and 1 for that of a snapshot.
 	w.emit(trace.Event{Kind: trace.DiskSynced, Member: h.id, N: bit(prefix != storage.LogDir)})
 	return true
 }
@@ -182,6 +186,7 @@ func (w *World) diskFailed(h *host, err error) {
 
 // powerLoss discards a random subset of the unsynced sectors on h's disk. torn also allows partially written sectors.
 func (w *World) powerLoss(h *host, torn bool) {
+	// kept returns how many of the n bytes of the i-th unsynced write survive. nil keeps them all.
 	var kept func(i, n int) int
 	if torn {
 		kept = func(i, n int) int {
@@ -221,6 +226,8 @@ func (w *World) stall(h *host, duration unit.Time) {
 
 	h.stalled = true
 	h.timer.deadline = never
+
+	// Trace only a stall that can cause an election.
 	if h.role == raft.Leader && duration >= w.config.Timing.Election.Min && len(w.committedMembers()) > 1 {
 		w.emit(trace.Event{Kind: trace.DiskStalled, Member: h.id})
 	}
@@ -232,6 +239,7 @@ func (w *World) endStall(h *host, x scheduledEvent) bool {
 	if !h.stalled {
 		return false
 	}
+
 	h.stalled = false
 	h.inbox = append(h.inbox, x)
 	if !h.paused {

@@ -51,7 +51,8 @@ func (w *World) Member(id raft.ID) MemberView {
 		Clock:         h.clock.RawReading(w.now),
 		ClockRate:     h.clock.Rate(),
 		DeadReason:    h.fatalErr,
-		Disk:          DiskView{max(1, h.diskSlowdown), h.storage.Faults()},
+		// The slowdown is 0 for a member that does not exist yet.
+		Disk: DiskView{max(1, h.diskSlowdown), h.storage.Faults()},
 	}
 
 	if n := h.core(); n != nil {
@@ -195,6 +196,7 @@ func (w *World) InFlight() []MessageView {
 		case doRequest, doReply:
 			w.fillClientMessage(&f, x)
 		case doWatchCreate, doWatchCredit, doWatchProgress, doWatchClose, doWatchResponse:
+			// Watch messages have no number of their own, so derive an ID from their sequence number in the queue.
 			f.ID = -streamMessageIDBase - int64(k.order>>slotBits)
 			w.fillStreamMessage(&f, x)
 		default:
@@ -223,12 +225,14 @@ func (w *World) fillClientMessage(view *MessageView, x *scheduledEvent) {
 	a := attempt(x.number)
 	view.Op, view.Retry = a.opIndex(), a.retries()
 	view.Client = w.record.Op(view.Op).Name
+
 	// Raft messages have the positive IDs. Requests get odd negative ones, and replies even ones.
 	if x.kind == doRequest {
 		view.ID = -int64(2*x.number + 1)
 		view.Lost = w.host(view.To).replica == nil
 		return
 	}
+
 	view.ID = -int64(2*x.number + 2)
 	view.Lost = !w.isAwaiting(x.client, a)
 	view.Response, view.Err = finishReads(x.reply.response, x.reply.err)
@@ -246,6 +250,7 @@ func (w *World) fillStreamMessage(view *MessageView, x *scheduledEvent) {
 		doWatchClose:    StreamClose,
 		doWatchResponse: StreamResponse,
 	}[x.kind]
+
 	if x.kind == doWatchResponse {
 		view.Lost = w.clients[x.client].watcher.stream != x.number
 	} else {

@@ -64,6 +64,7 @@ func (w *World) Client(i int) ClientView {
 // LastOp returns the newest operation of client i, or false if there is none.
 func (w *World) LastOp(i int) (record.Op, bool) {
 	c := &w.clients[i]
+	// c.op is the operation in progress, or -1 if the client is idle.
 	last := c.op
 	if last < 0 {
 		last = c.lastOpPlusOne - 1
@@ -128,6 +129,7 @@ func (w *World) Watchers() []WatcherView {
 func (w *World) IsStaleRead(op *record.Op) bool {
 	read, ok := op.Request.(kv.RangeRequest)
 	response, isRange := op.Response.(kv.RangeResponse)
+	// A read of an explicit revision is meant to return old data.
 	if !ok || !isRange || op.Outcome != linearize.Completed || read.Revision > 0 {
 		return false
 	}
@@ -137,6 +139,7 @@ func (w *World) IsStaleRead(op *record.Op) bool {
 		return false
 	}
 
+	// The response is from an older revision, which matters only if the requested keys have changed since.
 	read.Revision = committed
 	expected, err := w.CommittedStore().Range(read)
 	return err == nil && (expected.Count != response.Count || !slices.Equal(expected.KVs, response.KVs))

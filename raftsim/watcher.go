@@ -62,6 +62,7 @@ func (w *World) resumeWatch(i int) {
 	case x.compactRevision != 0 && w.config.Rules.Client.MustRead(x.next, x.compactRevision):
 		w.startResync(i)
 	default:
+		// compactRevision is the higher one only if an injected bug has skipped the reread.
 		w.openStream(i, max(x.next, x.compactRevision))
 	}
 }
@@ -73,6 +74,8 @@ func (w *World) startResync(i int) {
 		w.scheduleWatchOpen(i, minBackoff)
 		return
 	}
+
+	// Remember the history index that the read is about to get, so that its end resumes the watch.
 	c.watcher.resyncOpPlusOne = w.record.NumOps() + 1
 	w.invoke(i, c.watcher.target, c.watcher.caller, kv.RangeRequest{Span: c.watcher.watch.Span}, false)
 }
@@ -122,6 +125,7 @@ func (w *World) openStream(i int, startRev kv.Revision) {
 // restarted since the stream was opened.
 func (w *World) deliverToStream(x scheduledEvent) {
 	h, c := w.host(x.member), &w.clients[x.client]
+	// From now on, a crash of the member breaks the stream, even if the request is only postponed.
 	if x.kind == doWatchCreate && h.replica != nil && c.watcher.stream == x.number {
 		c.watcher.arrived = true
 	}
@@ -140,6 +144,7 @@ func (w *World) deliverToStream(x scheduledEvent) {
 			Stream: x.number, Create: w.record.Stream(x.number).Create, RequireLeader: c.watcher.watch.RequireLeader,
 			Caller: c.watcher.caller,
 		})
+		// For flow control, the member sends only as many responses as it has credits.
 		w.stepIfUp(h, replica.WatchCredit{Stream: x.number, N: cmp.Or(c.watcher.watch.Window, action.DefaultWindow)})
 	case x.kind == doWatchCredit:
 		w.stepIfUp(h, replica.WatchCredit{Stream: x.number, N: 1})
@@ -272,6 +277,7 @@ func nextRevision(resumeRev kv.Revision, r *watch.Response) kv.Revision {
 	case r.Created && resumeRev > 0:
 		return resumeRev // events before r.Revision may still follow
 	default:
+		// A progress notification, or the creation of a watch without a start revision.
 		return max(resumeRev, r.Revision+1)
 	}
 }
@@ -316,6 +322,7 @@ func (w *World) closeStream(i int, cause trace.Cause) {
 func (w *World) openAtNextMember(i int) {
 	c := &w.clients[i]
 	if c.watcher.watch.Once {
+		// A Once watch is never reopened.
 		return
 	}
 

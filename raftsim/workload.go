@@ -84,6 +84,7 @@ func (t *Turn) Choose(n uint64) uint64 {
 
 // Happens returns true with the given probability.
 func (t *Turn) Happens(p unit.PerMillion) bool {
+	// The highest values mean true, so that 0, toward which failing runs are shrunk, means false.
 	return p > 0 && t.Choose(uint64(unit.Always)) >= uint64(unit.Always-p)
 }
 
@@ -135,12 +136,14 @@ func (w *World) runTurn(i int) {
 	c := &w.clients[i]
 	c.turnScheduled = false
 	if w.draining {
+		// action.Settle is waiting for the cluster to become idle.
 		w.finishWorkload(c, i)
 		return
 	}
 	if c.op >= 0 {
 		return
 	}
+	// nextRequest is already set if the workload asked for a pause before sending it.
 	if c.nextRequest == nil && !w.pollWorkload(c, i) {
 		return
 	}
@@ -173,12 +176,14 @@ func (w *World) pollWorkload(c *client, i int) bool {
 	c.nextRequest = request
 
 	pause := t.Pause
+	// A workload with nothing to send must wait, so that virtual time advances.
 	if request == nil && pause <= 0 {
 		pause = minBackoff
 	}
 	if pause <= 0 {
 		return true
 	}
+
 	c.turnScheduled = true
 	w.queue.add(w.now+min(pause, unit.MaxDuration), scheduledEvent{kind: doTurn, client: i})
 	return false
@@ -203,6 +208,8 @@ func (w *World) setClaim(c *client, i int, claim trace.Claim) {
 	if w.claimOf(c) == claim {
 		return
 	}
+
+	// lockHold is the index of the recorded hold, or -1 if the client holds no lock.
 	if c.lockHold >= 0 {
 		held := w.record.EndLockHold(c.lockHold, w.now)
 		w.emit(trace.Event{Kind: trace.LockReleased, Client: held.Name, Claim: &held.Claim})

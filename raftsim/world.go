@@ -101,6 +101,7 @@ func New(c Config) (*World, error) {
 		clientIndexes: indexClients(c.Clients),
 	}
 
+	// Responsiveness is not checked if the configuration alone can lose or hold up a request.
 	w.responses.disabled = c.Network.Drop > 0 || c.Network.Bandwidth > 0 ||
 		c.RaftLimits.MaxUncommittedBytes > 0 || c.RaftLimits.Priorities > 1 // the leader may drop forwarded proposals
 
@@ -166,6 +167,7 @@ func (w *World) RunUntil(t unit.Time) {
 		}
 		w.Step()
 	}
+
 	if w.violation == nil {
 		w.now = max(w.now, t)
 	}
@@ -250,6 +252,7 @@ func (w *World) handleEvent(x scheduledEvent) {
 // emit timestamps e, adds it to the trace and the run's hash, and fires any action.When that waits for it.
 func (w *World) emit(e trace.Event) {
 	e.Time = w.now
+	// ActionWithoutEffect only annotates an action that has its own event.
 	if e.Kind != trace.ActionWithoutEffect {
 		tracehash.Event(&w.hash, &e)
 	}
@@ -265,6 +268,7 @@ func (w *World) Clone() *World {
 		return nil
 	}
 
+	// Both worlds now share the schedule and the clients' configuration, and must copy them before a change.
 	w.ownsSchedule, w.ownsClients = false, false
 	c := *w
 

@@ -44,6 +44,8 @@ func Quote(s string) string {
 	if len(s) <= maxLength {
 		return strconv.Quote(s)
 	}
+
+	// Don't cut in the middle of a character.
 	end := maxLength
 	for end > 0 && !utf8.RuneStart(s[end]) {
 		end--
@@ -75,8 +77,10 @@ func Nearest(typo string, validWords []string) string {
 	if len(typo) > maxLength {
 		return ""
 	}
+
 	best, bestDistance := "", 0
 	for _, candidate := range validWords {
+		// Allow one edit per three characters. The distance is at least the difference in length.
 		maxDistance := max(1, len(candidate)/3)
 		if len(candidate)-len(typo) > maxDistance || len(typo)-len(candidate) > maxDistance {
 			continue

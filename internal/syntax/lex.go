@@ -103,6 +103,7 @@ func CutPiece(s string) (piece, rest string, err error) {
 // CheckText rejects invalid UTF-8 and control characters other than tab.
 func CheckText(line string) error {
 	if !utf8.ValidString(line) {
+		// Find the first invalid byte. A real U+FFFD also decodes as RuneError, but has a size of 3.
 		at := 0
 		for {
 			r, size := utf8.DecodeRuneInString(line[at:])
@@ -114,6 +115,7 @@ func CheckText(line string) error {
 		return ErrorAt(at, errors.New(
 			`not UTF-8: save the file as UTF-8, and write other bytes as "\xff" in double quotes`))
 	}
+
 	for i, r := range line {
 		if unicode.IsControl(r) && r != '\t' {
 			return ErrorAt(i, fmt.Errorf("control character %q: write it as an escape in double quotes", r))

@@ -42,6 +42,7 @@ func (x *OptionSet) Parse(r *Reader) (args []string, err error) {
 	seen := map[string]bool{}
 	for !r.Done() {
 		w := r.remaining[0]
+		// A stop word counts only unquoted and after the first argument, which may itself be spelled like one.
 		if len(args) > 0 && !w.Literal && slices.Contains(x.Stops, w.Text) {
 			break
 		}
@@ -76,6 +77,7 @@ func takeOption(arg string, options []Option, seen map[string]bool, r *Reader) e
 	if err != nil {
 		return err
 	}
+
 	if seen[name] && !o.Repeated {
 		return fmt.Errorf("%s is given twice", name)
 	}

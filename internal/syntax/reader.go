@@ -53,6 +53,7 @@ func (r *Reader) Next(expected string) (string, error) {
 		r.at = r.end
 		return "", fmt.Errorf("the line ends too early: expected %s", expected)
 	}
+
 	w := r.remaining[0]
 	r.remaining = r.remaining[1:]
 	r.at = w.Offset
@@ -64,6 +65,7 @@ func (r *Reader) Accept(text string) bool {
 	if r.Done() || r.remaining[0].Literal || r.Peek() != text && r.Aliases[r.Peek()] != text {
 		return false
 	}
+
 	r.at = r.remaining[0].Offset
 	r.remaining = r.remaining[1:]
 	return true
@@ -81,8 +83,10 @@ func (r *Reader) ExpectEnd() error {
 // Choice reads one word, which must be in validWords. kind describes the word in errors, such as "action".
 func (r *Reader) Choice(kind string, validWords ...string) (string, error) {
 	if r.Done() {
+		// Next fails, and lists the valid words.
 		return r.Next(OneOf(validWords))
 	}
+
 	text, _ := r.Next("")
 	if slices.Contains(validWords, text) {
 		return text, nil

@@ -131,6 +131,7 @@ func (s *Scheduled) Validate(scope Scope) error {
 // NewMembers returns the members that the membership changes in schedule add to the cluster, each once.
 func NewMembers(schedule []Scheduled) (members []Target) {
 	for _, s := range schedule {
+		// Any other action yields the zero Reconfigure, which adds no members.
 		change, _ := Innermost(s.Action).(Reconfigure)
 		for _, t := range change.NewMembers() {
 			if !slices.Contains(members, t) {

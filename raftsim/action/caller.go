@@ -13,6 +13,7 @@ func formatCaller(c auth.Caller) string {
 	if c.Credential == auth.Anonymous {
 		return ""
 	}
+
 	user := "--user " + kv.Span{Key: c.User}.String() + " "
 	switch c.Credential {
 	case auth.Invalid:
@@ -34,6 +35,7 @@ func validateCaller(c auth.Caller) error {
 	hasUser := hasRevision || c.Credential == auth.Certificate
 	badRevision := c.Revision > math.MaxInt64 || c.Revision != 0 && !hasRevision
 	badUser := c.User != "" && !hasUser
+	// Internal is the last kind of credential.
 	if c.Credential > auth.Internal || badRevision || badUser {
 		return fmt.Errorf("the caller %+v is invalid: only a token has a revision, and only a token or a certificate "+
 			"has a user", c)

@@ -36,6 +36,7 @@ var disarmAll = kv.AlarmRequest{Action: kv.DisarmAlarm}
 
 func (a Invoke) String() string {
 	text := a.FormatAs(a.command())
+	// Revision 0 compacts at the revision of the transaction itself.
 	if then, ok := a.Then.(kv.CompactRequest); ok && then.Revision == 0 {
 		text += " --action=compaction"
 	} else if ok {
@@ -56,6 +57,7 @@ func (a Invoke) validate(s Scope) error {
 	if a.Request == nil {
 		return fmt.Errorf("client %s: the request is missing", a.Client)
 	}
+
 	// Only the errors below invalidate the action. Other invalid requests are sent, for the member to reject.
 	err := kv.Validate(a.Request)
 	if errors.Is(err, kv.ErrNotAnOperation) || errors.Is(err, kv.ErrKeyNotFound) ||
@@ -180,6 +182,7 @@ func (a RequestFault) validate(s Scope) error {
 		return fmt.Errorf("%v: %d ns is not between 0 and 1 h", a.Fault, a.By)
 	}
 	if a.Client == "" {
+		// No name selects the client with the newest pending request.
 		return nil
 	}
 	return validateClient(s, a.Client)

@@ -81,6 +81,7 @@ func (a Reconfigure) validate(s Scope) error {
 	}
 
 	for _, t := range a.NewMembers() {
+		// The lower numbers belong to the initial members, and IDs are never reused.
 		if t <= Target(s.InitialMembers()) || t > MaxIDs {
 			return fmt.Errorf("members: a new member needs a number from %d to %d, not %d",
 				s.InitialMembers()+1, MaxIDs, t)

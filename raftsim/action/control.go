@@ -111,6 +111,7 @@ type Each struct {
 }
 
 func (a Each) String() string {
+	// This relies on a.Action naming the first member, which is replaced by the whole list.
 	return strings.Replace(a.Action.String(), a.Members[0].String(), FormatTargets(a.Members), 1)
 }
 

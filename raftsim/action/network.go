@@ -18,6 +18,7 @@ type Partition struct {
 }
 
 func (a Partition) String() string {
+	// An empty B means all members outside A.
 	if len(a.B) == 0 {
 		return formatGroups("isolate", a.A, nil, false)
 	}
@@ -47,6 +48,7 @@ func (a MultiPartition) validate(s Scope) error {
 	if len(a.Parts) < 2 {
 		return fmt.Errorf("partition: expected at least two parts, found %d", len(a.Parts))
 	}
+
 	for i, part := range a.Parts {
 		if len(part) == 0 {
 			return fmt.Errorf("partition: a part has no member")
@@ -196,6 +198,7 @@ func (l *Link) Validate() error {
 	if l.Latency.Shape > random.HeavyTail {
 		return fmt.Errorf("latency: shape %d does not exist", l.Latency.Shape)
 	}
+
 	for _, x := range []struct {
 		name        string
 		probability unit.PerMillion

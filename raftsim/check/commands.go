@@ -49,6 +49,7 @@ func (c *commandChecker) collect(w *raftsim.World) {
 	for i := range c.history {
 		r, ok := c.history[i].Request.(kv.CommandRequest)
 		op := w.Op(i)
+		// Use the outcome as of the checked time; the operation may have ended since.
 		op.Operation = c.history[i]
 		switch {
 		case !ok:
@@ -135,6 +136,7 @@ func (c *commandChecker) linearizeQueries(runQuery func(string) string, numAppli
 	first := int64(math.MaxInt64) // earliest return time of the queries that are not linearized yet
 	for _, q := range c.waiting {
 		op := &c.history[q]
+		// A query can't be placed ahead of a waiting one that returned before its call.
 		if first >= op.Call && runQuery(c.command(q)) == commandResult(op.Response) {
 			c.verdict.Order = append(c.verdict.Order, q)
 			continue

@@ -70,6 +70,7 @@ func (c *Incremental) Advance(w *raftsim.World, logicalTime int64) {
 		c.invariants = newInvariantChecker(w)
 	}
 	if c.history != nil {
+		// recorded counts the applied entries from 1.
 		c.history.Log = func(recorded int) linearize.AppliedEntry { return w.Record().Applied(recorded - 1) }
 	}
 
@@ -93,6 +94,7 @@ func (c *Incremental) processApplied(w *raftsim.World) {
 	}
 
 	if c.history == nil {
+		// A violation is already suspected, or only the invariants are being checked.
 		return
 	}
 
@@ -109,6 +111,7 @@ func (c *Incremental) processApplied(w *raftsim.World) {
 // processClientEvent processes the call, return, lock acquisition or watch event at the current logical time.
 func (c *Incremental) processClientEvent(w *raftsim.World) {
 	if ends := w.Record().Ends(); c.ends < ends.Len() && ends.At(c.ends).LogicalTime == c.logicalTime {
+		// A negative Op marks the end of a watch stream instead of an operation.
 		if end := ends.At(c.ends); end.Op >= 0 {
 			c.processReturn(w, int(end.Op), new(w.Op(int(end.Op))))
 		} else if c.history != nil {
@@ -174,6 +177,7 @@ func (c *Incremental) processWatchEvent(w *raftsim.World) {
 		s := streams.At(c.streams)
 		c.streams++
 		c.counts.Watches++
+		// Stream IDs count from 1, so c.streams is now the ID of s.
 		if s.Create.Start > 0 {
 			c.history.Watch(c.streams, record.WatchRecord(&s))
 		}

@@ -89,6 +89,7 @@ func (v *invariantChecker) lease(id kv.LeaseID) *leaseState {
 
 // releaseLease forgets what no later check of lease id needs.
 func (v *invariantChecker) releaseLease(id kv.LeaseID) {
+	// A keep-alive in flight must still be checked against the expirations when it returns.
 	if l := v.knownLeases[id]; l.renewing == 0 {
 		l.expirations = nil
 		if !l.exists {
@@ -181,10 +182,12 @@ func (v *invariantChecker) processApplied(w *raftsim.World, logicalTime int64, a
 	}
 
 	grant, grants := a.Request.(kv.LeaseGrantRequest)
+	// Op is negative for an entry that no client proposed.
 	if a.Op < 0 || len(v.declared) == 0 && !grants {
 		return
 	}
 
+	// A retried request can be in the log twice. Only the entry recorded as its effect counts.
 	if op := w.Op(a.Op); uint64(op.Effect.Index) == a.Index && op.Effect.Response != nil {
 		if grants {
 			l := v.lease(grant.ID)
@@ -221,6 +224,7 @@ func (v *invariantChecker) processReturn(w *raftsim.World, logicalTime int64, op
 
 	response, ok := op.Response.(kv.LeaseKeepAliveResponse)
 	if !ok || response.TTL <= 0 {
+		// The keep-alive failed or the lease was gone, so nothing is guaranteed.
 		return
 	}
 	if l.grantedAt > op.Called {
@@ -252,6 +256,7 @@ func (v *invariantChecker) processLockHold(w *raftsim.World, logicalTime int64, 
 // processExpiration records a lease's expiry, and checks that it did not come too soon after a keep-alive
 // (LeaseIsKept).
 func (v *invariantChecker) processExpiration(w *raftsim.World, logicalTime int64, expiry record.LeaseExpiry) {
+	// A clock that jumps or changes its rate may rightly expire a lease early.
 	if v.hasClockFault(w) || !v.leases.countCheck(logicalTime) {
 		return
 	}
@@ -290,6 +295,7 @@ func shortestTTL(w *raftsim.World, ttl kv.TTL) unit.Time {
 func Invariants(w *raftsim.World) []linearize.Property {
 	v := newInvariantChecker(w)
 	if len(v.declared) > 0 || w.Record().LockHolds().Len() > 0 || w.Record().LeaseExpiries().Len() > 0 {
+		// With a nil history, an Incremental checks only the invariants.
 		f := Incremental{invariants: v}
 		f.Advance(w, w.Record().LogicalTime())
 	}

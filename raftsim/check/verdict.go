@@ -66,6 +66,7 @@ func checkUntil(
 		Guarantees: append(guarantee.Check(recorded), invariants...),
 	}
 
+	// The checker sees only the requests on keys and leases. numbers maps its indexes back to v.History.
 	store, numbers := storeHistory(v.History)
 	if options.Applied == nil {
 		options.Applied = renumberApplied(recorded.Applied, numbers)
@@ -78,6 +79,7 @@ func checkUntil(
 	}
 
 	v.Commands = checkCommands(w, logicalTime)
+	// If neither case applies, the result stays Undecided.
 	switch {
 	case v.Violation != nil, linearize.FirstViolated(v.Guarantees) != nil,
 		v.Store.Result == linearize.Violation, v.Commands.Result == linearize.Violation:
@@ -142,6 +144,7 @@ func (v Verdict) Operations() int { return v.Store.Operations + v.Commands.Opera
 // Reason returns a sentence that says why the result is not Linearizable.
 func (v Verdict) Reason() string {
 	violated := linearize.FirstViolated(v.Guarantees)
+	// A linearizability violation of the store takes precedence over all but a cluster violation.
 	switch {
 	case v.Violation != nil:
 		return v.Violation.Error()

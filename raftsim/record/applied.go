@@ -64,6 +64,7 @@ func (l *Log) DiscardAfter(lastKept raft.Index, now unit.Time) (lostOps []int) {
 		from = i
 	}
 	if from < n {
+		// Clip forces a copy, because clones of the log share the slice.
 		l.losses = append(slices.Clip(l.losses), lostRange{from, n, l.logicalTime, now})
 	}
 
@@ -115,6 +116,7 @@ func (l *Log) appendApplied(a *replica.AppliedEntry, op int, now unit.Time) {
 		return
 	}
 
+	// An empty store is at revision 1.
 	before := kv.Revision(1)
 	if last := l.lastSurviving(l.applied.Len()); last >= 0 {
 		before = l.applied.At(last).Revision
@@ -131,10 +133,12 @@ func (l *Log) appendApplied(a *replica.AppliedEntry, op int, now unit.Time) {
 		logicalTime: l.logicalTime,
 	}
 	if l.isRequestOf(op, a.Request) {
+		// Log.Applied takes the request from the operation instead.
 		x.Request = nil
 	}
 	l.applied.Append(x)
 
+	// Ticket 0 means that no client requested the revocation, so the lease has expired.
 	if r, ok := a.Request.(kv.LeaseRevokeRequest); ok && a.Ticket == 0 && a.Err == nil {
 		l.expiries.Append(LeaseExpiry{r.ID, a.Position.Index, now})
 	}
@@ -147,6 +151,7 @@ func (l *Log) isRequestOf(opIndex int, r kv.Request) bool {
 		return false
 	}
 
+	// Compare the encodings, because == does not work on requests that contain slices.
 	b := kv.AppendRequest(make([]byte, 0, 128), l.ops.At(opIndex).Request)
 	n := len(b)
 	b = kv.AppendRequest(b, r)
@@ -156,6 +161,7 @@ func (l *Log) isRequestOf(opIndex int, r kv.Request) bool {
 // Applied returns the i-th key-value request that the cluster applied. i counts from 0, and is not a Raft index.
 func (l *Log) Applied(i int) linearize.AppliedEntry {
 	a := l.applied.At(i).AppliedEntry
+	// The request is not stored if it equals that of its client operation.
 	if a.Request == nil {
 		a.Request = l.ops.At(a.Op).Request
 	}

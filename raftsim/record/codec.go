@@ -29,6 +29,7 @@ type blockCodec[T any, L layout[T]] struct{ layout L }
 func (b blockCodec[T, L]) Pack(records []T) cow.Block {
 	c := codec.NewEncoder(make([]byte, 0, 2048))
 	b.code(&c, records)
+	// Errors are not encoded. They stay in memory, next to the bytes.
 	return cow.Block{Bytes: string(c.Bytes()), Rest: c.Errors}
 }
 
@@ -43,6 +44,7 @@ func (b blockCodec[T, L]) Unpack(block cow.Block) []T {
 	return records
 }
 
+// code encodes or decodes records, depending on c, and returns them. For decoding, pass nil.
 func (b blockCodec[T, L]) code(c *codec.Coder, records []T) []T {
 	previous := new(T)
 	for i := range codec.List(c, &records) {
@@ -72,6 +74,7 @@ func (opLayout) code(c *codec.Coder, o, previous *Op) {
 	codec.Int(c, &o.Retries)
 	codec.Int(c, &o.Cause)
 
+	// When decoding, c.If ignores its argument and returns the condition that was encoded.
 	if e := &o.Effect; c.If(*e != Effect{}) {
 		c.Flag(&e.Applied)
 		c.Flag(&e.Lost)

@@ -122,11 +122,13 @@ func (l *Log) setEffect(a *replica.AppliedEntry, opIndex int, now unit.Time, ste
 	case op.Effect.Lost: // a second disaster recovery has brought back the entry that the first discarded
 		op.Effect.Lost = false
 	case op.Effect.Response == nil:
+		// The operation is applied for the first time, or all earlier attempts returned an error.
 		op.Effect = Effect{
 			Applied: true, Index: a.Position.Index, Response: a.Response, At: now, Step: step, Revision: a.Revision,
 		}
 		l.effects.Append(int32(opIndex))
 	case a.Err == nil:
+		// A retry has taken effect a second time.
 		op.Effect.ReappliedAt = a.Position.Index
 	}
 	l.ops.Set(opIndex, op)

@@ -99,6 +99,7 @@ func (l *Log) GuaranteeInput(logicalTime int64) *guarantee.Record {
 		if d.LogicalTime > logicalTime {
 			break
 		}
+		// Stream IDs count from 1.
 		addDelivery(&r.Watches[d.Stream-1], &d)
 	}
 	return r

@@ -121,12 +121,14 @@ func (r *parser) action() (parsedAction, error) {
 	if err != nil {
 		return parsedAction{}, err
 	}
+
 	d, err := parseActionArgs(r, name)
 	return d, inKeyword(name, err)
 }
 
 // parseActionArgs reads the arguments of the action whose keyword, such as "crash", is given in name.
 func parseActionArgs(r *parser, name string) (parsedAction, error) {
+	// These parsers also return the canonical text, so they do not fit the actions table.
 	switch name {
 	case "link":
 		return parseLink(r)
@@ -135,6 +137,7 @@ func parseActionArgs(r *parser, name string) (parsedAction, error) {
 	case "when":
 		return parseWhen(r)
 	}
+
 	i := slices.Index(actionNames, name)
 	a, err := actions[i].parse(r)
 	return parsedAction{action: a}, err
@@ -151,6 +154,7 @@ func parseWhen(r *parser) (parsedAction, error) {
 	if err != nil {
 		return parsedAction{}, err
 	}
+
 	when := action.When{Pattern: p}
 	if when.Times, err = parseTimes(r); err != nil {
 		return parsedAction{}, err
@@ -160,7 +164,9 @@ func parseWhen(r *parser) (parsedAction, error) {
 	if err != nil {
 		return parsedAction{}, err
 	}
+
 	when.Action = d.action
+	// Replace the inner action's default spelling with its canonical text.
 	text := strings.TrimSuffix(when.String(), d.action.String()) + d.canonicalText()
 	return parsedAction{action: when, text: text}, nil
 }
@@ -186,6 +192,8 @@ func parseAtStatement(r *parser) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
+	// timedKeywords lists the actions first, and then the lesson statements.
 	if i := slices.Index(timedKeywords, name) - len(actions); i >= 0 {
 		text, err := lessonStatements[i].parse(r)
 		return joinWords(l.at.String(), name, text), inKeyword(name, err)
@@ -193,6 +201,7 @@ func parseAtStatement(r *parser) (string, error) {
 
 	l.scheduled, err = parseActionArgs(r, name)
 	sc.config.Schedule = append(sc.config.Schedule, action.Scheduled{At: l.at, Action: l.scheduled.action})
+	// An action's canonical text is formatted on demand, from l.scheduled.
 	return "", inKeyword(name, err)
 }
 

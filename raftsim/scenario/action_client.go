@@ -40,6 +40,8 @@ func parseInvoke(r *parser) (parsedAction, error) {
 		}
 	}
 
+	// Any client can send a request, but watch commands need a manual client: one declared with neither a workload nor
+	// a watch. They would otherwise interfere with what the client does on its own.
 	switch {
 	case r.Accept("unwatch"):
 		return parsedAction{action: action.StopWatch{Client: name}}, r.sc.checkManual(name, r.Offset())
@@ -58,11 +60,13 @@ func parseInvoke(r *parser) (parsedAction, error) {
 			Client: name, Member: member, Caller: caller,
 			Request: c.Request, Then: c.Then, Ranged: c.Ranged, JSON: c.JSON,
 		}
+		// Keep the abbreviated or encoded spelling for when the scenario is formatted.
 		if c.ShortForm != "" {
 			return parsedAction{action: a, text: a.FormatAs(c.ShortForm)}, nil
 		}
 		return parsedAction{action: a}, nil
 	}
+
 	watch := action.StartWatch{Client: name, Member: member, Watch: *c.Watch, Caller: caller}
 	return parsedAction{action: watch}, r.sc.checkManual(name, pos)
 }
@@ -70,6 +74,7 @@ func parseInvoke(r *parser) (parsedAction, error) {
 // checkManual returns an error at byte offset pos if client runs a workload. Only manual clients, which just execute
 // scheduled commands, accept watch commands.
 func (s *Scenario) checkManual(client string, pos int) error {
+	// An undeclared client gets here only from ParseAction, which accepts any name.
 	if i, ok := s.clients[client]; !ok || s.config.Clients[i].Manual {
 		return nil
 	}
@@ -93,6 +98,7 @@ func parseRequestFault(r *parser, fault action.DeliveryFault, onResponse bool) (
 			return nil, err
 		}
 	}
+
 	if fault == action.Delay {
 		if _, err = r.Choice("word", "by"); err == nil {
 			a.By, err = parseWord(r, "a time such as 20ms", unit.ParseTime)

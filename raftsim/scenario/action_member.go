@@ -46,6 +46,7 @@ func parseCrashAction(r *parser) (action.Action, error) {
 
 func parseRestartAction(r *parser) (action.Action, error) {
 	if r.Done() {
+		// Without a member, the action restarts all that are down.
 		return action.Restart{}, nil
 	}
 	if r.Accept(action.Leader.String()) {
@@ -58,6 +59,7 @@ func parseRestartAction(r *parser) (action.Action, error) {
 // parsePause reads the rest of the action `pause MEMBER…` or `pause client NAME DURATION`.
 func parsePause(r *parser) (action.Action, error) {
 	if !r.Accept("client") {
+		// Passing "client" lets the error suggest it for a misspelled word.
 		members, err := r.members("client")
 		if err != nil {
 			return nil, err
@@ -75,6 +77,7 @@ func parsePause(r *parser) (action.Action, error) {
 
 func parseResumeAction(r *parser) (action.Action, error) {
 	if r.Done() {
+		// Without a member, the action resumes all that are paused.
 		return action.Resume{}, nil
 	}
 	return multiMemberParser(func(t action.Target) action.Action { return action.Resume{Member: t} })(r)
@@ -95,6 +98,7 @@ func parseClock(r *parser) (action.Action, error) {
 		rate, err := parseWord(r, "a rate such as +100ppm", unit.ParseRate)
 		return action.ClockRate{Member: member, Rate: rate}, err
 	}
+
 	by, err := parseWord(r, "a shift such as +20ms", unit.ParseSignedTime)
 	if what == "wall" {
 		return action.SetWallClock{Member: member, By: by}, err
@@ -128,10 +132,13 @@ func parseReconfigure(r *parser) (action.Action, error) {
 	for _, c := range membershipChanges {
 		names = append(names, c.word)
 	}
+
 	at, err := r.Choice("change", names...)
 	if err != nil {
 		return nil, err
 	}
+
+	// Each iteration reads one member. A keyword applies to all members up to the next keyword.
 	seen := map[action.Target]bool{}
 	for current := at; ; {
 		for _, c := range membershipChanges {
@@ -148,10 +155,13 @@ func parseReconfigure(r *parser) (action.Action, error) {
 			seen[t] = true
 			*c.field(&a) = append(*c.field(&a), t)
 		}
+
+		// not-started is valid only after a member was added, and ends the list.
 		a.NotStarted = len(a.NewMembers()) > 0 && r.Accept("not-started")
 		if r.Done() || a.NotStarted {
 			return a, nil
 		}
+
 		for _, name := range names {
 			if r.Accept(name) {
 				current = name
@@ -183,6 +193,7 @@ func parseSnapshotAction(r *parser) (action.Action, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if what == "save" {
 		member, err := r.member()
 		return action.SaveSnapshot{Name: name, Member: member}, err

@@ -13,11 +13,14 @@ import (
 
 // parsePartition reads the groups of a partition. A single group is isolated from all other members.
 func parsePartition(r *parser) (action.Action, error) {
+	// More than one | means three or more groups.
 	if strings.Count(" "+strings.Join(syntax.Texts(r.Remaining()), " ")+" ", " | ") > 1 {
 		return parseMultiwayPartition(r)
 	}
+
 	a, b, oneWay, err := r.groups()
 	if err == nil && a == nil {
+		// The line has ended, so Next fails and says what is missing.
 		_, err = r.Next("the members to isolate")
 	}
 	return action.Partition{A: a, B: b, OneWay: oneWay}, err
@@ -61,6 +64,7 @@ func parseFlap(r *parser) (action.Action, error) {
 
 	a, b, oneWay, err := r.groups()
 	if err == nil && a == nil {
+		// The line has ended, so Next fails and says what is missing.
 		_, err = r.Next("the members whose links flap")
 	}
 	return action.Flap{Period: period, A: a, B: b, OneWay: oneWay}, err
@@ -82,6 +86,7 @@ func parseLink(r *parser) (parsedAction, error) {
 
 	act := action.SetLink{A: a, B: b, OneWay: oneWay}
 	if r.Done() {
+		// Next fails, and says what is missing.
 		_, err := r.Next(syntax.OneOf(words))
 		return parsedAction{}, err
 	}
@@ -118,6 +123,8 @@ func messageFaultParser(fault action.DeliveryFault) func(*parser) (action.Action
 		term, ordinal, err := parseOrdinal(r)
 		name.Term, name.Ordinal = raft.Term(term), ordinal
 		a := action.MessageFault{Fault: fault, Message: name}
+
+		// `by TIME` is required for a delay, and optional for a duplicate.
 		hasDelay := fault == action.Delay || fault == action.Duplicate && !r.Done()
 		if err != nil || !hasDelay {
 			return a, err

@@ -28,6 +28,7 @@ func parseClientStatement(r *parser) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	args := make([]string, len(kind.args))
 	for i, expected := range kind.args {
 		if args[i], err = r.NonEmpty(expected); err != nil {
@@ -41,6 +42,7 @@ func parseClientStatement(r *parser) (string, error) {
 			return "", err
 		}
 	}
+
 	settings, err := parseSettings(r, "setting of a client", acceptedSettings(&client))
 	if err != nil {
 		return "", err
@@ -286,6 +288,7 @@ func clientSettings(c *raftsim.Client) []setting {
 // acceptedSettings returns the settings that a `client` line accepts for c's kind of client.
 func acceptedSettings(c *raftsim.Client) []setting {
 	return slices.DeleteFunc(clientSettings(c), func(s setting) bool {
+		// A manual client only executes scheduled commands, which name their own time and member.
 		if c.Manual {
 			return s.name != "timeout"
 		}
@@ -295,6 +298,7 @@ func acceptedSettings(c *raftsim.Client) []setting {
 
 // parseEndpoint reads the member to which a client sends its requests.
 func parseEndpoint(r *parser) (action.Target, error) {
+	// anyLeader is just the word "any", which here means any member.
 	if r.Accept(anyLeader) {
 		return action.AnyMember, nil
 	}

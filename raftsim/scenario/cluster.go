@@ -80,6 +80,7 @@ func clusterSettings(keyword string, c *raftsim.Config) []setting {
 func parseClusterStatement(r *parser) (string, error) {
 	keyword := r.line.kind.keyword
 	settings := clusterSettings(keyword, &r.sc.config)
+	// The statement has a single value, which directly follows its keyword.
 	if settings[0].name == keyword {
 		return settings[0].parse(r)
 	}
@@ -94,6 +95,7 @@ func parseClusterStatement(r *parser) (string, error) {
 
 	// Settings that constrain each other always share a statement, so this line is to blame for any contradiction.
 	if err := r.sc.config.Validate(); err != nil {
+		// The caller adds the keyword as a prefix, so remove it here.
 		return "", errors.New(strings.TrimPrefix(strings.TrimPrefix(err.Error(), keyword+": "), keyword+" "))
 	}
 	return text, nil
@@ -140,12 +142,14 @@ func parseRulesStatement(r *parser) (text string, err error) {
 	if r.sc.rules, err = r.Choice("rules", rulesEtcd, rulesPaper); err != nil {
 		return "", err
 	}
+
 	options := &r.sc.config.Options
 	if r.sc.rules == rulesPaper {
 		*options = raft.PaperOptions()
 	}
 
 	var valid []string
+	// unset holds the options that the line has not named yet.
 	unset := map[string]*bool{}
 	for _, o := range ruleOptions(options) {
 		valid = append(valid, o.name, disableOptionPrefix+o.name)
@@ -157,6 +161,7 @@ func parseRulesStatement(r *parser) (text string, err error) {
 		if err != nil {
 			return "", err
 		}
+
 		name, off := strings.CutPrefix(word, disableOptionPrefix)
 		if unset[name] == nil {
 			return "", fmt.Errorf("%s is given twice", name)

@@ -50,6 +50,7 @@ func parseCondition(r *parser) (condition, error) {
 	if err != nil {
 		return condition{}, err
 	}
+
 	i := slices.Index(keywordsOf(conditions), name)
 	c, err := conditions[i].parse(r)
 
@@ -155,6 +156,7 @@ func parseKeyCondition(r *parser, key, argsText string, predicate func(value str
 			return predicate(state.Value(w.CommittedStore(), key))
 		}}, nil
 	}
+
 	t, err := r.numberedMember()
 	return condition{argsText + " at " + t.String(), func(w *raftsim.World) bool {
 		if !slices.Contains(w.MemberIDs(), raft.ID(t)) || w.Store(raft.ID(t)) == nil {
@@ -166,6 +168,7 @@ func parseKeyCondition(r *parser, key, argsText string, predicate func(value str
 
 // parseViolatedCondition reads the rest of the goal condition `violated [PROPERTY]`. By default, any property counts.
 func parseViolatedCondition(r *parser) (condition, error) {
+	// These words continue the enclosing goal, so no property is named.
 	if r.Done() || slices.Contains([]string{"and", "for", "then"}, r.Peek()) {
 		return condition{holds: func(w *raftsim.World) bool { return w.Violation() != nil }}, nil
 	}

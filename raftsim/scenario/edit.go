@@ -17,6 +17,7 @@ func (s *Scenario) WithSeed(seed uint64) *Scenario {
 	if i := s.findLine("seed"); i >= 0 {
 		lines[i].text = syntax.ReplaceWords(lines[i].text, text, lines[i].comment)
 	} else {
+		// Line 0 must remain the version line.
 		lines = s.insertLine(1, text)
 	}
 	return s.mustParse(lines)
@@ -68,6 +69,8 @@ func (s *Scenario) indexBefore(keywords ...string) (pos int) {
 			break
 		}
 	}
+
+	// Never move above line 0, the version line.
 	for pos > 1 && isCommentOnly(s.lines[pos-1]) {
 		pos--
 	}

@@ -50,6 +50,7 @@ func parseExpectStatement(r *parser) (string, error) {
 	if err != nil {
 		return "", inKeyword(name, err)
 	}
+
 	text := joinWords(name, e.text)
 	e.text = "expect " + text
 
@@ -63,6 +64,7 @@ func parseExpectStatement(r *parser) (string, error) {
 
 	sc.expects = append(sc.expects, e)
 	if name == "verdict" || name == "violated" {
+		// The run then need not be linearizable to pass.
 		sc.statesVerdict = true
 	}
 	return text, nil
@@ -104,6 +106,8 @@ func parseExpectCount(r *parser) (expectation, error) {
 	if err != nil {
 		return expectation{}, err
 	}
+
+	// Run counts the matches of each pattern, at the same index of Result.counts.
 	i := len(r.sc.countPatterns)
 	r.sc.countPatterns = append(r.sc.countPatterns, p)
 

@@ -131,6 +131,7 @@ func (e expectResponse) check(r *Result) (actual string, met bool) {
 		outcome := formatOutcome(&op)
 		if n := len(found); n < len(e.responses) {
 			want := e.responses[n]
+			// A refusal matches either its exact error message or the word "refused".
 			holds = holds && (want == outcome || want == outcomeRefused && op.Outcome == linearize.Refused)
 		}
 		found = append(found, outcome)

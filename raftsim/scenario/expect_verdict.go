@@ -43,6 +43,7 @@ var guaranteeNames = func() (names []string) {
 		if kind.newWorkload == nil {
 			continue
 		}
+		// Only the invariant's name is needed, so empty arguments suffice.
 		w, ok := kind.newWorkload(make([]string, len(kind.args))).(raftsim.CheckedWorkload)
 		if ok && w.Invariant().Name != "" {
 			names = append(names, string(w.Invariant().Name))

@@ -44,6 +44,7 @@ type goalProgress struct {
 
 // advance returns p updated with the events and the resulting state of w's latest step.
 func (g *Goal) advance(p goalProgress, w *raftsim.World) goalProgress {
+	// First count the events, for steps that wait for one.
 	events := w.Events()
 	for i := range events {
 		if s := g.nextStep(p); s != nil && s.state == nil && events[i].Matches(&s.event) {
@@ -54,6 +55,7 @@ func (g *Goal) advance(p goalProgress, w *raftsim.World) goalProgress {
 		}
 	}
 
+	// Then complete steps that wait for a state. For these, Seen is 1 while the state holds.
 	for s := g.nextStep(p); s != nil && s.state != nil; s = g.nextStep(p) {
 		if !s.holds(w) {
 			return goalProgress{Steps: p.Steps}
@@ -168,6 +170,7 @@ func (s *goalStep) canonicalText() string {
 		}
 		return words
 	}
+
 	words := "is "
 	for i, c := range s.state {
 		if i > 0 {
@@ -175,6 +178,7 @@ func (s *goalStep) canonicalText() string {
 		}
 		words += c.text
 	}
+
 	if s.minDuration > 0 {
 		words += " for " + s.minDuration.String()
 	}
@@ -251,6 +255,7 @@ func (s *Scenario) updateGoals(w *raftsim.World, before any) any {
 
 	var changed []goalState
 	for i := range s.goals {
+		// A goal that begins with `then` waits for the previous one. The parser rejects that for the first goal.
 		if s.goals[i].continues && !s.goals[i-1].isReached(old[i-1].goalProgress) {
 			continue
 		}
@@ -272,6 +277,7 @@ func (s *Scenario) updateGoals(w *raftsim.World, before any) any {
 
 // GoalsAt reports which goals w has reached. w must have been passed to TrackGoals, or be a clone of such a world.
 func (s *Scenario) GoalsAt(w *raftsim.World) []GoalResult {
+	// states is nil until w has run a step.
 	states, _ := w.Derived().([]goalState)
 	var list []GoalResult
 	for i := range s.goals {

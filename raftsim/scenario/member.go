@@ -93,6 +93,7 @@ func (s *Scenario) memberNames() []string {
 func (r *parser) groups(stopWords ...string) (a, b []action.Target, oneWay bool, err error) {
 	group := &a
 	sides := 1
+	// A quoted (Literal) word is never a stop word.
 	for !r.Done() && (r.Remaining()[0].Literal || !slices.Contains(stopWords, r.Peek())) {
 		if r.Peek() == "|" || r.Peek() == ">" {
 			sign, _ := r.Next("")

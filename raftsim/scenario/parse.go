@@ -158,6 +158,7 @@ type line struct {
 
 // Read parses a scenario from r, up to MaxBytes. The error is an *Error, or an error of r.
 func Read(r io.Reader) (*Scenario, error) {
+	// The extra byte lets Parse detect a text that is too long.
 	text, err := io.ReadAll(io.LimitReader(r, MaxBytes+1))
 	if err != nil {
 		return nil, err
@@ -259,6 +260,7 @@ func findStatementKind(keyword string) (*statementKind, error) {
 			return &statementKinds[i], nil
 		}
 	}
+
 	if i := slices.Index(statementKeywords(), aliases[keyword]); i >= 0 {
 		return &statementKinds[i], nil
 	}
@@ -305,6 +307,7 @@ func (s *Scenario) locateConfigError(err error) error {
 			continue
 		}
 		if actions == invalid.Index {
+			// args[0] is the time, and args[1] the action's keyword.
 			return s.errorInLine(i, l.args[1].Offset, fmt.Errorf("at: %w", invalid.Err))
 		}
 		actions++
@@ -357,6 +360,7 @@ func (s *Scenario) findJoining() {
 			continue
 		}
 
+		// adds is set while the most recent keyword is one that adds members.
 		adds := false
 		for _, w := range words[from:] {
 			t, named := memberByName(w)
@@ -373,6 +377,7 @@ func (s *Scenario) findJoining() {
 
 // checkStatementCounts rejects duplicates of statements that can appear only once, and a missing `run`.
 func (s *Scenario) checkStatementCounts() error {
+	// seen maps each keyword to its line number, counting from 1.
 	seen := map[string]int{}
 	for i, l := range s.lines {
 		if l.kind == nil || l.kind.repeatable {

@@ -28,6 +28,8 @@ func parsePattern(r *parser) (p action.Pattern, err error) {
 	if p.Event, err = r.Choice("event", trace.EventNames()...); err != nil {
 		return p, err
 	}
+
+	// Filters can come in any order, but each only once.
 	for {
 		switch {
 		case p.Member == 0 && r.Accept(atMember):
@@ -69,10 +71,12 @@ func parseCountRange(text string) (countRange, error) {
 	if err != nil {
 		return countRange{}, err
 	}
+
 	a := countRange{int(from), int(from)}
 	if !isRange {
 		return a, nil
 	}
+
 	a.max = maxNumber
 	if high != "" {
 		to, err := syntax.ParseInt(high, from, maxNumber)

@@ -32,6 +32,7 @@ func parsePinStatement(r *parser) (text string, err error) {
 		n, err = r.Int("a client's number, from 0", 0, raftsim.MaxClients-1)
 		p.Key.From = uint16(n)
 	}
+
 	if err == nil {
 		p.Key.Term, p.Key.Ordinal, err = parseOrdinal(r)
 	}

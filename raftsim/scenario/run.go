@@ -102,6 +102,7 @@ func Run(s *Scenario, options Options) (*Result, error) {
 			options.AfterStep(world)
 		}
 	}
+	// No step is left, so this only advances the clock to the end.
 	world.RunUntil(s.length)
 
 	if options.Check.Steps == 0 {
@@ -189,6 +190,7 @@ func (r *Result) OverallResult() linearize.Result {
 // VerdictName returns OverallResult as a keyword of `expect verdict`. A violation after a fault that no replicated
 // system can survive is "excused".
 func (r *Result) VerdictName() string {
+	// No fault excuses a violation that Options.Audit has found.
 	if r.OverallResult() == linearize.Violation && r.World.Excuse() != "" && r.audit == nil {
 		return verdictExcused
 	}
@@ -223,11 +225,13 @@ func (r *Result) observe(e *trace.Event, forward func(*trace.Event)) {
 	case e.Kind == trace.Settled:
 		r.SettledAt = e.Time
 	}
+
 	for i := range r.scenario.countPatterns {
 		if e.Matches(&r.scenario.countPatterns[i]) {
 			r.counts[i]++
 		}
 	}
+
 	if forward != nil {
 		forward(e)
 	}

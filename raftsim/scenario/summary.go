@@ -55,6 +55,7 @@ func (r *Result) Reason() string {
 	if violation := r.World.Violation(); violation != nil {
 		return violation.Error()
 	}
+	// A linearizability violation takes precedence over the other guarantees.
 	if p := linearize.FirstViolated(r.Guarantees); p != nil && !r.violatesLinearizability() {
 		return p.String()
 	}

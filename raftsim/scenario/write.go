@@ -22,6 +22,7 @@ func Write(c *raftsim.Config, length unit.Time, bug string) (string, error) {
 		return "", fmt.Errorf("scenario: the language can't express %s", w.unsupported)
 	}
 	text := w.text.String()
+	// The text can still be invalid, for example if a value exceeds the parser's limits.
 	if _, err := ParseLong(text); err != nil {
 		return "", fmt.Errorf("scenario: the language can't express a part of the run: %w", err)
 	}
@@ -91,6 +92,7 @@ func (w *printer) writeClusterSettings(c *raftsim.Config) {
 	w.defaults.MaxSteps = min(0, c.MaxSteps) // like 0, a negative value means no limit
 
 	w.writeChanged(c, "members")
+	// In a benign run, no choice depends on the seed.
 	if !c.Benign {
 		w.writeChanged(c, "seed")
 	}
@@ -112,6 +114,7 @@ func FormatScheduled(network *action.Link, s action.Scheduled) string {
 // formatAction returns a in scenario syntax. For a `link` action, it omits settings equal to those in network.
 func formatAction(network *action.Link, a action.Action) string {
 	if x, ok := a.(action.Invoke); ok && x.Request != nil && x.Then == nil {
+		// Requests that etcdctl's syntax can't express exactly, or only at great length, are written in base64.
 		if command, needed := etcdctl.Encoded(x.Request); needed {
 			return x.FormatAs(command)
 		}
@@ -121,7 +124,10 @@ func formatAction(network *action.Link, a action.Action) string {
 	if !ok || link.Link == nil {
 		return a.String()
 	}
+
 	changed := formatChanged(linkSettings(network), linkSettings(link.Link))
+	// Without a Link, the text ends in resetLinkKeyword, which the changed settings replace. The parser requires at
+	// least one setting, so repeat the latency if nothing has changed.
 	link.Link = nil
 	return strings.TrimSuffix(link.String(), resetLinkKeyword) + cmp.Or(changed, "latency "+network.Latency.String())
 }
@@ -155,6 +161,7 @@ func (w *printer) writeClients(clients []raftsim.Client) {
 	if n := len(clients); n > 0 && clients[n-1].Manual && clients[n-1] == newManualClient(ConsoleClient) {
 		clients = clients[:n-1]
 	}
+
 	for i := 0; i < len(clients); {
 		words := w.formatClient(clients[i])
 		w.text.WriteString("client ")
@@ -176,6 +183,7 @@ func (w *printer) formatClient(c raftsim.Client) string {
 	keyword, args := clientKeyword(&c)
 	kind := findClientKind(keyword)
 	if kind == nil {
+		// A custom workload has no keyword, so write its Go type.
 		kind = &clientKind{
 			keyword:     w.typeName("the workload", c.Workload),
 			newWorkload: func([]string) raftsim.Workload { return c.Workload },
@@ -198,6 +206,7 @@ func clientKeyword(c *raftsim.Client) (keyword string, args []string) {
 	if c.Watch != nil {
 		return "watch", nil
 	}
+
 	switch w := c.Workload.(type) {
 	case *workload.CASCounter:
 		return "cas-counter", []string{w.Key}

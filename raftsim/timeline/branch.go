@@ -68,6 +68,7 @@ func newCheckpoint(w *raftsim.World, version *scheduleVersion) checkpoint {
 // size estimates how many bytes the saved simulation state c uses beyond those it shares with the previous checkpoint:
 // older log entries, and an unchanged Raft snapshot.
 func (c *checkpoint) size(previous *checkpoint) int {
+	// These are the estimated bytes per member and per log entry.
 	const member, entry = 23 << 10, 250
 	size := member*c.members + entry*min(c.logEntries, max(0, c.lastIndexSum-previous.lastIndexSum))
 	if c.snapshot.Last != previous.snapshot.Last {
@@ -198,6 +199,7 @@ func (b *branch) checkpointToDrop() int {
 		// Without checkpoint c, a seek to any step between c and the next checkpoint must also replay the steps from
 		// the previous checkpoint to c.
 		longer := (c.world.Steps() - before.world.Steps()) * (b.checkpoints[i+1].world.Steps() - c.world.Steps())
+		// The size is in KiB, plus 1 to avoid a division by zero.
 		if use := longer / int64(1+c.size(before)>>10); use < least {
 			best, least = i, use
 		}

@@ -23,6 +23,7 @@ func (t *Timeline) WorldOf(id BranchID, targetTime unit.Time, maxNewSteps int64)
 
 	s := &t.sidePlayhead
 	from := b.lastCheckpoint(func(w *raftsim.World) bool { return w.Now() <= targetTime })
+	// Continue from the previous result, unless it is on another branch, past the target or behind the checkpoint.
 	if s.branch != b || s.world.Now() > targetTime || from.world.Steps() > s.world.Steps() {
 		*s = sidePlayhead{b, b.restore(from)}
 	}
@@ -37,6 +38,7 @@ func (t *Timeline) WorldOf(id BranchID, targetTime unit.Time, maxNewSteps int64)
 		}
 
 		s.world.Step()
+		// b.Events counts the steps simulated before, so this one is new.
 		if s.world.Steps() > b.Events {
 			b.recordStep(s.world)
 			b.addCheckpoint(s.world, b.checkpointBudget(t.numBranches))

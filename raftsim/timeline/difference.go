@@ -59,6 +59,7 @@ func (t *Timeline) Compare(
 func FirstDifference(
 	left, right *raftsim.World, filter func(*trace.Event) bool, endTime unit.Time, maxSteps int64,
 ) (Difference, bool, error) {
+	// Start after the events of each world's last step, which precede the comparison.
 	x := eventIterator{w: left, match: filter, until: endTime, budget: maxSteps, i: len(left.Events())}
 	y := eventIterator{w: right, match: filter, until: endTime, budget: maxSteps, i: len(right.Events())}
 

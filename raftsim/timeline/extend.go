@@ -18,6 +18,7 @@ func (t *Timeline) Extend(clients []raftsim.Client, actions []action.Scheduled) 
 		return errors.New("timeline: a timeline with several branches can't be extended")
 	}
 
+	// moving holds the worlds that can be stepped without being restored from a checkpoint.
 	moving := append([]*raftsim.World{t.world}, t.near...)
 	if t.sidePlayhead.world != nil {
 		moving = append(moving, t.sidePlayhead.world)
@@ -38,6 +39,7 @@ func (t *Timeline) Extend(clients []raftsim.Client, actions []action.Scheduled) 
 	if len(actions) == 0 {
 		return nil
 	}
+
 	schedule := t.branch.version.schedule
 	schedule = append(schedule, actions...) // safe to append: worlds that share the old slice keep its length
 	if err := t.validateExtension(schedule, len(actions)); err != nil {

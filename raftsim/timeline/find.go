@@ -39,6 +39,7 @@ func classifyEvent(e *trace.Event) (Mark, bool) {
 		trace.ClusterSplit, trace.PropertyViolated:
 		return MarkFault, true
 	case trace.MemberStarted:
+		// N counts the member's starts, so this selects restarts.
 		return MarkFault, e.N > 1
 	default:
 		return 0, false
@@ -53,11 +54,13 @@ func (t *Timeline) Next(m Mark, endTime unit.Time, maxNewSteps int64) bool {
 		return t.seekStepUntil(list.At(i), endTime)
 	}
 
+	// No simulated step ahead has such an event. If those steps reach past endTime, the search is over.
 	if t.branch.Head > endTime {
 		t.Seek(max(endTime, t.world.Now()), 1)
 		return false
 	}
 
+	// Otherwise skip to the last simulated step, and search in new ones.
 	t.SeekEvent(t.branch.Events, 0)
 	seen := list.Len()
 	return t.Find(func(*raftsim.World) bool { return list.Len() > seen }, endTime, maxNewSteps)
@@ -71,6 +74,8 @@ func (t *Timeline) seekStepUntil(targetStep int64, endTime unit.Time) bool {
 	if t.world.Now() <= endTime {
 		return true
 	}
+
+	// Seek needs a budget of at least 1 to advance the clock beyond the last simulated step.
 	t.Seek(max(endTime, now), 1)
 	return false
 }
@@ -98,6 +103,8 @@ func (t *Timeline) Find(match func(*raftsim.World) bool, endTime unit.Time, maxN
 			return true
 		}
 	}
+
+	// Only the clock is left to advance, for which Seek needs a budget of at least 1.
 	t.Seek(max(endTime, t.world.Now()), 1)
 	return false
 }

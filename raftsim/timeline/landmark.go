@@ -61,6 +61,7 @@ func (l *landmarkList) countUntil(step int64) int {
 
 // truncate keeps only the first n stored events. w must be the simulation at the point where the list now ends.
 func (l *landmarkList) truncate(n int, w *raftsim.World) {
+	// A negative ref is -1 minus an index into fullEvents, which must end before the first one that is dropped.
 	for i := n; i < l.list.Len(); i++ {
 		if ref := l.list.At(i).ref; ref < 0 {
 			l.fullEvents.Truncate(int(-1 - ref))
@@ -80,6 +81,7 @@ func (l *landmarkList) add(w *raftsim.World, e *trace.Event) {
 		cause: e.Cause,
 	}
 	if !canRebuild(e) {
+		// A negative ref points into fullEvents instead of the history.
 		x.ref = int32(-1 - l.fullEvents.Len())
 		l.fullEvents.Append(*e)
 	}
@@ -87,6 +89,7 @@ func (l *landmarkList) add(w *raftsim.World, e *trace.Event) {
 	l.list.Append(x)
 	l.recent = append(l.recent, trimEvent(e))
 	if len(l.recent) == maxRecent {
+		// With a fresh copy of the history, all events so far can be rebuilt.
 		l.recent = l.recent[:0]
 		l.ops = w.Record().CloneOps()
 	}
@@ -97,6 +100,7 @@ func (l *landmarkList) add(w *raftsim.World, e *trace.Event) {
 func canRebuild(e *trace.Event) bool {
 	switch {
 	case e.Manual:
+		// The event of a scripted request has display hints, which the history lacks.
 		return false
 	case e.Kind == trace.OpInvoked:
 		return e.Cause == trace.NoCause && e.Err == nil
@@ -120,9 +124,11 @@ func trimEvent(e *trace.Event) trace.Event {
 // at returns the i-th stored event, rebuilding it from its client operation if necessary.
 func (l *landmarkList) at(i int) Landmark {
 	x := l.list.At(i)
+	// A negative ref is -1 minus an index into fullEvents.
 	if x.ref < 0 {
 		return Landmark{l.fullEvents.At(int(-1 - x.ref)), int64(x.count)}
 	}
+	// The newest events are kept whole, because l.ops may not have their operations yet.
 	if k := i - (l.list.Len() - len(l.recent)); k >= 0 {
 		return Landmark{l.recent[k], int64(x.count)}
 	}

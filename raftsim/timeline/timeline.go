@@ -117,6 +117,7 @@ func hasStepUntil(w *raftsim.World, endTime unit.Time) bool {
 func (t *Timeline) restore(isBeforeTarget func(*raftsim.World) bool, backward bool) {
 	b := t.branch
 	from := b.lastCheckpoint(isBeforeTarget)
+	// t.near holds extra copies from just before the current position, which can be closer than a checkpoint.
 	near := t.near[:sort.Search(len(t.near), func(i int) bool { return !isBeforeTarget(t.near[i]) })]
 
 	switch {
@@ -147,6 +148,7 @@ func (t *Timeline) advance() {
 		t.cloneNearby()
 		return
 	}
+
 	b.recordStep(t.world)
 	if b.addCheckpoint(t.world, b.checkpointBudget(t.numBranches)) {
 		t.near = nil

@@ -57,11 +57,13 @@ func (t *Timeline) Branches() []Branch {
 // Reschedule replaces the current branch's timed actions, and discards everything simulated after the current
 // position. schedule must start with the actions already executed. To keep the old run as well, use Fork.
 func (t *Timeline) Reschedule(schedule []action.Scheduled) {
+	// Branches that forked later now share only the steps up to the current position.
 	for _, b := range t.branches {
 		if b != nil && b.Parent == t.branch.ID && b.Shared > t.world.Steps() {
 			b.At, b.Shared = t.world.Now(), t.world.Steps()
 		}
 	}
+
 	t.branch.truncate(t.world)
 	t.setSchedule(schedule)
 }
@@ -84,11 +86,13 @@ func (t *Timeline) Fork(schedule []action.Scheduled) (BranchID, error) {
 	t.branch = b
 	t.numBranches++
 
+	// All branches share one memory budget, so each now gets less.
 	for _, b := range t.branches {
 		if b != nil {
 			b.dropCheckpoints(b.checkpointBudget(t.numBranches))
 		}
 	}
+
 	t.setSchedule(schedule)
 	return b.ID, nil
 }

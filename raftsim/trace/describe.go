@@ -86,6 +86,7 @@ func (e *Event) memberSentence() string {
 		raised, _ := e.Request.(kv.AlarmRequest)
 		return alarmSentence(name, raised.Alarm)
 	case MemberRemoved:
+		// Peer is 0 if the member learned of its removal from its own log.
 		if e.Peer != 0 {
 			return fmt.Sprintf("%s learns from %s that it was removed from the cluster: it stops permanently",
 				name, raft.Name(e.Peer))
@@ -165,6 +166,7 @@ func (e *Event) roleSentence() (string, bool) {
 	switch e.Role {
 	case raft.Leader:
 		text := fmt.Sprintf("%s leads term %d", name, e.Term)
+		// N counts the uncommitted entries of a leader that appends no no-op entry.
 		if e.N > 0 {
 			text += fmt.Sprintf("; until a client sends a request, it can't know whether its last %s committed",
 				english.Plural(int(e.N), "entry is", fmt.Sprint(e.N, " entries are")))
@@ -282,6 +284,7 @@ func (e *Event) actionSentence() string {
 	case action.Heal:
 		switch {
 		case slices.Equal(a.A, a.B):
+			// The groups are equal only if both consist of all members.
 			return "all partitions are healed"
 		case a.OneWay:
 			return action.FormatTargets(a.A) + " can reach " + action.FormatTargets(a.B) + " again"
@@ -372,6 +375,7 @@ func (e *Event) skippedSentence() string {
 // actionSubject returns the grammatical subject for a sentence about action a: a name such as "S2" if the action
 // targets one member by ID, and otherwise "it".
 func actionSubject(a action.Action) string {
+	// Retarget is used only to visit the members that a names.
 	var named []action.Target
 	action.Retarget(a, func(t action.Target) action.Target {
 		named = append(named, t)

@@ -19,6 +19,7 @@ type FailedCompare struct {
 // FailedCompares returns the comparisons that made a transaction fail, with the values that store had at the time.
 // It skips comparisons of ranges and of compacted revisions.
 func FailedCompares(store *mvcc.Store, txn kv.TxnRequest, response kv.TxnResponse) []FailedCompare {
+	// If the else branch wrote, the comparisons saw the revision before that of the response.
 	before := response.Revision
 	if kv.Wrote(response) {
 		before--
@@ -63,6 +64,7 @@ var confusableTargets = []struct {
 
 // String explains why the comparison failed: it gives the key's actual state, and points out likely mistakes.
 func (u FailedCompare) String() string {
+	// Format the left-hand side, such as mod(k), by cutting the rest off a comparison.
 	operand := kv.Compare{Key: u.Key, Target: u.Target}.String()
 	operand = operand[:strings.LastIndex(operand, "=")]
 
@@ -84,6 +86,7 @@ func (u FailedCompare) String() string {
 	if u.Target == kv.TargetCreate && u.Operator == kv.Equal && u.Number == 0 {
 		return text + ": the key exists"
 	}
+
 	for _, n := range confusableTargets {
 		otherFits := n.target != u.Target && n.target.Number(*u.Found) == u.Number
 		if otherFits && u.Operator == kv.Equal && u.expectsImpossibleValue() {
@@ -97,6 +100,7 @@ func (u FailedCompare) String() string {
 // suggests that the user compared the wrong field, rather than losing a race with another writer.
 func (u *FailedCompare) expectsImpossibleValue() bool {
 	if u.Target == kv.TargetMod {
+		// No mod revision of a key is below its create revision.
 		return u.Number < kv.TargetCreate.Number(*u.Found)
 	}
 	return u.Number > u.Target.Number(*u.Found)
@@ -128,6 +132,8 @@ func (e *Event) hint() string {
 	case kv.DeleteRangeRequest:
 		span = r.Span
 	}
+
+	// An End of "\x00" means all keys from Key on.
 	hasEnd := span.End != "" && span.End != "\x00"
 	usesPrefixFlag := span == kv.Prefix(span.Key) && !e.Ranged
 	if !hasEnd || usesPrefixFlag {

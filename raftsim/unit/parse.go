@@ -38,6 +38,7 @@ func parseTime(text string, limit Time, limitName string) (Time, error) {
 		if text[len(digits):] != u.name {
 			continue
 		}
+
 		n, err := parseDecimal(digits, int64(u.size))
 		if err != nil {
 			return 0, fmt.Errorf("time %s: %w", syntax.Quote(text), err)
@@ -67,12 +68,15 @@ func parseDecimal(text string, scale int64) (int64, error) {
 	if !syntax.IsDigits(whole) || point && !syntax.IsDigits(fraction) {
 		return 0, fmt.Errorf("expected a number such as 2 or 1.5 before the unit")
 	}
+
 	n, err := strconv.ParseInt(whole, 10, 64)
+	// The -1 leaves room for the fraction.
 	if err != nil || n > math.MaxInt64/scale-1 {
 		return 0, fmt.Errorf("the number is too large")
 	}
 	n *= scale
 
+	// Each digit is worth d*scale/10, which must be a whole number.
 	for _, digit := range fraction {
 		d := int64(digit - '0')
 		if d*scale%10 != 0 || d > 0 && scale == 0 {
@@ -155,6 +159,7 @@ func ParsePercent(text string) (PerMillion, error) {
 	if !ok {
 		return 0, fmt.Errorf("%s is not a probability: expected a percentage such as 0.5%%", syntax.Quote(text))
 	}
+
 	n, err := parseDecimal(digits, int64(Percent))
 	if err != nil {
 		return 0, fmt.Errorf("probability %s: %w", syntax.Quote(text), err)
@@ -167,11 +172,13 @@ func ParsePercent(text string) (PerMillion, error) {
 
 // ParseSize reads a number of bytes such as 512B, 64KiB or 1MiB.
 func ParseSize(text string) (int64, error) {
+	// B is tried last, because it is a suffix of the other units.
 	for _, u := range sizeUnits {
 		digits, ok := strings.CutSuffix(text, u.name)
 		if !ok {
 			continue
 		}
+
 		n, err := strconv.ParseInt(digits, 10, 64)
 		if !syntax.IsDigits(digits) {
 			break

@@ -95,6 +95,7 @@ func (b *Bank) transfer(t *raftsim.Turn, accounts []kv.KeyValue) kv.Request {
 	}
 
 	from := funded[t.Choose(uint64(len(funded)))]
+	// Choose any account except from.
 	to := (from + 1 + int(t.Choose(uint64(len(accounts)-1)))) % len(accounts)
 	amount := 1 + int64(t.Choose(uint64(balances[from])))
 
@@ -113,6 +114,7 @@ func (b *Bank) transfer(t *raftsim.Turn, accounts []kv.KeyValue) kv.Request {
 // isTransfer reports whether r is a transfer, as opposed to a read or the creation of the accounts.
 func (b *Bank) isTransfer(r kv.Request) bool {
 	txn, ok := r.(kv.TxnRequest)
+	// A transfer compares both of its accounts, and the creation only the first.
 	return ok && len(txn.Compare) == 2
 }
 
@@ -158,6 +160,7 @@ func (b *Bank) checkTotal(r kv.Request, response kv.Response) string {
 		}
 		sum += balance
 	}
+
 	if want := int64(b.Accounts) * b.Balance; sum != want {
 		return fmt.Sprintf("reads a total of %d at revision %d, but the bank has %d", sum, all.Revision, want)
 	}

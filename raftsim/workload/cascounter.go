@@ -44,6 +44,7 @@ func (c *CASCounter) Next(t *raftsim.Turn) (kv.Request, bool) {
 			if IsIncrement(request, c.Key) && mayHaveSucceeded(last) {
 				c.completed++
 			}
+			// With Else, every response reveals the counter's value, so no read is needed.
 			if response, ok := last.Response.(kv.TxnResponse); ok && c.Else && !c.isDone() {
 				return c.increment(c.valueAfter(request, response))
 			}
@@ -76,6 +77,7 @@ func (c *CASCounter) Clone() raftsim.Workload { return new(*c) }
 // increment returns a compare-and-swap that adds 1 to the counter value in lastRead. It returns false if the value is
 // not a number or would overflow.
 func (c *CASCounter) increment(lastRead kv.RangeResponse) (kv.Request, bool) {
+	// If the key is missing, require that it still is: its create revision is then 0.
 	compare := kv.Compare{Key: c.Key, Target: kv.TargetCreate}
 	n := int64(0)
 	if len(lastRead.KVs) > 0 {
@@ -112,6 +114,7 @@ func IsIncrement(r kv.Request, key string) bool {
 		return false
 	}
 	next, err := strconv.ParseInt(put.Value, 10, 64)
+	// Reject MinInt64, because next-1 would overflow.
 	if err != nil || next == math.MinInt64 {
 		return false
 	}
@@ -120,6 +123,7 @@ func IsIncrement(r kv.Request, key string) bool {
 	case kv.Compare{Key: key, Target: kv.TargetValue, Value: strconv.FormatInt(next-1, 10)}:
 		return true
 	case kv.Compare{Key: key, Target: kv.TargetCreate}:
+		// The transaction creates the counter, and a missing key counts as 0.
 		return next == 1
 	default:
 		return false

@@ -67,6 +67,7 @@ func (e *Election) Next(t *raftsim.Turn) (kv.Request, bool) {
 	case request != nil:
 		return request, true
 	case e.token == 0:
+		// Without a token, the create revision of its key, the client is not a candidate yet.
 		e.step = electionCampaign
 		return createOrGet(e.key(), t.Name, e.session.id), true
 	case !e.isLeader:

@@ -54,6 +54,7 @@ func (l *Lease) Next(t *raftsim.Turn) (kv.Request, bool) {
 		return kv.PutRequest{Key: l.key(t), Value: t.Name, Lease: l.session.id}, true
 	}
 
+	// While registered, query the TTL on one turn in three. Otherwise wait, but not so long as to miss a keep-alive.
 	if t.Choose(3) == 2 {
 		return kv.LeaseTimeToLiveRequest{ID: l.session.id, Keys: true}, true
 	}
@@ -80,6 +81,7 @@ func (l *Lease) handleResult(t *raftsim.Turn) {
 				l.rounds++
 			}
 		case kv.LeaseTimeToLiveResponse:
+			// A negative TTL means that the lease no longer exists.
 			if response.TTL < 0 && response.ID == l.session.id {
 				l.session.reset()
 			}
@@ -98,6 +100,7 @@ func (l *Lease) deregister(t *raftsim.Turn) kv.Request {
 	l.registeredLease = 0
 	if t.Happens(l.Expire) {
 		l.awaitingExpiry = true
+		// The store can keep the lease beyond validUntil, so wait for another TTL.
 		t.Pause = max(0, l.session.validUntil-t.Now) + ttlDuration(l.TTL)
 		return nil
 	}

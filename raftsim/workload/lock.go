@@ -65,6 +65,7 @@ const (
 // Next implements raftsim.Workload. It returns the next request, or false when the client is done.
 func (l *Lock) Next(t *raftsim.Turn) (kv.Request, bool) {
 	l.handleResult(t)
+	// The fencing token is 0 while the client does not hold the lock.
 	if l.token == 0 && l.Rounds > 0 && l.rounds >= l.Rounds {
 		l.step = lockRelease
 		return l.session.close()
@@ -96,6 +97,7 @@ func (l *Lock) handleResult(t *raftsim.Turn) {
 				l.markHeld(t, token)
 			}
 		case ok && l.step == lockWrite && !response.Succeeded:
+			// A fenced write fails only if the lock was lost.
 			l.markNotHeld(t)
 		}
 	}
@@ -126,6 +128,7 @@ func (l *Lock) markNotHeld(t *raftsim.Turn) {
 // section outlasts a third of the lease's TTL, work pauses only that long and returns nil, to leave time for a
 // keep-alive.
 func (l *Lock) work(t *raftsim.Turn) kv.Request {
+	// workDoneAt is nonzero if the section began in an earlier turn.
 	if l.workDoneAt == 0 {
 		l.workDoneAt = t.Now + t.Duration(l.Work)
 	}
@@ -207,10 +210,12 @@ func (l *Lock) Fencing() raftsim.Invariant {
 func (l *Lock) StaleWrites(w *raftsim.World) (stale []int) {
 	fencing := l.Fencing()
 	for _, a := range w.Record().AppliedLog() {
+		// Op is negative for an entry that no client proposed.
 		if a.Op < 0 {
 			continue
 		}
 		op := w.Op(a.Op)
+		// A retried request can be in the log twice. Only the entry recorded as its effect counts.
 		took := uint64(op.Effect.Index) == a.Index && op.Effect.Response != nil
 		if took && fencing.Observe(op.Request, op.Effect.Response) != "" {
 			stale = append(stale, a.Op)
@@ -232,6 +237,7 @@ func (l *Lock) isAcquisition(r kv.Request, response kv.Response) bool {
 // writtenToken returns the fencing token that request r wrote to the lock-protected key l.Resource. The token is the
 // first word of the value. It returns false if r is not such a write.
 func (l *Lock) writtenToken(r kv.Request, response kv.Response) (kv.Revision, bool) {
+	// A fenced write wraps its put in a transaction.
 	if txn, ok := r.(kv.TxnRequest); ok && succeeded(response) && len(txn.Success) == 1 {
 		r = txn.Success[0]
 	}

@@ -80,6 +80,7 @@ func (m *Mixed) randomSpan(t *raftsim.Turn) kv.Span {
 		return kv.Span{Key: m.randomKey(t)}
 	case 2:
 		a, b := m.randomKey(t), m.randomKey(t)
+		// End is exclusive, so append a zero byte to include the higher key.
 		return kv.Span{Key: min(a, b), End: max(a, b) + "\x00"}
 	case 3:
 		return kv.Prefix(m.Prefix)
@@ -105,6 +106,7 @@ func (m *Mixed) randomGet(t *raftsim.Turn) kv.Request {
 	case 2:
 		r.Limit = 1 + int64(t.Choose(3))
 	case 3:
+		// There are three sort orders and five sort targets.
 		r.Order, r.Target = kv.SortOrder(t.Choose(3)), kv.SortTarget(t.Choose(5))
 	case 4:
 		r.KeysOnly, r.CountOnly = t.Choose(2) == 0, t.Choose(2) == 1
@@ -149,6 +151,7 @@ func (m *Mixed) randomCompare(t *raftsim.Turn) kv.Compare {
 	case kv.TargetVersion:
 		c.Number = int64(t.Choose(3))
 	default:
+		// Half of these compare with 0, the revision of a missing key.
 		c.Number = int64(t.Choose(2)) * int64(m.recentRevision(t))
 	}
 	return c
@@ -193,6 +196,7 @@ func (m *Mixed) leaseRequest(t *raftsim.Turn) kv.Request {
 	kind := t.Choose(6)
 	if len(m.leases) == 0 || kind == 0 {
 		id := kv.LeaseID(t.ID())
+		// Keep the newest maxMixedLeases IDs, in a new slice because clones share the old one.
 		m.leases = append(slices.Clone(m.leases[max(0, len(m.leases)-maxMixedLeases+1):]), id)
 		return kv.LeaseGrantRequest{ID: id, TTL: m.TTL}
 	}

@@ -58,6 +58,7 @@ func (s *session) handleResult(e *raftsim.LastResult) {
 	case kv.LeaseKeepAliveRequest:
 		if response, ok := e.Response.(kv.LeaseKeepAliveResponse); ok && r.ID == s.id {
 			s.validUntil = max(s.validUntil, e.Called+ttlDuration(response.TTL))
+			// A TTL of 0 means that the lease no longer exists.
 			if response.TTL == 0 {
 				s.reset()
 			}
@@ -79,6 +80,7 @@ func (s *session) handleGrant(r kv.LeaseGrantRequest, e *raftsim.LastResult) {
 		s.validUntil = e.Called + ttlDuration(response.TTL)
 	case errors.Is(e.Err, kv.ErrLeaseExists):
 		s.granted = true
+		// Any attempt may have created the lease, so count from the first.
 		s.validUntil = s.requestedAt + ttlDuration(r.TTL)
 	}
 }

@@ -56,6 +56,7 @@ func parseUser(r *syntax.Reader) (c auth.Caller, err error) {
 func parseAuthCommand(r *syntax.Reader, group string) (kv.Request, error) {
 	var names []string
 	var actions []kv.AuthAction
+	// RoleRevokePermission is the last action. Each action's name is its full command, such as "user add".
 	for a := range kv.RoleRevokePermission + 1 {
 		if name, ok := strings.CutPrefix(a.String(), group+" "); ok {
 			names = append(names, name)
@@ -81,6 +82,7 @@ func parseAuthArguments(r *syntax.Reader, a kv.AuthAction) (x kv.AuthRequest, er
 		return nil
 	}}
 	var set syntax.OptionSet
+	// fields receives the positional arguments, by default only a user.
 	fields, expected := []*string{&x.User}, "a user"
 	x.Action = a
 

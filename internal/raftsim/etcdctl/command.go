@@ -93,9 +93,11 @@ func Commands() []string { return slices.Clone(commands) }
 
 // parseCommand reads an etcdctl command and its arguments. depth is the number of transactions that enclose it.
 func parseCommand(r *syntax.Reader, depth int) (Command, error) {
+	// Saved runs contain requests in base64 where etcdctl has no syntax, but never inside a transaction.
 	if depth == 0 && r.Accept(encodedKeyword) {
 		return parseEncoded(r)
 	}
+
 	name, err := r.Choice("command", commands...)
 	if err != nil {
 		return Command{}, err
@@ -162,6 +164,7 @@ func (c *Command) parsePut(r *syntax.Reader) error {
 	if len(args) != 2 {
 		return wrongArguments("a key and a value", args)
 	}
+
 	put.Key, put.Value = args[0], args[1]
 	c.Request = put
 	return nil
@@ -185,6 +188,7 @@ func (c *Command) parseKeys(r *syntax.Reader, span *kv.Span, own []syntax.Option
 	}
 
 	*span, err = flags.span(args)
+	// Two keys that happen to span a prefix must not be formatted with --prefix later.
 	c.Ranged = len(args) == 2 && *span == kv.Prefix(args[0])
 	return err
 }
@@ -260,8 +264,10 @@ func (o *spanOptions) span(args []string) (kv.Span, error) {
 	case o.prefix:
 		return kv.Prefix(args[0]), nil
 	case o.fromKey && args[0] == "":
+		// A range can't start at the empty key, so use the range of all keys.
 		return kv.Prefix(""), nil
 	case o.fromKey:
+		// As in etcd, this End means that there is no upper bound.
 		return kv.Span{Key: args[0], End: "\x00"}, nil
 	default:
 		return kv.Span{Key: args[0]}, nil

@@ -37,6 +37,7 @@ func parseLeaseArguments(r *syntax.Reader, name string) (kv.Request, error) {
 		err := readID()
 		return kv.LeaseRevokeRequest{ID: id}, err
 	case "keep-alive":
+		// --once is accepted but ignored: the command always sends a single keep-alive.
 		err := readID(syntax.Option{Name: "once", Flag: new(bool)})
 		return kv.LeaseKeepAliveRequest{ID: id}, err
 	case "timetolive":

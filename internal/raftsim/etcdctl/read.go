@@ -79,6 +79,7 @@ func ReadWatch(r *syntax.Reader, stopWords []string) (action.Watch, error) {
 		return watch, err
 	}
 
+	// An empty End means a single key, and "\x00" all keys from Key on.
 	hasEnd := watch.End != "" && watch.End != "\x00"
 	if watch.Key == "" || hasEnd && watch.End <= watch.Key {
 		return watch, fmt.Errorf("the range from %v up to %v is empty: %w",
@@ -93,6 +94,7 @@ func FormatWatch(watch action.Watch, stopWords []string) string {
 	if !slices.Contains(stopWords, watch.End) {
 		return watch.String()
 	}
+
 	// Quote the range's end key, which the parser would otherwise mistake for a keyword.
 	rest := watch
 	rest.Span = kv.Span{Key: watch.Key}

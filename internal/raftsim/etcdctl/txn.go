@@ -66,6 +66,7 @@ func (t *txnBuilder) branchSetter(ops *[]kv.Request, flagName string) func(strin
 		}
 
 		*ops = append(*ops, op)
+		// Only the canonical text of the outermost transaction is used.
 		if t.depth == 0 {
 			t.canonical.WriteString(" " + flagName + " " + kv.Quote(kv.Command(op)))
 		}
@@ -122,10 +123,13 @@ func (t *txnBuilder) addCompare(text string) error {
 	if i := strings.IndexAny(text, "=!<>("); i >= 0 {
 		name = text[:i]
 	}
+
+	// The short form has an operator before any parenthesis. Leave everything else to ParseCompare.
 	if name == text || text[len(name)] == '(' {
 		c, err := ParseCompare(text)
 		if err == nil {
 			t.Compare = append(t.Compare, c)
+			// To spell the option, format a transaction with only this comparison.
 			t.canonical.WriteString(kv.Command(kv.TxnRequest{Compare: []kv.Compare{c}})[len("txn"):])
 		}
 		return err
@@ -157,6 +161,7 @@ func (t *txnBuilder) shortCompare(name, rest string) (kv.Compare, error) {
 	}
 
 	if c.Target == kv.TargetValue && c.Operator == kv.Equal && rest == "" {
+		// A missing key has create revision 0.
 		c.Target = kv.TargetCreate
 		return c, nil
 	}
@@ -173,6 +178,7 @@ const compactionAction = "compaction"
 func (t *txnBuilder) addAction(text string) error {
 	t.recordShortOption("--action", text)
 	parts := strings.SplitN(text, ",", 3)
+	// With three parts, "compaction" is an ordinary key.
 	if parts[0] == compactionAction && len(parts) < 3 {
 		return t.setCompaction(parts[1:])
 	}
@@ -188,6 +194,7 @@ func (t *txnBuilder) addAction(text string) error {
 	case verb == "put" && len(parts) == 3:
 		t.Success = append(t.Success, kv.PutRequest{Key: key, Value: parts[2]})
 	case verb == "create" && len(parts) == 3:
+		// The key must not exist yet, that is, have create revision 0.
 		t.Compare = append(t.Compare, kv.Compare{Key: key, Target: kv.TargetCreate})
 		t.Success = append(t.Success, kv.PutRequest{Key: key, Value: parts[2]})
 	case verb == "put" || verb == "create":
@@ -206,6 +213,7 @@ func (t *txnBuilder) setCompaction(rest []string) error {
 		return fmt.Errorf("there is already a compaction")
 	}
 
+	// Revision 0 stands for the revision of the transaction itself.
 	var n int64
 	if len(rest) > 0 {
 		var err error

@@ -75,6 +75,7 @@ func MarkTimes(s *scenario.Scenario) []unit.Time {
 	for i := range evenMarks {
 		times = append(times, s.Length()/evenMarks*unit.Time(i+1))
 	}
+	// The division rounds down, but the last mark must be at the very end.
 	times[evenMarks-1] = s.Length()
 
 	for _, named := range s.Marks() {

@@ -26,6 +26,7 @@ func (r *Replay) Observe(w *raftsim.World) {
 	next, more := w.NextStepTime()
 	for !r.Differs && r.Passed < len(r.link.Marks) {
 		m := r.link.Marks[r.Passed]
+		// The hash at m.At is final only once no step up to that time remains.
 		if more && next <= m.At {
 			return
 		}

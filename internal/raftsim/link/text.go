@@ -87,6 +87,7 @@ func ParseAtMost(text string, maxBytes int) (*Link, error) {
 		text = text[i+len(prefix):]
 	}
 	text, _, _ = strings.Cut(text, "&") // drop any further URL parameters
+
 	number, data, ok := strings.Cut(text, ".")
 	switch {
 	case !ok || number == "" || strings.Trim(number, "0123456789") != "":
@@ -99,6 +100,7 @@ func ParseAtMost(text string, maxBytes int) (*Link, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	l, err := decodePayload(payload)
 	if err == nil && number+"." == oldVersion {
 		l.Marks = nil
@@ -115,6 +117,7 @@ func unpack(data string, maxPayload int) ([]byte, error) {
 
 	packed, sum := packed[:len(packed)-crc32.Size], packed[len(packed)-crc32.Size:]
 	r := flate.NewReaderDict(bytes.NewReader(packed), []byte(dictionary))
+	// The extra byte reveals a payload that is too large.
 	payload, err := io.ReadAll(io.LimitReader(r, int64(maxPayload)+1))
 	switch {
 	case len(payload) > maxPayload:

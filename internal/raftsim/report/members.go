@@ -50,11 +50,13 @@ func (r *Recorder) recordMemberStates(w *raftsim.World) {
 
 		if k, ok := r.currentSpans[id]; ok {
 			old := &r.spans[k]
+			// The states from Down on are those of a member that is not running, whose term does not matter.
 			if old.State == next.State && (old.Term == next.Term || next.State >= spacetime.Down) {
 				continue
 			}
 			old.To = now(w)
 		}
+
 		r.currentSpans[id] = len(r.spans)
 		r.spans = append(r.spans, next)
 	}

@@ -55,6 +55,7 @@ func (r *Recorder) WorldHTML(out io.Writer, info Page, w *raftsim.World) error {
 	result := &scenario.Result{
 		World: w, History: v.History, Verdict: v.Store, Guarantees: v.Guarantees, Elections: r.elections,
 	}
+	// The report shows one verdict: the custom state machine's if that has a violation or the store was unused.
 	if v.Store.Operations == 0 || v.Commands.Result == linearize.Violation {
 		result.Verdict = v.Commands
 	}
@@ -202,6 +203,7 @@ func (r *Recorder) annotate(s *scenario.Scenario) {
 	for _, m := range s.Marks() {
 		drawn := spacetime.Mark{At: time.Duration(m.At), Text: "◆ " + m.Name}
 		r.lines = append(r.lines, traceLine{at: drawn.At, isCaption: true, text: drawn.Text})
+		// This score ranks the author's marks above elections and faults, but below violations.
 		r.marks = append(r.marks, mark{Mark: drawn, kind: trace.ActionDone, score: 200, named: true})
 	}
 

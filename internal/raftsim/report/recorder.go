@@ -65,6 +65,7 @@ type traceLine struct {
 // Observe records the events of w's last step, and any change of member states or partitions. Call it after every
 // step.
 func (r *Recorder) Observe(w *raftsim.World) {
+	// The first step records the initial state of all members.
 	changed := w.Steps() == 1
 	links := false
 	events := w.Events()
@@ -116,6 +117,7 @@ func (r *Recorder) recordSend(e *trace.Event) {
 		return
 	}
 
+	// N is the message's ID.
 	r.inFlight[e.N] = len(r.messages)
 	r.messages = append(r.messages, spacetime.Message{
 		From: int(e.Member), To: int(e.Peer), Sent: time.Duration(e.Time), Class: messageClass(e.Message),
@@ -145,6 +147,7 @@ func (r *Recorder) recordMark(e *trace.Event) {
 		r.elections++
 		score = 100
 	case trace.MemberStarted:
+		// N counts the member's starts, and the first is routine.
 		if e.N == 1 {
 			return
 		}
@@ -160,6 +163,7 @@ func (r *Recorder) recordMark(e *trace.Event) {
 		return
 	}
 
+	// A violation is recorded even beyond the limit.
 	if len(r.marks) < maxMarks || score >= 10_000 {
 		text, _ := e.Sentence()
 		drawn := spacetime.Mark{

@@ -39,6 +39,7 @@ var stripLengths = []time.Duration{
 // strips splits the run into intervals of equal length, one per diagram row, and skips those in which nothing
 // happens. It keeps the maxStrips most eventful intervals; omitted counts the excess.
 func (p *runDiagram) strips() (list []strip, omitted int) {
+	// Choose the shortest length at which the whole run fits, or else the longest.
 	var size time.Duration
 	for _, size = range stripLengths {
 		if size*maxStrips >= p.End {
@@ -46,6 +47,7 @@ func (p *runDiagram) strips() (list []strip, omitted int) {
 		}
 	}
 
+	// The first strip is always included, even for an empty run.
 	for from := time.Duration(0); from < p.End || from == 0; from += size {
 		if s := (strip{from: from, to: from + size}); from == 0 || !p.isQuiet(s) {
 			list = append(list, s)
@@ -77,6 +79,7 @@ func (p *runDiagram) isQuiet(s strip) bool {
 // weigh most.
 func (p *runDiagram) setScores(list []strip) {
 	add := func(t time.Duration, n int) {
+		// Find the first strip that ends after t.
 		i, _ := slices.BinarySearchFunc(list, t, func(s strip, t time.Duration) int { return cmp.Compare(s.to, t+1) })
 		list[min(i, len(list)-1)].score += n
 	}
@@ -98,6 +101,8 @@ func (p *runDiagram) setScores(list []strip) {
 func (p *runDiagram) closeUps() []strip {
 	const size = 40 * time.Millisecond
 	list := p.conflictStrip()
+	// add starts a close-up at at-before, unless the previous one shows that moment. The strip of conflicting
+	// operations is exempt, because it comes first regardless of its time.
 	add := func(at, before time.Duration, title string) {
 		if k := len(list); k < maxCloseUps && (k == 0 || list[k-1].to < at || list[k-1].conflict) {
 			from := max(0, at-before)
@@ -106,6 +111,7 @@ func (p *runDiagram) closeUps() []strip {
 		}
 	}
 
+	// The last place is reserved for a violation.
 	for _, m := range p.marks {
 		switch {
 		case m.kind == trace.PropertyViolated, m.kind == trace.RoleChanged && len(list) < maxCloseUps-1:
@@ -147,6 +153,7 @@ func (p *runDiagram) chooseClasses(strips []strip) (omitted []string) {
 		}
 	}
 
+	// Classes are admitted in order. Once one does not fit, all later ones are omitted too.
 	room := maxDrawnMessages
 	for c := range spacetime.NumClasses {
 		room -= count[c]

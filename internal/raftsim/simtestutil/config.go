@@ -41,6 +41,7 @@ func CompactedWatchConfig() raftsim.Config {
 		{Name: "you", Manual: true, Timeout: unit.Second},
 		{Name: "w", Timeout: 5 * unit.Second, Endpoint: 1, Watch: &action.Watch{Span: kv.Prefix("k"), Start: 1}},
 	}
+
 	invokeAt := func(at unit.Time, r kv.Request) {
 		c.Schedule = append(c.Schedule, action.Scheduled{
 			At: at, Action: action.Invoke{Client: "you", Member: action.Leader, Request: r},
@@ -50,10 +51,12 @@ func CompactedWatchConfig() raftsim.Config {
 	for i := range 10 {
 		invokeAt(unit.Second+unit.Time(i)*100*unit.Millisecond, Put("k", fmt.Sprint(i)))
 	}
+
 	c.Schedule = append(c.Schedule,
 		action.Scheduled{At: 1250 * unit.Millisecond, Action: action.PauseClient{Client: "w", For: 4 * unit.Second}},
 		action.Scheduled{At: 2500 * unit.Millisecond, Action: action.Crash{Member: 1}},
 		action.Scheduled{At: 2600 * unit.Millisecond, Action: action.Restart{Member: 1}})
+
 	for i := range 20 {
 		invokeAt(2*unit.Second+unit.Time(i)*10*unit.Millisecond, Put("k", fmt.Sprint(10+i)))
 	}
@@ -85,6 +88,7 @@ func TriggerConfig() raftsim.Config {
 			Action: action.When{Pattern: action.Pattern{Event: "settled"}, Action: action.Crash{Member: 1}},
 		},
 	}
+
 	for i := range 3 {
 		c.Schedule = append(c.Schedule, action.Scheduled{
 			At:     unit.Time(i+2) * unit.Second,

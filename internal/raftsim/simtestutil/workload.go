@@ -30,7 +30,7 @@ func (p *Putter) Clone() raftsim.Workload {
 }
 
 // Counter is a workload that increments the number at Key with compare-and-swap, Remaining times, or forever if
-// Remaining is negative. Unlike workload.CASCounter, it counts an unknown outcome as an increment.
+// Remaining is negative. It counts an unknown outcome as an increment.
 type Counter struct {
 	Key       string
 	Remaining int
@@ -98,6 +98,8 @@ func (m *Accumulator) Apply(command string) string {
 	if n == m.Poison && n != 0 {
 		panic(fmt.Sprint("can't add ", n))
 	}
+
+	// salt is nonzero only if a test wants the members to diverge.
 	m.sum += n + m.salt
 	if m.Silent {
 		return ""

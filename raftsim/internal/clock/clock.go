@@ -53,11 +53,13 @@ func (c *Clock) TimeOfReading(t time.Duration, now unit.Time) unit.Time {
 	if t == raft.Never {
 		return math.MaxInt64
 	}
+
 	x := unit.Time(t) - c.reading
 	rate := unit.Time(million + c.rate)
 	if x <= 0 {
 		return now
 	}
+
 	// This adds x*million/rate rounded up, in two parts so that the product can't overflow.
 	return max(now, c.since+x/rate*million+(x%rate*million+rate-1)/rate)
 }

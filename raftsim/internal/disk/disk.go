@@ -131,6 +131,7 @@ func appendToCache[T []byte | string](f *file, data T) {
 		contents := f.cache.at(index) + string(data[:n])
 		f.cache.put(index, contents)
 
+		// Successive appends to a sector count as one write, which a crash keeps or loses together.
 		if k := len(f.dirty); k > 0 && f.dirty[k-1].index == index {
 			f.dirty[k-1].contents = contents
 		} else {
@@ -158,6 +159,7 @@ func (d *Disk) Truncate(name string, size int64) error {
 	f.synced, f.syncingSize = size, 0
 
 	sectors := f.cache.sectors.Len()
+	// Forget the damage to the removed sectors, and to the last one, which now counts as rewritten.
 	maps.DeleteFunc(f.expected, func(i int, _ string) bool { return i >= sectors-1 })
 	f.unreadable = slices.DeleteFunc(f.unreadable, func(i int) bool { return i >= sectors })
 	return nil
@@ -176,6 +178,8 @@ func (d *Disk) Remove(name string) {
 		d.files = slices.Delete(d.files, i, i+1)
 		return
 	}
+
+	// Keep the persisted contents, so that a crash can bring the file back.
 	*f = file{name: name, durable: true, medium: f.medium, unreadable: f.unreadable}
 }
 
@@ -238,6 +242,7 @@ func (d *Disk) ReadPart(name string, offset, n int) (string, bool) {
 	}
 
 	var part strings.Builder
+	// Whole sectors are copied, which can add up to one at each end.
 	part.Grow(n + 2*SectorSize)
 	for i := offset / SectorSize; i*SectorSize < offset+n; i++ {
 		part.WriteString(f.cache.at(i))

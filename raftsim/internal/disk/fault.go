@@ -37,6 +37,7 @@ func (d *Disk) FlipBit(name string, bit int64) bool {
 	flipped[bit/8%SectorSize] ^= 1 << (bit % 8)
 	contents := string(flipped)
 
+	// If the sector is already damaged, keep its contents from before the first fault.
 	expected, ok := f.expected[index]
 	if !ok {
 		expected = original

@@ -69,6 +69,7 @@ func (d *Disk) EndSync(prefix string) {
 			}
 			f.durable = true
 		default:
+			// The file's removal is now persisted.
 			f.durable = false
 		}
 	})
@@ -85,6 +86,7 @@ func (d *Disk) EndFailedSync(prefix string, isLost LossFunc) {
 	x := writeFilter{lost: isLost}
 	d.finishSync(prefix, func(f *file) {
 		if !f.present {
+			// A removal counts as an empty write. If that is lost (-1), the file stays on stable storage.
 			f.durable = x.nextKeptBytes(0) < 0
 			return
 		}
@@ -150,6 +152,8 @@ func (f *file) persist(w sectorWrite, n int) {
 	}
 
 	f.medium.put(w.index, contents)
+
+	// The write supersedes those that a faulty fsync skipped, and makes the sector readable again.
 	sameSector := func(x sectorWrite) bool { return x.index == w.index }
 	f.skipped = slices.DeleteFunc(f.skipped, sameSector)
 	f.unreadable = slices.DeleteFunc(f.unreadable, func(i int) bool { return i == w.index })

@@ -61,6 +61,8 @@ func (n *Network) AddMember() {
 	old := n.links
 	n.members++
 	n.links = make([]link, n.members*n.members)
+
+	// links is a square matrix with one row per sender, so every row moves when it grows.
 	for i := range old {
 		from, to := i/(n.members-1), i%(n.members-1)
 		n.links[from*n.members+to] = old[i]
@@ -92,6 +94,7 @@ type Route struct {
 // schedules the delivery.
 func (n *Network) Route(now unit.Time, from, to raft.ID, m raft.Message) (r Route) {
 	l := n.link(from, to)
+	// Count even a blocked message, so that dropping it does not shift the random choices of later ones.
 	key := l.nextKey(from, to, m)
 	if l.blocked {
 		return Route{Dropped: trace.CausePartition}
@@ -143,6 +146,7 @@ func (n *Network) arrivalTime(now unit.Time, l *link, settings *action.Link, key
 
 	key.Purpose = random.Reorder
 	if settings.Reorder < unit.Always && !n.rng.Happens(key, settings.Reorder) {
+		// The message keeps its place: it arrives no earlier than the previous one that did.
 		l.lastOrderedArrival = max(l.lastOrderedArrival, at)
 		return l.lastOrderedArrival
 	}
@@ -156,6 +160,7 @@ func messageBytes(m raft.Message) int64 {
 	case *raft.AppendEntries:
 		n := int64(header)
 		for i := range m.Entries {
+			// Allow 32 bytes for an entry's fields other than its data.
 			n += 32 + int64(len(m.Entries[i].Data))
 		}
 		return n

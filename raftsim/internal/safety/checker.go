@@ -113,6 +113,7 @@ func newViolation(property string, id raft.ID, format string, args ...any) *trac
 // lostData is true if recovery detected a data loss.
 func (c *Checker) Started(id raft.ID, n replica.Core, lostData bool) *trace.Violation {
 	m := c.member(id)
+	// Remember the log from before the loss, unless the member has yet to recover from an earlier one.
 	if lostData && m.lostIndex == 0 {
 		m.lostLog, m.lostIndex = m.log, m.acked.index
 	}
@@ -162,6 +163,7 @@ func (c *Checker) Elected(id raft.ID) *trace.Violation {
 // checkLeaderCompleteness checks that a leader's log contains all entries that were committed in earlier terms.
 func (c *Checker) checkLeaderCompleteness(id raft.ID) *trace.Violation {
 	term, last := c.member(id).term, c.CommitIndex()
+	// A leader of an older term may lack the newest committed entries.
 	if term <= c.commitTerm || c.HasCommitted(id, last) {
 		return nil
 	}
@@ -188,6 +190,7 @@ func (c *Checker) NewCluster(config raft.Configuration, lastKept, snapshotIndex 
 	c.committed.Truncate(int(lastKept))
 	c.applied.Truncate(min(int(lastKept), c.applied.Len()))
 	for c.applied.Len() < int(snapshotIndex) {
+		// A digest of 0 means that the entry's result is unknown.
 		c.applied.Append(0)
 	}
 

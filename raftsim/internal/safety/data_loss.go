@@ -126,9 +126,11 @@ func (c *Checker) ToleratesLoss(id raft.ID, n replica.Core, configs []raft.Confi
 
 	lostTerm := s.Term < acked.term
 	lostVote := acked.vote != 0 && (lostTerm || s.Vote != acked.vote)
+	// Only the term of the previous vote is known, not its candidate, so losing that vote is never tolerated.
 	lostPreviousVote := s.Term < acked.previousVoteTerm || s.Term > 0 && s.Term == acked.previousVoteTerm && s.Vote == 0
 
 	switch {
+	// With a reused start count (incarnation), peers could confuse the member's old and new messages.
 	case s.Incarnation <= m.durableIncarnation, lostPreviousVote,
 		c.hasLostEntries(m, n) && !c.hasQuorumWithout(id, configs, hasEntries),
 		lostTerm && !c.hasQuorumWithout(id, configs, hasTerm):

@@ -50,6 +50,7 @@ func (c *Checker) HasCommitted(id raft.ID, i raft.Index) bool {
 func (c *Checker) digestAt(log *hashChain, i raft.Index) uint64 {
 	switch {
 	case i <= log.base:
+		// Compacted entries are committed, so their digests are those of the committed log.
 		return c.CommittedDigest(i)
 	case i > log.lastIndex():
 		return 0
@@ -60,6 +61,7 @@ func (c *Checker) digestAt(log *hashChain, i raft.Index) uint64 {
 // computeDigest hashes the log of Raft node n up to index i, without using cached digests for its entries. It returns
 // 0 if the log ends before i.
 func (c *Checker) computeDigest(n replica.Core, i raft.Index) uint64 {
+	// Start from the compacted entries, which are committed.
 	digest := c.CommittedDigest(min(i, n.First()-1))
 	for k := n.First(); k <= i; k++ {
 		e, ok := n.Entry(k)
@@ -73,6 +75,7 @@ func (c *Checker) computeDigest(n replica.Core, i raft.Index) uint64 {
 
 // CommittedPrefix returns the last index, at most limit, up to which the log of n equals the committed log.
 func (c *Checker) CommittedPrefix(n replica.Core, limit raft.Index) raft.Index {
+	// Compacted entries can't be compared, and are assumed to match.
 	i := min(limit, n.First()-1)
 	for ; i < limit; i++ {
 		if e, ok := n.Entry(i + 1); !ok || e.Hash(c.CommittedDigest(i)) != c.CommittedDigest(i+1) {
@@ -103,6 +106,7 @@ func (c *Checker) LogChanged(id raft.ID, n replica.Core, firstWritten raft.Index
 
 	c.compactChain(log, n.First()-1)
 	if m.lostIndex > 0 && n.State().Lost == (raft.Position{}) {
+		// The member has recovered the entries that its disk had lost.
 		m.lostLog, m.lostIndex = hashChain{}, 0
 	}
 
@@ -151,6 +155,8 @@ func (c *Checker) recordDigest(i raft.Index, term raft.Term, digest uint64) bool
 			return d.digest == digest
 		}
 	}
+
+	// Clip forces a copy, because clones of the checker share the list.
 	c.seen.Set(int(i-1), append(slices.Clip(list), termDigest{term, digest}))
 	return true
 }

@@ -47,6 +47,7 @@ func (c *Checker) Applied(id raft.ID, a *replica.AppliedEntry) *trace.Violation 
 	if i := int(a.Position.Index - 1); i >= c.applied.Len() {
 		c.applied.Append(h.Sum())
 	} else if first := c.applied.At(i); first == 0 {
+		// The result was unknown, because disaster recovery started from a snapshot that covers the entry.
 		c.applied.Set(i, h.Sum())
 	} else if first != h.Sum() && !c.storesMayDiffer {
 		return newViolation("StateMachineSafety", id,

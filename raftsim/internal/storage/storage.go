@@ -77,6 +77,7 @@ func (s *Storage) Contents() (replica.DiskContents, error) {
 // OpenLog prepares the WAL for appending after recovery. It syncs the existing segments and, if torn is set,
 // truncates the torn tail after validEnd.
 func (s *Storage) OpenLog(torn bool, validEnd wal.LogEnd) {
+	// Once the member runs on these files, a rollback to an old copy can no longer be undone.
 	s.beforeRevert = nil
 	s.BeginSync(LogDir)
 	s.EndSync(LogDir)
@@ -134,6 +135,7 @@ func (s *Storage) ReplaceLog(baseRecord wal.Encoded) error {
 func (s *Storage) WriteChunk(c *raft.Chunk) error {
 	name := SnapshotName(&c.Snapshot)
 	if c.Offset == 0 {
+		// The transfer starts over, so discard what an earlier attempt wrote.
 		s.Remove(name)
 	}
 	return s.AppendString(name, c.Data)
@@ -152,17 +154,24 @@ func (s *Storage) Trim(firstKept uint64, n replica.Core) {
 	for _, x := range n.Snapshots() {
 		needed = append(needed, SnapshotName(&x))
 	}
+
+	// Names sort by index, and needed[0] is the node's current snapshot. A newer file may still be being written or
+	// installed. An older one is in needed only while it is being sent.
 	for _, name := range s.List(SnapshotDir) {
 		if name < needed[0] && !slices.Contains(needed, name) {
 			s.Remove(name)
 		}
 	}
+
+	// The next WAL sync persists the removal of segments, but snapshots are synced one file at a time, so no sync
+	// covers the removed ones.
 	s.PersistOldRemovals(SnapshotDir)
 }
 
 // ReadChunk reads the snapshot bytes that message m should carry. It returns false if the file is damaged or missing.
 func (s *Storage) ReadChunk(m *raft.InstallSnapshot) (string, bool) {
 	name := SnapshotName(&m.Snapshot)
+	// Verify the whole file once per transfer, with its first chunk.
 	if m.Offset == 0 {
 		if data, err := s.Read(name); err != nil || !replica.IsSnapshotIntact(&m.Snapshot, data) {
 			return "", false
@@ -177,7 +186,9 @@ func (s *Storage) LimitFreeSpace(bytes int64) {
 		s.SetLimit(0)
 		return
 	}
+
 	s.hadFault = true
+	// The limit must be at least 1, because 0 means unlimited.
 	s.SetLimit(max(1, s.Size()+bytes))
 }
 
@@ -200,6 +211,7 @@ func (s *Storage) HasCopy() bool { return s.savedCopy != nil }
 
 // RevertToCopy rolls all files back to the backup that SaveCopy made, losing everything written since.
 func (s *Storage) RevertToCopy() {
+	// After several rollbacks in a row, UndoLoss returns to the state before the first.
 	if s.beforeRevert == nil {
 		before := s.Disk.Clone()
 		before.ClearFaults() // UndoLoss must not bring back a fault that has ended since
