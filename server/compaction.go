@@ -23,6 +23,7 @@ func (c Compaction) Run(ctx context.Context, b Backend, log *slog.Logger) {
 		return
 	}
 
+	// These are etcd's intervals.
 	interval := 5 * time.Minute
 	if c.Age > 0 {
 		interval = min(time.Hour, c.Age) / 10
@@ -48,6 +49,7 @@ func (c Compaction) Run(ctx context.Context, b Backend, log *slog.Logger) {
 			}
 			target, seen = seen[0], seen[1:]
 		}
+		// Revision 1 is the empty store, which has no history to compact.
 		if target <= max(1, b.Status().Compacted) {
 			continue
 		}

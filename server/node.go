@@ -172,6 +172,7 @@ func (n *Node) openReplica(log files.Log) error {
 // one, so otherwise starts would get ever slower.
 func (n *Node) mergeLogFiles(logFiles int) error {
 	maxFiles := 0
+	// The allowance of 8 files keeps a small store from taking a snapshot at every start.
 	n.locked(func() { maxFiles = 8 + int((n.logBytes+n.snapshot.size)/files.SegmentSize) })
 	if logFiles <= maxFiles {
 		return nil

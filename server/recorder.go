@@ -48,6 +48,7 @@ func NewRecorder(b Backend, name string, onError func(error)) (*Recorder, error)
 	if err == nil {
 		err = file.Chmod(0o600) // the file holds every value, and may have existed with a wider mode
 	}
+	// A store without writes is at revision 1.
 	switch isNew := b.Status().Revision <= 1; {
 	case err != nil:
 	case isNew && size > 0:
@@ -77,6 +78,7 @@ func truncatePartialLine(file *os.File) (size int64, err error) {
 		return 0, err
 	}
 
+	// Search backward for the last newline, one piece at a time.
 	for size > 0 {
 		from := max(0, size-piece)
 		text := make([]byte, size-from)

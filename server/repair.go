@@ -61,6 +61,7 @@ func PlanRepair(path string) (*RepairPlan, error) {
 // plan fills in r with the newest state that the intact snapshots and WAL records under path can rebuild.
 func (r *RepairPlan) plan(path string) error {
 	log, err := r.dir.ReadLog()
+	// An unreadable sector is damage like any other, so continue with what could be read.
 	if err != nil && !errors.Is(err, syscall.EIO) {
 		return err
 	}
@@ -92,6 +93,7 @@ func (r *RepairPlan) plan(path string) error {
 	if n := len(r.base.Entries); n > 0 {
 		end = r.base.Entries[n-1].Position()
 	}
+	// A member's term must not be below that of its last entry.
 	if r.base.Term < end.Term {
 		r.base.TermVote = raft.TermVote{Term: end.Term}
 	}
@@ -123,6 +125,7 @@ func longestPrefix(snapshots []raft.Snapshot, entries []raft.Entry) (best raft.B
 				last++
 			}
 		}
+		// On a tie the later snapshot wins, which leaves fewer entries to replay.
 		if last >= end {
 			best, end = next, last
 		}
@@ -138,6 +141,7 @@ func intactSnapshots(path string) (intact []raft.Snapshot, err error) {
 	}
 	for _, entry := range entries {
 		var s raft.Snapshot
+		// The format is that of snapshotName.
 		if _, err := fmt.Sscanf(entry.Name(), "%x-%x-%x", &s.Last.Index, &s.Last.Term, &s.Checksum); err != nil {
 			continue
 		}
@@ -177,6 +181,7 @@ func (r *RepairPlan) Apply() error {
 		return fmt.Errorf("server: can't make a copy before the repair, and nothing was changed: %w", err)
 	}
 
+	// The new checkpoint must be durable before Trim removes the damaged log.
 	base := r.writer.Append(r.base)
 	if err := r.dir.Append([]wal.Encoded{base}); err != nil {
 		return err

@@ -71,6 +71,7 @@ func (n *Node) DoInOrder(ctx context.Context, request kv.Request, admitted func(
 	}
 	response, err := mvcc.Finisher{MaxBytes: limit, Run: runLongRead}.Finish(reply.Response)
 	if errors.Is(err, kv.ErrResponseTooLarge) && !replica.IsRead(request) {
+		// The write has taken effect, so its error must not look like a refusal.
 		err = kv.ErrResponseLost
 	}
 	return response, err
@@ -123,9 +124,11 @@ func (n *Node) execute(ctx context.Context, request kv.Request, admitted func())
 		keys := n.maxKeys(&w)
 		n.snapshot.replayCost += keys
 		if keys > machine.DefaultBudget {
+			// Other costly writes wait until this one has its reply; see hasCapacity.
 			n.costlyTicket = n.lastTicket + 1 // the ticket that it is about to get
 		}
 		return n.stepAndUnlock(ctx, in, load{w.puts, w.bytes, n.maxGrowth(&w)})
+	// The alarm needs a log entry too, so it is only raised if that still fits.
 	case kv.Grows(request) && n.hasSpace(&write{request: n.noSpaceAlarm()}):
 		n.stepAndUnlock(ctx, replica.Request{Request: n.noSpaceAlarm(), Caller: fullAccess}, load{})
 		return replica.Reply{Err: kv.ErrNoSpace}
@@ -149,6 +152,7 @@ type write struct {
 
 // maxScanKeys returns how many keys a write may visit.
 func (n *Node) maxScanKeys() int64 {
+	// Size/VersionOverhead is an upper bound on the number of keys in the store.
 	return min(extraScanKeys+2*n.replica.Store().Size()/mvcc.VersionOverhead, math.MaxInt32/2)
 }
 
@@ -159,6 +163,7 @@ func (n *Node) updateCost(w *write) bool {
 	const keysPerClone = 2048
 	cloneKeys := max(0, c.Clones-kv.MaxTxnOps) * keysPerClone
 
+	// Each of its own puts may add a key to each of its ranges.
 	w.keys = c.Keys + c.Ranges*c.Puts + cloneKeys
 	w.ranges, w.puts = c.Ranges, c.Puts
 	w.growth, w.copies = n.replica.Machine().Growth(w.request)
@@ -180,6 +185,7 @@ func (n *Node) maxGrowth(w *write) int64 {
 func (n *Node) hasCapacity(w *write) bool {
 	_, costlyIsWaiting := n.waiting[n.costlyTicket]
 	switch keys := n.maxKeys(w); {
+	// In the second case, the puts ahead could push w over the limit, so it waits until they are applied.
 	case keys > machine.DefaultBudget && costlyIsWaiting, keys > max(w.keys, n.maxScanKeys()):
 		return false
 	case w.bytes > largeWriteBytes && (n.unsyncedBytes > maxUnsyncedBytes || n.outrunsSnapshot()):
@@ -247,6 +253,7 @@ func (n *Node) stepAndUnlock(ctx context.Context, in replica.Request, l load) re
 	ticket := n.lastTicket
 	in.Ticket = ticket
 
+	// The reply may come in this very step, as for most reads.
 	for _, reply := range n.step(in).Replies {
 		if reply.Ticket == ticket {
 			n.mu.Unlock()
@@ -285,6 +292,7 @@ func receive[T any](ctx context.Context, n *Node, c <-chan T) (value T, err erro
 	case <-ctx.Done():
 		return value, ctx.Err()
 	case <-n.stopped:
+		// Prefer a value that arrived just before the stop.
 		if len(c) > 0 {
 			return <-c, nil
 		}

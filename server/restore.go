@@ -28,6 +28,7 @@ func Restore(path string, state *machine.Machine, bump kv.Revision) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+	// A freshly formatted volume already has lost+found.
 	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != "lost+found" }) {
 		return fmt.Errorf("%s: %w", path, ErrNotEmpty)
 	}

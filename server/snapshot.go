@@ -83,6 +83,7 @@ func (n *Node) maxLogBytes() int64 { return max(n.config.snapshotBytes, n.snapsh
 // outrunsSnapshot reports whether the log grows too fast for the snapshot that is being written. The checkpoint after
 // a snapshot repeats all entries since it began, in one step.
 func (n *Node) outrunsSnapshot() bool {
+	// Beyond a fixed allowance, the log may grow by one byte for every ratio bytes of the snapshot.
 	const ratio = 8
 	return n.snapshot.saving && n.logBytes > maxUnsyncedBytes+n.snapshot.written/ratio
 }
@@ -105,6 +106,7 @@ func (n *Node) Defragment(ctx context.Context) error {
 	}
 	n.mu.Unlock()
 
+	// Wait until the old files are deleted, or until a snapshot is given up for lack of space.
 	isDone := func() bool { return n.snapshot.trimmed >= index }
 	if err := n.lockWhen(ctx, func() bool { return isDone() || n.snapshot.aborted > aborted }); err != nil {
 		return err
@@ -158,6 +160,7 @@ func (n *Node) endSnapshot(taken *raft.Snapshot, err error) {
 		n.snapshot.aborted++
 		n.step(replica.SnapshotAborted{})
 		if n.hasSpace(&write{request: n.noSpaceAlarm()}) {
+			// Nobody waits for the reply to this ticket.
 			n.lastTicket++
 			n.step(replica.Request{Ticket: n.lastTicket, Request: n.noSpaceAlarm(), Caller: fullAccess})
 		}

@@ -38,6 +38,7 @@ type Status struct {
 func (n *Node) Status() Status {
 	s := *n.status.Load()
 	since := time.Duration(n.storageBusySince.Load())
+	// 0 means that the storage is idle.
 	s.DiskStalled = since != 0 && time.Since(n.startTime)-since >= n.stallTime()
 	return s
 }
@@ -54,6 +55,7 @@ func (n *Node) publishStatus() {
 			return // nothing has changed
 		}
 	} else {
+		// The first status waits until the node is leader and has applied its recovered log.
 		if core.Role() != raft.Leader || n.replica.Applied() < core.Last().Index {
 			return
 		}

@@ -52,6 +52,7 @@ func (n *Node) runTimer() {
 		}
 
 		n.locked(func() {
+			// The timer has expired. This makes the step set it again.
 			n.wakeAt = raft.Never
 			n.step(replica.Wake{})
 		})
@@ -63,6 +64,7 @@ func (n *Node) wakeBy(now, deadline time.Duration) {
 	if n.hasLeases() {
 		deadline = min(deadline, now+tickInterval)
 	}
+	// raft.Never means that the timer is not running.
 	if deadline < n.wakeAt || n.wakeAt == raft.Never {
 		n.wakeAt = min(deadline, now+maxSleep)
 		n.timer.Reset(n.wakeAt - now)
@@ -97,6 +99,7 @@ func (n *Node) step(in replica.Input) *replica.Effects {
 	}
 	n.unwritten = append(n.unwritten, e.Write...)
 	if e.Sync {
+		// This never blocks; see maxStorageJobs.
 		n.jobs <- storageJob{records: n.unwritten}
 		n.unwritten = nil
 	}
@@ -116,6 +119,7 @@ func (n *Node) step(in replica.Input) *replica.Effects {
 	}
 	for i := range e.WatchResponses {
 		if s := n.streams[e.WatchResponses[i].Stream]; s != nil {
+			// This never blocks, because the replica has credit for only as many responses as the channel holds.
 			s.responses <- e.WatchResponses[i].Response
 		}
 	}

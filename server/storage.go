@@ -119,6 +119,7 @@ func (n *Node) runStorage() {
 				runtime.Gosched() // requests that only wait for a CPU can then share the next sync
 				n.locked(func() { n.complete(j) })
 			}
+			// The first job since the last update of the sync marker schedules the next one.
 			if markerTimer == nil {
 				markerTimer = time.After(n.config.syncMarkerDelay)
 			}

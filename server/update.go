@@ -51,6 +51,7 @@ func Update(
 		if txn.Succeeded {
 			return txn.Revision, nil
 		}
+		// The failure branch has read the new value.
 		response = txn.Responses[0]
 	}
 }

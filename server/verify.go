@@ -78,8 +78,10 @@ func (r *Report) replay(dir string, log *wal.Recovery) error {
 	}
 
 	config := machine.DefaultConfig(1)
+	// Logged requests have passed the quota and the limits already, so the replay has none.
 	config.Quota, config.Limits = -1, unlimited
 	state := machine.New(config)
+	// Index 0 means that there is no snapshot.
 	if s := log.Base.Snapshot; s.Last.Index > 0 {
 		r.Last = s.Last
 		name := snapshotName(&s)

@@ -48,6 +48,7 @@ func (n *Node) Watch(ctx context.Context) WatchStream {
 		s.number = n.lastStream
 		n.streams[s.number] = s
 	}) {
+		// The node has stopped, so the stream ends at once.
 		close(s.responses)
 	}
 	return s
@@ -92,6 +93,7 @@ func (s *nodeStream) signalCredit() {
 // AwaitCapacity blocks while the reader has left many responses to its requests unread, and the stream is open. It
 // returns ErrStopped or the context's error. Only one goroutine may call it at a time.
 func (s *nodeStream) AwaitCapacity(ctx context.Context) error {
+	// locked returns false once the node has stopped.
 	for congested := false; s.node.locked(func() { congested = s.node.replica.WatchCongested(s.number) }); {
 		if !congested {
 			return nil

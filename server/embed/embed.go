@@ -205,6 +205,7 @@ func (s *Server) Close() error { return s.closeOnce() }
 func (s *Server) close() error {
 	var errs []error
 	s.stop(nil)
+	// A cause other than the cancellation above is the failure of a listener.
 	if cause := context.Cause(s.running); !errors.Is(cause, context.Canceled) {
 		errs = append(errs, cause)
 	}

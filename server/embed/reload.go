@@ -48,6 +48,7 @@ func (r *reloader[T]) load() (T, error) {
 	case !r.hasValue: // the first load, whose error fails the start
 	case err == nil:
 		r.log.Info("reloaded TLS files", "files", r.paths)
+	// A failure is logged unless it repeats the last one.
 	case r.err == nil || r.err.Error() != err.Error():
 		r.log.Error(r.failureMessage, "files", r.paths, "error", err)
 	}

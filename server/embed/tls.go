@@ -194,6 +194,7 @@ func selfSignedCertificate(validity time.Duration) (tls.Certificate, error) {
 		return tls.Certificate{}, err
 	}
 
+	// NotBefore lies in the past, so that a client whose clock is behind accepts the certificate.
 	template := &x509.Certificate{
 		Subject:   pkix.Name{Organization: []string{"castaway"}},
 		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(validity),

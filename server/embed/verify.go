@@ -88,6 +88,7 @@ func (v *clientVerifier) verify(state tls.ConnectionState) error {
 		return errors.New("the client has no certificate from an authority in --trusted-ca-file")
 	}
 
+	// Every chain begins with the client's own certificate.
 	leaf := state.VerifiedChains[0][0]
 	isValidFor := func(name string) bool { return leaf.VerifyHostname(name) == nil }
 	if len(v.hostnames) > 0 && !slices.ContainsFunc(v.hostnames, isValidFor) {
@@ -131,6 +132,7 @@ func parseRevocations(data []byte, authorities []*x509.Certificate) (revocations
 		return revocations{}, err
 	}
 	if len(lists) == 0 {
+		// Without PEM blocks, the whole file is one list in DER format.
 		lists = [][]byte{data}
 	}
 

@@ -83,6 +83,7 @@ func sortByKey(r *pb.RangeRequest) {
 // uniformBelow returns a uniformly distributed number less than n. rapid's own generators favour small numbers.
 func uniformBelow(t *rapid.T, n int) int {
 	const bits = 10
+	// Booleans are unbiased, so build a fraction from random bits and scale it to n.
 	var x int
 	for range bits {
 		x <<= 1
@@ -224,6 +225,7 @@ func generateEnum(t *rapid.T, n int32) int32 {
 // generateLease returns a random lease request: grant, revoke, keep-alive, time-to-live or list.
 func generateLease(t *rapid.T) proto.Message {
 	id := generateLeaseID(t)
+	// 0 to 3 select a grant, so half of the requests are grants.
 	switch uniformBelow(t, 8) {
 	default:
 		return &pb.LeaseGrantRequest{ID: id, TTL: pick(t, someTTLs...)}

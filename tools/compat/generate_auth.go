@@ -134,6 +134,7 @@ func removeEmptyRanges(request proto.Message) {
 			GetKey() []byte
 			GetRangeEnd() []byte
 		})
+		// The end "\x00" means all keys from the key on.
 		if hasRange && string(r.GetRangeEnd()) != "\x00" && bytes.Compare(r.GetRangeEnd(), r.GetKey()) <= 0 {
 			m.Clear(m.Descriptor().Fields().ByName("range_end"))
 		}
@@ -182,6 +183,7 @@ func generateGrant(t *rapid.T) *pb.AuthRoleGrantPermissionRequest {
 	if oneIn2(t) {
 		access = authpb.Permission_Type(uniformBelow(t, 9) / 4) // mostly READ or WRITE
 	} else if oneIn64(t) {
+		// 3 is not a valid type of permission.
 		access = 3
 	}
 
@@ -201,6 +203,7 @@ type authBuilder struct {
 
 // add appends a step.
 func (b *authBuilder) add(step Step) {
+	// revoked lists the users whose tokens the step may invalidate.
 	var revoked []string
 	switch r := step.Request.(type) {
 	case *pb.AuthRoleGrantPermissionRequest:

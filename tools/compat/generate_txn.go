@@ -17,6 +17,7 @@ const maxDepth = 3
 func generateTxn(t *rapid.T) *pb.TxnRequest {
 	r := generateTxnAt(t, 1)
 
+	// Going backward, puts has the keys that are put after op. The range end "\x00" means open-ended.
 	var puts [][]byte
 	for _, op := range slices.Backward(flatten(r)) {
 		if put := op.GetRequestPut(); put != nil {
@@ -99,6 +100,7 @@ func padTxn(t *rapid.T, r *pb.TxnRequest) {
 			r.Failure = append(r.Failure, read)
 		}
 	default:
+		// No version is -1, so these comparisons don't change the outcome.
 		for len(r.Compare) < n {
 			r.Compare = append(r.Compare, &pb.Compare{
 				Key: []byte("a"), Target: pb.Compare_VERSION, Result: pb.Compare_NOT_EQUAL,

@@ -67,6 +67,7 @@ func (r *Remote) Do(step Step) (Outcome, error) {
 	default:
 		var response proto.Message
 		response, err = r.call(token, request)
+		// A gRPC status is an outcome to compare, not a failure of the test.
 		if s, ok := status.FromError(err); err != nil && ok {
 			o.Response = errorLine(s.Code(), s.Message())
 			err = nil

@@ -157,9 +157,11 @@ func finalSteps(p Program, ourStore executor) Program {
 	const last = "the end"
 	n := countStreams(p)
 	for stream := range n {
+		// The generator never chooses this watch ID.
 		create(stream, &pb.WatchCreateRequest{Key: []byte(last), WatchId: 100})
 	}
 
+	// As both key and range end, a zero byte selects all keys.
 	all := []byte{0}
 	if programBytes(p) < maxSingleResponseBytes {
 		create(n, &pb.WatchCreateRequest{
@@ -171,6 +173,7 @@ func finalSteps(p Program, ourStore executor) Program {
 	for _, id := range someLeases {
 		steps = append(steps, Step{Request: &pb.LeaseTimeToLiveRequest{ID: id, Keys: true}})
 	}
+	// The +1 is for the put above, which has not run yet.
 	for r := int64(1); r <= ourStore.Revision()+1; r++ {
 		steps = append(steps, Step{Request: &pb.RangeRequest{Key: all, RangeEnd: all, Revision: r, Serializable: true}})
 	}

@@ -71,6 +71,7 @@ func convert(l *lessons.Lesson) (*lessonText, error) {
 		return nil, err
 	}
 
+	// Only the Raft lessons have a scenario.
 	text := &lessonText{Name: l.Name, Track: "cas", Lesson: parsed, Questions: []*quiz.Question{}}
 	if l.Scenario != nil {
 		text.Track = "raft"

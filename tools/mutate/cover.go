@@ -37,6 +37,7 @@ func measureCoverage(dir string, patterns []string, seed uint64, limit time.Dura
 	if _, err := goCommand("build", "-cover", "-coverpkg", covered, "-o", program, "./cmd/castaway"); err != nil {
 		return nil, err
 	}
+	// No mutant is active, and there is no CPU limit: --for ends the campaign.
 	failure, _ := (&runner{}).run("", dir, 0, "env", "GOCOVERDIR="+counters, program,
 		"fuzz", "--quiet", "--jobs=1", fmt.Sprint("--seed=", seed), "--for="+limit.String())
 	if failure != "" {
@@ -75,6 +76,7 @@ func reportCoverage(out io.Writer, s *source, blocks []block) {
 			continue
 		}
 
+		// List each package once, at its first statement.
 		if total[dir] == 0 && b.size > 0 {
 			dirs = append(dirs, dir)
 		}

@@ -114,6 +114,7 @@ func killAll(r *runner) ([]result, error) {
 		return nil, err
 	}
 
+	// First make sure that the fuzzer passes without a mutant, whose ID is "".
 	var original result
 	err = cached(filepath.Join(saved, "original"), &original, func(x *result) error {
 		if *limit > 0 {
@@ -194,6 +195,7 @@ func printSummary(mutants []*mutant, results []result) {
 		if r.Tests != "" {
 			byTests++
 		}
+		// If the fuzzer was skipped (-limit 0), list only the survivors.
 		if r.Tests == "" || *limit > 0 {
 			fmt.Printf("%v: %v\n", mutants[i], r)
 		}

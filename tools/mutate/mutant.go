@@ -27,6 +27,7 @@ func (m *mutant) line() int { return m.file.fset.Position(m.node.Pos()).Line }
 // layer returns the top-level folder to which m belongs. For example, internal/kv belongs to kv.
 func (m *mutant) layer() string {
 	top, _, _ := strings.Cut(strings.TrimPrefix(m.file.name, "internal/"), "/")
+	// An internal package without a top-level counterpart belongs to internal.
 	if _, err := os.Stat(top); err != nil {
 		return "internal"
 	}
@@ -59,6 +60,7 @@ func findMutants(f *sourceFile) (all []*mutant) {
 			}
 			for _, replacement := range replacements(f, n) {
 				key := strings.Join([]string{f.name, function.Name.Name, f.textOf(n), replacement}, "\n")
+				// The count gives equal changes in one function different IDs.
 				seen[key]++
 				id := fmt.Sprintf("%.4x", sha256.Sum256(fmt.Append(nil, key, seen[key])))
 				all = append(all, &mutant{id, f, function, n, replacement})
@@ -110,6 +112,7 @@ func replacements(f *sourceFile, n ast.Node) []string {
 	case *ast.CallExpr:
 		return droppedClone(f, n)
 	case *ast.AssignStmt:
+		// Dropping a declaration would not compile.
 		if n.Tok != token.DEFINE {
 			return []string{""}
 		}
@@ -129,6 +132,7 @@ func droppedClone(f *sourceFile, call *ast.CallExpr) []string {
 	switch {
 	case !ok || !strings.EqualFold(s.Sel.Name, "clone") && s.Sel.Name != "Clip":
 		return nil
+	// The value is the argument in slices.Clone(x), and the receiver in x.Clone().
 	case len(call.Args) == 1:
 		return []string{f.textOf(call.Args[0])}
 	}

@@ -51,6 +51,7 @@ func newRunner(dir string, mutants []*mutant) (*runner, error) {
 	texts := map[string]string{"internal/mutant/mutant.go": mutantPackage}
 	for _, m := range mutants {
 		text := instrument(m.file, mutants, func(m *mutant) string { return "mutant.Is(0x" + m.id + ")" })
+		// Add the import directly after the package clause.
 		end := m.file.offset(m.file.syntax.Name.End())
 		texts[m.file.name] = text[:end] + `; import "` + module + `/internal/mutant"` + text[end:]
 
@@ -104,6 +105,7 @@ func (r *runner) buildTests(top string) (programs []testProgram, err error) {
 
 	for dir := range strings.FieldsSeq(strings.ReplaceAll(list, module+"/", "")) {
 		_, err := goCommand("test", "-c", "-vet=off", "-overlay", r.overlay, "-o", r.flatName(dir), "./"+dir)
+		// Empty the file, so that it lists only the mutants that this package's tests reach.
 		if err := errors.Join(err, os.WriteFile(r.reachedFile(), nil, 0o600)); err != nil {
 			return nil, err
 		}

@@ -81,6 +81,7 @@ func (s *source) sample(seed uint64, n int, include func(*mutant) bool) (list []
 		}
 	}
 
+	// Unlike a shuffle, sorting by hash keeps the order of the other mutants when the code changes.
 	rank := map[*mutant]string{}
 	for _, m := range all {
 		rank[m] = fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, seed, m.id)))
@@ -123,6 +124,7 @@ func instrument(f *sourceFile, mutants []*mutant, condition func(*mutant) string
 	for _, m := range mutants {
 		from, to := f.offset(m.function.Body.Lbrace)+1, f.offset(m.function.Body.Rbrace)
 		body := f.text[from:f.offset(m.node.Pos())] + m.replacement + f.text[f.offset(m.node.End()):to]
+		// Without a return, the mutated body would run on into the original.
 		if m.function.Type.Results == nil {
 			body += "\nreturn"
 		}

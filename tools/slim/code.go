@@ -85,6 +85,7 @@ func readFunction(body []byte) (*function, error) {
 		return nil, r.err
 	}
 
+	// locals has the number of groups, then each group's count and type. Global 0 is Go's stack pointer.
 	firstLocalIsI32 := len(f.locals) > 2 && f.locals[1] == 1 && f.locals[2] == typeI32
 	copiesSP := len(code) > 2 && code[0].is(opGlobalGet, 0) && code[1].is(opLocalSet, localSP)
 	f.usesGoABI = firstLocalIsI32 && copiesSP
@@ -123,6 +124,7 @@ func (f *function) add(i instruction) {
 	case opEnd:
 		f.depth--
 		f.openDepth = min(f.openDepth, f.depth)
+		// "if; br n; end" becomes "br_if n-1", because the if's own block is gone.
 		if t := f.matchTail(opIf, opBr); t != nil && t[1].n > 0 {
 			f.replaceTail(t, opWith(opBrIf, t[1].n-1))
 			return
@@ -130,6 +132,7 @@ func (f *function) add(i instruction) {
 	case opBrTable:
 		f.readJumpTable(i)
 	case opBr:
+		// Setting a resume point and repeating the loop becomes a direct branch, if the target block is still open.
 		t := f.matchTail(opI32Const, opLocalSet)
 		if t != nil && t[1].n == localResumePoint && f.depth-int(i.n) == f.loopDepth {
 			if n := t[0].n; n < int64(len(f.resumeBlocks)) && f.resumeBlocks[n] <= f.openDepth {
@@ -138,10 +141,12 @@ func (f *function) add(i instruction) {
 			}
 		}
 	case opBrIf:
+		// A branch out of the outermost block unwinds the stack, so return 1 at once.
 		if f.unwinds && int(i.n) == f.depth-1 {
 			i.encoding = []byte(returnOne)
 		}
 	case opI32WrapI64:
+		// Extending to 64 bits, adding a constant and wrapping is the same as adding in 32 bits.
 		if t := f.matchTail(opI64ExtendI32U, opI64Const, opI64Add); t != nil {
 			f.replaceTail(t, opWith(opI32Const, int64(int32(t[1].n))), bareOp(opI32Add))
 			return
@@ -161,6 +166,7 @@ func (f *function) add(i instruction) {
 // readJumpTable records the target blocks of brTable, if that instruction is the dispatch table that Go emits at the
 // start of the function.
 func (f *function) readJumpTable(brTable instruction) {
+	// That table follows "loop; block; …; block; local.get" of the resume point.
 	before := len(f.code) - 1
 	if f.resumeBlocks != nil || before < 0 || !f.code[before].is(opLocalGet, localResumePoint) {
 		return
@@ -198,6 +204,7 @@ func (f *function) replaceTail(tail []instruction, replacement ...instruction) {
 // hoistFuncAddr stores addr, the function's own address, in a new local, and computes return addresses from that local
 // instead of from constants. Call sites then look alike in all functions, and compress better.
 func (f *function) hoistFuncAddr(addr int64) {
+	// The low 16 bits of an address select a resume point within the function.
 	within := func(i instruction) bool { return i.op == opI64Const && i.n&^0xffff == addr }
 	if !f.usesGoABI || !slices.ContainsFunc(f.code, within) {
 		return
@@ -217,6 +224,7 @@ func (f *function) hoistFuncAddr(addr int64) {
 			code = append(code, opWith(opI64Const, i.n-addr))
 			i = bareOp(opI64Or)
 		case i.op >= opLocalGet && i.op <= opLocalTee && i.n >= localFuncAddr:
+			// The new local moves the later ones up by one.
 			i = opWith(i.op, i.n+1)
 		}
 		code = append(code, i)

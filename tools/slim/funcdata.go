@@ -29,6 +29,7 @@ var moduleGoFunc = map[string]int{"go1.26": 320, "go1.27": 344}[goruntime.Releas
 // funcData returns the part of m that holds the Go runtime's FUNCDATA, located through runtime.moduledata. table is
 // the offset of the pclntab in m.bytes.
 func (m *memory) funcData(table int) ([]byte, error) {
+	// moduledata begins with a pointer to the pclntab. Try each occurrence until the other fields are plausible.
 	pointer := binary.LittleEndian.AppendUint64(nil, uint64(m.base+table))
 	for at := 0; ; at++ {
 		i := bytes.Index(m.bytes[at:], pointer)
@@ -54,6 +55,7 @@ func (t *funcTable) stripFuncData(f []byte, npcdata int) error {
 	}
 
 	for k := range n {
+		// The _func is followed by 4-byte offsets: first those of PCDATA, then those of FUNCDATA.
 		offset := f[funcSize+4*(npcdata+k):][:4]
 		at := binary.LittleEndian.Uint32(offset)
 		if at == noData {
@@ -65,6 +67,7 @@ func (t *funcTable) stripFuncData(f []byte, npcdata int) error {
 
 		switch k {
 		case funcDataInlTree:
+			// The inline tree's length is not stored, so derive it from the highest index that is used.
 			_, lastCall, err := t.readPCValues(uint32At(f, funcSize+4*inlTreeIndex))
 			if err != nil {
 				return err
@@ -72,6 +75,7 @@ func (t *funcTable) stripFuncData(f []byte, npcdata int) error {
 			t.dropped[at] = max(t.dropped[at], inlinedCallSize*(lastCall+1))
 		case funcDataArgInfo:
 			t.dropped[at] = max(t.dropped[at], bytes.IndexByte(t.data[at:], traceArgsEndSeq)+1)
+		// This one is unlinked, but its bytes are not zeroed.
 		case funcDataArgLiveInfo:
 		default:
 			t.needed[at] = true

@@ -67,6 +67,7 @@ func (i instruction) isLoad() bool { return i.op >= opI32Load && i.op <= opI64Lo
 // withOffset returns a copy of the load instruction i with the given memory offset.
 func (i instruction) withOffset(offset int64) instruction {
 	i.n = offset
+	// encoding[1] is the alignment, which stays.
 	i.encoding = binary.AppendUvarint([]byte{i.op, i.encoding[1]}, uint64(offset))
 	return i
 }
@@ -95,6 +96,7 @@ func (r *reader) instruction() instruction {
 	case op == opBr, op == opBrIf, op == opCall, opLocalGet <= op && op <= opGlobalSet:
 		i.n = int64(r.uint())
 	case op == opBrTable:
+		// n labels are followed by the default label.
 		for n := r.uint(); n >= 0 && r.err == nil; n-- {
 			i.labels = append(i.labels, r.uint())
 		}
@@ -107,6 +109,7 @@ func (r *reader) instruction() instruction {
 		r.bytes(4)
 	case op == opF64Const:
 		r.bytes(8)
+	// These have no operands.
 	case op <= opReturn, op == opDrop, op == opSelect, opI32Eqz <= op && op <= opI64Extend32S:
 	case op == opPrefixFC:
 		r.skipPrefixedOp()
@@ -119,6 +122,7 @@ func (r *reader) instruction() instruction {
 
 // skipPrefixedOp skips the subopcode and operands of a WebAssembly instruction whose 0xFC prefix has been read.
 func (r *reader) skipPrefixedOp() {
+	// The operands are memory indexes of one byte: two for a copy, and one for a fill.
 	switch op := r.byte(); {
 	case op == fcMemoryCopy:
 		r.bytes(2)

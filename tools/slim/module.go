@@ -87,6 +87,7 @@ func readData(section []byte) (*memory, error) {
 	var list []segment
 	first, end := maxMemory, 0
 	for range r.uint() {
+		// A segment is its mode (0 for active), its address as "i32.const at; end", and its bytes.
 		mode, op := r.byte(), r.byte()
 		at := r.int()
 		last := r.byte()
@@ -126,6 +127,7 @@ func (m *memory) encode() []byte {
 		segment, after, _ := bytes.Cut(rest, gap)
 		rest = bytes.TrimLeft(after, "\x00")
 
+		// A segment is its mode (0 for active), its address as "i32.const address; end", and its bytes.
 		body = appendInt(append(body, 0, opI32Const), int64(address))
 		body = appendSized(append(body, opEnd), bytes.TrimRight(segment, "\x00"))
 	}
@@ -185,6 +187,7 @@ func (r *reader) int() int {
 		b := r.byte()
 		n |= int64(b&0x7f) << shift
 		if b < 0x80 {
+			// In the last byte, bit 6 is the sign, which is extended.
 			if b&0x40 != 0 {
 				n |= -1 << (shift + 7)
 			}
@@ -200,6 +203,7 @@ func appendInt(b []byte, n int64) []byte {
 	for {
 		c := byte(n & 0x7f)
 		n >>= 7
+		// Stop when the remaining bits only repeat the sign, which is bit 6 of c.
 		if n == 0 && c&0x40 == 0 || n == -1 && c&0x40 != 0 {
 			return append(b, c)
 		}

@@ -64,6 +64,7 @@ func stripTraceData(m *memory) error {
 		return err
 	}
 
+	// Build a zeroed copy of the tables, into which stripFunc copies what must be kept.
 	t.stripped = make([]byte, t.functions)
 	copy(t.stripped, t.b[:t.names])
 	for i := range t.total {
@@ -81,6 +82,8 @@ func readFuncTable(b []byte) (*funcTable, error) {
 	if len(b) < headerSize {
 		return nil, errTruncated
 	}
+
+	// The words of runtime.pcHeader follow the 8 bytes of tableMagic.
 	word := func(i int) int { return int(binary.LittleEndian.Uint64(b[8+8*i:])) }
 	t := &funcTable{
 		b:         b,
@@ -117,6 +120,7 @@ func (t *funcTable) stripFunc(i int) error {
 	for _, field := range []int{pcfileOffset, pclnOffset, cuOffset, startLineOffset} {
 		clear(f[field:][:4])
 	}
+	// This reads a PCDATA table, so it must come before they are cleared.
 	if err := t.stripFuncData(f, n); err != nil {
 		return fmt.Errorf("function %d: %w", i, err)
 	}
@@ -141,6 +145,7 @@ var keptNames = []string{"reflect.makeFuncStub", "reflect.methodValueCall"}
 // stripName zeroes the nameOff field of a runtime._func, unless the runtime looks the function up by name.
 func (t *funcTable) stripName(f []byte) {
 	begin := t.names + uint32At(f, nameOffset)
+	// The table of names ends at t.units. Leave an offset beyond it alone.
 	if begin >= t.units {
 		return
 	}
@@ -179,6 +184,7 @@ func (t *funcTable) readPCValues(offset int) (table []byte, highest int, err err
 		}
 		value += delta>>1 ^ -(delta & 1) // zigzag encoding
 		highest = max(highest, value)
+		// Skip the difference of the PC.
 		r.uint()
 	}
 	return table[:len(table)-len(r.b)], highest, r.err

@@ -217,12 +217,14 @@ func (a *account) enqueue(w *waiter) *list.Element {
 	b.waitersHold += min(w.amount, b.limits.WaiterHolds)
 
 	switch {
+	// A connection's first waiter is exempt from AllWaitersHold.
 	case a.queue.Len() == 1:
 		b.waiting = append(b.waiting, a)
 	case b.waitersHold > b.limits.AllWaitersHold && !w.committed:
 		a.resolve(place, ErrExhausted)
 	}
 	if a.closed {
+		// Closing again fails the new waiter.
 		a.close()
 	}
 
@@ -270,6 +272,7 @@ func (b *Budget) wake() {
 		if w := first.Value.(*waiter); w.committed || next.fits(w.amount) {
 			next.resolve(first, nil)
 		} else {
+			// A waiter that does not fit is only ready because the Budget is stopping.
 			next.resolve(first, ErrStopping)
 		}
 	}
@@ -280,6 +283,7 @@ func (b *Budget) startInterval() {
 	for _, a := range b.accounts {
 		a.lastPending = a.pending
 		a.progress = 0
+		// Without a timer there was a gap in the checks, so earlier stalls don't count.
 		if b.timer == nil {
 			a.stalledChecks = 0
 		}
@@ -307,6 +311,7 @@ func (b *Budget) startInterval() {
 func (b *Budget) check() (victims []*Conn) {
 	var stalled []*account
 	for _, a := range b.accounts {
+		// An amount only counts if it was pending at both ends of the interval.
 		if a.progress*maxDrainChecks < min(a.pending, a.lastPending) {
 			a.stalledChecks++
 			stalled = append(stalled, a)
@@ -392,6 +397,7 @@ func (g *Grant) Release() {
 	a.budget.mu.Lock()
 	defer a.budget.mu.Unlock()
 
+	// A pending grant of a closed account was released by the closing.
 	if !g.pending || !a.closed {
 		a.add(-g.amount)
 		if g.pending {

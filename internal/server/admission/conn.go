@@ -71,6 +71,7 @@ func ConnAt(addr net.Addr) *Conn {
 
 // Read implements net.Conn.
 func (c *Conn) Read(p []byte) (int, error) {
+	// Until the client's extra HTTP/2 settings acknowledgement is removed, all input passes through the filter.
 	for len(c.unread) == 0 && c.readAck.active && len(p) > 0 {
 		n, err := c.Conn.Read(p)
 		c.unread = c.readAck.filter(p[:n])
@@ -93,6 +94,7 @@ func (c *Conn) Read(p []byte) (int, error) {
 
 // Write implements net.Conn.
 func (c *Conn) Write(p []byte) (int, error) {
+	// Drop the server's HTTP/2 settings acknowledgement, because firstContentType has sent one already.
 	if c.ownAck.active {
 		if _, err := c.Conn.Write(c.ownAck.filter(p)); err != nil {
 			return 0, err
@@ -128,6 +130,7 @@ func (c *Conn) abort() {
 
 // SetIdle says whether the connection may be closed to make room for another. A new connection may.
 func (c *Conn) SetIdle(idle bool) {
+	// A connection that is in use already needs no change, and so no lock.
 	if !idle && c.spare.Load() == nil {
 		return
 	}
@@ -162,6 +165,7 @@ func (c *Conn) BeginWork() {
 // EndWork reports that a response is ready, so that the rest is up to the client.
 func (c *Conn) EndWork() {
 	if c != nil {
+		// Count this as progress, so that Drain gives the client another interval to read the response.
 		c.activity.Add(minDrainBytes)
 		c.working.Add(-1)
 	}

@@ -110,6 +110,7 @@ func (g *Gate) admit(raw net.Conn) *Conn {
 
 	g.mu.Lock()
 	g.conns[c] = struct{}{}
+	// Prefer the oldest connection that has never sent a request (silent), then the oldest idle one.
 	var victim *Conn
 	switch {
 	case g.stopped:
@@ -242,6 +243,8 @@ func (g *Gate) Drain(ctx context.Context) error {
 		case <-g.removed:
 		case <-tick.C:
 			for c, before := range activity {
+				// Read working first: EndWork raises activity before it lowers working, so one of them shows the
+				// request.
 				working := c.working.Load() > 0
 				activity[c] = c.activity.Load()
 				if !working && activity[c]-before < minDrainBytes {

@@ -80,6 +80,7 @@ func (c *Conn) firstContentType(r *prelude, maxStreams uint32) (string, error) {
 		frame, err = framer.ReadFrame()
 		switch f := frame.(type) {
 		case *http2.SettingsFrame:
+			// Acknowledge only the first settings. They also lift the handshake's deadline.
 			if !c.ownAck.active {
 				c.ownAck.active = true
 				err = errors.Join(framer.WriteSettingsAck(), c.raw.SetDeadline(time.Time{}))

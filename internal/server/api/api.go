@@ -90,6 +90,7 @@ func (c Config) withDefaults() Config {
 		orDefault(&c.MaxConcurrentStreams, math.MaxInt32)
 	}
 	orDefault(&c.MaxConnections, admission.DefaultMaxConns())
+	// Above the limit on calls, so that a client with too many gets an error instead of waiting.
 	orDefault(&c.MaxConcurrentStreams, 2*maxCallsPerConn)
 
 	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))

@@ -106,6 +106,7 @@ func (s *service) UserChangePassword(
 	} else if hash, malformed := base64.StdEncoding.DecodeString(r.HashedPassword); malformed == nil {
 		change.Hash = string(hash)
 	} else {
+		// This is etcd's error for a hash that is not base64.
 		err = authn.ErrNoPassword
 	}
 	if err != nil {

@@ -94,6 +94,7 @@ func (c *call) serve(forGateway bool) error {
 	if c.method.unary != nil {
 		return c.serveUnary()
 	}
+	// Only the client would end this stream, so end it when the server stops. The deferred call unregisters that.
 	if c.method.is(endless) && c.transport != nil {
 		defer context.AfterFunc(c.server.stopping, func() {
 			_ = c.transport.WriteStatus(status.Convert(rpctypes.ErrGRPCStopped)) // fails if the client has left
@@ -146,6 +147,7 @@ func (c *call) serveUnary() error {
 		return r, c.memoryFor(r), nil
 	}
 
+	// A read of many keys (a scan) can be repeated, so its result need not be kept while it waits for memory.
 	d := estimate(request)
 	if d.scans && !d.writes {
 		c.request.SetPending(true) // it can wait for long, behind the connection's other scans
@@ -156,6 +158,7 @@ func (c *call) serveUnary() error {
 		return c.send(r, grant)
 	}
 
+	// Any other request runs once. It first takes a slot if its result may be large, or if it scans.
 	var err error
 	if d.keys > maxFewKeys {
 		c.slot, err = acquire(ctx, b.results, c.conn, slotBytes)
@@ -176,6 +179,7 @@ func (c *call) serveUnary() error {
 	}
 
 	wait := (*admission.Budget).Acquire
+	// The write has taken effect, so lack of memory must not fail the call.
 	if d.writes {
 		wait = (*admission.Budget).AcquireCommitted
 	}
@@ -192,6 +196,7 @@ func (c *call) RecvMsg(message any) error {
 	if err == nil {
 		err = c.decode(data, message)
 	}
+	// In a stream of requests, a grant ends with the decoding. A call's only request keeps its grant.
 	if c.method.is(manyRequests) || err != nil {
 		grant.Release()
 		if errors.Is(err, io.EOF) && !c.method.is(manyRequests) {
@@ -243,6 +248,7 @@ func (c *call) read() (data mem.BufferSlice, grant admission.Grant, err error) {
 		err = status.Errorf(codes.ResourceExhausted, "grpc: received message larger than max (%d vs. %d)", size, limit)
 	case header[0] != 0:
 		err = status.Error(codes.Unimplemented, "castaway: compressed requests are not supported")
+	// A request through the gateway already has a grant for its HTTP body.
 	case size > freeRequestBytes && c.gateway == nil:
 		grant, err = acquire(c.Context(), c.server.budgets.requests, c.conn, size)
 		grant.SetPending(true)
@@ -285,6 +291,7 @@ func (c *call) decode(data mem.BufferSlice, message any) error {
 		}
 	case *pb.TxnRequest:
 		elements, err := checkTxn(whole.ReadOnlyData(), c.server.config.TxnOps)
+		// For the gateway, bufferBody has taken this grant.
 		if err == nil && elements > freeElements && c.gateway == nil {
 			c.decoded, err = acquire(c.Context(), c.server.budgets.decoded, c.conn, int64(elements)*elementBytes)
 		}
@@ -302,6 +309,7 @@ func (c *call) decode(data mem.BufferSlice, message any) error {
 // SendMsg implements grpc.ServerStream for streaming methods.
 func (c *call) SendMsg(message any) error {
 	c.endWork()
+	// While sending, the call's slot waits for the client, who counts as stalled if it does not read.
 	c.slot.SetPending(true)
 	defer c.slot.SetPending(false)
 
@@ -332,6 +340,7 @@ func (c *call) memoryFor(r response) int64 {
 func (c *call) send(r response, grant admission.Grant) error {
 	defer c.endWork()
 	if c.gateway != nil {
+		// The HTTP request takes over the grant, because the client reads the response from there.
 		grant.SetPending(c.method.stream != nil)
 		c.gateway.expect(grant)
 		grant = admission.Grant{}

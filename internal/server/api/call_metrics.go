@@ -67,6 +67,7 @@ func (m *methodCounter) countHandled(err error) {
 	if !isStatus {
 		s = status.FromContextError(err) // gRPC maps context errors to status codes in the same way
 	}
+	// Unauthenticated is the highest code that gRPC defines.
 	m.handled[min(s.Code(), codes.Unauthenticated)].Inc()
 }
 

@@ -26,6 +26,7 @@ func membersToWire(members []Member) (list []*pb.Member) {
 }
 
 func (s *service) MemberList(ctx context.Context, r *pb.MemberListRequest) (*pb.MemberListResponse, error) {
+	// Without a cluster, this server is the only member.
 	list := []Member{{
 		ID: s.backend.Identity().Member, Name: s.config.Name,
 		ClientURLs: s.config.ClientURLs, PeerURLs: []string{PeerURL},

@@ -26,6 +26,7 @@ func (rawCodec) Marshal(v any) (mem.BufferSlice, error) { return v.(mem.BufferSl
 
 // Unmarshal implements encoding.CodecV2.
 func (rawCodec) Unmarshal(data mem.BufferSlice, v any) error {
+	// gRPC frees data after this call, so keep a reference.
 	data.Ref()
 	*v.(*mem.BufferSlice) = data
 	return nil
@@ -104,6 +105,7 @@ func (r response) encode(grant admission.Grant) (mem.BufferSlice, *outgoing, err
 	}
 
 	out.grant.SetPending(true)
+	// Each chunk that gRPC frees shows the client's progress. The last one includes the remainder.
 	chunks := make(mem.BufferSlice, max(1, r.size/chunkBytes))
 	out.unsent.Store(int32(len(chunks)))
 	for i := range len(chunks) - 1 {
@@ -134,6 +136,7 @@ func (o *outgoing) Get(size int) *[]byte {
 
 // Put implements mem.BufferPool.
 func (o *outgoing) Put(chunk *[]byte) {
+	// The chunks share one allocation, which is only free after the last of them.
 	if o.unsent.Add(-1) > 0 {
 		o.grant.Progress(chunkBytes)
 		return

@@ -64,6 +64,7 @@ func (s *Server) limit(next http.Handler, precheck func(http.ResponseWriter, *ht
 		defer x.release()
 		r = r.WithContext(x.ctx)
 		if x.conn != nil {
+			// The gate has removed TLS, so net/http does not know of it.
 			r.TLS = x.conn.TLS
 		}
 		if r.ContentLength != 0 { // net/http also reads the body of a request that was rejected
@@ -87,6 +88,7 @@ func (x *exchange) serve(next http.Handler, r *http.Request) error {
 		return status.Error(codes.Unavailable, "castaway: gRPC needs a connection of its own")
 	}
 
+	// A request with large headers counts as several calls.
 	place, ok := x.server.budgets.calls.TryAcquire(x.conn, 1+headerBytes(r)/freeRequestBytes)
 	if !ok {
 		return rpctypes.ErrGRPCRequestTooManyRequests
@@ -200,6 +202,7 @@ func (x *exchange) readBody(r *http.Request) (body []byte, grant admission.Grant
 	var buffer bytes.Buffer
 	_, err = io.CopyN(&buffer, r.Body, freeRequestBytes+1)
 	if err == nil {
+		// A body of unknown length (-1) needs a grant for the largest one allowed.
 		size := cmp.Or(max(r.ContentLength, 0), limit)
 		if grant, err = x.acquireBody(size); err != nil {
 			return nil, grant, err
@@ -249,6 +252,7 @@ func (b *streamBody) Read(p []byte) (n int, err error) {
 		return 0, x.server.config.bodyTooLarge()
 	}
 
+	// A message's size is not known in advance, so the first large one takes a grant for the limit.
 	if b.messageBytes > streamWindowBytes && !b.granted {
 		grant, err := x.acquireBody(limit)
 		if err != nil {

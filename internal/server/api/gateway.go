@@ -101,6 +101,7 @@ func (s *Server) exchangeFor(ctx context.Context) (*exchange, error) {
 
 // causeOf returns the gRPC status error with which ctx was canceled, or else err.
 func causeOf(ctx context.Context, err error) error {
+	// s is nil if ctx has not ended.
 	if s, isStatus := status.FromError(context.Cause(ctx)); isStatus && s != nil {
 		return s.Err()
 	}

@@ -76,6 +76,7 @@ func (s *Server) checkAccess(w http.ResponseWriter, r *http.Request) bool {
 		return false
 	}
 
+	// Respond with * if all origins are allowed, and otherwise with the request's origin if that is.
 	origin := "*"
 	if !allows(s.config.Origins, origin) {
 		origin = r.Header.Get("Origin")
@@ -85,6 +86,7 @@ func (s *Server) checkAccess(w http.ResponseWriter, r *http.Request) bool {
 		w.Header().Set("Access-Control-Allow-Methods", "POST, GET, OPTIONS, PUT, DELETE")
 		w.Header().Set("Access-Control-Allow-Headers", "accept, content-type, authorization")
 	}
+	// The headers are the whole response to a CORS preflight request.
 	return r.Method != http.MethodOptions
 }
 
@@ -97,6 +99,7 @@ func allows(list []string, name string) bool {
 func (s *Server) serveV2(w http.ResponseWriter, r *http.Request) {
 	isWatch, _ := strconv.ParseBool(r.URL.Query().Get("wait")) // the v2 handler reports an invalid value
 	if isWatch {
+		// A watch could wait forever, so shutdown cancels it. The deferred call unregisters that.
 		defer w.(*exchange).endOnShutdown()()
 	}
 

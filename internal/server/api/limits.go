@@ -155,6 +155,7 @@ func scan[R any](
 
 	var none R
 	var grant admission.Grant
+	// granted is the size of grant. The first attempt has none.
 	for granted := int64(0); ; {
 		result, bytes, err := attempt()
 		if err == nil && bytes <= 2*granted { // the result may have grown a little in the meantime
@@ -204,6 +205,7 @@ func estimate(request any) (d demand) {
 		isRange := len(r.GetRangeEnd()) > 0
 		d = demand{keys: 1, scans: isRange || r.GetRevision() > 0}
 		if isRange && !r.CountOnly {
+			// A limit of 0 or less means none.
 			d.keys = min(cmp.Or(max(r.Limit, 0), unbounded), unbounded)
 		}
 	case *pb.DeleteRangeRequest:
@@ -212,6 +214,7 @@ func estimate(request any) (d demand) {
 			d.keys = unbounded
 		}
 	case *pb.TxnRequest:
+		// Either branch may run, so add up both.
 		for _, ops := range [...][]*pb.RequestOp{r.GetSuccess(), r.GetFailure()} {
 			for _, op := range ops {
 				x := estimate(operationOf(op))
@@ -228,6 +231,7 @@ func estimate(request any) (d demand) {
 	case *pb.LeaseTimeToLiveRequest:
 		d.scans = r.Keys
 	default:
+		// All other requests count as small writes, which are never executed twice.
 		d = demand{keys: 1, writes: true}
 	}
 	return d

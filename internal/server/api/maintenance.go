@@ -84,6 +84,7 @@ func (s *service) HashKV(ctx context.Context, r *pb.HashKVRequest) (*pb.HashKVRe
 	if err != nil {
 		return nil, err
 	}
+	// As in etcd, the compact revision is -1 if there was no compaction.
 	return &pb.HashKVResponse{
 		Header: s.newHeader(), Hash: hash, HashRevision: int64(at), CompactRevision: max(-1, int64(store.Compacted())),
 	}, nil

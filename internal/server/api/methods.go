@@ -206,6 +206,7 @@ func sendEncoded(stream grpc.ServerStream, prefix []byte, r response) error {
 		return err
 	}
 
+	// Unknown fields are encoded verbatim, so an empty message can carry any bytes.
 	var raw emptypb.Empty
 	raw.ProtoReflect().SetUnknown(data)
 	return stream.SendMsg(&raw)

@@ -32,6 +32,7 @@ func (s *service) rangeStream(stream grpc.ServerStream) error {
 	}
 	var rest kv.RangeResponse
 	var err error
+	// A stream that was set up by Register is not a call, and has no budgets.
 	if c, limited := stream.(*call); limited {
 		rest, c.slot, err = scan(c.Context(), &c.server.budgets, c.conn, read)
 	} else {

@@ -212,6 +212,7 @@ func CrashOnPanic(handler http.Handler) http.Handler {
 			} else if p != nil {
 				text := fmt.Sprintf("%v\n\n%s", p, debug.Stack())
 				go func() { panic(text) }() // out of the reach of net/http's recover
+				// Wait for the process to end.
 				select {}
 			}
 		}()

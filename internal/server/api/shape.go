@@ -54,6 +54,7 @@ func checkTxn(data []byte, maxOps int) (elements int, err error) {
 	return s.result()
 }
 
+// measure adds an encoded TxnRequest and its nested transactions to s. depth is 1 for the outermost.
 func (s *txnShape) measure(txn []byte, maxOps, depth int) error {
 	if depth > maxTxnDepth {
 		return kv.ErrTooManyOps
@@ -70,6 +71,7 @@ func (s *txnShape) measure(txn []byte, maxOps, depth int) error {
 	if err != nil {
 		return err
 	}
+	// As in etcd, only the longest of the three lists counts against the limit.
 	used := max(lengths[txnCompareField], lengths[txnSuccessField], lengths[txnFailureField])
 	s.tooWide = s.tooWide || used > maxOps
 
@@ -105,6 +107,7 @@ func checkURLs(data []byte) error {
 
 // checkJSONURLs is checkURLs for JSON.
 func checkJSONURLs(data []byte) error {
+	// The commas bound the length of any list, without parsing.
 	if bytes.Count(data, []byte(",")) >= maxCheapElements {
 		return errTooManyURLs
 	}
@@ -171,6 +174,7 @@ func checkJSONTxn(data []byte, maxOps int) (elements int, err error) {
 		case c == ',':
 			commas[depth]++
 		case (c == '}' || c == ']') && depth > 0:
+			// A list has one more element than it has commas.
 			if c == ']' && commas[depth] >= maxOps {
 				s.tooWide = true
 			}

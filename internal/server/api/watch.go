@@ -47,6 +47,7 @@ func (s *service) Watch(stream pb.Watch_WatchServer) error {
 
 // sendWatchResponse sends r with a complete header.
 func (s *service) sendWatchResponse(stream pb.Watch_WatchServer, r watch.Response) error {
+	// The events bypass WatchToWire, which would copy them; see watchResponse.
 	events := r.Events
 	r.Events = nil
 	if r.Reason != "" && auth.DenialByText(r.Reason) != nil {

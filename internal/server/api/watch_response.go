@@ -54,6 +54,7 @@ func (r watchResponse) writeEvents(w *fieldWriter) {
 	}
 
 	for i := range r.events {
+		// An event is preceded by its length, so measure it first. A writer without data only measures.
 		var measured fieldWriter
 		measured.event(&r.events[i])
 		w.length(eventsField, measured.size)
@@ -74,6 +75,7 @@ type fieldWriter struct {
 // event writes the fields of an mvccpb.Event.
 func (w *fieldWriter) event(e *kv.Event) {
 	if e.Kind == kv.EventDelete {
+		// 1 is DELETE. PUT is 0, which protobuf omits.
 		w.integer(typeField, 1)
 	}
 	w.pairField(kvField, &e.KV)
@@ -84,6 +86,7 @@ func (w *fieldWriter) event(e *kv.Event) {
 
 // pairField writes a field of type mvccpb.KeyValue.
 func (w *fieldWriter) pairField(field protowire.Number, pair *kv.KeyValue) {
+	// The pair is preceded by its length, so measure it first. A writer without data only measures.
 	var measured fieldWriter
 	measured.pair(pair)
 	w.length(field, measured.size)

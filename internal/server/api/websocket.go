@@ -30,6 +30,7 @@ func (x *exchange) serveWebSocket(gateway http.Handler, r *http.Request) {
 		return // Upgrade has responded
 	}
 
+	// To the gateway, the socket looks like a POST with a streamed body.
 	socket := &webSocket{conn: conn, header: http.Header{}}
 	x.ResponseWriter = socket
 	r.Method = http.MethodPost

@@ -23,6 +23,7 @@ const (
 
 // get reads a key or lists a directory. It returns the parts of the response body, and its revision.
 func (h *Handler) get(ctx context.Context, q *request) ([][]byte, kv.Revision, error) {
+	// Try it as a small listing first. Only a large one waits for a turn, and is then read again.
 	body, index, err := h.getWithin(ctx, q, smallListingKeys, smallListingBytes)
 	if !errors.Is(err, kv.ErrResponseTooLarge) {
 		return body, index, err
@@ -152,6 +153,7 @@ func childrenOf(dir string, contents []kv.KeyValue) (children []child) {
 	for len(contents) > 0 {
 		key := contents[0].Key
 		n := 1
+		// The keys inside a subdirectory are consecutive. n becomes their number.
 		name, _, isDir := strings.Cut(key[start:], "/")
 		if isDir {
 			prefix := key[start : start+len(name)+len("/")]

@@ -73,6 +73,7 @@ func (h *Handler) readPath(ctx context.Context, targetPath string, maxKeys int64
 // readPathsAt reads a key or directory and its ancestors at rev (0 for the newest revision). paths lists the ancestors
 // first. It also reads up to maxKeys keys inside the last path (0 for all).
 func (h *Handler) readPathsAt(ctx context.Context, paths []string, rev kv.Revision, maxKeys int64) (*pathView, error) {
+	// Each path takes two reads: as a key, and as a directory. For an ancestor, one key shows that it exists.
 	var txn kv.TxnRequest
 	for i, p := range paths {
 		contents := kv.RangeRequest{Span: kv.Prefix(markerKey(p)), Revision: rev, Limit: 1}
@@ -86,6 +87,7 @@ func (h *Handler) readPathsAt(ctx context.Context, paths []string, rev kv.Revisi
 	if err != nil {
 		return nil, err
 	}
+
 	v := &pathView{revision: resp.Revision}
 	entries := make([]entry, len(paths))
 	for i, p := range paths {
@@ -129,6 +131,7 @@ func (v *pathView) checkReachable(mustExist bool) error {
 // changed since v was read.
 func (v *pathView) unchangedGuards() (all []kv.Compare) {
 	for _, e := range append(slices.Clip(v.parents), v.target) {
+		// A missing key compares as mod revision 0.
 		same := kv.Compare{Key: cmp.Or(e.pair.Key, e.path), Target: kv.TargetMod, Number: int64(e.pair.ModRevision)}
 		// Require only that the first key in the directory still exists, so that updating it causes no conflict.
 		if e.isDir() && e.pair.Key != markerKey(v.target.path) {
@@ -136,6 +139,7 @@ func (v *pathView) unchangedGuards() (all []kv.Compare) {
 		}
 		all = append(all, same)
 		if !e.isDir() {
+			// No directory may have appeared at this path either.
 			all = append(all, absentGuard(kv.Prefix(markerKey(e.path))))
 		}
 	}

@@ -37,6 +37,7 @@ func (h *Handler) toNode(ctx context.Context, e entry) *node {
 	case e.isFile():
 		n.Value = &e.pair.Value
 		n.Expiration = h.leaseExpiration(ctx, e.pair.Lease)
+	// Only a directory with a key of its own (a marker) can have a TTL.
 	case e.pair.Key == markerKey(e.path):
 		n.Expiration = markerDeadline(&e.pair)
 	}

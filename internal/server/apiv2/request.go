@@ -76,9 +76,11 @@ func parseRequest(r *http.Request) (*request, error) {
 	f.rejectIf(q.refresh && q.value != "", refreshValue, "A value was provided on a refresh")
 	f.rejectIf(q.refresh && q.ttl == 0, refreshNoTTL, "No TTL value set")
 	depth := strings.Count(q.path, "/")
+	// A POST (inOrder) creates its key one level below the path.
 	f.rejectIf(depth > maxDepth || q.inOrder && depth == maxDepth, invalidField,
 		"a key can have at most "+strconv.Itoa(maxDepth)+" levels")
 
+	// refresh only applies to writes that can update an existing key, and is otherwise ignored.
 	q.refresh = q.refresh && q.action.isPut() && q.action != actionCreate
 	return q, f.err
 }

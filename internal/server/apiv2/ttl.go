@@ -27,6 +27,7 @@ func (h *Handler) grantLease(ctx context.Context, ttl kv.TTL) (kv.LeaseID, error
 	id := leaseTag<<randomBits | rand.N[kv.LeaseID](1<<randomBits)
 	_, err := h.backend.Do(ctx, kv.LeaseGrantRequest{ID: id, TTL: ttl})
 	if errors.Is(err, kv.ErrLeaseExists) {
+		// The random ID is taken. errConflict makes the caller try again, with another.
 		return 0, errConflict
 	}
 	return id, err
@@ -68,6 +69,7 @@ func (h *Handler) leaseExpiration(ctx context.Context, id kv.LeaseID) time.Time 
 
 	// This fails only if the client has disconnected or the server has stopped.
 	l, _ := execute[kv.LeaseTimeToLiveResponse](ctx, h, kv.LeaseTimeToLiveRequest{ID: id})
+	// l.TTL is rounded down, and is -1 for a lease that is gone.
 	return timeAfter(min(l.TTL+1, l.Granted))
 }
 
@@ -89,6 +91,7 @@ func markerValue(ttl kv.TTL) string {
 // markerDeadline returns the expiry time stored in a directory's own key ("/dir/"). It is zero for other keys, and for
 // directories without a TTL.
 func markerDeadline(pair *kv.KeyValue) (t time.Time) {
+	// Key[1:] excludes the root, which can't expire.
 	if strings.HasPrefix(pair.Key, "/") && strings.HasSuffix(pair.Key[1:], "/") {
 		t, _ = time.Parse(deadlineFormat, pair.Value)
 	}
@@ -131,6 +134,7 @@ func (h *Handler) trackDeadlines(ctx context.Context) {
 			delete(timers, pair.Key)
 		}
 		if at := markerDeadline(&pair); !at.IsZero() {
+			// prevIndex makes the deletion fail if the directory's key has changed since.
 			q := &request{action: actionExpire, path: pathOf(pair.Key), prevIndex: pair.ModRevision, recursive: true}
 			timers[pair.Key] = time.AfterFunc(time.Until(at), func() { h.expire(ctx, q) })
 		}
@@ -140,6 +144,7 @@ func (h *Handler) trackDeadlines(ctx context.Context) {
 	if err != nil {
 		return
 	}
+	// The span includes actionKey, which every change through v2 writes.
 	w, err := h.openWatch(ctx, kv.Span{Key: actionKey, End: kv.Prefix("/").End}, state.Store().Revision()+1)
 	if err != nil {
 		return
@@ -150,6 +155,7 @@ func (h *Handler) trackDeadlines(ctx context.Context) {
 		track(pair)
 	}
 	for changes := range watchRevisions(ctx, w) {
+		// Count the keys whose leases have expired. expire counts the directories.
 		fromV2 := slices.ContainsFunc(changes, func(c kv.Event) bool { return c.KV.Key == actionKey })
 		for _, c := range changes {
 			track(c.KV)

@@ -37,6 +37,7 @@ func (h *Handler) serveWatch(ctx context.Context, w http.ResponseWriter, q *requ
 	if err != nil {
 		return err
 	}
+	// Without a waitIndex, the watch begins with the next change.
 	from := cmp.Or(q.waitIndex, index+1)
 	if oldest := h.oldestWatchable(); q.waitIndex != 0 && from < oldest {
 		cause := fmt.Sprintf("the requested history has been cleared [%d/%d]", oldest, from)
@@ -71,6 +72,7 @@ func (h *Handler) oldestWatchable() kv.Revision {
 // error it just ends the response, as etcd does, and the client retries.
 func (h *Handler) streamEvents(ctx context.Context, w http.ResponseWriter, q *request, stream server.WatchStream) {
 	flush := func() { _ = http.NewResponseController(w).Flush() } // the context ends if the client is gone
+	// Send the header now, because the first event may be far off.
 	flush()
 
 	for changes := range watchRevisions(ctx, stream) {
@@ -86,6 +88,7 @@ func (h *Handler) streamEvents(ctx context.Context, w http.ResponseWriter, q *re
 			flush()
 		}
 
+		// End the stream of a watcher that lags too far.
 		if changes[0].KV.ModRevision+1 < h.oldestWatchable() {
 			return
 		}
@@ -121,6 +124,7 @@ func (h *Handler) openWatch(ctx context.Context, span kv.Span, from kv.Revision)
 func watchRevisions(ctx context.Context, w server.WatchStream) iter.Seq[[]kv.Event] {
 	return func(yield func([]kv.Event) bool) {
 		for {
+			// This acknowledges the previous response, at first the one that openWatch has read.
 			w.Next()
 			var r watch.Response
 			var open bool
@@ -170,6 +174,7 @@ func (h *Handler) eventsForWatcher(ctx context.Context, q *request, changes []kv
 		return nil, err
 	}
 	for _, pair := range note.KVs {
+		// The value is the action and the path, such as "set /a/b".
 		if word, path, ok := strings.Cut(pair.Value, " /"); ok {
 			events, err := h.eventsFromV2(ctx, q, action(word), "/"+path, changes)
 			return slices.Values(events), err

@@ -30,6 +30,7 @@ func (t *pathLocks) lock(q *request) (release func()) {
 		return t.all.Unlock
 	}
 
+	// Paths share 256 locks, by their hash.
 	own := &t.paths[byte(crc32.ChecksumIEEE([]byte(q.path)))]
 	own.Lock()
 	t.all.RLock()
@@ -58,6 +59,7 @@ func (h *Handler) write(ctx context.Context, q *request) (*event, kv.Revision, e
 func (h *Handler) tryWrite(ctx context.Context, q *request) (*event, error) {
 	target := q.path
 	if q.inOrder {
+		// A POST names its key after the next revision, padded so that the keys sort by age.
 		index, err := h.currentIndex(ctx)
 		if err != nil {
 			return nil, err
@@ -96,6 +98,7 @@ func (q *request) checkPreconditions(v *pathView) error {
 		return err
 	}
 
+	// A directory's own key (its marker) sorts first, so any other last key is a child.
 	hasChildren := len(v.contents) > 0 && v.contents[len(v.contents)-1].Key != markerKey(t.path)
 	switch {
 	case q.action == actionCreate && t.exists():
@@ -129,6 +132,7 @@ func (q *request) acceptsDir() bool {
 	if q.action == actionDelete || q.action == actionExpire {
 		return q.dir || q.recursive
 	}
+	// An update without a value changes only the TTL.
 	return q.action == actionUpdate && q.value == ""
 }
 
@@ -155,6 +159,7 @@ func (h *Handler) put(ctx context.Context, q *request, v *pathView) (_ *event, e
 	if t.isFile() && put.Key != t.path { // a directory replaces the key
 		txn.Success = append(txn.Success, kv.DeleteRangeRequest{Span: kv.Span{Key: t.path}})
 	}
+	// The final read returns the stored key with its revisions, for the response.
 	txn.Success = append(txn.Success, put, q.actionPut(t.path), kv.RangeRequest{Span: kv.Span{Key: put.Key}})
 
 	resp, err := h.commit(ctx, txn)
@@ -175,6 +180,7 @@ func (h *Handler) remove(ctx context.Context, q *request, v *pathView) (*event, 
 	if t.isDir() {
 		span = kv.Prefix(markerKey(t.path))
 		if !q.recursive {
+			// The directory must still be empty: no key may follow its own (the marker).
 			txn.Compare = append(txn.Compare, absentGuard(kv.Span{Key: span.Key + "\x00", End: span.End}))
 		}
 	}

@@ -101,6 +101,7 @@ func (t *signedTokens) checkKeys() error {
 		return errors.New("there is no key: add priv-key=FILE")
 	}
 	if t.signingKey == nil {
+		// This server only verifies the tokens of another issuer.
 		return nil
 	}
 
@@ -124,6 +125,7 @@ func readPair[Private, Public any](
 	}
 
 	t.verifyingKey, err = readKey("pub-key", public, parsePublic)
+	// Without a file for the public key, derive it from the private one.
 	if signer, ok := t.signingKey.(crypto.Signer); ok && public == "" {
 		t.verifyingKey = signer.Public()
 	}

@@ -39,6 +39,7 @@ func (t *simpleTokens) Issue(user string, revision uint64) (string, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
+	// Deleting expired sessions only when their number has doubled keeps the cost per token constant.
 	if len(t.sessions) >= t.sweepAt {
 		maps.DeleteFunc(t.sessions, func(_ string, s *session) bool { return now.Sub(s.lastUsed) > t.ttl })
 		t.sweepAt = 2 * len(t.sessions)

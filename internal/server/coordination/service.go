@@ -53,6 +53,7 @@ func (s *Service) Lock(ctx context.Context, r *LockRequest) (*LockResponse, erro
 	if err != nil {
 		return nil, err
 	}
+	// First means that the queue had nobody ahead of the caller.
 	if w.First {
 		return &LockResponse{Header: s.header(w.Enqueued), Key: []byte(w.Key)}, nil
 	}
@@ -184,6 +185,7 @@ func (s *Service) Observe(stream grpc.ServerStream) error {
 	}
 
 	var err error
+	// Begin with the current leader (revision 0), and continue from where each one's key was deleted.
 	for at := kv.Revision(0); err == nil; {
 		at, err = s.observeLeader(stream, string(r.Name), at)
 	}

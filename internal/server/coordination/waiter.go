@@ -76,6 +76,7 @@ const maxFreeNameBytes = 4 << 10
 // have a large value or unknown fields. On failure, w leaves the queue.
 func (s *Service) awaitTurn(ctx context.Context, w waiter, request proto.Message) error {
 	proto.Reset(request)
+	// The waiter keeps the queue's name, so the memory of a request with a long one stays accounted for.
 	if release, ok := ctx.Value(releaseKey{}).(func()); ok && len(w.Queue) <= maxFreeNameBytes {
 		release()
 	}
@@ -116,6 +117,7 @@ func (s *Service) awaitPredecessors(ctx context.Context, w queue.Waiter) error {
 			return nil
 		}
 
+		// Wait for the deletion of the key just ahead. Then look again, because earlier ones may remain.
 		err = s.follow(ctx, kv.Span{Key: earlier.KVs[0].Key}, earlier.Revision+1,
 			func(_ kv.Revision, e *kv.Event) (bool, error) { return e.Kind != kv.EventDelete, nil })
 		if err != nil && err != kv.ErrCompacted { //nolint:errorlint // after a compaction, it suffices to read again

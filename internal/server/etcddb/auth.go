@@ -80,6 +80,7 @@ func readAuth(tx *bbolt.Tx, disable bool) (auth.State, error) {
 	var revision uint64
 	if settings := tx.Bucket(authBucket); settings != nil {
 		enabled = bytes.Equal(settings.Get(authEnabledKey), []byte{1})
+		// The upper bound leaves room for later increments.
 		if value := settings.Get(authRevisionKey); len(value) == 8 && binary.BigEndian.Uint64(value) < math.MaxInt64/2 {
 			revision = binary.BigEndian.Uint64(value)
 		} else if value != nil {

@@ -24,6 +24,7 @@ func Hash(store *mvcc.Store, at kv.Revision) (uint32, error) {
 	}
 
 	table := crc32.MakeTable(crc32.Castagnoli)
+	// etcd's hash begins with the name of the bucket.
 	sum := crc32.Checksum(keyBucket, table)
 	for c := range store.Versions() {
 		if c.ModRevision > at {

@@ -63,6 +63,7 @@ func Load(path string, o Options) (state *machine.Machine, err error) {
 		return nil, err
 	}
 
+	// The timeout is for the file's lock. Without one, bbolt would wait for it forever.
 	db, err := bbolt.Open(path, 0, &bbolt.Options{ReadOnly: true, Timeout: time.Millisecond})
 	if errors.Is(err, berrors.ErrTimeout) {
 		return nil, ErrInUse
@@ -104,6 +105,7 @@ func verifyChecksum(path string) error {
 	if err != nil {
 		return err
 	}
+	// A database is a whole number of sectors, so the remainder shows whether a checksum follows.
 	if info.Size()%sector != sha256.Size {
 		return ErrNoChecksum
 	}
@@ -133,6 +135,7 @@ func checkSupported(tx *bbolt.Tx) error {
 
 // readState builds a state machine from an etcd database.
 func (o Options) readState(tx *bbolt.Tx) (*machine.Machine, error) {
+	// -1 means never compacted. A compaction that etcd has only scheduled counts as finished.
 	compacted := kv.Revision(-1)
 	for _, key := range compactionKeys {
 		if value := tx.Bucket(metaBucket).Get(key); value != nil {
@@ -164,6 +167,7 @@ func (o Options) readState(tx *bbolt.Tx) (*machine.Machine, error) {
 	}
 
 	config := machine.DefaultConfig(0)
+	// The lowest minimum, so that short leases keep their TTL.
 	config.Lease.MinTTL = 1
 	return machine.Assemble(config, store, maps.All(leases), users)
 }

@@ -54,6 +54,7 @@ type pageChecker struct {
 // checkPage checks the tree whose root is the page with the given ID.
 func (c *pageChecker) checkPage(id uint64, depth int) error {
 	var page []byte
+	// Read the page together with its overflow pages, whose number is in its header.
 	for next, last := id, id; next <= last; next++ {
 		if next < 2 || next >= uint64(len(c.used)) || c.used[next] { // pages 0 and 1 hold metadata
 			return fmt.Errorf("page %d does not exist, or is used twice", next)
@@ -81,6 +82,7 @@ func (c *pageChecker) checkElements(id uint64, page []byte, depth int, inline bo
 	word := func(offset int) int64 { return int64(binary.NativeEndian.Uint32(page[offset:])) }
 	kind := binary.NativeEndian.Uint16(page[8:])
 	count := int(binary.NativeEndian.Uint16(page[10:]))
+	// end is the end of the bytes that are accounted for. Each record must begin at or after it.
 	end := int64(pageHeaderSize + count*elementSize)
 	isValidBranch := kind == branchPage && count > 0 && !inline
 	if end > int64(len(page)) || kind != leafPage && !isValidBranch {
@@ -89,6 +91,8 @@ func (c *pageChecker) checkElements(id uint64, page []byte, depth int, inline bo
 
 	for i := range count {
 		at := pageHeaderSize + i*elementSize
+		// A branch element has a key's offset and size, and a child page. A leaf element has flags, the offset, and the
+		// sizes of key and value. Offsets are relative to the element.
 		key, keySize, valueSize := int64(at)+word(at), word(at+4), int64(0)
 		if kind == leafPage {
 			key, keySize, valueSize = int64(at)+word(at+4), word(at+8), word(at+12)

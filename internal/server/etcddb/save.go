@@ -86,6 +86,7 @@ func writeBuckets(ctx context.Context, db *bbolt.DB, state *machine.Machine) err
 
 	meta := batch{db: db, bucket: metaBucket}
 	meta.put(versionKey, []byte(storageVersion))
+	// A store that was never compacted reports -1.
 	if compacted := store.Compacted(); compacted >= 0 {
 		for _, key := range compactionKeys {
 			meta.put(key, encodeRevision(compacted, 0))

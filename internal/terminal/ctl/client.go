@@ -117,6 +117,7 @@ type call struct {
 	lease kv.LeaseID
 }
 
+// run executes the command, prints its error and notes, and returns its exit status.
 func (c *call) run(ctx context.Context) int {
 	err := c.dispatch(ctx)
 	f, isExitError := errors.AsType[*exitError](err)
@@ -156,6 +157,7 @@ func (c *call) dispatch(ctx context.Context) (err error) {
 	}
 
 	switch cmd := c.command; {
+	// A command with neither run nor refusal is a group, such as lease.
 	case c.isSet("help") || cmd.run == nil && cmd.refusal == "":
 		c.Printf("%s", cmd.help())
 		return nil
@@ -214,6 +216,7 @@ func (c *call) status(ctx context.Context) (Status, error) {
 // explainError returns the note for an error of the node, if there is more to say.
 func (c *call) explainError(ctx context.Context, err error) (note shell.Note) {
 	switch {
+	// The lab's console has no node to query.
 	case c.lab != nil:
 	case errors.Is(err, kv.ErrLeaseNotFound):
 		return c.offerLease(ctx)

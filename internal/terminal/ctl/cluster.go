@@ -44,11 +44,13 @@ func (c *call) runAlarm(ctx context.Context) error {
 	if len(c.args) > 0 {
 		return fail(exitBadArguments, "alarm %s command accepts no arguments", name)
 	}
+	// In the lab's console, the command goes to the simulator as text.
 	if c.lab != nil {
 		c.lab("alarm " + name)
 		return nil
 	}
 
+	// The zero request lists the alarms.
 	response, err := do[kv.AlarmResponse](ctx, c, kv.AlarmRequest{})
 	if name == "disarm" {
 		for _, a := range response.Alarms {
@@ -104,6 +106,7 @@ func (c *call) runMemberList(ctx context.Context) error {
 	case "table":
 		p.table([]string{"ID", "STATUS", "NAME", "PEER ADDRS", "CLIENT ADDRS", "IS LEARNER"}, row)
 	case "json":
+		// A member list's header has no revision, and 0 omits it.
 		header := jsonHeader(node, 0)
 		id := any(node.Member)
 		if p.isHex {
@@ -198,6 +201,7 @@ func (c *call) runStatus(ctx context.Context) error {
 
 	p := printer{isHex: c.isHex()}
 	problems := jsonList(alarms.Alarms, formatAlarm)
+	// As in the server's own status, the size is never 0.
 	size := max(node.Size, 1)
 	row := []string{
 		endpoint, fmt.Sprintf("%x", node.Member), version, storageVersion, formatBytes(size), formatBytes(size), "0%",
@@ -245,6 +249,7 @@ func (c *call) runStatus(ctx context.Context) error {
 // formatBytes formats a size in powers of 1000, with two or three digits.
 func formatBytes(n int64) string {
 	if n < 10 {
+		// A quota below 0, which means none, is shown as 0.
 		return fmt.Sprintf("%d B", max(n, 0))
 	}
 

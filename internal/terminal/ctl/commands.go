@@ -319,12 +319,14 @@ func Complete(line string) (lines []string) {
 		candidates = append(candidates, root.name+" ")
 	}
 	for _, child := range cmd.children {
+		// Subcommands are only offered while the command has no operand yet.
 		if child.refusal == "" && firstOperand(cmd, rest) < 0 {
 			candidates = append(candidates, child.name+" ")
 		}
 	}
 	for _, f := range cmd.allFlags() {
 		if f.help != "" && strings.HasPrefix(line[begin:], "-") {
+			// A flag that takes a value is completed with =.
 			candidates = append(candidates, "--"+f.name+map[bool]string{true: " ", false: "="}[f.kind == boolFlag])
 		}
 	}

@@ -51,6 +51,7 @@ func parseCommandLine(top *command, words []string) (l commandLine, err error) {
 		return l, err
 	}
 
+	// dash stays -1 unless there is a --.
 	l.dash = -1
 	for len(words) > 0 {
 		word := words[0]
@@ -88,6 +89,7 @@ func findCommand(cmd *command, words []string) (*command, []string, error) {
 	switch {
 	case len(matches) == 1:
 		return findCommand(matches[0], slices.Delete(slices.Clone(words), i, i+1))
+	// As in cobra, an unknown name is only an error at the top level. Below it, the word is an argument.
 	case cmd.parent == nil:
 		return nil, nil, unknownCommand(words[i])
 	default:
@@ -103,9 +105,11 @@ func firstOperand(cmd *command, words []string) int {
 		if word != "" && word[0] != '-' {
 			return i
 		}
+
 		isBool := slices.ContainsFunc(cmd.allFlags(), func(f flag) bool {
 			return f.kind == boolFlag && (word == "--"+f.name || word == "-"+f.short)
 		})
+		// After -x or --name, the next word is the flag's value.
 		if !isBool && !strings.Contains(word, "=") && (len(word) == 2 || strings.HasPrefix(word, "--")) {
 			i++
 		}
@@ -113,6 +117,7 @@ func firstOperand(cmd *command, words []string) int {
 	return -1
 }
 
+// takeLongFlag reads "name" or "name=value". It returns rest, the later words, without one that it took as the value.
 func (l *commandLine) takeLongFlag(text string, rest []string) ([]string, error) {
 	name, value, hasValue := strings.Cut(text, "=")
 	flags := l.command.allFlags()
@@ -134,6 +139,7 @@ func (l *commandLine) takeLongFlag(text string, rest []string) ([]string, error)
 }
 
 // takeShortFlags reads letters such as "i", "wjson" or "w=json".
+// It returns rest, the later words, without one that it took as a value.
 func (l *commandLine) takeShortFlags(letters string, rest []string) ([]string, error) {
 	flags := l.command.allFlags()
 	for letters != "" {
@@ -145,6 +151,7 @@ func (l *commandLine) takeShortFlags(letters string, rest []string) ([]string, e
 		case len(value) > 1 && value[0] == '=':
 			value = value[1:]
 		case flags[i].kind == boolFlag:
+			// A boolean takes no value, so the other letters are more flags.
 			value, remaining = "true", value
 		case value != "":
 		case len(rest) == 0:
@@ -195,6 +202,7 @@ func (l *commandLine) explainFlag(word string) (note shell.Note) {
 	}
 
 	switch near := syntax.Nearest(name, names); {
+	// If the flag exists, the mistake is in its value, which the error already explains.
 	case near == name:
 	case name == "--ttl":
 		note.Text = "version 3 has leases instead: lease grant SECONDS, then put --lease=ID"
@@ -202,6 +210,7 @@ func (l *commandLine) explainFlag(word string) (note shell.Note) {
 		note.Text = "version 3 has --prefix instead"
 	case name == "--version":
 		note = shell.Note{Text: "it is a command", Suggestion: "etcdctl version"}
+	// A flag of one letter is too short for a guess.
 	case near != "" && len(name) > 2:
 		note.Text = "did you mean " + near + "?"
 	case l.command.name == "put":

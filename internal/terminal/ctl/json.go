@@ -101,6 +101,7 @@ func jsonResponse(node Status, response any) any {
 			with("keys", jsonList(r.Keys, func(key string) []byte { return []byte(key) }))
 	case kv.LeaseListResponse:
 		leases := jsonList(r.Leases, func(id kv.LeaseID) object { return object{{"id", id}} })
+		// An empty list must be printed as [], not as null.
 		return header.with("leases", append([]object{}, leases...))
 	default:
 		message := etcdjson.NewResponse[[]byte](r)

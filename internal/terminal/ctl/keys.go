@@ -23,6 +23,7 @@ func (l *commandLine) parse(args ...string) (etcdctl.Command, error) {
 	for _, f := range l.command.flags {
 		switch value := l.value(f.name); {
 		case !l.has(f.name) || slices.Contains(clientFlags, f.name):
+		// An empty value for these two selects the default.
 		case value == "" && (f.name == "order" || f.name == "sort-by"):
 		case f.kind != boolFlag:
 			options = append(options, "--"+f.name+"="+value)
@@ -61,6 +62,7 @@ func rephrase(err error) error {
 		return fail(exitBadFeature, "bad sort order %s", bad.Value).explain("it is ASCEND or DESCEND")
 	case bad.Option == "sort-by":
 		return fail(exitBadFeature, "bad sort target %s", bad.Value).explain("%v", bad.Err)
+	// The only other option whose value can be invalid is --consistency.
 	default:
 		return fail(exitBadFeature, "unknown consistency flag %q", bad.Value).explain("%v", bad.Err)
 	}
@@ -95,6 +97,7 @@ func (c *call) parseOperation(ctx context.Context, l *commandLine) (kv.Request, 
 	}
 
 	if put, ok := parsed.Request.(kv.PutRequest); ok && put.Lease != 0 {
+		// Remember the lease, for the note if it turns out not to exist.
 		c.lease = put.Lease
 	}
 	if name == "del" && len(args) == 2 && !l.isSet("range") && c.lab == nil {
@@ -124,11 +127,13 @@ func (c *call) putArguments(ctx context.Context, l *commandLine) ([]string, erro
 		return nil, fail(exitBadArguments, "put command needs only 1 argument when 'ignore-value' is set")
 	case l.isSet("ignore-value") || len(l.args) > 1:
 		return l.args, nil
+	// A put within a transaction can't read its value from standard input, nor can the lab prompt for it.
 	case l != &c.commandLine || c.lab != nil && c.Interactive():
 		return nil, errCount
 	case c.Interactive():
 		c.Note(shell.Note{Text: "there is no value, so put reads it from the next lines, until Ctrl-D"})
 	}
+
 	value, err := c.ReadAll(ctx)
 	if err == nil && value == "" {
 		err = errCount

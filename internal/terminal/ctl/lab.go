@@ -21,6 +21,7 @@ const elsewhere = "%s works on the Terminal page, but not in the lab"
 // or a note that refers to "the Terminal page". emit is as in [shell.Config]. Both can be called at once.
 func NewLabSession(send func(command string), emit func(shell.Event)) *shell.Session {
 	return newSession(func(ctx context.Context, p *shell.Process) int {
+		// Only a command that was typed without the word etcdctl (Bare) can be in the syntax of scenarios.
 		if command, ok := scenarioCommand(p.Args); ok && p.Bare && !p.Captured() {
 			send(command)
 			return 0
@@ -39,6 +40,7 @@ func scenarioCommand(args []string) (line string, ok bool) {
 	for i, arg := range args {
 		quoted[i] = kv.Quote(arg)
 		name, value, hasValue := strings.Cut(arg, "=")
+		// Of an option, only the value is quoted.
 		if strings.HasPrefix(arg, "-") && !slices.Contains(args[:i], "--") {
 			quoted[i] = name
 			if hasValue {
@@ -49,6 +51,7 @@ func scenarioCommand(args []string) (line string, ok bool) {
 
 	parsed, err := readCommand(args, nil)
 	txn, isTxn := parsed.Request.(kv.TxnRequest)
+	// A txn without any parts reads them from standard input, which scenarios can't do.
 	readsInput := isTxn && len(txn.Compare)+len(txn.Success)+len(txn.Failure) == 0 && parsed.Then == nil
 	return strings.Join(quoted, " "), err == nil && !readsInput
 }

@@ -97,6 +97,7 @@ func (c *call) runKeepAlive(ctx context.Context) error {
 	}
 
 	response, err := do[kv.LeaseKeepAliveResponse](ctx, c, request)
+	// A TTL of 0 or less means that the lease does not exist. That is only an error with --once.
 	if c.isSet("once") && err == nil && response.TTL <= 0 {
 		err = kv.ErrLeaseNotFound
 	}
@@ -110,6 +111,7 @@ func (c *call) runKeepAlive(ctx context.Context) error {
 	}
 
 	for response.TTL > 0 {
+		// Block makes the command a background job. Renew resets the shell's output limits, not the lease.
 		c.Block("renewing the lease")
 		c.Renew()
 		if err := c.print(response); err != nil {
@@ -165,6 +167,7 @@ func (c *call) offerLease(ctx context.Context) shell.Note {
 		if id, isFlag := strings.CutPrefix(arg, "--lease="); isFlag && id == c.value("lease") {
 			args[i] = "--lease=" + FormatLease(last)
 		} else if i > 0 && args[i-1] == "--lease" || c.command.parent.name == "lease" && arg == c.args[0] {
+			// The ID may also be the word after --lease, or the argument of a lease subcommand.
 			args[i] = FormatLease(last)
 		}
 	}

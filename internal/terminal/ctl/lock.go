@@ -87,6 +87,7 @@ func (c *call) acquire(ctx context.Context, w *queue.Waiter, value, state, expir
 		return kv.RangeResponse{}, err
 	}
 
+	// The read ignores Ctrl-C, so that the caller goes on to release the key.
 	own, err := do[kv.RangeResponse](context.WithoutCancel(ctx), c, kv.RangeRequest{Span: kv.Span{Key: w.Key}})
 	if err == nil && len(own.KVs) == 0 {
 		err = fail(exitFailure, "%s", expired)
@@ -140,6 +141,7 @@ func (c *call) hold(
 	}
 
 	<-s.alive.Done()
+	// The session ends with Ctrl-C, or else because the lease is gone.
 	if ctx.Err() == nil {
 		return fail(exitFailure, "%s", expired).explain("the lease has expired or was revoked")
 	}
@@ -155,6 +157,7 @@ func (c *call) runLock(ctx context.Context) error {
 	ttl := lockTTL
 	if c.has("ttl") {
 		if ttl = kv.TTL(c.number("ttl")); ttl <= 0 {
+			// etcd's client replaces such a TTL by its default.
 			ttl = sessionTTL
 		}
 	}
@@ -172,8 +175,10 @@ func (c *call) runLock(ctx context.Context) error {
 	case len(c.args) == 1:
 		return c.hold(ctx, s, &w, own, holding, "session expired")
 	case w.First:
+		// Without a wait, ETCD_LOCK_REV is the revision at which the key was created.
 		own.Revision = w.Enqueued
 	default:
+		// The wait has made the command a job, so update its state.
 		c.Block(holding)
 	}
 
@@ -205,6 +210,7 @@ func (c *call) runElect(ctx context.Context) error {
 	defer s.stop()
 
 	if c.isSet("listen") {
+		// Each call follows one leader. Ctrl-C is the normal way to end.
 		for err == nil || errors.Is(err, kv.ErrCompacted) {
 			err = c.observeLeader(ctx, c.args[0])
 		}
@@ -238,6 +244,7 @@ func (c *call) observeLeader(ctx context.Context, election string) error {
 		})
 	}
 
+	// Each value that is printed gets a fresh allowance of output.
 	c.Renew()
 	if err == nil {
 		err = c.print(leader)

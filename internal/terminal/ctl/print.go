@@ -51,6 +51,7 @@ func (c *call) render(node Status, response any) (string, error) {
 		p.fields(node, response)
 	case "json":
 		return marshal(jsonResponse(node, response)), nil
+	// prepareOutput has rejected all other formats but table.
 	default:
 		f := errUnsupportedFormat("table").explain("tables are only for member list and endpoint")
 		if r, ok := response.(kv.Response); ok && kv.Wrote(r) {
@@ -189,6 +190,7 @@ func (p *printer) leaseField(name string, id kv.LeaseID) {
 func (p *printer) header(node Status, revision kv.Revision) {
 	p.memberField("ClusterID", node.Cluster)
 	p.memberField("MemberID", node.Member)
+	// 0 stands for a header without a revision.
 	if revision > 0 {
 		p.field("Revision", int64(revision))
 	}

@@ -41,6 +41,7 @@ func (c *call) runTxn(ctx context.Context) (err error) {
 		return err
 	}
 
+	// Then is a compaction that follows the transaction. The lab gets both as one command.
 	if c.lab != nil && parsed.Then != nil {
 		c.lab(parsed.ShortForm)
 		return nil
@@ -62,6 +63,7 @@ func (c *call) runTxn(ctx context.Context) (err error) {
 		err = c.printTxn(response, reason)
 	}
 	if then, ok := parsed.Then.(kv.CompactRequest); ok && err == nil && response.Succeeded {
+		// Without a revision of its own, the compaction uses that of the transaction.
 		then.Revision = cmp.Or(then.Revision, response.Revision)
 		err = c.compact(ctx, then)
 	}
@@ -93,6 +95,7 @@ func (c *call) printTxn(response kv.TxnResponse, reason string) error {
 
 // readTxn reads a transaction from standard input.
 func (c *call) readTxn(ctx context.Context) (kv.Request, error) {
+	// Explain the wait to a user who gets no prompts and has pasted no input.
 	if c.Interactive() && !c.isSet("interactive") && len(c.Pasted(1)) == 0 {
 		c.Note(shell.Note{
 			Text: "txn now reads compares, success requests and failure requests; an empty line ends each list",
@@ -126,12 +129,14 @@ func (c *call) readTxnList(ctx context.Context, txn *kv.TxnRequest, list int) er
 		case errors.Is(err, io.EOF):
 			f := fail(exitInvalidInput, "EOF").
 				explain("each of the three lists must end with an empty line, even the last one")
+			// If anything was read, and no line is cut off, suggest it with the missing empty lines.
 			if line == "" && list+n > 0 {
 				f.note.Suggestion, _ = formatTxn(*txn)
 			}
 			return f
 		case err != nil || line == "":
 			return err
+		// This only bounds the input. The node applies the real limit.
 		case n > 100*kv.MaxTxnOps:
 			return kv.ErrTooManyOps
 		}
@@ -182,6 +187,7 @@ func (c *call) pastedListEnds(ctx context.Context, list int) bool {
 		}
 		text := next[0].Text
 		outcome := strings.TrimLeft(text, "# ")
+		// The list ends at a shell command, at a later list's prompt, or at the transaction's printed outcome.
 		if next[0].ForShell || promptIndex(text) > list || outcome == "SUCCESS" || outcome == "FAILURE" {
 			return true
 		}
@@ -205,6 +211,7 @@ func (c *call) discardPastedTxn(ctx context.Context) {
 	}
 }
 
+// addTxnLine parses a line of the comparisons (list 0), the success branch (1) or the failure branch (2) into txn.
 func (c *call) addTxnLine(ctx context.Context, txn *kv.TxnRequest, list int, line string) error {
 	if list == 0 {
 		compare, err := parseCompare(line)
@@ -221,6 +228,7 @@ func (c *call) addTxnLine(ctx context.Context, txn *kv.TxnRequest, list int, lin
 	}
 
 	l, err := parseCommandLine(operations, words)
+	// The command is still the parent, operations, if the line names none of get, put and del.
 	if err != nil || l.command == operations {
 		f := fail(exitInvalidInput, "invalid txn request: %s", line)
 		if l.command != nil && err != nil {
@@ -262,6 +270,7 @@ func parseCompare(line string) (kv.Compare, error) {
 		return compare, nil
 	}
 
+	// If the lenient parser understands the line, show how etcdctl wants it written.
 	if meant, err := etcdctl.ParseCompare(line); err == nil && meant.End == "" {
 		return meant, f.explain("etcdctl needs exactly these quotes and spaces: %s", formatCompare(meant))
 	}
@@ -286,9 +295,11 @@ func splitRequest(line string) (words []string, err error) {
 			end = len(line)
 		}
 		word := line[:end]
+
 		if quote := line[0]; quote == '"' || quote == '\'' {
 			end = closingQuote(line) + 1
 			if end == 0 {
+				// The quote is never closed, so skip it.
 				line = line[1:]
 				unclosed++
 				if unclosed > 100 { // each one costs a scan of the line
@@ -351,15 +362,18 @@ func (c *call) parseTxnOptions() (etcdctl.Command, error) {
 func formatTxn(txn kv.TxnRequest) (script string, ok bool) {
 	lines := []string{"etcdctl txn <<'EOF'"}
 	for _, compare := range txn.Compare {
+		// etcdctl can't compare a range, and panics on a comparison of leases.
 		if compare.End != "" || compare.Target == kv.TargetLease {
 			return "", false
 		}
 		lines = append(lines, formatCompare(compare))
 	}
+
 	for _, branch := range [][]kv.Request{txn.Success, txn.Failure} {
 		lines = append(lines, "")
 		for _, request := range branch {
 			line := kv.Command(request)
+			// etcdctl has no nested transactions, and takes a word that begins with a dash for a flag even if quoted.
 			if _, isNested := request.(kv.TxnRequest); isNested || strings.Contains(line, " '-") {
 				return "", false
 			}

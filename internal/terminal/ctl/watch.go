@@ -60,6 +60,7 @@ func (c *call) parseWatch(l *commandLine) (w watcher, err error) {
 	if keys[0] == "" && !l.isSet("prefix") {
 		keys[0] = "\x00" // as the server does
 	}
+	// The server cancels a watch from a negative revision as compacted.
 	if l.number("rev") < 0 {
 		return w, kv.ErrCompacted
 	}
@@ -79,7 +80,9 @@ func (c *call) runWatch(ctx context.Context) error {
 	if c.isSet("interactive") {
 		return c.watchInteractively(ctx)
 	}
+
 	w, err := c.parseWatch(&c.commandLine)
+	// A usage error ends the command here. So does the lab, to which a valid watch is passed as text.
 	if _, isExitError := errors.AsType[*exitError](err); isExitError || c.lab != nil {
 		if err == nil {
 			c.lab("watch " + w.String())
@@ -102,7 +105,7 @@ func (c *call) watch(ctx context.Context, w watcher) error {
 	// A watch that fails at once should not become a job first.
 	if status, err := c.status(ctx); err != nil {
 		return err
-	} else if w.Start > 0 && w.Start < status.Compacted {
+	} else if w.Start > 0 && w.Start < status.Compacted { // a Start of 0 means from now on
 		return kv.ErrCompacted
 	}
 
@@ -139,6 +142,7 @@ func (c *call) printEvents(ctx context.Context, w watcher, r watch.Response) err
 		return nil
 	}
 
+	// A watch runs indefinitely, so each response gets a fresh allowance of output.
 	c.Renew()
 	if c.format() == "simple" {
 		for _, e := range r.Events {
@@ -187,6 +191,7 @@ func (c *call) watchInteractively(ctx context.Context) error {
 
 	for {
 		line, err := g.readLine(ctx)
+		// On the terminal, io.EOF also stands for a line that is meant for the shell. Any watchers keep running.
 		if errors.Is(err, io.EOF) && c.Interactive() && len(g.delivered) > 0 {
 			c.Block(watching)
 			<-ctx.Done()
@@ -220,6 +225,8 @@ func (g *watchGroup) readLine(ctx context.Context) (string, error) {
 	if !g.Interactive() {
 		return g.ReadLine(ctx)
 	}
+
+	// Skip the empty lines, comments and output of a pasted transcript.
 	for next := g.Pasted(1); len(next) > 0 && ctx.Err() == nil; next = g.Pasted(1) {
 		if text := next[0].Text; text != "" && text[0] != '#' && !strings.HasPrefix(text, "progress notify") {
 			break
@@ -255,6 +262,7 @@ func (g *watchGroup) add(ctx context.Context, words []string) error {
 	signal := sync.OnceFunc(func() { close(started) })
 	g.running.Go(func() {
 		defer signal()
+		// -1 tells reportProgress not to wait for this watcher any more.
 		defer delivered.Store(-1)
 		request := watch.CreateRequest{Span: kv.Prefix(""), Start: w.Start, PrevKV: w.PrevKV}
 		g.reportCanceled(ctx, g.client.Backend.Watch(ctx, request, func(r watch.Response) bool {
@@ -275,6 +283,7 @@ func (g *watchGroup) add(ctx context.Context, words []string) error {
 			return g.printEvents(ctx, w, r) == nil
 		}))
 	})
+	// Wait until the watcher exists or has failed, so that it misses no later write.
 	<-started
 	return nil
 }
@@ -283,6 +292,7 @@ func (g *watchGroup) add(ctx context.Context, words []string) error {
 func (g *watchGroup) reportProgress(ctx context.Context) error {
 	status, err := g.status(ctx)
 	for _, delivered := range g.delivered {
+		// A negative value means that the watcher has ended.
 		for err == nil && delivered.Load() >= 0 && delivered.Load() < int64(status.Revision) {
 			err = sleep(ctx, 10*time.Millisecond)
 		}

@@ -55,6 +55,7 @@ func (p *Process) usage(forms string) int {
 
 // options splits p.Args into options of one letter and operands. In spec, a colon follows each option that has a
 // value. ok is false if there is any other option.
+// In values, an option without a value maps to "set".
 func (p *Process) options(spec string) (values map[byte]string, operands []string, ok bool) {
 	values = map[byte]string{}
 	for i := 0; i < len(p.Args); i++ {
@@ -87,6 +88,7 @@ func (p *Process) options(spec string) (values map[byte]string, operands []strin
 
 func echo(_ context.Context, p *Process) int {
 	args, options := p.Args, ""
+	// Only leading words made of -n, -e and -E are options. Of -e and -E, the last one counts.
 	for len(args) > 0 && len(args[0]) > 1 && args[0][0] == '-' && strings.Trim(args[0][1:], "neE") == "" {
 		args, options = args[1:], options+args[0]
 	}
@@ -105,6 +107,7 @@ func echo(_ context.Context, p *Process) int {
 var conversion = regexp.MustCompile(`%(?:[-0]?\d{0,3}[sdxb%])?`)
 
 func printf(ctx context.Context, p *Process) int {
+	// The pattern matches a lone % where a conversion is not supported.
 	if len(p.Args) == 0 || slices.Contains(conversion.FindAllString(p.Args[0], -1), "%") {
 		return p.usage("printf FORMAT [ARGUMENT…], with %s, %d, %x and %b")
 	}
@@ -134,6 +137,7 @@ func printf(ctx context.Context, p *Process) int {
 		}
 
 		p.Printf("%s%s", &out, interpretEscapes(literals[len(verbs)], true))
+		// A format that takes no arguments is printed only once.
 		if len(args) == 0 || len(args) == before {
 			break
 		}
@@ -179,12 +183,14 @@ func sleep(ctx context.Context, p *Process) int {
 	text := strings.Join(p.Args, " ")
 	d, err := time.ParseDuration(text)
 	if err != nil {
+		// A number without a unit means seconds.
 		d, err = time.ParseDuration(text + "s")
 	}
 	if err != nil {
 		return p.usage("sleep SECONDS")
 	}
 
+	// In a background job, or under lock or watch, the shell reads the next command during the sleep.
 	if p.runner.sleepState != "" {
 		p.Block(p.runner.sleepState)
 	}
@@ -235,6 +241,7 @@ func jump(_ context.Context, p *Process) int {
 		if status, err := strconv.ParseUint(strings.Join(p.Args, " "), 10, 8); err == nil {
 			return int(status)
 		}
+		// Without a valid number, the status is that of the previous command.
 		return p.runner.status
 	}
 
@@ -279,6 +286,7 @@ func unset(_ context.Context, p *Process) int {
 // env also serves as sudo.
 func env(ctx context.Context, p *Process) int {
 	r, args := p.runner.subshell(), p.Args
+	// sudo's -E, which keeps the environment, is accepted and ignored.
 	for ; len(args) > 0 && (assignment.MatchString(args[0]) || args[0] == "-E"); args = args[1:] {
 		if name, value, ok := strings.Cut(args[0], "="); ok {
 			r.set(name, value, true)
@@ -301,7 +309,9 @@ func sh(ctx context.Context, p *Process) int {
 	if len(p.Args) != 2 || p.Args[0] != "-c" {
 		return p.usage(p.name + " -c COMMAND")
 	}
+
 	r := p.runner.subshell()
+	// A new shell inherits only the exported variables.
 	for name, v := range r.vars.byName {
 		if !v.exported {
 			r.unset(name)

@@ -93,6 +93,8 @@ func (r *runner) expandHereDocument(ctx context.Context, redirect *syntax.Redire
 	if redirect.Op != syntax.DashHdoc {
 		return e.current.String()
 	}
+
+	// <<- removes the tabs at the start of each line.
 	var text strings.Builder
 	for line := range strings.Lines(e.current.String()) {
 		text.WriteString(strings.TrimLeft(line, "\t"))
@@ -101,6 +103,7 @@ func (r *runner) expandHereDocument(ctx context.Context, redirect *syntax.Redire
 }
 
 func (e *expansion) add(text string) {
+	// The extra byte makes even empty texts count against the budget.
 	if e.runner.task.spend(0, len(text)+1) {
 		e.current.WriteString(text)
 		e.started = true
@@ -140,6 +143,7 @@ func (e *expansion) addExpanded(ctx context.Context, text, escapable string) {
 	}
 }
 
+// addParts expands the parts of a word. escapable is their quoting context, such as unquoted or inDoubleQuotes.
 func (e *expansion) addParts(ctx context.Context, parts []syntax.WordPart, escapable string) {
 	for _, part := range parts {
 		if ctx.Err() != nil {
@@ -158,6 +162,7 @@ func (e *expansion) addParts(ctx context.Context, parts []syntax.WordPart, escap
 			e.add("") // even "" is a field
 			e.addParts(ctx, p.Parts, inDoubleQuotes)
 		case *syntax.ParamExp:
+			// Exp is nil for $NAME. The only other form that is supported is ${NAME:-default}.
 			if p.Exp == nil {
 				e.addExpanded(ctx, e.runner.expandVariable(p.Param.Value), escapable)
 			} else if value := e.runner.variable(p.Param.Value).value; value != "" {
@@ -231,6 +236,7 @@ func (r *runner) calculate(ctx context.Context, expression syntax.ArithmExpr) in
 	case *syntax.ParenArithm:
 		return r.calculate(ctx, x.X)
 	case *syntax.UnaryArithm:
+		// checkSupported accepts no unary operator but minus.
 		return -r.calculate(ctx, x.X)
 	case *syntax.BinaryArithm:
 		a, b := r.calculate(ctx, x.X), r.calculate(ctx, x.Y)
@@ -255,6 +261,7 @@ func (r *runner) calculate(ctx context.Context, expression syntax.ArithmExpr) in
 			text = r.expandVariable(text)
 		}
 		n, err := strconv.ParseInt(strings.TrimSpace(text), 0, 64)
+		// An empty or unset variable counts as 0.
 		if err != nil && text != "" {
 			r.task.refuse("%.40q is not an integer", text)
 		}

@@ -71,12 +71,14 @@ func cut(ctx context.Context, p *Process) int {
 }
 
 // parseRanges parses a list such as 1,3-5,7-. It returns nil if the list is malformed.
+// Each range has its first and last field, counting from 1.
 func parseRanges(list string) (ranges [][2]int) {
 	for item := range strings.SplitSeq(list, ",") {
 		from, to, isRange := strings.Cut(item, "-")
 		if !isRange {
 			to = from
 		}
+
 		first, err1 := strconv.Atoi(from)
 		last, err2 := strconv.Atoi(to)
 		if isRange && to == "" {
@@ -84,6 +86,7 @@ func parseRanges(list string) (ranges [][2]int) {
 		} else if isRange && from == "" {
 			first, err1 = 1, nil
 		}
+
 		if err1 != nil || err2 != nil || first < 1 || len(list) > maxPatternBytes {
 			return nil
 		}
@@ -111,6 +114,7 @@ func awk(ctx context.Context, p *Process) int {
 	split, separator := strings.Fields, options['F']
 	switch {
 	case separator == "" || separator == " ":
+	// A single character is always literal, even if it is special in regular expressions.
 	case len(separator) == 1 || regexp.QuoteMeta(separator) == separator:
 		split = func(line string) []string { return strings.Split(line, separator) }
 	case characterSet.MatchString(separator):
@@ -137,6 +141,7 @@ func awk(ctx context.Context, p *Process) int {
 
 		fields := append([]string{line}, split(line)...) // $0 is the whole line
 		for i, name := range strings.Split(columns, ",") {
+			// An empty name, as in a plain print, gives column 0.
 			column, _ := strconv.Atoi(strings.Trim(name, "$ \t\n"))
 			if strings.Contains(name, "NF") {
 				column = len(fields) - 1
@@ -189,6 +194,7 @@ func (p pattern) matches(line string) bool {
 func (p pattern) findAll(line string) []string {
 	const rarely = 16
 	cost := 1 + len(line)*p.states/rarely
+	// Stop at the first match that would exceed the whole budget.
 	found := p.FindAllString(line, 1+maxHandledBytes/cost)
 	p.task.spend(0, len(found)*cost)
 	return found
@@ -226,6 +232,7 @@ func grep(ctx context.Context, p *Process) int {
 
 	count := 0
 	for line := range p.lines(ctx) {
+		// Skip the lines that don't match, or with -v those that do.
 		if wanted.matches(line) == has('v') {
 			continue
 		}
@@ -310,6 +317,7 @@ func tr(ctx context.Context, p *Process) int {
 		if i := strings.LastIndexByte(from, c); i < 0 {
 			out = append(out, c)
 		} else if len(sets) == 2 {
+			// If the second set is shorter, its last character is repeated.
 			out = append(out, to[min(i, len(to)-1)])
 		}
 	}
@@ -339,6 +347,7 @@ func base64Filter(ctx context.Context, p *Process) int {
 
 	text, err := p.ReadAll(ctx)
 	if option == "" {
+		// GNU base64 wraps its lines at 76 characters.
 		for line := range slices.Chunk(base64.StdEncoding.AppendEncode(nil, []byte(text)), 76) {
 			p.Printf("%s\n", line)
 		}

@@ -59,6 +59,7 @@ func jq(ctx context.Context, p *Process) int {
 		}
 		if err != nil {
 			p.Errorf("jq: error: %v\n", err)
+			// This is jq's exit status after an error.
 			return 5
 		}
 	}
@@ -85,6 +86,7 @@ func jsonDepth(value []byte) (deepest int) {
 
 // followPath calls show with each value that steps select in value.
 func (p *Process) followPath(value json.RawMessage, steps []string, show func(json.RawMessage) error) error {
+	// nil is a missing field or element.
 	if value == nil {
 		value = json.RawMessage("null")
 	}
@@ -124,6 +126,7 @@ func applyStep(value json.RawMessage, step string) (selected []json.RawMessage, 
 		var fields map[string]json.RawMessage
 		err = json.Unmarshal(value, &fields)
 		value = fields[strings.Trim(step[1:], `"`)]
+	// What remains is [] or [N].
 	default:
 		err = json.Unmarshal(value, &selected)
 		if step == "[]" {

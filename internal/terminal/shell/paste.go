@@ -36,6 +36,7 @@ var assignment = regexp.MustCompile(`^[A-Za-z_]\w*\+?=`)
 
 // splitPaste splits input into lines, and decides which of them are commands.
 func splitPaste(text string, subcommands []string) []inputLine {
+	// Text from web pages can have no-break spaces (U+00A0).
 	texts := strings.Split(strings.NewReplacer("\r\n", "\n", "\u00a0", " ").Replace(text), "\n")
 	if len(texts) > 1 {
 		dedent(texts)
@@ -47,6 +48,7 @@ func splitPaste(text string, subcommands []string) []inputLine {
 			text = trimmed // web pages often have invisible blanks after the backslash
 		}
 		prompt := shellPrompt.FindString(text)
+		// A $ without a blank, or a >, only counts as a prompt in front of etcdctl.
 		if tight := tightPrompt.FindString(text); prompt == "" && !isComment(text) && isEtcdctl(text[len(tight):]) {
 			prompt = tight
 		}
@@ -64,6 +66,7 @@ func splitPaste(text string, subcommands []string) []inputLine {
 
 // dedent removes the indentation that all lines share. The selection may have begun after that of the first line.
 func dedent(lines []string) {
+	// shared is -1 until a line counts. Blank lines don't, nor does a first line without indentation.
 	shared := -1
 	for i, line := range lines {
 		indent := len(line) - len(strings.TrimLeft(line, " \t"))
@@ -95,6 +98,7 @@ func recognizeRootPrompts(lines []inputLine, subcommands []string) {
 			if command := strings.TrimLeft(line.command, "# "); isEtcdctl(command) {
 				inTxn = subcommandOf(command, subcommands) == "txn"
 			}
+		// The paste has another command, so its # lines are comments. After txn, requests are only input.
 		case line.prompted || isEtcdctl(line.command) || looksLikeShell(line.command),
 			!inTxn && looksLikeSubcommand(line.command, subcommands):
 			return
@@ -123,6 +127,7 @@ var deleteOutput = regexp.MustCompile(`^(\d+$|[{"]|Error)`)
 func isFollowedByOutput(subcommand string, lines []inputLine) bool {
 	for i := 1; i < len(lines); i++ {
 		if next := strings.TrimSpace(lines[i].command); next != "" && !endsInBackslash(lines[i-1].text) {
+			// A del is destructive, so it only counts if the text really looks like its output.
 			return !isComment(next) && (subcommand != "del" || deleteOutput.MatchString(next))
 		}
 	}
@@ -197,6 +202,7 @@ func isIndependent(text string) bool {
 
 	file, err := parseBash(text)
 	if err != nil {
+		// Try again with a plain word for each placeholder, such as <lease-id>.
 		file, err = parseBash(placeholder.ReplaceAllString(text, "x"))
 	}
 	if err != nil {
@@ -207,10 +213,12 @@ func isIndependent(text string) bool {
 	syntax.Walk(file, func(node syntax.Node) bool {
 		switch n := node.(type) {
 		case *syntax.CallExpr:
+			// A call without arguments is an assignment.
 			independent = independent && len(n.Args) > 0 && !slices.Contains(stateCommands, n.Args[0].Lit())
 		case *syntax.BinaryCmd:
 			independent = independent && n.Op == syntax.Pipe
 		case *syntax.ParamExp:
+			// An expansion with an operator, such as ${a:=1}, can assign.
 			independent = independent && n.Exp == nil
 		case syntax.Command, *syntax.ArithmExp:
 			independent = false
@@ -267,6 +275,7 @@ func isEtcdctl(line string) bool {
 // looksLikeShell reports whether a line without a prompt is more likely a command than output.
 func looksLikeShell(line string) bool {
 	name := firstWord(line)
+	// wait and jobs are the only lone words that count as commands. Others are more likely keys or values.
 	if assignment.MatchString(name) || name == "wait" || name == "jobs" {
 		return true
 	}
@@ -276,6 +285,7 @@ func looksLikeShell(line string) bool {
 	}
 
 	isProgram := builtins[name] != nil || slices.Contains(otherPrograms, name) || slices.Contains(stateCommands, name)
+	// A line that begins with { is more likely JSON.
 	isSyntax := name == "export" || syntax.IsKeyword(name) && name != "{" || strings.HasPrefix(name, "$")
 	return isProgram || isSyntax || strings.Contains(line, "etcdctl ") || words.Nearest(name, []string{"etcdctl"}) != ""
 }

@@ -33,6 +33,7 @@ type streams struct {
 // Printf writes to standard output. If that fails, the process's context ends.
 func (p *Process) Printf(format string, args ...any) {
 	n, _ := fmt.Fprintf(p.runner.stdout, format, args...)
+	// The other writers charge the budget themselves.
 	if p.runner.stdout == io.Discard {
 		p.runner.task.spend(0, n)
 	}
@@ -70,6 +71,7 @@ func (p *Process) Note(note Note) {
 	t := p.runner.task
 	t.session.mu.Lock()
 	defer t.session.mu.Unlock()
+	// A negative budget means that the output was cut off, so the note's line may be missing.
 	if t.budget.printedBytes >= 0 && t.budget.printedLines >= 0 {
 		t.budget.printedBytes -= len(note.Text) + len(note.Suggestion)
 		t.flush()
@@ -175,6 +177,7 @@ func (p *Process) Pasted(n int) (lines []PastedLine) {
 	t.session.mu.Lock()
 	defer t.session.mu.Unlock()
 	for _, line := range t.session.queue {
+		// A job does not read the terminal, nor does a process whose input is redirected.
 		if p.runner.stdin != nil || t.job != 0 || line.paste != t.paste || len(lines) == n {
 			break
 		}

@@ -107,10 +107,12 @@ func (r *runner) startJob(parent context.Context, s *syntax.Stmt) int {
 	end := min(int(s.End().Offset()), len(r.source))
 	t.text = r.source[min(int(s.Pos().Offset()), end):end]
 	if !t.becomeJob("running") {
+		// There are too many jobs. End the parent with the same error.
 		r.task.cancel(context.Cause(ctx))
 		return statusUsage
 	}
 
+	// $! is the job's number, because there are no process IDs.
 	r.set("!", fmt.Sprint(t.job), false)
 	sub := r.subshell()
 	sub.task = t
@@ -154,6 +156,7 @@ func (r *runner) redirect(ctx context.Context, redirect *syntax.Redirect) {
 	if redirect.N != nil && redirect.N.Value == "2" {
 		output = &r.stderr
 	}
+	// checkSupported accepts no file but /dev/null.
 	switch redirect.Op {
 	case syntax.Hdoc, syntax.DashHdoc:
 		r.stdin = bufio.NewReader(strings.NewReader(r.expandHereDocument(ctx, redirect)))
@@ -181,6 +184,7 @@ func (r *runner) runCompound(ctx context.Context, command syntax.Command) int {
 			return r.runPipe(ctx, c)
 		}
 		r.status = r.runStatement(ctx, c.X)
+		// && runs its right side after a success, and || after a failure.
 		needsRight := (r.status == 0) == (c.Op == syntax.AndStmt)
 		if r.jump != "" || !needsRight {
 			return r.status
@@ -191,10 +195,12 @@ func (r *runner) runCompound(ctx context.Context, command syntax.Command) int {
 	case *syntax.Subshell:
 		return r.subshell().runList(ctx, c.Stmts)
 	case *syntax.DeclClause:
+		// The only declaration that is supported is export.
 		r.assign(ctx, c.Args, true)
 		return 0
 	case *syntax.IfClause:
 		for ; c != nil; c = c.Else {
+			// A final else has no condition, and an empty list succeeds.
 			if r.runList(ctx, c.Cond) == 0 {
 				return r.runList(ctx, c.Then)
 			}
@@ -229,6 +235,7 @@ func (r *runner) runLoop(ctx context.Context, body []*syntax.Stmt, next func() b
 		}
 	}
 
+	// break ends only this loop, but exit also ends the enclosing ones.
 	if r.jump != "exit" {
 		r.jump = ""
 	}
@@ -255,6 +262,7 @@ func (r *runner) runPipe(ctx context.Context, c *syntax.BinaryCmd) int {
 	}()
 
 	status := right.runStatement(ctx, c.Y)
+	// This makes further writes of the left side fail, which ends it.
 	_ = in.Close()
 	<-done
 	return status
@@ -283,6 +291,7 @@ func (r *runner) runCall(ctx context.Context, c *syntax.CallExpr) int {
 		if text := r.alias(c.Args[0].Lit()); text != "" {
 			sub := r.subshell()
 			sub.assign(ctx, c.Assigns, true)
+			// An alias is not expanded again within its own text.
 			sub.aliases = append(slices.Clip(r.aliases), c.Args[0].Lit())
 			return sub.runText(ctx, text+" "+Join(r.expandFields(ctx, c.Args[1:])))
 		}
@@ -316,6 +325,7 @@ func (r *runner) runCommand(ctx context.Context, args []string) int {
 		return statusUsage
 	case isEtcdctlPath(name):
 		program = config.Etcdctl
+	// A command of etcdctl also works without that name. But help alone is the shell's.
 	case slices.Contains(config.Subcommands, name) && (name != "help" || len(args) > 1):
 		program = config.Etcdctl
 		p.Args = args

@@ -141,6 +141,7 @@ func (s *Session) serve(ctx context.Context) {
 			t.cancel(nil)
 			continue
 		case err != nil:
+			// Start the task anyway, without statements, so that its end reports the error.
 			t.cancel(refusal{err})
 			statements = nil
 		}
@@ -170,6 +171,7 @@ func (t *task) awaitLine(ctx context.Context, prompt Prompt) (inputLine, error) 
 		}
 
 		t.flush()
+		// Before the first input, a Ready could be mistaken for the end of that input's output.
 		if s.isUsed {
 			s.config.Emit(Event{Kind: Ready, Prompt: prompt})
 		}
@@ -230,6 +232,7 @@ func (t *task) readCommand(ctx context.Context) ([]*syntax.Stmt, error) {
 
 	t.consume(ctx, Event{Kind: Echo, Prompt: CommandPrompt, Text: first.command})
 	t.text = first.command
+	// The whole text is parsed again after each line, so parsed bounds the total work.
 	for parsed := 0; parsed < maxParsedBytes; parsed += len(t.text) {
 		incomplete := io.ErrUnexpectedEOF
 		if !endsInBackslash(t.text) {
@@ -301,6 +304,7 @@ type shallowReader struct{ io.Reader }
 func (r shallowReader) Read(p []byte) (int, error) {
 	const maxFrames, chunkBytes = 300, 64
 	var pc [1]uintptr
+	// Callers finds a frame only beyond maxFrames. Short reads make the parser come here often.
 	if runtime.Callers(maxFrames, pc[:]) > 0 {
 		return 0, errTooDeep
 	}

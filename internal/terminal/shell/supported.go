@@ -26,6 +26,7 @@ func checkSupported(file *syntax.File, text string) (err error) {
 		} else if err == nil && depth == maxDepth {
 			err = errTooDeep
 		}
+		// Walk only reports leaving the nodes that it was allowed to enter.
 		if err == nil {
 			depth++
 		}
@@ -60,6 +61,7 @@ func unsupported(node syntax.Node, text string) string {
 	case *syntax.ForClause:
 		return unless(!n.Select, "select")
 	case *syntax.Assign:
+		// An empty IFS, as in IFS= read, is accepted.
 		if n.Name != nil && n.Name.Value == "IFS" && n.Value != nil {
 			return "IFS (use cut -d)"
 		}

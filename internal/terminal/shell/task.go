@@ -79,6 +79,7 @@ func (t *task) start(ctx context.Context, run func() int) int {
 
 func (t *task) settle() { t.settleOnce.Do(func() { close(t.settled) }) }
 
+// end reports that the task has ended with an exit status, or why the shell has refused it.
 func (t *task) end(ctx context.Context, status int) {
 	s := t.session
 	s.mu.Lock()
@@ -112,6 +113,7 @@ func (t *task) becomeJob(state string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
+	// Job 0 means that the task is still in the foreground.
 	switch {
 	case t.job == 0 && len(s.jobs) >= maxJobs:
 		t.refuse("%d jobs are running: stop one first", maxJobs)
@@ -182,6 +184,7 @@ func (w screen) Write(p []byte) (int, error) {
 		return 0, errOverBudget
 	}
 
+	// Standard output and standard error never share a line.
 	if t.unfinishedKind != w.kind {
 		t.flush()
 		t.unfinishedKind = w.kind

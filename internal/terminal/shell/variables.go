@@ -111,6 +111,7 @@ func (r *runner) assign(ctx context.Context, assignments []*syntax.Assign, expor
 	e := expansion{runner: r}
 	for _, a := range assignments {
 		value := e.text(ctx, a.Value)
+		// Naked is export NAME without a value, which keeps the old one.
 		if a.Naked || a.Append {
 			value = r.variable(a.Name.Value).value + value
 		}

@@ -85,6 +85,7 @@ func (d *Dir) prepare(allowUnlocked bool) error {
 	}
 
 	d.restrictAccess()
+	// The parent is synced too, because the data directory itself may be new.
 	for _, path := range []string{filepath.Dir(d.path), d.path, d.snapshotPath()} {
 		if err := d.stepOn("sync", syncDir, path); err != nil {
 			return err
@@ -108,6 +109,7 @@ func (d *Dir) restrictAccess() {
 	}
 
 	for _, root := range roots {
+		// The trailing separator makes WalkDir follow a root that is a symbolic link.
 		_ = filepath.WalkDir(root+string(filepath.Separator), func(path string, e fs.DirEntry, err error) error {
 			if err != nil || e.Type() == fs.ModeSymlink {
 				return nil //nolint:nilerr // continue with the other files

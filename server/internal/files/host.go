@@ -22,6 +22,7 @@ func lockFile(path string, openFlags int) (io.Closer, error) {
 	switch locked, err := lock.TryLock(); {
 	case locked:
 		return lock, nil
+	// No lock and no error means that somebody else holds it.
 	case err == nil, onWindows && errors.Is(err, errSharingViolation):
 		return nil, ErrLocked
 	case errors.Is(err, errors.ErrUnsupported):

@@ -71,6 +71,7 @@ func openLocked(path string, openFlags int) (descriptor, error) {
 	}
 
 	d := descriptor(fd.Int())
+	// Where open can't lock, as on Linux, locking is a separate step.
 	if exclusiveOpenFlags[platform] == 0 {
 		if err := d.flock(); err != nil {
 			return 0, errors.Join(err, d.Close())
@@ -93,6 +94,7 @@ func (d descriptor) flock() error {
 	processes := hostProcess.Call("getBuiltinModule", "child_process")
 	// A test runner or a service may have changed PATH.
 	path := "/usr/bin:/bin:" + hostProcess.Get("env").Get("PATH").String()
+	// -n fails instead of waiting. 3 is the descriptor that d has in the child: its position in stdio.
 	result, err := call(processes, "spawnSync", "flock", []any{"-n", "3"}, map[string]any{
 		"stdio": []any{"ignore", "ignore", "pipe", int(d)}, "encoding": "utf8", "env": map[string]any{"PATH": path},
 	})
@@ -108,6 +110,7 @@ func (d descriptor) flock() error {
 		return fmt.Errorf("the program flock has ended with %s", result.Get("signal").String())
 	case result.Get("status").Equal(js.ValueOf(0)):
 		return nil
+	// With -n, flock exits silently with status 1 if the lock is taken.
 	case result.Get("status").Equal(js.ValueOf(1)) && !result.Get("stderr").Truthy():
 		return ErrLocked
 	default:
@@ -127,6 +130,7 @@ func (d *Dir) Free() int64 {
 	if err != nil || s.Get("blocks").Float() == 0 {
 		return math.MaxInt64
 	}
+	// The cap keeps the conversion from overflowing.
 	return int64(min(s.Get("bavail").Float()*s.Get("bsize").Float(), math.MaxInt64/2))
 }
 

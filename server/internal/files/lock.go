@@ -35,6 +35,7 @@ func lockDir(path string, openFlags int, allowUnlocked bool) (lock dirLock, err 
 		lock.Closer = io.NopCloser(nil)
 	case err != nil:
 		return dirLock{}, err
+	// Remember the file, so that check notices its removal. Windows lets nobody remove it.
 	case !onWindows:
 		if lock.file, err = os.Stat(lock.path); err != nil {
 			return dirLock{}, errors.Join(err, lock.Close())
@@ -55,5 +56,6 @@ func (l *dirLock) check() error {
 	if isReplaced || errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%s was removed or replaced while the directory was open", l.path)
 	}
+	// Other errors of Stat don't show that the lock is lost.
 	return nil
 }

@@ -18,6 +18,7 @@ type Log struct {
 // Read reads the log of a directory without changing anything. It returns ErrLocked if a member uses the directory, and
 // an error that matches fs.ErrNotExist if there is none.
 func Read(path string) (l Log, err error) {
+	// Reading damages nothing, so it is allowed on a host without locks.
 	lock, err := lockDir(path, os.O_RDONLY, true)
 	if err != nil {
 		return l, err

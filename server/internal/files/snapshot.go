@@ -38,6 +38,7 @@ func (d *Dir) SaveSnapshot(save func(w io.Writer) (name string, err error)) erro
 	}
 
 	return d.mutate("saving a snapshot", func() error {
+		// Any other error of writeSnapshot is returned from here, so that mutate makes it permanent.
 		if err != nil {
 			return err
 		}

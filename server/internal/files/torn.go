@@ -18,6 +18,7 @@ func IsTorn(segments [][]byte, end wal.LogEnd) bool {
 		if i == end.Segment {
 			from = end.Size
 		}
+		// The first file with data after the end decides.
 		if data := trimAllocated(segments[i]); from < int64(len(data)) {
 			return endsMidRecord(data[from:]) || hasEmptySector(data, from)
 		}
@@ -46,6 +47,7 @@ func trimAllocated(data []byte) []byte {
 // endsMidRecord reports whether b, the tail of a file, is an incomplete record after tidwall/wal's length prefix.
 func endsMidRecord(b []byte) bool {
 	length, n := binary.Uvarint(b)
+	// n is 0 if the length prefix itself is incomplete, and negative if it is invalid.
 	return n == 0 || n > 0 && wal.IsPartialRecord(b[n:], length)
 }
 

@@ -72,6 +72,7 @@ func (d *Dir) Load() (l Log, err error) {
 			}
 		}
 
+		// Sync from the inside out: the files, then their directories (volumes), and last the log's directory.
 		volumes := []string{d.logPath()}
 		for _, file := range l.Files {
 			if err := d.stepOn("sync", syncFile, file); err != nil {
@@ -122,6 +123,7 @@ var fsync = (*os.File).Sync
 func (d *Dir) Truncate(c wal.LogEnd) error {
 	return d.mutate("truncating the log", func() error {
 		files := d.log.loaded
+		// Go from newest to oldest. Only the file in which the log ends is kept, unless it would be empty.
 		for i := len(files) - 1; i >= 0 && i >= c.Segment; i-- {
 			if i > c.Segment || c.Size == 0 {
 				if err := d.remove(files[i]); err != nil {
@@ -188,6 +190,7 @@ func (v *volumeLog) countAppendable(records []wal.Encoded) int {
 	for i := range records {
 		r := &records[i]
 		isConsecutive := r.Number == v.next+uint64(i)
+		// A checkpoint must begin its volume, so that Trim can remove all that precedes it.
 		isLaterCheckpoint := r.Base && r.Number != v.first()
 		if !isConsecutive || isLaterCheckpoint {
 			return i
@@ -269,6 +272,7 @@ func (d *Dir) startVolume(number uint64) error {
 	v.current = log
 	v.next = number
 	v.numFiles = 1
+	// -1 tells Sync that the new directory's own entry is not durable yet.
 	v.numDurable = -1
 	v.size = 0
 	v.newestName = volumeName(number)
@@ -320,6 +324,7 @@ func (d *Dir) Sync() error {
 		if v.current == nil {
 			return nil
 		}
+		// If no file was created since the last sync, no directory needs one.
 		if v.numFiles == v.numDurable {
 			return d.step("sync", func() error { return syncData(v.allocated) })
 		}
@@ -334,6 +339,7 @@ func (d *Dir) Sync() error {
 		if err := d.stepOn("sync", syncDir, v.path); err != nil {
 			return err
 		}
+		// A negative count means that the volume's directory is new too.
 		if v.numDurable < 0 {
 			if err := d.stepOn("sync", syncDir, d.logPath()); err != nil {
 				return err

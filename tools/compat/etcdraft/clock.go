@@ -19,6 +19,7 @@ type ticker struct{ next time.Duration }
 
 // advance reports whether a tick is due at time now. If so, it schedules the next one.
 func (c *ticker) advance(now time.Duration) bool {
+	// The first call only starts the ticker.
 	if c.next == 0 {
 		c.next = now + tick
 	}
@@ -26,6 +27,7 @@ func (c *ticker) advance(now time.Duration) bool {
 		return false
 	}
 
+	// After a pause, skip the missed ticks: the next one must lie in the future.
 	c.next = max(c.next+tick, now+1)
 	return true
 }
@@ -69,6 +71,7 @@ func (d *jitterSource) next() uint64 {
 	timeout := d.config.ElectionTimeout(d.config.ID, d.term, d.attempt)
 	d.attempt++
 	shortest := d.config.MinElectionTimeout
+	// etcd's jitter must be less than the minimum timeout.
 	return uint64(min(max(timeout-shortest, 0), shortest-tick) / tick)
 }
 
@@ -77,6 +80,7 @@ func (d *jitterSource) next() uint64 {
 func (c *Core) activateJitter() func() {
 	wrapReaderOnce.Do(func() { rand.Reader = jitterReader{rand.Reader} })
 	jitterMu.Lock()
+	// Attempts are counted from 0 in each term.
 	if c.jitter.term != c.hard.term {
 		c.jitter.term, c.jitter.attempt = c.hard.term, 0
 	}

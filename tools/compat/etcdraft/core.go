@@ -165,6 +165,7 @@ func (c *Core) append(request raft.RequestID, e *pb.Entry) {
 		return
 	}
 
+	// RawNode gives no reason for dropping a proposal, so infer it.
 	if c.node.BasicStatus().LeadTransferee != 0 || !c.Members().IsMember(c.config.ID) {
 		c.refuse(request, raft.Transferring)
 	} else {
@@ -250,6 +251,7 @@ func (c *Core) receive(senderID raft.ID, m raft.Message) {
 	case *raft.AppendEntriesReply:
 		c.recordFollowerApplied(senderID, m)
 	case *raft.ReadIndex:
+		// Drop a forwarded read while this leader may not know the commit index.
 		if c.mustDeferReads() {
 			c.out.Ignored = raft.Stale
 			return

@@ -83,6 +83,7 @@ func (c *Core) writeHardState(h hardState) {
 // term, the vote and the entries of earlier Readys (go.etcd.io/raft/v3/doc.go, step 2).
 func (c *Core) store(m *pb.Message) (sendAfter uint64) {
 	hard := c.hard
+	// Term 0 means that the HardState has not changed.
 	if m.GetTerm() != 0 {
 		hard = hardState{raft.Term(m.GetTerm()), raft.ID(m.GetVote()), raft.Index(m.GetCommit())}
 	}

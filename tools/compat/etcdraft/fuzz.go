@@ -15,11 +15,13 @@ func (o Options) Core() *generate.Core {
 // restrict changes the Raft and snapshot options in c to a combination that etcd's Raft supports.
 func (o Options) restrict(c *raftsim.Config) {
 	c.Options.NoOp = true
+	// The adapter sends a snapshot in a single message.
 	c.Snapshots.Chunk = 1 << 30
 	c.RaftLimits = raftsim.RaftLimits{}
 	c.CorruptCheckTime = 0
 
 	c.Options.LeaseRead = c.Options.LeaseRead && o.LeaseReads
+	// etcd has one option for CheckQuorum and stickiness, and its lease reads require it.
 	c.Options.CheckQuorum = c.Options.Stickiness || c.Options.LeaseRead
 	c.Options.Stickiness = c.Options.CheckQuorum
 }

@@ -46,6 +46,7 @@ func (c *Core) changeMembership(in raft.Change) {
 	case now.Joint() || !c.mayChange():
 		c.refuse(in.Request, raft.ChangePending)
 	case !in.Target.IsVoter(c.config.ID) && !c.options.LeaderRemovesItself:
+		// A leader that would lose its vote transfers leadership first, and leaves the change to its successor.
 		c.transfer(in.Target.Voters[0])
 		c.refuse(in.Request, raft.ChangePending)
 	default:
@@ -69,8 +70,10 @@ func (c *Core) reconfigure() bool {
 	case newest.Joint():
 		c.proposeConfiguration(newest.request, leaveJoint(newest.Configuration))
 	case !voter:
+		// 0 selects the most up-to-date voter.
 		c.transfer(0)
 	case c.haveCaughtUp(newest.Promoting):
+		// No client has requested this step, so it has no request ID.
 		c.proposeConfiguration(raft.RequestID{},
 			nextConfiguration(newest.Configuration, promoteLearners(newest.Configuration)))
 	default:
@@ -118,6 +121,7 @@ func (c *Core) mayChange() bool {
 
 // recordFollowerApplied records the applied index that a follower includes in its heartbeat responses.
 func (c *Core) recordFollowerApplied(from raft.ID, m *raft.AppendEntriesReply) {
+	// In a heartbeat response, Match carries the applied index.
 	if m.Sent == heartbeatMark && m.Term == c.Term() {
 		c.followersApplied[from] = max(c.followersApplied[from], m.Match)
 	}
@@ -147,6 +151,7 @@ func (c *Core) applyChange(e *raft.Entry) {
 // confChangeBetween returns the ConfChangeV2 that leads from one configuration to the next.
 func confChangeBetween(from, to raft.Configuration) *pb.ConfChangeV2 {
 	if from.Joint() {
+		// An empty change tells etcd's Raft to leave the joint configuration.
 		return &pb.ConfChangeV2{}
 	}
 
@@ -225,6 +230,7 @@ func diffConfigurations(now, target raft.Configuration) *pb.ConfChangeV2 {
 	add(pb.ConfChangeAddLearnerNode, target.Learners, now.Learners)
 	add(pb.ConfChangeRemoveNode, now.Members(), target.Members())
 	if len(change.Changes) > 1 {
+		// Explicit, because reconfigure decides when to leave the joint configuration.
 		change.Transition = pb.ConfChangeTransitionJointExplicit.Enum()
 	}
 	return change

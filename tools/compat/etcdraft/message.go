@@ -40,6 +40,7 @@ func (c *Core) toCastaway(m *pb.Message) raft.Message {
 	case pb.MsgHeartbeat:
 		return &raft.AppendEntries{Term: term, Commit: commit, Round: decodeContext(m.Context), Sent: heartbeatMark}
 	case pb.MsgHeartbeatResp:
+		// Match carries the applied index here; see recordFollowerApplied.
 		reply := &raft.AppendEntriesReply{Term: term, Success: true, Match: c.durableApplied()}
 		reply.Round = decodeContext(m.Context)
 		reply.Sent = heartbeatMark
@@ -98,6 +99,7 @@ func toEtcd(from, to raft.ID, m raft.Message) *pb.Message {
 		x.Type = pb.MsgTimeoutNow.Enum()
 	case *raft.ReadIndex:
 		x.Type = pb.MsgReadIndex.Enum()
+		// etcd's Raft forwards this message without a term.
 		x.Term = nil
 		x.Entries = []*pb.Entry{{Data: encodeRequest(m.Request)}}
 	case *raft.ReadIndexReply:

@@ -33,6 +33,7 @@ func (c *Core) receiveFromCastaway(senderID raft.ID, m raft.Message) {
 		reply.Conflict = raft.Position{Index: max(m.Conflict.Index, 1) - 1}
 		c.receive(senderID, &reply)
 	case *raft.InstallSnapshotReply:
+		// etcd's Raft acknowledges a snapshot with a MsgAppResp. Match is 0 until the snapshot is complete.
 		if m.Match > 0 {
 			c.receive(senderID, &raft.AppendEntriesReply{Term: m.Term, Success: true, Match: m.Match})
 		}
@@ -73,8 +74,10 @@ func (c *Core) toCastawayMember(m *pb.Message) raft.Message {
 			// runs package raft treats as stale.
 			x.Success = false
 			x.Match = 0
+			// stepHeartbeat has put the time of sending after the 8 bytes of the round.
 			x.Sent = time.Duration(decodeContext(m.Context[8:]))
 		} else if !x.Success {
+			// etcd's hint is the last index that may match, but package raft expects the first that conflicts.
 			x.Conflict = raft.Position{Index: x.Conflict.Index + 1}
 		}
 	}

@@ -26,6 +26,7 @@ func (c *Core) processReadys() {
 
 // dispatch passes the messages of one Ready to the disk, the network and the state machine.
 func (c *Core) dispatch(list []*pb.Message) {
+	// Store first, to learn the number of the disk write that the messages must wait for. 0 means none.
 	after := c.lastWrite
 	for _, m := range list {
 		if m.GetTo() == etcd.LocalAppendThread {
@@ -116,6 +117,7 @@ func (c *Core) abortReads() {
 	}
 
 	c.readLeader = now
+	// The followers' reports also count only for one leader and term.
 	clear(c.followersApplied)
 	for _, request := range slices.Concat(c.reads, c.deferredReads) {
 		c.refuse(request, raft.LeaderChanged)

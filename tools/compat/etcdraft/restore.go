@@ -139,6 +139,7 @@ func (c *Core) replay(base raft.Base, tail []raft.Record) error {
 // continueFromSnapshot makes c.snapshot the applied state.
 func (c *Core) continueFromSnapshot() {
 	c.applied = c.snapshot.Last.Index
+	// All that a snapshot covers is committed, even if the saved commit index is older.
 	c.hard.commit = max(c.hard.commit, c.applied)
 	c.configurations = []appliedConfiguration{{index: c.applied, Configuration: c.snapshot.Members}}
 	c.committedBy = c.snapshot.Members

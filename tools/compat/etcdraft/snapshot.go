@@ -57,6 +57,7 @@ func (c *Core) snapshotTaken(in raft.SnapshotTaken) {
 		return
 	}
 
+	// Drop the configurations before the one that is in effect at the snapshot.
 	k := c.configurationAt(in.Index)
 	c.configurations = c.configurations[k:]
 	c.snapshot = raft.Snapshot{
@@ -94,6 +95,7 @@ func (c *Core) installSnapshot(from raft.ID, m *raft.InstallSnapshot) {
 
 	switch {
 	case m.Snapshot.Last.Index <= c.commit:
+		// RawNode only responds to a stale snapshot, so its file is not needed.
 		c.stepNode(x)
 	case c.incoming != nil && c.incoming.Last == m.Snapshot.Last && c.incoming.Checksum == m.Snapshot.Checksum:
 		c.out.Ignored = raft.Duplicate
@@ -128,6 +130,7 @@ func (c *Core) install(s *pb.Snapshot) {
 	c.commit = max(c.commit, last)
 
 	c.write(c.Base())
+	// Nothing of the new log is durable until that write is.
 	c.log = durabilityTracker{pending: []pendingWrite{{c.lastWrite, last}}}
 	c.commits.addWrite(c.lastWrite, last)
 	c.out.Installed = &c.snapshot

@@ -51,6 +51,7 @@ func (c *Core) position(i raft.Index) raft.Position {
 
 // Entry implements replica.Core. It returns the entry at index i, or false if i is not in the log.
 func (c *Core) Entry(i raft.Index) (raft.Entry, bool) {
+	// The range is empty if i is outside the log.
 	if list := c.entries(max(i, c.First()), min(i, c.Last().Index)); len(list) == 1 {
 		return list[0], true
 	}
@@ -62,6 +63,7 @@ func (c *Core) entries(first, last raft.Index) []raft.Entry {
 	if last < first {
 		return nil
 	}
+	// The last argument is a size limit, here in effect none.
 	list, err := c.storage.Entries(uint64(first), uint64(last+1), 1<<62)
 	must(err)
 	return toEntries(list)

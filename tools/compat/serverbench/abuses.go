@@ -122,6 +122,7 @@ func (a *abuser) fill(ctx context.Context, puts, keys int) error {
 	return parallel(8, puts/batch, func(i int) error {
 		var txn pb.TxnRequest
 		for j := range batch {
+			// Multiplying by a prime scrambles the order.
 			txn.Success = append(txn.Success, putOp(fmt.Sprintf("k/%07d", (i*batch+j)*7919%keys), []byte("12345678")))
 		}
 		_, err := a.Txn(ctx, &txn)
@@ -137,6 +138,7 @@ func (a *abuser) put(ctx context.Context, key string, size int) (int64, error) {
 
 // expectRefusal returns an error unless err is the server's refusal of a request.
 func expectRefusal(err error) error {
+	// Unavailable means that the server is gone, not that it has refused.
 	if code := status.Code(err); code == codes.OK || code == codes.Unavailable {
 		return fmt.Errorf("expected a refusal: %w", err)
 	}
@@ -146,6 +148,7 @@ func expectRefusal(err error) error {
 // readsInWrites puts long ranges into the log, where a restart finds them.
 func readsInWrites(ctx context.Context, a *abuser) error {
 	txn := &pb.TxnRequest{Success: []*pb.RequestOp{putOp("a", nil), rangeOp(filledRange())}}
+	// Decoding into Empty spares the client the work on the large response.
 	return parallel(1, 50, func(int) error { return a.conn.Invoke(ctx, "/etcdserverpb.KV/Txn", txn, &emptypb.Empty{}) })
 }
 
@@ -195,6 +198,7 @@ func leasesExpire(ctx context.Context, a *abuser) error {
 
 // sendRawTxn sends an encoded TxnRequest six times at once.
 func (a *abuser) sendRawTxn(ctx context.Context, encoded []byte) error {
+	// Unknown fields are encoded verbatim, so an empty message can carry any bytes.
 	var m emptypb.Empty
 	m.ProtoReflect().SetUnknown(encoded)
 	return parallel(6, 6, func(int) error {
@@ -262,9 +266,11 @@ func watchRequestsNeverRead(ctx context.Context, a *abuser) error {
 
 	stream, err := pb.NewWatchClient(a.conn).Watch(ctx)
 	for err == nil {
+		// The range ends before it begins, so the server refuses it.
 		err = stream.Send(watchRequest(&pb.WatchCreateRequest{Key: []byte("b"), RangeEnd: []byte("a")}))
 	}
 
+	// Send returns io.EOF once the timer has canceled the stream.
 	if errors.Is(err, io.EOF) {
 		return nil
 	}

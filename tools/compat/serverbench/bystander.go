@@ -39,6 +39,7 @@ func (a abuse) measure(s *server) error {
 	}
 	s.report(a.name, worst.Seconds(), "worst-latency-sec")
 	s.report(a.name, float64(lostLeases), "lost-leases")
+	// VmHWM is the peak resident memory, in /proc/PID/status.
 	if err := s.reportMemory(a.name, "VmHWM", "peak-MB"); err != nil {
 		return err
 	}
@@ -47,6 +48,7 @@ func (a abuse) measure(s *server) error {
 	if err := s.start(); err != nil {
 		return fmt.Errorf("no restart: %w", err)
 	}
+	// A successful put shows that the recovery is complete.
 	err = s.withAbuser(ctx, func(ctx context.Context, x *abuser) error {
 		_, err := x.put(ctx, "a", 1)
 		return err

@@ -32,6 +32,7 @@ func measureLarge(s *server) error {
 		return err
 	}
 	s.report("PutMillionKeys", time.Since(began).Seconds(), "sec/op")
+	// The fields are those of /proc/PID/status: VmHWM is the peak resident memory, and VmRSS the current one.
 	reportMemory := func(benchmark, field string) error { return s.reportMemory(benchmark, field, "MB") }
 	if err := reportMemory("PeakDuringPuts", "VmHWM"); err != nil {
 		return err

@@ -78,6 +78,7 @@ func main() {
 	exitOnError("-abuse", err)
 	for _, impl := range []implementation{{"etcd", []string{*etcd}}, ours} {
 		switch {
+		// Without -etcd, only castaway is measured.
 		case impl.command[0] == "":
 		case *abusePattern != "":
 			err = measureAbuses(impl, match)

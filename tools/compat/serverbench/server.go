@@ -175,5 +175,6 @@ func (s *server) memory(name string) (float64, error) {
 
 // resetPeakMemory resets VmHWM, the peak resident memory.
 func (s *server) resetPeakMemory() error {
+	// 5 is the command for that; see proc(5).
 	return os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", s.process.Pid), []byte("5"), 0)
 }

@@ -72,6 +72,7 @@ func killRepeatedly(s *server, duration time.Duration) error {
 	kills := 0
 	for end := time.Now().Add(duration); time.Now().Before(end); kills++ {
 		time.Sleep(rand.N(10 * time.Second))
+		// A process that has exited has no VmRSS.
 		if _, err := s.memory("VmRSS"); err != nil {
 			return fmt.Errorf("the server has exited by itself: %w", err)
 		}
@@ -123,6 +124,7 @@ func (h *recordedHistory) runClient(ctx context.Context, s *server, client int) 
 			value := fmt.Append(nil, op.Call)
 			txn := &pb.TxnRequest{Success: []*pb.RequestOp{putOp(key, value)}}
 			get := []*pb.RequestOp{rangeOp(&pb.RangeRequest{Key: []byte(key)})}
+			// Make it a get (0) or a compare-and-swap (1), or leave it a put.
 			switch rand.N(3) {
 			case 0:
 				txn.Success = get
@@ -142,6 +144,7 @@ func (h *recordedHistory) runClient(ctx context.Context, s *server, client int) 
 				op.Response = api.ResponseFromWire(response)
 			}
 
+			// A failed read says nothing, but a failed write may have taken effect.
 			if err == nil || !kv.ReadOnly(op.Request) {
 				h.mu.Lock()
 				h.operations = append(h.operations, op)

@@ -69,6 +69,7 @@ func New(tb testing.TB) *Terminal {
 	if err != nil {
 		tb.Fatal(err)
 	}
+
 	t := &Terminal{Client: &ctl.Client{Backend: Backend(node)}}
 	t.changed = sync.NewCond(&t.mu)
 	t.Session = t.Client.NewSession(func(e shell.Event) {
@@ -77,6 +78,7 @@ func New(tb testing.TB) *Terminal {
 		t.events = append(t.events, e)
 		t.changed.Broadcast()
 	})
+
 	tb.Cleanup(func() {
 		t.Close()
 		if err := node.Close(); err != nil {

@@ -35,9 +35,11 @@ func main() {
 			check(node.Defragment(ctx))
 		}
 	}
+
 	all, err := node.Do(ctx, kv.RangeRequest{Span: kv.Prefix(""), CountOnly: true})
 	check(err)
 	fmt.Println(all.(kv.RangeResponse).Count, "keys")
+
 	for *hold {
 		time.Sleep(time.Hour)
 	}
