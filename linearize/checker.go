@@ -83,6 +83,7 @@ func (mc *modelChecker[S, I, O]) run(v *Verdict) {
 		case s.gaveUp:
 			unfinished = append(unfinished, s.remainingSegment())
 		default:
+			// Every configuration that is left holds a valid linearization.
 			orders = append(orders, s.configs[0].last.order())
 		}
 	}
@@ -149,6 +150,7 @@ func (mc *modelChecker[S, I, O]) searchSegments(v *Verdict, unfinished []segment
 	for stepsPerOp := int64(firstRoundStepsPerOp); len(unfinished) > 0; stepsPerOp *= roundGrowthFactor {
 		var hard []segment[S]
 		for _, seg := range unfinished {
+			// The check for registers needs no search and has no step limit, so one attempt is enough.
 			if stepsPerOp == firstRoundStepsPerOp {
 				v.recordAlgorithm(UniqueValues)
 				order, violation := checkRegister(mc, seg)
@@ -202,6 +204,7 @@ func (mc *modelChecker[S, I, O]) reportRegisterViolation(v *Verdict, seg segment
 	v.Reason = mc.describeOp(violation.conflict[0].index) + " " + violation.reason
 
 	for _, op := range violation.conflict {
+		// Index −1 is the synthetic write of the initial value, which is not in the history.
 		if op.index >= 0 && !slices.Contains(v.Conflict, op.index) {
 			v.Conflict = append(v.Conflict, op.index)
 		}
@@ -303,6 +306,7 @@ func (mc *modelChecker[S, I, O]) returnTime(i int) int64 {
 // describeOp formats operation i with its index, client, input and output, for Verdict.Reason.
 func (mc *modelChecker[S, I, O]) describeOp(i int) string {
 	op, number := &mc.history[i], i
+	// In an excerpt of a streamed history, show the index in the whole history.
 	if mc.historyIndices != nil {
 		number = mc.historyIndices[i]
 	}

@@ -66,6 +66,7 @@ func NewExplanation(v Verdict, c Contradiction, describeOp func(i int) CoreOpera
 	for _, i := range c.Operations {
 		op := describeOp(i)
 		if op.Outcome == Unknown {
+			// A Return of 0 is displayed as "without a response", whenever the client gave up.
 			op.Return = 0
 		}
 		e.Core = append(e.Core, op)

@@ -35,6 +35,8 @@ func FindModelCore[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdi
 		stepsPerTrial: max(coreTrialSteps, min(v.Steps, maxCoreSteps/10)),
 		poll:          opts.Poll,
 	}
+
+	// Partitions are independent, so only that of the blamed operation matters.
 	name := m.partitionOf(history[v.Conflict[0]].Input)
 	for i := range history {
 		if history[i].Outcome != Refused && m.partitionOf(history[i].Input) == name {
@@ -54,6 +56,7 @@ func FindModelCore[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdi
 // suspectOperations returns the history indices of the likely causes of violation v. They are the operations that v
 // blames and, for a stale read for example, the write of the stale value and the write that replaced it.
 func suspectOperations[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdict) []int {
+	// stuck is the operation that could not be linearized.
 	stuck := &history[v.Conflict[0]]
 	state := m.InitialState(stuck.Input)
 	_, fitted := m.Step(state, stuck.Input, &stuck.Output)
@@ -153,6 +156,8 @@ func (c *modelMinimizer[S, I, O]) check(endTime int64, responses []int) Result {
 	mc.resultOnly = true
 	var v Verdict
 	mc.run(&v)
+
+	// Charge at least one step, so that the number of rechecks is bounded too.
 	c.stepsLeft -= max(1, v.Steps)
 	return v.Result
 }
@@ -166,6 +171,7 @@ func (c *modelMinimizer[S, I, O]) minimize(endTime int64, suspects []int) Contra
 		kept = likely
 	}
 	if len(kept)-len(likely) > maxCoreCandidates {
+		// There are too many responses to test one by one.
 		return Contradiction{}
 	}
 

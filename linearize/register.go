@@ -104,6 +104,7 @@ func checkRegister[S, I, O any](
 
 	order = make([]int, 0, len(r.order))
 	for _, op := range r.order {
+		// Omit the synthetic write of the initial value.
 		if op.index >= 0 {
 			order = append(order, op.index)
 		}
@@ -182,6 +183,7 @@ func (r *registerChecker) groupByValue(initialWrite *registerOp) (decided bool, 
 		return false, nil
 	}
 
+	// A write with an unknown outcome that nobody read gets no group: assume that it never took effect.
 	for n := range r.ops {
 		op := &r.ops[n]
 		group := r.byValue[op.Written]
@@ -279,6 +281,7 @@ func (b *valueBlock) tieBreak() int {
 // concatenate stores the operations of all blocks, one block after another, as the linearization r.order. It returns a
 // violation if that order contradicts real time.
 func (r *registerChecker) concatenate(blocks []valueBlock) *registerViolation {
+	// latest is the operation with the latest call among those already in r.order.
 	var latest *registerOp
 	var latestBlock *valueBlock
 	for k := range blocks {
@@ -306,6 +309,7 @@ func realTimeViolation(a *valueBlock, lateOp *registerOp, b *valueBlock, earlyOp
 	}
 
 	violation.reason = "found a value that was written once and had been replaced"
+	// Also list the write that starts each block, and the operations that force a to precede b.
 	violation.conflict = append(violation.conflict, a.ops[0], a.firstToReturn, b.ops[0], b.lastCalled)
 	return violation
 }
@@ -351,6 +355,8 @@ func (r *registerChecker) insertFailedSwaps() bool {
 				swapDeadline = min(swapDeadline, swap.ret)
 			}
 		}
+
+		// Replace the n swaps just examined by those of them that are still blocked.
 		waiting = waiting[n-len(blocked):]
 		copy(waiting, blocked)
 	}

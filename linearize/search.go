@@ -66,6 +66,7 @@ func (s *search[S, I, O]) run(maxSteps int64) Result {
 	for node := s.deepest; node != nil; {
 		switch {
 		case node.tried == 0 && !slices.ContainsFunc(node.candidates, hasResponse):
+			// Only operations with an unknown outcome are left, and they need not take effect.
 			s.deepest = node // a dead end may have been deeper, with more operations of unknown outcome
 			return Linearizable
 		case node.tried == len(node.candidates):
@@ -73,6 +74,7 @@ func (s *search[S, I, O]) run(maxSteps int64) Result {
 		case s.budget.Steps >= stepLimit, s.bytes > budget.MaxSearchBytes, !s.budget.SpendOn(s.size(node.state)):
 			return Undecided
 		default:
+			// Descend to the new node, or stay here to try the next candidate.
 			node = cmp.Or(s.tryNext(node), node)
 		}
 	}
@@ -103,6 +105,7 @@ func (s *search[S, I, O]) visit(parent *searchNode[S], k int, state S) *searchNo
 	candidates, called := s.addCandidates(others, parent.called)
 	s.scratch = candidates
 
+	// The candidates determine which operations are linearized, so with the state they identify the node.
 	hash := s.hash(state)
 	for _, i := range candidates {
 		hash += mix.Bits(^uint64(i))
@@ -120,6 +123,7 @@ func (s *search[S, I, O]) visit(parent *searchNode[S], k int, state S) *searchNo
 		candidates: slices.Clone(candidates), called: called, sameHash: first,
 	}
 	table[hash] = node
+	// Each candidate is an int32 of 4 bytes.
 	s.bytes += searchNodeBytes + s.size(state) + 4*len(candidates)
 	if node.order.length() > s.deepest.order.length() {
 		s.deepest = node

@@ -57,6 +57,7 @@ func NewModelStream[S, I, O any](m Model[S, I, O], opts Options) *ModelStream[S,
 	checker := newModelChecker(m, nil, opts)
 	checker.resultOnly = true
 	if opts.Steps <= 0 {
+		// The default budget depends on the history's length, which is not known yet.
 		checker.budget.Limit = math.MaxInt64
 	}
 
@@ -99,8 +100,10 @@ func (s *ModelStream[S, I, O]) Add(op Event[I, O]) (more bool, err error) {
 	}
 
 	if p.gaveUp {
+		// Too many operations were concurrent, so this one waits for the search in Finish.
 		s.buffered++
 	} else if len(p.newer.ops) >= s.windowSize && len(p.configs) == 1 {
+		// Only one state is possible, so a new batch can start from it.
 		p.older = p.newer
 		p.newer = opWindow[S, I, O]{p.checkpoint.state, p.remainingOps()}
 	}
@@ -136,6 +139,7 @@ func (s *ModelStream[S, I, O]) Finish() (Verdict, Contradiction) {
 		s.verdict.Reason = fmt.Sprintf("the budget ran out after %d operations: give more steps or time", s.count)
 		return s.verdict, Contradiction{}
 	case s.violated != nil:
+		// The streaming pass records no linearization. Recheck the recent operations to explain the violation.
 		return s.checkWindow(s.violated.mergedWindows())
 	case s.buffered >= maxBufferedOps:
 		s.verdict.Reason = fmt.Sprintf("too many operations are concurrent: a search would have to keep %d of them; "+
@@ -143,6 +147,7 @@ func (s *ModelStream[S, I, O]) Finish() (Verdict, Contradiction) {
 		return s.verdict, Contradiction{}
 	}
 
+	// Search the partitions that had too many concurrent operations for a single pass.
 	for _, p := range s.partitions {
 		if !p.gaveUp {
 			continue
@@ -165,6 +170,7 @@ func (p *streamPartition[S, I, O]) mergedWindows() opWindow[S, I, O] {
 		return p.newer
 	}
 
+	// Operations that were pending when the newer batch began are in both.
 	all := slices.Concat(p.older.ops, p.newer.ops)
 	byNumber := func(a, b sweepOp[I, O]) int { return cmp.Compare(a.index, b.index) }
 	slices.SortFunc(all, byNumber)

@@ -98,9 +98,11 @@ func (s *sweep[S, I, O]) add(op sweepOp[I, O]) bool {
 
 	switch {
 	case op.out == nil:
+		// An operation with an unknown outcome never returns, so it takes no slot in s.inFlight.
 		s.addUnknown(op)
 		return true
 	case s.usedSlots == math.MaxUint64:
+		// All 64 slots for operations in flight are taken.
 		s.giveUp()
 	}
 	s.sinceCheckpoint = append(s.sinceCheckpoint, op)
@@ -111,6 +113,9 @@ func (s *sweep[S, I, O]) add(op sweepOp[I, O]) bool {
 	slot := bits.TrailingZeros64(^s.usedSlots)
 	s.inFlight[slot] = op
 	s.usedSlots |= 1 << slot
+
+	// Reads take effect as early as possible. The exception is s.probe, the operation blamed for a violation, for which
+	// we collect the states that it could have seen.
 	if op.index != s.probe && s.isReadOnly(op.Event) {
 		s.readOnlySlots |= 1 << slot
 		for k := range s.configs {
@@ -133,6 +138,7 @@ func (s *sweep[S, I, O]) addUnknown(op sweepOp[I, O]) {
 		effect = s.Access(op.Input, nil)
 		kind = effect
 	} else {
+		// The input's type may not be comparable, so its text serves as the map key.
 		kind = fmt.Sprintf("%#v", op.Input)
 	}
 
@@ -161,6 +167,7 @@ func (s *sweep[S, I, O]) advanceTo(endTime int64) bool {
 			}
 		}
 
+		// MaxInt64 means the end of the history, which includes a return at that very time.
 		if s.inFlight[first].Return >= endTime && endTime != math.MaxInt64 {
 			break
 		}
@@ -187,6 +194,7 @@ func (s *sweep[S, I, O]) processReturn(slot int) {
 
 		from := s.configs[k]
 		if from.linearized&bit != 0 {
+			// op has already taken effect here. Clear its bit, because the slot will be reused.
 			from.linearized &^= bit
 			s.next = s.appendIfNew(s.next, &from)
 			continue
@@ -235,6 +243,7 @@ func (s *sweep[S, I, O]) linearize(
 ) (configuration[S], bool) {
 	s.budget.SpendOn(s.size(config.state))
 	if t.index == s.probe {
+		// t is the operation blamed for a violation. Ignore its response, and only note the state that it sees.
 		after := *config
 		after.linearized = config.linearized | inFlightMask
 		after.probeState = s.recordProbeState(config.state)
@@ -296,6 +305,8 @@ func (s *sweep[S, I, O]) relevantUnknown() []*unknownClass[I, O] {
 	if s.Access == nil {
 		return s.unknown
 	}
+
+	// The result is never nil from here on, because the caller takes nil to mean "not computed yet".
 	found := []*unknownClass[I, O]{}
 	if len(s.unknown) == 0 {
 		return found
@@ -310,6 +321,7 @@ func (s *sweep[S, I, O]) relevantUnknown() []*unknownClass[I, O] {
 	for slots := s.usedSlots; slots != 0; slots &= slots - 1 {
 		t := &s.inFlight[bits.TrailingZeros64(slots)]
 		if t.index == s.probe {
+			// The operation blamed for a violation could have observed any write.
 			return s.unknown
 		}
 		effect := s.Access(t.Input, t.out)
@@ -360,6 +372,7 @@ func containsAll(superset, subset []int32) bool {
 // search, and forgets the operations that led to it.
 func (s *sweep[S, I, O]) takeCheckpoint() {
 	c := &s.configs[0]
+	// An operation with an unknown outcome takes effect at most once, so drop those that now have.
 	if len(c.linearizedUnknown) > 0 {
 		for _, class := range s.unknown {
 			class.ops = slices.DeleteFunc(class.ops, func(t sweepOp[I, O]) bool {
@@ -372,6 +385,7 @@ func (s *sweep[S, I, O]) takeCheckpoint() {
 	s.checkpoint = *c
 	clear(s.sinceCheckpoint)
 	s.sinceCheckpoint = s.sinceCheckpoint[:0]
+	// Only the operations in flight that have not taken effect remain to be linearized.
 	for slots := s.usedSlots &^ c.linearized; slots != 0; slots &= slots - 1 {
 		s.sinceCheckpoint = append(s.sinceCheckpoint, s.inFlight[bits.TrailingZeros64(slots)])
 	}
@@ -491,10 +505,12 @@ func (mc *modelChecker[S, I, O]) possibleStates(opIndices []int, probeIndex int)
 	s.advanceTo(op.Return)
 	slot := slices.IndexFunc(s.inFlight[:], func(t sweepOp[I, O]) bool { return t.Event == op })
 	if slot < 0 {
+		// The sweep gave up, which clears inFlight.
 		return nil
 	}
 	s.processReturn(slot)
 
+	// Keep the states that a surviving configuration refers to. probeState counts from 1.
 	var states []S
 	for k := range s.probeStates {
 		if slices.ContainsFunc(s.configs, func(c configuration[S]) bool { return c.probeState == k+1 }) {
@@ -518,6 +534,7 @@ func formatStates[S any](states []S) string {
 
 	switch n := len(states); {
 	case n == 0:
+		// An empty list means that there were too many states to track.
 		return "have many values, none of which fits"
 	case n == 1:
 		return "only be " + texts[0]

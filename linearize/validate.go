@@ -60,6 +60,7 @@ func (h History) validateClients() error {
 			i = order[k]
 		}
 		op := &h[i]
+		// A client may continue after giving up on an operation, whose outcome is then unknown.
 		if p, ok := latest.get(op.Client); ok && h[p].Outcome != Unknown && h[p].Return > op.Call {
 			return fmt.Errorf("linearize: operation %d of client %d is called at %d, "+
 				"while operation %d of the same client lasts until %d: "+
@@ -88,6 +89,7 @@ func (c *latestOpByClient) get(client int) (index int, ok bool) {
 // set records opIndex as the history index of client's latest operation.
 func (c *latestOpByClient) set(client, opIndex int) {
 	if client >= 0 && client < len(c.small) {
+		// The offset lets 0 mean that the client has no operation yet.
 		c.small[client] = int32(opIndex + 1)
 		return
 	}
@@ -103,6 +105,7 @@ func (op *Operation) validate(valuesOnly bool) error {
 	if err := validateRequest(op.Request, valuesOnly); err != nil {
 		return err
 	}
+
 	neverReturned := op.Outcome == Unknown && op.Return == 0
 	if op.Return < op.Call && !neverReturned {
 		return fmt.Errorf("it returns at %d, before its call at %d: take all timestamps from one counter",

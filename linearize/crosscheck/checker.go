@@ -117,6 +117,7 @@ func (a *porcupineAdapter[S, I, O]) partitions() (all [][]porcupine.Operation) {
 			all = append(all, nil)
 		}
 
+		// An operation with an unknown outcome never returns, so it may take effect at any later time.
 		op := porcupine.Operation{ClientId: e.Client, Input: i, Call: e.Call, Return: math.MaxInt64}
 		if e.Outcome == linearize.Completed {
 			op.Return = e.Return
@@ -173,6 +174,7 @@ func (a *porcupineAdapter[S, I, O]) step(prefix *partialLinearization, state S, 
 	}
 
 	next, ok := a.Step(state, e.Input, out)
+	// An operation with an unknown outcome that changes nothing may just as well take effect later, or never.
 	if !ok || out == nil && a.Equal(state, next) {
 		return nil
 	}
@@ -227,6 +229,7 @@ func (c *Checker) checkPartitions(v *linearize.Verdict) {
 				v.Reason = fmt.Sprintf("porcupine ran out of budget after %d steps", c.budget.Steps)
 				return
 			case c.bytes > c.maxBytes:
+				// Continue, because another partition may still have a violation.
 				v.Reason = fmt.Sprintf("porcupine ran out of budget: it needs more than %d MB", c.maxBytes>>20)
 			default:
 				unfinished = append(unfinished, ops)
@@ -235,6 +238,7 @@ func (c *Checker) checkPartitions(v *linearize.Verdict) {
 		undecided = unfinished
 	}
 
+	// A reason is set here only if some partition ran out of memory.
 	if v.Reason == "" {
 		v.Result = linearize.Linearizable
 		c.decided = c.partitions
@@ -267,6 +271,7 @@ func (c *Checker) search(ops []porcupine.Operation, maxSteps int64) (linearize.R
 
 		if ok, next = c.model.Step(from, input, output); ok {
 			c.bytes += cacheEntryBytes(next)
+			// A complete linearization wins even over a longer dead end.
 			if p := next.(*partialLinearization); p.length > longest.length || p.pending == 0 {
 				longest = p
 			}
@@ -301,10 +306,12 @@ func (c *Checker) withoutLookAhead(ops []porcupine.Operation, firstResult *parti
 		return firstResult
 	}
 
+	// The second search has its own budget, and does not count toward the verdict's steps.
 	defer func(b budget.Budget) { c.budget = b }(c.budget)
 	c.lookAhead = false
 	c.budget = budget.Budget{Limit: 10 * (c.budget.Steps + budget.YieldInterval), Poll: c.budget.Poll}
 	if result, longer := c.search(ops, math.MaxInt64); result == linearize.Violation {
+		// Pruning stays off, so that porcupine's visualization shows the same linearization.
 		return longer
 	}
 	c.lookAhead = true
@@ -354,6 +361,7 @@ func (c *Checker) describeViolation(
 // The model has no step limit, and is not safe for concurrent use.
 func (c *Checker) Decided() (porcupine.Model, [][]porcupine.Operation) {
 	c.budget = budget.Budget{Limit: math.MaxInt64}
+	// Start so low that the memory limit is never reached.
 	c.bytes = math.MinInt64
 	return c.model, c.decided
 }

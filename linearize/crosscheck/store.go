@@ -96,6 +96,8 @@ func newStoreChecker(h linearize.History, valuesOnly bool) *Checker {
 		Step: m.step, Equal: storeState.equal, Hash: storeState.hash,
 		Describe: func(i int, _ *struct{}) string { return h[i].Describe() },
 	}
+
+	// All keys share one revision counter, so they are independent only if revisions are ignored.
 	spansKeys := func(op linearize.Operation) bool { return spec.SingleKey(op.Request) == "" }
 	if valuesOnly && !slices.ContainsFunc(h, spansKeys) {
 		model.Partition = func(i int) string { return spec.SingleKey(h[i].Request) }
@@ -179,6 +181,7 @@ func (m *storeModel) step(s storeState, i int, _ *struct{}) (storeState, bool) {
 	if op.Outcome == linearize.Completed {
 		s.responses++
 	}
+	// The search itself accounts for the memory of one state.
 	m.checker.bytes += bytesPerState * int64(max(0, len(s.versions)-1))
 	return s, len(s.versions) > 0
 }
@@ -187,6 +190,7 @@ func (m *storeModel) step(s storeState, i int, _ *struct{}) (storeState, bool) {
 // Leases without keys need no such branching: the specification ends them when a response shows them gone.
 func (m *storeModel) withExpiries(s storeState) []*storeVersion {
 	all := versionSet{list: slices.Clip(s.versions)}
+	// The list grows during the loop, which covers several expiries in a row.
 	for k := 0; k < len(all.list); k++ {
 		v := all.list[k]
 		if !m.mayAdvanceUnobserved(s, v) {
@@ -231,6 +235,8 @@ func (m *storeModel) mayAdvance(s storeState, v *storeVersion) bool {
 	if !m.checker.lookAhead {
 		return true
 	}
+
+	// The search counts the responses in the whole history whose revision is at most v's.
 	return s.responses == sort.Search(len(m.revisions), func(k int) bool { return m.revisions[k] > v.id.revision })
 }
 
@@ -247,6 +253,8 @@ func (m *storeModel) derive(v *storeVersion, c storeChange) *storeVersion {
 		m.store.Undo(v.journalLen)
 		return nil
 	}
+
+	// The undo journal grows only if c changed something.
 	if m.store.Mark() > v.journalLen {
 		m.current = &storeVersion{id: m.id(), parent: v, change: c, journalLen: m.store.Mark()}
 	}
@@ -268,6 +276,7 @@ func (m *storeModel) apply(c storeChange) bool {
 func (m *storeModel) moveTo(v *storeVersion) {
 	var redo []*storeVersion
 	for ancestor := v; ancestor != m.current; {
+		// A child's journal is longer than its parent's, so the side with the longer one moves up.
 		if ancestor.journalLen > m.current.journalLen {
 			redo = append(redo, ancestor)
 			ancestor = ancestor.parent
@@ -317,6 +326,7 @@ func (s *versionSet) contains(v *storeVersion) bool {
 	if s.index == nil {
 		s.index = map[storeID]bool{}
 	}
+	// The index covers a prefix of the list. Add the states that were appended since.
 	for _, added := range s.list[len(s.index):] {
 		s.index[added.id] = true
 	}

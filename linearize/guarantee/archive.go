@@ -23,6 +23,7 @@ type archive struct {
 
 func newArchive() *archive {
 	store := spec.New(spec.Options{KeepPast: true, Journal: true})
+	// An empty store is at revision 1, so the first events have revision 2.
 	return &archive{store: store, history: replayedLog{firstRevision: 2}}
 }
 
@@ -38,6 +39,7 @@ func (a *archive) advance(r kv.Revision, log func(n int) linearize.AppliedEntry)
 		case a.store.Revision() != revision:
 			a.history.events = append(a.history.events, a.store.EventsSince(0))
 		case a.store.Compacted() != compacted:
+			// Stay one compaction behind, because a response can arrive after the compaction of its revision.
 			a.oldest = compacted
 			a.store.ForgetBefore(a.oldest)
 			a.store.ForgetLeases()

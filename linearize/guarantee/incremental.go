@@ -150,6 +150,7 @@ func (inc *Incremental) Call(opIndex int, callTime int64) {
 // Apply records a, the next committed log entry. Call it once per entry, when a member first applies it.
 func (inc *Incremental) Apply(a *linearize.AppliedEntry) {
 	mark, before := inc.store.Mark(), inc.store.Revision()
+	// 0 means that no member's response is being checked.
 	inc.servedBy = 0
 	err := inc.store.ApplyLogged(a.Request)
 	inc.entries++
@@ -167,6 +168,7 @@ func (inc *Incremental) Apply(a *linearize.AppliedEntry) {
 
 	if c, ok := a.Request.(kv.CompactRequest); ok && err == nil {
 		list := inc.watchLog.compactions
+		// A compaction's entry counts from 0, unlike inc.entries.
 		list = append(list, compaction{inc.entries - 1, before, c.Revision})
 		inc.watchLog.compactions = list[max(0, len(list)-maxCompactions):]
 	}
@@ -183,6 +185,7 @@ func (inc *Incremental) Apply(a *linearize.AppliedEntry) {
 // has just applied, changed keys or leases, or compacted. An effect without a pending or timed-out operation is a
 // suspected violation, unless it is a lease expiry or an automatic compaction.
 func (inc *Incremental) attributeEntry(entry *linearize.AppliedEntry, succeeded, hadEffect bool) {
+	// A negative Op means that no client operation caused the entry.
 	if entry.Op < 0 {
 		switch entry.Request.(type) {
 		case kv.LeaseRevokeRequest, kv.CompactRequest:
@@ -210,6 +213,8 @@ func (inc *Incremental) attributeEntry(entry *linearize.AppliedEntry, succeeded,
 	if !hadEffect {
 		return
 	}
+
+	// The operation has returned. It may still take effect, once, if its outcome was unknown.
 	if sent, ok := inc.unknownWrites[entry.Op]; !ok || !isLoggedAs(sent, entry.Request) {
 		inc.suspectf("operation %d takes effect after it returned, at index %d", entry.Op, entry.Index)
 	}
@@ -252,6 +257,7 @@ func (inc *Incremental) dropOldEntries() {
 		}
 	}
 	inc.recent = slices.Delete(inc.recent, 0, n)
+	// Marks are positions in the undo journal, whose beginning was just cut off.
 	for i := range inc.recent {
 		inc.recent[i].mark -= from
 	}
@@ -295,12 +301,14 @@ func (inc *Incremental) Return(op int, o *linearize.Operation, servedBy Process)
 	case o.Outcome == linearize.Refused:
 		fits = !call.changed && inc.mayRefuse(call, o)
 	case o.Outcome == linearize.Unknown:
+		// A write that has not taken effect yet may still appear in the log later.
 		if !call.changed && !isUnlogged(o.Request) {
 			inc.unknownWrites[op] = hashRequest(o.Request)
 		}
 	case spec.IsSerializable(o.Request):
 		fits = inc.matchesStaleRead(o) && inc.checkMonotonicRead(call, o, servedBy)
 	default:
+		// at is the operation's linearization point, or 0 if there is none.
 		at := inc.findPosition(call, o)
 		inc.maxPosition = max(inc.maxPosition, at)
 		inc.maxRevision = max(inc.maxRevision, o.Response.At())
@@ -349,6 +357,7 @@ func (inc *Incremental) mayRefuse(callRecord *inFlightOp, o *linearize.Operation
 // findPosition returns the earliest linearization point at which o's response matches the store, or 0 if there is
 // none. The point must follow all operations that had returned when o was called, according to callRecord.
 func (inc *Incremental) findPosition(callRecord *inFlightOp, o *linearize.Operation) position {
+	// Position 2k is log entry k, and 2k+1 lies between entries k and k+1.
 	for _, e := range callRecord.entries {
 		at := position(2 * e.number)
 		fits := at > callRecord.minPosition && e.expected != nil && e.expected.Matches(o.Response)
@@ -391,10 +400,13 @@ func (inc *Incremental) findLeasePosition(k int, o *linearize.Operation) (at pos
 		mark := s.Mark()
 		if at == 0 && s.Revision() == o.Response.At() {
 			if s.ApplyLease(o.Request, o.Response) && inc.grants.observe(inc.droppedEntries()+n, o.Response) {
+				// Position 2k+1 lies between log entries k and k+1.
 				at = position(2*(inc.droppedEntries()+n) + 1)
 			}
 			s.Undo(mark)
 		}
+
+		// Continue even after a match, to bring the store back to its latest state.
 		if n == len(inc.recent) {
 			return at
 		}
@@ -413,6 +425,7 @@ func (inc *Incremental) entriesToReach(r kv.Revision) int {
 
 // revisionAfter returns the store's revision after log entry k, which must be in inc.recent or directly precede it.
 func (inc *Incremental) revisionAfter(k int) kv.Revision {
+	// k counts from 1.
 	if i := k - 1 - inc.droppedEntries(); i >= 0 {
 		return inc.recent[i].revision
 	}
@@ -429,6 +442,7 @@ func (inc *Incremental) matchesStaleRead(o *linearize.Operation) bool {
 // checkMonotonicRead records the serializable read o, and reports whether its revision did not go backward. It
 // compares o with the serializable reads that servedBy had completed before the call time in callRecord.
 func (inc *Incremental) checkMonotonicRead(callRecord *inFlightOp, o *linearize.Operation, servedBy Process) bool {
+	// reads ascends in both return time and revision, so only the last one before the call matters.
 	reads := inc.serializableReads[servedBy]
 	n := sort.Search(len(reads), func(i int) bool { return reads[i].returned >= callRecord.call })
 	r := o.Response.At()

@@ -27,12 +27,14 @@ func (grants leaseGrants) observe(entry int, response kv.Response) bool {
 		return true
 	}
 
+	// An ID can be reused, so find its last grant up to the entry.
 	list := grants[id]
 	n := sort.Search(len(list), func(i int) bool { return list[i].entry > entry })
 	if n == 0 {
 		return false
 	}
 
+	// Until a response makes it exact, g.ttl is the requested TTL, which the member may have raised.
 	g := &list[n-1]
 	if ttl < g.ttl || g.exact && ttl != g.ttl {
 		return false
@@ -58,6 +60,7 @@ func grantedTTL(response kv.Response) (kv.LeaseID, kv.TTL, bool) {
 	case kv.LeaseGrantResponse:
 		return r.ID, r.TTL, true
 	case kv.LeaseKeepAliveResponse:
+		// A TTL of 0 means that the lease is gone.
 		return r.ID, r.TTL, r.TTL > 0
 	case kv.LeaseTimeToLiveResponse:
 		return r.ID, r.Granted, r.Exists()

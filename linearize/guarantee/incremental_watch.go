@@ -23,13 +23,16 @@ func (inc *Incremental) Watch(id int, x Watch) {
 func (inc *Incremental) Receive(id int, b *Batch) {
 	w := inc.watches[id]
 	if w == nil {
+		// The watch was closed or canceled, or has already failed a check.
 		return
 	}
 
 	switch {
 	case !w.checkBatch(b):
+		// b canceled the watch, or is a violation.
 		delete(inc.watches, id)
 	case w.next < inc.watchLog.firstRevision:
+		// The watch is still catching up on revisions that are only in the archive.
 		inc.skipAhead(w)
 	}
 	if inc.watchResult.Result == linearize.Violated {
@@ -51,6 +54,7 @@ func (inc *Incremental) skipAhead(w *watchChecker) {
 // dropOldEvents frees the events that have left the window, after all watches have had the chance to skip them.
 func (inc *Incremental) dropOldEvents() {
 	log := &inc.watchLog
+	// Collect the changed keys, unless there is no watch to compare them with.
 	var keys []string
 	for i := 0; len(inc.watches) > 0 && i < len(log.events); i++ {
 		for k := range log.events[i] {

@@ -77,6 +77,7 @@ func (log *replayedLog) indexEntry(k int, s *spec.Store, err error) {
 		log.events = append(log.events, s.EventsSince(0))
 	}
 
+	// Grants, revokes and compactions can have an effect without creating a revision.
 	revisionless := spec.IsRevisionless(a.Request) && !isUnlogged(a.Request)
 	if a.Changed || revisionless && err == nil {
 		log.effective = append(log.effective, k)
@@ -99,6 +100,7 @@ func contradictsReplay(entry *linearize.AppliedEntry, before, after kv.Revision)
 	if before == after {
 		return entry.Changed
 	}
+	// A Revision of 0 was not recorded, and contradicts nothing.
 	return !entry.Changed || entry.Revision != 0 && entry.Revision != after
 }
 

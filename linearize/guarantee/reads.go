@@ -47,6 +47,7 @@ func (c *checker) checkReadContents(readIndices []int) {
 		}
 	}
 
+	// Reads at revision 1 saw the empty store, before the first log entry.
 	checkReadsUpTo(spec.New(spec.Options{}))
 	c.log.replay(func(_ int, s *spec.Store, _ error) { checkReadsUpTo(s) })
 
@@ -61,6 +62,7 @@ func (c *checker) checkReadContents(readIndices []int) {
 // returns an older revision than it has returned before, without a restart in between.
 func (c *checker) checkMonotonicReads(readIndices []int) {
 	if len(c.ServedBy) != len(c.History) {
+		// It was not recorded which members served the reads.
 		return
 	}
 
@@ -108,6 +110,7 @@ func (c *checker) checkExplicitRevisions() {
 		if !ok || get.Revision <= 0 {
 			continue
 		}
+
 		switch {
 		case op.Outcome == linearize.Completed:
 			reads = append(reads, i)
@@ -150,10 +153,13 @@ func (c *checker) checkPastReads(readIndices []int) {
 // violation if no compaction above readRevision can have preceded the read.
 func (c *checker) checkCompactedError(i int, readRevision kv.Revision) {
 	if c.Applied == nil {
+		// Without the applied log, the compactions are not known.
 		return
 	}
+
 	for _, compaction := range c.log.compactions {
 		op := c.Applied[compaction.entry].Op
+		// A compaction that no client requested (op < 0) may have happened at any time.
 		if compaction.revision > readRevision && (op < 0 || c.History[op].Call <= c.History[i].Return) {
 			return
 		}
@@ -168,6 +174,7 @@ func (c *checker) checkFutureRevisionError(i int, req kv.RangeRequest) {
 	if req.Serializable {
 		return // a serializable read may be served by a lagging member
 	}
+
 	for k := range c.History {
 		op := &c.History[k]
 		if op.Outcome == linearize.Completed && op.Return < c.History[i].Call && op.Response.At() >= req.Revision {

@@ -71,12 +71,15 @@ func (c *checker) checkDurability() {
 			continue
 		}
 
+		// An empty store is at revision 1, so writes, and entryOfRevision, start at revision 2.
 		if at < 2 || at > c.log.lastRevision() {
 			c.violatef([]int{i}, at, "%s was acknowledged, but the log ends at revision %d",
 				c.describe(i), c.log.lastRevision())
 			continue
 		}
+
 		a := &c.Applied[c.log.entryOfRevision[at-2]]
+		// An entry that names no operation (Op < 0) only needs to have the same request.
 		if a.Op != i && a.Op >= 0 || !spec.SameRequest(a.Request, op.Request) {
 			c.violatef(append([]int{i}, opsOf(a)...), at,
 				"%s was acknowledged, but in the log that revision was made by %s",
@@ -112,6 +115,7 @@ func (log *replayedLog) revisionlessEntries() entryIndex {
 	index := entryIndex{}
 	revision := kv.Revision(1)
 	for k := range log.applied {
+		// entryOfRevision starts at revision 2, so this is the entry that creates revision+1.
 		if revision < log.lastRevision() && log.entryOfRevision[revision-1] == k {
 			revision++
 		}
@@ -135,6 +139,7 @@ func (index entryIndex) claim(i int, op *linearize.Operation) bool {
 		return true
 	}
 
+	// Fall back on the entries that name no operation, which are indexed under −1.
 	for _, key := range []entryKey{{-1, done}, {-1, requested}} {
 		// Taking the latest leaves the earlier entries to the operations that can't have any other.
 		if n, _ := slices.BinarySearch(index[key], op.Response.At()+1); n > 0 {

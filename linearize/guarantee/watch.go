@@ -81,6 +81,7 @@ type watchChecker struct {
 
 // newWatchChecker returns a checker that compares watch x with log, and records violations in p.
 func newWatchChecker(x *Watch, log *replayedLog, p *result) *watchChecker {
+	// An empty store is at revision 1, so no event has a revision below 2.
 	return &watchChecker{
 		Watch: x, replayedLog: log, property: p, next: max(2, x.From), deliveredThrough: max(0, x.From-1),
 	}
@@ -106,6 +107,7 @@ func (w *watchChecker) run() {
 // checkStart reports whether the watch starts early enough to deliver every matching event that its client has not
 // seen yet, for example after a reconnect. If not, it records a violation.
 func (w *watchChecker) checkStart() bool {
+	// FirstUnseen is 0 if the watch does not continue from an earlier connection or read.
 	for r := w.FirstUnseen; w.FirstUnseen > 0 && r < w.From && r <= w.lastRevision(); r++ {
 		if w.hasMatchingEvent(r) {
 			w.violatef(r, "watch %s continues with revision %d, and its client never learns of revision %d",
@@ -124,6 +126,7 @@ func (w *watchChecker) checkBatch(b *Batch) bool {
 		}
 	}
 
+	// A nonzero offset means that b ended in the middle of a revision.
 	if w.offset > 0 && !b.Fragment && !w.finishIfCompacted() {
 		w.violatef(w.next, "watch %s gets only a part of revision %d", w.Name, w.next)
 		return false
@@ -142,6 +145,7 @@ func (w *watchChecker) violatef(r kv.Revision, message string, args ...any) {
 
 // allEvents returns the events of revision r, which the caller must not change.
 func (w *watchChecker) allEvents(r kv.Revision) []kv.Event {
+	// Revisions below 2 have no events, and those below firstRevision are no longer in memory.
 	if r >= 2 && r < w.firstRevision {
 		return w.olderEvents(r)
 	}
@@ -223,6 +227,8 @@ func (w *watchChecker) keptEvents() (kept []kv.Event, ok bool) {
 			kept = append(kept, events[i])
 		}
 	}
+
+	// The first w.offset events are the ones that the watch has received.
 	return kept, len(kept) >= w.offset && slices.EqualFunc(kept[:w.offset], w.wanted[:w.offset], sameChange)
 }
 
@@ -328,6 +334,7 @@ func (w *watchChecker) checkProgress(r kv.Revision) bool {
 // checkCanceled examines a watch that was canceled because of a compaction at compactRevision. It records a violation
 // unless the watch still needed an older revision, with or without a matching event.
 func (w *watchChecker) checkCanceled(compactRevision kv.Revision) {
+	// It is also a violation if the log has no compaction that reaches compactRevision.
 	if needed := w.deliveredThrough + 1; needed >= compactRevision || !w.isCompacted(compactRevision-1) {
 		w.violatef(compactRevision,
 			"watch %s was canceled because of a compaction at %d, although it only needed revisions from %d on",

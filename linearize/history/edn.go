@@ -55,6 +55,7 @@ func (r *ednReader) next() (any, int, error) {
 		case r.err != nil:
 			return nil, line, r.err
 		case isFirst && (c == '[' || c == '('):
+			// A file may wrap all its operations in one vector or list. Return the elements one by one.
 			r.inVector = true
 			continue
 		case r.inVector && (c == ']' || c == ')'):
@@ -151,6 +152,7 @@ func (r *ednReader) readValue(c byte, depth int) any {
 	case '#':
 		return r.readDispatch(depth)
 	case '\\':
+		// A character literal, such as \a, becomes its text.
 		return r.readToken("")
 	}
 	return r.readAtom(c)
@@ -240,6 +242,7 @@ func (r *ednReader) readAtom(c byte) any {
 		return Keyword(t[1:])
 	}
 	if digits := strings.TrimLeft(t, "+-"); digits != "" && digits[0] >= '0' && digits[0] <= '9' {
+		// The suffixes N and M mark arbitrary-precision integers and decimals.
 		return parseNumber(strings.TrimRight(t, "NM"))
 	}
 	if !utf8.ValidString(t) {

@@ -276,6 +276,8 @@ func (v etcdValue) text() string {
 		h.Write([]byte(v.Value))
 		v.Hash = h.Sum32()
 	}
+
+	// A hash of 0 means that the value was recorded in full.
 	if v.Hash == 0 {
 		return v.Value
 	}
@@ -380,6 +382,7 @@ func (t *etcdTxn) request() (kv.Request, error) {
 
 	txn := kv.TxnRequest{Success: success, Failure: failure}
 	for _, c := range t.Conditions {
+		// A condition is on the mod revision, unless it has an expected version.
 		compare := kv.Compare{Key: c.Key, Target: kv.TargetMod, Operator: kv.Equal, Number: c.ExpectedRevision}
 		if c.ExpectedVersion > 0 {
 			compare.Target, compare.Number = kv.TargetVersion, c.ExpectedVersion
@@ -470,6 +473,7 @@ func (op *etcdOperation) txnResponse(h kv.Header) (kv.Response, error) {
 	}
 
 	if t.isSingleOp() {
+		// The report wraps a plain request in a transaction. Unwrap the response, like the request.
 		return resp.Responses[0], nil
 	}
 	return resp, nil

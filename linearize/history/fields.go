@@ -61,10 +61,12 @@ func closestName(name string, validNames []string) (string, bool) {
 		d := spell.Distance(lower, k)
 		switch {
 		case len(name) > 1 && strings.HasPrefix(k, lower), len(k) > 2 && strings.HasPrefix(lower, k):
+			// A prefix counts as a single edit.
 			d = 1
 		case d >= len(name):
 			continue // nothing in common
 		case lower[0] != k[0]:
+			// A different first letter counts as an extra edit.
 			d++
 		}
 		winsTie := d == minDistance && len(k) < len(best)

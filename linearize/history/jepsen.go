@@ -45,6 +45,7 @@ func (r *ednReader) nextEvent() (event, error) {
 	case string:
 		e.client = p
 	default:
+		// Any other process, such as the keyword :nemesis, is Jepsen's fault injector.
 		e.fromNemesis = true
 		e.client = Text(p)
 	}
@@ -143,6 +144,8 @@ func logEvents(in *bufio.Reader) func() (event, error) {
 
 // parseLogLine parses one line of a Jepsen log. It returns false if the line contains no operation.
 func parseLogLine(text string, lineNumber int) (event, bool, error) {
+	// In a log, the operation follows "jepsen.util:", or "jepsen.util - " in the old format. In history.txt, it is the
+	// whole line.
 	_, rest, logged := strings.Cut(text, "jepsen.util")
 	rest, old := strings.CutPrefix(rest, " - ")
 	rest = strings.TrimPrefix(rest, ":")
@@ -150,6 +153,7 @@ func parseLogLine(text string, lineNumber int) (event, bool, error) {
 		rest = text
 	}
 
+	// A client is a number, or a keyword such as :nemesis for the fault injector.
 	client, rest := cutWord(rest)
 	_, err := strconv.Atoi(client)
 	number := err == nil
@@ -157,6 +161,7 @@ func parseLogLine(text string, lineNumber int) (event, bool, error) {
 	if !isClient || !logged && !strings.HasPrefix(rest, "\t:") {
 		return event{}, false, nil
 	}
+
 	kind, rest := cutWord(rest)
 	f, rest := cutWord(rest)
 	if !strings.HasPrefix(kind, ":") || f != "" && f[0] != ':' {
@@ -183,6 +188,7 @@ func parseLogLine(text string, lineNumber int) (event, bool, error) {
 
 // parseLogValue parses the end of a Jepsen log line: an EDN value, and the error message that may follow it.
 func parseLogValue(text string, line int) (value any, opError string, err error) {
+	// 16 bytes is bufio's smallest buffer. The text is already in memory.
 	r := newEDNReader(bufio.NewReaderSize(strings.NewReader(text), 16))
 	r.started = true // a vector is a value here, not the list of all operations
 	r.line = line
@@ -206,6 +212,7 @@ func cutWord(text string) (word, rest string) {
 // readLine returns the next line without its line break, or io.EOF. If the line is longer than maxBytes, it returns an
 // error that cites lineNumber.
 func readLine(in *bufio.Reader, lineNumber, maxBytes int) ([]byte, error) {
+	// long stays nil, and nothing is copied, if the line fits into in's buffer.
 	var long []byte
 	for {
 		part, err := in.ReadSlice('\n')

@@ -51,6 +51,8 @@ func (o *jsonSplitter) next() ([]byte, error) {
 			o.started = true
 			return o.readObject()
 		}
+
+		// Skip the bracket or comma of the enclosing array.
 		o.started = true
 		o.rest = o.rest[1:]
 	}
@@ -119,6 +121,7 @@ func (o *jsonSplitter) scan(depth *int) (end int, err error) {
 				return 0, errorAt(o.line, "a string without its closing quote: the line is truncated")
 			}
 			if *depth == 1 && o.checksFields {
+				// Pass the string without its quotes, and the text after its closing quote.
 				o.checkField(o.rest[i+1:i+1+n], o.rest[i+n+2:])
 			}
 			i += n + 1
@@ -196,6 +199,7 @@ func parseNumber(text string) any {
 		return n
 	}
 	if !strings.ContainsAny(text, ".eE") {
+		// An integer that overflows int64 would lose digits as a float64.
 		return text
 	}
 
@@ -204,6 +208,7 @@ func parseNumber(text string) any {
 	case err != nil:
 		return text
 	case f == math.Trunc(f) && math.Abs(f) < 1<<53:
+		// Below 2^53, a float64 represents every integer exactly.
 		return int64(f)
 	}
 	return strconv.FormatFloat(f, 'g', -1, 64)

@@ -142,6 +142,8 @@ func (j *jsonReader) nextLine() error {
 	if j.objects.unknownField != "" && !isIgnoredType(l.Type) {
 		return j.locate(unknownFieldError(j.objects.unknownField, lineFields))
 	}
+
+	// Some tools keep the colon of Jepsen's keywords, as in ":invoke".
 	if l.Type != "" && l.Type[0] == ':' {
 		l.Type = l.Type[1:]
 		l.F = strings.TrimPrefix(l.F, ":")
@@ -171,8 +173,10 @@ func (j *jsonReader) readMetadata(l *jsonLine) error {
 			j.skippedOps = append(j.skippedOps, *l.Op)
 		}
 	case "applied":
+		// Op stays −1 if no client operation caused the entry.
 		a := AppliedEntry{Line: j.objects.objectLine, Op: -1, Index: l.Index, Revision: l.Revision}
 		if l.Op != nil {
+			// The file's numbering includes the alarm and auth requests, which the reader skips.
 			skipped, _ := slices.BinarySearch(j.skippedOps, *l.Op)
 			a.Op = *l.Op - skipped
 		}
@@ -217,6 +221,7 @@ func (l *jsonLine) readTimes(e *Entry) error {
 		e.Return = *l.Return
 	}
 
+	// A Return of 0 means that the line has none.
 	switch {
 	case e.Call < 0 || e.Return < 0:
 		return fmt.Errorf("a negative timestamp (call %d, return %d): timestamps begin at 0", e.Call, e.Return)
@@ -264,9 +269,11 @@ func (j *jsonReader) readOutcome(l *jsonLine, e *Entry) (err error) {
 
 	switch {
 	case e.Outcome != linearize.Unknown && e.Return < e.Call:
+		// readTimes has rejected all other returns before the call, so this one is missing.
 		return fmt.Errorf(`an operation with the outcome %v has no "return"`, e.Outcome)
 	case e.Outcome != linearize.Completed:
 	case e.Request == nil:
+		// A Jepsen-style function has a plain result instead of an etcd response.
 		e.Result, err = decodeValue(l.Result)
 	case l.Response == nil:
 		return errors.New(`an answered request has no "response"`)
@@ -315,6 +322,7 @@ func (j *jsonReader) toEvent(l *jsonLine) (e event, err error) {
 	case e.client == "":
 		return e, errors.New(`an event has no "client"`)
 	case e.fromNemesis:
+		// An event of Jepsen's fault injector only marks a fault period, so its value is not needed.
 		return e, nil
 	case e.kind == eventInvoke:
 		if e.request, err = j.parseRequest(l.Request); err != nil {

@@ -74,6 +74,7 @@ func newEventPairer(nextEvent func() (event, error), independent bool) eventPair
 
 // nextEntry returns the next operation in the order of calls, or io.EOF.
 func (p *eventPairer) nextEntry() (*Entry, error) {
+	// Read until the oldest operation has returned, or the file ends.
 	for len(p.queue) == 0 || !p.queue[0].done && !p.atEOF {
 		if p.atEOF {
 			return nil, io.EOF
@@ -174,6 +175,7 @@ func (op *pendingEntry) finish(e *event) (err error) {
 	case eventOK:
 		op.Outcome, op.Result = linearize.Completed, e.result
 		if op.Request == nil {
+			// A Jepsen-style function, such as "read", has no etcd request, and so no response to decode.
 			return nil
 		}
 		if e.response == nil {
@@ -198,6 +200,7 @@ func (p *eventPairer) addNemesisEvent(e *event) {
 	case endsFault(e.f):
 		p.endFault()
 	case !p.inFault || p.bands[len(p.bands)-1].Label != e.f:
+		// Another kind of fault starts a new period. A repeat of the current one just continues it.
 		p.endFault()
 		p.bands = append(p.bands, Band{From: p.logicalTime, To: p.logicalTime, Label: e.f})
 		p.inFault = true

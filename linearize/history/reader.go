@@ -144,6 +144,7 @@ const byteOrderMark = "\ufeff"
 // log, whose operations may come after many other lines.
 func detectFormat(head []byte) (Format, error) {
 	first, rest := cutByte(head)
+	// Both JSON and EDN may wrap the operations in brackets, so look at what follows.
 	if first == '[' {
 		first, rest = cutByte(rest)
 		if first == ']' || first == '"' {
@@ -151,6 +152,7 @@ func detectFormat(head []byte) (Format, error) {
 		}
 	}
 
+	// first is 0 if there is nothing more to read. JSON keys are quoted, unlike EDN's keywords.
 	switch {
 	case first == '{' && bytes.HasPrefix(rest, []byte(`"ClientId"`)):
 		return EtcdReport, nil
@@ -233,6 +235,7 @@ func (r *Reader) Model() string { return r.json.model }
 
 // Bands returns the periods during which faults were active, in the part of the file that has been read.
 func (r *Reader) Bands() []Band {
+	// A file lists its faults as "band" lines, or as events of Jepsen's fault injector.
 	if len(r.json.bands) > 0 {
 		return r.json.bands
 	}

@@ -197,6 +197,7 @@ func decodeStrict(b []byte, dst any, validNames []string) error {
 		return nil
 	}
 
+	// encoding/json has no error type for an unknown field.
 	if _, quoted, ok := strings.Cut(err.Error(), "unknown field "); ok {
 		if name, err := strconv.Unquote(quoted); err == nil {
 			return unknownFieldError(name, validNames)
@@ -276,6 +277,7 @@ func (c compareJSON) compare() (kv.Compare, error) {
 func encodeRequest(r kv.Request) (*requestJSON, error) {
 	switch r := r.(type) {
 	case nil:
+		// A transaction may contain an empty operation, which is written as null.
 		return nil, nil
 	case kv.RangeRequest:
 		return &requestJSON{Range: encodeRange(r)}, nil

@@ -102,6 +102,7 @@ func (j *responseJSON) response(r kv.Request) (kv.Response, error) {
 	case kv.RangeRequest:
 		count := j.Count
 		if len(j.KVs) > 0 {
+			// With keys in the response, a count of 0 can only mean that it was not recorded.
 			count = decodeOptional(count)
 		}
 		return kv.RangeResponse{Header: h, KVs: convert(j.KVs, pairJSON.pair), More: j.More, Count: count}, nil
@@ -125,6 +126,7 @@ func (j *responseJSON) response(r kv.Request) (kv.Response, error) {
 		return kv.LeaseKeepAliveResponse{Header: h, ID: kv.LeaseID(j.ID), TTL: j.TTL}, nil
 	case kv.LeaseTimeToLiveRequest:
 		resp := kv.LeaseTimeToLiveResponse{
+			// GrantedTTL is the name of Granted in older files.
 			Header: h, ID: kv.LeaseID(j.ID), TTL: j.TTL, Granted: max(j.Granted, j.GrantedTTL),
 		}
 		for _, k := range j.Keys {

@@ -90,6 +90,7 @@ func (w *Writer) WriteApplied(a *linearize.AppliedEntry) (err error) {
 	if a.Changed {
 		j.Revision = a.Revision
 	}
+	// A negative Op means that no client operation caused the entry.
 	if a.Op >= 0 {
 		j.Op = &a.Op
 	}
@@ -124,6 +125,7 @@ func (w *Writer) Return(client string, response kv.Response, outcome linearize.O
 	if opErr != nil {
 		line.Error = opErr.Error()
 	}
+
 	switch outcome {
 	case linearize.Completed:
 		r, err := encodeResponse(response)

@@ -64,6 +64,8 @@ func (c *checker) run() {
 		return
 	}
 
+	// A gap is a revision that no acknowledged write created. The applied log can name its writer, but is only a hint:
+	// if that replay fails, the search decides.
 	if len(c.gaps) > 0 && len(c.opts.Applied) > 0 {
 		rp := newReplayer(c.replayPlan, &c.budget, c.opts.Applied)
 		if rp.useLogFiller(c.opts.Applied) && rp.run() {
@@ -80,6 +82,7 @@ func (c *checker) run() {
 func (c *checker) search() {
 	v := c.verdict
 	if len(c.gaps) > 0 {
+		// Two responses that contradict each other on their own make the search unnecessary.
 		if found := c.findConflictingPair(); found != nil {
 			found.report(v)
 			return
@@ -90,6 +93,7 @@ func (c *checker) search() {
 	total := c.budget.Limit
 	canFallBack := c.canFallBack()
 	if canFallBack {
+		// Leave the rest of the budget to porcupine.
 		c.budget.Limit = min(total, linearize.DefaultSteps(len(c.history))/2)
 	}
 
@@ -104,6 +108,7 @@ func (c *checker) search() {
 			"and %d unacknowledged revisions: give more steps or time, the applied log, or a shorter history",
 			total, rp.deepest, len(c.order), len(c.gaps))
 		canContinue := canFallBack && c.budget.Steps < total
+		// The budget also counts as exhausted if Poll has canceled the check, so ask it again.
 		if canContinue && (c.opts.Poll == nil || c.opts.Poll(c.budget.Steps)) {
 			c.runFallback(total)
 		}

@@ -157,6 +157,7 @@ func (e *gapEvidence) addResponse(op *linearize.Operation, s slot) {
 
 	switch r := op.Request.(type) {
 	case kv.RangeRequest:
+		// An empty result for a single key at the current revision proves that the key was missing.
 		if resp := op.Response.(kv.RangeResponse); r.End == "" && resp.Count == 0 && r.Revision <= 0 {
 			e.addAbsence(r.Key, s.revision())
 		}
@@ -173,6 +174,8 @@ func (e *gapEvidence) addResponse(op *linearize.Operation, s slot) {
 			f := e.factsFor(put.Key)
 			f.puts = append(f.puts, s.revision())
 		})
+
+		// This covers both branches of a transaction, because it records only what may have been deleted.
 		spec.EachOp(op.Request, func(r kv.Request) {
 			if del, ok := r.(kv.DeleteRangeRequest); ok {
 				e.addDeletion(del.Span, s.revision())
@@ -205,6 +208,7 @@ func (e *gapEvidence) addComparisons(r kv.TxnRequest, resp kv.TxnResponse, s slo
 		switch {
 		case c.End != "" || c.Operator != kv.Equal || !comparesCounter:
 		case c.Number == 0:
+			// Only a missing key has a version, create revision or mod revision of 0.
 			e.addAbsence(c.Key, before)
 
 		case c.Target == kv.TargetMod:
@@ -251,6 +255,7 @@ func (e *gapEvidence) deriveConstraints(key string, f *keyFacts) {
 			put := requiredWrite{key: key, pair: version.pair}
 			e.requiredWrites[version.mod] = append(e.requiredWrites[version.mod], put)
 		}
+		// pair is nil if a comparison revealed only the mod revision.
 		if version.pair != nil {
 			e.inferPuts(f, last, version.pair)
 			e.inferDeletion(f, version)
@@ -262,6 +267,8 @@ func (e *gapEvidence) deriveConstraints(key string, f *keyFacts) {
 // inferDeletion records that an unacknowledged write must have deleted a version of a key, if the observations f show
 // the key missing later and no acknowledged deletion explains that.
 func (e *gapEvidence) inferDeletion(f *keyFacts, version observedVersion) {
+	// Find the first absence after the version was last seen. The deletion may be at that very revision, and upper
+	// bounds are exclusive, hence absentAt[n]+1.
 	n, _ := slices.BinarySearch(f.absentAt, version.until+1)
 	if n == len(f.absentAt) || e.hasDeletion(f, version.until, f.absentAt[n]+1) {
 		return
@@ -283,6 +290,7 @@ func (e *gapEvidence) inferPuts(f *keyFacts, prev, next *kv.KeyValue) {
 		return
 	}
 
+	// A generation lasts from the creation of a key until its deletion.
 	sameGeneration := prev != nil && prev.CreateRevision == next.CreateRevision && prev.Version != linearize.NotRecorded
 	if !sameGeneration && next.CreateRevision != next.ModRevision && e.isGap(next.CreateRevision) {
 		e.requiredWrites[next.CreateRevision] = append(e.requiredWrites[next.CreateRevision],
@@ -293,6 +301,7 @@ func (e *gapEvidence) inferPuts(f *keyFacts, prev, next *kv.KeyValue) {
 	if sameGeneration {
 		from, version = prev.ModRevision, prev.Version
 	}
+	// Each put raises the version by 1. Don't count the put that wrote next itself.
 	putsInBetween := next.Version - version - 1
 	if next.ModRevision > from && putsInBetween > f.putsBetween(from, next.ModRevision) {
 		e.constraints = append(e.constraints, gapConstraint{
@@ -363,6 +372,8 @@ func (e *gapEvidence) allowsKeyState(c *spec.KeyState, rev kv.Revision) bool {
 			return true
 		}
 
+		// Each put raises the version by 1. Apart from the put that wrote next and the acknowledged ones, each needs an
+		// unacknowledged revision.
 		missingPuts := next.Version - c.Pair().Version - 1 - f.putsBetween(rev, next.ModRevision)
 		sameGeneration := c.Exists() && c.Pair().CreateRevision == next.CreateRevision
 		return sameGeneration && missingPuts >= 0 && missingPuts <= countBetween(e.gaps, rev, next.ModRevision)
@@ -378,17 +389,21 @@ func (e *gapEvidence) mayBeDeletedInTime(key string, f *keyFacts, rev kv.Revisio
 		return true
 	}
 	at := f.absentAt[n]
+	// The deletion may be at revision at itself, and the upper bounds are exclusive.
 	return e.hasDeletion(f, rev, at+1) || e.mayDelete(key) && countBetween(e.gaps, rev, at+1) > 0
 }
 
 // missingWrites returns how many unacknowledged writes to d.key are still needed, at revision rev or later, to satisfy
 // constraint d. c is the key's state just before rev.
 func (e *gapEvidence) missingWrites(d *gapConstraint, c *spec.KeyState, rev kv.Revision) int64 {
+	// The constraint applies only between the creation and the deletion of the key that was observed.
 	if c == nil || !c.Exists() || c.Pair().CreateRevision != d.observed.CreateRevision {
 		return 0
 	}
 	if d.deletes {
 		return 1
 	}
+
+	// Each put raises the version by 1. Don't count the acknowledged puts, nor the one that wrote d.observed.
 	return d.observed.Version - c.Pair().Version - 1 - e.facts[d.key].putsBetween(rev, d.to)
 }

@@ -47,8 +47,10 @@ func FindCore(h linearize.History, v linearize.Verdict, opts linearize.Options) 
 
 	conflict := slices.Sorted(slices.Values(v.Conflict))
 	if v.Rule == linearize.RuleRealTime || v.Rule == linearize.RuleOneWriter {
+		// The verdict already names the two operations whose revisions contradict each other.
 		return linearize.Contradiction{Operations: conflict, Unconditional: true, Minimal: true}
 	}
+
 	plan := newReplayPlan(h, new(linearize.Verdict))
 	if found := plan.findConflictingPair(); found != nil {
 		slices.Sort(found.conflict)

@@ -32,6 +32,7 @@ func (f *searchFiller) undoChoice(fr *searchFrame) {
 func (f *searchFiller) backtrack(keys *keySet) int {
 	for len(f.frames) > 0 && !f.Exhausted {
 		fr := &f.frames[len(f.frames)-1]
+		// A lease revoke or expiry is assumed to touch every key.
 		touches := keys.all || fr.chosen.kind != chooseCandidate || f.candidates[fr.chosen.index].keys.intersects(keys)
 		f.undoChoice(fr)
 		fr.conflicts.union(keys)
@@ -63,11 +64,13 @@ func (f *searchFiller) chooseAffecting(fr *searchFrame, conflictKeys *keySet) bo
 	for _, key := range slices.Sorted(maps.Keys(conflictKeys.named)) {
 		list = append(list, f.byKey[key]...)
 	}
+	// The unindexed writes, such as range deletions, may touch any key.
 	list = append(list, f.unindexed...)
 	slices.Sort(list)
 	list = slices.Compact(list)
 
 	hasCandidate := false
+	// Try the latest call first, but skip writes that were called after a later operation had returned.
 	for _, n := range slices.Backward(list) {
 		if f.history[f.candidates[n].op].Call > f.firstReturn[fr.pos] || !f.coversRequiredWrites(fr, n) {
 			continue
@@ -75,6 +78,7 @@ func (f *searchFiller) chooseAffecting(fr *searchFrame, conflictKeys *keySet) bo
 		hasCandidate = true
 		conflictKeys.union(&f.candidates[n].keys)
 		if !fr.hasRequiredPut && f.candidates[n].reserved {
+			// A reserved write is needed at a revision where a client saw its value.
 			continue
 		}
 
@@ -108,6 +112,8 @@ func (f *searchFiller) coversRequiredWrites(fr *searchFrame, n int32) bool {
 
 // addCandidateKeys adds to dst the keys of all unacknowledged writes that could have created revision fr.gap.
 func (f *searchFiller) addCandidateKeys(fr *searchFrame, dst *keySet) {
+	// Only a put that a client saw at this revision narrows down the writes, and only if each write's keys are known.
+	// Those of range deletions and lease expiries are not.
 	if !fr.hasRequiredPut || len(f.unindexed) > 0 || f.store.UsesLeases() {
 		dst.all = true
 		return

@@ -34,6 +34,7 @@ func (f *searchFiller) reserveCandidates() {
 	for _, gap := range f.gaps {
 		for _, m := range f.requiredWrites[gap] {
 			if m.pair == nil {
+				// No client saw a value that this write stored.
 				continue
 			}
 			p := kv.KeyValue{Key: m.pair.Key, Value: m.pair.Value}
@@ -49,6 +50,7 @@ func (f *searchFiller) reserveCandidates() {
 
 // indexCandidate indexes f.candidates[n] by the keys and values that its request r may write.
 func (f *searchFiller) indexCandidate(n int32, r kv.Request) {
+	// A request is unindexed if the keys or values that it writes depend on the store's contents.
 	unindexed := false
 	spec.EachOp(r, func(op kv.Request) {
 		switch op := op.(type) {
@@ -85,6 +87,7 @@ func (f *searchFiller) addLikelyChoices(fr *searchFrame) {
 	put := slices.IndexFunc(required, func(w requiredWrite) bool { return !w.deleted })
 	fr.hasRequiredPut = put >= 0
 
+	// An acknowledged lease revoke that returned this revision may have created it. Its response does not say.
 	for k := fr.pos; k < len(f.order) && f.slots[k].revision() == fr.gap; k++ {
 		op := &f.history[f.order[k]]
 		_, isRevoke := op.Request.(kv.LeaseRevokeRequest)
@@ -104,6 +107,8 @@ func (f *searchFiller) addLikelyChoices(fr *searchFrame) {
 	default:
 		f.addCandidates(fr, f.byPut[kv.KeyValue{Key: required[put].key, Value: required[put].pair.Value}])
 	}
+
+	// Writes whose effect depends on the store's contents, such as range deletions, may fit in any case.
 	f.addCandidates(fr, f.unindexed)
 }
 
@@ -111,6 +116,7 @@ func (f *searchFiller) addLikelyChoices(fr *searchFrame) {
 // a key. If revision fr.gap is the last chance to write some key, only writes to that key are added. The latest call
 // comes first, because most operations take effect soon after their call.
 func (f *searchFiller) addConstrainedChoices(fr *searchFrame) {
+	// The choices so far are lease revokes, which stay in any case.
 	revokes := len(fr.choices)
 	first := sort.Search(len(f.constraints), func(n int) bool { return f.constraints[n].to > fr.gap })
 	for n := first; n < len(f.constraints); n++ {
@@ -131,6 +137,7 @@ func (f *searchFiller) addConstrainedChoices(fr *searchFrame) {
 		f.addChoicesFor(fr, d)
 	}
 
+	// Revokes come first. Among the other writes, a higher index means a later call.
 	slices.SortStableFunc(fr.choices, func(a, b gapChoice) int {
 		if a.kind != b.kind || a.kind != chooseCandidate {
 			return cmp.Compare(b.kind, a.kind)
@@ -170,10 +177,12 @@ func (f *searchFiller) addRemainingChoices(fr *searchFrame) bool {
 	}
 	fr.exhaustive = true
 
+	// Candidates are sorted by call time. One that was called after a later operation returned is too late.
 	calledInTime := sort.Search(len(f.candidates), func(n int) bool {
 		return f.history[f.candidates[n].op].Call > f.firstReturn[fr.pos]
 	})
 	for n := calledInTime - 1; n >= 0; n-- {
+		// A reserved write is needed at a revision where a client saw its value.
 		if !f.candidates[n].used && !f.candidates[n].reserved {
 			fr.choices = append(fr.choices, gapChoice{kind: chooseCandidate, index: int32(n)})
 		}

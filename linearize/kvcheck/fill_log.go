@@ -27,6 +27,8 @@ func newLogFiller(rp *replayer, appliedLog []linearize.AppliedEntry) *logFiller 
 		if !a.Changed {
 			continue
 		}
+
+		// Count the revisions, because an entry's Revision is 0 if it was not recorded.
 		revision++
 		if a.Revision != 0 {
 			revision = a.Revision
@@ -52,6 +54,7 @@ func (f *logFiller) fill(pos int) bool {
 	}
 
 	entry := f.applied[f.entryOfGap[f.nextGap]]
+	// A negative Op means that the log names no operation.
 	if entry.Op < 0 && !spec.IsLeaseRequest(entry.Request) { // only a lease expiry has no client operation
 		if entry.Op = f.findWriter(entry.Request); entry.Op < 0 {
 			return false
@@ -68,6 +71,7 @@ func (f *logFiller) fill(pos int) bool {
 	case entry.Op >= 0 && !f.mayFill(entry, pos):
 		return false
 	case spec.IsLeaseRequest(entry.Request):
+		// A revoke is the only lease request that can create a revision.
 		revoke, _ := entry.Request.(kv.LeaseRevokeRequest)
 		ok = f.store.Expire(revoke.ID)
 	default:

@@ -81,6 +81,7 @@ func newSearchFiller(rp *replayer, watchEvents []kv.Event) *searchFiller {
 		byDelete:    map[string][]int32{},
 	}
 
+	// Identical requests share a requestID, so that the search tries only one of them for each revision.
 	classes := map[string]int32{}
 	f.candidates = make([]candidateWrite, len(rp.unknownWrites))
 	var encoded []byte
@@ -117,6 +118,7 @@ func (f *searchFiller) fill(pos int) bool {
 		return true
 	}
 
+	// No write fits. Record the keys involved, which determine how far to backtrack.
 	f.conflictKeys = &keySet{}
 	f.addCandidateKeys(&f.frames[len(f.frames)-1], f.conflictKeys)
 	f.frames = f.frames[:len(f.frames)-1]
@@ -147,6 +149,8 @@ func (f *searchFiller) chooseNext(fr *searchFrame) bool {
 			}
 			f.store.Undo(fr.journalLen)
 		}
+
+		// The likely choices have failed, so try all others.
 		if !f.addRemainingChoices(fr) {
 			return false
 		}
@@ -160,6 +164,7 @@ func (f *searchFiller) tryChoice(fr *searchFrame, c gapChoice) bool {
 	switch c.kind {
 	case chooseCandidate:
 		p := &f.candidates[c.index]
+		// Of several identical requests, only one needs to be tried.
 		if p.used || slices.Contains(fr.triedRequests, p.requestID) || !f.Spend() {
 			return false
 		}
@@ -195,6 +200,7 @@ func (f *searchFiller) agreesWithEvidence(rev kv.Revision) bool {
 		}
 	}
 
+	// Each change that a client saw at rev must have happened: a deletion leaves the key missing, a put present.
 	for _, required := range f.requiredWrites[rev] {
 		key := f.store.Lookup(required.key)
 		if key == nil || key.Pair().ModRevision != rev || key.Exists() == required.deleted {

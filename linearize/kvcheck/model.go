@@ -71,6 +71,7 @@ func (n *stateNode) step(request kv.Request, response kv.Response) (*stateNode, 
 	n.tree.moveTo(n)
 	store := n.tree.store
 	ok := store.Step(request, response)
+	// If the undo journal has not grown, the request changed nothing.
 	if !ok || store.Mark() == n.mark {
 		return n, ok // the next moveTo undoes any partial change
 	}
@@ -118,6 +119,7 @@ func valuesModel(h linearize.History) (linearize.Model[*stateNode, int, struct{}
 			Client: op.Client, Call: op.Call, Return: op.Return, Input: i, Outcome: op.Outcome,
 		}
 		if spec.SingleKey(op.Request) == "" {
+			// One request that is not about a single key rules out checking key by key.
 			m.Partition = nil
 		}
 	}

@@ -88,6 +88,7 @@ func (p *replayPlan) checkObservedPair(
 	if ok {
 		n++ // the first put after the version that was read
 	}
+	// A transaction may read a key and then overwrite it, so its own put does not count.
 	if n < len(keyPuts) && keyPuts[n].revision <= w.at && keyPuts[n].op != w.op {
 		return w.conflictWith(keyPuts[n].op, fmt.Sprintf("%s shows %s as of revision %d, but %s had overwritten it",
 			p.describe(w.op), format.Shorten(w.pair.String()), w.pair.ModRevision, p.describe(keyPuts[n].op)))

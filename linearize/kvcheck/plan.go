@@ -146,6 +146,8 @@ func (p *replayPlan) sortBySlot() {
 		highest = max(highest, s)
 		byCall = byCall && (k == 0 || p.history[p.order[k-1]].Call <= p.history[i].Call)
 	}
+
+	// A counting sort needs a counter for every sort key up to the highest, so allow only about 8 per operation.
 	if !byCall || highest > slot(8*n+64) {
 		p.sortByComparing()
 		return
@@ -210,6 +212,7 @@ func (p *replayPlan) checkRevisions() *violation {
 			return &violation{linearize.RuleOneWriter, []int{first, second}, reason}
 		}
 
+		// Operations with the same sort key may be in any order, so update latest only after all of them.
 		last := latest
 		for _, i := range p.order[from:to] {
 			op := &p.history[i]
@@ -238,6 +241,7 @@ func (p *replayPlan) findGaps(maxExpiries int) *violation {
 func (p *replayPlan) findGapsFrom(startRevision kv.Revision, maxGaps int) *violation {
 	for k, s := range p.slots {
 		end := s.revision() // all revisions below end exist before this operation
+		// A read has seen its revision, whereas a write creates it. The limit prevents an overflow.
 		if s.isRead() && end < math.MaxInt64 {
 			end++
 		}
@@ -252,10 +256,12 @@ func (p *replayPlan) findGapsFrom(startRevision kv.Revision, maxGaps int) *viola
 			p.gaps = append(p.gaps, startRevision)
 		}
 		if !s.isRead() && s.revision() == startRevision && startRevision < math.MaxInt64 {
+			// This acknowledged write accounts for the revision.
 			startRevision++
 		}
 	}
 
+	// firstReturn[k] is the earliest return in p.order[k:]. The replay needs it only if it has choices to make.
 	if len(p.gaps) > 0 || p.hasRevisionless || p.hasUnknownGrant {
 		p.firstReturn = make([]int64, len(p.order)+1)
 		p.firstReturn[len(p.order)] = math.MaxInt64

@@ -48,6 +48,7 @@ func (rp *replayer) violation() *violation {
 			"but no operation without a response can have created revision %d in a way that fits the reads",
 			subject, op.Response.At(), mismatch.gap)
 	case mismatch.want == nil && mismatch.err == nil:
+		// No expected response was computed, as for a lease request.
 		f.reason = fmt.Sprintf("%s can't have this response at revision %d", subject, mismatch.revision)
 	default:
 		f.reason = fmt.Sprintf("%s: at revision %d the %s", subject, op.Response.At(), formatExpected(op, mismatch))
@@ -88,6 +89,7 @@ func formatDifference(op *linearize.Operation, want kv.Response) string {
 
 // describe formats p.history[i] for a verdict's reason, with its index in the whole history.
 func (p *replayPlan) describe(i int) string {
+	// In an excerpt of a streamed history, historyIndices holds the original indices.
 	number := i
 	if p.historyIndices != nil {
 		number = p.historyIndices[i]

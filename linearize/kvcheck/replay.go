@@ -73,6 +73,7 @@ func newReplayer(p *replayPlan, b *budget.Budget, appliedLog []linearize.Applied
 	if p.hasRevisionless {
 		rp.logIndices = make(map[int32]uint64, len(appliedLog))
 		for _, a := range appliedLog {
+			// Op is negative if no client operation caused the entry.
 			if a.Op >= 0 {
 				rp.logIndices[int32(a.Op)] = a.Index
 			}
@@ -122,6 +123,7 @@ func (rp *replayer) runTo(end int) bool {
 			return false
 		}
 		if next < 0 {
+			// A response did not match. Without a filler, no write was guessed, so there is nothing to revise.
 			if rp.filler == nil {
 				return false
 			}
@@ -149,6 +151,7 @@ func (rp *replayer) advance(pos int) int {
 		return pos
 	}
 
+	// Compactions and lease requests sort among the reads of a revision, and there the order matters.
 	if s.isRead() && rp.hasRevisionless {
 		return rp.linearizeReadSlot(pos)
 	}
@@ -171,6 +174,8 @@ func (rp *replayer) linearizeOp(pos int) bool {
 		return false
 	}
 
+	// until is the latest time at which op can take effect. A write also precedes all later operations in rp.order,
+	// whereas the reads of one revision may be in any order.
 	until := op.Return
 	if rp.firstReturn != nil && !rp.slots[pos].isRead() {
 		until = rp.firstReturn[pos]
@@ -205,6 +210,7 @@ func (rp *replayer) recordMismatch(pos int, s *replayMismatch) {
 // recordWrongResponse records that operation rp.order[pos] has a wrong response, along with the correct response.
 func (rp *replayer) recordWrongResponse(pos int) {
 	if rp.mismatch != nil && pos <= rp.deepest {
+		// Keep the mismatch of the attempt that got furthest.
 		return
 	}
 
@@ -212,6 +218,7 @@ func (rp *replayer) recordWrongResponse(pos int) {
 	s := &replayMismatch{op: int(rp.order[pos]), revision: rp.store.Revision()}
 	switch {
 	case spec.IsLeaseRequest(op.Request):
+		// The reference store only accepts or rejects a lease response, and does not compute one.
 	case rp.err != nil:
 		s.err = rp.err
 	default:
@@ -228,6 +235,7 @@ func (rp *replayer) failedKeys(pos int) *keySet {
 
 	keys := &keySet{}
 	if rp.hasRevisionless && rp.slots[pos].isRead() {
+		// All reads and lease requests of this revision were replayed together, and any of them may have failed.
 		keys.all = true
 		return keys
 	}

@@ -26,6 +26,7 @@ func (s Sequential) Step(r kv.Request, response kv.Response, failure error) erro
 		return nil
 	}
 
+	// want is nil if the request must succeed, and then errors.Is requires failure to be nil too.
 	switch want := s.store.Apply(r); {
 	case !errors.Is(failure, want):
 		return fmt.Errorf("the error is %q, but the specification's is %q", fmt.Sprint(failure), fmt.Sprint(want))

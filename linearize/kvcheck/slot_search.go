@@ -15,6 +15,7 @@ import (
 // after these operations, or −1 on a mismatch.
 func (rp *replayer) linearizeReadSlot(from int) int {
 	to := rp.slotEnd(from)
+	// Skip the lease revokes that were already replayed as the write of this revision.
 	ops := slices.DeleteFunc(slices.Clone(rp.order[from:to]), func(i int32) bool { return rp.earlyRevokes[i] })
 	if !slices.ContainsFunc(ops, func(i int32) bool { return spec.IsRevisionless(rp.history[i].Request) }) {
 		for at := from; at < to; at++ {
@@ -30,6 +31,7 @@ func (rp *replayer) linearizeReadSlot(from int) int {
 		deadline = rp.firstReturn[to]
 	}
 	g := &slotSearch{replayer: rp, remaining: ops, bestScore: math.MinInt64, nextReturn: deadline}
+	// Try the order of the applied log first, as far as it is known.
 	slices.SortStableFunc(g.remaining, func(a, b int32) int {
 		return cmp.Or(cmp.Compare(rp.logIndex(a), rp.logIndex(b)), cmp.Compare(rp.history[a].Call, rp.history[b].Call))
 	})
@@ -44,6 +46,7 @@ func (rp *replayer) linearizeReadSlot(from int) int {
 	if !journaling {
 		rp.store.ClearJournal()
 	}
+
 	if g.best == nil {
 		rp.recordMismatch(from, &replayMismatch{op: int(g.opToBlame(rp.order[from:to])), revision: rp.store.Revision()})
 		return -1
@@ -60,6 +63,7 @@ func (rp *replayer) linearizeReadSlot(from int) int {
 	}
 	rp.linearized = append(rp.linearized, g.best...)
 
+	// If another order might have suited later responses better, a later mismatch does not prove a violation.
 	mayNotBeBest := g.bestScore < g.maxScore && g.ordersFound > 1
 	rp.ambiguousLeases = rp.ambiguousLeases || mayNotBeBest || g.hasConflictingTTLs(ops)
 	return to
@@ -108,6 +112,7 @@ func (g *slotSearch) run() bool {
 		return g.bestScore == g.maxScore || g.ordersFound >= maxSlotOrders
 	}
 
+	// An operation can come next only if it was called by the earliest return of those that must follow.
 	soonest := g.nextReturn
 	for _, i := range g.remaining {
 		soonest = min(soonest, g.history[i].Return)
@@ -123,6 +128,7 @@ func (g *slotSearch) run() bool {
 		}
 
 		mark, revision := g.store.Mark(), g.store.Revision()
+		// All these operations share one revision, so a revoke that deletes keys does not fit here.
 		if !g.replay(op, soonest) || g.store.Revision() != revision {
 			g.store.Undo(mark)
 			continue
@@ -164,6 +170,7 @@ func (g *slotSearch) maxLeaseScore(ops []int32) int64 {
 		}
 	}
 
+	// A lease that was seen alive, but neither exists nor is granted here, uses up a timed-out grant.
 	for _, i := range ops {
 		eachObservedLease(&g.history[i], func(id kv.LeaseID, exists bool) {
 			if exists && !mayBeAlive[id] {
@@ -172,6 +179,8 @@ func (g *slotSearch) maxLeaseScore(ops []int32) int64 {
 			}
 		})
 	}
+
+	// A revoked lease ends up absent, unless one of ops can grant it again.
 	for _, i := range ops {
 		if revoke, ok := g.history[i].Request.(kv.LeaseRevokeRequest); ok && !granted[revoke.ID] {
 			mayBeAlive[revoke.ID] = false
@@ -234,6 +243,7 @@ func (rp *replayer) neededLeases(from int) map[kv.LeaseID]bool {
 	first := map[kv.LeaseID]bool{}
 	for _, i := range rp.order[from:min(len(rp.order), from+leaseLookahead)] {
 		eachObservedLease(&rp.history[i], func(id kv.LeaseID, exists bool) {
+			// ID 0 comes from a put without a lease.
 			if _, ok := first[id]; !ok && id != 0 {
 				first[id] = exists
 			}
@@ -246,6 +256,7 @@ func (rp *replayer) neededLeases(from int) map[kv.LeaseID]bool {
 func eachObservedLease(op *linearize.Operation, visit func(id kv.LeaseID, exists bool)) {
 	switch resp := op.Response.(type) {
 	case kv.LeaseGrantResponse:
+		// A grant succeeds only if the lease did not exist.
 		visit(resp.ID, false)
 	case kv.LeaseRevokeResponse:
 		visit(op.Request.(kv.LeaseRevokeRequest).ID, true)

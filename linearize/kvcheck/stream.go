@@ -75,6 +75,7 @@ func NewStream(opts linearize.Options) *Stream {
 		"the history was checked while it was read"
 	s.budget.Limit, s.budget.Poll = opts.Steps, opts.Poll
 	if opts.Steps <= 0 {
+		// The default budget depends on the history's length, which is not known yet.
 		s.budget.Limit = math.MaxInt64
 	}
 	return s
@@ -102,6 +103,7 @@ func (s *Stream) Add(op linearize.Operation) (more bool, err error) {
 				"give concurrent operations different clients", s.count, op.Client, op.Call, before.returned)
 		}
 		if before.returned < op.Call {
+			// All further operations are called after that one returned, so none may sort below it by revision.
 			s.completeBelow = max(s.completeBelow, before.slot)
 		}
 	}
@@ -119,6 +121,7 @@ func (s *Stream) enqueue(op linearize.Operation) {
 	number := s.count
 	s.count++
 
+	// Refused and serializable operations get the sort key 0, because they don't bound the revisions of later ones.
 	switch {
 	case op.Outcome == linearize.Refused:
 		s.verdict.Refused++
@@ -132,6 +135,7 @@ func (s *Stream) enqueue(op linearize.Operation) {
 		s.clients[op.Client] = clientState{op.Return, slotOf(&op), true}
 		s.verdict.Completed++
 	default:
+		// The outcome is unknown, so the client's next operation may overlap this one.
 		delete(s.clients, op.Client)
 		addIfUnknownGrant(s.store, &op)
 		if !spec.MayWrite(op.Request) {
@@ -148,6 +152,7 @@ func (s *Stream) enqueue(op linearize.Operation) {
 // Finish checks the remaining operations and returns the verdict, which includes no linearization (Verdict.Order).
 func (s *Stream) Finish() linearize.Verdict {
 	if !s.done {
+		// The maximum bound includes all buffered operations.
 		s.checkBelow(math.MaxUint64)
 	}
 	if !s.done {
@@ -171,6 +176,7 @@ func (s *Stream) checkBelow(upperBound slot) {
 		return
 	}
 
+	// An upperBound of MaxUint64 means the end of the history.
 	if end == 0 && upperBound != math.MaxUint64 {
 		s.threshold *= 2 // an operation has been in flight for a long time
 		return
@@ -246,6 +252,7 @@ func (s *Stream) dropChecked(rp *replayer, end int) {
 	if f, ok := rp.filler.(*searchFiller); ok {
 		for k := range f.frames {
 			fr := &f.frames[k]
+			// The write of an unacknowledged revision was a guess, unless a client saw a put that only it matches.
 			s.ambiguous = s.ambiguous || !fr.hasRequiredPut || len(fr.choices) > 1
 		}
 		for k := range f.candidates {
@@ -266,6 +273,7 @@ func (s *Stream) dropChecked(rp *replayer, end int) {
 	clear(s.pending[kept:])
 	s.pending = s.pending[:kept]
 	s.historyIndices = s.historyIndices[:kept]
+	// Let the buffer double before the next batch, so that the kept operations are not sorted too often.
 	s.threshold = max(streamThreshold, 2*kept)
 
 	s.store.ClearJournal()

@@ -55,6 +55,7 @@ func grantsLeases(h linearize.History) bool {
 // found.
 func findValuesCore(h linearize.History, v linearize.Verdict, opts linearize.Options) linearize.Contradiction {
 	if grantsLeases(h) {
+		// The model that is used for minimizing does not let leases expire.
 		return linearize.Contradiction{Operations: v.Conflict}
 	}
 	m, events := valuesModel(h)

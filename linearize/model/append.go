@@ -89,6 +89,7 @@ func appendKVAdapter([]history.Entry, Initial) *adapter[appendState, appendInput
 		model: appendKVModel,
 		parse: parseAppend,
 		initialState: func(s initialValue) (appendState, error) {
+			// observed means that the initial value is unknown until a response reveals it.
 			if s.observed || s.value == nil {
 				return appendState{unknownPrefix: s.observed}, nil
 			}
@@ -106,6 +107,7 @@ func parseAppend(e *history.Entry) (in appendInput, out string, err error) {
 		result, err := readResult(e)
 		switch result.(type) {
 		case nil:
+			// A missing key reads as the empty string.
 			return in, "", err
 		case []any, map[string]any:
 			return in, "", fmt.Errorf("the result of %s must be a text, found %s", e.F, history.Text(result))

@@ -89,6 +89,7 @@ func bankAdapter([]history.Entry, Initial) *adapter[bankState, bankInput, sorted
 		model: bankModel,
 		parse: parseBank,
 		initialState: func(s initialValue) (bankState, error) {
+			// --initial observed is accepted, because that is what this model does anyway.
 			if s.given && !s.observed {
 				return bankState{}, errors.New("the first read shows the initial balances: leave it out")
 			}

@@ -38,6 +38,7 @@ var counterModel = linearize.Model[counterState, counterInput, int64]{
 		if !in.read || out == nil {
 			return s, true
 		}
+		// While the initial value is unknown (relative), any result is valid, and reveals the counter's value.
 		return counterState{n: *out}, s.relative || s.n == *out
 	},
 	Hash:      func(s counterState) uint64 { return hashUint(uint64(s.n)) },
@@ -65,6 +66,7 @@ func counterAdapter([]history.Entry, Initial) *adapter[counterState, counterInpu
 			if s.value != nil && !ok {
 				return counterState{}, errors.New("the value must be a whole number")
 			}
+			// observed means that the initial value is unknown until a response reveals it.
 			return counterState{n, s.observed}, nil
 		},
 	}

@@ -32,6 +32,7 @@ func Guess(entries []history.Entry) (name, why string, err error) {
 	case s.callsAny("push", "pop"):
 		return "stack", "it has " + s.matched, nil
 	case s.callsAny("acquire", "release", "lock", "unlock"):
+		// Results that name a client suggest a lock with an owner, but not which kind.
 		if s.namesClients {
 			return "", "", errors.New("acquire and release fit several models: " +
 				"use --model with one of lock, reentrant-lock, semaphore")
@@ -171,6 +172,7 @@ func asKeyValue(v any) (key string, value any, ok bool) {
 		return "", nil, false
 	}
 	if _, nested := list[0].([]any); nested {
+		// A list of lists, such as a transaction of two operations, is not a pair.
 		return "", nil, false
 	}
 	return history.Text(list[0]), list[1], true

@@ -42,6 +42,7 @@ func (p *prepared[S, I, O]) Hints(v linearize.Verdict, opts linearize.Options) [
 	}
 
 	t := &hintSearch{named: p.named, options: p.options, subject: "it", stepsLeft: maxHintSteps, poll: opts.Poll}
+	// Only the partition of the blamed operation matters.
 	in := p.ops[v.Conflict[0]].Input
 	for i := range p.entries {
 		if p.model.Partition == nil || p.model.Partition(p.ops[i].Input) == p.model.Partition(in) {
@@ -73,6 +74,7 @@ func (t *hintSearch) isLinearizable(entries []history.Entry, initial Initial) bo
 	}
 
 	v := p.Check(linearize.Options{Steps: min(maxTrialSteps, t.stepsLeft), Poll: t.poll})
+	// Also charge a step for parsing each entry.
 	t.stepsLeft -= v.Steps + int64(len(entries))
 	return v.Result == linearize.Linearizable
 }
@@ -80,10 +82,12 @@ func (t *hintSearch) isLinearizable(entries []history.Entry, initial Initial) bo
 // initialValueHints returns a hint if another initial value would make the history linearizable. The hint names the
 // value if one that occurs in the history works.
 func (t *hintSearch) initialValueHints() []string {
+	// An "observed" initial value matches any. There is no hint if the user chose that already, or it does not help.
 	if t.options.Initial.forKey(t.key).observed || !t.isLinearizable(t.entries, observedInitial) {
 		return nil
 	}
 
+	// Suggest the form KEY=VALUE only if the user already gives values per key.
 	flag := ""
 	if len(t.options.Initial.keys) > 0 && t.key != "" {
 		flag = t.key + "="
@@ -114,6 +118,7 @@ func needsNoQuotes(v any) bool {
 	const safe = "-_.:/0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 	text := history.Text(v)
 	isWord := text != "" && strings.Trim(text, safe) == ""
+	// "observed" is a keyword of --initial, and a string such as "true" would be parsed as another type.
 	return isWord && text != "observed" && parseScalar(text) == v
 }
 
@@ -154,6 +159,7 @@ func (t *hintSearch) failedOpHints() []string {
 	for k, i := range failed {
 		e := &t.entries[i]
 		names[k] = fmt.Sprintf("operation %d (client %s: %s)", t.historyIndices[i], e.Name, e.DescribeCall())
+		// "failed" is the reader's placeholder for a missing error message.
 		if why := e.Err; why != nil && why.Error() != "failed" {
 			names[k] += fmt.Sprintf(", which failed with %v,", why)
 		}
@@ -191,6 +197,7 @@ func (t *hintSearch) similarValueHints() []string {
 
 	for _, normalized := range order[:min(len(order), maxHintCandidates)] {
 		one, other := alike[normalized][0], alike[normalized][1]
+		// If only one of the two is a string, that is the one to replace.
 		if _, isText := one.(string); !isText {
 			one, other = other, one
 		}

@@ -36,6 +36,7 @@ func ParseInitial(args []string) (Initial, error) {
 	var i Initial
 	for _, arg := range args {
 		key, value, keyed := strings.Cut(arg, "=")
+		// An = after a quote or a bracket is part of the value.
 		if !keyed || strings.ContainsAny(key, `"[`) {
 			if i.allKeys.given {
 				return i, fmt.Errorf("there are two values for all keys, the second is %q: "+
@@ -116,6 +117,7 @@ func (i Initial) unusedKey(entries []history.Entry) string {
 	known := map[string]bool{}
 	for n := range entries {
 		known[entries[n].Key] = true
+		// A transaction names its keys in its value, a list of [f key value].
 		txn, _ := entries[n].Value.([]any)
 		for _, item := range txn {
 			if op, ok := item.([]any); ok && len(op) == 3 {
@@ -146,6 +148,7 @@ func (i Initial) anyObserved() bool {
 // list returns the initial elements of a set, queue or stack.
 func (s initialValue) list() ([]any, error) {
 	list, ok := s.value.([]any)
+	// observed means that the elements are inferred from the responses, so the list is nil.
 	if s.given && !s.observed && !ok {
 		return nil, errors.New("it contains several values: give a list such as [1 2]")
 	}
@@ -161,6 +164,7 @@ var errNotObservable = errors.New("the responses can't show the initial state: g
 func firstObserverFunc[I, O any](
 	ops []linearize.Event[I, O], keysOf func(*linearize.Event[I, O]) []string,
 ) func(call int64, key string) bool {
+	// settled holds the earliest return time for each key.
 	settled := map[string]int64{}
 	for i := range ops {
 		if op := &ops[i]; op.Outcome == linearize.Completed {

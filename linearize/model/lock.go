@@ -81,6 +81,7 @@ func lockModel(maxDepth int) linearize.Model[lockState, lockInput, int64] {
 			s.owner = in.owner
 			s.count++
 
+			// *out is the fencing token, or 0 if the response has none.
 			if out == nil || *out == 0 || *out == s.ownerToken {
 				return s, true
 			}
@@ -111,6 +112,7 @@ func lockAdapter(maxDepth int) func([]history.Entry, Initial) *adapter[lockState
 					return in, 0, err
 				}
 
+				// Only a result such as {:client "a" :fence 7} can have a fencing token.
 				if _, named := clientOf(e); !named {
 					return in, 0, expectAck(e)
 				}
@@ -146,6 +148,8 @@ func newOwnerResolver(entries []history.Entry) ownerResolver {
 			seen[v] = true
 		}
 	}
+
+	// Owners that are named in results take precedence.
 	o.valueIsOwner = o.valueIsOwner && len(o.names) == 0
 	return o
 }
@@ -214,6 +218,7 @@ func semaphoreAdapter(entries []history.Entry, _ Initial) *adapter[semaphoreStat
 
 	parse := func(e *history.Entry) (in lockInput, out int64, err error) {
 		in = lockInput{acquire: isAcquire(e), key: e.Key, permits: 1}
+		// owner fails only if valueIsOwner is set.
 		in.owner, _ = owners.owner(e)
 		if len(owners.names) > 0 {
 			return in, out, nil
@@ -233,6 +238,7 @@ func semaphoreAdapter(entries []history.Entry, _ Initial) *adapter[semaphoreStat
 		model: semaphoreModel,
 		parse: parse,
 		initialState: func(s initialValue) (semaphoreState, error) {
+			// observed asks to infer the number of permits from the responses.
 			if s.observed {
 				return semaphoreState{}, errNotObservable
 			}

@@ -88,6 +88,7 @@ func multiRegisterModel(initial Initial) linearize.Model[sortedMap, multiInput, 
 					continue
 				}
 				if out == nil {
+					// Without a response, there is no value to check.
 					continue
 				}
 
@@ -98,6 +99,8 @@ func multiRegisterModel(initial Initial) linearize.Model[sortedMap, multiInput, 
 						return s, false
 					}
 				} else if start := initial.forKey(op.key); start.observed {
+					// The initial value is unknown (--initial observed). The first read may return anything, and later
+					// reads must agree with it.
 					s = s.with(op.key, value)
 				} else if toScalar(start.value) != value {
 					return s, false
@@ -109,6 +112,7 @@ func multiRegisterModel(initial Initial) linearize.Model[sortedMap, multiInput, 
 		Hash:  sortedMap.hash,
 		ReadOnly: func(in multiInput, out *multiOutput) bool {
 			return !slices.ContainsFunc(in, func(op microOp) bool {
+				// A read that reveals an initial value adds it to the state.
 				return op.write || out != nil && op.mayRevealInitial
 			})
 		},
@@ -171,6 +175,7 @@ func parseMulti(e *history.Entry) (in multiInput, out multiOutput, err error) {
 		return requested, nil, err
 	}
 
+	// The response repeats the request, with the values read filled in. It may be omitted if there are only writes.
 	returned := requested
 	if e.Result != nil || slices.ContainsFunc(requested, func(op microOp) bool { return !op.write }) {
 		if returned, err = parseMicroOps(e.Result); err != nil {

@@ -36,6 +36,7 @@ func mutexAdapter([]history.Entry, Initial) *adapter[mutexState, lockInput, int6
 		parse: func(e *history.Entry) (lockInput, int64, error) {
 			in := lockInput{acquire: isAcquire(e), key: e.Key}
 			if _, named := clientOf(e); named {
+				// A result that names the client, as in Jepsen's lock tests, is an acknowledgment too.
 				return in, 0, nil
 			}
 			return in, 0, expectAck(e)

@@ -145,6 +145,7 @@ func prepareWith[S, I, O any](newAdapter func([]history.Entry, Initial) *adapter
 		}
 
 		m := a.model
+		// A read that reveals an unknown initial value changes the model's state, so it must not count as read-only.
 		if options.Initial.anyObserved() {
 			if a.markFirstObservers != nil {
 				a.markFirstObservers(ops)

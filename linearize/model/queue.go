@@ -33,6 +33,8 @@ var listModel = linearize.Model[listState, listInput, any]{
 		case "push":
 			return listState(formatElement(in.value)) + "\n" + s, true
 		}
+
+		// A dequeue or pop removes the first line. That is "" if the list is empty.
 		first, rest, _ := strings.Cut(string(s), "\n")
 		return listState(rest), out == nil || formatElement(*out) == cmp.Or(first, "nil")
 	},
@@ -70,6 +72,7 @@ func listAdapter(insert string) func([]history.Entry, Initial) *adapter[listStat
 	}
 
 	initialState := func(initial initialValue) (s listState, err error) {
+		// observed asks to infer the initial elements from the responses.
 		if initial.observed {
 			return s, errNotObservable
 		}

@@ -58,6 +58,7 @@ var registerModel = linearize.Model[any, *registerInput, registerOutput]{
 			return in.f == read
 		}
 		failedSwap := in.f == cas && !out.ok
+		// Revealing something about an unknown initial value changes the model's state.
 		return (in.f == read || failedSwap) && !in.mayRevealInitial
 	},
 	Access: func(in *registerInput, out *registerOutput) linearize.Access {
@@ -91,8 +92,11 @@ func (u unknownValue) step(input *registerInput, output *registerOutput) (any, b
 	case input.f == read:
 		return output.value, u.mayBe(output.value)
 	case output == nil || output.ok:
+		// A swap without a response is treated as successful. A failure would be the same as never running.
 		return input.value, u.mayBe(input.old)
 	}
+
+	// A failed compare-and-swap shows only that the value is not the expected one.
 	return u.exclude(input.old), true
 }
 
@@ -129,6 +133,7 @@ func registerAdapter([]history.Entry, Initial) *adapter[any, *registerInput, reg
 		parse: parseRegister,
 		initialState: func(s initialValue) (any, error) {
 			if s.observed {
+				// With --initial observed, the responses reveal the value.
 				return unknownValue{}, nil
 			}
 			return toScalar(s.value), nil
@@ -168,6 +173,8 @@ func parseRegister(e *history.Entry) (in *registerInput, out registerOutput, err
 	in.f = cas
 	in.old = toScalar(pair[0])
 	in.value = toScalar(pair[1])
+
+	// Result can have any type, and only false means that the swap failed.
 	out.ok = e.Result != false
 	if out.ok && expectAck(e) != nil {
 		err = fmt.Errorf("a cas returned %s: it must return true, or false if it found another value",

@@ -98,8 +98,11 @@ func (s setState) step(in setInput, out *setOutput) (setState, bool) {
 	case out == nil:
 		return s, true
 	case in.f == "contains":
+		// Either result is valid for an element whose presence is still unknown.
 		return s.with(in.element, out.bit), s.unknown.Bit(in.element) == 1 || s.present.Bit(in.element) == out.bit
 	}
+
+	// A read must agree on all elements whose presence is known, and reveals the others.
 	known := new(big.Int).AndNot(out.all, s.unknown)
 	return setState{out.all, new(big.Int), s.elements}, known.Cmp(s.present) == 0
 }
@@ -128,6 +131,7 @@ func setAdapter([]history.Entry, Initial) *adapter[setState, setInput, setOutput
 
 			s := setState{unknown: new(big.Int), elements: elements}
 			if initial.observed {
+				// −1 has all bits set: any element may be present, until the responses show otherwise.
 				s.unknown.SetInt64(-1)
 			}
 			s.present, err = elements.toSet(list)

@@ -37,6 +37,7 @@ func toScalar(v any) any {
 	}
 
 	text := history.Text(v)
+	// Only the canonical spelling counts, so "07" and "+7" stay strings.
 	if n, err := strconv.ParseInt(text, 10, 64); err == nil && strconv.FormatInt(n, 10) == text {
 		return n
 	}

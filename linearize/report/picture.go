@@ -78,6 +78,7 @@ func (p *Picture) layout() *layout {
 	}
 	slices.Sort(l.times)
 	l.times = slices.Compact(l.times)
+	// Widen the columns of a short history, so that it fills a row.
 	l.columnWidth = max(minColumnWidth, min(maxColumnWidth, minColumnWidth*columnsPerRow/(len(l.times)+1)))
 	slices.SortStableFunc(l.clients, compareNames)
 
@@ -112,6 +113,7 @@ func (p *Picture) visibleBars() []Bar {
 		return bars[:maxBars]
 	}
 
+	// Keep the neighbors of each operation in p.Core, the ones that contradict each other.
 	keep := make([]bool, len(bars))
 	for i, b := range bars {
 		if slices.Contains(p.Core, b.Op) {
@@ -140,6 +142,7 @@ func (l *layout) assignOrder(order []int) {
 
 	at := 0
 	for n, op := range order {
+		// The order also lists operations that are not drawn.
 		if d := byOp[op]; d != nil {
 			at = max(at, d.from)
 			d.ordinal = n + 1
@@ -156,6 +159,7 @@ func (l *layout) column(time int64) int {
 
 // compareNames orders client names: non-numeric names alphabetically, followed by numeric names in numeric order.
 func compareNames(a, b string) int {
+	// A shorter number is smaller, and a non-numeric name has length 0.
 	return cmp.Or(cmp.Compare(len(digits(a)), len(digits(b))), cmp.Compare(a, b))
 }
 

@@ -36,6 +36,7 @@ var style string
 // operations are highlighted.
 func (p *Picture) draw(w *markup.Writer) {
 	l := p.layout()
+	// Draw the rows first, because the <svg> element needs their total height.
 	body := &markup.Writer{}
 	rows := max(1, (len(l.times)+columnsPerRow-1)/columnsPerRow)
 	y := 8
@@ -66,6 +67,7 @@ type row struct {
 
 // draw draws the row y pixels from the top, and returns the y of the next row.
 func (r *row) draw(y int) int {
+	// Only clients with an operation in this row get a lane.
 	clients := slices.DeleteFunc(slices.Clone(r.clients), func(client string) bool { return r.barsOf(client) == nil })
 	top := y
 	if len(r.bands) > 0 {
@@ -75,6 +77,7 @@ func (r *row) draw(y int) int {
 
 	for _, band := range r.bands {
 		left, right := r.x(r.column(band.From)), r.x(r.column(band.To)+1)
+		// A band is the period of a fault. One that lies outside this row has no width.
 		if left < right {
 			r.Printf(`<rect class="band" x="%d" y="%d" width="%d" height="%d"/>`+
 				`<text class="fault" x="%d" y="%d">%s</text>`+"\n",
@@ -112,6 +115,7 @@ func (r *row) drawLane(client string, centerY int) {
 
 	bars := r.barsOf(client)
 	for n, d := range bars {
+		// A label may extend beyond its bar, up to the client's next one.
 		labelEnd := r.last
 		if n+1 < len(bars) {
 			labelEnd = bars[n+1].from
@@ -124,6 +128,7 @@ func (r *row) drawLane(client string, centerY int) {
 func (r *row) drawBar(d *positionedBar, labelEnd, centerY int) {
 	to := d.to
 	if d.open {
+		// An operation without a response has no end, so its bar fills the available space.
 		to = labelEnd
 	}
 	left := r.x(d.from) + 1
@@ -141,6 +146,7 @@ func (r *row) drawBar(d *positionedBar, labelEnd, centerY int) {
 		class += " core"
 	}
 
+	// In a violation, dim everything but the core: the operations that contradict each other.
 	if r.violation && !d.core {
 		r.Printf(`<g class="dim">`)
 	} else {
@@ -155,6 +161,7 @@ func (r *row) drawBar(d *positionedBar, labelEnd, centerY int) {
 		r.Printf(`<text x="%d" y="%d">%s</text>`, left+3, centerY+4, label)
 	}
 
+	// A dot marks the linearization point. ordinal is 0 if the operation has none.
 	if d.ordinal > 0 && d.effectColumn >= r.first && d.effectColumn < r.last {
 		r.Printf(`<circle class="dot" cx="%d" cy="%d" r="2"/>`, r.x(d.effectColumn)+2, centerY-barHeight/2)
 	}

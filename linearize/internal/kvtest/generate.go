@@ -66,13 +66,18 @@ type Params struct {
 // Without a fault, the history is therefore linearizable by construction.
 func Generate(choose Chooser, r Params) linearize.History {
 	store := NewNaiveStore()
+	// older is an earlier state of store, from which a stale read is served.
 	older := NewNaiveStore()
 	free := make([]int64, r.Clients) // when each client may call again
 	var h linearize.History
+
+	// at is the index of the operation that gets the fault, or −1 if none does.
 	at := -1
 	if r.Fault != NoFault {
 		at = choose(r.Operations)
 	}
+
+	// moment is the time at which the current request executes.
 	moment := int64(0)
 	var late []kv.Request // timed-out requests that will take effect later
 	for i := range r.Operations {
@@ -80,13 +85,16 @@ func Generate(choose Chooser, r Params) linearize.History {
 			store.Apply(late[0])
 			late = late[1:]
 		}
+
 		op := linearize.Operation{Client: freeClient(choose, free, moment), Request: RandomRequest(choose, r, store)}
 		moment = max(moment+10, free[op.Client])
 		op.Call = max(free[op.Client], moment-int64(choose(40)))
 		op.Return = moment + int64(choose(40))
 		free[op.Client] = op.Return
+
 		if choose(100) < r.UnknownPercent {
 			op.Outcome, op.Err = linearize.Unknown, ErrTimeout
+			// The request takes effect now, later or never.
 			switch choose(3) {
 			case 0:
 				store.Apply(op.Request)
@@ -96,6 +104,7 @@ func Generate(choose Chooser, r Params) linearize.History {
 			h = append(h, op)
 			continue
 		}
+
 		before := store.Clone()
 		op.Outcome, op.Response = linearize.Completed, store.Apply(op.Request)
 		if i == at {
@@ -103,8 +112,10 @@ func Generate(choose Chooser, r Params) linearize.History {
 			free[op.Client] = op.Return
 		}
 		if op.Response == nil {
+			// A NaiveStore refuses only reads of future revisions.
 			op.Outcome, op.Err = linearize.Refused, kv.ErrFutureRevision
 		}
+
 		if choose(3) == 0 {
 			older = before
 		}
@@ -171,6 +182,7 @@ func RandomRequest(choose Chooser, r Params, store *NaiveStore) kv.Request {
 	case 2:
 		return kv.DeleteRangeRequest{Span: kv.Span{Key: key}}
 	case 3:
+		// The range end "\x00" means that there is no upper bound.
 		return kv.RangeRequest{Span: kv.Span{Key: "a", End: "\x00"}, Limit: int64(choose(3))}
 	case 4:
 		if r.PastReads {
@@ -196,6 +208,7 @@ func CorruptRead(h linearize.History, match func(*linearize.Operation) bool) boo
 	if i < 0 {
 		return false
 	}
+
 	get := h[i].Response.(kv.RangeResponse)
 	get.KVs = slices.Clone(get.KVs)
 	get.KVs[0].Value += "?"

@@ -58,6 +58,7 @@ func respond(s *spec.Store, r kv.Request) kv.Response {
 		}
 		return resp
 	case kv.LeaseTimeToLiveRequest:
+		// A TTL of −1 means that the lease does not exist. For a live one, the checkers accept any remaining TTL.
 		resp := kv.LeaseTimeToLiveResponse{Header: kv.Header{Revision: s.Revision()}, ID: r.ID, TTL: -1}
 		if isAlive(s, r.ID) {
 			resp.TTL, resp.Granted = 3, leaseTTL
@@ -73,6 +74,7 @@ func respond(s *spec.Store, r kv.Request) kv.Response {
 		resp.Leases = slices.Sorted(s.LiveLeases())
 		return resp
 	}
+
 	if s.Apply(r) != nil {
 		return nil
 	}
@@ -89,8 +91,11 @@ func LeaseHistory(choose Chooser, operations int, corrupt bool) linearize.Histor
 		if choose(6) == 0 {
 			s.ApplyLease(kv.LeaseRevokeRequest{ID: id}, nil) // the lease expires, if it exists
 		}
+
 		r := randomLeaseRequest(choose, s)
 		resp := respond(s, r)
+
+		// Requests execute 10 time units apart. The offset keeps all call times positive.
 		moment := int64(10*i + 50)
 		op := linearize.Operation{
 			Client:   i,
@@ -108,6 +113,7 @@ func LeaseHistory(choose Chooser, operations int, corrupt bool) linearize.Histor
 		}
 		h = append(h, op)
 	}
+
 	if corrupt {
 		corruptLeaseHistory(choose, h)
 	}
@@ -119,6 +125,7 @@ func corruptLeaseHistory(choose Chooser, h linearize.History) {
 	op := &h[choose(len(h))]
 	switch resp := op.Response.(type) {
 	case kv.LeaseKeepAliveResponse:
+		// Turn a renewal into "lease not found" (TTL 0), or the other way around.
 		resp.TTL = leaseTTL - resp.TTL
 		op.Response = resp
 	case kv.LeaseTimeToLiveResponse:

@@ -32,6 +32,8 @@ func (n *NaiveStore) Apply(r kv.Request) kv.Response {
 		}
 		resp = txn
 	}
+
+	// Appending a state creates the next revision.
 	if resp != nil && wrote {
 		n.states = append(n.states, now)
 	}
@@ -46,6 +48,7 @@ func (n *NaiveStore) run(r kv.Request, workingCopy map[string]kv.KeyValue, wrote
 		}
 		return kv.Header{Revision: n.Revision()}
 	}
+
 	switch r := r.(type) {
 	case kv.PutRequest:
 		*wrote = true
@@ -70,8 +73,10 @@ func (n *NaiveStore) run(r kv.Request, workingCopy map[string]kv.KeyValue, wrote
 			return nil
 		}
 		if r.Revision > 0 {
+			// states[0] is revision 1.
 			from = n.states[r.Revision-1]
 		}
+
 		keys := keysIn(from, r.Span)
 		resp := kv.RangeResponse{Header: at(), Count: int64(len(keys))}
 		if r.Limit > 0 && r.Limit < resp.Count {
@@ -91,6 +96,7 @@ func (n *NaiveStore) run(r kv.Request, workingCopy map[string]kv.KeyValue, wrote
 // equality comparisons of values and mod revisions are supported.
 func (n *NaiveStore) txn(r kv.TxnRequest, workingCopy map[string]kv.KeyValue, wrote *bool) kv.Response {
 	branch := r.Failure
+	// The transaction succeeds if no comparison fails.
 	resp := kv.TxnResponse{Succeeded: !slices.ContainsFunc(r.Compare, func(c kv.Compare) bool {
 		p, ok := workingCopy[c.Key]
 		if c.Target == kv.TargetValue {
@@ -101,6 +107,7 @@ func (n *NaiveStore) txn(r kv.TxnRequest, workingCopy map[string]kv.KeyValue, wr
 	if resp.Succeeded {
 		branch = r.Success
 	}
+
 	for _, op := range branch {
 		inner := n.run(op, workingCopy, wrote)
 		if inner == nil {
@@ -115,6 +122,7 @@ func (n *NaiveStore) txn(r kv.TxnRequest, workingCopy map[string]kv.KeyValue, wr
 func keysIn(m map[string]kv.KeyValue, s kv.Span) []string {
 	var keys []string
 	for _, k := range slices.Sorted(maps.Keys(m)) {
+		// The range end "\x00" means that there is no upper bound.
 		if k == s.Key || s.End == "\x00" && k > s.Key || s.Key < k && k < s.End {
 			keys = append(keys, k)
 		}

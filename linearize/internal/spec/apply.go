@@ -42,6 +42,7 @@ func (s *Store) ApplyLogged(r kv.Request) error {
 		return kv.ErrLeaseNotFound
 	}
 	if grants {
+		// 0 means that the TTL is not known yet.
 		s.leases[grant.ID].ttl = 0 // members may have granted a longer TTL than was requested
 	}
 	return nil
@@ -160,6 +161,7 @@ func (s *Store) txn(r kv.TxnRequest) error {
 		return err
 	}
 
+	// next indexes the branches that checkTxn has chosen, in s.branchesTaken.
 	next := 0
 	s.runTxn(r, &s.out, &next)
 	s.out.revision = s.pendingRevision()
@@ -194,6 +196,7 @@ func (s *Store) checkTxn(r kv.TxnRequest, deletedRanges *openEndedDeletes) error
 				}
 			}
 		case kv.DeleteRangeRequest:
+			// The range end "\x00" means no upper bound. The check for duplicate keys ignores such a deletion.
 			if op.End == "\x00" {
 				*deletedRanges = append(*deletedRanges, op.Span)
 			}
@@ -309,6 +312,7 @@ func SpanContains(s kv.Span, key string) bool {
 	case "":
 		return key == s.Key
 	case "\x00":
+		// This range end means that there is no upper bound.
 		return key >= s.Key
 	}
 	return s.Key <= key && key < s.End

@@ -60,6 +60,7 @@ func (s *Store) Undo(mark int) {
 				last.grant.used = false
 			}
 		default:
+			// This record marks the start of a request.
 			s.revision, s.compacted = last.revision, last.compacted
 			s.digest = last.digest
 		}

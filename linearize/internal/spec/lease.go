@@ -140,6 +140,7 @@ func (s *Store) observeAlive(id kv.LeaseID) bool {
 // id, or −1. It prefers a grant of this ID to one that could create any lease. The choice does not matter otherwise,
 // because a grant that is early enough now remains so for all later requests.
 func (s *Store) findUnknownGrant(id kv.LeaseID) int {
+	// A grant with ID 0 left the choice to the store, so it can have created any lease.
 	for _, requested := range [...]kv.LeaseID{id, 0} {
 		for i, grant := range s.unknownGrants {
 			if grant.id == requested && !grant.used && grant.call <= s.grantDeadline {
@@ -160,9 +161,11 @@ func (s *Store) useUnknownGrant(id kv.LeaseID, ttl kv.TTL) bool {
 	s.setLease(s.ensureLease(id), leaseAlive, ttl)
 	s.unknownGrants[i].used = true
 	if s.journaling {
+		// Extend the undo record that setLease has just added, so that Undo frees the grant too.
 		s.journal[len(s.journal)-1].grant = s.unknownGrants[i]
 	}
 	if s.digesting {
+		// Stores that have used different grants must differ. Each grant gets two distinct nonzero numbers.
 		s.digest.a ^= mix.Bits(uint64(2*i + 1))
 		s.digest.b ^= mix.Bits(uint64(2*i + 2))
 	}
@@ -188,6 +191,9 @@ func (s *Store) observeAttach(id kv.LeaseID) bool {
 	if !s.observeAlive(id) {
 		return false
 	}
+
+	// Without keys, the lease may have expired unnoticed, and a timed-out grant may have recreated it with another TTL.
+	// That matters only if a TTL is known (not 0).
 	if l := s.leases[id]; len(l.keys) == 0 && l.ttl != 0 && s.findUnknownGrant(id) >= 0 {
 		s.setLease(l, leaseMaybeRegranted, l.ttl)
 	}
@@ -227,6 +233,7 @@ func (s *Store) Expire(id kv.LeaseID) bool {
 	if l == nil || l.state == leaseAbsent || len(l.keys) == 0 {
 		return false
 	}
+
 	s.beginRequest()
 	s.revoke(l)
 	s.commitRequest()
@@ -295,6 +302,7 @@ func (s *Store) executeLease(r kv.Request, clientResp kv.Response) bool {
 			if resp.TTL > 0 {
 				return s.observeAlive(r.ID) && s.observeTTL(r.ID, resp.TTL)
 			}
+			// A TTL of 0 claims that the lease is gone.
 			return s.observeGone(r.ID)
 		}
 		return clientResp == nil
@@ -312,12 +320,14 @@ func (s *Store) grant(r kv.LeaseGrantRequest, clientResp kv.Response) bool {
 	id, ttl := r.ID, r.TTL
 	if resp, ok := clientResp.(kv.LeaseGrantResponse); ok {
 		validID := resp.ID != 0 && (r.ID == 0 || resp.ID == r.ID)
+		// The store may grant a longer TTL than was requested, but not a shorter one.
 		if !validID || resp.TTL < r.TTL {
 			return false
 		}
 		id, ttl = resp.ID, resp.TTL
 	}
 
+	// id is still 0 if the store chose it and no response reveals it.
 	if id == 0 || r.TTL > kv.MaxTTL || !s.observeGone(id) {
 		return false
 	}
@@ -357,6 +367,7 @@ func (s *Store) listLeases(clientResp kv.Response) bool {
 	if !ok {
 		return clientResp == nil
 	}
+
 	for _, id := range resp.Leases {
 		if !s.observeAlive(id) {
 			return false

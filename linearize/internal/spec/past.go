@@ -49,6 +49,7 @@ func (e *Expectation) Matches(resp kv.Response) bool {
 	switch resp := resp.(type) {
 	case kv.LeaseGrantResponse:
 		grant := e.request.(kv.LeaseGrantRequest)
+		// A member may grant a longer TTL than was requested.
 		return resp.Revision == e.out.revision && resp.ID == grant.ID && resp.TTL >= grant.TTL
 	case kv.LeaseRevokeResponse:
 		return resp.Revision == e.out.revision

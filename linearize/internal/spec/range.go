@@ -46,6 +46,7 @@ func (s *Store) readRange(r *kv.RangeRequest, out *responseBuffer) {
 		if p == nil {
 			return true
 		}
+		// As in etcd, the count ignores the limit and the bounds on revisions.
 		out.count++
 		if (keep < 0 || int64(len(out.kvs)) < keep) && inRevisionBounds(p, r) {
 			out.kvs = append(out.kvs, *p)
@@ -64,6 +65,7 @@ func (s *Store) finishRange(r *kv.RangeRequest, out *responseBuffer) {
 
 	found := int64(len(out.kvs))
 	if limitsScan(r) {
+		// Collecting stopped at the limit, so only the count shows whether there are more.
 		found = out.count
 	}
 	if r.Limit > 0 && found > r.Limit {
@@ -71,6 +73,8 @@ func (s *Store) finishRange(r *kv.RangeRequest, out *responseBuffer) {
 		out.kvs = out.kvs[:min(r.Limit, int64(len(out.kvs)))]
 	}
 
+	// Record where each run of tied pairs ends, because ties may be returned in any order. If revisions and versions
+	// are ignored, all pairs tie in a sort by them.
 	if r.Target != kv.SortByKey {
 		allTied := s.valuesOnly && r.Target != kv.SortByValue
 		for end := 1; end <= len(out.kvs); end++ {
@@ -85,6 +89,7 @@ func (s *Store) finishRange(r *kv.RangeRequest, out *responseBuffer) {
 	}
 	for i := range out.kvs {
 		out.kvs[i].Value = ""
+		// A keys-only response also omits leases, unless it is sorted by value.
 		if r.Target != kv.SortByValue {
 			out.kvs[i].Lease = 0
 		}
@@ -107,6 +112,7 @@ func inRevisionBounds(p *kv.KeyValue, r *kv.RangeRequest) bool {
 	if !HasRevisionBounds(r) {
 		return true
 	}
+	// A bound of 0 is not set.
 	within := func(v, low, high kv.Revision) bool { return (low == 0 || v >= low) && (high == 0 || v <= high) }
 	return within(p.ModRevision, r.MinModRevision, r.MaxModRevision) &&
 		within(p.CreateRevision, r.MinCreateRevision, r.MaxCreateRevision)

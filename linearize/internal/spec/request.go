@@ -122,6 +122,7 @@ func EachOp(r kv.Request, visit func(kv.Request)) {
 func EachKey(r kv.Request, visit func(key string)) (complete bool) {
 	complete = true
 	visitSpan := func(s kv.Span) {
+		// A span without an end is a single key.
 		complete = complete && s.End == ""
 		visit(s.Key)
 	}

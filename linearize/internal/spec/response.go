@@ -55,6 +55,7 @@ func (a *responseBuffer) reset() {
 
 // appendInner appends an empty response for one operation of a transaction, and returns it.
 func (a *responseBuffer) appendInner() *responseBuffer {
+	// Reslice if possible, so that the old element's slices are reused.
 	if len(a.inner) < cap(a.inner) {
 		a.inner = a.inner[:len(a.inner)+1]
 	} else {
@@ -148,6 +149,7 @@ func (a *responseBuffer) matchesSorted(clientKVs []kv.KeyValue, opts matchOption
 		return same
 	}
 
+	// Sort each run of ties by key on both sides, so that the order within it does not matter.
 	byKey := func(x, y kv.KeyValue) int { return strings.Compare(x.Key, y.Key) }
 	want, got := slices.Clone(a.kvs), slices.Clone(clientKVs)
 	start := 0

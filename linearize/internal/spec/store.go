@@ -156,6 +156,7 @@ func (s *Store) setKey(c *KeyState, pair kv.KeyValue, live bool) {
 		s.touched = append(s.touched, c)
 	}
 
+	// The first toggle removes the old pair from the hash, and the second adds the new one.
 	if s.digesting {
 		s.toggleKeyDigest(c)
 	}
@@ -312,6 +313,7 @@ func (o *sortedKeys) chunkIndex(key string) int {
 		return strings.Compare(chunk[0].pair.Key, key)
 	})
 	if !ok && n > 0 {
+		// The key belongs to the last chunk that starts before it.
 		n--
 	}
 	return n
@@ -326,6 +328,7 @@ func findKey(chunk []*KeyState, key string) (int, bool) {
 
 // eachInSpan visits the keys of a span in order, including deleted ones, until visit returns false.
 func (s *Store) eachInSpan(span kv.Span, visit func(*KeyState) bool) {
+	// An empty End means a single key, and "\x00" that there is no upper bound.
 	if span.End == "" {
 		if c := s.keys[span.Key]; c != nil {
 			visit(c)

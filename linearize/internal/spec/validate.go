@@ -31,6 +31,7 @@ func checkRequest(r kv.Request, maxOps int) error {
 func checkShape(r kv.Request, maxOps int) error {
 	switch r := r.(type) {
 	case nil:
+		// This is etcd's error for an empty operation in a transaction.
 		return kv.ErrKeyNotFound
 	case kv.RangeRequest:
 		return checkRange(&r)
