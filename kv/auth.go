@@ -107,6 +107,7 @@ func (AuthRequest) isRequest() {}
 // String returns the request as an etcdctl command. It never contains the hash of a password.
 func (r AuthRequest) String() string {
 	text := r.Action.String()
+	// The actions on one user follow UserList, and those on one role follow RoleList.
 	namesUser := r.Action > UserList && r.Action < RoleList
 	if namesUser {
 		text += " " + quoteIfNeeded(r.User)
@@ -131,6 +132,7 @@ func (r AuthRequest) String() string {
 func (r AuthResponse) String() string {
 	switch {
 	case r.AuthRevision > 0:
+		// Only the response to AuthStatus has an auth revision, which is at least 1.
 		return fmt.Sprintf("enabled: %t, auth revision %d", r.Enabled, r.AuthRevision)
 	case len(r.Names) > 0:
 		return fmt.Sprintf("%q", r.Names)

@@ -281,6 +281,7 @@ func (d *decoder) request(maxNesting int) (r Request) {
 		return nil
 	}
 
+	// Read the first field number ahead. Field numbers and kinds both start at 1.
 	d.nextField(1)
 	switch kind {
 	case kindRange:
@@ -377,6 +378,7 @@ func (d *decoder) txnRequest(maxNesting int) (r TxnRequest) {
 
 // compare decodes one comparison of a transaction.
 func (d *decoder) compare() Compare {
+	// Read the first field number ahead. Field numbers start at 1.
 	d.nextField(1)
 	c := Compare{
 		Key:      d.text(compareKey),

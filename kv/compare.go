@@ -21,6 +21,7 @@ func (t Target) Number(pair KeyValue) int64 {
 
 // Holds reports whether c is true for one key. For a key that does not exist, all numbers in pair are 0.
 func (c Compare) Holds(pair KeyValue) bool {
+	// As in etcd, an unknown target compares as equal.
 	order := 0
 	switch c.Target {
 	case TargetVersion, TargetCreate, TargetMod, TargetLease:

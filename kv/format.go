@@ -151,6 +151,7 @@ func (s Span) String() string {
 	case s.End == "":
 		return quoteIfNeeded(s.Key)
 	case s == Prefix(""):
+		// This span starts at the key "\x00", so the next case would not recognize it.
 		return `--prefix ""`
 	case s == Prefix(s.Key):
 		return "--prefix " + quoteIfNeeded(s.Key)
@@ -204,6 +205,7 @@ func join[T any](items []T, separator string) string {
 
 // quoteIfNeeded returns s as one word, in Go's quotes if necessary.
 func quoteIfNeeded(s string) string {
+	// A leading - or # would look like an option or a comment.
 	if s == "" || s[0] == '-' || s[0] == '#' || strings.ContainsFunc(s, needsQuotes) {
 		return strconv.Quote(s)
 	}

@@ -19,6 +19,7 @@ func (s Span) Contains(key string) bool {
 // client. An empty prefix selects all keys.
 func Prefix(prefix string) Span {
 	if prefix == "" {
+		// A key can't be empty, so "\x00" is the lowest one.
 		return Span{Key: "\x00", End: endOfKeys}
 	}
 

@@ -40,6 +40,7 @@ func checkRequest(r Request, maxOps int) error {
 func checkOp(r Request, maxOps, maxNesting int) error {
 	switch r := r.(type) {
 	case nil:
+		// This is etcd's error for an empty operation.
 		return ErrKeyNotFound
 	case RangeRequest:
 		return checkRange(r)
@@ -57,6 +58,7 @@ func checkOp(r Request, maxOps, maxNesting int) error {
 // checkRange returns an error if r has an empty key, or an unknown sort order or sort target.
 func checkRange(r RangeRequest) error {
 	if r.Order > SortDescend || r.Target > SortByValue {
+		// An empty key is reported first, as in etcd.
 		return cmp.Or(checkKey(r.Key), ErrInvalidSort)
 	}
 	return checkKey(r.Key)
@@ -96,6 +98,8 @@ func checkTxn(r TxnRequest, maxOps, maxNesting int) error {
 			return err
 		}
 	}
+
+	// As in etcd, a nested transaction gets only the part of the limit that r leaves.
 	for _, ops := range [...][]Request{r.Success, r.Failure} {
 		for _, op := range ops {
 			if err := checkOp(op, maxOps-used, maxNesting-1); err != nil {
@@ -126,6 +130,7 @@ func mayHaveDuplicates(ops []Request) bool {
 		case TxnRequest:
 			return true
 		case PutRequest:
+			// If there are too many puts for the buffer, leave them to the full check.
 			if len(puts) == len(buffer) || slices.Contains(puts, op.Key) {
 				return true
 			}
@@ -208,6 +213,7 @@ func directDeletes(ops []Request) (spans []Span) {
 
 		span := del.Span
 		if span.End == "" {
+			// A single key is the range up to its immediate successor.
 			span.End = span.Key + "\x00"
 		}
 		// This also skips spans without an upper bound (End "\x00"), as etcd's duplicate-key check does.

@@ -21,9 +21,11 @@ type Leases interface {
 //   - Any user may grant a lease, list alarms, and read their own user and roles. Anybody may request AuthStatus.
 //   - Everything else needs the role root.
 func (s *State) Authorize(c Caller, r kv.Request, leases Leases) error {
+	// Internal is the server itself, which may do everything.
 	if !s.enabled || c.Credential == Internal {
 		return nil
 	}
+	// Only a caller without a credential skips identification. An invalid token is still an error.
 	if x, ok := r.(kv.AuthRequest); ok && x.Action == kv.AuthStatus && c.Credential == Anonymous {
 		return nil
 	}
@@ -86,6 +88,7 @@ func (s *State) identify(c Caller) (authorizer, error) {
 	return a, nil
 }
 
+// checkRequest returns nil if the caller may make the request r. State.Authorize lists the rules.
 func (a *authorizer) checkRequest(r kv.Request) error {
 	switch r := r.(type) {
 	case kv.RangeRequest:
@@ -110,6 +113,7 @@ func (a *authorizer) checkRequest(r kv.Request) error {
 		}
 		return a.checkLease(kv.ReadAccess, r.ID)
 	case kv.LeaseListRequest:
+		// The ID 0 stands for all leases.
 		return a.checkAttachedKeys(kv.ReadAccess, 0)
 	case kv.AlarmRequest:
 		if r.Action == kv.ListAlarms {
@@ -122,6 +126,8 @@ func (a *authorizer) checkRequest(r kv.Request) error {
 			return nil
 		}
 	}
+
+	// Everything else needs the role root.
 	return a.checkRoot()
 }
 
@@ -135,6 +141,7 @@ func (a *authorizer) checkRoot() error {
 	return nil
 }
 
+// checkTxn checks the permissions for r's comparisons and for both branches, whichever of them would run.
 func (a *authorizer) checkTxn(r kv.TxnRequest) error {
 	for _, c := range r.Compare {
 		if err := a.checkSpan(kv.ReadAccess, c.Span()); err != nil {
@@ -164,6 +171,7 @@ func (a *authorizer) checkPrev(isRequested bool, span kv.Span) error {
 func (a *authorizer) checkSpan(access kv.Access, span kv.Span) error {
 	switch {
 	case a.isOutdated:
+		// A JWT from before the last change of users or roles gives no access to keys, even to root.
 		return ErrOldRevision
 	case a.checkRoot() == nil:
 		return nil
@@ -171,6 +179,7 @@ func (a *authorizer) checkSpan(access kv.Access, span kv.Span) error {
 
 	// Walk through the span, from the end of each permission to one that continues there.
 	for key := cmp.Or(span.Key, "\x00"); ; {
+		// end is "" if the permission has no upper bound. For a span, that is written as "\x00".
 		end, found := a.findPermitted(access, key)
 		switch {
 		case !found:
@@ -201,10 +210,12 @@ func (a *authorizer) checkAttachedKeys(access kv.Access, id kv.LeaseID) error {
 		end, found := a.findPermitted(access, key)
 		switch {
 		case a.isOutdated:
+			// The caller's JWT predates the last change of users or roles.
 			return ErrOldRevision
 		case !found:
 			return ErrPermissionDenied
 		case end == "":
+			// The permission has no upper bound, so it covers all remaining keys.
 			return nil
 		}
 		key, more = a.leases.NextKey(id, end)

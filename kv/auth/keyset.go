@@ -9,6 +9,8 @@ import (
 // interval holds the keys from begin up to, but not including, end. An empty end means that there is no upper bound.
 type interval struct{ begin, end string }
 
+// intervalOf converts s. In a span, an empty End means a single key, and "\x00" that there is no upper bound. In an
+// interval, an empty end means the latter.
 func intervalOf(s kv.Span) interval {
 	switch s.End {
 	case "":
@@ -34,6 +36,7 @@ func (set keySet) extend(s kv.Span) keySet {
 	case last.end < x.begin:
 		return append(set, x)
 	case x.end == "" || x.end > last.end:
+		// x overlaps or touches the last interval, and ends later. An empty end is unbounded.
 		last.end = x.end
 	}
 	return set

@@ -14,6 +14,7 @@ import (
 // Assemble builds a state from its parts, such as those in a snapshot of etcd. It takes ownership of them, and sorts
 // them. It fails if no sequence of requests could have led to that state.
 func Assemble(enabled bool, revision uint64, users []*User, roles []*Role) (State, error) {
+	// changes is the revision minus one, so that the zero State is at revision 1.
 	s := State{enabled: enabled, changes: max(revision, 1) - 1, users: users, roles: roles}
 	if err := errors.Join(sortByName("user", users), sortByName("role", roles)); err != nil {
 		return State{}, err
@@ -39,6 +40,7 @@ func Assemble(enabled bool, revision uint64, users []*User, roles []*Role) (Stat
 	return s, nil
 }
 
+// sortByName sorts list, and fails if a name is empty or repeated. kind is "user" or "role", for the error.
 func sortByName[T named](kind string, list []T) error {
 	slices.SortFunc(list, func(a, b T) int { return strings.Compare(a.name(), b.name()) })
 	for i, x := range list {
@@ -112,6 +114,7 @@ type Reader interface {
 
 // Restore reads a state that Save wrote. It records errors in b.
 func Restore(b Reader) State {
+	// The arguments of Text and Uvarint are upper limits.
 	text := func() string { return b.Text(math.MaxInt32) }
 	enabled := b.Uvarint(1) == 1
 	revision := b.Uvarint(math.MaxInt64)

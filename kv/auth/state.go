@@ -104,6 +104,7 @@ func (s *State) read(r kv.AuthRequest) (response kv.AuthResponse, err error) {
 	case role == nil: // RoleGet from here on
 		err = ErrRoleNotFound
 	case role.Name == Root:
+		// The role root may read and write all keys, whatever permissions it was granted.
 		response.Permissions = []kv.Permission{{Access: kv.ReadWriteAccess, Span: kv.Span{End: "\x00"}}}
 	default:
 		response.Permissions = slices.Clone(role.Permissions)
@@ -119,6 +120,7 @@ func (s *State) change(r kv.AuthRequest) (changed bool, err error) {
 	case kv.AuthDisable:
 		changed = s.enabled
 		s.enabled = false
+		// Invalidate all tokens issued so far.
 		s.editUsers(func(u *User) { u.minTokenRevision = s.Revision() })
 		return changed, nil
 	case kv.UserAdd:
@@ -136,6 +138,7 @@ func (s *State) change(r kv.AuthRequest) (changed bool, err error) {
 	}
 }
 
+// enable turns authentication on. That does not count as a change, so it takes back Apply's increment of the revision.
 func (s *State) enable() error {
 	switch root := s.User(Root); {
 	case root == nil:
@@ -163,6 +166,8 @@ func (s *State) addUser(r kv.AuthRequest) error {
 	return nil
 }
 
+// setPassword stores hash, unless u never gets a password. In either case, it invalidates the tokens from before
+// revision.
 func (u *User) setPassword(hash string, revision uint64) {
 	u.minTokenRevision = revision
 	if !u.NoPassword {
@@ -293,6 +298,7 @@ func (s *State) size() (bytes int) {
 	for _, u := range s.users {
 		bytes += overhead + len(u.Name) + len(u.Hash)
 		for _, name := range u.Roles {
+			// A granted role costs only its name and a string header of 16 bytes.
 			bytes += overhead/8 + len(name)
 		}
 	}

@@ -111,6 +111,7 @@ func (l *Lessor) Grant(now time.Duration, id kv.LeaseID, ttl kv.TTL) (kv.TTL, er
 
 	ttl = max(ttl, l.config.MinTTL)
 	l.leases.Set(id, ttl)
+	// Only the leader's lessor is primary, and keeps expiry timers.
 	if l.primary {
 		l.schedule(id, l.config.Rules.RenewalDeadline(now, ttl))
 	}
@@ -190,6 +191,7 @@ func (l *Lessor) Observe(e *kv.Event) {
 
 // Attach attaches key to the lease id, which must exist. An id of 0 detaches the key.
 func (l *Lessor) Attach(key string, id kv.LeaseID) {
+	// current is 0 if the key has no lease.
 	current, _ := l.leaseOf.Get(key)
 	if current == id {
 		return

@@ -149,6 +149,7 @@ func (l *Lessor) List() []kv.LeaseID {
 // still exists after three seconds, it is returned again. If the caller stops early, the next call returns the rest.
 func (l *Lessor) Expired(now time.Duration) iter.Seq[kv.LeaseID] {
 	return func(yield func(kv.LeaseID) bool) {
+		// Postponed leases stay in the queue, so its length bounds the loop.
 		for range l.queue.Len() {
 			next, _, ok := l.queue.Min()
 			if !ok || !l.config.Rules.Expired(next.fireAt, now) {

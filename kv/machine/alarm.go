@@ -28,6 +28,7 @@ func (m *Machine) Alarms() []kv.MemberAlarm { return slices.Clone(m.alarms) }
 // NoSpace alarm for the leader to propose. Unlike in etcd, a request that gets ErrNoSpace never takes effect.
 func (m *Machine) admit(now time.Duration, r kv.Request) error {
 	if !m.fitsQuota(r, cmp.Or(m.config.Quota, DefaultQuota)) {
+		// lease.Never means that the alarm is not scheduled yet.
 		if m.proposeAlarmAt == lease.Never && !m.isRaised(kv.NoSpace) {
 			m.proposeAlarmAt = now
 		}
@@ -58,6 +59,7 @@ func (m *Machine) CheckAlarms(r kv.Request) error {
 func isMutation(r kv.Request) bool {
 	switch r.(type) {
 	case kv.AlarmRequest, kv.AuthRequest, kv.LeaseKeepAliveRequest:
+		// A keep-alive changes only a deadline on the leader, not the replicated lease.
 		return false
 	default:
 		return !kv.ReadOnly(r)
@@ -70,6 +72,7 @@ func (m *Machine) fitsQuota(r kv.Request, quota int64) bool {
 		return true
 	}
 	need := quotaCost(r)
+	// A request that adds nothing, such as a deletion, is allowed even if the store is over its quota.
 	return need == 0 || m.Size()+need < quota
 }
 
@@ -150,6 +153,7 @@ func (m *Machine) applyAlarm(r kv.AlarmRequest) (kv.Response, error) {
 		response.Alarms = m.disarm(alarm)
 	default:
 		for _, a := range m.alarms {
+			// In a request that lists alarms, NoAlarm means all of them.
 			if r.Alarm == kv.NoAlarm || r.Alarm == a.Alarm {
 				response.Alarms = append(response.Alarms, a)
 			}
@@ -164,6 +168,7 @@ func (m *Machine) disarm(alarm kv.MemberAlarm) []kv.MemberAlarm {
 	if i < 0 {
 		return nil
 	}
+	// Clones of the machine share the slice.
 	m.alarms = slices.Delete(slices.Clone(m.alarms), i, i+1)
 	return []kv.MemberAlarm{alarm}
 }
@@ -178,9 +183,11 @@ func (m *Machine) raise(a kv.MemberAlarm) []kv.MemberAlarm {
 		return cmp.Or(cmp.Compare(a.Member, b.Member), cmp.Compare(a.Alarm, b.Alarm))
 	})
 	if !found {
+		// Clones of the machine share the slice.
 		m.alarms = slices.Insert(slices.Clone(m.alarms), i, a)
 	}
 	if a.Alarm == kv.NoSpace {
+		// The alarm is raised, so the leader need not propose it any more.
 		m.proposeAlarmAt = lease.Never
 	}
 	return []kv.MemberAlarm{a}

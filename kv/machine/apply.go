@@ -47,6 +47,7 @@ func (m *Machine) ApplyWithin(now time.Duration, r kv.Request, budget *mvcc.Budg
 	case kv.LeaseTimeToLiveRequest:
 		return m.timeToLive(now, r, budget)
 	case kv.LeaseListRequest:
+		// The list is built now if the budget covers all leases, and is deferred otherwise.
 		return m.readLeases(budget.TrySpend(m.leases.Len()), func(m *Machine) kv.Response {
 			return kv.LeaseListResponse{Header: m.header(), Leases: m.leases.List()}
 		}), nil

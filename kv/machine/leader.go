@@ -23,6 +23,7 @@ func (m *Machine) Demote() { m.leases.Demote() }
 // yielded again. If the caller stops early, the next call yields the rest. Followers get nothing.
 func (m *Machine) DueProposals(now time.Duration) iter.Seq[kv.Request] {
 	return func(yield func(kv.Request) bool) {
+		// The lessor is primary only on the leader.
 		if m.leases.Primary() && m.proposeAlarmAt <= now {
 			m.proposeAlarmAt = now + retryInterval
 			if !yield(kv.AlarmRequest{Action: kv.RaiseAlarm, Member: m.config.Member, Alarm: kv.NoSpace}) {

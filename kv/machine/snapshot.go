@@ -85,6 +85,7 @@ func Assemble(
 	m := New(config)
 	m.auth = users
 	for id, ttl := range leases {
+		// The time 0 is not used: a new machine does not lead, and so sets no expiry timers.
 		if _, err := m.leases.Grant(0, id, ttl); err != nil {
 			return nil, fmt.Errorf("the lease %v of %d seconds: %w", id, ttl, err)
 		}
@@ -128,6 +129,7 @@ func (m *Machine) Adopt(n *Machine) {
 // restoreMetadata reads the first part of a snapshot: everything but the store.
 func (m *Machine) restoreMetadata(r io.Reader) error {
 	b := blocks.NewReader(r, snapshotKind, snapshotVersion)
+	// The leases come first, and then the alarms. Each list begins with its length. Uvarint's argument is a limit.
 	for n := b.Uvarint(math.MaxInt64); n > 0 && b.Err() == nil; n-- {
 		m.restoreLease(b)
 	}
@@ -142,6 +144,8 @@ func (m *Machine) restoreMetadata(r io.Reader) error {
 	}
 
 	m.restoreUser(b)
+
+	// Users and roles are saved only if there have ever been any.
 	if b.More() {
 		m.auth = auth.Restore(b)
 		if m.auth.IsNew() {
@@ -154,6 +158,7 @@ func (m *Machine) restoreMetadata(r io.Reader) error {
 // restoreUser restores the user-defined state machine from a snapshot. It records errors in b.
 func (m *Machine) restoreUser(b *blocks.Reader) {
 	state := b.Text(math.MaxInt32)
+	// A machine without a user-defined state machine saves the empty string.
 	if b.Err() != nil || m.user == nil && state == "" {
 		return
 	}
@@ -177,6 +182,8 @@ func (m *Machine) restoreLease(b *blocks.Reader) {
 	if b.Err() != nil {
 		return
 	}
+
+	// The time 0 is not used: a machine that is being restored does not lead, and so sets no expiry timers.
 	if _, err := m.leases.Grant(0, id, ttl); err != nil {
 		b.Fail("the lease %v of %d seconds: %v", id, ttl, err)
 	}

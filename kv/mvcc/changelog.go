@@ -63,6 +63,7 @@ func (l *changelog) append(v *version) {
 		l.seal()
 	}
 	if l.shared {
+		// A clone may append to the same array, so copy it first.
 		l.tail = append(make([]*version, 0, segmentSize), l.tail...)
 		l.shared = false
 	}
@@ -149,6 +150,7 @@ func (l *changelog) garbageBefore(i int) int64 {
 
 // search returns the position of the first change at or after revision.
 func (l *changelog) search(revision kv.Revision) int {
+	// If the tail starts at revision itself, earlier changes of that revision may be in a segment.
 	if l.newest == nil || len(l.tail) > 0 && l.tail[0].mod < revision {
 		return l.sealedLen() + searchChanges(l.tail, revision)
 	}

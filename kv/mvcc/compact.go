@@ -16,6 +16,7 @@ func (s *Store) compact(r kv.Revision) error {
 		return kv.ErrFutureRevision
 	}
 
+	// Both sums count from the start of the changelog, so their difference is what this compaction discards.
 	before, _ := s.log.garbageAt(s.compacted)
 	after, superseded := s.log.garbageAt(r)
 	s.size -= after - before
@@ -70,6 +71,8 @@ func (s *Store) Reclaiming() bool { return s.reclaimed < s.compacted }
 func (s *Store) Reclaim(maxChanges int) {
 	for maxChanges > 0 && s.Reclaiming() {
 		if s.rewrite == nil {
+			// Replay the changelog into a second index and log, without the compacted versions. That may take many
+			// calls.
 			s.rewrite = &rewrite{at: s.compacted, superseded: s.superseded, index: s.index.clone()}
 		}
 
@@ -128,6 +131,7 @@ func (w *rewrite) add(v *version, logStart kv.Revision) {
 	}
 
 	if older != v.older {
+		// Versions are immutable, because clones share them.
 		relinked := *v
 		relinked.older = older
 		v = &relinked
@@ -135,6 +139,7 @@ func (w *rewrite) add(v *version, logStart kv.Revision) {
 	if v != newest {
 		w.index.put(p, v)
 	}
+	// The new changelog starts at the compacted revision. Older survivors are only in the index.
 	if v.mod >= w.at {
 		w.log.append(v)
 	}

@@ -5,6 +5,7 @@ import "math"
 // Corrupt flips a bit in the current value of a key and leaves all revisions as they are. Simulations use it to make
 // the store of one member differ from the others. It returns false if there is no such key or its value is empty.
 func (s *Store) Corrupt(key string) bool {
+	// Finish any reclaiming first, because its second index could bring back the old value.
 	s.Reclaim(math.MaxInt)
 	p := s.index.find(key)
 	old := p.newest()

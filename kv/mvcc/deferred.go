@@ -33,6 +33,7 @@ const chunksPerCost, bytesPerKey = 16, 256
 // scanCost returns how many keys a scan of span visits, or any number above the budget if that is less. If maxKeys is
 // not 0, the scan only counts the rest of the span once it has found that many live keys.
 func (s *Store) scanCost(span kv.Span, maxKeys int64, budget *Budget) (keys int) {
+	// An empty End means a single key. A nil budget is unlimited, so the cost does not matter.
 	if span.End == "" || budget == nil {
 		return 1
 	}
@@ -57,6 +58,7 @@ func (s *Store) scanCost(span kv.Span, maxKeys int64, budget *Budget) (keys int)
 // compareCost is the scanCost of a transaction's comparisons. Comparing a long value counts as several keys.
 func (s *Store) compareCost(compares []kv.Compare, budget *Budget) (keys int) {
 	for _, c := range compares {
+		// The exact cost does not matter if the budget is unlimited (nil) or already exceeded.
 		if budget == nil || keys > int(*budget) {
 			break
 		}
@@ -84,11 +86,14 @@ func (s *Store) WriteCost(r kv.Request, maxKeys int) (c WriteCost) {
 	return c
 }
 
+// addWriteCost adds r's operations to the counters in c, and charges the keys that r visits to budget. It stops early
+// once the budget is negative.
 func (s *Store) addWriteCost(r kv.Request, c *WriteCost, budget *Budget) {
 	switch r := r.(type) {
 	case kv.PutRequest:
 		c.Puts++
 	case kv.RangeRequest:
+		// Only a read of a range or of a past revision can be deferred, which takes a clone of the store.
 		if r.End != "" || r.Revision > 0 {
 			c.Clones++
 		}
@@ -117,6 +122,7 @@ func (s *Store) readOrDefer(r kv.RangeRequest, currentRev kv.Revision, budget *B
 	var cost int
 	switch {
 	case budget == nil:
+		// The budget is unlimited, so the cost does not matter.
 	case r.Revision > 0 && r.Revision != currentRev: // any later change can be a version to step over
 		cost = s.scanCost(r.Span, 0, budget) + s.log.len() - s.log.search(r.Revision+1)
 	case r.End == "": // cheaper than a clone
@@ -139,10 +145,12 @@ func (s *Store) sortCost(r kv.RangeRequest, currentRev kv.Revision, budget *Budg
 		return 0
 	}
 	if r.Order == kv.SortNone && fetchLimit(r) > 0 { // only the first keys are sorted, but the span may be long
+		// Exceed the budget, so that the read is deferred.
 		return int(*budget) + 1
 	}
 
 	bytes := int64(0)
+	// A revision of 0 or less means the current one.
 	for v := range s.liveVersions(r.Span, cmp.Or(max(r.Revision, 0), currentRev)) {
 		bytes += int64(len(v.key))
 		if r.Target == kv.SortByValue {
@@ -165,6 +173,7 @@ func (s *Store) deferTxn(r kv.TxnRequest) kv.Response {
 			return nil, err
 		}
 
+		// A read-only transaction contains only ranges, so c.branches has just its own result.
 		response := kv.TxnResponse{Header: kv.Header{Revision: s.revision}, Succeeded: c.branches[0]}
 		for _, op := range branch(r, response.Succeeded) {
 			response.Responses = append(response.Responses, s.deferRead(op.(kv.RangeRequest), s.revision))

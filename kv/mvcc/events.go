@@ -48,6 +48,7 @@ func (s *Store) LatestEvents() (events []kv.Event) {
 func (s *Store) changes(startRev kv.Revision) iter.Seq[*version] {
 	return func(yield func(*version) bool) {
 		for v := range s.log.from(s.log.search(max(startRev, s.compacted))) {
+			// A compaction keeps only the last change of each key at the compacted revision.
 			isSuperseded := v.mod == s.compacted && s.superseded[v.sub]
 			if !isSuperseded && !yield(v) {
 				return
@@ -62,6 +63,8 @@ func (s *Store) event(v *version) kv.Event {
 	if !v.live() {
 		e.Kind = kv.EventDelete
 	}
+
+	// At the compacted revision, the previous version is gone, even if its memory has not been reclaimed yet.
 	if before := v.previousLive(); before != nil && v.mod > s.compacted {
 		e.Prev = new(before.keyValue())
 	}

@@ -79,6 +79,7 @@ func (x *index) get(key string) *version {
 // put makes v the newest version of its key. p is the key's position, from find.
 func (x *index) put(p keyPosition, v *version) {
 	if x.owner == nil {
+		// After a clone, all chunks are shared. A new token marks those that this index copies from now on.
 		x.owner = new(owner)
 	}
 
@@ -127,6 +128,7 @@ func (x *index) split(p *keyPosition, key string) {
 // remove removes the key at p and all its versions. Small chunks are merged with a neighbor.
 func (x *index) remove(p keyPosition) {
 	if x.owner == nil {
+		// After a clone, all chunks are shared. A new token marks those that this index copies from now on.
 		x.owner = new(owner)
 	}
 

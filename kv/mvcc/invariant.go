@@ -31,6 +31,7 @@ func CheckInvariants(s *Store) error {
 
 // check checks the invariants in the comment of index.
 func (x *index) check() (err error) {
+	// The first chunk has no predecessor. A length of chunkSize exempts it from the check for small neighbors.
 	lastKey, lastLen := "", chunkSize
 	x.tree.Ascend(func(c treeItem) bool {
 		// Only the first chunk begins at "". Every other one begins after the last key so far.
@@ -47,6 +48,7 @@ func (x *index) check() (err error) {
 	return err
 }
 
+// check checks the chunk's size, the order of its keys, and its bitmap of live keys.
 func (c treeItem) check() error {
 	if len(c.keys) == 0 || len(c.keys) > chunkSize || len(c.heads) != len(c.keys) {
 		return fmt.Errorf("a chunk has %d keys and %d versions", len(c.keys), len(c.heads))
@@ -57,6 +59,7 @@ func (c treeItem) check() error {
 		if key < c.low || i > 0 && key <= c.keys[i-1] || c.heads[i].key != key {
 			return fmt.Errorf("the key %q is misplaced, or has a version of %q", key, c.heads[i].key)
 		}
+		// A version number of 0 marks a tombstone.
 		if c.heads[i].number > 0 {
 			live[i/64] |= 1 << (i % 64)
 		}
@@ -94,6 +97,7 @@ func (l *changelog) check() error {
 			l.len(), l.garbage, n, garbage)
 	}
 
+	// The skip pointers must reach the oldest segment in a logarithmic number of jumps.
 	jumps := 0
 	for s := l.newest; s != nil && s.number > 0; s = s.jump {
 		jumps++
@@ -113,6 +117,7 @@ func (s *Store) checkVersions() error {
 
 	for newest := range s.index.scan(kv.Prefix("")) {
 		for v := newest; v != nil; v = v.older {
+			// puts is 0 for a tombstone. Each put takes a revision of its own, and the first write creates revision 2.
 			puts := kv.Revision(v.number)
 			badLink := v.older != nil && (v.older.mod > v.mod || v.older.key != v.key)
 			badCreate := puts > 0 && (v.create < 2 || v.create+puts-1 > v.mod || puts == 1 && v.create != v.mod)

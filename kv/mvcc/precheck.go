@@ -56,6 +56,7 @@ func (c *precheck) txn(r kv.TxnRequest) error {
 		case kv.PutRequest:
 			err = c.put(op)
 		case kv.DeleteRangeRequest:
+			// The range end "\x00" means no upper bound. Validation allows a later put in such a range.
 			if op.End == "\x00" {
 				c.unboundedDeletes = append(c.unboundedDeletes, op.Span)
 			}
@@ -72,6 +73,7 @@ func (c *precheck) txn(r kv.TxnRequest) error {
 // readInTxn returns an error if a range inside a transaction can't read revision r. As in etcd, only 0 means the
 // current revision here. Outside a transaction, negative revisions mean that too.
 func (c *precheck) readInTxn(r kv.Revision) error {
+	// compacted is -1 before the first compaction, so until then -1 is still accepted.
 	if r < 0 && r < c.store.compacted {
 		return kv.ErrCompacted
 	}
@@ -117,6 +119,7 @@ func compareTarget(v *version, c kv.Compare) int {
 	case kv.TargetLease:
 		return cmp.Compare(int64(v.lease), c.Number)
 	default:
+		// As in etcd, an unknown target compares as equal.
 		return 0
 	}
 }
@@ -133,6 +136,7 @@ func satisfies(o kv.Operator, difference int) bool {
 	case kv.NotEqual:
 		return difference != 0
 	default:
+		// As in etcd, an unknown operator always holds.
 		return true
 	}
 }

@@ -40,6 +40,7 @@ func (s *Store) History(key string) iter.Seq[kv.KeyValue] {
 	return func(yield func(kv.KeyValue) bool) {
 		var versions []*version
 		for v := s.index.get(key); v != nil; v = v.older {
+			// A compaction discards the tombstones before its revision.
 			if v.live() || v.mod >= s.compacted {
 				versions = append(versions, v)
 			}
@@ -92,6 +93,7 @@ func (s *Store) read(r kv.RangeRequest, currentRev kv.Revision) kv.RangeResponse
 		return response
 	}
 
+	// limit is 0 to fetch all keys, and otherwise one more than requested, to detect whether there are more.
 	limit := fetchLimit(r)
 	found := s.fetch(r.Span, at, limit)
 	response.Count = int64(len(found))
@@ -110,6 +112,7 @@ func (s *Store) read(r kv.RangeRequest, currentRev kv.Revision) kv.RangeResponse
 
 // fetch returns the first maxKeys keys in span that are live at rev, or all of them if maxKeys is 0.
 func (s *Store) fetch(span kv.Span, rev kv.Revision, maxKeys int64) (found []*version) {
+	// An empty End means a single key.
 	if span.End == "" {
 		if v := s.index.get(span.Key).liveAt(rev); v != nil {
 			found = []*version{v}
@@ -190,6 +193,7 @@ func filterAndSort(versions []*version, r kv.RangeRequest) []*version {
 	}
 
 	if r.Limit > 0 && r.Limit < int64(len(versions)) {
+		// The extra version tells the caller that there are more.
 		return smallest(versions, int(r.Limit)+1, compare)
 	}
 	slices.SortFunc(versions, compare)

@@ -66,6 +66,7 @@ func Rebuild(history iter.Seq2[Change, error], compacted kv.Revision) (*Store, e
 	}
 
 	s := New()
+	// This placeholder ends revision 1, the empty store, so the first change must have a later revision.
 	last := &version{mod: 1, sub: maxSubRevision}
 	s.revision = max(compacted, 1)
 	for c, err := range history {

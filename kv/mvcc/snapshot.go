@@ -47,6 +47,7 @@ var ErrDamaged = blocks.ErrDamaged
 func (s *Store) Save(w io.Writer) error {
 	b := blocks.NewWriter(w, snapshotKind, snapshotVersion)
 	b.Uvarint(uint64(s.revision))
+	// compacted is -1 if there was no compaction, and the offset keeps it from being negative.
 	b.Uvarint(uint64(s.compacted + 1))
 	s.saveBeforeCompaction(b)
 	s.saveAtCompaction(b)
@@ -136,17 +137,20 @@ type loader struct {
 
 // load reads the whole snapshot into l.store. It records errors in l.Reader.
 func (l *loader) load() {
+	// Uvarint's argument is an upper limit. This one leaves room for revision+1 below.
 	revision := kv.Revision(l.Uvarint(math.MaxInt64 - 1))
 	if revision < 1 {
 		l.Fail("revision %d, expected at least 1", revision)
 	}
 
 	s := l.store
+	// The compacted revision is saved plus one, because -1 means that there was no compaction.
 	s.compacted = kv.Revision(l.Uvarint(uint64(revision+1))) - 1
 	s.reclaimed = s.compacted
 
 	l.loadBeforeCompaction()
 	l.loadAtCompaction()
+	// The remaining changes are replayed from the compacted revision, or from the empty store at revision 1.
 	s.revision = max(s.compacted, 1)
 	l.loadAfterCompaction()
 	if s.revision != revision {
@@ -190,11 +194,13 @@ func (l *loader) loadAtCompaction() {
 	at := l.store.compacted
 	next := func() (tag uint64, sub int64) { return l.readTagWithSub(tagKept, tagDelete) }
 	for tag, sub := next(); tag != tagEnd; tag, sub = next() {
+		// v is a tombstone, unless the tag says that a value follows.
 		v := &version{key: l.readKey(), mod: at, sub: sub}
 		if tag == tagKept {
 			v = l.readKeptVersion(v.key, sub)
 		}
 
+		// Revision 1 is the empty store, so no change has a revision below 2.
 		switch {
 		case v.mod != at || at < 2:
 			l.Fail("a change at revision %d among those at the compacted revision %d", v.mod, at)
@@ -271,6 +277,7 @@ func (l *loader) readTagWithSub(expected ...uint64) (tag uint64, sub int64) {
 
 	sub = int64(l.Uvarint(maxSubRevision))
 	tag = l.readTag(expected...)
+	// Save omits a sub-revision of 0, and never writes one at the end of a list.
 	if sub == 0 || tag == tagEnd {
 		l.Fail("the sub-revision %d before the tag %d", sub, tag)
 	}

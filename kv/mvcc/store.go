@@ -127,6 +127,7 @@ func (s *Store) ExecuteValid(r kv.Request, leases Leases, budget *Budget) (kv.Re
 
 // write executes a put, a delete or a transaction.
 func (s *Store) write(r kv.Request, leases Leases, budget *Budget) (response kv.Response, err error) {
+	// The precheck finds every error before the writer changes anything, so no rollback is needed.
 	c := precheck{store: s, leases: leases, budget: budget}
 	w := writer{store: s, budget: budget}
 

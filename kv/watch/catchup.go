@@ -65,6 +65,7 @@ func (h *Hub) pickUp(w *watcher) {
 	case h.isCompacted(w.next):
 		h.cancelCompacted(w)
 	case w.next > h.fanOut.begun:
+		// The delivery of new revisions (the fan-out) has not reached w.next yet, so w misses nothing.
 		w.move(upToDate, w.next)
 	default:
 		h.scan.position = w.next
@@ -128,6 +129,7 @@ func (h *Hub) deliverPast() {
 			w.move(canceled, w.next)
 		case len(selected.events) == 0: // its filters have dropped all events
 		case w.batch != nil && s.hasRoom(selected.size, limit):
+			// w has an unread response from this scan, which can take these events too.
 			s.extend(w.batch, selected)
 		case s.hasRoom(overhead+selected.size, limit):
 			w.batch = s.pushEvents(w, h.revision, selected)
@@ -147,6 +149,7 @@ func (s *Stream) mayCatchUp() bool {
 // queue is full. Their number is limited, because a few large events may end the round for all of them.
 func (s *Stream) catchUp() {
 	s.numToEnlist = min(s.lagging.len(), s.hub.config.Budget)
+	// backoff is how often the stream's buffer limit is halved after an eviction. Each round undoes one halving.
 	s.backoff = max(0, s.backoff-1)
 
 	busy := s.hub.scan.busy()

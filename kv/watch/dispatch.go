@@ -140,6 +140,7 @@ func (d *dispatch) selectFor(w *watcher, b *budget) selection {
 
 // view returns all events, with their previous pairs if o has prevKV. o must have no filters.
 func (d *dispatch) view(o options, b *budget) []kv.Event {
+	// Without filters, o is 0 or prevKV, which is 1.
 	if d.views[o] == nil {
 		d.views[o] = d.copyEvents(0, len(d.events), o, b)
 	}
@@ -150,6 +151,8 @@ func (d *dispatch) view(o options, b *budget) []kv.Event {
 // changes. As in etcd, a newly created key has no previous pair, even if the same revision deleted it first.
 func (d *dispatch) copyEvents(from, to int, o options, b *budget) []kv.Event {
 	b.spendOnEvents(to - from)
+
+	// indexes stays nil if key order is also the order of the changes.
 	var indexes []int
 	if d.byKey != nil {
 		indexes = slices.Clone(d.byKey[from:to])

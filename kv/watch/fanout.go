@@ -89,6 +89,7 @@ func (h *Hub) overloaded() bool {
 	f := &h.fanOut
 	limit := h.config.TotalBuffer
 	jobs := f.backlog.all()
+	// jobs[0] is being delivered, so it does not count as waiting. A response with one event takes at least 2*overhead.
 	return len(jobs) > 1 && (f.size-jobs[0].size > limit || f.visits-jobs[1].visits > int64(limit/(2*overhead)))
 }
 
@@ -103,6 +104,8 @@ func (h *Hub) runFanOut() {
 			f.dispatch.start(j.events)
 		}
 
+		// A job is a progress request, a gap in the revisions after a snapshot (no events), or a revision to deliver.
+		// If the budget runs out, it stays at the front of the backlog.
 		switch {
 		case j.hasStream:
 			h.budget.spend(1)
@@ -131,6 +134,7 @@ func (h *Hub) deliver() bool {
 	for {
 		w := f.dispatch.next(&f.index, &h.budget)
 		if w == nil {
+			// The dispatch is still active if it stopped only because the budget ran out.
 			return !f.dispatch.active()
 		}
 
@@ -138,6 +142,7 @@ func (h *Hub) deliver() bool {
 		f.visits++
 		s := w.stream
 		selected := f.dispatch.selectFor(w, &h.budget)
+		// Under overload, only the first few watchers are served now. The others read the revision from history later.
 		shed := f.served > minServed && h.overloaded()
 		switch {
 		case s.closed:
@@ -160,6 +165,7 @@ func (h *Hub) deliver() bool {
 func (h *Hub) skipGap() bool {
 	f := &h.fanOut
 	for h.budget.available() {
+		// dispatch.last keeps the position, so that the next call can resume there.
 		w := f.index.after(f.dispatch.last)
 		f.dispatch.last = w
 		if w == nil {
@@ -167,6 +173,7 @@ func (h *Hub) skipGap() bool {
 		}
 
 		h.budget.spend(w.weight())
+		// The skipped revisions are those after f.finished, up to f.begun.
 		if next := max(w.next, f.finished+1); next <= f.begun {
 			w.move(lagging, next)
 		}

@@ -17,6 +17,7 @@ func CheckInvariants(h *Hub) error {
 		if err := cmp.Or(s.checkWatchers(&sums), s.checkQueue(), s.checkLists(h)); err != nil {
 			return fmt.Errorf("stream %d: %w", s.id, err)
 		}
+		// Client 0 is unknown, and has no weight of its own.
 		if s.client != 0 && sums.weight > weight {
 			clientWeights[s.client] += sums.weight - weight
 		}

@@ -88,6 +88,7 @@ func (s *Stream) dequeue() *queuedResponse {
 		s.numControl--
 	}
 	if q.watcher != nil && q.watcher.batch == q {
+		// Events from history can no longer be appended to this response.
 		q.watcher.batch = nil
 	}
 	return q
@@ -137,6 +138,7 @@ const maxBackoff = 8
 // evict drops the stream's unread events and progress notifications. The watchers of those events lag, and will read
 // them from history.
 func (s *Stream) evict() {
+	// The client reads too slowly, so it gets a smaller buffer for its next rounds of catching up.
 	s.backoff = maxBackoff
 
 	// Rotate through the queue once, and put back what can't be dropped.

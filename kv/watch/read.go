@@ -63,6 +63,7 @@ func (s *Stream) poll() (Response, bool) {
 		return Response{}, false
 	}
 	if len(s.rest.Events) > 0 {
+		// Finish a fragmented response before starting the next.
 		return s.takeFragment(), true
 	}
 
@@ -81,6 +82,7 @@ func (s *Stream) poll() (Response, bool) {
 	q := s.take(maxSize)
 	s.addUnacknowledged(q.size)
 	if q.watcher != nil {
+		// A watcher that has received events skips the next periodic progress notification.
 		q.watcher.notifyOnTick = false
 		if q.watcher.fragment && q.size > FragmentBytes {
 			s.rest = q.response
@@ -107,6 +109,7 @@ func (s *Stream) addUnacknowledged(delta int) {
 // take removes and returns the oldest response, or its first revisions if it is too long. maxSize is in bytes.
 func (s *Stream) take(maxSize int) *queuedResponse {
 	if s.inBuffering != nil {
+		// Streams are evicted from the front of this list, the least recently read first.
 		s.hub.buffering.MoveToBack(s.inBuffering)
 	}
 
@@ -122,6 +125,7 @@ func (s *Stream) take(maxSize int) *queuedResponse {
 	part.response.Events = slices.Clone(events[:n])
 	q.response.Events = events[n:]
 	q.numCut += n
+	// Copy the rest only when over half of its array has been read, so that the total cost stays linear.
 	if q.numCut > len(q.response.Events) {
 		q.response.Events = slices.Clone(q.response.Events)
 		q.numCut = 0
@@ -139,6 +143,7 @@ func (h *Hub) batchLen(q *queuedResponse, maxSize int) int {
 	events := q.response.Events
 	mayEnd := h.config.Rules.MayEndBatch
 	revision := func(i int) kv.Revision { return events[i].KV.ModRevision }
+	// mayEnd says whether a response may end between events of two revisions. A single revision is never split.
 	if len(events) <= 1 || !mayEnd(revision(0), revision(len(events)-1)) {
 		return len(events)
 	}

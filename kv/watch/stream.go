@@ -69,6 +69,7 @@ func (s *Stream) ID() StreamID { return s.id }
 // when its events would be read.
 func (s *Stream) Create(r CreateRequest) {
 	if r.Key == "" {
+		// A key can't be empty, so "\x00" is the lowest one.
 		r.Key = "\x00"
 	}
 	if err := s.validateCreate(r); err != nil {
@@ -83,6 +84,7 @@ func (s *Stream) Create(r CreateRequest) {
 	s.minProgress = h.revision
 	s.respond(Response{ID: w.id, Created: true})
 
+	// A start of 0 means the next revision. A watcher that starts in the past must read history first.
 	if w.start > 0 && w.start <= h.revision {
 		w.move(lagging, w.start)
 	} else {
@@ -97,6 +99,7 @@ func (s *Stream) Refuse(reason error) {
 
 // validateCreate returns the reason to refuse r, or nil.
 func (s *Stream) validateCreate(r CreateRequest) error {
+	// An empty End means a single key, and an ID of 0 lets the stream choose one.
 	switch {
 	case r.Start < 0:
 		return kv.ErrCompacted
@@ -118,6 +121,7 @@ const reserveDivisor, smallClientDivisor = 10, 1000
 func (s *Stream) mayAddWeight(weight int) bool {
 	h := s.hub
 	limit := s.hub.config.MaxWatchers
+	// A client with many watchers may not use the reserve. Client 0 is unknown, and exempt.
 	if s.client != 0 && h.clientWeights[s.client]+weight > limit/smallClientDivisor {
 		limit -= limit / reserveDivisor
 	}
@@ -129,6 +133,7 @@ func (s *Stream) addWeight(delta int) {
 	h := s.hub
 	h.weight += delta
 	if s.client == 0 {
+		// The client is unknown.
 		return
 	}
 
@@ -188,6 +193,7 @@ func (s *Stream) RequestProgress() {
 	case s.hub.fanOut.backlog.len() == 0:
 		s.reportProgress()
 	case !s.progressRequested:
+		// Respond after the revisions that still await delivery. One job serves all requests until then.
 		s.progressRequested = true
 		s.hub.addJob(job{stream: s.id, hasStream: true})
 	}
@@ -212,6 +218,7 @@ func (s *Stream) reportProgress() {
 func (s *Stream) Tick() {
 	if !s.ticking {
 		s.ticking = true
+		// Start with the lowest possible ID, because clients may choose negative ones.
 		s.tickID = math.MinInt64
 		s.work()
 	}
@@ -233,6 +240,7 @@ func (s *Stream) tickNext() {
 	if w.notifyOnTick && h.config.Rules.MayReportProgress(w.state == upToDate, w.start, revision) {
 		s.push(Response{ID: w.id, Revision: revision})
 	}
+	// Rearm the notification. Reading events before the next tick cancels it again.
 	w.notifyOnTick = w.progressNotify
 }
 

@@ -73,6 +73,7 @@ func (w *watcher) tree() *tree {
 // move changes w's state and next revision.
 func (w *watcher) move(to state, next kv.Revision) {
 	s := w.stream
+	// A move costs two tree operations: a removal and an insertion.
 	s.hub.budget.spend(2 * w.weight())
 	caughtUp := w.state == scanning && to == upToDate
 
@@ -89,6 +90,7 @@ func (w *watcher) move(to state, next kv.Revision) {
 		s.count(w.state, 1)
 	}
 
+	// A stream whose queue overflowed accepts new events again once its watchers have caught up.
 	if s.lagging.len() == 0 && (caughtUp || s.numInScan == 0) {
 		s.full = false
 	}

@@ -68,6 +68,7 @@ func (c *Coder) Response(r *kv.Response) { c.nestedResponse(r, 0) }
 
 // ResponseLike codes a response that is usually equal to one that was coded before, and then takes one byte.
 func (c *Coder) ResponseLike(r *kv.Response, usual kv.Response) {
+	// Only an encoder compares the responses. A decoder reads the result from its input.
 	if c.If(!c.isDecoding && c.encodeAlike(*r, usual)) {
 		store(c, r, usual)
 	} else {
@@ -109,8 +110,11 @@ func store[R kv.Response](c *Coder, dst *kv.Response, r R) {
 	}
 }
 
+// nestedResponse codes *p, which is nested in depth transactions. Each case works on a copy, which store writes back
+// when decoding.
 func (c *Coder) nestedResponse(p *kv.Response, depth int) {
 	if c.isDecoding {
+		// A zero response of the right type selects the same case as it did for the encoder.
 		*p = c.peekResponse(depth)
 	}
 

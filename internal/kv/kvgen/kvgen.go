@@ -54,6 +54,7 @@ func New(rng mix.Source) *Generator {
 		}
 	}
 
+	// Of 64 runs, one has large values and nine have many keys. Both are expensive, so they are kept short.
 	switch size := rng("size", 64); {
 	case size == 63:
 		g.hasLargeValues = true
@@ -101,6 +102,7 @@ func (g *Generator) sometimes(label string) bool { return g.rng(label, 6) == 5 }
 // Request returns the next request.
 func (g *Generator) Request() kv.Request {
 	r := mix.Pick(g.rng, "kind", g.kinds...)()
+	// The generator sees no responses, so it can only guess whether r creates a revision.
 	if _, isPut := r.(kv.PutRequest); isPut || kv.Grows(r) && g.rng.CoinFlip("writes") {
 		g.revision++
 	}
@@ -122,6 +124,7 @@ func (g *Generator) key() string {
 func (g *Generator) value() string {
 	switch {
 	case g.hasLargeValues && g.rng.OneInThree("large"):
+		// The value has 16 to 128 KiB.
 		return strings.Repeat("v", 1<<(14+g.rng("length", 4)))
 	case g.rng("long", 16) == 15:
 		return strings.Repeat("v", g.rng("length", 800))
@@ -142,6 +145,7 @@ func (g *Generator) Span() kv.Span {
 	case 4:
 		return kv.Prefix("")
 	case 5:
+		// This range end means that there is no upper bound.
 		return kv.Span{Key: key, End: "\x00"}
 	case 6:
 		return kv.Span{Key: key, End: g.key()} // often empty
@@ -159,6 +163,7 @@ func (g *Generator) Revision() kv.Revision {
 	case 2:
 		return g.compacted + near
 	case 3:
+		// This includes 0 and the negative revisions -1 and -2.
 		return kv.Revision(g.rng("any", int(g.revision)+3) - 2)
 	}
 	return g.revision - kv.Revision(g.rng("back", 1+int(max(0, g.revision-g.compacted))))
@@ -168,6 +173,7 @@ func (g *Generator) leaseID() kv.LeaseID {
 	if len(g.granted) > 0 && !g.sometimes("any lease") {
 		return mix.Pick(g.rng, "lease", g.granted...)
 	}
+	// IDs from -2 to 5 include negative ones, and 0, which means no lease.
 	return kv.LeaseID(g.rng("lease", 8) - 2)
 }
 
@@ -202,6 +208,7 @@ func (g *Generator) get() kv.Request {
 		r.Target = kv.SortTarget(g.rng("target", 5))
 	}
 	if g.malformed("invalid sort") {
+		// Each is either the last valid value or the first invalid one.
 		r.Order = kv.SortOrder(2 + g.rng("order", 2))
 		r.Target = kv.SortTarget(4 + g.rng("target", 2))
 	}
@@ -291,6 +298,7 @@ func (g *Generator) compare() kv.Compare {
 func (g *Generator) bulkPut() kv.Request {
 	var r kv.TxnRequest
 	first := g.rng("first", g.numKeys)
+	// Modulo numKeys, a stride of numKeys-1 steps backward.
 	stride := mix.Pick(g.rng, "stride", 1, 1, 3, g.numKeys-1)
 	lease := mix.Pick(g.rng, "lease", append([]kv.LeaseID{0, 0}, g.granted...)...)
 	for i := range min(g.numKeys, mix.Pick(g.rng, "puts", kv.MaxTxnOps, 1+g.rng("puts", kv.MaxTxnOps))) {
@@ -308,6 +316,7 @@ func (g *Generator) atLimit() kv.Request {
 	case g.hasLargeValues:
 		put := kv.PutRequest{Key: "large", Value: strings.Repeat("v", kv.MaxRequestBytes+1)}
 		excess := len(kv.AppendRequest(nil, put)) - kv.MaxRequestBytes
+		// Trim the value so that the encoding has exactly the maximum size, or one byte more.
 		put.Value = put.Value[excess-g.rng("beyond", 2):]
 		return put
 	case limit == 0:
@@ -321,6 +330,7 @@ func (g *Generator) atLimit() kv.Request {
 		}
 		r.Success = []kv.Request{inner}
 	case limit == 2:
+		// Nest n transactions, each of which uses up one operation.
 		r.Success = []kv.Request{g.put()}
 		for range n - 1 {
 			r = kv.TxnRequest{Success: []kv.Request{r}}

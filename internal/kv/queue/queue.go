@@ -29,6 +29,7 @@ func NewWaiter(queue string, lease kv.LeaseID) Waiter {
 // Join returns the request that creates the waiter's key with a value, unless it exists. Pass its response to Joined.
 func (w *Waiter) Join(value string) kv.TxnRequest {
 	return kv.TxnRequest{
+		// A create revision of 0 means that the key does not exist.
 		Compare: []kv.Compare{{Key: w.Key, Target: kv.TargetCreate}},
 		Success: []kv.Request{kv.PutRequest{Key: w.Key, Value: value, Lease: w.Lease}, Head(w.Queue)},
 		Failure: []kv.Request{kv.RangeRequest{Span: kv.Span{Key: w.Key}}, Head(w.Queue)},
@@ -42,6 +43,8 @@ func (w *Waiter) Joined(r kv.TxnResponse) (existing *kv.KeyValue) {
 		existing = &r.Responses[0].(kv.RangeResponse).KVs[0]
 		w.Created = existing.CreateRevision
 	}
+
+	// In both branches, the second operation reads the head of the queue.
 	w.First = r.Responses[1].(kv.RangeResponse).KVs[0].CreateRevision == w.Created
 	return existing
 }
