@@ -62,8 +62,10 @@ func parseExpectHolds(r *parser) (expectation, error) {
 		if property == "Progress" && run.World.Config().MaxSteps == 0 {
 			return "it is checked only with max-steps", false
 		}
+
 		found, violated := run.findViolation(property)
-		return found, !violated
+		isUndecided := property == linearizability && run.Verdict.Result == linearize.Undecided
+		return found, !violated && !isUndecided
 	}}, err
 }
 

@@ -129,13 +129,16 @@ func TestExpectedViolation(t *testing.T) {
 
 // An undecided run is not OK.
 func TestUndecided(t *testing.T) {
-	s := mustRead(t, examples.All()["calm"])
+	s := mustRead(t, examples.All()["calm"]+"expect holds Linearizability\n")
 	r, err := Run(s, Options{Check: linearize.Options{Steps: 1}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if r.OverallResult() != linearize.Undecided || r.OK() {
 		t.Errorf("with one step the verdict is %v, OK %v", r.OverallResult(), r.OK())
+	}
+	if last := r.Expectations[len(r.Expectations)-1]; last.Holds {
+		t.Errorf("an undecided property counts as holding: %v", last)
 	}
 }
 
