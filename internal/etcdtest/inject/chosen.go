@@ -19,6 +19,8 @@ import (
 type chosenFaults struct {
 	schedule []action.Scheduled
 	choices  []*choice
+	// random has the action that begins each random fault. One that waits for an event in vain has not happened.
+	random []action.Action
 	// armed counts the conditional actions that have begun to wait, including random ones, by their text.
 	armed map[string]int
 	// refused describes the first fault that was skipped because it is beyond the fault model.
@@ -147,6 +149,8 @@ func (c *chosenFaults) describe(w *raftsim.World, r *Result) {
 	for _, when := range w.PendingTriggers() {
 		pending[when.String()]++
 	}
+	r.HasFaults = slices.ContainsFunc(c.random, func(a action.Action) bool { return c.hasFired(a, pending) })
+
 	for _, x := range c.choices {
 		if x.At > w.Now() {
 			continue

@@ -106,7 +106,11 @@ func (s *Session) admit(id string, f fault) bool {
 	}
 
 	injected := seedtest.Fault{ID: id, Text: fmt.Sprintf("%s: %v", f.Kind, f)}
-	s.Observe(func(*raftsim.World) { s.injected = append(s.injected, injected) })
+	begin, _ := s.ParseAction(f.Begin) // nil for several commands, none of which has a condition
+	s.Observe(func(*raftsim.World) {
+		s.injected = append(s.injected, injected)
+		s.chosen.random = append(s.chosen.random, begin)
+	})
 	if s.config.OnFault != nil {
 		s.config.OnFault(injected, f.Length)
 	}
@@ -144,7 +148,6 @@ func (s *Session) Result() Result {
 		Summary: s.Summary(), Narrative: s.Narrative(),
 	}
 
-	r.HasFaults = len(r.Faults) > 0
 	s.Observe(func(w *raftsim.World) { s.chosen.describe(w, &r) })
 	r.EndedBeforeFaults = s.NeedsFaults.Load() && !r.HasFaults
 
