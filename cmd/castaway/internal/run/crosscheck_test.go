@@ -37,7 +37,7 @@ func TestPorcupineDecidesExamples(t *testing.T) {
 // only the removed rule detects, which scenario has. The other changes cause false alarms, which the fuzzer finds.
 var checkerBugs = []struct{ name, file, old, injected, scenario string }{
 	{"no-real-time", "check.go", "c.checkRevisions(); found != nil", " && !INJECTED", "testdata/no-real-time.scenario"},
-	{"trusts-the-log", "fill_log.go", "!f.mayFill(a, pos)", " && !INJECTED", "testdata/trusts-the-log.scenario"},
+	{"trusts-the-log", "fill_log.go", "!f.mayFill(entry, pos)", " && !INJECTED", "testdata/trusts-the-log.scenario"},
 	{"no-past-revisions", "replay.go", "KeepPast: p.readsPast", " && !INJECTED", ""},
 	{"no-lease-expiry", "check.go", "func (c *checker) maxExpiries() int {", "\nif INJECTED { return 0 }", ""},
 }
