@@ -10,7 +10,10 @@ import (
 func (rf *Raft) becomeLeader() {
 	rf.role = leader
 	if rf.mistake != rafts.StaleIndices || rf.nextIndex == nil {
-		rf.nextIndex = slices.Repeat([]int{rf.last().Index + 1}, len(rf.peers))
+		rf.nextIndex = make([]int, len(rf.peers))
+		for peer := range rf.nextIndex {
+			rf.nextIndex[peer] = rf.last().Index + 1
+		}
 		rf.matchIndex = make([]int, len(rf.peers))
 	}
 	go rf.sendHeartbeats(rf.currentTerm)
