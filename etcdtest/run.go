@@ -170,14 +170,15 @@ func (r *runner) runInRealTime(seeds []*result) {
 
 	// A seed that is given less than a quarter of the time is unlikely to finish.
 	needed := max(time.Until(r.realTimeEnd)/4, time.Second)
-	r.longest = 0 // how long a stall took to detect says nothing about real time
+	r.longest = 0 // from now on, fitsBefore goes by the seeds that have ended in real time
 
 	var workers errgroup.Group
 	workers.SetLimit(realTimeWorkers())
 	for _, old := range seeds {
 		workers.Go(func() error {
 			remaining := time.Until(r.realTimeEnd)
-			if old.Seed < r.suite.End() && remaining >= needed && r.fitsBefore(r.realTimeEnd) {
+			isCanceled := old.Seed >= r.suite.End() // a lower seed has failed
+			if !isCanceled && remaining >= needed && r.fitsBefore(r.realTimeEnd) {
 				r.t.Run(gotest.SubtestName(old.Seed)+"/real-time", func(t *testing.T) {
 					r.endSubtest(t, r.spawn(task{Seed: old.Seed, RealTime: remaining}, nil))
 				})

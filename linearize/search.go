@@ -108,8 +108,10 @@ func (s *search[S, I, O]) visit(parent *searchNode[S], k int, state S) *searchNo
 	// The candidates determine which operations are linearized, so with the state they identify the node.
 	hash := s.hash(state)
 	for _, i := range candidates {
-		hash += mix.Bits(^uint64(i))
+		hash += mix.Bits(^uint64(i)) // complemented, because Bits(0) is 0
 	}
+
+	// Many small tables keep the nodes near the current position in the CPU cache.
 	table := s.visited[called/opsPerTable] // equal candidates imply an equal number of calls
 	first := table[hash]
 	for old := first; old != nil; old = old.sameHash {

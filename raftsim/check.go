@@ -118,7 +118,7 @@ func (w *World) checkResponses() {
 		}
 	}
 
-	c.round = c.round + 1
+	c.round++
 	c.roundStart = w.now
 	// There is a leader: requests are tracked only while one exists, and a role change clears them.
 	c.roundIndex = w.host(w.Leader()).replica.Node().Last().Index

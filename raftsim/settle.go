@@ -38,7 +38,7 @@ func (w *World) endFaults() {
 		w.clients[i].responseFault = pendingResponseFault{}
 	}
 	for i := range w.triggers {
-		w.triggers[i].disarmed, w.triggers[i].canceled = true, true
+		w.triggers[i].disarmed, w.triggers[i].canceled = true, true // one that has just fired must not run either
 	}
 }
 

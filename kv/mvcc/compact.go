@@ -21,7 +21,7 @@ func (s *Store) compact(r kv.Revision) error {
 	after, superseded := s.log.garbageAt(r)
 	s.size -= after - before
 	s.compacted = r
-	s.superseded = superseded
+	s.superseded = superseded // changes at r that their own transaction overwrote; watches no longer see them
 	return nil
 }
 

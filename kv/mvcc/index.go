@@ -122,7 +122,7 @@ func (x *index) split(p *keyPosition, key string) {
 		return
 	}
 	p.treeItem = right
-	p.i = p.i - half
+	p.i -= half
 }
 
 // remove removes the key at p and all its versions. Small chunks are merged with a neighbor.

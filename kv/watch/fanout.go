@@ -123,7 +123,7 @@ func (h *Hub) runFanOut() {
 		f.backlog.pop()
 		f.started = false
 		f.finished = j.revision
-		f.size = f.size - j.size
+		f.size -= j.size
 	}
 }
 

@@ -271,7 +271,7 @@ func (c *Checker) search(ops []porcupine.Operation, maxSteps int64) (linearize.R
 
 		if ok, next = c.model.Step(from, input, output); ok {
 			c.bytes += cacheEntryBytes(next)
-			// A complete linearization wins even over a longer dead end.
+			// A complete linearization wins even over a longer dead end, because it may omit unknown outcomes.
 			if p := next.(*partialLinearization); p.length > longest.length || p.pending == 0 {
 				longest = p
 			}

@@ -22,7 +22,7 @@ func TestCommandChecker(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := generateCommands(t)
 		want := linearize.Violation
-		if bruteForce(c, nil, 0, c.queryOps()) {
+		if bruteForce(c, nil, 0, c.queries) {
 			want = linearize.Linearizable
 		}
 		c.findFirstReturns()
@@ -79,13 +79,6 @@ func countTo(n int) func(func(int64) bool) {
 			}
 		}
 	}
-}
-
-func (c *commandChecker) queryOps() (list []int) {
-	for _, q := range c.queries {
-		list = append(list, q)
-	}
-	return list
 }
 
 // bruteForce tries all orders of the remaining operations. The state is the number of commands

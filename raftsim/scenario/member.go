@@ -98,7 +98,7 @@ func (r *parser) groups(stopWords ...string) (a, b []action.Target, oneWay bool,
 		if r.Peek() == "|" || r.Peek() == ">" {
 			sign, _ := r.Next("")
 			group = &b
-			sides = sides + 1
+			sides++
 			oneWay = sign == ">"
 			continue
 		}

@@ -34,7 +34,9 @@ test("every Raft lesson survives random clicks, wide and narrow", async ({ page,
   const names = await page
     .locator(".lesson-groups section:first-child ol a")
     .evaluateAll((links) => links.map((a) => a.href.replace(/^.*\/|\.html$/g, "")));
-  const files = readdirSync(join(root, "internal", "teach", "lessons", "en")).filter((f) => f.endsWith(".scenario"));
+  const files = readdirSync(join(root, "internal", "teach", "lessons", "en")).filter((f) =>
+    f.endsWith(".scenario"),
+  );
   expect(names.map((name) => `${name}.scenario`)).toEqual(files.sort());
   let state = 1;
   const random = (n) => {

@@ -74,7 +74,7 @@ func NewRevisions(events []kv.Event, compacted kv.Revision) Revisions {
 		}
 		// A tombstone at exactly the compacted revision is kept.
 		deleted := e.Kind == kv.EventDelete
-		r.Keys[i].Versions = append(versions, Version{
+		r.Keys[i].Versions = append(r.Keys[i].Versions, Version{
 			Revision: r.Current, Value: e.KV.Value, Deleted: deleted, Discarded: deleted && r.Current < r.Compacted,
 		})
 	}

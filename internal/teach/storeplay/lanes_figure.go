@@ -102,7 +102,7 @@ func (b *lanesBuilder) begin(lane int, at time.Duration, bar figure.Bar) {
 	}
 
 	if bar.Kind != "" {
-		b.Lanes.Lanes[lane].Bars = append(bars, bar)
+		b.Lanes.Lanes[lane].Bars = append(b.Lanes.Lanes[lane].Bars, bar)
 	}
 }
 

@@ -91,7 +91,7 @@ func (c *Checker) RequestHandled(id, senderID int, r, reply *message.Message, sa
 // checkVoteGranted checks that m was allowed to grant candidate's RequestVote r, and has persisted the vote. saved is
 // set if m wrote to disk before replying.
 func (c *Checker) checkVoteGranted(m *memberModel, candidate int, r *message.Message, saved bool) {
-	c.votesReadable = true
+	c.votesReadable = true // the format of this Raft's replies is understood, so votes can be counted
 	earlier, again := m.votes[r.Term]
 	if again && earlier.candidate == candidate {
 		return // the same reply as before needs no new comparison
