@@ -13,11 +13,13 @@ import (
 )
 
 // In real time, to which an unknown Go may fall back, these tests would take months.
-func TestMain(m *testing.M) {
-	if goruntime.IsKnown() {
-		rafttest.VirtualTime(m)
+func init() {
+	if !goruntime.IsKnown() {
+		os.Exit(0)
 	}
 }
+
+func TestMain(m *testing.M) { rafttest.VirtualTime(m) }
 
 const month = 30 * 24 * time.Hour
 
