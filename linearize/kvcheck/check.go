@@ -16,7 +16,7 @@ import (
 // revisions that appear in no response, porcupine gets the rest of the budget. A history
 // without any revision is checked by CheckValues.
 //
-// The result is Undecided if the budget does not suffice, or if History.Validate refuses
+// The result is Undecided if the budget does not suffice, or if [linearize.History.Validate] refuses
 // the history.
 func Check(h linearize.History, opts linearize.Options) linearize.Verdict {
 	if h.LacksRevisions() {

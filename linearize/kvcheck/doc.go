@@ -56,7 +56,6 @@
 //
 // # Explanations
 //
-// Most violations involve only two responses, such as a read and the write that it missed, and [FindCore] looks
-// for such a pair first. Otherwise it minimizes the history as described under "Minimal explanations" in package
-// linearize.
+// Most violations involve only two responses, such as a read and the write that it missed, and [Explain] looks for such
+// a pair first. Otherwise it minimizes the history as described under "Minimal explanations" in package [linearize].
 package kvcheck

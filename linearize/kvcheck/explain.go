@@ -12,7 +12,7 @@ import (
 // Explain prepares verdict v of Check for display. For a violation, it also finds a minimal set of contradicting
 // operations and rechecks h without revisions, both with a limited budget.
 func Explain(h linearize.History, v linearize.Verdict, opts linearize.Options) linearize.Explanation {
-	c := FindCore(h, v, opts)
+	c := findCore(h, v, opts)
 	e := linearize.NewExplanation(v, c, func(i int) linearize.CoreOperation {
 		op := &h[i]
 		return linearize.CoreOperation{
@@ -27,7 +27,7 @@ func Explain(h linearize.History, v linearize.Verdict, opts linearize.Options) l
 	return e
 }
 
-// Limits on the work of Explain and FindCore.
+// Limits on the work of Explain and findCore.
 const (
 	maxValuesSteps   = 500_000   // for CheckValues
 	maxTrialSteps    = 50_000    // for one check with some responses ignored
@@ -35,9 +35,9 @@ const (
 	maxMinimizeOps   = 400       // longer histories are not minimized
 )
 
-// FindCore returns a small set of operations in h whose responses contradict each other, like an unsatisfiable core. v
+// findCore returns a small set of operations in h whose responses contradict each other, like an unsatisfiable core. v
 // must be a violation that Check found in h.
-func FindCore(h linearize.History, v linearize.Verdict, opts linearize.Options) linearize.Contradiction {
+func findCore(h linearize.History, v linearize.Verdict, opts linearize.Options) linearize.Contradiction {
 	if v.Result != linearize.Violation || len(v.Conflict) == 0 {
 		return linearize.Contradiction{}
 	}

@@ -18,7 +18,7 @@ func verifyCore(t kvtest.TB, h linearize.History) bool {
 	if v.Result != linearize.Violation {
 		return false
 	}
-	c := FindCore(h, v, linearize.Options{})
+	c := findCore(h, v, linearize.Options{})
 	k := &coreMinimizer{history: h}
 	if len(c.Operations) == 0 || linearizableByBruteForce(k.relaxedHistory(c.Operations)) {
 		t.Fatalf("core %v is no contradiction: %v\n%s", c.Operations, v, kvtest.Format(h))
@@ -48,7 +48,7 @@ func TestCores(t *testing.T) {
 			})
 			if verifyCore(t, h) {
 				cores++
-				if FindCore(h, Check(h, linearize.Options{}), linearize.Options{}).Minimal {
+				if findCore(h, Check(h, linearize.Options{}), linearize.Options{}).Minimal {
 					minimal++
 				}
 			}

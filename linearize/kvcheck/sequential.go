@@ -15,9 +15,9 @@ type Sequential struct{ store *spec.Store }
 // NewSequential returns a checker for an empty store.
 func NewSequential() Sequential { return Sequential{spec.New(spec.Options{KeepPast: true})} }
 
-// Step returns an error if the store can't have answered its next request, which is on keys or leases, with response or
-// failure. A lease request that failed is ignored, and an expiry must be passed as a revocation. After an error, the
-// checker must not be used again.
+// Step returns an error if the store can't have returned response or failure for r, its next request on keys or leases.
+// A lease request that failed is ignored, and an expiry must be passed as a revocation. After an error, the checker
+// must not be used again.
 func (s Sequential) Step(r kv.Request, response kv.Response, failure error) error {
 	if spec.IsLeaseRequest(r) {
 		if failure == nil && !s.store.ApplyLease(r, response) {

@@ -81,8 +81,9 @@ func NewStream(opts linearize.Options) *Stream {
 	return s
 }
 
-// Add checks op, the next operation in call order, and reports whether further operations can still change the
-// verdict. It returns an error if op is malformed (see History.Validate) or out of order (ErrNotInCallOrder).
+// Add checks op, the next operation in call order, and reports whether further operations can still change the verdict.
+// It returns an error if op is malformed (see [linearize.History.Validate]) or out of order
+// ([linearize.ErrNotInCallOrder]).
 func (s *Stream) Add(op linearize.Operation) (more bool, err error) {
 	if s.done {
 		return false, nil

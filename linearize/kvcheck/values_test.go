@@ -37,7 +37,7 @@ func TestValuesAgainstBruteForce(t *testing.T) {
 			if v.Result != linearize.Violation {
 				continue
 			}
-			core := FindCore(h, v, linearize.Options{})
+			core := findCore(h, v, linearize.Options{})
 			if rest := (&coreMinimizer{history: h}).relaxedHistory(core.Operations); len(core.Operations) == 0 ||
 				core.Minimal && bruteForceValues(rest, make([]bool, len(rest)), kvtest.NewNaiveStore()) {
 				t.Fatalf("%v, seed %d: %v is no contradiction\n%s", f, seed, core, kvtest.Format(h))
