@@ -7,6 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
+// The scenario of a known bug shows which property the bug violates.
 func Example() {
 	text, _ := examples.Bug("commit-old-term")
 	s, err := scenario.Parse(text)

@@ -4,12 +4,11 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/rafttest"
-	"github.com/castaway-kv/castaway/rafttest/internal/rafts/mutex"
 )
 
 func ExampleRun() {
 	var t *testing.T // the parameter of your test function
+	var Make any     // the function Make of your lab
 
-	// mutex.Make stands in for the function Make of your lab.
-	rafttest.Run(t, rafttest.Labrpc(mutex.Make), rafttest.Seeds(100), rafttest.Members(5))
+	rafttest.Run(t, rafttest.Labrpc(Make), rafttest.Seeds(100), rafttest.Members(5))
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/auth"
 )
 
+// Alice may read the keys under app/, but not write them. An anonymous caller may do neither.
 func Example() {
 	var s auth.State
 	for _, r := range []kv.AuthRequest{
