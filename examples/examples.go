@@ -1,4 +1,5 @@
-// Package examples embeds the example scenarios, including one for each bug in the catalogue.
+// Package examples embeds the example scenarios, including one for each bug in the catalogue. It exists for Castaway's
+// own command and playground. [github.com/castaway-kv/castaway/raftsim/scenario.Parse] reads their text.
 package examples
 
 import (

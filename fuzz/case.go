@@ -53,7 +53,7 @@ func (c *Case) Digest() string {
 	return fmt.Sprintf("%016x", h.Sum())
 }
 
-// Parse parses text in the scenario format (see package scenario) into a test case.
+// Parse parses text in the scenario format (see package [scenario]) into a test case.
 func Parse(text string) (Case, error) {
 	s, err := scenario.Parse(text)
 	if err != nil {
@@ -62,8 +62,8 @@ func Parse(text string) (Case, error) {
 	return Case{Config: s.WithoutBug().Config(), Length: s.Length(), Bug: s.Bug(), Audit: true}, nil
 }
 
-// WithBugApplied returns a copy of c whose Config contains the injected bug that c.Bug names, if any, and the
-// monitor, which is active only without a bug.
+// WithBugApplied returns a copy of c whose Config contains the injected bug that c.Bug names, if any, and the fuzzer's
+// checks of each step (raftsim.Config.Monitor), which are active only without a bug.
 func (c *Case) WithBugApplied() Case {
 	p := c.Clone()
 	p.Config.Monitor = monitor.New

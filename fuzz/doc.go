@@ -1,4 +1,4 @@
-// Package fuzz defines the test cases of the fuzzer, and runs and checks them.
+// Package fuzz runs and checks one test case of Castaway's fuzzer, for example to repeat a finding in a Go test.
 //
 // A [Case] holds all inputs of a simulated run: the cluster, its clients, a fault schedule and optionally an injected
 // bug. [Run] simulates it and returns an [Outcome], which names the first violated property. Runs are

@@ -18,7 +18,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Values of Outcome.Property, in addition to check.Properties and the names of workload invariants.
+// Values of Outcome.Property, in addition to [check.Properties] and the names of workload invariants.
 const (
 	// Linearizability requires that the store behaves like a single copy that processes one request at a time.
 	Linearizability = string(linearize.PropertyLinearizability)
@@ -28,7 +28,7 @@ const (
 	// NoPanic requires that the simulated code, the simulator and the checkers never panic, even after a fault
 	// outside the fault model.
 	NoPanic = "NoPanic"
-	// Progress requires that no simulated second takes more than Config.MaxSteps steps.
+	// Progress requires that no simulated second takes more than raftsim.Config.MaxSteps steps.
 	Progress = "Progress"
 )
 
@@ -81,7 +81,7 @@ type Options struct {
 	Observer Observer
 	// Stop is polled during the run. If it returns true, RunWith returns ErrStopped.
 	Stop func() bool
-	// MaxSteps replaces Config.MaxSteps if that is 0. If the run exceeds it, it is added to the case.
+	// MaxSteps replaces Case.Config.MaxSteps if that is 0. If the run exceeds it, it is added to the case.
 	MaxSteps int
 }
 

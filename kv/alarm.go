@@ -8,7 +8,7 @@ const (
 	NoAlarm Alarm = iota
 	// NoSpace means that the store has used up its quota. Puts and lease grants then fail with ErrNoSpace.
 	NoSpace
-	// Corrupt: members have different data at the same revision.
+	// Corrupt means that members have different data at the same revision.
 	Corrupt
 )
 

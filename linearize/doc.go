@@ -14,7 +14,7 @@
 // The problem is NP-complete, so every check has a budget and may end [Undecided], which never counts as a pass.
 // Budgets count steps and bytes rather than seconds, so a verdict is the same on every machine.
 //
-// The packages below this one are:
+// The [guide] shows how to record and check a history. The packages below this one are:
 //
 //	kvcheck     linearizability of a History of etcd requests, in nearly linear time
 //	guarantee   the store's other guarantees, and incremental checking of a running cluster
@@ -86,4 +86,5 @@
 // The response to write 2 is not needed, because the first read proves that it took effect.
 //
 // [porcupine]: https://github.com/anishathalye/porcupine
+// [guide]: https://github.com/castaway-kv/castaway/blob/main/docs/test/histories.md
 package linearize

@@ -35,7 +35,7 @@ func (r Result) String() string {
 // Options configure a check. The zero value selects the defaults.
 type Options struct {
 	// Steps limits how often the checker may apply an operation to the model. Unlike a timeout, this gives the same
-	// verdict on every machine. Zero or less means DefaultSteps.
+	// verdict on every machine. Zero or less means DefaultSteps, or DefaultModelSteps for a Model.
 	Steps int64
 	// Applied optionally holds the Raft log entries that the cluster applied, in order. They tell the checker which
 	// timed-out writes took effect, and at which revisions.
@@ -50,7 +50,7 @@ type Options struct {
 	ClientName func(client int) string
 }
 
-// DefaultSteps returns the default step budget for a history of n operations. Using it up takes about a second.
+// DefaultSteps returns the default step budget for a [History] of n operations. Using it up takes about a second.
 func DefaultSteps(n int) int64 { return 1<<21 + 64*int64(n) }
 
 // Algorithm identifies the algorithm that reached a verdict.

@@ -2,7 +2,8 @@
 // continue while a majority of them is running. Programs use it to replicate a state machine of their own; package
 // replica does so with a key-value store. The example runs three members in one process.
 //
-// A Node does no I/O. The driver, which is the program around it, passes events to Step and executes the Output:
+// A [Node] does no I/O. The driver, which is the program around it, passes events to [Node.Step] and executes the
+// [Output]:
 //
 //	Input ──► Step(now, in) ──► Output
 //	                             Writes     records to write, in order, numbered

@@ -22,10 +22,10 @@ type Client struct {
 	Workload Workload
 	// Watch, if set, makes the client watch a key range instead of running a workload.
 	Watch *action.Watch
-	// Manual means that the client is idle except for scheduled actions, such as Invoke and StartWatch.
+	// Manual means that the client is idle except for scheduled actions, such as action.Invoke and action.StartWatch.
 	Manual bool
-	// Endpoint is the member to which the client sends its requests. With AnyMember it starts with a random one,
-	// follows refusals to the leader, and tries the next member if there is no reply. With Leader it chooses the
+	// Endpoint is the member to which the client sends its requests. With action.AnyMember it starts with a random one,
+	// follows refusals to the leader, and tries the next member if there is no reply. With action.Leader it chooses the
 	// current leader for each request, or any member that is up if there is no leader.
 	Endpoint action.Target
 	// Think is the range of the random think time between a reply and the client's next request. For a watching

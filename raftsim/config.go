@@ -34,7 +34,7 @@ const never = unit.Time(1<<63 - 1)
 
 // Config describes a simulation run: cluster, network, disks, clients and faults. Equal Configs give identical runs.
 type Config struct {
-	// Members is the initial size of the cluster, from 1 to MaxMembers. The members are called S1, S2, …
+	// Members is the initial size of the cluster, from 1 to action.MaxMembers. The members are called S1, S2, …
 	Members int
 	// Seed of all random choices.
 	Seed uint64

@@ -1,5 +1,6 @@
 // Package raftsim is a deterministic simulator: it runs a cluster of replicas with its network, disks, clocks and
-// clients in virtual time, in one goroutine.
+// clients in virtual time, in one goroutine. Import it to test a state machine or a client under faults, as the [guide]
+// shows. [github.com/castaway-kv/castaway/fuzz/simtest] runs such a test with many seeds.
 //
 //	schedule ─┐
 //	clients ──┼─► queue, by (time, sequence) ─► one event ─► replica.Step ─► effects
@@ -30,11 +31,11 @@
 //
 // The simulator is built on these packages:
 //
-//   - unit: virtual time and probabilities
-//   - random: keyed random choices
-//   - action: faults and other inputs, as data; exec*.go in this package executes them
-//   - trace: the events that a run emits
-//   - record: the history of operations, watches and applied entries
+//   - [unit]: virtual time and probabilities
+//   - [random]: keyed random choices
+//   - [action]: faults and other inputs, as data
+//   - [trace]: the events that a run emits
+//   - [record]: the history of operations, watches and applied entries
 //
 // These are built on the simulator:
 //
@@ -44,4 +45,5 @@
 //   - scenario: the text format of a run
 //
 // [fault model]: https://github.com/castaway-kv/castaway/blob/main/docs/reference/faults.md
+// [guide]: https://github.com/castaway-kv/castaway/blob/main/docs/test/state-machines.md
 package raftsim

@@ -201,7 +201,8 @@ func (w *World) fireTriggers(e *trace.Event) {
 	}
 }
 
-// PendingTriggers returns the conditional actions that have not fired, even those that EndFaults or Settle disarmed.
+// PendingTriggers returns the conditional actions that have not fired, even those that [action.EndFaults] or
+// [action.Settle] disarmed.
 func (w *World) PendingTriggers() (list []action.When) {
 	for _, x := range w.triggers {
 		// A Times of 0 means 1.

@@ -43,7 +43,7 @@ func (w *World) Run(duration unit.Time) { w.RunUntil(w.now + max(0, duration)) }
 // RunWhile runs events as long as the condition holds, for at most the given duration. It reports whether the condition
 // still holds. A violation ends the run as well. For example, to wait for a leader:
 //
-//	if w.RunWhile(func(w *World) bool { return w.Leader() == 0 }, 10*Second) {
+//	if w.RunWhile(func(w *raftsim.World) bool { return w.Leader() == 0 }, 10*unit.Second) {
 //		t.Fatal("no leader after 10 s")
 //	}
 func (w *World) RunWhile(condition func(*World) bool, duration unit.Time) bool {
@@ -64,7 +64,7 @@ func (w *World) RunWhile(condition func(*World) bool, duration unit.Time) bool {
 // Send returns the store's error if the request was refused and had no effect, ErrUnknownOutcome if there was no
 // response, and ErrRunEnded if the run has ended before. Other errors say why the request is not valid.
 //
-// A schedule with Invoke gives the same run.
+// A schedule with [action.Invoke] gives the same run.
 func (w *World) Send(client string, member action.Target, request kv.Request) (kv.Response, error) {
 	invoke := action.Invoke{Client: client, Member: member, Request: request}
 	if err := w.validateNewAction(invoke); err != nil {

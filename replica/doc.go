@@ -1,9 +1,9 @@
-// Package replica implements one member of a cluster: a Raft core, the state machine
-// that it replicates, and the log that survives a crash. Programs use it to embed a
-// replicated key-value store with etcd's semantics. The example runs a cluster of one.
+// Package replica implements one member of a cluster: a Raft core, the state machine that it replicates, and the log
+// that survives a crash. Use it to build a replicated store on a network and a disk of your own. For a store that is
+// ready to run, see [github.com/castaway-kv/castaway/server/embed]. The example runs a cluster of one.
 //
-// A Replica does no I/O. The driver, which is the program around it, passes in requests and messages, and executes the
-// effects that Step returns. The simulator and the server drive the same code.
+// A [Replica] does no I/O. The driver, which is the program around it, passes in requests and messages, and executes
+// the [Effects] that [Replica.Step] returns. The simulator and the server drive the same code.
 //
 //	request ─► propose ─► raft ─► log records ─► disk
 //	                       │  ◄──── Synced ◄──────┘

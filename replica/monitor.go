@@ -10,8 +10,8 @@ import (
 // and its Raft node, and so sees the inputs and outputs of both. A clone of the replica has no monitor.
 type Monitor interface {
 	Core
-	// Stepped is called at the end of each Replica.Step, and reports a failure in e.Violation. in is nil if it is none
-	// of the inputs that observable lists.
+	// Stepped is called at the end of each Replica.Step, and reports a failure in e.Violation. in is nil for inputs
+	// that the monitor can infer from those of the Raft node.
 	Stepped(r *Replica, now time.Duration, in Input, e *Effects)
 }
 

@@ -1,6 +1,7 @@
 //go:build !page
 
-// Package web embeds the playground, which Vite builds from this directory.
+// Package web embeds the playground, which Vite builds from this directory. It exists for the castaway command;
+// other programs have no need to import it.
 package web
 
 import "io/fs"

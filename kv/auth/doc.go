@@ -1,7 +1,7 @@
 // Package auth holds the users and roles of a cluster, and decides which requests a caller may make. It follows the
-// role-based access control of etcd 3.7.
+// role-based access control of etcd 3.7. Import it to name a request's [Caller], or to test for one of its errors.
 //
-// A [State] is part of the replicated state machine, and changes only through kv.AuthRequest. A user has roles, and a
+// A [State] is part of the replicated state machine, and changes only through [kv.AuthRequest]. A user has roles, and a
 // role has permissions to read or write spans of keys. The role root may do everything. While authentication is
 // disabled, so may everybody.
 //

@@ -15,7 +15,7 @@ const Root = "root"
 // MaxBytes limits the size of users and roles, which the store's quota does not count.
 const MaxBytes = 16 << 20
 
-// User is a user. Its slices must not be modified.
+// User is an account, with its password hash and its roles. Its slices must not be modified.
 type User struct {
 	Name string
 	// Hash is the hash of the password. No password matches an empty one.

@@ -1,7 +1,10 @@
-// Package lease manages leases. A key that is attached to a lease is deleted when the lease
-// expires, unless a client renews the lease in time.
+// Package lease grants, renews and expires the leases of the key-value store, as etcd does. A key that is attached to a
+// lease is deleted when the lease expires, unless a client renews the lease in time.
 //
-// A Lessor holds two kinds of state:
+// Most programs send a [kv.LeaseGrantRequest] instead of importing this package, which is a part of
+// [github.com/castaway-kv/castaway/kv/machine].
+//
+// A [Lessor] holds two kinds of state:
 //
 //	replicated through the log                   local to the leader
 //

@@ -30,7 +30,7 @@ type Config struct {
 	User StateMachine
 }
 
-// DefaultBudget is about a millisecond of work.
+// DefaultBudget is the default of Config.Budget: about a millisecond of work.
 const DefaultBudget = watch.DefaultBudget
 
 // DefaultConfig returns the defaults of etcd: a quota of 2 GiB and leases of at least two

@@ -1,6 +1,8 @@
-// Package mvcc implements the store: a multi-version key-value store in memory with the
-// data model of etcd v3. It has no clock, goroutines or I/O. The same requests in the same
-// order give the same responses and the same snapshot, byte for byte.
+// Package mvcc implements a multi-version key-value store in memory, with the data model of etcd v3. It has no clock,
+// goroutines or I/O. The same requests in the same order give the same responses and the same snapshot, byte for byte.
+//
+// Start with [New] and [Store.Apply]. For leases, watchers, alarms and quotas as well, use
+// [github.com/castaway-kv/castaway/kv/machine].
 //
 // # Revisions
 //
@@ -64,8 +66,4 @@
 // heads separately, and the keys only when one is added. So the cost of Clone does not depend on the size of the store,
 // and the first write after it takes a few microseconds. Writes to one store are invisible to the other. A Store must
 // be used by one goroutine at a time, but its clones are independent.
-//
-// # What it does not do
-//
-// Leases, watchers, alarms and quotas are in separate packages, which package machine combines.
 package mvcc

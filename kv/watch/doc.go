@@ -1,6 +1,9 @@
-// Package watch delivers key changes to watchers, with bounded work and memory. It has no clock, goroutines or
-// channels. Call Hub.Notify after each revision. A single client reads with Stream.Next. A server ends each of its
-// steps with Hub.Flush, and calls Hub.Work in further steps while Hub.Busy.
+// Package watch delivers key changes to watchers, with bounded work and memory. To watch keys on a server or a
+// machine.Machine, a program needs only [CreateRequest] and [Response].
+//
+// The rest of the package implements watches, without a clock, goroutines or channels. Call [Hub.Notify] after each
+// revision. A single client reads with [Stream.Next]. A server ends each of its steps with [Hub.Flush], and calls
+// [Hub.Work] in further steps while [Hub.Busy].
 //
 //	Notify ─► backlog ─► fan-out ──► watchers that are up to date ─┐
 //	                                   │ queue full     ▲ caught up ├─► stream's queue ─► Flush ─► Grant

@@ -55,7 +55,7 @@ type partialLinearization struct {
 const bytesPerState = 256
 
 // ForModel returns a checker for a history of your own model. It ignores the model's
-// Feasible, Access and Value, which only serve the searches of CheckModel.
+// Feasible, Access and Value, which only serve the searches of [linearize.CheckModel].
 func ForModel[S, I, O any](m linearize.Model[S, I, O], history []linearize.Event[I, O]) *Checker {
 	if err := linearize.ValidateEvents(history); err != nil {
 		return &Checker{counts: linearize.Verdict{Err: err, Reason: err.Error()}}

@@ -1,5 +1,5 @@
-// Package history reads and writes recorded histories, one operation at a time. Memory
-// grows with the operations in flight, not with the size of the file.
+// Package history reads and writes history files: Castaway's own, Jepsen's, and the reports of etcd's robustness tests.
+// It handles one operation at a time. Memory grows with the operations in flight, not with the size of the file.
 //
 //	JSON          Castaway's own, or Jepsen's operations      NewWriter, NewReader
 //	EDN           Jepsen's history.edn                        NewReader

@@ -30,8 +30,9 @@ type initialValue struct {
 // observedInitial stands for --initial observed: the initial state is unknown, and is inferred from the responses.
 var observedInitial = Initial{allKeys: initialValue{given: true, observed: true}}
 
-// ParseInitial parses the arguments of --initial: VALUE for all keys, or KEY=VALUE for one. A VALUE is a number, nil,
-// true, false, a string with or without quotes, a list such as [1 2], or "observed" to infer it from the responses.
+// ParseInitial parses the arguments of `castaway check --initial`: VALUE for all keys, or KEY=VALUE for one. A VALUE is
+// a number, nil, true, false, a string with or without quotes, a list such as [1 2], or "observed" to infer it from the
+// responses.
 func ParseInitial(args []string) (Initial, error) {
 	var i Initial
 	for _, arg := range args {

@@ -1,6 +1,8 @@
-// Package report draws histories as SVG, readable up to a thousand operations: one row of
-// bars for each client, the linearization order, contradictions, and faults as bands. It also
-// writes HTML pages about verdicts.
+// Package report writes the verdict of a linearizability check as a self-contained HTML page. Use [Model] after
+// [linearize.CheckModel], and [HTML] for any other [linearize.Explanation].
+//
+// The page draws the history, readable up to a thousand operations: one row of bars for each client, the linearization
+// order, contradictions, and faults as bands.
 package report
 
 import (

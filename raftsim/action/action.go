@@ -10,8 +10,8 @@ import (
 )
 
 // Action is an external input to a simulation: a fault, a repair or a command. Actions are passed by value:
-// Crash{Member: 1}, not &Crash{Member: 1}, which Validate rejects. An action that is impossible at its scheduled
-// time, such as crashing a member that is down, is skipped, and the trace records why.
+// Crash{Member: 1}, not &Crash{Member: 1}, which Validate rejects. An action that is impossible at its scheduled time,
+// such as crashing a member that is down, is skipped, and the trace records why.
 //
 //sumtype:decl
 type Action interface {

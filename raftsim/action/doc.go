@@ -1,5 +1,5 @@
 // Package action defines the external inputs of a simulation: faults, repairs, operator commands and manual client
-// requests.
+// requests. Pass one to [github.com/castaway-kv/castaway/raftsim.World.Do], or list them in raftsim.Config.Schedule.
 //
 // An [Action] is plain data. It can be printed in scenario syntax, checked against a [Scope] with [Validate], and
 // redirected to other members with [Retarget], all without a running simulation. That is what the scenario parser, the

@@ -1,4 +1,5 @@
-// Package random makes all random choices of a simulation.
+// Package random makes all random choices of a simulation. Import it to pin a [Choice] in raftsim.Config.Choices, or to
+// select the [Shape] of a latency. A workload gets its random numbers from raftsim.Turn instead.
 //
 // With a sequential generator, one additional message shifts every later random number, so a small edit to a scenario
 // produces an unrelated run. That defeats both shrinking and "what if" experiments.

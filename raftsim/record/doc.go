@@ -1,4 +1,6 @@
-// Package record stores what happened in a simulated run, as input for the checkers.
+// Package record stores what happened in a simulated run, as input for the checkers. A check of your own can read the
+// [Log] that [github.com/castaway-kv/castaway/raftsim.World.Record] returns. The methods that change a Log are for the
+// simulator.
 //
 // A [Log] has two sides. One is what clients observed: operations, watch responses, and the locks that they believed
 // they held. The other is what the cluster really did: the applied entries, and the [Effect] of each operation. For

@@ -55,7 +55,7 @@ type Effect struct {
 	ReappliedAt raft.Index
 }
 
-// OpList is a compressed list of operations that is cheap to clone.
+// OpList is a compressed list of operations that is cheap to clone. Len returns its length, and At(i) an [Op].
 type OpList = cow.Packed[Op, opCodec]
 
 // NumOps returns the number of operations that clients have started so far.

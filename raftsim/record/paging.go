@@ -2,7 +2,8 @@ package record
 
 import "github.com/castaway-kv/castaway/internal/cow"
 
-// Store keeps old records outside the heap, for example in a file.
+// Store keeps old records outside the heap, for example in a file. Its methods use an internal type, so only Castaway
+// itself can implement it.
 type Store = cow.Store
 
 // recentRecords is how many records of a list stay in memory, because a checker that follows the run reads them next.

@@ -1,4 +1,4 @@
-// Package scenario implements the language that describes a run: the members, the seed, the
+// Package scenario parses and runs scenario files, which describe a simulated run: the members, the seed, the
 // network, the disks, the clients, faults at given times, and expectations. The same text
 // is a test case, a file for `castaway run`, and what the playground edits and shares.
 //

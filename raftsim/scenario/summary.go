@@ -117,7 +117,7 @@ func FormatEvent(e *trace.Event) (string, bool) {
 	return FormatTraceLine(e.Time, sentence), true
 }
 
-// FormatTraceLine prefixes an event's description with its time, as in "    1.163083 s  S5 leads term 2".
+// FormatTraceLine prefixes an event's description with its time, right-aligned: "1.163083 s  S5 leads term 2".
 func FormatTraceLine(at unit.Time, text string) string {
 	return fmt.Sprintf("%5d.%06d s  %s", int64(at/unit.Second), int64(at%unit.Second/unit.Microsecond), text)
 }

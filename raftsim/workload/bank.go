@@ -29,11 +29,11 @@ type Bank struct {
 	completed int
 }
 
-// Upper bounds for Bank.Accounts and Bank.Balance.
-const (
-	MaxAccounts = 100
-	maxBalance  = 1 << 40
-)
+// MaxAccounts is the upper limit of Bank.Accounts.
+const MaxAccounts = 100
+
+// maxBalance is the upper limit of Bank.Balance.
+const maxBalance = 1 << 40
 
 // Next implements raftsim.Workload. It returns the next request, or false when the client is done.
 func (b *Bank) Next(t *raftsim.Turn) (kv.Request, bool) {

@@ -32,12 +32,11 @@ type Mixed struct {
 	leases []kv.LeaseID
 }
 
-// Limits of the Mixed workload.
-const (
-	MaxMixedKeys = 100
-	// maxMixedLeases is how many recent lease IDs a Mixed client keeps for use in later requests.
-	maxMixedLeases = 3
-)
+// MaxMixedKeys is the upper limit of Mixed.Keys.
+const MaxMixedKeys = 100
+
+// maxMixedLeases is how many recent lease IDs a Mixed client keeps for use in later requests.
+const maxMixedLeases = 3
 
 // Next implements raftsim.Workload. It returns the next request, or false when the client is done.
 func (m *Mixed) Next(t *raftsim.Turn) (kv.Request, bool) {

@@ -1,5 +1,6 @@
-// Package sync replaces the standard package sync in the code under test, when rafttest.Run rebuilds a test. Don't
-// import it yourself: it is public only because other modules can't import an internal package.
+// Package sync replaces the standard package sync in the code under test, when
+// [github.com/castaway-kv/castaway/rafttest.Run] rebuilds a test. Don't import it yourself: it is public only because
+// other modules can't import an internal package.
 package sync
 
 import (

@@ -1,6 +1,7 @@
-// Package wal encodes the log of one member, and recovers it after a crash.
+// Package wal encodes the write-ahead log of one Raft member, and recovers it after a crash. It does no I/O: a program
+// that drives a [raft.Node] stores the bytes from a [Writer], and passes them to [Recover] when it restarts.
 //
-// A log is a list of segments, oldest first. Every Base record starts a new one. Once
+// A log is a list of segments, oldest first. Every [raft.Base] record starts a new one. Once
 // that Base is durable, older segments can be deleted:
 //
 //	segment   [ Base 1 | Start 2 | Append 3 | … ]   [ Base 9 | Append 10 | … ]
