@@ -18,6 +18,7 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/internal/server/api"
 	"github.com/castaway-kv/castaway/raft"
@@ -55,13 +56,26 @@ type Cluster struct {
 }
 
 // New starts a cluster and returns when it has a leader. The cluster stops when the test ends. Without options, it has
-// a single member that responds without delay.
+// a single member that responds without delay. The test fails if it has chosen a fault that never happens.
 func New(t testing.TB, options ...Option) *Cluster {
 	t.Helper()
 	s := applyOptions(t, settings{}, options)
 	c := startCluster(t, &s, inject.Config{})
-	t.Cleanup(func() { c.finish(gotest.Command(t.Name())) })
+	t.Cleanup(func() {
+		c.checkChosenFaults()
+		c.finish(gotest.Command(t.Name()))
+	})
 	return c
+}
+
+// checkChosenFaults fails a test that would pass although a fault of its choice has not happened.
+func (c *Cluster) checkChosenFaults() {
+	r := c.sim.Result()
+	// The rest of the result is left to Check, so that a cluster can also be a plain fixture.
+	chosen := &seedtest.Outcome{Seed: c.seed, Verdict: seedtest.Passed, Happened: r.Happened, Missed: r.Missed}
+	if reason := seedtest.ConcludeAlone(chosen).Reason; reason != "" && !c.t.Failed() && !c.t.Skipped() {
+		c.t.Error("etcdtest: " + reason)
+	}
 }
 
 // numClusters counts the clusters of this process.

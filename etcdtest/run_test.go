@@ -304,6 +304,14 @@ var subjects = map[string]subject{
 	"faults-off-by-flag": {
 		test: putOnce, flags: []string{"-castaway.seed=1", "-castaway.faults=0"}, want: []string{"1 seed passed"},
 	},
+	"unknown-fault-number": {
+		fails: true, flags: []string{"-castaway.seed=1", "-castaway.faults=1,99"}, want: []string{"no fault with the number 99"},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) { putForAMinute(t, cluster, func() {}) },
+	},
+	"new-with-chosen-fault-that-never-happens": {
+		fails: true, want: []string{"drop response` never happened"}, test: putWithoutFaults,
+		after: func(t *testing.T) { putAfter("when op-arrived of txn drop response")(t, etcdtest.New(t)) },
+	},
 	"faults-off-by-option": {
 		test: putOnce, options: []etcdtest.Option{etcdtest.Without(faults.Kinds()...)}, want: []string{"3 seeds passed"},
 	},

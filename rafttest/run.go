@@ -112,7 +112,11 @@ func runSingleSeed(t *testing.T, start Start, seed uint64, s settings) {
 		gotest.RunIn(t, program)
 		return
 	}
+
 	plan := s.plan(seed, gotest.Faults(seed))
+	if len(plan.Faults) < len(gotest.Faults(seed)) {
+		t.Fatalf("rafttest: -castaway.faults=%v: seed %d does not have all these faults", gotest.Faults(seed), seed)
+	}
 	reduced := len(plan.Faults) < len(s.plan(seed, nil).Faults)
 
 	ctx, stopWatching := context.WithCancel(context.Background())

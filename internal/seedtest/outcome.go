@@ -73,6 +73,9 @@ func (o *Outcome) Raise(v Verdict, reason string, signature ...string) {
 	}
 }
 
+// Miss records that a fault which the test has asked for has not taken place.
+func (o *Outcome) Miss(fault, reason string) { o.Missed = append(o.Missed, MissedFault{fault, reason}) }
+
 // FailsLike reports whether o has the verdict of original, and each part of its signature.
 func (o *Outcome) FailsLike(original *Outcome) bool {
 	isMissing := func(part string) bool { return !slices.Contains(o.Signature, part) }
@@ -129,7 +132,9 @@ func (s *Selection) Set(text string) error {
 		if !faultID.MatchString(id) {
 			return errors.New("expected the numbers of faults, such as 2,5, or none")
 		}
-		*s = append(*s, id)
+		if !slices.Contains(*s, id) {
+			*s = append(*s, id)
+		}
 	}
 	return nil
 }

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -133,16 +132,12 @@ func (s *Session) recordIfDone(err error, fault string) error {
 
 // describe adds to r what has become of the chosen faults. r must already have its random ones.
 func (c *chosenFaults) describe(w *raftsim.World, r *Result) {
-	miss := func(fault, reason string) {
-		r.Missed = append(r.Missed, seedtest.MissedFault{Fault: fault, Reason: reason})
-	}
-
 	if c.refused != "" && len(r.Faults) == 0 { // a random fault can be the cause
-		miss(c.refused, "a fault was refused: "+strings.TrimSpace(c.refused))
+		r.Miss(c.refused, "a fault was refused: "+strings.TrimSpace(c.refused))
 	}
 	if i := slices.IndexFunc(c.schedule, func(a action.Scheduled) bool { return a.At > w.Now() }); i >= 0 {
 		statement := fmt.Sprintf("at %v %v", c.schedule[i].At, c.schedule[i].Action)
-		miss(statement, "the run ended before `"+statement+"`")
+		r.Miss(statement, "the run ended before `"+statement+"`")
 	}
 
 	pending := map[string]int{}
@@ -158,7 +153,7 @@ func (c *chosenFaults) describe(w *raftsim.World, r *Result) {
 
 		if when, ok := x.Action.(action.When); ok {
 			if !c.hasFired(when, pending) {
-				miss(when.String(), "`"+when.String()+"` never happened")
+				r.Miss(when.String(), "`"+when.String()+"` never happened")
 				continue
 			}
 			r.Happened = append(r.Happened, when.String())
@@ -166,7 +161,7 @@ func (c *chosenFaults) describe(w *raftsim.World, r *Result) {
 
 		if x.skipped != "" {
 			reason := "a fault was impossible: " + x.skipped
-			miss(x.fault, reason)
+			r.Miss(x.fault, reason)
 			r.Warning = cmp.Or(r.Warning, reason) // it matters if the same fault happens at another time
 		} else if x.fault != "" {
 			r.Happened = append(r.Happened, x.fault)

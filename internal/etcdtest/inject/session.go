@@ -150,6 +150,11 @@ func (s *Session) Result() Result {
 
 	s.Observe(func(w *raftsim.World) { s.chosen.describe(w, &r) })
 	r.EndedBeforeFaults = s.NeedsFaults.Load() && !r.HasFaults
+	for _, id := range s.config.Only {
+		if !slices.Contains(r.Selection(), id) {
+			r.Miss(id, "the run has had no fault with the number "+id)
+		}
+	}
 
 	switch err := s.Check(); {
 	case errors.Is(err, simserver.ErrBug):
