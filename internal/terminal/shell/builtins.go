@@ -86,10 +86,12 @@ func (p *Process) options(spec string) (values map[byte]string, operands []strin
 	return values, operands, true
 }
 
+var echoOptions = regexp.MustCompile(`^-[neE]+$`)
+
 func echo(_ context.Context, p *Process) int {
 	args, options := p.Args, ""
 	// Only leading words made of -n, -e and -E are options. Of -e and -E, the last one counts.
-	for len(args) > 0 && len(args[0]) > 1 && args[0][0] == '-' && strings.Trim(args[0][1:], "neE") == "" {
+	for len(args) > 0 && echoOptions.MatchString(args[0]) {
 		args, options = args[1:], options+args[0]
 	}
 
@@ -116,7 +118,7 @@ func printf(ctx context.Context, p *Process) int {
 	args := p.Args[1:]
 	status := 0
 	literals, verbs := conversion.Split(format, -1), conversion.FindAllString(format, -1)
-	for ctx.Err() == nil && p.runner.task.spend(0, len(format)) { // the format is reused while there are arguments
+	for ctx.Err() == nil && p.task.spendBytes(len(format)) { // the format is reused while there are arguments
 		before := len(args)
 		var out strings.Builder
 		for i, verb := range verbs {
@@ -130,7 +132,7 @@ func printf(ctx context.Context, p *Process) int {
 				p.Errorf("printf: %s: invalid number\n", arg)
 				status = 1
 			}
-			if !p.runner.task.spend(0, len(text)) {
+			if !p.task.spendBytes(len(text)) {
 				return statusUsage
 			}
 			out.WriteString(text)
@@ -173,7 +175,7 @@ func seq(ctx context.Context, p *Process) int {
 		return p.usage(forms)
 	}
 
-	for i := first; i <= last && ctx.Err() == nil && p.runner.task.spend(0, lineCost); i++ {
+	for i := first; i <= last && ctx.Err() == nil && p.task.spendBytes(lineCost); i++ {
 		p.Printf("%d\n", i)
 	}
 	return 0
@@ -191,8 +193,8 @@ func sleep(ctx context.Context, p *Process) int {
 	}
 
 	// In a background job, or under lock or watch, the shell reads the next command during the sleep.
-	if p.runner.sleepState != "" {
-		p.Block(p.runner.sleepState)
+	if p.sleepState != "" {
+		p.Block(p.sleepState)
 	}
 	select {
 	case <-time.After(d):
@@ -237,18 +239,18 @@ func test(_ context.Context, p *Process) int {
 // jump implements break, continue and exit. The shell itself never ends: exit skips the rest of the command line.
 func jump(_ context.Context, p *Process) int {
 	if p.name == "exit" {
-		p.runner.jump = p.name
+		p.jump = p.name
 		if status, err := strconv.ParseUint(strings.Join(p.Args, " "), 10, 8); err == nil {
 			return int(status)
 		}
 		// Without a valid number, the status is that of the previous command.
-		return p.runner.status
+		return p.status
 	}
 
-	if p.runner.loops == 0 || len(p.Args) > 0 {
+	if p.loops == 0 || len(p.Args) > 0 {
 		return p.usage(p.name + " without arguments, in a loop")
 	}
-	p.runner.jump = p.name
+	p.jump = p.name
 	return 0
 }
 
@@ -258,7 +260,7 @@ func read(ctx context.Context, p *Process) int {
 		return p.usage("read [-r] NAME" + piped)
 	}
 	line, err := p.ReadLine(ctx)
-	p.runner.set(names[0], strings.Trim(line, " \t"), false)
+	p.set(names[0], strings.Trim(line, " \t"), false)
 	return statusOf(err == nil)
 }
 
@@ -268,7 +270,7 @@ func alias(_ context.Context, p *Process) int {
 		if !ok || name == "" {
 			return p.usage("alias NAME=TEXT")
 		}
-		p.runner.set(aliasPrefix+name, text, false)
+		p.set(aliasPrefix+name, text, false)
 	}
 	return 0
 }
@@ -278,14 +280,14 @@ func unset(_ context.Context, p *Process) int {
 		if p.name == "unalias" {
 			name = aliasPrefix + name
 		}
-		p.runner.unset(name)
+		p.unset(name)
 	}
 	return 0
 }
 
 // env also serves as sudo.
 func env(ctx context.Context, p *Process) int {
-	r, args := p.runner.subshell(), p.Args
+	r, args := p.subshell(), p.Args
 	// sudo's -E, which keeps the environment, is accepted and ignored.
 	for ; len(args) > 0 && (assignment.MatchString(args[0]) || args[0] == "-E"); args = args[1:] {
 		if name, value, ok := strings.Cut(args[0], "="); ok {
@@ -297,8 +299,8 @@ func env(ctx context.Context, p *Process) int {
 		return r.nested(func() int { return r.runCommand(ctx, args) })
 	}
 
-	for _, name := range slices.Sorted(maps.Keys(r.vars.byName)) {
-		if v := r.vars.byName[name]; v.exported {
+	for _, name := range slices.Sorted(maps.Keys(r.vars)) {
+		if v := r.vars[name]; v.exported {
 			p.Printf("%s=%s\n", name, v.value)
 		}
 	}
@@ -310,24 +312,20 @@ func sh(ctx context.Context, p *Process) int {
 		return p.usage(p.name + " -c COMMAND")
 	}
 
-	r := p.runner.subshell()
+	r := p.subshell()
 	// A new shell inherits only the exported variables.
-	for name, v := range r.vars.byName {
-		if !v.exported {
-			r.unset(name)
-		}
-	}
+	maps.DeleteFunc(r.vars, func(_ string, v variable) bool { return !v.exported })
 	return r.runText(ctx, p.Args[1])
 }
 
 // otherJobs returns the jobs that args name as %1 or 1, or all if args is empty. It omits the process's own job.
 func (p *Process) otherJobs(args []string) (tasks []*task) {
-	s := p.runner.task.session
+	s := p.task.session
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, job := range slices.Sorted(maps.Keys(s.jobs)) {
 		named := slices.Contains(args, fmt.Sprint(job)) || slices.Contains(args, fmt.Sprint("%", job))
-		if s.jobs[job] != p.runner.task && (named || len(args) == 0) {
+		if s.jobs[job] != p.task && (named || len(args) == 0) {
 			tasks = append(tasks, s.jobs[job])
 		}
 	}
@@ -361,8 +359,8 @@ func kill(ctx context.Context, p *Process) int {
 }
 
 func wait(ctx context.Context, p *Process) int {
-	if p.runner.sleepState != "" {
-		p.Block(p.runner.sleepState)
+	if p.sleepState != "" {
+		p.Block(p.sleepState)
 	}
 	return awaitTasks(ctx, p.otherJobs(p.Args))
 }

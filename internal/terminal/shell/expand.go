@@ -104,7 +104,7 @@ func (r *runner) expandHereDocument(ctx context.Context, redirect *syntax.Redire
 
 func (e *expansion) add(text string) {
 	// The extra byte makes even empty texts count against the budget.
-	if e.runner.task.spend(0, len(text)+1) {
+	if e.runner.task.spendBytes(len(text) + 1) {
 		e.current.WriteString(text)
 		e.started = true
 	}
@@ -127,7 +127,7 @@ func (e *expansion) addExpanded(ctx context.Context, text, escapable string) {
 		return
 	}
 
-	e.runner.task.spend(0, len(text))
+	e.runner.task.spendBytes(len(text))
 	for text != "" && ctx.Err() == nil {
 		end := strings.IndexAny(text, " \t\n")
 		if end < 0 {

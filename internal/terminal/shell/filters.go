@@ -26,7 +26,7 @@ const piped = ", reading from a pipe"
 // lines returns the lines of standard input.
 func (p *Process) lines(ctx context.Context) iter.Seq[string] {
 	return func(yield func(string) bool) {
-		for ctx.Err() == nil && p.runner.task.spend(0, lineCost) {
+		for ctx.Err() == nil && p.task.spendBytes(lineCost) {
 			line, err := p.ReadLine(ctx)
 			// A last line without a line break comes together with the error.
 			if err != nil && line == "" || !yield(line) || err != nil {
@@ -40,7 +40,7 @@ func cat(_ context.Context, p *Process) int {
 	if len(p.Args) > 0 || p.Interactive() {
 		return p.usage("cat without files, reading from <<EOF or a pipe")
 	}
-	_, err := io.Copy(p.runner.stdout, p.runner.stdin)
+	_, err := io.Copy(p.stdout, p.stdin)
 	return statusOf(err == nil)
 }
 
@@ -180,14 +180,14 @@ func (p *Process) compile(text string) (pattern, error) {
 		return pattern{}, err
 	}
 
-	p.runner.task.spend(0, lineCost*len(program.Inst))
+	p.task.spendBytes(lineCost * len(program.Inst))
 	compiled, err := regexp.Compile(text)
-	return pattern{compiled, p.runner.task, len(program.Inst)}, err
+	return pattern{compiled, p.task, len(program.Inst)}, err
 }
 
 // matches also returns false if the budget is used up, which ends the task.
 func (p pattern) matches(line string) bool {
-	return p.task.spend(0, len(line)*p.states) && p.MatchString(line)
+	return p.task.spendBytes(len(line)*p.states) && p.MatchString(line)
 }
 
 // findAll returns the matches in line. The search for each one can scan the whole line, but rarely does.
@@ -196,7 +196,7 @@ func (p pattern) findAll(line string) []string {
 	cost := 1 + len(line)*p.states/rarely
 	// Stop at the first match that would exceed the whole budget.
 	found := p.FindAllString(line, 1+maxHandledBytes/cost)
-	p.task.spend(0, len(found)*cost)
+	p.task.spendBytes(len(found) * cost)
 	return found
 }
 

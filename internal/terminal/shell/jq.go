@@ -49,7 +49,7 @@ func jq(ctx context.Context, p *Process) int {
 		return nil
 	}
 
-	for decoder := json.NewDecoder(p.runner.stdin); ctx.Err() == nil; {
+	for decoder := json.NewDecoder(p.stdin); ctx.Err() == nil; {
 		var value json.RawMessage
 		err := decoder.Decode(&value)
 		if errors.Is(err, io.EOF) {
@@ -90,7 +90,7 @@ func (p *Process) followPath(value json.RawMessage, steps []string, show func(js
 	if value == nil {
 		value = json.RawMessage("null")
 	}
-	if !p.runner.task.spend(0, len(value)+lineCost) {
+	if !p.task.spendBytes(len(value) + lineCost) {
 		return errOverBudget
 	}
 	if len(steps) == 0 {

@@ -24,6 +24,9 @@ type inputLine struct {
 	eof bool
 }
 
+// isForShell reports whether the line has a shell's prompt, or calls etcdctl.
+func (l inputLine) isForShell() bool { return l.prompted || isEtcdctl(l.command) }
+
 // shellPrompt matches prompts such as `$ `, `% `, `me@host:~$ `, `[root@host ~]# `, `bash-5.1# ` and `/ # `.
 var shellPrompt = regexp.MustCompile(`^\s*(?:` +
 	`(?:\[[^\]]*@[^\]]*\] ?|[\w.-]+@[\w.-]+(?::\S*| \S+)? ?|(?:ba)?sh-[\d.]+|[/~]\S* )[$#%](?:\s+|$)|` +
@@ -69,7 +72,7 @@ func dedent(lines []string) {
 	// shared is -1 until a line counts. Blank lines don't, nor does a first line without indentation.
 	shared := -1
 	for i, line := range lines {
-		indent := len(line) - len(strings.TrimLeft(line, " \t"))
+		indent := indentation(line)
 		counts := indent < len(line) && (i > 0 || indent > 0)
 		if counts && (shared < 0 || indent < shared) {
 			shared = indent
@@ -77,15 +80,16 @@ func dedent(lines []string) {
 	}
 
 	// The lines of a quoted text are its value, however they are indented.
-	if first := lines[0]; strings.TrimLeft(first, " \t") == first &&
-		(strings.Count(first, "'")%2 == 1 || strings.Count(first, `"`)%2 == 1) {
+	opensQuote := strings.Count(lines[0], "'")%2 == 1 || strings.Count(lines[0], `"`)%2 == 1
+	if opensQuote && indentation(lines[0]) == 0 {
 		return
 	}
 	for i, line := range lines {
-		indent := len(line) - len(strings.TrimLeft(line, " \t"))
-		lines[i] = line[min(indent, max(shared, 0)):]
+		lines[i] = line[min(indentation(line), max(shared, 0)):]
 	}
 }
+
+func indentation(line string) int { return len(line) - len(strings.TrimLeft(line, " \t")) }
 
 // recognizeRootPrompts treats # in front of etcdctl as root's prompt, if the command's output follows and the paste has
 // no other commands. Otherwise such a line is a comment.
@@ -99,7 +103,7 @@ func recognizeRootPrompts(lines []inputLine, subcommands []string) {
 				inTxn = subcommandOf(command, subcommands) == "txn"
 			}
 		// The paste has another command, so its # lines are comments. After txn, requests are only input.
-		case line.prompted || isEtcdctl(line.command) || looksLikeShell(line.command),
+		case line.isForShell() || looksLikeShell(line.command),
 			!inTxn && looksLikeSubcommand(line.command, subcommands):
 			return
 		default:
@@ -108,10 +112,11 @@ func recognizeRootPrompts(lines []inputLine, subcommands []string) {
 	}
 
 	for i, line := range lines {
-		command := line.text[len(tightPrompt.FindString(line.text)):]
 		if !hasOutput || !isComment(line.text) {
 			continue
 		}
+
+		command := line.text[len(tightPrompt.FindString(line.text)):]
 		hasRun := isEtcdctl(command) && isFollowedByOutput(subcommandOf(command, subcommands), lines[i:])
 		if hasRun || strings.HasPrefix(command, "export ") {
 			lines[i].command = command
@@ -160,8 +165,8 @@ func markTxnInput(lines []inputLine, subcommands []string) {
 	inTxn := false
 	for i := 0; i < len(lines); i++ {
 		line := &lines[i]
-		inTxn = !line.prompted && !isEtcdctl(line.command) &&
-			(inTxn || line.pasted && txnStart.MatchString(line.command))
+		beginsTxn := line.pasted && txnStart.MatchString(line.command)
+		inTxn = (inTxn || beginsTxn) && !line.isForShell()
 		if inTxn && !isComment(line.command) {
 			isRequest := slices.Contains(subcommands, firstWord(line.command))
 			line.output = line.output || isRequest || !looksLikeShell(line.command)

@@ -18,9 +18,9 @@ type Process struct {
 	// Args are the arguments after the command's name.
 	Args []string
 	// Bare is set if the user has left out the name etcdctl.
-	Bare   bool
-	name   string
-	runner *runner
+	Bare bool
+	name string
+	*runner
 }
 
 // streams are the standard streams of a command.
@@ -32,21 +32,21 @@ type streams struct {
 
 // Printf writes to standard output. If that fails, the process's context ends.
 func (p *Process) Printf(format string, args ...any) {
-	n, _ := fmt.Fprintf(p.runner.stdout, format, args...)
+	n, _ := fmt.Fprintf(p.stdout, format, args...)
 	// The other writers charge the budget themselves.
-	if p.runner.stdout == io.Discard {
-		p.runner.task.spend(0, n)
+	if p.stdout == io.Discard {
+		p.task.spendBytes(n)
 	}
 }
 
 // Errorf writes to standard error.
 func (p *Process) Errorf(format string, args ...any) {
-	_, _ = fmt.Fprintf(p.runner.stderr, format, args...)
+	_, _ = fmt.Fprintf(p.stderr, format, args...)
 }
 
 // Getenv returns the value of an exported variable, or "".
 func (p *Process) Getenv(name string) string {
-	if v := p.runner.variable(name); v.exported {
+	if v := p.variable(name); v.exported {
 		return v.value
 	}
 	return ""
@@ -54,21 +54,21 @@ func (p *Process) Getenv(name string) string {
 
 // Captured reports whether standard output goes to a pipe or a command substitution.
 func (p *Process) Captured() bool {
-	_, shown := p.runner.stdout.(screen)
-	return !shown && p.runner.stdout != io.Discard
+	_, shown := p.stdout.(screen)
+	return !shown && p.stdout != io.Discard
 }
 
 // Unsupported says that the process has failed at something that would work in a real terminal. If other commands would
 // go on with an empty text in place of its result, the command line ends.
 func (p *Process) Unsupported() {
-	if p.runner.inSubstitution || slices.Contains(stateCommands, p.name) {
-		p.runner.task.refuse("stopped, because the result of %s is missing", p.name)
+	if p.inSubstitution || slices.Contains(stateCommands, p.name) {
+		p.task.refuse("stopped, because the result of %s is missing", p.name)
 	}
 }
 
 // Note adds a note to the last line on the screen.
 func (p *Process) Note(note Note) {
-	t := p.runner.task
+	t := p.task
 	t.session.mu.Lock()
 	defer t.session.mu.Unlock()
 	// A negative budget means that the output was cut off, so the note's line may be missing.
@@ -81,7 +81,7 @@ func (p *Process) Note(note Note) {
 
 // NoteOutput adds a note to the line that the process has just printed, unless its output is redirected.
 func (p *Process) NoteOutput(note Note) {
-	if _, shown := p.runner.stdout.(screen); shown {
+	if _, shown := p.stdout.(screen); shown {
 		p.Note(note)
 	}
 }
@@ -89,14 +89,14 @@ func (p *Process) NoteOutput(note Note) {
 // Block says that the process now waits for other clients, or for the user to stop it. Its command line becomes a job,
 // and the shell reads the next command. state describes the job; call Block again to change it.
 func (p *Process) Block(state string) {
-	if t := p.runner.task; t.becomeJob(state) {
+	if t := p.task; t.becomeJob(state) {
 		t.settle()
 	}
 }
 
 // Renew resets the limits on printing. A process that runs until it is stopped calls it whenever it has waited.
 func (p *Process) Renew() {
-	t := p.runner.task
+	t := p.task
 	t.session.mu.Lock()
 	defer t.session.mu.Unlock()
 	t.budget.printedBytes, t.budget.printedLines = maxPrintedBytes, maxPrintedLines
@@ -105,7 +105,7 @@ func (p *Process) Renew() {
 // Run runs another command with additional variables of the form NAME=value, and returns its exit status. If that
 // command sleeps, it blocks with the given state.
 func (p *Process) Run(ctx context.Context, args, env []string, state string) int {
-	r := p.runner.subshell()
+	r := p.subshell()
 	r.stdin = emptyInput()
 	r.sleepState = state
 	for _, assignment := range env {
@@ -118,23 +118,22 @@ func (p *Process) Run(ctx context.Context, args, env []string, state string) int
 func emptyInput() *bufio.Reader { return bufio.NewReaderSize(strings.NewReader(""), 16) }
 
 // Interactive reports whether standard input is the terminal.
-func (p *Process) Interactive() bool { return p.runner.stdin == nil }
+func (p *Process) Interactive() bool { return p.stdin == nil }
 
 // ReadLine returns the next line of standard input without its line break. At the end of the input, it returns io.EOF
 // together with a last line that has no line break, or "".
 func (p *Process) ReadLine(ctx context.Context) (string, error) {
-	r := p.runner
-	if r.stdin != nil {
-		line, err := r.stdin.ReadString('\n')
+	if p.stdin != nil {
+		line, err := p.stdin.ReadString('\n')
 		return strings.TrimSuffix(line, "\n"), err
 	}
 
-	line, err := r.task.awaitLine(ctx, InputPrompt)
+	line, err := p.task.awaitLine(ctx, InputPrompt)
 	if err != nil {
 		return "", err
 	}
-	r.task.consume(ctx, Event{Kind: Echo, Prompt: InputPrompt, Text: line.text})
-	if !r.task.spend(0, len(line.text)+1) {
+	p.task.consume(ctx, Event{Kind: Echo, Prompt: InputPrompt, Text: line.text})
+	if !p.task.spendBytes(len(line.text) + 1) {
 		return "", errOverBudget
 	}
 	return line.text, nil
@@ -158,30 +157,29 @@ func (p *Process) ReadAll(ctx context.Context) (string, error) {
 // ReadCommand reads a line from the terminal for a program that has commands of its own. It removes a pasted prompt. If
 // accept refuses the line, that is left for the shell, and the error is io.EOF.
 func (p *Process) ReadCommand(ctx context.Context, accept func(line string) bool) (string, error) {
-	t := p.runner.task
-	line, err := t.awaitLine(ctx, InputPrompt)
+	line, err := p.task.awaitLine(ctx, InputPrompt)
 	if err != nil {
 		return "", err
 	}
 	if !accept(line.command) {
 		return "", io.EOF
 	}
-	t.consume(ctx, Event{Kind: Echo, Prompt: InputPrompt, Text: line.command})
+	p.task.consume(ctx, Event{Kind: Echo, Prompt: InputPrompt, Text: line.command})
 	return line.command, nil
 }
 
 // Pasted returns up to n of the next lines on the terminal, if they were pasted together with the last line that was
 // read. They may include the program's own prompts and output.
 func (p *Process) Pasted(n int) (lines []PastedLine) {
-	t := p.runner.task
+	t := p.task
 	t.session.mu.Lock()
 	defer t.session.mu.Unlock()
 	for _, line := range t.session.queue {
 		// A job does not read the terminal, nor does a process whose input is redirected.
-		if p.runner.stdin != nil || t.job != 0 || line.paste != t.paste || len(lines) == n {
+		if p.stdin != nil || t.job != 0 || line.paste != t.paste || len(lines) == n {
 			break
 		}
-		lines = append(lines, PastedLine{strings.TrimSpace(line.text), line.prompted || isEtcdctl(line.command)})
+		lines = append(lines, PastedLine{strings.TrimSpace(line.text), line.isForShell()})
 	}
 	return lines
 }
@@ -195,4 +193,4 @@ type PastedLine struct {
 }
 
 // Discard drops the first of the lines that Pasted has returned, without showing it.
-func (p *Process) Discard(ctx context.Context) { p.runner.task.consume(ctx) }
+func (p *Process) Discard(ctx context.Context) { p.task.consume(ctx) }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -18,7 +19,7 @@ type runner struct {
 	task *task
 	// newJob creates the task of a command that ends in &, which outlives this one.
 	newJob func() (context.Context, *task)
-	vars   *variables
+	vars   variables
 	streams
 	// source is the text that the statements were parsed from.
 	source string
@@ -42,7 +43,7 @@ type runner struct {
 const maxNesting = 8
 
 // newRunner returns the runner of a command line. Its jobs end with sessionCtx.
-func (t *task) newRunner(sessionCtx context.Context, vars *variables) *runner {
+func (t *task) newRunner(sessionCtx context.Context, vars variables) *runner {
 	return &runner{
 		task: t, vars: vars, source: t.text, streams: streams{nil, screen{t, Stdout}, screen{t, Stderr}},
 		newJob: func() (context.Context, *task) { return t.session.newTask(sessionCtx, t.budget) },
@@ -51,8 +52,10 @@ func (t *task) newRunner(sessionCtx context.Context, vars *variables) *runner {
 
 // subshell returns a copy of r whose changes to variables don't affect r.
 func (r *runner) subshell() *runner {
+	r.task.session.mu.Lock()
+	defer r.task.session.mu.Unlock()
 	sub := *r
-	sub.vars = r.cloneVariables()
+	sub.vars = maps.Clone(r.vars)
 	return &sub
 }
 
@@ -68,7 +71,7 @@ func (r *runner) nested(run func() int) int {
 
 // runText parses and runs a script.
 func (r *runner) runText(ctx context.Context, text string) int {
-	if !r.task.spend(0, len(text)) {
+	if !r.task.spendBytes(len(text)) {
 		return statusUsage
 	}
 	statements, err := parse(text)
@@ -128,7 +131,7 @@ func (r *runner) startJob(parent context.Context, s *syntax.Stmt) int {
 }
 
 func (r *runner) runStatement(ctx context.Context, s *syntax.Stmt) int {
-	if ctx.Err() != nil || !r.task.spend(1, 0) {
+	if ctx.Err() != nil || !r.task.spendCommand() {
 		return Interrupted
 	}
 
@@ -228,7 +231,7 @@ func (r *runner) runCompound(ctx context.Context, command syntax.Command) int {
 func (r *runner) runLoop(ctx context.Context, body []*syntax.Stmt, next func() bool) (status int) {
 	r.loops++
 	defer func() { r.loops-- }()
-	for r.jump == "" && next() && ctx.Err() == nil && r.task.spend(1, 0) {
+	for r.jump == "" && next() && ctx.Err() == nil && r.task.spendCommand() {
 		status = r.runList(ctx, body)
 		if r.jump == "continue" {
 			r.jump = ""
@@ -277,7 +280,7 @@ type capture struct {
 }
 
 func (c *capture) Write(p []byte) (n int, err error) {
-	if !c.task.spend(0, len(p)) {
+	if !c.task.spendBytes(len(p)) {
 		return 0, errOverBudget
 	}
 	if n, err = c.to.Write(p); err != nil {
@@ -310,13 +313,14 @@ func (r *runner) runCall(ctx context.Context, c *syntax.CallExpr) int {
 
 // runCommand runs the program args[0].
 func (r *runner) runCommand(ctx context.Context, args []string) int {
-	if ctx.Err() != nil || !r.task.spend(1, 0) {
+	if ctx.Err() != nil || !r.task.spendCommand() {
 		return Interrupted
 	}
 
 	config := r.task.session.config
 	name := args[0]
 	p := &Process{Args: args[1:], name: name, runner: r}
+	// A built-in program is also found in /bin and /usr/bin.
 	base := strings.TrimPrefix(strings.TrimPrefix(name, "/usr"), "/bin/")
 	program := builtins[base]
 	switch {
@@ -341,20 +345,21 @@ func notFound(ctx context.Context, p *Process) int {
 	if slices.Contains([]string{"docker", "podman", "kubectl", "oc"}, p.name) {
 		for i, arg := range p.Args {
 			isScript := i > 0 && p.Args[i-1] == "-c" && strings.Contains(arg, "etcdctl ")
-			if isScript || isEtcdctlPath(arg) {
-				p.Note(Note{Text: "there are no containers here, so etcdctl runs directly"})
+			if !isScript && !isEtcdctlPath(arg) {
+				continue
 			}
+
+			p.Note(Note{Text: "there are no containers here, so etcdctl runs directly"})
 			if isScript {
-				return p.runner.subshell().runText(ctx, arg)
-			} else if isEtcdctlPath(arg) {
-				return p.runner.runCommand(ctx, p.Args[i:])
+				return p.subshell().runText(ctx, arg)
 			}
+			return p.runCommand(ctx, p.Args[i:])
 		}
 	}
 
 	p.Errorf("shell: %s: command not found\n", p.name)
 	note := Note{Text: "this terminal has etcdctl and a few tools; type help for a list"}
-	names := append([]string{"etcdctl"}, p.runner.task.session.config.Subcommands...)
+	names := append([]string{"etcdctl"}, p.task.session.config.Subcommands...)
 	if p.name == "etcd" || p.name == "goreman" || p.name == "systemctl" {
 		note.Text = "there is no server to start here: continue with etcdctl"
 	} else if near := words.Nearest(p.name, names); near != "" && !slices.Contains(otherPrograms, p.name) {

@@ -127,7 +127,11 @@ func (s *Session) wake() {
 
 // serve reads and runs commands until ctx ends.
 func (s *Session) serve(ctx context.Context) {
-	vars := newVariables(s.config.Variables)
+	vars := variables{}
+	for name, value := range s.config.Variables {
+		vars[name] = variable{value: value}
+	}
+
 	status := 0
 	for ctx.Err() == nil {
 		lineCtx, t := s.newTask(ctx, newBudget())

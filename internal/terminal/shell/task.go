@@ -43,7 +43,8 @@ type task struct {
 	cancel context.CancelCauseFunc
 	// settled is closed when the next command may start, and ended when the task has ended.
 	settled, ended chan struct{}
-	settleOnce     sync.Once
+	// settle closes settled, unless it is closed already.
+	settle func()
 
 	// The following fields are guarded by session.mu.
 	budget *budget
@@ -59,7 +60,9 @@ type task struct {
 
 func (s *Session) newTask(ctx context.Context, b *budget) (context.Context, *task) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	return ctx, &task{session: s, cancel: cancel, budget: b, settled: make(chan struct{}), ended: make(chan struct{})}
+	t := &task{session: s, cancel: cancel, budget: b, settled: make(chan struct{}), ended: make(chan struct{})}
+	t.settle = sync.OnceFunc(func() { close(t.settled) })
+	return ctx, t
 }
 
 // start calls run in a goroutine, and waits until it has ended or blocks. It returns the exit status, or 0 if the task
@@ -76,8 +79,6 @@ func (t *task) start(ctx context.Context, run func() int) int {
 	}
 	return t.status
 }
-
-func (t *task) settle() { t.settleOnce.Do(func() { close(t.settled) }) }
 
 // end reports that the task has ended with an exit status, or why the shell has refused it.
 func (t *task) end(ctx context.Context, status int) {
@@ -135,7 +136,10 @@ func (t *task) becomeJob(state string) bool {
 	return true
 }
 
-// spend charges commands and bytes to the budget. If that is used up, it ends the task and returns false.
+// spendCommand and spendBytes charge the budget. If that is used up, they end the task and return false.
+func (t *task) spendCommand() bool    { return t.spend(1, 0) }
+func (t *task) spendBytes(n int) bool { return t.spend(0, n) }
+
 func (t *task) spend(commands, bytes int) bool {
 	t.session.mu.Lock()
 	defer t.session.mu.Unlock()

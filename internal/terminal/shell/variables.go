@@ -2,7 +2,6 @@ package shell
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -26,26 +25,7 @@ type variable struct {
 
 // variables holds the variables and aliases of a shell. Session.mu guards it, because a command line that has become a
 // job still shares it with the foreground.
-type variables struct {
-	byName map[string]variable
-	// bytes is the size of all names and values.
-	bytes int
-}
-
-func newVariables(initial map[string]string) *variables {
-	v := &variables{byName: map[string]variable{}}
-	for name, value := range initial {
-		v.byName[name] = variable{value: value}
-		v.bytes += len(name) + len(value)
-	}
-	return v
-}
-
-func (r *runner) cloneVariables() *variables {
-	r.task.session.mu.Lock()
-	defer r.task.session.mu.Unlock()
-	return &variables{maps.Clone(r.vars.byName), r.vars.bytes}
-}
+type variables map[string]variable
 
 func (r *runner) variable(name string) variable {
 	if name == "?" {
@@ -53,7 +33,7 @@ func (r *runner) variable(name string) variable {
 	}
 	r.task.session.mu.Lock()
 	defer r.task.session.mu.Unlock()
-	return r.vars.byName[name]
+	return r.vars[name]
 }
 
 // systemVariables have a value in a real terminal, but none here. PATH is left out, because tutorials only extend it.
@@ -74,28 +54,25 @@ func (r *runner) set(name, value string, export bool) {
 	r.task.session.mu.Lock()
 	defer r.task.session.mu.Unlock()
 
-	v := r.vars
-	old, exists := v.byName[name]
-	bytes := v.bytes + len(value) - len(old.value)
-	if !exists {
-		bytes += len(name)
+	_, exists := r.vars[name]
+	bytes := len(name) + len(value)
+	for other, v := range r.vars {
+		if other != name {
+			bytes += len(other) + len(v.value)
+		}
 	}
 
-	if bytes > maxVariableBytes || !exists && len(v.byName) >= maxVariables {
+	if bytes > maxVariableBytes || !exists && len(r.vars) >= maxVariables {
 		r.task.refuse("there can be at most %d variables, with %d MiB in all", maxVariables, maxVariableBytes>>20)
 		return
 	}
-	v.byName[name] = variable{value, export || old.exported}
-	v.bytes = bytes
+	r.vars[name] = variable{value, export || r.vars[name].exported}
 }
 
 func (r *runner) unset(name string) {
 	r.task.session.mu.Lock()
 	defer r.task.session.mu.Unlock()
-	if old, exists := r.vars.byName[name]; exists {
-		delete(r.vars.byName, name)
-		r.vars.bytes -= len(name) + len(old.value)
-	}
+	delete(r.vars, name)
 }
 
 // alias returns the text of an alias, or "" if there is none or it is being expanded.
@@ -115,7 +92,7 @@ func (r *runner) assign(ctx context.Context, assignments []*syntax.Assign, expor
 		if a.Naked || a.Append {
 			value = r.variable(a.Name.Value).value + value
 		}
-		if ctx.Err() == nil && r.task.spend(0, len(value)) {
+		if ctx.Err() == nil && r.task.spendBytes(len(value)) {
 			r.set(a.Name.Value, value, export)
 		}
 	}
