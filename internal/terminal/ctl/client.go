@@ -129,7 +129,7 @@ func (c *call) run(ctx context.Context) int {
 	switch {
 	case err == nil:
 		f.status = 0
-	// lock and elect report Ctrl-C as an ordinary failure, as in etcdctl.
+	// After Ctrl-C there is no message. Only lock and elect report it, with exitFailure, as in etcdctl.
 	case !isExitError && ctx.Err() != nil, errors.Is(err, context.Canceled) && f.status != exitFailure:
 		return shell.Interrupted
 	case !isExitError && isSilent:

@@ -54,9 +54,9 @@ func (c *call) runAlarm(ctx context.Context) error {
 	response, err := do[kv.AlarmResponse](ctx, c, kv.AlarmRequest{})
 	if name == "disarm" {
 		for _, a := range response.Alarms {
-			if err == nil {
-				disarm := kv.AlarmRequest{Action: kv.DisarmAlarm, Member: a.Member, Alarm: a.Alarm}
-				_, err = do[kv.Response](ctx, c, disarm)
+			disarm := kv.AlarmRequest{Action: kv.DisarmAlarm, Member: a.Member, Alarm: a.Alarm}
+			if _, err := do[kv.Response](ctx, c, disarm); err != nil {
+				return err
 			}
 		}
 		c.node, response.Header = Status{}, kv.Header{} // etcdctl prints no header for several requests
@@ -258,7 +258,8 @@ func formatBytes(n int64) string {
 	for ; value >= 1000; units = units[1:] {
 		value /= 1000
 	}
-	value = math.Floor(value*10+0.5) / 10
+	// Round first, so that 9.96 is printed as 10.
+	value = math.Round(value*10) / 10
 	if value < 10 {
 		return fmt.Sprintf("%.1f %s", value, units[0])
 	}

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"strings"
 
 	"github.com/castaway-kv/castaway/internal/kv/etcdjson"
 	"github.com/castaway-kv/castaway/kv"
@@ -30,18 +31,9 @@ func (o object) unlessZero(name string, value any) object {
 }
 
 func (o object) MarshalJSON() ([]byte, error) {
-	out := []byte{'{'}
-	for i, m := range o {
-		value, err := json.Marshal(m.value)
-		if err != nil {
-			return nil, err
-		}
-		if i > 0 {
-			out = append(out, ',')
-		}
-		out = fmt.Appendf(out, "%q:%s", m.name, value)
-	}
-	return append(out, '}'), nil
+	// Package json removes the line breaks that marshal adds.
+	members := jsonList(o, func(m member) string { return fmt.Sprintf("%q:%s", m.name, marshal(m.value)) })
+	return []byte("{" + strings.Join(members, ",") + "}"), nil
 }
 
 // marshal returns value as a line of JSON.

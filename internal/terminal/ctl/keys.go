@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/raftsim/etcdctl"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/internal/terminal/shell"
@@ -149,9 +150,10 @@ func checkGet(l *commandLine) error {
 	if order := l.value("order"); strings.EqualFold(order, "none") {
 		return fail(exitBadFeature, "bad sort order %s", order)
 	}
-	for _, bound := range [][2]string{{"create", "Create"}, {"mod", "Mod"}} {
-		if low, high := l.number("min-"+bound[0]+"-rev"), l.number("max-"+bound[0]+"-rev"); high > 0 && low > high {
-			return fail(exitBadFeature, "getMin%sRev(=%d) > getMax%[1]sRev(=%[3]d)", bound[1], low, high)
+	for _, field := range []string{"create", "mod"} {
+		if low, high := l.number("min-"+field+"-rev"), l.number("max-"+field+"-rev"); high > 0 && low > high {
+			return fail(exitBadFeature, "getMin%sRev(=%d) > getMax%[1]sRev(=%[3]d)",
+				english.Capitalize(field), low, high)
 		}
 	}
 
@@ -188,11 +190,11 @@ func (c *call) runOperation(ctx context.Context) error {
 		c.NoteOutput(shell.Note{Revision: int64(response.At())})
 	}
 	if r, ok := response.(kv.RangeResponse); ok && len(r.KVs) == 0 && c.format() == "simple" {
+		text := "no key matches"
 		if len(c.args) > 1 {
-			c.NoteOutput(shell.Note{Text: "no key is in this range; to read two keys, use two commands"})
-		} else {
-			c.NoteOutput(shell.Note{Text: "no key matches"})
+			text = "no key is in this range; to read two keys, use two commands"
 		}
+		c.NoteOutput(shell.Note{Text: text})
 	}
 	return nil
 }

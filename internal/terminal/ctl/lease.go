@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/terminal/shell"
@@ -131,7 +130,8 @@ func (c *call) runKeepAlive(ctx context.Context) error {
 // renewLater renews a lease after a third of its TTL, as etcd's client does. While the node is unavailable, it tries
 // again. The response has the TTL 0 if the lease is gone. The only error is that of ctx.
 func (c *call) renewLater(ctx context.Context, id kv.LeaseID, ttl kv.TTL) (kv.LeaseKeepAliveResponse, error) {
-	for delay := time.Duration(ttl) * time.Second / 3; ; delay = time.Second / 2 {
+	const retryDelay = time.Second / 2
+	for delay := time.Duration(ttl) * time.Second / 3; ; delay = retryDelay {
 		if err := sleep(ctx, delay); err != nil {
 			return kv.LeaseKeepAliveResponse{}, err
 		}
@@ -164,10 +164,11 @@ func (c *call) offerLease(ctx context.Context) shell.Note {
 	// Suggest the same command with that lease.
 	args := slices.Clone(c.Args)
 	for i, arg := range args {
-		if id, isFlag := strings.CutPrefix(arg, "--lease="); isFlag && id == c.value("lease") {
+		isFlagValue := i > 0 && args[i-1] == "--lease"
+		isArgument := c.command.parent.name == "lease" && arg == c.args[0]
+		if arg == "--lease="+c.value("lease") {
 			args[i] = "--lease=" + FormatLease(last)
-		} else if i > 0 && args[i-1] == "--lease" || c.command.parent.name == "lease" && arg == c.args[0] {
-			// The ID may also be the word after --lease, or the argument of a lease subcommand.
+		} else if isFlagValue || isArgument {
 			args[i] = FormatLease(last)
 		}
 	}

@@ -1,6 +1,7 @@
 package ctl
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -156,10 +157,8 @@ func (c *call) runLock(ctx context.Context) error {
 
 	ttl := lockTTL
 	if c.has("ttl") {
-		if ttl = kv.TTL(c.number("ttl")); ttl <= 0 {
-			// etcd's client replaces such a TTL by its default.
-			ttl = sessionTTL
-		}
+		// etcd's client replaces a TTL of 0 or less by its default.
+		ttl = cmp.Or(max(kv.TTL(c.number("ttl")), 0), sessionTTL)
 	}
 	s, err := c.openSession(ctx, ttl)
 	if err != nil {
@@ -182,12 +181,13 @@ func (c *call) runLock(ctx context.Context) error {
 		c.Block(holding)
 	}
 
-	env := []string{"ETCD_LOCK_KEY=" + w.Key, fmt.Sprint("ETCD_LOCK_REV=", int64(own.Revision))}
+	env := []string{"ETCD_LOCK_KEY=" + w.Key, fmt.Sprint("ETCD_LOCK_REV=", own.Revision)}
 	status := c.Run(ctx, c.args[1:], env, holding)
 	err = c.leave(ctx, &w)
 	if status == 0 {
 		return err
-	} else if ctx.Err() != nil {
+	}
+	if ctx.Err() != nil {
 		return ctx.Err()
 	}
 	return fail(status, "exit status %d", status)

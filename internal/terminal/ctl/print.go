@@ -192,7 +192,7 @@ func (p *printer) header(node Status, revision kv.Revision) {
 	p.memberField("MemberID", node.Member)
 	// 0 stands for a header without a revision.
 	if revision > 0 {
-		p.field("Revision", int64(revision))
+		p.field("Revision", revision)
 	}
 	p.field("RaftTerm", node.Term)
 }
@@ -200,8 +200,8 @@ func (p *printer) header(node Status, revision kv.Revision) {
 func (p *printer) pairFields(prefix string, pairs ...kv.KeyValue) {
 	for _, pair := range pairs {
 		p.textField(prefix+"Key", pair.Key)
-		p.field(prefix+"CreateRevision", int64(pair.CreateRevision))
-		p.field(prefix+"ModRevision", int64(pair.ModRevision))
+		p.field(prefix+"CreateRevision", pair.CreateRevision)
+		p.field(prefix+"ModRevision", pair.ModRevision)
 		p.field(prefix+"Version", pair.Version)
 		p.textField(prefix+"Value", pair.Value)
 		p.leaseField(prefix+"Lease", pair.Lease)
@@ -242,14 +242,14 @@ func (p *printer) fields(node Status, response any) {
 		}
 	case kv.LeaseGrantResponse:
 		p.leaseField("ID", r.ID)
-		p.field("TTL", int64(r.TTL))
+		p.field("TTL", r.TTL)
 	case kv.LeaseKeepAliveResponse:
 		p.leaseField("ID", r.ID)
-		p.field("TTL", int64(r.TTL))
+		p.field("TTL", r.TTL)
 	case kv.LeaseTimeToLiveResponse:
 		p.leaseField("ID", r.ID)
-		p.field("TTL", int64(r.TTL))
-		p.field("GrantedTTL", int64(r.Granted))
+		p.field("TTL", r.TTL)
+		p.field("GrantedTTL", r.Granted)
 		for _, key := range r.Keys {
 			p.textField("Key", key)
 		}

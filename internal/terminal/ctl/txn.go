@@ -15,6 +15,13 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
+// The three lists of a transaction, in the order in which txn reads them.
+const (
+	compareList = iota
+	successList
+	failureList
+)
+
 // txnPrompts are what txn --interactive prints before each of its lists.
 var txnPrompts = []string{"compares:", "success requests (get, put, del):", "failure requests (get, put, del):"}
 
@@ -115,11 +122,12 @@ func (c *call) readTxn(ctx context.Context) (kv.Request, error) {
 	return txn, nil
 }
 
-// readTxnList reads the comparisons (list 0), the success branch (1) or the failure branch (2).
+// readTxnList reads one of the three lists into txn.
 func (c *call) readTxnList(ctx context.Context, txn *kv.TxnRequest, list int) error {
 	isTranscript := c.skipPastedPrompt(ctx, list)
 	for n := 0; !c.pastedListEnds(ctx, list); n++ {
-		if isTranscript && list == 2 && len(c.Pasted(1)) == 0 { // a web page does not show the last empty line
+		// A web page does not show the last empty line.
+		if isTranscript && list == failureList && len(c.Pasted(1)) == 0 {
 			break
 		}
 
@@ -129,8 +137,8 @@ func (c *call) readTxnList(ctx context.Context, txn *kv.TxnRequest, list int) er
 		case errors.Is(err, io.EOF):
 			f := fail(exitInvalidInput, "EOF").
 				explain("each of the three lists must end with an empty line, even the last one")
-			// If anything was read, and no line is cut off, suggest it with the missing empty lines.
-			if line == "" && list+n > 0 {
+			// Unless a line is cut off, suggest what was read, with the missing empty lines.
+			if hasRead := list > compareList || n > 0; hasRead && line == "" {
 				f.note.Suggestion, _ = formatTxn(*txn)
 			}
 			return f
@@ -211,9 +219,9 @@ func (c *call) discardPastedTxn(ctx context.Context) {
 	}
 }
 
-// addTxnLine parses a line of the comparisons (list 0), the success branch (1) or the failure branch (2) into txn.
+// addTxnLine parses a line of one of the three lists into txn.
 func (c *call) addTxnLine(ctx context.Context, txn *kv.TxnRequest, list int, line string) error {
-	if list == 0 {
+	if list == compareList {
 		compare, err := parseCompare(line)
 		txn.Compare = append(txn.Compare, compare)
 		return err
@@ -238,7 +246,7 @@ func (c *call) addTxnLine(ctx context.Context, txn *kv.TxnRequest, list int, lin
 	}
 
 	request, err := c.parseOperation(ctx, &l)
-	if list == 1 {
+	if list == successList {
 		txn.Success = append(txn.Success, request)
 	} else {
 		txn.Failure = append(txn.Failure, request)

@@ -42,13 +42,12 @@ func (c *call) parseWatch(l *commandLine) (w watcher, err error) {
 		}
 	}
 
-	if key, end := c.Getenv("ETCDCTL_WATCH_KEY"), c.Getenv("ETCDCTL_WATCH_RANGE_END"); key != "" && len(keys) > 0 {
+	switch key, end := c.Getenv("ETCDCTL_WATCH_KEY"), c.Getenv("ETCDCTL_WATCH_RANGE_END"); {
+	case key != "" && len(keys) > 0:
 		return w, fail(exitBadArguments, "bad number of arguments (found conflicting environment key)").
 			explain("unset ETCDCTL_WATCH_KEY first")
-	} else if key != "" {
+	case key != "":
 		keys = slices.DeleteFunc([]string{key, end}, func(s string) bool { return s == "" })
-	}
-	switch {
 	case len(keys) == 0:
 		return w, fail(exitBadArguments, "bad number of arguments").explain("watch needs a key")
 	case len(keys) > 2:
@@ -153,10 +152,10 @@ func (c *call) printEvents(ctx context.Context, w watcher, r watch.Response) err
 		return err
 	}
 
+	if len(w.exec) == 0 {
+		return ctx.Err()
+	}
 	for _, e := range r.Events {
-		if len(w.exec) == 0 {
-			break
-		}
 		status := c.Run(ctx, w.exec, []string{
 			fmt.Sprintf("ETCD_WATCH_REVISION=%d", r.Revision), fmt.Sprintf("ETCD_WATCH_EVENT_TYPE=%q", eventType(e)),
 			fmt.Sprintf("ETCD_WATCH_KEY=%q", e.KV.Key), fmt.Sprintf("ETCD_WATCH_VALUE=%q", e.KV.Value),
@@ -192,12 +191,13 @@ func (c *call) watchInteractively(ctx context.Context) error {
 	for {
 		line, err := g.readLine(ctx)
 		// On the terminal, io.EOF also stands for a line that is meant for the shell. Any watchers keep running.
-		if errors.Is(err, io.EOF) && c.Interactive() && len(g.delivered) > 0 {
+		if errors.Is(err, io.EOF) {
+			if !c.Interactive() || len(g.delivered) == 0 {
+				return fail(exitInvalidInput, "error reading watch request line: EOF")
+			}
 			c.Block(watching)
 			<-ctx.Done()
 			return ctx.Err()
-		} else if errors.Is(err, io.EOF) {
-			return fail(exitInvalidInput, "error reading watch request line: EOF")
 		}
 
 		var words []string
