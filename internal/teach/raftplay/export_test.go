@@ -6,7 +6,7 @@ import "math/rand/v2"
 func (r *Run) Key() string { return r.key() }
 
 // Solution returns the moves that a search from r finds, without the results of earlier searches.
-func (r *Run) Solution() []string { return r.search(maxPositions, map[string]bool{}).best.moves }
+func (r *Run) Solution() []string { return r.search(map[string]bool{}).best.moves }
 
 // IsSolvedByChance reports whether one of some random sequences of moves reaches the goals. Unlike the search, it treats
 // no two states as equal.

@@ -90,22 +90,23 @@ func formatConfiguration(c *raft.Configuration) string {
 // wholeNetwork is the headline for a network without partitions.
 const wholeNetwork = "The network is whole"
 
+// unreachable returns the members to which a partition blocks the messages of a member.
+func unreachable(w *raftsim.World, from raft.ID) []raft.ID {
+	return filter(w.MemberIDs(), func(to raft.ID) bool { return w.IsBlocked(from, to) })
+}
+
 // describeNetwork says which members can't reach which.
 func describeNetwork(w *raftsim.World) (headline, text string) {
 	ids := w.MemberIDs()
-	unreachable := func(from raft.ID) []raft.ID {
-		return filter(ids, func(to raft.ID) bool { return w.IsBlocked(from, to) })
-	}
-
 	var parts []string
 	var described []raft.ID
 	// Members that are separated from the most others come first, so that an isolated one is the subject.
 	order := slices.Clone(ids)
-	slices.SortStableFunc(order, func(a, b raft.ID) int { return len(unreachable(b)) - len(unreachable(a)) })
+	slices.SortStableFunc(order, func(a, b raft.ID) int { return len(unreachable(w, b)) - len(unreachable(w, a)) })
 	for _, id := range order {
 		isNew := func(x raft.ID) bool { return !slices.Contains(described, x) }
-		if others := filter(unreachable(id), isNew); isNew(id) && len(others) > 0 {
-			group := filter(ids, func(x raft.ID) bool { return slices.Equal(unreachable(x), unreachable(id)) })
+		if others := filter(unreachable(w, id), isNew); isNew(id) && len(others) > 0 {
+			group := filter(ids, func(x raft.ID) bool { return slices.Equal(unreachable(w, x), unreachable(w, id)) })
 			parts = append(parts, names(group)+" from "+names(others))
 			described = append(described, group...)
 		}

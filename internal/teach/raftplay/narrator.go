@@ -24,11 +24,11 @@ type remark struct {
 	text     string
 }
 
-func (b *remark) sentence() string {
-	if len(b.subjects) == 0 {
-		return b.text
+func (r *remark) sentence() string {
+	if len(r.subjects) == 0 {
+		return r.text
 	}
-	return names(b.subjects) + " " + b.text
+	return names(r.subjects) + " " + r.text
 }
 
 // narrator describes a turn by comparing the members before and after each step.
@@ -63,14 +63,14 @@ const mergeWindow = 3 * unit.Millisecond
 // already has.
 func (n *narrator) sayOf(id raft.ID, headline, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
-	for _, b := range n.remarks {
-		if b.text == text && slices.Contains(b.subjects, id) {
+	for _, r := range n.remarks {
+		if r.text == text && slices.Contains(r.subjects, id) {
 			return
 		}
 	}
 
 	subjects := []raft.ID{id}
-	isSame := func(b remark) bool { return b.text == text && b.at >= n.now-mergeWindow }
+	isSame := func(r remark) bool { return r.text == text && r.at >= n.now-mergeWindow }
 	if i := slices.IndexFunc(n.remarks, isSame); i >= 0 {
 		subjects = append(subjects, n.remarks[i].subjects...)
 		n.remarks = slices.Delete(n.remarks, i, i+1) // it is true of all its subjects only from now on
@@ -115,10 +115,10 @@ func (n *narrator) finish(w *raftsim.World) []remark {
 	}
 
 	facts := standingFacts(w)
-	for i := range facts {
+	for i, fact := range facts {
 		// An election that was lost in an earlier turn is no news.
-		if f := &facts[i]; len(f.subjects) > 0 && !slices.Contains(n.candidates, f.subjects[0]) {
-			f.headline = ""
+		if len(fact.subjects) > 0 && !slices.Contains(n.candidates, fact.subjects[0]) {
+			facts[i].headline = ""
 		}
 	}
 	return append(n.remarks, facts...)
@@ -311,9 +311,12 @@ func standingFacts(w *raftsim.World) []remark {
 	n := &narrator{now: w.Now()}
 	for _, id := range w.MemberIDs() {
 		m := w.Member(id)
+		if !m.Up {
+			continue
+		}
+
 		quorum := len(m.Members.Voters)/2 + 1
 		switch {
-		case !m.Up:
 		case m.Role == raft.Candidate:
 			n.sayOf(id, "did not win", "got only %d of the %d votes needed in term %d.",
 				len(m.Granted), quorum, m.Term)
@@ -322,11 +325,11 @@ func standingFacts(w *raftsim.World) []remark {
 				m.Term, w.Member(w.Leader()).Term)
 		}
 
-		if m.Up && m.Disk.Differing > 0 {
+		if m.Disk.Differing > 0 {
 			n.say("", "The disk of %s lacks data that it has reported as synced.", raft.Name(id))
 		}
 
-		if last, ok := w.Entry(id, m.Last.Index); ok && m.Up && m.Role == raft.Leader && last.Index > m.Commit {
+		if last, ok := w.Entry(id, m.Last.Index); ok && m.Role == raft.Leader && last.Index > m.Commit {
 			entry := formatEntries([]raft.Entry{last})
 			have := acknowledgers(&m, last.Index)
 			// The newest leader has every committed entry, but a restart or an election can leave it unaware of that.

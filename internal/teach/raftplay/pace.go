@@ -27,16 +27,16 @@ func pace(start, end unit.Time, remarks []remark) (stops []view.Stop) {
 	}
 
 	// Hurry to shortly before each remark, play the rest in slow motion, and then hold the figure still.
-	for _, b := range remarks {
-		if b.at >= end {
+	for _, r := range remarks {
+		if r.at >= end {
 			break
 		}
-		if b.at > now {
-			idleUntil(b.at - leadIn)
-			stops = append(stops, view.Stop{Time: int64(b.at), Travel: realMs(b.at - now), Hold: shortHoldMs})
-			now = b.at
+		if r.at > now {
+			idleUntil(r.at - leadIn)
+			stops = append(stops, view.Stop{Time: int64(r.at), Travel: realMs(r.at - now), Hold: shortHoldMs})
+			now = r.at
 		}
-		if b.headline != "" && len(stops) > 0 {
+		if r.headline != "" && len(stops) > 0 {
 			stops[len(stops)-1].Hold = longHoldMs
 		}
 	}

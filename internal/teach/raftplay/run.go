@@ -139,9 +139,7 @@ func runTurn(w *raftsim.World, end unit.Time, n *narrator) {
 				n.observe(w)
 			}
 		}
-		if w.Violation() == nil {
-			w.RunUntil(end)
-		}
+		w.RunUntil(end) // only the clock is left to advance
 		if end >= limit || len(w.InFlight()) == 0 {
 			return
 		}
@@ -174,7 +172,7 @@ func (r *Run) explainDeadEnd() string {
 		return ""
 	}
 
-	found := r.search(maxPositions, r.solvable)
+	found := r.search(r.solvable)
 	if !found.exhausted {
 		return ""
 	}
@@ -211,10 +209,10 @@ func (r *Run) View(w *raftsim.World) (*view.Lesson, *view.Playback) {
 		}
 	}
 
-	for _, b := range r.remarks {
-		if b.at <= w.Now() {
-			l.Narration = append(l.Narration, b.sentence())
-			l.Headline = cmp.Or(b.headline, l.Headline)
+	for _, remark := range r.remarks {
+		if remark.at <= w.Now() {
+			l.Narration = append(l.Narration, remark.sentence())
+			l.Headline = cmp.Or(remark.headline, l.Headline)
 		}
 	}
 

@@ -1,8 +1,8 @@
 package raftplay
 
 import (
+	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/castaway-kv/castaway/internal/raftsim/state"
 	"github.com/castaway-kv/castaway/raft"
@@ -33,7 +33,7 @@ type searchResult struct {
 // search looks for moves that reach all goals up to the next one with free moves, whose search space is not finite.
 // It continues from the positions with the most goals reached, breadth first. It also ends at a position in solvable,
 // to which it adds those on the way.
-func (p position) search(budget int, solvable map[string]bool) searchResult {
+func (p position) search(solvable map[string]bool) searchResult {
 	start := p.key()
 	result := searchResult{best: node{position: p, keys: []string{start}}}
 	queues := make([][]node, len(p.goals))
@@ -63,13 +63,14 @@ func (p position) search(budget int, solvable map[string]bool) searchResult {
 			if next.goal > result.best.goal {
 				result.best = next
 			}
-			if next.isDone() || next.isFree() && next.goal > p.goal || solvable[key] {
+			reachesFreeGoal := next.isFree() && next.goal > p.goal
+			if next.isDone() || reachesFreeGoal || solvable[key] {
 				for _, key := range next.keys {
 					solvable[key] = true
 				}
 				return result
 			}
-			if len(seen) > budget {
+			if len(seen) > maxPositions {
 				return result
 			}
 			queues[next.goal] = append(queues[next.goal], next)
@@ -84,14 +85,14 @@ func (p position) search(budget int, solvable map[string]bool) searchResult {
 func (p *position) key() string {
 	key := []byte(summarize(p.world, true))
 	for _, g := range p.lesson.GoalsAt(p.world) {
-		key = appendInts(key, g.Progress[0], g.Progress[1])
+		key = fmt.Appendln(key, g.Progress)
 	}
 	for i, c := range p.world.Config().Clients { // a goal may ask for a client's last response
 		if op, ok := p.world.LastOp(i); ok && c.Manual {
-			key = appendInts(key, i, int(op.Outcome), toInt(p.world.IsStaleRead(&op)))
+			key = fmt.Appendln(key, i, op.Outcome, p.world.IsStaleRead(&op))
 		}
 	}
-	return string(appendInts(key, int(p.spent)))
+	return string(fmt.Appendln(key, p.spent))
 }
 
 // summarize encodes the members and the network of w, without timers. If byRank is set, high terms are replaced by
@@ -123,31 +124,13 @@ func summarize(w *raftsim.World, byRank bool) string {
 	var text []byte
 	for i := range members {
 		m := &members[i]
-		text = appendInts(text, toInt(m.Up), toInt(m.Paused), int(m.Role), term(m.Term), int(m.Vote), int(m.Commit),
-			int(m.Snapshot), toInt(m.Disk.NextSyncLost), toInt(m.Disk.Differing > 0), int(m.MembersAt))
-		for _, other := range ids {
-			text = appendInts(text, toInt(w.IsBlocked(m.ID, other)))
-		}
+		text = fmt.Appendln(text, m.Up, m.Paused, m.Role, term(m.Term), m.Vote, m.Commit, m.Snapshot,
+			m.Disk.NextSyncLost, m.Disk.Differing > 0, m.MembersAt, unreachable(w, m.ID))
 		for _, e := range logs[i] {
-			text = append(appendInts(text, term(e.Term)), label(&e)...)
+			text = fmt.Appendln(text, term(e.Term), label(&e))
 		}
-		text = append(text, '\n')
 	}
 	return string(text)
-}
-
-func appendInts(text []byte, numbers ...int) []byte {
-	for _, n := range numbers {
-		text = append(strconv.AppendInt(text, int64(n), 10), ' ')
-	}
-	return text
-}
-
-func toInt(b bool) int {
-	if b {
-		return 1
-	}
-	return 0
 }
 
 // Solve plays a lesson with the moves that a bounded search finds, and returns the run. If the lesson can't be
@@ -156,7 +139,7 @@ func Solve(lesson *scenario.Scenario) (*Run, error) {
 	r, err := Start(lesson)
 	// A search ends at the next goal with free moves, so several may be needed.
 	for err == nil && !r.isDone() && r.deadEnd == "" {
-		moves := r.search(maxPositions, map[string]bool{}).best.moves
+		moves := r.search(map[string]bool{}).best.moves
 		if len(moves) == 0 {
 			break
 		}
