@@ -50,14 +50,13 @@ type Check struct {
 }
 
 // NewCheck begins to check an answer to a task from [Parse]. It returns the answer's mistakes instead if it has any.
-func NewCheck(t *interleave.Task, lines []Line) (*Check, []Mistake, error) {
-	c := &Check{}
+func NewCheck(t *interleave.Task, lines []Line) (c *Check, mistakes []Mistake, err error) {
+	c = &Check{}
 	for _, line := range lines {
 		c.answer = append(c.answer, interleave.AnswerLine(line))
 	}
 
 	filled, errs := t.Fill(c.answer)
-	var mistakes []Mistake
 	for _, e := range errs {
 		mistakes = append(mistakes, Mistake{e.Index, e.Err.Error()})
 	}
@@ -65,7 +64,6 @@ func NewCheck(t *interleave.Task, lines []Line) (*Check, []Mistake, error) {
 		return nil, mistakes, nil
 	}
 
-	var err error
 	if c.search, err = interleave.NewSearch(filled); err != nil {
 		return nil, nil, err
 	}
@@ -270,11 +268,11 @@ func (c *Check) draw(title string, path interleave.Path, preferredRule int) *Sch
 		s.Violation += "."
 	}
 
-	if txn, ok := last.Response.(kv.TxnResponse); ok && last.Blank() != "" {
+	if last.Response != nil && last.Blank() != "" {
 		s.Blank = last.Blank()
-		s.Branch = "else"
-		if txn.Succeeded {
-			s.Branch = "then"
+		s.Branch = "then"
+		if last.Failed() {
+			s.Branch = "else"
 		}
 	}
 	return s

@@ -1,5 +1,7 @@
 package figure
 
+import "slices"
+
 // Lanes shows leases, keys and clients over time. All times are in milliseconds.
 type Lanes struct {
 	// Start is the time at the left edge. What lies before it is cut off.
@@ -13,6 +15,11 @@ type Lanes struct {
 	Ticks []int64 `json:"ticks,omitempty"`
 	// Description says in words what the figure shows, for screen readers.
 	Description string `json:"description"`
+}
+
+// Index returns the index of the lane with a name, or -1.
+func (f *Lanes) Index(name string) int {
+	return slices.IndexFunc(f.Lanes, func(l Lane) bool { return l.Name == name })
 }
 
 // Lane is a row of Lanes.

@@ -2,7 +2,6 @@ package interleave
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/castaway-kv/castaway/internal/teach/figure"
 	"github.com/castaway-kv/castaway/kv"
@@ -100,14 +99,14 @@ func (s Statement) draw() (drawn figure.Statement) {
 	}
 
 	for _, text := range s.Lines {
-		if s.Kind == Txn && strings.HasPrefix(text, "txn ") {
-			continue
-		}
 		line := figure.Line{Code: text}
 		if s.Kind == Txn {
 			line.Keyword, line.Code = cutWord(text)
 		}
-		drawn.Lines = append(drawn.Lines, line)
+		// The line "txn NAME" only stands for a blank that is not filled.
+		if line.Keyword != "txn" {
+			drawn.Lines = append(drawn.Lines, line)
+		}
 	}
 	return drawn
 }
@@ -120,7 +119,7 @@ func (s *Step) markBranches(lines []figure.Line) {
 	}
 
 	branch, tone := "then", figure.Good
-	if s.outcome() == failed {
+	if s.Failed() {
 		branch, tone = "else", figure.Stale
 	}
 
@@ -147,8 +146,9 @@ func assigns(program []Statement, variable int) (assigned, isRevision bool) {
 			command := op.words[0].Text
 			assigned = assigned || field >= 0
 			// A get returns the value, the mod revision and the create revision. A write returns its revision.
-			isRevision = isRevision || command == "get" && (field == 1 || field == 2) ||
-				(command == "put" || command == "del") && field == 0
+			isOfKey := command == "get" && (field == 1 || field == 2)
+			isOfWrite := (command == "put" || command == "del") && field == 0
+			isRevision = isRevision || isOfKey || isOfWrite
 		}
 		for _, d := range s.decisions {
 			for _, a := range d.assigns {

@@ -110,7 +110,9 @@ func toNumber(value string) (n int64, ok bool) {
 	if value == "" {
 		return 0, true
 	}
-	if len(value) > 15 || !isDigit(value[len(value)-1]) {
+	// The test of the last character saves ParseInt from allocating an error for most texts.
+	const maxLength = 15
+	if len(value) > maxLength || !isDigit(value[len(value)-1]) {
 		return 0, false
 	}
 	n, err := strconv.ParseInt(value, 10, 64)
@@ -142,6 +144,7 @@ func operate(a, operator, b string) string {
 		x, y = int64(strings.Compare(a, b)), 0
 	}
 
+	// What remains is <, <=, > or >=.
 	if x == y {
 		return formatBool(operator == "<=" || operator == ">=")
 	}

@@ -16,7 +16,7 @@ import (
 // the client never finds out.
 var stepFacts = map[string]func(scope) bool{
 	"SUCCESS":  func(s scope) bool { return s.step.outcome() == succeeded },
-	"FAILURE":  func(s scope) bool { return s.step.outcome() == failed },
+	"FAILURE":  func(s scope) bool { return s.step.Failed() },
 	"ERROR":    func(s scope) bool { return s.step.Err != nil },
 	"TIMEOUT":  func(s scope) bool { return s.step.Move.Kind.TimesOut() },
 	"late":     func(s scope) bool { return s.step.Move.Kind == Arrive },

@@ -182,7 +182,9 @@ func (t *Task) parseOperation(text string, commands []string) (op operation, err
 	if !slices.ContainsFunc(op.values, Text.hasVariables) {
 		op.constant = parsed.Request
 	}
-	if len(names) > 1 && command != "get" && command != "watch" || len(names) > 4 {
+	const pairFields = 4
+	returnsPair := command == "get" || command == "watch"
+	if len(names) > pairFields || len(names) > 1 && !returnsPair {
 		return op, errors.New("too many variables: get returns value, mod revision, create revision and version; " +
 			"other requests return one number")
 	}
@@ -201,7 +203,7 @@ func (t *Task) parseArguments(words []syntax.Word) (values []Text, err error) {
 			value, err = t.parseOperand(argument, false)
 			// Put the "--name=" back before the argument.
 			value = slices.Insert(value, 0, literal(strings.TrimSuffix(w.Text, argument)))
-			// words[i] is the word before w.
+		// The loop skips the first word, so words[i] is the one before w.
 		case keys == 0 || words[i].Text == "--lease" || words[i].Text == "--rev":
 			value, err = t.parseOperand(w.Text, w.Literal)
 		default:

@@ -10,8 +10,8 @@ const (
 	maxStates = 1_000_000
 	// maxLevelBytes limits the estimated memory of the states of one depth. Older states are dropped.
 	maxLevelBytes = 128 << 20
-	// stateBytes estimates the memory of a state, besides what is proportional to its identity.
-	stateBytes = 2 << 10
+	// A state takes about stateBytes of memory, plus identityFactor times the length of its identity.
+	stateBytes, identityFactor = 2 << 10, 4
 	// maxSchedules is the largest count that JavaScript represents exactly.
 	maxSchedules = 1<<53 - 1
 )
@@ -83,9 +83,7 @@ func NewSearch(t *Task) (*Search, error) {
 func (s *Search) Advance(n int) (ended bool) {
 	for ; n > 0 && len(s.queue) > 0; n-- {
 		s.expand()
-		if len(s.nodes) > s.maxStates || s.levelBytes > maxLevelBytes {
-			s.overflow = true
-		}
+		s.overflow = s.overflow || len(s.nodes) > s.maxStates || s.levelBytes > maxLevelBytes
 		if s.overflow {
 			s.queue, s.level = nil, nil
 		} else if len(s.queue) == 0 {
@@ -153,7 +151,7 @@ func (s *Search) find(state *State) int32 {
 		s.level[string(s.identity)] = i
 		s.nodes = append(s.nodes, node{via: -1})
 		s.queue = append(s.queue, state)
-		s.levelBytes += stateBytes + 4*len(s.identity)
+		s.levelBytes += stateBytes + identityFactor*len(s.identity)
 	}
 	return i
 }

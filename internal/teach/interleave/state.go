@@ -193,7 +193,7 @@ func (s *State) appendIdentity(b []byte, withHistory bool) []byte {
 		b = appendStrings(appendNumbers(b, d.Client, d.Statement), d.vars...)
 		b = kv.AppendRequest(b, d.Request)
 	}
-	if leases := s.machine.Leases(); leases.Len() > 0 {
+	if leases := s.machine.Leases(); leases.Len() > 0 { // saves the cost of List
 		for _, id := range leases.List() {
 			b = appendNumbers(b, int64(id), int64(leases.TTL(id)))
 		}

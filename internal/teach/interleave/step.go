@@ -106,6 +106,9 @@ func (s *Step) outcome() outcome {
 	}
 }
 
+// Failed reports whether the step ran the else branch of a transaction.
+func (s *Step) Failed() bool { return s.outcome() == failed }
+
 // Moves returns what can happen next, by client. It is empty at the end of a schedule.
 func (s *State) Moves() (moves []Move) {
 	t := s.Task
@@ -119,7 +122,8 @@ func (s *State) Moves() (moves []Move) {
 		if !s.Done(i) {
 			moves = append(moves, Move{Client: i})
 			// A request can time out only if the program has a TIMEOUT line for it.
-			if s.timeouts < t.timeouts && s.expects(i, timedOut) && !t.Clients[i].Program[s.Clients[i].Next].isWatch() {
+			mayTimeOut := s.timeouts < t.timeouts && s.expects(i, timedOut)
+			if mayTimeOut && !t.Clients[i].Program[s.Clients[i].Next].isWatch() {
 				moves = append(moves, Move{i, LoseResponse, 0}, Move{i, LoseRequest, 0}, Move{i, Delay, 0})
 			}
 		}

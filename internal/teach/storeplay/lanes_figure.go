@@ -15,6 +15,8 @@ const (
 	lanesWindow = 18 * time.Second
 	// lanesMargin extends the lanes beyond the present, so that a state which has just begun is visible.
 	lanesMargin = time.Second
+	// tickInterval is the time between two labels of the axis.
+	tickInterval = 2 * time.Second
 )
 
 // lanesBuilder turns the moves of a run into lanes.
@@ -23,8 +25,6 @@ type lanesBuilder struct {
 	part *part
 	// present is where the bars of the current states end.
 	present int64
-	// keyLanes, clientLanes and leaseLanes map names to indexes of lanes. The last two have the names of clients.
-	keyLanes, clientLanes, leaseLanes map[string]int
 }
 
 func (r *Run) lanesFigure() *figure.Lanes {
@@ -53,56 +53,59 @@ func (r *Run) lanesFigure() *figure.Lanes {
 }
 
 func newLanesBuilder(p *part, now time.Duration) *lanesBuilder {
-	b := &lanesBuilder{
-		part: p, present: (now + lanesMargin).Milliseconds(),
-		keyLanes: map[string]int{}, clientLanes: map[string]int{}, leaseLanes: map[string]int{},
-	}
+	b := &lanesBuilder{part: p, present: (now + lanesMargin).Milliseconds()}
 	b.End = max(b.present, lanesWindow.Milliseconds())
 	b.Start = b.End - lanesWindow.Milliseconds()
 
-	add := func(indexes map[string]int, name string, lane figure.Lane) {
-		indexes[name] = len(b.Lanes.Lanes)
-		b.Lanes.Lanes = append(b.Lanes.Lanes, lane)
-	}
+	isFirstClient := true
 	for _, name := range p.lanes {
-		i := slices.IndexFunc(p.task.Clients, func(c interleave.Client) bool { return c.Name == name })
-		if i < 0 {
-			add(b.keyLanes, name, figure.Lane{Name: name})
-			continue
+		lanes := []figure.Lane{{Name: name}}
+		if i := slices.IndexFunc(p.task.Clients, func(c interleave.Client) bool { return c.Name == name }); i >= 0 {
+			lanes = []figure.Lane{{Name: "client " + name, Dotted: true}}
+			if p.start.Var(i, "LEASE") != "" || slices.ContainsFunc(p.task.Clients[i].Program, grantsLease) {
+				lanes = append(lanes, figure.Lane{Name: name + "’s lease", Tall: true})
+			}
+			// A lease lies on its client's outer side, which leaves the inner side to the arrows.
+			if isFirstClient {
+				slices.Reverse(lanes)
+			}
+			isFirstClient = false
 		}
-
-		// A lease lies on its client's outer side, which leaves the inner side to the arrows.
-		hasLease := p.start.Var(i, "LEASE") != "" || slices.ContainsFunc(p.task.Clients[i].Program, grantsLease)
-		above := len(b.clientLanes) == 0
-		if hasLease && above {
-			add(b.leaseLanes, name, figure.Lane{Name: name + "’s lease", Tall: true})
-		}
-		add(b.clientLanes, name, figure.Lane{Name: "client " + name, Dotted: true})
-		if hasLease && !above {
-			add(b.leaseLanes, name, figure.Lane{Name: name + "’s lease", Tall: true})
-		}
+		b.Lanes.Lanes = append(b.Lanes.Lanes, lanes...)
 	}
 	return b
+}
+
+// lane returns the lane with a name. If the lesson does not draw it, the result is not part of the figure.
+func (b *lanesBuilder) lane(name string) *figure.Lane {
+	if i := b.Index(name); i >= 0 {
+		return &b.Lanes.Lanes[i]
+	}
+	return &figure.Lane{}
+}
+
+// leaseLane returns the lane of the leases of the client that owns id.
+func (b *lanesBuilder) leaseLane(id kv.LeaseID) *figure.Lane {
+	return b.lane(b.part.task.LeaseOwner(id) + "’s lease")
 }
 
 func grantsLease(s interleave.Statement) bool { return strings.Contains(s.Lines[0], "lease grant") }
 
 // begin starts a bar that lasts until the present, and ends the bar before it. A bar without a kind is a gap.
-func (b *lanesBuilder) begin(lane int, at time.Duration, bar figure.Bar) {
-	bars := b.Lanes.Lanes[lane].Bars
+func (b *lanesBuilder) begin(lane *figure.Lane, at time.Duration, bar figure.Bar) {
 	bar.From, bar.To = at.Milliseconds(), b.present
-	if n := len(bars) - 1; n >= 0 && bars[n].To == b.present {
-		last := bars[n]
+	if n := len(lane.Bars) - 1; n >= 0 && lane.Bars[n].To == b.present {
+		last := &lane.Bars[n]
 		continues := last.Kind == bar.Kind && last.Tone == bar.Tone && slices.Equal(last.Labels, bar.Labels)
 		// An unchanged state keeps its bar, but a new revision gets its own even if the value is the same.
 		if continues && bar.Revision == 0 {
 			return
 		}
-		bars[n].To = bar.From
+		last.To = bar.From
 	}
 
 	if bar.Kind != "" {
-		b.Lanes.Lanes[lane].Bars = append(b.Lanes.Lanes[lane].Bars, bar)
+		lane.Bars = append(lane.Bars, bar)
 	}
 }
 
@@ -113,19 +116,12 @@ func (b *lanesBuilder) addEvents(events []kv.Event, at time.Duration, tone figur
 			bar = figure.Bar{Kind: figure.DeletedBar, Labels: []string{"deleted"}}
 		}
 		bar.Revision = int64(e.KV.ModRevision)
-		if lane, ok := b.keyLanes[e.KV.Key]; ok {
-			b.begin(lane, at, bar)
-		}
+		b.begin(b.lane(e.KV.Key), at, bar)
 	}
 }
 
 // addClientState shows in client i's lane whether it was paused during run's last move, or what it believed.
 func (b *lanesBuilder) addClientState(run *Run, i int) {
-	lane, ok := b.clientLanes[b.part.clientName(i)]
-	if !ok {
-		return
-	}
-
 	var bar figure.Bar
 	status := b.part.status(run.state, i)
 	_, hadLease := run.previous.state.Lease(i)
@@ -142,7 +138,7 @@ func (b *lanesBuilder) addClientState(run *Run, i int) {
 			bar.Tone = figure.Stale
 		}
 	}
-	b.begin(lane, run.previous.state.Now, bar)
+	b.begin(b.lane("client "+b.part.clientName(i)), run.previous.state.Now, bar)
 }
 
 func (b *lanesBuilder) addStep(s *interleave.Step) {
@@ -163,10 +159,9 @@ func (b *lanesBuilder) addStep(s *interleave.Step) {
 			b.renew(response.ID, now)
 		}
 	case kv.LeaseRevokeResponse:
-		if span := b.span(s.Request.(kv.LeaseRevokeRequest).ID); span != nil {
-			span.To = now.Milliseconds()
-			span.Expired = s.Move.Kind == interleave.Expire
-		}
+		span := b.span(s.Request.(kv.LeaseRevokeRequest).ID)
+		span.To = now.Milliseconds()
+		span.Expired = s.Move.Kind == interleave.Expire
 	default:
 		b.addArrow(s, tone)
 	}
@@ -174,8 +169,8 @@ func (b *lanesBuilder) addStep(s *interleave.Step) {
 
 // addArrow draws a request for a key whose lane is next to the client's. Other arrows would cross a lane.
 func (b *lanesBuilder) addArrow(s *interleave.Step, tone figure.Tone) {
-	client, ok := b.clientLanes[b.part.clientName(s.Move.Client)]
-	if !ok {
+	client := b.Index("client " + b.part.clientName(s.Move.Client))
+	if client < 0 {
 		return
 	}
 
@@ -185,7 +180,7 @@ func (b *lanesBuilder) addArrow(s *interleave.Step, tone figure.Tone) {
 	}
 	for _, request := range requests {
 		key, arrow := arrowFor(request, s.Response, tone)
-		if lane, ok := b.keyLanes[key]; ok && (lane == client-1 || lane == client+1) {
+		if lane := b.Index(key); lane >= 0 && (lane == client-1 || lane == client+1) {
 			arrow.At, arrow.From, arrow.To = s.Before.Now.Milliseconds(), client, lane
 			if arrow.Tone == figure.Muted { // a read points at the client
 				arrow.From, arrow.To = lane, client
@@ -217,28 +212,25 @@ func arrowFor(request kv.Request, response kv.Response, tone figure.Tone) (key s
 }
 
 func (b *lanesBuilder) addLease(id kv.LeaseID, at, ttl time.Duration) {
-	if lane, ok := b.leaseLanes[b.part.task.LeaseOwner(id)]; ok {
-		b.Lanes.Lanes[lane].Leases = append(b.Lanes.Lanes[lane].Leases, figure.LeaseSpan{
-			Labels: []string{"TTL " + formatSeconds(ttl)}, TTL: ttl.Milliseconds(),
-			Renewals: []int64{at.Milliseconds()}, To: b.present,
-		})
-	}
+	lane := b.leaseLane(id)
+	lane.Leases = append(lane.Leases, figure.LeaseSpan{
+		Labels: []string{"TTL " + formatSeconds(ttl)}, TTL: ttl.Milliseconds(),
+		Renewals: []int64{at.Milliseconds()}, To: b.present,
+	})
 }
 
-// span returns the newest lease of the client that owns id, or nil.
+// span returns the newest lease of the client that owns id. If there is none, the result is not part of the figure.
 func (b *lanesBuilder) span(id kv.LeaseID) *figure.LeaseSpan {
-	lane, ok := b.leaseLanes[b.part.task.LeaseOwner(id)]
-	if !ok || len(b.Lanes.Lanes[lane].Leases) == 0 {
-		return nil
+	spans := b.leaseLane(id).Leases
+	if len(spans) == 0 {
+		return &figure.LeaseSpan{}
 	}
-	spans := b.Lanes.Lanes[lane].Leases
 	return &spans[len(spans)-1]
 }
 
 func (b *lanesBuilder) renew(id kv.LeaseID, at time.Duration) {
-	if span := b.span(id); span != nil {
-		span.Renewals = append(span.Renewals, at.Milliseconds())
-	}
+	span := b.span(id)
+	span.Renewals = append(span.Renewals, at.Milliseconds())
 }
 
 // finish ends the leases that still exist at the present, and adds the ticks and the description.
@@ -253,7 +245,7 @@ func (b *lanesBuilder) finish(now time.Duration) {
 
 	// The present comes first, because the figure skips a label that overlaps an earlier one.
 	b.Ticks = []int64{now.Milliseconds()}
-	for t := time.Duration(0); t < now; t += 2 * time.Second {
+	for t := time.Duration(0); t < now; t += tickInterval {
 		if t.Milliseconds() >= b.Start {
 			b.Ticks = append(b.Ticks, t.Milliseconds())
 		}

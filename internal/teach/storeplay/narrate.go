@@ -210,14 +210,15 @@ func describeLeaseEnd(s *interleave.Step) string {
 func (r *Run) describeTxn(name string, s *interleave.Step) (headline, facts string) {
 	headline, facts = describeWrite(name, s.Events)
 	var held []string
-	for _, compare := range s.Request.(kv.TxnRequest).Compare {
+	txn := s.Request.(kv.TxnRequest)
+	for _, compare := range txn.Compare {
 		c := figure.Compare(s.Before.Machine().Store(), compare, r.part.task.LeaseOwner)
 		if c.Holds {
 			held = append(held, describeField(s, compare, c.Actual))
 			continue
 		}
 
-		if len(s.Request.(kv.TxnRequest).Failure) == 0 {
+		if len(txn.Failure) == 0 {
 			facts = "So the transaction wrote nothing."
 		} else if len(s.Events) == 0 {
 			facts = "So the transaction ran its **else** branch and wrote nothing."

@@ -25,7 +25,7 @@ func (r *Run) storeFigure() figure.Store {
 	for i := range p.task.Clients {
 		f.Clients = append(f.Clients, r.clientFigure(i, steps))
 	}
-	if len(r.steps) == 1 && failed(r.steps[0]) && len(r.steps[0].Events) == 0 {
+	if len(r.steps) == 1 && r.steps[0].Failed() && len(r.steps[0].Events) == 0 {
 		f.Keys.Note = "unchanged by " + p.clientName(r.steps[0].Move.Client)
 	}
 
@@ -34,12 +34,6 @@ func (r *Run) storeFigure() figure.Store {
 		f.History.Rows = append(f.History.Rows, p.row(s))
 	}
 	return f
-}
-
-// failed reports whether a step ran the else branch of a transaction.
-func failed(s *interleave.Step) bool {
-	txn, ok := s.Response.(kv.TxnResponse)
-	return ok && !txn.Succeeded
 }
 
 func (r *Run) clientFigure(i int, steps []*interleave.Step) figure.Client {

@@ -52,7 +52,7 @@ func (r *Run) Lesson() view.Lesson {
 	l := view.Lesson{Moves: r.moves, Offers: []view.Offer{}, DeadEnd: r.deadEnd}
 	for i, p := range r.lesson.parts {
 		for j, g := range p.goals {
-			reached := i < r.partIndex() || p == r.part && r.reached[j]
+			reached := i < r.partIndex() || p == r.part && r.reached[j] // earlier parts are complete
 			hints := append([]string{}, g.hints...)
 			if i > r.partIndex() {
 				hints = []string{"This goal needs other programs. Press “" + p.label + "” first."}

@@ -93,7 +93,7 @@ func (r *replay) lanes() *figure.Lanes {
 		// The clients talk to the leader, so a follower forwards only what it proposes itself.
 		if _, forwards := e.Message.(*raft.ForwardProposal); forwards && e.Kind == trace.MessageSent {
 			f.Arrows = append(f.Arrows, figure.Arrow{
-				At: millis(e.Time), From: laneIndex(f, raft.Name(e.Member)), To: laneIndex(f, "lock"),
+				At: millis(e.Time), From: f.Index(raft.Name(e.Member)), To: f.Index("lock"),
 				Labels: []string{"revokes the lease", "revokes"}, Tone: figure.Bad,
 			})
 		}
@@ -115,10 +115,6 @@ func (r *replay) lanes() *figure.Lanes {
 // roundTick rounds a time in milliseconds to hundredths of a second.
 func roundTick(ms int64) int64 { return (ms + 5) / 10 * 10 }
 
-func laneIndex(f *figure.Lanes, name string) int {
-	return slices.IndexFunc(f.Lanes, func(l figure.Lane) bool { return l.Name == name })
-}
-
 // hasLock reports whether the clients are programs that take a lock.
 func (r *replay) hasLock() bool {
 	return slices.ContainsFunc(r.world.Config().Clients, func(c raftsim.Client) bool { return c.Workload != nil })
@@ -132,11 +128,8 @@ func (r *replay) leaseLane() figure.Lane {
 			span := r.leaseSpan(id)
 			// A client that waits for the lock has a lease too, which would hide the holder's.
 			// So begin at the last renewal before the key was written.
-			if first := slices.IndexFunc(span.Renewals, func(t int64) bool { return t > millis(w.at) }); first > 1 {
-				span.Renewals = span.Renewals[first-1:]
-			} else if first < 0 {
-				span.Renewals = span.Renewals[len(span.Renewals)-1:]
-			}
+			earlier, _ := slices.BinarySearch(span.Renewals, millis(w.at)+1)
+			span.Renewals = span.Renewals[max(0, earlier-1):]
 			lane.Leases = append(lane.Leases, span)
 		}
 	}
@@ -150,7 +143,7 @@ func (r *replay) leaseSpan(id kv.LeaseID) figure.LeaseSpan {
 		grant, _ := op.Response.(kv.LeaseGrantResponse)
 		renewal, _ := op.Response.(kv.LeaseKeepAliveResponse)
 		if grant.ID == id {
-			span.TTL = int64(grant.TTL) * 1000
+			span.TTL = millis(unit.Time(grant.TTL) * unit.Second)
 			span.Labels = []string{fmt.Sprintf("%s’s lease, TTL %d s", op.Name, grant.TTL), op.Name + "’s"}
 		}
 		if grant.ID == id || renewal.ID == id && renewal.TTL > 0 {
@@ -233,8 +226,7 @@ func (r *replay) clientLane(name string) figure.Lane {
 
 // arrowOf returns the arrow for an operation, or false if the figure omits it.
 func (r *replay) arrowOf(f *figure.Lanes, op *record.Op) (figure.Arrow, bool) {
-	lane := func(name string) int { return laneIndex(f, name) }
-	arrow := figure.Arrow{At: millis(op.Called), From: lane("client " + op.Name), To: lane(raft.Name(op.Member))}
+	arrow := figure.Arrow{At: millis(op.Called), From: f.Index("client " + op.Name), To: f.Index(raft.Name(op.Member))}
 	request := op.Request
 	if txn, ok := request.(kv.TxnRequest); ok {
 		request = txn.Success[0]
@@ -249,11 +241,11 @@ func (r *replay) arrowOf(f *figure.Lanes, op *record.Op) (figure.Arrow, bool) {
 	case r.hasLock() && isTxn && !txn.Succeeded:
 		compare := figure.Compare(r.world.CommittedStore(), op.Request.(kv.TxnRequest).Compare[0], nil)
 		text := fmt.Sprintf("expected %s, actual %s", compare.Expected.Text, compare.Actual.Text)
-		arrow.To = lane(put.Key)
+		arrow.To = f.Index(put.Key)
 		arrow.Tone = figure.Stale
 		arrow.Labels = []string{"FAILURE: " + text, "FAILURE"}
 	case r.hasLock():
-		arrow.To, arrow.Labels = lane(put.Key), []string{"writes"}
+		arrow.To, arrow.Labels = f.Index(put.Key), []string{"writes"}
 	case isPut:
 		arrow.Labels = []string{"writes " + put.Value}
 	case !op.Ended || op.Outcome != linearize.Completed:
