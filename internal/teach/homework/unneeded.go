@@ -25,6 +25,7 @@ func unneededActions(task, run *scenario.Scenario, reached []scenario.GoalResult
 	var unneeded []string
 	schedule := run.Config().Schedule
 	budget := maxTrialSteps
+
 	// given counts the task's own actions, which are never removed.
 	given := map[string]int{}
 	setup := task.Config()

@@ -84,34 +84,34 @@ func (l *Lesson) setNotes(blocks []Block) error {
 		items = append(items, block.Items...)
 	}
 
-	var notes []Note
 	for i, label := range noteLabels {
 		if i >= len(items) || len(items[i]) == 0 || !strings.HasPrefix(items[i][0].Text, label+": ") {
 			return fmt.Errorf("the notes for the lecturer lack %q: expected a list with %s, in this order",
 				label, strings.Join(noteLabels, ", "))
 		}
 		items[i][0].Text = strings.TrimPrefix(items[i][0].Text, label+": ")
-		notes = append(notes, Note{label, items[i]})
+		// The page shows these three elsewhere.
+		if label != "After it" && label != "Figure" && label != "Ends with" {
+			l.Notes = append(l.Notes, Note{label, items[i]})
+		}
 	}
-	if n := len(notes); len(items) > n {
+	if n := len(noteLabels); len(items) > n {
 		return fmt.Errorf("the notes for the lecturer end with %q: found %q after it", noteLabels[n-1], items[n])
 	}
 
-	// The indexes are those of noteLabels.
-	minutes, err := strconv.Atoi(notes[1].Text.String())
+	note := func(label string) string { return items[slices.Index(noteLabels, label)].String() }
+	minutes, err := strconv.Atoi(note("Minutes"))
 	if err != nil || minutes < 1 {
-		return fmt.Errorf("minutes: expected a number, found %q", notes[1].Text)
+		return fmt.Errorf("minutes: expected a number, found %q", note("Minutes"))
 	}
 
-	l.Objective = notes[0].Text.String()
+	l.Objective = note("After it")
 	l.Minutes = minutes
-	l.Figure = notes[3].Text.String()
-	// The objective, the figure and the ending are not listed among the notes.
-	l.Notes = slices.Concat(notes[1:3], notes[5:])
-	if buildsOn := notes[2].Text.String(); buildsOn != "nothing" {
+	l.Figure = note("Figure")
+	if buildsOn := note("Builds on"); buildsOn != "nothing" {
 		l.BuildsOn = slices.Sorted(strings.SplitSeq(buildsOn, ", "))
 	}
-	return l.setEnding(notes[4].Text.String())
+	return l.setEnding(note("Ends with"))
 }
 
 // setEnding parses the note "Ends with", such as "exercise counter, exercise transfer".

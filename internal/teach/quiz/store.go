@@ -42,7 +42,7 @@ func (t *transcript) list(format string, args ...any) {
 // get returns a key at a revision, or now if that is 0. The result is zero if the key does not exist.
 func (t *transcript) get(key string, revision kv.Revision) kv.KeyValue {
 	found := t.apply(kv.RangeRequest{Span: kv.Span{Key: key}, Revision: revision}).(kv.RangeResponse).KVs
-	return append(found, kv.KeyValue{})[0]
+	return append(found, kv.KeyValue{})[0] // the zero pair comes first only if nothing was found
 }
 
 // randomWrite returns a put of x or y, or now and then a delete of one that exists.
@@ -79,7 +79,8 @@ func revisionsQuestion(rng *rand.Rand) *Question {
 	t.Multiple = true
 	// Each claim is either right or off by one.
 	claim := func(field string, actual int64) {
-		n := actual + int64(rng.IntN(2)*(2*rng.IntN(2)-1))
+		offset, sign := rng.IntN(2), 2*rng.IntN(2)-1
+		n := actual + int64(offset*sign)
 		t.offer(n == actual, "The %s of x is %d", field, n)
 	}
 	claim("create revision", int64(x.CreateRevision))
