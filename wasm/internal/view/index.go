@@ -23,6 +23,9 @@ const (
 	maxTrackOps   = 500
 )
 
+// maxCachedOps bounds runIndex.cachedOps.
+const maxCachedOps = 4 * maxTrackOps
+
 // runIndex organizes the notable events (landmarks) of one timeline branch for display: periods of roles and faults,
 // client operations, and trace lines. It grows as more of the branch is simulated.
 type runIndex struct {
@@ -31,9 +34,9 @@ type runIndex struct {
 	roles        []protocol.RoleSpan
 	faults       []protocol.FaultSpan
 	ops          cow.Vector[indexedOp]
-	// lines holds the indexes of the notable events (landmarks) that the trace panel can show: responses to clients
-	// in lines[0], and all other events in lines[1].
-	lines [2]cow.Vector[int32]
+	// responseLines and otherLines hold the indexes of the landmarks that the trace panel can show: responses to
+	// clients, and all other events.
+	responseLines, otherLines cow.Vector[int32]
 	// lineCache maps the index of a notable event (landmark) to its formatted trace line.
 	lineCache map[int32]protocol.TraceLine
 	// console lists the operations that the user typed into the playground's console, as indexes into runIndex.ops.
@@ -58,8 +61,8 @@ type runIndex struct {
 	safetyViolationAt unit.Time
 }
 
-// indexedOp is the compact record of a client operation. It holds the 1-based indexes of its call and return among the
-// timeline's recorded events, and the time and store revision at which it was applied. Zero means "not yet".
+// indexedOp is the compact record of a client operation. It holds the indexes of its call and return among the
+// timeline's landmarks, and the time and store revision at which it was applied. Except in called, 0 means "not yet".
 type indexedOp struct {
 	called, ended int32
 	effect        int64
@@ -153,8 +156,7 @@ func (b *Builder) opAt(id timeline.BranchID, idx *runIndex, i int, numEvents int
 		return o
 	}
 
-	// called and ended are 1-based indexes of recorded events. ended is 0 while the operation is pending.
-	called := b.timeline.LandmarkOf(id, int(x.called-1))
+	called := b.timeline.LandmarkOf(id, int(x.called))
 	if !ok {
 		o = protocol.Op{
 			ID:           i,
@@ -171,20 +173,22 @@ func (b *Builder) opAt(id timeline.BranchID, idx *runIndex, i int, numEvents int
 			o.Command = describe.TxnCommand(called.Request)
 		}
 		if x.ended > 0 {
-			end := b.timeline.LandmarkOf(id, int(x.ended-1))
+			end := b.timeline.LandmarkOf(id, int(x.ended))
 			o.Member = int(end.Member)
 			o.Return = int64(end.Time)
 			o.Outcome, o.Response = describe.EventResult(&end.Event)
 		}
+		if len(idx.cachedOps) >= maxCachedOps {
+			clear(idx.cachedOps)
+		}
 		idx.cachedOps[i] = o
-		idx.evictCachedOps(i)
 	}
 
 	// Take back what had not happened yet.
 	if x.effectEvent > numEvents {
 		o.Effect, o.Revision = 0, 0
 	}
-	if x.ended > 0 && b.timeline.LandmarkOf(id, int(x.ended-1)).Count > numEvents {
+	if x.ended > 0 && b.timeline.LandmarkOf(id, int(x.ended)).Count > numEvents {
 		o.Member = int(called.Member)
 		o.Return = 0
 		o.Outcome, o.Response = protocol.OpPending, ""
@@ -192,41 +196,24 @@ func (b *Builder) opAt(id timeline.BranchID, idx *runIndex, i int, numEvents int
 	return o
 }
 
-// evictCachedOps bounds the cache of formatted client operations. If the cache is too large, it drops operations far
-// before history index newestOpIndex, and then everything if that was not enough.
-func (idx *runIndex) evictCachedOps(newestOpIndex int) {
-	if len(idx.cachedOps) <= 4*maxTrackOps {
-		return
-	}
-	for i := range idx.cachedOps {
-		if i < newestOpIndex-2*maxTrackOps {
-			delete(idx.cachedOps, i)
-		}
-	}
-	if len(idx.cachedOps) > 4*maxTrackOps {
-		clear(idx.cachedOps)
-	}
-}
-
 // addLandmark indexes m, a landmark: a notable simulation event, such as a crash or a client's response. It lists m
 // for the UI's event log, and records any Raft role, fault or client operation that m starts or ends.
 func (idx *runIndex) addLandmark(m *timeline.Landmark) {
 	number := int32(idx.numLandmarks)
-	// lines[0] has the responses to clients, and lines[1] all other events.
 	switch m.Kind {
 	case trace.OpInvoked:
 	case trace.OpCompleted, trace.OpRefused:
-		idx.lines[0].Append(number)
+		idx.responseLines.Append(number)
 	case trace.WatchDelivered:
 		switch {
 		case len(m.WatchResponse.Events) > 0:
-			idx.lines[0].Append(number)
+			idx.responseLines.Append(number)
 			idx.watchDeliveries[m.Client] = append(idx.watchDeliveries[m.Client], number)
 		case m.WatchResponse.Reason != "":
-			idx.lines[1].Append(number)
+			idx.otherLines.Append(number)
 		}
 	default:
-		idx.lines[1].Append(number)
+		idx.otherLines.Append(number)
 	}
 
 	switch m.Kind {
@@ -236,9 +223,8 @@ func (idx *runIndex) addLandmark(m *timeline.Landmark) {
 	case trace.RoleChanged:
 		idx.addRole(m, protocol.Role(m.Role.String()))
 	case trace.MemberCrashed, trace.MemberRemoved, trace.DiskFailed:
-		idx.addRole(m, protocol.RoleDown)
 		idx.closeFault(&idx.pauseSpan[m.Member], m)
-		idx.openFault(&idx.downSpan[m.Member], m, raft.Name(m.Member)+" down", int(m.Member))
+		idx.addOutage(m)
 	case trace.PropertyViolated:
 		idx.safetyViolationAt = m.Time
 	case trace.LinkFlapped:
@@ -249,11 +235,10 @@ func (idx *runIndex) addLandmark(m *timeline.Landmark) {
 		if m.Client == scenario.ConsoleClient {
 			idx.console = append(idx.console, idx.ops.Len())
 		}
-		// called and ended are 1-based, so that 0 can mean "not yet".
-		idx.ops.Append(indexedOp{called: number + 1})
+		idx.ops.Append(indexedOp{called: number})
 	case trace.OpCompleted, trace.OpRefused, trace.OpUnknown:
 		x := idx.ops.At(m.Op)
-		x.ended = number + 1
+		x.ended = number
 		idx.ops.Set(m.Op, x)
 		delete(idx.cachedOps, m.Op)
 	default:
@@ -298,6 +283,12 @@ func (idx *runIndex) addRole(m *timeline.Landmark, r protocol.Role) {
 	idx.roleSpan[m.Member] = len(idx.roles)
 }
 
+// addOutage records that m.Member goes down at the time of event m.
+func (idx *runIndex) addOutage(m *timeline.Landmark) {
+	idx.addRole(m, protocol.RoleDown)
+	idx.openFault(&idx.downSpan[m.Member], m, raft.Name(m.Member)+" down", int(m.Member))
+}
+
 // addAction records the start or end of the faults that m.Action, such as a partition or a heal, injects or removes.
 func (idx *runIndex) addAction(m *timeline.Landmark) {
 	targets := affectedMembers(m.Action)
@@ -316,8 +307,7 @@ func (idx *runIndex) addAction(m *timeline.Landmark) {
 		// No pair of members matches this one, so only healing everything ends a ring.
 		idx.addPartition(m, nil, []memberPair{{}}, "ring")
 	case action.Kill:
-		idx.addRole(m, protocol.RoleDown)
-		idx.openFault(&idx.downSpan[m.Member], m, raft.Name(m.Member)+" down", int(m.Member))
+		idx.addOutage(m)
 	case action.Pause:
 		idx.openFault(&idx.pauseSpan[m.Member], m, raft.Name(m.Member)+" paused", int(m.Member))
 	case action.Resume:
@@ -411,8 +401,7 @@ func (idx *runIndex) healAll(m *timeline.Landmark) {
 }
 
 // pairsBetween returns every pair of one member from a and one from b.
-func pairsBetween(a, b []action.Target) []memberPair {
-	var list []memberPair
+func pairsBetween(a, b []action.Target) (list []memberPair) {
 	for _, x := range a {
 		for _, y := range b {
 			list = append(list, memberPair{min(x, y), max(x, y)})

@@ -107,7 +107,8 @@ func failedTransactions(w *raftsim.World, first raft.Index) (indexes []raft.Inde
 		}
 		txn, _ := op.Request.(kv.TxnRequest)
 		response, ok := op.Effect.Response.(kv.TxnResponse)
-		if ok && !response.Succeeded && !op.Effect.Lost && kv.ReadOnly(kv.TxnRequest{Failure: txn.Failure}) {
+		hasFailed := ok && !response.Succeeded && !op.Effect.Lost
+		if hasFailed && kv.ReadOnly(kv.TxnRequest{Failure: txn.Failure}) {
 			indexes = append(indexes, op.Effect.Index)
 		}
 	}

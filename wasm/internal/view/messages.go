@@ -67,12 +67,7 @@ func newestMessages(list []protocol.Message) []protocol.Message {
 	slices.Sort(sent)
 	oldest := sent[len(sent)-maxMessages]
 
-	kept := list[:0]
-	for i := range list {
-		if list[i].Sent >= oldest {
-			kept = append(kept, list[i])
-		}
-	}
+	kept := slices.DeleteFunc(list, func(m protocol.Message) bool { return m.Sent < oldest })
 	// There can be too many if several were sent at the time oldest.
 	return kept[:maxMessages]
 }
@@ -258,7 +253,7 @@ func formatEntry(e *raft.Entry) string {
 // describeClientMessage fills in m's kind, label and fields from x, the request or the response of operation op.
 func describeClientMessage(m *protocol.Message, op record.Op, x *raftsim.MessageView) {
 	request := describe.Clip(fmt.Sprint(op.Request))
-	f := fieldList{}
+	var f fieldList
 	f.add("operation", x.Op)
 	f.add("request", request)
 	if x.Retry > 0 {
@@ -285,7 +280,7 @@ func describeClientMessage(m *protocol.Message, op record.Op, x *raftsim.Message
 
 // describeWatchMessage fills in m's kind, label and fields from x, a message on a watch stream.
 func describeWatchMessage(m *protocol.Message, x *raftsim.MessageView) {
-	f := fieldList{}
+	var f fieldList
 	f.add("stream", x.Stream)
 	m.Kind = protocol.MsgWatchRequest
 	switch x.StreamKind {

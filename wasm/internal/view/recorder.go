@@ -46,7 +46,7 @@ func (b *Builder) syncRecorder() {
 	}
 
 	// Start over if another member is selected, or the diagram was opened or closed.
-	if x := b.recorder; x == nil || x.member != member || (x.window == 0) != (window == 0) {
+	if r := b.recorder; r == nil || r.member != member || (r.window == 0) != (window == 0) {
 		b.recorder = &eventRecorder{count: outOfSync, member: member}
 	}
 	b.recorder.window = window
@@ -56,34 +56,34 @@ func (b *Builder) syncRecorder() {
 
 // Before is called before each simulation step. It saves the state of the member selected in the UI, so that the
 // step's changes can be highlighted.
-func (x *eventRecorder) Before(w *raftsim.World) {
-	x.beforeStep = nil // the member may not exist yet
-	if id := existingMember(w, int(x.member)); id != 0 {
-		x.beforeStep = new(w.Member(id))
+func (r *eventRecorder) Before(w *raftsim.World) {
+	r.beforeStep = nil // the member may not exist yet
+	if id := existingMember(w, int(r.member)); id != 0 {
+		r.beforeStep = new(w.Member(id))
 	}
 }
 
 // After is called after each simulation step, and records that step's events. After a seek has skipped steps, it
 // records nothing until catchUp has replayed them.
-func (x *eventRecorder) After(w *raftsim.World) {
+func (r *eventRecorder) After(w *raftsim.World) {
 	count := w.Steps()
-	if x.count != count-1 {
-		x.count = outOfSync
-		x.diagram = diagramBuffer{}
-		x.beforeChange = nil
+	if r.count != count-1 {
+		r.count = outOfSync
+		r.diagram = diagramBuffer{}
+		r.beforeChange = nil
 	}
-	if x.count == outOfSync && count != 1 { // events were missed, unless this is the run's first one
+	if r.count == outOfSync && count != 1 { // events were missed, unless this is the run's first one
 		return
 	}
 
-	x.count = count
+	r.count = count
 	events := w.Events()
-	if x.member != 0 && affectsMember(events, x.member) {
-		x.beforeChange = x.beforeStep
-		x.changedAt = w.Steps()
+	if r.member != 0 && affectsMember(events, r.member) {
+		r.beforeChange = r.beforeStep
+		r.changedAt = count
 	}
-	if x.window != 0 {
-		x.diagram.add(w, events)
+	if r.window != 0 {
+		r.diagram.add(w, events)
 	}
 }
 
@@ -92,36 +92,37 @@ func affectsMember(events []trace.Event, id raft.ID) bool {
 	for i := range events {
 		e := &events[i]
 		// In the events of a message, Member is the sender and Peer the receiver.
-		if e.Member == id && e.Kind != trace.MessageDelivered && e.Kind != trace.MessageDropped ||
-			e.Peer == id && e.Kind == trace.MessageDelivered {
+		isReceived := e.Peer == id && e.Kind == trace.MessageDelivered
+		isLocal := e.Member == id && e.Kind != trace.MessageDelivered && e.Kind != trace.MessageDropped
+		if isReceived || isLocal {
 			return true
 		}
 	}
 	return false
 }
 
-// catchUp brings x up to date with w after the playhead has jumped, by replaying the last maxRecentEvents events of t.
-func (x *eventRecorder) catchUp(t *timeline.Timeline, w *raftsim.World) {
-	if x.count == w.Steps() {
+// catchUp brings r up to date with w after the playhead has jumped, by replaying the last maxRecentEvents events of t.
+func (r *eventRecorder) catchUp(t *timeline.Timeline, w *raftsim.World) {
+	if r.count == w.Steps() {
 		return
 	}
 
-	*x = eventRecorder{member: x.member, window: x.window}
+	*r = eventRecorder{member: r.member, window: r.window}
 	replay := t.WorldAt(w.Steps() - maxRecentEvents)
-	x.count = replay.Steps()
-	x.diagram.commit = replay.CommitIndex()
+	r.count = replay.Steps()
+	r.diagram.commit = replay.CommitIndex()
 	for replay.Steps() < w.Steps() {
-		x.Before(replay)
+		r.Before(replay)
 		replay.Step()
-		x.After(replay)
+		r.After(replay)
 	}
 }
 
-// previousState returns the state that x.member, the member selected in the UI, had before the last event that
+// previousState returns the state that r.member, the member selected in the UI, had before the last event that
 // affected it. It returns nil if none of w's last maxRecentEvents events did.
-func (x *eventRecorder) previousState(w *raftsim.World) *raftsim.MemberView {
-	if x.changedAt <= w.Steps()-maxRecentEvents {
+func (r *eventRecorder) previousState(w *raftsim.World) *raftsim.MemberView {
+	if r.changedAt <= w.Steps()-maxRecentEvents {
 		return nil
 	}
-	return x.beforeChange
+	return r.beforeChange
 }

@@ -180,29 +180,23 @@ func clientMessage(w *raftsim.World, e *trace.Event) protocol.Message {
 // diagramPoints returns the markers that the space-time diagram draws for e, one per affected member. Client events
 // have none.
 func diagramPoints(e *trace.Event) (points []protocol.Point) {
-	if isClientEvent(e.Kind) {
+	if isClientEvent(e.Kind) || e.Member == 0 && e.Kind != trace.ActionDone {
+		return nil
+	}
+	text, ok := e.Sentence()
+	if !ok {
 		return nil
 	}
 
+	// An action without a member is drawn at the members that it targets.
 	targets := []action.Target{action.Target(e.Member)}
-	// An event without a member is drawn only if it is an action, at the members that it targets.
 	if e.Member == 0 {
-		if e.Kind != trace.ActionDone {
-			return nil
-		}
 		targets = affectedMembers(e.Action)
 	}
-
-	text, ok := e.Sentence()
 	for _, t := range targets {
-		if ok {
-			points = append(points, protocol.Point{
-				Time:   int64(e.Time),
-				Member: int(t),
-				Kind:   lineKind(e.Kind),
-				Text:   describe.Clip(text),
-			})
-		}
+		points = append(points, protocol.Point{
+			Time: int64(e.Time), Member: int(t), Kind: lineKind(e.Kind), Text: describe.Clip(text),
+		})
 	}
 	return points
 }

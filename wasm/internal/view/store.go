@@ -8,7 +8,6 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/lease"
-	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
@@ -42,29 +41,20 @@ func (b *Builder) store(pos playhead) protocol.Store {
 		Member: int(id), Revision: int64(from.Revision()), Compacted: max(0, int64(from.Compacted())),
 		Leases: listLeases(w, id), Watchers: b.watchers(pos),
 	}
-	out.At, out.Keys, out.Count = keysAt(from, b.options.Revision)
+
+	// Show the current revision if the selected one can't be read.
+	read := kv.RangeRequest{Span: kv.Prefix(""), Revision: kv.Revision(b.options.Revision), Limit: maxKeys}
+	found, err := from.Range(read)
+	if err != nil {
+		read.Revision = 0
+		found, _ = from.Range(read)
+	}
+
+	out.At, out.Count = cmp.Or(int64(read.Revision), out.Revision), found.Count
+	for _, p := range found.KVs {
+		out.Keys = append(out.Keys, toProtocolKey(&p))
+	}
 	return out
-}
-
-// keysAt reads store at wantedRev, or at its current revision if wantedRev is 0 or unavailable. It returns the
-// revision that it read, the first maxKeys keys, and the total number of keys.
-func keysAt(store *mvcc.Store, wantedRev int64) (revision int64, keys []protocol.Key, count int64) {
-	if wantedRev > 0 {
-		r, err := store.Range(kv.RangeRequest{Span: kv.Prefix(""), Revision: kv.Revision(wantedRev), Limit: maxKeys})
-		if err == nil {
-			for _, p := range r.KVs {
-				keys = append(keys, toProtocolKey(&p))
-			}
-			return wantedRev, keys, r.Count
-		}
-	}
-
-	for p := range store.All() {
-		if count++; count <= maxKeys {
-			keys = append(keys, toProtocolKey(&p))
-		}
-	}
-	return int64(store.Revision()), keys, count
 }
 
 // toProtocolKey converts p to the UI's representation, truncating a long key or value.
@@ -93,23 +83,23 @@ func Lessor(w *raftsim.World) *lease.Lessor {
 	return nil
 }
 
-// listLeases returns up to maxLeases leases of member id, or of Lessor(w) if id is 0. Their remaining time is measured
+// listLeases returns up to maxLeases leases of member, or of Lessor(w) if that is 0. Their remaining time is measured
 // by the leader's clock.
-func listLeases(w *raftsim.World, id raft.ID) (list []protocol.Lease) {
+func listLeases(w *raftsim.World, member raft.ID) (list []protocol.Lease) {
 	lessor := Lessor(w)
-	if id != 0 {
-		lessor = w.Leases(id)
+	if member != 0 {
+		lessor = w.Leases(member)
 	}
 	if lessor == nil {
 		return list
 	}
 
-	for x, ttl := range lessor.All() {
+	for id, ttl := range lessor.All() {
 		if len(list) == maxLeases {
 			break
 		}
-		l := protocol.Lease{ID: x.String(), TTL: int64(ttl) * int64(unit.Second), Remaining: w.LeaseRemaining(x)}
-		for key := range lessor.Keys(x) {
+		l := protocol.Lease{ID: id.String(), TTL: int64(ttl) * int64(unit.Second), Remaining: w.LeaseRemaining(id)}
+		for key := range lessor.Keys(id) {
 			if len(l.Keys) == maxLeaseKeys {
 				break
 			}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/castaway-kv/castaway/internal/cow"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
@@ -15,8 +16,7 @@ func (b *Builder) traceLines() []protocol.TraceLine {
 	idx := b.updateIndex(b.playhead())
 	until := b.timeline.NumLandmarksUntil(b.timeline.World().Steps())
 	// Responses and other events each get half of the lines.
-	for k := range idx.lines {
-		numbers := &idx.lines[k]
+	for _, numbers := range []*cow.Vector[int32]{&idx.responseLines, &idx.otherLines} {
 		n := sort.Search(numbers.Len(), func(i int) bool { return int(numbers.At(i)) >= until })
 		for room := maxTraceLines / 2; n > 0 && room > 0; n-- {
 			if number := numbers.At(n - 1); b.traceLine(idx, number).Text != "" {
@@ -83,7 +83,7 @@ func (b *Builder) consoleOps() (list []protocol.Op) {
 
 	// Skip the requests that were sent after the playhead.
 	n := len(idx.console)
-	for n > 0 && b.timeline.Landmark(int(idx.ops.At(idx.console[n-1]).called-1)).Count > count {
+	for n > 0 && b.timeline.Landmark(int(idx.ops.At(idx.console[n-1]).called)).Count > count {
 		n--
 	}
 	for _, i := range tail(idx.console[:n], maxConsoleOps) {

@@ -1,6 +1,8 @@
 package view
 
 import (
+	"cmp"
+	"math"
 	"sort"
 
 	"github.com/castaway-kv/castaway/raftsim/timeline"
@@ -112,13 +114,11 @@ func (b *Builder) patchTracks(lastSent *sentTracks, id timeline.BranchID) *proto
 // countUntil returns how many role periods, faults and operations of branch id had started by timeNanos. If timeNanos
 // is 0, it counts everything in idx.
 func (b *Builder) countUntil(id timeline.BranchID, idx *runIndex, timeNanos int64) (roles, faults, ops int) {
-	if timeNanos == 0 {
-		return len(idx.roles), len(idx.faults), idx.ops.Len()
-	}
+	timeNanos = cmp.Or(timeNanos, math.MaxInt64)
 	return sort.Search(len(idx.roles), func(i int) bool { return idx.roles[i].From > timeNanos }),
 		sort.Search(len(idx.faults), func(i int) bool { return idx.faults[i].From > timeNanos }),
 		sort.Search(idx.ops.Len(), func(i int) bool {
-			return int64(b.timeline.LandmarkOf(id, int(idx.ops.At(i).called-1)).Time) > timeNanos
+			return int64(b.timeline.LandmarkOf(id, int(idx.ops.At(i).called)).Time) > timeNanos
 		})
 }
 
