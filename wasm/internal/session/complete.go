@@ -15,6 +15,9 @@ import (
 // maxCompletions is the maximum number of autocomplete suggestions that the console shows.
 const maxCompletions = 20
 
+// maxCommandBytes is the length of the longest command that gets suggestions or a preview.
+const maxCommandBytes = 4 * describe.MaxText
+
 // suggestion is a possible next word of a console command, with its explanation.
 type suggestion struct{ word, hint string }
 
@@ -82,7 +85,7 @@ var flagSuggestions = map[string][]suggestion{
 // previewTxn returns an if/then/else rendering of text, an etcdctl txn command that the user is typing. It returns ""
 // if text is too long or not a valid transaction.
 func previewTxn(text string) string {
-	if len(text) > 4*describe.MaxText {
+	if len(text) > maxCommandBytes {
 		return ""
 	}
 	c, err := etcdctl.Parse(text)
@@ -94,15 +97,17 @@ func previewTxn(text string) string {
 
 // complete returns autocomplete suggestions for the last word of text, a partly typed etcdctl command.
 func (s *Session) complete(text string) (out []protocol.Completion) {
-	if len(text) > describe.MaxText*4 {
+	if len(text) > maxCommandBytes {
 		return nil
 	}
 
 	begin := strings.LastIndexByte(text, ' ') + 1
 	before, last := text[:begin], text[begin:]
-	for _, h := range s.suggest(strings.Fields(before), last) {
-		if len(out) < maxCompletions && strings.HasPrefix(h.word, last) && h.word != last {
-			out = append(out, protocol.Completion{Text: before + h.word, Word: strings.TrimSpace(h.word), Hint: h.hint})
+	for _, next := range s.suggest(strings.Fields(before), last) {
+		if len(out) < maxCompletions && strings.HasPrefix(next.word, last) && next.word != last {
+			out = append(out, protocol.Completion{
+				Text: before + next.word, Word: strings.TrimSpace(next.word), Hint: next.hint,
+			})
 		}
 	}
 	return out
@@ -137,10 +142,10 @@ func (s *Session) suggest(words []string, last string) (list []suggestion) {
 		}
 	}
 
-	for _, h := range flagSuggestions[command] {
+	for _, next := range flagSuggestions[command] {
 		// Only the flags of txn can be repeated.
-		if command == "txn" || !slices.Contains(arguments, h.word) {
-			list = append(list, h)
+		if command == "txn" || !slices.Contains(arguments, next.word) {
+			list = append(list, next)
 		}
 	}
 	return list

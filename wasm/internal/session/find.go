@@ -29,7 +29,7 @@ func (s *Session) find(kind protocol.MarkKind, forward bool) error {
 	case !known:
 		return fmt.Errorf("find: unknown kind of mark %q", describe.Truncate(string(kind), 40))
 	case forward:
-		mayExist = s.timeline.Next(mark, s.timeLimit(), maxEvents) || s.hasMoreEvents()
+		mayExist = s.timeline.Next(mark, s.timeLimit(), maxEvents) || s.hasEventBy(s.timeLimit())
 	default:
 		mayExist = s.timeline.Previous(mark)
 	}
@@ -43,10 +43,10 @@ func (s *Session) find(kind protocol.MarkKind, forward bool) error {
 	return fmt.Errorf("there is no earlier %s", kind)
 }
 
-// hasMoreEvents reports whether an event remains to be executed between the playhead and s.timeLimit.
-func (s *Session) hasMoreEvents() bool {
+// hasEventBy reports whether an event remains to be executed between the playhead and deadline.
+func (s *Session) hasEventBy(deadline unit.Time) bool {
 	next, ok := s.timeline.World().NextStepTime()
-	return ok && next <= s.timeLimit()
+	return ok && next <= deadline
 }
 
 // stepToCaption moves the playhead towards the scenario's next or previous caption or bookmark, and reports whether

@@ -17,7 +17,8 @@ func (s *Session) seekAndCheck(targetTime unit.Time) {
 	targetTime = min(targetTime, s.timeLimit())
 	if now := s.timeline.World().Now(); targetTime > 0 && targetTime != now {
 		s.seek(targetTime - 1)
-		s.seeking = s.seeking || s.timeline.World().Now() == targetTime-1 && !s.builder.PrepareVerdict()
+		hasArrived := s.timeline.World().Now() == targetTime-1
+		s.seeking = s.seeking || hasArrived && !s.builder.PrepareVerdict()
 		if s.seeking {
 			return
 		}
@@ -30,15 +31,14 @@ func (s *Session) seekAndCheck(targetTime unit.Time) {
 func (s *Session) seek(targetTime unit.Time) {
 	targetTime = min(targetTime, s.timeLimit())
 	s.timeline.Seek(targetTime, maxEvents)
-	s.seeking = s.timeline.World().Now() < targetTime && s.hasMoreEvents()
+	s.seeking = s.timeline.World().Now() < targetTime && s.hasEventBy(s.timeLimit())
 }
 
 // advanceWhileIdle executes the events up to targetTime, and reports whether all were routine, such as heartbeats. It
 // stops early and returns false at the first other activity, or after maxEvents events.
 func (s *Session) advanceWhileIdle(targetTime unit.Time) bool {
 	for range maxEvents {
-		w := s.timeline.World()
-		if next, ok := w.NextStepTime(); !ok || next > targetTime {
+		if !s.hasEventBy(targetTime) {
 			return true
 		}
 		s.timeline.Step(1)

@@ -235,7 +235,7 @@ func (r *restoreJob) moveTowards(targetPos position) bool {
 
 	// Several events can have the target's time, so approach it one event at a time.
 	for last := t.NumEvents() + maxEvents; t.World().Steps() < last; t.Step(1) {
-		if next, ok := t.World().NextStepTime(); !ok || next > targetPos.time || t.World().Steps() >= targetPos.events {
+		if !r.session.hasEventBy(targetPos.time) || t.World().Steps() >= targetPos.events {
 			if t.World().Now() < targetPos.time {
 				t.Seek(targetPos.time, maxEvents)
 			}

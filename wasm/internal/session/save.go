@@ -82,11 +82,11 @@ func (br *branch) baseScenario() string {
 func (w *saveWriter) writeBranch(br *branch, parentIndex int, forkTime unit.Time, parentText string) {
 	w.writeInts(parentIndex, int(forkTime))
 	w.writeString(br.label)
-	if base := br.baseScenario(); base != parentText {
-		w.writeString(base)
-	} else {
-		w.writeString("")
+	base := br.baseScenario()
+	if base == parentText {
+		base = ""
 	}
+	w.writeString(base)
 
 	w.writeActions(br.actions)
 	w.writeActions(br.undone)

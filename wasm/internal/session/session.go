@@ -252,7 +252,8 @@ func movesForward(c *protocol.Command, now unit.Time) bool {
 // dispatchEditing executes the commands that edit the run or its branches, and those that share, export or
 // autocomplete.
 func (s *Session) dispatchEditing(c protocol.Command) error {
-	if s.live != nil && c.Kind != protocol.CmdDetach && c.Kind != protocol.CmdExport && c.Kind != protocol.CmdComplete {
+	isAllowedLive := c.Kind == protocol.CmdDetach || c.Kind == protocol.CmdExport || c.Kind == protocol.CmdComplete
+	if s.live != nil && !isAllowedLive {
 		return errLiveReadOnly
 	}
 

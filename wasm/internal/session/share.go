@@ -50,6 +50,7 @@ func (s *Session) continueLinkVerification() {
 		return
 	}
 
+	// Verification shares each command's time with the simulation on screen.
 	limit := maxEvents / 4
 	if r.world.Steps() == 0 {
 		limit = 3 * maxEvents // the command that opens a link simulates little else, so it can verify more

@@ -189,8 +189,8 @@ func (c *Checker) fullCheck(w *raftsim.World, logicalTime int64) check.Verdict {
 
 // recordViolation stores the failed verdict v on the history up to logicalTime, unless an earlier violation is known.
 func (c *Checker) recordViolation(w *raftsim.World, logicalTime int64, v *check.Verdict) {
-	if b := newViolation(w, logicalTime, v); c.violation == nil || b.time < c.violation.time {
-		c.violation = b
+	if found := newViolation(w, logicalTime, v); c.violation == nil || found.time < c.violation.time {
+		c.violation = found
 	}
 }
 
@@ -239,7 +239,8 @@ func (c *Checker) Prefetch(w *raftsim.World) {
 	c.startFullCheck(w, logicalTime)
 	// Pace the background history check so that it finishes halfway through the interval before the next check.
 	estimatedSteps := 1 + int64(float64(logicalTime)*max(c.stepRate, minStepRate))
-	c.pending.runUntil(1 + 2*(now-logicalTime)*estimatedSteps/step)
+	elapsed := now - logicalTime
+	c.pending.runUntil(1 + 2*elapsed*estimatedSteps/step)
 }
 
 // startFullCheck starts a non-incremental check of w's history up to logicalTime, and stores it in c.pending. It does

@@ -21,21 +21,21 @@ type violation struct {
 // newViolation wraps v, a failed verdict on w's history up to logicalTime. The violation's time is when the last of
 // the conflicting operations completed.
 func newViolation(w *raftsim.World, logicalTime int64, v *check.Verdict) *violation {
-	b := &violation{logicalTime: logicalTime, verdict: *v, time: -1}
+	found := &violation{logicalTime: logicalTime, verdict: *v, time: -1}
 	for _, i := range conflictingOps(v) {
 		if i < w.NumOps() {
 			op := w.Op(i)
-			b.time = max(b.time, op.Called, op.Returned)
+			found.time = max(found.time, op.Called, op.Returned)
 		}
 	}
 	// The time is still -1 if the verdict names no operations.
-	if b.time < 0 {
-		b.time = approximateTime(w, logicalTime)
+	if found.time < 0 {
+		found.time = approximateTime(w, logicalTime)
 	}
 	if lost, at := w.Record().FirstLoss(); lost > 0 && lost < logicalTime {
-		b.time = max(b.time, at) // the history was correct until the data was lost
+		found.time = max(found.time, at) // the history was correct until the data was lost
 	}
-	return b
+	return found
 }
 
 // conflictingOps returns the history indexes of the operations that prove v's violation, or nil if there are none.
