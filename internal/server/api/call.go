@@ -160,7 +160,8 @@ func (c *call) serveUnary() error {
 
 	// Any other request runs once. It first takes a slot if its result may be large, or if it scans.
 	var err error
-	if d.keys > maxFewKeys {
+	hasLargeResult := d.keys > maxFewKeys
+	if hasLargeResult {
 		c.slot, err = acquire(ctx, b.results, c.conn, slotBytes)
 	} else if d.scans {
 		c.slot, err = acquire(ctx, b.scans, c.conn, slotBytes)
@@ -173,7 +174,7 @@ func (c *call) serveUnary() error {
 	if err != nil {
 		return err
 	}
-	holdsScanSlot := d.keys <= maxFewKeys && d.scans
+	holdsScanSlot := d.scans && !hasLargeResult
 	if holdsScanSlot || c.method.is(usesPassword) { // the memory's holders may wait for this slot
 		c.slot.Release()
 	}

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -75,11 +76,7 @@ func (s *service) HashKV(ctx context.Context, r *pb.HashKVRequest) (*pb.HashKVRe
 	}
 
 	store := state.Store()
-	at := kv.Revision(r.Revision)
-	if at == 0 {
-		at = store.Revision()
-	}
-
+	at := cmp.Or(kv.Revision(r.Revision), store.Revision())
 	hash, err := etcddb.Hash(store, at)
 	if err != nil {
 		return nil, err

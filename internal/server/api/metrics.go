@@ -13,10 +13,9 @@ import (
 // newMetricsHandler serves the metrics that dashboards and alerts made for etcd use, under etcd's names.
 func newMetricsHandler(b server.Backend, quota int64, others ...prometheus.Collector) http.Handler {
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(collectors.NewGoCollector())
-	registry.MustRegister(collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	registry.MustRegister(statusCollector{b, quota},
+		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	registry.MustRegister(others...)
-	registry.MustRegister(statusCollector{b, quota})
 	return promhttp.HandlerFor(registry, promhttp.HandlerOpts{})
 }
 

@@ -6,7 +6,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"log"
 	"log/slog"
 	"math"
 	"net"
@@ -182,7 +181,9 @@ func (s *Server) newHTTPServer(handler http.Handler) *http.Server {
 	}
 
 	return &http.Server{
-		Handler: handler, Protocols: &protocols, ErrorLog: s.httpErrorLog(),
+		Handler: handler, Protocols: &protocols,
+		// Any client can provoke the messages of net/http.
+		ErrorLog:          slog.NewLogLogger(s.config.Log.Handler(), slog.LevelDebug),
 		ReadHeaderTimeout: admission.HandshakeTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: headerLimit,
 		HTTP2: &http.HTTP2Config{
 			MaxConcurrentStreams: int(min(s.config.MaxConcurrentStreams, math.MaxInt32)),
@@ -218,11 +219,6 @@ func CrashOnPanic(handler http.Handler) http.Handler {
 		}()
 		handler.ServeHTTP(w, r)
 	})
-}
-
-// httpErrorLog returns the log for net/http, whose messages any client can provoke.
-func (s *Server) httpErrorLog() *log.Logger {
-	return slog.NewLogLogger(s.config.Log.Handler(), slog.LevelDebug)
 }
 
 // Serve serves gRPC and HTTP on a listener, with TLS if tlsConfig is not nil. Shutdown and Stop close the listener, and

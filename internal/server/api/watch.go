@@ -78,16 +78,12 @@ func receiveWatchRequests(stream pb.Watch_WatchServer, w server.WatchStream) err
 			return err
 		}
 
-		switch r := r.RequestUnion.(type) {
-		case *pb.WatchRequest_CreateRequest:
-			if r.CreateRequest != nil {
-				w.Create(WatchFromWire(r.CreateRequest))
-			}
-		case *pb.WatchRequest_CancelRequest:
-			if r.CancelRequest != nil {
-				w.Cancel(watch.ID(r.CancelRequest.WatchId))
-			}
-		case *pb.WatchRequest_ProgressRequest:
+		switch {
+		case r.GetCreateRequest() != nil:
+			w.Create(WatchFromWire(r.GetCreateRequest()))
+		case r.GetCancelRequest() != nil:
+			w.Cancel(watch.ID(r.GetCancelRequest().WatchId))
+		case r.GetProgressRequest() != nil:
 			w.RequestProgress()
 		}
 	}
