@@ -165,8 +165,7 @@ func (c *fileChecker) givenModel() string { return cmp.Or(c.flags.model, c.reade
 
 // historyError prefixes err, an error in a history file, with fileName and, if known, the line number.
 func historyError(fileName string, err error) error {
-	var problem *history.Error
-	if errors.As(err, &problem) {
+	if problem, ok := errors.AsType[*history.Error](err); ok {
 		if problem.File != "" {
 			fileName = filepath.Join(fileName, problem.File)
 		}

@@ -71,25 +71,21 @@ func (c *fileChecker) print(e *linearize.Explanation) error {
 	return nil
 }
 
-// writeReport writes the HTML report of a verdict to the file named by --report.
+// writeReport writes the HTML report of a verdict to the file named by --report: porcupine's visualization if e has
+// one, and otherwise a timeline of the history.
 func (c *fileChecker) writeReport(e *reportData) error {
+	render := e.visualize
+	if render == nil {
+		p := &report.Picture{Bars: e.bars, Bands: c.reader.Bands(), Order: e.Order}
+		for _, op := range e.Core {
+			p.Core = append(p.Core, op.Op)
+		}
+		render = func(w io.Writer) error { return report.HTML(w, cli.DisplayName(c.name), e.Explanation, p) }
+	}
+
 	var html bytes.Buffer
-	if err := c.renderReport(&html, e); err != nil {
+	if err := render(&html); err != nil {
 		return err
 	}
 	return cli.WriteFile(c.flags.report, html.Bytes(), 0o666)
-}
-
-// renderReport writes the HTML report to out: porcupine's visualization if e has one, and otherwise a timeline of the
-// history.
-func (c *fileChecker) renderReport(out io.Writer, e *reportData) error {
-	if e.visualize != nil {
-		return e.visualize(out)
-	}
-
-	p := &report.Picture{Bars: e.bars, Bands: c.reader.Bands(), Order: e.Order}
-	for _, w := range e.Core {
-		p.Core = append(p.Core, w.Op)
-	}
-	return report.HTML(out, cli.DisplayName(c.name), e.Explanation, p)
 }

@@ -2,6 +2,7 @@ package play
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"io/fs"
@@ -9,6 +10,7 @@ import (
 	"net/http"
 	"net/netip"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -71,16 +73,14 @@ type encodedFile struct {
 	body     []byte
 }
 
-// staticSite serves files from memory.
-type staticSite struct {
-	// variants maps each URL path to the file's encodings, in order of preference, with the uncompressed file last.
-	variants map[string][]encodedFile
-}
+// staticSite serves files from memory. It maps each URL path to the file's encodings, in order of preference, with the
+// uncompressed file last.
+type staticSite map[string][]encodedFile
 
 // newSite returns a handler that serves the browser UI in assets. It also serves initialScenario, if not nil, for the
 // UI to open.
 func newSite(assets fs.FS, initialScenario *scenario.Scenario) (http.Handler, error) {
-	s := &staticSite{map[string][]encodedFile{}}
+	s := staticSite{}
 	err := fs.WalkDir(assets, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
@@ -88,14 +88,14 @@ func newSite(assets fs.FS, initialScenario *scenario.Scenario) (http.Handler, er
 		return s.add(assets, name)
 	})
 	if initialScenario != nil {
-		s.variants[runFile] = []encodedFile{newEncodedFile("", []byte(initialScenario.String()))}
+		s[runFile] = []encodedFile{newEncodedFile("", []byte(initialScenario.String()))}
 	}
 	return s, err
 }
 
 // add loads fileName from assets, together with its precompressed variants. It does nothing if fileName is itself such
 // a variant.
-func (s *staticSite) add(assets fs.FS, fileName string) error {
+func (s staticSite) add(assets fs.FS, fileName string) error {
 	for _, e := range encodings {
 		if plain, ok := strings.CutSuffix(fileName, e.suffix); ok {
 			if _, err := fs.Stat(assets, plain); err == nil {
@@ -106,12 +106,12 @@ func (s *staticSite) add(assets fs.FS, fileName string) error {
 
 	for _, e := range encodings {
 		if body, err := fs.ReadFile(assets, fileName+e.suffix); err == nil {
-			s.variants[fileName] = append(s.variants[fileName], newEncodedFile(e.name, body))
+			s[fileName] = append(s[fileName], newEncodedFile(e.name, body))
 		}
 	}
 
 	body, err := fs.ReadFile(assets, fileName)
-	s.variants[fileName] = append(s.variants[fileName], newEncodedFile("", body))
+	s[fileName] = append(s[fileName], newEncodedFile("", body))
 	return err
 }
 
@@ -121,7 +121,7 @@ func newEncodedFile(encoding string, body []byte) encodedFile {
 	return encodedFile{encoding, `"` + hex.EncodeToString(sum[:16]) + `"`, body}
 }
 
-func (s *staticSite) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (s staticSite) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	SetSecurityHeaders(h)
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
@@ -130,17 +130,17 @@ func (s *staticSite) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	name := strings.TrimPrefix(r.URL.Path, "/")
-	if name == "" {
-		name = "index.html"
-	}
-	variants := s.variants[name]
+	name := cmp.Or(strings.TrimPrefix(r.URL.Path, "/"), "index.html")
+	variants := s[name]
 	if variants == nil {
 		http.Error(w, "this page does not exist: the playground is at /", http.StatusNotFound)
 		return
 	}
 
-	v := negotiateEncoding(variants, r.Header.Get("Accept-Encoding"))
+	// The last variant is uncompressed, so there always is a match.
+	v := variants[slices.IndexFunc(variants, func(v encodedFile) bool {
+		return v.encoding == "" || acceptsEncoding(r.Header.Get("Accept-Encoding"), v.encoding)
+	})]
 	if v.encoding != "" {
 		h.Set("Content-Encoding", v.encoding)
 	}
@@ -166,18 +166,6 @@ func cacheControl(name string) string {
 		return "public, max-age=31536000, immutable"
 	}
 	return "no-cache"
-}
-
-// negotiateEncoding returns the first variant of a file that the request header acceptEncoding allows. It falls back
-// to the last variant, which is uncompressed.
-func negotiateEncoding(variants []encodedFile, acceptEncoding string) encodedFile {
-	last := len(variants) - 1
-	for _, v := range variants[:last] {
-		if acceptsEncoding(acceptEncoding, v.encoding) {
-			return v
-		}
-	}
-	return variants[last]
 }
 
 // acceptsEncoding reports whether an Accept-Encoding header allows the encoding. A weight of q=0

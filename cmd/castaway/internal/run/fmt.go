@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
-	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
 // formatter holds the flags of castaway fmt.
@@ -55,29 +54,22 @@ func (f *formatter) format(fileName string, stdin io.Reader, stdout io.Writer) e
 	}
 
 	// String returns the text as it was read, and Format its canonical form.
-	if f.list && s.Format() != s.String() {
+	formatted := s.Format()
+	isCanonical := formatted == s.String()
+	if f.list && !isCanonical {
 		if _, err := fmt.Fprintln(stdout, fileName); err != nil {
 			return cli.Failure(err)
 		}
 	}
-	switch {
-	case f.write:
-		return rewrite(fileName, s)
-	case f.list:
-		return nil
-	}
-	_, err = fmt.Fprint(stdout, s.Format())
-	return cli.Failure(err)
-}
 
-// rewrite overwrites fileName with the canonical formatting of s, unless the file is already formatted that way.
-func rewrite(fileName string, s *scenario.Scenario) error {
-	if s.Format() == s.String() {
-		return nil
-	}
-	info, err := os.Stat(fileName)
-	if err == nil {
-		err = cli.WriteFile(fileName, []byte(s.Format()), info.Mode().Perm())
+	switch {
+	case f.write && !isCanonical:
+		var info os.FileInfo
+		if info, err = os.Stat(fileName); err == nil {
+			err = cli.WriteFile(fileName, []byte(formatted), info.Mode().Perm())
+		}
+	case !f.write && !f.list:
+		_, err = fmt.Fprint(stdout, formatted)
 	}
 	return cli.Failure(err)
 }

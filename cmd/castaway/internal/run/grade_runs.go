@@ -43,7 +43,9 @@ func gradeRuns(task *scenario.Scenario, texts []submittedText) gradeResult {
 	for _, a := range attempts {
 		// Of equal results, prefer one that was not rejected, and then the later one.
 		// A rejected run has no hash.
-		if r := a.grade(task); r.goals > best.goals || r.goals == best.goals && (r.hash != "" || best.hash == "") {
+		r := a.grade(task)
+		winsTie := r.hash != "" || best.hash == ""
+		if r.goals > best.goals || r.goals == best.goals && winsTie {
 			best = r
 		}
 	}
@@ -83,9 +85,10 @@ func (a attempt) parse() (*link.Link, error) {
 	}
 
 	// A dash or underscore at the end may belong to the link, or to the text around it.
+	const maxTrimmed = 3
 	text := a.text
 	l, err := link.ParseAtMost(text, homework.MaxBytes)
-	for n := 0; n < 3 && errors.Is(err, link.ErrDamaged) && strings.TrimRight(text, "-_") != text; n++ {
+	for n := 0; n < maxTrimmed && errors.Is(err, link.ErrDamaged) && strings.TrimRight(text, "-_") != text; n++ {
 		text = text[:len(text)-1]
 		l, err = link.ParseAtMost(text, homework.MaxBytes)
 	}

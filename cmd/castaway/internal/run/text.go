@@ -111,8 +111,7 @@ func (f *repeatFolder) addLine(timestamp unit.Time, text string) {
 // flush prints the buffered lines. A group that repeated more than once is replaced by a count.
 func (f *repeatFolder) flush() {
 	last, partial := f.lastComplete, f.partial
-	switch {
-	case f.repetitions > 1:
+	if f.repetitions > 1 {
 		what := ""
 		if f.period > 1 {
 			what = fmt.Sprintf("these %d lines ", f.period)
@@ -122,14 +121,11 @@ func (f *repeatFolder) flush() {
 		fmt.Fprintf(f.out, "%15s(%s%d times until %d.%03d s)\n",
 			"", what, f.repetitions+1, end/unit.Second, end%unit.Second/unit.Millisecond)
 		f.printed = nil
-	default:
+	} else {
 		partial = slices.Concat(last, partial)
 	}
 
-	f.period = 0
-	f.repetitions = 0
-	f.lastComplete = nil
-	f.partial = nil
+	*f = repeatFolder{out: f.out, printed: f.printed}
 	for _, x := range partial {
 		f.print(x)
 	}

@@ -8,8 +8,12 @@ import (
 	"time"
 )
 
-// minGCPercent is the GOGC of a large store.
-const minGCPercent = 30
+const (
+	// minGCPercent is the GOGC of a large store, and maxGCPercent that of a small one.
+	minGCPercent, maxGCPercent = 30, 400
+	// minGarbageBytes and maxGarbageBytes bound the garbage that paceGC aims to allow between two collections.
+	minGarbageBytes, maxGarbageBytes = 6 << 20, 128 << 20
+)
 
 // tightenGC keeps garbage low while the store is loaded at startup, so that a restart needs little more memory than
 // serving did. It does nothing if GOGC is set.
@@ -33,11 +37,11 @@ func paceGC(ctx context.Context) {
 	for {
 		metrics.Read(heap)
 		live, total := heap[0].Value.Uint64(), heap[1].Value.Uint64()
-		garbage := min(max(total-allocated, 6<<20), 128<<20) // bytes allocated in the last second, clamped
+		garbage := min(max(total-allocated, minGarbageBytes), maxGarbageBytes) // allocated in the last second
 		allocated = total
 
 		// GOGC is the garbage that is allowed between collections, as a percentage of the live heap.
-		if p := min(max(100*garbage/max(live, 1), minGCPercent), 400); p != percent {
+		if p := min(max(100*garbage/max(live, 1), minGCPercent), maxGCPercent); p != percent {
 			percent = p
 			debug.SetGCPercent(int(p))
 		}
