@@ -10,6 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
 // idleWorld returns an idle cluster of five members, one second after its start.
@@ -79,7 +80,7 @@ func longStressConfig(seed uint64, length unit.Time) Config {
 	for i := range 8 {
 		c.Clients = append(c.Clients, Client{
 			Name: fmt.Sprint("c", i), Timeout: 500 * unit.Millisecond, Think: unit.Range{Min: 40 * unit.Millisecond, Max: 60 * unit.Millisecond},
-			Workload: &simtestutil.Counter{Key: fmt.Sprint("k", i/2), Remaining: -1},
+			Workload: &workload.CASCounter{Key: fmt.Sprint("k", i/2)},
 		})
 	}
 	c.Schedule = generate.Everything.AllFaults(&c, length, 400, rng)

@@ -12,6 +12,7 @@ import (
 	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden trace in testdata")
@@ -26,7 +27,7 @@ func goldenConfig() Config {
 	c.Seed = 3
 	c.Clients = []Client{
 		{Name: "you", Timeout: unit.Second, Manual: true},
-		{Name: "c", Timeout: 500 * unit.Millisecond, Think: unit.Range{Min: 200 * unit.Millisecond, Max: 400 * unit.Millisecond}, Workload: &simtestutil.Counter{Key: "n", Remaining: 4}},
+		{Name: "c", Timeout: 500 * unit.Millisecond, Think: unit.Range{Min: 200 * unit.Millisecond, Max: 400 * unit.Millisecond}, Workload: &workload.CASCounter{Key: "n", Increments: 4}},
 	}
 	c.Schedule = []action.Scheduled{
 		{At: 500 * unit.Millisecond, Action: you(2, put("1"))},

@@ -13,6 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/random"
 	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
 // Config returns a run with crashes and partitions, on a network that lets Raft make progress. After
@@ -42,7 +43,7 @@ func randomCluster(rng mix.Source) raftsim.Config {
 		c.Clients = append(c.Clients, raftsim.Client{
 			Name: fmt.Sprint("c", i), Timeout: 500 * unit.Millisecond,
 			Think:    unit.Range{Min: unit.Millisecond, Max: 40 * unit.Millisecond},
-			Workload: &simtestutil.Counter{Key: fmt.Sprint("k", i/3), Remaining: 10},
+			Workload: &workload.CASCounter{Key: fmt.Sprint("k", i/3), Increments: 10},
 		})
 	}
 	return c

@@ -24,53 +24,7 @@ func (p *Putter) Next(*raftsim.Turn) (kv.Request, bool) {
 }
 
 // Clone implements Workload.
-func (p *Putter) Clone() raftsim.Workload {
-	c := *p
-	return &c
-}
-
-// Counter is a workload that increments the number at Key with compare-and-swap, Remaining times, or forever if
-// Remaining is negative. It counts an unknown outcome as an increment.
-type Counter struct {
-	Key       string
-	Remaining int
-}
-
-// Next implements raftsim.Workload. It alternates between reading c.Key and incrementing it with a compare-and-swap.
-func (c *Counter) Next(t *raftsim.Turn) (kv.Request, bool) {
-	if last := t.Last; last != nil {
-		switch response := last.Response.(type) {
-		case kv.RangeResponse:
-			return c.increment(response.KVs), true
-		case kv.TxnResponse:
-			if response.Succeeded {
-				c.Remaining--
-			}
-		case nil:
-			if _, ok := last.Request.(kv.TxnRequest); ok && last.Unknown() {
-				c.Remaining--
-			}
-		}
-	}
-	return Get(c.Key), c.Remaining != 0
-}
-
-// increment returns the compare-and-swap that adds 1 to the counter. readResult holds the current state of c.Key, and
-// is empty if the key does not exist.
-func (c *Counter) increment(readResult []kv.KeyValue) kv.Request {
-	compare, n := kv.Compare{Key: c.Key, Target: kv.TargetCreate}, 0
-	if len(readResult) > 0 {
-		compare = kv.Compare{Key: c.Key, Target: kv.TargetValue, Value: readResult[0].Value}
-		n, _ = strconv.Atoi(readResult[0].Value)
-	}
-	return kv.TxnRequest{Compare: []kv.Compare{compare}, Success: []kv.Request{Put(c.Key, strconv.Itoa(n+1))}}
-}
-
-// Clone implements Workload.
-func (c *Counter) Clone() raftsim.Workload {
-	clone := *c
-	return &clone
-}
+func (p *Putter) Clone() raftsim.Workload { return new(*p) }
 
 // Put returns a request that writes one key.
 func Put(key, value string) kv.Request { return kv.PutRequest{Key: key, Value: value} }
@@ -140,10 +94,7 @@ func (a *adder) Next(*raftsim.Turn) (kv.Request, bool) {
 	return kv.CommandRequest{Command: strconv.Itoa(a.n)}, a.n <= a.limit
 }
 
-func (a *adder) Clone() raftsim.Workload {
-	c := *a
-	return &c
-}
+func (a *adder) Clone() raftsim.Workload { return new(*a) }
 
 // AccumulatorConfig returns a run that replicates m, in which one member needs a snapshot to catch up.
 func AccumulatorConfig(m *Accumulator) raftsim.Config {
