@@ -22,6 +22,11 @@ func (s *Scenario) parseClientName(name string) (string, error) {
 	return name, nil
 }
 
+// clientName reads the name of one of the scenario's clients.
+func (r *parser) clientName() (string, error) {
+	return parseWord(r, "a client's name", r.sc.parseClientName)
+}
+
 // parseInvoke reads the rest of the action `client NAME[@MEMBER] [CALLER] COMMAND`. MEMBER defaults to the leader.
 func parseInvoke(r *parser) (parsedAction, error) {
 	text, err := r.Next("a client's name")
@@ -55,20 +60,20 @@ func parseInvoke(r *parser) (parsedAction, error) {
 		return parsedAction{}, err
 	}
 
-	if c.Watch == nil {
-		a := action.Invoke{
-			Client: name, Member: member, Caller: caller,
-			Request: c.Request, Then: c.Then, Ranged: c.Ranged, JSON: c.JSON,
-		}
-		// Keep the abbreviated or encoded spelling for when the scenario is formatted.
-		if c.ShortForm != "" {
-			return parsedAction{action: a, text: a.FormatAs(c.ShortForm)}, nil
-		}
-		return parsedAction{action: a}, nil
+	if c.Watch != nil {
+		watch := action.StartWatch{Client: name, Member: member, Watch: *c.Watch, Caller: caller}
+		return parsedAction{action: watch}, r.sc.checkManual(name, pos)
 	}
 
-	watch := action.StartWatch{Client: name, Member: member, Watch: *c.Watch, Caller: caller}
-	return parsedAction{action: watch}, r.sc.checkManual(name, pos)
+	a := action.Invoke{
+		Client: name, Member: member, Caller: caller,
+		Request: c.Request, Then: c.Then, Ranged: c.Ranged, JSON: c.JSON,
+	}
+	// Keep the abbreviated or encoded spelling for when the scenario is formatted.
+	if c.ShortForm != "" {
+		return parsedAction{action: a, text: a.FormatAs(c.ShortForm)}, nil
+	}
+	return parsedAction{action: a}, nil
 }
 
 // checkManual returns an error at byte offset pos if client runs a workload. Only manual clients, which just execute
@@ -84,7 +89,7 @@ func (s *Scenario) checkManual(client string, pos int) error {
 
 // parseDisconnect reads the rest of the action `disconnect CLIENT`.
 func parseDisconnect(r *parser) (action.Action, error) {
-	name, err := parseWord(r, "a client's name", r.sc.parseClientName)
+	name, err := r.clientName()
 	return action.Disconnect{Client: name}, err
 }
 
@@ -94,7 +99,7 @@ func parseRequestFault(r *parser, fault action.DeliveryFault, onResponse bool) (
 	a := action.RequestFault{Fault: fault, Response: onResponse}
 	var err error
 	if r.Accept("of") {
-		if a.Client, err = parseWord(r, "a client's name", r.sc.parseClientName); err != nil {
+		if a.Client, err = r.clientName(); err != nil {
 			return nil, err
 		}
 	}

@@ -2,8 +2,8 @@ package scenario
 
 import (
 	"fmt"
+	"strings"
 
-	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -67,7 +67,7 @@ func parsePause(r *parser) (action.Action, error) {
 		return forMembers(members, action.Pause{Member: members[0]}), nil
 	}
 
-	name, err := parseWord(r, "a client's name", r.sc.parseClientName)
+	name, err := r.clientName()
 	if err != nil {
 		return nil, err
 	}
@@ -112,49 +112,34 @@ func parseSettle(r *parser) (action.Action, error) {
 	return action.Settle{Within: within}, err
 }
 
-// membershipChanges lists the keywords of the `members` action in canonical order. isNew marks those that add one.
-var membershipChanges = []struct {
-	word  string
-	isNew bool
-	field func(*action.Reconfigure) *[]action.Target
-}{
-	{"add", true, func(a *action.Reconfigure) *[]action.Target { return &a.Add }},
-	{"add-voter", true, func(a *action.Reconfigure) *[]action.Target { return &a.AddVoter }},
-	{"add-learner", true, func(a *action.Reconfigure) *[]action.Target { return &a.AddLearner }},
-	{"promote", false, func(a *action.Reconfigure) *[]action.Target { return &a.Promote }},
-	{"remove", false, func(a *action.Reconfigure) *[]action.Target { return &a.Remove }},
-}
+// membershipChanges lists the keywords of the `members` action. Those that begin with "add" name new members.
+var membershipChanges = []string{"add", "add-voter", "add-learner", "promote", "remove"}
 
 // parseReconfigure reads a list such as `add S6 remove S1`, and returns it as a single membership change.
 func parseReconfigure(r *parser) (action.Action, error) {
-	var a action.Reconfigure
-	var names []string
-	for _, c := range membershipChanges {
-		names = append(names, c.word)
-	}
-
-	at, err := r.Choice("change", names...)
+	keyword, err := r.Choice("change", membershipChanges...)
 	if err != nil {
 		return nil, err
 	}
 
-	// Each iteration reads one member. A keyword applies to all members up to the next keyword.
+	var a action.Reconfigure
+	lists := map[string]*[]action.Target{
+		"add": &a.Add, "add-voter": &a.AddVoter, "add-learner": &a.AddLearner,
+		"promote": &a.Promote, "remove": &a.Remove,
+	}
 	seen := map[action.Target]bool{}
-	for current := at; ; {
-		for _, c := range membershipChanges {
-			if c.word != current {
-				continue
-			}
-			t, err := r.changedMember(c.isNew)
-			if err == nil && seen[t] {
-				err = fmt.Errorf("%v is named twice", t)
-			}
-			if err != nil {
-				return nil, fmt.Errorf("%s: %w", current, err)
-			}
-			seen[t] = true
-			*c.field(&a) = append(*c.field(&a), t)
+
+	// Each iteration reads one member. A keyword applies to all members up to the next keyword.
+	for {
+		t, err := r.changedMember(strings.HasPrefix(keyword, "add"))
+		if err == nil && seen[t] {
+			err = fmt.Errorf("%v is named twice", t)
 		}
+		if err != nil {
+			return nil, inKeyword(keyword, err)
+		}
+		seen[t] = true
+		*lists[keyword] = append(*lists[keyword], t)
 
 		// not-started is valid only after a member was added, and ends the list.
 		a.NotStarted = len(a.NewMembers()) > 0 && r.Accept("not-started")
@@ -162,9 +147,9 @@ func parseReconfigure(r *parser) (action.Action, error) {
 			return a, nil
 		}
 
-		for _, name := range names {
-			if r.Accept(name) {
-				current = name
+		for _, next := range membershipChanges {
+			if r.Accept(next) {
+				keyword = next
 			}
 		}
 	}
@@ -201,10 +186,9 @@ func parseSnapshotAction(r *parser) (action.Action, error) {
 
 	a := action.RestoreSnapshot{Name: name}
 	if a.Members, err = r.members("bump"); err == nil && r.Accept("bump") {
-		a.Bump, err = parseWord(r, "a revision increment", func(text string) (kv.Revision, error) {
-			n, err := syntax.ParseInt(text, 1, action.MaxBump)
-			return kv.Revision(n), err
-		})
+		var bump int64
+		bump, err = r.Int("a revision increment", 1, action.MaxBump)
+		a.Bump = kv.Revision(bump)
 	}
 	return a, err
 }

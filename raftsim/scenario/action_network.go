@@ -104,6 +104,7 @@ func parseLink(r *parser) (parsedAction, error) {
 // messageFaultParser returns the parser of the action that applies fault (drop, delay, …) to a message in flight.
 func messageFaultParser(fault action.DeliveryFault) func(*parser) (action.Action, error) {
 	return func(r *parser) (action.Action, error) {
+		// Only these two faults can also affect the traffic of a client.
 		if fault == action.Drop || fault == action.Delay {
 			if response := r.Accept("response"); response || r.Accept("request") {
 				return parseRequestFault(r, fault, response)

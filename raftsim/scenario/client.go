@@ -137,10 +137,8 @@ func (k *clientKind) newClient(args []string) raftsim.Client {
 	return client
 }
 
-// newManualClient returns a client without a workload: it sends only requests that are scheduled or typed by the user.
-func newManualClient(name string) raftsim.Client {
-	return raftsim.Client{Name: name, Timeout: defaultTimeout, Manual: true}
-}
+// consoleClient is the configuration of ConsoleClient, unless a scenario declares it.
+var consoleClient = raftsim.Client{Name: ConsoleClient, Timeout: defaultTimeout, Manual: true}
 
 // clientKind describes a workload keyword of the `client` statement.
 type clientKind struct {

@@ -51,16 +51,12 @@ func parseCondition(r *parser) (condition, error) {
 		return condition{}, err
 	}
 
-	i := slices.Index(keywordsOf(conditions), name)
-	c, err := conditions[i].parse(r)
-
-	if c.text != "" {
-		name += " " + c.text
-	}
+	c, err := conditions[slices.Index(keywordsOf(conditions), name)].parse(r)
+	c.text = joinWords(name, c.text)
 	if negated {
-		return condition{"not " + name, func(w *raftsim.World) bool { return !c.holds(w) }}, err
+		return condition{"not " + c.text, func(w *raftsim.World) bool { return !c.holds(w) }}, err
 	}
-	return condition{name, c.holds}, err
+	return c, err
 }
 
 // simpleCondition returns the parser of a condition without arguments.
@@ -79,7 +75,7 @@ func countCondition(count func(*raftsim.World) int) func(*parser) (condition, er
 // clientCondition returns a parser of a client name. Its condition applies predicate to that client's last operation.
 func clientCondition(predicate func(*raftsim.World, *record.Op) bool) func(*parser) (condition, error) {
 	return func(r *parser) (condition, error) {
-		name, err := parseWord(r, "a client's name", r.sc.parseClientName)
+		name, err := r.clientName()
 		i := slices.Index(r.sc.clientNames(), name)
 		return condition{name, func(w *raftsim.World) bool {
 			op, ok := w.LastOp(i)
@@ -93,11 +89,7 @@ func memberCondition(predicate func(*raftsim.MemberView) bool) func(*parser) (co
 	return func(r *parser) (condition, error) {
 		t, err := r.numberedMember()
 		return condition{t.String(), func(w *raftsim.World) bool {
-			if !slices.Contains(w.MemberIDs(), raft.ID(t)) {
-				return false
-			}
-			m := w.Member(raft.ID(t))
-			return predicate(&m)
+			return slices.Contains(w.MemberIDs(), raft.ID(t)) && predicate(new(w.Member(raft.ID(t))))
 		}}, err
 	}
 }
@@ -159,10 +151,9 @@ func parseKeyCondition(r *parser, key, argsText string, predicate func(value str
 
 	t, err := r.numberedMember()
 	return condition{argsText + " at " + t.String(), func(w *raftsim.World) bool {
-		if !slices.Contains(w.MemberIDs(), raft.ID(t)) || w.Store(raft.ID(t)) == nil {
-			return false
-		}
-		return predicate(state.Value(w.Store(raft.ID(t)), key))
+		id := raft.ID(t)
+		isUp := slices.Contains(w.MemberIDs(), id) && w.Store(id) != nil
+		return isUp && predicate(state.Value(w.Store(id), key))
 	}}, err
 }
 

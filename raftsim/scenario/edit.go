@@ -13,14 +13,10 @@ import (
 // WithSeed returns a copy of s whose `seed` line is set to seed.
 func (s *Scenario) WithSeed(seed uint64) *Scenario {
 	text := "seed " + formatNumber(seed)
-	lines := slices.Clone(s.lines)
 	if i := s.findLine("seed"); i >= 0 {
-		lines[i].text = syntax.ReplaceWords(lines[i].text, text, lines[i].comment)
-	} else {
-		// Line 0 must remain the version line.
-		lines = s.insertLine(1, text)
+		return s.mustParse(s.replaceLine(i, text))
 	}
-	return s.mustParse(lines)
+	return s.mustParse(s.insertLine(1, text)) // line 0 must remain the version line
 }
 
 // WithAction returns a copy of s in which actionText, such as `crash S2`, runs at actionTime, after the other actions
@@ -37,7 +33,8 @@ func (s *Scenario) WithAction(actionTime unit.Time, actionText string) (*Scenari
 
 	lines := s.lines
 	if actionTime > s.length {
-		lines = s.withLength(min(unit.MaxDuration, (actionTime/unit.Second+1)*unit.Second))
+		length := min(unit.MaxDuration, (actionTime/unit.Second+1)*unit.Second)
+		lines = s.replaceLine(s.findLine("run"), "run "+length.String())
 	}
 	return parseEdited((&Scenario{lines: lines}).insertLine(s.insertionIndex(actionTime), act.formatAt(actionTime)))
 }
@@ -45,7 +42,7 @@ func (s *Scenario) WithAction(actionTime unit.Time, actionText string) (*Scenari
 // parseEdited parses edited lines. Its *Error has no position, because the user has never seen their text.
 func parseEdited(lines []line) (*Scenario, error) {
 	next, err := Parse((&Scenario{lines: lines}).String())
-	if problem := (*Error)(nil); errors.As(err, &problem) {
+	if problem, ok := errors.AsType[*Error](err); ok {
 		return nil, &Error{Text: problem.Text}
 	}
 	return next, err
@@ -88,11 +85,10 @@ func (s *Scenario) insertLine(i int, text string) []line {
 	return slices.Insert(lines, i, line{text: text + end})
 }
 
-// withLength returns a copy of s.lines whose `run` statement is set to length.
-func (s *Scenario) withLength(length unit.Time) []line {
+// replaceLine returns a copy of s.lines in which line i has the given statement. Its comment stays.
+func (s *Scenario) replaceLine(i int, statement string) []line {
 	lines := slices.Clone(s.lines)
-	i := s.findLine("run")
-	lines[i].text = syntax.ReplaceWords(lines[i].text, "run "+length.String(), lines[i].comment)
+	lines[i].text = syntax.ReplaceWords(lines[i].text, statement, lines[i].comment)
 	return lines
 }
 

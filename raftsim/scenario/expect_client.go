@@ -89,7 +89,7 @@ const (
 )
 
 func parseExpectResponse(r *parser) (expectation, error) {
-	client, err := parseWord(r, "a client's name", r.sc.parseClientName)
+	client, err := r.clientName()
 	if err != nil {
 		return expectation{}, err
 	}

@@ -91,7 +91,7 @@ func (g *Goal) Requires(words string) bool {
 }
 
 // holds reports whether w currently satisfies every condition in s.state.
-func (s *goalStep) holds(w *raftsim.World) bool {
+func (s goalStep) holds(w *raftsim.World) bool {
 	return !slices.ContainsFunc(s.state, func(c condition) bool { return !c.holds(w) })
 }
 
@@ -162,7 +162,7 @@ func parseGoalStep(r *parser) (s goalStep, err error) {
 }
 
 // canonicalText returns the step in the syntax of a `goal` statement.
-func (s *goalStep) canonicalText() string {
+func (s goalStep) canonicalText() string {
 	if s.state == nil {
 		words := s.event.String()
 		if s.times > 1 {
@@ -171,14 +171,7 @@ func (s *goalStep) canonicalText() string {
 		return words
 	}
 
-	words := "is "
-	for i, c := range s.state {
-		if i > 0 {
-			words += " and "
-		}
-		words += c.text
-	}
-
+	words := "is " + strings.Join(namesOf(s.state, func(c condition) string { return c.text }), " and ")
 	if s.minDuration > 0 {
 		words += " for " + s.minDuration.String()
 	}
@@ -196,11 +189,7 @@ func (g *Goal) String() string {
 
 // Steps returns the events and states that g requires, in the syntax of a `goal` line.
 func (g *Goal) Steps() string {
-	steps := make([]string, len(g.steps))
-	for i := range g.steps {
-		steps[i] = g.steps[i].canonicalText()
-	}
-	return strings.Join(steps, " then ")
+	return strings.Join(namesOf(g.steps, goalStep.canonicalText), " then ")
 }
 
 // parseHintStatement reads the rest of `hint TEXT`, which adds a hint to the preceding `goal` line.
@@ -284,9 +273,9 @@ func (s *Scenario) GoalsAt(w *raftsim.World) []GoalResult {
 		g := GoalResult{Text: s.goals[i].Text}
 		if states != nil {
 			g.Progress = [2]int{states[i].Steps, states[i].Seen}
-		}
-		if states != nil && s.goals[i].isReached(states[i].goalProgress) {
-			g.Reached, g.At = true, states[i].at
+			if s.goals[i].isReached(states[i].goalProgress) {
+				g.Reached, g.At = true, states[i].at
+			}
 		}
 		list = append(list, g)
 	}

@@ -113,23 +113,23 @@ const (
 
 // statementKinds lists every keyword that can begin a scenario line, with the parser for such lines.
 var statementKinds = []statementKind{
-	{keyword: "members", parse: parseClusterStatement},
-	{keyword: "seed", parse: parseClusterStatement, phase: phaseCluster},
+	{keyword: "members", parse: parseClusterStatement, phase: phaseMembers},
+	clusterStatement("seed"),
 	{keyword: "rules", parse: parseRulesStatement, phase: phaseCluster},
-	{keyword: "batch", parse: parseClusterStatement, phase: phaseCluster},
-	{keyword: "timing", parse: parseClusterStatement, phase: phaseCluster},
-	{keyword: "raft-limits", parse: parseClusterStatement, phase: phaseCluster},
-	{keyword: "clocks", parse: parseClusterStatement, phase: phaseCluster},
-	{keyword: "network", parse: parseClusterStatement, phase: phaseCluster},
-	{keyword: "disk", parse: parseClusterStatement, phase: phaseCluster},
-	{keyword: "snapshots", parse: parseClusterStatement, phase: phaseCluster},
-	{keyword: "quota-backend-bytes", parse: parseClusterStatement, phase: phaseCluster},
-	{keyword: "step-budget", parse: parseClusterStatement, phase: phaseCluster},
-	{keyword: "corrupt-check-time", parse: parseClusterStatement, phase: phaseCluster},
-	{keyword: "beyond-model", parse: parseClusterStatement, phase: phaseCluster},
-	{keyword: "benign", parse: parseClusterStatement, phase: phaseCluster},
+	clusterStatement("batch"),
+	clusterStatement("timing"),
+	clusterStatement("raft-limits"),
+	clusterStatement("clocks"),
+	clusterStatement("network"),
+	clusterStatement("disk"),
+	clusterStatement("snapshots"),
+	clusterStatement("quota-backend-bytes"),
+	clusterStatement("step-budget"),
+	clusterStatement("corrupt-check-time"),
+	clusterStatement("beyond-model"),
+	clusterStatement("benign"),
 	{keyword: "pin", parse: parsePinStatement, repeatable: true, phase: phaseCluster},
-	{keyword: "max-steps", parse: parseClusterStatement, phase: phaseCluster},
+	clusterStatement("max-steps"),
 	{keyword: "checker", parse: parseCheckerStatement, phase: phaseCluster},
 	{keyword: "run", parse: parseRunStatement, phase: phaseCluster},
 	{keyword: "bug", parse: parseBugStatement, phase: phaseClients},
@@ -139,6 +139,11 @@ var statementKinds = []statementKind{
 	{keyword: "hint", parse: parseHintStatement, repeatable: true, phase: phaseExpectations},
 	{keyword: "offer", parse: parseOfferStatement, repeatable: true, phase: phaseExpectations},
 	{keyword: "expect", parse: parseExpectStatement, repeatable: true, phase: phaseExpectations},
+}
+
+// clusterStatement returns the kind of a statement whose settings are in clusterSettings.
+func clusterStatement(keyword string) statementKind {
+	return statementKind{keyword: keyword, parse: parseClusterStatement, phase: phaseCluster}
 }
 
 // line is one line of a scenario.
@@ -296,8 +301,8 @@ func (s *Scenario) build() error {
 
 // locateConfigError converts err from Config.Validate to an *Error, at the line of the invalid action if known.
 func (s *Scenario) locateConfigError(err error) error {
-	var invalid *raftsim.ScheduleError
-	if !errors.As(err, &invalid) {
+	invalid, ok := errors.AsType[*raftsim.ScheduleError](err)
+	if !ok {
 		return &Error{Line: 1, Column: 1, Text: err.Error()}
 	}
 
@@ -337,7 +342,7 @@ func (s *Scenario) endPhase(phase int) {
 	switch phase {
 	case phaseClients:
 		if !s.hasClient(ConsoleClient) {
-			s.addClient(newManualClient(ConsoleClient))
+			s.addClient(consoleClient)
 		}
 		s.injectBug()
 		s.findJoining()

@@ -37,7 +37,7 @@ func parsePattern(r *parser) (p action.Pattern, err error) {
 			t, err = r.numberedMember()
 			p.Member = raft.ID(t)
 		case p.Client == "" && r.Accept(byClient):
-			p.Client, err = parseWord(r, "a client's name", r.sc.parseClientName)
+			p.Client, err = r.clientName()
 		case p.Of == "" && r.Accept(ofKind):
 			kinds := slices.Concat(syntax.Names(raft.MessageKinds()), requestKinds, []string{trace.AnyWrite})
 			p.Of, err = r.Choice("message or command", kinds...)
@@ -68,24 +68,15 @@ type countRange struct{ min, max int }
 func parseCountRange(text string) (countRange, error) {
 	low, high, isRange := strings.Cut(text, "..")
 	from, err := syntax.ParseInt(low, 0, maxNumber)
-	if err != nil {
-		return countRange{}, err
+	to := from
+	switch {
+	case err != nil || !isRange:
+	case high == "":
+		to = maxNumber
+	default:
+		to, err = syntax.ParseInt(high, from, maxNumber)
 	}
-
-	a := countRange{int(from), int(from)}
-	if !isRange {
-		return a, nil
-	}
-
-	a.max = maxNumber
-	if high != "" {
-		to, err := syntax.ParseInt(high, from, maxNumber)
-		if err != nil {
-			return countRange{}, err
-		}
-		a.max = int(to)
-	}
-	return a, nil
+	return countRange{int(from), int(to)}, err
 }
 
 func (a countRange) String() string {

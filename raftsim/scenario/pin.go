@@ -67,10 +67,10 @@ func parseOrdinal(r *parser) (term, ordinal uint64, err error) {
 		return 0, 0, err
 	}
 
-	left, right, ok := strings.Cut(text, ".")
+	left, right, _ := strings.Cut(text, ".")
 	term, err = strconv.ParseUint(left, 10, 64)
 	ordinal, err2 := strconv.ParseUint(right, 10, 64)
-	if !ok || err != nil || err2 != nil || !syntax.IsDigits(left) || !syntax.IsDigits(right) {
+	if err != nil || err2 != nil {
 		return 0, 0, fmt.Errorf("expected %s, found %s", expected, syntax.Quote(text))
 	}
 	return term, ordinal, nil

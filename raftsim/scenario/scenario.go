@@ -106,8 +106,7 @@ func (s *Scenario) Config() raftsim.Config {
 			c.Clients[i].Workload = w.Clone()
 		}
 		if w := c.Clients[i].Watch; w != nil {
-			watch := *w
-			c.Clients[i].Watch = &watch
+			c.Clients[i].Watch = new(*w)
 		}
 	}
 	c.Choices = slices.Clone(c.Choices)

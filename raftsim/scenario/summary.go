@@ -32,7 +32,7 @@ func (r *Result) String() string {
 	}
 
 	fmt.Fprintf(&text, "checkers: %v\n", r.CrossCheck)
-	if name := r.ViolatedProperty(); name != "" && check.Meaning(name) != "" {
+	if name := r.ViolatedProperty(); check.Meaning(name) != "" {
 		fmt.Fprintf(&text, "%s means: %s\n", name, check.Meaning(name))
 	}
 	fmt.Fprintf(&text, "verdict: %s\nhash: %s\n", r.formatVerdict(), r.Hash())

@@ -29,9 +29,7 @@ func vocabulary() []string {
 	for _, o := range ruleOptions(&raft.Options{}) {
 		words = append(words, o.name)
 	}
-	for _, c := range membershipChanges {
-		words = append(words, c.word)
-	}
+	words = append(words, membershipChanges...)
 	words = append(words, strings.Fields(`
 		etcd paper leader any none refused unknown not-started on you torn rate jump wall by log save restore bump is and for snapshot normal unlimited client then times at of right wrong
 		--prefix --from-key --rev --limit --order --sort-by --min-mod-rev --max-mod-rev --min-create-rev --max-create-rev

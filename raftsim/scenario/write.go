@@ -158,7 +158,7 @@ func formatRules(o raft.Options) string {
 // writeClients writes the `client` lines. Consecutive clients with equal settings share a line. A trailing
 // ConsoleClient with default settings is omitted, because Parse adds it.
 func (w *printer) writeClients(clients []raftsim.Client) {
-	if n := len(clients); n > 0 && clients[n-1].Manual && clients[n-1] == newManualClient(ConsoleClient) {
+	if n := len(clients); n > 0 && clients[n-1].Manual && clients[n-1] == consoleClient {
 		clients = clients[:n-1]
 	}
 
