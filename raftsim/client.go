@@ -46,8 +46,8 @@ type client struct {
 	isManual, arrived bool
 	// timer expires when the request in flight times out.
 	timer timer
-	// lastOpPlusOne is the index of the last finished operation plus one, or 0 if there is none.
-	lastOpPlusOne int
+	// lastOp is the history index of the last finished operation, or −1 if there is none.
+	lastOp int
 	// backingOff is set while the client waits to retry a failed request, so that no request is in flight.
 	backingOff bool
 	// responseFault is an injected drop or delay that waits for the member to send the current request's response.
@@ -82,7 +82,9 @@ const (
 )
 
 // backoff returns a client's delay before a retry: minBackoff doubled for each earlier failure, up to maxBackoff.
-func backoff(failures int) unit.Time { return min(minBackoff<<min(failures, 10), maxBackoff) }
+func backoff(failures int) unit.Time {
+	return min(minBackoff<<min(failures, 10), maxBackoff) // the inner limit prevents an overflow
+}
 
 // reply is a member's result for a client request: a response or a definite error.
 type reply struct {
@@ -101,8 +103,7 @@ func finishReads(response kv.Response, err error) (kv.Response, error) {
 
 // newClient returns the initial state of Config.Clients[i], and schedules its first request or watch.
 func (w *World) newClient(i int) client {
-	// An index of -1 means that the client has no operation in progress, and holds no lock.
-	c := client{op: -1, lockHold: -1, timer: stoppedTimer, source: turnSource{rng: w.rng}}
+	c := client{op: -1, lastOp: -1, lockHold: -1, timer: stoppedTimer, source: turnSource{rng: w.rng}}
 	config := &w.config.Clients[i]
 	if config.Manual {
 		return c
@@ -395,12 +396,12 @@ func (w *World) endAttempt(opIndex int, op record.Op, endEvent trace.Event) {
 	w.emit(endEvent)
 
 	c.op = -1
-	c.lastOpPlusOne = opIndex + 1
+	c.lastOp = opIndex
 	// A workload sees only the results of its own requests, not those of Invoke actions.
 	if !c.isManual {
 		c.lastResult = &LastResult{op.Request, op.Called, op.Response, op.Err}
 	}
-	if c.watcher.resyncOpPlusOne == opIndex+1 {
+	if c.watcher.resyncing {
 		// This was the read with which the client recovers from a compacted watch.
 		w.finishResync(&op)
 	}

@@ -28,15 +28,15 @@ func (w *World) exec(a action.Action) (skipReason trace.Cause) {
 	case action.Crash:
 		return w.execCrash(a)
 	case action.Kill:
-		return w.execKill(a)
+		return w.onMember(a.Member, w.execKill)
 	case action.Restart:
-		return w.execRestart(a)
+		return w.onMembers(a.Member, w.execRestart)
 	case action.Pause:
-		return w.execPause(a)
+		return w.onMember(a.Member, w.execPause)
 	case action.Resume:
-		return w.execResume(a)
+		return w.onMembers(a.Member, w.execResume)
 	case action.Timeout:
-		return w.execTimeout(a)
+		return w.onMember(a.Member, w.execTimeout)
 	case action.Transfer:
 		return w.execTransfer(a)
 	case action.ClockRate:
@@ -52,7 +52,7 @@ func (w *World) exec(a action.Action) (skipReason trace.Cause) {
 	case action.Heal:
 		return w.execHeal(a)
 	case action.Bridge:
-		return w.execBridge(a)
+		return w.onMember(a.Member, w.execBridge)
 	case action.Ring:
 		return w.execRing(a)
 	case action.Flap:
@@ -66,13 +66,19 @@ func (w *World) exec(a action.Action) (skipReason trace.Cause) {
 	case action.FillDisk:
 		return w.onDisk(a.Member, a, func(h *host) { h.storage.LimitFreeSpace(a.Bytes) })
 	case action.FailSync:
-		return w.execFailSync(a)
+		return w.onDisk(a.Member, a, func(h *host) {
+			h.storage.MarkFault()
+			h.storage.FailNextSync()
+		})
 	case action.LoseSync:
-		return w.execLoseSync(a)
+		return w.onDisk(a.Member, a, func(h *host) {
+			h.storage.MarkFault()
+			h.storage.LoseNextSync()
+		})
 	case action.RepairDisk:
 		return w.onDisk(a.Member, a, w.repairDisk)
 	case action.Wipe:
-		return w.execWipe(a)
+		return w.onMember(a.Member, w.execWipe)
 	case action.FlipBit:
 		return w.execFlipBit(a)
 	case action.UnreadableSector:
@@ -80,7 +86,7 @@ func (w *World) exec(a action.Action) (skipReason trace.Cause) {
 	case action.CopyDisk:
 		return w.onDisk(a.Member, a, func(h *host) { h.storage.SaveCopy() })
 	case action.RevertDisk:
-		return w.execRevertDisk(a)
+		return w.onMember(a.Member, w.execRevertDisk)
 	case action.CorruptValue:
 		return w.execCorruptValue(a)
 	case action.Invoke:
@@ -104,7 +110,7 @@ func (w *World) exec(a action.Action) (skipReason trace.Cause) {
 	case action.RestoreSnapshot:
 		return w.execRestoreSnapshot(a)
 	case action.ForceNewCluster:
-		return w.execForceNewCluster(a)
+		return w.onMember(a.Member, w.execForceNewCluster)
 	case action.When:
 		return w.execWhen(a)
 	case action.Each:

@@ -37,8 +37,7 @@ func (w *World) execStartWatch(a action.StartWatch) (skipReason trace.Cause) {
 		w.cancelStream(i, trace.CauseReplaced)
 	}
 
-	watch := a.Watch
-	c.watcher = watcher{watch: &watch, target: a.Member, caller: a.Caller, next: watch.Start}
+	c.watcher = watcher{watch: &a.Watch, target: a.Member, caller: a.Caller, next: a.Watch.Start}
 	w.scheduleWatchOpen(i, 0)
 	return trace.NoCause
 }

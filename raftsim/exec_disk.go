@@ -9,42 +9,24 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// execFailSync makes a.Member's next fsync return an error.
-func (w *World) execFailSync(a action.FailSync) (skipReason trace.Cause) {
-	return w.onDisk(a.Member, a, func(h *host) {
-		h.storage.MarkFault()
-		h.storage.FailNextSync()
-	})
-}
-
-// execLoseSync makes a.Member's next fsync report success without persisting the data.
-func (w *World) execLoseSync(a action.LoseSync) (skipReason trace.Cause) {
-	return w.onDisk(a.Member, a, func(h *host) {
-		h.storage.MarkFault()
-		h.storage.LoseNextSync()
-	})
-}
-
 // repairDisk restores the normal speed of h's disk and clears its injected faults. Corrupted data stays corrupted.
 func (w *World) repairDisk(h *host) {
 	w.setDiskSlowdown(h, 1)
 	h.storage.ClearFaults()
 }
 
-// execWipe crashes a.Member and erases its disk.
-func (w *World) execWipe(a action.Wipe) (skipReason trace.Cause) {
-	return w.onMember(a.Member, func(h *host) trace.Cause {
-		if h.replica != nil {
-			w.crashMember(h, false)
-		}
-		w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: action.Wipe{Member: action.Target(h.id)}})
+// execWipe crashes h and erases its disk.
+func (w *World) execWipe(h *host) (skipReason trace.Cause) {
+	if h.replica != nil {
+		w.crashMember(h, false)
+	}
+	w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: action.Wipe{Member: action.Target(h.id)}})
 
-		h.storage.MarkFault()
-		h.storage.Wipe()
-		h.storage.Close()
-		h.offlineCore = w.readOfflineCore(h)
-		return trace.NoCause
-	})
+	h.storage.MarkFault()
+	h.storage.Wipe()
+	h.storage.Close()
+	h.offlineCore = w.readOfflineCore(h)
+	return trace.NoCause
 }
 
 // onDisk records disk action a in the trace, and calls fn to apply it to member t. It skips both if t does not exist.
@@ -108,25 +90,23 @@ func (w *World) damageByte(
 	return trace.NoCause
 }
 
-// execRevertDisk stops a.Member and rolls its disk back to the copy that CopyDisk saved.
-func (w *World) execRevertDisk(a action.RevertDisk) (skipReason trace.Cause) {
-	return w.onMember(a.Member, func(h *host) trace.Cause {
-		switch {
-		case !h.storage.HasCopy():
-			return trace.CauseNoCopy
-		case h.fatalErr != nil:
-			return trace.CauseDead
-		}
+// execRevertDisk stops h and rolls its disk back to the copy that CopyDisk saved.
+func (w *World) execRevertDisk(h *host) (skipReason trace.Cause) {
+	switch {
+	case !h.storage.HasCopy():
+		return trace.CauseNoCopy
+	case h.fatalErr != nil:
+		return trace.CauseDead
+	}
 
-		a.Member = action.Target(h.id)
-		w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: a})
-		if h.replica != nil {
-			w.stopMember(h)
-		}
-		h.storage.RevertToCopy()
-		h.offlineCore = w.readOfflineCore(h)
-		return trace.NoCause
-	})
+	a := action.RevertDisk{Member: action.Target(h.id)}
+	w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: a})
+	if h.replica != nil {
+		w.stopMember(h)
+	}
+	h.storage.RevertToCopy()
+	h.offlineCore = w.readOfflineCore(h)
+	return trace.NoCause
 }
 
 // execCorruptValue silently corrupts the value of a.Key in a.Member's store. It requires Config.BeyondModel.

@@ -18,79 +18,69 @@ func (w *World) execCrash(a action.Crash) (skipReason trace.Cause) {
 	})
 }
 
-// execKill ends a.Member's process. Unlike in a crash, unsynced writes survive in the page cache.
-func (w *World) execKill(a action.Kill) (skipReason trace.Cause) {
-	return w.onMember(a.Member, func(h *host) trace.Cause {
-		if h.replica == nil {
-			return trace.CauseDown
-		}
-		w.traceAction(action.Kill{Member: action.Target(h.id)})
-		w.stopMember(h)
-		return trace.NoCause
-	})
+// execKill ends h's process. Unlike in a crash, unsynced writes survive in the page cache.
+func (w *World) execKill(h *host) (skipReason trace.Cause) {
+	if h.replica == nil {
+		return trace.CauseDown
+	}
+	w.traceAction(action.Kill{Member: action.Target(h.id)})
+	w.stopMember(h)
+	return trace.NoCause
 }
 
-// execRestart starts the stopped members that a.Member selects, recovering them from their disks.
-func (w *World) execRestart(a action.Restart) (skipReason trace.Cause) {
-	return w.onMembers(a.Member, func(h *host) trace.Cause {
-		switch {
-		case h.replica != nil:
-			return trace.CauseUp
-		case h.isRemoved():
-			return trace.CauseRemoved
-		case h.fatalErr != nil:
-			return trace.CauseDead
-		}
-		w.startMember(h)
-		return trace.NoCause
-	})
+// execRestart starts the stopped member h from its disk.
+func (w *World) execRestart(h *host) (skipReason trace.Cause) {
+	switch {
+	case h.replica != nil:
+		return trace.CauseUp
+	case h.isRemoved():
+		return trace.CauseRemoved
+	case h.fatalErr != nil:
+		return trace.CauseDead
+	}
+	w.startMember(h)
+	return trace.NoCause
 }
 
-// execPause suspends a.Member's process, like SIGSTOP.
-func (w *World) execPause(a action.Pause) (skipReason trace.Cause) {
-	return w.onMember(a.Member, func(h *host) trace.Cause {
-		switch {
-		case h.replica == nil:
-			return trace.CauseDown
-		case h.paused:
-			return trace.CausePaused
-		}
+// execPause suspends h's process, like SIGSTOP.
+func (w *World) execPause(h *host) (skipReason trace.Cause) {
+	switch {
+	case h.replica == nil:
+		return trace.CauseDown
+	case h.paused:
+		return trace.CausePaused
+	}
 
-		w.traceAction(action.Pause{Member: action.Target(h.id)})
-		h.paused = true
-		h.timer.deadline = never
-		return trace.NoCause
-	})
+	w.traceAction(action.Pause{Member: action.Target(h.id)})
+	h.paused = true
+	h.timer.deadline = never
+	return trace.NoCause
 }
 
-// execResume continues the paused members that a.Member selects, like SIGCONT.
-func (w *World) execResume(a action.Resume) (skipReason trace.Cause) {
-	return w.onMembers(a.Member, func(h *host) trace.Cause {
-		if !h.paused {
-			return trace.CauseUp
-		}
-		w.traceAction(action.Resume{Member: action.Target(h.id)})
-		w.resumeMember(h)
-		return trace.NoCause
-	})
+// execResume continues the paused member h, like SIGCONT.
+func (w *World) execResume(h *host) (skipReason trace.Cause) {
+	if !h.paused {
+		return trace.CauseUp
+	}
+	w.traceAction(action.Resume{Member: action.Target(h.id)})
+	w.resumeMember(h)
+	return trace.NoCause
 }
 
-// execTimeout makes a.Member campaign, as if its election timeout had expired.
-func (w *World) execTimeout(a action.Timeout) (skipReason trace.Cause) {
-	return w.onMember(a.Member, func(h *host) trace.Cause {
-		switch {
-		case h.replica == nil:
-			return trace.CauseDown
-		case h.paused:
-			return trace.CausePaused
-		case h.stalled:
-			return trace.CauseDiskStalled
-		}
+// execTimeout makes h campaign, as if its election timeout had expired.
+func (w *World) execTimeout(h *host) (skipReason trace.Cause) {
+	switch {
+	case h.replica == nil:
+		return trace.CauseDown
+	case h.paused:
+		return trace.CausePaused
+	case h.stalled:
+		return trace.CauseDiskStalled
+	}
 
-		w.traceAction(action.Timeout{Member: action.Target(h.id)})
-		w.stepMember(h, replica.Campaign{})
-		return trace.NoCause
-	})
+	w.traceAction(action.Timeout{Member: action.Target(h.id)})
+	w.stepMember(h, replica.Campaign{})
+	return trace.NoCause
 }
 
 // execTransfer asks the current leader to transfer leadership to a.To.

@@ -40,13 +40,11 @@ func (w *World) execHeal(a action.Heal) (skipReason trace.Cause) {
 	return cause
 }
 
-// execBridge partitions the members other than a.Member into two halves, both of which still reach a.Member.
-func (w *World) execBridge(a action.Bridge) (skipReason trace.Cause) {
-	return w.onMember(a.Member, func(h *host) trace.Cause {
-		others := w.targetsOf(network.Everyone &^ (1 << h.id))
-		w.traceAction(action.Bridge{Member: action.Target(h.id)})
-		return w.execPartition(action.Partition{A: others[:len(others)/2], B: others[len(others)/2:]})
-	})
+// execBridge partitions the members other than h into two halves, both of which still reach h.
+func (w *World) execBridge(h *host) (skipReason trace.Cause) {
+	others := w.targetsOf(network.Everyone &^ (1 << h.id))
+	w.traceAction(action.Bridge{Member: action.Target(h.id)})
+	return w.execPartition(action.Partition{A: others[:len(others)/2], B: others[len(others)/2:]})
 }
 
 // execRing partitions the network into a ring, in which each member reaches only its two neighbors by ID.

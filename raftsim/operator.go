@@ -63,7 +63,7 @@ func (w *World) committedMembers() []raft.ID { return w.safety.Config().Members(
 
 // clusterSizeAfter predicts the number of members if the given membership change ran after all those already queued.
 func (w *World) clusterSizeAfter(change action.Reconfigure) int {
-	members := slices.Clone(w.committedMembers())
+	members := w.committedMembers()
 	for _, x := range append(slices.Clone(w.operator.changes), change) {
 		for _, t := range x.NewMembers() {
 			if id := raft.ID(t); !slices.Contains(members, id) {

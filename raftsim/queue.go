@@ -33,7 +33,7 @@ type heapKey struct {
 
 const (
 	slotBits     = 24
-	sequenceBits = 62 - slotBits
+	sequenceBits = 62 - slotBits // the top 2 of the 64 bits hold the class
 )
 
 // Events with the same time run in this order: member starts, actions, everything else, timers.

@@ -184,30 +184,28 @@ func (w *World) replaceDisk(h *host, snapshot *raft.Snapshot, data string, log w
 	h.offlineCore = w.readOfflineCore(h)
 }
 
-// execForceNewCluster restarts a.Member as a single-member cluster, like etcd's --force-new-cluster.
-func (w *World) execForceNewCluster(a action.ForceNewCluster) (skipReason trace.Cause) {
-	return w.onMember(a.Member, func(h *host) trace.Cause {
-		if h.fatalErr != nil {
-			return trace.CauseDead
-		}
+// execForceNewCluster restarts h as a single-member cluster, like etcd's --force-new-cluster.
+func (w *World) execForceNewCluster(h *host) (skipReason trace.Cause) {
+	if h.fatalErr != nil {
+		return trace.CauseDead
+	}
 
-		w.traceAction(action.ForceNewCluster{Member: action.Target(h.id)})
-		if h.replica != nil {
-			w.stopMember(h)
-		}
-		if err := w.rewriteAsSingleMember(h); err != nil {
-			w.failStart(h, err)
-			// The action was executed, not skipped; failStart has traced the error.
-			return trace.NoCause
-		}
-
-		h.offlineCore = w.readOfflineCore(h)
-		before := h.cluster
-		w.createCluster(h.offlineCore.Members(), w.committedPrefix(h))
-		w.markFormerPeersRemoved(before, h.offlineCore.Last().Index)
-		w.startMember(h)
+	w.traceAction(action.ForceNewCluster{Member: action.Target(h.id)})
+	if h.replica != nil {
+		w.stopMember(h)
+	}
+	if err := w.rewriteAsSingleMember(h); err != nil {
+		w.failStart(h, err)
+		// The action was executed, not skipped; failStart has traced the error.
 		return trace.NoCause
-	})
+	}
+
+	h.offlineCore = w.readOfflineCore(h)
+	before := h.cluster
+	w.createCluster(h.offlineCore.Members(), w.committedPrefix(h))
+	w.markFormerPeersRemoved(before, h.offlineCore.Last().Index)
+	w.startMember(h)
+	return trace.NoCause
 }
 
 // rewriteAsSingleMember rewrites stopped member h's WAL to make h the only member, like etcd's --force-new-cluster.

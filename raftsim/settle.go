@@ -86,7 +86,7 @@ func (w *World) replaceIfDead(h *host) {
 // checkSettled polls whether the cluster has recovered after action.Settle. Missing the deadline violates Liveness.
 func (w *World) checkSettled() {
 	for i := range w.hosts {
-		w.replaceIfDead(w.host(raft.ID(i + 1)))
+		w.replaceIfDead(&w.hosts[i])
 	}
 	w.proposeNoOp()
 

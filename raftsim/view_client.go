@@ -43,7 +43,7 @@ func (w *World) Client(i int) ClientView {
 		Member:      c.endpoint,
 		Op:          c.op,
 		Queued:      len(c.queued),
-		LastOp:      c.lastOpPlusOne - 1,
+		LastOp:      c.lastOp,
 		PausedUntil: c.pause.until,
 		Claim:       w.claimOf(c),
 		Stream:      c.watcher.stream,
@@ -64,11 +64,7 @@ func (w *World) Client(i int) ClientView {
 // LastOp returns the newest operation of client i, or false if there is none.
 func (w *World) LastOp(i int) (record.Op, bool) {
 	c := &w.clients[i]
-	// c.op is the operation in progress, or -1 if the client is idle.
-	last := c.op
-	if last < 0 {
-		last = c.lastOpPlusOne - 1
-	}
+	last := max(c.op, c.lastOp) // each is -1 if there is no such operation
 	if last < 0 {
 		return record.Op{}, false
 	}

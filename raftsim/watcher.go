@@ -30,8 +30,8 @@ type watcher struct {
 	next kv.Revision
 	// compactRevision is the oldest available revision if compaction keeps the watch from resuming, and otherwise 0.
 	compactRevision kv.Revision
-	// resyncOpPlusOne is 1 + the history index of the read that recovers from a compacted watch, or 0 if there is none.
-	resyncOpPlusOne int
+	// resyncing is set while the client's operation in progress is the read that recovers from a compacted watch.
+	resyncing bool
 	// failures counts the failed attempts to resume the watch since the last response. It determines the backoff.
 	failures int
 	// stream is the ID of the client's open watch stream, or 0 if there is none.
@@ -58,7 +58,7 @@ func (w *World) scheduleWatchOpen(i int, delay unit.Time) {
 func (w *World) resumeWatch(i int) {
 	x := &w.clients[i].watcher
 	switch {
-	case x.watch == nil || x.stream != 0 || x.resyncOpPlusOne != 0: // stopped, open, or rereading its keys
+	case x.watch == nil || x.stream != 0 || x.resyncing: // stopped, open, or rereading its keys
 	case x.compactRevision != 0 && w.config.Rules.Client.MustRead(x.next, x.compactRevision):
 		w.startResync(i)
 	default:
@@ -75,8 +75,7 @@ func (w *World) startResync(i int) {
 		return
 	}
 
-	// Remember the history index that the read is about to get, so that its end resumes the watch.
-	c.watcher.resyncOpPlusOne = w.record.NumOps() + 1
+	c.watcher.resyncing = true
 	w.invoke(i, c.watcher.target, c.watcher.caller, kv.RangeRequest{Span: c.watcher.watch.Span}, false)
 }
 
@@ -84,7 +83,7 @@ func (w *World) startResync(i int) {
 // watch resumes right after the read's revision; otherwise the read is retried.
 func (w *World) finishResync(op *record.Op) {
 	x := &w.clients[op.Client].watcher
-	x.resyncOpPlusOne = 0
+	x.resyncing = false
 	if op.Outcome != linearize.Completed {
 		w.retryWatchLater(op.Client)
 		return

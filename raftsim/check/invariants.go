@@ -287,7 +287,7 @@ func (v *invariantChecker) checkExpiration(
 // allows.
 func shortestTTL(w *raftsim.World, ttl kv.TTL) unit.Time {
 	t := unit.Time(ttl) * unit.Second
-	return t - t/1_000_000*unit.Time(w.Config().Clocks.Drift)
+	return t - t/1_000_000*unit.Time(w.Config().Clocks.Drift) // Drift is in parts per million
 }
 
 // Invariants checks w's run so far for locks held twice (LockOwnership), leases that expired early (LeaseIsKept), and

@@ -97,10 +97,10 @@ func (b *branch) checkpointBudget(numBranches int) int {
 
 // newBranch returns the root branch of a timeline, with w as its first checkpoint.
 func newBranch(w *raftsim.World) *branch {
-	e := &scheduleVersion{w.Config().Schedule}
+	version := &scheduleVersion{w.Config().Schedule}
 	return &branch{
 		Branch:  Branch{Parent: NoBranch},
-		version: e, checkpoints: []checkpoint{newCheckpoint(w, e)}, spacing: initialSpacing,
+		version: version, checkpoints: []checkpoint{newCheckpoint(w, version)}, spacing: initialSpacing,
 	}
 }
 
@@ -200,7 +200,7 @@ func (b *branch) checkpointToDrop() int {
 		// the previous checkpoint to c.
 		longer := (c.world.Steps() - before.world.Steps()) * (b.checkpoints[i+1].world.Steps() - c.world.Steps())
 		// The size is in KiB, plus 1 to avoid a division by zero.
-		if use := longer / int64(1+c.size(before)>>10); use < least {
+		if use := longer / int64(1+c.size(before)/1024); use < least {
 			best, least = i, use
 		}
 	}

@@ -2,6 +2,7 @@ package timeline
 
 import (
 	"math"
+	"slices"
 	"sort"
 
 	"github.com/castaway-kv/castaway/raftsim"
@@ -169,7 +170,7 @@ func (t *Timeline) cloneNearby() {
 
 	t.nearCost = 0
 	if len(t.near) == maxNearClones {
-		t.near = append(t.near[:0], t.near[1:]...)
+		t.near = slices.Delete(t.near, 0, 1)
 	}
 	t.near = append(t.near, t.world.Clone())
 }

@@ -9,17 +9,9 @@ import (
 	"github.com/castaway-kv/castaway/internal/syntax"
 )
 
-// timeSuffixes lists the unit suffixes that ParseTime accepts. µ is the micro sign, U+00B5.
-var timeSuffixes = []struct {
-	name string
-	size Time
-}{
-	{"m", 60 * Second},
-	{"s", Second},
-	{"ms", Millisecond},
-	{"us", Microsecond},
-	{"µs", Microsecond},
-	{"ns", Nanosecond},
+// timeSuffixes holds the units that ParseTime accepts. µ is the micro sign, U+00B5.
+var timeSuffixes = map[string]Time{
+	"m": 60 * Second, "s": Second, "ms": Millisecond, "us": Microsecond, "µs": Microsecond, "ns": Nanosecond,
 }
 
 // ParseTime reads a time such as 20ms or 1.5s, at most MaxDuration.
@@ -34,22 +26,20 @@ const maxRunLength = 100 * 365 * 24 * 3600 * Second
 // parseTime reads a time up to limit, which errors call limitName.
 func parseTime(text string, limit Time, limitName string) (Time, error) {
 	digits := strings.TrimRight(text, "mnsuµ")
-	for _, u := range timeSuffixes {
-		if text[len(digits):] != u.name {
-			continue
-		}
-
-		n, err := parseDecimal(digits, int64(u.size))
-		if err != nil {
-			return 0, fmt.Errorf("time %s: %w", syntax.Quote(text), err)
-		}
-		if n > int64(limit) {
-			return 0, fmt.Errorf("time %s is longer than %s", syntax.Quote(text), limitName)
-		}
-		return Time(n), nil
+	size, ok := timeSuffixes[text[len(digits):]]
+	if !ok {
+		return 0, fmt.Errorf("%s is not a time: expected one such as 20ms or 1.5s, in ns, us, ms, s or m",
+			syntax.Quote(text))
 	}
-	return 0, fmt.Errorf("%s is not a time: expected one such as 20ms or 1.5s, in ns, us, ms, s or m",
-		syntax.Quote(text))
+
+	n, err := parseDecimal(digits, int64(size))
+	if err != nil {
+		return 0, fmt.Errorf("time %s: %w", syntax.Quote(text), err)
+	}
+	if n > int64(limit) {
+		return 0, fmt.Errorf("time %s is longer than %s", syntax.Quote(text), limitName)
+	}
+	return Time(n), nil
 }
 
 // ParsePositiveTime is like ParseTime, but rejects 0.

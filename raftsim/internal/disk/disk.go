@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 )
@@ -306,7 +307,7 @@ func (d *Disk) Unsynced() (n int64) {
 // Free returns the number of free bytes.
 func (d *Disk) Free() int64 {
 	if d.limit == 0 {
-		return 1<<63 - 1
+		return math.MaxInt64
 	}
 	return max(0, d.limit-d.Size())
 }

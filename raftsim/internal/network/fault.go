@@ -31,7 +31,8 @@ func (s LinkSet) has(from, to raft.ID) bool {
 // forEachLink calls update for each directed link in s.
 func (n *Network) forEachLink(s LinkSet, update func(*link)) {
 	for i := range n.links {
-		if s.has(raft.ID(i/n.members+1), raft.ID(i%n.members+1)) {
+		from, to := raft.ID(i/n.members+1), raft.ID(i%n.members+1) // the row and the column of the matrix
+		if s.has(from, to) {
 			update(&n.links[i])
 		}
 	}

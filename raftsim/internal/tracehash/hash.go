@@ -15,6 +15,7 @@ import (
 // Event adds e to h, the hash that identifies a run. It omits text that Castaway formats, so that rewording changes no
 // hash. It also omits an action's parameters, because the resulting events already reflect them.
 func Event(h *mix.Hash, e *trace.Event) {
+	// Small fields share a word, for speed. Changing how they are packed changes the hash of every run.
 	h.Word(uint64(e.Time))
 	h.Word(uint64(e.Kind) | uint64(e.Cause)<<8 | uint64(e.Role)<<16 | uint64(e.Member)<<24 |
 		uint64(e.Peer)<<32 | uint64(e.Op)<<40)
