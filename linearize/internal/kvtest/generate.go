@@ -140,7 +140,7 @@ func injectFault(f Fault, op *linearize.Operation, staleStore, preOp, postOp *Na
 		}
 	case WrongRevision:
 		if put, ok := op.Response.(kv.PutResponse); ok {
-			op.Response = kv.PutResponse{Header: kv.Header{Revision: put.Revision + 1}}
+			op.Response = PutOK(put.Revision + 1)
 		}
 		if get, ok := op.Response.(kv.RangeResponse); ok {
 			get.Revision++
@@ -148,7 +148,7 @@ func injectFault(f Fault, op *linearize.Operation, staleStore, preOp, postOp *Na
 		}
 	case RevisionReused:
 		if put, ok := op.Response.(kv.PutResponse); ok && put.Revision > 2 {
-			op.Response = kv.PutResponse{Header: kv.Header{Revision: put.Revision - 1}}
+			op.Response = PutOK(put.Revision - 1)
 		}
 	case Reordered: // move the call to after the operation took effect
 		op.Call += 100
@@ -178,9 +178,9 @@ func RandomRequest(choose Chooser, r Params, store *NaiveStore) kv.Request {
 	value := fmt.Sprint(choose(4))
 	switch choose(8) {
 	case 0, 1:
-		return kv.PutRequest{Key: key, Value: value}
+		return Put(key, value)
 	case 2:
-		return kv.DeleteRangeRequest{Span: kv.Span{Key: key}}
+		return Delete(key, "")
 	case 3:
 		// The range end "\x00" means that there is no upper bound.
 		return kv.RangeRequest{Span: kv.Span{Key: "a", End: "\x00"}, Limit: int64(choose(3))}
@@ -188,15 +188,14 @@ func RandomRequest(choose Chooser, r Params, store *NaiveStore) kv.Request {
 		if r.PastReads {
 			return kv.RangeRequest{Span: kv.Span{Key: key}, Revision: kv.Revision(choose(len(store.states) + 1))}
 		}
-		return kv.RangeRequest{Span: kv.Span{Key: key}}
 	case 5, 6:
 		return kv.TxnRequest{
 			Compare: []kv.Compare{{Key: key, Target: kv.TargetValue, Value: value}},
-			Success: []kv.Request{kv.PutRequest{Key: key, Value: fmt.Sprint(choose(4))}},
-			Failure: []kv.Request{kv.RangeRequest{Span: kv.Span{Key: key}}},
+			Success: []kv.Request{Put(key, fmt.Sprint(choose(4)))},
+			Failure: []kv.Request{Get(key)},
 		}
 	}
-	return kv.RangeRequest{Span: kv.Span{Key: key}}
+	return Get(key)
 }
 
 // CorruptRead changes a value in the first non-empty read of h that match accepts, and reports whether it found one.

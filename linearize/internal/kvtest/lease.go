@@ -45,21 +45,21 @@ func respond(s *spec.Store, r kv.Request) kv.Response {
 		if isAlive(s, r.ID) || !s.ApplyLease(r, nil) {
 			return nil
 		}
-		return kv.LeaseGrantResponse{Header: kv.Header{Revision: s.Revision()}, ID: r.ID, TTL: r.TTL}
+		return kv.LeaseGrantResponse{Header: Header(s.Revision()), ID: r.ID, TTL: r.TTL}
 	case kv.LeaseRevokeRequest:
 		if !s.ApplyLease(r, nil) {
 			return nil
 		}
-		return kv.LeaseRevokeResponse{Header: kv.Header{Revision: s.Revision()}}
+		return kv.LeaseRevokeResponse{Header: Header(s.Revision())}
 	case kv.LeaseKeepAliveRequest:
-		resp := kv.LeaseKeepAliveResponse{Header: kv.Header{Revision: s.Revision()}, ID: r.ID}
+		resp := kv.LeaseKeepAliveResponse{Header: Header(s.Revision()), ID: r.ID}
 		if isAlive(s, r.ID) {
 			resp.TTL = leaseTTL
 		}
 		return resp
 	case kv.LeaseTimeToLiveRequest:
 		// A TTL of −1 means that the lease does not exist. For a live one, the checkers accept any remaining TTL.
-		resp := kv.LeaseTimeToLiveResponse{Header: kv.Header{Revision: s.Revision()}, ID: r.ID, TTL: -1}
+		resp := kv.LeaseTimeToLiveResponse{Header: Header(s.Revision()), ID: r.ID, TTL: -1}
 		if isAlive(s, r.ID) {
 			resp.TTL, resp.Granted = 3, leaseTTL
 			for pair := range s.Pairs() {
@@ -70,7 +70,7 @@ func respond(s *spec.Store, r kv.Request) kv.Response {
 		}
 		return resp
 	case kv.LeaseListRequest:
-		resp := kv.LeaseListResponse{Header: kv.Header{Revision: s.Revision()}}
+		resp := kv.LeaseListResponse{Header: Header(s.Revision())}
 		resp.Leases = slices.Sorted(s.LiveLeases())
 		return resp
 	}
@@ -97,14 +97,7 @@ func LeaseHistory(choose Chooser, operations int, corrupt bool) linearize.Histor
 
 		// Requests execute 10 time units apart. The offset keeps all call times positive.
 		moment := int64(10*i + 50)
-		op := linearize.Operation{
-			Client:   i,
-			Call:     moment - int64(choose(30)),
-			Return:   moment + int64(choose(30)),
-			Request:  r,
-			Response: resp,
-			Outcome:  linearize.Completed,
-		}
+		op := Completed(i, moment-int64(choose(30)), moment+int64(choose(30)), r, resp)
 		switch {
 		case resp == nil:
 			op.Outcome, op.Err = linearize.Refused, kv.ErrLeaseNotFound

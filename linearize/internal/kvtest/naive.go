@@ -23,19 +23,16 @@ func (n *NaiveStore) Revision() kv.Revision { return kv.Revision(len(n.states)) 
 // Apply runs a request; a nil response means that the store refused it.
 func (n *NaiveStore) Apply(r kv.Request) kv.Response {
 	now := maps.Clone(n.states[len(n.states)-1])
-	rev, wrote := n.Revision(), false
+	wrote := false
 	resp := n.run(r, now, &wrote)
-	if txn, ok := resp.(kv.TxnResponse); ok {
-		txn.Revision = rev
-		if wrote {
-			txn.Revision++
-		}
-		resp = txn
-	}
 
 	// Appending a state creates the next revision.
 	if resp != nil && wrote {
 		n.states = append(n.states, now)
+	}
+	if txn, ok := resp.(kv.TxnResponse); ok {
+		txn.Revision = n.Revision()
+		return txn
 	}
 	return resp
 }
@@ -44,9 +41,9 @@ func (n *NaiveStore) Apply(r kv.Request) kv.Response {
 func (n *NaiveStore) run(r kv.Request, workingCopy map[string]kv.KeyValue, wrote *bool) kv.Response {
 	at := func() kv.Header {
 		if *wrote {
-			return kv.Header{Revision: n.Revision() + 1}
+			return Header(n.Revision() + 1)
 		}
-		return kv.Header{Revision: n.Revision()}
+		return Header(n.Revision())
 	}
 
 	switch r := r.(type) {
