@@ -110,7 +110,7 @@ func (s *sweep[S, I, O]) add(op sweepOp[I, O]) bool {
 		return true
 	}
 
-	slot := bits.TrailingZeros64(^s.usedSlots)
+	slot := bits.TrailingZeros64(^s.usedSlots) // the first free one
 	s.inFlight[slot] = op
 	s.usedSlots |= 1 << slot
 
@@ -160,6 +160,7 @@ func (s *sweep[S, I, O]) finish() bool { return s.advanceTo(math.MaxInt64) }
 // advanceTo processes, in time order, the operations that return before endTime. It returns false on a violation.
 func (s *sweep[S, I, O]) advanceTo(endTime int64) bool {
 	for s.stuck == nil && s.usedSlots != 0 {
+		// Find the operation that returns first. slots &= slots-1 clears the lowest bit, so this visits each used slot.
 		first := bits.TrailingZeros64(s.usedSlots)
 		for slots := s.usedSlots; slots != 0; slots &= slots - 1 {
 			if slot := bits.TrailingZeros64(slots); s.inFlight[slot].Return < s.inFlight[first].Return {

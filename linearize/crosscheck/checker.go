@@ -208,14 +208,14 @@ func (c *Checker) Check(opts linearize.Options) linearize.Verdict {
 // a hard partition does not hide a violation in another.
 func (c *Checker) checkPartitions(v *linearize.Verdict) {
 	undecided := c.partitions
-	for share := int64(1 << 14); len(undecided) > 0; share *= 8 {
+	for maxSteps := int64(1 << 14); len(undecided) > 0; maxSteps *= 8 {
 		if len(undecided) == 1 {
-			share = math.MaxInt64
+			maxSteps = math.MaxInt64 // no other partition is waiting
 		}
 
 		var unfinished [][]porcupine.Operation
 		for _, ops := range undecided {
-			result, longest := c.search(ops, share)
+			result, longest := c.search(ops, maxSteps)
 			switch {
 			case result == linearize.Violation:
 				c.decided = [][]porcupine.Operation{ops}

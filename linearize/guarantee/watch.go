@@ -250,13 +250,12 @@ func (w *watchChecker) checkEvent(e *kv.Event) bool {
 		}
 	}
 
-	wanted := w.wanted
 	switch {
 	case r < w.next:
 		w.violatef(r, "watch %s gets an event of revision %d twice or too late: it expects revision %d",
 			w.Name, r, w.next)
 		return false
-	case r > w.next || len(wanted) == 0:
+	case r > w.next || len(w.wanted) == 0:
 		w.violatef(r, "watch %s gets an event of revision %d: %s", w.Name, r, w.explainUnexpectedEvent())
 		return false
 	case r <= w.progress:
@@ -265,7 +264,7 @@ func (w *watchChecker) checkEvent(e *kv.Event) bool {
 		return false
 	}
 
-	want := wanted[w.offset]
+	want := w.wanted[w.offset]
 	if !sameChange(*e, want) {
 		w.violatef(r, "watch %s gets a wrong event at revision %d: %s, but the log contains %s",
 			w.Name, r, formatEvent(e), formatEvent(&want))
@@ -277,7 +276,7 @@ func (w *watchChecker) checkEvent(e *kv.Event) bool {
 	}
 
 	w.offset++
-	if w.offset == len(wanted) {
+	if w.offset == len(w.wanted) {
 		w.finishRevision()
 	}
 	return true

@@ -448,7 +448,7 @@ func (op *etcdOperation) txnResponse(h kv.Header) (kv.Response, error) {
 	}
 
 	changes := func(i int) bool { return branch[i].Type == etcdPut || out.Results[i].Deleted > 0 }
-	now := h
+	now := h // the header of the next inner response
 	for i := range branch {
 		if changes(i) {
 			now.Revision = h.Revision - 1

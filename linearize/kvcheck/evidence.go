@@ -210,7 +210,6 @@ func (e *gapEvidence) addComparisons(r kv.TxnRequest, resp kv.TxnResponse, s slo
 		case c.Number == 0:
 			// Only a missing key has a version, create revision or mod revision of 0.
 			e.addAbsence(c.Key, before)
-
 		case c.Target == kv.TargetMod:
 			e.addVersion(c.Key, kv.Revision(c.Number), before, nil)
 		}

@@ -191,7 +191,7 @@ func (s *Store) checkTxn(r kv.TxnRequest, deletedRanges *openEndedDeletes) error
 			if err == nil && (op.IgnoreValue || op.IgnoreLease) {
 				for _, span := range *deletedRanges {
 					if SpanContains(span, op.Key) {
-						err = kv.ErrKeyNotFound
+						return kv.ErrKeyNotFound
 					}
 				}
 			}

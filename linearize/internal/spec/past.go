@@ -54,7 +54,7 @@ func (e *Expectation) Matches(resp kv.Response) bool {
 	case kv.LeaseRevokeResponse:
 		return resp.Revision == e.out.revision
 	default:
-		return e.out.matches(e.request, resp, matchOptions{})
+		return e.out.matches(e.request, resp, false)
 	}
 }
 

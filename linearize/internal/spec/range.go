@@ -25,7 +25,7 @@ func (s *Store) checkRead(r kv.Revision) error {
 // first Limit+1 keys are sorted.
 func (s *Store) readRange(r *kv.RangeRequest, out *responseBuffer) {
 	out.revision = s.pendingRevision()
-	at := s.pendingRevision()
+	at := out.revision
 	if r.Revision > 0 {
 		at = r.Revision
 	}

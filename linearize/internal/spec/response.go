@@ -12,7 +12,7 @@ const NotRecorded = -1
 
 // Matches reports whether resp is a correct response to r, which must be the request last passed to Apply.
 func (s *Store) Matches(r kv.Request, resp kv.Response) bool {
-	return s.out.matches(r, resp, matchOptions{valuesOnly: s.valuesOnly})
+	return s.out.matches(r, resp, s.valuesOnly)
 }
 
 // Response returns the response to r, which must be the request last passed to Apply.
@@ -66,32 +66,27 @@ func (a *responseBuffer) appendInner() *responseBuffer {
 	return last
 }
 
-// matchOptions says which parts of a response are compared.
-type matchOptions struct {
-	// valuesOnly makes comparisons ignore revisions and versions.
-	valuesOnly bool
-}
-
 // matches reports whether clientResp, a client's response to r, equals the expected response in the buffer. Key-value
-// pairs that tie in the requested sort order can be in any order.
-func (a *responseBuffer) matches(r kv.Request, clientResp kv.Response, opts matchOptions) bool {
-	if !opts.valuesOnly && a.revision != clientResp.At() {
+// pairs that tie in the requested sort order can be in any order. If valuesOnly is set, revisions and versions are
+// ignored.
+func (a *responseBuffer) matches(r kv.Request, clientResp kv.Response, valuesOnly bool) bool {
+	if !valuesOnly && a.revision != clientResp.At() {
 		return false
 	}
 
 	switch clientResp := clientResp.(type) {
 	case kv.RangeResponse:
 		return sameNumber(clientResp.Count, a.count) && a.more == clientResp.More &&
-			a.matchesSorted(clientResp.KVs, opts)
+			a.matchesSorted(clientResp.KVs, valuesOnly)
 	case kv.PutResponse:
 		if !a.hasPrev || clientResp.PrevKV == nil {
 			return !a.hasPrev && clientResp.PrevKV == nil
 		}
-		return matchPair(&a.prev, clientResp.PrevKV, opts)
+		return matchPair(&a.prev, clientResp.PrevKV, valuesOnly)
 	case kv.DeleteRangeResponse:
-		return a.count == clientResp.Deleted && matchPairs(a.kvs, clientResp.PrevKVs, opts)
+		return a.count == clientResp.Deleted && matchPairs(a.kvs, clientResp.PrevKVs, valuesOnly)
 	case kv.TxnResponse:
-		return a.matchesTxn(r.(kv.TxnRequest), &clientResp, opts)
+		return a.matchesTxn(r.(kv.TxnRequest), &clientResp, valuesOnly)
 	case kv.CompactResponse:
 		return true
 	}
@@ -99,23 +94,23 @@ func (a *responseBuffer) matches(r kv.Request, clientResp kv.Response, opts matc
 }
 
 // matchesTxn reports whether clientResp, a client's response to r, has the expected branch and inner responses.
-func (a *responseBuffer) matchesTxn(r kv.TxnRequest, clientResp *kv.TxnResponse, opts matchOptions) bool {
+func (a *responseBuffer) matchesTxn(r kv.TxnRequest, clientResp *kv.TxnResponse, valuesOnly bool) bool {
 	if a.succeeded != clientResp.Succeeded || len(a.inner) != len(clientResp.Responses) {
 		return false
 	}
 
 	branch := Branch(r, clientResp.Succeeded)
 	for i := range a.inner {
-		if !a.inner[i].matches(branch[i], clientResp.Responses[i], opts) {
+		if !a.inner[i].matches(branch[i], clientResp.Responses[i], valuesOnly) {
 			return false
 		}
 	}
 	return true
 }
 
-// matchPair reports whether a and b agree in all recorded fields. opts.valuesOnly excludes revisions and versions.
-func matchPair(a, b *kv.KeyValue, opts matchOptions) bool {
-	if opts.valuesOnly {
+// matchPair reports whether a and b agree in all recorded fields. valuesOnly excludes revisions and versions.
+func matchPair(a, b *kv.KeyValue, valuesOnly bool) bool {
+	if valuesOnly {
 		return a.Key == b.Key && a.Value == b.Value && sameNumber(a.Lease, b.Lease)
 	}
 	return *a == *b || SamePair(a, b) // == is a fast path for fully recorded pairs
@@ -134,18 +129,19 @@ func sameNumber[N ~int64](a, b N) bool {
 }
 
 // matchPairs reports whether two lists have the same pairs in the same order.
-func matchPairs(a, b []kv.KeyValue, opts matchOptions) bool {
+func matchPairs(a, b []kv.KeyValue, valuesOnly bool) bool {
 	same := len(a) == len(b)
 	for i := 0; same && i < len(a); i++ {
-		same = matchPair(&a[i], &b[i], opts)
+		same = matchPair(&a[i], &b[i], valuesOnly)
 	}
 	return same
 }
 
 // matchesSorted reports whether clientKVs holds the expected pairs, a.kvs, in a valid order. Pairs that tie in the
 // sort order can be permuted, because etcd's sort is not stable.
-func (a *responseBuffer) matchesSorted(clientKVs []kv.KeyValue, opts matchOptions) bool {
-	if same := matchPairs(a.kvs, clientKVs, opts); same || len(a.tieEnds) == 0 || len(clientKVs) != len(a.kvs) {
+func (a *responseBuffer) matchesSorted(clientKVs []kv.KeyValue, valuesOnly bool) bool {
+	same := matchPairs(a.kvs, clientKVs, valuesOnly)
+	if same || len(a.tieEnds) == 0 || len(clientKVs) != len(a.kvs) {
 		return same
 	}
 
@@ -158,7 +154,7 @@ func (a *responseBuffer) matchesSorted(clientKVs []kv.KeyValue, opts matchOption
 		slices.SortFunc(got[start:end], byKey)
 		start = end
 	}
-	return matchPairs(want, got, opts)
+	return matchPairs(want, got, valuesOnly)
 }
 
 // response copies the buffer into a kv.Response of the type that r requires.
