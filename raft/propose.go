@@ -141,43 +141,43 @@ const maxGaps = 1 << 14
 // markSeen records the forwarded proposal with the given number, and reports whether it is new. It returns false for a
 // proposal from before member's last restart, for which no client waits any more.
 func (f *forwardTracker) markSeen(member ID, incarnation Incarnation, number uint64) bool {
-	i, known := slices.BinarySearchFunc(*f, member, func(o seenProposals, m ID) int { return cmp.Compare(o.member, m) })
+	i, known := slices.BinarySearchFunc(*f, member, func(s seenProposals, m ID) int { return cmp.Compare(s.member, m) })
 	if !known {
 		*f = slices.Insert(*f, i, seenProposals{member: member})
 	}
 
-	o := &(*f)[i]
-	if incarnation > o.incarnation {
-		*o = seenProposals{member: member, incarnation: incarnation}
+	seen := &(*f)[i]
+	if incarnation > seen.incarnation {
+		*seen = seenProposals{member: member, incarnation: incarnation}
 	}
-	return incarnation == o.incarnation && o.add(number)
+	return incarnation == seen.incarnation && seen.add(number)
 }
 
 // has reports whether member has forwarded a proposal to this leader.
 func (f *forwardTracker) has(member ID) bool {
-	return slices.ContainsFunc(*f, func(o seenProposals) bool { return o.member == member })
+	return slices.ContainsFunc(*f, func(seen seenProposals) bool { return seen.member == member })
 }
 
 // add inserts a forwarded proposal's number, and reports whether the number is new.
-func (o *seenProposals) add(number uint64) bool {
-	if number >= o.next {
+func (seen *seenProposals) add(number uint64) bool {
+	if number >= seen.next {
 		// Add all numbers up to this one as a gap. The code below takes this one out again.
-		o.gaps = append(o.gaps, gap{o.next, number + 1})
-		o.next = number + 1
+		seen.gaps = append(seen.gaps, gap{seen.next, number + 1})
+		seen.next = number + 1
 	}
 
-	i := sort.Search(len(o.gaps), func(i int) bool { return number < o.gaps[i].to })
-	if i == len(o.gaps) || number < o.gaps[i].from {
+	i := sort.Search(len(seen.gaps), func(i int) bool { return number < seen.gaps[i].to })
+	if i == len(seen.gaps) || number < seen.gaps[i].from {
 		return false
 	}
 
 	// Split the gap around number.
-	rest := []gap{{o.gaps[i].from, number}, {number + 1, o.gaps[i].to}}
+	rest := []gap{{seen.gaps[i].from, number}, {number + 1, seen.gaps[i].to}}
 	rest = slices.DeleteFunc(rest, func(g gap) bool { return g.from == g.to })
-	o.gaps = slices.Replace(o.gaps, i, i+1, rest...)
+	seen.gaps = slices.Replace(seen.gaps, i, i+1, rest...)
 
-	if len(o.gaps) > maxGaps {
-		o.gaps = o.gaps[1:]
+	if len(seen.gaps) > maxGaps {
+		seen.gaps = seen.gaps[1:]
 	}
 	return true
 }

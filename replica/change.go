@@ -103,7 +103,6 @@ func (r *Replica) reconfigure(now time.Duration, in Reconfigure) {
 	if r.node.Role() == raft.Leader && err != nil { // any other member's Raft refuses the change, and names the leader
 		r.refuse(now, in.Ticket, err)
 		return
-
 	}
 	r.stepRaft(now, raft.Change{Request: r.trackProposal(in.Ticket), Target: target})
 }

@@ -40,7 +40,7 @@ func (r *Replica) checkCorruption(now time.Duration) {
 
 	if c.nextAt <= now {
 		*c = corruptionCheck{nextAt: now + r.config.CorruptCheckTime}
-		if leader := r.node.Leader(); leader != 0 && leader != r.id && !r.hasRaised(kv.Corrupt) {
+		if leader := r.node.Leader(); leader != 0 && leader != r.id && !r.hasRaisedCorrupt() {
 			revision := r.Store().Revision()
 			id := r.nextID()
 			c.sequence = id.Sequence
@@ -59,9 +59,9 @@ func (c *corruptionCheck) compareHash(leaderHash string) {
 	c.mismatch = leaderHash != "" && leaderHash != c.hash
 }
 
-// hasRaised reports whether alarm is active for this member.
-func (r *Replica) hasRaised(alarm kv.Alarm) bool {
-	return slices.Contains(r.machine.Alarms(), kv.MemberAlarm{Member: uint64(r.id), Alarm: alarm})
+// hasRaisedCorrupt reports whether the Corrupt alarm is active for this member.
+func (r *Replica) hasRaisedCorrupt() bool {
+	return slices.Contains(r.machine.Alarms(), kv.MemberAlarm{Member: uint64(r.id), Alarm: kv.Corrupt})
 }
 
 // hashQueryTag is the first byte of a hash query. No encoded kv.Request starts with it.

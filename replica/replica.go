@@ -80,7 +80,8 @@ func (r *Replica) Step(now time.Duration, in Input) *Effects {
 		r.disk.full = in.Full
 		r.stepRaft(now, raft.Wake{})
 	case SnapshotSaved:
-		r.handleSnapshotSaved(now, in)
+		r.saving = false
+		r.stepRaft(now, raft.SnapshotTaken(in))
 	case SnapshotAborted:
 		r.saving = false
 		r.stepRaft(now, raft.Wake{})

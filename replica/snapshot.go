@@ -58,12 +58,6 @@ func (r *Replica) maybeSnapshot() {
 	r.out.Save = &SnapshotJob{Last: r.applied, machine: r.machine.CloneState()}
 }
 
-// handleSnapshotSaved tells Raft that a snapshot is durable, so that it can compact its log.
-func (r *Replica) handleSnapshotSaved(now time.Duration, in SnapshotSaved) {
-	r.saving = false
-	r.stepRaft(now, raft.SnapshotTaken(in))
-}
-
 // handleSnapshotReceived loads a snapshot file from the leader, and tells Raft whether it is intact.
 func (r *Replica) handleSnapshotReceived(now time.Duration, in SnapshotReceived) {
 	m, err := r.loadSnapshot(in.Snapshot, in.File)
