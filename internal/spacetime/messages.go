@@ -22,23 +22,23 @@ func (v *stripRenderer) drawMessages() {
 			continue
 		}
 
-		from, to := 10*v.memberY(m.From), 10*v.memberY(m.To)
+		y1, y2 := 10*v.memberY(m.From), 10*v.memberY(m.To)
 		x1, x2 := v.x10(m.Sent), v.x10(ended)
 		if m.Status == Dropped {
 			const stub = 80
 			if x2 == x1 { // dropped at the sender: draw a short stub
 				x2 = x1 + stub
-				to = from + (to-from)/3
+				y2 = y1 + (y2-y1)/3
 			}
-			crosses.cross(x2, to)
+			crosses.cross(x2, y2)
 		}
 
 		// A message with a tooltip needs an element of its own.
 		if m.Text != "" {
-			v.drawMessage(m, x1, from, x2, to)
+			v.drawMessage(m, x1, y1, x2, y2)
 			continue
 		}
-		paths[m.Class].line(x1, from, x2, to)
+		paths[m.Class].line(x1, y1, x2, y2)
 	}
 
 	// The most important class is drawn last, on top.
@@ -56,7 +56,7 @@ func (v *stripRenderer) drawMessages() {
 // drawMessage draws a single message with an arrowhead. A wide invisible line makes its tooltip easy to reach.
 // Coordinates are in tenths of a pixel.
 func (v *stripRenderer) drawMessage(m *Message, x1, y1, x2, y2 int) {
-	edge := 5 * barHeight // half the height of a bar
+	edge := 10 * barHeight / 2 // from the middle of a bar to its edge
 	if y2 < y1 {
 		edge = -edge
 	}

@@ -95,7 +95,7 @@ func Nearest(typo string, validWords []string) string {
 
 // OffsetOf returns the byte offset that [ErrorAt] attached to err, or fallback if there is none.
 func OffsetOf(err error, fallback int) int {
-	if pos := (*offsetError)(nil); errors.As(err, &pos) {
+	if pos, ok := errors.AsType[*offsetError](err); ok {
 		return pos.at
 	}
 	return fallback

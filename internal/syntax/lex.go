@@ -102,18 +102,12 @@ func CutPiece(s string) (piece, rest string, err error) {
 
 // CheckText rejects invalid UTF-8 and control characters other than tab.
 func CheckText(line string) error {
-	if !utf8.ValidString(line) {
-		// Find the first invalid byte. A real U+FFFD also decodes as RuneError, but has a size of 3.
-		at := 0
-		for {
-			r, size := utf8.DecodeRuneInString(line[at:])
-			if r == utf8.RuneError && size == 1 {
-				break
-			}
-			at += size
+	for i, r := range line {
+		// A real U+FFFD also decodes as RuneError.
+		if r == utf8.RuneError && !strings.HasPrefix(line[i:], "\uFFFD") {
+			return ErrorAt(i, errors.New(
+				`not UTF-8: save the file as UTF-8, and write other bytes as "\xff" in double quotes`))
 		}
-		return ErrorAt(at, errors.New(
-			`not UTF-8: save the file as UTF-8, and write other bytes as "\xff" in double quotes`))
 	}
 
 	for i, r := range line {

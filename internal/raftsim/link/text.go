@@ -42,16 +42,10 @@ var crcTable = crc32.MakeTable(crc32.Castagnoli)
 func (l *Link) String() string {
 	payload := l.payload()
 	var packed bytes.Buffer
-	w, err := flate.NewWriterDict(&packed, flate.BestCompression, []byte(dictionary))
-	if err == nil {
-		_, err = w.Write(payload)
-	}
-	if err == nil {
-		err = w.Close()
-	}
-	if err != nil {
-		panic(err) // neither a buffer nor a valid level returns an error
-	}
+	// Neither a valid level nor a buffer causes an error.
+	w, _ := flate.NewWriterDict(&packed, flate.BestCompression, []byte(dictionary))
+	_, _ = w.Write(payload)
+	_ = w.Close()
 
 	sum := binary.LittleEndian.AppendUint32(packed.Bytes(), crc32.Checksum(payload, crcTable))
 	return prefix + version + base64.RawURLEncoding.EncodeToString(sum)
