@@ -181,11 +181,12 @@ func (s *State) changeUser(r kv.AuthRequest) (changed bool, err error) {
 	if s.enabled && r.User == Root && endsRootAccess {
 		return false, ErrInvalidChange
 	}
-	if s.User(r.User) == nil {
+	old := s.User(r.User)
+	if old == nil {
 		return false, ErrUserNotFound
 	}
 
-	user := *s.User(r.User) // a copy, because earlier states share the user
+	user := *old // a copy, because earlier states share the user
 	switch i, isGranted := slices.BinarySearch(user.Roles, r.Role); {
 	case r.Action == kv.UserDelete:
 		s.users = without(s.users, r.User)
@@ -294,12 +295,11 @@ func newRole(name string, permissions []kv.Permission) *Role {
 
 // size estimates the memory of the state in bytes.
 func (s *State) size() (bytes int) {
-	const overhead = 128
+	const overhead, stringHeader = 128, 16
 	for _, u := range s.users {
 		bytes += overhead + len(u.Name) + len(u.Hash)
 		for _, name := range u.Roles {
-			// A granted role costs only its name and a string header of 16 bytes.
-			bytes += overhead/8 + len(name)
+			bytes += stringHeader + len(name)
 		}
 	}
 	for _, r := range s.roles {

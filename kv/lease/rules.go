@@ -16,9 +16,9 @@ type Rules struct {
 	MayRenew func(deadline, now time.Duration) bool
 	// RenewalDeadline returns when a lease that is granted or renewed at now expires: a full ttl later.
 	RenewalDeadline func(now time.Duration, ttl kv.TTL) time.Duration
-	// PromotionDeadline returns the deadline that a new leader gives a lease: now + extend + ttl. The extension makes
-	// up for the election, during which clients could not renew.
-	PromotionDeadline func(now, extend time.Duration, ttl kv.TTL) time.Duration
+	// PromotionDeadline returns the deadline that a new leader gives a lease: now + gracePeriod + ttl. The grace
+	// period makes up for the election, during which clients could not renew.
+	PromotionDeadline func(now, gracePeriod time.Duration, ttl kv.TTL) time.Duration
 }
 
 // expired is the default Rules.Expired: a lease expires once the leader's clock reaches its deadline.
