@@ -43,6 +43,8 @@ type Core struct {
 	applied     raft.Index
 	snapshot    raft.Snapshot
 	incoming    *incomingSnapshot
+	// received is the last complete snapshot that RawNode was given. If RawNode accepts it, the same Step installs it.
+	received raft.Snapshot
 
 	// followersApplied holds the applied indexes that followers have reported in this term.
 	followersApplied map[raft.ID]raft.Index

@@ -6,6 +6,7 @@ import (
 
 	etcd "go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
+	"go.etcd.io/raft/v3/tracker"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/castaway-kv/castaway/raft"
@@ -23,15 +24,6 @@ func (c *Core) currentConfiguration() *appliedConfiguration {
 	return &c.configurations[len(c.configurations)-1]
 }
 
-// configurationAt returns the position in c.configurations of the configuration at log index i.
-func (c *Core) configurationAt(i raft.Index) int {
-	k := len(c.configurations) - 1
-	for k > 0 && c.configurations[k].index > i {
-		k--
-	}
-	return k
-}
-
 // changeMembership proposes the first configuration on the way to in.Target. It refuses the request if this member is
 // not the leader, the target is invalid, or the change must wait.
 func (c *Core) changeMembership(in raft.Change) {
@@ -39,18 +31,18 @@ func (c *Core) changeMembership(in raft.Change) {
 		return
 	}
 
-	now := c.currentConfiguration().Configuration
+	current := c.Members()
 	switch {
-	case in.Target.Validate() != nil || in.Target.Joint() || in.Target.Equal(now):
+	case in.Target.Validate() != nil || in.Target.Joint() || in.Target.Equal(current):
 		c.refuse(in.Request, raft.BadChange)
-	case now.Joint() || !c.mayChange():
+	case current.Joint() || !c.mayChange():
 		c.refuse(in.Request, raft.ChangePending)
 	case !in.Target.IsVoter(c.config.ID) && !c.options.LeaderRemovesItself:
 		// A leader that would lose its vote transfers leadership first, and leaves the change to its successor.
 		c.transfer(in.Target.Voters[0])
 		c.refuse(in.Request, raft.ChangePending)
 	default:
-		c.proposeConfiguration(in.Request, nextConfiguration(now, in.Target))
+		c.proposeConfiguration(in.Request, nextConfiguration(current, in.Target))
 	}
 }
 
@@ -133,7 +125,7 @@ func (c *Core) durableApplied() raft.Index { return min(c.applied, c.commits.dur
 // proposeConfiguration proposes a ConfChangeV2 from the current configuration to newConfig, tagged with the request's
 // ID.
 func (c *Core) proposeConfiguration(request raft.RequestID, newConfig raft.Configuration) {
-	change := confChangeBetween(c.currentConfiguration().Configuration, newConfig)
+	change := confChangeBetween(c.Members(), newConfig)
 	change.Context = encodeCommand(request, newConfig.Encode())
 	data, err := proto.Marshal(change)
 	must(err)
@@ -144,7 +136,7 @@ func (c *Core) proposeConfiguration(request raft.RequestID, newConfig raft.Confi
 func (c *Core) applyChange(e *raft.Entry) {
 	to, err := raft.DecodeConfiguration(e.Data)
 	must(err)
-	c.node.ApplyConfChange(confChangeBetween(c.currentConfiguration().Configuration, to))
+	c.node.ApplyConfChange(confChangeBetween(c.Members(), to))
 	c.configurations = append(c.configurations, appliedConfiguration{e.Index, e.Request, to})
 }
 
@@ -203,7 +195,7 @@ func without(ids, excludedIDs []raft.ID) []raft.ID {
 
 // followers returns the leader's progress for each other member, sorted by ID.
 func (c *Core) followers() (list []raft.FollowerState) {
-	c.node.WithProgress(func(id uint64, _ etcd.ProgressType, p progress) {
+	c.node.WithProgress(func(id uint64, _ etcd.ProgressType, p tracker.Progress) {
 		if raft.ID(id) != c.config.ID {
 			list = append(list, raft.FollowerState{
 				ID: raft.ID(id), Match: raft.Index(p.Match), Next: raft.Index(p.Next), State: stateNames[p.State],
@@ -218,11 +210,8 @@ func (c *Core) followers() (list []raft.FollowerState) {
 func diffConfigurations(now, target raft.Configuration) *pb.ConfChangeV2 {
 	change := &pb.ConfChangeV2{}
 	add := func(kind pb.ConfChangeType, ids, except []raft.ID) {
-		for _, id := range ids {
-			if !slices.Contains(except, id) {
-				change.Changes = append(change.Changes,
-					&pb.ConfChangeSingle{Type: kind.Enum(), NodeId: new(uint64(id))})
-			}
+		for _, id := range without(ids, except) {
+			change.Changes = append(change.Changes, &pb.ConfChangeSingle{Type: kind.Enum(), NodeId: new(uint64(id))})
 		}
 	}
 

@@ -41,13 +41,11 @@ func (c *Core) toCastaway(m *pb.Message) raft.Message {
 		return &raft.AppendEntries{Term: term, Commit: commit, Round: decodeContext(m.Context), Sent: heartbeatMark}
 	case pb.MsgHeartbeatResp:
 		// Match carries the applied index here; see recordFollowerApplied.
-		reply := &raft.AppendEntriesReply{Term: term, Success: true, Match: c.durableApplied()}
-		reply.Round = decodeContext(m.Context)
-		reply.Sent = heartbeatMark
-		return reply
+		header := raft.ReplyHeader{Round: decodeContext(m.Context), Sent: heartbeatMark}
+		return &raft.AppendEntriesReply{Term: term, Success: true, Match: c.durableApplied(), ReplyHeader: header}
 	case pb.MsgSnap:
-		s := decodeSnapshot(m.GetSnapshot().GetData())
-		return &raft.InstallSnapshot{Term: term, Snapshot: s, Length: s.Size}
+		// RawNode always sends the storage's newest snapshot.
+		return &raft.InstallSnapshot{Term: term, Snapshot: c.snapshot, Length: c.snapshot.Size}
 	case pb.MsgTimeoutNow:
 		return &raft.TimeoutNow{Term: term}
 	case pb.MsgReadIndex:
@@ -164,18 +162,11 @@ func decodeContext(context []byte) uint64 {
 	return binary.BigEndian.Uint64(context)
 }
 
-// encodeRequest packs r into an 8-byte ReadIndex context. It truncates the fields to widths that suffice for a
-// simulated run.
-func encodeRequest(r raft.RequestID) []byte {
-	// 8 bits of member, 24 of incarnation, 32 of sequence.
-	incarnation := uint64(r.Incarnation) & 0xff_ffff
-	return encodeContext(uint64(r.Member)<<56 | incarnation<<32 | r.Sequence&0xffff_ffff)
-}
+// encodeRequest returns the context of a ReadIndex request, which identifies the read in its ReadState.
+func encodeRequest(r raft.RequestID) []byte { return encodeCommand(r, "") }
 
-// decodeRequest unpacks the request ID from a ReadIndex context; see encodeRequest.
+// decodeRequest is the inverse of encodeRequest.
 func decodeRequest(b []byte) raft.RequestID {
-	x := decodeContext(b)
-	return raft.RequestID{
-		Member: raft.ID(x >> 56), Incarnation: raft.Incarnation(x >> 32 & 0xff_ffff), Sequence: x & 0xffff_ffff,
-	}
+	r, _ := decodeCommand(b)
+	return r
 }

@@ -1,8 +1,6 @@
 package etcdraft
 
 import (
-	"encoding/binary"
-
 	etcd "go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
@@ -10,41 +8,14 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// progress is an etcd leader's replication state for one follower.
-type progress = tracker.Progress
-
 // stateNames maps etcd's replication states to the values of raft.FollowerState.State.
 var stateNames = map[tracker.StateType]string{
 	tracker.StateProbe: "probe", tracker.StateReplicate: "replicate", tracker.StateSnapshot: "snapshot",
 }
 
-// The Data of a pb.Snapshot holds only an encoded raft.Snapshot, which is metadata; package replica transfers the
-// file. Data includes the configuration, because ConfState has no field for learners that await promotion.
-
-// encodeSnapshot serializes a snapshot's metadata: its last log position, size, checksum and membership.
-func encodeSnapshot(s *raft.Snapshot) []byte {
-	var b []byte
-	for _, x := range []uint64{uint64(s.Last.Term), uint64(s.Last.Index), s.Size, s.Checksum} {
-		b = binary.BigEndian.AppendUint64(b, x)
-	}
-	return append(b, s.Members.Encode()...)
-}
-
-// decodeSnapshot parses a snapshot's serialized metadata: its last log position, size, checksum and membership.
-func decodeSnapshot(b []byte) (s raft.Snapshot) {
-	word := func(i int) uint64 { return binary.BigEndian.Uint64(b[8*i:]) }
-	s.Last = raft.Position{Term: raft.Term(word(0)), Index: raft.Index(word(1))}
-	s.Size, s.Checksum = word(2), word(3)
-
-	var err error
-	s.Members, err = raft.DecodeConfiguration(string(b[32:]))
-	must(err)
-	return s
-}
-
-// toSnapshot converts s to etcd's format. The Data field holds only the encoded metadata, not the state machine.
+// toSnapshot converts s to etcd's format. It has no Data, because package replica transfers the file.
 func toSnapshot(s *raft.Snapshot) *pb.Snapshot {
-	return &pb.Snapshot{Data: encodeSnapshot(s), Metadata: &pb.SnapshotMetadata{
+	return &pb.Snapshot{Metadata: &pb.SnapshotMetadata{
 		Index: new(uint64(s.Last.Index)), Term: new(uint64(s.Last.Term)), ConfState: toConfState(s.Members),
 	}}
 }
@@ -58,12 +29,13 @@ func (c *Core) snapshotTaken(in raft.SnapshotTaken) {
 	}
 
 	// Drop the configurations before the one that is in effect at the snapshot.
-	k := c.configurationAt(in.Index)
-	c.configurations = c.configurations[k:]
+	for len(c.configurations) > 1 && c.configurations[1].index <= in.Index {
+		c.configurations = c.configurations[1:]
+	}
 	c.snapshot = raft.Snapshot{
 		Last: c.position(in.Index), Members: c.configurations[0].Configuration, Size: in.Size, Checksum: in.Checksum,
 	}
-	_, err := c.storage.CreateSnapshot(uint64(in.Index), toConfState(c.snapshot.Members), encodeSnapshot(&c.snapshot))
+	_, err := c.storage.CreateSnapshot(uint64(in.Index), toConfState(c.snapshot.Members), nil)
 	must(err)
 	c.write(c.Base())
 
@@ -116,6 +88,7 @@ func (c *Core) snapshotReceived(in raft.SnapshotReceived) {
 
 	c.incoming = nil
 	if in.OK {
+		c.received = x.Snapshot
 		c.stepNode(x.message)
 	}
 }
@@ -124,7 +97,7 @@ func (c *Core) snapshotReceived(in raft.SnapshotReceived) {
 // load s.
 func (c *Core) install(s *pb.Snapshot) {
 	must(c.storage.ApplySnapshot(s))
-	c.snapshot = decodeSnapshot(s.GetData())
+	c.snapshot = c.received
 	c.continueFromSnapshot()
 	last := c.snapshot.Last.Index
 	c.commit = max(c.commit, last)
