@@ -115,9 +115,7 @@ func (e *Etcd) Close() {
 	if e.server != nil {
 		e.server.HardStop()
 	}
-	if e.dir != "" {
-		_ = os.RemoveAll(e.dir)
-	}
+	_ = os.RemoveAll(e.dir)
 }
 
 // fatalHook is a zap hook that turns etcd's fatal errors into a panic whose message includes the test program that was
@@ -129,15 +127,11 @@ func (w fatalHook) OnWrite(entry *zapcore.CheckedEntry, fields []zapcore.Field) 
 	panic(fmt.Sprintf("etcd: %s %v\nof the program\n%s", entry.Message, fields, Program(w)))
 }
 
-// logger returns a logger that discards all output, but panics on fatal errors.
-func (w fatalHook) logger() *zap.Logger {
-	return zap.New(zapcore.NewNopCore(), zap.WithFatalHook(w), zap.WithPanicHook(w))
-}
-
 // serverConfig returns the configuration of a single-member etcd that keeps its data in dir and never fsyncs.
 func serverConfig(dir string, p Program) config.ServerConfig {
 	const name = "etcd"
-	logger := fatalHook(p).logger()
+	// The logger discards all output, but panics on fatal errors.
+	logger := zap.New(zapcore.NewNopCore(), zap.WithFatalHook(fatalHook(p)), zap.WithPanicHook(fatalHook(p)))
 	urls := types.MustNewURLs([]string{"http://127.0.0.1:1"}) // required by the configuration, but never used
 	return config.ServerConfig{
 		Name:                   name,

@@ -75,7 +75,7 @@ func withoutTies(steps Program) Program {
 
 // sortByKey makes r sort by key, unless its sort target is deliberately above the valid range.
 func sortByKey(r *pb.RangeRequest) {
-	if r.SortTarget < 5 {
+	if r.SortTarget <= pb.RangeRequest_VALUE {
 		r.SortTarget = pb.RangeRequest_KEY
 	}
 }
@@ -99,6 +99,7 @@ func pick[T any](t *rapid.T, values ...T) T { return values[uniformBelow(t, len(
 
 // generateStep returns a random etcd request for a test program.
 func generateStep(t *rapid.T) (step Step) {
+	// The width of a case's range is its weight.
 	switch kind := uniformBelow(t, 101); {
 	case kind < 24:
 		step.Request = generatePut(t)
@@ -254,6 +255,7 @@ func generateAlarm(t *rapid.T) *pb.AlarmRequest {
 func generateWatch(t *rapid.T) Step {
 	r := &pb.WatchRequest{}
 	step := Step{Request: r, Stream: uniformBelow(t, Streams)}
+	// The last of the 32 kinds leaves the request empty.
 	switch kind := uniformBelow(t, 32); {
 	case kind < 22:
 		r.RequestUnion = &pb.WatchRequest_CreateRequest{CreateRequest: generateWatchCreate(t)}

@@ -25,8 +25,8 @@ func generateTxn(t *rapid.T) *pb.TxnRequest {
 		}
 
 		del := op.GetRequestDeleteRange()
-		again := func(put []byte) bool { return bytes.Compare(put, del.Key) >= 0 }
-		if string(del.GetRangeEnd()) == "\x00" && slices.ContainsFunc(puts, again) {
+		isDeleted := func(put []byte) bool { return bytes.Compare(put, del.Key) >= 0 }
+		if string(del.GetRangeEnd()) == "\x00" && slices.ContainsFunc(puts, isDeleted) {
 			del.RangeEnd = nil
 		}
 	}
@@ -68,6 +68,7 @@ func generateOps(t *rapid.T, depth int) (ops []*pb.RequestOp) {
 
 // generateOp returns a random operation for a transaction at the given nesting depth.
 func generateOp(t *rapid.T, depth int) *pb.RequestOp {
+	// A range also takes the place of a transaction that would be too deep, and of most empty operations.
 	switch kind := uniformBelow(t, 20); {
 	case kind < 7:
 		return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: generatePut(t)}}

@@ -2,6 +2,7 @@ package compat
 
 import (
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -95,25 +96,13 @@ func (s Step) verb() string {
 	panic(fmt.Sprintf("compat: a step of type %T", s.Request))
 }
 
+// stringOrSpaces matches a quoted string (group 1), or else several spaces (group 2 is the first).
+var stringOrSpaces = regexp.MustCompile(`("(?:[^"\\]|\\.)*")|( ) +`)
+
 // formatProto formats m as a single line of protobuf text. It removes the extra spaces that prototext inserts at
 // random, so that the result is stable.
 func formatProto(m proto.Message) string {
-	var b strings.Builder
-	quoted, escaped := false, false
-	for _, c := range []byte(prototext.MarshalOptions{}.Format(m)) {
-		switch {
-		case escaped:
-			escaped = false
-		case quoted && c == '\\':
-			escaped = true
-		case c == '"':
-			quoted = !quoted
-		case c == ' ' && !quoted && strings.HasSuffix(b.String(), " "):
-			continue
-		}
-		b.WriteByte(c)
-	}
-	return strings.TrimSpace(b.String())
+	return strings.TrimSpace(stringOrSpaces.ReplaceAllString(prototext.MarshalOptions{}.Format(m), "$1$2"))
 }
 
 // String formats the program with one step per line, as Parse expects.

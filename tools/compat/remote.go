@@ -158,31 +158,20 @@ func (r *Remote) renew(token string, request *pb.LeaseKeepAliveRequest) (respons
 // doWatch sends request on the watch stream with the given Step.Stream number, which it opens on first use.
 func (r *Remote) doWatch(token string, number int, request *pb.WatchRequest) error {
 	if r.streams[number] == nil {
-		stream, err := r.openStream(token)
+		client, err := pb.NewWatchClient(r.conn).Watch(r.withToken(token))
 		if err != nil {
 			return err
 		}
-		r.streams[number] = stream
+		r.streams[number] = &watchStream{client, make(chan *pb.WatchResponse, 1024)}
+		go r.streams[number].receive()
 	}
 	return r.streams[number].Send(request)
 }
 
-// openStream opens a gRPC watch stream, and starts a goroutine that buffers its responses.
-func (r *Remote) openStream(token string) (*watchStream, error) {
-	client, err := pb.NewWatchClient(r.conn).Watch(r.withToken(token))
-	if err != nil {
-		return nil, err
+// receive buffers the stream's responses until an error. One is expected after Remote.Close, and any other shows up as
+// a missing response.
+func (s *watchStream) receive() {
+	for response, err := s.Recv(); err == nil; response, err = s.Recv() {
+		s.received <- response
 	}
-
-	stream := &watchStream{client, make(chan *pb.WatchResponse, 1024)}
-	go func() {
-		for {
-			response, err := client.Recv()
-			if err != nil {
-				return // expected after Close; any other error shows up as a missing watch response
-			}
-			stream.received <- response
-		}
-	}()
-	return stream, nil
 }

@@ -281,7 +281,7 @@ func watchRequestsNeverRead(ctx context.Context, a *abuser) error {
 func watchersComeBack(ctx context.Context, a *abuser) error {
 	revision, err := a.put(ctx, "quiet", 1)
 	return cmp.Or(err, parallel(500, 500, func(int) error {
-		start := max(2, revision-2000)
+		start := max(2, revision-2000) // the first write has revision 2
 		stream, err := a.watch(ctx, 1, &pb.WatchCreateRequest{Key: []byte("quiet"), StartRevision: start})
 		if err == nil {
 			_, err = stream.Recv()

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -25,7 +26,6 @@ func measureLarge(s *server) error {
 	if err != nil {
 		return err
 	}
-	defer closeAll(clients)
 
 	began := time.Now()
 	if err := fill(clients); err != nil {
@@ -39,27 +39,21 @@ func measureLarge(s *server) error {
 	}
 
 	time.Sleep(idleTime)
-	if err := reportMemory("Idle", "VmRSS"); err != nil {
-		return err
-	}
-	if err := reportMemory("IdleWithoutMappedFiles", "RssAnon"); err != nil {
+	if err := cmp.Or(reportMemory("Idle", "VmRSS"), reportMemory("IdleWithoutMappedFiles", "RssAnon")); err != nil {
 		return err
 	}
 
-	if err := s.resetPeakMemory(); err != nil {
-		return err
-	}
-	if err := snapshot(clients[0]); err != nil {
+	if err := cmp.Or(s.resetPeakMemory(), snapshot(clients[0])); err != nil {
 		return err
 	}
 	if err := reportMemory("PeakDuringSnapshot", "VmHWM"); err != nil {
 		return err
 	}
 
-	if err := s.process.Signal(syscall.SIGTERM); err != nil {
+	if err := s.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		return err
 	}
-	_ = s.wait() // etcd exits with an error status after SIGTERM
+	_ = s.cmd.Wait() // etcd exits with an error status after SIGTERM
 	if err := s.start(); err != nil {
 		return err
 	}
@@ -68,7 +62,6 @@ func measureLarge(s *server) error {
 	if err != nil {
 		return err
 	}
-	defer closeAll(restarted)
 	if err := get(context.Background(), restarted[0], 0); err != nil {
 		return err
 	}

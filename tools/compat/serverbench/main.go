@@ -126,7 +126,6 @@ func measureLoads(s *server, loads []load, duration time.Duration) error {
 	if err != nil {
 		return err
 	}
-	defer closeAll(clients)
 
 	if err := put(context.Background(), clients[0], 0); err != nil {
 		return err

@@ -25,9 +25,10 @@ type server struct {
 	name    string
 	command []string
 	url     string
-	process *os.Process
-	wait    func() error
+	cmd     *exec.Cmd
 	began   time.Time
+	// clients lists all that connect has returned, for withServer to close.
+	clients []*clientv3.Client
 }
 
 // withServer calls f with a new server that has an empty store. The scheme of its URL is http or https.
@@ -55,18 +56,20 @@ func (i implementation) withServer(scheme string, f func(*server) error) error {
 		return err
 	}
 	defer s.kill()
-	return f(s)
+	err = f(s)
+	for _, c := range s.clients {
+		_ = c.Close() // the measurement is over, so errors don't matter
+	}
+	return err
 }
 
 // start starts the process, and waits until it accepts connections.
 func (s *server) start() error {
-	cmd := exec.Command(s.command[0], s.command[1:]...)
+	s.cmd = exec.Command(s.command[0], s.command[1:]...)
 	s.began = time.Now()
-	s.wait = cmd.Wait
-	if err := cmd.Start(); err != nil {
+	if err := s.cmd.Start(); err != nil {
 		return err
 	}
-	s.process = cmd.Process
 
 	if err := s.awaitListener(); err != nil {
 		s.kill()
@@ -116,12 +119,12 @@ func (s *server) awaitListener() error {
 
 // kill kills the server process and waits for it to exit.
 func (s *server) kill() {
-	_ = s.process.Kill()
-	_ = s.wait() // the error only reports the kill signal
+	_ = s.cmd.Process.Kill()
+	_ = s.cmd.Wait() // the error only reports the kill signal
 }
 
 // connect opens the pool of etcd clients, each with its own gRPC connection, that the benchmark's goroutines share.
-func (s *server) connect() (clients []*clientv3.Client, err error) {
+func (s *server) connect() ([]*clientv3.Client, error) {
 	config := clientv3.Config{Endpoints: []string{s.url}, Logger: zap.NewNop()}
 	if strings.HasPrefix(s.url, "https:") {
 		config.TLS = &tls.Config{InsecureSkipVerify: true} //nolint:gosec // the certificate is self-signed
@@ -130,24 +133,21 @@ func (s *server) connect() (clients []*clientv3.Client, err error) {
 	for range connections {
 		c, err := clientv3.New(config)
 		if err != nil {
-			closeAll(clients)
 			return nil, err
 		}
-		clients = append(clients, c)
+		s.clients = append(s.clients, c)
 	}
-	return clients, nil
+	return s.clients[len(s.clients)-connections:], nil
 }
 
-// closeAll closes the clients, ignoring errors.
-func closeAll(clients []*clientv3.Client) {
-	for _, c := range clients {
-		_ = c.Close() // the measurement is over, so errors don't matter
-	}
+// procFile returns the path of a file in the server's /proc/PID.
+func (s *server) procFile(name string) string {
+	return fmt.Sprintf("/proc/%d/%s", s.cmd.Process.Pid, name)
 }
 
 // cpuTime returns the CPU time of a process. Linux reports it in units of 10 ms.
 func (s *server) cpuTime() (time.Duration, error) {
-	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", s.process.Pid))
+	data, err := os.ReadFile(s.procFile("stat"))
 	if err != nil {
 		return 0, err
 	}
@@ -162,7 +162,7 @@ func (s *server) cpuTime() (time.Duration, error) {
 
 // memory returns a field of /proc/PID/status, such as VmRSS, in MB.
 func (s *server) memory(name string) (float64, error) {
-	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.process.Pid))
+	data, err := os.ReadFile(s.procFile("status"))
 	if err != nil {
 		return 0, err
 	}
@@ -176,5 +176,5 @@ func (s *server) memory(name string) (float64, error) {
 // resetPeakMemory resets VmHWM, the peak resident memory.
 func (s *server) resetPeakMemory() error {
 	// 5 is the command for that; see proc(5).
-	return os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", s.process.Pid), []byte("5"), 0)
+	return os.WriteFile(s.procFile("clear_refs"), []byte("5"), 0)
 }
