@@ -95,16 +95,16 @@ func TestDamagedTables(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	at := bytes.Index(whole.bytes, []byte(tableMagic))
+	at := bytes.Index(whole, []byte(tableMagic))
 	if at < 0 {
 		t.Fatal("there is no function table")
 	}
-	first := at + int(binary.LittleEndian.Uint64(whole.bytes[at+headerSize-8:]))
+	first := at + int(binary.LittleEndian.Uint64(whole[at+headerSize-8:]))
 	for _, place := range []int{at + 8, first} { // the words of the header, and those of the functions
 		for offset := 0; offset < 64; offset += 4 {
 			for _, value := range []uint32{0, 1 << 20, 1<<32 - 1} {
-				damaged := &memory{whole.base, bytes.Clone(whole.bytes)}
-				binary.LittleEndian.PutUint32(damaged.bytes[place+offset:], value)
+				damaged := memory(bytes.Clone(whole))
+				binary.LittleEndian.PutUint32(damaged[place+offset:], value)
 				_ = stripTraceData(damaged)
 			}
 		}

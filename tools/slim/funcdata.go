@@ -27,21 +27,21 @@ const (
 var moduleGoFunc = map[string]int{"go1.26": 320, "go1.27": 344}[goruntime.Release]
 
 // funcData returns the part of m that holds the Go runtime's FUNCDATA, located through runtime.moduledata. table is
-// the offset of the pclntab in m.bytes.
-func (m *memory) funcData(table int) ([]byte, error) {
+// the address of the pclntab.
+func (m memory) funcData(table int) ([]byte, error) {
 	// moduledata begins with a pointer to the pclntab. Try each occurrence until the other fields are plausible.
-	pointer := binary.LittleEndian.AppendUint64(nil, uint64(m.base+table))
+	pointer := binary.LittleEndian.AppendUint64(nil, uint64(table))
 	for at := 0; ; at++ {
-		i := bytes.Index(m.bytes[at:], pointer)
-		if i < 0 || at+i+moduleGoFunc+16 > len(m.bytes) {
+		i := bytes.Index(m[at:], pointer)
+		if i < 0 || at+i+moduleGoFunc+16 > len(m) {
 			return nil, errors.New("this version of Go has an unknown runtime.moduledata layout")
 		}
 		at += i
 
-		word := func(offset int) int { return int(binary.LittleEndian.Uint64(m.bytes[at+offset:])) - m.base }
+		word := func(offset int) int { return int(binary.LittleEndian.Uint64(m[at+offset:])) }
 		names, gofunc, end := word(moduleNames), word(moduleGoFunc), word(moduleGoFunc+8)
-		if names == table+headerSize && table < gofunc && gofunc < end && end <= len(m.bytes) {
-			return m.bytes[gofunc:end], nil
+		if names == table+headerSize && table < gofunc && gofunc < end && end <= len(m) {
+			return m[gofunc:end], nil
 		}
 	}
 }

@@ -15,7 +15,7 @@ const (
 	codeSection = 10
 	dataSection = 11
 	// maxMemory is the highest start address that is accepted for a data segment.
-	maxMemory = 1 << 30
+	maxMemory = 1 << 28
 )
 
 // errTruncated is returned when the WebAssembly module, or a Go runtime table in it, ends in the middle of a value.
@@ -58,11 +58,8 @@ func shrink(module []byte) ([]byte, error) {
 	return out, nil
 }
 
-// memory is the initial contents of a WebAssembly module's linear memory, starting at address base.
-type memory struct {
-	base  int
-	bytes []byte
-}
+// memory is the initial contents of a WebAssembly module's linear memory, from address 0 on.
+type memory []byte
 
 // shrinkData removes Go's stack trace metadata from a WebAssembly data section, merges its segments, and returns the
 // new section.
@@ -78,36 +75,26 @@ func shrinkData(section []byte) ([]byte, error) {
 }
 
 // readData decodes the segments of a WebAssembly data section into one contiguous memory image.
-func readData(section []byte) (*memory, error) {
+func readData(section []byte) (m memory, err error) {
 	r := reader{b: section}
-	type segment struct {
-		at    int
-		bytes []byte
-	}
-	var list []segment
-	first, end := maxMemory, 0
-	for range r.uint() {
+	for i := range r.uint() {
 		// A segment is its mode (0 for active), its address as "i32.const at; end", and its bytes.
 		mode, op := r.byte(), r.byte()
 		at := r.int()
 		last := r.byte()
-		s := segment{at, r.bytes(r.uint())}
+		contents := r.bytes(r.uint())
 		switch {
 		case r.err != nil:
 			return nil, r.err
 		case mode != 0 || op != opI32Const || last != opEnd || at < 0 || at > maxMemory:
-			return nil, fmt.Errorf("this version of Go writes data segment %d without a constant address", len(list))
+			return nil, fmt.Errorf("this version of Go writes data segment %d without a constant address", i)
 		}
-		list = append(list, s)
-		first, end = min(first, at), max(end, at+len(s.bytes))
-	}
-	if len(list) == 0 {
-		return nil, errors.New("the module has no data")
-	}
 
-	m := &memory{first, make([]byte, end-first)}
-	for _, s := range list {
-		copy(m.bytes[s.at-first:], s.bytes)
+		m = append(m, make([]byte, max(0, at+len(contents)-len(m)))...)
+		copy(m[at:], contents)
+	}
+	if len(m) == 0 {
+		return nil, errors.New("the module has no data")
 	}
 	return m, nil
 }
@@ -118,12 +105,12 @@ const minZeroGap = 4096
 
 // encode returns m as a WebAssembly data section. Long runs of zeros are omitted, because linear memory starts out
 // zeroed.
-func (m *memory) encode() []byte {
+func (m memory) encode() []byte {
 	var body []byte
 	count := 0
 	gap := make([]byte, minZeroGap)
-	for rest := bytes.TrimLeft(m.bytes, "\x00"); len(rest) > 0; count++ {
-		address := m.base + len(m.bytes) - len(rest)
+	for rest := bytes.TrimLeft(m, "\x00"); len(rest) > 0; count++ {
+		address := len(m) - len(rest)
 		segment, after, _ := bytes.Cut(rest, gap)
 		rest = bytes.TrimLeft(after, "\x00")
 

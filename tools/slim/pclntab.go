@@ -50,13 +50,12 @@ type funcTable struct {
 
 // stripTraceData zeroes the file names, line numbers, inline trees and function names in the pclntab in m. It keeps
 // the frame sizes and pointer maps, which the runtime needs to scan and move stacks.
-func stripTraceData(m *memory) error {
-	b := m.bytes
-	at := bytes.Index(b, []byte(tableMagic))
+func stripTraceData(m memory) error {
+	at := bytes.Index(m, []byte(tableMagic))
 	if at < 0 {
 		return errors.New("this version of Go writes an unknown function table format")
 	}
-	t, err := readFuncTable(b[at:])
+	t, err := readFuncTable(m[at:])
 	if err != nil {
 		return err
 	}
@@ -83,7 +82,7 @@ func readFuncTable(b []byte) (*funcTable, error) {
 		return nil, errTruncated
 	}
 
-	// The words of runtime.pcHeader follow the 8 bytes of tableMagic.
+	// The words of runtime.pcHeader follow the 8 bytes of tableMagic. Words 1 and 2 are not needed.
 	word := func(i int) int { return int(binary.LittleEndian.Uint64(b[8+8*i:])) }
 	t := &funcTable{
 		b:         b,
