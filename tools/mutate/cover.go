@@ -5,10 +5,12 @@ import (
 	"go/ast"
 	"go/token"
 	"io"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 )
@@ -65,30 +67,25 @@ func measureCoverage(dir string, patterns []string, seed uint64, limit time.Dura
 // reportCoverage prints the blocks that were never executed, and the share of executed statements in each package.
 // Codecs, formatting and panics don't count.
 func reportCoverage(out io.Writer, s *source, blocks []block) {
-	var dirs []string
 	executed, total := map[string]int{}, map[string]int{}
 	for _, b := range blocks {
 		dir := path.Dir(b.file)
 		function, first, ok := s.locate(b)
 		isExempt := codecFile.MatchString(b.file) || formatsText.MatchString(function) ||
 			strings.HasPrefix(first, "panic(")
-		if !ok || isExempt {
+		if !ok || isExempt || b.size == 0 {
 			continue
 		}
 
-		// List each package once, at its first statement.
-		if total[dir] == 0 && b.size > 0 {
-			dirs = append(dirs, dir)
-		}
 		total[dir] += b.size
 		if b.executed {
 			executed[dir] += b.size
-		} else if b.size > 0 {
+		} else {
 			_, _ = fmt.Fprintf(out, "never executed: %s:%d %s: %.80s\n", b.file, b.line, function, first)
 		}
 	}
 
-	for _, dir := range dirs {
+	for _, dir := range slices.Sorted(maps.Keys(total)) {
 		_, _ = fmt.Fprintf(out, "%s: %d of %d statements executed, %.1f%%\n",
 			dir, executed[dir], total[dir], 100*float64(executed[dir])/float64(total[dir]))
 	}

@@ -26,7 +26,7 @@ var mutantPackage string
 // goCommand runs the go command and returns its standard output.
 func goCommand(args ...string) (string, error) {
 	var stderr strings.Builder
-	cmd := exec.CommandContext(context.Background(), "go", args...)
+	cmd := exec.Command("go", args...)
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if err != nil {
@@ -145,6 +145,7 @@ func (r *runner) run(id, dir string, limit time.Duration, args ...string) (failu
 		log.Fatal("mutate: ", err) //nolint:gocritic // this must not count as a kill, and nothing has started
 	}
 
+	// Stop the program at its first failure, so that it spends no time on shrinking or on further tests.
 	for lines := bufio.NewReader(output); failure == ""; {
 		line, err := lines.ReadString('\n')
 		if reportsFailure(line) {

@@ -120,7 +120,7 @@ func instrument(f *sourceFile, mutants []*mutant, condition func(*mutant) string
 	slices.SortStableFunc(mutants, func(a, b *mutant) int { return cmp.Compare(a.function.Pos(), b.function.Pos()) })
 
 	var b strings.Builder
-	done := 0
+	done := 0 // the text before this offset is in b
 	for _, m := range mutants {
 		from, to := f.offset(m.function.Body.Lbrace)+1, f.offset(m.function.Body.Rbrace)
 		body := f.text[from:f.offset(m.node.Pos())] + m.replacement + f.text[f.offset(m.node.End()):to]
