@@ -78,7 +78,7 @@ func (c *cluster) startOperation(client *serviceClient, clerk lab.Client) {
 	o := c.generateOperation(client, rng)
 	client.currentOp = o
 	c.history = append(c.history, o)
-	c.record(trace.Event{Kind: trace.ClientCall, Member: -1, Peer: -1, Text: clients.Name(o.Client) + " calls"})
+	c.note(trace.ClientCall, -1, clients.Name(o.Client)+" calls", trace.Event{})
 
 	go func() {
 		response, outcome := clerk.Do(o)
@@ -176,7 +176,7 @@ func (c *cluster) recordClientMessage(call *rpcCall, kind trace.Kind) {
 		o.Member = call.to
 		o.TermChanged = c.checker.MaxLeaderTerm() > call.receiverTerm
 		e.Text = "replies to client " + name
-		e.Fields = message.FormatFields(call.decoded[1])
+		e.Fields = message.FormatFields(call.decodedReply)
 		if !o.RepliedLocally {
 			c.fireTrigger(triggerEvent{faults.OnApply, call.to, -1})
 		}

@@ -106,7 +106,7 @@ func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 		decode:        func(message any) any { return message },
 		startTime:     time.Now(),
 		checker:       check.New(plan.Members),
-		network:       network{linkCounts: map[link]uint64{}, rejections: map[[5]int]int{}},
+		network:       network{linkCounts: map[link]uint64{}, rejections: map[rejection]int{}},
 		wake:          make(chan struct{}, 1),
 		pauseEnds:     map[time.Duration]trace.Step{},
 		lateReplies:   map[triggerEvent][]func(){},
@@ -125,6 +125,7 @@ func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 		switch f.Action {
 		case faults.Snapshots:
 			c.snapshotEvery = int(f.Strength)
+			// Node.Apply adds up to 2, depending on the member.
 			text = fmt.Sprintf("state machines snapshot every %d to %d entries", c.snapshotEvery, c.snapshotEvery+2)
 		case faults.StopLeader:
 			c.stopLeader = true
@@ -196,14 +197,14 @@ func (c *cluster) processOutputs() {
 
 	// Each list is sorted, so that the order in which the goroutines ran does not matter.
 	slices.SortStableFunc(replies, func(a, b handledCall) int { return a.call.number - b.call.number })
-	for _, a := range replies {
-		c.sendReply(a)
+	for _, reply := range replies {
+		c.sendReply(reply)
 	}
 
 	slices.SortStableFunc(callbacks, func(a, b callback) int { return a.member - b.member })
-	for _, n := range callbacks {
+	for _, posted := range callbacks {
 		if c.checker.Violation() == nil { // the trace ends with the event that has caused it
-			n.fn()
+			posted.fn()
 		}
 	}
 
@@ -237,7 +238,7 @@ func (c *cluster) finish(f *trace.Finding) {
 
 	c.recorder.finding = f
 	if f != nil {
-		c.record(trace.Event{Kind: trace.Violation, Member: -1, Peer: -1, Text: f.Summary})
+		c.note(trace.Violation, -1, f.Summary, trace.Event{})
 	}
 }
 
@@ -265,6 +266,7 @@ func (c *cluster) after(d time.Duration, fn func()) {
 }
 
 // startDelay returns the delay before the i-th of several members starts, so that their timers don't fire together.
+// The step is about a millisecond, but no round number, which timers would be a multiple of.
 func startDelay(i int) time.Duration { return time.Duration(i) * 1_234_567 }
 
 // scheduledEvent is a function to call at a virtual time.

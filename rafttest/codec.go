@@ -31,8 +31,8 @@ func (c *clientCodec) WriteRequest(r *rpc.Request, args any) error {
 
 	response := rpc.Response{ServiceMethod: r.ServiceMethod, Seq: r.Seq}
 	go func() {
-		reply, ok := c.node.callEncoded(c.peer, response.ServiceMethod, data)
-		if !ok {
+		reply := c.node.callEncoded(c.peer, response.ServiceMethod, data)
+		if reply == nil {
 			response.Error = "no reply came"
 		}
 		select {

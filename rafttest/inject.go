@@ -197,7 +197,7 @@ func (c *cluster) inject(f faults.Fault, trigger triggerEvent) {
 				c.after(startDelay(i), func() { c.boot(c.members[id]) })
 			}
 		}
-	case faults.Burst:
+	case faults.Burst: // a command about every 0.3 ms
 		for i := range int(f.Strength) {
 			c.after(startDelay(i)/4, func() { c.propose(c.members[targets[0]]) })
 		}

@@ -54,8 +54,8 @@ type Clerk interface {
 // labNode exports Node.callEncoded to package lab, without adding it to the public API.
 type labNode struct{ *Node }
 
-// CallEncoded sends an RPC with gob-encoded args to member peer and waits. ok is false if no reply arrived.
-func (n labNode) CallEncoded(peer int, method string, args []byte) (reply []byte, ok bool) {
+// CallEncoded sends an RPC with gob-encoded args to member peer and waits. reply is nil if none arrived.
+func (n labNode) CallEncoded(peer int, method string, args []byte) (reply []byte) {
 	return n.callEncoded(peer, method, args)
 }
 

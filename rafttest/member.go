@@ -45,7 +45,7 @@ func (c *cluster) boot(m *member) {
 		index, saved := node.restoreSnapshot()
 		c.checker.Restarted(m.id, index, saved)
 	}
-	c.record(trace.Event{Kind: trace.Started, Member: m.id, Peer: -1, Text: "starts"})
+	c.note(trace.Started, m.id, "starts", trace.Event{})
 
 	go func() {
 		node.goroutines.Enter()
@@ -97,7 +97,7 @@ func (c *cluster) crash(m *member) {
 		go raft.Stop()
 	}
 	m.node, m.raft = nil, nil
-	c.record(trace.Event{Kind: trace.Crashed, Member: m.id, Peer: -1, Text: "crashes"})
+	c.note(trace.Crashed, m.id, "crashes", trace.Event{})
 }
 
 // persistedState returns the contents of a running member's disk.

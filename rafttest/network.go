@@ -21,24 +21,19 @@ type rpcCall struct {
 	method   string
 	args     []byte
 	// caller is the Node that sent the request. If the sender restarts, caller remains the old, crashed Node.
-	caller  *Node
-	result  chan rpcResult
+	caller *Node
+	// result receives the gob-encoded reply, or nil if none arrives.
+	result  chan []byte
 	request message.Message
-	// decoded holds the gob-decoded arguments (index 0) and reply (index 1), to be shown in the trace.
-	decoded     [2]any
-	isDuplicate bool
+	// decodedArgs and decodedReply are shown in the trace. Either is nil if it was not decoded.
+	decodedArgs, decodedReply any
+	isDuplicate               bool
 	// diskHashOnArrival is a hash of the receiver's saved state when the request arrived.
 	diskHashOnArrival uint64
 	// operation is the client operation for which the RPC was sent. It is nil for an RPC between members.
 	operation *clients.Operation
 	// receiverTerm is the receiving member's term when the request arrived. It is set only for a client's RPC.
 	receiverTerm int
-}
-
-// rpcResult is returned to the caller of an RPC. ok is false if no reply arrived.
-type rpcResult struct {
-	reply []byte
-	ok    bool
 }
 
 // handledCall is an RPC whose handler has returned.
@@ -63,9 +58,12 @@ type network struct {
 	// staleRequests holds the first request of each RPC type to each member, to be redelivered once its term has
 	// passed.
 	staleRequests []*rpcCall
-	// rejections counts equal rejections by their sender, receiver, term, log index and period of one election timeout.
-	rejections map[[5]int]int
+	// rejections counts how often each rejection was sent.
+	rejections map[rejection]int
 }
+
+// rejection identifies the equal rejections of a request in one period, which is as long as an election timeout.
+type rejection struct{ from, to, term, index, period int }
 
 // link is one direction between two nodes, for either requests or replies. Each link has its own random choices.
 type link struct {
@@ -98,10 +96,10 @@ func (n *network) newRNG(l link) func() float64 {
 // fraction maps a hash to [0, 1), using the 53 bits of precision that a float64 has.
 func fraction(h mix.Hash) float64 { return float64(h.Sum()>>11) / (1 << 53) }
 
-// callEncoded sends an RPC to member peer and waits for the reply. args and reply are gob-encoded. ok is false if no
-// reply arrived.
-func (n *Node) callEncoded(peer int, method string, args []byte) (reply []byte, ok bool) {
-	c := &rpcCall{from: n.id, to: peer, method: method, args: args, caller: n, result: make(chan rpcResult, 1)}
+// callEncoded sends an RPC to member peer and waits for the reply. args and reply are gob-encoded. reply is nil if
+// none arrived.
+func (n *Node) callEncoded(peer int, method string, args []byte) (reply []byte) {
+	c := &rpcCall{from: n.id, to: peer, method: method, args: args, caller: n, result: make(chan []byte, 1)}
 	n.cluster.mu.Lock()
 	dead := n.crashed
 	if !dead {
@@ -111,11 +109,10 @@ func (n *Node) callEncoded(peer int, method string, args []byte) (reply []byte, 
 
 	if dead {
 		time.Sleep(time.Second) // a retry loop must not stall virtual time
-		return nil, false
+		return nil
 	}
 	n.cluster.wakeLoop()
-	a := <-c.result
-	return a.reply, a.ok
+	return <-c.result
 }
 
 // sendRequest traces call's request, checks it against Raft's rules, and schedules its delivery or loss.
@@ -141,8 +138,8 @@ func (c *cluster) sendRequest(call *rpcCall) {
 	call.request.Class = trace.OtherRPC
 	args := c.newArgumentsFor(call.method)
 	if args != nil && call.operation == nil && gobDecode(call.args, args) == nil {
-		call.decoded[0] = c.decode(args)
-		call.request = message.ReadRequest(call.method, call.decoded[0])
+		call.decodedArgs = c.decode(args)
+		call.request = message.ReadRequest(call.method, call.decodedArgs)
 	}
 
 	c.recordMessage(call, trace.RequestSent)
@@ -177,7 +174,7 @@ func (c *cluster) failCall(call *rpcCall) {
 		return
 	}
 	rng := c.network.newRNG(link{from: call.from, to: call.to, reply: true})
-	c.after(time.Duration(rng()*float64(c.electionTimeout()/4)), func() { call.result <- rpcResult{} })
+	c.after(time.Duration(rng()*float64(c.electionTimeout()/4)), func() { call.result <- nil })
 }
 
 // deliverRequest runs the RPC handler of call's receiver in a new goroutine. If the receiver is down or partitioned
@@ -220,11 +217,11 @@ func (c *cluster) sendReply(h handledCall) {
 		return
 	}
 
-	call.decoded[1] = h.value
+	call.decodedReply = h.value
 	if call.operation == nil {
-		call.decoded[1] = c.decode(h.value)
+		call.decodedReply = c.decode(h.value)
 	}
-	reply := message.ReadReply(call.method, &call.request, call.decoded[1])
+	reply := message.ReadReply(call.method, &call.request, call.decodedReply)
 	// Without crashes, persistence is not checked, so everything counts as saved.
 	saved := c.noCrashes || c.members[call.to].diskHash() != call.diskHashOnArrival
 	c.checker.RequestHandled(call.to, call.from, &call.request, &reply, saved)
@@ -261,7 +258,7 @@ func (c *cluster) routeReply(call *rpcCall, reply *message.Message, encoded []by
 		}
 		c.recordMessage(call, trace.ReplyArrived)
 		c.checker.ReplyArrived(call.from, call.to, &call.request, reply)
-		call.result <- rpcResult{encoded, true}
+		call.result <- encoded
 	})
 	c.after(delay, arrive)
 
@@ -280,8 +277,7 @@ func (c *cluster) isRedundant(call *rpcCall, reply *message.Message) bool {
 	if !reply.Readable || reply.OK || reply.Class == trace.InstallSnapshot {
 		return false
 	}
-	// Equal rejections are counted per period of one election timeout.
-	key := [5]int{call.to, call.from, call.request.Term, call.request.Index, int(c.now() / c.electionTimeout())}
+	key := rejection{call.to, call.from, call.request.Term, call.request.Index, int(c.now() / c.electionTimeout())}
 	c.network.rejections[key]++
 	return c.network.rejections[key] > 10
 }

@@ -85,8 +85,8 @@ func (n *Node) prepare(peer int, method string, args any) func(reply any) bool {
 		panic(fmt.Sprintf("rafttest: the arguments of %s can't be sent: %v", method, err))
 	}
 	return func(reply any) bool {
-		encodedReply, ok := n.callEncoded(peer, method, data)
-		if !ok {
+		encodedReply := n.callEncoded(peer, method, data)
+		if encodedReply == nil {
 			return false
 		}
 		if err := gobDecode(encodedReply, reply); err != nil {

@@ -129,7 +129,7 @@ func (s *pauseSchedule) nextLength(n *Node, fault int, longest time.Duration) ti
 	h.Word(uint64(n.id)<<48 | uint64(fault)<<32 | s.counts[key]) //nolint:gosec // small and not negative
 
 	// A quarter of the calls pause: most of them briefly, and some for long enough that an election fits in.
-	x := max(0, 4*fraction(h)-3)
+	x := max(0, 4*fraction(h)-3) // 0, or uniform in [0, 1)
 	return time.Duration(x * x * float64(longest))
 }
 

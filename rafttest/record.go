@@ -123,11 +123,10 @@ func (t *recordedEvent) fillFromCall() {
 	t.RPC = t.call.number
 	t.Class, t.Term = r.Class, r.Term
 
-	// decoded holds the request, and then the reply. Either is nil if it was not decoded.
-	value := t.call.decoded[0]
+	value := t.call.decodedArgs
 	if t.Kind.IsReply() {
 		t.Member, t.Peer = t.Peer, t.Member
-		value = t.call.decoded[1]
+		value = t.call.decodedReply
 		if value != nil {
 			reply := message.ReadReply(t.call.method, r, value)
 			t.Term, t.OK = reply.Term, reply.OK

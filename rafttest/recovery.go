@@ -54,10 +54,13 @@ func (c *cluster) leaderSeen() {
 		return
 	}
 
-	// Split votes delay the last campaign, but don't lengthen the silence before an election.
+	// The longest time without a request is about one timeout. If there has been none yet, the present one counts.
 	silence := max(c.longestWait, min(c.now()-c.lastRequest, minObservation))
+	// So is the time of the last campaign, unless split votes have delayed it: they don't lengthen the silence.
 	estimate := min(cmp.Or(c.lastCampaign, silence), max(silence, time.Second))
+	// After a campaign right at the start, the silence is only that between two heartbeats, and a timeout is longer.
 	c.measuredTimeout = max(estimate, min(2*silence, minObservation))
+
 	c.longestWait = max(c.longestWait, c.now())
 	c.scheduleFaults()
 }
@@ -79,7 +82,8 @@ func (c *cluster) noteActivity(call *rpcCall) {
 // the first leader, or the recovery. The limit grows if the Raft turns out to be slower than it seemed.
 func (c *cluster) awaitProgress(since time.Duration, explain func() *trace.Finding) {
 	limit := max(livenessTimeouts*min(c.longestWait, maxSilence), minLivenessLimit)
-	if c.measuredTimeout <= minObservation && c.now()-c.lastRequest > minLivenessLimit/2 {
+	isTimeoutUnknown := c.measuredTimeout <= minObservation
+	if isTimeoutUnknown && c.now()-c.lastRequest > minLivenessLimit/2 {
 		silence := maxSilence // the first timeout may still be running, and waiting in silence is cheap
 		if len(c.clients) > 0 {
 			silence /= 10 // clients keep retrying
@@ -108,7 +112,7 @@ func (c *cluster) startRecovery() {
 		start: c.now(), firstCommand: c.lastCommand + 1, targetIndex: math.MaxInt, waitingFor: map[int]bool{},
 	}
 	c.network.activeFaults, c.armedFaults = nil, nil
-	c.record(trace.Event{Kind: trace.AllFaultsEnded, Member: -1, Peer: -1, Text: "all faults have ended"})
+	c.note(trace.AllFaultsEnded, -1, "all faults have ended", trace.Event{})
 
 	// With fewer than three members, the others would be no majority.
 	if leader := c.checker.Leader(); c.stopLeader && leader >= 0 && !c.electionsOnly && len(c.members) >= 3 {
@@ -215,7 +219,7 @@ func (c *cluster) leadershipClaimed(node *Node, term int) {
 
 	switch r := &c.recovery; {
 	case r.start == 0 || c.now() <= r.start+startDelay(len(c.members)) || c.finished: // members are still starting
-	case r.deposed == nil && len(c.members) >= 3:
+	case r.deposed == nil && len(c.members) >= 3: // the others are still a majority
 		c.depose(c.members[node.id], term)
 	case term > r.deposedTerm:
 		c.finish(nil)
@@ -268,7 +272,7 @@ func (c *cluster) explainNoLeader() *trace.Finding {
 // oldestStuckCall returns the oldest request whose handler has been blocked for more than half of the recovery, and
 // its arrival time. It returns nil if there is none. Unless sender is -1, only its requests count.
 func (c *cluster) oldestStuckCall(sender int) (oldest *rpcCall, arrivalTime time.Duration) {
-	arrivalTime = (c.recovery.start + c.now()) / 2
+	arrivalTime = (c.recovery.start + c.now()) / 2 // no later arrival counts
 	for _, m := range c.members {
 		if m.node == nil {
 			continue
@@ -308,6 +312,7 @@ func (c *cluster) explainNoProgress() *trace.Finding {
 		Summary:  text + fmt.Sprintf(" in the %.0f seconds after all faults ended.", waited.Seconds()),
 	}
 
+	halfway := (c.recovery.start + c.now()) / 2
 	switch pending, at := c.oldestStuckCall(-1); {
 	case pending != nil && pending.operation != nil:
 		c.explainStuckClient(f, pending, at)
@@ -322,12 +327,12 @@ func (c *cluster) explainNoProgress() *trace.Finding {
 		} else if own, _ := c.oldestStuckCall(pending.to); own != nil {
 			check.BlockedByRPC.Explain(f)
 		}
-	case (c.recovery.deposed != nil || c.checker.Leader() < 0) && c.lastRequest < (c.recovery.start+c.now())/2:
+	case (c.recovery.deposed != nil || c.checker.Leader() < 0) && c.lastRequest < halfway:
 		// There is no leader, and no member has sent a request in the second half of the recovery.
 		f.Notes = append(f.Notes, check.NoElection)
 		fallthrough
 	default:
-		c.checker.ExplainNoProgress(f, (c.recovery.start+c.now())/2)
+		c.checker.ExplainNoProgress(f, halfway)
 	}
 	return f
 }

@@ -128,7 +128,9 @@ func runSingleSeed(t *testing.T, start Start, seed uint64, s settings) {
 
 	var c *cluster
 	run, err := simulate(t, start, seed, plan, func(made *cluster) {
-		c, made.noCrashes, made.mayPause = made, s.noCrashes, unexplored == ""
+		c = made
+		c.noCrashes = s.noCrashes
+		c.mayPause = unexplored == ""
 		c.coverage.Unexplored = unexplored
 	})
 	if err != nil {

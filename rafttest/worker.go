@@ -120,14 +120,20 @@ func runWorker(t *testing.T, start Start, task workerTask) {
 // lead, and gets follow-ups. Their number is limited, because a correct Raft may deviate in every run.
 func (t *workerTask) forEachSeed(run func(seed uint64) (f *trace.Finding, ok bool)) {
 	followUps := uint64(12) // halved for each further lead
-	for seed, ok := t.From, true; seed < t.To && ok; seed++ {
-		var f *trace.Finding
+	for seed := t.From; seed < t.To; seed++ {
+		f, ok := run(seed)
+		if !ok {
+			return
+		}
 		// A task with a plan repeats one known run, and needs no follow-ups.
-		if f, ok = run(seed); f == nil || t.Plan != nil {
+		if f == nil || t.Plan != nil {
 			continue
 		}
-		for i := uint64(1); i <= followUps && ok; i++ {
-			_, ok = run(seed + i*faults.FollowUp)
+
+		for i := range followUps {
+			if _, ok := run(seed + (i+1)*faults.FollowUp); !ok {
+				return
+			}
 		}
 		followUps /= 2
 	}
@@ -210,7 +216,7 @@ func collectResults(t workerTask, lines []workerRecord, output []byte) workerRes
 		}
 	}
 
-	if run != nil {
+	if run != nil { // it has no end, so the process has died in it
 		run.Finding = failure.Crash(output)
 		r.runs++
 		r.findings = append(r.findings, run)

@@ -1,8 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"golang.org/x/sync/errgroup"
 	"io"
 	"os"
 	"path/filepath"
@@ -55,27 +57,17 @@ func (g *grader) gradeAll(ctx context.Context, submissions []submission) error {
 		g.printf("Submissions in %s already: %d. To test one again, delete its line.\n", g.table.name, n)
 	}
 
-	ctx, fail := context.WithCancelCause(ctx)
-	defer fail(nil)
-	slots := make(chan bool, g.parallel)
-	var workers sync.WaitGroup
+	workers, running := errgroup.WithContext(ctx)
+	workers.SetLimit(g.parallel)
 	for _, s := range todo {
-		slots <- true
-		if ctx.Err() != nil {
-			break
+		if running.Err() == nil {
+			workers.Go(func() error { return g.gradeOne(running, s, len(todo)) })
 		}
-		workers.Go(func() {
-			if err := g.gradeOne(ctx, s, len(todo)); err != nil {
-				fail(err)
-			}
-			<-slots
-		})
 	}
-	workers.Wait()
+	if err := cmp.Or(workers.Wait(), ctx.Err()); err != nil {
+		return err
+	}
 
-	if ctx.Err() != nil {
-		return context.Cause(ctx)
-	}
 	g.printf("\n%s\nSee %s\n", formatResultCounts(g.table.rows), filepath.Join(g.out, "index.html"))
 	return nil
 }

@@ -33,6 +33,7 @@ func listSubmissions(paths []string) ([]submission, error) {
 		all = append(all, submission{path: path})
 	}
 
+	// Use the first way of naming that tells all submissions apart.
 	for _, name := range []func(string) string{
 		func(path string) string { return strings.TrimSuffix(filepath.Base(path), archiveSuffix(path)) },
 		func(path string) string { return filepath.Base(filepath.Dir(path)) },

@@ -52,6 +52,8 @@ type deviation struct {
 	paused bool
 }
 
+func isCertain(d *deviation) bool { return !d.hint }
+
 // Paused records that a goroutine of member is delayed until the given time.
 func (c *Checker) Paused(member int, until time.Duration) {
 	c.members[member].pausedUntil = max(c.members[member].pausedUntil, until)
@@ -128,7 +130,7 @@ func (c *Checker) explain(f *trace.Finding, connected func(*deviation) bool) boo
 
 // AddEvidence mentions the run's first deviation in f, without claiming that it is the cause.
 func (c *Checker) AddEvidence(f *trace.Finding) {
-	if d := c.best(func(d *deviation) bool { return !d.hint }); d != nil {
+	if d := c.best(isCertain); d != nil {
 		f.Notes = append(f.Notes, fmt.Sprintf("This may be unrelated (member %d, at %.4f s): %s",
 			d.member, d.at.Seconds(), d.Summary))
 	}
@@ -152,7 +154,7 @@ func (c *Checker) best(matches func(*deviation) bool) (best *deviation) {
 
 // Deviation returns the first breach of the rules in Figure 2, or nil if there is none.
 func (c *Checker) Deviation() *trace.Finding {
-	if d := c.best(func(d *deviation) bool { return !d.hint }); d != nil {
+	if d := c.best(isCertain); d != nil {
 		return &d.Finding
 	}
 	return nil

@@ -98,7 +98,9 @@ func (l *logModel) appendEntries(m *message.Message, now event) int {
 	for i, e := range m.Entries {
 		l.set(m.Index+1+i, logEntry{Entry: e, event: now})
 	}
-	for i := end; len(m.Entries) > 0 && i >= 0; i-- { // the member has acknowledged its whole log up to end
+
+	// Unless m is a heartbeat, the member has acknowledged its whole log up to end, and so must have saved it.
+	for i := end; len(m.Entries) > 0 && i >= 0; i-- {
 		if e := l.entries[i]; e.writtenAsLeader {
 			e.writtenAsLeader = false
 			l.entries[i] = e

@@ -38,13 +38,21 @@ func ExplainByFaults(run *trace.Run, needed []faults.Fault) {
 // lastReelection reports whether the last event is a vote for a member that has led before, without a restart in
 // between. It returns both events.
 func lastReelection(events []trace.Event) (steps []trace.Step, ok bool) {
+	if len(events) == 0 {
+		return nil, false
+	}
+	vote := events[len(events)-1]
+	if vote.Kind != trace.ReplyArrived || vote.Class != trace.RequestVote || !vote.OK {
+		return nil, false
+	}
+
+	// In the event of a reply, Member is the voter and Peer the candidate.
 	for _, e := range slices.Backward(events) {
-		// In the event of a reply, Member is the voter and Peer the candidate.
-		switch vote := events[len(events)-1]; {
-		case vote.Kind != trace.ReplyArrived || vote.Class != trace.RequestVote || !vote.OK,
-			e.Member == vote.Peer && e.Kind == trace.Started:
+		switch {
+		case e.Member != vote.Peer:
+		case e.Kind == trace.Started:
 			return nil, false
-		case e.Member == vote.Peer && e.Kind == trace.BecameLeader:
+		case e.Kind == trace.BecameLeader:
 			return []trace.Step{
 				event{e.At, e.Member, e.Kind}.step("%s", e.Text),
 				event{vote.At, vote.Peer, vote.Kind}.step("gets the vote of member %d in a later term", vote.Member),

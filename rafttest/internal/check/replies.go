@@ -120,6 +120,7 @@ func (c *Checker) checkAppendAccepted(m *memberModel, leaderID int, r *message.M
 	case !c.logIsKnown(m) || r.Index <= m.log.snapshotIndex || r.EntryTerm <= 0:
 		// The preceding entry can't be compared: the model is unreliable, it is compacted, or r gives no term for it.
 	case m.log.mayContain(position{r.Index, r.EntryTerm}):
+		// The logs match.
 	case len(r.Entries) == 0: // harmless if the leader draws no conclusion from the reply
 		unverified.terms = between(r.Term, r.Term)
 		c.hint(HeartbeatNotCompared, unverified, "A member has accepted a heartbeat that does not match its log.",
@@ -137,7 +138,8 @@ func (c *Checker) checkAppendAccepted(m *memberModel, leaderID int, r *message.M
 	before := m.log.writeCount
 	lastNew := m.log.appendEntries(r, c.now)
 	m.commit = max(m.commit, min(r.Commit, lastNew))
-	if last := min(r.Commit, m.log.last); m.log.entries[last].Term == r.Term { // only this leader can have sent it
+	// An entry beyond lastNew may be committed too if it is of r's term, because only this leader can have sent it.
+	if last := min(r.Commit, m.log.last); m.log.entries[last].Term == r.Term {
 		m.commit = max(m.commit, last)
 	}
 	if m.log.writeCount > before && !saved && c.logIsKnown(m) {

@@ -29,8 +29,8 @@ func formatViolation(cause *trace.Mistake, affectedOp, badOp *Operation, conflic
 			}
 		}
 		for _, o := range conflicting {
-			if cause == readsWithoutLog && o.Kind == Get && o.Return < badOp.Call &&
-				o.Response != badOp.Response {
+			earlierRead := o.Kind == Get && o.Return < badOp.Call
+			if cause == readsWithoutLog && earlierRead && o.Response != badOp.Response {
 				return fmt.Sprintf("Client %s has read an older value of %s than client %s before.",
 					name, badOp.Key, Name(o.Client))
 			}

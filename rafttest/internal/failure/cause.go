@@ -91,14 +91,13 @@ var deadlockTexts = map[deadlockCause]struct {
 // explain describes the deadlock that blocks b's goroutine, with the functions and source lines involved.
 func (b lockWait) explain() *trace.Finding {
 	e := deadlockTexts[b.cause]
-	// lines[0] is where the holder is, and lines[2] where the waiter is.
 	return &trace.Finding{
 		Property:    "Liveness",
-		Summary:     fmt.Sprintf(e.summaryFormat, displayName(b.lines[0]), displayName(b.lines[2])),
+		Summary:     fmt.Sprintf(e.summaryFormat, displayName(b.holder), displayName(b.waiter)),
 		Mistake:     e.mistake,
 		Rule:        e.rule,
 		RuleSource:  e.ruleSource,
 		Consequence: e.consequence,
-		Locations:   locations(b.lines),
+		Locations:   b.locations(),
 	}
 }

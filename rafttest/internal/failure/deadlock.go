@@ -14,9 +14,11 @@ import (
 // lockWait describes a goroutine that can't acquire a lock.
 type lockWait struct {
 	cause deadlockCause
-	// lines are where the holder is blocked, where it took the lock, and where the waiter is blocked.
-	lines []goruntime.Frame
+	// holder and waiter are where these goroutines are blocked, and lockedAt is where the holder took the lock.
+	holder, lockedAt, waiter goruntime.Frame
 }
+
+func (b lockWait) locations() []string { return locations(b.holder, b.lockedAt, b.waiter) }
 
 // Deadlock explains why the goroutines in waits don't get their locks. all has every goroutine of the process, or none
 // if their stacks can't be read. It returns nil if no holder is known. certain is true if the holders wait for each
@@ -51,7 +53,7 @@ func Deadlock(all []goruntime.Goroutine, waits []locks.Wait) (f *trace.Finding, 
 
 	// The lowest cause is the most certain one. Locations break ties, so that the report is reproducible.
 	return slices.MinFunc(found, func(a, b lockWait) int {
-		return cmp.Or(cmp.Compare(a.cause, b.cause), slices.Compare(locations(a.lines), locations(b.lines)))
+		return cmp.Or(cmp.Compare(a.cause, b.cause), slices.Compare(a.locations(), b.locations()))
 	}).explain(), certain
 }
 
@@ -76,10 +78,9 @@ func classify(w locks.Wait, cycle bool, goroutines map[int]goruntime.Goroutine) 
 	waiter, readable := goroutines[w.Waiter.Goroutine]
 	holder, alive := goroutines[w.Holder.Goroutine]
 	atLock := stackOf(w.Holder.Stack)
-	// The lines are where the holder is now, where it took the lock, and where the waiter is blocked.
-	b := lockWait{lines: []goruntime.Frame{userFrame(atLock), userFrame(atLock), userFrame(stackOf(w.Waiter.Stack))}}
+	b := lockWait{holder: userFrame(atLock), lockedAt: userFrame(atLock), waiter: userFrame(stackOf(w.Waiter.Stack))}
 	if alive {
-		b.lines[0] = userFrame(holder)
+		b.holder = userFrame(holder)
 	}
 
 	switch {
@@ -122,7 +123,7 @@ func blockedOn(g, waiter goruntime.Goroutine) deadlockCause {
 func inApply(g goruntime.Goroutine) bool { return g.Calls(rafttestPath + ".(*Node).Apply") }
 
 // locations formats frames, without repetitions.
-func locations(frames []goruntime.Frame) (list []string) {
+func locations(frames ...goruntime.Frame) (list []string) {
 	for _, f := range frames {
 		if !slices.Contains(list, f.String()) {
 			list = append(list, f.String())

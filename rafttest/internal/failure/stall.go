@@ -22,7 +22,7 @@ func BusyLoop(s goruntime.Stall) *trace.Finding {
 		Summary:     "A goroutine runs without ever waiting.",
 		Mistake:     "a loop never waits",
 		Consequence: "Either the loop never ends, or it waits for a change without sleeping or blocking.",
-		Locations:   locations(topUserFrames(s.Culprits[i].Frames)),
+		Locations:   locations(topUserFrames(s.Culprits[i].Frames)...),
 	}
 }
 

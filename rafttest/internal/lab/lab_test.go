@@ -143,14 +143,17 @@ func (r *recordingNode) Apply(index int, cmd any)      { r.write("entry %d: %v",
 func (r *recordingNode) ApplySnapshot(i int, s []byte) { r.write("snapshot %d: %s", i, s) }
 
 // CallEncoded replies with ten times the argument after a second. Member 0 is unreachable.
-func (r *recordingNode) CallEncoded(peer int, method string, args []byte) ([]byte, bool) {
+func (r *recordingNode) CallEncoded(peer int, method string, args []byte) []byte {
 	var n int
 	if err := decode(args, &n); err != nil {
 		panic(err)
 	}
 	r.write("%s(%d) to %d", method, n, peer)
 	time.Sleep(time.Second)
-	return mustEncode(10 * n), peer != 0
+	if peer == 0 {
+		return nil
+	}
+	return mustEncode(10 * n)
 }
 
 func startStubRaft[D, M any](t *testing.T, n Node) (*raftMember, *stubRaft[D, M]) {

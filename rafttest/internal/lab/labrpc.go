@@ -78,7 +78,7 @@ func (m *raftMember) forwardRequests(peer int, requests reflect.Value) {
 func (m *raftMember) forwardCall(peer int, reqMsg reflect.Value) {
 	request := reflect.New(reqMsg.Type()).Elem() // unexportedField needs an addressable copy
 	request.Set(reqMsg)
-	reply, ok := m.node.CallEncoded(peer, unexportedField(request, "svcMeth").String(),
+	reply := m.node.CallEncoded(peer, unexportedField(request, "svcMeth").String(),
 		unexportedField(request, "args").Bytes())
 	if m.stopped.Load() {
 		// The caller then blocks forever, so that a stopped member uses no CPU.
@@ -87,7 +87,7 @@ func (m *raftMember) forwardCall(peer int, reqMsg reflect.Value) {
 
 	replyCh := unexportedField(request, "replyCh")
 	response := reflect.New(replyCh.Type().Elem()).Elem()
-	unexportedField(response, "ok").SetBool(ok)
+	unexportedField(response, "ok").SetBool(reply != nil)
 	unexportedField(response, "reply").SetBytes(reply)
 	replyCh.Send(response)
 }

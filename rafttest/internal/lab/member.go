@@ -5,11 +5,12 @@ import (
 	"sync/atomic"
 )
 
-// Node is the part of rafttest.Node that the adapters use. CallEncoded makes an RPC with gob-encoded arguments.
+// Node is the part of rafttest.Node that the adapters use. CallEncoded makes an RPC with gob-encoded arguments,
+// and returns nil if no reply arrives.
 type Node interface {
 	ID() int
 	Members() int
-	CallEncoded(peer int, method string, args []byte) (reply []byte, ok bool)
+	CallEncoded(peer int, method string, args []byte) (reply []byte)
 	Saved() (state, snapshot []byte)
 	Apply(index int, command any)
 	ApplySnapshot(index int, snapshot []byte)

@@ -90,7 +90,8 @@ func Rebuild(ctx context.Context, dir, debugFile string) (string, error) {
 
 	// The go command removes its own directory after the test. Until then, all tests and child processes share a build.
 	program := filepath.Join(filepath.Dir(self), "locks-"+filepath.Base(self))
-	if debugFile != "" || !strings.HasPrefix(filepath.Base(filepath.Dir(filepath.Dir(self))), "go-build") {
+	inGoBuildDir := strings.HasPrefix(filepath.Base(filepath.Dir(filepath.Dir(self))), "go-build") // go-build123/b001/x
+	if debugFile != "" || !inGoBuildDir {
 		program = cmp.Or(debugFile, filepath.Join(dir, filepath.Base(program)))
 	} else if _, err := os.Stat(program); err == nil {
 		return program, nil
@@ -100,6 +101,8 @@ func Rebuild(ctx context.Context, dir, debugFile string) (string, error) {
 	if !ok {
 		return "", errors.New("the test was built without modules")
 	}
+
+	// Repeat the flags of this binary: they are the settings whose keys begin with a dash.
 	flags := []string{"-ldflags=-w"}
 	for _, s := range info.Settings {
 		// The flag -N turns off optimizations, as in a build for a debugger.

@@ -125,7 +125,7 @@ func (f *figure) drawLog(m *member, y int) {
 		class := fmt.Sprintf("entry e%d", entry.Term%6) +
 			classIf(i <= m.applied, " applied") + classIf(i == f.highlighted, " highlighted")
 		switch {
-		case !known || m.snapshot > 0 && i <= m.snapshot:
+		case !known || m.snapshot > 0 && i <= m.snapshot: // it gets no box of its own
 		case f.to-f.from == wideColumns:
 			box(class, i, 1, "term "+formatTerm(entry), markup.Clip(entry.Command, 4))
 		default:

@@ -40,10 +40,3 @@ func (ps *Persister) RaftStateSize() int {
 	defer ps.mu.Unlock()
 	return len(ps.raftstate)
 }
-
-// Copy returns an independent Persister with the same contents, for restarting a member.
-func (ps *Persister) Copy() *Persister {
-	ps.mu.Lock()
-	defer ps.mu.Unlock()
-	return &Persister{raftstate: ps.raftstate, snapshot: ps.snapshot}
-}
