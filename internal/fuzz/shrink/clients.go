@@ -226,7 +226,6 @@ func replaceWorkload(c *fuzz.Case, client int, requests []action.Scheduled) {
 
 // replaceClient deletes c.Config.Clients[client], and schedules requests to be sent by scenario.ConsoleClient instead.
 func replaceClient(c *fuzz.Case, client int, requests []action.Scheduled) {
-	name := c.Config.Clients[client].Name
 	c.Config.Clients = slices.Delete(c.Config.Clients, client, client+1)
 	if !slices.ContainsFunc(c.Config.Clients, func(x raftsim.Client) bool { return x.Name == scenario.ConsoleClient }) {
 		c.Config.Clients = append(c.Config.Clients, raftsim.Client{
@@ -235,11 +234,7 @@ func replaceClient(c *fuzz.Case, client int, requests []action.Scheduled) {
 			Timeout: unit.Second,
 		})
 	}
-
-	c.Config.Schedule = slices.DeleteFunc(c.Config.Schedule, func(x action.Scheduled) bool {
-		pause, ok := x.Action.(action.PauseClient)
-		return ok && pause.Client == name
-	})
+	dropInvalidActions(c) // the faults of the deleted client
 
 	requests = slices.Clone(requests)
 	for i := range requests {

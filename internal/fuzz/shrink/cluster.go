@@ -15,12 +15,10 @@ import (
 // removeMembers shrinks the cluster one member at a time, trying the highest ID first, as long as the case still
 // fails.
 func (s *Shrinker) removeMembers() {
-	for s.Best.Config.Members > 1 {
-		fewer := false
-		for m := s.Best.Config.Members; m > 0 && !fewer; m-- {
-			fewer = s.tryWithSeeds(func(c *fuzz.Case) { removeMember(c, action.Target(m)) })
-		}
-		if !fewer {
+	n := s.Best.Config.Members
+	for m := n; m > 0 && n > 1; m-- {
+		if s.tryWithSeeds(func(c *fuzz.Case) { removeMember(c, action.Target(m)) }) {
+			s.removeMembers()
 			return
 		}
 	}
@@ -29,37 +27,33 @@ func (s *Shrinker) removeMembers() {
 // removeMember removes member m and its actions from c, and decrements all higher member IDs.
 func removeMember(c *fuzz.Case, m action.Target) {
 	c.Config.Members--
-	dropActionsOf(c, m)
 
+	namesRemoved := false
 	rename := func(t action.Target) action.Target {
 		switch {
 		case t == m:
-			return 0 // only the endpoint of a client can still name it
+			namesRemoved = true
+			return 0 // as the endpoint of a client, this is any member
 		case t > m:
 			return t - 1
 		}
 		return t
 	}
-	for i, x := range c.Config.Schedule {
-		c.Config.Schedule[i].Action = action.Retarget(x.Action, rename)
+
+	var kept []action.Scheduled
+	for _, x := range c.Config.Schedule {
+		namesRemoved = false
+		x.Action = action.Retarget(x.Action, rename)
+		if !namesRemoved {
+			kept = append(kept, x)
+		}
 	}
+	c.Config.Schedule = kept
+
 	for i, x := range c.Config.Clients {
 		c.Config.Clients[i].Endpoint = rename(x.Endpoint)
 	}
 	dropInvalidActions(c)
-}
-
-// dropActionsOf removes the actions that refer to member m from the schedule of c.
-func dropActionsOf(c *fuzz.Case, m action.Target) {
-	c.Config.Schedule = slices.DeleteFunc(c.Config.Schedule, func(x action.Scheduled) bool {
-		named := false
-		// Retarget only serves to visit the members that the action names.
-		action.Retarget(x.Action, func(t action.Target) action.Target {
-			named = named || t == m
-			return t
-		})
-		return named
-	})
 }
 
 // dropInvalidActions removes the actions that refer to missing members and clients.
@@ -162,6 +156,7 @@ func (s *Shrinker) removeConfigWords() {
 func (s *Shrinker) removeWordsInLine(i int) bool {
 	lines := strings.Split(s.Best.String(), "\n")
 	words := strings.Fields(lines[i])
+	// Other passes shrink these lines, or they must stay.
 	kept := []string{"bug", "client", "at", "run", "pin", "seed", "max-steps"}
 	if len(words) == 0 || slices.Contains(kept, words[0]) {
 		return false
@@ -208,13 +203,12 @@ func (s *Shrinker) makesShorter(editFn func(*fuzz.Case)) bool {
 
 // wholeMillis widens a range of times to whole milliseconds.
 func wholeMillis(s unit.Range) unit.Range {
-	s.Min = max(1, s.Min/ms) * ms
-	s.Max = (s.Max + ms - 1) / ms * ms
-	return unit.Range{Min: min(s.Min, s.Max), Max: s.Max}
+	longest := roundUp(s.Max, ms)
+	return unit.Range{Min: min(max(1, s.Min/ms)*ms, longest), Max: longest}
 }
 
 // roundProbability rounds c up to a multiple of 1%.
-func roundProbability(c unit.PerMillion) unit.PerMillion {
-	const percent = unit.Always / 100
-	return (c + percent - 1) / percent * percent
-}
+func roundProbability(c unit.PerMillion) unit.PerMillion { return roundUp(c, unit.Always/100) }
+
+// roundUp returns the lowest multiple of step that is not below x, which must not be negative.
+func roundUp[T unit.Time | unit.PerMillion](x, step T) T { return (x + step - 1) / step * step }

@@ -11,7 +11,7 @@ import (
 
 // shortenRun reduces the simulated duration of the case being shrunk, as far as the case still fails.
 func (s *Shrinker) shortenRun() {
-	at := (s.Outcome.At/ms + 1) * ms
+	at := roundUp(s.Outcome.At+1, ms) // just after the violation
 	if at < s.Best.Length {
 		s.trySameSeed(func(c *fuzz.Case) { truncateAt(c, at) })
 	}
@@ -30,7 +30,7 @@ func (s *Shrinker) shortenRun() {
 // roundEnd rounds up the simulated duration of the case being shrunk, for readability, if the case still fails.
 func (s *Shrinker) roundEnd() {
 	for _, granularity := range []unit.Time{unit.Second, 100 * ms, 10 * ms, ms} {
-		at := (s.Best.Length + granularity - 1) / granularity * granularity
+		at := roundUp(s.Best.Length, granularity)
 		isNear := at-s.Best.Length < granularity/2
 		if at == s.Best.Length || isNear && s.trySameSeed(func(c *fuzz.Case) { c.Length = at }) {
 			return

@@ -79,6 +79,7 @@ func (s *Shrinker) Run() {
 		s.runPasses()
 	}
 
+	// While the scenario is long, give each simplification a chance with 4 other seeds, and then with 16.
 	for s.extraSeeds = 4; s.extraSeeds <= 16 && s.Lines() > targetLines; s.extraSeeds *= 4 {
 		s.runPasses()
 	}
