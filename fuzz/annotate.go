@@ -43,7 +43,7 @@ func (c *Case) Annotated() string {
 func formatComment(notes []string) string {
 	const limit = 4
 	if len(notes) > limit {
-		notes = slices.Concat(notes[:2], []string{"…"}, notes[len(notes)-limit+2:])
+		notes = slices.Concat(notes[:limit/2], []string{"…"}, notes[len(notes)-limit/2:])
 	}
 	if len(notes) == 0 {
 		return ""

@@ -42,6 +42,8 @@ func CheckClones(config raftsim.Config, end unit.Time) (detail string, at unit.T
 	}
 	rng := mix.NewSource(seed)
 
+	// other is the disturbed world. Its failures are ignored: its actions are in no scenario, so that they could not
+	// be reproduced.
 	var other *raftsim.World
 	for next, ok := reference.NextStepTime(); ok && next <= end; next, ok = reference.NextStepTime() {
 		if rng("clone", meanCloneInterval) == 0 {
@@ -51,7 +53,7 @@ func CheckClones(config raftsim.Config, end unit.Time) (detail string, at unit.T
 			}
 			disturb(other, rng)
 			for range rng("head start", maxHeadStart) {
-				stepDisturbed(other)
+				_ = tryStep(other)
 			}
 		}
 
@@ -63,7 +65,7 @@ func CheckClones(config raftsim.Config, end unit.Time) (detail string, at unit.T
 			return fmt.Sprintf("step %d has other events if the run is cloned", reference.Steps()), next
 		}
 		if other != nil {
-			stepDisturbed(other)
+			_ = tryStep(other)
 		}
 	}
 	return "", 0
@@ -75,10 +77,6 @@ func tryStep(w *raftsim.World) (panicValue any) {
 	w.Step()
 	return nil
 }
-
-// stepDisturbed runs one step of a disturbed world, whose failures are ignored: its actions are in no scenario, so that
-// they could not be reproduced.
-func stepDisturbed(w *raftsim.World) { _ = tryStep(w) }
 
 // disturb makes w take another course than the world that it was split from. It schedules some random requests and
 // faults, and drops or hastens some messages.

@@ -155,7 +155,7 @@ func (a *auditor) damage(b []byte) []byte {
 
 	switch a.choose(8) {
 	case 0, 1: // a byte is off by one
-		damaged = append(damaged, b[i]+byte(2*a.choose(2))-1)
+		damaged = append(damaged, pick(a, b[i]-1, b[i]+1))
 		rest = rest[1:]
 	case 2, 3: // a byte is replaced
 		damaged = append(damaged, byte(a.choose(7)+a.choose(2)*a.choose(9)))

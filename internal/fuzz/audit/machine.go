@@ -146,7 +146,7 @@ func (x *machineReplay) interrupt() {
 	switch x.choose(40) {
 	case 0:
 		x.setPrimary(x.oneIn(2))
-	case 1, 2:
+	case 1, 2: // split off new clones, and continue with either the clone or the original
 		x.checkClones()
 		x.stray = m.Clone()
 		x.frozen = m.CloneState()
@@ -154,7 +154,7 @@ func (x *machineReplay) interrupt() {
 		if x.oneIn(2) {
 			x.machine, x.stray = x.stray, m
 		}
-	case 3:
+	case 3: // restore a snapshot, into the same machine or a new one
 		if x.oneIn(2) {
 			x.machine = machine.New(x.model.config)
 		}

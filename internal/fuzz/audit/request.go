@@ -186,6 +186,7 @@ func (a *auditor) checkText(r kv.Request) {
 
 	if isOperation(r) && a.oneIn(16) { // its escapes must not double with each level
 		const levels = 16
+		// This allows escapes to grow linearly with the depth.
 		maxLength := 4 * levels * (len(kv.Command(r)) + 4*levels)
 		r = nest(r, levels)
 		if n := len(kv.Command(r)); n > maxLength {

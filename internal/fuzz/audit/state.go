@@ -265,12 +265,12 @@ func describe(m *machine.Machine) string {
 func (x *machineReplay) checkDamagedHistory(versions []mvcc.Change, compacted kv.Revision) {
 	versions = slices.Clone(versions)
 	i := x.choose(len(versions))
-	delta := kv.Revision(2*x.choose(2) - 1)
+	delta := pick[kv.Revision](x.auditor, -1, 1)
 	c := &versions[i]
 	switch x.choose(7) {
 	case 0:
 		versions = slices.Delete(versions, i, i+1)
-	case 1:
+	case 1: // another version's key, perhaps without its first byte
 		c.Key = versions[x.choose(len(versions))].Key[x.choose(2):]
 	case 2:
 		c.ModRevision += delta

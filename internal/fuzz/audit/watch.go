@@ -67,13 +67,12 @@ func (a *auditor) replayWatches(requests []kv.Request, config machine.Config) {
 	case 2: // watchers lag by more revisions than fit into one response
 		rounds = min(300, 2500/max(1, len(writes)))
 		pause = 400
-	case 3, 4, 5:
+	case 3, 4, 5: // there are many watchers
 		x.maxBurst, x.maxActive = 150, 150
 	}
 	if len(writes) > 100 || x.leaderGrowth(writes) > 50_000 { // limit the work on a large run
 		rounds = 1
-		x.maxBurst = 3
-		x.maxActive = 8
+		x.maxBurst, x.maxActive = 3, 8
 	}
 
 	config.Budget = a.limit(64)
@@ -132,6 +131,7 @@ func spansOf(requests []kv.Request) []kv.Span {
 // inflate gives a put a long value.
 func (x *watchReplay) inflate(r kv.Request) kv.Request {
 	if put, ok := r.(kv.PutRequest); ok && !put.IgnoreValue {
+		// Most values are a little shorter than half a fragment, so that two events just fit into one, or just don't.
 		divisor := 1 + x.choose(2)*x.choose(4)
 		put.Value = padding[:len(padding)/divisor-x.choose(512)]
 		return put
@@ -151,7 +151,7 @@ func (x *watchReplay) addMember(numClients int) {
 // write applies r to the leader and the members. About once in pause writes, their clients act.
 func (x *watchReplay) write(r kv.Request, pause int) {
 	_, _ = x.leader.Apply(0, r)
-	if s := x.leader.Store(); int(s.Revision()) == len(x.events) {
+	if s := x.leader.Store(); int(s.Revision()) == len(x.events) { // r has created a revision
 		x.events = append(x.events, s.LatestEvents())
 		x.maxEvents = max(x.maxEvents, len(x.events[s.Revision()]))
 	}
@@ -294,7 +294,7 @@ func (m *member) send(c *client, r watch.Response) {
 	if !r.Fragment {
 		size += eventOverhead
 	}
-	c.credit -= 1
+	c.credit--
 	c.inFlight = append(c.inFlight, size)
 	c.unacknowledged += size
 }
@@ -329,6 +329,7 @@ func (m *member) settle(reads bool) {
 			m.failf("the watch hub's work does not end")
 		}
 		for _, c := range m.clients {
+			// Top up the credit, which also acknowledges the responses so far.
 			if reads && (steps == 0 || c.credit < c.window) {
 				c.window = max(c.window, c.credit+1000)
 				m.grant(c, c.window-c.credit)

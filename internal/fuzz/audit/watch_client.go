@@ -112,6 +112,7 @@ func (m *member) create(c *client) {
 		r.Start += kv.Revision(m.choose(4))
 	}
 
+	// Sometimes choose the ID, which may be negative or in use.
 	if m.oneIn(3) {
 		if r.ID = watch.ID(m.choose(m.maxActive+2) - 2); r.ID == watch.NoID {
 			r.ID = 0
@@ -123,7 +124,7 @@ func (m *member) create(c *client) {
 		if m.hasClosed {
 			m.settle(false)
 		}
-		if m.oneIn(4) {
+		if m.oneIn(4) { // a long key, which weighs up to a third of the limit
 			r.Span = kv.Span{Key: padding[:1+m.choose(limit*spanBytesPerWeight/3)]}
 		}
 	}

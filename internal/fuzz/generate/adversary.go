@@ -194,7 +194,7 @@ func (a *adversary) randomDuration(limit unit.Time) unit.Time {
 	if limit < unit.Microsecond {
 		return 0
 	}
-	limit >>= a.rng("magnitude", 6)
+	limit >>= a.rng("magnitude", 6) // down to 1/32
 	return unit.Time(a.rng("span", int(limit/unit.Microsecond)+1)) * unit.Microsecond
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
@@ -55,17 +56,17 @@ var attacks = []attack{
 // and sometimes random sequences. The first attack may reconfigure newCase, if not nil, to expose bugs more often.
 func attackSequences(p *Profile, rng Source, newCase *fuzz.Case) (list []sequence) {
 	for i := range 1 + rng("attacks", 2) {
-		m := &attacks[rng("attack", len(attacks))]
-		if !slices.Contains(p.features, m.requires) {
+		chosen := mix.Pick(rng, "attack", attacks...)
+		if !slices.Contains(p.features, chosen.requires) {
 			continue
 		}
-		canSetUp := i == 0 && newCase != nil && m.setup != nil
+		canSetUp := i == 0 && newCase != nil && chosen.setup != nil
 		if canSetUp && rng("setup", 8) > 0 {
-			m.setup(rng, &newCase.Config)
+			chosen.setup(rng, &newCase.Config)
 			// The setup may have moved the Settle that ends the schedule.
 			newCase.Length = lastAction(&newCase.Config).At + settleLimit
 		}
-		list = append(list, m.sequences(rng)...)
+		list = append(list, chosen.sequences(rng)...)
 	}
 
 	if list == nil || rng.OneInThree("random sequences") {

@@ -37,8 +37,8 @@ func rivalCandidates(rng Source) []sequence {
 		{when: startsElection, member: otherMember, sameTerm: true},
 	}
 
-	// Hold two of the rival's vote requests or, one time in four, three.
-	for range 2 + rng("held", 4)/3 {
+	// Hold some of the rival's vote requests.
+	for range mix.Pick(rng, "held", 2, 2, 2, 3) {
 		steps = append(steps, step{when: requestsVote, member: sameMember, do: together(
 			holdMessage,
 			afterUpTo(20*ms, isolate(self)),

@@ -81,7 +81,7 @@ func conflictingChanges(rng Source) []sequence {
 // members receive. A then follows a new leader B, and is partitioned from B while B makes a different change.
 func revertedChanges(rng Source) []sequence {
 	begins := partialChangeStep(rng)
-	begins.do = blockSendsToInitial(self)
+	begins.do = partitionFromInitial(self, oneWay)
 	return []sequence{
 		{steps: []step{{when: isElected, maxDelay: 50 * ms, do: together(
 			addUnreachable,
@@ -115,10 +115,10 @@ var electInitialMember = repeated(forceTimeout(initialMember), 20*ms, 100*ms, 30
 // (usually only the new members) receive the change, and then forces an election.
 func partialChangeStep(rng Source) step {
 	if rng("otherwise", 4) < 3 {
-		return step{when: sendsNewVoter, do: together(partitionFromInitial(self), electInitialMember)}
+		return step{when: sendsNewVoter, do: together(partitionFromInitial(self, bothWays), electInitialMember)}
 	}
 	return step{when: sendsConfig, skip: rng("skip", 15), maxDelay: 2 * ms, do: together(
-		mix.Pick(rng, "partition", isolate(self), partitionFromInitial(self), partition(self)),
+		mix.Pick(rng, "partition", isolate(self), partitionFromInitial(self, bothWays), partition(self)),
 		electInitialMember,
 	)}
 }

@@ -113,7 +113,7 @@ func randomizeCluster(rng Source, s *featureSet, c *raftsim.Config) {
 			Drift:  int64(rng("drift", 100_000<<rng("more drift", 3))),
 		}
 	}
-	c.Timing = mix.Pick(rng, "timing", timings...)
+	c.Timing = mix.Pick(rng, "timing", defaultTiming, defaultTiming, shortTiming, longTiming)
 	c.Batch = mix.Pick(rng, "batch", 64, 64, 1, 2)
 
 	longest := millis(rng, "latency", 1, 20)
@@ -121,8 +121,8 @@ func randomizeCluster(rng Source, s *featureSet, c *raftsim.Config) {
 		Range: unit.Range{Min: longest / unit.Time(1+rng("shortest", 4)), Max: longest},
 		Shape: random.Shape(rng("shape", 3)),
 	}
-	c.Network.Reorder = unit.PerMillion(rng("reorder", 3)) * unit.Always / 2
-	c.Network.Bandwidth = int64(rng("bandwidth", 3)) * 1_000_000
+	c.Network.Reorder = mix.Pick(rng, "reorder", 0, unit.Always/2, unit.Always)
+	c.Network.Bandwidth = mix.Pick[int64](rng, "bandwidth", 0, 1_000_000, 2_000_000)
 	if s[drops] {
 		c.Network.Drop = unit.PerMillion(rng("drop", 200_001))
 	}
@@ -147,16 +147,13 @@ func randomizeCluster(rng Source, s *featureSet, c *raftsim.Config) {
 	}
 }
 
-// timings lists the election and heartbeat timeouts to choose from: default (twice), short and long. With the long
-// timeouts, most elections are started by injected action.Timeouts.
-var timings = []raftsim.Timing{
-	raftsim.DefaultConfig(1).Timing, raftsim.DefaultConfig(1).Timing,
-	{Election: unit.Range{Min: 50 * ms, Max: 100 * ms}, Heartbeat: 15 * ms},
-	{Election: unit.Range{Min: 1000 * ms, Max: 2000 * ms}, Heartbeat: 50 * ms},
-}
-
-// longTiming is the last of timings.
-var longTiming = timings[len(timings)-1]
+// The election and heartbeat timeouts to choose from. With longTiming, most elections are started by injected
+// action.Timeouts.
+var (
+	defaultTiming = raftsim.DefaultConfig(1).Timing
+	shortTiming   = raftsim.Timing{Election: unit.Range{Min: 50 * ms, Max: 100 * ms}, Heartbeat: 15 * ms}
+	longTiming    = raftsim.Timing{Election: unit.Range{Min: 1000 * ms, Max: 2000 * ms}, Heartbeat: 50 * ms}
+)
 
 // addRandomClients adds clients to c: one to five with random workloads, the clients that send injected requests, and
 // watchers if s enables them. If s enables client faults, it schedules some before faultsEnd.

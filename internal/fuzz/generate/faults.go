@@ -92,6 +92,7 @@ func (s *scheduleBuilder) randomEndpoints() (a, b []action.Target, oneWay bool) 
 // randomDiskPosition returns the file that a fault damages, and the offset from its end, or -1 to let the simulator
 // choose.
 func randomDiskPosition(rng Source) (part action.DiskPart, fromEnd int64) {
+	// The first factor is 0 half of the time, which gives -1.
 	return action.DiskPart(rng("part", 2)), int64(rng("bit", 2)*(1+rng("byte", 800))) - 1
 }
 
@@ -173,12 +174,12 @@ var (
 // randomPartialPartition returns an action that blocks only some links: a bridge or ring topology, or a single link.
 func randomPartialPartition(s *scheduleBuilder) action.Action {
 	switch s.rng("partial", 5) {
-	case 4:
-		return randomMultiPartition(s)
 	case 0:
 		return action.Bridge{Member: s.randomTarget()}
 	case 1:
 		return action.Ring{}
+	case 4:
+		return randomMultiPartition(s)
 	}
 	a, b, oneWay := s.randomEndpoints()
 	return action.Partition{A: a, B: b, OneWay: oneWay}
@@ -215,7 +216,8 @@ func initialMembers(c *raftsim.Config) (list []action.Target) {
 // randomMembers returns some of the initial members: at least one, and often all.
 func (s *scheduleBuilder) randomMembers() []action.Target {
 	all := initialMembers(s.config)
-	return all[s.rng("some", 2)*s.rng("first", len(all)):]
+	omitted := s.rng("some", 2) * s.rng("first", len(all))
+	return all[omitted:]
 }
 
 // randomOutage returns an action that cuts the power of several members at the same moment.
@@ -259,7 +261,6 @@ func randomLinkFault(s *scheduleBuilder) action.Action {
 // randomMessageFault returns an action that drops, delays or duplicates a Raft message. The message's endpoints, kind
 // and term are picked at random before the run, so often no such message is ever sent.
 func randomMessageFault(s *scheduleBuilder) action.Action {
-	kinds := raft.MessageKinds()
 	from := 1 + s.rng("from", s.config.Members)
 	to := 1 + s.rng("to", s.config.Members)
 	// A member sends itself no messages, so substitute another fault.
@@ -269,7 +270,7 @@ func randomMessageFault(s *scheduleBuilder) action.Action {
 	return action.MessageFault{
 		Fault: action.DeliveryFault(s.rng("edit", 3)), By: millis(s.rng, "by", 1, 1000),
 		Message: action.MessageName{
-			From: raft.ID(from), To: raft.ID(to), Kind: mix.Pick(s.rng, "kind", kinds...),
+			From: raft.ID(from), To: raft.ID(to), Kind: mix.Pick(s.rng, "kind", raft.MessageKinds()...),
 			Term: raft.Term(1 + s.rng("term", 8)), Ordinal: uint64(1 + s.rng("ordinal", 8)),
 		},
 	}
@@ -307,8 +308,9 @@ func randomClockFault(s *scheduleBuilder) action.Action {
 // learners at first; see fuzz.Case.IsFair.
 func randomReconfigure(s *scheduleBuilder) action.Action {
 	old := []action.Target{action.Target(1 + s.rng("old", s.newestID))}
+	const remove, addLearner, replaceOne, replaceTwo, promote = 0, 1, 2, 3, 5 // 4 adds a member
 	kind := s.rng("change", 6)
-	if kind == 5 {
+	if kind == promote {
 		return action.Reconfigure{Promote: old}
 	}
 
@@ -317,18 +319,18 @@ func randomReconfigure(s *scheduleBuilder) action.Action {
 	}
 
 	// If the change is impossible, for lack of IDs or of a member to remove, substitute a harmless action.
-	if s.newestID+1 >= action.MaxIDs || kind == 0 && old == nil {
+	if s.newestID+1 >= action.MaxIDs || kind == remove && old == nil {
 		return action.Heal{}
 	}
 
 	switch kind {
-	case 0:
+	case remove:
 		return action.Reconfigure{Remove: old}
-	case 1:
+	case addLearner:
 		return action.Reconfigure{AddLearner: s.newMemberIDs(1)}
-	case 2:
+	case replaceOne:
 		return action.Reconfigure{Add: s.newMemberIDs(1), Remove: old}
-	case 3:
+	case replaceTwo:
 		if old != nil && s.newestID > 1 {
 			// Also remove the member with the next ID, wrapping around to 1.
 			old = append(old, 1+old[0]%action.Target(s.newestID))

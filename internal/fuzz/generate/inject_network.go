@@ -1,6 +1,8 @@
 package generate
 
 import (
+	"slices"
+
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
@@ -91,26 +93,13 @@ func partitionInHalves(x memberSelector) injection {
 	}
 }
 
-// partitionFromInitial returns an injection that partitions member x from the cluster's initial members, but not from
-// members added later.
-func partitionFromInitial(x memberSelector) injection { return blockLinksToInitial(x, false) }
-
-// blockSendsToInitial returns an injection that blocks messages from member x to the cluster's initial members, in
-// that direction only.
-func blockSendsToInitial(x memberSelector) injection { return blockLinksToInitial(x, true) }
-
-// blockLinksToInitial returns an injection that blocks messages from member x to the cluster's initial members and,
-// unless oneWay is set, in the reverse direction.
-func blockLinksToInitial(x memberSelector, oneWay bool) injection {
+// partitionFromInitial returns an injection that blocks the messages from member x to the cluster's initial members,
+// but not to members added later. d is oneWay, or bothWays to block the reverse direction too.
+func partitionFromInitial(x memberSelector, d direction) injection {
 	return onMember(x, func(in injector, id action.Target) {
-		var old []action.Target
-		for i := range in.w.Config().Members {
-			if other := action.Target(i + 1); other != id {
-				old = append(old, other)
-			}
-		}
-		if old != nil {
-			in.schedule(action.Partition{A: targets(id), B: old, OneWay: oneWay})
+		others := slices.DeleteFunc(initialMembers(new(in.w.Config())), func(t action.Target) bool { return t == id })
+		if len(others) > 0 {
+			in.schedule(action.Partition{A: targets(id), B: others, OneWay: d == oneWay})
 		}
 	})
 }

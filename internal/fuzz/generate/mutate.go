@@ -64,7 +64,7 @@ var mutations = []func(c, other *fuzz.Case, rng Source){
 		at := millis(rng, "at", 1, max(1, int((c.Length-settleLimit)/ms)))
 		c.Config.Schedule = slices.Insert(c.Config.Schedule, 0, action.Scheduled{At: at, Action: a})
 	},
-	func(c, other *fuzz.Case, rng Source) { // copy the other case's schedule
+	func(c, other *fuzz.Case, _ Source) { // copy the other case's schedule
 		c.Config.Schedule = slices.Clone(other.Config.Schedule)
 		c.Length = other.Length
 	},

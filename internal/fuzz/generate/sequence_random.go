@@ -90,8 +90,9 @@ func randomInjection(p *Profile, rng Source) injection {
 		{clientPauses, pauseClient(longDelay)},
 	}
 
+	// This ends, because every profile has crashes.
 	for {
-		if s := &all[rng("injection", len(all))]; slices.Contains(p.features, s.needs) {
+		if s := mix.Pick(rng, "injection", all...); slices.Contains(p.features, s.needs) {
 			return s.do
 		}
 	}

@@ -37,8 +37,7 @@ func noPreVote(rng Source, c *raftsim.Config) {
 		c.Options.Stickiness, c.Options.LeaseRead = false, false
 	}
 
-	// timings begins with the default twice. Skip one, so that all are equally likely.
-	c.Timing = timings[1+rng("timing", len(timings)-1)]
+	c.Timing = mix.Pick(rng, "timing", defaultTiming, shortTiming, longTiming)
 	prepareForAttack(c, rng)
 }
 
@@ -59,9 +58,13 @@ func smallBatches(rng Source, c *raftsim.Config) {
 	c.Batch = mix.Pick(rng, "batch", 1, 1, 2, 64)
 	c.Options.PreVote = rng("pre-vote", 4) == 3
 	c.Options.Stickiness, c.Options.LeaseRead = false, false
-	// Two times in three, this picks the last timing, which is the long one.
-	c.Timing = timings[len(timings)-1-rng("timing", 2)*rng("usual", 3)]
+	c.Timing = usuallyLongTiming(rng)
 	prepareForAttack(c, rng)
+}
+
+// usuallyLongTiming returns longTiming two times in three: whenever one of the factors is 0.
+func usuallyLongTiming(rng Source) raftsim.Timing {
+	return []raftsim.Timing{longTiming, shortTiming, defaultTiming}[rng("timing", 2)*rng("usual", 3)]
 }
 
 // enableForwarding configures c so that followers forward client requests to the leader.
@@ -75,8 +78,7 @@ func evenCluster(rng Source, c *raftsim.Config) {
 	c.Members = mix.Pick(rng, "members", 4, 4, 4, 4, 4, 6)
 	c.Options.PreVote = rng.CoinFlip("pre-vote")
 	c.Options.LeaseRead = false
-	// Pick the default or the short timing.
-	c.Timing = timings[1+rng("timing", 2)]
+	c.Timing = mix.Pick(rng, "timing", defaultTiming, shortTiming)
 	if rng.CoinFlip("snapshots") {
 		smallSnapshots(rng, c)
 		c.Snapshots.Every = 1 + rng("often", 2)*rng("every", 3)
@@ -101,8 +103,7 @@ func lingeringLeaders(rng Source, c *raftsim.Config) {
 func driftingClocks(rng Source, c *raftsim.Config) {
 	c.Options.CheckQuorum, c.Options.Stickiness, c.Options.LeaseRead = true, true, true
 	c.Clocks.Drift = mix.Pick[int64](rng, "drift", 0, 200_000, 400_000, 400_000)
-	// Two times in three, this picks the last timing, which is the long one.
-	c.Timing = timings[len(timings)-1-rng("timing", 2)*rng("usual", 3)]
+	c.Timing = usuallyLongTiming(rng)
 	prepareForAttack(c, rng)
 }
 
@@ -129,7 +130,7 @@ func frequentSnapshots(rng Source, c *raftsim.Config) {
 	prepareForAttack(c, rng)
 	c.Members = mix.Pick(rng, "members", 3, 3, 5)
 	c.Network.Drop = 0
-	c.Snapshots = raftsim.Snapshots{Every: 1 + rng("every", 3), Keep: rng("keep", 3) / 2, Chunk: 4096}
+	c.Snapshots = raftsim.Snapshots{Every: 1 + rng("every", 3), Keep: mix.Pick(rng, "keep", 0, 0, 1), Chunk: 4096}
 }
 
 // smallSnapshots configures c to snapshot at least every 16 entries, and to send snapshots in small chunks.

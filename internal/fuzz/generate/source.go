@@ -1,6 +1,8 @@
 package generate
 
 import (
+	"math/bits"
+
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -72,7 +74,7 @@ func decodeChoices(c *fuzz.Case, data []byte) []random.Choice {
 			return 0, false
 		}
 
-		value := scaleByte(data[0], n)
+		value, _ := bits.Mul64(n, uint64(data[0])<<56) // n * data[0] / 256, without overflow
 		data = data[1:]
 		known[k] = value
 		list = append(list, random.Choice{Key: k, Value: value})
@@ -83,10 +85,4 @@ func decodeChoices(c *fuzz.Case, data []byte) []random.Choice {
 		w.RunWhile(func(*raftsim.World) bool { return len(data) > 0 }, c.Length)
 	})
 	return list
-}
-
-// scaleByte maps b linearly from [0, 256) to [0, n), without overflow.
-func scaleByte(b byte, n uint64) uint64 {
-	const all = 256
-	return n/all*uint64(b) + n%all*uint64(b)/all
 }

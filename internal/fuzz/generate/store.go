@@ -30,7 +30,7 @@ func Store(p *Profile, rng Source) fuzz.Case {
 		c.Schedule = nil
 		faultsEnd = 0
 		c.Network.Drop = 0
-		c.Timing = raftsim.DefaultConfig(1).Timing
+		c.Timing = defaultTiming
 	}
 
 	c.StepBudget = mix.Pick(rng, "budget", 0, 1+rng("step budget", 4), 1+rng("step budget", 64))
@@ -103,6 +103,7 @@ func scheduleRequests(c *raftsim.Config, g *storeGenerator) (end unit.Time) {
 			add(expiry, action.Invoke{Client: client(), Member: member(), Request: g.LeaseUse(grant.ID)})
 		}
 
+		// After one request in twelve, do something with a watch.
 		switch rng("watch", 48) {
 		case 0, 1:
 			add(at, action.StartWatch{Client: watcher(), Member: member(), Watch: g.watch()})

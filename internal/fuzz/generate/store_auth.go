@@ -29,8 +29,7 @@ func addAuth(c *raftsim.Config, g *storeGenerator, end unit.Time) {
 
 	addManualClient(c, "admin", 500*ms)
 	add := func(at unit.Time, caller auth.Caller, r kv.AuthRequest) {
-		a := action.Invoke{Client: "admin", Member: action.Leader, Caller: caller, Request: r}
-		addAction(c, at, a)
+		addAction(c, at, action.Invoke{Client: "admin", Member: action.Leader, Caller: caller, Request: r})
 	}
 
 	// Enable authentication with two users, once a leader is likely.

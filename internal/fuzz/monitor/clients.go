@@ -93,7 +93,7 @@ func (m *monitor) recordForClients() {
 	}
 	for i := range m.out.Committed {
 		switch e := &m.out.Committed[i]; {
-		case e.Request.Member != m.ID():
+		case e.Request.Member != m.ID(): // another member's client waits for it
 		case isJoint(e):
 			c.find(e.Request).unknown = true
 		default:
@@ -313,8 +313,8 @@ func (r *responses) settle(s *submission, member *replica.Replica, appliedTerm r
 	case complete && mayAwaitRevocation(member, s.request) && !slices.ContainsFunc(r.rest, isResponse):
 		return false
 	case complete && s.isRead:
-		var notLeader *replica.NotLeaderError
-		if err := r.expectResult(s.ticket).Err; errors.As(err, &notLeader) || errors.Is(err, kv.ErrNoLeader) {
+		err := r.expectResult(s.ticket).Err
+		if _, notLeader := errors.AsType[*replica.NotLeaderError](err); notLeader || errors.Is(err, kv.ErrNoLeader) {
 			expect(r.m, requests, "whether it leads when it refuses a read", r.m.after.Role == raft.Leader, false)
 		}
 	case complete && s.request == nil: // a later leader may have completed the membership change

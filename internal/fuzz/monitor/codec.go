@@ -35,7 +35,7 @@ func (m *monitor) checkCodec() {
 	// Sometimes flip a bit, truncate the message or misdeliver it. The clock serves as a random position.
 	receiver := m.ID()
 	at := int(m.now/1000) % len(b)
-	switch m.received / codecInterval % 8 {
+	switch m.received / codecInterval % 8 { // the kinds of damage take turns
 	case 0:
 		b[at] ^= 1 << m.choose(8)
 	case 1:

@@ -29,6 +29,7 @@ func (m *monitor) checkForwardedReads() {
 		return
 	}
 
+	// Count the requests for a read index that the step must send, and the reads that it must complete.
 	asked, ready := 0, 0
 	if in, ok := m.in.(raft.Read); ok && m.checkForwarding(in.Request) {
 		if len(f.reads) == 0 {
@@ -133,7 +134,7 @@ func (m *monitor) checkReads(replied *follower) {
 	leased := arrives && isCurrent && m.holdsLease()
 	if arrives {
 		r := queuedRead{in.Request, l.previousRound, b.Commit}
-		if leased {
+		if leased { // it overtakes the reads that wait for a quorum
 			l.reads = slices.Insert(l.reads, 0, r)
 		} else {
 			l.reads = append(l.reads, r)
@@ -155,6 +156,7 @@ func (m *monitor) checkReads(replied *follower) {
 	case leased && len(l.reads) == waiting:
 		m.fail(requests, "does not use its lease for a read")
 	case len(l.reads) == 0 || len(b.Followers) == 0 || a.MembersAt != b.MembersAt:
+		// No read waits, or the account of rounds can't tell what is due: there are no followers, or other ones.
 	case replied != nil && l.round > l.reads[0].after && m.isConfirmed(&l.reads[0]):
 		m.fail(requests, "does not complete a read that a quorum has confirmed")
 	case isCurrent && len(a.Followers) > 0 && l.round <= l.reads[0].after:

@@ -120,7 +120,8 @@ func (m *monitor) checkWatches(in replica.Input, e *replica.Effects) {
 		stream, x := e.WatchResponses[i].Stream, &e.WatchResponses[i].Response
 		switch k := slices.Index(g.streams, stream); {
 		case x.Reason != kv.ErrNoLeader.Error() && x.Reason != kv.ErrNotSupportedForLearner.Error():
-		case x.Created && x.Canceled:
+			// The response has nothing to do with leaders or learners.
+		case x.Created && x.Canceled: // the creation is refused
 			refusal = x.Reason
 		case !x.Canceled || k < 0 || !isOverdue:
 			m.fail(requests, "ends a watch for lack of a leader, but has no reason")

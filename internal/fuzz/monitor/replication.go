@@ -217,6 +217,7 @@ func (m *monitor) checkAppendReply(x *raft.AppendEntriesReply, f *follower, b, a
 			m.fail(limits, "resumes pipelining to %s without the reply to a probe", raft.Name(f.id))
 		}
 	case a.Next < m.after.First || f.restarted && !x.Success:
+		// The follower needs a snapshot, or the leader starts over with it.
 	case x.Success:
 		expect(m, messages, "the mode of a follower whose log matches", a.State, replicating)
 	case late:
