@@ -2,13 +2,10 @@
 package certtest
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
-	"encoding/pem"
 	"fmt"
 	"io"
 	"math/big"
@@ -18,12 +15,13 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/castaway-kv/castaway/internal/certs"
 )
 
 // Certificate is a certificate with its key.
 type Certificate struct {
-	*x509.Certificate
-	Key *ecdsa.PrivateKey
+	certs.Certificate
 	// issuer is nil for a root authority.
 	issuer *Certificate
 	// issued counts the certificates that this one has signed. It numbers them from 1, so the serial numbers of
@@ -44,30 +42,24 @@ func (c *Certificate) Issue(t testing.TB, name string) *Certificate { return cre
 
 func create(t testing.TB, name string, issuer *Certificate, isAuthority bool) *Certificate {
 	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	check(t, err)
-
 	template := &x509.Certificate{
 		Subject: pkix.Name{CommonName: name}, DNSNames: []string{name}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
-		NotBefore: time.Unix(0, 0), NotAfter: time.Now().AddDate(1, 0, 0),
-		IsCA: isAuthority, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageDigitalSignature,
+		IsCA: isAuthority,
 	}
 	if isAuthority {
-		template.KeyUsage |= x509.KeyUsageCertSign | x509.KeyUsageCRLSign
+		template.KeyUsage = x509.KeyUsageCertSign | x509.KeyUsageCRLSign
 	}
 
-	signer := &Certificate{Certificate: template, Key: key}
+	var signer *certs.Certificate
 	if issuer != nil {
 		issuer.issued++
-		signer = issuer
+		signer = &issuer.Certificate
 		template.SerialNumber = big.NewInt(issuer.issued)
 	}
 
-	der, err := x509.CreateCertificate(rand.Reader, template, signer.Certificate, key.Public(), signer.Key)
+	c, err := certs.Issue(template, certs.Year, signer)
 	check(t, err)
-	parsed, err := x509.ParseCertificate(der)
-	check(t, err)
-	return &Certificate{Certificate: parsed, Key: key, issuer: issuer}
+	return &Certificate{Certificate: *c, issuer: issuer}
 }
 
 // Revoke returns a revocation list in DER format that c has signed. It adds the revoked certificates to template.
@@ -82,22 +74,9 @@ func (c *Certificate) Revoke(t testing.TB, template x509.RevocationList, revoked
 			x509.RevocationListEntry{SerialNumber: r.SerialNumber, RevocationTime: time.Now()})
 	}
 
-	der, err := x509.CreateRevocationList(rand.Reader, &template, c.Certificate, c.Key)
+	der, err := x509.CreateRevocationList(rand.Reader, &template, c.Certificate.Certificate, c.Key)
 	check(t, err)
 	return der
-}
-
-// PEM returns the certificate in PEM format.
-func (c *Certificate) PEM() []byte {
-	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw})
-}
-
-// KeyPEM returns the key in PEM format.
-func (c *Certificate) KeyPEM(t testing.TB) []byte {
-	t.Helper()
-	der, err := x509.MarshalPKCS8PrivateKey(c.Key)
-	check(t, err)
-	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})
 }
 
 // WriteFile writes the certificate to a temporary file, and returns its path.
@@ -105,7 +84,7 @@ func (c *Certificate) WriteFile(t testing.TB) string { return TempFile(t, c.PEM(
 
 // WriteFiles writes the certificate and its key to temporary files, and returns their paths.
 func (c *Certificate) WriteFiles(t testing.TB) (certFile, keyFile string) {
-	return c.WriteFile(t), TempFile(t, c.KeyPEM(t))
+	return c.WriteFile(t), TempFile(t, c.KeyPEM())
 }
 
 // TempFile writes data to a temporary file, and returns its path.
@@ -120,7 +99,7 @@ func TempFile(t testing.TB, data []byte) string {
 // intermediate authorities, whether or not the server names its root.
 func (c *Certificate) ClientConfig(identity ...*Certificate) *tls.Config {
 	config := &tls.Config{RootCAs: x509.NewCertPool(), ServerName: "127.0.0.1"}
-	config.RootCAs.AddCert(c.Certificate)
+	config.RootCAs.AddCert(c.Certificate.Certificate)
 	for _, leaf := range identity {
 		chain := &tls.Certificate{PrivateKey: leaf.Key}
 		for link := leaf; link.issuer != nil; link = link.issuer {

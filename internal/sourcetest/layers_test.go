@@ -22,6 +22,7 @@ var pureLayers = []string{"fuzz", "raftsim", "linearize", "replica", "raft", "kv
 var impure = []string{
 	"fuzz/simtest",
 	"internal/fuzz/faulty",
+	"internal/certs",
 	"internal/certtest",
 	"internal/cputime",
 	"internal/goruntime",

@@ -2,9 +2,6 @@ package embed
 
 import (
 	"cmp"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
@@ -14,6 +11,8 @@ import (
 	"net"
 	"slices"
 	"time"
+
+	"github.com/castaway-kv/castaway/internal/certs"
 )
 
 // TLS configures the https and unixs URLs of a Server.
@@ -128,7 +127,7 @@ func (t *TLS) load(log *slog.Logger) (config *tls.Config, err error) {
 		config.GetCertificate, err = reloadCertificate(t.CertFile, t.KeyFile, log)
 	case t.Auto:
 		config.Certificates = make([]tls.Certificate, 1)
-		config.Certificates[0], err = selfSignedCertificate(cmp.Or(t.AutoValidity, 365*24*time.Hour))
+		config.Certificates[0], err = selfSignedCertificate(cmp.Or(t.AutoValidity, certs.Year))
 	}
 
 	if err != nil || t.CAFile == "" {
@@ -189,19 +188,13 @@ func reloadCertificate(
 
 // selfSignedCertificate generates a self-signed certificate for localhost.
 func selfSignedCertificate(validity time.Duration) (tls.Certificate, error) {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	c, err := certs.Issue(&x509.Certificate{
+		Subject:     pkix.Name{Organization: []string{"castaway"}},
+		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
+		DNSNames:    []string{"localhost"}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback},
+	}, validity, nil)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-
-	// NotBefore lies in the past, so that a client whose clock is behind accepts the certificate.
-	template := &x509.Certificate{
-		Subject:   pkix.Name{Organization: []string{"castaway"}},
-		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(validity),
-		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
-		DNSNames: []string{"localhost"}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback},
-		BasicConstraintsValid: true,
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
-	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, err
+	return tls.X509KeyPair(c.PEM(), c.KeyPEM())
 }

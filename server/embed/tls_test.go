@@ -212,7 +212,7 @@ func TestCertificateReload(t *testing.T) {
 	}
 	check(t, os.WriteFile(config.TLS.CertFile, renewed.PEM(), 0o600))
 	expectName("server") // the key does not match yet
-	check(t, os.WriteFile(config.TLS.KeyFile, renewed.KeyPEM(t), 0o600))
+	check(t, os.WriteFile(config.TLS.KeyFile, renewed.KeyPEM(), 0o600))
 	expectName("renewed")
 	if n := s.log.count("can't be reloaded"); n != 1 {
 		t.Errorf("the log reports the mismatch %d times", n)

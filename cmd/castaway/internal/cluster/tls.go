@@ -1,13 +1,9 @@
 package cluster
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
@@ -15,10 +11,10 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"time"
 
 	"github.com/spf13/pflag"
 
+	"github.com/castaway-kv/castaway/internal/certs"
 	"github.com/castaway-kv/castaway/server/embed"
 )
 
@@ -137,40 +133,17 @@ func memberTemplate(host string) *x509.Certificate {
 
 // issue completes and signs template, and writes NAME.crt and NAME.key. If issuer is nil, the certificate is
 // self-signed, and its key is not written.
-func (t *tlsOptions) issue(name string, template *x509.Certificate, issuer *tls.Certificate) (*tls.Certificate, error) {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		return nil, err
-	}
-
+func (t *tlsOptions) issue(
+	name string, template *x509.Certificate, issuer *certs.Certificate,
+) (*certs.Certificate, error) {
 	// etcd's JSON gateway takes a common name for a user's name, so the subject has none.
 	template.Subject = pkix.Name{Organization: []string{"Castaway"}, OrganizationalUnit: []string{name}}
-	template.NotBefore, template.NotAfter = time.Now().Add(-time.Hour), time.Now().AddDate(1, 0, 0)
-	template.KeyUsage |= x509.KeyUsageDigitalSignature
-	template.BasicConstraintsValid = true
-
-	signer := issuer
-	if signer == nil {
-		signer = &tls.Certificate{Leaf: template, PrivateKey: key}
+	c, err := certs.Issue(template, certs.Year, issuer)
+	if err == nil && issuer != nil {
+		err = os.WriteFile(t.path(name+".key"), c.KeyPEM(), 0o600)
 	}
-	der, err := x509.CreateCertificate(rand.Reader, template, signer.Leaf, key.Public(), signer.PrivateKey)
 	if err != nil {
 		return nil, err
 	}
-
-	keyDER, err := x509.MarshalPKCS8PrivateKey(key)
-	if err != nil {
-		return nil, err
-	}
-	err = t.writePEM(name+".crt", "CERTIFICATE", der)
-	if issuer != nil {
-		err = errors.Join(err, t.writePEM(name+".key", "PRIVATE KEY", keyDER))
-	}
-
-	leaf, parseErr := x509.ParseCertificate(der)
-	return &tls.Certificate{Leaf: leaf, PrivateKey: key}, errors.Join(err, parseErr)
-}
-
-func (t *tlsOptions) writePEM(name, kind string, der []byte) error {
-	return os.WriteFile(t.path(name), pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}), 0o600)
+	return c, os.WriteFile(t.path(name+".crt"), c.PEM(), 0o600)
 }
