@@ -2,6 +2,7 @@ package rafttest
 
 import (
 	"context"
+	"encoding/json"
 	"flag"
 	"fmt"
 	"os"
@@ -66,13 +67,19 @@ func Run(t *testing.T, start Start, options ...Option) {
 		}
 	}
 
+	call := gotest.IdentifyCall(t)
 	virtual.OutsideBubble(t, func() {
 		t.Helper()
 		// A child process runs the same test, and finds its task in the environment.
-		if task, ok := taskFromEnv(t.Name()); ok {
-			runWorker(t, start, task)
-			os.Exit(0)
+		var task workerTask
+		if json.Unmarshal([]byte(os.Getenv(taskEnv)), &task) == nil {
+			if task.Call == call {
+				runWorker(t, start, task)
+				os.Exit(0)
+			}
+			return
 		}
+
 		if *debugFlag != "" {
 			if _, err := locks.Rebuild(t.Context(), t.TempDir(), *debugFlag); err != nil {
 				t.Fatal(err)
@@ -86,7 +93,7 @@ func Run(t *testing.T, start Start, options ...Option) {
 		if seed, ok := gotest.SingleSeed(); ok {
 			runSingleSeed(t, start, seed, s)
 		} else {
-			newSeedSearch(t, s).run()
+			newSeedSearch(t, call, s).run()
 		}
 	})
 }

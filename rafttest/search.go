@@ -36,6 +36,7 @@ const maxUndecided = 5
 // seedSearch looks for the lowest failing seed, using one worker process per CPU.
 type seedSearch struct {
 	t        *testing.T
+	call     string
 	settings settings
 	dir      string
 	suite    *seedtest.Suite[*result]
@@ -83,9 +84,9 @@ func newFailure(run *trace.Run) *result {
 }
 
 // newSeedSearch prepares a search for a failing seed among the seeds that s selects.
-func newSeedSearch(t *testing.T, s settings) *seedSearch {
+func newSeedSearch(t *testing.T, call string, s settings) *seedSearch {
 	t.Helper()
-	search := &seedSearch{t: t, settings: s, dir: t.TempDir(), suite: gotest.NewSuite[*result](t, s.seeds)}
+	search := &seedSearch{t: t, call: call, settings: s, dir: t.TempDir(), suite: gotest.NewSuite[*result](t, s.seeds)}
 	search.program, search.coverage.Unexplored = rebuild(t)
 	search.lastProgress = time.Now()
 	return search
@@ -207,7 +208,7 @@ func (s *seedSearch) findFailure() *trace.Run {
 // spawnWorker runs a task in a child process and returns its results.
 func (s *seedSearch) spawnWorker(t workerTask) workerResults {
 	s.logProgress()
-	t.Test, t.Members, t.NoCrashes = s.t.Name(), s.settings.members, s.settings.noCrashes
+	t.Call, t.Members, t.NoCrashes = s.call, s.settings.members, s.settings.noCrashes
 	t.ResultFile = filepath.Join(s.dir, fmt.Sprint(s.fileCount.Add(1)))
 	text, err := json.Marshal(t)
 	if err != nil {
@@ -215,7 +216,7 @@ func (s *seedSearch) spawnWorker(t workerTask) workerResults {
 	}
 
 	var output tail.Buffer
-	run := gotest.Reexec(t.Test, 0)
+	run := gotest.Reexec(s.t.Name(), 0)
 	run.Path = s.program
 	run.Env = append(run.Env, taskEnv+"="+string(text), "GOTRACEBACK=all")
 	run.Stdout, run.Stderr = &output, &output

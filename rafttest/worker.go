@@ -18,7 +18,8 @@ const taskEnv = "CASTAWAY_RAFTTEST"
 
 // workerTask describes the runs that one child process executes.
 type workerTask struct {
-	Test string
+	// Call says which call of Run is meant; see gotest.IdentifyCall.
+	Call string
 	// The worker runs the seeds in [From, To).
 	From, To uint64
 	Members  int
@@ -53,14 +54,6 @@ type workerRecord struct {
 	Undecided string `json:",omitempty"`
 	// SetupError is set if the Raft can't be started at all.
 	SetupError string `json:",omitempty"`
-}
-
-// taskFromEnv returns the task that the parent process passed in the environment, and whether this process is a worker
-// for the named test.
-func taskFromEnv(test string) (workerTask, bool) {
-	var t workerTask
-	err := json.Unmarshal([]byte(os.Getenv(taskEnv)), &t)
-	return t, err == nil && t.Test == test
 }
 
 // runWorker is the body of a child process of Run. It tests the seeds of task, and stops at the first run that has a

@@ -19,7 +19,6 @@ var (
 func init() {
 	flag.Var(&faultsFlag, "castaway.faults",
 		"etcdtest, rafttest: with -castaway.seed, inject only the faults with these `numbers`, such as 2,5, or none")
-	flag.StringVar(reportFlag, "castaway.page", "", "an alias of -castaway.report")
 }
 
 // SingleSeed returns the value of -castaway.seed, and whether that flag is set.

@@ -71,15 +71,14 @@ func TestFlags(t *testing.T) {
 	}
 }
 
-func TestReportFlagAndAlias(t *testing.T) {
-	for _, name := range []string{"-castaway.report=", "-castaway.page="} {
-		file := filepath.Join(t.TempDir(), "report")
-		out, err := runChild(t, name+file)
-		if err != nil || strings.Contains(out, name) || !strings.Contains(out, "castaway-TestChild-") {
-			t.Errorf("error %v, want commands without %s and a temporary file for the second report:\n%s", err, name, out)
-		}
-		if got, err := os.ReadFile(file); string(got) != "first" {
-			t.Errorf("%s: the file contains %q (%v), want the first report", name, got, err)
-		}
+func TestReportFlag(t *testing.T) {
+	const name = "-castaway.report="
+	file := filepath.Join(t.TempDir(), "report")
+	out, err := runChild(t, name+file)
+	if err != nil || strings.Contains(out, name) || !strings.Contains(out, "castaway-TestChild-") {
+		t.Errorf("error %v, want commands without %s and a temporary file for the second report:\n%s", err, name, out)
+	}
+	if got, err := os.ReadFile(file); string(got) != "first" {
+		t.Errorf("the file contains %q (%v), want the first report", got, err)
 	}
 }

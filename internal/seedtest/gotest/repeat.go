@@ -6,10 +6,13 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path"
 	"regexp"
+	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -33,6 +36,31 @@ func Reexec(test string, timeout time.Duration, flags ...string) *exec.Cmd {
 	cmd := exec.Command(os.Args[0], append(args, inheritFlags(flags)...)...) //nolint:gosec // this test binary
 	cmd.Env = os.Environ()
 	return cmd
+}
+
+// calls is the set of the results of IdentifyCall in the tests that are running.
+var calls sync.Map
+
+// IdentifyCall returns the name of the test and the lines that lead to this call of a harness, by which a child process
+// recognizes it. Calls in a loop have the same lines, and over a map not even the same order, so the second of them
+// fails the test.
+func IdentifyCall(t *testing.T) string {
+	t.Helper()
+	id := t.Name()
+	// Skip the frames of IdentifyCall and the harness.
+	for skip := 2; ; skip++ {
+		_, file, line, ok := runtime.Caller(skip)
+		if !ok {
+			break
+		}
+		id += fmt.Sprint(" ", path.Base(file), ":", line)
+	}
+
+	if _, repeated := calls.LoadOrStore(id, nil); repeated {
+		t.Fatal("castaway: Run is called in a loop: give each call a subtest of its own, with t.Run")
+	}
+	t.Cleanup(func() { calls.Delete(id) })
+	return id
 }
 
 // RunIn runs test t in program, another build of this test binary, and adopts its output and result.
@@ -63,7 +91,7 @@ func runPattern(test string) string {
 // inheritFlags returns the command-line flags for rerunning a test: this process's flags, followed by overrides. It
 // omits -test.* flags, overridden flags, and flags that name output files, which a rerun must not overwrite.
 func inheritFlags(overrides []string) []string {
-	omit := []string{"castaway.report", "castaway.page", "castaway.json"}
+	omit := []string{"castaway.report", "castaway.json"}
 	for _, f := range overrides {
 		name, _, _ := strings.Cut(strings.TrimPrefix(f, "-"), "=")
 		omit = append(omit, name)

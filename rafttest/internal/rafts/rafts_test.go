@@ -143,6 +143,21 @@ func TestUnreadableDumps(t *testing.T) {
 	}
 }
 
+var twoRafts = flag.Bool("two-rafts", false, "run the child process of TestSecondRun")
+
+// Each call of Run tests its own Raft, even within one test function.
+func TestSecondRun(t *testing.T) {
+	if *twoRafts {
+		rafttest.Run(t, peers.Start(rafts.None), rafttest.Seeds(1))
+		rafttest.Run(t, func(*rafttest.Node) rafttest.Raft { panic("the second Raft") }, rafttest.Seeds(1))
+		return
+	}
+	output, err := exec.Command(os.Args[0], "-test.v", "-test.run=^TestSecondRun$", "-two-rafts").CombinedOutput()
+	if err == nil || !regexp.MustCompile(`(?s)no violation found.*the second Raft`).Match(output) {
+		t.Errorf("want a pass and then a panic, got %v:\n%s", err, output)
+	}
+}
+
 // applies reports whether a style has the mistake. peers has no snapshots, and no goroutine for each request.
 func applies(style string, m rafts.Mistake) bool {
 	return style == "mutex" || m != rafts.SnapshotOffByOne && m != rafts.ApplyUnderLock && m != rafts.TermNotRechecked
