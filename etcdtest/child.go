@@ -30,8 +30,7 @@ const taskEnv = "CASTAWAY_ETCDTEST_TASK"
 
 // task tells a child process what to run. Flags select the seed's faults.
 type task struct {
-	// Test is the name of the test, and Call says which of its calls of Run is meant; see identifyCall.
-	Test string
+	// Call says which call of Run is meant; see gotest.IdentifyCall.
 	Call string
 	Seed uint64
 	// NoSeed makes Run return at once.
@@ -225,21 +224,6 @@ func (c *child) run(t *testing.T, test func(*testing.T, *Cluster), s *settings) 
 //
 //go:noinline
 func callTest(t *testing.T, test func(*testing.T, *Cluster), cluster *Cluster) { test(t, cluster) }
-
-// result checks the run so far. A failure has no reason if the test's own output explains it.
-func (c *Cluster) result() inject.Result {
-	r := c.sim.Result()
-	if c.t.Skipped() {
-		r.Raise(seedtest.Untested, "the test was skipped")
-	}
-	if c.t.Failed() {
-		r.Raise(seedtest.Failed, "")
-	}
-	if violation := c.lockViolation.Load(); violation != nil {
-		r.Raise(seedtest.Failed, (*violation).Error())
-	}
-	return r
-}
 
 // finish records how the seed has ended, unless that is already known. An earlier failure takes precedence over e. It
 // must not block on anything in the bubble.

@@ -216,11 +216,7 @@ func (x *client) dial(ctx context.Context, address string) (net.Conn, error) {
 		return nil, ctx.Err()
 	}
 
-	m, err := c.serve(raft.ID(id))
-	if err != nil {
-		return nil, err
-	}
-	return m.Dial(ctx, x.name)
+	return c.sim.Dial(ctx, x.name, raft.ID(id), simserver.ServeGRPC)
 }
 
 // call is a call that waits for its turn in the round robin.

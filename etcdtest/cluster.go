@@ -1,11 +1,7 @@
 package etcdtest
 
 import (
-	"context"
-	"errors"
 	"fmt"
-	"math"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -13,15 +9,11 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/keepalive"
 
 	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
-	"github.com/castaway-kv/castaway/internal/server/api"
-	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
@@ -35,21 +27,16 @@ type Cluster struct {
 	// domain is the end of the members' addresses within the process. inProcess is set if Endpoints returns those.
 	domain    string
 	inProcess bool
-	// ctx is canceled when the cluster is closed.
-	ctx     context.Context //nolint:containedctx // bounds the cluster's lifetime
-	cancel  context.CancelFunc
-	serving sync.WaitGroup
 	// numClients counts the clients, and joined those whose names the simulation knows.
 	numClients, joined atomic.Int64
 	// lockViolation describes the first use of a lock with a stale fencing token.
-	lockViolation atomic.Pointer[error]
+	lockViolation atomic.Pointer[string]
 
 	mu sync.Mutex
 	// clients holds the open clients that have made a call, by their address in memory.
 	clients map[string]*client
 	// ownClients are those that Client has created.
 	ownClients []*clientv3.Client
-	servers    map[raft.ID]*grpc.Server
 	// ports are the endpoints for other processes, one for each member.
 	ports *simserver.Ports
 	locks map[string]*Lock
@@ -70,7 +57,7 @@ func New(t testing.TB, options ...Option) *Cluster {
 
 // checkChosenFaults fails a test that would pass although a fault of its choice has not happened.
 func (c *Cluster) checkChosenFaults() {
-	r := c.sim.Result()
+	r := c.result()
 	// The rest of the result is left to Check, so that a cluster can also be a plain fixture.
 	chosen := &seedtest.Outcome{Seed: c.seed, Verdict: seedtest.Passed, Happened: r.Happened, Missed: r.Missed}
 	if reason := seedtest.ConcludeAlone(chosen).Reason; reason != "" && !c.t.Failed() && !c.t.Skipped() {
@@ -85,12 +72,9 @@ var numClusters atomic.Int64
 func startCluster(t testing.TB, s *settings, injection inject.Config) *Cluster {
 	t.Helper()
 	config := s.config()
-	world, err := raftsim.New(config)
+	world, err := simserver.NewElected(config)
 	if err != nil {
 		t.Fatalf("etcdtest: %v", err)
-	}
-	if !simserver.Elect(world) {
-		t.Fatal("etcdtest: the cluster has no leader after ten election timeouts")
 	}
 
 	now := time.Now()
@@ -99,9 +83,8 @@ func startCluster(t testing.TB, s *settings, injection inject.Config) *Cluster {
 		// Libraries may keep clients by address, so addresses are not reused.
 		domain:    fmt.Sprintf("n%d.castaway.invalid:2379", numClusters.Add(1)),
 		inProcess: s.inProcess || now == now.Round(0), //nolint:staticcheck // only a bubble has no monotonic clock
-		clients:   map[string]*client{}, servers: map[raft.ID]*grpc.Server{}, locks: map[string]*Lock{},
+		clients:   map[string]*client{}, locks: map[string]*Lock{},
 	}
-	c.ctx, c.cancel = context.WithCancel(context.Background())
 
 	injection.Seed = s.seed
 	injection.Length = inject.PhaseLength
@@ -124,30 +107,6 @@ func startCluster(t testing.TB, s *settings, injection inject.Config) *Cluster {
 
 func (c *Cluster) hasFailed() bool { return c.t.Failed() || c.lockViolation.Load() != nil }
 
-// serve returns a member, and starts its gRPC server within the process unless that is running.
-func (c *Cluster) serve(id raft.ID) (*simserver.Member, error) {
-	exists := false
-	c.sim.Observe(func(w *raftsim.World) { exists = slices.Contains(w.MemberIDs(), id) })
-
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if !exists || c.ctx.Err() != nil {
-		return nil, errors.New("connection refused")
-	}
-
-	m := c.sim.Member(id)
-	if c.servers[id] == nil {
-		g := grpc.NewServer(
-			grpc.WaitForHandlers(true), grpc.MaxRecvMsgSize(math.MaxInt32), grpc.MaxConcurrentStreams(math.MaxInt32),
-			grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second}), // as in etcd
-		)
-		api.Register(g, m, api.Config{ProgressInterval: 10 * time.Minute, Authenticator: m.Authenticator()})
-		c.servers[id] = g
-		c.serving.Go(func() { _ = g.Serve(m.Listener()) }) // returns when the cluster is closed
-	}
-	return m, nil
-}
-
 // finish logs a report if the test has failed. It then stops the clients, the cluster and the servers, so that none of
 // their goroutines is left. repeatCommand is the go test command that runs the test again.
 func (c *Cluster) finish(repeatCommand string) {
@@ -157,7 +116,6 @@ func (c *Cluster) finish(repeatCommand string) {
 		fmt.Fprintln(c.t.Output(), report+"To repeat it: "+repeatCommand) //nolint:errcheck // a log
 	}
 
-	c.cancel()
 	c.sim.StopFaults()
 	clusters.Delete(c.domain)
 
@@ -173,15 +131,11 @@ func (c *Cluster) finish(repeatCommand string) {
 	}
 
 	c.sim.Close()
-	for _, s := range c.servers {
-		s.Stop()
-	}
 	if c.ports != nil {
 		if err := c.ports.Close(); err != nil {
 			c.t.Errorf("etcdtest: %v", err)
 		}
 	}
-	c.serving.Wait()
 }
 
 // Check fails the test if, in the run so far:
@@ -192,20 +146,27 @@ func (c *Cluster) finish(repeatCommand string) {
 // Run calls it after each seed.
 func (c *Cluster) Check() {
 	c.t.Helper()
-	if err := c.check(); errors.Is(err, simserver.ErrNoRequests) {
-		c.t.Errorf("etcdtest: nothing was tested: %v", err)
-	} else if err != nil {
-		c.t.Errorf("etcdtest: %v", err)
+	switch r := c.result(); {
+	case r.Verdict == seedtest.Untested:
+		c.t.Error("etcdtest: nothing was tested: " + r.Reason)
+	case r.Reason != "":
+		c.t.Error("etcdtest: " + r.Reason)
 	}
 }
 
-func (c *Cluster) check() error {
-	err := c.sim.Check()
-	// A bug of Castaway comes first, because it may be why the lock was lost.
-	if violation := c.lockViolation.Load(); violation != nil && !errors.Is(err, simserver.ErrBug) {
-		return *violation
+// result checks the run so far. A failure has no reason if the test's own output explains it.
+func (c *Cluster) result() inject.Result {
+	r := c.sim.Result()
+	if c.t.Skipped() {
+		r.Raise(seedtest.Untested, "the test was skipped")
 	}
-	return err
+	if violation := c.lockViolation.Load(); violation != nil {
+		r.Raise(seedtest.Failed, *violation)
+	}
+	if c.t.Failed() {
+		r.Raise(seedtest.Failed, "")
+	}
+	return r
 }
 
 // Hash returns a hash of everything that has happened in the cluster. In a bubble of testing/synctest, the same test

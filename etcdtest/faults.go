@@ -1,6 +1,7 @@
 package etcdtest
 
 import (
+	"context"
 	"fmt"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -41,7 +42,7 @@ func (c *Cluster) Do(command string) {
 
 // WaitForFaults blocks until the random faults are over, which is a minute after the first request. An outage that
 // outlasts a long lease can take longer. It returns after a minute if there is no request.
-func (c *Cluster) WaitForFaults() { c.sim.WaitForFaults(c.ctx) }
+func (c *Cluster) WaitForFaults() { c.sim.WaitForFaults(context.Background()) }
 
 // EndFaults ends all current faults, and stops the random ones. Clients reconnect at once, but the cluster may need
 // a few seconds to elect a leader. Do can still inject new faults.

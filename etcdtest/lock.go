@@ -35,7 +35,7 @@ func (c *Cluster) Lock(name string) *Lock {
 // use the revision of Mutex.Header. If a later holder has already accessed the resource, Check fails.
 func (l *Lock) Touch(token int64) {
 	if newest, since, ok := l.touch(token); !ok {
-		l.cluster.lockViolation.CompareAndSwap(nil, new(fmt.Errorf(
+		l.cluster.lockViolation.CompareAndSwap(nil, new(fmt.Sprintf(
 			"%s was touched with token %d, %v after the holder of token %d had touched it: "+
 				"the lock was lost, and its holder did not know it",
 			l.name, token, time.Since(since), newest)))

@@ -4,7 +4,6 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"path"
 	"runtime"
 	"slices"
 	"sync"
@@ -45,10 +44,10 @@ func Run(t *testing.T, test func(t *testing.T, cluster *Cluster), options ...Opt
 		t.Fatalf("etcdtest: %v", err)
 	}
 
-	r := &runner{t: t, test: test, settings: s, call: identifyCall(t)}
+	r := &runner{t: t, test: test, settings: s, call: gotest.IdentifyCall(t)}
 	if ownTask != nil {
 		// This is a child process. It runs its seed in one call of Run, and skips all others.
-		if ownTask.Test == t.Name() && ownTask.Call == r.call && !ownTask.NoSeed {
+		if ownTask.Call == r.call && !ownTask.NoSeed {
 			runChild(t, test, &s)
 		}
 		return
@@ -68,30 +67,6 @@ func Run(t *testing.T, test func(t *testing.T, cluster *Cluster), options ...Opt
 	if c := gotest.Conclude(t, "etcdtest", r.suite); c.Verdict == seedtest.Passed && !t.Failed() {
 		t.Log("etcdtest: " + inject.FormatPass(c.Tested))
 	}
-}
-
-// calls holds the calls of Run by the tests that are running.
-var calls sync.Map
-
-// identifyCall returns the lines that lead to this call of Run, by which a child process recognizes it. Calls in a loop
-// have the same lines, and over a map not even the same order, so the second of them fails the test.
-func identifyCall(t *testing.T) (lines string) {
-	t.Helper()
-	// Skip the frames of identifyCall and Run.
-	for skip := 2; ; skip++ {
-		_, file, line, ok := runtime.Caller(skip)
-		if !ok {
-			break
-		}
-		lines += fmt.Sprint(path.Base(file), ":", line, " ")
-	}
-
-	key := [2]any{t, lines}
-	if _, repeated := calls.LoadOrStore(key, nil); repeated {
-		t.Fatal("etcdtest: Run is called in a loop: give each call a subtest of its own, with t.Run")
-	}
-	t.Cleanup(func() { calls.Delete(key) })
-	return lines
 }
 
 // runner is the state of one call of Run in the parent process.

@@ -49,7 +49,7 @@ func newResult(t task) *result {
 
 // spawn runs a seed in a child process. Unless only is nil, it injects only these faults.
 func (r *runner) spawn(t task, only seedtest.Selection) *result {
-	t.Test, t.Call = r.t.Name(), r.call
+	t.Call = r.call
 	x := newResult(t)
 
 	var err error
@@ -99,7 +99,7 @@ func (r *runner) command(t *task, only seedtest.Selection) *exec.Cmd {
 	if deadline, ok := r.t.Deadline(); ok {
 		timeout = max(time.Until(deadline), time.Second)
 	}
-	command := gotest.Reexec(t.Test, timeout, flags...)
+	command := gotest.Reexec(r.t.Name(), timeout, flags...)
 
 	text, _ := json.Marshal(t) // can't fail
 	// One thread is faster in a bubble, and makes the order of goroutines more repeatable.

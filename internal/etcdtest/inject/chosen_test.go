@@ -11,7 +11,6 @@ import (
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/raftsim"
 )
 
 func TestChosen(t *testing.T) {
@@ -28,8 +27,8 @@ func TestChosen(t *testing.T) {
 		"when op-arrived of put " + onPut + "; put":    {isMissed: true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			w, err := raftsim.New(simserver.DefaultConfig(3))
-			if err != nil || !simserver.Elect(w) {
+			w, err := simserver.NewElected(simserver.DefaultConfig(3))
+			if err != nil {
 				t.Fatal("no cluster:", err)
 			}
 			c := NewSession(w, Config{})
@@ -58,8 +57,8 @@ func TestChosen(t *testing.T) {
 func TestRandomFaultCountsOnlyIfItFires(t *testing.T) {
 	for _, writesAgain := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			w, err := raftsim.New(simserver.DefaultConfig(3))
-			if err != nil || !simserver.Elect(w) {
+			w, err := simserver.NewElected(simserver.DefaultConfig(3))
+			if err != nil {
 				t.Fatal("no cluster:", err)
 			}
 			others := slices.DeleteFunc(faults.Kinds(), func(k faults.Kind) bool { return k == faults.LostRequest })

@@ -14,12 +14,11 @@ import (
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim"
 )
 
 func startCluster(t *testing.T, members int) *simserver.Cluster {
-	w, err := raftsim.New(simserver.DefaultConfig(members))
-	if err != nil || !simserver.Elect(w) {
+	w, err := simserver.NewElected(simserver.DefaultConfig(members))
+	if err != nil {
 		t.Fatal("no cluster:", err)
 	}
 	c := simserver.Start(w, nil)

@@ -219,7 +219,7 @@ func (c *Cluster) Activity() (now Activity) {
 	a := &c.activity
 	connected := map[string]bool{}
 	for x := range c.conns {
-		connected[x.client] = connected[x.client] || !x.isSevered()
+		connected[x.client] = connected[x.client] || !isDone(x.severed)
 	}
 
 	now.Clients = slices.Clone(a.recentClients[:])

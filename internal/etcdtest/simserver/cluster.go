@@ -27,6 +27,8 @@ type Cluster struct {
 	// channel when it exits.
 	closing, done chan struct{}
 	closeOnce     sync.Once
+	// serving counts the servers that Dial has started.
+	serving sync.WaitGroup
 	// config is the configuration with which the simulation started.
 	config raftsim.Config
 	// passwords and tokens stay outside the simulation, so that nothing that it saves contains them.
@@ -140,6 +142,17 @@ func (c *Cluster) now() unit.Time { return unit.Time(time.Since(c.epoch)) }
 func (c *Cluster) Close() {
 	c.closeOnce.Do(func() { close(c.closing) })
 	<-c.done
+	c.serving.Wait()
+}
+
+// isDone reports whether a channel has been closed.
+func isDone(c chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
 }
 
 // Observe calls f with the simulation in its current state. f must neither modify the simulation nor call the

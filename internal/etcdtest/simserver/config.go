@@ -2,6 +2,7 @@ package simserver
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -59,13 +60,17 @@ func ScenarioConfig(s *scenario.Scenario) raftsim.Config {
 	return c
 }
 
-// Elect runs w until it has a leader and the news has reached the other members, so that clients need not wait for
-// the first election. Call it before Start. It returns false if there is no leader after ten election timeouts.
-func Elect(w *raftsim.World) bool {
-	timing := w.Config().Timing
+// NewElected returns a world that has run until it has a leader and the news has reached the other members, so that
+// clients need not wait for the first election. It fails if there is no leader after ten election timeouts.
+func NewElected(config raftsim.Config) (*raftsim.World, error) {
+	w, err := raftsim.New(config)
+	if err != nil {
+		return nil, err
+	}
+
 	// RunWhile returns true if its condition still holds at the limit.
-	if w.RunWhile(func(w *raftsim.World) bool { return w.Leader() == 0 }, 10*timing.Election.Max) {
-		return false
+	if w.RunWhile(func(w *raftsim.World) bool { return w.Leader() == 0 }, 10*config.Timing.Election.Max) {
+		return nil, errors.New("the cluster has no leader after ten election timeouts")
 	}
 
 	first := w.Replica(w.Leader()).Node().Last().Index
@@ -76,6 +81,6 @@ func Elect(w *raftsim.World) bool {
 			}
 		}
 		return false
-	}, 2*timing.Heartbeat)
-	return true
+	}, 2*config.Timing.Heartbeat)
+	return w, nil
 }

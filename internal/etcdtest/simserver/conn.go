@@ -3,6 +3,7 @@ package simserver
 import (
 	"context"
 	"errors"
+	"math"
 	"net"
 	"slices"
 	"strings"
@@ -10,8 +11,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/test/bufconn"
 
+	"github.com/castaway-kv/castaway/internal/server/api"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -28,6 +32,7 @@ type serverConn struct {
 	ownsName bool
 	// resumed is nil unless the connection is paused. The channel is closed when the pause ends.
 	resumed atomic.Pointer[chan struct{}]
+	// severed is closed with the member's end of the connection, for example by a crash.
 	severed chan struct{}
 	once    sync.Once
 }
@@ -45,7 +50,7 @@ func (x *serverConn) RemoteAddr() net.Addr { return nameAddr(x.client) }
 func (x *serverConn) Read(b []byte) (int, error) {
 	n, err := x.Conn.Read(b)
 	x.waitUntilResumed()
-	if x.isSevered() {
+	if isDone(x.severed) {
 		return 0, net.ErrClosed // data that arrived during the pause is lost
 	}
 	return n, err
@@ -55,16 +60,6 @@ func (x *serverConn) Read(b []byte) (int, error) {
 func (x *serverConn) Write(b []byte) (int, error) {
 	x.waitUntilResumed()
 	return x.Conn.Write(b)
-}
-
-// isSevered reports whether the member's end of the connection has been closed, for example by a crash.
-func (x *serverConn) isSevered() bool {
-	select {
-	case <-x.severed:
-		return true
-	default:
-		return false
-	}
 }
 
 // waitUntilResumed blocks while the connection is paused. Members resume a millisecond apart, because a client that
@@ -195,7 +190,7 @@ func (c *Cluster) updateConn(x *serverConn) {
 	x.setPaused(c.pausedClients[x.client] || c.isPartitioned(x) || !serving)
 }
 
-// errRefused is returned when a client dials a member that is down, or a cluster that is closing.
+// errRefused is returned when a client dials a member that is down or does not exist, or a cluster that is closing.
 var errRefused = errors.New("connection refused")
 
 // accept wraps rawConn, a connection from the named client, so that it is subject to crashes and pauses. If the member
@@ -217,8 +212,23 @@ func (m *Member) accept(rawConn net.Conn, client string) (*serverConn, error) {
 // bufferBytes is the capacity of an in-process connection.
 const bufferBytes = 256 << 10
 
-// Dial connects the named client to the member within the process. It blocks until the member's Listener accepts.
-func (m *Member) Dial(ctx context.Context, client string) (net.Conn, error) {
+// Dial connects the named client to a member within the process. The first time, it calls serve in a goroutine, which
+// must accept connections until the listener fails. That happens in Close, which waits for serve to return.
+func (c *Cluster) Dial(
+	ctx context.Context, client string, id raft.ID, serve func(*Member, net.Listener),
+) (net.Conn, error) {
+	c.mu.Lock()
+	if isDone(c.closing) || !slices.Contains(c.world.MemberIDs(), id) {
+		c.mu.Unlock()
+		return nil, errRefused
+	}
+	m := c.member(id)
+	if !m.isServed {
+		m.isServed = true
+		c.serving.Go(func() { serve(m, inProcessListener{m}) })
+	}
+	c.mu.Unlock()
+
 	pair := bufconn.Listen(bufferBytes)
 	defer func() { _ = pair.Close() }() // only needed for this one connection
 	ends := make(chan net.Conn, 1)
@@ -232,11 +242,11 @@ func (m *Member) Dial(ctx context.Context, client string) (net.Conn, error) {
 	}
 
 	// Whether the member is up must be decided at the present, and the simulation may lag behind.
-	m.cluster.catchUp()
+	c.catchUp()
 	serverEnd, err := m.accept(<-ends, client)
 	if err != nil {
 		// A refusal takes time too, so that a client that redials at once can't stall virtual time.
-		m.cluster.sleep(ctx, m.cluster.roundTrip())
+		c.sleep(ctx, c.roundTrip())
 		return nil, err
 	}
 
@@ -245,7 +255,7 @@ func (m *Member) Dial(ctx context.Context, client string) (net.Conn, error) {
 		return &clientConn{clientEnd, serverEnd}, nil
 	case <-ctx.Done():
 		return nil, errors.Join(ctx.Err(), serverEnd.Close())
-	case <-m.cluster.closing:
+	case <-c.closing:
 		return nil, errors.Join(errRefused, serverEnd.Close())
 	}
 }
@@ -264,32 +274,29 @@ func (x *clientConn) Close() error {
 	return x.Conn.Close()
 }
 
-// Listener returns a listener for the connections that Dial makes. It is closed with the cluster.
-func (m *Member) Listener() net.Listener {
-	return &inProcessListener{m, make(chan struct{}), sync.Once{}}
-}
+// inProcessListener accepts the connections that Dial makes to a member. It ends with the cluster, not with Close.
+type inProcessListener struct{ *Member }
 
-// inProcessListener is a net.Listener for the in-memory connections that Member.Dial creates.
-type inProcessListener struct {
-	member *Member
-	closed chan struct{}
-	once   sync.Once
-}
-
-// Accept waits for the next in-memory connection. It fails once the listener or the cluster is closed.
-func (l *inProcessListener) Accept() (net.Conn, error) {
+// Accept implements net.Listener.
+func (l inProcessListener) Accept() (net.Conn, error) {
 	select {
-	case x := <-l.member.dialed:
+	case x := <-l.dialed:
 		return x, nil
-	case <-l.closed:
-	case <-l.member.cluster.closing:
+	case <-l.cluster.closing:
+		return nil, net.ErrClosed
 	}
-	return nil, net.ErrClosed
 }
 
-func (l *inProcessListener) Close() error {
-	l.once.Do(func() { close(l.closed) })
-	return nil
-}
+func (inProcessListener) Close() error     { return nil }
+func (l inProcessListener) Addr() net.Addr { return nameAddr(raft.Name(l.id)) }
 
-func (l *inProcessListener) Addr() net.Addr { return nameAddr(raft.Name(l.member.id)) }
+// ServeGRPC serves only gRPC, for Dial. It starts faster than the result of NewServer.
+func ServeGRPC(m *Member, l net.Listener) {
+	g := grpc.NewServer(
+		grpc.WaitForHandlers(true), grpc.MaxRecvMsgSize(math.MaxInt32), grpc.MaxConcurrentStreams(math.MaxInt32),
+		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second}), // as in etcd
+	)
+	defer g.Stop()
+	api.Register(g, m, api.Config{ProgressInterval: 10 * time.Minute, Authenticator: m.Authenticator()})
+	_ = g.Serve(l) // fails when the cluster is closed
+}

@@ -13,14 +13,17 @@ import (
 func (c testCluster) connect(member raft.ID, client string) (clientEnd, serverEnd net.Conn) {
 	c.t.Helper()
 	must(c.t, c.Join(client))
-	accepted := make(chan net.Conn, 1)
-	go func() {
-		conn, _ := c.Member(member).Listener().Accept() // fails only if Dial does
-		accepted <- conn
-	}()
-	clientEnd, err := c.Member(member).Dial(c.t.Context(), client)
+	clientEnd, err := c.dialRaw(member, client)
 	must(c.t, err)
-	return clientEnd, <-accepted
+	return clientEnd, clientEnd.(*clientConn).serverEnd
+}
+
+// dialRaw connects a client to a member whose server only accepts connections.
+func (c testCluster) dialRaw(member raft.ID, client string) (net.Conn, error) {
+	return c.Dial(c.t.Context(), client, member, func(_ *Member, l net.Listener) {
+		for _, err := l.Accept(); err == nil; _, err = l.Accept() {
+		}
+	})
 }
 
 // transmit sends one byte through a connection.
@@ -50,7 +53,7 @@ func TestFaultsSeverOnlyTheirConnections(t *testing.T) {
 func TestDialFailsWhileMemberIsDown(t *testing.T) {
 	inBubble(t, func(t *testing.T, c testCluster) {
 		c.execute("crash S2")
-		if _, err := c.Member(2).Dial(t.Context(), "c1"); !errors.Is(err, errRefused) {
+		if _, err := c.dialRaw(2, "c1"); !errors.Is(err, errRefused) {
 			t.Errorf("error = %v, want %v", err, errRefused)
 		}
 		c.execute("restart")

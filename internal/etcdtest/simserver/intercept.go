@@ -85,9 +85,7 @@ func (m *Member) stopLeaderlessTimer() {
 
 // catchUp runs the simulation up to the current time, unless the cluster is closed.
 func (c *Cluster) catchUp() {
-	select {
-	case <-c.closing:
-	default:
+	if !isDone(c.closing) {
 		c.advance() // if there was anything to do, the timer of Cluster.run is due too, and will be set again
 	}
 }

@@ -23,12 +23,14 @@ import (
 type Member struct {
 	cluster *Cluster
 	id      raft.ID
-	// dialed passes connections from Dial to the Listener.
+	// dialed passes connections from Dial to the server within the process.
 	dialed chan *serverConn
 
 	// Cluster.mu guards the remaining fields.
 
 	entry *memberEntry
+	// isServed is set once the member has a server within the process.
+	isServed bool
 	// port is nil unless the cluster listens.
 	port *tcpPort
 	// lingering is set while the member still responds although it has stopped because of its removal.

@@ -71,7 +71,7 @@ func TestReplaceMember(t *testing.T) {
 				pb.NewClusterClient(s4).MemberRemove(ctx, remove))
 		}
 		time.Sleep(2 * time.Second)
-		if _, err := c.Member(1).Dial(ctx, "c1"); !errors.Is(err, errRefused) {
+		if _, err := c.dialRaw(1, "c1"); !errors.Is(err, errRefused) {
 			t.Errorf("a removed member: error = %v", err)
 		}
 	})

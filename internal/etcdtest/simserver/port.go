@@ -96,17 +96,23 @@ func (p *Ports) add(m *Member) {
 	}
 }
 
-// open serves m on the port with the given number.
-func (p *Ports) open(m *Member, number int) error {
+// NewServer returns a server of gRPC, JSON, health checks and metrics for m. commonName is as in ListenConfig.
+func (m *Member) NewServer(commonName bool) *api.Server {
 	authenticator := m.Authenticator()
-	authenticator.CommonName = p.config.CommonName
+	authenticator.CommonName = commonName
 	server, err := api.New(m, api.Config{
-		Name: raft.Name(m.id), Quota: cmp.Or(p.cluster.config.Quota, machine.DefaultQuota),
+		Name: raft.Name(m.id), Quota: cmp.Or(m.cluster.config.Quota, machine.DefaultQuota),
 		Unlimited: true, CrashOnPanic: true, Authenticator: authenticator,
 	})
 	if err != nil {
-		return err
+		panic(err) // no part of the configuration can be invalid
 	}
+	return server
+}
+
+// open serves m on the port with the given number.
+func (p *Ports) open(m *Member, number int) (err error) {
+	server := m.NewServer(p.config.CommonName)
 	p.servers = append(p.servers, server)
 
 	m.port, err = listenTCP(p.config.Host, number, func(l net.Listener) {

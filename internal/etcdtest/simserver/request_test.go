@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net"
 	"slices"
 	"strings"
 	"testing"
@@ -15,7 +14,6 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/emptypb"
@@ -34,9 +32,9 @@ func withEtcdTiming(t *testing.T, test func(t *testing.T, c testCluster)) (hash 
 	synctest.Test(t, func(t *testing.T) {
 		s, err := scenario.Parse("castaway 1\nrun 1s\n")
 		must(t, err)
-		w, err := raftsim.New(ScenarioConfig(s))
+		w, err := NewElected(ScenarioConfig(s))
 		must(t, err)
-		if !Elect(w) || w.Leader() != 1 {
+		if w.Leader() != 1 {
 			t.Fatalf("the leader is %d, want 1", w.Leader())
 		}
 		c := testCluster{Start(w, nil), t}
@@ -59,15 +57,7 @@ func withEtcdTiming(t *testing.T, test func(t *testing.T, c testCluster)) (hash 
 // dial serves a member's gRPC services, and returns a connection to them.
 func (c testCluster) dial(id raft.ID) *grpc.ClientConn {
 	c.t.Helper()
-	m, g := c.Member(id), grpc.NewServer(grpc.WaitForHandlers(true))
-	api.Register(g, m, api.Config{ProgressInterval: time.Hour})
-	go func() { _ = g.Serve(m.Listener()) }()
-	c.t.Cleanup(g.Stop)
-	conn, err := grpc.NewClient("passthrough:member", grpc.WithTransportCredentials(insecure.NewCredentials()),
-		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return m.Dial(ctx, "c1") }))
-	must(c.t, err)
-	c.t.Cleanup(func() { _ = conn.Close() })
-	return conn
+	return dialGRPC(c.t, c.Cluster, id, "c1")
 }
 
 func requireLeader(ctx context.Context) context.Context {
@@ -257,7 +247,7 @@ func TestEveryResponseTakesTime(t *testing.T) {
 		check(requireLeader(t.Context()), true)
 		c.execute("kill S3")
 		began := time.Now()
-		if _, err := c.Member(3).Dial(t.Context(), "c1"); err == nil || time.Since(began) == 0 {
+		if _, err := c.dialRaw(3, "c1"); err == nil || time.Since(began) == 0 {
 			t.Errorf("Dial: %v after %v", err, time.Since(began))
 		}
 	})

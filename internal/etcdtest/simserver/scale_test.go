@@ -6,7 +6,6 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"math"
 	"net"
 	"net/http"
 	"os"
@@ -23,7 +22,6 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	"github.com/castaway-kv/castaway/internal/cputime"
-	"github.com/castaway-kv/castaway/internal/server/api"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 )
@@ -56,9 +54,8 @@ func TestScale(t *testing.T) {
 		t.Fatalf("there is no case %q", *scale)
 	}
 	run := func(t *testing.T) {
-		w, err := raftsim.New(DefaultConfig(3))
+		w, err := NewElected(DefaultConfig(3))
 		must(t, err)
-		Elect(w)
 		c := Start(w, nil)
 		defer c.Close()
 		test.run(t, c)
@@ -92,13 +89,10 @@ func TestScale(t *testing.T) {
 
 // dialGRPC serves a member with gRPC, and connects the named client to it.
 func dialGRPC(t *testing.T, c *Cluster, member raft.ID, client string) *grpc.ClientConn {
-	m, g := c.Member(member), grpc.NewServer(grpc.WaitForHandlers(true), grpc.MaxConcurrentStreams(math.MaxInt32))
-	api.Register(g, m, api.Config{ProgressInterval: 10 * time.Minute})
-	go func() { _ = g.Serve(m.Listener()) }()
 	conn, err := grpc.NewClient("passthrough:///member", grpc.WithTransportCredentials(insecure.NewCredentials()),
-		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return m.Dial(ctx, client) }))
+		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return c.Dial(ctx, client, member, ServeGRPC) }))
 	must(t, err)
-	t.Cleanup(func() { _ = conn.Close(); g.Stop() })
+	t.Cleanup(func() { _ = conn.Close() })
 	return conn
 }
 

@@ -7,31 +7,18 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/seedtest"
-	"github.com/castaway-kv/castaway/internal/server/api"
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
-
-// cluster is a simulated cluster with its random faults.
-type cluster struct {
-	sim *inject.Session
-
-	mu sync.Mutex
-	// served is the set of members that have a server.
-	served map[raft.ID]bool
-}
 
 func (h *Host) startCluster(config *ClusterConfig, urls []string) error {
 	if config.Members < 1 || config.Members > action.MaxMembers {
@@ -53,86 +40,59 @@ func (h *Host) startCluster(config *ClusterConfig, urls []string) error {
 
 	worldConfig := simserver.DefaultConfig(config.Members)
 	worldConfig.Seed = config.Seed
-	world, err := raftsim.New(worldConfig)
+	world, err := simserver.NewElected(worldConfig)
 	if err != nil {
 		return err
 	}
-	if !simserver.Elect(world) {
-		return errors.New("the cluster has no leader after ten election timeouts")
-	}
 
-	c := &cluster{sim: inject.NewSession(world, injection), served: map[raft.ID]bool{}}
-	c.sim.Advertise(func(id raft.ID) string {
+	c := inject.NewSession(world, injection)
+	c.Advertise(func(id raft.ID) string {
 		if int(id) <= len(urls) {
 			return urls[id-1]
 		}
 		return fmt.Sprintf("http://s%d.castaway.invalid:2379", id) // a member that is added later has no port
 	})
 	if config.Faults {
-		c.sim.StartFaults(0)
+		c.StartFaults(0)
 	}
-	h.cluster, h.dial = c, c.dial
+
+	h.cluster = c
+	h.dial = func(ctx context.Context, l link) (net.Conn, error) {
+		return c.Dial(ctx, l.client, raft.ID(l.member), serve)
+	}
 	return nil
 }
 
-// dial connects a client to a member, and starts the member's server unless that is running.
-func (c *cluster) dial(ctx context.Context, l link) (net.Conn, error) {
-	var ids []raft.ID
-	c.sim.Observe(func(w *raftsim.World) { ids = w.MemberIDs() })
-	i := slices.IndexFunc(ids, func(id raft.ID) bool { return int(id) == l.member })
-	if i < 0 {
-		return nil, errNoMember
-	}
-
-	if err := c.serve(ids[i]); err != nil {
-		return nil, err
-	}
-	return c.sim.Member(ids[i]).Dial(ctx, l.client)
-}
-
-func (c *cluster) serve(id raft.ID) error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.served[id] {
-		return nil
-	}
-
-	m := c.sim.Member(id)
-	s, err := api.New(m, api.Config{
-		Name: raft.Name(id), Quota: machine.DefaultQuota, Unlimited: true, Authenticator: m.Authenticator(),
-	})
-	c.served[id] = err == nil
-	if err == nil {
-		go s.Serve(m.Listener(), nil) //nolint:errcheck // the listener can't fail
-	}
-	return err
+// serve serves gRPC and JSON for a member of a simulated cluster.
+func serve(m *simserver.Member, l net.Listener) {
+	_ = m.NewServer(false).Serve(l, nil) // the engine ends before the cluster does
 }
 
 // control executes a command that has no result.
-func (c *cluster) control(ctx context.Context, command *Command) error {
+func control(ctx context.Context, c *inject.Session, command *Command) error {
 	switch command.Op {
 	case Exec:
 		for _, name := range command.Clients {
-			if err := c.sim.Join(name); err != nil {
+			if err := c.Join(name); err != nil {
 				return err
 			}
 		}
-		return c.sim.Choose(command.Text)
+		return c.Choose(command.Text)
 	case ExpireLease:
 		id, err := strconv.ParseInt(command.Text, 10, 64)
 		if err != nil {
 			return fmt.Errorf("expected the ID of a lease as a decimal number, found %q", command.Text)
 		}
-		err = c.sim.ExpireLease(kv.LeaseID(id))
+		err = c.ExpireLease(kv.LeaseID(id))
 		// A lease that is already gone counts as expired.
 		if err != nil && !errors.Is(err, kv.ErrLeaseNotFound) {
 			return fmt.Errorf("expireLease: lease %d may still exist: %w", id, err)
 		}
 	case WaitForFaults:
-		c.sim.WaitForFaults(ctx)
+		c.WaitForFaults(ctx)
 	case EndFaults:
-		c.sim.StopFaults()
-		return c.sim.Exec("end-faults")
+		c.StopFaults()
+		return c.Exec("end-faults")
 	default:
 		return fmt.Errorf("unexpected command %q", command.Op)
 	}
@@ -140,8 +100,8 @@ func (c *cluster) control(ctx context.Context, command *Command) error {
 }
 
 // report checks the run so far.
-func (c *cluster) report() (*Report, error) {
-	result := c.sim.Result()
+func report(c *inject.Session) (*Report, error) {
+	result := c.Result()
 	encoded, _ := json.Marshal(result) // it is plain data
 	r := &Report{Warning: result.Warning, Narrative: result.Narrative, Faults: []string{}, Result: string(encoded)}
 	for _, f := range result.Faults {
@@ -153,8 +113,8 @@ func (c *cluster) report() (*Report, error) {
 
 	// The hash fits the scenario, because goroutines in WebAssembly run until they block.
 	var text strings.Builder
-	err := c.sim.WriteScenario(&text)
+	err := c.WriteScenario(&text)
 	r.Scenario = text.String()
-	c.sim.Observe(func(w *raftsim.World) { r.Hash = fmt.Sprintf("%016x", w.Hash()) })
+	c.Observe(func(w *raftsim.World) { r.Hash = fmt.Sprintf("%016x", w.Hash()) })
 	return r, err
 }

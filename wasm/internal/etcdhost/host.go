@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/status"
 
+	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
 	"github.com/castaway-kv/castaway/internal/server/api"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/server"
@@ -23,7 +24,7 @@ type Host struct {
 
 	// The first command sets dial, which connects a client to a member. cluster is nil for a single node.
 	dial    func(ctx context.Context, l link) (net.Conn, error)
-	cluster *cluster
+	cluster *inject.Session
 
 	mu         sync.Mutex
 	operations map[int]*operation
@@ -105,10 +106,10 @@ func (h *Host) execute(ctx context.Context, o *operation, command []byte, r *Res
 	case started && c.Op == Socket:
 		return h.socket(ctx, o, link{c.Client, c.Member})
 	case h.cluster != nil && c.Op == Check:
-		r.Report, err = h.cluster.report()
+		r.Report, err = report(h.cluster)
 		return err
 	case h.cluster != nil:
-		return h.cluster.control(ctx, &c)
+		return control(ctx, h.cluster, &c)
 	}
 	return fmt.Errorf("unexpected command %q", c.Op)
 }

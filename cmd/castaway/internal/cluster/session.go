@@ -51,12 +51,13 @@ type session struct {
 
 // newSession starts a cluster, and its random faults if the options enable them. The caller must call close.
 func newSession(ctx context.Context, o *options, t trial, log *eventLog) (*session, error) {
-	world, err := raftsim.New(o.config(t.seed))
+	newWorld := simserver.NewElected
+	if o.file != nil { // the actions of a file must happen in real time
+		newWorld = raftsim.New
+	}
+	world, err := newWorld(o.config(t.seed))
 	if err != nil {
 		return nil, err
-	}
-	if o.file == nil { // the actions of a file must happen in real time
-		simserver.Elect(world)
 	}
 
 	s := &session{options: o, trial: t, log: log, quit: make(chan struct{}), commands: make(chan struct{}, 1)}

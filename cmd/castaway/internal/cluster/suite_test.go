@@ -128,7 +128,7 @@ func TestSuite(t *testing.T) {
 		},
 		{
 			"ends before any fault", "--seed 1 --faults 30", putThen(2, pass), cli.StatusUndecided,
-			`nothing was tested: in seed 1, the program ended before the first fault`,
+			`nothing was tested: in seed 1, the run has had no fault with the number 30`,
 			[3]int{0, 1, 0},
 		},
 		{
