@@ -73,7 +73,11 @@ func (c *Conn) firstContentType(r *prelude, maxStreams uint32) (string, error) {
 	framer.SetMaxReadFrameSize(maxFrameBytes)
 
 	c.readAck.active = true
-	err := framer.WriteSettings(http2.Setting{ID: http2.SettingMaxConcurrentStreams, Val: maxStreams})
+	err := framer.WriteSettings(
+		http2.Setting{ID: http2.SettingMaxConcurrentStreams, Val: maxStreams},
+		// net/http sends this since Go 1.27. It must not change after the first settings (RFC 9218, §2.1).
+		http2.Setting{ID: http2.SettingNoRFC7540Priorities, Val: 1},
+	)
 	for err == nil {
 		start := len(r.bytes)
 		var frame http2.Frame

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -342,4 +343,34 @@ func TestShutdownDeadline(t *testing.T) {
 
 func httpRequest(path, body string) string {
 	return fmt.Sprintf("POST %s HTTP/1.1\r\nHost: h\r\nContent-Length: %d\r\n\r\n%s", path, len(body), body)
+}
+
+// Over TLS, the gate sends settings before net/http does. curl closes the connection if this one changes in between.
+func TestPrioritySettingDoesNotChange(t *testing.T) {
+	withServer(t, Config{}, func(f *fixture) {
+		config := testTLS()
+		config.NextProtos = []string{"h2"}
+		conn := tls.Client(must(f.listen(config).Dial()), config)
+		defer conn.Close() //nolint:errcheck // the test is over
+		framer := http2.NewFramer(conn, conn)
+		must(io.WriteString(conn, http2.ClientPreface))
+		const getRoot = "\x82\x87\x84" // from HPACK's static table
+		f.expect("the request", errors.Join(framer.WriteSettings(), framer.WriteHeaders(http2.HeadersFrameParam{
+			StreamID: 1, BlockFragment: []byte(getRoot), EndStream: true, EndHeaders: true,
+		})), nil)
+
+		var first uint32
+		for seen := 0; seen < 2; {
+			settings, ok := must(framer.ReadFrame()).(*http2.SettingsFrame)
+			if !ok || settings.IsAck() {
+				continue
+			}
+			value, isSet := settings.Value(http2.SettingNoRFC7540Priorities)
+			if seen++; seen == 1 {
+				first = value
+			} else if isSet && value != first {
+				t.Errorf("the setting changes from %d to %d", first, value)
+			}
+		}
+	})
 }
