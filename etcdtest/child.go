@@ -233,7 +233,8 @@ func (c *child) finish(e ending, text string) {
 	if c.ended.Load() {
 		return
 	}
-	defer c.ended.Store(true) // only then, because the watchdog has no patience with a seed that has ended
+	// Set last: once it is set, the watchdog may end the process within moments.
+	defer c.ended.Store(true)
 
 	r := record{Ending: e, Text: text}
 	// There is no cluster if the seed ends while it is being started.

@@ -57,10 +57,10 @@ func New(t testing.TB, options ...Option) *Cluster {
 
 // checkChosenFaults fails a test that would pass although a fault of its choice has not happened.
 func (c *Cluster) checkChosenFaults() {
+	// Other verdicts are left to Check, so that a cluster can also be a plain fixture.
 	r := c.result()
-	// The rest of the result is left to Check, so that a cluster can also be a plain fixture.
-	chosen := &seedtest.Outcome{Seed: c.seed, Verdict: seedtest.Passed, Happened: r.Happened, Missed: r.Missed}
-	if reason := seedtest.ConcludeAlone(chosen).Reason; reason != "" && !c.t.Failed() && !c.t.Skipped() {
+	r.EndedBeforeFaults = false
+	if reason := seedtest.ConcludeAlone(&r).Reason; reason != "" && r.Verdict == seedtest.Passed {
 		c.t.Error("etcdtest: " + reason)
 	}
 }
@@ -147,6 +147,7 @@ func (c *Cluster) finish(repeatCommand string) {
 func (c *Cluster) Check() {
 	c.t.Helper()
 	switch r := c.result(); {
+	case r.Verdict == seedtest.Untested && c.t.Skipped():
 	case r.Verdict == seedtest.Untested:
 		c.t.Error("etcdtest: nothing was tested: " + r.Reason)
 	case r.Reason != "":

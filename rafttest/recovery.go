@@ -56,7 +56,7 @@ func (c *cluster) leaderSeen() {
 
 	// The longest time without a request is about one timeout. If there has been none yet, the present one counts.
 	silence := max(c.longestWait, min(c.now()-c.lastRequest, minObservation))
-	// So is the time of the last campaign, unless split votes have delayed it: they don't lengthen the silence.
+	// The last campaign also came after about one timeout, unless split votes delayed it. They don't add to silence.
 	estimate := min(cmp.Or(c.lastCampaign, silence), max(silence, time.Second))
 	// After a campaign right at the start, the silence is only that between two heartbeats, and a timeout is longer.
 	c.measuredTimeout = max(estimate, min(2*silence, minObservation))

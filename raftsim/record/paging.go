@@ -14,7 +14,8 @@ const recentRecords = 64
 // progress.
 func (l *Log) PageOut(store Store, clients int) {
 	// Each change of a paged operation stores its whole block again. So wait for those in flight, unless they hang.
-	hangsAfter := 1024 + 4*clients // later operations
+	// An operation counts as hung once this many later ones have begun.
+	hangsAfter := 1024 + 4*clients
 	l.firstInFlight = max(l.firstInFlight, l.ops.Len()-hangsAfter)
 	for l.firstInFlight < l.ops.Len() && l.ops.At(l.firstInFlight).Ended {
 		l.firstInFlight++

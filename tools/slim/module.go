@@ -87,7 +87,7 @@ func readData(section []byte) (m memory, err error) {
 		case r.err != nil:
 			return nil, r.err
 		case mode != 0 || op != opI32Const || last != opEnd || at < 0 || at > maxMemory:
-			return nil, fmt.Errorf("this version of Go writes data segment %d without a constant address", i)
+			return nil, fmt.Errorf("this version of Go writes data segment %d without a small, constant address", i)
 		}
 
 		m = append(m, make([]byte, max(0, at+len(contents)-len(m)))...)

@@ -330,7 +330,8 @@ func (x *watcher) cancel(at unit.Time) {
 	s := x.stream
 	x.stop(at)
 	x.send(s.afterRoundTrip(at), watch.Response{ID: x.id, Canceled: true, Revision: s.revision()})
-	s.lastAnnounced = later(s.lastAnnounced, x.last) // for a new watcher with the same ID
+	// A new watcher may reuse the ID, so it must be announced after this response.
+	s.lastAnnounced = later(s.lastAnnounced, x.last)
 	s.remove(x, at)
 }
 

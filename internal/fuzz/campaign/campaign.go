@@ -102,6 +102,7 @@ func (c *Campaign) Step() (*Finding, error) {
 	x.Bug = c.Bug
 	x.CrossCheck = c.CrossCheckEvery > 0 && c.Runs%c.CrossCheckEvery == 0
 	x.Clones = c.testsOwnCode() && c.Runs%clonesEvery == clonesEvery-1
+	// A special case may ask for an audit. A mutated one must not inherit it from the corpus.
 	x.Audit = x.Audit && isSpecial || c.testsOwnCode() && c.Runs%auditEvery == 0
 	c.Core.Apply(&x)
 

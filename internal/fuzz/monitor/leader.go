@@ -131,7 +131,8 @@ func (m *monitor) checkHeartbeat() bool {
 		}
 	}
 
-	if len(b.Followers) == 0 || len(a.Followers) == 0 { // rounds without followers are invisible
+	// Without followers, no message shows a round, so any step may start one. Reads count from the last one seen.
+	if len(b.Followers) == 0 || len(a.Followers) == 0 {
 		for i := range l.reads {
 			l.reads[i].after = round
 		}

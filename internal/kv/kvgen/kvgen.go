@@ -350,6 +350,7 @@ func (g *Generator) leaseRequest() kv.Request {
 		return g.LeaseUse(g.leaseID())
 	}
 
+	// IDs from -2 to 5 collide often. They include negative ones, and 0, which asks for any.
 	r := kv.LeaseGrantRequest{ID: kv.LeaseID(g.rng("lease", 8) - 2), TTL: mix.Pick[kv.TTL](g.rng, "ttl", 1, 1, 2, 5)}
 	if g.sometimes("extreme") {
 		r.TTL = mix.Pick(g.rng, "ttl", 0, -1, kv.MaxTTL, kv.MaxTTL+1)

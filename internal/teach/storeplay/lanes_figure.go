@@ -17,6 +17,8 @@ const (
 	lanesMargin = time.Second
 	// tickInterval is the time between two labels of the axis.
 	tickInterval = 2 * time.Second
+	// These turn the name of a client into the names of its lanes.
+	clientPrefix, leaseSuffix = "client ", "’s lease"
 )
 
 // lanesBuilder turns the moves of a run into lanes.
@@ -61,9 +63,9 @@ func newLanesBuilder(p *part, now time.Duration) *lanesBuilder {
 	for _, name := range p.lanes {
 		lanes := []figure.Lane{{Name: name}}
 		if i := slices.IndexFunc(p.task.Clients, func(c interleave.Client) bool { return c.Name == name }); i >= 0 {
-			lanes = []figure.Lane{{Name: "client " + name, Dotted: true}}
+			lanes = []figure.Lane{{Name: clientPrefix + name, Dotted: true}}
 			if p.start.Var(i, "LEASE") != "" || slices.ContainsFunc(p.task.Clients[i].Program, grantsLease) {
-				lanes = append(lanes, figure.Lane{Name: name + "’s lease", Tall: true})
+				lanes = append(lanes, figure.Lane{Name: name + leaseSuffix, Tall: true})
 			}
 			// A lease lies on its client's outer side, which leaves the inner side to the arrows.
 			if isFirstClient {
@@ -86,7 +88,7 @@ func (b *lanesBuilder) lane(name string) *figure.Lane {
 
 // leaseLane returns the lane of the leases of the client that owns id.
 func (b *lanesBuilder) leaseLane(id kv.LeaseID) *figure.Lane {
-	return b.lane(b.part.task.LeaseOwner(id) + "’s lease")
+	return b.lane(b.part.task.LeaseOwner(id) + leaseSuffix)
 }
 
 func grantsLease(s interleave.Statement) bool { return strings.Contains(s.Lines[0], "lease grant") }
@@ -138,7 +140,7 @@ func (b *lanesBuilder) addClientState(run *Run, i int) {
 			bar.Tone = figure.Stale
 		}
 	}
-	b.begin(b.lane("client "+b.part.clientName(i)), run.previous.state.Now, bar)
+	b.begin(b.lane(clientPrefix+b.part.clientName(i)), run.previous.state.Now, bar)
 }
 
 func (b *lanesBuilder) addStep(s *interleave.Step) {
@@ -169,7 +171,7 @@ func (b *lanesBuilder) addStep(s *interleave.Step) {
 
 // addArrow draws a request for a key whose lane is next to the client's. Other arrows would cross a lane.
 func (b *lanesBuilder) addArrow(s *interleave.Step, tone figure.Tone) {
-	client := b.Index("client " + b.part.clientName(s.Move.Client))
+	client := b.Index(clientPrefix + b.part.clientName(s.Move.Client))
 	if client < 0 {
 		return
 	}

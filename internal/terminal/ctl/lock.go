@@ -1,7 +1,6 @@
 package ctl
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -157,8 +156,10 @@ func (c *call) runLock(ctx context.Context) error {
 
 	ttl := lockTTL
 	if c.has("ttl") {
-		// etcd's client replaces a TTL of 0 or less by its default.
-		ttl = cmp.Or(max(kv.TTL(c.number("ttl")), 0), sessionTTL)
+		ttl = kv.TTL(c.number("ttl"))
+	}
+	if ttl <= 0 {
+		ttl = sessionTTL // as in etcd's client
 	}
 	s, err := c.openSession(ctx, ttl)
 	if err != nil {

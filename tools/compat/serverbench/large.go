@@ -43,7 +43,10 @@ func measureLarge(s *server) error {
 		return err
 	}
 
-	if err := cmp.Or(s.resetPeakMemory(), snapshot(clients[0])); err != nil {
+	if err := s.resetPeakMemory(); err != nil {
+		return err
+	}
+	if err := snapshot(clients[0]); err != nil {
 		return err
 	}
 	if err := reportMemory("PeakDuringSnapshot", "VmHWM"); err != nil {

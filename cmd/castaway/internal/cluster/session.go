@@ -83,6 +83,12 @@ func newSession(ctx context.Context, o *options, t trial, log *eventLog) (*sessi
 	return s, nil
 }
 
+// lock waits until no command is running, and keeps others from starting.
+func (s *session) lock() (unlock func()) {
+	s.commands <- struct{}{}
+	return func() { <-s.commands }
+}
+
 // endsFaults reports whether a ends all faults. Random ones must then stop too.
 func endsFaults(a action.Action) bool {
 	switch a.(type) {
@@ -97,10 +103,9 @@ func (s *session) followFile(schedule []action.Scheduled) {
 	for _, a := range action.Sorted(schedule) {
 		isDue := func(w *raftsim.World) bool { return w.Now() >= a.At }
 		if endsFaults(a.Action) && s.cluster.Await(context.Background(), isDue) == nil {
-			// The channel is a lock, which keeps commands from running at the same time.
-			s.commands <- struct{}{}
+			unlock := s.lock()
 			s.cluster.StopFaults()
-			<-s.commands
+			unlock()
 		}
 	}
 }
@@ -166,9 +171,7 @@ var errEnded = errors.New("the run has ended")
 // execute runs one command of the console or the control API, and returns its output. If the command is invalid, the
 // run can no longer succeed: whoever sent it may not notice that their fault was never injected.
 func (s *session) execute(command string) (output string, err error) {
-	// The channel is a lock, so that commands run one at a time.
-	s.commands <- struct{}{}
-	defer func() { <-s.commands }()
+	defer s.lock()()
 	if s.ended {
 		return "", errEnded
 	}
@@ -214,8 +217,7 @@ func (s *session) act(command string) error {
 
 // reject records that a command is invalid because of err, and returns err.
 func (s *session) reject(command string, err error) error {
-	s.commands <- struct{}{}
-	defer func() { <-s.commands }()
+	defer s.lock()()
 	return s.rejectLocked(command, err)
 }
 
@@ -229,8 +231,7 @@ func (s *session) rejectLocked(command string, err error) error {
 // end stops the simulation, and refuses further commands. The cluster can still be checked and saved.
 func (s *session) end() {
 	s.cluster.Close() // first, so that the run does not end with a recovery that the program never saw
-	s.commands <- struct{}{}
-	defer func() { <-s.commands }()
+	defer s.lock()()
 	s.ended = true
 	s.cluster.StopFaults()
 }

@@ -138,9 +138,10 @@ func (s staticSite) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 
 	// The last variant is uncompressed, so there always is a match.
-	v := variants[slices.IndexFunc(variants, func(v encodedFile) bool {
+	isAccepted := func(v encodedFile) bool {
 		return v.encoding == "" || acceptsEncoding(r.Header.Get("Accept-Encoding"), v.encoding)
-	})]
+	}
+	v := variants[slices.IndexFunc(variants, isAccepted)]
 	if v.encoding != "" {
 		h.Set("Content-Encoding", v.encoding)
 	}
