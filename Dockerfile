@@ -7,7 +7,7 @@ WORKDIR /src
 COPY . .
 RUN CGO_ENABLED=0 GOBIN=/out make install
 
-# The job in docs/test/fuzz.md needs a shell.
+# examples/ci/job.yaml needs a shell.
 FROM debian:bookworm-slim
 COPY --from=build /out/castaway /usr/local/bin/castaway
 RUN install -d -o 65532 -g 65532 /data

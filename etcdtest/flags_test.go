@@ -2,6 +2,7 @@ package etcdtest_test
 
 import (
 	"flag"
+	"math/rand"
 	"regexp"
 	"slices"
 	"strings"
@@ -47,5 +48,36 @@ func TestSharedFlags(t *testing.T) {
 	want := []string{"PASS: TestSharedFlags/simtest/seed=4711", "PASS: TestSharedFlags/etcdtest/seed=4711"}
 	if !slices.Equal(passed, want) || !strings.Contains(string(out), "Seed 4711, ") {
 		t.Errorf("want only seed 4711 from each runner:\n%s", out)
+	}
+}
+
+// Four shards give the same results as one run of the same seeds. The test of package seedtest covers more plans.
+func TestShardsEqualOneRun(t *testing.T) {
+	if *allRunners {
+		t.Run("simtest", func(t *testing.T) { simtest.Run(t, counterCluster) })
+		t.Run("etcdtest", func(t *testing.T) {
+			etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
+				putWithoutFaults(t, cluster)
+				t.Log("result of", t.Name(), rand.Int63()) // the global source depends on the seed
+			})
+		})
+		return
+	}
+
+	results := func(shard string) []string {
+		child := gotest.Reexec(t.Name(), 5*time.Minute, "-all-runners", "-test.v", "-castaway.seeds=5")
+		child.Env = append(child.Env, "CASTAWAY_FIRST_SEED=20000000000", "CASTAWAY_SHARD="+shard)
+		out, err := child.CombinedOutput()
+		if err != nil {
+			t.Fatalf("shard %s: %v\n%s", shard, err, out)
+		}
+		return regexp.MustCompile(`--- \w+: \S+/seed=\d+|result of .*`).FindAllString(string(out), -1)
+	}
+	whole := results("0/1")
+	parts := slices.Concat(results("0/4"), results("1/4"), results("2/4"), results("3/4"))
+	slices.Sort(whole)
+	slices.Sort(parts)
+	if len(whole) != 15 || !slices.Equal(parts, whole) {
+		t.Errorf("four shards: %q\none run: %q", parts, whole)
 	}
 }

@@ -67,8 +67,8 @@ func (s *settings) config() raftsim.Config {
 	return c
 }
 
-// Seeds makes Run test the seeds from 0 to n-1. The default is 100, or 10 with -short. The flags -castaway.seeds and
-// -castaway.seed take precedence.
+// Seeds makes Run test the seeds from 0 to n-1. The default is 100, or 10 with -short. Flags and variables such as
+// -castaway.seeds and CASTAWAY_SEEDS take precedence; see docs/test/many-machines.md.
 func Seeds(n int) Option {
 	return func(s *settings) error {
 		s.seeds = n

@@ -96,9 +96,10 @@ func (r *runner) runIsolated() {
 		}
 
 		// If all seeds so far have stalled, assume that this one does too. It is then run in real time below.
+		// That takes no time, so it needs a limit on the number of seeds.
 		x := newResult(task{Seed: seed})
 		x.ending = stalled
-		if !r.alwaysStalls() {
+		if r.suite.Count == 0 || !r.alwaysStalls() {
 			x = r.spawn(x.task, nil)
 		}
 		r.endSubtest(t, x)

@@ -31,8 +31,8 @@ type settings struct {
 // precedence.
 func Members(n int) Option { return func(s *settings) { s.members = n } }
 
-// Seeds makes Run test the seeds from 0 to n-1. The default is 500, or 50 with -short. The flags -castaway.seeds and
-// -castaway.seed take precedence.
+// Seeds makes Run test the seeds from 0 to n-1. The default is 500, or 50 with -short. Flags and variables such as
+// -castaway.seeds and CASTAWAY_SEEDS take precedence; see docs/test/many-machines.md.
 func Seeds(n int) Option { return func(s *settings) { s.seeds = n } }
 
 // NoCrashes is for a Raft without persistence. Members are isolated instead of crashed, and their saved state is not

@@ -87,6 +87,10 @@ func newFailure(run *trace.Run) *result {
 func newSeedSearch(t *testing.T, call string, s settings) *seedSearch {
 	t.Helper()
 	search := &seedSearch{t: t, call: call, settings: s, dir: t.TempDir(), suite: gotest.NewSuite[*result](t, s.seeds)}
+	if search.suite.First > faults.FollowUp/2 { // it would soon reach the seeds that stand for follow-ups
+		t.Fatal("rafttest: the first seed is too large: use at most 11 digits")
+	}
+
 	search.program, search.coverage.Unexplored = rebuild(t)
 	search.lastProgress = time.Now()
 	return search
@@ -216,7 +220,8 @@ func (s *seedSearch) spawnWorker(t workerTask) workerResults {
 	}
 
 	var output tail.Buffer
-	run := gotest.Reexec(s.t.Name(), 0)
+	// With the flag, another harness in the same test function does not spend its whole budget in each worker.
+	run := gotest.Reexec(s.t.Name(), 0, gotest.SeedFlag(t.From))
 	run.Path = s.program
 	run.Env = append(run.Env, taskEnv+"="+string(text), "GOTRACEBACK=all")
 	run.Stdout, run.Stderr = &output, &output

@@ -43,8 +43,8 @@ import (
 // Option configures Run.
 type Option func(*runner)
 
-// Seeds makes Run test the seeds from 0 to n-1. The default is 100, or 10 with -short. The flags -castaway.seeds and
-// -castaway.seed take precedence.
+// Seeds makes Run test the seeds from 0 to n-1. The default is 100, or 10 with -short. Flags and variables such as
+// -castaway.seeds and CASTAWAY_SEEDS take precedence; see docs/test/many-machines.md.
 func Seeds(n int) Option { return func(r *runner) { r.seeds = n } }
 
 // Check adds a check that is called at the end of each run. The function's name is reported as the violated property.

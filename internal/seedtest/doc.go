@@ -4,12 +4,13 @@
 //
 // A harness describes each run with an [Outcome], which it embeds in a type of its own:
 //
-//	suite := seedtest.NewSuite[*result](0, 100)
+//	suite := seedtest.NewSuite[*result](seedtest.Plan{Count: 100})
 //	suite.Run(workers, func(seed uint64) { suite.Add(run(seed, nil)) })
 //	if c := suite.Conclude(); c.Verdict == seedtest.Failed {
 //		rerun := func(only seedtest.Selection) *result { return run(c.Cause.Seed, only) }
 //		fmt.Print(seedtest.Shrinker[*result]{Rerun: rerun}.Shrink(ctx, c.Cause))
 //	}
 //
+// [Settings] turns flags and environment variables into the [Plan] of a suite, in the same way for all harnesses.
 // [Suite.Conclude] has the rules for a pass. Package gotest connects a suite to the flags and subtests of go test.
 package seedtest

@@ -14,7 +14,7 @@ import (
 func TestBatchesCoverEachSeedOnce(t *testing.T) {
 	var mu sync.Mutex
 	var batches []string
-	NewSuite[*Outcome](1, 8).RunBatches(4, 3, func(from, to uint64) {
+	NewSuite[*Outcome](Plan{First: 1, Count: 8}).RunBatches(4, 3, func(from, to uint64) {
 		mu.Lock()
 		defer mu.Unlock()
 		batches = append(batches, fmt.Sprint(from, "-", to))
@@ -29,7 +29,7 @@ func TestBatchesCoverEachSeedOnce(t *testing.T) {
 func TestLowestFailureDoesNotDependOnWorkers(t *testing.T) {
 	for _, keepGoing := range []bool{false, true} {
 		for workers := 1; workers <= 8; workers++ {
-			s := NewSuite[*Outcome](0, 100)
+			s := NewSuite[*Outcome](Plan{Count: 100})
 			s.KeepGoing = keepGoing
 			s.Run(workers, func(seed uint64) {
 				o := &Outcome{Seed: seed, Verdict: Passed}
@@ -79,7 +79,7 @@ func TestConclude(t *testing.T) {
 		{"undecided failed passed", Failed, ""},
 		{"failed bug", Bug, ""},
 	} {
-		s := NewSuite[*Outcome](0, 0)
+		s := NewSuite[*Outcome](Plan{})
 		for seed, name := range strings.Fields(test.seeds) {
 			o := outcomes[name]
 			o.Seed = uint64(seed)
@@ -95,7 +95,7 @@ func TestConclude(t *testing.T) {
 }
 
 func TestWarningsAreBounded(t *testing.T) {
-	s := NewSuite[*Outcome](0, 100)
+	s := NewSuite[*Outcome](Plan{Count: 100})
 	s.Run(1, func(seed uint64) { s.Add(&Outcome{Seed: seed, Verdict: Untested, Reason: fmt.Sprint(seed)}) })
 	if warnings := s.Conclude().Warnings; len(warnings) != maxWarnings || !strings.Contains(warnings[0], "97 seeds") {
 		t.Errorf("got %q", warnings)

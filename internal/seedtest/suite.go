@@ -3,8 +3,10 @@ package seedtest
 import (
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/castaway-kv/castaway/internal/english"
 )
@@ -14,21 +16,32 @@ import (
 //
 // A failure cancels all higher seeds. The lower ones still finish, so the lowest failing seed does not depend on the
 // number of workers.
+//
+// Shards take turns: batch k of the plan belongs to shard k mod n. So the batches are those of a single process, and
+// need no upper limit. No suite is empty, which would be a pass that has tested nothing: the first batch starts however
+// short the budget is, and if there are more shards than batches, the extra shards repeat the others.
 type Suite[R Result] struct {
+	Plan
 	// KeepGoing runs all seeds, also after a failure. Set it before Run.
 	KeepGoing bool
 
 	mu sync.Mutex
-	// The seeds in [next, end) have not been handed out yet.
+	// The shard's seeds in [next, end) have not been handed out yet.
 	next, end uint64
-	results   map[uint64]R
+	// started is when the first seed was handed out.
+	started time.Time
+	results map[uint64]R
 	// happened is the set of chosen faults that have taken place in a seed that has passed.
 	happened map[string]bool
 }
 
-// NewSuite returns a suite of count consecutive seeds.
-func NewSuite[R Result](first uint64, count int) *Suite[R] {
-	return &Suite[R]{next: first, end: first + uint64(count), results: map[uint64]R{}, happened: map[string]bool{}}
+// NewSuite returns a suite of the seeds that p selects.
+func NewSuite[R Result](p Plan) *Suite[R] {
+	count := math.MaxUint64 - p.First
+	if p.Count > 0 || p.Budget == 0 {
+		count = min(count, uint64(max(p.Count, 0)))
+	}
+	return &Suite[R]{Plan: p, next: p.First, end: p.First + count, results: map[uint64]R{}, happened: map[string]bool{}}
 }
 
 // Run calls run for each seed, from the given number of goroutines, and waits for all calls. run calls Add.
@@ -38,6 +51,11 @@ func (s *Suite[R]) Run(workers int, run func(seed uint64)) {
 
 // RunBatches is like Run, for ranges [from, to) of at most size seeds.
 func (s *Suite[R]) RunBatches(workers int, size uint64, run func(from, to uint64)) {
+	if s.next < s.end {
+		batches := (s.end-s.next-1)/size + 1
+		s.next += uint64(s.Shard) % batches * size //nolint:gosec // not negative
+	}
+
 	var all sync.WaitGroup
 	for range workers {
 		all.Go(func() {
@@ -54,11 +72,18 @@ func (s *Suite[R]) take(size uint64) (from, to uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	from = s.next
-	if from < s.end {
-		s.next += min(size, s.end-from)
+	if s.started.IsZero() {
+		s.started = time.Now()
+	} else if s.Budget > 0 && time.Since(s.started) >= s.Budget {
+		return 0, 0
 	}
-	return from, s.next
+	if s.next >= s.end {
+		return 0, 0
+	}
+
+	from = s.next
+	s.next += min(size*uint64(max(s.Shards, 1)), s.end-from) //nolint:gosec // positive
+	return from, from + min(size, s.next-from)
 }
 
 // Stop cancels the remaining seeds. It does not interrupt those that a worker has already taken.
@@ -140,7 +165,7 @@ type Conclusion[R Result] struct {
 }
 
 // Conclude assesses the results so far. A suite passes if at least one seed counts as passed, and all others at worst
-// as untested. Otherwise it gets the greatest verdict of its seeds.
+// as untested. Otherwise it gets the greatest verdict of its seeds. It must not be called during Run.
 func (s *Suite[R]) Conclude() (c Conclusion[R]) {
 	var warnings warningList
 	reason := "no seed has run"
@@ -165,6 +190,9 @@ func (s *Suite[R]) Conclude() (c Conclusion[R]) {
 		}
 	}
 	c.Warnings = warnings.format()
+	if s.Budget > 0 && s.Count > 0 && s.next < s.end {
+		c.Warnings = append(c.Warnings, fmt.Sprint("The time was over before seed ", s.next))
+	}
 
 	switch {
 	case c.Verdict.IsFailure():
@@ -181,7 +209,7 @@ func (s *Suite[R]) Conclude() (c Conclusion[R]) {
 
 // ConcludeAlone assesses a run that belongs to no suite.
 func ConcludeAlone[R Result](r R) Conclusion[R] {
-	s := NewSuite[R](0, 0)
+	s := NewSuite[R](Plan{})
 	s.Add(r)
 	return s.Conclude()
 }

@@ -6,7 +6,7 @@ FIREFOX ?= $(or $(shell command -v firefox),firefox-esr)
 SOAK_TEST = go test -count=1 -timeout 3h
 
 soak-fuzz: ## Run the fuzzer for ten minutes (ARGS: other flags of castaway fuzz).
-	go run ./cmd/castaway fuzz $(or $(ARGS),--for 10m)
+	go run ./cmd/castaway fuzz --seed random $(or $(ARGS),--for 10m)
 
 soak-campaign: ## Run the fuzzer until interrupted, resuming the campaign in bin/campaign.
 	go build -o bin/castaway-fuzz ./cmd/castaway

@@ -74,6 +74,16 @@ type Progress struct {
 	// Counts says what has occurred in the runs, and Growth how the coverage has grown. The search uses neither.
 	Counts Counts   `json:"counts,omitempty"`
 	Growth []Sample `json:"growth,omitempty"`
+
+	// The remaining fields describe the process that runs the shard. The campaign only persists them.
+
+	// Version is that of the program.
+	Version string `json:"version,omitempty"`
+	// Jobs is the number of consecutive shards that the process runs. To its user, they are one.
+	Jobs int `json:"jobs,omitempty"`
+	// Spent is the real time of a search that has not reached its limit of time or runs yet, in nanoseconds. It is 0
+	// after that, and without a limit.
+	Spent int64 `json:"unfinished_after_ns,omitempty"`
 }
 
 func (p Progress) clone() Progress {

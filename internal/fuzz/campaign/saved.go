@@ -119,6 +119,8 @@ type Total struct {
 	Violations map[string]int `json:"broken"`
 	// CrossChecks counts the runs whose linearizability verdict was double-checked with the porcupine library.
 	CrossChecks CrossChecks `json:"cross_checks"`
+	// Incomplete has a sentence for each reason why shards are not part of the sum. The caller fills it.
+	Incomplete []string `json:"incomplete,omitempty"`
 	// Counts is the sum of the shards' counts, and Shards holds the states that were added.
 	Counts Counts   `json:"-"`
 	Shards []*State `json:"-"`
@@ -153,6 +155,11 @@ func (t *Total) Add(s *State) error {
 		t.Violations[property] += s.Violations[property]
 	}
 	return nil
+}
+
+// HasFinding reports whether a property was violated without an injected bug.
+func (t *Total) HasFinding() bool {
+	return slices.ContainsFunc(t.Shards, func(s *State) bool { return s.Bug == "" && len(s.Violations) > 0 })
 }
 
 // Properties returns the sorted names of the violated properties.

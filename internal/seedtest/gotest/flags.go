@@ -4,19 +4,24 @@ import (
 	"cmp"
 	"flag"
 	"fmt"
+	"os"
 
 	"github.com/castaway-kv/castaway/internal/seedtest"
 )
 
 var (
 	seedFlag    = flag.Uint64("castaway.seed", 0, "test only this `seed`")
-	seedsFlag   = flag.Int("castaway.seeds", 0, "test the seeds from 0 to `n`-1 (default: set by the test)")
 	membersFlag = flag.Int("castaway.members", 0, "etcdtest, rafttest: use `n` members (default: set by the test)")
 	reportFlag  = flag.String("castaway.report", "", "write the report of the first failure to this `file`")
 	faultsFlag  seedtest.Selection
+	planFlags   seedtest.Settings
 )
 
 func init() {
+	flag.StringVar(&planFlags.Count, "castaway.seeds", "", "test `n` seeds (default: set by the test)")
+	flag.StringVar(&planFlags.First, "castaway.first-seed", "", "begin with this `seed` instead of 0, or with random")
+	flag.StringVar(&planFlags.Shard, "castaway.shard", "", "test only part `i/n` of the seeds, counting from 0")
+	flag.StringVar(&planFlags.Budget, "castaway.for", "", "start seeds for this `time` in each test")
 	flag.Var(&faultsFlag, "castaway.faults",
 		"etcdtest, rafttest: with -castaway.seed, inject only the faults with these `numbers`, such as 2,5, or none")
 }
@@ -25,6 +30,16 @@ func init() {
 func SingleSeed() (seed uint64, ok bool) {
 	flag.Visit(func(f *flag.Flag) { ok = ok || f.Name == "castaway.seed" })
 	return *seedFlag, ok
+}
+
+// readPlan returns the seeds that the flags and the environment select. count is the test's own number of seeds.
+//
+// It is not called during initialization, because go test's cache only notices the variables that a running test reads.
+func readPlan(count int) (seedtest.Plan, error) {
+	if seed, ok := SingleSeed(); ok {
+		return seedtest.Plan{First: seed, Count: 1}, nil
+	}
+	return planFlags.OrEnvironment(os.Getenv).Parse(0, count)
 }
 
 // Members returns the cluster size to test: the value of -castaway.members, or defaultSize if that flag is not set.

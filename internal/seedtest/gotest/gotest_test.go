@@ -38,8 +38,11 @@ func TestChild(t *testing.T) {
 }
 
 func runChild(t *testing.T, flags ...string) (string, error) {
-	cmd := Reexec("TestChild", time.Minute, append(flags, "-child", "-test.parallel=1")...)
-	cmd.Env = append(cmd.Env, "TMPDIR="+t.TempDir())
+	isVariable := func(word string) bool { return word[0] != '-' }
+	cmd := Reexec("TestChild", time.Minute,
+		append(slices.DeleteFunc(slices.Clone(flags), isVariable), "-child", "-test.parallel=1")...)
+	cmd.Env = slices.Concat(cmd.Env, seedtest.NoSettings, []string{"TMPDIR=" + t.TempDir()})
+	cmd.Env = append(cmd.Env, slices.DeleteFunc(flags, func(word string) bool { return !isVariable(word) })...)
 	out, err := cmd.CombinedOutput()
 	return string(out), err
 }
@@ -62,7 +65,18 @@ func TestFlags(t *testing.T) {
 		{flags: "-castaway.seeds=2 -castaway.faults=1", want: command + "-child=true -castaway.seed=1 -castaway.faults=2,5\n"},
 		{flags: "-castaway.report=no/such/directory", want: "(not saved: "},
 		{flags: "-castaway.faults=x", want: "expected the numbers", fails: true},
-		{flags: "-castaway.seeds=-1", want: "no seed to test", fails: true},
+		{flags: "-castaway.seeds=-1", want: "expected a positive number", fails: true},
+		{flags: "-castaway.first-seed=100 -castaway.shard=1/10", want: "[TestChild/seed=101 TestChild/seed=111]"},
+		{flags: "CASTAWAY_FIRST_SEED=5 CASTAWAY_SEEDS=4 CASTAWAY_SHARD=1/2", want: "[TestChild/seed=6 TestChild/seed=8]"},
+		{flags: "CASTAWAY_SEEDS=4 CASTAWAY_SHARD=1/2 -castaway.shard=0/4", want: "[TestChild/seed=0]"},
+		{flags: "CASTAWAY_SHARD=1/2 CASTAWAY_FOR=1h -castaway.seed=4", want: "[TestChild/seed=4]"},
+		{flags: "CASTAWAY_SEED=4 CASTAWAY_FOR=1ns", want: "[TestChild/seed=0"},
+		{flags: "CASTAWAY_SHARD=/4", want: "CASTAWAY_SHARD", fails: true},
+		{flags: "-castaway.shard=0/2 -castaway.for=1ns", want: command + "-child=true -castaway.seed=1 "},
+		{flags: "CASTAWAY_FIRST_SEED=random", want: "TestChild has the random first seed "},
+		{flags: "CASTAWAY_FIRST_SEED=random", want: command + "-child=true -castaway.first-seed="},
+		{flags: "CASTAWAY_FIRST_SEED=random -test.testlogfile=" + os.DevNull, want: "add -count=1", fails: true},
+		{flags: "-castaway.first-seed=18446744073709551615", want: "no seed to test", fails: true},
 	} {
 		out, err := runChild(t, strings.Fields(test.flags)...)
 		if (err != nil) != test.fails || !strings.Contains(out, test.want) {

@@ -20,6 +20,10 @@ import (
 
 // Command returns the go test command line that reruns only the named test, with this process's own flags plus flags.
 func Command(test string, flags ...string) string {
+	if plan, _ := readPlan(0); plan.IsRandom {
+		flags = append([]string{fmt.Sprint("-castaway.first-seed=", plan.First)}, flags...)
+	}
+
 	words := []string{"go test -run", "'" + runPattern(test) + "'"}
 	if info, ok := debug.ReadBuildInfo(); ok {
 		if path, ok := strings.CutSuffix(info.Path, ".test"); ok && path != "command-line-arguments" { // go test FILE
@@ -96,7 +100,7 @@ func inheritFlags(overrides []string) []string {
 		name, _, _ := strings.Cut(strings.TrimPrefix(f, "-"), "=")
 		omit = append(omit, name)
 		if name == "castaway.seed" {
-			omit = append(omit, "castaway.seeds")
+			omit = append(omit, "castaway.seeds", "castaway.first-seed", "castaway.shard", "castaway.for")
 		}
 	}
 	var flags []string

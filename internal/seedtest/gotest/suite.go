@@ -2,20 +2,22 @@
 //
 // A test binary may import more than one of them, and a flag can be defined only once, so the flags live here:
 //
-//	-castaway.seeds=N      test the seeds 0 to N-1
-//	-castaway.seed=N       test only seed N
-//	-castaway.faults=2,5   with -castaway.seed: inject only these faults (etcdtest and rafttest)
-//	-castaway.members=N    use clusters of N members (etcdtest and rafttest)
-//	-castaway.report=FILE  write the report of the first failure to FILE
+//	-castaway.seeds=N       test N seeds (CASTAWAY_SEEDS)
+//	-castaway.first-seed=N  begin with seed N instead of 0, or with "random" (CASTAWAY_FIRST_SEED)
+//	-castaway.shard=I/N     test only part I of N of the seeds (CASTAWAY_SHARD)
+//	-castaway.for=TIME      start seeds for this long in each test (CASTAWAY_FOR)
+//	-castaway.seed=N        test only seed N, and ignore the settings above
+//	-castaway.faults=2,5    with -castaway.seed: inject only these faults (etcdtest and rafttest)
+//	-castaway.members=N     use clusters of N members (etcdtest and rafttest)
+//	-castaway.report=FILE   write the report of the first failure to FILE
 //
-// Flags take precedence over the options in the test's code.
+// Flags take precedence over the variables, and both over the options in the test's code.
 //
 // [Reexec] runs one test in a child process. That isolates code that may crash or hang, and lets a shrinker try a
 // failing test many times without reporting each failure.
 package gotest
 
 import (
-	"cmp"
 	"flag"
 	"fmt"
 	"runtime"
@@ -33,19 +35,26 @@ func DefaultSeeds(n int) int {
 	return n
 }
 
-// NewSuite returns a suite of the seeds from 0 to count-1, unless -castaway.seed or -castaway.seeds selects others.
-// It fails the test if there would be no seed, because an empty test must not pass.
+// NewSuite returns a suite of the seeds from 0 to count-1, unless flags or the environment select others. It fails the
+// test if there would be no seed, because an empty test must not pass.
 func NewSuite[R seedtest.Result](t testing.TB, count int) *seedtest.Suite[R] {
 	t.Helper()
-	count = cmp.Or(*seedsFlag, count)
-	first, isSingle := SingleSeed()
-	if isSingle {
-		count = 1
+	plan, err := readPlan(count)
+	if err != nil {
+		t.Fatal("castaway: ", err)
 	}
 
-	suite := seedtest.NewSuite[R](first, max(count, 0))
-	if suite.End() <= first {
-		t.Fatal("castaway: there is no seed to test: check the option Seeds, -castaway.seeds and -castaway.seed")
+	if plan.IsRandom {
+		// go test asks for this log only if it is going to cache the result.
+		if f := flag.Lookup("test.testlogfile"); f != nil && f.Value.String() != "" {
+			t.Fatal("castaway: go test would cache the result of these random seeds, and never try others: add -count=1")
+		}
+		fmt.Println("castaway:", t.Name(), "has the random first seed", plan.First) // t.Log would need -v
+	}
+
+	suite := seedtest.NewSuite[R](plan)
+	if suite.End() <= plan.First {
+		t.Fatal("castaway: there is no seed to test: check the option Seeds and the first seed")
 	}
 	return suite
 }

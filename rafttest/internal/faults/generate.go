@@ -54,7 +54,8 @@ func Generate(seed uint64, members int) Plan {
 	p.Faults = append(p.Faults, pauses(BaseSeed(seed))...)
 	// A follow-up has the faults of its base seed, and more that wait for a deviation from Figure 2.
 	if seed != BaseSeed(seed) {
-		p.Faults = append(p.Faults, exploitDeviation(newRNG(seed, 1))...)
+		key := BaseSeed(seed) + seed/FollowUp*1_000_000 // another key would change the runs that the guide shows
+		p.Faults = append(p.Faults, exploitDeviation(newRNG(key, 1))...)
 	}
 
 	for i := range p.Faults {
@@ -65,7 +66,9 @@ func Generate(seed uint64, members int) Plan {
 
 // FollowUp is the distance between a seed and its follow-ups. Their runs are the same as the seed's until a member
 // deviates from Figure 2. Then they inject more faults, to turn the deviation into a violation.
-const FollowUp = 1_000_000
+//
+// It leaves room for first seeds such as a date or the ID of a CI run.
+const FollowUp = 1_000_000_000_000
 
 // BaseSeed returns the seed that seed is a follow-up of, or seed itself.
 func BaseSeed(seed uint64) uint64 { return seed % FollowUp }

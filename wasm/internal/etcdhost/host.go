@@ -99,7 +99,7 @@ func (h *Host) execute(ctx context.Context, o *operation, command []byte, r *Res
 	case !started && c.Op == StartCluster && c.Cluster != nil:
 		return h.startCluster(c.Cluster, c.URLs)
 	case c.Op == RunSeeds && c.First != nil:
-		r.Conclusion, err = runSeeds(ctx, o, *c.First, c.Seeds)
+		r.Conclusion, err = runSeeds(ctx, o, &c)
 		return err
 	case started && c.Op == Call && c.Call != nil:
 		return h.call(ctx, o, link{c.Client, c.Member}, c.Call)

@@ -33,9 +33,11 @@ type Command struct {
 	Op Op `json:"op"`
 	// Cluster is for StartCluster.
 	Cluster *ClusterConfig `json:"cluster,omitempty"`
-	// First and Seeds are the first run and the number of seeds, for RunSeeds.
+	// First and Seeds are the first run and the number of seeds, for RunSeeds, unless Environment selects others.
 	First *Trial `json:"first,omitempty"`
 	Seeds int    `json:"seeds,omitempty"`
+	// Environment has entries of the form NAME=VALUE.
+	Environment []string `json:"environment,omitempty"`
 	// Client and Member are the ends of a Call or Socket. Members are numbered from 1.
 	Client string `json:"client,omitempty"`
 	Member int    `json:"member,omitempty"`

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"strings"
 
 	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
 	"github.com/castaway-kv/castaway/internal/seedtest"
@@ -17,7 +18,17 @@ type attemptResult struct {
 }
 
 // runSeeds executes RunSeeds.
-func runSeeds(ctx context.Context, o *operation, first Trial, seeds int) (*Conclusion, error) {
+func runSeeds(ctx context.Context, o *operation, command *Command) (*Conclusion, error) {
+	settings := seedtest.Settings{}.OrEnvironment(command.getenv)
+	plan, err := settings.Parse(command.First.Seed, command.Seeds)
+	if err != nil {
+		return nil, err
+	}
+	// The numbers of JavaScript have 53 bits. Half of them are left for the further seeds.
+	if settings.First != "" && plan.First > 1<<52 {
+		return nil, errors.New("the first seed is too large: use at most 15 digits")
+	}
+
 	attempts := 0
 	run := func(t Trial) *attemptResult {
 		r := &attemptResult{o.runTrial(ctx, t), attempts}
@@ -25,9 +36,9 @@ func runSeeds(ctx context.Context, o *operation, first Trial, seeds int) (*Concl
 		return r
 	}
 
-	suite := seedtest.NewSuite[*attemptResult](first.Seed, seeds)
+	suite := seedtest.NewSuite[*attemptResult](plan)
 	suite.Run(1, func(seed uint64) {
-		r := run(Trial{seed, first.Only})
+		r := run(Trial{seed, command.First.Only})
 		suite.Add(r)
 		if r.Verdict == seedtest.NotRun {
 			suite.Stop()
@@ -47,6 +58,16 @@ func runSeeds(ctx context.Context, o *operation, first Trial, seeds int) (*Concl
 		pass.Passed = append(pass.Passed, r.Seed)
 	}
 	return pass, nil
+}
+
+// getenv returns the value of a variable in c.Environment, or "".
+func (c *Command) getenv(name string) string {
+	for _, entry := range c.Environment {
+		if value, ok := strings.CutPrefix(entry, name+"="); ok {
+			return value
+		}
+	}
+	return ""
 }
 
 // shrink repeats a failed seed with fewer faults, and describes the smallest run that fails in the same way.

@@ -22,6 +22,9 @@ const (
 	StatusUndecided = 3
 	// StatusBug means that Castaway itself is to blame, for example after a panic.
 	StatusBug = 4
+	// StatusEnvironment replaces StatusFailed after a runtime failure of cluster and fuzz, where it would be taken for
+	// a finding.
+	StatusEnvironment ExitStatus = 5
 )
 
 // AbortOnCrash is the annotation of a command that must end with SIGABRT after a crash in a background goroutine. The

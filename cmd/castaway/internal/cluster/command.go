@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"net"
 	"os"
 	"os/exec"
@@ -38,20 +37,20 @@ type options struct {
 	// tokenTTL is in seconds, as in etcd.
 	tokenTTL uint32
 
-	// seed is the first seed, and seeds their number.
-	seed  uint64
-	seeds int
+	// plan is the result of planFlags and the environment. Without a command, its budget is the time to serve.
+	planFlags seedtest.Settings
+	plan      seedtest.Plan
 	// random is set if random faults start without the command start-faults.
 	random    bool
 	skip      faultKinds
 	only      seedtest.Selection
 	faultsFor time.Duration
 
-	duration, timeout, shrinkFor time.Duration
-	jobs                         int
-	verbose                      bool
-	out, save, record            string
-	playground, noOpen           bool
+	timeout, shrinkFor time.Duration
+	jobs               int
+	verbose            bool
+	out, save, record  string
+	playground, noOpen bool
 
 	// file is the scenario in FILE, or nil.
 	file *scenario.Scenario
@@ -90,7 +89,6 @@ func (k *faultKinds) Set(text string) error {
 
 const (
 	defaultOut = "castaway-report"
-	maxSeeds   = 100_000
 	maxJobs    = 256
 	maxMembers = action.MaxMembers
 )
@@ -103,6 +101,9 @@ With COMMAND, start a new cluster for each seed, and run COMMAND with its addres
 in ETCD_ENDPOINTS. Random faults begin after the first request. If COMMAND fails,
 run it again with fewer faults to find those that matter. A seed repeats the
 faults, but not how they interleave with the program's requests.
+
+With COMMAND, the variables CASTAWAY_SEEDS, CASTAWAY_FIRST_SEED, CASTAWAY_SHARD and
+CASTAWAY_FOR stand for --seeds, --seed, --shard and --for.
 
 Without COMMAND, serve until Ctrl-C, and read commands from the standard input:
 
@@ -144,8 +145,10 @@ func NewCommand() *cobra.Command {
 
 func (o *options) addFlags(f *pflag.FlagSet) {
 	f.SortFlags = false
-	f.IntVar(&o.seeds, "seeds", 0, "run COMMAND with this `number` of seeds, from --seed or 1 on")
-	f.Uint64Var(&o.seed, "seed", 0, "inject the random faults of this `seed`")
+	f.StringVar(&o.planFlags.Count, "seeds", "", "run COMMAND with this `number` of seeds, from --seed or 1 on")
+	f.StringVar(&o.planFlags.First, "seed", "", "inject the random faults of this `seed`: a number, or random")
+	f.StringVar(&o.planFlags.Shard, "shard", "", "run only part `i/n` of the seeds, counting from 0")
+	f.StringVar(&o.planFlags.Budget, "for", "", "start seeds for this `time`; without COMMAND, end after it")
 	f.Var(&o.only, "faults", "inject only the seed's faults with these `numbers`, such as 2,5, or none")
 	f.Var(&o.skip, "skip", "inject no random faults of these `kinds`: "+faultKinds(faults.Kinds()).join(", "))
 	f.DurationVar(&o.faultsFor, "faults-for", 0,
@@ -167,7 +170,6 @@ func (o *options) addFlags(f *pflag.FlagSet) {
 	f.Uint32Var(&o.tokenTTL, "auth-token-ttl", 300,
 		"`seconds` after which a member refuses a token that it has not seen")
 
-	f.DurationVar(&o.duration, "for", 0, "without COMMAND: end after this `time`")
 	f.StringVar(&o.save, "save", "", "save the run to this `file`, as a scenario that replays it")
 	f.StringVar(&o.record, "record", "", "write all requests and responses to this `file`, for castaway check")
 	f.BoolVar(&o.playground, "page", false,
@@ -189,6 +191,13 @@ func (o *options) complete(cmd *cobra.Command, args []string) (err error) {
 	}
 
 	isSet := cmd.Flags().Changed
+	settings := o.seedSettings()
+	if o.plan, err = settings.Parse(1, 1); err != nil {
+		return err
+	}
+	isSearch := settings.Count != "" || o.plan.Budget > 0 && len(o.command) > 0
+	o.random = isSearch || settings.First != ""
+
 	if err := o.validate(isSet, len(args) > 0); err != nil {
 		return err
 	}
@@ -199,15 +208,9 @@ func (o *options) complete(cmd *cobra.Command, args []string) (err error) {
 		if o.file, err = cli.ReadScenario(args[0], cmd.InOrStdin()); err != nil {
 			return err
 		}
-	}
-
-	o.random = isSet("seed") || isSet("seeds")
-	switch {
-	case isSet("seed"):
-	case o.file != nil:
-		o.seed = o.file.Config().Seed
-	default:
-		o.seed = 1
+		if settings.First == "" {
+			o.plan.First = o.file.Config().Seed
+		}
 	}
 
 	if len(o.command) == 0 {
@@ -220,20 +223,30 @@ func (o *options) complete(cmd *cobra.Command, args []string) (err error) {
 	if _, err := exec.LookPath(o.command[0]); err != nil {
 		return fmt.Errorf("COMMAND can't be run: %w", err)
 	}
-	if isSet("seeds") && !isSet("out") {
+	if isSearch && !isSet("out") {
 		o.out = defaultOut
 	}
 	if !isSet("faults-for") {
 		o.faultsFor = o.timeout / 2 // a program that only waits for the cluster must not time out
 	}
-	o.seeds = max(o.seeds, 1)
 	o.sharedArgs = slices.Concat(args, formatSharedFlags(cmd.Flags()))
 	return nil
+}
+
+// seedSettings returns the flags that select seeds, completed from the environment. The variables apply neither to a
+// cluster without a command, nor to --seed alone, which is how a failure is repeated.
+func (o *options) seedSettings() seedtest.Settings {
+	f := o.planFlags
+	if len(o.command) == 0 || f.First != "" && f.Count == "" && f.Budget == "" {
+		return f
+	}
+	return f.OrEnvironment(os.Getenv)
 }
 
 // validate rejects values that are out of range, and flags that would have no effect.
 func (o *options) validate(isSet func(flag string) bool, hasFile bool) error {
 	hasCommand := len(o.command) > 0
+	hasManySeeds := hasCommand && o.plan.Count != 1
 	skipsAll := inject.SkipsAll(o.skip)
 	// Faults that start-faults injects have a dot in their number. The others exist only with a seed.
 	selectsFirstRound := len(o.only) > 0 && !strings.Contains(o.only[0], ".")
@@ -244,22 +257,19 @@ func (o *options) validate(isSet func(flag string) bool, hasFile bool) error {
 		invalid bool
 		problem string
 	}{
-		{"seeds timeout shrink-for jobs out verbose", !hasCommand, "needs a command, such as: -- pytest tests/"},
-		{"for", hasCommand, "does not apply to a command: use --timeout or --faults-for"},
-		{"seeds", o.seeds < 1 || o.seeds > maxSeeds, fmt.Sprint("must be from 1 to ", maxSeeds)},
-		{"seed", o.seed > math.MaxUint64-maxSeeds, "is too large"},
+		{"seeds shard timeout shrink-for jobs out verbose", !hasCommand, "needs a command, such as: -- pytest tests/"},
+		{"shard", !hasManySeeds, "needs several seeds: add --seeds or --for"},
 		{"jobs", o.jobs < 1 || o.jobs > maxJobs, fmt.Sprint("must be from 1 to ", maxJobs)},
 		{"members", o.members < 1 || o.members > maxMembers, fmt.Sprint("must be from 1 to ", maxMembers)},
 		{"members", hasFile, "does not apply to FILE: write a line such as `members 5` there"},
 		{"auth-token-ttl", o.tokenTTL == 0, "must be positive"},
 		{"timeout", o.timeout <= 0, "must be positive"},
-		{"for", o.duration <= 0, "must be positive"},
 		{"faults-for", o.faultsFor <= 0, "must be positive"},
 		{"shrink-for", o.shrinkFor < 0, "must not be negative"},
 		{"skip", skipsAll, "leaves no kind of fault: for a run without faults, omit --seed and --seeds"},
-		{"faults", o.seeds > 1, "selects faults of one seed: use --seed instead of --seeds"},
-		{"faults", selectsFirstRound && !isSet("seed") && !isSet("seeds"), "needs --seed"},
-		{"save record page", o.seeds > 1, "applies to one run: use --seed instead of --seeds"},
+		{"faults", hasManySeeds, "selects faults of one seed: use --seed instead of --seeds"},
+		{"faults", selectsFirstRound && !o.random, "needs --seed"},
+		{"save record page", hasManySeeds, "applies to one run: use --seed instead of --seeds"},
 		{"port", o.port != 0 && o.jobs > 1, "can't be shared by several --jobs"},
 		{"verbose", o.jobs > 1, "would mix the output of several --jobs"},
 		{"addr", !isHost(o.addr), "must be an IP address or a host name, without a port"},
@@ -288,7 +298,7 @@ func isHost(s string) bool {
 
 // formatSharedFlags returns the flags that were set, except for those that select runs or say where output goes.
 func formatSharedFlags(f *pflag.FlagSet) (args []string) {
-	omitted := strings.Fields("seed seeds faults jobs shrink-for out save record page no-open verbose")
+	omitted := strings.Fields("seed seeds shard for faults jobs shrink-for out save record page no-open verbose")
 	f.Visit(func(flag *pflag.Flag) {
 		if !slices.Contains(omitted, flag.Name) {
 			args = append(args, "--"+flag.Name+"="+flag.Value.String())
@@ -303,6 +313,9 @@ func (o *options) run(cmd *cobra.Command) error {
 		return err
 	}
 	defer o.tls.removeFiles()
+	if o.plan.IsRandom {
+		printf(cmd.OutOrStdout(), "castaway: the random first seed is %d\n", o.plan.First)
+	}
 
 	var status cli.ExitStatus
 	var err error
@@ -313,7 +326,7 @@ func (o *options) run(cmd *cobra.Command) error {
 	}
 	if err != nil {
 		printf(cmd.ErrOrStderr(), "%v\n", err)
-		return statusEnvironment
+		return cli.StatusEnvironment
 	}
 	return status
 }

@@ -18,7 +18,7 @@ import (
 func (o *options) serve(ctx context.Context, console io.Reader, out io.Writer) (cli.ExitStatus, error) {
 	ignoreTerminalStops()
 	log := newEventLog()
-	s, err := newSession(ctx, o, trial{o.seed, o.only}, log)
+	s, err := newSession(ctx, o, trial{o.plan.First, o.only}, log)
 	if err != nil {
 		return 0, err
 	}
@@ -34,8 +34,8 @@ func (o *options) serve(ctx context.Context, console io.Reader, out io.Writer) (
 
 	flush := log.start(out)
 	var expired <-chan time.Time
-	if o.duration > 0 {
-		expired = time.After(o.duration)
+	if o.plan.Budget > 0 {
+		expired = time.After(o.plan.Budget)
 	}
 	go s.runConsole(console)
 	select {

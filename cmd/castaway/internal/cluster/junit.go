@@ -42,7 +42,7 @@ func formatJUnitTime(d time.Duration) string { return fmt.Sprintf("%.3f", d.Seco
 
 func (s *suite) writeJUnit(w io.Writer) error {
 	suite := junitSuite{
-		Name: shellJoin(s.command), Tests: s.seeds, Time: formatJUnitTime(time.Since(s.started)),
+		Name: shellJoin(s.command), Tests: len(s.Results()), Time: formatJUnitTime(time.Since(s.started)),
 		Timestamp: s.started.UTC().Format("2006-01-02T15:04:05"),
 	}
 

@@ -86,8 +86,10 @@ func (s *suite) formatProgress(r *result, finished int64) string {
 	text += r.Summary.String()
 
 	switch {
-	case s.seeds > 1:
-		return fmt.Sprintf("[%d/%d] seed %d %s", finished, s.seeds, r.Seed, text)
+	case s.Count == 0 || s.Shards > 1:
+		return fmt.Sprintf("[%d] seed %d %s", finished, r.Seed, text)
+	case s.Count > 1:
+		return fmt.Sprintf("[%d/%d] seed %d %s", finished, s.Count, r.Seed, text)
 	case s.random:
 		return fmt.Sprintf("castaway: seed %d %s", r.Seed, text)
 	}

@@ -28,9 +28,6 @@ var exitStatus = map[seedtest.Verdict]cli.ExitStatus{
 	seedtest.Bug:       cli.StatusBug,
 }
 
-// statusEnvironment is the exit status if the cluster or COMMAND can't start, or a file can't be written.
-const statusEnvironment cli.ExitStatus = 5
-
 // result is the outcome of a session.
 type result struct {
 	inject.Result

@@ -60,7 +60,7 @@ func mustParse(t *testing.T, line, statements string) *options {
 func startSession(t *testing.T, line, statements string) *session {
 	t.Helper()
 	o := mustParse(t, line, statements)
-	s, err := newSession(t.Context(), o, trial{o.seed, o.only}, newEventLog())
+	s, err := newSession(t.Context(), o, trial{o.plan.First, o.only}, newEventLog())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,17 +94,18 @@ func TestInvalidFlags(t *testing.T) {
 		"--seeds 3 pytest tests":               "put -- before a command",
 		"--seeds 3 pytest":                     "--seeds needs a command",
 		"--seeds 3 --":                         "expected a command after --",
-		"--seeds 0 -- COMMAND":                 "--seeds must be from 1",
+		"--seeds 0 -- COMMAND":                 "expected a positive number",
 		"--seeds 2 --faults 1 -- COMMAND":      "--faults selects faults of one seed",
 		"--seeds 2 --save x -- COMMAND":        "--save applies to one run",
 		"--seed 1 --faults 1,x":                "expected the numbers of faults",
 		"--seed 1 --faults 2.0":                "expected the numbers of faults",
 		"--faults 2":                           "--faults needs --seed",
 		"--save nowhere/run":                   "there is no directory nowhere",
-		"--seed -1":                            "invalid argument",
+		"--seed -1":                            "expected a number or random",
 		"--skip nonsense":                      "nonsense",
-		"--for 1s -- COMMAND":                  "--for does not apply",
-		"--for -1s":                            "--for must be positive",
+		"--shard 0/2 -- COMMAND":               "--shard needs several seeds",
+		"--for 1s --save x -- COMMAND":         "--save applies to one run",
+		"--for -1s":                            "expected a time",
 		"--timeout 0s -- COMMAND":              "--timeout must be positive",
 		"--jobs 2 --port 2379 -- COMMAND":      "--port can't be shared",
 		"--members 5 FILE":                     "--members does not apply to FILE",

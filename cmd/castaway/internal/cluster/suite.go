@@ -46,7 +46,7 @@ type suite struct {
 
 func newSuite(o *options, stdout, stderr io.Writer) *suite {
 	s := &suite{
-		options: o, Suite: seedtest.NewSuite[*result](o.seed, o.seeds),
+		options: o, Suite: seedtest.NewSuite[*result](o.plan),
 		printer: newPrinter(stdout, stderr), started: time.Now(),
 	}
 	s.KeepGoing = true
@@ -90,6 +90,8 @@ func (s *suite) run(ctx context.Context) (cli.ExitStatus, error) {
 	return status, err
 }
 
+const maxListedSeeds = 100_000
+
 // runSeed runs COMMAND with the faults of a seed, and records the result.
 func (s *suite) runSeed(ctx context.Context, seed uint64) {
 	r := s.runTrial(ctx, trial{seed, s.only}, fmt.Sprint("seed ", seed), func(*result) string {
@@ -97,6 +99,11 @@ func (s *suite) runSeed(ctx context.Context, seed uint64) {
 	})
 	r.Seed = seed
 	s.Add(r)
+
+	// After an interrupt, the remaining seeds are listed as not run, unless there are too many.
+	if ctx.Err() != nil && (s.Count == 0 || s.Count > maxListedSeeds) {
+		s.Stop()
+	}
 
 	if r.Verdict != seedtest.NotRun {
 		s.printer.printf("%s\n", s.formatProgress(r, s.finished.Add(1)))
@@ -261,11 +268,11 @@ func (s *suite) runCommand(ctx context.Context, session *session, output io.Writ
 	if s.playground {
 		session.openPlayground(s.printer)
 	}
-	return runProcess(ctx, s.command, session.environment(), output)
+	return runProcess(ctx, s.command, append(session.environment(), seedtest.NoSettings...), output)
 }
 
 // streamsOutput reports whether the output of COMMAND is printed at once, rather than after a failure.
-func (s *suite) streamsOutput() bool { return s.verbose || s.seeds == 1 && !s.isShrinking() }
+func (s *suite) streamsOutput() bool { return s.verbose || s.Count == 1 && !s.isShrinking() }
 
 // mainFailure returns the run that decides the exit status, or nil if there is nothing to show. Among equals it is the
 // shortest run, which is the easiest to read and to shrink.
@@ -301,8 +308,8 @@ func (s *suite) conclude() (seedtest.Verdict, string) {
 	}
 
 	tally := c.Verdict.String()
-	if s.seeds > 1 {
-		tally = fmt.Sprintf("%d seeds: %s", s.seeds, strings.Join(parts, ", "))
+	if s.Count != 1 {
+		tally = fmt.Sprintf("%s: %s", english.Count(len(s.Results()), "seed"), strings.Join(parts, ", "))
 	}
 	return c.Verdict, strings.Join(append([]string{tally}, c.Warnings...), "\n")
 }

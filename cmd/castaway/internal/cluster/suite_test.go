@@ -91,6 +91,8 @@ func TestSuite(t *testing.T) {
 		// junit counts failures, errors and skipped cases.
 		junit [3]int
 	}{
+		{"a shard", "--seeds 5 --shard 1/3", putThen(10, pass), cli.StatusOK, `\[1\] seed 2 .*\[2\] seed 5 .*2 seeds: 2 passed`, [3]int{}},
+		{"until the time is over", "--for 5s", putThen(10, pass), cli.StatusOK, `\[1\] seed 1 .*1 seed: 1 passed\n`, [3]int{}},
 		{"passes", "--seeds 3 --jobs 2", putThen(10, pass), cli.StatusOK, `\[3/3\].*3 seeds: 3 passed\n`, [3]int{}},
 		{"no seeds", "", putThen(1, pass), cli.StatusOK, `the output of seed 1\n`, [3]int{}},
 		{

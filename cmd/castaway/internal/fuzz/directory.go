@@ -106,7 +106,7 @@ func (d *campaignDir) loadState(c *campaign.Campaign) (*campaign.State, error) {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, nil
-	case errors.Is(err, errDamaged):
+	case errors.Is(err, errDamaged), errors.Is(err, errOtherVersion):
 		return nil, d.quarantine(name, err, "the shard starts again with the corpus; findings are kept")
 	case err != nil:
 		return nil, cli.Failure(err)
@@ -190,6 +190,9 @@ func (d *campaignDir) warn(format string, args ...any) {
 // errDamaged is returned when a fuzzing shard's state file can't be parsed or fails validation.
 var errDamaged = errors.New("the file is damaged")
 
+// errOtherVersion is returned for a state whose runs say nothing about this version of the code.
+var errOtherVersion = errors.New("it is from another version")
+
 // readState reads a fuzzing shard's saved state from fileName. If the contents are invalid, the error wraps
 // errDamaged.
 func readState(fileName string) (*campaign.State, error) {
@@ -205,6 +208,9 @@ func readState(fileName string) (*campaign.State, error) {
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w: %w", fileName, errDamaged, err)
+	}
+	if saved.Version != cli.Version() {
+		return nil, fmt.Errorf("%s: %w, %q instead of %q", fileName, errOtherVersion, saved.Version, cli.Version())
 	}
 	return &saved, nil
 }

@@ -5,10 +5,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
-	"strconv"
 	"strings"
 	"time"
 
@@ -17,18 +17,20 @@ import (
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/internal/fuzz/campaign"
 	"github.com/castaway-kv/castaway/internal/fuzz/generate"
+	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // fuzzFlags holds the flags of castaway fuzz.
 type fuzzFlags struct {
-	profile, bug, out, shard  string
-	report                    string
-	duration, saveEvery       time.Duration
-	runs, jobs, maxShrinkRuns int
-	crossCheck                int
-	seed                      uint64
-	json, quiet               bool
+	profile, bug, out, report       string
+	saveEvery                       time.Duration
+	jobs, maxShrinkRuns, crossCheck int
+	json, quiet                     bool
+	// plan is the result of planFlags and the environment. Its first seed is that of the campaign, and its count is the
+	// number of runs of this process.
+	planFlags seedtest.Settings
+	plan      seedtest.Plan
 }
 
 // maxJobs bounds --jobs, because each job keeps a corpus in memory.
@@ -53,26 +55,30 @@ jobs, a resumed search generates exactly the same runs as an uninterrupted one.
 At the end, campaign.html in that directory shows the findings, the growth of the
 coverage, how often each fault and event occurred, and what was never reached.
 
+The variables CASTAWAY_SEEDS, CASTAWAY_FIRST_SEED, CASTAWAY_SHARD and CASTAWAY_FOR
+stand for --seeds, --seed, --shard and --for. See docs/test/many-machines.md.
+
 Exit status: 0 if no property was violated, or the injected bug was found; 1 if a
-property was violated, the bug was not found, or the results can't be written; 2 for
-invalid input.`,
+property was violated, also before a restart, or the bug was not found; 2 for invalid
+input; 5 if files can't be read or written; 130 or 143 if a signal came before the
+end of --for or --seeds.`,
 		Example: "  castaway fuzz --for 10m --out campaign\n  castaway fuzz --bug commit-old-term --for 1m",
 		Args:    cli.ArgCount(0, 0),
-		RunE:    func(cmd *cobra.Command, _ []string) error { return runFuzz(cmd, &flags) },
+		RunE:    func(cmd *cobra.Command, _ []string) error { return separateFailures(cmd, runFuzz(cmd, &flags)) },
 	}
 
 	f := cmd.Flags()
 	f.StringVar(&flags.profile, "profile", "everything",
 		"`name` of the fault profile: "+strings.Join(profileNames(), ", "))
 	f.StringVar(&flags.bug, "bug", "", "`name` of a bug to inject")
-	f.DurationVar(&flags.duration, "for", 0, "stop after this `time`, such as 10m (default: when interrupted)")
-	f.IntVar(&flags.runs, "seeds", 0, "stop after this `number` of runs")
+	f.StringVar(&flags.planFlags.Budget, "for", "", "stop after this `time`, such as 10m (default: when interrupted)")
+	f.StringVar(&flags.planFlags.Count, "seeds", "", "stop after this `number` of runs")
 	f.IntVar(&flags.jobs, "jobs", runtime.GOMAXPROCS(0), "`number` of parallel runs")
 	f.StringVar(&flags.out, "out", "", "save the corpus, findings and state in this `directory`")
 	f.StringVar(&flags.report, "report", "", "write an HTML report to this `file` (default: "+reportFile+" in --out)")
 	f.DurationVar(&flags.saveEvery, "save-every", 10*time.Second, "with --out, save the state at this `interval`")
-	f.StringVar(&flags.shard, "shard", "0/1", "run shard `i/n` of the campaign, counting from 0")
-	f.Uint64Var(&flags.seed, "seed", 0, "`number` that selects the runs of the campaign")
+	f.StringVar(&flags.planFlags.Shard, "shard", "", "run shard `i/n` of the campaign, counting from 0")
+	f.StringVar(&flags.planFlags.First, "seed", "", "`number` that selects the runs of the campaign, or random")
 	f.IntVar(&flags.maxShrinkRuns, "shrink", 20_000, "maximum number of `runs` for shrinking one finding")
 	f.IntVar(&flags.crossCheck, "cross-check", campaign.DefaultCrossCheckEvery,
 		"also check every `n`-th run with porcupine; 0 for none")
@@ -93,6 +99,12 @@ func profileNames() (names []string) {
 // runFuzz implements castaway fuzz: it runs one campaign shard per --jobs in parallel, and prints a summary.
 func runFuzz(cmd *cobra.Command, flags *fuzzFlags) error {
 	debug.SetGCPercent(fuzzGCPercent)
+	plan, err := flags.planFlags.OrEnvironment(os.Getenv).Parse(0, 0)
+	if err != nil {
+		return err
+	}
+	flags.plan = plan
+
 	campaigns, dir, err := openCampaigns(cmd.ErrOrStderr(), flags)
 	if err != nil {
 		return err
@@ -100,18 +112,27 @@ func runFuzz(cmd *cobra.Command, flags *fuzzFlags) error {
 	if dir != nil {
 		defer dir.unlock()
 	}
+	if plan.IsRandom {
+		cmd.PrintErrln("the random seed of the campaign is", plan.First)
+	}
+
+	// A search that was stopped early continues with the rest of its time.
+	spent := time.Duration(campaigns[0].Spent)
+	if spent >= plan.Budget {
+		spent = 0
+	}
 
 	cli.SetGracefulShutdown(true)
 	ctx, cancel := context.WithCancel(cmd.Context())
 	defer cancel()
-	if flags.duration > 0 {
-		ctx, cancel = context.WithTimeout(ctx, flags.duration)
+	if plan.Budget > 0 {
+		ctx, cancel = context.WithTimeout(ctx, plan.Budget-spent)
 		defer cancel()
 	}
 
 	s := &search{
 		flags: flags, dir: dir, out: cmd.OutOrStdout(), stderr: cmd.ErrOrStderr(),
-		progress: cli.NewProgress(cmd.ErrOrStderr(), flags.quiet), started: time.Now(),
+		progress: cli.NewProgress(cmd.ErrOrStderr(), flags.quiet), started: time.Now(), spentBefore: spent,
 	}
 	s.interrupted = func() bool { return cmd.Context().Err() != nil }
 	err = s.run(ctx, cancel, campaigns)
@@ -119,7 +140,12 @@ func runFuzz(cmd *cobra.Command, flags *fuzzFlags) error {
 	if err != nil {
 		return err
 	}
-	return s.finish(campaigns)
+
+	err = s.finish(campaigns)
+	if s.hasLimit() && s.interrupted() && !cli.IsFailure(err) {
+		return context.Cause(cmd.Context()) // or else a scheduler would take an evicted shard for finished
+	}
+	return err
 }
 
 // validate returns an error that names the first invalid flag.
@@ -137,29 +163,23 @@ func (f *fuzzFlags) validate() error {
 	switch {
 	case f.jobs < 1 || f.jobs > maxJobs:
 		return fmt.Errorf("--jobs: expected a number from 1 to %d, found %d", maxJobs, f.jobs)
-	case f.runs < 0:
-		return fmt.Errorf("--seeds: expected a positive number of runs, or 0 for no limit, found %d", f.runs)
 	case f.maxShrinkRuns < 1:
 		return fmt.Errorf("--shrink: expected a positive number of runs, found %d", f.maxShrinkRuns)
 	case f.crossCheck < 0:
 		return fmt.Errorf("--cross-check: expected a positive number, or 0 to disable it, found %d", f.crossCheck)
-	case f.duration < 0:
-		return fmt.Errorf("--for: expected a time such as 10m, found %v", f.duration)
 	case f.saveEvery <= 0:
 		return fmt.Errorf("--save-every: expected a time such as 10s, found %v", f.saveEvery)
 	}
 	return nil
 }
 
-// parseShard parses a --shard value of the form "index/count", where 0 <= index < count.
-func parseShard(text string) (index, count int, err error) {
-	i, n, _ := strings.Cut(text, "/")
-	index, err1 := strconv.Atoi(i)
-	count, err2 := strconv.Atoi(n)
-	if err1 != nil || err2 != nil || index < 0 || index >= count {
-		return 0, 0, fmt.Errorf("--shard: expected i/n with i from 0 to n-1, such as 0/4, found %q", text)
+// separateFailures gives errors of the environment an exit status of their own. They must not be taken for findings.
+func separateFailures(cmd *cobra.Command, err error) error {
+	if !cli.IsFailure(err) {
+		return err
 	}
-	return index, count, nil
+	cmd.PrintErrln(err)
+	return cli.StatusEnvironment
 }
 
 // openCampaigns creates or resumes one campaign shard per --jobs. It also returns the locked --out directory, or nil
@@ -169,10 +189,7 @@ func openCampaigns(stderr io.Writer, flags *fuzzFlags) ([]*campaign.Campaign, *c
 		return nil, nil, err
 	}
 	profile, _ := generate.FindProfile(flags.profile)
-	part, parts, err := parseShard(flags.shard)
-	if err != nil {
-		return nil, nil, err
-	}
+	plan := flags.plan
 
 	// Each job is a shard of its own, so --shard i/n selects --jobs consecutive shards.
 	var list []*campaign.Campaign
@@ -180,8 +197,8 @@ func openCampaigns(stderr io.Writer, flags *fuzzFlags) ([]*campaign.Campaign, *c
 		list = append(list, &campaign.Campaign{
 			Profile:         &profile,
 			Bug:             flags.bug,
-			Seed:            flags.seed,
-			Shard:           campaign.Shard{I: part*flags.jobs + i, N: parts * flags.jobs},
+			Seed:            plan.First,
+			Shard:           campaign.Shard{I: plan.Shard*flags.jobs + i, N: plan.Shards * flags.jobs},
 			CrossCheckEvery: flags.crossCheck,
 		})
 	}
@@ -224,7 +241,7 @@ func (s *search) finish(campaigns []*campaign.Campaign) error {
 		return reportErr
 	}
 
-	if wanted := s.flags.bug != ""; wanted != (s.found > 0) || s.castawayBug {
+	if wanted := s.flags.bug != ""; wanted != (s.found > 0) || s.castawayBug || total.HasFinding() {
 		return cli.ErrCheckFailed
 	}
 	return nil
@@ -305,7 +322,10 @@ func formatTotal(t *campaign.Total) string {
 		t.Runs, t.Simulated, t.Features, t.Undecided)
 	text += fmt.Sprintf("porcupine: %d agreed, %d disagreed, %d out of budget, %d not compared\n",
 		t.CrossChecks.Agreed, t.CrossChecks.Disagreed, t.CrossChecks.OutOfBudget, t.CrossChecks.NotCompared)
-	if len(t.Violations) == 0 {
+	for _, reason := range t.Incomplete {
+		text += "incomplete: " + reason + "\n"
+	}
+	if len(t.Violations) == 0 && len(t.Incomplete) == 0 {
 		return text + "violations: none\n"
 	}
 	for _, property := range t.Properties() {

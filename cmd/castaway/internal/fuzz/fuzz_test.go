@@ -15,6 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/internal/fuzz/campaign"
 	"github.com/castaway-kv/castaway/internal/fuzz/generate"
+	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -33,7 +34,7 @@ func TestNothingFoundIsLost(t *testing.T) {
 
 func searchOnFullDisk(t *testing.T, room int, canPrint bool) {
 	var stdout, stderr bytes.Buffer
-	flags := &fuzzFlags{profile: "everything", bug: "quorum-miscounted", shard: "0/1", out: t.TempDir(), jobs: 1, runs: 50, maxShrinkRuns: 100, saveEvery: time.Hour}
+	flags := &fuzzFlags{profile: "everything", bug: "quorum-miscounted", out: t.TempDir(), jobs: 1, plan: seedtest.Plan{Count: 50, Shards: 1}, maxShrinkRuns: 100, saveEvery: time.Hour}
 	campaigns, dir, err := openCampaigns(&stderr, flags)
 	if err != nil {
 		t.Fatal(err)
@@ -107,7 +108,7 @@ func TestSplitRuns(t *testing.T) {
 // A panic is saved, shrunk and reported, and the campaign continues.
 func TestPanicIsAFinding(t *testing.T) {
 	var out bytes.Buffer
-	flags := &fuzzFlags{profile: "disks", shard: "0/1", out: t.TempDir(), jobs: 1, runs: 20, maxShrinkRuns: 300, saveEvery: time.Hour}
+	flags := &fuzzFlags{profile: "disks", out: t.TempDir(), jobs: 1, plan: seedtest.Plan{Count: 20, Shards: 1}, maxShrinkRuns: 300, saveEvery: time.Hour}
 	campaigns, dir, err := openCampaigns(&out, flags)
 	if err != nil {
 		t.Fatal(err)
@@ -123,7 +124,7 @@ func TestPanicIsAFinding(t *testing.T) {
 		Tolerates: func(action.Action) bool { return true },
 	}
 	s := &search{flags: flags, dir: dir, out: &out, stderr: &out, progress: &cli.Progress{}, interrupted: func() bool { return false }}
-	if err := s.run(t.Context(), func() {}, campaigns); err != nil || s.runs != flags.runs || len(s.reported) == 0 {
+	if err := s.run(t.Context(), func() {}, campaigns); err != nil || s.runs != flags.plan.Count || len(s.reported) == 0 {
 		t.Fatalf("%d runs, %d findings: %v", s.runs, len(s.reported), err)
 	}
 	if err := s.finish(campaigns); err == nil || !strings.Contains(out.String(), "violations: NoPanic in") {

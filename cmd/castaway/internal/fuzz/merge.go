@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -19,37 +21,52 @@ func newFuzzMergeCommand() *cobra.Command {
 	var asJSON bool
 	var into string
 	cmd := &cobra.Command{
-		Use:     "merge DIR…",
-		Short:   "Combine the results of a sharded campaign",
+		Use:   "merge DIR…",
+		Short: "Combine the results of a sharded campaign",
+		Long: `Add up the shards of a campaign. The exit status is 1 if a property was violated, or
+else 3 if a shard is missing, unfinished or from another version.`,
 		Example: "  castaway fuzz merge shard-0 shard-1 --into all",
 		Args:    cli.ArgCount(1, -1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			total, err := merge(args, into)
-			if err != nil {
-				return err
-			}
-
-			text := formatTotal(total)
-			if into != "" {
-				report := filepath.Join(into, reportFile)
-				if err := (&campaignReport{total: total}).save(report, into); err != nil {
-					return err
-				}
-				text += "report: " + report + "\n"
-			}
-
-			if asJSON {
-				err = json.NewEncoder(cmd.OutOrStdout()).Encode(total)
-			} else {
-				_, err = fmt.Fprint(cmd.OutOrStdout(), text)
-			}
-			return cli.Failure(err)
+			return separateFailures(cmd, runMerge(cmd.OutOrStdout(), args, into, asJSON))
 		},
 	}
 
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the result as JSON")
 	cmd.Flags().StringVar(&into, "into", "", "copy all corpora and findings to this `directory`, and write a report")
 	return cmd
+}
+
+// runMerge implements castaway fuzz merge.
+func runMerge(out io.Writer, dirs []string, into string, asJSON bool) error {
+	total, err := merge(dirs, into)
+	if err != nil {
+		return err
+	}
+
+	text := formatTotal(total)
+	if into != "" {
+		report := filepath.Join(into, reportFile)
+		if err := (&campaignReport{total: total}).save(report, into); err != nil {
+			return err
+		}
+		text += "report: " + report + "\n"
+	}
+
+	if asJSON {
+		err = json.NewEncoder(out).Encode(total)
+	} else {
+		_, err = fmt.Fprint(out, text)
+	}
+	switch {
+	case err != nil:
+		return cli.Failure(err)
+	case total.HasFinding():
+		return cli.ErrCheckFailed
+	case len(total.Incomplete) > 0:
+		return cli.ErrUndecided
+	}
+	return nil
 }
 
 // merge returns the combined statistics of all campaign shards saved in dirs. If destDir is not "", it also copies
@@ -72,13 +89,50 @@ func merge(dirs []string, destDir string) (*campaign.Total, error) {
 			return nil, cli.Failure(err)
 		}
 	}
+	total.Incomplete = append(total.Incomplete, describeMissing(total.Shards)...)
 	return &total, nil
+}
+
+// describeMissing returns a sentence for each campaign among states that lacks shards. It numbers them as --shard does:
+// a shard is there if all jobs of one process have finished. Machines may differ in their number of jobs.
+func describeMissing(states []*campaign.State) (sentences []string) {
+	missing := map[string][]int{}
+	finishedJobs := map[string]int{}
+	for _, s := range states {
+		jobs := max(s.Jobs, 1)
+		shard, shards := s.Shard/jobs, s.Shards/jobs
+		name := fmt.Sprintf("%d shards with profile %s, bug %q and seed %d", shards, s.Profile, s.Bug, s.Seed)
+		if missing[name] == nil {
+			for i := range shards {
+				missing[name] = append(missing[name], i)
+			}
+		}
+
+		process := fmt.Sprintln(name, shard, jobs)
+		if s.Spent == 0 {
+			finishedJobs[process]++
+		}
+		if finishedJobs[process] == jobs {
+			missing[name] = slices.DeleteFunc(missing[name], func(i int) bool { return i == shard })
+		}
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(missing)) {
+		if list := missing[name]; len(list) > 0 {
+			sentences = append(sentences, fmt.Sprintf("of the %s, these are missing or unfinished: %v", name, list))
+		}
+	}
+	return sentences
 }
 
 // mergeShard adds the statistics in a shard's stateFile to total. fileByShard records the shards added so far, so that
 // duplicates are rejected.
 func mergeShard(total *campaign.Total, stateFile string, fileByShard map[string]string) error {
 	saved, err := readState(stateFile)
+	if errors.Is(err, errOtherVersion) {
+		total.Incomplete = append(total.Incomplete, err.Error())
+		return nil
+	}
 	if errors.Is(err, errDamaged) {
 		return fmt.Errorf("%w: move it away to add up the others", err)
 	}

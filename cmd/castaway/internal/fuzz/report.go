@@ -126,6 +126,8 @@ func (r *campaignReport) writeSummary(w *markup.Writer) {
 	switch {
 	case failed > 0 || slices.ContainsFunc(r.findings, func(f listedFinding) bool { return f.label != undecidedLabel }):
 		w.Verdict("violation", "violations found", detail)
+	case len(t.Incomplete) > 0:
+		w.Verdict("undecided", "incomplete", strings.Join(t.Incomplete, "; "))
 	case t.Undecided > 0:
 		w.Verdict("undecided", "no violation, but not every run was decided", detail)
 	case t.Runs == 0:

@@ -24,6 +24,8 @@ type search struct {
 	out, stderr io.Writer
 	progress    *cli.Progress
 	started     time.Time
+	// spentBefore is the part of --for that earlier processes have used.
+	spentBefore time.Duration
 	// interrupted reports whether fuzzing was stopped by a signal, rather than by the --for time limit.
 	interrupted func() bool
 
@@ -61,7 +63,7 @@ const (
 // run runs each campaign shard in its own goroutine, until --seeds runs are done or ctx is canceled. An error in any
 // shard calls cancel.
 func (s *search) run(ctx context.Context, cancel func(), campaigns []*campaign.Campaign) error {
-	shares := splitRuns(s.flags.runs, campaigns)
+	shares := splitRuns(s.flags.plan.Count, campaigns)
 	errs := make([]error, len(campaigns))
 	var wait sync.WaitGroup
 	for i := range campaigns {
@@ -98,12 +100,13 @@ func splitRuns(totalRuns int, campaigns []*campaign.Campaign) []int {
 // runJob executes up to maxRuns runs of c (unlimited if negative), reports violations, and saves c periodically and on
 // return. It calls cancel once the injected bug is found.
 func (s *search) runJob(ctx context.Context, cancel func(), c *campaign.Campaign, maxRuns int) (err error) {
-	defer func() { err = errors.Join(err, s.save(c)) }()
-	c.Stop = func() bool { return ctx.Err() != nil }
+	defer func() { err = errors.Join(err, s.save(c, err == nil && !s.interrupted())) }()
+	// However short the time is, the first run finishes. Otherwise a pass might have tested nothing.
+	c.Stop = func() bool { return errors.Is(ctx.Err(), context.Canceled) || ctx.Err() != nil && c.Runs > 0 }
 	c.OnUndecided = func(f *campaign.Finding) error { return s.reportUndecided(c, f) }
 
 	saved := time.Now()
-	for made := 0; made != maxRuns && ctx.Err() == nil; made++ {
+	for made := 0; made != maxRuns && !c.Stop(); made++ {
 		before := c.Simulated
 		kept := len(c.Corpus)
 		found, err := c.Step()
@@ -127,21 +130,29 @@ func (s *search) runJob(ctx context.Context, cancel func(), c *campaign.Campaign
 		switch {
 		case time.Since(saved) > s.flags.saveEvery:
 			saved = time.Now()
-			err = s.save(c)
+			err = s.save(c, false)
 		case s.dir != nil && len(c.Corpus) != kept:
 			err = s.dir.saveCorpus(c) // save new entries now, so that little is left to write after an interrupt
 		}
 		if err != nil {
-			break // the deferred save tries again and reports the error
+			return cli.Failure(err)
 		}
 	}
 	return nil
 }
 
+// hasLimit reports whether the search is meant to end by itself, rather than by a signal.
+func (s *search) hasLimit() bool { return s.flags.plan.Budget > 0 || s.flags.plan.Count > 0 }
+
 // save persists shard c in the --out directory, if there is one.
-func (s *search) save(c *campaign.Campaign) error {
+func (s *search) save(c *campaign.Campaign, isFinished bool) error {
 	if s.dir == nil {
 		return nil
+	}
+
+	c.Version, c.Jobs, c.Spent = cli.Version(), s.flags.jobs, 0
+	if s.hasLimit() && !isFinished {
+		c.Spent = int64(s.spentBefore + time.Since(s.started))
 	}
 	if err := s.dir.save(c); err != nil {
 		return cli.Failure(fmt.Errorf("%w: earlier findings are saved; "+

@@ -41,7 +41,9 @@ After an interrupt, print the smallest scenario so far. The same scenario always
 shrinks to the same result.`,
 		Example: "  castaway fuzz shrink campaign/found/LogMatching-whole-0123abcd.scenario",
 		Args:    cli.ArgCount(1, 1),
-		RunE:    func(cmd *cobra.Command, args []string) error { return runShrink(cmd, args[0], &flags) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return separateFailures(cmd, runShrink(cmd, args[0], &flags))
+		},
 	}
 	f := cmd.Flags()
 	f.IntVar(&flags.maxRuns, "shrink", 20_000, "maximum number of `runs`")

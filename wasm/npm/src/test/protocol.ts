@@ -6,9 +6,11 @@ export interface Command {
   op: Op;
   /** Cluster is for StartCluster. */
   cluster?: ClusterConfig;
-  /** First and Seeds are the first run and the number of seeds, for RunSeeds. */
+  /** First and Seeds are the first run and the number of seeds, for RunSeeds, unless Environment selects others. */
   first?: Trial;
   seeds?: number;
+  /** Environment has entries of the form NAME=VALUE. */
+  environment?: string[];
   /** Client and Member are the ends of a Call or Socket. Members are numbered from 1. */
   client?: string;
   member?: number;

@@ -1,4 +1,5 @@
 import { AsyncLocalStorage } from "node:async_hooks";
+import { randomInt } from "node:crypto";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,13 +8,16 @@ import { realClock } from "./clock.ts";
 import { Engine } from "./engine.ts";
 import { Escapes } from "./escapes.ts";
 import { checkInteger, checkKeys, clusterConfig, type FaultOptions } from "./options.ts";
-import type { Attempt, Conclusion, Failure, Report, Result, Trial } from "./protocol.ts";
+import type { Attempt, Command, Conclusion, Failure, Report, Result, Trial } from "./protocol.ts";
 import { Cluster } from "./server.ts";
 import { VirtualTime } from "./virtual-time.ts";
 
 /** The options of run. Random faults are on by default. */
 export interface RunOptions extends FaultOptions {
-  /** Tests the seeds from 0 to this number minus 1. The default is 20. CASTAWAY_SEEDS takes precedence. */
+  /**
+   * Tests the seeds from 0 to this number minus 1. The default is 20. CASTAWAY_SEEDS, CASTAWAY_FIRST_SEED,
+   * CASTAWAY_SHARD and CASTAWAY_FOR take precedence.
+   */
   seeds?: number;
   /** Tests only this seed. CASTAWAY_SEED takes precedence. */
   seed?: number;
@@ -90,11 +94,17 @@ async function runSeeds(test: Test, options: RunOptions): Promise<RunResult> {
   checkKeys(options, ["seeds", "seed", "members", "faults", "without", "timeout", "signal"]);
   const seed = integerInEnvironment("CASTAWAY_SEED") ?? options.seed;
   const first = { seed: checkInteger("seed", seed ?? 0, 0), only: process.env.CASTAWAY_FAULTS ?? "" };
-  const count = checkInteger("seeds", integerInEnvironment("CASTAWAY_SEEDS") ?? options.seeds ?? 20, 1);
+  const count = checkInteger("seeds", options.seeds ?? 20, 1);
+  const environment = seed === undefined ? Object.entries(process.env).map((entry) => entry.join("=")) : [];
 
   const runs: SeedRun[] = [];
-  const conclusion = await conduct(first, seed === undefined ? count : 1, async (trial) => {
+  const hashes = new Map<number, string>();
+  const seeds = seed === undefined ? count : 1;
+  const conclusion = await conduct({ op: "runSeeds", first, seeds, environment }, async (trial) => {
+    if (runs.length === 0 && environment.includes("CASTAWAY_FIRST_SEED=random"))
+      console.warn(`castaway/test: the random first seed is ${trial.seed}`);
     const { report, failure } = await runSeed(test, options, trial);
+    hashes.set(trial.seed, report.hash);
     const mayBeReported = failure !== undefined || report.problem !== "";
     runs.push({ report: mayBeReported ? report : { ...report, scenario: "" }, ...(failure && { failure }) });
     return {
@@ -109,7 +119,7 @@ async function runSeeds(test: Test, options: RunOptions): Promise<RunResult> {
   for (const warning of warnings) console.warn(`castaway/test: ${warning}`);
   return {
     summary: [text, ...warnings].join("\n"),
-    hashes: new Map(passed.map((seed) => [seed, (runs[seed - first.seed] as SeedRun).report.hash])),
+    hashes: new Map(passed.map((seed) => [seed, hashes.get(seed) as string])),
   };
 }
 
@@ -117,12 +127,9 @@ async function runSeeds(test: Test, options: RunOptions): Promise<RunResult> {
  * Lets an engine of its own choose the runs and conclude, with the code that etcdtest and castaway cluster use. If
  * `attempt` rejects, so does this function, unless a seed has already failed.
  */
-async function conduct(
-  first: Trial,
-  seeds: number,
-  attempt: (trial: Trial) => Promise<Attempt>,
-): Promise<Conclusion> {
-  const engine = await Engine.start(realClock, 0);
+async function conduct(command: Command, attempt: (trial: Trial) => Promise<Attempt>): Promise<Conclusion> {
+  // An engine has no other source for a random first seed than its own seed.
+  const engine = await Engine.start(realClock, randomInt(2 ** 32));
   let interruption: { error: unknown } | undefined;
   const interrupt = (error: unknown): Attempt => {
     interruption = { error };
@@ -134,7 +141,7 @@ async function conduct(
       const response = await attempt(JSON.parse(Buffer.from(trial).toString())).catch(interrupt);
       operation.write(Uint8Array.from(Buffer.from(JSON.stringify(response))));
     };
-    const operation = engine.begin({ op: "runSeeds", first, seeds }, { onData, onEnd });
+    const operation = engine.begin(command, { onData, onEnd });
   });
   engine.close();
 

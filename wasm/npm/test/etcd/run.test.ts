@@ -59,6 +59,30 @@ test("a seed has the same hash each time, although the program leaves everything
   expect((await run(program)).hashes).toEqual(new Map([[1, first.hashes.get(1)]]));
 });
 
+test("the environment selects a shard, the first seed and the time", async () => {
+  const program = async (cluster: Cluster) => void (await new Etcd3(cluster.options()).put("a").value(""));
+  const hashes = async () => [...(await run(program, { seeds: 4, faults: false })).hashes];
+  vi.stubEnv("CASTAWAY_FIRST_SEED", "20000000000");
+  const whole = await hashes();
+  expect(whole.map(([seed]) => seed - 20000000000)).toEqual([0, 1, 2, 3]);
+  for (const [shard, result] of whole.entries()) {
+    vi.stubEnv("CASTAWAY_SHARD", `${shard}/4`);
+    expect(await hashes()).toEqual([result]);
+  }
+
+  vi.stubEnv("CASTAWAY_SHARD", "");
+  vi.stubEnv("CASTAWAY_FIRST_SEED", `${2 ** 53}`);
+  await expect(hashes()).rejects.toThrow("too large");
+
+  const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
+  vi.stubEnv("CASTAWAY_FIRST_SEED", "random");
+  vi.stubEnv("CASTAWAY_FOR", "1ns");
+  const [a, b] = [(await hashes())[0]?.[0], (await hashes())[0]?.[0]];
+  expect(a).not.toBe(b);
+  expect(warn).toHaveBeenCalledWith(`castaway/test: the random first seed is ${a}`);
+  warn.mockRestore();
+});
+
 test("faults can be chosen, and waited for", async () => {
   await run(async (cluster) => {
     const etcd = new Etcd3(cluster.options());

@@ -1,0 +1,91 @@
+package seedtest
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+)
+
+// Plan selects the seeds of a suite.
+type Plan struct {
+	// First is the first seed of all shards together. IsRandom is set if this process has chosen it, and must print it.
+	First    uint64
+	IsRandom bool
+	// Count is the number of seeds of all shards together. With a Budget, 0 means no limit.
+	Count int
+	// The seeds are dealt to Shards processes, of which this one is number Shard, from 0. Shards may be 0 for one.
+	Shard, Shards int
+	// Budget is the time after which no further seed starts, or 0 for no limit.
+	Budget time.Duration
+}
+
+// Settings are the parts of a plan as a user has written them. Each is "" if it was not given.
+type Settings struct{ First, Count, Shard, Budget string }
+
+// The environment variables for the settings. CASTAWAY_SEED is not one of them: castaway cluster sets it for its
+// command, and for castaway/test it selects a single seed.
+const (
+	firstVariable  = "CASTAWAY_FIRST_SEED"
+	countVariable  = "CASTAWAY_SEEDS"
+	shardVariable  = "CASTAWAY_SHARD"
+	budgetVariable = "CASTAWAY_FOR"
+)
+
+// NoSettings are environment entries that keep a child process from applying the settings of its parent once more.
+var NoSettings = []string{firstVariable + "=", countVariable + "=", shardVariable + "=", budgetVariable + "="}
+
+// OrEnvironment returns s, with the environment variables in place of the settings that were not given.
+func (s Settings) OrEnvironment(getenv func(string) string) Settings {
+	return Settings{
+		cmp.Or(s.First, getenv(firstVariable)), cmp.Or(s.Count, getenv(countVariable)),
+		cmp.Or(s.Shard, getenv(shardVariable)), cmp.Or(s.Budget, getenv(budgetVariable)),
+	}
+}
+
+// randomSeed is the same for all suites of a process, so that one number repeats them.
+var randomSeed = sync.OnceValue(rand.Uint32)
+
+// Parse returns the plan that s describes. first and count are the defaults, but a budget replaces that of the count.
+func (s Settings) Parse(first uint64, count int) (p Plan, err error) {
+	invalid := func(name, variable, expected, text string) (Plan, error) {
+		return p, fmt.Errorf("%s (a flag, or %s): expected %s, found %q", name, variable, expected, text)
+	}
+
+	if p.Budget, err = time.ParseDuration(cmp.Or(s.Budget, "0")); err != nil || p.Budget < 0 {
+		return invalid("the time", budgetVariable, "a time such as 10m", s.Budget)
+	}
+
+	if s.Count != "" {
+		if p.Count, err = strconv.Atoi(s.Count); err != nil || p.Count < 1 {
+			return invalid("the number of seeds", countVariable, "a positive number", s.Count)
+		}
+	} else if p.Budget == 0 {
+		p.Count = count
+	}
+
+	index, total, _ := strings.Cut(cmp.Or(s.Shard, "0/1"), "/")
+	p.Shard, err = strconv.Atoi(index)
+	p.Shards, _ = strconv.Atoi(total)
+	if err != nil || p.Shard < 0 || p.Shard >= p.Shards || p.Shards > maxShards {
+		return invalid("the shard", shardVariable, "i/n with i from 0 to n-1, such as 0/4", s.Shard)
+	}
+
+	if p.IsRandom = s.First == "random"; p.IsRandom {
+		p.First = uint64(randomSeed())
+	} else if p.First, err = strconv.ParseUint(cmp.Or(s.First, fmt.Sprint(first)), 10, 64); err != nil {
+		return invalid("the first seed", firstVariable, "a number or random", s.First)
+	}
+	if p.IsRandom && p.Shards > 1 {
+		return p, errors.New("each shard would choose another random first seed: " +
+			"give all of them the same number, such as the ID of the CI run")
+	}
+	return p, nil
+}
+
+// maxShards keeps products with the number of shards from overflowing.
+const maxShards = 100_000
