@@ -15,7 +15,7 @@ func TestSeedsCutOffInRealTime(t *testing.T) {
 		t.Errorf("after 59 s without faults it is %s, and after 60 s %s", early, late)
 	}
 
-	r := &runner{suite: seedtest.NewSuite[*result](0, 0)}
+	r := &runner{suite: seedtest.NewSuite[*result](seedtest.Plan{})}
 	add := func(t task, e ending) seedtest.Conclusion[*result] {
 		x := newResult(t)
 		x.ending, x.Verdict, x.text = e, e.verdict(), "it waits"

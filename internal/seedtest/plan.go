@@ -52,17 +52,17 @@ var randomSeed = sync.OnceValue(rand.Uint32)
 
 // Parse returns the plan that s describes. first and count are the defaults, but a budget replaces that of the count.
 func (s Settings) Parse(first uint64, count int) (p Plan, err error) {
-	invalid := func(name, variable, expected, text string) (Plan, error) {
-		return p, fmt.Errorf("%s (a flag, or %s): expected %s, found %q", name, variable, expected, text)
+	invalid := func(variable, expected, text string) (Plan, error) {
+		return p, fmt.Errorf("%s or its flag: expected %s, found %q", variable, expected, text)
 	}
 
 	if p.Budget, err = time.ParseDuration(cmp.Or(s.Budget, "0")); err != nil || p.Budget < 0 {
-		return invalid("the time", budgetVariable, "a time such as 10m", s.Budget)
+		return invalid(budgetVariable, "a time such as 10m", s.Budget)
 	}
 
 	if s.Count != "" {
 		if p.Count, err = strconv.Atoi(s.Count); err != nil || p.Count < 1 {
-			return invalid("the number of seeds", countVariable, "a positive number", s.Count)
+			return invalid(countVariable, "a positive number of seeds", s.Count)
 		}
 	} else if p.Budget == 0 {
 		p.Count = count
@@ -72,17 +72,16 @@ func (s Settings) Parse(first uint64, count int) (p Plan, err error) {
 	p.Shard, err = strconv.Atoi(index)
 	p.Shards, _ = strconv.Atoi(total)
 	if err != nil || p.Shard < 0 || p.Shard >= p.Shards || p.Shards > maxShards {
-		return invalid("the shard", shardVariable, "i/n with i from 0 to n-1, such as 0/4", s.Shard)
+		return invalid(shardVariable, "i/n with i from 0 to n-1, such as 0/4", s.Shard)
 	}
 
 	if p.IsRandom = s.First == "random"; p.IsRandom {
 		p.First = uint64(randomSeed())
 	} else if p.First, err = strconv.ParseUint(cmp.Or(s.First, fmt.Sprint(first)), 10, 64); err != nil {
-		return invalid("the first seed", firstVariable, "a number or random", s.First)
+		return invalid(firstVariable, "a seed or random", s.First)
 	}
 	if p.IsRandom && p.Shards > 1 {
-		return p, errors.New("each shard would choose another random first seed: " +
-			"give all of them the same number, such as the ID of the CI run")
+		return p, errors.New("shards can't agree on a random first seed: give all of them the same number")
 	}
 	return p, nil
 }

@@ -47,7 +47,7 @@ func NewSuite[R seedtest.Result](t testing.TB, count int) *seedtest.Suite[R] {
 	if plan.IsRandom {
 		// go test asks for this log only if it is going to cache the result.
 		if f := flag.Lookup("test.testlogfile"); f != nil && f.Value.String() != "" {
-			t.Fatal("castaway: go test would cache the result of these random seeds, and never try others: add -count=1")
+			t.Fatal("castaway: go test would cache the result of random seeds: add -count=1")
 		}
 		fmt.Println("castaway:", t.Name(), "has the random first seed", plan.First) // t.Log would need -v
 	}

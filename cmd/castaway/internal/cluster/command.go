@@ -101,9 +101,7 @@ With COMMAND, start a new cluster for each seed, and run COMMAND with its addres
 in ETCD_ENDPOINTS. Random faults begin after the first request. If COMMAND fails,
 run it again with fewer faults to find those that matter. A seed repeats the
 faults, but not how they interleave with the program's requests.
-
-With COMMAND, the variables CASTAWAY_SEEDS, CASTAWAY_FIRST_SEED, CASTAWAY_SHARD and
-CASTAWAY_FOR stand for --seeds, --seed, --shard and --for.
+For shards and environment variables, see docs/test/many-machines.md.
 
 Without COMMAND, serve until Ctrl-C, and read commands from the standard input:
 

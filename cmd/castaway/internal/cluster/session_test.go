@@ -101,7 +101,7 @@ func TestInvalidFlags(t *testing.T) {
 		"--seed 1 --faults 2.0":                "expected the numbers of faults",
 		"--faults 2":                           "--faults needs --seed",
 		"--save nowhere/run":                   "there is no directory nowhere",
-		"--seed -1":                            "expected a number or random",
+		"--seed -1":                            "expected a seed or random",
 		"--skip nonsense":                      "nonsense",
 		"--shard 0/2 -- COMMAND":               "--shard needs several seeds",
 		"--for 1s --save x -- COMMAND":         "--save applies to one run",

@@ -54,14 +54,10 @@ of the search, so that repeating the command resumes it. With the same number of
 jobs, a resumed search generates exactly the same runs as an uninterrupted one.
 At the end, campaign.html in that directory shows the findings, the growth of the
 coverage, how often each fault and event occurred, and what was never reached.
-
-The variables CASTAWAY_SEEDS, CASTAWAY_FIRST_SEED, CASTAWAY_SHARD and CASTAWAY_FOR
-stand for --seeds, --seed, --shard and --for. See docs/test/many-machines.md.
+For shards and environment variables, see docs/test/many-machines.md.
 
 Exit status: 0 if no property was violated, or the injected bug was found; 1 if a
-property was violated, also before a restart, or the bug was not found; 2 for invalid
-input; 5 if files can't be read or written; 130 or 143 if a signal came before the
-end of --for or --seeds.`,
+property was violated or the bug was not found; 2 for invalid input; 5 for an I/O error.`,
 		Example: "  castaway fuzz --for 10m --out campaign\n  castaway fuzz --bug commit-old-term --for 1m",
 		Args:    cli.ArgCount(0, 0),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return separateFailures(cmd, runFuzz(cmd, &flags)) },
