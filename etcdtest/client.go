@@ -20,6 +20,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/connectivity"
+	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/metadata"
 
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
@@ -38,18 +39,31 @@ func (c *Cluster) Client() *clientv3.Client {
 func (c *Cluster) ClientAs(user, password string) *clientv3.Client {
 	c.t.Helper()
 	config := c.Config()
-	if user != "" {
-		config.Username, config.Password = user, password
-		config.DialTimeout = setupTimeout
-	}
+	config.Username, config.Password = user, password
+	config.DialTimeout = setupTimeout
+	return c.connect(config)
+}
 
+// ReliableClient returns a new client that no fault touches, for a test's setup and its checks. Each of its requests
+// waits while the cluster has no quorum, and then takes effect exactly once. It has every permission, and does not
+// count as the program under test.
+func (c *Cluster) ReliableClient() *clientv3.Client {
+	c.t.Helper()
+	config := c.Config()
+	config.Endpoints = []string{"http://" + simserver.Reliable + "." + c.domain}
+	return c.connect(config)
+}
+
+// connect returns a new client that is closed with the cluster.
+func (c *Cluster) connect(config clientv3.Config) *clientv3.Client {
+	c.t.Helper()
 	var client *clientv3.Client
 	err := retryWhileUnavailable(func() (err error) {
 		client, err = clientv3.New(config)
 		return err
 	})
-	if err != nil && user != "" {
-		c.t.Fatalf("etcdtest: could not log in as %q: %v", user, err)
+	if err != nil && config.Username != "" {
+		c.t.Fatalf("etcdtest: could not log in as %q: %v", config.Username, err)
 	} else if err != nil {
 		c.t.Fatalf("etcdtest: %v", err)
 	}
@@ -61,10 +75,13 @@ func (c *Cluster) ClientAs(user, password string) *clientv3.Client {
 }
 
 // Config returns a configuration for programs that make their client themselves. It has clientv3's defaults, except
-// that it logs nothing and retries without jitter. Clients are named c1, c2 and so on, in the order of their creation.
+// that it has a gRPC keep-alive, logs nothing and retries without jitter. Clients are named c1, c2 and so on, in the
+// order of their creation.
 func (c *Cluster) Config() clientv3.Config {
 	return clientv3.Config{
 		Endpoints:             c.inProcessEndpoints(),
+		DialKeepAliveTime:     10 * time.Second,
+		DialKeepAliveTimeout:  5*time.Second + 7*time.Microsecond, // not in the same instant as a timer of the program
 		Logger:                zap.NewNop(),
 		BackoffJitterFraction: 1e-300, // 0 would mean the default
 	}
@@ -79,8 +96,9 @@ func (c *Cluster) Endpoint() string {
 // Endpoints returns the URL of each member.
 //
 // With Run, and in any other bubble of testing/synctest, they look like http://s1.n1.castaway.invalid:2379, and work
-// for every clientv3 in this process, with or without the scheme. Otherwise they are ports on the loopback interface,
-// where programs in other processes can use gRPC, and JSON over HTTP.
+// for every clientv3 in this process, with or without the scheme, and whatever its TLS configuration, which is ignored.
+// Otherwise they are ports on the loopback interface, where programs in other processes can use gRPC, and JSON
+// over HTTP.
 func (c *Cluster) Endpoints() []string {
 	c.t.Helper()
 	if c.inProcess {
@@ -120,18 +138,19 @@ func (c *Cluster) inProcessEndpoints() (urls []string) {
 // target of clientv3 consists of the address of the Client in memory, and its first endpoint.
 func dialOptionsFor(target *url.URL) []grpc.DialOption {
 	// The first label of the endpoint names the member, and the rest its cluster.
-	_, domain, _ := strings.Cut(target.Path, ".")
+	member, domain, _ := strings.Cut(target.Path, ".")
 	cluster, ok := clusters.Load(domain)
 	if !ok {
 		return nil
 	}
 
-	x := cluster.(*Cluster).clientAt(target.Host)
+	x := cluster.(*Cluster).clientAt(target.Host, strings.HasSuffix(member, simserver.Reliable))
 	reconnect := backoff.DefaultConfig // but with the same jitter for all attempts
 	reconnect.BaseDelay = time.Duration(float64(reconnect.BaseDelay) * (1 + reconnect.Jitter*x.jitter))
 	reconnect.Jitter = 0
 	return []grpc.DialOption{
 		grpc.WithContextDialer(x.dial),
+		grpc.WithTransportCredentials(insecure.NewCredentials()), // no client could verify a member's certificate
 		grpc.WithConnectParams(grpc.ConnectParams{Backoff: reconnect, MinConnectTimeout: 20 * time.Second}),
 		grpc.WithDisableServiceConfig(),
 		grpc.WithDefaultServiceConfig(`{"loadBalancingPolicy":"` + balancerName + `"}`),
@@ -168,22 +187,27 @@ func (c *Cluster) newClient() *client {
 	rng := rand.New(rand.NewPCG(c.seed, -uint64(number))) //nolint:gosec // must be reproducible
 	return &client{
 		cluster: c, number: int(number), name: fmt.Sprint("c", number),
-		jitter: 2*rng.Float64() - 1, nextTurn: uint64(rng.Uint32()), logins: map[loginKey]*sharedLogin{},
+		jitter: 2*rng.Float64() - 1, nextTurn: uint64(rng.Uint32()),
 	}
 }
 
 // clientAt returns the client with the given address in memory.
-func (c *Cluster) clientAt(address string) *client {
+func (c *Cluster) clientAt(address string, isReliable bool) *client {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	// Forget closed clients first: a new one may have the same address.
 	maps.DeleteFunc(c.clients, func(_ string, x *client) bool { return x.conn.GetState() == connectivity.Shutdown })
-	x := c.clients[address]
-	if x == nil {
-		// takeTurn adds it to c.clients at its first call, when its connection is known.
-		x = c.newClient()
-		x.address = address
+	if x := c.clients[address]; x != nil {
+		return x
 	}
+
+	// takeTurn adds it to c.clients at its first call, when its connection is known.
+	x := &client{cluster: c, name: simserver.Reliable}
+	if !isReliable {
+		x = c.newClient()
+	}
+	x.address = address
+	x.logins = map[loginKey]*sharedLogin{}
 	return x
 }
 
@@ -201,8 +225,8 @@ func (c *Cluster) reconnectClients() {
 // respond. To make that deterministic, each dial takes a different time.
 func (x *client) dial(ctx context.Context, address string) (net.Conn, error) {
 	c := x.cluster
-	var id int
-	if _, err := fmt.Sscanf(address, "s%d."+c.domain, &id); err != nil {
+	id := 1 // any member serves the reliable client
+	if _, err := fmt.Sscanf(address, "s%d."+c.domain, &id); err != nil && x.name != simserver.Reliable {
 		if c.inProcess {
 			return nil, fmt.Errorf("etcdtest: there is no member at %s", address)
 		}

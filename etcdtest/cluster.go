@@ -87,10 +87,8 @@ func startCluster(t testing.TB, s *settings, injection inject.Config) *Cluster {
 	}
 
 	injection.Seed = s.seed
-	injection.Length = inject.PhaseLength
 	injection.Skip = s.skip
 	injection.Only = gotest.Faults(s.seed)
-	injection.OnEnd = c.reconnectClients
 	c.sim = inject.NewSession(world, injection)
 	c.sim.WatchNarrative(c.hasFailed, nil)
 	c.sim.Advertise(c.memberURL)

@@ -3,6 +3,7 @@ package etcdtest
 import (
 	"context"
 	"fmt"
+	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
@@ -17,6 +18,7 @@ import (
 //	pause S1, resume                    suspend a member's process
 //	pause client c1 8s                  suspend a client; c1 is the first
 //	partition client c1 S2              let no data pass between them; without a member, to any
+//	blackhole c1                        let no more data pass on a client's connections; new ones work
 //	disconnect c1                       close a client's connection and its watches
 //	disk S1 full 0B, disk S1 slow 100   also fail-sync, lose-sync and others
 //	transfer S2                         transfer leadership
@@ -40,12 +42,36 @@ func (c *Cluster) Do(command string) {
 	}
 }
 
-// WaitForFaults blocks until the random faults are over, which is a minute after the first request. An outage that
-// outlasts a long lease can take longer. It returns after a minute if there is no request.
-func (c *Cluster) WaitForFaults() { c.sim.WaitForFaults(context.Background()) }
+// WaitForFaults lets the random faults continue until a minute after the first request, and then ends them. An outage
+// that outlasts a long lease can take longer. Clients reconnect at once, but the cluster may need a few seconds to
+// elect a leader.
+//
+// A fault of the kinds faults.Permanent remains, because a program must recover in spite of it.
+func (c *Cluster) WaitForFaults() {
+	c.sim.WaitForFaults()
+	c.reconnectClients()
+}
 
-// EndFaults ends all current faults, and stops the random ones. Clients reconnect at once, but the cluster may need
-// a few seconds to elect a leader. Do can still inject new faults.
+// Eventually calls WaitForFaults, and then check, every 100 ms until it returns nil. If that takes longer than limit,
+// the test fails with the last error. The context of each call ends after ten seconds.
+func (c *Cluster) Eventually(limit time.Duration, check func(context.Context) error) {
+	c.t.Helper()
+	c.WaitForFaults()
+	for began := time.Now(); ; time.Sleep(100 * time.Millisecond) {
+		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+		err := check(ctx)
+		cancel()
+		if err == nil {
+			return
+		}
+		if time.Since(began) >= limit {
+			c.t.Fatalf("%v after the end of the faults: %v", limit, err)
+		}
+	}
+}
+
+// EndFaults ends all faults now, even permanent ones, and stops the random ones. Clients reconnect at once, but the
+// cluster may need a few seconds to elect a leader. Do can still inject new faults.
 //
 // A call before the first client is created tells Run that the test wants no random faults.
 func (c *Cluster) EndFaults() {

@@ -88,7 +88,7 @@ func Members(n int) Option {
 	}
 }
 
-// Faults makes New inject a seed's random faults for a minute from the first request; see package faults. The default
+// Faults makes New inject a seed's random faults, until WaitForFaults or EndFaults; see package faults. The default
 // cluster size is then three. Run does that for each of its seeds.
 func Faults(seed uint64) Option {
 	return func(s *settings) error {

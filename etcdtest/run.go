@@ -59,6 +59,9 @@ func Run(t *testing.T, test func(t *testing.T, cluster *Cluster), options ...Opt
 			r.reportFailure(c.Cause)
 			return
 		}
+		inject.WarnOfStorm(r.suite.Conclude().Tested, func(x *result) *result {
+			return r.spawn(x.task, seedtest.Selection{})
+		})
 	}
 	if !*isolateFlag || r.needsSameProcess() {
 		r.runInThisProcess()

@@ -2,6 +2,9 @@ package etcdtest_test
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
 	"flag"
 	"fmt"
 	"log"
@@ -9,7 +12,10 @@ import (
 	"math/rand"
 	randv2 "math/rand/v2"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -45,6 +51,8 @@ type subject struct {
 	readsStacks bool
 	// want holds regular expressions that the output must match.
 	want []string
+	// unwanted, unless it is "", must not occur in the output.
+	unwanted string
 }
 
 // Global state of imaginary libraries.
@@ -59,7 +67,10 @@ func put(t *testing.T, client *clientv3.Client) error {
 	return err
 }
 
-// putOnce ends long before the first fault.
+// onlyCrashes leaves no fault that could hit the first request.
+var onlyCrashes = []etcdtest.Option{only(faults.Crash)}
+
+// putOnce ends before the first outage.
 func putOnce(t *testing.T, cluster *etcdtest.Cluster) { _ = put(t, cluster.Client()) }
 
 // putWithoutFaults asks for no random faults, and sends one put.
@@ -82,6 +93,17 @@ func putForAMinute(t *testing.T, cluster *etcdtest.Cluster, onError func()) {
 		if put(t, client) != nil {
 			onError()
 		}
+	}
+}
+
+// readAfterEachEvent reads without a pause once its watch has ended.
+func readAfterEachEvent(t *testing.T, cluster *etcdtest.Cluster) {
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	defer cancel()
+	client := cluster.Client()
+	for changes := client.Watch(ctx, "k"); ctx.Err() == nil; {
+		<-changes
+		_, _ = client.Get(ctx, "k")
 	}
 }
 
@@ -282,22 +304,28 @@ var subjects = map[string]subject{
 			putWithoutFaults(t, cluster)
 		},
 	},
-	"ends-before-faults": {fails: true, test: putOnce, want: []string{"nothing was tested: .*before the first fault"}},
+	"ends-before-faults": {
+		fails: true, test: putOnce, options: onlyCrashes, want: []string{"nothing was tested: .*no fault has met"},
+	},
 	"ends-before-faults-in-process": {
-		test: putOnce, flags: []string{"-castaway.isolate=false"}, fails: true, want: []string{"before the first fault"},
+		test: putOnce, flags: []string{"-castaway.isolate=false"}, fails: true, want: []string{"no fault has met"},
+		options: onlyCrashes,
 	},
 	"ends-faults-early": {
-		fails: true, want: []string{"before the first fault"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		fails: true, options: onlyCrashes, want: []string{"no fault has met"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			putOnce(t, cluster)
 			cluster.EndFaults()
 			time.Sleep(10 * time.Second)
 		},
 	},
 	"one-seed-has-faults": {
-		want: []string{"1 seed passed", "Not tested: 2 seeds"},
+		options: onlyCrashes, want: []string{"1 seed passed", "warning: Not tested: 2 seeds"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
-			if putOnce(t, cluster); strings.HasSuffix(t.Name(), "seed=1") {
-				time.Sleep(4 * time.Second)
+			putOnce(t, cluster)
+			time.Sleep(4 * time.Second) // no fault is spent on an idle cluster
+			if strings.HasSuffix(t.Name(), "seed=1") {
+				putOnce(t, cluster)
+				time.Sleep(time.Second)
 			}
 		},
 	},
@@ -305,7 +333,7 @@ var subjects = map[string]subject{
 		test: putOnce, flags: []string{"-castaway.seed=1", "-castaway.faults=0"}, want: []string{"1 seed passed"},
 	},
 	"unknown-fault-number": {
-		fails: true, flags: []string{"-castaway.seed=1", "-castaway.faults=1,99"}, want: []string{"no fault with the number 99"},
+		fails: true, flags: []string{"-castaway.seed=1", "-castaway.faults=7,99"}, want: []string{"no fault with the number 99"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) { putForAMinute(t, cluster, func() {}) },
 	},
 	"new-with-chosen-fault-that-never-happens": {
@@ -378,6 +406,50 @@ var subjects = map[string]subject{
 				}
 			}()
 			putForAMinute(t, cluster, func() {})
+		},
+	},
+	"storm": {
+		options: []etcdtest.Option{etcdtest.Seeds(1), only(faults.Compaction)}, test: readAfterEachEvent,
+		want: []string{"warning: .*c1 has sent `get k` \\d+ times per second, after `compaction: "},
+	},
+	"watch-storm": {
+		options: []etcdtest.Option{etcdtest.Seeds(1), only(faults.Compaction)}, want: []string{"c1 has sent `watch k` "},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+			defer cancel()
+			for client := cluster.Client(); ctx.Err() == nil; {
+				<-client.Watch(ctx, "k", clientv3.WithRev(1))
+			}
+		},
+	},
+	"always-busy": {
+		options: []etcdtest.Option{etcdtest.Seeds(1), only(faults.Disconnect)}, unwanted: "warning",
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			client := cluster.Client()
+			for i := range 500 {
+				if i < 5 {
+					time.Sleep(time.Second)
+				}
+				_, _ = client.Get(t.Context(), "k")
+			}
+		},
+	},
+	"tls": {want: []string{"3 seeds passed"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		cluster.EndFaults()
+		address := strings.Replace(cluster.Endpoint(), "http:", "https:", 1)
+		client, _ := clientv3.New(clientv3.Config{Endpoints: []string{address}, TLS: &tls.Config{RootCAs: x509.NewCertPool()}})
+		if err := put(t, client); err != nil {
+			t.Error(err)
+		}
+	}},
+	"subtest": {want: []string{"call t.Run and t.Parallel around", "3 seeds passed"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		t.Run("put", func(t *testing.T) { putWithoutFaults(t, cluster) })
+	}},
+	"never-recovers": {
+		fails: true, want: []string{`run_test.go:\d+: 1m0s after the end of the faults: not yet`},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			putOnce(t, cluster)
+			cluster.Eventually(time.Minute, func(context.Context) error { return errors.New("not yet") })
 		},
 	},
 	"no-requests": {fails: true, want: []string{"nothing was tested"}, test: func(*testing.T, *etcdtest.Cluster) {}},
@@ -486,8 +558,31 @@ func TestVerdicts(t *testing.T) {
 					t.Errorf("the output does not match %s", want)
 				}
 			}
+			if s.unwanted != "" && strings.Contains(string(out), s.unwanted) {
+				t.Errorf("the output contains %q", s.unwanted)
+			}
 			t.Logf("%s", out)
 		})
+	}
+}
+
+// A warning is seen without -v, also where go test hides all output of a package that passes.
+func TestWarningIsVisible(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("elsewhere, it needs a terminal")
+	}
+	// This replaces the go command, which discards the output of the test binary.
+	fakeGo := filepath.Join(t.TempDir(), "go")
+	shell, err := os.ReadFile("/bin/sh")
+	if err := errors.Join(err, os.WriteFile(fakeGo, shell, 0o700)); err != nil { //nolint:gosec // a program
+		t.Fatal(err)
+	}
+	test := os.Args[0] + " -subjects -test.run=TestSubject/one-seed-has-faults"
+	for _, command := range [][]string{{"/bin/sh", "-c", test}, {fakeGo, "-c", "(exec " + test + " >/dev/null 2>&1); true"}} {
+		out, err := (&exec.Cmd{Path: command[0], Args: []string{"sh", command[1], command[2]}}).CombinedOutput()
+		if err != nil || strings.Count(string(out), "warning: Not tested: 2 seeds") != 1 {
+			t.Errorf("%v: %v:\n%s", command, err, out)
+		}
 	}
 }
 

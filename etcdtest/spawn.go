@@ -205,7 +205,12 @@ func failurePlaces(output string) (places []string) {
 // interpretPanic completes x from a panic or a fatal error of the runtime.
 func (x *result) interpretPanic(p goruntime.Panic) {
 	x.ending, x.text = crashed, "panic: "+p.Message
-	if p.CrossesBubble() { // for example, a goroutine from init has used a channel of the bubble
+	switch {
+	case p.IsForbiddenInBubble():
+		x.ending = stalled
+		x.text = "the test calls a method of testing.T that virtual time lacks (" + p.Message +
+			"); call t.Run and t.Parallel around etcdtest.Run, not inside"
+	case p.CrossesBubble(): // for example, a goroutine from init has used a channel of the bubble
 		x.ending, x.text = stalled, "a goroutine from outside the test takes part ("+p.Message+")"
 	}
 	if f, ok := stall.ProgramFrame(p.Goroutine); ok {

@@ -199,6 +199,9 @@ func (w *World) fireTriggers(e *trace.Event) {
 		if x.disarmed || !e.Matches(&x.Pattern) {
 			continue
 		}
+		if x.Client == "" && trace.IsConnectionOf(e.Client, action.ReliableClient) {
+			continue
+		}
 		x.matches++
 		if x.matches >= x.Times {
 			x.disarmed = true

@@ -46,7 +46,7 @@ Exit status, unless the command says otherwise:
 	}
 	commands := slices.Concat(play.Commands(), run.Commands(), check.Commands(), fuzz.Commands(), serve.Commands())
 	root.AddCommand(commands...)
-	root.AddCommand(cluster.NewCommand(), newVersionCommand())
+	root.AddCommand(cluster.NewCommand(), cluster.NewEventuallyCommand(), newVersionCommand())
 	for _, group := range helpGroups {
 		root.AddGroup(&cobra.Group{ID: group.title, Title: group.title + ":"})
 		for _, cmd := range root.Commands() {
@@ -64,7 +64,7 @@ var helpGroups = []struct {
 	commands []string
 }{
 	{"Learn", []string{"play", "run", "link", "open", "diff", "fmt", "bugs", "exercises", "grade"}},
-	{"Test", []string{"check", "cluster", "fuzz"}},
+	{"Test", []string{"check", "cluster", "eventually", "fuzz"}},
 	{"Serve", []string{"serve", "verify", "repair", "restore"}},
 }
 

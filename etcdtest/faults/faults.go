@@ -2,7 +2,7 @@
 //
 //	etcdtest.Run(t, test, etcdtest.Without(faults.Compaction))
 //
-// Faults come one at a time, with pauses in which a program can recover, and are aimed at what its clients are doing.
+// Faults follow a program's requests and watches, from its first connection on, and are aimed at what it is doing.
 package faults
 
 import (
@@ -27,12 +27,6 @@ const (
 	Transfer Kind = "transfer"
 	// QuorumLoss crashes or isolates a majority of the members, or all of them.
 	QuorumLoss Kind = "quorum-loss"
-	// LostResponse lets one of the next writes take effect, but its client gets an error.
-	LostResponse Kind = "lost-response"
-	// LostRequest drops one of the next writes. Its client gets the same error as after LostResponse.
-	LostRequest Kind = "lost-request"
-	// SlowResponse delays the response to one of the next writes.
-	SlowResponse Kind = "slow-response"
 	// Disconnect closes the connections of an active client.
 	Disconnect Kind = "disconnect"
 	// ClientPartition separates an active client from one member or from all. Its connections stay open.
@@ -43,13 +37,45 @@ const (
 	Compaction Kind = "compaction"
 	// TokenExpiry makes one member or all refuse the tokens that have been issued so far. It needs a login.
 	TokenExpiry Kind = "token-expiry"
+	// StartupOutage is a crash, a pause, a partition or the loss of the quorum that has begun when the program connects.
+	StartupOutage Kind = "startup-outage"
 )
+
+// The kinds of faults that hit one call.
+const (
+	// LostResponse lets a request take effect, but its client gets an error.
+	LostResponse Kind = "lost-response"
+	// LostRequest drops a request. Its client gets the same error as after LostResponse.
+	LostRequest Kind = "lost-request"
+	// SlowResponse delays the response to a request.
+	SlowResponse Kind = "slow-response"
+	// LateWrite lets a write take effect after its client has given up on it, and has perhaps sent further requests.
+	LateWrite Kind = "late-write"
+	// WatchGap delays the creation of a watch, so that revisions pass after the read before it. Unless Compaction is
+	// omitted, they may be compacted.
+	WatchGap Kind = "watch-gap"
+)
+
+// The kinds of faults that never heal by themselves. A seed has at most one. A member stays faulty only as long as the
+// others have a quorum, and every client has dialed one of them.
+const (
+	// SilentMember makes a member unreachable, without closing its connections. A client needs a gRPC keep-alive.
+	SilentMember Kind = "silent-member"
+	// IsolatedMember cuts a member off from its peers, but not from clients, which need clientv3.WithRequireLeader.
+	IsolatedMember Kind = "isolated-member"
+	// DeadConnection lets no more data pass on the connections of a client. New ones work. It needs a gRPC keep-alive.
+	DeadConnection Kind = "dead-connection"
+)
+
+// Permanent returns the kinds of faults that never heal by themselves.
+func Permanent() []Kind { return []Kind{SilentMember, IsolatedMember, DeadConnection} }
 
 // Kinds returns all kinds of faults.
 func Kinds() []Kind {
 	return []Kind{
-		Partition, Crash, Pause, SlowDisk, Transfer, QuorumLoss, LostResponse, LostRequest, SlowResponse,
-		Disconnect, ClientPartition, LeaseOutage, Compaction, TokenExpiry,
+		Partition, Crash, Pause, SlowDisk, Transfer, QuorumLoss, Disconnect, ClientPartition, LeaseOutage, Compaction,
+		TokenExpiry, StartupOutage, LostResponse, LostRequest, SlowResponse, LateWrite, WatchGap,
+		SilentMember, IsolatedMember, DeadConnection,
 	}
 }
 

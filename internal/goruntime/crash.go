@@ -17,6 +17,11 @@ type Panic struct {
 // channel. The program may be correct in real time.
 func (p Panic) CrossesBubble() bool { return strings.Contains(p.Message, "synctest") }
 
+// IsForbiddenInBubble reports whether the cause is a method of testing.T, such as Run, that a bubble does not support.
+func (p Panic) IsForbiddenInBubble() bool {
+	return p.CrossesBubble() && strings.HasPrefix(p.Message, "testing: ")
+}
+
 // panicLine matches the start of the runtime's message for a panic or fatal error.
 var panicLine = regexp.MustCompile(`(?m)^(?:panic|fatal error): `)
 

@@ -54,6 +54,11 @@ func (config Shrinker[R]) Shrink(ctx context.Context, failed R) *Shrunk[R] {
 		return found
 	}
 
+	// Among many faults, bisection finds a single cause sooner.
+	const maxSuspects = 50
+	if len(s.Suspects) > maxSuspects {
+		s.Suspects = nil
+	}
 	if len(s.needed()) > 1 {
 		guesses := slices.AppendSeq([]Selection{{}}, slices.Chunk(s.Suspects, 1))
 		for batch := range slices.Chunk(guesses, max(s.Workers, 1)) {

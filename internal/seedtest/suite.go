@@ -145,7 +145,7 @@ func (s *Suite[R]) Assess(r R) (v Verdict, reason string) {
 		}
 	}
 	if o.EndedBeforeFaults {
-		return Untested, "the program ended before the first fault; " +
+		return Untested, "no fault has met a request or a watch of the program; " +
 			"keep it sending requests for 10 s or more, or turn the random faults off"
 	}
 	return Passed, ""

@@ -28,6 +28,10 @@ func (a When) String() string {
 	return text + " " + a.Action.String()
 }
 
+// ReliableClient names the client whose events a When ignores, unless its Pattern names that client. Tests of real
+// programs use it for their setup and their checks.
+const ReliableClient = "reliable"
+
 // MaxWhenDepth is how deeply conditional (When) actions may nest, and so the longest sequence of events that one can
 // wait for.
 const MaxWhenDepth = 10

@@ -31,6 +31,7 @@ func (c *Cache) FollowOnce(ctx context.Context) error {
 	c.mu.Lock()
 	c.values = values
 	c.mu.Unlock()
+	ctx = clientv3.WithRequireLeader(ctx) // or else a member that is cut off from its peers keeps the watch, in silence
 	for r := range c.Client.Watch(ctx, c.Prefix, clientv3.WithPrefix(), clientv3.WithRev(r.Header.Revision+1)) {
 		c.apply(r.Events)
 	}

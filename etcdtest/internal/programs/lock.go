@@ -33,7 +33,7 @@ func withLock(ctx context.Context, client *clientv3.Client, write func(token int
 	}
 	defer session.Close()
 	mutex := concurrency.NewMutex(session, "ledger")
-	if err := mutex.Lock(ctx); err != nil {
+	if err := mutex.Lock(clientv3.WithRequireLeader(ctx)); err != nil {
 		return err
 	}
 	for range 10 {

@@ -2,6 +2,7 @@ package programs_test
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"maps"
@@ -104,24 +105,27 @@ func TestCache(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		var following sync.WaitGroup
 		following.Go(func() { _ = follow(cache, ctx) }) // returns when ctx is canceled
-		writer := cluster.Client()
+		writer := cluster.ReliableClient()
 		for i := range 40 {
-			_, _ = writer.Put(ctx, fmt.Sprint("config/", i%5), strconv.Itoa(i)) // either outcome will do
+			if _, err := writer.Put(ctx, fmt.Sprint("config/", i%5), strconv.Itoa(i)); err != nil {
+				t.Fatal(err)
+			}
 			time.Sleep(time.Second)
 		}
-		cluster.EndFaults()
-		time.Sleep(20 * time.Second)
-		r, err := writer.Get(ctx, "config/", clientv3.WithPrefix())
-		if err != nil {
-			t.Fatal(err)
-		}
-		stored := map[string]string{}
-		for _, pair := range r.Kvs {
-			stored[string(pair.Key)] = string(pair.Value)
-		}
-		if known := cache.Values(); !maps.Equal(known, stored) {
-			t.Errorf("the cache has %v, and etcd has %v", known, stored)
-		}
+		cluster.Eventually(time.Minute, func(ctx context.Context) error {
+			r, err := writer.Get(ctx, "config/", clientv3.WithPrefix())
+			if err != nil {
+				return err
+			}
+			stored := map[string]string{}
+			for _, pair := range r.Kvs {
+				stored[string(pair.Key)] = string(pair.Value)
+			}
+			if known := cache.Values(); !maps.Equal(known, stored) {
+				return fmt.Errorf("the cache has %v, and etcd has %v", known, stored)
+			}
+			return nil
+		})
 		cancel()
 		following.Wait()
 	}, seeds)
@@ -159,12 +163,15 @@ func TestRegistration(t *testing.T) {
 		var registered sync.WaitGroup
 		registered.Go(func() { _ = register(ctx, client, "service/web", "10.0.0.7:80") }) // returns when ctx is canceled
 		cluster.WaitForFaults()
-		time.Sleep(20 * time.Second)
-		if r, err := client.Get(ctx, "service/web"); err != nil {
-			t.Error(err)
-		} else if r.Count == 0 {
-			t.Error("the service runs, and is not registered")
-		}
+		time.Sleep(10 * time.Second) // a lease that was lost has expired by then
+		reader := cluster.ReliableClient()
+		cluster.Eventually(time.Minute, func(ctx context.Context) error {
+			r, err := reader.Get(ctx, "service/web")
+			if err == nil && r.Count == 0 {
+				return errors.New("the service runs, and is not registered")
+			}
+			return err
+		})
 		cancel()
 		registered.Wait()
 	}, seeds)
@@ -179,11 +186,7 @@ func TestToken(t *testing.T) {
 			_ = put(account, t.Context(), "sensors/door", "open") // a reading may be lost during a fault
 			time.Sleep(time.Second)
 		}
-		cluster.EndFaults()
-		time.Sleep(10 * time.Second)
-		if err := put(account, t.Context(), "sensors/door", "open"); err != nil {
-			t.Errorf("the cluster has recovered, and the sensor has not: %v", err)
-		}
+		cluster.Eventually(time.Minute, func(ctx context.Context) error { return put(account, ctx, "sensors/door", "open") })
 	}, seeds)
 }
 
@@ -200,8 +203,8 @@ func inParallel(n int, do func(i int)) {
 func finalNumber(t *testing.T, cluster *etcdtest.Cluster, key string) int64 {
 	t.Helper()
 	cluster.EndFaults()
-	time.Sleep(10 * time.Second)
-	r, err := cluster.Client().Get(t.Context(), key)
+	time.Sleep(10 * time.Second) // a write whose outcome is unknown may still take effect
+	r, err := cluster.ReliableClient().Get(t.Context(), key)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,9 +18,7 @@ import (
 type chosenFaults struct {
 	schedule []action.Scheduled
 	choices  []*choice
-	// random has the action that begins each random fault. One that waits for an event in vain has not happened.
-	random []action.Action
-	// armed counts the conditional actions that have begun to wait, including random ones, by their text.
+	// armed counts the conditional actions that have begun to wait, by their text.
 	armed map[string]int
 	// refused describes the first fault that was skipped because it is beyond the fault model.
 	refused string
@@ -144,7 +142,6 @@ func (c *chosenFaults) describe(w *raftsim.World, r *Result) {
 	for _, when := range w.PendingTriggers() {
 		pending[when.String()]++
 	}
-	r.HasFaults = slices.ContainsFunc(c.random, func(a action.Action) bool { return c.hasFired(a, pending) })
 
 	for _, x := range c.choices {
 		if x.At > w.Now() {
@@ -171,7 +168,7 @@ func (c *chosenFaults) describe(w *raftsim.World, r *Result) {
 }
 
 // hasFired reports whether each of a's conditions has been met. Once is enough, because it is normal that the last
-// round of a loop, or a random fault with the same text, waits in vain.
+// round of a loop waits in vain.
 func (c *chosenFaults) hasFired(a action.Action, pending map[string]int) bool {
 	for when, ok := a.(action.When); ok; when, ok = when.Action.(action.When) {
 		// If it still waits as many times as it was armed, it has never fired.

@@ -5,9 +5,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
-	"time"
 
-	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/kv"
@@ -49,33 +47,6 @@ func TestChosen(t *testing.T) {
 			})
 			if o.HasFaults != want.hasFaults || isMissed != want.isMissed {
 				t.Errorf("%s: got %+v, want %+v", commands, o, want)
-			}
-		})
-	}
-}
-
-func TestRandomFaultCountsOnlyIfItFires(t *testing.T) {
-	for _, writesAgain := range []bool{false, true} {
-		synctest.Test(t, func(t *testing.T) {
-			w, err := simserver.NewElected(simserver.DefaultConfig(3))
-			if err != nil {
-				t.Fatal("no cluster:", err)
-			}
-			others := slices.DeleteFunc(faults.Kinds(), func(k faults.Kind) bool { return k == faults.LostRequest })
-			s := NewSession(w, Config{Length: PhaseLength, Skip: others})
-			defer s.Close()
-			s.StartFaults(0)
-
-			for i := range 10 {
-				if i == 0 || writesAgain {
-					_, _ = s.Member(1).Do(t.Context(), kv.PutRequest{Key: "k"})
-				}
-				time.Sleep(time.Second)
-			}
-			s.StopFaults()
-
-			if r := s.Result(); len(r.Faults) == 0 || r.EndedBeforeFaults == writesAgain {
-				t.Errorf("writes again: %v; got %+v", writesAgain, r.Outcome)
 			}
 		})
 	}

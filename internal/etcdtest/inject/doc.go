@@ -1,13 +1,18 @@
 // Package inject injects a seed's random faults into a simulated cluster that serves real clients.
 //
-// Faults at random times and places rarely reach the code that handles them: a session of 60 seconds outlasts all of
-// them, and a watcher is never away just when the store is compacted. So each fault is aimed at what the clients are
-// doing (simserver.Activity). An outage lasts longer than a lease that a client holds, the response to a write is
-// dropped when there is one, and a compaction happens while a watcher is disconnected.
+// Faults at random times and places rarely reach the code that handles them: a program's first write is over before the
+// first fault, a session of 60 seconds outlasts all of them, and a watcher is never away just when the store is
+// compacted. So faults follow the program's traffic, in streams that run side by side:
 //
-// Faults come one at a time, with pauses in which programs can recover. Fault number n has a random source of its own,
-// derived from the seed and n, and a fault that is skipped still takes its time. So skipping some faults leaves the
-// others as they were, as far as the clients still do the same. Shrinking relies on that.
+//   - Outages come one at a time, with pauses in which programs can recover. Each waits until it would meet a request,
+//     a watch or a lease, and is aimed at those (simserver.Activity). In some seeds the first has begun when the program
+//     connects, and in some one never heals, which ends the stream.
+//   - Each kind of fault that hits one call, such as a lost response, has a stream of its own. After a pause, it waits
+//     for its call (simserver.Cluster.Hold). In some seeds the first does so from the start.
+//
+// Each fault has a number and a random source that depend only on the seed, its stream and its position there. One that
+// is skipped still takes its time or its call. So skipping some faults leaves the others as they were, as far as the
+// clients still do the same. Shrinking relies on that.
 //
 // A [Session] is one run of such a cluster, for etcdtest, castaway cluster and castaway/test alike. It also follows the
 // faults that a test chooses itself, so that a run without them is not reported as tested.

@@ -10,7 +10,6 @@ import (
 
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
-	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // weightedKind says how often a kind is chosen, and generates such a fault. The result is zero if there is no target.
@@ -20,6 +19,7 @@ type weightedKind struct {
 	generate func(*generator) fault
 }
 
+// kinds are the ordinary outages.
 var kinds = []weightedKind{
 	{faults.Partition, 3, (*generator).partition},
 	{faults.Crash, 3, func(g *generator) fault { return g.lasting("crash "+g.leaderOrAny(), "restart") }},
@@ -27,17 +27,24 @@ var kinds = []weightedKind{
 	{faults.SlowDisk, 1, (*generator).slowDisk},
 	{faults.Transfer, 1, func(g *generator) fault { return fault{Begin: "transfer " + pick(g, g.members)} }},
 	{faults.QuorumLoss, 3, (*generator).quorumLoss},
-	{faults.LostResponse, 4, (*generator).lostResponse},
-	{faults.LostRequest, 1, func(g *generator) fault { return g.atWrite("op-invoked", "drop request") }},
-	{faults.SlowResponse, 1, func(g *generator) fault {
-		return g.atWrite("op-invoked", "delay response by "+unit.Time(g.length()/2).String())
-	}},
 	{faults.Disconnect, 1, (*generator).disconnect},
 	{faults.ClientPartition, 3, (*generator).clientPartition},
 	{faults.LeaseOutage, 2, (*generator).leaseOutage},
 	{faults.Compaction, 4, (*generator).compaction},
 	{faults.TokenExpiry, 5, (*generator).tokenExpiry},
 }
+
+var permanentKinds = []weightedKind{
+	{faults.SilentMember, 1, func(g *generator) fault {
+		return g.withoutMember("isolate %[1]s; partition client all %[1]s", keepAliveHint)
+	}},
+	{faults.IsolatedMember, 1, func(g *generator) fault {
+		return g.withoutMember("isolate %s", "a client must require a leader to leave such a member")
+	}},
+	{faults.DeadConnection, 1, (*generator).deadConnection},
+}
+
+const keepAliveHint = "a client needs a gRPC keep-alive to notice"
 
 const (
 	// maxTTL is the longest TTL that an outage outlasts. Above maxRegularTTL, that happens once in a seed at most.
@@ -55,16 +62,22 @@ type generator struct {
 	maxTTL time.Duration
 }
 
-// shuffledKinds returns the kinds in a random order, in which those with more weight tend to come first.
-func (g *generator) shuffledKinds() []weightedKind {
+// choose generates a fault of one of the kinds, preferring those with more weight. The result is zero if no kind that
+// is allowed has a target.
+func (g *generator) choose(kinds []weightedKind, skip []faults.Kind) fault {
 	var list []weightedKind
 	for _, k := range kinds {
-		if k.kind != faults.TokenExpiry || g.HasTokens { // a longer list would change the faults of every other seed
-			list = append(list, slices.Repeat([]weightedKind{k}, k.weight)...)
-		}
+		list = append(list, slices.Repeat([]weightedKind{k}, k.weight)...)
 	}
 	g.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
-	return list
+
+	for _, k := range list {
+		if f := k.generate(g); f.Begin != "" && !slices.Contains(skip, k.kind) {
+			f.Kind = k.kind
+			return f
+		}
+	}
+	return fault{}
 }
 
 // pick returns a random element, or the zero value if there is none. It always takes one random number.
@@ -80,8 +93,8 @@ func pick[T any](g *generator, list []T) (element T) {
 // nanosecond, because events at the same instant as a client's timer would have no deterministic order.
 func logUniform(rng *rand.Rand, low, high time.Duration) time.Duration {
 	for {
-		// Choose one of eight doublings, then a point within it. Try again if that is too high.
-		from := low << rng.IntN(8)
+		// Choose one of twelve doublings, then a point within it. Try again if that is too high.
+		from := low << rng.IntN(12)
 		if d := from + time.Duration(rng.Int64N(int64(from))); d <= high {
 			return d
 		}
@@ -136,17 +149,29 @@ func (g *generator) quorumLoss() fault {
 	return g.lasting("crash "+strings.Join(all[:(len(all)+1)/2], " "), "restart")
 }
 
-// atWrite returns a fault that waits for an event of one of the next writes. Not always the first, because a program
-// that sleeps between its rounds would then always be hit at the beginning of one.
-func (g *generator) atWrite(event, action string) fault {
-	return fault{Begin: "when " + event + " of write " + pick(g, []string{"", "", "times 2 ", "times 3 "}) + action}
+// startupOutage returns an outage of the whole cluster or of one member, which either refuses connections or is silent.
+func (g *generator) startupOutage() fault {
+	return pick(g, []fault{
+		g.quorumLoss(), g.quorumLoss(), g.lasting("partition client all", "heal"),
+		g.lasting("crash "+g.leaderOrAny(), "restart"), g.lasting("pause "+g.leaderOrAny(), "resume"),
+	})
 }
 
-func (g *generator) lostResponse() fault {
-	if g.IntN(4) == 0 { // end-faults also stops the waiting, so that no member stays down
-		return g.lasting(g.atWrite("entry-committed", "crash leader").Begin, "end-faults")
+// withoutMember returns a permanent fault of a member that clients use, but don't depend on. command is a format for
+// its name.
+func (g *generator) withoutMember(command, hint string) fault {
+	member := pick(g, g.SpareMembers)
+	if member == "" || len(g.members) < 3 {
+		return fault{}
 	}
-	return g.atWrite("op-invoked", "drop response")
+	return fault{Begin: fmt.Sprintf(command, member), End: "heal", Hint: hint, Member: member}
+}
+
+func (g *generator) deadConnection() fault {
+	if client := pick(g, g.Clients); client != "" {
+		return fault{Begin: "blackhole " + client, End: "disconnect " + client, Hint: keepAliveHint}
+	}
+	return fault{}
 }
 
 func (g *generator) disconnect() fault {
@@ -210,5 +235,8 @@ func (g *generator) compaction() fault {
 }
 
 func (g *generator) tokenExpiry() fault {
+	if !g.HasTokens {
+		return fault{}
+	}
 	return fault{Begin: "expire-tokens" + pick(g, []string{"", " " + pick(g, g.members)})}
 }

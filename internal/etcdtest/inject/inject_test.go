@@ -2,7 +2,6 @@ package inject
 
 import (
 	"context"
-	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -12,135 +11,195 @@ import (
 
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 )
 
-func startCluster(t *testing.T, members int) *simserver.Cluster {
+func newSession(t *testing.T, members int, config Config) *Session {
 	w, err := simserver.NewElected(simserver.DefaultConfig(members))
 	if err != nil {
-		t.Fatal("no cluster:", err)
+		t.Fatal(err)
 	}
-	c := simserver.Start(w, nil)
-	t.Cleanup(c.Close)
-	return c
+	s := NewSession(w, config)
+	t.Cleanup(func() {
+		s.StopFaults()
+		s.Close()
+	})
+	return s
 }
 
-// inject sends one request, and returns the faults that follow, and when they begin and are over.
-func inject(t *testing.T, config Config, request kv.Request, enabled bool) (list []fault, times []time.Duration) {
+// timedFault is a fault with its time since the start of the round.
+type timedFault struct {
+	seedtest.Fault
+	at, length time.Duration
+}
+
+// record returns the random faults that a program gets, and checks that the cluster works after them.
+func record(t *testing.T, config Config, program func(*Session)) (list []timedFault) {
 	synctest.Test(t, func(t *testing.T) {
-		c := startCluster(t, 3)
-		if _, err := c.Member(1).Do(t.Context(), request); err != nil {
-			t.Fatal(err)
+		began, begun := time.Now(), make(chan timedFault, 1000)
+		config.OnFault = func(f seedtest.Fault, length time.Duration) { begun <- timedFault{f, time.Since(began), length} }
+		s := newSession(t, 3, config)
+		s.StartFaults(0)
+		time.Sleep(time.Millisecond)
+		program(s)
+		s.StopFaults()
+
+		for len(begun) > 0 {
+			list = append(list, <-begun)
 		}
-		began := time.Now()
-		admit := func(f fault) bool {
-			list, times = append(list, f), append(times, time.Since(began))
-			return enabled
-		}
-		(&injector{cluster: c, config: config, admit: admit}).inject(t.Context())
-		times = append(times, time.Since(began))
-		time.Sleep(10 * time.Second)
-		if _, err := c.Member(1).Do(t.Context(), kv.PutRequest{Key: "k"}); err != nil {
+		if err := s.Operate(kv.PutRequest{Key: "k"}); err != nil {
 			t.Errorf("after the faults: %v", err)
 		}
 	})
-	return list, times
+	return list
+}
+
+func send(s *Session, request kv.Request) {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	_, _ = s.Member(1).Do(ctx, request)
+}
+
+// holdLease returns a program that only holds a lease.
+func holdLease(ttl kv.TTL) func(*Session) {
+	return func(s *Session) {
+		send(s, kv.LeaseGrantRequest{TTL: ttl})
+		s.WaitForFaults()
+	}
+}
+
+// allBut returns the kinds of faults except for some.
+func allBut(kinds ...faults.Kind) []faults.Kind {
+	return slices.DeleteFunc(faults.Kinds(), func(k faults.Kind) bool { return slices.Contains(kinds, k) })
 }
 
 // Shrinking relies on this: skipping faults changes neither the other faults nor their times.
 func TestSkippingChangesNothingElse(t *testing.T) {
-	put, config := kv.PutRequest{Key: "k"}, Config{Seed: 1, Length: time.Minute}
-	injected, times := inject(t, config, put, true)
-	skipped, skippedTimes := inject(t, config, put, false)
-	near := func(a, b time.Duration) bool { return (a - b).Abs() < time.Microsecond } // each command takes 1 ns
-	if len(injected) < 5 || !slices.EqualFunc(times, skippedTimes, near) ||
-		!slices.EqualFunc(injected, skipped, func(a, b fault) bool { return a.String() == b.String() }) {
-		t.Errorf("injected: %v at %v\nskipped:  %v at %v", injected, times, skipped, skippedTimes)
+	config := Config{Seed: 1, Skip: allBut(faults.Crash, faults.Partition, faults.QuorumLoss)}
+	all := record(t, config, holdLease(1000))
+	if len(all) < 5 {
+		t.Fatalf("too few faults: %v", all)
 	}
-	config.Seed++
-	if other, _ := inject(t, config, put, false); slices.Equal(skipped, other) {
+
+	last := all[len(all)-1]
+	config.Only = seedtest.Selection{last.ID}
+	alone := record(t, config, holdLease(1000))
+	if len(alone) != 1 || alone[0].Fault != last.Fault || (alone[0].at-last.at).Abs() > time.Microsecond {
+		t.Errorf("alone, %v is %v", last, alone)
+	}
+
+	config.Seed, config.Only = 2, nil
+	if slices.Equal(all, record(t, config, holdLease(1000))) {
 		t.Error("two seeds give the same faults")
 	}
 }
 
-// Faults end in time, except for an outage that outlasts a lease. Kinds that are skipped don't occur.
-func TestLength(t *testing.T) {
+// WaitForFaults lets an outage outlast a long lease. Kinds that are skipped don't occur.
+func TestLongOutage(t *testing.T) {
 	const ttl, seeds = 100, 20
 	for _, skip := range [][]faults.Kind{nil, {faults.LeaseOutage}} {
 		outages := 0
 		for seed := range uint64(seeds) {
-			config := Config{Seed: seed, Length: time.Minute, Skip: skip}
-			list, times := inject(t, config, kv.LeaseGrantRequest{TTL: ttl}, false)
-			limit := config.Length + time.Microsecond
-			if i := slices.IndexFunc(list, func(f fault) bool { return f.Kind == faults.LeaseOutage }); i >= 0 {
-				outages, limit = outages+1, config.Length/2+ttl*time.Second+leaseMargin
-				if list[i].Length <= ttl*time.Second {
-					t.Errorf("seed %d: %v is too short", seed, list[i])
-				}
+			var took time.Duration
+			list := record(t, Config{Seed: seed, Skip: skip}, func(s *Session) {
+				began := time.Now()
+				holdLease(ttl)(s)
+				took = time.Since(began)
+			})
+
+			end := denseTime
+			if i := slices.IndexFunc(list, func(f timedFault) bool { return f.length > ttl*time.Second }); i >= 0 {
+				outages++
+				end = list[i].at + list[i].length
 			}
-			if end := times[len(times)-1]; end > limit {
-				t.Errorf("seed %d: the faults end after %v", seed, end)
+			if (took - end).Abs() > time.Second {
+				t.Errorf("seed %d: the faults end after %v instead of %v", seed, took, end)
 			}
 		}
-		if skip == nil && outages < seeds/4 || skip != nil && outages > 0 {
+		if skip == nil && outages < seeds/5 || skip != nil && outages > 0 {
 			t.Errorf("without %v, %d of %d seeds have an outage", skip, outages, seeds)
 		}
 	}
 }
 
-// Each of these faults is in at least a fifth of the seeds. etcdtest tests those that need a lease or a watch.
-func TestRates(t *testing.T) {
-	const seeds = 30
-	counts := map[faults.Kind]int{faults.QuorumLoss: 0, faults.ClientPartition: 0, faults.LostResponse: 0}
-	for seed := range uint64(seeds) {
-		list, _ := inject(t, Config{Seed: seed, Length: PhaseLength}, kv.PutRequest{Key: "k"}, false)
-		for kind := range counts {
-			if slices.ContainsFunc(list, func(f fault) bool { // a client must lose only one member
-				return f.Kind == kind && (kind != faults.ClientPartition || strings.Contains(f.Begin, " S"))
-			}) {
-				counts[kind]++
+// Faults wait for the program's requests, however rare those are.
+func TestFaultsFollowRequests(t *testing.T) {
+	const interval = 10 * time.Minute
+	hitLate := 0
+	for seed := range uint64(3) {
+		list := record(t, Config{Seed: seed}, func(s *Session) {
+			for tick, i := time.Tick(interval), 0; i < 7; i++ {
+				<-tick
+				send(s, kv.PutRequest{Key: "k"})
+			}
+		})
+		for _, f := range list {
+			if f.at < interval || f.at%interval > time.Second {
+				t.Errorf("seed %d: %s is spent on an idle cluster at %v", seed, f.Text, f.at)
+			}
+			if f.at > time.Hour {
+				hitLate++
 			}
 		}
 	}
-	if t.Logf("of %d seeds: %v", seeds, counts); slices.Min(slices.Collect(maps.Values(counts))) < seeds/5 {
-		t.Error("one of them is too rare")
+	if hitLate == 0 {
+		t.Error("no fault comes after an hour")
 	}
 }
 
-func TestNoFaultsBeforeTheFirstRequest(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		defer cancel()
-		i := injector{cluster: startCluster(t, 3), admit: func(f fault) bool {
-			t.Errorf("%v is injected", f)
-			return false
-		}}
-		i.inject(ctx)
+// After its first minute, a program that only polls gets three minutes to recover, and then further faults.
+func TestPolling(t *testing.T) {
+	list := record(t, Config{Seed: 1, Skip: faults.Permanent()}, func(s *Session) {
+		for began := time.Now(); time.Since(began) < 10*time.Minute; time.Sleep(time.Second) {
+			send(s, kv.RangeRequest{Span: kv.Span{Key: "k"}})
+		}
 	})
+	i := slices.IndexFunc(list, func(f timedFault) bool { return f.at > denseTime+2*time.Second })
+	if i < 3 || list[i].at < denseTime+3*time.Minute {
+		t.Errorf("the faults: %v", list)
+	}
+}
+
+func TestLength(t *testing.T) {
+	list := record(t, Config{Seed: 1, Length: 10 * time.Second}, func(s *Session) {
+		for range 30 {
+			send(s, kv.PutRequest{Key: "k"})
+			time.Sleep(time.Second)
+		}
+	})
+	if len(list) == 0 || list[len(list)-1].at > 11*time.Second {
+		t.Errorf("the faults: %v", list)
+	}
 }
 
 func TestAllCommandsAreValid(t *testing.T) {
 	for members := 1; members <= 5; members++ {
 		synctest.Test(t, func(t *testing.T) {
-			c := startCluster(t, members)
-			if err := c.Join("c1"); err != nil {
+			s := newSession(t, members, Config{})
+			if err := s.Join("c1"); err != nil {
 				t.Fatal(err)
 			}
 			g := generator{Rand: rand.New(rand.NewPCG(1, 2)), maxTTL: maxTTL, Activity: simserver.Activity{ //nolint:gosec // must be reproducible
-				Clients: []string{"c1"}, Watchers: []string{"c1"},
+				Clients: []string{"c1"}, Watchers: []string{"c1"}, SpareMembers: []string{"S1"}, HasTokens: true,
 				Leases: []simserver.Lease{{Client: "c1", TTL: time.Second}},
 			}}
 			for id := range members {
 				g.members = append(g.members, raft.Name(raft.ID(id+1)))
 			}
-			for _, k := range slices.Repeat(kinds, 8) {
+
+			startup := weightedKind{faults.StartupOutage, 1, (*generator).startupOutage}
+			for _, k := range slices.Repeat(slices.Concat(kinds, permanentKinds, []weightedKind{startup}), 8) {
 				f := k.generate(&g)
-				if f.Begin == "" && (k.kind != faults.Partition || members > 1) {
+				if f.Begin == "" && members >= 3 {
 					t.Errorf("%d members: no %s", members, k.kind)
 				}
-				for _, command := range strings.Split(f.Begin+"; "+f.End, "; ") {
-					if err := c.Exec(command); command != "" && err != nil {
+				if f.Member != "" && members < 3 {
+					t.Errorf("%d members have no majority after %v", members, f)
+				}
+				for command := range strings.SplitSeq(f.Begin+"; "+f.End, "; ") {
+					if err := s.Exec(command); command != "" && err != nil {
 						t.Errorf("%d members: %s: %v", members, command, err)
 					}
 				}
@@ -150,7 +209,14 @@ func TestAllCommandsAreValid(t *testing.T) {
 }
 
 func TestEachKindHasAGenerator(t *testing.T) {
-	if !slices.EqualFunc(kinds, faults.Kinds(), func(a weightedKind, b faults.Kind) bool { return a.kind == b }) {
-		t.Errorf("the table kinds does not list %v", faults.Kinds())
+	generated := []faults.Kind{faults.StartupOutage}
+	for _, k := range slices.Concat(kinds, permanentKinds) {
+		generated = append(generated, k.kind)
+	}
+	for _, k := range callFaults {
+		generated = append(generated, k.kind)
+	}
+	if missing := allBut(generated...); len(missing) > 0 || len(generated) != len(faults.Kinds()) {
+		t.Errorf("there are generators for %v, and none for %v", generated, missing)
 	}
 }

@@ -1,7 +1,10 @@
 package inject
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,6 +24,8 @@ type Result struct {
 	Summary   simserver.Summary
 	// Narrative is that of simserver.Cluster.
 	Narrative string
+	// Storms are those of simserver.Cluster.
+	Storms map[string]string
 }
 
 func (r *Result) result() *Result { return r }
@@ -45,9 +50,35 @@ func FormatNarrative(narrative string) string {
 	return "What happened:\n" + narrative
 }
 
+// resultPointer is a pointer to a struct that embeds Result.
+type resultPointer interface{ result() *Result }
+
+// WarnOfStorm gives a warning to the seeds in which a client has responded to a fault with a storm of requests. To tell
+// that from a program that is always busy, it has one of them run again without its random faults.
+func WarnOfStorm[R resultPointer](passed []R, rerunWithoutFaults func(R) R) {
+	var calm *Result
+	warnings := map[string]string{}
+	for _, x := range passed {
+		r := x.result()
+		for _, command := range slices.Sorted(maps.Keys(r.Storms)) {
+			if len(r.Faults) == 0 {
+				break
+			}
+			if calm == nil {
+				calm = rerunWithoutFaults(x).result()
+			}
+			if calm.Storms[command] == "" {
+				// The seeds share the first one's text, so that they are listed together.
+				warnings[command] = cmp.Or(warnings[command], r.Storms[command])
+				r.Warning = cmp.Or(r.Warning, warnings[command])
+			}
+		}
+	}
+}
+
 // FormatPass says what a program has experienced in the seeds that it has passed: a sentence with the totals and, if
-// there were faults, a line for each of their consequences. R is a pointer to a struct that embeds Result.
-func FormatPass[R interface{ result() *Result }](passed []R) string {
+// there were faults, a line for each of their consequences.
+func FormatPass[R resultPointer](passed []R) string {
 	var requests, denied, faults int
 	var seedsWith simserver.Summary
 	for _, r := range passed {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -21,10 +20,8 @@ import (
 type Config struct {
 	// Seed determines the faults and their times.
 	Seed uint64
-	// Length is how long a round of faults lasts, counted from the first request; 0 means no limit. A LeaseOutage that
-	// begins in the first half can last longer, unless EndOnTime is set.
-	Length    time.Duration
-	EndOnTime bool
+	// Length is how long a round of faults lasts, counted from the first request; 0 means no limit.
+	Length time.Duration
 	// Skip lists the kinds of faults that are never chosen.
 	Skip []faults.Kind
 	// Only selects some of the faults. The others still take their time.
@@ -32,9 +29,8 @@ type Config struct {
 
 	// OnEvent is called for each event of the cluster, as in simserver.Start.
 	OnEvent func(*trace.Event)
-	// OnFault is called before each random fault, and OnEnd after each round.
+	// OnFault is called before each random fault.
 	OnFault func(f seedtest.Fault, length time.Duration)
-	OnEnd   func()
 }
 
 // SkipsAll reports whether skip leaves no kind of fault.
@@ -43,7 +39,7 @@ func SkipsAll(skip []faults.Kind) bool {
 }
 
 // Session is a simulated cluster with its random faults, and those that the test chooses. It is safe for concurrent
-// use, except that StartFaults must not overlap with itself, StopFaults or WaitForFaults.
+// use, except that StartFaults must not overlap with its other methods about rounds.
 type Session struct {
 	*simserver.Cluster
 	// NeedsFaults is set if the run tests nothing without a fault. StartFaults sets it.
@@ -54,15 +50,13 @@ type Session struct {
 	chosen   *chosenFaults
 	injected []seedtest.Fault
 
-	// round is done once the current round has ended its faults. cancelRound makes it do that.
-	round       sync.WaitGroup
-	cancelRound context.CancelFunc
-	isInjecting atomic.Bool
+	// round is the latest round of random faults, or nil.
+	round atomic.Pointer[round]
 }
 
 // NewSession serves w as simserver.Start does, still without random faults. The caller must call Close and StopFaults.
 func NewSession(w *raftsim.World, config Config) *Session {
-	s := &Session{config: config, chosen: newChosenFaults(w), cancelRound: func() {}}
+	s := &Session{config: config, chosen: newChosenFaults(w)}
 	s.Cluster = simserver.Start(w, func(e *trace.Event) {
 		s.chosen.observe(e)
 		if config.OnEvent != nil {
@@ -74,66 +68,63 @@ func NewSession(w *raftsim.World, config Config) *Session {
 
 // StartFaults ends the current round of random faults, if any, and begins the one with the given number. Each round
 // numbers its faults separately, so that an ID does not depend on the length of an earlier round.
-func (s *Session) StartFaults(round int) {
+func (s *Session) StartFaults(number int) {
 	s.StopFaults()
 	s.NeedsFaults.Store(!s.config.Only.IsNone() && !SkipsAll(s.config.Skip))
 
-	i := injector{cluster: s.Cluster, config: s.config}
-	idPrefix := ""
 	// Round 0 has the plain seed and IDs. Later ones derive a seed, and have IDs such as "2.1".
-	if round > 0 {
-		i.config.Seed = mix.Bits(mix.Bits(s.config.Seed) + uint64(round))
-		idPrefix = fmt.Sprint(round, ".")
+	seed, idPrefix := s.config.Seed, ""
+	if number > 0 {
+		seed = mix.Bits(mix.Bits(seed) + uint64(number))
+		idPrefix = fmt.Sprint(number, ".")
 	}
-	i.admit = func(f fault) bool { return s.admit(fmt.Sprint(idPrefix, f.Number), f) }
-
-	ctx, cancel := context.WithCancel(context.Background())
-	s.cancelRound = cancel
-	s.isInjecting.Store(true)
-	s.round.Go(func() {
-		i.inject(ctx)
-		s.isInjecting.Store(false)
-		if s.config.OnEnd != nil {
-			s.config.OnEnd()
-		}
-	})
+	s.round.Store(startRound(s, seed, idPrefix))
 }
 
-// admit records f and returns true, unless Config.Only omits it.
-func (s *Session) admit(id string, f fault) bool {
-	if !s.config.Only.Includes(id) {
-		return false
+// FinishFaults ends the random faults, except for a permanent one.
+func (s *Session) FinishFaults() {
+	if r := s.round.Load(); r != nil {
+		r.finish()
+		r.streams.Wait()
 	}
-
-	injected := seedtest.Fault{ID: id, Text: fmt.Sprintf("%s: %v", f.Kind, f)}
-	begin, _ := s.ParseAction(f.Begin) // nil for several commands, none of which has a condition
-	s.Observe(func(*raftsim.World) {
-		s.injected = append(s.injected, injected)
-		s.chosen.random = append(s.chosen.random, begin)
-	})
-	if s.config.OnFault != nil {
-		s.config.OnFault(injected, f.Length)
-	}
-	return true
 }
 
-// StopFaults ends the current round, if any, and its faults.
+// StopFaults ends all random faults.
 func (s *Session) StopFaults() {
-	s.cancelRound()
-	s.round.Wait()
+	s.FinishFaults()
+	if r := s.round.Load(); r != nil {
+		r.stop()
+		r.permanent.Wait()
+	}
 }
 
-// WaitForFaults blocks until the current round is over. It returns after PhaseLength if there is no request.
-func (s *Session) WaitForFaults(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, PhaseLength)
+// WaitForFaults lets the random faults have their first minute, and an outage that outlasts a lease its full length.
+// Then it calls FinishFaults. Without a request, it waits for a minute.
+func (s *Session) WaitForFaults() {
+	if !s.IsInjecting() {
+		return
+	}
+
+	r := s.round.Load()
+	ctx, cancel := context.WithTimeout(r.active, denseTime)
 	defer cancel()
 	if s.AwaitActivity(ctx) == nil {
-		s.round.Wait()
+		select {
+		case <-r.sparse:
+		case <-r.active.Done():
+		}
 	}
+
+	sleep(r.active, time.Until(*r.longOutageEnd.Load()))
+	s.FinishFaults()
+	s.Narrate("the random faults end")
 }
 
-// IsInjecting reports whether a round is in progress, or waits for the first request.
-func (s *Session) IsInjecting() bool { return s.isInjecting.Load() }
+// IsInjecting reports whether a round has been started and not finished.
+func (s *Session) IsInjecting() bool {
+	r := s.round.Load()
+	return r != nil && r.active.Err() == nil
+}
 
 // Faults returns the random faults that have begun.
 func (s *Session) Faults() (list []seedtest.Fault) {
@@ -145,8 +136,9 @@ func (s *Session) Faults() (list []seedtest.Fault) {
 func (s *Session) Result() Result {
 	r := Result{
 		Outcome: seedtest.Outcome{Seed: s.config.Seed, Verdict: seedtest.Passed, Faults: s.Faults()},
-		Summary: s.Summary(), Narrative: s.Narrative(),
+		Summary: s.Summary(), Narrative: s.Narrative(), Storms: s.Storms(),
 	}
+	r.HasFaults = len(r.Faults) > 0
 
 	s.Observe(func(w *raftsim.World) { s.chosen.describe(w, &r) })
 	r.EndedBeforeFaults = s.NeedsFaults.Load() && !r.HasFaults

@@ -9,8 +9,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
+	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -55,6 +57,8 @@ type Activity struct {
 	Leases []Lease
 	// Watchers names the client of each open watch.
 	Watchers []string
+	// SpareMembers names the member of each connection, and again that of each watch, unless some client has no other.
+	SpareMembers []string
 	// WatchesNeighbour is set if a watch would see the key that the command "pass-revisions" writes.
 	WatchesNeighbour bool
 	// HasTokens is set once a client has logged in.
@@ -78,6 +82,13 @@ type activity struct {
 	watches map[string]openWatch
 	// hasChangedUsers is set once anybody has tried to change users or roles.
 	hasChangedUsers bool
+
+	traffic Traffic
+	// repetitions holds the recent calls by a hash of their client and content. Older ones were last deleted at sweptAt.
+	repetitions map[mix.Hash]repetition
+	sweptAt     unit.Time
+	lastFault   string
+	storms      map[string]string
 }
 
 type heldLease struct {
@@ -89,11 +100,15 @@ type heldLease struct {
 
 type openWatch struct {
 	client string
+	member raft.ID
 	span   kv.Span
 }
 
 func newActivity() activity {
-	return activity{leases: map[kv.LeaseID]heldLease{}, watches: map[string]openWatch{}}
+	return activity{
+		leases: map[kv.LeaseID]heldLease{}, watches: map[string]openWatch{},
+		repetitions: map[mix.Hash]repetition{}, storms: map[string]string{},
+	}
 }
 
 // observe takes note of e. client is the real client that e concerns, or "".
@@ -106,8 +121,8 @@ func (a *activity) observe(e *trace.Event, client string) {
 		a.hasChangedUsers = true
 	}
 
-	// The rest concerns only the program under test. The operator sends the requests of faults.
-	if client == "" || client == operator || isHealthCheck(e.Request) {
+	// The rest concerns only the program under test.
+	if client == "" || client == Reliable || isHealthCheck(e.Request) {
 		return
 	}
 
@@ -124,11 +139,12 @@ func (a *activity) observe(e *trace.Event, client string) {
 		}
 	case trace.WatchOpened:
 		a.summary.Watches++
-		a.watches[e.Client] = openWatch{client, e.Watch.Span}
+		a.watches[e.Client] = openWatch{client, e.Member, e.Watch.Span}
 	case trace.WatchDelivered:
 		if e.WatchResponse.CompactRevision != 0 {
 			a.summary.WatchesCompacted++
 		}
+		a.traffic.Work += min(1, len(e.WatchResponse.Events))
 	case trace.WatchClosed:
 		delete(a.watches, e.Client)
 	default:
@@ -177,9 +193,6 @@ func (a *activity) endLease(id kv.LeaseID, now unit.Time) {
 // noteError adds a request that has failed to the summary and the narrative. The simulator's own event won't do,
 // because etcd's error can be another one, and come later.
 func (c *Cluster) noteError(client string, request kv.Request, err error) {
-	if client == operator {
-		return
-	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
@@ -217,9 +230,17 @@ func (c *Cluster) Activity() (now Activity) {
 	defer c.mu.Unlock()
 
 	a := &c.activity
+	addMember := func(id raft.ID) {
+		if !c.endpoints.isOnly(id) {
+			now.SpareMembers = append(now.SpareMembers, raft.Name(id))
+		}
+	}
 	connected := map[string]bool{}
 	for x := range c.conns {
-		connected[x.client] = connected[x.client] || !isDone(x.severed)
+		if !isDone(x.severed) && x.client != Reliable {
+			connected[x.client] = true
+			addMember(x.member)
+		}
 	}
 
 	now.Clients = slices.Clone(a.recentClients[:])
@@ -236,12 +257,14 @@ func (c *Cluster) Activity() (now Activity) {
 	for _, w := range a.watches {
 		now.Watchers = append(now.Watchers, w.client)
 		now.Clients = append(now.Clients, w.client)
+		addMember(w.member)
 		now.WatchesNeighbour = now.WatchesNeighbour || w.span.Contains(neighbourKey)
 	}
 
 	now.Clients = slices.DeleteFunc(now.Clients, func(name string) bool { return !connected[name] })
 	slices.Sort(now.Clients)
 	slices.Sort(now.Watchers)
+	slices.Sort(now.SpareMembers)
 	slices.SortFunc(now.Leases, func(a, b Lease) int {
 		return cmp.Or(cmp.Compare(a.TTL, b.TTL), strings.Compare(a.Client, b.Client))
 	})
@@ -249,16 +272,22 @@ func (c *Cluster) Activity() (now Activity) {
 }
 
 // WatchNarrative omits from Narrative the events that occur while isOver returns true, for example those after a test
-// has failed. It calls onChange with the narrative after each fault or consequence, before clients learn of it. Both
-// may be nil, and must not call the Cluster's methods.
+// has failed. It calls onChange with the narrative after the first faults and consequences, before clients learn of
+// them. Both may be nil, and must not call the Cluster's methods.
 func (c *Cluster) WatchNarrative(isOver func() bool, onChange func(text string)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.narrative.IsOver, c.narrative.OnChange = isOver, onChange
 }
 
-// Narrative describes the run so far in a few lines: the first faults and their consequences, such as new leaders,
-// failed requests and expired leases, and then the last events. A line with "…" stands for omitted events.
+// Narrate adds a line to the narrative.
+func (c *Cluster) Narrate(text string) {
+	c.Observe(func(*raftsim.World) { c.narrative.AddText(c.now(), text) })
+}
+
+// Narrative describes the run so far in a few lines: the first and last faults and their consequences, such as new
+// leaders, failed requests and expired leases, and the last events.
+// A line with "…" stands for omitted events.
 func (c *Cluster) Narrative() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -47,11 +47,8 @@ func (m *Member) awaitLogin(ctx context.Context) error {
 // only the read with which a login begins.
 func (m *Member) noteFailedLogin(ctx context.Context, err error) error {
 	if errors.Is(err, rpctypes.ErrGRPCAuthFailed) {
-		c := m.cluster
 		client, _ := identifyClient(ctx)
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.narrative.AddText(c.now(), client+": login → "+auth.ErrFailed.Error())
+		m.cluster.Narrate(client + ": login → " + auth.ErrFailed.Error())
 	}
 	return err
 }

@@ -7,6 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -34,6 +36,8 @@ type Cluster struct {
 	// passwords and tokens stay outside the simulation, so that nothing that it saves contains them.
 	passwords passwordLabels
 	tokens    *tokenTable
+	// reliableRequests is a read-write lock that virtual time can wait for. Those requests share it, and exclude faults.
+	reliableRequests *semaphore.Weighted
 
 	// mu guards the fields below, and all state of the simulation.
 	mu      sync.Mutex
@@ -60,11 +64,14 @@ type Cluster struct {
 	pausedClients map[string]bool
 	// partitions is the set of links on which no data passes.
 	partitions map[link]bool
+	endpoints  endpoints
 	activity   activity
 	narrative  *narrative
 	onEvent    func(*trace.Event)
 	// waiters holds the calls of Await that are blocked until their condition is true.
 	waiters []conditionWaiter
+	// holders holds the calls of Hold, the highest priority first.
+	holders []*holder
 
 	// checker follows the run. It has found it correct up to consistentUntil, and continues at the logical time
 	// nextCheck.
@@ -102,24 +109,26 @@ type subscriber interface {
 // it is called for each event, and must not call the Cluster's methods.
 func Start(w *raftsim.World, observe func(*trace.Event)) *Cluster {
 	c := &Cluster{
-		epoch:          time.Now().Add(-time.Duration(w.Now())),
-		inputReady:     make(chan struct{}, 1),
-		closing:        make(chan struct{}),
-		done:           make(chan struct{}),
-		world:          w,
-		members:        map[raft.ID]*Member{},
-		clients:        map[string]*clientSlots{},
-		subscriptions:  map[string]*subscription{},
-		conns:          map[*serverConn]struct{}{},
-		pausedClients:  map[string]bool{},
-		partitions:     map[link]bool{},
-		activity:       newActivity(),
-		narrative:      &narrative{surprised: map[string]bool{}},
-		tokens:         newTokenTable(),
-		onEvent:        observe,
-		config:         w.Config(),
-		checker:        check.NewIncremental(),
-		simulatedNames: map[string]bool{},
+		epoch:            time.Now().Add(-time.Duration(w.Now())),
+		inputReady:       make(chan struct{}, 1),
+		closing:          make(chan struct{}),
+		done:             make(chan struct{}),
+		world:            w,
+		members:          map[raft.ID]*Member{},
+		clients:          map[string]*clientSlots{},
+		subscriptions:    map[string]*subscription{},
+		conns:            map[*serverConn]struct{}{},
+		pausedClients:    map[string]bool{},
+		partitions:       map[link]bool{},
+		activity:         newActivity(),
+		narrative:        &narrative{surprised: map[string]bool{}},
+		tokens:           newTokenTable(),
+		onEvent:          observe,
+		config:           w.Config(),
+		checker:          check.NewIncremental(),
+		simulatedNames:   map[string]bool{},
+		endpoints:        endpoints{ofClient: map[string]uint64{}, clientsWith: map[uint64]int{}},
+		reliableRequests: semaphore.NewWeighted(allRequests),
 	}
 	c.records.indexes = map[string]int{}
 	for _, client := range c.config.Clients {
@@ -166,6 +175,9 @@ func (c *Cluster) Observe(f func(*raftsim.World)) {
 // Do executes an action, such as a fault, and waits for it. It returns the errors of raftsim.World.Schedule, or
 // server.ErrStopped.
 func (c *Cluster) Do(a action.Action) error {
+	_ = c.reliableRequests.Acquire(context.Background(), allRequests) // fails only if the context ends
+	defer c.reliableRequests.Release(allRequests)
+
 	return c.submitAndWait(input{content: a.String()}, func(at unit.Time) error {
 		c.advanceChecker() // a must not excuse an earlier violation
 		for _, part := range c.expandToSlots(a) {
@@ -329,6 +341,9 @@ func (c *Cluster) Await(ctx context.Context, condition func(*raftsim.World) bool
 	case <-x.met:
 		return nil
 	case <-ctx.Done():
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.waiters = slices.DeleteFunc(c.waiters, func(other conditionWaiter) bool { return other.met == x.met })
 		return ctx.Err()
 	case <-c.closing:
 		return server.ErrStopped

@@ -1,18 +1,14 @@
 package simserver
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
-	"github.com/castaway-kv/castaway/internal/server/api"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -28,6 +24,7 @@ import (
 //	partition client c1         no data passes between the client and any member, until heal or end-faults
 //	partition client c1 S2 S3   the same for some members only
 //	partition client all        the same for all clients, including those that connect later
+//	blackhole c1                no data passes on the connections that the client has now, until end-faults
 //	pass-revisions              another program puts and deletes the key ~castaway/neighbour
 //	compact                     see Compact
 //	expire-tokens               all tokens that have been issued so far expire
@@ -39,6 +36,8 @@ func (c *Cluster) Exec(command string) error {
 	switch words := strings.Fields(command); {
 	case len(words) >= 2 && words[0] == "partition" && words[1] == "client":
 		return c.partitionClient(words[2:])
+	case len(words) == 2 && words[0] == "blackhole":
+		return c.blackhole(words[1])
 	case slices.Equal(words, []string{"pass-revisions"}):
 		_ = c.Operate(kv.PutRequest{Key: neighbourKey}) // if it fails, fewer revisions pass
 		_ = c.Operate(kv.DeleteRangeRequest{Span: kv.Span{Key: neighbourKey}})
@@ -128,6 +127,22 @@ func (c *Cluster) partitionClient(args []string) error {
 	})
 }
 
+// blackhole executes "blackhole": the client's connections are dead, as if a firewall had forgotten them.
+func (c *Cluster) blackhole(client string) error {
+	return c.submitAndWait(input{client: client, content: "blackhole"}, func(at unit.Time) error {
+		if !c.hasClient(client) {
+			return fmt.Errorf("blackhole: there is no client %q", client)
+		}
+
+		for x := range c.conns {
+			x.isDead = x.isDead || x.client == client
+			c.updateConn(x)
+		}
+		c.narrative.AddText(at, "the connections of "+client+" are dead, but stay open")
+		return nil
+	})
+}
+
 // hasClient reports whether a real client has joined or is connected.
 func (c *Cluster) hasClient(name string) bool {
 	for x := range c.conns {
@@ -138,15 +153,6 @@ func (c *Cluster) hasClient(name string) bool {
 	return c.clients[name] != nil
 }
 
-// operator is the client that sends the requests of faults. It does not count as a real client.
-const operator = "operator"
-
-// The operator gives up an attempt after operatorTimeout, and a request after maxOperatorAttempts.
-const (
-	operatorTimeout     = time.Second
-	maxOperatorAttempts = 10
-)
-
 // neighbourKey is the key of an imaginary program that shares the cluster.
 const neighbourKey = "~castaway/neighbour"
 
@@ -156,38 +162,8 @@ func (c *Cluster) Compact() {
 	var revision kv.Revision
 	c.Observe(func(w *raftsim.World) { revision = w.CommittedStore().Revision() })
 	if c.Operate(kv.CompactRequest{Revision: revision}) == nil {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.narrative.AddText(c.world.Now(), fmt.Sprint("the store is compacted up to revision ", revision))
+		c.Narrate(fmt.Sprint("the store is compacted up to revision ", revision))
 	}
-}
-
-// Operate sends an idempotent request to the leader, on behalf of a fault and not of a real client, and with every
-// permission. It retries for about ten seconds while the cluster is unavailable, and returns the last error.
-func (c *Cluster) Operate(request kv.Request) (err error) {
-	for range maxOperatorAttempts {
-		var leader raft.ID
-		// Without a leader, which is 0, try S1.
-		c.Observe(func(w *raftsim.World) { leader = max(1, w.Leader()) })
-		ctx := metadata.NewIncomingContext(context.Background(), metadata.Pairs(api.ClientKey, operator))
-		ctx, cancel := context.WithTimeout(server.WithFullAccess(ctx), operatorTimeout)
-		_, err = c.Member(leader).Do(ctx, request)
-
-		retry := isAmbiguous(err) || errors.Is(err, kv.ErrNoLeader)
-		if retry {
-			// Wait out the attempt's timeout, so that a quick error does not use up all attempts at once.
-			select {
-			case <-ctx.Done():
-			case <-c.closing:
-				retry = false
-			}
-		}
-		cancel()
-		if !retry {
-			break
-		}
-	}
-	return err
 }
 
 // isAmbiguous reports whether a client that gets err must assume that its request may have taken effect.

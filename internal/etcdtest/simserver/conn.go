@@ -19,6 +19,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // serverConn is a member's end of a connection. It is severed when the member stops. While the member or the client
@@ -30,6 +31,8 @@ type serverConn struct {
 	client  string
 	// ownsName is set if no other connection has the same client, so that the name is free after Close.
 	ownsName bool
+	// isDead is set by the command blackhole. Cluster.mu guards it.
+	isDead bool
 	// resumed is nil unless the connection is paused. The channel is closed when the pause ends.
 	resumed atomic.Pointer[chan struct{}]
 	// severed is closed with the member's end of the connection, for example by a crash.
@@ -135,6 +138,9 @@ func (c *Cluster) updateConns(e *trace.Event) {
 			}
 		case action.EndFaults, action.Settle:
 			clear(c.partitions)
+			for x := range c.conns {
+				x.isDead = false
+			}
 		case action.Disconnect:
 			if isFurtherSlot(a.Client) {
 				return
@@ -176,6 +182,10 @@ func (c *Cluster) responsiveMembers() (set uint64) {
 
 // updateConn severs, pauses or resumes a connection according to the state of its member and client.
 func (c *Cluster) updateConn(x *serverConn) {
+	if x.client == Reliable {
+		return
+	}
+
 	m := c.member(x.member)
 	if !m.isListening() {
 		_ = x.sever()
@@ -187,25 +197,43 @@ func (c *Cluster) updateConn(x *serverConn) {
 	if !serving {
 		c.responsive &^= 1 << x.member // a member can stall without an event
 	}
-	x.setPaused(c.pausedClients[x.client] || c.isPartitioned(x) || !serving)
+	x.setPaused(x.isDead || c.pausedClients[x.client] || c.isPartitioned(x) || !serving)
 }
 
 // errRefused is returned when a client dials a member that is down or does not exist, or a cluster that is closing.
 var errRefused = errors.New("connection refused")
 
 // accept wraps rawConn, a connection from the named client, so that it is subject to crashes and pauses. If the member
-// is down, accept closes rawConn and returns errRefused.
-func (m *Member) accept(rawConn net.Conn, client string) (*serverConn, error) {
-	x := &serverConn{Conn: rawConn, cluster: m.cluster, member: m.id, client: client, severed: make(chan struct{})}
-	m.cluster.mu.Lock()
-	defer m.cluster.mu.Unlock()
-	if !m.isListening() {
+// is down, accept closes rawConn and returns errRefused. ownsName is as in serverConn.
+func (m *Member) accept(rawConn net.Conn, client string, ownsName bool) (*serverConn, error) {
+	c := m.cluster
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if ownsName {
+		c.endpoints.add("", m.id)
+	} else if client != Reliable {
+		c.endpoints.add(client, m.id)
+	}
+
+	released := make(chan struct{})
+	if m.hold(context.Background(), Connect, client, "connect", func(unit.Time, *action.RequestFault) { close(released) }) {
+		c.mu.Unlock()
+		select {
+		case <-released:
+		case <-c.closing:
+		}
+		c.mu.Lock()
+	}
+
+	if !m.isListening() && client != Reliable {
 		_ = rawConn.Close()
 		return nil, errRefused
 	}
-
-	m.cluster.conns[x] = struct{}{}
-	m.cluster.updateConn(x)
+	x := &serverConn{
+		Conn: rawConn, cluster: c, member: m.id, client: client, ownsName: ownsName, severed: make(chan struct{}),
+	}
+	c.conns[x] = struct{}{}
+	c.updateConn(x)
 	return x, nil
 }
 
@@ -243,7 +271,7 @@ func (c *Cluster) Dial(
 
 	// Whether the member is up must be decided at the present, and the simulation may lag behind.
 	c.catchUp()
-	serverEnd, err := m.accept(<-ends, client)
+	serverEnd, err := m.accept(<-ends, client, false)
 	if err != nil {
 		// A refusal takes time too, so that a client that redials at once can't stall virtual time.
 		c.sleep(ctx, c.roundTrip())

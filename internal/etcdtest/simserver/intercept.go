@@ -15,6 +15,10 @@ import (
 // A call that never enters the simulation still takes a round trip. Otherwise a client that retries without a pause
 // would keep virtual time from advancing.
 func (m *Member) Intercept(ctx context.Context, call api.Call, handle func(context.Context) error) error {
+	if client, _ := identifyClient(ctx); client == Reliable {
+		return m.cluster.interceptReliable(ctx, call, handle)
+	}
+
 	began := time.Now()
 	defer func() {
 		if time.Since(began) < time.Duration(2*m.cluster.config.Network.Latency.Min) {
@@ -33,15 +37,40 @@ func (m *Member) Intercept(ctx context.Context, call api.Call, handle func(conte
 	if leaderless == nil {
 		return m.noteFailedLogin(ctx, handle(ctx))
 	}
+	return handleUntil(ctx, leaderless, handle, kv.ErrNoLeader)
+}
 
-	streamCtx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	defer context.AfterFunc(leaderless, cancel)()
-	err = handle(streamCtx)
-	if leaderless.Err() != nil {
-		return kv.ErrNoLeader
+// interceptReliable admits every call of the reliable client. A stream runs at the leader. If that is cut off, the
+// client gets an error after which it resumes the stream.
+func (c *Cluster) interceptReliable(ctx context.Context, call api.Call, handle func(context.Context) error) error {
+	ctx = server.WithFullAccess(ctx)
+	if !call.Stream {
+		return handle(ctx)
 	}
-	return err
+
+	var leaderless context.Context
+	err := c.retryAtLeader(ctx, func(leader *Member) (err error) {
+		if leaderless, err = leader.admit(call, true); err != nil {
+			return errTryAgain
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return handleUntil(ctx, leaderless, handle, errTryAgain)
+}
+
+// handleUntil calls handle, but ends it with cause when end does.
+func handleUntil(ctx, end context.Context, handle func(context.Context) error, cause error) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(end, cancel)()
+
+	if err := handle(ctx); end.Err() == nil {
+		return err
+	}
+	return cause
 }
 
 // admit returns an error if the member refuses a call. For a stream that needs a leader, it returns a context that ends

@@ -17,14 +17,14 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// A narrative has the first maxNotable notable events of a run, such as faults and failed requests, and the last
-// maxRecent events of any kind. Its lines have at most maxLineBytes.
+// A narrative has maxNotable notable events of a run, such as faults and failed requests: half of them from its
+// beginning and half from its end. It also has the last maxRecent other events. Its lines have at most maxLineBytes.
 const maxNotable, maxRecent, maxLineBytes = 30, 5, 200
 
 // narrative selects the events that explain a failure.
 type narrative struct {
-	// IsOver, unless it is nil, says when to omit all events. OnChange, unless it is nil, gets the text after each
-	// notable event.
+	// IsOver, unless it is nil, says when to omit all events. OnChange, unless it is nil, gets the text after each of
+	// the first notable events.
 	IsOver   func() bool
 	OnChange func(text string)
 
@@ -59,11 +59,9 @@ func (n *narrative) Observe(e *trace.Event, client string) {
 			n.AddText(e.Time, fmt.Sprintf("lease %v expires", revoke.ID))
 		}
 	case trace.OpCompleted:
-		if client != operator {
-			// A success is notable only if the client's previous request has failed.
-			n.add(narrated{event: *e}, n.surprised[client])
-			delete(n.surprised, client)
-		}
+		// A success is notable only if the client's previous request has failed.
+		n.add(narrated{event: *e}, n.surprised[client])
+		delete(n.surprised, client)
 	case trace.WatchDelivered:
 		if r := e.WatchResponse; r.CompactRevision != 0 {
 			n.AddText(e.Time, fmt.Sprint(e.Client, ": watch → canceled: compacted up to revision ", r.CompactRevision))
@@ -117,12 +115,14 @@ func (n *narrative) add(x narrated, isNotable bool) bool {
 	}
 	x.number = n.count
 
-	if isNotable && len(n.notable) < maxNotable {
+	if isNotable {
 		if x.text == "" {
 			x.text, _ = x.event.Sentence()
 		}
 		n.notable = append(n.notable, x)
-		if n.OnChange != nil {
+		if len(n.notable) > maxNotable {
+			n.notable = slices.Delete(n.notable, maxNotable/2, maxNotable/2+1)
+		} else if n.OnChange != nil {
 			n.OnChange(n.String())
 		}
 		return true

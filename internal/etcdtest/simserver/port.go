@@ -133,6 +133,21 @@ func (p *Ports) open(m *Member, number int) (err error) {
 	return nil
 }
 
+// OpenReliable serves the reliable client on a free port of the loopback interface, without TLS, and returns its URL.
+func (p *Ports) OpenReliable() (string, error) {
+	p.cluster.mu.Lock()
+	defer p.cluster.mu.Unlock()
+
+	m, server := p.cluster.roster.list[0], p.servers[0]
+	port, err := listenTCP("127.0.0.1", 0, func(l net.Listener) {
+		p.serving.Go(func() { _ = server.Serve(&tcpListener{l, m, nil}, nil) }) // ends with the server
+	})
+	if err != nil {
+		return "", err
+	}
+	return "http://" + port.address.String(), nil
+}
+
 // URLs returns the URL of each member that has not been removed, in the order of their IDs.
 func (p *Ports) URLs() (urls []string) {
 	p.cluster.mu.Lock()
@@ -180,7 +195,8 @@ func (p *Ports) Close() error {
 // tcpListener subjects the connections of a real listener to the member's crashes and pauses.
 type tcpListener struct {
 	net.Listener
-	member         *Member
+	member *Member
+	// nextClientName is nil for the port of the reliable client.
 	nextClientName func() string
 }
 
@@ -191,8 +207,12 @@ func (l *tcpListener) Accept() (net.Conn, error) {
 		if err != nil {
 			return nil, err
 		}
-		if x, err := l.member.accept(raw, l.member.cluster.nameConnection(l.member.id, l.nextClientName)); err == nil {
-			x.ownsName = true
+
+		client := Reliable
+		if l.nextClientName != nil {
+			client = l.member.cluster.nameConnection(l.member.id, l.nextClientName)
+		}
+		if x, err := l.member.accept(raw, client, client != Reliable); err == nil {
 			return x, nil
 		}
 	}

@@ -41,9 +41,13 @@ func connectionError(cause trace.Cause) error {
 // may or may not have taken effect.
 func (m *Member) Do(ctx context.Context, request kv.Request) (kv.Response, error) {
 	request = m.cluster.passwords.Conceal(request)
+	client, _ := identifyClient(ctx)
+	if client == Reliable {
+		return m.cluster.doReliably(ctx, request)
+	}
+
 	response, err := m.do(ctx, request)
 	if err != nil {
-		client, _ := identifyClient(ctx)
 		m.cluster.noteError(client, request, err)
 	}
 	return response, err
@@ -69,10 +73,8 @@ func (m *Member) do(ctx context.Context, request kv.Request) (kv.Response, error
 
 	call.client, call.label = identifyClient(ctx)
 	call.reply = make(chan outcome, 1)
-	c.submit(input{
-		member: m.id, client: call.client, label: call.label,
-		content: string(auth.AppendRequest(nil, caller, request)), schedule: call.begin,
-	})
+	call.content = string(auth.AppendRequest(nil, caller, request))
+	c.submit(input{member: m.id, client: call.client, label: call.label, content: call.content, schedule: call.begin})
 
 	timeout := time.NewTimer(time.Duration(c.requestTimeout))
 	defer timeout.Stop()
@@ -113,12 +115,17 @@ type pendingCall struct {
 	client, label string
 	caller        auth.Caller
 	request       kv.Request
-	route         route
-	began         unit.Time
+	// content is an encoding of the caller and the request.
+	content string
+	route   route
+	began   unit.Time
 	// delayed is set if the request has waited for a leader or was aborted, so that the simulator won't time it out in
 	// time. expired is set once its time is up, and done once it has an outcome.
 	delayed, expired, done bool
-	reply                  chan outcome
+	// isHeld is set while a fault keeps the request from the simulation. fault, unless it is nil, hits it there.
+	isHeld bool
+	fault  *action.RequestFault
+	reply  chan outcome
 }
 
 // outcome is the result of a request. delay is the part of its way to the client that has not been simulated.
@@ -140,6 +147,37 @@ func (c *pendingCall) begin(at unit.Time) {
 	}
 
 	c.began = at
+	c.isHeld = c.member.hold(c.ctx, c.count(at), c.client, c.request, c.release)
+	if !c.isHeld {
+		c.send(at)
+	}
+}
+
+// count adds the request to the traffic. It returns its kind if it is work, or else 0.
+func (c *pendingCall) count(at unit.Time) CallKind {
+	if c.client == Reliable || isHealthCheck(c.request) {
+		return 0
+	}
+
+	a := &c.member.cluster.activity
+	isRepeated := a.noteCall(at, c.client, c.content, c.request)
+	_, isKeepAlive := c.request.(kv.LeaseKeepAliveRequest)
+	isRead := kv.ReadOnly(c.request)
+	if isKeepAlive || isRead && isRepeated {
+		return 0
+	}
+
+	a.traffic.Work++
+	if isRead {
+		return Read
+	}
+	return Write
+}
+
+// release sends a request that was held.
+func (c *pendingCall) release(at unit.Time, fault *action.RequestFault) {
+	c.isHeld, c.fault = false, fault
+	c.ctx = context.WithoutCancel(c.ctx) // the request is on its way, so its client can't take it back
 	c.send(at)
 }
 
@@ -157,9 +195,14 @@ func (c *pendingCall) send(at unit.Time) {
 		c.delayed = true
 	default:
 		caller := m.cluster.simulatedCaller(c.caller)
-		_, err := m.cluster.startInSlot(c.client, at, c, func(name string) action.Action {
+		slot, err := m.cluster.startInSlot(c.client, at, c, func(name string) action.Action {
 			return action.Invoke{Client: name, Member: action.Target(m.id), Request: c.request, Caller: caller}
 		})
+		if err == nil && c.fault != nil {
+			c.fault.Client = slot
+			err = m.cluster.world.Schedule(action.Scheduled{At: at, Action: *c.fault})
+			c.fault = nil
+		}
 		if err != nil {
 			c.fail(err)
 		}
@@ -196,7 +239,7 @@ func (c *pendingCall) expire() {
 	if c.stopWaiting() && c.route == routeLog {
 		c.member.failedProposals++
 		c.fail(kv.ErrDeadlineExceeded) // it was never proposed, and clientv3 sends it again
-	} else if c.delayed {
+	} else if c.delayed || c.isHeld {
 		c.timeOut()
 	}
 }
@@ -294,7 +337,10 @@ func (c *pendingCall) respondAsIsolatedLeader() {
 func (c *pendingCall) refuse(err error) {
 	m := c.member
 	_, notLeader := errors.AsType[*replica.NotLeaderError](err)
+	isChanging := notLeader || errors.Is(err, kv.ErrLeaderChanged) || errors.Is(err, replica.ErrTransferring)
 	switch {
+	case c.client == Reliable && (isChanging || errors.Is(err, kv.ErrNoLeader)):
+		c.fail(errTryAgain)
 	case errors.Is(err, kv.ErrLeaderChanged), notLeader && m.cluster.config.Options.Forward:
 		c.delayed = true
 		if c.expired {

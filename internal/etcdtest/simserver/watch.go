@@ -12,6 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -112,6 +113,9 @@ const responseBuffer = 16
 
 // Watch implements server.Backend. It opens a watch stream, initially without watchers, for the client of ctx.
 func (m *Member) Watch(ctx context.Context) server.WatchStream {
+	if client, _ := identifyClient(ctx); client == Reliable {
+		m.cluster.Observe(func(*raftsim.World) { m = cmp.Or(m.cluster.healthyLeader(), m) })
+	}
 	return &watchStream{
 		cluster: m.cluster, member: m.id, ctx: ctx,
 		responses: make(chan watch.Response, responseBuffer), watchers: map[watch.ID]*watcher{},
@@ -251,14 +255,15 @@ func (s *watchStream) Create(r watch.CreateRequest) {
 	var err error
 	s.locked(func() { err = s.add(x) })
 
-	s.submit(fmt.Sprintf("watch %+v %d", r, x.id), func(at unit.Time) {
+	client, _ := identifyClient(s.ctx)
+	request := action.Watch{Span: r.Span, Start: r.Start, PrevKV: r.PrevKV, Once: true}
+	start := func(at unit.Time, _ *action.RequestFault) {
 		if err == nil && !s.ended {
-			client, _ := identifyClient(s.ctx)
 			x.slotName, err = s.cluster.startInSlot(client, at, x, func(name string) action.Action {
 				return action.StartWatch{
 					Client: name, Member: action.Target(s.member),
 					Caller: s.cluster.simulatedCaller(server.Caller(s.ctx)),
-					Watch:  action.Watch{Span: r.Span, Start: r.Start, PrevKV: r.PrevKV, Once: true},
+					Watch:  request,
 				}
 			})
 		}
@@ -267,6 +272,17 @@ func (s *watchStream) Create(r watch.CreateRequest) {
 			x.send(s.afterRoundTrip(at), watch.Response{
 				ID: watch.NoID, Created: true, Canceled: true, Reason: err.Error(), Revision: s.revision(),
 			})
+		}
+	}
+
+	s.submit(fmt.Sprintf("watch %+v %d", r, x.id), func(at unit.Time) {
+		text := "watch " + kv.Quote(r.Key) // without the revision, which may differ each time in a storm
+		if a := &s.cluster.activity; client != Reliable {
+			a.noteCall(at, client, text, text)
+			a.traffic.Work++
+		}
+		if !s.cluster.member(s.member).hold(s.ctx, Watch, client, text, start) {
+			start(at, nil)
 		}
 	})
 }

@@ -49,7 +49,7 @@ func NewSuite[R seedtest.Result](t testing.TB, count int) *seedtest.Suite[R] {
 		if f := flag.Lookup("test.testlogfile"); f != nil && f.Value.String() != "" {
 			t.Fatal("castaway: go test would cache the result of random seeds: add -count=1")
 		}
-		fmt.Println("castaway:", t.Name(), "has the random first seed", plan.First) // t.Log would need -v
+		announce(t, fmt.Sprint("castaway: the random first seed is ", plan.First))
 	}
 
 	suite := seedtest.NewSuite[R](plan)
@@ -77,7 +77,7 @@ func Conclude[R seedtest.Result](t *testing.T, harness string, suite *seedtest.S
 	switch {
 	case c.Verdict == seedtest.Passed:
 		for _, warning := range c.Warnings {
-			t.Logf("%s: %s", harness, warning)
+			announce(t, harness+": warning: "+warning)
 		}
 	case !c.Verdict.IsFailure() && len(suite.Results()) > 0: // go test -run can exclude all seeds
 		t.Errorf("%s: %s", harness, c.Reason)

@@ -25,7 +25,7 @@ func (h *Host) startCluster(config *ClusterConfig, urls []string) error {
 		return fmt.Errorf("members: expected 1 to %d, found %d", action.MaxMembers, config.Members)
 	}
 
-	injection := inject.Config{Seed: config.Seed, Length: inject.PhaseLength}
+	injection := inject.Config{Seed: config.Seed}
 	// An empty Only selects all faults.
 	if err := injection.Only.Set(config.Only); err != nil && config.Only != "" {
 		return fmt.Errorf("CASTAWAY_FAULTS: %w", err)
@@ -69,7 +69,7 @@ func serve(m *simserver.Member, l net.Listener) {
 }
 
 // control executes a command that has no result.
-func control(ctx context.Context, c *inject.Session, command *Command) error {
+func control(c *inject.Session, command *Command) error {
 	switch command.Op {
 	case Exec:
 		for _, name := range command.Clients {
@@ -89,7 +89,7 @@ func control(ctx context.Context, c *inject.Session, command *Command) error {
 			return fmt.Errorf("expireLease: lease %d may still exist: %w", id, err)
 		}
 	case WaitForFaults:
-		c.WaitForFaults(ctx)
+		c.WaitForFaults()
 	case EndFaults:
 		c.StopFaults()
 		return c.Exec("end-faults")

@@ -109,7 +109,7 @@ func (h *Host) execute(ctx context.Context, o *operation, command []byte, r *Res
 		r.Report, err = report(h.cluster)
 		return err
 	case h.cluster != nil:
-		return control(ctx, h.cluster, &c)
+		return control(h.cluster, &c)
 	}
 	return fmt.Errorf("unexpected command %q", c.Op)
 }

@@ -20,7 +20,7 @@ const (
 	Exec Op = "exec"
 	// ExpireLease revokes a lease.
 	ExpireLease Op = "expireLease"
-	// WaitForFaults ends when the random faults are over.
+	// WaitForFaults lets the random faults have their first minute, and ends all but a permanent one.
 	WaitForFaults Op = "waitForFaults"
 	// EndFaults stops the random faults, and ends all others.
 	EndFaults Op = "endFaults"
@@ -71,6 +71,9 @@ type CallOptions struct {
 	WaitForReady bool     `json:"waitForReady"`
 	// MaxResponseBytes limits each message from the member.
 	MaxResponseBytes int `json:"maxResponseBytes"`
+	// KeepAliveTime and KeepAliveTimeout are those of the channel, in milliseconds. A time of 0 turns pings off.
+	KeepAliveTime    int `json:"keepAliveTime"`
+	KeepAliveTimeout int `json:"keepAliveTimeout"`
 }
 
 // Result ends an operation.

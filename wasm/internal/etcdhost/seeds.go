@@ -53,6 +53,9 @@ func runSeeds(ctx context.Context, o *operation, command *Command) (*Conclusion,
 		return nil, errors.New(c.Reason)
 	}
 
+	inject.WarnOfStorm(c.Tested, func(r *attemptResult) *attemptResult { return run(Trial{r.Seed, "none"}) })
+	c = suite.Conclude()
+
 	pass := &Conclusion{Text: inject.FormatPass(c.Tested), Warnings: c.Warnings}
 	for _, r := range c.Tested {
 		pass.Passed = append(pass.Passed, r.Seed)

@@ -1,9 +1,11 @@
 package etcdhost
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
+	"math"
 	"net"
 	"slices"
 	"time"
@@ -11,6 +13,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/metadata"
 )
 
@@ -49,14 +52,21 @@ const reconnectDelay = time.Second
 // would keep virtual time from advancing.
 const failureDelay = 5 * time.Millisecond
 
-// conn returns the gRPC connection on a link. As in grpc-js, all channels to a member share one.
-func (h *Host) conn(l link) (conn *grpc.ClientConn, err error) {
+// conn returns the gRPC connection on a link. As in grpc-js, all channels to a member share one. It has the
+// keep-alive of its first call.
+func (h *Host) conn(l link, c *CallOptions) (conn *grpc.ClientConn, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.conns[l] == nil {
+		const never = math.MaxInt32
+		pings := keepalive.ClientParameters{
+			Time:    time.Duration(cmp.Or(c.KeepAliveTime, never)) * time.Millisecond,
+			Timeout: time.Duration(c.KeepAliveTimeout) * time.Millisecond,
+		}
 		h.conns[l], err = grpc.NewClient("passthrough:castaway",
 			grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return h.dial(ctx, l) }),
 			grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithDisableRetry(),
+			grpc.WithKeepaliveParams(pings),
 			grpc.WithConnectParams(grpc.ConnectParams{
 				Backoff:           backoff.Config{BaseDelay: reconnectDelay, Multiplier: 1, MaxDelay: reconnectDelay},
 				MinConnectTimeout: 20 * time.Second, // gRPC's default
@@ -72,7 +82,7 @@ func (h *Host) call(ctx context.Context, o *operation, l link, c *CallOptions) e
 		return errors.New("the metadata ends with a key")
 	}
 
-	conn, err := h.conn(l)
+	conn, err := h.conn(l, c)
 	if err != nil {
 		return err
 	}

@@ -98,9 +98,9 @@ language. Faults come from a seed, from a scenario (FILE), from the console, or
 from an HTTP API. No data is kept. The guide is docs/test/any-language.md.
 
 With COMMAND, start a new cluster for each seed, and run COMMAND with its address
-in ETCD_ENDPOINTS. Random faults begin after the first request. If COMMAND fails,
-run it again with fewer faults to find those that matter. A seed repeats the
-faults, but not how they interleave with the program's requests.
+in ETCD_ENDPOINTS. Random faults follow its connections and requests. If it
+fails, run it again with fewer faults to find those that matter. A seed repeats
+the faults, but not how they interleave with the program's requests.
 For shards and environment variables, see docs/test/many-machines.md.
 
 Without COMMAND, serve until Ctrl-C, and read commands from the standard input:

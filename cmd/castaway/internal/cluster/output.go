@@ -99,7 +99,7 @@ func (s *suite) formatProgress(r *result, finished int64) string {
 // formatFailure describes a run that has not passed.
 func (s *suite) formatFailure(r *result) string {
 	var text strings.Builder
-	if !s.streamsOutput() && r.output != "" {
+	if !s.verbose && s.Count != 1 && r.output != "" {
 		printf(&text, "\nThe output of seed %d:\n%s\n", r.Seed, indent(lastLines(r.output, maxPrintedLines)))
 	}
 	printf(&text, "\n%s\n", r.text(r.Reason))

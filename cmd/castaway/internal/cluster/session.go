@@ -35,6 +35,8 @@ type session struct {
 	// ports and control are nil until listen.
 	ports   *simserver.Ports
 	control *controlServer
+	// reliableURL is the endpoint that no fault touches.
+	reliableURL string
 	// quit is closed by the command quit.
 	quit     chan struct{}
 	quitOnce sync.Once
@@ -63,7 +65,7 @@ func newSession(ctx context.Context, o *options, t trial, log *eventLog) (*sessi
 	s := &session{options: o, trial: t, log: log, quit: make(chan struct{}), commands: make(chan struct{}, 1)}
 	s.cluster = inject.NewSession(world, inject.Config{
 		Seed: t.seed, Skip: o.skip, Only: t.only, OnEvent: s.printEvent,
-		Length: o.faultsFor, EndOnTime: true, // a program might time out during a longer outage
+		Length: o.faultsFor,
 	})
 	s.cluster.SetTokenTTL(time.Duration(o.tokenTTL) * time.Second)
 
@@ -139,6 +141,9 @@ func (s *session) listen(ctx context.Context) (err error) {
 	if err != nil {
 		return fmt.Errorf("%w; choose another --port or --addr", err)
 	}
+	if s.reliableURL, err = s.ports.OpenReliable(); err != nil {
+		return err
+	}
 	s.control, err = startControlServer(ctx, s)
 	return err
 }
@@ -160,6 +165,7 @@ func (s *session) environment() []string {
 		"ETCD_HOST=" + first.Hostname(),
 		"ETCD_PORT=" + first.Port(),
 		fmt.Sprint("CASTAWAY_SEED=", s.trial.seed),
+		"CASTAWAY_RELIABLE_ENDPOINT=" + s.reliableURL,
 		"CASTAWAY_URL=" + s.control.url,
 		"CASTAWAY_TOKEN=" + s.control.token,
 	}, s.tls.environment()...)
@@ -185,6 +191,9 @@ func (s *session) execute(command string) (output string, err error) {
 		s.rounds++
 		s.cluster.StartFaults(s.rounds)
 		return fmt.Sprintf("random faults start, with seed %d", s.trial.seed), nil
+	case "finish-faults":
+		s.cluster.FinishFaults()
+		return "", nil
 	case "quit", "exit":
 		if len(s.command) > 0 {
 			return "", s.rejectLocked(command, errors.New("the cluster ends when COMMAND exits"))
@@ -256,9 +265,11 @@ const commandHelp = `  isolate leader, partition S1 | S2       partition the net
   disk S1 slow 100, disk S1 full 0B       also fail-sync, lose-sync and repair
   pause client c1 5s, disconnect c1       c1 is the first connection
   partition client c1 S2                  c1 can't reach S2; partition client all cuts off every client
+  blackhole c1                            c1's connection is dead, but stays open
   when op-arrived of put drop response    the next put takes effect, but its response is lost
   compact                                 discard all old revisions
   expire-tokens, expire-tokens S2         all members, or some, refuse the tokens issued so far
   start-faults                            start random faults
+  finish-faults                           end the random faults, except for one that never heals
   end-faults                              stop random faults, and end all faults
   status, quit`

@@ -15,6 +15,7 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/tail"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -40,7 +41,9 @@ type suite struct {
 	abort context.CancelCauseFunc
 	// finished counts the seeds for the progress lines, and failedReruns numbers the files of reruns.
 	finished, failedReruns atomic.Int64
-	// main is the failure that is described in detail. It is nil until all seeds have ended.
+	// isRerunning is set once all seeds have ended.
+	isRerunning bool
+	// main is the failure that is described in detail, or nil.
 	main *seedtest.Shrunk[*result]
 }
 
@@ -64,6 +67,7 @@ func (s *suite) run(ctx context.Context) (cli.ExitStatus, error) {
 	ctx, s.abort = context.WithCancelCause(ctx)
 	defer s.abort(nil)
 	s.Run(s.jobs, func(seed uint64) { s.runSeed(ctx, seed) })
+	s.isRerunning = true
 
 	if r := s.mainFailure(); r != nil {
 		s.printer.printf("%s", s.formatFailure(r))
@@ -71,6 +75,10 @@ func (s *suite) run(ctx context.Context) (cli.ExitStatus, error) {
 		s.shrink(ctx, r)
 		s.printer.printf("%s", s.formatRepetition(r))
 	}
+
+	inject.WarnOfStorm(s.Conclude().Tested, func(r *result) *result {
+		return s.runTrial(ctx, trial{r.Seed, seedtest.Selection{}}, "--faults none", func(*result) string { return "" })
+	})
 
 	verdict, conclusion := s.conclude()
 	if conclusion != verdict.String() { // that of a single seed has just been printed
@@ -192,7 +200,7 @@ func (s *suite) runTrial(ctx context.Context, t trial, label string, fileName fu
 	if r == nil {
 		return &result{}
 	}
-	if !s.isShrinking() {
+	if !s.isRerunning {
 		err = session.saveFiles()
 	}
 	if r.Verdict == seedtest.Passed {
@@ -211,9 +219,6 @@ func (s *suite) runTrial(ctx context.Context, t trial, label string, fileName fu
 	}
 	return r
 }
-
-// isShrinking reports whether all seeds have ended, so that further runs are reruns.
-func (s *suite) isShrinking() bool { return s.main != nil }
 
 // colorCodes matches the escape sequences that color text in a terminal.
 var colorCodes = regexp.MustCompile(`\x1b\[[\d;]*m`)
@@ -272,7 +277,7 @@ func (s *suite) runCommand(ctx context.Context, session *session, output io.Writ
 }
 
 // streamsOutput reports whether the output of COMMAND is printed at once, rather than after a failure.
-func (s *suite) streamsOutput() bool { return s.verbose || s.Count == 1 && !s.isShrinking() }
+func (s *suite) streamsOutput() bool { return s.verbose || s.Count == 1 && !s.isRerunning }
 
 // mainFailure returns the run that decides the exit status, or nil if there is nothing to show. Among equals it is the
 // shortest run, which is the easiest to read and to shrink.

@@ -97,16 +97,16 @@ func TestSuite(t *testing.T) {
 		{"no seeds", "", putThen(1, pass), cli.StatusOK, `the output of seed 1\n`, [3]int{}},
 		{
 			"one seed fails", "--seeds 3 --seed 5 --skip crash",
-			putThen(10, func(s *session) string { return failIf(s.trial.seed == 6 && hasFault(s, "1")) }), cli.StatusFailed,
-			`\| <b>.* of seed 6.*cluster --skip=crash --seed 6 --faults 1 -- \S+ '<b>'\n.*real time.*1 failed, 2 passed`,
+			putThen(10, func(s *session) string { return failIf(s.trial.seed == 6 && hasFault(s, "7")) }), cli.StatusFailed,
+			`\| <b>.* of seed 6.*cluster --skip=crash --seed 6 --faults 7 -- \S+ '<b>'\n.*real time.*1 failed, 2 passed`,
 			[3]int{1, 0, 0},
 		},
 		{
 			"the shortest failure is shrunk, in parallel", "--seeds 3 --jobs 3",
 			func(ctx context.Context, s *session, out io.Writer) (string, error) {
-				return putThen(60-10*int(s.trial.seed), func(s *session) string { return failIf(hasFault(s, "2")) })(ctx, s, out)
+				return putThen(60-10*int(s.trial.seed), func(s *session) string { return failIf(hasFault(s, "7")) })(ctx, s, out)
 			},
-			cli.StatusFailed, `--faults 2: fails\n.*--faults 2: fails\n.*these suffice:\n.*--seed 3 --faults 2 --`,
+			cli.StatusFailed, `--faults 7: fails\n.*--faults 7: fails\n.*these suffice:\n.*--seed 3 --faults 7 --`,
 			[3]int{3, 0, 0},
 		},
 		{

@@ -28,6 +28,7 @@ export class Channel {
   closed = false;
   readonly maxRequestBytes: number;
   readonly maxResponseBytes: number;
+  readonly keepAlive: { keepAliveTime: number; keepAliveTimeout: number };
 
   /** `member` is 0 if there is none at `target`. */
   constructor(
@@ -40,6 +41,12 @@ export class Channel {
     const toLimit = (bytes: unknown) => (Number(bytes) < 0 ? MAX_INT32 : Math.min(Number(bytes), MAX_INT32));
     this.maxRequestBytes = toLimit(options["grpc.max_send_message_length"] ?? -1);
     this.maxResponseBytes = toLimit(options["grpc.max_receive_message_length"] ?? DEFAULT_MAX_RESPONSE_BYTES);
+
+    const toMilliseconds = (value: unknown) => Math.min(Math.max(Math.ceil(Number(value)) || 0, 0), MAX_INT32);
+    this.keepAlive = {
+      keepAliveTime: toMilliseconds(options["grpc.keepalive_time_ms"]),
+      keepAliveTimeout: toMilliseconds(options["grpc.keepalive_timeout_ms"]),
+    };
   }
 
   /** As in grpc-js, calls in flight continue. */
@@ -100,6 +107,7 @@ class Call {
       ),
       waitForReady: metadata.getOptions().waitForReady === true,
       maxResponseBytes,
+      ...this.channel.keepAlive,
     };
     let hasResponded = false;
     this.operation = engine.begin(

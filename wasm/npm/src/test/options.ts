@@ -4,7 +4,7 @@ import type { ClusterConfig } from "./protocol.ts";
 export interface FaultOptions {
   /** The number of members, from 1 to 9. The default is 3. */
   members?: number;
-  /** Whether to inject the seed's random faults, for a minute from the first request. */
+  /** Whether to inject the seed's random faults, until waitForFaults or endFaults. */
   faults?: boolean;
   /** Kinds of random faults that the program need not survive, such as "compaction". */
   without?: string[];

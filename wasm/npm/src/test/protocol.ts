@@ -63,7 +63,7 @@ export type Op =
   | "exec"
   /** ExpireLease revokes a lease. */
   | "expireLease"
-  /** WaitForFaults ends when the random faults are over. */
+  /** WaitForFaults lets the random faults have their first minute, and ends all but a permanent one. */
   | "waitForFaults"
   /** EndFaults stops the random faults, and ends all others. */
   | "endFaults"
@@ -97,6 +97,9 @@ export interface CallOptions {
   waitForReady: boolean;
   /** MaxResponseBytes limits each message from the member. */
   maxResponseBytes: number;
+  /** KeepAliveTime and KeepAliveTimeout are those of the channel, in milliseconds. A time of 0 turns pings off. */
+  keepAliveTime: number;
+  keepAliveTimeout: number;
 }
 
 /** Report describes a run of a cluster. */

@@ -22,8 +22,8 @@ export interface RunOptions extends FaultOptions {
   /** Tests only this seed. CASTAWAY_SEED takes precedence. */
   seed?: number;
   /**
-   * The milliseconds of virtual time after which a seed hangs. By default, it hangs ten minutes after the end of its
-   * random faults, or after two minutes if it has made 5,000 calls in them.
+   * The milliseconds of virtual time after which a seed hangs. By default, it hangs after two hours, or after
+   * three minutes if it has made 10,000 calls.
    */
   timeout?: number;
   /** Stops the run, and restores the globals. Pass the test's own, so that its timeout does that. */
@@ -186,7 +186,7 @@ async function runSeed(
     cluster.close = async () => {
       throw new Error('castaway/test: run closes the cluster itself; to stop a member, call do("crash S1")');
     };
-    const isOverdue = timeout ? () => time.now() > timeout : defaultLimit(time, engine, cluster);
+    const isOverdue = () => (timeout ? time.now() > timeout : exceedsDefaultLimit(time, engine as Engine));
     const mustStop = () => engine?.crash !== undefined || escapes.bypass !== undefined || isOverdue();
     const hasEnded = await withinSeed.run(time, () => time.drive(() => test(cluster), mustStop, signal));
     if (escapes.bypass) throw escapes.bypass;
@@ -221,19 +221,10 @@ async function runSeed(
   }
 }
 
-/** Returns a function that tells whether a seed hangs. Either limit takes some seconds of real time to reach. */
-function defaultLimit(time: VirtualTime, engine: Engine, cluster: Cluster): () => boolean {
-  let endOfFaults = Number.POSITIVE_INFINITY;
-  let earlierOperations = 0;
-  const onEnd = () => {
-    endOfFaults = time.now();
-    earlierOperations = engine.numOperations;
-  };
-  cluster.waitForFaults().then(onEnd, onEnd);
-  return () => {
-    const isBusy = engine.numOperations - earlierOperations > 5000;
-    return time.now() - endOfFaults > (isBusy ? 2 : 10) * 60_000;
-  };
+/** Tells whether a seed hangs. Either limit takes some seconds of real time to reach. */
+function exceedsDefaultLimit(time: VirtualTime, engine: Engine): boolean {
+  const minutes = engine.numOperations > 10_000 ? 3 : 120;
+  return time.now() > minutes * 60_000;
 }
 
 /** Errors can come from another realm, so instanceof would miss them. */

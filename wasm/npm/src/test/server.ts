@@ -7,8 +7,11 @@ import type { ClusterConfig, Report } from "./protocol.ts";
 /** Options for `new Etcd3(…)`. Other clients on grpc-js take `grpcOptions` as their channel options. */
 export interface ClientOptions {
   hosts: string[];
-  // biome-ignore lint/suspicious/noExplicitAny: the types of grpc-js differ between its versions
-  grpcOptions: { channelFactoryOverride: (target: string, credentials: unknown, options?: object) => any };
+  grpcOptions: {
+    // biome-ignore lint/suspicious/noExplicitAny: the types of grpc-js differ between its versions
+    channelFactoryOverride: (target: string, credentials: unknown, options?: object) => any;
+    "grpc.keepalive_time_ms": number;
+  };
 }
 
 /** Matches the address of a member that has no port. */
@@ -48,16 +51,22 @@ export class Server {
 
   /**
    * Returns the options for a new client, which reaches the members without a socket. To faults, the clients are c1,
-   * c2 and so on, in the order of these calls and of connections to ports.
+   * c2 and so on, in the order of these calls and of connections to ports. The options include a keep-alive; to test
+   * your own, take only `channelFactoryOverride`.
    */
   options(): ClientOptions {
     const client = this.nextClientName();
     this.clients.push(client);
+    return this.optionsFor(client);
+  }
+
+  protected optionsFor(client: string): ClientOptions {
     return {
       hosts: [...this.endpoints],
       grpcOptions: {
         channelFactoryOverride: (target, _credentials, options) =>
           new Channel(this.engine, client, this.memberAt(target), target, { ...options }),
+        "grpc.keepalive_time_ms": 10_000,
       },
     };
   }
@@ -141,14 +150,38 @@ export class Cluster extends Server {
   }
 
   /**
-   * Waits until the random faults are over, which is a minute after the first request. An outage that outlasts a long
-   * lease can take longer.
+   * Returns the options for a client that no fault touches, for a test's setup and its checks. Each of its requests
+   * waits while the cluster has no quorum, and then takes effect exactly once.
+   */
+  reliableOptions(): ClientOptions {
+    return this.optionsFor("reliable");
+  }
+
+  /**
+   * Lets the random faults continue until a minute after the first request, and then ends them, except for one that
+   * never heals. An outage that outlasts a long lease can take longer.
    */
   async waitForFaults(): Promise<void> {
     await this.engine.execute({ op: "waitForFaults" });
   }
 
-  /** Ends all faults, and stops the random ones. The cluster and its clients may need a few seconds to recover. */
+  /**
+   * Calls waitForFaults, and then `check`, every 100 ms until it does not throw. If that takes longer than `limit`
+   * milliseconds, it rejects with the last error.
+   */
+  async eventually(limit: number, check: () => unknown): Promise<void> {
+    await this.waitForFaults();
+    for (const began = Date.now(); ; await new Promise((resolve) => setTimeout(resolve, 100))) {
+      try {
+        await check();
+        return;
+      } catch (error) {
+        if (!(Date.now() - began < limit)) throw error;
+      }
+    }
+  }
+
+  /** Ends all faults now, even one that never heals. The cluster and its clients may need a few seconds to recover. */
   async endFaults(): Promise<void> {
     await this.engine.execute({ op: "endFaults" });
   }

@@ -1,0 +1,157 @@
+package inject
+
+import (
+	"context"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
+)
+
+// fault is an outage: a fault of members or connections, as opposed to one of a single call.
+type fault struct {
+	Kind faults.Kind
+	// Begin and End are commands for simserver.Cluster.Exec. Each can have several, separated by "; ". End is "" if
+	// none is needed.
+	Begin, End string
+	// Length is the time from Begin to End.
+	Length time.Duration
+	// Hint says how to survive a permanent fault, and is "" for others. Member is the member that it affects, if any.
+	Hint, Member string
+}
+
+// String describes f on one line.
+func (f fault) String() string {
+	switch {
+	case f.Hint != "":
+		return f.Begin + ", for good (" + f.Hint + ")"
+	case f.End == "":
+		return f.Begin
+	}
+	return f.Begin + "; " + f.End + " after " + f.Length.Round(100*time.Millisecond).String()
+}
+
+// never is the index of a fault that a seed does not have.
+const never = math.MaxInt
+
+// injectOutages injects one outage at a time, until the round is finished or one is permanent.
+func (r *round) injectOutages() {
+	// Some outages must come early, and in enough seeds. Each is due from an index on, until it finds a target.
+	_, rng := r.newRNG(0, -1)
+	leaseOutageFrom, permanentFrom := never, never
+	if rng.IntN(2) == 0 && !slices.Contains(r.config.Skip, faults.LeaseOutage) {
+		leaseOutageFrom = 1 + rng.IntN(3)
+	}
+	if rng.IntN(4) == 0 {
+		permanentFrom = 1 + rng.IntN(6)
+	}
+	if rng.IntN(5) == 0 && !slices.Contains(r.config.Skip, faults.StartupOutage) {
+		r.injectStartupOutage()
+	}
+
+	for index := 1; r.AwaitActivity(r.active) == nil; index++ {
+		number, rng := r.newRNG(0, index)
+		pause := logUniform(rng, 300*time.Millisecond, 8*time.Second)
+		if index == 1 {
+			pause = logUniform(rng, 100*time.Millisecond, 3*time.Second) // early, for short tests
+		}
+		if !r.pause(pause) || !r.awaitTraffic(rng) {
+			return
+		}
+
+		g := r.newGenerator(rng)
+		if f := g.choose(permanentKinds, r.config.Skip); f.Begin != "" && index >= permanentFrom {
+			r.injectPermanent(number, f)
+			return
+		}
+
+		f := g.choose(kinds, r.config.Skip)
+		g.maxTTL = maxTTL
+		if index >= leaseOutageFrom && len(g.leases()) > 0 {
+			// Once in a round, an outage may outlast a long lease, or a limited number of retries.
+			f = g.leaseOutage()
+			f.Kind = faults.LeaseOutage
+			f.Length = max(f.Length, pick(g, []time.Duration{0, 0, time.Minute}))
+			r.longOutageEnd.Store(new(time.Now().Add(f.Length)))
+			leaseOutageFrom = never
+		}
+		if f.Begin != "" {
+			r.injectOutage(number, f, func() {})
+		}
+	}
+}
+
+// awaitTraffic waits until an outage would meet the program's traffic: a request that is in flight, a watch or a lease.
+// It returns false if the round is finished first.
+func (r *round) awaitTraffic(rng *rand.Rand) bool {
+	before := r.Traffic()
+	patience := logUniform(rng, 3*time.Minute, 6*time.Minute)
+	// The request is still on its way, or it is being committed.
+	delay := time.Duration(rng.IntN(2) * rng.IntN(int(15*time.Millisecond)))
+
+	hasWork := func(t simserver.Traffic) bool { return t.Work > before.Work }
+	if r.isSparse() {
+		// A program that only waits or polls has had its outages. It gets time to recover, even with a long backoff.
+		ctx, cancel := context.WithTimeout(r.active, patience)
+		defer cancel()
+		if r.AwaitTraffic(ctx, hasWork) {
+			return sleep(r.active, delay)
+		}
+		before = r.Traffic()
+	}
+
+	hasAny := func(t simserver.Traffic) bool { return t.Calls > before.Calls || t.Open > 0 }
+	return r.AwaitTraffic(r.active, hasAny) && sleep(r.active, delay)
+}
+
+// injectStartupOutage begins an outage when the program first connects, however long it takes to start.
+func (r *round) injectStartupOutage() {
+	// In a later round, the program may be connected already.
+	call := r.Hold(r.active, simserver.Connect|simserver.Read|simserver.Write|simserver.Watch, 0, math.MaxInt)
+	if call == nil {
+		return
+	}
+
+	number, rng := r.newRNG(0, 0)
+	f := r.newGenerator(rng).startupOutage()
+	f.Kind = faults.StartupOutage
+	r.injectOutage(number, f, func() { call.Release(nil) })
+}
+
+// injectOutage begins f, calls onBegin, and ends f on time or with the round. If f is omitted, it still takes its time,
+// so that later outages stay as they were.
+func (r *round) injectOutage(number int, f fault, onBegin func()) {
+	end := time.Now().Add(f.Length)
+	if !r.admit(number, f.Kind, f.String(), f.Length) {
+		f = fault{}
+	}
+	r.execAll(f.Begin)
+	onBegin()
+
+	// The last command comes exactly on time, so that later outages don't depend on how long the others take.
+	const leadTime = 200 * time.Millisecond
+	last := strings.LastIndex(f.End, ";") + 1
+	if sleep(r.active, time.Until(end)-leadTime) {
+		r.execAll(f.End[:last])
+	}
+	sleep(r.active, time.Until(end))
+	r.execAll(f.End[last:])
+}
+
+// injectPermanent begins f. It ends when the round is stopped, or when the clients can't do without its member.
+func (r *round) injectPermanent(number int, f fault) {
+	if !r.admit(number, f.Kind, f.String(), 0) {
+		return
+	}
+
+	r.execAll(f.Begin)
+	r.permanent.Go(func() {
+		for sleep(r.lasting, 250*time.Millisecond) && (f.Member == "" || r.CanSpare(f.Member)) {
+		}
+		r.execAll(f.End)
+	})
+}

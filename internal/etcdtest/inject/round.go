@@ -1,0 +1,147 @@
+package inject
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+)
+
+// denseTime is how long after the first request the faults are dense. Later, their pauses are sparseFactor times as
+// long, so that any program can finish its work.
+const denseTime, sparseFactor = time.Minute, 5
+
+// round injects random faults until it is finished.
+type round struct {
+	*Session
+	seed     uint64
+	idPrefix string
+
+	// active ends with finish, and with it all faults but a permanent one. lasting ends with stop, and with it that one.
+	active, lasting context.Context //nolint:containedctx // signals, not the contexts of requests
+	finish, stop    context.CancelFunc
+	// streams counts the goroutines that end with active, and permanent those that end with lasting.
+	streams, permanent sync.WaitGroup
+	// sparse is closed when denseTime has passed.
+	sparse chan struct{}
+	// longOutageEnd is when the outage ends that may outlast a long lease.
+	longOutageEnd atomic.Pointer[time.Time]
+}
+
+// startRound starts the streams of faults: one of outages, and one for each kind of fault that hits a call.
+func startRound(s *Session, seed uint64, idPrefix string) *round {
+	r := &round{Session: s, seed: seed, idPrefix: idPrefix, sparse: make(chan struct{})}
+	r.lasting, r.stop = context.WithCancel(context.Background())
+	r.active, r.finish = context.WithCancel(r.lasting)
+	r.longOutageEnd.Store(new(time.Time))
+
+	r.streams.Go(r.keepTime)
+	r.streams.Go(r.injectOutages)
+	for i, k := range callFaults {
+		if !slices.Contains(s.config.Skip, k.kind) {
+			r.streams.Go(func() { r.injectCallFaults(1+i, k) })
+		}
+	}
+	return r
+}
+
+// keepTime makes the faults sparse, and finishes the round after Config.Length. Both count from the first request.
+func (r *round) keepTime() {
+	if r.AwaitActivity(r.active) != nil {
+		return
+	}
+
+	defer time.AfterFunc(denseTime, func() { close(r.sparse) }).Stop()
+	if r.config.Length > 0 {
+		defer time.AfterFunc(r.config.Length, r.finish).Stop()
+	}
+	<-r.active.Done()
+}
+
+func (r *round) isSparse() bool {
+	select {
+	case <-r.sparse:
+		return true
+	default:
+		return false
+	}
+}
+
+// newRNG returns the number and the random source of a stream's fault with the given index. The streams take turns in
+// the numbers, so that none depends on how far the others have come. The index -1 is for choices of the whole stream.
+func (r *round) newRNG(stream, index int) (number int, rng *rand.Rand) {
+	number = 1 + stream + index*(1+len(callFaults))
+	return number, rand.New(rand.NewPCG(r.seed, uint64(number))) //nolint:gosec // must be reproducible
+}
+
+// admit records a fault that is about to begin and returns true, unless Config.Only omits it.
+func (r *round) admit(number int, kind faults.Kind, text string, length time.Duration) bool {
+	f := seedtest.Fault{ID: fmt.Sprint(r.idPrefix, number), Text: fmt.Sprintf("%s: %s", kind, text)}
+	if !r.config.Only.Includes(f.ID) {
+		return false
+	}
+
+	r.Observe(func(*raftsim.World) { r.injected = append(r.injected, f) })
+	r.NoteFault(f.Text)
+	if r.config.OnFault != nil {
+		r.config.OnFault(f, length)
+	}
+	return true
+}
+
+// pause waits between two faults of a stream. It returns false if the round is finished first.
+func (r *round) pause(d time.Duration) bool {
+	if r.isSparse() {
+		d *= sparseFactor
+	}
+	return sleep(r.active, d)
+}
+
+// newGenerator returns a generator that aims at what the clients are doing now.
+func (r *round) newGenerator(rng *rand.Rand) *generator {
+	g := &generator{Rand: rng, Activity: r.Activity(), maxTTL: maxRegularTTL}
+	r.Observe(func(w *raftsim.World) {
+		for _, id := range w.MemberIDs() {
+			if !w.Member(id).Removed {
+				g.members = append(g.members, raft.Name(id))
+			}
+		}
+	})
+	return g
+}
+
+// execAll executes commands that are separated by semicolons.
+func (r *round) execAll(commands string) {
+	for command := range strings.SplitSeq(commands, ";") {
+		if command != "" {
+			_ = r.Exec(command) // fails if the client has just left, or the cluster has stopped
+		}
+	}
+}
+
+// awaitCalls waits for n further calls of the program, but at most for limit.
+func (r *round) awaitCalls(n int, limit time.Duration) {
+	ctx, cancel := context.WithTimeout(r.active, limit)
+	defer cancel()
+	n += r.Traffic().Calls
+	r.AwaitTraffic(ctx, func(t simserver.Traffic) bool { return t.Calls >= n })
+}
+
+// sleep waits for d, and returns false if ctx ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}

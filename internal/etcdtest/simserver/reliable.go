@@ -1,0 +1,93 @@
+package simserver
+
+import (
+	"context"
+	"errors"
+	"math"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
+
+	"github.com/castaway-kv/castaway/internal/server/api"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/replica"
+	"github.com/castaway-kv/castaway/server"
+)
+
+// Reliable names the client that no fault touches. It makes the setup and the checks of a test, and the requests of
+// faults, and does not count as a real client. It has every permission.
+//
+// Whichever member it is connected to, its requests go to a leader that has a quorum, and wait while there is none.
+// Faults in turn wait for its requests in flight, so each takes effect exactly once.
+const Reliable = action.ReliableClient
+
+// allRequests is the weight with which a fault acquires Cluster.reliableRequests.
+const allRequests = math.MaxInt32
+
+// errTryAgain is the result of a reliable request that has had no effect, because the leader is changing.
+var errTryAgain = status.Error(codes.Unavailable, "castaway: the leader is changing")
+
+// healthyLeader returns the leader if it can reach a quorum, or else nil. It needs c.mu.
+func (c *Cluster) healthyLeader() *Member {
+	id := c.world.Leader()
+	if id == 0 || !c.world.IsResponsive(id) || !c.member(id).view().HasQuorum(0) {
+		return nil
+	}
+	return c.member(id)
+}
+
+// retryAtLeader calls attempt with a healthy leader until its error is not errTryAgain, or ctx or the cluster ends. No
+// fault begins during a call.
+func (c *Cluster) retryAtLeader(ctx context.Context, attempt func(leader *Member) error) error {
+	for ; !isDone(c.closing); c.sleep(ctx, 50*time.Millisecond) {
+		if err := c.reliableRequests.Acquire(ctx, 1); err != nil {
+			return err
+		}
+
+		var leader *Member
+		err := errTryAgain
+		c.catchUp()
+		c.Observe(func(w *raftsim.World) {
+			leader = c.healthyLeader()
+			if w.Violation() != nil {
+				err = errRunEnded
+			}
+		})
+		if leader != nil {
+			err = attempt(leader)
+		}
+
+		c.reliableRequests.Release(1)
+		if !errors.Is(err, errTryAgain) {
+			return err
+		}
+	}
+	return server.ErrStopped
+}
+
+// doReliably executes a request of the reliable client.
+func (c *Cluster) doReliably(ctx context.Context, request kv.Request) (response kv.Response, err error) {
+	err = c.retryAtLeader(ctx, func(leader *Member) (err error) {
+		response, err = leader.do(server.WithFullAccess(ctx), request)
+		if replica.IsRead(request) && isAmbiguous(err) {
+			return errTryAgain
+		}
+		return err
+	})
+	return response, err
+}
+
+// maxOperationTime is how long a request of a fault waits for the cluster.
+const maxOperationTime = 10 * time.Second
+
+// Operate sends a request as the reliable client. It fails if the cluster stays unavailable for ten seconds.
+func (c *Cluster) Operate(request kv.Request) error {
+	ctx, cancel := context.WithTimeout(context.Background(), maxOperationTime)
+	defer cancel()
+	_, err := c.doReliably(metadata.NewIncomingContext(ctx, metadata.Pairs(api.ClientKey, Reliable)), request)
+	return err
+}

@@ -1,0 +1,108 @@
+package simserver
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"strings"
+
+	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// Traffic counts the work of the real clients, so that faults can follow it.
+type Traffic struct {
+	// Calls counts the requests and the new watchers.
+	Calls int
+	// Work counts those of them that are neither keep-alives nor polling, and the responses with watch events. Polling
+	// is a read that its client has sent within pollInterval before.
+	Work int
+	// Open is the number of watches and leases that exist now.
+	Open int
+}
+
+const pollInterval = 10 * unit.Second
+
+// Traffic returns the counts for the run so far.
+func (c *Cluster) Traffic() (t Traffic) {
+	c.Observe(func(*raftsim.World) { t = c.activity.currentTraffic() })
+	return t
+}
+
+// AwaitTraffic is like Await, for a condition on the traffic. It reports whether the condition holds.
+func (c *Cluster) AwaitTraffic(ctx context.Context, condition func(Traffic) bool) bool {
+	return c.Await(ctx, func(*raftsim.World) bool { return condition(c.activity.currentTraffic()) }) == nil
+}
+
+func (a *activity) currentTraffic() Traffic {
+	a.traffic.Open = len(a.watches) + len(a.leases)
+	return a.traffic
+}
+
+// In a storm, a client sends the same request at least minStormRate times in each of minStormSeconds consecutive
+// seconds. A loop that pauses for 50 ms stays below that, and one without a pause is several times faster.
+const minStormRate, minStormSeconds = 20, 3
+
+// repetition follows the calls of one client that are equal.
+type repetition struct {
+	last unit.Time
+	// count is the number of calls in the second of the last one. Before it, busySeconds have had minStormRate.
+	count, busySeconds int
+	// fault is the last one before the first of those seconds reached that rate.
+	fault string
+}
+
+// noteCall counts a call, of which content is an encoding, and reports whether the client has just made it before.
+func (a *activity) noteCall(now unit.Time, client, content string, request any) (isRepeated bool) {
+	a.traffic.Calls++
+	if now > a.sweptAt+pollInterval {
+		maps.DeleteFunc(a.repetitions, func(_ mix.Hash, r repetition) bool { return now > r.last+pollInterval })
+		a.sweptAt = now
+	}
+
+	var key mix.Hash
+	key.String(client)
+	key.String(content)
+	r, isKnown := a.repetitions[key]
+	isRepeated = isKnown && now <= r.last+pollInterval
+
+	switch seconds := now/unit.Second - r.last/unit.Second; {
+	case seconds == 0:
+	case seconds == 1 && r.count >= minStormRate:
+		r.busySeconds++
+		if r.busySeconds == minStormSeconds {
+			a.noteStorm(client, fmt.Sprint(request), &r)
+		}
+		r.count = 0
+	default:
+		r = repetition{}
+	}
+
+	r.last = now
+	r.count++
+	if r.busySeconds == 0 && r.count == minStormRate {
+		r.fault = a.lastFault
+	}
+	a.repetitions[key] = r
+	return isRepeated
+}
+
+// noteStorm describes a storm, unless there has been one of the same command.
+func (a *activity) noteStorm(client, request string, r *repetition) {
+	command, _, _ := strings.Cut(request, " ")
+	a.storms[command] = cmp.Or(a.storms[command],
+		fmt.Sprintf("%s has sent `%.100s` %d times per second, after `%s`", client, request, r.count, r.fault))
+}
+
+// NoteFault says that a fault begins, which may be the cause of a storm.
+func (c *Cluster) NoteFault(text string) {
+	c.Observe(func(*raftsim.World) { c.activity.lastFault = text })
+}
+
+// Storms describes the first storm of each command, such as "get" or "watch".
+func (c *Cluster) Storms() (storms map[string]string) {
+	c.Observe(func(*raftsim.World) { storms = maps.Clone(c.activity.storms) })
+	return storms
+}
