@@ -39,7 +39,7 @@ func useLedger(t *testing.T, client *clientv3.Client, ledger *etcdtest.Lock) {
 	}
 	defer session.Close() //nolint:errcheck // otherwise the lease expires
 	mutex := concurrency.NewMutex(session, "lock")
-	if mutex.Lock(t.Context()) != nil {
+	if mutex.Lock(clientv3.WithRequireLeader(t.Context())) != nil {
 		return
 	}
 	for range 5 {
