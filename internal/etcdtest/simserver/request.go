@@ -137,6 +137,12 @@ type outcome struct {
 
 // begin takes on a new request.
 func (c *pendingCall) begin(at unit.Time) {
+	// After a pause, a request can arrive together with its cancellation. Whether it gets this far depends on a race in
+	// gRPC, so it must leave no trace: it takes no lease ID, does not count as traffic, and meets no fault.
+	if c.ctx.Err() != nil {
+		return
+	}
+
 	last := &c.member.cluster.lastLeaseID
 	// An ID of 0 asks the cluster to choose one.
 	if grant, ok := c.request.(kv.LeaseGrantRequest); ok && grant.ID == 0 {
@@ -189,7 +195,7 @@ func (c *pendingCall) send(at unit.Time) {
 	mustWait := m.up && m.leader == 0 && m.cluster.config.Options.Forward
 
 	switch {
-	case c.ctx.Err() != nil: // for example, a paused client's request arrived together with its cancellation
+	case c.ctx.Err() != nil: // the client has given up in the meantime
 	case hasEffect && mustWait:
 		m.waiting = append(m.waiting, c)
 		c.delayed = true
