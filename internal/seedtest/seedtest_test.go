@@ -68,7 +68,7 @@ func TestConclude(t *testing.T) {
 		{"", Untested, "no seed has run"},
 		{"passed passed", Passed, "2 tested []"},
 		{"warned warned", Passed, "warning: 2 seeds. In seed 0, it is weak"},
-		{"short short", Untested, "nothing was tested: in seed 0, the program ended before the first fault"},
+		{"short short", Untested, "nothing was tested: in seed 0, no fault has met a request or a watch"},
 		{"short idle", Untested, "nothing was tested"},
 		{"short passed short", Passed, "1 tested [Not tested: 2 seeds. In seed 0"},
 		{"a a", Untested, "no b"},

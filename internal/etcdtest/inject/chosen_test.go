@@ -33,7 +33,7 @@ func TestChosen(t *testing.T) {
 			defer c.Close()
 			for command := range strings.SplitSeq(commands, "; ") {
 				if command == "put" {
-					err = c.Operate(kv.PutRequest{Key: "k"})
+					send(c, kv.PutRequest{Key: "k"})
 				} else {
 					err = c.Choose(command)
 				}

@@ -103,7 +103,8 @@ func TestLongOutage(t *testing.T) {
 		outages := 0
 		for seed := range uint64(seeds) {
 			var took time.Duration
-			list := record(t, Config{Seed: seed, Skip: skip}, func(s *Session) {
+			// The minute counts from the arrival of the only request, which a late write would postpone.
+			list := record(t, Config{Seed: seed, Skip: append(skip, faults.LateWrite)}, func(s *Session) {
 				began := time.Now()
 				holdLease(ttl)(s)
 				took = time.Since(began)
@@ -115,7 +116,7 @@ func TestLongOutage(t *testing.T) {
 				end = list[i].at + list[i].length
 			}
 			if (took - end).Abs() > time.Second {
-				t.Errorf("seed %d: the faults end after %v instead of %v", seed, took, end)
+				t.Errorf("seed %d: the faults end after %v instead of %v: %v", seed, took, end, list)
 			}
 		}
 		if skip == nil && outages < seeds/5 || skip != nil && outages > 0 {

@@ -73,7 +73,7 @@ func TestFlags(t *testing.T) {
 		{flags: "CASTAWAY_SEED=4 CASTAWAY_FOR=1ns", want: "[TestChild/seed=0"},
 		{flags: "CASTAWAY_SHARD=/4", want: "CASTAWAY_SHARD", fails: true},
 		{flags: "-castaway.shard=0/2 -castaway.for=1ns", want: command + "-child=true -castaway.seed=1 "},
-		{flags: "CASTAWAY_FIRST_SEED=random", want: "TestChild has the random first seed "},
+		{flags: "CASTAWAY_FIRST_SEED=random", want: "TestChild: castaway: the random first seed is "},
 		{flags: "CASTAWAY_FIRST_SEED=random", want: command + "-child=true -castaway.first-seed="},
 		{flags: "CASTAWAY_FIRST_SEED=random -test.testlogfile=" + os.DevNull, want: "add -count=1", fails: true},
 		{flags: "-castaway.first-seed=18446744073709551615", want: "no seed to test", fails: true},

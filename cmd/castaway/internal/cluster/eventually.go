@@ -42,16 +42,20 @@ If it does not in time, print its last output, and exit with status 1.`,
 func finishFaults(ctx context.Context) error {
 	url := os.Getenv("CASTAWAY_URL") + "/command"
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, url, strings.NewReader("finish-faults"))
-	if err == nil {
-		request.Header.Set("Authorization", "Bearer "+os.Getenv("CASTAWAY_TOKEN"))
-		if response, err := http.DefaultClient.Do(request); err == nil {
-			_ = response.Body.Close() // it has nothing to say
-			if response.StatusCode == http.StatusOK {
-				return nil
-			}
-		}
+	if err != nil {
+		return fmt.Errorf("CASTAWAY_URL: %w", err)
 	}
-	return errors.New("CASTAWAY_URL and CASTAWAY_TOKEN lead to no cluster: run this under castaway cluster -- COMMAND")
+	request.Header.Set("Authorization", "Bearer "+os.Getenv("CASTAWAY_TOKEN"))
+
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return fmt.Errorf("CASTAWAY_URL leads to no cluster; run this under castaway cluster -- COMMAND: %w", err)
+	}
+	_ = response.Body.Close() // the status says enough
+	if response.StatusCode != http.StatusOK {
+		return fmt.Errorf("%s has responded with %s; check CASTAWAY_TOKEN", url, response.Status)
+	}
+	return nil
 }
 
 // repeatCheck runs a command until it succeeds, or else returns an error after limit.

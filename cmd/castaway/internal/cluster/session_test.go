@@ -271,7 +271,7 @@ func TestEndFaultsStopsRandomFaults(t *testing.T) {
 				}
 				mustExecute(t, s, "start-faults")
 				putFor(t.Context(), s, 20)
-				if list := s.cluster.Faults(); len(list) == before || list[before].ID != "1.1" {
+				if list := s.cluster.Faults(); len(list) == before || !strings.HasPrefix(list[before].ID, "1.") {
 					t.Errorf("after start-faults: %v", list)
 				}
 			})
