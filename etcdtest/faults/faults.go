@@ -37,7 +37,7 @@ const (
 	Compaction Kind = "compaction"
 	// TokenExpiry makes one member or all refuse the tokens that have been issued so far. It needs a login.
 	TokenExpiry Kind = "token-expiry"
-	// StartupOutage is a crash, a pause, a partition or the loss of the quorum that has begun when the program connects.
+	// StartupOutage is a crash, a pause, a partition or a loss of the quorum that has begun when the program connects.
 	StartupOutage Kind = "startup-outage"
 )
 

@@ -56,7 +56,7 @@ type resultPointer interface{ result() *Result }
 // WarnOfStorm gives a warning to the seeds in which a client has responded to a fault with a storm of requests. To tell
 // that from a program that is always busy, it has one of them run again without its random faults.
 func WarnOfStorm[R resultPointer](passed []R, rerunWithoutFaults func(R) R) {
-	var calm *Result
+	var faultFree *Result
 	warnings := map[string]string{}
 	for _, x := range passed {
 		r := x.result()
@@ -64,10 +64,10 @@ func WarnOfStorm[R resultPointer](passed []R, rerunWithoutFaults func(R) R) {
 			if len(r.Faults) == 0 {
 				break
 			}
-			if calm == nil {
-				calm = rerunWithoutFaults(x).result()
+			if faultFree == nil {
+				faultFree = rerunWithoutFaults(x).result()
 			}
-			if calm.Storms[command] == "" {
+			if faultFree.Storms[command] == "" {
 				// The seeds share the first one's text, so that they are listed together.
 				warnings[command] = cmp.Or(warnings[command], r.Storms[command])
 				r.Warning = cmp.Or(r.Warning, warnings[command])

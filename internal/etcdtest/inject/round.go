@@ -27,7 +27,7 @@ type round struct {
 	seed     uint64
 	idPrefix string
 
-	// active ends with finish, and with it all faults but a permanent one. lasting ends with stop, and with it that one.
+	// finish ends active, which limits all faults but a permanent one. stop also ends lasting, which limits that one.
 	active, lasting context.Context //nolint:containedctx // signals, not the contexts of requests
 	finish, stop    context.CancelFunc
 	// streams counts the goroutines that end with active, and permanent those that end with lasting.

@@ -84,7 +84,7 @@ type activity struct {
 	hasChangedUsers bool
 
 	traffic Traffic
-	// repetitions holds the recent calls by a hash of their client and content. Older ones were last deleted at sweptAt.
+	// repetitions holds the recent calls by a hash of their client and content. Old ones were last deleted at sweptAt.
 	repetitions map[mix.Hash]repetition
 	sweptAt     unit.Time
 	lastFault   string

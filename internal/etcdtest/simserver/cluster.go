@@ -36,7 +36,7 @@ type Cluster struct {
 	// passwords and tokens stay outside the simulation, so that nothing that it saves contains them.
 	passwords passwordLabels
 	tokens    *tokenTable
-	// reliableRequests is a read-write lock that virtual time can wait for. Those requests share it, and exclude faults.
+	// reliableRequests is a read-write lock that virtual time can wait for. Those requests share it; faults don't.
 	reliableRequests *semaphore.Weighted
 
 	// mu guards the fields below, and all state of the simulation.

@@ -216,7 +216,8 @@ func (m *Member) accept(rawConn net.Conn, client string, ownsName bool) (*server
 	}
 
 	released := make(chan struct{})
-	if m.hold(context.Background(), Connect, client, "connect", func(unit.Time, *action.RequestFault) { close(released) }) {
+	release := func(unit.Time, *action.RequestFault) { close(released) }
+	if m.hold(context.Background(), Connect, client, "connect", release) {
 		c.mu.Unlock()
 		select {
 		case <-released:

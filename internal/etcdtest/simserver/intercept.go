@@ -67,10 +67,11 @@ func handleUntil(ctx, end context.Context, handle func(context.Context) error, c
 	defer cancel()
 	defer context.AfterFunc(end, cancel)()
 
-	if err := handle(ctx); end.Err() == nil {
-		return err
+	err := handle(ctx)
+	if end.Err() != nil {
+		return cause
 	}
-	return cause
+	return err
 }
 
 // admit returns an error if the member refuses a call. For a stream that needs a leader, it returns a context that ends

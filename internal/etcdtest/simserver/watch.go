@@ -277,9 +277,9 @@ func (s *watchStream) Create(r watch.CreateRequest) {
 
 	s.submit(fmt.Sprintf("watch %+v %d", r, x.id), func(at unit.Time) {
 		text := "watch " + kv.Quote(r.Key) // without the revision, which may differ each time in a storm
-		if a := &s.cluster.activity; client != Reliable {
-			a.noteCall(at, client, text, text)
-			a.traffic.Work++
+		if client != Reliable {
+			s.cluster.activity.noteCall(at, client, text, text)
+			s.cluster.activity.traffic.Work++
 		}
 		if !s.cluster.member(s.member).hold(s.ctx, Watch, client, text, start) {
 			start(at, nil)

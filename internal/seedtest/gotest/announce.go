@@ -26,7 +26,7 @@ func announce(t testing.TB, text string) {
 	fmt.Fprintf(out, "%s: %s\n", t.Name(), text) //nolint:errcheck // nowhere to report it
 }
 
-// openGoCommandOutput returns the pipe or terminal to which the parent process writes if that is the go command, or nil.
+// openGoCommandOutput returns the pipe or terminal of the parent process if that is the go command, or else nil.
 func openGoCommandOutput() *os.File {
 	parent := fmt.Sprint("/proc/", os.Getppid())
 	name := parent + "/fd/2"
