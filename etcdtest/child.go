@@ -204,7 +204,10 @@ func (c *child) run(t *testing.T, test func(*testing.T, *Cluster), s *settings) 
 		c.faultsEnd.Store(new(time.Now().Add(length)))
 		c.write(record{Fault: &f})
 	}
-	cluster := startCluster(t, s, inject.Config{OnEvent: onEvent, OnFault: onFault})
+	cluster := startCluster(t, s, inject.Config{
+		Length:  c.RealTime / 2, // leaves time without faults, in which a hang shows
+		OnEvent: onEvent, OnFault: onFault,
+	})
 	c.cluster.Store(cluster)
 	cluster.sim.WatchNarrative(cluster.hasFailed, func(text string) { c.write(record{Narrative: text}) })
 

@@ -40,13 +40,15 @@ func (c *Cluster) ClientAs(user, password string) *clientv3.Client {
 	c.t.Helper()
 	config := c.Config()
 	config.Username, config.Password = user, password
-	config.DialTimeout = setupTimeout
+	if user != "" {
+		config.DialTimeout = setupTimeout // which also limits the login
+	}
 	return c.connect(config)
 }
 
-// ReliableClient returns a new client that no fault touches, for a test's setup and its checks. Each of its requests
-// waits while the cluster has no quorum, and then takes effect exactly once. It has every permission, and does not
-// count as the program under test.
+// ReliableClient returns a new client that no random fault touches, for a test's setup and its checks. Each of its
+// requests waits while the cluster has no quorum, and then takes effect exactly once. It has every permission, and does
+// not count as the program under test.
 func (c *Cluster) ReliableClient() *clientv3.Client {
 	c.t.Helper()
 	config := c.Config()

@@ -45,6 +45,16 @@ var mistakes = []struct {
 	{"silent member", faults.SilentMember, func(x trial) error { return x.follow(!x.wrong, true) }},
 	{"dead connection", faults.DeadConnection, func(x trial) error { return x.follow(!x.wrong, true) }},
 	{"member without a leader", faults.IsolatedMember, func(x trial) error { return x.follow(true, !x.wrong) }},
+	{"member without a leader, after probes", faults.IsolatedMember, func(x trial) error {
+		for _, endpoint := range x.Endpoints() {
+			config := x.Config()
+			config.Endpoints = []string{endpoint}
+			probe := retry(func() (*clientv3.Client, error) { return clientv3.New(config) })
+			retry(func() (*clientv3.GetResponse, error) { return probe.Get(x.Context(), "health") })
+			_ = probe.Close()
+		}
+		return x.follow(true, !x.wrong)
+	}},
 }
 
 func retry[R any](attempt func() (R, error)) R {
@@ -247,6 +257,9 @@ func TestReliableClient(t *testing.T) {
 			_, err := client.Put(t.Context(), "count", "")
 			if r := <-changes; err != nil || len(r.Events) != 1 || r.Events[0].Kv.Version != n+1 {
 				t.Fatalf("put %d: %v, %+v", n+1, err, r)
+			}
+			if _, err := client.MemberList(t.Context()); err != nil {
+				t.Fatal(err)
 			}
 			time.Sleep(170 * time.Millisecond)
 		}

@@ -87,6 +87,9 @@ func putAfter(command string) func(*testing.T, *etcdtest.Cluster) {
 	}
 }
 
+// namesFault matches a report that has been shrunk, or has had only one fault to begin with.
+const namesFault = `(these suffice|The faults):\n +[a-z-]+: `
+
 // putForAMinute calls onError after each put that fails.
 func putForAMinute(t *testing.T, cluster *etcdtest.Cluster, onError func()) {
 	for client, end := cluster.Client(), time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(time.Second) {
@@ -221,7 +224,7 @@ var subjects = map[string]subject{
 	},
 	"panics": {
 		readsStacks: true,
-		fails:       true, want: []string{`panic: oh no\n +at run_test.go:\d+`, "these suffice", "c1: put k v → "},
+		fails:       true, want: []string{`panic: oh no\n +at run_test.go:\d+`, namesFault, "c1: put k v → "},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			var all sync.WaitGroup
 			all.Go(func() { putForAMinute(t, cluster, func() { panic("oh no") }) })
@@ -229,7 +232,7 @@ var subjects = map[string]subject{
 		},
 	},
 	"exits": {
-		fails: true, want: []string{"giving up", `has ended during the test \(exit status 1\)`, "these suffice"},
+		fails: true, want: []string{"giving up", `has ended during the test \(exit status 1\)`, namesFault},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			putForAMinute(t, cluster, func() { log.Fatal("giving up") })
 		},
@@ -355,6 +358,7 @@ var subjects = map[string]subject{
 	},
 	"each-chosen-fault-happens-in-some-seed": {
 		want: []string{"3 seeds passed"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			cluster.EndFaults()
 			cluster.Do("when op-arrived of put disk S1 slow 2")
 			cluster.Do("when op-arrived of txn disk S1 slow 2")
 			if strings.HasSuffix(t.Name(), "seed=1") {
@@ -422,6 +426,26 @@ var subjects = map[string]subject{
 			}
 		},
 	},
+	"storm-of-refused-calls": {
+		options: []etcdtest.Option{etcdtest.Seeds(10), only(faults.QuorumLoss)},
+		want:    []string{"c1 has sent `Watch \\(etcdserver: no leader\\)` .* after `quorum-loss: "},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			ctx, cancel := context.WithTimeout(clientv3.WithRequireLeader(t.Context()), time.Minute)
+			defer cancel()
+			for client := cluster.Client(); ctx.Err() == nil; {
+				<-client.Watch(ctx, "k")
+			}
+		},
+	},
+	"startup-outage-meets-nothing": {
+		options: []etcdtest.Option{etcdtest.Seeds(10), only(faults.StartupOutage)},
+		fails:   true, want: []string{"nothing was tested: .*no fault has met"},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			client := cluster.Client()
+			time.Sleep(time.Minute)
+			_ = put(t, client)
+		},
+	},
 	"always-busy": {
 		options: []etcdtest.Option{etcdtest.Seeds(1), only(faults.Disconnect)}, unwanted: "warning",
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
@@ -477,7 +501,7 @@ var subjects = map[string]subject{
 			}
 		},
 	},
-	"seeded-random": {fails: true, want: []string{"these suffice"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"seeded-random": {fails: true, want: []string{namesFault}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		time.Sleep(time.Duration(rand.Int63n(1e9))) //nolint:gosec // must be the same in each run
 		putForAMinute(t, cluster, func() { t.Fatal("a put has failed") })
 	}},

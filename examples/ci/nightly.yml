@@ -29,7 +29,7 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
-      - run: mkdir reports && go test -count=1 -timeout 170m -artifacts -outputdir "$PWD/reports" ./...
+      - run: mkdir reports && go test -v -count=1 -timeout 170m -artifacts -outputdir "$PWD/reports" ./...
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

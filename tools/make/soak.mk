@@ -43,6 +43,7 @@ soak-firefox: pack-npm ## Run the npm package's browser tests in Firefox, with 2
 
 soak-etcdtest: ## Run the programs of docs/test/etcd-clients.md with 1,000 seeds each.
 	$(SOAK_TEST) ./etcdtest/internal/programs -castaway.seeds=$(or $(RUNS),1000)
+	$(SOAK_TEST) ./etcdtest -run TestRightVersionsPass -castaway.seeds=$(or $(RUNS),1000)
 
 soak-long-runs: ## Serve real clients for hours and by the thousand within a memory limit, then check 50 long runs with faults.
 	for name in 30m 60m 24h watches burst connections; do \

@@ -34,7 +34,7 @@ var callFaults = []callFault{
 // injectCallFaults injects faults of one kind until the round is finished. Each waits for its call, however long.
 func (r *round) injectCallFaults(stream int, k callFault) {
 	// Seeds differ in their mix: a kind is frequent in some, and rare in others, where it can't mask the rest.
-	_, rng := r.newRNG(stream, -1)
+	rng := r.streamRNG(stream)
 	maxPause := logUniform(rng, time.Second, 4*time.Minute)
 	isArmedAtStart := rng.IntN(3) == 0
 
@@ -48,7 +48,7 @@ func (r *round) injectCallFaults(stream int, k callFault) {
 
 		// Not always the next call, or a program that sleeps between its rounds would always be hit at their beginning.
 		skip := pick(g, []int{0, 0, 0, 0, 1, 1, 2, 3, 4})
-		call := r.Hold(r.active, pick(g, k.targets), skip, rng.Int())
+		call := r.Hold(r.transient, pick(g, k.targets), skip, rng.Int())
 		if call == nil {
 			return
 		}
@@ -65,9 +65,9 @@ func (r *round) injectCallFaults(stream int, k callFault) {
 // lostResponse lets the client wait for its timeout, or breaks its connection once the request has taken effect.
 func (r *round) lostResponse(g *generator) (string, func(*simserver.HeldCall)) {
 	disconnects, delay := g.IntN(3) == 0, logUniform(g.Rand, 30*time.Millisecond, 60*time.Millisecond)
-	return "", func(call *simserver.HeldCall) {
+	return formatDisconnect(disconnects), func(call *simserver.HeldCall) {
 		call.Release(&action.RequestFault{Fault: action.Drop, Response: true})
-		if disconnects && sleep(r.active, delay) {
+		if disconnects && sleep(r.transient, delay) {
 			call.Disconnect()
 		}
 	}
@@ -89,16 +89,16 @@ func (*round) slowResponse(g *generator) (string, func(*simserver.HeldCall)) {
 func (r *round) lateWrite(g *generator) (string, func(*simserver.HeldCall)) {
 	disconnects, delay := g.IntN(2) == 0, logUniform(g.Rand, time.Millisecond, 5*time.Millisecond)
 	calls, limit := 1+g.IntN(1<<g.IntN(5)), logUniform(g.Rand, 100*time.Millisecond, 10*time.Second)
-	return "", func(call *simserver.HeldCall) {
+	return formatDisconnect(disconnects), func(call *simserver.HeldCall) {
 		r.Narrate(call.Text + " is delayed in the network")
-		if disconnects && sleep(r.active, delay) {
+		if disconnects && sleep(r.transient, delay) {
 			call.Disconnect()
 		}
 
 		select {
 		case <-call.Ended:
 			r.awaitCalls(calls, limit)
-		case <-r.active.Done():
+		case <-r.transient.Done():
 		}
 		r.Narrate(call.Text + " arrives late")
 		call.Release(nil)
@@ -110,14 +110,11 @@ func (r *round) watchGap(g *generator) (string, func(*simserver.HeldCall)) {
 	delay, commands := g.length(), ""
 	if g.IntN(2) == 0 && !slices.Contains(r.config.Skip, faults.Compaction) {
 		commands = "; pass-revisions; compact"
-		if r.Activity().WatchesNeighbour { // see generator.compaction
-			commands = "; compact"
-		}
 	}
 
 	return formatDelay(delay) + commands, func(call *simserver.HeldCall) {
 		r.Narrate(call.Text + " is delayed in the network")
-		if sleep(r.active, delay) {
+		if sleep(r.transient, delay) {
 			r.execAll(commands)
 		}
 		call.Release(nil)
@@ -126,4 +123,11 @@ func (r *round) watchGap(g *generator) (string, func(*simserver.HeldCall)) {
 
 func formatDelay(d time.Duration) string {
 	return fmt.Sprint(", delayed by ", d.Round(100*time.Millisecond))
+}
+
+func formatDisconnect(disconnects bool) string {
+	if disconnects {
+		return ", and the connection breaks"
+	}
+	return ""
 }

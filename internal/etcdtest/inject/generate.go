@@ -16,16 +16,16 @@ import (
 type weightedKind struct {
 	kind     faults.Kind
 	weight   int
-	generate func(*generator) fault
+	generate func(*generator) outage
 }
 
-// kinds are the ordinary outages.
-var kinds = []weightedKind{
+// transientKinds are the ordinary outages.
+var transientKinds = []weightedKind{
 	{faults.Partition, 3, (*generator).partition},
-	{faults.Crash, 3, func(g *generator) fault { return g.lasting("crash "+g.leaderOrAny(), "restart") }},
-	{faults.Pause, 2, func(g *generator) fault { return g.lasting("pause "+g.leaderOrAny(), "resume") }},
+	{faults.Crash, 3, func(g *generator) outage { return g.lasting("crash "+g.leaderOrAny(), "restart") }},
+	{faults.Pause, 2, func(g *generator) outage { return g.lasting("pause "+g.leaderOrAny(), "resume") }},
 	{faults.SlowDisk, 1, (*generator).slowDisk},
-	{faults.Transfer, 1, func(g *generator) fault { return fault{Begin: "transfer " + pick(g, g.members)} }},
+	{faults.Transfer, 1, func(g *generator) outage { return outage{Begin: "transfer " + pick(g, g.members)} }},
 	{faults.QuorumLoss, 3, (*generator).quorumLoss},
 	{faults.Disconnect, 1, (*generator).disconnect},
 	{faults.ClientPartition, 3, (*generator).clientPartition},
@@ -35,10 +35,10 @@ var kinds = []weightedKind{
 }
 
 var permanentKinds = []weightedKind{
-	{faults.SilentMember, 1, func(g *generator) fault {
+	{faults.SilentMember, 1, func(g *generator) outage {
 		return g.withoutMember("isolate %[1]s; partition client all %[1]s", keepAliveHint)
 	}},
-	{faults.IsolatedMember, 1, func(g *generator) fault {
+	{faults.IsolatedMember, 1, func(g *generator) outage {
 		return g.withoutMember("isolate %s", "a client must require a leader to leave such a member")
 	}},
 	{faults.DeadConnection, 1, (*generator).deadConnection},
@@ -64,7 +64,7 @@ type generator struct {
 
 // choose generates a fault of one of the kinds, preferring those with more weight. The result is zero if no kind that
 // is allowed has a target.
-func (g *generator) choose(kinds []weightedKind, skip []faults.Kind) fault {
+func (g *generator) choose(kinds []weightedKind, skip []faults.Kind) outage {
 	var list []weightedKind
 	for _, k := range kinds {
 		list = append(list, slices.Repeat([]weightedKind{k}, k.weight)...)
@@ -77,7 +77,7 @@ func (g *generator) choose(kinds []weightedKind, skip []faults.Kind) fault {
 			return f
 		}
 	}
-	return fault{}
+	return outage{}
 }
 
 // pick returns a random element, or the zero value if there is none. It always takes one random number.
@@ -101,13 +101,15 @@ func logUniform(rng *rand.Rand, low, high time.Duration) time.Duration {
 	}
 }
 
+const maxLength = 12 * time.Second
+
 // length returns the duration of an ordinary fault. Most outlast an election, and some etcd's request timeout.
 func (g *generator) length() time.Duration {
-	return logUniform(g.Rand, 500*time.Millisecond, 12*time.Second)
+	return logUniform(g.Rand, 500*time.Millisecond, maxLength)
 }
 
-func (g *generator) lasting(begin, end string) fault {
-	return fault{Begin: begin, End: end, Length: g.length()}
+func (g *generator) lasting(begin, end string) outage {
+	return outage{Begin: begin, End: end, Length: g.length()}
 }
 
 func (g *generator) leaderOrAny() string { return pick(g, []string{"leader", pick(g, g.members)}) }
@@ -120,23 +122,23 @@ func (g *generator) some(n int) []string {
 }
 
 // partition isolates the leader or a minority, or blocks one direction of a link. With one member, the result is zero.
-func (g *generator) partition() fault {
+func (g *generator) partition() outage {
 	if len(g.members) < 2 {
-		return fault{}
+		return outage{}
 	}
 	minority := strings.Join(g.some(max(1, g.IntN((len(g.members)+1)/2))), " ")
 	oneWay := strings.Join(g.some(2), " > ")
 	return g.lasting(pick(g, []string{"isolate leader", "isolate " + minority, "partition " + oneWay}), "heal")
 }
 
-func (g *generator) slowDisk() fault {
+func (g *generator) slowDisk() outage {
 	member := pick(g, g.members)
 	// The disk becomes 20 to 640 times slower. A factor of 1 ends that.
 	return g.lasting(fmt.Sprintf("disk %s slow %d", member, 20<<g.IntN(6)), "disk "+member+" slow 1")
 }
 
 // quorumLoss crashes all members, separates all of them, or crashes just enough to leave no majority.
-func (g *generator) quorumLoss() fault {
+func (g *generator) quorumLoss() outage {
 	all := g.some(len(g.members))
 	switch g.IntN(3) {
 	case 0:
@@ -150,8 +152,8 @@ func (g *generator) quorumLoss() fault {
 }
 
 // startupOutage returns an outage of the whole cluster or of one member, which either refuses connections or is silent.
-func (g *generator) startupOutage() fault {
-	return pick(g, []fault{
+func (g *generator) startupOutage() outage {
+	return pick(g, []outage{
 		g.quorumLoss(), g.quorumLoss(), g.lasting("partition client all", "heal"),
 		g.lasting("crash "+g.leaderOrAny(), "restart"), g.lasting("pause "+g.leaderOrAny(), "resume"),
 	})
@@ -159,29 +161,29 @@ func (g *generator) startupOutage() fault {
 
 // withoutMember returns a permanent fault of a member that clients use, but don't depend on. command is a format for
 // its name.
-func (g *generator) withoutMember(command, hint string) fault {
+func (g *generator) withoutMember(command, hint string) outage {
 	member := pick(g, g.SpareMembers)
 	if member == "" || len(g.members) < 3 {
-		return fault{}
+		return outage{}
 	}
-	return fault{Begin: fmt.Sprintf(command, member), End: "heal", Hint: hint, Member: member}
+	return outage{Begin: fmt.Sprintf(command, member), End: "heal", Hint: hint, Member: member}
 }
 
-func (g *generator) deadConnection() fault {
+func (g *generator) deadConnection() outage {
 	if client := pick(g, g.Clients); client != "" {
-		return fault{Begin: "blackhole " + client, End: "disconnect " + client, Hint: keepAliveHint}
+		return outage{Begin: "blackhole " + client, End: "disconnect " + client, Hint: keepAliveHint}
 	}
-	return fault{}
+	return outage{}
 }
 
-func (g *generator) disconnect() fault {
+func (g *generator) disconnect() outage {
 	if client := pick(g, g.Clients); client != "" {
-		return fault{Begin: "disconnect " + client}
+		return outage{Begin: "disconnect " + client}
 	}
-	return fault{}
+	return outage{}
 }
 
-func (g *generator) clientPartition() fault {
+func (g *generator) clientPartition() outage {
 	command := "partition client " + cmp.Or(pick(g, g.Clients), "all")
 	if g.IntN(3) > 0 {
 		command += " " + pick(g, g.members)
@@ -196,7 +198,7 @@ func (g *generator) leases() []simserver.Lease {
 
 // leaseOutage outlasts a lease, usually the longest. If its holder is partitioned, the lease expires. If the cluster is
 // down, only the holder gives it up, because the next leader extends all leases.
-func (g *generator) leaseOutage() (f fault) {
+func (g *generator) leaseOutage() (f outage) {
 	leases := g.leases()
 	if len(leases) == 0 {
 		return f
@@ -212,31 +214,28 @@ func (g *generator) leaseOutage() (f fault) {
 	case 0:
 		f = g.quorumLoss()
 	case 1:
-		f = fault{Begin: "partition client all", End: "heal"}
+		f = outage{Begin: "partition client all", End: "heal"}
 	default:
-		f = fault{Begin: "partition client " + cmp.Or(lease.Client, "all"), End: "heal"}
+		f = outage{Begin: "partition client " + cmp.Or(lease.Client, "all"), End: "heal"}
 	}
 	f.Length = lease.TTL + logUniform(g.Rand, leaseMargin/4, leaseMargin)
 	return f
 }
 
 // compaction compacts the store while a client that watches is cut off. Without such a client, the result is zero.
-func (g *generator) compaction() fault {
+func (g *generator) compaction() outage {
 	client := pick(g, g.Watchers)
 	if client == "" {
-		return fault{}
+		return outage{}
 	}
 	// A client in another process reconnects under a new name.
-	who, end := pick(g, []string{client, client, "all"}), "pass-revisions; compact; heal"
-	if g.WatchesNeighbour { // such a program may not expect foreign keys, so its own writes must let revisions pass
-		who, end = client, "compact; heal"
-	}
-	return g.lasting("partition client "+who+"; disconnect "+client, end)
+	who := pick(g, []string{client, client, "all"})
+	return g.lasting("partition client "+who+"; disconnect "+client, "pass-revisions; compact; heal")
 }
 
-func (g *generator) tokenExpiry() fault {
+func (g *generator) tokenExpiry() outage {
 	if !g.HasTokens {
-		return fault{}
+		return outage{}
 	}
-	return fault{Begin: "expire-tokens" + pick(g, []string{"", " " + pick(g, g.members)})}
+	return outage{Begin: "expire-tokens" + pick(g, []string{"", " " + pick(g, g.members)})}
 }

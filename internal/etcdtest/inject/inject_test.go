@@ -191,7 +191,7 @@ func TestAllCommandsAreValid(t *testing.T) {
 			}
 
 			startup := weightedKind{faults.StartupOutage, 1, (*generator).startupOutage}
-			for _, k := range slices.Repeat(slices.Concat(kinds, permanentKinds, []weightedKind{startup}), 8) {
+			for _, k := range slices.Repeat(slices.Concat(transientKinds, permanentKinds, []weightedKind{startup}), 8) {
 				f := k.generate(&g)
 				if f.Begin == "" && members >= 3 {
 					t.Errorf("%d members: no %s", members, k.kind)
@@ -211,7 +211,7 @@ func TestAllCommandsAreValid(t *testing.T) {
 
 func TestEachKindHasAGenerator(t *testing.T) {
 	generated := []faults.Kind{faults.StartupOutage}
-	for _, k := range slices.Concat(kinds, permanentKinds) {
+	for _, k := range slices.Concat(transientKinds, permanentKinds) {
 		generated = append(generated, k.kind)
 	}
 	for _, k := range callFaults {

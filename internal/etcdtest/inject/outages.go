@@ -12,8 +12,8 @@ import (
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
 )
 
-// fault is an outage: a fault of members or connections, as opposed to one of a single call.
-type fault struct {
+// outage is a fault of members or connections, as opposed to one of a single call.
+type outage struct {
 	Kind faults.Kind
 	// Begin and End are commands for simserver.Cluster.Exec. Each can have several, separated by "; ". End is "" if
 	// none is needed.
@@ -25,7 +25,7 @@ type fault struct {
 }
 
 // String describes f on one line.
-func (f fault) String() string {
+func (f outage) String() string {
 	switch {
 	case f.Hint != "":
 		return f.Begin + ", for good (" + f.Hint + ")"
@@ -38,10 +38,10 @@ func (f fault) String() string {
 // never is the index of a fault that a seed does not have.
 const never = math.MaxInt
 
-// injectOutages injects one outage at a time, until the round is finished or one is permanent.
+// injectOutages injects one outage at a time, until the round is finished.
 func (r *round) injectOutages() {
 	// Some outages must come early, and in enough seeds. Each is due from an index on, until it finds a target.
-	_, rng := r.newRNG(0, -1)
+	rng := r.streamRNG(0)
 	leaseOutageFrom, permanentFrom := never, never
 	if rng.IntN(2) == 0 && !slices.Contains(r.config.Skip, faults.LeaseOutage) {
 		leaseOutageFrom = 1 + rng.IntN(3)
@@ -49,11 +49,12 @@ func (r *round) injectOutages() {
 	if rng.IntN(4) == 0 {
 		permanentFrom = 1 + rng.IntN(6)
 	}
-	if rng.IntN(5) == 0 && !slices.Contains(r.config.Skip, faults.StartupOutage) {
+	isRunning := r.Traffic().Open > 0 // possible in a later round
+	if rng.IntN(5) == 0 && !isRunning && !slices.Contains(r.config.Skip, faults.StartupOutage) {
 		r.injectStartupOutage()
 	}
 
-	for index := 1; r.AwaitActivity(r.active) == nil; index++ {
+	for index := 1; r.AwaitActivity(r.transient) == nil; index++ {
 		number, rng := r.newRNG(0, index)
 		pause := logUniform(rng, 300*time.Millisecond, 8*time.Second)
 		if index == 1 {
@@ -66,10 +67,11 @@ func (r *round) injectOutages() {
 		g := r.newGenerator(rng)
 		if f := g.choose(permanentKinds, r.config.Skip); f.Begin != "" && index >= permanentFrom {
 			r.injectPermanent(number, f)
-			return
+			permanentFrom = never
+			continue
 		}
 
-		f := g.choose(kinds, r.config.Skip)
+		f := g.choose(transientKinds, r.config.Skip)
 		g.maxTTL = maxTTL
 		if index >= leaseOutageFrom && len(g.leases()) > 0 {
 			// Once in a round, an outage may outlast a long lease, or a limited number of retries.
@@ -96,22 +98,22 @@ func (r *round) awaitTraffic(rng *rand.Rand) bool {
 	hasWork := func(t simserver.Traffic) bool { return t.Work > before.Work }
 	if r.isSparse() {
 		// A program that only waits or polls has had its outages. It gets time to recover, even with a long backoff.
-		ctx, cancel := context.WithTimeout(r.active, patience)
+		ctx, cancel := context.WithTimeout(r.transient, patience)
 		defer cancel()
 		if r.AwaitTraffic(ctx, hasWork) {
-			return sleep(r.active, delay)
+			return sleep(r.transient, delay)
 		}
 		before = r.Traffic()
 	}
 
 	hasAny := func(t simserver.Traffic) bool { return t.Calls > before.Calls || t.Open > 0 }
-	return r.AwaitTraffic(r.active, hasAny) && sleep(r.active, delay)
+	return r.AwaitTraffic(r.transient, hasAny) && sleep(r.transient, delay)
 }
 
 // injectStartupOutage begins an outage when the program first connects, however long it takes to start.
 func (r *round) injectStartupOutage() {
-	// In a later round, the program may be connected already.
-	call := r.Hold(r.active, simserver.Connect|simserver.Read|simserver.Write|simserver.Watch, 0, math.MaxInt)
+	before := r.Traffic().Calls
+	call := r.Hold(r.transient, simserver.AnyCall, 0, math.MaxInt)
 	if call == nil {
 		return
 	}
@@ -119,15 +121,23 @@ func (r *round) injectStartupOutage() {
 	number, rng := r.newRNG(0, 0)
 	f := r.newGenerator(rng).startupOutage()
 	f.Kind = faults.StartupOutage
-	r.injectOutage(number, f, func() { call.Release(nil) })
+	isInjected := r.injectOutage(number, f, func() { call.Release(nil) })
+
+	// A client may connect long before it is used. One that was waiting sends its call when its backoff is over.
+	ctx, cancel := context.WithTimeout(r.transient, maxLength)
+	defer cancel()
+	if isInjected && !r.AwaitTraffic(ctx, func(t simserver.Traffic) bool { return t.Calls > before }) {
+		r.idleFaults.Add(1)
+	}
 }
 
 // injectOutage begins f, calls onBegin, and ends f on time or with the round. If f is omitted, it still takes its time,
 // so that later outages stay as they were.
-func (r *round) injectOutage(number int, f fault, onBegin func()) {
+func (r *round) injectOutage(number int, f outage, onBegin func()) (isInjected bool) {
 	end := time.Now().Add(f.Length)
-	if !r.admit(number, f.Kind, f.String(), f.Length) {
-		f = fault{}
+	isInjected = r.admit(number, f.Kind, f.String(), f.Length)
+	if !isInjected {
+		f = outage{}
 	}
 	r.execAll(f.Begin)
 	onBegin()
@@ -135,23 +145,31 @@ func (r *round) injectOutage(number int, f fault, onBegin func()) {
 	// The last command comes exactly on time, so that later outages don't depend on how long the others take.
 	const leadTime = 200 * time.Millisecond
 	last := strings.LastIndex(f.End, ";") + 1
-	if sleep(r.active, time.Until(end)-leadTime) {
+	if sleep(r.transient, time.Until(end)-leadTime) {
 		r.execAll(f.End[:last])
 	}
-	sleep(r.active, time.Until(end))
+	sleep(r.transient, time.Until(end))
 	r.execAll(f.End[last:])
+	return isInjected
 }
 
-// injectPermanent begins f. It ends when the round is stopped, or when the clients can't do without its member.
-func (r *round) injectPermanent(number int, f fault) {
+// injectPermanent begins f, which ends with all faults, or when the clients can't do without its member. It returns
+// then, or when the transient faults end. If f is omitted, it still keeps later outages away.
+func (r *round) injectPermanent(number int, f outage) {
 	if !r.admit(number, f.Kind, f.String(), 0) {
-		return
+		f = outage{Member: f.Member}
 	}
-
 	r.execAll(f.Begin)
-	r.permanent.Go(func() {
-		for sleep(r.lasting, 250*time.Millisecond) && (f.Member == "" || r.CanSpare(f.Member)) {
+
+	ctx, onEnd := context.WithCancel(r.transient)
+	r.permanentFault.Go(func() {
+		defer onEnd()
+		for sleep(r.permanent, 250*time.Millisecond) {
+			if f.Member != "" && !r.CanSpare(f.Member) {
+				break
+			}
 		}
 		r.execAll(f.End)
 	})
+	<-ctx.Done()
 }

@@ -54,7 +54,8 @@ func FormatNarrative(narrative string) string {
 type resultPointer interface{ result() *Result }
 
 // WarnOfStorm gives a warning to the seeds in which a client has responded to a fault with a storm of requests. To tell
-// that from a program that is always busy, it has one of them run again without its random faults.
+// that from a program that is always busy, it has one of them run again without its random faults. It compares only
+// the commands, such as "get", because keys may differ from run to run.
 func WarnOfStorm[R resultPointer](passed []R, rerunWithoutFaults func(R) R) {
 	var faultFree *Result
 	warnings := map[string]string{}
@@ -67,7 +68,7 @@ func WarnOfStorm[R resultPointer](passed []R, rerunWithoutFaults func(R) R) {
 			if faultFree == nil {
 				faultFree = rerunWithoutFaults(x).result()
 			}
-			if faultFree.Storms[command] == "" {
+			if faultFree.Verdict == seedtest.Passed && faultFree.Storms[command] == "" {
 				// The seeds share the first one's text, so that they are listed together.
 				warnings[command] = cmp.Or(warnings[command], r.Storms[command])
 				r.Warning = cmp.Or(r.Warning, warnings[command])

@@ -27,11 +27,11 @@ type round struct {
 	seed     uint64
 	idPrefix string
 
-	// finish ends active, which limits all faults but a permanent one. stop also ends lasting, which limits that one.
-	active, lasting context.Context //nolint:containedctx // signals, not the contexts of requests
-	finish, stop    context.CancelFunc
-	// streams counts the goroutines that end with active, and permanent those that end with lasting.
-	streams, permanent sync.WaitGroup
+	// transient limits the faults that heal by themselves, and permanent the one that does not. endAll ends both.
+	transient, permanent context.Context //nolint:containedctx // signals, not the contexts of requests
+	endTransient, endAll context.CancelFunc
+	// streams counts the goroutines that end with transient, and permanentFault the one that ends with permanent.
+	streams, permanentFault sync.WaitGroup
 	// sparse is closed when denseTime has passed.
 	sparse chan struct{}
 	// longOutageEnd is when the outage ends that may outlast a long lease.
@@ -41,8 +41,8 @@ type round struct {
 // startRound starts the streams of faults: one of outages, and one for each kind of fault that hits a call.
 func startRound(s *Session, seed uint64, idPrefix string) *round {
 	r := &round{Session: s, seed: seed, idPrefix: idPrefix, sparse: make(chan struct{})}
-	r.lasting, r.stop = context.WithCancel(context.Background())
-	r.active, r.finish = context.WithCancel(r.lasting)
+	r.permanent, r.endAll = context.WithCancel(context.Background())
+	r.transient, r.endTransient = context.WithCancel(r.permanent)
 	r.longOutageEnd.Store(new(time.Time))
 
 	r.streams.Go(r.keepTime)
@@ -57,15 +57,15 @@ func startRound(s *Session, seed uint64, idPrefix string) *round {
 
 // keepTime makes the faults sparse, and finishes the round after Config.Length. Both count from the first request.
 func (r *round) keepTime() {
-	if r.AwaitActivity(r.active) != nil {
+	if r.AwaitActivity(r.transient) != nil {
 		return
 	}
 
 	defer time.AfterFunc(denseTime, func() { close(r.sparse) }).Stop()
 	if r.config.Length > 0 {
-		defer time.AfterFunc(r.config.Length, r.finish).Stop()
+		defer time.AfterFunc(r.config.Length, r.endTransient).Stop()
 	}
-	<-r.active.Done()
+	<-r.transient.Done()
 }
 
 func (r *round) isSparse() bool {
@@ -78,10 +78,15 @@ func (r *round) isSparse() bool {
 }
 
 // newRNG returns the number and the random source of a stream's fault with the given index. The streams take turns in
-// the numbers, so that none depends on how far the others have come. The index -1 is for choices of the whole stream.
+// the numbers, so that none depends on how far the others have come.
 func (r *round) newRNG(stream, index int) (number int, rng *rand.Rand) {
 	number = 1 + stream + index*(1+len(callFaults))
 	return number, rand.New(rand.NewPCG(r.seed, uint64(number))) //nolint:gosec // must be reproducible
+}
+
+// streamRNG returns the random source for the choices that concern a whole stream.
+func (r *round) streamRNG(stream int) *rand.Rand {
+	return rand.New(rand.NewPCG(^r.seed, uint64(stream))) //nolint:gosec // must be reproducible
 }
 
 // admit records a fault that is about to begin and returns true, unless Config.Only omits it.
@@ -104,7 +109,7 @@ func (r *round) pause(d time.Duration) bool {
 	if r.isSparse() {
 		d *= sparseFactor
 	}
-	return sleep(r.active, d)
+	return sleep(r.transient, d)
 }
 
 // newGenerator returns a generator that aims at what the clients are doing now.
@@ -131,7 +136,7 @@ func (r *round) execAll(commands string) {
 
 // awaitCalls waits for n further calls of the program, but at most for limit.
 func (r *round) awaitCalls(n int, limit time.Duration) {
-	ctx, cancel := context.WithTimeout(r.active, limit)
+	ctx, cancel := context.WithTimeout(r.transient, limit)
 	defer cancel()
 	n += r.Traffic().Calls
 	r.AwaitTraffic(ctx, func(t simserver.Traffic) bool { return t.Calls >= n })

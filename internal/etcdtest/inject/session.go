@@ -49,6 +49,8 @@ type Session struct {
 	// The lock of the cluster guards chosen and injected.
 	chosen   *chosenFaults
 	injected []seedtest.Fault
+	// idleFaults counts those of the injected faults that have met no traffic.
+	idleFaults atomic.Int64
 
 	// round is the latest round of random faults, or nil.
 	round atomic.Pointer[round]
@@ -81,49 +83,49 @@ func (s *Session) StartFaults(number int) {
 	s.round.Store(startRound(s, seed, idPrefix))
 }
 
-// FinishFaults ends the random faults, except for a permanent one.
-func (s *Session) FinishFaults() {
+// EndTransientFaults ends the random faults, except for a permanent one.
+func (s *Session) EndTransientFaults() {
 	if r := s.round.Load(); r != nil {
-		r.finish()
+		r.endTransient()
 		r.streams.Wait()
 	}
 }
 
 // StopFaults ends all random faults.
 func (s *Session) StopFaults() {
-	s.FinishFaults()
+	s.EndTransientFaults()
 	if r := s.round.Load(); r != nil {
-		r.stop()
-		r.permanent.Wait()
+		r.endAll()
+		r.permanentFault.Wait()
 	}
 }
 
 // WaitForFaults lets the random faults have their first minute, and an outage that outlasts a lease its full length.
-// Then it calls FinishFaults. Without a request, it waits for a minute.
+// Then it calls EndTransientFaults. Without a request, it waits for a minute.
 func (s *Session) WaitForFaults() {
 	if !s.IsInjecting() {
 		return
 	}
 
 	r := s.round.Load()
-	ctx, cancel := context.WithTimeout(r.active, denseTime)
+	ctx, cancel := context.WithTimeout(r.transient, denseTime)
 	defer cancel()
 	if s.AwaitActivity(ctx) == nil {
 		select {
 		case <-r.sparse:
-		case <-r.active.Done():
+		case <-r.transient.Done():
 		}
 	}
 
-	sleep(r.active, time.Until(*r.longOutageEnd.Load()))
-	s.FinishFaults()
+	sleep(r.transient, time.Until(*r.longOutageEnd.Load()))
+	s.EndTransientFaults()
 	s.Narrate("the random faults end")
 }
 
 // IsInjecting reports whether a round has been started and not finished.
 func (s *Session) IsInjecting() bool {
 	r := s.round.Load()
-	return r != nil && r.active.Err() == nil
+	return r != nil && r.transient.Err() == nil
 }
 
 // Faults returns the random faults that have begun.
@@ -138,7 +140,7 @@ func (s *Session) Result() Result {
 		Outcome: seedtest.Outcome{Seed: s.config.Seed, Verdict: seedtest.Passed, Faults: s.Faults()},
 		Summary: s.Summary(), Narrative: s.Narrative(), Storms: s.Storms(),
 	}
-	r.HasFaults = len(r.Faults) > 0
+	r.HasFaults = len(r.Faults) > int(s.idleFaults.Load())
 
 	s.Observe(func(w *raftsim.World) { s.chosen.describe(w, &r) })
 	r.EndedBeforeFaults = s.NeedsFaults.Load() && !r.HasFaults

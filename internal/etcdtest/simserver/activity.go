@@ -57,10 +57,9 @@ type Activity struct {
 	Leases []Lease
 	// Watchers names the client of each open watch.
 	Watchers []string
-	// SpareMembers names the member of each connection, and again that of each watch, unless some client has no other.
+	// SpareMembers names the member of each connection, unless some client has no other. That of a watch, which depends
+	// on this one connection, is repeated several times.
 	SpareMembers []string
-	// WatchesNeighbour is set if a watch would see the key that the command "pass-revisions" writes.
-	WatchesNeighbour bool
 	// HasTokens is set once a client has logged in.
 	HasTokens bool
 }
@@ -82,6 +81,8 @@ type activity struct {
 	watches map[string]openWatch
 	// hasChangedUsers is set once anybody has tried to change users or roles.
 	hasChangedUsers bool
+	// watchesNeighbour is set once anybody has requested a watch that covers neighbourKey.
+	watchesNeighbour bool
 
 	traffic Traffic
 	// repetitions holds the recent calls by a hash of their client and content. Old ones were last deleted at sweptAt.
@@ -101,7 +102,6 @@ type heldLease struct {
 type openWatch struct {
 	client string
 	member raft.ID
-	span   kv.Span
 }
 
 func newActivity() activity {
@@ -139,7 +139,7 @@ func (a *activity) observe(e *trace.Event, client string) {
 		}
 	case trace.WatchOpened:
 		a.summary.Watches++
-		a.watches[e.Client] = openWatch{client, e.Member, e.Watch.Span}
+		a.watches[e.Client] = openWatch{client, e.Member}
 	case trace.WatchDelivered:
 		if e.WatchResponse.CompactRevision != 0 {
 			a.summary.WatchesCompacted++
@@ -230,16 +230,17 @@ func (c *Cluster) Activity() (now Activity) {
 	defer c.mu.Unlock()
 
 	a := &c.activity
-	addMember := func(id raft.ID) {
-		if !c.endpoints.isOnly(id) {
-			now.SpareMembers = append(now.SpareMembers, raft.Name(id))
+	needed := c.onlyEndpoints()
+	addMember := func(id raft.ID, weight int) {
+		if !needed[id] {
+			now.SpareMembers = append(now.SpareMembers, slices.Repeat([]string{raft.Name(id)}, weight)...)
 		}
 	}
 	connected := map[string]bool{}
 	for x := range c.conns {
 		if !isDone(x.severed) && x.client != Reliable {
 			connected[x.client] = true
-			addMember(x.member)
+			addMember(x.member, 1)
 		}
 	}
 
@@ -257,8 +258,7 @@ func (c *Cluster) Activity() (now Activity) {
 	for _, w := range a.watches {
 		now.Watchers = append(now.Watchers, w.client)
 		now.Clients = append(now.Clients, w.client)
-		addMember(w.member)
-		now.WatchesNeighbour = now.WatchesNeighbour || w.span.Contains(neighbourKey)
+		addMember(w.member, 5)
 	}
 
 	now.Clients = slices.DeleteFunc(now.Clients, func(name string) bool { return !connected[name] })

@@ -127,7 +127,7 @@ func Start(w *raftsim.World, observe func(*trace.Event)) *Cluster {
 		config:           w.Config(),
 		checker:          check.NewIncremental(),
 		simulatedNames:   map[string]bool{},
-		endpoints:        endpoints{ofClient: map[string]uint64{}, clientsWith: map[uint64]int{}},
+		endpoints:        endpoints{ofClient: map[string]*memberSet{}, lastNeeded: map[raft.ID]time.Time{}},
 		reliableRequests: semaphore.NewWeighted(allRequests),
 	}
 	c.records.indexes = map[string]int{}

@@ -25,7 +25,7 @@ import (
 //	partition client c1 S2 S3   the same for some members only
 //	partition client all        the same for all clients, including those that connect later
 //	blackhole c1                no data passes on the connections that the client has now, until end-faults
-//	pass-revisions              another program puts and deletes the key ~castaway/neighbour
+//	pass-revisions              another program puts and deletes the key ~castaway/neighbour, unless it is watched
 //	compact                     see Compact
 //	expire-tokens               all tokens that have been issued so far expire
 //	expire-tokens S2 S3         the same at some members only
@@ -39,8 +39,7 @@ func (c *Cluster) Exec(command string) error {
 	case len(words) == 2 && words[0] == "blackhole":
 		return c.blackhole(words[1])
 	case slices.Equal(words, []string{"pass-revisions"}):
-		_ = c.Operate(kv.PutRequest{Key: neighbourKey}) // if it fails, fewer revisions pass
-		_ = c.Operate(kv.DeleteRangeRequest{Span: kv.Span{Key: neighbourKey}})
+		c.passRevisions()
 		return nil
 	case len(words) >= 1 && words[0] == "expire-tokens":
 		return c.expireTokens(words[1:])
@@ -155,6 +154,16 @@ func (c *Cluster) hasClient(name string) bool {
 
 // neighbourKey is the key of an imaginary program that shares the cluster.
 const neighbourKey = "~castaway/neighbour"
+
+// passRevisions executes "pass-revisions". It does nothing if a watch could see it, and might not expect foreign keys.
+func (c *Cluster) passRevisions() {
+	var isWatched bool
+	c.Observe(func(*raftsim.World) { isWatched = c.activity.watchesNeighbour })
+	if !isWatched {
+		_ = c.Operate(kv.PutRequest{Key: neighbourKey}) // if it fails, fewer revisions pass
+		_ = c.Operate(kv.DeleteRangeRequest{Span: kv.Span{Key: neighbourKey}})
+	}
+}
 
 // Compact compacts the store up to the current revision, so that reads of older revisions fail, and watches that are
 // behind are canceled when they resume. It does nothing if the cluster stays unavailable for ten seconds.

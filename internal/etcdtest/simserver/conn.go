@@ -31,6 +31,8 @@ type serverConn struct {
 	client  string
 	// ownsName is set if no other connection has the same client, so that the name is free after Close.
 	ownsName bool
+	// dialed holds the members that the client has dialed. Cluster.mu guards it.
+	dialed *memberSet
 	// isDead is set by the command blackhole. Cluster.mu guards it.
 	isDead bool
 	// resumed is nil unless the connection is paused. The channel is closed when the pause ends.
@@ -86,6 +88,9 @@ func (x *serverConn) Close() error {
 	x.cluster.mu.Lock()
 	if _, open := x.cluster.conns[x]; open && x.ownsName {
 		x.cluster.closedNames = append(x.cluster.closedNames, x.client)
+	}
+	if x.isOnlyEndpoint() {
+		x.cluster.endpoints.lastNeeded[x.member] = time.Now()
 	}
 	delete(x.cluster.conns, x)
 	x.cluster.mu.Unlock()
@@ -209,11 +214,11 @@ func (m *Member) accept(rawConn net.Conn, client string, ownsName bool) (*server
 	c := m.cluster
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	group := client
 	if ownsName {
-		c.endpoints.add("", m.id)
-	} else if client != Reliable {
-		c.endpoints.add(client, m.id)
+		group = ""
 	}
+	dialed := c.endpoints.add(group, m.id)
 
 	released := make(chan struct{})
 	release := func(unit.Time, *action.RequestFault) { close(released) }
@@ -231,7 +236,8 @@ func (m *Member) accept(rawConn net.Conn, client string, ownsName bool) (*server
 		return nil, errRefused
 	}
 	x := &serverConn{
-		Conn: rawConn, cluster: c, member: m.id, client: client, ownsName: ownsName, severed: make(chan struct{}),
+		Conn: rawConn, cluster: c, member: m.id, client: client, ownsName: ownsName, dialed: dialed,
+		severed: make(chan struct{}),
 	}
 	c.conns[x] = struct{}{}
 	c.updateConn(x)

@@ -16,12 +16,16 @@ type CallKind uint8
 const (
 	// Connect is the attempt to open a connection.
 	Connect CallKind = 1 << iota
-	// Read is a request without an effect, or a login. Polling does not count; see Traffic.
+	// Read is a request without an effect, or a login.
 	Read
+	// Routine is a keep-alive, or a read that counts as polling; see Traffic.
+	Routine
 	// Write is a request with an effect, other than a keep-alive.
 	Write
 	// Watch is the creation of a watcher, also one that resumes.
 	Watch
+
+	AnyCall = Connect | Read | Routine | Write | Watch
 )
 
 // HeldCall is a call of a real client that does not proceed until Release.

@@ -14,14 +14,16 @@ import (
 //
 // A call that never enters the simulation still takes a round trip. Otherwise a client that retries without a pause
 // would keep virtual time from advancing.
-func (m *Member) Intercept(ctx context.Context, call api.Call, handle func(context.Context) error) error {
-	if client, _ := identifyClient(ctx); client == Reliable {
+func (m *Member) Intercept(ctx context.Context, call api.Call, handle func(context.Context) error) (err error) {
+	client, _ := identifyClient(ctx)
+	if client == Reliable {
 		return m.cluster.interceptReliable(ctx, call, handle)
 	}
 
 	began := time.Now()
 	defer func() {
 		if time.Since(began) < time.Duration(2*m.cluster.config.Network.Latency.Min) {
+			m.cluster.noteRefusal(ctx, client, err)
 			m.cluster.sleep(ctx, m.cluster.roundTrip())
 		}
 	}()

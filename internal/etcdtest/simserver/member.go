@@ -289,9 +289,9 @@ func (m *Member) isConnected(id raft.ID, duration unit.Time) bool {
 
 // State implements server.Backend. It returns a copy of the member's state machine, or server.ErrStopped while the
 // member is down.
-func (m *Member) State(context.Context) (state *machine.Machine, err error) {
+func (m *Member) State(ctx context.Context) (state *machine.Machine, err error) {
 	err = server.ErrStopped
-	m.withReplica(func(r *replica.Replica) { state, err = r.Machine().CloneState(), nil })
+	m.orLeader(ctx).withReplica(func(r *replica.Replica) { state, err = r.Machine().CloneState(), nil })
 	return state, err
 }
 

@@ -36,6 +36,7 @@ func (m *Member) Members(ctx context.Context, linearizable bool) (list []api.Mem
 
 	// withReplica replaces this error unless the member is down.
 	err = server.ErrStopped
+	m = m.orLeader(ctx)
 	m.withReplica(func(r *replica.Replica) { list, err = m.cluster.roster.directory.Describe(r.Members()), nil })
 	return list, err
 }

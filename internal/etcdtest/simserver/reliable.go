@@ -1,6 +1,7 @@
 package simserver
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -18,11 +19,12 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
-// Reliable names the client that no fault touches. It makes the setup and the checks of a test, and the requests of
+// Reliable names the client that no random fault touches. It makes the setup and the checks of a test, and the requests of
 // faults, and does not count as a real client. It has every permission.
 //
 // Whichever member it is connected to, its requests go to a leader that has a quorum, and wait while there is none.
-// Faults in turn wait for its requests in flight, so each takes effect exactly once.
+// Actions in turn wait for its requests in flight, so each takes effect exactly once. Only a crash or a partition that
+// is conditional, or scheduled in a scenario, does not wait.
 const Reliable = action.ReliableClient
 
 // allRequests is the weight with which a fault acquires Cluster.reliableRequests.
@@ -38,6 +40,14 @@ func (c *Cluster) healthyLeader() *Member {
 		return nil
 	}
 	return c.member(id)
+}
+
+// orLeader returns the member whose state serves a call to m. For the reliable client, that is a healthy leader.
+func (m *Member) orLeader(ctx context.Context) *Member {
+	if client, _ := identifyClient(ctx); client == Reliable {
+		m.cluster.Observe(func(*raftsim.World) { m = cmp.Or(m.cluster.healthyLeader(), m) })
+	}
+	return m
 }
 
 // retryAtLeader calls attempt with a healthy leader until its error is not errTryAgain, or ctx or the cluster ends. No

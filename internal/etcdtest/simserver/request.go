@@ -159,18 +159,19 @@ func (c *pendingCall) begin(at unit.Time) {
 	}
 }
 
-// count adds the request to the traffic. It returns its kind if it is work, or else 0.
+// count adds the request to the traffic. It returns its kind, or 0 if it is not from the program under test.
 func (c *pendingCall) count(at unit.Time) CallKind {
 	if c.client == Reliable || isHealthCheck(c.request) {
 		return 0
 	}
 
 	a := &c.member.cluster.activity
-	isRepeated := a.noteCall(at, c.client, c.content, c.request)
+	a.traffic.Calls++
+	isRepeated := a.noteRepetition(at, c.client, c.content, c.request)
 	_, isKeepAlive := c.request.(kv.LeaseKeepAliveRequest)
 	isRead := kv.ReadOnly(c.request)
 	if isKeepAlive || isRead && isRepeated {
-		return 0
+		return Routine
 	}
 
 	a.traffic.Work++
@@ -183,8 +184,11 @@ func (c *pendingCall) count(at unit.Time) CallKind {
 // release sends a request that was held.
 func (c *pendingCall) release(at unit.Time, fault *action.RequestFault) {
 	c.isHeld, c.fault = false, fault
-	c.ctx = context.WithoutCancel(c.ctx) // the request is on its way, so its client can't take it back
-	c.send(at)
+	if c.member.leader == 0 {
+		c.send(at)
+	} else {
+		c.invoke(at) // the request is on its way, so its client can't take it back
+	}
 }
 
 // send hands the request to the simulation. A request with an effect waits here while there is no leader, and not in
@@ -200,18 +204,24 @@ func (c *pendingCall) send(at unit.Time) {
 		m.waiting = append(m.waiting, c)
 		c.delayed = true
 	default:
-		caller := m.cluster.simulatedCaller(c.caller)
-		slot, err := m.cluster.startInSlot(c.client, at, c, func(name string) action.Action {
-			return action.Invoke{Client: name, Member: action.Target(m.id), Request: c.request, Caller: caller}
-		})
-		if err == nil && c.fault != nil {
-			c.fault.Client = slot
-			err = m.cluster.world.Schedule(action.Scheduled{At: at, Action: *c.fault})
-			c.fault = nil
-		}
-		if err != nil {
-			c.fail(err)
-		}
+		c.invoke(at)
+	}
+}
+
+// invoke starts the request in the simulation.
+func (c *pendingCall) invoke(at unit.Time) {
+	m := c.member
+	caller := m.cluster.simulatedCaller(c.caller)
+	slot, err := m.cluster.startInSlot(c.client, at, c, func(name string) action.Action {
+		return action.Invoke{Client: name, Member: action.Target(m.id), Request: c.request, Caller: caller}
+	})
+	if err == nil && c.fault != nil {
+		c.fault.Client = slot
+		err = m.cluster.world.Schedule(action.Scheduled{At: at, Action: *c.fault})
+		c.fault = nil
+	}
+	if err != nil {
+		c.fail(err)
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 	"maps"
 	"strings"
 
+	"google.golang.org/grpc"
+
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -54,9 +56,8 @@ type repetition struct {
 	fault string
 }
 
-// noteCall counts a call, of which content is an encoding, and reports whether the client has just made it before.
-func (a *activity) noteCall(now unit.Time, client, content string, request any) (isRepeated bool) {
-	a.traffic.Calls++
+// noteRepetition looks for storms, and reports whether the client has just made the same call. content encodes it.
+func (a *activity) noteRepetition(now unit.Time, client, content string, request any) (isRepeated bool) {
 	if now > a.sweptAt+pollInterval {
 		maps.DeleteFunc(a.repetitions, func(_ mix.Hash, r repetition) bool { return now > r.last+pollInterval })
 		a.sweptAt = now
@@ -87,6 +88,15 @@ func (a *activity) noteCall(now unit.Time, client, content string, request any) 
 	}
 	a.repetitions[key] = r
 	return isRepeated
+}
+
+// noteRefusal counts a call that has not entered the simulation towards a storm, unless err is nil.
+func (c *Cluster) noteRefusal(ctx context.Context, client string, err error) {
+	if err != nil {
+		method, _ := grpc.Method(ctx) // "" for JSON
+		text := fmt.Sprintf("%s (%v)", cmp.Or(method[strings.LastIndex(method, "/")+1:], "request"), err)
+		c.Observe(func(*raftsim.World) { c.activity.noteRepetition(c.now(), client, text, text) })
+	}
 }
 
 // noteStorm describes a storm, unless there has been one of the same command.

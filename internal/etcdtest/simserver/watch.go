@@ -12,7 +12,6 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -113,11 +112,8 @@ const responseBuffer = 16
 
 // Watch implements server.Backend. It opens a watch stream, initially without watchers, for the client of ctx.
 func (m *Member) Watch(ctx context.Context) server.WatchStream {
-	if client, _ := identifyClient(ctx); client == Reliable {
-		m.cluster.Observe(func(*raftsim.World) { m = cmp.Or(m.cluster.healthyLeader(), m) })
-	}
 	return &watchStream{
-		cluster: m.cluster, member: m.id, ctx: ctx,
+		cluster: m.cluster, member: m.orLeader(ctx).id, ctx: ctx,
 		responses: make(chan watch.Response, responseBuffer), watchers: map[watch.ID]*watcher{},
 	}
 }
@@ -277,10 +273,14 @@ func (s *watchStream) Create(r watch.CreateRequest) {
 
 	s.submit(fmt.Sprintf("watch %+v %d", r, x.id), func(at unit.Time) {
 		text := "watch " + kv.Quote(r.Key) // without the revision, which may differ each time in a storm
+		a := &s.cluster.activity
+		a.watchesNeighbour = a.watchesNeighbour || r.Contains(neighbourKey)
 		if client != Reliable {
-			s.cluster.activity.noteCall(at, client, text, text)
-			s.cluster.activity.traffic.Work++
+			a.traffic.Calls++
+			a.traffic.Work++
+			a.noteRepetition(at, client, text, text)
 		}
+
 		if !s.cluster.member(s.member).hold(s.ctx, Watch, client, text, start) {
 			start(at, nil)
 		}

@@ -39,6 +39,7 @@ type options struct {
 
 	// plan is the result of planFlags and the environment. Without a command, its budget is the time to serve.
 	planFlags seedtest.Settings
+	seed      string
 	plan      seedtest.Plan
 	// random is set if random faults start without the command start-faults.
 	random    bool
@@ -144,7 +145,8 @@ func NewCommand() *cobra.Command {
 func (o *options) addFlags(f *pflag.FlagSet) {
 	f.SortFlags = false
 	f.StringVar(&o.planFlags.Count, "seeds", "", "run COMMAND with this `number` of seeds, from --seed or 1 on")
-	f.StringVar(&o.planFlags.First, "seed", "", "inject the random faults of this `seed`: a number, or random")
+	f.StringVar(&o.seed, "seed", "", "inject the random faults of this `seed`: a number, or random")
+	f.StringVar(&o.planFlags.First, "first-seed", "", "like --seed, but take the other seeds from the environment")
 	f.StringVar(&o.planFlags.Shard, "shard", "", "run only part `i/n` of the seeds, counting from 0")
 	f.StringVar(&o.planFlags.Budget, "for", "", "start seeds for this `time`; without COMMAND, end after it")
 	f.Var(&o.only, "faults", "inject only the seed's faults with these `numbers`, such as 2,5, or none")
@@ -235,7 +237,8 @@ func (o *options) complete(cmd *cobra.Command, args []string) (err error) {
 // cluster without a command, nor to --seed alone, which is how a failure is repeated.
 func (o *options) seedSettings() seedtest.Settings {
 	f := o.planFlags
-	if len(o.command) == 0 || f.First != "" && f.Count == "" && f.Budget == "" {
+	f.First = cmp.Or(f.First, o.seed)
+	if len(o.command) == 0 || o.seed != "" && f.Count == "" && f.Budget == "" {
 		return f
 	}
 	return f.OrEnvironment(os.Getenv)
@@ -256,7 +259,7 @@ func (o *options) validate(isSet func(flag string) bool, hasFile bool) error {
 		problem string
 	}{
 		{"seeds shard timeout shrink-for jobs out verbose", !hasCommand, "needs a command, such as: -- pytest tests/"},
-		{"shard", !hasManySeeds, "needs several seeds: add --seeds or --for"},
+		{"first-seed", o.seed != "", "contradicts --seed"},
 		{"jobs", o.jobs < 1 || o.jobs > maxJobs, fmt.Sprint("must be from 1 to ", maxJobs)},
 		{"members", o.members < 1 || o.members > maxMembers, fmt.Sprint("must be from 1 to ", maxMembers)},
 		{"members", hasFile, "does not apply to FILE: write a line such as `members 5` there"},
@@ -279,6 +282,9 @@ func (o *options) validate(isSet func(flag string) bool, hasFile bool) error {
 			}
 		}
 	}
+	if o.plan.Shards > 1 && !hasManySeeds {
+		return errors.New("a shard needs several seeds: add --seeds or --for, or their variables")
+	}
 	return o.tls.validate()
 }
 
@@ -296,7 +302,8 @@ func isHost(s string) bool {
 
 // formatSharedFlags returns the flags that were set, except for those that select runs or say where output goes.
 func formatSharedFlags(f *pflag.FlagSet) (args []string) {
-	omitted := strings.Fields("seed seeds shard for faults jobs shrink-for out save record page no-open verbose")
+	omitted := strings.Fields("seed first-seed seeds shard for faults jobs shrink-for " +
+		"out save record page no-open verbose")
 	f.Visit(func(flag *pflag.Flag) {
 		if !slices.Contains(omitted, flag.Name) {
 			args = append(args, "--"+flag.Name+"="+flag.Value.String())

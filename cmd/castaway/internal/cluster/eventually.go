@@ -27,7 +27,7 @@ If it does not in time, print its last output, and exit with status 1.`,
 		Example: "  castaway eventually -- curl -f http://127.0.0.1:8008/primary",
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, check []string) error {
-			if err := finishFaults(cmd.Context()); err != nil {
+			if err := endTransientFaults(cmd.Context()); err != nil {
 				return err
 			}
 			return cli.Failure(repeatCheck(cmd.Context(), check, limit))
@@ -38,10 +38,11 @@ If it does not in time, print its last output, and exit with status 1.`,
 	return cmd
 }
 
-// finishFaults sends that command to the control API that the environment names.
-func finishFaults(ctx context.Context) error {
+// endTransientFaults sends that command to the control API that the environment names.
+func endTransientFaults(ctx context.Context) error {
 	url := os.Getenv("CASTAWAY_URL") + "/command"
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, url, strings.NewReader("finish-faults"))
+	command := strings.NewReader("end-transient-faults")
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, url, command)
 	if err != nil {
 		return fmt.Errorf("CASTAWAY_URL: %w", err)
 	}

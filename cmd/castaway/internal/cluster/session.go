@@ -191,8 +191,8 @@ func (s *session) execute(command string) (output string, err error) {
 		s.rounds++
 		s.cluster.StartFaults(s.rounds)
 		return fmt.Sprintf("random faults start, with seed %d", s.trial.seed), nil
-	case "finish-faults":
-		s.cluster.FinishFaults()
+	case "end-transient-faults":
+		s.cluster.EndTransientFaults()
 		return "", nil
 	case "quit", "exit":
 		if len(s.command) > 0 {
@@ -270,6 +270,6 @@ const commandHelp = `  isolate leader, partition S1 | S2       partition the net
   compact                                 discard all old revisions
   expire-tokens, expire-tokens S2         all members, or some, refuse the tokens issued so far
   start-faults                            start random faults
-  finish-faults                           end the random faults, except for one that never heals
+  end-transient-faults                    end the random faults, except for one that never heals
   end-faults                              stop random faults, and end all faults
   status, quit`

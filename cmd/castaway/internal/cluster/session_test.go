@@ -103,7 +103,7 @@ func TestInvalidFlags(t *testing.T) {
 		"--save nowhere/run":                   "there is no directory nowhere",
 		"--seed -1":                            "expected a seed or random",
 		"--skip nonsense":                      "nonsense",
-		"--shard 0/2 -- COMMAND":               "--shard needs several seeds",
+		"--shard 0/2 -- COMMAND":               "a shard needs several seeds",
 		"--for 1s --save x -- COMMAND":         "--save applies to one run",
 		"--for -1s":                            "expected a time",
 		"--timeout 0s -- COMMAND":              "--timeout must be positive",

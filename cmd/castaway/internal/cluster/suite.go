@@ -76,9 +76,13 @@ func (s *suite) run(ctx context.Context) (cli.ExitStatus, error) {
 		s.printer.printf("%s", s.formatRepetition(r))
 	}
 
-	inject.WarnOfStorm(s.Conclude().Tested, func(r *result) *result {
-		return s.runTrial(ctx, trial{r.Seed, seedtest.Selection{}}, "--faults none", func(*result) string { return "" })
-	})
+	if c := s.Conclude(); c.Verdict == seedtest.Passed {
+		inject.WarnOfStorm(c.Tested, func(r *result) *result {
+			s.printer.printf("Seed %d runs again without faults, to tell a storm from a busy program.\n", r.Seed)
+			faultFree := trial{r.Seed, seedtest.Selection{}}
+			return s.runTrial(ctx, faultFree, "--faults none", func(*result) string { return "" })
+		})
+	}
 
 	verdict, conclusion := s.conclude()
 	if conclusion != verdict.String() { // that of a single seed has just been printed

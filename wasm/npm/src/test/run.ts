@@ -23,7 +23,7 @@ export interface RunOptions extends FaultOptions {
   seed?: number;
   /**
    * The milliseconds of virtual time after which a seed hangs. By default, it hangs after two hours, or after
-   * three minutes if it has made 10,000 calls.
+   * 15 minutes if it has made 10,000 calls.
    */
   timeout?: number;
   /** Stops the run, and restores the globals. Pass the test's own, so that its timeout does that. */
@@ -104,7 +104,7 @@ async function runSeeds(test: Test, options: RunOptions): Promise<RunResult> {
     if (runs.length === 0 && environment.includes("CASTAWAY_FIRST_SEED=random"))
       console.warn(`castaway/test: the random first seed is ${trial.seed}`);
     const { report, failure } = await runSeed(test, options, trial);
-    hashes.set(trial.seed, report.hash);
+    if (!hashes.has(trial.seed)) hashes.set(trial.seed, report.hash); // a rerun has fewer faults
     const mayBeReported = failure !== undefined || report.problem !== "";
     runs.push({ report: mayBeReported ? report : { ...report, scenario: "" }, ...(failure && { failure }) });
     return {
@@ -223,7 +223,8 @@ async function runSeed(
 
 /** Tells whether a seed hangs. Either limit takes some seconds of real time to reach. */
 function exceedsDefaultLimit(time: VirtualTime, engine: Engine): boolean {
-  const minutes = engine.numOperations > 10_000 ? 3 : 120;
+  // An outage that outlasts a lease can take eleven minutes.
+  const minutes = engine.numOperations > 10_000 ? 15 : 120;
   return time.now() > minutes * 60_000;
 }
 

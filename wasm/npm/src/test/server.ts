@@ -150,7 +150,7 @@ export class Cluster extends Server {
   }
 
   /**
-   * Returns the options for a client that no fault touches, for a test's setup and its checks. Each of its requests
+   * Returns the options for a client that no random fault touches, for a test's setup and its checks. Each request
    * waits while the cluster has no quorum, and then takes effect exactly once.
    */
   reliableOptions(): ClientOptions {
@@ -167,16 +167,22 @@ export class Cluster extends Server {
 
   /**
    * Calls waitForFaults, and then `check`, every 100 ms until it does not throw. If that takes longer than `limit`
-   * milliseconds, it rejects with the last error.
+   * milliseconds, it rejects with the last error. A call that takes ten seconds counts as failed.
    */
   async eventually(limit: number, check: () => unknown): Promise<void> {
     await this.waitForFaults();
     for (const began = Date.now(); ; await new Promise((resolve) => setTimeout(resolve, 100))) {
+      let timer: ReturnType<typeof setTimeout> | undefined;
+      const timeout = new Promise((_, reject) => {
+        timer = setTimeout(() => reject(new Error("castaway/test: eventually: the check has timed out")), 10_000);
+      });
       try {
-        await check();
+        await Promise.race([check(), timeout]);
         return;
       } catch (error) {
         if (!(Date.now() - began < limit)) throw error;
+      } finally {
+        clearTimeout(timer);
       }
     }
   }

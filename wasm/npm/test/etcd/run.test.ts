@@ -150,9 +150,33 @@ test("a hang is reported with the calls in flight", async () => {
   expect(error.message).toContain("Calls in flight: Range from c1 to S1\nIt fails without any random fault.");
 });
 
-test("by default, a seed hangs ten minutes after its faults", async () => {
+test("by default, a seed hangs after two hours", async () => {
   const { message } = await failure(() => new Promise(() => {}), { ...once, members: 1 });
-  expect(message).toContain("after 660 s"); // they wait a minute for the first request
+  expect(message).toContain("after 7200 s");
+});
+
+test("a mistake in the first write is found", async () => {
+  const program = async (cluster: Cluster) => {
+    const etcd = new Etcd3(cluster.options());
+    const claim = () => etcd.if("lock", "Version", "==", 0).then(etcd.put("lock").value("")).commit();
+    const response = await claim().catch(() => undefined);
+    expect(response?.succeeded).not.toBe(false); // etcd3 retries by itself
+  };
+  expect((await failure(program, {})).message).toContain("lost-response: c1: txn");
+});
+
+test("the reliable client works during faults, and eventually waits for a check", async () => {
+  await run(async (cluster) => {
+    await new Etcd3(cluster.options()).put("a").value("");
+    await cluster.do("partition client all");
+    await cluster.do("crash S1");
+    const reliable = new Etcd3(cluster.reliableOptions());
+    setTimeout(() => reliable.put("b").value("done").exec(), 3000);
+    await cluster.eventually(20_000, async () => expect(await reliable.get("b")).toBe("done"));
+
+    await expect(cluster.eventually(1000, () => expect(1).toBe(2))).rejects.toThrow("expected 1 to be 2");
+    await expect(cluster.eventually(1000, () => new Promise(() => {}))).rejects.toThrow("has timed out");
+  }, once);
 });
 
 test.for<[string, (error: Error) => unknown]>([
