@@ -18,6 +18,7 @@ import (
 
 	"github.com/castaway-kv/castaway/etcdtest"
 	"github.com/castaway-kv/castaway/etcdtest/internal/programs"
+	"github.com/castaway-kv/castaway/internal/cputime"
 )
 
 var rounds = flag.Int("speed", 0, "run this `number` of rounds of each measurement")
@@ -42,9 +43,12 @@ var measurements = []struct {
 	{"FirstPut/members=3", 0, func(t *testing.T) { firstPut(t, etcdtest.Members(3)) }},
 	// With faults, on all CPUs. Target: 20 s on two cores.
 	{"Counter100Seeds", 0, runCounterSeeds},
+	// A minute with a request per second, with faults. The start of each process is a large part.
+	{"Minute20Seeds", 0, runMinuteSeeds},
 }
 
-// TestSpeed prints its measurements in the format that benchstat reads.
+// TestSpeed prints its measurements in the format that benchstat reads. CPU time depends less on the machine's load
+// than real time, but does not include the processes in which Run executes seeds.
 func TestSpeed(t *testing.T) {
 	if *rounds == 0 {
 		t.Skip("without -speed")
@@ -52,10 +56,11 @@ func TestSpeed(t *testing.T) {
 	for _, m := range measurements {
 		for range *rounds {
 			t.Run(m.name, func(t *testing.T) {
-				start := time.Now()
+				start, cpuAtStart := time.Now(), cputime.Used()
 				m.run(t)
-				elapsed := time.Since(start)
-				fmt.Printf("Benchmark%s 1 %d ns/op", m.name, elapsed.Nanoseconds())
+				elapsed, cpu := time.Since(start), cputime.Used()-cpuAtStart
+
+				fmt.Printf("Benchmark%s 1 %d ns/op %d own-cpu-ns/op", m.name, elapsed.Nanoseconds(), cpu.Nanoseconds())
 				if m.simulatedSeconds > 0 {
 					fmt.Printf(" %.1f simulated-s/s", m.simulatedSeconds/elapsed.Seconds())
 				}
@@ -162,4 +167,14 @@ func runCounterSeeds(t *testing.T) {
 		}
 		all.Wait()
 	}, etcdtest.Seeds(100))
+}
+
+func runMinuteSeeds(t *testing.T) {
+	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
+		client := cluster.Client()
+		for range 60 {
+			_, _ = client.Put(t.Context(), "k", "v") // Run checks the history
+			time.Sleep(time.Second)
+		}
+	}, etcdtest.Seeds(20))
 }
