@@ -154,6 +154,7 @@ func dialOptionsFor(target *url.URL) []grpc.DialOption {
 		grpc.WithContextDialer(x.dial),
 		grpc.WithTransportCredentials(insecure.NewCredentials()), // no client could verify a member's certificate
 		grpc.WithConnectParams(grpc.ConnectParams{Backoff: reconnect, MinConnectTimeout: 20 * time.Second}),
+		grpc.WithStaticStreamWindowSize(simserver.WindowBytes),
 		grpc.WithDisableServiceConfig(),
 		grpc.WithDefaultServiceConfig(`{"loadBalancingPolicy":"` + balancerName + `"}`),
 		grpc.WithChainUnaryInterceptor(x.interceptUnary), grpc.WithChainStreamInterceptor(x.interceptStream),

@@ -23,12 +23,11 @@ import (
 type Cluster struct {
 	// epoch is the value of time.Now that corresponds to time 0 of the simulation.
 	epoch time.Time
-	// inputReady wakes the goroutine that runs the simulation when a request or action has been queued for it.
-	inputReady chan struct{}
+	// timer wakes the goroutine that runs the simulation. It is reset only with mu held.
+	timer *time.Timer
 	// Close closes the closing channel to stop the goroutine that runs the simulation. That goroutine closes the done
 	// channel when it exits.
 	closing, done chan struct{}
-	closeOnce     sync.Once
 	// serving counts the servers that Dial has started.
 	serving sync.WaitGroup
 	// config is the configuration with which the simulation started.
@@ -110,7 +109,7 @@ type subscriber interface {
 func Start(w *raftsim.World, observe func(*trace.Event)) *Cluster {
 	c := &Cluster{
 		epoch:            time.Now().Add(-time.Duration(w.Now())),
-		inputReady:       make(chan struct{}, 1),
+		timer:            time.NewTimer(0),
 		closing:          make(chan struct{}),
 		done:             make(chan struct{}),
 		world:            w,
@@ -149,7 +148,13 @@ func (c *Cluster) now() unit.Time { return unit.Time(time.Since(c.epoch)) }
 
 // Close stops the cluster. Requests in flight fail with server.ErrStopped.
 func (c *Cluster) Close() {
-	c.closeOnce.Do(func() { close(c.closing) })
+	c.mu.Lock()
+	if !isDone(c.closing) {
+		close(c.closing)
+	}
+	c.timer.Reset(0)
+	c.mu.Unlock()
+
 	<-c.done
 	c.serving.Wait()
 }
@@ -208,34 +213,36 @@ func (c *Cluster) submitAndWait(in input, schedule func(at unit.Time) error) err
 // submit timestamps a request or fault and queues it for the goroutine that runs the simulation.
 func (c *Cluster) submit(a input) {
 	c.mu.Lock()
+	defer c.mu.Unlock()
 	a.at = c.now()
 	c.inputs = append(c.inputs, a)
-	c.mu.Unlock()
-	signal(c.inputReady)
+
+	// A timer that is due must not be postponed.
+	next, more := c.world.NextStepTime()
+	if isDue := len(c.inputs) > 1 || more && next <= a.at && c.failure == nil; !isDue {
+		c.timer.Reset(time.Nanosecond)
+	}
 }
 
 // run advances the simulation in step with time.Now, until the cluster is closed.
 func (c *Cluster) run() {
 	defer close(c.done)
 	defer c.stop()
-	timer := time.NewTimer(0)
-	defer timer.Stop()
-	for {
-		select {
-		case <-c.closing:
-			return
-		case <-timer.C:
-		case <-c.inputReady:
-		}
-		timer.Reset(c.advance())
+	// A select that also waits for closing would take a tenth of the CPU time.
+	for !isDone(c.closing) {
+		<-c.timer.C
+		c.advance()
 	}
 }
 
-// advance schedules the queued requests and faults, runs the simulation up to the current time, and returns the delay
-// until it must be called again.
-func (c *Cluster) advance() time.Duration {
+// advance schedules the queued requests and faults, runs the simulation up to the current time, and sets the timer for
+// the next call. It does nothing once the cluster is closed.
+func (c *Cluster) advance() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if isDone(c.closing) {
+		return
+	}
 
 	now := c.now()
 	for _, a := range c.takeInputs(now) {
@@ -247,7 +254,11 @@ func (c *Cluster) advance() time.Duration {
 	if c.world.Violation() != nil || c.failure != nil {
 		c.failAll(errRunEnded)
 	}
+	c.timer.Reset(c.untilNextStep())
+}
 
+// untilNextStep returns the delay until advance must be called.
+func (c *Cluster) untilNextStep() time.Duration {
 	switch next, more := c.world.NextStepTime(); {
 	case len(c.inputs) > 0:
 		return time.Nanosecond // by then, all inputs of this instant have arrived

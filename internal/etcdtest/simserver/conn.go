@@ -244,8 +244,13 @@ func (m *Member) accept(rawConn net.Conn, client string, ownsName bool) (*server
 	return x, nil
 }
 
-// bufferBytes is the capacity of an in-process connection.
-const bufferBytes = 256 << 10
+// WindowBytes is the flow-control window for both ends of an in-process connection. It is gRPC's initial one. Unless it
+// is static, gRPC answers each message with a ping, to estimate the bandwidth.
+const WindowBytes = 64 << 10
+
+// bufferBytes is the capacity of an in-process connection: a window of data, and room for other frames. Each dial
+// allocates it twice, even if it is refused.
+const bufferBytes = 96 << 10
 
 // Dial connects the named client to a member within the process. The first time, it calls serve in a goroutine, which
 // must accept connections until the listener fails. That happens in Close, which waits for serve to return.
@@ -277,7 +282,7 @@ func (c *Cluster) Dial(
 	}
 
 	// Whether the member is up must be decided at the present, and the simulation may lag behind.
-	c.catchUp()
+	c.advance()
 	serverEnd, err := m.accept(<-ends, client, false)
 	if err != nil {
 		// A refusal takes time too, so that a client that redials at once can't stall virtual time.
@@ -330,6 +335,8 @@ func ServeGRPC(m *Member, l net.Listener) {
 	g := grpc.NewServer(
 		grpc.WaitForHandlers(true), grpc.MaxRecvMsgSize(math.MaxInt32), grpc.MaxConcurrentStreams(math.MaxInt32),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second}), // as in etcd
+		grpc.StaticStreamWindowSize(WindowBytes),
+		grpc.NumStreamWorkers(4), // reuse goroutines, to avoid growing a new stack for each call
 	)
 	defer g.Stop()
 	api.Register(g, m, api.Config{ProgressInterval: 10 * time.Minute, Authenticator: m.Authenticator()})

@@ -80,7 +80,7 @@ func handleUntil(ctx, end context.Context, handle func(context.Context) error, c
 // when the stream must.
 func (m *Member) admit(call api.Call, needsLeader bool) (leaderless context.Context, err error) {
 	// The call may arrive in the instant of an event. It must see the state after it, whichever goroutine runs first.
-	m.cluster.catchUp()
+	m.cluster.advance()
 	m.cluster.mu.Lock()
 	defer m.cluster.mu.Unlock()
 
@@ -113,13 +113,6 @@ func (m *Member) stopLeaderlessTimer() {
 		m.leaderless = nil // it has been canceled, so new streams need another
 	}
 	m.leaderlessTimer = nil
-}
-
-// catchUp runs the simulation up to the current time, unless the cluster is closed.
-func (c *Cluster) catchUp() {
-	if !isDone(c.closing) {
-		c.advance() // if there was anything to do, the timer of Cluster.run is due too, and will be set again
-	}
 }
 
 // roundTrip returns the mean time of a round trip between a client and a member.

@@ -60,7 +60,7 @@ func (c *Cluster) retryAtLeader(ctx context.Context, attempt func(leader *Member
 
 		var leader *Member
 		err := errTryAgain
-		c.catchUp()
+		c.advance()
 		c.Observe(func(w *raftsim.World) {
 			leader = c.healthyLeader()
 			if w.Violation() != nil {

@@ -228,7 +228,7 @@ func (s *watchStream) flush() {
 // come before them.
 func (s *watchStream) wake() {
 	now := s.cluster.now()
-	s.cluster.catchUp()
+	s.cluster.advance()
 	s.locked(func() { s.complete = max(s.complete, now) })
 	s.Next()
 }
