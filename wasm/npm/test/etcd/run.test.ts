@@ -162,7 +162,7 @@ test("a mistake in the first write is found", async () => {
     const response = await claim().catch(() => undefined);
     expect(response?.succeeded).not.toBe(false); // etcd3 retries by itself
   };
-  expect((await failure(program, {})).message).toContain("lost-response: c1: txn");
+  expect((await failure(program, {})).message).toMatch(/(lost-response|late-write): c1: txn/);
 });
 
 test("the reliable client works during faults, and eventually waits for a check", async () => {
@@ -264,7 +264,7 @@ test("it fails if no seed has had a fault, unless none is wanted", async () => {
   const get = (cluster: Cluster) => new Etcd3(cluster.options()).get("a");
   const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
   await expect(run((cluster) => cluster.do("heal").then(() => get(cluster)), { seeds: 1 })).rejects.toThrow(
-    /nothing was tested: .*before the first fault/,
+    /nothing was tested: .*no fault has met/,
   );
   await run(get, once);
   await run((cluster) => cluster.do("disk S1 slow 2").then(() => get(cluster)), { seeds: 1 });

@@ -117,7 +117,7 @@ describe("a cluster", () => {
       vi.useFakeTimers();
       const cluster = await closing(startCluster({ seed, faults: true }));
       const etcd = connect({ ...cluster.options(), hosts: cluster.endpoints.slice(0, 1) });
-      for (let i = 0; i < 10; i++) {
+      for (let i = 0; i < 20; i++) {
         etcd.put("a").value(i).exec().catch(String);
         await vi.advanceTimersByTimeAsync(1000);
       }
