@@ -19,8 +19,8 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
-// Reliable names the client that no random fault touches. It makes the setup and the checks of a test, and the requests of
-// faults, and does not count as a real client. It has every permission.
+// Reliable names the client that no random fault touches. It makes the setup and the checks of a test, and the requests
+// of faults, and does not count as a real client. It has every permission.
 //
 // Whichever member it is connected to, its requests go to a leader that has a quorum, and wait while there is none.
 // Actions in turn wait for its requests in flight, so each takes effect exactly once. Only a crash or a partition that
