@@ -25,6 +25,7 @@ const (
 	// Watch is the creation of a watcher, also one that resumes.
 	Watch
 
+	// AnyCall has all kinds.
 	AnyCall = Connect | Read | Routine | Write | Watch
 )
 
