@@ -42,7 +42,8 @@ export class Channel {
     this.maxRequestBytes = toLimit(options["grpc.max_send_message_length"] ?? -1);
     this.maxResponseBytes = toLimit(options["grpc.max_receive_message_length"] ?? DEFAULT_MAX_RESPONSE_BYTES);
 
-    const toMilliseconds = (value: unknown) => Math.min(Math.max(Math.ceil(Number(value)) || 0, 0), MAX_INT32);
+    const toMilliseconds = (value: unknown) =>
+      Math.min(Math.max(Math.ceil(Number(value)) || 0, 0), MAX_INT32);
     this.keepAlive = {
       keepAliveTime: toMilliseconds(options["grpc.keepalive_time_ms"]),
       keepAliveTimeout: toMilliseconds(options["grpc.keepalive_timeout_ms"]),
