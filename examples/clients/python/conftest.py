@@ -8,7 +8,10 @@ import pytest
 @pytest.fixture
 def etcd():
     """A client of the cluster that `castaway cluster -- pytest` has started."""
-    with etcd3.client(os.environ["ETCD_HOST"], int(os.environ["ETCD_PORT"]), timeout=1) as client:
+    # Without a keep-alive, every retry would use a connection that is dead.
+    keep_alive = [("grpc.keepalive_time_ms", 10_000), ("grpc.keepalive_timeout_ms", 5_000)]
+    host, port = os.environ["ETCD_HOST"], int(os.environ["ETCD_PORT"])
+    with etcd3.client(host, port, timeout=1, grpc_options=keep_alive) as client:
         yield client
 
 
