@@ -87,8 +87,8 @@ func putAfter(command string) func(*testing.T, *etcdtest.Cluster) {
 	}
 }
 
-// namesFault matches a report that has been shrunk, or has had only one fault to begin with.
-const namesFault = `(these suffice|The faults):\n +[a-z-]+: `
+// severalFaults keeps the first put from failing in seed 0, so that there are faults to shrink.
+var severalFaults = []etcdtest.Option{only(faults.SlowResponse, faults.Pause)}
 
 // putForAMinute calls onError after each put that fails.
 func putForAMinute(t *testing.T, cluster *etcdtest.Cluster, onError func()) {
@@ -223,8 +223,9 @@ var subjects = map[string]subject{
 		},
 	},
 	"panics": {
+		options:     severalFaults,
 		readsStacks: true,
-		fails:       true, want: []string{`panic: oh no\n +at run_test.go:\d+`, namesFault, "c1: put k v → "},
+		fails:       true, want: []string{`panic: oh no\n +at run_test.go:\d+`, "these suffice", "c1: put k v → "},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			var all sync.WaitGroup
 			all.Go(func() { putForAMinute(t, cluster, func() { panic("oh no") }) })
@@ -232,7 +233,8 @@ var subjects = map[string]subject{
 		},
 	},
 	"exits": {
-		fails: true, want: []string{"giving up", `has ended during the test \(exit status 1\)`, namesFault},
+		options: severalFaults,
+		fails:   true, want: []string{"giving up", `has ended during the test \(exit status 1\)`, "these suffice"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			putForAMinute(t, cluster, func() { log.Fatal("giving up") })
 		},
@@ -501,7 +503,7 @@ var subjects = map[string]subject{
 			}
 		},
 	},
-	"seeded-random": {fails: true, want: []string{namesFault}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"seeded-random": {options: severalFaults, fails: true, want: []string{"these suffice"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		time.Sleep(time.Duration(rand.Int63n(1e9))) //nolint:gosec // must be the same in each run
 		putForAMinute(t, cluster, func() { t.Fatal("a put has failed") })
 	}},
@@ -537,8 +539,9 @@ var subjects = map[string]subject{
 	},
 }
 
-func only(kind faults.Kind) etcdtest.Option {
-	return etcdtest.Without(slices.DeleteFunc(faults.Kinds(), func(k faults.Kind) bool { return k == kind })...)
+func only(kinds ...faults.Kind) etcdtest.Option {
+	isKept := func(k faults.Kind) bool { return slices.Contains(kinds, k) }
+	return etcdtest.Without(slices.DeleteFunc(faults.Kinds(), isKept)...)
 }
 
 func scenarioFile(name string) etcdtest.Option {

@@ -228,7 +228,7 @@ func (c *Cluster) submit(a input) {
 func (c *Cluster) run() {
 	defer close(c.done)
 	defer c.stop()
-	// A select that also waits for closing would take a tenth of the CPU time.
+	// This runs for each step, so it avoids a select: Close fires the timer instead.
 	for !isDone(c.closing) {
 		<-c.timer.C
 		c.advance()
