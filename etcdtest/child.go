@@ -22,6 +22,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
+	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
@@ -190,10 +191,12 @@ func runInBubble(t *testing.T, test func(*testing.T)) {
 // run runs test with a new cluster. It leaves the cluster running, because many libraries panic or spin if their client
 // is closed under them.
 func (c *child) run(t *testing.T, test func(*testing.T, *Cluster), s *settings) {
+	// The simulation outlives the test, and must then leave t alone. Its lock guards isRunning.
+	isRunning := true
 	onEvent := func(e *trace.Event) {
 		isNewInstant := c.virtualTime.Swap(int64(e.Time)) != int64(e.Time)
 		// Virtual time has moved, so the test has printed all messages of the instant in which it failed.
-		if isNewInstant && t.Failed() {
+		if isNewInstant && isRunning && t.Failed() {
 			c.markFailed()
 		}
 		if e.Kind == trace.PropertyViolated { // in case the program crashes because of it
@@ -209,12 +212,14 @@ func (c *child) run(t *testing.T, test func(*testing.T, *Cluster), s *settings) 
 		OnEvent: onEvent, OnFault: onFault,
 	})
 	c.cluster.Store(cluster)
-	cluster.sim.WatchNarrative(cluster.hasFailed, func(text string) { c.write(record{Narrative: text}) })
+	isOver := func() bool { return !isRunning || cluster.hasFailed() }
+	cluster.sim.WatchNarrative(isOver, func(text string) { c.write(record{Narrative: text}) })
 
 	ctx, cancel := context.WithCancel(context.Background())
 	t.Cleanup(func() { // after those of the test
 		cancel()
 		c.finish(completed, "")
+		cluster.sim.Observe(func(*raftsim.World) { isRunning = false })
 	})
 	// In real time, runChild enforces the limit instead.
 	if c.RealTime == 0 {
