@@ -245,6 +245,30 @@ func TestSingleEndpoint(t *testing.T) {
 	}
 }
 
+// A keep-alive ends a dead connection even if no call lasts as long as its timeout.
+func TestKeepAliveBetweenShortCalls(t *testing.T) {
+	for _, interval := range []time.Duration{0, 10 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			cluster := etcdtest.New(t)
+			config := cluster.Config()
+			config.DialKeepAliveTime, config.DialKeepAliveTimeout = interval, 0
+			client := retry(func() (*clientv3.Client, error) { return clientv3.New(config) })
+			time.AfterFunc(5*time.Second, func() { cluster.Do("blackhole c1") })
+
+			var err error
+			for range 10 {
+				ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+				_, err = client.Get(ctx, "k")
+				cancel()
+				time.Sleep(12 * time.Second)
+			}
+			if hasRecovered := err == nil; hasRecovered != (interval > 0) {
+				t.Errorf("with DialKeepAliveTime %v, the last error is %v", interval, err)
+			}
+		})
+	}
+}
+
 // Each write of the reliable client takes effect exactly once, and its watch keeps working, whatever hits the others.
 func TestReliableClient(t *testing.T) {
 	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {

@@ -91,9 +91,10 @@ type link struct {
 	member raft.ID
 }
 
-// isPartitioned reports whether no data can pass on x because of "partition client".
-func (c *Cluster) isPartitioned(x *serverConn) bool {
-	return c.partitions[link{x.client, x.member}] || c.partitions[link{allClients, x.member}]
+// isUnreachable reports whether the network drops the data of x, because of "partition client" or "blackhole".
+func (x *serverConn) isUnreachable() bool {
+	c := x.cluster
+	return x.isDead || c.partitions[link{x.client, x.member}] || c.partitions[link{allClients, x.member}]
 }
 
 // partitionClient executes "partition client" with the given arguments.

@@ -1,6 +1,7 @@
 package simserver
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"math"
@@ -202,7 +203,7 @@ func (c *Cluster) updateConn(x *serverConn) {
 	if !serving {
 		c.responsive &^= 1 << x.member // a member can stall without an event
 	}
-	x.setPaused(x.isDead || c.pausedClients[x.client] || c.isPartitioned(x) || !serving)
+	x.setPaused(x.isUnreachable() || c.pausedClients[x.client] || !serving)
 }
 
 // errRefused is returned when a client dials a member that is down or does not exist, or a cluster that is closing.
@@ -304,6 +305,29 @@ func (c *Cluster) Dial(
 type clientConn struct {
 	net.Conn
 	serverEnd *serverConn
+}
+
+// keepAlivePing is the HTTP/2 frame that gRPC's keep-alive sends.
+var keepAlivePing = []byte("\x00\x00\x08\x06" + strings.Repeat("\x00", 13))
+
+// userTimeout stands for TCP_USER_TIMEOUT, which gRPC sets together with its keep-alive. It is a little longer than the
+// default of 20 s, so that gRPC's own timer comes first.
+const userTimeout = 21 * time.Second
+
+// Write implements net.Conn. As on Linux, the connection ends if a keep-alive ping does not reach the member's machine
+// in time. gRPC relies on that, because it forgets its ping whenever it has no call in flight.
+func (x *clientConn) Write(b []byte) (int, error) {
+	end := x.serverEnd
+	if pause := end.resumed.Load(); pause != nil && bytes.Contains(b, keepAlivePing) {
+		time.AfterFunc(userTimeout, func() {
+			end.cluster.mu.Lock()
+			defer end.cluster.mu.Unlock()
+			if end.resumed.Load() == pause && end.isUnreachable() {
+				_ = end.sever()
+			}
+		})
+	}
+	return x.Conn.Write(b)
 }
 
 // Close closes the connection. Data that the member has not read because of a pause is lost.
