@@ -124,9 +124,7 @@ func (r *round) injectStartupOutage() {
 	isInjected := r.injectOutage(number, f, func() { call.Release(nil) })
 
 	// A client may connect long before it is used. One that was waiting sends its call when its backoff is over.
-	ctx, cancel := context.WithTimeout(r.transient, maxLength)
-	defer cancel()
-	if isInjected && !r.AwaitTraffic(ctx, func(t simserver.Traffic) bool { return t.Calls > before }) {
+	if isInjected && !r.awaitCalls(before+1, maxLength) {
 		r.idleFaults.Add(1)
 	}
 }

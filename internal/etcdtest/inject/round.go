@@ -134,12 +134,11 @@ func (r *round) execAll(commands string) {
 	}
 }
 
-// awaitCalls waits for n further calls of the program, but at most for limit.
-func (r *round) awaitCalls(n int, limit time.Duration) {
+// awaitCalls waits until the program has made n calls in all, and returns false if that takes longer than limit.
+func (r *round) awaitCalls(n int, limit time.Duration) bool {
 	ctx, cancel := context.WithTimeout(r.transient, limit)
 	defer cancel()
-	n += r.Traffic().Calls
-	r.AwaitTraffic(ctx, func(t simserver.Traffic) bool { return t.Calls >= n })
+	return r.AwaitTraffic(ctx, func(t simserver.Traffic) bool { return t.Calls >= n })
 }
 
 // sleep waits for d, and returns false if ctx ends first.

@@ -58,11 +58,13 @@ type Activity struct {
 	// Watchers names the client of each open watch.
 	Watchers []string
 	// SpareMembers names the member of each connection, unless some client has no other. That of a watch, which depends
-	// on this one connection, is repeated several times.
+	// on this one connection, is repeated watchWeight times.
 	SpareMembers []string
 	// HasTokens is set once a client has logged in.
 	HasTokens bool
 }
+
+const watchWeight = 5
 
 // Lease is a lease that a client holds.
 type Lease struct {
@@ -258,7 +260,7 @@ func (c *Cluster) Activity() (now Activity) {
 	for _, w := range a.watches {
 		now.Watchers = append(now.Watchers, w.client)
 		now.Clients = append(now.Clients, w.client)
-		addMember(w.member, 5)
+		addMember(w.member, watchWeight)
 	}
 
 	now.Clients = slices.DeleteFunc(now.Clients, func(name string) bool { return !connected[name] })

@@ -217,9 +217,10 @@ func (c *Cluster) submit(a input) {
 	a.at = c.now()
 	c.inputs = append(c.inputs, a)
 
-	// A timer that is due must not be postponed.
+	// The timer must not be postponed if it is due, or set for an earlier input.
 	next, more := c.world.NextStepTime()
-	if isDue := len(c.inputs) > 1 || more && next <= a.at && c.failure == nil; !isDue {
+	isStepDue := more && next <= a.at && c.failure == nil
+	if len(c.inputs) == 1 && !isStepDue {
 		c.timer.Reset(time.Nanosecond)
 	}
 }
