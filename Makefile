@@ -57,7 +57,7 @@ ifneq ($(shell git rev-parse HEAD >/dev/null 2>&1 && echo yes),yes)
 GOFLAGS += -buildvcs=false
 endif
 
-PAGE_SOURCES := $(shell find web/*.html web/vite.config.ts web/tsconfig.json web/public web/src web/build web/engine wasm/npm/src examples internal/teach -type f 2>/dev/null)
+PAGE_SOURCES := $(shell find web/*.html web/vite.config.ts web/tsconfig.json web/public web/src web/build web/engine wasm/npm/src examples internal/teach internal/kv/figure -type f 2>/dev/null)
 
 NEED_BROWSER = $(NEED) "running the playground in a browser" "$(CHROMIUM)" chromium
 NPM_WITH_BROWSER = CHROMIUM="$$(command -v "$(CHROMIUM)")" $(NPM) run --silent
@@ -154,7 +154,7 @@ web/src/lessons/texts.ts: internal/teach/lessons/en $(wildcard internal/teach/le
 	$(Q)go generate ./tools/lessonsgen
 
 # The figures of the bug pages come from the simulator, which has changed if the engine has.
-$(BUG_PAGES): web/engine/castaway.wasm $(wildcard examples/bugs/* wasm/internal/bugpage/*.go internal/teach/figure/*.go internal/teach/markdown/*.go)
+$(BUG_PAGES): web/engine/castaway.wasm $(wildcard examples/bugs/* wasm/internal/bugpage/*.go internal/kv/figure/*.go internal/teach/markdown/*.go)
 	@echo "build $@"
 	$(Q)go run ./wasm/internal/bugsgen -pages -out $@
 	@touch $@

@@ -31,7 +31,7 @@ var outputs = []output{
 	{"wasm/internal/protocol", "types", []string{"Command", "Frame", "SearchCommand", "SearchState"}},
 	{"internal/teach/view", "lesson", []string{"Lesson", "Playback"}},
 	{"wasm/internal/bugpage", "bug-page", []string{"Page"}},
-	{"internal/teach/figure", "figure", []string{"Store", "Lanes", "Revisions"}},
+	{"internal/kv/figure", "figure", []string{"Store", "Lanes", "Revisions"}},
 	{"internal/teach/exercises", "exercise", []string{"Exercise", "Line", "Mistake", "Result"}},
 	{"internal/teach/storeplay", "store-lesson", []string{"View"}},
 	{"wasm/internal/tasks", "task-types", []string{"Command", "Reply"}},

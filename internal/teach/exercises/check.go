@@ -8,7 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/teach/figure"
+	"github.com/castaway-kv/castaway/internal/kv/figure"
+	"github.com/castaway-kv/castaway/internal/kv/move"
 	"github.com/castaway-kv/castaway/internal/teach/interleave"
 	"github.com/castaway-kv/castaway/kv"
 )
@@ -297,7 +298,7 @@ func retitle(row *figure.Row, step *interleave.Step) {
 
 	row.Title = row.Client + " " + task.Blanks[i].Verb
 	row.Request = ""
-	if step.Move.Kind == interleave.Arrive {
+	if step.Move.Kind == move.Arrive {
 		row.Title = row.Client + "’s delayed request arrives"
 	}
 	// The compares move to the response below, so restore the note that they had replaced.
@@ -315,7 +316,7 @@ func retitle(row *figure.Row, step *interleave.Step) {
 		held = append(held, c.Actual.Text+"\u00a0"+c.Operator+"\u00a0"+c.Expected.Text)
 	}
 	reason := "because " + cmp.Or(strings.Join(held, " and "), "there is no compare")
-	if step.Move.Kind == interleave.Arrive {
+	if step.Move.Kind == move.Arrive {
 		row.Response = ""
 	}
 	row.Response = strings.TrimSuffix(reason+"; "+row.Response, "; ")

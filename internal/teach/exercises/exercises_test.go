@@ -37,7 +37,7 @@ func search(t testing.TB, name, text string) *interleave.Search {
 const (
 	campaign = `if create("leader") = "0"; then put leader $ME --lease=$LEASE; else get leader; txn resign; `
 	resign   = `; txn resign; if value("leader") = "$ME"; then del leader`
-	move     = `; then put $from $a-$amount; then put $to $b+$amount`
+	puts     = `; then put $from $a-$amount; then put $to $b+$amount`
 	pay      = `; then put balance $v-$price; then put receipt/$ME yes`
 	deposit  = `; then put balance $v+$amount`
 	publish  = `; then put live $text`
@@ -96,22 +96,22 @@ var answers = map[string][][2]string{
 		{`then put leader $ME --lease=$LEASE` + resign, "the key was taken"},
 	},
 	"transfer": {
-		{`if mod("$from") = "$ra"; if mod("$to") = "$rb"` + move, ""},
+		{`if mod("$from") = "$ra"; if mod("$to") = "$rb"` + puts, ""},
 		{`if value($to) = b; and value($from) = a; then put $to amount+b; then put $from $((a - amount))`, ""},
-		{`if mod($from) < ra+1; if value($to) = b; else get "" --prefix` + move, ""},
+		{`if mod($from) < ra+1; if value($to) = b; else get "" --prefix` + puts, ""},
 		{`if mod(${from}) = ${ra}; if mod(${to}) = ${rb}; then put $from ${a}-${amount}; then put $to ${b}+$amount`, ""},
-		{`if value($from) != a+30; if value($from) != a+60; if value($to) != b-20; if value($to) != b-40` + move, "particular"},
-		{`if mod($from) = ra; if create($to) > 0; if value($to) != b-20; if value($to) != b-40` + move, "set `bob` to"},
-		{move, "overwrote a newer balance"},
-		{`if mod($from) = ra` + move, "from `bob`"},
-		{`if mod($to) = rb` + move, "from `bob`"},
-		{`if mod($from) = rb; if mod($to) = ra` + move, "should have succeeded"},
-		{`if mod(--prefix "") < ra+1` + move, "should have succeeded"},
+		{`if value($from) != a+30; if value($from) != a+60; if value($to) != b-20; if value($to) != b-40` + puts, "particular"},
+		{`if mod($from) = ra; if create($to) > 0; if value($to) != b-20; if value($to) != b-40` + puts, "set `bob` to"},
+		{puts, "overwrote a newer balance"},
+		{`if mod($from) = ra` + puts, "from `bob`"},
+		{`if mod($to) = rb` + puts, "from `bob`"},
+		{`if mod($from) = rb; if mod($to) = ra` + puts, "should have succeeded"},
+		{`if mod(--prefix "") < ra+1` + puts, "should have succeeded"},
 		{`if mod($from) = ra; if mod($to) = rb; then put $from a-amount`, "no longer 150"},
 		{`if mod($from) = ra; if mod($to) = rb; then put $from a-30; then put $to b+30`, "did not take 20"},
 		{`then put alice 40; then put bob 70; then put carol 40`, "did not take 30"},
 		{`then del "" --prefix`, "deleted an account"},
-		{`if mod($from) = 0` + move, "should have succeeded"},
+		{`if mod($from) = 0` + puts, "should have succeeded"},
 	},
 	"pay-once": {
 		{`if mod("balance") = "$r"; if create("receipt/$ME") = "0"` + pay, ""},
@@ -282,11 +282,11 @@ func TestUnmarkedVariable(t *testing.T) {
 		status           Status
 		variable         string
 	}{
-		{"transfer", `if mod(from) = ra; if mod($to) = rb` + move, Failed, "from"},
-		{"transfer", `if mod($from) = ra; if mod("to") = rb` + move, Failed, "to"},
+		{"transfer", `if mod(from) = ra; if mod($to) = rb` + puts, Failed, "from"},
+		{"transfer", `if mod($from) = ra; if mod("to") = rb` + puts, Failed, "to"},
 		{"transfer", compares + `; then put from a-amount; then put $to b+amount`, Failed, "from"},
-		{"transfer", compares + move + `; then put moved yes`, Passed, ""},
-		{"transfer", `if mod($from) = ra` + move, Failed, ""},
+		{"transfer", compares + puts + `; then put moved yes`, Passed, ""},
+		{"transfer", `if mod($from) = ra` + puts, Failed, ""},
 		{"pay-once", `if create(receipt/ME) = 0; if mod(balance) = r` + pay, Failed, "ME"},
 		{"counter", `if value(n) = "v"; then put n v+1`, Failed, "v"},
 	} {
@@ -313,7 +313,7 @@ func TestSurprisingCompares(t *testing.T) {
 		missing = "A compare of a missing key’s value is always false."
 	)
 	for _, c := range [][4]string{
-		{"transfer", `if value($from) > $amount-1` + move, asBytes, "“100” in `alice` is less than “29”"},
+		{"transfer", `if value($from) > $amount-1` + puts, asBytes, "“100” in `alice` is less than “29”"},
 		{"counter", `if value(n) < v+1; then put n v+1`, asBytes, "“99” in `n` is greater than “100”"},
 		{"counter", `if value(n) > 100; then put n v`, asBytes, "“98” in `n` is greater than “100”"},
 		{"pay-once", `if value(receipt/$ME) != paid` + pay, missing, "`receipt/A` did not exist"},

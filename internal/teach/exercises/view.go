@@ -1,6 +1,6 @@
 package exercises
 
-import "github.com/castaway-kv/castaway/internal/teach/figure"
+import "github.com/castaway-kv/castaway/internal/kv/figure"
 
 // The types in this file are what the exercise page shows. In their texts, `backquotes` mark code. Every list is
 // optional in JSON, so a nil slice needs no care.

@@ -3,49 +3,19 @@ package interleave
 import (
 	"slices"
 
-	"github.com/castaway-kv/castaway/internal/teach/figure"
+	"github.com/castaway-kv/castaway/internal/kv/figure"
+	"github.com/castaway-kv/castaway/internal/kv/move"
 	"github.com/castaway-kv/castaway/kv"
 )
 
 // Row returns the step as a row of the history of revisions.
 func (s *Step) Row() figure.Row {
 	task := s.Before.Task
-	name := task.Clients[s.Move.Client].Name
-	owners := task.LeaseOwner
-	row := figure.Row{Kind: figure.PendingRow, Client: name}
-	switch {
-	// The client's variables did not make a valid request.
-	case s.Request == nil:
-		row.Status, row.Tone = "not sent", figure.Unknown
-	case s.Move.Kind == LoseRequest || s.Move.Kind == Delay:
-		row.Request = figure.FormatRequest(s.Request, owners)
-	default:
-		row = figure.Step{
-			Client: name, Request: s.Request, Response: s.Response, Err: s.Err, Owners: owners,
-			Before: s.Before.machine.Store(), After: s.After.machine.Store(),
-		}.Row()
-	}
-
-	timeout := func(reason string) { row.Status, row.Response, row.Tone = "timeout", reason, figure.Unknown }
-	switch s.Move.Kind {
-	case Serve:
-	case LoseResponse:
-		timeout("the response is lost")
-	case LoseRequest:
-		timeout("the request is lost")
-	case Delay:
-		timeout("the request is delayed")
-	case Arrive:
-		row.Title, row.Response = "arrives late:", name+" doesn’t know"
-	case Expire:
-		row.Kind, row.Request = figure.EventRow, ""
-		row.Title, row.Response = name+"’s lease expires", name+" doesn’t know"
-		row.Note = "with the lease"
-		if row.Revision == 0 {
-			row.Note = "it had no keys"
-		}
-	}
-
+	row := figure.Step{
+		Client: task.Clients[s.Move.Client].Name, Move: s.Move.Kind,
+		Request: s.Request, Response: s.Response, Err: s.Err, Owners: task.LeaseOwner,
+		Before: s.Before.machine.Store(), After: s.After.machine.Store(),
+	}.Row()
 	row.Violation = s.Violations != nil
 	return row
 }
@@ -56,7 +26,7 @@ func (s *State) DrawClient(client int, steps []*Step) figure.Client {
 	// Find the client's last request. An expiry or a late arrival does not run its program.
 	var last *Step
 	for _, step := range steps {
-		if step.Move.Client == client && step.Move.Kind != Expire && step.Move.Kind != Arrive {
+		if step.Move.Client == client && step.Move.Kind != move.Expire && step.Move.Kind != move.Arrive {
 			last = step
 		}
 	}
@@ -68,7 +38,7 @@ func (s *State) DrawClient(client int, steps []*Step) figure.Client {
 
 	for i, statement := range s.Task.Clients[client].Program {
 		drawn := statement.draw()
-		if last != nil && last.Statement == i && last.Move.Kind == Serve {
+		if last != nil && last.Statement == i && last.Move.Kind == move.Serve {
 			last.markBranches(drawn.Lines)
 		}
 		drawn.Next = i == s.Clients[client].Next

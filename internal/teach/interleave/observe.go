@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/kv/move"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 )
@@ -19,8 +20,8 @@ var stepFacts = map[string]func(scope) bool{
 	"FAILURE":  func(s scope) bool { return s.step.Failed() },
 	"ERROR":    func(s scope) bool { return s.step.Err != nil },
 	"TIMEOUT":  func(s scope) bool { return s.step.Move.Kind.TimesOut() },
-	"late":     func(s scope) bool { return s.step.Move.Kind == Arrive },
-	"expired":  func(s scope) bool { return s.step.Move.Kind == Expire },
+	"late":     func(s scope) bool { return s.step.Move.Kind == move.Arrive },
+	"expired":  func(s scope) bool { return s.step.Move.Kind == move.Expire },
 	"finished": func(s scope) bool { return len(s.state.Moves()) == 0 },
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/kv/move"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 )
@@ -13,32 +14,10 @@ import (
 type Move struct {
 	// Client is an index into Task.Clients.
 	Client int
-	Kind   MoveKind
+	Kind   move.Kind
 	// Delayed is an index into State.Delayed, if Kind is Arrive.
 	Delayed int
 }
-
-// MoveKind says what happens to a client.
-type MoveKind uint8
-
-// The kinds of moves. With the three that lose or delay something, the client times out, and can't tell them apart.
-const (
-	// Serve: the store executes the client's next request, and the client gets the response.
-	Serve MoveKind = iota
-	// LoseResponse: the store executes the request, but the response is lost.
-	LoseResponse
-	// LoseRequest: the request never reaches the store.
-	LoseRequest
-	// Delay: the request stays in the network, until a move of the kind Arrive.
-	Delay
-	// Arrive: the store executes a delayed request. Nobody waits for the response.
-	Arrive
-	// Expire: the client's lease expires. The client does not notice.
-	Expire
-)
-
-// TimesOut reports whether the client gets no response.
-func (k MoveKind) TimesOut() bool { return k == LoseResponse || k == LoseRequest || k == Delay }
 
 // Step is the record of a move.
 type Step struct {
@@ -84,7 +63,7 @@ func (s *Step) Blank() string {
 
 // scope returns what a rule sees. The variables of a late request are those that it was sent with.
 func (s *Step) scope() scope {
-	if s.Move.Kind == Arrive {
+	if s.Move.Kind == move.Arrive {
 		return scope{s.sentWith, s, s.After}
 	}
 	return scope{s.After.Clients[s.Move.Client].Vars, s, s.After}
@@ -97,7 +76,7 @@ func (s *Step) outcome() outcome {
 	case s.Err != nil:
 		return rejected
 	// The request has not reached the store, or the step is an expiry, which no client requested.
-	case s.Response == nil && s.Watch == nil || s.Move.Kind == Expire:
+	case s.Response == nil && s.Watch == nil || s.Move.Kind == move.Expire:
 		return noOutcome
 	case isTxn && !txn.Succeeded:
 		return failed
@@ -115,7 +94,7 @@ func (s *State) Moves() (moves []Move) {
 	for i := range s.Clients {
 		if t.expireWhen != nil && isTrue(t.expireWhen.eval(scope{vars: s.Clients[i].Vars})) {
 			if _, exists := s.Lease(i); exists {
-				moves = append(moves, Move{Client: i, Kind: Expire})
+				moves = append(moves, Move{Client: i, Kind: move.Expire})
 			}
 		}
 
@@ -124,13 +103,13 @@ func (s *State) Moves() (moves []Move) {
 			// A request can time out only if the program has a TIMEOUT line for it.
 			mayTimeOut := s.timeouts < t.timeouts && s.expects(i, timedOut)
 			if mayTimeOut && !t.Clients[i].Program[s.Clients[i].Next].isWatch() {
-				moves = append(moves, Move{i, LoseResponse, 0}, Move{i, LoseRequest, 0}, Move{i, Delay, 0})
+				moves = append(moves, Move{i, move.LoseResponse, 0}, Move{i, move.LoseRequest, 0}, Move{i, move.Delay, 0})
 			}
 		}
 
 		for j, d := range s.Delayed {
 			if d.Client == i {
-				moves = append(moves, Move{i, Arrive, j})
+				moves = append(moves, Move{i, move.Arrive, j})
 			}
 		}
 	}
@@ -163,11 +142,11 @@ func (s *State) apply(m Move) *Step {
 
 	var stuck string
 	switch m.Kind {
-	case Expire:
+	case move.Expire:
 		id, _ := s.Lease(m.Client)
 		step.Request = kv.LeaseRevokeRequest{ID: id}
 		step.execute()
-	case Arrive:
+	case move.Arrive:
 		d := s.Delayed[m.Delayed]
 		after.Delayed = slices.Delete(slices.Clone(s.Delayed), m.Delayed, m.Delayed+1)
 		step.Statement = d.Statement
@@ -212,9 +191,9 @@ func (s *Step) send() (stuck string) {
 	}
 	s.Request = request
 
-	if kind == Delay {
+	if kind == move.Delay {
 		s.After.Delayed = append(slices.Clip(s.After.Delayed), DelayedRequest{i, s.Statement, request, c.Vars})
-	} else if kind != LoseRequest {
+	} else if kind != move.LoseRequest {
 		s.execute()
 	}
 

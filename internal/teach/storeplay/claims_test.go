@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/teach/interleave"
+	"github.com/castaway-kv/castaway/internal/kv/move"
 	"github.com/castaway-kv/castaway/kv"
 )
 
@@ -35,7 +35,7 @@ var lessonClaims = map[string]func(claims, *fact){
 	"20-lock": claims.lock, "21-watch": claims.watch,
 }
 
-func trueClaims(lesson string, last move, before, after *model, facts []*fact) claims {
+func trueClaims(lesson string, last choice, before, after *model, facts []*fact) claims {
 	c := claims{}
 	c.add(after.now == before.now+2, "2 s have passed")
 	c.add(after.clients[0].deadline+after.clients[1].deadline == 0, "No client has a lease")
@@ -52,7 +52,7 @@ func trueClaims(lesson string, last move, before, after *model, facts []*fact) c
 	for _, f := range facts {
 		c.request(f)
 		c.lease(f)
-		if txn, ok := f.request.(kv.TxnRequest); ok && f.kind != interleave.Delay && !f.rejected {
+		if txn, ok := f.request.(kv.TxnRequest); ok && f.kind != move.Delay && !f.rejected {
 			c.compares(f, txn.Compare)
 		}
 		lessonClaims[lesson](c, f)
@@ -61,14 +61,14 @@ func trueClaims(lesson string, last move, before, after *model, facts []*fact) c
 }
 
 func (c claims) request(f *fact) {
-	c.add(f.kind == interleave.Delay,
+	c.add(f.kind == move.Delay,
 		"%s timed out. %[1]s’s request is held up in the network, so the store has not seen it yet", f.me)
-	c.add(f.kind == interleave.LoseResponse, "%s timed out. The response was lost, and %[1]s timed out", f.me)
-	c.add(f.kind == interleave.Arrive, "%s’s delayed request arrived. %[1]s’s delayed request reached the store", f.me)
+	c.add(f.kind == move.LoseResponse, "%s timed out. The response was lost, and %[1]s timed out", f.me)
+	c.add(f.kind == move.Arrive, "%s’s delayed request arrived. %[1]s’s delayed request reached the store", f.me)
 	c.add(f.rejected, "%s got an error. The store rejected %[1]s’s request: requested lease not found", f.me)
 	_, revoked := f.request.(kv.LeaseRevokeRequest)
 	writer := f.me
-	if revoked || f.kind == interleave.Expire {
+	if revoked || f.kind == move.Expire {
 		writer = "The store"
 	}
 	c.add(f.changed != nil, "%s %s. %[1]s %[2]s, which created revision %d", writer, f.changes(), f.revision)
@@ -91,7 +91,7 @@ func (c claims) request(f *fact) {
 func (c claims) lease(f *fact) {
 	ended := f.was.deadline > 0 && f.is.deadline == 0
 	c.add(ended && f.changed == nil, "No key was attached to it")
-	c.add(f.kind == interleave.Expire,
+	c.add(f.kind == move.Expire,
 		"%s’s lease expired. %[1]s’s lease expired after %d s without a keep-alive", f.me, f.was.ttl)
 	switch f.request.(type) {
 	case kv.LeaseGrantRequest:
@@ -202,7 +202,7 @@ func (c claims) leases(f *fact) {
 	c.add(len(f.changed) == 2 && f.after["host"].lease != 0, "Attach two keys to a lease")
 	c.add(isRead && f.after["port"].exists() && age >= 6, "Let B find the address at least 6 s after the grant. "+
 		"The keys outlived the TTL. That was %d s after the lease was granted for %d s", age, f.peer.ttl)
-	c.add(f.kind == interleave.Expire && f.changed != nil, "Let the lease expire with its keys")
+	c.add(f.kind == move.Expire && f.changed != nil, "Let the lease expire with its keys")
 }
 
 func (c claims) leader(f *fact) {
@@ -213,7 +213,7 @@ func (c claims) leader(f *fact) {
 		"The other client has not read leader since its own key expired, so it still thinks that it leads", f.me)
 	c.add(f.failed && leader.value == f.other, "%s lost the election. The else branch told %[1]s that the leader was %s. "+
 		"Elect a leader, and let the other client try too", f.me, leader.value)
-	c.add(f.kind == interleave.Expire && f.before["leader"].value == f.me && !leader.exists(),
+	c.add(f.kind == move.Expire && f.before["leader"].value == f.me && !leader.exists(),
 		"%s’s key expired. That left no leader, and nobody told %[1]s. Let the leader’s key expire", f.me)
 	c.add(f.was.thinksItLeads && !f.is.thinksItLeads,
 		"%s steps down. Only then did %[1]s learn that it was no longer the leader", f.me)
@@ -224,7 +224,7 @@ func (c claims) lock(f *fact) {
 	amount := map[string]int{"A": 10, "B": 50}[f.me]
 	txn, _ := f.request.(kv.TxnRequest)
 	isDeposit := len(txn.Success) > 0 && txn.Success[0].(kv.PutRequest).Key == "balance"
-	c.add(f.kind == interleave.Expire && f.before["lock"].value == f.me, "%s lost the lock. Nobody told %[1]s", f.me)
+	c.add(f.kind == move.Expire && f.before["lock"].value == f.me, "%s lost the lock. Nobody told %[1]s", f.me)
 	c.add(f.failed && !isDeposit && f.after["lock"].value == f.other, "%s has to wait", f.me)
 	c.add(f.wrote("lock") && holds, "%s holds the lock. %[1]s’s token is %d", f.me, f.after["lock"].create)
 	c.add(!holds && f.is.created > 0, "%s no longer held the lock", f.me)

@@ -5,7 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/teach/figure"
+	"github.com/castaway-kv/castaway/internal/kv/figure"
+	"github.com/castaway-kv/castaway/internal/kv/move"
 	"github.com/castaway-kv/castaway/internal/teach/interleave"
 	"github.com/castaway-kv/castaway/kv"
 )
@@ -122,7 +123,7 @@ func (b *lanesBuilder) addEvents(events []kv.Event, at time.Duration, tone figur
 	}
 }
 
-// addClientState shows in client i's lane whether it was paused during run's last move, or what it believed.
+// addClientState shows in client i's lane whether it was paused during run's last choice, or what it believed.
 func (b *lanesBuilder) addClientState(run *Run, i int) {
 	var bar figure.Bar
 	status := b.part.status(run.state, i)
@@ -163,7 +164,7 @@ func (b *lanesBuilder) addStep(s *interleave.Step) {
 	case kv.LeaseRevokeResponse:
 		span := b.span(s.Request.(kv.LeaseRevokeRequest).ID)
 		span.To = now.Milliseconds()
-		span.Expired = s.Move.Kind == interleave.Expire
+		span.Expired = s.Move.Kind == move.Expire
 	default:
 		b.addArrow(s, tone)
 	}

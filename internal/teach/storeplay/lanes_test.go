@@ -4,8 +4,8 @@ import (
 	"maps"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/teach/figure"
-	"github.com/castaway-kv/castaway/internal/teach/interleave"
+	"github.com/castaway-kv/castaway/internal/kv/figure"
+	"github.com/castaway-kv/castaway/internal/kv/move"
 	"github.com/castaway-kv/castaway/kv"
 )
 
@@ -77,7 +77,7 @@ func (p *player) addLeaseMarks(marks map[mark]int, client int) {
 	for _, at := range p.stack {
 		for _, f := range at.facts {
 			if f.me == name && f.was.deadline > 0 && f.is.deadline == 0 {
-				kind := map[bool]string{false: "lease", true: "expired lease"}[f.kind == interleave.Expire]
+				kind := map[bool]string{false: "lease", true: "expired lease"}[f.kind == move.Expire]
 				marks[mark{name, kind, f.was.granted, f.time, f.was.deadline}]++
 			}
 		}

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/kv/figure"
 	"github.com/castaway-kv/castaway/internal/syntax"
-	"github.com/castaway-kv/castaway/internal/teach/figure"
 	"github.com/castaway-kv/castaway/internal/teach/interleave"
 )
 

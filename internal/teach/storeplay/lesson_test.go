@@ -112,7 +112,7 @@ func TestRequestIDStopsALatePayment(t *testing.T) {
 		t.Fatal(err)
 	}
 	run := lesson.startPart(2, 0)
-	for _, m := range []move{{step, 0}, {delay, 0}, {step, 0}, {step, 0}, {deliver, 0}} {
+	for _, m := range []choice{{step, 0}, {delay, 0}, {step, 0}, {step, 0}, {deliver, 0}} {
 		if run.partDone() || !slices.Contains(run.offers(), m) {
 			t.Fatalf("before %v, the goal is reached or the move is not offered", m)
 		}

@@ -46,11 +46,11 @@ func forEachLesson(t *testing.T, test func(t *testing.T, name, source string, le
 // picker chooses moves at random. Like a person, it tends to press a button several times.
 type picker struct {
 	*rand.Rand
-	last move
+	last choice
 }
 
-func (p *picker) pick(r *Run) move {
-	offers := slices.DeleteFunc(r.offers(), func(m move) bool { return m.action == nextPart })
+func (p *picker) pick(r *Run) choice {
+	offers := slices.DeleteFunc(r.offers(), func(m choice) bool { return m.action == nextPart })
 	if !slices.Contains(offers, p.last) || p.IntN(3) == 0 {
 		p.last = offers[p.IntN(len(offers))]
 	}
@@ -83,7 +83,7 @@ type player struct {
 	// said collects the sentences, and the kinds of marks in the lanes, that have occurred.
 	said claims
 	// solutions holds sequences of moves that have led to the goals, and deadEnds what exhaust has ruled out.
-	solutions [][]move
+	solutions [][]choice
 	deadEnds  map[string]bool
 }
 
@@ -107,7 +107,7 @@ func (p *player) fail(format string, args ...any) {
 	p.Fatalf("part %d, after %q: %s", p.top().run.partIndex()+1, p.moves(), fmt.Sprintf(format, args...))
 }
 
-func (p *player) play(m move) {
+func (p *player) play(m choice) {
 	before := p.top()
 	run := before.run.play(m)
 	after, facts := before.model.play(run)
@@ -130,7 +130,7 @@ func (p *player) play(m move) {
 		}
 	}
 	for i := range clientNames {
-		if !slices.Contains(run.offers(), move{step, i}) {
+		if !slices.Contains(run.offers(), choice{step, i}) {
 			p.fail("%s can't be stepped", clientNames[i])
 		}
 	}
@@ -156,7 +156,7 @@ func (p *player) checkReachable(r *Run) (finished *Run) {
 	if finished = search(r, p.picker, 100_000); finished == nil {
 		p.fail("found no way to the goals, but the lesson shows no dead end")
 	}
-	var moves []move
+	var moves []choice
 	for _, at := range finished.history()[r.partMoves:] {
 		moves = append(moves, at.last)
 	}
@@ -165,7 +165,7 @@ func (p *player) checkReachable(r *Run) (finished *Run) {
 }
 
 // follow makes those of the moves that are on offer, until the goals of the part are reached.
-func follow(r *Run, moves []move) *Run {
+func follow(r *Run, moves []choice) *Run {
 	for _, m := range moves {
 		if !r.partDone() && slices.Contains(r.offers(), m) {
 			r = r.play(m)
@@ -261,7 +261,7 @@ func TestPlayToTheEnd(t *testing.T) {
 		run, names := lesson.Start(), []string{}
 		for i := range lesson.parts {
 			if i > 0 {
-				run, names = run.play(move{nextPart, noClient}), append(names, "continue")
+				run, names = run.play(choice{nextPart, noClient}), append(names, "continue")
 			}
 			if _, err := run.Play("continue"); err == nil {
 				t.Errorf("part %d can be skipped", i+1)

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/kv/move"
 	"github.com/castaway-kv/castaway/internal/teach/interleave"
 	"github.com/castaway-kv/castaway/kv"
 )
@@ -60,7 +61,7 @@ type fact struct {
 	was, is, peer memory
 	before, after keys
 	revision      int
-	kind          interleave.MoveKind
+	kind          move.Kind
 	request       kv.Request
 	// changed lists the keys that were written, in order.
 	changed          []string
@@ -95,7 +96,7 @@ func (k keys) put(r kv.PutRequest, revision int, writer string) {
 	k[r.Key] = entry{r.Value, e.create, revision, e.version + 1, r.Lease, writer}
 }
 
-// play returns the model after the last move of r, and what happened.
+// play returns the model after the last choice of r, and what happened.
 func (m model) play(r *Run) (*model, []*fact) {
 	if r.previous == nil {
 		return newModel(r), nil
@@ -120,7 +121,7 @@ func (m model) play(r *Run) (*model, []*fact) {
 	}
 	var facts []*fact
 	for _, s := range r.steps {
-		if s.Move.Kind != interleave.Expire {
+		if s.Move.Kind != move.Expire {
 			facts = append(facts, m.record(s.Move.Client, s.Move.Kind, func(f *fact) { f.send(s) }))
 		}
 	}
@@ -134,7 +135,7 @@ func (m model) play(r *Run) (*model, []*fact) {
 				m.renew(c)
 			}
 			if m.clients[i].deadline == m.now {
-				facts = append(facts, m.record(i, interleave.Expire, (*fact).endLease))
+				facts = append(facts, m.record(i, move.Expire, (*fact).endLease))
 			}
 		}
 	}
@@ -147,7 +148,7 @@ func (m *model) renew(c *memory) {
 	}
 }
 
-func (m *model) record(i int, kind interleave.MoveKind, happen func(*fact)) *fact {
+func (m *model) record(i int, kind move.Kind, happen func(*fact)) *fact {
 	f := &fact{
 		model: m, me: clientNames[i], other: clientNames[1-i], was: m.clients[i], is: m.clients[i], peer: m.clients[1-i],
 		before: m.keys(), after: maps.Clone(m.keys()), kind: kind, time: m.now,
@@ -179,7 +180,7 @@ func (f *fact) send(s *interleave.Step) {
 	f.is.watching, f.is.watched, f.is.canceled = false, false, false
 	if f.request = s.Request; s.Watch != nil {
 		f.watch(s.Watch.Key, int(s.Watch.Start))
-	} else if f.kind != interleave.Delay {
+	} else if f.kind != move.Delay {
 		f.execute(s.Request)
 	}
 }
@@ -200,7 +201,7 @@ func (f *fact) watch(key string, from int) {
 func (f *fact) execute(request kv.Request) {
 	switch r := request.(type) {
 	case kv.RangeRequest:
-		if r.Revision == 0 && f.kind == interleave.Serve {
+		if r.Revision == 0 && f.kind == move.Serve {
 			f.is.read, f.is.known = keys{}, f.current()
 			maps.Copy(f.is.read, f.was.read)
 			f.is.read[r.Key] = f.after[r.Key]

@@ -8,12 +8,13 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/english"
-	"github.com/castaway-kv/castaway/internal/teach/figure"
+	"github.com/castaway-kv/castaway/internal/kv/figure"
+	"github.com/castaway-kv/castaway/internal/kv/move"
 	"github.com/castaway-kv/castaway/internal/teach/interleave"
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// narrate describes the last move. A move can cause several steps, such as a request and then an expiry, so all
+// narrate describes the last choice. A move can cause several steps, such as a request and then an expiry, so all
 // sentences about a step are in the past tense.
 func (r *Run) narrate() (headline string, paragraphs []string) {
 	if r.previous == nil {
@@ -61,7 +62,7 @@ func formatText(text interleave.Text, s *interleave.Step) string {
 	return strings.ReplaceAll(strings.ReplaceAll(text.Format(s), "[", "{"), "]", "}")
 }
 
-// describeMove describes the part of the last move that is not a step.
+// describeMove describes the part of the last choice that is not a step.
 func (r *Run) describeMove() (headline string, paragraphs []string) {
 	if r.last.action == wait {
 		return formatSeconds(waitTime) + " have passed", r.describeLeases()
@@ -109,20 +110,20 @@ func (r *Run) describeStep(s *interleave.Step) (headline, facts string) {
 		return name + " has stopped", s.Violations[0].Explain(s)
 	case s.Watch != nil && (s.Err == nil || errors.Is(s.Err, kv.ErrCompacted)):
 		return describeWatch(name, s)
-	case s.Move.Kind == interleave.Expire:
+	case s.Move.Kind == move.Expire:
 		id, _ := s.Before.Lease(s.Move.Client)
 		return name + "’s lease expired", fmt.Sprintf("%s’s lease expired after %s without a keep-alive. %s",
 			name, formatSeconds(ttl(s.Before, id)), describeLeaseEnd(s))
-	case s.Move.Kind == interleave.Delay:
+	case s.Move.Kind == move.Delay:
 		return name + " timed out", name + "’s request is held up in the network, so the store has not seen it yet. " +
 			name + " timed out."
 	}
 
 	headline, facts = r.describeRequest(name, s)
 	switch s.Move.Kind {
-	case interleave.LoseResponse:
+	case move.LoseResponse:
 		return name + " timed out", facts + " The response was lost, and " + name + " timed out."
-	case interleave.Arrive:
+	case move.Arrive:
 		return name + "’s delayed request arrived", name + "’s delayed request reached the store. " + facts
 	default:
 		return headline, facts

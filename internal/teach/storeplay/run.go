@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/kv/move"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/internal/teach/interleave"
 	"github.com/castaway-kv/castaway/kv"
@@ -39,7 +40,8 @@ const (
 // noClient is the client of a move that concerns none.
 const noClient = -1
 
-type move struct {
+// choice is a move that the learner can make.
+type choice struct {
 	action action
 	client int
 }
@@ -60,8 +62,8 @@ type Run struct {
 	// deadEnd is the reason why a goal can't be reached any more, or "".
 	deadEnd string
 
-	// last is the last move. It caused steps, and the background keep-alives in renewals.
-	last     move
+	// last is the last choice. It caused steps, and the background keep-alives in renewals.
+	last     choice
 	steps    []*interleave.Step
 	renewals []renewal
 }
@@ -91,7 +93,7 @@ func (r *Run) Play(name string) (*Run, error) {
 	return nil, fmt.Errorf("move %d: %s is not possible now; the moves are %q", r.moves+1, syntax.Quote(name), names)
 }
 
-func (r *Run) moveName(m move) string {
+func (r *Run) moveName(m choice) string {
 	if m.client == noClient {
 		return string(m.action)
 	}
@@ -103,37 +105,37 @@ func (r *Run) partIndex() int { return slices.Index(r.lesson.parts, r.part) }
 func (r *Run) partDone() bool { return !slices.Contains(r.reached, false) }
 
 // offers returns the moves that the learner can make.
-func (r *Run) offers() (moves []move) {
+func (r *Run) offers() (moves []choice) {
 	if r.partMoves < maxMoves {
 		for i := range r.state.Clients {
 			moves = r.appendClientOffers(moves, i)
 		}
 		if r.part.clock {
-			moves = append(moves, move{wait, noClient})
+			moves = append(moves, choice{wait, noClient})
 		}
 	}
 	if r.partDone() && r.partIndex()+1 < len(r.lesson.parts) {
-		moves = append(moves, move{nextPart, noClient})
+		moves = append(moves, choice{nextPart, noClient})
 	}
 	return moves
 }
 
-func (r *Run) appendClientOffers(moves []move, i int) []move {
+func (r *Run) appendClientOffers(moves []choice, i int) []choice {
 	possible := r.state.Moves()
 	offer := func(a action, when bool) {
 		if when {
-			moves = append(moves, move{a, i})
+			moves = append(moves, choice{a, i})
 		}
 	}
-	can := func(kind interleave.MoveKind) bool {
+	can := func(kind move.Kind) bool {
 		return slices.Contains(possible, interleave.Move{Client: i, Kind: kind})
 	}
 
-	offer(step, can(interleave.Serve))
-	offer(loseResponse, can(interleave.LoseResponse))
+	offer(step, can(move.Serve))
+	offer(loseResponse, can(move.LoseResponse))
 	// One delayed request is enough to make the point, and needs only one button.
-	offer(delay, can(interleave.Delay) && len(r.state.Delayed) == 0)
-	offer(deliver, can(interleave.Arrive))
+	offer(delay, can(move.Delay) && len(r.state.Delayed) == 0)
+	offer(deliver, can(move.Arrive))
 	offer(pause, r.part.sessions && !r.paused[i])
 	offer(resume, r.paused[i])
 	offer(disconnect, r.state.Clients[i].Watching)
@@ -141,11 +143,11 @@ func (r *Run) appendClientOffers(moves []move, i int) []move {
 }
 
 // requestKinds maps the actions that involve a request to the moves of package interleave.
-var requestKinds = map[action]interleave.MoveKind{
-	step: interleave.Serve, loseResponse: interleave.LoseResponse, delay: interleave.Delay, deliver: interleave.Arrive,
+var requestKinds = map[action]move.Kind{
+	step: move.Serve, loseResponse: move.LoseResponse, delay: move.Delay, deliver: move.Arrive,
 }
 
-func (r *Run) play(m move) *Run {
+func (r *Run) play(m choice) *Run {
 	if m.action == nextPart {
 		return r.lesson.startPart(r.partIndex()+1, r.moves+1)
 	}
@@ -229,7 +231,7 @@ func (r *Run) passTime(d time.Duration) {
 
 		for i := range r.state.Clients {
 			if id, exists := r.state.Lease(i); exists && remaining(r.state, id) <= 0 {
-				r.apply(interleave.Move{Client: i, Kind: interleave.Expire})
+				r.apply(interleave.Move{Client: i, Kind: move.Expire})
 			}
 		}
 	}

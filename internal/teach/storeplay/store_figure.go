@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/teach/figure"
+	"github.com/castaway-kv/castaway/internal/kv/figure"
+	"github.com/castaway-kv/castaway/internal/kv/move"
 	"github.com/castaway-kv/castaway/internal/teach/interleave"
 	"github.com/castaway-kv/castaway/kv"
 )
@@ -92,7 +92,7 @@ func (r *Run) lease(i int) *figure.Lease {
 	// An expired lease is still shown, with no time remaining.
 	expiry := r.lastStep(func(s *interleave.Step) bool {
 		revoke, ok := s.Request.(kv.LeaseRevokeRequest)
-		return ok && revoke.ID == id && s.Move.Kind == interleave.Expire
+		return ok && revoke.ID == id && s.Move.Kind == move.Expire
 	})
 	if expiry == nil {
 		return nil
@@ -127,13 +127,8 @@ func watchRow(name string, s *interleave.Step) figure.Row {
 		row.Status, row.Response, row.Tone = "canceled", formatError(s.Err), figure.Unknown
 	}
 
-	var events []string
-	for _, e := range s.Received {
-		change := figure.RevisionRow([]kv.Event{e}, nil).Changes[0]
-		events = append(events, fmt.Sprintf("%s at revision %d", change, e.KV.ModRevision))
-	}
-	if events != nil {
-		row.Response, row.Tone = strings.Join(events, "; "), ""
+	if len(s.Received) > 0 {
+		row.Response, row.Tone = figure.FormatEvents(s.Received), ""
 		if isOpen {
 			row.Kind, row.Title = figure.PushRow, "event"
 		}

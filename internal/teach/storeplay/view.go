@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/internal/english"
-	"github.com/castaway-kv/castaway/internal/teach/figure"
+	"github.com/castaway-kv/castaway/internal/kv/figure"
 	"github.com/castaway-kv/castaway/internal/teach/view"
 )
 
@@ -70,7 +70,7 @@ func (r *Run) Lesson() view.Lesson {
 		l.Offers = append(l.Offers, offer)
 	}
 
-	sends := func(m move) bool { return m.action == step || m.action == deliver }
+	sends := func(m choice) bool { return m.action == step || m.action == deliver }
 	switch {
 	case r.partDone() || l.DeadEnd != "":
 	case r.partMoves == maxMoves:
@@ -85,7 +85,7 @@ func (r *Run) Lesson() view.Lesson {
 }
 
 // label returns the text of a move's button.
-func (r *Run) label(m move) string {
+func (r *Run) label(m choice) string {
 	switch m.action {
 	case loseResponse:
 		return "Drop the response"

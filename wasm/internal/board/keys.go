@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/castaway-kv/castaway/internal/teach/figure"
+	"github.com/castaway-kv/castaway/internal/kv/figure"
 	"github.com/castaway-kv/castaway/internal/terminal/ctl"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/castaway-kv/castaway/internal/teach/figure"
+	"github.com/castaway-kv/castaway/internal/kv/figure"
 	"github.com/castaway-kv/castaway/internal/terminal/ctl"
 	"github.com/castaway-kv/castaway/kv"
 )

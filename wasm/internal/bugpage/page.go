@@ -1,7 +1,7 @@
 package bugpage
 
 import (
-	"github.com/castaway-kv/castaway/internal/teach/figure"
+	"github.com/castaway-kv/castaway/internal/kv/figure"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 

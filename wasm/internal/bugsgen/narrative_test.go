@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/kv/figure"
 	"github.com/castaway-kv/castaway/internal/raftsim/link"
-	"github.com/castaway-kv/castaway/internal/teach/figure"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/wasm/internal/bugpage"
 )

@@ -84,6 +84,15 @@ func FormatResponse(response kv.Response) (status, text string, tone Tone) {
 	return "", response.String(), ""
 }
 
+// FormatEvents returns the events of a watch, such as "n = 42 at revision 7".
+func FormatEvents(events []kv.Event) string {
+	var texts []string
+	for _, e := range events {
+		texts = append(texts, fmt.Sprintf("%s at revision %d", RevisionRow([]kv.Event{e}, nil).Changes[0], e.KV.ModRevision))
+	}
+	return strings.Join(texts, "; ")
+}
+
 func formatRange(r kv.RangeResponse) string {
 	switch {
 	case r.Count == 0:

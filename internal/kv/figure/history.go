@@ -2,14 +2,21 @@ package figure
 
 import (
 	"cmp"
+	_ "embed" // for HistoryStyle
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/kv/move"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/mvcc"
 )
+
+// HistoryStyle is the style sheet of a History, in the playground and in reports.
+//
+//go:embed history.css
+var HistoryStyle string
 
 // History is a schedule. Time runs down, requests come from the sides, and the revisions are in the middle.
 type History struct {
@@ -77,11 +84,13 @@ type Comparison struct {
 	Holds  bool  `json:"holds,omitempty"`
 }
 
-// Step is a request that a store has executed.
+// Step is a request, and what has happened to it.
 type Step struct {
-	Client  string
+	Client string
+	Move   move.Kind
+	// Request is nil if the client could not make a valid one.
 	Request kv.Request
-	// Response is nil if Err is set.
+	// Response is nil if Err is set, or the store has not executed the request.
 	Response kv.Response
 	Err      error
 	// Before and After are the store before and after the request. They are not modified.
@@ -91,6 +100,42 @@ type Step struct {
 
 // Row returns the step as a row of a history.
 func (s Step) Row() Row {
+	row := Row{Kind: PendingRow, Client: s.Client}
+	switch {
+	case s.Request == nil:
+		row.Status, row.Tone = "not sent", Unknown
+	case s.Response == nil && s.Err == nil:
+		row.Request = FormatRequest(s.Request, s.Owners)
+	default:
+		row = s.executedRow()
+	}
+
+	timeout := func(reason string) { row.Status, row.Response, row.Tone = "timeout", reason, Unknown }
+	switch s.Move {
+	case move.LoseResponse:
+		timeout("the response is lost")
+	case move.LoseRequest:
+		timeout("the request is lost")
+	case move.Delay:
+		timeout("the request is delayed")
+	case move.StallResponse:
+		row.Title = "with a slow response:"
+	case move.Arrive:
+		row.Title, row.Response = "arrives late:", s.Client+" doesn’t know"
+	case move.Expire:
+		row.Kind, row.Request = EventRow, ""
+		row.Title, row.Response = s.Client+"’s lease expires", s.Client+" doesn’t know"
+		row.Note = "with the lease"
+		if row.Revision == 0 {
+			row.Note = "it had no keys"
+		}
+	default:
+	}
+	return row
+}
+
+// executedRow returns the row of a request that the store has executed.
+func (s Step) executedRow() Row {
 	row := Row{Kind: WriteRow}
 	if s.After.Revision() > s.Before.Revision() {
 		row = RevisionRow(s.After.LatestEvents(), s.Owners)
