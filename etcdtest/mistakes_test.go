@@ -289,3 +289,34 @@ func TestReliableClient(t *testing.T) {
 		}
 	}, etcdtest.Seeds(10))
 }
+
+// A watch of the reliable client gets every event once, whatever has been compacted before it starts or resumes.
+func TestReliableWatchSurvivesCompaction(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cluster := etcdtest.New(t, etcdtest.Members(3))
+		client := cluster.ReliableClient()
+		watches := []clientv3.WatchChan{client.Watch(t.Context(), "k")}
+		for _, key := range []string{"k", "other", "k", "other", "other"} {
+			retry(func() (*clientv3.PutResponse, error) { return client.Put(t.Context(), key, "") })
+			cluster.Compact()
+		}
+
+		cluster.Do("crash leader")
+		watches = append(watches, client.Watch(t.Context(), "k", clientv3.WithRev(1)))
+		retry(func() (*clientv3.PutResponse, error) { return client.Put(t.Context(), "k", "") })
+		for _, w := range watches {
+			var revisions []int64
+			for r := range w {
+				for _, e := range r.Events {
+					revisions = append(revisions, e.Kv.ModRevision)
+				}
+				if len(revisions) >= 3 {
+					break
+				}
+			}
+			if !slices.Equal(revisions, []int64{2, 4, 7}) {
+				t.Errorf("the events have the revisions %v", revisions)
+			}
+		}
+	})
+}

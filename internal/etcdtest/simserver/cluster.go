@@ -64,6 +64,7 @@ type Cluster struct {
 	// partitions is the set of links on which no data passes.
 	partitions map[link]bool
 	endpoints  endpoints
+	discarded  discardedEvents
 	activity   activity
 	narrative  *narrative
 	onEvent    func(*trace.Event)

@@ -170,7 +170,10 @@ func (c *Cluster) passRevisions() {
 // behind are canceled when they resume. It does nothing if the cluster stays unavailable for ten seconds.
 func (c *Cluster) Compact() {
 	var revision kv.Revision
-	c.Observe(func(w *raftsim.World) { revision = w.CommittedStore().Revision() })
+	c.Observe(func(w *raftsim.World) {
+		c.discarded.extend(w.CommittedStore())
+		revision = c.discarded.to
+	})
 	if c.Operate(kv.CompactRequest{Revision: revision}) == nil {
 		c.Narrate(fmt.Sprint("the store is compacted up to revision ", revision))
 	}

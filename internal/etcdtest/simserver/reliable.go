@@ -13,6 +13,8 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/server/api"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/mvcc"
+	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/replica"
@@ -89,6 +91,45 @@ func (c *Cluster) doReliably(ctx context.Context, request kv.Request) (response 
 		return err
 	})
 	return response, err
+}
+
+// discardedEvents holds the events of the revisions [from, to), which Cluster.Compact has discarded. The reliable
+// client's watches still get them, for example when they resume at a new leader.
+type discardedEvents struct {
+	from, to kv.Revision
+	events   []kv.Event
+}
+
+// extend adds the events before the current revision of a store that is about to be compacted.
+func (d *discardedEvents) extend(store *mvcc.Store) {
+	if store.Compacted() > d.to { // the program has compacted too
+		*d = discardedEvents{from: store.Compacted(), to: store.Compacted()}
+	}
+
+	revisions, _ := store.Events(d.to) // fails only below the compacted revision
+	for revision, events := range revisions {
+		if revision < store.Revision() {
+			d.events = append(d.events, events...)
+		}
+	}
+	d.to = store.Revision()
+}
+
+// take returns the events that a watcher would miss, and the revision from which the store has the others.
+func (d *discardedEvents) take(r watch.CreateRequest) (missed []kv.Event, start kv.Revision) {
+	if r.Start < max(d.from, 1) || r.Start >= d.to {
+		return nil, r.Start
+	}
+
+	for _, e := range d.events {
+		if !r.PrevKV {
+			e.Prev = nil
+		}
+		if e.KV.ModRevision >= r.Start && r.Contains(e.KV.Key) {
+			missed = append(missed, e)
+		}
+	}
+	return missed, d.to
 }
 
 // maxOperationTime is how long a request of a fault waits for the cluster.

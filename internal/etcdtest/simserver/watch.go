@@ -93,6 +93,8 @@ type watcher struct {
 	backlog   []timedResponse
 	announced bool
 	last      position
+	// missed holds the events that follow the first response; see discardedEvents.
+	missed []kv.Event
 	// canceled is set once the client has canceled the watcher.
 	canceled bool
 	// progressPending is set while this watcher owes a response to the client's progress request, and progress is the
@@ -254,6 +256,9 @@ func (s *watchStream) Create(r watch.CreateRequest) {
 	client, _ := identifyClient(s.ctx)
 	request := action.Watch{Span: r.Span, Start: r.Start, PrevKV: r.PrevKV, Once: true}
 	start := func(at unit.Time, _ *action.RequestFault) {
+		if client == Reliable {
+			x.missed, request.Start = s.cluster.discarded.take(r)
+		}
 		if err == nil && !s.ended {
 			x.slotName, err = s.cluster.startInSlot(client, at, x, func(name string) action.Action {
 				return action.StartWatch{
@@ -475,6 +480,7 @@ func (x *watcher) forward(p position, r watch.Response, next unit.Time) {
 		x.send(p, r)
 	case r.Created:
 		x.send(p, r)
+		x.forwardEvents(p, watch.Response{ID: r.ID, Revision: r.Revision, Events: x.missed})
 		if x.canceled {
 			x.cancel(next)
 		} else if x.progressPending {
