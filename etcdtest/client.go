@@ -271,6 +271,9 @@ func (x *client) takeTurn(conn *grpc.ClientConn, own *call) uint64 {
 		x.cluster.clients[x.address] = x
 		x.cluster.mu.Unlock()
 	}
+	if x.name != simserver.Reliable {
+		x.cluster.sim.NoteAttempt()
+	}
 	time.Sleep(time.Nanosecond) // wait for the other calls of this instant
 
 	x.mu.Lock()

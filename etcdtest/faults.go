@@ -1,6 +1,7 @@
 package etcdtest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -53,13 +54,13 @@ func (c *Cluster) WaitForFaults() {
 }
 
 // Eventually calls WaitForFaults, and then check, every 100 ms until it returns nil. If that takes longer than limit,
-// the test fails with the last error. The context of each call ends after ten seconds.
+// the test fails with the last error. A call fails if it outlasts its context, which ends after ten seconds.
 func (c *Cluster) Eventually(limit time.Duration, check func(context.Context) error) {
 	c.t.Helper()
 	c.WaitForFaults()
 	for began := time.Now(); ; time.Sleep(100 * time.Millisecond) {
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-		err := check(ctx)
+		err := cmp.Or(check(ctx), ctx.Err()) // a check that has ignored its context is too late
 		cancel()
 		if err == nil {
 			return

@@ -439,6 +439,35 @@ var subjects = map[string]subject{
 			}
 		},
 	},
+	"retries-of-clientv3": {
+		options: []etcdtest.Option{etcdtest.Seeds(10), only(faults.QuorumLoss)}, unwanted: "times per second",
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			client := cluster.Client()
+			for range 30 {
+				_, _ = client.Get(clientv3.WithRequireLeader(t.Context()), "k")
+				time.Sleep(time.Second)
+			}
+		},
+	},
+	"startup-outage-meets-a-call-that-never-connects": {
+		options: []etcdtest.Option{etcdtest.Seeds(10), only(faults.StartupOutage)}, want: []string{"passed"},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+			defer cancel()
+			if _, err := cluster.Client().Get(ctx, "k"); err == nil {
+				t.Skip("the outage has not hit it")
+			}
+			time.Sleep(time.Minute)
+			_ = put(t, cluster.Client())
+		},
+	},
+	"recovers-too-late": {
+		fails: true, want: []string{"1m0s after the end of the faults: context deadline exceeded"},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			putOnce(t, cluster)
+			cluster.Eventually(time.Minute, func(context.Context) error { time.Sleep(time.Hour); return nil })
+		},
+	},
 	"startup-outage-meets-nothing": {
 		options: []etcdtest.Option{etcdtest.Seeds(10), only(faults.StartupOutage)},
 		fails:   true, want: []string{"nothing was tested: .*no fault has met"},

@@ -38,8 +38,9 @@ var permanentKinds = []weightedKind{
 	{faults.SilentMember, 1, func(g *generator) outage {
 		return g.withoutMember("isolate %[1]s; partition client all %[1]s", keepAliveHint)
 	}},
-	{faults.IsolatedMember, 1, func(g *generator) outage {
-		return g.withoutMember("isolate %s", "a client must require a leader to leave such a member")
+	// The other two find the same mistake.
+	{faults.IsolatedMember, 2, func(g *generator) outage {
+		return g.withoutMember("isolate %s", "a client must require a leader, and retry at another member")
 	}},
 	{faults.DeadConnection, 1, (*generator).deadConnection},
 }

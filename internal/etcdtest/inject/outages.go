@@ -65,7 +65,9 @@ func (r *round) injectOutages() {
 		}
 
 		g := r.newGenerator(rng)
-		if f := g.choose(permanentKinds, r.config.Skip); f.Begin != "" && index >= permanentFrom {
+		// A program that does its work late would end before several sparse outages have passed.
+		isPermanentDue := index >= permanentFrom || r.isSparse() && permanentFrom != never
+		if f := g.choose(permanentKinds, r.config.Skip); f.Begin != "" && isPermanentDue {
 			r.injectPermanent(number, f)
 			permanentFrom = never
 			continue
@@ -92,8 +94,9 @@ func (r *round) injectOutages() {
 func (r *round) awaitTraffic(rng *rand.Rand) bool {
 	before := r.Traffic()
 	patience := logUniform(rng, 3*time.Minute, 6*time.Minute)
-	// The request is still on its way, or it is being committed.
-	delay := time.Duration(rng.IntN(2) * rng.IntN(int(15*time.Millisecond)))
+	// The request is still on its way, or it is being committed. Without the least delay, a connection could break in
+	// the instant in which a client that has just got a response picks the member for its next request.
+	delay := 300*time.Nanosecond + time.Duration(rng.IntN(2)*rng.IntN(int(15*time.Millisecond)))
 
 	hasWork := func(t simserver.Traffic) bool { return t.Work > before.Work }
 	if r.isSparse() {
@@ -112,7 +115,7 @@ func (r *round) awaitTraffic(rng *rand.Rand) bool {
 
 // injectStartupOutage begins an outage when the program first connects, however long it takes to start.
 func (r *round) injectStartupOutage() {
-	before := r.Traffic().Calls
+	before := r.Traffic()
 	call := r.Hold(r.transient, simserver.AnyCall, 0, math.MaxInt)
 	if call == nil {
 		return
@@ -124,7 +127,8 @@ func (r *round) injectStartupOutage() {
 	isInjected := r.injectOutage(number, f, func() { call.Release(nil) })
 
 	// A client may connect long before it is used. One that was waiting sends its call when its backoff is over.
-	if isInjected && !r.awaitCalls(before+1, maxLength) {
+	hasMetAttempt := r.Traffic().Attempts > before.Attempts
+	if isInjected && !hasMetAttempt && !r.awaitCalls(before.Calls+1, maxLength) {
 		r.idleFaults.Add(1)
 	}
 }

@@ -23,7 +23,9 @@ func (m *Member) Intercept(ctx context.Context, call api.Call, handle func(conte
 	began := time.Now()
 	defer func() {
 		if time.Since(began) < time.Duration(2*m.cluster.config.Network.Latency.Min) {
-			m.cluster.noteRefusal(ctx, client, err)
+			if err != nil {
+				m.cluster.noteRefusal(ctx, client, call, err)
+			}
 			m.cluster.sleep(ctx, m.cluster.roundTrip())
 		}
 	}()

@@ -3,13 +3,17 @@ package simserver
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	"google.golang.org/grpc"
 
 	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/internal/server/api"
+	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -21,6 +25,8 @@ type Traffic struct {
 	// Work counts those of them that are neither keep-alives nor polling, and the responses with watch events. Polling
 	// is a read that its client has sent within pollInterval before.
 	Work int
+	// Attempts counts the calls that clients in this process have begun, even without a connection.
+	Attempts int
 	// Open is the number of watches and leases that exist now.
 	Open int
 }
@@ -32,6 +38,9 @@ func (c *Cluster) Traffic() (t Traffic) {
 	c.Observe(func(*raftsim.World) { t = c.activity.currentTraffic() })
 	return t
 }
+
+// NoteAttempt adds to Traffic.Attempts.
+func (c *Cluster) NoteAttempt() { c.Observe(func(*raftsim.World) { c.activity.traffic.Attempts++ }) }
 
 // AwaitTraffic is like Await, for a condition on the traffic. It reports whether the condition holds.
 func (c *Cluster) AwaitTraffic(ctx context.Context, condition func(Traffic) bool) bool {
@@ -90,11 +99,15 @@ func (a *activity) noteRepetition(now unit.Time, client, content string, request
 	return isRepeated
 }
 
-// noteRefusal counts a call that has not entered the simulation towards a storm, unless err is nil.
-func (c *Cluster) noteRefusal(ctx context.Context, client string, err error) {
-	if err != nil {
-		method, _ := grpc.Method(ctx) // "" for JSON
-		text := fmt.Sprintf("%s (%v)", cmp.Or(method[strings.LastIndex(method, "/")+1:], "request"), err)
+// noteRefusal counts a call that has failed without entering the simulation towards a storm.
+func (c *Cluster) noteRefusal(ctx context.Context, client string, call api.Call, err error) {
+	method, _ := grpc.Method(ctx) // "" for JSON
+	method = method[strings.LastIndex(method, "/")+1:]
+
+	// Without a leader, clientv3 itself repeats the other requests, as fast as a storm.
+	isProgramsRetry := call.Stream || slices.Contains([]string{"", "Put", "DeleteRange", "Txn"}, method)
+	if isProgramsRetry || !errors.Is(err, kv.ErrNoLeader) {
+		text := fmt.Sprintf("%s (%v)", cmp.Or(method, "request"), err)
 		c.Observe(func(*raftsim.World) { c.activity.noteRepetition(c.now(), client, text, text) })
 	}
 }

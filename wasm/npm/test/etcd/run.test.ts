@@ -155,6 +155,15 @@ test("by default, a seed hangs after two hours", async () => {
   expect(message).toContain("after 7200 s");
 });
 
+test("by default, a busy seed hangs after 15 minutes", async () => {
+  const program = async (cluster: Cluster) => {
+    const etcd = new Etcd3(cluster.options());
+    for (let i = 0; i < 101; i++) await Promise.all(Array.from({ length: 100 }, () => etcd.get("a")));
+    await new Promise(() => {});
+  };
+  expect((await failure(program, { ...once, members: 1 })).message).toContain("after 900 s");
+});
+
 test("a mistake in the first write is found", async () => {
   const program = async (cluster: Cluster) => {
     const etcd = new Etcd3(cluster.options());
