@@ -103,7 +103,8 @@ func (s *State) Moves() (moves []Move) {
 			// A request can time out only if the program has a TIMEOUT line for it.
 			mayTimeOut := s.timeouts < t.timeouts && s.expects(i, timedOut)
 			if mayTimeOut && !t.Clients[i].Program[s.Clients[i].Next].isWatch() {
-				moves = append(moves, Move{i, move.LoseResponse, 0}, Move{i, move.LoseRequest, 0}, Move{i, move.Delay, 0})
+				moves = append(moves,
+					Move{i, move.LoseResponse, 0}, Move{i, move.LoseRequest, 0}, Move{i, move.Delay, 0})
 			}
 		}
 
