@@ -19,11 +19,14 @@ import (
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 )
@@ -298,6 +301,16 @@ func (x *client) takeTurn(conn *grpc.ClientConn, own *call) uint64 {
 	return own.turn
 }
 
+// maySkipTurn skips a member after half of the calls that fail, as the other calls of a real program would. Otherwise
+// a retry loop with one call for each member would send the same call to a faulty member forever.
+func (x *client) maySkipTurn(failedTurn uint64) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.cluster.members > 2 {
+		x.nextTurn += mix.Bits(failedTurn) % 2
+	}
+}
+
 // interceptUnary is the client's grpc.UnaryClientInterceptor.
 func (x *client) interceptUnary(
 	ctx context.Context, method string, request, reply any,
@@ -309,7 +322,11 @@ func (x *client) interceptUnary(
 			ctx = metadata.AppendToOutgoingContext(ctx, simserver.LabelKey, label)
 		}
 		turn := x.takeTurn(conn, &call{method: method, label: label, request: request})
-		return invoke(withTurn(ctx, turn), method, request, reply, conn, options...)
+		err := invoke(withTurn(ctx, turn), method, request, reply, conn, options...)
+		if code := status.Code(err); code == codes.Unavailable || code == codes.DeadlineExceeded {
+			x.maySkipTurn(turn)
+		}
+		return err
 	}
 
 	if login, ok := request.(*pb.AuthenticateRequest); ok {

@@ -269,6 +269,28 @@ func TestKeepAliveBetweenShortCalls(t *testing.T) {
 	}
 }
 
+// A retry loop with as many calls as there are members does not send one of them to a faulty member forever.
+func TestRetryLoopLeavesFaultyMember(t *testing.T) {
+	for _, member := range []string{"S1", "S2", "S3"} {
+		synctest.Test(t, func(t *testing.T) {
+			cluster := etcdtest.New(t, etcdtest.Members(3))
+			client := cluster.Client()
+			cluster.Do("isolate " + member)
+			time.Sleep(10 * time.Second)
+
+			ctx, err := clientv3.WithRequireLeader(t.Context()), errors.New("no attempt")
+			for attempt := 0; attempt < 20 && err != nil; attempt++ {
+				_, _ = client.Get(t.Context(), "a", clientv3.WithSerializable())
+				_, _ = client.Get(t.Context(), "b", clientv3.WithSerializable())
+				_, err = client.Put(ctx, "c", "")
+			}
+			if err != nil {
+				t.Errorf("without %s: %v", member, err)
+			}
+		})
+	}
+}
+
 // Each write of the reliable client takes effect exactly once, and its watch keeps working, whatever hits the others.
 func TestReliableClient(t *testing.T) {
 	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {

@@ -33,8 +33,10 @@ func (a *Account) PutWithFirstToken(ctx context.Context, key, value string) erro
 // Put logs in again if its token is refused. Such a request has had no effect, so it is safe to repeat.
 func (a *Account) Put(ctx context.Context, key, value string) error {
 	err := a.PutWithFirstToken(ctx, key, value)
-	if errors.Is(err, rpctypes.ErrInvalidAuthToken) {
+	if err != nil { // clientv3 tries other members after a refusal, so the error may be that of the last one
 		a.token = ""
+	}
+	if errors.Is(err, rpctypes.ErrInvalidAuthToken) {
 		return a.PutWithFirstToken(ctx, key, value)
 	}
 	return err
