@@ -88,7 +88,8 @@ func FormatResponse(response kv.Response) (status, text string, tone Tone) {
 func FormatEvents(events []kv.Event) string {
 	var texts []string
 	for _, e := range events {
-		texts = append(texts, fmt.Sprintf("%s at revision %d", RevisionRow([]kv.Event{e}, nil).Changes[0], e.KV.ModRevision))
+		change := RevisionRow([]kv.Event{e}, nil).Changes[0]
+		texts = append(texts, fmt.Sprintf("%s at revision %d", change, e.KV.ModRevision))
 	}
 	return strings.Join(texts, "; ")
 }

@@ -36,7 +36,7 @@ func (k Kind) TimesOut() bool { return k == LoseResponse || k == LoseRequest || 
 // String names k with a noun, such as "lost response".
 func (k Kind) String() string {
 	return [...]string{
-		"other order", "lost response", "lost request", "delayed request", "late arrival", "expired lease", "compaction",
-		"stall", "slow response", "wait",
+		"other order", "lost response", "lost request", "delayed request", "late arrival", "expired lease",
+		"compaction", "stall", "slow response", "wait",
 	}[k]
 }
