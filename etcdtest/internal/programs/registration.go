@@ -2,6 +2,7 @@ package programs
 
 import (
 	"context"
+	"errors"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
@@ -13,9 +14,19 @@ func RegisterOnce(ctx context.Context, client *clientv3.Client, service, address
 	if err != nil {
 		return err
 	}
-	if _, err := client.Put(ctx, service, address, clientv3.WithLease(lease.ID)); err != nil {
+
+	// A put that has timed out can arrive after a later one. Without the compare, it would attach the key to a lease
+	// that nobody renews.
+	isUnchanged := clientv3.Compare(clientv3.ModRevision(service), "<", lease.Revision+1)
+	put := clientv3.OpPut(service, address, clientv3.WithLease(lease.ID))
+	r, err := client.Txn(ctx).If(isUnchanged).Then(put).Commit()
+	if err != nil {
 		return err
 	}
+	if !r.Succeeded {
+		return errors.New("the key has changed since the lease was granted")
+	}
+
 	alive, err := client.KeepAlive(ctx, lease.ID)
 	if err != nil {
 		return err
