@@ -10,6 +10,7 @@ import (
 // RegisterOnce publishes a service's address under a lease. That alone is wrong: after an outage that outlasts the
 // lease, the key is gone, although the service still runs.
 func RegisterOnce(ctx context.Context, client *clientv3.Client, service, address string) error {
+	ctx = clientv3.WithRequireLeader(ctx) // a request to an isolated member would outlast the lease
 	lease, err := client.Grant(ctx, 5)
 	if err != nil {
 		return err
