@@ -87,7 +87,8 @@ func (c *Cluster) EndFaults() {
 }
 
 // Compact compacts the store up to the current revision. Lagging watches are canceled, and reads of older revisions
-// fail. If the cluster is unavailable, Compact waits for up to ten seconds, and then does nothing.
+// fail; only the watches of ReliableClient continue. If the cluster is unavailable, Compact waits for up to ten
+// seconds, and then does nothing.
 func (c *Cluster) Compact() {
 	_ = c.sim.Choose("compact") // it returns no error
 }

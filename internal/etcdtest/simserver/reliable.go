@@ -94,7 +94,8 @@ func (c *Cluster) doReliably(ctx context.Context, request kv.Request) (response 
 }
 
 // discardedEvents holds the events of the revisions [from, to), which Cluster.Compact has discarded. The reliable
-// client's watches still get them, for example when they resume at a new leader.
+// client's watches still get them, for example when they resume at a new leader. They need no limit of their own: the
+// record of the run already holds every write.
 type discardedEvents struct {
 	from, to kv.Revision
 	events   []kv.Event
