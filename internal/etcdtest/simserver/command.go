@@ -167,7 +167,8 @@ func (c *Cluster) passRevisions() {
 }
 
 // Compact compacts the store up to the current revision, so that reads of older revisions fail, and watches that are
-// behind are canceled when they resume. It does nothing if the cluster stays unavailable for ten seconds.
+// behind are canceled when they resume, except for the reliable client's. It does nothing if the cluster stays
+// unavailable for ten seconds.
 func (c *Cluster) Compact() {
 	var revision kv.Revision
 	c.Observe(func(w *raftsim.World) {

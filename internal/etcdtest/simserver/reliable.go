@@ -94,30 +94,50 @@ func (c *Cluster) doReliably(ctx context.Context, request kv.Request) (response 
 }
 
 // discardedEvents holds the events of the revisions [from, to), which Cluster.Compact has discarded. The reliable
-// client's watches still get them, for example when they resume at a new leader. They need no limit of their own: the
-// record of the run already holds every write.
+// client's watches still get them, for example when they resume at a new leader.
 type discardedEvents struct {
 	from, to kv.Revision
 	events   []kv.Event
+	// size is the sum of eventSize over the events.
+	size int
 }
+
+// maxDiscardedSize limits the memory of discardedEvents, in bytes. The oldest revisions go first.
+const maxDiscardedSize = 64 << 20
+
+// eventSize estimates the memory of an event. Its previous value belongs to an earlier event too.
+func eventSize(e kv.Event) int { return 200 + len(e.KV.Key) + len(e.KV.Value) }
 
 // extend adds the events before the current revision of a store that is about to be compacted.
 func (d *discardedEvents) extend(store *mvcc.Store) {
+	if store.Revision() <= d.to { // while members are down, the store may be an older one
+		return
+	}
 	if store.Compacted() > d.to { // the program has compacted too
 		*d = discardedEvents{from: store.Compacted(), to: store.Compacted()}
 	}
 
 	revisions, _ := store.Events(d.to) // fails only below the compacted revision
 	for revision, events := range revisions {
-		if revision < store.Revision() {
-			d.events = append(d.events, events...)
+		if revision == store.Revision() {
+			break
+		}
+		for _, e := range events {
+			d.events = append(d.events, e)
+			d.size += eventSize(e)
 		}
 	}
 	d.to = store.Revision()
+
+	for d.size > maxDiscardedSize {
+		d.from = d.events[0].KV.ModRevision + 1
+		d.size -= eventSize(d.events[0])
+		d.events = d.events[1:]
+	}
 }
 
-// take returns the events that a watcher would miss, and the revision from which the store has the others.
-func (d *discardedEvents) take(r watch.CreateRequest) (missed []kv.Event, start kv.Revision) {
+// missedBy returns the events that a watcher would miss, and the revision from which the store has the others.
+func (d *discardedEvents) missedBy(r watch.CreateRequest) (missed []kv.Event, start kv.Revision) {
 	if r.Start < max(d.from, 1) || r.Start >= d.to {
 		return nil, r.Start
 	}

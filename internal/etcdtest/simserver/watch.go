@@ -93,7 +93,7 @@ type watcher struct {
 	backlog   []timedResponse
 	announced bool
 	last      position
-	// missed holds the events that follow the first response; see discardedEvents.
+	// missed holds the compacted events that a watcher of the reliable client gets right after its first response.
 	missed []kv.Event
 	// canceled is set once the client has canceled the watcher.
 	canceled bool
@@ -257,7 +257,7 @@ func (s *watchStream) Create(r watch.CreateRequest) {
 	request := action.Watch{Span: r.Span, Start: r.Start, PrevKV: r.PrevKV, Once: true}
 	start := func(at unit.Time, _ *action.RequestFault) {
 		if client == Reliable {
-			x.missed, request.Start = s.cluster.discarded.take(r)
+			x.missed, request.Start = s.cluster.discarded.missedBy(r)
 		}
 		if err == nil && !s.ended {
 			x.slotName, err = s.cluster.startInSlot(client, at, x, func(name string) action.Action {
@@ -481,6 +481,7 @@ func (x *watcher) forward(p position, r watch.Response, next unit.Time) {
 	case r.Created:
 		x.send(p, r)
 		x.forwardEvents(p, watch.Response{ID: r.ID, Revision: r.Revision, Events: x.missed})
+		x.missed = nil
 		if x.canceled {
 			x.cancel(next)
 		} else if x.progressPending {
