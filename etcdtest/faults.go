@@ -1,7 +1,6 @@
 package etcdtest
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -54,18 +53,24 @@ func (c *Cluster) WaitForFaults() {
 }
 
 // Eventually calls WaitForFaults, and then check, every 100 ms until it returns nil. If that takes longer than limit,
-// the test fails with the last error. A call fails if it outlasts its context, which ends after ten seconds.
+// the test fails with the last error. The context of each call ends after ten seconds.
 func (c *Cluster) Eventually(limit time.Duration, check func(context.Context) error) {
 	c.t.Helper()
 	c.WaitForFaults()
 	for began := time.Now(); ; time.Sleep(100 * time.Millisecond) {
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-		err := cmp.Or(check(ctx), ctx.Err()) // a check that has ignored its context is too late
+		err := check(ctx)
+		hasIgnoredContext := ctx.Err() != nil
 		cancel()
+
+		elapsed := time.Since(began)
+		if err == nil && hasIgnoredContext && elapsed > limit {
+			err = fmt.Errorf("the check has succeeded only after %v", elapsed)
+		}
 		if err == nil {
 			return
 		}
-		if time.Since(began) >= limit {
+		if elapsed >= limit {
 			c.t.Fatalf("%v after the end of the faults: %v", limit, err)
 		}
 	}

@@ -461,8 +461,12 @@ var subjects = map[string]subject{
 			_ = put(t, cluster.Client())
 		},
 	},
+	"recovers-slowly": {test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		putForAMinute(t, cluster, func() {})
+		cluster.Eventually(time.Minute, func(context.Context) error { time.Sleep(11 * time.Second); return nil })
+	}},
 	"recovers-too-late": {
-		fails: true, want: []string{"1m0s after the end of the faults: context deadline exceeded"},
+		fails: true, want: []string{"1m0s after the end of the faults: the check has succeeded only after 1h"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			putOnce(t, cluster)
 			cluster.Eventually(time.Minute, func(context.Context) error { time.Sleep(time.Hour); return nil })
