@@ -51,7 +51,8 @@ func (c *Cluster) ClientAs(user, password string) *clientv3.Client {
 
 // ReliableClient returns a new client that no random fault touches, for a test's setup and its checks. Each of its
 // requests waits while the cluster has no quorum, and then takes effect exactly once. It has every permission, and does
-// not count as the program under test.
+// not count as the program under test. Its watches still get the last 64 MiB of the events that a fault or
+// Cluster.Compact has compacted, but it can't read old revisions.
 func (c *Cluster) ReliableClient() *clientv3.Client {
 	c.t.Helper()
 	config := c.Config()
@@ -274,10 +275,10 @@ func (x *client) takeTurn(conn *grpc.ClientConn, own *call) uint64 {
 		x.cluster.clients[x.address] = x
 		x.cluster.mu.Unlock()
 	}
+	time.Sleep(time.Nanosecond) // wait for the other calls of this instant, and for the faults that start in it
 	if x.name != simserver.Reliable {
 		x.cluster.sim.NoteAttempt()
 	}
-	time.Sleep(time.Nanosecond) // wait for the other calls of this instant
 
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -301,8 +302,9 @@ func (x *client) takeTurn(conn *grpc.ClientConn, own *call) uint64 {
 	return own.turn
 }
 
-// maySkipTurn skips a member after half of the calls that fail, as the other calls of a real program would. Otherwise
-// a retry loop with one call for each member would send the same call to a faulty member forever.
+// maySkipTurn skips a member after half of the unary calls that fail. Otherwise a retry loop with one call for each
+// member would send the same call to a faulty member forever. That can happen with etcd too, but only to a client that
+// makes no other call. A smaller cluster has no quorum without its faulty member, so it needs no skip.
 func (x *client) maySkipTurn(failedTurn uint64) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
