@@ -30,7 +30,7 @@ func (a *Account) PutWithFirstToken(ctx context.Context, key, value string) erro
 	return err
 }
 
-// Put logs in again if its token is refused. Such a request has had no effect, so it is safe to repeat.
+// Put logs in again after any error. A request whose token is refused has had no effect, so Put repeats that one.
 func (a *Account) Put(ctx context.Context, key, value string) error {
 	err := a.PutWithFirstToken(ctx, key, value)
 	if err != nil { // clientv3 tries other members after a refusal, so the error may be that of the last one

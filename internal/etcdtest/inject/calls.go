@@ -97,7 +97,7 @@ func (r *round) lateWrite(g *generator) (string, func(*simserver.HeldCall)) {
 
 		select {
 		case <-call.Ended:
-			r.awaitCalls(r.Traffic().Calls+calls, limit)
+			r.awaitCallCount(r.Traffic().Calls+calls, limit)
 		case <-r.transient.Done():
 		}
 		r.Narrate(call.Text + " arrives late")

@@ -38,7 +38,7 @@ var permanentKinds = []weightedKind{
 	{faults.SilentMember, 1, func(g *generator) outage {
 		return g.withoutMember("isolate %[1]s; partition client all %[1]s", keepAliveHint)
 	}},
-	// The other two find the same mistake.
+	// It has twice the weight, because the other two kinds both find a missing keep-alive.
 	{faults.IsolatedMember, 2, func(g *generator) outage {
 		return g.withoutMember("isolate %s", "a client must require a leader, and retry at another member")
 	}},

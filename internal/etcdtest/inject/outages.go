@@ -65,7 +65,7 @@ func (r *round) injectOutages() {
 		}
 
 		g := r.newGenerator(rng)
-		// A program that does its work late would end before several sparse outages have passed.
+		// Once outages are sparse, the permanent one is due at once: the program could end before permanentFrom.
 		isPermanentDue := index >= permanentFrom || r.isSparse() && permanentFrom != never
 		if f := g.choose(permanentKinds, r.config.Skip); f.Begin != "" && isPermanentDue {
 			r.injectPermanent(number, f)
@@ -94,9 +94,11 @@ func (r *round) injectOutages() {
 func (r *round) awaitTraffic(rng *rand.Rand) bool {
 	before := r.Traffic()
 	patience := logUniform(rng, 3*time.Minute, 6*time.Minute)
-	// The request is still on its way, or it is being committed. Without the least delay, a connection could break in
-	// the instant in which a client that has just got a response picks the member for its next request.
-	delay := 300*time.Nanosecond + time.Duration(rng.IntN(2)*rng.IntN(int(15*time.Millisecond)))
+	// Within minDelay of a response, which takes a few steps of 1 ns, a client picks the member for its next request.
+	// A connection that broke in the same instant would race with that.
+	const minDelay = 300 * time.Nanosecond
+	// The request is still on its way, or it is being committed.
+	delay := minDelay + time.Duration(rng.IntN(2)*rng.IntN(int(15*time.Millisecond)))
 
 	hasWork := func(t simserver.Traffic) bool { return t.Work > before.Work }
 	if r.isSparse() {
@@ -127,8 +129,8 @@ func (r *round) injectStartupOutage() {
 	isInjected := r.injectOutage(number, f, func() { call.Release(nil) })
 
 	// A client may connect long before it is used. One that was waiting sends its call when its backoff is over.
-	hasMetAttempt := r.Traffic().Attempts > before.Attempts
-	if isInjected && !hasMetAttempt && !r.awaitCalls(before.Calls+1, maxLength) {
+	hasClientTried := r.Traffic().Attempts > before.Attempts
+	if isInjected && !hasClientTried && !r.awaitCallCount(before.Calls+1, maxLength) {
 		r.idleFaults.Add(1)
 	}
 }

@@ -134,8 +134,8 @@ func (r *round) execAll(commands string) {
 	}
 }
 
-// awaitCalls waits until the program has made n calls in all, and returns false if that takes longer than limit.
-func (r *round) awaitCalls(n int, limit time.Duration) bool {
+// awaitCallCount waits until the program has made n calls in all, and returns false if that takes longer than limit.
+func (r *round) awaitCallCount(n int, limit time.Duration) bool {
 	ctx, cancel := context.WithTimeout(r.transient, limit)
 	defer cancel()
 	return r.AwaitTraffic(ctx, func(t simserver.Traffic) bool { return t.Calls >= n })

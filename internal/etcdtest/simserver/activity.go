@@ -64,6 +64,7 @@ type Activity struct {
 	HasTokens bool
 }
 
+// watchWeight makes the member of a watch a likelier target; see SpareMembers.
 const watchWeight = 5
 
 // Lease is a lease that a client holds.

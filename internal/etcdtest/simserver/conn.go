@@ -310,8 +310,8 @@ type clientConn struct {
 // keepAlivePing is the HTTP/2 frame that gRPC's keep-alive sends.
 var keepAlivePing = []byte("\x00\x00\x08\x06" + strings.Repeat("\x00", 13))
 
-// userTimeout stands for TCP_USER_TIMEOUT, which gRPC sets together with its keep-alive. It is a little longer than the
-// default of 20 s, so that gRPC's own timer comes first.
+// userTimeout stands for TCP_USER_TIMEOUT, which gRPC sets to the timeout of its keep-alive. A dialer can't see that
+// option, so this is a little more than its default of 20 s, with which gRPC's own timer comes first.
 const userTimeout = 21 * time.Second
 
 // Write implements net.Conn. As on Linux, the connection ends if a keep-alive ping does not reach the member's machine

@@ -104,7 +104,8 @@ func (c *Cluster) noteRefusal(ctx context.Context, client string, call api.Call,
 	method, _ := grpc.Method(ctx) // "" for JSON
 	method = method[strings.LastIndex(method, "/")+1:]
 
-	// Without a leader, clientv3 itself repeats the other requests, as fast as a storm.
+	// Without a leader, clientv3 itself repeats reads and the requests for leases, as fast as a storm. So only streams,
+	// writes and JSON count then, at the price of missing a loop of reads in another gRPC client.
 	isProgramsRetry := call.Stream || slices.Contains([]string{"", "Put", "DeleteRange", "Txn"}, method)
 	if isProgramsRetry || !errors.Is(err, kv.ErrNoLeader) {
 		text := fmt.Sprintf("%s (%v)", cmp.Or(method, "request"), err)

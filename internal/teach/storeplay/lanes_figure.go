@@ -123,7 +123,7 @@ func (b *lanesBuilder) addEvents(events []kv.Event, at time.Duration, tone figur
 	}
 }
 
-// addClientState shows in client i's lane whether it was paused during run's last choice, or what it believed.
+// addClientState shows in client i's lane whether it was paused during run's last move, or what it believed.
 func (b *lanesBuilder) addClientState(run *Run, i int) {
 	var bar figure.Bar
 	status := b.part.status(run.state, i)

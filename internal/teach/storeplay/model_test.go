@@ -96,7 +96,7 @@ func (k keys) put(r kv.PutRequest, revision int, writer string) {
 	k[r.Key] = entry{r.Value, e.create, revision, e.version + 1, r.Lease, writer}
 }
 
-// play returns the model after the last choice of r, and what happened.
+// play returns the model after the last move of r, and what happened.
 func (m model) play(r *Run) (*model, []*fact) {
 	if r.previous == nil {
 		return newModel(r), nil

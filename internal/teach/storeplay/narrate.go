@@ -14,7 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// narrate describes the last choice. A move can cause several steps, such as a request and then an expiry, so all
+// narrate describes the last move. A move can cause several steps, such as a request and then an expiry, so all
 // sentences about a step are in the past tense.
 func (r *Run) narrate() (headline string, paragraphs []string) {
 	if r.previous == nil {
@@ -62,7 +62,7 @@ func formatText(text interleave.Text, s *interleave.Step) string {
 	return strings.ReplaceAll(strings.ReplaceAll(text.Format(s), "[", "{"), "]", "}")
 }
 
-// describeMove describes the part of the last choice that is not a step.
+// describeMove describes the part of the last move that is not a step.
 func (r *Run) describeMove() (headline string, paragraphs []string) {
 	if r.last.action == wait {
 		return formatSeconds(waitTime) + " have passed", r.describeLeases()

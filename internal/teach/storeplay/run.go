@@ -62,7 +62,7 @@ type Run struct {
 	// deadEnd is the reason why a goal can't be reached any more, or "".
 	deadEnd string
 
-	// last is the last choice. It caused steps, and the background keep-alives in renewals.
+	// last is the last move. It caused steps, and the background keep-alives in renewals.
 	last     choice
 	steps    []*interleave.Step
 	renewals []renewal
