@@ -23,7 +23,7 @@ import (
 // Its requests don't start the random faults. Each waits for up to two minutes while the cluster is unavailable.
 func (c *Cluster) AddUser(name, password string, prefixes ...string) {
 	c.t.Helper()
-	hash, err := c.sim.Member(1).Authenticator().Passwords.Hash(name, password)
+	hash, err := c.simulation("AddUser").Member(1).Authenticator().Passwords.Hash(name, password)
 	if err != nil {
 		c.t.Fatalf("etcdtest: AddUser(%q): %v", name, err)
 	}

@@ -17,9 +17,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/castaway-kv/castaway/etcdtest/internal/stall"
+	"github.com/castaway-kv/castaway/internal/etcdtest/explore"
 	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/etcdtest/stall"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -34,6 +35,9 @@ type task struct {
 	// Call says which call of Run is meant; see gotest.IdentifyCall.
 	Call string
 	Seed uint64
+	// Schedules, unless it is empty, replaces the seed. Describe records their steps.
+	Schedules []explore.Schedule
+	Describe  bool
 	// NoSeed makes Run return at once.
 	NoSeed bool
 	// Timeout, unless it is 0, replaces the default of the option Timeout.
@@ -65,7 +69,9 @@ const (
 	// completed is a seed whose test has returned without a failure.
 	completed ending = "completed"
 	// stalled is a seed that needs real time, or more of it.
-	stalled     ending = "stalled"
+	stalled ending = "stalled"
+	// undecided is a schedule that can't be followed to an end.
+	undecided   ending = "undecided"
 	failed      ending = "failed"
 	castawayBug ending = "bug"
 	// hung is a seed that takes too much time, and stuck one with a busy loop or a deadlock.
@@ -80,7 +86,7 @@ func (e ending) verdict() seedtest.Verdict {
 		return seedtest.NotRun
 	case completed:
 		return seedtest.Passed
-	case stalled:
+	case stalled, undecided:
 		return seedtest.Undecided
 	case castawayBug:
 		return seedtest.Bug
@@ -90,21 +96,24 @@ func (e ending) verdict() seedtest.Verdict {
 }
 
 // record is a line of recordsFile. The child writes it at once, because it may crash at any time. Each field that is
-// set replaces its earlier value, except that faults add up.
+// set replaces its earlier value, except that faults, steps and traces add up.
 type record struct {
 	Ending    ending          `json:",omitempty"`
 	Text      string          `json:",omitempty"`
 	Fault     *seedtest.Fault `json:",omitempty"`
 	Narrative string          `json:",omitempty"`
 	Result    *inject.Result  `json:",omitempty"`
+	Step      *explore.Step   `json:",omitempty"`
+	Trace     *explore.Trace  `json:",omitempty"`
 }
 
-// The child prints these lines before and after the seed, and soon after the test has failed. They let the parent find
+// The child prints these lines before and after the seed, before each schedule, and soon after the test has failed. They let the parent find
 // the seed's output, and the message of its first failure.
 const (
-	beginMarker  = "=== etcdtest: begin\n"
-	failedMarker = "=== etcdtest: failed\n"
-	endMarker    = "=== etcdtest: end\n"
+	beginMarker    = "=== etcdtest: begin\n"
+	scheduleMarker = "=== etcdtest: schedule\n"
+	failedMarker   = "=== etcdtest: failed\n"
+	endMarker      = "=== etcdtest: end\n"
 )
 
 // child runs the seed of a child process.
@@ -112,7 +121,7 @@ type child struct {
 	*task
 	records *os.File
 	cluster atomic.Pointer[Cluster]
-	// virtualTime is the time of the simulation's last event.
+	// virtualTime is the time of the simulation's last event. For schedules, it only grows with their progress.
 	virtualTime atomic.Int64
 	// faultsEnd is when the last fault so far ends, or else when the seed began.
 	faultsEnd  atomic.Pointer[time.Time]
@@ -136,14 +145,17 @@ func runChild(t *testing.T, test func(*testing.T, *Cluster), s *settings) {
 	c.faultsEnd.Store(new(time.Now()))
 	seedRandomSources(t, c.Seed)
 
-	c.write(record{Ending: crashed}) // until a later record says otherwise
 	fmt.Print(beginMarker)
 	t.Run(gotest.SubtestName(c.Seed), func(t *testing.T) {
-		if c.RealTime > 0 {
+		switch {
+		case len(c.Schedules) > 0:
+			go c.watchClock()
+			c.explore(t, test, s)
+		case c.RealTime > 0:
 			defer time.AfterFunc(c.RealTime, c.onRealTimeOver).Stop()
 			go func() { c.abort(stuck, "the test does not end: "+stall.AwaitDeadlock()) }()
 			t.Run("real-time", func(t *testing.T) { c.run(t, test, s) })
-		} else {
+		default:
 			go c.watchClock()
 			runInBubble(t, func(t *testing.T) { c.run(t, test, s) })
 		}
@@ -191,6 +203,8 @@ func runInBubble(t *testing.T, test func(*testing.T)) {
 // run runs test with a new cluster. It leaves the cluster running, because many libraries panic or spin if their client
 // is closed under them.
 func (c *child) run(t *testing.T, test func(*testing.T, *Cluster), s *settings) {
+	c.write(record{Ending: crashed}) // until a later record says otherwise
+
 	// The simulation outlives the test, and must then leave t alone. Its lock guards isRunning.
 	isRunning := true
 	onEvent := func(e *trace.Event) {
@@ -228,6 +242,41 @@ func (c *child) run(t *testing.T, test func(*testing.T, *Cluster), s *settings) 
 	callTest(t, test, cluster)
 }
 
+// explore runs the schedules, until one does not pass.
+func (c *child) explore(t *testing.T, test func(*testing.T, *Cluster), s *settings) {
+	config := explore.Config{Progress: &c.virtualTime}
+	if c.Describe {
+		config.OnStep = func(step explore.Step) {
+			if !c.cluster.Load().hasFailed() {
+				c.write(record{Step: &step})
+			}
+		}
+	}
+
+	for _, config.Schedule = range c.Schedules {
+		c.ended.Store(false)
+		c.write(record{Ending: crashed})
+		fmt.Print(scheduleMarker)
+
+		var hasPassed bool
+		runInBubble(t, func(t *testing.T) {
+			cluster := startExploration(t, s, config, c.abort)
+			c.cluster.Store(cluster)
+			t.Cleanup(func() {
+				trace := cluster.stopExploration()
+				if hasPassed = cluster.result().Verdict == seedtest.Passed; hasPassed {
+					c.write(record{Trace: &trace})
+				}
+				c.finish(completed, "")
+			})
+			callTest(t, test, cluster)
+		})
+		if !hasPassed {
+			return
+		}
+	}
+}
+
 // callTest calls test. Its name identifies the test's goroutine in a stack trace.
 //
 //go:noinline
@@ -252,7 +301,7 @@ func (c *child) finish(e ending, text string) {
 			r.Ending, r.Text = failed, r.Result.Reason
 			c.markFailed()
 		}
-		if c.Save || r.Ending.verdict().IsFailure() {
+		if cluster.sim != nil && (c.Save || r.Ending.verdict().IsFailure()) {
 			c.save(cluster)
 		}
 	}

@@ -130,6 +130,10 @@ var clusters sync.Map
 func (c *Cluster) memberURL(id raft.ID) string { return fmt.Sprintf("http://s%d.%s", id, c.domain) }
 
 func (c *Cluster) inProcessEndpoints() (urls []string) {
+	if c.exploration != nil {
+		return []string{c.memberURL(1)}
+	}
+
 	c.sim.Observe(func(w *raftsim.World) {
 		for _, id := range w.MemberIDs() {
 			if !w.Member(id).Removed {
@@ -145,12 +149,17 @@ func (c *Cluster) inProcessEndpoints() (urls []string) {
 func dialOptionsFor(target *url.URL) []grpc.DialOption {
 	// The first label of the endpoint names the member, and the rest its cluster.
 	member, domain, _ := strings.Cut(target.Path, ".")
-	cluster, ok := clusters.Load(domain)
+	value, ok := clusters.Load(domain)
 	if !ok {
 		return nil
 	}
 
-	x := cluster.(*Cluster).clientAt(target.Host, strings.HasSuffix(member, simserver.Reliable))
+	c, isReliable := value.(*Cluster), strings.HasSuffix(member, simserver.Reliable)
+	if c.exploration != nil {
+		return c.exploration.DialOptions(isReliable)
+	}
+
+	x := c.clientAt(target.Host, isReliable)
 	reconnect := backoff.DefaultConfig // but with the same jitter for all attempts
 	reconnect.BaseDelay = time.Duration(float64(reconnect.BaseDelay) * (1 + reconnect.Jitter*x.jitter))
 	reconnect.Jitter = 0

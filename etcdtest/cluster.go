@@ -10,6 +10,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/castaway-kv/castaway/internal/etcdtest/explore"
 	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/seedtest"
@@ -19,9 +20,11 @@ import (
 
 // Cluster is a simulated etcd cluster. Its methods can be called from several goroutines.
 type Cluster struct {
-	t       testing.TB
-	sim     *inject.Session
-	members int
+	t testing.TB
+	// sim is nil under Explore, and exploration otherwise.
+	sim         *inject.Session
+	exploration *explore.Run
+	members     int
 	// seed determines the random faults, and the random choices of clients.
 	seed uint64
 	// domain is the end of the members' addresses within the process. inProcess is set if Endpoints returns those.
@@ -68,6 +71,28 @@ func (c *Cluster) checkChosenFaults() {
 // numClusters counts the clusters of this process.
 var numClusters atomic.Int64
 
+// newCluster returns a cluster that has an address, but nothing behind it yet.
+func newCluster(t testing.TB) *Cluster {
+	now := time.Now()
+	c := &Cluster{
+		t: t, clients: map[string]*client{}, locks: map[string]*Lock{},
+		// Libraries may keep clients by address, so addresses are not reused.
+		domain:    fmt.Sprintf("n%d.castaway.invalid:2379", numClusters.Add(1)),
+		inProcess: now == now.Round(0), //nolint:staticcheck // only a bubble has no monotonic clock
+	}
+	clusters.Store(c.domain, c)
+	return c
+}
+
+// simulation returns the simulated cluster for a method that needs it. Under Explore, it fails the test.
+func (c *Cluster) simulation(method string) *inject.Session {
+	c.t.Helper()
+	if c.sim == nil {
+		c.t.Fatalf("etcdtest: Explore has no members or users, and chooses all faults itself: %s needs Run or New", method)
+	}
+	return c.sim
+}
+
 // startCluster starts a cluster with the faults of s, and waits for a leader. injection has only callbacks.
 func startCluster(t testing.TB, s *settings, injection inject.Config) *Cluster {
 	t.Helper()
@@ -77,14 +102,9 @@ func startCluster(t testing.TB, s *settings, injection inject.Config) *Cluster {
 		t.Fatalf("etcdtest: %v", err)
 	}
 
-	now := time.Now()
-	c := &Cluster{
-		t: t, members: config.Members, seed: s.seed,
-		// Libraries may keep clients by address, so addresses are not reused.
-		domain:    fmt.Sprintf("n%d.castaway.invalid:2379", numClusters.Add(1)),
-		inProcess: s.inProcess || now == now.Round(0), //nolint:staticcheck // only a bubble has no monotonic clock
-		clients:   map[string]*client{}, locks: map[string]*Lock{},
-	}
+	c := newCluster(t)
+	c.members, c.seed = config.Members, s.seed
+	c.inProcess = c.inProcess || s.inProcess
 
 	injection.Seed = s.seed
 	injection.Skip = s.skip
@@ -96,7 +116,6 @@ func startCluster(t testing.TB, s *settings, injection inject.Config) *Cluster {
 		c.sim.SetTokenTTL(s.tokenTTL)
 	}
 
-	clusters.Store(c.domain, c)
 	if s.faults {
 		c.sim.StartFaults(0)
 	}
@@ -116,23 +135,26 @@ func (c *Cluster) finish(repeatCommand string) {
 
 	c.sim.StopFaults()
 	clusters.Delete(c.domain)
-
-	c.mu.Lock()
-	ownClients, clients := c.ownClients, c.clients
-	c.clients = map[string]*client{}
-	c.mu.Unlock()
-	for _, x := range ownClients {
-		_ = x.Close() // fails if the test has closed it
-	}
-	for _, x := range clients {
-		_ = x.conn.Close() // likewise
-	}
-
+	c.closeClients()
 	c.sim.Close()
 	if c.ports != nil {
 		if err := c.ports.Close(); err != nil {
 			c.t.Errorf("etcdtest: %v", err)
 		}
+	}
+}
+
+func (c *Cluster) closeClients() {
+	c.mu.Lock()
+	ownClients, clients := c.ownClients, c.clients
+	c.clients = map[string]*client{}
+	c.mu.Unlock()
+
+	for _, x := range ownClients {
+		_ = x.Close() // fails if the test has closed it
+	}
+	for _, x := range clients {
+		_ = x.conn.Close() // likewise
 	}
 }
 
@@ -155,7 +177,11 @@ func (c *Cluster) Check() {
 
 // result checks the run so far. A failure has no reason if the test's own output explains it.
 func (c *Cluster) result() inject.Result {
-	r := c.sim.Result()
+	r := inject.Result{Outcome: seedtest.Outcome{Verdict: seedtest.Passed}}
+	if c.sim != nil {
+		r = c.sim.Result()
+	}
+
 	if c.t.Skipped() {
 		r.Raise(seedtest.Untested, "the test was skipped")
 	}
@@ -171,13 +197,13 @@ func (c *Cluster) result() inject.Result {
 // Hash returns a hash of everything that has happened in the cluster. In a bubble of testing/synctest, the same test
 // has the same hash each time, unless the program itself behaves differently.
 func (c *Cluster) Hash() (hash uint64) {
-	c.sim.Observe(func(w *raftsim.World) { hash = w.Hash() })
+	c.simulation("Hash").Observe(func(w *raftsim.World) { hash = w.Hash() })
 	return hash
 }
 
 // Scenario returns a scenario that repeats the run so far without the program, for castaway run or the playground.
 func (c *Cluster) Scenario() (string, error) {
 	var text strings.Builder
-	err := c.sim.WriteScenario(&text)
+	err := c.simulation("Scenario").WriteScenario(&text)
 	return text.String(), err
 }

@@ -34,10 +34,11 @@ import (
 // [scenario language]: https://github.com/castaway-kv/castaway/blob/main/docs/reference/scenario.md
 func (c *Cluster) Do(command string) {
 	c.t.Helper()
+	sim := c.simulation("Do")
 	for c.joined.Load() < c.numClients.Load() { // so that a client can be named before its first request
-		_ = c.sim.Join(fmt.Sprint("c", c.joined.Add(1))) // if it fails, so does Exec
+		_ = sim.Join(fmt.Sprint("c", c.joined.Add(1))) // if it fails, so does Exec
 	}
-	if err := c.sim.Choose(command); err != nil {
+	if err := sim.Choose(command); err != nil {
 		c.t.Fatalf("etcdtest: %s: %v", command, err)
 	}
 }
@@ -48,6 +49,11 @@ func (c *Cluster) Do(command string) {
 //
 // A fault of the kinds faults.Permanent remains, because a program must recover in spite of it.
 func (c *Cluster) WaitForFaults() {
+	if c.exploration != nil {
+		c.exploration.WaitForFaults()
+		return
+	}
+
 	c.sim.WaitForFaults()
 	c.reconnectClients()
 }
@@ -82,6 +88,11 @@ func (c *Cluster) Eventually(limit time.Duration, check func(context.Context) er
 // A call before the first client is created tells Run that the test wants no random faults.
 func (c *Cluster) EndFaults() {
 	c.t.Helper()
+	if c.exploration != nil {
+		c.exploration.EndFaults()
+		return
+	}
+
 	if c.numClients.Load() == 0 {
 		c.sim.NeedsFaults.Store(false)
 	}
@@ -95,11 +106,19 @@ func (c *Cluster) EndFaults() {
 // fail; only the watches of ReliableClient continue. If the cluster is unavailable, Compact waits for up to ten
 // seconds, and then does nothing.
 func (c *Cluster) Compact() {
+	if c.exploration != nil {
+		c.exploration.Compact()
+		return
+	}
 	_ = c.sim.Choose("compact") // it returns no error
 }
 
 // ExpireLease revokes a lease, as if it had not been kept alive. It waits like Compact, and does nothing if the lease
 // does not exist.
 func (c *Cluster) ExpireLease(id clientv3.LeaseID) {
+	if c.exploration != nil {
+		c.exploration.Do(kv.LeaseRevokeRequest{ID: kv.LeaseID(id)})
+		return
+	}
 	_ = c.sim.ExpireLease(kv.LeaseID(id)) // a fault that can't be applied is no failure
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"github.com/castaway-kv/castaway/internal/etcdtest/explore"
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -14,10 +15,10 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Option configures Run or New.
+// Option configures Run, Explore or New.
 type Option func(*settings) error
 
-// settings holds the values of the Options passed to Run or New.
+// settings holds the values of the Options passed to Run, Explore or New.
 type settings struct {
 	members, seeds int
 	// seed determines the sequence of random faults.
@@ -34,6 +35,15 @@ type settings struct {
 	inProcess bool
 	// scenario, if set, provides the whole configuration of the cluster.
 	scenario *scenario.Scenario
+
+	// The rest concerns only Explore. maxSchedules is 0 for the default.
+	maxFaults, maxSchedules int
+	maxStall                time.Duration
+	noReduction             bool
+}
+
+func (s *settings) bounds() explore.Bounds {
+	return explore.Bounds{Faults: s.maxFaults, Stall: s.maxStall, Skip: s.skip}
 }
 
 // applyOptions returns s with the options applied. It fails the test if they are invalid, or no cluster can work.
@@ -144,4 +154,46 @@ func Scenario(text string) Option {
 		s.scenario, err = scenario.Parse(text)
 		return err
 	}
+}
+
+// MaxFaults lets each schedule of Explore have up to n faults: timeouts, expired leases and compactions. The default is 1.
+func MaxFaults(n int) Option {
+	return func(s *settings) error {
+		s.maxFaults = n
+		return checkAtLeast("MaxFaults", n, 0)
+	}
+}
+
+// MaxStall lets one request or watch event in each schedule of Explore stall for up to d, while time passes for the other
+// clients. The default is three seconds, and 0 turns stalls off.
+func MaxStall(d time.Duration) Option {
+	return func(s *settings) error {
+		s.maxStall = d
+		return checkAtLeast("MaxStall", d, 0)
+	}
+}
+
+// MaxSchedules ends the search of Explore after n schedules. The default is 10,000, or 1,000 with -short. The flags
+// -castaway.schedules and -castaway.for take precedence.
+func MaxSchedules(n int) Option {
+	return func(s *settings) error {
+		s.maxSchedules = n
+		return checkAtLeast("MaxSchedules", n, 2)
+	}
+}
+
+// WithoutReduction makes Explore also run the orders that make no difference to any client. That is needed if a verdict
+// depends on memory in which several clients record their order, such as a common log.
+func WithoutReduction() Option {
+	return func(s *settings) error {
+		s.noReduction = true
+		return nil
+	}
+}
+
+func checkAtLeast[N int | time.Duration](option string, n, minimum N) error {
+	if n < minimum {
+		return fmt.Errorf("%s(%v): expected at least %v", option, n, minimum)
+	}
+	return nil
 }

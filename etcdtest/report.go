@@ -73,7 +73,7 @@ func (r *runner) shrink(failure *result) (shrunk *seedtest.Shrunk[*result], dive
 		}
 	}
 	if shrunk.IsFlaky() {
-		return shrunk, describeDivergence(shrunk.Smallest.scenario, repeat().scenario)
+		return shrunk, describeDivergence(actionLines(shrunk.Smallest.scenario), actionLines(repeat().scenario))
 	}
 	return shrunk, ""
 }
@@ -93,9 +93,8 @@ func (r *runner) shrinkInRealTime(failure *result) *seedtest.Shrunk[*result] {
 	}.Shrink(context.Background(), failure)
 }
 
-// describeDivergence describes the first action in which two scenarios differ.
-func describeDivergence(first, second string) string {
-	a, b := actionLines(first), actionLines(second)
+// describeDivergence describes the first line in which two runs differ. It returns "" if there is none.
+func describeDivergence(a, b []string) string {
 	for i := range min(len(a), len(b)) {
 		if a[i] != b[i] {
 			return fmt.Sprintf("The first difference:\n    %s\n    %s\n", a[i], b[i]) +

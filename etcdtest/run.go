@@ -45,11 +45,7 @@ func Run(t *testing.T, test func(t *testing.T, cluster *Cluster), options ...Opt
 	}
 
 	r := &runner{t: t, test: test, settings: s, call: gotest.IdentifyCall(t)}
-	if ownTask != nil {
-		// This is a child process. It runs its seed in one call of Run, and skips all others.
-		if ownTask.Call == r.call && !ownTask.NoSeed {
-			runChild(t, test, &s)
-		}
+	if r.serveParent() {
 		return
 	}
 
@@ -63,7 +59,7 @@ func Run(t *testing.T, test func(t *testing.T, cluster *Cluster), options ...Opt
 			return r.spawn(x.task, seedtest.Selection{})
 		})
 	}
-	if !*isolateFlag || r.needsSameProcess() {
+	if !*isolateFlag || r.needsSameProcess(r.suite.Results()) {
 		r.runInThisProcess()
 	}
 
@@ -86,6 +82,15 @@ type runner struct {
 	// longest is the real time of the slowest seed so far. finished counts the seeds, and stalls those that stalled.
 	longest          time.Duration
 	finished, stalls int
+}
+
+// serveParent reports whether this is a child process. It does its task in one call of Run or Explore, and skips all
+// others.
+func (r *runner) serveParent() bool {
+	if ownTask != nil && ownTask.Call == r.call && !ownTask.NoSeed {
+		runChild(r.t, r.test, &r.settings)
+	}
+	return ownTask != nil
 }
 
 // runIsolated runs each seed in a child process, and then those that have stalled in real time.
@@ -208,11 +213,11 @@ func (r *runner) endSubtest(t *testing.T, x *result) {
 	}
 }
 
-// needsSameProcess reports whether the code around Run has failed in a child process, and logs that.
-func (r *runner) needsSameProcess() bool {
+// needsSameProcess reports whether the code around Run has failed in one of the child processes, and logs that.
+func (r *runner) needsSameProcess(children []*result) bool {
 	r.t.Helper()
 	// A child that runs no seed finds out what would happen in this process.
-	all := slices.Concat([]*result{r.spawn(task{NoSeed: true}, nil)}, r.suite.Results())
+	all := slices.Concat([]*result{r.spawn(task{NoSeed: true}, nil)}, children)
 	i := slices.IndexFunc(all, func(x *result) bool { return x.failsAroundRun })
 	switch {
 	case i < 0:

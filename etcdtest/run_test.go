@@ -37,11 +37,12 @@ import (
 
 var runSubjects = flag.Bool("subjects", false, "run TestSubject, whose subtests fail on purpose")
 
-// subject is a test that uses Run, with the verdict that it must get.
+// subject is a test that uses Run or Explore, with the verdict that it must get.
 type subject struct {
-	test    func(*testing.T, *etcdtest.Cluster)
-	options []etcdtest.Option
-	flags   []string
+	test     func(*testing.T, *etcdtest.Cluster)
+	explores bool
+	options  []etcdtest.Option
+	flags    []string
 	// after, if not nil, runs after Run.
 	after func(*testing.T)
 	fails bool
@@ -588,7 +589,11 @@ func TestSubject(t *testing.T) {
 	}
 	for name, s := range subjects {
 		t.Run(name, func(t *testing.T) {
-			if etcdtest.Run(t, s.test, append([]etcdtest.Option{etcdtest.Seeds(3)}, s.options...)...); s.after != nil {
+			run := etcdtest.Run
+			if s.explores {
+				run = etcdtest.Explore
+			}
+			if run(t, s.test, append([]etcdtest.Option{etcdtest.Seeds(3)}, s.options...)...); s.after != nil {
 				s.after(t)
 			}
 		})

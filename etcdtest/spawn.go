@@ -15,9 +15,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/castaway-kv/castaway/etcdtest/internal/stall"
+	"github.com/castaway-kv/castaway/internal/etcdtest/explore"
 	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/etcdtest/stall"
 	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
@@ -33,7 +34,10 @@ type result struct {
 	text string
 	// scenario is "" if the run was not saved.
 	scenario string
-	// output is what the seed has printed and logged. outsideOutput is what the process has printed besides.
+	// traces are those of the schedules that have passed, and steps what task.Describe has recorded.
+	traces []explore.Trace
+	steps  []explore.Step
+	// output is what the seed, or the last schedule, has printed and logged. outsideOutput is what the process has printed besides.
 	output, outsideOutput string
 	// failsAroundRun is set if the seed has not failed, but the test in the child has, or has not called Run.
 	failsAroundRun bool
@@ -71,11 +75,14 @@ func (r *runner) spawn(t task, only seedtest.Selection) *result {
 		return x
 	}
 
-	x.readRecords()
+	numBegun := x.readRecords()
 	x.interpret(string(output.Bytes()), command.ProcessState)
 	if x.ending != completed && x.Verdict != seedtest.Bug { // the output explains more than the child could
 		x.Verdict, x.Reason = x.ending.verdict(), x.text
 		x.Signature = append(x.Signature, string(x.ending))
+	}
+	if x.Verdict != seedtest.Passed && len(x.traces) > 0 {
+		x.traces = x.traces[:numBegun-1] // the last schedule may have panicked after it had written its trace
 	}
 	return x
 }
@@ -111,8 +118,9 @@ func (r *runner) command(t *task, only seedtest.Selection) *exec.Cmd {
 	return command
 }
 
-// readRecords reads the files of the child. They may be missing or incomplete.
-func (x *result) readRecords() {
+// readRecords reads the files of the child. They may be missing or incomplete. It returns how many schedules have
+// begun.
+func (x *result) readRecords() (numBegun int) {
 	text, _ := os.ReadFile(filepath.Join(x.task.Dir, recordsFile))
 	for decoder := json.NewDecoder(bytes.NewReader(text)); ; {
 		var r record
@@ -123,9 +131,18 @@ func (x *result) readRecords() {
 		if r.Ending != unreached {
 			x.ending, x.text = r.Ending, r.Text
 		}
+		if r.Ending == crashed {
+			numBegun++
+		}
 		x.Narrative = cmp.Or(r.Narrative, x.Narrative)
 		if r.Fault != nil {
 			x.Faults = append(x.Faults, *r.Fault)
+		}
+		if r.Trace != nil {
+			x.traces = append(x.traces, *r.Trace)
+		}
+		if r.Step != nil {
+			x.steps = append(x.steps, *r.Step)
 		}
 		if r.Result != nil {
 			x.Result = *r.Result
@@ -134,6 +151,7 @@ func (x *result) readRecords() {
 
 	text, _ = os.ReadFile(filepath.Join(x.task.Dir, scenarioFile))
 	x.scenario = string(text)
+	return numBegun
 }
 
 var (
@@ -153,6 +171,7 @@ func (x *result) interpret(output string, state *os.ProcessState) {
 		before, inside = "", output
 	}
 	inside, after, ended := strings.Cut(inside, endMarker)
+	inside = inside[max(strings.LastIndex(inside, scheduleMarker), 0):]
 	x.outsideOutput = cleanOutput(before + after)
 
 	lastPanic, panicked := goruntime.LastPanic(inside)
@@ -210,6 +229,8 @@ func (x *result) interpretPanic(p goruntime.Panic) {
 		x.ending = stalled
 		x.text = "the test calls a method of testing.T that virtual time lacks (" + p.Message +
 			"); call t.Run and t.Parallel around etcdtest.Run, not inside"
+	case p.Message == "wait already in progress" && len(x.task.Schedules) > 0:
+		x.ending, x.text = undecided, "the test calls synctest.Wait, which Explore needs for itself; sleep instead"
 	case p.CrossesBubble(): // for example, a goroutine from init has used a channel of the bubble
 		x.ending, x.text = stalled, "a goroutine from outside the test takes part ("+p.Message+")"
 	}

@@ -19,12 +19,21 @@ import (
 )
 
 var (
-	wrong  = flag.Bool("wrong", false, "test the wrong programs")
-	update = flag.Bool("update", false, "write what tests print into the guide")
+	wrong   = flag.Bool("wrong", false, "test the wrong programs")
+	explore = flag.Bool("explore", false, "use Explore instead of Run")
+	update  = flag.Bool("update", false, "write what tests print into the guide")
 )
 
-// seeds keeps the tests short. Use -castaway.seeds for more.
-var seeds = etcdtest.Seeds(10)
+// check runs a test with a few seeds, or with -explore under a few schedules. -castaway.seeds and -castaway.schedules
+// select more.
+func check(t *testing.T, test func(*testing.T, *etcdtest.Cluster)) {
+	t.Helper()
+	if *explore {
+		etcdtest.Explore(t, test, etcdtest.MaxSchedules(500))
+	} else {
+		etcdtest.Run(t, test, etcdtest.Seeds(10))
+	}
+}
 
 // choose returns the program to test.
 func choose[F any](wrongOne, rightOne F) F {
@@ -35,7 +44,7 @@ func choose[F any](wrongOne, rightOne F) F {
 }
 
 func TestSeats(t *testing.T) {
-	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
+	check(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		client := cluster.Client()
 		for seat := range 30 {
 			if booked, err := programs.Book(t.Context(), client, fmt.Sprint("seat/", seat), "ann"); !booked || err != nil {
@@ -43,12 +52,12 @@ func TestSeats(t *testing.T) {
 			}
 			time.Sleep(time.Second)
 		}
-	}, seeds)
+	})
 }
 
 func TestCounter(t *testing.T) {
 	add := choose(programs.AddBlindly, programs.Add)
-	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
+	check(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		var done, unknown atomic.Int64
 		inParallel(3, func(int) {
 			client := cluster.Client()
@@ -64,12 +73,12 @@ func TestCounter(t *testing.T) {
 		if n := finalNumber(t, cluster, "n"); n < done.Load() || n > done.Load()+unknown.Load() {
 			t.Errorf("%d additions succeeded, %d may have, and the counter is %d", done.Load(), unknown.Load(), n)
 		}
-	}, seeds)
+	})
 }
 
 func TestRetry(t *testing.T) {
 	sell := choose(programs.SellAtLeastOnce, programs.SellOnce)
-	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
+	check(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		inParallel(2, func(counter int) {
 			client := cluster.Client()
 			for i := range 20 {
@@ -82,12 +91,12 @@ func TestRetry(t *testing.T) {
 		if n := finalNumber(t, cluster, "sold"); n != 40 {
 			t.Errorf("40 tickets are sold, and %d are counted", n)
 		}
-	}, seeds)
+	})
 }
 
 func TestLock(t *testing.T) {
 	write := choose(programs.WriteLocked, programs.WriteFenced)
-	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
+	check(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		inParallel(3, func(int) {
 			client := cluster.Client()
 			for range 4 {
@@ -95,12 +104,12 @@ func TestLock(t *testing.T) {
 				time.Sleep(time.Second)
 			}
 		})
-	}, seeds)
+	})
 }
 
 func TestCache(t *testing.T) {
 	follow := choose((*programs.Cache).FollowOnce, (*programs.Cache).Follow)
-	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
+	check(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		cache := &programs.Cache{Client: cluster.Client(), Prefix: "config/"}
 		ctx, cancel := context.WithCancel(t.Context())
 		var following sync.WaitGroup
@@ -128,12 +137,12 @@ func TestCache(t *testing.T) {
 		})
 		cancel()
 		following.Wait()
-	}, seeds)
+	})
 }
 
 func TestLeader(t *testing.T) {
 	number := choose(programs.IssueInvoicesBlindly, programs.IssueInvoices)
-	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
+	check(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		ctx, cancel := context.WithTimeout(t.Context(), 40*time.Second)
 		defer cancel()
 		var mu sync.Mutex
@@ -152,12 +161,12 @@ func TestLeader(t *testing.T) {
 				time.Sleep(100 * time.Millisecond)
 			}
 		})
-	}, seeds)
+	})
 }
 
 func TestRegistration(t *testing.T) {
 	register := choose(programs.RegisterOnce, programs.Register)
-	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
+	check(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		client := cluster.Client()
 		ctx, cancel := context.WithCancel(t.Context())
 		var registered sync.WaitGroup
@@ -174,12 +183,15 @@ func TestRegistration(t *testing.T) {
 		})
 		cancel()
 		registered.Wait()
-	}, seeds)
+	})
 }
 
 func TestToken(t *testing.T) {
+	if *explore {
+		t.Skip("Explore has no users")
+	}
 	put := choose((*programs.Account).PutWithFirstToken, (*programs.Account).Put)
-	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
+	check(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		cluster.AddUser("sensor", "secret", "sensors/")
 		account := &programs.Account{Client: cluster.Client(), User: "sensor", Password: "secret"}
 		for range 20 {
@@ -187,7 +199,7 @@ func TestToken(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 		cluster.Eventually(time.Minute, func(ctx context.Context) error { return put(account, ctx, "sensors/door", "open") })
-	}, seeds)
+	})
 }
 
 // inParallel calls do concurrently n times, and waits for all calls.

@@ -84,7 +84,7 @@ type activity struct {
 	watches map[string]openWatch
 	// hasChangedUsers is set once anybody has tried to change users or roles.
 	hasChangedUsers bool
-	// watchesNeighbour is set once anybody has requested a watch that covers neighbourKey.
+	// watchesNeighbour is set once anybody has requested a watch that covers NeighbourKey.
 	watchesNeighbour bool
 
 	traffic Traffic

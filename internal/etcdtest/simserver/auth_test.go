@@ -174,7 +174,7 @@ func TestOwnRequestsWithoutUsers(t *testing.T) {
 		must(t, c.Exec("pass-revisions"))
 		var saved strings.Builder
 		must(t, c.WriteScenario(&saved))
-		if text := saved.String(); !strings.Contains(text, neighbourKey) || strings.Contains(text, "--full-access") {
+		if text := saved.String(); !strings.Contains(text, NeighbourKey) || strings.Contains(text, "--full-access") {
 			t.Errorf("want anonymous requests:\n%s", text)
 		}
 	})

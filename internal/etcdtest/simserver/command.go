@@ -153,16 +153,16 @@ func (c *Cluster) hasClient(name string) bool {
 	return c.clients[name] != nil
 }
 
-// neighbourKey is the key of an imaginary program that shares the cluster.
-const neighbourKey = "~castaway/neighbour"
+// NeighbourKey is the key of an imaginary program that shares the cluster.
+const NeighbourKey = "~castaway/neighbour"
 
 // passRevisions executes "pass-revisions". It does nothing if a watch could see it, and might not expect foreign keys.
 func (c *Cluster) passRevisions() {
 	var isWatched bool
 	c.Observe(func(*raftsim.World) { isWatched = c.activity.watchesNeighbour })
 	if !isWatched {
-		_ = c.Operate(kv.PutRequest{Key: neighbourKey}) // if it fails, fewer revisions pass
-		_ = c.Operate(kv.DeleteRangeRequest{Span: kv.Span{Key: neighbourKey}})
+		_ = c.Operate(kv.PutRequest{Key: NeighbourKey}) // if it fails, fewer revisions pass
+		_ = c.Operate(kv.DeleteRangeRequest{Span: kv.Span{Key: NeighbourKey}})
 	}
 }
 

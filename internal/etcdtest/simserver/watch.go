@@ -279,7 +279,7 @@ func (s *watchStream) Create(r watch.CreateRequest) {
 	s.submit(fmt.Sprintf("watch %+v %d", r, x.id), func(at unit.Time) {
 		text := "watch " + kv.Quote(r.Key) // without the revision, which may differ each time in a storm
 		a := &s.cluster.activity
-		a.watchesNeighbour = a.watchesNeighbour || r.Contains(neighbourKey)
+		a.watchesNeighbour = a.watchesNeighbour || r.Contains(NeighbourKey)
 		if client != Reliable {
 			a.traffic.Calls++
 			a.traffic.Work++

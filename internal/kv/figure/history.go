@@ -2,6 +2,7 @@ package figure
 
 import (
 	"cmp"
+	_ "embed" // for HistoryStyle
 	"fmt"
 	"slices"
 	"strconv"
@@ -11,6 +12,11 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/mvcc"
 )
+
+// HistoryStyle is the style sheet of a History, in the playground and in reports.
+//
+//go:embed history.css
+var HistoryStyle string
 
 // History is a schedule. Time runs down, requests come from the sides, and the revisions are in the middle.
 type History struct {
@@ -112,6 +118,8 @@ func (s Step) Row() Row {
 		timeout("the request is lost")
 	case move.Delay:
 		timeout("the request is delayed")
+	case move.StallResponse:
+		row.Title = "with a slow response:"
 	case move.Arrive:
 		row.Title, row.Response = "arrives late:", s.Client+" doesn’t know"
 	case move.Expire:

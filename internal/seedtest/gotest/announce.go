@@ -7,11 +7,11 @@ import (
 	"testing"
 )
 
-// announce prints a line that must be seen although the test passes.
+// Announce prints a line that must be seen although the test passes.
 //
 // Without -v, go test omits the log of such a test, and if it is given packages, all their output. So the line goes to
 // the standard error of the go command itself, where the system allows that.
-func announce(t testing.TB, text string) {
+func Announce(t testing.TB, text string) {
 	t.Helper()
 	if testing.Verbose() {
 		t.Log(text)

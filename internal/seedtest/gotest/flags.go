@@ -26,11 +26,14 @@ func init() {
 		"etcdtest, rafttest: with -castaway.seed, inject only the faults with these `numbers`, such as 2,5, or none")
 }
 
-// SingleSeed returns the value of -castaway.seed, and whether that flag is set.
-func SingleSeed() (seed uint64, ok bool) {
-	flag.Visit(func(f *flag.Flag) { ok = ok || f.Name == "castaway.seed" })
-	return *seedFlag, ok
+// IsSet reports whether the named flag is on the command line.
+func IsSet(name string) (ok bool) {
+	flag.Visit(func(f *flag.Flag) { ok = ok || f.Name == name })
+	return ok
 }
+
+// SingleSeed returns the value of -castaway.seed, and whether that flag is set.
+func SingleSeed() (seed uint64, ok bool) { return *seedFlag, IsSet("castaway.seed") }
 
 // readPlan returns the seeds that the flags and the environment select. count is the test's own number of seeds.
 //

@@ -35,21 +35,28 @@ func DefaultSeeds(n int) int {
 	return n
 }
 
-// NewSuite returns a suite of the seeds from 0 to count-1, unless flags or the environment select others. It fails the
-// test if there would be no seed, because an empty test must not pass.
-func NewSuite[R seedtest.Result](t testing.TB, count int) *seedtest.Suite[R] {
+// ReadPlan returns what the flags and the environment select, and fails the test if they are invalid. count is the
+// test's own number of seeds.
+func ReadPlan(t testing.TB, count int) seedtest.Plan {
 	t.Helper()
 	plan, err := readPlan(count)
 	if err != nil {
 		t.Fatal("castaway: ", err)
 	}
+	return plan
+}
 
+// NewSuite returns a suite of the seeds from 0 to count-1, unless flags or the environment select others. It fails the
+// test if there would be no seed, because an empty test must not pass.
+func NewSuite[R seedtest.Result](t testing.TB, count int) *seedtest.Suite[R] {
+	t.Helper()
+	plan := ReadPlan(t, count)
 	if plan.IsRandom {
 		// go test asks for this log only if it is going to cache the result.
 		if f := flag.Lookup("test.testlogfile"); f != nil && f.Value.String() != "" {
 			t.Fatal("castaway: go test would cache the result of random seeds: add -count=1")
 		}
-		announce(t, fmt.Sprint("castaway: the random first seed is ", plan.First))
+		Announce(t, fmt.Sprint("castaway: the random first seed is ", plan.First))
 	}
 
 	suite := seedtest.NewSuite[R](plan)
@@ -77,7 +84,7 @@ func Conclude[R seedtest.Result](t *testing.T, harness string, suite *seedtest.S
 	switch {
 	case c.Verdict == seedtest.Passed:
 		for _, warning := range c.Warnings {
-			announce(t, harness+": warning: "+warning)
+			Announce(t, harness+": warning: "+warning)
 		}
 	case !c.Verdict.IsFailure() && len(suite.Results()) > 0: // go test -run can exclude all seeds
 		t.Errorf("%s: %s", harness, c.Reason)

@@ -4,6 +4,8 @@ package stall
 import (
 	"context"
 	"fmt"
+	"path"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -128,6 +130,39 @@ func Waiting(function string) (lines []string) {
 		lines = append(lines, "another goroutine: "+line)
 	}
 	return lines
+}
+
+// Caller returns the innermost line of the program in the calling goroutine, or "" if there is none.
+func Caller() string {
+	var g goruntime.Goroutine
+	counters := make([]uintptr, 64)
+	for frames, more := runtime.CallersFrames(counters[:runtime.Callers(1, counters)]), true; more; {
+		var f runtime.Frame
+		f, more = frames.Next()
+		g.Frames = append(g.Frames, goruntime.Frame{Function: f.Function, File: f.File, Line: f.Line})
+	}
+	return fileAndLine(g)
+}
+
+// WatchCaller is like Caller, for a request that clientv3 sends on behalf of a goroutine that is in its method Watch. If
+// there are several, it names them all.
+func WatchCaller() string {
+	var lines []string
+	all, _ := goruntime.Goroutines() // without stacks, there is no line
+	for _, g := range all {
+		if g.Calls(etcdClient + "v3.(*watcher).Watch") {
+			lines = append(lines, fileAndLine(g))
+		}
+	}
+	slices.Sort(lines)
+	return strings.Join(slices.Compact(lines), " or ")
+}
+
+func fileAndLine(g goruntime.Goroutine) string {
+	if f, ok := ProgramFrame(g); ok {
+		return fmt.Sprint(path.Base(f.File), ":", f.Line)
+	}
+	return ""
 }
 
 // locations returns the innermost lines of the program in the goroutines that match, sorted and without duplicates.

@@ -1,0 +1,97 @@
+package etcdtest
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/etcdtest/explore"
+	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
+)
+
+// conclude reports the result of a search in which no schedule has failed.
+func (e *explorer) conclude() {
+	e.t.Helper()
+	s := e.schedules
+	switch {
+	case s.Diverged > 0:
+		e.t.Errorf("etcdtest: there is no verdict: in %d of %d schedules, the program has not repeated what it did in "+
+			"the same steps before. No other has failed.\n%s", s.Diverged, s.Finished, e.findDivergence(s.FirstDiverged))
+	case !s.HasChoices():
+		e.t.Error("etcdtest: nothing was explored: there is only one schedule. Allow faults, or run clients concurrently")
+	case !s.IsComplete():
+		gotest.Announce(e.t, "etcdtest: warning: "+s.FormatPass(e.settings.bounds()))
+		e.t.Log(s.FormatCoverage())
+	default:
+		e.t.Log("etcdtest: " + s.FormatPass(e.settings.bounds()) + "\n" + s.FormatCoverage())
+	}
+}
+
+// reportReplay reports the result of the schedule that -castaway.schedule selects.
+func (e *explorer) reportReplay(x *result) {
+	e.t.Helper()
+	switch {
+	case x.Verdict != seedtest.Passed:
+		e.reportSchedule("this schedule", scheduleFlag, x)
+	case x.traces[0].HasDiverged:
+		e.t.Errorf("etcdtest: there is no verdict: the program has no schedule %v. Has it changed?", scheduleFlag)
+	default:
+		gotest.Announce(e.t, fmt.Sprintf("etcdtest: the schedule %v passed; no other was tried.", scheduleFlag))
+	}
+}
+
+// describe runs a schedule alone in a new process, and records its steps.
+func (e *explorer) describe(schedule explore.Schedule) *result {
+	return e.spawn(task{Schedules: []explore.Schedule{schedule}, Describe: true}, nil)
+}
+
+// findDivergence repeats a schedule a few times, and says where two of its runs begin to differ.
+func (e *explorer) findDivergence(schedule explore.Schedule) (text string) {
+	schedule.State = 0 // so that all runs try to follow it
+	lines := func() (list []string) {
+		for _, step := range e.describe(schedule).steps {
+			list = append(list, step.String())
+		}
+		return list
+	}
+
+	first := lines()
+	for i := 0; i < 20 && text == ""; i++ {
+		text = describeDivergence(first, lines())
+	}
+	return cmp.Or(text, "Does it have global state, or depend on the order in which goroutines run?")
+}
+
+// reportSchedule fails the test with the steps of a schedule that has had the result first.
+func (e *explorer) reportSchedule(name string, schedule explore.Schedule, first *result) {
+	e.t.Fail()
+	x := e.describe(schedule)
+
+	departures := english.Count(len(schedule.Departures), "departure")
+	page := explore.Page{
+		Test: e.t.Name(), Output: strings.TrimRight(x.output+x.Reason, "\n"), Steps: x.steps,
+		Verdict: fmt.Sprintf("The program fails in %s, with %s from the default order:", name, departures),
+		Command: gotest.Command(e.t.Name(), "-castaway.schedule="+schedule.String()),
+	}
+	switch {
+	case x.Verdict != first.Verdict:
+		page.Verdict = fmt.Sprintf("There is no verdict: %s does not repeat (first: %v; alone: %v). Does the program "+
+			"have global state, or depend on the order of goroutines? The first time:",
+			name, first.Verdict, x.Verdict)
+		page.Output = first.output + first.Reason
+	case x.Verdict != seedtest.Failed:
+		page.Verdict = "There is no verdict, because of " + name + ":"
+	}
+
+	text := page.Verdict + "\n"
+	for line := range strings.Lines(page.Output + "\n") {
+		text += "    " + line
+	}
+	if len(x.steps) > 0 {
+		text += "What happened (* is a departure):\n" + explore.FormatSteps(x.steps)
+		text += "To see it: " + gotest.SaveReport(e.t, ".html", page.HTML()) + "\n"
+	}
+	fmt.Fprintln(e.t.Output(), text+"To repeat it: "+page.Command) //nolint:errcheck // a log
+}

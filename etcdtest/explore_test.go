@@ -1,0 +1,390 @@
+package etcdtest_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand"
+	randv2 "math/rand/v2"
+	"os"
+	"regexp"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/client/v3/concurrency"
+	"go.uber.org/zap"
+	"google.golang.org/grpc"
+
+	"github.com/castaway-kv/castaway/etcdtest"
+	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"github.com/castaway-kv/castaway/etcdtest/internal/programs"
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
+)
+
+type test = func(*testing.T, *etcdtest.Cluster)
+
+// onlyOrders leaves no move but the choice of the next message.
+var onlyOrders = []etcdtest.Option{etcdtest.MaxFaults(0), etcdtest.MaxStall(0)}
+
+func concurrently(functions ...func()) {
+	var all sync.WaitGroup
+	for _, f := range functions {
+		all.Go(f)
+	}
+	all.Wait()
+}
+
+func get(t *testing.T, client *clientv3.Client, key string) (value string, revision int64) {
+	r := retry(func() (*clientv3.GetResponse, error) { return client.Get(t.Context(), key) })
+	if r.Count > 0 {
+		value = string(r.Kvs[0].Value)
+	}
+	return value, r.Header.Revision
+}
+
+func set(t *testing.T, client *clientv3.Client, key, value string) {
+	retry(func() (*clientv3.PutResponse, error) { return client.Put(t.Context(), key, value) })
+}
+
+// addTwice adds 1 to a counter in each of two goroutines.
+func addTwice(add func(context.Context, *clientv3.Client, string) error, sharesClient bool) test {
+	return func(t *testing.T, cluster *etcdtest.Cluster) {
+		shared := cluster.Client()
+		var added atomic.Int64
+		once := func() {
+			client := shared
+			if !sharesClient {
+				client = cluster.Client()
+			}
+			if add(t.Context(), client, "n") == nil {
+				added.Add(1)
+			}
+		}
+		concurrently(once, once)
+
+		if n, _ := get(t, cluster.ReliableClient(), "n"); n < fmt.Sprint(added.Load()) {
+			t.Errorf("an update is lost")
+		}
+	}
+}
+
+// lockTwice lets two clients take a mutex twice each. Its Unlock deletes the key by name, even that of a later Lock.
+func lockTwice(isWrong bool) test {
+	return func(t *testing.T, cluster *etcdtest.Cluster) {
+		var holders atomic.Int64
+		work := func() {
+			client := cluster.Client()
+			session := retry(func() (*concurrency.Session, error) { return concurrency.NewSession(client) })
+			for range 2 {
+				m := concurrency.NewMutex(session, "lock")
+				retry(func() (any, error) { return nil, m.Lock(t.Context()) })
+				if holders.Add(1) > 1 {
+					t.Error("two clients hold the lock")
+				}
+				time.Sleep(200 * time.Millisecond)
+				holders.Add(-1)
+
+				retry(func() (any, error) {
+					if isWrong {
+						return nil, m.Unlock(t.Context())
+					}
+					return client.Txn(t.Context()).If(m.IsOwner()).Then(clientv3.OpDelete(m.Key())).Commit()
+				})
+			}
+		}
+		concurrently(work, work)
+	}
+}
+
+// awaitKey waits for a key that another client writes. It leaves out the given part of the right way.
+func awaitKey(without string) test {
+	return func(t *testing.T, cluster *etcdtest.Cluster) {
+		reader, writer := cluster.Client(), cluster.Client()
+		concurrently(func() {
+			for {
+				value, revision := get(t, reader, "ready")
+				if value != "" {
+					return
+				}
+				if without == "revision" {
+					revision = -1
+				}
+				if r := <-reader.Watch(t.Context(), "ready", clientv3.WithRev(revision+1)); r.Err() != nil && without == "retry" {
+					t.Error(r.Err())
+				}
+			}
+		}, func() { set(t, writer, "ready", "yes") })
+	}
+}
+
+// touchLocked uses a resource right after it has got a lock, without another request or a pause.
+func touchLocked(t *testing.T, cluster *etcdtest.Cluster) {
+	work := func() {
+		client := cluster.Client()
+		lease := retry(func() (*clientv3.LeaseGrantResponse, error) { return client.Grant(t.Context(), 60) })
+		r, err := client.Txn(t.Context()).If(clientv3.Compare(clientv3.Version("lock"), "=", 0)).
+			Then(clientv3.OpPut("lock", "", clientv3.WithLease(lease.ID))).Commit()
+		if err == nil && r.Succeeded {
+			cluster.Lock("file").Touch(r.Header.Revision)
+		}
+	}
+	concurrently(work, work)
+}
+
+// readInOrder fails in an order of two reads that only the memory of the test can tell from another.
+func readInOrder(t *testing.T, cluster *etcdtest.Cluster) {
+	var order string
+	reader := func(name string) func() {
+		client := cluster.Client()
+		return func() {
+			for _, key := range []string{"a", "b", "c", "d"} {
+				get(t, client, key)
+				orderMutex.Lock()
+				order += name
+				orderMutex.Unlock()
+			}
+		}
+	}
+	if concurrently(reader("1"), reader("2")); order == "21212121" {
+		t.Error("the readers have alternated")
+	}
+}
+
+var orderMutex sync.Mutex
+
+// putTwice is a correct program that calls each between its writes.
+func putTwice(each test) test {
+	return func(t *testing.T, cluster *etcdtest.Cluster) {
+		client := cluster.Client()
+		set(t, client, "k", "1")
+		each(t, cluster)
+		set(t, client, "k", "2")
+	}
+}
+
+var schedulesSeen atomic.Int64
+
+const noVerdict = "here is no verdict"
+
+var exploredSubjects = map[string]subject{
+	"lost-update": {
+		test: addTwice(programs.AddBlindly, false), fails: true, readsStacks: true,
+		want: []string{"with 1 departure", "an update is lost", `1\. c2: get n → no such key \(counter.go:\d+\)`, `\* +2\. c3: get n`},
+	},
+	"lost-update-in-one-client": {test: addTwice(programs.AddBlindly, true), fails: true, want: []string{"with 1 departure"}},
+	"compare-and-swap": {
+		test: addTwice(programs.Add, false),
+		want: []string{`All \d+ schedules with at most 1 fault and 1 stall of up to 3s passed`, "Never explored: "},
+	},
+	"compare-and-swap-in-one-client": {test: addTwice(programs.Add, true), want: []string{"All "}},
+	"stm": {want: []string{"All "}, options: onlyOrders, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		sell := func(ticket string) func() {
+			return func() { _ = programs.SellOnce(t.Context(), cluster.Client(), ticket) }
+		}
+		cluster.Client().Watch(t.Context(), "", clientv3.WithPrefix())
+		concurrently(sell("a"), sell("b"))
+	}},
+	"limit": {
+		test: addTwice(programs.Add, false), flags: []string{"-castaway.schedules=20", "-castaway.shard=1/2"},
+		want: []string{"warning: 20 schedules of shard 1/2 .* complete only up to 1 departure "},
+	},
+	"budget": {test: addTwice(programs.Add, false), flags: []string{"-castaway.for=1ns"}, want: []string{"warning: 1 schedule "}},
+	"retried-unlock": {
+		test: lockTwice(true), options: []etcdtest.Option{etcdtest.Without(faults.LeaseOutage)}, fails: true, slow: true,
+		want: []string{"two clients hold", `\*.*del lock/\w+ → timeout: the request is delayed`, `\*.*arrives late: del`},
+	},
+	"guarded-unlock": {
+		test: lockTwice(false), options: []etcdtest.Option{etcdtest.Without(faults.LeaseOutage), etcdtest.MaxSchedules(2500)},
+		slow: true, want: []string{"complete only up to 2 departures"},
+	},
+	"expired-lease": {test: lockTwice(false), fails: true, want: []string{`\*.*c1’s lease expires`}},
+	"stale-holder": {
+		test: touchLocked, fails: true, want: []string{"the lock was lost", "with a slow response", "lease expires"},
+	},
+	"watch-gap": {
+		test: awaitKey("revision"), fails: true, readsStacks: true,
+		want: []string{"has not ended after 25h", `c1: watch ready \(explore_test.go:\d+\)`},
+	},
+	"compacted-watch": {test: awaitKey("retry"), fails: true, want: []string{"has been compacted", `\*.* compacts`}},
+	"resumed-watch":   {test: awaitKey(""), want: []string{"All ", "compactions"}},
+	"lost-read": {fails: true, want: []string{"get k → timeout: the request is lost"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if _, err := cluster.Client().Get(ctx, "k"); err != nil {
+			t.Error(err)
+		}
+	}},
+	"two-faults": {options: []etcdtest.Option{etcdtest.MaxFaults(2)}, fails: true, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		if client := cluster.Client(); put(t, client) != nil && put(t, client) != nil {
+			t.Error("the retry has failed too")
+		}
+	}},
+	"one-fault-and-a-stall": {test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		attempt := func(client *clientv3.Client) error {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			_, err := client.Put(ctx, "k", "v")
+			return err
+		}
+		if client := cluster.Client(); attempt(client) != nil && attempt(client) != nil {
+			t.Error("the retry has failed too")
+		}
+	}},
+	"faults-end": {test: putTwice(func(t *testing.T, cluster *etcdtest.Cluster) {
+		client := cluster.Client()
+		cluster.Eventually(0, func(context.Context) error { return put(t, client) })
+		if value, _ := get(t, client, "k"); value != "v" {
+			t.Error("a write has arrived after the end of the faults")
+		}
+	})},
+	"order-in-memory": {
+		test: readInOrder, options: append([]etcdtest.Option{etcdtest.WithoutReduction()}, onlyOrders...), fails: true,
+	},
+	"spin-lock": {options: onlyOrders, want: []string{"All "}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		reader, writer := cluster.Client(), cluster.Client()
+		concurrently(func() {
+			for value := ""; value == ""; value, _ = get(t, reader, "ready") {
+			}
+		}, func() {
+			set(t, writer, "other", "")
+			time.Sleep(250 * time.Millisecond)
+			set(t, writer, "ready", "yes")
+		})
+	}},
+	"lease-and-compaction": {options: []etcdtest.Option{etcdtest.MaxFaults(0)}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		client := cluster.Client()
+		kept, _ := concurrency.NewSession(client, concurrency.WithTTL(10))
+		ended, _ := concurrency.NewSession(client, concurrency.WithTTL(10))
+		forgotten, _ := client.Grant(t.Context(), 10)
+		cluster.ExpireLease(ended.Lease())
+		<-ended.Done()
+		time.Sleep(time.Minute)
+		if r, _ := client.Leases(t.Context()); len(r.Leases) != 1 || r.Leases[0].ID != kept.Lease() {
+			t.Errorf("the leases are %v, after %v", r.Leases, forgotten.ID)
+		}
+
+		set(t, client, "k", "")
+		cluster.Compact()
+		if _, err := client.Get(t.Context(), "k", clientv3.WithRev(1)); !errors.Is(err, rpctypes.ErrCompacted) {
+			t.Error(err)
+		}
+		if r := <-client.Watch(t.Context(), "other", clientv3.WithProgressNotify()); !r.IsProgressNotify() {
+			t.Error(r)
+		}
+	}},
+	"library": {test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		client, err := clientv3.New(clientv3.Config{
+			Endpoints: cluster.Endpoints(), Username: "anna", Password: "secret", RejectOldCluster: true,
+			DialTimeout: time.Second, DialOptions: []grpc.DialOption{grpc.WithBlock()}, Logger: zap.NewNop(), //nolint:staticcheck // as many do
+		})
+		if err != nil || client.Sync(t.Context()) != nil {
+			t.Fatal(err)
+		}
+		set(t, client, "owner", fmt.Sprint(rand.Int())) //nolint:gosec // seeded
+		if _ = client.Close(); put(t, client) == nil {
+			t.Error("a closed client works")
+		}
+	}},
+	"global-state": {want: []string{"each schedule needs its own", "All "}, options: []etcdtest.Option{etcdtest.MaxStall(0)},
+		test: putTwice(func(*testing.T, *etcdtest.Cluster) {
+			if schedulesSeen.Add(1) > 1 {
+				panic("it is registered twice")
+			}
+		}),
+	},
+	"counts-schedules": {
+		test: putTwice(func(*testing.T, *etcdtest.Cluster) { schedulesSeen.Add(1) }),
+		after: func(t *testing.T) {
+			if schedulesSeen.Load() < 10 {
+				t.Error("the schedules were not counted")
+			}
+		},
+	},
+	"panics": {fails: true, readsStacks: true, want: []string{"panic: ", "timeout: the response is lost"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		r, _ := cluster.Client().Put(t.Context(), "k", "v")
+		t.Log(r.Header.Revision)
+	}},
+	"random-values": {fails: true, want: []string{noVerdict, `The first difference:\n.*put k \d+.*\n.*put k \d+`},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			set(t, cluster.Client(), "k", fmt.Sprint(randv2.Int())) //nolint:gosec // must differ
+		},
+	},
+	"fails-once": {fails: true, want: []string{noVerdict, "it fails the first time"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		if put(t, cluster.Client()) != nil && os.Mkdir(os.TempDir()+"/ran", 0o700) == nil {
+			t.Error("it fails the first time")
+		}
+	}},
+	"stale-schedule": {
+		test: putOnce, flags: []string{"-castaway.schedule=7:1"}, fails: true, want: []string{noVerdict, "Has it changed"},
+	},
+	"polls-forever": {fails: true, slow: true, want: []string{noVerdict, "polls or retries forever", "…"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		for client := cluster.Client(); ; {
+			get(t, client, "k")
+		}
+	}},
+	"mutex-during-request": {
+		fails: true, slow: true, readsStacks: true, want: []string{noVerdict, "waits for a mutex at explore_test.go"},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			var mu sync.Mutex
+			work := func() {
+				mu.Lock()
+				defer mu.Unlock()
+				putOnce(t, cluster)
+			}
+			concurrently(work, work)
+		},
+	},
+	"waits-itself": {
+		test:  putTwice(func(*testing.T, *etcdtest.Cluster) { synctest.Wait() }),
+		fails: true, readsStacks: true, want: []string{noVerdict, "synctest.Wait"},
+	},
+	"unsupported-call": {fails: true, want: []string{noVerdict, "does not serve UserList"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		_, _ = cluster.Client().UserList(t.Context())
+	}},
+	"chosen-fault": {
+		test:  func(_ *testing.T, cluster *etcdtest.Cluster) { cluster.Do("crash leader") },
+		fails: true, want: []string{"Do needs Run or New"},
+	},
+	"one-schedule": {test: putOnce, options: onlyOrders, fails: true, want: []string{"nothing was explored"}},
+	"no-requests":  {test: func(*testing.T, *etcdtest.Cluster) {}, fails: true, want: []string{"nothing was explored"}},
+	"skips": {
+		test: putTwice(func(t *testing.T, _ *etcdtest.Cluster) { t.Skip() }), fails: true, want: []string{noVerdict, "skipped"},
+	},
+}
+
+// TestVerdicts runs these too.
+func init() {
+	for name, s := range exploredSubjects {
+		s.explores = true
+		subjects["explore-"+name] = s
+	}
+}
+
+// The command in a report repeats the same steps, and its page has each of them.
+func TestReplay(t *testing.T) {
+	run := func(flags ...string) (steps, rest string) {
+		child := gotest.Reexec("TestSubject/explore-stale-holder", 10*time.Minute, append(flags, "-subjects")...)
+		child.Env = append(child.Env, "TMPDIR="+t.TempDir())
+		out, _ := child.CombinedOutput()
+		_, steps, _ = strings.Cut(string(out), "What happened")
+		steps, rest, _ = strings.Cut(steps, "To see it: ")
+		return steps, rest
+	}
+
+	steps, rest := run()
+	page, err := os.ReadFile(strings.Fields(rest + " none")[0])
+	if n := strings.Count(steps, "\n") - 1; err != nil || strings.Count(string(page), "<li ") != n {
+		t.Fatalf("the page does not have these %d steps (%v):%s", n, err, steps)
+	}
+	for range *repeats {
+		if again, _ := run(regexp.MustCompile(`-castaway.schedule=\S+`).FindString(rest)); again != steps {
+			t.Fatalf("the steps were%s\nand are now%s", steps, again)
+		}
+	}
+}

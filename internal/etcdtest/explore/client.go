@@ -1,0 +1,225 @@
+package explore
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/balancer"
+	"google.golang.org/grpc/balancer/base"
+	"google.golang.org/grpc/connectivity"
+	"google.golang.org/grpc/status"
+
+	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/etcdtest/stall"
+	"github.com/castaway-kv/castaway/internal/goruntime"
+	"github.com/castaway-kv/castaway/internal/kv/figure"
+	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/internal/server/api"
+	"github.com/castaway-kv/castaway/kv"
+)
+
+// client is a gRPC connection of the program. Its calls end in its interceptors.
+type client struct {
+	run *Run
+	// number counts all clients from 1, and name only those that are under test.
+	number     int
+	name       string
+	isReliable bool
+	// creator is the ID of the goroutine that has created the client.
+	creator int
+	// sent counts its requests. observed is a hash of those that have ended, with their responses and times.
+	sent     int
+	observed mix.Hash
+	// repeats counts how often each request has been served; see repeatKey.
+	repeats map[mix.Hash]int
+}
+
+func (r *Run) newClient(isReliable bool) *client {
+	x := &client{run: r, isReliable: isReliable, creator: goruntime.CurrentID(), repeats: map[mix.Hash]int{}}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.unnamed = append(r.unnamed, x)
+	return x
+}
+
+// nameClients names the clients that have been created since the last step. Those of different goroutines go in the
+// order in which these were started, because that in which they run is random.
+func (r *Run) nameClients() {
+	slices.SortStableFunc(r.unnamed, func(a, b *client) int { return a.creator - b.creator })
+	for _, x := range r.unnamed {
+		r.clients = append(r.clients, x)
+		x.number, x.name = len(r.clients), simserver.Reliable
+		if !x.isReliable {
+			r.numTested++
+			x.name = fmt.Sprint("c", r.numTested)
+		}
+	}
+	r.unnamed = nil
+}
+
+// DialOptions returns the options that make a new gRPC connection a client of the run. The requests of a reliable one
+// take their turns like any others, but no fault hits them.
+func (r *Run) DialOptions(isReliable bool) []grpc.DialOption {
+	x := r.newClient(isReliable)
+	return []grpc.DialOption{
+		grpc.WithDisableServiceConfig(),
+		grpc.WithDefaultServiceConfig(`{"loadBalancingPolicy":"` + readyBalancer{}.Name() + `"}`),
+		grpc.WithChainUnaryInterceptor(x.interceptUnary), grpc.WithChainStreamInterceptor(x.interceptStream),
+	}
+}
+
+// Do executes a request on behalf of the test, and waits for it.
+func (r *Run) Do(request kv.Request) {
+	_ = r.newClient(true).send(context.Background(), request, nil) // as under Run, the lease may be gone
+}
+
+// Compact compacts the store up to its current revision, on behalf of the test.
+func (r *Run) Compact() {
+	r.mu.Lock()
+	revision := r.machine.Store().Revision()
+	r.mu.Unlock()
+	r.Do(kv.CompactRequest{Revision: revision})
+}
+
+// hasEnded reports whether the program has ended a new call, or closed its connection. gRPC then has the right error.
+func hasEnded(ctx context.Context, conn *grpc.ClientConn) bool {
+	return ctx.Err() != nil || conn.GetState() == connectivity.Shutdown
+}
+
+// interceptUnary is the client's grpc.UnaryClientInterceptor.
+func (x *client) interceptUnary(
+	ctx context.Context, method string, request, reply any,
+	conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
+) error {
+	if hasEnded(ctx, conn) {
+		time.Sleep(time.Millisecond) // so that a loop without a pause lets time pass
+		return invoke(ctx, method, request, reply, conn, options...)
+	}
+	if strings.HasPrefix(method, "/etcdserverpb.KV/") || strings.HasPrefix(method, "/etcdserverpb.Lease/") {
+		return x.send(ctx, api.RequestFromWire(request), reply)
+	}
+
+	// The other calls that libraries make don't depend on the schedule.
+	switch reply := reply.(type) {
+	case *pb.StatusResponse:
+		*reply = pb.StatusResponse{Header: &pb.ResponseHeader{MemberId: 1}, Version: api.Version, Leader: 1}
+	case *pb.MemberListResponse:
+		reply.Header = &pb.ResponseHeader{MemberId: 1}
+		reply.Members = []*pb.Member{{ID: 1, Name: "S1", ClientURLs: []string{x.run.config.Endpoint}}}
+	case *pb.AuthenticateResponse:
+		return rpctypes.ErrGRPCAuthNotEnabled
+	default:
+		x.run.abortUnsupported(method)
+	}
+	return nil
+}
+
+func (r *Run) abortUnsupported(method string) {
+	r.config.Abort("Explore does not serve " + path.Base(method) + ", only keys, leases and watches; use Run")
+}
+
+// send sends a request, and waits for its response.
+func (x *client) send(ctx context.Context, request kv.Request, reply any) error {
+	m := &message{ctx: ctx, body: request, results: make(chan result, 1)}
+	if x.run.config.OnStep != nil {
+		m.source = stall.Caller()
+	}
+	x.post(m, encodeRequest(request))
+	return receive(ctx, m.results, reply)
+}
+
+// post adds a message of the client to those that wait for a step. content encodes its body.
+func (x *client) post(m *message, content []byte) {
+	m.client = x
+	m.content.Bytes(content)
+
+	x.run.mu.Lock()
+	defer x.run.mu.Unlock()
+	x.run.arrived = append(x.run.arrived, m)
+	x.run.notify()
+}
+
+// result is what a client receives.
+type result struct {
+	// wire is the response in etcd's encoding, unless err is set. content encodes either for a hash.
+	wire, content []byte
+	err           error
+	// askGoroutine, unless it is nil, is no response: the client stores the ID of its goroutine, and waits again.
+	askGoroutine *int
+}
+
+// wireMessage is a message of package etcdserverpb.
+type wireMessage interface {
+	GetHeader() *pb.ResponseHeader
+	Marshal() ([]byte, error)
+	Unmarshal([]byte) error
+}
+
+// newResult returns the result of a request that the store has executed.
+func newResult(step figure.Step) result {
+	if step.Err != nil {
+		return result{content: []byte(step.Err.Error()), err: status.Error(api.Code(step.Err), step.Err.Error())}
+	}
+
+	r := encode(api.ResponseToWire(step.Response).(wireMessage))
+	r.content = r.wire
+	if txn, ok := step.Response.(kv.TxnResponse); ok && len(txn.Responses) > 1 {
+		txn.Responses = sorted(txn.Responses)
+		r.content = encode(api.ResponseToWire(txn).(wireMessage)).wire
+	}
+	return r
+}
+
+func encode(response wireMessage) (r result) {
+	header := response.GetHeader()
+	header.ClusterId, header.MemberId, header.RaftTerm = 1, 1, 1
+	r.wire, r.err = response.Marshal()
+	return r
+}
+
+// receive waits for a result, and decodes it into reply unless that is nil.
+func receive(ctx context.Context, results <-chan result, reply any) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return status.FromContextError(ctx.Err()).Err()
+		case r := <-results:
+			if r.askGoroutine != nil {
+				*r.askGoroutine = goruntime.CurrentID()
+			} else if r.err != nil || reply == nil {
+				return r.err
+			} else {
+				return reply.(wireMessage).Unmarshal(r.wire)
+			}
+		}
+	}
+}
+
+// readyBalancer makes a connection ready without dialing, for clients that wait for that.
+type readyBalancer struct{}
+
+func init() { balancer.Register(readyBalancer{}) }
+
+// Name implements balancer.Builder.
+func (readyBalancer) Name() string { return "castaway_ready" }
+
+// Build implements balancer.Builder.
+func (readyBalancer) Build(cc balancer.ClientConn, _ balancer.BuildOptions) balancer.Balancer {
+	cc.UpdateState(balancer.State{
+		ConnectivityState: connectivity.Ready, Picker: base.NewErrPicker(balancer.ErrNoSubConnAvailable),
+	})
+	return readyBalancer{}
+}
+
+func (readyBalancer) UpdateClientConnState(balancer.ClientConnState) error       { return nil }
+func (readyBalancer) UpdateSubConnState(balancer.SubConn, balancer.SubConnState) {}
+func (readyBalancer) ResolverError(error)                                        {}
+func (readyBalancer) ExitIdle()                                                  {}
+func (readyBalancer) Close()                                                     {}

@@ -1,0 +1,35 @@
+// Package explore runs a program that uses clientv3 under one schedule after another, for etcdtest.Explore.
+//
+// # One schedule
+//
+// etcd is linearizable, so all that a cluster can do to its clients amounts to a choice of order. A [Run] therefore
+// has no Raft and no network, only the state machine. It takes the clients' calls in gRPC's interceptors, and holds
+// them as messages. Whenever all goroutines of the bubble are blocked, it lists the possible moves (package move) and
+// makes one. That is a step. Moves take no time; time passes only while no message is ready.
+//
+// The first move in the list is the default: the newest message is served. So a client continues until it blocks,
+// unless its write has caused a watch event. Any other move is a departure, and a [Schedule] is a list of departures.
+//
+// # All schedules
+//
+// A program can't be copied in the middle of a run, so each schedule starts from the beginning. A [Search] begins with
+// the one without departures. Each other move in the trace of a schedule, after its last departure, gives a new one
+// with one more. They wait in a queue, so the first failure has as few departures as any. This is iterative context
+// bounding (Musuvathi and Qadeer, PLDI 2007), with faults as further departures.
+//
+// # Reduction
+//
+// A deterministic client is in a state that only depends on what it has sent and received, and when. The hash of a
+// step covers that for every client, together with the store's history and the list of moves. If an earlier schedule
+// has had a step with the same hash, all that can follow is already in the queue, with no more departures. This
+// partial-order reduction by caching (Musuvathi and Qadeer, MSR-TR-2007-12) needs no rules for which requests commute:
+//
+//	c1: get a, c2: get b        the same state in either order; so with a transaction that fails
+//	c1: put a, c2: put b        different: each response has a revision, which the program can observe
+//
+// Every state is still reached, and every move made in it. So a variable that clients share is no problem if its value
+// follows from where they are, as does a count of lock holders. One that records their order can hide a failure.
+//
+// The hash also checks that the program is deterministic: a schedule must have, at its last departure, the hash that
+// was found there when the schedule was made.
+package explore

@@ -1,0 +1,101 @@
+package explore
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"testing/synctest"
+	"time"
+
+	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/kv"
+)
+
+// message is on its way between a client and the store.
+type message struct {
+	client *client
+	// ctx ends when the client no longer waits for the message.
+	ctx context.Context //nolint:containedctx // that of the call
+	// body is a kv.Request, or its result if the response is slow. With a stream, it is a watch.CreateRequest or a
+	// watch.Response.
+	body   any
+	stream *stream
+	// results is where the client waits.
+	results chan result
+
+	// content is a hash of the body. identity also tells equal messages of one client apart.
+	content, identity mix.Hash
+	// goroutine is the ID of the sender, or 0 if that was not needed.
+	goroutine int
+	// source is the line of the program that has sent the message, or "".
+	source string
+	// The message is not served by default before stalledUntil, and not at all at the time stalledAt.
+	stalledAt, stalledUntil time.Duration
+}
+
+// A client that has sent the same request maxRepeats times, without a change of the store or the time, is polling. It
+// then waits for pollDelay, because otherwise neither time nor another client would ever get a turn.
+const maxRepeats, pollDelay = 3, 100 * time.Millisecond
+
+// repeatKey returns the key of a request in client.repeats.
+func (r *Run) repeatKey(m *message) mix.Hash { return r.stamp(m.content, nil) }
+
+// collectMessages updates the pending messages. All other goroutines must be blocked.
+func (r *Run) collectMessages() {
+	isAbandoned := func(m *message) bool { return m.ctx.Err() != nil || m.stream != nil && m.stream.isBroken }
+	r.pending = slices.DeleteFunc(r.pending, isAbandoned)
+	arrived := slices.DeleteFunc(r.arrived, isAbandoned)
+	r.arrived = nil
+	r.nameClients()
+	sortMessages(arrived)
+
+	for _, m := range arrived {
+		x := m.client
+		x.sent++
+		// A lease's ID must not depend on what other clients have done.
+		if grant, ok := m.body.(kv.LeaseGrantRequest); ok && grant.ID == 0 {
+			grant.ID = kv.LeaseID(x.sent<<16 | x.number)
+			m.body = grant
+		}
+
+		m.identity = m.content
+		m.identity.Word(uint64(x.sent)) //nolint:gosec // positive
+		if x.repeats[r.repeatKey(m)] >= maxRepeats {
+			m.stalledAt, m.stalledUntil = r.now(), r.now()+pollDelay
+		}
+	}
+	r.pending = slices.Concat(r.watchResponses(), arrived, r.pending)
+}
+
+// sortMessages puts the messages that have arrived together into an order that does not depend on Go's scheduler.
+func sortMessages(list []*message) {
+	compare := func(a, b *message) int {
+		return cmp.Or(a.client.number-b.client.number, cmp.Compare(a.content, b.content), a.goroutine-b.goroutine)
+	}
+	slices.SortFunc(list, compare)
+
+	// Equal requests of one client go in the order in which their goroutines were started. That is slow to find out.
+	for i := 1; i < len(list); i++ {
+		if a, b := list[i-1], list[i]; a.client == b.client && a.content == b.content && a.stream == nil {
+			a.results <- result{askGoroutine: &a.goroutine}
+			b.results <- result{askGoroutine: &b.goroutine}
+			synctest.Wait()
+		}
+	}
+	slices.SortFunc(list, compare)
+}
+
+// encodeRequest returns the content of a request for a hash.
+func encodeRequest(request kv.Request) []byte {
+	if txn, ok := request.(kv.TxnRequest); ok {
+		request = kv.TxnRequest{Compare: sorted(txn.Compare), Success: sorted(txn.Success), Failure: sorted(txn.Failure)}
+	}
+	return kv.AppendRequest(nil, request)
+}
+
+// sorted orders the parts of a transaction, its responses or its events. Programs often take them from a map, as
+// concurrency.STM does, and such runs must not count as different.
+func sorted[T any](parts []T) []T {
+	return slices.SortedFunc(slices.Values(parts), func(a, b T) int { return cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
+}

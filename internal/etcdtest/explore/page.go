@@ -1,0 +1,49 @@
+package explore
+
+import (
+	"bytes"
+	_ "embed" // for the page's files
+	"html/template"
+	"slices"
+
+	"github.com/castaway-kv/castaway/internal/kv/figure"
+	"github.com/castaway-kv/castaway/internal/markup"
+)
+
+var (
+	//go:embed page.css
+	pageStyle string
+	// pageBody has the markup of web/src/shared/figure/history.tsx, for which figure.HistoryStyle is made.
+	//
+	//go:embed page.html
+	pageBody string
+)
+
+// Page is the report of a schedule that has not passed.
+type Page struct {
+	// Test is the name of the test, Output what it has printed, and Command what repeats the schedule.
+	Test, Verdict, Output, Command string
+	Steps                          []Step
+}
+
+// Sides returns the clients in the left and in the right column, which they take alternately.
+func (p Page) Sides() (sides [2][]string) {
+	for _, s := range p.Steps {
+		if all := slices.Concat(sides[:]...); !slices.Contains(all, s.Client) {
+			sides[len(all)%2] = append(sides[len(all)%2], s.Client)
+		}
+	}
+	return sides
+}
+
+// HTML returns a document that loads nothing else.
+func (p Page) HTML() []byte {
+	functions := template.FuncMap{
+		"contains": slices.Contains[[]string], "place": Step.place, "number": func(i int) int { return i + 1 },
+	}
+	page := bytes.NewBufferString(markup.NewPage(p.Test, figure.HistoryStyle+pageStyle).String())
+	if err := template.Must(template.New("").Funcs(functions).Parse(pageBody)).Execute(page, p); err != nil {
+		panic(err) // the template is a constant
+	}
+	return page.Bytes()
+}

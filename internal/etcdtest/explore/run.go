@@ -1,0 +1,290 @@
+package explore
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing/synctest"
+	"time"
+
+	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/kv/figure"
+	"github.com/castaway-kv/castaway/internal/kv/move"
+	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/machine"
+)
+
+// Bounds limit what happens in one schedule.
+type Bounds struct {
+	// Faults is the greatest number of timeouts, expired leases and compactions together.
+	Faults int
+	// Stall is the longest time of the only stall, or 0 for none.
+	Stall time.Duration
+	// Skip lists the kinds of faults that never happen.
+	Skip []faults.Kind
+}
+
+// String returns a phrase such as "with at most 1 fault and no stall".
+func (b Bounds) String() string {
+	text := "with no fault"
+	if b.Faults > 0 {
+		text = "with at most " + english.Count(b.Faults, "fault")
+	}
+	if len(b.Skip) > 0 {
+		text += fmt.Sprint(" other than ", b.Skip)
+	}
+
+	if b.Stall == 0 {
+		return text + " and no stall"
+	}
+	return fmt.Sprint(text, " and 1 stall of up to ", b.Stall)
+}
+
+// Config configures a run.
+type Config struct {
+	Bounds   Bounds
+	Schedule Schedule
+	// Endpoint is the URL in the list of members.
+	Endpoint string
+	// Progress grows as long as steps are made or virtual time passes.
+	Progress *atomic.Int64
+	// OnStep, unless it is nil, is called for each step before a client notices it. That makes the run slower.
+	OnStep func(Step)
+	// Abort is called if the run can't have a verdict, and must not return.
+	Abort func(reason string)
+}
+
+// Run serves the clients of a synctest bubble according to a schedule. It is safe for concurrent use.
+type Run struct {
+	config Config
+	start  time.Time
+	// wake tells the goroutine that makes the steps that it may no longer have to wait.
+	wake chan struct{}
+
+	// mu guards the fields below, and those of clients, messages and streams.
+	mu               sync.Mutex
+	machine          *machine.Machine
+	clients, unnamed []*client
+	// numTested counts the clients that are not reliable.
+	numTested int
+	streams   []*stream
+	// arrived holds the messages since the last step, in a random order. pending holds the earlier ones, the newest
+	// first, and delayed the requests whose clients have timed out.
+	arrived, pending, delayed []*message
+	// owners holds the client that has been granted each lease.
+	owners map[kv.LeaseID]*client
+	// left is what is left of the bounds.
+	left Bounds
+	// effects is the sum of a hash of each change of the store. With their revisions, they determine its history.
+	effects          mix.Hash
+	watchesNeighbour bool
+	nextTick         time.Duration
+
+	steps int
+	// departures are those of the schedule that are still to come.
+	departures []Departure
+	// isDeparture is set if the current step is one.
+	isDeparture bool
+	trace       Trace
+	isStopped   bool
+}
+
+// maxSteps is the length of a schedule that is taken to be endless.
+const maxSteps = 10_000
+
+// Start begins a run with an empty store. The caller must be in a bubble, and call Stop.
+func Start(config Config) *Run {
+	r := &Run{
+		config: config, start: time.Now(), wake: make(chan struct{}, 1), machine: machine.New(machine.DefaultConfig(1)),
+		owners: map[kv.LeaseID]*client{}, nextTick: tickInterval,
+		left: config.Bounds, departures: config.Schedule.Departures,
+	}
+	r.machine.Promote(0, 0) // only a leader's machine expires leases
+	go r.run()
+	return r
+}
+
+// Stop ends the run. Calls in flight and later ones are never served.
+func (r *Run) Stop() Trace {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.isStopped = true
+	r.notify()
+	r.trace.HasDiverged = r.trace.HasDiverged || len(r.departures) > 0
+	return r.trace
+}
+
+// EndFaults ends a stall, discards the delayed requests, and allows no further fault.
+func (r *Run) EndFaults() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.left, r.delayed = Bounds{}, nil
+	for _, m := range r.pending {
+		m.stalledUntil = 0
+	}
+	r.notify()
+}
+
+// WaitForFaults calls EndFaults a minute after the start.
+func (r *Run) WaitForFaults() {
+	time.Sleep(time.Minute - r.now())
+	r.EndFaults()
+}
+
+func (r *Run) now() time.Duration { return time.Since(r.start) }
+
+// notify ends a wait for the next message.
+func (r *Run) notify() {
+	select {
+	case r.wake <- struct{}{}:
+	default:
+	}
+}
+
+// run makes steps until the run is stopped.
+func (r *Run) run() {
+	for isWaiting := false; ; r.config.Progress.Add(1) {
+		synctest.Wait()
+		r.mu.Lock()
+		if r.isStopped {
+			r.mu.Unlock()
+			return
+		}
+
+		r.passTime()
+		r.collectMessages()
+		// A wait is one step, however often it is interrupted.
+		if choices, orders := r.choices(); !isWaiting || choices[0].kind != move.Wait {
+			isWaiting = r.step(choices, orders) == move.Wait
+		}
+		timeout := r.nextTimer() - r.now()
+		r.mu.Unlock()
+
+		if isWaiting {
+			select {
+			case <-r.wake:
+			case <-time.After(timeout):
+			}
+		}
+	}
+}
+
+// tickInterval is etcd's time between the progress notifications of an idle watcher.
+const tickInterval = 10 * time.Minute
+
+// passTime does what is due without a choice: leases that nobody has renewed expire, and watchers report progress.
+func (r *Run) passTime() {
+	r.isDeparture = false
+	for _, request := range slices.Collect(r.machine.DueProposals(r.now())) {
+		if revoke, ok := request.(kv.LeaseRevokeRequest); ok {
+			r.expire(revoke.ID)
+		}
+	}
+
+	if r.now() >= r.nextTick {
+		r.nextTick += tickInterval
+		for _, s := range r.streams {
+			s.source.Tick()
+		}
+	}
+}
+
+// nextTimer returns when a wait must end at the latest.
+func (r *Run) nextTimer() time.Duration {
+	next := min(r.machine.Wake(), r.now()+10*time.Second) // for Progress and the ticks
+	for _, m := range r.pending {
+		if m.stalledUntil > r.now() {
+			next = min(next, m.stalledUntil)
+		}
+	}
+	return next
+}
+
+// step makes the choice that the schedule has for this step, and returns its kind.
+func (r *Run) step(choices []choice, orders int) move.Kind {
+	chosen := choices[0]
+	switch r.isDeparture = len(r.departures) > 0 && r.departures[0].Step == r.steps; {
+	case r.isDeparture:
+		chosen = r.depart(choices)
+	case len(r.departures) == 0 && len(choices) > 1 && !r.trace.HasDiverged:
+		r.trace.Forks = append(r.trace.Forks, Fork{r.steps, orders, len(choices), r.hash(choices)})
+	}
+
+	r.steps++
+	if r.steps > maxSteps {
+		r.config.Abort(fmt.Sprintf("the test has not ended after %d steps. If a client polls or retries forever, "+
+			"give it a limit or a longer pause", maxSteps))
+	}
+	r.apply(chosen)
+	return chosen.kind
+}
+
+// depart returns the choice of the next departure, or the default if the program has diverged.
+func (r *Run) depart(choices []choice) choice {
+	index := r.departures[0].Move
+	r.departures = r.departures[1:]
+
+	expected := r.config.Schedule.State
+	isOtherState := len(r.departures) == 0 && expected != 0 && expected != r.hash(choices)
+	if isOtherState || index >= len(choices) {
+		r.trace.HasDiverged, r.departures, r.isDeparture = true, nil, false
+		return choices[0]
+	}
+
+	r.trace.Departure = choices[index].kind
+	return choices[index]
+}
+
+// hash returns a hash of everything that the future of a deterministic program depends on; see the package's comment.
+func (r *Run) hash(choices []choice) mix.Hash {
+	h := r.effects
+	h.Word(uint64(r.now()))       //nolint:gosec // not negative
+	h.Word(uint64(r.left.Faults)) //nolint:gosec // likewise
+	h.Word(uint64(r.left.Stall))  //nolint:gosec // likewise
+	for _, x := range r.clients {
+		h.Word(x.observed.Sum())
+	}
+
+	for _, m := range slices.Concat(r.pending, r.delayed) {
+		h.Word(uint64(m.client.number)) //nolint:gosec // positive
+		h.Word(m.identity.Sum())
+		h.Word(uint64(m.stalledUntil)) //nolint:gosec // not negative
+	}
+	h.Word(uint64(len(choices)))
+	return h
+}
+
+// execute applies a request to the store.
+func (r *Run) execute(x *client, request kv.Request) figure.Step {
+	store := r.machine.Store()
+	step := figure.Step{Client: x.name, Request: request, After: store, Owners: r.ownerName}
+	if r.config.OnStep != nil {
+		step.Before = store.Clone()
+	}
+
+	before := store.Revision()
+	step.Response, step.Err = r.machine.Apply(r.now(), request)
+	if grant, ok := step.Response.(kv.LeaseGrantResponse); ok {
+		r.owners[grant.ID] = x
+	}
+
+	_, isTxn := request.(kv.TxnRequest)
+	if store.Revision() > before || step.Err == nil && !isTxn && !kv.ReadOnly(request) {
+		r.effects += r.stamp(0, encodeRequest(request))
+	}
+	return step
+}
+
+// stamp returns a hash of h and data, with the present time and revision.
+func (r *Run) stamp(h mix.Hash, data []byte) mix.Hash {
+	h.Bytes(data)
+	h.Word(uint64(r.now()))                      //nolint:gosec // not negative
+	h.Word(uint64(r.machine.Store().Revision())) //nolint:gosec // likewise
+	return h
+}
+
+func (r *Run) ownerName(id kv.LeaseID) string { return cmp.Or(r.owners[id], &client{}).name }

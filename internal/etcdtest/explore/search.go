@@ -1,0 +1,213 @@
+package explore
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/kv/move"
+	"github.com/castaway-kv/castaway/internal/mix"
+)
+
+// Departure is a step, counted from 0, that makes the move with the given index instead of the first.
+type Departure struct{ Step, Move int }
+
+// Schedule determines a run. A pointer to it can be the value of a flag.
+type Schedule struct {
+	// Departures are in the order of their steps.
+	Departures []Departure
+	// State is the hash that the step of the last departure must have, or 0 if that is not known.
+	State mix.Hash
+}
+
+// String returns a list such as "3:1,8:2", or "default".
+func (s Schedule) String() string {
+	if len(s.Departures) == 0 {
+		return "default"
+	}
+
+	var texts []string
+	for _, d := range s.Departures {
+		texts = append(texts, fmt.Sprint(d.Step, ":", d.Move))
+	}
+	return strings.Join(texts, ",")
+}
+
+// Set parses the format of String.
+func (s *Schedule) Set(text string) error {
+	*s = Schedule{}
+	for part := range strings.SplitSeq(text, ",") {
+		var d Departure
+		if _, err := fmt.Sscanf(part, "%d:%d", &d.Step, &d.Move); err == nil && d.Step >= s.nextStep() && d.Move > 0 {
+			s.Departures = append(s.Departures, d)
+		}
+	}
+
+	if s.String() != text {
+		return errors.New("expected a schedule from a report, such as 3:1,8:2 or default")
+	}
+	return nil
+}
+
+// nextStep returns the first step after the last departure.
+func (s Schedule) nextStep() int {
+	if n := len(s.Departures); n > 0 {
+		return s.Departures[n-1].Step + 1
+	}
+	return 0
+}
+
+// Trace is what a search needs to know of a run.
+type Trace struct {
+	// Departure is the kind of the last departure, and Forks are the steps after it that had several moves.
+	Departure move.Kind
+	Forks     []Fork
+	// HasDiverged is set if the program has not repeated what it did when the schedule was made. The run has then
+	// continued in the default order, and has no forks.
+	HasDiverged bool
+}
+
+// Fork is a step with several moves. The first Orders of them only differ in which message is served.
+type Fork struct {
+	Step, Orders, Moves int
+	State               mix.Hash
+}
+
+// Search lists the schedules of a program, those with the fewest departures first. Its result depends only on the order
+// of the traces, so several schedules can run at once.
+type Search struct {
+	// Limit is the greatest number of schedules. It also limits the memory of the queue.
+	Limit int
+	// The schedules with one departure are dealt to Shards searches, together with all that follow from them. This one
+	// is number Shard, from 0. Shards may be 0 for one.
+	Shard, Shards int
+	// NoReduction also runs the schedules that continue from a state that has been reached before.
+	NoReduction bool
+
+	// Finished is the number of calls of Add. Diverged counts their traces that have diverged, and FirstDiverged is the
+	// schedule of the first.
+	Finished, Diverged int
+	FirstDiverged      Schedule
+	// queue holds the schedules that have not finished yet, except for the default one.
+	queue []*node
+	// seen holds recent states, each at an index that its hash determines. To forget one only costs time.
+	seen []mix.Hash
+	// firstDepartures counts the schedules with one departure in all shards.
+	firstDepartures int
+	tried           map[move.Kind]int
+}
+
+const maxSeen = 1 << 20
+
+// node is a schedule that adds a departure to an earlier one. nil is the default schedule.
+type node struct {
+	parent     *node
+	step, move int32
+	state      mix.Hash
+}
+
+func (n *node) schedule() Schedule {
+	if n == nil {
+		return Schedule{}
+	}
+	return Schedule{append(n.parent.schedule().Departures, Departure{int(n.step), int(n.move)}), n.state}
+}
+
+// Next returns up to n of the schedules that come next, without removing them. It is empty at the end of the search.
+func (s *Search) Next(n int) (list []Schedule) {
+	if s.Finished == 0 {
+		return []Schedule{{}}
+	}
+
+	for _, x := range s.queue[:min(n, len(s.queue), s.Limit-s.Finished)] {
+		list = append(list, x.schedule())
+	}
+	return list
+}
+
+// Add records that the first schedule of Next has ended without a failure.
+func (s *Search) Add(t Trace) {
+	var parent *node
+	if s.Finished == 0 {
+		s.seen, s.tried = make([]mix.Hash, maxSeen), map[move.Kind]int{}
+	} else {
+		parent, s.queue = s.queue[0], s.queue[1:]
+		s.tried[t.Departure]++
+	}
+	s.Finished++
+
+	if t.HasDiverged {
+		if s.Diverged++; s.Diverged == 1 {
+			s.FirstDiverged = parent.schedule()
+		}
+	}
+
+	// A mere change of order is easier to understand than a fault, so it comes first.
+	forks := slices.DeleteFunc(t.Forks, s.isKnown)
+	for _, f := range forks {
+		s.enqueue(parent, f, 1, f.Orders)
+	}
+	for _, f := range forks {
+		s.enqueue(parent, f, f.Orders, f.Moves)
+	}
+}
+
+// isKnown reports whether the moves of a fork can be skipped, and remembers its state.
+func (s *Search) isKnown(f Fork) bool {
+	slot := &s.seen[f.State%maxSeen]
+	isSeen := *slot == f.State
+	*slot = f.State
+	return isSeen && !s.NoReduction
+}
+
+// enqueue adds a schedule for each of the moves [from, to) of a fork, unless it will never be run by this search.
+func (s *Search) enqueue(parent *node, f Fork, from, to int) {
+	for i := from; i < to; i++ {
+		if parent == nil {
+			s.firstDepartures++
+		}
+		isOwn := parent != nil || s.firstDepartures%max(s.Shards, 1) == s.Shard
+
+		// One schedule beyond the limit shows that the search is not complete, and how far it has come.
+		if isOwn && s.Finished+len(s.queue) <= s.Limit {
+			s.queue = append(s.queue, &node{parent, int32(f.Step), int32(i), f.State}) //nolint:gosec // see maxSteps
+		}
+	}
+}
+
+// HasChoices reports whether the program has more than one schedule.
+func (s *Search) HasChoices() bool { return s.firstDepartures > 0 }
+
+// IsComplete reports whether all schedules have finished.
+func (s *Search) IsComplete() bool { return s.Finished > 0 && len(s.queue) == 0 }
+
+// FormatPass says in a sentence which schedules have passed. b are the bounds of their runs.
+func (s *Search) FormatPass(b Bounds) string {
+	text := english.Count(s.Finished, "schedule")
+	if s.Shards > 1 {
+		text += fmt.Sprintf(" of shard %d/%d", s.Shard, s.Shards)
+	}
+
+	if s.IsComplete() {
+		return fmt.Sprintf("All %s %v passed.", text, b)
+	}
+	departures := english.Count(len(s.queue[0].schedule().Departures)-1, "departure")
+	return fmt.Sprintf("%s %v passed, complete only up to %s from the default order.", text, b, departures)
+}
+
+// FormatCoverage says in a few lines what the schedules have tried, and what none has.
+func (s *Search) FormatCoverage() string {
+	var counts []string
+	for _, kind := range slices.Sorted(maps.Keys(s.tried)) {
+		counts = append(counts, english.Count(s.tried[kind], kind.String()))
+	}
+
+	text := "Tried: " + english.List(counts) + ".\n"
+	if !s.NoReduction {
+		text += "Orders in which every client sees the same count as one.\n"
+	}
+	return text + "Never explored: races of goroutines between their requests, and stale serializable reads."
+}
