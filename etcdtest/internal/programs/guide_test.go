@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-const guidePath = "../../../docs/test/etcd-clients.md"
+const runGuide, exploreGuide = "../../../docs/test/etcd-clients.md", "../../../docs/test/every-schedule.md"
 
-// TestGuideCode checks that the code in the guide and the README exists in this directory.
+// TestGuideCode checks that the code in the guides and the README exists in this directory.
 func TestGuideCode(t *testing.T) {
 	var code strings.Builder
 	for _, pattern := range []string{"*.go", "testdata/*/*.go"} {
@@ -25,7 +25,7 @@ func TestGuideCode(t *testing.T) {
 	}
 	_, readme, _ := strings.Cut(read(t, "../../../README.md"), "## Fault-injection tests")
 	readme, _, _ = strings.Cut(readme, "\n## ")
-	for _, text := range []string{read(t, guidePath), readme} {
+	for _, text := range []string{read(t, runGuide), read(t, exploreGuide), readme} {
 		blocks := strings.Split(text, "```go\n")[1:]
 		for _, block := range blocks {
 			if block, _, _ = strings.Cut(block, "```"); !strings.Contains(code.String(), block) {
@@ -38,18 +38,24 @@ func TestGuideCode(t *testing.T) {
 	}
 }
 
-// TestGuideOutput runs the failing tests that the guide shows, and compares their output.
+// TestGuideOutput runs the tests that the guides show, and compares their output.
 func TestGuideOutput(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it repeats each test many times, to find the faults that matter")
 	}
+	checkOutput(t, runGuide, "testdata/seats")
+	checkOutput(t, exploreGuide, "testdata/status")
+}
+
+// checkOutput checks the commands of a guide, whose reader has pasted the test in dir.
+func checkOutput(t *testing.T, guidePath, dir string) {
 	text := read(t, guidePath)
 	now := text
 	blocks := strings.Split(text, "```console\n$ go test ")[1:]
 	for _, block := range blocks {
 		block, _, _ = strings.Cut(block, "```")
 		flags, shown, _ := strings.Cut(block, "\n")
-		printed := runGoTest(t, flags)
+		printed := runGoTest(t, dir, flags)
 		if equalOutput(printed, shown) {
 			continue
 		}
@@ -68,23 +74,23 @@ func TestGuideOutput(t *testing.T) {
 }
 
 // runGoTest returns the output of go test with the given flags. For this package, it reuses the test binary.
-func runGoTest(t *testing.T, flags string) string {
+func runGoTest(t *testing.T, dir, flags string) string {
 	t.Helper()
-	command, dir := "go test "+flags, "testdata/seats"
+	command := "go test " + flags
 	if rest, ours := strings.CutPrefix(flags, "./internal/programs "); ours {
-		command, dir = "'"+os.Args[0]+"' "+strings.Replace(rest, "-run", "-test.run", 1), "."
+		command, dir = "'"+os.Args[0]+"'"+strings.ReplaceAll(" "+rest, " -", " -test."), "."
 	}
+
 	shell := exec.CommandContext(t.Context(), "sh", "-c", command)
 	shell.Dir = dir
-	out, err := shell.CombinedOutput()
-	if err == nil {
-		t.Errorf("go test %s: it passes, and the guide says that it fails", flags)
-	}
-	text, _, _ := strings.Cut(string(out), "\nFAIL") // drop the package name and the duration
-	return text + "\n"
+	out, _ := shell.CombinedOutput() // the output says whether it has failed
+	return lastLines.ReplaceAllString(string(out), "")
 }
 
-var variableParts = regexp.MustCompile(`\(\d+\.\d+s\)|castaway play \S+|\w+\.go:\d+`)
+// lastLines matches the name of the package and its duration.
+var lastLines = regexp.MustCompile(`(?ms)^(FAIL|PASS)$.*`)
+
+var variableParts = regexp.MustCompile(`\(\d+\.\d+s\)|To see it: .*|\w+\.go:\d+`)
 
 // equalOutput compares two outputs, ignoring durations, line numbers and the names of temporary files.
 func equalOutput(a, b string) bool {

@@ -55,6 +55,21 @@ func TestSeats(t *testing.T) {
 	})
 }
 
+func TestStatus(t *testing.T) {
+	etcdtest.Explore(t, func(t *testing.T, cluster *etcdtest.Cluster) {
+		client := cluster.Client()
+		for _, status := range []string{"running", "done"} {
+			if err := programs.Set(t.Context(), client, "job", status); err != nil {
+				t.Fatal(err)
+			}
+		}
+
+		if r, err := cluster.ReliableClient().Get(t.Context(), "job"); err != nil || string(r.Kvs[0].Value) != "done" {
+			t.Errorf("the job is done, but its status is %v (%v)", r, err)
+		}
+	})
+}
+
 func TestCounter(t *testing.T) {
 	add := choose(programs.AddBlindly, programs.Add)
 	check(t, func(t *testing.T, cluster *etcdtest.Cluster) {
