@@ -20,6 +20,8 @@
 //		cluster.Check()
 //	})
 //
+// [Explore] runs a short test under every order of its requests, with each fault at each place, instead of random seeds.
+//
 // Without a bubble, the same cluster runs in real time, and Endpoints serves programs in other processes.
 //
 // # A process for each seed

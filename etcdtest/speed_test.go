@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 
 	"github.com/castaway-kv/castaway/etcdtest"
+	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/internal/programs"
 	"github.com/castaway-kv/castaway/internal/cputime"
 )
@@ -45,6 +46,10 @@ var measurements = []struct {
 	{"Counter100Seeds", 0, runCounterSeeds},
 	// A minute with a request per second, with faults. The start of each process is a large part.
 	{"Minute20Seeds", 0, runMinuteSeeds},
+	// Two clients that take a mutex twice each, on all CPUs.
+	{"Explore2000Schedules", 0, func(t *testing.T) {
+		etcdtest.Explore(t, lockTwice(false), etcdtest.Without(faults.LeaseOutage), etcdtest.MaxSchedules(2000))
+	}},
 }
 
 // TestSpeed prints its measurements in the format that benchstat reads. CPU time depends less on the machine's load

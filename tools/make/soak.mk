@@ -41,7 +41,8 @@ soak-firefox: pack-npm ## Run the npm package's browser tests in Firefox, with 2
 	@$(NEED) "testing the npm package in Firefox" "$(FIREFOX)" firefox-esr
 	FIREFOX="$$(command -v "$(FIREFOX)")" RUNS=$(or $(RUNS),20) $(BROWSER_TESTS) $(ARGS)
 
-soak-etcdtest: ## Run the programs of docs/test/etcd-clients.md with 1,000 seeds each.
+soak-etcdtest: ## Run the programs of docs/test/etcd-clients.md with 1,000 seeds each, and under Explore.
+	$(SOAK_TEST) ./etcdtest/internal/programs -skip Guide -explore -castaway.schedules=$(or $(RUNS),1000)
 	$(SOAK_TEST) ./etcdtest/internal/programs -castaway.seeds=$(or $(RUNS),1000)
 	$(SOAK_TEST) ./etcdtest -run TestRightVersionsPass -castaway.seeds=$(or $(RUNS),1000)
 
@@ -52,7 +53,7 @@ soak-long-runs: ## Serve real clients for hours and by the thousand within a mem
 	$(SOAK_TEST) ./internal/etcdtest/simserver -run '^TestLongRun' -longruns $(or $(RUNS),50)
 
 soak-determinism: ## Check that programs under etcdtest have the same hash in 200 runs of each seed.
-	$(SOAK_TEST) ./etcdtest -run '^Test(Counter|Lock|Watch)$$' -repeats $(or $(RUNS),200)
+	$(SOAK_TEST) ./etcdtest -run '^Test(Counter|Lock|Watch|Replay)$$' -repeats $(or $(RUNS),200)
 
 soak-rafttest: ## Run our small Rafts, etcd's and hashicorp's with 2,000 seeds, and find every injected mistake.
 	$(SOAK_TEST) ./rafttest/internal/rafts -castaway.seeds=$(or $(RUNS),2000)

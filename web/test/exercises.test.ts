@@ -1,7 +1,8 @@
+import { existsSync } from "node:fs";
 import { expect, test } from "vitest";
 import type { Command, Reply } from "../src/engine/task-types";
 import { Attempt } from "../src/exercises/attempt";
-import { exerciseFile } from "../src/exercises/catalog";
+import { exerciseFile, exercises, goTestUrl } from "../src/exercises/catalog";
 import { decodeTask, encodeTask, maxTaskBytes } from "../src/exercises/link";
 
 /** Returns an open attempt whose engine responds only when the test tells it to. */
@@ -59,4 +60,11 @@ test("a link restores its task, unless it is cut off or inflates beyond the limi
   expect(await decodeTask(encoded.slice(0, -4))).toBeNull();
   expect(await decodeTask("%")).toBeNull();
   expect(await decodeTask(await encodeTask("x".repeat(maxTaskBytes + 1)))).toBeNull();
+});
+
+test("each built-in exercise links to a Go test, and no other does", () => {
+  for (const file of exercises) {
+    expect(existsSync(goTestUrl(file).replace(/.*\/main\//, "../")), file.name).toBe(true);
+  }
+  expect(goTestUrl(exerciseFile("own-1234", ""))).toBe("");
 });

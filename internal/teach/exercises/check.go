@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/kv/figure"
 	"github.com/castaway-kv/castaway/internal/kv/move"
 	"github.com/castaway-kv/castaway/internal/teach/interleave"
@@ -109,7 +110,7 @@ func (c *Check) Advance() *Result {
 	if !s.Advance(statesPerAdvance) {
 		return &Result{
 			Status: Running, Headline: "Checking…",
-			Remark: fmt.Sprintf("%s different states found so far.", formatCount(int64(s.States()))),
+			Remark: fmt.Sprintf("%s different states found so far.", english.Number(int64(s.States()))),
 		}
 	}
 
@@ -120,7 +121,7 @@ func (c *Check) Advance() *Result {
 
 	if !s.Complete() {
 		r.Headline = "Too many schedules to check"
-		r.Remark = fmt.Sprintf("The check reached its limit after %s states.", formatCount(int64(s.States())))
+		r.Remark = fmt.Sprintf("The check reached its limit after %s states.", english.Number(int64(s.States())))
 		if r.Status == Failed {
 			r.Headline = "At least one schedule fails"
 		} else {
@@ -166,11 +167,11 @@ func (c *Check) square(from, to int64) Square {
 	switch {
 	case to-from > 1:
 		outcome := strings.ToLower(formatOutcome(failing, to-from))
-		return Square{failing, fmt.Sprintf("%s to %s: %s", formatCount(from+1), formatCount(to), outcome)}
+		return Square{failing, fmt.Sprintf("%s to %s: %s", english.Number(from+1), english.Number(to), outcome)}
 	case failing > 0:
-		return Square{1, "Schedule " + formatCount(to) + " fails"}
+		return Square{1, "Schedule " + english.Number(to) + " fails"}
 	default:
-		return Square{0, "Schedule " + formatCount(to) + " passes"}
+		return Square{0, "Schedule " + english.Number(to) + " passes"}
 	}
 }
 
@@ -181,23 +182,14 @@ func formatOutcome(failing, total int64) string {
 	case total == 1:
 		return "The only schedule fails"
 	case failing == 0:
-		return "All " + formatCount(total) + " schedules pass"
+		return "All " + english.Number(total) + " schedules pass"
 	case failing == total:
-		return "All " + formatCount(total) + " schedules fail"
+		return "All " + english.Number(total) + " schedules fail"
 	case failing == 1:
-		return "1 of " + formatCount(total) + " schedules fails"
+		return "1 of " + english.Number(total) + " schedules fails"
 	default:
-		return formatCount(failing) + " of " + formatCount(total) + " schedules fail"
+		return english.Number(failing) + " of " + english.Number(total) + " schedules fail"
 	}
-}
-
-// formatCount returns n with commas between groups of three digits.
-func formatCount(n int64) string {
-	text := strconv.FormatInt(n, 10)
-	for i := len(text) - 3; i > 0; i -= 3 {
-		text = text[:i] + "," + text[i:]
-	}
-	return text
 }
 
 var errNoSchedule = errors.New("there is no such schedule")

@@ -1,4 +1,4 @@
-import { pageUrl } from "../shared/site";
+import { pageUrl, repositoryUrl } from "../shared/site";
 import { readSetting, writeSetting } from "../shared/storage";
 
 /** An exercise's task file, with what a list or a link preview shows of it. */
@@ -35,6 +35,12 @@ export function exerciseUrl(name: string): string {
   if (name) return pageUrl("lessons", exerciseSubpage(name));
   const overview = pageUrl("lessons");
   return `${overview}${overview.includes("#") ? "" : "#"}exercise`;
+}
+
+/** Returns the URL of the same task as a Go test, or "" unless the exercise is built in. */
+export function goTestUrl(file: ExerciseFile): string {
+  const path = `examples/exercises/${file.name.replaceAll("-", "_")}_test.go`;
+  return exercises.some(({ name }) => name === file.name) ? repositoryUrl(path) : "";
 }
 
 const solvedKey = (name: string) => `castaway.solved.${name}`;

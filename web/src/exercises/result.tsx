@@ -6,6 +6,7 @@ import { ClientBadge } from "../shared/figure/signs";
 import { Program, StoreFigure } from "../shared/figure/store";
 import { pageUrl } from "../shared/site";
 import type { Attempt } from "./attempt";
+import { goTestUrl } from "./catalog";
 import { Paragraphs, TaskText } from "./text";
 
 /** The result of the last check, or the clients' programs if there was none. */
@@ -14,6 +15,7 @@ export function ResultPanel({ attempt, exercise }: { attempt: Attempt; exercise:
   const schedule = attempt.schedule.value;
   const outdated = attempt.outdated.value;
   const passed = result?.status === "passed";
+  const goTest = goTestUrl(attempt.file);
   const scope = (
     <p class="x-note x-scope">
       A <dfn>schedule</dfn> is one ordering of the clients’ requests.{" "}
@@ -61,6 +63,11 @@ export function ResultPanel({ attempt, exercise }: { attempt: Attempt; exercise:
           ))}
         </div>
       </details>
+      {goTest && (
+        <p class="x-note">
+          Next, write it with etcd’s own client: <a href={goTest}>the same task as a Go test</a>.
+        </p>
+      )}
     </>
   );
 }

@@ -1,8 +1,8 @@
 import { EmbedButton } from "../shared/embed-button";
-import { pageUrl } from "../shared/site";
+import { pageUrl, repositoryUrl } from "../shared/site";
 
 /** The guide to testing your own Raft implementation. */
-const yourRaftUrl = "https://github.com/castaway-kv/castaway/blob/main/docs/teach/your-raft.md";
+const yourRaftUrl = repositoryUrl("docs/teach/your-raft.md");
 
 /** Cards that link to the other sections of the site. */
 export function SiteLinks() {

@@ -68,3 +68,6 @@ export function embedSnippet(title: string): string {
   if (url.hash === "#test") url.hash = "";
   return `<iframe src="${url.href}" title="${title}" width="960" height="600" style="border: 0"></iframe>`;
 }
+
+/** Returns the URL of a file in Castaway's repository. */
+export const repositoryUrl = (path: string) => `https://github.com/castaway-kv/castaway/blob/main/${path}`;
