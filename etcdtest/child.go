@@ -107,8 +107,8 @@ type record struct {
 	Trace     *explore.Trace  `json:",omitempty"`
 }
 
-// The child prints these lines before and after the seed, before each schedule, and soon after the test has failed. They let the parent find
-// the seed's output, and the message of its first failure.
+// The child prints these lines before and after the seed, before each schedule, and soon after the test has
+// failed. They let the parent find the seed's output, and the message of its first failure.
 const (
 	beginMarker    = "=== etcdtest: begin\n"
 	scheduleMarker = "=== etcdtest: schedule\n"

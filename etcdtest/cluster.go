@@ -88,7 +88,7 @@ func newCluster(t testing.TB) *Cluster {
 func (c *Cluster) simulation(method string) *inject.Session {
 	c.t.Helper()
 	if c.sim == nil {
-		c.t.Fatalf("etcdtest: Explore has no members or users, and chooses all faults itself: %s needs Run or New", method)
+		c.t.Fatalf("etcdtest: Explore has no members or users, and chooses the faults: %s needs Run or New", method)
 	}
 	return c.sim
 }

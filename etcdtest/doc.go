@@ -20,7 +20,7 @@
 //		cluster.Check()
 //	})
 //
-// [Explore] runs a short test under every order of its requests, with each fault at each place, instead of random seeds.
+// [Explore] runs a short test under every order of its requests instead, with each fault at each place.
 //
 // Without a bubble, the same cluster runs in real time, and Endpoints serves programs in other processes.
 //

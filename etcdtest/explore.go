@@ -16,7 +16,7 @@ import (
 )
 
 var (
-	schedulesFlag = flag.Uint("castaway.schedules", 0, "etcdtest: explore at most `n` schedules (default: set by the test)")
+	schedulesFlag = flag.Uint("castaway.schedules", 0, "etcdtest: explore at most `n` schedules")
 	scheduleFlag  explore.Schedule
 )
 
@@ -30,8 +30,8 @@ func init() {
 //
 // By default, a schedule has at most one fault (a timeout, an expired lease or a compaction) and one stall of up to
 // three seconds, and the search ends after 10,000 schedules. MaxFaults, MaxStall, MaxSchedules and Without change that.
-// A pass says how far the search has come, and warns unless it is complete. The options Seeds, Members, Faults, TokenTTL
-// and Scenario have no effect, and the cluster's methods Do, AddUser, Hash and Scenario fail.
+// A pass says how far the search has come, and warns unless it is complete. The options Seeds, Members, Faults,
+// TokenTTL and Scenario have no effect, and the cluster's methods Do, AddUser, Hash and Scenario fail.
 //
 // The test must be deterministic, and end by itself. Explore fails without a verdict if it finds that it is not, if
 // virtual time stalls because a mutex is held during a request, or if there is only one schedule. As with Run, the test
@@ -130,11 +130,11 @@ func (e *explorer) search(workers int, run func([]explore.Schedule) *result) boo
 			return true
 		}
 		if deadline, ok := e.t.Deadline(); ok && time.Until(deadline) < 3*elapsed && !s.IsComplete() {
-			e.t.Fatalf("etcdtest: raise -timeout, or use fewer schedules. So far: %s", s.FormatPass(e.settings.bounds()))
+			e.t.Fatal("etcdtest: raise -timeout, or use fewer schedules. So far: " + e.formatPass())
 		}
 		if time.Since(reported) >= 10*time.Second {
 			reported = time.Now()
-			gotest.Announce(e.t, "etcdtest: so far: "+s.FormatPass(e.settings.bounds()))
+			gotest.Announce(e.t, "etcdtest: so far: "+e.formatPass())
 		}
 	}
 }
@@ -179,11 +179,13 @@ func (e *explorer) runInThisProcess(batch []explore.Schedule) *result {
 	e.t.Run("schedules", func(t *testing.T) {
 		for _, schedule := range batch {
 			runInBubble(t, func(t *testing.T) {
-				cluster := startExploration(t, &e.settings, explore.Config{Schedule: schedule, Progress: new(atomic.Int64)}, abort)
+				config := explore.Config{Schedule: schedule, Progress: new(atomic.Int64)}
+				cluster := startExploration(t, &e.settings, config, abort)
 				t.Cleanup(func() {
 					cluster.closeClients() // this process may run any number of schedules
 					trace := cluster.stopExploration()
-					if x.Result = cluster.result(); x.Verdict == seedtest.Passed {
+					x.Result = cluster.result()
+					if x.Verdict == seedtest.Passed {
 						x.traces = append(x.traces, trace)
 					}
 				})

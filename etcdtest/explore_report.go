@@ -18,16 +18,19 @@ func (e *explorer) conclude() {
 	switch {
 	case s.Diverged > 0:
 		e.t.Errorf("etcdtest: there is no verdict: in %d of %d schedules, the program has not repeated what it did in "+
-			"the same steps before. No other has failed.\n%s", s.Diverged, s.Finished, e.findDivergence(s.FirstDiverged))
+			"the same steps before. No other has failed.\n%s",
+			s.Diverged, s.Finished, e.findDivergence(s.FirstDiverged))
 	case !s.HasChoices():
-		e.t.Error("etcdtest: nothing was explored: there is only one schedule. Allow faults, or run clients concurrently")
+		e.t.Error("etcdtest: nothing was explored: there is one schedule. Allow faults, or run clients concurrently")
 	case !s.IsComplete():
-		gotest.Announce(e.t, "etcdtest: warning: "+s.FormatPass(e.settings.bounds()))
+		gotest.Announce(e.t, "etcdtest: warning: "+e.formatPass())
 		e.t.Log(s.FormatCoverage())
 	default:
-		e.t.Log("etcdtest: " + s.FormatPass(e.settings.bounds()) + "\n" + s.FormatCoverage())
+		e.t.Log("etcdtest: " + e.formatPass() + "\n" + s.FormatCoverage())
 	}
 }
+
+func (e *explorer) formatPass() string { return e.schedules.FormatPass(e.settings.bounds()) }
 
 // reportReplay reports the result of the schedule that -castaway.schedule selects.
 func (e *explorer) reportReplay(x *result) {

@@ -156,7 +156,8 @@ func Scenario(text string) Option {
 	}
 }
 
-// MaxFaults lets each schedule of Explore have up to n faults: timeouts, expired leases and compactions. The default is 1.
+// MaxFaults lets each schedule of Explore have up to n faults: timeouts, expired leases and compactions. The default
+// is 1.
 func MaxFaults(n int) Option {
 	return func(s *settings) error {
 		s.maxFaults = n
@@ -164,8 +165,8 @@ func MaxFaults(n int) Option {
 	}
 }
 
-// MaxStall lets one request or watch event in each schedule of Explore stall for up to d, while time passes for the other
-// clients. The default is three seconds, and 0 turns stalls off.
+// MaxStall lets one request or watch event in each schedule of Explore stall for up to d, while time passes for the
+// other clients. The default is three seconds, and 0 turns stalls off.
 func MaxStall(d time.Duration) Option {
 	return func(s *settings) error {
 		s.maxStall = d

@@ -37,7 +37,8 @@ type result struct {
 	// traces are those of the schedules that have passed, and steps what task.Describe has recorded.
 	traces []explore.Trace
 	steps  []explore.Step
-	// output is what the seed, or the last schedule, has printed and logged. outsideOutput is what the process has printed besides.
+	// output is what the seed, or the last schedule, has printed and logged. outsideOutput is what the process has
+	// printed besides.
 	output, outsideOutput string
 	// failsAroundRun is set if the seed has not failed, but the test in the child has, or has not called Run.
 	failsAroundRun bool

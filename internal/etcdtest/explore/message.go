@@ -39,7 +39,7 @@ type message struct {
 const maxRepeats, pollDelay = 3, 100 * time.Millisecond
 
 // repeatKey returns the key of a request in client.repeats.
-func (r *Run) repeatKey(m *message) mix.Hash { return r.stamp(m.content, nil) }
+func (r *Run) repeatKey(m *message) mix.Hash { return r.hashNow(m.content, nil) }
 
 // collectMessages updates the pending messages. All other goroutines must be blocked.
 func (r *Run) collectMessages() {
@@ -89,7 +89,10 @@ func sortMessages(list []*message) {
 // encodeRequest returns the content of a request for a hash.
 func encodeRequest(request kv.Request) []byte {
 	if txn, ok := request.(kv.TxnRequest); ok {
-		request = kv.TxnRequest{Compare: sorted(txn.Compare), Success: sorted(txn.Success), Failure: sorted(txn.Failure)}
+		txn.Compare = sorted(txn.Compare)
+		txn.Success = sorted(txn.Success)
+		txn.Failure = sorted(txn.Failure)
+		request = txn
 	}
 	return kv.AppendRequest(nil, request)
 }
@@ -97,5 +100,6 @@ func encodeRequest(request kv.Request) []byte {
 // sorted orders the parts of a transaction, its responses or its events. Programs often take them from a map, as
 // concurrency.STM does, and such runs must not count as different.
 func sorted[T any](parts []T) []T {
-	return slices.SortedFunc(slices.Values(parts), func(a, b T) int { return cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
+	byText := func(a, b T) int { return cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)) }
+	return slices.SortedFunc(slices.Values(parts), byText)
 }

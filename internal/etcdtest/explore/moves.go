@@ -190,7 +190,7 @@ func (r *Run) timeOut(m *message, kind move.Kind) {
 	}
 	r.describeRequest(m, kind, step)
 
-	// With a short deadline, the client waits for that. Otherwise the error can come at once, as when a connection breaks.
+	// With a short deadline, the client waits for that. Otherwise the error comes at once, as after a disconnect.
 	r.observe(m, nil)
 	if !m.hasShortDeadline() {
 		m.results <- result{err: rpctypes.ErrGRPCTimeout}
@@ -203,8 +203,8 @@ func (r *Run) expire(id kv.LeaseID) {
 	r.describeRequest(m, move.Expire, r.execute(m.client, kv.LeaseRevokeRequest{ID: id}))
 }
 
-// compact lets two revisions pass and compacts the store, before m gets there. If m has watch events, they are lost with
-// their connection, and clientv3 asks for them again.
+// compact lets two revisions pass and compacts the store, before m gets there. If m has watch events, they are lost
+// with their connection, and clientv3 asks for them again.
 func (r *Run) compact(m *message) {
 	neighbour := &client{}
 	if !r.watchesNeighbour { // otherwise the program might not expect a foreign key

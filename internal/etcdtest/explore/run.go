@@ -274,13 +274,13 @@ func (r *Run) execute(x *client, request kv.Request) figure.Step {
 
 	_, isTxn := request.(kv.TxnRequest)
 	if store.Revision() > before || step.Err == nil && !isTxn && !kv.ReadOnly(request) {
-		r.effects += r.stamp(0, encodeRequest(request))
+		r.effects += r.hashNow(0, encodeRequest(request))
 	}
 	return step
 }
 
-// stamp returns a hash of h and data, with the present time and revision.
-func (r *Run) stamp(h mix.Hash, data []byte) mix.Hash {
+// hashNow returns a hash of h and data, with the present time and revision.
+func (r *Run) hashNow(h mix.Hash, data []byte) mix.Hash {
 	h.Bytes(data)
 	h.Word(uint64(r.now()))                      //nolint:gosec // not negative
 	h.Word(uint64(r.machine.Store().Revision())) //nolint:gosec // likewise

@@ -144,8 +144,8 @@ func Caller() string {
 	return fileAndLine(g)
 }
 
-// WatchCaller is like Caller, for a request that clientv3 sends on behalf of a goroutine that is in its method Watch. If
-// there are several, it names them all.
+// WatchCaller is like Caller, for a request that clientv3 sends on behalf of a goroutine that is in its method Watch.
+// If there are several, it names them all.
 func WatchCaller() string {
 	var lines []string
 	all, _ := goruntime.Goroutines() // without stacks, there is no line
