@@ -77,6 +77,9 @@ linters:
       # Only World.exec and action.Retarget must handle every action. Other switches select a few.
       - linters: [gochecksumtype]
         path-except: raftsim/(exec|action/retarget)\.go
+      # A first attempt leaves parameters for the student to use.
+      - linters: [unparam]
+        path: examples/exercises/
       # They read as users write them.
       - linters: [errcheck]
         path: etcdtest/internal/programs/

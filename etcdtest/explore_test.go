@@ -221,7 +221,11 @@ var exploredSubjects = map[string]subject{
 		}
 	}},
 	"two-faults": {options: []etcdtest.Option{etcdtest.MaxFaults(2)}, fails: true, test: func(t *testing.T, cluster *etcdtest.Cluster) {
-		if client := cluster.Client(); put(t, client) != nil && put(t, client) != nil {
+		client := cluster.Client()
+		if put(t, client) == nil {
+			return
+		}
+		if put(t, client) != nil {
 			t.Error("the retry has failed too")
 		}
 	}},
@@ -232,7 +236,11 @@ var exploredSubjects = map[string]subject{
 			_, err := client.Put(ctx, "k", "v")
 			return err
 		}
-		if client := cluster.Client(); attempt(client) != nil && attempt(client) != nil {
+		client := cluster.Client()
+		if attempt(client) == nil {
+			return
+		}
+		if attempt(client) != nil {
 			t.Error("the retry has failed too")
 		}
 	}},
@@ -291,7 +299,8 @@ var exploredSubjects = map[string]subject{
 			t.Error("a closed client works")
 		}
 	}},
-	"global-state": {want: []string{"each schedule needs its own", "All "}, options: []etcdtest.Option{etcdtest.MaxStall(0)},
+	"global-state": {
+		want: []string{"each schedule needs its own", "All "}, options: []etcdtest.Option{etcdtest.MaxStall(0)},
 		test: putTwice(func(*testing.T, *etcdtest.Cluster) {
 			if schedulesSeen.Add(1) > 1 {
 				panic("it is registered twice")
@@ -310,7 +319,8 @@ var exploredSubjects = map[string]subject{
 		r, _ := cluster.Client().Put(t.Context(), "k", "v")
 		t.Log(r.Header.Revision)
 	}},
-	"random-values": {fails: true, want: []string{noVerdict, `The first difference:\n.*put k \d+.*\n.*put k \d+`},
+	"random-values": {
+		fails: true, want: []string{noVerdict, `The first difference:\n.*put k \d+.*\n.*put k \d+`},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			set(t, cluster.Client(), "k", fmt.Sprint(randv2.Int())) //nolint:gosec // must differ
 		},

@@ -191,11 +191,12 @@ func receive(ctx context.Context, results <-chan result, reply any) error {
 		case <-ctx.Done():
 			return status.FromContextError(ctx.Err()).Err()
 		case r := <-results:
-			if r.askGoroutine != nil {
+			switch {
+			case r.askGoroutine != nil:
 				*r.askGoroutine = goruntime.CurrentID()
-			} else if r.err != nil || reply == nil {
+			case r.err != nil || reply == nil:
 				return r.err
-			} else {
+			default:
 				return reply.(wireMessage).Unmarshal(r.wire)
 			}
 		}

@@ -185,7 +185,8 @@ func (r *Run) timeOut(m *message, kind move.Kind) {
 	step := figure.Step{Request: m.body.(kv.Request), Owners: r.ownerName}
 	if kind == move.LoseResponse {
 		step = r.execute(m.client, step.Request)
-	} else if kind == move.Delay {
+	}
+	if kind == move.Delay {
 		r.delayed = append(r.delayed, m)
 	}
 	r.describeRequest(m, kind, step)
