@@ -140,11 +140,14 @@ func (r *rules) always(check func(change)) {
 func (r *rules) check(t *testing.T, cluster *etcdtest.Cluster) {
 	t.Helper()
 	client := cluster.ReliableClient()
-	_, _ = client.Get(t.Context(), "other") // a delayed request can still arrive before this one
+	last, err := client.Get(t.Context(), "other") // a delayed request can still arrive before this one
+	if err != nil {
+		t.Fatal(err)
+	}
 	cluster.EndFaults()
 
 	var reads []clientv3.Op
-	for revision := range commit(t, client.Txn(t.Context())).Header.Revision {
+	for revision := range last.Header.Revision {
 		reads = append(reads, clientv3.OpGet("", clientv3.WithPrefix(), clientv3.WithRev(revision+1)))
 	}
 	revisions := []store{nil}

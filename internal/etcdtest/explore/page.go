@@ -5,6 +5,7 @@ import (
 	_ "embed" // for the page's files
 	"html/template"
 	"slices"
+	"strings"
 
 	"github.com/castaway-kv/castaway/internal/kv/figure"
 	"github.com/castaway-kv/castaway/internal/markup"
@@ -26,12 +27,16 @@ type Page struct {
 	Steps                          []Step
 }
 
-// Sides returns the clients in the left and in the right column, which they take alternately.
+// Sides returns the clients in the left and in the right column, which they take alternately by their names.
 func (p Page) Sides() (sides [2][]string) {
+	var names []string
 	for _, s := range p.Steps {
-		if all := slices.Concat(sides[:]...); !slices.Contains(all, s.Client) {
-			sides[len(all)%2] = append(sides[len(all)%2], s.Client)
-		}
+		names = append(names, s.Client)
+	}
+
+	slices.Sort(names)
+	for i, name := range slices.Compact(names) {
+		sides[i%2] = append(sides[i%2], name)
 	}
 	return sides
 }
@@ -39,7 +44,8 @@ func (p Page) Sides() (sides [2][]string) {
 // HTML returns a document that loads nothing else.
 func (p Page) HTML() []byte {
 	functions := template.FuncMap{
-		"contains": slices.Contains[[]string], "place": Step.place, "number": func(i int) int { return i + 1 },
+		"contains": slices.Contains[[]string], "join": strings.Join,
+		"place": Step.place, "number": func(i int) int { return i + 1 },
 	}
 	page := bytes.NewBufferString(markup.NewPage(p.Test, figure.HistoryStyle+pageStyle).String())
 	if err := template.Must(template.New("").Funcs(functions).Parse(pageBody)).Execute(page, p); err != nil {
