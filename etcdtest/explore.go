@@ -28,7 +28,7 @@ func init() {
 // their watch events, with each fault at each place. It begins with the schedules that depart least from the order in
 // which every client runs until it blocks, and reports the first that fails. See [the guide].
 //
-// By default, a schedule has at most one fault (a timeout, an expired lease or a compaction) and one stall of up to
+// By default, a schedule has at most one fault (a timeout, an expired lease or a compaction) and one stall of
 // three seconds, and the search ends after 10,000 schedules. MaxFaults, MaxStall, MaxSchedules and Without change that.
 // A pass says how far the search has come, and warns unless it is complete. The options Seeds, Members, Faults,
 // TokenTTL and Scenario have no effect, and the cluster's methods Do, AddUser, Hash and Scenario fail.
@@ -49,7 +49,8 @@ func Explore(t *testing.T, test func(t *testing.T, cluster *Cluster), options ..
 	e := &explorer{runner: r, plan: gotest.ReadPlan(t, 0)}
 	if *isolateFlag {
 		e.chooseBatchSize()
-		if !e.search(gotest.Workers(), e.runInChild) {
+		// The search also ends if the test does not get as far as Explore in a child process.
+		if !e.search(gotest.Workers(), e.runInChild) && (t.Failed() || e.failuresAroundRun == nil) {
 			return
 		}
 	}
@@ -100,11 +101,13 @@ func (e *explorer) chooseBatchSize() {
 }
 
 // search runs schedules until there are no more, or the time is over. It returns false if it has already reported
-// the result: that of a schedule that does not pass, or of the only one that the flags select.
+// the result (that of a schedule that does not pass, or of the only one that the flags select), or can't run any.
 func (e *explorer) search(workers int, run func([]explore.Schedule) *result) bool {
 	e.t.Helper()
 	if gotest.IsSet("castaway.schedule") {
-		e.reportReplay(run([]explore.Schedule{scheduleFlag}))
+		if x := run([]explore.Schedule{scheduleFlag}); e.hasBegun(x) {
+			e.reportReplay(x)
+		}
 		return false
 	}
 
@@ -154,8 +157,8 @@ func (e *explorer) runRound(batches [][]explore.Schedule, run func([]explore.Sch
 			e.schedules.Add(trace)
 		}
 
-		if x.failsAroundRun {
-			e.failuresAroundRun = []*result{x}
+		if !e.hasBegun(x) {
+			return false
 		}
 		if x.Verdict != seedtest.Passed {
 			e.reportSchedule(fmt.Sprint("schedule ", e.schedules.Finished+1), batches[i][len(x.traces)], x)
@@ -168,6 +171,14 @@ func (e *explorer) runRound(batches [][]explore.Schedule, run func([]explore.Sch
 	return true
 }
 
+// hasBegun reports whether a process has got as far as its schedules, and notes if the code around Explore has failed.
+func (e *explorer) hasBegun(x *result) bool {
+	if x.failsAroundRun {
+		e.failuresAroundRun = []*result{x}
+	}
+	return !x.failsAroundRun || x.ending != unreached
+}
+
 func (e *explorer) runInChild(batch []explore.Schedule) *result {
 	return e.spawn(task{Schedules: batch}, nil)
 }
@@ -175,15 +186,17 @@ func (e *explorer) runInChild(batch []explore.Schedule) *result {
 // runInThisProcess runs schedules without supervision.
 func (e *explorer) runInThisProcess(batch []explore.Schedule) *result {
 	x := &result{}
-	abort := func(_ ending, text string) { panic("etcdtest: " + e.t.Name() + ": " + text) }
 	e.t.Run("schedules", func(t *testing.T) {
 		for _, schedule := range batch {
+			abort := func(_ ending, text string) {
+				panic(fmt.Sprintf("etcdtest: %s, with -castaway.schedule=%v: %s", e.t.Name(), schedule, text))
+			}
 			runInBubble(t, func(t *testing.T) {
 				config := explore.Config{Schedule: schedule, Progress: new(atomic.Int64)}
 				cluster := startExploration(t, &e.settings, config, abort)
 				t.Cleanup(func() {
-					cluster.closeClients() // this process may run any number of schedules
 					trace := cluster.stopExploration()
+					cluster.closeClients() // this process may run any number of schedules
 					x.Result = cluster.result()
 					if x.Verdict == seedtest.Passed {
 						x.traces = append(x.traces, trace)

@@ -23,7 +23,8 @@ func (e *explorer) conclude() {
 	case !s.HasChoices():
 		e.t.Error("etcdtest: nothing was explored: there is one schedule. Allow faults, or run clients concurrently")
 	case !s.IsComplete():
-		gotest.Announce(e.t, "etcdtest: warning: "+e.formatPass())
+		gotest.Announce(e.t, "etcdtest: warning: "+e.formatPass()+
+			" To get further, use fewer requests, MaxStall(0), or a higher -castaway.schedules.")
 		e.t.Log(s.FormatCoverage())
 	default:
 		e.t.Log("etcdtest: " + e.formatPass() + "\n" + s.FormatCoverage())
@@ -71,6 +72,9 @@ func (e *explorer) findDivergence(schedule explore.Schedule) (text string) {
 func (e *explorer) reportSchedule(name string, schedule explore.Schedule, first *result) {
 	e.t.Fail()
 	x := e.describe(schedule)
+	if x.ending == unreached { // the test only works in this process, whose output has the failure
+		x = first
+	}
 
 	departures := english.Count(len(schedule.Departures), "departure")
 	page := explore.Page{

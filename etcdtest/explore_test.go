@@ -168,6 +168,12 @@ func putTwice(each test) test {
 	}
 }
 
+func readInTransaction(t *testing.T, cluster *etcdtest.Cluster) {
+	if _, err := cluster.Client().Txn(t.Context()).Then(clientv3.OpGet("k", clientv3.WithRev(1))).Commit(); err != nil {
+		t.Error(err)
+	}
+}
+
 var schedulesSeen atomic.Int64
 
 const noVerdict = "here is no verdict"
@@ -180,7 +186,7 @@ var exploredSubjects = map[string]subject{
 	"lost-update-in-one-client": {test: addTwice(programs.AddBlindly, true), fails: true, want: []string{"with 1 departure"}},
 	"compare-and-swap": {
 		test: addTwice(programs.Add, false),
-		want: []string{`All \d+ schedules with at most 1 fault and 1 stall of up to 3s passed`, "Never explored: "},
+		want: []string{`All \d+ schedules with at most 1 fault and 1 stall of 3s passed`, "Never explored: "},
 	},
 	"compare-and-swap-in-one-client": {test: addTwice(programs.Add, true), want: []string{"All "}},
 	"stm": {want: []string{"All "}, options: onlyOrders, test: func(t *testing.T, cluster *etcdtest.Cluster) {
@@ -220,6 +226,60 @@ var exploredSubjects = map[string]subject{
 			t.Error(err)
 		}
 	}},
+	"early-error": {fails: true, want: []string{"before the deadline"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if _, err := cluster.Client().Put(ctx, "k", ""); err != nil && ctx.Err() == nil {
+			t.Error("an error before the deadline")
+		}
+	}},
+	"late-error": {fails: true, want: []string{"an error after 7s"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		began := time.Now()
+		if _, err := cluster.Client().Put(t.Context(), "k", ""); err != nil && time.Since(began) > 0 {
+			t.Error("an error after", time.Since(began))
+		}
+	}},
+	"lost-transaction": {fails: true, want: []string{"the request is lost"}, test: readInTransaction},
+	"compacted-transaction": {
+		options: []etcdtest.Option{etcdtest.Without(faults.LostRequest)}, test: readInTransaction,
+		fails: true, want: []string{"has been compacted"},
+	},
+	"reliable-watch": {want: []string{"All ", "compaction"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		client := cluster.ReliableClient()
+		set(t, client, "k", "")
+		_, _ = cluster.Client().Get(t.Context(), "k", clientv3.WithRev(2))
+		if r := <-client.Watch(t.Context(), "k", clientv3.WithRev(2)); len(r.Events) != 1 {
+			t.Error(r)
+		}
+	}},
+	"order-of-tokens": {fails: true, want: []string{"stale, and then"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		a, b := cluster.Client(), cluster.Client()
+		var stale error
+		concurrently(
+			func() { get(t, a, "k"); stale = cluster.Lock("file").TouchFenced(1) },
+			func() { get(t, b, "k"); _ = cluster.Lock("file").TouchFenced(2) },
+		)
+		if put(t, a) != nil && stale != nil {
+			t.Error("stale, and then a timeout")
+		}
+	}},
+	"polls-with-deadlines": {options: []etcdtest.Option{etcdtest.MaxFaults(0)}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		client := cluster.Client()
+		for range 5 {
+			ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+			defer cancel()
+			if _, err := client.Get(ctx, "k"); err != nil {
+				t.Error(err)
+			}
+		}
+
+		ctx, cancel := context.WithTimeout(t.Context(), 250*time.Millisecond)
+		defer cancel()
+		for ctx.Err() == nil {
+			_, _ = client.Get(ctx, "k")
+		}
+	}},
+	"extra-shard": {test: putOnce, flags: []string{"-castaway.shard=50/99"}, want: []string{"All [2-9] schedules of shard"}},
 	"two-faults": {options: []etcdtest.Option{etcdtest.MaxFaults(2)}, fails: true, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		client := cluster.Client()
 		if put(t, client) == nil {

@@ -165,8 +165,9 @@ func MaxFaults(n int) Option {
 	}
 }
 
-// MaxStall lets one request or watch event in each schedule of Explore stall for up to d, while time passes for the
-// other clients. The default is three seconds, and 0 turns stalls off.
+// MaxStall lets one request or watch event in each schedule of Explore stall for d, while time passes for the
+// other clients. It can end earlier, but only when one of them has a request or an event, or just before its deadline. So
+// a longer stall does not include all shorter ones. The default is three seconds, and 0 turns stalls off.
 func MaxStall(d time.Duration) Option {
 	return func(s *settings) error {
 		s.maxStall = d

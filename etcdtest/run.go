@@ -228,7 +228,7 @@ func (r *runner) needsSameProcess(children []*result) bool {
 			all[i].outsideOutput)
 		return false
 	}
-	r.t.Log("etcdtest: the code around Run fails unless all seeds run in its process, so they do that too.")
+	r.t.Log("etcdtest: the code around the test fails unless all runs share its process, so they do that too.")
 	return true
 }
 

@@ -32,6 +32,8 @@ type client struct {
 	number     int
 	name       string
 	isReliable bool
+	// isOperator is set if it acts for a fault, or for a method of the test's cluster.
+	isOperator bool
 	// creator is the ID of the goroutine that has created the client.
 	creator int
 	// sent counts its requests. observed is a hash of those that have ended, with their responses and times.
@@ -77,7 +79,9 @@ func (r *Run) DialOptions(isReliable bool) []grpc.DialOption {
 
 // Do executes a request on behalf of the test, and waits for it.
 func (r *Run) Do(request kv.Request) {
-	_ = r.newClient(true).send(context.Background(), request, nil) // as under Run, the lease may be gone
+	x := r.newClient(true)
+	x.isOperator = true
+	_ = x.send(context.Background(), request, nil) // as under Run, the lease may be gone
 }
 
 // Compact compacts the store up to its current revision, on behalf of the test.
@@ -142,7 +146,7 @@ func (x *client) post(m *message, content []byte) {
 
 	x.run.mu.Lock()
 	defer x.run.mu.Unlock()
-	x.run.arrived = append(x.run.arrived, m)
+	x.run.incoming = append(x.run.incoming, m)
 	x.run.notify()
 }
 

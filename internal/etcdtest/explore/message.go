@@ -34,6 +34,14 @@ type message struct {
 	stalledAt, stalledUntil time.Duration
 }
 
+// beforeDeadline returns how much of d can pass before the client gives up on m.
+func (m *message) beforeDeadline(d time.Duration) time.Duration {
+	if deadline, ok := m.ctx.Deadline(); ok && m.stream == nil {
+		return max(0, min(d, time.Until(deadline)-time.Millisecond))
+	}
+	return d
+}
+
 // A client that has sent the same request maxRepeats times, without a change of the store or the time, is polling. It
 // then waits for pollDelay, because otherwise neither time nor another client would ever get a turn.
 const maxRepeats, pollDelay = 3, 100 * time.Millisecond
@@ -45,12 +53,12 @@ func (r *Run) repeatKey(m *message) mix.Hash { return r.hashNow(m.content, nil) 
 func (r *Run) collectMessages() {
 	isAbandoned := func(m *message) bool { return m.ctx.Err() != nil || m.stream != nil && m.stream.isBroken }
 	r.pending = slices.DeleteFunc(r.pending, isAbandoned)
-	arrived := slices.DeleteFunc(r.arrived, isAbandoned)
-	r.arrived = nil
+	incoming := slices.DeleteFunc(r.incoming, isAbandoned)
+	r.incoming = nil
 	r.nameClients()
-	sortMessages(arrived)
+	sortMessages(incoming)
 
-	for _, m := range arrived {
+	for _, m := range incoming {
 		x := m.client
 		x.sent++
 		// A lease's ID must not depend on what other clients have done.
@@ -62,10 +70,11 @@ func (r *Run) collectMessages() {
 		m.identity = m.content
 		m.identity.Word(uint64(x.sent)) //nolint:gosec // positive
 		if x.repeats[r.repeatKey(m)] >= maxRepeats {
-			m.stalledAt, m.stalledUntil = r.now(), r.now()+pollDelay
+			// A loop that only ends with its deadline must still get there.
+			m.stalledAt, m.stalledUntil = r.now(), r.now()+cmp.Or(m.beforeDeadline(pollDelay), pollDelay)
 		}
 	}
-	r.pending = slices.Concat(r.watchResponses(), arrived, r.pending)
+	r.pending = slices.Concat(r.watchResponses(), incoming, r.pending)
 }
 
 // sortMessages puts the messages that have arrived together into an order that does not depend on Go's scheduler.

@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -19,6 +20,8 @@ type choice struct {
 	kind    move.Kind
 	message *message
 	lease   kv.LeaseID
+	// isSilent makes the client wait for a timeout. Otherwise it gets an error at once, as when its connection breaks.
+	isSilent bool
 }
 
 // choices returns the possible moves, the default first. The first orders of them are neither faults nor stalls.
@@ -28,9 +31,7 @@ func (r *Run) choices() (all []choice, orders int) {
 		switch {
 		case m.stalledUntil <= r.now():
 			ready = append(ready, choice{kind: move.Serve, message: m})
-			for _, kind := range r.faultsOf(m) {
-				others = append(others, choice{kind: kind, message: m})
-			}
+			others = append(others, r.faultsOf(m)...)
 		case m.stalledAt < r.now(): // before time has passed, it would not have been a stall
 			others = append(others, choice{kind: move.Serve, message: m})
 		}
@@ -58,31 +59,39 @@ func (r *Run) choices() (all []choice, orders int) {
 
 // allows reports whether the bounds allow another fault of a kind.
 func (r *Run) allows(kind faults.Kind) bool {
-	return r.left.Faults > 0 && !slices.Contains(r.left.Skip, kind)
+	return r.remaining.Faults > 0 && !slices.Contains(r.remaining.Skip, kind)
 }
 
 // faultsOf returns the moves other than Serve and Stall that can hit a message now.
-func (r *Run) faultsOf(m *message) (kinds []move.Kind) {
-	offer := func(kind move.Kind, isPossible bool) {
+func (r *Run) faultsOf(m *message) (list []choice) {
+	offer := func(kind move.Kind, isSilent, isPossible bool) {
 		if isPossible && !m.client.isReliable {
-			kinds = append(kinds, kind)
+			list = append(list, choice{kind: kind, message: m, isSilent: isSilent})
 		}
 	}
 	request, isRequest := m.body.(kv.Request)
+	_, isTxn := request.(kv.TxnRequest)
 	isWrite := isRequest && !kv.ReadOnly(request)
 
-	offer(move.LoseResponse, isWrite && r.allows(faults.LostResponse))
+	// clientv3 repeats a read other than a transaction, so the program only notices its loss by a deadline. Without a
+	// short one, the wait for etcd's own timeout counts as the stall.
+	canFail := isWrite || isTxn
+	canWait := isRequest && m.hasShortDeadline() || canFail && r.remaining.Stall > 0
+	offerTimeout := func(kind move.Kind, isPossible bool) {
+		offer(kind, false, isPossible && canFail)
+		offer(kind, true, isPossible && canWait)
+	}
+
+	offerTimeout(move.LoseResponse, isWrite && r.allows(faults.LostResponse))
 	// A delayed request only arrives by a departure, so that move covers the loss of a write too.
 	canDelay := isWrite && r.allows(faults.LateWrite)
-	offer(move.Delay, canDelay)
-	// clientv3 repeats a read, so the program only notices its loss by a deadline.
-	isNoticed := isWrite || isRequest && m.hasShortDeadline()
-	offer(move.LoseRequest, isNoticed && !canDelay && r.allows(faults.LostRequest))
+	offerTimeout(move.Delay, canDelay)
+	offerTimeout(move.LoseRequest, !canDelay && r.allows(faults.LostRequest))
 
-	isProtected := func(other *message) bool { return other.client.isReliable && other.needsHistory() }
-	offer(move.Compact, m.needsHistory() && r.allows(faults.Compaction) && !slices.ContainsFunc(r.pending, isProtected))
-	offer(move.StallResponse, isRequest && r.canStall(m) && !slices.Contains(r.left.Skip, faults.SlowResponse))
-	return kinds
+	offer(move.Compact, false, needsHistory(m.body) && r.allows(faults.Compaction))
+	allowsSlowResponse := !slices.Contains(r.remaining.Skip, faults.SlowResponse)
+	offer(move.StallResponse, false, isRequest && allowsSlowResponse && r.canStall(m))
+	return list
 }
 
 // requestTimeout is the time after which etcd fails a request by itself.
@@ -94,11 +103,17 @@ func (m *message) hasShortDeadline() bool {
 	return ok && time.Until(deadline) <= requestTimeout
 }
 
-// needsHistory reports whether a compaction could make a difference to m.
-func (m *message) needsHistory() bool {
-	switch body := m.body.(type) {
+// needsHistory reports whether a compaction could make a difference to the body of a message.
+func needsHistory(body any) bool {
+	switch body := body.(type) {
 	case kv.RangeRequest:
 		return body.Revision > 0
+	case kv.TxnRequest:
+		for _, request := range slices.Concat(body.Success, body.Failure) {
+			if needsHistory(request) {
+				return true
+			}
+		}
 	case watch.CreateRequest:
 		return body.Start > 0
 	case watch.Response:
@@ -107,14 +122,9 @@ func (m *message) needsHistory() bool {
 	return false
 }
 
-func (r *Run) canStall(m *message) bool { return !m.client.isReliable && r.stallLength(m) > 0 }
-
-// stallLength returns how long m would stall. It ends before the deadline, because a timeout counts as a fault.
-func (r *Run) stallLength(m *message) time.Duration {
-	if deadline, ok := m.ctx.Deadline(); ok && m.stream == nil {
-		return min(r.left.Stall, time.Until(deadline)-time.Millisecond)
-	}
-	return r.left.Stall
+// canStall reports whether there is time for a stall. It ends before the deadline, because a timeout counts as a fault.
+func (r *Run) canStall(m *message) bool {
+	return !m.client.isReliable && m.beforeDeadline(r.remaining.Stall) > 0
 }
 
 // apply makes a move.
@@ -124,16 +134,16 @@ func (r *Run) apply(c choice) {
 	case move.Serve:
 		r.serve(m)
 	case move.LoseResponse, move.LoseRequest, move.Delay:
-		r.left.Faults--
-		r.timeOut(m, c.kind)
+		r.remaining.Faults--
+		r.timeOut(m, c.kind, c.isSilent)
 	case move.Arrive:
 		r.delayed = without(r.delayed, m)
 		r.describeRequest(m, c.kind, r.execute(m.client, m.body.(kv.Request)))
 	case move.Expire:
-		r.left.Faults--
-		r.expire(c.lease)
+		r.remaining.Faults--
+		r.expire(c.lease, "as if the client had been paused for its TTL")
 	case move.Compact:
-		r.left.Faults--
+		r.remaining.Faults--
 		r.compact(m)
 	case move.Stall, move.StallResponse:
 		r.stall(m, c.kind)
@@ -181,7 +191,7 @@ func (r *Run) observe(m *message, content []byte) {
 }
 
 // timeOut makes one of the moves after which a client does not know whether its request has taken effect.
-func (r *Run) timeOut(m *message, kind move.Kind) {
+func (r *Run) timeOut(m *message, kind move.Kind, isSilent bool) {
 	step := figure.Step{Request: m.body.(kv.Request), Owners: r.ownerName}
 	if kind == move.LoseResponse {
 		step = r.execute(m.client, step.Request)
@@ -191,23 +201,32 @@ func (r *Run) timeOut(m *message, kind move.Kind) {
 	}
 	r.describeRequest(m, kind, step)
 
-	// With a short deadline, the client waits for that. Otherwise the error comes at once, as after a disconnect.
-	r.observe(m, nil)
-	if !m.hasShortDeadline() {
-		m.results <- result{err: rpctypes.ErrGRPCTimeout}
+	r.observe(m, fmt.Append(nil, isSilent))
+	fail := func() { m.results <- result{err: rpctypes.ErrGRPCTimeout} }
+	if !isSilent {
+		fail()
+	} else if !m.hasShortDeadline() {
+		r.remaining.Stall = 0
+		time.AfterFunc(requestTimeout, fail)
 	}
 }
 
 // expire revokes a lease without telling its owner.
-func (r *Run) expire(id kv.LeaseID) {
-	m := &message{client: r.owners[id]}
-	r.describeRequest(m, move.Expire, r.execute(m.client, kv.LeaseRevokeRequest{ID: id}))
+func (r *Run) expire(id kv.LeaseID, cause string) {
+	x := r.owners[id]
+	step := r.execute(x, kv.LeaseRevokeRequest{ID: id})
+	if r.config.OnStep != nil {
+		step.Move = move.Expire
+		row := step.Row()
+		row.Response = cause
+		r.describe(&message{client: x}, row)
+	}
 }
 
 // compact lets two revisions pass and compacts the store, before m gets there. If m has watch events, they are lost
 // with their connection, and clientv3 asks for them again.
 func (r *Run) compact(m *message) {
-	neighbour := &client{}
+	neighbour := &client{isOperator: true}
 	if !r.watchesNeighbour { // otherwise the program might not expect a foreign key
 		r.execute(neighbour, kv.PutRequest{Key: simserver.NeighbourKey})
 		r.execute(neighbour, kv.DeleteRangeRequest{Span: kv.Span{Key: simserver.NeighbourKey}})
@@ -228,8 +247,8 @@ func (r *Run) compact(m *message) {
 
 // stall holds m back for a while, before or after the store executes it.
 func (r *Run) stall(m *message, kind move.Kind) {
-	m.stalledAt, m.stalledUntil = r.now(), r.now()+r.stallLength(m)
-	r.left.Stall = 0
+	m.stalledAt, m.stalledUntil = r.now(), r.now()+m.beforeDeadline(r.remaining.Stall)
+	r.remaining.Stall = 0
 
 	if kind == move.Stall {
 		r.describe(m, figure.Row{Kind: figure.PendingRow, Title: "stalls", Tone: figure.Unknown})

@@ -22,7 +22,8 @@ import (
 type Bounds struct {
 	// Faults is the greatest number of timeouts, expired leases and compactions together.
 	Faults int
-	// Stall is the longest time of the only stall, or 0 for none.
+	// Stall is the length of the only stall, or 0 for none. It ends earlier just before a deadline, or by a departure
+	// at another step. The program's timers are invisible, so there is no step at which only one of them fires.
 	Stall time.Duration
 	// Skip lists the kinds of faults that never happen.
 	Skip []faults.Kind
@@ -34,14 +35,26 @@ func (b Bounds) String() string {
 	if b.Faults > 0 {
 		text = "with at most " + english.Count(b.Faults, "fault")
 	}
-	if len(b.Skip) > 0 {
-		text += fmt.Sprint(" other than ", b.Skip)
+
+	var skipped []string
+	for _, kind := range faultKinds {
+		if slices.Contains(b.Skip, kind) {
+			skipped = append(skipped, string(kind))
+		}
+	}
+	if len(skipped) > 0 {
+		text += " (without " + english.List(skipped) + ")"
 	}
 
 	if b.Stall == 0 {
 		return text + " and no stall"
 	}
-	return fmt.Sprint(text, " and 1 stall of up to ", b.Stall)
+	return fmt.Sprint(text, " and 1 stall of ", b.Stall)
+}
+
+// faultKinds are the kinds in Bounds.Skip that make a difference.
+var faultKinds = []faults.Kind{
+	faults.LostRequest, faults.LostResponse, faults.LateWrite, faults.SlowResponse, faults.LeaseOutage, faults.Compaction,
 }
 
 // Config configures a run.
@@ -66,21 +79,23 @@ type Run struct {
 	wake chan struct{}
 
 	// mu guards the fields below, and those of clients, messages and streams.
-	mu               sync.Mutex
-	machine          *machine.Machine
+	mu      sync.Mutex
+	machine *machine.Machine
+	// uncompacted serves the watches of reliable clients. It is like machine, but ignores an operator's compactions.
+	uncompacted      *machine.Machine
 	clients, unnamed []*client
 	// numTested counts the clients that are not reliable.
 	numTested int
 	streams   []*stream
-	// arrived holds the messages since the last step, in a random order. pending holds the earlier ones, the newest
+	// incoming holds the messages since the last step, in a random order. pending holds the earlier ones, the newest
 	// first, and delayed the requests whose clients have timed out.
-	arrived, pending, delayed []*message
+	incoming, pending, delayed []*message
 	// owners holds the client that has been granted each lease.
 	owners map[kv.LeaseID]*client
-	// left is what is left of the bounds.
-	left Bounds
-	// effects is the sum of a hash of each change of the store. With their revisions, they determine its history.
-	effects          mix.Hash
+	// remaining is what the faults and the stall so far have left of the bounds.
+	remaining Bounds
+	// historyHash is the sum of a hash of each change of the store, with its revision, and of each call of Observe.
+	historyHash      mix.Hash
 	watchesNeighbour bool
 	nextTick         time.Duration
 
@@ -99,9 +114,10 @@ const maxSteps = 10_000
 // Start begins a run with an empty store. The caller must be in a bubble, and call Stop.
 func Start(config Config) *Run {
 	r := &Run{
-		config: config, start: time.Now(), wake: make(chan struct{}, 1), machine: machine.New(machine.DefaultConfig(1)),
+		config: config, start: time.Now(), wake: make(chan struct{}, 1),
+		machine: machine.New(machine.DefaultConfig(1)), uncompacted: machine.New(machine.DefaultConfig(1)),
 		owners: map[kv.LeaseID]*client{}, nextTick: tickInterval,
-		left: config.Bounds, departures: config.Schedule.Departures,
+		remaining: config.Bounds, departures: config.Schedule.Departures,
 	}
 	r.machine.Promote(0, 0) // only a leader's machine expires leases
 	go r.run()
@@ -122,7 +138,7 @@ func (r *Run) Stop() Trace {
 func (r *Run) EndFaults() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.left, r.delayed = Bounds{}, nil
+	r.remaining, r.delayed = Bounds{}, nil
 	for _, m := range r.pending {
 		m.stalledUntil = 0
 	}
@@ -133,6 +149,13 @@ func (r *Run) EndFaults() {
 func (r *Run) WaitForFaults() {
 	time.Sleep(time.Minute - r.now())
 	r.EndFaults()
+}
+
+// Observe adds something that a client has learned outside the store to the state of the run.
+func (r *Run) Observe(text string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.historyHash += r.hashNow(0, []byte(text))
 }
 
 func (r *Run) now() time.Duration { return time.Since(r.start) }
@@ -181,14 +204,14 @@ func (r *Run) passTime() {
 	r.isDeparture = false
 	for _, request := range slices.Collect(r.machine.DueProposals(r.now())) {
 		if revoke, ok := request.(kv.LeaseRevokeRequest); ok {
-			r.expire(revoke.ID)
+			r.expire(revoke.ID, "its TTL is over")
 		}
 	}
 
 	if r.now() >= r.nextTick {
 		r.nextTick += tickInterval
 		for _, s := range r.streams {
-			s.source.Tick()
+			s.watchStream.Tick()
 		}
 	}
 }
@@ -235,16 +258,16 @@ func (r *Run) depart(choices []choice) choice {
 		return choices[0]
 	}
 
-	r.trace.Departure = choices[index].kind
+	r.trace.LastDeparture = choices[index].kind
 	return choices[index]
 }
 
 // hash returns a hash of everything that the future of a deterministic program depends on; see the package's comment.
 func (r *Run) hash(choices []choice) mix.Hash {
-	h := r.effects
-	h.Word(uint64(r.now()))       //nolint:gosec // not negative
-	h.Word(uint64(r.left.Faults)) //nolint:gosec // likewise
-	h.Word(uint64(r.left.Stall))  //nolint:gosec // likewise
+	h := r.historyHash
+	h.Word(uint64(r.now()))            //nolint:gosec // not negative
+	h.Word(uint64(r.remaining.Faults)) //nolint:gosec // likewise
+	h.Word(uint64(r.remaining.Stall))  //nolint:gosec // likewise
 	for _, x := range r.clients {
 		h.Word(x.observed.Sum())
 	}
@@ -268,13 +291,16 @@ func (r *Run) execute(x *client, request kv.Request) figure.Step {
 
 	before := store.Revision()
 	step.Response, step.Err = r.machine.Apply(r.now(), request)
+	if _, isCompaction := request.(kv.CompactRequest); !kv.ReadOnly(request) && (!isCompaction || !x.isOperator) {
+		_, _ = r.uncompacted.Apply(r.now(), request) // with the same result
+	}
 	if grant, ok := step.Response.(kv.LeaseGrantResponse); ok {
 		r.owners[grant.ID] = x
 	}
 
 	_, isTxn := request.(kv.TxnRequest)
 	if store.Revision() > before || step.Err == nil && !isTxn && !kv.ReadOnly(request) {
-		r.effects += r.hashNow(0, encodeRequest(request))
+		r.historyHash += r.hashNow(0, encodeRequest(request))
 	}
 	return step
 }

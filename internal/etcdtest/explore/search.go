@@ -62,9 +62,9 @@ func (s Schedule) nextStep() int {
 
 // Trace is what a search needs to know of a run.
 type Trace struct {
-	// Departure is the kind of the last departure, and Forks are the steps after it that had several moves.
-	Departure move.Kind
-	Forks     []Fork
+	// Forks are the steps after the last departure that had several moves.
+	LastDeparture move.Kind
+	Forks         []Fork
 	// HasDiverged is set if the program has not repeated what it did when the schedule was made. The run has then
 	// continued in the default order, and has no forks.
 	HasDiverged bool
@@ -82,7 +82,7 @@ type Search struct {
 	// Limit is the greatest number of schedules. It also limits the memory of the queue.
 	Limit int
 	// The schedules with one departure are dealt to Shards searches, together with all that follow from them. This one
-	// is number Shard, from 0. Shards may be 0 for one.
+	// is number Shard, from 0. Shards may be 0 for one. If there are too few schedules, the extra shards repeat others.
 	Shard, Shards int
 	// NoReduction also runs the schedules that continue from a state that has been reached before.
 	NoReduction bool
@@ -95,9 +95,9 @@ type Search struct {
 	queue []*node
 	// seen holds recent states, each at an index that its hash determines. To forget one only costs time.
 	seen []mix.Hash
-	// firstDepartures counts the schedules with one departure in all shards.
-	firstDepartures int
-	tried           map[move.Kind]int
+	// firstDepartures is the number of schedules with one departure in all shards, and dealt counts them again.
+	firstDepartures, dealt int
+	tried                  map[move.Kind]int
 }
 
 const maxSeen = 1 << 20
@@ -135,7 +135,7 @@ func (s *Search) Add(t Trace) {
 		s.seen, s.tried = make([]mix.Hash, maxSeen), map[move.Kind]int{}
 	} else {
 		parent, s.queue = s.queue[0], s.queue[1:]
-		s.tried[t.Departure]++
+		s.tried[t.LastDeparture]++
 	}
 	s.Finished++
 
@@ -145,8 +145,17 @@ func (s *Search) Add(t Trace) {
 		}
 	}
 
+	var forks []Fork
+	for _, f := range t.Forks {
+		if isNew := s.visit(f.State); isNew || s.NoReduction {
+			forks = append(forks, f)
+			if parent == nil {
+				s.firstDepartures += f.Moves - 1
+			}
+		}
+	}
+
 	// A mere change of order is easier to understand than a fault, so it comes first.
-	forks := slices.DeleteFunc(t.Forks, s.isKnown)
 	for _, f := range forks {
 		s.enqueue(parent, f, 1, f.Orders)
 	}
@@ -155,21 +164,23 @@ func (s *Search) Add(t Trace) {
 	}
 }
 
-// isKnown reports whether the moves of a fork can be skipped, and remembers its state.
-func (s *Search) isKnown(f Fork) bool {
-	slot := &s.seen[f.State%maxSeen]
-	isSeen := *slot == f.State
-	*slot = f.State
-	return isSeen && !s.NoReduction
+// visit remembers a state, and reports whether it is new.
+func (s *Search) visit(state mix.Hash) (isNew bool) {
+	slot := &s.seen[state%maxSeen]
+	isNew = *slot != state
+	*slot = state
+	return isNew
 }
 
 // enqueue adds a schedule for each of the moves [from, to) of a fork, unless it will never be run by this search.
 func (s *Search) enqueue(parent *node, f Fork, from, to int) {
 	for i := from; i < to; i++ {
+		isOwn := true
 		if parent == nil {
-			s.firstDepartures++
+			shards := min(max(s.Shards, 1), s.firstDepartures)
+			isOwn = s.dealt%shards == s.Shard%shards
+			s.dealt++
 		}
-		isOwn := parent != nil || s.firstDepartures%max(s.Shards, 1) == s.Shard
 
 		// One schedule beyond the limit shows that the search is not complete, and how far it has come.
 		if isOwn && s.Finished+len(s.queue) <= s.Limit {
@@ -207,7 +218,8 @@ func (s *Search) FormatCoverage() string {
 
 	text := "Tried: " + english.List(counts) + ".\n"
 	if !s.NoReduction {
-		text += "Orders in which every client sees the same count as one.\n"
+		text += "Orders that no client can tell apart were run once.\n"
 	}
-	return text + "Never explored: races of goroutines between their requests, and stale serializable reads."
+	return text + "Never explored: races of goroutines between their requests, delays of other lengths,\n" +
+		"lost renewals of leases, polling without a pause, and stale serializable reads."
 }

@@ -29,13 +29,13 @@ type stream struct {
 	// isBroken is set once the client has got an error.
 	isBroken bool
 
-	// source is nil until the first watcher is created.
-	source *watch.Stream
+	// watchStream is nil until the first watcher is created.
+	watchStream *watch.Stream
 	// watchers holds the identity of the request for each watcher that has not been canceled. creating is that of the
 	// last request.
 	watchers map[watch.ID]mix.Hash
 	creating mix.Hash
-	// next is the response that is pending, or nil. Later ones stay in source.
+	// next is the response that is pending, or nil. Later ones stay in watchStream.
 	next *message
 }
 
@@ -82,8 +82,8 @@ func (s *stream) SendMsg(request any) error {
 	defer r.notify()
 	if cancel := w.GetCancelRequest(); cancel != nil {
 		delete(s.watchers, watch.ID(cancel.WatchId))
-	} else if s.source != nil {
-		s.source.RequestProgress()
+	} else if s.watchStream != nil {
+		s.watchStream.RequestProgress()
 	}
 	return nil
 }
@@ -105,15 +105,19 @@ func (s *stream) renew(request any) error {
 // createWatcher serves a request for a watcher.
 func (r *Run) createWatcher(m *message, request watch.CreateRequest) {
 	s := m.stream
-	if s.source == nil {
-		s.source = r.machine.Watches().Open()
+	if s.watchStream == nil {
+		store := r.machine
+		if m.client.isReliable {
+			store = r.uncompacted
+		}
+		s.watchStream = store.Watches().Open()
 		r.streams = append(r.streams, s)
 	}
 
 	s.creating = m.identity
-	s.source.Create(request)
+	s.watchStream.Create(request)
 	r.watchesNeighbour = r.watchesNeighbour || request.Contains(simserver.NeighbourKey)
-	r.observe(m, nil)
+	r.observe(m, fmt.Append(nil, r.machine.Store().Revision())) // where a watcher without a start revision begins
 
 	// The confirmation is part of this step, unless it has to wait behind events.
 	if next := s.takeResponse(); next != nil {
@@ -136,7 +140,7 @@ func (r *Run) watchResponses() (list []*message) {
 	r.streams = slices.DeleteFunc(r.streams, func(s *stream) bool {
 		isClosed := s.isBroken || s.ctx.Err() != nil
 		if isClosed {
-			s.source.Close()
+			s.watchStream.Close()
 		}
 		return isClosed
 	})
@@ -161,7 +165,7 @@ func (s *stream) wants(response watch.Response) bool {
 // takeResponse returns a message with the next response. It is nil if there is none, or an earlier one is pending.
 func (s *stream) takeResponse() *message {
 	for s.next == nil {
-		response, ok := s.source.Next()
+		response, ok := s.watchStream.Next()
 		if !ok {
 			return nil
 		}

@@ -37,7 +37,7 @@ func Await(now func() int64, isOver func() bool) Stall {
 		return Stall{true, fmt.Sprintf("a goroutine has computed for %v without waiting%s", maxBusyCPU, where)}
 	case goruntime.Mutex:
 		if holders := locations(s.Bubble, waitsForResponse); len(holders) > 0 {
-			where += ", while another waits for a response" + at(holders)
+			where += ", while another waits for a response at " + strings.Join(holders[:min(len(holders), 3)], " or ")
 		}
 		return Stall{Text: "a goroutine waits for a mutex" + where}
 	case goruntime.Outside:

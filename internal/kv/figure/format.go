@@ -99,7 +99,7 @@ func formatRange(r kv.RangeResponse) string {
 	case r.Count == 0:
 		return "no such key"
 	case len(r.KVs) == 0:
-		return fmt.Sprintf("count %d", r.Count)
+		return fmt.Sprintf("count %d, without keys", r.Count)
 	case len(r.KVs) == 1:
 		return fmt.Sprintf("%s, mod revision %d", formatPair(r.KVs[0]), r.KVs[0].ModRevision)
 	}
