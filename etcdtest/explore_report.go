@@ -65,7 +65,7 @@ func (e *explorer) findDivergence(schedule explore.Schedule) (text string) {
 	for i := 0; i < 20 && text == ""; i++ {
 		text = describeDivergence(first, lines())
 	}
-	return cmp.Or(text, "Does it have global state, or depend on the order in which goroutines run?")
+	return cmp.Or(text, "Does it have global state, or depend on the order of goroutines, a map or a select?")
 }
 
 // reportSchedule fails the test with the steps of a schedule that has had the result first.

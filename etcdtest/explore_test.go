@@ -206,7 +206,7 @@ var exploredSubjects = map[string]subject{
 		want: []string{"two clients hold", `\*.*del lock/\w+ → timeout: the request is delayed`, `\*.*arrives late: del`},
 	},
 	"guarded-unlock": {
-		test: lockTwice(false), options: []etcdtest.Option{etcdtest.Without(faults.LeaseOutage), etcdtest.MaxSchedules(2500)},
+		test: lockTwice(false), options: []etcdtest.Option{etcdtest.Without(faults.LeaseOutage), etcdtest.MaxStall(0), etcdtest.MaxSchedules(2500)},
 		slow: true, want: []string{"complete only up to 2 departures"},
 	},
 	"expired-lease": {test: lockTwice(false), fails: true, want: []string{`\*.*c1’s lease expires`}},
@@ -263,9 +263,9 @@ var exploredSubjects = map[string]subject{
 			t.Error("stale, and then a timeout")
 		}
 	}},
-	"polls-with-deadlines": {options: []etcdtest.Option{etcdtest.MaxFaults(0)}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"polls-with-deadlines": {options: []etcdtest.Option{etcdtest.MaxFaults(0), etcdtest.MaxSchedules(50)}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		client := cluster.Client()
-		for range 5 {
+		for range 12 {
 			ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 			defer cancel()
 			if _, err := client.Get(ctx, "k"); err != nil {
@@ -277,6 +277,46 @@ var exploredSubjects = map[string]subject{
 		defer cancel()
 		for ctx.Err() == nil {
 			_, _ = client.Get(ctx, "k")
+		}
+	}},
+	"expiry-during-work": {fails: true, want: []string{"the session has ended"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		session := retry(func() (*concurrency.Session, error) {
+			return concurrency.NewSession(cluster.Client(), concurrency.WithTTL(10))
+		})
+		time.Sleep(15 * time.Second)
+		select {
+		case <-session.Done():
+			return
+		default:
+		}
+
+		select {
+		case <-session.Done():
+			t.Error("the session has ended during the work")
+		case <-time.After(30 * time.Second):
+		}
+	}},
+	"short-stall": {fails: true, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		began := time.Now()
+		if get(t, cluster.Client(), "k"); time.Since(began) > time.Second && time.Since(began) < 2*time.Second {
+			t.Error("the read has taken", time.Since(began))
+		}
+	}},
+	"slow-renewal": {fails: true, want: []string{`\*.*keep-alive`}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		lease, _ := cluster.ReliableClient().Grant(t.Context(), 60)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if _, err := cluster.Client().KeepAliveOnce(ctx, lease.ID); err != nil {
+			t.Error(err)
+		}
+	}},
+	"events-in-a-batch": {fails: true, want: []string{"its watch is disconnected"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		events := cluster.Client().Watch(t.Context(), "k")
+		writer := cluster.ReliableClient()
+		set(t, writer, "k", "1")
+		set(t, writer, "k", "2")
+		if r := <-events; len(r.Events) > 1 {
+			t.Error("a response has several events")
 		}
 	}},
 	"extra-shard": {test: putOnce, flags: []string{"-castaway.shard=50/99"}, want: []string{"All [2-9] schedules of shard"}},
@@ -314,7 +354,7 @@ var exploredSubjects = map[string]subject{
 	"order-in-memory": {
 		test: readInOrder, options: append([]etcdtest.Option{etcdtest.WithoutReduction()}, onlyOrders...), fails: true,
 	},
-	"spin-lock": {options: onlyOrders, want: []string{"All "}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"spin-lock": {options: onlyOrders, want: []string{"All ", "A client polls"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		reader, writer := cluster.Client(), cluster.Client()
 		concurrently(func() {
 			for value := ""; value == ""; value, _ = get(t, reader, "ready") {

@@ -166,8 +166,9 @@ func MaxFaults(n int) Option {
 }
 
 // MaxStall lets one request or watch event in each schedule of Explore stall for d, while time passes for the
-// other clients. It can end earlier, but only when one of them has a request or an event, or just before its deadline. So
-// a longer stall does not include all shorter ones. The default is three seconds, and 0 turns stalls off.
+// other clients. It can end earlier: when one of them has a request or an event, just before its deadline, and after
+// 0.75 s, 1.5 s, 3 s and so on. Other lengths are not tried. The default is three seconds, and 0 turns stalls
+// off.
 func MaxStall(d time.Duration) Option {
 	return func(s *settings) error {
 		s.maxStall = d

@@ -229,7 +229,7 @@ func (x *result) interpretPanic(p goruntime.Panic) {
 	case p.IsForbiddenInBubble():
 		x.ending = stalled
 		x.text = "the test calls a method of testing.T that virtual time lacks (" + p.Message +
-			"); call t.Run and t.Parallel around etcdtest.Run, not inside"
+			"); call t.Run and t.Parallel around Run or Explore, not inside"
 	case p.Message == "wait already in progress" && len(x.task.Schedules) > 0:
 		x.ending, x.text = undecided, "the test calls synctest.Wait, which Explore needs for itself; sleep instead"
 	case p.CrossesBubble(): // for example, a goroutine from init has used a channel of the bubble

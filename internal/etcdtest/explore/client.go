@@ -131,12 +131,18 @@ func (r *Run) abortUnsupported(method string) {
 
 // send sends a request, and waits for its response.
 func (x *client) send(ctx context.Context, request kv.Request, reply any) error {
-	m := &message{ctx: ctx, body: request, results: make(chan result, 1)}
+	results := make(chan result, 1)
+	x.postRequest(ctx, request, results)
+	return receive(ctx, results, reply)
+}
+
+// postRequest sends a request from a goroutine of the program.
+func (x *client) postRequest(ctx context.Context, request kv.Request, results chan result) {
+	m := &message{ctx: ctx, body: request, results: results}
 	if x.run.config.OnStep != nil {
 		m.source = stall.Caller()
 	}
 	x.post(m, encodeRequest(request))
-	return receive(ctx, m.results, reply)
 }
 
 // post adds a message of the client to those that wait for a step. content encodes its body.

@@ -5,7 +5,8 @@
 // etcd is linearizable, so all that a cluster can do to its clients amounts to a choice of order. A [Run] therefore
 // has no Raft and no network, only the state machine. It takes the clients' calls in gRPC's interceptors, and holds
 // them as messages. Whenever all goroutines of the bubble are blocked, it lists the possible moves (package move) and
-// makes one. That is a step. Moves take no time; time passes only while no message is ready.
+// makes one. That is a step. Moves take no time; time passes only while no message is ready. Such a wait has steps
+// too, at growing intervals, so that a lease can expire or a delayed request arrive in the middle of it.
 //
 // The first move in the list is the default: the newest message is served. So a client continues until it blocks,
 // unless its write has caused a watch event. Any other move is a departure, and a [Schedule] is a list of departures.

@@ -150,9 +150,14 @@ func drawProgram(t *rapid.T) (program, Bounds) {
 	op := rapid.Custom(func(t *rapid.T) operation {
 		return operation{rapid.SampledFrom(verbs).Draw(t, "verb"), rapid.SampledFrom([]string{"a", "b"}).Draw(t, "key")}
 	})
-	bounds := rapid.SampledFrom([]Bounds{{}, {Faults: 1}, {Stall: 2500 * time.Millisecond}}).Draw(t, "bounds")
+	const stall = 2500 * time.Millisecond
+	bounds := rapid.SampledFrom([]Bounds{{}, {Faults: 1}, {Stall: stall}, {Faults: 2}, {Faults: 1, Stall: stall}}).Draw(t, "bounds")
 	n := rapid.IntRange(2, 3).Draw(t, "actors")
-	p.Actors = rapid.SliceOfN(rapid.SliceOfN(op, 1, 5-n), n, n).Draw(t, "operations")
+	maxOperations := 5 - n
+	if bounds.Faults == 2 || bounds.Faults > 0 && bounds.Stall > 0 { // otherwise, there are too many schedules
+		n, maxOperations = 2, 2
+	}
+	p.Actors = rapid.SliceOfN(rapid.SliceOfN(op, 1, maxOperations), n, n).Draw(t, "operations")
 	return p, bounds
 }
 
@@ -227,7 +232,7 @@ func TestLimit(t *testing.T) {
 		for next := s.Next(1); len(next) > 0; next = s.Next(1) {
 			var trace Trace
 			for step := next[0].nextStep(); step < 4; step++ {
-				trace.Forks = append(trace.Forks, Fork{Step: step, Orders: 2, Moves: 2})
+				trace.Forks = append(trace.Forks, Fork{Step: step, Moves: [numRanks]int{otherOrder: 1}})
 			}
 			s.Add(trace)
 		}

@@ -44,7 +44,7 @@ func (m *message) beforeDeadline(d time.Duration) time.Duration {
 
 // A client that has sent the same request maxRepeats times, without a change of the store or the time, is polling. It
 // then waits for pollDelay, because otherwise neither time nor another client would ever get a turn.
-const maxRepeats, pollDelay = 3, 100 * time.Millisecond
+const maxRepeats, pollDelay = 10, 100 * time.Millisecond
 
 // repeatKey returns the key of a request in client.repeats.
 func (r *Run) repeatKey(m *message) mix.Hash { return r.hashNow(m.content, nil) }
@@ -70,6 +70,7 @@ func (r *Run) collectMessages() {
 		m.identity = m.content
 		m.identity.Word(uint64(x.sent)) //nolint:gosec // positive
 		if x.repeats[r.repeatKey(m)] >= maxRepeats {
+			r.trace.HasPolled = true
 			// A loop that only ends with its deadline must still get there.
 			m.stalledAt, m.stalledUntil = r.now(), r.now()+cmp.Or(m.beforeDeadline(pollDelay), pollDelay)
 		}

@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -22,10 +23,22 @@ type choice struct {
 	lease   kv.LeaseID
 	// isSilent makes the client wait for a timeout. Otherwise it gets an error at once, as when its connection breaks.
 	isSilent bool
+	rank     rank
 }
 
-// choices returns the possible moves, the default first. The first orders of them are neither faults nor stalls.
-func (r *Run) choices() (all []choice, orders int) {
+// rank orders the departures of a schedule: those that are easier to understand come first.
+type rank int
+
+const (
+	otherOrder rank = iota
+	instantFault
+	// timing is that of stalls, silent timeouts, and all moves in the middle of a wait.
+	timing
+	numRanks
+)
+
+// choices returns the possible moves by their rank, the default first.
+func (r *Run) choices() []choice {
 	var ready, others []choice
 	for _, m := range r.pending {
 		switch {
@@ -54,7 +67,16 @@ func (r *Run) choices() (all []choice, orders int) {
 			}
 		}
 	}
-	return append(ready, others...), len(ready)
+
+	isMidWait := ready[0].kind == move.Wait && r.waited > 0
+	for i, c := range others {
+		others[i].rank = instantFault
+		if isMidWait || c.isSilent || c.kind == move.Stall || c.kind == move.StallResponse {
+			others[i].rank = timing
+		}
+	}
+	slices.SortStableFunc(others, func(a, b choice) int { return cmp.Compare(a.rank, b.rank) })
+	return append(ready, others...)
 }
 
 // allows reports whether the bounds allow another fault of a kind.
@@ -88,6 +110,7 @@ func (r *Run) faultsOf(m *message) (list []choice) {
 	offerTimeout(move.Delay, canDelay)
 	offerTimeout(move.LoseRequest, !canDelay && r.allows(faults.LostRequest))
 
+	offer(move.LoseResponse, false, hasEvents(m.body) && r.allows(faults.LostResponse))
 	offer(move.Compact, false, needsHistory(m.body) && r.allows(faults.Compaction))
 	allowsSlowResponse := !slices.Contains(r.remaining.Skip, faults.SlowResponse)
 	offer(move.StallResponse, false, isRequest && allowsSlowResponse && r.canStall(m))
@@ -116,10 +139,13 @@ func needsHistory(body any) bool {
 		}
 	case watch.CreateRequest:
 		return body.Start > 0
-	case watch.Response:
-		return len(body.Events) > 0
 	}
-	return false
+	return hasEvents(body)
+}
+
+func hasEvents(body any) bool {
+	response, ok := body.(watch.Response)
+	return ok && len(response.Events) > 0
 }
 
 // canStall reports whether there is time for a stall. It ends before the deadline, because a timeout counts as a fault.
@@ -135,7 +161,11 @@ func (r *Run) apply(c choice) {
 		r.serve(m)
 	case move.LoseResponse, move.LoseRequest, move.Delay:
 		r.remaining.Faults--
-		r.timeOut(m, c.kind, c.isSilent)
+		if m.stream != nil {
+			r.disconnect(m)
+		} else {
+			r.timeOut(m, c.kind, c.isSilent)
+		}
 	case move.Arrive:
 		r.delayed = without(r.delayed, m)
 		r.describeRequest(m, c.kind, r.execute(m.client, m.body.(kv.Request)))
@@ -223,8 +253,7 @@ func (r *Run) expire(id kv.LeaseID, cause string) {
 	}
 }
 
-// compact lets two revisions pass and compacts the store, before m gets there. If m has watch events, they are lost
-// with their connection, and clientv3 asks for them again.
+// compact lets two revisions pass and compacts the store, before m gets there, or its watch has resumed.
 func (r *Run) compact(m *message) {
 	neighbour := &client{isOperator: true}
 	if !r.watchesNeighbour { // otherwise the program might not expect a foreign key
@@ -236,10 +265,16 @@ func (r *Run) compact(m *message) {
 	r.describe(&message{client: m.client}, compactionRow(revision))
 	r.isDeparture = false
 
-	if _, hasEvents := m.body.(watch.Response); !hasEvents {
+	if hasEvents(m.body) {
+		r.disconnect(m)
+	} else {
 		r.serve(m)
-		return
 	}
+}
+
+// disconnect loses the watch events of m with their connection. clientv3 asks for them again, and then gets them in one
+// response with any later ones.
+func (r *Run) disconnect(m *message) {
 	r.describe(m, figure.Row{Kind: figure.PushRow, Title: "its watch is disconnected", Tone: figure.Unknown})
 	r.respond(m, result{err: rpctypes.ErrGRPCStopped})
 	m.stream.isBroken = true

@@ -23,7 +23,7 @@ type Bounds struct {
 	// Faults is the greatest number of timeouts, expired leases and compactions together.
 	Faults int
 	// Stall is the length of the only stall, or 0 for none. It ends earlier just before a deadline, or by a departure
-	// at another step. The program's timers are invisible, so there is no step at which only one of them fires.
+	// at another step.
 	Stall time.Duration
 	// Skip lists the kinds of faults that never happen.
 	Skip []faults.Kind
@@ -98,6 +98,9 @@ type Run struct {
 	historyHash      mix.Hash
 	watchesNeighbour bool
 	nextTick         time.Duration
+	// waited is the length of the moves of the kind Wait since the last other one. waitEnd is when the last of them
+	// ends, or 0.
+	waited, waitEnd time.Duration
 
 	steps int
 	// departures are those of the schedule that are still to come.
@@ -170,7 +173,7 @@ func (r *Run) notify() {
 
 // run makes steps until the run is stopped.
 func (r *Run) run() {
-	for isWaiting := false; ; r.config.Progress.Add(1) {
+	for ; ; r.config.Progress.Add(1) {
 		synctest.Wait()
 		r.mu.Lock()
 		if r.isStopped {
@@ -180,14 +183,14 @@ func (r *Run) run() {
 
 		r.passTime()
 		r.collectMessages()
-		// A wait is one step, however often it is interrupted.
-		if choices, orders := r.choices(); !isWaiting || choices[0].kind != move.Wait {
-			isWaiting = r.step(choices, orders) == move.Wait
+		// Keep-alives interrupt a wait at times that are no step.
+		if choices := r.choices(); choices[0].kind != move.Wait || r.now() >= r.waitEnd {
+			r.step(choices)
 		}
 		timeout := r.nextTimer() - r.now()
 		r.mu.Unlock()
 
-		if isWaiting {
+		if timeout > 0 {
 			select {
 			case <-r.wake:
 			case <-time.After(timeout):
@@ -195,6 +198,10 @@ func (r *Run) run() {
 		}
 	}
 }
+
+// The program's timers are invisible, but a fault between two of them may matter. So while all clients wait, there is a
+// step after firstWait, and then whenever the time has doubled. It is seldom that of a timer.
+const firstWait = 750 * time.Millisecond
 
 // tickInterval is etcd's time between the progress notifications of an idle watcher.
 const tickInterval = 10 * time.Minute
@@ -218,7 +225,7 @@ func (r *Run) passTime() {
 
 // nextTimer returns when a wait must end at the latest.
 func (r *Run) nextTimer() time.Duration {
-	next := min(r.machine.Wake(), r.now()+10*time.Second) // for Progress and the ticks
+	next := min(r.waitEnd, r.machine.Wake(), r.now()+10*time.Second) // for Progress and the ticks
 	for _, m := range r.pending {
 		if m.stalledUntil > r.now() {
 			next = min(next, m.stalledUntil)
@@ -227,14 +234,18 @@ func (r *Run) nextTimer() time.Duration {
 	return next
 }
 
-// step makes the choice that the schedule has for this step, and returns its kind.
-func (r *Run) step(choices []choice, orders int) move.Kind {
+// step makes the choice that the schedule has for this step.
+func (r *Run) step(choices []choice) {
 	chosen := choices[0]
 	switch r.isDeparture = len(r.departures) > 0 && r.departures[0].Step == r.steps; {
 	case r.isDeparture:
 		chosen = r.depart(choices)
 	case len(r.departures) == 0 && len(choices) > 1 && !r.trace.HasDiverged:
-		r.trace.Forks = append(r.trace.Forks, Fork{r.steps, orders, len(choices), r.hash(choices)})
+		fork := Fork{Step: r.steps, State: r.hash(choices)}
+		for _, c := range choices[1:] {
+			fork.Moves[c.rank]++
+		}
+		r.trace.Forks = append(r.trace.Forks, fork)
 	}
 
 	r.steps++
@@ -243,7 +254,14 @@ func (r *Run) step(choices []choice, orders int) move.Kind {
 			"give it a limit or a longer pause", maxSteps))
 	}
 	r.apply(chosen)
-	return chosen.kind
+
+	if chosen.kind != move.Wait {
+		r.waited, r.waitEnd = 0, 0
+		return
+	}
+	length := max(r.waited, firstWait)
+	r.waited += length
+	r.waitEnd = r.now() + length
 }
 
 // depart returns the choice of the next departure, or the default if the program has diverged.
@@ -268,6 +286,7 @@ func (r *Run) hash(choices []choice) mix.Hash {
 	h.Word(uint64(r.now()))            //nolint:gosec // not negative
 	h.Word(uint64(r.remaining.Faults)) //nolint:gosec // likewise
 	h.Word(uint64(r.remaining.Stall))  //nolint:gosec // likewise
+	h.Word(uint64(r.waited))           //nolint:gosec // likewise
 	for _, x := range r.clients {
 		h.Word(x.observed.Sum())
 	}

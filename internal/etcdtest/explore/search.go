@@ -68,12 +68,25 @@ type Trace struct {
 	// HasDiverged is set if the program has not repeated what it did when the schedule was made. The run has then
 	// continued in the default order, and has no forks.
 	HasDiverged bool
+	// HasPolled is set if a client had to wait because it repeated a request; see maxRepeats.
+	HasPolled bool
 }
 
-// Fork is a step with several moves. The first Orders of them only differ in which message is served.
+// Fork is a step with several moves.
 type Fork struct {
-	Step, Orders, Moves int
-	State               mix.Hash
+	Step int
+	// Moves counts those other than the default, by their rank.
+	Moves [numRanks]int
+	State mix.Hash
+}
+
+// end returns the index of the first move that does not have a lower rank than r.
+func (f Fork) end(r rank) int {
+	index := 1
+	for _, n := range f.Moves[:r] {
+		index += n
+	}
+	return index
 }
 
 // Search lists the schedules of a program, those with the fewest departures first. Its result depends only on the order
@@ -97,6 +110,7 @@ type Search struct {
 	seen []mix.Hash
 	// firstDepartures is the number of schedules with one departure in all shards, and dealt counts them again.
 	firstDepartures, dealt int
+	hasPolled              bool
 	tried                  map[move.Kind]int
 }
 
@@ -138,6 +152,7 @@ func (s *Search) Add(t Trace) {
 		s.tried[t.LastDeparture]++
 	}
 	s.Finished++
+	s.hasPolled = s.hasPolled || t.HasPolled
 
 	if t.HasDiverged {
 		if s.Diverged++; s.Diverged == 1 {
@@ -150,17 +165,15 @@ func (s *Search) Add(t Trace) {
 		if isNew := s.visit(f.State); isNew || s.NoReduction {
 			forks = append(forks, f)
 			if parent == nil {
-				s.firstDepartures += f.Moves - 1
+				s.firstDepartures += f.end(numRanks) - 1
 			}
 		}
 	}
 
-	// A mere change of order is easier to understand than a fault, so it comes first.
-	for _, f := range forks {
-		s.enqueue(parent, f, 1, f.Orders)
-	}
-	for _, f := range forks {
-		s.enqueue(parent, f, f.Orders, f.Moves)
+	for r := range numRanks {
+		for _, f := range forks {
+			s.enqueue(parent, f, f.end(r), f.end(r+1))
+		}
 	}
 }
 
@@ -210,16 +223,21 @@ func (s *Search) FormatPass(b Bounds) string {
 }
 
 // FormatCoverage says in a few lines what the schedules have tried, and what none has.
-func (s *Search) FormatCoverage() string {
+func (s *Search) FormatCoverage() (text string) {
 	var counts []string
 	for _, kind := range slices.Sorted(maps.Keys(s.tried)) {
 		counts = append(counts, english.Count(s.tried[kind], kind.String()))
 	}
 
-	text := "Tried: " + english.List(counts) + ".\n"
+	if len(counts) > 0 {
+		text = "Tried: " + english.List(counts) + ".\n"
+	}
 	if !s.NoReduction {
 		text += "Orders that no client can tell apart were run once.\n"
 	}
+	if s.hasPolled {
+		text += fmt.Sprintf("A client polls. After %d equal requests, it had to wait for the others.\n", maxRepeats)
+	}
 	return text + "Never explored: races of goroutines between their requests, delays of other lengths,\n" +
-		"lost renewals of leases, polling without a pause, and stale serializable reads."
+		"lost renewals of a session, and stale serializable reads."
 }

@@ -26,6 +26,8 @@ type stream struct {
 	client  *client
 	ctx     context.Context //nolint:containedctx // that of the call
 	results chan result
+	// isKeepAliveOnce is set if the stream is only for one renewal, which the program waits for.
+	isKeepAliveOnce bool
 	// isBroken is set once the client has got an error.
 	isBroken bool
 
@@ -44,27 +46,33 @@ func (x *client) interceptStream(
 	ctx context.Context, d *grpc.StreamDesc, conn *grpc.ClientConn, method string,
 	open grpc.Streamer, options ...grpc.CallOption,
 ) (grpc.ClientStream, error) {
+	s := &stream{client: x, ctx: ctx, results: make(chan result, 1), watchers: map[watch.ID]mix.Hash{}}
 	switch {
 	case hasEnded(ctx, conn):
 		return open(ctx, d, conn, method, options...) // which fails
-	case method == "/etcdserverpb.Lease/LeaseKeepAlive":
-		time.Sleep(10 * time.Microsecond) // so that clientv3's renewals don't race with the timers of the program
-	case method != "/etcdserverpb.Watch/Watch":
+	case method == "/etcdserverpb.Watch/Watch":
+	case method != "/etcdserverpb.Lease/LeaseKeepAlive":
 		x.run.abortUnsupported(method)
+	case stall.IsInKeepAliveOnce():
+		s.isKeepAliveOnce = true
+	default:
+		time.Sleep(10 * time.Microsecond) // so that clientv3's renewals don't race with the timers of the program
 	}
-
-	return &stream{client: x, ctx: ctx, results: make(chan result, 1), watchers: map[watch.ID]mix.Hash{}}, nil
+	return s, nil
 }
 
 func (s *stream) Context() context.Context { return s.ctx }
 func (s *stream) RecvMsg(reply any) error  { return receive(s.ctx, s.results, reply) }
 func (*stream) CloseSend() error           { return nil }
 
-// SendMsg implements grpc.ClientStream. Only the creation of a watcher waits for a step.
+// SendMsg implements grpc.ClientStream. Only KeepAliveOnce and the creation of a watcher wait for a step.
 func (s *stream) SendMsg(request any) error {
 	r := s.client.run
 	w, isWatch := request.(*pb.WatchRequest)
 	switch {
+	case s.isKeepAliveOnce:
+		s.client.postRequest(s.ctx, api.RequestFromWire(request), s.results)
+		return nil
 	case !isWatch:
 		return s.renew(request)
 	case w.GetCreateRequest() != nil:
@@ -88,7 +96,7 @@ func (s *stream) SendMsg(request any) error {
 	return nil
 }
 
-// renew serves a keep-alive at once. As steps, they would make every program with a session endless.
+// renew serves a keep-alive of the background at once. As steps, they would make every program with a session endless.
 func (s *stream) renew(request any) error {
 	r := s.client.run
 	r.mu.Lock()

@@ -133,15 +133,20 @@ func Waiting(function string) (lines []string) {
 }
 
 // Caller returns the innermost line of the program in the calling goroutine, or "" if there is none.
-func Caller() string {
-	var g goruntime.Goroutine
+func Caller() string { return fileAndLine(current()) }
+
+// IsInKeepAliveOnce reports whether the calling goroutine is in that method of clientv3.
+func IsInKeepAliveOnce() bool { return current().Calls(etcdClient + "v3.(*lessor).KeepAliveOnce") }
+
+// current returns the stack of the calling goroutine.
+func current() (g goruntime.Goroutine) {
 	counters := make([]uintptr, 64)
 	for frames, more := runtime.CallersFrames(counters[:runtime.Callers(1, counters)]), true; more; {
 		var f runtime.Frame
 		f, more = frames.Next()
 		g.Frames = append(g.Frames, goruntime.Frame{Function: f.Function, File: f.File, Line: f.Line})
 	}
-	return fileAndLine(g)
+	return g
 }
 
 // WatchCaller is like Caller, for a request that clientv3 sends on behalf of a goroutine that is in its method Watch.
