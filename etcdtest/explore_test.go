@@ -207,7 +207,7 @@ var exploredSubjects = map[string]subject{
 	},
 	"guarded-unlock": {
 		test: lockTwice(false), options: []etcdtest.Option{etcdtest.Without(faults.LeaseOutage), etcdtest.MaxStall(0), etcdtest.MaxSchedules(2500)},
-		slow: true, want: []string{"complete only up to 2 departures"},
+		slow: true, want: []string{"complete only up to 3 departures"},
 	},
 	"expired-lease": {test: lockTwice(false), fails: true, want: []string{`\*.*c1’s lease expires`}},
 	"stale-holder": {
