@@ -54,7 +54,8 @@ func (b Bounds) String() string {
 
 // faultKinds are the kinds in Bounds.Skip that make a difference.
 var faultKinds = []faults.Kind{
-	faults.LostRequest, faults.LostResponse, faults.LateWrite, faults.SlowResponse, faults.LeaseOutage, faults.Compaction,
+	faults.LostRequest, faults.LostResponse, faults.LateWrite, faults.SlowResponse,
+	faults.LeaseOutage, faults.Compaction,
 }
 
 // Config configures a run.
