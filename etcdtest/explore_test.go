@@ -319,6 +319,16 @@ var exploredSubjects = map[string]subject{
 			t.Error("a response has several events")
 		}
 	}},
+	"deadline-in-the-same-instant": {want: []string{"All "}, unwanted: "differs", test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		client := cluster.Client()
+		for range 10 {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			time.Sleep(time.Second)
+			_, _ = client.Get(ctx, "k")
+		}
+		set(t, client, "k", "")
+	}},
 	"extra-shard": {test: putOnce, flags: []string{"-castaway.shard=50/99"}, want: []string{"All [2-9] schedules of shard"}},
 	"two-faults": {options: []etcdtest.Option{etcdtest.MaxFaults(2)}, fails: true, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		client := cluster.Client()

@@ -101,9 +101,17 @@ func hasEnded(ctx context.Context, conn *grpc.ClientConn) bool {
 func (x *client) interceptUnary(
 	ctx context.Context, method string, request, reply any,
 	conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
-) error {
+) (err error) {
+	// A loop of calls that have ended must let time pass. It is random whether a context that ends in the same instant
+	// does so before the call, so both cases take the same time.
+	began := time.Now()
+	defer func() {
+		if err != nil && hasEnded(ctx, conn) && time.Since(began) == 0 {
+			time.Sleep(time.Millisecond)
+		}
+	}()
+
 	if hasEnded(ctx, conn) {
-		time.Sleep(time.Millisecond) // so that a loop without a pause lets time pass
 		return invoke(ctx, method, request, reply, conn, options...)
 	}
 	if strings.HasPrefix(method, "/etcdserverpb.KV/") || strings.HasPrefix(method, "/etcdserverpb.Lease/") {
