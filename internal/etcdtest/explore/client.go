@@ -121,7 +121,8 @@ func (x *client) interceptUnary(
 	// The other calls that libraries make don't depend on the schedule.
 	switch reply := reply.(type) {
 	case *pb.StatusResponse:
-		*reply = pb.StatusResponse{Header: &pb.ResponseHeader{MemberId: 1}, Version: api.Version, Leader: 1}
+		reply.Header = &pb.ResponseHeader{MemberId: 1}
+		reply.Version, reply.Leader = api.Version, 1
 	case *pb.MemberListResponse:
 		reply.Header = &pb.ResponseHeader{MemberId: 1}
 		reply.Members = []*pb.Member{{ID: 1, Name: "S1", ClientURLs: []string{x.run.config.Endpoint}}}
@@ -173,12 +174,8 @@ type result struct {
 	askGoroutine *int
 }
 
-// wireMessage is a message of package etcdserverpb.
-type wireMessage interface {
-	GetHeader() *pb.ResponseHeader
-	Marshal() ([]byte, error)
-	Unmarshal([]byte) error
-}
+// wireMessage is a response of package etcdserverpb.
+type wireMessage interface{ GetHeader() *pb.ResponseHeader }
 
 // newResult returns the result of a request that the store has executed.
 func newResult(step figure.Step) result {
@@ -198,7 +195,7 @@ func newResult(step figure.Step) result {
 func encode(response wireMessage) (r result) {
 	header := response.GetHeader()
 	header.ClusterId, header.MemberId, header.RaftTerm = 1, 1, 1
-	r.wire, r.err = response.Marshal()
+	r.wire, r.err = api.Marshal(response)
 	return r
 }
 
@@ -215,7 +212,7 @@ func receive(ctx context.Context, results <-chan result, reply any) error {
 			case r.err != nil || reply == nil:
 				return r.err
 			default:
-				return reply.(wireMessage).Unmarshal(r.wire)
+				return api.Unmarshal(r.wire, reply)
 			}
 		}
 	}

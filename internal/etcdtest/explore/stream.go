@@ -80,7 +80,7 @@ func (s *stream) SendMsg(request any) error {
 		if r.config.OnStep != nil {
 			m.source = stall.WatchCaller()
 		}
-		content, err := w.Marshal()
+		content, err := api.Marshal(w)
 		s.client.post(m, content)
 		return err
 	}

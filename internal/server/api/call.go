@@ -301,7 +301,7 @@ func (c *call) decode(data mem.BufferSlice, message any) error {
 		}
 	}
 
-	if err := unmarshal(whole.ReadOnlyData(), message); err != nil {
+	if err := Unmarshal(whole.ReadOnlyData(), message); err != nil {
 		return malformedRequest(err)
 	}
 	return nil

@@ -53,7 +53,16 @@ func contiguous(data mem.BufferSlice) mem.Buffer {
 	return data.MaterializeToBuffer(mem.DefaultBufferPool())
 }
 
-func unmarshal(data []byte, message any) error {
+// Marshal encodes a message of etcd 3.6 or 3.7.
+func Marshal(message any) ([]byte, error) {
+	if m, ok := message.(interface{ Marshal() ([]byte, error) }); ok {
+		return m.Marshal()
+	}
+	return proto.Marshal(message.(proto.Message))
+}
+
+// Unmarshal decodes a message of etcd 3.6 or 3.7.
+func Unmarshal(data []byte, message any) error {
 	if m, ok := message.(gogoMessage); ok {
 		return m.Unmarshal(data)
 	}
