@@ -24,7 +24,8 @@ func TestExplore(t *testing.T) {
 					t.Error(err)
 					return
 				}
-				defer session.Close()                                               //nolint:errcheck // clientv3 repeats the request
+				defer session.Close() //nolint:errcheck // clientv3 repeats the request
+
 				_, _ = session.Client().KeepAliveOnce(t.Context(), session.Lease()) // it may time out
 
 				if concurrency.NewMutex(session, "lock").Lock(t.Context()) != nil {
