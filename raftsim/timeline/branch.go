@@ -83,8 +83,10 @@ const (
 	maxCheckpoints = 256
 	// minCheckpoints is how many saved copies of the simulation a long run keeps even if they exceed memoryBudget.
 	minCheckpoints = 16
-	// memoryBudget limits the bytes that a timeline spends on saved simulation states and recorded events.
-	memoryBudget = 58 << 20
+	// memoryBudget limits the bytes that a timeline spends on saved simulation states and recorded events. Most
+	// of a seek is the replay from the last saved state, so more memory means faster seeks. Beyond this value, the
+	// playground's garbage collector could no longer keep the heap at its target size.
+	memoryBudget = 76 << 20
 	// landmarkSize estimates the bytes needed to record one notable event, including its client operation.
 	landmarkSize = 150
 )
