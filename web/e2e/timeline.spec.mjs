@@ -53,6 +53,18 @@ test("finds the next and previous election, commit, response and fault", async (
   await expect(page.locator(".status-line.problem")).toContainText("no earlier fault");
 });
 
+test("a search for an election that never comes stays, and says so", async ({ page, p }) => {
+  await p.open();
+  await choose(p, "Calm");
+  await p.press("e");
+  const time = await p.time();
+
+  await p.key("e");
+  await expect(page.locator(".status-line.problem")).toContainText("no later election");
+  expect(await p.time()).toBe(time);
+  await expect(p.slider(), "the run is no longer than its scenario").toHaveAttribute("aria-valuemax", "4000");
+});
+
 test("steps both ways, Home and End", async ({ page, p }) => {
   await p.open();
   await choose(p, "CAS counter");

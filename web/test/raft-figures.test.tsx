@@ -1,10 +1,37 @@
 import { renderToString } from "preact-render-to-string";
 import { describe, expect, it } from "vitest";
-import type { Member } from "../src/engine/types";
+import type { Member, Message } from "../src/engine/types";
 import { Ring } from "../src/lessons/raft/ring";
+import { Figure } from "../src/shared/figure/figure";
+import { layOutFigure } from "../src/shared/figure/layout";
 import { Logs } from "../src/shared/figure/logs";
 import type { LogRow } from "../src/shared/figure/logs-layout";
 import { frame } from "./fixture";
+
+describe("messages on the ring", () => {
+  const draw = (change: Partial<Message>, onMessage?: () => void) => {
+    const messages = [{ ...(frame.messages[0] as Message), lost: false, significant: true, ...change }];
+    const props = { layout: layOutFigure(780, 580, 5), isolated: [], onMessage };
+    return renderToString(<Figure frame={{ ...frame, messages }} {...props} />);
+  };
+  const entry = { index: 7, term: 2, label: "x=4", detail: "" };
+
+  it.each<[Partial<Message>, RegExp]>([
+    [{ kind: "entries", count: 3, entry }, /f-card entries t2.*>x = 4 \+2</],
+    [{ kind: "vote-request", entry }, />vote request<.*>last entry 7, term 2</],
+    [{ kind: "vote-reply", positive: true }, /f-card yes.*>vote</],
+    [{ kind: "vote-reply", positive: false }, /f-card no.*>no vote</],
+    [{ kind: "append-reply", positive: true }, /f-card yes.*>success</],
+    [{ kind: "append-reply", positive: false }, /f-card no.*>rejected</],
+    [{ kind: "heartbeat" }, /f-dot/],
+  ])("%o says what it is", (change, want) => expect(draw(change)).toMatch(want));
+
+  it("are buttons only if they can be acted on", () => {
+    const vote = { kind: "vote-reply", positive: true, from: 2, to: 3 } as const;
+    expect(draw(vote)).not.toContain('role="button"');
+    expect(draw(vote, () => {})).toMatch(/role="button"[^>]*aria-label="vote, from S2 to S3"/);
+  });
+});
 
 describe("logs", () => {
   const log = [1, 2, 3, 4].map((index) => ({ index, term: 1 }));

@@ -14,6 +14,7 @@ type Command struct {
 	//   - CmdFollow, CmdExtend: a scenario with an external cluster's requests and faults.
 	Text string `json:"text,omitempty"`
 	// Time is in simulated nanoseconds: a duration for CmdAdvance, and the target time for CmdSeek and CmdRestore.
+	// For a CmdFind that is resent, it is how far the search has already moved the playhead.
 	Time int64 `json:"time,omitempty"`
 	// Events is the command's count argument, whose meaning depends on Kind:
 	//   - CmdStep: how many events to move by; negative moves backwards.
@@ -129,7 +130,7 @@ type ViewOptions struct {
 	Window int64 `json:"window"`
 	// Until is the simulated time at which the timeline panel ends, or 0 to show everything simulated so far.
 	Until int64 `json:"until"`
-	// Key is a store key whose local value is displayed on every member, or "" for none.
+	// Key is a store key whose local value is displayed on every member. The default is the newest key.
 	Key string `json:"key,omitempty"`
 }
 

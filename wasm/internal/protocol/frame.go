@@ -27,6 +27,8 @@ type Frame struct {
 	// another branch.
 	Start int64 `json:"start,omitempty"`
 	End   int64 `json:"end,omitempty"`
+	// Key is the key of Member.Value, or "" if the store is empty.
+	Key string `json:"key,omitempty"`
 	// Summary describes the state of the cluster in one sentence.
 	Summary string `json:"summary"`
 	// Caption is the narration from the scenario's latest `say` line, or "" for none.
@@ -324,6 +326,8 @@ type Message struct {
 	Significant bool `json:"significant,omitempty"`
 	// Read is the consistency level, if the message is the request or response of a read-only operation.
 	Read ReadKind `json:"read,omitempty"`
+	// Entry is the first entry of an AppendEntries, or the index and term of a candidate's last entry.
+	Entry *Entry `json:"entry,omitempty"`
 	// Label describes the message in a few words.
 	Label string `json:"label"`
 	// Name identifies the message in scenario actions, such as "S1>S2 AppendEntries 3.7". It may be "".
@@ -427,10 +431,11 @@ const (
 type OpOutcome string
 
 // The outcomes of a client operation. OpFailed is a transaction whose comparison was false. OpRefused is a definite
-// error: the request had no effect.
+// error: the request had no effect. OpStale is a read that missed a write which was committed before it was sent.
 const (
 	OpPending   OpOutcome = "pending"
 	OpSucceeded OpOutcome = "succeeded"
+	OpStale     OpOutcome = "stale"
 	OpFailed    OpOutcome = "failed"
 	OpRefused   OpOutcome = "refused"
 	OpUnknown   OpOutcome = "unknown"

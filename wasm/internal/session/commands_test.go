@@ -207,7 +207,8 @@ func TestManyBranches(t *testing.T) {
 }
 
 func TestFind(t *testing.T) {
-	s, f := mustOpen(t, strings.Replace(busyScenario, "at 1.5s crash", "at 1.3s say 'Look.'\nat 1.4s mark here\nat 1.5s crash", 1))
+	text := strings.Replace(busyScenario, "at 1.5s crash", "at 1.3s say 'Look.'\nat 1.4s mark here\nat 1.5s crash", 1)
+	s, f := mustOpen(t, text+"at 2.2s crash leader\n") // for a third election
 	if len(f.Tracks.Marks) != 2 || f.Tracks.Violation != -1 {
 		t.Errorf("marks %+v", f.Tracks.Marks)
 	}
@@ -237,6 +238,51 @@ func TestFind(t *testing.T) {
 	}
 	if f := s.Do(protocol.Command{Kind: protocol.CmdFind, Mark: "egg", Events: 1}); f.Problem == nil {
 		t.Error("an unknown kind of mark was accepted")
+	}
+}
+
+// A search that finds nothing says so, stays where it began, and simulates no further than the scenario's end.
+func TestFindWithoutMatch(t *testing.T) {
+	for _, length := range []int64{2, 200} {
+		s, _ := mustOpen(t, fmt.Sprintf("castaway 1\nmembers 3\nrun %ds\n", length))
+		f := mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
+
+		commands := 0
+		for ; commands == 0 || f.Seeking; commands++ {
+			f = s.Do(protocol.Command{
+				Kind: protocol.CmdFind, Mark: protocol.MarkElection, Events: 1, Time: f.Time - second,
+			})
+		}
+		if f.Problem == nil || f.Time != second || f.Head != length*second || (commands > 1) != (length > 2) {
+			t.Errorf("%d s: at %d of %d after %d commands: %+v", length, f.Time, f.Head, commands, f.Problem)
+		}
+	}
+}
+
+// A read is stale only if it missed a write, and only from its response on.
+func TestStaleReadIsMarked(t *testing.T) {
+	s, _ := mustOpen(t, `castaway 1
+members 3
+at 0s timeout S1
+at 0.5s client you@S1 put x old
+at 1s isolate S3
+at 1.1s client you@S3 get x --consistency=s
+at 1.2s client you@S1 put x new
+at 1.5s client you@S3 get x --consistency=s
+run 2s
+`)
+	f := mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: 2 * second})
+	fresh, stale := f.Console[1].Outcome, f.Console[3].Outcome
+	if fresh != protocol.OpSucceeded || stale != protocol.OpStale || f.Clients[0].Outcome != protocol.OpStale {
+		t.Errorf("the reads are %s and %s, and the client has %+v", fresh, stale, f.Clients[0])
+	}
+	if f.Key != "x" || f.Members[0].Value != "new" || f.Members[2].Value != "old" {
+		t.Errorf("key %q is %q at S1 and %q at S3", f.Key, f.Members[0].Value, f.Members[2].Value)
+	}
+
+	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: f.Console[3].Call})
+	if got := f.Console[3].Outcome; got != protocol.OpPending {
+		t.Errorf("before its response, the read is %s", got)
 	}
 }
 

@@ -19,28 +19,44 @@ var timelineMarks = map[protocol.MarkKind]timeline.Mark{
 	protocol.MarkFault:    timeline.MarkFault,
 }
 
-// find moves the playhead to the next or the previous event of the given kind. It stops early after simulating
-// maxEvents events, and returns an error if there is no such event.
-func (s *Session) find(kind protocol.MarkKind, forward bool) error {
-	var mayExist bool
-	switch mark, known := timelineMarks[kind]; {
-	case kind == protocol.MarkCaption:
-		mayExist = s.stepToCaption(forward)
+// find moves the playhead to the next or the previous event of kind c.Mark, or returns an error if there is none. It
+// looks no further than the end of the run. It sets s.seeking if it stops early, after simulating maxEvents events.
+func (s *Session) find(c *protocol.Command) error {
+	forward := c.Events > 0
+	var found bool
+	switch mark, known := timelineMarks[c.Mark]; {
+	case c.Mark == protocol.MarkCaption:
+		found = s.stepToCaption(forward)
 	case !known:
-		return fmt.Errorf("find: unknown kind of mark %q", describe.Truncate(string(kind), 40))
+		return fmt.Errorf("find: unknown kind of mark %q", describe.Truncate(string(c.Mark), 40))
 	case forward:
-		mayExist = s.timeline.Next(mark, s.timeLimit(), maxEvents) || s.hasEventBy(s.timeLimit())
+		found = s.findNext(mark, unit.Time(max(0, c.Time)))
 	default:
-		mayExist = s.timeline.Previous(mark)
+		found = s.timeline.Previous(mark)
 	}
 
 	switch {
-	case mayExist:
+	case found || s.seeking:
 		return nil
 	case forward:
-		return fmt.Errorf("there is no later %s", kind)
+		return fmt.Errorf("there is no later %s before the end of the run", c.Mark)
 	}
-	return fmt.Errorf("there is no earlier %s", kind)
+	return fmt.Errorf("there is no earlier %s", c.Mark)
+}
+
+// findNext seeks to the next event of category mark, and reports whether it found one. If the run has none, it returns
+// to where the search began. searched is how far earlier commands of the same search have moved the playhead.
+func (s *Session) findNext(mark timeline.Mark, searched unit.Time) bool {
+	origin := max(0, s.timeline.World().Now()-searched)
+	end := min(s.timeLimit(), max(s.timeline.Head(), s.currentBranch().scenario.Length()))
+	if s.timeline.Next(mark, end, maxEvents) {
+		return true
+	}
+
+	if s.seeking = s.hasEventBy(end); !s.seeking {
+		s.timeline.Seek(origin, 1)
+	}
+	return false
 }
 
 // hasEventBy reports whether an event remains to be executed between the playhead and deadline.

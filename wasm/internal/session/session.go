@@ -211,7 +211,7 @@ func (s *Session) dispatchPlayback(c protocol.Command) error {
 		}
 		s.timeline.Step(n)
 	case protocol.CmdFind:
-		return s.find(c.Mark, c.Events > 0)
+		return s.find(&c)
 	case protocol.CmdSetView:
 		return s.setView(c.View)
 	case protocol.CmdShowViolation:

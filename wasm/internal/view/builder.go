@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/castaway-kv/castaway/raftsim"
@@ -106,6 +107,8 @@ func (b *Builder) Frame(options Options) protocol.Frame {
 	at := b.playhead()
 	w, sc := at.world, b.scenarioOf(at.branch)
 	comparison := b.comparison() // may simulate more of the other branch
+	store := b.store(at)
+	b.options.Key = cmp.Or(options.Key, newestKey(store.Keys))
 	f := protocol.Frame{
 		Time:         int64(w.Now()),
 		Head:         int64(b.timeline.Head()),
@@ -114,6 +117,7 @@ func (b *Builder) Frame(options Options) protocol.Frame {
 		Rules:        sc.Rules(),
 		Seed:         w.Config().Seed,
 		Bug:          sc.Bug(),
+		Key:          b.options.Key,
 		Summary:      describe.ClusterSummary(w),
 		Caption:      captionAt(sc, w.Now()),
 		Members:      b.members(w),
@@ -121,7 +125,7 @@ func (b *Builder) Frame(options Options) protocol.Frame {
 		BlockedLinks: BlockedLinks(w),
 		Links:        linkStates(w),
 		Messages:     messagesInFlight(w),
-		Store:        b.store(at),
+		Store:        store,
 		Clients:      listClients(w, options.Live),
 		Trace:        b.traceLines(),
 		Console:      b.consoleOps(),

@@ -67,6 +67,9 @@ func clientState(w *raftsim.World, i int) protocol.ClientState {
 	if v.LastOp >= 0 {
 		op := w.Op(v.LastOp)
 		c.Outcome, c.Response = describe.OpResult(&op)
+		if w.IsStaleRead(&op) {
+			c.Outcome = protocol.OpStale
+		}
 	}
 	return c
 }

@@ -55,6 +55,8 @@ type runIndex struct {
 	flapSpans map[string]int
 	// numEffects counts the client operations whose apply time and store revision have been indexed so far.
 	numEffects int
+	// numEnds counts the completed client operations that have been checked for staleness so far.
+	numEnds int
 	// cachedOps maps history indexes to formatted operations, in their latest simulated state.
 	cachedOps map[int]protocol.Op
 	// safetyViolationAt is the time at which a safety property of the cluster was violated, or −1 if none was.
@@ -69,6 +71,7 @@ type indexedOp struct {
 	revision      int64
 	// effectEvent is the sequence number of the simulation event that applied the operation.
 	effectEvent int64
+	isStale     bool
 }
 
 // activePartition is a network partition that has not healed completely. fault is its index in runIndex.faults, and
@@ -107,6 +110,7 @@ func (b *Builder) updateIndex(pos playhead) *runIndex {
 		idx.addLandmark(&mark)
 	}
 	idx.addEffects(pos.world)
+	idx.markStaleReads(pos.world)
 	return idx
 }
 
@@ -144,6 +148,19 @@ func (idx *runIndex) addEffects(w *raftsim.World) {
 	}
 }
 
+// markStaleReads marks the stale reads among the operations that w has completed since the last call.
+func (idx *runIndex) markStaleReads(w *raftsim.World) {
+	for ends := w.Record().Ends(); idx.numEnds < ends.Len(); idx.numEnds++ {
+		i := int(ends.At(idx.numEnds).Op) // negative for a watch stream
+		if i >= 0 && w.IsStaleRead(new(w.Op(i))) {
+			x := idx.ops.At(i)
+			x.isStale = true
+			idx.ops.Set(i, x)
+			delete(idx.cachedOps, i)
+		}
+	}
+}
+
 // afterAllEvents is an event count beyond the end of any run. Passed to Builder.opAt, it selects the latest state.
 const afterAllEvents = 1 << 62
 
@@ -177,6 +194,9 @@ func (b *Builder) opAt(id timeline.BranchID, idx *runIndex, i int, numEvents int
 			o.Member = int(end.Member)
 			o.Return = int64(end.Time)
 			o.Outcome, o.Response = describe.EventResult(&end.Event)
+		}
+		if x.isStale {
+			o.Outcome = protocol.OpStale
 		}
 		if len(idx.cachedOps) >= maxCachedOps {
 			clear(idx.cachedOps)

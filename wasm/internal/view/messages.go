@@ -79,8 +79,10 @@ func describeRaftMessage(m *protocol.Message, x raft.Message) {
 	case *raft.RequestVote:
 		m.Kind = protocol.MsgVoteRequest
 		m.Label = fmt.Sprintf("requests a vote in term %d; its log ends at %v", x.Term, x.Last)
+		m.Entry = entryAt(x.Last)
 	case *raft.RequestPreVote:
 		m.Kind, m.Label = protocol.MsgPreVoteRequest, fmt.Sprintf("requests a pre-vote for term %d", x.Term)
+		m.Entry = entryAt(x.Last)
 	case *raft.RequestVoteReply:
 		m.Kind = protocol.MsgVoteReply
 		m.Positive = x.Granted
@@ -96,6 +98,8 @@ func describeRaftMessage(m *protocol.Message, x raft.Message) {
 			m.Kind = protocol.MsgEntries
 			noun := english.Plural(m.Count, "entry", "entries")
 			m.Label = fmt.Sprintf("%d %s after %v; commit index %d", m.Count, noun, x.Prev, x.Commit)
+			m.Entry = entryAt(x.Entries[0].Position())
+			m.Entry.Label, _ = describe.Entry(&x.Entries[0])
 		}
 	case *raft.AppendEntriesReply:
 		m.Kind, m.Positive = protocol.MsgAppendReply, x.Success
@@ -131,6 +135,10 @@ func describeRaftMessage(m *protocol.Message, x raft.Message) {
 	default:
 		panic(fmt.Sprintf("view: unknown message %T", x))
 	}
+}
+
+func entryAt(p raft.Position) *protocol.Entry {
+	return &protocol.Entry{Index: uint64(p.Index), Term: uint64(p.Term)}
 }
 
 // formatVote returns "grants " or "refuses ", followed by subject, such as "the pre-vote".

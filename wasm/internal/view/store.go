@@ -57,6 +57,17 @@ func (b *Builder) store(pos playhead) protocol.Store {
 	return out
 }
 
+// newestKey returns the key that was created last, or "" if there is none.
+func newestKey(keys []protocol.Key) string {
+	var newest protocol.Key
+	for _, k := range keys {
+		if k.CreateRevision > newest.CreateRevision {
+			newest = k
+		}
+	}
+	return newest.Key
+}
+
 // toProtocolKey converts p to the UI's representation, truncating a long key or value.
 func toProtocolKey(p *kv.KeyValue) protocol.Key {
 	k := protocol.Key{

@@ -34,8 +34,8 @@ type tracksBasis struct {
 
 // tracksProgress changes whenever there is something to patch.
 type tracksProgress struct {
-	numLandmarks, numEffects int
-	violation                unit.Time
+	numLandmarks, numEffects, numEnds int
+	violation                         unit.Time
 }
 
 // sentList mirrors the part of a growing list that was last sent to the UI: the elements from index first on.
@@ -71,7 +71,7 @@ func (b *Builder) tracksUpdate(lastSent *sentTracks, pos playhead) (*protocol.Tr
 	idx := b.updateIndex(pos)
 	c := b.cache(pos.branch)
 	basis := tracksBasis{idx, c.scenario.String(), len(idx.clients), b.options.Until}
-	progress := tracksProgress{idx.numLandmarks, idx.numEffects, c.firstViolationTime()}
+	progress := tracksProgress{idx.numLandmarks, idx.numEffects, idx.numEnds, c.firstViolationTime()}
 
 	switch {
 	case basis != lastSent.basis:

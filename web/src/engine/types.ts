@@ -17,7 +17,10 @@ export interface Command {
    *   - CmdFollow, CmdExtend: a scenario with an external cluster's requests and faults.
    */
   text?: string;
-  /** Time is in simulated nanoseconds: a duration for CmdAdvance, and the target time for CmdSeek and CmdRestore. */
+  /**
+   * Time is in simulated nanoseconds: a duration for CmdAdvance, and the target time for CmdSeek and CmdRestore.
+   * For a CmdFind that is resent, it is how far the search has already moved the playhead.
+   */
   time?: number;
   /**
    * Events is the command's count argument, whose meaning depends on Kind:
@@ -87,6 +90,8 @@ export interface Frame {
    */
   start?: number;
   end?: number;
+  /** Key is the key of Member.Value, or "" if the store is empty. */
+  key?: string;
   /** Summary describes the state of the cluster in one sentence. */
   summary: string;
   /** Caption is the narration from the scenario's latest `say` line, or "" for none. */
@@ -322,7 +327,7 @@ export interface ViewOptions {
   window: number;
   /** Until is the simulated time at which the timeline panel ends, or 0 to show everything simulated so far. */
   until: number;
-  /** Key is a store key whose local value is displayed on every member, or "" for none. */
+  /** Key is a store key whose local value is displayed on every member. The default is the newest key. */
   key?: string;
 }
 
@@ -470,6 +475,8 @@ export interface Message {
   significant?: boolean;
   /** Read is the consistency level, if the message is the request or response of a read-only operation. */
   read?: ReadKind;
+  /** Entry is the first entry of an AppendEntries, or the index and term of a candidate's last entry. */
+  entry?: Entry;
   /** Label describes the message in a few words. */
   label: string;
   /** Name identifies the message in scenario actions, such as "S1>S2 AppendEntries 3.7". It may be "". */
@@ -748,6 +755,7 @@ export type MemberKind =
 export type OpOutcome =
   | "pending"
   | "succeeded"
+  | "stale"
   | "failed"
   | "refused"
   | "unknown";

@@ -4,6 +4,7 @@ import type { Frame, Op, OpOutcome } from "../../engine/types";
 const outcomeTexts: Record<OpOutcome, string> = {
   pending: "waiting for a response",
   succeeded: "done",
+  stale: "stale",
   failed: "not done: a comparison failed",
   refused: "refused: it did not happen",
   unknown: "unknown: no response arrived. It may have happened, or may still happen.",

@@ -1,11 +1,11 @@
-import type { ComponentChildren, JSX } from "preact";
+import type { ComponentChildren, JSX, SVGAttributes } from "preact";
 import type { Message } from "../../engine/types";
-import { messageProgress, type Point, px } from "../geometry";
-import { Glyph } from "../glyph";
+import { heading, messageProgress, type Point, px } from "../geometry";
 import { termClass } from "../term";
 import type { FigureFrame, FigureMember } from "./frame";
-import { type FigureLayout, pointBetween } from "./layout";
+import { type Curve, type FigureLayout, memberPosition, pointBetween } from "./layout";
 import { MemberNode, roleLabel } from "./member";
+import { isRoutine, MessageCard, messageName } from "./message";
 
 /** The cluster state that Figure draws, with its layout, highlights and annotations. */
 interface FigureProps {
@@ -17,6 +17,16 @@ interface FigureProps {
   previewed?: number;
   /** Handles a click on a member. Without it, members are not interactive. */
   onMember?: (id: number) => void;
+  /** Overrides attributes of a member's button, whose default name says that a click isolates it. */
+  memberButton?: (member: FigureMember) => ButtonAttributes;
+  /** Handles a click on a message. Without it, messages are not interactive. */
+  onMessage?: ((message: Message) => void) | undefined;
+  /** Whether to also draw the replies that change nothing, such as those to heartbeats. */
+  allMessages?: boolean;
+  /** The partition boundaries to draw. The default is one around each isolated member. */
+  boundaries?: readonly Curve[];
+  /** If set, members that are labelled with their term also show their value of this key. */
+  valueKey?: string | undefined;
   /** Whether each member is labelled with its stored value ("number"), or with its role and term ("term"). */
   labels?: "number" | "term";
   /** The members involved in a violation. They get a red ring. */
@@ -29,56 +39,69 @@ interface FigureProps {
   children?: ComponentChildren;
 }
 
-/** The simplified cluster diagram of the front page, the lessons and the bug pages. */
+/** The members of a cluster in a ring, with their links and the messages in flight. */
 export function Figure({
   frame,
   layout,
   isolated,
   previewed = 0,
   onMember,
+  memberButton = (m) => ({ "aria-label": memberButtonLabel(m, isolated.includes(m.id)) }),
+  onMessage,
+  allMessages = false,
+  boundaries = isolated.map((id) => isolationCurve(layout, memberPosition(layout, id))),
+  valueKey,
   labels = "number",
   highlighted = [],
   clients = frame.clients.map((c) => c.name),
   background,
   children,
 }: FigureProps): JSX.Element {
-  const place = (id: number) => layout.members[id - 1] ?? { x: 0, y: 0 };
-  const around = [...isolated, ...(previewed ? [previewed] : [])];
+  const isPreviewed = previewed !== 0 && !isolated.includes(previewed);
   return (
     // biome-ignore lint/a11y/useSemanticElements: an SVG can't be a fieldset.
     <svg role="group" aria-label="The cluster" viewBox={`0 0 ${layout.width} ${layout.height}`}>
       <Links frame={frame} layout={layout} />
       {background}
-      {around.map((id) => (
-        <IsolationBoundary key={id} layout={layout} at={place(id)} preview={!isolated.includes(id)} />
+      {boundaries.map((curve, i) => (
+        <Boundary key={i} curve={curve} scale={layout.scale} />
       ))}
-      {frame.messages.filter(isVisible).map((m) => (
-        <InFlightMessage key={m.id} message={m} now={frame.time} layout={layout} clients={clients} />
-      ))}
-      {frame.members.map((m) => {
-        const node = (
+      {isPreviewed && (
+        <g class="f-preview">
+          <Boundary curve={isolationCurve(layout, memberPosition(layout, previewed))} scale={layout.scale} />
+        </g>
+      )}
+      <g>
+        {frame.messages
+          .filter((m) => allMessages || isVisible(m))
+          .map((m) => (
+            <InFlightMessage
+              key={m.id}
+              message={m}
+              now={frame.time}
+              layout={layout}
+              clients={clients}
+              onPress={onMessage}
+            />
+          ))}
+      </g>
+      {frame.members.map((m) => (
+        <g
+          key={m.id}
+          {...(onMember && { ...svgButton(() => onMember(m.id)), class: "f-target", ...memberButton(m) })}
+        >
           <MemberNode
             member={m}
-            at={place(m.id)}
+            at={memberPosition(layout, m.id)}
             radius={layout.radius}
             now={frame.time}
             isolated={isolated.includes(m.id)}
             labels={labels}
+            valueKey={valueKey}
             highlighted={highlighted.includes(m.id)}
           />
-        );
-        return onMember ? (
-          <SvgButton
-            key={m.id}
-            label={memberButtonLabel(m, isolated.includes(m.id))}
-            onPress={() => onMember(m.id)}
-          >
-            {node}
-          </SvgButton>
-        ) : (
-          <g key={m.id}>{node}</g>
-        );
-      })}
+        </g>
+      ))}
       {children}
     </svg>
   );
@@ -90,39 +113,23 @@ function memberButtonLabel(m: FigureMember, isolated: boolean): string {
   return `${m.name}, ${roleLabel(m, isolated)}: ${act}`;
 }
 
-/** A keyboard-accessible button inside an SVG. */
-function SvgButton({
-  label,
-  onPress,
-  children,
-}: {
-  label: string;
-  onPress: () => void;
-  children: ComponentChildren;
-}) {
-  return (
-    // biome-ignore lint/a11y/useSemanticElements: SVG has no button element.
-    <g
-      class="f-target"
-      role="button"
-      tabIndex={0}
-      onClick={onPress}
-      onKeyDown={(event) => {
-        if (event.key !== "Enter" && event.key !== " ") return;
-        event.preventDefault();
-        onPress();
-      }}
-    >
-      <title>{label}</title>
-      {children}
-    </g>
-  );
+type ButtonAttributes = SVGAttributes<SVGGElement>;
+
+/** Returns the attributes that make an SVG group a button, since SVG has no button element. */
+export function svgButton(onPress: () => void): ButtonAttributes {
+  return {
+    role: "button",
+    tabindex: 0,
+    onClick: onPress,
+    onKeyDown: (event) => {
+      if (event.key !== "Enter" && event.key !== " ") return;
+      event.preventDefault();
+      onPress();
+    },
+  };
 }
 
-/**
- * Whether the simplified cluster diagram draws `m`. It draws heartbeats, lost messages, and messages that
- * advance an election, replication or a client request.
- */
+/** Whether `m` is a heartbeat, is lost, or advances an election, replication or a client request. */
 function isVisible(m: Message): boolean {
   return m.significant === true || m.lost || m.kind === "heartbeat";
 }
@@ -143,30 +150,49 @@ function Links({ frame, layout }: { frame: FigureFrame; layout: FigureLayout }) 
   return <path class="f-link" d={lines.join("")} />;
 }
 
-/** A message in flight. If a partition drops it, it stops halfway and turns into a cross. */
-function InFlightMessage({
-  message: m,
-  now,
-  layout,
-  clients,
-}: {
+/** How many pixels a message keeps to the right of its link, so that opposite directions do not overlap. */
+const laneOffset = 12;
+
+interface InFlightProps {
   message: Message;
   now: number;
   layout: FigureLayout;
   clients: readonly string[];
-}) {
+  onPress: ((message: Message) => void) | undefined;
+}
+
+/** A message in flight. If a partition drops it, it stops halfway and turns into a cross. */
+function InFlightMessage({ message: m, now, layout, clients, onPress }: InFlightProps) {
   const client = layout.clients[clients.indexOf(m.client ?? "")];
-  const from = m.from === 0 ? client : layout.members[m.from - 1];
-  const to = m.to === 0 ? client : layout.members[m.to - 1];
+  const [from, to] = [m.from, m.to].map((id) => (id === 0 ? client : layout.members[id - 1]));
   if (!from || !to) return null;
+
+  const length = Math.hypot(to.x - from.x, to.y - from.y);
   const rim = layout.radius + 22 * layout.scale;
-  if (Math.hypot(to.x - from.x, to.y - from.y) < 2 * rim) return null; // no room between them
-  const at = pointBetween(from, to, messageProgress(m, now), m.from === 0 ? 36 : rim, m.to === 0 ? 36 : rim);
-  const heading = (Math.atan2(to.y - from.y, to.x - from.x) * 180) / Math.PI;
-  const ended = m.lost && now - m.sent > (m.arrives - m.sent) / 2;
+  if (m.client && length < 2 * rim) return null; // there is no room beside the client
+
+  const inset = (id: number) => (id === 0 ? 36 : Math.min(rim, length * 0.45));
+  const at = pointBetween(from, to, messageProgress(m, now), inset(m.from), inset(m.to));
+  const aside = (laneOffset * layout.scale * (isRoutine(m) ? 0.5 : 1)) / length;
+  const [x, y] = [at.x - (to.y - from.y) * aside, at.y + (to.x - from.x) * aside];
+  const hasEnded = m.lost && now - m.sent > (m.arrives - m.sent) / 2;
+  const [sender, receiver] = [m.from, m.to].map((id) => (id === 0 ? m.client : `S${id}`));
   return (
-    <g transform={`translate(${px(at.x)} ${px(at.y)}) scale(${px(layout.scale)})`}>
-      {ended ? <path class="f-strike" d="M-6-6 6 6M6-6-6 6" /> : <Glyph message={m} heading={heading} />}
+    <g
+      class={`f-message ${m.kind}`}
+      data-id={m.id}
+      transform={`translate(${px(x)} ${px(y)}) scale(${px(layout.scale)})`}
+      {...(onPress && {
+        ...svgButton(() => onPress(m)),
+        "aria-label": `${messageName(m)}, from ${sender} to ${receiver}`,
+      })}
+    >
+      <circle class="f-hit" r="12" />
+      {hasEnded ? (
+        <path class="f-strike" d="M-6-6 6 6M6-6-6 6" />
+      ) : (
+        <MessageCard message={m} size={layout.compact ? 12 : 13} />
+      )}
     </g>
   );
 }
@@ -176,10 +202,7 @@ export const scissorsPath =
   "M5.7 4a2.2 2.2 0 1 1-4.4 0a2.2 2.2 0 1 1 4.4 0zM5.7 12a2.2 2.2 0 1 1-4.4 0a2.2 2.2 0 1 1 4.4 0zM5.3 5.3 14 11.5M5.3 10.7 14 4.5";
 
 /** Returns the quadratic Bézier curve that separates the member drawn at `at` from the other members. */
-export function isolationCurve(
-  { members, radius, logs }: FigureLayout,
-  at: Point,
-): [from: Point, bend: Point, to: Point] {
+export function isolationCurve({ members, radius, logs }: FigureLayout, at: Point): Curve {
   const middle = {
     x: members.reduce((sum, p) => sum + p.x, 0) / members.length,
     y: members.reduce((sum, p) => sum + p.y, 0) / members.length,
@@ -198,23 +221,25 @@ export function isolationCurve(
   ];
 }
 
-/**
- * Draws the partition boundary around the member at the point `at`. `preview` styles it as a partition that
- * has not been applied yet.
- */
-function IsolationBoundary({ layout, at, preview }: { layout: FigureLayout; at: Point; preview: boolean }) {
-  const [from, bend, to] = isolationCurve(layout, at);
-  const angle = (Math.atan2(bend.y - from.y, bend.x - from.x) * 180) / Math.PI;
+/** A partition boundary, with scissors at its start. */
+function Boundary({ curve: [from, bend, to], scale }: { curve: Curve; scale: number }) {
   return (
-    <g class={preview ? "f-preview" : ""}>
+    <>
       <path
         class="f-partition"
         d={`M${px(from.x)} ${px(from.y)}Q${px(bend.x)} ${px(bend.y)} ${px(to.x)} ${px(to.y)}`}
       />
-      <g transform={`translate(${px(from.x)} ${px(from.y)}) rotate(${px(angle)}) scale(${px(layout.scale)})`}>
-        <circle class="f-scissors-background" r="15" />
-        <path class="f-scissors" transform="scale(1.35) translate(-8 -8)" d={scissorsPath} />
-      </g>
+      <Scissors at={from} degrees={heading({ from, to: bend })} scale={scale} />
+    </>
+  );
+}
+
+/** The sign of a partition. */
+export function Scissors({ at, degrees, scale }: { at: Point; degrees: number; scale: number }) {
+  return (
+    <g transform={`translate(${px(at.x)} ${px(at.y)}) rotate(${px(degrees)}) scale(${px(scale)})`}>
+      <circle class="f-scissors-background" r="15" />
+      <path class="f-scissors" transform="scale(1.35) translate(-8 -8)" d={scissorsPath} />
     </g>
   );
 }

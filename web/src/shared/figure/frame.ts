@@ -4,7 +4,8 @@ import type { Frame, Member } from "../../engine/types";
 export type FigureMember = Pick<
   Member,
   "id" | "name" | "role" | "term" | "value" | "timerFrom" | "timerUntil" | "log" | "commit"
->;
+> &
+  Partial<Pick<Member, "kind" | "fatalError">>;
 
 /** The subset of the simulation state that the simplified cluster diagram (Figure) draws. */
 export interface FigureFrame extends Pick<Frame, "time" | "blockedLinks" | "messages" | "clients"> {

@@ -18,6 +18,14 @@ export interface FigureLayout {
   logs?: boolean;
 }
 
+/** A quadratic Bézier curve. */
+export type Curve = [from: Point, bend: Point, to: Point];
+
+/** Returns the center of the member with ID `id`. */
+export function memberPosition(layout: Pick<FigureLayout, "members">, id: number): Point {
+  return layout.members[id - 1] ?? { x: 0, y: 0 };
+}
+
 /** The figure height, in pixels, above which members and text are magnified. */
 const baseHeight = 580;
 

@@ -12,6 +12,8 @@ interface MemberProps {
   isolated: boolean;
   /** Whether the label shows the member's stored value ("number") or its term. */
   labels: "number" | "term";
+  /** If set, the label with the term also shows the member's value of this key. */
+  valueKey?: string | undefined;
   /** Whether the member gets a red ring, because it is involved in a violation. */
   highlighted: boolean;
 }
@@ -20,12 +22,13 @@ interface MemberProps {
 const crownPath = "M-10 0-11-10-5-5.5 0-13 5-5.5 11-10 10 0z";
 
 /** A member in a figure. Fill, crown and shape show its role; the outer ring shows its election timer. */
-export function MemberNode({ member, at, radius, now, isolated, labels, highlighted }: MemberProps) {
+export function MemberNode(props: MemberProps) {
+  const { member, at, radius, now, isolated, labels, valueKey, highlighted } = props;
   const role = member.role === "pre-candidate" ? "candidate" : member.role;
   const circumference = 2 * Math.PI * (radius - 2.5);
   return (
     <g
-      class={`f-member ${role}${isolated ? " isolated" : ""}`}
+      class={`f-member ${role}${isolated ? " isolated" : ""} ${member.kind ?? "voter"}`}
       transform={`translate(${px(at.x)} ${px(at.y)})`}
     >
       <circle class="f-track" r={radius - 2.5} />
@@ -51,7 +54,7 @@ export function MemberNode({ member, at, radius, now, isolated, labels, highligh
       {labels === "number" ? (
         <ValueLabel member={member} radius={radius} isolated={isolated} />
       ) : (
-        <TermLabel member={member} radius={radius} isolated={isolated} />
+        <TermLabel member={member} radius={radius} isolated={isolated} valueKey={valueKey} />
       )}
     </g>
   );
@@ -67,7 +70,7 @@ interface LabelProps {
 /** The text inside a member: its name, the value that it stores, and its role unless it is a follower. */
 function ValueLabel({ member, radius, isolated }: LabelProps) {
   // Candidates get no role label: the word does not fit, and their hexagonal shape already shows the role.
-  const candidate = roleLabel(member, isolated) === "candidate";
+  const candidate = member.role.endsWith("candidate");
   return (
     <>
       <text y={px(-radius * 0.33)} font-size={px(Math.max(13, radius * 0.25))} font-weight="600">
@@ -78,44 +81,56 @@ function ValueLabel({ member, radius, isolated }: LabelProps) {
       </text>
       {member.role !== "follower" && !(candidate && radius < 50) && (
         <text y={px(radius * 0.57)} font-size={px(Math.max(12, radius * 0.22))} font-weight="600">
-          {roleLabel(member, isolated)}
+          {candidate ? "candidate" : roleLabel(member, isolated)}
         </text>
       )}
     </>
   );
 }
 
-/** The text inside a member: its name, role and term. */
-function TermLabel({ member, radius, isolated }: LabelProps) {
-  // A member drawn this small has no room for a role label. Its shape still shows the role, unless it is down.
-  const small = radius < 40;
+/** The text inside a member: its name, its value of `valueKey`, its role and its term, as far as they fit. */
+function TermLabel({ member, radius, isolated, valueKey }: LabelProps & { valueKey: string | undefined }) {
+  const small = Math.max(11.5, radius * 0.23);
+  const value = valueKey && member.value && radius >= 30 && formatValue(valueKey, member.value, radius);
+  const role = roleLabel(member, isolated);
+  // Fill and shape show the other roles.
+  const needsRole = member.role === "down" || role === "learner";
+  const hasRoomForBoth = radius >= (value ? 52 : 40);
+
+  const lines: [text: string, size: number, weight: number][] = [
+    [member.name, value ? Math.max(13, radius * 0.28) : Math.max(15, radius * 0.4), 700],
+  ];
+  if (value) lines.push([value, Math.max(13, radius * 0.31), 700]);
+  if (hasRoomForBoth || (needsRole && radius >= 26)) lines.push([role, small, 600]);
+  if (hasRoomForBoth || (!needsRole && radius >= 26)) lines.push([`term ${member.term}`, small, 400]);
+
+  const heightOf = (count: number) => lines.slice(0, count).reduce((sum, [, size]) => sum + size * 1.12, 0);
+  const top = -heightOf(lines.length) / 2;
   return (
     <>
-      <text
-        y={px(radius * (small ? -0.05 : -0.18))}
-        font-size={px(Math.max(15, radius * 0.4))}
-        font-weight="700"
-      >
-        {member.name}
-      </text>
-      {!small && (
-        <text y={px(radius * 0.14)} font-size={px(Math.max(11.5, radius * 0.24))} font-weight="600">
-          {roleLabel(member, isolated)}
+      {lines.map(([text, size, weight], i) => (
+        <text key={i} y={px(top + heightOf(i) + size * 0.9)} font-size={px(size)} font-weight={weight}>
+          {text}
         </text>
-      )}
-      <text y={px(radius * 0.45)} font-size={px(Math.max(11.5, radius * 0.24))}>
-        {small && member.role === "down" ? "down" : `term ${member.term}`}
-      </text>
+      ))}
     </>
   );
 }
 
-/**
- * Returns the label for a role. An isolated leader gets a question mark, because it may have been deposed.
- */
-export function roleLabel({ role }: FigureMember, isolated: boolean): string {
-  if (role === "leader" && isolated) return "leader?";
-  return role === "pre-candidate" ? "candidate" : role;
+/** Formats a value as "x = 19", shortened to fit into a member. Long keys are abbreviated as in the logs. */
+function formatValue(key: string, value: string, radius: number): string {
+  const name = key.length > 3 ? key.charAt(key.lastIndexOf("/") + 1) : key;
+  const text = `${name} = ${value}`;
+  const maxLength = radius < 40 ? 7 : 9;
+  return text.length > maxLength ? `${text.slice(0, maxLength - 1)}…` : text;
+}
+
+/** Returns the label for a role. An isolated leader gets a question mark, because it may have been deposed. */
+export function roleLabel(m: Pick<FigureMember, "role" | "kind" | "fatalError">, isolated = false): string {
+  if (m.fatalError !== undefined) return "dead";
+  if (m.role === "leader" && isolated) return "leader?";
+  if (m.role === "follower" && m.kind === "learner") return "learner";
+  return m.role === "pre-candidate" ? "pre-vote" : m.role;
 }
 
 /**

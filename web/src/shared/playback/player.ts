@@ -47,17 +47,9 @@ interface CommandResult {
   problem: Problem | undefined;
 }
 
-/**
- * The maximum number of events that the engine simulates per command when it searches for the next election,
- * commit or similar event.
- */
-const findBudget = 20_000;
-
 /** If restoring an autosaved run takes longer than this, the UI shows a progress message. */
 const slowRestoreMs = 500;
 
-/** How many engine commands Player.find sends before it gives up searching for an event. */
-const maxFindCommands = 40;
 /** The speed limit for skipping idle time, in simulated seconds per second. It keeps the skip visible. */
 const maxIdleSpeed = 1;
 
@@ -275,17 +267,31 @@ export class Player {
     return this.seek((this.frame.value?.time ?? 0) + duration);
   }
 
-  /** Pauses, and seeks to the next (1) or previous (-1) event of the kind `mark`, such as an election. */
+  /**
+   * Pauses, and seeks to the next (1) or previous (-1) event of the kind `mark`, such as an election. If
+   * there is none, the playhead stays. Playing or a later user command cancels a long search.
+   */
   async find(mark: MarkKind, direction: 1 | -1): Promise<Problem | undefined> {
     this.pause();
-    for (let tries = 0; tries < maxFindCommands; tries++) {
-      const before = this.frame.value?.events ?? 0;
-      const problem = await this.#send({ kind: "find", mark, events: direction });
-      const simulated = (this.frame.value?.events ?? 0) - before;
-      // A "find" command simulates at most findBudget events. If it simulated fewer, the search is over.
-      if (problem || simulated < findBudget || this.playing.value || this.#queue.length > 0) return problem;
+    this.haltReason.value = "";
+    const request = ++this.#userCommandCount;
+    const origin = this.frame.value?.time ?? 0;
+
+    let result = await this.request({ kind: "find", mark, events: direction });
+    while (
+      result.frame?.seeking &&
+      !result.problem &&
+      request === this.#userCommandCount &&
+      !this.playing.value
+    ) {
+      result = await this.request({
+        kind: "find",
+        mark,
+        events: direction,
+        time: result.frame.time - origin,
+      });
     }
-    return undefined;
+    return result.problem;
   }
 
   /** Pauses, and seeks to the run's first violation of a correctness property. */

@@ -1,0 +1,93 @@
+import type { Message } from "../../engine/types";
+import { px } from "../geometry";
+import { termClass } from "../term";
+import { textWidth } from "./svg-signs";
+
+/** The fields of a message that its card shows. */
+export type CardMessage = Pick<
+  Message,
+  "kind" | "term" | "count" | "positive" | "read" | "entry" | "significant"
+>;
+
+/** A card's CSS class, its text, and an optional second line. */
+type Card = [kind: string, text: string, detail?: string];
+
+/** Whether `m` only keeps a connection alive. Such messages are frequent, so they are drawn as dots. */
+export function isRoutine(m: CardMessage): boolean {
+  const isPlainSuccess = m.kind === "append-reply" && m.positive && !m.significant;
+  return isPlainSuccess || m.kind === "heartbeat";
+}
+
+function cardOf({ kind, term, count, positive, read, entry }: CardMessage): Card {
+  const reply = (yes: string, no: string): Card => (positive ? ["yes", yes] : ["no", no]);
+  const last = entry && (entry.index > 0 ? `last entry ${entry.index}, term ${entry.term}` : "empty log");
+
+  switch (kind) {
+    case "heartbeat":
+      return ["", "heartbeat"];
+    case "entries": {
+      const first = entry?.label.replace("∅", "no-op").replace("=", " = ");
+      const text = first
+        ? `${first}${count > 1 ? ` +${count - 1}` : ""}`
+        : count > 1
+          ? `${count} entries`
+          : "entry";
+      return [`entries ${termClass(entry?.term ?? term)}`, text];
+    }
+    case "append-reply":
+      return reply("success", "rejected");
+    case "vote-request":
+      return last ? ["", "vote request", last] : ["", "vote request"];
+    case "pre-vote-request":
+      return last ? ["", "pre-vote request", last] : ["", "pre-vote request"];
+    case "vote-reply":
+      return reply("vote", "no vote");
+    case "pre-vote-reply":
+      return reply("pre-vote", "no pre-vote");
+    case "timeout-now":
+      return ["", "time out now"];
+    case "forward":
+      return ["", "forward"];
+    case "read-index":
+      return ["", "read index?"];
+    case "read-index-reply":
+      return ["", "read index"];
+    case "snapshot":
+      return ["", "snapshot"];
+    case "snapshot-reply":
+      return ["yes", "received"];
+    case "client-request":
+      return ["request", read ? "read" : "write"];
+    case "client-reply":
+      return positive ? ["request", "response"] : ["no", "error"];
+    case "watch-request":
+      return ["request", "watch"];
+    case "watch-response":
+      return ["request", "events"];
+  }
+}
+
+/** Returns what a message's card says, such as "vote request". */
+export const messageName = (m: CardMessage) => cardOf(m)[1];
+
+/** A message, centered on the origin: a labelled card, or a dot if it is routine. */
+export function MessageCard({ message, size = 13 }: { message: CardMessage; size?: number }) {
+  if (isRoutine(message)) return <circle class={message.positive ? "f-dot reply" : "f-dot"} r="4.5" />;
+
+  const [kind, text, detail] = cardOf(message);
+  const width = Math.max(textWidth(text, size), textWidth(detail ?? "", 10.5)) + 14;
+  const height = size + (detail ? 24 : 11);
+  return (
+    <g class={`f-card ${kind}`}>
+      <rect x={px(-width / 2)} y={-height / 2} width={px(width)} height={height} rx="5" />
+      <text y={px(size * 0.36 - (detail ? 7 : 0))} font-size={size} font-weight="600">
+        {text}
+      </text>
+      {detail && (
+        <text y="12" font-size="11.5">
+          {detail}
+        </text>
+      )}
+    </g>
+  );
+}
