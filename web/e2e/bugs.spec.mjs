@@ -35,7 +35,7 @@ test("a bug page replays its run under either rule, and opens it in the lab", ma
 /** One bug for each kind of figure, and what its figure says under the wrong and the right rule. */
 const figures = [
   ["ack-before-fsync", "put x 9 → OK", "put x 9 → no response"],
-  ["vote-cleared-in-term", "voted for S3", "voted for S1"],
+  ["vote-cleared-in-term", "get x → no such key", "get x → refused"],
   ["retry-without-session", "applied twice", "no response"],
   ["lock-without-fencing", "at revision 6", "FAILURE"],
   ["watch-gap-on-compact", "never sent", "watch canceled"],
@@ -57,8 +57,10 @@ test("each kind of figure shows both runs on a phone, and passes axe", async ({ 
 const names = readdirSync(join(root, "web", "engine", "bugs")).map((file) => file.replace(".json", ""));
 
 test("bug pages pass axe, and have both rules on the first screen", async ({ page }) => {
-  // Without COMPLETE, only the two tallest pages.
-  const chosen = process.env.COMPLETE ? names : ["single-change-2015", "voters-removed-first"];
+  // Without COMPLETE, only the tallest pages.
+  const chosen = process.env.COMPLETE
+    ? names
+    : ["commit-old-term", "single-change-2015", "voters-removed-first"];
   for (const [i, name] of chosen.entries()) {
     await page.setViewportSize({ width: 1440, height: 900 });
     await page.emulateMedia({ colorScheme: i % 4 < 2 ? "light" : "dark" });

@@ -75,8 +75,7 @@ func (r *replay) buildStep(text markdown.Step) (Step, error) {
 		return Step{}, err
 	}
 
-	unbroken := strings.ReplaceAll(text.Text, " = ", "\u00a0=\u00a0") // "x = 1" stays on one line
-	step := Step{Title: text.Title, Text: unbroken, At: int64(r.world.Now())}
+	step := Step{Title: text.Title, Text: unbroken(text.Text), At: int64(r.world.Now())}
 	r.draw(&step)
 
 	prose := text.Title + ". " + text.Text
@@ -88,6 +87,9 @@ func (r *replay) buildStep(text markdown.Step) (Step, error) {
 	}
 	return step, errors.Join(r.checkClaims(script.claims, firstEvent), r.checkProse(prose))
 }
+
+// unbroken keeps each "x = 1" in text on one line.
+func unbroken(text string) string { return strings.ReplaceAll(text, " = ", "\u00a0=\u00a0") }
 
 // RightScenario returns a bug's scenario with the same faults, but without the bug. An fsync that lies is the bug
 // itself, so it goes too.

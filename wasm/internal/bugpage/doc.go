@@ -3,6 +3,7 @@
 //
 // A page shows two runs of the same scenario: one with the wrong rule, and one with the right rule. The simulator
 // normally ends a run at the first violation. Here it continues, so that the page can show what a client then sees.
+// The last step under the wrong rule marks the harmed client as bad, and its text says what that client gets.
 //
 // # Scripts
 //

@@ -31,7 +31,7 @@ func newMember(m *protocol.Member, withLog bool) Member {
 	return out
 }
 
-// maxClients is the number of clients below the logs.
+// maxClients is the number of clients below the logs or the members.
 const maxClients = 2
 
 // clients returns the latest request of each of the most recently active clients, oldest first.
@@ -90,6 +90,6 @@ func addMemberMark(step *Step, member *Member, m mark) error {
 	if strings.TrimSpace(m.text) == "" {
 		return fmt.Errorf("the mark of %s needs a text", member.Name)
 	}
-	step.Marks = append(step.Marks, Mark{member.ID, m.text, m.number, m.bad})
+	step.Marks = append(step.Marks, Mark{member.ID, unbroken(m.text), m.number, m.bad})
 	return nil
 }

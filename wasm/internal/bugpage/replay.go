@@ -167,6 +167,7 @@ func (r *replay) draw(step *Step) {
 		step.Clients = r.clients()
 	case KindVotes:
 		step.Marks = r.voteMarks()
+		step.Clients = r.clients()
 	case KindStore:
 		step.Marks = r.storeMarks()
 		step.History = r.history()

@@ -14,7 +14,6 @@ export function MemberRow({ step }: { step: Step }) {
         return (
           <li key={member.id} class={lines.includes(i) ? "partitioned" : undefined}>
             <Badge member={member} isolated={notes[i] === "isolated"} marked={marks.some((m) => m.bad)} />
-            {member.role === "down" && <span>down</span>}
             {marks.map((m) => (
               <span key={m.text} class={m.bad ? "wrong" : undefined}>
                 {m.text}

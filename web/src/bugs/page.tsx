@@ -4,7 +4,7 @@ import type { Page, Run, Span, Step } from "../engine/bug-page";
 import { EmbedButton } from "../shared/embed-button";
 import { HistoryFigure, HistoryHeadings } from "../shared/figure/history";
 import { LanesFigure } from "../shared/figure/lanes";
-import { Logs, SmallLogs } from "../shared/figure/logs";
+import { ClientRow, Logs, SmallLogs } from "../shared/figure/logs";
 import { RevisionsFigure } from "../shared/figure/revisions";
 import { StoreFigure } from "../shared/figure/store";
 import { pageUrl } from "../shared/site";
@@ -96,7 +96,18 @@ function Stack(props: { page: Page; shown: Step | undefined; draw: (step: Step) 
 function State({ page, step }: { page: Page; step: Step }) {
   if (step.revisions) return <RevisionsFigure revisions={step.revisions} />;
   if (step.holders) return <StoreFigure store={step.holders} />;
-  if (page.figure !== "logs") return <MemberRow step={step} />;
+  if (page.figure !== "logs") {
+    return (
+      <>
+        <MemberRow step={step} />
+        <div class="bug-clients">
+          {step.clients?.map((client) => (
+            <ClientRow key={client.name} client={client} />
+          ))}
+        </div>
+      </>
+    );
+  }
   return (
     <Logs
       rows={step.members}

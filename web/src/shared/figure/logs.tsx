@@ -362,7 +362,8 @@ function Caption(props: { text: string; bad?: boolean; indexes: number[]; focus:
   );
 }
 
-function ClientRow({ client, slot }: { client: LogClient; slot: ComponentChildren }) {
+/** A client's latest request and its response. */
+export function ClientRow({ client, slot }: { client: LogClient; slot?: ComponentChildren }) {
   return (
     <div class="logs-client">
       <b class="logs-who">{client.name}</b>
