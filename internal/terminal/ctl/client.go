@@ -82,6 +82,8 @@ type exitError struct {
 	note   shell.Note
 	// epilogue follows the error's line.
 	epilogue string
+	// refused is the unknown command, flag or format, if any. nearest is a valid flag with a similar name, or "".
+	refused, nearest string
 }
 
 func (f *exitError) Error() string { return f.err.Error() }
@@ -136,7 +138,8 @@ func (c *call) run(ctx context.Context) int {
 		f.status = int(silent)
 	default:
 		c.Errorf("Error: %v\n", err)
-		if note := cmp.Or(f.note, c.explainError(ctx, err)); note != (shell.Note{}) {
+		note := cmp.Or(c.suggestCorrection(f), c.suggestHexadecimal(), f.note, c.explainError(ctx, err))
+		if note != (shell.Note{}) {
 			c.Note(note)
 		}
 		c.Errorf("%s", f.epilogue)

@@ -69,8 +69,7 @@ func parseCommandLine(top *command, words []string) (l commandLine, err error) {
 			words, err = l.takeShortFlags(word[1:], words)
 		}
 		if err != nil {
-			note := l.explainFlag(word)
-			return l, &exitError{status: exitFailure, err: err, note: note, epilogue: l.command.usage()}
+			return l, l.refuseFlag(word, err)
 		}
 	}
 	return l, nil
@@ -193,42 +192,33 @@ func (l *commandLine) add(f flag, text string) (err error) {
 	return nil
 }
 
-// explainFlag returns the note for a flag that was refused.
-func (l *commandLine) explainFlag(word string) (note shell.Note) {
-	name, _, _ := strings.Cut(word, "=")
-	var names []string
-	for _, f := range l.command.allFlags() {
-		names = append(names, "--"+f.name)
-	}
+// refuseFlag returns the error for word, a flag that could not be read because of err.
+func (l *commandLine) refuseFlag(word string, err error) *exitError {
+	f := &exitError{status: exitFailure, err: err, epilogue: l.command.usage()}
+	f.refused, _, _ = strings.Cut(word, "=")
+	// Dropping the flag is no safe suggestion: it may be one like --dry-run.
+	f.note = shell.Note{Text: "its own flags are below; this lists the global ones:", Suggestion: "etcdctl options"}
 
-	switch near := syntax.Nearest(name, names); {
-	// If the flag exists, the mistake is in its value, which the error already explains.
-	case near == name:
-	case name == "--ttl":
-		note.Text = "version 3 has leases instead: lease grant SECONDS, then put --lease=ID"
-	case name == "--recursive":
-		note.Text = "version 3 has --prefix instead"
-	case name == "--version":
-		note = shell.Note{Text: "it is a command", Suggestion: "etcdctl version"}
-	// A flag of one letter is too short for a guess.
-	case near != "" && len(name) > 2:
-		note.Text = "did you mean " + near + "?"
-	case l.command.name == "put":
-		note.Text = "write -- before a value that begins with a dash"
+	var names []string
+	for _, valid := range l.command.allFlags() {
+		names = append(names, "--"+valid.name)
 	}
-	return note
+	// A flag of one letter is too short for a guess.
+	if len(f.refused) > 2 {
+		f.nearest = syntax.Nearest(f.refused, names)
+	}
+	return f
 }
 
-// replacements has what to use instead of commands that etcdctl lacks. Most are from version 2.
+// replacements has what to use instead of the commands of version 2 that have no simple correction.
 var replacements = map[string]string{
-	"set": "put", "update": "put", "mk": "txn",
-	"ls": `get "" --prefix --keys-only`, "list": `get "" --prefix --keys-only`,
-	"rm": "del", "delete": "del", "rmdir": "del --prefix", "mkdir": "keys with a common prefix",
+	"mk": "txn", "rmdir": "del --prefix", "mkdir": "keys with a common prefix",
 	"cluster-health": "endpoint health", "exec-watch": "watch KEY -- COMMAND",
 }
 
 func unknownCommand(name string) error {
 	f := fail(exitFailure, "unknown command %q for %q", name, root.name)
+	f.refused = name
 	if instead := replacements[name]; instead != "" {
 		f = f.explain("version 3 has no %s: use %s", name, instead)
 	}

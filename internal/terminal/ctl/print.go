@@ -25,7 +25,9 @@ func (c *call) prepareOutput(ctx context.Context) (err error) {
 	case format == "protobuf":
 		return fail(exitBadFeature, "castaway: this terminal can't print binary data: use -w json")
 	case !slices.Contains([]string{"simple", "table", "json", "fields"}, format):
-		return fail(exitBadFeature, "unsupported output format").explain("use simple, json, fields or table")
+		f := fail(exitBadFeature, "unsupported output format").explain(formatsNote)
+		f.refused = format
+		return f
 	case format == "json" || format == "fields":
 		c.node, err = c.status(ctx)
 	}

@@ -52,6 +52,9 @@ func (p *Process) Getenv(name string) string {
 	return ""
 }
 
+// Line returns the command line that the process is a part of, as the user wrote it.
+func (p *Process) Line() string { return p.task.text }
+
 // Captured reports whether standard output goes to a pipe or a command substitution.
 func (p *Process) Captured() bool {
 	_, shown := p.stdout.(screen)
