@@ -40,6 +40,8 @@ type Frame struct {
 	// Notice is a message to show once, such as whether a shared link reproduced the original run.
 	Notice  string   `json:"notice,omitempty"`
 	Members []Member `json:"members"`
+	// Leader is the member that can commit entries: it leads a majority in which nobody has a later term. 0 is none.
+	Leader int `json:"leader,omitempty"`
 	// Membership is the newest Raft configuration in the leader's log, committed or not.
 	Membership   Membership    `json:"membership"`
 	BlockedLinks []BlockedLink `json:"blockedLinks"`
@@ -126,6 +128,8 @@ type Member struct {
 	Leader int `json:"leader"`
 	// Isolated means that the member can't reach a majority.
 	Isolated bool `json:"isolated"`
+	// Stranded means that its log ends in a client's write that no leader is able to commit at present.
+	Stranded bool `json:"stranded,omitempty"`
 	// TimerFrom and TimerUntil are the start and end of the running election or heartbeat
 	// timer, both 0 if there is none.
 	TimerFrom  int64 `json:"timerFrom"`
@@ -258,9 +262,19 @@ type ClientState struct {
 	// Response describes the response to the client's last completed operation, or is "" if none has completed.
 	Response string `json:"response"`
 	Paused   bool   `json:"paused"`
+	// Swap is set if the pending request is a compare-and-swap of a value.
+	Swap *Swap `json:"swap,omitempty"`
+	// Conflict is the value that the last completed operation has read, if that was a transaction that failed.
+	Conflict string `json:"conflict,omitempty"`
 	// Workload describes the client's program and its progress. It is "" for a client that only sends scheduled or
 	// typed commands.
 	Workload string `json:"workload,omitempty"`
+}
+
+// Swap is a compare-and-swap: if the value is Expected, it becomes Next.
+type Swap struct {
+	Expected string `json:"expected"`
+	Next     string `json:"next"`
 }
 
 // ReadKind is the consistency level of a read-only operation.

@@ -137,6 +137,7 @@ func (b *Builder) Frame(options Options) protocol.Frame {
 		Seeking:      options.Seeking,
 	}
 
+	f.Leader = effectiveLeader(f.Members)
 	if next, ok := w.NextStepTime(); ok {
 		f.Next = int64(next)
 	}

@@ -61,12 +61,14 @@ func clientState(w *raftsim.World, i int) protocol.ClientState {
 	if v.Op >= 0 {
 		op := w.Op(v.Op)
 		c.Request = describe.Request(op.Request)
+		c.Swap = swapOf(op.Request)
 		c.Since = int64(op.Called)
 		c.Serializable = describe.IsSerializable(op.Request)
 	}
 	if v.LastOp >= 0 {
 		op := w.Op(v.LastOp)
 		c.Outcome, c.Response = describe.OpResult(&op)
+		c.Conflict = conflictOf(op.Response)
 		if w.IsStaleRead(&op) {
 			c.Outcome = protocol.OpStale
 		}

@@ -63,7 +63,7 @@ func memberState(w *raftsim.World, v *raftsim.MemberView) protocol.Member {
 		DiskBytes: v.DiskBytes, UnsyncedBytes: v.UnsyncedBytes, Isolated: v.Isolated,
 		Paused: v.Paused, ClockOffset: int64(v.Clock - w.Now()), ClockRate: v.ClockRate,
 		DiskState: formatDiskFaults(&v.Disk), SnapshotIndex: uint64(v.Snapshot), LostLog: formatLostLog(v.Lost),
-		Peers: peersOf(v),
+		Peers: peersOf(v), Stranded: isStranded(w, v),
 	}
 
 	// MissingEntries recovers a clone of the disk, so do that only if the disk is damaged and small.

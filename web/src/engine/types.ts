@@ -105,6 +105,8 @@ export interface Frame {
   /** Notice is a message to show once, such as whether a shared link reproduced the original run. */
   notice?: string;
   members: Member[];
+  /** Leader is the member that can commit entries: it leads a majority in which nobody has a later term. 0 is none. */
+  leader?: number;
   /** Membership is the newest Raft configuration in the leader's log, committed or not. */
   membership: Membership;
   blockedLinks: BlockedLink[];
@@ -343,6 +345,8 @@ export interface Member {
   leader: number;
   /** Isolated means that the member can't reach a majority. */
   isolated: boolean;
+  /** Stranded means that its log ends in a client's write that no leader is able to commit at present. */
+  stranded?: boolean;
   /**
    * TimerFrom and TimerUntil are the start and end of the running election or heartbeat
    * timer, both 0 if there is none.
@@ -441,6 +445,10 @@ export interface ClientState {
   /** Response describes the response to the client's last completed operation, or is "" if none has completed. */
   response: string;
   paused: boolean;
+  /** Swap is set if the pending request is a compare-and-swap of a value. */
+  swap?: Swap;
+  /** Conflict is the value that the last completed operation has read, if that was a transaction that failed. */
+  conflict?: string;
   /**
    * Workload describes the client's program and its progress. It is "" for a client that only sends scheduled or
    * typed commands.
@@ -759,6 +767,12 @@ export type OpOutcome =
   | "failed"
   | "refused"
   | "unknown";
+
+/** Swap is a compare-and-swap: if the value is Expected, it becomes Next. */
+export interface Swap {
+  expected: string;
+  next: string;
+}
 
 /** MessageKind is the type of a message, which determines how it is drawn. */
 export type MessageKind =

@@ -1,32 +1,23 @@
-import type { ClientState } from "../engine/types";
+import type { ClientState, Swap } from "../engine/types";
 import { ClientBox } from "../shared/figure/client";
 import { Note } from "../shared/figure/figure";
-import type { FigureFrame } from "../shared/figure/frame";
 import type { FigureLayout } from "../shared/figure/layout";
 import { px } from "../shared/geometry";
-import { clientNote, parseSwap, type Swap } from "./narrator";
+import { millisecond } from "../shared/time";
+import type { Scene } from "./scene";
 
-/** Each client's latest compare-and-swap, kept so that it stays visible after the response arrives. */
-export type LastSwaps = Map<string, Swap>;
+/** A request that is pending for longer than this simulated time is labelled "no response". */
+const overdueAfter = 60 * millisecond;
 
-/** Stores each client's pending compare-and-swap request, if any, in `lastSwaps` under the client's name. */
-export function recordSwaps(lastSwaps: LastSwaps, clients: readonly ClientState[]): void {
-  for (const c of clients) {
-    const swap = parseSwap(c.request);
-    if (swap) lastSwaps.set(c.name, swap);
-  }
+/** Returns what has gone wrong for `client` at the simulated time `now`, or "". */
+function clientNote(client: ClientState, now: number, abbreviated: boolean): string {
+  const isUnanswered = client.request ? now - client.since > overdueAfter : client.outcome === "unknown";
+  if (isUnanswered) return "no response";
+  return client.conflict ? `no: it was ${abbreviated ? "" : "already "}${client.conflict}` : "";
 }
 
 /** Draws the front page's clients, and annotates the first with its latest compare-and-swap. */
-export function Clients({
-  frame,
-  layout,
-  lastSwaps,
-}: {
-  frame: FigureFrame;
-  layout: FigureLayout;
-  lastSwaps: LastSwaps;
-}) {
+export function Clients({ scene: { frame, swap }, layout }: { scene: Scene; layout: FigureLayout }) {
   return (
     <>
       {layout.clients.map((at, i) => {
@@ -34,7 +25,6 @@ export function Clients({
         const member = layout.members[(client?.member ?? 0) - 1];
         if (!client) return null;
         const note = clientNote(client, frame.time, layout.compact);
-        const swap = lastSwaps.get(client.name);
         const { compact, scale } = layout;
         const [width, height] = compact ? [66, 30] : [86 * scale, 36 * scale];
         return (
@@ -56,7 +46,7 @@ export function Clients({
                 kind={note === "no response" ? "bad f-end" : "compare f-end"}
               />
             )}
-            {!compact && i === 0 && swap && (
+            {!compact && i === 0 && (
               <SwapAnnotation x={at.x + 60 * scale} y={at.y} scale={scale} swap={swap} />
             )}
           </g>

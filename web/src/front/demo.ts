@@ -1,19 +1,21 @@
 import { signal } from "@preact/signals";
-import { quorumSize } from "../shared/figure/frame";
 import type { Player } from "../shared/playback/player";
 import { SlowMotion } from "../shared/playback/slow-motion";
 import { second } from "../shared/time";
-import { type LastSwaps, recordSwaps } from "./clients";
-import { connectedLeader, counterKey, highestCount, type Milestone, Narrator } from "./narrator";
-import { initialScene, type Scene } from "./scene";
+import { highestCount, initialScene, isStopped, nextScene, type Scene } from "./scene";
 
 /**
  * The simulated time at which the demo starts: there is a leader, and a client has just sent an increment.
  */
 const startTime = 1.965 * second;
 
-/** How long playback freezes after each kind of notable event, so that the visitor can read about it. */
-const holdMs: Record<Milestone, number> = { leader: 1500, replaced: 2500, failed: 1500, commit: 400 };
+/** Returns how long playback freezes after a change of scene, so that the visitor can read about it. */
+function holdMs(before: Scene, after: Scene): number {
+  if (after.leader && after.leader.term !== before.leader?.term) return 1500;
+  if (after.stranded?.replaced && !before.stranded?.replaced) return 2500;
+  if (after.failure && after.failure !== before.failure) return 1500;
+  return after.leader && after.leader.commit !== before.leader?.commit ? 400 : 0;
+}
 
 /** How long the next increment may take at the normal pace, before playback accelerates. */
 const incrementMs = 2500;
@@ -23,10 +25,7 @@ export class Demo {
   readonly scene = signal<Scene>(initialScene);
   readonly #player: Player;
   readonly #playback: SlowMotion;
-  readonly #narrator = new Narrator();
-  readonly #lastSwaps: LastSwaps = new Map();
-  /** The members that the visitor has isolated. The links can't tell: isolating four also cuts off the fifth. */
-  #isolated: readonly number[] = [];
+  #isolated = initialScene.isolated;
   /** The count that the cluster has to exceed next. */
   #count = 0;
   #started = Promise.resolve(false);
@@ -47,7 +46,7 @@ export class Demo {
     const player = this.#player;
     if (await player.open(scenario)) return false;
     await this.#playback.update(async () => {
-      await player.setView({ member: 0, revision: 0, inspect: 0, window: 0, until: 0, key: counterKey });
+      await player.setView({ member: 0, revision: 0, inspect: 0, window: 0, until: 0, key: "number" });
       await player.simulateTo(startTime);
     });
     return true;
@@ -83,13 +82,13 @@ export class Demo {
     const frame = this.#player.frame.peek();
     if (!frame) return;
     this.#count = highestCount(frame);
-    const canCount = frame.members.length - this.#isolated.length >= quorumSize(frame);
+    const canCount = !isStopped({ frame, isolated: this.#isolated });
     this.#playback.hurryTo(canCount ? () => this.#hasCounted() : undefined, delayMs);
   }
 
   #hasCounted(): boolean {
     const frame = this.#player.frame.peek();
-    return frame !== null && Number(connectedLeader(frame, this.#isolated)?.value ?? 0) > this.#count;
+    return Number(frame?.members.find((m) => m.id === frame.leader)?.value ?? 0) > this.#count;
   }
 
   /**
@@ -99,18 +98,9 @@ export class Demo {
   #onFrame(): number {
     const frame = this.#player.frame.value;
     if (!frame) return 0;
-    const isolated = this.#isolated;
-    const milestone = this.#narrator.observe(frame, isolated);
     if (this.#hasCounted()) this.#awaitIncrement(incrementMs);
-    recordSwaps(this.#lastSwaps, frame.clients);
-    this.scene.value = {
-      frame,
-      isolated,
-      leader: connectedLeader(frame, isolated)?.id ?? 0,
-      stranded: this.#narrator.stranded,
-      sentence: this.#narrator.describe(frame, isolated),
-      lastSwaps: this.#lastSwaps,
-    };
-    return milestone ? holdMs[milestone] : 0;
+    const before = this.scene.value;
+    this.scene.value = nextScene(before, frame, this.#isolated);
+    return holdMs(before, this.scene.value);
   }
 }

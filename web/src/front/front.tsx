@@ -7,9 +7,9 @@ import type { Point } from "../shared/geometry";
 import { SiteHeader } from "../shared/site-header";
 import { useMediaQuery, useSize } from "../shared/size";
 import { Clients } from "./clients";
-import { viableCandidates } from "./narrator";
-import type { Scene } from "./scene";
+import { candidates, type Scene } from "./scene";
 import { SiteLinks } from "./site-links";
+import { Status } from "./status";
 
 /** The state that the front page renders, and the callback that isolates or reconnects a member. */
 interface FrontProps {
@@ -25,11 +25,7 @@ export function FrontPage({ scene: now, onToggle }: FrontProps) {
   const scene = now.value;
   const figure = <Cluster scene={scene} onToggle={onToggle} preview={preview} />;
   const button = <IsolateButton scene={scene} onToggle={onToggle} onPreview={setPreview} />;
-  const state = (
-    <p class="state" aria-live="polite">
-      <b>{scene.sentence.strong}</b> {scene.sentence.rest}
-    </p>
-  );
+  const state = <Status scene={scene} />;
   return (
     <>
       <SiteHeader />
@@ -61,7 +57,8 @@ interface IsolateButtonProps {
 
 /** The main button, which isolates the leader or heals the partition. */
 function IsolateButton({ scene, onToggle, onPreview }: IsolateButtonProps) {
-  const { isolated, leader } = scene;
+  const { isolated } = scene;
+  const leader = scene.leader?.id ?? 0;
   const label =
     isolated.length === 0
       ? "Isolate the leader"
@@ -111,9 +108,9 @@ function Cluster({ scene, onToggle, preview }: ClusterProps) {
         frame={scene.frame}
         layout={layout}
         isolated={scene.isolated}
-        previewed={preview && scene.isolated.length === 0 ? scene.leader : 0}
+        previewed={preview && scene.isolated.length === 0 ? (scene.leader?.id ?? 0) : 0}
         onMember={onToggle}
-        background={<Clients frame={scene.frame} layout={layout} lastSwaps={scene.lastSwaps} />}
+        background={<Clients scene={scene} layout={layout} />}
       >
         <MemberNotes scene={scene} layout={layout} />
       </Figure>
@@ -140,7 +137,7 @@ function MemberNotes({ scene, layout }: { scene: Scene; layout: FigureLayout }) 
           kind="bad"
         />
       ))}
-      {viableCandidates(frame, isolated)
+      {candidates(scene)
         .slice(0, layout.compact ? 1 : 2)
         .map((m) => {
           const at = layout.members[m.id - 1] ?? { x: 0, y: 0 };
