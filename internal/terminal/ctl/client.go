@@ -137,12 +137,12 @@ func (c *call) run(ctx context.Context) int {
 	case !isExitError && isSilent:
 		f.status = int(silent)
 	default:
-		c.Errorf("Error: %v\n", err)
+		// The note comes last: on a small screen, a long usage text would scroll it out of view.
+		c.Errorf("Error: %v\n%s", err, f.epilogue)
 		note := cmp.Or(c.suggestCorrection(f), c.suggestHexadecimal(), f.note, c.explainError(ctx, err))
 		if note != (shell.Note{}) {
 			c.Note(note)
 		}
-		c.Errorf("%s", f.epilogue)
 		if c.lab != nil || strings.HasPrefix(err.Error(), "castaway: ") { // etcdctl itself has no such error
 			c.Unsupported()
 		}

@@ -197,7 +197,10 @@ func (l *commandLine) refuseFlag(word string, err error) *exitError {
 	f := &exitError{status: exitFailure, err: err, epilogue: l.command.usage()}
 	f.refused, _, _ = strings.Cut(word, "=")
 	// Dropping the flag is no safe suggestion: it may be one like --dry-run.
-	f.note = shell.Note{Text: "its own flags are below; this lists the global ones:", Suggestion: "etcdctl options"}
+	f.note = shell.Note{
+		Text:       "compare " + f.refused + " with the flags above, and with the global ones:",
+		Suggestion: "etcdctl options",
+	}
 
 	var names []string
 	for _, valid := range l.command.allFlags() {
