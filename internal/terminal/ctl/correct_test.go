@@ -34,7 +34,7 @@ func TestSuggestionsRun(t *testing.T) {
 		{"etcdctl del / -r", "unknown shorthand flag: 'r' in -r", "", "2\n"},
 		{"etcdctl get --all", "unknown flag: --all", "", "/a\n2\n/b\n3\n"},
 		{"etcdctl get /a --revision=2 --value-only", "unknown flag: --revision", "", "1\n"},
-		{"etcdctl get / -prefix --keys-onyl", "unknown shorthand flag: 'p' in -prefix", "", "/a\n\n/b\n"},
+		{"etcdctl get / -prefix --keys-olny", "unknown shorthand flag: 'p' in -prefix", "", "/a\n\n/b\n"},
 		{"etcdctl watch /a --forever", "unknown flag: --forever", "put /a 4", "PUT\n/a\n4\n"},
 		{"etcdctl get /a --timeout 5", "unknown flag: --timeout", "", "/a\n2\n"},
 		{"etcdctl -C x --ca-file a --cert-file b --key-file c -u root get /a", "unknown shorthand", "", "/a\n2\n"},
