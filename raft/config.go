@@ -68,6 +68,9 @@ type Options struct {
 	// Servers, Leaders). Missing entries follow once a reply shows where the logs agree. Without this option,
 	// heartbeats carry entries if the follower may receive some.
 	EmptyHeartbeat bool
+	// StopAndWait: nextIndex advances only when the follower has acknowledged, as in Figure 2, and new entries wait
+	// for that. Without this option, the leader sends them at once (pipelining, thesis §10.2.2).
+	StopAndWait bool
 	// NoOp makes a leader begin its term with an empty entry, to commit the entries of earlier terms (§8). Without
 	// this option, those entries stay uncommitted until a client sends a request.
 	NoOp bool

@@ -144,6 +144,11 @@ func (n *Node) replicate(p *progress) {
 		return
 	}
 
+	// A leader that probes has one message outstanding, and leaves nextIndex alone until the reply.
+	if n.config.Options.StopAndWait && p.state == replicating {
+		p.state = probing
+	}
+
 	// Figure 2, Leaders: if the last log index ≥ nextIndex, send the entries from nextIndex on.
 	for p.canSend(&n.config) && p.next <= n.log.last().Index {
 		entries, bytes := n.nextBatch(p.next)
@@ -234,7 +239,7 @@ func (n *Node) handleAppendEntries(from ID, m *AppendEntries) {
 		n.acknowledge(from, m, n.commit)
 		return
 	}
-	if !n.log.contains(m.Prev) {
+	if term, exists := n.log.term(m.Prev.Index); !exists || !rules.PrevMatches(term, m.Prev.Term) {
 		n.send(from, &AppendEntriesReply{
 			Term: n.term, Prev: m.Prev.Index, Conflict: n.log.conflictHint(m.Prev.Index),
 			ReplyHeader: n.replyHeader(m.Round, m.Sent),
@@ -358,6 +363,9 @@ func (n *Node) handleAppendEntriesReply(from ID, m *AppendEntriesReply) {
 		// abandoned pipeline alternate. If each such pair sent a whole window again, the messages would multiply.
 		p.match = max(p.match, m.Match)
 		p.next = max(p.next, m.Match+1)
+	case m.Success && n.config.Options.StopAndWait && p.paused && m.Match < p.next:
+		// This is not the reply to the outstanding message. If it released another, the messages would multiply.
+		p.match = max(p.match, m.Match)
 	case m.Success:
 		p.advanceMatch(m.Match, n.log.first())
 	default:

@@ -44,6 +44,9 @@ type Rules struct {
 	// TruncatesOnNewTerm reports whether entering a higher term drops uncommitted entries. True injects a bug (§5.3).
 	TruncatesOnNewTerm func() bool
 
+	// PrevMatches reports whether a follower's entry at prevLogIndex passes the consistency check, which it does only
+	// if its term is prevLogTerm (Figure 2, AppendEntries 2).
+	PrevMatches func(existing, prev Term) bool
 	// MustTruncate reports whether an existing entry conflicts with an incoming one at the same index, which it does
 	// only if their terms differ (Figure 2, AppendEntries 3).
 	MustTruncate func(existing, incoming Term) bool
@@ -122,6 +125,7 @@ func StandardRules() Rules {
 		FollowerAppends:    func(ID) bool { return false },
 		TruncatesOnNewTerm: func() bool { return false },
 
+		PrevMatches:          func(existing, prev Term) bool { return existing == prev },
 		MustTruncate:         func(existing, incoming Term) bool { return existing != incoming },
 		ConflictRemovesTail:  func() bool { return true },
 		TruncatesAfterAppend: func(int) bool { return false },
@@ -157,7 +161,7 @@ func (r *Rules) allSet() bool {
 	election := r.UpToDate != nil && r.MayGrantVote != nil && r.ForgetsVote != nil && r.WritesVoteSeparately != nil &&
 		r.MayVote != nil && r.VoteCounts != nil && r.MayCampaign != nil && r.IsQuorum != nil && r.SendAfter != nil
 	replication := r.RepliesToStaleTerm != nil && r.LeaderMatch != nil && r.FollowerAppends != nil &&
-		r.TruncatesOnNewTerm != nil && r.MustTruncate != nil && r.ConflictRemovesTail != nil &&
+		r.TruncatesOnNewTerm != nil && r.PrevMatches != nil && r.MustTruncate != nil && r.ConflictRemovesTail != nil &&
 		r.TruncatesAfterAppend != nil && r.AckIndex != nil && r.CommitBound != nil && r.MayCommit != nil
 	reads := r.MayRead != nil && r.ReadConfirmed != nil && r.LeaseHolds != nil && r.TransferEndsLease != nil
 	membership := r.MayChange != nil && r.ConfigurationCounts != nil && r.RemovalWaits != nil && r.MustStepDown != nil

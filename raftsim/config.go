@@ -85,6 +85,9 @@ type Config struct {
 	// BeyondModel permits faults that Raft is not designed to survive, such as a disk that silently loses synced
 	// data. Violations after such a fault are still reported, but are marked as not indicating a bug.
 	BeyondModel bool
+	// ContinueAfterViolation lets a run go on after a violation, to show the harm that follows. World.Violation
+	// remains the first one.
+	ContinueAfterViolation bool
 	// SkipInvariants disables each Raft node's internal assertions, so that a run with an injected bug continues
 	// until the bug causes real damage, such as data loss. Cluster-wide safety properties are still checked.
 	SkipInvariants bool

@@ -296,7 +296,7 @@ func (w *World) stepMember(h *host, input replica.Input) {
 		w.violate(e.Violation.Name, []raft.ID{h.id}, "%v", e.Violation)
 	}
 
-	if unreadable && w.violation == nil {
+	if unreadable && !w.HasEnded() {
 		w.emit(trace.Event{Kind: trace.SnapshotDamaged, Member: h.id})
 		w.stepMember(h, replica.SnapshotUnreadable{})
 	}

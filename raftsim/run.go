@@ -73,7 +73,7 @@ func (w *World) Send(client string, member action.Target, request kv.Request) (k
 
 	c := &w.clients[w.clientIndex(client)]
 	isBusy := func(*World) bool { return c.op >= 0 || c.isPaused() }
-	if w.RunWhile(isBusy, unit.MaxDuration) && w.violation == nil {
+	if w.RunWhile(isBusy, unit.MaxDuration) && !w.HasEnded() {
 		return nil, fmt.Errorf("raftsim: client %s was busy for more than an hour", client)
 	}
 
@@ -139,7 +139,7 @@ func (w *World) Schedule(s action.Scheduled) error {
 	if s.Action == nil || s.At <= w.now {
 		return errors.New("raftsim: an action can be scheduled only for the future")
 	}
-	if w.violation != nil {
+	if w.HasEnded() {
 		return ErrRunEnded
 	}
 	if err := w.validateNewAction(s.Action); err != nil {

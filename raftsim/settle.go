@@ -92,7 +92,7 @@ func (w *World) checkSettled() {
 
 	missing := w.whyNotSettled()
 	switch {
-	case w.violation != nil: // the run has ended
+	case w.violation != nil: // there is nothing left to check
 	case missing == "":
 		w.emit(trace.Event{Kind: trace.Settled, Member: w.Leader(), N: uint64(w.now)})
 		w.settleDeadline = 0

@@ -137,11 +137,8 @@ func (w *World) Config() Config {
 	return c
 }
 
-// Violation returns the property violation that ended the run, or nil if there was none.
+// Violation returns the first violation of a property, or nil if there was none.
 func (w *World) Violation() *trace.Violation { return w.violation }
-
-// IgnoreViolation lets a run continue after a violation, to show its consequences.
-func (w *World) IgnoreViolation() { w.violation = nil }
 
 // Excuse describes the first injected fault that Raft is not designed to survive, such as silent corruption of a
 // store, or returns "". It also returns "" after a violation that the fault can't explain, which indicates a bug.
@@ -152,11 +149,14 @@ func (w *World) Events() []trace.Event { return w.events }
 
 // NextStepTime returns the time of the next event, or false if there is none or the run has ended with a violation.
 func (w *World) NextStepTime() (unit.Time, bool) {
-	if w.violation != nil {
+	if w.HasEnded() {
 		return 0, false
 	}
 	return w.queue.nextTime()
 }
+
+// HasEnded reports whether a violation has ended the run.
+func (w *World) HasEnded() bool { return w.violation != nil && !w.config.ContinueAfterViolation }
 
 // RunUntil runs all events up to and including time t, and advances the clock to t.
 func (w *World) RunUntil(t unit.Time) {
@@ -168,7 +168,7 @@ func (w *World) RunUntil(t unit.Time) {
 		w.Step()
 	}
 
-	if w.violation == nil {
+	if !w.HasEnded() {
 		w.now = max(w.now, t)
 	}
 }

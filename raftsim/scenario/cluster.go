@@ -40,6 +40,8 @@ func clusterSettings(keyword string, c *raftsim.Config) []setting {
 		}
 	case "beyond-model":
 		return []setting{flagSetting(keyword, &c.BeyondModel)}
+	case "continue-after-violation":
+		return []setting{flagSetting(keyword, &c.ContinueAfterViolation)}
 	case "benign":
 		return []setting{flagSetting(keyword, &c.Benign)}
 	case "timing":
@@ -130,6 +132,7 @@ func ruleOptions(o *raft.Options) []ruleOption {
 		{"forward", &o.Forward},
 		{"lease-read", &o.LeaseRead},
 		{"empty-heartbeat", &o.EmptyHeartbeat},
+		{"stop-and-wait", &o.StopAndWait},
 		{"noop", &o.NoOp},
 		{"blocking-sync", &o.BlockingSync},
 	}

@@ -32,7 +32,6 @@ var conditions = []keywordParser[condition]{
 	{"isolated", memberCondition(func(m *raftsim.MemberView) bool { return m.Up && m.Isolated })},
 	{"voter", memberCondition(func(m *raftsim.MemberView) bool { return !m.Removed && m.Members.IsVoter(m.ID) })},
 	{"removed", memberCondition(func(m *raftsim.MemberView) bool { return m.Removed })},
-	{"lying", memberCondition(func(m *raftsim.MemberView) bool { return m.Disk.NextSyncLost })},
 	{"equal", simpleCondition(state.IsConverged)},
 	{"behind", simpleCondition(state.HasLaggingMember)},
 	{"unanswered", clientCondition(state.IsUnanswered)},

@@ -127,6 +127,7 @@ var statementKinds = []statementKind{
 	clusterStatement("step-budget"),
 	clusterStatement("corrupt-check-time"),
 	clusterStatement("beyond-model"),
+	clusterStatement("continue-after-violation"),
 	clusterStatement("benign"),
 	{keyword: "pin", parse: parsePinStatement, repeatable: true, phase: phaseCluster},
 	clusterStatement("max-steps"),

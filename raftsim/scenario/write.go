@@ -100,7 +100,8 @@ func (w *printer) writeClusterSettings(c *raftsim.Config) {
 		w.writeLine(formatRules(c.Options))
 	}
 	w.writeChanged(c, "batch", "raft-limits", "timing", "clocks", "network", "disk", "snapshots",
-		"quota-backend-bytes", "step-budget", "corrupt-check-time", "max-steps", "beyond-model", "benign")
+		"quota-backend-bytes", "step-budget", "corrupt-check-time", "max-steps", "beyond-model",
+		"continue-after-violation", "benign")
 	for _, choice := range c.Choices {
 		w.writeLine("pin " + formatChoice(choice))
 	}

@@ -9,6 +9,9 @@ import (
 	"github.com/castaway-kv/castaway/internal/teach/lessons"
 	"github.com/castaway-kv/castaway/internal/teach/markdown"
 	"github.com/castaway-kv/castaway/internal/teach/quiz"
+	"github.com/castaway-kv/castaway/internal/teach/raftplay"
+	"github.com/castaway-kv/castaway/internal/teach/view"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
 //go:generate go run .
@@ -79,10 +82,34 @@ func convert(l *lessons.Lesson) (*lessonText, error) {
 			return nil, fmt.Errorf("1: the scenario has %d goals, but the text has %d", n, len(parsed.Goals))
 		}
 	}
+	if e := parsed.Experiment; e != nil && e.Plot != "" {
+		for i := range e.Values {
+			if e.Values[i].Percent, err = measure(l.Scenario, e.Values[i].Changes, parsed.Goals[0].Moves); err != nil {
+				return nil, fmt.Errorf("1: %w", err)
+			}
+		}
+	}
 	if parsed.Quiz != "" {
 		if text.Questions, err = quiz.Generate(parsed.Quiz, numQuestions); err != nil {
 			return nil, fmt.Errorf("1: %w", err)
 		}
 	}
 	return text, nil
+}
+
+// measure plays moves with 100 seeds, and returns how many of the runs reach the first goal.
+func measure(lesson *scenario.Scenario, changes, moves []string) (percent int, err error) {
+	for seed := range uint64(100) {
+		run, err := raftplay.Start(lesson.WithSeed(seed), view.Setup{Changes: changes, Explore: true})
+		for i := 0; i < len(moves) && err == nil; i++ {
+			run, err = run.Play(moves[i])
+		}
+		if err != nil {
+			return 0, err
+		}
+		if run.Goals()[0].Reached {
+			percent++
+		}
+	}
+	return percent, nil
 }

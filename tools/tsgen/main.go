@@ -29,7 +29,7 @@ type output struct {
 // outputs lists the generated files. A type may refer to a type of another package in this list.
 var outputs = []output{
 	{"wasm/internal/protocol", "types", []string{"Command", "Frame", "SearchCommand", "SearchState"}},
-	{"internal/teach/view", "lesson", []string{"Lesson", "Playback"}},
+	{"internal/teach/view", "lesson", []string{"Lesson", "Playback", "Setup"}},
 	{"wasm/internal/bugpage", "bug-page", []string{"Page"}},
 	{"internal/kv/figure", "figure", []string{"Store", "Lanes", "Revisions"}},
 	{"internal/teach/exercises", "exercise", []string{"Exercise", "Line", "Mistake", "Result"}},

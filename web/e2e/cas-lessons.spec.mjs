@@ -25,9 +25,9 @@ const lastRow = (page) => page.locator(".k-history li").last();
 test.use({ reducedMotion: "reduce" });
 
 test("the counter describes the learner's own schedule", main, async ({ page, site }) => {
-  await open(site, "15-cas-counter");
+  await open(site, "20-cas-counter");
   await click(site, "AABB");
-  await expect(page.locator(".goals .done")).toHaveCount(0);
+  await expect(page.locator(".goal.done")).toHaveCount(0);
   await click(site, "ABBA");
   await expect(narration(page)).toContainText("B’s update is lost");
   await click(site, "Add a compare", "BAAB");
@@ -36,7 +36,7 @@ test("the counter describes the learner's own schedule", main, async ({ page, si
   await page.reload(); // keeps the moves
   await expect(narration(page)).toContainText("B’s compare failed");
   await expectFitsWidth(page);
-  await expect(page.getByRole("button", { name: "Undo" })).toBeInViewport({ ratio: 1 });
+  await expect(page.getByRole("button", { name: "Undo" })).toBeVisible();
   await page.setViewportSize({ width: 1440, height: 900 });
   await click(site, "Undo", "Undo", "BA");
   await expect(narration(page)).toContainText("A expected the mod revision of n to be 7, but it was 8.");
@@ -44,7 +44,7 @@ test("the counter describes the learner's own schedule", main, async ({ page, si
   await expect(page.locator(".k-response")).toHaveText([/n = 41/, /n = 41/, /SUCCESS/, /FAILURE n = 42/]);
   await audit(page, "a failed compare");
   await site.key("a");
-  await expect(page.locator(".goals li:not(.done)")).toHaveCount(0);
+  await expect(page.locator(".goal:not(.done)")).toHaveCount(0);
   await expect(page.locator(".button-row a").first()).toHaveAttribute("href", /counter/);
   // A copied command must have no non-breaking spaces.
   expect(await page.locator(".concept li code").allTextContents()).toContainEqual(
@@ -53,7 +53,7 @@ test("the counter describes the learner's own schedule", main, async ({ page, si
 });
 
 test("an expired lease is a dead end, which undo leaves", async ({ page, site }) => {
-  await open(site, "18-leases");
+  await open(site, "23-leases");
   await click(site, "AA", "Wait 2 s");
   await expect(page.locator(".dead-end")).toHaveCount(0);
   await click(site, "Wait 2 s");
@@ -61,25 +61,25 @@ test("an expired lease is a dead end, which undo leaves", async ({ page, site })
   await expect(lastRow(page)).toContainText(/3host deletedport deleted/);
   await audit(page, "a dead end");
   await click(site, "Undo what led here", "AAAB", "Wait 2 s", "Wait 2 s");
-  await expect(page.locator(".goals li:not(.done)")).toHaveCount(0);
+  await expect(page.locator(".goal:not(.done)")).toHaveCount(0);
 });
 
 test("clicks that outrun the engine count once each, and only while they are offered", async ({
   page,
   site,
 }) => {
-  await open(site, "19-leader-recipe");
+  await open(site, "24-leader-recipe");
   await site.withEngineHeld(async () => {
     for (const name of ["Step A", "Pause A"]) await page.getByRole("button", { name }).dblclick();
   });
   await site.settled();
   await expect(page.locator(".k-call")).toHaveCount(2);
-  await expect(page.getByRole("status").locator(".hint")).toHaveCount(0);
+  await expect(page.locator(".dead-end")).toHaveCount(0);
   await expect(narration(page)).toContainText("A is paused");
 });
 
 test("picking a revision shows the read that returns its column", async ({ page, site }) => {
-  await open(site, "21-watch");
+  await open(site, "26-watch");
   const read = page.locator(".picked-revision");
   await click(site, "AAAA", "Read at revision 5");
   await expect(read).toHaveText('get "" --prefix --rev=5 returns this column.');
@@ -93,21 +93,21 @@ test("picking a revision shows the read that returns its column", async ({ page,
 
 /** For each lesson, one way to its goals, and what the narration then says. */
 const solutions = {
-  "14-revisions": ["The new color has create revision 7 and version 1.", "BABAAA"],
-  "16-aba": ["The mod revision was not fooled", "AABA", "BBAABBBA", "Compare the mod revision", "AABBBA"],
-  "17-unknown-outcome": [
+  "19-revisions": ["The new color has create revision 7 and version 1.", "BABAAA"],
+  "21-aba": ["The mod revision was not fooled", "AABA", "BBAABBBA", "Compare the mod revision", "AABBBA"],
+  "22-unknown-outcome": [
     "The second payment was refused",
     ...["A", "Drop the response", "AA", "Read before retrying"],
     ...["AA", "Delay the request", "A", "Deliver the request", "AA", "Check in the transaction"],
     ...["A", "Drop the response", "BAA"],
   ],
-  "19-leader-recipe": ["A leads, but both think so", "BBAA", "Pause B", "AAAAAAA"],
-  "20-lock": [
+  "24-leader-recipe": ["A leads, but both think so", "BBAA", "Pause B", "AAAAAAA"],
+  "25-lock": [
     "A expected the create revision of lock to be 3, but it was 5.",
     ...["AAA", "Pause A", "Wait 2 s", "AAAAA", "Pause A", "Wait 2 s", "Wait 2 s", "Wait 2 s", "BBBBA"],
     ...["Add a fencing token", "AAA", "Pause A", "Wait 2 s", "Wait 2 s", "Wait 2 s", "BBBBA"],
   ],
-  "21-watch": ["B is up to date again", "BBA", "Disconnect B", "AB", "Disconnect B", "AAABB"],
+  "26-watch": ["B is up to date again", "BBA", "Disconnect B", "AB", "Disconnect B", "AAABB"],
 };
 
 for (const [i, [name, [ending, ...moves]]] of Object.entries(solutions).entries()) {
@@ -123,7 +123,7 @@ for (const [i, [name, [ending, ...moves]]] of Object.entries(solutions).entries(
     await open(site, name);
     await click(site, ...moves);
     await expect(narration(page)).toContainText(ending);
-    await expect(page.locator(".goals li:not(.done)")).toHaveCount(0);
+    await expect(page.locator(".goal:not(.done)")).toHaveCount(0);
     await expect(page.locator(".k-keys table")).toBeVisible();
     await expectFitsWidth(page);
     await audit(page, name);

@@ -219,7 +219,7 @@ test("a pasted tutorial, the keys of a shell, and copying", async ({ page }) => 
 test("a lesson's commands run on an empty node of their own", async ({ page }) => {
   await open(page);
   await run(page, "put n saved");
-  await page.goto("lessons/15-cas-counter.html");
+  await page.goto("lessons/20-cas-counter.html");
   for (const step of ["A", "B", "B", "A", "Add a compare", "B", "A", "B", "A", "A"]) {
     await button(page, step.length === 1 ? `Step ${step}` : step).click();
     await page.evaluate(() => globalThis.control.settled());

@@ -1,11 +1,13 @@
 import { renderToString } from "preact-render-to-string";
 import { describe, expect, it } from "vitest";
+import type { Message as Card } from "../src/engine/lesson";
 import type { Member, Message } from "../src/engine/types";
 import { Ring } from "../src/lessons/raft/ring";
 import { Figure } from "../src/shared/figure/figure";
 import { layOutFigure } from "../src/shared/figure/layout";
 import { Logs } from "../src/shared/figure/logs";
 import type { LogRow } from "../src/shared/figure/logs-layout";
+import { laneBelow } from "../src/shared/figure/replication";
 import { frame } from "./fixture";
 
 describe("messages on the ring", () => {
@@ -53,7 +55,9 @@ describe("logs", () => {
     const { cellsWith } = follower({ commit: 2 });
     expect(cellsWith(/commitIndex 2</)).toEqual([2]);
     expect(cellsWith(/ committed"/)).toEqual([1, 2]);
-    expect(follower({ commit: 2, role: "down" }).row).not.toContain("commitIndex");
+    const down = follower({ commit: 2, role: "down" });
+    expect(down.row).not.toContain("commitIndex");
+    expect(down.cellsWith(/ committed"/)).toEqual([1, 2]);
   });
 
   it("draws the leader's matchIndex and nextIndex in the follower's row", () => {
@@ -88,8 +92,49 @@ it("the ring counts a candidate's own vote and the granted ones", () => {
   const peers = ["granted", "refused", ""].map((vote, i) => ({ id: i + 3, match: 0, next: 0, vote }));
   const members = frame.members.map((m): Member => (m.id === 2 ? { ...m, role: "candidate", peers } : m));
   const html = renderToString(
-    <Ring frame={{ ...frame, members }} requests={[]} offers={[]} inside={[]} button={() => null} />,
+    <Ring frame={{ ...frame, members }} requests={[]} offers={[]} onMessage={() => {}} />,
   );
   // S4 is a candidate in the fixture, and has only its own vote.
   expect(html.match(/\d of \d votes/g)).toEqual(["2 of 5 votes", "1 of 5 votes"]);
+});
+
+describe("lanes", () => {
+  let id = 0;
+  const card = (from: number, to: number, state: Card["state"], rest: Partial<Card> = {}): Card => {
+    return {
+      id: ++id,
+      from,
+      to,
+      state,
+      title: "",
+      fields: [],
+      reply: false,
+      accepted: false,
+      entries: [],
+      ...rest,
+    };
+  };
+  const lanes = (...messages: Card[]) => [0, 1].map((gap) => laneBelow(gap, [1, 2, 3], messages));
+
+  it("give each follower its own lane, on the side of its leader", () => {
+    for (const [leader, ...followers] of [
+      [1, 2, 3],
+      [2, 1, 3],
+      [3, 1, 2],
+    ] as const) {
+      const shown = lanes(...followers.map((to) => card(leader, to, "in flight")));
+      expect(shown.map((l) => [l.request?.to, l.down])).toEqual(followers.map((to) => [to, to > leader]));
+    }
+  });
+
+  it("show a reply with its request, and never with that of another leader", () => {
+    const request = card(1, 3, "delivered");
+    const reply = card(3, 1, "in flight", { reply: true });
+    expect(lanes(request, card(2, 3, "lost"), reply)[1]).toEqual({ request, reply, down: true });
+  });
+
+  it("keep a held message in view while its retries are delivered", () => {
+    const held = card(1, 2, "held");
+    expect(lanes(held, card(1, 2, "delivered"))[0]?.request).toBe(held);
+  });
 });

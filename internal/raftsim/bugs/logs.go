@@ -36,6 +36,15 @@ func replicationBugs() []Bug {
 			},
 		},
 		{
+			Name:     "prev-term-unchecked",
+			Rule:     "Raft.PrevMatches",
+			Violates: "LogMatching",
+			Summary:  "A follower accepts entries if it has any entry at prevLogIndex, whatever its term.",
+			apply: func(c *raftsim.Config) {
+				c.Rules.Raft.PrevMatches = func(_, _ raft.Term) bool { return true }
+			},
+		},
+		{
 			Name:     "conflict-tail-kept",
 			Rule:     "Raft.ConflictRemovesTail",
 			Violates: "LogMatching",

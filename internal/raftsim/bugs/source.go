@@ -92,6 +92,10 @@ func Sources() map[string][]Source {
 				"Openraft deleted everything after the previous index before appending; there it was a crash between "+
 					"the two steps that lost an entry."),
 		},
+		"prev-term-unchecked": {
+			related("lightraft#11", "https://github.com/jasonrogena/lightraft/pull/11",
+				"Lightraft skipped the whole consistency check, whereas here only the term is not compared."),
+		},
 		"conflict-tail-kept": {
 			same("mofa#1151", "https://github.com/mofa-org/mofa/pull/1151",
 				"MoFA's gateway replaced conflicting entries in place, and kept the entries after them."),

@@ -22,8 +22,8 @@ func TestChallenges(t *testing.T) {
 		}
 		checkUnearned(t, withLength(t, challenge))
 	}
-	if n != 24 {
-		t.Errorf("there are %d challenges, not 24: see above for the bugs that were refused", n)
+	if n != 25 {
+		t.Errorf("there are %d challenges, not 25: see above for the bugs that were refused", n)
 	}
 }
 

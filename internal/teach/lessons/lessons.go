@@ -26,7 +26,7 @@ const English = "en"
 
 // Lesson is an interactive tutorial for the playground.
 type Lesson struct {
-	// Name is the base name of the lesson's files, such as 04-two-leaders.
+	// Name is the base name of the lesson's files, such as 07-two-leaders.
 	Name string
 	// Scenario is the run of a lesson of the Raft track. It is nil in the other track, which needs no cluster.
 	Scenario *scenario.Scenario

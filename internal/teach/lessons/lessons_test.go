@@ -10,6 +10,7 @@ import (
 	"testing/fstest"
 
 	"github.com/castaway-kv/castaway/internal/teach/markdown"
+	"github.com/castaway-kv/castaway/internal/teach/view"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
@@ -52,17 +53,54 @@ func languages(t *testing.T) (names []string) {
 	return names
 }
 
-// The course teaches the terms that a student will meet elsewhere, and introduces each in bold.
-func TestStandardTerms(t *testing.T) {
-	var text []byte
-	for _, l := range mustParseAll(t, English) {
-		text = append(text, bytes.ToLower(l.Markdown)...)
+// boldTerms returns the terms that a lesson introduces, in lower case.
+func boldTerms(l *parsedLesson) (terms []string) {
+	text := regexp.MustCompile(`(?s)<!--.*?-->`).ReplaceAll(bytes.ToLower(l.Markdown), nil)
+	for _, match := range regexp.MustCompile(`\*\*(.+?)\*\*`).FindAllSubmatch(text, -1) {
+		terms = append(terms, string(match[1]))
 	}
-	for term := range strings.SplitSeq("raft leader followers candidate heartbeats term quorum log entry index committed "+
-		"requestvote appendentries commitindex matchindex nextindex snapshot learner linearizable serializable "+
-		"revision lease transaction", " ") {
-		if !bytes.Contains(text, []byte("**"+term+"**")) {
+	return terms
+}
+
+// The course teaches the terms that a student will meet elsewhere, and introduces each in bold: at most four per lesson.
+func TestStandardTerms(t *testing.T) {
+	var all []string
+	for _, l := range mustParseAll(t, English) {
+		terms := boldTerms(l)
+		if len(terms) > 4 {
+			t.Errorf("%s introduces %d terms: %q", l.Name, len(terms), terms)
+		}
+		all = append(all, terms...)
+	}
+
+	const standard = "consensus, raft, leader, followers, candidate, heartbeats, term, quorum, committed, state machine, " +
+		"no-op, snapshot, learner, linearizable, serializable, revision, lease, transaction"
+	const figure2 = "currentterm, votedfor, log, commitindex, lastapplied, nextindex, matchindex, appendentries, " +
+		"leaderid, prevlogindex, prevlogterm, requestvote, lastlogindex, lastlogterm"
+	for term := range strings.SplitSeq(standard+", "+figure2, ", ") {
+		if !slices.Contains(all, term) {
 			t.Errorf("no lesson introduces %q", term)
+		}
+	}
+}
+
+// A figure draws a variable only once the text has introduced it, and does so in the lesson that introduces it.
+func TestFiguresFollowTheText(t *testing.T) {
+	variables := []view.Topic{view.Terms, view.VotedFor, view.Progress, view.CommitIndex, view.LastApplied}
+	var known []string
+	for _, l := range mustParseAll(t, English) {
+		terms := boldTerms(l)
+		known = append(known, terms...)
+		for _, topic := range l.Page.Topics {
+			if !slices.Contains(append(variables, view.Log, view.Disk, view.Store), topic) {
+				t.Errorf("%s draws the unknown topic %q", l.Name, topic)
+			}
+		}
+		for _, v := range variables {
+			term, isDrawn := strings.ToLower(string(v)), slices.Contains(l.Page.Topics, v)
+			if isDrawn && !slices.Contains(known, term) || !isDrawn && slices.Contains(terms, term) {
+				t.Errorf("%s: whether it draws %s (%v) does not fit the text", l.Name, v, isDrawn)
+			}
 		}
 	}
 }
@@ -170,8 +208,8 @@ func TestTranslations(t *testing.T) {
 }
 
 func TestFind(t *testing.T) {
-	for _, name := range []string{"04-two-leaders", "04", "4"} {
-		if l, err := Find(name); err != nil || l.Name != "04-two-leaders" || !bytes.HasPrefix(l.Markdown, []byte("# Two leaders at once?\n")) {
+	for _, name := range []string{"07-two-leaders", "07", "7"} {
+		if l, err := Find(name); err != nil || l.Name != "07-two-leaders" || !bytes.HasPrefix(l.Markdown, []byte("# Two leaders at once?\n")) {
 			t.Errorf("Find(%q): %v, %v", name, l, err)
 		}
 	}

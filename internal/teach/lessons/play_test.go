@@ -6,19 +6,20 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/internal/teach/raftplay"
+	"github.com/castaway-kv/castaway/internal/teach/view"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
 // longSolutions has the moves for the lessons whose free moves are too many for the search.
 var longSolutions = map[string][]string{
-	"13-find-the-bug": {"crash S3", "crash S4", "timeout S2", "crash S2", "restart S3", "restart S4", "timeout S3"},
+	"18-find-the-bug": {"crash S3", "crash S4", "timeout S2", "crash S2", "restart S3", "restart S4", "timeout S3"},
 }
 
 func solve(t *testing.T, name string, lesson *scenario.Scenario) *raftplay.Run {
 	t.Helper()
 	begin, moves := raftplay.Solve, longSolutions[name]
 	if moves != nil {
-		begin = raftplay.Start
+		begin = func(s *scenario.Scenario) (*raftplay.Run, error) { return raftplay.Start(s, view.Setup{}) }
 	}
 	run, err := begin(lesson)
 	for i := 0; i < len(moves) && err == nil; i++ {

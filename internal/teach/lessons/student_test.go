@@ -63,7 +63,7 @@ func TestLessonsAsHomework(t *testing.T) {
 				t.Errorf("generic submissions solve it: %q", names)
 			}
 			own := task
-			if !testing.Short() || l.Name == "11-disk" { // in this lesson, the seed decides what a crash loses
+			if !testing.Short() || l.Name == "16-disk" { // in this lesson, the seed decides what a crash loses
 				if own, err = ForStudent(task, l.Name+"@example.org"); err != nil {
 					t.Fatal(err)
 				}
@@ -96,24 +96,23 @@ func TestShortcuts(t *testing.T) {
 		// goal is the index of the first goal that is not earned.
 		goal int
 	}{
-		{"03-replication", "client A@S1 put x 1; isolate S3; client A@S1 put x 2; heal", none},
-		{"03-replication", "client A@S1 put x 1; pause S3; client A@S1 put x 2; isolate S3; heal; resume", 1},
-		{"04-two-leaders", "isolate S1; client A@S1 put x 1; client you@leader put x 2; heal", none},
-		{"04-two-leaders", "client A@S1 put x 1; client A@S1 put x 2; isolate S1; client A@S1 get x; heal", 1},
-		{"05-log-repair", "client B@S1 put y 1; client B@S1 put z 1; isolate S1; client A@S1 put x 2; client A@S1 put x 3; timeout S2", 1},
-		{"06-election-restriction", "client A@S1 put x 2; crash S3; client A@S1 put y 1", 0},
-		{"07-figure-8", "heal; heal; timeout S1; timeout S1; crash S1; restart S5; timeout S5; timeout S5", none},
-		{"07-figure-8", "heal; heal; timeout S1; timeout S1; restart S5; timeout S5; client A@S5 put x 3", 1},
-		{"08-pre-vote", "isolate S3; client you get x; heal", none},
-		{"08-pre-vote", "isolate S3; client you get x; timeout S2", 1},
-		{"12-two-reads", staleRead + "client C@S1 get x; client C@S2 get x", none},
-		{"12-two-reads", staleRead + "client C@S1 get x; client C@S1 get x --consistency=s", 3},
-		{"12-two-reads", staleRead + "when op-arrived drop response; client C@S1 get x --consistency=s", 2},
-		{"13-find-the-bug", "partition S1 S2 | S3 S4; timeout S2; timeout S3", none},
-		{"13-find-the-bug", "partition S1 S2 | S3 S4; client A@S1 put x 2", 0},
-		{"13-find-the-bug", "crash S2; client you@leader put k 1; crash S3; client you@leader put k 1", 0},
-		{"13-find-the-bug", "isolate S1; timeout S2; timeout S3", 0},
-		{"13-find-the-bug", "client A@S1 put x 2; client A@S1 put x 3; crash S4; client A@S1 put x 4", 0},
+		{"05-replication", "client A@S1 put x 1; isolate S3; client A@S1 put x 2; client A@S1 put y 1; heal", none},
+		{"05-replication", "client A@S1 put x 1; pause S3; client A@S1 put x 2; client A@S1 put y 1; isolate S3; heal; resume", 1},
+		{"07-two-leaders", "isolate S1; client A@S1 put x 1; client you@leader put x 2; heal", none},
+		{"07-two-leaders", "client A@S1 put x 1; client A@S1 put x 2; isolate S1; client A@S1 get x; heal", 1},
+		{"09-election-restriction", "client A@S1 put x 2; crash S3; client A@S1 put y 1", 0},
+		{"10-figure-8", "heal; heal; timeout S1; timeout S1; crash S1; restart S3; timeout S3; timeout S3", none},
+		{"10-figure-8", "heal; heal; timeout S1; timeout S1; restart S3; timeout S3; client A@S3 put x 3", 1},
+		{"13-pre-vote", "isolate S3; client you get x; heal", none},
+		{"13-pre-vote", "isolate S3; client you get x; timeout S2", 1},
+		{"17-two-reads", staleRead + "client C@S1 get x; client C@S2 get x", none},
+		{"17-two-reads", staleRead + "client C@S1 get x; client C@S1 get x --consistency=s", 3},
+		{"17-two-reads", staleRead + "when op-arrived drop response; client C@S1 get x --consistency=s", 2},
+		{"18-find-the-bug", "partition S1 S2 | S3 S4; timeout S2; timeout S3", none},
+		{"18-find-the-bug", "partition S1 S2 | S3 S4; client A@S1 put x 2", 0},
+		{"18-find-the-bug", "crash S2; client you@leader put k 1; crash S3; client you@leader put k 1", 0},
+		{"18-find-the-bug", "isolate S1; timeout S2; timeout S3", 0},
+		{"18-find-the-bug", "client A@S1 put x 2; client A@S1 put x 3; crash S4; client A@S1 put x 4", 0},
 	} {
 		l, err := Find(test.lesson)
 		if err != nil {

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/castaway-kv/castaway/internal/teach/view"
 )
 
 // Lesson is the parsed Markdown text of a lesson. docs/teach/lessons.md describes its format.
@@ -14,8 +16,9 @@ type Lesson struct {
 	Intro []Block `json:"intro"`
 	// Goals has the text for each goal of the lesson.
 	Goals []Section `json:"goals"`
-	// Summary and Reference are shown once all goals are reached. Reference links to the paper or to etcd's
-	// documentation, and shows a real command.
+	// Experiment is nil if the lesson has no other rule to try.
+	Experiment *Experiment `json:"experiment,omitempty"`
+	// Reference links to the paper or to etcd's documentation, and shows a real command.
 	Summary   Section `json:"summary"`
 	Reference Section `json:"reference"`
 	// Objective says what the learner can do after the lesson.
@@ -23,13 +26,36 @@ type Lesson struct {
 	Minutes   int    `json:"minutes"`
 	// BuildsOn lists the numbers of prerequisite lessons, such as "03".
 	BuildsOn []string `json:"-"`
-	// Figure names the figure that shows the run, such as "logs".
-	Figure string `json:"figure"`
+	// Figure names the figure that shows the run, such as "logs", and Topics what it draws, such as "commitIndex".
+	Figure string       `json:"figure"`
+	Topics []view.Topic `json:"topics"`
 	// Quiz names the kind of generated question that ends the lesson, and Exercises the exercises that follow it.
 	Quiz      string   `json:"-"`
 	Exercises []string `json:"exercises"`
 	// Notes are the remaining notes for the lecturer.
 	Notes []Note `json:"notes"`
+}
+
+// Experiment is the section after the goals, in which the learner runs the lesson again under another rule.
+type Experiment struct {
+	Section
+	// Rules are the positions of a switch.
+	Rules []Option `json:"rules"`
+	// Slider names a parameter, and Values are its positions. Plot, if set, names what reaching the first goal means.
+	Slider string   `json:"slider"`
+	Values []Option `json:"values"`
+	Plot   string   `json:"plot"`
+}
+
+// Option is a position of a switch or a slider, written as "LABEL | CHANGE; CHANGE | TEXT".
+type Option struct {
+	Label string `json:"label"`
+	// Changes are those of view.Setup. The lesson begins with the option that has none.
+	Changes []string `json:"changes"`
+	// Text has the markup of view.Lesson's Narration.
+	Text string `json:"text"`
+	// Percent is the share of runs that reach the first goal. tools/lessonsgen measures it if there is a plot.
+	Percent int `json:"percent"`
 }
 
 // Note is one item of a lesson's notes for the lecturer, written as "Label: Text".
@@ -58,6 +84,9 @@ func ParseLesson(source []byte) (*Lesson, error) {
 	}
 
 	l := &Lesson{Title: intro.Title, Intro: intro.Blocks, Goals: rest[:n:n], Summary: rest[n], Reference: rest[n+1]}
+	if err := l.readComments(); err != nil {
+		return nil, err
+	}
 	if !l.Reference.hasSpan(func(s Span) bool { return s.URL != "" }) ||
 		!l.Reference.hasSpan(func(s Span) bool { return s.Code }) {
 		return nil, fmt.Errorf("%d: the reference must have a link to its source, and a `command`", l.Reference.line)
@@ -68,6 +97,54 @@ func ParseLesson(source []byte) (*Lesson, error) {
 		return nil, fmt.Errorf("%d: %w", notes.line, err)
 	}
 	return l, nil
+}
+
+// readComments reads the comments of the goals' sections. If the last has rules, it becomes the Experiment.
+func (l *Lesson) readComments() error {
+	e := &Experiment{Values: []Option{}}
+	for i := range l.Goals {
+		s := &l.Goals[i]
+		for _, line := range s.comment {
+			keyword, text, _ := strings.Cut(line, " ")
+			switch keyword {
+			case "show":
+				s.Moves = append(s.Moves, splitList(text)...)
+			case "rule":
+				e.Rules = append(e.Rules, parseOption(text))
+			case "slider":
+				e.Slider = text
+			case "value":
+				e.Values = append(e.Values, parseOption(text))
+			case "plot":
+				e.Plot = text
+			default:
+				return fmt.Errorf("%d: expected show, rule, slider, value or plot in the comment, found %q",
+					s.line, line)
+			}
+		}
+	}
+
+	if e.Rules != nil {
+		last := len(l.Goals) - 1
+		e.Section = l.Goals[last]
+		l.Goals = l.Goals[:last]
+		l.Experiment = e
+	}
+	return nil
+}
+
+func parseOption(line string) Option {
+	label, rest, _ := strings.Cut(line, "|")
+	changes, text, _ := strings.Cut(rest, "|")
+	return Option{Label: strings.TrimSpace(label), Changes: splitList(changes), Text: strings.TrimSpace(text)}
+}
+
+// splitList splits text at its semicolons. The result is never nil.
+func splitList(text string) []string {
+	if text = strings.TrimSpace(text); text == "" {
+		return []string{}
+	}
+	return strings.Split(text, "; ")
 }
 
 // hasSpan reports whether some span of the section's text satisfies matches.
@@ -107,7 +184,12 @@ func (l *Lesson) setNotes(blocks []Block) error {
 
 	l.Objective = note("After it")
 	l.Minutes = minutes
-	l.Figure = note("Figure")
+	drawn := strings.Split(note("Figure"), ", ")
+	l.Figure = drawn[0]
+	l.Topics = []view.Topic{}
+	for _, topic := range drawn[1:] {
+		l.Topics = append(l.Topics, view.Topic(topic))
+	}
 	if buildsOn := note("Builds on"); buildsOn != "nothing" {
 		l.BuildsOn = slices.Sorted(strings.SplitSeq(buildsOn, ", "))
 	}
@@ -123,8 +205,8 @@ func (l *Lesson) setEnding(text string) error {
 			l.Quiz = name
 		case kind == "exercise" && name != "":
 			l.Exercises = append(l.Exercises, name)
-		case item != "free actions":
-			return fmt.Errorf(`ends with: expected "quiz KIND", "exercise NAME" or "free actions", found %q`, item)
+		case item != "nothing":
+			return fmt.Errorf(`ends with: expected "quiz KIND", "exercise NAME" or "nothing", found %q`, item)
 		}
 	}
 	return nil

@@ -65,6 +65,8 @@ type Block struct {
 type Section struct {
 	Title  string  `json:"title"`
 	Blocks []Block `json:"blocks"`
+	// Moves take a lesson's figure to what the section is about. Those of a goal continue those of the earlier goals.
+	Moves []string `json:"moves,omitempty"`
 
 	// line is the line number of the heading.
 	line int

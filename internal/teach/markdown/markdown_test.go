@@ -29,6 +29,20 @@ func TestParseLesson(t *testing.T) {
 	}
 }
 
+func TestExperiment(t *testing.T) {
+	const sections = "Just wait.\n\n<!--\nshow wait; crash S1\n-->\n\n## Try\n\nIt.\n\n<!--\nrule A | | One **word**.\n" +
+		"rule B | bug x; seed 2 | Two.\nslider Size\nvalue 1\nvalue 2 | batch 2\nplot ties\n-->"
+	l, err := ParseLesson([]byte(strings.Replace(validLesson, "Just wait.", sections, 1)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	e := l.Experiment
+	const want = `1 ["wait" "crash S1"] Try [{A [] One **word**. 0} {B [bug x seed 2] Two. 0}] Size [{1 []  0} {2 [batch 2]  0}] ties`
+	if got := fmt.Sprintf("%d %q %v %v %v %v %v", len(l.Goals), l.Goals[0].Moves, e.Title, e.Rules, e.Slider, e.Values, e.Plot); got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}
+
 func TestFormatting(t *testing.T) {
 	sections, err := parseSections([]byte("# T\n\n2 \\* 3 &amp; **bold**\n- `a\\*`\n- [**Raft**](https://raft.github.io)\n"))
 	if err != nil {
@@ -53,7 +67,8 @@ func TestLessonErrors(t *testing.T) {
 		{"label", "- Minutes", "- Time", `18: the notes for the lecturer lack "Minutes": expected a list with After it, Minutes, Builds on, Figure, Ends with, Ask first, Likely answers, Say, in this order`},
 		{"minutes", "Minutes: 2", "Minutes: two", `18: minutes: expected a number, found "two"`},
 		{"no command", "`etcd`", "etcd", "14: the reference must have a link to its source, and a `command`"},
-		{"ending", "quiz votes", "a quiz", `18: ends with: expected "quiz KIND", "exercise NAME" or "free actions", found "a quiz"`},
+		{"ending", "quiz votes", "a quiz", `18: ends with: expected "quiz KIND", "exercise NAME" or "nothing", found "a quiz"`},
+		{"comment", "Just wait.", "Wait.\n\n<!--\nplay wait\n-->", `6: expected show, rule, slider, value or plot in the comment, found "play wait"`},
 		{"image", "Just wait.", "![a](a.png)", "8: " + unsupported},
 		{"HTML", "Just wait.", "<script>a</script>", "8: " + unsupported},
 		{"nested list", "Just wait.", "- a\n  - b", "8: each list item must be a single paragraph"},

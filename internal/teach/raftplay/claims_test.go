@@ -12,6 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/replica"
 )
@@ -31,6 +32,11 @@ func (c *claim) number(i int) int { n, _ := strconv.Atoi(c.args[i]); return n }
 func (c *claim) term(i int) raft.Term { return raft.Term(c.number(i)) }
 
 func (c *claim) member(i int) raftsim.MemberView { return c.w.Member(members(c.args[i])[0]) }
+
+// follower returns what the member knows about the one in the first argument.
+func (c *claim) follower() raft.FollowerState {
+	return c.m.Followers[slices.IndexFunc(c.m.Followers, func(f raft.FollowerState) bool { return f.ID == c.member(0).ID })]
+}
 
 // earlier returns the member at the beginning of the turn.
 func (c *claim) earlier() raftsim.MemberView { return c.before.Member(c.m.ID) }
@@ -103,7 +109,8 @@ func (c *claim) op() record.Op {
 
 func (c *claim) gotResponse() bool {
 	op := c.op()
-	return op.Outcome == linearize.Completed && fmt.Sprint(op.Response) == strings.ReplaceAll(c.args[1], " = ", "=")
+	want := strings.NewReplacer(" = ", "=", "no such key", "(none)").Replace(c.args[1])
+	return op.Outcome == linearize.Completed && fmt.Sprint(op.Response) == want
 }
 
 // separates reports whether the partitions are exactly those in a text such as "S1 from S2 and S3, and S2 from S3".
@@ -155,6 +162,7 @@ var meanings = map[string]func(*claim) bool{
 	` saw term (\d+) and stopped leading term (\d+)`: func(c *claim) bool {
 		return c.m.Role != raft.Leader && c.m.Term >= c.term(0) && c.term(0) > c.term(1)
 	},
+	` stopped leading term (\d+)`: func(c *claim) bool { return c.m.Role != raft.Leader && c.m.Term >= c.term(0) },
 	` got only (\d+) of the (\d+) votes needed in term (\d+)`: func(c *claim) bool {
 		votes := 0
 		for _, id := range c.w.MemberIDs() {
@@ -176,10 +184,34 @@ var meanings = map[string]func(*claim) bool{
 		still, _ := has(c.w, c.m.ID, c.args[0])
 		return had && !still
 	},
-	` rejected AppendEntries from (S\d), having no entry of term (\d+) at index (\d+)`: func(c *claim) bool {
-		e, _ := c.before.Entry(c.m.ID, raft.Index(c.number(2)))
-		return e.Term != c.term(1)
+	` rejected AppendEntries from (S\d), having no matching entry at index (\d+)`: func(c *claim) bool {
+		own, _ := c.before.Entry(c.m.ID, raft.Index(c.number(1)))
+		theirs, ok := c.w.Entry(c.member(0).ID, raft.Index(c.number(1)))
+		return !ok || own.Term != theirs.Term
 	},
+	` rejected an AppendEntries that (S\d) sent in an earlier term`: func(c *claim) bool {
+		isLate := func(m raftsim.MessageView) bool { return m.To == c.m.ID && m.Message != nil && m.Message.MessageTerm() < c.m.Term }
+		return c.m.Term > c.before.Member(c.member(0).ID).Term || slices.ContainsFunc(c.before.InFlight(), isLate)
+	},
+	` raised matchIndex for (S\d) to (\d+)`: func(c *claim) bool {
+		return int(c.follower().Match) == c.number(1) && int(c.member(0).Last.Index) >= c.number(1)
+	},
+	` lowered nextIndex for (S\d) from (\d+) to (\d+), and retried`: func(c *claim) bool {
+		return int(c.follower().Next) == c.number(2) && c.number(2) < c.number(1)
+	},
+	` learned from leaderCommit that the log is committed up to index (\d+)`: func(c *claim) bool {
+		return c.m.Role != raft.Leader && int(c.m.Commit) >= c.number(0) && int(c.w.CommitIndex()) >= c.number(0)
+	},
+	` applied (.*)`: func(c *claim) bool {
+		ok, last := has(c.w, c.m.ID, c.args[0])
+		return (ok || c.m.First > last) && c.m.Applied >= last && c.earlier().Applied < last
+	},
+	`You (dropped|held|delivered) a message from (S\d) to (S\d)`: func(c *claim) bool {
+		fault, ok := c.w.Config().Schedule[c.w.ActionsDone()-1].Action.(action.MessageFault)
+		verb := map[string]string{"dropped": "drop", "held": "delay", "delivered": "deliver"}[c.args[0]]
+		return ok && fault.Fault.String() == verb && fault.Message.From == c.member(1).ID && fault.Message.To == c.member(2).ID
+	},
+	`The leader lacks a write that was acknowledged to a client`: func(c *claim) bool { return c.w.HasLostWrite() },
 	` \*\*committed\*\* (.*), with acknowledgements from ` + share: func(c *claim) bool {
 		ok, last := c.share()
 		hasBug := !reflect.ValueOf(c.w.Config().Rules).IsZero()

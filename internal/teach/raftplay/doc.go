@@ -4,6 +4,7 @@
 // A lesson is a scenario with goals, and is played in turns. A move is one action, such as "crash S1", or Wait. After
 // it the cluster runs for a fixed simulated time, and then stands still until the next move. A run is therefore a
 // function of its moves alone, however long the learner thinks about them, and a test can play what a person would see.
+// Holding, delivering or dropping a message is a move too: it cuts the last turn short, and begins the next.
 //
 // All text about the run is derived from the simulation's events and states. For example, "isolate S1" may yield:
 //

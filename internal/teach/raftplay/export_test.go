@@ -18,10 +18,13 @@ func (r *Run) IsSolvedByChance(rng *rand.Rand) bool {
 			if len(offers) == 0 {
 				break
 			}
-			if p = p.after(&offers[rng.IntN(len(offers))], nil); p.isDone() || p.isFree() {
+			if p = p.after(&offers[rng.IntN(len(offers))]); p.isDone() || p.isFree() {
 				return true
 			}
 		}
 	}
 	return false
 }
+
+// IsExploring reports whether the learner has left the way to the goals.
+func (r *Run) IsExploring() bool { return r.exploring }

@@ -118,6 +118,20 @@ func describeNetwork(w *raftsim.World) (headline, text string) {
 	return "The network is partitioned", "The network now separates " + strings.Join(parts, ", and ") + "."
 }
 
+// formatStores returns the content of each member's store, such as "x = 1, y = 2". That of a stopped member is "".
+func formatStores(w *raftsim.World) (list []string) {
+	for _, id := range w.MemberIDs() {
+		var pairs []string
+		if store := w.Store(id); store != nil {
+			for pair := range store.All() {
+				pairs = append(pairs, pair.Key+" = "+pair.Value)
+			}
+		}
+		list = append(list, strings.Join(pairs, ", "))
+	}
+	return list
+}
+
 // requests describes all requests in w, except those that have prepared the lesson.
 func requests(w *raftsim.World) (list []view.Request) {
 	for i := range w.NumOps() {

@@ -33,8 +33,11 @@ func (r *remark) sentence() string {
 
 // narrator describes a turn by comparing the members before and after each step.
 type narrator struct {
+	topics  []view.Topic
 	remarks []remark
-	now     unit.Time
+	flights []flight
+	// start is when the turn began.
+	start, now unit.Time
 	// members and logs are the state before the next step.
 	members map[raft.ID]raftsim.MemberView
 	logs    map[raft.ID][]raft.Entry
@@ -42,14 +45,21 @@ type narrator struct {
 	candidates []raft.ID
 }
 
-func newNarrator(w *raftsim.World) *narrator {
-	n := &narrator{members: map[raft.ID]raftsim.MemberView{}, logs: map[raft.ID][]raft.Entry{}}
+func newNarrator(p *position) *narrator {
+	w := p.world
+	n := &narrator{
+		topics: p.topics, start: w.Now(), now: w.Now(),
+		members: map[raft.ID]raftsim.MemberView{}, logs: map[raft.ID][]raft.Entry{},
+	}
 	for _, id := range w.MemberIDs() {
 		n.members[id] = w.Member(id)
 		n.logs[id] = state.Log(w, id)
 	}
 	return n
 }
+
+// shows reports whether the lesson shows a topic.
+func (n *narrator) shows(topic view.Topic) bool { return slices.Contains(n.topics, topic) }
 
 // say adds a sentence. headline may be "".
 func (n *narrator) say(headline, format string, args ...any) {
@@ -94,16 +104,14 @@ func (n *narrator) observe(w *raftsim.World) {
 		before := n.members[id]
 		after := w.Member(id)
 		log := state.Log(w, id)
-		if before.Up && after.Up {
+		if before.Up && after.Up && n.shows(view.Terms) {
 			n.describeRole(&before, &after)
 			n.describeLog(&before, &after, n.logs[id], log)
+			n.describeProgress(&before, &after)
+			n.describeCommit(&before, &after, log)
 		}
 		n.members[id] = after
 		n.logs[id] = log
-	}
-
-	if v := w.Violation(); v != nil {
-		n.say("A guarantee is violated", "**%s** is violated: %s.", v.Property, v.Detail)
 	}
 }
 
@@ -114,7 +122,7 @@ func (n *narrator) finish(w *raftsim.World) []remark {
 		n.say("Nothing changed", "Time passed without an election or a change to any log.")
 	}
 
-	facts := standingFacts(w)
+	facts := n.standingFacts(w)
 	for i, fact := range facts {
 		// An election that was lost in an earlier turn is no news.
 		if len(fact.subjects) > 0 && !slices.Contains(n.candidates, fact.subjects[0]) {
@@ -138,8 +146,19 @@ func (n *narrator) describeEvent(w *raftsim.World, e *trace.Event) {
 		}
 	case trace.ActionDone:
 		n.describeAction(w, e)
+	case trace.MessageDropped:
+		n.recordFlight(w, e)
 	case trace.MessageDelivered:
-		n.describeDelivery(w, e)
+		n.recordFlight(w, e)
+		if n.shows(view.Terms) {
+			n.describeVote(w, e)
+		}
+	case trace.MessageSent:
+		if n.shows(view.Terms) {
+			n.describeRejection(e)
+		}
+	case trace.PropertyViolated:
+		n.say("A guarantee is violated", "**%s** is violated: %s.", w.Violation().Property, w.Violation().Detail)
 	case trace.OpInvoked:
 		n.say("", "%s sent `%v` to %s.", e.Client, e.Request, raft.Name(e.Member))
 	case trace.OpCompleted, trace.OpRefused, trace.OpUnknown:
@@ -171,39 +190,50 @@ func (n *narrator) describeAction(w *raftsim.World, e *trace.Event) {
 	case action.LoseSync:
 		n.say("A disk will lie",
 			"The disk of %v will report its next fsync as done without storing anything.", a.Member)
-	case action.Timeout, action.Crash, action.Restart, action.Each: // their consequences are described
+	case action.MessageFault:
+		verb := map[action.DeliveryFault]string{
+			action.Drop: "dropped", action.Delay: "held", action.Deliver: "delivered",
+		}
+		n.say("", "You %s a message from %s to %s.", verb[a.Fault], raft.Name(a.Message.From), raft.Name(a.Message.To))
+	case action.Timeout, action.Crash, action.Restart, action.Each, action.When: // their consequences are described
 	default:
 		n.say("", "You ran `%v`.", a)
 	}
 }
 
-// describeDelivery describes how the receiver of a message has refused it, if it has.
-func (n *narrator) describeDelivery(w *raftsim.World, e *trace.Event) {
+// describeVote describes what the receiver of a message has decided, if it is a vote request.
+func (n *narrator) describeVote(w *raftsim.World, e *trace.Event) {
+	m, ok := e.Message.(*raft.RequestVote)
+	if !ok {
+		return
+	}
+
 	sender := raft.Name(e.Member)
-	before := n.members[e.Peer]
 	after := w.Member(e.Peer)
-	switch m := e.Message.(type) {
-	case *raft.RequestVote:
-		switch {
-		case after.Term == m.Term && after.Vote == e.Member:
-			n.sayOf(e.Peer, "", "voted for %s in term %d.", sender, m.Term)
-		case after.Term > m.Term:
-			n.sayOf(e.Peer, "", "refused to vote for %s, whose term %d is out of date.", sender, m.Term)
-		case after.Term < m.Term:
-			n.sayOf(e.Peer, "", "ignored the vote request of %s, having just heard from a leader.", sender)
-		case after.Vote != 0:
-			n.sayOf(e.Peer, "", "refused other candidates, having already voted in term %d.", m.Term)
-		case !raft.UpToDate(m.Last, after.Last):
-			n.sayOf(e.Peer, "refused to vote", "refused to vote for %s, whose log is less up to date: %s, against %s.",
-				sender, formatLogEnd(m.Last), formatLogEnd(after.Last))
-		}
-	case *raft.AppendEntries:
-		entry, ok := w.Entry(e.Peer, m.Prev.Index)
-		lacksPrev := m.Prev.Index > before.Last.Index || ok && entry.Term != m.Prev.Term
-		if m.Term >= before.Term && lacksPrev {
-			n.sayOf(e.Peer, "", "rejected AppendEntries from %s, having no entry of term %d at index %d.",
-				sender, m.Prev.Term, m.Prev.Index)
-		}
+	switch {
+	case after.Term == m.Term && after.Vote == e.Member:
+		n.sayOf(e.Peer, "", "voted for %s in term %d.", sender, m.Term)
+	case after.Term > m.Term:
+		n.sayOf(e.Peer, "", "refused to vote for %s, whose term %d is out of date.", sender, m.Term)
+	case after.Term < m.Term:
+		n.sayOf(e.Peer, "", "ignored the vote request of %s, having just heard from a leader.", sender)
+	case after.Vote != 0:
+		n.sayOf(e.Peer, "", "refused other candidates, having already voted in term %d.", m.Term)
+	case !raft.UpToDate(m.Last, after.Last):
+		n.sayOf(e.Peer, "refused to vote", "refused to vote for %s, whose log is less up to date: %s, against %s.",
+			sender, formatLogEnd(m.Last), formatLogEnd(after.Last))
+	}
+}
+
+// describeRejection describes a reply that a follower has sent, if it is a rejection.
+func (n *narrator) describeRejection(e *trace.Event) {
+	switch m, ok := e.Message.(*raft.AppendEntriesReply); {
+	case !ok || m.Success:
+	case m.Conflict.Index == 0: // the logs were not compared
+		n.sayOf(e.Member, "", "rejected an AppendEntries that %s sent in an earlier term.", raft.Name(e.Peer))
+	default:
+		n.sayOf(e.Member, "", "rejected AppendEntries from %s, having no matching entry at index %d.",
+			raft.Name(e.Peer), m.Prev)
 	}
 }
 
@@ -231,6 +261,8 @@ func explainRefusal(w *raftsim.World, id raft.ID, err error) string {
 	switch m := w.Member(id); {
 	case !m.Up:
 		return raft.Name(id) + " is down"
+	case m.Role != raft.Leader && m.Leader != 0:
+		return raft.Name(id) + " is not the leader, and names " + raft.Name(m.Leader)
 	case m.Role != raft.Leader:
 		return raft.Name(id) + " is not the leader"
 	}
@@ -259,7 +291,7 @@ func (n *narrator) describeRole(before, after *raftsim.MemberView) {
 	}
 }
 
-// describeLog describes how the log and the commit index of a running member have changed.
+// describeLog describes how the log of a running member has changed.
 func (n *narrator) describeLog(before, after *raftsim.MemberView, old, log []raft.Entry) {
 	id := after.ID
 	missingFrom := func(list []raft.Entry) func(raft.Entry) bool {
@@ -278,19 +310,49 @@ func (n *narrator) describeLog(before, after *raftsim.MemberView, old, log []raf
 	}
 
 	switch {
+	case !n.shows(view.Log):
 	case len(added) > 0 && after.Role == raft.Leader:
 		n.sayOf(id, "", "appended %s.", formatEntries(added))
 	case len(added) > 0:
 		n.sayOf(id, "", "received %s.", formatEntries(added))
 	}
+}
 
-	if after.Role == raft.Leader && after.Commit > before.Commit {
-		committed := filter(log, func(e raft.Entry) bool { return e.Index > before.Commit && e.Index <= after.Commit })
-		// A committed configuration has a sentence of its own, and a joint quorum is not a single count.
-		if len(committed) > 0 && committed[len(committed)-1].Kind != raft.ConfigChange && !after.Members.Joint() {
-			n.sayOf(id, "", "**committed** %s, with acknowledgements from %s.",
-				formatEntries(committed), formatShare(acknowledgers(after, after.Commit), after))
+// describeProgress describes what a leader has learned about its followers' logs.
+func (n *narrator) describeProgress(before, after *raftsim.MemberView) {
+	if !n.shows(view.Progress) || len(before.Followers) != len(after.Followers) {
+		return
+	}
+	for i, f := range after.Followers {
+		switch old := before.Followers[i]; {
+		case f.Match > old.Match:
+			n.sayOf(after.ID, "", "raised matchIndex for %s to %d.", raft.Name(f.ID), f.Match)
+		case f.Next < old.Next:
+			n.sayOf(after.ID, "", "lowered nextIndex for %s from %d to %d, and retried.",
+				raft.Name(f.ID), old.Next, f.Next)
 		}
+	}
+}
+
+// describeCommit describes the entries that a running member has committed and applied.
+func (n *narrator) describeCommit(before, after *raftsim.MemberView, log []raft.Entry) {
+	id := after.ID
+	between := func(from, to raft.Index) []raft.Entry {
+		return filter(log, func(e raft.Entry) bool { return e.Index > from && e.Index <= to })
+	}
+
+	switch committed := between(before.Commit, after.Commit); {
+	case len(committed) == 0 || !n.shows(view.CommitIndex):
+	case after.Role != raft.Leader:
+		n.sayOf(id, "", "learned from leaderCommit that the log is committed up to index %d.", after.Commit)
+	// A committed configuration has a sentence of its own, and a joint quorum is not a single count.
+	case committed[len(committed)-1].Kind != raft.ConfigChange && !after.Members.Joint():
+		n.sayOf(id, "", "**committed** %s, with acknowledgements from %s.",
+			formatEntries(committed), formatShare(acknowledgers(after, after.Commit), after))
+	}
+
+	if applied := between(before.Applied, after.Applied); len(applied) > 0 && n.shows(view.LastApplied) {
+		n.sayOf(id, "", "applied %s.", formatEntries(applied))
 	}
 }
 
@@ -304,11 +366,11 @@ func acknowledgers(leader *raftsim.MemberView, index raft.Index) []raft.ID {
 }
 
 // standingFacts describes what is unresolved in w: outdated leaders, stalled elections and uncommitted entries.
-func standingFacts(w *raftsim.World) []remark {
-	if w.Violation() != nil {
+func (n *narrator) standingFacts(w *raftsim.World) []remark {
+	if w.HasEnded() || !n.shows(view.Terms) {
 		return nil
 	}
-	n := &narrator{now: w.Now()}
+	n = &narrator{topics: n.topics, now: w.Now()}
 	for _, id := range w.MemberIDs() {
 		m := w.Member(id)
 		if !m.Up {
@@ -320,7 +382,7 @@ func standingFacts(w *raftsim.World) []remark {
 		case m.Role == raft.Candidate:
 			n.sayOf(id, "did not win", "got only %d of the %d votes needed in term %d.",
 				len(m.Granted), quorum, m.Term)
-		case m.Role == raft.Leader && id != w.Leader():
+		case m.Role == raft.Leader && m.Term < w.Member(w.Leader()).Term:
 			n.sayOf(id, "", "still acts as the leader of term %d, because it has not heard of term %d.",
 				m.Term, w.Member(w.Leader()).Term)
 		}
@@ -329,7 +391,9 @@ func standingFacts(w *raftsim.World) []remark {
 			n.say("", "The disk of %s lacks data that it has reported as synced.", raft.Name(id))
 		}
 
-		if last, ok := w.Entry(id, m.Last.Index); ok && m.Role == raft.Leader && last.Index > m.Commit {
+		// After a violation, "committed" no longer means the same to all members.
+		last, ok := w.Entry(id, m.Last.Index)
+		if ok && m.Role == raft.Leader && last.Index > m.Commit && n.shows(view.CommitIndex) && w.Violation() == nil {
 			entry := formatEntries([]raft.Entry{last})
 			have := acknowledgers(&m, last.Index)
 			// The newest leader has every committed entry, but a restart or an election can leave it unaware of that.
@@ -346,7 +410,8 @@ func standingFacts(w *raftsim.World) []remark {
 		}
 	}
 
-	if w.HasLostWrite() {
+	// A leader that has been deposed without knowing it may lack anything.
+	if w.HasLostWrite() && int(w.Member(w.Leader()).Term) == state.HighestTerm(w) {
 		n.say("An acknowledged write is lost", "The leader lacks a write that was acknowledged to a client.")
 	} else if w.Leader() == 0 {
 		n.say("", "The cluster has no leader.")

@@ -30,7 +30,7 @@ func (p *position) isFree() bool { return !p.isDone() && len(p.goals[p.goal].Off
 
 // offers returns the moves that would have an effect now.
 func (p *position) offers() (list []offer) {
-	if p.isDone() || p.world.Violation() != nil {
+	if p.isDone() || p.world.HasEnded() {
 		return nil
 	}
 
@@ -53,7 +53,7 @@ func (p *position) offers() (list []offer) {
 
 	// Waiting is offered only if it changes something.
 	wait := offer{Offer: view.Offer{Text: "Wait", Move: Wait}}
-	later := p.after(&wait, nil)
+	later := p.after(&wait)
 	if later.goal != p.goal || summarize(later.world, false) != now {
 		list = append(list, wait)
 	}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/castaway-kv/castaway/internal/teach/view"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -33,22 +35,30 @@ type Run struct {
 	Move     string
 
 	position
+	// begin is the position at the start of the turn, with the move scheduled.
+	begin position
 	// scenario is the lesson with the actions of all moves.
 	scenario *scenario.Scenario
 	// label is the text of the button for Move.
 	label   string
 	moves   int
 	remarks []remark
-	// offers and deadEnd are those of view.Lesson once the turn has ended.
-	offers  []offer
-	deadEnd string
+	flights []flight
+	// offers are those of view.Lesson once the turn has ended.
+	offers []offer
 }
 
 // position is the state from which the next move is made.
 type position struct {
 	lesson *scenario.Scenario
+	topics []view.Topic
 	goals  []scenario.Goal
 	world  *raftsim.World
+	// exploring is set if the learner has left the way to the goals. Then goals has one element, which is never
+	// reached and offers all moves of the lesson.
+	exploring bool
+	// deadEnd is that of view.Lesson.
+	deadEnd string
 	// goal is the index of the first goal that is not reached, or len(goals).
 	goal int
 	// spent has a bit for each offer of that goal whose write the cluster has accepted. Such an offer is withdrawn.
@@ -58,11 +68,19 @@ type position struct {
 }
 
 // Start returns the run before the first move, at the time of the lesson's question. It returns an error if the
-// scenario has no goals.
-func Start(lesson *scenario.Scenario) (*Run, error) {
+// scenario has no goals, or a change is invalid.
+func Start(lesson *scenario.Scenario, setup view.Setup) (*Run, error) {
 	if len(lesson.Goals()) == 0 {
 		return nil, errors.New("the scenario is not a lesson: add a line that begins with goal")
 	}
+	if setup.Explore {
+		setup.Changes = append(slices.Clip(setup.Changes), "continue-after-violation")
+	}
+	lesson, err := applyChanges(lesson, setup.Changes)
+	if err != nil {
+		return nil, err
+	}
+
 	w, err := raftsim.New(lesson.Config())
 	if err != nil {
 		return nil, err
@@ -75,34 +93,70 @@ func Start(lesson *scenario.Scenario) (*Run, error) {
 	}
 	runTurn(w, start, nil)
 
-	p := position{lesson: lesson, goals: lesson.Goals(), world: w, solvable: map[string]bool{}}
+	p := position{lesson: lesson, topics: setup.Topics, goals: lesson.Goals(), world: w, solvable: map[string]bool{}}
+	if setup.Explore {
+		p.explore()
+	}
 	p.updateGoal()
-	return &Run{position: p, scenario: lesson, remarks: standingFacts(w), offers: p.offers()}, nil
+	return &Run{
+		position: p, begin: p, scenario: lesson, remarks: newNarrator(&p).standingFacts(w), offers: p.offers(),
+	}, nil
 }
 
-// Play returns the run after one more move. It returns an error if the move is not on offer.
-func (r *Run) Play(move string) (*Run, error) {
-	i := slices.IndexFunc(r.offers, func(o offer) bool { return o.Move == move })
-	if i < 0 {
-		return nil, fmt.Errorf("the move %.40q is not on offer", move)
+// explore sets the goals aside, and offers the moves of all of them.
+func (p *position) explore() {
+	if p.exploring {
+		return
 	}
 
-	o := &r.offers[i]
+	var all scenario.Goal
+	for _, g := range p.goals {
+		for _, o := range g.Offers {
+			if !slices.ContainsFunc(all.Offers, func(x scenario.Offer) bool { return x.ActionText == o.ActionText }) {
+				all.Offers = append(all.Offers, o)
+			}
+		}
+	}
+	p.goals = []scenario.Goal{all}
+	p.goal, p.spent = 0, 0
+	p.exploring = true
+	p.deadEnd = ""
+}
+
+// Play returns the run after one more move, or an error if that is invalid. A move is one of these:
+//   - Wait, or an action on offer.
+//   - Any other action, after which the learner explores, as with view.Setup.Explore.
+//   - "at TIME hold ID", "at TIME deliver ID" or "at TIME drop ID", which ends the last turn early, at a time when
+//     the message with that ID is in flight.
+func (r *Run) Play(move string) (*Run, error) {
+	from, o, err := r.prepare(move)
+	switch {
+	case err != nil:
+		return nil, err
+	case r.moves >= maxMoves || from.world.HasEnded():
+		return nil, errors.New("this run has ended: undo a move, or start over")
+	}
+
 	next := &Run{Previous: r, Move: move, scenario: r.scenario, label: o.Text, moves: r.moves + 1}
 	if o.action != nil {
-		var err error
-		// As in position.after, the action happens a nanosecond after the end of the previous turn.
-		if next.scenario, err = r.scenario.WithAction(r.world.Now()+1, move); err != nil {
+		// As in position.with, the action happens a nanosecond after the end of the previous turn.
+		if next.scenario, err = r.scenario.WithAction(from.world.Now()+1, o.Move); err != nil {
 			return nil, err
 		}
 	}
 
-	n := newNarrator(r.world)
-	next.position = r.after(o, n)
+	// If the last turn was cut short, its messages stay in the figure.
+	n := newNarrator(&from)
+	if from.world.Now() < r.End() {
+		n.flights = filter(r.flights, func(f flight) bool { return f.ended <= n.start })
+	}
+	next.begin = from.with(&o)
+	next.position = next.begin.finish(&o, n)
+	next.begin.spent |= next.spent
 	next.remarks = n.finish(next.world)
+	next.flights = n.flights
 
 	// The learner may play on in a dead end, to see why it is one.
-	next.deadEnd = r.deadEnd
 	if next.deadEnd == "" {
 		next.deadEnd = next.explainDeadEnd()
 	}
@@ -112,14 +166,63 @@ func (r *Run) Play(move string) (*Run, error) {
 	return next, nil
 }
 
-// after returns the position that the move o leads to. n, unless it is nil, observes the turn.
-func (p position) after(o *offer, n *narrator) position {
+// prepare parses a move, and returns it with the position from which it is made.
+func (r *Run) prepare(move string) (from position, o offer, err error) {
+	from = r.position
+	if i := slices.IndexFunc(r.offers, func(o offer) bool { return o.Move == move }); i >= 0 {
+		return from, r.offers[i], nil
+	}
+
+	o.Text, o.Move = move, move
+	if at, rest, ok := cutTime(move); ok {
+		from, o.Move, err = r.interrupt(at, rest)
+		o.Text = o.Move
+	} else {
+		from.explore()
+	}
+	if err == nil && move != Wait {
+		o.action, err = scenario.ParseAction(o.Move, len(r.world.MemberIDs()))
+	}
+	return from, o, err
+}
+
+// interrupt returns the position at a time of the turn, and the action for a move there, such as "drop 17".
+func (r *Run) interrupt(at unit.Time, move string) (p position, actionText string, err error) {
+	p = r.begin
+	if at >= r.End() {
+		p = r.position
+	}
+	p.world = p.world.Clone()
+	p.world.RunUntil(min(at, r.End()))
+	p.updateGoal()
+
+	verb, number, _ := strings.Cut(move, " ")
+	id, _ := strconv.ParseUint(number, 10, 64)
+	name, ok := p.world.MessageName(id)
+	if !ok || p.world.Now() != at {
+		return p, "", fmt.Errorf("no message %.20q is in flight at %v", number, at)
+	}
+	if verb == "hold" {
+		return p, fmt.Sprintf("delay %v by %v", name, holdTime), nil
+	}
+	return p, verb + " " + name.String(), nil
+}
+
+// with returns a copy of p in which the move o is about to happen.
+func (p position) with(o *offer) position {
+	p.world = p.world.Clone()
+	if o.action != nil {
+		// An offer is a valid action, and Play has checked any other.
+		_ = p.world.Schedule(action.Scheduled{At: p.world.Now() + 1, Action: o.action})
+	}
+	return p
+}
+
+// finish returns the position at the end of the turn that the move o has begun. n, unless it is nil, observes the turn.
+func (p position) finish(o *offer, n *narrator) position {
 	p.world = p.world.Clone()
 	w := p.world
 	ops := w.NumOps()
-	if o.action != nil {
-		_ = w.Schedule(action.Scheduled{At: w.Now() + 1, Action: o.action}) // an offer is a valid action
-	}
 
 	runTurn(w, w.Now()+turnLength, n)
 	// A write is offered only until the cluster has accepted it.
@@ -130,9 +233,13 @@ func (p position) after(o *offer, n *narrator) position {
 	return p
 }
 
+// after returns the position that the move o leads to.
+func (p position) after(o *offer) position { return p.with(o).finish(o, nil) }
+
 // runTurn simulates until end, and a little further if messages are in flight then. n may be nil.
 func runTurn(w *raftsim.World, end unit.Time, n *narrator) {
-	for limit := end + maxOvertime; w.Violation() == nil; end += unit.Millisecond {
+	isMoving := func(m raftsim.MessageView) bool { return !isHeld(m) }
+	for limit := end + maxOvertime; !w.HasEnded(); end += unit.Millisecond {
 		for next, ok := w.NextStepTime(); ok && next <= end; next, ok = w.NextStepTime() {
 			w.Step()
 			if n != nil {
@@ -140,7 +247,7 @@ func runTurn(w *raftsim.World, end unit.Time, n *narrator) {
 			}
 		}
 		w.RunUntil(end) // only the clock is left to advance
-		if end >= limit || len(w.InFlight()) == 0 {
+		if end >= limit || !slices.ContainsFunc(w.InFlight(), isMoving) {
 			return
 		}
 	}
@@ -148,8 +255,9 @@ func runTurn(w *raftsim.World, end unit.Time, n *narrator) {
 
 func (p *position) updateGoal() {
 	results := p.lesson.GoalsAt(p.world)
-	for p.goal < len(results) && results[p.goal].Reached {
+	for !p.exploring && p.goal < len(results) && results[p.goal].Reached {
 		p.goal++
+		p.deadEnd = ""
 		p.spent = 0
 	}
 }
@@ -163,12 +271,11 @@ func (r *Run) explainDeadEnd() string {
 		return ""
 	case r.moves >= maxMoves:
 		return fmt.Sprintf("A run has at most %d moves.", maxMoves)
-	case r.world.Violation() != nil:
-		goal := &r.goals[r.goal]
-		return withFirstHint(goal, fmt.Sprintf("You have found a violation of **%s**. It ends the simulation before "+
-			"the goal “%s”", r.world.Violation().Property, goal.Text))
+	case r.world.HasEnded():
+		return withFirstHint(&r.goals[r.goal],
+			fmt.Sprintf("You have found a violation of **%s**, which ends the run.", r.world.Violation().Property))
 	// The learner may make any move, so a search would not end.
-	case r.isFree():
+	case r.isFree() || r.exploring:
 		return ""
 	}
 
@@ -190,6 +297,12 @@ func withFirstHint(goal *scenario.Goal, text string) string {
 
 // Scenario returns the lesson with the actions of all moves. It replays the run.
 func (r *Run) Scenario() *scenario.Scenario { return r.scenario }
+
+// Task returns the lesson with the changes of its setup, before any move.
+func (r *Run) Task() *scenario.Scenario { return r.lesson }
+
+// Begin returns the simulated time at which the last move was made.
+func (r *Run) Begin() unit.Time { return r.begin.world.Now() }
 
 // Goals returns the goals as they stand at the end of the turn.
 func (r *Run) Goals() []scenario.GoalResult { return r.lesson.GoalsAt(r.world) }
@@ -223,12 +336,14 @@ func (r *Run) View(w *raftsim.World) (*view.Lesson, *view.Playback) {
 		}
 	}
 
-	playback := &view.Playback{Start: int64(r.End()), Requests: requests(w), Free: r.isFree()}
-	if r.Previous != nil {
-		playback.Start = int64(r.Previous.End())
-		playback.Stops = pace(r.Previous.End(), r.End(), r.remarks)
+	return l, &view.Playback{
+		Start:    int64(r.Begin()),
+		Stops:    pace(r.Begin(), r.End(), r.remarks, r.flights),
+		Requests: requests(w),
+		Messages: messagesAt(w, r.flights),
+		Stores:   formatStores(w),
+		Free:     r.isFree(),
 	}
-	return l, playback
 }
 
 // Goals returns a view with only the goals of a scenario, as far as w has reached them. w must track them.

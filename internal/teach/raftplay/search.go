@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/internal/raftsim/state"
+	"github.com/castaway-kv/castaway/internal/teach/view"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -52,7 +53,7 @@ func (p position) search(solvable map[string]bool) searchResult {
 		from := queues[level][0]
 		queues[level] = queues[level][1:]
 		for _, o := range from.offers() {
-			after := from.after(&o, nil)
+			after := from.after(&o)
 			key := after.key()
 			if seen[key] {
 				continue
@@ -136,7 +137,7 @@ func summarize(w *raftsim.World, byRank bool) string {
 // Solve plays a lesson with the moves that a bounded search finds, and returns the run. If the lesson can't be
 // completed, or not within the bound, the run reaches fewer goals.
 func Solve(lesson *scenario.Scenario) (*Run, error) {
-	r, err := Start(lesson)
+	r, err := Start(lesson, view.Setup{})
 	// A search ends at the next goal with free moves, so several may be needed.
 	for err == nil && !r.isDone() && r.deadEnd == "" {
 		moves := r.search(map[string]bool{}).best.moves

@@ -30,9 +30,9 @@ func sentences(text string) []string {
 
 // lessonClaims has the claims that are particular to each lesson.
 var lessonClaims = map[string]func(claims, *fact){
-	"14-revisions": claims.revisions, "15-cas-counter": claims.counter, "16-aba": claims.aba,
-	"17-unknown-outcome": claims.unknownOutcome, "18-leases": claims.leases, "19-leader-recipe": claims.leader,
-	"20-lock": claims.lock, "21-watch": claims.watch,
+	"19-revisions": claims.revisions, "20-cas-counter": claims.counter, "21-aba": claims.aba,
+	"22-unknown-outcome": claims.unknownOutcome, "23-leases": claims.leases, "24-leader-recipe": claims.leader,
+	"25-lock": claims.lock, "26-watch": claims.watch,
 }
 
 func trueClaims(lesson string, last choice, before, after *model, facts []*fact) claims {

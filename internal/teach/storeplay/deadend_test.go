@@ -56,7 +56,7 @@ func identity(r *Run) string {
 
 // exhaust rejects a dead end that is declared too early, however long the way to the goals is.
 func TestExhaust(t *testing.T) {
-	source, err := os.ReadFile("../lessons/en/18-leases.task")
+	source, err := os.ReadFile("../lessons/en/23-leases.task")
 	if err != nil {
 		t.Fatal(err)
 	}

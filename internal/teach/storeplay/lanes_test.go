@@ -11,8 +11,8 @@ import (
 
 // wantInLanes lists the lessons whose lanes are checked, with the kinds of marks that some order must lead to.
 var wantInLanes = map[string][]string{
-	"18-leases": {"lease", "expired lease"},
-	"20-lock":   {"lease", "expired lease", "pause", "refused write"},
+	"23-leases": {"lease", "expired lease"},
+	"25-lock":   {"lease", "expired lease", "pause", "refused write"},
 }
 
 // mark is something that the lanes show about a client. Times are in seconds.

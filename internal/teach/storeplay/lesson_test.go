@@ -106,7 +106,7 @@ func TestDeadEndsThatNeedNoDeclaration(t *testing.T) {
 
 // The demonstration for the lecturer: the delayed payment arrives after its retry, so both of its compares are false.
 func TestRequestIDStopsALatePayment(t *testing.T) {
-	source, _ := os.ReadFile("../lessons/en/17-unknown-outcome.task")
+	source, _ := os.ReadFile("../lessons/en/22-unknown-outcome.task")
 	lesson, err := Parse(string(source))
 	if err != nil {
 		t.Fatal(err)

@@ -286,3 +286,28 @@ func TestPlayToTheEnd(t *testing.T) {
 		}
 	})
 }
+
+// The moves that a section shows reach its goal, and not the next one.
+func TestShow(t *testing.T) {
+	forEachLesson(t, func(t *testing.T, name, source string, _ *Lesson) {
+		text, _ := os.ReadFile("../lessons/en/" + name + ".md")
+		page, err := markdown.ParseLesson(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		var moves []string
+		for i, section := range page.Goals {
+			moves = append(moves, section.Moves...)
+			for n := len(moves) - len(section.Moves); n <= len(moves); n++ {
+				v, err := Play(source, moves[:n])
+				if err != nil {
+					t.Fatal(err)
+				}
+				if reached := v.Lesson.Goals[i].Reached; reached != (n == len(moves)) || v.Lesson.DeadEnd != "" {
+					t.Errorf("%q: after %d of %d moves, its goal is reached: %v", section.Title, n, len(moves), reached)
+				}
+			}
+		}
+	})
+}

@@ -60,7 +60,7 @@ func playOnStore(t *testing.T, lesson *lessons.Lesson, moves []string) *view.Les
 }
 
 func playOnCluster(t *testing.T, lesson *lessons.Lesson, moves []string) *view.Lesson {
-	run, err := raftplay.Start(lesson.Scenario)
+	run, err := raftplay.Start(lesson.Scenario, view.Setup{})
 	for i := 0; i < len(moves) && err == nil; i++ {
 		run, err = run.Play(moves[i])
 	}

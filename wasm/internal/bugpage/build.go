@@ -55,10 +55,10 @@ func buildRun(text *markdown.Replay, scenarioText string, spec figureSpec) (Run,
 	}
 
 	// Run on to the first violation, at which the lab would stop.
-	for r.violation == nil && r.step(r.length) {
+	for r.world.Violation() == nil && r.step(r.length) {
 	}
-	if r.violation != nil {
-		run.EndsAt = int64(r.violation.Time)
+	if v := r.world.Violation(); v != nil {
+		run.EndsAt = int64(v.Time)
 	}
 	run.Link, err = linkTo(scenarioText)
 	return run, err

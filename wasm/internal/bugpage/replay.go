@@ -1,7 +1,6 @@
 package bugpage
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -24,8 +23,6 @@ type replay struct {
 	length unit.Time
 	spec   figureSpec
 	events []trace.Event
-	// violation is the first one.
-	violation *trace.Violation
 	// writes lists the revisions so far.
 	writes []write
 	// focusTerm is the term of the entry whose copies a page counts: the first one that a step has counted.
@@ -49,7 +46,9 @@ func newReplay(text string, spec figureSpec) (*replay, error) {
 	if err != nil {
 		return nil, err
 	}
-	w, err := raftsim.New(s.Config())
+	config := s.Config()
+	config.ContinueAfterViolation = true // the page shows what follows from it
+	w, err := raftsim.New(config)
 	return &replay{
 		world: w, length: s.Length(), spec: spec,
 		lastLogs: map[int][]protocol.Entry{}, roles: map[raft.ID][]figure.Bar{},
@@ -70,9 +69,6 @@ func (r *replay) step(limit unit.Time) bool {
 	revision := w.CommittedStore().Revision()
 	w.Step()
 	r.events = append(r.events, w.Events()...)
-	r.violation = cmp.Or(r.violation, w.Violation())
-	// The simulator would stop at a violation, but the page shows what follows from it.
-	w.IgnoreViolation()
 
 	r.recordWrites(revision)
 	for _, m := range view.Members(w) {

@@ -81,15 +81,14 @@ func runPastViolations(t *testing.T, text string, until int64) *raftsim.World {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w, err := raftsim.New(s.Config())
+	config := s.Config()
+	config.ContinueAfterViolation = true
+	w, err := raftsim.New(config)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	for next, ok := w.NextStepTime(); ok && next <= unit.Time(until); next, ok = w.NextStepTime() {
-		w.Step()
-		w.IgnoreViolation()
-	}
+	w.RunUntil(unit.Time(until))
 	return w
 }
 

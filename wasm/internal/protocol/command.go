@@ -1,5 +1,7 @@
 package protocol
 
+import "github.com/castaway-kv/castaway/internal/teach/view"
+
 // Command is a request from the playground's UI to its WebAssembly engine. Kind determines which other fields apply.
 type Command struct {
 	Kind CommandKind `json:"kind"`
@@ -7,7 +9,7 @@ type Command struct {
 	//   - CmdOpen, CmdEdit, CmdCheckText: a scenario.
 	//   - CmdOpenLink: a share link.
 	//   - CmdAct: an action, such as "crash S2".
-	//   - CmdOpenLesson: a scenario with goals. CmdMove: one of the moves that the lesson offers.
+	//   - CmdOpenLesson: a scenario with goals. CmdMove: a move, as in raftplay.Run.Play.
 	//   - CmdComplete: a partly typed etcdctl command.
 	//   - CmdInjectBug: the name of a bug.
 	//   - CmdRestore: a serialized session, from Frame.Saved.
@@ -31,6 +33,8 @@ type Command struct {
 	StopAtActivity bool `json:"stopAtActivity,omitempty"`
 	// Mark is the kind of event that CmdFind jumps to, such as an election or a fault.
 	Mark MarkKind `json:"mark,omitempty"`
+	// Setup says how CmdOpenLesson plays its lesson.
+	Setup view.Setup `json:"setup,omitzero"`
 	// View holds the new display options for CmdSetView. They apply to all later frames.
 	View *ViewOptions `json:"view,omitempty"`
 	// Branch is the ID of the timeline branch that CmdSwitchBranch, CmdDropBranch or CmdCompare acts on.
@@ -111,7 +115,7 @@ const (
 	// CmdShare encodes the current run as a shareable link, and returns it in Frame.Link.
 	CmdShare CommandKind = "share"
 	// CmdGrade is like CmdShare, and also checks the run as castaway grade would check that link. Command.Text is the
-	// task, as a link or a scenario, or "" for the run itself. The result is in Frame.Grade.
+	// task, as a link or a scenario, or "" for the open lesson or the run itself. The result is in Frame.Grade.
 	CmdGrade CommandKind = "grade"
 	// CmdExport returns the clients' operations so far in Frame.History, as JSON lines that `castaway check` reads.
 	CmdExport CommandKind = "export"

@@ -14,12 +14,10 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// taskView returns the goals of sc for the lab. A goal may need a certain client, key and value, which a lesson's
-// buttons supply. The lab has no such buttons, so it shows what exactly is required, and a last hint lists the offers.
+// taskView returns the goals of sc for the lab. The lab has no buttons for the offers, so a last hint lists them.
 func taskView(sc *scenario.Scenario, w *raftsim.World) *view.Lesson {
 	l := raftplay.Goals(sc, w)
 	for i, g := range sc.Goals() {
-		l.Goals[i].Steps = g.Steps()
 		var actions []string
 		for _, o := range g.Offers {
 			actions = append(actions, o.ActionText)
@@ -36,6 +34,9 @@ func taskView(sc *scenario.Scenario, w *raftsim.World) *view.Lesson {
 func (s *Session) grade(taskText string) (err error) {
 	run := s.submission()
 	task := run
+	if s.lesson != nil {
+		task = s.lesson.Task()
+	}
 	// A scenario begins with "castaway". Any other text is a link, and without one, the run is its own task.
 	if strings.HasPrefix(taskText, "castaway") {
 		task, err = scenario.Parse(taskText)

@@ -9,13 +9,13 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// openLesson starts the lesson whose scenario is text.
-func (s *Session) openLesson(text string) error {
-	parsed, err := scenario.Parse(text)
+// openLesson starts the lesson whose scenario is c.Text.
+func (s *Session) openLesson(c *protocol.Command) error {
+	parsed, err := scenario.Parse(c.Text)
 	if err != nil {
 		return err
 	}
-	run, err := raftplay.Start(parsed)
+	run, err := raftplay.Start(parsed, c.Setup)
 	if err != nil {
 		return err
 	}
@@ -33,7 +33,7 @@ func (s *Session) playLesson(c *protocol.Command) error {
 			return err
 		}
 		// The move happens a nanosecond after the end of the previous turn.
-		return s.showLesson(run, s.lesson.End()+1)
+		return s.showLesson(run, run.Begin()+1)
 	case s.lesson.Previous == nil:
 		return errors.New("there is no move to undo")
 	}

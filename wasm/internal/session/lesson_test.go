@@ -3,6 +3,7 @@ package session
 import (
 	"testing"
 
+	"github.com/castaway-kv/castaway/internal/teach/view"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -78,7 +79,9 @@ func TestLessonInTurns(t *testing.T) {
 	if f := s.Do(protocol.Command{Kind: protocol.CmdMove, Text: "wait"}); f.Problem == nil {
 		t.Error("a move without a lesson")
 	}
-	start := mustDo(t, s, protocol.Command{Kind: protocol.CmdOpenLesson, Text: twoLeaders})
+	start := mustDo(t, s, protocol.Command{
+		Kind: protocol.CmdOpenLesson, Text: twoLeaders, Setup: view.Setup{Topics: []view.Topic{view.Terms}},
+	})
 	if len(start.Lesson.Offers) != 1 || start.Lesson.Offers[0].Member != 1 || !start.Lesson.Question.Choices[0].Correct {
 		t.Fatalf("at the start: %+v", start.Lesson)
 	}

@@ -168,7 +168,7 @@ func (s *Session) dispatch(c protocol.Command) error {
 	case protocol.CmdOpenLink:
 		return s.openLink(c.Text)
 	case protocol.CmdOpenLesson:
-		return s.openLesson(c.Text)
+		return s.openLesson(&c)
 	case protocol.CmdMove, protocol.CmdUndoMove:
 		return s.playLesson(&c)
 	case protocol.CmdRestore:

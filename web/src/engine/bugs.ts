@@ -67,6 +67,11 @@ export const bugs: readonly Bug[] = [
     violates: "CommittedIsDurable",
   },
   {
+    name: "prev-term-unchecked",
+    summary: "A follower accepts entries if it has any entry at prevLogIndex, whatever its term.",
+    violates: "LogMatching",
+  },
+  {
     name: "conflict-tail-kept",
     summary: "A conflicting entry is replaced, but the entries after it are kept.",
     violates: "LogMatching",

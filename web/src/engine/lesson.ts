@@ -20,15 +20,35 @@ export interface Lesson {
   moves: number;
 }
 
-/** Playback is what the Raft track adds to Lesson: how to animate the last move, and the clients' requests. */
+/** Playback is what the Raft track adds to Lesson: how to animate the last move, and what its figure shows. */
 export interface Playback {
   /** Start is the simulated time at which the last move was made, in nanoseconds. Stops lead from there to its end. */
   start: number;
   stops: Stop[];
   /** Requests lists all requests of the lesson's clients so far, oldest first. */
   requests: Request[];
+  /** Messages are those of the turn that matter and have been sent, oldest first. */
+  messages: Message[];
+  /** Stores has the content of each member's store, such as "x = 1, y = 2", in the order of the members. */
+  stores: string[];
   /** Free is set if the current goal suggests no moves, so that every member offers the same ones. */
   free: boolean;
+}
+
+/** Setup says how to play a lesson of the Raft track. */
+export interface Setup {
+  /**
+   * Changes are statements that replace those of the scenario with the same keyword. One that begins with "at" is
+   * added, and "no TEXT" removes the statements that begin with TEXT.
+   */
+  changes: string[];
+  /**
+   * Explore frees the learner from the goals, which the changes may have put out of reach: the moves of all goals
+   * are on offer, and the run continues after a violation.
+   */
+  explore: boolean;
+  /** Topics are what the lesson shows. The narration omits the others. */
+  topics: Topic[];
 }
 
 /** Question is a multiple-choice question. If several choices are correct, the learner must select all of them. */
@@ -43,8 +63,6 @@ export interface Goal {
   reached: boolean;
   /** Hints are revealed one at a time. */
   hints: string[];
-  /** Steps is what exactly the goal requires, in the scenario language. Only the lab shows it. */
-  steps?: string;
 }
 
 /** Offer is a move that the page shows as a button. */
@@ -76,6 +94,38 @@ export interface Request {
   outcome: Outcome;
 }
 
+/** Message is a message between two members, as a labelled card. */
+export interface Message {
+  /** ID identifies the message in a move. */
+  id: number;
+  from: number;
+  to: number;
+  state: MessageState;
+  /** Title names a request, or says what a reply means. Fields are further ones, such as "leaderCommit 3". */
+  title: string;
+  fields: string[];
+  /** Reply is set if the message responds to a request, and Accepted if it grants that request. */
+  reply: boolean;
+  accepted: boolean;
+  /** Entries are those that an AppendEntries carries. */
+  entries: Entry[];
+  /** Check is nil for a reply. */
+  check?: Check;
+}
+
+/** Topic is a part of Raft's state that a lesson can show. */
+export type Topic =
+  /** Terms includes roles, elections and the messages between members. */
+  | "term"
+  | "votedFor"
+  | "log"
+  | "disk"
+  | "commitIndex"
+  /** Progress is the leader's nextIndex and matchIndex. */
+  | "nextIndex"
+  | "store"
+  | "lastApplied";
+
 /** Choice is a possible answer to a Question. */
 export interface Choice {
   text: string;
@@ -90,3 +140,33 @@ export type Outcome =
   | "stale"
   | "refused"
   | "unknown";
+
+/** MessageState says where a message is. */
+export type MessageState =
+  | "in flight"
+  | "held"
+  | "delivered"
+  | "lost";
+
+/** Entry is a log entry in a message. */
+export interface Entry {
+  index: number;
+  term: number;
+  /** Label abbreviates the entry's command, as the frame does for the entries of a log. */
+  label: string;
+  /** Committed is set if the message says so. */
+  committed: boolean;
+}
+
+/** Check is the position in the sender's log that a request names, and how the receiver's state compares with it. */
+export interface Check {
+  /** Prefix begins the paper's names for Index and Term: "prevLog", "lastLog" or "lastIncluded". */
+  prefix: string;
+  index: number;
+  term: number;
+  /** Against is the index in the receiver's log that is compared, or 0 if none is. */
+  against: number;
+  /** Comparison has the sender's value first, such as "term 3 ≠ term 2". Passes says whether Figure 2 accepts it. */
+  comparison: string;
+  passes: boolean;
+}

@@ -129,6 +129,16 @@ export const narrativeTexts: Readonly<Record<string, NarrativeText>> = {
     ],
     until: 46510000,
   },
+  "prev-term-unchecked": {
+    title: "The right index, the wrong entry",
+    violation: "A write is acknowledged, but only one member applies it.",
+    steps: [
+      { title: "S3 appends a write alone", text: "It leads term 1, but is isolated. No other member gets entry 1.", at: 65000000 },
+      { title: "S1 and S2 continue without it", text: "They commit a different entry at index 1, and S2 leads term 3.", at: 185000000 },
+      { title: "S3 keeps its own entry", text: "It accepts entry 2, applies x\u00a0=\u00a01 and replies OK. B reads at S2, and finds no x.", at: 204020000 },
+    ],
+    until: 204020000,
+  },
   "conflict-tail-kept": {
     title: "Only half of a conflict removed",
     violation: "An acknowledged write vanishes.",

@@ -50,6 +50,9 @@ export const sources: Readonly<Record<string, readonly Source[]>> = {
   "truncate-without-conflict": [
     { name: "openraft 9540c904", url: "https://github.com/databendlabs/openraft/commit/9540c904da4ae005baec01868e01016f3bc76810", same: true, note: "Openraft deleted everything after the previous index before appending; there it was a crash between the two steps that lost an entry." },
   ],
+  "prev-term-unchecked": [
+    { name: "lightraft#11", url: "https://github.com/jasonrogena/lightraft/pull/11", same: false, note: "Lightraft skipped the whole consistency check, whereas here only the term is not compared." },
+  ],
   "conflict-tail-kept": [
     { name: "mofa#1151", url: "https://github.com/mofa-org/mofa/pull/1151", same: true, note: "MoFA's gateway replaced conflicting entries in place, and kept the entries after them." },
   ],

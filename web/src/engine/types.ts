@@ -10,7 +10,7 @@ export interface Command {
    *   - CmdOpen, CmdEdit, CmdCheckText: a scenario.
    *   - CmdOpenLink: a share link.
    *   - CmdAct: an action, such as "crash S2".
-   *   - CmdOpenLesson: a scenario with goals. CmdMove: one of the moves that the lesson offers.
+   *   - CmdOpenLesson: a scenario with goals. CmdMove: a move, as in raftplay.Run.Play.
    *   - CmdComplete: a partly typed etcdctl command.
    *   - CmdInjectBug: the name of a bug.
    *   - CmdRestore: a serialized session, from Frame.Saved.
@@ -43,6 +43,8 @@ export interface Command {
   stopAtActivity?: boolean;
   /** Mark is the kind of event that CmdFind jumps to, such as an election or a fault. */
   mark?: MarkKind;
+  /** Setup says how CmdOpenLesson plays its lesson. */
+  setup?: view.Setup;
   /** View holds the new display options for CmdSetView. They apply to all later frames. */
   view?: ViewOptions;
   /** Branch is the ID of the timeline branch that CmdSwitchBranch, CmdDropBranch or CmdCompare acts on. */
@@ -299,7 +301,7 @@ export type CommandKind =
   | "share"
   /**
    * CmdGrade is like CmdShare, and also checks the run as castaway grade would check that link. Command.Text is the
-   * task, as a link or a scenario, or "" for the run itself. The result is in Frame.Grade.
+   * task, as a link or a scenario, or "" for the open lesson or the run itself. The result is in Frame.Grade.
    */
   | "grade"
   /** CmdExport returns the clients' operations so far in Frame.History, as JSON lines that `castaway check` reads. */

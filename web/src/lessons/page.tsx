@@ -1,139 +1,244 @@
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { Lesson } from "../engine/lesson";
+import type { ComponentChildren } from "preact";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { exercises, exerciseUrl } from "../exercises/catalog";
+import { EmbedButton } from "../shared/embed-button";
 import { pageUrl, terminalUrl } from "../shared/site";
-import { Goals } from "./goals";
+import { choose, ExperimentControls, Plot } from "./experiment";
+import { GoalLine } from "./goals";
 import { lessons } from "./lessons";
+import { Narration, Trouble } from "./narration";
 import { markCompleted } from "./progress";
-import { InlineText, Marked, noBreakEquations, Prose } from "./prose";
+import { InlineText, Prose } from "./prose";
 import { Prediction, PredictionResult } from "./question";
 import { Quiz } from "./quiz";
-import type { LessonRun } from "./run";
+import type { LessonRun, StartOptions } from "./run";
 import { loadLesson, saveLesson } from "./saved-lesson";
 import { useShortcuts } from "./shortcuts";
 import type { LessonText, Section } from "./text-types";
 
-/** A lesson's static text and its run, which is null during prerendering. */
 interface LessonPageProps {
   text: LessonText;
+  /** It is null during prerendering. */
   run: LessonRun | null;
+  /** Homework has no Show buttons and no experiment, and ends with a link to hand in. */
+  isHomework?: boolean;
 }
 
-/** The parts of a lesson, in order. */
-type Step = "prediction" | "goals" | "summary" | "quiz";
-
-/** A lesson: a prediction, goals to reach in the figure, a summary, and a quiz or an exercise. */
-export function LessonPage({ text, run }: LessonPageProps) {
-  const [savedGuess, setGuess] = useState(() => loadLesson(text.name).guess);
+/** A lesson: an essay beside its figure, and then a quiz or an exercise. */
+export function LessonPage(props: LessonPageProps) {
+  const { text, run } = props;
   const [inQuiz, setInQuiz] = useState(false);
-  const view = run?.view.value ?? null;
-  const guess = view?.question?.choices.find((c) => c.text === savedGuess)?.text ?? null;
-  const onGuess = (choice: string) => {
-    saveLesson(text.name, { guess: choice });
-    setGuess(choice);
-  };
-  const firstOpen = view?.goals.findIndex((g) => !g.reached) ?? 0;
-  const reached = firstOpen < 0 ? text.goals.length : firstOpen;
-  // The text of a goal stays until the move that reaches it has been shown.
-  const current = useRef(0);
-  if (!run?.playing?.value) current.current = reached;
-  const section = text.goals[current.current];
-  let step: Step = "goals";
-  if (inQuiz) step = "quiz";
-  else if (view?.question && guess === null && view.moves === 0) step = "prediction";
-  else if (view && reached === view.goals.length && !run?.playing?.value) step = "summary";
-  useShortcuts(step === "quiz" ? null : run);
-  // Record a completed lesson before the browser paints, in case the user leaves the page immediately.
-  useLayoutEffect(() => {
-    if (step === "summary" && text.questions.length === 0) markCompleted(text.name);
-  }, [step, text]);
-  const begun = run && view && step !== "prediction";
-  const narration = begun && <Narration run={run} view={view} />;
+  useShortcuts(inQuiz ? null : run);
   return (
     <>
-      <LessonHeader text={text} position={reached} />
-      <main class="lesson" data-step={step} data-track={text.track}>
-        {step === "quiz" ? (
+      <header class="site-header">
+        <a class="brand" href={pageUrl("front")}>
+          cas<b>taway</b>
+        </a>
+        <a class="back" href={pageUrl("lessons")}>
+          All lessons
+        </a>
+        <span class="lesson-number">
+          {props.isHomework
+            ? `Homework: lesson ${text.number}`
+            : `Lesson ${text.number} of ${lessons.length}`}
+        </span>
+      </header>
+      <main class="lesson" data-track={inQuiz ? "quiz" : text.track}>
+        {inQuiz ? (
           <Quiz
             questions={text.questions}
             onPassed={() => markCompleted(text.name)}
             next={<NextLink text={text} />}
           />
         ) : (
-          <>
-            <div class="task">
-              <h1>{text.title}</h1>
-              <Introduction
-                text={text}
-                view={view}
-                guess={guess}
-                open={step === "prediction" || !view?.question}
-              />
-              {view?.question && step === "prediction" && (
-                <Prediction question={view.question} onGuess={onGuess} />
-              )}
-              {begun && <Goals goals={view.goals} />}
-              {begun && <Controls key={current.current} run={run} view={view} />}
-            </div>
-            <section class="stage" aria-label="The run">
-              {run?.stage()}
-              {text.track === "raft" && narration}
-            </section>
-            <div class="lesson-text">
-              {text.track !== "raft" && narration}
-              {begun && section && <SectionText section={section} />}
-              {step === "summary" && view && (
-                <Summary text={text} view={view} guess={guess} onQuiz={() => setInQuiz(true)} />
-              )}
-              <LecturerNotes text={text} />
-            </div>
-          </>
+          <Essay {...props} onQuiz={() => setInQuiz(true)} />
         )}
       </main>
     </>
   );
 }
 
-/** The header: a link to the overview, the lesson's number, and a dot for each goal and for the end. */
-function LessonHeader({ text, position }: { text: LessonText; position: number }) {
-  const steps = text.goals.length + 1;
+/** All of a lesson's text, with the current section marked, and the figure. */
+function Essay({ text, run, isHomework, onQuiz }: LessonPageProps & { onQuiz: () => void }) {
+  const view = run?.view.value;
+  const changes = run?.changes?.value ?? [];
+  const experiment = isHomework ? undefined : text.experiment;
+  const isNarrow = useIsNarrow();
+  const { current, next, isDone, replay } = useCurrentSection(text, run);
+  // Record a completed lesson before the browser paints, in case the user leaves the page immediately.
+  useLayoutEffect(() => {
+    if (isDone && text.questions.length === 0) markCompleted(text.name);
+  }, [isDone, text]);
+
+  const movesUpTo = (goal: number) => text.goals.slice(0, goal + 1).flatMap((s) => s.moves ?? []);
+  const last = text.goals.length;
+  const script = experiment?.moves ?? movesUpTo(last);
+  // A message has another ID under another rule, so what the learner did to one can't be repeated.
+  const ownMoves = run?.moves.value?.filter((move) => !move.startsWith("at ")) ?? [];
+  const controls = experiment && run && (
+    <ExperimentControls
+      experiment={experiment}
+      changes={changes}
+      onChange={(to) => replay(last, ownMoves.length > 0 ? ownMoves : script, { changes: to })}
+    />
+  );
+  const showOtherRule = () => {
+    const other = experiment?.rules.find((rule) => rule.changes.length > 0);
+    if (experiment && other)
+      replay(last, script, { changes: choose(experiment.rules, other, []), animate: true });
+  };
+  // The other track says more about a move than fits beside its figure.
+  const narration = view && text.track === "cas" && <Narration view={view} />;
   return (
-    <header class="site-header">
-      <a class="brand" href={pageUrl("front")}>
-        cas<b>taway</b>
-      </a>
-      <a class="back" href={pageUrl("lessons")}>
-        All lessons
-      </a>
-      <span class="lesson-number">
-        Lesson {text.number} of {lessons.length}
-      </span>
-      <span class="dots" role="img" aria-label={`Step ${position + 1} of ${steps}`}>
-        {Array.from({ length: steps }, (_, i) => (
-          <i key={i} class={i < position ? "past" : i === position ? "now" : ""} />
-        ))}
-      </span>
-    </header>
+    <>
+      <h1>{text.title}</h1>
+      <section class="stage" aria-label="The run">
+        {run && <Toolbar text={text} run={run} isHomework={isHomework} />}
+        <div class="scene">
+          {run?.stage()}
+          {run && <Trouble run={run} />}
+        </div>
+        {isNarrow ? narration : controls}
+      </section>
+      <div class="lesson-text">
+        <Prose blocks={text.intro} />
+        <Guess text={text} run={run} reveal={isDone} />
+        {text.goals.map((section, i) => {
+          const goal = view?.goals[i];
+          const show = () => replay(i, movesUpTo(i), { changes: [], animate: true });
+          return (
+            <Part
+              key={i}
+              section={section}
+              isCurrent={i === current}
+              onShow={section.moves && !isHomework && show}
+            >
+              {goal && <GoalLine goal={goal} isNext={i === next} />}
+              {!isNarrow && i === Math.min(current, last - 1) && narration}
+            </Part>
+          );
+        })}
+        {experiment && (
+          <Part section={experiment} isCurrent={current === last} onShow={script.length > 0 && showOtherRule}>
+            {isNarrow && controls}
+            {experiment.plot && <Plot experiment={experiment} changes={changes} />}
+          </Part>
+        )}
+        {isHomework && run && <HandIn run={run} isDone={isDone} />}
+        <Part section={text.summary}>{!isHomework && <WaysOn text={text} onQuiz={onQuiz} />}</Part>
+        <Part section={text.reference}>
+          {text.track === "cas" && <TerminalLink section={text.reference} />}
+        </Part>
+        {!isHomework && <LecturerNotes text={text} />}
+      </div>
+      <p class="visually-hidden" role="status">
+        {view && `${view.goals.filter((g) => g.reached).length} of ${last} goals reached`}
+      </p>
+    </>
   );
 }
 
-/** The text before the first goal. Once the learner has begun, it shrinks to one line that can be reopened. */
-function Introduction(props: { text: LessonText; view: Lesson | null; guess: string | null; open: boolean }) {
-  const { text, view, guess } = props;
-  if (props.open && !view?.moves) return <Prose blocks={text.intro} />;
+/**
+ * Returns the index of the section that the figure is at, where the experiment follows the goals, and that of
+ * the next goal. `replay` makes moves on behalf of a section, which then stays the current one.
+ */
+function useCurrentSection(text: LessonText, run: LessonRun | null) {
+  const [shown, setShown] = useState<{ section: number; moves: readonly string[] }>();
+  const last = text.goals.length;
+  const firstOpen = run?.view.value?.goals.findIndex((g) => !g.reached) ?? 0;
+
+  // A goal stays the next one until the move that reaches it has been shown to its end.
+  const next = useRef(0);
+  if (!run?.playing?.value) next.current = firstOpen < 0 ? last : firstOpen;
+
+  let current = run?.changes?.value.length ? last : next.current;
+  if (shown && String(shown.moves) === String(run?.moves.value)) current = shown.section;
+  if (!text.experiment) current = Math.min(current, last - 1);
+  const replay = (section: number, moves: readonly string[], options: StartOptions) => {
+    setShown({ section, moves });
+    void run?.start(moves, options);
+  };
+  return { current, next: next.current, isDone: next.current === last, replay };
+}
+
+/** Whether the figure is above the text, rather than beside it. An embedded figure has no text. */
+function useIsNarrow(): boolean {
+  const [isNarrow, setNarrow] = useState(false);
+  useLayoutEffect(() => {
+    const query = matchMedia("(max-width: 1000px)");
+    query.onchange = () => setNarrow(query.matches && !document.documentElement.hasAttribute("data-figure"));
+    query.dispatchEvent(new Event("change"));
+    return () => {
+      query.onchange = null;
+    };
+  }, []);
+  return isNarrow;
+}
+
+/** A section of the essay. It scrolls into view when it becomes the current one. */
+function Part(props: {
+  section: Section;
+  isCurrent?: boolean;
+  onShow?: (() => void) | false | undefined;
+  children?: ComponentChildren;
+}) {
+  const { section, isCurrent = false, onShow } = props;
+  const element = useRef<HTMLElement>(null);
+  const wasCurrent = useRef(isCurrent);
+  useEffect(() => {
+    // Unless the figure sticks to the screen, scrolling would take it away.
+    const sticks = [".stage", ".scene"].some((selector) => {
+      const figure = document.querySelector(selector);
+      return figure && getComputedStyle(figure).position === "sticky";
+    });
+    if (isCurrent && !wasCurrent.current && sticks) element.current?.scrollIntoView({ block: "nearest" });
+    wasCurrent.current = isCurrent;
+  }, [isCurrent]);
   return (
-    <details class="notes">
-      <summary>Introduction{view?.question && " and your prediction"}</summary>
-      <Prose blocks={text.intro} />
-      {view?.question && <PredictionResult question={view.question} guess={guess} reveal={false} />}
-    </details>
+    <section class="concept" aria-current={isCurrent ? "step" : undefined} ref={element}>
+      <h2>{section.title}</h2>
+      {onShow && (
+        <button type="button" class="link-button show" aria-label={`Show: ${section.title}`} onClick={onShow}>
+          Show
+        </button>
+      )}
+      <Prose blocks={section.blocks} />
+      {props.children}
+    </section>
   );
 }
 
-/** The buttons that apply to every lesson, and the hints that the learner has asked for. */
-function Controls({ run, view }: { run: LessonRun; view: Lesson }) {
-  const [hintsShown, setHintsShown] = useState(0);
-  const hints = view.goals.find((g) => !g.reached)?.hints ?? [];
+/** The prediction that opens a lesson, and later its answer. */
+function Guess({ text, run, reveal }: LessonPageProps & { reveal: boolean }) {
+  const [saved, setGuess] = useState(() => loadLesson(text.name).guess);
+  const question = run?.view.value?.question;
+  if (!question) return null;
+
+  const guess = question.choices.find((c) => c.text === saved)?.text ?? null;
+  if (guess !== null || reveal) return <PredictionResult question={question} guess={guess} reveal={reveal} />;
+  const onGuess = (choice: string) => {
+    saveLesson(text.name, { guess: choice });
+    setGuess(choice);
+  };
+  return <Prediction question={question} onGuess={onGuess} />;
+}
+
+/** The buttons that apply to every lesson. */
+function Toolbar({
+  text,
+  run,
+  isHomework,
+}: {
+  text: LessonText;
+  run: LessonRun;
+  isHomework: boolean | undefined;
+}) {
+  const moves = run.moves.value ?? [];
+  const state = new URLSearchParams([
+    ...moves.map((move) => ["move", move]),
+    ...(run.changes?.value ?? []).map((change) => ["with", change]),
+  ]);
   const button = (label: string, onClick: () => unknown, enabled = true) => (
     <button
       type="button"
@@ -145,89 +250,59 @@ function Controls({ run, view }: { run: LessonRun; view: Lesson }) {
     </button>
   );
   return (
-    <>
-      <p class="controls">
-        {button("Undo", () => run.undo(), view.moves > 0)}
-        {button("Start over", () => run.start(), view.moves > 0)}
-        {hints.length > 0 && button("Hint", () => setHintsShown(hintsShown + 1), hintsShown < hints.length)}
-        {run.openInLab && button("Open in the lab", () => run.openInLab?.())}
-      </p>
-      <div role="status">
-        {hints.slice(0, hintsShown).map((hint) => (
-          <p key={hint} class="hint">
-            <Marked text={hint} />
-          </p>
-        ))}
-        {run.problem.value && <p class="hint">{run.problem.value}</p>}
-      </div>
-    </>
+    <div class="controls">
+      {button("Undo", () => run.undo(), moves.length > 0)}
+      {button("Start over", () => run.start([], { changes: [] }), state.size > 0)}
+      {run.openInLab && !isHomework && button("Open in the lab", () => run.openInLab?.())}
+      {!isHomework && (
+        <EmbedButton key={String(state)} title={text.title} label="Embed" state={String(state)} />
+      )}
+    </div>
   );
 }
 
-/** What the engine says about the last move. */
-function Narration({ run, view }: { run: LessonRun; view: Lesson }) {
-  const leaveDeadEnd = async () => {
-    for (let moves = view.moves; moves > 0 && run.view.value?.deadEnd; moves--) await run.undo();
-  };
+/** The link that a student hands in, once the run would get full marks. */
+function HandIn({ run, isDone }: { run: LessonRun; isDone: boolean }) {
+  const [result, setResult] = useState<{ url: string; reason: string }>();
+  const moves = run.moves.value;
+  useEffect(() => {
+    setResult(undefined);
+    if (isDone && moves) void run.handIn?.().then(setResult);
+  }, [run, isDone, moves]);
+
+  const section = { title: "Hand it in", blocks: [] };
   return (
-    <>
+    <Part section={section} isCurrent={isDone}>
       <div role="status">
-        {view.deadEnd && (
-          <div class="dead-end">
-            <h2>This is a dead end</h2>
-            <p>
-              <Marked text={view.deadEnd} />
-            </p>
-            <button type="button" class="primary-button" onClick={() => void leaveDeadEnd()}>
-              Undo what led here
-            </button>
-          </div>
+        {!result && <p>Reach all goals, and the link to hand in appears here.</p>}
+        {result?.reason && <p>This run does not count: {result.reason}.</p>}
+        {result?.reason === "" && (
+          <label class="hand-in">
+            Done. Hand in this link:
+            <input readOnly value={result.url} onFocus={(event) => event.currentTarget.select()} />
+          </label>
         )}
       </div>
-      <div class="narration" role="log">
-        {view.headline && <h2>{noBreakEquations(view.headline)}</h2>}
-        {view.narration.map((paragraph, i) => (
-          <p key={i}>
-            <Marked text={paragraph} />
-          </p>
-        ))}
-      </div>
-    </>
+    </Part>
   );
 }
 
-function SectionText({ section }: { section: Section }) {
+/** The buttons that end a lesson: its quiz or exercises, or else the next lesson. */
+function WaysOn({ text, onQuiz }: { text: LessonText; onQuiz: () => void }) {
   return (
-    <section class="concept">
-      <h2>{section.title}</h2>
-      <Prose blocks={section.blocks} />
-    </section>
-  );
-}
-
-/** The end of a lesson's goals: the answer to its prediction, what to remember, and the way on. */
-function Summary(props: { text: LessonText; view: Lesson; guess: string | null; onQuiz: () => void }) {
-  const { text, view } = props;
-  return (
-    <>
-      <SectionText section={text.summary} />
-      {view.question && <PredictionResult question={view.question} guess={props.guess} reveal />}
-      <div class="button-row">
-        {text.questions.length > 0 && (
-          <button type="button" class="primary-button" onClick={props.onQuiz}>
-            Test yourself
-          </button>
-        )}
-        {text.exercises.map((name, i) => (
-          <a key={name} class={i === 0 ? "primary-button" : "link-button"} href={exerciseUrl(name)}>
-            Exercise: {exercises.find((e) => e.name === name)?.title}
-          </a>
-        ))}
-        {text.questions.length === 0 && <NextLink text={text} secondary={text.exercises.length > 0} />}
-      </div>
-      <SectionText section={text.reference} />
-      {text.track === "cas" && <TerminalLink section={text.reference} />}
-    </>
+    <div class="button-row">
+      {text.questions.length > 0 && (
+        <button type="button" class="primary-button" onClick={onQuiz}>
+          Test yourself
+        </button>
+      )}
+      {text.exercises.map((name, i) => (
+        <a key={name} class={i === 0 ? "primary-button" : "link-button"} href={exerciseUrl(name)}>
+          Exercise: {exercises.find((e) => e.name === name)?.title}
+        </a>
+      ))}
+      <NextLink text={text} secondary={text.questions.length + text.exercises.length > 0} />
+    </div>
   );
 }
 

@@ -3,12 +3,17 @@ import { readSetting, writeSetting } from "../shared/storage";
 /** What the learner has done in a lesson. A run is a pure function of its moves, so they restore it. */
 export interface SavedLesson {
   moves: readonly string[];
+  /** The statements that the switch and the slider have changed. */
+  changes: readonly string[];
   /** The answer to the opening question, or null. */
   guess: string | null;
 }
 
 /** More than the longest run of any lesson needs. */
 const maxStoredLength = 100_000;
+
+const strings = (list: unknown): string[] =>
+  Array.isArray(list) && list.every((item) => typeof item === "string") ? list : [];
 
 const storageKey = (name: string) => `castaway.lesson.${name}`;
 
@@ -19,13 +24,14 @@ const storageKey = (name: string) => `castaway.lesson.${name}`;
 export function loadLesson(name: string): SavedLesson {
   const text = readSetting(storageKey(name), "sessionStorage") ?? "";
   try {
-    const { moves, guess } = JSON.parse(text.slice(0, maxStoredLength));
+    const { moves, changes, guess } = JSON.parse(text.slice(0, maxStoredLength));
     return {
-      moves: Array.isArray(moves) && moves.every((move) => typeof move === "string") ? moves : [],
+      moves: strings(moves),
+      changes: strings(changes),
       guess: typeof guess === "string" ? guess : null,
     };
   } catch {
-    return { moves: [], guess: null };
+    return { moves: [], changes: [], guess: null };
   }
 }
 

@@ -1,3 +1,4 @@
+import { effect } from "@preact/signals";
 import { render } from "preact";
 import { WorkerEngine } from "../engine/client";
 import { showExercise } from "../exercises/start";
@@ -34,18 +35,33 @@ export function startLessons(root: HTMLElement): void {
       render(<Overview />, root);
       return;
     }
+
+    // A link can carry moves for an embedded figure, or a student's seed. Homework is saved apart.
+    const link = new URLSearchParams(location.hash.replace(/^[^&]*/, ""));
+    const seed = text.track === "raft" ? link.get("homework") : null;
+    const key = seed ? `${name}.${seed}` : name;
+    const isEmbedded = document.documentElement.hasAttribute("data-figure");
+    const saved = isEmbedded ? { moves: link.getAll("move"), changes: link.getAll("with") } : loadLesson(key);
+    const options = [...(text.experiment?.rules ?? []), ...(text.experiment?.values ?? [])];
+    const changes = saved.changes.filter((change) => options.some((o) => o.changes.includes(change)));
+
     if (text.track === "cas") {
       run = new StoreRun(sourceOf(name));
     } else {
       player ??= withStopAlert(new Player(() => new WorkerEngine()));
-      run = new RaftRun(player, sourceOf(name), prefersReducedMotion, (r) => (
-        <RaftStage run={r} figure={text.figure} />
-      ));
+      const lesson = { scenario: sourceOf(name), topics: text.topics, seed };
+      run = new RaftRun(player, lesson, prefersReducedMotion, (r) => <RaftStage run={r} text={text} />);
     }
-    render(<LessonPage key={name} text={text} run={run} />, root);
+    render(<LessonPage key={location.hash} text={text} run={run} isHomework={!!seed} />, root);
     scrollTo(0, 0);
-    run.moves.subscribe((moves) => moves && saveLesson(name, { moves }));
-    void run.start(loadLesson(name).moves);
+
+    const opened = run;
+    const save = () => {
+      const moves = opened.moves.value;
+      if (moves) saveLesson(key, { moves, changes: opened.changes?.value ?? [] });
+    };
+    if (!isEmbedded) effect(save);
+    void run.start(saved.moves, { changes });
   };
   addEventListener("hashchange", show);
   show();

@@ -29,7 +29,7 @@ function prerenderedSubpage(): string | undefined {
 
 /** Returns the name of the bug or lesson in the current URL, "" for none. */
 export function currentSubpage(page: Page): string {
-  return prerenderedSubpage() ?? location.hash.replace("#", "").replace(`${page}/`, "");
+  return prerenderedSubpage() ?? location.hash.replace(/^#|&.*/g, "").replace(`${page}/`, "");
 }
 
 /** Returns the URL of a page, or of an item on it: a run, a bug, a lesson, or a section of the front page. */
@@ -61,12 +61,14 @@ export function applyFigureOnly(): void {
   document.documentElement.toggleAttribute("data-figure", location.search === figureOnlyQuery);
 }
 
-/** Returns the HTML that embeds this page's figure elsewhere. */
-export function embedSnippet(title: string): string {
+/** Returns the HTML that embeds this page's figure elsewhere. A lesson's figure is taller, and has a `state`. */
+export function embedSnippet(title: string, state?: string): string {
   const url = new URL(location.href);
   url.search = figureOnlyQuery;
   if (url.hash === "#test") url.hash = "";
-  return `<iframe src="${url.href}" title="${title}" width="960" height="600" style="border: 0"></iframe>`;
+  if (state) url.hash = `${url.hash.replace(/&.*/, "")}&${state}`;
+  const size = `width="960" height="${state === undefined ? 600 : 760}"`;
+  return `<iframe src="${url.href.replaceAll("&", "&amp;")}" title="${title}" ${size} style="border: 0"></iframe>`;
 }
 
 /** Returns the URL of a file in Castaway's repository. */

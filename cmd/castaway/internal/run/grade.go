@@ -47,9 +47,9 @@ every schedule passes. See castaway exercises.
 
 Exit status: 0 if everything was graded, 1 if the results can't be written, 2 for
 invalid input.`,
-		Example: `  castaway grade 4 submissions/ > results.csv
+		Example: `  castaway grade 7 submissions/ > results.csv
   castaway grade leader answers/ > results.csv
-  castaway grade 4 --seed-from-id --links --base https://example.org/lab.html anna ben`,
+  castaway grade 7 --seed-from-id --links --base https://example.org/lessons.html anna ben`,
 		Args: cli.ArgCount(2, -1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			err := g.open(args[0], cmd.ErrOrStderr())
@@ -74,7 +74,8 @@ invalid input.`,
 	}
 	cmd.Flags().BoolVar(&g.seedFromID, "seed-from-id", false, "derive each student's seed from the ID")
 	cmd.Flags().BoolVar(&g.links, "links", false, "instead of grading, print the lesson's link for each given ID")
-	cmd.Flags().StringVar(&g.base, "base", "", "put this `address` before links, such as https://example.org/lab.html")
+	cmd.Flags().StringVar(&g.base, "base", "",
+		"put this `address` before links, such as https://example.org/lessons.html")
 	return cmd
 }
 
@@ -84,44 +85,44 @@ func (g *grader) open(nameOrPath string, stderr io.Writer) (err error) {
 		return err
 	}
 	if g.exercise == nil {
-		g.lesson, err = openLesson(nameOrPath, stderr)
+		err = g.openLesson(nameOrPath, stderr)
 	} else if g.seedFromID || g.links {
 		err = errors.New("an exercise has no seed: omit --seed-from-id and --links, and give everyone its page's URL")
 	}
 	return err
 }
 
-// openLesson returns the scenario of a built-in lesson, given its name or number. If nameOrPath ends in .scenario, it
-// reads that file instead, and warns on stderr if it is too easy.
-func openLesson(nameOrPath string, stderr io.Writer) (*scenario.Scenario, error) {
+// openLesson loads a built-in lesson, given its name or number. If nameOrPath ends in .scenario, it reads that file
+// instead, and warns on stderr if it is too easy.
+func (g *grader) openLesson(nameOrPath string, stderr io.Writer) (err error) {
 	if !strings.HasSuffix(nameOrPath, ".scenario") {
 		l, err := lessons.Find(nameOrPath)
 		if err != nil {
-			return nil, fmt.Errorf("%w, an exercise (%s), or a file that ends in .scenario or .task",
+			return fmt.Errorf("%w, an exercise (%s), or a file that ends in .scenario or .task",
 				err, strings.Join(exercises.Names(), ", "))
 		}
 		if l.Scenario == nil {
-			return nil, fmt.Errorf("lesson %s has no run to hand in: set a Raft lesson, or an exercise", l.Name)
+			return fmt.Errorf("lesson %s has no run to hand in: set a Raft lesson, or an exercise", l.Name)
 		}
-		return l.Scenario, nil
+		g.lesson, g.page = l.Scenario, l.Name
+		return nil
 	}
 
-	s, err := cli.ReadScenario(nameOrPath, nil)
-	if err != nil {
-		return nil, err
+	if g.lesson, err = cli.ReadScenario(nameOrPath, nil); err != nil {
+		return err
 	}
-	if len(s.Goals()) == 0 {
-		return nil, fmt.Errorf("%s: there is nothing to grade: add a line that begins with goal", nameOrPath)
+	if len(g.lesson.Goals()) == 0 {
+		return fmt.Errorf("%s: there is nothing to grade: add a line that begins with goal", nameOrPath)
 	}
-	if err := lessons.CheckTask(s); err != nil {
-		return nil, fmt.Errorf("%s: %w", nameOrPath, err)
+	if err := lessons.CheckTask(g.lesson); err != nil {
+		return fmt.Errorf("%s: %w", nameOrPath, err)
 	}
-	if names := lessons.Weaknesses(s); len(names) > 0 {
+	if names := lessons.Weaknesses(g.lesson); len(names) > 0 {
 		_, _ = fmt.Fprintf(stderr,
 			"warning: %s: a generic submission (%s) earns every goal: make the goals more specific\n",
 			nameOrPath, names[0])
 	}
-	return s, nil
+	return nil
 }
 
 // grader implements castaway grade: it replays students' submissions and reports, as CSV, which goals of a lesson they
@@ -133,6 +134,8 @@ type grader struct {
 	seedFromID, links bool
 	base              string
 	table             *csv.Writer
+	// page is the name of a built-in lesson, which students play on its own page. Any other task opens in the lab.
+	page string
 }
 
 // assignedScenario returns the scenario assigned to student id: the lesson, with a seed derived from id if
@@ -152,13 +155,28 @@ func (g *grader) printLinks(ids []string) error {
 		if err != nil {
 			return err
 		}
-		l, err := link.Make(task, cli.Version())
+		url, err := g.taskURL(task)
 		if err != nil {
 			return err
 		}
-		g.writeRow(id, strings.TrimSuffix(g.base, "#")+l.String())
+		g.writeRow(id, url)
 	}
 	return nil
+}
+
+// taskURL returns the address at which a student works on task. The base may name either of the two pages.
+func (g *grader) taskURL(task *scenario.Scenario) (string, error) {
+	base := strings.TrimSuffix(g.base, "#")
+	if g.page != "" {
+		base = strings.Replace(base, "lab.html", "lessons.html", 1)
+		return fmt.Sprintf("%s#lessons/%s&homework=%d", base, g.page, task.Config().Seed), nil
+	}
+
+	l, err := link.Make(task, cli.Version())
+	if err != nil {
+		return "", err
+	}
+	return strings.Replace(base, "lessons.html", "lab.html", 1) + l.String(), nil
 }
 
 // writeRow writes a CSV row. The caller checks g.table.Error at the end.

@@ -37,8 +37,7 @@ export function Task({ player }: { player: Player }) {
       <div role="status">
         {next ? (
           <p class="soft">
-            Click a member to inject a fault. In the console, choose a client and send its requests. The next
-            goal is exactly: <code>{next.steps}</code>
+            Click a member to inject a fault. In the console, choose a client and send its requests.
           </p>
         ) : (
           <Outcome submission={submission} />

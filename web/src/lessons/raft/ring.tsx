@@ -1,12 +1,11 @@
-import type { ComponentChild } from "preact";
 import { useRef } from "preact/hooks";
 import type { Offer, Outcome, Request } from "../../engine/lesson";
 import type { Frame } from "../../engine/types";
 import { ClientBox } from "../../shared/figure/client";
-import { Figure, isolationCurve, Note } from "../../shared/figure/figure";
+import { Figure, Note } from "../../shared/figure/figure";
 import { isolatedMembers, quorumSize } from "../../shared/figure/frame";
 import type { FigureLayout } from "../../shared/figure/layout";
-import { type Point, px } from "../../shared/geometry";
+import type { Point } from "../../shared/geometry";
 import { useSize } from "../../shared/size";
 import { presenter } from "../../shared/theme";
 import { LogTails } from "./log-tails";
@@ -16,13 +15,11 @@ interface RingProps {
   frame: Frame;
   requests: readonly Request[];
   offers: readonly Offer[];
-  /** The offers whose buttons are placed in the figure. */
-  inside: readonly Offer[];
-  button: (offer: Offer) => ComponentChild;
+  onMessage: (id: number) => void;
 }
 
 /** The members in a ring, with their timers, votes and messages, and the clients with their last responses. */
-export function Ring({ frame, requests, offers, inside, button }: RingProps) {
+export function Ring({ frame, requests, offers, onMessage }: RingProps) {
   const box = useRef<HTMLDivElement>(null);
   const { width, height } = useSize(box, { width: 780, height: 600 });
   // A client stands beside the first member that it has contacted, or is about to.
@@ -37,8 +34,8 @@ export function Ring({ frame, requests, offers, inside, button }: RingProps) {
         frame={frame}
         layout={layout}
         isolated={isolated}
-        previewed={offers.find((o) => o.move.startsWith("isolate"))?.member ?? 0}
         labels="term"
+        onMessage={(message) => message.name && onMessage(message.id)}
         clients={clients.map((c) => c.name)}
         background={clients.map((c, i) => (
           <Client
@@ -54,14 +51,6 @@ export function Ring({ frame, requests, offers, inside, button }: RingProps) {
         <QuorumNotes frame={frame} layout={layout} isolated={isolated} />
         <VoteCounts frame={frame} layout={layout} />
       </Figure>
-      {inside.map((o) => {
-        const { x, y } = offerPosition(o, layout, clients);
-        return (
-          <div key={o.move} class="placed" style={{ left: `${px(x)}px`, top: `${px(y)}px` }}>
-            {button(o)}
-          </div>
-        );
-      })}
     </div>
   );
 }
@@ -183,32 +172,4 @@ function Client(props: { client: LessonClient; last: Request | undefined; at: Po
 /** Returns the side length of a client's square, in pixels. */
 function clientBoxSize({ compact, scale }: FigureLayout): number {
   return compact ? 26 : 36 * scale;
-}
-
-/**
- * Returns the center of a move's button: below its client, on its partition boundary, or on the
- * inner side of its member.
- */
-function offerPosition(offer: Offer, layout: FigureLayout, clients: readonly LessonClient[]): Point {
-  const { width, height, scale, radius, members } = layout;
-  const half = ((offer.text.length + (offer.client ? 3 : 0)) * 9 * scale + 36) / 2;
-  const clampX = (x: number) => Math.min(width - half, Math.max(half, x));
-  const member = members[offer.member - 1] ?? { x: width / 2, y: height / 2 };
-  const client = layout.clients[clients.findIndex((c) => c.name === offer.client)];
-  if (client) {
-    const outwards = Math.sign(client.x - member.x) * (half - clientBoxSize(layout) / 2);
-    return { x: clampX(client.x + outwards), y: client.y + clientBoxSize(layout) / 2 + 30 };
-  }
-  if (/^(isolate|heal) /.test(offer.move)) {
-    const [from, bend, to] = isolationCurve(layout, member);
-    const [x, y] = [(from.x + 2 * bend.x + to.x) / 4, (from.y + 2 * bend.y + to.y) / 4 + 12];
-    // Beside its member, a long button would cover it.
-    const clearance = Math.abs(y - member.y) < radius + 22 ? radius + 10 + half : 0;
-    const dx = Math.sign(x - member.x) * Math.max(Math.abs(x - member.x), clearance);
-    return { x: clampX(member.x + dx), y };
-  }
-  const rows = members.map((m) => m.y);
-  if (member.y < Math.min(...rows) + radius) return { x: member.x, y: member.y + radius + 72 * scale };
-  if (member.y > Math.max(...rows) - radius) return { x: clampX(member.x), y: member.y - radius - 44 };
-  return { x: member.x + (member.x < width / 2 ? 1 : -1) * (radius + 10 + half), y: member.y };
 }

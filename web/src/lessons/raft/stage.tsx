@@ -1,130 +1,143 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Offer, Request } from "../../engine/lesson";
 import type { Member } from "../../engine/types";
-import { Logs } from "../../shared/figure/logs";
-import { useSize } from "../../shared/size";
+import { isMoving, Replication } from "../../shared/figure/replication";
+import { Narration } from "../narration";
 import { noBreakEquations } from "../prose";
+import type { LessonText } from "../text-types";
 import { Ring } from "./ring";
 import type { RaftRun } from "./run";
 
-/** Below this width, in pixels, buttons have no room inside a figure. */
-const minWidthForButtons = 700;
-
-/** Logs with more entries than this leave no room for buttons beside them. */
-const maxEntries = 4;
-
-/** The figure of a Raft lesson, the buttons for its moves, and the clients' requests. */
-export function RaftStage({ run, figure }: { run: RaftRun; figure: string }) {
-  const box = useRef<HTMLDivElement>(null);
-  const { width } = useSize(box, { width: 780, height: 740 });
+/** The figure of a Raft lesson, what has just happened in it, and the buttons for its moves. */
+export function RaftStage({ run, text }: { run: RaftRun; text: LessonText }) {
+  const buttons = useRef<HTMLDivElement>(null);
   const frame = run.frame.value;
-  const playing = run.playing.value;
-  const offers = playing ? [] : (frame?.lesson?.offers ?? []);
-  useFocusOnButtons(box, playing);
-  if (!frame?.lesson || !frame.playback) return <div ref={box} />;
-  const { requests, free } = frame.playback;
-  // The ring has room for one button at each member and client. A row of logs has room for all of its member's.
-  const isAlone = (o: Offer) =>
-    offers.every(
-      (x) => x === o || (o.client ? x.client !== o.client : x.client !== "" || x.member !== o.member),
-    );
-  const fits = (o: Offer) => o.member > 0 && (figure === "ring" ? isAlone(o) : o.client === "");
-  const hasRoom = width >= minWidthForButtons && !free && frame.members.every((m) => m.last <= maxEntries);
-  const inside = hasRoom ? offers.filter(fits) : [];
-  const button = (o: Offer) => <OfferButton key={o.move} offer={o} run={run} />;
+  const picked = run.picked.value;
+  const mode = picked !== undefined ? "message" : run.playing.value ? "playback" : "moves";
+  useFocusOnButtons(buttons, mode);
+  if (!frame?.lesson || !frame.playback) return null;
+
+  const { lesson, playback } = frame;
+  const onMessage = (id: number) => run.pick(id);
+  const isHeld = playback.messages.some((m) => m.id === picked && m.state === "held");
+  const verbs = isHeld ? ["Deliver", "Drop"] : ["Hold", "Deliver", "Drop"];
   return (
-    <div ref={box} class={hasRoom ? "with-slots" : ""}>
-      {figure === "ring" ? (
-        <Ring frame={frame} requests={requests} offers={offers} inside={inside} button={button} />
+    <>
+      <Requests requests={playback.requests} />
+      {text.figure === "ring" ? (
+        <Ring frame={frame} requests={playback.requests} offers={lesson.offers} onMessage={onMessage} />
       ) : (
-        <Logs
-          rows={frame.members}
+        <Replication
+          members={frame.members}
           blocked={frame.blockedLinks}
-          progress
-          memberSlot={(row) => inside.filter((o) => o.member === row.id).map(button)}
+          messages={playback.messages}
+          stores={playback.stores}
+          topics={text.topics}
+          picked={picked}
+          onMessage={onMessage}
         />
       )}
-      <div class="moves">
-        {playing && <PlaybackButtons run={run} />}
-        <FreeMoves members={frame.members} offers={free ? offers : []} run={run} />
-        {offers.filter((o) => !inside.includes(o) && !(free && o.member > 0)).map(button)}
+      <Narration view={lesson} />
+      <div class="moves" ref={buttons}>
+        <button type="button" class="back" disabled={lesson.moves === 0} onClick={() => void run.step(-1)}>
+          ← Back
+        </button>
+        {mode === "playback" && <PlaybackButtons run={run} />}
+        {mode === "moves" && (
+          <Offers members={frame.members} offers={lesson.offers} free={playback.free} run={run} />
+        )}
+        {picked !== undefined && (
+          <>
+            {verbs.map((verb) => (
+              <button key={verb} type="button" onClick={() => void run.moveMessage(verb.toLowerCase())}>
+                {verb}
+              </button>
+            ))}
+            <button type="button" class="link-button" onClick={() => run.pick(picked)}>
+              Cancel
+            </button>
+          </>
+        )}
       </div>
-      <Requests requests={requests} />
-    </div>
+    </>
   );
 }
 
-/** Moves the focus to the stage's first button when the focused one disappears, as it does with each move. */
-function useFocusOnButtons(stage: { current: HTMLElement | null }, playing: boolean): void {
-  const hasPlayed = useRef(false);
+/** Moves the focus to the first of the new buttons when the focused one disappears, as it does with each move. */
+function useFocusOnButtons(row: { current: HTMLElement | null }, mode: string): void {
+  const hasMoved = useRef(false);
   useLayoutEffect(() => {
-    hasPlayed.current ||= playing;
-    if (!hasPlayed.current || document.activeElement !== document.body) return;
-    stage.current?.querySelector("button")?.focus({ preventScroll: true });
-  }, [stage, playing]);
-}
-
-function OfferButton({ offer, run }: { offer: Offer; run: RaftRun }) {
-  return (
-    <button type="button" class="offer" data-member={offer.member} onClick={() => void run.move(offer.move)}>
-      {offer.client && <b>{offer.client}: </b>}
-      {noBreakEquations(offer.text)}
-    </button>
-  );
+    hasMoved.current ||= mode !== "moves";
+    if (!hasMoved.current || (document.activeElement !== document.body && mode !== "message")) return;
+    row.current?.querySelector<HTMLElement>("button:not(.back)")?.focus({ preventScroll: true });
+  }, [row, mode]);
 }
 
 function PlaybackButtons({ run }: { run: RaftRun }) {
   return (
     <>
-      <button type="button" class="link-button" onClick={() => run.togglePause()}>
-        {run.paused.value ? "Resume" : "Pause"}
+      <button type="button" onClick={() => run.togglePause()}>
+        {run.paused.value ? "Play" : "Pause"}
+      </button>
+      <button type="button" class="filled" onClick={() => void run.step(1)}>
+        Step →
       </button>
       <button type="button" class="link-button" onClick={() => void run.skip()}>
         Skip
       </button>
+      {run.frame.value?.playback?.messages.some(isMoving) && (
+        <small class="note">Click a message to hold, deliver or drop it.</small>
+      )}
     </>
   );
 }
 
-/** The moves of a goal that suggests none: a choice of member, and everything that can happen to it. */
-function FreeMoves({ members, offers, run }: { members: Member[]; offers: Offer[]; run: RaftRun }) {
+/** The moves on offer. If the goal suggests none, they are those of one member, which the learner chooses. */
+function Offers(props: { members: Member[]; offers: Offer[]; free: boolean; run: RaftRun }) {
+  const { members, offers, free, run } = props;
   const [chosen, setChosen] = useState(1);
-  if (offers.length === 0) return null;
   return (
     <>
-      <fieldset class="member-choice">
-        <legend class="visually-hidden">Member</legend>
-        {members.map((m) => (
-          <label key={m.id}>
-            <input type="radio" name="member" checked={m.id === chosen} onChange={() => setChosen(m.id)} />
-            {m.name}
-          </label>
+      {free && offers.length > 0 && (
+        <fieldset class="member-choice">
+          <legend class="visually-hidden">Member</legend>
+          {members.map((m) => (
+            <label key={m.id}>
+              <input type="radio" name="member" checked={m.id === chosen} onChange={() => setChosen(m.id)} />
+              {m.name}
+            </label>
+          ))}
+        </fieldset>
+      )}
+      {offers
+        .filter((o) => !free || o.member === chosen || o.member === 0)
+        .map((o) => (
+          <button key={o.move} type="button" class="offer" onClick={() => void run.move(o.move)}>
+            {o.client && <b>{o.client}: </b>}
+            {noBreakEquations(o.text)}
+          </button>
         ))}
-      </fieldset>
-      {offers.map((o) => o.member === chosen && <OfferButton key={o.move} offer={o} run={run} />)}
     </>
   );
 }
 
-/** Every request of the run with its response, the newest first. */
+/** The last request of each client, with its response. */
 function Requests({ requests }: { requests: Request[] }) {
-  if (requests.length === 0) return null;
+  const latest = [...new Map(requests.map((r) => [r.client, r])).values()];
   return (
-    <ol class="requests" aria-label="Requests, newest first">
-      {requests
-        .map((r, i) => (
-          <li key={i}>
-            <b class="who">{r.client}</b>
-            <span>
-              <code>{r.text}</code> to S{r.member}
-            </span>
-            <b class={r.outcome}>
-              {noBreakEquations(r.response)}
-              {r.outcome === "stale" && " (stale)"}
-            </b>
-          </li>
-        ))
-        .reverse()}
-    </ol>
+    <ul class="requests" aria-label="The clients' last requests">
+      {latest.map((r) => (
+        <li key={r.client}>
+          <b class="who">{r.client}</b>
+          <span>
+            <code>{r.text}</code> to S{r.member} →
+          </span>
+          <b class={r.outcome}>
+            {noBreakEquations(r.response)}
+            {r.outcome === "stale" && " (stale)"}
+          </b>
+        </li>
+      ))}
+    </ul>
   );
 }

@@ -42,14 +42,11 @@ interface LogsProps extends SmallLogsProps {
   /** Whether to show the leader's matchIndex and nextIndex. */
   progress?: boolean | undefined;
   clients?: readonly LogClient[] | undefined;
-  /** Render buttons beside the row of a member or a client. */
-  memberSlot?: ((row: LogRow) => ComponentChildren) | undefined;
-  clientSlot?: ((client: LogClient) => ComponentChildren) | undefined;
 }
 
 /** The members' logs, one row each. The bar below a log is the disk, and the post is its commitIndex. */
 export function Logs(props: LogsProps) {
-  const { rows, focus, marks = [], caption, progress, memberSlot } = props;
+  const { rows, focus, marks = [], caption, progress } = props;
   const indexes = visibleIndexes(rows, focus, props.minIndexes ?? 4);
   const { lines, notes } = layOutPartitions(rows, props.blocked ?? []);
   const leaders = rows.filter((r) => r.role === "leader").sort((a, b) => (b.term ?? 0) - (a.term ?? 0));
@@ -71,7 +68,6 @@ export function Logs(props: LogsProps) {
               <Notes marks={own} />
               {progress && <Progress peer={peer} leads={row === leader} />}
               <Status row={row} partition={notes[i] ?? ""} labelsDisk={row === firstDisk} />
-              {memberSlot && <div class="logs-slot">{memberSlot(row)}</div>}
             </div>
           );
         })}
@@ -81,7 +77,7 @@ export function Logs(props: LogsProps) {
         {caption && <Caption {...caption} indexes={indexes} focus={focus} />}
         <ConfigurationList rows={rows} indexes={indexes} />
         {props.clients?.map((client) => (
-          <ClientRow key={client.name} client={client} slot={props.clientSlot?.(client)} />
+          <ClientRow key={client.name} client={client} />
         ))}
       </div>
     </div>
@@ -111,7 +107,7 @@ export function SmallLogs({ rows, focus, minIndexes = 1, marks = [] }: SmallLogs
 }
 
 /** Joins the class names that are set. */
-function classes(...names: (string | false | undefined)[]): string {
+export function classes(...names: (string | false | undefined)[]): string {
   return names.filter(Boolean).join(" ");
 }
 
@@ -158,7 +154,7 @@ function Crown() {
 }
 
 /** A member's name, role and term. Fill, crown and shape show the role as in the other figures. */
-function MemberBadge({ row }: { row: LogRow }) {
+export function MemberBadge({ row }: { row: LogRow }) {
   const role = row.role === "pre-candidate" ? "candidate" : row.role;
   const kind = role === "follower" && row.kind === "learner" ? "learner" : role;
   return (
@@ -175,18 +171,19 @@ function MemberBadge({ row }: { row: LogRow }) {
 }
 
 /** One member's log at `indexes`. */
-function Track(props: {
+export function Track(props: {
   row: LogRow;
   indexes: number[];
   marks: readonly LogMark[];
   peer?: Peer | undefined;
   small?: boolean;
+  /** Whether to draw the commitIndex. */
+  post?: boolean;
 }) {
-  const { row, indexes, marks, peer, small } = props;
+  const { row, indexes, marks, peer, small, post = !small } = props;
   const entryAt = (i: number) => row.log.find((e) => e.index === i);
   const inSnapshot = indexes.filter((i) => i <= (row.snapshotIndex ?? 0) && !entryAt(i));
-  // A stopped member has no commitIndex: it is volatile.
-  const commit = row.role === "down" ? undefined : row.commit;
+  const { commit } = row;
   return (
     <span class={classes("logs-track", row.role === "down" && "down")}>
       {indexes.slice(Math.max(0, inSnapshot.length - 1)).map((i) => {
@@ -208,7 +205,9 @@ function Track(props: {
             {snapshot && <Snapshot last={row.snapshotIndex ?? i} small={small} />}
             {entry && <EntryBox entry={entry} committed={committed} small={small} />}
             {mark && !entry && !snapshot && <span class="logs-entry gone">×</span>}
-            {!small && i === commit && <CommitPost index={i} flipped={i - (indexes[0] ?? 1) < 1} />}
+            {post && i === commit && row.role !== "down" && (
+              <CommitPost index={i} flipped={i === indexes[0]} />
+            )}
           </span>
         );
       })}
@@ -239,7 +238,7 @@ function Snapshot({ last, small }: { last: number; small: boolean | undefined })
 }
 
 /** A log entry in the colour of its term. Its edge is dashed until the member knows that it is committed. */
-function EntryBox(props: { entry: LogEntry; committed: boolean; small: boolean | undefined }) {
+export function EntryBox(props: { entry: LogEntry; committed: boolean; small: boolean | undefined }) {
   const { entry } = props;
   const kind = classes("logs-entry", termClass(entry.term), props.committed && "committed");
   if (props.small || !entry.label) {
@@ -284,7 +283,7 @@ function Configuration(props: { voters: string; learners: string | undefined; te
 const numbers = (names: string) => names.replaceAll("S", "").replaceAll(" ", ",");
 
 /** Spells out the configuration entries at `indexes`, for which a narrow figure has no room in its logs. */
-function ConfigurationList({ rows, indexes }: { rows: readonly LogRow[]; indexes: number[] }) {
+export function ConfigurationList({ rows, indexes }: { rows: readonly LogRow[]; indexes: number[] }) {
   const entries = rows
     .flatMap((row) => row.log.filter((e) => e.voters && e.label && indexes.includes(e.index)))
     .filter((e, i, all) => all.findIndex((x) => x.index === e.index && x.term === e.term) === i)
@@ -335,7 +334,13 @@ const kindLabels: Partial<Record<string, string>> = {
 };
 
 /** The line below a log: what is unusual about the member, its disk or its links. */
-function Status({ row, partition, labelsDisk }: { row: LogRow; partition: string; labelsDisk: boolean }) {
+export function Status(props: {
+  row: LogRow;
+  partition: string;
+  labelsDisk: boolean;
+  children?: ComponentChildren;
+}) {
+  const { row, partition, labelsDisk } = props;
   const disk = row.missing ? "not really on disk" : row.diskState && `disk: ${row.diskState}`;
   const faults = [partition, disk].filter(Boolean).join(", ");
   const states = [row.paused && "paused", kindLabels[row.kind ?? ""]].filter(Boolean).join(", ");
@@ -344,6 +349,7 @@ function Status({ row, partition, labelsDisk }: { row: LogRow; partition: string
       {labelsDisk && <span>on disk</span>}
       {states && <b>{states}</b>}
       {faults && <b class="bad">{faults}</b>}
+      {props.children}
     </span>
   );
 }
@@ -363,7 +369,7 @@ function Caption(props: { text: string; bad?: boolean; indexes: number[]; focus:
 }
 
 /** A client's latest request and its response. */
-export function ClientRow({ client, slot }: { client: LogClient; slot?: ComponentChildren }) {
+export function ClientRow({ client }: { client: LogClient }) {
   return (
     <div class="logs-client">
       <b class="logs-who">{client.name}</b>
@@ -373,7 +379,6 @@ export function ClientRow({ client, slot }: { client: LogClient; slot?: Componen
             {client.request} → <b class={client.bad ? "bad" : client.outcome}>{client.response}</b>
           </span>
         )}
-        {slot}
       </div>
     </div>
   );
