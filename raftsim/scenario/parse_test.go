@@ -290,7 +290,7 @@ func TestParseErrors(t *testing.T) {
 		{"offer of nothing", head + "goal g settled\noffer o\nrun 3s\n", `line 3, column 8: offer: the line ends too early: expected crash, kill, restart, force-new-cluster, snapshot, pause, resume, clock, timeout, transfer, settle, end-faults, partition, isolate, heal, bridge, ring, flap, link, drop, duplicate, delay, deliver, disconnect, disk, members, client or when`},
 		{"offer for a stranger", head + "goal g settled\noffer o crash S9\nrun 3s\n", `line 3, column 15: offer: crash: member "S9" does not exist: expected S1, S2, S3 or leader`},
 		{"condition", head + "goal g is leadr any\nrun 3s\n", `line 2, column 11: goal: is: unknown condition "leadr": did you mean "leader"?`},
-		{"no condition", head + "goal g is value x 1 and\nrun 3s\n", `line 2, column 24: goal: is: the line ends too early: expected leader, leaders, term, split-vote, value, absent, logged, down, up, isolated, voter, removed, lying, equal, behind, unanswered, stale, fresh, linearizable, lost or violated`},
+		{"no condition", head + "goal g is value x 1 and\nrun 3s\n", `line 2, column 24: goal: is: the line ends too early: expected leader, leaders, term, split-vote, value, absent, logged, down, up, isolated, voter, removed, equal, behind, unanswered, stale, fresh, linearizable, lost or violated`},
 		{"state of a stranger", head + "goal g is stale B\nrun 3s\n", `line 2, column 17: goal: is: unknown client "B": expected you`},
 		{"no time", head + "goal g is equal for ever\nrun 3s\n", `line 2, column 21: goal: "ever" is not a time: expected one such as 20ms or 1.5s, in ns, us, ms, s or m`},
 		{"amount", head + "expect elections many\nrun 3s\n", `line 2, column 18: expect: elections: expected a number from 0 to 2147483647, found "many"`},

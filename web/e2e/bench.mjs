@@ -213,7 +213,7 @@ async function seeks() {
   const times = [];
   await withLoad(10, "10m", async ({ page }) => {
     await page.waitForFunction(
-      () => Number(document.querySelector(".events")?.dataset.moment.split(" ")[1]) >= 6e11,
+      () => Number(document.querySelector("[data-moment]")?.dataset.moment.split(" ")[1]) >= 6e11,
       null,
       { timeout: 600_000 },
     );
@@ -229,7 +229,7 @@ async function seeks() {
 function seekTo(fraction) {
   const line = document.querySelector(".timeline");
   const { left, top, width } = line.getBoundingClientRect();
-  const events = document.querySelector(".events");
+  const events = document.querySelector("[data-moment]");
   return new Promise((done) => {
     const began = performance.now();
     const observer = new MutationObserver(() => {
@@ -238,7 +238,7 @@ function seekTo(fraction) {
     });
     observer.observe(events, { attributes: true });
     const at = {
-      clientX: left + 70 + (width - 90) * fraction,
+      clientX: left + 22 + (width - 42) * fraction,
       clientY: top + 20,
       bubbles: true,
       button: 0,
@@ -259,13 +259,12 @@ async function memory() {
       const engine = await page.workers()[0].evaluate(() => globalThis.engineMemory.buffer.byteLength);
       return { page: usedSize / 1e6, engine: engine / 1e6 };
     };
-    const options = await page.getByLabel("speed").locator("option").allTextContents();
-    await p.speed(options.at(-1));
+    await p.speed("fastest");
     await p.play();
     const seen = [];
     for (const minute of [5, 10, 20, 30, 40, 50, 60]) {
       await page.waitForFunction(
-        (t) => Number(document.querySelector(".events")?.dataset.moment.split(" ")[1]) >= t,
+        (t) => Number(document.querySelector("[data-moment]")?.dataset.moment.split(" ")[1]) >= t,
         minute * 60e9 - 1e9,
         { timeout: 900_000, polling: 500 },
       );

@@ -79,17 +79,16 @@ test("“Break it yourself” sets a goal in the lab, and ticks it", async ({ pa
   await page.goto("bugs.html#lock-without-fencing");
   const link = await page.getByRole("link", { name: "Break it yourself" }).getAttribute("href");
   await page.goto(`${link}&at=14s`); // an edit replays the run up to this moment
-  await expect(page.locator("#bug-pill")).toContainText("lock-without-fencing");
+  await expect(p.verdict()).toContainText("lock-without-fencing");
   const task = page.getByRole("region", { name: "Task" });
   await expect(task).toContainText("violate Fencing");
   await expect(task.locator(".done")).toHaveCount(0);
   await audit(page, "the goal", ".task");
   const [, fault] = /such as “(.*)”/.exec(await task.getByRole("status").textContent());
-  await page.getByRole("tab", { name: "Scenario" }).click();
-  const editor = page.locator(".main textarea");
+  await p.panel("Scenario");
+  const editor = page.locator(".scenario textarea");
   await editor.fill(`${await editor.inputValue()}${fault}\n`);
   await p.key("Control+Enter");
-  await page.getByRole("tab", { name: "Cluster" }).click();
   await expect(task.getByRole("status")).toHaveText("Fencing is violated.");
 });
 

@@ -34,7 +34,7 @@ test("a homework link shows its task, and the link of a run that is done gets fu
   const file = write("task.scenario", task);
   await p.open(`./lab.html${castaway("link", file).trim()}`);
   const panel = page.getByRole("region", { name: "Task" });
-  const reached = panel.getByRole("img", { name: "reached" });
+  const reached = panel.getByRole("img", { name: "Done:" });
   await expect(panel).toContainText("Crash S4.");
   await expect(reached).toHaveCount(0);
   await panel.getByText("Hint").click();
@@ -42,12 +42,12 @@ test("a homework link shows its task, and the link of a run that is done gets fu
   await screenshot(page, "task-open");
 
   const playWith = async (text) => {
-    await page.getByRole("tab", { name: "Scenario" }).click();
+    await p.panel("Scenario");
     await page.getByRole("textbox", { name: "Scenario" }).fill(text);
     await page.getByRole("button", { name: /^Apply/ }).click();
     await p.settled();
     await p.play();
-    await p.runUntil(() => !document.querySelector(".task details, .task .soft"));
+    await p.runUntil(() => !document.querySelector(".task .goal.next, .task .soft"));
   };
   const solution = `${task}at 0.3s crash S3 S4\nat 0.4s client you@S1 put x 1\n`;
   await playWith(`${task}at 0.3s crash S1 S4\nat 0.3s settle 1ms\n`);
@@ -62,12 +62,12 @@ test("a homework link shows its task, and the link of a run that is done gets fu
   await audit(page, "a task that is done", ".task");
   await screenshot(page, "task-done");
 
-  const link = await panel.getByLabel("Link to hand in").inputValue();
+  const link = await panel.getByLabel("Hand in this link").inputValue();
   expect(castaway("grade", file, write("anna.txt", `Here it is: ${link}.`))).toContain("anna,2,yes,");
 });
 
 test("a lesson as homework is done on its page, with the student's seed", async ({ page, site }) => {
-  const links = castaway("grade", "7", "--seed-from-id", "--links", "--base", "lab.html", "anna");
+  const links = castaway("grade", "7", "--seed-from-id", "--links", "--base", "lessons.html", "anna");
   await page.goto(/^anna,(.*)$/m.exec(links)[1]);
   await expect(page.getByText("Homework: lesson 7")).toBeVisible();
   for (const name of ["Isolate S1", "put x 1", "put x 2", "Reconnect S1"]) {

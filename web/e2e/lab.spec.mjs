@@ -1,6 +1,6 @@
 // The basic features of the lab.
 import { execFileSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { binary, root, servePlayground } from "./browser.mjs";
 import { labDownload, maxLabBytes } from "./download.mjs";
@@ -18,18 +18,18 @@ test(
     await expect.poll(() => page.evaluate(() => performance.getEntriesByName("first-frame").length)).toBe(1);
     await expect(page.locator(".member")).toHaveCount(5);
     // Both scenarios begin their first partition at 1000 ms.
-    await p.runUntilShown(".partition-boundary");
+    await p.runUntilShown(".f-partition");
     await expect(p.slider()).toHaveAttribute("aria-valuenow", /^10\d\d$/);
     await p.runUntil(barsReachPlayhead, (await p.time()) + 50);
     await p.choose("Split minority");
-    await p.runUntilShown(".partition-bar", "S1 S2 | S3");
+    await p.runUntilShown(".partition-label", "S1 S2 | S3");
     await expect.poll(() => p.time()).toBeLessThan(1100);
     await p.settled();
     await expect(p.playButton()).toHaveText("Pause");
     await p.pause();
-    await page.getByRole("button", { name: "Keys" }).click();
+    await p.key("?");
     await page.getByRole("button", { name: "Open a scenario" }).press("Enter");
-    await expect(page.locator(".example-picker select:open")).toBeVisible();
+    await expect(page.getByRole("combobox", { name: "Example" })).toHaveValue("split-minority");
   },
 );
 
@@ -61,7 +61,7 @@ test("a leader is elected within three virtual seconds", async ({ p }) => {
   await p.open();
   await p.playUntil(".member.leader");
   await expect.poll(() => p.time()).toBeLessThan(3000);
-  await expect(p.eventLog()).toContainText("leads term");
+  await expect(await p.eventLog()).toContainText("leads term");
 });
 
 test("runs with an engine that was not slimmed", main, async ({ page, p }) => {
@@ -78,16 +78,17 @@ test("messages travel", async ({ page, p }) => {
   await p.open();
   await p.playUntil(".member.leader");
   await p.press("ArrowRight", 3);
-  const message = page.locator(".message").first();
+  const message = page.locator(".f-message").first();
   await expect(message).toBeVisible();
   const id = await message.getAttribute("data-id");
-  const glyph = page.locator(`.message[data-id="${id}"] > g`);
-  const before = await glyph.getAttribute("transform");
+  const card = page.locator(`.f-message[data-id="${id}"]`);
+  const before = await card.getAttribute("transform");
   await p.speed("1/1000");
+  await p.panel("Space-time");
   await page.getByLabel("Skip idle time").uncheck();
   await p.play();
   await p.runFrames(3);
-  await expect(glyph).not.toHaveAttribute("transform", before);
+  await expect(card).not.toHaveAttribute("transform", before);
 });
 
 test("scrubbing back shows what was seen before", async ({ p }) => {
@@ -127,7 +128,7 @@ test("a member is crashed and restarted from its menu", main, async ({ page, p }
   const id = await p.leader();
   await p.pick(id, "Crash");
   await expect(page.locator(`#member-${id}.down`)).toBeVisible();
-  await expect(p.eventLog()).toContainText(`S${id} crash`);
+  await expect(await p.eventLog()).toContainText(`S${id} crash`);
   await p.playUntil(".member.leader");
   await expect.poll(() => p.leader()).not.toBe(id);
   await p.pick(id, "Restart");
@@ -139,11 +140,11 @@ test("a member is isolated from its menu, and healed", main, async ({ page, p })
   await p.playUntil(".member.leader");
   const id = await p.leader();
   await p.pick(id, "Isolate");
-  await expect(page.locator(".partition-boundary").first()).toBeVisible();
-  await expect(page.locator(".partition-bar")).toContainText(`S${id} |`);
+  await expect(page.locator(".f-partition").first()).toBeVisible();
+  await expect(page.locator(".partition-label")).toContainText(`S${id} |`);
   await p.playUntil(`.member.leader:not(#member-${id})`);
-  await page.getByRole("button", { name: "Heal" }).click();
-  await expect(page.locator(".partition-bar")).toHaveCount(0);
+  await p.pick(id, "Heal its links");
+  await expect(page.locator(".partition-label")).toHaveCount(0);
 });
 
 test("a link is partitioned and healed from its menu", async ({ page, p }) => {
@@ -152,7 +153,7 @@ test("a link is partitioned and healed from its menu", async ({ page, p }) => {
   await clickLink(page, "2-5");
   await page.getByRole("menuitem", { name: "Partition S2 – S5" }).click();
   await expect(page.locator(".blocked-link")).not.toHaveCount(0);
-  await expect(page.locator(".partition-bar")).toContainText("S2 | S5");
+  await expect(page.locator(".partition-label")).toContainText("S2 | S5");
   await clickLink(page, "2-5");
   await page.getByRole("menuitem", { name: "Heal link S2 – S5" }).click();
   await expect(page.locator(".blocked-link")).toHaveCount(0);
@@ -167,7 +168,7 @@ test("menus, help and playback work by keyboard", main, async ({ page, p }) => {
   await page.keyboard.press("ArrowDown");
   await expect(page.locator(".menu :focus")).toContainText("Isolate");
   await page.keyboard.press("Enter");
-  await expect(page.locator(".partition-boundary").first()).toBeVisible();
+  await expect(page.locator(".f-partition").first()).toBeVisible();
   await expect(page.locator(`#member-${id}`)).toBeFocused();
   await page.keyboard.press("Enter");
   await expect(page.locator(".menu")).toBeVisible();
@@ -203,7 +204,8 @@ test("put, get and compare-and-swap from the console", main, async ({ page, p })
   await expect(page.locator(".exchange").last().locator(".txn > span")).toHaveText(lines);
   await expect((await p.send(id, "get mine")).locator(".response-text")).toContainText("6");
   await p.pause();
-  await expect(page.locator(".store tbody")).toContainText("mine6");
+  await p.panel("Store");
+  await expect(page.locator(".store-panel tbody")).toContainText("mine6");
 });
 
 test("a follower also serves clients", async ({ p }) => {
@@ -244,7 +246,7 @@ test("the verdict counts operations and stays linearizable", main, async ({ p })
     return Number(/(\d+) operations/.exec(text)?.[1] ?? 0) >= 10;
   });
   await p.pause();
-  await expect(p.verdict()).toContainText("linearizable");
+  await expect(p.verdict()).toContainText("Linearizable");
 });
 
 test("acting in the past starts a new branch", main, async ({ page, p }) => {
@@ -259,7 +261,7 @@ test("acting in the past starts a new branch", main, async ({ page, p }) => {
 
 test("a bad scenario names its line and reason, a good one runs", main, async ({ page, p }) => {
   await p.open();
-  await page.getByRole("tab", { name: "Scenario" }).click();
+  await p.panel("Scenario");
   const area = page.getByRole("textbox", { name: "Scenario" });
   await expect(area).toHaveValue(/castaway 1/);
   const lines = counter.split("\n");
@@ -280,28 +282,115 @@ test("the user's actions appear in the scenario", async ({ page, p }) => {
   await p.open();
   await p.playUntil(".member.leader");
   await p.pick(2, "Crash");
-  await page.getByRole("tab", { name: "Scenario" }).click();
+  await p.panel("Scenario");
   await expect(page.getByRole("textbox", { name: "Scenario" })).toHaveValue(/crash S2/);
 });
 
-test("every bundled example opens", async ({ page, p }) => {
+test("the menu has 15 examples, and the search finds and opens all of them", async ({ page, p }) => {
   await p.open();
-  const options = page.getByRole("combobox", { name: "Scenario" }).locator("option");
-  await expect.poll(() => options.count()).toBeGreaterThanOrEqual(2);
-  const titles = await options.allTextContents();
-  for (const title of titles) {
-    await p.choose(title);
-    await expect(page.locator(".status-line.problem"), title).toHaveCount(0);
+  await p.panel("Scenario");
+  await expect(page.getByRole("combobox", { name: "Example" }).locator("option")).toHaveCount(15);
+  await page.getByRole("combobox", { name: "Example" }).selectOption({ label: "Calm" });
+  await expect(page.locator(".member")).toHaveCount(3);
+
+  const names = readdirSync(join(root, "examples"), { recursive: true })
+    .filter((file) => /^(bugs\/)?[^/]+\.scenario$/.test(file))
+    .map((file) => file.replace(".scenario", ""));
+  await expect(page.getByRole("searchbox")).toHaveAttribute("placeholder", `Search ${names.length} examples`);
+  for (const name of names) {
+    await page.getByRole("searchbox").fill(name);
+    await page.locator(`[data-name="${name}"]`).click();
+    await p.settled();
+    await expect(page.locator(".status-line.problem"), name).toHaveCount(0);
     await p.playUntil(".member.leader", { speed: "1" });
-    await expect(page.locator(".status-line.problem"), title).toHaveCount(0);
+    await expect(page.locator(".status-line.problem"), name).toHaveCount(0);
   }
+});
+
+for (const [width, height] of [
+  [1440, 900],
+  [390, 844],
+]) {
+  test(
+    `the first screen has at most 15 controls, and leads to a stale read, ${width} × ${height}`,
+    main,
+    async ({ page, p }) => {
+      await page.setViewportSize({ width, height });
+      await p.open("lab.html");
+      await p.runUntilShown(".f-card");
+      await p.runUntilShown(".f-partition");
+      const controls = page.locator(
+        ":is(main, footer) :is(a, button, input, select, textarea, summary, [tabindex]):visible",
+      );
+      expect(await controls.count(), (await controls.allTextContents()).join()).toBeLessThanOrEqual(15);
+      await expect(page.locator(".site-header [aria-current]")).toHaveText("Lab");
+      await expect(page.locator("body")).toHaveCSS("font-family", /^Inter/);
+
+      // Follow the steps that the console lists, with its command.
+      await expect(page.getByText("Click any member")).toBeInViewport();
+      await expect(page.locator(".first-steps")).toBeInViewport({ ratio: 1 });
+      const id = await p.follower();
+      await p.pick(id, "Isolate");
+      await expect(page.getByText("Click any member")).toHaveCount(0);
+      await p.runUntil((isolated) => {
+        const value = (member) =>
+          /c = (\d+)/.exec(document.querySelector(member)?.querySelectorAll("text")[1].textContent)?.[1];
+        return Number(value(".member.leader:not(.isolated)")) > Number(value(`#member-${isolated}`));
+      }, id);
+      await page.locator("#command").fill(await page.locator(".first-steps code").textContent());
+      await page.keyboard.press("Enter");
+      await expect(page.locator(".exchange")).toHaveCount(1);
+      await p.runUntilShown(".exchange:not(.pending)");
+      await p.pause();
+
+      await expect(page.locator(".exchange .tag")).toHaveText("stale");
+      await expect(page.locator(".exchange .tag")).toBeInViewport({ ratio: 1 });
+      await expectStaleRead(page, `S${id} gave you a stale response`);
+      await screenshot(page, `stale-read-${width}`);
+      await audit(page, "a stale read");
+    },
+  );
+}
+
+/** Asserts that the headline, the client, the timeline and the verdict all mark a stale read. */
+async function expectStaleRead(page, headline) {
+  await expect(page.locator("h1")).toHaveText(headline);
+  await expect(page.locator(".client.stale")).toContainText("stale");
+  await expect(page.locator(".overview text.stale")).toHaveText("stale read");
+  await expect(page.locator(".verdict.linearizable")).toContainText("A stale read is no violation");
+}
+
+test("the example of a stale read says so at its end", async ({ page, p }) => {
+  await p.open();
+  await p.choose("Stale read");
+  await p.playUntil(".halted", { speed: "5" });
+  await expectStaleRead(page, "S3 gave B a stale response");
+  await expect(page.locator(".client.stale")).toContainText("x=old");
+});
+
+test("failed transactions and unknown outcomes are marked", async ({ page, p }) => {
+  await p.open("lab.html?at=0.955s");
+  const log = page.locator(".log-table tbody tr").first();
+  await expect(log.locator(".logs-entry b:not(:has(s))")).toHaveText(["c = 5", "c = 6", "c = 7"]);
+  await expect(log.locator(".logs-entry s")).toHaveText(["c = 5", "c = 6", "c = 6", "c = 7"]);
+  await expect(page.locator(".log-table")).toContainText("changed nothing");
+  await expect(page.locator(".client.failed")).toContainText("compare failed");
+  await expect(page.locator(".overview text.failed")).toHaveText("compare failed");
+  await expect(p.verdict()).toContainText("A failed compare");
+
+  await p.playUntil(".client.unknown", { speed: "1/5" });
+  await expect(page.locator(".client.unknown").first()).toContainText("outcome unknown");
+  await expect(page.locator(".overview text.unknown")).toHaveText("outcome unknown");
+  await expect(p.verdict()).toContainText("An unknown outcome");
 });
 
 test("light and dark", async ({ page, p }) => {
   await p.open();
   const body = page.locator("body");
   const before = await body.evaluate((e) => getComputedStyle(e).backgroundColor);
-  await page.getByRole("button", { name: "Light or dark" }).click();
+  await p.panel("Scenario");
+  await page.getByRole("button", { name: "Main menu" }).click();
+  await page.getByRole("radio", { name: "dark" }).check();
   await expect(body).not.toHaveCSS("background-color", before);
   await page.reload();
   await expect(page.locator(".diagram")).toBeVisible();
@@ -318,10 +407,10 @@ test("axe finds nothing, in all views, light and dark", async ({ page, p }) => {
     await p.member(2).click();
     await audit(page, `menu, ${scheme}`);
     await page.keyboard.press("Escape");
-    await page.getByRole("tab", { name: "Scenario" }).click();
+    await p.panel("Scenario");
     await audit(page, `scenario, ${scheme}`);
-    await page.getByRole("tab", { name: "Cluster" }).click();
-    await page.getByRole("button", { name: "Keys" }).click();
+    await p.closePanel();
+    await p.key("?");
     await audit(page, `keys, ${scheme}`);
     await page.keyboard.press("Escape");
   }
@@ -362,8 +451,8 @@ test("reports an engine crash and restarts the engine", main, async ({ page, p }
 
 test("opens the file of castaway play FILE", main, async ({ page, p, servers }) => {
   await p.openFile(servers.add(await servePlayground(minority)));
-  await expect(page.getByRole("combobox", { name: "Scenario" })).toHaveValue("");
-  await page.getByRole("tab", { name: "Scenario" }).click();
+  await p.panel("Scenario");
+  await expect(page.getByRole("combobox", { name: "Example" })).toHaveValue("");
   await expect(page.getByRole("textbox", { name: "Scenario" })).toHaveValue(readFileSync(minority, "utf8"));
 });
 
@@ -399,7 +488,7 @@ async function dragPlayhead(p, fraction) {
 
 /** Clicks a link at about a third of its length, where no other link crosses it. */
 async function clickLink(page, link) {
-  const at = await page.locator(`[data-link="${link}"] .link-line`).evaluate((path) => {
+  const at = await page.locator(`[data-link="${link}"]`).evaluate((path) => {
     const point = path.getPointAtLength(path.getTotalLength() / 2.6);
     const { x, y } = point.matrixTransform(path.getScreenCTM());
     return { x, y };
@@ -441,7 +530,7 @@ test("the final verdict says that porcupine agrees", async ({ page, p }) => {
     encoding: "utf8",
   });
   await p.open(`lab.html${link.trim()}&at=20s`);
-  await p.verdict().click();
+  await page.locator("#verdict-chip").click();
   await expect(page.getByText("porcupine agree that the history is linearizable")).toBeVisible();
   await screenshot(page, "cross-check");
   await page.setViewportSize({ width: 390, height: 800 });

@@ -32,7 +32,7 @@ for (const [outcome, text, members] of [
 ]) {
   test(`the editor keeps what is typed while a scenario is being ${outcome}`, async ({ page, p }) => {
     await p.open();
-    await page.getByRole("tab", { name: "Scenario" }).click();
+    await p.panel("Scenario");
     const editor = page.getByRole("textbox", { name: "Scenario" });
     await p.withEngineHeld(async () => {
       await editor.fill(text);

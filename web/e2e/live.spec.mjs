@@ -20,15 +20,15 @@ test("a live cluster shows its clients and accepts faults", main, async ({ page,
   await p.open(cluster.page);
   await expect(page.locator(".member.leader")).toBeVisible();
   await put(cluster.members[0], "color", "red");
-  await expect(page.getByRole("button", { name: /^c1: client/ })).toBeVisible();
-  await expect(p.eventLog()).toContainText("c1: put color red");
+  await expect(page.locator(".client", { hasText: "c1" })).toBeVisible();
+  await expect(await p.eventLog()).toContainText("c1: put color red");
 
   const old = await p.leader();
   await p.pick(old, "Isolate");
   await expect(page.locator(`.member.leader:not(.isolated):not(#member-${old})`)).toBeVisible();
   const next = await p.leader();
   await put(cluster.members[next - 1], "color", "green");
-  await expect(p.eventLog()).toContainText("put color green");
+  await expect(await p.eventLog()).toContainText("put color green");
   await screenshot(page, "live");
 
   // The past can be viewed but not changed, while the cluster keeps running.
@@ -45,7 +45,8 @@ test("a live cluster shows its clients and accepts faults", main, async ({ page,
   cluster.stop();
   await expect(page.getByText("the cluster has stopped")).toBeVisible();
   await page.getByRole("button", { name: "Open as a scenario" }).click();
-  await expect(page.getByRole("button", { name: "Share" })).toBeVisible();
+  await p.panel("Scenario");
+  await expect(page.getByRole("button", { name: "Share", exact: true })).toBeVisible();
   await p.pick(old, "Heal its links");
   await expect(page.locator(`#member-${old}:not(.isolated)`)).toBeVisible();
 });

@@ -41,18 +41,78 @@ export class Playground extends Site {
     }, label);
   }
 
+  /** Sets the speed with the keyboard shortcuts, which work whichever panel is open. */
   speed(label) {
-    return this.page.getByLabel("speed").selectOption({ label });
+    return this.page.evaluate(async (wanted) => {
+      const press = (key) =>
+        document.body.dispatchEvent(new KeyboardEvent("keydown", { key, bubbles: true }));
+      const maxSteps = 20;
+      for (let i = 0; i < maxSteps; i++) press("-");
+      for (let i = 0; i < maxSteps; i++) {
+        await Promise.resolve(); // Preact renders in a microtask
+        if (document.querySelector(".time-bar").dataset.speed === wanted) return;
+        press("+");
+      }
+      throw new Error(`there is no speed ${wanted}`);
+    }, label);
   }
 
-  async choose(title) {
-    await this.page.getByRole("combobox", { name: "Scenario" }).selectOption({ label: title });
+  /** Opens one of the four panels, unless it is open. */
+  async panel(name) {
+    const button = this.page.locator(".drawer-buttons button", { hasText: new RegExp(`^${name}`) });
+    if ((await button.getAttribute("aria-expanded")) === "false") await button.click();
     await this.settled();
   }
 
-  /** Expands the timeline, which starts collapsed in a short window. */
-  expandTimeline() {
-    return this.page.getByRole("button", { name: "Timeline", expanded: false }).click();
+  async closePanel() {
+    const button = this.page.locator(".drawer-buttons [aria-expanded=true]");
+    await button.click();
+    await this.page.evaluate(() => document.activeElement.blur());
+    await this.settled();
+  }
+
+  /** Opens a tab of a panel. */
+  async tab(panel, name) {
+    await this.panel(panel);
+    await this.page.getByRole("tab", { name }).click();
+    await this.settled();
+  }
+
+  /** Opens each tab of each panel, and calls visit with its name. */
+  async forEachTab(visit) {
+    await this.panel("Scenario");
+    await visit("Scenario");
+    for (const panel of ["Members", "Store", "Space-time"]) {
+      await this.panel(panel);
+      const names = await this.page.locator("#drawer [role=tab]").allTextContents();
+      expect(names.length, panel).toBeGreaterThan(1);
+      for (const name of names) {
+        await this.tab(panel, name);
+        await visit(name);
+      }
+    }
+  }
+
+  /** Finds an example by its title, and opens it. */
+  async choose(title) {
+    await this.panel("Scenario");
+    await this.page.getByRole("searchbox").fill(title);
+    await this.page.getByRole("list", { name: "Examples found" }).getByText(title, { exact: true }).click();
+    await this.closePanel();
+  }
+
+  /** Clicks an item of the main menu. */
+  async mainMenu(item) {
+    if ((await this.page.locator("#drawer").count()) === 0) await this.panel("Scenario");
+    await this.page.getByRole("button", { name: "Main menu" }).click();
+    await this.page.getByRole("button", { name: item }).click();
+  }
+
+  /** Picks an item of the whole cluster's menu. */
+  async changeCluster(item) {
+    await this.tab("Members", "Cluster and clients");
+    await this.page.getByRole("button", { name: "Change cluster" }).click();
+    await this.menu(item);
   }
 
   /** Milliseconds of virtual time at the playhead. */
@@ -66,7 +126,7 @@ export class Playground extends Site {
   }
 
   events() {
-    return this.page.locator(".events");
+    return this.page.locator("[data-moment]");
   }
 
   /** Presses a key that must move the playhead. */
@@ -95,10 +155,22 @@ export class Playground extends Site {
     return this.events().getAttribute("data-moment");
   }
 
-  /** Returns the markup of the stage. */
+  /** Returns the elements of the cluster and of the space-time diagram, as text. */
   async stageMarkup() {
     await this.settled();
-    return this.page.locator(".diagram").evaluate((svg) => svg.outerHTML);
+    // The order of attributes depends on when each was last set.
+    return this.page.locator(".diagram, .space-time").evaluateAll((all) =>
+      all
+        .flatMap((figure) => [...figure.querySelectorAll("*")])
+        .map((e) =>
+          [
+            e.tagName,
+            ...[...e.attributes].map((a) => `${a.name}=${a.value}`).sort(),
+            e.firstChild?.data,
+          ].join(" "),
+        )
+        .join("\n"),
+    );
   }
 
   /**
@@ -138,12 +210,6 @@ export class Playground extends Site {
     return Number(id.replace("member-", ""));
   }
 
-  /** The selectors of all tabs in the panels. */
-  async tabs() {
-    await this.settled();
-    return this.page.locator("[id^=tab-]").evaluateAll((all) => all.map((e) => `#${e.id}`));
-  }
-
   /** Picks an item of the open menu, through submenus if there are several, and waits for its effect. */
   async menu(...items) {
     for (const name of items) await this.page.getByRole("menuitem", { name, exact: true }).click();
@@ -163,8 +229,8 @@ export class Playground extends Site {
     const { page } = this;
     await this.settled();
     const index = await page.locator(".exchange").count();
-    await page.getByLabel("Send to").selectOption(String(member));
     await page.locator("#command").fill(command);
+    await page.getByLabel("Send to").selectOption(String(member));
     await page.getByRole("button", { name: "Send" }).click();
     await this.runUntil((i) => document.querySelectorAll(".exchange")[i]?.matches(":not(.pending)"), index);
     return page.locator(".exchange").nth(index);
@@ -174,7 +240,8 @@ export class Playground extends Site {
     return this.page.locator(".verdict");
   }
 
-  eventLog() {
+  async eventLog() {
+    await this.tab("Space-time", "Events");
     return this.page.locator(".event-log ol");
   }
 }

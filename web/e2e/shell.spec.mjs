@@ -12,16 +12,11 @@ const projectorSize = { width: 1280, height: 720 };
 const faultFree = "castaway 1\nmembers 3\nseed 5\nrun 10s\n";
 
 const notice = (page) => page.locator(".notice p");
-const tab = (page, name) => page.getByRole("tab", { name }).click();
 const editor = (page) => page.getByRole("textbox", { name: "Scenario" });
-const menu = async (page, item) => {
-  await page.getByRole("button", { name: "Main menu" }).click();
-  await page.getByRole("button", { name: item }).click();
-};
-
 /** Opens a file through the file picker. */
-async function openFile(page, name, buffer) {
-  await page.locator('input[type="file"]').setInputFiles({ name, mimeType: "text/plain", buffer });
+async function openFile(p, name, buffer) {
+  await p.panel("Scenario");
+  await p.page.locator('input[type="file"]').setInputFiles({ name, mimeType: "text/plain", buffer });
 }
 
 /** Asserts that the lab is still responsive, by stepping forward. */
@@ -52,7 +47,7 @@ test("console: completion by keyboard", async ({ page, p }) => {
 
 test("console: multiple clients and command history", async ({ page, p }) => {
   await p.open();
-  await openFile(page, "fault-free.scenario", Buffer.from(`${faultFree.trim()}\nclient W manual\n`));
+  await openFile(p, "fault-free.scenario", Buffer.from(`${faultFree.trim()}\nclient W manual\n`));
   await expect(page.locator(".member")).toHaveCount(3);
   await p.settled();
   await p.playUntil(".member.leader", { speed: "1/5" });
@@ -60,7 +55,7 @@ test("console: multiple clients and command history", async ({ page, p }) => {
   await expect((await p.send(0, "put a 1")).locator(".response-text")).toContainText("OK");
   await page.getByRole("combobox", { name: "Client" }).selectOption("W");
   await expect(await p.send(0, "put a 2")).toContainClass("succeeded");
-  await expect(page.locator(".exchange").last()).toContainText("W →");
+  await expect(page.locator(".exchange").last()).toContainText("W to S");
   await p.pause();
   await page.locator("#command").focus();
   await page.keyboard.press("ArrowUp");
@@ -72,7 +67,7 @@ test("console: multiple clients and command history", async ({ page, p }) => {
 
 test("console: watch, lease and transaction", async ({ page, p }) => {
   await p.open();
-  await openFile(page, "fault-free.scenario", Buffer.from(faultFree));
+  await openFile(p, "fault-free.scenario", Buffer.from(faultFree));
   await expect(page.locator(".member")).toHaveCount(3);
   await p.settled();
   await p.playUntil(".member.leader", { speed: "1/5" });
@@ -89,28 +84,28 @@ test("console: watch, lease and transaction", async ({ page, p }) => {
     "failed",
   );
   await p.pause();
-  await tab(page, "Leases");
-  await expect(page.locator(".store")).toContainText("1f");
+  await p.tab("Store", "Leases");
+  await expect(page.locator(".store-panel")).toContainText("1f");
 });
 
-test("editor: an applied scenario has its own end, and its leader covers a candidate", async ({
+test("editor: an applied scenario has its own end, and its leader is on the timeline", async ({
   page,
   p,
 }) => {
   await p.open();
-  await tab(page, "Scenario");
+  await p.panel("Scenario");
   await editor(page).fill("castaway 1\nmembers 3\nat 1s isolate S3\nrun 2s\n");
   await page.getByRole("button", { name: "Apply" }).click();
   await p.playUntil(".halted", { speed: "5" });
   await expect(p.slider()).toHaveAttribute("aria-valuenow", "2000");
-  await expect(page.locator("rect.track").last()).toHaveClass(/leader/);
+  await expect(page.locator(".overview .track").last()).toHaveClass(/leader/);
 });
 
 test("editor: shows the user's actions, and errors inline", async ({ page, p }) => {
   await p.open();
   await p.playUntil(".member.leader");
   await p.pick(2, "Crash");
-  await tab(page, "Scenario");
+  await p.panel("Scenario");
   await expect(editor(page)).toHaveValue(/crash S2/);
   const text = await editor(page).inputValue();
   await editor(page).fill(text.replace("crash S2", "crush S2"));
@@ -131,7 +126,7 @@ test("editor: an edit keeps the playhead, and the seed field updates the text", 
   await p.open();
   await p.playUntil(".member.leader");
   const before = await p.time();
-  await tab(page, "Scenario");
+  await p.panel("Scenario");
   const text = await editor(page).inputValue();
   await editor(page).fill(text.replace(/^run .*$/m, "run 9s"));
   await p.key("Control+Enter");
@@ -145,10 +140,10 @@ test("editor: an edit keeps the playhead, and the seed field updates the text", 
 
 test("files: opened by picker and by drop, saved as text", async ({ page, p }) => {
   await p.open();
-  await openFile(page, "fault-free.scenario", Buffer.from(faultFree));
+  await openFile(p, "fault-free.scenario", Buffer.from(faultFree));
   await expect(page.locator(".member")).toHaveCount(3);
   await p.settled();
-  const [download] = await Promise.all([page.waitForEvent("download"), menu(page, "Save the scenario")]);
+  const [download] = await Promise.all([page.waitForEvent("download"), p.mainMenu("Save the scenario")]);
   expect(download.suggestedFilename()).toBe("run.scenario");
   expect(readFileSync(await download.path(), "utf8")).toBe(faultFree);
   await drop(page, "one.scenario", faultFree.replace("members 3", "members 1"));
@@ -160,11 +155,11 @@ test("files: exports images and the history", async ({ page, p }) => {
   await p.playUntil(".member.leader", { speed: "1" });
   await p.speed("5");
   await p.play();
-  await p.expandTimeline();
+  await p.tab("Space-time", "History");
   await p.runUntil(() => document.querySelectorAll(".op.succeeded").length > 3);
   await p.pause();
   const saved = async (item) => {
-    const [download] = await Promise.all([page.waitForEvent("download"), menu(page, item)]);
+    const [download] = await Promise.all([page.waitForEvent("download"), p.mainMenu(item)]);
     return { name: download.suggestedFilename(), body: readFileSync(await download.path()) };
   };
   const svg = await saved("as SVG");
@@ -198,7 +193,8 @@ test("links: made, copied, and opened in another window", async ({ page, p, othe
   await p.pick(2, "Crash");
   const moment = await p.position();
   await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
-  await page.getByRole("button", { name: "Share" }).click();
+  await p.panel("Scenario");
+  await page.getByRole("button", { name: "Share", exact: true }).click();
   const field = page.getByRole("textbox", { name: "Link" });
   await expect(field).toBeVisible();
   await audit(page, "share");
@@ -210,7 +206,7 @@ test("links: made, copied, and opened in another window", async ({ page, p, othe
   expect(link.split("#s=2.")[0]).toBe(`${baseURL}lab.html`);
   await other.open(link);
   await expect(other.events()).toHaveAttribute("data-moment", moment);
-  await tab(other.page, "Scenario");
+  await other.panel("Scenario");
   await expect(editor(other.page)).toHaveValue(/crash S2/);
   // A link without a moment plays.
   await other.page.evaluate(
@@ -249,7 +245,7 @@ test("links: malformed ones show an error, and the lab stays responsive", async 
 test("files: malformed ones show an error, and the lab stays responsive", async ({ page, p }) => {
   await p.open();
   const expectRejected = async (name, body, message) => {
-    await openFile(page, name, body);
+    await openFile(p, name, body);
     await expect(notice(page)).toContainText(message);
     await page.getByRole("button", { name: "Dismiss" }).click();
     await expectResponsive(p);
@@ -281,12 +277,13 @@ test("text is never markup", async ({ page, p }) => {
   await p.open();
   const text =
     "castaway 1\nmembers 3\nclient you2 manual\nat 1ms say '<img src=x onerror=alert(1)><b>bold</b>'\nat 500ms client you2 put '<script>alert(1)</script>' '</script><b>x</b>'\nrun 2s\n";
-  await openFile(page, "markup.scenario", Buffer.from(text));
+  await openFile(p, "markup.scenario", Buffer.from(text));
   await expect(page.locator(".member")).toHaveCount(3);
   await p.settled();
-  await p.expandTimeline();
+  await p.tab("Space-time", "History");
   await p.playUntil(".op", { speed: "1" });
-  await p.playUntil(".store tbody", { speed: "1", text: "</script>" });
+  await p.panel("Store");
+  await p.playUntil(".store-panel tbody", { speed: "1", text: "</script>" });
   await expect(page.locator("#app :is(script, img, b:text-is('bold'), b:text-is('x'))")).toHaveCount(0);
 });
 
@@ -295,8 +292,9 @@ test("reload: restores the run, playhead, actions, tab and draft", async ({ page
   await p.playUntil(".member.leader");
   await p.pick(2, "Crash");
   await p.speed("fastest");
+  await p.panel("Space-time");
   await page.getByLabel("Skip idle time").uncheck();
-  await tab(page, "Scenario");
+  await p.panel("Scenario");
   await expect(editor(page)).toHaveValue(/crash S2/);
   const text = await editor(page).inputValue();
   await editor(page).fill(`${text}# a thought\n`);
@@ -307,6 +305,7 @@ test("reload: restores the run, playhead, actions, tab and draft", async ({ page
   await expect(editor(page)).toHaveValue(`${text}# a thought\n`);
   await p.settled();
   await expect(p.playButton()).toHaveText("Play");
+  await p.panel("Space-time");
   await expect(page.getByLabel("Skip idle time")).not.toBeChecked();
 });
 
@@ -350,7 +349,7 @@ test("an unresponsive engine can be stopped", async ({ page, p }) => {
   await p.open();
   const alert = page.getByRole("alert").filter({ hasText: "has not responded" });
   await expect(alert).toHaveCount(0); // a slow start of the engine shows it too
-  await openFile(page, "hang.scenario", Buffer.from(`${faultFree}# hang\n`));
+  await openFile(p, "hang.scenario", Buffer.from(`${faultFree}# hang\n`));
   await expect(alert).toBeVisible();
   await page.getByRole("button", { name: "Stop it" }).click();
   await page.getByRole("button", { name: "Start again" }).click();
@@ -362,8 +361,10 @@ test("embedded: honours the embed, at and keys parameters", async ({ page, p }) 
   await page.setViewportSize({ width: 900, height: 600 });
   await page.goto("?embed=cluster,timeline&at=1.3s&keys=off");
   await expect(p.slider()).toHaveAttribute("aria-valuenow", "1300");
-  await expect(page.locator("header:not(.visually-hidden), .side, .event-log")).toHaveCount(0);
-  await expect(page.locator(".tracks-scroll")).toBeVisible();
+  await expect(page.locator("header, .console, .verdict, .log-table, #drawer, .drawer-buttons")).toHaveCount(
+    0,
+  );
+  await expect(page.locator(".overview")).toBeVisible();
   await p.settled();
   await expect(p.playButton()).toHaveText("Play");
   await page.keyboard.press("ArrowRight");
@@ -375,17 +376,21 @@ test("embedded: honours the embed, at and keys parameters", async ({ page, p }) 
   await page.goto("?embed=console,store,verdict,spacetime");
   await expect(page.locator(".console")).toBeVisible();
   await expect(page.locator(".verdict")).toBeVisible();
+  await p.panel("Space-time");
+  await expect(page.locator(".space-time")).toBeVisible();
   await screenshot(page, "embedded-console");
 });
 
 test("a link can hide the scenario's text", async ({ page, p }) => {
   await p.open("?hide=scenario");
-  await expect(page.getByRole("tab", { name: "Scenario" })).toHaveCount(0);
-  await expect(page.getByRole("combobox", { name: "Scenario" })).toHaveCount(0);
-  await expect(page.getByRole("button", { name: "Share" })).toHaveCount(0);
+  await p.panel("Scenario");
+  await expect(page.locator("#bug-pill")).toBeVisible();
+  await expect(editor(page)).toHaveCount(0);
+  await expect(page.getByRole("combobox", { name: "Example" })).toHaveCount(0);
+  await expect(page.getByRole("button", { name: "Share", exact: true })).toHaveCount(0);
 });
 
-test("presenter: large text, single pane, stepping between marks, blank screen", async ({ page, p }) => {
+test("presenter: large text, stepping between marks, blank screen", async ({ page, p }) => {
   await page.setViewportSize(projectorSize);
   await p.open();
   await p.choose("First lesson");
@@ -410,13 +415,13 @@ test("presenter: large text, single pane, stepping between marks, blank screen",
     page.evaluate(smallText, [
       ".caption",
       ".status-line",
-      ".tabs button",
-      ".playback-controls button",
-      ".member .name",
+      ".drawer-buttons button",
+      ".time-bar button",
+      ".member text[font-weight='700']",
     ]);
   await expect.poll(small).toEqual([]);
-  for (const part of ["Timeline", "Logs", "Store", "Console"]) {
-    await page.getByRole("button", { name: part, exact: true }).click();
+  for (const part of ["Scenario", "Members", "Store", "Space-time"]) {
+    await p.panel(part);
     await expectCleanLayout(page, `presenter, ${part}`);
     await audit(page, `presenter, ${part}`);
     await screenshot(page, `presenter-${part.toLowerCase()}`);
@@ -431,7 +436,7 @@ test("presenter: large text, single pane, stepping between marks, blank screen",
 
 /** The texts that are smaller than 24 pixels on the screen. */
 function smallText(selectors) {
-  const zoom = Number(getComputedStyle(document.documentElement).getPropertyValue("--zoom"));
+  const zoom = document.querySelector(".app").currentCSSZoom;
   return selectors.flatMap((s) =>
     [...document.querySelectorAll(s)]
       .filter((e) => e.checkVisibility() && Number.parseFloat(getComputedStyle(e).fontSize) * zoom < 23.9)
@@ -444,11 +449,7 @@ for (const scheme of ["light", "dark"]) {
     await page.emulateMedia({ colorScheme: scheme });
     await p.open();
     await p.playUntil(".member.leader");
-    for (const one of await p.tabs()) {
-      await page.locator(one).click();
-      await p.settled();
-      await audit(page, `${one}, ${scheme}`);
-    }
+    await p.forEachTab((name) => audit(page, `${name}, ${scheme}`));
     await page.getByRole("button", { name: "Main menu" }).click();
     await audit(page, `main menu, ${scheme}`);
     await screenshot(page, `main-menu-${scheme}`);
@@ -502,7 +503,8 @@ test("castaway.html runs from a file, alone", async ({ page, p, context }) => {
   context.on("request", (request) => requests.push(request.url()));
   await p.open(`${file}#lab`);
   await expectResponsive(p);
-  await page.getByRole("button", { name: "Share" }).click();
+  await p.panel("Scenario");
+  await page.getByRole("button", { name: "Share", exact: true }).click();
   await expect(page.getByRole("textbox", { name: "Link" })).toHaveValue(/castaway\.html#s=2\./);
   expect(requests.filter((r) => !r.startsWith(file) && !/^(blob|data):/.test(r))).toEqual([]);
 });

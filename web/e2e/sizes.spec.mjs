@@ -49,8 +49,8 @@ test("the gallery and a bug page on every screen", async ({ page }) => {
 /** Measures the cluster: its part of the screen, the width of a member, or how many members are hidden. */
 const measureStage = (page, measure) =>
   page.evaluate((name) => {
-    const { width, height } = document.querySelector(".stage-area").getBoundingClientRect();
-    const members = [...document.querySelectorAll(".member .hit-area")].map((e) => e.getBoundingClientRect());
+    const { width, height } = document.querySelector(".diagram").getBoundingClientRect();
+    const members = [...document.querySelectorAll(".member .f-track")].map((e) => e.getBoundingClientRect());
     return {
       part: (width * height) / (innerWidth * innerHeight),
       member: members[0].width,
@@ -67,7 +67,8 @@ test("the lab on every screen", async ({ page, p }) => {
     const size = `${width} by ${height}`;
     await expect.poll(() => measureStage(page, "hidden"), size).toBe(0);
     if (width >= 1440 || width <= 390) {
-      await expect.poll(() => measureStage(page, "part"), size).toBeGreaterThanOrEqual(0.5);
+      // In the design, the ring has 0.29 of the window, with the logs below it.
+      await expect.poll(() => measureStage(page, "part"), size).toBeGreaterThanOrEqual(0.29);
     }
     members[width] = await measureStage(page, "member");
     if (width !== 390) return;
@@ -77,19 +78,22 @@ test("the lab on every screen", async ({ page, p }) => {
     await expect(page.getByRole("menu")).toBeVisible();
     for (const item of await page.getByRole("menuitem").all()) await item.click({ trial: true });
     await page.keyboard.press("Escape");
-    for (const part of ["Timeline", "Logs", "Store", "Console", "Cluster"]) {
-      await page.getByRole("button", { name: part, exact: true }).click();
-      await screenshot(page, `lab-phone-${part.toLowerCase()}`);
-      await expectCleanLayout(page, `phone, ${part}`);
-      await audit(page, `phone, ${part}`);
-    }
+    await p.forEachTab(async (name) => {
+      await screenshot(page, `lab-phone-${name.toLowerCase()}`);
+      await expect(page.locator("#drawer")).toBeInViewport({ ratio: 0.99 });
+      await expectCleanLayout(page, `phone, ${name}`);
+      await audit(page, `phone, ${name}`);
+    });
     await page.locator("#verdict-chip").click();
     await screenshot(page, "lab-phone-verdict");
     await page.keyboard.press("Escape");
+    await p.panel("Scenario");
     await page.locator("#bug-pill").click();
     await screenshot(page, "lab-phone-bugs");
     await audit(page, "bugs on a phone", "dialog");
     await page.keyboard.press("Escape");
+    await p.closePanel();
+    await page.locator("h1").scrollIntoViewIfNeeded();
   });
   expect(members[2560], `members do not grow with the window: ${JSON.stringify(members)}`).toBeGreaterThan(
     1.4 * members[1440],
@@ -107,31 +111,25 @@ test("a slide on every screen", async ({ page, p }) => {
   });
 });
 
-test("panels collapse by click or keyboard, make room for the stage, and stay collapsed", async ({
+test("one panel is open at a time, in place of the logs, and stays open after a reload", async ({
   page,
   p,
 }) => {
   await p.open();
-  const part = await measureStage(page, "part");
-  await p.expandTimeline();
-  await expect(page.locator(".tracks-scroll .track-name").first()).toBeVisible();
-  await p.settled();
-  await expect.poll(() => measureStage(page, "part"), "the whole timeline takes room").toBeLessThan(part);
-  await page.getByRole("button", { name: "Timeline" }).press("Enter");
-  for (const name of ["Events", "Console"])
-    await page.getByRole("button", { name, exact: true }).press("Space");
-  for (const name of ["Logs", "Store"]) await page.getByRole("tab", { name }).click();
-  await p.settled();
-  await expect.poll(() => measureStage(page, "part")).toBeGreaterThan(1.2 * part);
-  const alone = await measureStage(page, "part");
-  await screenshot(page, "lab-collapsed");
-  await expectCleanLayout(page, "all panels collapsed");
-  await audit(page, "all panels collapsed");
+  const opened = page.locator(".drawer-buttons [aria-expanded=true]");
+  await expect(page.locator(".drawer-buttons [aria-expanded=false]")).toHaveCount(4);
+
+  await p.forEachTab(async (name) => {
+    await expect(opened, name).toHaveCount(1);
+    await expect(page.locator(".log-table"), name).toHaveCount(0);
+    await expectCleanLayout(page, name);
+    for (const part of [".diagram", ".console", ".overview"]) {
+      await expect(page.locator(part), `${part} beside ${name}`).toBeInViewport({ ratio: 0.99 });
+    }
+  });
+
   await page.reload();
-  await expect(page.locator(".diagram .member").first()).toBeVisible();
-  await p.settled();
-  await expect.poll(() => measureStage(page, "part")).toBe(alone);
-  await expect(page.getByRole("tab", { name: "Raft state" })).toBeHidden();
-  await page.getByRole("tab", { name: "Logs" }).click();
-  await expect(page.getByRole("region", { name: "Logs by index" })).toBeVisible();
+  await expect(page.getByRole("tab", { selected: true })).toHaveText("Messages");
+  await opened.press("Enter");
+  await expect(page.getByRole("region", { name: "Logs" })).toBeVisible();
 });

@@ -20,17 +20,18 @@ test("stage: kill, restart, pause, resume", async ({ page, p }) => {
   await p.open();
   const id = await playUntilLeader(p);
   const other = await p.follower();
-  await p.pick(other, "Kill the process");
+  await p.pick(other, "More", "Kill the process");
   await expect(page.locator(`#member-${other}.down`)).not.toHaveCount(0);
   await p.pick(other, "Restart");
   await expect(page.locator(`#member-${other}.follower`)).not.toHaveCount(0);
-  await p.pick(id, "Pause");
+  await p.pick(id, "More", "Pause");
   await expectBadge(p, id, "paused");
-  await expect(page.locator(`#member-${id} .paused-mark`)).not.toHaveCount(0);
+  const badge = page.locator(".diagram .f-note", { hasText: "paused" });
+  await expect(badge).toHaveCount(1);
   await p.playUntil(`.diagram .member.leader:not(#member-${id})`, { speed: "1" });
   await screenshot(page, "stage-paused");
   await p.pick(id, "Resume");
-  await expect(page.locator(`#member-${id} .paused-mark`)).toHaveCount(0);
+  await expect(badge).toHaveCount(0);
 });
 
 test("stage: time out now, transfer leadership", async ({ page, p, servers }) => {
@@ -44,20 +45,20 @@ test("stage: time out now, transfer leadership", async ({ page, p, servers }) =>
   });
   await playUntilLeader(p);
   const next = await p.follower();
-  await p.pick(next, "Transfer leadership to it");
+  await p.pick(next, "More", "Transfer leadership to it");
   await p.playUntil(`#member-${next}.leader`, { speed: "1" });
-  await expect(page.locator(`#member-${next} .crown`)).toHaveCount(1);
+  await expect(page.locator(`#member-${next} .f-crown`)).toHaveCount(1);
 });
 
 test("stage: clocks", async ({ p }) => {
   await p.open();
   await playUntilLeader(p);
   const id = await p.follower();
-  await p.pick(id, "Clock", "Monotonic clock 2 s ahead");
+  await p.pick(id, "More", "Clock", "Monotonic clock 2 s ahead");
   await expectBadge(p, id, "clock +2 s");
-  await p.pick(id, "Clock", "Run at × 1.5");
+  await p.pick(id, "More", "Clock", "Run at × 1.5");
   await expectBadge(p, id, "clock × 1.5");
-  await p.pick(id, "Clock", "Run at normal speed");
+  await p.pick(id, "More", "Clock", "Run at normal speed");
   await expectBadge(p, id, "clock +");
   await expect(p.member(id)).not.toHaveAccessibleName(/×/);
 });
@@ -66,44 +67,42 @@ test("stage: disks", async ({ page, p, servers }) => {
   await p.openFile(servers.add(await servePlayground(stageScenario)));
   await playUntilLeader(p);
   const id = await p.follower();
-  await p.pick(id, "Disk", "Make it 20 times slower");
+  await p.pick(id, "More", "Disk", "Make it 20 times slower");
   await expectBadge(p, id, "slow");
-  await p.pick(id, "Disk", "Restore normal speed");
-  await p.pick(id, "Disk", "Fill it up");
+  await p.pick(id, "More", "Disk", "Restore normal speed");
+  await p.pick(id, "More", "Disk", "Fill it up");
   await expectBadge(p, id, "full");
   await screenshot(page, "stage-disk");
-  await p.pick(id, "Disk", "Repair");
-  await p.pick(id, "Disk", "Make the next fsync fail");
+  await p.pick(id, "More", "Disk", "Repair");
+  await p.pick(id, "More", "Disk", "Make the next fsync fail");
   await expectBadge(p, id, "sync");
-  await p.pick(id, "Disk", "Repair");
-  await p.pick(id, "Disk", "Lose the next fsync");
-  await p.pick(id, "Disk", "Flip a bit in the log");
-  await p.pick(id, "Disk", "Make a sector of the log unreadable");
-  await expect(p.eventLog()).toContainText(`unreadable in the log of S${id}`);
-  await p.pick(id, "Disk", "Wipe");
-  await expect(p.member(id)).toHaveAccessibleName(/dead|down|crashed/);
+  await p.pick(id, "More", "Disk", "Repair");
+  await p.pick(id, "More", "Disk", "Lose the next fsync");
+  await p.pick(id, "More", "Disk", "Flip a bit in the log");
+  await p.pick(id, "More", "Disk", "Make a sector of the log unreadable");
+  await expect(await p.eventLog()).toContainText(`unreadable in the log of S${id}`);
+  await p.pick(id, "More", "Disk", "Wipe");
+  await expect(p.member(id)).toHaveAccessibleName(/dead|down/);
   await screenshot(page, "stage-wiped");
 });
 
 test("stage: membership", async ({ page, p }) => {
   await p.open();
   await playUntilLeader(p);
-  await page.getByRole("button", { name: "Change cluster" }).click();
-  await p.menu("Add S6 as a learner");
+  await p.changeCluster("Add S6 as a learner");
   await expect(page.locator("#member-6")).not.toHaveCount(0);
   await p.playUntil("#member-6.learner", { speed: "1" });
   await expect(page.locator(".membership")).toContainText("learners: S6");
-  await p.pick(6, "Membership", "Promote S6 to a voter");
+  await p.pick(6, "More", "Membership", "Promote S6 to a voter");
   await p.playUntil("#member-6.voter", { speed: "1" });
-  await page.getByRole("button", { name: "Change cluster" }).click();
-  await p.menu("Add S7 as a voter");
+  await p.changeCluster("Add S7 as a voter");
   await expect(page.locator("#member-7")).not.toHaveCount(0);
   await screenshot(page, "stage-joint");
   await p.playUntil("#member-7.voter", { speed: "1" });
   const removed = await p.follower();
-  await p.pick(removed, "Membership", `Remove S${removed}`);
+  await p.pick(removed, "More", "Membership", `Remove S${removed}`);
   await p.playUntil(`#member-${removed}.outsider`, { speed: "1" });
-  await p.pick(removed, "Kill the process");
+  await p.pick(removed, "More", "Kill the process");
   await page
     .locator(".removed-members")
     .getByRole("button", { name: `S${removed}` })
@@ -130,7 +129,7 @@ test("stage: dragging between members creates one-way and two-way partitions", a
   await drag(2, 4);
   await p.menu("One-way partition S2 → S4");
   await expect(page.locator(".one-way")).not.toHaveCount(0);
-  await expect(page.locator(".partition-bar")).toContainText("S2 → S4");
+  await expect(page.locator(".partition-label")).toContainText("S2 → S4");
   await drag(1, 3);
   await p.menu("Partition S1 – S3");
   await expect(page.locator(".blocked-link")).toHaveCount(2);
@@ -143,20 +142,19 @@ test("stage: dragging between members creates one-way and two-way partitions", a
 test("stage: links without a drag", async ({ page, p }) => {
   await p.open();
   await playUntilLeader(p);
-  await p.pick(1, "Links", "Link to S3", "Delay messages by 100 to 200 ms");
+  await p.pick(1, "More", "Links", "Link to S3", "Delay messages by 100 to 200 ms");
   await expect(page.locator(".link-state", { hasText: "100ms..200ms" })).toBeVisible();
-  await p.pick(2, "Links", "Link to S4", "Flap every 500 ms");
+  await p.pick(2, "More", "Links", "Link to S4", "Flap every 500 ms");
   await expect(page.locator(".link-state", { hasText: "500ms" })).toBeVisible();
-  await p.pick(2, "Links", "Link to S5", "Drop half of the messages");
+  await p.pick(2, "More", "Links", "Link to S5", "Drop half of the messages");
   await expect(page.locator(".link-state", { hasText: "50%" })).toBeVisible();
   await screenshot(page, "stage-links");
-  await p.pick(1, "Links", "Link to S3", "Reset this link");
+  await p.pick(1, "More", "Links", "Link to S3", "Reset this link");
   await expect(page.locator(".link-state", { hasText: "100ms..200ms" })).toHaveCount(0);
-  await p.pick(3, "Links", "Make it a bridge");
-  await expect(page.locator(".blocked-link, .partition-boundary")).not.toHaveCount(0);
-  await page.getByRole("button", { name: "Change cluster" }).click();
-  await p.menu("Heal all partitions");
-  await expect(page.locator(".partition-bar")).toHaveCount(0);
+  await p.pick(3, "More", "Links", "Make it a bridge");
+  await expect(page.locator(".blocked-link, .f-partition")).not.toHaveCount(0);
+  await p.changeCluster("Heal all partitions");
+  await expect(page.locator(".partition-label")).toHaveCount(0);
 });
 
 /** Steps until an AppendEntries message is in flight, and returns its ID. */
@@ -164,7 +162,7 @@ async function stepUntilInFlight(p) {
   const { page } = p;
   await playUntilLeader(p);
   for (let i = 0; i < 60; i++) {
-    const found = page.locator(".diagram .message.heartbeat, .diagram .message.entries").first();
+    const found = page.locator(".diagram .f-message.heartbeat, .diagram .f-message.entries").first();
     if (await found.count()) return Number(await found.getAttribute("data-id"));
     await p.press("ArrowRight");
   }
@@ -173,7 +171,7 @@ async function stepUntilInFlight(p) {
 
 /** Opens a message by a press on its glyph. */
 async function openMessage(page, id) {
-  await page.locator(`.message[data-id="${id}"] .hit-area`).click({ force: true });
+  await page.locator(`.f-message[data-id="${id}"] .f-hit`).click({ force: true });
   await expect(page.locator(".menu .fields")).toBeVisible();
 }
 
@@ -184,16 +182,16 @@ test("stage: a message is inspected and dropped", async ({ page, p }) => {
   await expect(page.locator(".menu .fields")).toContainText("term");
   await screenshot(page, "stage-message");
   await p.menu("Drop");
-  await expect(page.locator(`.message[data-id="${id}"]`)).toHaveCount(0);
+  await expect(page.locator(`.f-message[data-id="${id}"]`)).toHaveCount(0);
 });
 
 test("stage: a message is duplicated, delayed, delivered", async ({ page, p }) => {
   await p.open();
   const id = await stepUntilInFlight(p);
-  const before = await page.locator(".message").count();
+  const before = await page.locator(".f-message").count();
   await openMessage(page, id);
   await p.menu("Duplicate");
-  await expect(page.locator(".message")).toHaveCount(before + 1);
+  await expect(page.locator(".f-message")).toHaveCount(before + 1);
   await openMessage(page, id);
   await p.menu("Delay", "By 1 s");
   await openMessage(page, id);
@@ -201,14 +199,21 @@ test("stage: a message is duplicated, delayed, delivered", async ({ page, p }) =
   await expect(page.locator(".menu .fields")).toContainText(/in (9\d\d(\.\d)? ms|1(\.0\d)? s)/);
   await p.menu("Deliver now");
   await p.press("ArrowRight", 2);
-  await expect(page.locator(`.message[data-id="${id}"]`)).toHaveCount(0);
+  await expect(page.locator(`.f-message[data-id="${id}"]`)).toHaveCount(0);
+});
+
+test("stage: a press on a moving message pauses and opens its menu", async ({ page, p }) => {
+  await p.open();
+  const id = await stepUntilInFlight(p);
+  await p.play();
+  await openMessage(page, id);
+  await expect(p.playButton()).toHaveText("Play");
 });
 
 test("stage: messages in flight as a list, by keyboard", async ({ page, p }) => {
   await p.open();
   await stepUntilInFlight(p);
-  await page.getByRole("button", { name: "in flight" }).focus();
-  await page.keyboard.press("Enter");
+  await p.tab("Space-time", "Messages");
   const first = page.getByRole("list", { name: "Messages in flight" }).getByRole("button").first();
   await expect(first).toContainText("→");
   await first.focus();
@@ -228,12 +233,16 @@ test("stage: menus by keyboard", async ({ page, p }) => {
   await p.member(id).focus();
   await page.keyboard.press("Enter");
   const focused = page.locator(".menu :focus");
+  await page.keyboard.press("m");
+  await page.keyboard.press("ArrowRight");
   await page.keyboard.press("d");
   await expect(focused).toHaveText("Disk");
   await page.keyboard.press("ArrowRight");
   await expect(focused).toHaveText("Fill it up");
   await page.keyboard.press("Escape");
   await page.keyboard.press("c");
+  await expect(focused).toHaveText("Clock");
+  await page.keyboard.press("Escape");
   await page.keyboard.press("Escape");
   await expect(page.locator(".menu")).toHaveCount(0);
   await expect(page.locator(`#member-${id}`)).toBeFocused();
@@ -242,14 +251,21 @@ test("stage: menus by keyboard", async ({ page, p }) => {
 test("stage: clients, watches and reads", async ({ page, p, servers }) => {
   await p.openFile(servers.add(await servePlayground(stageScenario)));
   await playUntilLeader(p);
-  await p.playUntil(".client.pending", { speed: "1/20" });
-  await page.locator(".client", { hasText: "A" }).click();
+  await p.playUntil(".client.waiting", { speed: "1/20" });
+  await page
+    .locator(".client .f-client")
+    .first()
+    .click({ position: { x: 4, y: 12 } });
+  await expect(page.locator(".menu-head")).toContainText("client A");
+  await page.keyboard.press("Escape");
+  await p.tab("Members", "Cluster and clients");
+  await page.getByRole("button", { name: "A", exact: true }).click();
   await expect(page.locator(".menu-head")).toContainText("client A");
   await p.menu("Pause for 5 s");
   await expect(page.locator(".client.paused")).not.toHaveCount(0);
   await expect(page.locator(".watch-line")).not.toHaveCount(0);
-  await page.getByRole("tab", { name: "Watchers" }).click();
-  await expect(page.locator(".store")).toContainText("W");
+  await p.tab("Store", "Watchers");
+  await expect(page.locator(".store-panel")).toContainText("W");
   await screenshot(page, "stage-clients");
 });
 
@@ -293,7 +309,7 @@ test("inspector: the disk, and what is only in the page cache", async ({ page, p
   await p.openFile(servers.add(await servePlayground(stageScenario)));
   const id = await playUntilLeader(p);
   await p.pick(id, "Inspect");
-  await page.getByRole("tab", { name: "Disk" }).click();
+  await p.tab("Members", "Disk");
   await expect(page.locator(".file").first()).toBeVisible();
   await expect(page.locator(".disk")).toContainText("on disk");
   await expect(page.locator(".sectors").first()).toHaveAttribute("aria-label", /^\d+ sectors?: \d+ durable/);
@@ -304,6 +320,7 @@ test("inspector: the disk, and what is only in the page cache", async ({ page, p
 test("inspector: the store at any revision", async ({ page, p, servers }) => {
   await p.openFile(servers.add(await servePlayground(stageScenario)));
   await playUntilLeader(p);
+  await p.panel("Store");
   await p.speed("1");
   await p.play();
   await p.runUntil(() => Number(document.querySelector(".revision input")?.max) > 8);
@@ -323,16 +340,16 @@ test("inspector: leases", async ({ page, p }) => {
   await p.send(await p.leader(), "lease grant 60 --id=1f");
   await p.send(await p.leader(), "put mine 1 --lease=1f");
   await p.pause();
-  await page.getByRole("tab", { name: "Leases" }).click();
-  await expect(page.locator(".store tbody")).toContainText("1f");
-  await expect(page.locator(".store tbody")).toContainText("of 60 s");
+  await p.tab("Store", "Leases");
+  await expect(page.locator(".store-panel tbody")).toContainText("1f");
+  await expect(page.locator(".store-panel tbody")).toContainText("of 60 s");
   await screenshot(page, "inspector-leases");
 });
 
 test("space-time: the same run with time downwards", async ({ page, p }) => {
   await p.open();
   await playUntilLeader(p);
-  await page.getByRole("tab", { name: "Space-time" }).click();
+  await p.tab("Space-time", "Diagram");
   await expect(page.locator(".arrow")).not.toHaveCount(0);
   await p.settled();
   // Arrows overlap, so find one whose center is not covered.
@@ -345,7 +362,6 @@ test("space-time: the same run with time downwards", async ({ page, p }) => {
   await page.locator(".arrow .hit-area").nth(seen).click({ force: true });
   await expect(page.getByRole("menu")).toBeVisible();
   await page.keyboard.press("Escape");
-  await page.getByRole("button", { name: "Show more" }).click();
   await page.getByLabel("Time window").selectOption({ label: "500 ms" });
   await p.settled();
   await expect(page.locator(".point-mark.election")).not.toHaveCount(0);
@@ -358,20 +374,19 @@ test("space-time: the same run with time downwards", async ({ page, p }) => {
 test("space-time: faults are drawn as spans, and the list offers the same menus", async ({ page, p }) => {
   await p.open();
   await playUntilLeader(p);
-  await page.getByRole("tab", { name: "Space-time" }).click();
+  await p.tab("Space-time", "Diagram");
   await page.getByLabel("Time window").selectOption({ label: "1 s" });
   const [paused, isolated] = await page
     .locator(".member.follower")
     .evaluateAll((list) => list.map((e) => Number(e.id.slice(7))));
-  await p.pick(paused, "Pause");
+  await p.pick(paused, "More", "Pause");
   await p.pick(isolated, "Isolate");
   await p.playUntil(".fault-span text", { text: `S${paused} paused` });
   await expect(page.locator(".fault-span title").filter({ hasText: `partition S${isolated}` })).toHaveCount(
     1,
   );
   await screenshot(page, "space-time-faults");
-  await page.getByRole("button", { name: "in flight" }).focus();
-  await page.keyboard.press("Enter");
+  await p.tab("Space-time", "Messages");
   const past = page.getByRole("list", { name: "Past events, newest first" });
   await past.getByRole("button", { name: "heartbeat" }).first().focus();
   await page.keyboard.press("Enter");
@@ -381,13 +396,13 @@ test("space-time: faults are drawn as spans, and the list offers the same menus"
   const before = await p.time();
   await p.key("Enter");
   await expect.poll(() => p.time(), "a mark leads to its moment").toBeLessThan(before);
-  await audit(page, "space-time with its list", ".main");
+  await audit(page, "space-time with its list", "#drawer");
 });
 
 for (const view of ["Cluster", "Space-time"]) {
   test(`${view}: scrubbing shows exactly what playing showed`, async ({ page, p }) => {
     await p.open();
-    await page.getByRole("tab", { name: view }).click();
+    if (view === "Space-time") await p.panel(view);
     for (const speed of ["1/2", "1/20", "1/2", "1/100", "1"]) {
       await p.speed(speed);
       await p.play();
@@ -404,10 +419,9 @@ for (const view of ["Cluster", "Space-time"]) {
 }
 
 /** Clicks a download item in the main menu and returns the file's contents. */
-async function downloadFromMenu(page, item) {
-  await page.getByRole("button", { name: "Main menu" }).click();
-  const download = page.waitForEvent("download");
-  await page.getByRole("button", { name: item }).click();
+async function downloadFromMenu(p, item) {
+  const download = p.page.waitForEvent("download");
+  await p.mainMenu(item);
   return readFileSync(await (await download).path());
 }
 
@@ -416,11 +430,11 @@ for (const colorScheme of ["light", "dark"]) {
     await page.emulateMedia({ colorScheme });
     await p.open();
     await stepUntilInFlight(p);
-    const svg = (await downloadFromMenu(page, "Save the diagram as SVG")).toString();
+    const svg = (await downloadFromMenu(p, "Save the diagram as SVG")).toString();
     expect(svg).not.toMatch(/class=|style=|var\(|<script|href/);
     expect(svg).toContain('xmlns="http://www.w3.org/2000/svg"');
-    expect(svg).toContain(">leader ");
-    const shot = await downloadFromMenu(page, "Save the diagram as PNG");
+    expect(svg).toContain(">term 1<");
+    const shot = await downloadFromMenu(p, "Save the diagram as PNG");
     const size = await page.locator(".diagram").evaluate((e) => [e.clientWidth, e.clientHeight]);
     expect([shot.readUInt32BE(16), shot.readUInt32BE(20)]).toEqual(size.map((n) => 2 * n));
     writeFileSync(test.info().outputPath(`export-${colorScheme}.png`), shot);
@@ -432,13 +446,13 @@ test("all text is readable with nine members", async ({ page, p }) => {
   await p.open();
   await playUntilLeader(p);
   for (let i = 6; i <= 9; i++) {
-    await page.getByRole("button", { name: "Change cluster" }).click();
-    await p.menu(`Add S${i} as a voter`);
+    await p.changeCluster(`Add S${i} as a voter`);
     await p.playUntil(`#member-${i}.voter`, { speed: "1" });
   }
+  await p.closePanel();
   await expectReadable(page);
   await screenshot(page, "stage-nine");
-  await page.getByRole("tab", { name: "Space-time" }).click();
+  await p.tab("Space-time", "Diagram");
   await p.settled();
   await expectReadable(page);
   await screenshot(page, "space-time-nine");
@@ -447,18 +461,21 @@ test("all text is readable with nine members", async ({ page, p }) => {
 /** Asserts that no text on the stage is smaller than 11 pixels or clipped. */
 async function expectReadable(page) {
   const unreadable = () =>
-    page.locator(".diagram").evaluate((svg) => {
-      const frame = svg.getBoundingClientRect();
-      return [...svg.querySelectorAll("text")]
-        .filter((t) => t.textContent.trim() !== "")
-        .filter((t) => {
-          const box = t.getBoundingClientRect();
-          const inside =
-            box.left >= frame.left - 1 && box.right <= frame.right + 1 && box.bottom <= frame.bottom + 1;
-          return Number.parseFloat(getComputedStyle(t).fontSize) < 11 || !inside;
-        })
-        .map((t) => t.textContent);
-    });
+    page
+      .locator(".diagram, .space-time")
+      .last()
+      .evaluate((svg) => {
+        const frame = svg.getBoundingClientRect();
+        return [...svg.querySelectorAll("text")]
+          .filter((t) => t.textContent.trim() !== "")
+          .filter((t) => {
+            const box = t.getBoundingClientRect();
+            const inside =
+              box.left >= frame.left - 1 && box.right <= frame.right + 1 && box.bottom <= frame.bottom + 1;
+            return Number.parseFloat(getComputedStyle(t).fontSize) < 11 || !inside;
+          })
+          .map((t) => t.textContent);
+      });
   await expect.poll(unreadable).toEqual([]);
 }
 
@@ -468,42 +485,30 @@ test("stage: axe finds nothing, light and dark", async ({ page, p }) => {
   for (const colorScheme of ["light", "dark"]) {
     await page.emulateMedia({ colorScheme });
     await p.member(2).click();
-    await p.menu("Disk");
+    await p.menu("More", "Disk");
     await audit(page, `a menu in a menu, ${colorScheme}`);
     await page.keyboard.press("Escape");
     await page.keyboard.press("Escape");
-    await page.getByRole("tab", { name: "Space-time" }).click();
+    await page.keyboard.press("Escape");
+    await p.tab("Space-time", "Diagram");
     await p.settled();
     await screenshot(page, `space-time-${colorScheme}`);
-    await page.getByRole("tab", { name: "Cluster" }).click();
-    await page.getByRole("button", { name: "Full legend" }).click();
-    await audit(page, `full legend, ${colorScheme}`);
-    await screenshot(page, `stage-legend-${colorScheme}`);
-    await page.getByRole("button", { name: "Full legend" }).click();
+    await p.closePanel();
   }
 });
 
-/** Counts the overlaps among members and log strips. */
+/** Counts the overlaps among members, clients and the logs. */
 async function countOverlaps(page) {
   return page.evaluate(() => {
-    const boxes = [
-      ...[...document.querySelectorAll(".member .hit-area")].map((e) => ({ e, round: true })),
-      ...[...document.querySelectorAll(".log-strip")].map((e) => ({ e, round: false })),
-    ].map(({ e, round }) => ({ round, ...e.getBoundingClientRect().toJSON() }));
-    const middle = (b) => ({ x: (b.left + b.right) / 2, y: (b.top + b.bottom) / 2 });
-    const clamp = (v, low, high) => Math.max(low, Math.min(v, high));
+    const boxes = [...document.querySelectorAll(".f-track, .f-client, .log-table")].map((e) => ({
+      round: e.matches("circle"),
+      ...e.getBoundingClientRect().toJSON(),
+    }));
     const meet = (a, b) => {
-      if (a.round && b.round) {
-        const [p, q] = [middle(a), middle(b)];
-        return Math.hypot(p.x - q.x, p.y - q.y) < (a.width + b.width) / 2;
-      }
-      if (b.round) return meet(b, a);
-      if (!a.round) return a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;
-      const p = middle(a);
-      const q = { x: clamp(p.x, b.left, b.right), y: clamp(p.y, b.top, b.bottom) };
-      return Math.hypot(p.x - q.x, p.y - q.y) < a.width / 2;
+      if (a.round && b.round) return Math.hypot(a.x - b.x, a.y - b.y) < a.width;
+      return a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;
     };
-    return boxes.flatMap((a, i) => boxes.slice(i + 1).filter((b) => b.width > 0 && meet(a, b))).length;
+    return boxes.flatMap((a, i) => boxes.slice(i + 1).filter((b) => meet(a, b))).length;
   });
 }
 
@@ -516,17 +521,17 @@ for (const [width, height] of [
     await page.setViewportSize({ width, height });
     await p.open();
     for (const members of [1, 3, 5, 7, 9]) {
-      await page.getByRole("tab", { name: "Scenario" }).click();
+      await p.panel("Scenario");
       await page
         .getByRole("textbox", { name: "Scenario" })
         .fill(
           `castaway 1\nmembers ${members}\nseed 7\nclient A B mixed k keys 3 think 20ms..80ms\nrun 10s\n`,
         );
       await page.getByRole("button", { name: "Apply" }).click();
-      await page.getByRole("tab", { name: "Cluster" }).click();
+      await p.closePanel();
       await expect(page.locator(".diagram .member")).toHaveCount(members);
       await p.playUntil(".member.leader", { speed: "1/5" });
-      await p.playUntil(".log-strip .entry", { speed: "1/5" });
+      await p.playUntil(".log-table .logs-entry", { speed: "1/5" });
       await screenshot(page, `stage-${members}-of-${width}`);
       await expect.poll(() => countOverlaps(page), `${members} members`).toBe(0);
     }
@@ -536,12 +541,12 @@ for (const [width, height] of [
 test("menu prompts accept custom values and report invalid ones", async ({ page, p }) => {
   await p.open();
   await p.member(2).click();
-  await p.menu("Clock", "Monotonic clock by …");
+  await p.menu("More", "Clock", "Monotonic clock by …");
   await page.getByRole("textbox", { name: "Monotonic clock by" }).fill("+1234ms");
   await page.keyboard.press("Enter");
   await expectBadge(p, 2, "clock +1.2 s");
   await p.member(2).click();
-  await p.menu("Disk", "Leave free …");
+  await p.menu("More", "Disk", "Leave free …");
   await page.getByRole("textbox", { name: "Leave free" }).fill("much");
   await page.getByRole("button", { name: "Apply" }).click();
   await expect(page.locator(".status-line.problem")).toBeVisible();

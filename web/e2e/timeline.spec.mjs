@@ -3,7 +3,7 @@ import { audit, auditBusy, expect, screenshot, test } from "./fixtures.mjs";
 import { expectCleanLayout } from "./layout.mjs";
 
 /** Locates the operation bars with a given outcome. */
-const bars = (page, outcome) => page.locator(`.tracks-scroll .op.${outcome}`);
+const bars = (page, outcome) => page.locator(`.history .op.${outcome}`);
 
 async function choose(p, title, speed = "1/2") {
   await p.choose(title);
@@ -32,7 +32,8 @@ test("finds the next and previous election, commit, response and fault", async (
     ["response", "n"],
     ["fault", "f"],
   ]) {
-    await p.key("Home");
+    await p.tab("Space-time", "History");
+    await page.getByRole("button", { name: "To the start" }).click();
     await page.getByRole("button", { name: `Next ${word}` }).click();
     await p.settled();
     await expect.poll(() => p.time(), `the first ${word}`).toBeGreaterThan(0);
@@ -46,7 +47,7 @@ test("finds the next and previous election, commit, response and fault", async (
     await p.settled();
     await expect(p.events(), `back at the first ${word} by button`).toHaveAttribute("data-moment", first);
   }
-  await expect(p.eventLog().locator("li").first()).toContainText("is partitioned from");
+  await expect((await p.eventLog()).locator("li").first()).toContainText("is partitioned from");
   await p.key("Home");
   await page.keyboard.press("Shift+F");
   await expect(page.locator(".status-line.problem")).toBeVisible();
@@ -70,10 +71,10 @@ test("steps both ways, Home and End", async ({ page, p }) => {
   await choose(p, "CAS counter");
   await p.press("e");
   const moment = await p.position();
-  await page.getByRole("button", { name: "Step forward" }).click();
+  await page.getByRole("button", { name: "Step", exact: true }).click();
   await p.settled();
   await expect(p.events()).not.toHaveAttribute("data-moment", moment);
-  await page.getByRole("button", { name: "Step back" }).click();
+  await page.getByRole("button", { name: "Back", exact: true }).click();
   await p.settled();
   await expect(p.events()).toHaveAttribute("data-moment", moment);
   await p.press("ArrowRight", 3);
@@ -87,6 +88,7 @@ test("steps both ways, Home and End", async ({ page, p }) => {
 test("speeds range from 1/1000 to fastest", async ({ page, p }) => {
   await p.open();
   await choose(p, "Calm");
+  await p.panel("Space-time");
   const labels = page.getByLabel("speed").locator("option");
   await expect(labels.first()).toHaveText("1/1000");
   await expect(labels.last()).toHaveText("fastest");
@@ -94,7 +96,7 @@ test("speeds range from 1/1000 to fastest", async ({ page, p }) => {
   await page.evaluate(() => {
     performance.now = () => 0;
   });
-  await p.speed("fastest");
+  await page.getByLabel("speed").selectOption({ label: "fastest" });
   await p.play();
   await p.runUntilShown("button.play", "Play");
   await expect(p.slider()).toHaveAttribute("aria-valuenow", "4000");
@@ -113,10 +115,13 @@ test("undo and redo, by key and by button", async ({ page, p }) => {
   await p.open();
   await choose(p, "CAS counter");
   await p.press("e");
+  await p.member(1).click(); // which removes the hint
+  await p.key("Escape");
+  await p.tab("Space-time", "History");
   const before = await p.position();
   const markup = await p.stageMarkup();
   const undo = page.getByRole("button", { name: "Undo", exact: true });
-  await expect(undo).toBeDisabled();
+  await expect(undo).toHaveCount(0);
   const id = await p.follower();
   await p.pick(id, "Crash");
   await expect(page.locator(`#member-${id}.down`)).toBeVisible();
@@ -159,7 +164,7 @@ test("an action in the past creates a branch, which can be switched and deleted"
   await page.keyboard.press("ArrowRight");
   await expect(page.locator(".member.down")).toBeVisible();
   await expect(currentBranchTab(page)).toContainText("crash S");
-  await audit(page, "branches", "footer");
+  await audit(page, "branches", ".app");
   await page.getByRole("button", { name: "delete this branch" }).click();
   await expect(page.locator(".branches")).toHaveCount(0);
   await expect(page.locator(".member.down")).toHaveCount(0);
@@ -177,21 +182,17 @@ test("two branches side by side, with the first difference in words", async ({ p
   await expect(page.locator(".difference-text")).toContainText(`crash`);
   await expect(page.locator(".difference"), "the difference is marked on both").toHaveCount(2);
   await expect(
-    page.locator(".side-by-side tr.differs", { hasText: `S${leader}` }).filter({ hasText: "crashed" }),
+    page.locator(".side-by-side tr.differs", { hasText: `S${leader}` }).filter({ hasText: "down" }),
   ).not.toHaveCount(0);
   await screenshot(page, "compare");
-  await audit(page, "comparison", "footer");
+  await audit(page, "comparison", ".app");
   await page.setViewportSize({ width: 1280, height: 720 });
   await page.evaluate(() => document.activeElement.blur());
   await p.key("p");
-  const field = page.locator("[data-presenter] .stage-area");
-  await expect.poll(async () => (await field.boundingBox()).height).toBeGreaterThan(360);
-  for (const part of ["Cluster", "Timeline"]) {
-    await page.getByRole("button", { name: part, exact: true }).click();
-    await p.settled();
-    await screenshot(page, `compare-lecture-${part.toLowerCase()}`);
-    await expectCleanLayout(page, `comparison in a lecture, ${part}`);
-  }
+  await expect(page.locator("[data-presenter] .compared")).toBeVisible();
+  await screenshot(page, "compare-lecture");
+  await expectCleanLayout(page, "comparison in a lecture");
+
   await page.getByRole("button", { name: "switch to it" }).click();
   await expect(currentBranchTab(page)).toContainText("main");
   await page.getByLabel("compare with").selectOption({ label: "none" });
@@ -219,8 +220,7 @@ test("a reload keeps the branches, comparison, undo history, playhead and tabs",
   const leader = await crashInThePast(p);
   await p.playTo(700);
   await page.getByLabel("compare with").selectOption({ label: "main" });
-  await page.getByRole("tab", { name: "Disk" }).click();
-  await page.getByRole("tab", { name: "Watchers" }).click();
+  await p.tab("Members", "Disk");
   await p.key("Control+z");
   await p.key("Control+Shift+z");
   await expect(page.locator(`#member-${leader}.down`)).toBeVisible();
@@ -233,6 +233,9 @@ test("a reload keeps the branches, comparison, undo history, playhead and tabs",
   await expect(page.locator(".diagram .member").first()).toBeVisible();
   await p.settled();
   await expect.poll(() => captureState()).toEqual(before);
+  await p.panel("Members");
+  await expect(page.getByRole("tab", { name: "Disk" })).toHaveAttribute("aria-selected", "true");
+
   await page.keyboard.press("Control+z");
   await expect(page.locator(`#member-${leader}.leader`)).toBeVisible();
   await expect(page.locator(".branches")).toHaveCount(0);
@@ -248,7 +251,7 @@ test("a reload keeps the branches, comparison, undo history, playhead and tabs",
 test("each outcome of an operation has its own shape and legend entry", async ({ page, p }) => {
   await p.open();
   await choose(p, "CAS counter");
-  await p.expandTimeline();
+  await p.tab("Space-time", "History");
   await p.playTo(4700);
   for (const outcome of ["succeeded", "failed", "refused", "unknown"]) {
     await expect(bars(page, outcome), outcome).not.toHaveCount(0);
@@ -269,6 +272,7 @@ test("each outcome of an operation has its own shape and legend entry", async ({
   const shapes = () => Promise.all(["succeeded", "failed", "unknown"].map(shape));
   await expect.poll(async () => new Set(await shapes()).size).toBe(3);
   await choose(p, "Reads");
+  await p.tab("Space-time", "History");
   await p.playTo(3000);
   await expect(page.locator(".tracks-legend")).toContainText("serializable read");
   await screenshot(page, "tracks-reads");
@@ -283,6 +287,7 @@ test("captions and marks of the scenario", async ({ page, p }) => {
   await p.key("m");
   await expect(caption).toContainText("The leader is isolated");
   await expect(p.slider()).toHaveAttribute("aria-valuenow", "1000");
+  await p.tab("Space-time", "History");
   await page.getByRole("button", { name: "Previous mark" }).click();
   await p.settled();
   await expect(p.slider()).toHaveAttribute("aria-valuenow", "200");
@@ -307,7 +312,7 @@ test("the verdict lists all checks, and Show me seeks to the violation", async (
 
   await choose(p, "Planted bug");
   await p.playTo(4500);
-  await expect(p.verdict()).toContainText("violation");
+  await expect(p.verdict()).toContainText("Violation");
   await page.locator("#verdict-chip").click();
   await panel.getByRole("button", { name: "Show me" }).click();
   const cause = page.getByRole("region", { name: "Cause" });
@@ -322,7 +327,7 @@ test("the verdict lists all checks, and Show me seeks to the violation", async (
     .toBeGreaterThanOrEqual(2);
   await expect(page.locator(".violation-mark")).toHaveCount(1);
   await screenshot(page, "violation");
-  await audit(page, "violation", "footer");
+  await audit(page, "violation", ".app");
   await cause.getByRole("button").click();
   await expect(cause).toHaveCount(0);
   await expect(page.locator(".op .halo")).toHaveCount(0);
@@ -330,6 +335,7 @@ test("the verdict lists all checks, and Show me seeks to the violation", async (
 
 test("a bug is injected, its example is watched, and it is removed again", async ({ page, p }) => {
   await p.open("lab.html");
+  await p.panel("Scenario");
   await page.locator("#bug-pill").click();
   const dialog = page.getByRole("dialog", { name: "Known bugs" });
   await dialog.getByLabel("commit-old-term").check();
@@ -346,8 +352,9 @@ test("a bug is injected, its example is watched, and it is removed again", async
   await audit(page, "bugs", "dialog");
   await dialog.getByRole("button", { name: "Break it yourself" }).click();
   await expect(dialog).toBeHidden();
-  await expect(page.locator("#bug-pill")).toContainText("commit-old-term");
+  await expect(p.verdict()).toContainText("Injected bug: commit-old-term");
   await p.pause();
+  await p.panel("Scenario");
   await page.locator("#bug-pill").click();
   await dialog.getByRole("button", { name: "Watch an example" }).click();
   await expect(dialog).toBeHidden();
@@ -361,8 +368,9 @@ test("a bug is injected, its example is watched, and it is removed again", async
   await p.settled();
   await expect(cause.locator("[aria-pressed=true]")).toHaveCount(1);
   await expect(page.locator(".verdict.violation"), "a step before the last has no violation").toHaveCount(0);
-  await audit(page, "the steps of a bug's narrative", "footer");
+  await audit(page, "the steps of a bug's narrative", ".app");
   await screenshot(page, "bug-narrative");
+  await p.panel("Scenario");
   await page.locator("#bug-pill").click();
   await dialog.getByRole("button", { name: "Remove commit-old-term" }).click();
   await expect(page.locator("#bug-pill")).toContainText("none");
@@ -370,6 +378,7 @@ test("a bug is injected, its example is watched, and it is removed again", async
 
 test("a bug search shows progress, can be cancelled, and opens the shrunk run", async ({ page, p }) => {
   await p.open("lab.html");
+  await p.panel("Scenario");
   await page.locator("#bug-pill").click();
   const dialog = page.getByRole("dialog", { name: "Known bugs" });
   await dialog.getByLabel("torn-middle-accepted").check();
@@ -480,7 +489,7 @@ test("RaftScope's keyboard shortcuts", async ({ page, p }) => {
 test("a zoomed timeline follows the playhead", async ({ page, p }) => {
   await p.open();
   await choose(p, "CAS counter");
-  await p.expandTimeline();
+  await p.tab("Space-time", "History");
   await p.playTo(4000);
   const width = () =>
     bars(page, "succeeded")
@@ -496,7 +505,7 @@ test("a zoomed timeline follows the playhead", async ({ page, p }) => {
   await expect.poll(() => width(), "the bars are wider").toBeGreaterThan(2 * before);
   const isPlayheadVisible = async () => {
     await p.settled();
-    const [line, head] = [await page.locator(".tracks-scroll").boundingBox(), await p.slider().boundingBox()];
+    const [line, head] = [await page.locator(".overview").boundingBox(), await p.slider().boundingBox()];
     return head.x >= line.x && head.x + head.width <= line.x + line.width;
   };
   await expect.poll(isPlayheadVisible, "the playhead is visible at the head").toBe(true);

@@ -1,28 +1,21 @@
 import { describe, expect, it } from "vitest";
-import { boxAt, coversMember, overlaps } from "../src/lab/stage/log-strip-layout";
 import {
   blockedPairs,
   partitionBoundary,
   partitionLabel,
   partitionSides,
 } from "../src/lab/stage/partition-geometry";
-import { layOutRing } from "../src/lab/stage/ring-layout";
-import {
-  linkPath,
-  memberAt,
-  memberPosition,
-  messageProgress,
-  pointAlong,
-  stripOffset,
-} from "../src/shared/geometry";
+import { layOutRing, memberAt } from "../src/lab/stage/ring-layout";
+import { memberPosition } from "../src/shared/figure/layout";
+import { messageProgress } from "../src/shared/geometry";
 
 const sizes: [number, number][] = [
   [640, 470],
   [366, 430],
   [1200, 800],
-  [688, 222],
-  [1000, 180],
-  [300, 180],
+  [688, 208],
+  [1000, 208],
+  [300, 260],
   [300, 400],
   [500, 260],
 ];
@@ -31,17 +24,16 @@ const cases = sizes.flatMap(([w, h]) => counts.map((n): [number, number, number]
 
 describe.each(cases)("%d members on %d × %d", (count, width, height) => {
   const all = counts.slice(0, count);
-  const r = layOutRing(all, width, height);
+  const r = layOutRing(all, 4, width, height);
 
-  it("keeps members, strips and clients on the stage", () => {
+  it("keeps members on the stage", () => {
     for (const m of all) {
       const { x, y } = memberPosition(r, m);
       expect(x - r.radius).toBeGreaterThanOrEqual(0);
       expect(x + r.radius).toBeLessThanOrEqual(width);
       expect(memberAt(r, { x: x + r.radius, y })).toBe(m);
-      if (r.stripWidth === 0) continue; // there is no room for any
-      expect(y + stripOffset(r, m).y).toBeGreaterThanOrEqual(0);
-      expect(y + stripOffset(r, m).y + 18).toBeLessThanOrEqual(height);
+      expect(y - r.radius).toBeGreaterThanOrEqual(0);
+      expect(y + r.radius).toBeLessThanOrEqual(height);
     }
   });
 
@@ -54,19 +46,10 @@ describe.each(cases)("%d members on %d × %d", (count, width, height) => {
     }
   });
 
-  it("keeps the log strips off members and each other", () => {
-    if (r.stripWidth === 0) return;
-    const boxes = all.map((m) => boxAt(memberPosition(r, m), stripOffset(r, m), r.stripWidth));
-    for (const [i, box] of boxes.entries()) {
-      expect(all.filter((m) => coversMember(box, memberPosition(r, m), r.radius))).toEqual([]);
-      expect(boxes.slice(i + 1).filter((other) => overlaps(box, other))).toEqual([]);
-    }
-  });
-
-  it("gives each direction of a link its own lane", () => {
-    for (const b of all.slice(1)) {
-      const [there, back] = [pointAlong(linkPath(r, 1, b), 0.5), pointAlong(linkPath(r, b, 1), 0.5)];
-      expect(Math.hypot(there.x - back.x, there.y - back.y)).toBeCloseTo(20, 6);
+  it("keeps clients on the stage, and off the members", () => {
+    for (const client of r.clients) {
+      expect(client.x > 0 && client.x < width && client.y > 0 && client.y < height).toBe(true);
+      expect(memberAt(r, client)).toBe(0);
     }
   });
 });
@@ -140,19 +123,19 @@ describe("partitions", () => {
   });
 
   it("are drawn around neighbours, also across the ring's beginning", () => {
-    const r = layOutRing(members, 640, 470);
+    const r = layOutRing(members, 4, 640, 470);
     expect(partitionBoundary(r, [1])).not.toBeNull();
     expect(partitionBoundary(r, [1, 5])).not.toBeNull();
     expect(partitionBoundary(r, [1, 3])).toBeNull();
   });
 
   it.each(counts.slice(1))("are drawn between every member and the rest of %d", (count) => {
-    const r = layOutRing(counts.slice(0, count), 640, 470);
+    const r = layOutRing(counts.slice(0, count), 4, 640, 470);
     for (let m = 1; m <= count; m++) {
       const curve = partitionBoundary(r, [m]);
       const through = curve && {
-        x: (curve.from.x + 2 * curve.control.x + curve.to.x) / 4,
-        y: (curve.from.y + 2 * curve.control.y + curve.to.y) / 4,
+        x: (curve[0].x + 2 * curve[1].x + curve[2].x) / 4,
+        y: (curve[0].y + 2 * curve[1].y + curve[2].y) / 4,
       };
       const distance = through
         ? Math.hypot(through.x - memberPosition(r, m).x, through.y - memberPosition(r, m).y)

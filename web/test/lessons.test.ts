@@ -3,10 +3,9 @@ import { renderToString } from "preact-render-to-string";
 import { describe, expect, it } from "vitest";
 import { choose, chosen } from "../src/lessons/experiment";
 import { lessons, sourceOf } from "../src/lessons/lessons";
-import { Prose } from "../src/lessons/prose";
 import { layOutLesson } from "../src/lessons/raft/ring-layout";
 import { restingPoints, timeAt } from "../src/lessons/raft/run";
-import type { Block } from "../src/lessons/text-types";
+import { type Block, Prose } from "../src/shared/prose";
 import { pageOf } from "../src/shared/site";
 
 describe("the text of a lesson", () => {

@@ -31,7 +31,7 @@ describe("messages on the ring", () => {
   it("are buttons only if they can be acted on", () => {
     const vote = { kind: "vote-reply", positive: true, from: 2, to: 3 } as const;
     expect(draw(vote)).not.toContain('role="button"');
-    expect(draw(vote, () => {})).toMatch(/role="button"[^>]*aria-label="vote, from S2 to S3"/);
+    expect(draw(vote, () => {})).toMatch(/role="button"[^>]*><title>vote, from S2 to S3/);
   });
 });
 

@@ -1,13 +1,12 @@
 import { renderToString } from "preact-render-to-string";
 import { describe, expect, it } from "vitest";
-import type { Frame, Member, MemberKind, MessageKind } from "../src/engine/types";
+import type { Frame, Member, MemberKind } from "../src/engine/types";
 import { DiskView } from "../src/lab/inspector/disk";
 import { Leases } from "../src/lab/inspector/leases";
+import { describeMembership } from "../src/lab/inspector/membership";
 import { RaftState } from "../src/lab/inspector/raft-state";
 import { formatClockOffset, formatClockRate, memberBadges } from "../src/lab/stage/badges";
-import { clientsOf, layOutClients } from "../src/lab/stage/client-layout";
-import { ringMembers, roleLabel } from "../src/lab/stage/member-status";
-import { describeMembership } from "../src/lab/stage/membership";
+import { ringMembers } from "../src/lab/stage/member-status";
 import {
   clusterItems,
   linkItems,
@@ -19,7 +18,7 @@ import { layOutRing } from "../src/lab/stage/ring-layout";
 import { SpaceTimeDiagram } from "../src/lab/stage/spacetime";
 import { arrowPath, layOutSpaceTime, timeTicks, timeToY } from "../src/lab/stage/spacetime-layout";
 import { ClusterDiagram } from "../src/lab/stage/stage";
-import { commonGlyphs, Glyph, otherGlyphs } from "../src/shared/glyph";
+import { roleLabel } from "../src/shared/figure/member";
 import { formatDuration } from "../src/shared/time";
 import { frame, now } from "./fixture";
 
@@ -28,7 +27,7 @@ const [s1, s2] = frame.members as [Member, Member];
 
 function renderCluster(f: Frame): string {
   const ids = ringMembers(f.members).map((m) => m.id);
-  return renderToString(<ClusterDiagram frame={f} ring={layOutRing(ids, 640, 470)} clients={clientsOf(f)} />);
+  return renderToString(<ClusterDiagram frame={f} ring={layOutRing(ids, f.clients.length, 856, 470)} />);
 }
 
 function count(text: string, part: string): number {
@@ -59,16 +58,16 @@ describe("a member's status", () => {
 
   it("is both drawn and in the accessible name", () => {
     const svg = renderCluster(withS2({ paused: true, diskState: "slow x20" }));
-    expect(svg).toContain('class="paused-mark"');
-    expect(count(svg, "disk slow x20")).toBe(2);
+    expect(count(svg, "paused, disk slow x20")).toBe(2);
   });
 
   it.each<[Partial<Member>, string, string]>([
-    [{ kind: "learner" }, "learner", '<rect class="body"'],
-    [{ role: "down", fatalError: "its disk was wiped" }, "dead", 'class="dead-cross"'],
+    [{ kind: "learner" }, "learner", "f-member follower learner"],
+    [{ role: "down", fatalError: "its disk was wiped" }, "dead", "f-member down"],
     [{ role: "pre-candidate" }, "pre-vote", "<polygon"],
   ])("%o has a label and a shape", (change, word, shape) => {
     expect(roleLabel({ ...s2, ...change })).toBe(word);
+    expect(renderCluster(withS2(change))).toContain(`>${word}<`);
     expect(renderCluster(withS2(change))).toContain(shape);
   });
 
@@ -78,8 +77,6 @@ describe("a member's status", () => {
     ]);
     expect(ringMembers(withS2({ kind: "outsider" }).members)).toHaveLength(5);
   });
-
-  it("marks a snapshot", () => expect(renderCluster(withS2({ snapshotIndex: 20 }))).toContain("≤20"));
 
   it("formats clock offsets and rates", () => {
     expect(formatClockOffset(-2.5e9)).toBe("−2.5 s");
@@ -170,35 +167,14 @@ describe("menu items", () => {
   });
 });
 
-describe("glyphs", () => {
-  const glyphs = [...commonGlyphs, ...otherGlyphs];
-
-  it("are one per kind, no two alike", () => {
-    const drawn = glyphs.map((s) => renderToString(<Glyph message={{ ...s.message, term: 1 }} />));
-    expect(new Set(drawn).size).toBe(glyphs.length);
-  });
-
-  it("are all in the legend", () => {
-    const kinds = new Set<MessageKind>(glyphs.map((s) => s.message.kind));
-    expect(kinds.size).toBe(17);
-  });
-});
-
 describe("clients", () => {
-  it("stay on the stage and do not overlap", () => {
-    const r = layOutRing([1, 2, 3, 4, 5], 640, 470);
-    const many = Array.from({ length: 12 }, (_, i) => ({
-      ...(clientsOf(frame)[0] as ReturnType<typeof clientsOf>[number]),
-      name: `c${i}`,
-      member: 3,
-    }));
-    const spots = [...layOutClients(r, many).values()];
-    for (const a of spots) {
-      expect(a.at.y - 12).toBeGreaterThanOrEqual(0);
-      expect(a.at.y + 12).toBeLessThanOrEqual(470);
-      for (const b of spots.filter((s) => s !== a))
-        expect(Math.abs(a.at.y - b.at.y)).toBeGreaterThanOrEqual(24);
-    }
+  it.each([
+    ["stale", /f-note f-start vote[^>]*>x=old<.*>stale</],
+    ["failed", /f-note f-start vote[^>]*>compare failed</],
+    ["unknown", /f-note f-start warn[^>]*>outcome unknown</],
+  ] as const)("show the outcome %s", (outcome, want) => {
+    const client = { name: "A", member: 1, request: "", since: 0, serializable: false, paused: false };
+    expect(renderCluster({ ...frame, clients: [{ ...client, outcome, response: "x=old" }] })).toMatch(want);
   });
 });
 

@@ -1,13 +1,10 @@
 import { readFileSync } from "node:fs";
-import { afterEach, describe, expect, it } from "vitest";
-import { activeTab, selectTab } from "../src/lab/state/active-tabs";
+import { describe, expect, it } from "vitest";
+import { activeTab, openTab, selectTab } from "../src/lab/state/active-tabs";
+import { exampleSummary, featuredExamples, searchExamples } from "../src/lab/state/examples";
 import { embeddableViews } from "../src/lab/state/tabs";
 import { parseUrlParams } from "../src/lab/state/url-params";
-import { activePane, captureViewState, restoreViewState } from "../src/lab/state/view-state";
-
-afterEach(() => {
-  restoreViewState({ mainTab: "cluster", inspectorTab: "logs", storeTab: "store", pane: "main" });
-});
+import { captureViewState, restoreViewState } from "../src/lab/state/view-state";
 
 describe("tabs", () => {
   it("are all documented as embeddable views", () => {
@@ -17,31 +14,34 @@ describe("tabs", () => {
 
   it("can be embedded", () => {
     const { embed } = parseUrlParams("?embed=spacetime,watchers,nonsense", "");
-    expect([...(embed ?? [])]).toEqual(["spacetime", "watchers"]);
+    expect(embed).toEqual(new Set(["spacetime", "watchers"]));
   });
 
   it("are restored from the names that browsers have saved", () => {
-    restoreViewState({ mainTab: "spacetime", inspectorTab: "disk", storeTab: "watchers", pane: "store" });
-    expect([activeTab("main"), activeTab("inspector"), activeTab("store"), activePane.value]).toEqual([
-      "spacetime",
-      "disk",
-      "watchers",
-      "store",
-    ]);
-    expect(captureViewState()).toMatchObject({
-      mainTab: "spacetime",
-      inspectorTab: "disk",
-      storeTab: "watchers",
-    });
+    const saved = { timeTab: "events", membersTab: "disk", storeTab: "watchers", open: "members" };
+    restoreViewState(saved);
+    expect([activeTab("time"), activeTab("store"), openTab()]).toEqual(["events", "watchers", "disk"]);
+    expect(captureViewState()).toMatchObject(saved);
   });
 
-  it("stay as they are if a saved one is unknown", () => {
-    selectTab("main", "scenario");
-    restoreViewState({ mainTab: "lessons", inspectorTab: 7, pane: "toString" });
-    expect([activeTab("main"), activeTab("inspector"), activePane.value]).toEqual([
-      "scenario",
-      "logs",
-      "main",
-    ]);
+  it("ignore saved names that are unknown", () => {
+    selectTab("time", "history");
+    restoreViewState({ timeTab: "lessons", storeTab: 7, open: "toString" });
+    expect([activeTab("time"), openTab()]).toEqual(["history", undefined]);
+  });
+});
+
+describe("examples", () => {
+  it("that the menu names all exist", () => expect(featuredExamples).toHaveLength(15));
+
+  it("are found by name first, and then by their text", () => {
+    const names = searchExamples("Stale READ").map((s) => s.name);
+    expect(names[0]).toBe("stale-read");
+    expect(names.length).toBeGreaterThan(1);
+    expect(names).not.toContain("cas-counter");
+  });
+
+  it("are summarized by their first sentence", () => {
+    expect(exampleSummary("castaway 1\n# Two\n# lines. More.\nrun 1s\n# Later.\n")).toBe("Two lines.");
   });
 });

@@ -2,11 +2,12 @@ import { renderToString } from "preact-render-to-string";
 import { afterEach, describe, expect, it } from "vitest";
 import type { Engine } from "../src/engine/client";
 import type { Frame, Op, OpOutcome } from "../src/engine/types";
+import { Workspace } from "../src/lab/shell/workspace";
+import { selectTab } from "../src/lab/state/active-tabs";
 import { highlightedViolation } from "../src/lab/state/highlighted-violation";
 import { overlay } from "../src/lab/state/overlay";
 import { OpBar } from "../src/lab/timeline/op-bar";
 import { layOutRows } from "../src/lab/timeline/rows";
-import { TimelinePanel } from "../src/lab/timeline/timeline-panel";
 import { VerdictPanel } from "../src/lab/verdict/verdict";
 import { AdaptiveStep } from "../src/shared/playback/pacing";
 import { Player } from "../src/shared/playback/player";
@@ -19,7 +20,10 @@ const at = (f: Frame) => {
   player.frame.value = f;
   return player;
 };
-const panel = (f: Frame) => renderToString(<TimelinePanel player={at(f)} />);
+const panel = (f: Frame) => {
+  selectTab("time", "history");
+  return renderToString(<Workspace player={at(f)} onHelp={() => {}} />);
+};
 
 afterEach(() => {
   highlightedViolation.value = null;

@@ -1,16 +1,15 @@
 import { renderToString } from "preact-render-to-string";
 import { describe, expect, it } from "vitest";
 import type { Engine } from "../src/engine/client";
-import type { Frame, OpOutcome, VerdictResult } from "../src/engine/types";
+import type { Frame, Member, OpOutcome, VerdictResult } from "../src/engine/types";
 import { App } from "../src/lab/app";
 import { describeOutcome } from "../src/lab/console/transcript";
-import { Logs, visibleIndexes } from "../src/lab/inspector/logs";
-import { clientsOf } from "../src/lab/stage/client-layout";
+import { LogTable } from "../src/lab/stage/log-table";
 import { describeMember } from "../src/lab/stage/member-status";
 import { layOutRing } from "../src/lab/stage/ring-layout";
 import { ClusterDiagram } from "../src/lab/stage/stage";
 import { exampleTitle } from "../src/lab/state/examples";
-import { VerdictChip } from "../src/lab/verdict/verdict";
+import { VerdictSummary } from "../src/lab/verdict/verdict";
 import { Player } from "../src/shared/playback/player";
 import { frame } from "./fixture";
 
@@ -22,10 +21,10 @@ function renderCluster(f: Frame): string {
       frame={f}
       ring={layOutRing(
         f.members.map((m) => m.id),
-        640,
+        f.clients.length,
+        856,
         470,
       )}
-      clients={clientsOf(f)}
     />,
   );
 }
@@ -45,22 +44,23 @@ describe("cluster diagram", () => {
 
   it("shows each member's role as shape and word", () => {
     const svg = renderCluster(frame);
-    expect(count(svg, 'class="crown"')).toBe(2);
+    expect(count(svg, 'class="f-crown"')).toBe(2);
     expect(count(svg, "<polygon")).toBe(1);
-    for (const word of ["leader?", "follower", ">leader ", "candidate", "crashed"])
+    for (const word of ["leader?", "follower", ">leader<", "candidate", ">down<"])
       expect(svg).toContain(word);
   });
 
   it("draws a boundary for a complete partition, and single links otherwise", () => {
-    expect(count(renderCluster(frame), 'class="partition-boundary"')).toBe(1);
+    expect(count(renderCluster(frame), 'class="f-partition"')).toBe(1);
     const one = renderCluster({ ...frame, blockedLinks: [{ from: 1, to: 2 }] });
-    expect(count(one, 'class="partition-boundary"')).toBe(0);
-    expect(count(one, 'class="blocked-link"')).toBe(1);
+    expect(count(one, 'class="f-partition"')).toBe(0);
+    expect(count(one, 'class="blocked-link single"')).toBe(1);
     expect(count(one, 'class="one-way"')).toBe(1);
   });
 
   it("marks lost messages", () => {
-    expect(count(renderCluster(frame), 'class="lost-mark"')).toBe(1);
+    const later = { ...frame, time: Math.max(...frame.messages.map((m) => m.arrives)) };
+    expect(count(renderCluster(later), 'class="f-strike"')).toBe(1);
   });
 
   it("draws one to nine members", () => {
@@ -73,7 +73,7 @@ describe("cluster diagram", () => {
         blockedLinks: [],
         messages: [],
       });
-      expect(count(svg, 'class="name"')).toBe(n);
+      expect(count(svg, 'class="f-body"')).toBe(n);
       expect(svg).not.toContain("NaN");
     }
   });
@@ -92,7 +92,7 @@ describe("text formatting", () => {
       "S2 follower term 5, log up to 26, committed up to 25",
       "S3 leader term 5, log up to 27, committed up to 26",
       "S4 candidate term 5, log up to 26, committed up to 25",
-      "S5 crashed term 5, its disk holds 23 entries",
+      "S5 down term 5, its disk holds 23 entries",
     ]);
   });
 
@@ -110,47 +110,49 @@ describe("text formatting", () => {
 });
 
 describe("verdict", () => {
+  const summary = (verdict: Frame["verdict"]) =>
+    renderToString(<VerdictSummary frame={{ ...frame, verdict }} />);
+
   it.each<[VerdictResult, number, string]>([
-    ["linearizable", 128, "128 operations"],
-    ["violation", 1, "1 operation"],
-    ["undecided", 0, "undecided · no operation yet"],
+    ["linearizable", 128, "Linearizable so far128 operations"],
+    ["violation", 1, "Violation1 operation "],
+    ["undecided", 0, "Undecidedno operation yet"],
   ])("%s", (result, operations, text) => {
-    const chip = renderToString(
-      <VerdictChip verdict={{ result, operations, reason: "because", checks: [] }} />,
-    );
-    expect(chip).toContain(`verdict ${result}`);
-    expect(chip.replace(/<[^>]*>/g, "")).toContain(text);
-    expect(chip).toContain("because");
+    const html = summary({ result, operations, checks: [] });
+    expect(html).toContain(`verdict ${result}`);
+    expect(html.replace(/<[^>]*>/g, "")).toContain(text);
+    expect(summary({ result, operations, reason: "because", checks: [] })).toContain("because");
   });
 
   it("does not look like a success without operations", () => {
-    const chip = renderToString(
-      <VerdictChip verdict={{ result: "linearizable", operations: 0, checks: [] }} />,
-    );
-    expect(chip).not.toContain("linearizable");
-    expect(chip.replace(/<[^>]*>/g, "")).toBe("no operation yet");
+    expect(summary({ result: "linearizable", operations: 0, checks: [] })).not.toMatch(/linearizable/i);
   });
 });
 
 describe("logs", () => {
-  it("begin where the frame begins, and leave room", () => {
-    expect(visibleIndexes(frame.members)).toEqual([21, 22, 23, 24, 25, 26, 27]);
-    expect(visibleIndexes([])).toEqual([1, 2, 3, 4, 5, 6, 7]);
+  /** Returns the HTML of the only row, for a log with the indexes 21 to 25. */
+  function row(change: Partial<Member>): string {
+    const player = new Player(() => idle);
+    player.frame.value = { ...frame, members: [{ ...(frame.members[0] as Member), ...change }] };
+    return renderToString(<LogTable player={player} />).split("<tbody>")[1] ?? "";
+  }
+
+  it.each(["leader", "down"] as const)("are dashed after the commit index of a member that is %s", (role) => {
+    expect(count(row({ role, commit: 23 }), "logs-entry")).toBe(5);
+    expect(count(row({ role, commit: 23 }), ' committed"')).toBe(3);
   });
 
-  it("show term, commit and disk of each entry", () => {
-    const table = renderToString(<Logs members={frame.members} player={new Player(() => idle)} />);
-    expect(table).toContain("index 24, term 4, durable: put counter c=6");
-    expect(table).toContain("index 21, term 3, committed, durable: put counter c=4");
+  it("show what a snapshot has replaced", () => {
+    expect(count(row({ log: [], last: 2, snapshotIndex: 2 }), ">snapshot<")).toBe(2);
   });
 });
 
 describe("lab", () => {
-  it("renders all panels", async () => {
+  it("renders its first screen", async () => {
     const player = new Player(() => idle);
     await player.open("castaway 1");
     const page = renderToString(<App player={player} />);
-    for (const text of ["linearizable", "Store of", "4.812 s", "S3 leads term 5", "in the past", "rules"]) {
+    for (const text of ["Linearizable", "Console", "Logs", "4.812 s", frame.summary, "in the past"]) {
       expect(page).toContain(text);
     }
   });

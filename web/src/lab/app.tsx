@@ -3,16 +3,16 @@ import { useCallback, useEffect, useState } from "preact/hooks";
 import { Announcer } from "../shared/announcer";
 import { EngineStopped } from "../shared/engine-stopped";
 import type { Player } from "../shared/playback/player";
+import { SiteHeader } from "../shared/site-header";
 import { presenter, screenBlanked } from "../shared/theme";
 import { speeds } from "../shared/time";
 import { DropZone } from "./shell/drop-zone";
-import { Header } from "./shell/header";
 import { Help } from "./shell/help";
 import { Notice } from "./shell/notice";
-import { PaneBar } from "./shell/pane-bar";
 import { handleShortcut } from "./shell/shortcuts";
 import { Watchdog } from "./shell/watchdog";
 import { Workspace } from "./shell/workspace";
+import { ContextMenu } from "./stage/context-menu";
 import { highlightedViolation } from "./state/highlighted-violation";
 import { showNotice } from "./state/notice";
 import { deleteVisit } from "./state/saved-visit";
@@ -33,17 +33,11 @@ export function App({ player }: { player: Player }) {
   useEngineNotice(player);
   useExplainOnHalt(player);
   return (
-    <div class={urlParams.embed ? "app embed" : "app"}>
-      {urlParams.embed || presenter.value ? (
-        <header class="visually-hidden">
-          <h1>castaway</h1>
-        </header>
-      ) : (
-        <Header hasRun={hasRun} player={player} onHelp={openHelp} />
-      )}
-      {hasRun ? <Workspace player={player} /> : <LoadingScreen player={player} />}
+    <div class={urlParams.embed ? "app embedded" : "app"}>
+      {!urlParams.embed && !presenter.value && <SiteHeader current="lab" />}
+      {hasRun ? <Workspace player={player} onHelp={openHelp} /> : <LoadingScreen player={player} />}
       {hasRun && <EngineStopped player={player} onRestart={() => void player.restart()} />}
-      {hasRun && !urlParams.embed && <PaneBar player={player} onHelp={openHelp} />}
+      {hasRun && <ContextMenu player={player} />}
       {hasRun && <VerdictPanel player={player} />}
       {hasRun && <BugDialog player={player} />}
       <Notice />
@@ -76,7 +70,7 @@ function useExplainOnHalt(player: Player): void {
 /** Shown until a run is open: a progress message, or the error that prevented the engine from starting. */
 function LoadingScreen({ player }: { player: Player }) {
   return (
-    <main class="panel loading">
+    <main class="loading">
       {player.fatalError.value === "" ? (
         <LoadingMessage player={player} />
       ) : (

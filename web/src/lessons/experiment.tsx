@@ -1,4 +1,4 @@
-import { Marked } from "./prose";
+import { Marked } from "../shared/prose";
 import type { Experiment, Option } from "./text-types";
 
 const keyword = (statement: string) => statement.split(" ")[0];

@@ -1,5 +1,5 @@
 import type { Lesson } from "../engine/lesson";
-import { Marked, noBreakEquations } from "./prose";
+import { Marked, noBreakEquations } from "../shared/prose";
 import type { LessonRun } from "./run";
 
 /** What the engine says about the last move. */

@@ -2,13 +2,13 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { exercises, exerciseUrl } from "../exercises/catalog";
 import { EmbedButton } from "../shared/embed-button";
+import { GoalLine, HandInLink } from "../shared/goal";
+import { InlineText, Prose } from "../shared/prose";
 import { pageUrl, terminalUrl } from "../shared/site";
 import { choose, ExperimentControls, Plot } from "./experiment";
-import { GoalLine } from "./goals";
 import { lessons } from "./lessons";
 import { Narration, Trouble } from "./narration";
 import { markCompleted } from "./progress";
-import { InlineText, Prose } from "./prose";
 import { Prediction, PredictionResult } from "./question";
 import { Quiz } from "./quiz";
 import type { LessonRun, StartOptions } from "./run";
@@ -276,12 +276,7 @@ function HandIn({ run, isDone }: { run: LessonRun; isDone: boolean }) {
       <div role="status">
         {!result && <p>Reach all goals, and the link to hand in appears here.</p>}
         {result?.reason && <p>This run does not count: {result.reason}.</p>}
-        {result?.reason === "" && (
-          <label class="hand-in">
-            Done. Hand in this link:
-            <input readOnly value={result.url} onFocus={(event) => event.currentTarget.select()} />
-          </label>
-        )}
+        {result?.reason === "" && <HandInLink url={result.url} />}
       </div>
     </Part>
   );

@@ -1,6 +1,6 @@
 import { useRef, useState } from "preact/hooks";
 import type { Question } from "../engine/lesson";
-import { noBreakEquations } from "./prose";
+import { noBreakEquations } from "../shared/prose";
 
 /** The prediction that opens a lesson. A click submits a choice at once; arrow keys only select it. */
 export function Prediction({ question, onGuess }: { question: Question; onGuess: (choice: string) => void }) {

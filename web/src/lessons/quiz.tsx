@@ -1,7 +1,7 @@
 import type { ComponentChild } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Logs } from "../shared/figure/logs";
-import { Marked, noBreakEquations } from "./prose";
+import { Marked, noBreakEquations } from "../shared/prose";
 import type { QuizQuestion } from "./text-types";
 
 /** How many questions in a row must be answered correctly, so that guessing does not pay. */

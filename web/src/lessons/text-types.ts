@@ -1,21 +1,6 @@
 import type { Choice, Topic } from "../engine/lesson";
 import type { LogRow } from "../shared/figure/logs-layout";
-
-/** A run of text with uniform formatting. This and the following types mirror the Go package internal/teach/markdown. */
-export interface Span {
-  text: string;
-  bold?: boolean;
-  code?: boolean;
-  url?: string;
-}
-
-/**
- * A Markdown paragraph or list. items holds the text of each list item, or the paragraph as a single item.
- */
-export interface Block {
-  kind: "p" | "ul" | "ol";
-  items: Span[][];
-}
+import type { Block, Span } from "../shared/prose";
 
 /** A Markdown heading, and the paragraphs and lists below it. */
 export interface Section {

@@ -1,6 +1,6 @@
 import { type Page, pageUrl } from "./site";
 
-/** The navigation header of all pages except the full simulator UI (lab). */
+/** The navigation header of all pages. */
 export function SiteHeader({ current }: { current?: Page }) {
   return (
     <header class="site-header">
@@ -14,7 +14,9 @@ export function SiteHeader({ current }: { current?: Page }) {
         <a href={pageUrl("terminal")} aria-current={current === "terminal" ? "page" : undefined}>
           Terminal
         </a>
-        <a href={pageUrl("lab")}>Lab</a>
+        <a href={pageUrl("lab")} aria-current={current === "lab" ? "page" : undefined}>
+          Lab
+        </a>
         <a href={pageUrl("bugs")} aria-current={current === "bugs" ? "page" : undefined}>
           Bugs
         </a>

@@ -13,14 +13,8 @@ const presenterKey = "castaway.presenter";
 /** The chosen theme; auto follows the system. */
 export const theme = signal<Theme>(storedTheme());
 
-/**
- * Whether the presenter theme is on: larger text, more contrast, one pane at a time. It can be light or
- * dark.
- */
+/** Whether the presenter theme is on: larger text and more contrast. It can be light or dark. */
 export const presenter = signal(readSetting(presenterKey) === "on");
-
-/** Whether only one pane is visible at a time, as on phones and in the presenter theme. */
-export const singlePane = signal(false);
 
 /** Whether the user has blacked out the screen, as presenters do during a talk. */
 export const screenBlanked = signal(false);
@@ -31,17 +25,6 @@ function storedTheme(): Theme {
   return value === "light" || value === "dark" ? value : "auto";
 }
 
-/** Returns the theme in effect, resolving "auto" to the system's preference. */
-function resolvedTheme(): "light" | "dark" {
-  if (theme.value !== "auto") return theme.value;
-  return matchMedia("(prefers-color-scheme: dark)").matches ? "dark" : "light";
-}
-
-/** Switches between the light and dark colour themes. */
-export function toggleTheme(): void {
-  theme.value = resolvedTheme() === "dark" ? "light" : "dark";
-}
-
 /** Turns the presenter theme (large text for projectors) on or off. */
 export function togglePresenter(): void {
   presenter.value = !presenter.value;
@@ -50,7 +33,6 @@ export function togglePresenter(): void {
 /** Applies the theme to the document and saves it, now and after each change. */
 export function applyTheme(): void {
   const root = document.documentElement;
-  const narrow = matchMedia("(max-width: 900px)");
   effect(() => {
     root.dataset.theme = theme.value;
     writeSetting(themeKey, theme.value === "auto" ? null : theme.value);
@@ -61,8 +43,6 @@ export function applyTheme(): void {
     measure();
   });
   function measure(): void {
-    singlePane.value = narrow.matches || presenter.value;
-    root.toggleAttribute("data-single", singlePane.value);
     root.style.setProperty("--zoom", String(presenter.value ? presenterZoom(innerWidth, innerHeight) : 1));
   }
   addEventListener("resize", measure);

@@ -9,6 +9,9 @@ interface CommandLineProps {
   input: RefObject<HTMLInputElement | null>;
   text: string;
   label: string;
+  /** The name of the member that receives the command. */
+  to: string;
+  placeholder: string;
   onText: (text: string) => void;
   /** Receives the text of the line, or several lines that were pasted. */
   onSend: (text: string) => void;
@@ -23,6 +26,8 @@ export function CommandLine({
   input,
   text,
   label,
+  to,
+  placeholder,
   onText,
   onSend,
   onFocus,
@@ -72,6 +77,7 @@ export function CommandLine({
         send(text);
       }}
     >
+      <span class="to">to {to}</span>
       <div class="combo">
         <CompletionList choices={choices} active={active} onPick={accept} />
         <input
@@ -85,7 +91,7 @@ export function CommandLine({
           aria-controls="completions"
           aria-activedescendant={active >= 0 ? `completion-${active}` : undefined}
           value={text}
-          placeholder="put key value"
+          placeholder={placeholder}
           autocomplete="off"
           autocapitalize="off"
           spellcheck={false}
@@ -99,7 +105,9 @@ export function CommandLine({
           onKeyDown={onKeyDown}
         />
       </div>
-      <button type="submit">Send</button>
+      <button type="submit" hidden={text === ""}>
+        Send
+      </button>
     </form>
   );
 }

@@ -1,10 +1,9 @@
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { Frame, Op, Problem, Watcher } from "../../engine/types";
+import type { Frame, Op, OpOutcome, Problem, Watcher } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
 import { pageUrl } from "../../shared/site";
-import { consolePrefill } from "../state/console-prefill";
+import { consoleMember } from "../state/view-state";
 import { useFrameSelector, useTextFrame } from "../ui/frame-hooks";
-import { Panel, PanelTitle } from "../ui/panel";
 import { RequestText } from "../ui/request";
 import { CommandLine } from "./command-line";
 import {
@@ -33,23 +32,18 @@ const examples: readonly { label: string; text: string }[] = [
   },
 ];
 
-/** The props of the etcdctl console: the simulation's controller, and the member that receives commands. */
-interface ConsoleProps {
-  player: Player;
-  /** The ID of the member that receives console commands, or 0 to send them to the leader. */
-  member: number;
-  onMember: (member: number) => void;
-}
-
 /** A console for etcdctl commands. The user chooses the sending client and the receiving member. */
-export function Console({ player, member, onMember }: ConsoleProps) {
+export function Console({ player }: { player: Player }) {
   const input = useRef<HTMLInputElement>(null);
   const [text, setText] = useState("");
   const [chosen, setClient] = useState(defaultClient);
   const [problem, setProblem] = useState<Problem | null>(null);
   const [reply, setReply] = useState<Translation | null>(null);
+  // The options appear with the first use, so that the console starts as a single field.
+  const [isUsed, setUsed] = useState(false);
+  const member = consoleMember.value;
   useFrameSelector(player, selectOptionsKey);
-  const frame = useTextFrame(player, chosen === defaultClient ? "console" : "time", "store");
+  const frame = useTextFrame(player, chosen === defaultClient ? "console" : "time", "store", "key");
   const client = clientNames(frame).includes(chosen) ? chosen : defaultClient;
   const ops = clientOps(frame, client);
   const name = frame.members.find((m) => m.id === member)?.name ?? "leader";
@@ -74,24 +68,13 @@ export function Console({ player, member, onMember }: ConsoleProps) {
     setText(example);
     input.current?.focus();
   };
-  useEffect(() => {
-    if (consolePrefill.value === null) return;
-    fill(consolePrefill.value);
-    consolePrefill.value = null;
-  }, [consolePrefill.value]);
+
   return (
-    <Panel
-      class="console"
-      label="Console"
-      collapseKey="console"
-      bar={<Examples onPick={fill} />}
-      aside={
-        <>
-          <ClientSelect frame={frame} player={player} value={client} onChange={setClient} />
-          <MemberSelect frame={frame} value={member} onChange={onMember} />
-        </>
-      }
-    >
+    <section class="console" aria-label="Console">
+      <h2>Console</h2>
+      {client === defaultClient && !ops.some((op) => op.outcome === "stale") && (
+        <StaleReadSteps frame={frame} />
+      )}
       <Transcript ops={ops} client={client} frame={frame} txnPreview={useTxnPreview(player, text)} />
       <ShellReply reply={reply} onCancel={() => void cancel()} />
       {problem && (
@@ -104,18 +87,58 @@ export function Console({ player, member, onMember }: ConsoleProps) {
         input={input}
         text={text}
         label={`Command from ${client} to ${name}`}
+        to={name}
+        placeholder={`try: ${frame.key ? `get ${frame.key}` : "put x 1"}`}
         onText={setText}
-        onFocus={() =>
+        onFocus={() => {
+          setUsed(true);
           loadTranslator()
             .then((translator) => translator.prepare())
-            .catch(() => {})
-        }
+            .catch(() => {});
+        }}
         onSend={(typed) =>
           send(typed).catch((error) => setProblem({ line: 0, column: 0, text: loadFailure(error) }))
         }
         history={ops.map((op) => op.command ?? op.request)}
       />
-    </Panel>
+      {isUsed && (
+        <div class="console-options">
+          <ClientSelect frame={frame} player={player} value={client} onChange={setClient} />
+          <MemberSelect frame={frame} />
+          {examples.map((example) => (
+            <button key={example.label} type="button" title={example.text} onClick={() => fill(example.text)}>
+              {example.label}
+            </button>
+          ))}
+        </div>
+      )}
+    </section>
+  );
+}
+
+/** A first experiment. Where clients are at work, they provide the newer value. */
+function StaleReadSteps({ frame }: { frame: Frame }) {
+  const isBusy = frame.clients.some((c) => c.workload) && frame.key !== undefined;
+  const key = frame.key ?? "x";
+  return (
+    <div class="first-steps">
+      To cause a stale read:
+      <ol>
+        <li>Click a member, and isolate it.</li>
+        <li>
+          {isBusy ? (
+            "Wait until the others have a newer value."
+          ) : (
+            <>
+              Send the leader <code>put {key} 2</code>.
+            </>
+          )}
+        </li>
+        <li>
+          Send the isolated member <code>get {key} --consistency=s</code>.
+        </li>
+      </ol>
+    </div>
   );
 }
 
@@ -154,22 +177,6 @@ function ShellReply({ reply, onCancel }: { reply: Translation | null; onCancel: 
 /** Returns a string that changes whenever the client or member dropdown needs to re-render. */
 function selectOptionsKey(frame: Frame): string {
   return [...clientNames(frame), ...frame.members.map((m) => `${m.name} ${m.role}`)].join();
-}
-
-/** The console's title, with buttons that pass an example command to onPick. */
-function Examples({ onPick }: { onPick: (text: string) => void }) {
-  return (
-    <>
-      <PanelTitle label="Console" collapseKey="console" />
-      <div class="examples">
-        {examples.map((example) => (
-          <button key={example.label} type="button" title={example.text} onClick={() => onPick(example.text)}>
-            {example.label}
-          </button>
-        ))}
-      </div>
-    </>
-  );
 }
 
 /** The sentinel value of "add a client" in the client dropdown. It can't collide with a client's name. */
@@ -212,24 +219,23 @@ function ClientSelect({ frame, player, value, onChange }: ClientSelectProps) {
   );
 }
 
-/** The state of the console's member dropdown. `value` is a member ID, or 0 for the leader. */
-interface MemberSelectProps {
-  frame: Frame;
-  value: number;
-  onChange: (member: number) => void;
-}
-
 /** A dropdown for the member that receives console commands; 0 stands for the leader. */
-function MemberSelect({ frame, value, onChange }: MemberSelectProps) {
+function MemberSelect({ frame }: { frame: Frame }) {
   return (
     <label class="select-label">
-      → <span class="visually-hidden">Send to</span>
-      <select value={value} onChange={(event) => onChange(Number(event.currentTarget.value))}>
+      to
+      <select
+        aria-label="Send to"
+        value={consoleMember.value}
+        onChange={(event) => {
+          consoleMember.value = Number(event.currentTarget.value);
+        }}
+      >
         <option value="0">leader</option>
         {frame.members.map((m) => (
           <option key={m.id} value={`${m.id}`}>
             {m.name}
-            {m.role === "leader" ? " leader" : m.role === "down" ? " crashed" : ""}
+            {m.role === "leader" ? " leader" : m.role === "down" ? " down" : ""}
           </option>
         ))}
       </select>
@@ -254,6 +260,7 @@ function Transcript({ ops, client, frame, txnPreview }: TranscriptProps) {
   const box = useRef<HTMLDivElement>(null);
   const newest = ops.at(-1);
   const watches = frame.store.watchers.filter((w) => w.client === client);
+  const isEmpty = ops.length === 0 && watches.length === 0;
   const name = (member: number) => frame.members.find((m) => m.id === member)?.name ?? "";
   useEffect(() => {
     if (box.current) box.current.scrollTop = box.current.scrollHeight;
@@ -265,20 +272,9 @@ function Transcript({ ops, client, frame, txnPreview }: TranscriptProps) {
     txnPreview,
   ]);
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions must be focusable.
-    <div class="transcript" ref={box} role="log" aria-label="Responses" tabIndex={0}>
-      {ops.length === 0 && watches.length === 0 && (
-        <p class="empty">
-          {client === defaultClient ? (
-            <>
-              put writes a key, get reads it, txn checks a condition first. For one quiet node and more room,
-              open the <a href={pageUrl("terminal")}>Terminal</a>.
-            </>
-          ) : (
-            `${client} has not sent anything yet.`
-          )}
-        </p>
-      )}
+    // Scrollable regions must be focusable. An empty transcript is too short to scroll.
+    <div class="transcript" ref={box} role="log" aria-label="Responses" tabIndex={isEmpty ? undefined : 0}>
+      {isEmpty && client !== defaultClient && <p class="soft">{client} has not sent anything yet.</p>}
       {ops.map((op) => (
         <Exchange key={op.id} op={op} to={name(op.member)} />
       ))}
@@ -294,17 +290,28 @@ function Transcript({ ops, client, frame, txnPreview }: TranscriptProps) {
   );
 }
 
+const outcomeTags: Partial<Record<OpOutcome, string>> = { stale: "stale", failed: "compare failed" };
+
 /** One request and its response in the console. `to` is the name of the receiving member. */
 function Exchange({ op, to }: { op: Op; to: string }) {
   return (
     <div class={`exchange ${op.outcome}`}>
       <div class="request">
-        <b>
-          {op.client || defaultClient} → {to}
-        </b>{" "}
+        <span class="to">
+          {op.client !== defaultClient && `${op.client} `}to {to}
+        </span>{" "}
         <RequestText text={op.request} outcome={op.outcome} />
       </div>
-      <div class="response-text">{describeOutcome(op)}</div>
+      <div class="response-text">
+        {describeOutcome(op)}
+        {outcomeTags[op.outcome] && <b class="tag">{outcomeTags[op.outcome]}</b>}
+      </div>
+      {op.outcome === "stale" && (
+        <p>
+          A newer value was already committed. {to} responded from its own copy
+          {op.serializable && ", without asking the leader"}.
+        </p>
+      )}
     </div>
   );
 }
@@ -316,9 +323,9 @@ function Watch({ watch, to }: { watch: Watcher; to: string }) {
   return (
     <div class="watching">
       <div class="request">
-        <b>
-          {client} → {to}
-        </b>{" "}
+        <span class="to">
+          {client !== defaultClient && `${client} `}to {to}
+        </span>{" "}
         watch {span}
       </div>
       <div class="response-text">

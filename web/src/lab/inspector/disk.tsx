@@ -22,7 +22,7 @@ function FileView({ file }: { file: File }) {
   return (
     <div class="file">
       <h3>{file.name}</h3>
-      <p class="quiet">
+      <p class="soft">
         {formatBytes(file.cached)} in the page cache, {formatBytes(file.durable)} on disk
         {unsynced > 0 && `: a crash may lose ${formatBytes(unsynced)}`}
       </p>

@@ -4,9 +4,8 @@ import { visibleLines } from "../../shared/event-log";
 import type { Player } from "../../shared/playback/player";
 import { formatTime } from "../../shared/time";
 import { useTextFrame } from "../ui/frame-hooks";
-import { Panel } from "../ui/panel";
 
-/** The panel of recent notable events, newest first. Clicking an event's timestamp seeks to it. */
+/** Recent notable events, newest first. Clicking an event's timestamp seeks to it. */
 export function EventLog({ player }: { player: Player }) {
   const { trace } = useTextFrame(player, "trace");
   const [all, setAll] = useState(false);
@@ -14,22 +13,15 @@ export function EventLog({ player }: { player: Player }) {
   // Numbers the lines that share a timestamp, to give each a stable Preact key.
   const nth = (time: number, i: number) => lines.findLastIndex((l) => l.line.time === time) - i;
   return (
-    <Panel
-      class="event-log"
-      label="Events"
-      collapseKey="story"
-      aside={
-        <button
-          type="button"
-          class="small"
-          title="Show every request, not only the newest ones"
-          aria-pressed={all}
-          onClick={() => setAll(!all)}
-        >
-          every request
-        </button>
-      }
-    >
+    <div class="event-log">
+      <button
+        type="button"
+        title="Show every request, not only the newest ones"
+        aria-pressed={all}
+        onClick={() => setAll(!all)}
+      >
+        every request
+      </button>
       <div class="event-log-list">
         <ol aria-label="Newest events first">
           {lines.map(({ line, hiddenBefore }, i) => (
@@ -41,10 +33,10 @@ export function EventLog({ player }: { player: Player }) {
               {hiddenBefore > 0 && <p class="hidden-count">{describeHidden(line, hiddenBefore)}</p>}
             </li>
           ))}
+          {trace.length === 0 && <li>Nothing has happened yet.</li>}
         </ol>
       </div>
-      {trace.length === 0 && <p class="empty">Nothing has happened yet.</p>}
-    </Panel>
+    </div>
   );
 }
 

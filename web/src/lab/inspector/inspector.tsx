@@ -5,22 +5,19 @@ import { inspectMember, viewOptions } from "../state/view-options";
 import { useTextFrame } from "../ui/frame-hooks";
 import { TabPanel } from "../ui/panel";
 import { DiskView } from "./disk";
-import { Logs, LogsLegend } from "./logs";
+import { MembershipView } from "./membership";
 import { RaftState } from "./raft-state";
 
-/** A panel with tabs for all members' Raft logs, and for the Raft state and disk of a selected member. */
+/** The Raft state and the disk of a selected member, and the cluster's configuration. */
 export function Inspector({ player }: { player: Player }) {
   const frame = useTextFrame(player, "members", "inspection");
   const { members, inspection } = frame;
   return (
     <TabPanel
-      class="inspector"
-      label="Inspector"
-      group="inspector"
-      collapseKey="inspector"
-      aside={activeTab("inspector") === "logs" ? <LogsLegend /> : <MemberSelect frame={frame} />}
+      group="members"
+      aside={activeTab("members") !== "membership" && <MemberSelect frame={frame} />}
       views={{
-        logs: () => <Logs members={members} player={player} />,
+        membership: () => <MembershipView player={player} />,
         state: () => inspection && <RaftState inspection={inspection} members={members} />,
         disk: () => inspection && <DiskView files={inspection.files} />,
       }}
@@ -34,7 +31,7 @@ function MemberSelect({ frame }: { frame: Frame }) {
   const name = frame.members.find((m) => m.id === frame.inspection?.member)?.name;
   return (
     <label class="select-label">
-      <span class="of">of </span>
+      of
       <select
         aria-label="Inspected member"
         value={`${selected}`}

@@ -1,7 +1,8 @@
 import type { Key, Member, Store, ViewOptions } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
+import { updateViewOptions, viewOptions } from "../state/view-options";
 import { Deferred } from "../ui/deferred";
-import { Digits } from "../ui/digits";
+import { useTextFrame } from "../ui/frame-hooks";
 import { TabPanel } from "../ui/panel";
 import { Leases, Watchers } from "./leases";
 
@@ -18,14 +19,12 @@ interface StoreProps {
 }
 
 /** The store of one member: its keys with their revisions, its leases and its watchers. */
-export function StoreView({ store, members, options, onOptions, player }: StoreProps & { player: Player }) {
+export function StoreView({ player }: { player: Player }) {
+  const { store, members } = useTextFrame(player, "store", "members");
+  const [options, onOptions] = [viewOptions.value, updateViewOptions];
   return (
     <TabPanel
-      class="store"
-      label="Store"
       group="store"
-      collapseKey="store"
-      counts={{ leases: store.leases.length, watchers: store.watchers.length }}
       aside={<MemberSelect store={store} members={members} options={options} onOptions={onOptions} />}
       views={{
         store: () => (
@@ -48,7 +47,7 @@ function MemberSelect({ store, members, options, onOptions }: StoreProps) {
   const owner = members.find((m) => m.id === store.member);
   return (
     <label class="select-label">
-      <span class="of">of </span>
+      of
       <select
         aria-label="Store of"
         value={options.member}
@@ -73,11 +72,7 @@ function RevisionSlider({ store, options, onOptions }: Omit<StoreProps, "members
   return (
     <div class={past ? "revision in-past" : "revision"}>
       <span>
-        revision{" "}
-        <b>
-          <Digits value={store.at} />
-        </b>{" "}
-        of <Digits value={store.revision} />
+        revision <b>{store.at}</b> of {store.revision}
       </span>
       <span class="revision-slider">
         <input

@@ -17,9 +17,9 @@ const inheritedProperties = [
 ] as const;
 
 /** Matches hit areas, focus rings and other elements that an image does not need. */
-const interactiveSelector = ".hit-area, .link-handle, .focus-ring, .drag";
+const interactiveSelector = ".hit-area, .f-hit, .link-handle, .click-hint, .drag";
 
-/** Returns the cluster or the space-time diagram as SVG, in the colours of the current theme. */
+/** Returns the space-time diagram as SVG, or the cluster if that is closed, in the current colours. */
 export function exportSvg(): string {
   return new XMLSerializer().serializeToString(buildSvg());
 }
@@ -40,22 +40,15 @@ export async function exportPng(scale: number): Promise<Blob> {
 
 /** Returns a self-contained SVG copy of the visible diagram. Throws if no diagram is visible. */
 function buildSvg(): Element {
-  const source = document.querySelector(".diagram");
-  if (!source) throw new Error("there is no diagram: open the Cluster tab first");
-  const [first, ...layers] =
-    source instanceof SVGSVGElement ? [source] : source.querySelectorAll(":scope > svg");
-  const copy = cloneWithStyles(first as Element);
-  for (const layer of layers) copy.append(...cloneWithStyles(layer).children);
+  const source = document.querySelector(".space-time") ?? document.querySelector(".diagram > svg");
+  if (!source) throw new Error("there is no diagram on the screen");
+  const copy = source.cloneNode(true) as Element;
+  inlineStyles(source, copy, null);
+  copy.setAttribute("width", String(source.clientWidth));
+  copy.setAttribute("height", String(source.clientHeight));
   copy.setAttribute("xmlns", "http://www.w3.org/2000/svg");
   for (const element of copy.querySelectorAll("[data-drop]")) element.remove();
   copy.prepend(titleElement(), backgroundRect(source));
-  return copy;
-}
-
-/** Returns a deep copy of `source`, with its computed styles as attributes. */
-function cloneWithStyles(source: Element): Element {
-  const copy = source.cloneNode(true) as Element;
-  inlineStyles(source, copy, null);
   return copy;
 }
 

@@ -1,8 +1,7 @@
 import { useEffect, useRef } from "preact/hooks";
-import { presenter } from "../../shared/theme";
+import { selectTab } from "../state/active-tabs";
 import { isViewEnabled } from "../state/url-params";
 import { memoized } from "../ui/memoized";
-import { openExamplePicker } from "./header";
 import { shortcutGroups } from "./shortcuts";
 
 /** Whether the help dialog is open, and the callback for closing it. */
@@ -53,12 +52,12 @@ export const Help = memoized(({ open, onClose }: HelpProps) => {
           <button type="submit" class="primary">
             Close
           </button>
-          {isViewEnabled("scenario") && !presenter.value && (
+          {isViewEnabled("scenario") && (
             <button
               type="button"
               onClick={() => {
                 dialog.current?.close();
-                openExamplePicker();
+                selectTab("scenario", "scenario");
               }}
             >
               Open a scenario

@@ -41,7 +41,7 @@ export const lectureShortcuts: ShortcutGroup = {
     {
       label: "P",
       combinations: ["p"],
-      description: "presenter theme: large text, one pane at a time",
+      description: "presenter theme: large text, more contrast",
       run: togglePresenter,
     },
   ],

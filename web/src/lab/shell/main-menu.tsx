@@ -1,8 +1,7 @@
 import { useRef } from "preact/hooks";
 import { downloadBlob, downloadText } from "../../shared/download";
 import type { Player } from "../../shared/playback/player";
-import { presenter, singlePane, type Theme, theme, togglePresenter } from "../../shared/theme";
-import { activeTab } from "../state/active-tabs";
+import { presenter, type Theme, theme, togglePresenter } from "../../shared/theme";
 import { currentExample } from "../state/examples";
 import { showNotice } from "../state/notice";
 import { formatProblem, openFile } from "../state/open-scenario";
@@ -28,7 +27,7 @@ export const MainMenu = memoized(({ player, onHelp }: MainMenuProps) => {
     <>
       <button
         type="button"
-        class="round"
+        class="round main-menu"
         popovertarget="main-menu"
         title="Files, images, themes"
         aria-label="Main menu"
@@ -87,7 +86,6 @@ function OpenButton({ player, onDone }: { player: Player; onDone: () => void }) 
 
 /** Buttons that save the main diagram as SVG or PNG. closeAnd wraps an action to close the menu first. */
 function ImageExportButtons({ closeAnd }: { closeAnd: (action: () => unknown) => () => void }) {
-  if (activeTab("main") === "scenario" && singlePane.value) return null;
   return (
     <>
       <button

@@ -19,7 +19,7 @@ export function SeedInput({ frame, player }: { frame: Frame; player: Player }) {
     }
   };
   return (
-    <label class="pill seed wide" title="Another seed gives another run of the same scenario">
+    <label class="pill seed" title="Another seed gives another run of the same scenario">
       seed{" "}
       <input
         type="text"

@@ -23,7 +23,7 @@ export function ShareButton({ player }: { player: Player }) {
   };
   return (
     <>
-      <button type="button" id="share-button" class="pill" onClick={() => void createLink()}>
+      <button type="button" onClick={() => void createLink()}>
         Share
       </button>
       <Dialog open={open} title="Share this run" onClose={() => setOpen(false)}>
@@ -106,7 +106,7 @@ export function shareUrl(link: string, startTime: number | null, hide: boolean):
  * Copies `text` and returns a status message. If the browser denies access, selects `field` for manual
  * copying.
  */
-export async function copyToClipboard(text: string, field: HTMLTextAreaElement | null): Promise<string> {
+async function copyToClipboard(text: string, field: HTMLTextAreaElement | null): Promise<string> {
   try {
     await navigator.clipboard.writeText(text);
     return "Copied.";

@@ -1,150 +1,96 @@
 import { useSignalEffect } from "@preact/signals";
-import type { ComponentChildren } from "preact";
-import { useRef } from "preact/hooks";
+import { useLayoutEffect, useRef } from "preact/hooks";
 import type { Frame } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
-import { presenter, singlePane } from "../../shared/theme";
 import { Console } from "../console/console";
-import { ScenarioEditor } from "../console/scenario-editor";
-import { EventLog } from "../inspector/event-log";
 import { Inspector } from "../inspector/inspector";
 import { StoreView } from "../inspector/store";
-import { Caption } from "../stage/caption";
-import { Stage, type StageProps } from "../stage/stage";
-import { activeTab, visibleTabs } from "../state/active-tabs";
-import { collapsiblePanels, isCollapsed, setCollapsed } from "../state/collapsed-panels";
+import { Headline } from "../stage/headline";
+import { LogTable } from "../stage/log-table";
+import { Stage } from "../stage/stage";
+import { openGroup, openTab, visibleGroups } from "../state/active-tabs";
+import { highlightedViolation } from "../state/highlighted-violation";
+import { groupLabels, type TabGroup } from "../state/tabs";
 import { isViewEnabled, urlParams } from "../state/url-params";
-import { updateViewOptions, viewOptions } from "../state/view-options";
-import { activePane, consoleMember } from "../state/view-state";
+import { spaceTimeWindow, viewOptions } from "../state/view-options";
 import { Task } from "../task/task";
-import { TimelinePanel } from "../timeline/timeline-panel";
-import { viewport } from "../timeline/viewport";
-import { useFrameSelector, useTextFrame } from "../ui/frame-hooks";
-import { TabPanel } from "../ui/panel";
+import { Branches } from "../timeline/branches";
+import { TimeBar } from "../timeline/playback-controls";
+import { TimePanel } from "../timeline/time-panel";
+import { followPlayhead, viewport } from "../timeline/viewport";
 import { RunVerdict } from "../verdict/verdict";
+import { ViolationBanner } from "../verdict/violation-banner";
+import { MainMenu, type MainMenuProps } from "./main-menu";
+import { ScenarioPanel } from "./scenario-panel";
 
-/** The props shared by the top-level panels. `player` controls the simulation that they display. */
-interface WorkspaceProps {
-  player: Player;
-}
-
-/** Lays out the lab's panels. When the lab is embedded, it shows only the panels that the URL selects. */
-export function Workspace({ player }: WorkspaceProps) {
+/** Lays out the lab. When it is embedded, it shows only the views that the URL selects. */
+export function Workspace({ player, onHelp }: MainMenuProps) {
   useViewOptionsSync(player);
-  const compared = useFrameSelector(player, (f) => f.comparison !== undefined);
+  useSignalEffect(() => followPlayhead(player.frame.value?.time ?? 0));
+
+  const group = openGroup.value;
+  const cause = highlightedViolation.value;
   return (
-    // When embedded in another page, the UI shows all requested panels at once, even in a narrow frame.
-    <main
-      class={compared ? "workspace compared" : "workspace"}
-      data-pane={urlParams.embed ? "timeline" : activePane.value}
-    >
-      {visibleTabs("main").length > 0 && <MainPanel player={player} />}
-      {isViewEnabled("timeline") && <TimelinePanel player={player} />}
-      <SidePanels player={player} />
-    </main>
-  );
-}
-
-/**
- * The side column, with the event log, member inspector, key-value store and console. It omits the event
- * log when only one pane fits on the screen.
- */
-function SidePanels({ player }: WorkspaceProps) {
-  const eventLog = !urlParams.embed && !singlePane.value;
-  const inspector = visibleTabs("inspector").length > 0;
-  const store = visibleTabs("store").length > 0;
-  if (!inspector && !store && !isViewEnabled("console")) return null;
-  const collapsed = collapsiblePanels.every((panel) => panel === "timeline" || isCollapsed(panel));
-  return (
-    <div class={collapsed ? "side collapsed" : "side"}>
-      {eventLog && <EventLog player={player} />}
-      {inspector && <Inspector player={player} />}
-      {store && <StorePanel player={player} />}
-      {isViewEnabled("console") && (
-        <Console player={player} member={consoleMember.value} onMember={setConsoleMember} />
-      )}
-    </div>
-  );
-}
-
-/** The panel that shows the selected member's key-value store. */
-function StorePanel({ player }: WorkspaceProps) {
-  const { store, members } = useTextFrame(player, "store", "members");
-  return (
-    <StoreView
-      player={player}
-      store={store}
-      members={members}
-      options={viewOptions.value}
-      onOptions={updateViewOptions}
-    />
-  );
-}
-
-/** Directs console commands to member `id`, or to the leader if `id` is 0. */
-function setConsoleMember(id: number): void {
-  consoleMember.value = id;
-}
-
-/** The panel with tabs for the cluster diagram, the space-time diagram and the scenario editor. */
-function MainPanel({ player }: WorkspaceProps) {
-  // When only one pane fits on the screen, the scenario editor replaces the cluster diagram, and the event
-  // log moves below the diagram.
-  const stage = (view: StageProps["view"], editor?: ComponentChildren) => (
     <>
-      {editor}
-      {!(editor && singlePane.value) && <Stage player={player} view={view} onConsole={focusConsole} />}
-      {!editor && !urlParams.embed && singlePane.value && !presenter.value && <EventLog player={player} />}
+      <main>
+        <div class="figures">
+          {isViewEnabled("cluster") && <Stage player={player} />}
+          {group && <Drawer key={group} group={group} player={player} onHelp={onHelp} />}
+          {isViewEnabled("logs") && (!group || urlParams.embed) && <LogTable player={player} />}
+        </div>
+        <div class="side">
+          <Headline player={player} />
+          {cause && <ViolationBanner cause={cause} player={player} />}
+          {!urlParams.embed && <Task player={player} />}
+          {isViewEnabled("console") && <Console player={player} />}
+          {isViewEnabled("verdict") && <RunVerdict player={player} />}
+        </div>
+      </main>
+      <footer>
+        {isViewEnabled("timeline") && <Branches player={player} />}
+        {isViewEnabled("timeline") && <TimeBar player={player} />}
+        {visibleGroups.length > 1 && <DrawerButtons />}
+      </footer>
     </>
   );
+}
+
+const panels = { scenario: ScenarioPanel, members: Inspector, store: StoreView, time: TimePanel };
+
+/** The open panel. It takes the place of the logs, and never covers the cluster, the console or the timeline. */
+function Drawer({ group, player, onHelp }: MainMenuProps & { group: TabGroup }) {
+  const box = useRef<HTMLElement>(null);
+  // On a phone, the panel may open below the visible part of the page.
+  useLayoutEffect(() => {
+    if (!urlParams.embed) box.current?.scrollIntoView({ block: "nearest" });
+  }, []);
+
+  const Panel = panels[group];
   return (
-    <TabPanel
-      class="main"
-      label="Main view"
-      group="main"
-      aside={
-        <>
-          {(presenter.value || urlParams.embed) && isViewEnabled("verdict") && <RunVerdict player={player} />}
-          <StatusLine player={player} />
-        </>
-      }
-      top={
-        <>
-          {!urlParams.embed && <Task player={player} />}
-          <Caption player={player} />
-        </>
-      }
-      views={{
-        cluster: () => stage("ring"),
-        spacetime: () => stage("space-time"),
-        scenario: () => stage("ring", <ScenarioEditor player={player} />),
-      }}
-    />
+    <section id="drawer" class={`panel drawer ${group}-panel`} aria-label={groupLabels[group][0]} ref={box}>
+      <Panel player={player} />
+      {!urlParams.embed && <MainMenu player={player} onHelp={onHelp} />}
+    </section>
   );
 }
 
-/** Shows the console, directs its commands to member `id`, and focuses its input. */
-function focusConsole(id: number): void {
-  consoleMember.value = id;
-  activePane.value = "console";
-  setCollapsed("console", false);
-  // Wait for the next render, because the console may have been hidden until now.
-  requestAnimationFrame(() => document.getElementById("command")?.focus());
-}
-
-/** One sentence on the state of the cluster, or on why the last command failed. */
-function StatusLine({ player }: WorkspaceProps) {
-  const frame = useTextFrame(player, "summary", "problem");
-  const isLong = frame.summary.length > 70; // as the description of a violation is
+/** A button for each panel, which opens or closes it. */
+function DrawerButtons() {
   return (
-    <div class="status-box">
-      {frame.problem ? (
-        <p class="status-line problem">{frame.problem.text}</p>
-      ) : (
-        <p class={isLong ? "status-line long" : "status-line"} title={isLong ? frame.summary : undefined}>
-          {frame.summary}
-        </p>
-      )}
+    <div class="drawer-buttons">
+      {visibleGroups.map((group) => (
+        <button
+          key={group}
+          type="button"
+          aria-expanded={openGroup.value === group}
+          aria-controls="drawer"
+          onClick={() => {
+            openGroup.value = openGroup.value === group ? undefined : group;
+          }}
+        >
+          <b>{groupLabels[group][0]}</b> <span>{groupLabels[group][1]}</span>
+        </button>
+      ))}
     </div>
   );
 }
@@ -159,13 +105,16 @@ function useViewOptionsSync(player: Player): void {
     const frame = player.frame.value;
     if (!frame) return;
     const existing = (id: number) => (frame.members.some((m) => m.id === id) ? id : 0);
-    const { revision, window, ...selected } = viewOptions.value;
+    const { revision, ...selected } = viewOptions.value;
     const member = existing(selected.member);
     // Request timeline data up to the end of the visible time range. 0 means up to the latest simulated
     // time.
     const until = viewport.value && viewport.value.until < frame.head ? viewport.value.until : 0;
+    // The inspector and the diagram make each seek replay more events, so request them only while they are open.
+    const tab = openTab();
     const inspect =
-      (activeTab("inspector") ?? "logs") === "logs" ? 0 : existing(selected.inspect) || leaderOrFirst(frame);
+      tab === "state" || tab === "disk" ? existing(selected.inspect) || leaderOrFirst(frame) : 0;
+    const window = tab === "spacetime" || tab === "messages" ? spaceTimeWindow.value : 0;
     const options = { member, revision, inspect, window, until };
     const json = JSON.stringify(options);
     if (json === lastSent.current) return;

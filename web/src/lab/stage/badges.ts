@@ -4,7 +4,7 @@ import { millisecond, second } from "../../shared/time";
 /** A short label for an abnormal condition of a member. */
 interface Badge {
   text: string;
-  tone: "bad" | "unusual" | "quiet";
+  tone: "bad" | "warn";
 }
 
 /** The badge text for each voting status. Ordinary voters get no badge. */
@@ -28,11 +28,11 @@ const minClockDrift = 1000;
 export function memberBadges(m: Member): Badge[] {
   const list: Badge[] = [];
   const add = (text: string, tone: Badge["tone"]) => text !== "" && list.push({ text, tone });
-  if (m.paused) add("paused", "bad");
+  if (m.paused) add("paused", "warn");
   add(m.lostLog ? "lost data" : "", "bad");
   add(m.diskState ? `disk ${m.diskState}` : "", "bad");
-  add(m.role === "follower" && m.kind === "learner" ? "" : kindLabels[m.kind], "unusual");
-  add(describeClock(m), "unusual");
+  add(m.role === "follower" && m.kind === "learner" ? "" : kindLabels[m.kind], "warn");
+  add(describeClock(m), "warn");
   return list;
 }
 

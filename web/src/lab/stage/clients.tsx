@@ -1,105 +1,74 @@
-import { clientPath, px, type Ring } from "../../shared/geometry";
-import { type Client, type ClientPosition, maxNameLength } from "./client-layout";
-import type { OpenMenu } from "./context-menu";
+import type { OpOutcome } from "../../engine/types";
+import { ClientBox } from "../../shared/figure/client";
+import { Note } from "../../shared/figure/figure";
+import { type Point, px } from "../../shared/geometry";
+import type { Client } from "./client-state";
+import { openMenu } from "./context-menu";
+import type { Ring } from "./ring-layout";
 
-/** The clients to draw, their positions by name, and the callback that opens a client's menu. */
-interface ClientsProps {
-  clients: Client[];
-  positions: Map<string, ClientPosition>;
-  ring: Ring;
-  onOpen: OpenMenu;
-}
+/** What a client says about its last operation: the class of Note, and a long and a short label. */
+const outcomeLabels: Record<OpOutcome, [kind: string, long: string, short: string]> = {
+  pending: ["f-soft", "", ""],
+  succeeded: ["good", "OK", "OK"],
+  stale: ["vote", "stale", "stale"],
+  failed: ["vote", "compare failed", "failed"],
+  refused: ["vote", "refused", "refused"],
+  unknown: ["warn", "outcome unknown", "unknown"],
+};
 
-/**
- * Draws the clients at the edges of the cluster diagram. Each is placed near the member that it contacts,
- * and labelled with its pending request.
- */
-export function Clients({ clients, positions, ring, onOpen }: ClientsProps) {
+/** A client beside the ring, with its pending request or the outcome of its last one. */
+export function ClientNode({ client, at, ring }: { client: Client; at: Point; ring: Ring }) {
+  const { name, request, response, outcome, paused, watches } = client;
+  const { scale, compact, clientPitch } = ring;
+  const size = compact ? 13 : 15 * scale;
+  const side = Math.min(compact ? 26 : 34 * scale, clientPitch - 4);
+  const width = compact ? Math.min(40, clientPitch - 4) : 44 * scale;
+
+  const state = paused ? "paused" : request && "waiting";
+  const [kind, long, short] = state ? ["f-soft", state, state] : outcomeLabels[outcome];
+  const x = at.x + width / 2 + 10;
+  const maxLength = Math.floor((ring.width - x) / (size * 0.56));
+  const [detail = ""] = (request || (outcome === "stale" ? response : "")).split("\n");
+  const lines = [
+    clientPitch >= 2.6 * size ? truncate(detail, maxLength) : "",
+    long.length > maxLength ? short : long,
+  ].filter(Boolean);
   return (
-    <g class="clients">
-      {clients.map((client) => {
-        const position = positions.get(client.name);
-        return position ? (
-          <ClientNode key={client.name} client={client} position={position} ring={ring} onOpen={onOpen} />
-        ) : null;
+    // biome-ignore lint/a11y/noStaticElementInteractions: keyboard users reach a client in the Members panel.
+    <g class={`client ${state || outcome}`} onClick={(event) => openMenu({ kind: "client", name }, event)}>
+      {watches.map((w) => {
+        const to = ring.members[w.member - 1];
+        return (
+          to && (
+            <path key={w.span} class="watch-line" d={`M${px(at.x)} ${px(at.y)}L${px(to.x)} ${px(to.y)}`} />
+          )
+        );
       })}
+      <ClientBox
+        at={at}
+        member={request || outcome === "stale" ? ring.members[client.member - 1] : undefined}
+        width={width}
+        height={side}
+        fontSize={size}
+      >
+        {name.slice(0, 4)}
+      </ClientBox>
+      {!compact && (
+        <Note
+          at={{ x, y: at.y + size * (1 - 0.65 * lines.length) }}
+          lines={lines}
+          size={size}
+          kind={`f-start ${kind}`}
+        />
+      )}
+      {compact && clientPitch >= 60 && (
+        <Note at={{ x: at.x, y: at.y + 29 }} lines={[short]} size={size} kind={kind} />
+      )}
     </g>
   );
 }
 
-/** One client to draw, its position, and the callback that opens its menu. */
-interface ClientNodeProps {
-  client: Client;
-  position: ClientPosition;
-  ring: Ring;
-  onOpen: OpenMenu;
-}
-
-/**
- * Draws a client's box, its pending request, and lines to the members that it uses. A click opens its menu.
- */
-function ClientNode({ client, position, ring, onOpen }: ClientNodeProps) {
-  const { name, request, watches, member, paused } = client;
-  const { at, side, width } = position;
-  const pending = request !== "";
-  const open = () => onOpen({ kind: "client", name }, at);
-  const lineTo = (to: number) => {
-    const path = clientPath(ring, to, position);
-    return `M${px(path.from.x)} ${px(path.from.y)}L${px(path.to.x)} ${px(path.to.y)}`;
-  };
-  return (
-    <>
-      {watches.map((w) => (
-        <path key={w.span} class="watch-line" d={lineTo(w.member)} />
-      ))}
-      {ring.ids.includes(member) && <path class="client-line" d={lineTo(member)} />}
-      {/* biome-ignore lint/a11y/useSemanticElements: SVG has no button element. */}
-      <g
-        class={`client${pending ? " pending" : ""}${paused ? " paused" : ""}`}
-        role="button"
-        tabindex={0}
-        aria-haspopup="menu"
-        aria-label={describeClient(client)}
-        onClick={open}
-        onKeyDown={(event) => {
-          if (event.key !== "Enter" && event.key !== " ") return;
-          event.preventDefault();
-          open();
-        }}
-      >
-        <rect
-          class="client-body"
-          x={px(at.x - width / 2)}
-          y={px(at.y - 12)}
-          width={width}
-          height="24"
-          rx="4"
-        />
-        <text x={px(at.x)} y={px(at.y + 4)}>
-          {truncate(name, maxNameLength)}
-        </text>
-      </g>
-      {(pending || paused) && (
-        <text
-          class={side === 1 ? "request at-right" : "request at-left"}
-          x={px(at.x + (side * width) / 2)}
-          y={px(at.y + 24)}
-        >
-          {paused ? "paused" : truncate(request.split(/\s/, 1)[0] ?? "", 6)}
-        </text>
-      )}
-    </>
-  );
-}
-
-/** Shortens `text` to at most `maxLength` characters, ending in "…" if it was cut. */
+/** Shortens `text` to at most `maxLength` characters, between words if possible. */
 function truncate(text: string, maxLength: number): string {
-  return text.length <= maxLength ? text : `${text.slice(0, maxLength - 1)}…`;
-}
-
-/** Describes a client, its pending request and its watches for screen readers. */
-function describeClient({ name, request, watches, paused }: Client): string {
-  const waits = request === "" ? "" : `, waiting for the response to ${request}`;
-  const watching = watches.map((w) => `, watches ${w.span}`).join("");
-  return `${name}: client${paused ? ", paused" : ""}${waits}${watching}`;
+  return text.length <= maxLength ? text : `${text.slice(0, maxLength - 2).replace(/ \S*$/, "")} …`;
 }

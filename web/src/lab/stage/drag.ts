@@ -1,6 +1,7 @@
 import type { RefObject } from "preact";
 import { useState } from "preact/hooks";
-import { memberAt, type Point, type Ring } from "../../shared/geometry";
+import type { Point } from "../../shared/geometry";
+import { memberAt, type Ring } from "./ring-layout";
 
 /** A drag gesture in progress, from the member with ID `from` to the pointer position `to`. */
 export interface Drag {
@@ -15,16 +16,16 @@ const dragThreshold = 8;
 
 /**
  * Lets the user select a network link by dragging from one member to another in the cluster diagram.
- * `onLink` receives the two member IDs and a position for the link's menu.
+ * `onLink` receives the two member IDs and the event that ended the drag.
  */
 export function useDrag(
   stage: RefObject<HTMLElement | null>,
   ring: Ring,
-  onLink: (between: [number, number], at: Point) => void,
+  onLink: (between: [number, number], at: PointerEvent) => void,
 ) {
   const [drag, setDrag] = useState<Drag | null>(null);
   const start = (event: PointerEvent) => {
-    const member = (event.target as Element).closest("[data-member]")?.getAttribute("data-member");
+    const member = (event.target as Element).closest(".member")?.id.replace("member-", "");
     const box = stage.current?.getBoundingClientRect();
     if (!member || !box || event.button !== 0) return;
     const from = Number(member);
@@ -49,8 +50,7 @@ export function useDrag(
       document.removeEventListener("pointercancel", end);
       setDrag(null);
       const hovered = memberAt(ring, at(e));
-      if (e.type === "pointerup" && moved && hovered !== 0 && hovered !== from)
-        onLink([from, hovered], at(e));
+      if (e.type === "pointerup" && moved && hovered !== 0 && hovered !== from) onLink([from, hovered], e);
     };
     document.addEventListener("pointermove", move);
     document.addEventListener("pointerup", end);

@@ -1,42 +1,14 @@
 import type { Member } from "../../engine/types";
+import { roleLabel } from "../../shared/figure/member";
 import { memberBadges } from "./badges";
-
-/**
- * Returns a one-word label for the role of `m`: its Raft role, "learner", "crashed", or "dead" if it can
- * never restart.
- */
-export function roleLabel(
-  m: Pick<Member, "role" | "isolated"> & Partial<Pick<Member, "kind" | "fatalError">>,
-): string {
-  if (m.fatalError !== undefined) return "dead";
-  switch (m.role) {
-    case "leader":
-      return m.isolated ? "leader?" : "leader";
-    case "pre-candidate":
-      return "pre-vote";
-    case "down":
-      return "crashed";
-    case "candidate":
-      return "candidate";
-    case "follower":
-      return m.kind === "learner" ? "learner" : "follower";
-  }
-}
 
 /** Describes a member for screen readers. */
 export function describeMember(m: Member): string {
+  const label = `${m.name} ${roleLabel(m, m.isolated)} term ${m.term}`;
   const rest = memberBadges(m).map((b) => `, ${b.text}`);
-  if (m.role === "down") return [visibleLabel(m), `, its disk holds ${m.durable} entries`, ...rest].join("");
+  if (m.role === "down") return [label, `, its disk holds ${m.durable} entries`, ...rest].join("");
   const isolated = m.isolated ? ", isolated from the majority" : "";
-  return [visibleLabel(m), isolated, `, log up to ${m.last}, committed up to ${m.commit}`, ...rest].join("");
-}
-
-/**
- * Returns the text drawn inside member `m`, such as "S1 leader term 2". The member's accessible name must
- * begin with this text.
- */
-function visibleLabel(m: Member): string {
-  return `${m.name} ${roleLabel(m)} term ${m.term}`;
+  return [label, isolated, `, log up to ${m.last}, committed up to ${m.commit}`, ...rest].join("");
 }
 
 /** The maximum number of members in the cluster diagram. It equals the maximum cluster size. */

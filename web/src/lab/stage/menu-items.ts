@@ -36,54 +36,37 @@ function joinNames(members: Member[]): string {
   return members.map((m) => m.name).join(" ");
 }
 
-/** Returns the context menu of `member`: faults to inject, membership changes, and navigation. */
+/** Returns the context menu of `member`: the common faults, navigation, and a submenu with all the rest. */
 export function memberItems(frame: Frame, member: Member): MenuItem[] {
-  const { name, id } = member;
+  const { name, id, role, paused } = member;
   const others = frame.members.filter((m) => m.id !== id && m.kind !== "outsider");
-  return [
-    ...(member.role === "down"
-      ? [{ label: "Restart", hint: "from what is on its disk", action: `restart ${name}` }]
-      : [
-          {
-            label: "Crash",
-            hint: "power fails: keeps only what was synced to disk",
-            action: `crash ${name}`,
-          },
-        ]),
-    ...(others.length > 0
-      ? [
-          {
-            label: "Isolate",
-            hint: "keeps running, and clients can still reach it",
-            action: `partition ${name} | ${joinNames(others)}`,
-          },
-        ]
-      : []),
-    ...(hasBlockedLink(frame, id)
-      ? [{ label: "Heal its links", action: `heal ${name} | ${joinNames(others)}` }]
-      : []),
-    ...(member.role === "down" ? [] : processItems(member)),
-    ...(others.length > 0
-      ? [{ label: "Links", submenu: memberLinkItems(frame, member, others), separator: true }]
-      : []),
-    { label: "Clock", submenu: clockItems(member), separator: others.length === 0 },
+  const sides = `${name} | ${joinNames(others)}`;
+  const isUp = role !== "down";
+  const isIsolated = others.every(
+    (m) => isBlocked(frame.blockedLinks, id, m.id) && isBlocked(frame.blockedLinks, m.id, id),
+  );
+
+  const more = [
+    isUp &&
+      !paused && { label: "Pause", hint: "frozen: keeps memory and connections", action: `pause ${name}` },
+    isUp && { label: "Kill the process", hint: "keeps its files, synced or not", action: `kill ${name}` },
+    isUp && role !== "leader" && { label: "Transfer leadership to it", action: `transfer ${name}` },
+    others.length > 0 && { label: "Links", submenu: memberLinkItems(frame, member, others), separator: true },
+    { label: "Clock", submenu: clockItems(member) },
     { label: "Disk", submenu: diskItems(member) },
     { label: "Membership", submenu: membershipItems(frame, member) },
+  ];
+  return [
+    isUp && { label: "Crash", hint: "keeps only what was synced to disk", action: `crash ${name}` },
+    !isUp && { label: "Restart", hint: "from what is on its disk", action: `restart ${name}` },
+    !isIsolated && { label: "Isolate", hint: "clients can still reach it", action: `partition ${sides}` },
+    hasBlockedLink(frame, id) && { label: "Heal its links", action: `heal ${sides}` },
+    isUp && paused && { label: "Resume", action: `resume ${name}` },
+    isUp && { label: "Time out now", hint: "stops waiting for a leader", action: `timeout ${name}` },
     { label: "Send commands here", navigate: { console: id }, separator: true },
     { label: "Inspect", navigate: { inspect: id } },
-  ];
-}
-
-/** Returns the menu items for a running member: pause or resume, kill, time out, and transfer leadership. */
-function processItems({ name, paused, role }: Member): MenuItem[] {
-  return [
-    paused
-      ? { label: "Resume", action: `resume ${name}` }
-      : { label: "Pause", hint: "frozen: keeps memory and connections", action: `pause ${name}` },
-    { label: "Kill the process", hint: "keeps its files, synced or not", action: `kill ${name}` },
-    { label: "Time out now", hint: "stops waiting for a leader", action: `timeout ${name}` },
-    ...(role === "leader" ? [] : [{ label: "Transfer leadership to it", action: `transfer ${name}` }]),
-  ];
+    { label: "More", submenu: more.filter((item) => item !== false) },
+  ].filter((item) => item !== false);
 }
 
 /** Returns the submenu for the network links between `member` and each of `others`. */

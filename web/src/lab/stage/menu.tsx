@@ -18,7 +18,7 @@ interface MenuProps {
  * that begins with it. Escape or a click elsewhere closes it.
  */
 export function Menu({ label, header, items, at, onPick, onClose }: MenuProps) {
-  const box = useRef<HTMLDivElement>(null);
+  const box = useRef<HTMLElement>(null);
   // Track open submenus by label, because the menu item objects are rebuilt on every simulation update.
   const [path, setPath] = useState<string[]>([]);
   const shown = submenuAt(items, path);
@@ -52,7 +52,7 @@ export function Menu({ label, header, items, at, onPick, onClose }: MenuProps) {
     event.stopPropagation();
   };
   return (
-    <div class="menu" ref={box} tabIndex={-1}>
+    <section class="menu" aria-label="Actions" ref={box} tabIndex={-1}>
       {header}
       <div role="menu" tabIndex={-1} aria-label={[label, ...path].join(", ")} onKeyDown={onKey}>
         {path.length > 0 && (
@@ -70,7 +70,7 @@ export function Menu({ label, header, items, at, onPick, onClose }: MenuProps) {
         ))}
       </div>
       {field && <ValuePrompt field={field} onBack={back} onPick={(action) => onPick({ label, action })} />}
-    </div>
+    </section>
   );
 }
 
@@ -155,12 +155,13 @@ function submenuAt(items: MenuItem[], path: string[]): MenuItem[] {
   return shown;
 }
 
-/** Positions the menu `element` near `at`, within its parent. On small screens, CSS positions it instead. */
+/** Positions the menu `element` near `at`, within the window. On small screens, CSS positions it. */
 function positionMenu(element: HTMLElement, at: Point): void {
   if (matchMedia("(max-width: 900px)").matches) return;
-  const parent = element.offsetParent;
-  const x = Math.min(at.x + 12, (parent?.clientWidth ?? 0) - element.offsetWidth - 4);
-  const y = Math.min(at.y + 12, (parent?.clientHeight ?? 0) - element.offsetHeight - 4);
+  const { width, height } = element.getBoundingClientRect();
+  const zoom = width / element.offsetWidth;
+  const x = Math.min(at.x + 8, innerWidth - width - 4) / zoom;
+  const y = Math.min(at.y, innerHeight - height - 4) / zoom;
   element.style.left = `${Math.max(4, x)}px`;
   element.style.top = `${Math.max(4, y)}px`;
 }

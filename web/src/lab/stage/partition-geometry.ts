@@ -1,5 +1,7 @@
 import type { BlockedLink } from "../../engine/types";
-import { centroid, memberPosition, type Point, type Ring } from "../../shared/geometry";
+import { type Curve, memberPosition } from "../../shared/figure/layout";
+import { centroid, type Point } from "../../shared/geometry";
+import type { Ring } from "./ring-layout";
 
 /** Two member IDs, a < b, and the directions in which a network partition blocks their link. */
 export interface BlockedPair {
@@ -76,13 +78,6 @@ function groupLabel(group: number[], shorten: boolean, name: (member: number) =>
   return shorten && group.length > 4 ? `${group.length} others` : group.map(name).join(" ");
 }
 
-/** A quadratic Bézier curve. */
-export interface Curve {
-  from: Point;
-  control: Point;
-  to: Point;
-}
-
 /**
  * Returns the curve that separates the members in `group` from the rest, or null if they are not adjacent in
  * the diagram.
@@ -97,11 +92,7 @@ export function partitionBoundary(r: Ring, group: number[]): Curve | null {
   const from = pointOutside(r, neighbour(r, first, -1), first);
   const to = pointOutside(r, last, neighbour(r, last, 1));
   const through = dividingPoint(r, group, others);
-  return {
-    from,
-    to,
-    control: { x: 2 * through.x - (from.x + to.x) / 2, y: 2 * through.y - (from.y + to.y) / 2 },
-  };
+  return [from, { x: 2 * through.x - (from.x + to.x) / 2, y: 2 * through.y - (from.y + to.y) / 2 }, to];
 }
 
 /** Returns the ID of the member drawn next to `member`, clockwise (1) or counterclockwise (-1). */
@@ -119,7 +110,11 @@ function pointOutside(r: Ring, a: number, b: number): Point {
   const length = Math.hypot(away.x, away.y);
   if (length < 1) return perpendicularPoint(r, a, b, m);
   const reach = 1 + (r.radius * 1.1) / length;
-  return { x: r.center.x + away.x * reach, y: r.center.y + away.y * reach };
+  const inside = (value: number, max: number) => Math.max(14, Math.min(value, max - 14));
+  return {
+    x: inside(r.center.x + away.x * reach, r.width),
+    y: inside(r.center.y + away.y * reach, r.height),
+  };
 }
 
 /**
@@ -145,7 +140,7 @@ function dividingPoint(r: Ring, group: number[], others: number[]): Point {
   const reach = (m: number) => (memberPosition(r, m).x - g.x) * u.x + (memberPosition(r, m).y - g.y) * u.y;
   const near = Math.max(...group.map(reach));
   const far = Math.min(...others.map(reach));
-  if (r.positions.length === 2) return r.center;
+  if (r.ids.length === 2) return r.center;
   const t = Math.max(near + r.radius + 14, Math.min((near + far) / 2, near + r.radius + 40));
   return { x: g.x + u.x * t, y: g.y + u.y * t };
 }

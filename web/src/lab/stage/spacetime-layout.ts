@@ -45,7 +45,7 @@ export interface SpaceTimeLayout {
 const axisWidth = 58;
 
 /** The pixels reserved for member names at the top of the space-time diagram. */
-const headerHeight = 56;
+const headerHeight = 34;
 
 /** The bottom margin of the space-time diagram, in pixels. */
 const footerHeight = 12;

@@ -1,13 +1,12 @@
 import type { JSX } from "preact";
 import { useRef } from "preact/hooks";
 import type { Arrow, FaultSpan, Frame, Member, Point, RoleSpan } from "../../engine/types";
-import { heading, px } from "../../shared/geometry";
-import { Glyph } from "../../shared/glyph";
+import { roleLabel } from "../../shared/figure/member";
+import { isRoutine, MessageCard } from "../../shared/figure/message";
+import { heading, pointAlong, px } from "../../shared/geometry";
 import { termClass } from "../../shared/term";
 import { formatTick } from "../../shared/time";
-import type { OpenMenu } from "./context-menu";
-import { MemberShape } from "./member";
-import { describeMember, roleLabel } from "./member-status";
+import { openMenu } from "./context-menu";
 import {
   arrowPath,
   offsetFromOrigin,
@@ -18,20 +17,11 @@ import {
 } from "./spacetime-layout";
 
 /**
- * With more messages than this in the diagram, past messages get no icon, because icons would hide the
- * lines.
- */
-const maxGlyphs = 120;
-
-/**
- * The state and layout of the space-time diagram, and the callbacks that open a menu or seek to an event.
+ * The state and layout of the space-time diagram, and the callback that seeks to an event.
  */
 interface SpaceTimeProps {
   frame: Frame;
   layout: SpaceTimeLayout;
-  /** The factor from diagram coordinates to CSS pixels. */
-  scale?: number;
-  onOpen?: OpenMenu;
   onSeek?: (time: number) => void;
 }
 
@@ -40,14 +30,12 @@ interface SpaceTimeProps {
  * slanted lines.
  */
 export function SpaceTimeDiagram(props: SpaceTimeProps) {
-  const { frame, layout, scale = 1, onOpen = () => {}, onSeek = () => {} } = props;
+  const { frame, layout, onSeek = () => {} } = props;
   const { arrows, points } = frame.spaceTime ?? { arrows: [], points: [] };
   return (
     // biome-ignore lint/a11y/useSemanticElements: an SVG can't be a fieldset.
     <svg
-      class="diagram space-time"
-      width={px(layout.width * scale)}
-      height={px(layout.height * scale)}
+      class="space-time"
       viewBox={`0 0 ${px(layout.width)} ${px(layout.height)}`}
       role="group"
       aria-label="Space-time: a track for each member, with time running downwards"
@@ -61,7 +49,7 @@ export function SpaceTimeDiagram(props: SpaceTimeProps) {
           {frame.members.map((m) => (
             <MemberTrack key={m.id} member={m} spans={frame.tracks?.roles ?? []} layout={layout} />
           ))}
-          <Arrows arrows={arrows} layout={layout} onOpen={onOpen} />
+          <Arrows arrows={arrows} layout={layout} />
           {frame.members.map((m) => (
             <Faults key={m.id} member={m.id} faults={frame.tracks?.faults ?? []} layout={layout} />
           ))}
@@ -70,7 +58,7 @@ export function SpaceTimeDiagram(props: SpaceTimeProps) {
       </svg>
       <path class="now" d={`M0 ${px(timeToY(layout, layout.now))}H${layout.width}`} />
       {frame.members.map((m) => (
-        <TrackHeader key={m.id} member={m} layout={layout} onOpen={onOpen} />
+        <TrackHeader key={m.id} member={m} layout={layout} />
       ))}
     </svg>
   );
@@ -121,7 +109,7 @@ function MemberTrack({
         return (
           <g key={span.from} class={`span ${span.role}`}>
             <path d={`M${x} ${px(from)}V${px(to)}`}>
-              <title>{`${member.name} ${roleLabel({ role: span.role, isolated: false })}, term ${span.term}`}</title>
+              <title>{`${member.name} ${roleLabel(span)}, term ${span.term}`}</title>
             </path>
             {named && (
               <g class="term-mark" transform={`translate(${x} ${px(from + 9)})`}>
@@ -190,80 +178,62 @@ function ClientTrack({ name, x, layout }: { name: string; x: number; layout: Spa
   );
 }
 
-/** Draws a member's shape and name above its vertical line. A click opens the member's context menu. */
-function TrackHeader({
-  member,
-  layout,
-  onOpen,
-}: {
-  member: Member;
-  layout: SpaceTimeLayout;
-  onOpen: OpenMenu;
-}) {
-  const x = layout.members.get(member.id) ?? 0;
-  const open = () => onOpen({ kind: "member", id: member.id }, { x, y: 20 });
-  const isolated = member.isolated ? " isolated" : "";
+/** A member's name and role above its vertical line. */
+function TrackHeader({ member, layout }: { member: Member; layout: SpaceTimeLayout }) {
+  const { id, name, role } = member;
   return (
-    // biome-ignore lint/a11y/useSemanticElements: SVG has no button element.
+    // biome-ignore lint/a11y/noStaticElementInteractions: keyboard users open a member's menu in the cluster.
     <g
-      class={`member track-head ${member.role} ${member.kind}${isolated}`}
-      id={`member-${member.id}`}
-      role="button"
-      tabindex={0}
-      aria-haspopup="menu"
-      aria-label={member.paused ? `${member.name} paused: ${describeMember(member)}` : describeMember(member)}
-      transform={`translate(${px(x)} 20)`}
-      onClick={open}
-      onKeyDown={(event) => {
-        if (event.key !== "Enter" && event.key !== " ") return;
-        event.preventDefault();
-        open();
-      }}
+      class={`track-head ${role}`}
+      transform={`translate(${px(layout.members.get(id) ?? 0)} 14)`}
+      onClick={(event) => openMenu({ kind: "member", id }, event)}
     >
-      <circle class="focus-ring" r="18" />
-      <MemberShape member={member} radius={15} />
-      <text class="name" y="4">
-        {member.name}{" "}
-      </text>
+      <text class="name">{name}</text>
       {layout.pitch >= 58 && (
-        <text class="role" y="29">
-          {member.paused ? "paused" : roleLabel(member)}
-        </text>
+        <text y="14">{member.paused ? "paused" : roleLabel(member, member.isolated)}</text>
       )}
     </g>
   );
 }
 
-/** The messages to draw in the space-time diagram, and the callback that opens a message's menu. */
-interface ArrowsProps {
-  arrows: Arrow[];
-  layout: SpaceTimeLayout;
-  onOpen: OpenMenu;
+/** Where on its arrow a message has its card. */
+const cardFraction = 0.6;
+
+/** Returns the arrows that get a card: all that matter, except those whose card would cover an earlier one. */
+function labelledArrows(arrows: Arrow[], layout: SpaceTimeLayout): Set<Arrow> {
+  const placed: { arrow: Arrow; x: number; y: number }[] = [];
+  for (const arrow of arrows) {
+    const path = !isRoutine(arrow) && !arrow.dropped && arrowPath(layout, arrow);
+    if (!path) continue;
+    const { x, y } = pointAlong(path, cardFraction);
+    if (placed.every((other) => Math.abs(other.x - x) > 84 || Math.abs(other.y - y) > 24))
+      placed.push({ arrow, x, y });
+  }
+  return new Set(placed.map((card) => card.arrow));
 }
 
 /**
  * Draws all messages as arrows. Delivered and dropped messages no longer change, so their elements are
  * cached.
  */
-function Arrows({ arrows, layout, onOpen }: ArrowsProps) {
+function Arrows({ arrows, layout }: { arrows: Arrow[]; layout: SpaceTimeLayout }) {
   const cache = useRef({ layoutKey: "", elements: new Map<string, JSX.Element>() });
-  const glyphs = arrows.length <= maxGlyphs;
+  const labelled = labelledArrows(arrows, layout);
   const layoutKey = [
     layout.origin,
     layout.until - layout.from,
     layout.height,
     layout.pitch,
     layout.members.size,
-    glyphs,
   ].join();
   const known =
     cache.current.layoutKey === layoutKey ? cache.current.elements : new Map<string, JSX.Element>();
   const elements = new Map<string, JSX.Element>();
   const paths = arrows.map((arrow) => {
-    const key = `${arrow.id} ${arrow.inFlight} ${arrow.arrived} ${arrow.dropped}`;
+    const key = `${arrow.id} ${arrow.inFlight} ${arrow.arrived} ${arrow.dropped} ${labelled.has(arrow)}`;
     const old = arrow.inFlight ? undefined : known.get(key);
     const path = old ?? (
-      <MessageArrow key={arrow.id} arrow={arrow} layout={layout} glyph={glyphs} onOpen={onOpen} />
+      <MessageArrow key={arrow.id} arrow={arrow} layout={layout} hasCard={labelled.has(arrow)} />
     );
     elements.set(key, path);
     return path;
@@ -272,32 +242,31 @@ function Arrows({ arrows, layout, onOpen }: ArrowsProps) {
   return <g class="arrows">{paths}</g>;
 }
 
-/** One message of the space-time diagram. `glyph` shows its icon even when it is no longer in flight. */
-interface MessageArrowProps {
-  arrow: Arrow;
-  layout: SpaceTimeLayout;
-  glyph: boolean;
-  onOpen: OpenMenu;
-}
-
 /**
- * Draws a message as a line from sender to receiver, with an icon for its type near the start. The line of a
+ * Draws a message as a line from sender to receiver, with its card on it. The line of a
  * dropped message ends in a cross.
  */
-function MessageArrow({ arrow, layout, glyph, onOpen }: MessageArrowProps) {
+function MessageArrow({
+  arrow,
+  layout,
+  hasCard,
+}: {
+  arrow: Arrow;
+  layout: SpaceTimeLayout;
+  hasCard: boolean;
+}) {
   const path = arrowPath(layout, arrow);
   if (!path) return null;
   const { from, to } = path;
   const d = `M${px(from.x)} ${px(from.y)}L${px(to.x)} ${px(to.y)}`;
-  const fraction = arrow.inFlight ? 1 : 0.4;
-  const at = { x: from.x + (to.x - from.x) * fraction, y: from.y + (to.y - from.y) * fraction };
+  const at = pointAlong(path, cardFraction);
   const state = arrow.dropped ? " dropped" : arrow.inFlight ? " in-flight" : "";
   return (
-    // biome-ignore lint/a11y/noStaticElementInteractions: keyboard users open a message's menu from the list below the diagram.
+    // biome-ignore lint/a11y/noStaticElementInteractions: keyboard users open a message's menu from the Messages tab.
     <g
       class={`arrow ${arrow.kind}${state}`}
       data-id={arrow.id}
-      onClick={(event) => onOpen({ kind: arrow.inFlight ? "message" : "arrow", id: arrow.id }, event)}
+      onClick={(event) => openMenu({ kind: arrow.inFlight ? "message" : "arrow", id: arrow.id }, event)}
     >
       <title>{arrow.dropped ? `${arrow.label} (${arrow.dropped})` : arrow.label}</title>
       <path class="hit-area" d={d} />
@@ -312,9 +281,9 @@ function MessageArrow({ arrow, layout, glyph, onOpen }: MessageArrowProps) {
       {arrow.dropped && (
         <path class="lost-mark" d="M-5-5 5 5M5-5-5 5" transform={`translate(${px(to.x)} ${px(to.y)})`} />
       )}
-      {(glyph || arrow.inFlight) && (
-        <g transform={`translate(${px(at.x)} ${px(at.y)}) scale(.8)`}>
-          <Glyph message={arrow} heading={heading(path)} />
+      {hasCard && (
+        <g transform={`translate(${px(at.x)} ${px(at.y)})`}>
+          <MessageCard message={arrow} size={11} />
         </g>
       )}
     </g>
@@ -332,7 +301,7 @@ const eventShapes: Record<Point["kind"], string> = {
 };
 
 /** The icon for a kind of event. */
-export function EventMark({ kind }: Pick<Point, "kind">) {
+function EventMark({ kind }: Pick<Point, "kind">) {
   return <path class={`point-mark ${kind}`} d={eventShapes[kind]} />;
 }
 
@@ -357,7 +326,7 @@ function EventMarks({
         const free = y - (lowest.get(point.member) ?? -Infinity) >= 13 && maxChars >= 6;
         if (free) lowest.set(point.member, y);
         return (
-          // biome-ignore lint/a11y/noStaticElementInteractions: keyboard users select an event from the list below the diagram.
+          // biome-ignore lint/a11y/noStaticElementInteractions: keyboard users select an event from the Messages tab.
           <g
             key={`${point.time} ${point.member} ${i}`}
             class="point"

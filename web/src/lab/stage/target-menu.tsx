@@ -1,12 +1,12 @@
 import type { Frame, Member, Message } from "../../engine/types";
+import { roleLabel } from "../../shared/figure/member";
+import { type CardMessage, messageName } from "../../shared/figure/message";
 import type { Point } from "../../shared/geometry";
-import { messageKindLabels } from "../../shared/glyph";
 import type { Player } from "../../shared/playback/player";
 import { formatDuration, formatTime } from "../../shared/time";
 import { useTextFrame } from "../ui/frame-hooks";
 import { RequestText } from "../ui/request";
-import { type Client, clientsOf } from "./client-layout";
-import { roleLabel } from "./member-status";
+import { type Client, clientsOf } from "./client-state";
 import { Menu } from "./menu";
 import { clientItems, clusterItems, linkItems, type MenuItem, memberItems, messageItems } from "./menu-items";
 
@@ -81,7 +81,7 @@ function MemberSummary({ member: m }: { member: Member }) {
   ];
   return (
     <div class="menu-head">
-      <b>{m.name}</b> {roleLabel(m)}, term {m.term}
+      <b>{m.name}</b> {roleLabel(m, m.isolated)}, term {m.term}
       <br />
       log {m.last} · durable {m.durable} · committed {m.commit}
       {facts.filter(Boolean).map((fact) => (
@@ -140,12 +140,12 @@ function ArrowMenu({ frame, id, ...rest }: { frame: Frame; id: number } & Common
 }
 
 /** The fields of a message that messageTitle needs. */
-type TitleFields = Pick<Message, "kind" | "from" | "to" | "client" | "read">;
+type TitleFields = CardMessage & Pick<Message, "from" | "to" | "client">;
 
 /** The title of a message: "S1 → S2 heartbeat". */
 export function messageTitle(frame: Frame, m: TitleFields): string {
   const name = (id: number) => frame.members.find((x) => x.id === id)?.name ?? m.client ?? "?";
-  return `${name(m.from)} → ${name(m.to)} ${m.read ? `${m.read} read, ` : ""}${messageKindLabels[m.kind]}`;
+  return `${name(m.from)} → ${name(m.to)} ${messageName(m)}${m.read ? ` (${m.read})` : ""}`;
 }
 
 /** The header of a message's menu: its fields, and when it was sent and will arrive. */

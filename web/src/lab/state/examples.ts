@@ -7,76 +7,43 @@ interface Example {
   text: string;
 }
 
-/** A titled group of example scenarios in the scenario picker. */
-interface Topic {
-  title: string;
-  examples: readonly Example[];
-}
-
-/** The scenarios in examples/, bundled at build time. */
-const generalExamples = toExamples(
+/** The scenarios in examples/, followed by those of the known bugs, which are named "bugs/<bug name>". */
+export const examples: readonly Example[] = [
   import.meta.glob<string>("../../../../examples/*.scenario", {
     query: "?raw",
     import: "default",
     eager: true,
   }),
-);
-
-/** The scenarios in examples/bugs/, each of which reproduces a known bug. */
-const bugExamples = toExamples(
   import.meta.glob<string>("../../../../examples/bugs/*.scenario", {
     query: "?raw",
     import: "default",
     eager: true,
   }),
-);
+].flatMap(toExamples);
 
-/** The groups of the scenario picker in display order: a title, and space-separated scenario names. */
-const topicOrder: readonly [string, string][] = [
-  ["Start here", "cas-counter front first-lesson calm compare-and-swap split-minority"],
-  [
-    "Elections and logs",
-    "log-replication figure-7 figure-8 figure-8e before-and-after-commit leadership-transfer member-returns member-returns-paper election-aborts-request four-against-three",
-  ],
-  ["Paused and stuck members", "paused-leader stalled-minority waiting-for-a-leader standing-still"],
-  [
-    "The network",
-    "flapping-link partial-partition partial-partition-paper ring three-islands rough-network messages-by-hand",
-  ],
-  [
-    "Membership and snapshots",
-    "members-replaced learner leader-removed removed-member second-site snapshot-for-a-laggard",
-  ],
-  [
-    "Disks",
-    "torn-write failed-fsync lost-fsync-survived lying-disk unreadable-sector wiped-disk slow-and-full-disks proven-loss corrupt-member",
-  ],
-  ["Reads and clocks", "reads stale-read older-than-the-clock lease-reads lease-reads-and-a-bad-clock"],
-  [
-    "Keys, leases and watches",
-    "bank refused-and-surprising leases-by-hand watching watch-resumes watch-without-leader",
-  ],
-  ["Recipes", "election-recipe lock-with-fencing lock-without-fencing service-registration"],
-  ["How the simulation works", "all-events what-chance-decides planted-bug undecided"],
-];
+/** The examples in the menu, from the simplest on. The search finds the others. */
+export const featuredExamples = `calm cas-counter compare-and-swap stale-read split-minority log-replication
+  figure-7 figure-8 paused-leader members-replaced snapshot-for-a-laggard torn-write watching lock-with-fencing
+  planted-bug`
+  .split(/\s+/)
+  .flatMap((name) => examples.find((s) => s.name === name) ?? []);
 
-/** All bundled scenarios by topic. Those of known bugs come last. */
-export const topics: readonly Topic[] = [
-  ...topicOrder.map(([title, names]) => ({
-    title,
-    examples: names.split(" ").flatMap((name) => generalExamples.find((s) => s.name === name) ?? []),
-  })),
-  {
-    title: "More",
-    examples: generalExamples.filter(
-      (s) => !topicOrder.some(([, names]) => names.split(" ").includes(s.name)),
-    ),
-  },
-  { title: "Known bugs", examples: bugExamples },
-].filter((topic) => topic.examples.length > 0);
+/** Returns the examples that contain all words of `query`. Those with the words in their name come first. */
+export function searchExamples(query: string): Example[] {
+  const words = query.toLowerCase().split(/\s+/);
+  const matches = (text: string) => words.every((word) => text.toLowerCase().includes(word));
+  const byName = examples.filter((s) => matches(s.name));
+  return [...new Set([...byName, ...examples.filter((s) => matches(`${s.name} ${s.text}`))])];
+}
 
-/** All bundled scenarios. A known bug's scenario is named "bugs/<bug name>". */
-export const examples: readonly Example[] = topics.flatMap((topic) => topic.examples);
+/** Returns the first sentence of the comment with which a scenario describes itself. */
+export function exampleSummary(text: string): string {
+  const comment = /(^#.*\n)+/m.exec(text)?.[0] ?? "";
+  return comment
+    .replace(/\s*^#\s*/gm, " ")
+    .trim()
+    .replace(/\.\s.*/s, ".");
+}
 
 /** The example that opens by default. */
 export const defaultExample = examples.find((s) => s.name === "cas-counter") ?? examples[0];

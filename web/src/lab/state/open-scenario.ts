@@ -8,7 +8,6 @@ import { highlightedViolation } from "./highlighted-violation";
 import { showNotice } from "./notice";
 import { openedTask } from "./opened-task";
 import { parseUrlParams, urlParams } from "./url-params";
-import { activePane } from "./view-state";
 
 /** The maximum size of a scenario in bytes. Larger scenarios would make the editor slow. */
 export const maxScenarioBytes = 4 << 20;
@@ -46,8 +45,7 @@ export async function openText(player: Player, text: string, from: string): Prom
   const problem = await player.open(text);
   if (problem) {
     draft.value = { text, problem };
-    selectTab("main", "scenario");
-    activePane.value = "main";
+    selectTab("scenario", "scenario");
     showNotice(`${from} can't be opened: ${formatProblem(problem)}`);
     return false;
   }

@@ -3,9 +3,10 @@
  * embeddable views all derive from this list. CONTRIBUTING.md describes how to add a tab.
  */
 export const tabs = {
-  main: { cluster: "Cluster", spacetime: "Space-time", scenario: "Scenario" },
-  inspector: { logs: "Logs", state: "Raft state", disk: "Disk" },
-  store: { store: "Store", leases: "Leases", watchers: "Watchers" },
+  scenario: { scenario: "Scenario" },
+  members: { state: "Raft state", disk: "Disk", membership: "Cluster and clients" },
+  store: { store: "Keys", leases: "Leases", watchers: "Watchers" },
+  time: { spacetime: "Diagram", history: "History", events: "Events", messages: "Messages" },
 } as const;
 
 /** The name of a panel that has tabs. */
@@ -28,6 +29,8 @@ export function tabsOf<G extends TabGroup>(group: G): Tab<G>[] {
 /** The views that the ?embed= URL parameter can select: all tabs, and the panels without tabs. */
 export const embeddableViews = [
   ...tabGroups.flatMap((group) => tabsOf(group)),
+  "cluster",
+  "logs",
   "timeline",
   "console",
   "verdict",
@@ -36,17 +39,10 @@ export const embeddableViews = [
 /** A part of the lab that the ?embed= URL parameter can select. */
 export type EmbeddableView = (typeof embeddableViews)[number];
 
-/**
- * The titles of the panes that phones and the presenter theme show one at a time, in button order. The keys
- * are persisted in browser storage.
- */
-export const panes = {
-  main: "Cluster",
-  timeline: "Timeline",
-  inside: "Logs",
-  store: "Store",
-  console: "Console",
-} as const;
-
-/** A section of the lab that fills the screen on phones and in the presenter theme. */
-export type Pane = keyof typeof panes;
+/** The title of each group's button at the bottom of the lab, and what the group contains. */
+export const groupLabels: Record<TabGroup, [title: string, contents: string]> = {
+  scenario: ["Scenario", "examples, seed, rules, bugs, share"],
+  members: ["Members", "Raft state, disk, clients"],
+  store: ["Store", "keys, leases, watchers"],
+  time: ["Space-time", "speed, messages, events"],
+};

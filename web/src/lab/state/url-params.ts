@@ -70,8 +70,7 @@ export function formatSeconds(time: number): string {
 export const urlParams: UrlParams =
   typeof location === "undefined" ? parseUrlParams("", "") : parseUrlParams(location.search, location.hash);
 
-/** Whether the URL's embed= and hide= parameters allow the panel or tab `view` to be shown. */
+/** Whether the URL's embed= parameter allows the panel or tab `view` to be shown. */
 export function isViewEnabled(view: EmbeddableView): boolean {
-  if (view === "scenario" && urlParams.hideScenario) return false;
   return urlParams.embed === null || urlParams.embed.has(view);
 }

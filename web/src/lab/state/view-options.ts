@@ -2,22 +2,15 @@ import { signal } from "@preact/signals";
 import type { ViewOptions } from "../../engine/types";
 import { millisecond } from "../../shared/time";
 import { activeTab, selectTab } from "./active-tabs";
-import { setCollapsed } from "./collapsed-panels";
 
-/**
- * The member, revision and time window that the UI displays. They select which details the simulator sends.
- */
-export const viewOptions = signal<Omit<ViewOptions, "until">>({
+/** The members and the revision that the UI displays. They select which details the simulator sends. */
+export const viewOptions = signal<Omit<ViewOptions, "until" | "window">>({
   member: 0,
   revision: 0,
   inspect: 0,
-  window: 0,
 });
 
-/**
- * Merges `change` into viewOptions, the member, revision and time window that the UI displays. Subscribers
- * are notified only if a value changes.
- */
+/** Merges `change` into viewOptions. Subscribers are notified only if a value changes. */
 export function updateViewOptions(change: Partial<typeof viewOptions.value>): void {
   const next = { ...viewOptions.peek(), ...change };
   const same = (Object.keys(next) as (keyof typeof next)[]).every(
@@ -28,8 +21,7 @@ export function updateViewOptions(change: Partial<typeof viewOptions.value>): vo
 
 /** Opens the inspector on `member` (0 for the leader), at the Raft state tab unless the disk tab is open. */
 export function inspectMember(member: number): void {
-  if (activeTab("inspector") === "logs") selectTab("inspector", "state");
-  setCollapsed("inspector", false);
+  selectTab("members", activeTab("members") === "disk" ? "disk" : "state");
   updateViewOptions({ inspect: member });
 }
 

@@ -1,10 +1,6 @@
 import { signal } from "@preact/signals";
 import { restoreTabs, savedTabs } from "./active-tabs";
-import { type Pane, panes } from "./tabs";
 import { spaceTimeWindow, updateViewOptions, viewOptions } from "./view-options";
-
-/** The section of the UI that is visible when only one fits, as on phones and projectors. */
-export const activePane = signal<Pane>("main");
 
 /** The member that receives the commands of the console, 0 for the leader. */
 export const consoleMember = signal(0);
@@ -19,15 +15,13 @@ export function captureViewState(): ViewState {
     ...savedTabs(),
     consoleMember: consoleMember.value,
     past: spaceTimeWindow.value,
-    pane: activePane.value,
   };
 }
 
 /** Restores a saved view state, ignoring missing and invalid values. */
 export function restoreViewState(saved: ViewState): void {
   restoreTabs(saved);
-  if (typeof saved.pane === "string" && Object.hasOwn(panes, saved.pane))
-    activePane.value = saved.pane as Pane;
+
   const number = (name: string) =>
     Number.isSafeInteger(saved[name]) ? Math.max(0, saved[name] as number) : 0;
   updateViewOptions({ member: number("member"), revision: number("revision"), inspect: number("inspect") });

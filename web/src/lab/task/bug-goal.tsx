@@ -2,13 +2,14 @@ import { bugs } from "../../engine/bugs";
 import { meanings } from "../../engine/properties";
 import type { Player } from "../../shared/playback/player";
 import { pageUrl } from "../../shared/site";
+import { currentExample } from "../state/examples";
+import { parseUrlParams } from "../state/url-params";
 import { useFrameSelector } from "../ui/frame-hooks";
-import { GoalItem } from "./goal-item";
 
 /** What to know about the properties for which clicks are not enough. */
 const advice: Partial<Record<string, string>> = {
-  Fencing: "To pause a client, add a line such as “at 3s pause client A 10s” in the Scenario tab.",
-  Liveness: "Then add a line such as “at 5s settle 10s” in the Scenario tab, which ends all faults.",
+  Fencing: "To pause a client, add a line such as “at 3s pause client A 10s” in the Scenario panel.",
+  Liveness: "Then add a line such as “at 5s settle 10s” in the Scenario panel, which ends all faults.",
   Stability: "The lab does not check this property, so count the leaders in the timeline.",
 };
 
@@ -20,15 +21,15 @@ export function BugGoal({ player }: { player: Player }) {
   const name = useFrameSelector(player, (f) => f.bug);
   const violated = useFrameSelector(player, (f) => f.verdict.cause?.property ?? "");
   const bug = bugs.find((b) => b.name === name);
-  if (!bug) return null;
+  if (!bug || currentExample.value !== "") return null;
+  if (!parseUrlParams(location.search, location.hash).showBugGoal) return null;
+
   return (
     <section class="task" aria-label="Task">
       <h2>Task</h2>
-      <ol>
-        <GoalItem done={violated === bug.violates}>
-          Make this cluster violate {bug.violates}: “{meanings[bug.violates]}”
-        </GoalItem>
-      </ol>
+      <p>
+        Make this cluster violate {bug.violates}: “{meanings[bug.violates]}”
+      </p>
       <p role="status">
         {violated === "" && (
           <span class="soft">Click a member or a message to inject a fault. {advice[bug.violates]}</span>

@@ -1,13 +1,12 @@
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import type { Grade } from "../../engine/types";
+import { GoalLine, HandInLink } from "../../shared/goal";
 import type { Player } from "../../shared/playback/player";
-import { copyToClipboard, shareUrl } from "../shell/share";
+import { shareUrl } from "../shell/share";
 import { formatProblem } from "../state/open-scenario";
 import { openedTask } from "../state/opened-task";
-import { parseUrlParams } from "../state/url-params";
 import { useFrameSelector } from "../ui/frame-hooks";
 import { BugGoal } from "./bug-goal";
-import { GoalItem } from "./goal-item";
 
 /** The engine's grade for a run, and the link that would get this grade. */
 interface Submission extends Grade {
@@ -19,36 +18,20 @@ export function Task({ player }: { player: Player }) {
   const ticks = useFrameSelector(player, (f) => f.lesson?.goals.map((g) => Number(g.reached)).join("") ?? "");
   const submission = useSubmission(player, ticks !== "" && !ticks.includes("0"));
   const goals = player.frame.peek()?.lesson?.goals ?? [];
-  if (goals.length === 0) {
-    const isWanted = openedTask.value !== "" && parseUrlParams(location.search, location.hash).showBugGoal;
-    return isWanted ? <BugGoal player={player} /> : null;
-  }
+  if (goals.length === 0) return <BugGoal player={player} />;
+
   const next = goals.find((g) => !g.reached);
   return (
     <section class="task" aria-label="Task">
       <h2>Task</h2>
-      <ol>
-        {goals.map((goal, i) => (
-          <GoalItem key={goal.text} done={goal.reached && submission?.earned[i] !== false}>
-            {goal.text}
-          </GoalItem>
-        ))}
-      </ol>
-      <div role="status">
-        {next ? (
-          <p class="soft">
-            Click a member to inject a fault. In the console, choose a client and send its requests.
-          </p>
-        ) : (
-          <Outcome submission={submission} />
-        )}
-      </div>
-      {next && next.hints.length > 0 && (
-        <details key={next.text}>
-          <summary>Hint</summary>
-          {next.hints.join(" ")}
-        </details>
-      )}
+      {goals.map((goal, i) => (
+        <GoalLine
+          key={goal.text}
+          goal={{ ...goal, reached: goal.reached && submission?.earned[i] !== false }}
+          isNext={goal === next}
+        />
+      ))}
+      <div role="status">{!next && <Outcome submission={submission} />}</div>
     </section>
   );
 }
@@ -79,39 +62,10 @@ function Outcome({ submission }: { submission: Submission | null }) {
     return (
       <p>
         <b class="problem">This run does not count:</b> {submission.reason}. Undo your changes, or edit them
-        in the Scenario tab.
+        in the Scenario panel.
       </p>
     );
   }
   if (openedTask.value === "") return <b class="done">All goals are reached.</b>;
-  return <HandIn key={submission.link} url={shareUrl(submission.link, null, false)} />;
-}
-
-/** The link to hand in, with a button that copies it. */
-function HandIn({ url }: { url: string }) {
-  const field = useRef<HTMLTextAreaElement>(null);
-  const [result, setResult] = useState("");
-  return (
-    <p class="hand-in">
-      <span>
-        <b class="done">Done.</b> If this is homework, hand in this link:
-      </span>
-      <textarea
-        ref={field}
-        aria-label="Link to hand in"
-        readOnly
-        rows={1}
-        value={url}
-        onFocus={(event) => event.currentTarget.select()}
-      />
-      <button
-        type="button"
-        class="primary"
-        onClick={() => void copyToClipboard(url, field.current).then(setResult)}
-      >
-        Copy the link
-      </button>
-      {result}
-    </p>
-  );
+  return <HandInLink url={shareUrl(submission.link, null, false)} />;
 }

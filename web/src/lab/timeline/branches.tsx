@@ -1,5 +1,6 @@
 import type { Frame } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
+import { selectTab } from "../state/active-tabs";
 import { useFrameSelector, useTextFrame } from "../ui/frame-hooks";
 import { Cross, Fork } from "../ui/icons";
 import { branchTree } from "./branch-tree";
@@ -72,7 +73,10 @@ function CompareWith({ frame, player }: { frame: Frame; player: Player }) {
       compare with
       <select
         value={frame.comparison?.branch ?? -1}
-        onChange={(event) => void player.compare(Number(event.currentTarget.value))}
+        onChange={(event) => {
+          selectTab("time", "history");
+          void player.compare(Number(event.currentTarget.value));
+        }}
       >
         <option value={-1}>none</option>
         {others.map(({ branch, title }) => (

@@ -1,31 +1,21 @@
 import { useEffect } from "preact/hooks";
 import type { Comparison, Frame, Member, Store } from "../../engine/types";
+import { roleLabel } from "../../shared/figure/member";
 import type { Player } from "../../shared/playback/player";
-import { presenter } from "../../shared/theme";
 import { formatTime } from "../../shared/time";
-import { roleLabel } from "../stage/member-status";
 import { useTextFrame } from "../ui/frame-hooks";
 import { VerdictMark } from "../verdict/verdict";
 import { branchTitle } from "./branch-tree";
 import { Timeline } from "./timeline";
 
 /**
- * The props for comparing two branches (alternative continuations) of a run. `player` controls the
- * simulation, and `onSeek` moves playback to a simulated time.
- */
-interface BranchComparisonProps {
-  player: Player;
-  onSeek: (time: number) => void;
-}
-
-/**
  * Shows two branches (alternative continuations) of the run on one time axis, with their first differing
  * event and their current states.
  */
-export function BranchComparison({ player, onSeek }: BranchComparisonProps) {
+export function BranchComparison({ player }: { player: Player }) {
   const frame = useTextFrame(player, "time");
   return frame.comparison ? (
-    <ComparisonView frame={frame} comparison={frame.comparison} player={player} onSeek={onSeek} />
+    <ComparisonView frame={frame} comparison={frame.comparison} player={player} />
   ) : null;
 }
 
@@ -33,13 +23,14 @@ export function BranchComparison({ player, onSeek }: BranchComparisonProps) {
  * The props of ComparisonView. `frame` and `comparison` hold the states of two branches (alternative
  * continuations) of a run: the current branch, and the branch that it is compared with.
  */
-interface ComparisonViewProps extends BranchComparisonProps {
+interface ComparisonViewProps {
+  player: Player;
   frame: Frame;
   comparison: Comparison;
 }
 
 /** The timelines of two branches of the run, their first differing event, and a table of their states. */
-function ComparisonView({ frame, comparison, player, onSeek }: ComparisonViewProps) {
+function ComparisonView({ frame, comparison, player }: ComparisonViewProps) {
   const currentTitle = branchTitleById(frame, frame.branch);
   const otherTitle = branchTitleById(frame, comparison.branch);
   // Find how far the compared branch of the run has been simulated: at least up to the playback position.
@@ -50,8 +41,6 @@ function ComparisonView({ frame, comparison, player, onSeek }: ComparisonViewPro
     members: frame.members.map((m) => m.id),
     player,
     minAxisEnd,
-    collapsed: presenter.value,
-    onSeek,
   };
   return (
     <section class="compared" aria-label={`${currentTitle} and ${otherTitle}`}>
@@ -81,7 +70,7 @@ function ComparisonView({ frame, comparison, player, onSeek }: ComparisonViewPro
           comparison={comparison}
           currentTitle={currentTitle}
           otherTitle={otherTitle}
-          onSeek={onSeek}
+          onSeek={(time) => void player.seekBy(time - frame.time)}
         />
         <SideBySide
           frame={frame}
@@ -143,7 +132,7 @@ function SideBySide({
   comparison,
   currentTitle,
   otherTitle,
-}: Omit<ComparisonViewProps, "player" | "onSeek"> & { currentTitle: string; otherTitle: string }) {
+}: Omit<ComparisonViewProps, "player"> & { currentTitle: string; otherTitle: string }) {
   const ids = [...new Set([...frame.members, ...comparison.members].map((m) => m.id))].sort((a, b) => a - b);
   const keys = [...new Set([...frame.store.keys, ...comparison.store.keys].map((k) => k.key))].sort();
   return (
@@ -216,7 +205,7 @@ function ComparisonRow({ name, left, right }: { name: string; left: string; righ
 /** Formats a member's role, term and last log index, or "–" if it does not exist. */
 function summarizeMember(member: Member | undefined): string {
   if (!member) return "–";
-  return `${roleLabel(member)}, term ${member.term}, log ${member.last}`;
+  return `${roleLabel(member, member.isolated)}, term ${member.term}, log ${member.last}`;
 }
 
 /** Returns the value of `key` in `store`, or "–" if it is not listed. */

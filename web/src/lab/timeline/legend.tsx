@@ -8,6 +8,7 @@ type OpKind = Pick<Op, "outcome" | "serializable">;
 const legendEntries: readonly (OpKind & { label: string })[] = [
   { outcome: "succeeded", serializable: false, label: "succeeded" },
   { outcome: "succeeded", serializable: true, label: "serializable read: may be stale" },
+  { outcome: "stale", serializable: true, label: "stale read" },
   { outcome: "failed", serializable: false, label: "comparison failed" },
   { outcome: "refused", serializable: false, label: "refused: did not happen" },
   { outcome: "unknown", serializable: false, label: "unknown: no response" },

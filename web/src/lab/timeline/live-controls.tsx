@@ -38,7 +38,6 @@ export function DetachButton({ live }: { live: LiveSource }) {
   return (
     <button
       type="button"
-      class="pill"
       title="Leaves the cluster and keeps its run so far, so that you can change its past"
       onClick={() => void live.detach()}
     >

@@ -61,7 +61,8 @@ export function OpBar({ op, scale, y, until, highlighted }: OpBarProps) {
 
 /** Returns the tooltip for `op`: its client, request and outcome, and when it took effect. */
 function describeOp(op: Op): string {
-  const kind = op.serializable ? " (serializable: the response may be stale)" : "";
+  const kind =
+    op.outcome === "stale" ? " (stale)" : op.serializable ? " (serializable: the response may be stale)" : "";
   const effect = op.effect > 0 ? `; took effect at ${formatTime(op.effect)}, revision ${op.revision}` : "";
   return `${op.client}: ${op.request}${kind} → ${describeOutcome(op)}${effect}`;
 }
@@ -79,6 +80,7 @@ export function OpShape(props: {
   const height = half ? 5 : barHeight;
   switch (op.outcome) {
     case "succeeded":
+    case "stale":
       return <rect class="body" x={px(x)} y={y} width={px(width)} height={height} rx={height / 2} />;
     case "failed":
       return (

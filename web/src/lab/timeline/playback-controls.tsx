@@ -3,46 +3,24 @@ import { useRef } from "preact/hooks";
 import type { MarkKind } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
 import { formatTime, speeds } from "../../shared/time";
-import { Digits } from "../ui/digits";
-import { latestFrame, useAnimatedText, useFrameSelector, useTextFrame } from "../ui/frame-hooks";
+import {
+  latestFrame,
+  useAnimatedText,
+  useDiagramFrame,
+  useFrameSelector,
+  useTextFrame,
+} from "../ui/frame-hooks";
 import { Next, Pause, Play, Previous, Redo, StepBack, StepForward, ToEnd, ToStart, Undo } from "../ui/icons";
 import { memoized } from "../ui/memoized";
-import { LiveStatus } from "./live-controls";
+import { DetachButton, LiveStatus } from "./live-controls";
+import { Timeline } from "./timeline";
 
-/** The toolbar for playing, pausing and seeking through a simulation run. */
-export function PlaybackControls({ player, children }: { player: Player; children: ComponentChildren }) {
-  const marked = useFrameSelector(player, (f) => (f.tracks?.marks ?? []).length > 0);
-  const canUndo = useFrameSelector(player, (f) => f.canUndo);
-  const canRedo = useFrameSelector(player, (f) => f.canRedo);
-  return (
-    <div class="bar playback-controls">
-      <PlaybackButtons player={player} canUndo={canUndo} canRedo={canRedo} />
-      <FindButtons player={player} marked={marked} />
-      <SpeedControls player={player} />
-      <PlayheadStatus player={player} />
-      {children}
-    </div>
-  );
-}
-
-/** The player to control, and whether it has a user action to undo or redo. */
-interface PlaybackButtonsProps {
-  player: Player;
-  canUndo: boolean;
-  canRedo: boolean;
-}
-
-/** The buttons to play, pause, step, jump to either end of the run, undo and redo. */
-const PlaybackButtons = memoized(({ player, canUndo, canRedo }: PlaybackButtonsProps) => {
+/** The row below the cluster: play, step, and the whole run as one track. */
+export function TimeBar({ player }: { player: Player }) {
   const playing = player.playing.value;
+  const canUndo = useFrameSelector(player, (f) => f.canUndo);
   return (
-    <>
-      <IconButton label="To the start" keys="Home" run={() => player.seek(0)}>
-        <ToStart />
-      </IconButton>
-      <IconButton label="Step back" keys="←" run={() => player.step(-1)}>
-        <StepBack />
-      </IconButton>
+    <div class="time-bar" data-speed={speeds.find((s) => s.value === player.speed.value)?.label}>
       <button
         type="button"
         class="primary play"
@@ -52,9 +30,40 @@ const PlaybackButtons = memoized(({ player, canUndo, canRedo }: PlaybackButtonsP
         {playing ? <Pause /> : <Play />}
         {playing ? "Pause" : "Play"}
       </button>
-      <IconButton label="Step forward" keys="→" run={() => player.step(1)}>
+      <button type="button" class="step" title="One event back (←)" onClick={() => void player.step(-1)}>
+        <StepBack />
+        Back
+      </button>
+      <button type="button" class="step" title="One event forward (→)" onClick={() => void player.step(1)}>
+        Step
         <StepForward />
+      </button>
+      {canUndo && (
+        <IconButton label="Undo" keys="Ctrl Z" run={() => player.undo()}>
+          <Undo />
+        </IconButton>
+      )}
+      <Overview player={player} />
+      <PlayheadStatus player={player} />
+    </div>
+  );
+}
+
+function Overview({ player }: { player: Player }) {
+  const { tracks, head } = useDiagramFrame(player, "tracks", "head");
+  return tracks ? <Timeline overview tracks={tracks} members={[]} head={head} player={player} /> : null;
+}
+
+/** The buttons that jump to either end of the run or to an event, and that redo an action. */
+export const SeekButtons = memoized(({ player }: { player: Player }) => {
+  const marked = useFrameSelector(player, (f) => (f.tracks?.marks ?? []).length > 0);
+  const canRedo = useFrameSelector(player, (f) => f.canRedo);
+  return (
+    <div class="seek-buttons">
+      <IconButton label="To the start" keys="Home" run={() => player.seek(0)}>
+        <ToStart />
       </IconButton>
+      <FindButtons player={player} marked={marked} />
       <IconButton
         label="To the latest moment so far"
         keys="End"
@@ -62,15 +71,11 @@ const PlaybackButtons = memoized(({ player, canUndo, canRedo }: PlaybackButtonsP
       >
         <ToEnd />
       </IconButton>
-      <div class="undo">
-        <IconButton label="Undo" keys="Ctrl Z" disabled={!canUndo} run={() => player.undo()}>
-          <Undo />
-        </IconButton>
-        <IconButton label="Redo" keys="Ctrl Shift Z" disabled={!canRedo} run={() => player.redo()}>
-          <Redo />
-        </IconButton>
-      </div>
-    </>
+      <IconButton label="Redo" keys="Ctrl Shift Z" disabled={!canRedo} run={() => player.redo()}>
+        <Redo />
+      </IconButton>
+      <EventCount player={player} />
+    </div>
   );
 });
 
@@ -114,7 +119,7 @@ const findTargets: readonly { mark: MarkKind; label: string; key: string }[] = [
  */
 const FindButtons = memoized(({ player, marked }: { player: Player; marked: boolean }) => {
   return (
-    <div class="find-buttons">
+    <>
       {findTargets
         .filter((f) => f.mark !== "caption" || marked)
         .map(({ mark, label, key }) => (
@@ -138,16 +143,16 @@ const FindButtons = memoized(({ player, marked }: { player: Player; marked: bool
             </button>
           </div>
         ))}
-    </div>
+    </>
   );
 });
 
 /** The playback speed dropdown and the "skip idle" checkbox. */
-const SpeedControls = memoized(({ player }: { player: Player }) => {
+export const SpeedControls = memoized(({ player }: { player: Player }) => {
   return (
     <>
       <label class="select-label">
-        <span class="speed-label">speed </span>
+        speed
         <select
           value={player.speed.value}
           onChange={(event) => {
@@ -191,12 +196,14 @@ function HaltMessage({ player }: { player: Player }) {
   );
 }
 
-/** Shows the simulated time, the event count, and whether playback is live, rewound or halted. */
+/** Shows the simulated time, and whether playback is live, rewound or halted. */
 function PlayheadStatus({ player }: { player: Player }) {
   const past = useFrameSelector(player, (f) => f.time < f.head);
   const live = player.live.value;
+  const { events, time } = useTextFrame(player, "time");
   return (
-    <div class="aside">
+    <div class="playhead-status" data-moment={`${events} ${time}`}>
+      <Clock player={player} />
       <HaltMessage player={player} />
       {live && <LiveStatus live={live} player={player} />}
       {past && !live && (
@@ -204,8 +211,7 @@ function PlayheadStatus({ player }: { player: Player }) {
           in the past<span class="visually-hidden">: if you change something here, a new branch starts</span>
         </span>
       )}
-      <Clock player={player} />
-      <EventCount player={player} />
+      {live && <DetachButton live={live} />}
     </div>
   );
 }
@@ -213,7 +219,7 @@ function PlayheadStatus({ player }: { player: Player }) {
 /** During playback, the clock is updated once in this many animation frames. */
 const clockInterval = 3;
 
-/** Shows the simulated time. Its width is fixed per character count, so that updates cause no reflow. */
+/** Shows the simulated time. */
 function Clock({ player }: { player: Player }) {
   const shown = useRef({ text: "", frames: 0 });
   const text = useAnimatedText(() => {
@@ -223,20 +229,19 @@ function Clock({ player }: { player: Player }) {
     else shown.current = { text: formatTime(time), frames: 1 };
     return shown.current.text;
   }, [player]);
-  const letters = useFrameSelector(player, (f) => formatTime(f.time).length);
   return (
-    <output class="clock digits" aria-live="off" style={{ width: `${letters}ch` }}>
-      <span>{text}</span>
+    <output class="clock" aria-live="off">
+      {text}
     </output>
   );
 }
 
 /** Shows the number of simulator events up to the playhead, with their hash as a tooltip. */
 function EventCount({ player }: { player: Player }) {
-  const { events, time, hash } = useTextFrame(player, "time");
+  const { events, hash } = useTextFrame(player, "time");
   return (
-    <span class="events wide" data-moment={`${events} ${time}`} title={`hash of all events so far: ${hash}`}>
-      event <Digits value={events} />
+    <span class="soft" title={`hash of all events so far: ${hash}`}>
+      event {events}
     </span>
   );
 }

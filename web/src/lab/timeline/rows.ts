@@ -25,7 +25,17 @@ const marksHeight = 18;
 const pitches = {
   roomy: { memberPitch: 19, clientPitch: 18, gap: 8 },
   dense: { memberPitch: 16, clientPitch: 14, gap: 4 },
-  collapsed: { memberPitch: 0, clientPitch: 16, gap: 22 },
+};
+
+/** The layout of the single track below the cluster. */
+export const overviewRows: Rows = {
+  members: [],
+  top: 30,
+  memberPitch: 0,
+  clientPitch: 0,
+  clientsTop: 0,
+  axis: 30,
+  height: 62,
 };
 
 /** The options that determine the timeline's vertical layout. */
@@ -36,8 +46,6 @@ interface RowsOptions {
   hideLabels?: boolean;
   /** Whether to reserve room at the top for the scenario's captions and the violation marker. */
   marks?: boolean;
-  /** Whether the timeline draws all members in a single row, instead of one row each. */
-  collapsed?: boolean;
 }
 
 /**
@@ -45,8 +53,7 @@ interface RowsOptions {
  * then the time axis.
  */
 export function layOutRows(members: readonly number[], clientCount: number, options: RowsOptions = {}): Rows {
-  const { memberPitch, clientPitch, gap } =
-    pitches[options.collapsed ? "collapsed" : options.dense ? "dense" : "roomy"];
+  const { memberPitch, clientPitch, gap } = pitches[options.dense ? "dense" : "roomy"];
   const top = 6 + (options.marks ? marksHeight : 0);
   const clientsTop = top + members.length * memberPitch + gap;
   const axis = clientsTop + clientCount * clientPitch;

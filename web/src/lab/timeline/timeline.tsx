@@ -4,15 +4,16 @@ import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import type { Tracks } from "../../engine/types";
 import { px } from "../../shared/geometry";
 import type { Player } from "../../shared/playback/player";
-import { useMediaQuery, useSize } from "../../shared/size";
+import { useSize } from "../../shared/size";
 import { formatTime } from "../../shared/time";
 import { highlightedViolation } from "../state/highlighted-violation";
 import { Deferred } from "../ui/deferred";
 import { latestFrame, useFrameSelector, useTextFrame } from "../ui/frame-hooks";
 import { Memo } from "../ui/memo";
-import { layOutRows } from "./rows";
+import { OverviewTrack } from "./overview";
+import { layOutRows, overviewRows } from "./rows";
 import { niceSpan, type Scale, toPixel, toTime } from "./scale";
-import { LeaderTrack, MemberTracks, OpTracks } from "./tracks";
+import { MemberTracks, OpTracks } from "./tracks";
 import { viewport, zoomIn, zoomOut } from "./viewport";
 import type { TimeRange } from "./zoom";
 
@@ -34,11 +35,10 @@ interface TimelineProps {
    * diverge.
    */
   difference?: number;
-  /** Whether to reduce the timeline to a single row that shows which member leads over time. */
-  collapsed?: boolean;
-  /** Whether this is the second of two compared timelines. If so, it has no seek slider or highlights. */
+  /** Whether this is the single track below the cluster. Only that one has a slider. */
+  overview?: boolean;
+  /** Whether this is the second of two compared timelines. If so, it has no highlights. */
   secondary?: boolean;
-  onSeek: (time: number) => void;
 }
 
 /**
@@ -55,7 +55,11 @@ const wheelStep = 50;
 
 /** The timeline of the run: roles, faults, operations and the playhead. */
 export function Timeline(props: TimelineProps) {
-  const { head, player, onSeek } = props;
+  const { head, player, overview = false } = props;
+  const onSeek = (time: number) => {
+    player.pause();
+    void player.seek(time);
+  };
   const comparing = props.difference !== undefined;
   const tracks = useMemo(
     () => (comparing ? withoutIdleClients(props.tracks) : props.tracks),
@@ -64,20 +68,24 @@ export function Timeline(props: TimelineProps) {
   const box = useRef<HTMLDivElement>(null);
   const wheelDelta = useRef(0);
   const { width } = useSize(box, { width: 1000, height: 190 });
-  const dense = useMediaQuery("(max-height: 780px) and (min-width: 901px)") || comparing;
   const ids = trackMembers(tracks, props.members).join(" ");
   // Update the length of the time axis without throttling, so that the current-time marker stays on the
   // axis.
   const span = useFrameSelector(player, (f) => niceSpan(Math.max(f.head, props.minAxisEnd ?? 0)));
   const shown = viewport.value;
-  const scale = useMemo(() => axisScale(width, shown, span), [width, shown, span]);
+  const scale = useMemo(() => axisScale(width, shown, span, overview), [width, shown, span, overview]);
   const hideLabels = props.hideLabels ?? false;
-  const collapsed = props.collapsed ?? false;
   const marks = tracks.marks.length > 0 || tracks.violation >= 0;
   const layout = useMemo(
     () =>
-      layOutRows(ids.split(" ").map(Number), tracks.clients.length, { dense, marks, hideLabels, collapsed }),
-    [ids, tracks.clients.length, dense, marks, hideLabels, collapsed],
+      overview
+        ? overviewRows
+        : layOutRows(ids.split(" ").map(Number), tracks.clients.length, {
+            dense: comparing,
+            marks,
+            hideLabels,
+          }),
+    [ids, tracks.clients.length, comparing, marks, hideLabels, overview],
   );
   // While new time is being simulated, bars for ongoing roles and operations are drawn to the end of the
   // axis, and a moving mask hides the part in the future. The bars thus grow smoothly without being
@@ -86,14 +94,15 @@ export function Timeline(props: TimelineProps) {
   const openEnd = grows ? scale.until : head;
   const highlighted = (!props.secondary && highlightedViolation.value?.ops) || noOps;
   const seekTo = (event: PointerEvent) => {
-    const x = event.clientX - (box.current?.getBoundingClientRect().left ?? 0);
-    onSeek(toTime(scale, x, head));
+    const bounds = (event.currentTarget as Element).getBoundingClientRect();
+    const zoom = bounds.height / layout.height; // of the presenter theme
+    onSeek(toTime(scale, (event.clientX - bounds.left) / zoom, head));
   };
   return (
     // This element handles only pointer input. Keyboard and screen reader users seek with the Slider
     // component.
     <div
-      class="timeline"
+      class={overview ? "timeline overview" : "timeline"}
       ref={box}
       style={{ height: `${layout.height}px` }}
       onPointerDown={(event) => {
@@ -116,10 +125,11 @@ export function Timeline(props: TimelineProps) {
       <svg width={width} height={layout.height} viewBox={`0 0 ${width} ${layout.height}`} aria-hidden="true">
         {/* When the playhead moves through the past, the bars do not change. */}
         <Memo deps={[tracks, scale, layout, head, openEnd, hideLabels]}>
-          {() => {
-            const Tracks = collapsed ? LeaderTrack : MemberTracks;
-            return (
-              <Tracks
+          {() =>
+            overview ? (
+              <OverviewTrack tracks={tracks} scale={scale} openEnd={openEnd} />
+            ) : (
+              <MemberTracks
                 tracks={tracks}
                 scale={scale}
                 rows={layout}
@@ -127,28 +137,30 @@ export function Timeline(props: TimelineProps) {
                 openEnd={openEnd}
                 hideLabels={hideLabels}
               />
-            );
-          }}
+            )
+          }
         </Memo>
         {props.difference !== undefined && props.difference >= 0 && (
           <path class="difference" d={`M${px(toPixel(scale, props.difference))} 0V${layout.axis}`} />
         )}
       </svg>
-      <Deferred player={player} frames={1} flushKey={scale}>
-        {() => (
-          <Memo deps={[tracks, scale, layout, openEnd, highlighted]}>
-            {() => (
-              <OpTracks
-                tracks={tracks}
-                scale={scale}
-                rows={layout}
-                openEnd={openEnd}
-                highlighted={highlighted}
-              />
-            )}
-          </Memo>
-        )}
-      </Deferred>
+      {!overview && (
+        <Deferred player={player} frames={1} flushKey={scale}>
+          {() => (
+            <Memo deps={[tracks, scale, layout, openEnd, highlighted]}>
+              {() => (
+                <OpTracks
+                  tracks={tracks}
+                  scale={scale}
+                  rows={layout}
+                  openEnd={openEnd}
+                  highlighted={highlighted}
+                />
+              )}
+            </Memo>
+          )}
+        </Deferred>
+      )}
       <Playhead player={player} scale={scale} axis={layout.axis}>
         {grows && (
           <div
@@ -160,7 +172,7 @@ export function Timeline(props: TimelineProps) {
             }}
           />
         )}
-        {!props.secondary && <Slider y={layout.axis} player={player} onSeek={onSeek} />}
+        {overview && <Slider y={layout.axis} player={player} onSeek={onSeek} />}
       </Playhead>
     </div>
   );
@@ -224,9 +236,9 @@ function trackMembers(tracks: Tracks, current: readonly number[]): number[] {
  * Returns the time axis for a timeline `width` pixels wide. It covers the zoomed range `shown` or, if that
  * is null, the first `span` nanoseconds.
  */
-function axisScale(width: number, shown: TimeRange | null, span: number): Scale {
+function axisScale(width: number, shown: TimeRange | null, span: number, overview: boolean): Scale {
   const { from, until } = shown ?? { from: 0, until: span };
-  return { left: width < 600 ? 44 : 64, right: width - 16, from, until };
+  return { left: overview ? 16 : width < 600 ? 44 : 64, right: width - 16, from, until };
 }
 
 /** The y coordinate of the playhead's handle, and the callback that seeks to a simulated time. */

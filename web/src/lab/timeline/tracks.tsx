@@ -1,8 +1,8 @@
 import type { ComponentChildren } from "preact";
 import type { FaultSpan, Op, RoleSpan, Tracks } from "../../engine/types";
+import { roleLabel } from "../../shared/figure/member";
 import { px } from "../../shared/geometry";
 import { formatTick } from "../../shared/time";
-import { roleLabel } from "../stage/member-status";
 import { Memo } from "../ui/memo";
 import { Spacer } from "../ui/spacer";
 import { OpBar } from "./op-bar";
@@ -66,55 +66,6 @@ export function MemberTracks({
       </ClipToAxis>
     </>
   );
-}
-
-/**
- * Draws the collapsed timeline: one row that shows the leaders and candidates over time, with faults as
- * lines below the row. A leader covers candidates, and leaders of older terms.
- */
-export function LeaderTrack({ tracks, scale, rows, openEnd, hideLabels }: Omit<TracksProps, "highlighted">) {
-  const spans = tracks.roles
-    .filter(
-      (span) =>
-        span.role !== "follower" && span.role !== "down" && spanEnd(span.until, openEnd) >= scale.from,
-    )
-    .sort((a, b) => termLed(a) - termLed(b) || a.from - b.from);
-  return (
-    <>
-      <Axis scale={scale} y={rows.axis} hideLabels={hideLabels ?? false} />
-      <Marks tracks={tracks} scale={scale} rows={rows} />
-      <ClientNames tracks={tracks} rows={rows} />
-      <ClipToAxis scale={scale} height={rows.axis}>
-        {spans.map((span) => (
-          <RoleBar
-            key={`${span.member} ${span.from}`}
-            span={span}
-            scale={scale}
-            y={rows.top}
-            until={spanEnd(span.until, openEnd)}
-            showName
-          />
-        ))}
-        {tracks.faults.map((span) => {
-          const x = toPixel(scale, span.from);
-          const width = Math.max(3, toPixel(scale, spanEnd(span.until, openEnd)) - x);
-          return (
-            <path
-              key={`${span.label} ${span.from}`}
-              class="fault-line"
-              d={`M${px(x)} ${rows.top + 17}h${px(width)}`}
-            >
-              <title>{span.label}</title>
-            </path>
-          );
-        })}
-      </ClipToAxis>
-    </>
-  );
-}
-
-function termLed(span: RoleSpan): number {
-  return span.role === "leader" ? span.term : 0;
 }
 
 /** The number of consecutive client operations that share one SVG element in the timeline. */
@@ -217,7 +168,7 @@ function ClipToAxis({ class: kind, scale, height, children }: ClipProps) {
  * Returns the time up to which a timeline bar is drawn: `endTime`, or `ongoingEnd` if `endTime` is 0, which
  * means that the period has not ended.
  */
-function spanEnd(endTime: number, ongoingEnd: number): number {
+export function spanEnd(endTime: number, ongoingEnd: number): number {
   return endTime === 0 ? ongoingEnd : endTime;
 }
 
@@ -306,18 +257,16 @@ interface RoleBarProps {
   scale: Scale;
   y: number;
   until: number;
-  /** Whether to label the bar with the member's name, for a row that all members share. */
-  showName?: boolean;
 }
 
 /**
  * The bar for a role: thick for leaders and candidates, a thin line for followers, a dashed one for crashed
  * members.
  */
-function RoleBar({ span, scale, y, until, showName }: RoleBarProps) {
+function RoleBar({ span, scale, y, until }: RoleBarProps) {
   const x = toPixel(scale, Math.max(span.from, scale.from)); // clamped to keep the label in view
   const width = Math.max(1, toPixel(scale, until) - x);
-  const title = <title>{`${roleLabel({ role: span.role, isolated: false })}, term ${span.term}`}</title>;
+  const title = <title>{`${roleLabel(span)}, term ${span.term}`}</title>;
   if (span.role === "follower" || span.role === "down") {
     return (
       <path class={`track ${span.role}`} d={`M${px(x)} ${y + 6.5}h${px(width)}`}>
@@ -330,10 +279,9 @@ function RoleBar({ span, scale, y, until, showName }: RoleBarProps) {
       <rect class={`track ${span.role}`} x={px(x)} y={y} width={px(width)} height="13" rx="3">
         {title}
       </rect>
-      {width > (showName ? 24 : 14) && (
+      {width > 14 && (
         <text class={`track-term on-${span.role}`} x={px(x + 4)} y={y + 10.5}>
-          {showName ? `S${span.member}` : ""}
-          {width > 60 ? ` term ${span.term}` : showName ? "" : span.term}
+          {width > 60 ? `term ${span.term}` : span.term}
         </text>
       )}
     </g>

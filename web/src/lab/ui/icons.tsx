@@ -68,14 +68,6 @@ export const StepForward = () => (
   </Icon>
 );
 
-/** The icon of the light/dark theme toggle. */
-export const HalfMoon = () => (
-  <Icon>
-    <circle class="stroke" cx="8" cy="8" r="6" />
-    <path d="M8 2a6 6 0 0 1 0 12z" />
-  </Icon>
-);
-
 /** The icon for a branch (alternative continuation) of a run, indented by its nesting `depth`. */
 export function Fork({ depth }: { depth: number }) {
   const width = 6 + 8 * Math.min(4, depth);
@@ -100,13 +92,6 @@ export const Previous = () => (
   </Icon>
 );
 
-/** A chevron that points down, for collapsible panels. */
-export const Down = () => (
-  <Icon>
-    <path class="stroke" d="M4.5 6.5 8 10l3.5-3.5" />
-  </Icon>
-);
-
 /** The icon of the undo button. */
 export const Undo = () => (
   <Icon>
@@ -127,29 +112,6 @@ export const ToEnd = () => (
     <path d="M11.5 3h2v10h-2zM2.5 3v10l8-5z" />
   </Icon>
 );
-
-/** The icon for a network partition. */
-export const Scissors = () => (
-  <Icon>
-    <ScissorsShape />
-  </Icon>
-);
-
-/** Scissors, 16 by 16 pixels. */
-export function ScissorsShape() {
-  return (
-    <g class="scissors">
-      <circle cx="3.5" cy="4" r="2.2" />
-      <circle cx="3.5" cy="12" r="2.2" />
-      <path d="M5.3 5.3 14 11.5M5.3 10.7 14 4.5" />
-    </g>
-  );
-}
-
-/** A leader's crown, 20 pixels wide and 12 high, with its base at the origin. */
-export function CrownShape() {
-  return <path class="crown" d="M-10 0-11-10-5-5.5 0-13 5-5.5 11-10 10 0z" />;
-}
 
 /** The three-dot icon of the main menu. */
 export const Dots = () => (

@@ -26,7 +26,6 @@ export function BugPill({ frame }: { frame: Frame }) {
     <button
       type="button"
       id="bug-pill"
-      class="pill bug"
       title="Known bugs: choose one and see what it breaks"
       onClick={() => {
         overlay.value = "bugs";

@@ -1,10 +1,9 @@
 import { useEffect, useRef } from "preact/hooks";
 import { meanings } from "../../engine/properties";
-import type { Check as CheckResult, Verdict, VerdictResult } from "../../engine/types";
+import type { Check as CheckResult, Frame, OpOutcome, Verdict, VerdictResult } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
 import { formatTime } from "../../shared/time";
 import { closeOverlay, overlay } from "../state/overlay";
-import { Digits } from "../ui/digits";
 import { useTextFrame } from "../ui/frame-hooks";
 import { Check, Cross, Question } from "../ui/icons";
 import { explainViolation, PropertyDefinition } from "./violation-banner";
@@ -28,35 +27,67 @@ export function VerdictMark({ verdict }: { verdict: Pick<Verdict, "result"> }) {
 
 /** Shows the checkers' verdict on the history up to the playhead. */
 export function RunVerdict({ player }: { player: Player }) {
-  return <VerdictChip verdict={useTextFrame(player, "time").verdict} />;
+  return <VerdictSummary frame={useTextFrame(player, "time")} />;
 }
 
-/** A button with the verdict on the run so far. It opens the list of all checks. */
-export function VerdictChip({ verdict }: { verdict: Verdict }) {
+const resultTitles: Record<VerdictResult, string> = {
+  linearizable: "Linearizable so far",
+  violation: "Violation",
+  undecided: "Undecided",
+};
+
+/** The verdict, and what it makes of stale reads and unknown outcomes. Its title opens the list of all checks. */
+export function VerdictSummary({ frame }: { frame: Frame }) {
+  const { verdict } = frame;
   const Mark = resultIcons[verdict.result];
   const open = overlay.value === "verdict";
   const checked = !isVacuous(verdict);
+  const ended = (frame.tracks?.ops ?? []).filter((op) => op.return <= frame.time);
+  const has = (outcome: OpOutcome) =>
+    verdict.result === "linearizable" && ended.some((op) => op.outcome === outcome);
+  const hasAllowedStaleRead = has("stale") && ended.some((op) => op.outcome === "stale" && op.serializable);
   return (
-    <button
-      type="button"
-      id="verdict-chip"
-      class={`pill verdict ${checked ? verdict.result : ""}`}
-      title={verdict.reason ?? "Everything that was checked, and what it means"}
-      aria-expanded={open}
-      onClick={() => {
-        overlay.value = open ? "none" : "verdict";
-      }}
-    >
+    <div class={`verdict ${checked ? verdict.result : ""}`}>
+      <button
+        type="button"
+        id="verdict-chip"
+        title="Everything that was checked, and what it means"
+        aria-expanded={open}
+        onClick={() => {
+          overlay.value = open ? "none" : "verdict";
+        }}
+      >
+        {checked && <Mark />}
+        {checked ? resultTitles[verdict.result] : "Nothing to check yet"}
+        {verdict.cause && ` of ${verdict.cause.property}`}
+        {verdict.excusedBy && " (excused)"}
+      </button>
       {checked && (
-        <>
-          <Mark /> {verdict.result}
-          <span class="count"> · </span>
-        </>
+        <p>
+          {verdict.reason ?? (
+            <>
+              <OperationCount verdict={verdict} /> checked.
+            </>
+          )}
+        </p>
       )}
-      <span class="count">{verdict.cause?.property ?? <OperationCount verdict={verdict} />}</span>
-      {verdict.excusedBy && <span class="count"> · excused</span>}
-      {verdict.reason && <span class="visually-hidden">: {verdict.reason}</span>}
-    </button>
+      {hasAllowedStaleRead && (
+        <p>
+          <b class="stale">A stale read</b> is no violation, because <code>--consistency=s</code> allows it.
+        </p>
+      )}
+      {has("failed") && (
+        <p>
+          <b class="failed">A failed compare</b> is a correct response.
+        </p>
+      )}
+      {has("unknown") && (
+        <p>
+          <b class="unknown">An unknown outcome</b> is checked both ways.
+        </p>
+      )}
+      {frame.bug !== "" && <p class="injected-bug">Injected bug: {frame.bug}</p>}
+    </div>
   );
 }
 
@@ -70,7 +101,7 @@ function OperationCount({ verdict: { operations: n } }: { verdict: Verdict }) {
   if (n === 0) return <>no operation yet</>;
   return (
     <>
-      <Digits value={n} /> {n === 1 ? "operation" : "operations"}
+      {n} {n === 1 ? "operation" : "operations"}
     </>
   );
 }
@@ -116,7 +147,8 @@ function AllChecks({ player }: { player: Player }) {
           </button>
         </div>
       </div>
-      <div class="popup-body">
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, also by keyboard. */}
+      <div class="popup-body" tabIndex={0}>
         {!isVacuous(verdict) && <p>{explainVerdict(verdict)}</p>}
         {verdict.excusedBy && (
           <p class="excuse">

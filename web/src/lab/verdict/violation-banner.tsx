@@ -7,9 +7,9 @@ import type { Cause } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
 import { pageUrl } from "../../shared/site";
 import { formatTime } from "../../shared/time";
+import { selectTab } from "../state/active-tabs";
 import { highlightedViolation } from "../state/highlighted-violation";
 import { closeOverlay } from "../state/overlay";
-import { activePane } from "../state/view-state";
 import { useFrameSelector } from "../ui/frame-hooks";
 import { Cross } from "../ui/icons";
 
@@ -35,7 +35,7 @@ export function useNarrative(bug: string): { narrative: Narrative; run: string }
   return found;
 }
 
-/** A banner above the timeline that says which property was violated, when, and why. */
+/** A banner that says which property was violated, when, and why. */
 export function ViolationBanner({ cause, player }: { cause: Cause; player: Player }) {
   const violation = useFrameSelector(player, (f) => f.tracks?.violation ?? -1);
   const bug = useFrameSelector(player, (f) => f.bug);
@@ -49,7 +49,6 @@ export function ViolationBanner({ cause, player }: { cause: Cause; player: Playe
   const narrative = found?.run === scenario ? found.narrative : undefined;
   return (
     <section class="cause" aria-label="Cause">
-      <Cross />
       <div class="cause-text" role="status">
         <p>
           <b>{cause.property}</b> was violated at {formatTime(cause.time)}.{" "}
@@ -82,7 +81,7 @@ export function ViolationBanner({ cause, player }: { cause: Cause; player: Playe
 export async function explainViolation(player: Player): Promise<void> {
   if (await player.showViolation()) return;
   highlightedViolation.value = player.frame.value?.verdict.cause ?? null;
-  activePane.value = "timeline";
+  if (highlightedViolation.value?.ops.length) selectTab("time", "history");
   closeOverlay();
 }
 

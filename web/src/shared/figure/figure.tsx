@@ -17,7 +17,9 @@ interface FigureProps {
   previewed?: number;
   /** Handles a click on a member. Without it, members are not interactive. */
   onMember?: (id: number) => void;
-  /** Overrides attributes of a member's button, whose default name says that a click isolates it. */
+  /** Returns the name of a member's button. The default says that a click isolates the member. */
+  memberTitle?: (member: FigureMember) => string;
+  /** Returns further attributes of a member's button. */
   memberButton?: (member: FigureMember) => ButtonAttributes;
   /** Handles a click on a message. Without it, messages are not interactive. */
   onMessage?: ((message: Message) => void) | undefined;
@@ -46,7 +48,8 @@ export function Figure({
   isolated,
   previewed = 0,
   onMember,
-  memberButton = (m) => ({ "aria-label": memberButtonLabel(m, isolated.includes(m.id)) }),
+  memberTitle = (m) => memberButtonLabel(m, isolated.includes(m.id)),
+  memberButton,
   onMessage,
   allMessages = false,
   boundaries = isolated.map((id) => isolationCurve(layout, memberPosition(layout, id))),
@@ -88,8 +91,9 @@ export function Figure({
       {frame.members.map((m) => (
         <g
           key={m.id}
-          {...(onMember && { ...svgButton(() => onMember(m.id)), class: "f-target", ...memberButton(m) })}
+          {...(onMember && { ...svgButton(() => onMember(m.id)), class: "f-target", ...memberButton?.(m) })}
         >
+          {onMember && <title>{memberTitle(m)}</title>}
           <MemberNode
             member={m}
             at={memberPosition(layout, m.id)}
@@ -182,11 +186,9 @@ function InFlightMessage({ message: m, now, layout, clients, onPress }: InFlight
       class={`f-message ${m.kind}`}
       data-id={m.id}
       transform={`translate(${px(x)} ${px(y)}) scale(${px(layout.scale)})`}
-      {...(onPress && {
-        ...svgButton(() => onPress(m)),
-        "aria-label": `${messageName(m)}, from ${sender} to ${receiver}`,
-      })}
+      {...(onPress && svgButton(() => onPress(m)))}
     >
+      {onPress && <title>{`${messageName(m)}, from ${sender} to ${receiver}`}</title>}
       <circle class="f-hit" r="12" />
       {hasEnded ? (
         <path class="f-strike" d="M-6-6 6 6M6-6-6 6" />

@@ -145,7 +145,7 @@ function IndexHeader(props: {
   );
 }
 
-function Crown() {
+export function Crown() {
   return (
     <svg class="logs-crown" viewBox="-12 -14 24 15" aria-hidden="true">
       <path d="M-10 0-11-10-5-5.5 0-13 5-5.5 11-10 10 0z" />

@@ -1,6 +1,21 @@
 import type { ComponentChild } from "preact";
-import { CodeText, RevisionPill } from "../shared/figure/signs";
-import type { Block, Span } from "./text-types";
+import { CodeText, RevisionPill } from "./figure/signs";
+
+/** A run of text with uniform formatting. This and the following types mirror the Go package internal/teach/markdown. */
+export interface Span {
+  text: string;
+  bold?: boolean;
+  code?: boolean;
+  url?: string;
+}
+
+/**
+ * A Markdown paragraph or list. items holds the text of each list item, or the paragraph as a single item.
+ */
+export interface Block {
+  kind: "p" | "ul" | "ol";
+  items: Span[][];
+}
 
 /** Prevents line breaks within equations such as x = 1. */
 export function noBreakEquations(text: string): string {

@@ -1,0 +1,80 @@
+import { useRef } from "preact/hooks";
+import type { Member } from "../../engine/types";
+import { Crown, EntryBox } from "../../shared/figure/logs";
+import { visibleIndexes } from "../../shared/figure/logs-layout";
+import type { Player } from "../../shared/playback/player";
+import { useSize } from "../../shared/size";
+import { useDiagramFrame } from "../ui/frame-hooks";
+import { ringMembers } from "./member-status";
+
+/** The width, in pixels, that an entry needs for its term and its command. */
+const entryWidth = 112;
+
+/** The ends of all logs, aligned by index so that differences are visible. */
+export function LogTable({ player }: { player: Player }) {
+  const box = useRef<HTMLElement>(null);
+  const { width } = useSize(box, { width: 856, height: 0 });
+  const members = ringMembers(useDiagramFrame(player, "members").members);
+  const count = Math.min(7, Math.max(4, Math.floor((width - 50) / entryWidth)));
+  const indexes = visibleIndexes(members, undefined, count).slice(-count);
+
+  const shown = members.map((m) => ({ m, log: m.log.filter((e) => indexes.includes(e.index)) }));
+  const hasUnchanged = shown.some(({ log }) => log.some((e) => e.unchanged));
+  const hasUncommitted = shown.some(({ m, log }) => log.some((e) => e.index > m.commit));
+  return (
+    <section class={members.length > 5 ? "log-table many" : "log-table"} aria-label="Logs" ref={box}>
+      <table>
+        <thead>
+          <tr>
+            <th scope="col">Logs</th>
+            {/* The keys are columns instead of indexes, so that the cells are reused as the logs grow. */}
+            {indexes.map((index, i) => (
+              <th key={i} scope="col">
+                {index}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {members.map((member) => (
+            <Row key={member.id} member={member} indexes={indexes} />
+          ))}
+        </tbody>
+      </table>
+      <p>
+        {hasUnchanged && <b>compare failed: changed nothing</b>}
+        {hasUncommitted && <span>dashed: not known to be committed</span>}
+      </p>
+    </section>
+  );
+}
+
+/** One log. An entry shows its term where that changes. */
+function Row({ member, indexes }: { member: Member; indexes: number[] }) {
+  const entryAt = (index: number | undefined) => member.log.find((e) => e.index === index);
+  const isBehind = member.last < (indexes[0] ?? 1) && member.last > 0;
+  return (
+    <tr>
+      <th scope="row" class={member.role}>
+        {member.name}
+        {member.role === "leader" && <Crown />}
+      </th>
+      {isBehind ? (
+        <td colSpan={indexes.length}>its log ends at {member.last}</td>
+      ) : (
+        indexes.map((index, i) => {
+          const entry = entryAt(index);
+          return (
+            <td
+              key={i}
+              class={entry && entry.term === entryAt(indexes[i - 1])?.term ? "same-term" : undefined}
+            >
+              {entry && <EntryBox entry={entry} committed={index <= member.commit} small={false} />}
+              {!entry && index <= member.snapshotIndex && <span class="logs-entry snapshot">snapshot</span>}
+            </td>
+          );
+        })
+      )}
+    </tr>
+  );
+}
