@@ -73,7 +73,7 @@ test("a lesson as homework is done on its page, with the student's seed", async 
   for (const name of ["Isolate S1", "put x 1", "put x 2", "Reconnect S1"]) {
     await expect(page.getByLabel("Hand in this link")).toHaveCount(0);
     await page.getByRole("button", { name }).click();
-    await page.getByRole("button", { name: "Skip" }).click();
+    await page.getByRole("button", { name: "Skip", exact: true }).click();
     await site.settled();
   }
   await expect(page.locator(".show, .experiment")).toHaveCount(0);

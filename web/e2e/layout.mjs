@@ -52,6 +52,8 @@ function findLayoutProblems() {
     // Skip controls that are partly scrolled out of view.
     if (part.bottom - part.top < box.height - 1 || part.right - part.left < box.width - 1) continue;
     const hit = document.elementFromPoint((part.left + part.right) / 2, (part.top + part.bottom) / 2);
+    // Messages whose paths cross cover each other for a moment.
+    if (e.matches(".f-message") && hit?.closest(".f-message")) continue;
     if (!e.contains(hit)) found.push(`covered: ${describe(e)} by ${hit && describe(hit)}`);
   }
 

@@ -19,11 +19,13 @@ async function click(site, locator) {
 
 const button = (site, name) => site.page.getByRole("button", { name });
 
+const skip = (site) => click(site, site.page.getByRole("button", { name: "Skip", exact: true }));
+
 /** Makes moves, and skips their animations. */
 async function play(site, ...moves) {
   for (const move of moves) {
     await click(site, typeof move === "string" ? button(site, move) : move);
-    await click(site, button(site, "Skip"));
+    await skip(site);
   }
 }
 
@@ -111,11 +113,11 @@ test("log repair, one message at a time, and under the wrong rule", main, async 
   await click(site, button(site, "← Back"));
   await click(site, moving);
   await click(site, button(site, "Hold"));
-  await click(site, button(site, "Skip"));
+  await skip(site);
   await expect(moving).toContainText("held");
   await click(site, moving);
   await click(site, button(site, "Drop"));
-  await click(site, button(site, "Skip"));
+  await skip(site);
   await expect(moving).toHaveCount(0);
   const states = page.locator(".r-machine b");
   await expect(states).toHaveText(Array(3).fill("x = 3, y = 2"));
@@ -133,7 +135,7 @@ test("an embedded figure has the reader's moves and rule", async ({ page, site }
   ]) {
     await open(site, name);
     await click(site, button(site, `Show: ${section}`));
-    if (await button(site, "Skip").isVisible()) await click(site, button(site, "Skip"));
+    if (await button(site, "Skip").isVisible()) await skip(site);
     const figure = await page.locator(shown).textContent();
     await button(site, "Embed").click();
     const [, url] = /src="(.*?)"/.exec(await page.locator(".embed code").textContent());

@@ -13,7 +13,7 @@ async function playUntilLeader(p) {
 
 /** Asserts that a member has a badge with a text. */
 function expectBadge(p, id, text) {
-  return expect(p.member(id).and(p.page.getByLabel(text))).toBeVisible();
+  return expect(p.member(id).locator("title")).toContainText(text);
 }
 
 test("stage: kill, restart, pause, resume", async ({ page, p }) => {

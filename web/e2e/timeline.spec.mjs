@@ -3,7 +3,7 @@ import { audit, auditBusy, expect, screenshot, test } from "./fixtures.mjs";
 import { expectCleanLayout } from "./layout.mjs";
 
 /** Locates the operation bars with a given outcome. */
-const bars = (page, outcome) => page.locator(`.history .op.${outcome}`);
+const bars = (page, outcome) => page.locator(`.history .op.${outcome}[data-op]`);
 
 async function choose(p, title, speed = "1/2") {
   await p.choose(title);

@@ -25,7 +25,7 @@ export function startLessons(root: HTMLElement): void {
   let player: Player | undefined;
   let run: LessonRun | undefined;
   const show = () => {
-    const name = currentSubpage("lessons");
+    const name = currentSubpage("lessons").replace(/&.*/, "");
     const text = lessons.find((l) => l.name === name);
     document.title = `${text?.title ?? "Lessons"} · Castaway`;
     run?.close?.();

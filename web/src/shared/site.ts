@@ -29,7 +29,7 @@ function prerenderedSubpage(): string | undefined {
 
 /** Returns the name of the bug or lesson in the current URL, "" for none. */
 export function currentSubpage(page: Page): string {
-  return prerenderedSubpage() ?? location.hash.replace(/^#|&.*/g, "").replace(`${page}/`, "");
+  return prerenderedSubpage() ?? location.hash.replace("#", "").replace(`${page}/`, "");
 }
 
 /** Returns the URL of a page, or of an item on it: a run, a bug, a lesson, or a section of the front page. */

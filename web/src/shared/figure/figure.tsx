@@ -177,8 +177,9 @@ function InFlightMessage({ message: m, now, layout, clients, onPress }: InFlight
 
   const inset = (id: number) => (id === 0 ? 36 : Math.min(rim, length * 0.45));
   const at = pointBetween(from, to, messageProgress(m, now), inset(m.from), inset(m.to));
-  const aside = (laneOffset * layout.scale * (isRoutine(m) ? 0.5 : 1)) / length;
-  const [x, y] = [at.x - (to.y - from.y) * aside, at.y + (to.x - from.x) * aside];
+  const direction = { x: (to.x - from.x) / length, y: (to.y - from.y) / length };
+  const aside = laneOffset * layout.scale * (isRoutine(m) ? 0.5 : 1);
+  const [x, y] = [at.x - direction.y * aside, at.y + direction.x * aside];
   const hasEnded = m.lost && now - m.sent > (m.arrives - m.sent) / 2;
   const [sender, receiver] = [m.from, m.to].map((id) => (id === 0 ? m.client : `S${id}`));
   return (
@@ -193,7 +194,7 @@ function InFlightMessage({ message: m, now, layout, clients, onPress }: InFlight
       {hasEnded ? (
         <path class="f-strike" d="M-6-6 6 6M6-6-6 6" />
       ) : (
-        <MessageCard message={m} size={layout.compact ? 12 : 13} />
+        <MessageCard message={m} size={layout.compact ? 12 : 13} direction={direction} />
       )}
     </g>
   );

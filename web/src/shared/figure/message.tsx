@@ -1,5 +1,5 @@
 import type { Message } from "../../engine/types";
-import { px } from "../geometry";
+import { type Point, px } from "../geometry";
 import { termClass } from "../term";
 import { textWidth } from "./svg-signs";
 
@@ -70,8 +70,16 @@ function cardOf({ kind, term, count, positive, read, entry }: CardMessage): Card
 /** Returns what a message's card says, such as "vote request". */
 export const messageName = (m: CardMessage) => cardOf(m)[1];
 
+interface MessageCardProps {
+  message: CardMessage;
+  /** The font size in pixels. */
+  size?: number;
+  /** The direction of travel, as a vector of length 1. With it, the card gets an arrowhead. */
+  direction?: Point;
+}
+
 /** A message, centered on the origin: a labelled card, or a dot if it is routine. */
-export function MessageCard({ message, size = 13 }: { message: CardMessage; size?: number }) {
+export function MessageCard({ message, size = 13, direction }: MessageCardProps) {
   if (isRoutine(message)) return <circle class={message.positive ? "f-dot reply" : "f-dot"} r="4.5" />;
 
   const [kind, text, detail] = cardOf(message);
@@ -79,6 +87,7 @@ export function MessageCard({ message, size = 13 }: { message: CardMessage; size
   const height = size + (detail ? 24 : 11);
   return (
     <g class={`f-card ${kind}`}>
+      {direction && <path d={arrowhead(direction, width, height)} />}
       <rect x={px(-width / 2)} y={-height / 2} width={px(width)} height={height} rx="5" />
       <text y={px(size * 0.36 - (detail ? 7 : 0))} font-size={size} font-weight="600">
         {text}
@@ -90,4 +99,11 @@ export function MessageCard({ message, size = 13 }: { message: CardMessage; size
       )}
     </g>
   );
+}
+
+/** Returns the SVG path of a triangle that sticks out of a card in the direction (x, y). */
+function arrowhead({ x, y }: Point, width: number, height: number): string {
+  const edge = Math.min(width / 2 / Math.abs(x), height / 2 / Math.abs(y));
+  const at = (along: number, aside: number) => `${px(x * along - y * aside)} ${px(y * along + x * aside)}`;
+  return `M${at(edge + 10, 0)}L${at(edge - 4, 7)} ${at(edge - 4, -7)}z`;
 }
