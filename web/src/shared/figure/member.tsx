@@ -97,9 +97,8 @@ function TermLabel({ member, radius, isolated, valueKey }: LabelProps & { valueK
   const needsRole = member.role === "down" || role === "learner";
   const hasRoomForBoth = radius >= (value ? 52 : 40);
 
-  const lines: [text: string, size: number, weight: number][] = [
-    [member.name, value ? Math.max(13, radius * 0.28) : Math.max(15, radius * 0.4), 700],
-  ];
+  const nameSize = value ? Math.max(13, radius * 0.28) : Math.max(radius < 26 ? 15 : 17, radius * 0.4);
+  const lines: [text: string, size: number, weight: number][] = [[member.name, nameSize, 700]];
   if (value) lines.push([value, Math.max(13, radius * 0.31), 700]);
   if (hasRoomForBoth || (needsRole && radius >= 26)) lines.push([role, small, 600]);
   if (hasRoomForBoth || (!needsRole && radius >= 26)) lines.push([`term ${member.term}`, small, 400]);
