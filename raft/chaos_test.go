@@ -46,7 +46,7 @@ func newChaos(choose chooser) *chaos {
 // with clocks that drift.
 func chaosConfig(choose chooser) raft.Config {
 	options := []raft.Options{
-		raft.PaperOptions(), raft.EtcdOptions(), anyOptions(choose("mix", 128)), leaseOptions(choose("mix", 128)),
+		raft.PaperOptions(), raft.EtcdOptions(), anyOptions(choose("mix", 256)), leaseOptions(choose("mix", 256)),
 	}[choose("options", 4)]
 	config := testConfig(options)
 	config.MaxEntries = 1 + choose("entries", 4)
@@ -70,7 +70,7 @@ func anyOptions(bits int) raft.Options {
 	return raft.Options{
 		PreVote: bits&1 != 0, CheckQuorum: bits&2 != 0, Stickiness: bits&4 != 0,
 		FastBacktrack: bits&8 != 0, Forward: bits&16 != 0, EmptyHeartbeat: bits&32 != 0,
-		NoOp: bits&64 != 0,
+		NoOp: bits&64 != 0, StopAndWait: bits&128 != 0,
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 // optionSets are the options a transcript may name. All but "figure2" have the empty first entry of §8.
 var optionSets = map[string]raft.Options{
 	"figure2": raft.PaperOptions(), "paper": anyOptions(0b1000000), "etcd": raft.EtcdOptions(), "lease": leaseOptions(0b1011111), "empty": anyOptions(0b1100000),
+	"stop-and-wait": anyOptions(0b11000000),
 }
 
 // bounds maps the limits of a "cluster" line to the fields of Config.

@@ -10,7 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// reportViolation ends the run with a violation. It does nothing if v is nil or the run has already ended.
+// reportViolation records v, unless it is nil or not the first violation. See HasEnded.
 func (w *World) reportViolation(v *trace.Violation) {
 	if v == nil || w.violation != nil {
 		return
@@ -30,7 +30,7 @@ func (w *World) reportViolation(v *trace.Violation) {
 	w.emit(e)
 }
 
-// violate ends the run with a violation of the named property by members. format and args describe the violation.
+// violate reports a violation of the named property by members. format and args describe the violation.
 func (w *World) violate(property string, members []raft.ID, format string, args ...any) {
 	w.reportViolation(&trace.Violation{Property: property, Members: members, Detail: fmt.Sprintf(format, args...)})
 }

@@ -86,7 +86,7 @@ type Config struct {
 	// data. Violations after such a fault are still reported, but are marked as not indicating a bug.
 	BeyondModel bool
 	// ContinueAfterViolation lets a run go on after a violation, to show the harm that follows. World.Violation
-	// remains the first one.
+	// remains the first one. MaxSteps still ends the run.
 	ContinueAfterViolation bool
 	// SkipInvariants disables each Raft node's internal assertions, so that a run with an injected bug continues
 	// until the bug causes real damage, such as data loss. Cluster-wide safety properties are still checked.

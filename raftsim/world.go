@@ -156,7 +156,13 @@ func (w *World) NextStepTime() (unit.Time, bool) {
 }
 
 // HasEnded reports whether a violation has ended the run.
-func (w *World) HasEnded() bool { return w.violation != nil && !w.config.ContinueAfterViolation }
+func (w *World) HasEnded() bool {
+	return w.violation != nil && (!w.config.ContinueAfterViolation || w.exceedsMaxSteps())
+}
+
+func (w *World) exceedsMaxSteps() bool {
+	return w.config.MaxSteps > 0 && w.stepsThisSecond > w.config.MaxSteps
+}
 
 // RunUntil runs all events up to and including time t, and advances the clock to t.
 func (w *World) RunUntil(t unit.Time) {
@@ -194,7 +200,7 @@ func (w *World) Step() {
 	w.handleEvent(x)
 
 	w.stepsThisSecond++
-	if w.config.MaxSteps > 0 && w.stepsThisSecond > w.config.MaxSteps {
+	if w.exceedsMaxSteps() {
 		w.violate("Progress", nil, "one simulated second takes more than %d steps", w.config.MaxSteps)
 	}
 	w.checkResponses()

@@ -98,6 +98,7 @@ func randomizeOptions(rng Source, s *featureSet, c *raftsim.Config) {
 		c.Options.Forward = rng.CoinFlip("forward")
 		c.Options.EmptyHeartbeat = rng.CoinFlip("empty heartbeat")
 		c.Options.NoOp = rng.CoinFlip("no-op")
+		c.Options.StopAndWait = c.Seed%5 == 0
 	}
 	if s[leaseReads] {
 		c.Options.CheckQuorum, c.Options.Stickiness, c.Options.LeaseRead = true, true, true

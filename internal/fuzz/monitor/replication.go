@@ -138,7 +138,7 @@ func (m *monitor) checkReplication(s *raft.FollowerState, replied *follower, bea
 		if isCurrent && isSameSnapshot && advances {
 			expect(m, messages, "the offset of the next chunk", f.offset, x.Offset)
 		}
-		if x.Match > 0 && s.Next >= a.First {
+		if x.Match > 0 && s.Next >= a.First && !m.config.Raft.Options.StopAndWait {
 			expect(m, messages, "the mode of a follower with a snapshot", s.State, replicating)
 		}
 	}
@@ -218,6 +218,7 @@ func (m *monitor) checkAppendReply(x *raft.AppendEntriesReply, f *follower, b, a
 		}
 	case a.Next < m.after.First || f.restarted && !x.Success:
 		// The follower needs a snapshot, or the leader starts over with it.
+	case x.Success && m.config.Raft.Options.StopAndWait: // it never pipelines
 	case x.Success:
 		expect(m, messages, "the mode of a follower whose log matches", a.State, replicating)
 	case late:

@@ -100,6 +100,8 @@ func TestShortcuts(t *testing.T) {
 		{"05-replication", "client A@S1 put x 1; pause S3; client A@S1 put x 2; client A@S1 put y 1; isolate S3; heal; resume", 1},
 		{"07-two-leaders", "isolate S1; client A@S1 put x 1; client you@leader put x 2; heal", none},
 		{"07-two-leaders", "client A@S1 put x 1; client A@S1 put x 2; isolate S1; client A@S1 get x; heal", 1},
+		{"08-log-repair", "client A@S2 put x 3; restart S3", none},
+		{"08-log-repair", "restart S3; client A@S2 put x 3", 1},
 		{"09-election-restriction", "client A@S1 put x 2; crash S3; client A@S1 put y 1", 0},
 		{"10-figure-8", "heal; heal; timeout S1; timeout S1; crash S1; restart S3; timeout S3; timeout S3", none},
 		{"10-figure-8", "heal; heal; timeout S1; timeout S1; restart S3; timeout S3; client A@S3 put x 3", 1},

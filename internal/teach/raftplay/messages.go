@@ -111,7 +111,7 @@ func describeMessage(message raft.Message, from raft.ID, receiver *raftsim.Membe
 		card.Check = checkPrev(m.Prev, receiver, log)
 		for _, e := range m.Entries {
 			card.Entries = append(card.Entries, view.Entry{
-				Index: uint64(e.Index), Term: uint64(e.Term), Label: code(&e), Committed: e.Index <= m.Commit,
+				Index: uint64(e.Index), Term: uint64(e.Term), Label: abbreviate(&e), Committed: e.Index <= m.Commit,
 			})
 		}
 	case *raft.RequestVote:
@@ -140,15 +140,17 @@ func describeMessage(message raft.Message, from raft.ID, receiver *raftsim.Membe
 	return card
 }
 
-// code abbreviates an entry's command for the figure.
-func code(e *raft.Entry) string {
+// abbreviate returns the label of an entry in the figure.
+func abbreviate(e *raft.Entry) string {
 	switch put, ok := state.Put(e); {
 	case ok:
 		return put.Key + "=" + put.Value
 	case e.Kind == raft.NoOp:
 		return "∅"
+	case e.Kind == raft.ConfigChange:
+		return "cfg"
 	}
-	return "cfg"
+	return "request"
 }
 
 func newCheck(prefix string, p raft.Position) *view.Check {

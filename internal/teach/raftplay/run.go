@@ -125,7 +125,7 @@ func (p *position) explore() {
 
 // Play returns the run after one more move, or an error if that is invalid. A move is one of these:
 //   - Wait, or an action on offer.
-//   - Any other action, after which the learner explores, as with view.Setup.Explore.
+//   - Any other action, after which the moves of all goals are on offer.
 //   - "at TIME hold ID", "at TIME deliver ID" or "at TIME drop ID", which ends the last turn early, at a time when
 //     the message with that ID is in flight.
 func (r *Run) Play(move string) (*Run, error) {
@@ -202,10 +202,13 @@ func (r *Run) interrupt(at unit.Time, move string) (p position, actionText strin
 	if !ok || p.world.Now() != at {
 		return p, "", fmt.Errorf("no message %.20q is in flight at %v", number, at)
 	}
-	if verb == "hold" {
+	switch verb {
+	case "hold":
 		return p, fmt.Sprintf("delay %v by %v", name, holdTime), nil
+	case "deliver", "drop":
+		return p, verb + " " + name.String(), nil
 	}
-	return p, verb + " " + name.String(), nil
+	return p, "", fmt.Errorf("expected hold, deliver or drop, found %.20q", verb)
 }
 
 // with returns a copy of p in which the move o is about to happen.

@@ -700,6 +700,8 @@ type Arrow struct {
 	Label         string `json:"label"`
 	// Count is the number of log entries or watch events in the message.
 	Count int `json:"count"`
+	// Entry is that of Message.
+	Entry *Entry `json:"entry,omitempty"`
 	// Positive is set for a successful reply, such as a granted vote or an accepted append.
 	Positive bool `json:"positive"`
 	// Read is the consistency level, if the message belongs to a read-only operation.

@@ -107,8 +107,7 @@ func (b *Builder) Frame(options Options) protocol.Frame {
 	at := b.playhead()
 	w, sc := at.world, b.scenarioOf(at.branch)
 	comparison := b.comparison() // may simulate more of the other branch
-	store := b.store(at)
-	b.options.Key = cmp.Or(options.Key, newestKey(store.Keys))
+	b.options.Key = cmp.Or(options.Key, newestKey(w))
 	f := protocol.Frame{
 		Time:         int64(w.Now()),
 		Head:         int64(b.timeline.Head()),
@@ -117,7 +116,7 @@ func (b *Builder) Frame(options Options) protocol.Frame {
 		Rules:        sc.Rules(),
 		Seed:         w.Config().Seed,
 		Bug:          sc.Bug(),
-		Key:          b.options.Key,
+		Key:          describe.Clip(b.options.Key),
 		Summary:      describe.ClusterSummary(w),
 		Caption:      captionAt(sc, w.Now()),
 		Members:      b.members(w),
@@ -125,7 +124,7 @@ func (b *Builder) Frame(options Options) protocol.Frame {
 		BlockedLinks: BlockedLinks(w),
 		Links:        linkStates(w),
 		Messages:     messagesInFlight(w),
-		Store:        store,
+		Store:        b.store(at),
 		Clients:      listClients(w, options.Live),
 		Trace:        b.traceLines(),
 		Console:      b.consoleOps(),

@@ -129,6 +129,7 @@ func inFlightArrow(m *protocol.Message) protocol.Arrow {
 		InFlight: true,
 		Label:    m.Label,
 		Count:    m.Count,
+		Entry:    m.Entry,
 		Positive: m.Positive,
 		Read:     m.Read,
 	}

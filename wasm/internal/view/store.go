@@ -57,10 +57,11 @@ func (b *Builder) store(pos playhead) protocol.Store {
 	return out
 }
 
-// newestKey returns the key that was created last, or "" if there is none.
-func newestKey(keys []protocol.Key) string {
-	var newest protocol.Key
-	for _, k := range keys {
+// newestKey returns the one of the first maxKeys keys that was created last, or "" if there is none.
+func newestKey(w *raftsim.World) string {
+	found, _ := w.CommittedStore().Range(kv.RangeRequest{Span: kv.Prefix(""), Limit: maxKeys})
+	var newest kv.KeyValue
+	for _, k := range found.KVs {
 		if k.CreateRevision > newest.CreateRevision {
 			newest = k
 		}

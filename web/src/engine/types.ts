@@ -933,6 +933,8 @@ export interface Arrow {
   label: string;
   /** Count is the number of log entries or watch events in the message. */
   count: number;
+  /** Entry is that of Message. */
+  entry?: Entry;
   /** Positive is set for a successful reply, such as a granted vote or an accepted append. */
   positive: boolean;
   /** Read is the consistency level, if the message belongs to a read-only operation. */

@@ -5,6 +5,7 @@ import { EmbedButton } from "../shared/embed-button";
 import { GoalLine, HandInLink } from "../shared/goal";
 import { InlineText, Prose } from "../shared/prose";
 import { pageUrl, terminalUrl } from "../shared/site";
+import { useMediaQuery } from "../shared/size";
 import { choose, ExperimentControls, Plot } from "./experiment";
 import { lessons } from "./lessons";
 import { Narration, Trouble } from "./narration";
@@ -164,16 +165,7 @@ function useCurrentSection(text: LessonText, run: LessonRun | null) {
 
 /** Whether the figure is above the text, rather than beside it. An embedded figure has no text. */
 function useIsNarrow(): boolean {
-  const [isNarrow, setNarrow] = useState(false);
-  useLayoutEffect(() => {
-    const query = matchMedia("(max-width: 1000px)");
-    query.onchange = () => setNarrow(query.matches && !document.documentElement.hasAttribute("data-figure"));
-    query.dispatchEvent(new Event("change"));
-    return () => {
-      query.onchange = null;
-    };
-  }, []);
-  return isNarrow;
+  return useMediaQuery("(max-width: 1000px)") && !document.documentElement.hasAttribute("data-figure");
 }
 
 /** A section of the essay. It scrolls into view when it becomes the current one. */

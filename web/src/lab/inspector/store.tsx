@@ -85,7 +85,7 @@ function RevisionSlider({ store, options, onOptions }: Omit<StoreProps, "members
           onInput={(event) => choose(Number(event.currentTarget.value))}
         />
       </span>
-      <button type="button" class="small" disabled={!past} onClick={() => onOptions({ revision: 0 })}>
+      <button type="button" disabled={!past} onClick={() => onOptions({ revision: 0 })}>
         Newest
       </button>
     </div>

@@ -1,6 +1,5 @@
 import { useSignalEffect } from "@preact/signals";
 import { useLayoutEffect, useRef } from "preact/hooks";
-import type { Frame } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
 import { Console } from "../console/console";
 import { Inspector } from "../inspector/inspector";
@@ -112,8 +111,8 @@ function useViewOptionsSync(player: Player): void {
     const until = viewport.value && viewport.value.until < frame.head ? viewport.value.until : 0;
     // The inspector and the diagram make each seek replay more events, so request them only while they are open.
     const tab = openTab();
-    const inspect =
-      tab === "state" || tab === "disk" ? existing(selected.inspect) || leaderOrFirst(frame) : 0;
+    const inspected = existing(selected.inspect) || frame.leader || (frame.members[0]?.id ?? 0);
+    const inspect = tab === "state" || tab === "disk" ? inspected : 0;
     const window = tab === "spacetime" || tab === "messages" ? spaceTimeWindow.value : 0;
     const options = { member, revision, inspect, window, until };
     const json = JSON.stringify(options);
@@ -121,10 +120,4 @@ function useViewOptionsSync(player: Player): void {
     lastSent.current = json;
     void player.setView(options);
   });
-}
-
-/** Returns the ID of the leader with the highest term, or of the first member if there is no leader. */
-function leaderOrFirst(frame: Frame): number {
-  const leaders = frame.members.filter((m) => m.role === "leader").sort((a, b) => b.term - a.term);
-  return leaders[0]?.id ?? frame.members[0]?.id ?? 0;
 }

@@ -1,6 +1,6 @@
 import { useRef } from "preact/hooks";
 import type { Member } from "../../engine/types";
-import { Crown, EntryBox } from "../../shared/figure/logs";
+import { Crown, classes, EntryBox } from "../../shared/figure/logs";
 import { visibleIndexes } from "../../shared/figure/logs-layout";
 import type { Player } from "../../shared/playback/player";
 import { useSize } from "../../shared/size";
@@ -21,6 +21,7 @@ export function LogTable({ player }: { player: Player }) {
   const shown = members.map((m) => ({ m, log: m.log.filter((e) => indexes.includes(e.index)) }));
   const hasUnchanged = shown.some(({ log }) => log.some((e) => e.unchanged));
   const hasUncommitted = shown.some(({ m, log }) => log.some((e) => e.index > m.commit));
+  const hasUnsynced = shown.some(({ m, log }) => log.some((e) => e.index > m.durable));
   return (
     <section class={members.length > 5 ? "log-table many" : "log-table"} aria-label="Logs" ref={box}>
       <table>
@@ -44,6 +45,7 @@ export function LogTable({ player }: { player: Player }) {
       <p>
         {hasUnchanged && <b>compare failed: changed nothing</b>}
         {hasUncommitted && <span>dashed: not known to be committed</span>}
+        {hasUnsynced && <span>hatched: not on disk yet</span>}
       </p>
     </section>
   );
@@ -58,6 +60,7 @@ function Row({ member, indexes }: { member: Member; indexes: number[] }) {
       <th scope="row" class={member.role}>
         {member.name}
         {member.role === "leader" && <Crown />}
+        {member.role === "leader" && member.isolated && "?"}
       </th>
       {isBehind ? (
         <td colSpan={indexes.length}>its log ends at {member.last}</td>
@@ -67,7 +70,10 @@ function Row({ member, indexes }: { member: Member; indexes: number[] }) {
           return (
             <td
               key={i}
-              class={entry && entry.term === entryAt(indexes[i - 1])?.term ? "same-term" : undefined}
+              class={classes(
+                entry && entry.term === entryAt(indexes[i - 1])?.term && "same-term",
+                entry && index > member.durable && "unsynced",
+              )}
             >
               {entry && <EntryBox entry={entry} committed={index <= member.commit} small={false} />}
               {!entry && index <= member.snapshotIndex && <span class="logs-entry snapshot">snapshot</span>}

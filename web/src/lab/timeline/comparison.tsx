@@ -44,7 +44,7 @@ function ComparisonView({ frame, comparison, player }: ComparisonViewProps) {
   };
   return (
     <section class="compared" aria-label={`${currentTitle} and ${otherTitle}`}>
-      <div class="tracks-scroll">
+      <div>
         <h3>{currentTitle}</h3>
         {frame.tracks && (
           <Timeline

@@ -86,7 +86,7 @@ export function VerdictSummary({ frame }: { frame: Frame }) {
           <b class="unknown">An unknown outcome</b> is checked both ways.
         </p>
       )}
-      {frame.bug !== "" && <p class="injected-bug">Injected bug: {frame.bug}</p>}
+      {frame.bug !== "" && <p>Injected bug: {frame.bug}</p>}
     </div>
   );
 }

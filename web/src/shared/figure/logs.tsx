@@ -1,7 +1,7 @@
 import type { ComponentChildren } from "preact";
 import type { BlockedLink, OpOutcome, Peer } from "../../engine/types";
 import { termClass } from "../term";
-import { type LogEntry, type LogRow, layOutPartitions, visibleIndexes } from "./logs-layout";
+import { formatCommand, type LogEntry, type LogRow, layOutPartitions, visibleIndexes } from "./logs-layout";
 
 /** A note beside a member's log. */
 export interface LogMark {
@@ -254,7 +254,7 @@ export function EntryBox(props: { entry: LogEntry; committed: boolean; small: bo
       {entry.term}
     </small>
   );
-  const command = entry.label === "∅" ? "no-op" : entry.label.replace("=", " = ");
+  const command = formatCommand(entry.label);
   return (
     <span class={kind} title={entry.detail}>
       {entry.voters && <Configuration voters={entry.voters} learners={entry.learners} term={term} />}

@@ -1,6 +1,7 @@
 import type { Message } from "../../engine/types";
 import { type Point, px } from "../geometry";
 import { termClass } from "../term";
+import { formatCommand } from "./logs-layout";
 import { textWidth } from "./svg-signs";
 
 /** The fields of a message that its card shows. */
@@ -26,7 +27,7 @@ function cardOf({ kind, term, count, positive, read, entry }: CardMessage): Card
     case "heartbeat":
       return ["", "heartbeat"];
     case "entries": {
-      const first = entry?.label.replace("∅", "no-op").replace("=", " = ");
+      const first = formatCommand(entry?.label ?? "");
       const text = first
         ? `${first}${count > 1 ? ` +${count - 1}` : ""}`
         : count > 1
@@ -70,6 +71,9 @@ function cardOf({ kind, term, count, positive, read, entry }: CardMessage): Card
 /** Returns what a message's card says, such as "vote request". */
 export const messageName = (m: CardMessage) => cardOf(m)[1];
 
+/** The font size of a card's second line, in pixels. */
+const detailSize = 11.5;
+
 interface MessageCardProps {
   message: CardMessage;
   /** The font size in pixels. */
@@ -83,7 +87,7 @@ export function MessageCard({ message, size = 13, direction }: MessageCardProps)
   if (isRoutine(message)) return <circle class={message.positive ? "f-dot reply" : "f-dot"} r="4.5" />;
 
   const [kind, text, detail] = cardOf(message);
-  const width = Math.max(textWidth(text, size), textWidth(detail ?? "", 10.5)) + 14;
+  const width = Math.max(textWidth(text, size), textWidth(detail ?? "", detailSize)) + 14;
   const height = size + (detail ? 24 : 11);
   return (
     <g class={`f-card ${kind}`}>
@@ -93,7 +97,7 @@ export function MessageCard({ message, size = 13, direction }: MessageCardProps)
         {text}
       </text>
       {detail && (
-        <text y="12" font-size="11.5">
+        <text y="12" font-size={detailSize}>
           {detail}
         </text>
       )}
