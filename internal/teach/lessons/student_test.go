@@ -22,9 +22,13 @@ func parseTask(t *testing.T, text string) *scenario.Scenario {
 // withActions returns task with the given actions, which are separated by "; ". The first is at 2 s.
 func withActions(t *testing.T, task *scenario.Scenario, interval unit.Time, actions string) *scenario.Scenario {
 	t.Helper()
+	start := 2 * unit.Second
+	for _, q := range task.Questions() {
+		start = max(start, q.At+unit.Second)
+	}
 	for i, text := range strings.Split(actions, "; ") {
 		var err error
-		if task, err = task.WithAction(2*unit.Second+unit.Time(i)*interval, text); err != nil {
+		if task, err = task.WithAction(start+unit.Time(i)*interval, text); err != nil {
 			t.Fatal(err)
 		}
 	}

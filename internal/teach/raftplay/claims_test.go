@@ -177,6 +177,14 @@ var meanings = map[string]func(*claim) bool{
 		return c.m.Role == raft.Leader && c.m.Term == c.term(0) && c.w.Member(c.w.Leader()).Term == c.term(1) &&
 			c.term(1) > c.term(0)
 	},
+	` can't follow (S\d) any more, having committed (.*)`: func(c *claim) bool {
+		own, index := has(c.w, c.m.ID, c.args[1])
+		theirs, _ := has(c.w, c.member(0).ID, c.args[1])
+		return own && !theirs && index <= c.m.Commit
+	},
+	` still leads term (\d+)`: func(c *claim) bool {
+		return c.w.Leader() == c.m.ID && c.m.Term == c.term(0) && c.earlier().Role == raft.Leader
+	},
 	` appended (.*)`: func(c *claim) bool { ok, _ := has(c.w, c.m.ID, c.args[0]); return ok && c.m.Role == raft.Leader },
 	` received (.*)`: func(c *claim) bool { ok, _ := has(c.w, c.m.ID, c.args[0]); return ok && c.m.Role != raft.Leader },
 	` deleted (.*), in conflict with the leader's log`: func(c *claim) bool {
@@ -190,7 +198,9 @@ var meanings = map[string]func(*claim) bool{
 		return !ok || own.Term != theirs.Term
 	},
 	` rejected an AppendEntries that (S\d) sent in an earlier term`: func(c *claim) bool {
-		isLate := func(m raftsim.MessageView) bool { return m.To == c.m.ID && m.Message != nil && m.Message.MessageTerm() < c.m.Term }
+		isLate := func(m raftsim.MessageView) bool {
+			return m.To == c.m.ID && m.Message != nil && m.Message.MessageTerm() < c.m.Term
+		}
 		return c.m.Term > c.before.Member(c.member(0).ID).Term || slices.ContainsFunc(c.before.InFlight(), isLate)
 	},
 	` raised matchIndex for (S\d) to (\d+)`: func(c *claim) bool {
@@ -279,7 +289,8 @@ var meanings = map[string]func(*claim) bool{
 		schedule := c.w.Config().Schedule
 		return fmt.Sprint(schedule[c.w.ActionsDone()-1].Action) == c.args[0]
 	},
-	`\*\*(\w+)\*\* is violated: .*`: func(c *claim) bool { return c.w.Violation() != nil && c.w.Violation().Property == c.args[0] },
+	`\*\*(\w+)\*\* is violated: .*`:       func(c *claim) bool { return c.w.Violation() != nil && c.w.Violation().Property == c.args[0] },
+	`This run has violated \*\*(\w+)\*\*`: func(c *claim) bool { return c.w.Violation().Property == c.args[0] },
 	`Time passed without an election or a change to any log`: func(c *claim) bool {
 		return !slices.ContainsFunc(c.w.MemberIDs(), func(id raft.ID) bool {
 			return c.w.Member(id).Last != c.before.Member(id).Last || c.w.Leader() != c.before.Leader()

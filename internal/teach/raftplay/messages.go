@@ -133,8 +133,11 @@ func describeMessage(message raft.Message, from raft.ID, receiver *raftsim.Membe
 		reply(true, "Success", "")
 	}
 
-	// Figure 2 compares the terms before anything else.
-	if term := message.MessageTerm(); card.Check != nil && term < receiver.Term {
+	switch term := message.MessageTerm(); {
+	case card.Check == nil:
+	case !receiver.Up:
+		overrule(card.Check, "")
+	case term < receiver.Term: // Figure 2 compares the terms before anything else
 		overrule(card.Check, fmt.Sprintf("term %d < currentTerm %d", term, receiver.Term))
 	}
 	return card

@@ -122,6 +122,11 @@ func (n *narrator) finish(w *raftsim.World) []remark {
 		n.say("Nothing changed", "Time passed without an election or a change to any log.")
 	}
 
+	isOfMembers := func(r remark) bool { return len(r.subjects) > 0 }
+	if id := w.Leader(); id != 0 && n.shows(view.Terms) && !slices.ContainsFunc(n.remarks, isOfMembers) {
+		n.sayOf(id, "", "still leads term %d.", w.Member(id).Term)
+	}
+
 	facts := n.standingFacts(w)
 	for i, fact := range facts {
 		// An election that was lost in an earlier turn is no news.
@@ -152,6 +157,7 @@ func (n *narrator) describeEvent(w *raftsim.World, e *trace.Event) {
 		n.recordFlight(w, e)
 		if n.shows(view.Terms) {
 			n.describeVote(w, e)
+			n.describeContradiction(e)
 		}
 	case trace.MessageSent:
 		if n.shows(view.Terms) {
@@ -222,6 +228,22 @@ func (n *narrator) describeVote(w *raftsim.World, e *trace.Event) {
 	case !raft.UpToDate(m.Last, after.Last):
 		n.sayOf(e.Peer, "refused to vote", "refused to vote for %s, whose log is less up to date: %s, against %s.",
 			sender, formatLogEnd(m.Last), formatLogEnd(after.Last))
+	}
+}
+
+// describeContradiction says why a follower ignores a message, if that would replace an entry that it has committed.
+func (n *narrator) describeContradiction(e *trace.Event) {
+	m, ok := e.Message.(*raft.AppendEntries)
+	if !ok || m.Term < n.members[e.Peer].Term {
+		return
+	}
+	for _, own := range n.logs[e.Peer] {
+		conflicts := func(x raft.Entry) bool { return x.Index == own.Index && x.Term != own.Term }
+		if own.Index <= n.members[e.Peer].Commit && slices.ContainsFunc(m.Entries, conflicts) {
+			n.sayOf(e.Peer, "", "can't follow %s any more, having committed %s.",
+				raft.Name(e.Member), formatEntries([]raft.Entry{own}))
+			return
+		}
 	}
 }
 
@@ -415,6 +437,8 @@ func (n *narrator) standingFacts(w *raftsim.World) []remark {
 		n.say("An acknowledged write is lost", "The leader lacks a write that was acknowledged to a client.")
 	} else if w.Leader() == 0 {
 		n.say("", "The cluster has no leader.")
+	} else if v := w.Violation(); v != nil && n.shows(view.Log) {
+		n.say("", "This run has violated **%s**.", v.Property)
 	}
 	return n.remarks
 }

@@ -115,7 +115,7 @@ function Essay({ text, run, isHomework, onQuiz }: LessonPageProps & { onQuiz: ()
               isCurrent={i === current}
               onShow={section.moves && !isHomework && show}
             >
-              {goal && <GoalLine goal={goal} isNext={i === next} />}
+              {goal && changes.length === 0 && <GoalLine goal={goal} isNext={i === next} />}
               {!isNarrow && i === Math.min(current, last - 1) && narration}
             </Part>
           );
@@ -158,6 +158,7 @@ function useCurrentSection(text: LessonText, run: LessonRun | null) {
   if (!text.experiment) current = Math.min(current, last - 1);
   const replay = (section: number, moves: readonly string[], options: StartOptions) => {
     setShown({ section, moves });
+    if (!isFigureSticky()) document.querySelector(".scene")?.scrollIntoView({ block: "nearest" });
     void run?.start(moves, options);
   };
   return { current, next: next.current, isDone: next.current === last, replay };
@@ -166,6 +167,12 @@ function useCurrentSection(text: LessonText, run: LessonRun | null) {
 /** Whether the figure is above the text, rather than beside it. An embedded figure has no text. */
 function useIsNarrow(): boolean {
   return useMediaQuery("(max-width: 1000px)") && !document.documentElement.hasAttribute("data-figure");
+}
+
+/** Whether the figure stays on the screen. A tall one on a phone does not. */
+function isFigureSticky(): boolean {
+  const boxes = [...document.querySelectorAll(".stage, .scene")];
+  return boxes.some((box) => getComputedStyle(box).position === "sticky");
 }
 
 /** A section of the essay. It scrolls into view when it becomes the current one. */
@@ -180,11 +187,8 @@ function Part(props: {
   const wasCurrent = useRef(isCurrent);
   useEffect(() => {
     // Unless the figure sticks to the screen, scrolling would take it away.
-    const sticks = [".stage", ".scene"].some((selector) => {
-      const figure = document.querySelector(selector);
-      return figure && getComputedStyle(figure).position === "sticky";
-    });
-    if (isCurrent && !wasCurrent.current && sticks) element.current?.scrollIntoView({ block: "nearest" });
+    if (isCurrent && !wasCurrent.current && isFigureSticky())
+      element.current?.scrollIntoView({ block: "nearest" });
     wasCurrent.current = isCurrent;
   }, [isCurrent]);
   return (

@@ -61,6 +61,7 @@ export function Figure({
   children,
 }: FigureProps): JSX.Element {
   const isPreviewed = previewed !== 0 && !isolated.includes(previewed);
+  const isCrowded = frame.messages.filter((m) => !isRoutine(m)).length > (layout.compact ? 2 : 6);
   return (
     // biome-ignore lint/a11y/useSemanticElements: an SVG can't be a fieldset.
     <svg role="group" aria-label="The cluster" viewBox={`0 0 ${layout.width} ${layout.height}`}>
@@ -84,6 +85,7 @@ export function Figure({
               now={frame.time}
               layout={layout}
               clients={clients}
+              brief={isCrowded}
               onPress={onMessage}
             />
           ))}
@@ -162,11 +164,12 @@ interface InFlightProps {
   now: number;
   layout: FigureLayout;
   clients: readonly string[];
+  brief: boolean;
   onPress: ((message: Message) => void) | undefined;
 }
 
 /** A message in flight. If a partition drops it, it stops halfway and turns into a cross. */
-function InFlightMessage({ message: m, now, layout, clients, onPress }: InFlightProps) {
+function InFlightMessage({ message: m, now, layout, clients, brief, onPress }: InFlightProps) {
   const client = layout.clients[clients.indexOf(m.client ?? "")];
   const [from, to] = [m.from, m.to].map((id) => (id === 0 ? client : layout.members[id - 1]));
   if (!from || !to) return null;
@@ -194,7 +197,7 @@ function InFlightMessage({ message: m, now, layout, clients, onPress }: InFlight
       {hasEnded ? (
         <path class="f-strike" d="M-6-6 6 6M6-6-6 6" />
       ) : (
-        <MessageCard message={m} size={layout.compact ? 12 : 13} direction={direction} />
+        <MessageCard message={m} size={layout.compact ? 12 : 13} direction={direction} brief={brief} />
       )}
     </g>
   );

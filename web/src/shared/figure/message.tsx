@@ -21,7 +21,7 @@ export function isRoutine(m: CardMessage): boolean {
 
 function cardOf({ kind, term, count, positive, read, entry }: CardMessage): Card {
   const reply = (yes: string, no: string): Card => (positive ? ["yes", yes] : ["no", no]);
-  const last = entry && (entry.index > 0 ? `last entry ${entry.index}, term ${entry.term}` : "empty log");
+  const last = entry?.index ? `last entry ${entry.index}, term ${entry.term}` : "";
 
   switch (kind) {
     case "heartbeat":
@@ -80,13 +80,16 @@ interface MessageCardProps {
   size?: number;
   /** The direction of travel, as a vector of length 1. With it, the card gets an arrowhead. */
   direction?: Point;
+  /** Whether the card is one of many, and has room for only one word. */
+  brief?: boolean;
 }
 
 /** A message, centered on the origin: a labelled card, or a dot if it is routine. */
-export function MessageCard({ message, size = 13, direction }: MessageCardProps) {
+export function MessageCard({ message, size = 13, direction, brief }: MessageCardProps) {
   if (isRoutine(message)) return <circle class={message.positive ? "f-dot reply" : "f-dot"} r="4.5" />;
 
-  const [kind, text, detail] = cardOf(message);
+  const [kind, name, more] = cardOf(message);
+  const [text, detail] = brief ? [name.replace(" request", "?")] : [name, more];
   const width = Math.max(textWidth(text, size), textWidth(detail ?? "", detailSize)) + 14;
   const height = size + (detail ? 24 : 11);
   return (

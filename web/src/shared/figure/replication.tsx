@@ -1,6 +1,7 @@
 import { type ComponentChildren, Fragment } from "preact";
 import type { Check, Message, Topic } from "../../engine/lesson";
 import type { BlockedLink, Member } from "../../engine/types";
+import { noBreakEquations } from "../prose";
 import { ConfigurationList, classes, EntryBox, MemberBadge, Status, Track } from "./logs";
 import { type LogRow, layOutPartitions, visibleIndexes } from "./logs-layout";
 
@@ -48,7 +49,10 @@ export function laneBelow(gap: number, ids: readonly number[], messages: readonl
   const reply = best(pair.filter((m) => m.reply));
   const requests = pair.filter((m) => !m.reply);
   const isAnswered = reply?.state === "in flight" && !requests.some(isMoving);
-  return { request: isAnswered ? requests.at(-1) : best(requests), reply, down: isDown(first) };
+  const request = isAnswered ? requests.at(-1) : best(requests);
+  // A reply that has arrived must not seem to answer a later request, or one that is still on its way.
+  const isOutdated = reply && request && !isMoving(reply) && (reply.id < request.id || isMoving(request));
+  return { request, reply: isOutdated ? undefined : reply, down: isDown(first) };
 }
 
 /** The members with their logs and state machines, and the messages that travel between them. */
@@ -105,6 +109,9 @@ export function Replication(props: ReplicationProps) {
                   <StateMachine member={member} content={props.stores[i]} applied={shows("lastApplied")} />
                 )}
                 <Status row={row} partition={notes[i] ?? ""} labelsDisk={shows("disk") && i === 0}>
+                  {shows("commitIndex") && member.commit === 0 && member.role !== "down" && (
+                    <b class="r-uncommitted">commitIndex 0</b>
+                  )}
                   {peer && (
                     <span class="r-progress">
                       {leader?.name} notes: <b>matchIndex {peer.match}</b>, <b>nextIndex {peer.next}</b>
@@ -142,7 +149,7 @@ function StateMachine(props: { member: Member; content: string | undefined; appl
   const isDown = member.role === "down";
   return (
     <span class={classes("r-store r-machine", isDown && "down")}>
-      {content ? <b>{content}</b> : <small>{isDown ? "down" : "empty"}</small>}
+      {content ? <b>{noBreakEquations(content)}</b> : <small>{isDown ? "down" : "empty"}</small>}
       {props.applied && !isDown && <small>lastApplied {member.applied}</small>}
     </span>
   );
