@@ -365,6 +365,8 @@ test("the example of a stale read says so at its end", async ({ page, p }) => {
   await p.choose("Stale read");
   await p.playUntil(".halted", { speed: "5" });
   await expectStaleRead(page, "S3 gave B a stale response");
+  await expect((await p.eventLog()).locator(".stale")).toContainText("x=old (stale)");
+  await p.closePanel();
   await expect(page.locator(".client.stale")).toContainText("x=old");
 });
 

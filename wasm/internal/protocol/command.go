@@ -134,7 +134,7 @@ type ViewOptions struct {
 	Window int64 `json:"window"`
 	// Until is the simulated time at which the timeline panel ends, or 0 to show everything simulated so far.
 	Until int64 `json:"until"`
-	// Key is a store key whose local value is displayed on every member. The default is the newest key.
+	// Key is a store key whose local value is displayed on every member. The default is the busiest key.
 	Key string `json:"key,omitempty"`
 }
 

@@ -436,6 +436,7 @@ const (
 	LineElection LineKind = "election"
 	LineFault    LineKind = "fault"
 	LineResponse LineKind = "response"
+	LineStale    LineKind = "stale"
 	LineRefused  LineKind = "refused"
 	LineUnknown  LineKind = "unknown"
 	LineOther    LineKind = "other"

@@ -107,7 +107,7 @@ func (b *Builder) Frame(options Options) protocol.Frame {
 	at := b.playhead()
 	w, sc := at.world, b.scenarioOf(at.branch)
 	comparison := b.comparison() // may simulate more of the other branch
-	b.options.Key = cmp.Or(options.Key, newestKey(w))
+	b.options.Key = cmp.Or(options.Key, busiestKey(w))
 	f := protocol.Frame{
 		Time:         int64(w.Now()),
 		Head:         int64(b.timeline.Head()),

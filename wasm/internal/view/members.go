@@ -129,8 +129,11 @@ func (b *Builder) logEntries(
 
 		entry := protocol.Entry{Index: uint64(i), Term: uint64(e.Term)}
 		entry.Label, entry.Detail = b.entryCache.describe(&e)
-		// An uncommitted entry at that index may not be the transaction that failed.
-		entry.Unchanged = i <= v.Commit && slices.Contains(failed, i)
+		// Another entry may have been committed at that index.
+		entry.Unchanged = slices.Contains(failed, i) && slices.ContainsFunc(w.MemberIDs(), func(id raft.ID) bool {
+			theirs, _ := w.Entry(id, i)
+			return theirs.Term == e.Term && w.Member(id).Commit >= i
+		})
 		if e.Kind == raft.ConfigChange {
 			c, _ := raft.DecodeConfiguration(e.Data) // Detail reports the error
 			entry.Voters, entry.Learners = raft.Names(c.Voters), raft.Names(c.Learners)

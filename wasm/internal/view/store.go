@@ -57,16 +57,16 @@ func (b *Builder) store(pos playhead) protocol.Store {
 	return out
 }
 
-// newestKey returns the one of the first maxKeys keys that was created last, or "" if there is none.
-func newestKey(w *raftsim.World) string {
+// busiestKey returns the one of the first maxKeys keys that was written most often, or "" if there is none.
+func busiestKey(w *raftsim.World) string {
 	found, _ := w.CommittedStore().Range(kv.RangeRequest{Span: kv.Prefix(""), Limit: maxKeys})
-	var newest kv.KeyValue
+	var busiest kv.KeyValue
 	for _, k := range found.KVs {
-		if k.CreateRevision > newest.CreateRevision {
-			newest = k
+		if k.Version > busiest.Version {
+			busiest = k
 		}
 	}
-	return newest.Key
+	return busiest.Key
 }
 
 // toProtocolKey converts p to the UI's representation, truncating a long key or value.

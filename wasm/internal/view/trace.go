@@ -50,6 +50,10 @@ func (b *Builder) traceLine(idx *runIndex, eventIndex int32) protocol.TraceLine 
 				Text: describe.Clip(describe.ExpandTxn(text, mark.Request)),
 			}
 		}
+		if mark.Kind == trace.OpCompleted && idx.ops.At(mark.Op).isStale {
+			line.Kind = protocol.LineStale
+			line.Text += " (stale)"
+		}
 		idx.lineCache[eventIndex] = line
 	}
 	return line

@@ -331,7 +331,7 @@ export interface ViewOptions {
   window: number;
   /** Until is the simulated time at which the timeline panel ends, or 0 to show everything simulated so far. */
   until: number;
-  /** Key is a store key whose local value is displayed on every member. The default is the newest key. */
+  /** Key is a store key whose local value is displayed on every member. The default is the busiest key. */
   key?: string;
 }
 
@@ -862,6 +862,7 @@ export type LineKind =
   | "election"
   | "fault"
   | "response"
+  | "stale"
   | "refused"
   | "unknown"
   | "other";

@@ -43,6 +43,7 @@ export function Console({ player }: { player: Player }) {
   const [isUsed, setUsed] = useState(false);
   const member = consoleMember.value;
   useFrameSelector(player, selectOptionsKey);
+  const hasViolation = useFrameSelector(player, (f) => Boolean(f.verdict.cause));
   const frame = useTextFrame(player, chosen === defaultClient ? "console" : "time", "store", "key");
   const client = clientNames(frame).includes(chosen) ? chosen : defaultClient;
   const ops = clientOps(frame, client);
@@ -72,7 +73,7 @@ export function Console({ player }: { player: Player }) {
   return (
     <section class="console" aria-label="Console">
       <h2>Console</h2>
-      {client === defaultClient && !ops.some((op) => op.outcome === "stale") && (
+      {client === defaultClient && !hasViolation && !ops.some((op) => op.outcome === "stale") && (
         <StaleReadSteps frame={frame} />
       )}
       <Transcript ops={ops} client={client} frame={frame} txnPreview={useTxnPreview(player, text)} />
@@ -130,12 +131,13 @@ function StaleReadSteps({ frame }: { frame: Frame }) {
             "Wait until the others have a newer value."
           ) : (
             <>
-              Send the leader <code>put {key} 2</code>.
+              Click the leader, and send it <code>put {key} 2</code>.
             </>
           )}
         </li>
         <li>
-          Send the isolated member <code>get {key} --consistency=s</code>.
+          {isBusy ? "Send the isolated member" : "Click the isolated member, and send it"}{" "}
+          <code>get {key} --consistency=s</code>.
         </li>
       </ol>
     </div>

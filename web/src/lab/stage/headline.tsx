@@ -4,9 +4,9 @@ import { useFrameSelector, useTextFrame } from "../ui/frame-hooks";
 
 /** What matters now, in one sentence, and the scenario's caption for this moment. */
 export function Headline({ player }: { player: Player }) {
-  const frame = useTextFrame(player, "summary", "problem", "clients");
+  const frame = useTextFrame(player, "summary", "problem", "clients", "verdict");
   const caption = useFrameSelector(player, captionText);
-  const text = frame.problem?.text ?? describeStaleRead(frame) ?? frame.summary;
+  const text = frame.problem?.text ?? describeSurprise(frame) ?? frame.summary;
   return (
     <div class="headline">
       <h1
@@ -24,10 +24,11 @@ export function Headline({ player }: { player: Player }) {
   );
 }
 
-/** Returns a sentence about a client whose last response was stale, unless a violation matters more. */
-function describeStaleRead({ clients, verdict }: Frame): string | undefined {
+/** Returns a sentence about a violation, or else about a client whose last response was stale. */
+function describeSurprise({ clients, verdict }: Frame): string | undefined {
+  if (verdict.cause) return `This run violates ${verdict.cause.property}`;
   const client = clients.find((c) => c.outcome === "stale" && c.request === "");
-  return client && !verdict.cause ? `S${client.member} gave ${client.name} a stale response` : undefined;
+  return client && `S${client.member} gave ${client.name} a stale response`;
 }
 
 /** Returns the caption at the time of `frame`: "" if none applies yet, and null if the scenario has none. */

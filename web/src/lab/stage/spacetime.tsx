@@ -295,6 +295,7 @@ const eventShapes: Record<Point["kind"], string> = {
   election: "M-7 0-3.5-6H3.5L7 0 3.5 6H-3.5z",
   fault: "M1-8-6 2H-1L-2 8 6-3H1z",
   response: "M-5 0-1.5 4 5-4",
+  stale: "M-5 0-1.5 4 5-4",
   refused: "M-4-4 4 4M4-4-4 4",
   unknown: "M-4-3a4 4 0 1 1 5 4l-1 2M0 6v1",
   other: "M-4 0 0-4 4 0 0 4z",

@@ -171,7 +171,7 @@ function explainVerdict(verdict: Verdict): string {
   if (verdict.reason) return verdict.reason;
   switch (verdict.result) {
     case "linearizable":
-      return "One order of all operations explains every response. Each operation took effect at one moment between its call and its response.";
+      return "One order of all operations explains every response. Each operation took effect at one moment between its call and its response. Reads with --consistency=s may be stale, and are checked separately.";
     case "violation":
       return "No order of the operations explains what the clients saw.";
     default:

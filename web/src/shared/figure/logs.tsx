@@ -307,7 +307,7 @@ function Notes({ marks }: { marks: readonly LogMark[] }) {
   return (
     <span class="logs-notes">
       {marks.map((m) => (
-        <span key={m.text} class={classes(m.bad && "bad")}>
+        <span key={m.text} class={classes(m.bad && "bad")} data-member={m.member}>
           {m.text}
         </span>
       ))}
