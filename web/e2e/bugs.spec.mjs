@@ -114,7 +114,7 @@ test(
     await page.getByRole("link", { name: "Learn" }).first().click();
     await page.getByRole("link", { name: "Two leaders at once?" }).click();
     await page.getByLabel("Neither").click();
-    await expect(page.locator(".figure .offer").first()).toBeVisible();
+    await expect(page.locator(".offer").first()).toBeVisible();
     await page.getByRole("link", { name: "castaway" }).click();
     await page.getByRole("link", { name: "Bugs" }).first().click();
     await page.getByRole("link", { name: "A vote forgotten in a crash" }).click();

@@ -209,7 +209,7 @@ test("a reload keeps the moves, the rule and the prediction of a lesson", async 
   const shown = await page.locator("main").textContent();
   await page.reload();
   await expect(page.locator("main")).toHaveText(shown);
-  await click(site, page.getByLabel("etcd"));
+  await click(site, page.getByLabel("Check"));
   await page.reload();
   await expect(page.locator(".narration")).toContainText("S1 is not the leader");
   await click(site, button(site, "Start over"));
