@@ -211,7 +211,8 @@ func (s *Statement) literalNames() (names []string) {
 		}
 		if text := e.eval(scope{}); !strings.HasPrefix(text, "--") {
 			// The "a" lets digits pass, which a name may contain but not begin with.
-			names = append(names, strings.FieldsFunc(text, func(c rune) bool { return !isName("a" + string(c)) })...)
+			endsName := func(c rune) bool { return !syntax.IsName("a" + string(c)) }
+			names = append(names, strings.FieldsFunc(text, endsName)...)
 		}
 	}
 	return names

@@ -3,7 +3,6 @@ package interleave
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -112,17 +111,15 @@ func toNumber(value string) (n int64, ok bool) {
 	}
 	// The test of the last character saves ParseInt from allocating an error for most texts.
 	const maxLength = 15
-	if len(value) > maxLength || !isDigit(value[len(value)-1]) {
+	if len(value) > maxLength || !syntax.IsDigits(value[len(value)-1:]) {
 		return 0, false
 	}
 	n, err := strconv.ParseInt(value, 10, 64)
 	return n, err == nil
 }
 
-// operators lists the binary operators by rising precedence. "not" binds between "and" and the comparisons.
+// operators lists the binary operators by rising precedence.
 var operators = [][]string{{"or"}, {"and"}, {"!=", "<=", ">=", "=", "<", ">"}, {"+", "-"}}
-
-const comparisonLevel = 2
 
 // operate applies a comparison, + or -. A sum of values that are not numbers stays as it is written, as in "A-1".
 func operate(a, operator, b string) string {
@@ -151,96 +148,57 @@ func operate(a, operator, b string) string {
 	return formatBool((x < y) == (operator[0] == '<'))
 }
 
-// exprParser is a recursive-descent parser. The length limit of a line bounds its depth.
+// exprParser reads the expressions of a task.
 type exprParser struct {
+	syntax.ExprParser[*Expr]
 	task *Task
 	kind scopeKind
-	rest string
 }
 
 func (t *Task) parseExpr(text string, kind scopeKind) (*Expr, error) {
-	p := exprParser{t, kind, strings.TrimSpace(text)}
-	e, err := p.binary(0)
-	if err == nil && p.rest != "" {
-		err = fmt.Errorf("unexpected %s: expected an operator or the end of the expression", syntax.Quote(p.rest))
+	p := &exprParser{task: t, kind: kind}
+	p.ExprParser = syntax.ExprParser[*Expr]{
+		Rest: strings.TrimSpace(text), Operators: operators, Operand: p.operand, Apply: combine,
 	}
-	return e, err
+	e, err := p.Expr()
+	return e, cmp.Or(err, p.ExpectEnd())
 }
 
-// accept consumes a sign or a whole word, if it is next.
-func (p *exprParser) accept(token string) bool {
-	rest, ok := strings.CutPrefix(p.rest, token)
-	if !ok || isName(token) && nameLength(p.rest) != len(token) {
-		return false
-	}
-	p.rest = strings.TrimSpace(rest)
-	return true
-}
-
-// name consumes a name, and returns "" if none is next.
-func (p *exprParser) name() string {
-	name := p.rest[:nameLength(p.rest)]
-	p.accept(name)
-	return name
-}
-
-// binary reads an expression whose operators are those of operators[level], or bind more tightly.
-func (p *exprParser) binary(level int) (*Expr, error) {
-	if level == len(operators) {
-		return p.operand()
-	}
-
-	if level == comparisonLevel && p.accept("not") {
-		e, err := p.binary(level)
-		return predicate(func(s scope) bool { return !isTrue(e.eval(s)) }), err
-	}
-
-	left, err := p.binary(level + 1)
-	for err == nil {
-		i := slices.IndexFunc(operators[level], p.accept) // consumes the operator
-		if i < 0 {
-			break
-		}
-		var right *Expr
-		right, err = p.binary(level + 1)
-		left = combine(left, operators[level][i], right)
-	}
-	return left, err
-}
-
-func combine(a *Expr, operator string, b *Expr) *Expr {
+func combine(operator string, operands ...*Expr) (*Expr, error) {
+	a, b := operands[0], operands[len(operands)-1]
 	switch operator {
+	case "not":
+		return predicate(func(s scope) bool { return !isTrue(a.eval(s)) }), nil
 	case "or":
-		return predicate(func(s scope) bool { return isTrue(a.eval(s)) || isTrue(b.eval(s)) })
+		return predicate(func(s scope) bool { return isTrue(a.eval(s)) || isTrue(b.eval(s)) }), nil
 	case "and":
-		return predicate(func(s scope) bool { return isTrue(a.eval(s)) && isTrue(b.eval(s)) })
+		return predicate(func(s scope) bool { return isTrue(a.eval(s)) && isTrue(b.eval(s)) }), nil
 	default:
-		return &Expr{eval: func(s scope) string { return operate(a.eval(s), operator, b.eval(s)) }}
+		return &Expr{eval: func(s scope) string { return operate(a.eval(s), operator, b.eval(s)) }}, nil
 	}
 }
 
 func (p *exprParser) operand() (*Expr, error) {
-	if p.accept("(") {
+	if p.Accept("(") {
 		return p.parenthesized()
 	}
-	if strings.HasPrefix(p.rest, `"`) {
-		text, rest, err := syntax.CutPiece(p.rest)
-		p.rest = strings.TrimSpace(rest)
+	if strings.HasPrefix(p.Rest, `"`) {
+		text, rest, err := syntax.CutPiece(p.Rest)
+		p.Rest = strings.TrimSpace(rest)
 		return literal(text), err
 	}
-	if digits := p.rest[:len(p.rest)-len(strings.TrimLeft(p.rest, "0123456789"))]; digits != "" {
-		p.accept(digits)
+	if digits := p.Digits(); digits != "" {
 		return literal(digits), nil
 	}
 
 	// The $ before a name is optional.
-	p.accept("$")
-	name := p.name()
+	p.Accept("$")
+	name := p.Name()
 	switch i := slices.Index(p.task.Variables, name); {
 	case name == "":
-		return nil, fmt.Errorf("expected a number, a quoted text or a name, found %s", syntax.Quote(p.rest))
+		return nil, p.Unexpected("a number, a quoted text or a name")
 	// Only a rule can call a function, or refer to the step, the store or another client.
-	case p.kind == ruleScope && (i < 0 || strings.HasPrefix(p.rest, "(") || strings.HasPrefix(p.rest, ".")):
+	case p.kind == ruleScope && (i < 0 || strings.HasPrefix(p.Rest, "(") || strings.HasPrefix(p.Rest, ".")):
 		return p.observation(name)
 	case i < 0:
 		return nil, syntax.UnknownWord("variable", name, p.task.Variables)
@@ -251,9 +209,6 @@ func (p *exprParser) operand() (*Expr, error) {
 
 // parenthesized reads the rest of an expression after its opening parenthesis.
 func (p *exprParser) parenthesized() (*Expr, error) {
-	e, err := p.binary(0)
-	if err == nil && !p.accept(")") {
-		err = fmt.Errorf("expected ), found %s", syntax.Quote(p.rest))
-	}
-	return e, err
+	e, err := p.Expr()
+	return e, cmp.Or(err, p.Expect(")"))
 }

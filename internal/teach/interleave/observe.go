@@ -120,14 +120,14 @@ func isReserved(name string) bool {
 // observation reads an operand of a rule that begins with name, and is not one of the acting client's variables.
 func (p *exprParser) observation(name string) (*Expr, error) {
 	switch {
-	case p.accept("("):
+	case p.Accept("("):
 		return p.call(name)
-	case p.accept("."):
+	case p.Accept("."):
 		client := p.task.clientIndex(name)
 		if client < 0 {
 			return nil, fmt.Errorf("unknown client %s", syntax.Quote(name))
 		}
-		field, err := p.clientField(p.name())
+		field, err := p.clientField(p.Name())
 		return &Expr{eval: func(s scope) string { return field(s.state, client) }}, err
 	case stepFacts[name] != nil:
 		return predicate(stepFacts[name]), nil
@@ -167,12 +167,12 @@ func (p *exprParser) call(function string) (*Expr, error) {
 		return &Expr{eval: func(s scope) string { return e.eval(scope{s.step.sentWith, s.step, s.step.Before}) }}, err
 	}
 
-	argument, rest, closed := strings.Cut(p.rest, ")")
+	argument, rest, closed := strings.Cut(p.Rest, ")")
 	if !closed {
 		return nil, errors.New("a ( is never closed")
 	}
 	argument = strings.Trim(argument, ` "`)
-	p.rest = strings.TrimSpace(rest)
+	p.Rest = strings.TrimSpace(rest)
 
 	switch function {
 	case "ran":

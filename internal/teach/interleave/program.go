@@ -145,7 +145,7 @@ func kindOf(text string) StatementKind {
 func cutTargets(text string) (names []string, rest string) {
 	before, after, found := strings.Cut(text, "=")
 	for name := range strings.SplitSeq(before, ",") {
-		if name = strings.TrimSpace(name); !found || !isName(name) {
+		if name = strings.TrimSpace(name); !found || !syntax.IsName(name) {
 			return nil, text
 		}
 		names = append(names, name)

@@ -57,7 +57,7 @@ func (t *Task) parseOperand(word string, quoted bool) (Text, error) {
 		if term == nil || rest[0] != '+' && rest[0] != '-' {
 			return t.parseWord(word)
 		}
-		sum = combine(sum, rest[:1], term)
+		sum, _ = combine(rest[:1], sum, term) // it accepts all operands
 		rest = after
 		hasVariables = hasVariables || !term.literal
 	}
@@ -74,7 +74,7 @@ func (t *Task) cutTerm(text string, quoted bool) (term *Expr, rest string) {
 		return literal(text[:len(text)-len(rest)]), rest
 	}
 
-	source, rest := text[:nameLength(text)], text[nameLength(text):]
+	source, rest := text[:syntax.NameLength(text)], text[syntax.NameLength(text):]
 	if after, marked := strings.CutPrefix(text, "$"); marked {
 		source, rest = cutSubstitution(after)
 	} else if quoted {
@@ -91,7 +91,7 @@ func (t *Task) cutTerm(text string, quoted bool) (term *Expr, rest string) {
 // cutSubstitution splits the text after a $ into the expression of v, {v} or ((v+1)), and the rest. The expression is
 // "" if the text begins with none of them.
 func cutSubstitution(text string) (source, rest string) {
-	source, rest, closed := text[:nameLength(text)], text[nameLength(text):], true
+	source, rest, closed := text[:syntax.NameLength(text)], text[syntax.NameLength(text):], true
 	if inner, ok := strings.CutPrefix(text, "(("); ok {
 		source, rest, closed = cutArithmetic(inner)
 	} else if inner, ok := strings.CutPrefix(text, "{"); ok {

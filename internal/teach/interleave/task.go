@@ -273,7 +273,7 @@ func (p *parser) parseClient(line SourceLine) error {
 	switch {
 	case err != nil:
 		return err
-	case len(words) == 0 || !isName(words[0].Text):
+	case len(words) == 0 || !syntax.IsName(words[0].Text):
 		return errors.New("expected a client's name, such as A")
 	case p.clientIndex(words[0].Text) >= 0:
 		return fmt.Errorf("client %s is declared twice", words[0].Text)
@@ -326,7 +326,7 @@ func (t *Task) counterIndex(name string) int {
 // declare adds a variable, unless it exists.
 func (p *parser) declare(name string) error {
 	switch {
-	case !isName(name) || name == "ME" || isReserved(name) || p.counterIndex(name) >= 0:
+	case !syntax.IsName(name) || name == "ME" || isReserved(name) || p.counterIndex(name) >= 0:
 		return fmt.Errorf("%s can't be the name of a variable: choose another", syntax.Quote(name))
 	case slices.Contains(p.Variables, name):
 	case len(p.Variables) == maxVariables:
@@ -348,7 +348,7 @@ func (p *parser) parseBlank(line SourceLine) error {
 	}
 
 	name, note := cutWord(line.Text)
-	if !isName(name) || p.blankIndex(name) >= 0 {
+	if !syntax.IsName(name) || p.blankIndex(name) >= 0 {
 		return fmt.Errorf("expected a new name for the transaction, found %s", syntax.Quote(name))
 	}
 	p.Blanks = append(p.Blanks, Blank{Name: name, Note: note, Verb: "runs " + name})
@@ -408,7 +408,7 @@ func (p *parser) parseCounter(line SourceLine) error {
 		return errors.New(`expected a line such as "remember seen = mod(n) when read(n)"`)
 	case !ok || hasValue && line.Keyword == "count":
 		return errors.New(`expected a counter such as "count charges when wrote(balance)"`)
-	case !isName(name) || isReserved(name) || slices.Contains(p.Variables, name) || p.counterIndex(name) >= 0:
+	case !syntax.IsName(name) || isReserved(name) || slices.Contains(p.Variables, name) || p.counterIndex(name) >= 0:
 		return fmt.Errorf("%s can't be the name of a counter: choose another", syntax.Quote(name))
 	case len(p.counters) == maxVariables:
 		return fmt.Errorf("a task has at most %d counters", maxVariables)
@@ -465,18 +465,3 @@ func (p *parser) parseRule(line SourceLine) error {
 	})
 	return nil
 }
-
-// isName reports whether s consists of ASCII letters, digits and underscores, and does not begin with a digit.
-func isName(s string) bool { return s != "" && nameLength(s) == len(s) }
-
-// nameLength returns the length of the name at the start of s, or 0 if there is none.
-func nameLength(s string) int {
-	if s == "" || isDigit(s[0]) {
-		return 0
-	}
-	return len(s) - len(strings.TrimLeft(s, nameCharacters))
-}
-
-const nameCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_0123456789"
-
-func isDigit(c byte) bool { return '0' <= c && c <= '9' }
