@@ -87,7 +87,7 @@ type Options struct {
 
 // MaxSteps is a value of Options.MaxSteps that no generated case needs, unless it is stuck in a loop or its messages
 // multiply.
-const MaxSteps = 250_000
+const MaxSteps = bugs.MaxSteps
 
 // ErrStopped is returned when Options.Stop aborts a run.
 var ErrStopped = errors.New("fuzz: the run was stopped")

@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"fmt"
 	"slices"
 	"time"
 )
@@ -258,7 +259,7 @@ func (n *Node) handleAppendEntries(from ID, m *AppendEntries) {
 
 	// AppendEntries 5. Entries after verified may differ from the leader's: neither commit nor acknowledge them.
 	last := n.log.last().Index
-	n.commitTo(min(rules.CommitBound(m.Commit, verified), last))
+	n.commitTo(min(rules.CommitBound(m.Commit, verified, last), last))
 	n.acknowledge(from, m, rules.AckIndex(verified, last))
 }
 
@@ -275,6 +276,9 @@ func (n *Node) commitTo(i Index) {
 func (n *Node) acknowledge(leaderID ID, m *AppendEntries, matchIndex Index) {
 	if len(m.Entries) == 0 {
 		matchIndex = min(matchIndex, n.log.durable)
+	}
+	if last := n.log.last().Index; matchIndex > last { // only with a wrong Rules.AckIndex
+		panic(fmt.Sprintf("it acknowledges index %d, but its log ends at %d", matchIndex, last))
 	}
 
 	reply := n.replies.alloc()

@@ -60,7 +60,8 @@ type Rules struct {
 	// end of the follower's log (§5.3).
 	AckIndex func(verified, last Index) Index
 	// CommitBound returns how far a follower may commit: min(leaderCommit, lastNew), as in Figure 2, AppendEntries 5.
-	CommitBound func(leaderCommit, lastNew Index) Index
+	// The end of its log, last, must not matter.
+	CommitBound func(leaderCommit, lastNew, last Index) Index
 	// MayCommit reports whether a leader may commit an entry by counting replicas: only if the entry is from the
 	// current term (§5.4.2). Earlier entries are then committed indirectly.
 	MayCommit func(entry, current Term) bool
@@ -130,7 +131,7 @@ func StandardRules() Rules {
 		ConflictRemovesTail:  func() bool { return true },
 		TruncatesAfterAppend: func(int) bool { return false },
 		AckIndex:             func(verified, _ Index) Index { return verified },
-		CommitBound:          func(leaderCommit, lastNew Index) Index { return min(leaderCommit, lastNew) },
+		CommitBound:          func(leaderCommit, lastNew, _ Index) Index { return min(leaderCommit, lastNew) },
 		MayCommit:            func(entry, current Term) bool { return entry == current },
 
 		MayRead:           func(committed, current Term) bool { return committed == current },

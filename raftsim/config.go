@@ -91,6 +91,9 @@ type Config struct {
 	// SkipInvariants disables each Raft node's internal assertions, so that a run with an injected bug continues
 	// until the bug causes real damage, such as data loss. Cluster-wide safety properties are still checked.
 	SkipInvariants bool
+	// RulesMayPanic turns a panic during a step into a violation of StateIsPossible. A wrong rule can lead to states
+	// for which neither Raft nor the simulator is prepared.
+	RulesMayPanic bool
 }
 
 // Rules holds the safety-critical logic of members and clients, such as whether a write may be retried, as replaceable

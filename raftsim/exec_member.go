@@ -14,6 +14,7 @@ func (w *World) execCrash(a action.Crash) (skipReason trace.Cause) {
 			return trace.CauseDown
 		}
 		w.crashMember(h, a.Torn)
+		h.crashedOnRequest = true
 		return trace.NoCause
 	})
 }

@@ -40,6 +40,8 @@ type host struct {
 	replica *replica.Replica
 	storage storage.Storage
 	clock   clock.Clock
+	// crashedOnRequest is set by action.Crash, until the faults end. The cluster must settle without such a member.
+	crashedOnRequest bool
 	// paused reports that the process is suspended. Its events wait in inbox.
 	paused bool
 	// stalled is set while a slow WAL fsync blocks the member from handling messages and timers.

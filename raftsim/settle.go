@@ -59,6 +59,7 @@ const quorumTimeout = 5 * unit.Second
 // endMemberFaults repairs member h's disk and clock, and resumes or restarts h. If h can never start again, a new
 // member replaces it.
 func (w *World) endMemberFaults(h *host) {
+	h.crashedOnRequest = false
 	w.repairDisk(h)
 	h.clock.Repair(w.now)
 	switch {
@@ -101,7 +102,11 @@ func (w *World) checkSettled() {
 		w.emit(trace.Event{Kind: trace.QuorumLost})
 		w.settleDeadline = 0
 	case w.now >= w.settleDeadline:
-		w.violate("Liveness", w.committedMembers(), "all faults have ended, but %s", missing)
+		state := "all faults have ended"
+		if slices.ContainsFunc(w.hosts, func(h host) bool { return h.crashedOnRequest }) {
+			state = "a majority is up"
+		}
+		w.violate("Liveness", w.committedMembers(), "%s, but %s", state, missing)
 	default:
 		w.queue.add(min(w.now+settleCheckInterval, w.settleDeadline), scheduledEvent{kind: doSettleCheck})
 	}
@@ -182,6 +187,9 @@ func (w *World) whyNotSettled() string {
 
 	last := w.host(leader).replica.Node().Last()
 	for _, id := range w.committedMembers() {
+		if h := w.host(id); h.crashedOnRequest && h.replica == nil {
+			continue
+		}
 		if text := w.describeLag(w.host(id), last); text != "" {
 			return text
 		}
@@ -201,9 +209,13 @@ func (w *World) describeLag(h *host, leaderLast raft.Position) string {
 	}
 
 	n := h.replica.Node()
-	if n.Last() != leaderLast || h.replica.Applied() != leaderLast.Index || n.Durable() != leaderLast.Index {
-		return fmt.Sprintf("%s has the log up to %v, durable up to %d, applied up to %d; the leader's ends at %v",
-			raft.Name(h.id), n.Last(), n.Durable(), h.replica.Applied(), leaderLast)
+	if last := n.Last(); last != leaderLast {
+		return fmt.Sprintf("the log of %s ends at index %d of term %d, and the leader's at index %d of term %d",
+			raft.Name(h.id), last.Index, last.Term, leaderLast.Index, leaderLast.Term)
+	}
+	if h.replica.Applied() != leaderLast.Index || n.Durable() != leaderLast.Index {
+		return fmt.Sprintf("%s has stored %d and applied %d of the %d entries in its log",
+			raft.Name(h.id), n.Durable(), h.replica.Applied(), leaderLast.Index)
 	}
 	return w.safety.WhyNotRecovered(h.id, n)
 }

@@ -11,14 +11,20 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// recoverUserPanic turns a panic of the user's state machine into a violation, which ends the run. It must be deferred.
+// recoverUserPanic turns a panic of the user's state machine, or one that the user's rule has caused, into a violation
+// that ends the run. It must be deferred.
 func (w *World) recoverUserPanic() {
 	x := recover()
 	if x == nil {
 		return
 	}
+	w.halted = true
 	wrapped, ok := x.(userPanic)
-	if !ok {
+	switch {
+	case !ok && w.config.RulesMayPanic:
+		w.violate("StateIsPossible", nil, "%s gets into a state that Raft rules out: %v", raft.Name(w.lastStepped), x)
+		return
+	case !ok:
 		panic(x)
 	}
 
@@ -150,3 +156,6 @@ func (u userMachine) Restore(state string) (machine.StateMachine, error) {
 	}
 	return userMachine{m}, nil
 }
+
+// LastStepped returns the member whose replica has most recently handled an input, or 0 if none has.
+func (w *World) LastStepped() raft.ID { return w.lastStepped }

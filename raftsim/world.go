@@ -78,6 +78,8 @@ type World struct {
 	events      []trace.Event
 	hash        mix.Hash
 	violation   *trace.Violation
+	// halted is set if the run can't continue, even with Config.ContinueAfterViolation.
+	halted bool
 	// derive is an optional callback that updates w.derived, a caller-defined value, after each simulation step.
 	derive  func(*World, any) any
 	derived any
@@ -157,11 +159,7 @@ func (w *World) NextStepTime() (unit.Time, bool) {
 
 // HasEnded reports whether a violation has ended the run.
 func (w *World) HasEnded() bool {
-	return w.violation != nil && (!w.config.ContinueAfterViolation || w.exceedsMaxSteps())
-}
-
-func (w *World) exceedsMaxSteps() bool {
-	return w.config.MaxSteps > 0 && w.stepsThisSecond > w.config.MaxSteps
+	return w.halted || w.violation != nil && !w.config.ContinueAfterViolation
 }
 
 // RunUntil runs all events up to and including time t, and advances the clock to t.
@@ -194,13 +192,14 @@ func (w *World) Step() {
 	}
 	w.steps++
 
-	if w.config.Machine != nil {
+	if w.config.Machine != nil || w.config.RulesMayPanic {
 		defer w.recoverUserPanic()
 	}
 	w.handleEvent(x)
 
 	w.stepsThisSecond++
-	if w.exceedsMaxSteps() {
+	if w.config.MaxSteps > 0 && w.stepsThisSecond > w.config.MaxSteps {
+		w.halted = true
 		w.violate("Progress", nil, "one simulated second takes more than %d steps", w.config.MaxSteps)
 	}
 	w.checkResponses()

@@ -142,7 +142,8 @@ func (a Each) Expand() (list []Action) {
 // Settle ends all faults and requires the cluster to recover. It heals partitions, makes links and disks fast and
 // reliable, corrects clock rates, restarts or resumes members, replaces those that can never start again, resumes
 // paused clients and cancels triggers. Workloads send no new requests. Liveness is violated if, after Within, there
-// is no leader, a client still waits for a response, or members differ.
+// is no leader, a client still waits for a response, or members differ. A member that a later Crash stops need
+// not catch up, so that a run can require progress while a minority is down.
 type Settle struct{ Within unit.Time }
 
 func (a Settle) String() string { return "settle " + a.Within.String() }

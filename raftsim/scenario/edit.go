@@ -1,12 +1,16 @@
 package scenario
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/castaway-kv/castaway/internal/raftsim/bugs"
+	"github.com/castaway-kv/castaway/internal/raftsim/rule"
 	"github.com/castaway-kv/castaway/internal/syntax"
+	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -105,12 +109,37 @@ func (s *Scenario) mustParse(lines []line) *Scenario {
 
 // parseBugStatement reads the rest of `bug NAME`, which injects a known bug from package bugs.
 func parseBugStatement(r *parser) (text string, err error) {
-	if _, ok := bugs.Find(r.Peek()); ok {
+	if _, ok := bugs.Find(r.Peek()); ok && !rule.IsStatement(r.Peek()) {
 		r.sc.bug, err = r.Next("") // keep an opaque alias (Bug.Code) as is: the name would spoil an exercise
 	} else {
 		r.sc.bug, err = r.Choice("bug", bugNames()...)
 	}
 	return r.sc.bug, err
+}
+
+// parseRuleStatement reads the rest of `rule NAME EXPRESSION`. All such statements together are the scenario's bug.
+func parseRuleStatement(r *parser) (string, error) {
+	name, err := r.Choice("rule", rule.Names()...)
+	switch {
+	case err != nil:
+		return "", err
+	case r.sc.findLine("bug") >= 0:
+		return "", errors.New("a scenario has either a bug or its own rules: remove one of the lines")
+	}
+
+	words := r.Remaining()
+	text := strings.Join(syntax.Texts(words), " ")
+	blank, _ := rule.Find(name)
+	if _, err := blank.Compile(text); err != nil && len(words) > 0 {
+		return "", syntax.ErrorAt(words[0].Offset+syntax.OffsetOf(err, 0), syntax.WithoutOffset(err))
+	}
+	for _, err = r.Next("an expression"); !r.Done(); {
+		_, err = r.Next("")
+	}
+
+	statement := blank.Statement(text)
+	r.sc.bug = strings.TrimPrefix(r.sc.bug+bugs.Separator+statement, bugs.Separator)
+	return strings.TrimPrefix(statement, "rule "), cmp.Or(err, bugs.InstallRules(new(raftsim.Config), r.sc.bug))
 }
 
 func bugNames() []string {
@@ -125,7 +154,8 @@ func (s *Scenario) injectBug() {
 	}
 }
 
-// Bug returns the name of the injected bug, or "" if there is none.
+// Bug returns the name of the injected bug, or "" if there is none. That of `rule` statements is their text, joined
+// by "; ".
 func (s *Scenario) Bug() string { return s.bug }
 
 // WithBug returns a copy of s that injects the bug called name, replacing any other bug. For an unknown name, the
@@ -135,14 +165,23 @@ func (s *Scenario) WithBug(name string) (*Scenario, error) {
 		return nil, &Error{Text: syntax.UnknownWord("bug", name, bugNames()).Error()}
 	}
 	s = s.WithoutBug()
-	return parseEdited(s.insertLine(s.indexBefore("client", "at", "run"), "bug "+name))
+	return parseEdited(s.insertLine(s.indexBefore("client", "at", "run"), formatBug(name)))
 }
 
-// WithoutBug returns s without its `bug` statement, so that no bug is injected.
+// formatBug returns the lines that inject the bug with a name.
+func formatBug(name string) string {
+	if rule.IsStatement(name) {
+		return strings.ReplaceAll(name, bugs.Separator, "\n")
+	}
+	return "bug " + name
+}
+
+// WithoutBug returns s without its `bug` or `rule` statements, so that no bug is injected.
 func (s *Scenario) WithoutBug() *Scenario {
-	i := s.findLine("bug")
-	if i < 0 {
+	if s.bug == "" {
 		return s
 	}
-	return s.mustParse(slices.Concat(s.lines[:i], s.lines[i+1:]))
+	return s.mustParse(slices.DeleteFunc(slices.Clone(s.lines), func(l line) bool {
+		return l.kind != nil && (l.kind.keyword == "bug" || l.kind.keyword == "rule")
+	}))
 }

@@ -134,6 +134,7 @@ var statementKinds = []statementKind{
 	{keyword: "checker", parse: parseCheckerStatement, phase: phaseCluster},
 	{keyword: "run", parse: parseRunStatement, phase: phaseCluster},
 	{keyword: "bug", parse: parseBugStatement, phase: phaseClients},
+	{keyword: "rule", parse: parseRuleStatement, repeatable: true, phase: phaseClients},
 	{keyword: "client", parse: parseClientStatement, repeatable: true, phase: phaseClients},
 	{keyword: "at", parse: parseAtStatement, repeatable: true, phase: phaseSchedule},
 	{keyword: "goal", parse: parseGoal, repeatable: true, phase: phaseExpectations},

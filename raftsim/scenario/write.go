@@ -44,7 +44,7 @@ func describe(c *raftsim.Config, length unit.Time, bug string) *printer {
 		w.writeLine("machine " + w.typeName("the state machine", c.Machine))
 	}
 	if bug != "" {
-		w.writeLine("bug " + bug)
+		w.writeLine(formatBug(bug))
 	}
 
 	w.writeClients(c.Clients)

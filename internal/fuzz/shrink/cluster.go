@@ -165,7 +165,8 @@ func (s *Shrinker) removeWordsInLine(i int) bool {
 	if s.tryText(slices.Concat(lines[:i], lines[i+1:])) {
 		return true
 	}
-	for from := 1; from < len(words); from++ {
+	// With fewer words, a rule would be another one.
+	for from := 1; from < len(words) && words[0] != "rule"; from++ {
 		for until := from + 1; until <= min(from+3, len(words)); until++ {
 			fewer := strings.Join(slices.Concat(words[:from], words[until:]), " ")
 			if s.tryText(slices.Concat(lines[:i], []string{fewer}, lines[i+1:])) {

@@ -19,13 +19,11 @@ func electionBugs() []Bug {
 			},
 		},
 		{
-			Name:     "vote-cleared-in-term",
-			Rule:     "Raft.ForgetsVote",
-			Violates: "ElectionSafety",
-			Summary:  "A member forgets its vote when it begins to follow a leader of the same term, and votes again.",
-			apply: func(c *raftsim.Config) {
-				c.Rules.Raft.ForgetsVote = func(received, current raft.Term) bool { return received >= current }
-			},
+			Name:      "vote-cleared-in-term",
+			Rule:      "Raft.ForgetsVote",
+			Violates:  "ElectionSafety",
+			Summary:   "A member forgets its vote when it begins to follow a leader of the same term, and votes again.",
+			Statement: "rule forget-vote request.term >= my.term",
 		},
 		{
 			Name:     "vote-two-writes",
@@ -36,31 +34,25 @@ func electionBugs() []Bug {
 			apply: func(c *raftsim.Config) { c.Rules.Raft.WritesVoteSeparately = always },
 		},
 		{
-			Name:     "duplicate-vote-counted",
-			Rule:     "Raft.VoteCounts",
-			Violates: "ElectionSafety",
-			Summary:  "A candidate counts replies instead of voters, so a duplicated reply counts twice.",
-			apply: func(c *raftsim.Config) {
-				c.Rules.Raft.VoteCounts = func(reply, current raft.Term, _ bool) bool { return reply == current }
-			},
+			Name:      "duplicate-vote-counted",
+			Rule:      "Raft.VoteCounts",
+			Violates:  "ElectionSafety",
+			Summary:   "A candidate counts replies instead of voters, so a duplicated reply counts twice.",
+			Statement: "rule count-vote reply.term == my.term",
 		},
 		{
-			Name:     "stale-vote-counted",
-			Rule:     "Raft.VoteCounts",
-			Violates: "ElectionSafety",
-			Summary:  "A candidate counts a vote that it got in an earlier term.",
-			apply: func(c *raftsim.Config) {
-				c.Rules.Raft.VoteCounts = func(_, _ raft.Term, counted bool) bool { return !counted }
-			},
+			Name:      "stale-vote-counted",
+			Rule:      "Raft.VoteCounts",
+			Violates:  "ElectionSafety",
+			Summary:   "A candidate counts a vote that it got in an earlier term.",
+			Statement: "rule count-vote not alreadyCounted",
 		},
 		{
-			Name:     "uptodate-by-length",
-			Rule:     "Raft.UpToDate",
-			Violates: "LeaderCompleteness",
-			Summary:  "The longer log wins an election, even if its last entry has an older term.",
-			apply: func(c *raftsim.Config) {
-				c.Rules.Raft.UpToDate = func(candidate, own raft.Position) bool { return candidate.Index >= own.Index }
-			},
+			Name:      "uptodate-by-length",
+			Rule:      "Raft.UpToDate",
+			Violates:  "LeaderCompleteness",
+			Summary:   "The longer log wins an election, even if its last entry has an older term.",
+			Statement: "rule up-to-date candidate.lastIndex >= my.lastIndex",
 		},
 		{
 			Name:     "prevote-deadlock",

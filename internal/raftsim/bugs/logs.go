@@ -9,13 +9,11 @@ import (
 func replicationBugs() []Bug {
 	return []Bug{
 		{
-			Name:     "commit-old-term",
-			Rule:     "Raft.MayCommit",
-			Violates: "LeaderCompleteness",
-			Summary:  "An entry of an earlier term counts as committed once it is on a majority.",
-			apply: func(c *raftsim.Config) {
-				c.Rules.Raft.MayCommit = func(_, _ raft.Term) bool { return true }
-			},
+			Name:      "commit-old-term",
+			Rule:      "Raft.MayCommit",
+			Violates:  "LeaderCompleteness",
+			Summary:   "An entry of an earlier term counts as committed once it is on a majority.",
+			Statement: "rule leader-commit true",
 		},
 		{
 			Name:     "heartbeat-truncates",
@@ -30,19 +28,16 @@ func replicationBugs() []Bug {
 			Name:     "truncate-without-conflict",
 			Rule:     "Raft.MustTruncate",
 			Violates: "CommittedIsDurable",
-			Summary:  "Every append removes all entries after it, so a late copy of an old message deletes newer ones.",
-			apply: func(c *raftsim.Config) {
-				c.Rules.Raft.MustTruncate = func(_, _ raft.Term) bool { return true }
-			},
+			Summary: "Every append removes all entries after it, so a late copy of an old message deletes " +
+				"newer ones.",
+			Statement: "rule truncate true",
 		},
 		{
-			Name:     "prev-term-unchecked",
-			Rule:     "Raft.PrevMatches",
-			Violates: "LogMatching",
-			Summary:  "A follower accepts entries if it has any entry at prevLogIndex, whatever its term.",
-			apply: func(c *raftsim.Config) {
-				c.Rules.Raft.PrevMatches = func(_, _ raft.Term) bool { return true }
-			},
+			Name:      "prev-term-unchecked",
+			Rule:      "Raft.PrevMatches",
+			Violates:  "LogMatching",
+			Summary:   "A follower accepts entries if it has any entry at prevLogIndex, whatever its term.",
+			Statement: "rule consistent true",
 		},
 		{
 			Name:     "conflict-tail-kept",
@@ -57,27 +52,21 @@ func replicationBugs() []Bug {
 			Violates: "StateMachineSafety",
 			Summary: "A follower commits as many entries as its leader, including some that were never compared " +
 				"with the leader's log.",
-			apply: func(c *raftsim.Config) {
-				c.Rules.Raft.CommitBound = func(leaderCommit, _ raft.Index) raft.Index { return leaderCommit }
-			},
+			Statement: "rule follower-commit leaderCommit",
 		},
 		{
-			Name:     "quorum-miscounted",
-			Rule:     "Raft.IsQuorum",
-			Violates: "CommittedIsDurable",
-			Summary:  "Half of the voters count as a majority.",
-			apply: func(c *raftsim.Config) {
-				c.Rules.Raft.IsQuorum = func(votes, voters int) bool { return votes >= voters/2 }
-			},
+			Name:      "quorum-miscounted",
+			Rule:      "Raft.IsQuorum",
+			Violates:  "CommittedIsDurable",
+			Summary:   "Half of the voters count as a majority.",
+			Statement: "rule quorum votes >= members / 2",
 		},
 		{
-			Name:     "ack-own-tail",
-			Rule:     "Raft.AckIndex",
-			Violates: "CommittedIsDurable",
-			Summary:  "A follower acknowledges the end of its own log, including entries that the leader never sent.",
-			apply: func(c *raftsim.Config) {
-				c.Rules.Raft.AckIndex = func(_, last raft.Index) raft.Index { return last }
-			},
+			Name:      "ack-own-tail",
+			Rule:      "Raft.AckIndex",
+			Violates:  "CommittedIsDurable",
+			Summary:   "A follower acknowledges the end of its own log, including entries that the leader never sent.",
+			Statement: "rule acknowledge my.lastIndex",
 		},
 		{
 			Name:     "rollback-on-follow",

@@ -10,6 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/examples"
 	"github.com/castaway-kv/castaway/internal/raftsim/bugs"
+	"github.com/castaway-kv/castaway/internal/raftsim/rule"
 	"github.com/castaway-kv/castaway/internal/teach/lessons"
 	"github.com/castaway-kv/castaway/raftsim/check"
 )
@@ -83,7 +84,7 @@ their submissions. A bug is refused if a generic series of faults exposes it.`,
 // It refuses a challenge's alias, for which a command would print the name or a solution.
 func findBug(name string) (bugs.Bug, error) {
 	b, ok := bugs.Find(name)
-	if !ok {
+	if !ok || rule.IsStatement(name) {
 		return b, fmt.Errorf("there is no bug %q: castaway bugs lists all of them", name)
 	}
 	if name != b.Name {

@@ -17,7 +17,10 @@ import (
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/internal/fuzz/campaign"
 	"github.com/castaway-kv/castaway/internal/fuzz/generate"
+	"github.com/castaway-kv/castaway/internal/raftsim/bugs"
+	"github.com/castaway-kv/castaway/internal/raftsim/rule"
 	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -66,7 +69,7 @@ property was violated or the bug was not found; 2 for invalid input; 5 for an I/
 	f := cmd.Flags()
 	f.StringVar(&flags.profile, "profile", "everything",
 		"`name` of the fault profile: "+strings.Join(profileNames(), ", "))
-	f.StringVar(&flags.bug, "bug", "", "`name` of a bug to inject")
+	f.StringVar(&flags.bug, "bug", "", "`name` of a bug to inject, or your own rule: 'rule quorum votes >= 2'")
 	f.StringVar(&flags.planFlags.Budget, "for", "", "stop after this `time`, such as 10m (default: when interrupted)")
 	f.StringVar(&flags.planFlags.Count, "seeds", "", "stop after this `number` of runs")
 	f.IntVar(&flags.jobs, "jobs", runtime.GOMAXPROCS(0), "`number` of parallel runs")
@@ -151,7 +154,11 @@ func (f *fuzzFlags) validate() error {
 			f.profile, strings.Join(profileNames(), ", "))
 	}
 	if f.bug != "" {
-		if _, err := findBug(f.bug); err != nil {
+		_, err := findBug(f.bug)
+		if rule.IsStatement(f.bug) {
+			err = bugs.InstallRules(new(raftsim.Config), f.bug)
+		}
+		if err != nil {
 			return fmt.Errorf("--bug: %w", err)
 		}
 	}
