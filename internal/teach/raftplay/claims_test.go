@@ -216,10 +216,10 @@ var meanings = map[string]func(*claim) bool{
 		ok, last := has(c.w, c.m.ID, c.args[0])
 		return (ok || c.m.First > last) && c.m.Applied >= last && c.earlier().Applied < last
 	},
-	`You (dropped|held|delivered) a message from (S\d) to (S\d)`: func(c *claim) bool {
+	`A message from (S\d) to (S\d) was (dropped|held|delivered)`: func(c *claim) bool {
 		fault, ok := c.w.Config().Schedule[c.w.ActionsDone()-1].Action.(action.MessageFault)
-		verb := map[string]string{"dropped": "drop", "held": "delay", "delivered": "deliver"}[c.args[0]]
-		return ok && fault.Fault.String() == verb && fault.Message.From == c.member(1).ID && fault.Message.To == c.member(2).ID
+		verb := map[string]string{"dropped": "drop", "held": "delay", "delivered": "deliver"}[c.args[2]]
+		return ok && fault.Fault.String() == verb && fault.Message.From == c.member(0).ID && fault.Message.To == c.member(1).ID
 	},
 	`The leader lacks a write that was acknowledged to a client`: func(c *claim) bool { return c.w.HasLostWrite() },
 	` \*\*committed\*\* (.*), with acknowledgements from ` + share: func(c *claim) bool {
@@ -345,9 +345,9 @@ var headlineMeanings = map[string]func(*claim) bool{
 		return c.w.Member(c.w.Leader()).MembersAt > c.before.Member(c.w.Leader()).MembersAt ||
 			c.before.Member(c.w.Leader()).MembersAt > c.before.CommitIndex() && c.w.CommitIndex() > c.before.CommitIndex()
 	},
-	`A guarantee is violated`:       func(c *claim) bool { return c.w.Violation() != nil },
-	`An acknowledged write is lost`: func(c *claim) bool { return c.w.HasLostWrite() },
-	`Nothing changed`:               meanings[`Time passed without an election or a change to any log`],
+	`A guarantee is violated`:                func(c *claim) bool { return c.w.Violation() != nil },
+	`The leader lacks an acknowledged write`: func(c *claim) bool { return c.w.HasLostWrite() },
+	`Nothing changed`:                        meanings[`Time passed without an election or a change to any log`],
 }
 
 func countBlocked(w *raftsim.World) (n int) {

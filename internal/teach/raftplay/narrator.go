@@ -113,6 +113,10 @@ func (n *narrator) observe(w *raftsim.World) {
 		n.members[id] = after
 		n.logs[id] = log
 	}
+
+	if v := w.Violation(); v != nil && v.Step == w.Steps() {
+		n.say("A guarantee is violated", "**%s** is violated: %s.", v.Property, v.Detail)
+	}
 }
 
 // finish returns the narration of the turn that has led to w.
@@ -163,8 +167,6 @@ func (n *narrator) describeEvent(w *raftsim.World, e *trace.Event) {
 		if n.shows(view.Terms) {
 			n.describeRejection(e)
 		}
-	case trace.PropertyViolated:
-		n.say("A guarantee is violated", "**%s** is violated: %s.", w.Violation().Property, w.Violation().Detail)
 	case trace.OpInvoked:
 		n.say("", "%s sent `%v` to %s.", e.Client, e.Request, raft.Name(e.Member))
 	case trace.OpCompleted, trace.OpRefused, trace.OpUnknown:
@@ -198,9 +200,11 @@ func (n *narrator) describeAction(w *raftsim.World, e *trace.Event) {
 			"The disk of %v will report its next fsync as done without storing anything.", a.Member)
 	case action.MessageFault:
 		verb := map[action.DeliveryFault]string{
-			action.Drop: "dropped", action.Delay: "held", action.Deliver: "delivered",
+			action.Drop: "dropped", action.Delay: "held", action.Deliver: "delivered", action.Duplicate: "duplicated",
 		}
-		n.say("", "You %s a message from %s to %s.", verb[a.Fault], raft.Name(a.Message.From), raft.Name(a.Message.To))
+		n.say("", "A message from %s to %s was %s.", raft.Name(a.Message.From), raft.Name(a.Message.To), verb[a.Fault])
+	case action.Settle:
+		n.say("The network is whole", "From now on, every message arrives, and members time out by themselves.")
 	case action.Timeout, action.Crash, action.Restart, action.Each, action.When: // their consequences are described
 	default:
 		n.say("", "You ran `%v`.", a)
@@ -221,6 +225,8 @@ func (n *narrator) describeVote(w *raftsim.World, e *trace.Event) {
 		n.sayOf(e.Peer, "", "voted for %s in term %d.", sender, m.Term)
 	case after.Term > m.Term:
 		n.sayOf(e.Peer, "", "refused to vote for %s, whose term %d is out of date.", sender, m.Term)
+	case after.Term < m.Term && !w.Config().Options.Stickiness: // only under a wrong rule
+		n.sayOf(e.Peer, "", "did not adopt term %d, and so refused to vote for %s.", m.Term, sender)
 	case after.Term < m.Term:
 		n.sayOf(e.Peer, "", "ignored the vote request of %s, having just heard from a leader.", sender)
 	case after.Vote != 0:
@@ -303,6 +309,8 @@ func (n *narrator) describeRole(before, after *raftsim.MemberView) {
 	}
 
 	switch {
+	case after.Term == before.Term && after.Vote == 0 && before.Vote != 0: // only under a wrong rule
+		n.sayOf(id, "", "forgot its vote for %s, but is still in term %d.", raft.Name(before.Vote), after.Term)
 	case after.Role == raft.Candidate && after.Term > before.Term:
 		n.candidates = append(n.candidates, id)
 		n.sayOf(id, fmt.Sprint("started term ", after.Term),
@@ -434,7 +442,7 @@ func (n *narrator) standingFacts(w *raftsim.World) []remark {
 
 	// A leader that has been deposed without knowing it may lack anything.
 	if w.HasLostWrite() && int(w.Member(w.Leader()).Term) == state.HighestTerm(w) {
-		n.say("An acknowledged write is lost", "The leader lacks a write that was acknowledged to a client.")
+		n.say("The leader lacks an acknowledged write", "The leader lacks a write that was acknowledged to a client.")
 	} else if w.Leader() == 0 {
 		n.say("", "The cluster has no leader.")
 	} else if v := w.Violation(); v != nil && n.shows(view.Log) {

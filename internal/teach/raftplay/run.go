@@ -325,13 +325,7 @@ func (r *Run) View(w *raftsim.World) (*view.Lesson, *view.Playback) {
 		}
 	}
 
-	for _, remark := range r.remarks {
-		if remark.at <= w.Now() {
-			l.Narration = append(l.Narration, remark.sentence())
-			l.Headline = cmp.Or(remark.headline, l.Headline)
-		}
-	}
-
+	narrate(l, r.remarks, w.Now())
 	if w.Now() >= r.End() {
 		l.DeadEnd = r.deadEnd
 		for _, o := range r.offers {
@@ -357,4 +351,37 @@ func Goals(sc *scenario.Scenario, w *raftsim.World) *view.Lesson {
 		l.Goals = append(l.Goals, view.Goal{Text: result.Text, Reached: result.Reached, Hints: goals[i].Hints})
 	}
 	return l
+}
+
+// Replay simulates w up to the time end. It calls visit at each moment that has news, after the step with the given
+// number, and at the end.
+func Replay(w *raftsim.World, end unit.Time, step int64, visit func(*view.Lesson, *view.Playback)) {
+	topics := []view.Topic{view.Terms, view.Log, view.CommitIndex, view.Progress}
+	n := newNarrator(&position{world: w, topics: topics})
+	for isOver := false; !isOver; {
+		w.Step()
+		n.observe(w)
+		next, ok := w.NextStepTime()
+		if isOver = !ok || next > end; isOver {
+			n.remarks = append(n.remarks, n.standingFacts(w)...)
+		} else if w.Steps() != step && (len(n.remarks) == 0 || next == w.Now()) {
+			continue // members that act at the same time share a moment
+		}
+
+		l := &view.Lesson{}
+		narrate(l, n.remarks, w.Now())
+		visit(l, &view.Playback{Requests: requests(w), Messages: messagesAt(w, n.flights), Stores: formatStores(w)})
+		n.remarks = nil
+		n.flights = filter(n.flights, func(f flight) bool { return f.ended > w.Now()-leadIn })
+	}
+}
+
+// narrate adds to l the remarks up to a time.
+func narrate(l *view.Lesson, remarks []remark, until unit.Time) {
+	for _, remark := range remarks {
+		if remark.at <= until {
+			l.Narration = append(l.Narration, remark.sentence())
+			l.Headline = cmp.Or(remark.headline, l.Headline)
+		}
+	}
 }

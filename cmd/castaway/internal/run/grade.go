@@ -13,6 +13,7 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/internal/raftsim/link"
+	"github.com/castaway-kv/castaway/internal/raftsim/rule"
 	"github.com/castaway-kv/castaway/internal/teach/exercises"
 	"github.com/castaway-kv/castaway/internal/teach/interleave"
 	"github.com/castaway-kv/castaway/internal/teach/lessons"
@@ -44,6 +45,10 @@ does not prevent copying: the same actions often work with another seed.
 LESSON can also be the name of a transaction exercise, or a .task file. A submission
 is then the answer that its page offers for download. It reaches the one goal if
 every schedule passes. See castaway exercises.
+
+LESSON can also be "rules" for the page Write Figure 2, or some of its blanks, as in
+rules:up-to-date,quorum. A submission is then the page's link, or "rule" statements.
+Each answer that is not refuted reaches a goal.
 
 Exit status: 0 if everything was graded, 1 if the results can't be written, 2 for
 invalid input.`,
@@ -81,10 +86,16 @@ invalid input.`,
 
 // open loads the lesson or the exercise to grade.
 func (g *grader) open(nameOrPath string, stderr io.Writer) (err error) {
-	if g.exercise, err = openExercise(nameOrPath); err != nil {
+	if g.rules, err = findRules(nameOrPath); err != nil {
 		return err
 	}
-	if g.exercise == nil {
+	if g.rules == nil {
+		if g.exercise, err = openExercise(nameOrPath); err != nil {
+			return err
+		}
+	}
+
+	if g.exercise == nil && g.rules == nil {
 		err = g.openLesson(nameOrPath, stderr)
 	} else if g.seedFromID || g.links {
 		err = errors.New("an exercise has no seed: omit --seed-from-id and --links, and give everyone its page's URL")
@@ -128,9 +139,10 @@ func (g *grader) openLesson(nameOrPath string, stderr io.Writer) (err error) {
 // grader implements castaway grade: it replays students' submissions and reports, as CSV, which goals of a lesson they
 // reach.
 type grader struct {
-	// Exactly one of lesson and exercise is set.
+	// Exactly one of lesson, exercise and rules is set.
 	lesson            *scenario.Scenario
 	exercise          *interleave.Task
+	rules             []*rule.Rule
 	seedFromID, links bool
 	base              string
 	table             *csv.Writer
@@ -230,8 +242,8 @@ func (g *grader) grade(paths []string) error {
 
 // goals returns the number of goals that a submission can reach.
 func (g *grader) goals() int {
-	if g.exercise != nil {
-		return 1
+	if g.lesson == nil {
+		return max(1, len(g.rules))
 	}
 	return len(g.lesson.Goals())
 }
@@ -256,6 +268,9 @@ func (g *grader) gradeSubmission(s submission) (r gradeResult) {
 	}
 	if g.exercise != nil {
 		return gradeAnswers(g.exercise, texts)
+	}
+	if g.rules != nil {
+		return gradeRules(g.rules, texts)
 	}
 	task, err := g.assignedScenario(s.id)
 	if err != nil {

@@ -1,0 +1,160 @@
+package refute
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/internal/raftsim/rule"
+)
+
+// statements reads a file with a rule's name and an expression on each line.
+func statements(t testing.TB, name string) (list []string) {
+	text, err := os.ReadFile("testdata/" + name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(string(text)) {
+		if !strings.HasPrefix(line, "#") {
+			list = append(list, "rule "+strings.TrimSpace(line))
+		}
+	}
+	return list
+}
+
+func check(t testing.TB, statement string) Verdict {
+	v, err := Check(statement, func(*Verdict) bool { return true })
+	if err != nil {
+		t.Fatalf("%s: %v", statement, err)
+	}
+	return v
+}
+
+// A counterexample is an ordinary scenario that fails with the rule, and passes without it.
+func TestWrongAnswersAreRefuted(t *testing.T) {
+	for i, statement := range statements(t, "wrong.txt") {
+		if testing.Short() && i%4 != 0 {
+			continue
+		}
+		v := check(t, statement)
+		if v.Counterexample == nil {
+			t.Errorf("%s is not refuted", statement)
+			continue
+		}
+
+		c, err := fuzz.Parse(v.Counterexample.String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if o, _ := fuzz.Run(&c); o.Property != v.Outcome.Property || !fuzz.PassesWithoutBug(&c) {
+			t.Errorf("%v violates %q, want %s and only with the rule", &c, o.Property, v.Outcome.Property)
+		}
+		if lines := strings.Count(c.String(), "\n"); lines > 20 {
+			t.Errorf("the counterexample has %d lines:\n%v", lines, &c)
+		}
+		if e := v.Culprit(); e.Member == 0 || v.Func(e.Arguments) == v.Rule.Paper()(e.Arguments) {
+			t.Errorf("%s: the culprit %v agrees with the paper", statement, e)
+		}
+	}
+}
+
+func TestSafeAnswersAreNotRefuted(t *testing.T) {
+	for i, statement := range statements(t, "safe.txt") {
+		if testing.Short() && i%3 != 0 {
+			continue
+		}
+		if v := check(t, statement); !v.Differs || v.Runs != MaxRuns || v.Counterexample != nil {
+			t.Errorf("%s: differs %v, %d runs, counterexample %v", statement, v.Differs, v.Runs, v.Counterexample)
+		}
+	}
+	if v := check(t, "rule quorum 2 * votes > members"); v.Differs || v.Runs != 0 {
+		t.Errorf("the paper's rule in other words takes %d runs", v.Runs)
+	}
+}
+
+func TestExplanations(t *testing.T) {
+	for statement, want := range map[string]string{
+		"rule up-to-date candidate.lastIndex >= my.lastIndex": "LeaderCompleteness: .* → **OK**. But S",
+		"rule acknowledge lastNewIndex + 1":                   "StateIsPossible: .*: it acknowledges index 2, but its log ends at 1",
+		"rule quorum votes == members":                        "Liveness: a majority is up, but .*",
+	} {
+		v := check(t, statement)
+		got := fmt.Sprintf("%s: %s %s", v.Outcome.Property, v.Outcome.Detail, v.Harm())
+		before, after, _ := strings.Cut(want, ".*")
+		if !strings.HasPrefix(got, before) || !strings.Contains(got, after) {
+			t.Errorf("%s: got %q, want %q", statement, got, want)
+		}
+	}
+}
+
+// randomExpression returns a valid expression for r, of the given type.
+func randomExpression(rng mix.Source, r *rule.Rule, result rule.Type, depth int) string {
+	part := func(t rule.Type) string { return randomExpression(rng, r, t, depth-1) }
+	if depth == 0 || result == rule.Member || rng("leaf", 5) == 0 && result == rule.Number {
+		leaves := map[rule.Type][]string{
+			rule.Number: {"0", "1", "2", "999"}, rule.Condition: {"true", "false"}, rule.Member: {"none"},
+		}[result]
+		for _, v := range r.Variables {
+			if v.Type == result {
+				leaves = append(leaves, v.Name, v.Name, v.Name)
+			}
+		}
+		return mix.Pick(rng, "leaf", leaves...)
+	}
+
+	a, b, compared := part(result), part(result), r.Variables[0].Type
+	switch {
+	case rng("conditional", 8) == 0:
+		return fmt.Sprintf("(%s ? %s : %s)", part(rule.Condition), a, b)
+	case result == rule.Number:
+		return fmt.Sprintf(mix.Pick(rng, "operator",
+			"(%s+%s)", "(%s-%s)", "(%s*%s)", "(%s/%s)", "(%s%%%s)", "min(%s,%s)", "max(%s,%s)"), a, b)
+	case rng.OneInThree("logic"):
+		return fmt.Sprintf(mix.Pick(rng, "operator", "(%s&&%s)", "(%s||%s)", "!(%s||%s)"), a, b)
+	case compared == rule.Member:
+		return "(" + part(compared) + mix.Pick(rng, "operator", "==", "!=") + part(compared) + ")"
+	}
+	return "(" + part(compared) + mix.Pick(rng, "operator", "==", "!=", "<", "<=", ">", ">=") + part(compared) + ")"
+}
+
+// Whatever an expression does to the members, its runs end, and the only impossible state has a sentence.
+func TestRandomExpressions(t *testing.T) {
+	count := 10_000
+	if testing.Short() {
+		count = 500
+	}
+
+	rng := mix.NewSource(1)
+	for i := range count {
+		r := &rule.All[i%len(rule.All)]
+		text := randomExpression(rng, r, r.Result, 1+rng("depth", 3))
+		if _, err := r.Compile(text); len(text) > 400 {
+			continue
+		} else if err != nil {
+			t.Fatalf("%s: %v", text, err)
+		}
+
+		v := Verdict{Rule: r, Runs: 1 + rng("run", MaxRuns)}
+		c, observer := v.nextCase(rng)
+		c.Bug = r.Statement(text)
+		c.Config.ContinueAfterViolation = rng.CoinFlip("continue")
+		c.Check = violation(&c.Config, false) // with a check of its own, a panic reaches the test
+		o, err := fuzz.RunWith(&c, fuzz.Options{Observer: observer})
+		if err != nil || o.Property == "StateIsPossible" && !strings.Contains(o.Detail, "it acknowledges") {
+			t.Errorf("%s: %s (error %v)", c.Bug, o.Detail, err)
+		}
+	}
+}
+
+func BenchmarkRefute(b *testing.B) {
+	wrong := statements(b, "wrong.txt")
+	for b.Loop() {
+		for _, statement := range wrong {
+			check(b, statement)
+		}
+	}
+	b.ReportMetric(b.Elapsed().Seconds()/float64(b.N*len(wrong)), "s/answer")
+}
