@@ -30,6 +30,7 @@ type output struct {
 var outputs = []output{
 	{"wasm/internal/protocol", "types", []string{"Command", "Frame", "SearchCommand", "SearchState"}},
 	{"internal/teach/view", "lesson", []string{"Lesson", "Playback", "Setup"}},
+	{"internal/raftsim/rule", "rule", []string{"Rule"}},
 	{"wasm/internal/bugpage", "bug-page", []string{"Page"}},
 	{"internal/kv/figure", "figure", []string{"Store", "Lanes", "Revisions"}},
 	{"internal/teach/exercises", "exercise", []string{"Exercise", "Line", "Mistake", "Result"}},

@@ -26,8 +26,7 @@ func main() {
 		if len(args) == 1 && json.Unmarshal([]byte(args[0].String()), &c) == nil {
 			state = engine.Do(c)
 		}
-		response, _ := json.Marshal(state) // it has only strings, integers and booleans
-		return string(response)
+		return string(protocol.Marshal(&state))
 	}))
 	select {} // run until the page terminates the worker
 }

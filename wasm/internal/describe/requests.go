@@ -35,6 +35,9 @@ func Entry(e *raft.Entry) (label, detail string) {
 	if err != nil {
 		return "?", err.Error()
 	}
+	if r, ok := in.Request.(kv.LeaseRevokeRequest); ok && r.ID == 0 {
+		return "∅", "a request without effect, which shows that the leader can commit"
+	}
 	return requestLabel(in.Request), Clip(fmt.Sprint(in.Request))
 }
 

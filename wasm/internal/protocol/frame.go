@@ -729,7 +729,10 @@ type Completion struct {
 // SearchCommand makes the fuzzer's engine (wasm/search) inject a bug, and look for a run that exposes it. Repeating the
 // command with the same bug continues the search.
 type SearchCommand struct {
+	// Bug is the name of a known bug, or a student's statement `rule NAME EXPRESSION`.
 	Bug string `json:"bug"`
+	// ParseOnly only checks Bug, and leaves the search in progress alone.
+	ParseOnly bool `json:"parseOnly,omitempty"`
 	// Runs is the maximum number of simulations that this command runs.
 	Runs int `json:"runs"`
 }
@@ -754,4 +757,42 @@ type SearchState struct {
 	// Scenario is the text of the minimized failing scenario. It is "" until Done is set.
 	Scenario string `json:"scenario,omitempty"`
 	Done     bool   `json:"done"`
+	// Agrees is set if a student's rule has the results of the paper's. Otherwise Evaluation shows a difference.
+	Agrees     bool        `json:"agrees,omitempty"`
+	Evaluation *Evaluation `json:"evaluation,omitempty"`
+	// Counterexample is set if a student's rule is refuted. Evaluation is then the one that leads to the violation.
+	Counterexample *Counterexample `json:"counterexample,omitempty"`
+}
+
+// Evaluation has the values of a rule's variables, and the results of the student's rule and of the paper's.
+type Evaluation struct {
+	Values   []string `json:"values"`
+	Result   string   `json:"result"`
+	Expected string   `json:"expected"`
+}
+
+// Counterexample is a run that violates a property under a student's rule, and none under the paper's.
+type Counterexample struct {
+	// Detail describes the violation, and Harm what a client loses, if the search has found that.
+	Detail string `json:"detail"`
+	Harm   string `json:"harm"`
+	// Link is the URL fragment of the run in the lab.
+	Link string `json:"link"`
+	// Wrong and Paper are the run under either rule.
+	Wrong []Moment `json:"wrong"`
+	Paper []Moment `json:"paper"`
+	// Member makes the evaluation that leads to the violation, and Moment is the first in Wrong from then on.
+	Member int `json:"member"`
+	Moment int `json:"moment"`
+}
+
+// Moment is a step in the narrative of a run. Its fields are those of a lesson's Frame.
+type Moment struct {
+	Time      int64         `json:"time"`
+	Events    int64         `json:"events"`
+	Headline  string        `json:"headline"`
+	Narration []string      `json:"narration"`
+	Members   []Member      `json:"members"`
+	Blocked   []BlockedLink `json:"blocked"`
+	Playback  view.Playback `json:"playback"`
 }

@@ -7,9 +7,9 @@ import (
 	"reflect"
 )
 
-// Marshal returns a frame as JSON. It first replaces the nil slices in f by empty ones, because the TypeScript types
+// Marshal returns a response as JSON. It first replaces the nil slices in f by empty ones, because the TypeScript types
 // promise arrays where encoding/json would write null.
-func Marshal(f *Frame) []byte {
+func Marshal[R Frame | SearchState](f *R) []byte {
 	replaceNilSlices(reflect.ValueOf(f))
 	var out bytes.Buffer
 	encoder := json.NewEncoder(&out)

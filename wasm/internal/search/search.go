@@ -1,5 +1,5 @@
-// Package search runs the fuzzer for the playground: it looks for a run that exposes an injected bug, and shrinks it.
-// The work is done in slices, so that the page can show the progress.
+// Package search runs the fuzzer for the playground: it looks for a run that exposes an injected bug or a student's
+// rule, and shrinks it. The work is done in slices, so that the page can show the progress.
 package search
 
 import (
@@ -10,6 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/fuzz/generate"
 	"github.com/castaway-kv/castaway/internal/fuzz/shrink"
 	"github.com/castaway-kv/castaway/internal/raftsim/bugs"
+	"github.com/castaway-kv/castaway/internal/raftsim/rule"
 	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
@@ -18,113 +19,88 @@ import (
 const maxRuns = 50
 
 // Engine holds the search in progress. The zero value is ready to use.
-type Engine struct{ search *bugSearch }
-
-// bugSearch fuzzes a cluster with an injected bug until a run violates a property, and then shrinks that run. It is
-// deterministic.
-type bugSearch struct {
-	bug      bugs.Bug
-	campaign campaign.Campaign
-	// shrinker minimizes the first failing run that the fuzzer finds. It is nil until then.
-	shrinker *shrink.Shrinker
-	next     func() (struct{}, bool)
-	stop     func()
-	// scenario is the minimized run, or "" until the search is done.
-	scenario string
+type Engine struct {
+	state protocol.SearchState
+	// next continues the search by one run, and stop abandons it.
+	next func() (struct{}, bool)
+	stop func()
 }
 
 // Do executes up to c.Runs more fuzzing or shrinking runs to expose c.Bug, and returns the progress. It starts over
-// if the bug has changed.
+// if the bug has changed. A search is deterministic.
 func (e *Engine) Do(c protocol.SearchCommand) protocol.SearchState {
-	if e.search == nil || e.search.bug.Name != c.Bug {
-		fresh, err := newBugSearch(c.Bug)
-		if err != nil {
-			return protocol.SearchState{Problem: err.Error()}
-		}
-		if e.search != nil && e.search.stop != nil {
-			e.search.stop()
-		}
-		e.search = fresh
+	search, err := findSearch(c.Bug)
+	switch {
+	case err != nil:
+		return protocol.SearchState{Problem: err.Error()}
+	case c.ParseOnly:
+		return protocol.SearchState{Bug: c.Bug}
+	case e.state.Bug != c.Bug:
+		e.start(c.Bug, search)
 	}
 
-	runs := max(1, min(c.Runs, maxRuns))
-	for ; runs > 0 && e.search.shrinker == nil; runs-- {
-		if err := e.search.fuzzOnce(); err != nil {
-			return protocol.SearchState{Problem: err.Error()}
-		}
+	for runs := max(1, min(c.Runs, maxRuns)); runs > 0 && !e.state.Done; runs-- {
+		_, more := e.next()
+		e.state.Done = !more
 	}
-	// Shrinking gets the runs that fuzzing has left over.
-	e.search.shrink(runs)
-	return e.search.state()
+	return e.state
 }
 
-// newBugSearch prepares to fuzz a cluster into which the named bug is injected. It fails if the name is unknown.
-func newBugSearch(bug string) (*bugSearch, error) {
-	b, ok := bugs.Find(bug)
-	if !ok || b.Name != bug { // a search for a challenge's alias would solve it
+// searchFunc is a whole search for state.Bug. It keeps state up to date, and calls proceed before each run, which
+// returns false if the search is abandoned.
+type searchFunc func(state *protocol.SearchState, proceed func() bool) error
+
+func findSearch(bug string) (searchFunc, error) {
+	if rule.IsStatement(bug) {
+		_, _, err := rule.Parse(bug)
+		return searchRule, err
+	}
+	if b, ok := bugs.Find(bug); !ok || b.Name != bug { // a search for a challenge's alias would solve it
 		return nil, fmt.Errorf("there is no bug %q", describe.Truncate(bug, 40))
 	}
-	profile, ok := generate.FindProfile("everything")
-	if !ok {
-		panic("search: fuzz has no profile named everything")
-	}
-	return &bugSearch{
-		bug:      b,
-		campaign: campaign.Campaign{Profile: &profile, Bug: bug, Shard: campaign.Shard{N: 1}},
-	}, nil
+	return searchBug, nil
 }
 
-// fuzzOnce simulates one randomly generated scenario. If it fails because of the injected bug s.bug, or a bug in
-// Castaway itself, fuzzOnce prepares s.shrinker to minimize it.
-func (s *bugSearch) fuzzOnce() error {
-	found, err := s.campaign.Step()
-	if err != nil || found == nil || !found.Outcome.IsCastawayBug() && !found.IsCausedBy(&s.bug) {
-		return err
+// start replaces the search by another one, which runs as a coroutine.
+func (e *Engine) start(bug string, search searchFunc) {
+	if e.stop != nil {
+		e.stop()
 	}
-
-	s.shrinker = shrink.New(&found.Case, found.Outcome)
-	s.shrinker.RequireBug = !found.Outcome.IsCastawayBug()
-	// The shrinker polls Stop between its attempts. Yielding there lets s.next run it an attempt at a time.
-	s.next, s.stop = iter.Pull(func(yield func(struct{}) bool) {
-		stopped := false
-		s.shrinker.Stop = func() bool {
-			stopped = stopped || !yield(struct{}{})
-			return stopped
+	e.state = protocol.SearchState{Bug: bug}
+	e.next, e.stop = iter.Pull(func(yield func(struct{}) bool) {
+		proceeds := true
+		err := search(&e.state, func() bool {
+			proceeds = proceeds && yield(struct{}{})
+			return proceeds
+		})
+		if err != nil {
+			e.state = protocol.SearchState{Problem: err.Error()}
 		}
-		s.shrinker.Run()
 	})
-	return nil
 }
 
-// shrink makes up to maxTries attempts to minimize the failing scenario that fuzzing has found, if any. When
-// minimization is complete, it stores the result in s.scenario.
-func (s *bugSearch) shrink(maxTries int) {
-	if s.shrinker == nil || s.scenario != "" {
-		return
-	}
-	for ; maxTries > 0; maxTries-- {
-		if _, more := s.next(); !more {
-			s.scenario = s.shrinker.Best.Annotated()
-			return
+// searchBug fuzzes a cluster until a run fails because of a known bug, or of one in Castaway itself, and shrinks it.
+func searchBug(state *protocol.SearchState, proceed func() bool) error {
+	bug, _ := bugs.Find(state.Bug)
+	c := campaign.Campaign{Profile: generate.Everything, Bug: bug.Name, Shard: campaign.Shard{N: 1}}
+	for {
+		found, err := c.Step()
+		state.Runs, state.Simulated, state.Features = c.Runs, int64(c.Simulated), c.Coverage.Size()
+		if err != nil || !proceed() {
+			return err
 		}
-	}
-}
+		if found == nil || !found.Outcome.IsCastawayBug() && !found.IsCausedBy(&bug) {
+			continue
+		}
 
-// state returns the progress of the search, for display.
-func (s *bugSearch) state() protocol.SearchState {
-	c := &s.campaign
-	state := protocol.SearchState{
-		Bug:       c.Bug,
-		Runs:      c.Runs,
-		Simulated: int64(c.Simulated),
-		Features:  c.Coverage.Size(),
-		Scenario:  s.scenario,
-		Done:      s.scenario != "",
+		s := shrink.New(&found.Case, found.Outcome)
+		s.RequireBug = !found.Outcome.IsCastawayBug()
+		s.Stop = func() bool {
+			state.Property, state.ShrinkAttempts, state.Lines = s.Outcome.Property, s.Runs, s.Lines()
+			return !proceed()
+		}
+		s.Run()
+		state.Lines, state.Scenario = s.Lines(), s.Best.Annotated()
+		return nil
 	}
-	if x := s.shrinker; x != nil {
-		state.Property = x.Outcome.Property
-		state.ShrinkAttempts = x.Runs
-		state.Lines = x.Lines()
-	}
-	return state
 }

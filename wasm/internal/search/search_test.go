@@ -1,6 +1,9 @@
 package search_test
 
 import (
+	"flag"
+	"fmt"
+	"os"
 	"strings"
 	"testing"
 
@@ -24,5 +27,74 @@ func TestAnotherBugStartsOver(t *testing.T) {
 	c := protocol.SearchCommand{Bug: "quorum-miscounted", Runs: 1}
 	if got, want := used.Do(c), fresh.Do(c); got != want || got.Runs != 1 {
 		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+var update = flag.Bool("update", false, "rewrite the files in testdata")
+
+// finish repeats a command until its search is done.
+func finish(e *search.Engine, bug string) protocol.SearchState {
+	for {
+		if state := e.Do(protocol.SearchCommand{Bug: bug, Runs: 50}); state.Done || state.Problem != "" {
+			return state
+		}
+	}
+}
+
+// The browser tests expect the same scenario, so the search does not depend on the platform.
+func TestCounterexample(t *testing.T) {
+	var e search.Engine
+	const bug = "rule up-to-date candidate.lastIndex >= my.lastIndex"
+	e.Do(protocol.SearchCommand{Bug: "rule quorum false", Runs: 5}) // it is abandoned
+	state := finish(&e, bug)
+	const path = "testdata/up-to-date.scenario"
+	if *update {
+		if err := os.WriteFile(path, []byte(state.Scenario), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if want, _ := os.ReadFile(path); state.Scenario != string(want) {
+		t.Errorf("%s is out of date: run with -update. Got:\n%s", path, state.Scenario)
+	}
+
+	c := state.Counterexample
+	voter := c.Wrong[c.Moment].Members[c.Member-1]
+	if voter.Vote == 0 || voter.Vote == voter.ID || state.Evaluation.Result != "true" {
+		t.Errorf("the culprit is not a vote: %+v, %+v", voter, state.Evaluation)
+	}
+	if story := fmt.Sprint(c.Paper); !strings.Contains(story, "refused to vote") || strings.Contains(story, "violated") {
+		t.Errorf("under the paper's rule: %s", story)
+	}
+}
+
+func TestParseOnlyKeepsTheSearch(t *testing.T) {
+	var e search.Engine
+	c := protocol.SearchCommand{Bug: "rule free-to-vote my.vote == none", Runs: 10}
+	before := e.Do(c)
+	if got := e.Do(protocol.SearchCommand{Bug: "rule quorum vote", ParseOnly: true}); got.Problem == "" {
+		t.Error("an unknown variable is accepted")
+	}
+	e.Do(protocol.SearchCommand{Bug: "rule quorum true", ParseOnly: true})
+	if after := e.Do(c); after.Runs != before.Runs+c.Runs {
+		t.Errorf("%d runs after %d", after.Runs, before.Runs)
+	}
+}
+
+// Every kind of violation is explained, also one that ends the run in the middle of a step.
+func TestEveryViolationHasMoments(t *testing.T) {
+	var e search.Engine
+	for _, statement := range []string{
+		"acknowledge lastNewIndex + 1", "acknowledge 999", "acknowledge lastNewIndex - 1", "follower-commit 999",
+		"truncate false", "consistent false", "quorum true", "count-vote false", "forget-vote false",
+	} {
+		state := finish(&e, "rule "+statement)
+		c := state.Counterexample
+		if c == nil || state.Agrees || c.Moment < 0 || len(c.Paper) == 0 {
+			t.Fatalf("%s: %+v", statement, state)
+		}
+		if state.Evaluation.Result == state.Evaluation.Expected {
+			t.Errorf("%s: both rules give %s", statement, state.Evaluation.Result)
+		}
+		protocol.Marshal(&state)
 	}
 }

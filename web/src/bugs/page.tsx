@@ -1,13 +1,14 @@
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import type { Page, Run, Span, Step } from "../engine/bug-page";
+import { bugs } from "../engine/bugs";
 import { EmbedButton } from "../shared/embed-button";
 import { HistoryFigure, HistoryHeadings } from "../shared/figure/history";
 import { LanesFigure } from "../shared/figure/lanes";
 import { ClientRow, Logs, SmallLogs } from "../shared/figure/logs";
 import { RevisionsFigure } from "../shared/figure/revisions";
 import { StoreFigure } from "../shared/figure/store";
-import { pageUrl } from "../shared/site";
+import { pageUrl, rulesUrl } from "../shared/site";
 import { SiteHeader } from "../shared/site-header";
 import { ElectionDiagram } from "./election";
 import { MemberRow } from "./member-row";
@@ -70,7 +71,7 @@ export function BugPage({ name, page }: { name: string; page: Page }) {
         </div>
         <section class="rule">
           <RuleSwitch page={page} rule={rule} onPick={setRule} />
-          <LabLinks page={page} run={run} at={step?.at ?? 0} />
+          <LabLinks name={name} page={page} run={run} at={step?.at ?? 0} />
         </section>
         <Sources bug={name} />
         <EmbedButton title={page.title} />
@@ -161,10 +162,11 @@ function RuleSwitch({ page, rule, onPick }: { page: Page; rule: Rule; onPick: (r
 }
 
 /** Links to the lab: to a cluster with the bug but without faults, and to `run` at the time `at`. */
-function LabLinks({ page, run, at }: { page: Page; run: Run; at: number }) {
+function LabLinks({ name, page, run, at }: { name: string; page: Page; run: Run; at: number }) {
   const end = run.endsAt ?? at;
   // The last step leads to the violation, even if that is only detected later, as one of Liveness is.
   const moment = at === run.steps.at(-1)?.at ? end : Math.min(at, end);
+  const [, rule, expression] = bugs.find((b) => b.name === name)?.statement?.match(/^rule (\S+) (.*)/) ?? [];
   return (
     <div class="lab-links">
       <a class="primary-button" href={pageUrl("lab", `${page.sandbox}&goal=bug`)}>
@@ -173,6 +175,11 @@ function LabLinks({ page, run, at }: { page: Page; run: Run; at: number }) {
       <a class="link-button" href={pageUrl("lab", `${run.link}&at=${moment / 1e9}s`)}>
         Open in the lab
       </a>
+      {rule && expression && (
+        <a class="link-button" href={rulesUrl({ only: rule, [rule]: expression })}>
+          Edit the rule
+        </a>
+      )}
       {end < (run.steps.at(-1)?.at ?? 0) && run.endsAt && (
         <p class="bug-note">The lab ends a run at its first violation.</p>
       )}

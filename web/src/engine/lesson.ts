@@ -142,7 +142,11 @@ export type Outcome =
   | "unknown";
 
 /** MessageState says where a message is. */
-export type MessageState = "in flight" | "held" | "delivered" | "lost";
+export type MessageState =
+  | "in flight"
+  | "held"
+  | "delivered"
+  | "lost";
 
 /** Entry is a log entry in a message. */
 export interface Entry {

@@ -15,6 +15,7 @@ export const meanings: Readonly<Record<string, string>> = {
   "Liveness": "Once all faults have ended, the cluster has a leader again, and every client gets a response.",
   "Responsiveness": "Without faults, every request gets a response.",
   "Progress": "Time passes: the members never keep each other or themselves busy without end.",
+  "StateIsPossible": "A member never gets into a state that Raft rules out.",
   "CommitInLog": "A member only counts entries as committed that are in its log, and never takes that back.",
   "OneVote": "A member votes for at most one candidate in a term.",
   "DurableInLog": "What a member counts as saved is in its log.",

@@ -190,7 +190,10 @@ export interface Frame {
  * command with the same bug continues the search.
  */
 export interface SearchCommand {
+  /** Bug is the name of a known bug, or a student's statement `rule NAME EXPRESSION`. */
   bug: string;
+  /** ParseOnly only checks Bug, and leaves the search in progress alone. */
+  parseOnly?: boolean;
   /** Runs is the maximum number of simulations that this command runs. */
   runs: number;
 }
@@ -215,6 +218,11 @@ export interface SearchState {
   /** Scenario is the text of the minimized failing scenario. It is "" until Done is set. */
   scenario?: string;
   done: boolean;
+  /** Agrees is set if a student's rule has the results of the paper's. Otherwise Evaluation shows a difference. */
+  agrees?: boolean;
+  evaluation?: Evaluation;
+  /** Counterexample is set if a student's rule is refuted. Evaluation is then the one that leads to the violation. */
+  counterexample?: Counterexample;
 }
 
 /** CommandKind selects what a Command does, such as opening a scenario or seeking. */
@@ -700,6 +708,28 @@ export interface Problem {
   text: string;
 }
 
+/** Evaluation has the values of a rule's variables, and the results of the student's rule and of the paper's. */
+export interface Evaluation {
+  values: string[];
+  result: string;
+  expected: string;
+}
+
+/** Counterexample is a run that violates a property under a student's rule, and none under the paper's. */
+export interface Counterexample {
+  /** Detail describes the violation, and Harm what a client loses, if the search has found that. */
+  detail: string;
+  harm: string;
+  /** Link is the URL fragment of the run in the lab. */
+  link: string;
+  /** Wrong and Paper are the run under either rule. */
+  wrong: Moment[];
+  paper: Moment[];
+  /** Member makes the evaluation that leads to the violation, and Moment is the first in Wrong from then on. */
+  member: number;
+  moment: number;
+}
+
 /** Role is a member's Raft role, or RoleDown if it is not running. */
 export type Role =
   | "follower"
@@ -974,4 +1004,15 @@ export interface FaultSpan {
 export interface Mark {
   time: number;
   text: string;
+}
+
+/** Moment is a step in the narrative of a run. Its fields are those of a lesson's Frame. */
+export interface Moment {
+  time: number;
+  events: number;
+  headline: string;
+  narration: string[];
+  members: Member[];
+  blocked: BlockedLink[];
+  playback: view.Playback;
 }

@@ -1,5 +1,5 @@
 import { exercises, exerciseUrl, isSolved } from "../exercises/catalog";
-import { pageUrl } from "../shared/site";
+import { pageUrl, rulesUrl } from "../shared/site";
 import { SiteHeader } from "../shared/site-header";
 import { termClass } from "../shared/term";
 import { lessons } from "./lessons";
@@ -60,12 +60,25 @@ export function Overview() {
                     );
                   })}
               </ol>
-              {track === "cas" && <ExerciseList />}
+              {track === "cas" ? <ExerciseList /> : <FinalExercise />}
             </section>
           ))}
         </div>
       </main>
     </>
+  );
+}
+
+function FinalExercise() {
+  return (
+    <div class="exercise-list">
+      <h3>Final exercise</h3>
+      <ul>
+        <li>
+          <a href={rulesUrl()}>Write Figure 2, and watch the fuzzer break it</a>
+        </li>
+      </ul>
+    </div>
   );
 }
 

@@ -1,10 +1,11 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { exercises, exerciseUrl } from "../exercises/catalog";
+import { LessonBlanks } from "../rules/blank";
 import { EmbedButton } from "../shared/embed-button";
 import { GoalLine, HandInLink } from "../shared/goal";
 import { InlineText, Prose } from "../shared/prose";
-import { pageUrl, terminalUrl } from "../shared/site";
+import { pageUrl, rulesUrl, terminalUrl } from "../shared/site";
 import { useMediaQuery } from "../shared/size";
 import { choose, ExperimentControls, Plot } from "./experiment";
 import { lessons } from "./lessons";
@@ -127,6 +128,7 @@ function Essay({ text, run, isHomework, onQuiz }: LessonPageProps & { onQuiz: ()
           </Part>
         )}
         {isHomework && run && <HandIn run={run} isDone={isDone} />}
+        {!isHomework && run && <LessonBlanks lesson={text.name} />}
         <Part section={text.summary}>{!isHomework && <WaysOn text={text} onQuiz={onQuiz} />}</Part>
         <Part section={text.reference}>
           {text.track === "cas" && <TerminalLink section={text.reference} />}
@@ -311,8 +313,16 @@ function TerminalLink({ section }: { section: Section }) {
 
 function NextLink({ text, secondary }: { text: LessonText; secondary?: boolean }) {
   const next = lessons[lessons.indexOf(text) + 1];
+  const kind = secondary ? "link-button" : "primary-button";
+  if (text.track === "raft" && next?.track !== "raft") {
+    return (
+      <a class={kind} href={rulesUrl()}>
+        Final exercise: Write Figure 2
+      </a>
+    );
+  }
   return (
-    <a class={secondary ? "link-button" : "primary-button"} href={pageUrl("lessons", next?.name)}>
+    <a class={kind} href={pageUrl("lessons", next?.name)}>
       {next ? `Next: ${next.title}` : "All lessons"}
     </a>
   );

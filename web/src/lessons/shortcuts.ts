@@ -22,7 +22,7 @@ export function useShortcuts(run: LessonRun | null): void {
     if (!run) return;
     const onKeyDown = (event: KeyboardEvent) => {
       if (event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return;
-      const consumers = event.key === " " ? "button, a, summary, input" : "input";
+      const consumers = event.key === " " ? "button, a, summary, input, textarea" : "input, textarea";
       if (!(event.target as Element).closest?.(consumers) && handleKey(event.key, run))
         event.preventDefault();
     };

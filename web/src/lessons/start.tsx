@@ -30,14 +30,24 @@ export function startLessons(root: HTMLElement): void {
     document.title = `${text?.title ?? "Lessons"} · Castaway`;
     run?.close?.();
     run = undefined;
+    const link = new URLSearchParams(location.hash.replace(/^[^&]*/, ""));
     if (showExercise(name, root)) return;
+    if (name === "rules") {
+      // The reader may have moved on by the time that the page is loaded.
+      const { hash } = location;
+      import("../rules/page").then(
+        ({ showRules }) => hash === location.hash && showRules(link, root),
+        () =>
+          render(<p role="alert">This page could not be loaded. Check your connection, and reload.</p>, root),
+      );
+      return;
+    }
     if (!text) {
       render(<Overview />, root);
       return;
     }
 
     // A link can carry moves for an embedded figure, or a student's seed. Homework is saved apart.
-    const link = new URLSearchParams(location.hash.replace(/^[^&]*/, ""));
     const seed = text.track === "raft" ? link.get("homework") : null;
     const key = seed ? `${name}.${seed}` : name;
     const isEmbedded = document.documentElement.hasAttribute("data-figure");

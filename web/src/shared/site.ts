@@ -44,6 +44,13 @@ export function pageUrl(to: Page, item = ""): string {
   return `${base}${to === "front" ? "" : `${to}.html`}${item && `#${item}`}`;
 }
 
+/** Returns the URL of Write Figure 2. `params` has answers by the name of their rule, and may have `only` and `run`. */
+export function rulesUrl(params: Record<string, string> = {}): string {
+  const overview = pageUrl("lessons");
+  const query = String(new URLSearchParams(params));
+  return `${overview}${overview.includes("#") ? "" : "#"}rules${query && `&${query}`}`;
+}
+
 /** Returns a link to the Terminal page, which then types the commands one by one, for an empty node. */
 export function terminalUrl(commands: readonly string[]): string {
   return pageUrl("terminal", String(new URLSearchParams(commands.map((command) => ["run", command]))));

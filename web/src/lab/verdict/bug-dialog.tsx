@@ -21,7 +21,7 @@ export function BugPill({ frame }: { frame: Frame }) {
     : bugSearch.hasUnseenResult.value
       ? "found one"
       : "";
-  const state = progress || frame.bug || "none";
+  const state = progress || shortName(frame.bug) || "none";
   return (
     <button
       type="button"
@@ -48,8 +48,8 @@ export function BugDialog({ player }: { player: Player }) {
     if (open && !dialog.current?.open) dialog.current?.showModal();
     if (!open) dialog.current?.close();
   }, [open]);
-  const wanted = name || bugSearch.state.value?.bug || frame.bug || bugs[0]?.name;
-  const bug = bugs.find((b) => b.name === wanted);
+  const wanted = name || bugSearch.state.value?.bug || frame.bug;
+  const bug = bugs.find((b) => b.name === wanted) ?? bugs[0];
   return (
     <dialog
       class="bugs"
@@ -154,7 +154,7 @@ function BugDetail({ bug, frame, player }: BugDetailProps) {
         </button>
         {frame.bug !== "" && (
           <button type="button" onClick={() => void injectAndPlay(player, "")}>
-            Remove {frame.bug}
+            Remove {shortName(frame.bug)}
           </button>
         )}
       </div>
@@ -267,3 +267,6 @@ async function openAtStep(player: Player, run: string, narrative: Narrative, ste
   await explainViolation(player);
   await player.seek(narrative.steps[step]?.at ?? 0);
 }
+
+/** A reader's own rules are named by their statements, which are too long for a button. */
+const shortName = (bug: string) => (bug.includes(" ") ? "own rule" : bug);

@@ -122,7 +122,7 @@ function Offers(props: { members: Member[]; offers: Offer[]; free: boolean; run:
 }
 
 /** The last request of each client, with its response. */
-function Requests({ requests }: { requests: Request[] }) {
+export function Requests({ requests }: { requests: Request[] }) {
   const latest = [...new Map(requests.map((r) => [r.client, r])).values()];
   return (
     <ul class="requests" aria-label="The clients' last requests">

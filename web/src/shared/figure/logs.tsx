@@ -84,20 +84,27 @@ export function Logs(props: LogsProps) {
   );
 }
 
-/** The logs in miniature, with only the term of each entry, like a panel of the paper's Figure 8. */
-export function SmallLogs({ rows, focus, minIndexes = 1, marks = [] }: SmallLogsProps) {
+/**
+ * The logs in miniature, like a panel of the paper's Figure 8. Unless `labelled` is set, an entry has only its term,
+ * and only bad marks appear.
+ */
+export function SmallLogs(props: SmallLogsProps & { labelled?: boolean }) {
+  const { rows, focus, minIndexes = 1, marks = [], labelled = false } = props;
   const indexes = visibleIndexes(rows, focus, minIndexes);
   return (
-    <span class={classes("small-logs", rows.length > 3 && "dense")} aria-hidden="true">
+    <span
+      class={classes("small-logs", rows.length > 3 && "dense", labelled && "labelled")}
+      aria-hidden="true"
+    >
       {rows.map((row) => {
-        const own = marks.filter((m) => m.member === row.id && m.bad);
+        const own = marks.filter((m) => m.member === row.id && (m.bad || labelled));
         return (
           <span key={row.id} class="logs-row">
             <span class={classes("logs-name", row.role)}>
               {row.role === "leader" && <Crown />}
               {row.name}
             </span>
-            <Track row={row} indexes={indexes} marks={own} small />
+            <Track row={row} indexes={indexes} marks={own} small={!labelled} post={false} />
             <Notes marks={own.slice(0, 1)} />
           </span>
         );

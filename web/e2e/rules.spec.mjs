@@ -1,0 +1,90 @@
+// Write Figure 2, with the real fuzzer.
+import { execFileSync } from "node:child_process";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { binary, root } from "./browser.mjs";
+import { audit, expect, main, screenshot, test } from "./fixtures.mjs";
+import { expectFitsWidth } from "./layout.mjs";
+
+const castaway = (...args) => execFileSync(binary, args, { encoding: "utf8" });
+const button = (page, name) => page.getByRole("button", { name, exact: true });
+const mark = (page, name) => page.locator(".w-sheet").getByRole("img", { name, exact: true });
+
+test("a wrong rule is refuted as it is natively, by keyboard", main, async ({ page }) => {
+  await page.goto("lessons.html");
+  await page.getByRole("link", { name: "Write Figure 2" }).click();
+  const grant = page.getByLabel("Then grant the vote if");
+  await grant.pressSequentially("candidate.lastI");
+  await page.keyboard.press("Tab");
+  await page.keyboard.type(" >= my.lastIndx");
+  await expect(grant).toHaveAccessibleDescription(/did you mean "my.lastIndex"/);
+  await page.keyboard.press("Backspace");
+  await page.keyboard.press("Tab");
+  await page.keyboard.press("Enter");
+
+  await expect(page.locator(".w-verdicts h2")).toHaveText("Rule 4 can lose a write");
+  await expect(mark(page, "refuted")).toHaveCount(1);
+  await expect(page.locator(".w-evaluation")).toContainText("You did not use candidate.lastTerm");
+  await audit(page, "a counterexample");
+  await screenshot(page, "rules");
+
+  await button(page, "Step through it").press("Enter");
+  await button(page, "End").press("Enter");
+  await expect(page.getByRole("log")).toContainText("is violated");
+  await page.getByLabel("Paper", { exact: true }).press("Space");
+  await button(page, "End").press("Enter");
+  await expect(page.getByRole("log")).toContainText("No property is violated");
+  await audit(page, "the run under the paper's rule");
+
+  const lab = page.getByRole("link", { name: "Open in the lab" });
+  const native = castaway("link", join(root, "wasm/internal/search/testdata/up-to-date.scenario"));
+  const encodedScenario = (link) => /#s=[^&\s]*/.exec(link)[0];
+  const open = (link) => castaway("open", "--text", encodedScenario(link));
+  expect(open(await lab.getAttribute("href"))).toBe(open(native));
+  await lab.press("Enter");
+  await expect(page.locator(".verdict")).toContainText("Injected bug: rule up-to-date");
+});
+
+test("a lesson's blanks as homework, on a phone", async ({ page }) => {
+  await page.setViewportSize({ width: 390, height: 844 });
+  await page.goto("lessons/04-one-vote.html");
+  await page.getByLabel("forget my vote").pressSequentially("my.term < request.term");
+  await page.getByLabel("I am free to vote if").fill("my.vote == none");
+  await button(page, "Try to break it").click();
+
+  await expect(page.locator(".w-progress")).toContainText("runs");
+  await button(page, "Stop").click();
+  await expect(mark(page, "the paper’s rule")).toHaveCount(1);
+  await expect(page.locator(".w-mark")).toHaveCount(1);
+  await button(page, "Try to break it").click();
+  await expect(page.locator(".w-other")).toContainText("no violation in 5,000 runs");
+
+  await page.getByLabel("I am free to vote if").fill("false");
+  await expect(page.locator(".w-other"), "an edit clears the verdict").toHaveCount(0);
+  await page.reload();
+  await expect(page.locator(".w-verdicts h2")).toHaveText("Rule 3 stops the cluster");
+  await expect(page.locator(".w-steps li").last().locator(".logs-crown")).toHaveCount(1);
+  await button(page, "Share").click();
+  await expectFitsWidth(page);
+  await audit(page, "a stopped cluster");
+  await screenshot(page, "rules-phone");
+
+  mkdirSync(test.info().outputDir, { recursive: true });
+  const file = test.info().outputPath("anna.txt");
+  writeFileSync(file, await page.getByLabel("hand it in").inputValue());
+  const grades = castaway("grade", "rules:forget-vote,free-to-vote", file);
+  expect(grades).toContain("anna,1,no,,,free-to-vote: violates Liveness");
+});
+
+test("a bug's page opens its rule, and the fuzzer is not downloaded before", async ({ page }) => {
+  const requested = [];
+  page.on("request", (request) => requested.push(request.url()));
+  await page.goto("lessons.html#rules");
+  await expect(page.getByRole("textbox")).toHaveCount(10);
+  await page.goto("bugs/ack-own-tail.html");
+  const edit = page.getByRole("link", { name: "Edit the rule" });
+  await expect(edit).toBeVisible();
+  expect(requested.filter((url) => /search.*wasm/.test(url))).toEqual([]);
+  await edit.click();
+  await expect(page.getByRole("textbox")).toHaveValue("my.lastIndex");
+});

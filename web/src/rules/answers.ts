@@ -1,0 +1,135 @@
+import { batch, signal } from "@preact/signals";
+import type { SearchEngine } from "../engine/search";
+import type { SearchState } from "../engine/types";
+import { readSetting, writeSetting } from "../shared/storage";
+import { type Blank, blanks } from "./sheet";
+
+const storageKey = (blank: Blank) => `castaway.rule.${blank.name}`;
+
+/** Returns the answer that was last typed into a blank, on any page. */
+export const savedAnswer = (blank: Blank) => readSetting(storageKey(blank)) ?? "";
+
+export const saveAnswer = (blank: Blank, text: string) => writeSetting(storageKey(blank), text || null);
+
+/** What the search has concluded about an answer. */
+export type Mark = "same" | "refuted" | "unrefuted";
+
+export function markOf(state: SearchState | undefined): Mark | undefined {
+  if (!state?.done) return undefined;
+  if (state.agrees) return "same";
+  return state.counterexample ? "refuted" : state.evaluation && "unrefuted";
+}
+
+/** A blank with the student's expression. */
+export class Answer {
+  readonly blank: Blank;
+  readonly text = signal("");
+  /** Why the engine rejects the text, or "". */
+  readonly problem = signal("");
+  /** The progress or the result of the search. An edit clears it. */
+  readonly state = signal<SearchState | undefined>(undefined);
+
+  constructor(blank: Blank, text: string) {
+    this.blank = blank;
+    this.text.value = text;
+  }
+
+  get statement(): string {
+    return `rule ${this.blank.name} ${this.text.value.trim().replace(/\s+/g, " ")}`;
+  }
+
+  get isEmpty(): boolean {
+    return this.text.value.trim() === "";
+  }
+}
+
+/** The answers of a sheet, and the search that tries to break them one at a time. */
+export class Answers {
+  readonly list: readonly Answer[];
+  /** The answer that is being searched, if any. */
+  readonly running = signal<Answer | undefined>(undefined);
+  /** The answer whose counterexample to show, if it has one. */
+  readonly selected = signal<Answer | undefined>(undefined);
+  /** The error that has stopped the engine, or "". */
+  readonly failure = signal("");
+  readonly #newEngine: () => SearchEngine;
+  #engine: SearchEngine | undefined;
+  /** Counts starts and stops, so that a search notices that it is no longer wanted. */
+  #round = 0;
+
+  /** `link` may limit the blanks, and may have answers. Only without those are the saved ones used. */
+  constructor(link: URLSearchParams, newEngine: () => SearchEngine) {
+    const chosen = blanks.filter((b) => link.get("only")?.split(",").includes(b.name));
+    const isShared = blanks.some((b) => link.has(b.name));
+    this.list = (chosen.length > 0 ? chosen : blanks).map(
+      (b) => new Answer(b, isShared ? (link.get(b.name) ?? "") : savedAnswer(b)),
+    );
+    this.#newEngine = newEngine;
+  }
+
+  /** The parameters of a link to these answers. Once they have been checked, the link does so too. */
+  get params(): Record<string, string> {
+    const names = this.list.map((a) => a.blank.name);
+    const filled = this.list.filter((a) => !a.isEmpty).map((a) => [a.blank.name, a.text.value.trim()]);
+    if (this.list.some((a) => a.state.value?.done)) filled.push(["run", ""]);
+    return { ...(names.length < blanks.length && { only: names.join() }), ...Object.fromEntries(filled) };
+  }
+
+  edit(answer: Answer, text: string): void {
+    if (answer === this.running.value) this.stop();
+    batch(() => {
+      answer.text.value = text;
+      answer.problem.value = "";
+      answer.state.value = undefined;
+    });
+    saveAnswer(answer.blank, text);
+  }
+
+  /** Asks the engine whether the text of an answer is valid. */
+  async validate(answer: Answer): Promise<void> {
+    const bug = answer.statement;
+    const state = answer.isEmpty ? undefined : await this.#call({ bug, runs: 0, parseOnly: true });
+    if (bug === answer.statement) answer.problem.value = state?.problem ?? "";
+  }
+
+  /** Checks every answer that has no verdict yet. */
+  async start(): Promise<void> {
+    const round = ++this.#round;
+    this.selected.value = undefined;
+    for (const answer of this.list) {
+      while (round === this.#round && !answer.isEmpty && !answer.problem.value && !answer.state.value?.done) {
+        this.running.value = answer;
+        const state = await this.#call({ bug: answer.statement, runs: 50 });
+        if (round !== this.#round) return;
+        if (!state) return this.stop();
+        answer.problem.value = state.problem ?? "";
+        answer.state.value = state;
+      }
+    }
+    this.stop();
+  }
+
+  stop(): void {
+    this.#round++;
+    this.running.value = undefined;
+  }
+
+  close(): void {
+    this.stop();
+    this.#engine?.stop();
+  }
+
+  /** Sends a command to the engine, which is downloaded for the first one. It returns undefined if that fails. */
+  async #call(command: Parameters<SearchEngine["call"]>[0]): Promise<SearchState | undefined> {
+    this.#engine ??= this.#newEngine();
+    try {
+      const state = await this.#engine.call(command);
+      this.failure.value = "";
+      return state;
+    } catch (error) {
+      this.failure.value = error instanceof Error ? error.message : String(error);
+      this.#engine = undefined;
+      return undefined;
+    }
+  }
+}

@@ -1,0 +1,136 @@
+import type { ComponentChildren } from "preact";
+import { useRef, useState } from "preact/hooks";
+import { classes } from "../shared/figure/logs";
+import { rulesUrl } from "../shared/site";
+import { type Mark, saveAnswer, savedAnswer } from "./answers";
+import { type Blank, blanks } from "./sheet";
+
+/** The sign and the name of each verdict. */
+const marks: Record<Mark, [string, string]> = {
+  same: ["M4 12l5 5L19 6", "the paper’s rule"],
+  refuted: ["M5 5l13 13M18 5 5 18", "refuted"],
+  unrefuted: ["M3 9q4-5 8.5 0t8.5 0M3 16q4-5 8.5 0t8.5 0", "different, but not refuted"],
+};
+
+export function MarkSign({ mark }: { mark: Mark }) {
+  return (
+    <svg class={`w-mark ${mark}`} viewBox="0 0 23 23" role="img" aria-label={marks[mark][1]}>
+      <path d={marks[mark][0]} />
+    </svg>
+  );
+}
+
+interface BlankLineProps {
+  blank: Blank;
+  text: string;
+  problem?: string;
+  mark?: Mark | undefined;
+  /** Whether to list the variables. */
+  isOpen: boolean;
+  onText: (text: string) => void;
+  onFocus?: () => void;
+  children?: ComponentChildren;
+}
+
+/** A sentence with its blank. Tab completes the variable that is being typed, and Enter submits the form. */
+export function BlankLine({ blank, text, problem, mark, isOpen, onText, onFocus, children }: BlankLineProps) {
+  const field = useRef<HTMLTextAreaElement>(null);
+  const id = `rule-${blank.name}`;
+  const names = blank.variables.map((v) => v.name);
+
+  /** Returns the unfinished name before the cursor, and the variables that begin with it. */
+  const completions = (): [string, string[]] => {
+    const typed = /[A-Za-z][\w.]*$/.exec(text.slice(0, field.current?.selectionStart))?.[0] ?? "";
+    const found = names.filter((name) => name.toLowerCase().startsWith(typed.toLowerCase()));
+    return typed === "" || found.length === 0 || names.includes(typed) ? ["", []] : [typed, found];
+  };
+  const insert = (name: string) => {
+    const area = field.current;
+    if (!area) return;
+    area.setRangeText(name, area.selectionStart - completions()[0].length, area.selectionEnd, "end");
+    area.focus();
+    onText(area.value);
+  };
+  const onKeyDown = (event: KeyboardEvent) => {
+    const [first] = completions()[1];
+    if (event.key === "Enter" && !event.isComposing) field.current?.form?.requestSubmit();
+    else if (event.key === "Tab" && !event.shiftKey && first) insert(first);
+    else return;
+    event.preventDefault();
+  };
+
+  const [next] = completions()[1];
+  return (
+    <li class={classes("w-line", mark, isOpen && "open")}>
+      <i>{blank.number}</i>
+      <label for={id}>{blank.text}</label>
+      <textarea
+        id={id}
+        ref={field}
+        rows={1}
+        value={text}
+        placeholder={blank.result === "a number" ? "an index" : blank.result}
+        aria-invalid={Boolean(problem)}
+        aria-describedby={`${id}-problem`}
+        autocomplete="off"
+        autocapitalize="off"
+        autoCorrect="off"
+        spellcheck={false}
+        onInput={(event) => onText(event.currentTarget.value)}
+        onKeyDown={onKeyDown}
+        onFocus={onFocus}
+      />
+      {mark && <MarkSign mark={mark} />}
+      {isOpen && (
+        <p class="w-variables">
+          Use
+          {names.map((name) => (
+            <button key={name} type="button" tabIndex={-1} onClick={() => insert(name)}>
+              {name}
+              {name === next && <kbd>Tab</kbd>}
+            </button>
+          ))}
+        </p>
+      )}
+      <p id={`${id}-problem`} class="w-problem" role="status">
+        {problem}
+      </p>
+      {children}
+    </li>
+  );
+}
+
+/** The blanks that a lesson teaches, if any. Submitting them opens Write Figure 2. */
+export function LessonBlanks({ lesson }: { lesson: string }) {
+  const own = blanks.filter((b) => b.lesson === lesson);
+  const [texts, setTexts] = useState(() => Object.fromEntries(own.map((b) => [b.name, savedAnswer(b)])));
+  if (own.length === 0) return null;
+
+  const submit = (event: Event) => {
+    event.preventDefault();
+    location.assign(rulesUrl({ only: Object.keys(texts).join(), ...texts, run: "" }));
+  };
+  const edit = (blank: Blank, text: string) => {
+    saveAnswer(blank, text);
+    setTexts({ ...texts, [blank.name]: text });
+  };
+  return (
+    <form class="concept" onSubmit={submit}>
+      <h2>Write the rule</h2>
+      <ol class="w-sheet">
+        {own.map((b) => (
+          <BlankLine
+            key={b.name}
+            blank={b}
+            text={texts[b.name] ?? ""}
+            isOpen
+            onText={(text) => edit(b, text)}
+          />
+        ))}
+      </ol>
+      <button type="submit" class="link-button">
+        Try to break it
+      </button>
+    </form>
+  );
+}

@@ -1,0 +1,186 @@
+import { useSignalEffect } from "@preact/signals";
+import { render } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import { newSearchEngine } from "../engine/search";
+import { lessons } from "../lessons/lessons";
+import { Marked } from "../shared/prose";
+import { pageUrl, rulesUrl } from "../shared/site";
+import { SiteHeader } from "../shared/site-header";
+import { type Answer, Answers, markOf } from "./answers";
+import { BlankLine } from "./blank";
+import { blanks, sheet } from "./sheet";
+import { Verdicts } from "./verdicts";
+
+/** How long typing must pause before an error appears, in milliseconds. */
+const validationDelayMs = 700;
+
+/** Renders Write Figure 2 with the parameters of a link. */
+export function showRules(link: URLSearchParams, root: HTMLElement): void {
+  document.title = "Write Figure 2 · Castaway";
+  render(<RulesPage key={link} link={link} />, root);
+  scrollTo(0, 0);
+}
+
+function RulesPage({ link }: { link: URLSearchParams }) {
+  const [answers] = useState(() => new Answers(link, newSearchEngine));
+  const [open, setOpen] = useState(answers.list.find((a) => !a.isEmpty) ?? answers.list[0]);
+  const [help, setHelp] = useState("");
+  useEffect(() => {
+    if (link.has("run")) void answers.start();
+    return () => answers.close();
+  }, [answers, link]);
+  // The address always has the answers, so that it can be reloaded, shared or handed in.
+  useSignalEffect(() => history.replaceState(null, "", rulesUrl(answers.params)));
+
+  const submit = (event: Event) => {
+    event.preventDefault();
+    void answers.start();
+  };
+  const toggle = (name: string) => (
+    <button
+      type="button"
+      class="link-button"
+      aria-expanded={help === name}
+      onClick={() => setHelp(help === name ? "" : name)}
+    >
+      {name}
+    </button>
+  );
+  const matches = answers.list.filter((a) => markOf(a.state.value) === "same").length;
+  return (
+    <>
+      <SiteHeader current="lessons" />
+      <main class="write">
+        <form onSubmit={submit}>
+          <h1>Write Figure 2</h1>
+          <p class="w-about">
+            Fill in Raft’s rules. A cluster will do exactly what you write.{" "}
+            {answers.list.length < blanks.length && <a href={rulesUrl()}>All blanks</a>}
+          </p>
+          <Sheet answers={answers} open={open} onOpen={setOpen} />
+          <div class="w-buttons">
+            {answers.running.value ? (
+              <button type="button" class="primary-button" onClick={cancel(answers)}>
+                Stop
+              </button>
+            ) : (
+              <button type="submit" class="primary-button">
+                Try to break it
+              </button>
+            )}
+            {["Syntax", "Hint", "Share"].map(toggle)}
+            <small>
+              {matches} of {answers.list.length} match the paper.
+              <br />
+              Empty blanks use its rule.
+            </small>
+          </div>
+          {help === "Syntax" && <Syntax />}
+          {help === "Hint" && open && <Hint answer={open} />}
+          {help === "Share" && (
+            <label class="hand-in">
+              This link has your answers. For homework, hand it in:
+              <input
+                readOnly
+                value={new URL(rulesUrl(answers.params), location.href).href}
+                onFocus={(event) => event.currentTarget.select()}
+              />
+            </label>
+          )}
+        </form>
+        <Verdicts answers={answers} />
+      </main>
+    </>
+  );
+}
+
+/** Stops the search. The same button then submits the form, which this click must not do. */
+const cancel = (answers: Answers) => (event: Event) => {
+  event.preventDefault();
+  answers.stop();
+};
+
+/** All sentences. Those whose blank is not asked for are left out. */
+function Sheet(props: { answers: Answers; open: Answer | undefined; onOpen: (answer: Answer) => void }) {
+  const { answers } = props;
+  const answerTo = (name?: string) => answers.list.find((a) => a.blank.name === name);
+  return (
+    <div class="w-sheet">
+      {sheet
+        .filter((section) => section.lines.some((line) => answerTo(line.name)))
+        .map(({ title, about, lines }) => (
+          <section key={title}>
+            <h2>
+              {title} <small>{about}</small>
+            </h2>
+            <ol>
+              {lines.map(({ name, number, text }) => {
+                const answer = answerTo(name);
+                if (answer) return <AnswerLine key={number} {...props} answer={answer} />;
+                return (
+                  !name && (
+                    <li key={number} class="w-line">
+                      <i>{number}</i>
+                      <span>{text}</span>
+                    </li>
+                  )
+                );
+              })}
+            </ol>
+          </section>
+        ))}
+    </div>
+  );
+}
+
+function AnswerLine({ answers, answer, open, onOpen }: Parameters<typeof Sheet>[0] & { answer: Answer }) {
+  const text = answer.text.value;
+  useEffect(() => {
+    const timer = setTimeout(() => text && void answers.validate(answer), validationDelayMs);
+    return () => clearTimeout(timer);
+  }, [answers, answer, text]);
+
+  const onFocus = () => {
+    onOpen(answer);
+    if (answer.state.value?.counterexample) answers.selected.value = answer;
+  };
+  return (
+    <BlankLine
+      blank={answer.blank}
+      text={text}
+      problem={answer.problem.value}
+      mark={markOf(answer.state.value)}
+      isOpen={answer === open}
+      onText={(to) => answers.edit(answer, to)}
+      onFocus={onFocus}
+    />
+  );
+}
+
+function Hint({ answer: { blank } }: { answer: Answer }) {
+  const lesson = lessons.find((l) => l.name === blank.lesson);
+  return (
+    <p class="w-help">
+      <b>Rule {blank.number}.</b> <Marked text={blank.hint} /> See{" "}
+      <a href={pageUrl("lessons", blank.lesson)}>
+        lesson {lesson?.number}, {lesson?.title}
+      </a>
+      .
+    </p>
+  );
+}
+
+function Syntax() {
+  return (
+    <p class="w-help">
+      <Marked
+        text={[
+          "Compare with `==`, `!=`, `<`, `<=`, `>` and `>=`.",
+          "Combine with `and`, `or` and `not`, or with `&&`, `||` and `!`, and choose with `a ? b : c`.",
+          "Numbers are whole, and have `+`, `-`, `*`, `/`, `%`, `min(a, b)` and `max(a, b)`. Division rounds towards 0.",
+          "The constants are `true`, `false` and, for a member, `none`.",
+        ].join(" ")}
+      />
+    </p>
+  );
+}
