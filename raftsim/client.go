@@ -351,6 +351,8 @@ func (w *World) receiveReply(x scheduledEvent) {
 		e.Kind, op.Outcome = trace.OpRefused, linearize.Refused
 	}
 
+	op.Stale = w.isStaleRead(&op)
+
 	e.Response, e.Err = op.Response, op.Err
 	// A manual request comes from an Invoke action, which says how to print the response and what to send next.
 	if c := &w.clients[op.Client]; c.isManual {

@@ -120,9 +120,9 @@ func (w *World) Watchers() []WatcherView {
 	return list
 }
 
-// IsStaleRead reports whether a read missed a change that was committed before the client sent the request. It
+// isStaleRead reports whether a read missed a change that was committed before the client sent the request. It
 // returns false if compaction makes that impossible to determine.
-func (w *World) IsStaleRead(op *record.Op) bool {
+func (w *World) isStaleRead(op *record.Op) bool {
 	read, ok := op.Request.(kv.RangeRequest)
 	response, isRange := op.Response.(kv.RangeResponse)
 	// A read of an explicit revision is meant to return old data.

@@ -71,6 +71,7 @@ func (opLayout) code(c *codec.Coder, o, previous *Op) {
 	codec.Delta(c, &o.Called, previous.Called)
 	codec.Delta(c, &o.Returned, o.Called)
 	c.Flag(&o.Ended)
+	c.Flag(&o.Stale)
 	codec.Int(c, &o.Retries)
 	codec.Int(c, &o.Cause)
 

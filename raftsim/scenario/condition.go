@@ -35,7 +35,7 @@ var conditions = []keywordParser[condition]{
 	{"equal", simpleCondition(state.IsConverged)},
 	{"behind", simpleCondition(state.HasLaggingMember)},
 	{"unanswered", clientCondition(state.IsUnanswered)},
-	{"stale", clientCondition((*raftsim.World).IsStaleRead)},
+	{"stale", clientCondition(func(_ *raftsim.World, op *record.Op) bool { return op.Stale })},
 	{"fresh", clientCondition(state.IsFreshResponse)},
 	{"linearizable", clientCondition(state.IsLinearizableRead)},
 	{"lost", simpleCondition((*raftsim.World).HasLostWrite)},

@@ -49,7 +49,7 @@ func TestStaleReads(t *testing.T) {
 		for i := range r.World.NumOps() {
 			op := r.World.Op(i)
 			read, ok := op.Request.(kv.RangeRequest)
-			if !ok || op.Outcome != linearize.Completed || !r.World.IsStaleRead(&op) {
+			if !ok || op.Outcome != linearize.Completed || !op.Stale {
 				continue
 			}
 			if stale++; !read.Serializable {

@@ -93,8 +93,8 @@ func HasLaggingMember(w *raftsim.World) bool {
 }
 
 // IsFreshResponse reports whether an operation got a response that was not out of date when the request was sent.
-func IsFreshResponse(w *raftsim.World, op *record.Op) bool {
-	return op.Ended && op.Outcome == linearize.Completed && !w.IsStaleRead(op)
+func IsFreshResponse(_ *raftsim.World, op *record.Op) bool {
+	return op.Ended && op.Outcome == linearize.Completed && !op.Stale
 }
 
 // IsUnanswered reports whether an operation is still pending or has ended without a response.

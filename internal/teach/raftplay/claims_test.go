@@ -252,10 +252,10 @@ var meanings = map[string]func(*claim) bool{
 	"(\\w) sent `(.*)` to (S\\d)": func(c *claim) bool {
 		return fmt.Sprint(c.op().Request) == c.args[1] && c.op().Member == c.member(2).ID
 	},
-	`(\w) got the response \*\*(.*)\*\*`: func(c *claim) bool { op := c.op(); return c.gotResponse() && !c.w.IsStaleRead(&op) },
+	`(\w) got the response \*\*(.*)\*\*`: func(c *claim) bool { op := c.op(); return c.gotResponse() && !op.Stale },
 	`(\w) got the response \*\*(.*)\*\*, although a newer write was already acknowledged`: func(c *claim) bool {
 		op := c.op()
-		return c.gotResponse() && c.w.IsStaleRead(&op)
+		return c.gotResponse() && op.Stale
 	},
 	`(\w) got no response to its read`: func(c *claim) bool {
 		return c.op().Outcome == linearize.Unknown && kv.ReadOnly(c.op().Request)
@@ -325,13 +325,13 @@ var headlineMeanings = map[string]func(*claim) bool{
 	` compacted the log`:    func(c *claim) bool { return c.m.Snapshot > c.earlier().Snapshot },
 	` installed a snapshot`: func(c *claim) bool { return c.m.Snapshot > c.earlier().Last.Index },
 	`(\w) was refused`:      meanings[`The request of (\w) was refused, and had no effect: .*`],
-	`(\w) read stale data`:  func(c *claim) bool { op := c.op(); return c.w.IsStaleRead(&op) },
+	`(\w) read stale data`:  func(c *claim) bool { op := c.op(); return op.Stale },
 	`(\w) got (.*)`: func(c *claim) bool {
 		op := c.op()
 		if c.args[1] == "no response" {
 			return op.Outcome == linearize.Unknown
 		}
-		return c.gotResponse() && !c.w.IsStaleRead(&op)
+		return c.gotResponse() && !op.Stale
 	},
 	`The network is partitioned`: func(c *claim) bool { return countBlocked(c.w) > 0 },
 	`Some links are restored`: func(c *claim) bool {

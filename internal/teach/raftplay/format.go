@@ -136,16 +136,16 @@ func formatStores(w *raftsim.World) (list []string) {
 func requests(w *raftsim.World) (list []view.Request) {
 	for i := range w.NumOps() {
 		if op := w.Op(i); op.Name != scenario.ConsoleClient {
-			list = append(list, describeRequest(w, &op))
+			list = append(list, describeRequest(&op))
 		}
 	}
 	return list
 }
 
-func describeRequest(w *raftsim.World, op *record.Op) view.Request {
+func describeRequest(op *record.Op) view.Request {
 	r := view.Request{Client: op.Name, Member: int(op.Member), Text: fmt.Sprint(op.Request)}
 	r.Response, r.Outcome = FormatResult(op)
-	if r.Outcome == view.Succeeded && w.IsStaleRead(op) {
+	if r.Outcome == view.Succeeded && op.Stale {
 		r.Outcome = view.Stale
 	}
 	return r

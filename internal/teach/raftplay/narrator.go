@@ -267,7 +267,7 @@ func (n *narrator) describeRejection(e *trace.Event) {
 
 func (n *narrator) describeResponse(w *raftsim.World, e *trace.Event) {
 	op := w.Op(e.Op)
-	switch r := describeRequest(w, &op); {
+	switch r := describeRequest(&op); {
 	case r.Outcome == view.Refused:
 		n.say(r.Client+" was refused", "The request of %s was refused, and had no effect: %s.", r.Client,
 			explainRefusal(w, op.Member, op.Err))

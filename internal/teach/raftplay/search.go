@@ -90,7 +90,7 @@ func (p *position) key() string {
 	}
 	for i, c := range p.world.Config().Clients { // a goal may ask for a client's last response
 		if op, ok := p.world.LastOp(i); ok && c.Manual {
-			key = fmt.Appendln(key, i, op.Outcome, p.world.IsStaleRead(&op))
+			key = fmt.Appendln(key, i, op.Outcome, op.Stale)
 		}
 	}
 	return string(fmt.Appendln(key, p.spent))

@@ -69,7 +69,7 @@ func clientState(w *raftsim.World, i int) protocol.ClientState {
 		op := w.Op(v.LastOp)
 		c.Outcome, c.Response = describe.OpResult(&op)
 		c.Conflict = conflictOf(op.Response)
-		if w.IsStaleRead(&op) {
+		if op.Stale {
 			c.Outcome = protocol.OpStale
 		}
 	}

@@ -152,7 +152,7 @@ func (idx *runIndex) addEffects(w *raftsim.World) {
 func (idx *runIndex) markStaleReads(w *raftsim.World) {
 	for ends := w.Record().Ends(); idx.numEnds < ends.Len(); idx.numEnds++ {
 		i := int(ends.At(idx.numEnds).Op) // negative for a watch stream
-		if i >= 0 && w.IsStaleRead(new(w.Op(i))) {
+		if i >= 0 && w.Op(i).Stale {
 			x := idx.ops.At(i)
 			x.isStale = true
 			idx.ops.Set(i, x)
