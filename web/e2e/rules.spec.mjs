@@ -30,7 +30,7 @@ test("a wrong rule is refuted as it is natively, by keyboard", main, async ({ pa
 
   await button(page, "Step through it").press("Enter");
   await button(page, "End").press("Enter");
-  await expect(page.getByRole("log")).toContainText("is violated");
+  await expect(page.getByRole("log")).toContainText("lacks a write that was acknowledged");
   await page.getByLabel("Paper", { exact: true }).press("Space");
   await button(page, "End").press("Enter");
   await expect(page.getByRole("log")).toContainText("No property is violated");

@@ -81,7 +81,11 @@ func (v *Verdict) nextCase(rng mix.Source) (fuzz.Case, fuzz.Observer) {
 		generate.AddRecovery(rng, &c)
 		return c, observer
 	}
-	return generate.Textbook(rng, members, 1+rng("rounds", min(2+run/10, 8)), v.Rule.Name == "count-vote")
+	if v.Rule.Name == "count-vote" {
+		// The name of a message has its term, so the elections before it can't be shrunk away.
+		return generate.Textbook(rng, members, 1+rng("rounds", 3), true)
+	}
+	return generate.Textbook(rng, members, 1+rng("rounds", min(2+run/10, 8)), false)
 }
 
 // violation returns the check for a case with the given configuration. Raft's properties suffice, because the store
