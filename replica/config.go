@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica/wal"
@@ -30,9 +31,9 @@ type Config struct {
 	// RenewAtOnce serves a keep-alive without a read index, so that it does not wait for committed entries that take
 	// long to apply. It is only safe in a cluster of one member.
 	RenewAtOnce bool
-	// LeaseIDPrefix is the top of the IDs that this member chooses for leases. Only its low 15 bits are used, and they
-	// must be unique in the cluster. 0 means the member's ID, which makes lease IDs short.
-	LeaseIDPrefix uint16
+	// NewLeaseID proposes a positive ID for a new lease. If it is nil, an ID consists of the member's ID, the number of
+	// its starts and a counter. Those are deterministic, but repeat in another cluster, or in a copy of the disk.
+	NewLeaseID func() kv.LeaseID
 	// SnapshotEvery is how many entries are applied between snapshots. 0 means no snapshots.
 	SnapshotEvery int
 	// CorruptCheckTime is how often this member compares its store's hash with the leader's. A mismatch raises the

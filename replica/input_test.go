@@ -73,11 +73,11 @@ func TestEveryRuleIsRequired(t *testing.T) {
 	}
 }
 
-// An ID consists of the prefix, the incarnation and a counter, and skips those that clients have chosen.
+// An ID consists of the member, the incarnation and a counter, and skips those that clients have chosen.
 func TestLeaseIDs(t *testing.T) {
-	s := newSingle(t, func(c *replica.Config) { c.LeaseIDPrefix = 0xffff })
+	s := newSingle(t, func(*replica.Config) {})
 	first := s.grant(0)
-	if first != 0x7fff_0001_0000_0001 {
+	if first != 0x0001_0001_0000_0001 {
 		t.Errorf("the first ID is %x", first)
 	}
 	s.grant(first + 2)

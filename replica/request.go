@@ -125,13 +125,12 @@ func (r *Replica) nextID() raft.RequestID {
 
 // assignLeaseID chooses a cluster-wide unique ID for a grant that has none.
 func (r *Replica) assignLeaseID(x kv.LeaseGrantRequest) kv.LeaseGrantRequest {
-	// A lease ID is positive: 15 bits of prefix, 16 of incarnation, 32 of sequence.
-	prefix := cmp.Or(uint64(r.config.LeaseIDPrefix), uint64(r.id)) & 0x7fff
-	incarnation := uint64(uint16(r.incarnation))
-
 	for x.ID == 0 {
-		sequence := uint64(uint32(r.sequence + 1)) // the number that this request is about to get
-		x.ID = kv.LeaseID(prefix<<48 | incarnation<<32 | sequence)
+		// A lease ID is positive: 15 bits of member, 16 of incarnation, and 32 of the number of this request.
+		x.ID = kv.LeaseID(uint64(r.id)&0x7fff<<48 | uint64(uint16(r.incarnation))<<32 | uint64(uint32(r.sequence+1)))
+		if r.config.NewLeaseID != nil {
+			x.ID = r.config.NewLeaseID()
+		}
 		if r.machine.Leases().Granted(x.ID) { // a client chose the same ID, or a restored backup contains it
 			x.ID = 0
 			r.sequence++

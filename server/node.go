@@ -5,11 +5,13 @@ import (
 	"context"
 	"errors"
 	"math"
+	"math/rand/v2"
 	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/lease"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
@@ -204,6 +206,10 @@ func (n *Node) openStorage() (storage, error) {
 // ID does not fit a float64, so a program that converts it to one fails here as it would in production.
 const LeaseIDPrefix = 0x694d
 
+// newLeaseID returns an odd ID with 47 random bits. A client that outlives the node's data, or talks to a copy of it,
+// must not hit on another client's lease, so the ID can't be derived from anything in the directory.
+func newLeaseID() kv.LeaseID { return LeaseIDPrefix<<48 | rand.N[kv.LeaseID](1<<48) | 1 }
+
 // replicaConfig returns the configuration for running the node as a single-member Raft cluster.
 func (n *Node) replicaConfig() replica.Config {
 	c := replica.DefaultConfig(memberID, memberID)
@@ -212,7 +218,7 @@ func (n *Node) replicaConfig() replica.Config {
 	c.Raft.KeepEntries = 0 // there are no followers that need them
 	c.DeferReads = true    // Do finishes them; during replay nobody does
 	c.RenewAtOnce = true   // no other member can have become leader
-	c.LeaseIDPrefix = LeaseIDPrefix
+	c.NewLeaseID = newLeaseID
 
 	c.Machine = machine.DefaultConfig(n.identity.Member)
 	c.Machine.Lease.MinTTL = lease.MinTTL(n.config.ElectionTimeout)

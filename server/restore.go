@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"math/rand/v2"
 	"os"
 	"slices"
 
@@ -70,11 +69,8 @@ func restore(dst storage, state *machine.Machine, revisionBump kv.Revision) erro
 		return err
 	}
 
-	// Lease IDs embed the restart count (incarnation). Start from a high random one, so that new IDs don't collide
-	// with those that clients got from the original node.
-	incarnation := raft.Incarnation(1<<14 + rand.N(1<<15))
 	var log wal.Writer
-	if err := dst.Append([]wal.Encoded{log.Append(base), log.AppendStart(incarnation)}); err != nil {
+	if err := dst.Append([]wal.Encoded{log.Append(base), log.AppendStart(1)}); err != nil {
 		return err
 	}
 	return dst.Sync()

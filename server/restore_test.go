@@ -57,15 +57,6 @@ func TestRestore(t *testing.T) {
 	}
 }
 
-// The node does not choose the ID of a lease that exists.
-func TestTakenLeaseID(t *testing.T) {
-	n := open(t, Config{})
-	taken := grant(t, n, grant(t, n, 0)+2) // this request counts too
-	if got := grant(t, n, 0); got != taken+1 {
-		t.Errorf("got %v, want the one after %v", got, taken)
-	}
-}
-
 // Wherever a restore ends, a node starts with all of the state or not at all. Only the very first write may be missing.
 func TestInterruptedRestore(t *testing.T) {
 	old := open(t, Config{})
