@@ -38,6 +38,29 @@ func IsSnapshotIntact(s *raft.Snapshot, file []byte) bool {
 	return uint64(len(file)) == s.Size && crc64.Checksum(file, crcTable) == s.Checksum
 }
 
+// RepairSnapshot corrects a single damaged byte of file in place, and reports whether file is intact afterwards.
+//
+// A CRC is linear, so the difference of the two checksums is the CRC of the damage alone: of one byte, followed by
+// zeros up to the end of the file. Undoing one zero at a time therefore arrives at that byte's entry in the table.
+// Other damage leads to such an entry by chance with a probability of 2⁻⁵⁶ per byte.
+func RepairSnapshot(s *raft.Snapshot, file []byte) bool {
+	var byTop [256]byte // the entries of a CRC table all differ in their top byte
+	for i, entry := range crcTable {
+		byTop[entry>>56] = byte(i)
+	}
+
+	difference := crc64.Checksum(file, crcTable) ^ s.Checksum
+	for i := len(file) - 1; i >= 0 && difference != 0; i-- {
+		b := byTop[difference>>56]
+		if difference == crcTable[b] {
+			file[i] ^= b
+			break
+		}
+		difference = (difference^crcTable[b])<<8 | uint64(b)
+	}
+	return IsSnapshotIntact(s, file)
+}
+
 // WithData returns a copy of m that carries data, the snapshot chunk that the driver has read from the file.
 func WithData(m *raft.InstallSnapshot, data string) *raft.InstallSnapshot {
 	filled := *m

@@ -3,6 +3,9 @@ package server
 import (
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
 
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
@@ -41,6 +44,12 @@ func findDamage(dir string, log files.Log, found replica.OpenReport) error {
 	}
 	if found.SnapshotErr != nil {
 		return &DamagedError{dir, fmt.Sprintf("the snapshot on which the log depends: %v", found.SnapshotErr)}
+	}
+
+	// Only complete snapshots have names of this form.
+	snapshots, _ := fs.Glob(os.DirFS(filepath.Join(dir, "snapshot")), "*-*-*")
+	if dir != "" && found.Records == 0 && len(snapshots) > 0 {
+		return &DamagedError{dir, "it has the snapshot " + snapshots[0] + ", but no log"}
 	}
 
 	synced, err := readSyncMarker(dir)

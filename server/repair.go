@@ -3,6 +3,7 @@ package server
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -27,6 +28,9 @@ type RepairPlan struct {
 	AuthEnabled bool
 	// First and Last are the range of log indexes that the repair is known to lose, or 0 if there is none.
 	First, Last raft.Index
+	// CorrectsByte is set if a single damaged byte of the snapshot will be corrected. LosesSnapshot is set if a
+	// snapshot is damaged beyond that, and none can take its place.
+	CorrectsByte, LosesSnapshot bool
 	// Backup is the path to which the directory is copied before the repair.
 	Backup string
 
@@ -34,12 +38,14 @@ type RepairPlan struct {
 	// base is the checkpoint record that will replace the damaged WAL, and writer encodes it.
 	base   raft.Base
 	writer wal.Writer
+	// corrected holds the corrected snapshots, by name.
+	corrected map[string][]byte
 }
 
 // PlanRepair determines what can be salvaged from a data directory, without modifying it. It returns nil if the
 // directory is not damaged, and any error of Verify that a repair can't fix.
 func PlanRepair(path string) (*RepairPlan, error) {
-	r := &RepairPlan{}
+	r := &RepairPlan{corrected: map[string][]byte{}}
 	if _, err := Verify(path); err == nil || !errors.As(err, &r.Damage) {
 		return nil, err
 	}
@@ -80,7 +86,7 @@ func (r *RepairPlan) plan(path string) error {
 	if err != nil {
 		return err
 	}
-	snapshots, err := intactSnapshots(path)
+	snapshots, err := r.usableSnapshots(path)
 	if err != nil {
 		return err
 	}
@@ -88,6 +94,8 @@ func (r *RepairPlan) plan(path string) error {
 	r.writer = salvage.Writer
 	r.base = longestPrefix(snapshots, salvage.Entries)
 	r.base.TermVote = salvage.TermVote
+	r.CorrectsByte = r.corrected[snapshotName(&r.base.Snapshot)] != nil
+	r.LosesSnapshot = r.LosesSnapshot && r.base.Snapshot.Last.Index == 0 && len(r.base.Entries) == 0
 
 	end := r.base.Snapshot.Last
 	if n := len(r.base.Entries); n > 0 {
@@ -102,7 +110,7 @@ func (r *RepairPlan) plan(path string) error {
 	}
 
 	var report Report
-	if err := report.replay(path, &wal.Recovery{Base: &r.base}); err != nil {
+	if err := report.replay(path, &wal.Recovery{Base: &r.base}, replica.RepairSnapshot); err != nil {
 		return err
 	}
 	r.Revision = report.Revision
@@ -133,8 +141,8 @@ func longestPrefix(snapshots []raft.Snapshot, entries []raft.Entry) (best raft.B
 	return best
 }
 
-// intactSnapshots returns the undamaged snapshots of a directory.
-func intactSnapshots(path string) (intact []raft.Snapshot, err error) {
+// usableSnapshots returns the snapshots of a directory that are intact or can be corrected, and notes the damaged ones.
+func (r *RepairPlan) usableSnapshots(path string) (usable []raft.Snapshot, err error) {
 	entries, err := os.ReadDir(filepath.Join(path, "snapshot"))
 	if err != nil {
 		return nil, err
@@ -151,11 +159,16 @@ func intactSnapshots(path string) (intact []raft.Snapshot, err error) {
 			return nil, err
 		}
 		s.Size = uint64(len(data))
-		if replica.IsSnapshotIntact(&s, data) {
-			intact = append(intact, s)
+		if !replica.IsSnapshotIntact(&s, data) {
+			if !replica.RepairSnapshot(&s, data) {
+				r.LosesSnapshot = true
+				continue
+			}
+			r.corrected[entry.Name()] = data
 		}
+		usable = append(usable, s)
 	}
-	return intact, nil
+	return usable, nil
 }
 
 // unusedBackupPath returns the first name of the form path.damaged-N that does not exist.
@@ -179,6 +192,16 @@ func unusedBackupPath(path string) (string, error) {
 func (r *RepairPlan) Apply() error {
 	if err := r.dir.Backup(r.Backup); err != nil {
 		return fmt.Errorf("server: can't make a copy before the repair, and nothing was changed: %w", err)
+	}
+
+	if r.CorrectsByte {
+		name := snapshotName(&r.base.Snapshot)
+		if err := r.dir.SaveSnapshot(func(w io.Writer) (string, error) {
+			_, err := w.Write(r.corrected[name])
+			return name, err
+		}); err != nil {
+			return err
+		}
 	}
 
 	// The new checkpoint must be durable before Trim removes the damaged log.

@@ -68,11 +68,14 @@ func Verify(dir string) (Report, error) {
 		r.Bytes += int64(len(segment))
 	}
 	r.Torn = files.TornBytes(log.Segments, recovered.End)
-	return r, r.replay(dir, recovered)
+	return r, r.replay(dir, recovered, replica.IsSnapshotIntact)
 }
 
+// snapshotCheck is replica.IsSnapshotIntact or replica.RepairSnapshot.
+type snapshotCheck func(*raft.Snapshot, []byte) bool
+
 // replay applies log to its snapshot in dir, and fills in r's entry count, last position, revision and key count.
-func (r *Report) replay(dir string, log *wal.Recovery) error {
+func (r *Report) replay(dir string, log *wal.Recovery, check snapshotCheck) error {
 	if log.Base == nil {
 		return nil // nothing was ever acknowledged
 	}
@@ -85,7 +88,7 @@ func (r *Report) replay(dir string, log *wal.Recovery) error {
 	if s := log.Base.Snapshot; s.Last.Index > 0 {
 		r.Last = s.Last
 		name := snapshotName(&s)
-		if err := readState(dir, name, &s, state); err != nil {
+		if err := readState(dir, name, &s, state, check); err != nil {
 			return &DamagedError{dir, fmt.Sprintf("the snapshot %s, on which the log depends: %v", name, err)}
 		}
 	}
@@ -128,12 +131,12 @@ func logEntries(log *wal.Recovery) (all []raft.Entry) {
 }
 
 // readState verifies the snapshot file called name against s, and restores it into m.
-func readState(dir, name string, s *raft.Snapshot, m *machine.Machine) error {
+func readState(dir, name string, s *raft.Snapshot, m *machine.Machine, check snapshotCheck) error {
 	data, err := os.ReadFile(filepath.Join(dir, "snapshot", name))
 	if err != nil {
 		return err
 	}
-	if !replica.IsSnapshotIntact(s, data) {
+	if !check(s, data) {
 		return replica.ErrChecksum
 	}
 	return m.Restore(bytes.NewReader(data))

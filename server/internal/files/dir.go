@@ -85,8 +85,11 @@ func (d *Dir) prepare(allowUnlocked bool) error {
 	}
 
 	d.restrictAccess()
-	// The parent is synced too, because the data directory itself may be new.
-	for _, path := range []string{filepath.Dir(d.path), d.path, d.snapshotPath()} {
+	// The parent is synced too, because the data directory itself may be new. That needs the permission to read it.
+	if err := d.stepOn("sync", syncDir, filepath.Dir(d.path)); err != nil && !errors.Is(err, fs.ErrPermission) {
+		return err
+	}
+	for _, path := range []string{d.path, d.snapshotPath()} {
 		if err := d.stepOn("sync", syncDir, path); err != nil {
 			return err
 		}

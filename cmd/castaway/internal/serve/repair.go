@@ -53,12 +53,20 @@ func repair(dir, backupDir string, skipPrompt bool, stdin io.Reader, stdout io.W
 	}
 	defer func() { err = errors.Join(err, r.Close()) }()
 	r.Backup = cmp.Or(backupDir, r.Backup)
+	if r.LosesSnapshot {
+		return fmt.Errorf("%s is damaged: %s. No key can be saved, so nothing was changed: make a new directory "+
+			"from a backup with castaway restore, or move this one away to start with an empty store",
+			dir, r.Damage.Detail)
+	}
 
 	lost := "Later writes are lost, if there were any."
 	// Last is 0 if no lost entry is known.
 	if r.Last > 0 {
 		lost = fmt.Sprintf("Later writes are lost: the entries %d to %d of the log, and others if there were any.",
 			r.First, r.Last)
+	}
+	if r.CorrectsByte {
+		lost = "The damaged byte of the snapshot will be corrected. " + lost
 	}
 	access := "Authentication will be off: every client may read and write everything."
 	if r.AuthEnabled {

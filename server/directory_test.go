@@ -1,0 +1,93 @@
+package server
+
+import (
+	"cmp"
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/castaway-kv/castaway/kv"
+)
+
+// A client that outlives a wipe, or talks to a copy, must not find its lease ID in use by another client.
+func TestLeaseIDsDoNotRepeat(t *testing.T) {
+	original := withSnapshot(t)
+	dirs := []string{"", "", t.TempDir(), t.TempDir(), t.TempDir()}
+	if err := cmp.Or(os.CopyFS(dirs[3], os.DirFS(original)), os.CopyFS(dirs[4], os.DirFS(original))); err != nil {
+		t.Fatal(err)
+	}
+
+	seen := map[kv.LeaseID]bool{}
+	for _, dir := range dirs {
+		n := open(t, Config{Dir: dir})
+		for range 20 {
+			id := do(t, n, kv.LeaseGrantRequest{TTL: 60}).(kv.LeaseGrantResponse).ID
+			if seen[id] || id>>48 != LeaseIDPrefix || kv.LeaseID(float64(id)) == id {
+				t.Fatalf("the ID %v is repeated, or unlike etcd's", id)
+			}
+			seen[id] = true
+		}
+	}
+}
+
+// withSnapshot returns a data directory that has three keys, all of them only in its snapshot.
+func withSnapshot(t *testing.T) (dir string) {
+	dir = t.TempDir()
+	n := open(t, Config{Dir: dir})
+	for _, key := range []string{"k1", "k2", "k3"} {
+		put(t, n, key, "value")
+	}
+	if err := cmp.Or(n.Defragment(t.Context()), n.Close()); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+// expectRepaired checks that dir counts as damaged, and that a repair saves all keys of withSnapshot.
+func expectRepaired(t *testing.T, dir string) {
+	t.Helper()
+	if _, err := Open(Config{Dir: dir}); !errors.As(err, new(*DamagedError)) {
+		t.Fatalf("Open returns %v", err)
+	}
+	plan, err := PlanRepair(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	plan.Backup = filepath.Join(t.TempDir(), "backup")
+	if err := cmp.Or(plan.Apply(), plan.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if got := count(t, open(t, Config{Dir: dir}), "k"); got != 3 || plan.Keys != 3 {
+		t.Errorf("%d keys are left, and %d were promised", got, plan.Keys)
+	}
+}
+
+func TestSnapshotWithoutLog(t *testing.T) {
+	dir := withSnapshot(t)
+	if err := cmp.Or(os.RemoveAll(filepath.Join(dir, "log")), os.Remove(filepath.Join(dir, "synced.json"))); err != nil {
+		t.Fatal(err)
+	}
+	expectRepaired(t, dir)
+}
+
+func TestDamagedSnapshot(t *testing.T) {
+	damage := func(change func(data []byte)) (dir string) {
+		dir = withSnapshot(t)
+		paths, _ := filepath.Glob(filepath.Join(dir, "snapshot", "*"))
+		data, _ := os.ReadFile(paths[0])
+		change(data)
+		if err := os.WriteFile(paths[0], data, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return dir
+	}
+	expectRepaired(t, damage(func(data []byte) { data[0] ^= 1 }))
+	expectRepaired(t, damage(func(data []byte) { data[len(data)/2] ^= 0xa5 }))
+	expectRepaired(t, damage(func(data []byte) { data[len(data)-1] ^= 0x80 }))
+
+	plan, err := PlanRepair(damage(func(data []byte) { data[0], data[9] = ^data[0], ^data[9] }))
+	if err != nil || !plan.LosesSnapshot || plan.CorrectsByte || plan.Close() != nil {
+		t.Errorf("with two damaged bytes: %+v, %v", plan, err)
+	}
+}
