@@ -30,7 +30,7 @@ type Config struct {
 	// them across a restart loses no data.
 	Limits Limits
 
-	// Log, if not nil, receives warnings about a slow or full disk.
+	// Log, if not nil, receives warnings about a slow or full disk, and the changes of alarms, users and roles.
 	Log *slog.Logger
 	// OnSync, if not nil, is called with the duration of each log sync.
 	OnSync func(seconds float64)

@@ -472,7 +472,9 @@ func (d filledDisk) Sync() error {
 func TestDiskFilledByOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var full atomic.Bool
-		n := open(t, Config{Dir: t.TempDir(), open: func(path string) (storage, error) {
+		var log logBuffer
+		logger := slog.New(slog.NewTextHandler(&log, nil))
+		n := open(t, Config{Dir: t.TempDir(), Log: logger, open: func(path string) (storage, error) {
 			dir, err := files.Open(path)
 			return filledDisk{dir, t, &full}, err
 		}})
@@ -484,9 +486,12 @@ func TestDiskFilledByOthers(t *testing.T) {
 		if !errors.Is(err, kv.ErrNoSpace) || !errors.Is(n.Defragment(t.Context()), kv.ErrNoSpace) || count(t, n, "a") != 1 {
 			t.Errorf("on the full disk: %v, %d keys", err, count(t, n, "a"))
 		}
+		if !n.Status().DiskFull || !log.contains("data-dir="+n.config.Dir+" free-bytes=0") {
+			t.Error("the full disk is not reported")
+		}
 		full.Store(false)
-		if time.Sleep(time.Second); count(t, n, "a") != 0 {
-			t.Error("the lease has not expired")
+		if time.Sleep(time.Second); count(t, n, "a") != 0 || n.Status().DiskFull {
+			t.Error("the lease has not expired, or the disk still counts as full")
 		}
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"math"
 	"time"
 
@@ -55,6 +56,7 @@ func (n *Node) DoInOrder(ctx context.Context, request kv.Request, admitted func(
 	if reply.Err != nil {
 		return nil, reply.Err
 	}
+	n.logChange(ctx, request)
 
 	limit := n.status.Load().Size + extraResponseBytes
 	runLongRead := func(read func()) error {
@@ -75,6 +77,21 @@ func (n *Node) DoInOrder(ctx context.Context, request kv.Request, admitted func(
 		err = kv.ErrResponseLost
 	}
 	return response, err
+}
+
+// logChange logs a request that has succeeded, if it has changed the alarms, or the users and roles.
+func (n *Node) logChange(ctx context.Context, request kv.Request) {
+	switch request.(type) {
+	case kv.AuthRequest:
+		if !replica.IsRead(request) {
+			n.config.Log.Info("changed users or roles", "request", fmt.Sprint(request), "by", Caller(ctx).User)
+		}
+	case kv.AlarmRequest:
+		if !replica.IsRead(request) {
+			n.config.Log.Warn("changed an alarm", "request", fmt.Sprint(request), "data-dir", n.config.Dir,
+				"free-bytes", n.freeBytes.Load(), "size", n.Status().Size, "quota", n.config.Limits.Quota)
+		}
+	}
 }
 
 // execute passes a request to the replica and waits for its reply. If there is no space for the request, it raises the
@@ -131,6 +148,7 @@ func (n *Node) execute(ctx context.Context, request kv.Request, admitted func())
 	// The alarm needs a log entry too, so it is only raised if that still fits.
 	case kv.Grows(request) && n.hasSpace(&write{request: n.noSpaceAlarm()}):
 		n.stepAndUnlock(ctx, replica.Request{Request: n.noSpaceAlarm(), Caller: fullAccess}, load{})
+		n.logChange(ctx, n.noSpaceAlarm())
 		return replica.Reply{Err: kv.ErrNoSpace}
 	default:
 		refusal = kv.ErrNoSpace

@@ -51,6 +51,12 @@ func (n *Node) measureFreeSpace() {
 	before := n.freeBytes.Swap(free)
 	if wasFull, isFull := before < minFreeToShrink, free < minFreeToShrink; wasFull != isFull {
 		n.locked(func() { n.step(replica.DiskSpace{Full: n.isDiskFull()}) })
+		if isFull {
+			n.config.Log.Error("the disk is full: writes fail, and leases don't expire, until there is space again",
+				"data-dir", n.config.Dir, "free-bytes", free)
+		} else {
+			n.config.Log.Info("the disk has space again", "data-dir", n.config.Dir, "free-bytes", free)
+		}
 	}
 }
 

@@ -32,6 +32,8 @@ type Status struct {
 	Auth auth.State
 	// DiskStalled is set while a write or sync has taken more than half of Config.RequestTimeout.
 	DiskStalled bool
+	// DiskFull is set while the disk has no space for any write, not even for that of an alarm.
+	DiskFull bool
 }
 
 // Status returns the node's latest status. It includes all acknowledged writes.
@@ -40,6 +42,7 @@ func (n *Node) Status() Status {
 	since := time.Duration(n.storageBusySince.Load())
 	// 0 means that the storage is idle.
 	s.DiskStalled = since != 0 && time.Since(n.startTime)-since >= n.stallTime()
+	s.DiskFull = n.isDiskFull()
 	return s
 }
 

@@ -196,7 +196,7 @@ func TestDelayedSnapshotRequest(t *testing.T) {
 func TestLoginFloodIsFair(t *testing.T) {
 	s := start(t, embed.Config{ClientURLs: []string{freePort}, Auth: embed.Auth{BcryptCost: 7}})
 	enableForAlice(t, s.Client())
-	const logins = 2000
+	const logins = 1000 // a connection without a credential has no room for many more
 	ctx, stop := context.WithCancel(t.Context())
 	flooder, done := pb.NewAuthClient(dialAs(t, s, "", "", nil).ActiveConnection()), make(chan error, logins)
 	var flood sync.WaitGroup
@@ -246,5 +246,51 @@ func BenchmarkAuthentication(b *testing.B) {
 				}
 			})
 		}
+	}
+}
+
+func TestOwnClientWithPassword(t *testing.T) {
+	s := start(t, embed.Config{Auth: cheapHashes})
+	enableForAlice(t, s.Client())
+	for range 3 {
+		if _, err := s.NewClient(clientv3.Config{Username: "alice", Password: "guess"}); err == nil {
+			t.Error("a wrong password is accepted")
+		}
+	}
+
+	alice, err := s.NewClient(clientv3.Config{Username: "alice", Password: alicePassword})
+	check(t, err)
+	t.Cleanup(func() { _ = alice.Close() })
+	check(t, errOf(alice.Put(t.Context(), "app/k", "v")))
+	if errOf(alice.Put(t.Context(), "other", "v")) == nil {
+		t.Error("alice can write outside her role")
+	}
+
+	for text, want := range map[string]int{"changed users or roles": 7, "a login has failed": 1, alicePassword: 0, "$2a$": 0} {
+		if got := s.log.count(text); got != want {
+			t.Errorf("the log has %q %d times, want %d", text, got, want)
+		}
+	}
+}
+
+func TestStrangersHaveFewPlaces(t *testing.T) {
+	s := start(t, embed.Config{ClientURLs: []string{freePort}, Auth: cheapHashes})
+	enableForAlice(t, s.Client())
+	// open opens watch streams until one is refused, but at most 1500.
+	open := func(user, password string) (n int) {
+		watches := pb.NewWatchClient(dialAs(t, s, user, password, nil).ActiveConnection())
+		create := &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{Key: []byte("app/k")}}
+		for ; n < 1500; n++ {
+			stream, err := watches.Watch(t.Context())
+			check(t, err)
+			_ = stream.Send(&pb.WatchRequest{RequestUnion: create}) // receiving reports a failure
+			if errOf(stream.Recv()) != nil {
+				break
+			}
+		}
+		return n
+	}
+	if stranger, alice := open("", ""), open("alice", alicePassword); stranger != 1024 || alice != 1500 {
+		t.Errorf("a stranger gets %d streams, and alice %d", stranger, alice)
 	}
 }

@@ -3,8 +3,10 @@
 package embed
 
 import (
+	"cmp"
 	"context"
 	"net"
+	"slices"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
@@ -16,21 +18,28 @@ import (
 
 type inProcessClient = clientv3.Client
 
-// newClient returns a client that reaches a through memory. It passes through gRPC, so that it gets the same
-// responses, errors and limits as a client in another process.
-func newClient(a *api.Server) (*clientv3.Client, error) {
-	return clientv3.New(clientv3.Config{
-		Endpoints: []string{inProcessURL},
-		Logger:    zap.NewNop(),
-		// The server enforces Config.Limits, which may be above the client's default of 2 MiB.
-		MaxCallSendMsgSize: 1<<31 - 1,
-		DialOptions: []grpc.DialOption{
-			grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return a.Dial(ctx) }),
-			grpc.WithTransportCredentials(insecure.NewCredentials()), // even for https endpoints from Client.Sync
-		},
-	})
+func newClient(a *api.Server) (*clientv3.Client, error) { return dial(a, clientv3.Config{}) }
+
+// NewClient returns another client within the process, such as one with a Username and a Password. It ignores the
+// endpoints in config, and returns the errors of clientv3.New. The caller must close the client.
+func (s *Server) NewClient(config clientv3.Config) (*clientv3.Client, error) {
+	return dial(s.api, config)
+}
+
+// dial returns a client that reaches a through memory. It passes through gRPC, so that it gets the same responses,
+// errors and limits as a client in another process.
+func dial(a *api.Server, config clientv3.Config) (*clientv3.Client, error) {
+	config.Endpoints = []string{inProcessURL}
+	config.Logger = cmp.Or(config.Logger, zap.NewNop())
+	// The server enforces Config.Limits, which may be above the client's default of 2 MiB.
+	config.MaxCallSendMsgSize = cmp.Or(config.MaxCallSendMsgSize, 1<<31-1)
+	config.DialOptions = append(slices.Clip(config.DialOptions),
+		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return a.Dial(ctx) }),
+		grpc.WithTransportCredentials(insecure.NewCredentials()), // even for https endpoints from Client.Sync
+	)
+	return clientv3.New(config)
 }
 
 // Client returns etcd's client, connected within the process. It needs neither a URL nor a certificate. Every call
-// returns the same client, and Close closes it.
+// returns the same anonymous client, and Close closes it.
 func (s *Server) Client() *clientv3.Client { return s.client }

@@ -58,6 +58,27 @@ func Start(config Config) (*Server, error) {
 	return s, nil
 }
 
+// TB is the part of testing.TB that StartTest needs.
+type TB interface {
+	Cleanup(func())
+	Error(args ...any)
+	Fatal(args ...any)
+}
+
+// StartTest is Start for a test: an error fails the test, and the server is closed when the test ends.
+func StartTest(t TB, config Config) *Server {
+	s, err := Start(config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := s.Close(); err != nil {
+			t.Error(err)
+		}
+	})
+	return s
+}
+
 // start starts the parts of the server. It listens before it opens the node, so that a port in use is reported at
 // once, and leaves the data directory untouched.
 func (s *Server) start() (err error) {

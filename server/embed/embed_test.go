@@ -56,10 +56,7 @@ func start(t *testing.T, config embed.Config) testServer {
 	t.Helper()
 	log := new(syncBuffer)
 	config.Log = slog.New(slog.NewTextHandler(log, nil))
-	s, err := embed.Start(config)
-	check(t, err)
-	t.Cleanup(func() { check(t, s.Close()) })
-	return testServer{s, log}
+	return testServer{embed.StartTest(t, config), log}
 }
 
 func check(t *testing.T, err error) {

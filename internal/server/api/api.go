@@ -129,6 +129,8 @@ type service struct {
 	// stopping ends when the server takes no more requests.
 	stopping context.Context
 	budgets  *budgets
+	// warn logs what clients can cause at any rate.
+	warn func(message string, args ...any)
 	// watchEncoding is the mutex of all watchResponses.
 	watchEncoding sync.Mutex
 }
@@ -138,7 +140,7 @@ func newService(stopping context.Context, b server.Backend, c Config, budgets *b
 	if c.Authenticator == nil {
 		c.Authenticator, _ = authn.New(authn.Config{}) // the defaults are valid
 	}
-	return &service{config: c, backend: b, cluster: cluster, stopping: stopping, budgets: budgets}
+	return &service{config: c, backend: b, cluster: cluster, stopping: stopping, budgets: budgets, warn: c.Log.Warn}
 }
 
 // fillHeader adds the cluster ID, member ID and term to a response header.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/base64"
 	"errors"
+	"fmt"
 	"unicode/utf8"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -11,6 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/server/authn"
 	"github.com/castaway-kv/castaway/internal/server/etcddb"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
 )
 
 // errNoPermission is returned for a grant without a permission.
@@ -31,6 +33,9 @@ func (s *service) executeAuth(ctx context.Context, r kv.AuthRequest) (kv.AuthRes
 // Authenticate checks a password, and returns a token.
 func (s *service) Authenticate(ctx context.Context, r *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
 	token, err := s.config.Authenticator.Login(ctx, s.backend, r.Name, r.Password)
+	if errors.Is(err, auth.ErrFailed) || errors.Is(err, authn.ErrNoPassword) {
+		s.warn("a login has failed", "user", fmt.Sprintf("%.100s", r.Name))
+	}
 	return &pb.AuthenticateResponse{Header: s.newHeader(), Token: token}, err
 }
 

@@ -39,6 +39,9 @@ type healthResponse struct {
 	Reason string `json:"reason"`
 }
 
+// diskFull is reported in the place of the alarm NOSPACE, for which the log has no space then.
+const diskFull = "NOSPACE: the disk of the data directory is full"
+
 // unhealthyReason returns why the server is unhealthy, or "" if it is healthy.
 func unhealthyReason(ctx context.Context, b server.Backend, excluded []string, serializable bool) string {
 	for _, a := range b.Status().Alarms {
@@ -49,6 +52,10 @@ func unhealthyReason(ctx context.Context, b server.Backend, excluded []string, s
 		if !slices.Contains(excluded, name) {
 			return "ALARM " + name
 		}
+	}
+
+	if b.Status().DiskFull && !slices.Contains(excluded, "NOSPACE") {
+		return diskFull
 	}
 
 	check := checkProgress

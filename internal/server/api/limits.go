@@ -56,6 +56,8 @@ type budgets struct {
 	// calls counts requests in progress and open streams, and an HTTP request once more for every freeRequestBytes of
 	// its headers. There is no waiting for it.
 	calls *admission.Budget
+	// anonymousCalls replaces calls for gRPC clients without a valid credential, while authentication is enabled.
+	anonymousCalls *admission.Budget
 	// requests is the memory for encoded requests, and decoded that for decoded transactions. bodies replaces requests
 	// for large HTTP bodies, which take so long to decode that they would hold up all other requests.
 	requests, bodies, decoded *admission.Budget
@@ -78,7 +80,8 @@ func newBudgets() budgets {
 		return admission.NewBudget(admission.Limits{Total: total, Share: share, Guaranteed: guaranteed})
 	}
 	return budgets{
-		calls: budget(2*maxCallsPerConn, maxCallsPerConn, 64),
+		calls:          budget(2*maxCallsPerConn, maxCallsPerConn, 64),
+		anonymousCalls: budget(4096, 1024, 64),
 		requests: admission.NewBudget(admission.Limits{
 			Total: 128 << 20, Share: 32 << 20, Guaranteed: 64 << 10,
 			WaiterHolds: streamWindowBytes, AllWaitersHold: 512 << 20,
@@ -100,7 +103,7 @@ func newBudgets() budgets {
 // stop ends all waiting for the budgets.
 func (b *budgets) stop() {
 	for _, budget := range []*admission.Budget{
-		b.calls, b.requests, b.bodies, b.decoded, b.scans, b.results, b.clones, b.passwords,
+		b.calls, b.anonymousCalls, b.requests, b.bodies, b.decoded, b.scans, b.results, b.clones, b.passwords,
 		b.small, b.large, b.streamed,
 	} {
 		budget.Stop()

@@ -28,6 +28,9 @@ func (s *service) Status(context.Context, *pb.StatusRequest) (*pb.StatusResponse
 	if now.Leader == 0 {
 		resp.Errors = append(resp.Errors, kv.ErrNoLeader.Error())
 	}
+	if now.DiskFull {
+		resp.Errors = append(resp.Errors, diskFull)
+	}
 	for _, a := range now.Alarms {
 		resp.Errors = append(resp.Errors, formatAlarm(a))
 	}

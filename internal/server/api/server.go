@@ -42,6 +42,7 @@ type Server struct {
 	config  Config
 	budgets budgets
 	calls   *callCounter
+	service *service
 
 	// The gates admit the connections of Serve, of ServeStatus and of Dial.
 	clientGate, statusGate, pipeGate *admission.Gate
@@ -100,7 +101,9 @@ func New(b server.Backend, c Config) (*Server, error) {
 
 	s.grpc = s.newGRPCServer(s.clientOptions()...)
 	s.gatewayServer = s.newGRPCServer()
-	methods := newService(s.stopping, b, c, &s.budgets).methods()
+	s.service = newService(s.stopping, b, c, &s.budgets)
+	s.service.warn = func(message string, args ...any) { s.clientGate.Warn(message, args...) }
+	methods := s.service.methods()
 	register(s.grpc, methods, s.describe(false))
 	register(s.gatewayServer, methods, s.describe(true))
 
