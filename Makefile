@@ -83,6 +83,7 @@ build: $(PAGE) ## Build bin/castaway, including the playground.
 install: $(PAGE) ## Install castaway, with the playground inside, where go install puts programs (GOBIN: elsewhere).
 	@echo "install $$(go list -f '{{.Target}}' ./cmd/castaway)"
 	$(Q)go install -tags page ./cmd/castaway
+	$(Q)target=$$(go list -f '{{.Target}}' ./cmd/castaway); mkdir -p "$$target-as" && ln -sf ../castaway "$$target-as/etcd"
 
 dist: $(PAGE) ## Write release archives and their checksums to bin/dist (PLATFORMS: for which).
 	$(Q)tools/scripts/dist $(PLATFORMS)

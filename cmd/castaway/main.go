@@ -4,8 +4,11 @@ package main
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -18,7 +21,13 @@ import (
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/serve"
 )
 
-func main() { cli.Main(newRootCommand()) }
+func main() {
+	// Under etcd's name, the program stands in for it.
+	if strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe") == "etcd" {
+		os.Args = slices.Insert(os.Args, 1, "serve")
+	}
+	cli.Main(newRootCommand())
+}
 
 func newRootCommand() *cobra.Command {
 	firstStep := "castaway play."

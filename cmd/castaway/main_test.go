@@ -27,7 +27,7 @@ import (
 
 func TestMain(m *testing.M) {
 	cli.ProgressDelay = 0
-	testscript.Main(m, map[string]func(){"castaway": main, "buggy-castaway": mainWithBug})
+	testscript.Main(m, map[string]func(){"castaway": main, "etcd": main, "buggy-castaway": mainWithBug})
 }
 
 // mainWithBug is main, with a panic at the place that $BUG names.

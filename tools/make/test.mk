@@ -34,6 +34,7 @@ test-fuzz: ## The fuzzer and the shrinker.
 test-install: ## make install, into bin/installed, and the licence notices for that program and its site.
 	$(Q)GOBIN="$(CURDIR)/bin/installed" $(MAKE) --no-print-directory install
 	$(Q)bin/installed/castaway --help | grep '^  play '
+	$(Q)bin/installed/castaway-as/etcd --version | grep '^etcd Version: '
 	$(Q)grep -q '^preact ' web/dist/THIRD_PARTY_NOTICES.txt
 	$(Q)node tools/scripts/notices.mjs "$$(go env GOOS)/$$(go env GOARCH)" >bin/installed/notices
 	$(Q)go version -m bin/installed/castaway | awk 'NR == FNR { listed[$$0]; next } \

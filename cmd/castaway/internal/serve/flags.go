@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
@@ -22,6 +24,7 @@ import (
 type serveOptions struct {
 	version, listFlags  bool
 	configFile          string
+	clusterState        string
 	logLevel, logFormat string
 
 	// config receives most flags directly.
@@ -79,6 +82,9 @@ func (o *serveOptions) finishConfig() (err error) {
 	if o.memory {
 		c.Dir = ""
 	}
+	if err := checkClusterState(o.clusterState, c.Dir); err != nil {
+		return err
+	}
 	if c.ProgressInterval > 0 {
 		c.ProgressInterval = max(c.ProgressInterval, minProgressInterval)
 	}
@@ -102,6 +108,20 @@ func (o *serveOptions) finishConfig() (err error) {
 		return err
 	}
 	return c.Validate()
+}
+
+// checkClusterState rejects the state "existing" for a new member, which would be meant to join a cluster. Deployment
+// tools leave that state in place after the first start.
+func checkClusterState(state, dir string) error {
+	_, err := os.Stat(filepath.Join(dir, "log"))
+	switch {
+	case state == "existing" && (dir == "" || err != nil):
+		return errors.New("--initial-cluster-state is existing, but there is no data yet: " +
+			"castaway serves a cluster of one, and can't join another")
+	case state != "" && state != "new" && state != "existing":
+		return fmt.Errorf("--initial-cluster-state: expected new or existing, found %q", state)
+	}
+	return nil
 }
 
 // logLevels maps etcd's log levels to ours. Errors are never hidden, because one may say that data is exposed.

@@ -93,7 +93,7 @@ func TestEverySettingTakesEffect(t *testing.T) {
 			CipherSuites: []uint16{tls.TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384},
 		},
 	}
-	testedElsewhere := []string{"config-file", "memory", "initial-cluster", "feature-gates", "log-level", "log-format"}
+	testedElsewhere := []string{"config-file", "memory", "initial-cluster", "initial-cluster-state", "feature-gates", "log-level", "log-format"}
 	var flags, variables, flat, nested, mixed input
 	for i, s := range newServeOptions().table() {
 		value, ok := values[s.name]

@@ -31,6 +31,7 @@ func (o *serveOptions) memberSettings() []*setting {
 			"`URLs` to advertise to clients (default --listen-client-urls)"),
 		implement("initial-cluster", new(string), "initial `members`; only one is supported").
 			checkedBy(checkInitialCluster),
+		implement("initial-cluster-state", &o.clusterState, "cluster `state`: new, or existing if there is data"),
 		implement("election-timeout", &o.electionMillis,
 			"`milliseconds` from which the minimum lease TTL and the request timeout are derived"),
 		implement("quota-backend-bytes", &c.Limits.Quota,
@@ -196,7 +197,7 @@ func refusedSettings() []*setting {
 		refuse("HTTP can't be separated from gRPC; see --enable-grpc-gateway and --listen-metrics-urls",
 			text("listen-client-http-urls")),
 		refuse("castaway serves a cluster of one, and can't join another",
-			text("initial-cluster-state").unless("new"), text("discovery"), text("discovery-srv"),
+			text("discovery"), text("discovery-srv"),
 			text("discovery-token").inFile("discovery-config.token"),
 			text("discovery-endpoints").inFile("discovery-config.client.endpoints")),
 		refuse("castaway can't be a proxy", text("proxy").unless("off")),
