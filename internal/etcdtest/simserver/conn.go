@@ -363,6 +363,6 @@ func ServeGRPC(m *Member, l net.Listener) {
 		grpc.NumStreamWorkers(4), // reuse goroutines, to avoid growing a new stack for each call
 	)
 	defer g.Stop()
-	api.Register(g, m, api.Config{ProgressInterval: 10 * time.Minute, Authenticator: m.Authenticator()})
+	api.Register(g, m, api.Config{Authenticator: m.Authenticator()})
 	_ = g.Serve(l) // fails when the cluster is closed
 }

@@ -175,7 +175,7 @@ func register(g *grpc.Server, methods []method, describe func(*grpc.ServiceDesc,
 // Register registers all of etcd's gRPC services and the gRPC health service on g, backed by b. Unlike a Server, it
 // does not protect the process from its clients.
 func Register(g *grpc.Server, b server.Backend, c Config) {
-	methods := newService(context.Background(), b, c, &budgets{}).methods()
+	methods := newService(context.Background(), b, c.withDefaults(), &budgets{}).methods()
 	register(g, methods, func(d *grpc.ServiceDesc, name string, m *method) {
 		if m.unary != nil {
 			d.Methods = append(d.Methods, grpc.MethodDesc{MethodName: name, Handler: m.handleUnary})
