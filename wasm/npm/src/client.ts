@@ -132,10 +132,10 @@ export class Client {
     for (const subscriber of subscribers) subscriber.end(error);
   }
 
-  #reset(cause: Error): void {
+  #reset(cause?: Error): void {
     for (const [id, subscriber] of this.#watches) this.#connection.send(id, subscriber.call());
     for (const [id, call] of this.#calls) {
-      if (call.isRepeatable) this.#connection.send(id, call.bytes);
+      if (call.isRepeatable || !cause) this.#connection.send(id, call.bytes);
       else this.#abandon(id, cause);
     }
   }

@@ -12,8 +12,11 @@ export interface Connection {
 /** Receives what happens on a Connection. */
 export interface Listener {
   reply(id: number, reply: Uint8Array): void;
-  /** Another node serves the connection from now on. No earlier call gets a reply, or is executed later. */
-  reset(cause: Error): void;
+  /**
+   * Another node serves the connection from now on. No earlier call gets a reply, or is executed later. Without a
+   * cause, the node has ended in order: it has not executed the calls that have no reply.
+   */
+  reset(cause?: Error): void;
   /** The node does not respond. It may recover, and then still executes the earlier calls. */
   stall(error: Error): void;
   /** The connection has ended, although nobody has closed it. */

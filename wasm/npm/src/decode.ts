@@ -93,14 +93,16 @@ export class Reader<T extends Data> {
   }
 
   keyValue(): KeyValue<T> {
-    return {
+    const kv: KeyValue<T> = {
       key: this.data(),
       value: this.data(),
       createRevision: this.integer(),
       modRevision: this.integer(),
       version: this.integer(),
-      lease: this.bigint(),
     };
+    const lease = this.bigint();
+    if (lease) kv.lease = String(lease);
+    return kv;
   }
 
   event(): WatchEvent<T> {

@@ -142,8 +142,9 @@ function optionalInteger(name: string, value: unknown): number {
 }
 
 function checkLease(id: unknown): bigint {
-  if (typeof id === "bigint" && BigInt.asIntN(64, id) === id) return id;
-  throw invalidArgument("lease", "the ID of a lease, a bigint of 64 bits", id);
+  const value = typeof id === "string" && /^-?\d{1,19}$/.test(id) ? BigInt(id) : undefined;
+  if (value !== undefined && BigInt.asIntN(64, value) === value) return value;
+  throw invalidArgument("lease", "the ID of a lease, a string with a decimal integer of 64 bits", id);
 }
 
 function indexOf(name: string, value: unknown, choices: readonly unknown[]): number {
@@ -199,7 +200,7 @@ function writeRange([key, end]: Span, o: ListOptions): void {
   writer.field(8, Boolean(o.keysOnly)).integer(0);
 }
 
-function writePut(key: Data, value: Data, lease: unknown = 0n): void {
+function writePut(key: Data, value: Data, lease: unknown = "0"): void {
   writer.integer(RequestKind.put).dataField(1, "key", key).dataField(2, "value", value);
   writer.field(3, checkLease(lease)).integer(0);
 }
@@ -293,7 +294,7 @@ function simpleRequest(isRepeatable: boolean, kind: number, first?: number | big
 
 export const encode = {
   range: (span: Span, options: ListOptions) => request(true, () => writeRange(span, options)),
-  put: (key: Data, value: Data, lease?: bigint) => request(false, () => writePut(key, value, lease)),
+  put: (key: Data, value: Data, lease?: string) => request(false, () => writePut(key, value, lease)),
   delete: (span: Span) => request(false, () => writeDelete(span)),
   txn(txn: Transaction): Call {
     writer.begin(CallKind.request);
@@ -303,9 +304,9 @@ export const encode = {
   compact: (revision: number) =>
     simpleRequest(false, RequestKind.compact, checkInteger("revision", revision, 1)),
   grant: (ttl: number) => simpleRequest(false, RequestKind.grant, 0, checkInteger("ttl", ttl, 1)),
-  revoke: (id: bigint) => simpleRequest(false, RequestKind.revoke, id),
-  keepAlive: (id: bigint) => simpleRequest(true, RequestKind.keepAlive, id),
-  timeToLive: (id: bigint) => simpleRequest(true, RequestKind.timeToLive, id, 1),
+  revoke: (id: string) => simpleRequest(false, RequestKind.revoke, BigInt(id)),
+  keepAlive: (id: string) => simpleRequest(true, RequestKind.keepAlive, BigInt(id)),
+  timeToLive: (id: string) => simpleRequest(true, RequestKind.timeToLive, BigInt(id), 1),
   leases: () => simpleRequest(true, RequestKind.leases),
   status: (): Call => ({ bytes: Uint8Array.of(CallKind.status), isRepeatable: true }),
   reclaim: (): Call => ({ bytes: Uint8Array.of(CallKind.reclaim), isRepeatable: false }),

@@ -1,4 +1,5 @@
 import { defineGo } from "../modules/go.js";
+import { unfaked } from "./unfaked.ts";
 
 /** The sources of time and randomness of a Go program. */
 export interface Environment {
@@ -9,12 +10,14 @@ export interface Environment {
   crypto: { getRandomValues(bytes: Uint8Array<ArrayBuffer>): unknown };
 }
 
-/** The environment when this module was loaded, so that fake timers that a test installs later have no effect. */
+const realPerformance = unfaked(globalThis, "performance");
+
+/** Real time, whatever fake timers a test installs. */
 export const realEnvironment: Environment = {
-  performance: { now: performance.now.bind(performance) },
-  Date,
-  setTimeout: setTimeout.bind(globalThis),
-  clearTimeout: clearTimeout.bind(globalThis),
+  performance: { now: realPerformance.now.bind(realPerformance) },
+  Date: unfaked(globalThis, "Date"),
+  setTimeout: unfaked(globalThis, "setTimeout").bind(globalThis),
+  clearTimeout: unfaked(globalThis, "clearTimeout").bind(globalThis),
   crypto,
 };
 

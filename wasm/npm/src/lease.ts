@@ -1,3 +1,4 @@
+import { bindMethods } from "./bind.ts";
 import type { Reader } from "./decode.ts";
 import { type Call, encode, invalidArgument } from "./encode.ts";
 import { LeaseNotFoundError } from "./errors.ts";
@@ -11,15 +12,17 @@ const MAX_DELAY_MS = 2 ** 31 - 1;
 
 /** A timer whose end deletes the keys that were put with its ID. After that, its methods throw LeaseNotFoundError. */
 export class Lease<T extends Data = string> {
-  readonly id: bigint;
+  /** A decimal integer of 64 bits, as in etcd's JSON. */
+  readonly id: string;
   readonly #send: Send<T>;
   readonly #storeEnded: AbortSignal;
 
   /** @internal */
-  constructor(id: bigint, send: Send<T>, storeEnded: AbortSignal) {
+  constructor(id: string, send: Send<T>, storeEnded: AbortSignal) {
     this.#storeEnded = storeEnded;
     this.id = id;
     this.#send = send;
+    bindMethods(this);
   }
 
   /** Gives the lease its full time again, once, and returns that in seconds. */

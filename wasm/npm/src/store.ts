@@ -1,3 +1,4 @@
+import { bindMethods } from "./bind.ts";
 import { Client } from "./client.ts";
 import type { Connect } from "./connection.ts";
 import { asBytes, asString, type Decoding, decodeError, Reader } from "./decode.ts";
@@ -30,10 +31,12 @@ const LIST_FIELDS = [...LIST_OPTIONS, "signal"];
 export class Store<T extends Data = string> {
   readonly #client: Client;
   readonly #decode: Decoding<T>;
+  #bytes: Store<Uint8Array> | undefined;
 
   private constructor(client: Client, decode: Decoding<T>) {
     this.#client = client;
     this.#decode = decode;
+    bindMethods(this);
   }
 
   /** @internal */
@@ -43,7 +46,8 @@ export class Store<T extends Data = string> {
 
   /** The same store, with keys and values returned as bytes. */
   get bytes(): Store<Uint8Array> {
-    return new Store(this.#client, asBytes);
+    this.#bytes ??= new Store(this.#client, asBytes);
+    return this.#bytes;
   }
 
   /** Returns a key with its value, or undefined if it does not exist. */
@@ -162,7 +166,7 @@ export class Store<T extends Data = string> {
   }
 
   #lease(id: bigint): Lease<T> {
-    return new Lease(id, (call, options) => this.#send(call, options), this.#client.ended);
+    return new Lease(String(id), (call, options) => this.#send(call, options), this.#client.ended);
   }
 
   /** Sends a call whose options may have the given fields, and returns its reply unless that is an error. */

@@ -14,8 +14,8 @@ export interface KeyValue<T extends Data = string> {
   modRevision: number;
   /** The number of puts since the key was created. */
   version: number;
-  /** The ID of the key's lease, or 0n. */
-  lease: bigint;
+  /** The ID of the key's lease, if it has one. */
+  lease?: string;
 }
 
 export interface OpenOptions {
@@ -51,7 +51,7 @@ export interface ListOptions extends GetOptions {
 
 export interface PutOptions {
   /** The ID of a lease whose end deletes the key. Without one, the key is detached from the lease that it had. */
-  lease?: bigint | undefined;
+  lease?: string | undefined;
 }
 
 export interface WatchOptions extends CallOptions {
@@ -62,15 +62,15 @@ export interface WatchOptions extends CallOptions {
 }
 
 /**
- * A condition on one key, or on each key of a range. `is` defaults to "=". A missing key has version, revisions and
- * lease 0, and fails every comparison of its value.
+ * A condition on one key, or on each key of a range. `is` defaults to "=". A missing key has version and revisions 0,
+ * and fails every comparison of its value. The lease "0" stands for none.
  */
 export type Compare = { key: Keys; is?: "=" | "!=" | "<" | ">" | undefined } & (
   | { value: Data }
   | { version: number }
   | { createRevision: number }
   | { modRevision: number }
-  | { lease: bigint }
+  | { lease: string }
 );
 
 /** A step in a branch of a transaction. */

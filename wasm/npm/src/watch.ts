@@ -1,3 +1,4 @@
+import { bindMethods } from "./bind.ts";
 import type { Client, Subscription } from "./client.ts";
 import { type Decoding, decodeError, isWatchResponse, Reader } from "./decode.ts";
 import { checkFields, checkInteger, encode, toSpan } from "./encode.ts";
@@ -36,6 +37,7 @@ export class Watch<T extends Data = string> implements AsyncIterableIterator<Wat
       end: (error) => this.#finish(error),
     });
     this.#signal?.addEventListener("abort", this.#abort);
+    bindMethods(this);
   }
 
   [Symbol.asyncIterator](): this {

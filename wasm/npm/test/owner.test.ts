@@ -11,6 +11,7 @@ function startOwner() {
     "defaults",
   );
   return {
+    owner,
     calls,
     join(client: string, fields: Partial<Join> = {}) {
       const messages: ToClient[] = [];
@@ -52,6 +53,24 @@ test("a repeated join keeps the session, and a new attempt ends it with its watc
   join("a", { attempt: 2 });
   await send("a", session, 8, CallKind.request);
   expect(calls).toEqual([CallKind.watch, CallKind.next, CallKind.cancel].map((kind) => [1, kind]));
+});
+
+test("an owner that leaves answers what it has begun, ignores the rest, and waits for its clients", async () => {
+  const { owner, join, send, calls } = startOwner();
+  const { session, messages } = join("a");
+  await send("a", session, 1, CallKind.request);
+  let hasLeft = false;
+  const left = owner.leave("own").then(() => (hasLeft = true));
+  await send("a", session, 2, CallKind.request);
+  expect(calls).toEqual([[1, CallKind.request]]);
+  expect(join("b").messages).toEqual([]);
+  owner.reply(1, Uint8Array.of(0, 0));
+  await new Promise(setImmediate);
+  expect([messages.map(({ type }) => type), hasLeft]).toEqual([["welcome", "batch", "farewell"], false]);
+  join("a", { attempt: 2 });
+  await new Promise(setImmediate);
+  expect(hasLeft).toBe(true);
+  await left;
 });
 
 test("an owner refuses a client of another release", () => {

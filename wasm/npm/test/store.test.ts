@@ -20,7 +20,7 @@ test("puts, gets, deletes and historical reads", async () => {
   const db = await open();
   expect(await db.put("a", "1")).toEqual({ type: "put", revision: 2 });
   await db.put("a", "");
-  const a = { key: "a", createRevision: 2, lease: 0n };
+  const a = { key: "a", createRevision: 2 };
   expect(await db.get("a")).toEqual({ ...a, value: "", modRevision: 3, version: 2 });
   expect(await db.delete("a")).toEqual({ type: "delete", revision: 4, deleted: 1 });
   expect(await db.get("a")).toBeUndefined();
@@ -78,7 +78,7 @@ test("each comparison can succeed and fail", async () => {
     version: [1, 2, 3],
     createRevision: [1, 2, 3],
     modRevision: [3, 4, 5],
-    lease: [lease.id - 1n, lease.id, lease.id + 1n],
+    lease: [-1n, 0n, 1n].map((offset) => String(BigInt(lease.id) + offset)),
   };
   const outcomes = { "=": "010", "!=": "101", ">": "100", "<": "001" };
   for (const [target, operands] of Object.entries(targets)) {
@@ -277,6 +277,21 @@ test("polling lets timers run", async () => {
   for (let polls = 0; !(await db.get("ready")); polls++) expect(polls).toBeLessThan(100_000);
 });
 
+test("results survive JSON, and everything works behind a deep proxy like Vue's", async () => {
+  const reactive = <T>(value: T): T =>
+    typeof value === "object" && value
+      ? new Proxy(value, { get: (...args) => reactive(Reflect.get(...args)) })
+      : value;
+  const db = reactive(await open());
+  const [lease, watch] = [reactive(await db.lease(600)), reactive(db.watch({ prefix: "" }, { from: 2 }))];
+  await db.put("leased", "v", { lease: JSON.parse(JSON.stringify(lease)).id });
+  await db.bytes.put("plain", "v");
+  expect((await lease.timeToLive()).keys).toEqual(["leased"]);
+  const results = [await db.list(), ...(await take(watch, 2))];
+  expect(JSON.parse(JSON.stringify(results))).toStrictEqual(results);
+  expect(results.slice(1).map((event) => "lease" in event && event.lease)).toEqual([lease.id, false]);
+});
+
 test("invalid arguments change nothing", async () => {
   // biome-ignore lint/suspicious/noExplicitAny: as in JavaScript
   const db: any = await open();
@@ -288,7 +303,8 @@ test("invalid arguments change nothing", async () => {
     [() => db.put("k", "\ud800"), "lone surrogates"],
     [() => db.put("", "v"), "key is not provided"],
     [() => db.put("k", "v", { lease: 1 }), "lease: expected the ID of a lease"],
-    [() => db.put("k", "v", { lease: 1n }), "lease not found"],
+    [() => db.put("k", "v", { lease: "1" }), "lease not found"],
+    [() => db.put("k", "v", { lease: String(2n ** 63n) }), "lease: expected the ID of a lease"],
     [() => db.put("k", "v", { ttl: 5 }), 'only the fields lease, signal, found "ttl"'],
     [() => db.put("k", new Uint8Array(2 << 20)), "too large"],
     [() => db.put("k", new Uint8Array(20 << 20)), "too large"],

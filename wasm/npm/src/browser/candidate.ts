@@ -1,5 +1,5 @@
 import { DamagedError, NoSpaceError, UnavailableError } from "../errors.ts";
-import { NoStorageError } from "./errors.ts";
+import { NoStorageError, VITE_ADVICE } from "./errors.ts";
 import { holdLock } from "./locks.ts";
 import type { FromWorker, Start, ToClient, ToWorker } from "./protocol.ts";
 
@@ -35,7 +35,9 @@ export class Candidate {
       else this.#onStopped(data.error && restoreError(data.error));
     };
     worker.onerror = ({ message }) => {
-      const reason = message ?? "its script can't be loaded; check its URL and the Content Security Policy";
+      const reason =
+        message ??
+        `its script can't be loaded; check its URL and the Content Security Policy; ${VITE_ADVICE}`;
       this.#onStopped(new UnavailableError(`the store's worker has failed: ${reason}`));
     };
   }

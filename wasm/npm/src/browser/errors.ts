@@ -5,8 +5,11 @@ export class NoStorageError extends UnavailableError {
   override name = "NoStorageError";
 }
 
-/** A tab has destroyed the store. It is not part of the package's API, and so keeps its parent's name. */
+/** The store was destroyed or cleared. It is not part of the package's API, and so keeps its parent's name. */
 export class DestroyedError extends UnavailableError {}
+
+/** Vite 7's development server moves the package's code away from the module and the worker. */
+export const VITE_ADVICE = 'with Vite 7, set optimizeDeps: { exclude: ["castaway"] }';
 
 const ADVICE = "open() without a name keeps a store in memory";
 
@@ -17,6 +20,19 @@ export function checkStorage(): void {
   }
   if (!globalThis.navigator?.locks || !navigator.storage?.getDirectory) {
     throw new NoStorageError(`this browser lacks Web Locks or the origin private file system; ${ADVICE}`);
+  }
+}
+
+/** Calls `create`, and throws NoStorageError if that fails. Browsers let only a dedicated worker write files in place. */
+export function startWorker(create: () => Worker): Worker {
+  try {
+    return create();
+  } catch (cause) {
+    throw new NoStorageError(
+      `the store's worker can't be started (${cause}): open the store in a page or a dedicated worker, ` +
+        `and serve the package from the page's origin or pass the option worker; ${ADVICE}`,
+      { cause },
+    );
   }
 }
 

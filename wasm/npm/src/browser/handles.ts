@@ -33,9 +33,22 @@ export async function openAccess(file: FileHandle): Promise<AccessHandle> {
 }
 
 /** The directory that holds one directory for each store. */
+const STORES_DIRECTORY = "castaway";
+
 export async function storesDirectory(): Promise<FileSystemDirectoryHandle> {
   const root = await navigator.storage.getDirectory();
-  return root.getDirectoryHandle("castaway", { create: true });
+  return root.getDirectoryHandle(STORES_DIRECTORY, { create: true });
+}
+
+/** Reports whether the directory of a store is certainly gone. */
+export async function isMissing(directory: string): Promise<boolean> {
+  try {
+    const root = await navigator.storage.getDirectory();
+    await (await root.getDirectoryHandle(STORES_DIRECTORY)).getDirectoryHandle(directory);
+    return false;
+  } catch (error) {
+    return errorName(error) === "NotFoundError";
+  }
 }
 
 export function errorName(error: unknown): string {

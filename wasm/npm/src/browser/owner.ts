@@ -23,6 +23,9 @@ interface Session {
   watches: Map<number, number>;
 }
 
+/** How long an owner that leaves waits for its clients to confirm that. A frozen tab never does. */
+const FAREWELL_MS = 1000;
+
 /** Serves the clients of all tabs on one connection to the node. */
 export class Owner {
   readonly #node: Connection;
@@ -33,6 +36,8 @@ export class Owner {
   readonly #routes = new Map<number, { session: Session; id: number }>();
   #lastId = 0;
   #lastBatchOverlapped = false;
+  /** Set once the owner leaves. It is called whenever what `leave` waits for may have happened. */
+  #onProgress: (() => void) | undefined;
 
   constructor(node: Connection, options: string) {
     this.#node = node;
@@ -46,6 +51,11 @@ export class Owner {
 
   /** Starts a session in place of the client's previous one. Without a port, it uses the client's channel. */
   join({ client: id, attempt, version, options }: Join, port?: Port): void {
+    if (this.#onProgress) {
+      const session = this.#clients.get(id)?.session;
+      if (session && session.attempt < attempt) this.#forget(id); // it is waiting for the next owner
+      return;
+    }
     const client = this.#clients.get(id) ?? { port: port ?? this.#openChannel(id) };
     this.#clients.set(id, client);
     const reason = this.#refusal(version, options);
@@ -67,7 +77,7 @@ export class Owner {
   /** Passes the calls of a client to the node, unless they belong to another session. */
   receive(client: string, batch: Batch): void {
     const session = this.#clients.get(client)?.session;
-    if (session?.id !== batch.session) return;
+    if (session?.id !== batch.session || this.#onProgress) return;
     this.#lastBatchOverlapped = batch.overlaps === true;
     readMessages(batch.messages, (id, call) => this.#forward(session, id, call));
   }
@@ -81,6 +91,33 @@ export class Owner {
       route.session.watches.delete(route.id);
     }
     route.session.replies.add(route.id, reply);
+    this.#onProgress?.();
+  }
+
+  /**
+   * Ends all sessions in order. It waits until the clients know that, or else they might hear of the next owner first.
+   * `ownClient` is that of the worker's tab, which is not waited for.
+   */
+  async leave(ownClient: string): Promise<void> {
+    await this.#until(() => [...this.#routes.values()].every(({ session, id }) => session.watches.has(id)));
+    for (const [id, { port, session }] of this.#clients) {
+      if (session) port.postMessage({ type: "farewell", session: session.id });
+      if (!session || id === ownClient) this.#forget(id);
+    }
+    const timeout = new Promise((resolve) => setTimeout(resolve, FAREWELL_MS));
+    await Promise.race([this.#until(() => this.#clients.size === 0), timeout]);
+  }
+
+  #until(condition: () => boolean): Promise<void> {
+    return new Promise((resolve) => {
+      this.#onProgress = () => condition() && resolve();
+      this.#onProgress();
+    });
+  }
+
+  #forget(client: string): void {
+    this.#clients.delete(client);
+    this.#onProgress?.();
   }
 
   #refusal(version: number, options: string): string | undefined {
@@ -107,7 +144,7 @@ export class Owner {
     channel.onmessage = ({ data }: MessageEvent<Batch>) => this.receive(client, data);
     void navigator.locks.request(clientName(client), () => {
       this.#cancelWatches(this.#clients.get(client)?.session);
-      this.#clients.delete(client);
+      this.#forget(client);
       channel.close();
     });
     return channel;

@@ -6,11 +6,15 @@
 // An owner announces itself on the store's BroadcastChannel, and each client answers with a request to join. The
 // owner welcomes it to a new session on the client's own channel, which then carries calls and replies. Each batch
 // names its session, so a call that was meant for a dead owner is never executed by the next one.
+//
+// An owner that is closed answers the calls that it has begun, ignores the others, and says farewell. Its clients then
+// know that a call without a reply was not executed, and send it to the next owner. A tab that is being unloaded or
+// frozen has no time for that. It only announces that it has left, so that later calls wait for the next owner.
 import type { NodeOptions } from "../engine.ts";
 import { HEADER_BYTES, writeMessage } from "../framing.ts";
 
 /** Tabs may run different releases of the package. Increase this when these messages or nodewire's change. */
-export const PROTOCOL_VERSION = 2;
+export const PROTOCOL_VERSION = 3;
 
 /** Returns the names of a store's directory, locks and channel. */
 export function storeNames(name: string) {
@@ -40,7 +44,10 @@ export interface Join {
 }
 
 /** A message on the store's channel. */
-export type Announcement = Join | { type: "elected" } | { type: "restart"; reason: string };
+export type Announcement =
+  | Join
+  | { type: "elected" | "left" | "cleared" }
+  | { type: "restart"; reason: string };
 
 export interface Batch {
   type: "batch";
@@ -55,6 +62,7 @@ export interface Batch {
 export type ToClient =
   | Batch
   | { type: "welcome"; attempt: number; session: string }
+  | { type: "farewell"; session: string }
   | { type: "refusal"; attempt: number; reason: string };
 
 export interface Start {

@@ -4,8 +4,8 @@ import type { NodeOptions } from "../engine.ts";
 import { UnavailableError } from "../errors.ts";
 import { readMessages } from "../framing.ts";
 import { Candidate } from "./candidate.ts";
-import { checkStorage, DestroyedError, storageDenied } from "./errors.ts";
-import { errorName, storesDirectory, whenClosed } from "./handles.ts";
+import { checkStorage, DestroyedError, startWorker, storageDenied } from "./errors.ts";
+import { errorName, isMissing, storesDirectory, whenClosed } from "./handles.ts";
 import { holdLock } from "./locks.ts";
 import {
   type Announcement,
@@ -37,6 +37,7 @@ const PROBE_ID = 0;
 const WATCH_CALLS: unknown[] = [CallKind.watch, CallKind.next, CallKind.cancel];
 
 const OWNER_GONE = "the tab that owned the store has gone";
+const CLEARED = "the store is gone, because the site's data was cleared: open it again for an empty one";
 
 function stalled(): UnavailableError {
   return new UnavailableError(
@@ -135,6 +136,8 @@ export class SharedConnection implements Connection {
     this.#channel.onmessage = ({ data }: MessageEvent<ToClient>) => this.#receive(data);
     this.#announcements.onmessage = ({ data }: MessageEvent<Announcement>) => {
       if (data.type === "elected" && !this.#candidate?.isOwner) this.#announce(this.#endSession());
+      if (data.type === "left" && !this.#candidate?.isOwner) this.#endSession();
+      if (data.type === "cleared") this.#fail(new DestroyedError(CLEARED));
       if (data.type !== "restart") return;
       this.#endReason = data.reason;
       if (this.#candidate?.isOwner) void this.#stepDown();
@@ -149,7 +152,9 @@ export class SharedConnection implements Connection {
   /** A frozen tab would keep the lock, or get it, without serving anybody. */
   #followLifecycle(): void {
     const { signal } = this.#ended;
+    const announceLeaving = () => this.#candidate?.isOwner && this.#announce({ type: "left" });
     const withdraw = () => {
+      announceLeaving();
       const wasOwner = this.#candidate?.isOwner;
       this.#candidate?.terminate();
       this.#candidate = undefined;
@@ -157,13 +162,13 @@ export class SharedConnection implements Connection {
     };
     globalThis.document?.addEventListener("freeze", withdraw, { signal });
     globalThis.document?.addEventListener("resume", () => this.#requeue(), { signal });
-    addEventListener("pagehide", (event) => event.persisted && withdraw(), { signal });
+    addEventListener("pagehide", (event) => (event.persisted ? withdraw() : announceLeaving()), { signal });
     addEventListener("pageshow", () => this.#requeue(), { signal });
   }
 
   #newCandidate(): Candidate {
     const { name, options, worker } = this.#setup;
-    const candidate = new Candidate(worker(), {
+    const candidate = new Candidate(startWorker(worker), {
       elected: () => ({ type: "start", name, options, join: this.#endSession() }),
       message: (message) => this.#receive(message),
       fail: (error) => this.#fail(error),
@@ -179,8 +184,8 @@ export class SharedConnection implements Connection {
     try {
       this.#candidate = this.#newCandidate();
       this.#candidate.enqueue(this.#names.ownerLock);
-    } catch (cause) {
-      this.#fail(new UnavailableError(`the store's worker can't be started: ${cause}`, { cause }));
+    } catch (error) {
+      this.#fail(error as Error);
     }
   }
 
@@ -194,13 +199,13 @@ export class SharedConnection implements Connection {
   }
 
   /** Ends the session if there is one, and returns the request for the next. */
-  #endSession(): Join {
+  #endSession(isOrderly = false): Join {
     this.#attempt++;
     this.#silentSeconds = 0;
     if (this.#session) {
       this.#session = undefined;
       this.#unanswered.clear();
-      if (this.#isOpen) this.#listener.reset(new UnavailableError(this.#endReason));
+      if (this.#isOpen) this.#listener.reset(isOrderly ? undefined : new UnavailableError(this.#endReason));
     }
     return this.#joinRequest();
   }
@@ -237,6 +242,8 @@ export class SharedConnection implements Connection {
         this.#unanswered.delete(id);
         if (id !== PROBE_ID) this.#listener.reply(id, reply);
       });
+    } else if (message.type === "farewell") {
+      if (message.session === this.#session?.id) this.#announce(this.#endSession(true));
     } else if (message.attempt === this.#attempt && !this.#session) {
       if (message.type === "welcome") this.#beginSession(message.session);
       else
@@ -260,8 +267,19 @@ export class SharedConnection implements Connection {
     for (const waiter of this.#waiting.splice(0)) waiter.resolve();
   }
 
+  /**
+   * Ends the store in all tabs if the browser has deleted its files. The worker can't notice that: in Chromium, writes to
+   * its open files still succeed, and closing one blocks forever.
+   */
+  async #checkFiles(): Promise<void> {
+    if (!(await isMissing(this.#names.directory))) return;
+    this.#announce({ type: "cleared" });
+    this.#fail(new DestroyedError(CLEARED));
+  }
+
   /** Notices an owner that does not respond. Its lock is never taken from it, because its files stay open. */
   #tick(): void {
+    if (this.#candidate?.hasOpenedFiles) void this.#checkFiles();
     const isOwner = this.#candidate?.isOwner;
     if (!this.#session && isOwner) {
       // Once the files are open, this tab's own node may take any time to read a large store.

@@ -22,14 +22,22 @@ const held: unknown[] = [];
 /** The module arrives on its own, so that the files can be opened while it is downloaded. */
 const compiled = Promise.withResolvers<WebAssembly.Module>();
 
+/** Resolves if the node fails. It answers no calls after that. */
+const failed = Promise.withResolvers<void>();
+
 let serving: { client: string; owner: Owner; node: Connection } | undefined;
 
 addEventListener("message", ({ data }: MessageEvent<ToWorker>) => {
   if (data.type === "batch") serving?.owner.receive(serving.client, data);
   else if (data.type === "module") compiled.resolve(data.module);
   else if (data.type === "start") serve(data).catch(stop);
-  else Promise.resolve(serving?.node.close()).then(() => stop(), stop);
+  else close().then(() => stop(), stop);
 });
+
+async function close(): Promise<void> {
+  await Promise.race([serving?.owner.leave(serving.client), failed.promise]);
+  await serving?.node.close();
+}
 
 async function serve({ name, options, join }: Start): Promise<void> {
   const names = storeNames(name);
@@ -47,7 +55,11 @@ async function serve({ name, options, join }: Start): Promise<void> {
   postMessage({ type: "recovering" } satisfies FromWorker);
   // A node that has run out of space can still be started again for reading.
   const restart: Announcement = { type: "restart", reason: "the origin's quota or the disk is full" };
-  const fail = (error: Error) => (lacksSpace(error) ? announcements.postMessage(restart) : stop(error));
+  const fail = (error: Error) => {
+    failed.resolve();
+    if (lacksSpace(error)) announcements.postMessage(restart);
+    else stop(error);
+  };
   const node = await startEngine(
     {
       module: await compiled.promise,

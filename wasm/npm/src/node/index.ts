@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import path from "node:path";
-import { clearInterval, clearTimeout, setInterval, setTimeout } from "node:timers";
+import timers from "node:timers";
 import type { Connection, Listener } from "../connection.ts";
 import { isWatchResponse } from "../decode.ts";
 import { CallKind, invalidArgument } from "../encode.ts";
@@ -9,7 +9,9 @@ import { UnavailableError } from "../errors.ts";
 import { realEnvironment } from "../go.ts";
 import { Store } from "../store.ts";
 import type { OpenOptions } from "../types.ts";
+import { unfaked } from "../unfaked.ts";
 import { nodeFiles } from "./files.ts";
+import { realNow } from "./time.ts";
 
 export * from "../api.ts";
 
@@ -38,9 +40,13 @@ async function compile(): Promise<WebAssembly.Module> {
   return WebAssembly.compile(await readFile(new URL("../../modules/node.wasm", import.meta.url)));
 }
 
+const [setTimeout, clearTimeout] = [unfaked(timers, "setTimeout"), unfaked(timers, "clearTimeout")];
+const [setInterval, clearInterval] = [unfaked(timers, "setInterval"), unfaked(timers, "clearInterval")];
+
 /** The node always has a timer running, which must not keep the process alive. */
 const environment = {
   ...realEnvironment,
+  performance: { now: realNow },
   setTimeout: (callback: () => void, milliseconds: number) => setTimeout(callback, milliseconds).unref(),
   clearTimeout,
 };

@@ -1,4 +1,6 @@
 import timers from "node:timers";
+import { realNow } from "../node/time.ts";
+import { unfaked } from "../unfaked.ts";
 
 /** The source of time for an engine. */
 export interface Clock {
@@ -10,14 +12,15 @@ export interface Clock {
   nextTurn(callback: () => void): void;
 }
 
-/** Fake timers replace these in the module node:timers too. */
-export const { setImmediate: realSetImmediate, setTimeout: realSetTimeout } = timers;
+// Fake timers replace these in the module node:timers too.
+export const realSetImmediate = unfaked(timers, "setImmediate");
+export const realSetTimeout = unfaked(timers, "setTimeout");
 
 /** Real time, also while a seed has replaced the globals. */
 export const realClock: Clock = {
-  now: performance.now.bind(performance),
+  now: realNow,
   setTimeout: realSetTimeout,
-  clearTimeout: timers.clearTimeout,
+  clearTimeout: unfaked(timers, "clearTimeout"),
   nextTurn: realSetImmediate,
 };
 

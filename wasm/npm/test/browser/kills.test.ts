@@ -18,7 +18,7 @@ type Request =
   | { kind: "put"; key: string; value: string }
   | { kind: "cas"; key: string; value: string; modRevision: number };
 
-/** A result of the store without its bigints, or the text of an error. */
+/** A result of the store, or the text of an error. */
 type Outcome = ListResult | PutResult | TxnResult | string;
 
 interface Operation {
@@ -70,8 +70,6 @@ class Run extends EventEmitter {
 
 /** Runs in a tab. It resolves when its clients have been stopped. */
 async function work(numClients: number, from: number): Promise<void> {
-  const toJson = (value: unknown) =>
-    JSON.stringify(value, (name, field) => (name === "lease" ? undefined : field));
   const execute = (r: Request) => {
     if (r.kind === "put") return db.put(r.key, r.value);
     if (r.kind === "get") return db.list({ prefix: r.key });
@@ -82,14 +80,14 @@ async function work(numClients: number, from: number): Promise<void> {
   };
   const watch = async () => {
     let index = 0;
-    for await (const event of db.watch({ prefix: "" }, { from })) reportEvent(toJson(event), index++);
+    for await (const event of db.watch({ prefix: "" }, { from })) reportEvent(JSON.stringify(event), index++);
   };
   const runClient = async (_: unknown, client: number) => {
     for (let request = await nextRequest(client); request; ) {
-      request = await nextRequest(client, toJson(await execute(request).catch(String)));
+      request = await nextRequest(client, JSON.stringify(await execute(request).catch(String)));
     }
   };
-  watch().catch((error) => reportEvent(toJson(String(error))));
+  watch().catch((error) => reportEvent(JSON.stringify(String(error))));
   await Promise.all(Array.from({ length: numClients }, runClient));
 }
 

@@ -120,6 +120,40 @@ describe("several tabs", () => {
     expect(await quiet.evaluate(async (watch) => (await watch.next()).value?.modRevision)).toBe(6);
   });
 
+  test("closing the owner's store fails no write, and repeats none", async () => {
+    const versions = await (await tab()).evaluate(async () => {
+      const versions = [];
+      let owner = await castaway.open("handover");
+      for (let round = 0; round < 5; round++) {
+        const next = await castaway.open("handover");
+        let isClosed = false;
+        let puts = 0;
+        const write = async () => {
+          for (; !isClosed; puts++) await next.put(`key/${round}`, "v");
+        };
+        const writers = Promise.all([write(), write(), write()]);
+        await owner.close();
+        isClosed = true;
+        await Promise.all([next.put(`key/${round}`, "v"), writers]);
+        versions.push(((await next.get(`key/${round}`))?.version ?? 0) - puts);
+        owner = next;
+      }
+      return versions;
+    });
+    expect(versions).toEqual([1, 1, 1, 1, 1]);
+  });
+
+  test("a write after the owner's tab has been left waits for the next owner", async () => {
+    const [a, b] = [await tab("left"), await tab("left")];
+    const left = await b.evaluateHandle(() => {
+      const channel = new BroadcastChannel("castaway/left"); // the store's own is older, and gets a message first
+      const announced = new Promise((resolve) => channel.addEventListener("message", resolve));
+      return { put: errorOf(announced.then(() => db.put("k", "v"))) };
+    });
+    await a.goto("about:blank");
+    expect(await left.evaluate(({ put }) => put)).toBe("no error");
+  });
+
   test("destroy ends the store in all tabs, and the next open finds it empty", async () => {
     const [a, b] = [await tab("destroy"), await tab("destroy")];
     await put(b, "k", "v");
@@ -131,6 +165,21 @@ describe("several tabs", () => {
       );
     }
     await openStore(a, "destroy");
+    expect(await a.evaluate(() => db.list())).toMatchObject({ revision: 1, kvs: [] });
+  });
+
+  test.runIf(!isFirefox)("clearing the site's data ends the store in all tabs", async () => {
+    const url = `http://cleared.localhost:${ports.built}`;
+    const [a, b] = [await tab("cleared", url), await tab("cleared", url)];
+    await put(b, "k", "v");
+    const watches = await Promise.all([a, b].map((page) => page.evaluateHandle(() => db.watch("other"))));
+    const session = await a.createCDPSession();
+    await session.send("Storage.clearDataForOrigin", { origin: url, storageTypes: "all" });
+    await a.evaluate(() => tick());
+    for (const watch of watches) {
+      expect(await watch.evaluate((w) => errorOf(w.next()))).toMatch(/^UnavailableError.*data was cleared/);
+    }
+    await openStore(a, "cleared");
     expect(await a.evaluate(() => db.list())).toMatchObject({ revision: 1, kvs: [] });
   });
 
@@ -225,6 +274,18 @@ describe("errors", () => {
       return errorOf(castaway.open("data"));
     });
     expect(error).toMatch(/^NoStorageError.*site data is blocked/);
+  });
+
+  test("a host that can't start the worker has no storage", async () => {
+    const errors = await (await tab()).evaluate(async () => {
+      const foreign = await errorOf(
+        castaway.open("data", { worker: () => new Worker("http://other.test/") }),
+      );
+      Reflect.deleteProperty(window, "Worker"); // as in a service worker
+      return [foreign, await errorOf(castaway.open("data"))];
+    });
+    expect(errors[1]).toMatch(/^NoStorageError.*Worker is not defined.*dedicated worker/);
+    expect(errors[0]).toMatch(isFirefox ? /^UnavailableError/ : /^NoStorageError.*SecurityError/);
   });
 
   test("a worker that never opens the files does not keep the lock", async () => {

@@ -37,6 +37,16 @@ test("an open store keeps the process alive only while something waits for it", 
   expect(project.evaluate(expiry)).toBe("delete\n");
 });
 
+test("fake timers that were installed before the import stop neither calls nor leases", () => {
+  const script = `require("@sinonjs/fake-timers").install({ toNotFake: ["nextTick"] });
+    require("castaway").open().then(async (db) => {
+      for (let i = 0; i < 2000; i++) await db.put("k", "v");
+      await db.put("k", "v", { lease: (await db.lease(1)).id });
+      for await (const event of db.watch("k", { from: 2003 })) { console.log(event.type); break; }
+    });`;
+  expect(project.run("node", "-e", script)).toBe("delete\n");
+});
+
 test("CommonJS can require it, and no global changes", () => {
   const script = `const before = Object.keys(globalThis);
     require("castaway").open("cjs").then(() => console.log(Object.keys(globalThis).length - before.length))`;
