@@ -119,9 +119,7 @@ func TestAdversaryRunIsReproducible(t *testing.T) {
 
 // A stopped run is not counted, and the next Step repeats it.
 func TestStoppedRunIsRepeated(t *testing.T) {
-	const runs = 20
-	straight := Campaign{Profile: &generate.Profiles[0], Shard: Shard{0, 1}}
-	stepAndSummarize(t, &straight, runs)
+	const wantStops, maxRuns = 3, 1000 // most runs end before Stop is first polled
 	c := Campaign{Profile: &generate.Profiles[0], Shard: Shard{0, 1}}
 	last, stops := -1, 0
 	c.Stop = func() bool { // once in each run
@@ -129,14 +127,16 @@ func TestStoppedRunIsRepeated(t *testing.T) {
 		last = c.Runs
 		return first
 	}
-	for c.Runs < runs {
+	for c.Runs < maxRuns && (stops < wantStops || c.Runs == last) {
 		if _, err := c.Step(); errors.Is(err, fuzz.ErrStopped) {
 			stops++
 		} else if err != nil {
 			t.Fatal(err)
 		}
 	}
-	if stops == 0 || c.Simulated != straight.Simulated || c.Coverage != straight.Coverage {
+	straight := Campaign{Profile: &generate.Profiles[0], Shard: Shard{0, 1}}
+	stepAndSummarize(t, &straight, c.Runs)
+	if stops < wantStops || c.Simulated != straight.Simulated || c.Coverage != straight.Coverage {
 		t.Errorf("with %d stops: %d features in %v; without: %d in %v",
 			stops, c.Coverage.Size(), c.Simulated, straight.Coverage.Size(), straight.Simulated)
 	}
