@@ -189,8 +189,8 @@ type Envelope struct {
 // SnapshotJob is a snapshot to write: the state after applying Last.
 type SnapshotJob struct {
 	Last raft.Position
-	// machine is a clone of the state machine, so that the member can apply entries while the snapshot is written.
-	machine *machine.Machine
+	// State is a clone of the state machine, so that the member can apply entries while the snapshot is written.
+	State *machine.Machine
 }
 
 // Reply is the outcome of a Request: a Response or an error. An error is definite: the request has

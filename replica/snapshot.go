@@ -20,7 +20,7 @@ var crcTable = crc64.MakeTable(crc64.ECMA)
 // concurrently with the member's next steps. It fails only if w does.
 func (s *SnapshotJob) Encode(w io.Writer) (size, checksum uint64, err error) {
 	sum := &checksumWriter{}
-	err = s.machine.Save(io.MultiWriter(w, sum))
+	err = s.State.Save(io.MultiWriter(w, sum))
 	return sum.size, sum.crc, err
 }
 
@@ -78,7 +78,7 @@ func (r *Replica) maybeSnapshot() {
 
 	r.saving = true
 	r.snapshotRequested = false
-	r.out.Save = &SnapshotJob{Last: r.applied, machine: r.machine.CloneState()}
+	r.out.Save = &SnapshotJob{Last: r.applied, State: r.machine.CloneState()}
 }
 
 // handleSnapshotReceived loads a snapshot file from the leader, and tells Raft whether it is intact.

@@ -211,7 +211,7 @@ func (n *Node) hasCapacity(w *write) bool {
 	case w.growth > 0 && n.fitsQuota(w.growth) && !n.fitsQuota(n.ahead.growth+n.maxGrowth(w)):
 		return false // these are upper estimates, so only applying the writes ahead shows whether w fits
 	}
-	return len(n.waiting) < maxWaitingForWrite
+	return len(n.waiting) < maxWaitingForWrite && n.snapshot.imported == nil
 }
 
 // lockWhen returns with n.mu held once ready, which is called with n.mu held, reports true. Otherwise it returns an

@@ -1,12 +1,14 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/server/internal/files"
@@ -37,7 +39,12 @@ type snapshotState struct {
 	trimmed raft.Index
 	// aborted counts the snapshots for which there was no space.
 	aborted int
+	// imported is set during Import. It is what the snapshot contains, instead of the replica's empty state.
+	imported *machine.Machine
 }
+
+// isIdle reports whether there is neither a snapshot nor an import in progress.
+func (s *snapshotState) isIdle() bool { return !s.saving && s.imported == nil }
 
 // noSpaceAlarm returns the request that raises this member's NoSpace alarm.
 func (n *Node) noSpaceAlarm() kv.Request {
@@ -81,7 +88,7 @@ func (n *Node) fitsQuota(growth int64) bool {
 // wantsSnapshot reports whether a snapshot is due: the WAL has grown by more than the size of the last snapshot, and
 // by more than minSnapshotLogBytes. Each key that a replay would visit counts as a byte, which takes about as long.
 func (n *Node) wantsSnapshot() bool {
-	return !n.snapshot.saving && !n.isDiskFull() && n.logBytes+n.snapshot.replayCost > n.maxLogBytes()
+	return n.snapshot.isIdle() && !n.isDiskFull() && n.logBytes+n.snapshot.replayCost > n.maxLogBytes()
 }
 
 func (n *Node) maxLogBytes() int64 { return max(n.config.snapshotBytes, n.snapshot.size) }
@@ -130,6 +137,7 @@ func (n *Node) saveSnapshot(s *replica.SnapshotJob) {
 	n.snapshot.written = 0
 	n.snapshot.replayCost = 0
 	n.logBytes = 0
+	s.State = cmp.Or(n.snapshot.imported, s.State)
 
 	n.workers.Go(func() {
 		var taken raft.Snapshot

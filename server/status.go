@@ -54,8 +54,9 @@ func (n *Node) stallTime() time.Duration { return n.config.RequestTimeout / 2 }
 func (n *Node) publishStatus() {
 	core, state := n.replica.Node(), n.replica.Machine()
 	if last := n.status.Load(); last != nil {
-		if last.Index == core.Last().Index && last.Applied == n.replica.Applied() {
-			return // nothing has changed
+		// Only Import changes the state without a log entry.
+		if last.Index == core.Last().Index && last.Applied == n.replica.Applied() && n.snapshot.imported == nil {
+			return
 		}
 	} else {
 		// The first status waits until the node is leader and has applied its recovered log.

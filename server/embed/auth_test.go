@@ -294,3 +294,32 @@ func TestStrangersHaveFewPlaces(t *testing.T) {
 		t.Errorf("a stranger gets %d streams, and alice %d", stranger, alice)
 	}
 }
+
+// Over HTTP, strangers have the same few places. A large header takes several of them.
+func TestStrangersHaveFewPlacesOverHTTP(t *testing.T) {
+	s := start(t, embed.Config{ClientURLs: []string{freeTLSPort}, TLS: embed.TLS{Auto: true}, Auth: cheapHashes})
+	enableForAlice(t, s.Client())
+	login, err := s.Client().Authenticate(t.Context(), "alice", alicePassword)
+	check(t, err)
+
+	// open opens watch streams on one connection until one is refused, but at most 200.
+	open := func(token string) (n int) {
+		transport := &http.Transport{ForceAttemptHTTP2: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
+		for ; n < 200; n++ {
+			request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, s.ClientURLs()[0]+"/v3/watch",
+				strings.NewReader(`{"create_request": {"key": "YXBwL2s="}}`))
+			check(t, err)
+			request.Header = http.Header{"Authorization": {token}, "Padding": {strings.Repeat("x", 29<<10)}}
+			response, err := transport.RoundTrip(request)
+			check(t, err)
+			t.Cleanup(func() { _ = response.Body.Close() })
+			if response.StatusCode == http.StatusTooManyRequests {
+				break
+			}
+		}
+		return n
+	}
+	if stranger, alice := open("invalid"), open(login.Token); stranger != 1024/8 || alice != 200 {
+		t.Errorf("a stranger gets %d streams, and alice %d", stranger, alice)
+	}
+}

@@ -34,10 +34,14 @@ bench-npm: pack-npm ## The npm package in Chromium, beside sqlite-wasm and Index
 	@$(NEED_BROWSER)
 	$(Q)$(PACKAGE_NPM_WITH_BROWSER) bench -- $(ROUNDS)
 
+bench-reopen: pack-npm bin/compat/castaway $(BENCHSTAT) ## Reopening 100,000 keys of 2 kB in Node and natively, and the memory for iterating over them.
+	$(Q)rm -rf bin/compat/reopen
+	$(call measure,node wasm/npm/bench/reopen.js bin/compat/castaway bin/compat/reopen)
+
 bench-compat: $(BENCHSTAT) ## The store and the Raft core, compared with etcd's (BENCH: a regular expression).
 	$(call measure,cd tools/compat && $(GO_BENCH) -bench '$(BENCH)' . ./etcdraft)
 
-bench-server: $(BENCHSTAT) bin/compat/castaway bin/compat/etcd bin/compat/serverbench ## castaway serve, compared with etcd (ARGS=-large: 1,000,000 keys; ARGS=-abuse=.: abusive clients).
+bench-server: $(BENCHSTAT) bin/compat/castaway bin/compat/etcd bin/compat/serverbench ## castaway serve, compared with etcd (ARGS="-keys 1000000 -value 256": a large store; ARGS=-abuse=.: abusive clients).
 	$(call measure,cd bin/compat && ./serverbench -castaway ./castaway -etcd ./etcd $(ARGS))
 
 bench-kubernetes: $(BENCHSTAT) kubernetes-programs ## castaway serve and etcd under kube-apiserver.

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"strings"
 	"sync"
 	"time"
 
@@ -91,6 +92,10 @@ func (s *session) receive(id uint32, message []byte) {
 		s.maintain(id, func() error { return s.node.Defragment(context.Background()) })
 	case c.Kind == nodewire.Reclaim:
 		s.maintain(id, s.reclaim)
+	case c.Kind == nodewire.Export:
+		go s.export(id)
+	case c.Kind == nodewire.Import:
+		s.maintain(id, func() error { return s.node.Import(strings.NewReader(c.Snapshot)) })
 	case c.Kind == nodewire.Close:
 		s.closeOnce.Do(func() { close(s.closing) })
 	}
@@ -102,6 +107,17 @@ func (s *session) maintain(id uint32, run func() error) {
 		defer startNext()
 		s.reply(id, nil, run(), true)
 	})
+}
+
+// export replies with a snapshot of the store.
+func (s *session) export(id uint32) {
+	var snapshot strings.Builder
+	snapshot.Grow(int(s.node.Status().Size)) // growing step by step would leave garbage of several times the size
+	if err := s.node.Export(context.Background(), &snapshot); err != nil {
+		s.reply(id, nil, err, false)
+		return
+	}
+	s.send(id, nodewire.Reply{Snapshot: new(snapshot.String())})
 }
 
 // execute serves a request and replies. admitted is called once the request's place in the order is fixed.

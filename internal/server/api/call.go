@@ -81,7 +81,8 @@ func (c *call) serve(forGateway bool) error {
 	} else if p, ok := peer.FromContext(ctx); ok {
 		c.conn = admission.ConnAt(p.LocalAddr)
 		c.conn.SetIdle(false)
-		if !c.takePlace(ctx) {
+		var ok bool
+		if c.place, ok = c.server.service.takePlace(ctx, c.conn, 1); !ok {
 			return rpctypes.ErrGRPCRequestTooManyRequests
 		}
 	}
@@ -101,22 +102,6 @@ func (c *call) serve(forGateway bool) error {
 		})()
 	}
 	return c.method.stream(c)
-}
-
-// takePlace reports whether there is room for the call. Checking a credential can be slow, so that is only done once
-// the few places that anybody may take are gone.
-func (c *call) takePlace(ctx context.Context) (ok bool) {
-	s := c.server.service
-	if state := s.backend.Status().Auth; state.Enabled() {
-		if c.place, ok = s.budgets.anonymousCalls.TryAcquire(c.conn, 1); ok {
-			return true
-		}
-		if _, err := s.admit(ctx, anyUser); err != nil {
-			return false
-		}
-	}
-	c.place, ok = s.budgets.calls.TryAcquire(c.conn, 1)
-	return ok
 }
 
 // Context implements grpc.ServerStream.

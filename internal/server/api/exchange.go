@@ -16,6 +16,7 @@ import (
 	"github.com/gorilla/websocket"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/internal/server/admission"
@@ -89,7 +90,9 @@ func (x *exchange) serve(next http.Handler, r *http.Request) error {
 	}
 
 	// A request with large headers counts as several calls.
-	place, ok := x.server.budgets.calls.TryAcquire(x.conn, 1+headerBytes(r)/freeRequestBytes)
+	token := metadata.MD{rpctypes.TokenFieldNameSwagger: r.Header.Values("Authorization")}
+	ctx := metadata.NewIncomingContext(r.Context(), token)
+	place, ok := x.server.service.takePlace(ctx, x.conn, 1+headerBytes(r)/freeRequestBytes)
 	if !ok {
 		return rpctypes.ErrGRPCRequestTooManyRequests
 	}

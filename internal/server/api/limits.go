@@ -56,7 +56,7 @@ type budgets struct {
 	// calls counts requests in progress and open streams, and an HTTP request once more for every freeRequestBytes of
 	// its headers. There is no waiting for it.
 	calls *admission.Budget
-	// anonymousCalls replaces calls for gRPC clients without a valid credential, while authentication is enabled.
+	// anonymousCalls replaces calls for clients without a valid credential, while authentication is enabled.
 	anonymousCalls *admission.Budget
 	// requests is the memory for encoded requests, and decoded that for decoded transactions. bodies replaces requests
 	// for large HTTP bodies, which take so long to decode that they would hold up all other requests.
@@ -108,6 +108,20 @@ func (b *budgets) stop() {
 	} {
 		budget.Stop()
 	}
+}
+
+// takePlace reports whether there is room for a call that counts as n. Checking a credential can be slow, so that is
+// only done once the few places that anybody may take are gone.
+func (s *service) takePlace(ctx context.Context, c *admission.Conn, n int64) (place admission.Grant, ok bool) {
+	if state := s.backend.Status().Auth; state.Enabled() {
+		if place, ok = s.budgets.anonymousCalls.TryAcquire(c, n); ok {
+			return place, true
+		}
+		if _, err := s.admit(ctx, anyUser); err != nil {
+			return place, false
+		}
+	}
+	return s.budgets.calls.TryAcquire(c, n)
 }
 
 // forResponse returns the budget for the only response to a request.

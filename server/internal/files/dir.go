@@ -29,6 +29,9 @@ const (
 	SyncMarkerFile = "synced.json"
 )
 
+// ballastFile holds disk space for the next start, which must write to the log even if the disk has filled up.
+const ballastFile = "ballast"
+
 // Dir is the data directory of one member. It is safe for concurrent use.
 type Dir struct {
 	mu   sync.Mutex
@@ -84,6 +87,9 @@ func (d *Dir) prepare(allowUnlocked bool) error {
 		return err
 	}
 
+	// On a full disk, this frees the ballast. It only grows again from space that writes don't need.
+	d.resetBallast(12 << 20)
+
 	d.restrictAccess()
 	// The parent is synced too, because the data directory itself may be new. That needs the permission to read it.
 	if err := d.stepOn("sync", syncDir, filepath.Dir(d.path)); err != nil && !errors.Is(err, fs.ErrPermission) {
@@ -105,7 +111,7 @@ func (d *Dir) restrictAccess() {
 	entries, _ := os.ReadDir(d.path)
 	for _, e := range entries {
 		switch strings.TrimSuffix(e.Name(), partSuffix) {
-		case "log", "snapshot", "lock", IdentityFile, SyncMarkerFile, "lost+found":
+		case "log", "snapshot", "lock", ballastFile, IdentityFile, SyncMarkerFile, "lost+found":
 		default: // something else uses the directory
 			roots = []string{d.logPath(), d.snapshotPath()}
 		}
@@ -180,9 +186,12 @@ func (d *Dir) Close() error {
 		return ErrClosed
 	}
 
-	err := errors.Join(d.log.close(), d.lock.Close())
+	err := d.log.close()
+	if d.err == nil { // otherwise the directory may have another owner by now
+		d.resetBallast(0)
+	}
 	d.err = ErrClosed
-	return err
+	return errors.Join(err, d.lock.Close())
 }
 
 // WriteFile writes a small file in the directory, atomically and durably.

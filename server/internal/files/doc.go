@@ -1,6 +1,7 @@
 // Package files stores the durable state of one member in a directory on a real disk:
 //
 //	lock                         held while the member runs
+//	ballast                      reserved space, which a start on a full disk uses (Linux)
 //	log/00000000000000000001/    a volume: records from number 1 on
 //	log/00000000000000000042/    … and from 42 on
 //	snapshot/…                   complete snapshots

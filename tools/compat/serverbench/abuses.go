@@ -119,6 +119,7 @@ func filledRange() *pb.RangeRequest {
 
 // fill makes the given number of puts on keys below k/, not in the order of the keys.
 func (a *abuser) fill(ctx context.Context, puts, keys int) error {
+	const batch = 100
 	return parallel(8, puts/batch, func(i int) error {
 		var txn pb.TxnRequest
 		for j := range batch {

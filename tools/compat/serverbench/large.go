@@ -3,42 +3,45 @@ package main
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"fmt"
 	"io"
+	"strings"
 	"syscall"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-const (
-	manyKeys = 1_000_000
-	// batch is how many keys one transaction puts.
-	batch = 100
-	// idleTime is how long the benchmark waits after the last put before it measures the server's idle memory.
-	idleTime = 30 * time.Second
-)
+// idleTime is how long the benchmark waits after the last put before it measures the server's idle memory.
+const idleTime = 30 * time.Second
 
-// measureLarge writes a million keys to s, and reports the time taken, the memory used while writing, idling and
+// measureLarge writes many keys to s, and reports the time taken, the memory used while writing, idling and
 // sending a snapshot, and the restart time.
-func measureLarge(s *server) error {
+func measureLarge(s *server, keys, valueBytes int) error {
 	clients, err := s.connect()
 	if err != nil {
 		return err
 	}
 
 	began := time.Now()
-	if err := fill(clients); err != nil {
+	if err := fill(clients, keys, valueBytes); err != nil {
 		return err
 	}
-	s.report("PutMillionKeys", time.Since(began).Seconds(), "sec/op")
+	s.report("Load", time.Since(began).Seconds(), "sec/op")
 	// The fields are those of /proc/PID/status: VmHWM is the peak resident memory, and VmRSS the current one.
 	reportMemory := func(benchmark, field string) error { return s.reportMemory(benchmark, field, "MB") }
 	if err := reportMemory("PeakDuringPuts", "VmHWM"); err != nil {
 		return err
 	}
 
+	// The CPU time includes the work that the server has put off, such as a snapshot.
 	time.Sleep(idleTime)
+	cpu, err := s.cpuTime()
+	if err != nil {
+		return err
+	}
+	s.report("Load", cpu.Seconds(), "server-cpu-sec/op")
 	if err := cmp.Or(reportMemory("Idle", "VmRSS"), reportMemory("IdleWithoutMappedFiles", "RssAnon")); err != nil {
 		return err
 	}
@@ -72,10 +75,12 @@ func measureLarge(s *server) error {
 	return reportMemory("PeakDuringRestart", "VmHWM")
 }
 
-// fill writes manyKeys keys in batched transactions, using all clients concurrently.
-func fill(clients []*clientv3.Client) error {
+// fill writes keys in transactions of up to 100 puts and 200 kB, using all clients concurrently.
+func fill(clients []*clientv3.Client, keys, valueBytes int) error {
+	batch := min(100, max(1, 200_000/valueBytes))
+	value := strings.Repeat(rand.Text(), valueBytes)[:valueBytes]
 	return parallel(len(clients), len(clients), func(client int) error {
-		for from := client * batch; from < manyKeys; from += len(clients) * batch {
+		for from := client * batch; from < keys; from += len(clients) * batch {
 			var puts []clientv3.Op
 			for i := range batch {
 				puts = append(puts, clientv3.OpPut(fmt.Sprintf("key/%08d", from+i), value))

@@ -63,7 +63,8 @@ func main() {
 	castaway := flag.String("castaway", "bin/castaway", "the program to measure")
 	etcd := flag.String("etcd", "", "the etcd to compare it with")
 	span := flag.Duration("for", 3*time.Second, "how long each load runs")
-	large := flag.Bool("large", false, "measure memory and restarts with 1,000,000 keys instead")
+	keys := flag.Int("keys", 0, "measure loading this many keys, memory and restarts instead")
+	valueBytes := flag.Int("value", len(value), "the size of a value with -keys")
 	abusePattern := flag.String("abuse", "", "measure the abuses that match this regular expression instead")
 	soakTime := flag.Duration("soak", 0, "run the soak test for this long instead")
 	flag.Parse()
@@ -82,8 +83,8 @@ func main() {
 		case impl.command[0] == "":
 		case *abusePattern != "":
 			err = measureAbuses(impl, match)
-		case *large:
-			err = impl.withServer("http", measureLarge)
+		case *keys > 0:
+			err = impl.withServer("http", func(s *server) error { return measureLarge(s, *keys, *valueBytes) })
 		default:
 			err = errors.Join(
 				impl.withServer("http", func(s *server) error { return measureLoads(s, plainLoads, *span) }),

@@ -47,7 +47,8 @@ func (i implementation) withServer(scheme string, f func(*server) error) error {
 
 	s := &server{name: i.name, url: scheme + "://" + address}
 	s.command = append(slices.Clone(i.command), "--data-dir", filepath.Join(dir, "data"), "--log-level", "error",
-		"--listen-client-urls", s.url, "--advertise-client-urls", s.url, "--listen-peer-urls", "http://"+peerAddress)
+		"--listen-client-urls", s.url, "--advertise-client-urls", s.url, "--listen-peer-urls", "http://"+peerAddress,
+		"--quota-backend-bytes", "8589934592")
 	if scheme == "https" {
 		s.command = append(s.command, "--auto-tls")
 	}

@@ -24,6 +24,10 @@ const (
 	Defragment
 	// Reclaim compacts all history, defragments, and disarms the alarm NoSpace.
 	Reclaim
+	// Export asks for a snapshot of the store.
+	Export
+	// Import fills a new store from Call.Snapshot.
+	Import
 	// Close stops the node and unlocks its directory.
 	Close
 )
@@ -36,7 +40,8 @@ type Call struct {
 	Kind    Kind
 	Request kv.Request
 	// Of Watch, only Span, Start, PrevKV, NoPut and NoDelete are encoded.
-	Watch watch.CreateRequest
+	Watch    watch.CreateRequest
+	Snapshot string
 }
 
 // AppendCall appends the encoding of call to dst.
@@ -68,7 +73,10 @@ func DecodeCall(b []byte) (call Call, err error) {
 // code encodes or decodes a call other than a Request.
 func (call *Call) code(c *codec.Coder) {
 	codec.Int(c, &call.Kind)
-	if call.Kind == Watch {
+	switch call.Kind {
+	case Import:
+		c.Text(&call.Snapshot)
+	case Watch:
 		w := &call.Watch
 		c.Span(&w.Span)
 		codec.Int(c, &w.Start)

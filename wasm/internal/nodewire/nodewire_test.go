@@ -17,6 +17,7 @@ var (
 	replies = []Reply{
 		{},
 		{Err: &Error{Code: Compacted, Text: "gone", Compacted: 7}},
+		{Snapshot: new("\x00\xff")},
 		{Status: &Status{1, 2, 3, -1, math.MaxUint64, 6, 7, 8}},
 		{Watch: &watch.Response{Revision: 5, Created: true}},
 		{Watch: &watch.Response{Revision: 5, Events: []kv.Event{{KV: pair}, {Kind: kv.EventDelete, KV: pair, Prev: &pair}}}},
@@ -38,6 +39,7 @@ var (
 		{Kind: Request, Request: kv.PutRequest{Key: "k", Value: "v"}},
 		{Kind: Watch, Watch: watch.CreateRequest{Span: kv.Prefix("a"), Start: 3, PrevKV: true, NoDelete: true}},
 		{Kind: Watch, Watch: watch.CreateRequest{NoPut: true}},
+		{Kind: Import, Snapshot: "\x00\xff"},
 		{Kind: Close},
 	}
 )

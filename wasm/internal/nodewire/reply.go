@@ -13,6 +13,8 @@ type Reply struct {
 	// Of Watch, only Revision, Created and Events are encoded. A watch that fails ends with Err.
 	Watch  *watch.Response
 	Status *Status
+	// Snapshot is the output of server.Node.Export.
+	Snapshot *string
 }
 
 // Status describes the node.
@@ -96,6 +98,8 @@ func (r *Reply) code(c *codec.Coder) {
 		codec.Int(c, &s.Member)
 		codec.Int(c, &s.Term)
 		codec.Int(c, &s.Index)
+	case codec.Optional(c, &r.Snapshot):
+		c.Text(r.Snapshot)
 	default:
 		c.Response(&r.Response)
 	}

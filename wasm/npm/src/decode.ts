@@ -41,7 +41,7 @@ export const asString: Decoding<string> = (bytes) => {
   }
 };
 
-/** Reads one reply. It begins with flags that say what it is, and its fields begin with a revision. */
+/** Reads one reply. It begins with flags that say what it is, and its fields begin with a revision or a length. */
 export class Reader<T extends Data> {
   readonly #bytes: Uint8Array;
   readonly #decode: Decoding<T>;
@@ -52,7 +52,8 @@ export class Reader<T extends Data> {
   constructor(reply: Uint8Array, decode: Decoding<T>) {
     this.#bytes = reply;
     this.#decode = decode;
-    const isResponse = !(this.flag() || this.flag() || this.flag()); // an error, a watch response, a status
+    // The flags stand for an error, a watch response, a status and a snapshot.
+    const isResponse = !(this.flag() || this.flag() || this.flag() || this.flag());
     this.kind = isResponse ? this.integer() : 0;
     this.revision = this.integer();
   }
@@ -84,6 +85,11 @@ export class Reader<T extends Data> {
     const length = this.integer();
     this.#offset += length;
     return this.#decode(this.#bytes.subarray(this.#offset - length, this.#offset));
+  }
+
+  /** Returns the bytes that have not been read, without copying them. */
+  rest(): Uint8Array {
+    return this.#bytes.subarray(this.#offset);
   }
 
   list<Item>(read: () => Item): Item[] {

@@ -11,7 +11,9 @@ export const CallKind = {
   status: 5,
   defragment: 6,
   reclaim: 7,
-  close: 8,
+  export: 8,
+  import: 9,
+  close: 10,
 } as const;
 
 /** The calls that acknowledge one response of a watch, and that end a watch. */
@@ -310,6 +312,16 @@ export const encode = {
   leases: () => simpleRequest(true, RequestKind.leases),
   status: (): Call => ({ bytes: Uint8Array.of(CallKind.status), isRepeatable: true }),
   reclaim: (): Call => ({ bytes: Uint8Array.of(CallKind.reclaim), isRepeatable: false }),
+  export: (): Call => ({ bytes: Uint8Array.of(CallKind.export), isRepeatable: true }),
+  import(snapshot: Uint8Array): Call {
+    if (!isBytes(snapshot)) throw invalidArgument("snapshot", "a Uint8Array", snapshot);
+    // A snapshot is larger than the writer's buffer may become.
+    const header = writer.begin(CallKind.import).integer(snapshot.length).finish();
+    const bytes = new Uint8Array(header.length + snapshot.length);
+    bytes.set(header);
+    bytes.set(snapshot, header.length);
+    return { bytes, isRepeatable: false };
+  },
   watch([key, end]: Span, from: number, previous: boolean): Uint8Array {
     writer.begin(CallKind.watch).data(key).data(end).integer(from).integer(Number(previous));
     return writer.integer(0).integer(0).finish();

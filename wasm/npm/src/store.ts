@@ -2,13 +2,14 @@ import { bindMethods } from "./bind.ts";
 import { Client } from "./client.ts";
 import type { Connect } from "./connection.ts";
 import { asBytes, asString, type Decoding, decodeError, Reader } from "./decode.ts";
-import { type Call, checkFields, encode, LIST_OPTIONS, toBytes, toSpan } from "./encode.ts";
+import { type Call, checkFields, encode, LIST_OPTIONS, type Span, toBytes, toSpan } from "./encode.ts";
 import { Lease } from "./lease.ts";
 import type {
   CallOptions,
   Data,
   DeleteResult,
   GetOptions,
+  IterateOptions,
   Keys,
   KeyValue,
   ListOptions,
@@ -23,6 +24,11 @@ import type {
 import { Watch } from "./watch.ts";
 
 const LIST_FIELDS = [...LIST_OPTIONS, "signal"];
+const ITERATE_FIELDS = ["revision", "keysOnly", "signal"];
+
+/** `iterate` asks for as many keys as make this many bytes, judging by the last page. */
+const PAGE_BYTES = 512 << 10;
+const MAX_PAGE_KEYS = 256;
 
 /**
  * A key-value store with etcd's semantics. Every call is atomic and linearizable. It returns keys and values as `T`:
@@ -61,12 +67,35 @@ export class Store<T extends Data = string> {
     keys: Exclude<Keys, Data> = { prefix: "" },
     options: ListOptions & CallOptions = {},
   ): Promise<ListResult<T>> {
-    if (typeof keys === "string" || ArrayBuffer.isView(keys)) {
-      throw new TypeError("list: expected {prefix} or {start, end}; for one key, use get");
+    const call = encode.range(toRange("list", keys), options);
+    return (await this.#send(call, options, LIST_FIELDS)).result() as ListResult<T>;
+  }
+
+  /**
+   * Yields the keys of a range in ascending order. Unlike `list`, it holds only a few of them in memory at a time. All
+   * come from the revision at which it begins, so it throws CompactedError if more writes follow than `history` keeps.
+   */
+  async *iterate(
+    keys: Exclude<Keys, Data> = { prefix: "" },
+    options: IterateOptions & CallOptions = {},
+  ): AsyncGenerator<KeyValue<T>, void, undefined> {
+    checkFields("options", options, ITERATE_FIELDS);
+    let [start, end] = toRange("iterate", keys).map((key) => Uint8Array.from(key)) as Span;
+    let { revision } = options;
+    for (let limit = 1; ; ) {
+      const call = encode.range([start, end], { ...options, revision, limit });
+      const reply = await this.#send(call, options, ITERATE_FIELDS, (bytes) => bytes);
+      const pageBytes = reply.rest().length;
+      const { kvs, more } = reply.result() as ListResult<Uint8Array>;
+      for (const kv of kvs) yield { ...kv, key: this.#decode(kv.key), value: this.#decode(kv.value) };
+      if (!more) return;
+
+      const last = (kvs.at(-1) as KeyValue<Uint8Array>).key;
+      start = new Uint8Array(last.length + 1); // the next possible key ends with a zero byte
+      start.set(last);
+      revision ??= reply.revision;
+      limit = Math.min(Math.ceil((limit * PAGE_BYTES) / pageBytes), MAX_PAGE_KEYS);
     }
-    return (
-      await this.#send(encode.range(toSpan(keys), options), options, LIST_FIELDS)
-    ).result() as ListResult<T>;
   }
 
   /** Creates a key or replaces its value. A request may have up to 1.5 MiB. */
@@ -146,6 +175,22 @@ export class Store<T extends Data = string> {
     await this.#send(encode.reclaim(), options);
   }
 
+  /**
+   * Returns all keys with their history, and the leases, at one revision. `importSnapshot` and `castaway restore` read
+   * the result.
+   */
+  async exportSnapshot(options: CallOptions = {}): Promise<Uint8Array<ArrayBuffer>> {
+    return (await this.#send(encode.export(), options)).rest().slice();
+  }
+
+  /**
+   * Fills a store that has never been written to from the result of `exportSnapshot`, completely or not at all. It
+   * throws InvalidRequestError for any other store, and for a damaged snapshot.
+   */
+  async importSnapshot(snapshot: Uint8Array, options: CallOptions = {}): Promise<void> {
+    await this.#send(encode.import(snapshot), options);
+  }
+
   async status(options: CallOptions = {}): Promise<StoreStatus> {
     const reply = await this.#send(encode.status(), options);
     const [compactedRevision, size, quota] = [
@@ -170,13 +215,25 @@ export class Store<T extends Data = string> {
   }
 
   /** Sends a call whose options may have the given fields, and returns its reply unless that is an error. */
-  async #send(call: Call, options: CallOptions, fields = ["signal"]): Promise<Reader<T>> {
+  async #send<Value extends Data = T>(
+    call: Call,
+    options: CallOptions,
+    fields = ["signal"],
+    decode = this.#decode as Decoding<Data> as Decoding<Value>,
+  ): Promise<Reader<Value>> {
     checkFields("options", options, fields);
     const reply = await this.#client.call(call, options.signal);
     const error = decodeError(reply);
     if (error) throw error;
-    return new Reader(reply, this.#decode);
+    return new Reader(reply, decode);
   }
+}
+
+function toRange(method: string, keys: Keys): Span {
+  if (typeof keys === "string" || ArrayBuffer.isView(keys)) {
+    throw new TypeError(`${method}: expected {prefix} or {start, end}; for one key, use get`);
+  }
+  return toSpan(keys);
 }
 
 /** Waits for `value`, but throws the signal's reason as soon as it is aborted. */

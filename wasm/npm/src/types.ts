@@ -49,6 +49,8 @@ export interface ListOptions extends GetOptions {
   keysOnly?: boolean | undefined;
 }
 
+export type IterateOptions = Pick<ListOptions, "revision" | "keysOnly">;
+
 export interface PutOptions {
   /** The ID of a lease whose end deletes the key. Without one, the key is detached from the lease that it had. */
   lease?: string | undefined;

@@ -67,6 +67,44 @@ test("bytes are kept exactly, and never garbled into a string", async () => {
   await expect(db.watch(key, { from: 1 }).next()).rejects.toThrow(castaway.EncodingError);
 });
 
+test("iterate yields each key of one revision once, whatever is written meanwhile", async () => {
+  const db = await open({ history: 5000 });
+  // A key is followed by itself with a zero byte, so that some page ends between the two.
+  const keys = Array.from({ length: 900 }, (_, i) => `k${1000 + Math.floor(i / 3)}${"\0".repeat(i % 3)}`);
+  await Promise.all(["a", "l", ...keys].map((key, i) => db.put(key, "v".repeat(i % 50 ? 1 : 600_000))));
+  const want = (await db.list({ prefix: "k" })).kvs;
+  const found = [];
+  for await (const kv of db.iterate({ prefix: "k" })) {
+    if (found.push(kv) === 1) await db.delete({ prefix: "k" });
+  }
+  expect(found.map((kv) => kv.key)).toEqual(keys);
+  expect(found).toEqual(want);
+
+  const rest = db.bytes.iterate(undefined, { keysOnly: true });
+  expect((await rest.next()).value).toMatchObject({ key: Uint8Array.of(97), value: new Uint8Array() });
+  await db.compact((await db.put("m", "")).revision);
+  await expect(rest.next()).rejects.toThrow(castaway.CompactedError);
+  expect((await db.iterate({ prefix: "none" }).next()).done).toBe(true);
+});
+
+test("a snapshot fills a new store, with history and leases", async () => {
+  const [old, db] = [await open(), await open()];
+  await old.put("a", "1");
+  await old.put("a", "2".repeat(1 << 20), { lease: (await old.lease(1000)).id });
+  for (let i = 0; i < 5; i++) await old.put(`b${i}`, "3".repeat(1 << 20));
+  const snapshot = await old.exportSnapshot();
+
+  const watch = db.watch("a", { from: 1 });
+  await expect(db.importSnapshot(snapshot.subarray(0, 9000))).rejects.toThrow(castaway.InvalidRequestError);
+  await expect(db.importSnapshot("text" as never)).rejects.toThrow(TypeError);
+  const [, later] = await Promise.all([db.importSnapshot(snapshot), db.put("c", "4")]);
+  expect(later).toEqual(await old.put("c", "4"));
+  expect(await db.list()).toEqual(await old.list());
+  expect((await take(watch, 2)).map((event) => event.modRevision)).toEqual([2, 3]);
+  expect(await db.leases()).toHaveLength(1);
+  await expect(db.importSnapshot(snapshot)).rejects.toThrow("only be imported into a new store");
+});
+
 test("each comparison can succeed and fail", async () => {
   const db = await open();
   const lease = await db.lease(600);

@@ -1,6 +1,7 @@
 package serve
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/server"
 )
 
@@ -34,9 +36,9 @@ func newRestoreCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
 		Short: "Create a data directory from an etcd or castaway snapshot",
-		Long: `Create a data directory for castaway serve from the output of etcdctl snapshot save.
-Keys, revisions, leases, users, roles and the history since the last compaction are
-kept. The directory must be empty or not exist.
+		Long: `Create a data directory for castaway serve from the output of etcdctl snapshot save,
+or of exportSnapshot in JavaScript. Keys, revisions, leases, users, roles and the history
+since the last compaction are kept. The directory must be empty or not exist.
 
 Exit status: 0 if the directory is ready, 1 if it can't be written, 2 for invalid
 input.`,
@@ -72,6 +74,9 @@ func (o *restoreOptions) restore(file string, out io.Writer) error {
 	}
 
 	state, err := etcddb.Load(file, o.Options)
+	if errors.Is(err, etcddb.ErrNotSnapshot) {
+		state, err = o.loadExport(file)
+	}
 	if err != nil {
 		return snapshotError(file, err)
 	}
@@ -94,6 +99,20 @@ func (o *restoreOptions) restore(file string, out io.Writer) error {
 	return err
 }
 
+// loadExport reads the output of server.Node.Export. For any other file, it returns etcddb.ErrNotSnapshot.
+func (o *restoreOptions) loadExport(file string) (*machine.Machine, error) {
+	data, err := os.ReadFile(file)
+	if err != nil || !bytes.HasPrefix(data, []byte("castaway")) {
+		return nil, cmp.Or(err, etcddb.ErrNotSnapshot)
+	}
+
+	state := machine.New(machine.DefaultConfig(0))
+	if err = state.Restore(bytes.NewReader(data)); err == nil && o.DropAuth {
+		_, err = state.Apply(0, kv.AuthRequest{Action: kv.AuthDisable})
+	}
+	return state, err
+}
+
 // formatAuth returns a line that says whether the data is protected, or "" if there are no users and roles.
 func formatAuth(state auth.State) string {
 	users, roles := len(state.Users()), len(state.Roles())
@@ -114,6 +133,8 @@ func snapshotError(file string, err error) error {
 	switch {
 	case errors.As(err, new(*fs.PathError)):
 		return err
+	case errors.Is(err, mvcc.ErrDamaged):
+		advice = "export it again, and keep it as binary data"
 	case errors.Is(err, etcddb.ErrNoChecksum):
 		advice = "if it is incomplete, save it again; if it comes from etcd's data directory, add --skip-hash-check"
 	case errors.Is(err, etcddb.ErrInconsistent):

@@ -14,7 +14,7 @@ import type { NodeOptions } from "../engine.ts";
 import { HEADER_BYTES, writeMessage } from "../framing.ts";
 
 /** Tabs may run different releases of the package. Increase this when these messages or nodewire's change. */
-export const PROTOCOL_VERSION = 3;
+export const PROTOCOL_VERSION = 4;
 
 /** Returns the names of a store's directory, locks and channel. */
 export function storeNames(name: string) {

@@ -69,6 +69,20 @@ test("Node and castaway serve share a directory, but never at once", async () =>
   expect(project.evaluate(`console.log((await (await open("shared ä")).get("from")).value)`)).toBe("serve\n");
 });
 
+test("castaway restore reads an exported snapshot, but not a damaged one", async () => {
+  project.evaluate(`const db = await open();
+    await db.put("from", "export");
+    const { writeFileSync } = await import("node:fs");
+    writeFileSync("whole.snapshot", await db.exportSnapshot());
+    writeFileSync("short.snapshot", (await db.exportSnapshot()).subarray(0, -1));`);
+  const restore = (file: string) => project.run(project.castaway, "restore", "--data-dir", "restored", file);
+  expect(() => restore("short.snapshot")).toThrow(/damaged.*export it again/);
+  expect(restore("whole.snapshot")).toContain("restored revision 2");
+  expect(project.evaluate(`console.log((await (await open("restored")).get("from")).value)`)).toBe(
+    "export\n",
+  );
+});
+
 test("where the lock does not work, opening needs an option", () => {
   for (const outcome of [`{ error: { code: "ENOENT" } }`, "{ status: 0 }"]) {
     const script = `process.getBuiltinModule("child_process").spawnSync = () => (${outcome});

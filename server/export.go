@@ -1,0 +1,87 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/replica"
+)
+
+// ErrNotNew is returned by Import if the store already has keys, a history, leases or users.
+var ErrNotNew = errors.New("a snapshot can only be imported into a new store, and this one has been written to")
+
+// Export writes the keys, their history, the leases and the users at one revision, for Import and castaway restore.
+// Unlike a snapshot in etcd's format, this also works in WebAssembly. With authentication, the caller must be root.
+func (n *Node) Export(ctx context.Context, w io.Writer) error {
+	state, err := n.State(ctx)
+	if err != nil {
+		return err
+	}
+	if err := new(state.Auth()).RequireRoot(Caller(ctx)); err != nil {
+		return err
+	}
+
+	// The alarms concern this member and its disk, not the one that the data moves to.
+	for _, a := range state.Alarms() {
+		_, _ = state.Apply(0, kv.AlarmRequest{Action: kv.DisarmAlarm, Member: a.Member, Alarm: a.Alarm}) // can't fail
+	}
+	return state.Save(w)
+}
+
+// Import fills a new store from the output of Export. It is atomic, and other writes wait for it. Leases start with
+// their full TTL. It returns ErrNotNew, kv.ErrNoSpace, an error that wraps mvcc.ErrDamaged, or one of r. If the disk
+// fails or times out, the node stops, and the next start has either all of the snapshot or nothing.
+func (n *Node) Import(r io.Reader) error {
+	state := machine.New(n.replicaConfig().Machine)
+	if err := state.Restore(r); err != nil {
+		return fmt.Errorf("this is not a complete exported snapshot: %w", err)
+	}
+
+	ctx := context.Background()
+	if err := n.lockWhen(ctx, func() bool { return n.snapshot.isIdle() && len(n.waiting) == 0 }); err != nil {
+		return err
+	}
+	if err := n.checkImport(state); err != nil {
+		n.mu.Unlock()
+		return err
+	}
+
+	// The state goes to the disk as the next snapshot, which needs an entry after the last one. This one has no effect.
+	n.snapshot.imported = state
+	err := n.stepAndUnlock(ctx, replica.Request{Request: kv.DeleteRangeRequest{Span: kv.Prefix("")}}, load{}).Err
+	if err == nil {
+		err = n.Defragment(ctx)
+	}
+	if err != nil && !errors.Is(err, kv.ErrNoSpace) {
+		n.fail(fmt.Errorf("importing a snapshot: %w", err)) // the disk may now differ from the memory
+		return ErrStopped
+	}
+
+	// Clients only see the state now that it is durable.
+	n.locked(func() {
+		if err == nil {
+			n.replica.Machine().Adopt(state)
+			n.replica.Machine().Promote(n.advanceClock(), 0)
+			n.step(replica.Wake{})
+		}
+		n.snapshot.imported = nil
+		n.reportProgress()
+	})
+	return err
+}
+
+// checkImport returns why state can't be imported, or nil. The caller must hold n.mu.
+func (n *Node) checkImport(state *machine.Machine) error {
+	m := n.replica.Machine()
+	switch {
+	case m.Store().Revision() > 1, m.Leases().Len() > 0, !new(m.Auth()).IsNew():
+		return ErrNotNew
+	case n.isDiskFull(), !n.fitsQuota(state.Size()):
+		return fmt.Errorf("the snapshot needs %d bytes: %w", state.Size(), kv.ErrNoSpace)
+	}
+	return nil
+}
