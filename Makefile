@@ -90,6 +90,8 @@ dist: $(PAGE) ## Write release archives and their checksums to bin/dist (PLATFOR
 
 npm: wasm/npm/modules/etcd.wasm.gz ## Build the npm package, and pack it into bin.
 	$(Q)$(MAKE) --no-print-directory pack-npm
+	@echo "write $(RELEASE_ARCHIVE)"
+	$(Q)cp $(TEST_ARCHIVE) $(RELEASE_ARCHIVE)
 
 site: $(PAGE) ## Write the static site and its single-file version to bin/site (SITE: its URL, for link previews).
 	@echo "build bin/site"
@@ -132,7 +134,7 @@ bench: bench-$(or $(PART),go) ## Run benchmarks and summarize them with benchsta
 soak: soak-$(or $(PART),fuzz) ## Run a long test; by default, the fuzzer for ten minutes.
 
 clean: ## Remove build output, but keep installed tools and fuzz campaigns.
-	rm -rf bin/{bench,compat,dist,installed,parts,site,slim,castaway*,tasks*} web/dist web/dist-single $(WASM) $(BUG_PAGES)
+	rm -rf bin/{bench,compat,dist,installed,npm,parts,site,slim,castaway*,tasks*} web/dist web/dist-single $(WASM) $(BUG_PAGES)
 	rm -rf bin/*.wasm wasm/npm/{dist,LICENSE,THIRD_PARTY_NOTICES.txt,modules/*.wasm*,modules/go.js}
 
 install-deps: $(LINT) $(NODE_MODULES) ## Install the linter, npm packages and Debian packages ahead of time.

@@ -9,14 +9,19 @@ STORE_MODULES := wasm/npm/modules/node.wasm wasm/npm/modules/go.js
 # The module of the entry castaway/test. It is compressed, because everybody who installs the package gets it.
 ETCD_MODULE := wasm/npm/modules/etcd.wasm.gz
 
-# The archive is bin/castaway-VERSION.tgz. It has $(ETCD_MODULE) only if that has been built, as `make npm` does.
+# Most tests don't need $(ETCD_MODULE), which takes long to build. Their archive may lack it, so it has a directory and a
+# name of its own. Only `make npm` copies it to the name of a release.
+TEST_ARCHIVE := bin/npm/for-tests.tgz
+RELEASE_ARCHIVE = bin/castaway-$(shell node -p 'require("./wasm/npm/package.json").version').tgz
+
 pack-npm: $(STORE_MODULES) $(PACKAGE_NODE_MODULES) FORCE
 	@echo "build wasm/npm/dist"
 	$(Q)rm -rf wasm/npm/dist
 	$(Q)$(PACKAGE_NPM) run --silent build
 	$(Q)cp LICENSE wasm/npm
 	$(Q)node tools/scripts/notices.mjs npm >wasm/npm/THIRD_PARTY_NOTICES.txt
-	$(Q)cd wasm/npm && echo "write bin/$$(npm pack --silent --pack-destination ../../bin)"
+	$(Q)mkdir -p $(dir $(TEST_ARCHIVE))
+	$(Q)cd $(dir $(TEST_ARCHIVE)) && mv "$$(npm pack --silent "$(CURDIR)/wasm/npm")" $(notdir $(TEST_ARCHIVE))
 
 wasm/npm/modules/%.wasm: bin/slim FORCE
 	@echo "build $@"

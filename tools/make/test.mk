@@ -85,14 +85,14 @@ test-web: $(PAGE) ## The playground's types, unit tests and build.
 
 test-npm: pack-npm ## The npm package: its types, its tests, and the packed package in empty projects.
 	$(PACKAGE_NPM) run --silent typecheck
-	$(PACKAGE_NPM) run --silent test -- --exclude 'test/etcd/**' $(ARGS)
+	$(PACKAGE_NPM) run --silent test -- --exclude 'test/{etcd,tools}/**' $(ARGS)
 	@if $(NEED_BROWSER); then $(MAKE) --no-print-directory -o pack-npm test-npm-browser; fi
 
 test-npm-browser: pack-npm ## Only the packed package in a Vite project, in Chromium (ARGS: for vitest).
 	@$(NEED_BROWSER)
 	$(Q)$(BROWSER_TESTS) --passWithNoTests $(ARGS)
 
-test-npm-etcd: npm ## The npm entry castaway/test with the etcd3 client, and its guide.
+test-npm-etcd: npm ## The npm entry castaway/test, its guide, and the archive under Jest, publint and attw.
 	$(Q)tools/scripts/go-wasm build -tags grpcnotrace ./server/... ./internal/server/...
 	$(PACKAGE_NPM) run --silent test -- test/etcd/ $(ARGS)
 

@@ -1,5 +1,5 @@
 import { DamagedError, NoSpaceError, UnavailableError } from "../errors.ts";
-import { NoStorageError, VITE_ADVICE } from "./errors.ts";
+import { BUNDLER_ADVICE, NoStorageError } from "./errors.ts";
 import { holdLock } from "./locks.ts";
 import type { FromWorker, Start, ToClient, ToWorker } from "./protocol.ts";
 
@@ -37,7 +37,7 @@ export class Candidate {
     worker.onerror = ({ message }) => {
       const reason =
         message ??
-        `its script can't be loaded; check its URL and the Content Security Policy; ${VITE_ADVICE}`;
+        `its script can't be loaded; check its URL and the Content Security Policy; ${BUNDLER_ADVICE}`;
       this.#onStopped(new UnavailableError(`the store's worker has failed: ${reason}`));
     };
   }

@@ -8,8 +8,9 @@ export class NoStorageError extends UnavailableError {
 /** The store was destroyed or cleared. It is not part of the package's API, and so keeps its parent's name. */
 export class DestroyedError extends UnavailableError {}
 
-/** Vite 7's development server moves the package's code away from the module and the worker. */
-export const VITE_ADVICE = 'with Vite 7, set optimizeDeps: { exclude: ["castaway"] }';
+/** Vite 7's development server and esbuild move the package's code away from the module and the worker. */
+export const BUNDLER_ADVICE =
+  'with Vite 7, set optimizeDeps: { exclude: ["castaway"] }; with esbuild, pass the options wasm and worker';
 
 const ADVICE = "open() without a name keeps a store in memory";
 

@@ -1,7 +1,9 @@
 import { checkFields, invalidArgument } from "../encode.ts";
 import { nodeOptions, startEngine } from "../engine.ts";
+import { UnavailableError } from "../errors.ts";
 import { Store } from "../store.ts";
 import type { OpenOptions } from "../types.ts";
+import { BUNDLER_ADVICE } from "./errors.ts";
 import { loadModule } from "./module.ts";
 import { destroyShared, SharedConnection } from "./shared.ts";
 
@@ -16,9 +18,17 @@ export interface BrowserOptions extends OpenOptions {
   worker?: (() => Worker) | undefined;
 }
 
-// Bundlers recognize these two expressions only in this form.
-const defaultWasm = () => new URL("../../modules/node.wasm", import.meta.url);
+// Bundlers recognize the expressions with import.meta.url only in this form.
 const defaultWorker = () => new Worker(new URL("./worker.js", import.meta.url), { type: "module" });
+
+function defaultWasm(): URL {
+  try {
+    return new URL("../../modules/node.wasm", import.meta.url);
+  } catch (cause) {
+    const reason = "the bundle has no import.meta.url";
+    throw new UnavailableError(`node.wasm can't be found, because ${reason}; ${BUNDLER_ADVICE}`, { cause });
+  }
+}
 
 /**
  * Opens a store in the origin's private file system, and creates it if necessary. All tabs that use the same name

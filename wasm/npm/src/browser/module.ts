@@ -1,5 +1,5 @@
 import { UnavailableError } from "../errors.ts";
-import { VITE_ADVICE } from "./errors.ts";
+import { BUNDLER_ADVICE } from "./errors.ts";
 
 const compiled = new Map<string, Promise<WebAssembly.Module>>();
 
@@ -19,7 +19,7 @@ export function loadModule(url: string | URL): Promise<WebAssembly.Module> {
 }
 
 async function download(url: string): Promise<WebAssembly.Module> {
-  const advice = `serve the package's file modules/node.wasm there, or pass its URL as the option wasm; ${VITE_ADVICE}`;
+  const advice = `serve the package's file modules/node.wasm there, or pass its URL as the option wasm; ${BUNDLER_ADVICE}`;
   const response = await fetch(url);
   if (!response.ok) throw new Error(`the server responded with status ${response.status}; ${advice}`);
   if (response.headers.get("content-type") === "application/wasm")

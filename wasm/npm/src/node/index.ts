@@ -60,7 +60,7 @@ async function connect(options: NodeOptions, listener: Listener): Promise<Connec
   const module = await compiled.catch((cause) => {
     compiled = undefined;
     throw new UnavailableError(
-      `the package's node.wasm can't be loaded; if you bundle, keep "castaway" external: ${cause}`,
+      `the package's node.wasm can't be loaded; if you bundle, keep "castaway" external (--external:castaway): ${cause}`,
       { cause },
     );
   });

@@ -54,9 +54,8 @@ export class Engine {
   static load(): Promise<WebAssembly.Module> {
     compiled ??= readFile(new URL("../../modules/etcd.wasm.gz", import.meta.url))
       .catch((cause) => {
-        throw new Error("castaway/test: can't read its module; in a checkout, `make npm` builds it", {
-          cause,
-        });
+        const advice = 'if you bundle, keep "castaway" external; in a checkout, `make npm` builds it';
+        throw new Error(`castaway/test: can't read its module; ${advice}`, { cause });
       })
       .then((bytes) => promisify(gunzip)(bytes, { chunkSize: 1 << 20 }))
       .then((bytes) => WebAssembly.compile(new Uint8Array(bytes)));
@@ -131,7 +130,8 @@ export class Engine {
     return {
       write: (data) => {
         if (data) this.checkSeed();
-        this.exports?.write(id, data);
+        // Go accepts only a Uint8Array of this realm. Under jsdom, a Buffer is not one.
+        this.exports?.write(id, data && new Uint8Array(data.buffer, data.byteOffset, data.length));
       },
       cancel: () => {
         this.forget(id);

@@ -24,7 +24,7 @@ export class Escapes {
     const trace: { stack?: string } = {};
     Error.captureStackTrace(trace);
     const frames = trace.stack?.match(
-      /(?<=^ +)at (?!.*(node:|(escapes|virtual-timers)\.[jt]s:)).*:\d+:\d+\)?$/gm,
+      /(?<=^ +)at (?!.*(node:|(escapes|virtual-timers)\.c?[jt]s:)).*:\d+:\d+\)?$/gm,
     );
     this.realTimer =
       `\nThe program has set a real timer${frames ? ` ${frames[0]}` : ""}, and virtual time does not wait for that.\n` +

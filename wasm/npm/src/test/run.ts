@@ -249,7 +249,7 @@ function describeError(error: unknown): string {
 function identify({ outcome, error }: NonNullable<SeedRun["failure"]>): string {
   if (!isError(error)) return outcome;
   // The callers of VirtualTime differ between the first run and the later ones.
-  const stack = error.stack?.replace(/^ +at .*virtual-time(rs)?\.[jt]s:.*(\n +at .*)*/gm, "");
+  const stack = error.stack?.replace(/^ +at .*virtual-time(rs)?\.c?[jt]s:.*(\n +at .*)*/gm, "");
   const frames = stack?.match(/^ +at (?!.*(node_modules|node:)).*:\d+:\d+\)?$/gm);
   const place = frames?.join() ?? `${error.message}`.replace(/\d+/g, "");
   return `${outcome} ${nameOf(error)} ${(error as { code?: unknown }).code} ${place}`;

@@ -37,7 +37,7 @@ export class VirtualTimers {
   /** These two stay virtual after `restore`. */
   readonly setTimeout: (callback: () => void, milliseconds: number) => NodeJS.Timeout;
   readonly clearTimeout: (timer: NodeJS.Timeout) => void;
-  private readonly real = globalTimers();
+  private readonly real: Functions;
   private readonly installed: Functions;
   private readonly realDate = Date;
   private readonly virtualDate: DateConstructor;
@@ -45,11 +45,18 @@ export class VirtualTimers {
   private isRestored = false;
 
   constructor(now: number) {
+    if (typeof setImmediate === "undefined") {
+      throw new Error(
+        "castaway/test: run needs Node's timers, which jsdom hides: begin the file with /** @jest-environment node */",
+      );
+    }
     if ("clock" in setTimeout || "isFake" in Date) {
       throw new Error(
         "castaway/test: run has fake timers of its own: call useRealTimers first, or use startCluster",
       );
     }
+
+    this.real = globalTimers();
     const toFake = [...TIMERS.flat(), "performance", "hrtime"] as const;
     this.fake = FakeTimers.install({ now, toFake: [...toFake], shouldClearNativeTimers: true });
     this.installed = globalTimers();

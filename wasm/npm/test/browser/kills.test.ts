@@ -7,8 +7,8 @@ import path from "node:path";
 import type { Browser, Page } from "puppeteer-core";
 import { expect, inject, onTestFinished, test } from "vitest";
 import type { KeyValue, ListResult, PutResult, TxnResult, WatchEvent } from "../../src/types.ts";
+import { repository } from "../install.ts";
 import { crash, isFirefox, launch, newTab, openStore, ownsStore } from "./browser.ts";
-import { repository } from "./project.ts";
 
 const KILLS = Number(process.env.RUNS ?? 4);
 const CLIENTS_PER_TAB = 8;

@@ -1,12 +1,17 @@
 // An empty Vite project without any configuration, in which the output of `npm pack` is installed.
-import { execFileSync } from "node:child_process";
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { fileURLToPath } from "node:url";
-import { build, createServer, type Plugin, type PreviewServer, preview, type ViteDevServer } from "vite";
-
-export const repository = fileURLToPath(new URL("../../../../", import.meta.url));
+import {
+  build,
+  createServer,
+  type Plugin,
+  type PreviewServer,
+  preview,
+  type UserConfig,
+  type ViteDevServer,
+} from "vite";
+import { install, testArchive } from "../install.ts";
 
 export interface Site {
   port: number;
@@ -32,13 +37,7 @@ export class Project {
   /** `sources` is a directory with an index.html, and `packages` are installed too. */
   constructor(sources = new URL("app", import.meta.url), packages: string[] = []) {
     cpSync(sources, this.root, { recursive: true });
-    writeFileSync(path.join(this.root, "package.json"), '{"type": "module"}');
-    const archive = path.join(repository, "bin/castaway-0.0.0.tgz");
-    execFileSync(
-      "npm",
-      ["install", "--prefer-offline", "--no-audit", "--loglevel=error", archive, ...packages],
-      { cwd: this.root },
-    );
+    install(this.root, testArchive, ...packages);
   }
 
   async build(): Promise<void> {
@@ -55,9 +54,9 @@ export class Project {
     return siteOf(server);
   }
 
-  /** Serves the sources, as `vite dev` does. */
-  async develop(): Promise<Site> {
-    const server = await createServer({ ...this.#config, server: { port: 0, host: "127.0.0.1" } });
+  /** Serves the sources, as `vite dev` does. `create` can be that of another release of Vite. */
+  async develop(config: UserConfig = {}, create = createServer): Promise<Site> {
+    const server = await create({ ...this.#config, ...config, server: { port: 0, host: "127.0.0.1" } });
     await server.listen();
     return siteOf(server);
   }

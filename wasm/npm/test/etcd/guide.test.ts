@@ -1,31 +1,23 @@
-// Runs the examples of docs/javascript/testing.md as a reader would: in a project of their own, with the built package.
+// Runs the examples of docs/javascript/testing.md as a reader would: in a project of their own, with the packed package.
 
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
+import { releaseArchive, repository } from "../install.ts";
+import { Project } from "../node/project.ts";
 
-const packageDir = join(import.meta.dirname, "../..");
-const root = join(packageDir, "../..");
-const guide = readFileSync(join(root, "docs/javascript/testing.md"), "utf8");
+const guide = readFileSync(join(repository, "docs/javascript/testing.md"), "utf8");
 const blocks = (language: string) =>
   [...guide.matchAll(RegExp(`^\`{3}${language}\n(.*?)^\`{3}`, "gms"))].map((m) => `${m[1]}`);
 
-const project = mkdtempSync(join(tmpdir(), "castaway-guide-"));
-afterAll(() => rmSync(project, { recursive: true }));
-mkdirSync(join(project, "node_modules"));
-symlinkSync(packageDir, join(project, "node_modules/castaway"));
-for (const name of ["etcd3", "vitest"]) {
-  symlinkSync(join(packageDir, "node_modules", name), join(project, "node_modules", name));
-}
+const project = new Project([releaseArchive]);
+afterAll(() => project.remove());
+project.link("etcd3", "vitest");
 
 /** Writes an example to the file that its first line names. */
 function write(example: string): void {
-  writeFileSync(
-    join(project, example.match(/^\/\/ (\S+\.js)/)?.[1] ?? expect.fail(`no name: ${example}`)),
-    example,
-  );
+  project.write(example.match(/^\/\/ (\S+\.js)/)?.[1] ?? expect.fail(`no name: ${example}`), example);
 }
 
 /** Runs vitest, and returns the messages of the tests that have failed. */
@@ -33,7 +25,7 @@ function vitest(env: Record<string, string>, ...args: string[]): string[] {
   const { stdout, stderr, status } = spawnSync(
     process.execPath,
     ["node_modules/vitest/vitest.mjs", "run", "--reporter=json", "--no-isolate", "--maxWorkers=1", ...args],
-    { cwd: project, encoding: "utf8", env: { ...process.env, TMPDIR: project, ...env } },
+    { cwd: project.root, encoding: "utf8", env: { ...process.env, TMPDIR: project.root, ...env } },
   );
   const files: { message: string; assertionResults: { failureMessages: string[] }[] }[] =
     JSON.parse(stdout).testResults;
@@ -56,7 +48,10 @@ test("the wrong counter fails as shown, castaway run replays that, and all other
   const message = printed.slice(0, printed.indexOf("\n    at "));
   expect(`${message.replace(file, `/tmp/castaway-Xq3vTb/seed-${seed}.scenario`)}\n`).toBe(shown);
 
-  const replay = spawnSync("go", ["run", "./cmd/castaway", "run", file], { cwd: root, encoding: "utf8" });
+  const replay = spawnSync("go", ["run", "./cmd/castaway", "run", file], {
+    cwd: repository,
+    encoding: "utf8",
+  });
   expect(replay.stdout + replay.stderr).toContain(hash);
 
   write(fix);

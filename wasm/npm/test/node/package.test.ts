@@ -4,9 +4,10 @@ import path from "node:path";
 import { createInterface } from "node:readline";
 import { afterAll, expect, test } from "vitest";
 import { DamagedError, LockedError, open } from "../../src/node/index.ts";
-import { Project, repository } from "./project.ts";
+import { repository, testArchive } from "../install.ts";
+import { Project } from "./project.ts";
 
-const project = new Project();
+const project = new Project([testArchive], new URL("app", import.meta.url));
 afterAll(() => project.remove());
 
 test("the guide's examples compile and print what it says", () => {
@@ -51,6 +52,11 @@ test("CommonJS can require it, and no global changes", () => {
   const script = `const before = Object.keys(globalThis);
     require("castaway").open("cjs").then(() => console.log(Object.keys(globalThis).length - before.length))`;
   expect(project.run("node", "-e", script)).toBe("0\n");
+});
+
+test("import and require give the same classes", () => {
+  const script = `import("castaway").then(({ StoreError }) => console.log(StoreError === require("castaway").StoreError))`;
+  expect(project.run("node", "-e", script)).toBe("true\n");
 });
 
 test("Node and castaway serve share a directory, but never at once", async () => {

@@ -1,27 +1,34 @@
 // An empty Node project in which the output of `npm pack` is installed.
 import { type ChildProcessWithoutNullStreams, execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { createInterface } from "node:readline";
-import { fileURLToPath } from "node:url";
-
-export const repository = fileURLToPath(new URL("../../../../", import.meta.url));
+import { install, repository } from "../install.ts";
 
 export class Project {
   readonly root = mkdtempSync(path.join(tmpdir(), "castaway-node-"));
-  /** The path of the castaway command. */
-  readonly castaway = this.path("castaway");
 
-  constructor() {
-    cpSync(new URL("app", import.meta.url), this.root, { recursive: true });
-    this.write("package.json", '{"type": "module"}');
-    const archive = path.join(repository, "bin/castaway-0.0.0.tgz");
-    execFileSync("npm", ["install", "--prefer-offline", "--no-audit", "--loglevel=error", archive], {
-      cwd: this.root,
-    });
-    execFileSync("go", ["build", "-o", this.castaway, "./cmd/castaway"], { cwd: repository });
+  /** `packages` are installed, and the files of the directory `sources` are copied. */
+  constructor(packages: string[], sources?: URL) {
+    if (sources) cpSync(sources, this.root, { recursive: true });
+    install(this.root, ...packages);
+  }
+
+  /** The path of the castaway command, which is built on the first use. */
+  get castaway(): string {
+    const program = this.path("castaway");
+    if (!existsSync(program))
+      execFileSync("go", ["build", "-o", program, "./cmd/castaway"], { cwd: repository });
+    return program;
+  }
+
+  /** Adds development dependencies of the package. Unlike an installation, that keeps the versions of its lock file. */
+  link(...names: string[]): void {
+    for (const name of names) {
+      symlinkSync(path.join(repository, "wasm/npm/node_modules", name), this.path(`node_modules/${name}`));
+    }
   }
 
   path(name: string): string {
