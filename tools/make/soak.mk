@@ -93,3 +93,7 @@ kubernetes-programs: bin/compat/castaway bin/compat/etcd
 
 soak-npm-kills: pack-npm ## Kill Node 100 times while it writes to a directory.
 	KILLS=$(or $(RUNS),100) $(PACKAGE_NPM) run --silent test -- package.test -t kills
+
+soak-npm-tools: npm ## Use the npm package with TypeScript 5, webpack, esbuild, Vite 7 and React. It downloads them.
+	@$(NEED_BROWSER)
+	$(PACKAGE_NPM_WITH_BROWSER) test -- test/tools/ $(ARGS)

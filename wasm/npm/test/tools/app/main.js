@@ -1,0 +1,3 @@
+import * as castaway from "castaway";
+
+window.castaway = castaway;
