@@ -28,6 +28,11 @@ test("a store keeps strings and bytes in a directory", async () => {
   expect((await db.bytes.get("buffer")).value).toStrictEqual(Uint8Array.of(1, 254));
   await db.compact(4);
   await expect(db.get("text", { revision: 2 })).rejects.toThrow(CompactedError);
+
+  const copy = await open();
+  await copy.importSnapshot(Buffer.from(await db.exportSnapshot()));
+  expect((await copy.get("text")).value).toBe("grün");
+  await copy.close();
   await db.close();
 });
 
