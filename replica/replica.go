@@ -26,6 +26,8 @@ type Replica struct {
 	// unapplied holds the committed entries after applied that exceeded the budget of their step. Clones share the
 	// entries, so they are never modified.
 	unapplied []raft.Entry
+	// entryBuffer is reused by encodeEntry.
+	entryBuffer []byte
 	// budget is the work that the current step may still do.
 	budget mvcc.Budget
 	// members is the configuration as of the last applied entry. It is empty if the snapshot was unreadable.
@@ -236,6 +238,7 @@ func (r *Replica) Clone() *Replica {
 	c.raftNode = r.raftNode.Clone()
 	c.node = c.raftNode
 	c.monitor = nil
+	c.entryBuffer = nil
 	c.machine = r.machine.Clone()
 
 	c.disk.waiting = slices.Clone(r.disk.waiting)

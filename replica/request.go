@@ -93,7 +93,7 @@ func (r *Replica) submit(now time.Duration, in Request) {
 		r.startRead(now, in)
 		return
 	}
-	r.stepRaft(now, raft.Propose{Request: r.trackProposal(in.Ticket), Data: encodeEntry(in)})
+	r.stepRaft(now, raft.Propose{Request: r.trackProposal(in.Ticket), Data: r.encodeEntry(in)})
 }
 
 // trackProposal records that the client request with ticket is about to be proposed, and returns the ID to use.
@@ -105,7 +105,7 @@ func (r *Replica) trackProposal(ticket uint64) raft.RequestID {
 
 // proposeInternal proposes a request of this member's own, for which no client waits.
 func (r *Replica) proposeInternal(now time.Duration, request kv.Request) {
-	r.stepRaft(now, raft.Propose{Request: r.nextID(), Data: encodeEntry(Request{Request: request})})
+	r.stepRaft(now, raft.Propose{Request: r.nextID(), Data: r.encodeEntry(Request{Request: request})})
 }
 
 // isLearner reports whether this member is a non-voter. As in etcd, a learner serves only serializable reads.
@@ -170,16 +170,9 @@ func (r *Replica) proposeDue(now time.Duration) {
 }
 
 // encodeEntry returns the log entry data for req: its request ID (Ticket), followed by the caller and the operation.
-func encodeEntry(req Request) string {
-	var b []byte
-	if size := kv.MaxEncodedSize(req.Request); size > 256 {
-		b = make([]byte, 0, binary.MaxVarintLen64+size+len(req.Caller.User))
-	} else {
-		b = make([]byte, 0, 256) // a constant size keeps it on the stack
-	}
-
-	b = binary.AppendUvarint(b, req.Ticket)
-	return string(auth.AppendRequest(b, req.Caller, req.Request))
+func (r *Replica) encodeEntry(req Request) string {
+	r.entryBuffer = auth.AppendRequest(binary.AppendUvarint(r.entryBuffer[:0], req.Ticket), req.Caller, req.Request)
+	return string(r.entryBuffer)
 }
 
 // DecodeEntry decodes the data of a raft.Normal entry. If a member proposed the request itself, the Ticket is 0 and the

@@ -5,16 +5,16 @@ package wire
 import (
 	"encoding/binary"
 	"fmt"
+	"strings"
 )
 
 // Reader reads values from bytes. After the first error every read returns the zero value, so
 // that callers can check Err once at the end.
 type Reader struct {
+	// The input is either data or source, and the other one is empty.
 	data   []byte
-	offset int
-	// source is the whole input if it was given as a string, and empty otherwise. Long values are sliced from it
-	// without copying.
 	source string
+	offset int
 	// malformed is the caller's sentinel error, which every decoding error wraps.
 	malformed error
 	err       error
@@ -28,7 +28,7 @@ func NewReader(data []byte, errMalformed error) Reader {
 // NewStringReader is like NewReader, but reads a string. A long value that makes up most of data shares its memory.
 // Other values are copied, so that they don't keep all of data alive.
 func NewStringReader(data string, errMalformed error) Reader {
-	return Reader{data: []byte(data), source: data, malformed: errMalformed}
+	return Reader{source: data, malformed: errMalformed}
 }
 
 // minSharedLen is the minimum length in bytes at which a decoded string may share the input's memory instead of being
@@ -38,13 +38,15 @@ const minSharedLen = 512
 // Err returns the first error.
 func (r *Reader) Err() error { return r.err }
 
+func (r *Reader) size() int { return len(r.data) + len(r.source) }
+
 // Remaining returns the number of bytes that were not read yet.
-func (r *Reader) Remaining() int { return len(r.data) - r.offset }
+func (r *Reader) Remaining() int { return r.size() - r.offset }
 
 // Fail records an error at the current offset, unless there is one already.
 func (r *Reader) Fail(format string, args ...any) {
 	if r.err == nil {
-		r.err = fmt.Errorf("%w: byte %d of %d: %s", r.malformed, r.offset, len(r.data), fmt.Sprintf(format, args...))
+		r.err = fmt.Errorf("%w: byte %d of %d: %s", r.malformed, r.offset, r.size(), fmt.Sprintf(format, args...))
 	}
 }
 
@@ -54,13 +56,20 @@ func (r *Reader) Uvarint() uint64 {
 		return 0
 	}
 
-	n, size := binary.Uvarint(r.data[r.offset:])
+	var rest []byte
+	if r.source == "" {
+		rest = r.data[r.offset:]
+	} else { // so few bytes are copied to the stack
+		rest = []byte(r.source[r.offset:min(r.offset+binary.MaxVarintLen64+1, len(r.source))])
+	}
+
+	n, size := binary.Uvarint(rest)
 	switch {
 	case size == 0:
 		r.Fail("ends too early")
 	case size < 0:
 		r.Fail("an integer of more than 64 bits")
-	case size > 1 && r.data[r.offset+size-1] == 0:
+	case size > 1 && rest[size-1] == 0:
 		r.Fail("an integer that is longer than it needs to be")
 	default:
 		r.offset += size
@@ -81,10 +90,13 @@ func (r *Reader) Text(length uint64) string {
 
 	start := r.offset
 	r.offset += int(length)
-	if r.source != "" && int(length) >= max(minSharedLen, len(r.source)/4*3) {
+	switch {
+	case r.source == "":
+		return string(r.data[start:r.offset])
+	case int(length) >= max(minSharedLen, len(r.source)/4*3):
 		return r.source[start:r.offset]
 	}
-	return string(r.data[start:r.offset])
+	return strings.Clone(r.source[start:r.offset])
 }
 
 // End finishes decoding and returns the first error, if any. Unread bytes count as an error.

@@ -48,6 +48,7 @@ type session struct {
 
 // open opens the node. If that fails, it sends the error and returns nil.
 func open(o options, send func(uint32, nodewire.Reply)) *session {
+	growMemory(directorySize(o.Dir))
 	node, err := server.Open(server.Config{
 		Dir: o.Dir, NoSync: o.NoSync, AllowUnlocked: o.AllowUnlocked, Limits: server.Limits{Quota: o.Quota},
 		RequestTimeout: time.Hour, // a blocked event loop looks like a stalled disk, and callers can abort
@@ -95,7 +96,10 @@ func (s *session) receive(id uint32, message []byte) {
 	case c.Kind == nodewire.Export:
 		go s.export(id)
 	case c.Kind == nodewire.Import:
-		s.maintain(id, func() error { return s.node.Import(strings.NewReader(c.Snapshot)) })
+		s.maintain(id, func() error {
+			growMemory(int64(len(c.Snapshot)))
+			return s.node.Import(strings.NewReader(c.Snapshot))
+		})
 	case c.Kind == nodewire.Close:
 		s.closeOnce.Do(func() { close(s.closing) })
 	}

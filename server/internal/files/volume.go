@@ -180,21 +180,23 @@ func (d *Dir) Append(records []wal.Encoded) error {
 	})
 }
 
-// countAppendable returns how many leading records can go into the open tidwall/wal log: those before the next
-// checkpoint or non-consecutive record number.
+// countAppendable returns how many leading records can go into the open tidwall/wal log in one batch: those before the
+// next checkpoint or non-consecutive record number. A batch ends after SegmentSize bytes, so that its buffer is reused.
 func (v *volumeLog) countAppendable(records []wal.Encoded) int {
 	if v.current == nil {
 		return 0
 	}
 
+	size := 0
 	for i := range records {
 		r := &records[i]
 		isConsecutive := r.Number == v.next+uint64(i)
 		// A checkpoint must begin its volume, so that Trim can remove all that precedes it.
 		isLaterCheckpoint := r.Base && r.Number != v.first()
-		if !isConsecutive || isLaterCheckpoint {
+		if !isConsecutive || isLaterCheckpoint || size > SegmentSize {
 			return i
 		}
+		size += len(r.Data)
 	}
 	return len(records)
 }
@@ -220,8 +222,8 @@ func (d *Dir) write(records []wal.Encoded) error {
 	if err != nil {
 		v.newestName = "" // the sizes of the files are unknown, so they must not be truncated
 	}
-	if size > SegmentSize {
-		v.batch = tidwall.Batch{} // release the large buffer
+	if size > 3*SegmentSize {
+		v.batch = tidwall.Batch{} // release the buffer of a large checkpoint
 	}
 	return err
 }

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// minGCPercent is the GOGC of a large store, and maxGCPercent that of a small one.
+	// minGCPercent is the GOGC of a store with many small keys, and maxGCPercent that of a small one.
 	minGCPercent, maxGCPercent = 30, 400
 	// minGarbageBytes and maxGarbageBytes bound the garbage that paceGC aims to allow between two collections.
 	minGarbageBytes, maxGarbageBytes = 6 << 20, 128 << 20
@@ -32,16 +32,18 @@ func paceGC(ctx context.Context) {
 
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
-	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}}
+	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/scan/heap:bytes"}}
 	var allocated, percent uint64
 	for {
 		metrics.Read(heap)
-		live, total := heap[0].Value.Uint64(), heap[1].Value.Uint64()
+		live, total, scanned := max(heap[0].Value.Uint64(), 1), heap[1].Value.Uint64(), heap[2].Value.Uint64()
 		garbage := min(max(total-allocated, minGarbageBytes), maxGarbageBytes) // allocated in the last second
 		allocated = total
 
-		// GOGC is the garbage that is allowed between collections, as a percentage of the live heap.
-		if p := min(max(100*garbage/max(live, 1), minGCPercent), maxGCPercent); p != percent {
+		// GOGC is the garbage that is allowed between collections, as a percentage of the live heap. A collection
+		// costs little if most of that is large values, which have no pointers to scan.
+		lowest := min(100*scanned/live+1, minGCPercent)
+		if p := min(max(100*garbage/live, lowest), maxGCPercent); p != percent {
 			percent = p
 			debug.SetGCPercent(int(p))
 		}

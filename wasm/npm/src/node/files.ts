@@ -47,6 +47,8 @@ export function nodeFiles(): { fs: object; closeAll(): void } {
       readdir: needingDescriptor(fs.readdirSync),
       close: withCallback(closeSync),
       stat: withCallback(fs.statSync),
+      read: withCallback(fs.readSync),
+      fstat: withCallback(fs.fstatSync),
       write: withCallback(fs.writeSync),
     },
     closeAll() {
