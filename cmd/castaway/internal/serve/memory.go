@@ -13,6 +13,8 @@ const (
 	minGCPercent, maxGCPercent = 30, 400
 	// minGarbageBytes and maxGarbageBytes bound the garbage that paceGC aims to allow between two collections.
 	minGarbageBytes, maxGarbageBytes = 6 << 20, 128 << 20
+	// garbagePerObject is the garbage in bytes that makes it worth visiting one object.
+	garbagePerObject = 256
 )
 
 // tightenGC keeps garbage low while the store is loaded at startup, so that a restart needs little more memory than
@@ -32,17 +34,17 @@ func paceGC(ctx context.Context) {
 
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
-	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/scan/heap:bytes"}}
+	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/heap/objects:objects"}}
 	var allocated, percent uint64
 	for {
 		metrics.Read(heap)
-		live, total, scanned := max(heap[0].Value.Uint64(), 1), heap[1].Value.Uint64(), heap[2].Value.Uint64()
+		live, total, objects := max(heap[0].Value.Uint64(), 1), heap[1].Value.Uint64(), heap[2].Value.Uint64()
 		garbage := min(max(total-allocated, minGarbageBytes), maxGarbageBytes) // allocated in the last second
 		allocated = total
 
-		// GOGC is the garbage that is allowed between collections, as a percentage of the live heap. A collection
-		// costs little if most of that is large values, which have no pointers to scan.
-		lowest := min(100*scanned/live+1, minGCPercent)
+		// GOGC is the garbage that is allowed between collections, as a percentage of the live heap. The cost of a
+		// collection depends on the number of objects, so a store of few large values can afford many.
+		lowest := min(100*objects*garbagePerObject/live+1, minGCPercent)
 		if p := min(max(100*garbage/live, lowest), maxGCPercent); p != percent {
 			percent = p
 			debug.SetGCPercent(int(p))
