@@ -45,7 +45,7 @@ bench-server: $(BENCHSTAT) bin/compat/castaway bin/compat/etcd bin/compat/server
 	$(call measure,cd bin/compat && ./serverbench -castaway ./castaway -etcd ./etcd $(ARGS))
 
 bench-kubernetes: $(BENCHSTAT) kubernetes-programs ## castaway serve and etcd under kube-apiserver.
-	$(call measure,cd tools/compat/kubernetes && go test -count=1 -timeout 1h -run TestCost -cost $(ARGS))
+	$(call measure,cd tools/compat/kubernetes && go test -count=1 -timeout 1h -run 'Cost|Envtest' -cost $(ARGS))
 
 bench-etcdtest: $(BENCHSTAT) ## etcd's client against simulated clusters.
 	$(call measure,cd etcdtest && go test -count=1 -run '^TestSpeed$$' -speed 1)
