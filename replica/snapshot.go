@@ -42,7 +42,8 @@ func IsSnapshotIntact(s *raft.Snapshot, file []byte) bool {
 //
 // A CRC is linear, so the difference of the two checksums is the CRC of the damage alone: of one byte, followed by
 // zeros up to the end of the file. Undoing one zero at a time therefore arrives at that byte's entry in the table.
-// Other damage leads to such an entry by chance with a probability of 2⁻⁵⁶ per byte.
+// Other damage leads to such an entry by chance with a probability of 2⁻⁵⁶ per byte. The polynomial has a
+// period of about 1 GiB, so in a larger file the position can be ambiguous, and then nothing is corrected.
 func RepairSnapshot(s *raft.Snapshot, file []byte) bool {
 	var byTop [256]byte // the entries of a CRC table all differ in their top byte
 	for i, entry := range crcTable {
@@ -50,13 +51,19 @@ func RepairSnapshot(s *raft.Snapshot, file []byte) bool {
 	}
 
 	difference := crc64.Checksum(file, crcTable) ^ s.Checksum
+	var positions []int
+	var damage byte
 	for i := len(file) - 1; i >= 0 && difference != 0; i-- {
 		b := byTop[difference>>56]
 		if difference == crcTable[b] {
-			file[i] ^= b
-			break
+			positions = append(positions, i)
+			damage = b
 		}
 		difference = (difference^crcTable[b])<<8 | uint64(b)
+	}
+
+	if len(positions) == 1 {
+		file[positions[0]] ^= damage
 	}
 	return IsSnapshotIntact(s, file)
 }

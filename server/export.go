@@ -50,8 +50,10 @@ func (n *Node) Import(r io.Reader) error {
 		return err
 	}
 
-	// The state goes to the disk as the next snapshot, which needs an entry after the last one. This one has no effect.
+	// The state goes to the disk as the next snapshot, which needs an entry after the last one. The store is
+	// still empty, so this one deletes nothing.
 	n.snapshot.imported = state
+	n.snapshot.importIndex = n.replica.Node().Last().Index + 1
 	err := n.stepAndUnlock(ctx, replica.Request{Request: kv.DeleteRangeRequest{Span: kv.Prefix("")}}, load{}).Err
 	if err == nil {
 		err = n.Defragment(ctx)

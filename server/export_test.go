@@ -3,6 +3,8 @@ package server
 import (
 	"bytes"
 	"errors"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -100,8 +102,10 @@ func TestInterruptedImport(t *testing.T) {
 		finished = n.Import(bytes.NewReader(export(t, old))) == nil
 		_ = n.Close() // it reports the injected error
 
-		if keys := count(t, open(t, Config{Dir: disk.dir}), ""); keys != 2 && (finished || keys != 0) {
-			t.Fatalf("%d keys after a failure of step %d", keys, limit)
+		keys := count(t, open(t, Config{Dir: disk.dir}), "")
+		snapshots, _ := os.ReadDir(filepath.Join(disk.dir, "snapshot"))
+		if keys != 2 && (finished || keys != 0 || len(snapshots) > 0) {
+			t.Fatalf("%d keys and the snapshots %v after a failure of step %d", keys, snapshots, limit)
 		}
 	}
 }

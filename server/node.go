@@ -167,7 +167,10 @@ func (n *Node) openReplica(log files.Log) error {
 	n.snapshot.size = int64(r.Node().Snapshot().Size) //nolint:gosec // no file is that large
 	n.replica = r
 	n.freeBytes.Store(math.MaxInt64) // until the first sync
-	return nil
+
+	// A crash can leave a snapshot that the log does not refer to. If it was being imported, a repair must not use it.
+	const afterAllNames = "~"
+	return n.storage.RemoveSnapshots(afterAllNames, n.snapshotNames()...)
 }
 
 // mergeLogFiles replaces the log by a snapshot if it has more files than the size of the data explains. Each start adds

@@ -28,8 +28,8 @@ type RepairPlan struct {
 	AuthEnabled bool
 	// First and Last are the range of log indexes that the repair is known to lose, or 0 if there is none.
 	First, Last raft.Index
-	// CorrectsByte is set if a single damaged byte of the snapshot will be corrected. LosesSnapshot is set if a
-	// snapshot is damaged beyond that, and none can take its place.
+	// CorrectsByte is set if a single damaged byte of the snapshot will be corrected. LosesSnapshot is set if the log
+	// has had entries, but neither its beginning nor a usable snapshot is left, so that the store would be empty.
 	CorrectsByte, LosesSnapshot bool
 	// Backup is the path to which the directory is copied before the repair.
 	Backup string
@@ -95,7 +95,7 @@ func (r *RepairPlan) plan(path string) error {
 	r.base = longestPrefix(snapshots, salvage.Entries)
 	r.base.TermVote = salvage.TermVote
 	r.CorrectsByte = r.corrected[snapshotName(&r.base.Snapshot)] != nil
-	r.LosesSnapshot = r.LosesSnapshot && r.base.Snapshot.Last.Index == 0 && len(r.base.Entries) == 0
+	r.LosesSnapshot = salvage.Last.Index > 0 && r.base.Snapshot.Last.Index == 0 && len(r.base.Entries) == 0
 
 	end := r.base.Snapshot.Last
 	if n := len(r.base.Entries); n > 0 {
@@ -141,7 +141,7 @@ func longestPrefix(snapshots []raft.Snapshot, entries []raft.Entry) (best raft.B
 	return best
 }
 
-// usableSnapshots returns the snapshots of a directory that are intact or can be corrected, and notes the damaged ones.
+// usableSnapshots returns the snapshots of a directory that are intact or can be corrected.
 func (r *RepairPlan) usableSnapshots(path string) (usable []raft.Snapshot, err error) {
 	entries, err := os.ReadDir(filepath.Join(path, "snapshot"))
 	if err != nil {
@@ -161,7 +161,6 @@ func (r *RepairPlan) usableSnapshots(path string) (usable []raft.Snapshot, err e
 		s.Size = uint64(len(data))
 		if !replica.IsSnapshotIntact(&s, data) {
 			if !replica.RepairSnapshot(&s, data) {
-				r.LosesSnapshot = true
 				continue
 			}
 			r.corrected[entry.Name()] = data

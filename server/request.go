@@ -53,10 +53,10 @@ func (n *Node) DoInOrder(ctx context.Context, request kv.Request, admitted func(
 	}
 
 	reply := n.execute(ctx, request, admitted)
+	n.logChange(ctx, request, reply.Err)
 	if reply.Err != nil {
 		return nil, reply.Err
 	}
-	n.logChange(ctx, request)
 
 	limit := n.status.Load().Size + extraResponseBytes
 	runLongRead := func(read func()) error {
@@ -79,18 +79,23 @@ func (n *Node) DoInOrder(ctx context.Context, request kv.Request, admitted func(
 	return response, err
 }
 
-// logChange logs a request that has succeeded, if it has changed the alarms, or the users and roles.
-func (n *Node) logChange(ctx context.Context, request kv.Request) {
+// logChange logs a change of the alarms, or of the users and roles, that has ended with err. That includes one whose
+// client has not waited for the outcome.
+func (n *Node) logChange(ctx context.Context, request kv.Request, err error) {
+	verb := "changed"
+	if err != nil {
+		verb = "may have changed"
+	}
+	if err != nil && !MayHaveApplied(err) || replica.IsRead(request) {
+		return
+	}
+
 	switch request.(type) {
 	case kv.AuthRequest:
-		if !replica.IsRead(request) {
-			n.config.Log.Info("changed users or roles", "request", fmt.Sprint(request), "by", Caller(ctx).User)
-		}
+		n.config.Log.Info(verb+" users or roles", "request", fmt.Sprint(request), "by", Caller(ctx).User)
 	case kv.AlarmRequest:
-		if !replica.IsRead(request) {
-			n.config.Log.Warn("changed an alarm", "request", fmt.Sprint(request), "data-dir", n.config.Dir,
-				"free-bytes", n.freeBytes.Load(), "size", n.Status().Size, "quota", n.config.Limits.Quota)
-		}
+		n.config.Log.Warn(verb+" an alarm", "request", fmt.Sprint(request), "data-dir", n.config.Dir,
+			"free-bytes", n.freeBytes.Load(), "size", n.Status().Size, "quota", n.config.Limits.Quota)
 	}
 }
 
@@ -147,8 +152,8 @@ func (n *Node) execute(ctx context.Context, request kv.Request, admitted func())
 		return n.stepAndUnlock(ctx, in, load{w.puts, w.bytes, n.maxGrowth(&w)})
 	// The alarm needs a log entry too, so it is only raised if that still fits.
 	case kv.Grows(request) && n.hasSpace(&write{request: n.noSpaceAlarm()}):
-		n.stepAndUnlock(ctx, replica.Request{Request: n.noSpaceAlarm(), Caller: fullAccess}, load{})
-		n.logChange(ctx, n.noSpaceAlarm())
+		reply := n.stepAndUnlock(ctx, replica.Request{Request: n.noSpaceAlarm(), Caller: fullAccess}, load{})
+		n.logChange(ctx, n.noSpaceAlarm(), reply.Err)
 		return replica.Reply{Err: kv.ErrNoSpace}
 	default:
 		refusal = kv.ErrNoSpace

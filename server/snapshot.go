@@ -1,7 +1,6 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,8 +38,9 @@ type snapshotState struct {
 	trimmed raft.Index
 	// aborted counts the snapshots for which there was no space.
 	aborted int
-	// imported is set during Import. It is what the snapshot contains, instead of the replica's empty state.
-	imported *machine.Machine
+	// imported is set during Import. From importIndex on, snapshots contain it instead of the replica's empty state.
+	imported    *machine.Machine
+	importIndex raft.Index
 }
 
 // isIdle reports whether there is neither a snapshot nor an import in progress.
@@ -137,7 +137,9 @@ func (n *Node) saveSnapshot(s *replica.SnapshotJob) {
 	n.snapshot.written = 0
 	n.snapshot.replayCost = 0
 	n.logBytes = 0
-	s.State = cmp.Or(n.snapshot.imported, s.State)
+	if n.snapshot.imported != nil && s.Last.Index >= n.snapshot.importIndex {
+		s.State = n.snapshot.imported
+	}
 
 	n.workers.Go(func() {
 		var taken raft.Snapshot

@@ -135,9 +135,13 @@ func (n *Node) step(in replica.Input) *replica.Effects {
 
 // trim has the storage goroutine delete the WAL records before recordNumber, and the obsolete snapshots.
 func (n *Node) trim(recordNumber uint64) {
-	var keep []string
+	n.jobs <- storageJob{trim: recordNumber, keep: n.snapshotNames(), snapshot: n.replica.Node().Snapshot().Last.Index}
+}
+
+// snapshotNames returns the names of the snapshot files that the log refers to, newest first.
+func (n *Node) snapshotNames() (names []string) {
 	for _, s := range n.replica.Node().Snapshots() {
-		keep = append(keep, snapshotName(&s))
+		names = append(names, snapshotName(&s))
 	}
-	n.jobs <- storageJob{trim: recordNumber, keep: keep, snapshot: n.replica.Node().Snapshot().Last.Index}
+	return names
 }

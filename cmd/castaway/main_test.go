@@ -75,7 +75,7 @@ func TestScripts(t *testing.T) {
 			if err == nil {
 				return true, nil
 			}
-			return false, reportSkipped("a search that writes to a full disk: unshare can't mount a tmpfs here")
+			return false, reportSkipped("commands on a full disk: unshare can't mount a tmpfs here")
 		},
 	})
 }

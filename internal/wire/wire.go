@@ -59,7 +59,7 @@ func (r *Reader) Uvarint() uint64 {
 	var rest []byte
 	if r.source == "" {
 		rest = r.data[r.offset:]
-	} else { // so few bytes are copied to the stack
+	} else { // a conversion of so few bytes does not allocate
 		rest = []byte(r.source[r.offset:min(r.offset+binary.MaxVarintLen64+1, len(r.source))])
 	}
 

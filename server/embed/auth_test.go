@@ -290,7 +290,7 @@ func TestStrangersHaveFewPlaces(t *testing.T) {
 		}
 		return n
 	}
-	if stranger, alice := open("", ""), open("alice", alicePassword); stranger != 1024 || alice != 1500 {
+	if stranger, alice := open("", ""), open("alice", alicePassword); stranger != 1024+32 || alice != 1500 {
 		t.Errorf("a stranger gets %d streams, and alice %d", stranger, alice)
 	}
 }
@@ -319,7 +319,7 @@ func TestStrangersHaveFewPlacesOverHTTP(t *testing.T) {
 		}
 		return n
 	}
-	if stranger, alice := open("invalid"), open(login.Token); stranger != 1024/8 || alice != 200 {
+	if stranger, alice := open("invalid"), open(login.Token); stranger != (1024+32)/8 || alice != 200 {
 		t.Errorf("a stranger gets %d streams, and alice %d", stranger, alice)
 	}
 }

@@ -63,10 +63,12 @@ type TB interface {
 	Cleanup(func())
 	Error(args ...any)
 	Fatal(args ...any)
+	Helper()
 }
 
 // StartTest is Start for a test: an error fails the test, and the server is closed when the test ends.
 func StartTest(t TB, config Config) *Server {
+	t.Helper()
 	s, err := Start(config)
 	if err != nil {
 		t.Fatal(err)

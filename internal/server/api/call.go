@@ -82,7 +82,7 @@ func (c *call) serve(forGateway bool) error {
 		c.conn = admission.ConnAt(p.LocalAddr)
 		c.conn.SetIdle(false)
 		var ok bool
-		if c.place, ok = c.server.service.takePlace(ctx, c.conn, 1); !ok {
+		if c.place, ok = c.server.service.acquireCall(ctx, c.conn, 1); !ok {
 			return rpctypes.ErrGRPCRequestTooManyRequests
 		}
 	}

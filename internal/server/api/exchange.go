@@ -89,10 +89,10 @@ func (x *exchange) serve(next http.Handler, r *http.Request) error {
 		return status.Error(codes.Unavailable, "castaway: gRPC needs a connection of its own")
 	}
 
-	// A request with large headers counts as several calls.
 	token := metadata.MD{rpctypes.TokenFieldNameSwagger: r.Header.Values("Authorization")}
 	ctx := metadata.NewIncomingContext(r.Context(), token)
-	place, ok := x.server.service.takePlace(ctx, x.conn, 1+headerBytes(r)/freeRequestBytes)
+	// A request with large headers counts as several calls.
+	place, ok := x.server.service.acquireCall(ctx, x.conn, 1+headerBytes(r)/freeRequestBytes)
 	if !ok {
 		return rpctypes.ErrGRPCRequestTooManyRequests
 	}

@@ -57,7 +57,8 @@ type budgets struct {
 	// its headers. There is no waiting for it.
 	calls *admission.Budget
 	// anonymousCalls replaces calls for clients without a valid credential, while authentication is enabled.
-	anonymousCalls *admission.Budget
+	// Checking a credential can be slow, so the first few calls of a connection take uncheckedCalls instead.
+	anonymousCalls, uncheckedCalls *admission.Budget
 	// requests is the memory for encoded requests, and decoded that for decoded transactions. bodies replaces requests
 	// for large HTTP bodies, which take so long to decode that they would hold up all other requests.
 	requests, bodies, decoded *admission.Budget
@@ -81,7 +82,8 @@ func newBudgets() budgets {
 	}
 	return budgets{
 		calls:          budget(2*maxCallsPerConn, maxCallsPerConn, 64),
-		anonymousCalls: budget(4096, 1024, 64),
+		anonymousCalls: budget(4096, 1024, 32),
+		uncheckedCalls: budget(0, 0, 32),
 		requests: admission.NewBudget(admission.Limits{
 			Total: 128 << 20, Share: 32 << 20, Guaranteed: 64 << 10,
 			WaiterHolds: streamWindowBytes, AllWaitersHold: 512 << 20,
@@ -103,22 +105,21 @@ func newBudgets() budgets {
 // stop ends all waiting for the budgets.
 func (b *budgets) stop() {
 	for _, budget := range []*admission.Budget{
-		b.calls, b.anonymousCalls, b.requests, b.bodies, b.decoded, b.scans, b.results, b.clones, b.passwords,
-		b.small, b.large, b.streamed,
+		b.calls, b.anonymousCalls, b.uncheckedCalls, b.requests, b.bodies, b.decoded, b.scans, b.results, b.clones,
+		b.passwords, b.small, b.large, b.streamed,
 	} {
 		budget.Stop()
 	}
 }
 
-// takePlace reports whether there is room for a call that counts as n. Checking a credential can be slow, so that is
-// only done once the few places that anybody may take are gone.
-func (s *service) takePlace(ctx context.Context, c *admission.Conn, n int64) (place admission.Grant, ok bool) {
+// acquireCall takes n places for a call, and reports whether there was room.
+func (s *service) acquireCall(ctx context.Context, c *admission.Conn, n int64) (admission.Grant, bool) {
 	if state := s.backend.Status().Auth; state.Enabled() {
-		if place, ok = s.budgets.anonymousCalls.TryAcquire(c, n); ok {
+		if place, ok := s.budgets.uncheckedCalls.TryAcquire(c, n); ok {
 			return place, true
 		}
 		if _, err := s.admit(ctx, anyUser); err != nil {
-			return place, false
+			return s.budgets.anonymousCalls.TryAcquire(c, n)
 		}
 	}
 	return s.budgets.calls.TryAcquire(c, n)

@@ -9,10 +9,10 @@ import (
 // allocate extends f with zeros to size bytes. It is only an optimization, so it may fail, for example on a full disk.
 func allocate(f *os.File, size int64) { _ = syscall.Fallocate(int(f.Fd()), 0, 0, size) }
 
-// resetBallast frees the ballast, and reserves it again from the free space beyond keepFree bytes. It may fail: then
+// growBallast reserves the ballast from the free space beyond keepFree bytes. It may fail: then
 // the next start only depends on the disk having room.
-func (d *Dir) resetBallast(keepFree int64) {
-	f, err := os.OpenFile(filepath.Join(d.path, ballastFile), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, fileMode)
+func (d *Dir) growBallast(keepFree int64) {
+	f, err := os.OpenFile(filepath.Join(d.path, ballastFile), os.O_CREATE|os.O_WRONLY, fileMode)
 	if err != nil {
 		return
 	}

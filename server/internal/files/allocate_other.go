@@ -7,8 +7,8 @@ import "os"
 // allocate does nothing, because it only helps together with fdatasync.
 func allocate(*os.File, int64) {}
 
-// resetBallast does nothing, because only Linux reserves space without writing it.
-func (*Dir) resetBallast(int64) {}
+// growBallast does nothing, because only Linux reserves space without writing it.
+func (*Dir) growBallast(int64) {}
 
 // syncData makes f durable.
 func syncData(f *os.File) error { return f.Sync() }

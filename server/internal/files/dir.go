@@ -32,6 +32,9 @@ const (
 // ballastFile holds disk space for the next start, which must write to the log even if the disk has filled up.
 const ballastFile = "ballast"
 
+// minFreeBesideBallast is the space that the ballast leaves to a running node, which needs 8 MiB to accept all writes.
+const minFreeBesideBallast = 12 << 20
+
 // Dir is the data directory of one member. It is safe for concurrent use.
 type Dir struct {
 	mu   sync.Mutex
@@ -87,8 +90,8 @@ func (d *Dir) prepare(allowUnlocked bool) error {
 		return err
 	}
 
-	// On a full disk, this frees the ballast. It only grows again from space that writes don't need.
-	d.resetBallast(12 << 20)
+	_ = os.Truncate(filepath.Join(d.path, ballastFile), 0) // there may be none
+	d.growBallast(minFreeBesideBallast)
 
 	d.restrictAccess()
 	// The parent is synced too, because the data directory itself may be new. That needs the permission to read it.
@@ -187,8 +190,8 @@ func (d *Dir) Close() error {
 	}
 
 	err := d.log.close()
-	if d.err == nil { // otherwise the directory may have another owner by now
-		d.resetBallast(0)
+	if d.lock.check() == nil { // otherwise the directory may have another owner by now
+		d.growBallast(0)
 	}
 	d.err = ErrClosed
 	return errors.Join(err, d.lock.Close())

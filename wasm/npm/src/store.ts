@@ -82,19 +82,29 @@ export class Store<T extends Data = string> {
     checkFields("options", options, ITERATE_FIELDS);
     let [start, end] = toRange("iterate", keys).map((key) => Uint8Array.from(key)) as Span;
     let { revision } = options;
-    for (let limit = 1; ; ) {
-      const call = encode.range([start, end], { ...options, revision, limit });
-      const reply = await this.#send(call, options, ITERATE_FIELDS, (bytes) => bytes);
-      const pageBytes = reply.rest().length;
-      const { kvs, more } = reply.result() as ListResult<Uint8Array>;
-      for (const kv of kvs) yield { ...kv, key: this.#decode(kv.key), value: this.#decode(kv.value) };
-      if (!more) return;
+    const read = async (until: Uint8Array, page: ListOptions) => {
+      const reply = await this.#send(
+        encode.range([start, until], page),
+        options,
+        ITERATE_FIELDS,
+        (bytes) => bytes,
+      );
+      const size = reply.rest().length;
+      return { size, ...(reply.result() as ListResult<Uint8Array>) };
+    };
 
-      const last = (kvs.at(-1) as KeyValue<Uint8Array>).key;
-      start = new Uint8Array(last.length + 1); // the next possible key ends with a zero byte
-      start.set(last);
-      revision ??= reply.revision;
-      limit = Math.min(Math.ceil((limit * PAGE_BYTES) / pageBytes), MAX_PAGE_KEYS);
+    for (let limit = 1; ; ) {
+      // A response counts the whole range, and at a past revision that is slow. So the current keys bound the page.
+      const ahead = await read(end, { limit: limit + 1, keysOnly: true });
+      revision ??= ahead.revision;
+      const pageEnd = ahead.kvs[limit]?.key ?? end;
+      const { kvs, more, size } = await read(pageEnd, { ...options, revision, limit });
+      for (const kv of kvs) yield { ...kv, key: this.#decode(kv.key), value: this.#decode(kv.value) };
+      if (!more && pageEnd === end) return;
+
+      // The next possible key after another ends with a zero byte.
+      start = more ? Uint8Array.from([...(kvs.at(-1) as KeyValue<Uint8Array>).key, 0]) : pageEnd;
+      limit = Math.min(Math.ceil((limit * PAGE_BYTES) / size), 2 * limit, MAX_PAGE_KEYS);
     }
   }
 

@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// minGCPercent is the GOGC of a store with many small keys, and maxGCPercent that of a small one.
-	minGCPercent, maxGCPercent = 30, 400
+	// largeGCPercent is the GOGC of a store with many small keys, and maxGCPercent that of a small one.
+	largeGCPercent, maxGCPercent = 30, 400
 	// minGarbageBytes and maxGarbageBytes bound the garbage that paceGC aims to allow between two collections.
 	minGarbageBytes, maxGarbageBytes = 6 << 20, 128 << 20
 	// garbagePerObject is the garbage in bytes that makes it worth visiting one object.
@@ -21,7 +21,7 @@ const (
 // serving did. It does nothing if GOGC is set.
 func tightenGC() {
 	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(minGCPercent)
+		debug.SetGCPercent(largeGCPercent)
 	}
 }
 
@@ -44,7 +44,7 @@ func paceGC(ctx context.Context) {
 
 		// GOGC is the garbage that is allowed between collections, as a percentage of the live heap. The cost of a
 		// collection depends on the number of objects, so a store of few large values can afford many.
-		lowest := min(100*objects*garbagePerObject/live+1, minGCPercent)
+		lowest := min(100*objects*garbagePerObject/live+1, largeGCPercent)
 		if p := min(max(100*garbage/live, lowest), maxGCPercent); p != percent {
 			percent = p
 			debug.SetGCPercent(int(p))

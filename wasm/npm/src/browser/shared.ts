@@ -279,7 +279,8 @@ export class SharedConnection implements Connection {
 
   /** Notices an owner that does not respond. Its lock is never taken from it, because its files stay open. */
   #tick(): void {
-    if (this.#candidate?.hasOpenedFiles) void this.#checkFiles();
+    // Every tab looks, because the owner may be hidden, and then its timer is slow.
+    if (this.#session || this.#candidate?.hasOpenedFiles) void this.#checkFiles();
     const isOwner = this.#candidate?.isOwner;
     if (!this.#session && isOwner) {
       // Once the files are open, this tab's own node may take any time to read a large store.
