@@ -33,12 +33,12 @@ func (n *Node) Export(ctx context.Context, w io.Writer) error {
 }
 
 // Import fills a new store from the output of Export. It is atomic, and other writes wait for it. Leases start with
-// their full TTL. It returns ErrNotNew, kv.ErrNoSpace, an error that wraps mvcc.ErrDamaged, or one of r. If the disk
-// fails or times out, the node stops, and the next start has either all of the snapshot or nothing.
+// their full TTL. It fails beyond the quota, and with ErrNotNew, kv.ErrNoSpace, mvcc.ErrDamaged or an error of r. If
+// the disk fails or times out, the node stops, and the next start has either all of the snapshot or nothing.
 func (n *Node) Import(r io.Reader) error {
 	state := machine.New(n.replicaConfig().Machine)
 	if err := state.Restore(r); err != nil {
-		return fmt.Errorf("this is not a complete exported snapshot: %w", err)
+		return fmt.Errorf("this is not a complete export (a snapshot of etcd needs castaway restore): %w", err)
 	}
 
 	ctx := context.Background()
@@ -82,8 +82,11 @@ func (n *Node) checkImport(state *machine.Machine) error {
 	switch {
 	case m.Store().Revision() > 1, m.Leases().Len() > 0, !new(m.Auth()).IsNew():
 		return ErrNotNew
-	case n.isDiskFull(), !n.fitsQuota(state.Size()):
-		return fmt.Errorf("the snapshot needs %d bytes: %w", state.Size(), kv.ErrNoSpace)
+	case !n.fitsQuota(state.Size()):
+		return fmt.Errorf("the snapshot has %d bytes, which is beyond the quota: open the store with a larger one",
+			state.Size())
+	case n.isDiskFull():
+		return kv.ErrNoSpace
 	}
 	return nil
 }

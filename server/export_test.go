@@ -12,6 +12,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/mvcc"
+	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
@@ -57,7 +58,7 @@ func TestExportAndImport(t *testing.T) {
 	}
 
 	small := open(t, Config{Limits: Limits{Quota: 1000}})
-	if err := small.Import(bytes.NewReader(snapshot)); !errors.Is(err, kv.ErrNoSpace) {
+	if err := small.Import(bytes.NewReader(snapshot)); err == nil || !strings.Contains(err.Error(), "quota") {
 		t.Errorf("beyond the quota: %v", err)
 	}
 	put(t, small, "a", "1")
@@ -80,6 +81,22 @@ func TestImportedLeasesExpire(t *testing.T) {
 			t.Errorf("%d keys before the end of the lease, and %d after it", before, after)
 		}
 	})
+}
+
+// A start never removes a snapshot whose data is not in the log.
+func TestSnapshotBeyondLogStays(t *testing.T) {
+	dir := t.TempDir()
+	if err := open(t, Config{Dir: dir}).Close(); err != nil {
+		t.Fatal(err)
+	}
+	path := filepath.Join(dir, "snapshot", snapshotName(&raft.Snapshot{Last: raft.Position{Term: 1, Index: 2}}))
+	if err := os.WriteFile(path, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	open(t, Config{Dir: dir})
+	if _, err := os.Stat(path); err != nil {
+		t.Error(err)
+	}
 }
 
 // Wherever the disk fails during an import, the next start has all of the snapshot or nothing.

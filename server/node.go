@@ -122,6 +122,10 @@ func Open(config Config) (*Node, error) {
 		_ = n.Close() // report the first error
 		return nil, err
 	}
+
+	for _, a := range n.Status().Alarms {
+		n.config.Log.Warn("an alarm is still raised: writes fail until etcdctl alarm disarm", "alarm", a.Alarm.String())
+	}
 	return n, nil
 }
 
@@ -169,8 +173,9 @@ func (n *Node) openReplica(log files.Log) error {
 	n.freeBytes.Store(math.MaxInt64) // until the first sync
 
 	// A crash can leave a snapshot that the log does not refer to. If it was being imported, a repair must not use it.
-	const afterAllNames = "~"
-	return n.storage.RemoveSnapshots(afterAllNames, n.snapshotNames()...)
+	// One beyond the end of the log stays, because it may be the only copy of what it contains.
+	beyondLog := raft.Snapshot{Last: raft.Position{Index: r.Node().Last().Index + 1}}
+	return n.storage.RemoveSnapshots(snapshotName(&beyondLog), n.snapshotNames()...)
 }
 
 // mergeLogFiles replaces the log by a snapshot if it has more files than the size of the data explains. Each start adds

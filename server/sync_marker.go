@@ -43,7 +43,7 @@ func readSyncMarker(dir string) (uint64, error) {
 
 // updateSyncMarker persists the number of the last synced WAL record in files.SyncMarkerFile, if it has changed.
 func (n *Node) updateSyncMarker() error {
-	if n.lastMarked == n.lastSynced || n.isDiskFull() { // an older marker is still a lower bound
+	if n.lastMarked == n.lastSynced || n.storage.Free() < minFreeToShrink { // an older marker is still a lower bound
 		return nil
 	}
 

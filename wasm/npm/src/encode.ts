@@ -313,8 +313,10 @@ export const encode = {
   status: (): Call => ({ bytes: Uint8Array.of(CallKind.status), isRepeatable: true }),
   reclaim: (): Call => ({ bytes: Uint8Array.of(CallKind.reclaim), isRepeatable: false }),
   export: (): Call => ({ bytes: Uint8Array.of(CallKind.export), isRepeatable: true }),
-  import(snapshot: Uint8Array): Call {
-    if (!isBytes(snapshot)) throw invalidArgument("snapshot", "a Uint8Array", snapshot);
+  import(data: Uint8Array | ArrayBuffer): Call {
+    const isBuffer = Object.prototype.toString.call(data) === "[object ArrayBuffer]"; // of any realm
+    const snapshot = isBuffer ? new Uint8Array(data) : data;
+    if (!isBytes(snapshot)) throw invalidArgument("snapshot", "a Uint8Array or an ArrayBuffer", snapshot);
     // A snapshot is larger than the writer's buffer may become.
     const header = writer.begin(CallKind.import).integer(snapshot.length).finish();
     const bytes = new Uint8Array(header.length + snapshot.length);

@@ -197,7 +197,7 @@ export class Store<T extends Data = string> {
    * Fills a store that has never been written to from the result of `exportSnapshot`, completely or not at all. It
    * throws InvalidRequestError for any other store, and for a damaged snapshot.
    */
-  async importSnapshot(snapshot: Uint8Array, options: CallOptions = {}): Promise<void> {
+  async importSnapshot(snapshot: Uint8Array | ArrayBuffer, options: CallOptions = {}): Promise<void> {
     await this.#send(encode.import(snapshot), options);
   }
 

@@ -97,7 +97,7 @@ test("a snapshot fills a new store, with history and leases", async () => {
   const watch = db.watch("a", { from: 1 });
   await expect(db.importSnapshot(snapshot.subarray(0, 9000))).rejects.toThrow(castaway.InvalidRequestError);
   await expect(db.importSnapshot("text" as never)).rejects.toThrow(TypeError);
-  const [, later] = await Promise.all([db.importSnapshot(snapshot), db.put("c", "4")]);
+  const [, later] = await Promise.all([db.importSnapshot(snapshot.buffer), db.put("c", "4")]);
   expect(later).toEqual(await old.put("c", "4"));
   expect(await db.list()).toEqual(await old.list());
   expect((await take(watch, 2)).map((event) => event.modRevision)).toEqual([2, 3]);

@@ -104,7 +104,7 @@ func (o *serveOptions) finishConfig() (err error) {
 		return fmt.Errorf("--cipher-suites: %w: the names are those of Go's package crypto/tls", err)
 	}
 
-	if c.Compaction, err = parseCompaction(o.compactionMode, o.compactionRetention); err != nil {
+	if c.Compaction, err = parseCompaction(o.compactionMode, cmp.Or(o.compactionRetention, "0")); err != nil {
 		return err
 	}
 	return c.Validate()

@@ -34,7 +34,9 @@ func paceGC(ctx context.Context) {
 
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
-	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/heap/objects:objects"}}
+	heap := []metrics.Sample{
+		{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/heap/objects:objects"},
+	}
 	var allocated, percent uint64
 	for {
 		metrics.Read(heap)
