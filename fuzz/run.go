@@ -283,7 +283,7 @@ func (o *Outcome) crossCheck(w *raftsim.World, verdict *check.Verdict) {
 	}
 
 	end := w.Record().LogicalTime() + 1
-	c := check.CrossCheck(w, end, verdict.Store.Result)
+	c := check.CrossCheck(w, end, verdict.Store)
 	o.Agreement = c.Agreement()
 	if o.Agreement == crosscheck.Disagreed {
 		o.failUnexcused(CheckersAgree, c.String())

@@ -14,8 +14,8 @@ import (
 type modelChecker[S, I, O any] struct {
 	Model[S, I, O]
 	history []Event[I, O]
-	// historyIndices[i] is the original index of history[i], if only an excerpt of a streamed history is being
-	// checked. Otherwise historyIndices is nil.
+	// historyIndices[i] is the original index of history[i], if only a window of the history is being checked.
+	// Otherwise historyIndices is nil.
 	historyIndices []int
 	clientName     func(int) string
 	budget         budget.Budget
@@ -45,22 +45,24 @@ func newModelChecker[S, I, O any](m Model[S, I, O], history []Event[I, O], opts 
 type segment[S any] struct {
 	start  S
 	before *orderList
-	// ops holds the history indices of the operations left to linearize. Those without a response come last.
+	// ops holds the history indices of the operations left to linearize, in call order.
 	ops []int
 	// partitionSize is the number of operations in the whole partition.
 	partitionSize int
 	// feasible, if not nil, prunes the search by rejecting states that can't lead to the later responses.
 	feasible func(S) bool
+	// reached is the position in ops up to which a search has found a linearization, give or take concurrency.
+	reached int
 }
 
 // run checks the history and stores the result in v. It checks each partition in one pass (a sweep), or by a search
-// if too many operations are concurrent. The same history takes the same steps on every machine.
-func (mc *modelChecker[S, I, O]) run(v *Verdict) {
+// if too many operations are concurrent. It returns the segments that needed a search. The same history takes the
+// same steps on every machine.
+func (mc *modelChecker[S, I, O]) run(v *Verdict) (unfinished []*segment[S]) {
 	v.recordAlgorithm(Sweep)
 	defer func() { v.Steps = mc.budget.Steps }()
 
 	var orders [][]int
-	var unfinished []segment[S]
 	for _, part := range mc.partitions() {
 		feasible := mc.feasibleFunc(part)
 		s := mc.sweepPartition(part, feasible)
@@ -79,7 +81,7 @@ func (mc *modelChecker[S, I, O]) run(v *Verdict) {
 				possible = mc.possibleStates(part, s.stuck.index)
 			}
 			s.reportViolation(v, possible)
-			return
+			return nil
 		case s.gaveUp:
 			unfinished = append(unfinished, s.remainingSegment())
 		default:
@@ -89,6 +91,7 @@ func (mc *modelChecker[S, I, O]) run(v *Verdict) {
 	}
 
 	mc.searchSegments(v, unfinished, orders)
+	return unfinished
 }
 
 // sweepPartition checks one partition, the operations at opIndices in the history, in a single pass in time order. The
@@ -145,17 +148,17 @@ const (
 
 // searchSegments searches for linearizations of the unfinished partitions, in rounds with growing step limits, and
 // stores the overall result in v. orders holds the linearizations of the finished partitions.
-func (mc *modelChecker[S, I, O]) searchSegments(v *Verdict, unfinished []segment[S], orders [][]int) {
+func (mc *modelChecker[S, I, O]) searchSegments(v *Verdict, unfinished []*segment[S], orders [][]int) {
 	outOfMemory := false
 	for stepsPerOp := int64(firstRoundStepsPerOp); len(unfinished) > 0; stepsPerOp *= roundGrowthFactor {
-		var hard []segment[S]
+		var hard []*segment[S]
 		for _, seg := range unfinished {
 			// The check for registers needs no search and has no step limit, so one attempt is enough.
 			if stepsPerOp == firstRoundStepsPerOp {
 				v.recordAlgorithm(UniqueValues)
-				order, violation := checkRegister(mc, seg)
+				order, violation := checkRegister(mc, *seg)
 				if violation != nil {
-					mc.reportRegisterViolation(v, seg, violation)
+					mc.reportRegisterViolation(v, *seg, violation)
 					return
 				}
 				if order != nil {
@@ -165,8 +168,9 @@ func (mc *modelChecker[S, I, O]) searchSegments(v *Verdict, unfinished []segment
 			}
 
 			v.recordAlgorithm(DepthFirst)
-			s := newSearch(mc, seg)
+			s := newSearch(mc, *seg)
 			result := s.run(stepsPerOp * int64(len(seg.ops)))
+			seg.reached = max(seg.reached, s.deepest.called)
 			switch {
 			case result == Linearizable:
 				orders = append(orders, s.deepest.order.order())
@@ -306,7 +310,7 @@ func (mc *modelChecker[S, I, O]) returnTime(i int) int64 {
 // describeOp formats operation i with its index, client, input and output, for Verdict.Reason.
 func (mc *modelChecker[S, I, O]) describeOp(i int) string {
 	op, number := &mc.history[i], i
-	// In an excerpt of a streamed history, show the index in the whole history.
+	// In a window, show the index in the whole history.
 	if mc.historyIndices != nil {
 		number = mc.historyIndices[i]
 	}

@@ -40,8 +40,7 @@
 //	C calls read, gets 2     (2, {B})
 //	C calls read, gets 1     none: a violation
 //
-// An operation with an unknown outcome stays in flight forever. Operations that have returned are not needed
-// again, which lets [ModelStream] check a history of any length. But the number of configurations grows
+// An operation with an unknown outcome stays in flight forever. The number of configurations grows
 // exponentially with the number of concurrent writes. When there are too many, the sweep gives up, and passes on
 // the segment of the history since it last had a single configuration. The method is Lowe's just-in-time
 // linearization ("Testing for Linearizability", 2017).
@@ -71,6 +70,15 @@
 // for every operation with every state, which takes quadratic memory. This search stores only the operations that
 // may come next, because they determine all others. A read-only operation that is valid now is linearized at once,
 // and an operation with an unknown outcome only where it changes the state.
+//
+// # Windows
+//
+// Old timeouts can make the search hopeless although a person sees the violation at once, as in "write 8, write 9,
+// read 8". So if the search ends undecided, short runs of consecutive responses (windows) are checked on their own,
+// from where the search got stuck to the end. Operations that returned before a window are dropped, and the state is
+// unknown instead (see Model.FromAnyState). Operations that overlap it, including all earlier timeouts, may take effect
+// or not. Every linearization of the history contains one of the window, so a window without any proves a violation.
+// A window can't prove that the history is linearizable.
 //
 // # Minimal explanations
 //

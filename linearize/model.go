@@ -35,6 +35,10 @@ type Model[S, I, O any] struct {
 	// Value returns the value that a register holds in the given state, if known. If both Access and Value are set, a
 	// history whose written values are unique is checked without a search.
 	Value func(S) (value any, known bool)
+	// FromAnyState, if not nil, is this model with an unknown initial state: it must accept every history that this
+	// one accepts from some state. With it, a few neighboring operations can prove a violation in a history that is
+	// too hard to search.
+	FromAnyState *Model[S, I, O]
 	// Describe formats an operation. If it is nil, the input and output are printed with %v.
 	Describe func(in I, out *O) string
 }
@@ -109,7 +113,10 @@ func CheckModel[S, I, O any](m Model[S, I, O], history []Event[I, O], opts Optio
 	for i := range history {
 		v.Count(history[i].Outcome)
 	}
-	newModelChecker(m, history, opts).run(&v)
+	mc := newModelChecker(m, history, opts)
+	if unfinished := mc.run(&v); v.Result == Undecided && m.FromAnyState != nil {
+		mc.checkWindows(&v, unfinished)
+	}
 	return v
 }
 

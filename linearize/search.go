@@ -47,7 +47,6 @@ type searchNode[S any] struct {
 }
 
 func newSearch[S, I, O any](mc *modelChecker[S, I, O], seg segment[S]) *search[S, I, O] {
-	seg.ops = mc.sortedByCall(seg.ops)
 	s := &search[S, I, O]{modelChecker: mc, segment: seg}
 	for range len(seg.ops)/opsPerTable + 1 {
 		s.visited = append(s.visited, map[uint64]*searchNode[S]{})

@@ -400,26 +400,21 @@ func (s *sweep[S, I, O]) giveUp() {
 	clear(s.inFlight[:])
 }
 
-// remainingOps returns the operations not yet linearized at s.checkpoint, a saved point at which only one state was
-// possible. Operations with an unknown outcome come last.
-func (s *sweep[S, I, O]) remainingOps() []sweepOp[I, O] {
-	rest := slices.Clone(s.sinceCheckpoint)
+// remainingSegment returns the operations that an abandoned single-pass check has left for a depth-first search, with
+// the state that precedes them.
+func (s *sweep[S, I, O]) remainingSegment() *segment[S] {
+	rest := s.sinceCheckpoint
 	for _, c := range s.unknown {
 		rest = append(rest, c.ops...)
 	}
-	return rest
-}
 
-// remainingSegment returns the operations that an abandoned single-pass check has left for a depth-first search, with
-// the state that precedes them.
-func (s *sweep[S, I, O]) remainingSegment() segment[S] {
-	rest := s.remainingOps()
 	ops := make([]int, len(rest))
 	for n, t := range rest {
 		ops[n] = t.index
 	}
-	return segment[S]{
-		start: s.checkpoint.state, before: s.checkpoint.last, ops: ops, partitionSize: s.count, feasible: s.feasible,
+	return &segment[S]{
+		start: s.checkpoint.state, before: s.checkpoint.last, ops: s.sortedByCall(ops),
+		partitionSize: s.count, feasible: s.feasible,
 	}
 }
 

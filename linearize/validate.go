@@ -10,10 +10,6 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// ErrNotInCallOrder is returned by a streaming checker if operations are not added in the order of their calls.
-var ErrNotInCallOrder = errors.New("operations are not in the order of their calls: " +
-	"sort them, or check the history as a whole")
-
 // errNoOutcome is returned when an operation's Outcome is zero or out of range.
 var errNoOutcome = errors.New("it has no outcome: set Outcome to Completed, Refused or Unknown")
 

@@ -25,8 +25,7 @@ const (
 	Disagreed Agreement = "disagreed"
 	// OutOfBudget means that porcupine ran out of steps or memory, so our own checker's verdict is unconfirmed.
 	OutOfBudget Agreement = "out-of-budget"
-	// NotCompared means that porcupine did not run, because our own checker was undecided or the history is
-	// malformed.
+	// NotCompared means that our own checker was undecided, or that the history is malformed.
 	NotCompared Agreement = "not-compared"
 )
 
@@ -44,6 +43,22 @@ func Run(h linearize.History, mainResult linearize.Result) Report {
 	c := ForStore(h)
 	c.maxBytes = maxRunBytes
 	return Report{Main: mainResult, Porcupine: c.Check(linearize.Options{Steps: maxRunSteps})}
+}
+
+// Fallback returns own, the verdict of Castaway's own checker under opts, unless that is undecided and porcupine
+// decides within the same budget. newChecker is only called then.
+func Fallback(own linearize.Verdict, newChecker func() *Checker, opts linearize.Options) linearize.Verdict {
+	if own.Result != linearize.Undecided || own.Err != nil || opts.Poll != nil && !opts.Poll(own.Steps) {
+		return own
+	}
+
+	v := newChecker().Check(opts)
+	if v.Result == linearize.Undecided {
+		return own
+	}
+	v.Rationale = "Castaway's own checker did not decide"
+	v.Steps += own.Steps
+	return v
 }
 
 // Agreement says whether porcupine confirms the result of Castaway's own linearizability checker.

@@ -133,22 +133,3 @@ func BenchmarkPorcupineAlone(b *testing.B) {
 		})
 	}
 }
-
-// A history that is checked while it is read.
-func BenchmarkStream(b *testing.B) {
-	const n = 1_000_000
-	h, _ := busyHistory(1, n, 64, 100, 0)
-	b.ReportAllocs()
-	for b.Loop() {
-		s := NewStream(linearize.Options{})
-		for i := range h {
-			if more, err := s.Add(h[i]); !more || err != nil {
-				b.Fatal(s.verdict, err)
-			}
-		}
-		if v := s.Finish(); v.Result != linearize.Linearizable {
-			b.Fatal(v)
-		}
-	}
-	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/n, "ns/operation")
-}

@@ -13,7 +13,7 @@ import (
 // revisions. It skips, but counts, serializable reads and operations that were refused with a definite error.
 //
 // Check first uses the revisions in the responses. If that leaves too many possibilities for
-// revisions that appear in no response, porcupine gets the rest of the budget. A history
+// revisions that appear in no response, porcupine gets the same budget again. A history
 // without any revision is checked by CheckValues.
 //
 // The result is Undecided if the budget does not suffice, or if [linearize.History.Validate] refuses
@@ -38,7 +38,7 @@ func Check(h linearize.History, opts linearize.Options) linearize.Verdict {
 
 	c.run()
 	v.Steps = c.budget.Steps
-	return v
+	return crosscheck.Fallback(v, func() *crosscheck.Checker { return crosscheck.ForStore(h) }, opts)
 }
 
 // checker checks the linearizability of one history of etcd requests, using the revisions in its responses.
@@ -78,7 +78,7 @@ func (c *checker) run() {
 }
 
 // search replays the history in revision order, and backtracks over the writes that may have created each
-// unacknowledged revision. If that takes too many steps, it falls back on porcupine.
+// unacknowledged revision.
 func (c *checker) search() {
 	v := c.verdict
 	if len(c.gaps) > 0 {
@@ -90,13 +90,6 @@ func (c *checker) search() {
 		v.Rationale += fmt.Sprintf("; a search chose the operations that created %s", c.formatGaps())
 	}
 
-	total := c.budget.Limit
-	canFallBack := c.canFallBack()
-	if canFallBack {
-		// Leave the rest of the budget to porcupine.
-		c.budget.Limit = min(total, linearize.DefaultSteps(len(c.history))/2)
-	}
-
 	rp := newReplayer(c.replayPlan, &c.budget, c.opts.Applied)
 	rp.useSearchFiller(c.opts.WatchEvents)
 	ok := rp.run()
@@ -106,12 +99,7 @@ func (c *checker) search() {
 	case c.budget.Exhausted:
 		v.Reason = fmt.Sprintf("the budget of %d steps ran out with %d of %d responses linearized "+
 			"and %d unacknowledged revisions: give more steps or time, the applied log, or a shorter history",
-			total, rp.deepest, len(c.order), len(c.gaps))
-		canContinue := canFallBack && c.budget.Steps < total
-		// The budget also counts as exhausted if Poll has canceled the check, so ask it again.
-		if canContinue && (c.opts.Poll == nil || c.opts.Poll(c.budget.Steps)) {
-			c.runFallback(total)
-		}
+			c.budget.Limit, rp.deepest, len(c.order), len(c.gaps))
 	case ok:
 		v.Result = linearize.Linearizable
 	case rp.ambiguousLeases:
@@ -128,29 +116,6 @@ func (c *checker) formatGaps() string {
 		return "the one unacknowledged revision"
 	}
 	return fmt.Sprintf("the %d unacknowledged revisions", len(c.gaps))
-}
-
-// maxFallbackOps is the longest history that is passed to porcupine when checking in revision order is inconclusive.
-// porcupine needs quadratic memory.
-const maxFallbackOps = 4000
-
-// canFallBack reports whether the history is short, and has unacknowledged revisions but no leases or compactions.
-func (c *checker) canFallBack() bool {
-	return len(c.gaps) > 0 && !c.hasRevisionless && !c.hasUnknownGrant &&
-		len(c.order)+len(c.unknownWrites) <= maxFallbackOps
-}
-
-// runFallback gives porcupine what is left of maxSteps. It replaces the verdict unless porcupine is undecided too.
-func (c *checker) runFallback(maxSteps int64) {
-	opts := c.opts
-	opts.Steps = maxSteps - c.budget.Steps
-	v := crosscheck.ForStore(c.history).Check(opts)
-	c.budget.Steps += v.Steps
-
-	if v.Result != linearize.Undecided {
-		v.Rationale = "the revisions left too many possible orders"
-		*c.verdict = v
-	}
 }
 
 // maxExpiries returns an upper bound on the number of revisions created by lease expiries and revokes.

@@ -6,8 +6,8 @@
 //	}
 //
 // The history must contain every operation of every client, starting from an empty store. Responses are compared
-// with a sequential specification that shares no code with Castaway's store. [Stream] checks a history that is too
-// long for memory, and [CheckValues] one whose revisions are missing or are not etcd's.
+// with a sequential specification that shares no code with Castaway's store. [CheckValues] checks a history whose
+// revisions are missing or are not etcd's.
 //
 // # Revision order
 //
@@ -44,15 +44,14 @@
 // A wrong choice may only show many gaps later, and revising every choice in between would take exponential time.
 // So the search tracks the keys on which the mismatch depends, and jumps back to the latest gap that can affect
 // one of them (conflict-directed backjumping: Prosser, "Hybrid Algorithms for the Constraint Satisfaction
-// Problem", 1993). If that still takes too many steps, a short history without leases or compactions is passed to
-// porcupine.
+// Problem", 1993). If that still takes too many steps, porcupine gets as many again.
 //
 // # Leases and compactions
 //
 // Compactions and most lease requests change the store without creating a revision, so their order within a slot
 // is open. A small search per slot picks the valid order that uses up the fewest timed-out grants, and leaves
-// the most leases alive. That choice is not revisited. If it may have mattered, a later mismatch makes the result
-// undecided rather than a violation.
+// the most leases alive. That choice is not revisited. If it may have mattered, a later mismatch is no proof
+// of a violation, and porcupine decides if it can.
 //
 // # Explanations
 //

@@ -28,20 +28,3 @@ func ExampleCheck() {
 	// violation
 	// operation 1 (client 2: get x: (none) at revision 1) was called after operation 0 (client 1: put x 1: OK at revision 2) had returned, but has an older revision
 }
-
-// Stream checks a history while it is read. Its memory does not grow with the history.
-func ExampleStream() {
-	stream := kvcheck.NewStream(linearize.Options{})
-	for i := range int64(100_000) {
-		op := linearize.Operation{
-			Client: 1, Call: 2 * i, Return: 2*i + 1, Request: kv.PutRequest{Key: "x", Value: "1"},
-			Outcome: linearize.Completed, Response: kv.PutResponse{Header: kv.Header{Revision: kv.Revision(i + 2)}},
-		}
-		if more, err := stream.Add(op); err != nil || !more {
-			break
-		}
-	}
-	fmt.Println(stream.Finish())
-	// Output:
-	// linearizable (100000 operations)
-}

@@ -78,7 +78,6 @@ func TestLeasesAgainstBruteForce(t *testing.T) {
 			want = linearize.Linearizable
 		}
 		wantFromPorcupine(t, crosscheck.ForStore, h, want)
-		verifyFallback(t, h, want)
 		v := Check(h, linearize.Options{})
 		if v.Result != want && v.Result != linearize.Undecided || !corrupt && v.Result != linearize.Linearizable {
 			t.Fatalf("seed %d: brute force says %v, the check %v\n%s", seed, want, v, kvtest.Format(h))
@@ -118,7 +117,7 @@ func grantHistory(choose kvtest.Chooser) (h linearize.History) {
 		}
 		h = append(h, op)
 	}
-	return sortedByCall(h)
+	return h
 }
 
 // A timed-out grant creates its lease at most once, and the checker must not use it up where another order needs none.
@@ -131,11 +130,8 @@ func TestUnknownGrantsAgainstBruteForce(t *testing.T) {
 		}
 		wantFromPorcupine(t, crosscheck.ForStore, h, want)
 		v := Check(h, linearize.Options{})
-		streamed, err := checkAsStream(h, 2)
-		for _, got := range []linearize.Verdict{v, streamed} {
-			if err != nil || got.Result != want && got.Result != linearize.Undecided {
-				t.Fatalf("seed %d: brute force says %v, the check %v, %v\n%s", seed, want, got, err, kvtest.Format(h))
-			}
+		if v.Result != want && v.Result != linearize.Undecided {
+			t.Fatalf("seed %d: brute force says %v, the check %v\n%s", seed, want, v, kvtest.Format(h))
 		}
 		results[v.Result]++
 	}
@@ -310,7 +306,7 @@ func TestRegrantBeforeAttach(t *testing.T) {
 func TestValidLeaseHistories(t *testing.T) {
 	undecided := 0
 	for seed := range uint64(300) {
-		h := sortedByCall(kvtest.LeaseHistory(kvtest.Seeded(seed), 60, false))
+		h := kvtest.LeaseHistory(kvtest.Seeded(seed), 60, false)
 		wantFromPorcupine(t, crosscheck.ForStore, h, linearize.Linearizable)
 		v := Check(h, linearize.Options{})
 		if v.Result == linearize.Violation {
@@ -318,9 +314,6 @@ func TestValidLeaseHistories(t *testing.T) {
 		}
 		if v.Result == linearize.Undecided {
 			undecided++
-		}
-		if v, err := checkAsStream(h, 16); err != nil || v.Result == linearize.Violation {
-			t.Fatalf("seed %d: %v, %v", seed, v, err)
 		}
 	}
 	t.Logf("%d of 300 undecided", undecided)
@@ -435,9 +428,8 @@ func TestConcurrentGrantsAreNoViolation(t *testing.T) {
 			kvtest.Granted(1, 1, 2, 1, 5), kvtest.Granted(2, 1, 2, 1, 9), kvtest.Completed(1, 3, 4, kvtest.Put("a", ""), kvtest.PutOK(2)),
 			kvtest.Completed(1, 5, 6, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{Header: kvtest.Header(2), ID: 1, TTL: ttl}),
 		}
-		streamed, err := checkAsStream(h, 1)
-		if v := Check(h, linearize.Options{}); v.Result == linearize.Violation || streamed.Result == linearize.Violation || err != nil {
-			t.Errorf("TTL %d: %v; as a stream %v, %v", ttl, v, streamed, err)
+		if v := Check(h, linearize.Options{}); v.Result == linearize.Violation {
+			t.Errorf("TTL %d: %v", ttl, v)
 		}
 	}
 }

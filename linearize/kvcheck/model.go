@@ -123,5 +123,29 @@ func valuesModel(h linearize.History) (linearize.Model[*stateNode, int, struct{}
 			m.Partition = nil
 		}
 	}
+
+	if m.Partition != nil {
+		m.FromAnyState = fromAnyValue(m, h)
+	}
 	return m, events
+}
+
+// fromAnyValue returns m, a model of one key, with an unknown initial value. That state is nil. It allows every
+// response, and lasts until a put replaces the value.
+func fromAnyValue(
+	m linearize.Model[*stateNode, int, struct{}], h linearize.History,
+) *linearize.Model[*stateNode, int, struct{}] {
+	relaxed := m
+	relaxed.Init, relaxed.InitPartition, relaxed.Hash = nil, nil, nil
+	relaxed.Equal = func(a, b *stateNode) bool { return a == b || a != nil && b != nil && m.Equal(a, b) }
+	relaxed.Step = func(s *stateNode, i int, out *struct{}) (*stateNode, bool) {
+		if s != nil {
+			return m.Step(s, i, out)
+		}
+		if put, ok := h[i].Request.(kv.PutRequest); ok && !put.IgnoreValue && !put.IgnoreLease && put.Lease == 0 {
+			return newEmptyState().step(put, nil)
+		}
+		return nil, true
+	}
+	return &relaxed
 }

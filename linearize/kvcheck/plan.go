@@ -52,10 +52,7 @@ type replayPlan struct {
 	gaps []kv.Revision
 	// firstReturn[k] is the earliest return time in order[k:]. An operation called later can't precede order[k]. It
 	// is nil unless there are unacknowledged revisions, compactions or lease requests.
-	firstReturn []int64
-	// historyIndices[i] is the original index of history[i]. It is set only when an excerpt of a streamed history is
-	// being checked.
-	historyIndices  []int
+	firstReturn     []int64
 	clientName      func(int) string
 	readsPast       bool // some request reads at an explicit revision
 	hasRevisionless bool // some compaction or lease request has a response

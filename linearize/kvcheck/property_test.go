@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
@@ -122,28 +123,11 @@ func compareWithBruteForce(t kvtest.TB, choose kvtest.Chooser, f kvtest.Fault) b
 	if v.Result != want {
 		t.Fatalf("brute force says %v, the check %v\n%s", want, v, kvtest.Format(h))
 	}
-	if hasGaps, used := verifyFallback(t, h, want); hasGaps != used {
-		t.Fatalf("gaps %v, fallback %v\n%s", hasGaps, used, kvtest.Format(h))
-	}
+	wantFromPorcupine(t, crosscheck.ForStore, h, want) // Check only falls back on it after a long search
 	if v.Result == linearize.Violation && (v.Reason == "" || len(v.Conflict) == 0) {
 		t.Fatalf("a violation without a reason: %+v", v)
 	}
 	return want == linearize.Linearizable
-}
-
-// verifyFallback checks the verdict of the fallback if h may use it, which Check does only after a long search.
-func verifyFallback(t kvtest.TB, h linearize.History, want linearize.Result) (hasGaps, used bool) {
-	t.Helper()
-	c := &checker{verdict: new(linearize.Verdict), replayPlan: newReplayPlan(h, new(linearize.Verdict))}
-	if c.checkRevisions() != nil || c.findGaps(c.maxExpiries()) != nil {
-		return false, false
-	}
-	if c.canFallBack() {
-		if c.runFallback(linearize.DefaultSteps(len(h))); c.verdict.Result != want {
-			t.Fatalf("brute force says %v, the fallback %v\n%s", want, c.verdict, kvtest.Format(h))
-		}
-	}
-	return len(c.gaps) > 0, c.canFallBack()
 }
 
 func TestFaultlessHistories(t *testing.T) { rapid.Check(t, verifyFaultFreeHistory) }

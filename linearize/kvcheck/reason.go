@@ -87,13 +87,8 @@ func formatDifference(op *linearize.Operation, want kv.Response) string {
 	return "its counts, or the revisions or pairs inside"
 }
 
-// describe formats p.history[i] for a verdict's reason, with its index in the whole history.
+// describe formats p.history[i] for a verdict's reason, with its index.
 func (p *replayPlan) describe(i int) string {
-	// In an excerpt of a streamed history, historyIndices holds the original indices.
-	number := i
-	if p.historyIndices != nil {
-		number = p.historyIndices[i]
-	}
 	op := &p.history[i]
-	return format.Operation(number, format.Client(op.Client, p.clientName), op.Describe())
+	return format.Operation(i, format.Client(op.Client, p.clientName), op.Describe())
 }

@@ -40,7 +40,7 @@ func CheckValues(h linearize.History, opts linearize.Options) linearize.Verdict 
 	if m.Partition != nil {
 		v.Rationale += ", key by key"
 	}
-	return v
+	return crosscheck.Fallback(v, func() *crosscheck.Checker { return crosscheck.ForValues(h) }, opts)
 }
 
 // grantsLeases reports whether h contains a lease grant that may have taken effect.

@@ -13,6 +13,8 @@ import (
 // effect of the transfers on each account.
 type bankState struct {
 	known bool
+	// mayOmit is set if the first read may omit an account that transfers have changed, because they have emptied it.
+	mayOmit bool
 	// balances holds the balances or, until they are known, the net effect of the transfers so far.
 	balances sortedMap
 }
@@ -29,7 +31,8 @@ type bankInput struct {
 var bankModel = linearize.Model[bankState, bankInput, sortedMap]{
 	Step: func(s bankState, in bankInput, out *sortedMap) (bankState, bool) {
 		if in.transfer {
-			return bankState{s.known, s.balances.add(in.from, -in.amount).add(in.to, in.amount)}, true
+			s.balances = s.balances.add(in.from, -in.amount).add(in.to, in.amount)
+			return s, true
 		}
 		if out == nil {
 			return s, true
@@ -40,11 +43,11 @@ var bankModel = linearize.Model[bankState, bankInput, sortedMap]{
 
 		// The first read can show any balances, but must list each account that the transfers have changed.
 		for _, c := range s.balances {
-			if _, ok := out.find(c.key); !ok && c.value != int64(0) {
+			if _, ok := out.find(c.key); !ok && c.value != int64(0) && !s.mayOmit {
 				return s, false
 			}
 		}
-		return bankState{true, *out}, true
+		return bankState{known: true, balances: *out}, true
 	},
 	Equal: func(a, b bankState) bool { return a.known == b.known && slices.Equal(a.balances, b.balances) },
 	Hash:  func(s bankState) uint64 { return s.balances.hash() },
@@ -93,7 +96,7 @@ func bankAdapter([]history.Entry, Initial) *adapter[bankState, bankInput, sorted
 			if s.given && !s.observed {
 				return bankState{}, errors.New("the first read shows the initial balances: leave it out")
 			}
-			return bankState{}, nil
+			return bankState{mayOmit: s.observed}, nil
 		},
 	}
 }

@@ -383,24 +383,6 @@ func respell(r *rand.Rand, m model.Named, h []history.Entry) []history.Entry {
 	return h
 }
 
-// checkAsStream returns the verdict of m's streaming checker, which gets the second half of h one by one.
-func checkAsStream(t *testing.T, m model.Named, h []history.Entry, initial model.Initial) linearize.Verdict {
-	h = slices.SortedStableFunc(slices.Values(h), func(a, b history.Entry) int { return cmp.Compare(a.Call, b.Call) })
-	prepared, err := m.Prepare(h[:len(h)/2], model.Options{Initial: initial})
-	if err != nil {
-		return linearize.Verdict{} // the initial values name a key of the second half
-	}
-	s, err := prepared.Stream(linearize.Options{})
-	for i, more := len(h)/2, true; err == nil && more && i < len(h); i++ {
-		more, err = s.Add(&h[i])
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	v, _ := s.Finish()
-	return v
-}
-
 // isLinearizable tries every order that real time allows, with every subset of the
 // operations with an unknown outcome, from every state that the history may begin with.
 func (p *naiveModel) isLinearizable(h []history.Entry) bool {
@@ -451,7 +433,7 @@ func TestModelsAgainstBruteForce(t *testing.T) {
 				t.Fatal(err)
 			}
 			m, _ := model.Find(p.name)
-			results, streamed := map[linearize.Result]int{}, 0
+			results := map[linearize.Result]int{}
 			for seed := range uint64(1000) {
 				r := rand.New(rand.NewPCG(seed, 1))
 				h := p.randomHistory(r, 2+r.IntN(6), true)
@@ -468,13 +450,6 @@ func TestModelsAgainstBruteForce(t *testing.T) {
 				if want := p.isLinearizable(h); want != (v.Result == linearize.Linearizable) || v.Result == linearize.Undecided {
 					t.Fatalf("seed %d, initial %q: %v, the plain model explains it: %v\n%s", seed, p.initial, v, want, formatHistory(prepared, h))
 				}
-				switch s := checkAsStream(t, m, spelled, initial); s.Result {
-				case v.Result:
-					streamed++
-				case linearize.Undecided:
-				default:
-					t.Fatalf("seed %d, initial %q: %v, but as a stream %v\n%s", seed, p.initial, v, s, formatHistory(prepared, h))
-				}
 				if v.Result != linearize.Violation {
 					continue
 				}
@@ -489,8 +464,8 @@ func TestModelsAgainstBruteForce(t *testing.T) {
 					t.Fatalf("seed %d, initial %q: the core %v is no contradiction\n%s", seed, p.initial, core, formatHistory(prepared, h))
 				}
 			}
-			if results[linearize.Linearizable] < 300 || results[linearize.Violation] < 8 || streamed < 300 {
-				t.Errorf("initial %q: %v, %d streamed: the histories test little", p.initial, results, streamed)
+			if results[linearize.Linearizable] < 300 || results[linearize.Violation] < 8 {
+				t.Errorf("initial %q: %v: the histories test little", p.initial, results)
 			}
 		})
 	}
@@ -510,6 +485,36 @@ func TestLongerValidHistories(t *testing.T) {
 			if v := prepared.Check(linearize.Options{}); v.Result != linearize.Linearizable {
 				t.Fatalf("%s, seed %d, initial %q: %v\n%s", p.name, seed, p.initial, v, formatHistory(prepared, h))
 			}
+		}
+	}
+}
+
+// With few steps, the search ends undecided and windows take over. They must find violations, and only those that
+// porcupine finds too.
+func TestWindowsAgainstPorcupine(t *testing.T) {
+	for _, p := range naiveModels {
+		initial, _ := model.ParseInitial(p.initial)
+		m, _ := model.Find(p.name)
+		found := 0
+		for seed := range uint64(400) {
+			r := rand.New(rand.NewPCG(seed, 3))
+			h := p.randomHistory(r, 12+r.IntN(20), seed%2 == 0)
+			prepared, err := m.Prepare(h, model.Options{Initial: initial})
+			if err != nil {
+				t.Fatalf("%s, seed %d: %v", p.name, seed, err)
+			}
+			v := prepared.Check(linearize.Options{Steps: 5 + r.Int64N(60)})
+			if !strings.Contains(v.Rationale, "whatever came before") {
+				continue
+			}
+			found++
+			if want := prepared.Porcupine().Check(linearize.Options{}); seed%2 == 1 || want.Result == linearize.Linearizable {
+				t.Fatalf("%s, seed %d, initial %q: %v\n%s", p.name, seed, p.initial, v, formatHistory(prepared, h))
+			}
+		}
+		hasWindows := !strings.Contains("queue stack mutex reentrant-lock semaphore", p.name)
+		if hasWindows != (found > 0) {
+			t.Errorf("%s, initial %q: windows have found %d violations", p.name, p.initial, found)
 		}
 	}
 }

@@ -147,13 +147,13 @@ func SplitKeys(entries []history.Entry) ([]history.Entry, bool) {
 
 	split := slices.Clone(entries)
 	for i := range split {
-		SplitKey(&split[i])
+		splitKey(&split[i])
 	}
 	return split, true
 }
 
-// SplitKey splits e.Value into e.Key and e.Value if it is a pair [key value], and also strips the key from e.Result.
-func SplitKey(e *history.Entry) {
+// splitKey splits e.Value into e.Key and e.Value if it is a pair [key value], and also strips the key from e.Result.
+func splitKey(e *history.Entry) {
 	key, value, ok := asKeyValue(e.Value)
 	if !ok {
 		return

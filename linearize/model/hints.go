@@ -1,7 +1,9 @@
 package model
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -37,6 +39,9 @@ type hintSearch struct {
 
 // Hints implements Prepared. It suggests recording mistakes that would explain violation v.
 func (p *prepared[S, I, O]) Hints(v linearize.Verdict, opts linearize.Options) []string {
+	if v.Result == linearize.Linearizable {
+		return p.leniencyHints(opts)
+	}
 	if v.Result != linearize.Violation || len(v.Conflict) == 0 {
 		return nil
 	}
@@ -60,6 +65,31 @@ func (p *prepared[S, I, O]) Hints(v linearize.Verdict, opts linearize.Options) [
 		}
 	}
 	return slices.Concat(t.initialValueHints(), t.failedOpHints(), t.similarValueHints())
+}
+
+// leniencyHints says so if the history is only linearizable because strings such as "4" are read as numbers.
+func (p *prepared[S, I, O]) leniencyHints(opts linearize.Options) []string {
+	example, hasNumbers := "", false
+	quoteNumbers := func(v any) any {
+		text, isText := v.(string)
+		if _, isNumber := toScalar(v).(int64); isNumber && isText {
+			example = cmp.Or(example, text)
+			return strconv.Quote(text)
+		} else if isNumber {
+			hasNumbers = true
+		}
+		return v
+	}
+	strict := mapScalars(p.entries, quoteNumbers)
+	if example == "" || !hasNumbers {
+		return nil
+	}
+
+	// A model that needs a number rejects a quoted one.
+	if q, err := p.named.prepare(p.named, strict, p.options); err == nil && q.Check(opts).Result == linearize.Linearizable {
+		return nil
+	}
+	return []string{fmt.Sprintf("the verdict depends on reading strings such as %q as numbers", example)}
 }
 
 // isLinearizable reports whether entries, a modified copy of the history, are linearizable from the given initial
@@ -202,11 +232,12 @@ func (t *hintSearch) similarValueHints() []string {
 			one, other = other, one
 		}
 
-		entries := slices.Clone(t.entries)
-		for i := range entries {
-			entries[i].Value = replaceScalar(entries[i].Value, one, other)
-			entries[i].Result = replaceScalar(entries[i].Result, one, other)
-		}
+		entries := mapScalars(t.entries, func(v any) any {
+			if toScalar(v) == one {
+				return other
+			}
+			return v
+		})
 		if t.isLinearizable(entries, t.options.Initial) {
 			return []string{fmt.Sprintf("%s would be linearizable if %s and %s were the same",
 				t.subject, formatForHint(one), formatForHint(other))}
@@ -215,19 +246,33 @@ func (t *hintSearch) similarValueHints() []string {
 	return nil
 }
 
-// replaceScalar returns a copy of v, a scalar or nested lists, with each occurrence of old changed to replacement.
-func replaceScalar(v, old, replacement any) any {
-	if list, ok := v.([]any); ok {
-		list = slices.Clone(list)
-		for i := range list {
-			list[i] = replaceScalar(list[i], old, replacement)
+// mapScalars returns a copy of entries in which change has replaced each scalar in the values and results.
+func mapScalars(entries []history.Entry, change func(any) any) []history.Entry {
+	var walk func(any) any
+	walk = func(v any) any {
+		switch v := v.(type) {
+		case []any:
+			list := make([]any, len(v))
+			for i := range v {
+				list[i] = walk(v[i])
+			}
+			return list
+		case map[string]any:
+			fields := map[string]any{}
+			for _, name := range slices.Sorted(maps.Keys(v)) {
+				fields[name] = walk(v[name])
+			}
+			return fields
 		}
-		return list
+		return change(v)
 	}
-	if _, ok := v.(map[string]any); !ok && toScalar(v) == old {
-		return replacement
+
+	entries = slices.Clone(entries)
+	for i := range entries {
+		entries[i].Value = walk(entries[i].Value)
+		entries[i].Result = walk(entries[i].Result)
 	}
-	return v
+	return entries
 }
 
 // normalizeLoosely normalizes case, white space, number format and spellings of nil, so that similar values become

@@ -42,10 +42,9 @@ type Prepared interface {
 	// Describe formats operation i of the history, with its response, for display.
 	Describe(i int) string
 	// Hints suggests recording mistakes, such as a wrong initial value, that would explain a violation, one sentence
-	// each. Each suggestion was verified by checking the corrected history.
+	// each. For a pass, it says whether that depends on reading strings as numbers. Each statement was verified by
+	// checking the changed history.
 	Hints(linearize.Verdict, linearize.Options) []string
-	// Stream returns a streaming checker that has consumed the prepared entries, and accepts the rest of the history.
-	Stream(linearize.Options) (Stream, error)
 }
 
 // All lists the built-in models, which the [guide] describes. Stores with revisions are checked by package kvcheck
@@ -128,7 +127,6 @@ type prepared[S, I, O any] struct {
 	options Options
 	model   linearize.Model[S, I, O]
 	ops     []linearize.Event[I, O]
-	parse   func(*history.Entry) (I, O, error)
 }
 
 // prepareWith returns the implementation of Named.Prepare for the model and parser that newAdapter creates. It hides
@@ -139,8 +137,10 @@ func prepareWith[S, I, O any](newAdapter func([]history.Entry, Initial) *adapter
 		ops := make([]linearize.Event[I, O], len(entries))
 		var err error
 		for i := range entries {
-			if ops[i], err = toEvent(&entries[i], a.parse); err != nil {
-				return nil, err
+			e := &entries[i]
+			ops[i] = linearize.Event[I, O]{Client: e.Client, Call: e.Call, Return: e.Return, Outcome: e.Outcome}
+			if ops[i].Input, ops[i].Output, err = a.parse(e); err != nil {
+				return nil, &history.Error{Line: e.Line, Text: err.Error()}
 			}
 		}
 
@@ -170,19 +170,15 @@ func prepareWith[S, I, O any](newAdapter func([]history.Entry, Initial) *adapter
 			return m.Init
 		}
 
-		return &prepared[S, I, O]{n, entries, options, m, ops, a.parse}, nil
+		// Queues and locks can't begin in an unknown state.
+		relaxed := a.model
+		relaxed.Step = newAdapter(nil, observedInitial).model.Step // multi-register looks up initial values in Step
+		relaxed.ReadOnly = readOnlyIfUnknown(relaxed.ReadOnly)
+		if relaxed.Init, err = a.initialState(observedInitial.allKeys); err == nil {
+			m.FromAnyState = &relaxed
+		}
+		return &prepared[S, I, O]{n, entries, options, m, ops}, nil
 	}
-}
-
-// toEvent converts e to a typed operation, whose input and output come from parse. An error includes e's line number.
-func toEvent[I, O any](e *history.Entry, parse func(*history.Entry) (I, O, error)) (linearize.Event[I, O], error) {
-	in, out, err := parse(e)
-	if err != nil {
-		err = &history.Error{Line: e.Line, Text: err.Error()}
-	}
-	return linearize.Event[I, O]{
-		Client: e.Client, Call: e.Call, Return: e.Return, Input: in, Outcome: e.Outcome, Output: out,
-	}, err
 }
 
 // initialError wraps err as an error in the --initial flag for model n.

@@ -154,14 +154,16 @@ func TestVerdictsAndHints(t *testing.T) {
 		result                        linearize.Result
 		hints                         string
 	}{
-		{"text and number", "register", "", "write 7 => ok\n read => ok \"7\"", linearize.Linearizable, ""},
-		{"text and number in a set", "set", "", "add 7 => ok\n read => ok [\"7\"]", linearize.Linearizable, ""},
+		{"text and number", "register", "", "write 7 => ok\n read => ok \"7\"", linearize.Linearizable, `the verdict depends on reading strings such as "7" as numbers`},
+		{"text and number in a set", "set", "", "add 7 => ok\n read => ok [\"7\"]", linearize.Linearizable, `the verdict depends on reading strings such as "7" as numbers`},
+		{"text and number apart", "register", "", "write 7 => ok\n write \"8\" => ok\n read => ok \"8\"", linearize.Linearizable, ""},
+		{"text for a sum", "counter", "", "add 1 => ok\n add 3 => ok\n read => ok \"4\"", linearize.Linearizable, `the verdict depends on reading strings such as "4" as numbers`},
 		{"no number", "register", "", "write 7 => ok\n read => ok \"07\"", linearize.Violation, `it would be linearizable if the text "07" and 7 were the same`},
 		{"true and its text", "register", "", "write true => ok\n read => ok \"true\"", linearize.Violation, `it would be linearizable if the text "true" and true were the same`},
 		{"a text and two", "register", "", `write ["a b"] => ok
 			read => ok ["a" "b"]`, linearize.Violation, ""},
 		{"a list and its text", "register", "", "write [] => ok\n read => ok \"[]\"", linearize.Violation, ""},
-		{"the same map", "register", "", "write {:a 1 :b [2]} => ok\n read => ok {\"b\" [\"2\"] \"a\" 1}", linearize.Linearizable, ""},
+		{"the same map", "register", "", "write {:a 1 :b [2]} => ok\n read => ok {\"b\" [\"2\"] \"a\" 1}", linearize.Linearizable, `the verdict depends on reading strings such as "2" as numbers`},
 		{"another beginning", "cas-register", "", "read => ok 0\n cas [0 3] => ok\n read => ok 3", linearize.Violation, "it would be linearizable if the initial value were 0: --initial 0"},
 		{"other data", "multi-register", "", "txn [[:r x nil] [:r y nil]] => ok [[:r x 1] [:r y 2]]", linearize.Violation, "it would be linearizable with other initial data: --initial observed"},
 		{"keys that begin", "multi-register", "x=1 y=2", "txn [[:r x nil] [:r y nil]] => ok [[:r x 1] [:r y 2]]", linearize.Linearizable, ""},
@@ -188,7 +190,7 @@ func TestVerdictsAndHints(t *testing.T) {
 			2| acquire 9 => info
 			3| acquire 5 => ok {:client "b"}
 			3| acquire 6 => ok {:client "b"}`, linearize.Violation, ""},
-		{"an account that is missing", "bank", "", "transfer {:from a :to b :amount 1} => ok\n read => ok {:a 4}", linearize.Violation, ""},
+		{"an account that is missing", "bank", "", "transfer {:from a :to b :amount 1} => ok\n read => ok {:a 4}", linearize.Violation, "it would be linearizable with other initial data: --initial observed"},
 		{
 			"a timed-out dequeue that explains the next", "queue", "", "1| enqueue 1 => info\n enqueue 2 => ok\n enqueue 3 => ok\n 2| dequeue => info\n dequeue => ok 3",
 			linearize.Linearizable, "",

@@ -8,6 +8,7 @@ package report
 import (
 	"cmp"
 	"slices"
+	"sort"
 	"strings"
 
 	"github.com/castaway-kv/castaway/linearize"
@@ -37,71 +38,117 @@ const contextBars = 60
 // positionedBar is an operation's bar with its position on the time axis and in the linearization.
 type positionedBar struct {
 	Bar
-	// from and to are the columns of the time axis at which the operation was called and returned.
+	// from and to are the ends of the bar on the time axis. The label fits between them, in the row of from.
 	from, to int
-	// open is set if the operation never returned. Then to equals from.
-	open bool
+	label    string
 	// core is set if the operation is among those that prove a linearizability violation.
 	core bool
-	// ordinal is the operation's 1-based position in the linearization, or 0 if it has none. effectColumn is the
-	// column of its linearization point.
-	ordinal, effectColumn int
+	// ordinal is the operation's 1-based position in the linearization, or 0 if it has none. effect is the position of
+	// its linearization point.
+	ordinal, effect int
 }
 
-// layout holds the geometry of a Picture. Each distinct call or return time gets one column of the time axis, however
-// much time passed in between. The axis wraps into rows.
+// event is the call or the return of an operation, at position x of the time axis.
+type event struct {
+	time int64
+	// isReturn is 1 for a return. At equal times calls come first, because such operations count as concurrent.
+	isReturn int
+	bar      *positionedBar
+	x        int
+}
+
+// layout holds the geometry of a Picture. The time axis is one long strip, measured in pixels, which is cut into rows
+// of rowWidth. Calls and returns follow each other on it as closely as the labels allow, however much time has passed.
 type layout struct {
 	bars []positionedBar
 	// clients holds the client names in the order in which their lanes are drawn, top to bottom.
 	clients []string
-	times   []int64
+	events  []event
 	bands   []history.Band
 	// omitted is the number of operations that are not drawn.
 	omitted   int
 	violation bool
-	// columnWidth is the distance in pixels between consecutive call or return times.
-	columnWidth int
+	// margin is the width of the clients' names, and length that of the whole strip.
+	margin, length int
 }
 
 // layout selects the operations to draw and computes their positions.
 func (p *Picture) layout() *layout {
-	l := &layout{violation: len(p.Core) > 0}
 	bars := p.visibleBars()
-	l.omitted = len(p.Bars) - len(bars)
+	l := &layout{violation: len(p.Core) > 0, omitted: len(p.Bars) - len(bars), bars: make([]positionedBar, len(bars))}
 
-	for _, b := range bars {
-		l.times = append(l.times, b.Call)
+	byOp := map[int]*positionedBar{}
+	for i, b := range bars {
+		d := &l.bars[i]
+		*d = positionedBar{Bar: b, core: slices.Contains(p.Core, b.Op)}
+		byOp[b.Op] = d
+
+		l.events = append(l.events, event{time: b.Call, bar: d})
 		if b.Outcome != linearize.Unknown {
-			l.times = append(l.times, b.Return)
+			l.events = append(l.events, event{time: b.Return, isReturn: 1, bar: d})
 		}
 		if !slices.Contains(l.clients, b.Client) {
 			l.clients = append(l.clients, b.Client)
+			l.margin = max(l.margin, textWidth(fit(b.Client))+charWidth)
 		}
 	}
-	slices.Sort(l.times)
-	l.times = slices.Compact(l.times)
-	// Widen the columns of a short history, so that it fills a row.
-	l.columnWidth = max(minColumnWidth, min(maxColumnWidth, minColumnWidth*columnsPerRow/(len(l.times)+1)))
 	slices.SortStableFunc(l.clients, compareNames)
 
-	for _, b := range bars {
-		d := positionedBar{
-			Bar: b, from: l.column(b.Call), core: slices.Contains(p.Core, b.Op), open: b.Outcome == linearize.Unknown,
+	// The order also lists operations that are not drawn.
+	var ordered []*positionedBar
+	for n, op := range p.Order {
+		if d := byOp[op]; d != nil {
+			d.ordinal = n + 1
+			ordered = append(ordered, d)
 		}
-		d.to = d.from
-		if !d.open {
-			d.to = l.column(b.Return)
-		}
-		l.bars = append(l.bars, d)
 	}
-	l.assignOrder(p.Order)
+	l.placeEvents()
+
+	// A linearization point is as early as possible: not before the operation's call or the preceding point.
+	at := 0
+	for _, d := range ordered {
+		at = max(at, d.from)
+		d.effect = at
+	}
 
 	for _, b := range p.Bands {
-		if len(l.times) > 0 && b.To >= l.times[0] && b.From <= l.times[len(l.times)-1] {
+		if len(bars) > 0 && b.To >= l.events[0].time && b.From <= l.events[len(l.events)-1].time {
 			l.bands = append(l.bands, b)
 		}
 	}
 	return l
+}
+
+// placeEvents gives the calls and returns their positions, in order of time, and labels the bars.
+func (l *layout) placeEvents() {
+	slices.SortStableFunc(l.events, func(a, b event) int {
+		return cmp.Or(cmp.Compare(a.time, b.time), cmp.Compare(a.isReturn, b.isReturn))
+	})
+
+	x := 0
+	labelEnd := map[string]int{} // by client
+	for i := range l.events {
+		e := &l.events[i]
+		d := e.bar
+		if e.isReturn == 1 {
+			x = max(x, d.to)
+			d.to = x
+		} else {
+			d.label = d.formatLabel()
+			width := textWidth(d.label)
+			x = max(x, labelEnd[d.Client])
+			if x%rowWidth+width > rowWidth { // a label is never split
+				x += rowWidth - x%rowWidth
+			}
+			// Without a response, the bar stays as wide as its label.
+			d.from, d.to = x, x+width
+			labelEnd[d.Client] = d.to + eventGap
+		}
+
+		e.x = x
+		l.length = max(l.length, d.to)
+		x += eventGap
+	}
 }
 
 // visibleBars returns the operations to draw, in call order. For a long history, that is only an excerpt.
@@ -134,29 +181,12 @@ func (p *Picture) visibleBars() []Bar {
 	return some
 }
 
-// assignOrder numbers the bars by their position in the linearization order (history indices), and puts each
-// linearization point as early as possible: not before the operation's call or the preceding point.
-func (l *layout) assignOrder(order []int) {
-	byOp := make(map[int]*positionedBar, len(l.bars))
-	for i := range l.bars {
-		byOp[l.bars[i].Op] = &l.bars[i]
+// position returns the place on the time axis of the first event at or after time.
+func (l *layout) position(time int64) int {
+	if n := sort.Search(len(l.events), func(i int) bool { return l.events[i].time >= time }); n < len(l.events) {
+		return l.events[n].x
 	}
-
-	at := 0
-	for n, op := range order {
-		// The order also lists operations that are not drawn.
-		if d := byOp[op]; d != nil {
-			at = max(at, d.from)
-			d.ordinal = n + 1
-			d.effectColumn = at
-		}
-	}
-}
-
-// column returns the position of time on the time axis: the number of distinct call and return times before it.
-func (l *layout) column(time int64) int {
-	n, _ := slices.BinarySearch(l.times, time)
-	return n
+	return l.length
 }
 
 // compareNames orders client names: non-numeric names alphabetically, followed by numeric names in numeric order.

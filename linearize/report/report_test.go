@@ -5,7 +5,10 @@ import (
 	"encoding/xml"
 	"errors"
 	"fmt"
+	"image"
 	"io"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -77,6 +80,42 @@ func TestSVG(t *testing.T) {
 	if elements := wellFormed(t, text); elements["title"] > 1000 || strings.Count(text, "✗") < 2 ||
 		!strings.Contains(text, "operations are not drawn") {
 		t.Errorf("%v", elements)
+	}
+}
+
+// Every label is complete, within the picture, and clear of all others.
+func TestLabelsAreLegible(t *testing.T) {
+	p := long(300)
+	p.Bands = append(p.Bands, history.Band{From: 11, To: 11, Label: "a short crash with a long name"})
+	for i := range p.Bars {
+		b := &p.Bars[i]
+		b.Client = "client number " + b.Client
+		b.Description += strings.Repeat(".", i*i%90)
+		if i%5 == 0 {
+			b.Return = b.Call
+		}
+	}
+	text := svg(t, p)
+	for _, b := range p.Bars {
+		if !strings.Contains(text, b.Description+"</text>") {
+			t.Fatalf("%q is not drawn in full", b.Description)
+		}
+	}
+
+	var width int
+	_, _ = fmt.Sscan(regexp.MustCompile(`viewBox="0 0 (\d+)`).FindStringSubmatch(text)[1], &width)
+	var boxes []image.Rectangle
+	for _, m := range regexp.MustCompile(`<text[^>]* x="(\d+)" y="(\d+)">([^<]*)<`).FindAllStringSubmatch(text, -1) {
+		var x, y int
+		_, _ = fmt.Sscan(m[1]+" "+m[2], &x, &y)
+		box := image.Rect(x, y-9, x+7*len([]rune(m[3])), y+2)
+		if box.Max.X > width || slices.ContainsFunc(boxes, box.Overlaps) {
+			t.Fatalf("%q at %v overlaps another label or the edge", m[3], box)
+		}
+		boxes = append(boxes, box)
+	}
+	if len(boxes) < len(p.Bars) {
+		t.Errorf("only %d labels were examined", len(boxes))
 	}
 }
 

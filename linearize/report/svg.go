@@ -8,21 +8,18 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/markup"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/history"
 )
 
 // Sizes in pixels.
 const (
-	margin         = 70 // space for the names of clients
-	minColumnWidth = 21 // between consecutive times; wider in a short history
-	maxColumnWidth = 120
-	columnsPerRow  = 48 // distinct times before the time axis wraps
-	laneHeight     = 24
-	barHeight      = 18
-	bandHeight     = 18 // space for the names of faults
-	rowGap         = 26
-	charWidth      = 7
-	width          = margin + minColumnWidth*(columnsPerRow+1) + 10
-	minLabelChars  = 3 // fewer characters are not worth showing
+	rowWidth   = 1020
+	eventGap   = 8 // between consecutive calls and returns
+	laneHeight = 24
+	barHeight  = 18
+	bandHeight = 16 // space for the name of a fault
+	rowGap     = 26
+	charWidth  = 7
 )
 
 // style is the CSS that is embedded in the SVG, so that the image works without an HTML page. No information is
@@ -38,17 +35,17 @@ func (p *Picture) draw(w *markup.Writer) {
 	l := p.layout()
 	// Draw the rows first, because the <svg> element needs their total height.
 	body := &markup.Writer{}
-	rows := max(1, (len(l.times)+columnsPerRow-1)/columnsPerRow)
 	y := 8
-	for n := range rows {
-		r := row{l, body, n * columnsPerRow, min((n+1)*columnsPerRow, len(l.times))}
+	for first := 0; first < l.length; first += rowWidth {
+		r := row{l, body, first, min(first+rowWidth, l.length)}
 		y = r.draw(y)
 	}
 	if l.omitted > 0 {
-		body.Printf(`<text x="%d" y="%d" class="name">%d operations are not drawn</text>`, margin, y+4, l.omitted)
+		body.Printf(`<text x="%d" y="%d" class="name">%d operations are not drawn</text>`, l.margin, y+4, l.omitted)
 		y += 16
 	}
 
+	width := l.margin + rowWidth + eventGap
 	w.Printf(`<svg xmlns="http://www.w3.org/2000/svg" class="h" width="%d" height="%d" viewBox="0 0 %d %d" `+
 		`role="img" aria-label="history of %d operations of %d clients">`,
 		width, y, width, y, len(p.Bars), len(l.clients))
@@ -58,7 +55,7 @@ func (p *Picture) draw(w *markup.Writer) {
 	w.Printf("</svg>\n")
 }
 
-// row draws the columns [first, last) of the wrapped time axis.
+// row draws the part [first, last) of the time axis.
 type row struct {
 	*layout
 	*markup.Writer
@@ -69,39 +66,39 @@ type row struct {
 func (r *row) draw(y int) int {
 	// Only clients with an operation in this row get a lane.
 	clients := slices.DeleteFunc(slices.Clone(r.clients), func(client string) bool { return r.barsOf(client) == nil })
-	top := y
-	if len(r.bands) > 0 {
-		top += bandHeight
-	}
+	// Each band, which is the period of a fault, has a line for its name above the lanes.
+	bands := slices.DeleteFunc(slices.Clone(r.bands), func(b history.Band) bool {
+		return r.position(b.From) >= r.last || r.position(b.To) < r.first
+	})
+	top := y + bandHeight*len(bands)
 	bottom := top + laneHeight*len(clients)
 
-	for _, band := range r.bands {
-		left, right := r.x(r.column(band.From)), r.x(r.column(band.To)+1)
-		// A band is the period of a fault. One that lies outside this row has no width.
-		if left < right {
-			r.Printf(`<rect class="band" x="%d" y="%d" width="%d" height="%d"/>`+
-				`<text class="fault" x="%d" y="%d">%s</text>`+"\n",
-				left, y, right-left, bottom-y, left+3, y+12, truncate(band.Label, (right-left)/charWidth))
-		}
+	for n, band := range bands {
+		left, right := r.x(r.position(band.From)), r.x(r.position(band.To)+eventGap)
+		label := fit(band.Label)
+		labelX := min(left, r.margin+rowWidth-textWidth(label))
+		bandY := y + bandHeight*n
+		r.Printf(`<rect class="band" x="%d" y="%d" width="%d" height="%d"/><text class="fault" x="%d" y="%d">%s</text>`+"\n",
+			left, bandY, right-left, bottom-bandY, labelX+3, bandY+12, label)
 	}
 
 	for n, client := range clients {
 		r.drawLane(client, top+laneHeight*n+laneHeight/2)
 	}
 
-	if r.first < len(r.times) {
-		r.Printf(`<text class="time" x="%d" y="%d">%d</text>`+"\n", margin, bottom+10, r.times[r.first])
+	if n := slices.IndexFunc(r.events, func(e event) bool { return e.x >= r.first }); n >= 0 {
+		r.Printf(`<text class="time" x="%d" y="%d">%d</text>`+"\n", r.margin, bottom+10, r.events[n].time)
 	}
 	return bottom + rowGap
 }
 
-// x returns the x coordinate in pixels of a column of the time axis. Columns outside the row are at its ends.
-func (r *row) x(column int) int { return margin + r.columnWidth*max(0, min(column, r.last)-r.first) }
+// x returns the x coordinate of a position on the time axis. Positions outside the row are at its ends.
+func (r *row) x(position int) int { return r.margin + max(0, min(position, r.last)-r.first) }
 
-// barsOf returns client's operations in the row. One without a response is drawn only in the row of its call.
+// barsOf returns client's operations in the row.
 func (r *row) barsOf(client string) (bars []*positionedBar) {
 	for i := range r.bars {
-		if d := &r.bars[i]; d.Client == client && d.from < r.last && d.to >= r.first {
+		if d := &r.bars[i]; d.Client == client && d.from < r.last && d.to > r.first {
 			bars = append(bars, d)
 		}
 	}
@@ -111,29 +108,15 @@ func (r *row) barsOf(client string) (bars []*positionedBar) {
 // drawLane draws client's name and operations, centered vertically on centerY.
 func (r *row) drawLane(client string, centerY int) {
 	r.Printf(`<text class="name" x="6" y="%d">%s</text><line class="lane" x1="%d" x2="%d" y1="%d" y2="%d"/>`+"\n",
-		centerY+4, truncate(client, 9), margin, r.x(r.last), centerY, centerY)
-
-	bars := r.barsOf(client)
-	for n, d := range bars {
-		// A label may extend beyond its bar, up to the client's next one.
-		labelEnd := r.last
-		if n+1 < len(bars) {
-			labelEnd = bars[n+1].from
-		}
-		r.drawBar(d, max(labelEnd, d.from+1), centerY)
+		centerY+4, fit(client), r.margin, r.x(r.last), centerY, centerY)
+	for _, d := range r.barsOf(client) {
+		r.drawBar(d, centerY)
 	}
 }
 
-// drawBar draws the row's part of d, centered vertically on centerY. The label may extend to column labelEnd.
-func (r *row) drawBar(d *positionedBar, labelEnd, centerY int) {
-	to := d.to
-	if d.open {
-		// An operation without a response has no end, so its bar fills the available space.
-		to = labelEnd
-	}
-	left := r.x(d.from) + 1
-	barWidth := max(r.x(to)-r.x(d.from), r.columnWidth/2) - 2
-
+// drawBar draws the row's part of d, centered vertically on centerY.
+func (r *row) drawBar(d *positionedBar, centerY int) {
+	left := r.x(d.from)
 	class := "bar"
 	switch d.Outcome {
 	case linearize.Unknown:
@@ -153,41 +136,35 @@ func (r *row) drawBar(d *positionedBar, labelEnd, centerY int) {
 		r.Printf("<g>")
 	}
 	r.Printf(`<title>%s</title><rect class="%s" x="%d" y="%d" width="%d" height="%d" rx="3"/>`,
-		d.title(), class, left, centerY-barHeight/2, barWidth, barHeight)
+		d.title(), class, left, centerY-barHeight/2, r.x(d.to)-left, barHeight)
 
-	room := (r.x(labelEnd) - left - 4) / charWidth
-	label := truncate(d.label(d.from < r.first), room)
-	if utf8.RuneCountInString(label) >= minLabelChars {
-		r.Printf(`<text x="%d" y="%d">%s</text>`, left+3, centerY+4, label)
+	if d.from >= r.first { // otherwise the bar continues from an earlier row
+		r.Printf(`<text x="%d" y="%d">%s</text>`, left+3, centerY+4, d.label)
 	}
 
 	// A dot marks the linearization point. ordinal is 0 if the operation has none.
-	if d.ordinal > 0 && d.effectColumn >= r.first && d.effectColumn < r.last {
-		r.Printf(`<circle class="dot" cx="%d" cy="%d" r="2"/>`, r.x(d.effectColumn)+2, centerY-barHeight/2)
+	if d.ordinal > 0 && d.effect >= r.first && d.effect < r.last {
+		r.Printf(`<circle class="dot" cx="%d" cy="%d" r="2"/>`, r.x(d.effect)+2, centerY-barHeight/2)
 	}
 	r.Printf("</g>\n")
 }
 
-// label returns the text on the bar: the operation's position in the linearization and its description. If the bar is
-// continued from the previous row, an ellipsis replaces the position.
-func (d *positionedBar) label(continued bool) string {
-	sign := ""
-	if d.core {
-		sign = "✗ "
-	}
-	if continued {
-		return sign + "…" + d.Description
-	}
+// formatLabel returns the text on the bar: the operation's position in the linearization and its description.
+func (d *positionedBar) formatLabel() string {
+	label := d.Description
 	if d.ordinal > 0 {
-		return fmt.Sprintf("%s%d·%s", sign, d.ordinal, d.Description)
+		label = fmt.Sprintf("%d·%s", d.ordinal, label)
 	}
-	return sign + d.Description
+	if d.core {
+		label = "✗ " + label
+	}
+	return fit(label)
 }
 
 // title returns the bar's tooltip, which describes the operation in full.
 func (d *positionedBar) title() string {
 	until := fmt.Sprintf("%d to %d", d.Call, d.Return)
-	if d.open {
+	if d.Outcome == linearize.Unknown {
 		until = fmt.Sprintf("%d on, without a response", d.Call)
 	}
 	effect := ""
@@ -197,13 +174,13 @@ func (d *positionedBar) title() string {
 	return fmt.Sprintf("operation %d of client %s, %s\n%s%s", d.Op, d.Client, until, d.Description, effect)
 }
 
-// truncate truncates text to n characters, including an ellipsis.
-func truncate(s string, n int) string {
-	if utf8.RuneCountInString(s) <= n {
+// textWidth returns the width of s with some space around it.
+func textWidth(s string) int { return charWidth * (utf8.RuneCountInString(s) + 1) }
+
+// fit shortens s if it is wider than a whole row.
+func fit(s string) string {
+	if textWidth(s) <= rowWidth {
 		return s
 	}
-	if n <= 1 {
-		return ""
-	}
-	return string([]rune(s)[:n-1]) + "…"
+	return string([]rune(s)[:rowWidth/charWidth-2]) + "…"
 }

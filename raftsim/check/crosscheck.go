@@ -13,12 +13,15 @@ import (
 const MaxCrossCheckOps = 10_000
 
 // CrossCheck runs the porcupine linearizability checker on w's key-value operations up to logicalTime, and compares
-// its result with ownResult. Pass Verdict.Store.Result, not Verdict.Result, which covers other checks too.
-func CrossCheck(w *raftsim.World, logicalTime int64, ownResult linearize.Result) crosscheck.Report {
+// its result with store, which is Verdict.Store.
+func CrossCheck(w *raftsim.World, logicalTime int64, store linearize.Verdict) crosscheck.Report {
+	if store.Algorithm == linearize.Porcupine { // it has already decided, because our own checker could not
+		return crosscheck.Report{Porcupine: store}
+	}
 	if w.NumOps() > MaxCrossCheckOps && w.Op(MaxCrossCheckOps).Call <= logicalTime {
 		reason := fmt.Sprintf("porcupine ran out of budget: the history has more than %d operations", MaxCrossCheckOps)
-		return crosscheck.Report{Main: ownResult, Porcupine: linearize.Verdict{Reason: reason}}
+		return crosscheck.Report{Main: store.Result, Porcupine: linearize.Verdict{Reason: reason}}
 	}
-	store, _ := storeHistory(w.Record().HistoryUntil(logicalTime))
-	return crosscheck.Run(store, ownResult)
+	h, _ := storeHistory(w.Record().HistoryUntil(logicalTime))
+	return crosscheck.Run(h, store.Result)
 }

@@ -113,7 +113,7 @@ func Run(s *Scenario, options Options) (*Result, error) {
 	r.History = whole.History
 	r.Verdict = whole.Store
 	r.Guarantees = whole.Guarantees
-	r.CrossCheck = check.CrossCheck(world, world.Record().LogicalTime()+1, r.Verdict.Result)
+	r.CrossCheck = check.CrossCheck(world, world.Record().LogicalTime()+1, r.Verdict)
 
 	if options.Audit != nil && r.OverallResult() != linearize.Violation {
 		if r.audit = options.Audit(world); r.audit != nil {

@@ -128,24 +128,10 @@ const withHints = "Check with the log and the watches"
 // linearizability returns the verdicts of all ways to run kvcheck on a history with revisions.
 func (r *record) linearizability() map[string]linearize.Verdict {
 	h := r.History
-	stream := kvcheck.NewStream(linearize.Options{Steps: maxSteps})
-	var err error
-	for _, op := range slices.SortedStableFunc(slices.Values(h), func(a, b linearize.Operation) int {
-		return cmp.Compare(a.Call, b.Call)
-	}) {
-		if err == nil {
-			_, err = stream.Add(op)
-		}
-	}
-	verdicts := map[string]linearize.Verdict{
+	return map[string]linearize.Verdict{
 		"Check":   kvcheck.Check(h, linearize.Options{Steps: maxSteps}),
 		withHints: kvcheck.Check(h, linearize.Options{Steps: maxSteps, Applied: r.Applied, WatchEvents: r.events()}),
-		"Stream":  {Err: err},
 	}
-	if err == nil {
-		verdicts["Stream"] = stream.Finish()
-	}
-	return verdicts
 }
 
 // suspicion reports r to an Incremental in the order of time, the watches last, and returns what it suspects.

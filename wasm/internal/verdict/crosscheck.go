@@ -42,9 +42,9 @@ func (c *Checker) AddCrossCheck(w *raftsim.World, v protocol.Verdict) protocol.V
 // runCrossCheck runs porcupine on w's history up to logicalTime, and compares its result with Castaway's: that of the
 // incremental checker or, once a violation is suspected, that of the full checker.
 func (c *Checker) runCrossCheck(w *raftsim.World, logicalTime int64) crosscheck.Report {
-	main := linearize.Linearizable
+	main := linearize.Verdict{Result: linearize.Linearizable}
 	if suspectedAt, _ := c.incremental.SuspectedViolation(); suspectedAt != 0 && suspectedAt <= logicalTime {
-		main = check.RunUntil(w, logicalTime, linearize.Options{}).Store.Result
+		main = check.RunUntil(w, logicalTime, linearize.Options{}).Store
 	}
 	return check.CrossCheck(w, logicalTime, main)
 }

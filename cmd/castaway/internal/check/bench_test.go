@@ -24,8 +24,13 @@ import (
 func BenchmarkAgainstPorcupine(b *testing.B) {
 	dir := must(exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/anishathalye/porcupine").Output())
 	data := filepath.Join(strings.TrimSpace(string(dir)), "test_data")
-	b.Run("jepsen", func(b *testing.B) { compareCheckers(b, "cas-register", readFiles(data+"/jepsen/*")...) })
-	b.Run("kv", func(b *testing.B) { compareCheckers(b, "append-kv", readFiles(data+"/kv/*")...) })
+	for _, set := range [][2]string{{"jepsen", "cas-register"}, {"kv", "append-kv"}} {
+		for _, name := range must(filepath.Glob(filepath.Join(data, set[0], "*"))) {
+			if files := readFiles(name); files != nil {
+				b.Run(set[0]+"/"+filepath.Base(name), func(b *testing.B) { compareCheckers(b, set[1], files...) })
+			}
+		}
+	}
 	if pattern := os.Getenv("HISTORY_FILES"); pattern != "" {
 		b.Run("own", func(b *testing.B) { compareCheckers(b, os.Getenv("HISTORY_MODEL"), readFiles(pattern)...) })
 	}

@@ -3,8 +3,6 @@ package check
 import (
 	"fmt"
 	"math"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -18,19 +16,16 @@ func TestReasonNamesClients(t *testing.T) {
 {"type":"ok","client":"alice","response":{"revision":2}}
 {"type":"invoke","client":"bob","request":"get x"}
 {"type":"ok","client":"bob","response":{"revision":1}}`
-	defer func(n int) { maxInMemoryOps = n }(maxInMemoryOps)
-	for _, maxInMemoryOps = range []int{1, 100} {
-		for _, flag := range []string{"--model=etcd", "--model=" + valuesModel, "--checker=porcupine"} {
-			var out strings.Builder
-			cmd := newCheckCommand()
-			cmd.SetIn(strings.NewReader(input))
-			cmd.SetOut(&out)
-			cmd.SetErr(&out)
-			cmd.SetArgs([]string{flag})
-			err := cmd.ExecuteContext(t.Context())
-			if err == nil || !strings.Contains(out.String(), "operation 1 (client bob: get x") {
-				t.Errorf("%s, streaming from %d operations: %v\n%s", flag, maxInMemoryOps, err, &out)
-			}
+	for _, flag := range []string{"--model=etcd", "--model=" + valuesModel, "--checker=porcupine"} {
+		var out strings.Builder
+		cmd := newCheckCommand()
+		cmd.SetIn(strings.NewReader(input))
+		cmd.SetOut(&out)
+		cmd.SetErr(&out)
+		cmd.SetArgs([]string{flag})
+		err := cmd.ExecuteContext(t.Context())
+		if err == nil || !strings.Contains(out.String(), "operation 1 (client bob: get x") {
+			t.Errorf("%s: %v\n%s", flag, err, &out)
 		}
 	}
 }
@@ -51,24 +46,35 @@ func TestAssignRows(t *testing.T) {
 	}
 }
 
-// The streaming checker relies on revisions, so it must not take over a long history that has none.
-func TestLongHistoryWithoutRevisions(t *testing.T) {
-	defer func(n int) { maxInMemoryOps = n }(maxInMemoryOps)
-	maxInMemoryOps = 2
-	var lines []byte
-	for i := range 3 {
-		lines = fmt.Appendf(lines, `{"type":"operation","client":"a","call":%d,"return":%d,"outcome":"answered",`+
-			`"request":"put x 1","response":{}}`+"\n", 2*i+1, 2*i+2)
+// The length of a history changes neither the verdict nor the names in it.
+func TestLongHistory(t *testing.T) {
+	const puts = 101_000
+	// Of two puts that time out, the first or the second creates revision 2.
+	var lines strings.Builder
+	line := func(client string, call int, request, rest string) {
+		fmt.Fprintf(&lines, `{"type":"operation","client":%q,"call":%d,"request":%q,%s}`+"\n", client, call, request, rest)
 	}
-	file := filepath.Join(t.TempDir(), "history.jsonl")
-	if err := os.WriteFile(file, lines, 0o600); err != nil {
-		t.Fatal(err)
+	answered := func(at int, response string) string {
+		return fmt.Sprintf(`"outcome":"answered","return":%d,"response":{%s}`, at, response)
 	}
-	var out strings.Builder
-	cmd := newCheckCommand()
-	cmd.SetOut(&out)
-	cmd.SetArgs([]string{"--model", valuesModel, file})
-	if err := cmd.ExecuteContext(t.Context()); err != nil || !strings.HasPrefix(out.String(), "linearizable") {
-		t.Errorf("%v\n%s", err, &out)
+	line("carol", 1, "put a 1", `"outcome":"unknown"`)
+	line("dave", 2, "put b 1", `"outcome":"unknown"`)
+	for i := range puts {
+		line("alice", 2*i+3, "put x 1", answered(2*i+4, fmt.Sprint(`"revision":`, i+3)))
+	}
+	line("bob", 3*puts, "get a", answered(3*puts, fmt.Sprint(`"count":1,"kvs":[{"key":"a","value":"1"}],"revision":`, puts+2)))
+	correct := lines.String()
+	line("bob", 4*puts, "get none", answered(4*puts, fmt.Sprint(`"revision":`, puts)))
+
+	for input, want := range map[string]string{correct: "linearizable (", lines.String(): "101003 of client bob"} {
+		var out strings.Builder
+		cmd := newCheckCommand()
+		cmd.SetIn(strings.NewReader(input))
+		cmd.SetOut(&out)
+		cmd.SetErr(&out)
+		cmd.SetArgs([]string{})
+		if err := cmd.ExecuteContext(t.Context()); !strings.Contains(out.String(), want) {
+			t.Errorf("want %q: %v\n%s", want, err, &out)
+		}
 	}
 }

@@ -19,10 +19,6 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
-// maxInMemoryOps is the number of operations at which castaway check stops loading a history and switches to a
-// streaming checker.
-var maxInMemoryOps = 100_000
-
 // fileChecker reads and checks one history file.
 type fileChecker struct {
 	flags    *checkFlags
@@ -38,8 +34,6 @@ type fileChecker struct {
 	model string // name of the sequential model, such as a register, that the history is checked against
 	// guessReason tells the user why the model was inferred from the operations. It is "" if a model was specified.
 	guessReason string
-	// keyedValues is set if each operation's value in the history is a [key value] pair.
-	keyedValues bool
 
 	reader   *history.Reader
 	entries  []history.Entry
@@ -109,7 +103,7 @@ func (c *fileChecker) checkEtcdReport() (err error) {
 	return c.readAndCheck()
 }
 
-// readAndCheck reads the history from c.reader and checks it: in memory if it is short, and otherwise as a stream.
+// readAndCheck reads the history from c.reader and checks it.
 func (c *fileChecker) readAndCheck() error {
 	for e, err := range c.reader.All() {
 		switch {
@@ -121,17 +115,12 @@ func (c *fileChecker) readAndCheck() error {
 		}
 		c.entries = append(c.entries, *e)
 		c.clientNames[e.Client] = e.Name
-
-		needsWholeHistory := c.flags.checker == porcupineChecker || c.givenModel() == valuesModel
-		if len(c.entries) == maxInMemoryOps && !needsWholeHistory {
-			return c.checkStreaming()
-		}
 	}
 
 	if !c.hasTimeLeft() {
 		return c.reportTimeout("before checking began")
 	}
-	return c.checkInMemory()
+	return c.checkEntries()
 }
 
 // reportTimeout reports an undecided verdict because --timeout has expired. phaseText tells the user how far the check

@@ -14,7 +14,7 @@ import (
 // reportData holds what is needed to print a verdict and to render its HTML report.
 type reportData struct {
 	linearize.Explanation
-	// bars is the timeline of the HTML report, with one bar for each operation that is still in memory.
+	// bars is the timeline of the HTML report, with one bar for each operation.
 	bars []report.Bar
 	// visualize, if not nil, writes porcupine's HTML visualization, which replaces the default report.
 	visualize func(io.Writer) error

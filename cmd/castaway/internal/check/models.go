@@ -14,8 +14,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize/report"
 )
 
-// checkInMemory checks a history that has been loaded completely into c.entries, and prints the verdict.
-func (c *fileChecker) checkInMemory() error {
+// checkEntries checks the history in c.entries, and prints the verdict.
+func (c *fileChecker) checkEntries() error {
 	p, err := c.prepareModel()
 	if err != nil {
 		return historyError(c.name, err)
@@ -27,7 +27,7 @@ func (c *fileChecker) checkInMemory() error {
 		return c.checkWithPorcupine(p.Porcupine(), p.Describe)
 	}
 
-	v := p.Check(c.options())
+	v := crosscheck.Fallback(p.Check(c.options()), p.Porcupine, c.options())
 	show := c.showOperation(p.Describe)
 	e := linearize.NewExplanation(v, p.Core(v, c.options()), show)
 	e.Hints = p.Hints(v, c.options())
@@ -37,14 +37,15 @@ func (c *fileChecker) checkInMemory() error {
 // prepareModel selects the sequential model, such as a register or a queue, and converts c.entries to its operations.
 // It returns nil for the etcd models, which have their own checker.
 func (c *fileChecker) prepareModel() (_ model.Prepared, err error) {
-	c.entries, c.keyedValues = model.SplitKeys(c.entries)
+	var hasKeyedValues bool
+	c.entries, hasKeyedValues = model.SplitKeys(c.entries)
 	name, guessReason := c.givenModel(), ""
 	if name == "" {
 		if name, guessReason, err = model.Guess(c.entries); err != nil {
 			return nil, err
 		}
 	}
-	if c.keyedValues && guessReason != "" {
+	if hasKeyedValues && guessReason != "" {
 		guessReason += ", and its values are pairs [key value]"
 	}
 	c.model, c.guessReason = name, guessReason
