@@ -114,7 +114,8 @@ func CheckModel[S, I, O any](m Model[S, I, O], history []Event[I, O], opts Optio
 		v.Count(history[i].Outcome)
 	}
 	mc := newModelChecker(m, history, opts)
-	if unfinished := mc.run(&v); v.Result == Undecided && m.FromAnyState != nil {
+	unfinished := mc.run(&v)
+	if v.Result == Undecided && m.FromAnyState != nil {
 		mc.checkWindows(&v, unfinished)
 	}
 	return v

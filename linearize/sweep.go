@@ -488,6 +488,8 @@ func (mc *modelChecker[S, I, O]) possibleStates(opIndices []int, probeIndex int)
 	checker := *mc
 	checker.budget.Limit = 2*mc.budget.Steps + extraSteps
 	checker.resultOnly = true
+	// A model may merge states that no response can tell apart, but the reader can.
+	checker.Equal = func(a, b S) bool { return mc.equal(a, b) && fmt.Sprint(a) == fmt.Sprint(b) }
 
 	op := &mc.history[probeIndex]
 	s := newSweep(&checker, mc.InitialState(op.Input), nil)

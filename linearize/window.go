@@ -5,8 +5,9 @@ import "slices"
 const (
 	// minWindowSize and maxWindowSize bound the responses in a window. Each round has four times as many as the last.
 	minWindowSize, maxWindowSize = 4, 64
-	// windowStepsPerOp limits the check of a window. One that takes more is skipped.
-	windowStepsPerOp = 64
+	// windowStepsPerPair limits the check of a window, in which each timeout may be tried after each other one. A
+	// window that takes more is skipped.
+	windowStepsPerPair = 8
 )
 
 // checkWindows looks for a violation among neighboring operations of segments whose search has not ended, and stores
@@ -33,12 +34,24 @@ func (mc *modelChecker[S, I, O]) slideWindow(v *Verdict, seg *segment[S], size i
 	// The search has ordered everything before seg.reached, apart from the operations that were in flight there.
 	first := seg.reached - 2*maxWindowSize
 
-	// inFlight holds the operations before the current one that had not returned when it was called.
-	var inFlight []int
+	// Of the operations before the current one, inFlight holds those that return after its call, and timeouts those
+	// that never return.
+	var inFlight, timeouts []int
 	for k, i := range seg.ops {
-		if k >= first && k%(size/4) == 0 && mc.history[i].Outcome == Completed {
+		if mc.history[i].Outcome == Unknown {
+			timeouts = append(timeouts, i)
+			continue
+		}
+
+		if k >= first && k%(size/4) == 0 {
 			inFlight = slices.DeleteFunc(inFlight, func(j int) bool { return mc.returnTime(j) < mc.history[i].Call })
-			if mc.checkWindow(v, inFlight, seg.ops[k:], size) {
+			// Timeouts make the check expensive, and most windows have an order without them.
+			window, found := mc.checkWindow(inFlight, seg.ops[k:], size)
+			if found.Result == Violation {
+				window, found = mc.checkWindow(slices.Concat(timeouts, inFlight), seg.ops[k:], size)
+			}
+			if found.Result == Violation {
+				window.reportWindow(v, found)
 				return true
 			}
 		}
@@ -50,19 +63,19 @@ func (mc *modelChecker[S, I, O]) slideWindow(v *Verdict, seg *segment[S], size i
 	return false
 }
 
-// checkWindow checks the first size responses in later from any state, and reports whether they prove a violation. The
-// operations in inFlight, and others that overlap the window, may take effect in it or not.
-func (mc *modelChecker[S, I, O]) checkWindow(v *Verdict, inFlight, later []int, size int) bool {
-	var window []Event[I, O]
-	var indices []int
+// checkWindow checks the first size responses in later from any state, and returns the window's checker and verdict.
+// The operations in earlier, and later ones that overlap the window, may take effect in it or not.
+func (mc *modelChecker[S, I, O]) checkWindow(earlier, later []int, size int) (*modelChecker[S, I, O], Verdict) {
+	window := newModelChecker(*mc.FromAnyState, nil, Options{ClientName: mc.clientName})
 	add := func(i int, outcome Outcome) {
 		mc.budget.Spend()
-		window = append(window, mc.history[i])
-		window[len(window)-1].Outcome = outcome
-		indices = append(indices, i)
+		op := mc.history[i]
+		op.Outcome = outcome
+		window.history = append(window.history, op)
+		window.historyIndices = append(window.historyIndices, i)
 	}
 
-	for _, i := range inFlight {
+	for _, i := range earlier {
 		add(i, Unknown)
 	}
 	end := mc.history[later[0]].Return
@@ -78,25 +91,28 @@ func (mc *modelChecker[S, I, O]) checkWindow(v *Verdict, inFlight, later []int, 
 		}
 	}
 
-	// The check has no Poll of its own, because it is short. Its steps are charged afterwards.
-	opts := Options{Steps: windowStepsPerOp * int64(len(window)), ClientName: mc.clientName}
-	local := newModelChecker(*mc.FromAnyState, window, opts)
-	local.historyIndices = indices
-	var found Verdict
-	local.run(&found)
-	for range found.Steps {
-		mc.budget.Spend()
-	}
-	if found.Result != Violation {
-		return false
-	}
+	// The window spends the steps of mc, up to a lower limit.
+	n := int64(len(window.history))
+	window.budget = mc.budget
+	window.budget.Limit = min(mc.budget.Limit, mc.budget.Steps+windowStepsPerPair*n*n)
+	var v Verdict
+	window.run(&v)
+	mc.budget.Steps = window.budget.Steps
 
+	// If steps are left, Poll has canceled the check.
+	mc.budget.Exhausted = window.budget.Exhausted && window.budget.Steps < window.budget.Limit || mc.budget.Exhausted
+	return window, v
+}
+
+// reportWindow stores in v the violation that mc, the checker of a window, has found.
+func (mc *modelChecker[S, I, O]) reportWindow(v *Verdict, found Verdict) {
 	v.Result, v.Rule, v.Reason, v.Algorithm = Violation, found.Rule, found.Reason, found.Algorithm
 	v.Rationale = "the whole history has too many orders, but a few operations fit none, whatever came before them"
-	for _, k := range slices.Concat(found.Conflict, FindModelCore(*mc.FromAnyState, window, found, opts).Operations) {
-		if !slices.Contains(v.Conflict, indices[k]) {
-			v.Conflict = append(v.Conflict, indices[k])
+
+	core := FindModelCore(mc.Model, mc.history, found, Options{Poll: mc.budget.Poll})
+	for _, k := range slices.Concat(found.Conflict, core.Operations) {
+		if !slices.Contains(v.Conflict, mc.historyIndices[k]) {
+			v.Conflict = append(v.Conflict, mc.historyIndices[k])
 		}
 	}
-	return true
 }

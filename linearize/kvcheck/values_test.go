@@ -3,12 +3,15 @@ package kvcheck
 import (
 	"math"
 	"reflect"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
+	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
 // CheckValues agrees with a brute-force search that ignores revisions.
@@ -118,5 +121,31 @@ func TestValuesRefuseRevisions(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// Windows that begin with an unknown value must find violations, and only those that porcupine finds too.
+func TestWindowsOfValues(t *testing.T) {
+	found := 0
+	for seed := range uint64(400) {
+		choose := kvtest.Seeded(seed)
+		h := kvtest.Generate(choose, kvtest.Params{
+			Operations: 30, Clients: 3, Keys: 1, UnknownPercent: 10, Fault: kvtest.Fault(choose(int(kvtest.NumFaults))),
+		})
+		// Requests on ranges would rule out checking key by key. Removing writes makes further violations.
+		h = slices.DeleteFunc(h, func(op linearize.Operation) bool {
+			return spec.SingleKey(op.Request) == "" && (kv.ReadOnly(op.Request) || seed%2 == 0)
+		})
+		m, events := valuesModel(h)
+		const steps = 2000
+		m.Size = func(*stateNode) int { return steps << 10 } // the first step of the search uses up its budget
+		v := linearize.CheckModel(m, events, linearize.Options{Steps: steps})
+		if strings.Contains(v.Rationale, "whatever came before") {
+			found++
+			wantFromPorcupine(t, crosscheck.ForValues, h, linearize.Violation)
+		}
+	}
+	if found < 20 {
+		t.Errorf("windows have found only %d violations", found)
 	}
 }

@@ -2,6 +2,7 @@ package model
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/castaway-kv/castaway/linearize"
@@ -13,6 +14,8 @@ type appendInput struct {
 	f     string // get, put or append
 	key   string
 	value string
+	// reads holds the results of all gets in the history, sorted.
+	reads *[]string
 }
 
 // appendState is the string value of a key. If unknownPrefix is set, no response has revealed the initial value yet,
@@ -20,6 +23,9 @@ type appendInput struct {
 type appendState struct {
 	text          string
 	unknownPrefix bool
+	// isUnread is set if no read returns text or an extension of it. Only a put can lead from there to a value that is
+	// read, so all such states are equivalent, which spares the search the orders of the appends before that put.
+	isUnread bool
 }
 
 // String returns the value, with "…" in place of an unknown prefix.
@@ -30,15 +36,26 @@ func (g appendState) String() string {
 	return g.text
 }
 
+// after returns the state after a put or an append.
+func (g appendState) after(in appendInput) appendState {
+	if in.f == "put" {
+		g = appendState{}
+	}
+	g.text += in.value
+	if !g.unknownPrefix && !g.isUnread {
+		// Extensions of a text directly follow it in sorted order.
+		n, _ := slices.BinarySearch(*in.reads, g.text)
+		g.isUnread = n == len(*in.reads) || !strings.HasPrefix((*in.reads)[n], g.text)
+	}
+	return g
+}
+
 // appendKVModel maps keys to strings that can be read, set, or appended to. All are initially empty. It is the store of
 // MIT 6.824's labs and of porcupine's kv histories.
 var appendKVModel = linearize.Model[appendState, appendInput, string]{
 	Step: func(s appendState, in appendInput, out *string) (appendState, bool) {
-		switch in.f {
-		case "put":
-			return appendState{text: in.value}, true
-		case "append":
-			return appendState{s.text + in.value, s.unknownPrefix}, true
+		if in.f != "get" {
+			return s.after(in), true
 		}
 
 		if s.unknownPrefix && out != nil {
@@ -46,7 +63,13 @@ var appendKVModel = linearize.Model[appendState, appendInput, string]{
 		}
 		return s, out == nil || *out == s.text
 	},
-	Hash:      func(s appendState) uint64 { return hashString(s.text) },
+	Equal: func(a, b appendState) bool { return a == b || a.isUnread && b.isUnread },
+	Hash: func(s appendState) uint64 {
+		if s.isUnread {
+			return 0
+		}
+		return hashString(s.text)
+	},
 	Partition: func(in appendInput) string { return in.key },
 	ReadOnly:  func(in appendInput, _ *string) bool { return in.f == "get" },
 	Feasible:  appendFeasible,
@@ -84,10 +107,22 @@ func appendFeasible(ops []linearize.Event[appendInput, string]) func(appendState
 
 // appendKVAdapter returns a model of strings with get, put and append, and a parser for its operations in history
 // files.
-func appendKVAdapter([]history.Entry, Initial) *adapter[appendState, appendInput, string] {
+func appendKVAdapter(entries []history.Entry, _ Initial) *adapter[appendState, appendInput, string] {
+	var reads []string
+	for i := range entries {
+		if in, out, _ := parseAppend(&entries[i]); in.f == "get" { // parse reports the errors
+			reads = append(reads, out)
+		}
+	}
+	slices.Sort(reads)
+
 	return &adapter[appendState, appendInput, string]{
 		model: appendKVModel,
-		parse: parseAppend,
+		parse: func(e *history.Entry) (appendInput, string, error) {
+			in, out, err := parseAppend(e)
+			in.reads = &reads
+			return in, out, err
+		},
 		initialState: func(s initialValue) (appendState, error) {
 			// observed means that the initial value is unknown until a response reveals it.
 			if s.observed || s.value == nil {

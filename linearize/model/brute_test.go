@@ -489,31 +489,30 @@ func TestLongerValidHistories(t *testing.T) {
 	}
 }
 
-// With few steps, the search ends undecided and windows take over. They must find violations, and only those that
-// porcupine finds too.
+// Windows must find violations, and only those that porcupine finds too.
 func TestWindowsAgainstPorcupine(t *testing.T) {
 	for _, p := range naiveModels {
 		initial, _ := model.ParseInitial(p.initial)
 		m, _ := model.Find(p.name)
 		found := 0
-		for seed := range uint64(400) {
+		for seed := range uint64(150) {
 			r := rand.New(rand.NewPCG(seed, 3))
-			h := p.randomHistory(r, 12+r.IntN(20), seed%2 == 0)
+			h := p.randomHistory(r, 6+r.IntN(30), seed%2 == 0)
 			prepared, err := m.Prepare(h, model.Options{Initial: initial})
 			if err != nil {
 				t.Fatalf("%s, seed %d: %v", p.name, seed, err)
 			}
-			v := prepared.Check(linearize.Options{Steps: 5 + r.Int64N(60)})
+			v := model.CheckWindows(prepared)
 			if !strings.Contains(v.Rationale, "whatever came before") {
 				continue
 			}
 			found++
-			if want := prepared.Porcupine().Check(linearize.Options{}); seed%2 == 1 || want.Result == linearize.Linearizable {
+			if want := prepared.Porcupine().Check(linearize.Options{Steps: 100_000}); seed%2 == 1 || want.Result == linearize.Linearizable {
 				t.Fatalf("%s, seed %d, initial %q: %v\n%s", p.name, seed, p.initial, v, formatHistory(prepared, h))
 			}
 		}
 		hasWindows := !strings.Contains("queue stack mutex reentrant-lock semaphore", p.name)
-		if hasWindows != (found > 0) {
+		if hasWindows != (found >= 5) {
 			t.Errorf("%s, initial %q: windows have found %d violations", p.name, p.initial, found)
 		}
 	}

@@ -86,7 +86,8 @@ func (p *prepared[S, I, O]) leniencyHints(opts linearize.Options) []string {
 	}
 
 	// A model that needs a number rejects a quoted one.
-	if q, err := p.named.prepare(p.named, strict, p.options); err == nil && q.Check(opts).Result == linearize.Linearizable {
+	q, err := p.named.prepare(p.named, strict, p.options)
+	if err == nil && q.Check(opts).Result == linearize.Linearizable {
 		return nil
 	}
 	return []string{fmt.Sprintf("the verdict depends on reading strings such as %q as numbers", example)}

@@ -56,7 +56,7 @@ func HTML(out io.Writer, title string, e linearize.Explanation, p *Picture) erro
 	w.Printf("<h2>The history</h2>\n<p class=\"soft\">A row is a client, time goes to the right and then on to the " +
 		"next rows, by events. " +
 		"A number and a dot are the place in the linearization order; a dashed bar has no response. " +
-		"Point at a bar to read all of it.</p>\n<div class=\"picture\" tabindex=\"0\">\n")
+		"Point at a bar for its number and times.</p>\n<div class=\"picture\" tabindex=\"0\">\n")
 	p.draw(w)
 	w.Printf("</div>\n")
 

@@ -146,8 +146,8 @@ func (l *layout) placeEvents() {
 		}
 
 		e.x = x
-		l.length = max(l.length, d.to)
 		x += eventGap
+		l.length = max(l.length, d.to, x)
 	}
 }
 

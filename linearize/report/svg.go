@@ -78,7 +78,8 @@ func (r *row) draw(y int) int {
 		label := fit(band.Label)
 		labelX := min(left, r.margin+rowWidth-textWidth(label))
 		bandY := y + bandHeight*n
-		r.Printf(`<rect class="band" x="%d" y="%d" width="%d" height="%d"/><text class="fault" x="%d" y="%d">%s</text>`+"\n",
+		r.Printf(`<rect class="band" x="%d" y="%d" width="%d" height="%d"/>`+
+			`<text class="fault" x="%d" y="%d">%s</text>`+"\n",
 			left, bandY, right-left, bottom-bandY, labelX+3, bandY+12, label)
 	}
 
