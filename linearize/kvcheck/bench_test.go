@@ -12,8 +12,8 @@ import (
 )
 
 // busyHistory returns a linearizable history and its applied log. Every client always has a request in flight, about
-// half of them write unique values, and unknown is the percentage without a response.
-func busyHistory(seed uint64, operations, clients, keys, unknown int) (linearize.History, []linearize.AppliedEntry) {
+// half of them write unique values, and a tenth get no response.
+func busyHistory(seed uint64, operations, clients, keys int) (linearize.History, []linearize.AppliedEntry) {
 	choose := kvtest.Seeded(seed)
 	store := spec.New(spec.Options{})
 	h := make(linearize.History, 0, operations)
@@ -56,7 +56,7 @@ func busyHistory(seed uint64, operations, clients, keys, unknown int) (linearize
 	for len(h) < operations || now < int64(2*operations) {
 		client := choose(clients)
 		op := &h[inflight[client]]
-		lost := choose(100) < unknown
+		lost := choose(100) < 10
 		if !lost || choose(2) == 0 {
 			before := store.Revision()
 			if err := store.Apply(op.Request); err != nil {
@@ -100,7 +100,7 @@ func benchmark(b *testing.B, h linearize.History, opts linearize.Options) {
 func BenchmarkWithLog(b *testing.B) {
 	for _, n := range []int{10_000, 1_000_000} {
 		b.Run(fmt.Sprintf("clients=64/operations=%d", n), func(b *testing.B) {
-			h, applied := busyHistory(1, n, 64, 100, 10)
+			h, applied := busyHistory(1, n, 64, 100)
 			benchmark(b, h, linearize.Options{Applied: applied})
 		})
 	}
@@ -111,7 +111,7 @@ func BenchmarkWithoutLog(b *testing.B) {
 	for _, clients := range []int{4, 16, 64} {
 		for _, keys := range []int{8, 100} {
 			b.Run(fmt.Sprintf("clients=%d/keys=%d/operations=10000", clients, keys), func(b *testing.B) {
-				h, _ := busyHistory(1, 10_000, clients, keys, 10)
+				h, _ := busyHistory(1, 10_000, clients, keys)
 				benchmark(b, h, linearize.Options{})
 			})
 		}
@@ -122,7 +122,7 @@ func BenchmarkWithoutLog(b *testing.B) {
 func BenchmarkPorcupineAlone(b *testing.B) {
 	for _, n := range []int{100, 1000} {
 		b.Run(fmt.Sprintf("clients=64/operations=%d", n), func(b *testing.B) {
-			h, _ := busyHistory(1, n, 64, 100, 10)
+			h, _ := busyHistory(1, n, 64, 100)
 			finished := 0.0
 			for b.Loop() {
 				if crosscheck.ForStore(h).Check(linearize.Options{}).Result != linearize.Undecided {

@@ -93,7 +93,7 @@ the values alone: violation`
 
 // A long history with a wrong response in it has a core of two.
 func TestCoreOfLongHistory(t *testing.T) {
-	h, _ := busyHistory(3, 20_000, 16, 50, 10)
+	h, _ := busyHistory(3, 20_000, 16, 50)
 	if !kvtest.CorruptRead(h, func(op *linearize.Operation) bool { return op.Call > 30_000 }) {
 		t.Fatal("no read")
 	}

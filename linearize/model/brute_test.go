@@ -511,7 +511,7 @@ func TestWindowsAgainstPorcupine(t *testing.T) {
 				t.Fatalf("%s, seed %d, initial %q: %v\n%s", p.name, seed, p.initial, v, formatHistory(prepared, h))
 			}
 		}
-		hasWindows := !strings.Contains("queue stack mutex reentrant-lock semaphore", p.name)
+		hasWindows := !slices.Contains([]string{"queue", "stack", "mutex", "lock", "reentrant-lock", "semaphore"}, p.name)
 		if hasWindows != (found >= 5) {
 			t.Errorf("%s, initial %q: windows have found %d violations", p.name, p.initial, found)
 		}
