@@ -39,8 +39,7 @@ type operationJSON struct {
 	*Details
 }
 
-// Write writes one operation. Write operations in the order of their calls, so that the
-// file can be checked while it is read. A request about alarms, users or roles gets a line that readers skip.
+// Write writes one operation. A request about alarms, users or roles gets a line that readers skip.
 func (w *Writer) Write(e *Entry) (err error) {
 	j := operationJSON{
 		Type: "operation", Op: w.count, Client: e.Name, Call: e.Call, Return: e.Return, Outcome: e.Outcome.String(),
