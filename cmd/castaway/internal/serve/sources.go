@@ -79,9 +79,10 @@ func parseEnvironment(table []*setting, environ []string) (assignments []assignm
 
 		for _, s := range table {
 			// Short names get fewer edits, so that ETCD_PORT and ETCD_HOST are not taken for ETCD_CORS.
-			// ETCD_CONF_FILE is not a misspelling: Bitnami's images always set it, for their own scripts.
 			meant := variableName(s.name)
-			if s.isSecurity && name != "ETCD_CONF_FILE" && spell.Distance(strings.ToUpper(name), meant) <= min(2, len(s.name)/4) {
+			isClose := spell.Distance(strings.ToUpper(name), meant) <= min(2, len(s.name)/4)
+			// Bitnami's images always set ETCD_CONF_FILE, for their own scripts.
+			if s.isSecurity && isClose && name != "ETCD_CONF_FILE" {
 				return nil, nil, fmt.Errorf("castaway has no setting %s: did you mean %s?", name, meant)
 			}
 		}
