@@ -174,7 +174,6 @@ func (c *cluster) recordClientMessage(call *rpcCall, kind trace.Kind) {
 		}
 	case trace.ReplySent:
 		o.Member = call.to
-		o.TermChanged = c.checker.MaxLeaderTerm() > call.receiverTerm
 		e.Text = "replies to client " + name
 		e.Fields = message.FormatFields(call.decodedReply)
 		if !o.RepliedLocally {
@@ -212,7 +211,7 @@ func (c *cluster) formatClients(ids []int) string {
 // checkHistory describes why the clients' history is not linearizable, or returns nil if it finds no violation. If the
 // underlying Raft has violated a rule of the Raft paper, that is mentioned.
 func (c *cluster) checkHistory() *trace.Finding {
-	f := clients.Check(c.history, c.snapshotEvery > 0)
+	f := clients.Check(c.history)
 	if f != nil {
 		c.checker.AddEvidence(f)
 	} else if !clients.IsDecided(c.history) {
@@ -233,9 +232,8 @@ func (c *cluster) explainStuckClient(f *trace.Finding, stuckCall *rpcCall, arriv
 			name, stuckCall.receiverTerm, stuckCall.operation),
 	}}
 
-	if now := c.checker.Term(stuckCall.to); now != stuckCall.receiverTerm && c.checker.IsReplicating(arrivalTime) {
+	if now := c.checker.Term(stuckCall.to); now != stuckCall.receiverTerm {
 		f.Notes = append(f.Notes, fmt.Sprintf("Member %d has since reached term %d.", stuckCall.to, now))
-		clients.TermChanged.Explain(f)
 	}
 }
 

@@ -227,19 +227,17 @@ func (c *cluster) finish(f *trace.Finding) {
 		f = c.checker.Deviation()
 	}
 
-	if f != nil && len(c.unexportedFields) > 0 {
-		// Fields that gob does not send may be the real cause.
-		message.BlameUnexportedFields(f, c.unexportedFields)
-	}
-	if f != nil && f.Consequence != "" && !c.noCrashes && !slices.ContainsFunc(c.members, (*member).hasSaved) {
-		f.Consequence += " Your Raft has saved nothing. " +
-			"As long as it can't, add the option rafttest.NoCrashes() to Run."
+	c.recorder.finding = f
+	if f == nil {
+		return
 	}
 
-	c.recorder.finding = f
-	if f != nil {
-		c.note(trace.Violation, -1, f.Summary, trace.Event{})
+	message.NoteUnexportedFields(f, c.unexportedFields)
+	if c.coverage.Restarts > 0 && !slices.ContainsFunc(c.members, (*member).hasSaved) {
+		f.Notes = append(f.Notes,
+			"Your Raft has saved nothing. As long as it can't, add the option rafttest.NoCrashes() to Run.")
 	}
+	c.note(trace.Violation, -1, f.Summary, trace.Event{})
 }
 
 // wakeLoop tells the event loop, without blocking, that a request, reply or callback has been queued.

@@ -33,7 +33,6 @@ func (c *cluster) countSnapshot(m *member) {
 	}
 	if _, snapshot := m.persistedState(); len(snapshot) > 0 && !bytes.Equal(snapshot, m.snapshot) {
 		m.snapshot = snapshot
-		c.checker.SnapshotSaved(m.id)
 		c.coverage.SnapshotsTaken++
 	}
 }

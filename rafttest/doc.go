@@ -8,8 +8,8 @@
 // network, its disk and its state machine.
 //
 // [Run] simulates hundreds of runs, each with different faults. The first one that violates a property of the Raft
-// paper fails the test. The output names the likely mistake and the few faults that matter, links to an HTML report,
-// and ends with the command that repeats the run. The guide is at
+// paper fails the test. The output shows the evidence, the few faults that matter, and the history of the entry or
+// term concerned. It links to an HTML report, and ends with the command that repeats the run. The guide is at
 // https://github.com/castaway-kv/castaway/blob/main/docs/teach/your-raft.md.
 //
 // # Design

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/castaway-kv/castaway/internal/mix"
-	"github.com/castaway-kv/castaway/rafttest/internal/check"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
@@ -65,6 +64,8 @@ func (n *Node) ApplySnapshot(index int, snapshot []byte) {
 	}
 
 	c.post(n.id, func() {
+		c.note(trace.SnapshotApplied, n.id, fmt.Sprintf("applies a snapshot of entries up to %d", index),
+			trace.Event{Index: index})
 		if ok && contained == index {
 			c.snapshotApplied(n, index, hash.Sum())
 			return
@@ -72,14 +73,10 @@ func (n *Node) ApplySnapshot(index int, snapshot []byte) {
 
 		f := &trace.Finding{Property: "StateMachineSafety", Summary: fmt.Sprintf(
 			"Member %d has applied a snapshot of entries up to %d as one that ends at %d.", n.id, contained, index)}
-		switch {
-		case !ok:
+		f.Subject.Indices = []int{contained, index}
+		if !ok {
 			f.Summary = fmt.Sprintf("Member %d has applied %d bytes that are no snapshot.", n.id, len(snapshot))
-			check.SnapshotNotSaved.Explain(f)
-		case c.coverage.Restarts == 0: // otherwise a crash may have split a save
-			check.WrongIndexAfterSnapshot.Explain(f)
-		case contained == n.restoredIndex:
-			f.Notes = []string{"It has restarted with this snapshot. Are the log and the snapshot saved in one call?"}
+			f.Subject.Indices = []int{index}
 		}
 		c.finish(f)
 	})
@@ -94,7 +91,6 @@ func (n *Node) restoreSnapshot() (index int, saved bool) {
 	index, hash, ok := decodeSnapshot(n.snapshot)
 	if ok {
 		n.machine = stateMachine{hash: hash}
-		n.restoredIndex = index
 	}
 	return index, ok
 }
@@ -136,11 +132,9 @@ func (c *cluster) snapshotTaken(n *Node, index int) {
 		trace.Event{Index: index})
 }
 
-// snapshotApplied records and checks that n has installed a snapshot ending at index. hash is the snapshot's hash of
+// snapshotApplied checks that n has installed a snapshot ending at index. hash is the snapshot's hash of
 // all commands up to index.
 func (c *cluster) snapshotApplied(n *Node, index int, hash uint64) {
-	c.note(trace.SnapshotApplied, n.id, fmt.Sprintf("applies a snapshot of entries up to %d", index),
-		trace.Event{Index: index})
 	c.checker.SnapshotApplied(n.id, index)
 	if m := c.members[n.id]; index > m.maxSnapshotIndex { // some Rafts apply their own snapshot after a restart
 		m.maxSnapshotIndex = index
@@ -149,7 +143,7 @@ func (c *cluster) snapshotApplied(n *Node, index int, hash uint64) {
 
 	if want, ok := c.appliedHashes[index]; ok && want != hash {
 		c.finish(&trace.Finding{
-			Property: "StateMachineSafety",
+			Property: "StateMachineSafety", Subject: trace.Subject{Indices: []int{index}},
 			Summary: fmt.Sprintf(
 				"Member %d has received a snapshot of entry %d with other commands than other members have applied.",
 				n.id, index),

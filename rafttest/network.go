@@ -30,6 +30,8 @@ type rpcCall struct {
 	isDuplicate               bool
 	// diskHashOnArrival is a hash of the receiver's saved state when the request arrived.
 	diskHashOnArrival uint64
+	// unsaved is set if that state was still the same when the receiver replied.
+	unsaved bool
 	// operation is the client operation for which the RPC was sent. It is nil for an RPC between members.
 	operation *clients.Operation
 	// receiverTerm is the receiving member's term when the request arrived. It is set only for a client's RPC.
@@ -223,8 +225,8 @@ func (c *cluster) sendReply(h handledCall) {
 	}
 	reply := message.ReadReply(call.method, &call.request, call.decodedReply)
 	// Without crashes, persistence is not checked, so everything counts as saved.
-	saved := c.noCrashes || c.members[call.to].diskHash() != call.diskHashOnArrival
-	c.checker.RequestHandled(call.to, call.from, &call.request, &reply, saved)
+	call.unsaved = !c.noCrashes && c.members[call.to].diskHash() == call.diskHashOnArrival
+	c.checker.RequestHandled(call.to, call.from, &call.request, &reply)
 	if call.operation != nil {
 		// A round trip to another member would have taken virtual time.
 		call.operation.RepliedLocally = arrived == c.now()
@@ -234,7 +236,7 @@ func (c *cluster) sendReply(h handledCall) {
 
 	c.recordMessage(call, trace.ReplySent)
 	c.observeReply(call, &reply)
-	if !reply.Readable && call.operation == nil && saved && c.checker.Leader() < 0 {
+	if !reply.Readable && call.operation == nil && !call.unsaved && c.checker.Leader() < 0 {
 		c.guessElection(call)
 	}
 

@@ -46,8 +46,6 @@ type Node struct {
 	goroutines *locks.Member
 	// pendingCalls maps the requests that the member is still handling to their arrival times.
 	pendingCalls map[*rpcCall]time.Duration
-	// restoredIndex is the last index of the snapshot with which the member has started, or 0.
-	restoredIndex int
 	// appliesInFlight counts the calls of Apply that have not returned, and lockCount the locks since the last step.
 	appliesInFlight, lockCount atomic.Int32
 	// The fields below are guarded by cluster.mu. raft is nil until the Start function has returned.

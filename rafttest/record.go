@@ -1,6 +1,7 @@
 package rafttest
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/castaway-kv/castaway/internal/mix"
@@ -87,9 +88,14 @@ func (c *cluster) proposalAccepted(node *Node, index, term, command int) {
 	if node.crashed {
 		return
 	}
+
+	wasLeader := c.checker.IsLeader(node.id)
+	c.checker.Proposed(node.id, index, term, fmt.Sprint(command))
+	if !wasLeader && c.checker.IsLeader(node.id) { // it has not sent its first heartbeat yet
+		c.note(trace.BecameLeader, node.id, fmt.Sprintf("leads term %d", term), trace.Event{Term: term})
+	}
 	c.note(trace.Proposed, node.id, fmt.Sprintf("appends “%d” as entry %d of term %d", command, index, term),
 		trace.Event{Term: term, Index: index, Command: fmt.Sprint(command)})
-	c.checker.Proposed(node.id, index, term, fmt.Sprint(command))
 	c.leaderSeen()
 	c.fireTrigger(triggerEvent{faults.OnPropose, node.id, -1})
 }
@@ -121,73 +127,60 @@ func (t *recordedEvent) fillFromCall() {
 	r := &t.call.request
 	t.Member, t.Peer = t.call.from, t.call.to
 	t.RPC = t.call.number
-	t.Class, t.Term = r.Class, r.Term
+	t.Class, t.Term, t.Problem = r.Class, r.Term, r.Problem
+	if !r.Readable || r.Problem != "" {
+		t.Class = trace.OtherRPC
+	}
+	request := t.call.method
+	if t.Class != trace.OtherRPC {
+		request = formatRequest(r)
+	}
 
-	value := t.call.decodedArgs
-	if t.Kind.IsReply() {
-		t.Member, t.Peer = t.Peer, t.Member
-		value = t.call.decodedReply
-		if value != nil {
-			reply := message.ReadReply(t.call.method, r, value)
-			t.Term, t.OK = reply.Term, reply.OK
-			t.Text = formatReply(t.call, &reply)
-		}
-	} else {
-		t.Text = formatRequest(t.call, r)
-		t.Index = r.Index
+	if !t.Kind.IsReply() {
+		t.Text = fmt.Sprintf("sends member %d %s", t.Peer, request)
+		t.Index, t.Commit, t.Fields = r.Index, r.Commit, message.FormatFields(t.call.decodedArgs)
 		if t.Kind == trace.RequestSent {
 			t.Entries = r.Entries
 		}
+		return
 	}
-	t.Fields = message.FormatFields(value)
+
+	reply := message.ReadReply(t.call.method, r, t.call.decodedReply)
+	t.Member, t.Peer = t.Peer, t.Member
+	t.Term, t.OK, t.Problem = reply.Term, reply.OK, cmp.Or(r.Problem, reply.Problem)
+	t.Text, t.Fields = t.formatReply(request), message.FormatFields(t.call.decodedReply)
 }
 
-// formatRequest describes request r for the trace, as a phrase that follows the sender's name: "asks member 2 for its
-// vote…".
-func formatRequest(c *rpcCall, r *message.Message) string {
-	class := r.Class
-	if !r.Readable {
-		class = trace.OtherRPC
-	}
-	switch class {
-	case trace.RequestVote:
-		return fmt.Sprintf("asks member %d for its vote in term %d; its %s", c.to, r.Term, r.FormatLastEntry())
-	case trace.Heartbeat:
-		return fmt.Sprintf("sends member %d a heartbeat of term %d; entries up to %d are committed",
-			c.to, r.Term, r.Commit)
-	case trace.AppendEntries:
-		entries := fmt.Sprintf("entry %d", r.Index+1)
-		if len(r.Entries) > 1 {
-			entries = fmt.Sprintf("entries %d to %d", r.Index+1, r.Index+len(r.Entries))
-		}
-		return fmt.Sprintf("sends member %d %s in term %d; entries up to %d are committed",
-			c.to, entries, r.Term, r.Commit)
-	case trace.InstallSnapshot:
-		return fmt.Sprintf("sends member %d a snapshot of entries up to %d in term %d", c.to, r.Index, r.Term)
-	case trace.OtherRPC:
-	}
-	return fmt.Sprintf("calls %s of member %d", c.method, c.to)
-}
-
-// formatReply describes reply for the trace, as a phrase that follows the sender's name: "votes for member 1 in term
-// 3".
-func formatReply(c *rpcCall, reply *message.Message) string {
-	own := ""
-	// The term is 0 if the reply has none that could be read.
-	if reply.Term != 0 {
-		own = fmt.Sprintf("; its own term is %d", reply.Term)
-	}
+// formatRequest describes a readable request: "AppendEntries of term 3 (entries 5 to 7, commit index 4)".
+func formatRequest(r *message.Message) string {
+	entries := fmt.Sprintf("entries %d to %d", r.Index+1, r.Index+len(r.Entries))
 	switch {
-	case c.request.Class == trace.RequestVote && reply.OK:
-		return fmt.Sprintf("votes for member %d in term %d", c.from, c.request.Term)
-	case c.request.Class == trace.RequestVote:
-		return fmt.Sprintf("does not vote for member %d", c.from) + own
-	case c.request.Class == trace.OtherRPC, c.request.Class == trace.InstallSnapshot:
-		return fmt.Sprintf("replies to member %d", c.from)
-	case reply.OK:
-		return fmt.Sprintf("tells member %d that it has entries up to %d",
-			c.from, c.request.Index+len(c.request.Entries))
-	default:
-		return fmt.Sprintf("rejects the entries of member %d", c.from) + own
+	case r.Class == trace.RequestVote:
+		return fmt.Sprintf("RequestVote of term %d (%s)", r.Term, r.FormatLastEntry())
+	case r.Class == trace.InstallSnapshot:
+		return fmt.Sprintf("InstallSnapshot of term %d (entries up to %d)", r.Term, r.Index)
+	case len(r.Entries) == 0:
+		entries = fmt.Sprintf("nothing after entry %d", r.Index)
+	case len(r.Entries) == 1:
+		entries = fmt.Sprintf("entry %d", r.Index+1)
 	}
+	return fmt.Sprintf("AppendEntries of term %d (%s, commit index %d)", r.Term, entries, r.Commit)
+}
+
+// formatReply describes t, the reply to request, as a phrase that follows the sender's name.
+func (t *recordedEvent) formatReply(request string) string {
+	text := fmt.Sprintf("member %d's %s", t.Peer, request)
+	if t.Term != 0 && t.Term != t.call.request.Term { // it is 0 if the reply has none that could be read
+		text += fmt.Sprintf("; the reply has term %d", t.Term)
+	}
+
+	switch {
+	case t.Problem != "" || t.Class == trace.OtherRPC || t.Class == trace.InstallSnapshot:
+		return "replies to " + text
+	case !t.OK:
+		return "rejects " + text
+	case t.call.unsaved && t.Class != trace.Heartbeat:
+		text += "; its disk is unchanged"
+	}
+	return "accepts " + text
 }

@@ -317,7 +317,7 @@ func (c *cluster) explainNoProgress() *trace.Finding {
 	case pending != nil && pending.operation != nil:
 		c.explainStuckClient(f, pending, at)
 	case pending != nil:
-		f.Summary = fmt.Sprintf("Member %d has stopped replying.", pending.to)
+		f.Summary = fmt.Sprintf("Member %d has never replied to a request.", pending.to)
 		f.Steps = []trace.Step{{
 			At: at, Member: pending.to, Kind: trace.RequestArrived,
 			Text: fmt.Sprintf("gets %s from member %d, and never replies", pending.method, pending.from),
@@ -327,9 +327,8 @@ func (c *cluster) explainNoProgress() *trace.Finding {
 		} else if own, _ := c.oldestStuckCall(pending.to); own != nil {
 			check.BlockedByRPC.Explain(f)
 		}
-	case (c.recovery.deposed != nil || c.checker.Leader() < 0) && c.lastRequest < halfway:
-		// There is no leader, and no member has sent a request in the second half of the recovery.
-		f.Notes = append(f.Notes, check.NoElection)
+	case c.lastRequest < halfway:
+		f.Notes = append(f.Notes, fmt.Sprintf("No member has sent a request since %.4f s.", c.lastRequest.Seconds()))
 		fallthrough
 	default:
 		c.checker.ExplainNoProgress(f, halfway)

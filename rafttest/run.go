@@ -11,7 +11,6 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
-	"github.com/castaway-kv/castaway/rafttest/internal/check"
 	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 	"github.com/castaway-kv/castaway/rafttest/internal/virtual"
@@ -124,7 +123,6 @@ func runSingleSeed(t *testing.T, start Start, seed uint64, s settings) {
 	if len(plan.Faults) < len(gotest.Faults(seed)) {
 		t.Fatalf("rafttest: -castaway.faults=%v: seed %d does not have all these faults", gotest.Faults(seed), seed)
 	}
-	reduced := len(plan.Faults) < len(s.plan(seed, nil).Faults)
 
 	ctx, stopWatching := context.WithCancel(context.Background())
 	defer stopWatching()
@@ -154,9 +152,6 @@ func runSingleSeed(t *testing.T, start Start, seed uint64, s settings) {
 		return
 	}
 
-	if reduced { // as by the search that has printed this command
-		check.ExplainByFaults(run, plan.Faults)
-	}
 	reportFailure(t, run, 0)
 }
 

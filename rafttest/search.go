@@ -20,7 +20,6 @@ import (
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/internal/tail"
-	"github.com/castaway-kv/castaway/rafttest/internal/check"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
@@ -272,9 +271,6 @@ func (s *seedSearch) shrink(failedRun *trace.Run) *trace.Run {
 	if rerun(best.Selection()).Verdict != seedtest.Failed || shrinker.Shrink(ctx, best).IsFlaky() {
 		failedRun.Unrepeatable = true
 		return failedRun
-	}
-	if ctx.Err() == nil { // otherwise it may not need its faults
-		check.ExplainByFaults(best.run, s.settings.plan(failedRun.Seed, best.Selection()).Faults)
 	}
 	return best.run
 }

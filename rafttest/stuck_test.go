@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"os/exec"
+	"strings"
 	"testing"
 
 	"github.com/castaway-kv/castaway/internal/goruntime"
@@ -45,8 +46,8 @@ func (c loopClient) Call(method string, args, reply any) (err error) {
 }
 
 func TestBlockedEventLoop(t *testing.T) {
-	const applies, calls = "a member handles no requests while an entry is applied",
-		"a member handles no requests while it waits for a reply"
+	const applies, calls = "a request gets no reply while its receiver applies an entry",
+		"a request gets no reply while its receiver waits for one"
 	for _, mistake := range []string{"", applies, calls} {
 		start := func(n *rafttest.Node) rafttest.Raft {
 			r := loopRaft{busy: make(chan bool, 1)}
@@ -150,17 +151,12 @@ func TestEndlessRetriesGetAVerdict(t *testing.T) {
 	}
 }
 
-// After a crash, the wrong index of a snapshot need not be a wrong calculation.
 func TestSnapshotWithAnotherIndex(t *testing.T) {
-	for afterCrash, want := range map[bool]string{false: "indices are wrong after a snapshot", true: ""} {
-		f := rafttest.TraceOf(t, func(n *rafttest.Node) rafttest.Raft {
-			if saved, _ := n.Saved(); !afterCrash || saved != nil {
-				n.ApplySnapshot(4, rafttest.EncodeSnapshot(2, 0))
-			}
-			return peers.Start("")(n)
-		}, 7).Finding
-		if f == nil || f.Property != "StateMachineSafety" || f.Mistake != want {
-			t.Errorf("got %+v, want a violation with the mistake %q", f, want)
-		}
+	f := rafttest.TraceOf(t, func(n *rafttest.Node) rafttest.Raft {
+		n.ApplySnapshot(4, rafttest.EncodeSnapshot(2, 0))
+		return peers.Start("")(n)
+	}, 7).Finding
+	if f == nil || f.Property != "StateMachineSafety" || !strings.HasSuffix(f.Summary, "up to 2 as one that ends at 4.") {
+		t.Errorf("got %+v, want a violation that names both indices", f)
 	}
 }

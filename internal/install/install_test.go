@@ -40,7 +40,7 @@ var guides = []guide{
 	etcdClientsGuide,
 	{
 		page: "teach/your-raft.md", file: "castaway_test.go", hasRaft: true,
-		command: "go test -v -run Castaway .", want: "The likely mistake: " + mistake,
+		command: "go test -v -run Castaway .", want: "The evidence shows: " + mistake,
 	},
 	{page: "test/state-machines.md", file: "votes_test.go", command: "go test", want: "PASS\nok"},
 	{page: "install.md", file: "main.go", command: "go run .", want: "linearizable (1 operation"},

@@ -129,7 +129,7 @@ func TestGrade(t *testing.T) {
 	rows := grade(t, out, submissions...)
 	for _, want := range []row{
 		{ID: "Zoë [7], B.Sc.", Result: resultPassed, Runs: 5},
-		{ID: "bob", Result: resultFailed, Property: "Liveness", Mistake: "the election timer is reset by requests of old terms", Seed: "2"},
+		{ID: "bob", Result: resultFailed, Property: "Liveness", Seed: "2"},
 		{ID: "carol", Result: resultFailed, Property: "Liveness", Mistake: "the lock is held during an RPC", Seed: "0"},
 		{ID: "dan", Result: resultFailed, Sentence: "./raft.go:28:25: undefined: undefined"},
 		{ID: "eve", Result: resultFailed, Property: "Exit", Sentence: "The program has ended the process. It has printed: “the disk is empty”."},

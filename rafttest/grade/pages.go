@@ -96,7 +96,7 @@ func fallbackReport(r row, f *trace.Finding, output []byte) []byte {
 	}
 
 	w.Printf("<p>%s</p>\n<h1>%s</h1>\n", r.Result, f.Summary)
-	optional("<p>The likely mistake: <b>%s</b>.</p>\n", f.Mistake)
+	optional("<p>The evidence shows: <b>%s</b>.</p>\n", f.Mistake)
 	optional("<pre>%s</pre>\n", strings.Join(f.Locations, "\n"))
 	optional("<p>%s</p>\n", f.Rule)
 	optional("<p><b>Why it matters.</b> %s</p>\n", f.Consequence)

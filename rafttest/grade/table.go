@@ -24,7 +24,7 @@ const (
 // row is the line of results.csv for one submission.
 type row struct {
 	ID, Result string
-	// Property is the violated property, Mistake its likely cause, and Sentence a summary of the failure. All are
+	// Property is the violated property, Mistake what the run proves, and Sentence a summary of the failure. All are
 	// empty if the submission passed.
 	Property, Mistake, Sentence string
 	// Seed and Faults are the values of -castaway.seed and -castaway.faults that reproduce the failing run.
@@ -50,7 +50,7 @@ func (r *row) fields() []string {
 	}
 }
 
-// groupName returns the heading under which index.html lists a failed submission: usually the likely mistake.
+// groupName returns the heading under which index.html lists a failed submission: usually the mistake.
 func (r *row) groupName() string { return cmp.Or(r.Mistake, r.Property+" is violated") }
 
 // formatResult summarizes a submission's result for the line that is printed when it has been graded.

@@ -45,7 +45,7 @@ func (c *Checker) Applied(id, index int, command string) {
 		if known.member == id {
 			who = fmt.Sprintf("Member %d has", id)
 		}
-		c.violate("StateMachineSafety", c.scopeOf(known, e),
+		c.violate("StateMachineSafety", c.scopeOf(known, e, max(known.term, e.term)),
 			fmt.Sprintf("%s applied different commands as entry %d.", who, index), known.applyStep(), e.applyStep())
 	}
 }
@@ -55,9 +55,10 @@ func (e committedEntry) applyStep() trace.Step {
 	return e.step("applies entry %d: “%s”", e.applyIndex, e.command)
 }
 
-// scopeOf returns the scope of a violation that involves two entries: their indices, and all terms since the older one.
-func (c *Checker) scopeOf(a, b committedEntry) scope {
-	return scope{entries: between(a.index, b.index), terms: between(min(a.term, b.term), c.maxLeaderTerm)}
+// scopeOf returns the scope of a violation that involves two entries and the leader of term: their indices, its
+// election, and all terms since the older entry.
+func (c *Checker) scopeOf(a, b committedEntry, term int) scope {
+	return scope{between(term, term), between(min(a.term, b.term), c.maxLeaderTerm), between(a.index, b.index)}
 }
 
 // logIndex converts an index of Apply to a log index. For an entry that no message has shown, the result is an estimate
@@ -73,15 +74,22 @@ func (c *Checker) logIndex(applyIndex int) int {
 
 // reportReapplied records a violation: m has applied e, which its state machine already included.
 func (c *Checker) reportReapplied(m *memberModel, e committedEntry) {
-	summary := fmt.Sprintf("Member %d has applied entry %d again, after entry %d.", m.id, e.applyIndex, m.nextApply-1)
-	// Only the first violation is kept, so the more specific one comes first.
+	s := entryScope(e.index, e.index)
 	if m.lastApply.kind != trace.Applied {
-		c.violateBy(AppliedAfterSnapshot, "ApplyOrder",
+		c.violateBy(AppliedAfterSnapshot, "ApplyOrder", s,
 			fmt.Sprintf("Member %d has a snapshot of entries up to %d, and then applied entry %d again.",
 				m.id, m.nextApply-1, e.applyIndex),
 			m.lastApply.step("loads a snapshot of entries up to %d", m.nextApply-1), e.applyStep())
+		return
 	}
-	c.violate("ApplyOrder", entryScope(e.index, e.index), summary, e.applyStep())
+
+	steps := []trace.Step{m.lastApply.step("applies entry %d", m.nextApply-1)}
+	if m.outdated.At >= m.lastApply.at {
+		steps = append(steps, m.outdated)
+	}
+	c.violate("ApplyOrder", s,
+		fmt.Sprintf("Member %d has applied entry %d again, after entry %d.", m.id, e.applyIndex, m.nextApply-1),
+		append(steps, e.applyStep())...)
 }
 
 // checkSkipped checks that m was allowed to apply e without applying the entry at skipped first. Only entries without
@@ -92,15 +100,12 @@ func (c *Checker) checkSkipped(m *memberModel, skipped int, e committedEntry) {
 	p := c.proposals[e.command]
 	acceptedBySameLeader := p != nil && p.index == e.applyIndex && c.assigned[position{skipped, p.term}] != nil
 
+	s := entryScope(c.logIndex(skipped), e.index)
 	if applied && m.nextApply == 0 && m.lastApply.kind == trace.Started {
-		mistake := AppliedIndexSaved
-		if m.savedSnapshot {
-			mistake = SnapshotNotSaved
-		}
-		c.violateBy(mistake, "ApplyOrder", fmt.Sprintf("Member %d has restarted with an empty state machine, "+
+		c.violateBy(NotReapplied, "ApplyOrder", s, fmt.Sprintf("Member %d has restarted with an empty state machine, "+
 			"and has begun with entry %d.", m.id, e.applyIndex), m.restartStep(), e.applyStep())
 	} else if applied || acceptedBySameLeader {
-		c.violate("ApplyOrder", entryScope(c.logIndex(skipped), e.index),
+		c.violate("ApplyOrder", s,
 			fmt.Sprintf("Member %d has applied entry %d, but not entry %d.", m.id, e.applyIndex, skipped),
 			e.applyStep())
 	}
@@ -154,16 +159,11 @@ func (c *Checker) checkCommitted(m *memberModel, p position) {
 		c.checkCommit(m, index)
 	case index <= m.commit:
 		// The follower was told that the entry is committed.
-	case m.restart.at > m.lastAppend.at:
-		c.hint(CommitAtRestart, entryScope(index, index), "A member has applied an entry that was not committed.",
-			m.restartStep(), c.now.step("applies entry %d before it has heard from a leader", index))
+	case m.restart.at > m.lastAppend.at, e.Term == 0:
+		// It may have saved its commit index, or the model has lost track of this part of the log.
 	default:
-		record := c.deviate
-		if e.Term == 0 { // the model has lost track of this part of the log
-			record = c.hint
-		}
-		record(CommitBeyondMatch, entryScope(index, index),
-			"A follower has applied an entry that it had not compared with its leader's log.",
+		c.deviate(UnconfirmedApply, entryScope(index, index),
+			"A follower has applied an entry that its leader had not confirmed as committed.",
 			c.now.step("applies entry %d; only entries up to %d were compared and committed", index, m.commit))
 	}
 	m.commit = max(m.commit, index)
@@ -175,16 +175,13 @@ func (c *Checker) SnapshotTaken(id, index int) {
 	l.snapshotIndex = max(l.snapshotIndex, c.logIndex(index))
 }
 
-// SnapshotSaved records that member id has written a snapshot to its disk.
-func (c *Checker) SnapshotSaved(id int) { c.members[id].savedSnapshot = true }
-
 // SnapshotApplied records that member id has installed a snapshot ending at index, and checks that its state machine
 // has not moved backward.
 func (c *Checker) SnapshotApplied(id, index int) {
 	m := c.begin(id, trace.SnapshotApplied)
 	last := c.logIndex(index)
 	if index < m.nextApply-1 {
-		c.violateBy(OldSnapshot, "ApplyOrder",
+		c.violateBy(OldSnapshot, "ApplyOrder", entryScope(last, c.logIndex(m.nextApply-1)),
 			fmt.Sprintf("Member %d has gone back from entry %d to a snapshot that ends at %d.",
 				id, m.nextApply-1, index),
 			m.lastApply.step("has applied the entries up to %d", m.nextApply-1),

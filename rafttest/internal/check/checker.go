@@ -44,7 +44,7 @@ type Checker struct {
 	// logsUnreadable is set once a replication message could not be parsed. The members' logs, which the checker
 	// reconstructs from such messages, are then unreliable.
 	logsUnreadable bool
-	// uncertain is set if the model may be wrong about the current event. That makes a deviation a hint.
+	// uncertain is set if the model may be wrong about the current event. No deviation is recorded then.
 	uncertain bool
 
 	violation  *trace.Finding
@@ -95,23 +95,25 @@ type memberModel struct {
 	// the first such request.
 	campaignTerm int
 	campaign     exchange
+	// campaigns holds all terms in which the member has requested votes. ledTerm is the latest term in which it has
+	// sent AppendEntries or a snapshot.
+	campaigns map[int]bool
+	ledTerm   int
 	// pendingRequests maps the requests that the member is still handling to their arrival times.
 	pendingRequests map[*message.Message]time.Duration
 	// votes holds the member's vote in each term.
 	votes map[int]vote
-	// votesReceived holds the granted votes that have reached this member since its restart.
+	// votesReceived holds the granted votes that have reached this member.
 	votesReceived []receivedVote
 	log           logModel
 	// commit is the highest log index that the member may apply.
 	commit int
+	// outdated describes the last AppendEntries that the member has accepted although it confirms less than commit.
+	outdated trace.Step
 	// nextApply is the lowest index that the member may pass to Apply next.
 	nextApply int
 	// lastApply is the last time that the state machine has changed: by an entry, a snapshot or a restart.
 	lastApply event
-	// savedSnapshot is set once the member has had a snapshot on its disk.
-	savedSnapshot bool
-	// heartbeatSaved is when a heartbeat of its own term last changed the member's disk, as a cleared vote would.
-	heartbeatSaved time.Duration
 	// refusal is the last vote that the member has refused without a reason.
 	refusal exchange
 	// lastAppend is the last AppendEntries of its own term that the member has answered. If it has rejected that,
@@ -144,7 +146,8 @@ func New(members int) *Checker {
 	}
 	for id := range members {
 		c.members = append(c.members, &memberModel{
-			id: id, votes: map[int]vote{}, pendingRequests: map[*message.Message]time.Duration{}, log: newLog(),
+			id: id, votes: map[int]vote{}, campaigns: map[int]bool{}, log: newLog(),
+			pendingRequests: map[*message.Message]time.Duration{},
 		})
 	}
 	return c
@@ -160,7 +163,7 @@ func (c *Checker) begin(id int, kind trace.Kind) *memberModel {
 	return c.members[id]
 }
 
-// Violation returns the first violation of a Raft safety property, with its likely cause, or nil if there is none.
+// Violation returns the first violation of a Raft safety property, or nil if there is none.
 func (c *Checker) Violation() *trace.Finding { return c.violation }
 
 // Leader returns the ID of the member that acts as leader in the highest term, or -1 if there is none.
@@ -196,7 +199,6 @@ func (c *Checker) Restarted(id int, snapshotIndex int, hasSnapshot bool) {
 	m.termBeforeRestart = m.term
 	m.leader = false
 	m.campaignTerm = 0
-	m.votesReceived = nil
 
 	m.nextApply, m.lastApply = snapshotIndex+1, c.now
 	// Convert the index of Apply to a log index. They can differ, for example if a Raft hides its no-ops.

@@ -40,18 +40,11 @@ func (c *Checker) reportEarlyCommit(m *memberModel, commitIndex int) {
 	switch {
 	case e.Term == 0: // the entry was seen in no message
 	case copies <= len(c.members)/2:
-		mistake, steps := CommitWithoutMajority, []trace.Step{had}
-		// Blame a follower instead if it has accepted a heartbeat of this term that did not match its log.
-		misled := func(d *deviation) bool {
-			return d.mistake == HeartbeatNotCompared && d.terms.from == m.term && d.entries.to > commitIndex
-		}
-		if d := c.best(misled); d != nil {
-			mistake, steps = d.mistake, append(steps, d.Steps...)
-		}
-		c.deviate(mistake, s, "A leader has committed an entry that most members don't have.", append(steps,
-			c.now.step("counts entry %d as committed; %d of %d members have it", p.index, copies, len(c.members)))...)
+		c.deviate(CommitWithoutMajority, s, "A leader has committed an entry that most members have not acknowledged.",
+			had, c.now.step("counts entry %d as committed; at most %d of %d members have sent or acknowledged it",
+				p.index, copies, len(c.members)))
 	case e.Term < m.term:
-		c.deviate(OldTermCommit, s, "A leader has committed an entry of an earlier term by counting its copies.", had,
+		c.deviate(OldTermCommit, s, "A leader has committed an entry of an earlier term too early.", had,
 			c.now.step("counts it as committed in term %d; no entry of that term is on a majority yet", m.term))
 	}
 }

@@ -2,7 +2,6 @@ package check
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
@@ -11,6 +10,7 @@ import (
 // checkVoteRequest checks the term, the self-vote and the last log entry in the RequestVote r that candidate m sends.
 func (c *Checker) checkVoteRequest(m *memberModel, r *message.Message) {
 	c.observeTerm(m, r.Term)
+	m.campaigns[r.Term] = true
 	if r.Term <= m.campaignTerm {
 		return // this campaign was already checked, with an earlier request
 	}
@@ -31,34 +31,27 @@ func (c *Checker) checkSingleVote(m *memberModel, candidate, term int) {
 		return
 	}
 
-	first := earlier.step("votes for member %d in term %d", earlier.candidate, term)
-	if earlier.candidate == m.id {
-		first = earlier.step("becomes a candidate in term %d", term)
-	}
-	second := c.now.step("votes for member %d in the same term", candidate)
-	s := electionScope(term)
-	restarted := m.restart.at > earlier.at
+	first, second := earlier.voteStep(term), m.votes[term].voteStep(term)
 	const summary = "A member has voted twice in one term."
-
 	switch {
-	case restarted && c.HasDeviation(TermNotSaved):
-		c.deviate(TermNotSaved, s, summary, first, m.restartStep(), second)
-	case restarted && earlier.candidate == m.id:
-		c.deviate(OwnVoteLost, s, summary, first, m.restartStep(), second)
-	case restarted && m.heartbeatSaved < earlier.at && !c.HasDeviation(VotesTwice):
-		// If a heartbeat has changed the disk since the first vote, that may have cleared it, rather than the restart.
-		c.deviate(VoteNotSaved, s, summary, first, m.restartStep(), second)
-	case earlier.candidate == m.id:
-		// Only a hint: this is safe if the candidate no longer counts its own vote.
-		c.hint(CandidateVotesForRival, s, "A candidate has given its vote to another one.", first, second)
-	default:
-		c.deviate(VotesTwice, s, summary, first, second)
+	case m.restart.at > earlier.at:
+		c.deviate(VotesAgainAfterRestart, electionScope(term), summary, first, m.restartStep(), second)
+	case earlier.candidate != m.id: // a candidate may give up its own vote, but must not count it: see checkElected
+		c.deviate(VotesTwice, electionScope(term), summary, first, second)
 	}
+}
+
+// voteStep describes v, which was cast in term.
+func (v vote) voteStep(term int) trace.Step {
+	if v.candidate == v.member {
+		return v.step("becomes a candidate in term %d", term)
+	}
+	return v.step("votes for member %d in term %d", v.candidate, term)
 }
 
 // restartStep describes m's last restart.
 func (m *memberModel) restartStep() trace.Step {
-	return m.restart.step("restarts with what it has saved")
+	return m.restart.step("restarts")
 }
 
 // checkVoteAllowed checks that m was allowed to grant candidate's RequestVote r: r's term is not stale, and candidate's
@@ -69,32 +62,18 @@ func (c *Checker) checkVoteAllowed(m *memberModel, candidate int, r *message.Mes
 			c.now.step("votes for member %d in term %d, although it knows term %d", candidate, r.Term, m.term))
 	}
 
-	if had, missing, ok := c.entriesBeyond(m, r); ok {
-		vote := c.now.step("votes for member %d, whose %s", candidate, r.FormatLastEntry())
-		// The vote is wrong for the log that m should have. First look for signs that its real log differs.
-		switch l := &m.log; {
-		case m.restart.at > had.At && c.HasDeviation(LogNotSaved):
-			c.deviate(LogNotSaved, missing, "A member has forgotten entries.", had, m.restartStep(), vote)
-		case m.lastApply.kind == trace.SnapshotApplied && m.lastApply.at > had.At && l.snapshotIndex < l.last &&
-			r.Index >= l.snapshotIndex && !c.HasDeviation(LogsNotCompared): // right if the log ends with the snapshot
-			c.deviate(EntriesLost, missing, "A member has lost entries of its log.",
-				had, m.lastApply.step("applies a snapshot that ends before that entry"), vote)
-		case l.shortAppend.at > had.At && l.shortAppendEnd < missing.entries.from && r.Index < l.last &&
-			!c.HasDeviation(LogsNotCompared): // the vote is right if the log ends where that request did
-			c.deviate(TruncateAlways, missing, "A member has deleted entries without a conflict.",
-				had, m.truncationStep(), vote)
-		case l.last == l.snapshotIndex && l.discardedLast > l.last:
-			c.hint(SuffixKept, missing, "A member has kept entries that its snapshot contradicts.", had, vote)
-		default:
-			c.deviate(LogsNotCompared, missing, "A member has voted for a candidate whose log is behind its own.",
-				had, vote)
-		}
+	if steps, missing := c.entriesBeyond(m, r); steps != nil {
+		c.deviate(VoteForOlderLog, missing, "A member has voted for a candidate that lacks entries which it has had.",
+			append(steps, c.now.step("votes for member %d, whose %s", candidate, r.FormatLastEntry()))...)
 	}
 }
 
 // checkLeader records that m acts as the leader of term, and checks that the term has no other leader.
 func (c *Checker) checkLeader(m *memberModel, term int) {
 	c.observeTerm(m, term)
+	if c.now.kind == trace.RequestSent {
+		m.ledTerm = max(m.ledTerm, term)
+	}
 	if term == m.term && !m.leader {
 		m.leader = true
 		if first, led := c.leaders[term]; !led || first.member != m.id { // a Raft may save its role
@@ -117,62 +96,53 @@ func (c *Checker) checkOnlyLeader(term int) {
 	if !ok {
 		c.leaders[term] = c.now
 		c.maxLeaderTerm = max(c.maxLeaderTerm, term)
-	} else if first.member != c.now.member {
-		steps := []trace.Step{first.step("leads term %d", term), c.now.step("leads term %d, too", term)}
-		c.violate("ElectionSafety", electionScope(term),
-			fmt.Sprintf("Members %d and %d have both led term %d.", first.member, c.now.member, term),
-			// A step without a kind is from ClaimedLeadership, and has no event in the trace.
-			slices.DeleteFunc(steps, func(s trace.Step) bool { return s.Kind == "" })...)
 	}
+	if !ok || first.member == c.now.member {
+		return
+	}
+
+	// Only a request shows that a member acts as leader. What Propose and State return may be wrong by itself.
+	verb := "led"
+	var steps []trace.Step
+	for _, e := range []event{first, c.now} {
+		switch e.kind {
+		case trace.RequestSent:
+			steps = append(steps, e.step("leads term %d", term))
+		case trace.Proposed:
+			steps = append(steps, e.step("returns term %d from Propose, as its leader", term))
+			fallthrough
+		default:
+			verb = "claimed to lead"
+		}
+	}
+	c.violate("ElectionSafety", electionScope(term),
+		fmt.Sprintf("Members %d and %d have both %s term %d.", first.member, c.now.member, verb, term), steps...)
 }
 
 // checkElected checks that m, which has begun to act as leader of term, received votes from a majority in it.
 func (c *Checker) checkElected(m *memberModel, term int) {
-	voters := map[int]bool{m.id: true}
-	var stale []trace.Step
+	mistake, voters := NotElected, map[int]bool{}
+	var steps []trace.Step
+	if own, voted := m.votes[term]; !voted || own.candidate == m.id {
+		voters[m.id] = true
+	} else {
+		steps = append(steps, own.voteStep(term))
+	}
+
 	for _, v := range m.votesReceived {
-		leader, led := c.leaders[v.term]
 		if v.term == term {
 			voters[v.voter] = true
-		} else if v.at > m.campaign.at || v.term == term-1 && (!led || leader.member != m.id) {
-			// m may have counted this old vote: it came during this campaign, or is from the previous term, which m has
-			// not won.
-			stale = append(stale, v.step("gets the vote of member %d for term %d", v.voter, v.term))
+		} else if v.at == c.now.at { // nothing else happens at the instant at which a message arrives
+			mistake = StaleVotesCounted
+			steps = append(steps, v.step("gets the vote of member %d for term %d", v.voter, v.term))
 		}
 	}
-	missing := len(c.members)/2 + 1 - len(voters)
-	if !c.votesReadable || missing <= 0 {
-		return
-	}
 
-	const summary = "A member leads without the votes of a majority."
-	began := m.campaign.step("becomes a candidate in term %d", term)
-	leads := c.now.step("leads term %d, but only %d of %d members have voted for it in this term",
-		term, len(voters), len(c.members))
-	s := termScope(term, term)
-	switch {
-	case len(stale) > 0 && stale[len(stale)-1].At == c.now.at:
-		// m leads at the very moment at which an old vote arrives.
-		c.deviate(StaleVotesCounted, s, summary, stale[len(stale)-1], leads)
-	case m.campaignTerm != term:
-		c.deviate(NotElected, s, summary, c.now.step("acts as leader of term %d, in which it was no candidate", term))
-	case len(stale) >= missing && !c.HasDeviation(TooFewVotes):
-		c.deviate(StaleVotesCounted, s, summary, append(stale[len(stale)-missing:], began, leads)...)
-	case len(voters) == 1 && c.hasLed(m):
-		// Nobody else has voted for m, so it probably still acts on an earlier victory.
-		c.deviate(NotElected, s, summary, began, leads)
-	default:
-		c.deviate(TooFewVotes, s, summary, began, leads)
+	if c.votesReadable && len(voters) <= len(c.members)/2 {
+		steps = append(steps,
+			c.now.step("leads term %d, but has only %d of %d votes of this term", term, len(voters), len(c.members)))
+		c.deviate(mistake, termScope(term, term), "A member leads without the votes of a majority.", steps...)
 	}
-}
-
-// hasLed reports whether m has led any term since its last restart.
-func (c *Checker) hasLed(m *memberModel) bool {
-	// votesReceived is cleared at a restart, so it has only the terms since then.
-	return slices.ContainsFunc(m.votesReceived, func(v receivedVote) bool {
-		leader, led := c.leaders[v.term]
-		return led && leader.member == m.id
-	})
 }
 
 // checkReplyTerm checks that the term in m's reply to request r is at least the term that m is known to have.
@@ -182,7 +152,7 @@ func (c *Checker) checkReplyTerm(m *memberModel, r, reply *message.Message) {
 	}
 	// observeTerm reports a term that was lost in a restart.
 	if reply.Term < m.term && m.term > m.termBeforeRestart {
-		c.deviate(TermDecreases, termScope(reply.Term, m.term), "The term of a member has decreased.",
+		c.deviate(TermDecreases, termScope(reply.Term, m.term), "A member has replied in an earlier term.",
 			c.now.step("replies in term %d, although it was in term %d before", reply.Term, m.term))
 	}
 	c.observeTerm(m, reply.Term)
@@ -193,7 +163,8 @@ func (c *Checker) checkReplyTerm(m *memberModel, r, reply *message.Message) {
 func (c *Checker) observeTerm(m *memberModel, term int) {
 	if term < m.term { // within one incarnation, this is just a retry of an old message
 		if term < m.termBeforeRestart {
-			c.deviate(TermNotSaved, termScope(term, m.termBeforeRestart), "A member has forgotten its term.",
+			c.deviate(TermLostInRestart, termScope(term, m.termBeforeRestart),
+				"A member is in an earlier term than before its restart.",
 				m.restart.step("restarts; it had been in term %d", m.termBeforeRestart),
 				c.now.step("is in term %d", term))
 		}
@@ -204,46 +175,28 @@ func (c *Checker) observeTerm(m *memberModel, term int) {
 	}
 }
 
-// truncationStep returns an explanation line about the AppendEntries after which m has probably truncated its log by
-// mistake.
-func (m *memberModel) truncationStep() trace.Step {
-	return m.log.shortAppend.step(
-		"accepts AppendEntries that end at entry %d, such as a heartbeat or an old message", m.log.shortAppendEnd)
-}
-
 // checkCandidateLog checks that candidate m has lost no entries: the last entry in its RequestVote r must be at least
 // as up to date as the last entry in the model of its log.
 func (c *Checker) checkCandidateLog(m *memberModel, r *message.Message) {
-	l := &m.log
-	had, missing, ok := c.entriesBeyond(m, r)
-	if !ok {
+	steps, missing := c.entriesBeyond(m, r)
+	if steps == nil {
 		return
 	}
 
-	now := c.now.step("says that its %s", r.FormatLastEntry())
-	switch {
-	case l.last == l.snapshotIndex && r.Index > l.last && r.EntryTerm > 0:
-		// The real log is longer than the model's, but ends in an older term.
-		c.deviate(SuffixKept, missing, "A member has kept entries that its snapshot contradicts.", had, now)
-	case r.Index > l.last && r.EntryTerm > 0 && m.restart.at < had.At:
-		c.deviate(ConflictKept, missing, "A member has kept entries after one that it has replaced.", had, now)
-	case l.last == l.snapshotIndex:
-		c.deviate(WrongIndexAfterSnapshot, missing, "The log of a member is older than its snapshot.", had, now)
-	case l.shortAppend.at > had.At && l.shortAppendEnd == r.Index:
-		c.deviate(TruncateAlways, missing, "A member has deleted entries without a conflict.",
-			had, m.truncationStep(), now)
-	case m.restart.at > had.At:
-		c.deviate(LogNotSaved, missing, "A member has forgotten entries.", had, m.restartStep(), now)
-	default:
-		c.deviate(EntriesLost, missing, "A member has lost entries of its log.", had, now)
+	mistake := EntriesLost
+	if m.restart.at > steps[0].At {
+		mistake = EntriesLostAfterRestart
 	}
+	c.deviate(mistake, missing, "A candidate reports an older log than it has had.",
+		append(steps, c.now.step("says that its %s", r.FormatLastEntry()))...)
 	// From here on, the model's log is no longer than m says.
-	l.truncate(r.Index + 1)
+	m.log.truncate(r.Index + 1)
 }
 
-// entriesBeyond reports whether m's log is known to be more up to date than the one in the RequestVote r. If so, it
-// describes m's last entry, and returns the scope of the entries that the other log lacks.
-func (c *Checker) entriesBeyond(m *memberModel, r *message.Message) (had trace.Step, missing scope, ok bool) {
+// entriesBeyond returns no steps unless m's log is known to be more up to date than the one in the RequestVote r. The
+// steps say since when m has had its last entry, and what has happened to its log since. missing has the entries that
+// the other log lacks.
+func (c *Checker) entriesBeyond(m *memberModel, r *message.Message) (steps []trace.Step, missing scope) {
 	l := &m.log
 	beyond := func(index int) bool {
 		e, ok := l.entries[index]
@@ -253,7 +206,7 @@ func (c *Checker) entriesBeyond(m *memberModel, r *message.Message) (had trace.S
 	settled := l.last > l.snapshotIndex || c.hasApplied(m, l.last) // a member may ignore a snapshot silently
 	// An entry of r's own term can have arrived after r was built.
 	if !c.logIsKnown(m) || !settled || !beyond(l.last) || last.Term >= r.Term {
-		return had, missing, false
+		return nil, missing
 	}
 
 	// A leader need not save what a majority of its followers has: Ongaro's dissertation, §10.2.1.
@@ -263,9 +216,15 @@ func (c *Checker) entriesBeyond(m *memberModel, r *message.Message) (had trace.S
 		first--
 	}
 
-	had = last.storedStep(l.last)
-	if last.Command == "" && l.last == l.snapshotIndex {
-		had = last.step("gets a snapshot that ends with entry %d of term %d", l.last, last.Term)
+	steps = append(steps, last.storedStep(l.last))
+	if m.restart.at > last.at {
+		steps = append(steps, m.restartStep())
 	}
-	return had, entryScope(first, l.last), true
+	if l.shortAppend.at > last.at {
+		steps = append(steps, l.shortAppend.step("accepts AppendEntries that end at entry %d", l.shortAppendEnd))
+	}
+	if m.lastApply.kind == trace.SnapshotApplied && m.lastApply.at >= last.at {
+		steps = append(steps, m.lastApply.step("applies a snapshot of entries up to %d", m.nextApply-1))
+	}
+	return steps, entryScope(first, l.last)
 }

@@ -29,7 +29,7 @@ func (c *Checker) ExplainNoProgress(f *trace.Finding, since time.Duration) {
 		return
 	}
 
-	if c.explain(f, func(d *deviation) bool { return d.terms.overlaps(between(newest.term, newest.term)) }) {
+	if c.explain(f, scope{terms: between(newest.term, newest.term)}) {
 		return
 	}
 	for _, m := range c.members {
@@ -37,13 +37,6 @@ func (c *Checker) ExplainNoProgress(f *trace.Finding, since time.Duration) {
 			return
 		}
 	}
-}
-
-// IsReplicating reports whether every member has accepted the last AppendEntries that it got since the given time.
-func (c *Checker) IsReplicating(since time.Duration) bool {
-	// An accepted request resets rejection, whose time is then 0.
-	rejects := func(m *memberModel) bool { return m.lastAppend.at > since && m.rejection.at > 0 }
-	return !slices.ContainsFunc(c.members, rejects)
 }
 
 // explainRefusedVote reports whether m has refused a vote that it should have granted, while there was no leader. The
@@ -68,34 +61,16 @@ func (c *Checker) checkVoteRefused(m *memberModel, candidate int, r *message.Mes
 	}
 }
 
-// explainStuckFollower reports whether m's leader keeps sending it what it rejects, or m does not apply what it knows
-// to be committed, or the leader does not commit what it could.
+// explainStuckFollower reports whether m's leader has kept sending it what it rightly rejects.
 func (c *Checker) explainStuckFollower(f *trace.Finding, m *memberModel, since time.Duration) bool {
 	// first is the start of m's current series of rejections. Its time is 0 if m has accepted the last request.
 	first, r := m.rejection, &m.rejection.request
-	maxNoOps := len(c.members) // a rough allowance for no-ops, which need not be applied
-	last := &m.lastAppend.request
-	learned := min(last.Commit, last.Index+len(last.Entries)) // m.commit is only a bound on what m may know
-
-	switch leader := c.members[m.lastAppend.sender]; {
-	case m.lastAppend.at < since || !c.logIsKnown(m):
-		return false
-	case first.at > 0 && first.at < since && !m.log.hasEntry(position{r.Index, r.EntryTerm}):
-		mistake := NoBacktracking
-		if r.Index == leader.log.snapshotIndex {
-			mistake = SnapshotNotSent
-		}
-		mistake.Explain(f, first.step("rejects entries that follow entry %d", r.Index),
-			m.lastAppend.step("still gets, and rejects, entries that follow entry %d", r.Index))
-	case first.at == 0 && m.lastApply.at < since && learned > c.logIndex(m.nextApply)+maxNoOps:
-		NotApplied.Explain(f, m.lastAppend.step("learns that entries up to %d are committed, but does not apply them",
-			learned))
-	case leader.lastApply.at < since && // its heartbeats may omit the commit index
-		c.maxCommittable(leader) > max(last.Commit, c.logIndex(leader.nextApply)-1)+maxNoOps:
-		NotCommitted.Explain(f, m.lastAppend.step("is told that only entries up to %d are committed; "+
-			"a majority has those up to %d", last.Commit, c.maxCommittable(leader)))
-	default:
+	isStuck := 0 < first.at && first.at < since && since <= m.lastAppend.at
+	if !isStuck || !c.logIsKnown(m) || m.log.hasEntry(position{r.Index, r.EntryTerm}) {
 		return false
 	}
+
+	RejectionRepeated.Explain(f, first.step("rejects entries that follow entry %d", r.Index),
+		m.lastAppend.step("still gets, and rejects, entries that follow entry %d", r.Index))
 	return true
 }

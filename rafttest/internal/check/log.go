@@ -12,16 +12,11 @@ type logModel struct {
 	last, snapshotIndex int
 	// maybeLast is the highest index at which the member may have an entry that it has not acknowledged.
 	maybeLast int
-	// discardedLast is the highest index that was discarded because a snapshot contradicted the log.
-	discardedLast int
-	// writeCount counts the entries ever added to the log, to detect whether a request has changed it.
-	writeCount int
 	// overwritten is when an entry that the member wrote as leader was last replaced.
 	overwritten event
-	// shortAppend is when the member last accepted an AppendEntries that ended before the end of its log.
-	shortAppend event
-	// shortAppendEnd is the last index of the latest AppendEntries that ended before the end of the member's log. A
-	// faulty Raft truncates its log after that index.
+	// shortAppend is when the member last accepted an AppendEntries that ended before the end of its log, at
+	// shortAppendEnd.
+	shortAppend    event
 	shortAppendEnd int
 }
 
@@ -65,7 +60,6 @@ func (l *logModel) set(index int, e logEntry) {
 		}
 	}
 
-	l.writeCount++
 	l.entries[index] = e
 	l.last = max(l.last, index)
 }
@@ -119,7 +113,6 @@ func (l *logModel) installSnapshot(index, term int, now event) {
 		return
 	}
 	if e, ok := l.entries[index]; term != 0 && (!ok || e.Term != term) {
-		l.discardedLast = max(l.discardedLast, l.last, l.maybeLast)
 		l.truncate(index)
 		l.entries[index] = logEntry{Entry: trace.Entry{Term: term}, event: now}
 	}

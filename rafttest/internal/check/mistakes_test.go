@@ -1,6 +1,7 @@
 package check
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -8,44 +9,68 @@ import (
 )
 
 // mistakeScripts has a script with each mistake, and a nearly identical correct one. There are five members.
-var mistakeScripts = map[*trace.Mistake]struct{ wrong, right func(script) }{
-	VoteNotSaved: {
+var mistakeScripts = []struct {
+	mistake      *trace.Mistake
+	name         string
+	wrong, right func(script)
+}{
+	{
+		VotesAgainAfterRestart, "a vote",
 		func(s script) { s.elect(0, 1, "", 1); s.restart(1); s.elect(2, 1, "", 1) },
 		func(s script) { s.elect(0, 1, "", 1); s.restart(1); s.elect(2, 2, "", 1) },
 	},
-	OwnVoteLost: {
+	{
+		VotesAgainAfterRestart, "its own vote",
 		func(s script) { s.elect(0, 1, ""); s.restart(0); s.elect(1, 1, "", 0) },
 		func(s script) { s.elect(0, 1, ""); s.restart(0); s.elect(1, 2, "", 0) },
 	},
-	VotesTwice: {
+	{
+		VotesTwice, "",
 		func(s script) { s.elect(0, 1, "", 1); s.elect(2, 1, "", 1) },
 		func(s script) { s.elect(0, 1, "", 1); s.elect(0, 1, "", 1) }, // the same request arrives again
 	},
-	CandidateVotesForRival: {
-		func(s script) { s.elect(0, 1, ""); s.elect(1, 1, "", 0) },
-		func(s script) { s.elect(0, 1, ""); s.elect(1, 2, "", 0) },
+	{
+		NotElected, "a vote that was given away",
+		func(s script) { s.elect(0, 1, "", 2, 3); s.elect(1, 1, "", 0); s.send(0, 1, "", 0, 0) },
+		func(s script) { s.elect(0, 1, "", 2, 3); s.elect(1, 1, "", 0) },
 	},
-	TermNotSaved: {
+	{
+		TermLostInRestart, "",
 		func(s script) { s.elect(0, 5, ""); s.restart(0); s.elect(0, 1, "") },
 		func(s script) { s.elect(0, 5, ""); s.restart(0); s.elect(0, 6, "") },
 	},
-	TermDecreases: {
+	{
+		TermDecreases, "",
 		func(s script) { s.elect(1, 7, ""); s.elect(0, 6, "", 1) },
 		func(s script) { s.elect(1, 7, ""); s.elect(0, 8, "", 1) },
 	},
-	LogNotSaved: {
+	{
+		EntriesLostAfterRestart, "",
 		func(s script) { s.replicate("a1", 1); s.restart(1); s.elect(1, 2, "") },
 		func(s script) { s.replicate("a1", 1); s.restart(1); s.elect(1, 2, "a1") },
 	},
-	EntriesLost: {
+	{
+		EntriesLost, "never stored",
 		func(s script) { s.replicate("a1", 1); s.elect(1, 2, "") },
 		func(s script) { s.replicate("a1", 1); s.elect(1, 2, "a1") },
 	},
-	StaleVotesCounted: {
-		func(s script) { s.elect(0, 1, "", 1, 2); s.elect(0, 2, ""); s.send(0, 2, "", 0, 0) },
+	{
+		StaleVotesCounted, "",
+		func(s script) { s.elect(0, 2, ""); s.call(0, 1, voteRequest(1, "")); s.send(0, 2, "", 0, 0) },
 		func(s script) { s.elect(0, 1, ""); s.elect(0, 2, "", 1, 2); s.send(0, 2, "", 0, 0) },
 	},
-	OldTermAccepted: {
+	{
+		NotElected, "old votes that may not have counted",
+		func(s script) { s.elect(0, 1, "", 1, 2); s.restart(3); s.elect(0, 2, ""); s.send(0, 2, "", 0, 0) },
+		func(s script) { s.elect(0, 1, "", 1, 2); s.restart(3); s.elect(0, 2, ""); s.send(0, 1, "", 0, 0) },
+	},
+	{
+		WrongProposalTerm, "",
+		func(s script) { s.replicate("a1", 1, 2); s.Proposed(0, 2, 3, "b") },
+		func(s script) { s.replicate("a1", 1, 2); s.elect(0, 3, "a1", 1, 2); s.Proposed(0, 2, 3, "b") },
+	},
+	{
+		OldTermAccepted, "",
 		func(s script) {
 			s.replicate("a1")
 			s.elect(1, 2, "")
@@ -57,11 +82,13 @@ var mistakeScripts = map[*trace.Mistake]struct{ wrong, right func(script) }{
 			s.call(0, 1, appendRequest(1, "a1", 0, 0), rejected(2))
 		},
 	},
-	LogsNotCompared: {
+	{
+		VoteForOlderLog, "",
 		func(s script) { s.replicate("a1", 1); s.elect(2, 2, "", 1) },
 		func(s script) { s.replicate("a1", 1); s.elect(1, 2, "a1", 2) },
 	},
-	PreviousNotCompared: {
+	{
+		MismatchAccepted, "",
 		func(s script) {
 			s.replicate("a1", 1)
 			s.elect(2, 2, "", 3, 4)
@@ -75,11 +102,13 @@ var mistakeScripts = map[*trace.Mistake]struct{ wrong, right func(script) }{
 			s.send(2, 2, "b2 c2", 0, 0, 1)
 		},
 	},
-	TruncateAlways: {
+	{
+		EntriesLost, "truncated",
 		func(s script) { s.replicate("a1 b1", 1); s.send(0, 1, "a1", 0, 0, 1); s.elect(1, 2, "a1") },
 		func(s script) { s.replicate("a1 b1", 1); s.send(0, 1, "a1", 0, 0, 1); s.elect(1, 2, "a1 b1") },
 	},
-	OldTermCommit: {
+	{
+		OldTermCommit, "",
 		func(s script) {
 			s.replicate("a1", 1)
 			s.elect(0, 2, "a1", 1, 2)
@@ -93,11 +122,13 @@ var mistakeScripts = map[*trace.Mistake]struct{ wrong, right func(script) }{
 			s.send(0, 2, "a1 b2", 2, 2)
 		},
 	},
-	CommitWithoutMajority: {
+	{
+		CommitWithoutMajority, "",
 		func(s script) { s.replicate("a1", 1); s.send(0, 1, "a1", 1, 1) },
 		func(s script) { s.replicate("a1", 1, 2); s.send(0, 1, "a1", 1, 1) },
 	},
-	CommitBeyondMatch: {
+	{
+		UnconfirmedApply, "",
 		func(s script) {
 			s.replicate("a1 b1", 1, 2)
 			s.send(0, 1, "a1 b1", 1, 1, 1)
@@ -111,60 +142,62 @@ var mistakeScripts = map[*trace.Mistake]struct{ wrong, right func(script) }{
 			s.apply("a1 b1", 2, 1)
 		},
 	},
-	TooFewVotes: {
+	{
+		NotElected, "too few votes",
 		func(s script) { s.elect(0, 1, "", 1); s.send(0, 1, "", 0, 0) },
 		func(s script) { s.elect(0, 1, "", 1, 2); s.send(0, 1, "", 0, 0) },
 	},
-	NotElected: {
+	{
+		NotElected, "no campaign",
 		func(s script) { s.replicate("a1"); s.elect(1, 2, "a1", 0); s.send(0, 2, "a1", 0, 0) },
 		func(s script) { s.replicate("a1"); s.elect(1, 2, "a1", 0); s.send(0, 1, "a1", 0, 0) },
 	},
-	HeartbeatNotCompared: {
-		func(s script) { s.replicate("a1", 1); s.send(0, 1, "a1", 1, 0, 2) },
-		func(s script) { s.replicate("a1", 1); s.send(0, 1, "a1", 1, 0, 1) },
-	},
-	ConflictKept: {
+	{
+		ConflictKept, "",
 		func(s script) { s.replaceEntry(); s.apply("a1", 1, 1) },
 		func(s script) { s.replaceEntry(); s.apply("b2", 1, 1) },
 	},
-	EntriesNotCopied: {
+	{
+		EntryOfLaterTerm, "",
 		func(s script) { s.replicate("a1"); s.send(0, 1, "a1 b2", 0, 0) },
 		func(s script) { s.replicate("a1"); s.send(0, 1, "a1 b1", 0, 0) },
 	},
-	WrongSnapshotTerm: {
+	{
+		WrongSnapshotTerm, "",
 		func(s script) { s.compactFollower("a1 b1", 2, 1); s.elect(1, 3, "a1 b2") },
 		func(s script) { s.compactFollower("a1 b1", 2, 1); s.elect(1, 3, "a1 b1") },
 	},
-	CommitAtRestart: {
-		func(s script) { s.replicate("a1", 1); s.restart(1); s.apply("a1", 1, 1) },
-		func(s script) { s.compactFollower("a1 b1", 1, 1); s.restart(1); s.apply("a1", 1, 1) },
-	},
-	OldSnapshot: {
+	{
+		OldSnapshot, "",
 		func(s script) { s.compactFollower("a1 b1", 2, 1); s.SnapshotApplied(1, 1) },
 		func(s script) { s.compactFollower("a1 b1", 2, 1); s.SnapshotApplied(1, 2) },
 	},
-	AppliedAfterSnapshot: {
+	{
+		AppliedAfterSnapshot, "",
 		func(s script) { s.compactFollower("a1 b1", 2, 1); s.SnapshotApplied(2, 1); s.apply("a1", 1, 2) },
 		func(s script) { s.compactFollower("a1 b1", 2, 1); s.SnapshotApplied(2, 2) },
 	},
-	SnapshotNotSaved: {
+	{
+		NotReapplied, "a lost snapshot",
 		func(s script) {
 			s.compactFollower("a1 b1", 1, 1)
-			s.SnapshotSaved(1)
 			s.restart(1)
 			s.apply("a1 b1", 2, 1)
 		},
 		func(s script) { s.compactFollower("a1 b1", 1, 1); s.restart(1); s.apply("a1 b1", 1, 1) },
 	},
-	AppliedIndexSaved: {
+	{
+		NotReapplied, "no snapshot",
 		func(s script) { s.compactFollower("a1 b1", 1, 1); s.restart(2); s.apply("a1 b1", 2, 2) },
 		func(s script) { s.compactFollower("a1 b1", 1, 2); s.restart(2); s.apply("a1 b1", 1, 2) },
 	},
-	SuffixKept: {
+	{
+		EntriesLost, "a stale suffix",
 		func(s script) { s.contradictLog(); s.elect(1, 3, "b2 -1 -1") },
 		func(s script) { s.contradictLog(); s.elect(1, 3, "b2") },
 	},
-	WrongIndexAfterSnapshot: {
+	{
+		EntriesLost, "behind its snapshot",
 		func(s script) { s.compactFollower("a1 b1 c1", 3, 1); s.elect(1, 2, "a1") },
 		func(s script) { s.compactFollower("a1 b1 c1", 2, 1); s.elect(1, 2, "a1 b1 c1") },
 	},
@@ -211,15 +244,12 @@ func (s script) contradictLog() {
 	s.SnapshotApplied(1, 1)
 }
 
-// likelyCause returns a violation that names its mistake, or else the first deviation, or else the first hint.
+// likelyCause returns a violation that names its mistake, or else the first deviation.
 func (s script) likelyCause() *trace.Finding {
 	if f := s.Violation(); f != nil && f.Mistake != "" {
 		return f
 	}
-	if d := s.best(func(*deviation) bool { return true }); d != nil {
-		return &d.Finding
-	}
-	return nil
+	return s.Deviation()
 }
 
 func TestNoSecondElection(t *testing.T) {
@@ -269,56 +299,52 @@ func TestSafeDepartures(t *testing.T) {
 	}
 }
 
-// A symptom with two possible causes gets the one that the trace supports.
-func TestSimilarMistakes(t *testing.T) {
-	for name, x := range map[string]struct {
-		want *trace.Mistake
-		run  func(script)
-	}{
-		"a vote is cleared before a restart": {VotesTwice, func(s script) {
-			s.replicate("", 1)
-			s.restart(1)
-			s.elect(3, 1, "", 1)
-		}},
-		"the voter never had the entries": {EntriesLost, func(s script) {
-			s.replicate("a1", 1)
-			s.call(0, 1, appendRequest(1, "a1 b1", 1, 0), rejected(1))
-			s.elect(2, 2, "", 1)
-		}},
-		"one late vote wins": {StaleVotesCounted, func(s script) {
-			s.elect(0, 2, "")
-			s.call(0, 1, voteRequest(1, ""))
-			s.send(0, 2, "", 0, 0)
-		}},
-	} {
-		s := script{New(5)}
-		x.run(s)
-		if f := s.likelyCause(); f == nil || f.Mistake != x.want.Name {
-			t.Errorf("%s: got %+v, want %q", name, f, x.want.Name)
-		}
+// The same messages can have different causes in the code, so the finding names none, and lists what happened.
+func TestStepsInsteadOfCause(t *testing.T) {
+	s := script{New(5)}
+	s.replicate("a1 b1", 1)
+	s.restart(1)
+	s.send(0, 1, "a1", 0, 0, 1)
+	s.elect(2, 2, "a1", 1)
+
+	f := s.Deviation()
+	want := []string{
+		"has entry 2 of term 1", "restarts", "accepts AppendEntries that end at entry 1",
+		"votes for member 2, whose last entry is 1 of term 1",
 	}
+	if f == nil || f.Mistake != VoteForOlderLog.Name || !slices.Equal(stepTexts(f), want) {
+		t.Errorf("got %+v, want the steps %q", f, want)
+	}
+}
+
+func stepTexts(f *trace.Finding) (texts []string) {
+	for _, s := range f.Steps {
+		texts = append(texts, s.Text)
+	}
+	return texts
 }
 
 // During a pause, a stale reply proves nothing, but leading without votes does.
 func TestPausedDeviations(t *testing.T) {
 	s := script{New(5)}
 	s.Paused(1, time.Hour)
-	mistakeScripts[TermDecreases].wrong(s)
+	s.elect(1, 7, "")
+	s.elect(0, 6, "", 1)
 	var f trace.Finding
-	if s.explain(&f, func(*deviation) bool { return true }) {
+	if s.explain(&f, termScope(6, 8)) {
 		t.Errorf("a paused member is blamed: %+v", f)
 	}
-	if s.send(1, 8, "", 0, 0); !s.explain(&f, func(*deviation) bool { return true }) || f.Mistake != NotElected.Name {
+	if s.send(1, 8, "", 0, 0); !s.explain(&f, termScope(6, 8)) || f.Mistake != NotElected.Name {
 		t.Errorf("got %+v", f)
 	}
 }
 
 func TestMistakes(t *testing.T) {
-	for m, x := range mistakeScripts {
-		t.Run(m.Name, func(t *testing.T) {
+	for _, x := range mistakeScripts {
+		t.Run(x.mistake.Name+"/"+x.name, func(t *testing.T) {
 			wrong := script{New(5)}
 			x.wrong(wrong)
-			if f := wrong.likelyCause(); f == nil || f.Mistake != m.Name {
+			if f := wrong.likelyCause(); f == nil || f.Mistake != x.mistake.Name {
 				t.Errorf("the mistake is not detected: %+v", f)
 			}
 			right := script{New(5)}
@@ -328,7 +354,7 @@ func TestMistakes(t *testing.T) {
 	}
 }
 
-// expectNoFinding checks that the checker has recorded nothing, not even a hint.
+// expectNoFinding checks that the checker has recorded nothing.
 func (s script) expectNoFinding(t *testing.T) {
 	t.Helper()
 	if s.Violation() != nil {

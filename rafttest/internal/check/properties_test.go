@@ -1,6 +1,8 @@
 package check
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -146,7 +148,7 @@ func TestRequestOfDeposedLeader(t *testing.T) {
 			depose(s)
 			s.sendDropped(0, mixed)
 			s.call(0, 3, mixed, rejected(2))
-			if f := s.Violation(); f != nil || !s.HasDeviation(EntriesNotCopied) {
+			if f := s.Violation(); f != nil || !s.hasDeviation(EntryOfLaterTerm) {
 				t.Fatalf("want only a deviation while no member has accepted the request, got %+v", f)
 			}
 			s.call(0, 1, mixed)
@@ -168,7 +170,7 @@ func TestPendingHeartbeatIsNoReplica(t *testing.T) {
 	heartbeat := appendRequest(1, "a1", 1, 0)
 	s.RequestArrived(2, &heartbeat)
 	s.apply("a1", 1, 0)
-	if !s.HasDeviation(CommitWithoutMajority) {
+	if !s.hasDeviation(CommitWithoutMajority) {
 		t.Error("two of five members count as a majority")
 	}
 }
@@ -435,25 +437,59 @@ func TestDelayedReplies(t *testing.T) {
 	s.SetTime(s.now.at + time.Millisecond)
 	for _, r := range []*message.Message{candidate, second, first} {
 		reply := accepted(r.Term)
-		s.RequestHandled(1, 0, r, &reply, false)
+		s.RequestHandled(1, 0, r, &reply)
 	}
 	if f := s.Deviation(); f != nil || s.Violation() != nil {
 		t.Errorf("false positive: %+v, %+v", f, s.Violation())
 	}
 }
 
-// A candidate that steps down and votes for another one is reported only if a violation follows.
-func TestHint(t *testing.T) {
-	s := script{New(3)}
-	s.elect(0, 1, "")
-	s.elect(1, 1, "", 0)
-	s.call(0, 2, voteRequest(1, ""))
-	if f := s.Deviation(); f != nil {
-		t.Errorf("false positive: %+v", *f)
+// hasDeviation reports whether a deviation shows mistake m.
+func (s script) hasDeviation(m *trace.Mistake) bool {
+	return slices.ContainsFunc(s.deviations, func(d deviation) bool { return d.Mistake == m.Name })
+}
+
+// What Propose and State return is a claim. Only requests show that two members have led a term.
+func TestClaimsAreNoLeadership(t *testing.T) {
+	for name, x := range map[string]struct {
+		run  func(script)
+		want string
+	}{
+		"a term without a campaign": {
+			func(s script) { s.elect(1, 2, "", 2, 3); s.send(1, 2, "", 0, 0); s.Proposed(1, 1, 1, "a") },
+			"Propose has returned term 1, but member 1 has last sent AppendEntries in term 2.",
+		},
+		"a term that it has lost": {
+			func(s script) { s.elect(1, 1, ""); s.elect(1, 2, "", 2, 3); s.Proposed(1, 1, 1, "a") }, "",
+		},
+		"before its first heartbeat": {func(s script) { s.elect(1, 2, "", 2, 3); s.Proposed(1, 1, 1, "a") }, ""},
+		"a return after its next election": {
+			func(s script) { s.elect(0, 2, "", 2, 3); s.send(0, 2, "", 0, 0); s.Proposed(0, 1, 1, "a") }, "",
+		},
+		"no readable message": {func(s script) { s.Proposed(1, 1, 1, "a") }, "have both claimed to lead term 1."},
+		"State":               {func(s script) { s.ClaimedLeadership(1, 1) }, "have both claimed to lead term 1."},
+		"requests":            {func(s script) { s.send(1, 1, "", 0, 0) }, "have both led term 1."},
+	} {
+		s := script{New(5)}
+		s.replicate("")
+		x.run(s)
+		if f := s.Violation(); (f == nil) != (x.want == "") || f != nil && !strings.HasSuffix(f.Summary, x.want) {
+			t.Errorf("%s: got %+v, want %q", name, f, x.want)
+		}
 	}
-	s.send(0, 1, "", 0, 0)
-	s.send(1, 1, "", 0, 0)
-	if f := s.Violation(); f == nil || f.Mistake != CandidateVotesForRival.Name {
-		t.Errorf("the hint does not explain the violation: %+v", f)
+}
+
+// A follower that applies an entry again has often been told an older commit index just before.
+func TestRequestBeforeReapply(t *testing.T) {
+	s := script{New(5)}
+	s.commitFirstEntry()
+	s.apply("a1", 1, 1)
+	s.send(0, 1, "a1", 0, 0, 1)
+	s.send(0, 1, "a1", 1, 1, 1)
+	s.apply("a1", 1, 1)
+
+	want := []string{"applies entry 1", "accepts AppendEntries that end at entry 1, with commit index 0", "applies entry 1: “a”"}
+	if f := s.Violation(); f == nil || !slices.Equal(stepTexts(f), want) || !slices.Equal(f.Subject.Indices, []int{1}) {
+		t.Errorf("got %+v, want the steps %q", f, want)
 	}
 }

@@ -55,18 +55,28 @@ func (c *Checker) showsCurrentLog(m *memberModel, r *message.Message) bool {
 // committed entry and no other command of that term has this index.
 func (c *Checker) Proposed(id, index, term int, command string) {
 	m := c.begin(id, trace.Proposed)
-	c.checkLeader(m, term)
-
 	p := &proposal{c.now, position{index, term}, command, noIndex}
+
+	// The returned term may be wrong or late. It counts only if m's vote requests confirm it, or can't be read.
+	switch {
+	case len(m.campaigns) == 0, m.campaigns[term] && term >= m.term:
+		c.checkLeader(m, term)
+	case m.campaigns[m.ledTerm] && !m.campaigns[term]:
+		c.violateBy(WrongProposalTerm, "Index", electionScope(m.ledTerm), fmt.Sprintf(
+			"Propose has returned term %d, but member %d has last sent AppendEntries in term %d.", term, id, m.ledTerm),
+			p.step("accepts “%s” as leader of term %d, in which it has requested no votes", command, term))
+	}
+
 	if old := c.assigned[p.position]; old != nil {
-		c.violate("Index", termScope(term, term),
+		c.violate("Index", scope{between(term, term), between(term, term), between(index, index)},
 			fmt.Sprintf("Member %d has returned index %d and term %d for two commands.", id, index, term),
 			old.step("accepts “%s” as entry %d", old.command, index), p.step("accepts “%s” there, too", command))
 	}
 	c.proposals[command] = p
 	c.assigned[p.position] = p
 
-	if known, ok := c.applied[index]; ok && c.committedBefore(known, term) {
+	leader, led := c.leaders[term]
+	if known, ok := c.applied[index]; ok && led && leader.member == id && c.committedBefore(known, term) {
 		c.reportIncompleteLeader(m, term, known, "puts a new command there")
 	}
 }
@@ -92,7 +102,7 @@ func (c *Checker) checkSentEntries(m *memberModel, r *message.Message) {
 	for i, e := range r.Entries {
 		p := position{r.Index + 1 + i, e.Term}
 		if e.Term > r.Term {
-			c.deviate(EntriesNotCopied, entryScope(r.Index, p.index), "A request has an entry of a later term.",
+			c.deviate(EntryOfLaterTerm, entryScope(r.Index, p.index), "A request has an entry of a later term.",
 				c.now.step("sends entry %d of term %d in a request of term %d", p.index, e.Term, r.Term))
 		}
 		if known, ok := c.committed[p.index]; ok && c.committedBefore(known, r.Term) && known.command != e.Command {
@@ -151,11 +161,7 @@ func (c *Checker) checkLogMatching(r *message.Message, verb string) {
 // reportIncompleteLeader records a violation of Leader Completeness: m leads term, but lacks the committed entry lost.
 // evidence is a phrase for what m has in its place.
 func (c *Checker) reportIncompleteLeader(m *memberModel, term int, lost committedEntry, evidence string) {
-	if e, ok := m.log.entries[lost.index]; ok && e.Term == lost.term && m.restart.at > e.at {
-		c.hint(LogNotSaved, entryScope(lost.index, lost.index), "A member has forgotten entries.",
-			e.storedStep(lost.index), m.restartStep())
-	}
-	c.violate("LeaderCompleteness", c.scopeOf(lost, lost),
+	c.violate("LeaderCompleteness", c.scopeOf(lost, lost, term),
 		fmt.Sprintf("Member %d leads term %d without entry %d, which was committed.", m.id, term, lost.applyIndex),
 		lost.applyStep(), c.now.step("leads term %d, and %s", term, evidence))
 }

@@ -36,9 +36,8 @@ func (c *Checker) RequestAborted(id int, r *message.Message) {
 	}
 }
 
-// RequestHandled checks the reply of member id to request r from member senderID. saved is true if the replying
-// member's persisted state has changed since r arrived.
-func (c *Checker) RequestHandled(id, senderID int, r, reply *message.Message, saved bool) {
+// RequestHandled checks the reply of member id to request r from member senderID.
+func (c *Checker) RequestHandled(id, senderID int, r, reply *message.Message) {
 	m := c.begin(id, trace.ReplySent)
 	c.uncertain = m.pendingRequests[r] < c.now.at // the member may have changed since it computed the reply
 	delete(m.pendingRequests, r)
@@ -50,14 +49,11 @@ func (c *Checker) RequestHandled(id, senderID int, r, reply *message.Message, sa
 		return
 	}
 
-	if saved && r.Class == trace.Heartbeat && r.Term == m.term {
-		m.heartbeatSaved = c.now.at
-	}
 	c.checkReplyTerm(m, r, reply)
 	isAppend := r.Class == trace.AppendEntries || r.Class == trace.Heartbeat
 	switch {
 	case r.Class == trace.RequestVote && reply.OK:
-		c.checkVoteGranted(m, senderID, r, saved)
+		c.checkVoteGranted(m, senderID, r)
 	case r.Class == trace.RequestVote:
 		c.checkVoteRefused(m, senderID, r)
 	case r.Class == trace.InstallSnapshot && r.Term >= max(m.term, reply.Term) && !c.hasApplied(m, r.Index):
@@ -68,9 +64,9 @@ func (c *Checker) RequestHandled(id, senderID int, r, reply *message.Message, sa
 		// The member has not compared r with its log, as etcd's raft does for heartbeats. Only its commit index moves.
 		m.commit = max(m.commit, r.Commit)
 	case reply.OK:
-		c.checkAppendAccepted(m, senderID, r, saved)
+		c.checkAppendAccepted(m, senderID, r)
 	default:
-		c.checkAppendRejected(m, r, reply)
+		c.observeRejection(m, r, reply)
 	}
 
 	// Remember since when m has rejected the same position, to explain a follower that is stuck.
@@ -88,26 +84,20 @@ func (c *Checker) RequestHandled(id, senderID int, r, reply *message.Message, sa
 	}
 }
 
-// checkVoteGranted checks that m was allowed to grant candidate's RequestVote r, and has persisted the vote. saved is
-// set if m wrote to disk before replying.
-func (c *Checker) checkVoteGranted(m *memberModel, candidate int, r *message.Message, saved bool) {
+// checkVoteGranted checks that m was allowed to grant candidate's RequestVote r.
+func (c *Checker) checkVoteGranted(m *memberModel, candidate int, r *message.Message) {
 	c.votesReadable = true // the format of this Raft's replies is understood, so votes can be counted
-	earlier, again := m.votes[r.Term]
-	if again && earlier.candidate == candidate {
+	if earlier, again := m.votes[r.Term]; again && earlier.candidate == candidate {
 		return // the same reply as before needs no new comparison
 	}
 
 	c.checkVoteAllowed(m, candidate, r)
 	c.checkSingleVote(m, candidate, r.Term)
-	if !again && !saved {
-		c.hint(VoteNotSaved, electionScope(r.Term), "A member has voted without saving its vote.",
-			c.now.step("votes for member %d in term %d, and has not written that to its disk", candidate, r.Term))
-	}
 }
 
 // checkAppendAccepted checks that m was allowed to accept the AppendEntries r from leaderID, and updates the model of
-// m's log. saved is true if m wrote to disk before replying.
-func (c *Checker) checkAppendAccepted(m *memberModel, leaderID int, r *message.Message, saved bool) {
+// m's log.
+func (c *Checker) checkAppendAccepted(m *memberModel, leaderID int, r *message.Message) {
 	if r.Term < m.term {
 		c.deviate(OldTermAccepted, termScope(r.Term, m.term), "A member has accepted a request of a stale term.",
 			c.now.step("accepts AppendEntries of term %d from member %d, although it knows term %d",
@@ -115,43 +105,31 @@ func (c *Checker) checkAppendAccepted(m *memberModel, leaderID int, r *message.M
 		return
 	}
 
-	unverified := entryScope(min(m.commit+1, r.Index), r.Index+len(r.Entries))
-	switch e, ok := m.log.entries[r.Index]; {
-	case !c.logIsKnown(m) || r.Index <= m.log.snapshotIndex || r.EntryTerm <= 0:
-		// The preceding entry can't be compared: the model is unreliable, it is compacted, or r gives no term for it.
-	case m.log.mayContain(position{r.Index, r.EntryTerm}):
-		// The logs match.
-	case len(r.Entries) == 0: // harmless if the leader draws no conclusion from the reply
-		unverified.terms = between(r.Term, r.Term)
-		c.hint(HeartbeatNotCompared, unverified, "A member has accepted a heartbeat that does not match its log.",
-			c.now.step("accepts a heartbeat of member %d that follows entry %d of term %d, which it does not have",
-				leaderID, r.Index, r.EntryTerm))
-	case ok:
-		c.deviate(PreviousNotCompared, unverified, "A member has accepted entries that don't match its log.",
-			e.storedStep(r.Index),
+	// A heartbeat may be accepted without a comparison, if the leader draws no conclusion from the reply.
+	mustMatch := len(r.Entries) > 0 && r.Index > m.log.snapshotIndex && r.EntryTerm > 0
+	if e, ok := m.log.entries[r.Index]; ok && mustMatch && e.Term != r.EntryTerm && c.logIsKnown(m) {
+		c.deviate(MismatchAccepted, entryScope(min(m.commit+1, r.Index), r.Index+len(r.Entries)),
+			"A member has accepted entries that don't match its log.", e.storedStep(r.Index),
 			c.now.step("accepts entries of member %d that follow entry %d of term %d", leaderID, r.Index, r.EntryTerm))
 	}
 	if !c.logsUnreadable {
 		c.checkLogMatching(r, "accepts")
 	}
 
-	before := m.log.writeCount
 	lastNew := m.log.appendEntries(r, c.now)
-	m.commit = max(m.commit, min(r.Commit, lastNew))
+	if confirmed := min(r.Commit, lastNew); confirmed >= m.commit {
+		m.commit = confirmed
+	} else {
+		m.outdated = c.now.step("accepts AppendEntries that end at entry %d, with commit index %d", lastNew, r.Commit)
+	}
 	// An entry beyond lastNew may be committed too if it is of r's term, because only this leader can have sent it.
 	if last := min(r.Commit, m.log.last); m.log.entries[last].Term == r.Term {
 		m.commit = max(m.commit, last)
 	}
-	if m.log.writeCount > before && !saved && c.logIsKnown(m) {
-		c.hint(LogNotSaved, entryScope(r.Index+1, m.log.last), "A member has accepted entries without saving them.",
-			c.now.step("accepts entries up to %d from member %d, and has not written them to its disk",
-				r.Index+len(r.Entries), leaderID))
-	}
 }
 
-// checkAppendRejected updates the model of m, which has rejected the AppendEntries r. If r should have matched m's
-// log, m has probably lost entries.
-func (c *Checker) checkAppendRejected(m *memberModel, r, reply *message.Message) {
+// observeRejection updates the model of m, which has rejected the AppendEntries r.
+func (c *Checker) observeRejection(m *memberModel, r, reply *message.Message) {
 	// A compacted entry, a short log and a stale term are valid reasons to reject.
 	if r.Index <= m.log.snapshotIndex || r.Index > m.log.last || r.Term < max(m.term, reply.Term) {
 		return
@@ -162,21 +140,6 @@ func (c *Checker) checkAppendRejected(m *memberModel, r, reply *message.Message)
 		return
 	}
 	m.commit = max(m.commit, min(r.Commit, r.Index)) // some followers commit even though they reject the request
-
-	had := e.storedStep(r.Index)
-	rejects := c.now.step("rejects entries that follow entry %d of term %d", r.Index, r.EntryTerm)
-	s := scope{terms: between(r.Term, r.Term), entries: between(r.Index, m.log.last)}
-	switch {
-	case m.restart.at > e.at:
-		c.hint(LogNotSaved, s, "A member has forgotten entries.", had, m.restartStep(), rejects)
-	case m.log.shortAppend.at > e.at && m.log.shortAppendEnd < r.Index && r.Index >= m.commit:
-		c.hint(TruncateAlways, s, "A member has deleted entries without a conflict.", had, m.truncationStep(), rejects)
-	case len(r.Entries) > 0 && !c.hasApplied(m, r.Index) && !e.writtenAsLeader:
-		c.hint(EntriesLost, s, "A member lacks entries that it has acknowledged.",
-			e.step("acknowledges entry %d of term %d", r.Index, e.Term), rejects)
-		m.log.maybeLast = max(m.log.maybeLast, m.log.last)
-		m.log.markUnknown(0) // its acknowledgments are unreliable, so they must not make a later vote look wrong
-	}
 }
 
 // ReplyArrived records that member id has received the reply to the request r that it sent to peerID.

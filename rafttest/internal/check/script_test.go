@@ -42,7 +42,7 @@ func (s script) call(from, to int, r message.Message, replies ...message.Message
 	s.SetTime(s.now.at + time.Millisecond)
 	s.RequestSent(from, &r)
 	s.RequestArrived(to, &r)
-	s.RequestHandled(to, from, &r, &reply, true)
+	s.RequestHandled(to, from, &r, &reply)
 	s.ReplyArrived(from, to, &r, &reply)
 }
 

@@ -18,18 +18,14 @@ const Linearizability = "Linearizability"
 // result of Check proves nothing.
 func IsDecided(ops []*Operation) bool { return verdict(ops, 0).Result != linearize.Undecided }
 
-// Check explains why a client history is not linearizable, or returns nil if it finds no violation. If the service
-// took snapshots, a request that was applied twice is blamed on sessions missing from them.
-func Check(ops []*Operation, snapshots bool) *trace.Finding {
+// Check explains why a client history is not linearizable, or returns nil if it finds no violation.
+func Check(ops []*Operation) *trace.Finding {
 	if !isViolation(ops) {
 		return nil
 	}
 
 	ops, violating := shortestViolatingPrefix(ops)
 	cause, affected := diagnose(ops, violating)
-	if cause == appliedTwice && snapshots {
-		cause = sessionsNotInSnapshot
-	}
 	if affected.Kind == Get {
 		// A stale read is the wrong response, even if only a later one has proved that.
 		violating = affected
@@ -40,6 +36,7 @@ func Check(ops []*Operation, snapshots bool) *trace.Finding {
 	cause.Explain(f)
 	for _, o := range conflicting {
 		f.Steps = append(f.Steps, operationStep(o))
+		f.Subject.Value = cmp.Or(f.Subject.Value, o.Value) // the affected operation is the first
 	}
 	trace.SortSteps(f.Steps)
 	return f

@@ -41,25 +41,25 @@ func TestCheck(t *testing.T) {
 		},
 		"put twice": {
 			[]*Operation{modifiedCopy(completedOp(0, Put, "x", "a1 ", 1, 2), again), b2, completedOp(2, Get, "x", "a1 ", 5, 6)},
-			"Client c has read x without “b2”, which client b had already written.", "applied twice",
+			"Client c has read x without “b2”, which client b had already written.", "",
 		},
 		"old read": {
 			[]*Operation{a1, b2, modifiedCopy(completedOp(2, Get, "x", "a1 ", 5, 6), atOnce)},
-			"Client c has read x without “b2”, which client b had already written.", "reads don't go through the log",
+			"Client c has read x without “b2”, which client b had already written.", "a stale read",
 		},
 		"older than another read": {
 			[]*Operation{
 				a1, modifiedCopy(completedOp(1, Put, "x", "b2 ", 3, 0), waits), completedOp(0, Get, "x", "b2 ", 5, 6), modifiedCopy(completedOp(2, Get, "x", "a1 ", 7, 8), atOnce),
 			},
-			"Client c has read an older value of x than client a before.", "reads don't go through the log",
+			"Client c has read an older value of x than client a before.", "a stale read",
 		},
 		"lost": {
 			[]*Operation{a1, modifiedCopy(b2, atOnce), completedOp(2, Get, "x", "a1 ", 5, 6)},
-			"Client c has read x without “b2”, which client b had already written.", "before it is committed",
+			"Client c has read x without “b2”, which client b had already written.", "is then missing",
 		},
 		"other key": {
 			[]*Operation{a1, b2, completedOp(2, Get, "y", "a1 b2 ", 5, 6)},
-			"Client c has read y, and got what was written to x.", "the result of another entry",
+			"Client c has read y, and got what was written to x.", "",
 		},
 		"one version for two": {
 			[]*Operation{modifiedCopy(completedOp(0, Put, "x", "a1 ", 1, 2), version(0)), modifiedCopy(completedOp(1, Put, "x", "b2 ", 3, 4), version(0))},
@@ -67,12 +67,13 @@ func TestCheck(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := Check(test.history, false)
+			f := Check(test.history)
 			switch {
 			case f == nil && test.sentence != "":
 				t.Error("nothing was found")
-			case f != nil && (f.Summary != test.sentence || !strings.Contains(f.Mistake, test.mistake)):
-				t.Errorf("found: %s\nlikely mistake: %s", f.Summary, f.Mistake)
+			case f != nil && (f.Summary != test.sentence || !strings.Contains(f.Mistake, test.mistake) ||
+				test.mistake == "" && f.Mistake != ""):
+				t.Errorf("found: %s\nmistake: %s", f.Summary, f.Mistake)
 			}
 		})
 	}

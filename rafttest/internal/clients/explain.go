@@ -8,16 +8,16 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// formatViolation describes in one sentence why the response of badOp is not linearizable. cause is the suspected bug,
+// formatViolation describes in one sentence why the response of badOp is not linearizable. cause is the mistake or nil,
 // and affectedOp is the operation that it hit, such as a write that was applied twice.
 func formatViolation(cause *trace.Mistake, affectedOp, badOp *Operation, conflicting []*Operation) string {
 	name := Name(badOp.Client)
 	if badOp.Kind == Get {
-		if (cause == appliedTwice || cause == sessionsNotInSnapshot) && affectedOp.Kind == Append {
+		if cause == appliedTwice && affectedOp.Kind == Append {
 			return fmt.Sprintf("Client %s has read %s, and %s is there twice. Client %s has appended it once.",
 				name, badOp.Key, formatValue(affectedOp.Value), Name(affectedOp.Client))
 		}
-		if cause == resultOfOtherEntry && affectedOp.Key != badOp.Key {
+		if affectedOp.Key != badOp.Key {
 			return fmt.Sprintf("Client %s has read %s, and got what was written to %s.",
 				name, badOp.Key, affectedOp.Key)
 		}

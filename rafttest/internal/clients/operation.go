@@ -28,8 +28,6 @@ type Operation struct {
 	Member int
 	// RepliedLocally is set if the last member to reply did so instantly, without a round trip to any other member.
 	RepliedLocally bool
-	// TermChanged is set if the term in which the request arrived had ended before the response.
-	TermChanged bool
 }
 
 // Response is the result of an operation.

@@ -8,8 +8,8 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// diagnose returns the mistake that best explains the non-linearizable response of badOp, or nil. It also returns the
-// operation that the mistake affected, such as a write that was applied twice.
+// diagnose returns the mistake that the history shows for the non-linearizable response of badOp, or nil. It also
+// returns the operation that is affected, such as a write that was applied twice.
 func diagnose(ops []*Operation, badOp *Operation) (*trace.Mistake, *Operation) {
 	for _, o := range ops {
 		if o.Kind != Get && strings.Count(badOp.Response.Value, o.Value) > 1 {
@@ -19,7 +19,7 @@ func diagnose(ops []*Operation, badOp *Operation) (*trace.Mistake, *Operation) {
 	for _, o := range ops {
 		writesOtherKey := o.Kind != Get && o.Key != badOp.Key
 		if badOp.Kind == Get && writesOtherKey && strings.Contains(badOp.Response.Value, o.Value) {
-			return resultOfOtherEntry, o
+			return nil, o
 		}
 	}
 
@@ -27,21 +27,8 @@ func diagnose(ops []*Operation, badOp *Operation) (*trace.Mistake, *Operation) {
 		return readsWithoutLog, o
 	}
 
-	lost := findLostAppend(ops, badOp)
-	if lost != nil && lost.RepliedLocally {
+	if lost := findLostAppend(ops, badOp); lost != nil && lost.RepliedLocally {
 		return ackBeforeCommit, lost
-	}
-
-	// If a second, optional copy of a retried write makes the history linearizable, it was probably applied twice.
-	for _, o := range ops {
-		retriedWrite := o.Kind != Get && o.Key == badOp.Key && o.Attempts > 1
-		duplicate := modifiedCopy(o, func(o *Operation) { o.Outcome = Indeterminate })
-		if retriedWrite && isClearlyLinearizable(append(slices.Clip(ops), duplicate)) {
-			return appliedTwice, o
-		}
-	}
-	if lost != nil && lost.TermChanged {
-		return resultOfOtherEntry, lost
 	}
 	return nil, badOp
 }
@@ -61,7 +48,8 @@ func findLostAppend(ops []*Operation, readOp *Operation) *Operation {
 	}
 
 	for _, o := range ops {
-		mustBeVisible := o.Key == readOp.Key && o.Outcome == Completed && o.Call > put && o.Return < readOp.Call
+		isRead := readOp.Kind == Get && o.Key == readOp.Key
+		mustBeVisible := isRead && o.Outcome == Completed && o.Call > put && o.Return < readOp.Call
 		if o.Kind == Append && mustBeVisible && !strings.Contains(readOp.Response.Value, o.Value) {
 			return o
 		}

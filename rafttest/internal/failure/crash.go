@@ -34,14 +34,12 @@ func explainPanic(message string, lines []goruntime.Frame) *trace.Finding {
 		f.Summary = fmt.Sprintf("%s panics: %s.", displayName(lines[0]), message)
 	}
 
-	source := ""
 	for _, l := range lines {
 		f.Locations = append(f.Locations, l.String())
-		source += l.FuncName() + " " + l.Source() + "\n"
 	}
 
 	for _, h := range panicHints {
-		if h.pattern.MatchString(message + "\n" + source) {
+		if h.pattern.MatchString(message) {
 			h.mistake.Explain(f)
 			if h.mistake == dataRace {
 				f.Property = "DataRace"

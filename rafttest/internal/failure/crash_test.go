@@ -63,13 +63,13 @@ func (rf *student) retry(n int) int {
 var crashCases = map[string]crashCase{
 	"previous entry": {
 		func(rf *student) { rf.AppendEntries(&appendEntriesArgs{7}) },
-		"NoPanic", "the length of the log is not checked", "rf.log[args.PrevLogIndex]",
+		"NoPanic", "", "rf.log[args.PrevLogIndex]",
 	},
-	// An index beyond the log has many causes, and the names in the line don't tell which.
+	// An index outside of the log has many causes, and the names in the line don't tell which.
 	"next entry":   {func(rf *student) { rf.sendEntries(0) }, "NoPanic", "", "rf.log[rf.nextIndex[peer]:]"},
 	"commit index": {func(rf *student) { rf.applyAll() }, "NoPanic", "", "rf.log[index-rf.lastIndex]"},
 	"before the log": {
-		func(rf *student) { rf.readAt(-1) }, "NoPanic", "an index lies before the first entry of the log", "rf.log[index-rf.lastIndex]",
+		func(rf *student) { rf.readAt(-1) }, "NoPanic", "", "rf.log[index-rf.lastIndex]",
 	},
 	"nil pointer": {func(rf *student) { rf.next.commitIndex = 1 }, "NoPanic", "", "rf.next.commitIndex"},
 	"own panic":   {func(*student) { panic("two leaders") }, "NoPanic", "", `panic("two leaders")`},
@@ -92,7 +92,7 @@ var crashCases = map[string]crashCase{
 			a, _ := newRafts()
 			a.mu.Unlock()
 		},
-		"NoPanic", "a lock is released twice", "a.mu.Unlock()",
+		"NoPanic", "a lock that is not held is released", "a.mu.Unlock()",
 	},
 	"a deferred unlock during a panic": {
 		func(*student) {
@@ -101,16 +101,16 @@ var crashCases = map[string]crashCase{
 			defer mu.Unlock()
 			_ = log[len(log)-1]
 		},
-		"NoPanic", "an index lies before the first entry of the log", "log[len(log)-1]",
+		"NoPanic", "", "log[len(log)-1]",
 	},
 	"recursion": {
 		func(rf *student) {
 			debug.SetMaxStack(1 << 16)
 			rf.retry(1)
 		},
-		"NoPanic", "a function recurses infinitely", "retry(n",
+		"NoPanic", "a recursion overflows the stack", "retry(n",
 	},
-	"memory": {func(rf *student) { rf.log = make([]int, 1<<44+rf.commitIndex) }, "NoPanic", "memory grows without bound", "make([]int"},
+	"memory": {func(rf *student) { rf.log = make([]int, 1<<44+rf.commitIndex) }, "NoPanic", "", "make([]int"},
 	"race":   {func(*student) { raceForTerm() }, "DataRace", "data is shared without a lock", "term++"},
 	"fatal":  {func(*student) { log.Fatal("the log is inconsistent") }, "Exit", "", ""},
 }

@@ -104,7 +104,6 @@ func classify(w locks.Wait, cycle bool, goroutines map[int]goruntime.Goroutine) 
 // blockedOn returns what g does while it holds a lock that waiter wants.
 func blockedOn(g, waiter goruntime.Goroutine) deadlockCause {
 	callee := slices.IndexFunc(g.Frames, isUserCode) - 1 // what the code under test has called
-	mentionsApply := strings.Contains(strings.ToLower(userFrame(g).Source()), "apply")
 	switch {
 	case callee >= 0 && strings.HasSuffix(g.Frames[callee].Function, ").Call"):
 		return heldDuringRPC
@@ -112,7 +111,7 @@ func blockedOn(g, waiter goruntime.Goroutine) deadlockCause {
 		return heldDuringSleep
 	case g.State == goruntime.OnWaitGroup:
 		return heldDuringWaitGroup
-	case g.State == goruntime.OnSend && (inApply(waiter) || mentionsApply):
+	case g.State == goruntime.OnSend && inApply(waiter):
 		return heldDuringApply
 	default:
 		return heldDuringChannelOp

@@ -184,7 +184,7 @@ var deadlockCases = []deadlockCase{
 		[]string{"return peer.Call()", "rf.mu.Lock()", "rf.mu.Lock()"},
 	},
 	{
-		"apply", "the lock is held while entries are applied",
+		"apply", "the lock is held while waiting for a channel", // its name proves nothing
 		func(a, _ *raft) {
 			go a.service()
 			go a.applier()

@@ -86,7 +86,7 @@ func TestOutput(t *testing.T) {
 
 // TestMistakes compares the guide's table of mistakes with the checker's texts.
 func TestMistakes(t *testing.T) {
-	const head = "| The likely mistake | The rule | |\n|---|---|---|\n"
+	const head = "| The evidence shows | The rule | |\n|---|---|---|\n"
 	table := head
 	field := func(name, literal string) string { // the value may be split over two lines
 		found := regexp.MustCompile(name + `: +"(.*)",`).FindStringSubmatch(strings.ReplaceAll(literal, "\" +\n\t\t\t\"", ""))
@@ -123,7 +123,7 @@ func TestPropertiesAndLockMistakes(t *testing.T) {
 			t.Errorf("the guide does not explain %s", found[1])
 		}
 	}
-	_, table, ok := strings.Cut(text, "| The likely mistake | What to do |\n|---|---|\n")
+	_, table, ok := strings.Cut(text, "| The evidence shows | What to do |\n|---|---|\n")
 	if !ok {
 		t.Fatal("the guide has no table of mistakes with locks")
 	}

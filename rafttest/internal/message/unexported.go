@@ -29,19 +29,13 @@ func UnexportedFields(receiver any) []string {
 var paperField = regexp.MustCompile(
 	`(?i)\..*(term|vote|grant|success|index|entr|log|commit|command|cmd|candidate|leader|snapshot|data|key|value|err)`)
 
-// BlameUnexportedFields attributes failure f to those of the given unexported fields that the protocol needs, if there
-// are any. gob does not transmit them, so any other diagnosis is just a consequence.
-func BlameUnexportedFields(f *trace.Finding, fields []string) {
-	fields = slices.DeleteFunc(slices.Clone(fields), func(name string) bool { return !paperField.MatchString(name) })
-	if len(fields) == 0 {
-		return
+// NoteUnexportedFields mentions in f those of the given unexported fields that are named like a part of the protocol.
+func NoteUnexportedFields(f *trace.Finding, fields []string) {
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(fields))) {
+		if paperField.MatchString(name) {
+			f.Notes = append(f.Notes, name+" is unexported (lowercase), so it is never sent. It arrives as zero.")
+		}
 	}
-
-	f.Rule, f.RuleSource, f.RelatedBug = "", "", ""
-	f.Mistake = "an unexported (lowercase) field of an RPC is never sent"
-	f.Consequence = "Package gob, which encodes RPCs, skips such fields. The receiver sees the zero value."
-	slices.Sort(fields)
-	f.Locations = slices.Compact(fields)
 }
 
 // unexportedFieldSearch collects the names of unexported struct fields while walking RPC types.

@@ -31,19 +31,13 @@ func TestUnexportedFields(t *testing.T) {
 	}
 }
 
-func TestBlameFields(t *testing.T) {
-	f := trace.Finding{Summary: "Two logs differ.", Mistake: "the log is not saved", Rule: "Save the log.", Steps: []trace.Step{{Text: "saves nothing"}}}
-	BlameUnexportedFields(&f, []string{"b.term", "a.term", "b.term"})
-	if f.Summary != "Two logs differ." || f.Rule != "" || !slices.Equal(f.Locations, []string{"a.term", "b.term"}) {
-		t.Errorf("got %+v, which still has parts of another mistake", f)
-	}
-}
+// An unexported field may be harmless, so it replaces no diagnosis. Those of protobuf carry nothing.
+func TestNoteUnexportedFields(t *testing.T) {
+	f := trace.Finding{Mistake: "a member votes twice in one term"}
+	NoteUnexportedFields(&f, []string{"b.term", "VoteRequest.state", "a.term", "VoteRequest.sizeCache", "b.term"})
 
-// Every message of protobuf has unexported fields, which carry nothing.
-func TestBookkeepingFieldsAreNotBlamed(t *testing.T) {
-	f := trace.Finding{Mistake: "the vote is not saved"}
-	BlameUnexportedFields(&f, []string{"VoteRequest.state", "VoteRequest.sizeCache", "LogEntry.unknownFields"})
-	if f.Mistake != "the vote is not saved" {
-		t.Errorf("the diagnosis was replaced by %q", f.Mistake)
+	const note = " is unexported (lowercase), so it is never sent. It arrives as zero."
+	if f.Mistake != "a member votes twice in one term" || !slices.Equal(f.Notes, []string{"a.term" + note, "b.term" + note}) {
+		t.Errorf("got %+v", f)
 	}
 }

@@ -1,26 +1,28 @@
 package rafts
 
-// Expectation pairs an injectable Raft bug with the diagnosis that rafttest must print for it.
+// Expectation pairs an injectable Raft bug with a part of what rafttest must print for it.
 type Expectation struct {
 	Mistake
-	Diagnosis string
+	Evidence string
 }
 
-// Mistakes lists every injectable bug, with the diagnosis that rafttest must print for it.
+const shows = "The evidence shows: "
+
+// Mistakes lists every injectable bug. If the run proves no particular mistake, the evidence is an event.
 var Mistakes = []Expectation{
-	{VoteNotSaved, "the vote is not saved"},
-	{VoteForZeroLost, "the vote is not saved"},
-	{TermNotSaved, "the term is not saved"},
-	{LogNotSaved, "the log is not saved"},
-	{OldVotes, "votes of an earlier term are counted"},
-	{OldTermCommit, "an entry of an earlier term is committed by counting"},
-	{TruncateAlways, "the log is truncated without a conflict"},
-	{StaleIndices, "nextIndex and matchIndex are not reset after an election"},
-	{TimerResetByEverything, "the election timer is reset by requests of old terms"},
-	{LockHeldOverRPC, "the lock is held during an RPC"},
-	{ApplyUnderLock, "the lock is held while entries are applied"},
-	{SnapshotOffByOne, "indices are wrong after a snapshot"},
-	{LogsNotCompared, "the logs are not compared before a vote"},
-	{CommitBeyondMatch, "commitIndex goes beyond the last new entry"},
-	{TermNotRechecked, "a member acts as leader of a term that it has not won"},
+	{VoteNotSaved, shows + "after a restart, a member votes again in the same term"},
+	{VoteForZeroLost, shows + "after a restart, a member votes again in the same term"},
+	{TermNotSaved, shows + "after a restart, a member is in an earlier term"},
+	{LogNotSaved, "its disk is unchanged"},
+	{OldVotes, shows + "a vote of an earlier term makes a member leader"},
+	{OldTermCommit, shows + "an entry of an earlier term is committed before one of the current term"},
+	{TruncateAlways, "accepts AppendEntries that end at entry"},
+	{StaleIndices, "out of range"},
+	{TimerResetByEverything, "No member has sent a request since"},
+	{LockHeldOverRPC, shows + "the lock is held during an RPC"},
+	{ApplyUnderLock, shows + "the lock is held while entries are applied"},
+	{SnapshotOffByOne, "takes a snapshot of entries up to"},
+	{LogsNotCompared, shows + "a member votes for a log that is older than one it has had"},
+	{CommitBeyondMatch, shows + "a follower applies an entry that its leader has not confirmed"},
+	{TermNotRechecked, shows + "a member acts as leader of a term that it has not won"},
 }

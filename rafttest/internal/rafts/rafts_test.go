@@ -166,7 +166,7 @@ func applies(style string, m rafts.Mistake) bool {
 // repeatFlags matches the flags in the command that repeats a run.
 var repeatFlags = regexp.MustCompile(`-castaway\.seed=\d+ -castaway\.faults=[\d,]+`)
 
-// With each mistake (with -short, only two), TestRaft must fail, name the mistake, and print flags that repeat the
+// With each mistake (with -short, only two), TestRaft must fail, show its evidence, and print flags that repeat the
 // failure.
 func TestMistakes(t *testing.T) {
 	for _, style := range styles {
@@ -188,8 +188,8 @@ func TestMistakes(t *testing.T) {
 				if err == nil {
 					t.Fatal("the mistake is not found")
 				}
-				if !strings.Contains(string(output), "The likely mistake: "+known.Diagnosis) {
-					t.Errorf("the mistake is not named:\n%s", output)
+				if !strings.Contains(string(output), known.Evidence) {
+					t.Errorf("the evidence is not shown:\n%s", output)
 				}
 				if known.Mistake == rafts.TermNotRechecked && !strings.Contains(string(output), " pauses until ") {
 					t.Errorf("the pause is not named:\n%s", output)

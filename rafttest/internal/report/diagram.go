@@ -115,20 +115,8 @@ func closeUpsAround(steps []trace.Step) []closeUp {
 	return list
 }
 
-// finalCloseUp returns the time window that contains the last 20 messages of run.
-func finalCloseUp(run *trace.Run, messages []message) closeUp {
-	const limit = 20
-	c := closeUp{to: run.Length, title: "The last messages"}
-	if len(messages) > limit {
-		c.from = messages[len(messages)-limit].Sent
-	}
-	// Leave a margin after the last message.
-	c.to += (c.to-c.from)/20 + time.Microsecond
-	return c
-}
-
-// writeCloseUps writes a space-time diagram and a table of the messages for each of periods.
-func writeCloseUps(w *markup.Writer, run *trace.Run, periods []closeUp, steps []trace.Step, messages []message) {
+// writeCloseUps writes a space-time diagram and a table of the messages around the steps.
+func writeCloseUps(w *markup.Writer, run *trace.Run, steps []trace.Step, messages []message) {
 	p := newDiagram(run, roleSpans(run, 0), steps)
 	p.VisibleClasses = spacetime.AllClasses()
 	bands := p.Bands
@@ -140,7 +128,7 @@ func writeCloseUps(w *markup.Writer, run *trace.Run, periods []closeUp, steps []
 	})
 	w.Printf("</div>\n")
 
-	for _, c := range periods {
+	for _, c := range closeUpsAround(steps) {
 		here := messagesIn(messages, c.from, c.to)
 		if len(here) == 0 {
 			continue

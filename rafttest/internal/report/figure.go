@@ -249,3 +249,19 @@ func messagesAt(list []message, member int, t time.Duration) []message {
 	}
 	return sent[:min(len(sent), limit)]
 }
+
+// windowAround returns a range of log indexes around focusIndex, which is empty if that is 0.
+func windowAround(focusIndex, columns int, c *cluster) logWindow {
+	if focusIndex == 0 {
+		return logWindow{}
+	}
+
+	firstIndex := 1
+	for _, m := range c.members {
+		if _, ok := m.log[0]; ok { // this Raft counts from 0
+			firstIndex = 0
+		}
+	}
+	from := max(firstIndex, focusIndex-(columns+1)/2)
+	return logWindow{from, from + columns, focusIndex}
+}

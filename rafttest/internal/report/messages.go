@@ -95,6 +95,8 @@ func (m *message) formatStatus() string {
 func (m *message) arrowLabel() string {
 	ok := m.sent.OK
 	switch class := m.sent.Class; {
+	case m.reply && (m.sent.Problem != "" || class == trace.InstallSnapshot):
+		return "reply"
 	case class == trace.RequestVote && !m.reply:
 		return "request"
 	case class == trace.RequestVote && ok:

@@ -34,22 +34,20 @@ func Write(out io.Writer, run *trace.Run, command string) error {
 	writeHeader(w, run)
 
 	end := replay(run, at)
-	highlighted := findingIndex(f)
-	writeFinding(w, f, &figure{w, end, nil, windowAround(highlighted, wideColumns, end)})
+	highlighted := cmp.Or(f.Subject.Indices...)
+	writeFinding(w, run, &figure{w, end, nil, windowAround(highlighted, wideColumns, end)})
 	messages := collectMessages(run)
 	writeSteps(w, run, steps, messages, highlighted)
 	writeRule(w, f)
 
+	if title, chain := causalChain(run, at); len(chain) > 0 {
+		w.Printf("<section><h2>%s</h2>\n<pre>%s</pre></section>\n", title, formatSteps(chain))
+	}
 	if len(run.Events) > 0 {
 		writeOverview(w, run, steps)
-		periods := closeUpsAround(steps)
-		// Also show the end of the run, unless it is already shown, or the finding is only a warning.
-		if len(steps) == 0 || !f.DeviationOnly && at > periods[len(periods)-1].to {
-			periods = append(periods, finalCloseUp(run, messages))
-		}
-		if len(messages) > 0 {
-			writeCloseUps(w, run, periods, steps, messages)
-		}
+	}
+	if len(messages) > 0 && len(steps) > 0 {
+		writeCloseUps(w, run, steps, messages)
 	}
 
 	writeFaults(w, run)
@@ -78,9 +76,10 @@ func writeHeader(w *markup.Writer, run *trace.Run) {
 		strconv.FormatUint(run.Seed, 10))
 }
 
-// writeFinding writes the top section of the report: the summary of failure f and its source locations. If f has no
+// writeFinding writes the top section of the report: the summary of the finding and its source locations. Without
 // locations, it draws finalState, the cluster at the time of the failure.
-func writeFinding(w *markup.Writer, f *trace.Finding, finalState *figure) {
+func writeFinding(w *markup.Writer, run *trace.Run, finalState *figure) {
+	f := run.Finding
 	headline, rest, _ := strings.Cut(f.Summary, "\n")
 	w.Printf(`<section class="top"><div>`)
 	switch {
@@ -99,11 +98,11 @@ func writeFinding(w *markup.Writer, f *trace.Finding, finalState *figure) {
 	w.Printf(">%s</h1>\n", markup.Clip(headline, 200))
 
 	if f.Mistake != "" {
-		w.Printf(`<p class="mistake">The likely mistake: <b>%s</b>.</p>`+"\n", f.Mistake)
+		w.Printf(`<p class="mistake">The evidence shows: <b>%s</b>.</p>`+"\n", f.Mistake)
 	} else {
 		w.Printf(`<p class="mistake">The cause is unknown.</p>` + "\n")
 	}
-	for _, note := range f.Notes {
+	for _, note := range notes(run) {
 		w.Printf("<p>%s</p>\n", note)
 	}
 	if rest != "" {
@@ -142,15 +141,10 @@ func writeSteps(w *markup.Writer, run *trace.Run, steps []trace.Step, messages [
 	}
 
 	w.Printf(`<ol class="steps">` + "\n")
-	entry := highlighted
 	for i, s := range steps {
-		if i > 0 && s.Member != steps[i-1].Member { // consecutive steps of one member usually concern the same entry
-			entry = highlighted
-		}
-		entry = cmp.Or(firstMentionedIndex(s.Text), entry)
 		w.Printf(`<li><i>%d</i><h3>%s</h3><p class="soft">at %s</p>`, i+1, formatStep(s), formatTime(s.At))
 		then := replay(run, s.At)
-		f := &figure{w, then, messagesAt(messages, s.Member, s.At), windowAround(entry, narrowColumns, then)}
+		f := &figure{w, then, messagesAt(messages, s.Member, s.At), windowAround(highlighted, narrowColumns, then)}
 		f.draw("the members at "+formatTime(s.At), 0)
 		w.Printf("</li>\n")
 	}

@@ -69,7 +69,7 @@ func twoLeaders() *trace.Run {
 		Faults: []trace.Fault{{Number: 3, From: 310 * ms, To: 330 * ms, Text: "member 1 down"}},
 		Finding: &trace.Finding{
 			Property: "ElectionSafety", Summary: "Members 0 and 2 have both led term 5.",
-			Mistake: "the vote is not saved",
+			Mistake: "the vote is not saved", Subject: trace.Subject{Terms: []int{5}},
 			Steps: []trace.Step{
 				{At: 301 * ms, Member: 1, Text: "votes for 0 in term 5"},
 				{At: 330 * ms, Member: 1, Text: "restarts with what it has saved"},
@@ -238,8 +238,9 @@ func TestTextIsEscaped(t *testing.T) {
 	f := run.Finding
 	f.Property, f.Summary, f.Mistake, f.Rule, f.RuleSource, f.Consequence, f.RelatedBug = evil, evil+"\n"+evil, evil,
 		evil, evil, evil, evil
+	f.Subject.Indices, f.Notes = []int{8}, []string{evil}
 	for i := range f.Steps {
-		f.Steps[i].Text = "has entry 8 " + evil
+		f.Steps[i].Text = evil
 	}
 	checkEvil := func() {
 		var page bytes.Buffer

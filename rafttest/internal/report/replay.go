@@ -74,10 +74,7 @@ func (c *cluster) observe(e trace.Event) {
 		return
 	}
 	m := &c.members[e.Member]
-	// shift converts the indices of Propose and Apply to those of messages. They differ if a Raft hides its no-ops.
-	if index, ok := c.logIndices[e.Command]; ok && index >= 0 && e.Command != "" {
-		c.shift = index - e.Index
-	}
+	index := c.logIndex(&e)
 
 	switch e.Kind {
 	case trace.Started:
@@ -96,11 +93,11 @@ func (c *cluster) observe(e trace.Event) {
 		m.observeTerm(e.Term)
 		m.vote(e.Term, e.Peer)
 	case trace.Proposed:
-		m.write(e.Index+c.shift, trace.Entry{Term: e.Term, Command: e.Command})
+		m.write(index, trace.Entry{Term: e.Term, Command: e.Command})
 	case trace.Applied:
-		m.apply(e.Index+c.shift, e.Command)
+		m.apply(index, e.Command)
 	case trace.SnapshotApplied:
-		m.snapshot = e.Index + c.shift
+		m.snapshot = index
 		m.applied = m.snapshot
 		m.last = max(m.last, m.snapshot)
 	case trace.RequestSent:
@@ -119,6 +116,15 @@ func (c *cluster) observe(e trace.Event) {
 		}
 	default:
 	}
+}
+
+// logIndex converts the index of e from that of Propose and Apply to that of messages. They differ if a Raft hides its
+// no-ops.
+func (c *cluster) logIndex(e *trace.Event) int {
+	if index, ok := c.logIndices[e.Command]; ok && index >= 0 && e.Command != "" {
+		c.shift = index - e.Index
+	}
+	return e.Index + c.shift
 }
 
 // observeReply updates m's role and log according to the reply that m has sent to a leader.

@@ -4,13 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
-
-// maxReportedMessages is how many of the last messages before a failure are printed in the test's output.
-const maxReportedMessages = 12
 
 // Text describes a failed run for the test's output. plannedFaults is the number of faults before shrinking.
 func Text(run *trace.Run, plannedFaults int) string {
@@ -30,19 +26,13 @@ func Text(run *trace.Run, plannedFaults int) string {
 	}
 
 	if f.Mistake != "" {
-		fmt.Fprintf(&b, "\nThe likely mistake: %s.\n", f.Mistake)
+		fmt.Fprintf(&b, "\nThe evidence shows: %s.\n", f.Mistake)
 	} else {
 		b.WriteString("\nThe cause is unknown.\n")
 	}
 	steps, end := orderedSteps(run)
-	for _, s := range steps {
-		who := ""
-		if s.Member >= 0 {
-			who = fmt.Sprintf("member %d ", s.Member)
-		}
-		fmt.Fprintf(&b, "  %9s  %s%s\n", formatTime(s.At), who, s.Text)
-	}
-	for _, line := range slices.Concat(f.Locations, f.Notes) {
+	b.WriteString(formatSteps(steps))
+	for _, line := range slices.Concat(f.Locations, notes(run)) {
 		fmt.Fprintf(&b, "  %s\n", line)
 	}
 
@@ -77,25 +67,34 @@ func Text(run *trace.Run, plannedFaults int) string {
 		fmt.Fprintf(&b, "  %-22s  %s\n", when, x.Text)
 	}
 
-	if list := formatLastMessages(run, end); len(list) > 0 {
-		fmt.Fprintf(&b, "The last messages before that:\n%s", strings.Join(list, ""))
+	if title, chain := causalChain(run, end); len(chain) > 0 {
+		fmt.Fprintf(&b, "\n%s:\n%s", title, formatSteps(chain))
 	}
 	return b.String()
 }
 
-// formatLastMessages returns one line each for the last maxReportedMessages messages and applied entries up to
-// endTime.
-func formatLastMessages(run *trace.Run, endTime time.Duration) (list []string) {
-	for _, e := range slices.Backward(run.Events) {
-		shown := []trace.Kind{trace.RequestSent, trace.ReplySent, trace.Applied, trace.SnapshotApplied}
-		if e.At > endTime || !slices.Contains(shown, e.Kind) {
+// formatSteps returns a line for each step.
+func formatSteps(steps []trace.Step) (text string) {
+	for _, s := range steps {
+		if s.Member >= 0 {
+			s.Text = fmt.Sprintf("member %d %s", s.Member, s.Text)
+		}
+		text += fmt.Sprintf("  %9s  %s\n", formatTime(s.At), s.Text)
+	}
+	return text
+}
+
+// notes returns the notes of run's finding, and says which of its messages could not be read.
+func notes(run *trace.Run) []string {
+	list := slices.Clone(run.Finding.Notes)
+	for _, e := range run.Events {
+		if e.Problem == "" {
 			continue
 		}
-		list = append(list, fmt.Sprintf("  %9s  member %d %s\n", formatTime(e.At), e.Member, e.Text))
-		if len(list) == maxReportedMessages {
-			break
+		note := "Unreadable: " + e.Problem + ". Declare its fields with rafttest.Decode."
+		if !slices.Contains(list, note) {
+			list = append(list, note)
 		}
 	}
-	slices.Reverse(list)
 	return list
 }

@@ -104,8 +104,12 @@ type Event struct {
 	Command string
 	// Entries are the entries of an AppendEntries request. Only RequestSent events have them.
 	Entries []Entry
+	// Commit is the leaderCommit field of an AppendEntries request.
+	Commit int
 	// OK is the voteGranted field of a RequestVote reply, or the success field of an AppendEntries reply.
 	OK bool
+	// Problem says what could not be read of a message. If it is set, OK says nothing.
+	Problem string `json:",omitempty"`
 	// Text describes the event, with Member as the implied subject: "votes for member 2 in term 5".
 	Text string
 	// Fields is the message formatted with %+v: "Term:5 CandidateId:0 LastLogIndex:7 LastLogTerm:4".
@@ -139,7 +143,7 @@ type Fault struct {
 	Text string
 }
 
-// Finding describes a failure and its likely cause. Its JSON keys are part of the output of -castaway.json.
+// Finding describes a failure and its evidence. Its JSON keys are part of the output of -castaway.json.
 type Finding struct {
 	// Property names the violated property, such as ElectionSafety.
 	Property string
@@ -148,10 +152,12 @@ type Finding struct {
 	DeviationOnly bool `json:"Differs"`
 	// Summary says what happened: "Members 0 and 2 both led term 5."
 	Summary string `json:"Sentence"`
-	// Mistake is the likely mistake in a few words: "the vote is not saved". It is empty if it isn't known.
+	// Mistake says what Steps prove: "a member votes twice in one term". It is empty if they prove no mistake.
 	Mistake string
 	// Steps are the few events that led to the failure.
 	Steps []Step
+	// Subject says whose history the report shows.
+	Subject Subject `json:",omitzero"`
 	// Notes are observations that may help to find the cause, but don't establish it.
 	Notes []string `json:",omitempty"`
 	// Rule states the rule of Raft that the implementation broke.
@@ -168,10 +174,18 @@ type Finding struct {
 	Locations []string `json:"Code"`
 }
 
+// Subject is what a finding concerns. It is empty for a panic or a lack of progress.
+type Subject struct {
+	// Indices are log indices, as in messages. Terms are those whose elections matter.
+	Indices, Terms []int
+	// Value is what a client has written. It stands for the entries whose commands contain it.
+	Value string
+}
+
 // Mistake is a common bug, with the sentences that explain it. See the fields of Finding.
 type Mistake struct{ Name, Rule, Source, Consequence, RelatedBug string }
 
-// Explain makes m the likely mistake of f, and adds steps to f. A nil m changes nothing.
+// Explain makes m the mistake of f, and adds steps to f. A nil m changes nothing.
 func (m *Mistake) Explain(f *Finding, steps ...Step) {
 	if m != nil {
 		f.Mistake, f.Rule, f.RuleSource = m.Name, m.Rule, m.Source

@@ -116,7 +116,7 @@ func TestBytes(t *testing.T) {
 
 // With -short, a warning suffices: two leaders take hundreds of seeds.
 func TestVoteNotSaved(t *testing.T) {
-	flags, want := []string{"-test.run=^TestBytes$", "-forget-vote"}, []string{"mistake: the vote is not saved"}
+	flags, want := []string{"-test.run=^TestBytes$", "-forget-vote"}, []string{"shows: after a restart, a member votes again"}
 	if testing.Short() {
 		wantOutput(t, want, append(flags, "-castaway.seeds=5")...)
 	} else {
