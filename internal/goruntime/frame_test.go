@@ -1,6 +1,9 @@
 package goruntime
 
-import "testing"
+import (
+	"slices"
+	"testing"
+)
 
 func TestNames(t *testing.T) {
 	for function, want := range map[string]string{
@@ -17,6 +20,24 @@ func TestNames(t *testing.T) {
 	} {
 		if got := (Frame{Function: function}).FuncName(); got != want {
 			t.Errorf("%s is called %s, want %s", function, got, want)
+		}
+	}
+}
+
+// With -trimpath, only the list of modules tells a module without a dot from the standard library.
+func TestIsStandardWithTrimpath(t *testing.T) {
+	if !slices.Contains(modules, "github.com/castaway-kv/castaway") {
+		t.Errorf("the modules of this test are %q", modules)
+	}
+	defer func(dir string, paths []string) { stdlibDir, modules = dir, paths }(stdlibDir, modules)
+	stdlibDir, modules = "", []string{"raft", "run"}
+
+	for file, want := range map[string]bool{
+		"runtime/proc.go": true, "sync/mutex.go": true,
+		"raft/raft.go": false, "run/kv/server.go": false, "example.com/raft@v1.0.0/raft.go": false,
+	} {
+		if got := (Frame{File: file}).IsStandard(); got != want {
+			t.Errorf("%s: got %t, want %t", file, got, want)
 		}
 	}
 }
