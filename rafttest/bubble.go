@@ -1,6 +1,7 @@
 package rafttest
 
 import (
+	"cmp"
 	"context"
 	crand "crypto/rand"
 	"io"
@@ -59,18 +60,29 @@ func simulate(t *testing.T, start Start, seed uint64, plan faults.Plan, configur
 // eventCount counts the simulated events that this process has completed.
 var eventCount atomic.Int64
 
-// maxEventTime is how long one simulated event may compute, or wait for real I/O.
-const maxEventTime = 20 * time.Second
+const (
+	// maxEventTime is how long one simulated event may compute, or wait for real I/O.
+	maxEventTime = 20 * time.Second
+	// maxLoopCPU is how long a single goroutine may keep running. It normally needs less than a millisecond.
+	maxLoopCPU = 2 * time.Second
+)
 
-// watchForStall calls onStall with the reason if virtual time stalls before ctx is done. With a maxCPU of 0, it
-// tolerates busy loops. It must run outside the bubble.
-func watchForStall(ctx context.Context, maxCPU time.Duration, onStall func(reason string)) {
+// watchForStall calls onStall if virtual time stalls before ctx is done. It must run outside the bubble.
+func watchForStall(ctx context.Context, onStall func(goruntime.Stall)) {
+	runningSince := map[int]time.Duration{} // by the ID of the goroutine
 	watchdog := goruntime.Watchdog{
-		Progress: eventCount.Load, MaxWait: maxEventTime, MaxCPU: maxCPU,
-		IsLoop: func(g goruntime.Goroutine, _ time.Duration) bool { return failure.InUserCode(g) },
+		Progress: eventCount.Load, MaxWait: maxEventTime, MaxCPU: maxLoopCPU / 2,
+		IsLoop: func(g goruntime.Goroutine, cpu time.Duration) bool {
+			runningSince[g.ID] = cmp.Or(runningSince[g.ID], cpu)
+			return failure.InUserCode(g) && cpu > min(runningSince[g.ID]+maxLoopCPU, maxEventTime)
+		},
 	}
-	if stall, ok := watchdog.Await(ctx); ok {
-		onStall(failure.FormatStall(stall))
+	for stall, ok := watchdog.Await(ctx); ok; stall, ok = watchdog.Await(ctx) {
+		// If readable stacks show no cause, the process is busy outside the bubble, as when it writes a long trace.
+		if _, err := goruntime.Goroutines(); err != nil || stall.Cause != goruntime.Unknown {
+			onStall(stall)
+			return
+		}
 	}
 }
 

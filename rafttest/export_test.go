@@ -19,3 +19,6 @@ func TraceOf(t *testing.T, start Start, seed uint64) *trace.Run {
 
 // EncodeSnapshot returns the snapshot of a state machine.
 var EncodeSnapshot = encodeSnapshot
+
+// MaxShrinkTime limits the shrinking.
+var MaxShrinkTime = &maxShrinkTime

@@ -11,6 +11,7 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
+	"github.com/castaway-kv/castaway/rafttest/internal/failure"
 	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 	"github.com/castaway-kv/castaway/rafttest/internal/virtual"
@@ -126,8 +127,8 @@ func runSingleSeed(t *testing.T, start Start, seed uint64, s settings) {
 
 	ctx, stopWatching := context.WithCancel(context.Background())
 	defer stopWatching()
-	go watchForStall(ctx, 0, func(reason string) {
-		fmt.Fprintln(os.Stderr, "This Raft could not be tested.", reason)
+	go watchForStall(ctx, func(stall goruntime.Stall) {
+		fmt.Fprintln(os.Stderr, "This Raft could not be tested.", failure.FormatStall(stall))
 		os.Exit(1)
 	})
 

@@ -28,9 +28,12 @@ import (
 // under test accumulate in the process.
 const seedsPerWorker = 20
 
-// maxUndecided is the number of runs without a verdict that ends the search, or the shrinking. Recognizing a busy loop
-// or a flood of messages takes seconds each time.
+// maxUndecided is the number of runs without a verdict that ends the search. Recognizing a stall or a flood of
+// messages takes seconds each time.
 const maxUndecided = 5
+
+// maxShrinkTime limits the shrinking of a failure, and that of all warnings together. Only tests change it.
+var maxShrinkTime = time.Minute
 
 // seedSearch looks for the lowest failing seed, using one worker process per CPU.
 type seedSearch struct {
@@ -50,8 +53,8 @@ type seedSearch struct {
 	fileCount  atomic.Int64
 	// program is the test binary that workers run.
 	program string
-	// undecidedRuns and undecidedReruns count the runs without a verdict while searching and while shrinking.
-	undecidedRuns, undecidedReruns int
+	// undecidedRuns counts the runs without a verdict.
+	undecidedRuns int
 	// lastProgress is when the search began, or last logged its progress.
 	lastProgress time.Time
 }
@@ -128,6 +131,7 @@ func (s *seedSearch) run() {
 // early, a new one takes the remaining seeds.
 func (s *seedSearch) runBatch(t workerTask) {
 	for t.From < t.To {
+		s.logProgress()
 		s.mu.Lock()
 		// Since the last worker, the search may have been cut short, or pauses turned off.
 		t.To, t.Pauses = min(t.To, s.suite.End()), s.coverage.Unexplored == ""
@@ -160,7 +164,7 @@ func (s *seedSearch) addResults(t workerTask, r workerResults) (next uint64) {
 		next--
 	} else if reason := cmp.Or(r.stall, r.undecided); reason != "" { // another seed may still show a violation
 		s.suite.Add(newResult(next-1, seedtest.Undecided, reason))
-		if s.undecidedRuns++; s.undecidedRuns >= maxUndecided {
+		if s.undecidedRuns++; s.undecidedRuns >= maxUndecided || r.isBusyLoop {
 			s.suite.Stop()
 		}
 	}
@@ -191,12 +195,17 @@ func (s *seedSearch) hasViolation() bool { return s.suite.Conclude().Verdict.IsF
 // findFailure returns the run to report, with as few faults as possible. If there is none, it prints the warnings.
 func (s *seedSearch) findFailure() *trace.Run {
 	s.t.Helper()
+	deadline := time.Now().Add(maxShrinkTime)
 	for i := 0; i < len(s.warnings) && !s.hasViolation(); i++ {
-		s.warnings[i] = s.shrink(s.warnings[i]) // this may come across a violation
+		s.warnings[i] = s.shrink(s.warnings[i], deadline) // this may come across a violation
 	}
 	if s.hasViolation() {
 		s.warnings = nil
-		return s.shrink(s.suite.Conclude().Cause.run)
+		run := s.suite.Conclude().Cause.run
+		// The log of a test is lost if it is interrupted, unlike its standard output.
+		fmt.Printf("%s: seed %d fails. %s Shrinking, for at most %v.\n",
+			s.t.Name(), run.Seed, run.Finding.Summary, maxShrinkTime)
+		return s.shrink(run, time.Now().Add(maxShrinkTime))
 	}
 
 	for _, run := range s.warnings {
@@ -210,7 +219,6 @@ func (s *seedSearch) findFailure() *trace.Run {
 
 // spawnWorker runs a task in a child process and returns its results.
 func (s *seedSearch) spawnWorker(t workerTask) workerResults {
-	s.logProgress()
 	t.Call, t.Members, t.NoCrashes = s.call, s.settings.members, s.settings.noCrashes
 	t.ResultFile = filepath.Join(s.dir, fmt.Sprint(s.fileCount.Add(1)))
 	text, err := json.Marshal(t)
@@ -244,18 +252,16 @@ func (s *seedSearch) logProgress() {
 	}
 }
 
-// shrink repeats failedRun with fewer and fewer faults, and returns the smallest run with the same finding. That run
-// has happened twice with exactly the faults that it lists, or else it is failedRun, marked as unrepeatable.
-func (s *seedSearch) shrink(failedRun *trace.Run) *trace.Run {
-	ctx, cancel := context.WithCancel(context.Background())
+// shrink repeats failedRun with fewer and fewer faults until the deadline, and returns the smallest run with the same
+// finding. That run has happened twice with exactly the faults that it lists, or else it is failedRun, marked as
+// unrepeatable.
+func (s *seedSearch) shrink(failedRun *trace.Run, deadline time.Time) *trace.Run {
+	ctx, cancel := context.WithDeadline(context.Background(), deadline)
 	defer cancel()
 
 	best := newFailure(failedRun)
 	rerun := func(only seedtest.Selection) *result {
 		run := s.rerun(failedRun, only)
-		if s.undecidedReruns >= maxUndecided {
-			cancel()
-		}
 
 		// With the same faults, the run must be the same too. One that has crashed its process has no events yet.
 		isRepetition := slices.Equal(only, best.Selection()) && len(best.run.Events) > 0
@@ -272,6 +278,7 @@ func (s *seedSearch) shrink(failedRun *trace.Run) *trace.Run {
 		failedRun.Unrepeatable = true
 		return failedRun
 	}
+	best.run.ShrinkingStopped = ctx.Err() != nil
 	return best.run
 }
 
@@ -296,9 +303,6 @@ func (s *seedSearch) rerun(run *trace.Run, only seedtest.Selection) *trace.Run {
 		// A run without a hash has crashed its process, so its events must be written as they happen.
 		Stream: run.Hash == "", Pauses: true,
 	})
-	if r.stall != "" || r.undecided != "" {
-		s.undecidedReruns++
-	}
 	if len(r.findings) == 0 {
 		return nil
 	}

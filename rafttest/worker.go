@@ -45,7 +45,8 @@ type workerRecord struct {
 	Event *trace.Event `json:",omitempty"`
 	Fault *trace.Fault `json:",omitempty"`
 	// Stall is set if virtual time has stopped advancing, and says where and why.
-	Stall string `json:",omitempty"`
+	Stall      string `json:",omitempty"`
+	IsBusyLoop bool   `json:",omitempty"`
 	// Run is the full trace. It is set only if the run failed.
 	Run *trace.Run `json:",omitempty"`
 	// Coverage is what the run has exercised.
@@ -73,8 +74,8 @@ func runWorker(t *testing.T, start Start, task workerTask) {
 		}
 	}
 
-	go watchForStall(t.Context(), maxEventTime, func(reason string) {
-		write(workerRecord{Stall: reason})
+	go watchForStall(t.Context(), func(stall goruntime.Stall) {
+		write(workerRecord{Stall: failure.FormatStall(stall), IsBusyLoop: stall.Cause == goruntime.Busy})
 		os.Exit(0)
 	})
 
@@ -163,6 +164,8 @@ type workerResults struct {
 	undecided string
 	// stall is set if virtual time stalled in or after the last run, and says why.
 	stall string
+	// isBusyLoop is set if the stall is in running code. Unlike a wait, it uses a CPU, and so ends the search.
+	isBusyLoop bool
 	// dataRace is the first report of the race detector, or nil.
 	dataRace *trace.Finding
 }
@@ -187,7 +190,7 @@ func collectResults(t workerTask, lines []workerRecord, output []byte) workerRes
 		case l.Fault != nil:
 			run.Faults = append(run.Faults, *l.Fault)
 		case l.Stall != "":
-			r.stall = l.Stall
+			r.stall, r.isBusyLoop = l.Stall, l.IsBusyLoop
 			if run != nil { // the watchdog may also fire between runs
 				r.stall = fmt.Sprintf("%s The seed is %d.", l.Stall, run.Seed)
 			}

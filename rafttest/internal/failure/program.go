@@ -6,13 +6,16 @@ import (
 	"github.com/castaway-kv/castaway/internal/goruntime"
 )
 
-// rafttestPath is the prefix of rafttest's own functions in stack traces.
-const rafttestPath = "github.com/castaway-kv/castaway/rafttest"
+// The prefixes in stack traces of rafttest's own functions, and of the packages that it shares with other harnesses.
+const (
+	rafttestPath = "github.com/castaway-kv/castaway/rafttest"
+	helperPath   = "github.com/castaway-kv/castaway/internal/"
+)
 
 // isUserCode reports whether a frame is in the code under test: not in the standard library, rafttest or labrpc.
 func isUserCode(f goruntime.Frame) bool {
 	switch {
-	case f.IsStandard(), strings.Contains(f.Function, "(*ClientEnd)."):
+	case f.IsStandard(), strings.Contains(f.Function, "(*ClientEnd)."), strings.HasPrefix(f.Function, helperPath):
 		return false
 	case strings.HasPrefix(f.Function, rafttestPath):
 		// rafttest's own tests and sample Rafts count as code under test.

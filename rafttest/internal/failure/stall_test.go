@@ -48,3 +48,17 @@ func checkStall(t *testing.T, s goruntime.Stall, code, reason string) {
 		t.Errorf("got %q, want %q", text, reason)
 	}
 }
+
+// Explaining a deadlock of many goroutines takes long, and must not look like a busy loop of the code under test.
+func TestOwnWorkIsNoBusyLoop(t *testing.T) {
+	for function, want := range map[string]bool{
+		"github.com/castaway-kv/castaway/internal/goruntime.Frame.String":    false,
+		"github.com/castaway-kv/castaway/rafttest/internal/failure.Deadlock": false,
+		"example.com/raft.(*Raft).ticker":                                    true,
+	} {
+		g := goruntime.Goroutine{Frames: []goruntime.Frame{{Function: function, File: "example.com/x.go"}}}
+		if InUserCode(g) != want {
+			t.Errorf("%s: want %t", function, want)
+		}
+	}
+}

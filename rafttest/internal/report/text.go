@@ -67,6 +67,10 @@ func Text(run *trace.Run, plannedFaults int) string {
 		fmt.Fprintf(&b, "  %-22s  %s\n", when, x.Text)
 	}
 
+	if run.ShrinkingStopped {
+		b.WriteString("Shrinking stopped early, so fewer faults may suffice.\n")
+	}
+
 	if title, chain := causalChain(run, end); len(chain) > 0 {
 		fmt.Fprintf(&b, "\n%s:\n%s", title, formatSteps(chain))
 	}

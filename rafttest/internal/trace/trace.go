@@ -26,6 +26,8 @@ type Run struct {
 	Finding *Finding
 	// Unrepeatable is set if the same seed and faults gave another run when they were tried again.
 	Unrepeatable bool `json:",omitempty"`
+	// ShrinkingStopped is set if not all attempts to remove faults were made.
+	ShrinkingStopped bool `json:",omitempty"`
 }
 
 // Kind is the type of an Event. The string values are hashed into Run.Hash, so they must not be reworded.

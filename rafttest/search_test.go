@@ -1,0 +1,71 @@
+package rafttest_test
+
+import (
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/castaway-kv/castaway/internal/goruntime"
+	"github.com/castaway-kv/castaway/rafttest"
+	"github.com/castaway-kv/castaway/rafttest/internal/rafts/peers"
+)
+
+// childEnv tells a test that it runs as its own child process, and in which way.
+const childEnv = "CASTAWAY_TEST_CHILD"
+
+// failingChild runs t in a child process that must fail, and returns its output.
+func failingChild(t *testing.T, mode string) string {
+	t.Helper()
+	goruntime.SkipIfUnknown(t)
+	child := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.parallel=1")
+	// Without a go command, the test is not built again, which would take most of the time.
+	child.Env = append(os.Environ(), childEnv+"="+mode, "PATH=", "TMPDIR="+t.TempDir())
+	output, err := child.CombinedOutput()
+	if err == nil {
+		t.Errorf("%s: the test has passed:\n%s", mode, output)
+	}
+	return string(output)
+}
+
+// The finding is printed before the shrinking, which has a time limit.
+func TestShrinking(t *testing.T) {
+	if mode := os.Getenv(childEnv); mode != "" {
+		if mode == "no time" {
+			*rafttest.MaxShrinkTime = 0
+		}
+		rafttest.Run(t, func(n *rafttest.Node) rafttest.Raft {
+			if state, _ := n.Saved(); state != nil {
+				panic("a restart")
+			}
+			return peers.Start("")(n)
+		}, rafttest.Seeds(10))
+		return
+	}
+
+	announced := regexp.MustCompile(`^TestShrinking: seed \d+ fails\. .* panics: a restart\. Shrinking, for at most`)
+	for mode, wantStopped := range map[string]bool{"no time": true, "enough time": false} {
+		output := failingChild(t, mode)
+		if !announced.MatchString(output) || strings.Contains(output, "Shrinking stopped early") != wantStopped {
+			t.Errorf("%s:\n%s", mode, output)
+		}
+	}
+}
+
+// The first busy loop ends the search, although the next seed would show a violation.
+func TestBusyLoopEndsSearch(t *testing.T) {
+	if os.Getenv(childEnv) != "" {
+		rafttest.Run(t, func(n *rafttest.Node) rafttest.Raft {
+			for n.Members() == 5 { // it never waits
+			}
+			panic("three members")
+		}, rafttest.Seeds(10))
+		return
+	}
+
+	want := regexp.MustCompile(`could not be tested.*search_test.go:\d+ .* without ever waiting.* The seed is 0`)
+	if output := failingChild(t, "loop"); !want.MatchString(output) {
+		t.Errorf("want %s:\n%s", want, output)
+	}
+}
