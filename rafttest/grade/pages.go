@@ -62,7 +62,7 @@ func writeIndex(name string, rows []row) error {
 	}
 
 	w.Printf("<h2>All submissions</h2>\n")
-	w.Table("runs", "Submission", "Result", "Likely mistake", "What happened")
+	w.Table("runs", "Submission", "Result", "Mistake", "What happened")
 	for _, r := range rows {
 		w.Row("", link(r), r.Result, r.Mistake, cmp.Or(r.Sentence, r.Remark))
 	}

@@ -58,8 +58,8 @@ export class Client {
   call({ bytes, isRepeatable }: Call, signal?: AbortSignal): Promise<Uint8Array> {
     let abort = () => {};
     const reply = new Promise<Uint8Array>((resolve, reject) => {
-      signal?.throwIfAborted();
-      this.ended.throwIfAborted();
+      throwIfAborted(signal);
+      throwIfAborted(this.ended);
       const id = this.#newId();
       abort = () => this.#abandon(id, signal?.reason);
       signal?.addEventListener("abort", abort);
@@ -71,7 +71,7 @@ export class Client {
 
   /** Starts a watch. It throws if the client is closed. */
   watch(subscriber: Subscriber): Subscription {
-    this.ended.throwIfAborted();
+    throwIfAborted(this.ended);
     const id = this.#newId();
     this.#connection.send(id, subscriber.call());
     this.#watches.set(id, subscriber);
@@ -139,6 +139,11 @@ export class Client {
       else this.#abandon(id, cause);
     }
   }
+}
+
+/** The signals of jsdom 20, which Jest 29 uses, lack this method. */
+export function throwIfAborted(signal: AbortSignal | undefined): void {
+  if (signal?.aborted) throw signal.reason;
 }
 
 function outcomeUnknown(cause: unknown): OutcomeUnknownError {

@@ -41,7 +41,7 @@ export class Lease<T extends Data = string> {
     while (!signal.aborted) {
       try {
         const delay = ((await this.keepAlive({ signal })) * 1000) / 3;
-        await sleep(Math.min(MAX_DELAY_MS, delay), AbortSignal.any([signal, this.#storeEnded]));
+        await sleep(Math.min(MAX_DELAY_MS, delay), [signal, this.#storeEnded]);
       } catch (error) {
         if (!signal.aborted) throw error;
       }
@@ -67,15 +67,18 @@ export class Lease<T extends Data = string> {
   }
 }
 
-/** Resolves after a delay on the store's clock, or as soon as `signal` is aborted. */
-function sleep(milliseconds: number, signal: AbortSignal): Promise<void> {
+/** Resolves after a delay on the store's clock, or as soon as one of the signals is aborted. */
+function sleep(milliseconds: number, signals: AbortSignal[]): Promise<void> {
   return new Promise((resolve) => {
     const wake = () => {
       realEnvironment.clearTimeout(timer as never);
-      signal.removeEventListener("abort", wake);
+      for (const signal of signals) signal.removeEventListener("abort", wake);
       resolve();
     };
-    const timer = realEnvironment.setTimeout(wake, signal.aborted ? 0 : milliseconds);
-    signal.addEventListener("abort", wake);
+    const timer = realEnvironment.setTimeout(
+      wake,
+      signals.some((signal) => signal.aborted) ? 0 : milliseconds,
+    );
+    for (const signal of signals) signal.addEventListener("abort", wake);
   });
 }

@@ -1,5 +1,5 @@
 import { bindMethods } from "./bind.ts";
-import type { Client, Subscription } from "./client.ts";
+import { type Client, type Subscription, throwIfAborted } from "./client.ts";
 import { type Decoding, decodeError, isWatchResponse, Reader } from "./decode.ts";
 import { checkFields, checkInteger, encode, toSpan } from "./encode.ts";
 import type { Data, Keys, WatchEvent, WatchOptions } from "./types.ts";
@@ -24,7 +24,7 @@ export class Watch<T extends Data = string> implements AsyncIterableIterator<Wat
   /** @internal */
   constructor(client: Client, decode: Decoding<T>, keys: Keys, options: WatchOptions) {
     checkFields("options", options, ["from", "previous", "signal"]);
-    options.signal?.throwIfAborted();
+    throwIfAborted(options.signal);
     const [key, end] = toSpan(keys);
     const span: ReturnType<typeof toSpan> = [Uint8Array.from(key), Uint8Array.from(end)]; // the caller may reuse them
     const previous = Boolean(options.previous);
