@@ -2,6 +2,7 @@ package generate
 
 import (
 	"flag"
+	"math/bits"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -12,6 +13,8 @@ import (
 	"github.com/castaway-kv/castaway/internal/fuzz/shrink"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/internal/raftsim/bugs"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/random"
 )
 
 // fuzzProfile is the profile of the cases that Go's fuzzer makes.
@@ -28,7 +31,7 @@ func FuzzWorld(f *testing.F) {
 	f.Add([]byte(nil))
 	f.Add([]byte("all the same: a short one"))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		c := FromBytes(fuzzProfile, bug, data)
+		c := fromBytes(fuzzProfile, bug, data)
 		o, err := fuzz.Run(&c)
 		if err != nil {
 			t.Fatalf("the bytes make an invalid case: %v", err)
@@ -39,6 +42,69 @@ func FuzzWorld(f *testing.F) {
 		}
 		t.Fatalf("%s is violated in\n%s", o.Property, shrunkText(&c, o))
 	})
+}
+
+// caseBytes is the number of bytes at the start of a fuzzer input from which fromBytes generates the case. It is
+// fixed, so that mutating these bytes does not shift the later bytes, which decide the simulator's random choices.
+const caseBytes = 512
+
+// fromBytes converts data, an input from go test -fuzz, to a test case. The first 512 bytes are the random source for
+// Case, and each later byte decides one random choice of the simulator. Fixed seeds take over when data is exhausted.
+// bug names a bug to inject, or is "".
+func fromBytes(p *Profile, bug string, data []byte) fuzz.Case {
+	boundary := min(caseBytes, len(data))
+	c := Case(p, bytesSource(data[:boundary]))
+	c.Bug = bug
+	c.Config.Choices = decodeChoices(&c, data[boundary:])
+	return c
+}
+
+// bytesSource returns a source that reads its numbers from data, and from a fixed seed when the
+// data is used up.
+func bytesSource(data []byte) Source {
+	rest := mix.NewSource(1)
+	return func(label string, n int) int {
+		if len(data) == 0 {
+			return rest(label, n)
+		}
+
+		// Consume as many bytes as n-1 has.
+		value := 0
+		for limit := n - 1; limit > 0 && len(data) > 0; limit >>= 8 {
+			value = value<<8 | int(data[0])
+			data = data[1:]
+		}
+		return value % n
+	}
+}
+
+// decodeChoices simulates c and uses one byte of data for each random choice, such as a message's latency, until data
+// is exhausted. It returns these choices in order.
+func decodeChoices(c *fuzz.Case, data []byte) []random.Choice {
+	var list []random.Choice
+	known := map[random.Key]uint64{}
+	x := c.Clone()
+	x.Config.Choose = func(k random.Key, n uint64) (uint64, bool) {
+		if value, ok := known[k]; ok {
+			return value, true
+		}
+
+		// Returning false leaves the choice to the seed.
+		if len(data) == 0 || n < 2 {
+			return 0, false
+		}
+
+		value, _ := bits.Mul64(n, uint64(data[0])<<56) // n * data[0] / 256, without overflow
+		data = data[1:]
+		known[k] = value
+		list = append(list, random.Choice{Key: k, Value: value})
+		return value, true
+	}
+
+	x.Replay(func(w *raftsim.World) {
+		w.RunWhile(func(*raftsim.World) bool { return len(data) > 0 }, c.Length)
+	})
+	return list
 }
 
 // shrunkText returns the shortest scenario of a case. While Go's fuzzer is running it returns the
@@ -65,11 +131,11 @@ func TestFuzzWorldFinds(t *testing.T) {
 		if !ok {
 			t.Fatalf("%s: there is no such bug", name)
 		}
-		c := FromBytes(fuzzProfile, b.Name, data)
+		c := fromBytes(fuzzProfile, b.Name, data)
 		if o, err := fuzz.Run(&c); err != nil || o.Property != b.Violates || !fuzz.PassesWithoutBug(&c) {
 			t.Errorf("%s: %+v, %v: if the bytes now generate a different case, find new ones:\nBUG=%s go test ./internal/fuzz/generate -run '^$' -fuzz FuzzWorld", name, o, err, b.Name)
 		}
-		right := FromBytes(fuzzProfile, "", data)
+		right := fromBytes(fuzzProfile, "", data)
 		if o, err := fuzz.Run(&right); err != nil || o.Property != "" {
 			t.Errorf("%s without its bug: %+v, %v", name, o, err)
 		}
@@ -93,7 +159,7 @@ func TestRandomBytesFind(t *testing.T) {
 		for i := range data {
 			data[i] = byte(rng("byte", 256))
 		}
-		c := FromBytes(fuzzProfile, b.Name, data)
+		c := fromBytes(fuzzProfile, b.Name, data)
 		o, err := fuzz.Run(&c)
 		if err != nil {
 			t.Fatal(err)
@@ -149,7 +215,7 @@ func TestBytesAffectRun(t *testing.T) {
 
 func hashOf(t *testing.T, data []byte) uint64 {
 	t.Helper()
-	c := FromBytes(fuzzProfile, "", data)
+	c := fromBytes(fuzzProfile, "", data)
 	o, err := fuzz.Run(&c)
 	if err != nil || o.Property != "" {
 		t.Fatalf("%+v, %v in\n%s", o, err, c.String())
