@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/fuzz/audit"
+	"github.com/castaway-kv/castaway/internal/fuzz/permission"
 	"github.com/castaway-kv/castaway/internal/raftsim/bugs"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
@@ -116,16 +117,17 @@ func RunWith(c *Case, options Options) (o Outcome, err error) {
 		return Outcome{}, err
 	}
 
-	if err := o.simulate(w, c.Length, options); err != nil {
+	permissions := permission.NewChecker()
+	if err := o.simulate(w, c.Length, options, permissions); err != nil {
 		return Outcome{}, err
 	}
 	o.recordEnd(w, c, options.Observer)
-	o.check(w, c)
+	o.check(w, c, permissions)
 	return o, nil
 }
 
 // simulate runs w until the time end, or until the cluster has settled or lost its quorum.
-func (o *Outcome) simulate(w *raftsim.World, end unit.Time, options Options) error {
+func (o *Outcome) simulate(w *raftsim.World, end unit.Time, options Options, permissions *permission.Checker) error {
 	observer := options.Observer
 	if observer != nil {
 		observer.Attach(w)
@@ -143,6 +145,7 @@ func (o *Outcome) simulate(w *raftsim.World, end unit.Time, options Options) err
 		events := w.Events()
 		for i := range events {
 			e := &events[i]
+			permissions.Observe(w, e)
 			if observer != nil {
 				observer.Observe(e)
 			}
@@ -166,7 +169,7 @@ func (o *Outcome) failUnexcused(property, detail string) {
 }
 
 // check runs the checks that c selects on its finished run w, until one fails. The cross-check runs in any case.
-func (o *Outcome) check(w *raftsim.World, c *Case) {
+func (o *Outcome) check(w *raftsim.World, c *Case, permissions *permission.Checker) {
 	o.Excuse = w.Excuse()
 	var verdict *check.Verdict
 	if c.Check != nil {
@@ -177,6 +180,9 @@ func (o *Outcome) check(w *raftsim.World, c *Case) {
 
 	if b, _ := bugs.Find(c.Bug); o.Property == "" && b.Violates == Stability && o.Leaders > maxStableElections {
 		o.Property, o.Detail = Stability, fmt.Sprintf("%d elections were won, one after the other", o.Leaders)
+	}
+	if v := permissions.Violated; v != nil && o.Property == "" {
+		o.failUnexcused(string(v.Name), v.Reason)
 	}
 	if c.Clones && o.Property == "" {
 		if detail, at := CheckClones(c.WithBugApplied().Config, o.At); detail != "" {

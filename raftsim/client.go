@@ -202,19 +202,26 @@ func (w *World) invoke(i int, target action.Target, caller auth.Caller, request 
 	c := &w.clients[i]
 	c.op = w.record.BeginOp(i, w.config.Clients[i].Name, request, w.now)
 	c.target = target
-	c.caller = nil
+	c.caller = callerOrNil(caller)
 	c.isManual = fromAction
-	if caller.Credential != auth.Anonymous {
-		c.caller = new(caller)
-	}
 	w.sendRequest(i, trace.OpInvoked)
+}
+
+// callerOrNil returns nil for an anonymous caller, so that most requests need no memory for theirs.
+func callerOrNil(caller auth.Caller) *auth.Caller {
+	if caller.Credential == auth.Anonymous {
+		return nil
+	}
+	return new(caller)
 }
 
 // sendRequest sends client i's current request and starts its timeout. kind is trace.OpInvoked or trace.OpRetried.
 func (w *World) sendRequest(i int, kind trace.Kind) {
 	c := &w.clients[i]
 	op := w.record.Op(c.op)
-	e := trace.Event{Kind: kind, Client: op.Name, Op: c.op, Request: op.Request, Cause: op.Cause, Err: op.Err}
+	e := trace.Event{
+		Kind: kind, Client: op.Name, Op: c.op, Request: op.Request, Caller: c.caller, Cause: op.Cause, Err: op.Err,
+	}
 
 	op.Member = w.memberFor(c, c.target)
 	op.Cause, op.Err = trace.NoCause, nil // the event keeps why the previous attempt failed

@@ -359,7 +359,7 @@ func (w *World) traceApplied(h *host, a *replica.AppliedEntry) {
 	first := a.Position.Index > w.safety.AppliedIndex() && !w.isAbandoned(h)
 	w.emit(trace.Event{
 		Kind: trace.EntryApplied, Member: h.id, Term: a.Position.Term, Index: a.Position.Index,
-		N: a.Ticket, Request: a.Request, Response: a.Response, Err: a.Err, First: first,
+		N: a.Ticket, Request: a.Request, Response: a.Response, Err: a.Err, Caller: callerOrNil(a.Caller), First: first,
 	})
 
 	if v := w.safety.Applied(h.id, a); v != nil {

@@ -112,7 +112,10 @@ func (w *World) openStream(i int, startRev kv.Revision) {
 	x.progressRequested = false
 	x.busyUntil = w.now
 
-	w.emit(trace.Event{Kind: trace.WatchOpened, Member: s.Member, Client: s.Name, N: number, Watch: &s.Create})
+	w.emit(trace.Event{
+		Kind: trace.WatchOpened, Member: s.Member, Client: s.Name, N: number, Watch: &s.Create,
+		Caller: callerOrNil(x.caller),
+	})
 	w.sendToMember(c, s.Member, scheduledEvent{kind: doWatchCreate, client: i, number: number})
 
 	if x.watch.Progress {

@@ -210,6 +210,8 @@ type AppliedEntry struct {
 	Members *raft.Configuration
 	// Ticket is the ID of the client request that produced this entry, or 0 if no client proposed it.
 	Ticket uint64
+	// Caller is the sender of that request.
+	Caller auth.Caller
 	// Request is the operation that the entry contains. It is nil for no-op and configuration entries.
 	Request  kv.Request
 	Response kv.Response

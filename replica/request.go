@@ -238,6 +238,7 @@ func (r *Replica) apply(now time.Duration, e *raft.Entry) {
 	case raft.Normal:
 		in, err := DecodeEntry(e.Data)
 		a.Ticket = in.Ticket
+		a.Caller = in.Caller
 		a.Request = in.Request
 		a.Err = err
 		if err == nil {

@@ -8,8 +8,8 @@ import (
 	"github.com/castaway-kv/castaway/kv/auth"
 )
 
-// formatCaller returns the options that name c before a command, each followed by a space.
-func formatCaller(c auth.Caller) string {
+// FormatCaller returns the options that name c before a command in a scenario, each followed by a space.
+func FormatCaller(c auth.Caller) string {
 	if c.Credential == auth.Anonymous {
 		return ""
 	}
@@ -29,7 +29,7 @@ func formatCaller(c auth.Caller) string {
 	}
 }
 
-// validateCaller rejects a caller that formatCaller can't express, because a saved run would differ.
+// validateCaller rejects a caller that FormatCaller can't express, because a saved run would differ.
 func validateCaller(c auth.Caller) error {
 	hasRevision := c.Credential == auth.Token || c.Credential == auth.JWT
 	hasUser := hasRevision || c.Credential == auth.Certificate

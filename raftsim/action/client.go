@@ -50,7 +50,7 @@ func (a Invoke) String() string {
 
 // FormatAs is like String, with another spelling of the command.
 func (a Invoke) FormatAs(command string) string {
-	return fmt.Sprintf("client %s@%v %s%s", a.Client, a.Member, formatCaller(a.Caller), command)
+	return fmt.Sprintf("client %s@%v %s%s", a.Client, a.Member, FormatCaller(a.Caller), command)
 }
 
 func (a Invoke) validate(s Scope) error {

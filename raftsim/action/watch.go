@@ -19,7 +19,7 @@ type StartWatch struct {
 }
 
 func (a StartWatch) String() string {
-	return fmt.Sprintf("client %s@%v %swatch %v", a.Client, a.Member, formatCaller(a.Caller), &a.Watch)
+	return fmt.Sprintf("client %s@%v %swatch %v", a.Client, a.Member, FormatCaller(a.Caller), &a.Watch)
 }
 
 func (a StartWatch) validate(s Scope) error {

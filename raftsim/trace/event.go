@@ -2,6 +2,7 @@ package trace
 
 import (
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -35,6 +36,9 @@ type Event struct {
 	Request  kv.Request
 	Response kv.Response
 	Err      error
+	// Caller is the sender of a request or watch that is sent, or of an applied entry. It is nil if that is anonymous.
+	// The run's hash ignores it.
+	Caller *auth.Caller
 	// Display hints, which do not affect the run's hash: the request was scripted rather than generated (Manual), its
 	// keys were written as "start end" (Ranged), and its response should be printed in full (JSON).
 	Manual, Ranged, JSON bool

@@ -41,6 +41,7 @@ export const meanings: Readonly<Record<string, string>> = {
   "Fencing": "Whoever has lost a lock can't change what the lock protects.",
   "BankKeepsMoney": "Transfers between accounts never change the total.",
   "StoreIsConsistent": "The store behaves the same with any limits, and its counters and indexes fit its data.",
+  "PermissionsAreEnforced": "A request or watch is denied exactly if its caller lacks a permission.",
   "TimersAreKept": "Heartbeats, elections and timeouts happen when they are due, and not earlier.",
   "MessagesAreHandled": "A member reacts to each message as Raft says, and sends what is needed at once.",
   "LimitsAreKept": "Messages, logs and the work of one step stay within the configured limits.",

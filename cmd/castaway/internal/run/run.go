@@ -2,6 +2,7 @@ package run
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -13,8 +14,10 @@ import (
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/internal/fuzz/audit"
 	"github.com/castaway-kv/castaway/internal/fuzz/monitor"
+	"github.com/castaway-kv/castaway/internal/fuzz/permission"
 	"github.com/castaway-kv/castaway/internal/raftsim/link"
 	"github.com/castaway-kv/castaway/internal/raftsim/report"
+	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -99,8 +102,14 @@ func execute(s *scenario.Scenario, r *runOutput) error {
 	if r.reportPath != "" {
 		r.observers = append(r.observers, recorder.Observe, marker.Observe)
 	}
-	options := scenario.Options{Observe: r.event, Monitor: monitor.New, Audit: audit.Check}
+
+	permissions := permission.NewChecker()
+	options := scenario.Options{Observe: r.event, Monitor: monitor.New}
+	options.Audit = func(w *raftsim.World) *linearize.Property { return cmp.Or(permissions.Violated, audit.Check(w)) }
 	options.AfterStep = func(w *raftsim.World) {
+		for i := range w.Events() {
+			permissions.Observe(w, &w.Events()[i])
+		}
 		for _, observe := range r.observers {
 			observe(w)
 		}
