@@ -65,7 +65,8 @@ func TestReplayFindsWrongRules(t *testing.T) {
 		for seed := uint64(0); seed < 500 && err == nil; seed++ {
 			var requests []kv.Request
 			for _, s := range storeCase(seed).Config.Schedule {
-				if x, ok := s.Action.(action.Invoke); ok {
+				x, ok := s.Action.(action.Invoke)
+				if _, isAuth := x.Request.(kv.AuthRequest); ok && !isAuth { // the replay has no callers
 					requests = append(requests, x.Request)
 				}
 			}

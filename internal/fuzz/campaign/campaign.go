@@ -158,7 +158,7 @@ func (c *Campaign) testsOwnCode() bool { return c.Bug == "" && c.Core == nil }
 // during that run (see generate.Adversary), or nil.
 //
 // Special cases stay out of the corpus. The many clients of a burst would slow down every mutation, a disaster would
-// pass its excuse on, and coverage does not measure what the cases for the store vary.
+// pass its excuse on, and coverage does not measure what the cases for the store or with users vary.
 func (c *Campaign) nextCase() (x fuzz.Case, adversary fuzz.Observer, isSpecial bool) {
 	h := mix.Hash(c.Seed)
 	h.Word(uint64(c.Shard.I)<<32 | uint64(c.Shard.N))
@@ -190,7 +190,11 @@ func (c *Campaign) nextCase() (x fuzz.Case, adversary fuzz.Observer, isSpecial b
 
 	x = generate.Case(c.Profile, rng)
 	adversary = generate.Adversary(c.Profile, c.Core, rng, &x) // it may change x
-	return x, adversary, false
+	hasUsers := c.Runs%4 == 0 && c.testsOwnCode()
+	if hasUsers {
+		generate.AddUsers(&x.Config, rng)
+	}
+	return x, adversary, hasUsers
 }
 
 // addToCorpus adds x, the case that has just run, to the corpus. x is first formatted and parsed again, so that a

@@ -47,8 +47,8 @@ func Store(p *Profile, rng Source) fuzz.Case {
 	}
 
 	end := max(faultsEnd, scheduleRequests(&c, g)+ms)
-	if rng("auth", 4) == 3 {
-		addAuth(&c, g, end-ms)
+	if rng.CoinFlip("auth") {
+		addAuth(&c, g, c.Timing.Election.Max, end-ms) // by then, a leader is likely
 	}
 
 	x := settledCase(c, end)
