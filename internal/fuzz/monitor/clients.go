@@ -153,7 +153,7 @@ func (m *monitor) checkRequests(r *replica.Replica, in replica.Input, e *replica
 	})
 
 	// They are the newest submissions, in the same order.
-	expect(m, requests, "the number of requests that it passes to Raft", c.added, len(passed))
+	expect(m, requests, "passes %d client requests to Raft, but %d are ready for it", c.added, len(passed))
 	for i := 0; i < len(passed) && m.violation == nil; i++ {
 		s := &c.submitted[len(c.submitted)-len(passed)+i]
 		s.ticket, s.request = passed[i].Ticket, passed[i].Request
@@ -170,7 +170,7 @@ func (m *monitor) checkRequests(r *replica.Replica, in replica.Input, e *replica
 	}
 	c.changed = false
 	if len(replies.rest) > 0 {
-		x := &replies.rest[0]
+		x := replies.rest[0]
 		m.fail(requests, "sends a response that is not due, or a second one: %v, error %v", x.Response, x.Err)
 	}
 
@@ -315,13 +315,14 @@ func (r *responses) settle(s *submission, member *replica.Replica, appliedTerm r
 	case complete && s.isRead:
 		err := r.expectResult(s.ticket).Err
 		if _, notLeader := errors.AsType[*replica.NotLeaderError](err); notLeader || errors.Is(err, kv.ErrNoLeader) {
-			expect(r.m, requests, "whether it leads when it refuses a read", r.m.after.Role == raft.Leader, false)
+			r.m.expectAction(requests, "refuse a read for lack of a leader, as it leads itself",
+				r.m.after.Role == raft.Leader, false)
 		}
 	case complete && s.request == nil: // a later leader may have completed the membership change
 		_, ok := r.take(s.ticket)
-		expect(r.m, requests, "whether to respond to a membership change", ok || s.unknown, true)
+		r.m.expectAction(requests, "respond to a completed membership change", ok || s.unknown, true)
 	case complete:
-		expect(r.m, requests, "the index in a response", r.expectResult(s.ticket).Index, s.index)
+		expect(r.m, requests, "reports index %d for entry %d", r.expectResult(s.ticket).Index, s.index)
 	case s.isRead || appliedTerm <= s.term:
 		// A proposal can still be committed until an entry of a later term is applied.
 		return false

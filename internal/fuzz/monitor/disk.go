@@ -38,7 +38,8 @@ type entriesWrite struct {
 func (m *monitor) checkDisk() {
 	d, a := &m.disk, &m.after
 	if in, ok := m.in.(raft.Written); ok {
-		expect(m, durability, "the last synced write", in.Number, d.syncing)
+		expect(m, durability, "is told that write %d is durable, but its sync covered the writes up to %d",
+			in.Number, d.syncing)
 		d.durable = in.Number
 		for len(d.pending) > 0 && d.pending[0].number <= d.durable {
 			d.index = d.pending[0].last
@@ -50,10 +51,10 @@ func (m *monitor) checkDisk() {
 	for _, w := range m.out.Writes {
 		m.recordWrite(w)
 	}
-	expect(m, durability, "the written term and vote", d.written, raft.TermVote{Term: a.Term, Vote: a.Vote})
-	expect(m, durability, "the end of the written log", d.last, a.Last)
-	expect(m, durability, "the written extent of its loss", d.lost, a.Lost)
-	expect(m, durability, "the last durable index", a.Durable, d.index)
+	expect(m, durability, "has written %+v, but is at %+v", d.written, raft.TermVote{Term: a.Term, Vote: a.Vote})
+	expect(m, durability, "has written its log up to %v, but in memory it ends at %v", d.last, a.Last)
+	expect(m, durability, "has written that its lost entries ended at %v, but in memory has %v", d.lost, a.Lost)
+	expect(m, durability, "takes its log for durable up to index %d, but it is synced up to %d", a.Durable, d.index)
 	m.checkRecovery()
 
 	for _, s := range m.out.Sends {
@@ -84,7 +85,8 @@ func (m *monitor) recordWrite(w raft.Write) {
 		d.written = r
 		d.termWrite = w.Number
 	case *raft.Append:
-		expect(m, durability, "the first index of a write", r.Entries[0].Index, d.last.Index+1)
+		expect(m, durability, "writes entries from index %d on, but the next free index is %d",
+			r.Entries[0].Index, d.last.Index+1)
 		d.last = r.Entries[len(r.Entries)-1].Position()
 		d.pending = append(d.pending, entriesWrite{w.Number, d.last.Index})
 	case raft.Truncate:
@@ -119,7 +121,7 @@ func (m *monitor) checkRecovery() {
 	if lost == (raft.Position{}) || !ok {
 		return
 	}
-	expect(m, durability, "whether it has recovered its lost entries",
+	m.expectAction(durability, "consider its lost entries recovered",
 		m.after.Lost == raft.Position{}, !isOlder(e.Position(), lost))
 }
 
@@ -155,13 +157,13 @@ func (m *monitor) checkSync(in replica.Input, e *replica.Effects) {
 	d := &m.disk
 	_, synced := in.(replica.Synced)
 	if synced && d.isSyncing {
-		expect(m, durability, "the last write that Raft knows to be durable", d.durable, d.syncing)
+		expect(m, durability, "tells Raft that write %d is durable, but has synced write %d", d.durable, d.syncing)
 		trims := d.baseWrite > 0 && d.baseWrite <= d.durable
 		if trims {
 			d.baseWrite = 0
 		}
 		if d.started { // Open can write a checkpoint too
-			expect(m, limits, "whether to delete old records", e.Trim > 0, trims)
+			m.expectAction(limits, "delete the WAL records before its checkpoint", e.Trim > 0, trims)
 		}
 		d.isSyncing = false
 		d.started = true
@@ -170,7 +172,7 @@ func (m *monitor) checkSync(in replica.Input, e *replica.Effects) {
 	}
 
 	// The first sync is due even without a write of Raft, for the record of the start.
-	expect(m, durability, "whether to start a sync", e.Sync, !d.isSyncing && (d.newest > d.durable || !d.started))
+	m.expectAction(durability, "start a sync now", e.Sync, !d.isSyncing && (d.newest > d.durable || !d.started))
 	if e.Sync {
 		d.isSyncing = true
 		d.syncing = d.newest

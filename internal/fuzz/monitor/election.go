@@ -48,15 +48,15 @@ func (m *monitor) checkElection() {
 		if options.LeaseRead {
 			e.leaseUntil = e.stickyUntil
 		}
-		expect(m, messages, "its role", a.Role, raft.Follower)
-		expect(m, messages, "its leader", a.Leader, m.from)
+		expect(m, messages, "stays a %v, but the leader of its term makes it a %v", a.Role, raft.Follower)
+		expect(m, messages, "takes S%d for the leader (S0 means none), although S%d is", a.Leader, m.from)
 	}
 	reset = m.checkVote(term) || reset
 
 	won := term == b.Term && m.countVote()
 	if a.Role == raft.Leader {
-		expect(m, messages, "whether it has won the election", b.Role != raft.Leader, won)
-		expect(m, messages, "its term", a.Term, term)
+		m.expectAction(messages, "become the leader with the votes that it has", b.Role != raft.Leader, won)
+		expect(m, messages, "is in term %d, but must be in term %d", a.Term, term)
 		return
 	}
 	if won && b.Role == raft.Candidate {
@@ -120,7 +120,7 @@ func (m *monitor) checkVote(term raft.Term) (granted bool) {
 		// The member has not adopted the candidate's term, so it is disregarding the candidate.
 		if x.Term > term {
 			_, n := sent[*raft.RequestVoteReply](m, m.from)
-			expect(m, messages, "the number of replies to a disruptive candidate", n, 0)
+			expect(m, messages, "sends %d replies instead of %d to a candidate, though it has a live leader", n, 0)
 			return false
 		}
 
@@ -129,7 +129,7 @@ func (m *monitor) checkVote(term raft.Term) (granted bool) {
 		granted = x.Term == term && hasFreeVote && !isBoundByLease && isUpToDate(x.Last)
 		expectMessage(m, m.from, raft.RequestVoteReply{Term: term, Granted: granted})
 		if granted {
-			expect(m, durability, "its vote", m.after.Vote, m.from)
+			expect(m, durability, "records a vote for S%d (S0 means none), but grants it to S%d", m.after.Vote, m.from)
 		}
 	}
 	return granted
@@ -192,9 +192,9 @@ func (m *monitor) checkCampaign(term raft.Term, binding, transfer bool) {
 		e.voteWrite = m.disk.termWrite
 	}
 
-	expect(m, timers, "its role in a new election", a.Role, role)
-	expect(m, messages, "its term", a.Term, term)
-	expect(m, messages, "its leader", a.Leader, 0)
+	expect(m, timers, "is a %v, but must start an election as a %v", a.Role, role)
+	expect(m, messages, "is in term %d, but must be in term %d", a.Term, term)
+	expect(m, messages, "campaigns, and takes S%d for the leader instead of S%d (none)", a.Leader, 0)
 	for _, id := range a.Members.Members() {
 		switch {
 		case id == a.ID || !a.Members.IsVoter(id):
@@ -218,10 +218,10 @@ func (m *monitor) checkNoCampaign(term raft.Term, reset bool) {
 		role = raft.Follower
 	}
 
-	expect(m, timers, "its role without a reason for an election", a.Role, role)
-	expect(m, messages, "its term", a.Term, term)
+	expect(m, timers, "is a %v, but without a reason for an election must be a %v", a.Role, role)
+	expect(m, messages, "is in term %d, but must be in term %d", a.Term, term)
 	if !isFromLeader(m.message) || m.message.MessageTerm() != term {
-		expect(m, messages, "its leader", a.Leader, leader)
+		expect(m, messages, "takes S%d for the leader instead of S%d (S0 means none)", a.Leader, leader)
 	}
 }
 
@@ -232,6 +232,6 @@ func (m *monitor) checkElectionTimer(restarts bool) {
 	if restarts {
 		want = m.now + max(m.timeout, m.config.Raft.ElectionTimeout(a.ID, a.Term, m.election.attempts))
 	}
-	expect(m, timers, "the end of its election timeout", a.TimerUntil, want)
+	expect(m, timers, "has its election timer expire at %v instead of %v", a.TimerUntil, want)
 	m.expectWake(want, "an election")
 }

@@ -89,12 +89,13 @@ func (m *monitor) checkFollower(log logFacts) {
 		commit = max(commit, m.checkInstall(in, log))
 	}
 
-	expect(m, messages, "the number of snapshot chunks to write", len(m.out.Chunks), chunks)
+	expect(m, messages, "writes %d chunks of a snapshot, but has accepted %d", len(m.out.Chunks), chunks)
 	if b.Role != raft.Leader && a.Role != raft.Leader {
-		expect(m, messages, "its commit index", a.Commit, commit)
+		expect(m, messages, "has the commit index %d, but has learned %d from leaders", a.Commit, commit)
 	}
 	if m.out.Installed == nil {
-		expect(m, messages, "the number of entries to apply", raft.Index(len(m.out.Committed)), a.Commit-b.Commit)
+		expect(m, messages, "applies %d entries for %d newly committed",
+			raft.Index(len(m.out.Committed)), a.Commit-b.Commit)
 	}
 }
 
@@ -159,7 +160,7 @@ func (m *monitor) checkInstall(x raft.SnapshotReceived, log logFacts) (commit ra
 	in, s := m.incoming, &x.Snapshot
 	complete := isSameFile(&in.snapshot, s) && in.offset == s.Size
 	isNeeded := !log.contains && s.Last.Index > m.before.Commit
-	expect(m, messages, "whether to install the snapshot", m.out.Installed != nil, complete && x.OK && isNeeded)
+	m.expectAction(messages, "install the received snapshot", m.out.Installed != nil, complete && x.OK && isNeeded)
 	if !complete {
 		return 0
 	}
@@ -179,21 +180,22 @@ func isSameFile(a, b *raft.Snapshot) bool { return a.Last == b.Last && a.Checksu
 func (m *monitor) checkCompaction() {
 	b, a := &m.before, &m.after
 	if s := m.out.Installed; s != nil {
-		expect(m, messages, "the end of its log", a.Last, s.Last)
-		expect(m, messages, "the start of its log", a.First, s.Last.Index+1)
-		expect(m, messages, "whether it has the snapshot's members", a.Members.Equal(s.Members), true)
+		expect(m, messages, "ends its log at %v after it has installed a snapshot up to %v", a.Last, s.Last)
+		expect(m, messages, "starts its log at index %d after installing a snapshot, not at %d",
+			a.First, s.Last.Index+1)
+		m.expectAction(messages, "adopt the configuration of the installed snapshot", a.Members.Equal(s.Members), true)
 		return
 	}
 
 	in, ok := m.in.(raft.SnapshotTaken)
 	if !ok || in.Index <= b.Snapshot {
-		expect(m, limits, "the start of its log", a.First, b.First)
-		expect(m, limits, "the index of its snapshot", a.Snapshot, b.Snapshot)
+		expect(m, limits, "starts its log at index %d instead of %d, without a new snapshot", a.First, b.First)
+		expect(m, limits, "takes index %d for that of its latest snapshot, which is at %d", a.Snapshot, b.Snapshot)
 		return
 	}
 
-	expect(m, limits, "the index of its snapshot", a.Snapshot, in.Index)
-	expect(m, durability, "whether it writes a checkpoint", m.disk.baseWrite > 0, true)
+	expect(m, limits, "takes index %d for that of its latest snapshot, which is at %d", a.Snapshot, in.Index)
+	m.expectAction(durability, "write a checkpoint for its new snapshot", m.disk.baseWrite > 0, true)
 	m.checkKeptEntries(in.Index)
 }
 

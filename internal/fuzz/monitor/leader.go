@@ -46,8 +46,11 @@ func (m *monitor) checkLeader() {
 	}
 	if b.Role != raft.Leader {
 		last := b.Last.Index
-		*l = leader{firstIndex: last + 1, nextReview: m.now + m.timeout, reviewed: [2]raft.Index{last, last}}
-		expect(m, messages, "whether it has appended a no-op", a.Last.Term == a.Term, m.config.Raft.Options.NoOp)
+		*l = leader{
+			firstIndex: last + 1, nextReview: m.now + m.timeout, reviewed: [2]raft.Index{last, last},
+			proposals: map[raft.RequestID]bool{}, forwarders: map[raft.ID]raft.Incarnation{},
+		}
+		m.expectAction(messages, "begin its term with a no-op entry", a.Last.Term == a.Term, m.config.Raft.Options.NoOp)
 	}
 
 	accepted := m.recordReply()
@@ -94,7 +97,7 @@ func (m *monitor) updateFollowers() {
 		}
 	}
 	if a.Role == raft.Leader {
-		expect(m, messages, "the number of its followers", len(a.Followers), len(l.followers))
+		expect(m, messages, "tracks %d followers, but its configuration has %d", len(a.Followers), len(l.followers))
 	}
 }
 
@@ -113,7 +116,7 @@ func (m *monitor) checkStepDown(review bool) {
 	// A removed leader stays until both its removal and an entry of its own term are committed.
 	removed := !a.Members.IsVoter(a.ID) && a.MembersAt <= a.Commit && a.Commit >= m.lead.firstIndex
 	isolated := review && m.config.Raft.Options.CheckQuorum && !m.hasQuorum(m.isResponsive)
-	expect(m, timers, "whether to step down", a.Role != raft.Leader, a.Term > b.Term || removed || isolated)
+	m.expectAction(timers, "step down now", a.Role != raft.Leader, a.Term > b.Term || removed || isolated)
 }
 
 // checkHeartbeat checks that heartbeats are sent on time, and earlier only for reads. It reports whether the step sends
@@ -154,7 +157,7 @@ func (m *monitor) checkHeartbeat() bool {
 	if beat {
 		want = m.now + m.config.Raft.HeartbeatInterval
 	}
-	expect(m, timers, "the time of its next heartbeat", a.TimerUntil, want)
+	expect(m, timers, "schedules its next heartbeat for %v instead of %v", a.TimerUntil, want)
 	return beat
 }
 
@@ -213,10 +216,10 @@ func (m *monitor) checkTransfer(replied *follower, review bool) {
 		target = m.preferredLeader()
 		l.transferDeadline = m.now + m.timeout
 	}
-	expect(m, timers, "the target of its transfer", a.TransferTo, target)
+	expect(m, timers, "transfers its leadership to S%d instead of S%d (S0 means none)", a.TransferTo, target)
 
 	for _, s := range m.out.Sends {
-		if _, ok := s.Message.(*raft.TimeoutNow); !ok {
+		if raft.KindOf(s.Message) != raft.KindTimeoutNow {
 			continue
 		}
 		l.leaseEnded = true

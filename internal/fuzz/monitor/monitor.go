@@ -70,10 +70,9 @@ func (m *monitor) Step(now time.Duration, in raft.Input) *raft.Output {
 	m.now = max(m.now, now)
 	m.in = in
 	m.before = m.after
-	m.from = 0
-	m.message = nil
-	if r, ok := in.(raft.Receive); ok {
-		m.from, m.message = r.From, r.Message
+	r, isMessage := in.(raft.Receive)
+	m.from, m.message = r.From, r.Message
+	if isMessage {
 		m.checkCodec()
 	}
 	log := m.inspectLog()
@@ -146,15 +145,25 @@ func (m *monitor) fail(property, format string, args ...any) {
 	case m.in != nil && m.message != nil:
 		detail += fmt.Sprintf(", after %v from %s", raft.KindOf(m.message), raft.Name(m.from))
 	case m.in != nil:
-		detail += fmt.Sprintf(", after %T", m.in)
+		detail += fmt.Sprintf(", after the input %T", m.in)
 	}
 	m.violation = &raft.Violation{Name: property, Detail: detail}
 }
 
-// expect records a violation of property if a quantity has the wrong value.
-func expect[T comparable](m *monitor, property, quantity string, got, want T) {
+// expect records a violation of property if got differs from want. format describes it, with a verb for each.
+func expect[T comparable](m *monitor, property, format string, got, want T) {
 	if got != want {
-		m.fail(property, "has %+v for %s, instead of %+v", got, quantity, want)
+		m.fail(property, format, got, want)
+	}
+}
+
+// expectAction requires that the member does something, such as "step down", exactly if it must.
+func (m *monitor) expectAction(property, action string, does, must bool) {
+	if must && !does {
+		m.fail(property, "must %s, but does not", action)
+	}
+	if does && !must {
+		m.fail(property, "must not %s, but does", action)
 	}
 }
 
@@ -214,11 +223,3 @@ func isQuorum(c *raft.Configuration, condition func(raft.ID) bool) bool {
 
 // isLearner reports whether the member has no vote in its configuration.
 func (m *monitor) isLearner() bool { return slices.Contains(m.after.Members.Learners, m.ID()) }
-
-// dataSize returns the payload of entries in bytes.
-func dataSize(entries []raft.Entry) (n int) {
-	for i := range entries {
-		n += len(entries[i].Data)
-	}
-	return n
-}

@@ -2,6 +2,7 @@ package monitor_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -52,7 +53,9 @@ func run(t *testing.T, change func(*raftsim.Config)) (string, uint64) {
 	}
 	w.RunUntil(s.Length())
 	if v := w.Violation(); v != nil {
-		t.Log(v)
+		if t.Log(v); strings.Contains(v.Detail, "%!") {
+			t.Error("the format of the finding does not fit its values")
+		}
 		return v.Property, w.Hash()
 	}
 	return "", w.Hash()

@@ -33,7 +33,8 @@ func (m *monitor) checkProposal(log logFacts) {
 		case b.Role != raft.Leader:
 			if m.checkForwarding(in.Request) {
 				x, n := sent[*raft.ForwardProposal](m, b.Leader)
-				expect(m, requests, "whether to forward the proposal", n == 1 && x.Request == in.Request, true)
+				m.expectAction(requests, "forward the proposal to its leader once",
+					n == 1 && x.Request == in.Request, true)
 			}
 		case b.TransferTo != 0:
 			m.expectRefusal(in.Request, raft.Transferring)
@@ -52,10 +53,6 @@ func (m *monitor) checkProposal(log logFacts) {
 	if ok && b.Role == raft.Leader {
 		fresh := x.Term == b.Term && !l.proposals[x.Request] && x.Request.Incarnation >= l.forwarders[m.from]
 		if fresh {
-			if l.proposals == nil {
-				l.proposals = map[raft.RequestID]bool{}
-				l.forwarders = map[raft.ID]raft.Incarnation{}
-			}
 			l.proposals[x.Request] = true
 			l.forwarders[m.from] = x.Request.Incarnation
 		}
@@ -80,7 +77,8 @@ func (m *monitor) checkChange(in raft.Change) {
 	case b.Members.Joint() || b.MembersAt > b.Commit || b.Commit < m.lead.firstIndex:
 		m.expectRefusal(in.Request, raft.ChangePending)
 		// A change needs a committed entry of the leader's term, so the leader must at least have appended one.
-		expect(m, requests, "the term of its last entry", m.after.Last.Term, b.Term)
+		expect(m, requests, "ends its log in term %d, but the request needs an entry of term %d",
+			m.after.Last.Term, b.Term)
 	default:
 		m.expectAppended(in.Request, true)
 	}
@@ -111,7 +109,7 @@ func (m *monitor) expectRefusal(request raft.RequestID, reason raft.RefusalReaso
 // expectAppended checks whether the step appends request to the log. It must not also refuse it.
 func (m *monitor) expectAppended(request raft.RequestID, want bool) {
 	e, ok := m.Entry(m.before.Last.Index + 1)
-	expect(m, requests, "whether to append the proposal", ok && e.Request == request, want)
+	m.expectAction(requests, "append the proposal to its log", ok && e.Request == request, want)
 	if want && slices.ContainsFunc(m.out.Refused, func(r raft.Refusal) bool { return r.Request == request }) {
 		m.fail(requests, "refuses a proposal that it has appended")
 	}

@@ -47,7 +47,7 @@ func (m *monitor) checkForwardedReads() {
 			}
 		}
 	}
-	expect(m, requests, "the number of completed reads", len(m.out.Reads), ready)
+	expect(m, requests, "completes %d reads, but the leader has confirmed %d", len(m.out.Reads), ready)
 
 	aborted := 0
 	if a.Leader != b.Leader || a.Term != b.Term {
@@ -64,8 +64,8 @@ func (m *monitor) checkForwardedReads() {
 		m.expectWake(f.retryAt, "repeating a read")
 	}
 	_, n := sent[*raft.ReadIndex](m, b.Leader)
-	expect(m, requests, "the number of requests for a read index", n, asked)
-	expect(m, requests, "the number of waiting reads", a.Reads, len(f.reads))
+	expect(m, requests, "sends its leader %d ReadIndex requests instead of %d", n, asked)
+	expect(m, requests, "keeps %d reads waiting instead of %d", a.Reads, len(f.reads))
 }
 
 // expectAborted requires that the step refuses n reads because the leader has changed.
@@ -76,7 +76,7 @@ func (m *monitor) expectAborted(n int) {
 			got++
 		}
 	}
-	expect(m, requests, "the number of reads that fail for a change of leader", got, n)
+	expect(m, requests, "refuses %d reads for a change of leader, but %d are affected by one", got, n)
 }
 
 // arrivingRead returns the read that the input brings to a leader, if any.
@@ -107,7 +107,7 @@ func (m *monitor) checkAbortedReads() {
 	}
 
 	m.expectAborted(n)
-	expect(m, requests, "the number of waiting reads", m.after.Reads, 0)
+	expect(m, requests, "keeps %d reads waiting instead of %d", m.after.Reads, 0)
 }
 
 // checkReads checks that a leader completes each read as soon as a quorum or its lease confirms it, and no sooner.
@@ -129,7 +129,7 @@ func (m *monitor) checkReads(replied *follower) {
 	in, arrives := m.arrivingRead()
 	if arrives && (in.Query != "" || !isCurrent) {
 		// Such a read needs an entry of the leader's term, so the log must end with one by now.
-		expect(m, requests, "the term of its last entry", a.Last.Term, a.Term)
+		expect(m, requests, "ends its log in term %d, but the request needs an entry of term %d", a.Last.Term, a.Term)
 	}
 	leased := arrives && isCurrent && m.holdsLease()
 	if arrives {
@@ -150,7 +150,7 @@ func (m *monitor) checkReads(replied *follower) {
 			m.completeRead(x.Request, x.Index, leased)
 		}
 	}
-	expect(m, requests, "the number of waiting reads", a.Reads, len(l.reads))
+	expect(m, requests, "keeps %d reads waiting instead of %d", a.Reads, len(l.reads))
 
 	switch {
 	case leased && len(l.reads) == waiting:
@@ -189,10 +189,9 @@ func (m *monitor) isConfirmed(r *queuedRead) bool {
 // holdsLease reports whether a quorum has acknowledged messages that are younger than an election timeout, even by the
 // fastest clock (thesis §6.4.1).
 func (m *monitor) holdsLease() bool {
-	const million = 1_000_000
 	c := &m.config.Raft
 	// ClockDrift is in millionths. Adding 1 rounds towards a shorter lease.
-	length := m.timeout - (m.timeout/million+1)*time.Duration(c.ClockDrift)
+	length := m.timeout - (m.timeout/1_000_000+1)*time.Duration(c.ClockDrift)
 	return c.Options.LeaseRead && !m.lead.leaseEnded &&
 		m.hasQuorum(func(f *follower) bool { return f.sent > 0 && m.now < f.sent+length })
 }

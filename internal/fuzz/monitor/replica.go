@@ -80,11 +80,11 @@ func (m *monitor) checkSnapshotting(r *replica.Replica, in replica.Input, e *rep
 
 	isAtInterval := every > 0 && r.Applied() >= m.after.Snapshot+every
 	due := !g.saving && (g.requested || isAtInterval)
-	expect(m, limits, "whether to save a snapshot", e.Save != nil, due)
+	m.expectAction(limits, "save a snapshot now", e.Save != nil, due)
 	if e.Save != nil {
 		g.saving = true
 		g.requested = false
-		expect(m, limits, "the index of the snapshot", e.Save.Last.Index, r.Applied())
+		expect(m, limits, "saves a snapshot at index %d, but has applied index %d", e.Save.Last.Index, r.Applied())
 	}
 }
 
@@ -130,7 +130,7 @@ func (m *monitor) checkWatches(in replica.Input, e *replica.Effects) {
 			canceled = true
 		}
 	}
-	expect(m, requests, "the reason to refuse a watch", refusal, reason)
+	expect(m, requests, "responds to a new watch with the error %q instead of %q", refusal, reason)
 
 	if g.leaderless && len(g.streams) > 0 {
 		m.expectReplicaWake(e, deadline, "ending watches without a leader")
@@ -168,14 +168,14 @@ func (m *monitor) checkCorruptionCheck(r *replica.Replica, e *replica.Effects) {
 		// The query is a zero byte, followed by the follower's revision.
 		revision, _ := binary.Uvarint([]byte(x.Read.Query[1:]))
 		if kv.Revision(revision) > r.Store().Revision() {
-			expect(m, requests, "whether to contradict a follower that is ahead", x.Result != "", true)
+			m.expectAction(requests, "contradict the hash of a follower that is ahead", x.Result != "", true)
 		} else if x.Result != hashAt(r, kv.Revision(revision)) {
 			m.fail(requests, "sends a wrong hash of its store")
 		}
 	}
 
-	expect(m, timers, "the number of requests for the leader's hash", g.hashQueries, queries)
-	expect(m, requests, "the number of alarms about its store", g.alarms, g.mismatches)
+	expect(m, timers, "requests the leader's hash %d times, but %d are due", g.hashQueries, queries)
+	expect(m, requests, "raises %d alarms CORRUPT for %d hashes that differ from its own", g.alarms, g.mismatches)
 	g.hashQueries, g.mismatches, g.alarms = 0, 0, 0
 	g.hashResponses = nil
 }
@@ -209,7 +209,7 @@ func (m *monitor) recordBackground() {
 			break
 		}
 		entry, _ := replica.DecodeEntry(in.Data)
-		if request, ok := entry.Request.(kv.AlarmRequest); ok && request.Alarm == kv.Corrupt {
+		if request, _ := entry.Request.(kv.AlarmRequest); request.Alarm == kv.Corrupt {
 			g.alarms++
 		}
 	}

@@ -112,8 +112,8 @@ func (m *monitor) checkReplication(s *raft.FollowerState, replied *follower, bea
 		}
 	}
 
-	expect(m, messages, "the match index of a follower", s.Match, f.match)
-	expect(m, limits, "the number of messages in flight", s.Inflight, len(f.inflight))
+	expect(m, messages, "has the match index %d for a follower that has acknowledged %d", s.Match, f.match)
+	expect(m, limits, "counts %d AppendEntries in flight to a follower, but %d are", s.Inflight, len(f.inflight))
 	m.expectWake(f.lastSent+m.config.Raft.HeartbeatInterval, "a heartbeat")
 	switch {
 	case s.Next < a.First: // the entries are compacted
@@ -136,23 +136,24 @@ func (m *monitor) checkReplication(s *raft.FollowerState, replied *follower, bea
 		// Match is 0 until the follower has the whole snapshot, or needs none.
 		advances := x.Match == 0 && x.Offset > offset && x.Offset < snapshot.Size
 		if isCurrent && isSameSnapshot && advances {
-			expect(m, messages, "the offset of the next chunk", f.offset, x.Offset)
+			expect(m, messages, "continues a snapshot at byte %d, but the follower expects %d", f.offset, x.Offset)
 		}
 		if x.Match > 0 && s.Next >= a.First && !m.config.Raft.Options.StopAndWait {
-			expect(m, messages, "the mode of a follower with a snapshot", s.State, replicating)
+			expect(m, messages, "has a follower in the mode %q after its snapshot, not %q", s.State, replicating)
 		}
 	}
 }
 
 // checkSentChunk checks a chunk of a snapshot for f against the limits, and adds it to the account.
 func (m *monitor) checkSentChunk(f *follower, x *raft.InstallSnapshot, beat bool) {
-	expect(m, limits, "the length of a chunk", x.Length, min(uint64(m.config.Raft.MaxChunk), x.Snapshot.Size-x.Offset))
-	expect(m, messages, "the send time of a chunk", x.Sent, m.now)
+	expect(m, limits, "sends a chunk of %d bytes instead of %d",
+		x.Length, min(uint64(m.config.Raft.MaxChunk), x.Snapshot.Size-x.Offset))
+	expect(m, messages, "stamps a chunk with the time %v, but sends it at %v", x.Sent, m.now)
 
 	switch {
 	case !isSameFile(&f.snapshot, &x.Snapshot):
-		expect(m, messages, "the index of a snapshot to send", x.Snapshot.Last.Index, m.after.Snapshot)
-		expect(m, messages, "the offset of the first chunk", x.Offset, 0)
+		expect(m, messages, "sends snapshot %d, but its latest is %d", x.Snapshot.Last.Index, m.after.Snapshot)
+		expect(m, messages, "begins to send a snapshot at byte %d instead of %d", x.Offset, 0)
 	case beat: // a heartbeat may repeat a chunk
 	case f.waiting && f.sentChunk:
 		m.fail(limits, "sends %s a chunk while another is in flight", raft.Name(f.id))
@@ -173,13 +174,17 @@ func (m *monitor) checkSend(f *follower, s *raft.FollowerState, message raft.Mes
 	}
 
 	x := message.(*raft.AppendEntries)
-	n, bytes := len(x.Entries), dataSize(x.Entries)
+	n, bytes := len(x.Entries), 0
+	for _, e := range x.Entries {
+		bytes += len(e.Data)
+	}
+
 	last := x.Prev.Index + raft.Index(n)
 	// Between heartbeats, a message without entries is allowed only to announce a higher commit index.
 	news := min(x.Commit, last) > f.commit
 	f.commit = max(f.commit, min(x.Commit, last))
 
-	expect(m, messages, "the send time of a message", x.Sent, m.now)
+	expect(m, messages, "stamps an AppendEntries with the time %v, but sends it at %v", x.Sent, m.now)
 	switch {
 	case n == 0 && !beat && !news:
 		m.fail(timers, "sends %s a heartbeat that is not due", raft.Name(f.id))
@@ -220,17 +225,17 @@ func (m *monitor) checkAppendReply(x *raft.AppendEntriesReply, f *follower, b, a
 		// The follower needs a snapshot, or the leader starts over with it.
 	case x.Success && m.config.Raft.Options.StopAndWait: // it never pipelines
 	case x.Success:
-		expect(m, messages, "the mode of a follower whose log matches", a.State, replicating)
+		expect(m, messages, "has a follower whose log matches in the mode %q, not %q", a.State, replicating)
 	case late:
-		expect(m, messages, "the mode of a follower after a late rejection", a.State, b.State)
+		expect(m, messages, "puts a follower in the mode %q after a stale rejection; it was %q", a.State, b.State)
 		if b.State == probing {
-			expect(m, messages, "the next index after a late rejection", a.Next, b.Next)
+			expect(m, messages, "sets a next index to %d after a stale rejection; it was %d", a.Next, b.Next)
 		}
 	default:
-		expect(m, messages, "the mode of a follower after a rejection", a.State, probing)
-		expect(m, messages, "whether to probe again", payloads > 0, true)
+		expect(m, messages, "has a follower in the mode %q after its rejection, not %q", a.State, probing)
+		m.expectAction(messages, "send earlier entries after a rejection", payloads > 0, true)
 		if next, ok := m.nextProbe(x, b); ok {
-			expect(m, messages, "the index to probe", a.Next, max(next, b.Match+1))
+			expect(m, messages, "backs up to index %d after a rejection, not to %d", a.Next, max(next, b.Match+1))
 		}
 	}
 }
