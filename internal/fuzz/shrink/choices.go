@@ -26,8 +26,9 @@ func (s *Shrinker) removeRandomness() {
 	if s.trySameSeed(func(c *fuzz.Case) { c.Config.Benign = true }) {
 		return
 	}
-	if !s.holdsForAllRequests() {
-		return // the workloads can't be inlined, and they make too many random choices to list
+	// Workloads that can't be inlined make too many random choices to list.
+	if !s.holdsForAllRequests() || s.isDone {
+		return
 	}
 
 	// Pin every choice of the run, and then remove as many pins as possible.
@@ -52,7 +53,8 @@ func (s *Shrinker) removeRandomness() {
 // one random choice, such as a message's latency.
 func (s *Shrinker) removePins() {
 	minimize.List(s.Best.Config.Choices, func(list []random.Choice) bool {
-		return s.trySameSeed(func(c *fuzz.Case) { c.Config.Choices = slices.Clone(list) })
+		// Accepting a list without trying it leaves s.Best as it is, and ends the search through thousands of pins.
+		return s.isDone || s.trySameSeed(func(c *fuzz.Case) { c.Config.Choices = slices.Clone(list) })
 	})
 }
 

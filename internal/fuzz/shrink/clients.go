@@ -166,7 +166,7 @@ func (s *Shrinker) inlineWorkloads() {
 		limit, replace = maxInlinedCustomRequests, replaceWorkload
 	}
 
-	for i := 0; i < len(s.Best.Config.Clients); i++ {
+	for i := 0; i < len(s.Best.Config.Clients) && !s.isDone; i++ {
 		if s.Best.Config.Clients[i].Workload == nil {
 			continue
 		}

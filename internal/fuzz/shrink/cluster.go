@@ -145,7 +145,7 @@ func (s *Shrinker) removeConfigWords() {
 	}
 
 	// Line 0 is the version header.
-	for i := 1; i < s.Lines(); i++ {
+	for i := 1; !s.isDone && i < s.Lines(); i++ {
 		for s.removeWordsInLine(i) {
 		}
 	}
@@ -197,6 +197,10 @@ func (s *Shrinker) tryIfShorter(editFn func(*fuzz.Case)) bool {
 // makesShorter reports whether editFn would shorten the text of the smallest failing case so far. It does not run the
 // case.
 func (s *Shrinker) makesShorter(editFn func(*fuzz.Case)) bool {
+	if s.isDone {
+		return false
+	}
+
 	changed := s.Best.Clone()
 	editFn(&changed)
 	return len(changed.String()) < len(s.Best.String())

@@ -39,6 +39,9 @@ type Shrinker struct {
 	extraSeeds int
 	// maxSteps ends a candidate that never would, although the original case does.
 	maxSteps int
+	// isDone is set once MaxEvents is reached or Stop has returned true. Whatever formats or simulates a case to build
+	// a candidate must check it first.
+	isDone bool
 }
 
 // MaxEvents bounds the total number of events that one Shrinker simulates, to less than a minute of CPU time.
@@ -110,6 +113,9 @@ func (s *Shrinker) runPasses() {
 	for range limit {
 		before := s.Best.String()
 		for _, pass := range passes {
+			if s.isDone {
+				return
+			}
 			pass()
 		}
 		if s.Best.String() == before {
@@ -144,7 +150,8 @@ func (s *Shrinker) tryWithSeeds(editFn func(*fuzz.Case)) bool {
 // trySameSeed applies editFn to a copy of s.Best, the smallest failing case so far, and runs the copy once. It keeps
 // the copy and returns true if the copy violates the same property.
 func (s *Shrinker) trySameSeed(editFn func(*fuzz.Case)) bool {
-	if s.isDone() {
+	s.isDone = s.isDone || s.Events >= MaxEvents || s.Stop != nil && s.Stop()
+	if s.isDone {
 		return false
 	}
 
@@ -179,11 +186,6 @@ func (s *Shrinker) trySameSeed(editFn func(*fuzz.Case)) bool {
 		s.Progress(s)
 	}
 	return true
-}
-
-// isDone reports whether shrinking must end, because MaxEvents was reached or Stop returned true.
-func (s *Shrinker) isDone() bool {
-	return s.Events >= MaxEvents || s.Stop != nil && s.Stop()
 }
 
 // passesWithoutBug reports whether c passes once its injected bug is removed. The run counts towards s.Events.

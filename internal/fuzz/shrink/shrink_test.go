@@ -11,6 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/random"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
@@ -170,6 +171,22 @@ func checkShrunk(t *testing.T, c *fuzz.Case, o fuzz.Outcome, lines int) string {
 	}
 	t.Logf("%d actions, %d lines after %d runs, %d events\n%s", len(c.Config.Schedule), s.Lines(), s.Runs, s.Events, text)
 	return text
+}
+
+// Once Stop has returned true, the shrinker neither calls it again nor simulates anything.
+func TestNoWorkAfterStop(t *testing.T) {
+	c, o := editedRun(t, "truncate-without-conflict", 0)
+	for seed := uint64(1); o.Property == ""; seed++ {
+		c, o = editedRun(t, "truncate-without-conflict", seed)
+	}
+
+	calls, choices := 0, 0
+	c.Config.OnChoice = func(random.Choice) { choices++ }
+	s := New(&c, o)
+	s.Stop = func() bool { calls++; return true }
+	if s.Run(); calls != 1 || choices != 0 {
+		t.Errorf("Stop is called %d times, and runs make %d random choices", calls, choices)
+	}
 }
 
 // Whenever shrinking is stopped, its best case still violates the same property.
