@@ -137,6 +137,31 @@ func TestSyncedIsKept(t *testing.T) {
 	}
 }
 
+// A disk with a fault does not excuse a recovery that overlooks what the disk shows.
+func TestWrongRecoveryIsNotExcused(t *testing.T) {
+	for _, isWrong := range []bool{false, true} {
+		c := DefaultConfig(3)
+		if isWrong {
+			c.Rules.Wal.ProvesLoss = func(_, _ uint64) bool { return false }
+		}
+		w, err := New(c)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		w.Run(2 * unit.Second)
+		damage := action.FlipBit{Member: 1, FromEnd: 200} // before the last record, which proves the loss
+		for _, a := range []action.Action{damage, action.Crash{Member: 1}, action.Restart{Member: 1}} {
+			if err := w.Do(a); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if v := w.Violation(); (v != nil) != isWrong || isWrong && (v.Property != "SyncedIsKept" || v.Excuse != "") {
+			t.Errorf("with a wrong recovery %t, the violation is %v", isWrong, v)
+		}
+	}
+}
+
 // Each check must be able to fail: the test replaces a rule of the paper, and tries random runs with faults until the
 // property that the rule protects is violated.
 //

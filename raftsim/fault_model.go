@@ -57,28 +57,15 @@ func (w *World) configsInUse() (configs []raft.Configuration) {
 // report are the results of replica.Open. A loss that only an injected bug has hidden counts as noticed.
 func (w *World) isAwareOfLoss(h *host, r *replica.Replica, report *replica.OpenReport) bool {
 	if report.Loss == nil && report.SnapshotErr == nil {
-		return w.isLossDetectable(h) // if an injected bug overlooks the loss, the loss must not be undone
+		return h.storage.ShowsLoss() // if an injected bug overlooks the loss, the loss must not be undone
 	}
 	return w.safety.KnowsExtentOfLoss(h.id, r.Node(), report.Lost.Index)
 }
 
-// openUnchecked recovers member h's replica from its disk, without checking whether acknowledged data was lost.
+// openUnchecked recovers member h's replica from its disk, without checking whether acknowledged data was lost. The
+// result is exactly what the bytes on the disk show, or an error, so that a wrong recovery can't pass for a loss.
 func (w *World) openUnchecked(h *host) (*replica.Replica, replica.OpenReport, error) {
-	found, err := h.storage.Contents()
-	if err != nil {
-		return nil, replica.OpenReport{}, err
-	}
-	return replica.Open(w.replicaConfig(h), found)
-}
-
-// isLossDetectable reports whether correct WAL recovery, without injected bugs, would detect data loss on h's disk.
-func (w *World) isLossDetectable(h *host) bool {
-	found, err := h.storage.Contents()
-	if err != nil {
-		return true
-	}
-	log, err := wal.Recover(found.Log, wal.StandardRules())
-	return err != nil || log.Loss != nil
+	return h.storage.Open(w.replicaConfig(h))
 }
 
 // isFatal reports whether an error of replica.Open means that the member can never start again.

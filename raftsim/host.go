@@ -2,6 +2,7 @@ package raftsim
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"time"
 
@@ -164,7 +165,7 @@ func (w *World) startMember(h *host) {
 	}
 
 	r, report, err := w.openReplica(h)
-	if !h.storage.HadFault() {
+	if !h.storage.HadFault() && !errors.Is(err, storage.ErrWrongRecovery) { // failStart reports that
 		w.reportViolation(safety.CheckCleanRecovery(h.id, &report, err))
 	}
 	if err != nil {
@@ -206,6 +207,9 @@ func (w *World) failStart(h *host, err error) {
 		h.fatalErr = err
 	}
 	w.emit(trace.Event{Kind: trace.StartFailed, Member: h.id, Err: err})
+	if errors.Is(err, storage.ErrWrongRecovery) {
+		w.violate("SyncedIsKept", []raft.ID{h.id}, "%s restarts, and %v", raft.Name(h.id), err)
+	}
 }
 
 // crashMember simulates a power failure of member h. If torn is set, unsynced sectors may be partially written.

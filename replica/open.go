@@ -53,9 +53,6 @@ func Open(config Config, contents DiskContents) (*Replica, OpenReport, error) {
 	if err != nil {
 		return nil, OpenReport{}, err
 	}
-	if config.Raft.CheckInvariants {
-		log.Check(contents.Log)
-	}
 	if !config.Rules.MayStart(log.Base == nil, !config.FirstStart) {
 		return nil, OpenReport{}, ErrWiped
 	}

@@ -1,9 +1,7 @@
 package storage
 
 import (
-	"bytes"
 	"fmt"
-	"io"
 	"slices"
 
 	"github.com/castaway-kv/castaway/raft"
@@ -57,13 +55,8 @@ func (s *Storage) Close() {
 	s.segment = ""
 }
 
-// Contents reads the WAL segments and gives access to the snapshot files, as input for replica.Open. It returns an
-// error if a segment is unreadable.
-func (s *Storage) Contents() (replica.DiskContents, error) {
-	f := replica.DiskContents{Snapshot: func(name raft.Snapshot) (io.Reader, error) {
-		data, err := s.Read(SnapshotName(&name))
-		return bytes.NewReader(data), err
-	}}
+// Contents reads the WAL segments, but gives no access to snapshots. It returns an error if a segment is unreadable.
+func (s *Storage) Contents() (f replica.DiskContents, err error) {
 	for _, name := range s.List(LogDir) {
 		data, err := s.Read(name)
 		if err != nil {
