@@ -2,6 +2,7 @@ package campaign
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"math/bits"
 	"reflect"
@@ -28,7 +29,7 @@ const (
 	Events Topic = "event"
 	// Causes are the reasons why a message was dropped, an action skipped, or a request or watch ended.
 	Causes Topic = "cause"
-	// Messages are the kinds of Raft messages that were delivered.
+	// Messages are the Raft messages that were delivered, by kind, term and the receiver's role.
 	Messages Topic = "message"
 	// Refusals are the errors that clients received.
 	Refusals Topic = "refusal"
@@ -101,12 +102,29 @@ func (t Topic) labels() map[string]string {
 			labels[cause.Name()] = cause.Describe("the member")
 		}
 	case Messages:
-		for _, k := range raft.MessageKinds() {
-			labels[k.String()] = k.String()
+		for d := range numDeliveries {
+			labels[d.String()] = d.String()
 		}
 	case Refusals:
 	}
 	return labels
+}
+
+// delivery numbers the combinations of a message's kind, its term relative to the receiver's, and the receiver's role.
+type delivery int
+
+const (
+	numRoles      = delivery(raft.Leader) + 1
+	numDeliveries = delivery(raft.NumMessageKinds) * 3 * numRoles
+)
+
+func deliveryOf(m raft.Message, term raft.Term, role raft.Role) delivery {
+	return delivery(3*int(raft.KindOf(m))+1+cmp.Compare(m.MessageTerm(), term))*numRoles + delivery(role)
+}
+
+func (d delivery) String() string {
+	term := [...]string{"an earlier", "the same", "a later"}[d/numRoles%3]
+	return fmt.Sprintf("%v of %s term to a %v", raft.MessageKind(d/numRoles/3), term, raft.Role(d%numRoles))
 }
 
 func actionName(a action.Action) string { return reflect.TypeOf(a).Name() }
@@ -130,6 +148,9 @@ type counter struct {
 	coverage                   Coverage
 	kinds, causes, messages    [256]int64
 	done, notSkipped, refusals map[string]int64
+	// terms and roles describe each member, by its ID.
+	terms [action.MaxIDs + 1]raft.Term
+	roles [action.MaxIDs + 1]raft.Role
 }
 
 func newCounter(next fuzz.Observer) *counter {
@@ -151,8 +172,10 @@ func (c *counter) Observe(e *trace.Event) {
 	c.kinds[e.Kind]++
 	c.causes[e.Cause]++
 	switch e.Kind {
+	case trace.MemberStarted, trace.RoleChanged:
+		c.terms[e.Member], c.roles[e.Member] = e.Term, e.Role
 	case trace.MessageDelivered:
-		c.messages[raft.KindOf(e.Message)]++
+		c.messages[deliveryOf(e.Message, c.terms[e.Peer], c.roles[e.Peer])]++
 	case trace.ActionDone:
 		c.done[actionName(e.Action)]++
 	case trace.ActionSkipped:
@@ -195,7 +218,7 @@ func (c *counter) addTo(total Counts, schedule []action.Scheduled, end unit.Time
 			total.add(Causes.key(trace.Cause(i).Name()), Count{1, n})
 		}
 		if n := c.messages[i]; n > 0 {
-			total.add(Messages.key(raft.MessageKind(i).String()), Count{1, n})
+			total.add(Messages.key(delivery(i).String()), Count{1, n})
 		}
 	}
 }

@@ -31,11 +31,17 @@ run 4s
 		}
 		c.addTo(counts, x.Config.Schedule, o.At)
 	}
+	if n := counts[Messages.key("RequestVote of a later term to a follower")]; n.Runs != 2 {
+		t.Errorf("the requests for votes are counted as %+v", n)
+	}
 	for topic, rows := range map[Topic][]Row{
-		Actions:  {{"crash", Count{2, 4}}, {"restart", Count{2, 4}}, {"kill", Count{2, 2}}, {"flip bit", Count{}}},
-		Events:   {{"action-skipped", Count{2, 2}}, {"snapshot-installed", Count{}}},
-		Causes:   {{"the network lost it", Count{}}},
-		Messages: {{"TimeoutNow", Count{}}},
+		Actions: {{"crash", Count{2, 4}}, {"restart", Count{2, 4}}, {"kill", Count{2, 2}}, {"flip bit", Count{}}},
+		Events:  {{"action-skipped", Count{2, 2}}, {"snapshot-installed", Count{}}},
+		Causes:  {{"the network lost it", Count{}}},
+		Messages: {
+			{"TimeoutNow of the same term to a follower", Count{}},
+			{"RequestVote of an earlier term to a leader", Count{}},
+		},
 		Refusals: {{"etcdserver: mvcc: required revision is a future revision", Count{2, 2}}},
 	} {
 		got := counts.Rows(topic)

@@ -293,7 +293,8 @@ var topics = []struct {
 // writeNeverReached lists what a run can contain, but none did.
 func (r *campaignReport) writeNeverReached(w *markup.Writer) {
 	w.Printf(`<h2>Never reached</h2><p class="soft">The simulator knows these, but no run contained them, ` +
-		`so the campaign says nothing about them.</p><dl class="never">` + "\n")
+		`so the campaign says nothing about them. Some messages can't occur in a correct cluster.</p>` +
+		`<dl class="never">` + "\n")
 	for _, t := range topics {
 		rows := slices.DeleteFunc(r.total.Counts.Rows(t.topic), func(row campaign.Row) bool { return row.Runs > 0 })
 		if len(rows) == 0 {
