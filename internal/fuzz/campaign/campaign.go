@@ -175,6 +175,10 @@ func (c *Campaign) nextCase() (x fuzz.Case, adversary fuzz.Observer, isSpecial b
 		return generate.Disaster(c.Profile, rng), nil, true
 	case run%6 == 3 && c.testsOwnCode():
 		return generate.Store(c.Profile, rng), nil, true
+	case run%8 == 2 && c.testsOwnCode():
+		x = generate.Case(c.Profile, rng)
+		adversary = generate.AcrossElections(rng, &x)
+		return x, adversary, false
 	}
 
 	if len(c.Corpus) > 0 && rng("mutate", 5) == 4 {

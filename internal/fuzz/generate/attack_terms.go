@@ -1,0 +1,58 @@
+package generate
+
+import (
+	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// AcrossElections replaces the faults of c, a result of Case, by those of the observer that it returns. That holds back
+// a message of any kind, or the writes of a member, over one or two elections. Often the first leader wins the second.
+func AcrossElections(rng Source, c *fuzz.Case) fuzz.Observer {
+	c.Config.Schedule = []action.Scheduled{*lastAction(&c.Config)}
+	c.Config.Options.BlockingSync = false // a member must see the elections while it waits for its disk
+	smallBatches(rng, &c.Config)
+	c.Length = lastAction(&c.Config).At + settleLimit
+
+	var sequences []sequence
+	if rng.OneInThree("lagging") { // only then are snapshots sent, and logs truncated
+		sequences = laggingMembers(rng)
+	}
+	for range 3 {
+		sequences = append(sequences, holdAcrossElections(rng))
+	}
+	return &adversary{rng: rng, sequences: sequences}
+}
+
+func holdAcrossElections(rng Source) sequence {
+	kind := mix.Pick(rng, "kind", raft.MessageKinds()...)
+	isSent := func(_ *adversary, e *trace.Event) bool { return raft.KindOf(e.Message) == kind }
+	when, hold, release := trigger{trace.MessageSent, isSent}, injection(holdMessage), injection(releaseHeld)
+	if rng.OneInThree("write") {
+		when = mix.Pick(rng, "write", writesDisk, receivesEntries, receivesSnapshot, truncatesLog(), learnsTerm)
+		release = setDiskFactor(1)
+		hold = together(setDiskFactor(1000), after(unit.Second, release))
+	}
+
+	// The message or write concerns first and firstPeer, and usually one of them was the leader.
+	elect := mix.Pick(rng, "election", forceTimeout, transferTo)
+	again := elect(mix.Pick(rng, "again", first, firstPeer, anyOther))
+	steps := []step{{when: when, skip: rng("skip", 4), do: together(hold, afterUpTo(20*ms, elect(other)))}}
+	if !rng.OneInThree("one election") {
+		steps = append(steps, step{when: isElected, maxDelay: 100 * ms, do: again})
+	}
+
+	until := mix.Pick(rng, "until", isElected, isElected, startsElection)
+	steps = append(steps, step{when: until, maxDelay: 50 * ms, do: release})
+	return sequence{repeats: 4, timeout: longDelay, steps: steps}
+}
+
+// setDiskFactor returns an injection that slows down the disk of the member whose event began the sequence.
+func setDiskFactor(factor int64) injection {
+	return onMember(first, func(in injector, id action.Target) {
+		in.schedule(action.SlowDisk{Member: id, Factor: factor})
+	})
+}
