@@ -230,12 +230,8 @@ func (p *replayPlan) checkRevisions() *violation {
 // findGaps stores in p.gaps the revisions that no acknowledged write created. It returns a violation if there are more
 // than the writes with an unknown outcome and maxExpiries lease expiries can explain.
 func (p *replayPlan) findGaps(maxExpiries int) *violation {
-	return p.findGapsFrom(2, len(p.unknownWrites)+maxExpiries)
-}
-
-// findGapsFrom stores in p.gaps the revisions, beginning with startRevision, that no acknowledged write created. It
-// returns a violation if there are more than maxGaps.
-func (p *replayPlan) findGapsFrom(startRevision kv.Revision, maxGaps int) *violation {
+	maxGaps := len(p.unknownWrites) + maxExpiries
+	startRevision := kv.Revision(2) // the empty store has revision 1
 	for k, s := range p.slots {
 		end := s.revision() // all revisions below end exist before this operation
 		// A read has seen its revision, whereas a write creates it. The limit prevents an overflow.

@@ -113,11 +113,8 @@ func (rp *replayer) useSearchFiller(watchEvents []kv.Event) {
 
 // run replays the whole history and reports whether all responses match. The result is meaningless if the step budget
 // is used up.
-func (rp *replayer) run() bool { return rp.runTo(len(rp.order)) }
-
-// runTo replays the operations in rp.order[:end], and reports whether all their responses match.
-func (rp *replayer) runTo(end int) bool {
-	for at := 0; at < end; {
+func (rp *replayer) run() bool {
+	for at := 0; at < len(rp.order); {
 		next := rp.advance(at)
 		if rp.Exhausted {
 			return false

@@ -7,7 +7,7 @@ import (
 )
 
 // Apply executes a range, put, delete, transaction or compaction atomically; it panics on other requests. Use Matches
-// or Response to examine the result. It returns one of kv's errors or ErrForgotten, and then no key has changed.
+// or Response to examine the result. It returns one of kv's errors, and then no key has changed.
 func (s *Store) Apply(r kv.Request) error {
 	s.beginRequest()
 	err := s.execute(r)
@@ -220,8 +220,6 @@ func (s *Store) checkReadInTxn(r kv.Revision) error {
 		return kv.ErrFutureRevision
 	case r < s.compacted:
 		return kv.ErrCompacted
-	case r > 0 && r < s.oldestKept && s.archive == nil:
-		return ErrForgotten
 	}
 	return nil
 }

@@ -2,14 +2,10 @@ package spec
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 
 	"github.com/castaway-kv/castaway/kv"
 )
-
-// ErrForgotten is returned for a read at a revision that was dropped to save memory. The correct response is unknown.
-var ErrForgotten = errors.New("the checker no longer has that revision")
 
 // checkRead returns an error if revision r can't be read outside a transaction, for example because it is compacted.
 // Zero or less means the current revision.

@@ -213,25 +213,6 @@ func (s *Store) ForgetBefore(r kv.Revision) {
 	s.sorted.chunks = slices.DeleteFunc(s.sorted.chunks, func(chunk []*KeyState) bool { return len(chunk) == 0 })
 }
 
-// LimitPast drops the past versions of all keys if there are more than maxVersions. Reads of them then return
-// ErrForgotten.
-func (s *Store) LimitPast(maxVersions int) {
-	versions := 0
-	//castaway:unordered the loop computes a sum, which does not depend on iteration order
-	for _, c := range s.keys {
-		versions += len(c.past)
-	}
-	if versions <= maxVersions {
-		return
-	}
-
-	//castaway:unordered each key is handled independently of the others
-	for _, c := range s.keys {
-		c.past = nil
-	}
-	s.oldestKept = s.revision
-}
-
 // NumKeys returns the number of keys that the store holds, including deleted ones.
 func (s *Store) NumKeys() int { return len(s.keys) }
 
