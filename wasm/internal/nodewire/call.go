@@ -73,10 +73,10 @@ func DecodeCall(b []byte) (call Call, err error) {
 // code encodes or decodes a call other than a Request.
 func (call *Call) code(c *codec.Coder) {
 	codec.Int(c, &call.Kind)
-	switch call.Kind {
-	case Import:
+	if call.Kind == Import {
 		c.Text(&call.Snapshot)
-	case Watch:
+	}
+	if call.Kind == Watch {
 		w := &call.Watch
 		c.Span(&w.Span)
 		codec.Int(c, &w.Start)
