@@ -20,6 +20,9 @@ type Config struct {
 	// AllowUnlocked opens Dir even if the host has no file locks, as under WASI. The caller must then make sure that
 	// nobody else opens it, because two nodes on one directory destroy its data. Where there are locks, they are used.
 	AllowUnlocked bool
+	// Ballast reserves 8 MiB in Dir, on Linux, so that the node can start and delete keys even if the disk has filled
+	// up. That takes some milliseconds, which tests with many short-lived nodes would notice.
+	Ballast bool
 	// ElectionTimeout only determines the minimum lease TTL, which is 1.5 times as long, rounded up to whole seconds.
 	// 0 means 1 s, as in etcd.
 	ElectionTimeout time.Duration

@@ -203,7 +203,8 @@ func (n *Node) openStorage() (storage, error) {
 		return nopStorage{}, nil
 	}
 
-	dir, err := files.OpenWith(n.config.Dir, files.Options{AllowUnlocked: n.config.AllowUnlocked})
+	options := files.Options{AllowUnlocked: n.config.AllowUnlocked, Ballast: n.config.Ballast}
+	dir, err := files.OpenWith(n.config.Dir, options)
 	if err != nil {
 		return nil, err // a nil *files.Dir is not a nil storage
 	}

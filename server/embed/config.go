@@ -131,7 +131,7 @@ func (c *Config) requestTimeout() time.Duration {
 // nodeConfig returns the settings of the node. onSync is called with the duration of each disk sync.
 func (c *Config) nodeConfig(onSync func(seconds float64)) server.Config {
 	node := server.Config{
-		Dir: c.Dir, NoSync: c.NoSync || c.Dir == "", Limits: c.Limits, OnSync: onSync,
+		Dir: c.Dir, NoSync: c.NoSync || c.Dir == "", Ballast: true, Limits: c.Limits, OnSync: onSync,
 		ElectionTimeout: c.ElectionTimeout, RequestTimeout: c.requestTimeout(), Log: c.Log,
 	}
 	if c.V2 {

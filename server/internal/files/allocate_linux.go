@@ -12,6 +12,10 @@ func allocate(f *os.File, size int64) { _ = syscall.Fallocate(int(f.Fd()), 0, 0,
 // growBallast reserves the ballast from the free space beyond keepFree bytes. It may fail: then
 // the next start only depends on the disk having room.
 func (d *Dir) growBallast(keepFree int64) {
+	if !d.hasBallast {
+		return
+	}
+
 	f, err := os.OpenFile(filepath.Join(d.path, ballastFile), os.O_CREATE|os.O_WRONLY, fileMode)
 	if err != nil {
 		return

@@ -41,6 +41,8 @@ type Dir struct {
 	path string
 	lock dirLock
 	log  volumeLog
+	// hasBallast is Options.Ballast.
+	hasBallast bool
 	// err is the first error of a write or a sync. It is permanent.
 	err error
 	// hook, if not nil, wraps each mutating file system operation, so that tests can inject failures.
@@ -54,6 +56,8 @@ type StepHook func(name string, do func() error) error
 type Options struct {
 	// AllowUnlocked opens the directory without a lock if the host has none.
 	AllowUnlocked bool
+	// Ballast reserves disk space for a start on a full disk.
+	Ballast bool
 	// Hook, if not nil, wraps mutating file system operations, so that tests can inject failures.
 	Hook StepHook
 }
@@ -64,7 +68,7 @@ func Open(path string) (*Dir, error) { return OpenWith(path, Options{}) }
 
 // OpenWith is like Open, with options.
 func OpenWith(path string, o Options) (*Dir, error) {
-	d := &Dir{path: path, hook: o.Hook}
+	d := &Dir{path: path, hasBallast: o.Ballast, hook: o.Hook}
 	if err := d.prepare(o.AllowUnlocked); err != nil {
 		if d.lock.Closer != nil {
 			_ = d.lock.Close() // return the first error
