@@ -43,7 +43,7 @@ test-install: ## make install, into bin/installed, and the licence notices for t
 # The skipped tests are slow and use only one goroutine.
 test-race: ## The concurrent packages, with the race detector.
 	@$(NEED) "the race detector" gcc gcc libc6-dev
-	$(Q)$(GO_TEST) -race -skip '^Test(Readme|ClientExamples|RepairEveryDamage|RoundTripOf.*|InjectedCheckerBugs)$$|^TestScripts$$/^fuzz-(shrink|resume)$$' \
+	$(Q)$(GO_TEST) -race -skip '^Test(Readme|ClientExamples|RepairEveryDamage|LongHistory|WindowsAgainstPorcupine|RoundTripOf.*|InjectedCheckerBugs)$$|^TestScripts$$/^fuzz-(shrink|resume)$$' \
 		./cmd/... ./server ./internal/server/api ./internal/server/apiv2 ./server/embed ./internal/server/admission ./linearize/model
 	$(Q)$(GO_TEST) -race -short ./etcdtest
 	$(Q)$(GO_TEST) -race ./linearize ./linearize/{kvcheck,crosscheck} -rapid.checks=10
