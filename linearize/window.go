@@ -45,13 +45,7 @@ func (mc *modelChecker[S, I, O]) slideWindow(v *Verdict, seg *segment[S], size i
 
 		if k >= first && k%(size/4) == 0 {
 			inFlight = slices.DeleteFunc(inFlight, func(j int) bool { return mc.returnTime(j) < mc.history[i].Call })
-			// Timeouts make the check expensive, and most windows have an order without them.
-			window, found := mc.checkWindow(inFlight, seg.ops[k:], size)
-			if found.Result == Violation {
-				window, found = mc.checkWindow(slices.Concat(timeouts, inFlight), seg.ops[k:], size)
-			}
-			if found.Result == Violation {
-				window.reportWindow(v, found)
+			if mc.checkWindow(v, timeouts, inFlight, seg.ops[k:], size) {
 				return true
 			}
 		}
@@ -63,9 +57,27 @@ func (mc *modelChecker[S, I, O]) slideWindow(v *Verdict, seg *segment[S], size i
 	return false
 }
 
-// checkWindow checks the first size responses in later from any state, and returns the window's checker and verdict.
-// The operations in earlier, and later ones that overlap the window, may take effect in it or not.
-func (mc *modelChecker[S, I, O]) checkWindow(earlier, later []int, size int) (*modelChecker[S, I, O], Verdict) {
+// checkWindow reports whether the first size responses in later prove a violation, and then stores it in v.
+func (mc *modelChecker[S, I, O]) checkWindow(v *Verdict, timeouts, inFlight, later []int, size int) bool {
+	// Timeouts make the check expensive, and most windows have an order without them.
+	window := mc.newWindow(inFlight, later, size)
+	window.resultOnly = true
+	if mc.runWindow(window).Result != Violation {
+		return false
+	}
+
+	window = mc.newWindow(slices.Concat(timeouts, inFlight), later, size)
+	found := mc.runWindow(window)
+	if found.Result != Violation {
+		return false
+	}
+	window.reportWindow(v, found)
+	return true
+}
+
+// newWindow returns a checker of the first size responses in later, from any state. The operations in earlier, and
+// later ones that overlap the window, may take effect in it or not.
+func (mc *modelChecker[S, I, O]) newWindow(earlier, later []int, size int) *modelChecker[S, I, O] {
 	window := newModelChecker(*mc.FromAnyState, nil, Options{ClientName: mc.clientName})
 	add := func(i int, outcome Outcome) {
 		mc.budget.Spend()
@@ -90,18 +102,22 @@ func (mc *modelChecker[S, I, O]) checkWindow(earlier, later []int, size int) (*m
 			break
 		}
 	}
+	return window
+}
 
-	// The window spends the steps of mc, up to a lower limit.
+// runWindow returns the verdict on a window, which spends the steps of mc up to a lower limit.
+func (mc *modelChecker[S, I, O]) runWindow(window *modelChecker[S, I, O]) (v Verdict) {
 	n := int64(len(window.history))
 	window.budget = mc.budget
 	window.budget.Limit = min(mc.budget.Limit, mc.budget.Steps+windowStepsPerPair*n*n)
-	var v Verdict
 	window.run(&v)
 	mc.budget.Steps = window.budget.Steps
 
-	// If steps are left, Poll has canceled the check.
-	mc.budget.Exhausted = window.budget.Exhausted && window.budget.Steps < window.budget.Limit || mc.budget.Exhausted
-	return window, v
+	// A budget that is exhausted although steps are left has been canceled by Poll.
+	if window.budget.Exhausted && window.budget.Steps < window.budget.Limit {
+		mc.budget.Exhausted = true
+	}
+	return v
 }
 
 // reportWindow stores in v the violation that mc, the checker of a window, has found.

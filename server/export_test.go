@@ -64,6 +64,27 @@ func TestExportAndImport(t *testing.T) {
 	put(t, small, "a", "1")
 }
 
+func TestExportNeedsRoot(t *testing.T) {
+	n := open(t, Config{})
+	for _, r := range []kv.AuthRequest{
+		{Action: kv.UserAdd, User: "root", NoPassword: true},
+		{Action: kv.UserGrantRole, User: "root", Role: "root"},
+		{Action: kv.AuthEnable},
+	} {
+		if _, err := n.Do(t.Context(), r); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	var b bytes.Buffer
+	if err := n.Export(t.Context(), &b); err == nil || b.Len() > 0 {
+		t.Errorf("an anonymous caller gets %d bytes and the error %v", b.Len(), err)
+	}
+	if err := n.Export(WithFullAccess(t.Context()), &b); err != nil || b.Len() == 0 {
+		t.Errorf("a caller with full access gets %d bytes and the error %v", b.Len(), err)
+	}
+}
+
 func TestImportedLeasesExpire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		old, n := open(t, Config{}), open(t, Config{})
