@@ -1,5 +1,4 @@
 import { defineConfig } from "vite";
-import { compressedCopies } from "./build/compress.ts";
 import { contentSecurityPolicy } from "./build/csp.ts";
 import { inlineFrontCss } from "./build/inline-css.ts";
 import { precache } from "./build/precache.ts";
@@ -17,14 +16,12 @@ export default defineConfig({
     contentSecurityPolicy(),
     precache(),
     emitSubpages(),
-    compressedCopies(),
   ],
   build: {
     target: "es2023",
     cssTarget: ["chrome123", "firefox120", "safari17.5"],
     modulePreload: { polyfill: false },
     rollupOptions: {
-      checks: { bundlerTimings: false }, // brotli is known to take most of the time
       input: {
         index: "index.html",
         lab: "lab.html",

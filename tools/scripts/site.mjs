@@ -64,8 +64,7 @@ function singleFile() {
 
 rmSync(target, { recursive: true, force: true });
 mkdirSync(target, { recursive: true });
-// Servers compress by themselves, or are given the copies by whoever sets them up.
-cpSync(dist, target, { recursive: true, filter: (file) => !file.endsWith(".br") });
+cpSync(dist, target, { recursive: true });
 writeFileSync(join(target, "castaway.html"), singleFile());
 for (const name of readdirSync(target).sort()) {
   const size = statSync(join(target, name)).size;

@@ -5,7 +5,7 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { servePlayground, startBrowser } from "./browser.mjs";
-import { labDownload, maxLabBytes } from "./download.mjs";
+import { best, labDownload } from "./download.mjs";
 import { Playground } from "./playground.mjs";
 
 const rounds = 10;
@@ -109,10 +109,10 @@ async function firstFrame() {
 }
 
 function download() {
-  const { sizes, total } = labDownload();
+  const { sizes, total } = labDownload(best);
   for (const [name, size] of sizes)
     console.log(`     ${name.padEnd(44)} ${String(size).padStart(8)} B brotli`);
-  report("the lab's download", total / 1e6, "MB brotli", maxLabBytes / 1e6);
+  report("the lab's download", total / 1e6, "MB brotli", best.maxBytes / 1e6);
 }
 
 /** Opens a busy scenario of the given length, optionally at a given time, and calls measure. */

@@ -1,18 +1,21 @@
 // The size of the lab's download. The lab does not load node.wasm, whose limit is left to wasm/npm/bench.
-import { existsSync, readFileSync, statSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { brotliCompressSync, constants } from "node:zlib";
 import { root } from "./browser.mjs";
 
-export const maxLabBytes = 1_500_000;
+/** The target is stated for brotli's best quality, which takes a minute. */
+export const best = { quality: 11, maxBytes: 1_500_000 };
+/** Quality 9 takes seconds, and its result is 15.6% larger. */
+export const quick = { quality: 9, maxBytes: 1_730_000 };
 
-/** Returns the bytes that the server sends for lab.html and for each file that it names, and their sum. */
-export function labDownload() {
+/** Returns the compressed sizes of lab.html and of each file that it names, and their sum. */
+export function labDownload({ quality }) {
   const dist = join(root, "web", "dist");
-  const assets = readFileSync(join(dist, "lab.html"), "utf8").match(/assets\/[^")]+/g);
-  const sizes = new Map(["lab.html", ...assets].map((name) => [name, servedSize(join(dist, name))]));
-  return { sizes, total: [...sizes.values()].reduce((sum, size) => sum + size) };
-}
+  const params = { [constants.BROTLI_PARAM_QUALITY]: quality, [constants.BROTLI_PARAM_LGWIN]: 24 };
+  const sizeOf = (name) => brotliCompressSync(readFileSync(join(dist, name)), { params }).length;
 
-function servedSize(file) {
-  return statSync(existsSync(`${file}.br`) ? `${file}.br` : file).size;
+  const assets = readFileSync(join(dist, "lab.html"), "utf8").match(/assets\/[^")]+/g);
+  const sizes = new Map([...new Set(["lab.html", ...assets])].map((name) => [name, sizeOf(name)]));
+  return { sizes, total: [...sizes.values()].reduce((sum, size) => sum + size) };
 }

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { binary, root, servePlayground } from "./browser.mjs";
-import { labDownload, maxLabBytes } from "./download.mjs";
+import { labDownload, quick } from "./download.mjs";
 import { audit, expect, interceptEngine, main, screenshot, test } from "./fixtures.mjs";
 import { gifComment } from "./gif.mjs";
 
@@ -460,9 +460,9 @@ test("opens the file of castaway play FILE", main, async ({ page, p, servers }) 
 
 test("the lab's download is below its limit", main, () => {
   test.skip(Boolean(process.env.UNKNOWN_GO), "tools/slim does not know this release of Go");
-  const { sizes, total } = labDownload();
+  const { sizes, total } = labDownload(quick);
   expect([...sizes.keys()]).toContainEqual(expect.stringMatching(/castaway-.*\.wasm$/));
-  expect(total, [...sizes].join("\n")).toBeLessThan(maxLabBytes);
+  expect(total, [...sizes].join("\n")).toBeLessThan(quick.maxBytes);
 });
 
 test("the README's animation is up to date", main, async () => {

@@ -18,10 +18,7 @@ import (
 var testAssets = fstest.MapFS{
 	"index.html":            {Data: []byte("<!doctype html>")},
 	"castaway.wasm":         {Data: []byte("\x00asm")},
-	"castaway.wasm.br":      {Data: []byte("small")},
-	"castaway.wasm.gz":      {Data: []byte("bigger")},
 	"assets/index-1a2b.js":  {Data: []byte("void 0")},
-	"notes.txt.gz":          {Data: []byte("no file without the suffix")},
 	"icons/castaway-32.png": {Data: []byte("\x89PNG")},
 }
 
@@ -50,31 +47,22 @@ func request(handler http.Handler, method, target string, header ...string) *htt
 
 func TestSite(t *testing.T) {
 	handler := newTestSite(t)
-	tests := []struct {
-		path, accept                string
-		contentType, encoding, body string
-		cache                       string
-	}{
-		{"/", "br, gzip", "text/html; charset=utf-8", "", "<!doctype html>", "no-cache"},
-		{"/index.html", "", "text/html; charset=utf-8", "", "<!doctype html>", "no-cache"},
-		{"/castaway.wasm", "gzip, deflate, br", "application/wasm", "br", "small", "no-cache"},
-		{"/castaway.wasm", "gzip;q=0.5, br;q=0", "application/wasm", "gzip", "bigger", "no-cache"},
-		{"/castaway.wasm", "BR ; q=1", "application/wasm", "br", "small", "no-cache"},
-		{"/castaway.wasm", "brotli, identity, gzip; q=0.000", "application/wasm", "", "\x00asm", "no-cache"},
-		{"/castaway.wasm", "", "application/wasm", "", "\x00asm", "no-cache"},
-		{"/assets/index-1a2b.js", "br", "text/javascript; charset=utf-8", "", "void 0", "public, max-age=31536000, immutable"},
-		{"/icons/castaway-32.png", "", "image/png", "", "\x89PNG", "no-cache"},
-		{"/run.scenario", "", "text/plain; charset=utf-8", "", "castaway 1\nrun 1s\n", "no-cache"},
+	tests := []struct{ path, contentType, body, cache string }{
+		{"/", "text/html; charset=utf-8", "<!doctype html>", "no-cache"},
+		{"/index.html", "text/html; charset=utf-8", "<!doctype html>", "no-cache"},
+		{"/castaway.wasm", "application/wasm", "\x00asm", "no-cache"},
+		{"/assets/index-1a2b.js", "text/javascript; charset=utf-8", "void 0", "public, max-age=31536000, immutable"},
+		{"/icons/castaway-32.png", "image/png", "\x89PNG", "no-cache"},
+		{"/run.scenario", "text/plain; charset=utf-8", "castaway 1\nrun 1s\n", "no-cache"},
 	}
 	for _, test := range tests {
-		response := request(handler, "GET", test.path, "Accept-Encoding", test.accept)
+		response := request(handler, "GET", test.path)
 		body, err := io.ReadAll(response.Body)
 		if err != nil || response.StatusCode != 200 || string(body) != test.body {
-			t.Errorf("%s (%s): %s %q, %v", test.path, test.accept, response.Status, body, err)
+			t.Errorf("%s: %s %q, %v", test.path, response.Status, body, err)
 		}
-		got := []string{response.Header.Get("Content-Type"), response.Header.Get("Content-Encoding"), response.Header.Get("Cache-Control")}
-		if got[0] != test.contentType || got[1] != test.encoding || got[2] != test.cache {
-			t.Errorf("%s (%s): %q", test.path, test.accept, got)
+		if h := response.Header; h.Get("Content-Type") != test.contentType || h.Get("Cache-Control") != test.cache {
+			t.Errorf("%s: %q", test.path, h)
 		}
 		policy, want := response.Header.Get("Content-Security-Policy"), "default-src 'none'"
 		if strings.HasPrefix(test.contentType, "text/html") {
@@ -93,7 +81,6 @@ func TestSiteRefuses(t *testing.T) {
 		want         int
 	}{
 		{"GET", "/nothing", 404},
-		{"GET", "/castaway.wasm.br", 404},
 		{"GET", "/assets/", 404},
 		{"GET", "/../site.go", 404},
 		{"GET", "//index.html", 404},
@@ -109,22 +96,15 @@ func TestSiteRefuses(t *testing.T) {
 	}
 }
 
-// Conditional requests work, and each encoding has its own ETag.
 func TestSiteRevalidates(t *testing.T) {
 	handler := newTestSite(t)
-	plain := request(handler, "GET", "/castaway.wasm").Header.Get("ETag")
-	packed := request(handler, "GET", "/castaway.wasm", "Accept-Encoding", "br").Header.Get("ETag")
-	if plain == "" || plain == packed {
-		t.Fatalf("tags %s and %s", plain, packed)
-	}
-	if got := request(handler, "GET", "/castaway.wasm", "If-None-Match", plain).StatusCode; got != 304 {
+	own := request(handler, "GET", "/castaway.wasm").Header.Get("ETag")
+	other := request(handler, "GET", "/index.html").Header.Get("ETag")
+	if got := request(handler, "GET", "/castaway.wasm", "If-None-Match", own).StatusCode; got != 304 {
 		t.Errorf("unchanged: status %d", got)
 	}
-	if got := request(handler, "GET", "/castaway.wasm", "If-None-Match", packed).StatusCode; got != 200 {
+	if got := request(handler, "GET", "/castaway.wasm", "If-None-Match", other).StatusCode; got != 200 {
 		t.Errorf("changed: status %d", got)
-	}
-	if got := request(handler, "GET", "/castaway.wasm").Header.Get("Vary"); got != "Accept-Encoding" {
-		t.Errorf("Vary: %q", got)
 	}
 }
 

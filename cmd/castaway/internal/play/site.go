@@ -10,7 +10,6 @@ import (
 	"net/http"
 	"net/netip"
 	"path"
-	"slices"
 	"strings"
 	"time"
 
@@ -33,12 +32,6 @@ var contentTypes = map[string]string{
 	".wasm":        "application/wasm",
 	".webmanifest": "application/manifest+json",
 	".woff2":       "font/woff2",
-}
-
-// encodings lists the content encodings and file suffixes of precompressed assets, in order of preference.
-var encodings = []struct{ name, suffix string }{
-	{"br", ".br"},
-	{"gzip", ".gz"},
 }
 
 // securityHeaders are sent with every response. They restrict the simulator's web worker to scripts, WebAssembly and
@@ -66,16 +59,19 @@ const pagePolicy = "frame-ancestors 'self' http://localhost:* http://127.0.0.1:*
 // runFile is the URL path at which `castaway play FILE` serves the scenario in FILE.
 const runFile = "run.scenario"
 
-// encodedFile is the body and ETag of a static file in one HTTP content encoding.
-type encodedFile struct {
-	encoding string // the Content-Encoding, or "" if body is uncompressed
-	etag     string
-	body     []byte
+// staticFile is a body with its ETag.
+type staticFile struct {
+	etag string
+	body []byte
 }
 
-// staticSite serves files from memory. It maps each URL path to the file's encodings, in order of preference, with the
-// uncompressed file last.
-type staticSite map[string][]encodedFile
+func newStaticFile(body []byte) staticFile {
+	sum := sha256.Sum256(body)
+	return staticFile{`"` + hex.EncodeToString(sum[:16]) + `"`, body}
+}
+
+// staticSite serves files from memory, by URL path. It does not compress them, because its clients are local.
+type staticSite map[string]staticFile
 
 // newSite returns a handler that serves the browser UI in assets. It also serves initialScenario, if not nil, for the
 // UI to open.
@@ -85,40 +81,14 @@ func newSite(assets fs.FS, initialScenario *scenario.Scenario) (http.Handler, er
 		if err != nil || entry.IsDir() {
 			return err
 		}
-		return s.add(assets, name)
+		body, err := fs.ReadFile(assets, name)
+		s[name] = newStaticFile(body)
+		return err
 	})
 	if initialScenario != nil {
-		s[runFile] = []encodedFile{newEncodedFile("", []byte(initialScenario.String()))}
+		s[runFile] = newStaticFile([]byte(initialScenario.String()))
 	}
 	return s, err
-}
-
-// add loads fileName from assets, together with its precompressed variants. It does nothing if fileName is itself such
-// a variant.
-func (s staticSite) add(assets fs.FS, fileName string) error {
-	for _, e := range encodings {
-		if plain, ok := strings.CutSuffix(fileName, e.suffix); ok {
-			if _, err := fs.Stat(assets, plain); err == nil {
-				return nil
-			}
-		}
-	}
-
-	for _, e := range encodings {
-		if body, err := fs.ReadFile(assets, fileName+e.suffix); err == nil {
-			s[fileName] = append(s[fileName], newEncodedFile(e.name, body))
-		}
-	}
-
-	body, err := fs.ReadFile(assets, fileName)
-	s[fileName] = append(s[fileName], newEncodedFile("", body))
-	return err
-}
-
-// newEncodedFile wraps body, which is already in the given HTTP content encoding, and computes its ETag.
-func newEncodedFile(encoding string, body []byte) encodedFile {
-	sum := sha256.Sum256(body)
-	return encodedFile{encoding, `"` + hex.EncodeToString(sum[:16]) + `"`, body}
 }
 
 func (s staticSite) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -131,23 +101,12 @@ func (s staticSite) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 
 	name := cmp.Or(strings.TrimPrefix(r.URL.Path, "/"), "index.html")
-	variants := s[name]
-	if variants == nil {
+	file, ok := s[name]
+	if !ok {
 		http.Error(w, "this page does not exist: the playground is at /", http.StatusNotFound)
 		return
 	}
 
-	// The last variant is uncompressed, so there always is a match.
-	isAccepted := func(v encodedFile) bool {
-		return v.encoding == "" || acceptsEncoding(r.Header.Get("Accept-Encoding"), v.encoding)
-	}
-	v := variants[slices.IndexFunc(variants, isAccepted)]
-	if v.encoding != "" {
-		h.Set("Content-Encoding", v.encoding)
-	}
-	if len(variants) > 1 {
-		h.Set("Vary", "Accept-Encoding")
-	}
 	if contentType := contentTypes[path.Ext(name)]; contentType != "" {
 		h.Set("Content-Type", contentType)
 	}
@@ -155,9 +114,9 @@ func (s staticSite) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		h.Set("Content-Security-Policy", pagePolicy)
 	}
 	h.Set("Cache-Control", cacheControl(name))
-	h.Set("ETag", v.etag)
+	h.Set("ETag", file.etag)
 
-	http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(v.body))
+	http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(file.body))
 }
 
 // cacheControl returns the Cache-Control header of a file. Names in assets/ contain a hash
@@ -167,22 +126,6 @@ func cacheControl(name string) string {
 		return "public, max-age=31536000, immutable"
 	}
 	return "no-cache"
-}
-
-// acceptsEncoding reports whether an Accept-Encoding header allows the encoding. A weight of q=0
-// excludes it (RFC 9110, 12.5.3).
-func acceptsEncoding(accept, encoding string) bool {
-	for item := range strings.SplitSeq(accept, ",") {
-		name, weight, _ := strings.Cut(item, ";")
-		if !strings.EqualFold(strings.TrimSpace(name), encoding) {
-			continue
-		}
-
-		q, weighted := strings.CutPrefix(strings.ReplaceAll(weight, " ", ""), "q=")
-		// Nothing remains of a weight such as 0 or 0.000.
-		return !weighted || strings.Trim(q, "0.") != ""
-	}
-	return false
 }
 
 // RequireLocalHost rejects requests whose Host header is not local, which prevents DNS rebinding attacks.
