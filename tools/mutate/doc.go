@@ -5,7 +5,10 @@
 // killed if castaway fuzz reports a violation within a limit of CPU time, or else if a test of its top-level folder
 // fails. A mutant that crashes, hangs or uses up memory is killed, too. The survivors show what nothing checks.
 //
-// Building castaway takes longer than killing most mutants. So all mutants of a sample are compiled into one program
+// A second campaign treats our Raft core as a foreign one: without the monitor, the audit, clones and the core's own
+// assertions. Its score says how well the fuzzer tests code whose inside it does not know.
+//
+// Building the fuzzer takes longer than killing most mutants. So all mutants of a sample are compiled into one program
 // (Untch, Offutt and Harrold, "Mutation Analysis Using Mutant Schemata", 1993). A build overlay puts a changed copy of
 // a function's body in front of the original, and an environment variable selects which one runs:
 //

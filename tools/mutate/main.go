@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"crypto/sha256"
 	_ "embed" // for the list of equivalent mutants
 	"encoding/json"
@@ -22,7 +23,7 @@ var (
 	seed     = flag.Uint64("seed", 1, "`number` that selects the mutants and the fuzzer's runs")
 	count    = flag.Int("n", 100, "`number` of mutants")
 	only     = flag.String("only", "", "run only the mutants with these `IDs`, separated by commas")
-	limit    = flag.Duration("limit", time.Minute, "CPU `time` of the fuzzer for each mutant; 0 skips the fuzzer")
+	limit    = flag.Duration("limit", time.Minute, "CPU `time` of the fuzzer for each campaign; 0 skips the fuzzer")
 	tests    = flag.Bool("tests", true, "run the tests against the mutants that survive the fuzzer")
 	coverage = flag.Bool("cover", false, "instead, list the statements that one campaign of -limit never executes")
 	jobs     = flag.Int("jobs", runtime.NumCPU(), "`number` of mutants that run at once")
@@ -83,31 +84,30 @@ func run(patterns []string) error {
 	return err
 }
 
-// result says what has killed a mutant. Both texts are empty if it has survived.
+// result says what has killed a mutant. A text is empty if the mutant has survived that step.
 type result struct {
-	Fuzzer, Tests string
-	// CPU is the time that the fuzzer has used.
+	// Fuzzer is the failure of a campaign with all checks, and Foreign that of one which treats the core as another
+	// implementation. The tests run only if Fuzzer is empty.
+	Fuzzer, Foreign, Tests string
+	// CPU is the time that the campaign with all checks has used.
 	CPU time.Duration
 }
 
 func (r result) String() string {
+	text := "survived"
 	switch {
 	case r.Fuzzer != "":
-		failure, _, _ := strings.Cut(r.Fuzzer, " of shard")
-		return fmt.Sprintf("killed by the fuzzer in %.1f s (%.70s)", r.CPU.Seconds(), failure)
+		text = fmt.Sprintf("killed by the fuzzer in %.1f s (%.70s)", r.CPU.Seconds(), r.Fuzzer)
 	case r.Tests != "":
-		return fmt.Sprintf("killed by the tests (%.70s)", r.Tests)
+		text = fmt.Sprintf("killed by the tests (%.70s)", r.Tests)
 	}
-	return "survived"
+	return fmt.Sprintf("%s; as a foreign core: %.70s", text, cmp.Or(r.Foreign, "survived"))
 }
 
 // killAll returns the result of each of r's mutants. It saves each one, and reuses those of the same code and flags.
 func killAll(r *runner) ([]result, error) {
-	program := filepath.Join(r.dir, "castaway")
-	if *limit > 0 {
-		if _, err := goCommand("build", "-overlay", r.overlay, "-o", program, "./cmd/castaway"); err != nil {
-			return nil, err
-		}
+	if _, err := goCommand("build", "-overlay", r.overlay, "-o", r.fuzzer(), "./tools/mutate/fuzzer"); err != nil {
+		return nil, err
 	}
 	saved, err := resultDirectory(r)
 	if err != nil {
@@ -117,13 +117,11 @@ func killAll(r *runner) ([]result, error) {
 	// First make sure that the fuzzer passes without a mutant, whose ID is "".
 	var original result
 	err = cached(filepath.Join(saved, "original"), &original, func(x *result) error {
-		if *limit > 0 {
-			x.Fuzzer, x.CPU = r.fuzz(program, "", *seed, *limit)
-		}
+		*x = r.fuzz("", *seed, *limit)
 		return nil
 	})
-	if original.Fuzzer != "" {
-		err = fmt.Errorf("the fuzzer fails without a mutant: %s; fix that first", original.Fuzzer)
+	if failure := cmp.Or(original.Fuzzer, original.Foreign); failure != "" {
+		err = fmt.Errorf("the fuzzer fails without a mutant: %s; fix that first", failure)
 	}
 	if err != nil {
 		return nil, err
@@ -135,7 +133,7 @@ func killAll(r *runner) ([]result, error) {
 	for i, m := range r.mutants {
 		group.Go(func() error {
 			name := filepath.Join(saved, m.id)
-			err := cached(name, &results[i], func(x *result) error { return kill(r, program, m, x) })
+			err := cached(name, &results[i], func(x *result) error { return kill(r, m, x) })
 			log.Printf("%d/%d %v: %v", i+1, len(results), m, results[i])
 			return err
 		})
@@ -172,13 +170,9 @@ func cached(name string, x *result, compute func(*result) error) error {
 }
 
 // kill runs the fuzzer against m, and then the tests.
-func kill(r *runner, program string, m *mutant, x *result) (err error) {
-	if *limit > 0 {
-		if x.Fuzzer, x.CPU = r.fuzz(program, m.id, *seed, *limit); x.Fuzzer != "" {
-			return nil
-		}
-	}
-	if *tests {
+func kill(r *runner, m *mutant, x *result) (err error) {
+	*x = r.fuzz(m.id, *seed, *limit)
+	if x.Fuzzer == "" && *tests {
 		x.Tests, err = r.test(m)
 	}
 	return err
@@ -186,8 +180,11 @@ func kill(r *runner, program string, m *mutant, x *result) (err error) {
 
 // printSummary prints the mutants that the fuzzer has missed, and the scores.
 func printSummary(mutants []*mutant, results []result) {
-	byFuzzer, byTests := 0, 0
+	var byFuzzer, asForeign, byTests int
 	for i, r := range results {
+		if r.Foreign != "" {
+			asForeign++
+		}
 		if r.Fuzzer != "" {
 			byFuzzer++
 			continue
@@ -201,6 +198,6 @@ func printSummary(mutants []*mutant, results []result) {
 		}
 	}
 
-	fmt.Printf("%d mutants: the fuzzer killed %d, the tests %d more, and %d survived\n",
-		len(results), byFuzzer, byTests, len(results)-byFuzzer-byTests)
+	fmt.Printf("%d mutants: the fuzzer killed %d (%d as a foreign core), the tests %d more, and %d survived\n",
+		len(results), byFuzzer, asForeign, byTests, len(results)-byFuzzer-byTests)
 }

@@ -165,13 +165,20 @@ func (r *runner) run(id, dir string, limit time.Duration, args ...string) (failu
 // reportsFailure reports whether the fuzzer, a test or the runtime prints such a line only if it fails.
 func reportsFailure(line string) bool {
 	has := func(prefix string) bool { return strings.HasPrefix(line, prefix) }
-	return strings.Contains(line, " was violated in run ") ||
-		slices.ContainsFunc([]string{"--- FAIL", "panic: ", "fatal error: ", "mutant: "}, has)
+	return slices.ContainsFunc([]string{"--- FAIL", "panic: ", "fatal error: ", "mutant: "}, has)
 }
 
-// fuzz runs the fuzzer in program against mutant id.
-func (r *runner) fuzz(program, id string, seed uint64, limit time.Duration) (failure string, used time.Duration) {
-	return r.run(id, r.dir, limit, program, "fuzz", "--quiet", "--jobs=1", "--shrink=1", fmt.Sprint("--seed=", seed))
+// fuzzer is the file of the program that runs campaigns.
+func (r *runner) fuzzer() string { return filepath.Join(r.dir, "fuzzer") }
+
+// fuzz runs both campaigns against mutant id, each for at most limit.
+func (r *runner) fuzz(id string, seed uint64, limit time.Duration) (x result) {
+	if limit > 0 {
+		seedFlag := fmt.Sprint("-seed=", seed)
+		x.Fuzzer, x.CPU = r.run(id, r.dir, limit, r.fuzzer(), seedFlag)
+		x.Foreign, _ = r.run(id, r.dir, limit, r.fuzzer(), seedFlag, "-foreign")
+	}
+	return x
 }
 
 // runTests runs the short tests of the package in dir, with mutant id active.

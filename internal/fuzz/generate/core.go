@@ -13,9 +13,9 @@ import (
 // package raft.
 type Core struct {
 	Restore replica.RestoreFunc
-	// Restrict turns off the options that this Raft implementation does not support.
+	// Restrict, if set, turns off the options that this Raft implementation does not support.
 	Restrict func(*raftsim.Config)
-	// Tolerates reports whether an action is within the fault model of this Raft implementation.
+	// Tolerates, if set, reports whether an action is within the fault model of this Raft implementation.
 	Tolerates func(action.Action) bool
 }
 
@@ -25,12 +25,14 @@ func (k *Core) Apply(x *fuzz.Case) {
 	if k == nil {
 		return
 	}
-	k.Restrict(&x.Config)
+	if k.Restrict != nil {
+		k.Restrict(&x.Config)
+	}
 	x.Config.Core = k.Restore
 	x.Config.Schedule = slices.DeleteFunc(slices.Clone(x.Config.Schedule), func(s action.Scheduled) bool {
-		return !k.Tolerates(s.Action)
+		return !k.allows(s.Action)
 	})
 }
 
 // allows reports whether this Raft implementation is designed to tolerate act. A nil Core allows every action.
-func (k *Core) allows(act action.Action) bool { return k == nil || k.Tolerates(act) }
+func (k *Core) allows(act action.Action) bool { return k == nil || k.Tolerates == nil || k.Tolerates(act) }
