@@ -33,6 +33,9 @@ func init() {
 // A pass says how far the search has come, and warns unless it is complete. The options Seeds, Members, Faults,
 // TokenTTL and Scenario have no effect, and the cluster's methods Do, AddUser, Hash and Scenario fail.
 //
+// Time passes only while every client waits, and requests take none. A timeout comes either at once, as when a
+// connection breaks, or at the request's deadline. Requests about users and maintenance end the test without a verdict.
+//
 // The test must be deterministic, and end by itself. Explore fails without a verdict if it finds that it is not, if
 // virtual time stalls because a mutex is held during a request, or if there is only one schedule. As with Run, the test
 // runs in other processes, but each of them runs many schedules unless the test has global state.

@@ -35,7 +35,8 @@ var (
 // seeds, Run also runs the seeds in this process. An assertion that holds for no seed at all and for each seed alone,
 // such as an upper bound on a sum, needs -castaway.isolate=false.
 //
-// A seed in which virtual time stalls, usually because a mutex is held during a request, is repeated in real time.
+// A seed hangs if it computes for five seconds without waiting, or exceeds the [Timeout]. A seed in which virtual time
+// stalls, usually because a mutex is held during a request, is repeated in real time, within -castaway.realtime.
 func Run(t *testing.T, test func(t *testing.T, cluster *Cluster), options ...Option) {
 	t.Helper()
 	s := applyOptions(t, settings{seeds: gotest.DefaultSeeds(100), faults: true, inProcess: true}, options)

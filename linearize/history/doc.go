@@ -12,4 +12,67 @@
 //
 // A malformed file yields an [*Error], which names the line and says what to do. A file without any operation is an
 // error too, so that it can't pass by accident.
+//
+// # JSON
+//
+// A file has one object per line, or all objects in one array. An unknown field is an error. Operations are written
+// either as events, in the order in which they occurred, or as a whole:
+//
+//	{"type":"invoke","client":"bob","f":"read"}
+//	{"type":"ok","client":"bob","result":1}
+//
+//	{"type":"operation","client":"bob","call":4,"return":5,"outcome":"answered","f":"read","result":1}
+//
+// The fields are:
+//
+//	type                   invoke, then ok, fail (it had no effect) or info (unknown); or operation
+//	client                 a name or a number
+//	call, return           timestamps of one clock, not negative; equal ones count as concurrent
+//	outcome                answered, refused (it had no effect) or unknown
+//	f, key, value, result  for a model with functions
+//	request, response      for an etcd-like store
+//	error                  why the operation was refused, or has no response
+//
+// Events can use Jepsen's names: process for client, and value for result. The fields time, index, node, thread and
+// exception are then ignored. Three more types of lines name the model, mark a fault in the picture, and give an entry
+// of the log that the servers applied:
+//
+//	{"type":"history","model":"bank"}
+//	{"type":"band","from":1,"to":9,"label":"partition"}
+//	{"type":"applied","index":7,"revision":5,"op":3}
+//
+// The first must be the first line. An applied entry has the number of its operation, counted from 0, or a request,
+// and the revision that it created, if any. Entries must be in order. A complete log includes lease grants, revokes,
+// expiries and compactions, even if they create no revision. The other lines of castaway run --json are skipped.
+//
+// # Requests and responses
+//
+// A request is an object with one of these fields. castaway check also accepts a command as text, such as "put x 1".
+//
+//	put                 key, value, lease, prev_kv, ignore_value, ignore_lease
+//	range               key, end, revision, limit, order, sort_by, keys_only, count_only, serializable, …
+//	delete_range        key, end, prev_kv
+//	txn                 compare (key, end, target, operator, and value or number), success, failure
+//	compact             revision
+//	lease_grant         id, ttl
+//	lease_revoke        id
+//	lease_keep_alive    id
+//	lease_time_to_live  id, keys
+//	lease_list
+//
+// A response has etcd's fields, such as revision, kvs, count, more, deleted, succeeded, responses and prev_kv. A key's
+// create_revision, mod_revision or version is not compared if it is omitted. Bytes that are not UTF-8 are written as
+// {"hex":"ff00"}.
+//
+// # Jepsen's formats
+//
+// EDN has maps with :process, :type, :f, :value and sometimes :key and :error. Log lines have the same, separated by
+// tabs. Events of the nemesis become bands. Values are read as pairs [key value] if a read is called with one, or if
+// Options.Independent is set. As in Knossos, :fail means that an operation had no effect, except in logs of 2014,
+// which contain "jepsen.util - ": there, a :fail of a :cas means that the comparison failed.
+//
+// # Reports of etcd's robustness tests
+//
+// All clients of a report form one history. After an error, the outcome of a request is unknown. Long values are
+// recorded as hashes, and count as equal if those are. Defragmentations are skipped.
 package history

@@ -1,7 +1,7 @@
 // Package exercises holds the transaction exercises, and checks answers to them.
 //
 // An exercise is a task file of package interleave in which some transactions are blank. To add one, put NAME.task into
-// this folder and run make generate. docs/teach/exercises.md describes the format.
+// this folder and run make generate. Package interleave describes the format.
 package exercises
 
 import (

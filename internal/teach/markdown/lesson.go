@@ -9,7 +9,20 @@ import (
 	"github.com/castaway-kv/castaway/internal/teach/view"
 )
 
-// Lesson is the parsed Markdown text of a lesson. docs/teach/lessons.md describes its format.
+// Lesson is the parsed Markdown text of a lesson. docs/teach/lessons.md has a template. A comment at the end of a
+// section has these lines:
+//
+//	show MOVE; MOVE              what Show does after the earlier sections; in the switch's section, the whole run
+//	rule LABEL | CHANGES | TEXT  a position of the switch
+//	slider NAME                  a slider, whose positions are lines "value LABEL | CHANGES"
+//	plot NAME                    plots for each value how many seeds reach the first goal
+//
+// A change is a statement that replaces the scenario's own, such as "bug commit-old-term". One that begins with "at" is
+// added, and "no TEXT" removes the statements that begin with TEXT.
+//
+// In the notes for the lecturer, "Figure" is ring for elections and logs for the rest of Raft, followed by what it
+// draws: term, votedFor, log, nextIndex, commitIndex, store, lastApplied or disk. "Ends with" is "quiz KIND" (see
+// package quiz), "exercise NAME" or "nothing".
 type Lesson struct {
 	Title string `json:"title"`
 	// Intro is the text before the first goal.
