@@ -252,7 +252,7 @@ func TestAuthMatrix(t *testing.T) {
 	}
 }
 
-// isIntended reports whether docs/serve/auth.md lists a difference.
+// isIntended reports whether docs/reference/compatibility.md lists a difference.
 func isIntended(method, ours, theirs string) bool {
 	if method == "Election.Observe" { // etcd does not say why it ends the stream
 		return isDenial(ours) && theirs == io.EOF.Error()
