@@ -30,7 +30,7 @@ bench-engine: $(WASM) ## The playground's engine in Node: frames, seeks and memo
 	node web/e2e/engine.mjs
 
 bench-npm: ROUNDS = 5
-bench-npm: pack-npm ## The npm package in Chromium, beside sqlite-wasm and IndexedDB: the tables of docs/javascript/benchmark.md.
+bench-npm: pack-npm ## The npm package in Chromium, beside sqlite-wasm and IndexedDB: the figures of docs/javascript/benchmark.md.
 	@$(NEED_BROWSER)
 	$(Q)$(PACKAGE_NPM_WITH_BROWSER) bench -- $(ROUNDS)
 

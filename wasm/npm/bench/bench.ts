@@ -1,4 +1,4 @@
-// Compares the packed package with sqlite-wasm and IndexedDB in Chromium, and prints the tables of
+// Compares the packed package with sqlite-wasm and IndexedDB in Chromium, and prints the figures of
 // docs/javascript/benchmark.md.
 import { readdirSync, readFileSync } from "node:fs";
 import path from "node:path";

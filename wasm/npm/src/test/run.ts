@@ -79,7 +79,11 @@ const withinSeed = new AsyncLocalStorage<VirtualTime>();
  * a fault of the test's choice. For a test without faults, pass `{ faults: false }`.
  *
  * While a seed runs, the global timers, Date, performance.now and Math.random are its own. Timers that the test leaves
- * behind never fire, so it need not close its clients.
+ * behind never fire, so it need not close its clients, and an assertion on a request that it does not await never runs.
+ *
+ * Virtual time does not wait for real I/O. `process.uptime()` and `Intl` keep the real clock, and `node:crypto` is not
+ * seeded. An aborted timer of `node:timers/promises` rejects with the signal's reason instead of an AbortError. An
+ * endless loop that waits for no timer or request can't be interrupted, unless it polls Date.now or performance.now.
  */
 export function run(test: Test, options: RunOptions = {}): Promise<RunResult> {
   if (withinSeed.getStore()) return Promise.reject(new Error("castaway/test: run is called within a seed"));
