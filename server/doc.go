@@ -19,5 +19,24 @@
 // Everything that arrives during a sync shares the next one (group commit). The node stops at the first error of the
 // log, because the state of the disk is then unknown. A restart recovers from the data on disk.
 //
+// # Damage
+//
+// [Open] returns a [DamagedError] if acknowledged data is missing. Every log record has a checksum and says how far the
+// log was synced, and the file synced.json says that for the end of the log, at most a second late. A torn last write,
+// which ends within a record or has sectors of zeros, is not damage, and is removed.
+//
+// In two cases these can't be told apart. A log that was truncated or zeroed after a crash looks torn, so the writes of
+// the last second can be lost silently. And a file system that exposes old data in place of an unfinished write, such
+// as ext4 with data=writeback, makes a torn write look like damage.
+//
+// The free space is known only on Linux, macOS and FreeBSD, and under Node. Elsewhere, a full disk stops the node, so
+// set [Limits.Quota] well below the size of the disk.
+//
+// # WebAssembly
+//
+// The package compiles with GOOS=js and GOOS=wasip1. WASI has no file locks, so Open returns [ErrNoLock] unless
+// [Config.AllowUnlocked] is set. The host can keep other openers out by holding flock(2) on the file "lock" in the
+// directory. It must also provide real randomness for lease IDs, which wazero only does with WithRandSource.
+//
 // [guide]: https://github.com/castaway-kv/castaway/blob/main/docs/serve/embed.md
 package server

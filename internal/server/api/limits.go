@@ -51,7 +51,7 @@ const (
 
 // budgets holds the resources that clients compete for. A call takes them in the order of the fields, so calls can't
 // deadlock. The exception is scans, which is safe because a call that holds one of its slots never waits for a budget.
-// docs/serve/limits.md explains the amounts.
+// newBudgets has the amounts.
 type budgets struct {
 	// calls counts requests in progress and open streams, and an HTTP request once more for every freeRequestBytes of
 	// its headers. There is no waiting for it.
