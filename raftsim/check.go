@@ -1,13 +1,16 @@
 package raftsim
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/replica"
 )
 
 // reportViolation records v, unless it is nil or not the first violation. See HasEnded.
@@ -81,12 +84,24 @@ func disturbsCluster(a action.Action) bool {
 // and a member that installs a snapshot never learns the results of the proposals in it.
 func (c *responseCheck) excusePending() { c.pending, c.roundIndex = c.pending[:0], 0 }
 
-// remove stops expecting a response to client request a, because a member has just sent one.
-func (c *responseCheck) remove(a attempt) {
-	if i := slices.IndexFunc(c.pending, func(p pendingRequest) bool { return p.attempt == a }); i >= 0 {
-		copy(c.pending[1:], c.pending[:i]) // responses are roughly in order, so that few requests precede a
-		c.pending = c.pending[1:]
+// checkResponse stops expecting a response to client request a, because a member has just sent one, whose error is err.
+// No role or term has changed since a pending request arrived, so it must not be refused for want of a leader.
+func (w *World) checkResponse(a attempt, err error) {
+	c := &w.responses
+	i := slices.IndexFunc(c.pending, func(p pendingRequest) bool { return p.attempt == a })
+	if i < 0 {
+		return
 	}
+
+	if errors.Is(err, kv.ErrNoLeader) || errors.Is(err, kv.ErrLeaderChanged) || errors.Is(err, replica.ErrTransferring) {
+		member, op := c.pending[i].member, w.record.Op(a.opIndex())
+		w.violate("Responsiveness", []raft.ID{member},
+			"there was no fault, and %s still leads, but %s refuses the request of client %s: %v",
+			raft.Name(w.Leader()), raft.Name(member), op.Name, err)
+	}
+
+	copy(c.pending[1:], c.pending[:i]) // responses are roughly in order, so that few requests precede a
+	c.pending = c.pending[1:]
 }
 
 // expectResponse starts tracking request attempt a, which has just reached member h, for the Responsiveness check. It

@@ -70,6 +70,49 @@ func TestResponsivenessFindsDroppedRequests(t *testing.T) {
 	}
 }
 
+// refusingCore refuses proposals instead of forwarding them.
+type refusingCore struct{ *raft.Node }
+
+func (c refusingCore) Step(now time.Duration, in raft.Input) *raft.Output {
+	p, ok := in.(raft.Propose)
+	if !ok || c.Role() == raft.Leader {
+		return c.Node.Step(now, in)
+	}
+
+	out := c.Node.Step(now, raft.Wake{})
+	out.Refused = append(out.Refused, raft.Refusal{Request: p.Request, Reason: raft.NoLeader})
+	return out
+}
+
+// leaderlessCore never learns who leads, so that its member postpones all requests.
+type leaderlessCore struct{ *raft.Node }
+
+func (c leaderlessCore) Leader() raft.ID {
+	if c.Role() == raft.Leader {
+		return c.Node.Leader()
+	}
+	return 0
+}
+
+// A follower that serves no request is safe, but must not pass.
+func TestFollowersMustServe(t *testing.T) {
+	for property, wrap := range map[string]func(*raft.Node) replica.Core{
+		"Responsiveness": func(n *raft.Node) replica.Core { return refusingCore{n} },
+		"Liveness":       func(n *raft.Node) replica.Core { return leaderlessCore{n} },
+	} {
+		c := DefaultConfig(3)
+		c.Core = func(c raft.Config, base raft.Base, tail []raft.Record, i raft.Incarnation) (replica.Core, error) {
+			n, err := raft.Restore(c, base, tail, i)
+			return wrap(n), err
+		}
+		w := runBursts(t, c, 1, unit.Second, kv.PutRequest{Key: "k"})
+		w.Run(600 * unit.Second)
+		if v := w.Violation(); v == nil || v.Property != property {
+			t.Errorf("got %v, want a violation of %s", v, property)
+		}
+	}
+}
+
 // Short client timeouts and a long backlog are not violations.
 func TestResponsivenessAcceptsSlowClusters(t *testing.T) {
 	c := DefaultConfig(3)

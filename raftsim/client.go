@@ -311,7 +311,7 @@ func (w *World) sendReply(member raft.ID, r replica.Reply) {
 
 	// A client's ticket is its attempt plus one, because ticket 0 means none.
 	a := attempt(r.Ticket - 1)
-	w.responses.remove(a)
+	w.checkResponse(a, r.Err)
 	x := scheduledEvent{
 		kind:        doReply,
 		client:      w.record.Op(a.opIndex()).Client,

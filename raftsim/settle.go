@@ -217,5 +217,8 @@ func (w *World) describeLag(h *host, leaderLast raft.Position) string {
 		return fmt.Sprintf("%s has stored %d and applied %d of the %d entries in its log",
 			raft.Name(h.id), n.Durable(), h.replica.Applied(), leaderLast.Index)
 	}
+	if n.Leader() != w.Leader() {
+		return fmt.Sprintf("%s does not know that %s leads", raft.Name(h.id), raft.Name(w.Leader()))
+	}
 	return w.safety.WhyNotRecovered(h.id, n)
 }
