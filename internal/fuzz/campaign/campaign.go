@@ -113,7 +113,7 @@ func (c *Campaign) Step() (*Finding, error) {
 	x.CrossCheck = c.CrossCheckEvery > 0 && c.Runs%c.CrossCheckEvery == 0
 	x.Clones = c.testsOwnCode() && c.Runs%clonesEvery == clonesEvery-1
 	// A special case may ask for an audit. A mutated one must not inherit it from the corpus.
-	x.Audit = x.Audit && isSpecial || c.testsOwnCode() && c.Runs%auditEvery == 0
+	x.Audit = c.testsOwnCode() && (x.Audit && isSpecial || c.Runs%auditEvery == 0)
 	c.Core.Apply(&x)
 
 	counts := newCounter(adversary)
@@ -173,11 +173,11 @@ func (c *Campaign) nextCase() (x fuzz.Case, adversary fuzz.Observer, isSpecial b
 		return generate.Stress(c.Profile, rng), nil, true
 	case run%16 == 8 && c.testsOwnCode() && c.Profile.HasDisasters():
 		return generate.Disaster(c.Profile, rng), nil, true
-	case run%6 == 3 && c.testsOwnCode():
+	case run%6 == 3 && c.Bug == "":
 		return generate.Store(c.Profile, rng), nil, true
-	case run%8 == 2 && c.testsOwnCode():
+	case run%8 == 2 && c.Bug == "":
 		x = generate.Case(c.Profile, rng)
-		adversary = generate.AcrossElections(rng, &x)
+		adversary = generate.AcrossElections(c.Core, rng, &x)
 		return x, adversary, false
 	}
 
@@ -194,7 +194,7 @@ func (c *Campaign) nextCase() (x fuzz.Case, adversary fuzz.Observer, isSpecial b
 
 	x = generate.Case(c.Profile, rng)
 	adversary = generate.Adversary(c.Profile, c.Core, rng, &x) // it may change x
-	hasUsers := c.Runs%4 == 0 && c.testsOwnCode()
+	hasUsers := c.Runs%4 == 0 && c.Bug == ""
 	if hasUsers {
 		generate.AddUsers(&x.Config, rng)
 	}

@@ -64,7 +64,7 @@ func TestAcrossElections(t *testing.T) {
 		rng := mix.NewSource(seed)
 		c := Case(Everything, rng)
 		x := &staleReplies{
-			Observer: AcrossElections(rng, &c), roles: map[raft.ID]trace.Event{}, writeTerms: map[raft.ID]raft.Term{},
+			Observer: AcrossElections(nil, rng, &c), roles: map[raft.ID]trace.Event{}, writeTerms: map[raft.ID]raft.Term{},
 		}
 		if o, err := fuzz.RunWith(&c, fuzz.Options{Observer: x}); err != nil || o.Property != "" {
 			t.Fatalf("seed %d: %+v, %v", seed, o, err)

@@ -11,7 +11,7 @@ import (
 
 // AcrossElections replaces the faults of c, a result of Case, by those of the observer that it returns. That holds back
 // a message of any kind, or the writes of a member, over one or two elections. Often the first leader wins the second.
-func AcrossElections(rng Source, c *fuzz.Case) fuzz.Observer {
+func AcrossElections(core *Core, rng Source, c *fuzz.Case) fuzz.Observer {
 	c.Config.Schedule = []action.Scheduled{*lastAction(&c.Config)}
 	c.Config.Options.BlockingSync = false // a member must see the elections while it waits for its disk
 	smallBatches(rng, &c.Config)
@@ -24,7 +24,7 @@ func AcrossElections(rng Source, c *fuzz.Case) fuzz.Observer {
 	for range 3 {
 		sequences = append(sequences, holdAcrossElections(rng))
 	}
-	return &adversary{rng: rng, sequences: sequences}
+	return &adversary{rng: rng, core: core, sequences: sequences}
 }
 
 func holdAcrossElections(rng Source) sequence {
