@@ -16,96 +16,38 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 )
 
-// OpenReport returns a reader for a report of etcd's robustness tests: a directory that contains client-1, client-2
-// and so on. The operations of all clients form one history, in call order. Reader.WatchEvents returns the events of
-// their watches. The caller must close the reader.
-func OpenReport(report fs.FS) (*Reader, error) {
+// ReadReport reads a report of etcd's robustness tests: a directory that contains client-1, client-2 and so on. The
+// operations of all clients form one history, in call order.
+func ReadReport(report fs.FS) (File, error) {
 	names, err := fs.Glob(report, "client-*/operations.json")
 	if err != nil {
-		return nil, err
+		return File{}, err
 	}
-	if len(names) == 0 {
-		return nil, errors.New("there is no client-*/operations.json in this directory: " +
+
+	f := File{Format: EtcdReport}
+	for _, name := range names {
+		file, err := report.Open(name)
+		if err != nil {
+			return File{}, err
+		}
+		err = f.readEtcdOperations(bufio.NewReader(file))
+		_ = file.Close() // it was only read
+
+		if problem, ok := errors.AsType[*Error](err); ok {
+			problem.File = name
+		}
+		if !errors.Is(err, io.EOF) {
+			return File{}, err
+		}
+	}
+	if len(f.Entries) == 0 {
+		return File{}, errors.New("there is no client-*/operations.json with an operation in this directory: " +
 			"give the directory of one report of etcd's robustness tests")
 	}
 
-	r := &Reader{format: EtcdReport}
-	r.nextEntry = r.report.nextEntry
-	for _, name := range names {
-		if err := r.report.open(report, name); err != nil {
-			return nil, errors.Join(err, r.Close())
-		}
-	}
-
-	if r.watchEvents, err = readEtcdWatchEvents(report); err != nil {
-		return nil, errors.Join(err, r.Close())
-	}
-	return r, nil
-}
-
-// etcdMerger merges the per-client files of an etcd robustness report into one history, in call order.
-type etcdMerger struct {
-	// clients holds the clients that have unread operations.
-	clients []*etcdClient
-}
-
-// etcdClient is one client's open operations.json in an etcd robustness report. next is its first unmerged operation.
-type etcdClient struct {
-	objects jsonSplitter
-	name    string
-	file    fs.File
-	next    *Entry
-}
-
-// open opens fileName, one client's operations.json in report, reads its first operation, and adds it to m.
-func (m *etcdMerger) open(report fs.FS, fileName string) error {
-	file, err := report.Open(fileName)
-	if err != nil {
-		return err
-	}
-	m.clients = append(m.clients,
-		&etcdClient{objects: jsonSplitter{in: bufio.NewReader(file)}, name: fileName, file: file})
-	return m.advance(len(m.clients) - 1)
-}
-
-// nextEntry consumes and returns the earliest-called unread operation among all clients' files.
-func (m *etcdMerger) nextEntry() (*Entry, error) {
-	if len(m.clients) == 0 {
-		return nil, io.EOF
-	}
-
-	first := 0
-	for i, c := range m.clients {
-		if c.next.Call < m.clients[first].next.Call {
-			first = i
-		}
-	}
-	e := m.clients[first].next
-	return e, m.advance(first)
-}
-
-// advance reads the next operation of m.clients[i]. At the end of the file, it closes and removes that client.
-func (m *etcdMerger) advance(i int) (err error) {
-	c := m.clients[i]
-	c.next, err = c.objects.nextEtcdEntry()
-	if errors.Is(err, io.EOF) {
-		m.clients = slices.Delete(m.clients, i, i+1)
-		return c.file.Close()
-	}
-
-	if problem, ok := errors.AsType[*Error](err); ok {
-		problem.File = c.name
-	}
-	return err
-}
-
-// close closes the operations.json file of each client that has not been read to its end.
-func (m *etcdMerger) close() (err error) {
-	for _, c := range m.clients {
-		err = errors.Join(err, c.file.Close())
-	}
-	m.clients = nil
-	return err
+	slices.SortStableFunc(f.Entries, func(a, b Entry) int { return cmp.Compare(a.Call, b.Call) })
+	f.WatchEvents, err = readEtcdWatchEvents(report)
+	return f, err
 }
 
 // readEtcdWatchEvents returns the distinct watch events that the clients in an etcd robustness report received.
@@ -293,24 +235,27 @@ func (p etcdPair) pair() kv.KeyValue {
 	}
 }
 
-// nextEtcdEntry returns the next operation on keys or leases in one client's operations.json, or io.EOF.
-func (o *jsonSplitter) nextEtcdEntry() (*Entry, error) {
-	for {
-		b, err := o.next()
+// readEtcdOperations adds the operations on keys and leases in one client's operations.json. It reads until an error,
+// which is io.EOF at the end of in.
+func (f *File) readEtcdOperations(in *bufio.Reader) error {
+	for objects := (jsonSplitter{in: in}); ; {
+		b, err := objects.next()
 		if err != nil {
-			return nil, err
+			return err
 		}
 		var op etcdOperation
 		if err := decodeStrict(b, &op, nil); err != nil {
-			return nil, errorAt(o.objectLine, "not an operation as etcd's robustness tests write it: %v", err)
+			return errorAt(objects.objectLine, "not an operation as etcd's robustness tests write it: %v", err)
 		}
 
 		if op.Input.Defragment != nil {
 			continue
 		}
-		e := &Entry{Line: o.objectLine, Name: strconv.Itoa(op.ClientID)}
-		e.Operation, err = op.operation()
-		return e, withLine(e.Line, err)
+		e := Entry{Line: objects.objectLine, Name: strconv.Itoa(op.ClientID)}
+		if e.Operation, err = op.operation(); err != nil {
+			return withLine(e.Line, err)
+		}
+		f.Entries = append(f.Entries, e)
 	}
 }
 

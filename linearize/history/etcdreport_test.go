@@ -1,7 +1,6 @@
 package history_test
 
 import (
-	"errors"
 	"fmt"
 	"reflect"
 	"strings"
@@ -58,21 +57,15 @@ func sampleReport() fstest.MapFS {
 }
 
 // readReport reads all operations of a report and formats them.
-func readReport(files fstest.MapFS) (lines []string, r *history.Reader, err error) {
-	if r, err = history.OpenReport(files); err != nil {
-		return nil, nil, err
+func readReport(files fstest.MapFS) (lines []string, f history.File, err error) {
+	f, err = history.ReadReport(files)
+	for i := range f.Entries {
+		lines = append(lines, formatEntry(&f.Entries[i]))
 	}
-	defer func() { err = errors.Join(err, r.Close()) }()
-	for e, err := range r.All() {
-		if err != nil {
-			return lines, r, err
-		}
-		lines = append(lines, fmt.Sprintf("%s@%d [%d,%d] %v %s: %s", e.Name, e.Line, e.Call, e.Return, e.Outcome, e.DescribeCall(), e.DescribeResult()))
-	}
-	return lines, r, nil
+	return lines, f, err
 }
 
-func TestOpenReport(t *testing.T) {
+func TestReadReport(t *testing.T) {
 	got, r, err := readReport(sampleReport())
 	if err != nil {
 		t.Fatal(err)
@@ -88,22 +81,18 @@ func TestOpenReport(t *testing.T) {
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
-	if len(r.WatchEvents()) != 3 {
-		t.Errorf("watched %v, want three events, each once", r.WatchEvents())
+	if len(r.WatchEvents) != 3 {
+		t.Errorf("watched %v, want three events, each once", r.WatchEvents)
 	}
 }
 
 // The checker compares the revisions within a transaction, so the reader must derive them.
 func TestReportRevisionsInTxn(t *testing.T) {
-	r, err := history.OpenReport(sampleReport())
+	r, err := history.ReadReport(sampleReport())
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer r.Close() //nolint:errcheck // nothing is written
-	for e, err := range r.All() {
-		if err != nil {
-			t.Fatal(err)
-		}
+	for _, e := range r.Entries {
 		if resp, ok := e.Response.(kv.TxnResponse); ok {
 			for i, want := range []kv.Revision{2, 3, 3} {
 				if got := resp.Responses[i].At(); got != want {
@@ -120,7 +109,7 @@ func TestReportRevisionsInTxn(t *testing.T) {
 func TestReportHashesLongValues(t *testing.T) {
 	put := `{"ClientId":1,"Input":{"Type":"txn","Txn":{"OperationsOnSuccess":[{"Type":"put-operation","Put":{"Key":"a","Value":%s}}]}},"Call":1,"Output":{"Error":"x"},"Return":2}`
 	entries, r, err := readAll(fmt.Sprintf(put, `{"Value":"a value that is written whole"}`)+fmt.Sprintf(put, `{"Hash":1241463670}`), history.Options{})
-	if err != nil || r.Format() != history.EtcdReport || !reflect.DeepEqual(entries[0].Request, entries[1].Request) {
+	if err != nil || r.Format != history.EtcdReport || !reflect.DeepEqual(entries[0].Request, entries[1].Request) {
 		t.Errorf("%v: %v and %v", err, entries[0].Request, entries[1].Request)
 	}
 }

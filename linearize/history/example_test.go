@@ -7,9 +7,9 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// The reader detects the format, here Jepsen's operations as JSON.
+// Read detects the format, here Jepsen's operations as JSON.
 func Example() {
-	reader, err := history.NewReader(strings.NewReader(`
+	file, err := history.Read(strings.NewReader(`
 {"process": 0, "type": "invoke", "f": "write", "value": 3}
 {"process": 1, "type": "invoke", "f": "read"}
 {"process": 0, "type": "ok", "f": "write", "value": 3}
@@ -18,10 +18,7 @@ func Example() {
 	if err != nil {
 		panic(err)
 	}
-	for entry, err := range reader.All() {
-		if err != nil {
-			panic(err)
-		}
+	for _, entry := range file.Entries {
 		fmt.Println(entry.Line, entry.Name, entry.DescribeCall(), "->", entry.DescribeResult())
 	}
 	// Output:

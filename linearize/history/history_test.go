@@ -18,18 +18,9 @@ import (
 )
 
 // readAll reads all entries of a history.
-func readAll(text string, options history.Options) (entries []history.Entry, r *history.Reader, err error) {
-	r, err = history.NewReader(strings.NewReader(text), options)
-	if err != nil {
-		return nil, nil, err
-	}
-	for e, err := range r.All() {
-		if err != nil {
-			return entries, r, err
-		}
-		entries = append(entries, *e)
-	}
-	return entries, r, nil
+func readAll(text string, options history.Options) ([]history.Entry, history.File, error) {
+	f, err := history.Read(strings.NewReader(text), options)
+	return f.Entries, f, err
 }
 
 // formatEntry formats an entry on one line.
@@ -128,8 +119,8 @@ func TestReaders(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if r.Format() != test.format {
-				t.Errorf("format %v, want %v", r.Format(), test.format)
+			if r.Format != test.format {
+				t.Errorf("format %v, want %v", r.Format, test.format)
 			}
 			var got []string
 			for i := range entries {
@@ -148,12 +139,12 @@ func TestBandsModelApplied(t *testing.T) {
 {"type":"applied","index":4,"revision":2,"op":0}
 {"type":"invoke","client":"a","f":"read"}
 {"type":"applied","index":5,"request":{"compact":{"revision":1}}}`, history.Options{})
-	if err != nil || r.Model() != "bank" || fmt.Sprint(r.Bands()) != "[{2 9 cut}]" || len(r.Applied()) != 2 || r.Applied()[1].Op != -1 {
-		t.Errorf("%v %v %v %v", err, r.Model(), r.Bands(), r.Applied())
+	if err != nil || r.Model != "bank" || fmt.Sprint(r.Bands) != "[{2 9 cut}]" || len(r.Applied) != 2 || r.Applied[1].Op != -1 {
+		t.Errorf("%v %v %v %v", err, r.Model, r.Bands, r.Applied)
 	}
 	_, r, err = readAll("{:process :nemesis, :type :info, :f :start}\n{:process :nemesis, :type :info, :f :start}\n{:process 0, :type :invoke, :f :read}\n{:process :nemesis, :type :info, :f :stop}", history.Options{})
-	if err != nil || fmt.Sprint(r.Bands()) != "[{1 4 start}]" {
-		t.Errorf("%v %v", err, r.Bands())
+	if err != nil || fmt.Sprint(r.Bands) != "[{1 4 start}]" {
+		t.Errorf("%v %v", err, r.Bands)
 	}
 }
 
@@ -242,6 +233,13 @@ func TestLongestEDNValue(t *testing.T) {
 		if _, _, err := readAll(text, history.Options{Format: history.EDN}); (err != nil) != (extra > 0) {
 			t.Errorf("%d bytes above the limit: %v", extra, err)
 		}
+	}
+}
+
+func TestIndependentKeysInJSON(t *testing.T) {
+	entries, _, err := readAll(`{"process":0,"type":"invoke","f":"write","value":[7,1]}`, history.Options{Independent: true})
+	if err != nil || entries[0].Key != "7" || entries[0].Value != int64(1) {
+		t.Errorf("%+v: %v", entries, err)
 	}
 }
 
@@ -374,8 +372,8 @@ func TestRoundTrip(t *testing.T) {
 				t.Fatalf("%+v\nread back\n%+v\n%s", ops[i], entries[i].Operation, &out)
 			}
 		}
-		if !reflect.DeepEqual(r.Applied(), applied) {
-			t.Fatalf("%+v\nread back\n%+v\n%s", applied, r.Applied(), &out)
+		if !reflect.DeepEqual(r.Applied, applied) {
+			t.Fatalf("%+v\nread back\n%+v\n%s", applied, r.Applied, &out)
 		}
 	})
 }
@@ -405,7 +403,7 @@ func TestRoundTripOfEvents(t *testing.T) {
 }
 
 // A reader works on a pipe, without seeking.
-func TestReaderStreams(t *testing.T) {
+func TestReadFromPipe(t *testing.T) {
 	pr, pw := io.Pipe()
 	go func() {
 		for i := range 1000 {
@@ -413,19 +411,8 @@ func TestReaderStreams(t *testing.T) {
 		}
 		pw.Close() //nolint:errcheck // a pipe
 	}()
-	r, err := history.NewReader(pr, history.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	n := 0
-	for _, err := range r.All() {
-		if err != nil {
-			t.Fatal(err)
-		}
-		n++
-	}
-	if n != 1000 {
-		t.Errorf("%d operations", n)
+	if f, err := history.Read(pr, history.Options{}); err != nil || len(f.Entries) != 1000 {
+		t.Errorf("%d operations: %v", len(f.Entries), err)
 	}
 }
 

@@ -19,6 +19,19 @@ func endsFault(f string) bool {
 	})
 }
 
+// readEDN reads calls and returns in EDN until an error, which is io.EOF at the end of in.
+func (b *fileBuilder) readEDN(in *bufio.Reader) error {
+	for r := newEDNReader(in); ; {
+		e, err := r.nextEvent()
+		if err == nil {
+			err = b.addEvent(&e)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
 // nextEvent reads the next call or return: a map with :process, :type, :f and :value, as Jepsen and porcupine write it.
 func (r *ednReader) nextEvent() (event, error) {
 	v, line, err := r.next()
@@ -98,7 +111,7 @@ func (e *event) setKind(name string) error {
 // splitIndependentKey splits e's value, a pair [key value], into its two parts. Multi-key tests that use
 // jepsen.independent record their values in this form.
 func (e *event) splitIndependentKey() error {
-	hasValue := !e.fromNemesis && (e.kind == eventInvoke || e.kind == eventOK)
+	hasValue := e.kind == eventInvoke || e.kind == eventOK
 	if !hasValue || e.result == false {
 		return nil // a failed cas returns false, without a key
 	}
@@ -116,28 +129,27 @@ func (e *event) splitIndependentKey() error {
 	return nil
 }
 
-// logEvents returns a function that reads the next call or return from Jepsen's history.txt or log. Tabs separate the
-// client, type, function, value and optional error:
+// readLog reads Jepsen's history.txt or log until an error, which is io.EOF at the end of in. Tabs separate the client,
+// type, function, value and optional error:
 //
 //	0	:invoke	:write	3
 //	2024-05-06 07:08:09,010{GMT}	INFO	[jepsen worker 0] jepsen.util: 0	:invoke	:write	3
 //	INFO  jepsen.util - 0	:invoke	:write	3
 //
 // Other lines are skipped.
-func logEvents(in *bufio.Reader) func() (event, error) {
-	line := 0
-	return func() (event, error) {
-		for {
-			line++
-			text, err := readLine(in, line, maxLine)
-			if err != nil {
-				return event{}, err
-			}
+func (b *fileBuilder) readLog(in *bufio.Reader) error {
+	for line := 1; ; line++ {
+		text, err := readLine(in, line, maxLine)
+		if err != nil {
+			return err
+		}
 
-			e, ok, err := parseLogLine(string(text), line)
-			if ok || err != nil {
-				return e, err
-			}
+		e, ok, err := parseLogLine(string(text), line)
+		if ok && err == nil {
+			err = b.addEvent(&e)
+		}
+		if err != nil {
+			return err
 		}
 	}
 }

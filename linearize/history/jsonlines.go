@@ -1,6 +1,7 @@
 package history
 
 import (
+	"bufio"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -46,110 +47,65 @@ type jsonLine struct {
 // jsonReader reads Castaway's own format, and Jepsen's operations as JSON. It skips other
 // types of lines that `castaway run --json` prints.
 type jsonReader struct {
+	*fileBuilder
 	objects jsonSplitter
-	// current is the object that was read last.
-	current      jsonLine
-	parseCommand func(string) (kv.Request, error)
 	// hasOperations and hasEvents record which form the file uses: whole operations, or separate calls and returns.
 	hasOperations, hasEvents bool
-	pairer                   *eventPairer
-	model                    string
-	bands                    []Band
-	applied                  []AppliedEntry
 	// skippedOps holds the sorted indices of the file's Alarm and Auth requests. The reader skips these, and must
 	// renumber the later operations to match.
 	skippedOps []int
 }
 
-// nextEntry returns the next operation, or io.EOF. It pairs calls and returns if they are on separate lines.
-func (j *jsonReader) nextEntry() (*Entry, error) {
-	if j.hasEvents {
-		return j.pairer.nextEntry()
-	}
-	if err := j.nextClientLine(); err != nil {
-		return nil, err
-	}
-	if j.hasOperations {
-		e, err := j.toEntry(&j.current)
-		return e, j.locate(err)
-	}
-
-	// This is the file's first event. The pairer reads the others itself.
-	e, err := j.toEvent(&j.current)
-	if err == nil {
-		err = j.pairer.addEvent(&e)
-	}
-	if err != nil {
-		return nil, j.locate(err)
-	}
-	return j.pairer.nextEntry()
-}
-
-// locate adds the number of the current line to err.
-func (j *jsonReader) locate(err error) error {
-	return withLine(j.objects.objectLine, err)
-}
-
-// nextEvent returns the next call or return, or io.EOF.
-func (j *jsonReader) nextEvent() (event, error) {
-	if err := j.nextClientLine(); err != nil {
-		return event{}, err
-	}
-	e, err := j.toEvent(&j.current)
-	return e, j.locate(err)
-}
-
-// nextClientLine advances j.current to the next operation, call or return. It records any metadata lines before it.
-func (j *jsonReader) nextClientLine() error {
+// readJSON reads JSON objects until an error, which is io.EOF at the end of in.
+func (b *fileBuilder) readJSON(in *bufio.Reader) error {
+	j := &jsonReader{fileBuilder: b, objects: jsonSplitter{in: in, checksFields: true}}
 	for {
-		if err := j.nextLine(); err != nil {
+		object, err := j.objects.next()
+		if err != nil {
 			return err
 		}
-
-		switch eventType(j.current.Type) {
-		case "operation":
-			j.hasOperations = true
-		case eventInvoke, eventOK, eventFail, eventInfo:
-			j.hasEvents = true
-		default:
-			if err := j.readMetadata(&j.current); err != nil {
-				return j.locate(err)
-			}
-			continue
+		if err := j.addObject(object); err != nil {
+			return withLine(j.objects.objectLine, err)
 		}
-
-		if j.hasOperations && j.hasEvents {
-			return j.locate(errors.New(`"operation" lines and "invoke", "ok", "fail", "info" lines can't be mixed: ` +
-				`they count time differently`))
-		}
-		return nil
 	}
 }
 
-// nextLine decodes the next JSON object into j.current, even if it spans lines.
-func (j *jsonReader) nextLine() error {
-	b, err := j.objects.next()
-	if err != nil {
-		return err
+// addObject records the operation, call, return or metadata in a JSON object.
+func (j *jsonReader) addObject(object []byte) error {
+	l := &jsonLine{}
+	if err := json.Unmarshal(object, l); err != nil {
+		return fmt.Errorf("not a JSON object with known fields: %w", simplifyJSONError(err))
 	}
-
-	l := &j.current
-	*l = jsonLine{}
-	if err := json.Unmarshal(b, l); err != nil {
-		return errorAt(j.objects.objectLine, "not a JSON object with known fields: %v", simplifyJSONError(err))
-	}
-
 	if j.objects.unknownField != "" && !isIgnoredType(l.Type) {
-		return j.locate(unknownFieldError(j.objects.unknownField, lineFields))
+		return unknownFieldError(j.objects.unknownField, lineFields)
 	}
 
 	// Some tools keep the colon of Jepsen's keywords, as in ":invoke".
-	if l.Type != "" && l.Type[0] == ':' {
-		l.Type = l.Type[1:]
+	if l.Type, l.usesKeywords = strings.CutPrefix(l.Type, ":"); l.usesKeywords {
 		l.F = strings.TrimPrefix(l.F, ":")
-		l.usesKeywords = true
 	}
-	return nil
+
+	switch eventType(l.Type) {
+	case "operation":
+		j.hasOperations = true
+	case eventInvoke, eventOK, eventFail, eventInfo:
+		j.hasEvents = true
+	default:
+		return j.readMetadata(l)
+	}
+
+	switch {
+	case j.hasOperations && j.hasEvents:
+		return errors.New(`"operation" lines and "invoke", "ok", "fail", "info" lines can't be mixed: ` +
+			`they count time differently`)
+	case j.hasOperations:
+		return j.addOperation(l)
+	}
+	e, err := j.toEvent(l)
+	if err != nil {
+		return err
+	}
+	return j.addEvent(&e)
 }
 
 // isIgnoredType reports whether kind is a line type of castaway run --json that the checkers do not need.
@@ -161,13 +117,13 @@ func isIgnoredType(kind string) bool {
 func (j *jsonReader) readMetadata(l *jsonLine) error {
 	switch l.Type {
 	case "history":
-		j.model = l.Model
+		j.Model = l.Model
 	case "band":
 		if l.From < 0 || l.To < l.From {
 			return fmt.Errorf("a band from %d to %d: it must end after it begins, and timestamps can't be negative",
 				l.From, l.To)
 		}
-		j.bands = append(j.bands, Band{l.From, l.To, l.Label})
+		j.Bands = append(j.Bands, Band{l.From, l.To, l.Label})
 	case "alarm", "auth":
 		if l.Op != nil {
 			j.skippedOps = append(j.skippedOps, *l.Op)
@@ -182,7 +138,7 @@ func (j *jsonReader) readMetadata(l *jsonLine) error {
 		}
 		request, err := j.parseRequest(l.Request)
 		a.Request = request
-		j.applied = append(j.applied, a)
+		j.Applied = append(j.Applied, a)
 		return err
 	default:
 		if isIgnoredType(l.Type) {
@@ -194,21 +150,23 @@ func (j *jsonReader) readMetadata(l *jsonLine) error {
 	return nil
 }
 
-// toEntry converts a line that contains both call and return.
-func (j *jsonReader) toEntry(l *jsonLine) (*Entry, error) {
-	e := &Entry{Line: j.objects.objectLine, Name: cmp.Or(scalarText(l.Client), scalarText(l.Process)), F: l.F}
+// addOperation records a line that contains both call and return.
+func (j *jsonReader) addOperation(l *jsonLine) error {
+	e := Entry{Line: j.objects.objectLine, Name: cmp.Or(scalarText(l.Client), scalarText(l.Process)), F: l.F}
 	if e.Name == "" {
-		return nil, errors.New(`an operation has no "client"`)
+		return errors.New(`an operation has no "client"`)
 	}
-	e.Client = j.pairer.clientID(e.Name)
+	e.Client = j.clientID(e.Name)
 
-	if err := l.readTimes(e); err != nil {
-		return nil, err
+	if err := l.readTimes(&e); err != nil {
+		return err
 	}
-	if err := j.readInput(l, e); err != nil {
-		return nil, err
+	if err := j.readInput(l, &e); err != nil {
+		return err
 	}
-	return e, j.readOutcome(l, e)
+	err := j.readOutcome(l, &e)
+	j.Entries = append(j.Entries, e)
+	return err
 }
 
 // readTimes copies l's call and return times to e, and validates them.
@@ -291,12 +249,12 @@ func (j *jsonReader) parseRequest(b json.RawMessage) (kv.Request, error) {
 		return nil, nil
 	case b[0] != '"':
 		return decodeRequest(b)
-	case j.parseCommand == nil:
+	case j.options.Command == nil:
 		return nil, errors.New("a request can't be written as a command here: use an object")
 	}
 
 	command := scalarText(b)
-	r, err := j.parseCommand(command)
+	r, err := j.options.Command(command)
 	if err != nil {
 		return nil, fmt.Errorf("request %s: %w", quoteExcerpt(command), err)
 	}

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"iter"
+	"strings"
 
 	"github.com/castaway-kv/castaway/kv"
 )
@@ -25,7 +25,7 @@ const (
 	// Log is Jepsen's history.txt, or a log that contains the same lines.
 	Log
 	// EtcdReport is the operations.json of one client in a report of etcd's robustness
-	// tests. OpenReport reads a whole report.
+	// tests. ReadReport reads a whole report.
 	EtcdReport
 )
 
@@ -51,64 +51,67 @@ func (f Format) String() string {
 	return fmt.Sprintf("format %d", uint8(f))
 }
 
-// Options configure a reader. The zero value selects the defaults.
+// Options configure Read. The zero value selects the defaults.
 type Options struct {
 	Format Format
 	// Command parses a request that is written as an etcdctl command, such as `put x 1`. If Command is nil, such
 	// requests are an error.
 	Command func(string) (kv.Request, error)
 	// Independent means that each value is a pair [key value], as Jepsen's independent generators write it.
+	// It applies to files with separate lines for calls and returns.
 	Independent bool
 }
 
-// Reader reads a history operation by operation.
-type Reader struct {
-	nextEntry func() (*Entry, error)
-	// Those of json, pairer and report that the format does not need stay empty.
-	json   jsonReader
-	pairer eventPairer
-	report etcdMerger
-	format Format
-	err    error
-	// started is set after the first call of Next.
-	started bool
-	// firstLine is the file's first line, for the error message if the file contains no operations.
-	firstLine string
-	// watchEvents holds the events that watchers received, if the input is an etcd robustness report.
-	watchEvents []kv.Event
+// File is the content of a history file, or of a report of etcd's robustness tests.
+type File struct {
+	Format Format
+	// Model is the model that the file's header line names, such as "register", or "" if there is none.
+	Model string
+	// Entries holds the operations: in the order of calls if the file has separate lines for calls and returns, and
+	// otherwise in the order of the file.
+	Entries []Entry
+	// Bands holds the periods during which faults were active.
+	Bands []Band
+	// Applied holds the applied Raft log entries that the file lists.
+	Applied []AppliedEntry
+	// WatchEvents holds the distinct watch events of a report, for linearize.Options.WatchEvents.
+	WatchEvents []kv.Event
 }
 
-// NewReader returns a reader for a history. It reads ahead as far as necessary to detect the format.
-func NewReader(in io.Reader, options Options) (*Reader, error) {
-	b := bufio.NewReaderSize(in, 64<<10)
-	head, err := peekStart(b)
+// Read reads a whole history. An *Error says what is wrong with it. A file without any operation is an error.
+func Read(in io.Reader, options Options) (File, error) {
+	buffered := bufio.NewReaderSize(in, 64<<10)
+	head, err := peekStart(buffered)
+	if err == nil && options.Format == Detect {
+		options.Format, err = detectFormat(head)
+	}
 	if err != nil {
-		return nil, err
+		return File{}, err
 	}
-	if options.Format == Detect {
-		if options.Format, err = detectFormat(head); err != nil {
-			return nil, err
-		}
-	}
+	firstLine, _, _ := strings.Cut(string(head), "\n")
 
-	first, _, _ := bytes.Cut(head, []byte("\n"))
-	r := &Reader{format: options.Format, firstLine: string(bytes.TrimSpace(first))}
-	r.nextEntry = r.pairer.nextEntry
+	// Each of these reads until an error, which is io.EOF if all is well.
+	b := &fileBuilder{options: options, inFlight: map[string]int{}, clientIDs: map[string]int{}}
 	switch options.Format {
 	case EDN:
-		r.pairer = newEventPairer(newEDNReader(b).nextEvent, options.Independent)
+		err = b.readEDN(buffered)
 	case Log:
-		r.pairer = newEventPairer(logEvents(b), options.Independent)
+		err = b.readLog(buffered)
 	case EtcdReport:
-		r.nextEntry = (&jsonSplitter{in: b}).nextEtcdEntry
+		err = b.readEtcdOperations(buffered)
 	case JSONLines, Detect:
-		r.pairer = newEventPairer(r.json.nextEvent, false)
-		r.json = jsonReader{
-			objects: jsonSplitter{in: b, checksFields: true}, parseCommand: options.Command, pairer: &r.pairer,
-		}
-		r.nextEntry = r.json.nextEntry
+		err = b.readJSON(buffered)
 	}
-	return r, nil
+	if !errors.Is(err, io.EOF) {
+		return File{}, err
+	}
+	if len(b.Entries) == 0 {
+		return File{}, noOperationsError(options.Format, strings.TrimSpace(firstLine))
+	}
+
+	b.endFault()
+	b.Format = options.Format
+	return b.File, nil
 }
 
 // peekStart returns the first bytes of a file after white space, and discards a byte order mark. It rejects gzip and
@@ -176,13 +179,13 @@ func cutByte(b []byte) (byte, []byte) {
 }
 
 // noOperationsError returns the error for a file without an operation.
-func (r *Reader) noOperationsError() error {
-	if r.firstLine == "" {
+func noOperationsError(format Format, firstLine string) error {
+	if firstLine == "" {
 		return errorAt(1, "no operations found: the file is empty")
 	}
 
 	expected := ""
-	switch r.format {
+	switch format {
 	case JSONLines, Detect:
 		expected = `objects such as {"type":"invoke","client":1,"f":"read"}`
 	case EDN:
@@ -192,58 +195,5 @@ func (r *Reader) noOperationsError() error {
 	case EtcdReport:
 		expected = `objects such as {"ClientId":1,"Input":{…},"Call":10,"Output":{…},"Return":20}`
 	}
-	return errorAt(1, "no operations found: looked for %s; the file begins with %s",
-		expected, quoteExcerpt(r.firstLine))
+	return errorAt(1, "no operations found: looked for %s; the file begins with %s", expected, quoteExcerpt(firstLine))
 }
-
-// Next returns the next operation, or io.EOF after the last one. Operations are in the order of calls if the file has
-// separate lines for calls and returns, and otherwise in the order of the file. An *Error says what is wrong with the
-// file. A file without any operation is an error.
-func (r *Reader) Next() (*Entry, error) {
-	if r.err != nil {
-		return nil, r.err
-	}
-	e, err := r.nextEntry()
-	if errors.Is(err, io.EOF) && !r.started {
-		err = r.noOperationsError()
-	}
-	r.started = true
-	r.err = err
-	return e, err
-}
-
-// All returns an iterator over the remaining operations. It ends after an error.
-func (r *Reader) All() iter.Seq2[*Entry, error] {
-	return func(yield func(*Entry, error) bool) {
-		for {
-			e, err := r.Next()
-			if errors.Is(err, io.EOF) || !yield(e, err) || err != nil {
-				return
-			}
-		}
-	}
-}
-
-// Close closes the files that OpenReport opened. It does not close the argument of NewReader.
-func (r *Reader) Close() error { return r.report.close() }
-
-// Format returns the format of the file.
-func (r *Reader) Format() Format { return r.format }
-
-// Model returns the model name in the file's header line, such as "register", or "" if no such line has been read.
-func (r *Reader) Model() string { return r.json.model }
-
-// Bands returns the periods during which faults were active, in the part of the file that has been read.
-func (r *Reader) Bands() []Band {
-	// A file lists its faults as "band" lines, or as events of Jepsen's fault injector.
-	if len(r.json.bands) > 0 {
-		return r.json.bands
-	}
-	return r.pairer.bands
-}
-
-// Applied returns the applied Raft log entries that the history file has listed so far.
-func (r *Reader) Applied() []AppliedEntry { return r.json.applied }
-
-// WatchEvents returns the distinct watch events in an etcd robustness report, for linearize.Options.WatchEvents.
-func (r *Reader) WatchEvents() []kv.Event { return r.watchEvents }

@@ -8,7 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 )
 
-// Writer writes a history as JSON lines, which Reader can read.
+// Writer writes a history as JSON lines, for [Read].
 type Writer struct {
 	encoder *json.Encoder
 	count   int

@@ -34,18 +34,11 @@ func parseEntries(t *testing.T, text string) []history.Entry {
 			edn.WriteString("{:process " + client + " :type :" + e[0] + " :f :" + f + " :value " + e[1] + "}\n")
 		}
 	}
-	r, err := history.NewReader(strings.NewReader(edn.String()), history.Options{Format: history.EDN})
+	file, err := history.Read(strings.NewReader(edn.String()), history.Options{Format: history.EDN})
 	if err != nil {
-		t.Fatal(err)
+		t.Fatalf("%v in\n%s", err, edn.String())
 	}
-	var all []history.Entry
-	for e, err := range r.All() {
-		if err != nil {
-			t.Fatalf("%v in\n%s", err, edn.String())
-		}
-		all = append(all, *e)
-	}
-	return all
+	return file.Entries
 }
 
 func TestGuess(t *testing.T) {

@@ -41,23 +41,16 @@ func readAndPrepare(t testing.TB, path, name string) ([]history.Entry, model.Pre
 		t.Fatal(err)
 	}
 	defer f.Close() //nolint:errcheck // it is only read
-	r, err := history.NewReader(f, history.Options{})
+	file, err := history.Read(f, history.Options{})
 	if err != nil {
 		t.Fatal(err)
-	}
-	var entries []history.Entry
-	for e, err := range r.All() {
-		if err != nil {
-			t.Fatal(err)
-		}
-		entries = append(entries, *e)
 	}
 	m, _ := model.Find(name)
-	p, err := m.Prepare(entries, model.Options{})
+	p, err := m.Prepare(file.Entries, model.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return entries, p
+	return file.Entries, p
 }
 
 // publishedVerdicts returns the verdicts that porcupine's own tests state: checkJepsen(t, 7, true).
@@ -104,10 +97,7 @@ func expectNoOperations(t *testing.T, path string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := history.NewReader(bytes.NewReader(text), history.Options{})
-	if err == nil {
-		_, err = r.Next()
-	}
+	_, err = history.Read(bytes.NewReader(text), history.Options{})
 	if err == nil || !strings.Contains(err.Error(), "no operations found") {
 		t.Errorf("%s: %v, want an error that says that there are no operations", path, err)
 	}

@@ -13,9 +13,14 @@ import (
 // pageStyle is the CSS that puts the HTML report's timeline diagram in a scrollable box.
 const pageStyle = ".picture { overflow-x: auto; border: 1px solid var(--line); border-radius: 6px; }"
 
-// HTML writes a self-contained page with the given title to out. It shows the explanation e and the timeline p, and
-// embeds e as JSON. The page runs no script.
+// HTML writes a self-contained page with the given title to out. It shows the explanation e and the timeline p, whose
+// Order and Core it sets from e, and embeds e as JSON. The page runs no script.
 func HTML(out io.Writer, title string, e linearize.Explanation, p *Picture) error {
+	p.Order, p.Core = e.Order, nil
+	for _, op := range e.Core {
+		p.Core = append(p.Core, op.Op)
+	}
+
 	w := markup.NewPage(title, pageStyle)
 	w.Printf("<h1>%s</h1>\n", title)
 	detail := fmt.Sprintf("%d operations", e.Operations)
@@ -83,8 +88,7 @@ func (p *Picture) closeUp() *Picture {
 func Model[S, I, O any](
 	out io.Writer, title string, m linearize.Model[S, I, O], history []linearize.Event[I, O], v linearize.Verdict,
 ) error {
-	e := linearize.ExplainModel(m, history, v, linearize.Options{})
-	p := &Picture{Order: v.Order}
+	p := &Picture{}
 	for i := range history {
 		op := &history[i]
 		p.Bars = append(p.Bars, Bar{
@@ -92,8 +96,5 @@ func Model[S, I, O any](
 			Description: m.DescribeEvent(op),
 		})
 	}
-	for _, op := range e.Core {
-		p.Core = append(p.Core, op.Op)
-	}
-	return HTML(out, title, e, p)
+	return HTML(out, title, linearize.ExplainModel(m, history, v, linearize.Options{}), p)
 }

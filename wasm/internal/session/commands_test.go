@@ -368,15 +368,12 @@ func TestExport(t *testing.T) {
 		if f.Problem != nil {
 			continue // the example has no operations
 		}
-		r, err := recorded.NewReader(strings.NewReader(f.History), recorded.Options{})
+		file, err := recorded.Read(strings.NewReader(f.History), recorded.Options{})
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
 		var got linearize.History
-		for e, err := range r.All() {
-			if err != nil {
-				t.Fatalf("%s: %v", name, err)
-			}
+		for _, e := range file.Entries {
 			got = append(got, e.Operation)
 		}
 		seekTo(t, s, 3*second)

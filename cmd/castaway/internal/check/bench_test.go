@@ -116,8 +116,8 @@ func compareCheckers(b *testing.B, modelName string, files ...[]byte) {
 func prepareCheckers(modelName string, file []byte) (ours checkFunc, theirs func() *crosscheck.Checker) {
 	var h linearize.History
 	var entries []history.Entry
-	for e, err := range must(history.NewReader(bytes.NewReader(file), history.Options{})).All() {
-		h = append(h, must(e, err).Operation)
+	for _, e := range must(history.Read(bytes.NewReader(file), history.Options{})).Entries {
+		h = append(h, e.Operation)
 		switch r := e.Request.(type) {
 		case kv.PutRequest:
 			e.F, e.Value = "write", r.Value
@@ -128,7 +128,7 @@ func prepareCheckers(modelName string, file []byte) (ours checkFunc, theirs func
 			e.Result = r.KVs[0].Value
 		}
 		e.Request = nil
-		entries = append(entries, *e)
+		entries = append(entries, e)
 	}
 
 	if m, ok := model.Find(modelName); ok {

@@ -1,7 +1,6 @@
 package check
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,10 +34,11 @@ type fileChecker struct {
 	// guessReason tells the user why the model was inferred from the operations. It is "" if a model was specified.
 	guessReason string
 
-	reader   *history.Reader
-	entries  []history.Entry
+	file history.File
+	// describe formats an operation of file, given its index. It is set along with model.
+	describe func(int) string
 	deadline time.Time
-	// clientNames maps the numbers of the clients that have been read so far to their names in the file.
+	// clientNames maps the numbers of the clients to their names in the file.
 	clientNames map[int]string
 }
 
@@ -49,37 +49,64 @@ func (c *fileChecker) checkFile(stdin io.Reader) error {
 		c.deadline = time.Now().Add(c.flags.timeout)
 	}
 
+	file, err := c.readFile(stdin)
+	if !c.hasTimeLeft() {
+		// The zero Result is Undecided.
+		v := linearize.Verdict{Reason: "the time limit was reached while reading the history: use a longer --timeout"}
+		return c.reportVerdict(v, linearize.NewExplanation(v, linearize.Contradiction{}, nil), nil)
+	}
+	if err != nil {
+		return historyError(c.name, err)
+	}
+	if file.Format == history.EtcdReport {
+		if err := rejectPartialReport(c.name); err != nil {
+			return err
+		}
+	}
+
+	c.file = file
+	for i := range file.Entries {
+		c.clientNames[file.Entries[i].Client] = file.Entries[i].Name
+	}
+	return c.checkEntries()
+}
+
+// readFile reads the history c.name. A file is read only while time is left.
+func (c *fileChecker) readFile(stdin io.Reader) (history.File, error) {
 	// The size is only for the progress bar. -1 means unknown.
 	in, size := stdin, int64(-1)
 	if c.name != "-" {
 		file, err := os.Open(c.name)
 		if err != nil {
-			return cli.FileError(c.name, err)
+			return history.File{}, err
 		}
 		defer file.Close() //nolint:errcheck // read-only
 
 		info, err := file.Stat()
 		switch {
 		case err == nil && info.IsDir():
-			return c.checkEtcdReport()
+			return history.ReadReport(os.DirFS(c.name))
 		case err == nil && info.Mode().IsRegular():
 			size = info.Size()
 		}
 		in = file
 	}
 
-	var err error
 	options := history.Options{Format: c.format, Command: etcdctl.ParseRequest, Independent: c.flags.independent}
-	c.reader, err = history.NewReader(c.progress.Reader(in, size), options)
-	if err != nil {
-		return historyError(c.name, err)
+	return history.Read(timedReader{c.progress.Reader(in, size), c.hasTimeLeft}, options)
+}
+
+// timedReader is a reader that fails once no time is left.
+type timedReader struct {
+	in          io.Reader
+	hasTimeLeft func() bool
+}
+
+func (r timedReader) Read(p []byte) (int, error) {
+	if !r.hasTimeLeft() {
+		return 0, os.ErrDeadlineExceeded
 	}
-	if c.reader.Format() == history.EtcdReport {
-		if err := rejectPartialReport(c.name); err != nil {
-			return err
-		}
-	}
-	return c.readAndCheck()
+	return r.in.Read(p)
 }
 
 // rejectPartialReport returns an error if filePath is a single client's file from a report of etcd's robustness tests.
@@ -94,43 +121,6 @@ func rejectPartialReport(filePath string) error {
 	return nil
 }
 
-// checkEtcdReport reads and checks a report directory of etcd's robustness tests.
-func (c *fileChecker) checkEtcdReport() (err error) {
-	if c.reader, err = history.OpenReport(os.DirFS(c.name)); err != nil {
-		return historyError(c.name, err)
-	}
-	defer c.reader.Close() //nolint:errcheck // read-only
-	return c.readAndCheck()
-}
-
-// readAndCheck reads the history from c.reader and checks it.
-func (c *fileChecker) readAndCheck() error {
-	for e, err := range c.reader.All() {
-		switch {
-		case err != nil:
-			return historyError(c.name, err)
-		// Look at the clock only once in 4096 operations.
-		case len(c.entries)%4096 == 4095 && !c.hasTimeLeft():
-			return c.reportTimeout("while reading the history")
-		}
-		c.entries = append(c.entries, *e)
-		c.clientNames[e.Client] = e.Name
-	}
-
-	if !c.hasTimeLeft() {
-		return c.reportTimeout("before checking began")
-	}
-	return c.checkEntries()
-}
-
-// reportTimeout reports an undecided verdict because --timeout has expired. phaseText tells the user how far the check
-// got, such as "before checking began".
-func (c *fileChecker) reportTimeout(phaseText string) error {
-	// The zero Result is Undecided.
-	v := linearize.Verdict{Reason: "the time limit was reached " + phaseText + ": use a longer --timeout"}
-	return c.reportVerdict(v, &reportData{Explanation: linearize.NewExplanation(v, linearize.Contradiction{}, nil)})
-}
-
 // hasTimeLeft reports whether checking may continue. It is false after cancellation or once --timeout expires.
 func (c *fileChecker) hasTimeLeft() bool {
 	return c.ctx.Err() == nil && (c.deadline.IsZero() || time.Now().Before(c.deadline))
@@ -140,7 +130,7 @@ func (c *fileChecker) hasTimeLeft() bool {
 func (c *fileChecker) options() linearize.Options {
 	return linearize.Options{
 		Steps:       c.flags.steps,
-		WatchEvents: c.reader.WatchEvents(),
+		WatchEvents: c.file.WatchEvents,
 		ClientName:  func(client int) string { return c.clientNames[client] },
 		Poll: func(steps int64) bool {
 			c.progress.ShowSteps(steps)
@@ -148,9 +138,6 @@ func (c *fileChecker) options() linearize.Options {
 		},
 	}
 }
-
-// givenModel returns the name of the model from --model, or else from the history file, or "" if neither has one.
-func (c *fileChecker) givenModel() string { return cmp.Or(c.flags.model, c.reader.Model()) }
 
 // historyError prefixes err, an error in a history file, with fileName and, if known, the line number.
 func historyError(fileName string, err error) error {

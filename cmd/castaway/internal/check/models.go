@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -11,10 +12,9 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 	"github.com/castaway-kv/castaway/linearize/kvcheck"
 	"github.com/castaway-kv/castaway/linearize/model"
-	"github.com/castaway-kv/castaway/linearize/report"
 )
 
-// checkEntries checks the history in c.entries, and prints the verdict.
+// checkEntries checks the history in c.file, and prints the verdict.
 func (c *fileChecker) checkEntries() error {
 	p, err := c.prepareModel()
 	if err != nil {
@@ -23,25 +23,27 @@ func (c *fileChecker) checkEntries() error {
 	if p == nil {
 		return c.checkStore()
 	}
+
+	c.describe = p.Describe
 	if c.flags.checker == porcupineChecker {
-		return c.checkWithPorcupine(p.Porcupine(), p.Describe)
+		return c.checkWithPorcupine(p.Porcupine())
 	}
 
-	v := crosscheck.Fallback(p.Check(c.options()), p.Porcupine, c.options())
-	show := c.showOperation(p.Describe)
-	e := linearize.NewExplanation(v, p.Core(v, c.options()), show)
-	e.Hints = p.Hints(v, c.options())
-	return c.reportVerdict(v, &reportData{Explanation: e, bars: c.timelineBars(p.Describe)})
+	options := c.options()
+	v := crosscheck.Fallback(p.Check(options), p.Porcupine, options)
+	e := linearize.NewExplanation(v, p.Core(v, options), c.showOperation)
+	e.Hints = p.Hints(v, options)
+	return c.reportVerdict(v, e, nil)
 }
 
-// prepareModel selects the sequential model, such as a register or a queue, and converts c.entries to its operations.
+// prepareModel selects the sequential model, such as a register or a queue, and converts the history to its operations.
 // It returns nil for the etcd models, which have their own checker.
 func (c *fileChecker) prepareModel() (_ model.Prepared, err error) {
 	var hasKeyedValues bool
-	c.entries, hasKeyedValues = model.SplitKeys(c.entries)
-	name, guessReason := c.givenModel(), ""
+	c.file.Entries, hasKeyedValues = model.SplitKeys(c.file.Entries)
+	name, guessReason := cmp.Or(c.flags.model, c.file.Model), ""
 	if name == "" {
-		if name, guessReason, err = model.Guess(c.entries); err != nil {
+		if name, guessReason, err = model.Guess(c.file.Entries); err != nil {
 			return nil, err
 		}
 	}
@@ -61,14 +63,15 @@ func (c *fileChecker) prepareModel() (_ model.Prepared, err error) {
 	if !ok {
 		return nil, fmt.Errorf("unknown model %q: use --model with one of %s", name, strings.Join(modelNames(), ", "))
 	}
-	return m.Prepare(c.entries, model.Options{Initial: c.initial, Guessed: guessReason != ""})
+	return m.Prepare(c.file.Entries, model.Options{Initial: c.initial, Guessed: guessReason != ""})
 }
 
-// checkStore checks that c.entries, a history of etcd requests, is linearizable, and prints the verdict.
+// checkStore checks that c.file, a history of etcd requests, is linearizable, and prints the verdict.
 func (c *fileChecker) checkStore() error {
-	h := make(linearize.History, len(c.entries))
-	for i := range c.entries {
-		e := &c.entries[i]
+	entries := c.file.Entries
+	h := make(linearize.History, len(entries))
+	for i := range entries {
+		e := &entries[i]
 		if e.Request == nil {
 			return historyError(c.name, notStoreRequestError(e))
 		}
@@ -81,13 +84,13 @@ func (c *fileChecker) checkStore() error {
 		return historyError(c.name, err)
 	}
 
-	describe := func(i int) string { return c.entries[i].DescribeCall() + ": " + c.entries[i].DescribeResult() }
+	c.describe = func(i int) string { return entries[i].DescribeCall() + ": " + entries[i].DescribeResult() }
 	check, newPorcupine := kvcheck.Check, crosscheck.ForStore
 	if c.model == valuesModel {
 		check, newPorcupine = kvcheck.CheckValues, crosscheck.ForValues
 	}
 	if c.flags.checker == porcupineChecker {
-		return c.checkWithPorcupine(newPorcupine(h), describe)
+		return c.checkWithPorcupine(newPorcupine(h))
 	}
 
 	v := check(h, options)
@@ -100,7 +103,7 @@ func (c *fileChecker) checkStore() error {
 		record := &guarantee.Record{History: h, Applied: options.Applied, ClientName: options.ClientName}
 		e.Guarantees = guarantee.Check(record)
 	}
-	return c.reportVerdict(v, &reportData{Explanation: e, bars: c.timelineBars(describe)})
+	return c.reportVerdict(v, e, nil)
 }
 
 // notStoreRequestError returns the error for a Jepsen-style operation in a history of etcd requests.
@@ -112,7 +115,7 @@ func notStoreRequestError(e *history.Entry) error {
 
 // appliedLog returns the history file's optional list of applied Raft entries, which refer to operations in h.
 func (c *fileChecker) appliedLog(h linearize.History) (log []linearize.AppliedEntry, err error) {
-	for _, a := range c.reader.Applied() {
+	for _, a := range c.file.Applied {
 		// Op is negative for an entry that no operation caused, such as the expiry of a lease.
 		if a.Op >= len(h) || a.Request == nil && a.Op < 0 {
 			problem := fmt.Sprintf("an applied record belongs to operation %d, which is not in the history, and has "+
@@ -135,26 +138,10 @@ func (c *fileChecker) appliedLog(h linearize.History) (log []linearize.AppliedEn
 	return log, nil
 }
 
-// timelineBars returns the timeline of the HTML report, or nil if none was requested. Operation i becomes a bar
-// labeled describe(i).
-func (c *fileChecker) timelineBars(describe func(int) string) (bars []report.Bar) {
-	if c.flags.report == "" {
-		return nil
-	}
-
-	show := c.showOperation(describe)
-	for i := range c.entries {
-		bars = append(bars, show(i))
-	}
-	return bars
-}
-
-// showOperation returns a function that prepares operation i for display, with the description describe(i).
-func (c *fileChecker) showOperation(describe func(int) string) func(i int) linearize.CoreOperation {
-	return func(i int) linearize.CoreOperation {
-		e := &c.entries[i]
-		return linearize.CoreOperation{
-			Op: i, Client: e.Name, Call: e.Call, Return: e.Return, Outcome: e.Outcome, Description: describe(i),
-		}
+// showOperation prepares operation i for display.
+func (c *fileChecker) showOperation(i int) linearize.CoreOperation {
+	e := &c.file.Entries[i]
+	return linearize.CoreOperation{
+		Op: i, Client: e.Name, Call: e.Call, Return: e.Return, Outcome: e.Outcome, Description: c.describe(i),
 	}
 }

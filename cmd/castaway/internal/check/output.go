@@ -11,18 +11,9 @@ import (
 	"github.com/castaway-kv/castaway/linearize/report"
 )
 
-// reportData holds what is needed to print a verdict and to render its HTML report.
-type reportData struct {
-	linearize.Explanation
-	// bars is the timeline of the HTML report, with one bar for each operation.
-	bars []report.Bar
-	// visualize, if not nil, writes porcupine's HTML visualization, which replaces the default report.
-	visualize func(io.Writer) error
-}
-
-// reportVerdict prints v and writes the HTML report, if requested. It returns nil, cli.ErrCheckFailed or
-// cli.ErrUndecided according to the verdict.
-func (c *fileChecker) reportVerdict(v linearize.Verdict, e *reportData) error {
+// reportVerdict prints v, as e explains it, and writes the HTML report, if requested: with render or, if that is nil,
+// with a timeline. It returns nil, cli.ErrCheckFailed or cli.ErrUndecided according to the verdict.
+func (c *fileChecker) reportVerdict(v linearize.Verdict, e linearize.Explanation, render func(io.Writer) error) error {
 	if v.Result == linearize.Linearizable && v.Completed == 0 {
 		v.Result = linearize.Undecided
 		e.Result, e.Reason = v.Result.String(), "no operation had a response that can be checked"
@@ -34,11 +25,11 @@ func (c *fileChecker) reportVerdict(v linearize.Verdict, e *reportData) error {
 	e.Model, e.GuessReason = c.model, c.guessReason
 
 	c.progress.Clear()
-	if err := c.print(&e.Explanation); err != nil {
+	if err := c.print(&e); err != nil {
 		return err
 	}
 	if c.flags.report != "" {
-		if err := c.writeReport(e); err != nil {
+		if err := c.writeReport(e, render); err != nil {
 			return cli.Failure(err)
 		}
 	}
@@ -71,16 +62,14 @@ func (c *fileChecker) print(e *linearize.Explanation) error {
 	return nil
 }
 
-// writeReport writes the HTML report of a verdict to the file named by --report: porcupine's visualization if e has
-// one, and otherwise a timeline of the history.
-func (c *fileChecker) writeReport(e *reportData) error {
-	render := e.visualize
+// writeReport writes the HTML report of a verdict to the file named by --report.
+func (c *fileChecker) writeReport(e linearize.Explanation, render func(io.Writer) error) error {
 	if render == nil {
-		p := &report.Picture{Bars: e.bars, Bands: c.reader.Bands(), Order: e.Order}
-		for _, op := range e.Core {
-			p.Core = append(p.Core, op.Op)
+		p := &report.Picture{Bands: c.file.Bands}
+		for i := range c.file.Entries {
+			p.Bars = append(p.Bars, c.showOperation(i))
 		}
-		render = func(w io.Writer) error { return report.HTML(w, cli.DisplayName(c.name), e.Explanation, p) }
+		render = func(w io.Writer) error { return report.HTML(w, cli.DisplayName(c.name), e, p) }
 	}
 
 	var html bytes.Buffer

@@ -21,27 +21,24 @@ const (
 	porcupineChecker = "porcupine"
 )
 
-// checkWithPorcupine checks the history with porcupine only, and reports the verdict. describe(i) formats operation i
-// for the report.
-func (c *fileChecker) checkWithPorcupine(checker *crosscheck.Checker, describe func(int) string) error {
+// checkWithPorcupine checks the history with porcupine only, and reports the verdict.
+func (c *fileChecker) checkWithPorcupine(checker *crosscheck.Checker) error {
 	v := checker.Check(c.options())
 	if v.Err != nil {
 		return cli.FileError(c.name, v.Err)
 	}
 
-	e := &reportData{
-		Explanation: linearize.NewExplanation(v, linearize.Contradiction{}, nil),
-		bars:        c.timelineBars(describe),
-	}
+	e := linearize.NewExplanation(v, linearize.Contradiction{}, nil)
+	var render func(io.Writer) error
 	if model, partitions := checker.Decided(); len(partitions) > 0 {
-		e.visualize = func(w io.Writer) error { return c.visualize(w, model, partitions) }
+		render = func(w io.Writer) error { return c.visualize(w, model, partitions) }
 	} else if c.flags.report != "" {
 		e.Hints = append(e.Hints, "porcupine's visualization needs a verdict, so the report shows only the history")
 	}
 	if v.Result == linearize.Undecided {
 		e.Hints = append(e.Hints, "use more --steps or time, a shorter history, or --checker "+castawayChecker)
 	}
-	return c.reportVerdict(v, e)
+	return c.reportVerdict(v, e, render)
 }
 
 // visualize writes porcupine's HTML visualization of the partitioned history to w. It reruns the check to collect
@@ -50,8 +47,8 @@ func (c *fileChecker) visualize(w io.Writer, model porcupine.Model, partitions [
 	assignRows(partitions)
 	for _, ops := range partitions {
 		for i := range ops {
-			// An operation's Input is its index in c.entries.
-			ops[i].Metadata = html.EscapeString("client " + c.entries[ops[i].Input.(int)].Name)
+			// An operation's Input is its index in c.file.Entries.
+			ops[i].Metadata = html.EscapeString("client " + c.file.Entries[ops[i].Input.(int)].Name)
 		}
 	}
 

@@ -51,10 +51,7 @@ func checkHistoryRoundTrip(t rapid.TB, r *scenario.Result, checkHistory func(inp
 	if err := newJSONPrinter(&file).end(r); err != nil {
 		t.Fatal(err)
 	}
-	reader, err := history.NewReader(bytes.NewReader(file.Bytes()), history.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	read, err := history.Read(bytes.NewReader(file.Bytes()), history.Options{})
 	want := cli.StatusBadInput // an empty history never passes
 	for _, op := range r.History {
 		switch op.Request.(type) {
@@ -62,10 +59,11 @@ func checkHistoryRoundTrip(t rapid.TB, r *scenario.Result, checkHistory func(inp
 			continue
 		}
 		want = cli.StatusOK
-		e, err := reader.Next()
-		if err != nil {
-			t.Fatal(err)
+		if len(read.Entries) == 0 {
+			t.Fatalf("an operation is missing: %v", err)
 		}
+		e := read.Entries[0]
+		read.Entries = read.Entries[1:]
 		if got, want := formatOperation(t, e.Operation), formatOperation(t, op); got != want {
 			t.Fatalf("wrote\n%s\nread\n%s", want, got)
 		}
