@@ -37,11 +37,13 @@ type hintSearch struct {
 	poll      func(int64) bool
 }
 
-// Hints implements Prepared. It suggests recording mistakes that would explain violation v.
+// Hints implements Prepared.
 func (p *prepared[S, I, O]) Hints(v linearize.Verdict, opts linearize.Options) []string {
-	if v.Result == linearize.Linearizable {
-		return p.leniencyHints(opts)
-	}
+	return append(p.leniencyHints(v.Result, opts), p.mistakeHints(v, opts)...)
+}
+
+// mistakeHints suggests recording mistakes that would explain v, if that is a violation.
+func (p *prepared[S, I, O]) mistakeHints(v linearize.Verdict, opts linearize.Options) []string {
 	if v.Result != linearize.Violation || len(v.Conflict) == 0 {
 		return nil
 	}
@@ -67,31 +69,47 @@ func (p *prepared[S, I, O]) Hints(v linearize.Verdict, opts linearize.Options) [
 	return slices.Concat(t.initialValueHints(), t.failedOpHints(), t.similarValueHints())
 }
 
-// leniencyHints says so if the history is only linearizable because strings such as "4" are read as numbers.
-func (p *prepared[S, I, O]) leniencyHints(opts linearize.Options) []string {
+// leniencyHints says so if the history has the given result only because strings such as "4" are read as numbers.
+func (p *prepared[S, I, O]) leniencyHints(result linearize.Result, opts linearize.Options) []string {
 	example, hasNumbers := "", false
-	quoteNumbers := func(v any) any {
+	strict := mapScalars(p.entries, func(v any) any {
+		n, isNumber := toScalar(v).(int64)
 		text, isText := v.(string)
-		if _, isNumber := toScalar(v).(int64); isNumber && isText {
+		switch {
+		case !isNumber:
+			return v
+		case isText:
 			example = cmp.Or(example, text)
-			return strconv.Quote(text)
-		} else if isNumber {
-			hasNumbers = true
+			return strictText(text)
 		}
-		return v
-	}
-	strict := mapScalars(p.entries, quoteNumbers)
-	if example == "" || !hasNumbers {
+		hasNumbers = true
+		return strictNumber(n)
+	})
+	if result == linearize.Undecided || example == "" || !hasNumbers {
 		return nil
 	}
 
-	// A model that needs a number rejects a quoted one.
-	q, err := p.named.prepare(p.named, strict, p.options)
-	if err == nil && q.Check(opts).Result == linearize.Linearizable {
-		return nil
+	// There is an error if the model needs a number where the history has a string.
+	verb := "depends"
+	if q, err := p.named.prepare(p.named, strict, p.options); err == nil {
+		switch q.Check(opts).Result {
+		case result:
+			return nil
+		case linearize.Undecided:
+			verb = "may depend"
+		default:
+		}
 	}
-	return []string{fmt.Sprintf("the verdict depends on reading strings such as %q as numbers", example)}
+	return []string{fmt.Sprintf("the verdict %s on reading strings such as %q as numbers", verb, example)}
 }
+
+// strictText is a string of digits that equals no number. As a name or a part of a text, it is an ordinary string.
+type strictText string
+
+// strictNumber is a number whose text differs from that of a string with the same digits, for models of texts.
+type strictNumber int64
+
+func (n strictNumber) String() string { return fmt.Sprintf("#%d", int64(n)) }
 
 // isLinearizable reports whether entries, a modified copy of the history, are linearizable from the given initial
 // state. It returns false if the step budget is used up or the model rejects the input.

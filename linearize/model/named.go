@@ -42,8 +42,8 @@ type Prepared interface {
 	// Describe formats operation i of the history, with its response, for display.
 	Describe(i int) string
 	// Hints suggests recording mistakes, such as a wrong initial value, that would explain a violation, one sentence
-	// each. For a pass, it says whether that depends on reading strings as numbers. Each statement was verified by
-	// checking the changed history.
+	// each. It also says if the verdict depends on reading strings as numbers. Each statement was verified by checking
+	// the changed history.
 	Hints(linearize.Verdict, linearize.Options) []string
 }
 

@@ -151,6 +151,13 @@ func TestVerdictsAndHints(t *testing.T) {
 		{"text and number in a set", "set", "", "add 7 => ok\n read => ok [\"7\"]", linearize.Linearizable, `the verdict depends on reading strings such as "7" as numbers`},
 		{"text and number apart", "register", "", "write 7 => ok\n write \"8\" => ok\n read => ok \"8\"", linearize.Linearizable, ""},
 		{"text for a sum", "counter", "", "add 1 => ok\n add 3 => ok\n read => ok \"4\"", linearize.Linearizable, `the verdict depends on reading strings such as "4" as numbers`},
+		{"text and number in a violation", "set", "", "add 7 => ok\n contains \"7\" => ok false", linearize.Violation, `the verdict depends on reading strings such as "7" as numbers`},
+		{"text for a number in a text", "append-kv", "", "put 7 => ok\n get => ok \"7\"", linearize.Linearizable, `the verdict depends on reading strings such as "7" as numbers`},
+		{"text and number in a queue", "queue", "", "enqueue 7 => ok\n dequeue => ok \"7\"", linearize.Linearizable, `the verdict depends on reading strings such as "7" as numbers`},
+		{"digits in a text", "append-kv", "", "put 7 => ok\n put \"1\" => ok\n append \"2\" => ok\n get => ok \"12\"", linearize.Linearizable, ""},
+		{"digits as names", "bank", "", `read => ok {"1" 5 "2" 5}
+			transfer {:from "1" :to "2" :amount 1} => ok
+			read => ok {"1" 4 "2" 6}`, linearize.Linearizable, ""},
 		{"no number", "register", "", "write 7 => ok\n read => ok \"07\"", linearize.Violation, `it would be linearizable if the text "07" and 7 were the same`},
 		{"true and its text", "register", "", "write true => ok\n read => ok \"true\"", linearize.Violation, `it would be linearizable if the text "true" and true were the same`},
 		{"a text and two", "register", "", `write ["a b"] => ok
@@ -208,6 +215,22 @@ func TestVerdictsAndHints(t *testing.T) {
 				t.Errorf("%v\nhints: %s\nwant %v and %s", v, hints, c.result, c.hints)
 			}
 		})
+	}
+}
+
+// A check without strings as numbers that runs out of steps proves nothing.
+func TestUndecidedLeniency(t *testing.T) {
+	m, _ := model.Find("register")
+	p, err := m.Prepare(parseEntries(t, `write 7 => ok
+		write "8" => ok
+		write "8" => ok
+		read => ok "8"`), model.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	hints := p.Hints(p.Check(linearize.Options{}), linearize.Options{Steps: 1})
+	if len(hints) != 1 || !strings.Contains(hints[0], "may depend") {
+		t.Errorf("hints: %q", hints)
 	}
 }
 

@@ -20,8 +20,10 @@ type composite string
 // integer becomes that integer, because Redis clients return "7" for 7.
 func toScalar(v any) any {
 	switch v := v.(type) {
-	case nil, bool, int64, composite:
+	case nil, bool, int64, composite, strictText:
 		return v
+	case strictNumber:
+		return int64(v)
 	case []any:
 		items := make([]string, len(v))
 		for i, e := range v {
@@ -46,11 +48,12 @@ func toScalar(v any) any {
 
 // formatElement formats v, an element of a list or map. It quotes strings, so that the encoding is unambiguous.
 func formatElement(v any) string {
-	v = toScalar(v)
-	if text, ok := v.(string); ok {
-		return strconv.Quote(text)
+	switch v := toScalar(v).(type) {
+	case string, strictText:
+		return strconv.Quote(history.Text(v))
+	default:
+		return history.Text(v)
 	}
-	return history.Text(v)
 }
 
 // readResult returns the result of the read e. It fails if e has an argument, unless the argument just repeats the
