@@ -13,8 +13,8 @@ import (
 // effect of the transfers on each account.
 type bankState struct {
 	known bool
-	// mayOmit is set if the first read may omit an account that transfers have changed, because they have emptied it.
-	mayOmit bool
+	// mayStartOverdrawn is set if nothing at all is known about the initial balances.
+	mayStartOverdrawn bool
 	// balances holds the balances or, until they are known, the net effect of the transfers so far.
 	balances sortedMap
 }
@@ -41,9 +41,10 @@ var bankModel = linearize.Model[bankState, bankInput, sortedMap]{
 			return s, s.balances.sameBalances(*out)
 		}
 
-		// The first read can show any balances, but must list each account that the transfers have changed.
+		// The first read can show any balances, but must list each account that has gained money. An account that
+		// it omits is empty, so that one would have begun overdrawn.
 		for _, c := range s.balances {
-			if _, ok := out.find(c.key); !ok && c.value != int64(0) && !s.mayOmit {
+			if _, ok := out.find(c.key); !ok && c.value.(int64) > 0 && !s.mayStartOverdrawn {
 				return s, false
 			}
 		}
@@ -92,11 +93,10 @@ func bankAdapter([]history.Entry, Initial) *adapter[bankState, bankInput, sorted
 		model: bankModel,
 		parse: parseBank,
 		initialState: func(s initialValue) (bankState, error) {
-			// --initial observed is accepted, because that is what this model does anyway.
 			if s.given && !s.observed {
 				return bankState{}, errors.New("the first read shows the initial balances: leave it out")
 			}
-			return bankState{mayOmit: s.observed}, nil
+			return bankState{mayStartOverdrawn: s.observed}, nil
 		},
 	}
 }

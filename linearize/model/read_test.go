@@ -190,6 +190,7 @@ func TestVerdictsAndHints(t *testing.T) {
 			2| acquire 9 => info
 			3| acquire 5 => ok {:client "b"}
 			3| acquire 6 => ok {:client "b"}`, linearize.Violation, ""},
+		{"an account that is emptied", "bank", "", "transfer {:from a :to b :amount 1} => ok\n read => ok {:b 4}", linearize.Linearizable, ""},
 		{"an account that is missing", "bank", "", "transfer {:from a :to b :amount 1} => ok\n read => ok {:a 4}", linearize.Violation, "it would be linearizable with other initial data: --initial observed"},
 		{
 			"a timed-out dequeue that explains the next", "queue", "", "1| enqueue 1 => info\n enqueue 2 => ok\n enqueue 3 => ok\n 2| dequeue => info\n dequeue => ok 3",
