@@ -45,7 +45,8 @@ func newModelChecker[S, I, O any](m Model[S, I, O], history []Event[I, O], opts 
 type segment[S any] struct {
 	start  S
 	before *orderList
-	// ops holds the history indices of the operations left to linearize, in call order.
+	// ops holds the history indices of the operations left to linearize, in call order. It is emptied once
+	// they are linearized, so that no windows are spent on them.
 	ops []int
 	// partitionSize is the number of operations in the whole partition.
 	partitionSize int
@@ -163,6 +164,7 @@ func (mc *modelChecker[S, I, O]) searchSegments(v *Verdict, unfinished []*segmen
 				}
 				if order != nil {
 					orders = append(orders, append(seg.before.order(), order...))
+					seg.ops = nil
 					continue
 				}
 			}
@@ -174,6 +176,7 @@ func (mc *modelChecker[S, I, O]) searchSegments(v *Verdict, unfinished []*segmen
 			switch {
 			case result == Linearizable:
 				orders = append(orders, s.deepest.order.order())
+				seg.ops = nil
 			case result == Violation:
 				s.reportViolation(v)
 				return

@@ -165,7 +165,8 @@ func (r *registerChecker) groupByValue(initialWrite *registerOp) (decided bool, 
 			decided = false // ambiguous writer; continue, because another value may have no writer
 			continue
 		case group == nil && len(writers) == 0:
-			reason := fmt.Sprintf("found %v, which no operation wrote", op.Read)
+			// Operations before the segment may have written it.
+			reason := fmt.Sprintf("found %v, which was never written, or had been replaced", op.Read)
 			return true, &registerViolation{reason, []*registerOp{op}}
 		case group == nil:
 			w := writers[0]
@@ -304,7 +305,7 @@ func (r *registerChecker) concatenate(blocks []valueBlock) *registerViolation {
 func realTimeViolation(a *valueBlock, lateOp *registerOp, b *valueBlock, earlyOp *registerOp) *registerViolation {
 	violation := &registerViolation{conflict: []*registerOp{lateOp, earlyOp}}
 	if a == b {
-		violation.reason = fmt.Sprintf("had to come before operation %d, which had already returned", earlyOp.index)
+		violation.reason = "had to come before an operation that had already returned"
 		return violation
 	}
 

@@ -1,6 +1,7 @@
 package linearize
 
 import (
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -139,5 +140,58 @@ func TestUnwrittenValueAmongRepeatedOnes(t *testing.T) {
 	h[1990].Output = 77
 	if v := CheckModel(m, h, Options{}); v.Result != Violation || len(v.Conflict) != 1 || v.Conflict[0] != 1990 {
 		t.Errorf("%v, conflict %v; want a violation by operation 1990", v, v.Conflict)
+	}
+}
+
+// concurrentWrites returns n writes of the values from 100 on, of which 40 are in flight at any time from 10 on.
+func concurrentWrites(n int) (h []Event[cellInput, int]) {
+	for i := range n {
+		h = append(h, Event[cellInput, int]{
+			Call: int64(10 + i), Return: int64(50 + i), Outcome: Completed, Input: cellInput{f: cellWrite, arg: 100 + i},
+		})
+	}
+	return h
+}
+
+// The check of unique values sees only a segment, so it can't claim that a value was never written.
+func TestValueFromBeforeTheSegment(t *testing.T) {
+	h := append(concurrentWrites(40), []Event[cellInput, int]{
+		{Call: 1, Return: 2, Outcome: Completed, Input: cellInput{f: cellWrite, arg: 8}},
+		{Call: 3, Return: 4, Outcome: Completed, Input: cellInput{f: cellWrite, arg: 9}},
+		{Call: 99, Return: 99, Outcome: Completed, Output: 8},
+	}...)
+	if v := CheckModel(registerModel(0), h, Options{}); !strings.HasSuffix(v.Reason, "or had been replaced") {
+		t.Error(v)
+	}
+}
+
+// A partition that has been decided leaves the steps for windows to the others.
+func TestWindowsSkipDecidedPartitions(t *testing.T) {
+	const unknown = -1
+	m := registerModel(0)
+	m.Partition = func(in cellInput) string { return map[bool]string{true: "unique"}[in.arg >= 100] }
+	relaxed := m
+	relaxed.Init, relaxed.ReadOnly, relaxed.Access = unknown, nil, nil
+	relaxed.Step = func(s int, in cellInput, out *int) (int, bool) {
+		if s == unknown && in.f == cellRead {
+			return s, true
+		}
+		return m.Step(s, in, out)
+	}
+	m.FromAnyState = &relaxed
+
+	// Concurrent writes of repeated values are too hard to search. They are followed by "write 8, write 9, read 8".
+	h := concurrentWrites(2000)
+	for i, e := range concurrentWrites(30) {
+		e.Input.arg = i % 9
+		h = append(h, e)
+	}
+	for i, value := range []int{1, 2, 3, 4, 8, 9} {
+		at := int64(100 + 2*i)
+		h = append(h, Event[cellInput, int]{Call: at, Return: at, Outcome: Completed, Input: cellInput{f: cellWrite, arg: value}})
+	}
+	h = append(h, Event[cellInput, int]{Call: 200, Return: 200, Outcome: Completed, Output: 8})
+	if v := CheckModel(m, h, Options{Steps: 500_000}); !strings.Contains(v.Rationale, "whatever came before") {
+		t.Error(v)
 	}
 }
