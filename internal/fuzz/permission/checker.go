@@ -2,6 +2,7 @@ package permission
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -38,6 +39,8 @@ type call struct {
 	caller            auth.Caller
 	request           kv.Request
 	mayAllow, mayDeny bool
+	// namesNobody is set if the request is about a user who does not exist, in one of those states.
+	namesNobody bool
 	// reason is why the latest state denies it.
 	reason string
 }
@@ -102,13 +105,13 @@ func (c *Checker) newCall(e *trace.Event, r kv.Request) *call {
 
 // decide adds the decision of the current state to x.
 func (c *Checker) decide(x *call) {
-	// The errors of a permitted request about a user who does not exist are also denials.
-	r, _ := x.request.(kv.AuthRequest)
-	namesNobody := r.Action > kv.UserList && r.Action < kv.RoleList && c.users[r.User].passwordSetAt == 0
-
 	x.reason = c.whyDenied(x.caller, x.request)
 	x.mayAllow = x.mayAllow || x.reason == ""
-	x.mayDeny = x.mayDeny || x.reason != "" || namesNobody
+	x.mayDeny = x.mayDeny || x.reason != ""
+
+	r, _ := x.request.(kv.AuthRequest)
+	isAboutUser := r.Action > kv.UserList && r.Action < kv.RoleList
+	x.namesNobody = x.namesNobody || isAboutUser && c.users[r.User].passwordSetAt == 0
 }
 
 // follow applies the log entry of e to the model, and decides the pending calls again.
@@ -134,6 +137,9 @@ func (c *Checker) check(e *trace.Event, x *call, err error) {
 	isDenied := slices.Contains(auth.Denials(), err)
 	if x == nil || isDenied && x.mayDeny || !isDenied && x.mayAllow {
 		return
+	}
+	if x.namesNobody && (errors.Is(err, auth.ErrUserNotFound) || errors.Is(err, auth.ErrUserEmpty)) {
+		return // the error is about that user, not about the caller
 	}
 
 	format := "%s allows %s`%s%.100s`, although %v"

@@ -108,6 +108,8 @@ func TestBothDirections(t *testing.T) {
 		{"put d 1 --lease 1", anna + "lease list", denied},
 		{"", anna + "watch a", allowed},
 		{"", anna + "watch d", denied},
+		{"", "--user root user add bob", allowed},
+		{"", anna + "user add bob", denied},
 		{"", anna + "role get app", allowed},
 		{"", anna + "role get unused", denied},
 		{"user revoke-role anna app", anna + "get a", denied},
@@ -138,6 +140,15 @@ func TestBothDirections(t *testing.T) {
 				t.Errorf("the opposite decision is reported as %q, want %q…", reason, want)
 			}
 		})
+	}
+}
+
+// The errors about a user who does not exist are the same as those about an unknown caller, but no denials.
+func TestUnknownUser(t *testing.T) {
+	for _, request := range []string{"user get bob", "user delete bob"} {
+		if reason := run(t, "at 2s client you@S2 --user root "+request, reverse()); reason != "" {
+			t.Errorf("a false alarm: %s", reason)
+		}
 	}
 }
 
