@@ -67,24 +67,24 @@ func (mc *modelChecker[S, I, O]) run(v *Verdict) (unfinished []*segment[S]) {
 	for _, part := range mc.partitions() {
 		feasible := mc.feasibleFunc(part)
 		s := mc.sweepPartition(part, feasible)
-		if s.stuck != nil && feasible != nil {
+		if s.stuck >= 0 && feasible != nil {
 			// Pruning looks ahead at later responses, so the check may have failed at an innocent operation. Check
 			// again without pruning to find the operation to blame.
-			if again := mc.sweepPartition(part, nil); again.stuck != nil {
+			if again := mc.sweepPartition(part, nil); again.stuck >= 0 {
 				s = again
 			}
 		}
 
 		switch {
-		case s.stuck != nil:
+		case s.stuck >= 0:
 			var possible []S
 			if !mc.resultOnly { // the states are needed only for Verdict.Reason
-				possible = mc.possibleStates(part, s.stuck.index)
+				possible = mc.possibleStates(part, s.stuck)
 			}
 			s.reportViolation(v, possible)
 			return nil
 		case s.gaveUp:
-			unfinished = append(unfinished, s.remainingSegment())
+			unfinished = append(unfinished, s.remainingSegment(len(part)))
 		default:
 			// Every configuration that is left holds a valid linearization.
 			orders = append(orders, s.configs[0].last.order())
@@ -100,18 +100,10 @@ func (mc *modelChecker[S, I, O]) run(v *Verdict) (unfinished []*segment[S]) {
 func (mc *modelChecker[S, I, O]) sweepPartition(opIndices []int, feasible func(S) bool) *sweep[S, I, O] {
 	s := newSweep(mc, mc.InitialState(mc.history[opIndices[0]].Input), feasible)
 	for _, i := range mc.sortedByCall(opIndices) {
-		if !s.add(mc.sweepOp(i)) {
-			return s
-		}
+		s.add(i)
 	}
-	s.finish()
+	s.advanceTo(math.MaxInt64)
 	return s
-}
-
-// sweepOp returns operation i of the history in the input format of the single-pass checker (sweep).
-func (mc *modelChecker[S, I, O]) sweepOp(i int) sweepOp[I, O] {
-	op := &mc.history[i]
-	return sweepOp[I, O]{Event: op, index: i, out: op.output()}
 }
 
 // rationales holds, for each algorithm of CheckModel, the text that tells the user why it was used.
@@ -262,6 +254,11 @@ func (mc *modelChecker[S, I, O]) mergeOrders(orders [][]int) []int {
 	merged := slices.Concat(orders...)
 	slices.SortStableFunc(merged, func(a, b int) int { return cmp.Compare(effectTime[a], effectTime[b]) })
 	return merged
+}
+
+// step applies operation i of the history to state, with Model.Step.
+func (mc *modelChecker[S, I, O]) step(state S, i int) (S, bool) {
+	return mc.Step(state, mc.history[i].Input, mc.history[i].output())
 }
 
 // size returns Model.Size of state, or 0 if the model's states are small.

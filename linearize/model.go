@@ -124,22 +124,13 @@ func CheckModel[S, I, O any](m Model[S, I, O], history []Event[I, O], opts Optio
 // ValidateEvents returns an error that names the first operation that has no outcome or returns before its call.
 func ValidateEvents[I, O any](history []Event[I, O]) error {
 	for i := range history {
-		if err := history[i].validate(i); err != nil {
-			return err
+		switch op := &history[i]; {
+		case op.Outcome < Completed || op.Outcome > Unknown:
+			return fmt.Errorf("linearize: operation %d of client %d: %w", i, op.Client, errNoOutcome)
+		case op.Outcome != Unknown && op.Return < op.Call:
+			return fmt.Errorf("linearize: operation %d of client %d: it returns at %d, before its call at %d: "+
+				"take all timestamps from one counter", i, op.Client, op.Return, op.Call)
 		}
-	}
-	return nil
-}
-
-// validate checks that op has an outcome and does not return before its call. i is its index, for the error.
-func (op *Event[I, O]) validate(i int) error {
-	switch {
-	case op.Outcome < Completed || op.Outcome > Unknown:
-		return fmt.Errorf("linearize: operation %d of client %d: %w", i, op.Client, errNoOutcome)
-	case op.Outcome != Unknown && op.Return < op.Call:
-		return fmt.Errorf("linearize: operation %d of client %d: it returns at %d, before its call at %d: "+
-			"take all timestamps from one counter",
-			i, op.Client, op.Return, op.Call)
 	}
 	return nil
 }

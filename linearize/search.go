@@ -86,7 +86,7 @@ func (s *search[S, I, O]) tryNext(parent *searchNode[S]) *searchNode[S] {
 	parent.tried++
 
 	op := &s.history[parent.candidates[k]]
-	state, ok := s.Step(parent.state, op.Input, op.output())
+	state, ok := s.step(parent.state, int(parent.candidates[k]))
 	switch {
 	case !ok, s.feasible != nil && !s.feasible(state):
 		return nil

@@ -16,39 +16,31 @@ type sweep[S, I, O any] struct {
 	*modelChecker[S, I, O]
 	// configs holds the states that are possible at the current time. next is a buffer for their successors.
 	configs, next []configuration[S]
-	// inFlight holds the operations that have been called and whose response is still to come.
-	inFlight [64]sweepOp[I, O]
+	// inFlight holds the operations that have been called and whose response is still to come. Here and below, an
+	// operation is its index in the history.
+	inFlight [64]int
 	// usedSlots has bit i set if inFlight[i] is occupied, and readOnlySlots if that operation is also read-only.
 	usedSlots, readOnlySlots uint64
-	unknown                  []*unknownClass[I, O]
-	unknownByInput           map[any]*unknownClass[I, O]
-	unknownByWritten         map[any][]*unknownClass[I, O]
+	unknown                  []*unknownClass
+	unknownByInput           map[any]*unknownClass
+	unknownByWritten         map[any][]*unknownClass
 
 	// checkpoint is the model's state at the last time when only one state was possible. If there are too many states
 	// to track later, a depth-first search resumes from here.
 	checkpoint configuration[S]
 	// sinceCheckpoint holds the completed operations that the state saved in checkpoint does not include.
-	sinceCheckpoint []sweepOp[I, O]
+	sinceCheckpoint []int
 	gaveUp          bool
 
 	feasible func(S) bool
-	// stuck, if not nil, proves a violation: it is an operation whose response matches no possible state.
-	stuck *sweepOp[I, O]
-	// count is the number of operations that have been added to this checker.
-	count int
+	// stuck, unless it is −1, proves a violation: it is an operation whose response matches no possible state.
+	stuck int
 
 	// probe is the history index of an operation with an impossible response, or −1 if there is none. That operation
 	// is treated as a no-op, to find out which states it could have observed.
 	probe int
 	// probeStates collects the states that the operation blamed for a violation could have observed.
 	probeStates []S
-}
-
-// sweepOp is an operation with its index in the history. out is nil if its outcome is unknown.
-type sweepOp[I, O any] struct {
-	*Event[I, O]
-	index int
-	out   *O
 }
 
 // configuration is a possible state of the model, with the set of pending operations that have taken effect in it.
@@ -59,7 +51,7 @@ type configuration[S any] struct {
 	linearized uint64
 	// linearizedUnknown holds the sorted history indices of the operations with an unknown outcome that have taken
 	// effect since sweep.checkpoint was saved.
-	linearizedUnknown []int32
+	linearizedUnknown []int
 	last              *orderList
 	// probeState identifies the state that the operation blamed for a violation saw in this linearization. It is a
 	// 1-based index into sweep.probeStates, or 0 if that operation is not linearized.
@@ -75,106 +67,101 @@ type orderList struct {
 
 // unknownClass groups operations with an unknown outcome that would have the same effect. Being interchangeable, they
 // need only be tried in call order.
-type unknownClass[I, O any] struct {
-	ops    []sweepOp[I, O]
+type unknownClass struct {
+	ops    []int
 	access Access
 }
 
 // newSweep returns a one-pass checker for a partition in state start. feasible, if not nil, prunes states.
 func newSweep[S, I, O any](mc *modelChecker[S, I, O], start S, feasible func(S) bool) *sweep[S, I, O] {
-	s := &sweep[S, I, O]{modelChecker: mc, feasible: feasible, probe: -1}
+	s := &sweep[S, I, O]{modelChecker: mc, feasible: feasible, stuck: -1, probe: -1}
 	s.checkpoint = configuration[S]{state: start, hash: mc.hash(start)}
 	s.configs = append(s.configs, s.checkpoint)
 	return s
 }
 
-// add feeds op, the next operation in call order, to the single-pass checker. It returns false if the history so far is
-// not linearizable.
-func (s *sweep[S, I, O]) add(op sweepOp[I, O]) bool {
-	s.count++
-	if !s.advanceTo(op.Call) {
-		return false
-	}
+// add processes the call of operation i, the next in call order, and the returns before it.
+func (s *sweep[S, I, O]) add(i int) {
+	op := &s.history[i]
+	s.advanceTo(op.Call)
 
 	switch {
-	case op.out == nil:
+	case s.stuck >= 0:
+		return
+	case op.Outcome == Unknown:
 		// An operation with an unknown outcome never returns, so it takes no slot in s.inFlight.
-		s.addUnknown(op)
-		return true
+		s.addUnknown(i)
+		return
 	case s.usedSlots == math.MaxUint64:
 		// All 64 slots for operations in flight are taken.
 		s.giveUp()
 	}
-	s.sinceCheckpoint = append(s.sinceCheckpoint, op)
+	s.sinceCheckpoint = append(s.sinceCheckpoint, i)
 	if s.gaveUp {
-		return true
+		return
 	}
 
 	slot := bits.TrailingZeros64(^s.usedSlots) // the first free one
-	s.inFlight[slot] = op
+	s.inFlight[slot] = i
 	s.usedSlots |= 1 << slot
 
 	// Reads take effect as early as possible. The exception is s.probe, the operation blamed for a violation, for which
 	// we collect the states that it could have seen.
-	if op.index != s.probe && s.isReadOnly(op.Event) {
+	if i != s.probe && s.isReadOnly(op) {
 		s.readOnlySlots |= 1 << slot
 		for k := range s.configs {
 			s.linearizeReads(&s.configs[k])
 		}
 	}
-	return true
 }
 
-// addUnknown records op, whose outcome is unknown, grouped with earlier operations that would have the same effect.
-func (s *sweep[S, I, O]) addUnknown(op sweepOp[I, O]) {
+// addUnknown records operation i, whose outcome is unknown, grouped with earlier ones that would have the same effect.
+func (s *sweep[S, I, O]) addUnknown(i int) {
 	if s.unknownByInput == nil {
-		s.unknownByInput = map[any]*unknownClass[I, O]{}
-		s.unknownByWritten = map[any][]*unknownClass[I, O]{}
+		s.unknownByInput = map[any]*unknownClass{}
+		s.unknownByWritten = map[any][]*unknownClass{}
 	}
 
 	var effect Access
 	var kind any
 	if s.Access != nil {
-		effect = s.Access(op.Input, nil)
+		effect = s.Access(s.history[i].Input, nil)
 		kind = effect
 	} else {
 		// The input's type may not be comparable, so its text serves as the map key.
-		kind = fmt.Sprintf("%#v", op.Input)
+		kind = fmt.Sprintf("%#v", s.history[i].Input)
 	}
 
 	class := s.unknownByInput[kind]
 	if class == nil {
-		class = &unknownClass[I, O]{access: effect}
+		class = &unknownClass{access: effect}
 		s.unknownByInput[kind] = class
 		s.unknown = append(s.unknown, class)
 		if s.Access != nil {
 			s.unknownByWritten[effect.Written] = append(s.unknownByWritten[effect.Written], class)
 		}
 	}
-	class.ops = append(class.ops, op)
+	class.ops = append(class.ops, i)
 }
 
-// finish checks the operations still in flight at the end. It returns false if there is a violation.
-func (s *sweep[S, I, O]) finish() bool { return s.advanceTo(math.MaxInt64) }
-
-// advanceTo processes, in time order, the operations that return before endTime. It returns false on a violation.
-func (s *sweep[S, I, O]) advanceTo(endTime int64) bool {
-	for s.stuck == nil && s.usedSlots != 0 {
+// advanceTo processes, in time order, the operations that return before endTime. It stops at a violation.
+func (s *sweep[S, I, O]) advanceTo(endTime int64) {
+	returnOf := func(slot int) int64 { return s.history[s.inFlight[slot]].Return }
+	for s.stuck < 0 && s.usedSlots != 0 {
 		// Find the operation that returns first. slots &= slots-1 clears the lowest bit, so this visits each used slot.
 		first := bits.TrailingZeros64(s.usedSlots)
 		for slots := s.usedSlots; slots != 0; slots &= slots - 1 {
-			if slot := bits.TrailingZeros64(slots); s.inFlight[slot].Return < s.inFlight[first].Return {
+			if slot := bits.TrailingZeros64(slots); returnOf(slot) < returnOf(first) {
 				first = slot
 			}
 		}
 
 		// MaxInt64 means the end of the history, which includes a return at that very time.
-		if s.inFlight[first].Return >= endTime && endTime != math.MaxInt64 {
+		if returnOf(first) >= endTime && endTime != math.MaxInt64 {
 			break
 		}
 		s.processReturn(first)
 	}
-	return s.stuck == nil
 }
 
 // processReturn handles the return of s.inFlight[slot]. It linearizes that operation in every possible state, if
@@ -183,7 +170,7 @@ func (s *sweep[S, I, O]) processReturn(slot int) {
 	bit := uint64(1) << slot
 	op := s.inFlight[slot]
 	s.next = s.next[:0]
-	var relevant []*unknownClass[I, O]
+	var relevant []*unknownClass
 
 	// A configuration that includes op goes to s.next. One in which another operation comes first is appended to
 	// s.configs, where this loop reaches it later.
@@ -200,7 +187,7 @@ func (s *sweep[S, I, O]) processReturn(slot int) {
 			s.next = s.appendIfNew(s.next, &from)
 			continue
 		}
-		if after, ok := s.linearize(&from, &op, bit); ok {
+		if after, ok := s.linearize(&from, op, bit); ok {
 			after.linearized &^= bit
 			s.next = s.appendIfNew(s.next, &after)
 			if s.readOnlySlots&bit != 0 {
@@ -211,7 +198,7 @@ func (s *sweep[S, I, O]) processReturn(slot int) {
 		otherWrites := s.usedSlots &^ (from.linearized | bit | s.readOnlySlots)
 		for slots := otherWrites; slots != 0; slots &= slots - 1 {
 			other := bits.TrailingZeros64(slots)
-			if after, ok := s.linearize(&from, &s.inFlight[other], 1<<other); ok {
+			if after, ok := s.linearize(&from, s.inFlight[other], 1<<other); ok {
 				s.configs = s.appendIfNew(s.configs, &after)
 			}
 		}
@@ -224,12 +211,11 @@ func (s *sweep[S, I, O]) processReturn(slot int) {
 	}
 
 	if len(s.next) == 0 {
-		s.stuck = new(op)
+		s.stuck = op
 		return
 	}
 
 	s.configs, s.next = s.next, s.configs
-	s.inFlight[slot] = sweepOp[I, O]{}
 	s.usedSlots &^= bit
 	s.readOnlySlots &^= bit
 	if len(s.configs) == 1 {
@@ -237,21 +223,19 @@ func (s *sweep[S, I, O]) processReturn(slot int) {
 	}
 }
 
-// linearize returns config with operation t applied, or false if the model rejects t. inFlightMask has the bit for t's
-// position in s.inFlight set, and is 0 if t's outcome is unknown.
-func (s *sweep[S, I, O]) linearize(
-	config *configuration[S], t *sweepOp[I, O], inFlightMask uint64,
-) (configuration[S], bool) {
+// linearize returns config with operation i applied, or false if the model rejects it. inFlightMask has the bit for its
+// position in s.inFlight set, and is 0 if its outcome is unknown.
+func (s *sweep[S, I, O]) linearize(config *configuration[S], i int, inFlightMask uint64) (configuration[S], bool) {
 	s.budget.SpendOn(s.size(config.state))
-	if t.index == s.probe {
-		// t is the operation blamed for a violation. Ignore its response, and only note the state that it sees.
+	if i == s.probe {
+		// This is the operation blamed for a violation. Ignore its response, and only note the state that it sees.
 		after := *config
 		after.linearized = config.linearized | inFlightMask
 		after.probeState = s.recordProbeState(config.state)
 		return after, true
 	}
 
-	state, ok := s.Step(config.state, t.Input, t.out)
+	state, ok := s.step(config.state, i)
 	if !ok || s.feasible != nil && !s.feasible(state) {
 		return configuration[S]{}, false
 	}
@@ -261,7 +245,7 @@ func (s *sweep[S, I, O]) linearize(
 		hash:              s.hash(state),
 		linearized:        config.linearized | inFlightMask,
 		linearizedUnknown: config.linearizedUnknown,
-		last:              s.extendOrder(config.last, t.index),
+		last:              s.extendOrder(config.last, i),
 		probeState:        config.probeState,
 	}
 	s.linearizeReads(&after)
@@ -270,17 +254,16 @@ func (s *sweep[S, I, O]) linearize(
 
 // linearizeUnknown applies to config the first unused operation in c, a group of interchangeable operations with an
 // unknown outcome. If that changes the state, it adds the result to the possible states, s.configs.
-func (s *sweep[S, I, O]) linearizeUnknown(config *configuration[S], c *unknownClass[I, O]) {
-	for k := range c.ops {
-		t := &c.ops[k]
-		at, placed := slices.BinarySearch(config.linearizedUnknown, int32(t.index))
+func (s *sweep[S, I, O]) linearizeUnknown(config *configuration[S], c *unknownClass) {
+	for _, i := range c.ops {
+		at, placed := slices.BinarySearch(config.linearizedUnknown, i)
 		if placed {
 			continue
 		}
 
-		after, ok := s.linearize(config, t, 0)
+		after, ok := s.linearize(config, i, 0)
 		if ok && !s.equal(after.state, config.state) {
-			after.linearizedUnknown = slices.Insert(slices.Clone(config.linearizedUnknown), at, int32(t.index))
+			after.linearizedUnknown = slices.Insert(slices.Clone(config.linearizedUnknown), at, i)
 			s.configs = s.appendIfNew(s.configs, &after)
 		}
 		return
@@ -291,24 +274,23 @@ func (s *sweep[S, I, O]) linearizeUnknown(config *configuration[S], c *unknownCl
 func (s *sweep[S, I, O]) linearizeReads(c *configuration[S]) {
 	for slots := s.readOnlySlots &^ c.linearized; slots != 0; slots &= slots - 1 {
 		slot := bits.TrailingZeros64(slots)
-		t := &s.inFlight[slot]
 		s.budget.Spend()
-		if _, ok := s.Step(c.state, t.Input, t.out); ok {
+		if _, ok := s.step(c.state, s.inFlight[slot]); ok {
 			c.linearized |= 1 << slot
-			c.last = s.extendOrder(c.last, t.index)
+			c.last = s.extendOrder(c.last, s.inFlight[slot])
 		}
 	}
 }
 
 // relevantUnknown returns the operations with an unknown outcome that could explain a pending operation's response.
 // For a register, those are usually just the writes of the values being read. For other models, it returns all.
-func (s *sweep[S, I, O]) relevantUnknown() []*unknownClass[I, O] {
+func (s *sweep[S, I, O]) relevantUnknown() []*unknownClass {
 	if s.Access == nil {
 		return s.unknown
 	}
 
 	// The result is never nil from here on, because the caller takes nil to mean "not computed yet".
-	found := []*unknownClass[I, O]{}
+	found := []*unknownClass{}
 	if len(s.unknown) == 0 {
 		return found
 	}
@@ -320,12 +302,12 @@ func (s *sweep[S, I, O]) relevantUnknown() []*unknownClass[I, O] {
 		}
 	}
 	for slots := s.usedSlots; slots != 0; slots &= slots - 1 {
-		t := &s.inFlight[bits.TrailingZeros64(slots)]
-		if t.index == s.probe {
+		i := s.inFlight[bits.TrailingZeros64(slots)]
+		if i == s.probe {
 			// The operation blamed for a violation could have observed any write.
 			return s.unknown
 		}
-		effect := s.Access(t.Input, t.out)
+		effect := s.Access(s.history[i].Input, s.history[i].output())
 		if effect.Mismatch {
 			return s.unknown // any write can have made a compare-and-swap fail
 		}
@@ -358,7 +340,7 @@ func (s *sweep[S, I, O]) appendIfNew(list []configuration[S], c *configuration[S
 }
 
 // containsAll reports whether superset contains every element of subset. Both must be sorted.
-func containsAll(superset, subset []int32) bool {
+func containsAll(superset, subset []int) bool {
 	for _, n := range subset {
 		k, ok := slices.BinarySearch(superset, n)
 		if !ok {
@@ -375,16 +357,14 @@ func (s *sweep[S, I, O]) takeCheckpoint() {
 	c := &s.configs[0]
 	// An operation with an unknown outcome takes effect at most once, so drop those that now have.
 	if len(c.linearizedUnknown) > 0 {
+		isUsed := func(i int) bool { return slices.Contains(c.linearizedUnknown, i) }
 		for _, class := range s.unknown {
-			class.ops = slices.DeleteFunc(class.ops, func(t sweepOp[I, O]) bool {
-				return slices.Contains(c.linearizedUnknown, int32(t.index))
-			})
+			class.ops = slices.DeleteFunc(class.ops, isUsed)
 		}
 		c.linearizedUnknown = nil
 	}
 
 	s.checkpoint = *c
-	clear(s.sinceCheckpoint)
 	s.sinceCheckpoint = s.sinceCheckpoint[:0]
 	// Only the operations in flight that have not taken effect remain to be linearized.
 	for slots := s.usedSlots &^ c.linearized; slots != 0; slots &= slots - 1 {
@@ -397,24 +377,18 @@ func (s *sweep[S, I, O]) giveUp() {
 	s.gaveUp = true
 	s.usedSlots = 0
 	s.configs, s.next = nil, nil
-	clear(s.inFlight[:])
 }
 
 // remainingSegment returns the operations that an abandoned single-pass check has left for a depth-first search, with
 // the state that precedes them.
-func (s *sweep[S, I, O]) remainingSegment() *segment[S] {
+func (s *sweep[S, I, O]) remainingSegment(partitionSize int) *segment[S] {
 	rest := s.sinceCheckpoint
 	for _, c := range s.unknown {
 		rest = append(rest, c.ops...)
 	}
-
-	ops := make([]int, len(rest))
-	for n, t := range rest {
-		ops[n] = t.index
-	}
 	return &segment[S]{
-		start: s.checkpoint.state, before: s.checkpoint.last, ops: s.sortedByCall(ops),
-		partitionSize: s.count, feasible: s.feasible,
+		start: s.checkpoint.state, before: s.checkpoint.last, ops: s.sortedByCall(rest),
+		partitionSize: partitionSize, feasible: s.feasible,
 	}
 }
 
@@ -430,9 +404,9 @@ func (s *sweep[S, I, O]) reportViolation(v *Verdict, possibleStates []S) {
 
 	v.Result, v.Rule = Violation, RuleNoOrder
 	v.Order = longest.order()
-	v.Conflict = []int{s.stuck.index}
+	v.Conflict = []int{s.stuck}
 	v.Reason = fmt.Sprintf("%s can't be right: between its call and its return the state could %s",
-		s.describeOp(s.stuck.index), formatStates(possibleStates))
+		s.describeOp(s.stuck), formatStates(possibleStates))
 }
 
 // extendOrder appends opIndex to the partial linearization prefix. It returns nil if s does not record linearizations.
@@ -496,15 +470,15 @@ func (mc *modelChecker[S, I, O]) possibleStates(opIndices []int, probeIndex int)
 	s.probe = probeIndex
 	for _, i := range mc.sortedByCall(opIndices) {
 		if mc.history[i].Call <= op.Return {
-			s.add(mc.sweepOp(i))
+			s.add(i)
 		}
 	}
 
 	s.advanceTo(op.Return)
-	slot := slices.IndexFunc(s.inFlight[:], func(t sweepOp[I, O]) bool { return t.Event == op })
-	if slot < 0 {
-		// The sweep gave up, which clears inFlight.
-		return nil
+	// Slots that were never used hold 0, but come after all others.
+	slot := slices.Index(s.inFlight[:], probeIndex)
+	if slot < 0 || s.usedSlots&(1<<slot) == 0 {
+		return nil // the sweep gave up
 	}
 	s.processReturn(slot)
 
