@@ -117,6 +117,3 @@ func (f *logFiller) mayFill(entry linearize.AppliedEntry, pos int) bool {
 
 // backtrack implements gapFiller. It always returns −1, because the log leaves no alternatives to try.
 func (f *logFiller) backtrack(*keySet) int { return -1 }
-
-// takeConflictKeys implements gapFiller. It returns nil, because a logFiller never backtracks.
-func (f *logFiller) takeConflictKeys() *keySet { return nil }

@@ -25,8 +25,6 @@ type searchFiller struct {
 	unindexed []int32
 	// frames is the search stack, with one element for each unacknowledged revision that was assigned a write.
 	frames []searchFrame
-	// conflictKeys holds the keys involved in the search's latest dead end. They determine how far to backtrack.
-	conflictKeys *keySet
 }
 
 // gapChoice is a possible cause of an unacknowledged revision (gap): a write with an unknown outcome, a lease revoke
@@ -119,18 +117,10 @@ func (f *searchFiller) fill(pos int) bool {
 	}
 
 	// No write fits. Record the keys involved, which determine how far to backtrack.
-	f.conflictKeys = &keySet{}
-	f.addCandidateKeys(&f.frames[len(f.frames)-1], f.conflictKeys)
+	f.deadEndKeys = &keySet{}
+	f.addCandidateKeys(&f.frames[len(f.frames)-1], f.deadEndKeys)
 	f.frames = f.frames[:len(f.frames)-1]
 	return false
-}
-
-// takeConflictKeys implements gapFiller. It returns and clears the keys involved in the search's latest dead end,
-// which determine how far to backtrack.
-func (f *searchFiller) takeConflictKeys() *keySet {
-	keys := f.conflictKeys
-	f.conflictKeys = nil
-	return keys
 }
 
 // chooseNext applies the next untried write or lease expiry that can create the unacknowledged revision fr.gap, and

@@ -80,54 +80,31 @@ func newReplayPlan(h linearize.History, v *linearize.Verdict) *replayPlan {
 	p := &replayPlan{history: h, order: make([]int32, 0, len(h))}
 	for i := range h {
 		op := &h[i]
-		if op.Outcome == linearize.Refused {
-			v.Refused++
+		if op.Outcome != linearize.Refused && spec.IsSerializable(op.Request) {
+			v.Serializable++
 			continue
 		}
 
-		traits := classifyRequest(op.Request)
+		v.Count(op.Outcome)
 		switch {
-		case traits.serializable:
-			v.Serializable++
+		case op.Outcome == linearize.Refused:
 			continue
 		case op.Outcome == linearize.Completed:
-			v.Completed++
 			p.order = append(p.order, int32(i))
-			p.readsPast = p.readsPast || traits.readsPast
-			p.hasRevisionless = p.hasRevisionless || traits.revisionless
+			p.hasRevisionless = p.hasRevisionless || spec.IsRevisionless(op.Request)
 		case spec.MayWrite(op.Request):
 			p.unknownWrites = append(p.unknownWrites, int32(i))
-			p.readsPast = p.readsPast || spec.ReadsPast(op.Request)
 		default:
 			_, grant := op.Request.(kv.LeaseGrantRequest)
 			p.hasUnknownGrant = p.hasUnknownGrant || grant
+			continue
 		}
-		v.Operations++
+		p.readsPast = p.readsPast || spec.ReadsPast(op.Request)
 	}
 
 	p.sortBySlot()
-	byCall := func(a, b int32) int { return cmp.Compare(h[a].Call, h[b].Call) }
-	if !slices.IsSortedFunc(p.unknownWrites, byCall) {
-		slices.SortStableFunc(p.unknownWrites, byCall)
-	}
+	slices.SortStableFunc(p.unknownWrites, func(a, b int32) int { return cmp.Compare(h[a].Call, h[b].Call) })
 	return p
-}
-
-// requestTraits says whether a request is a serializable read, reads at an explicit revision (readsPast), or is a
-// compaction or lease request (revisionless).
-type requestTraits struct{ serializable, readsPast, revisionless bool }
-
-// classifyRequest determines whether r is serializable, reads a past revision, or is a compaction or lease request.
-func classifyRequest(r kv.Request) requestTraits {
-	switch r := r.(type) {
-	case kv.RangeRequest:
-		return requestTraits{r.Serializable, r.Revision > 0, false}
-	case kv.PutRequest, kv.DeleteRangeRequest:
-		return requestTraits{}
-	case kv.TxnRequest:
-		return requestTraits{spec.IsSerializable(r), spec.ReadsPast(r), false}
-	}
-	return requestTraits{revisionless: spec.IsRevisionless(r)}
 }
 
 // sortBySlot sorts p.order by revision, writes before reads, and stores the sort keys in p.slots. It uses a counting

@@ -17,6 +17,8 @@ type replayer struct {
 	linearized []int32
 	// filler supplies the writes that created the unacknowledged revisions. It is nil if there are no such revisions.
 	filler gapFiller
+	// deadEndKeys holds the keys involved if the filler has just found no write for a revision, and otherwise nil.
+	deadEndKeys *keySet
 	// earlyRevokes holds the history indices of the lease revokes that were already replayed as writes. A revoke is
 	// sorted among the reads, because its response does not say whether it created a revision.
 	earlyRevokes map[int32]bool
@@ -54,9 +56,6 @@ type gapFiller interface {
 	// backtrack revises the latest guess about which write created a revision, among the guesses that could affect
 	// the given keys. It returns the index in replayPlan.order at which to resume, or −1 if no alternative is left.
 	backtrack(keys *keySet) int
-	// takeConflictKeys returns and clears the keys involved in the last failed attempt to find a revision's write. It
-	// returns nil if there was no such failure.
-	takeConflictKeys() *keySet
 }
 
 // newReplayer returns a replayer that executes p on an empty store, and charges its steps to b. If appliedLog is not
@@ -226,7 +225,8 @@ func (rp *replayer) recordWrongResponse(pos int) {
 
 // failedKeys returns the keys on which the failure to replay rp.order[pos] depends. They direct backtracking.
 func (rp *replayer) failedKeys(pos int) *keySet {
-	if keys := rp.filler.takeConflictKeys(); keys != nil {
+	if keys := rp.deadEndKeys; keys != nil {
+		rp.deadEndKeys = nil
 		return keys
 	}
 
