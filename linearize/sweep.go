@@ -74,7 +74,10 @@ type unknownClass struct {
 
 // newSweep returns a one-pass checker for a partition in state start. feasible, if not nil, prunes states.
 func newSweep[S, I, O any](mc *modelChecker[S, I, O], start S, feasible func(S) bool) *sweep[S, I, O] {
-	s := &sweep[S, I, O]{modelChecker: mc, feasible: feasible, stuck: -1, probe: -1}
+	s := &sweep[S, I, O]{
+		modelChecker: mc, feasible: feasible, stuck: -1, probe: -1,
+		unknownByInput: map[any]*unknownClass{}, unknownByWritten: map[any][]*unknownClass{},
+	}
 	s.checkpoint = configuration[S]{state: start, hash: mc.hash(start)}
 	s.configs = append(s.configs, s.checkpoint)
 	return s
@@ -117,11 +120,6 @@ func (s *sweep[S, I, O]) add(i int) {
 
 // addUnknown records operation i, whose outcome is unknown, grouped with earlier ones that would have the same effect.
 func (s *sweep[S, I, O]) addUnknown(i int) {
-	if s.unknownByInput == nil {
-		s.unknownByInput = map[any]*unknownClass{}
-		s.unknownByWritten = map[any][]*unknownClass{}
-	}
-
 	var effect Access
 	var kind any
 	if s.Access != nil {
@@ -137,9 +135,7 @@ func (s *sweep[S, I, O]) addUnknown(i int) {
 		class = &unknownClass{access: effect}
 		s.unknownByInput[kind] = class
 		s.unknown = append(s.unknown, class)
-		if s.Access != nil {
-			s.unknownByWritten[effect.Written] = append(s.unknownByWritten[effect.Written], class)
-		}
+		s.unknownByWritten[effect.Written] = append(s.unknownByWritten[effect.Written], class)
 	}
 	class.ops = append(class.ops, i)
 }

@@ -71,7 +71,15 @@ func (mc *modelChecker[S, I, O]) checkWindow(v *Verdict, timeouts, inFlight, lat
 	if found.Result != Violation {
 		return false
 	}
-	window.reportWindow(v, found)
+
+	v.Result, v.Rule, v.Reason, v.Algorithm = Violation, found.Rule, found.Reason, found.Algorithm
+	v.Rationale = "the whole history has too many orders, but a few operations fit none, whatever came before them"
+	core := FindModelCore(window.Model, window.history, found, Options{Poll: mc.budget.Poll})
+	for _, k := range slices.Concat(found.Conflict, core.Operations) {
+		if i := window.historyIndices[k]; !slices.Contains(v.Conflict, i) {
+			v.Conflict = append(v.Conflict, i)
+		}
+	}
 	return true
 }
 
@@ -118,17 +126,4 @@ func (mc *modelChecker[S, I, O]) runWindow(window *modelChecker[S, I, O]) (v Ver
 		mc.budget.Exhausted = true
 	}
 	return v
-}
-
-// reportWindow stores in v the violation that mc, the checker of a window, has found.
-func (mc *modelChecker[S, I, O]) reportWindow(v *Verdict, found Verdict) {
-	v.Result, v.Rule, v.Reason, v.Algorithm = Violation, found.Rule, found.Reason, found.Algorithm
-	v.Rationale = "the whole history has too many orders, but a few operations fit none, whatever came before them"
-
-	core := FindModelCore(mc.Model, mc.history, found, Options{Poll: mc.budget.Poll})
-	for _, k := range slices.Concat(found.Conflict, core.Operations) {
-		if !slices.Contains(v.Conflict, mc.historyIndices[k]) {
-			v.Conflict = append(v.Conflict, mc.historyIndices[k])
-		}
-	}
 }

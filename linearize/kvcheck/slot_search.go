@@ -26,10 +26,7 @@ func (rp *replayer) linearizeReadSlot(from int) int {
 		return to
 	}
 
-	deadline := int64(math.MaxInt64)
-	if rp.firstReturn != nil {
-		deadline = rp.firstReturn[to]
-	}
+	deadline := rp.firstReturn[to]
 	g := &slotSearch{replayer: rp, remaining: ops, bestScore: math.MinInt64, nextReturn: deadline}
 	// Try the order of the applied log first, as far as it is known.
 	slices.SortStableFunc(g.remaining, func(a, b int32) int {

@@ -48,7 +48,7 @@ func (p *prepared[S, I, O]) mistakeHints(v linearize.Verdict, opts linearize.Opt
 		return nil
 	}
 
-	t := &hintSearch{named: p.named, options: p.options, subject: "it", stepsLeft: maxHintSteps, poll: opts.Poll}
+	t := &hintSearch{named: p.named, options: p.options, stepsLeft: maxHintSteps, poll: opts.Poll}
 	// Only the partition of the blamed operation matters.
 	in := p.ops[v.Conflict[0]].Input
 	for i := range p.entries {
@@ -62,10 +62,9 @@ func (p *prepared[S, I, O]) mistakeHints(v linearize.Verdict, opts linearize.Opt
 	}
 
 	if p.model.Partition != nil {
-		if t.key = p.entries[v.Conflict[0]].Key; t.key != "" {
-			t.subject = t.key
-		}
+		t.key = p.entries[v.Conflict[0]].Key
 	}
+	t.subject = cmp.Or(t.key, "it")
 	return slices.Concat(t.initialValueHints(), t.failedOpHints(), t.similarValueHints())
 }
 
