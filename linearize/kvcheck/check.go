@@ -38,6 +38,9 @@ func Check(h linearize.History, opts linearize.Options) linearize.Verdict {
 
 	c.run()
 	v.Steps = c.budget.Steps
+	if c.failedAtGap {
+		c.blameFirstImpossible()
+	}
 	return crosscheck.Fallback(v, func() *crosscheck.Checker { return crosscheck.ForStore(h) }, opts)
 }
 
@@ -47,6 +50,8 @@ type checker struct {
 	opts    linearize.Options
 	verdict *linearize.Verdict
 	budget  budget.Budget
+	// failedAtGap is set if the search found no write for an unacknowledged revision.
+	failedAtGap bool
 }
 
 // run checks the history in revision order, and stores the result in c.verdict.
@@ -107,6 +112,7 @@ func (c *checker) search() {
 			"add the applied log to decide"
 	default:
 		rp.violation().report(v)
+		c.failedAtGap = rp.mismatch.gap != 0
 	}
 }
 

@@ -145,7 +145,7 @@ var histories = []struct {
 			kvtest.Completed(2, 2, 3, kvtest.Get("x"), kvtest.Found(2, "x", "1", 2, 1)),
 			kvtest.Completed(2, 4, 5, kvtest.Get("x"), kvtest.NotFound(2)),
 		},
-		result: linearize.Violation, conflict: []int{1},
+		result: linearize.Violation, conflict: []int{2},
 	},
 	{
 		name: "two unknown writes, of which one happened",

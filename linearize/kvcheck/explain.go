@@ -1,7 +1,9 @@
 package kvcheck
 
 import (
+	"math"
 	"slices"
+	"sort"
 
 	"github.com/castaway-kv/castaway/internal/minimize"
 	"github.com/castaway-kv/castaway/linearize"
@@ -61,7 +63,7 @@ func findCore(h linearize.History, v linearize.Verdict, opts linearize.Options) 
 	}
 
 	// Start from the responses that the verdict names if they suffice, and otherwise from all.
-	k := &coreMinimizer{history: h, stepsLeft: maxMinimizeSteps, poll: opts.Poll}
+	k := &coreMinimizer{history: h, stepsLeft: maxMinimizeSteps, trialSteps: maxTrialSteps, poll: opts.Poll}
 	if violated, _ := k.check(conflict); !violated {
 		conflict = toInts(plan.order)
 		slices.Sort(conflict)
@@ -70,11 +72,30 @@ func findCore(h linearize.History, v linearize.Verdict, opts linearize.Options) 
 	return linearize.Contradiction{Operations: core, Minimal: minimal}
 }
 
+// blameFirstImpossible makes the verdict name the first response, in revision order, that contradicts those before it.
+// The search looks ahead, so it rejects the writes for a gap long before it reaches that response.
+func (c *checker) blameFirstImpossible() {
+	k := &coreMinimizer{history: c.history, stepsLeft: math.MaxInt64, poll: c.budget.Poll}
+	k.trialSteps = maxTrialSteps + 2*c.budget.Steps
+	order := toInts(c.order)
+	n := sort.Search(len(order), func(n int) bool {
+		violated, _ := k.check(order[:n+1])
+		return violated
+	})
+
+	// If the responses alone fit, the contradiction involves watch events.
+	if v := c.verdict; n < len(order) && order[n] != v.Conflict[0] {
+		v.Rule, v.Conflict = linearize.RuleResponse, []int{order[n]}
+		v.Reason = c.describe(order[n]) + " can't be right, whichever operations created the unacknowledged revisions"
+	}
+}
+
 // coreMinimizer checks a history again and again with some responses ignored, within one budget.
 type coreMinimizer struct {
-	history   linearize.History
-	stepsLeft int64
-	poll      func(int64) bool
+	history linearize.History
+	// stepsLeft is the remaining budget, of which each check may use up to trialSteps.
+	stepsLeft, trialSteps int64
+	poll                  func(int64) bool
 }
 
 // check reports whether the responses at opIndices in the history contradict each other, with all other responses
@@ -87,7 +108,7 @@ func (k *coreMinimizer) check(opIndices []int) (violated, decided bool) {
 
 	var v linearize.Verdict
 	c := &checker{verdict: &v, replayPlan: newReplayPlan(k.relaxedHistory(opIndices), &v)}
-	c.budget.Limit, c.budget.Poll = min(maxTrialSteps, k.stepsLeft), k.poll
+	c.budget.Limit, c.budget.Poll = min(k.trialSteps, k.stepsLeft), k.poll
 	c.run()
 	k.stepsLeft -= c.budget.Steps + setupSteps
 	return v.Result == linearize.Violation, v.Result != linearize.Undecided

@@ -91,6 +91,19 @@ the values alone: violation`
 	}
 }
 
+// The wrong read rules out the only write for revision 2, which the search notices before it reaches the correct put.
+func TestBlameAfterGap(t *testing.T) {
+	v := Check(linearize.History{
+		kvtest.Unknown(1, 1, kvtest.Put("x", "1")),
+		kvtest.Completed(2, 2, 3, kvtest.Put("x", "2"), kvtest.PutOK(3)),
+		kvtest.Completed(3, 4, 5, kvtest.Get("x"), kvtest.NotFound(3)),
+		kvtest.Completed(2, 6, 7, kvtest.Put("y", "3"), kvtest.PutOK(4)),
+	}, linearize.Options{})
+	if v.Result != linearize.Violation || !slices.Equal(v.Conflict, []int{2}) || !strings.HasPrefix(v.Reason, "operation 2 ") {
+		t.Errorf("%v: %v", v.Conflict, v)
+	}
+}
+
 // A long history with a wrong response in it has a core of two.
 func TestCoreOfLongHistory(t *testing.T) {
 	h, _ := busyHistory(3, 20_000, 16, 50)
