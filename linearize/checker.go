@@ -109,7 +109,7 @@ func (mc *modelChecker[S, I, O]) sweepPartition(opIndices []int, feasible func(S
 // rationales holds, for each algorithm of CheckModel, the text that tells the user why it was used.
 var rationales = [...]string{
 	Sweep:        "the responses contain no revisions",
-	UniqueValues: "many operations are concurrent, and each value shows which operation wrote it",
+	UniqueValues: "many operations are concurrent, and the values that matter show which operation wrote them",
 	DepthFirst:   "many operations are concurrent",
 }
 

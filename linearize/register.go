@@ -166,7 +166,7 @@ func (r *registerChecker) groupByValue(initialWrite *registerOp) (decided bool, 
 			continue
 		case group == nil && len(writers) == 0:
 			// Operations before the segment may have written it.
-			reason := fmt.Sprintf("found %v, which was never written, or had been replaced", op.Read)
+			reason := "found " + formatState(op.Read) + ", which was never written, or had been replaced"
 			return true, &registerViolation{reason, []*registerOp{op}}
 		case group == nil:
 			w := writers[0]
@@ -213,8 +213,8 @@ func (r *registerChecker) linkGroups() *registerViolation {
 
 		before := r.byValue[group.writer.Read]
 		if before.next != nil {
-			reason := fmt.Sprintf("replaced %v, which was written only once and had already been replaced",
-				group.writer.Read)
+			reason := fmt.Sprintf("replaced %s, which was written only once and had already been replaced",
+				formatState(group.writer.Read))
 			return &registerViolation{reason, []*registerOp{group.writer, before.next.writer}}
 		}
 		before.next = group
@@ -245,7 +245,7 @@ func (r *registerChecker) sortedBlocks() ([]valueBlock, *registerViolation) {
 
 	for _, group := range r.groups {
 		if !group.inBlock {
-			reason := fmt.Sprintf("found %v, which could only result from its own write", group.writer.Read)
+			reason := "found " + formatState(group.writer.Read) + ", which could only result from its own write"
 			return nil, &registerViolation{reason, []*registerOp{group.writer}}
 		}
 	}

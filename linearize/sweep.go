@@ -488,16 +488,20 @@ func (mc *modelChecker[S, I, O]) possibleStates(opIndices []int, probeIndex int)
 	return states
 }
 
+// formatState formats a state of a model, or the value of a register.
+func formatState(state any) string {
+	if state == nil {
+		return "nil"
+	}
+	return format.Shorten(fmt.Sprint(state))
+}
+
 // formatStates completes the sentence "the state could …", for example with "be 1, 2 or 3".
 func formatStates[S any](states []S) string {
 	const maxListed = 4
 	texts := make([]string, 0, maxListed)
 	for _, s := range states[:min(len(states), maxListed)] {
-		if any(s) == nil {
-			texts = append(texts, "nil")
-			continue
-		}
-		texts = append(texts, format.Shorten(fmt.Sprint(s)))
+		texts = append(texts, formatState(s))
 	}
 
 	switch n := len(states); {
@@ -507,7 +511,7 @@ func formatStates[S any](states []S) string {
 	case n == 1:
 		return "only be " + texts[0]
 	case n > maxListed:
-		return fmt.Sprintf("be %s or one of %d others", strings.Join(texts, ", "), n-maxListed)
+		return fmt.Sprintf("be %s or %d more", strings.Join(texts, ", "), n-maxListed)
 	}
 	return "be " + strings.Join(texts[:len(texts)-1], ", ") + " or " + texts[len(texts)-1]
 }

@@ -66,7 +66,7 @@ var bankModel = linearize.Model[bankState, bankInput, sortedMap]{
 	},
 }
 
-// String returns text such as `a 7, b 10`.
+// String returns text such as `{a 7, b 10}`.
 func (s bankState) String() string { return s.balances.String() }
 
 // add returns a copy of c with amount added to the balance of key. A missing key counts as 0.
@@ -92,6 +92,9 @@ func bankAdapter([]history.Entry, Initial) *adapter[bankState, bankInput, sorted
 	return &adapter[bankState, bankInput, sortedMap]{
 		model: bankModel,
 		parse: parseBank,
+		projections: func([]linearize.Event[bankInput, sortedMap]) []projection[bankInput, sortedMap] {
+			return []projection[bankInput, sortedMap]{{"the total of all balances", projectTotal}}
+		},
 		initialState: func(s initialValue) (bankState, error) {
 			if s.given && !s.observed {
 				return bankState{}, errors.New("the first read shows the initial balances: leave it out")
@@ -99,6 +102,16 @@ func bankAdapter([]history.Entry, Initial) *adapter[bankState, bankInput, sorted
 			return bankState{mayStartOverdrawn: s.observed}, nil
 		},
 	}
+}
+
+// projectTotal merges all accounts into one, which transfers don't change.
+func projectTotal(op *linearize.Event[bankInput, sortedMap]) bool {
+	var total int64
+	for _, account := range op.Output {
+		total += account.value.(int64)
+	}
+	op.Output = sortedMap{{"total", total}}
+	return !op.Input.transfer
 }
 
 // parseBank converts e, a transfer {from, to, amount} or a read, to the model's input. out holds the balances read.

@@ -518,6 +518,45 @@ func TestWindowsAgainstPorcupine(t *testing.T) {
 	}
 }
 
+// A projection never refutes a linearizable history.
+func TestProjectionsAgainstBruteForce(t *testing.T) {
+	found := map[string]int{}
+	for _, p := range naiveModels {
+		initial, _ := model.ParseInitial(p.initial)
+		m, _ := model.Find(p.name)
+		for seed := range uint64(1000) {
+			r := rand.New(rand.NewPCG(seed, 4))
+			h := p.randomHistory(r, 2+r.IntN(6), true)
+			prepared, err := m.Prepare(h, model.Options{Initial: initial})
+			if err != nil && strings.Contains(err.Error(), "no operation has the key") {
+				continue
+			}
+			if err != nil {
+				t.Fatalf("%s, seed %d: %v", p.name, seed, err)
+			}
+
+			v, ok := model.CheckProjections(prepared)
+			if !ok {
+				break
+			}
+			if v.Result == linearize.Undecided {
+				continue
+			}
+			found[p.name]++
+			if v.Result != linearize.Violation || p.isLinearizable(h) {
+				t.Fatalf("%s, seed %d, initial %q: %v\n%s", p.name, seed, p.initial, v, formatHistory(prepared, h))
+			}
+		}
+	}
+
+	// The corruptions of a bank keep its total; TestViolationAfterTimeouts changes it.
+	for _, name := range []string{"set", "multi-register", "queue", "stack"} {
+		if found[name] < 5 {
+			t.Errorf("%s: projections have found %d violations", name, found[name])
+		}
+	}
+}
+
 func formatHistory(p model.Prepared, h []history.Entry) string {
 	text := ""
 	for i := range h {

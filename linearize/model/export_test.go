@@ -14,3 +14,17 @@ func (p *prepared[S, I, O]) checkWindows() linearize.Verdict {
 	m.Access = nil // the check of unique values takes no steps
 	return linearize.CheckModel(m, p.ops, linearize.Options{Steps: steps})
 }
+
+// CheckProjections checks only the projections of p. ok is false if its model has none.
+func CheckProjections(p Prepared) (v linearize.Verdict, ok bool) {
+	return p.(interface {
+		projectionsOnly() (linearize.Verdict, bool)
+	}).projectionsOnly()
+}
+
+func (p *prepared[S, I, O]) projectionsOnly() (v linearize.Verdict, ok bool) {
+	if p.projections != nil {
+		p.checkProjections(&v, linearize.Options{Steps: 100_000})
+	}
+	return v, p.projections != nil
+}

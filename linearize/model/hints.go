@@ -68,10 +68,39 @@ func (p *prepared[S, I, O]) mistakeHints(v linearize.Verdict, opts linearize.Opt
 	return slices.Concat(t.initialValueHints(), t.failedOpHints(), t.similarValueHints())
 }
 
-// leniencyHints says so if the history has the given result only because strings such as "4" are read as numbers.
-func (p *prepared[S, I, O]) leniencyHints(result linearize.Result, opts linearize.Options) []string {
+// leniencyHints says so if the history has the given result only because different values are read as equal.
+func (p *prepared[S, I, O]) leniencyHints(result linearize.Result, opts linearize.Options) (hints []string) {
+	if result == linearize.Undecided {
+		return nil
+	}
+
+	for _, distinguish := range []func([]history.Entry) ([]history.Entry, string){distinguishDigits, distinguishKeywords} {
+		strict, leniency := distinguish(p.entries)
+		if leniency == "" {
+			continue
+		}
+
+		// There is an error if the model needs a number where the history has a string.
+		verb := "depends"
+		if q, err := p.named.prepare(p.named, strict, p.options); err == nil {
+			switch q.Check(opts).Result {
+			case result:
+				continue
+			case linearize.Undecided:
+				verb = "may depend"
+			default:
+			}
+		}
+		hints = append(hints, fmt.Sprintf("the verdict %s on reading %s", verb, leniency))
+	}
+	return hints
+}
+
+// distinguishDigits returns a copy of entries in which no string equals a number. leniency describes what that undoes,
+// or is "" if it changes nothing.
+func distinguishDigits(entries []history.Entry) (strict []history.Entry, leniency string) {
 	example, hasNumbers := "", false
-	strict := mapScalars(p.entries, func(v any) any {
+	strict = mapScalars(entries, func(v any) any {
 		n, isNumber := toScalar(v).(int64)
 		text, isText := v.(string)
 		switch {
@@ -84,22 +113,33 @@ func (p *prepared[S, I, O]) leniencyHints(result linearize.Result, opts lineariz
 		hasNumbers = true
 		return strictNumber(n)
 	})
-	if result == linearize.Undecided || example == "" || !hasNumbers {
-		return nil
-	}
 
-	// There is an error if the model needs a number where the history has a string.
-	verb := "depends"
-	if q, err := p.named.prepare(p.named, strict, p.options); err == nil {
-		switch q.Check(opts).Result {
-		case result:
-			return nil
-		case linearize.Undecided:
-			verb = "may depend"
-		default:
-		}
+	if example == "" || !hasNumbers {
+		return nil, ""
 	}
-	return []string{fmt.Sprintf("the verdict %s on reading strings such as %q as numbers", verb, example)}
+	return strict, fmt.Sprintf("strings such as %q as numbers", example)
+}
+
+// distinguishKeywords is like distinguishDigits, for EDN's keywords. It changes only those whose name also occurs as
+// another value, because the others may be names that the model knows, as in [:write :x 1].
+func distinguishKeywords(entries []history.Entry) (strict []history.Entry, leniency string) {
+	isOtherValue := map[string]bool{}
+	mapScalars(entries, func(v any) any {
+		if _, ok := v.(history.Keyword); !ok {
+			isOtherValue[history.Text(v)] = true
+		}
+		return v
+	})
+
+	strict = mapScalars(entries, func(v any) any {
+		keyword, ok := v.(history.Keyword)
+		if !ok || !isOtherValue[string(keyword)] {
+			return v
+		}
+		leniency = cmp.Or(leniency, fmt.Sprintf("keywords such as :%s without their colon", keyword))
+		return strictText(":" + keyword)
+	})
+	return strict, leniency
 }
 
 // strictText is a string of digits that equals no number. As a name or a part of a text, it is an ordinary string.

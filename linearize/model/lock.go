@@ -18,15 +18,19 @@ type lockState struct {
 	maxToken, ownerToken int64
 }
 
-// String returns text such as `held by 3`.
+// String returns text such as `held by 3` or `free after fence 7`.
 func (s lockState) String() string {
-	switch s.count {
-	case 0:
-		return "free"
-	case 1:
-		return "held by " + s.owner
+	text := "free"
+	if s.count > 0 {
+		text = "held by " + s.owner
 	}
-	return fmt.Sprintf("held by %s %d times", s.owner, s.count)
+	if s.count > 1 {
+		text += fmt.Sprintf(" %d times", s.count)
+	}
+	if s.maxToken > 0 {
+		text += fmt.Sprint(" after fence ", s.maxToken)
+	}
+	return text
 }
 
 // lockInput is an operation that acquires or releases a named mutex, lock or semaphore.

@@ -2,6 +2,7 @@ package model
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -42,13 +43,13 @@ func (c sortedMap) with(key string, value any) sortedMap {
 	return slices.Insert(next, i, mapEntry{key, value})
 }
 
-// String returns text such as `a 7, b 10`.
+// String returns text such as `{a 7, b 10}`.
 func (c sortedMap) String() string {
 	items := make([]string, len(c))
 	for i, e := range c {
 		items[i] = e.key + " " + history.Text(e.value)
 	}
-	return strings.Join(items, ", ")
+	return "{" + strings.Join(items, ", ") + "}"
 }
 
 // hash returns a hash of all keys and values in c.
@@ -143,7 +144,7 @@ func describeMulti(in multiInput, out *multiOutput) string {
 // history files.
 func multiRegisterAdapter(_ []history.Entry, initial Initial) *adapter[sortedMap, multiInput, multiOutput] {
 	return &adapter[sortedMap, multiInput, multiOutput]{
-		model: multiRegisterModel(initial), parse: parseMulti,
+		model: multiRegisterModel(initial), parse: parseMulti, projections: keyProjections,
 		initialState: func(initialValue) (sortedMap, error) { return nil, nil }, // Step looks up initial values
 		markFirstObservers: func(ops []linearize.Event[multiInput, multiOutput]) {
 			first := firstObserverFunc(ops, func(op *linearize.Event[multiInput, multiOutput]) []string {
@@ -162,6 +163,37 @@ func multiRegisterAdapter(_ []history.Entry, initial Initial) *adapter[sortedMap
 			}
 		},
 	}
+}
+
+// keyProjections follows each key on its own.
+func keyProjections(ops []linearize.Event[multiInput, multiOutput]) (list []projection[multiInput, multiOutput]) {
+	keys := map[string]bool{}
+	for i := range ops {
+		for _, op := range ops[i].Input {
+			keys[op.key] = true
+		}
+	}
+
+	for _, key := range slices.Sorted(maps.Keys(keys)) {
+		apply := func(txn *linearize.Event[multiInput, multiOutput]) bool {
+			in, out := txn.Input, txn.Output
+			txn.Input, txn.Output = nil, nil
+			for _, op := range in {
+				// out holds the results of the remaining reads, if there was a response.
+				var result multiOutput
+				if !op.write && len(out) > 0 {
+					result, out = out[:1], out[1:]
+				}
+				if op.key == key {
+					txn.Input = append(txn.Input, op)
+					txn.Output = append(txn.Output, result...)
+				}
+			}
+			return txn.Input != nil
+		}
+		list = append(list, projection[multiInput, multiOutput]{"the key " + key, apply})
+	}
+	return list
 }
 
 // parseMulti reads a list of micro-operations [f key value], as in Jepsen's multi-register

@@ -42,8 +42,8 @@ type Prepared interface {
 	// Describe formats operation i of the history, with its response, for display.
 	Describe(i int) string
 	// Hints suggests recording mistakes, such as a wrong initial value, that would explain a violation, one sentence
-	// each. It also says if the verdict depends on reading strings as numbers. Each statement was verified by checking
-	// the changed history.
+	// each. It also says if the verdict depends on reading strings as numbers, or keywords as strings. Each statement
+	// was verified by checking the changed history.
 	Hints(linearize.Verdict, linearize.Options) []string
 }
 
@@ -118,6 +118,8 @@ type adapter[S, I, O any] struct {
 	// and so must not be treated as read-only. If it is nil, no operation with a response is treated as read-only
 	// when the initial state is unknown.
 	markFirstObservers func([]linearize.Event[I, O])
+	// projections, if not nil, lists the aspects of a history that can be checked on their own.
+	projections func([]linearize.Event[I, O]) []projection[I, O]
 }
 
 // prepared implements Prepared for a model with state S, input I and output O. ops holds the converted entries.
@@ -127,6 +129,8 @@ type prepared[S, I, O any] struct {
 	options Options
 	model   linearize.Model[S, I, O]
 	ops     []linearize.Event[I, O]
+	// projections is that of the adapter.
+	projections func([]linearize.Event[I, O]) []projection[I, O]
 }
 
 // prepareWith returns the implementation of Named.Prepare for the model and parser that newAdapter creates. It hides
@@ -177,7 +181,7 @@ func prepareWith[S, I, O any](newAdapter func([]history.Entry, Initial) *adapter
 		if relaxed.Init, err = a.initialState(observedInitial.allKeys); err == nil {
 			m.FromAnyState = &relaxed
 		}
-		return &prepared[S, I, O]{n, entries, options, m, ops}, nil
+		return &prepared[S, I, O]{n, entries, options, m, ops, a.projections}, nil
 	}
 }
 
@@ -215,7 +219,11 @@ func (n Named) unknownFunctionText(f string, modelInferred bool) string {
 
 // Check implements Prepared. It decides whether p's history is linearizable with respect to p's model.
 func (p *prepared[S, I, O]) Check(opts linearize.Options) linearize.Verdict {
-	return linearize.CheckModel(p.model, p.ops, opts)
+	v := linearize.CheckModel(p.model, p.ops, opts)
+	if v.Result == linearize.Undecided && v.Err == nil && p.projections != nil {
+		p.checkProjections(&v, opts)
+	}
+	return v
 }
 
 // Porcupine implements Prepared. It returns a checker for p's history that uses only the porcupine library.

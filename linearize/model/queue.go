@@ -83,7 +83,27 @@ func listAdapter(insert string) func([]history.Entry, Initial) *adapter[listStat
 		return s, err
 	}
 
-	return func([]history.Entry, Initial) *adapter[listState, listInput, any] {
-		return &adapter[listState, listInput, any]{model: listModel, parse: parse, initialState: initialState}
+	return func(_ []history.Entry, initial Initial) *adapter[listState, listInput, any] {
+		a := &adapter[listState, listInput, any]{model: listModel, parse: parse, initialState: initialState}
+		if !initial.allKeys.given && len(initial.keys) == 0 { // in a projection, nothing would remove initial elements
+			a.projections = valueProjections
+		}
+		return a
 	}
+}
+
+// valueProjections follows each removed value on its own, which shows if it was removed more often than inserted.
+func valueProjections(ops []linearize.Event[listInput, any]) (list []projection[listInput, any]) {
+	for i := range ops {
+		value := ops[i].Output
+		if ops[i].Outcome != linearize.Completed || value == nil {
+			continue
+		}
+
+		apply := func(op *linearize.Event[listInput, any]) bool {
+			return op.Input.value == value || op.Outcome == linearize.Completed && op.Output == value
+		}
+		list = append(list, projection[listInput, any]{"the value " + history.Text(value), apply})
+	}
+	return list
 }

@@ -2,6 +2,7 @@ package model_test
 
 import (
 	"errors"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -158,6 +159,8 @@ func TestVerdictsAndHints(t *testing.T) {
 		{"digits as names", "bank", "", `read => ok {"1" 5 "2" 5}
 			transfer {:from "1" :to "2" :amount 1} => ok
 			read => ok {"1" 4 "2" 6}`, linearize.Linearizable, ""},
+		{"keyword and text", "register", "", "write :a => ok\n read => ok \"a\"", linearize.Linearizable, "the verdict depends on reading keywords such as :a without their colon"},
+		{"keyword and text apart", "register", "", "write :a => ok\n write \"a\" => ok\n read => ok \"a\"", linearize.Linearizable, ""},
 		{"no number", "register", "", "write 7 => ok\n read => ok \"07\"", linearize.Violation, `it would be linearizable if the text "07" and 7 were the same`},
 		{"true and its text", "register", "", "write true => ok\n read => ok \"true\"", linearize.Violation, `it would be linearizable if the text "true" and true were the same`},
 		{"a text and two", "register", "", `write ["a b"] => ok
@@ -216,6 +219,33 @@ func TestVerdictsAndHints(t *testing.T) {
 				t.Errorf("%v\nhints: %s\nwant %v and %s", v, hints, c.result, c.hints)
 			}
 		})
+	}
+}
+
+// Timeouts that give the search too many states don't hide a violation that concerns one part of the state.
+func TestViolationAfterTimeouts(t *testing.T) {
+	for _, c := range []struct{ model, first, timeout, last, reason string }{
+		{"set", "add x => ok", "add # => info", "read => ok [1 2]", "the element x"},
+		{"queue", "enqueue x => ok", "enqueue # => info", "dequeue => ok x\n dequeue => ok x", "the value x"},
+		{"stack", "push x => ok", "push # => info", "pop => ok y", "the value y"},
+		{"bank", "read => ok {:a 5}", "transfer {:from a :to b# :amount 1} => info", "read => ok {:a 6}", "the total of all balances"},
+		{"multi-register", "txn [[:w x 8]] => ok", "txn [[:w k# 1]] => info", "txn [[:r x nil]] => ok [[:r x nil]]", "the key x"},
+	} {
+		text := c.first + "\n"
+		for i := 1; i <= 30; i++ {
+			text += strings.ReplaceAll("#| "+c.timeout+"\n", "#", strconv.Itoa(i))
+		}
+		entries := parseEntries(t, text+c.last)
+		m, _ := model.Find(c.model)
+		p, err := m.Prepare(entries, model.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		v := p.Check(linearize.Options{Steps: 10_000})
+		if v.Result != linearize.Violation || v.Conflict[0] != len(entries)-1 || !strings.HasSuffix(v.Reason, c.reason) {
+			t.Errorf("%s: %v", c.model, v)
+		}
 	}
 }
 

@@ -178,7 +178,7 @@ func parseRegister(e *history.Entry) (in *registerInput, out registerOutput, err
 	out.ok = e.Result != false
 	if out.ok && expectAck(e) != nil {
 		err = fmt.Errorf("a cas returned %s: it must return true, or false if it found another value",
-			history.Text(e.Result))
+			formatElement(e.Result))
 	}
 	return in, out, err
 }

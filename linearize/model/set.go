@@ -122,7 +122,8 @@ func setAdapter([]history.Entry, Initial) *adapter[setState, setInput, setOutput
 			ReadOnly:  func(in setInput, _ *setOutput) bool { return in.f == "read" || in.f == "contains" },
 			Describe:  elements.describe,
 		},
-		parse: elements.parse,
+		parse:       elements.parse,
+		projections: elements.projections,
 		initialState: func(initial initialValue) (setState, error) {
 			list, err := initial.list()
 			if err != nil {
@@ -138,6 +139,21 @@ func setAdapter([]history.Entry, Initial) *adapter[setState, setInput, setOutput
 			return s, err
 		},
 	}
+}
+
+// projections follows each element on its own.
+func (e *setElements) projections([]linearize.Event[setInput, setOutput]) (list []projection[setInput, setOutput]) {
+	for n, v := range e.values {
+		apply := func(op *linearize.Event[setInput, setOutput]) bool {
+			if op.Input.f == "read" && op.Outcome == linearize.Completed {
+				op.Input.f, op.Input.element = "contains", n
+				op.Output.bit = op.Output.all.Bit(n)
+			}
+			return op.Input.element == n
+		}
+		list = append(list, projection[setInput, setOutput]{"the element " + history.Text(v), apply})
+	}
+	return list
 }
 
 // describe formats an operation with its result. out is nil if there was no response.

@@ -1,0 +1,68 @@
+package model
+
+import (
+	"slices"
+
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/internal/format"
+)
+
+// projection reduces a history to one aspect of the state, such as one element of a set. If the history is
+// linearizable, so is its projection, under the same model.
+//
+// Timeouts that change different parts of a state multiply its possible values: 20 adds to a set give a million. A
+// projection drops most of them, so it can prove a violation where the search gives up.
+type projection[I, O any] struct {
+	// subject names the aspect, such as "the element 7".
+	subject string
+	// apply reduces a copy of an operation to the aspect. It returns false if the operation is irrelevant to it.
+	apply func(*linearize.Event[I, O]) bool
+}
+
+// checkProjections looks for a violation in the projections of p's history, and stores it in the undecided verdict v.
+// It has as many steps as the search had.
+func (p *prepared[S, I, O]) checkProjections(v *linearize.Verdict, opts linearize.Options) {
+	// opsPerStep is the number of operations that are projected in the time of one step.
+	const opsPerStep = 16
+
+	opts.Steps = max(opts.Steps, v.Steps)
+	for _, x := range p.projections(p.ops) {
+		if opts.Steps <= 0 || opts.Poll != nil && !opts.Poll(v.Steps) {
+			return
+		}
+
+		ops, indices := x.project(p.ops)
+		found := linearize.CheckModel(p.model, ops, opts)
+		opts.Steps -= found.Steps + int64(len(p.ops)/opsPerStep)
+		if found.Result != linearize.Violation {
+			continue
+		}
+
+		core := linearize.FindModelCore(p.modelForSubset(), ops, found, opts)
+		for _, k := range slices.Concat(found.Conflict, core.Operations) {
+			if !slices.Contains(v.Conflict, indices[k]) {
+				v.Conflict = append(v.Conflict, indices[k])
+			}
+		}
+
+		blamed := v.Conflict[0]
+		client := format.Client(p.ops[blamed].Client, opts.ClientName)
+		v.Result, v.Rule, v.Algorithm = linearize.Violation, found.Rule, found.Algorithm
+		v.Rationale = "the whole history has too many orders, but a part of it fits none"
+		v.Reason = format.Operation(blamed, client, p.Describe(blamed)) + " can't be right about " + x.subject
+		return
+	}
+}
+
+// project returns the projection of history, and the index in history of each of its operations.
+func (x *projection[I, O]) project(history []linearize.Event[I, O]) (ops []linearize.Event[I, O], indices []int) {
+	var op linearize.Event[I, O] // outside the loop, so that it is allocated once
+	for i := range history {
+		op = history[i]
+		if x.apply(&op) {
+			ops = append(ops, op)
+			indices = append(indices, i)
+		}
+	}
+	return ops, indices
+}
