@@ -208,6 +208,7 @@ func (w *World) failStart(h *host, err error) {
 	}
 	w.emit(trace.Event{Kind: trace.StartFailed, Member: h.id, Err: err})
 	if errors.Is(err, storage.ErrWrongRecovery) {
+		w.excusesCluster = false // whatever has happened to the disk, recovery must report what is on it
 		w.violate("SyncedIsKept", []raft.ID{h.id}, "%s restarts, and %v", raft.Name(h.id), err)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"hash/crc64"
 	"io"
 
 	"github.com/castaway-kv/castaway/raft"
@@ -31,7 +32,8 @@ func (s *Storage) Open(config replica.Config) (*replica.Replica, replica.OpenRep
 	hasDamagedSnapshot := false
 	contents.Snapshot = func(name raft.Snapshot) (io.Reader, error) {
 		data, err := s.Read(SnapshotName(&name))
-		hasDamagedSnapshot = err != nil || !replica.IsSnapshotIntact(&name, data)
+		checksum := crc64.Checksum(data, crc64.MakeTable(crc64.ECMA))
+		hasDamagedSnapshot = err != nil || uint64(len(data)) != name.Size || checksum != name.Checksum
 		return bytes.NewReader(data), err
 	}
 	r, report, err := replica.Open(config, contents)
@@ -182,7 +184,7 @@ func (e *evidence) contradict(got raft.State, report *replica.OpenReport) string
 
 // later returns the end of the more up-to-date of two logs (§5.4.1).
 func later(a, b raft.Position) raft.Position {
-	if raft.UpToDate(a, b) {
+	if a.Term > b.Term || a.Term == b.Term && a.Index >= b.Index {
 		return a
 	}
 	return b
