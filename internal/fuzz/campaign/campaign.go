@@ -166,7 +166,8 @@ func (c *Campaign) nextCase() (x fuzz.Case, adversary fuzz.Observer, isSpecial b
 	rng := mix.NewSource(h.Sum())
 
 	// The remainders are chosen so that no run matches two cases.
-	switch run := c.Runs + 1; {
+	run := c.Runs + 1
+	switch {
 	case run%64 == 0:
 		return generate.FaultFree(c.Profile, rng), nil, true
 	case run%64 == 32 && c.Bug == "":
@@ -194,7 +195,7 @@ func (c *Campaign) nextCase() (x fuzz.Case, adversary fuzz.Observer, isSpecial b
 
 	x = generate.Case(c.Profile, rng)
 	adversary = generate.Adversary(c.Profile, c.Core, rng, &x) // it may change x
-	hasUsers := c.Runs%4 == 0 && c.Bug == ""
+	hasUsers := run%4 == 1 && c.Bug == ""
 	if hasUsers {
 		generate.AddUsers(&x.Config, rng)
 	}
