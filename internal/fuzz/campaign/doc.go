@@ -2,7 +2,9 @@
 //
 // Each [Campaign.Step] executes one run. About four in five are newly generated, and the others are mutations of a
 // case from the corpus. As in AFL, a passing run joins the corpus if it reached new coverage, so that rare behavior
-// is explored further. Every 64th run is a fault-free burst of requests.
+// is explored further. At fixed intervals, a run is of another kind: a burst of requests with or without faults, a
+// disaster, requests of every kind for the store, users and roles, or messages held back over elections. Runs with an
+// injected bug get only the fault-free bursts. A foreign core gets everything but disasters, audits and clones.
 //
 // [Coverage] measures protocol behavior, not code. It hashes each event, and each pair of consecutive events at a
 // member, into a bitmap, much as AFL does with branches. It needs no instrumentation, and therefore also works in
