@@ -45,7 +45,7 @@ func CheckClones(config raftsim.Config, end unit.Time) (detail string, at unit.T
 	// other is the disturbed world. Its failures are ignored: its actions are in no scenario, so that they could not
 	// be reproduced.
 	var other *raftsim.World
-	for next, ok := reference.NextStepTime(); ok && next <= end; next, ok = reference.NextStepTime() {
+	for reference.HasStepBy(end) {
 		if rng("clone", meanCloneInterval) == 0 {
 			other = w.Clone()
 			if !rng.CoinFlip("original continues") {
@@ -59,10 +59,10 @@ func CheckClones(config raftsim.Config, end unit.Time) (detail string, at unit.T
 
 		reference.Step()
 		if p := tryStep(w); p != nil {
-			return fmt.Sprintf("step %d panics only if the run is cloned: %v", reference.Steps(), p), next
+			return fmt.Sprintf("step %d panics only if the run is cloned: %v", reference.Steps(), p), reference.Now()
 		}
 		if w.Hash() != reference.Hash() || w.Now() != reference.Now() {
-			return fmt.Sprintf("step %d has other events if the run is cloned", reference.Steps()), next
+			return fmt.Sprintf("step %d has other events if the run is cloned", reference.Steps()), reference.Now()
 		}
 		if other != nil {
 			_ = tryStep(other)

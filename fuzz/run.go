@@ -134,7 +134,7 @@ func (o *Outcome) simulate(w *raftsim.World, end unit.Time, options Options, per
 	}
 
 	for steps := 1; !o.Settled && !o.QuorumLost; steps++ {
-		if next, ok := w.NextStepTime(); !ok || next > end {
+		if !w.HasStepBy(end) {
 			break
 		}
 		if options.Stop != nil && steps%stopPollInterval == 0 && options.Stop() {

@@ -49,7 +49,7 @@ func (w *World) Run(duration unit.Time) { w.RunUntil(w.now + max(0, duration)) }
 func (w *World) RunWhile(condition func(*World) bool, duration unit.Time) bool {
 	until := w.now + max(0, duration)
 	for condition(w) {
-		if next, ok := w.NextStepTime(); !ok || next > until {
+		if !w.HasStepBy(until) {
 			w.RunUntil(until)
 			return condition(w)
 		}

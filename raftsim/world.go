@@ -157,6 +157,12 @@ func (w *World) NextStepTime() (unit.Time, bool) {
 	return w.queue.nextTime()
 }
 
+// HasStepBy reports whether the next event is due at or before time t.
+func (w *World) HasStepBy(t unit.Time) bool {
+	next, ok := w.NextStepTime()
+	return ok && next <= t
+}
+
 // HasEnded reports whether a violation has ended the run.
 func (w *World) HasEnded() bool {
 	return w.halted || w.violation != nil && !w.config.ContinueAfterViolation
@@ -164,11 +170,7 @@ func (w *World) HasEnded() bool {
 
 // RunUntil runs all events up to and including time t, and advances the clock to t.
 func (w *World) RunUntil(t unit.Time) {
-	for {
-		next, ok := w.NextStepTime()
-		if !ok || next > t {
-			break
-		}
+	for w.HasStepBy(t) {
 		w.Step()
 	}
 

@@ -63,7 +63,7 @@ func hashAfter(config raftsim.Config, events int64) uint64 {
 	if err != nil {
 		return 0
 	}
-	for _, more := w.NextStepTime(); more && w.Steps() < events; _, more = w.NextStepTime() {
+	for w.Steps() < events && w.HasStepBy(math.MaxInt64) {
 		w.Step()
 	}
 	return w.Hash()

@@ -3,6 +3,7 @@ package simtest
 import (
 	"bytes"
 	"fmt"
+	"math"
 	"strings"
 
 	"github.com/castaway-kv/castaway/fuzz"
@@ -31,7 +32,7 @@ func explainFailure(c *fuzz.Case, o fuzz.Outcome) *shrunkFailure {
 		panic(err) // the shrinker has already run this configuration
 	}
 	recorder := report.New()
-	for _, more := w.NextStepTime(); more && w.Steps() < s.Outcome.Events; _, more = w.NextStepTime() {
+	for w.Steps() < s.Outcome.Events && w.HasStepBy(math.MaxInt64) {
 		w.Step()
 		recorder.Observe(w)
 		for i := range w.Events() {

@@ -93,7 +93,7 @@ func Run(s *Scenario, options Options) (*Result, error) {
 
 	r := &Result{World: world, scenario: s, counts: make([]int, len(s.countPatterns))}
 	s.TrackGoals(world)
-	for next, ok := world.NextStepTime(); ok && next <= s.length; next, ok = world.NextStepTime() {
+	for world.HasStepBy(s.length) {
 		world.Step()
 		for i := range world.Events() {
 			r.observe(&world.Events()[i], options.Observe)

@@ -29,7 +29,7 @@ func (t *Timeline) WorldOf(id BranchID, targetTime unit.Time, maxNewSteps int64)
 	}
 
 	for last := b.Events + maxNewSteps; s.world.Steps() < last; {
-		if !hasStepUntil(s.world, targetTime) {
+		if !s.world.HasStepBy(targetTime) {
 			s.world.RunUntil(targetTime)
 			if s.world.Steps() == b.Events {
 				b.Head = max(b.Head, s.world.Now())

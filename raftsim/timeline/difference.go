@@ -100,7 +100,7 @@ func (s *eventIterator) next() Side {
 			}
 		}
 
-		if !hasStepUntil(s.w, s.until) {
+		if !s.w.HasStepBy(s.until) {
 			return Side{Ended: true}
 		}
 		s.budget--

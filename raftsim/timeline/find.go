@@ -94,7 +94,7 @@ func (t *Timeline) Previous(m Mark) bool {
 // Find steps forward until match(w) is true, and reports whether that happened. It gives up at endTime, or after
 // maxNewSteps steps that were never simulated before.
 func (t *Timeline) Find(match func(*raftsim.World) bool, endTime unit.Time, maxNewSteps int64) bool {
-	for last := t.stepLimit(maxNewSteps); hasStepUntil(t.world, endTime); {
+	for last := t.stepLimit(maxNewSteps); t.world.HasStepBy(endTime); {
 		if t.world.Steps() >= last {
 			return false
 		}

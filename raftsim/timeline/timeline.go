@@ -82,7 +82,7 @@ func (t *Timeline) NumEvents() int64 { return t.branch.Events }
 func (t *Timeline) Seek(targetTime unit.Time, maxNewSteps int64) {
 	t.restore(func(w *raftsim.World) bool { return w.Now() <= targetTime }, targetTime < t.world.Now())
 	for last := t.stepLimit(maxNewSteps); t.world.Steps() < last; {
-		if !hasStepUntil(t.world, targetTime) {
+		if !t.world.HasStepBy(targetTime) {
 			t.world.RunUntil(targetTime)
 			t.branch.Head = max(t.branch.Head, t.world.Now())
 			return
@@ -96,7 +96,7 @@ func (t *Timeline) Seek(targetTime unit.Time, maxNewSteps int64) {
 func (t *Timeline) SeekEvent(step, maxNewSteps int64) {
 	step = max(0, step)
 	t.restore(func(w *raftsim.World) bool { return w.Steps() <= step }, step < t.world.Steps())
-	for last := min(step, t.stepLimit(maxNewSteps)); t.world.Steps() < last && hasStepUntil(t.world, math.MaxInt64); {
+	for last := min(step, t.stepLimit(maxNewSteps)); t.world.Steps() < last && t.world.HasStepBy(math.MaxInt64); {
 		t.advance()
 	}
 }
@@ -106,12 +106,6 @@ func (t *Timeline) Step(n int64) { t.SeekEvent(t.world.Steps()+n, max(0, n)) }
 
 // stepLimit returns the last step that a seek may reach: maxNewSteps past the steps simulated so far.
 func (t *Timeline) stepLimit(maxNewSteps int64) int64 { return t.branch.Events + maxNewSteps }
-
-// hasStepUntil reports whether the next step of w is due at or before endTime.
-func hasStepUntil(w *raftsim.World, endTime unit.Time) bool {
-	next, ok := w.NextStepTime()
-	return ok && next <= endTime
-}
 
 // restore begins a seek by jumping to the last saved simulation state for which isBeforeTarget is true. A forward seek
 // stays at the current position if that is closer to its target.

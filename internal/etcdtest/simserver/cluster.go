@@ -219,8 +219,7 @@ func (c *Cluster) submit(a input) {
 	c.inputs = append(c.inputs, a)
 
 	// The timer must not be postponed if it is due, or set for an earlier input.
-	next, more := c.world.NextStepTime()
-	isStepDue := more && next <= a.at && c.failure == nil
+	isStepDue := c.world.HasStepBy(a.at) && c.failure == nil
 	if len(c.inputs) == 1 && !isStepDue {
 		c.timer.Reset(time.Nanosecond)
 	}
@@ -273,7 +272,7 @@ func (c *Cluster) untilNextStep() time.Duration {
 // runUntil runs the simulation up to time t, and dispatches its events.
 func (c *Cluster) runUntil(t unit.Time) {
 	defer catchSpoolError(&c.failure)
-	for next, more := c.world.NextStepTime(); more && next <= t; next, more = c.world.NextStepTime() {
+	for c.world.HasStepBy(t) {
 		c.world.Step()
 		for i := range c.world.Events() {
 			c.dispatch(&c.world.Events()[i])

@@ -49,7 +49,7 @@ func Make(s *scenario.Scenario, engineVersion string) (*Link, error) {
 	}
 
 	m := NewMarker(s)
-	for next, ok := w.NextStepTime(); ok && next <= s.Length(); next, ok = w.NextStepTime() {
+	for w.HasStepBy(s.Length()) {
 		w.Step()
 		m.Observe(w)
 	}
@@ -90,8 +90,7 @@ func MarkTimes(s *scenario.Scenario) []unit.Time {
 // Observe records w's hash for each of the MarkTimes that w has now completed. Call it after every simulation step,
 // for example as scenario.Options.AfterStep.
 func (m *Marker) Observe(w *raftsim.World) {
-	next, more := w.NextStepTime()
-	for len(m.times) > 0 && (!more || next > m.times[0]) {
+	for len(m.times) > 0 && !w.HasStepBy(m.times[0]) {
 		m.Marks = append(m.Marks, Mark{m.times[0], uint32(w.Hash())})
 		m.times = m.times[1:]
 	}

@@ -23,11 +23,10 @@ func NewReplay(l *Link) *Replay { return &Replay{link: l} }
 // Observe checks that w reproduces the original run's event hashes, up to the time that w has completed. Call it
 // after every simulation step, for example as scenario.Options.AfterStep.
 func (r *Replay) Observe(w *raftsim.World) {
-	next, more := w.NextStepTime()
 	for !r.Differs && r.Passed < len(r.link.Marks) {
 		m := r.link.Marks[r.Passed]
 		// The hash at m.At is final only once no step up to that time remains.
-		if more && next <= m.At {
+		if w.HasStepBy(m.At) {
 			return
 		}
 		if uint32(w.Hash()) != m.Hash {

@@ -119,7 +119,7 @@ func replay(sc *scenario.Scenario, afterStep func(*raftsim.World)) (*raftsim.Wor
 	}
 	sc.TrackGoals(w)
 
-	for next, ok := w.NextStepTime(); ok && next <= sc.Length(); next, ok = w.NextStepTime() {
+	for w.HasStepBy(sc.Length()) {
 		if w.Steps() >= maxSteps {
 			return nil, fmt.Errorf("the run has more than %d events", maxSteps)
 		}

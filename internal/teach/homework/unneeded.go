@@ -51,7 +51,7 @@ func unneededActions(task, run *scenario.Scenario, reached []scenario.GoalResult
 		}
 
 		run.TrackGoals(w)
-		for next, ok := w.NextStepTime(); ok && next <= until && budget > 0; next, ok = w.NextStepTime() {
+		for w.HasStepBy(until) && budget > 0 {
 			w.Step()
 			budget--
 		}

@@ -243,7 +243,7 @@ func (p position) after(o *offer) position { return p.with(o).finish(o, nil) }
 func runTurn(w *raftsim.World, end unit.Time, n *narrator) {
 	isMoving := func(m raftsim.MessageView) bool { return !isHeld(m) }
 	for limit := end + maxOvertime; !w.HasEnded(); end += unit.Millisecond {
-		for next, ok := w.NextStepTime(); ok && next <= end; next, ok = w.NextStepTime() {
+		for w.HasStepBy(end) {
 			w.Step()
 			if n != nil {
 				n.observe(w)

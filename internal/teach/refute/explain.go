@@ -88,7 +88,7 @@ func (v *Verdict) replay(limit int) (used []Evaluation, violated bool) {
 	})
 
 	w, _ := raftsim.New(config) // the counterexample is valid
-	for next, ok := w.NextStepTime(); ok && next <= v.Counterexample.Length; next, ok = w.NextStepTime() {
+	for w.HasStepBy(v.Counterexample.Length) {
 		w.Step()
 		for i := range used {
 			if used[i].Step == 0 {

@@ -61,8 +61,7 @@ func (s *Session) findNext(mark timeline.Mark, searched unit.Time) bool {
 
 // hasEventBy reports whether an event remains to be executed between the playhead and deadline.
 func (s *Session) hasEventBy(deadline unit.Time) bool {
-	next, ok := s.timeline.World().NextStepTime()
-	return ok && next <= deadline
+	return s.timeline.World().HasStepBy(deadline)
 }
 
 // stepToCaption moves the playhead towards the scenario's next or previous caption or bookmark, and reports whether

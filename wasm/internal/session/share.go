@@ -57,8 +57,7 @@ func (s *Session) continueLinkVerification() {
 	}
 
 	for range limit {
-		next, more := r.world.NextStepTime()
-		if !more || next > r.until || r.marks.Differs {
+		if !r.world.HasStepBy(r.until) || r.marks.Differs {
 			s.linkVerifier = nil
 			r.world.RunUntil(r.until)
 			r.marks.Observe(r.world)
