@@ -6,6 +6,15 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
+// Targets returns the members that a names, which are those that Retarget would replace.
+func Targets(a Action) (list []Target) {
+	Retarget(a, func(t Target) Target {
+		list = append(list, t)
+		return t
+	})
+	return list
+}
+
 // Retarget returns a copy of a in which each member t is replaced by rename(t). The wildcards AllMembers and
 // AnyMember, and members that a adds to the cluster, stay unchanged.
 func Retarget(a Action, rename func(Target) Target) Action {

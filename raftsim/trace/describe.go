@@ -375,13 +375,7 @@ func (e *Event) skippedSentence() string {
 // actionSubject returns the grammatical subject for a sentence about action a: a name such as "S2" if the action
 // targets one member by ID, and otherwise "it".
 func actionSubject(a action.Action) string {
-	// Retarget is used only to visit the members that a names.
-	var named []action.Target
-	action.Retarget(a, func(t action.Target) action.Target {
-		named = append(named, t)
-		return t
-	})
-	if len(named) == 1 && named[0] != action.Leader {
+	if named := action.Targets(a); len(named) == 1 && named[0] != action.Leader {
 		return named[0].String()
 	}
 	return "it"

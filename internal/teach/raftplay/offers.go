@@ -62,11 +62,7 @@ func (p *position) offers() (list []offer) {
 
 // target returns the first member that a concerns, and the client that performs it, if any.
 func target(w *raftsim.World, a action.Action) (member int, client string) {
-	var targets []action.Target
-	action.Retarget(a, func(t action.Target) action.Target {
-		targets = append(targets, t)
-		return t
-	})
+	targets := action.Targets(a)
 	if request, ok := a.(action.Invoke); ok {
 		client = request.Client
 	}

@@ -348,14 +348,7 @@ func affectedMembers(a action.Action) []action.Target {
 	case action.SetLink:
 		return smallerSide(a.A, a.B)
 	}
-
-	// Retarget serves only to visit the targets.
-	var list []action.Target
-	action.Retarget(a, func(t action.Target) action.Target {
-		list = append(list, t)
-		return t
-	})
-	return list
+	return action.Targets(a)
 }
 
 // smallerSide returns the smaller of the two member groups of a partition, or a if their sizes are equal.
