@@ -72,6 +72,12 @@ type RangeRequest struct {
 	Serializable bool
 }
 
+// Get returns the request that reads one key.
+func Get(key string) RangeRequest { return RangeRequest{Span: Span{Key: key}} }
+
+// Delete returns the request that deletes one key.
+func Delete(key string) DeleteRangeRequest { return DeleteRangeRequest{Span: Span{Key: key}} }
+
 // SortOrder is the direction of a sort.
 type SortOrder uint8
 

@@ -27,8 +27,8 @@ func TestPauseClient(t *testing.T) {
 	}}}}
 	c.Schedule = []action.Scheduled{
 		{At: 1020 * unit.Millisecond, Action: action.PauseClient{Client: "a", For: 2 * unit.Second}},
-		{At: 1500 * unit.Millisecond, Action: action.PauseClient{Client: "a", For: unit.Second}},            // shorter: no effect
-		{At: 2 * unit.Second, Action: action.Invoke{Client: "a", Member: 1, Request: simtestutil.Get("k")}}, // waits
+		{At: 1500 * unit.Millisecond, Action: action.PauseClient{Client: "a", For: unit.Second}},   // shorter: no effect
+		{At: 2 * unit.Second, Action: action.Invoke{Client: "a", Member: 1, Request: kv.Get("k")}}, // waits
 		{At: 5 * unit.Second, Action: action.PauseClient{Client: "a", For: 5 * unit.Second}},
 	}
 	w := simtestutil.NewWorld(t, c)
@@ -114,12 +114,12 @@ func TestSettleResumesClients(t *testing.T) {
 	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Manual: true}}
 	c.Schedule = []action.Scheduled{
 		{At: unit.Second, Action: action.PauseClient{Client: "a", For: 5 * unit.Second}},
-		{At: 2 * unit.Second, Action: action.Invoke{Client: "a", Member: 1, Request: simtestutil.Get("k")}},
+		{At: 2 * unit.Second, Action: action.Invoke{Client: "a", Member: 1, Request: kv.Get("k")}},
 		{At: 3 * unit.Second, Action: action.Settle{Within: 10 * unit.Second}},
 	}
 	w := simtestutil.NewWorld(t, c)
 	w.RunUntil(500 * unit.Millisecond)
-	w.Reschedule(append(c.Schedule, action.Scheduled{At: unit.Second, Action: action.PauseClient{Client: "b", For: unit.Second}}, action.Scheduled{At: unit.Second, Action: action.Invoke{Client: "b", Member: 1, Request: simtestutil.Get("k")}}))
+	w.Reschedule(append(c.Schedule, action.Scheduled{At: unit.Second, Action: action.PauseClient{Client: "b", For: unit.Second}}, action.Scheduled{At: unit.Second, Action: action.Invoke{Client: "b", Member: 1, Request: kv.Get("k")}}))
 	resumed, skipped := 0, 0
 	for w.Now() < 8*unit.Second {
 		w.Step()

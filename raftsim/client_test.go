@@ -61,7 +61,7 @@ func TestBusyClient(t *testing.T) {
 	c := shortTimeoutConfig()
 	c.Schedule = nil
 	for range MaxQueuedRequests + 3 {
-		c.Schedule = append(c.Schedule, action.Scheduled{At: unit.Second, Action: action.Invoke{Client: "you", Member: 1, Request: simtestutil.Get("k")}})
+		c.Schedule = append(c.Schedule, action.Scheduled{At: unit.Second, Action: action.Invoke{Client: "you", Member: 1, Request: kv.Get("k")}})
 	}
 	w := simtestutil.NewWorld(t, c)
 	skipped := 0
@@ -84,7 +84,7 @@ func TestOneTurnAtATime(t *testing.T) {
 	c := DefaultConfig(3)
 	c.Clients = []Client{{Name: "a", Timeout: 10 * unit.Second, Think: unit.Range{Min: 0, Max: 200 * unit.Millisecond}, Workload: &simtestutil.Putter{Key: "k"}}}
 	for i := range 100 {
-		c.Schedule = append(c.Schedule, action.Scheduled{At: unit.Second + unit.Time(i)*20*unit.Millisecond, Action: action.Invoke{Client: "a", Member: action.Leader, Request: simtestutil.Get("k")}})
+		c.Schedule = append(c.Schedule, action.Scheduled{At: unit.Second + unit.Time(i)*20*unit.Millisecond, Action: action.Invoke{Client: "a", Member: action.Leader, Request: kv.Get("k")}})
 	}
 	w := simtestutil.NewWorld(t, c)
 	for w.Now() < 4*unit.Second {
@@ -106,7 +106,7 @@ func TestRequestsToCrashedMember(t *testing.T) {
 	c.Schedule = []action.Scheduled{
 		{At: unit.Second, Action: action.Invoke{Client: "a", Member: 1, Request: kv.PutRequest{Key: "k", Value: "1"}}},
 		{At: unit.Second + 3*unit.Millisecond, Action: action.Crash{Member: 1}},
-		{At: 2 * unit.Second, Action: action.Invoke{Client: "b", Member: 1, Request: simtestutil.Get("k")}},
+		{At: 2 * unit.Second, Action: action.Invoke{Client: "b", Member: 1, Request: kv.Get("k")}},
 		{At: 3 * unit.Second, Action: action.Restart{Member: 1}},
 	}
 	w := simtestutil.NewWorld(t, c)

@@ -101,8 +101,8 @@ func TestWithoutEffect(t *testing.T) {
 		action.Each{Action: action.Crash{Member: 2}, Members: []action.Target{2, 3}},
 		action.Reconfigure{Add: []action.Target{5}},
 		action.Crash{Member: 2},
-		action.Invoke{Client: "you", Member: 2, Request: simtestutil.Get("k")},
-		action.Invoke{Client: "you", Member: 1, Request: simtestutil.Get("k")},
+		action.Invoke{Client: "you", Member: 2, Request: kv.Get("k")},
+		action.Invoke{Client: "you", Member: 1, Request: kv.Get("k")},
 	} {
 		c.Schedule = append(c.Schedule, action.Scheduled{At: unit.Time(i) * 500 * unit.Millisecond, Action: a})
 	}

@@ -56,7 +56,7 @@ func TestRetryRule(t *testing.T) {
 		t.Errorf("the write was applied twice, but the verdict is %v", v)
 	}
 
-	w = simtestutil.NewWorld(t, lostResponseConfig(simtestutil.Get("k")))
+	w = simtestutil.NewWorld(t, lostResponseConfig(kv.Get("k")))
 	w.RunUntil(10 * unit.Second)
 	if op := w.Op(0); w.NumOps() != 1 || op.Outcome != linearize.Completed || op.Retries == 0 {
 		t.Errorf("a read without a response: %+v", op)
@@ -66,7 +66,7 @@ func TestRetryRule(t *testing.T) {
 // Each attempt has its own timeout, and after the last one the outcome is final.
 func TestRetriesEnd(t *testing.T) {
 	c := DefaultConfig(3)
-	c.Clients = []Client{{Name: "a", Timeout: 100 * unit.Millisecond, Retries: 3, Endpoint: 1, Workload: repeatRequest(simtestutil.Get("k"))}}
+	c.Clients = []Client{{Name: "a", Timeout: 100 * unit.Millisecond, Retries: 3, Endpoint: 1, Workload: repeatRequest(kv.Get("k"))}}
 	c.Schedule = []action.Scheduled{{At: unit.Second, Action: action.Partition{A: []action.Target{1}}}}
 	w := simtestutil.NewWorld(t, c)
 	retried := 0

@@ -33,7 +33,7 @@ func goldenConfig() Config {
 		{At: 500 * unit.Millisecond, Action: you(2, put("1"))},
 		{At: 600 * unit.Millisecond, Action: you(3, kv.TxnRequest{
 			Compare: []kv.Compare{{Key: "k", Target: kv.TargetValue, Value: "2"}},
-			Success: []kv.Request{put("3")}, Failure: []kv.Request{simtestutil.Get("k")},
+			Success: []kv.Request{put("3")}, Failure: []kv.Request{kv.Get("k")},
 		})},
 		{At: unit.Second, Action: action.Partition{A: []action.Target{action.Leader}}},
 		{At: 1100 * unit.Millisecond, Action: you(action.Leader, put("4"))},
@@ -42,7 +42,7 @@ func goldenConfig() Config {
 		{At: 2500 * unit.Millisecond, Action: action.Crash{Member: 1}},
 		{At: 2600 * unit.Millisecond, Action: action.Crash{Member: action.Leader}},
 		{At: 2600 * unit.Millisecond, Action: action.Crash{Member: action.Leader}},
-		{At: 2700 * unit.Millisecond, Action: you(1, simtestutil.Get("k"))},
+		{At: 2700 * unit.Millisecond, Action: you(1, kv.Get("k"))},
 		{At: 3 * unit.Second, Action: action.Restart{}},
 		{At: 3 * unit.Second, Action: action.Restart{}},
 		{At: 3 * unit.Second, Action: action.Restart{Member: 2}},

@@ -69,12 +69,12 @@ func TestTurns(t *testing.T) {
 		scriptStep(simtestutil.Put("k", "1"), 0, trace.Claim{}),
 		scriptStep(simtestutil.Put("k", "2"), 2*unit.Second, trace.Claim{Key: "lock", Token: 7}),
 		scriptStep(nil, unit.Second, trace.Claim{Key: "lock", Token: 7}),
-		scriptStep(simtestutil.Get("k"), 0, trace.Claim{}),
+		scriptStep(kv.Get("k"), 0, trace.Claim{}),
 		scriptStep(simtestutil.Put("k", "3"), 0, trace.Claim{Key: "lock", Token: 9}),
 		scriptStep(nil, 60*unit.Second, trace.Claim{Key: "lock", Token: 9}),
 	}}}}
 	// A manual request, during the pause before the second put. The workload does not see it.
-	c.Schedule = []action.Scheduled{{At: 2 * unit.Second, Action: action.Invoke{Client: "a", Member: 1, Request: simtestutil.Get("manual")}}}
+	c.Schedule = []action.Scheduled{{At: 2 * unit.Second, Action: action.Invoke{Client: "a", Member: 1, Request: kv.Get("manual")}}}
 	w := simtestutil.NewWorld(t, c)
 	w.RunUntil(10 * unit.Second)
 	turns := turnsOf(w, 0)
@@ -84,7 +84,7 @@ func TestTurns(t *testing.T) {
 	if at := turns[1].Now; at != MinBackoff || turns[2].Now != at+unit.Second {
 		t.Errorf("wrong times of the turns after pauses: %d, %d", at, turns[2].Now)
 	}
-	for i, want := range []kv.Request{nil, nil, nil, simtestutil.Put("k", "1"), simtestutil.Put("k", "2"), nil, simtestutil.Get("k"), simtestutil.Put("k", "3")} {
+	for i, want := range []kv.Request{nil, nil, nil, simtestutil.Put("k", "1"), simtestutil.Put("k", "2"), nil, kv.Get("k"), simtestutil.Put("k", "3")} {
 		last := turns[i].Last
 		if last == nil && want == nil {
 			continue
@@ -136,7 +136,7 @@ func TestChoices(t *testing.T) {
 			c.Clients = append(c.Clients, Client{Name: name, Timeout: 60 * unit.Second, Workload: s})
 		}
 		if manual {
-			c.Schedule = []action.Scheduled{{At: unit.Second, Action: action.Invoke{Client: "a", Member: 1, Request: simtestutil.Get("k")}}}
+			c.Schedule = []action.Scheduled{{At: unit.Second, Action: action.Invoke{Client: "a", Member: 1, Request: kv.Get("k")}}}
 		}
 		w := simtestutil.NewWorld(t, c)
 		w.RunUntil(10 * unit.Second)
@@ -236,8 +236,8 @@ func TestClientView(t *testing.T) {
 	c.Schedule = []action.Scheduled{
 		{At: 1500 * unit.Millisecond, Action: action.PauseClient{Client: "ann", For: 5 * unit.Second}},
 		{At: 2 * unit.Second, Action: action.Crash{Member: 1}},
-		{At: 2*unit.Second + 1, Action: action.Invoke{Client: "you", Member: 1, Request: simtestutil.Get("k")}},
-		{At: 2*unit.Second + 1, Action: action.Invoke{Client: "you", Member: 1, Request: simtestutil.Get("k")}},
+		{At: 2*unit.Second + 1, Action: action.Invoke{Client: "you", Member: 1, Request: kv.Get("k")}},
+		{At: 2*unit.Second + 1, Action: action.Invoke{Client: "you", Member: 1, Request: kv.Get("k")}},
 	}
 	w := simtestutil.NewWorld(t, c)
 	w.RunUntil(1900 * unit.Millisecond)

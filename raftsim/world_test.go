@@ -182,7 +182,7 @@ func TestNewRejectsInvalidConfig(t *testing.T) {
 		}},
 		{"raftsim: schedule: partition: no member is named", func(c *Config) { c.Schedule = []action.Scheduled{{At: 0, Action: action.Partition{}}} }},
 		{`raftsim: schedule: client "x" does not exist`, func(c *Config) {
-			c.Schedule = []action.Scheduled{{At: 0, Action: action.Invoke{Client: "x", Member: 1, Request: simtestutil.Get("k")}}}
+			c.Schedule = []action.Scheduled{{At: 0, Action: action.Invoke{Client: "x", Member: 1, Request: kv.Get("k")}}}
 		}},
 		{"raftsim: replica: raft: Config.Rules must be set; see StandardRules", func(c *Config) { c.Rules.Raft = raft.Rules{} }},
 	}

@@ -17,7 +17,7 @@ import (
 func Update(
 	ctx context.Context, b Backend, key string, change func(value string, exists bool) (string, error),
 ) (kv.Revision, error) {
-	get := kv.RangeRequest{Span: kv.Span{Key: key}}
+	get := kv.Get(key)
 	response, err := b.Do(ctx, get)
 	if err != nil {
 		return 0, err

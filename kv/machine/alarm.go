@@ -90,7 +90,7 @@ func (m *Machine) copiedValues(r kv.Request) (bytes, copies int64) {
 		if !r.IgnoreValue {
 			return 0, 0
 		}
-		if found, err := m.store.Range(kv.RangeRequest{Span: kv.Span{Key: r.Key}}); err == nil && len(found.KVs) > 0 {
+		if found, err := m.store.Range(kv.Get(r.Key)); err == nil && len(found.KVs) > 0 {
 			bytes = int64(len(found.KVs[0].Value))
 		}
 		return bytes, 1

@@ -71,7 +71,7 @@ func (h *lockHolder) Next(t *raftsim.Turn) (kv.Request, bool) {
 		return nil, false
 	}
 	t.Claim = trace.Claim{Key: "lock", Token: h.token}
-	return simtestutil.Get("lock"), true
+	return kv.Get("lock"), true
 }
 
 func (h *lockHolder) Clone() raftsim.Workload { return h }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
 	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
+	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -19,7 +20,7 @@ import (
 // Every kind of event and every cause has a description.
 func TestKindsAndCausesAreDescribed(t *testing.T) {
 	for _, kind := range trace.Kinds() {
-		e := trace.Event{Kind: kind, Member: 1, N: 2, Action: action.Partition{}, Err: raftsim.ErrConnectionRefused, Request: simtestutil.Get("k"), Members: &raft.Configuration{}, Watch: &watch.CreateRequest{}, WatchResponse: &watch.Response{}, Claim: &trace.Claim{}}
+		e := trace.Event{Kind: kind, Member: 1, N: 2, Action: action.Partition{}, Err: raftsim.ErrConnectionRefused, Request: kv.Get("k"), Members: &raft.Configuration{}, Watch: &watch.CreateRequest{}, WatchResponse: &watch.Response{}, Claim: &trace.Claim{}}
 		if text, ok := e.Sentence(); ok && text == "" {
 			t.Errorf("event %d is significant but has no description", kind)
 		}

@@ -93,7 +93,7 @@ func TestNumbersAsText(t *testing.T) {
 
 // Only for a write does the trace warn that a request without a response may have taken effect.
 func TestUnknownOutcomeSentence(t *testing.T) {
-	for _, request := range []kv.Request{simtestutil.Get("k"), simtestutil.Put("k", "v")} {
+	for _, request := range []kv.Request{kv.Get("k"), simtestutil.Put("k", "v")} {
 		e := trace.Event{Kind: trace.OpUnknown, Client: "you", Member: 1, Request: request, Cause: trace.CauseTimeout}
 		if text, _ := e.Sentence(); strings.Contains(text, "may have happened") == kv.ReadOnly(request) {
 			t.Errorf("%v: %s", request, text)

@@ -33,7 +33,7 @@ type CASCounter struct {
 
 // Next implements raftsim.Workload. It returns the next request, or false when the client is done.
 func (c *CASCounter) Next(t *raftsim.Turn) (kv.Request, bool) {
-	read := get(c.Key)
+	read := kv.Get(c.Key)
 	if last := t.Last; last != nil {
 		switch request := last.Request.(type) {
 		case kv.RangeRequest:
@@ -92,7 +92,7 @@ func (c *CASCounter) increment(lastRead kv.RangeResponse) (kv.Request, bool) {
 	put := kv.PutRequest{Key: c.Key, Value: strconv.FormatInt(n+1, 10)}
 	txn := kv.TxnRequest{Compare: []kv.Compare{compare}, Success: []kv.Request{put}}
 	if c.Else {
-		txn.Failure = []kv.Request{get(c.Key)}
+		txn.Failure = []kv.Request{kv.Get(c.Key)}
 	}
 	return txn, true
 }
@@ -104,7 +104,7 @@ func mayHaveSucceeded(e *raftsim.LastResult) bool { return succeeded(e.Response)
 // IsIncrement reports whether r is a compare-and-swap that adds 1 to key, as a CASCounter sends.
 func IsIncrement(r kv.Request, key string) bool {
 	txn, ok := r.(kv.TxnRequest)
-	elseOnlyReads := len(txn.Failure) == 0 || len(txn.Failure) == 1 && txn.Failure[0] == get(key)
+	elseOnlyReads := len(txn.Failure) == 0 || len(txn.Failure) == 1 && txn.Failure[0] == kv.Get(key)
 	if !ok || len(txn.Compare) != 1 || len(txn.Success) != 1 || !elseOnlyReads {
 		return false
 	}

@@ -112,7 +112,7 @@ func (l *Lease) deregister(t *raftsim.Turn) kv.Request {
 func (l *Lease) readAfterExpiry(t *raftsim.Turn) kv.Request {
 	l.awaitingExpiry = false
 	l.session.reset()
-	return get(l.key(t))
+	return kv.Get(l.key(t))
 }
 
 // Clone implements raftsim.Workload.

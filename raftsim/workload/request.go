@@ -2,9 +2,6 @@ package workload
 
 import "github.com/castaway-kv/castaway/kv"
 
-// get returns a linearizable read of key.
-func get(key string) kv.RangeRequest { return kv.RangeRequest{Span: kv.Span{Key: key}} }
-
 // ifCreatedAt returns a transaction that runs ops if key has the given create revision, which is 0 for a missing key.
 func ifCreatedAt(key string, created kv.Revision, ops ...kv.Request) kv.TxnRequest {
 	compare := kv.Compare{Key: key, Target: kv.TargetCreate, Number: int64(created)}
@@ -14,6 +11,6 @@ func ifCreatedAt(key string, created kv.Revision, ops ...kv.Request) kv.TxnReque
 // createOrGet returns a transaction that creates key with value and lease, or reads key if it already exists.
 func createOrGet(key, value string, lease kv.LeaseID) kv.Request {
 	txn := ifCreatedAt(key, 0, kv.PutRequest{Key: key, Value: value, Lease: lease})
-	txn.Failure = []kv.Request{get(key)}
+	txn.Failure = []kv.Request{kv.Get(key)}
 	return txn
 }

@@ -129,7 +129,7 @@ func (s *session) giveUp(t *raftsim.Turn, key string, token kv.Revision) kv.Requ
 	if t.Choose(2) == 0 {
 		return s.revoke()
 	}
-	return ifCreatedAt(key, token, kv.DeleteRangeRequest{Span: kv.Span{Key: key}})
+	return ifCreatedAt(key, token, kv.Delete(key))
 }
 
 // reset forgets the client's lease without revoking it.

@@ -258,7 +258,7 @@ func (r *Run) compact(m *message) {
 	neighbour := &client{isOperator: true}
 	if !r.watchesNeighbour { // otherwise the program might not expect a foreign key
 		r.execute(neighbour, kv.PutRequest{Key: simserver.NeighbourKey})
-		r.execute(neighbour, kv.DeleteRangeRequest{Span: kv.Span{Key: simserver.NeighbourKey}})
+		r.execute(neighbour, kv.Delete(simserver.NeighbourKey))
 	}
 	revision := r.machine.Store().Revision()
 	r.execute(neighbour, kv.CompactRequest{Revision: revision})

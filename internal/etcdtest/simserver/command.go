@@ -162,7 +162,7 @@ func (c *Cluster) passRevisions() {
 	c.Observe(func(*raftsim.World) { isWatched = c.activity.watchesNeighbour })
 	if !isWatched {
 		_ = c.Operate(kv.PutRequest{Key: NeighbourKey}) // if it fails, fewer revisions pass
-		_ = c.Operate(kv.DeleteRangeRequest{Span: kv.Span{Key: NeighbourKey}})
+		_ = c.Operate(kv.Delete(NeighbourKey))
 	}
 }
 

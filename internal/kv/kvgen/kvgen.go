@@ -326,7 +326,7 @@ func (g *Generator) atLimit() kv.Request {
 	case limit == 1: // a nested transaction gets what its parent leaves
 		var inner kv.TxnRequest
 		for range n - 1 {
-			inner.Failure = append(inner.Failure, kv.RangeRequest{Span: kv.Span{Key: "a"}})
+			inner.Failure = append(inner.Failure, kv.Get("a"))
 		}
 		r.Success = []kv.Request{inner}
 	case limit == 2:

@@ -32,7 +32,7 @@ func (w *Waiter) Join(value string) kv.TxnRequest {
 		// A create revision of 0 means that the key does not exist.
 		Compare: []kv.Compare{{Key: w.Key, Target: kv.TargetCreate}},
 		Success: []kv.Request{kv.PutRequest{Key: w.Key, Value: value, Lease: w.Lease}, Head(w.Queue)},
-		Failure: []kv.Request{kv.RangeRequest{Span: kv.Span{Key: w.Key}}, Head(w.Queue)},
+		Failure: []kv.Request{kv.Get(w.Key), Head(w.Queue)},
 	}
 }
 
@@ -67,7 +67,7 @@ func (w *Waiter) IfQueued(op kv.Request) kv.TxnRequest {
 
 // Leave returns the request that removes the waiter from its queue.
 func (w *Waiter) Leave() kv.TxnRequest {
-	return w.IfQueued(kv.DeleteRangeRequest{Span: kv.Span{Key: w.Key}})
+	return w.IfQueued(kv.Delete(w.Key))
 }
 
 // Head returns the request that reads the key of a lock's holder or an election's leader.

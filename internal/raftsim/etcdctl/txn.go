@@ -190,7 +190,7 @@ func (t *txnBuilder) addAction(text string) error {
 	key, verb := parts[0], parts[1]
 	switch {
 	case verb == "delete" && len(parts) == 2:
-		t.Success = append(t.Success, kv.DeleteRangeRequest{Span: kv.Span{Key: key}})
+		t.Success = append(t.Success, kv.Delete(key))
 	case verb == "put" && len(parts) == 3:
 		t.Success = append(t.Success, kv.PutRequest{Key: key, Value: parts[2]})
 	case verb == "create" && len(parts) == 3:

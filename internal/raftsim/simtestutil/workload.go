@@ -29,9 +29,6 @@ func (p *Putter) Clone() raftsim.Workload { return new(*p) }
 // Put returns a request that writes one key.
 func Put(key, value string) kv.Request { return kv.PutRequest{Key: key, Value: value} }
 
-// Get returns a request that reads one key.
-func Get(key string) kv.Request { return kv.RangeRequest{Span: kv.Span{Key: key}} }
-
 // Accumulator is a custom state machine for tests. Each command is a number that it adds to a running sum.
 type Accumulator struct {
 	sum int

@@ -110,7 +110,7 @@ func IsLinearizableRead(_ *raftsim.World, op *record.Op) bool {
 
 // Value returns the current value of key in s, and whether the key exists.
 func Value(s *mvcc.Store, key string) (string, bool) {
-	response, err := s.Range(kv.RangeRequest{Span: kv.Span{Key: key}})
+	response, err := s.Range(kv.Get(key))
 	if err != nil || len(response.KVs) == 0 {
 		return "", false
 	}

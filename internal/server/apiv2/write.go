@@ -157,10 +157,10 @@ func (h *Handler) put(ctx context.Context, q *request, v *pathView) (_ *event, e
 		return nil, err
 	}
 	if t.isFile() && put.Key != t.path { // a directory replaces the key
-		txn.Success = append(txn.Success, kv.DeleteRangeRequest{Span: kv.Span{Key: t.path}})
+		txn.Success = append(txn.Success, kv.Delete(t.path))
 	}
 	// The final read returns the stored key with its revisions, for the response.
-	txn.Success = append(txn.Success, put, q.actionPut(t.path), kv.RangeRequest{Span: kv.Span{Key: put.Key}})
+	txn.Success = append(txn.Success, put, q.actionPut(t.path), kv.Get(put.Key))
 
 	resp, err := h.commit(ctx, txn)
 	if err != nil {

@@ -63,7 +63,7 @@ func (s *Service) Lock(ctx context.Context, r *LockRequest) (*LockResponse, erro
 	}
 
 	// The lease may have expired during the wait, and taken the key with it.
-	resp, err := s.backend.Do(ctx, kv.RangeRequest{Span: kv.Span{Key: w.Key}})
+	resp, err := s.backend.Do(ctx, kv.Get(w.Key))
 	if err != nil {
 		s.leave(ctx, w)
 		return nil, err
@@ -76,7 +76,7 @@ func (s *Service) Lock(ctx context.Context, r *LockRequest) (*LockResponse, erro
 
 // Unlock implements the Unlock RPC: it deletes the lock holder's key.
 func (s *Service) Unlock(ctx context.Context, r *UnlockRequest) (*DoneResponse, error) {
-	return s.execute(ctx, kv.DeleteRangeRequest{Span: kv.Span{Key: string(r.Key)}})
+	return s.execute(ctx, kv.Delete(string(r.Key)))
 }
 
 // execute runs a request whose response has only a header.

@@ -49,7 +49,7 @@ func (t *transcript) get(key string, revision kv.Revision) kv.KeyValue {
 func (t *transcript) randomWrite(rng *rand.Rand, value int) kv.Request {
 	key := []string{"x", "x", "y"}[rng.IntN(3)]
 	if t.get(key, 0).Version > 0 && rng.IntN(4) == 0 {
-		return kv.DeleteRangeRequest{Span: kv.Span{Key: key}}
+		return kv.Delete(key)
 	}
 	return kv.PutRequest{Key: key, Value: string(rune('a' + value))}
 }
@@ -60,7 +60,7 @@ func revisionsQuestion(rng *rand.Rand) *Question {
 	for i := range 6 {
 		request := t.randomWrite(rng, i)
 		if rng.IntN(6) == 0 {
-			request = kv.RangeRequest{Span: kv.Span{Key: "x"}}
+			request = kv.Get("x")
 		}
 		t.list("%v", request)
 		t.apply(request)

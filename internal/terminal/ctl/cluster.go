@@ -131,7 +131,7 @@ func (c *call) runMemberList(ctx context.Context) error {
 
 // checkHealth returns why the node is unhealthy, or "".
 func (c *call) checkHealth(ctx context.Context) (problem string) {
-	if _, err := do[kv.Response](ctx, c, kv.RangeRequest{Span: kv.Span{Key: "health"}}); err != nil {
+	if _, err := do[kv.Response](ctx, c, kv.Get("health")); err != nil {
 		return err.Error()
 	}
 

@@ -88,7 +88,7 @@ func (c *call) acquire(ctx context.Context, w *queue.Waiter, value, state, expir
 	}
 
 	// The read ignores Ctrl-C, so that the caller goes on to release the key.
-	own, err := do[kv.RangeResponse](context.WithoutCancel(ctx), c, kv.RangeRequest{Span: kv.Span{Key: w.Key}})
+	own, err := do[kv.RangeResponse](context.WithoutCancel(ctx), c, kv.Get(w.Key))
 	if err == nil && len(own.KVs) == 0 {
 		err = fail(exitFailure, "%s", expired)
 	}
@@ -118,7 +118,7 @@ func (c *call) awaitDeletion(ctx context.Context, key string, after kv.Revision)
 
 // leave deletes w's key, even after Ctrl-C. Nobody else has w's lease, so the key can't be another waiter's.
 func (c *call) leave(ctx context.Context, w *queue.Waiter) error {
-	_, err := do[kv.Response](context.WithoutCancel(ctx), c, kv.DeleteRangeRequest{Span: kv.Span{Key: w.Key}})
+	_, err := do[kv.Response](context.WithoutCancel(ctx), c, kv.Delete(w.Key))
 	if err != nil {
 		return fail(exitFailure, "%w", err)
 	}

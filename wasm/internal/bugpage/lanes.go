@@ -24,7 +24,7 @@ func millis(t unit.Time) int64 { return int64(t / unit.Millisecond) }
 
 // holdsLease reports whether a member would serve a read now without asking anybody. It tries that on a clone.
 func holdsLease(w *raftsim.World, id raft.ID) bool {
-	read := replica.Request{Ticket: 1, Request: kv.RangeRequest{Span: kv.Span{Key: "x"}}}
+	read := replica.Request{Ticket: 1, Request: kv.Get("x")}
 	replies := w.Replica(id).Clone().Step(time.Duration(w.Member(id).Clock), read).Replies
 	return slices.ContainsFunc(replies, func(r replica.Reply) bool { return r.Ticket == read.Ticket && r.Err == nil })
 }
