@@ -1,6 +1,9 @@
 package kv
 
-import "strconv"
+import (
+	"strconv"
+	"time"
+)
 
 // LeaseID identifies a lease. 0 means no lease. IDs can be negative.
 type LeaseID int64
@@ -10,6 +13,9 @@ func (id LeaseID) String() string { return strconv.FormatInt(int64(id), 16) }
 
 // TTL is a time to live, in whole seconds.
 type TTL int64
+
+// Duration converts the TTL, which must not exceed MaxTTL.
+func (t TTL) Duration() time.Duration { return time.Duration(t) * time.Second }
 
 // MaxTTL is the longest time to live that can be requested, as in etcd.
 const MaxTTL TTL = 9_000_000_000

@@ -188,9 +188,6 @@ func saturatingAdd(now, d time.Duration) time.Duration {
 	return Never
 }
 
-// ttlDuration converts ttl from seconds to a Duration. It can't overflow, because ttl is at most kv.MaxTTL.
-func ttlDuration(ttl kv.TTL) time.Duration { return time.Duration(ttl) * time.Second }
-
 // MinTTL returns etcd's minimum lease TTL: 1.5 × electionTimeout, rounded up to whole seconds, so that a lease
 // outlasts an election.
 func MinTTL(electionTimeout time.Duration) kv.TTL {

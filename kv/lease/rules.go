@@ -29,12 +29,12 @@ func mayRenew(deadline, now time.Duration) bool { return now < deadline }
 
 // renewalDeadline returns the expiry time of a lease that has just been granted or renewed: now + ttl.
 func renewalDeadline(now time.Duration, ttl kv.TTL) time.Duration {
-	return saturatingAdd(now, ttlDuration(ttl))
+	return saturatingAdd(now, ttl.Duration())
 }
 
 // promotionDeadline returns the deadline that a new leader gives a lease: now + gracePeriod + ttl.
 func promotionDeadline(now, gracePeriod time.Duration, ttl kv.TTL) time.Duration {
-	return saturatingAdd(saturatingAdd(now, gracePeriod), ttlDuration(ttl))
+	return saturatingAdd(saturatingAdd(now, gracePeriod), ttl.Duration())
 }
 
 // StandardRules returns etcd's lease expiry and renewal logic, without injected bugs.

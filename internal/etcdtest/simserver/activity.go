@@ -136,9 +136,9 @@ func (a *activity) observe(e *trace.Event, client string) {
 	case trace.OpCompleted:
 		switch r := e.Response.(type) {
 		case kv.LeaseGrantResponse:
-			a.holdLease(r.ID, Lease{client, time.Duration(r.TTL) * time.Second}, e.Time, false)
+			a.holdLease(r.ID, Lease{client, r.TTL.Duration()}, e.Time, false)
 		case kv.LeaseKeepAliveResponse:
-			a.holdLease(r.ID, Lease{client, time.Duration(r.TTL) * time.Second}, e.Time, true)
+			a.holdLease(r.ID, Lease{client, r.TTL.Duration()}, e.Time, true)
 		}
 	case trace.WatchOpened:
 		a.summary.Watches++

@@ -74,7 +74,7 @@ func (h *Handler) leaseExpiration(ctx context.Context, id kv.LeaseID) time.Time 
 }
 
 // timeAfter returns the time ttl seconds from now, in UTC.
-func timeAfter(ttl kv.TTL) time.Time { return time.Now().Add(time.Duration(ttl) * time.Second).UTC() }
+func timeAfter(ttl kv.TTL) time.Time { return time.Now().Add(ttl.Duration()).UTC() }
 
 // deadlineFormat is the time layout in which a directory's own key ("/dir/") stores its expiry time. A lease can't be
 // used instead, because the keys in the directory may have leases of their own.

@@ -131,7 +131,7 @@ func (c *call) runKeepAlive(ctx context.Context) error {
 // again. The response has the TTL 0 if the lease is gone. The only error is that of ctx.
 func (c *call) renewLater(ctx context.Context, id kv.LeaseID, ttl kv.TTL) (kv.LeaseKeepAliveResponse, error) {
 	const retryDelay = time.Second / 2
-	for delay := time.Duration(ttl) * time.Second / 3; ; delay = retryDelay {
+	for delay := ttl.Duration() / 3; ; delay = retryDelay {
 		if err := sleep(ctx, delay); err != nil {
 			return kv.LeaseKeepAliveResponse{}, err
 		}

@@ -143,7 +143,7 @@ func (r *replay) leaseSpan(id kv.LeaseID) figure.LeaseSpan {
 		grant, _ := op.Response.(kv.LeaseGrantResponse)
 		renewal, _ := op.Response.(kv.LeaseKeepAliveResponse)
 		if grant.ID == id {
-			span.TTL = millis(unit.Time(grant.TTL) * unit.Second)
+			span.TTL = grant.TTL.Duration().Milliseconds()
 			span.Labels = []string{fmt.Sprintf("%s’s lease, TTL %d s", op.Name, grant.TTL), op.Name + "’s"}
 		}
 		if grant.ID == id || renewal.ID == id && renewal.TTL > 0 {
