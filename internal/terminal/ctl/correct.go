@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/internal/terminal/shell"
 )
 
@@ -50,7 +51,7 @@ const maxCorrections = 8
 // suggestCorrection returns a note with a command that etcdctl accepts, in place of the one that has failed with f. If
 // it knows none, it returns no note.
 func (c *call) suggestCorrection(f *exitError) shell.Note {
-	command, note := "etcdctl "+shell.Join(c.Args), ""
+	command, note := "etcdctl "+syntax.ShellJoin(c.Args), ""
 	for range maxCorrections {
 		corrected, reason, ok := f.correct(command)
 		if !ok {
@@ -87,7 +88,7 @@ const hexadecimalNote = "JSON has lease IDs in decimal, but commands need them i
 // offerLine returns a note that suggests the user's command line, with command in place of this call. If the line
 // spells the call differently, for example with variables, it suggests only command.
 func (c *call) offerLine(text, command string) shell.Note {
-	before, after, found := strings.Cut(c.Line(), shell.Join(c.Args))
+	before, after, found := strings.Cut(c.Line(), syntax.ShellJoin(c.Args))
 	if !found {
 		return shell.Note{Text: text, Suggestion: command}
 	}
@@ -108,7 +109,7 @@ func (c *call) suggestHexadecimal() shell.Note {
 	}
 
 	id := c.client.lastLease.Load()
-	before, after, found := strings.Cut(shell.Join(c.Args), strconv.FormatInt(id, 10))
+	before, after, found := strings.Cut(syntax.ShellJoin(c.Args), strconv.FormatInt(id, 10))
 	if id == 0 || !found {
 		return shell.Note{}
 	}

@@ -176,7 +176,7 @@ func (c *call) runOperation(ctx context.Context) error {
 		return err
 	case c.isSet("count-only") && c.format() != "fields":
 		f := fail(exitBadArguments, "--count-only is only for `--write-out=fields`")
-		f.note = shell.Note{Text: "add -w fields", Suggestion: "etcdctl " + shell.Join(c.Args) + " -w fields"}
+		f.note = shell.Note{Text: "add -w fields", Suggestion: "etcdctl " + syntax.ShellJoin(c.Args) + " -w fields"}
 		return f
 	case c.isSet("print-value-only") && c.format() != "simple":
 		return fail(exitBadArguments, "print-value-only is only for `--write-out=simple`")

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/internal/terminal/shell"
 	"github.com/castaway-kv/castaway/kv"
 )
@@ -173,7 +174,7 @@ func (c *call) offerLease(ctx context.Context) shell.Note {
 		}
 	}
 	if !slices.Equal(args, c.Args) {
-		note.Suggestion = "etcdctl " + shell.Join(args)
+		note.Suggestion = "etcdctl " + syntax.ShellJoin(args)
 	}
 	return note
 }

@@ -296,7 +296,7 @@ func (r *runner) runCall(ctx context.Context, c *syntax.CallExpr) int {
 			sub.assign(ctx, c.Assigns, true)
 			// An alias is not expanded again within its own text.
 			sub.aliases = append(slices.Clip(r.aliases), c.Args[0].Lit())
-			return sub.runText(ctx, text+" "+Join(r.expandFields(ctx, c.Args[1:])))
+			return sub.runText(ctx, text+" "+words.ShellJoin(r.expandFields(ctx, c.Args[1:])))
 		}
 	}
 
@@ -363,27 +363,9 @@ func notFound(ctx context.Context, p *Process) int {
 	if p.name == "etcd" || p.name == "goreman" || p.name == "systemctl" {
 		note.Text = "there is no server to start here: continue with etcdctl"
 	} else if near := words.Nearest(p.name, names); near != "" && !slices.Contains(otherPrograms, p.name) {
-		note = Note{Text: "did you mean " + near + "?", Suggestion: Join(append([]string{near}, p.Args...))}
+		note = Note{Text: "did you mean " + near + "?", Suggestion: words.ShellJoin(append([]string{near}, p.Args...))}
 	}
 	p.Note(note)
 	p.Unsupported()
 	return statusNotFound
-}
-
-// Quote returns text as one word of a command line.
-func Quote(text string) string {
-	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+=/.,:@%"
-	if text != "" && strings.Trim(text, plain) == "" {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
-}
-
-// Join returns a command line that consists of args.
-func Join(args []string) string {
-	quoted := make([]string, len(args))
-	for i, arg := range args {
-		quoted[i] = Quote(arg)
-	}
-	return strings.Join(quoted, " ")
 }

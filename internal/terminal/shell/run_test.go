@@ -8,9 +8,11 @@ import (
 	"testing/synctest"
 
 	"pgregory.net/rapid"
+
+	"github.com/castaway-kv/castaway/internal/syntax"
 )
 
-// A program gets the arguments that Join was given.
+// A program gets the arguments that ShellJoin was given.
 func TestJoinRoundTrip(t *testing.T) {
 	word := rapid.StringOf(rapid.RuneFrom([]rune("a1 \t'\"\\$`*?{},.#;&|<>()!~=-é")))
 	rapid.Check(t, func(rt *rapid.T) {
@@ -21,12 +23,12 @@ func TestJoinRoundTrip(t *testing.T) {
 				got = p.Args
 				return 0
 			}})
-			s.Input("etcdctl " + Join(want))
+			s.Input("etcdctl " + syntax.ShellJoin(want))
 			synctest.Wait()
 			s.Close()
 		})
 		if !slices.Equal(got, want) {
-			rt.Fatalf("%s has the arguments %q, want %q", Join(want), got, want)
+			rt.Fatalf("%s has the arguments %q, want %q", syntax.ShellJoin(want), got, want)
 		}
 	})
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/internal/syntax"
 )
 
 // serve runs one session until ctx is canceled, the user quits or --for expires, and then prints its verdict.
@@ -58,7 +59,7 @@ func (s *session) printEnvironment(out io.Writer) {
 	printf(&text, "castaway: %d members serve etcd's API. For etcdctl and other clients:\n", len(s.ports.URLs()))
 	for _, variable := range s.environment() {
 		name, value, _ := strings.Cut(variable, "=")
-		printf(&text, "  export %s=%s\n", name, shellQuote(value))
+		printf(&text, "  export %s=%s\n", name, syntax.ShellQuote(value))
 	}
 	printf(out, "%s", text.String())
 }

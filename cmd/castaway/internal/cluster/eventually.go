@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/internal/tail"
 )
 
@@ -75,7 +76,7 @@ func repeatCheck(ctx context.Context, check []string, limit time.Duration) error
 		}
 		if time.Since(began) >= limit {
 			return fmt.Errorf("%v after the end of the faults, %s still ends with %s:\n%s",
-				limit, shellJoin(check), failure, lastLines(string(output.Bytes()), maxPrintedLines))
+				limit, syntax.ShellJoin(check), failure, lastLines(string(output.Bytes()), maxPrintedLines))
 		}
 	}
 }

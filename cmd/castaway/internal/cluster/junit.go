@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/internal/syntax"
 )
 
 // junitSuite is the JUnit XML format that CI systems read, with a test case for each seed.
@@ -42,7 +43,7 @@ func formatJUnitTime(d time.Duration) string { return fmt.Sprintf("%.3f", d.Seco
 
 func (s *suite) writeJUnit(w io.Writer) error {
 	suite := junitSuite{
-		Name: shellJoin(s.command), Tests: len(s.Results()), Time: formatJUnitTime(time.Since(s.started)),
+		Name: syntax.ShellJoin(s.command), Tests: len(s.Results()), Time: formatJUnitTime(time.Since(s.started)),
 		Timestamp: s.started.UTC().Format("2006-01-02T15:04:05"),
 	}
 

@@ -14,6 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/markup"
 	"github.com/castaway-kv/castaway/internal/raftsim/report"
 	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
@@ -62,8 +63,8 @@ func (s *suite) writeReports() error {
 
 // writeHTML writes the page about all seeds: the main failure, a table, and the other failures.
 func (s *suite) writeHTML(out io.Writer) error {
-	w := markup.NewPage(shellJoin(s.command)+": castaway cluster", reportStyle)
-	w.Printf("<h1><code>%s</code></h1>\n", shellJoin(s.command))
+	w := markup.NewPage(syntax.ShellJoin(s.command)+": castaway cluster", reportStyle)
+	w.Printf("<h1><code>%s</code></h1>\n", syntax.ShellJoin(s.command))
 	verdict, conclusion := s.conclude()
 	headline, warnings, _ := strings.Cut(conclusion, "\n")
 	w.Verdict(verdictClass(verdict), headline, warnings)
@@ -174,7 +175,7 @@ func (s *suite) writeDiagrams(r *result) (drawn bool, err error) {
 
 	page := report.Page{
 		Title: fmt.Sprintf("The cluster during seed %d", r.Seed), Engine: cli.Version(),
-		RerunCommands: []string{shellJoin([]string{"castaway", "run", base + ".scenario"})},
+		RerunCommands: []string{syntax.ShellJoin([]string{"castaway", "run", base + ".scenario"})},
 	}
 	return true, writeFile(base+".html", func(w io.Writer) error { return recorder.HTML(w, page, run, replay) })
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
 	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/internal/tail"
 	"github.com/castaway-kv/castaway/raftsim"
 )
@@ -337,23 +338,5 @@ func (s *suite) repeatCommand(failure *seedtest.Shrunk[*result]) string {
 	if only != nil {
 		args = append(args, "--faults", only.String())
 	}
-	return shellJoin(slices.Concat(args, []string{"--"}, s.command))
-}
-
-var needsNoQuotes = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
-
-// shellQuote returns word as a single word of a POSIX shell.
-func shellQuote(word string) string {
-	if needsNoQuotes.MatchString(word) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-}
-
-func shellJoin(args []string) string {
-	quoted := make([]string, len(args))
-	for i, arg := range args {
-		quoted[i] = shellQuote(arg)
-	}
-	return strings.Join(quoted, " ")
+	return syntax.ShellJoin(slices.Concat(args, []string{"--"}, s.command))
 }
