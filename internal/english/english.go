@@ -39,8 +39,8 @@ func Plural(n int, one, many string) string {
 }
 
 // Number returns n, which must not be negative, with commas between groups of three digits.
-func Number(n int64) string {
-	text := strconv.FormatInt(n, 10)
+func Number[N int | int64](n N) string {
+	text := strconv.FormatInt(int64(n), 10)
 	for i := len(text) - 3; i > 0; i -= 3 {
 		text = text[:i] + "," + text[i:]
 	}

@@ -210,7 +210,7 @@ func (s *Search) IsComplete() bool { return s.Finished > 0 && len(s.queue) == 0 
 
 // FormatPass says in a sentence which schedules have passed. b are the bounds of their runs.
 func (s *Search) FormatPass(b Bounds) string {
-	text := english.Number(int64(s.Finished)) + english.Plural(s.Finished, " schedule", " schedules")
+	text := english.Number(s.Finished) + english.Plural(s.Finished, " schedule", " schedules")
 	if s.Shards > 1 {
 		text += fmt.Sprintf(" of shard %d/%d", s.Shard, s.Shards)
 	}

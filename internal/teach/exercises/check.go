@@ -110,7 +110,7 @@ func (c *Check) Advance() *Result {
 	if !s.Advance(statesPerAdvance) {
 		return &Result{
 			Status: Running, Headline: "Checking…",
-			Remark: fmt.Sprintf("%s different states found so far.", english.Number(int64(s.States()))),
+			Remark: fmt.Sprintf("%s different states found so far.", english.Number(s.States())),
 		}
 	}
 
@@ -121,7 +121,7 @@ func (c *Check) Advance() *Result {
 
 	if !s.Complete() {
 		r.Headline = "Too many schedules to check"
-		r.Remark = fmt.Sprintf("The check reached its limit after %s states.", english.Number(int64(s.States())))
+		r.Remark = fmt.Sprintf("The check reached its limit after %s states.", english.Number(s.States()))
 		if r.Status == Failed {
 			r.Headline = "At least one schedule fails"
 		} else {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/fuzz/campaign"
 	"github.com/castaway-kv/castaway/internal/markup"
 	"github.com/castaway-kv/castaway/raftsim/check"
@@ -139,12 +140,12 @@ func (r *campaignReport) writeSummary(w *markup.Writer) {
 
 	w.Printf(`<dl class="totals">`)
 	for _, x := range [][2]string{
-		{"runs", formatNumber(t.Runs)},
+		{"runs", english.Number(t.Runs)},
 		{"simulated", (time.Duration(t.Simulated) * time.Second).String()},
-		{"features", formatNumber(t.Features)},
-		{"failed", formatNumber(failed)},
-		{"undecided", formatNumber(t.Undecided)},
-		{"cross-checked", formatNumber(t.CrossChecks.Agreed + t.CrossChecks.Disagreed)},
+		{"features", english.Number(t.Features)},
+		{"failed", english.Number(failed)},
+		{"undecided", english.Number(t.Undecided)},
+		{"cross-checked", english.Number(t.CrossChecks.Agreed + t.CrossChecks.Disagreed)},
 	} {
 		w.Printf("<div><dt>%s</dt><dd>%s</dd></div>", x[0], x[1])
 	}
@@ -171,7 +172,7 @@ func (r *campaignReport) writeFindings(w *markup.Writer) {
 		} else {
 			w.Printf(`<h3 class="violation">%s`, label)
 			if n := r.total.Violations[label]; n > 0 {
-				w.Printf(` <span class="soft">in %s of %s runs</span>`, formatNumber(n), formatNumber(r.total.Runs))
+				w.Printf(` <span class="soft">in %s of %s runs</span>`, english.Number(n), english.Number(r.total.Runs))
 			}
 			w.Printf(`</h3><p class="soft">%s</p>`+"\n", check.Meaning(label))
 		}
@@ -244,7 +245,7 @@ func (r *campaignReport) writeCoverage(w *markup.Writer) {
 
 	for n := 0; n <= top; n += step {
 		w.Printf(`<line x2="100%%" y1="%[1]s%%" y2="%[1]s%%"/>`+
-			`<text x="-8" y="%[1]s%%" dy="4" text-anchor="end">%s</text>`+"\n", y(n), formatNumber(n))
+			`<text x="-8" y="%[1]s%%" dy="4" text-anchor="end">%s</text>`+"\n", y(n), english.Number(n))
 	}
 	for exponent := range len(strconv.Itoa(maxRuns)) {
 		n := int(math.Pow10(exponent))
@@ -254,7 +255,7 @@ func (r *campaignReport) writeCoverage(w *markup.Writer) {
 
 	w.Printf(`<line class="union" x2="100%%" y1="%[1]s%%" y2="%[1]s%%"/>`+
 		`<text class="union" x="6" y="%[1]s%%" dy="-6">%s in total</text>`+"\n",
-		y(r.total.Features), formatNumber(r.total.Features))
+		y(r.total.Features), english.Number(r.total.Features))
 
 	w.Printf(`<svg viewBox="0 0 100 100" preserveAspectRatio="none">`)
 	for _, s := range shards {
@@ -327,7 +328,7 @@ func (r *campaignReport) writeCounts(w *markup.Writer) {
 				class = "rare"
 			}
 			bar := markup.Sprintf(`<div class="bar" style="width:%s%%"></div>`, formatPercent(share))
-			w.Row(class, row.Label, bar, formatNumber(row.Runs), formatShort(row.Times))
+			w.Row(class, row.Label, bar, english.Number(row.Runs), formatShort(row.Times))
 		}
 		w.EndTable()
 		w.Printf("</section>\n")
@@ -338,14 +339,6 @@ func (r *campaignReport) writeCounts(w *markup.Writer) {
 // formatPercent formats a fraction as a percentage, without the sign.
 func formatPercent(fraction float64) string { return strconv.FormatFloat(100*fraction, 'f', 1, 64) }
 
-// formatNumber formats n with commas between groups of three digits.
-func formatNumber(n int) string {
-	if n < 1000 {
-		return strconv.Itoa(n)
-	}
-	return fmt.Sprintf("%s,%03d", formatNumber(n/1000), n%1000)
-}
-
 // formatShort formats n with at most four digits and a suffix for thousands, millions and so on, such as "120k".
 func formatShort(n int64) string {
 	suffix := 0
@@ -353,5 +346,5 @@ func formatShort(n int64) string {
 	for ; n >= 10_000 || n >= 1000 && n%1000 == 0; suffix++ {
 		n = (n + 500) / 1000
 	}
-	return formatNumber(int(n)) + []string{"", "k", "M", "G", "T", "P", "E"}[suffix]
+	return english.Number(n) + []string{"", "k", "M", "G", "T", "P", "E"}[suffix]
 }
