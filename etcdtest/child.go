@@ -23,7 +23,6 @@ import (
 	"github.com/castaway-kv/castaway/internal/etcdtest/stall"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
@@ -233,7 +232,7 @@ func (c *child) run(t *testing.T, test func(*testing.T, *Cluster), s *settings) 
 	t.Cleanup(func() { // after those of the test
 		cancel()
 		c.finish(completed, "")
-		cluster.sim.Observe(func(*raftsim.World) { isRunning = false })
+		cluster.sim.Locked(func() { isRunning = false })
 	})
 	// In real time, runChild enforces the limit instead.
 	if c.RealTime == 0 {

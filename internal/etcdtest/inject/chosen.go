@@ -96,10 +96,10 @@ func (s *Session) Choose(command string) error {
 
 	c := s.chosen
 	added := newChoices(action.Scheduled{Action: a})
-	s.Observe(func(*raftsim.World) { c.choices = append(c.choices, added...) })
+	s.Locked(func() { c.choices = append(c.choices, added...) })
 	err = s.Exec(command)
 
-	s.Observe(func(*raftsim.World) {
+	s.Locked(func() {
 		switch a.(type) {
 		case action.When, action.Reconfigure: // these are executed later
 		default:
@@ -123,7 +123,7 @@ func (s *Session) ExpireLease(id kv.LeaseID) error {
 // recordIfDone records a chosen fault that is no action, unless it has failed with err. It returns err.
 func (s *Session) recordIfDone(err error, fault string) error {
 	if err == nil {
-		s.Observe(func(*raftsim.World) { s.chosen.choices = append(s.chosen.choices, &choice{fault: fault}) })
+		s.Locked(func() { s.chosen.choices = append(s.chosen.choices, &choice{fault: fault}) })
 	}
 	return err
 }

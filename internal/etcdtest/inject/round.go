@@ -96,7 +96,7 @@ func (r *round) admit(number int, kind faults.Kind, text string, length time.Dur
 		return false
 	}
 
-	r.Observe(func(*raftsim.World) { r.injected = append(r.injected, f) })
+	r.Locked(func() { r.injected = append(r.injected, f) })
 	r.NoteFault(f.Text)
 	if r.config.OnFault != nil {
 		r.config.OnFault(f, length)

@@ -130,7 +130,7 @@ func (s *Session) IsInjecting() bool {
 
 // Faults returns the random faults that have begun.
 func (s *Session) Faults() (list []seedtest.Fault) {
-	s.Observe(func(*raftsim.World) { list = slices.Clone(s.injected) })
+	s.Locked(func() { list = slices.Clone(s.injected) })
 	return list
 }
 

@@ -285,7 +285,7 @@ func (c *Cluster) WatchNarrative(isOver func() bool, onChange func(text string))
 
 // Narrate adds a line to the narrative.
 func (c *Cluster) Narrate(text string) {
-	c.Observe(func(*raftsim.World) { c.narrative.AddText(c.now(), text) })
+	c.Locked(func() { c.narrative.AddText(c.now(), text) })
 }
 
 // Narrative describes the run so far in a few lines: the first and last faults and their consequences, such as new

@@ -149,7 +149,7 @@ func TestCheckReportsWrongTTL(t *testing.T) {
 			}
 			renew()
 			must(t, c.Check())
-			c.Observe(func(*raftsim.World) { c.nextCheck = math.MaxInt64 }) // so that it sees only the changed response
+			c.Locked(func() { c.nextCheck = math.MaxInt64 }) // so that it sees only the changed response
 			renew()
 			c.Observe(func(w *raftsim.World) {
 				op := w.Op(w.NumOps() - 1)

@@ -172,10 +172,13 @@ func isDone(c chan struct{}) bool {
 
 // Observe calls f with the simulation in its current state. f must neither modify the simulation nor call the
 // Cluster's methods. The simulation's schedule lacks most actions that were executed long ago; see WriteScenario.
-func (c *Cluster) Observe(f func(*raftsim.World)) {
+func (c *Cluster) Observe(f func(*raftsim.World)) { c.Locked(func() { f(c.world) }) }
+
+// Locked calls f with the lock of the simulation held. f must not call the Cluster's methods.
+func (c *Cluster) Locked(f func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	f(c.world)
+	f()
 }
 
 // Do executes an action, such as a fault, and waits for it. It returns the errors of raftsim.World.Schedule, or
@@ -204,7 +207,7 @@ func (c *Cluster) submitAndWait(in input, schedule func(at unit.Time) error) err
 
 	select {
 	case err := <-done:
-		c.Observe(func(*raftsim.World) {}) // the simulation holds the lock until then
+		c.Locked(func() {}) // the simulation holds the lock until then
 		return err
 	case <-c.closing:
 		return server.ErrStopped

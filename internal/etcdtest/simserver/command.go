@@ -159,7 +159,7 @@ const NeighbourKey = "~castaway/neighbour"
 // passRevisions executes "pass-revisions". It does nothing if a watch could see it, and might not expect foreign keys.
 func (c *Cluster) passRevisions() {
 	var isWatched bool
-	c.Observe(func(*raftsim.World) { isWatched = c.activity.watchesNeighbour })
+	c.Locked(func() { isWatched = c.activity.watchesNeighbour })
 	if !isWatched {
 		_ = c.Operate(kv.PutRequest{Key: NeighbourKey}) // if it fails, fewer revisions pass
 		_ = c.Operate(kv.Delete(NeighbourKey))

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim"
 )
 
 // memberSet has a bit for each member that a client has dialed.
@@ -58,7 +57,7 @@ func (c *Cluster) onlyEndpoints() map[raft.ID]bool {
 // CanSpare reports whether all clients can do without the named member, which is unreachable: each has another
 // endpoint, and other members form a quorum.
 func (c *Cluster) CanSpare(name string) (ok bool) {
-	c.Observe(func(*raftsim.World) {
+	c.Locked(func() {
 		isNeeded := func(m *Member) bool { return raft.Name(m.id) == name && c.onlyEndpoints()[m.id] }
 		hasQuorum := func(m *Member) bool { return m.up && m.view().HasQuorum(0) }
 		ok = !slices.ContainsFunc(c.roster.list, isNeeded) && slices.ContainsFunc(c.roster.list, hasQuorum)

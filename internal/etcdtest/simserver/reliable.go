@@ -47,7 +47,7 @@ func (c *Cluster) healthyLeader() *Member {
 // orLeader returns the member whose state serves a call to m. For the reliable client, that is a healthy leader.
 func (m *Member) orLeader(ctx context.Context) *Member {
 	if client, _ := identifyClient(ctx); client == Reliable {
-		m.cluster.Observe(func(*raftsim.World) { m = cmp.Or(m.cluster.healthyLeader(), m) })
+		m.cluster.Locked(func() { m = cmp.Or(m.cluster.healthyLeader(), m) })
 	}
 	return m
 }

@@ -87,7 +87,7 @@ func (m *Member) do(ctx context.Context, request kv.Request) (kv.Response, error
 			// The outcome still arrives on call.reply.
 			c.submit(input{member: m.id, client: call.client, schedule: func(unit.Time) { call.expire() }})
 		case <-ctx.Done():
-			c.Observe(func(*raftsim.World) { call.stopWaiting() })
+			c.Locked(func() { call.stopWaiting() })
 			return nil, ctx.Err()
 		case <-c.closing:
 			return nil, server.ErrStopped

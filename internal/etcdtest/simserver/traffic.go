@@ -35,12 +35,12 @@ const pollInterval = 10 * unit.Second
 
 // Traffic returns the counts for the run so far.
 func (c *Cluster) Traffic() (t Traffic) {
-	c.Observe(func(*raftsim.World) { t = c.activity.currentTraffic() })
+	c.Locked(func() { t = c.activity.currentTraffic() })
 	return t
 }
 
 // NoteAttempt adds to Traffic.Attempts.
-func (c *Cluster) NoteAttempt() { c.Observe(func(*raftsim.World) { c.activity.traffic.Attempts++ }) }
+func (c *Cluster) NoteAttempt() { c.Locked(func() { c.activity.traffic.Attempts++ }) }
 
 // AwaitTraffic is like Await, for a condition on the traffic. It reports whether the condition holds.
 func (c *Cluster) AwaitTraffic(ctx context.Context, condition func(Traffic) bool) bool {
@@ -109,7 +109,7 @@ func (c *Cluster) noteRefusal(ctx context.Context, client string, call api.Call,
 	isProgramsRetry := call.Stream || slices.Contains([]string{"", "Put", "DeleteRange", "Txn"}, method)
 	if isProgramsRetry || !errors.Is(err, kv.ErrNoLeader) {
 		text := fmt.Sprintf("%s (%v)", cmp.Or(method, "request"), err)
-		c.Observe(func(*raftsim.World) { c.activity.noteRepetition(c.now(), client, text, text) })
+		c.Locked(func() { c.activity.noteRepetition(c.now(), client, text, text) })
 	}
 }
 
@@ -122,11 +122,11 @@ func (a *activity) noteStorm(client, request string, r *repetition) {
 
 // NoteFault says that a fault begins, which may be the cause of a storm.
 func (c *Cluster) NoteFault(text string) {
-	c.Observe(func(*raftsim.World) { c.activity.lastFault = text })
+	c.Locked(func() { c.activity.lastFault = text })
 }
 
 // Storms describes the first storm of each command, such as "get" or "watch".
 func (c *Cluster) Storms() (storms map[string]string) {
-	c.Observe(func(*raftsim.World) { storms = maps.Clone(c.activity.storms) })
+	c.Locked(func() { storms = maps.Clone(c.activity.storms) })
 	return storms
 }

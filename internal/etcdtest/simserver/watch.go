@@ -139,26 +139,19 @@ func (s *watchStream) revision() kv.Revision {
 	return 0
 }
 
-// locked calls f with the lock held.
-func (s *watchStream) locked(f func()) {
-	s.cluster.mu.Lock()
-	defer s.cluster.mu.Unlock()
-	f()
-}
-
 // Responses implements server.WatchStream.
 func (s *watchStream) Responses() <-chan watch.Response { return s.responses }
 
 // Err implements server.WatchStream.
 func (s *watchStream) Err() (err error) {
-	s.locked(func() { err = s.err })
+	s.cluster.Locked(func() { err = s.err })
 	return err
 }
 
 // Next implements server.WatchStream. It refills the Responses channel after the reader has taken a response.
 func (s *watchStream) Next() {
 	again := false
-	s.locked(func() {
+	s.cluster.Locked(func() {
 		s.flush()
 		again, s.progressOvertaken = s.progressOvertaken, false
 	})
@@ -231,7 +224,7 @@ func (s *watchStream) flush() {
 func (s *watchStream) wake() {
 	now := s.cluster.now()
 	s.cluster.advance()
-	s.locked(func() { s.complete = max(s.complete, now) })
+	s.cluster.Locked(func() { s.complete = max(s.complete, now) })
 	s.Next()
 }
 
@@ -251,7 +244,7 @@ func (s *watchStream) Create(r watch.CreateRequest) {
 	}
 	x := &watcher{stream: s, id: r.ID, create: r}
 	var err error
-	s.locked(func() { err = s.add(x) })
+	s.cluster.Locked(func() { err = s.add(x) })
 
 	client, _ := identifyClient(s.ctx)
 	request := action.Watch{Span: r.Span, Start: r.Start, PrevKV: r.PrevKV, Once: true}
@@ -326,7 +319,7 @@ func (s *watchStream) remove(x *watcher, at unit.Time) {
 // Cancel implements server.WatchStream.
 func (s *watchStream) Cancel(id watch.ID) {
 	var x *watcher
-	s.locked(func() {
+	s.cluster.Locked(func() {
 		if x = s.watchers[id]; x != nil {
 			delete(s.watchers, id) // the client may use the ID again at once
 		}
