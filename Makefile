@@ -134,7 +134,7 @@ bench: bench-$(or $(PART),go) ## Run benchmarks and summarize them with benchsta
 soak: soak-$(or $(PART),fuzz) ## Run a long test; by default, the fuzzer for ten minutes.
 
 clean: ## Remove build output, but keep installed tools and fuzz campaigns.
-	rm -rf bin/{bench,compat,dist,installed,npm,parts,site,slim,castaway*,tasks*} web/dist web/dist-single $(WASM) $(BUG_PAGES)
+	rm -rf bin/{bench,compat,coverage,dist,installed,npm,parts,site,slim,castaway*,tasks*} web/dist web/dist-single $(WASM) $(BUG_PAGES)
 	rm -rf bin/*.wasm wasm/npm/{dist,LICENSE,THIRD_PARTY_NOTICES.txt,modules/*.wasm*,modules/go.js}
 
 install-deps: $(LINT) $(NODE_MODULES) ## Install the linter, npm packages and Debian packages ahead of time.

@@ -15,6 +15,13 @@ soak-campaign: ## Run the fuzzer until interrupted, resuming the campaign in bin
 soak-mutants: ## Run the fuzzer and the tests against 100 mutants (ARGS: flags and packages; see go doc ./tools/mutate).
 	go run ./tools/mutate -n $(or $(RUNS),100) $(ARGS)
 
+# Without the main package in -coverpkg, the program would write no counters.
+soak-coverage: ## Show in bin/coverage/index.html which statements a one-minute campaign never executes.
+	rm -rf bin/coverage && mkdir -p bin/coverage
+	GOCOVERDIR=bin/coverage go run -coverpkg ./raft,./replica/...,./kv/...,./cmd/castaway ./cmd/castaway fuzz --for 1m
+	go tool covdata textfmt -i bin/coverage -o bin/coverage/profile
+	go tool cover -html bin/coverage/profile -o bin/coverage/index.html
+
 soak-go-fuzz: ## Run each native Go fuzz target for FUZZTIME.
 	tools/scripts/fuzz $(FUZZTIME)
 

@@ -20,14 +20,13 @@ import (
 )
 
 var (
-	seed     = flag.Uint64("seed", 1, "`number` that selects the mutants and the fuzzer's runs")
-	count    = flag.Int("n", 100, "`number` of mutants")
-	only     = flag.String("only", "", "run only the mutants with these `IDs`, separated by commas")
-	limit    = flag.Duration("limit", time.Minute, "CPU `time` of the fuzzer for each campaign; 0 skips the fuzzer")
-	tests    = flag.Bool("tests", true, "run the tests against the mutants that survive the fuzzer")
-	coverage = flag.Bool("cover", false, "instead, list the statements that one campaign of -limit never executes")
-	jobs     = flag.Int("jobs", runtime.NumCPU(), "`number` of mutants that run at once")
-	out      = flag.String("out", "bin/mutants", "`directory` for builds and results; the same command resumes")
+	seed  = flag.Uint64("seed", 1, "`number` that selects the mutants and the fuzzer's runs")
+	count = flag.Int("n", 100, "`number` of mutants")
+	only  = flag.String("only", "", "run only the mutants with these `IDs`, separated by commas")
+	limit = flag.Duration("limit", time.Minute, "CPU `time` of the fuzzer for each campaign; 0 skips the fuzzer")
+	tests = flag.Bool("tests", true, "run the tests against the mutants that survive the fuzzer")
+	jobs  = flag.Int("jobs", runtime.NumCPU(), "`number` of mutants that run at once")
+	out   = flag.String("out", "bin/mutants", "`directory` for builds and results; the same command resumes")
 )
 
 // equivalent has a line for each mutant that behaves like the original: its ID, and why.
@@ -54,11 +53,6 @@ func run(patterns []string) error {
 	}
 	s, err := readSource(patterns)
 	if err != nil {
-		return err
-	}
-	if *coverage {
-		blocks, err := measureCoverage(dir, patterns, *seed, *limit)
-		reportCoverage(os.Stdout, s, blocks)
 		return err
 	}
 
