@@ -40,6 +40,7 @@ func simulate(t *testing.T, start Start, seed uint64, plan faults.Plan, configur
 	go synctest.Test(t, func(*testing.T) {
 		rand.Seed(int64(faults.BaseSeed(seed))) //nolint:staticcheck,gosec // only Seed controls the global source
 		locks.BeginRun()
+		countTime()
 		c := newCluster(start, faults.BaseSeed(seed), plan)
 		configure(c)
 		c.run()
@@ -57,8 +58,15 @@ func simulate(t *testing.T, start Start, seed uint64, plan faults.Plan, configur
 	return run, setupErr
 }
 
-// eventCount counts the simulated events that this process has completed.
-var eventCount atomic.Int64
+// progress increases with each simulated event that this process completes, and as virtual time passes.
+var progress atomic.Int64
+
+// countTime makes the passing of virtual time count as progress until the bubble ends. Between two events, goroutines
+// that sleep in a loop can use any amount of CPU time, especially if they outlive their member. That is no stall.
+func countTime() {
+	progress.Add(1)
+	time.AfterFunc(50*time.Millisecond+7, countTime) // no round number, to avoid ties with the members' timers
+}
 
 const (
 	// maxEventTime is how long one simulated event may compute, or wait for real I/O.
@@ -71,7 +79,7 @@ const (
 func watchForStall(ctx context.Context, onStall func(goruntime.Stall)) {
 	runningSince := map[int]time.Duration{} // by the ID of the goroutine
 	watchdog := goruntime.Watchdog{
-		Progress: eventCount.Load, MaxWait: maxEventTime, MaxCPU: maxLoopCPU / 2,
+		Progress: progress.Load, MaxWait: maxEventTime, MaxCPU: maxLoopCPU / 2,
 		IsLoop: func(g goruntime.Goroutine, cpu time.Duration) bool {
 			runningSince[g.ID] = cmp.Or(runningSince[g.ID], cpu)
 			return failure.InUserCode(g) && cpu > min(runningSince[g.ID]+maxLoopCPU, maxEventTime)

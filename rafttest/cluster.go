@@ -182,7 +182,7 @@ func (c *cluster) step() {
 // and RPC requests that they have queued.
 func (c *cluster) processOutputs() {
 	synctest.Wait()
-	eventCount.Add(1)
+	progress.Add(1)
 	for _, m := range c.members {
 		if m.node != nil {
 			m.node.lockCount.Store(0)

@@ -17,6 +17,9 @@ func TraceOf(t *testing.T, start Start, seed uint64) *trace.Run {
 	return run
 }
 
+// Progress returns the number that the watchdog expects to change.
+var Progress = progress.Load
+
 // EncodeSnapshot returns the snapshot of a state machine.
 var EncodeSnapshot = encodeSnapshot
 

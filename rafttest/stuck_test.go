@@ -5,7 +5,9 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/rafttest"
@@ -158,5 +160,26 @@ func TestSnapshotWithAnotherIndex(t *testing.T) {
 	}, 7).Finding
 	if f == nil || f.Property != "StateMachineSafety" || !strings.HasSuffix(f.Summary, "up to 2 as one that ends at 4.") {
 		t.Errorf("got %+v, want a violation that names both indices", f)
+	}
+}
+
+// The labs of 2026 have no method Kill, so their goroutines keep polling after the last event of a run. The watchdog
+// must see progress then, or it blames one of them for a busy loop.
+func TestPollingIsProgress(t *testing.T) {
+	var stalls atomic.Int32
+	rafttest.TraceOf(t, func(n *rafttest.Node) rafttest.Raft {
+		go func() {
+			for {
+				before := rafttest.Progress()
+				time.Sleep(100 * time.Millisecond)
+				if rafttest.Progress() == before {
+					stalls.Add(1)
+				}
+			}
+		}()
+		return peers.Start("")(n)
+	}, 0)
+	if n := stalls.Load(); n > 0 {
+		t.Errorf("virtual time has passed %d times without progress", n)
 	}
 }
