@@ -213,7 +213,7 @@ func (c *cluster) formatClients(ids []int) string {
 func (c *cluster) checkHistory() *trace.Finding {
 	f := clients.Check(c.history)
 	if f != nil {
-		c.checker.AddEvidence(f)
+		c.checker.MentionDeviation(f)
 	} else if !clients.IsDecided(c.history) {
 		c.undecided = "the history is too complex to check its linearizability."
 	}

@@ -1,7 +1,6 @@
 package rafttest
 
 import (
-	"bytes"
 	"fmt"
 	"testing"
 
@@ -23,9 +22,7 @@ func reportFailure(t *testing.T, run *trace.Run, plannedFaults int) {
 		label, command = "To search again", gotest.Command(t.Name(), "-race")
 	}
 
-	var page bytes.Buffer
-	_ = report.Write(&page, run, command) // it fails only without a finding
-	saved := gotest.SaveReport(t, ".html", page.Bytes())
+	saved := gotest.SaveReport(t, ".html", []byte(report.HTML(run, command)))
 	logf(t, "%s\nReport: %s\n%s: %s", report.Text(run, plannedFaults), saved, label, command)
 	if !run.Finding.DeviationOnly {
 		t.Fail()

@@ -123,12 +123,12 @@ func (c *Checker) explain(f *trace.Finding, s scope) bool {
 			return true
 		}
 	}
-	c.AddEvidence(f)
+	c.MentionDeviation(f)
 	return false
 }
 
-// AddEvidence mentions the run's first deviation in f, without claiming that it is the cause.
-func (c *Checker) AddEvidence(f *trace.Finding) {
+// MentionDeviation mentions the run's first deviation in f, without claiming that it is the cause.
+func (c *Checker) MentionDeviation(f *trace.Finding) {
 	for _, d := range c.deviations {
 		if !d.paused {
 			f.Notes = append(f.Notes, fmt.Sprintf("This may be unrelated (member %d, at %.4f s): %s",

@@ -38,14 +38,14 @@ func explainPanic(message string, lines []goruntime.Frame) *trace.Finding {
 		f.Locations = append(f.Locations, l.String())
 	}
 
-	for _, h := range panicHints {
-		if h.pattern.MatchString(message) {
-			h.mistake.Explain(f)
-			if h.mistake == dataRace {
-				f.Property = "DataRace"
-			}
-			break
-		}
+	switch { // these messages of the runtime state a mistake
+	case strings.HasPrefix(message, "concurrent map"):
+		f.Property = "DataRace"
+		dataRace.Explain(f)
+	case strings.Contains(strings.ToLower(message), "unlock of unlocked"):
+		unlockWithoutLock.Explain(f)
+	case strings.HasPrefix(message, "stack overflow"):
+		stackOverflow.Explain(f)
 	}
 	return f
 }

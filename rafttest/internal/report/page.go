@@ -4,9 +4,7 @@ import (
 	"cmp"
 	_ "embed" // for the style sheet
 	"fmt"
-	"io"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -22,15 +20,11 @@ const narrativesURL = "https://github.com/castaway-kv/castaway/blob/main/example
 const unrepeatable = "This run did not repeat, so its faults were not reduced, and the command may pass. Something " +
 	"in the code does not follow the seed: its own random source, math/rand/v2, the order of a map, or a select."
 
-// Write writes the HTML report of a failed run to out, including command, which repeats the run.
-// It returns an error if the run passed or the write fails.
-func Write(out io.Writer, run *trace.Run, command string) error {
+// HTML returns the report of a run that has a finding. command is shown as the way to repeat the run.
+func HTML(run *trace.Run, command string) string {
 	f := run.Finding
-	if f == nil {
-		return fmt.Errorf("report: the run of seed %d has no finding", run.Seed)
-	}
 	steps, at := orderedSteps(run)
-	w := markup.NewPage(markup.Clip(run.Finding.Summary, 100)+" · "+run.Test, spacetime.Style+style)
+	w := markup.NewPage(markup.Clip(f.Summary, 100)+" · "+run.Test, spacetime.Style+style)
 	writeHeader(w, run)
 
 	end := replay(run, at)
@@ -53,8 +47,7 @@ func Write(out io.Writer, run *trace.Run, command string) error {
 	writeFaults(w, run)
 	writeRerun(w, run, command)
 	w.Printf("</main>\n")
-	_, err := w.WriteTo(out)
-	return err
+	return w.String()
 }
 
 // orderedSteps returns the steps of the run's finding in the order of time, and the time of the finding.
@@ -72,8 +65,7 @@ func writeHeader(w *markup.Writer, run *trace.Run) {
 	w.Printf(`<svg class="hidden" aria-hidden="true"><defs>` +
 		`<marker id="head" viewBox="0 0 10 10" refX="9" refY="5" markerWidth="7" markerHeight="7" orient="auto">` +
 		`<path class="tip" d="M0 0 10 5 0 10z"/></marker></defs></svg>` + "\n")
-	w.Printf(`<header><b>castaway</b> <span>%s, seed %s</span></header><main>`+"\n", run.Test,
-		strconv.FormatUint(run.Seed, 10))
+	w.Printf(`<header><b>castaway</b> <span>%s, seed %d</span></header><main>`+"\n", run.Test, run.Seed)
 }
 
 // writeFinding writes the top section of the report: the summary of the finding and its source locations. Without

@@ -1,8 +1,6 @@
 package report
 
 import (
-	"bytes"
-	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -105,12 +103,9 @@ func twoLeaders() *trace.Run {
 
 func pageOf(t *testing.T, run *trace.Run) string {
 	t.Helper()
-	var page bytes.Buffer
-	if err := Write(&page, run, "go test -run '^TestRaft$' -castaway.seed=32"); err != nil {
-		t.Fatal(err)
-	}
-	checkPage(t, page.String())
-	return page.String()
+	page := HTML(run, "go test -run '^TestRaft$' -castaway.seed=32")
+	checkPage(t, page)
+	return page
 }
 
 // tags matches the only elements that a report may contain.
@@ -243,11 +238,8 @@ func TestTextIsEscaped(t *testing.T) {
 		f.Steps[i].Text = evil
 	}
 	checkEvil := func() {
-		var page bytes.Buffer
-		if err := Write(&page, run, evil); err != nil {
-			t.Fatal(err)
-		}
-		checkPage(t, strings.ReplaceAll(page.String(), "src=x", ""))
+		page := HTML(run, evil)
+		checkPage(t, strings.ReplaceAll(page, "src=x", ""))
 	}
 	checkEvil()
 	f.Locations = []string{evil, evil}
@@ -288,21 +280,6 @@ func TestSize(t *testing.T) {
 		t.Errorf("%d bytes", len(page))
 	}
 }
-
-func TestErrors(t *testing.T) {
-	if err := Write(failing{}, twoLeaders(), ""); !errors.Is(err, errFull) {
-		t.Errorf("%v", err)
-	}
-	if err := Write(failing{}, &trace.Run{}, ""); err == nil {
-		t.Error("no error for a run without a finding")
-	}
-}
-
-var errFull = errors.New("full")
-
-type failing struct{}
-
-func (failing) Write([]byte) (int, error) { return 0, errFull }
 
 // The logs use the indices of the messages, even if Propose and Apply count differently.
 func TestReplayShiftsIndices(t *testing.T) {
