@@ -173,13 +173,17 @@ func (c *cluster) inject(f faults.Fault, trigger triggerEvent) {
 	if c.recovery.start > 0 || f.Action == faults.Burst && len(c.clients) > 0 { // a service proposes by itself
 		return
 	}
-	if c.noCrashes && (f.Action == faults.Crash || f.Action == faults.CrashAll) {
-		f.Action = faults.Isolate
+	isCrash := f.Action == faults.Crash || f.Action == faults.CrashAll
+	if isCrash && c.noCrashes {
+		f.Action, isCrash = faults.Isolate, false
 	}
 
 	targets := c.resolveTargets(f, trigger)
 	a := &activeFault{f, targets, c.isolatedClients(f)}
 	recorded := trace.Fault{Number: f.Number, From: c.now(), To: c.now() + c.electionTimeouts(f.For), Text: a.String()}
+	if isCrash {
+		recorded.Crashed = targets
+	}
 	if len(a.clients) > 0 {
 		recorded.Text += "; clients on its side: " + c.formatClients(a.clients)
 	}

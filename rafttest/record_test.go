@@ -1,8 +1,10 @@
 package rafttest
 
 import (
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts"
@@ -41,6 +43,34 @@ func TestUnreadableMessagesInReport(t *testing.T) {
 			strings.Contains(text, "Unreadable: "+x.problem+". Declare its fields with rafttest.Decode.") == isReadable {
 			t.Errorf("%s:\n%s", name, text)
 		}
+	}
+}
+
+// The period of a fault is what has happened, not what was planned.
+func TestFaultPeriods(t *testing.T) {
+	plan := faults.Plan{Members: 3, Faults: []faults.Fault{
+		{Number: 1, Action: faults.CrashAll, After: 1, For: 8},
+		{Number: 2, Action: faults.CrashAll, After: 2, For: 1},
+		{Number: 3, Action: faults.Duplicate, After: 4, For: 2 * faults.PhaseLength},
+		{Number: 4, Action: faults.Isolate, After: 2.5, For: 3},
+	}}
+	run, err := simulate(t, Labrpc(mutex.Make), 0, plan, func(*cluster) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	isolation := run.Faults[2]
+	run.ClipFaults()
+
+	long, short, duplication := run.Faults[0], run.Faults[1], run.Faults[3]
+	if (long.To - short.To).Abs() > time.Microsecond {
+		t.Errorf("members restart at %v, but are said to be down until %v", short.To, long.To)
+	}
+	if got := run.Faults[2].To; got != isolation.To {
+		t.Errorf("the isolation ends at %v, want %v: a restart does not end it", got, isolation.To)
+	}
+	recovery := slices.IndexFunc(run.Events, func(e trace.Event) bool { return e.Kind == trace.AllFaultsEnded })
+	if want := run.Events[recovery].At; duplication.To != want {
+		t.Errorf("all faults end at %v, but one is said to last until %v", want, duplication.To)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 func reportFailure(t *testing.T, run *trace.Run, plannedFaults int) {
 	t.Helper()
 	run.Test = t.Name()
+	run.ClipFaults()
 	command := gotest.Command(t.Name(), gotest.SeedFlag(run.Seed), gotest.FaultsFlag(newFailure(run).Selection()))
 	label := "To repeat it"
 	if run.Unrepeatable {

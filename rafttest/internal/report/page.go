@@ -184,11 +184,7 @@ func writeFaults(w *markup.Writer, run *trace.Run) {
 
 	w.Printf(`<table class="faults">`)
 	for _, f := range run.Faults {
-		when := "the whole time"
-		if f.From < f.To {
-			when = formatTime(f.From) + " to " + formatTime(min(f.To, run.Length))
-		}
-		w.Printf("<tr><td>%s</td><td>%s</td></tr>\n", when, f.Text)
+		w.Printf("<tr><td>%s</td><td>%s</td></tr>\n", formatPeriod(f), f.Text)
 	}
 	w.Printf("</table></section>\n")
 }

@@ -59,12 +59,7 @@ func Text(run *trace.Run, plannedFaults int) string {
 		b.WriteString("The faults:\n")
 	}
 	for _, x := range run.Faults {
-		when := "always"
-		// To is 0 for a setting that applies to the whole run.
-		if x.To > 0 {
-			when = formatTime(x.From) + " to " + formatTime(x.To)
-		}
-		fmt.Fprintf(&b, "  %-22s  %s\n", when, x.Text)
+		fmt.Fprintf(&b, "  %-22s  %s\n", formatPeriod(x), x.Text)
 	}
 
 	if run.ShrinkingStopped {
@@ -75,6 +70,14 @@ func Text(run *trace.Run, plannedFaults int) string {
 		fmt.Fprintf(&b, "\n%s:\n%s", title, formatSteps(chain))
 	}
 	return b.String()
+}
+
+// formatPeriod says when f was in effect.
+func formatPeriod(f trace.Fault) string {
+	if f.To == 0 {
+		return "always"
+	}
+	return formatTime(f.From) + " to " + formatTime(f.To)
 }
 
 // formatSteps returns a line for each step.

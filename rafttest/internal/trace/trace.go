@@ -143,6 +143,23 @@ type Fault struct {
 	From, To time.Duration
 	// Text describes the fault: "member 1 is isolated".
 	Text string
+	// Crashed lists the members that the fault keeps down.
+	Crashed []int `json:",omitempty"`
+}
+
+// ClipFaults replaces the planned end of each fault by the time until which its text was true. A fault ends early with
+// the run, with all other faults, or when the end of another crash restarts one of its members.
+func (r *Run) ClipFaults() {
+	for i := range r.Faults {
+		f := &r.Faults[i]
+		f.To = min(f.To, cmp.Or(r.Length, f.To)) // the length is 0 if a panic has left no events
+		for _, e := range r.Events {
+			restarts := e.Kind == Started && slices.Contains(f.Crashed, e.Member)
+			if e.At > f.From && (restarts || e.Kind == AllFaultsEnded) {
+				f.To = min(f.To, e.At)
+			}
+		}
+	}
 }
 
 // Finding describes a failure and its evidence. Its JSON keys are part of the output of -castaway.json.
