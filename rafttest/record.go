@@ -139,7 +139,7 @@ func (t *recordedEvent) fillFromCall() {
 	if !t.Kind.IsReply() {
 		t.Text = fmt.Sprintf("sends member %d %s", t.Peer, request)
 		t.Index, t.Commit, t.Fields = r.Index, r.Commit, message.FormatFields(t.call.decodedArgs)
-		if t.Kind == trace.RequestSent {
+		if t.Kind == trace.RequestSent && t.Class != trace.OtherRPC {
 			t.Entries = r.Entries
 		}
 		return

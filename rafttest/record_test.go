@@ -46,6 +46,31 @@ func TestUnreadableMessagesInReport(t *testing.T) {
 	}
 }
 
+// Some Rafts put a placeholder into their heartbeats. It is no entry, and a report must not describe it as one.
+func TestPlaceholderIsNoEntry(t *testing.T) {
+	type entry struct{ Term, Command int }
+	type request struct {
+		Term, PrevLogIndex, PrevLogTerm, LeaderCommit int
+		Entries                                       []entry
+	}
+	run, err := simulate(t, Labrpc(mutex.Make), 0, faults.Plan{Members: 3}, func(c *cluster) {
+		c.decode = func(message any) any {
+			if a, ok := message.(*mutex.AppendEntriesArgs); ok && len(a.Entries) == 0 {
+				return request{a.Term, a.PrevLogIndex, a.PrevLogTerm, a.LeaderCommit, []entry{{-1, -1}}}
+			}
+			return message
+		}
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	run.Finding = &trace.Finding{Property: "Index", Subject: trace.Subject{Indices: []int{2, 3}}}
+	if text := report.Text(run, 0); strings.Contains(text, "“-1”") || !strings.Contains(text, "is of no term") {
+		t.Error(text)
+	}
+}
+
 // The period of a fault is what has happened, not what was planned.
 func TestFaultPeriods(t *testing.T) {
 	plan := faults.Plan{Members: 3, Faults: []faults.Fault{

@@ -183,6 +183,9 @@ func (r *reader) readEntries() (entries []trace.Entry) {
 		if command := e.get(commandRole, "command", "cmd", "data"); command.IsValid() {
 			entries[i].Command = FormatCommand(command.Interface())
 		}
+		if entries[i].Term <= 0 { // terms start at 1, so it is a placeholder
+			e.problem = cmp.Or(e.problem, "is of no term")
+		}
 		if e.problem != "" {
 			r.problem = cmp.Or(r.problem, "has an entry that "+e.problem)
 		}

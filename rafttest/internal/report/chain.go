@@ -215,7 +215,7 @@ func (c *chain) formatEvent(e *trace.Event) string {
 func (c *chain) formatCarried(r, e *trace.Event) (text string, isStored bool) {
 	for _, index := range c.Indices {
 		i := index - r.Index - 1
-		if i < 0 || i >= len(r.Entries) || r.Class == trace.OtherRPC {
+		if i < 0 || i >= len(r.Entries) {
 			continue
 		}
 

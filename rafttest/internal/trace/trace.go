@@ -104,7 +104,7 @@ type Event struct {
 	// Index and Command identify an entry. In a request, Index is prevLogIndex, lastLogIndex or lastIncludedIndex.
 	Index   int
 	Command string
-	// Entries are the entries of an AppendEntries request. Only RequestSent events have them.
+	// Entries are those of a readable AppendEntries. Only RequestSent events have them.
 	Entries []Entry
 	// Commit is the leaderCommit field of an AppendEntries request.
 	Commit int
