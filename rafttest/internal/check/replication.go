@@ -70,14 +70,14 @@ func (c *Checker) Proposed(id, index, term int, command string) {
 	if old := c.assigned[p.position]; old != nil {
 		c.violate("Index", scope{between(term, term), between(term, term), between(index, index)},
 			fmt.Sprintf("Member %d has returned index %d and term %d for two commands.", id, index, term),
-			old.step("accepts “%s” as entry %d", old.command, index), p.step("accepts “%s” there, too", command))
+			old.step("accepts “%s” as entry %d", old.command, index), p.step("gives “%s” the same index", command))
 	}
 	c.proposals[command] = p
 	c.assigned[p.position] = p
 
 	leader, led := c.leaders[term]
 	if known, ok := c.applied[index]; ok && led && leader.member == id && c.committedBefore(known, term) {
-		c.reportIncompleteLeader(m, term, known, "puts a new command there")
+		c.reportIncompleteLeader(m, term, known, "a new command")
 	}
 }
 
@@ -92,7 +92,7 @@ func (c *Checker) checkSentEntries(m *memberModel, r *message.Message) {
 	prev, ok := c.committed[r.Index]
 	// An EntryTerm of 0 or less means that r gives no term for the preceding entry.
 	if ok && c.committedBefore(prev, r.Term) && r.EntryTerm > 0 && prev.term != r.EntryTerm {
-		c.reportIncompleteLeader(m, r.Term, prev, fmt.Sprintf("has an entry of term %d there", r.EntryTerm))
+		c.reportIncompleteLeader(m, r.Term, prev, fmt.Sprint("an entry of term ", r.EntryTerm))
 	}
 	// A deposed leader may have read its log while that was overwritten. Then only an acceptance in r's term counts.
 	if c.showsCurrentLog(m, r) {
@@ -106,7 +106,7 @@ func (c *Checker) checkSentEntries(m *memberModel, r *message.Message) {
 				c.now.step("sends entry %d of term %d in a request of term %d", p.index, e.Term, r.Term))
 		}
 		if known, ok := c.committed[p.index]; ok && c.committedBefore(known, r.Term) && known.command != e.Command {
-			c.reportIncompleteLeader(m, r.Term, known, fmt.Sprintf("sends another entry of term %d there", e.Term))
+			c.reportIncompleteLeader(m, r.Term, known, fmt.Sprint("another entry of term ", e.Term))
 		}
 		if m.term == r.Term {
 			m.log.set(p.index, logEntry{e, c.now, true})
@@ -159,11 +159,12 @@ func (c *Checker) checkLogMatching(r *message.Message, verb string) {
 }
 
 // reportIncompleteLeader records a violation of Leader Completeness: m leads term, but lacks the committed entry lost.
-// evidence is a phrase for what m has in its place.
-func (c *Checker) reportIncompleteLeader(m *memberModel, term int, lost committedEntry, evidence string) {
+// other is a phrase for what m has in its place.
+func (c *Checker) reportIncompleteLeader(m *memberModel, term int, lost committedEntry, other string) {
 	c.violate("LeaderCompleteness", c.scopeOf(lost, lost, term),
 		fmt.Sprintf("Member %d leads term %d without entry %d, which was committed.", m.id, term, lost.applyIndex),
-		lost.applyStep(), c.now.step("leads term %d, and %s", term, evidence))
+		lost.applyStep(),
+		c.now.step("is leader of term %d, and has %s in place of entry %d", term, other, lost.applyIndex))
 }
 
 // committedBefore reports whether e was certainly committed before term. Unless the leaders' messages can be read, a

@@ -128,10 +128,7 @@ func (c *chain) consider(e *trace.Event) {
 			c.add(e, e.Text)
 		}
 	case trace.SnapshotTaken, trace.SnapshotApplied:
-		// Only the first snapshot that a member takes of an entry changes anything for that entry.
-		if c.reaches(c.logIndex(e)) && (e.Kind == trace.SnapshotApplied || c.isNew(e, -1, "taken")) {
-			c.add(e, e.Text)
-		}
+		c.considerSnapshot(e)
 	case trace.RequestSent:
 		carried, _ := c.formatCarried(e, e)
 		if (carried != "" || c.isCampaign(e)) && c.isNew(e, -1, fmt.Sprint(e.Term, carried)) {
@@ -145,14 +142,24 @@ func (c *chain) consider(e *trace.Event) {
 	}
 }
 
+// considerSnapshot adds the snapshot e if it contains an entry of the subject, or must leave it in its member's log.
+func (c *chain) considerSnapshot(e *trace.Event) {
+	contains := c.reaches(c.logIndex(e))
+	concerns := contains || c.reaches(c.members[e.Member].last)
+	// Only the first snapshot that a member takes of an entry changes anything for that entry.
+	if concerns && (!contains || e.Kind == trace.SnapshotApplied || c.isNew(e, -1, "taken")) {
+		c.add(e, e.Text)
+	}
+}
+
 // considerReply adds the reply e if its request concerns the subject, and the exchange differs from the previous one.
 func (c *chain) considerReply(e *trace.Event) {
 	r := c.requests[e.RPC]
 	state, concerns := fmt.Sprint(r.Term, e.OK), c.isCampaign(&r)
 	if r.Class != trace.RequestVote && r.Class != trace.OtherRPC {
 		end := r.Index + len(r.Entries)
-		for _, index := range c.Indices {
-			state += fmt.Sprint(end >= index, r.Commit >= index)
+		for _, index := range c.Indices { // the rejections of one term are all alike
+			state += fmt.Sprint(e.OK && end >= index, e.OK && r.Commit >= index)
 		}
 		// Once a member has the entry, a request that ends before it matters, too: the member must keep the entry.
 		concerns = c.reaches(max(end, r.Commit, c.members[e.Member].last))
@@ -164,14 +171,14 @@ func (c *chain) considerReply(e *trace.Event) {
 	}
 }
 
-// considerLateReply adds e if it brings a candidate or a leader a success from one of its earlier terms.
+// considerLateReply adds e if it brings a member a success from one of its earlier terms.
 func (c *chain) considerLateReply(e *trace.Event) {
 	r, receiver := c.requests[e.RPC], &c.members[e.Peer]
-	concerns := c.reaches(r.Index + len(r.Entries))
-	if r.Class == trace.RequestVote {
+	concerns := c.reaches(r.Index+len(r.Entries)) && receiver.state != spacetime.Follower
+	if r.Class == trace.RequestVote { // a faulty Raft may count it in any role
 		concerns = slices.Contains(c.Terms, receiver.term)
 	}
-	if concerns && e.OK && r.Term < receiver.term && receiver.state != spacetime.Follower {
+	if concerns && e.OK && r.Term < receiver.term {
 		c.add(e, c.formatEvent(e))
 	}
 }

@@ -111,6 +111,37 @@ func TestChainOfTerm(t *testing.T) {
 	)
 }
 
+// A snapshot that ends before an entry can lose it, too. Repeated rejections say nothing new.
+func TestChainOfCompactedLog(t *testing.T) {
+	b := newChainBuilder(trace.Subject{Indices: []int{2}})
+	b.replicate("both", 1, 0, 0, "a", "b")
+	b.do(2, trace.SnapshotTaken, "takes a snapshot without having it", trace.Event{Index: 1})
+	b.do(1, trace.SnapshotTaken, "takes a snapshot before it", trace.Event{Index: 1})
+	for commit := range 3 {
+		b.call(b.next(), trace.Event{Peer: 1, Class: trace.Heartbeat, Term: 1, Index: 2, Commit: commit},
+			trace.Event{Term: 1, Text: "rejects a heartbeat"})
+	}
+	b.do(1, trace.SnapshotTaken, "takes a snapshot of it", trace.Event{Index: 2})
+	b.do(1, trace.SnapshotTaken, "takes another", trace.Event{Index: 3})
+
+	b.expect(t, "The history of entry 2",
+		"0 sends both; entry 2 is “b” of term 1", "1 accepts both; entry 2 is “b” of term 1",
+		"1 takes a snapshot before it", "1 rejects a heartbeat", "1 takes a snapshot of it")
+}
+
+// A candidate that has become a follower may still count the votes of its campaign.
+func TestChainShowsLateVoteAtFollower(t *testing.T) {
+	b := newChainBuilder(trace.Subject{Terms: []int{2}})
+	request := trace.Event{Member: 0, Peer: 1, Class: trace.RequestVote, Term: 1}
+	b.call(b.next(), request, trace.Event{Term: 1, OK: true, Text: "votes in term 1"})
+	late := b.Events[len(b.Events)-1]
+	b.do(0, trace.Voted, "", trace.Event{Term: 2, Peer: 2})
+	b.add(b.next(), late)
+
+	b.expect(t, "The history of the election of term 2",
+		"0 gets a message: member 1 votes in term 1; the request is from 0.0000 s")
+}
+
 // A panic has no subject. Its chain ends with the message that was being handled.
 func TestChainWithoutSubject(t *testing.T) {
 	b := newChainBuilder(trace.Subject{})
