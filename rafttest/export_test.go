@@ -24,4 +24,4 @@ var Progress = progress.Load
 var EncodeSnapshot = encodeSnapshot
 
 // MaxShrinkTime limits the shrinking.
-var MaxShrinkTime = &maxShrinkTime
+var MaxShrinkTime = maxShrinkTime

@@ -32,8 +32,8 @@ const seedsPerWorker = 20
 // messages takes seconds each time.
 const maxUndecided = 5
 
-// maxShrinkTime limits the shrinking of a failure, and that of all warnings together. Only tests change it.
-var maxShrinkTime = time.Minute
+// maxShrinkTime limits the shrinking of a failure, and that of all warnings together.
+var maxShrinkTime = flag.Duration("castaway.shrink", time.Minute, "rafttest: remove faults for at most this `time`")
 
 // seedSearch looks for the lowest failing seed, using one worker process per CPU.
 type seedSearch struct {
@@ -195,7 +195,7 @@ func (s *seedSearch) hasViolation() bool { return s.suite.Conclude().Verdict.IsF
 // findFailure returns the run to report, with as few faults as possible. If there is none, it prints the warnings.
 func (s *seedSearch) findFailure() *trace.Run {
 	s.t.Helper()
-	deadline := time.Now().Add(maxShrinkTime)
+	deadline := time.Now().Add(*maxShrinkTime)
 	for i := 0; i < len(s.warnings) && !s.hasViolation(); i++ {
 		s.warnings[i] = s.shrink(s.warnings[i], deadline) // this may come across a violation
 	}
@@ -205,7 +205,7 @@ func (s *seedSearch) findFailure() *trace.Run {
 		// The log of a test is lost if it is interrupted, unlike its standard output.
 		fmt.Printf("%s: seed %d fails. %s Shrinking, for at most %v.\n",
 			s.t.Name(), run.Seed, run.Finding.Summary, maxShrinkTime)
-		return s.shrink(run, time.Now().Add(maxShrinkTime))
+		return s.shrink(run, time.Now().Add(*maxShrinkTime))
 	}
 
 	for _, run := range s.warnings {

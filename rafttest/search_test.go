@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/rafttest"
@@ -32,6 +33,7 @@ func failingChild(t *testing.T, mode string) string {
 // The finding is printed before the shrinking, which has a time limit.
 func TestShrinking(t *testing.T) {
 	if mode := os.Getenv(childEnv); mode != "" {
+		*rafttest.MaxShrinkTime = 24 * time.Hour
 		if mode == "no time" {
 			*rafttest.MaxShrinkTime = 0
 		}

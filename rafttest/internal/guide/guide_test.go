@@ -73,10 +73,13 @@ func TestOutput(t *testing.T) {
 	if !ok {
 		t.Fatal("the guide shows no output")
 	}
-	printed, err := goTest(t, "labs", flags)
+	// With the default limit, a slow machine would remove fewer faults.
+	const noLimit = " -castaway.shrink=24h0m0s"
+	printed, err := goTest(t, "labs", flags+noLimit)
 	if err == nil {
 		t.Error("the test has passed")
 	}
+	printed = strings.NewReplacer(noLimit, "", "at most 24h0m0s", "at most 1m0s").Replace(printed)
 	printed, _, _ = strings.Cut(printed, "\nFAIL") // drop the package name and the duration
 	printed = trailingSpaces.ReplaceAllString(printed+"\n", "")
 	if variableParts.ReplaceAllString(printed, "") != variableParts.ReplaceAllString(shown, "") {

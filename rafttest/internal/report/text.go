@@ -63,7 +63,7 @@ func Text(run *trace.Run, plannedFaults int) string {
 	}
 
 	if run.ShrinkingStopped {
-		b.WriteString("Shrinking stopped early, so fewer faults may suffice.\n")
+		b.WriteString("Shrinking stopped early, so fewer faults may suffice. -castaway.shrink=10m gives it more time.\n")
 	}
 
 	if title, chain := causalChain(run, end); len(chain) > 0 {
