@@ -11,7 +11,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/rafttest/internal/failure"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
@@ -62,7 +61,7 @@ func (g *grader) evaluate(ctx context.Context, s submission, dir string) (outcom
 	program, output, err := g.build(ctx, raft, dir)
 	switch {
 	case ctx.Err() != nil:
-		return g.timeoutOutcome(nil), nil
+		return g.timeoutOutcome(), nil
 	case err != nil:
 		return outcome{}, err
 	case program == "":
@@ -89,7 +88,7 @@ func (g *grader) runTest(ctx context.Context, program, dir string) (outcome, err
 	cmd.Dir = temp
 	// Every submission gets one CPU, for fairness. The rest of the environment is withheld: it may contain secrets.
 	cmd.Env = []string{
-		"GOMAXPROCS=1", "GOTRACEBACK=crash", "PATH=" + os.Getenv("PATH"),
+		"GOMAXPROCS=1", "PATH=" + os.Getenv("PATH"),
 		"HOME=" + temp, "TMPDIR=" + temp, "TMP=" + temp,
 	}
 
@@ -99,7 +98,7 @@ func (g *grader) runTest(ctx context.Context, program, dir string) (outcome, err
 		return outcome{}, failed
 	}
 	if ctx.Err() != nil {
-		return g.timeoutOutcome(output), nil
+		return g.timeoutOutcome(), nil
 	}
 
 	r, err := readResult(result)
@@ -180,14 +179,9 @@ func untestable(summary, output string) outcome {
 	return fallbackOutcome(resultUntestable, 0, &trace.Finding{Summary: summary}, []byte(output))
 }
 
-// timeoutOutcome returns the outcome of a submission that timed out. output holds the test's goroutine dump, or is nil
-// if the build timed out.
-func (g *grader) timeoutOutcome(output []byte) outcome {
-	f := failure.BusyLoop(goruntime.Diagnose(goruntime.Parse(string(output))))
-	if f == nil {
-		f = &trace.Finding{Summary: fmt.Sprintf("There is no result after %v.", g.timeout)}
-	}
-	return fallbackOutcome(resultUntestable, 0, f, nil)
+// timeoutOutcome returns the outcome of a submission whose build or test has timed out.
+func (g *grader) timeoutOutcome() outcome {
+	return untestable(fmt.Sprintf("There is no result after %v.", g.timeout), "")
 }
 
 // fallbackOutcome returns the outcome of a submission whose test wrote no HTML report, with a minimal report of f and

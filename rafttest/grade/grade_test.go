@@ -217,8 +217,7 @@ func TestTimeout(t *testing.T) {
 	writeSubmission(t, dir+"/heidi", "type role int", endlessInit)
 	got := grade(t, t.TempDir(), "-timeout", "2s", dir+"/heidi")["heidi"]
 	// The time runs out in the build or in the loop.
-	timedOut := []string{"There is no result after 2s.", "A goroutine runs without ever waiting."}
-	if got.Result != resultUntestable || !slices.Contains(timedOut, got.Sentence) {
+	if got.Result != resultUntestable || got.Sentence != "There is no result after 2s." {
 		t.Errorf("got %+v", got)
 	}
 }

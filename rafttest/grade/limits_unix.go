@@ -4,7 +4,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"os/exec"
 	"syscall"
 	"time"
@@ -14,16 +13,11 @@ import (
 // skipped.
 const ulimitScript = `ulimit -d 2097152; ulimit -f 2097152; ulimit -c 0; exec "$0" "$@"`
 
-// limitedCommand returns a command with resource limits. On timeout it gets SIGQUIT, so that it prints its stacks.
+// limitedCommand returns a command with resource limits.
 func limitedCommand(ctx context.Context, name string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "/bin/sh", append([]string{"-c", ulimitScript, name}, args...)...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.Cancel = func() error {
-		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-			return cmd.Process.Signal(syscall.SIGQUIT)
-		}
-		return killProcessGroup(cmd)
-	}
+	cmd.Cancel = func() error { return killProcessGroup(cmd) }
 	cmd.WaitDelay = 5 * time.Second
 	return cmd
 }

@@ -107,9 +107,10 @@ func checkLocations(t *testing.T, f *trace.Finding, parts []string) {
 func TestBusyLoop(t *testing.T) {
 	a, _ := newRafts()
 	defer a.dead.Store(true)
-	found := BusyLoop(awaitStall(t, func() { go a.busy() }, func(s goruntime.Stall) bool { return BusyLoop(s) != nil }))
-	t.Logf("%+v", found)
-	if !strings.Contains(strings.Join(found.Locations, "\n"), "in (*raft).busy") {
-		t.Errorf("the lines %q don't include the loop", found.Locations)
+	text := FormatStall(awaitStall(t, func() { go a.busy() }, func(s goruntime.Stall) bool {
+		return strings.Contains(FormatStall(s), "without ever waiting")
+	}))
+	if !strings.Contains(text, "in (*raft).busy") {
+		t.Errorf("%q does not name the loop", text)
 	}
 }

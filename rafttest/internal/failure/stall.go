@@ -5,26 +5,10 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/goruntime"
-	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
 // InUserCode reports whether g is in a call of the code under test.
 func InUserCode(g goruntime.Goroutine) bool { return slices.ContainsFunc(g.Frames, isUserCode) }
-
-// BusyLoop describes a stall by running code under test, and returns nil for any other. Correct programs run too, so
-// call it only after a long time without progress.
-func BusyLoop(s goruntime.Stall) *trace.Finding {
-	i := slices.IndexFunc(s.Culprits, InUserCode)
-	if s.Cause != goruntime.Busy || i < 0 {
-		return nil
-	}
-	return &trace.Finding{
-		Summary:     "A goroutine runs without ever waiting.",
-		Mistake:     "a loop never waits",
-		Consequence: "Either the loop never ends, or it waits for a change without sleeping or blocking.",
-		Locations:   locations(topUserFrames(s.Culprits[i].Frames)...),
-	}
-}
 
 // FormatStall says where and why virtual time stalls. No stall proves a bug.
 func FormatStall(s goruntime.Stall) string {
@@ -32,8 +16,10 @@ func FormatStall(s goruntime.Stall) string {
 	if s.Cause == goruntime.Unknown {
 		return stallsAt + "an unknown line: " + goruntime.ErrUnreadable.Error() + "."
 	}
-	if f := BusyLoop(s); f != nil {
-		return stallsAt + strings.Join(f.Locations, ", called from ") + ". " + f.Summary + " " + f.Consequence
+	if i := slices.IndexFunc(s.Culprits, InUserCode); s.Cause == goruntime.Busy && i >= 0 {
+		return stallsAt + strings.Join(locations(topUserFrames(s.Culprits[i].Frames)...), ", called from ") +
+			". A goroutine runs without ever waiting. " +
+			"Either the loop never ends, or it waits for a change without sleeping or blocking."
 	}
 
 	var lines []string
