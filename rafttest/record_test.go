@@ -37,7 +37,7 @@ func TestUnreadableMessagesInReport(t *testing.T) {
 		}
 
 		run.Finding = &trace.Finding{Property: "Liveness"}
-		text := report.Text(run, 0)
+		text := report.Text(run)
 		isReadable := x.problem == ""
 		if strings.Contains(text, "rejects") || strings.Contains(text, "replies to member") == isReadable ||
 			strings.Contains(text, "Unreadable: "+x.problem+". Declare its fields with rafttest.Decode.") == isReadable {
@@ -66,7 +66,7 @@ func TestPlaceholderIsNoEntry(t *testing.T) {
 	}
 
 	run.Finding = &trace.Finding{Property: "Index", Subject: trace.Subject{Indices: []int{2, 3}}}
-	if text := report.Text(run, 0); strings.Contains(text, "“-1”") || !strings.Contains(text, "is of no term") {
+	if text := report.Text(run); strings.Contains(text, "“-1”") || !strings.Contains(text, "is of no term") {
 		t.Error(text)
 	}
 }

@@ -10,8 +10,7 @@ import (
 )
 
 // reportFailure prints the finding of run and saves its HTML report. It fails t unless the finding is a warning.
-// plannedFaults is the number of faults before shrinking.
-func reportFailure(t *testing.T, run *trace.Run, plannedFaults int) {
+func reportFailure(t *testing.T, run *trace.Run) {
 	t.Helper()
 	run.Test = t.Name()
 	run.ClipFaults()
@@ -24,7 +23,7 @@ func reportFailure(t *testing.T, run *trace.Run, plannedFaults int) {
 	}
 
 	saved := gotest.SaveReport(t, ".html", []byte(report.HTML(run, command)))
-	logf(t, "%s\nReport: %s\n%s: %s", report.Text(run, plannedFaults), saved, label, command)
+	logf(t, "%s\nReport: %s\n%s: %s", report.Text(run), saved, label, command)
 	if !run.Finding.DeviationOnly {
 		t.Fail()
 	}

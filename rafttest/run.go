@@ -153,7 +153,7 @@ func runSingleSeed(t *testing.T, start Start, seed uint64, s settings) {
 		return
 	}
 
-	reportFailure(t, run, 0)
+	reportFailure(t, run)
 }
 
 // VirtualTime runs the tests of a package in virtual time, so that tests which mostly sleep take seconds instead of

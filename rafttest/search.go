@@ -119,7 +119,7 @@ func (s *seedSearch) run() {
 	case s.setupError != "":
 		s.t.Fatal(s.setupError)
 	case found != nil:
-		reportFailure(s.t, found, len(faults.Generate(found.Seed, s.settings.members).Faults))
+		reportFailure(s.t, found)
 	case untestable != "":
 		s.t.Error("This Raft could not be tested.", untestable)
 	default:
@@ -209,7 +209,7 @@ func (s *seedSearch) findFailure() *trace.Run {
 	}
 
 	for _, run := range s.warnings {
-		reportFailure(s.t, run, len(faults.Generate(run.Seed, s.settings.members).Faults))
+		reportFailure(s.t, run)
 	}
 	if s.dataRace != nil {
 		return &trace.Run{Finding: s.dataRace}
@@ -279,6 +279,7 @@ func (s *seedSearch) shrink(failedRun *trace.Run, deadline time.Time) *trace.Run
 		return failedRun
 	}
 	best.run.ShrinkingStopped = ctx.Err() != nil
+	best.run.PlannedFaults = len(faults.Generate(failedRun.Seed, s.settings.members).Faults)
 	return best.run
 }
 

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"fmt"
 	"time"
 
@@ -30,7 +29,6 @@ func collectMessages(run *trace.Run) []message {
 		fate := spacetime.Delivered
 		switch e.Kind {
 		case trace.RequestSent, trace.ReplySent:
-			e.Text = cmp.Or(e.Text, "replies")
 			latest[k] = len(list)
 			list = append(list, message{
 				spacetime.Message{From: e.Member, To: e.Peer, Sent: e.At, Class: diagramClass(e.Class, k.reply)},
@@ -105,7 +103,7 @@ func (m *message) arrowLabel() string {
 		return "no vote"
 	case class == trace.InstallSnapshot:
 		return "snapshot"
-	case class == trace.OtherRPC || class == "":
+	case class == trace.OtherRPC:
 		return "call"
 	case m.reply && ok:
 		return "accepts"

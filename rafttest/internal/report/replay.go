@@ -193,10 +193,10 @@ func (m *member) apply(index int, command string) {
 	}
 }
 
-// appendUnique appends n to list, unless list already contains it.
-func appendUnique(list []int, n int) []int {
-	if slices.Contains(list, n) {
+// appendUnique appends x to list, unless list already contains it.
+func appendUnique[T comparable](list []T, x T) []T {
+	if slices.Contains(list, x) {
 		return list
 	}
-	return append(list, n)
+	return append(list, x)
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// Text describes a failed run for the test's output. plannedFaults is the number of faults before shrinking.
-func Text(run *trace.Run, plannedFaults int) string {
+// Text describes a failed run for the test's output.
+func Text(run *trace.Run) string {
 	var b strings.Builder
 	f := run.Finding
 	if f.DeviationOnly {
@@ -53,8 +53,8 @@ func Text(run *trace.Run, plannedFaults int) string {
 	switch n := len(run.Faults); {
 	case n == 0 && !run.Unrepeatable:
 		b.WriteString("It happens without any fault.\n")
-	case n < plannedFaults && !run.Unrepeatable:
-		fmt.Fprintf(&b, "Of %d faults, these suffice:\n", plannedFaults)
+	case n < run.PlannedFaults:
+		fmt.Fprintf(&b, "Of %d faults, these suffice:\n", run.PlannedFaults)
 	default:
 		b.WriteString("The faults:\n")
 	}
@@ -95,12 +95,8 @@ func formatSteps(steps []trace.Step) (text string) {
 func notes(run *trace.Run) []string {
 	list := slices.Clone(run.Finding.Notes)
 	for _, e := range run.Events {
-		if e.Problem == "" {
-			continue
-		}
-		note := "Unreadable: " + e.Problem + ". Declare its fields with rafttest.Decode."
-		if !slices.Contains(list, note) {
-			list = append(list, note)
+		if e.Problem != "" {
+			list = appendUnique(list, "Unreadable: "+e.Problem+". Declare its fields with rafttest.Decode.")
 		}
 	}
 	return list

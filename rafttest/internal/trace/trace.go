@@ -26,6 +26,8 @@ type Run struct {
 	Finding *Finding
 	// Unrepeatable is set if the same seed and faults gave another run when they were tried again.
 	Unrepeatable bool `json:",omitempty"`
+	// PlannedFaults is the number of faults before shrinking, or 0 if the run was not shrunk.
+	PlannedFaults int `json:",omitempty"`
 	// ShrinkingStopped is set if not all attempts to remove faults were made.
 	ShrinkingStopped bool `json:",omitempty"`
 }
