@@ -83,7 +83,7 @@ func (c *cluster) recordMessage(call *rpcCall, kind trace.Kind) {
 	c.recorder.addEvent(recordedEvent{trace.Event{At: at, Kind: kind}, call})
 }
 
-// proposalAccepted records and checks that node, as leader, has appended command at index in term.
+// proposalAccepted records and checks that node, as leader, has returned index and term for command.
 func (c *cluster) proposalAccepted(node *Node, index, term, command int) {
 	if node.crashed {
 		return
@@ -94,8 +94,9 @@ func (c *cluster) proposalAccepted(node *Node, index, term, command int) {
 	if !wasLeader && c.checker.IsLeader(node.id) { // it has not sent its first heartbeat yet
 		c.note(trace.BecameLeader, node.id, fmt.Sprintf("leads term %d", term), trace.Event{Term: term})
 	}
-	c.note(trace.Proposed, node.id, fmt.Sprintf("appends “%d” as entry %d of term %d", command, index, term),
-		trace.Event{Term: term, Index: index, Command: fmt.Sprint(command)})
+	// What it has returned need not be what it has put into its log.
+	text := fmt.Sprintf("gets the command “%d”, and returns index %d and term %d", command, index, term)
+	c.note(trace.Proposed, node.id, text, trace.Event{Term: term, Index: index, Command: fmt.Sprint(command)})
 	c.leaderSeen()
 	c.fireTrigger(triggerEvent{faults.OnPropose, node.id, -1})
 }

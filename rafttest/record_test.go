@@ -46,6 +46,15 @@ func TestUnreadableMessagesInReport(t *testing.T) {
 	}
 }
 
+// A Raft may return one term from Propose, and put another into its log. So only a message shows an entry's term.
+func TestProposalShowsOnlyWhatWasReturned(t *testing.T) {
+	run := TraceOf(t, Labrpc(mutex.Make), 0)
+	e := run.Events[slices.IndexFunc(run.Events, func(e trace.Event) bool { return e.Kind == trace.Proposed })]
+	if !strings.Contains(e.Text, "returns index") || strings.Contains(e.Text, "entry") {
+		t.Errorf("got %q", e.Text)
+	}
+}
+
 // Some Rafts put a placeholder into their heartbeats. It is no entry, and a report must not describe it as one.
 func TestPlaceholderIsNoEntry(t *testing.T) {
 	type entry struct{ Term, Command int }

@@ -142,6 +142,13 @@ func TestChainShowsLateVoteAtFollower(t *testing.T) {
 		"0 gets a message: member 1 votes in term 1; the request is from 0.0000 s")
 }
 
+// A goroutine must not seem to continue before the end of its pause, which the text of an event gives with %.4f.
+func TestTimesAreRounded(t *testing.T) {
+	if got := formatTime(12_403_390 * time.Microsecond); got != "12.4034 s" {
+		t.Errorf("got %s", got)
+	}
+}
+
 // A panic has no subject. Its chain ends with the message that was being handled.
 func TestChainWithoutSubject(t *testing.T) {
 	b := newChainBuilder(trace.Subject{})

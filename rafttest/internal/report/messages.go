@@ -122,7 +122,5 @@ func (m *message) hasEventIn(from, to time.Duration) bool {
 	return here(m.Sent) || m.Status != spacetime.InFlight && here(m.Ended)
 }
 
-// formatTime returns a time in seconds, to a tenth of a millisecond.
-func formatTime(t time.Duration) string {
-	return fmt.Sprintf("%d.%04d s", t/time.Second, t%time.Second/(100*time.Microsecond))
-}
+// formatTime returns a time in seconds, rounded like the times in the texts of events.
+func formatTime(t time.Duration) string { return fmt.Sprintf("%.4f s", t.Seconds()) }

@@ -56,7 +56,7 @@ const (
 	BecameCandidate Kind = "became candidate"
 	BecameLeader    Kind = "became leader"
 	Voted           Kind = "voted"
-	// Proposed means that a leader has appended a command to its log.
+	// Proposed means that a leader has accepted a command. Index and Term are what it has returned.
 	Proposed Kind = "proposed"
 	Applied  Kind = "applied"
 	// For SnapshotTaken and SnapshotApplied, Event.Index is the index of the snapshot's last entry.
