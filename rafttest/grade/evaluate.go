@@ -142,13 +142,7 @@ func (g *grader) passRow(r trace.Result) row {
 		x.Result = resultIncomplete
 	}
 
-	var remarks []string
-	for _, gap := range append(missing, r.Coverage.Unobserved()...) {
-		remarks = append(remarks, "Not checked: "+gap+".")
-	}
-	if !r.Coverage.Locked && r.Coverage.Unexplored == "" {
-		remarks = append(remarks, trace.NoLocks)
-	}
+	remarks := r.Coverage.Remarks(append(missing, r.Coverage.Unobserved()...))
 	for _, w := range r.Warnings {
 		remarks = append(remarks, fmt.Sprintf("Warning (seed %d): %s", w.Seed, w.Finding.Summary))
 	}

@@ -33,10 +33,7 @@ func explainPanic(message string, lines []goruntime.Frame) *trace.Finding {
 	if len(lines) > 0 {
 		f.Summary = fmt.Sprintf("%s panics: %s.", displayName(lines[0]), message)
 	}
-
-	for _, l := range lines {
-		f.Locations = append(f.Locations, l.String())
-	}
+	f.Locations = locations(lines...)
 
 	switch { // these messages of the runtime state a mistake
 	case strings.HasPrefix(message, "concurrent map"):

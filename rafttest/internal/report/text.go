@@ -12,17 +12,13 @@ import (
 func Text(run *trace.Run) string {
 	var b strings.Builder
 	f := run.Finding
-	if f.DeviationOnly {
-		b.WriteString("Warning: ")
-	}
-	b.WriteString(f.Summary)
 	switch {
 	case f.DeviationOnly:
-		b.WriteString(" That differs from Figure 2, but no property was violated.\n")
+		fmt.Fprintln(&b, "Warning:", f.Summary, "That differs from Figure 2, but no property was violated.")
 	case f.Property == "NoPanic" || f.Property == "Exit" || f.Property == "DataRace":
-		b.WriteString("\n")
+		fmt.Fprintln(&b, f.Summary)
 	default:
-		fmt.Fprintf(&b, " That violates %s.\n", f.Property)
+		fmt.Fprintf(&b, "%s That violates %s.\n", f.Summary, f.Property)
 	}
 
 	if f.Mistake != "" {

@@ -48,9 +48,6 @@ type Coverage struct {
 	Locked bool
 }
 
-// NoLocks is said of a pass in which no goroutine could be paused at a lock. It is no gap, since a Raft needs no locks.
-const NoLocks = "Not explored: goroutine schedules, because no member has locked a mutex of your own module."
-
 // Add adds the coverage of further runs.
 func (c *Coverage) Add(o Coverage) {
 	c.Elections += o.Elections
@@ -120,6 +117,19 @@ func (c *Coverage) Checked() []string {
 	return list
 }
 
+// Remarks returns a sentence for each of gaps, and one if no goroutine could be paused at a lock. That is no gap, since
+// a Raft needs no locks.
+func (c *Coverage) Remarks(gaps []string) (list []string) {
+	for _, gap := range gaps {
+		list = append(list, "Not checked: "+gap+".")
+	}
+	if !c.Locked && c.Unexplored == "" {
+		list = append(list,
+			"Not explored: goroutine schedules, because no member has locked a mutex of your own module.")
+	}
+	return list
+}
+
 // Format describes a pass of a Raft that was tested up to the given part. complete is false if anything is unchecked.
 func (c *Coverage) Format(tested Part) (text string, complete bool) {
 	work := fmt.Sprint(c.Commits, " commits")
@@ -133,12 +143,8 @@ func (c *Coverage) Format(tested Part) (text string, complete bool) {
 	if tested < Snapshots {
 		gaps = append(gaps, "the later parts of the lab, because of -castaway.part="+tested.String())
 	}
-	for _, gap := range gaps {
-		text += "\nNot checked: " + gap + "."
-	}
-
-	if !c.Locked && c.Unexplored == "" {
-		text += "\n" + NoLocks
+	for _, remark := range c.Remarks(gaps) {
+		text += "\n" + remark
 	}
 	if len(c.Unreadable) > 0 {
 		text += "\nDeclare the fields of these messages with rafttest.Decode."
