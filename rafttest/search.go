@@ -179,6 +179,8 @@ func (s *seedSearch) addResults(t workerTask, r workerResults) (next uint64) {
 func (s *seedSearch) addFinding(run *trace.Run) {
 	if !run.Finding.DeviationOnly {
 		s.suite.Add(newFailure(run))
+		// If this fails, the other workers only finish their batches.
+		_ = os.WriteFile(filepath.Join(s.dir, failedSeedFile), fmt.Append(nil, faults.BaseSeed(run.Seed)), 0o600)
 		return
 	}
 

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"path/filepath"
+	"strconv"
 	"testing"
 
 	"github.com/castaway-kv/castaway/internal/goruntime"
@@ -80,6 +82,10 @@ func runWorker(t *testing.T, start Start, task workerTask) {
 	})
 
 	task.forEachSeed(func(seed uint64) (f *trace.Finding, ok bool) {
+		if task.Plan == nil && task.isSuperseded() {
+			return nil, false
+		}
+
 		plan := faults.Generate(seed, task.Members)
 		if task.Plan != nil {
 			plan = *task.Plan
@@ -108,6 +114,16 @@ func runWorker(t *testing.T, start Start, task workerTask) {
 		write(l)
 		return run.Finding, c.undecided == "" && (run.Finding == nil || run.Finding.DeviationOnly)
 	})
+}
+
+// failedSeedFile is the name of a file beside the result files. Once a seed has failed, it holds that seed.
+const failedSeedFile = "failed"
+
+// isSuperseded reports whether a seed before the task has failed, whose report must not wait for this worker.
+func (t *workerTask) isSuperseded() bool {
+	text, _ := os.ReadFile(filepath.Join(t.ResultFile, "..", failedSeedFile))
+	seed, err := strconv.ParseUint(string(text), 10, 64)
+	return err == nil && seed < t.From
 }
 
 // forEachSeed calls run for the seeds of the task until it returns false. A seed with a deviation from Figure 2 is a
