@@ -9,7 +9,6 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/clients"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/lab"
-	"github.com/castaway-kv/castaway/rafttest/internal/message"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
@@ -78,7 +77,7 @@ func (c *cluster) startOperation(client *serviceClient, clerk lab.Client) {
 	o := c.generateOperation(client, rng)
 	client.currentOp = o
 	c.history = append(c.history, o)
-	c.note(trace.ClientCall, -1, clients.Name(o.Client)+" calls", trace.Event{})
+	c.note(trace.ClientCall, -1, "", trace.Event{})
 
 	go func() {
 		response, outcome := clerk.Do(o)
@@ -140,8 +139,7 @@ func (c *cluster) operationReturned(client *serviceClient, o *clients.Operation)
 
 	c.recorder.hash.String(fmt.Sprint(o.Client, o.Key, o.Value, o.Response.Value, o.Response.Version,
 		o.Response.VersionMismatch))
-	text := fmt.Sprintf("has responded to client %s: %v: %s", clients.Name(o.Client), o, o.FormatResult())
-	c.note(trace.ClientResponse, o.Member, text, trace.Event{})
+	c.note(trace.ClientResponse, o.Member, "", trace.Event{})
 	c.leaderSeen() // in case no message can be read
 	for _, m := range c.members {
 		c.countSnapshot(m)
@@ -160,31 +158,25 @@ func (c *cluster) operationReturned(client *serviceClient, o *clients.Operation)
 // kind, and injects any faults that wait for that event.
 func (c *cluster) recordClientMessage(call *rpcCall, kind trace.Kind) {
 	o := call.operation
-	e := trace.Event{Kind: trace.ClientRequest, Member: call.to, Peer: -1}
-	name := clients.Name(o.Client)
 	switch kind {
 	case trace.RequestSent:
 		o.Attempts++
 		return
 	case trace.RequestArrived:
 		call.receiverTerm = c.checker.Term(call.to)
-		e.Text = fmt.Sprintf("gets a request from client %s: %v", name, o)
 		if c.checker.IsLeader(call.to) {
 			c.fireTrigger(triggerEvent{faults.OnPropose, call.to, -1})
 		}
 	case trace.ReplySent:
 		o.Member = call.to
-		e.Text = "replies to client " + name
-		e.Fields = message.FormatFields(call.decodedReply)
 		if !o.RepliedLocally {
 			c.fireTrigger(triggerEvent{faults.OnApply, call.to, -1})
 		}
 	case trace.ReplyLost:
-		e.Text = fmt.Sprintf("can't reach client %s with its reply", name)
 	default:
 		return
 	}
-	c.record(e)
+	c.note(trace.ClientRequest, call.to, "", trace.Event{})
 }
 
 // isolatedClients returns the node IDs of the clients that partition f isolates along with its target members. It

@@ -116,8 +116,7 @@ func (c *cluster) observeRequest(call *rpcCall) {
 
 	switch {
 	case r.Class == trace.RequestVote && isNewTerm:
-		c.note(trace.BecameCandidate, call.from, fmt.Sprintf("becomes a candidate in term %d", r.Term),
-			trace.Event{Term: r.Term})
+		c.note(trace.BecameCandidate, call.from, "", trace.Event{Term: r.Term})
 		c.fireTrigger(triggerEvent{faults.OnCampaign, call.from, call.to})
 		c.lastCampaign = c.now()
 	case r.Class != trace.RequestVote && (isNewTerm || !c.checker.IsLeader(call.from)):
@@ -141,10 +140,7 @@ func (c *cluster) observeReply(call *rpcCall, reply *message.Message) {
 	}
 	switch call.request.Class {
 	case trace.RequestVote:
-		c.record(trace.Event{
-			Kind: trace.Voted, Member: call.to, Peer: call.from, Term: call.request.Term,
-			Text: fmt.Sprintf("votes for %d in term %d", call.from, call.request.Term),
-		})
+		c.record(trace.Event{Kind: trace.Voted, Member: call.to, Peer: call.from, Term: call.request.Term})
 		c.fireTrigger(triggerEvent{faults.OnVote, call.to, call.from})
 	case trace.AppendEntries:
 		c.fireTrigger(triggerEvent{faults.OnAppend, call.to, call.from})
@@ -187,7 +183,7 @@ func (c *cluster) inject(f faults.Fault, trigger triggerEvent) {
 	if len(a.clients) > 0 {
 		recorded.Text += "; clients on its side: " + c.formatClients(a.clients)
 	}
-	c.note(trace.FaultBegan, targets[0], recorded.Text, trace.Event{RPC: f.Number})
+	c.note(trace.FaultBegan, targets[0], "", trace.Event{RPC: f.Number})
 	c.recorder.addFault(recorded)
 
 	end := func() {}
@@ -221,7 +217,7 @@ func (c *cluster) inject(f faults.Fault, trigger triggerEvent) {
 	c.after(c.electionTimeouts(f.For), func() {
 		// startRecovery ends all faults by itself.
 		if c.recovery.start == 0 {
-			c.note(trace.FaultEnded, targets[0], "ends: "+recorded.Text, trace.Event{RPC: f.Number})
+			c.note(trace.FaultEnded, targets[0], "", trace.Event{RPC: f.Number})
 			end()
 		}
 	})

@@ -37,7 +37,7 @@ func formatViolation(cause *trace.Mistake, affectedOp, badOp *Operation, conflic
 		}
 	}
 	return fmt.Sprintf("Client %s got a response that no order of all operations explains: %v: %s.",
-		name, badOp, badOp.FormatResult())
+		name, badOp, badOp.formatResult())
 }
 
 // operationStep describes o and its response, if any, as one line of a failure's explanation.
@@ -47,7 +47,7 @@ func operationStep(o *Operation) trace.Step {
 		return trace.Step{At: o.Call, Member: -1, Kind: trace.ClientCall, Text: text}
 	}
 	text := fmt.Sprintf("responds to client %s, which called at %.4f s: %v: %s",
-		Name(o.Client), o.Call.Seconds(), o, o.FormatResult())
+		Name(o.Client), o.Call.Seconds(), o, o.formatResult())
 	if o.Attempts > 1 {
 		text += fmt.Sprintf(" (sent %d times)", o.Attempts)
 	}

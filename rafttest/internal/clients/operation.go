@@ -79,8 +79,8 @@ func (o *Operation) String() string {
 	return "get " + o.Key
 }
 
-// FormatResult describes the operation's outcome and response.
-func (o *Operation) FormatResult() string {
+// formatResult describes the operation's outcome and response.
+func (o *Operation) formatResult() string {
 	switch {
 	case o.Outcome == Pending:
 		return "no response"

@@ -114,7 +114,8 @@ type Event struct {
 	OK bool
 	// Problem says what could not be read of a message. If it is set, OK says nothing.
 	Problem string `json:",omitempty"`
-	// Text describes the event, with Member as the implied subject: "votes for member 2 in term 5".
+	// Text describes the event, with Member as the implied subject: "leads term 5". It is empty for the kinds that no
+	// report quotes.
 	Text string
 	// Fields is the message formatted with %+v: "Term:5 CandidateId:0 LastLogIndex:7 LastLogTerm:4".
 	Fields string
