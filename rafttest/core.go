@@ -29,6 +29,16 @@ type Core[M, R any] interface {
 // Drive returns the Start function for a Core, which it ticks every 30 ms. Members have the IDs 1, 2 and so on.
 // newStorage is called once for each member, and its result survives crashes. open is called at each start.
 //
+// Reports count members from 0. After a tick or a message, at most eight Readys are processed. A response that is not
+// in the Ready after its request is still delivered, but then the logs can't be followed.
+//
+// For TinyKV, adapt the guide's test for etcd's raft:
+//   - Begin the file with the constraint "go:build go1.21", because TinyKV's go.mod is older than generics.
+//   - Use pb.Message and the argument of ApplySnapshot without the pointer, &ready.Snapshot for IsEmptySnap, Nodes for
+//     Voters, and c.Raft.Term and c.Raft.State in Leads. Drop ReportSnapshot and the two limits.
+//   - Like TinyKV's own store, give the first snapshot the index and term 5, and set that term and commit index with
+//     SetHardState.
+//
 //go:noinline // inlined, its frames in a stack trace would pass for the code under test
 func Drive[S, M, R any](newStorage func(ids []uint64) S, open func(id uint64, storage S) Core[M, R]) Start {
 	return func(n *Node) Raft {

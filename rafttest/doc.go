@@ -12,6 +12,22 @@
 // term concerned. It links to an HTML report, and ends with the command that repeats the run. The guide is at
 // https://github.com/castaway-kv/castaway/blob/main/docs/teach/your-raft.md.
 //
+// # Reading messages
+//
+// Requests and replies need the fields of Figure 2. Their names may differ a little, such as PrevIndex for
+// prevLogIndex. If a field is missing, or two could be meant, the test says so, and [Decode] can convert the message.
+// Run never reads the variables of a member, only what it sends, saves, applies and returns.
+//
+// # Faults
+//
+// Most runs combine random crashes, partitions, and lost, late or duplicated messages. Some follow a sequence that
+// chance would rarely produce, such as Figure 8 of the paper. Their durations are multiples of the election timeout,
+// which each run measures: anything from 5 milliseconds to a few minutes works. A run that deviates from Figure 2 is
+// repeated with more faults right after the deviation. These follow-ups have seeds of 13 digits or more.
+//
+// If a member rejects the same request more than ten times in one election timeout, the network drops the further
+// replies, even after all faults have ended. A leader that retries at once would otherwise never let the run end.
+//
 // # Design
 //
 // The code under test has its own goroutines, locks and timers. It runs in a bubble of testing/synctest, where an
@@ -21,4 +37,6 @@
 //
 // The child processes run a second build of the test, in which an overlay substitutes the mutexes of the main module.
 // These let virtual time advance while a goroutine waits, and let the simulation pause a goroutine before it locks.
+// That build reads the files as they are at that moment, and ignores the flag -overlay. Mutexes in the module cache or
+// behind a replace directive remain. If one of them stalls a pause, the test continues without pauses, and says so.
 package rafttest

@@ -23,7 +23,8 @@ type Raft interface {
 	Stop()
 }
 
-// Snapshotter is a Raft whose log can be compacted.
+// Snapshotter is a Raft whose log can be compacted. A snapshot counts as taken only if it is saved with
+// [Node.SaveSnapshot].
 type Snapshotter interface {
 	Raft
 	// Snapshot tells the member that the snapshot contains all entries up to index, which it can delete from its log.

@@ -87,20 +87,16 @@ func TestOutput(t *testing.T) {
 	}
 }
 
-// TestMistakes compares the guide's table of mistakes with the checker's texts.
+// TestMistakes compares the guide's table of mistakes with those of the checker that have a simulated run.
 func TestMistakes(t *testing.T) {
-	const head = "| The evidence shows | The rule | |\n|---|---|---|\n"
+	const head = "| The evidence shows | |\n|---|---|\n"
 	table := head
-	field := func(name, literal string) string { // the value may be split over two lines
-		found := regexp.MustCompile(name + `: +"(.*)",`).FindStringSubmatch(strings.ReplaceAll(literal, "\" +\n\t\t\t\"", ""))
-		return append(found, "", "")[1]
-	}
+	name, related := regexp.MustCompile(`Name: +"(.*)",`), regexp.MustCompile(`RelatedBug: +"(.*)",`)
 	for _, literal := range strings.Split(read(t, "../check/mistakes.go"), "&trace.Mistake{")[1:] {
-		link := field("RelatedBug", literal)
-		if link != "" {
-			link = "[see it happen](../../examples/bugs/" + link + ".md)"
+		if bug := related.FindStringSubmatch(literal); bug != nil {
+			table += fmt.Sprintf("| %s | [see it happen](../../examples/bugs/%s.md) |\n",
+				name.FindStringSubmatch(literal)[1], bug[1])
 		}
-		table += fmt.Sprintf("| %s | %s | %s |\n", field("Name", literal), field("Rule", literal), link)
 	}
 	text := read(t, guidePath)
 	_, shown, ok := strings.Cut(text, head)
