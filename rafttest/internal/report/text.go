@@ -59,7 +59,7 @@ func Text(run *trace.Run) string {
 	}
 
 	if run.ShrinkingStopped {
-		b.WriteString("Shrinking stopped early, so fewer faults may suffice. -castaway.shrink=10m gives it more time.\n")
+		b.WriteString("Shrinking stopped early, so fewer faults may suffice. -castaway.shrink=10m allows longer.\n")
 	}
 
 	if title, chain := causalChain(run, end); len(chain) > 0 {
