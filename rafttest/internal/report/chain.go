@@ -155,7 +155,7 @@ func (c *chain) considerSnapshot(e *trace.Event) {
 // considerReply adds the reply e if its request concerns the subject, and the exchange differs from the previous one.
 func (c *chain) considerReply(e *trace.Event) {
 	r := c.requests[e.RPC]
-	state, concerns := fmt.Sprint(r.Term, e.OK), c.isCampaign(&r)
+	state, concerns := fmt.Sprint(r.Term, e.OK, r.Class == trace.InstallSnapshot), c.isCampaign(&r)
 	if r.Class != trace.RequestVote && r.Class != trace.OtherRPC {
 		end := r.Index + len(r.Entries)
 		for _, index := range c.Indices { // the rejections of one term are all alike

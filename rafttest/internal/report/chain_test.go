@@ -173,3 +173,16 @@ func TestLongChainKeepsBothEnds(t *testing.T) {
 		t.Errorf("got %v", steps)
 	}
 }
+
+// The reply to a snapshot has no field for success, but is no repetition of a rejection: it may have changed the log.
+func TestChainShowsSnapshotAfterRejection(t *testing.T) {
+	b := newChainBuilder(trace.Subject{Indices: []int{2}})
+	request := trace.Event{Peer: 1, Class: trace.Heartbeat, Term: 1, Index: 5}
+	b.call(b.next(), request, trace.Event{Term: 1, Text: "rejects a heartbeat"})
+	request.Class = trace.InstallSnapshot
+	for range 2 {
+		b.call(b.next(), request, trace.Event{Term: 1, Text: "replies to a snapshot"})
+	}
+
+	b.expect(t, "The history of entry 2", "1 rejects a heartbeat", "1 replies to a snapshot")
+}
