@@ -66,7 +66,7 @@ func TestBusyLoopEndsSearch(t *testing.T) {
 		return
 	}
 
-	want := regexp.MustCompile(`could not be tested.*search_test.go:\d+ .* without ever waiting.* The seed is 0`)
+	want := regexp.MustCompile(`could not be tested.*search_test.go:\d+ .* keeps the CPU busy.* The seed is 0`)
 	if output := failingChild(t, "loop"); !want.MatchString(output) {
 		t.Errorf("want %s:\n%s", want, output)
 	}

@@ -108,7 +108,7 @@ func TestBusyLoop(t *testing.T) {
 	a, _ := newRafts()
 	defer a.dead.Store(true)
 	text := FormatStall(awaitStall(t, func() { go a.busy() }, func(s goruntime.Stall) bool {
-		return strings.Contains(FormatStall(s), "without ever waiting")
+		return strings.Contains(FormatStall(s), "keeps the CPU busy")
 	}))
 	if !strings.Contains(text, "in (*raft).busy") {
 		t.Errorf("%q does not name the loop", text)

@@ -12,14 +12,13 @@ func InUserCode(g goruntime.Goroutine) bool { return slices.ContainsFunc(g.Frame
 
 // FormatStall says where and why virtual time stalls. No stall proves a bug.
 func FormatStall(s goruntime.Stall) string {
-	const stallsAt = "Virtual time stalls at "
 	if s.Cause == goruntime.Unknown {
-		return stallsAt + "an unknown line: " + goruntime.ErrUnreadable.Error() + "."
+		return "Virtual time stalls at an unknown line: " + goruntime.ErrUnreadable.Error() + "."
 	}
 	if i := slices.IndexFunc(s.Culprits, InUserCode); s.Cause == goruntime.Busy && i >= 0 {
-		return stallsAt + strings.Join(locations(topUserFrames(s.Culprits[i].Frames)...), ", called from ") +
-			". A goroutine runs without ever waiting. " +
-			"Either the loop never ends, or it waits for a change without sleeping or blocking."
+		return "Virtual time stalls at " +
+			strings.Join(locations(topUserFrames(s.Culprits[i].Frames)...), ", called from ") +
+			". A goroutine keeps the CPU busy: its loop never ends, or sleeps too little. time.Sleep(50) is 50 ns."
 	}
 
 	var lines []string
@@ -33,5 +32,5 @@ func FormatStall(s goruntime.Stall) string {
 			"Virtual time can't pass during that wait, so the test can't tell whether it is a deadlock."
 	}
 	// Any of the lines will do, but the choice must not depend on the order of goroutines.
-	return stallsAt + slices.Min(lines) + ". " + reason
+	return "Virtual time stalls at " + slices.Min(lines) + ". " + reason
 }
