@@ -17,8 +17,8 @@ import (
 const narrativesURL = "https://github.com/castaway-kv/castaway/blob/main/examples/bugs/"
 
 // unrepeatable explains a run that did not happen again with the same seed and faults.
-const unrepeatable = "This run did not repeat, so its faults were not reduced, and the command may pass. Something " +
-	"in the code does not follow the seed: its own random source, math/rand/v2, the order of a map, or a select."
+const unrepeatable = "This run did not repeat, so its faults were not reduced, and the command may pass. The seed " +
+	"does not control simultaneous timers, select, the order of maps, other random sources, or a busy machine."
 
 // HTML returns the report of a run that has a finding. command is shown as the way to repeat the run.
 func HTML(run *trace.Run, command string) string {
