@@ -140,7 +140,7 @@ func resultDirectory(r *runner) (string, error) {
 	h := sha256.New()
 	_, _ = fmt.Fprint(h, *seed, *limit, *tests)
 	var err error
-	for _, top := range []string{"raft", "replica", "kv", "linearize", "raftsim", "fuzz", "internal", "cmd"} {
+	for _, top := range []string{"raft", "replica", "kv", "linearize", "raftsim", "fuzz", "internal", "tools/mutate"} {
 		err = errors.Join(err, filepath.WalkDir(top, func(name string, _ fs.DirEntry, err error) error {
 			text, _ := os.ReadFile(name) // a directory has none
 			h.Write(text)

@@ -24,9 +24,8 @@ func main() {
 	log.SetFlags(0)
 
 	ctx, _ := signal.NotifyContext(context.Background(), os.Interrupt)
-	profile, _ := generate.FindProfile("everything")
 	c := campaign.Campaign{
-		Profile:         &profile,
+		Profile:         generate.Everything,
 		Seed:            *seed,
 		Shard:           campaign.Shard{N: 1},
 		CrossCheckEvery: campaign.DefaultCrossCheckEvery,
