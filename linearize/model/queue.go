@@ -94,11 +94,13 @@ func listAdapter(insert string) func([]history.Entry, Initial) *adapter[listStat
 
 // valueProjections follows each removed value on its own, which shows if it was removed more often than inserted.
 func valueProjections(ops []linearize.Event[listInput, any]) (list []projection[listInput, any]) {
+	isListed := map[any]bool{}
 	for i := range ops {
 		value := ops[i].Output
-		if ops[i].Outcome != linearize.Completed || value == nil {
+		if ops[i].Outcome != linearize.Completed || value == nil || isListed[value] {
 			continue
 		}
+		isListed[value] = true
 
 		apply := func(op *linearize.Event[listInput, any]) bool {
 			return op.Input.value == value || op.Outcome == linearize.Completed && op.Output == value
