@@ -1,10 +1,6 @@
 package mvcc
 
-import (
-	"cmp"
-
-	"github.com/castaway-kv/castaway/kv"
-)
+import "github.com/castaway-kv/castaway/kv"
 
 // precheck is a read-only first pass over a write request. It evaluates the comparisons and finds any error, so that
 // the write itself never needs a rollback.
@@ -95,48 +91,9 @@ func (s *Store) evalCompare(c kv.Compare) bool {
 	found := false
 	for v := range s.liveVersions(c.Span(), s.revision) {
 		found = true
-		if !satisfies(c.Operator, compareTarget(v, c)) {
+		if !c.Holds(v.keyValue()) {
 			return false
 		}
 	}
-	if found {
-		return true
-	}
-	return c.Target != kv.TargetValue && satisfies(c.Operator, compareTarget(&version{}, c))
-}
-
-// compareTarget compares the field of v that c.Target selects with c's operand, and returns -1, 0 or +1.
-func compareTarget(v *version, c kv.Compare) int {
-	switch c.Target {
-	case kv.TargetVersion:
-		return cmp.Compare(v.number, c.Number)
-	case kv.TargetCreate:
-		return cmp.Compare(int64(v.create), c.Number)
-	case kv.TargetMod:
-		return cmp.Compare(int64(v.mod), c.Number)
-	case kv.TargetValue:
-		return cmp.Compare(v.value, c.Value)
-	case kv.TargetLease:
-		return cmp.Compare(int64(v.lease), c.Number)
-	default:
-		// As in etcd, an unknown target compares as equal.
-		return 0
-	}
-}
-
-// satisfies reports whether difference, the result of a three-way comparison, satisfies o.
-func satisfies(o kv.Operator, difference int) bool {
-	switch o {
-	case kv.Equal:
-		return difference == 0
-	case kv.Greater:
-		return difference > 0
-	case kv.Less:
-		return difference < 0
-	case kv.NotEqual:
-		return difference != 0
-	default:
-		// As in etcd, an unknown operator always holds.
-		return true
-	}
+	return found || c.Holds(kv.KeyValue{})
 }

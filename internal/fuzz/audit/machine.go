@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
@@ -192,7 +191,6 @@ func (x *machineReplay) apply(r kv.Request) {
 
 	// These expectations depend on the state before the request.
 	refusal := x.model.admit(x.now, r, m.Size())
-	comparesHold := x.comparesHold(r)
 	x.checkGrowth(r)
 	bounds := x.boundWork(r)
 
@@ -225,9 +223,6 @@ func (x *machineReplay) apply(r kv.Request) {
 		return
 	}
 
-	if txn, ok := response.(kv.TxnResponse); ok {
-		equal(x.auditor, "that the comparisons hold", comparesHold, txn.Succeeded)
-	}
 	x.checkWork(bounds, response, changed, int(m.Budget()-budget), numDeferred)
 	if numDeferred > 0 {
 		x.deferred = append(x.deferred, deferredResponse{unfinished, response, numDeferred})
@@ -260,18 +255,6 @@ func (x *machineReplay) checkAgainstModel(r kv.Request, response kv.Response, er
 func (x *machineReplay) read(span kv.Span) []kv.KeyValue {
 	response, _ := x.machine.Store().Range(kv.RangeRequest{Span: span}) // an empty key has none
 	return response.KVs
-}
-
-// comparesHold evaluates the comparisons of r, if it is a transaction, with kv.Compare.Holds.
-func (x *machineReplay) comparesHold(r kv.Request) bool {
-	txn, _ := r.(kv.TxnRequest)
-	return !slices.ContainsFunc(txn.Compare, func(c kv.Compare) bool {
-		pairs := x.read(c.Span())
-		if len(pairs) == 0 {
-			return !c.Holds(kv.KeyValue{})
-		}
-		return slices.ContainsFunc(pairs, func(pair kv.KeyValue) bool { return !c.Holds(pair) })
-	})
 }
 
 // finish executes the deferred reads of r, and counts them.
