@@ -23,8 +23,10 @@ type chunk struct {
 // it.
 type owner struct{ _ byte }
 
-// find returns the index at which key is or would be inserted, and whether it is present.
-func (c *chunk) find(key string) (int, bool) { return slices.BinarySearch(c.keys, key) }
+// newChunk returns a chunk with the copy-on-write owner o.
+func newChunk(keys []string, heads []*version, o *owner) *chunk {
+	return &chunk{keys: keys, heads: heads, live: liveBitmap(heads), keysOwner: o, owner: o}
+}
 
 // set makes v the newest version of key i.
 func (c *chunk) set(i int, v *version) {
@@ -48,14 +50,12 @@ func (c *chunk) remove(i int) {
 
 // slice returns a copy of the keys in [i, j) as a new chunk with the copy-on-write owner o.
 func (c *chunk) slice(i, j int, o *owner) *chunk {
-	heads := slices.Clone(c.heads[i:j])
-	return &chunk{keys: slices.Clone(c.keys[i:j]), heads: heads, live: liveBitmap(heads), keysOwner: o, owner: o}
+	return newChunk(slices.Clone(c.keys[i:j]), slices.Clone(c.heads[i:j]), o)
 }
 
 // join returns a new chunk, with the copy-on-write owner o, that holds c's keys followed by d's.
 func (c *chunk) join(d *chunk, o *owner) *chunk {
-	heads := slices.Concat(c.heads, d.heads)
-	return &chunk{keys: slices.Concat(c.keys, d.keys), heads: heads, live: liveBitmap(heads), keysOwner: o, owner: o}
+	return newChunk(slices.Concat(c.keys, d.keys), slices.Concat(c.heads, d.heads), o)
 }
 
 // growByOne returns a list with room for one more element. It grows in steps instead of

@@ -19,8 +19,8 @@ const degree = 32
 // next chunk, exclusive. The first chunk's lower bound is "". Of two neighbors, one is at least a quarter full.
 type index struct {
 	tree *btree.BTreeG[treeItem]
-	// owner is the copy-on-write token of the chunks that this index may modify in place. It is nil right after a
-	// clone.
+	// owner is the copy-on-write token of the chunks that this index may modify in place. A clone replaces it, so
+	// that all chunks count as shared.
 	owner *owner
 }
 
@@ -40,13 +40,13 @@ type keyPosition struct {
 
 // newIndex returns an empty key index.
 func newIndex() index {
-	return index{tree: btree.NewG(degree, func(a, b treeItem) bool { return a.low < b.low })}
+	return index{tree: btree.NewG(degree, func(a, b treeItem) bool { return a.low < b.low }), owner: new(owner)}
 }
 
 // clone returns an independent copy in constant time. Both indexes then copy a chunk before they first modify it.
 func (x *index) clone() index {
-	x.owner = nil
-	return index{tree: x.tree.Clone()}
+	x.owner = new(owner)
+	return index{tree: x.tree.Clone(), owner: new(owner)}
 }
 
 // find returns the position at which key is, or would be inserted.
@@ -57,7 +57,7 @@ func (x *index) find(key string) (p keyPosition) {
 		return false
 	})
 	if p.chunk != nil {
-		p.i, p.found = p.find(key)
+		p.i, p.found = slices.BinarySearch(p.keys, key)
 	}
 	return p
 }
@@ -78,14 +78,9 @@ func (x *index) get(key string) *version {
 
 // put makes v the newest version of its key. p is the key's position, from find.
 func (x *index) put(p keyPosition, v *version) {
-	if x.owner == nil {
-		// After a clone, all chunks are shared. A new token marks those that this index copies from now on.
-		x.owner = new(owner)
-	}
-
 	switch {
 	case p.chunk == nil: // the index is empty
-		c := &chunk{keysOwner: x.owner, owner: x.owner}
+		c := newChunk(nil, nil, x.owner)
 		c.insert(0, v)
 		x.tree.ReplaceOrInsert(treeItem{chunk: c})
 	case p.found:
@@ -105,7 +100,7 @@ func (x *index) put(p keyPosition, v *version) {
 // chunk instead, so that ascending inserts leave full chunks.
 func (x *index) split(p *keyPosition, key string) {
 	if last, _ := x.tree.Max(); p.i == chunkSize && last.chunk == p.chunk {
-		*p = keyPosition{treeItem: treeItem{key, &chunk{keysOwner: x.owner, owner: x.owner}}}
+		*p = keyPosition{treeItem: treeItem{key, newChunk(nil, nil, x.owner)}}
 		x.tree.ReplaceOrInsert(p.treeItem)
 		return
 	}
@@ -127,11 +122,6 @@ func (x *index) split(p *keyPosition, key string) {
 
 // remove removes the key at p and all its versions. Small chunks are merged with a neighbor.
 func (x *index) remove(p keyPosition) {
-	if x.owner == nil {
-		// After a clone, all chunks are shared. A new token marks those that this index copies from now on.
-		x.owner = new(owner)
-	}
-
 	x.ownVersions(&p)
 	x.ownKeys(&p)
 	p.remove(p.i)
