@@ -65,7 +65,7 @@ func (s *Store) event(v *version) kv.Event {
 	}
 
 	// At the compacted revision, the previous version is gone, even if its memory has not been reclaimed yet.
-	if before := v.previousLive(); before != nil && v.mod > s.compacted {
+	if before := v.older.liveAt(v.mod - 1); before != nil && v.mod > s.compacted {
 		e.Prev = new(before.keyValue())
 	}
 	return e

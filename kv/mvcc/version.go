@@ -43,9 +43,6 @@ func (v *version) liveAt(revision kv.Revision) *version {
 	return nil
 }
 
-// previousLive returns the key's version just before v's revision, or nil if it was absent or has been compacted.
-func (v *version) previousLive() *version { return v.older.liveAt(v.mod - 1) }
-
 // keyValue converts v to a kv.KeyValue. For a tombstone, only Key and ModRevision are set.
 func (v *version) keyValue() kv.KeyValue {
 	return kv.KeyValue{
