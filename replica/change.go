@@ -101,7 +101,7 @@ func union(lists ...[]raft.ID) []raft.ID {
 func (r *Replica) reconfigure(now time.Duration, in Reconfigure) {
 	target, err := in.Change.Target(r.node.Members())
 	if r.node.Role() == raft.Leader && err != nil { // any other member's Raft refuses the change, and names the leader
-		r.refuse(now, in.Ticket, err)
+		r.refuse(in.Ticket, err)
 		return
 	}
 	r.stepRaft(now, raft.Change{Request: r.trackProposal(in.Ticket), Target: target})

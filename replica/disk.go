@@ -73,7 +73,6 @@ func (r *Replica) requestSync() {
 func (r *Replica) handleSynced(now time.Duration) {
 	d := &r.disk
 	if d.syncing == 0 { // no Sync was requested, so nothing more is durable
-		r.stepRaft(now, raft.Wake{})
 		return
 	}
 

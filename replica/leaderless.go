@@ -68,7 +68,7 @@ func (r *Replica) serveWaiting(now time.Duration) {
 
 	r.leaderless.requests = slices.DeleteFunc(list, func(x waitingRequest) bool {
 		if x.deadline <= now && !x.clientTimesOut {
-			r.reply(Reply{Ticket: x.Ticket, Err: leaderTimeoutError(x.Request.Request)})
+			r.refuse(x.Ticket, leaderTimeoutError(x.Request.Request))
 		}
 		return x.deadline <= now
 	})

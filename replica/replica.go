@@ -30,6 +30,8 @@ type Replica struct {
 	entryBuffer []byte
 	// budget is the work that the current step may still do.
 	budget mvcc.Budget
+	// hasSteppedRaft is set once the current step has passed an input to Raft.
+	hasSteppedRaft bool
 	// members is the configuration as of the last applied entry. It is empty if the snapshot was unreadable.
 	members raft.Configuration
 	// primaryTerm is the term in which this member, as leader, took over expiring leases. It is 0 while the member
@@ -60,12 +62,10 @@ type Replica struct {
 func (r *Replica) Step(now time.Duration, in Input) *Effects {
 	r.beginStep()
 
-	// Every case steps Raft, if only with a Wake, because that runs its timers and sets Effects.Wake.
 	switch in := in.(type) {
 	case Wake:
 		r.machine.Work()
 		r.unapplied = r.applyWithinBudget(now, r.unapplied)
-		r.stepRaft(now, raft.Wake{})
 	case Campaign:
 		r.stepRaft(now, raft.Campaign{})
 	case Receive:
@@ -80,21 +80,21 @@ func (r *Replica) Step(now time.Duration, in Input) *Effects {
 		r.handleSynced(now)
 	case DiskSpace:
 		r.disk.full = in.Full
-		r.stepRaft(now, raft.Wake{})
 	case SnapshotSaved:
 		r.saving = false
 		r.stepRaft(now, raft.SnapshotTaken(in))
 	case SnapshotAborted:
 		r.saving = false
-		r.stepRaft(now, raft.Wake{})
 	case SnapshotUnreadable, TakeSnapshot:
 		r.snapshotRequested = true
-		r.stepRaft(now, raft.Wake{})
 	case SnapshotReceived:
 		r.handleSnapshotReceived(now, in)
 	default:
 		r.handleWatchInput(in)
-		r.stepRaft(now, raft.Wake{})
+	}
+
+	if !r.hasSteppedRaft {
+		r.stepRaft(now, raft.Wake{}) // this runs its timers, and sets Effects.Wake
 	}
 
 	r.finishStep(now)
@@ -107,6 +107,7 @@ func (r *Replica) Step(now time.Duration, in Input) *Effects {
 // beginStep resets the effects of the previous step. The records written by Open are returned with the first step.
 func (r *Replica) beginStep() {
 	r.budget = r.machine.Budget()
+	r.hasSteppedRaft = false
 
 	o := &r.out
 	if r.disk.started {
@@ -159,6 +160,7 @@ func (r *Replica) finishStep(now time.Duration) {
 // messages to this step's Effects.
 func (r *Replica) stepRaft(now time.Duration, raftInput raft.Input) {
 	out := r.callRaft(now, raftInput)
+	r.hasSteppedRaft = true
 
 	r.writeAll(out.Writes)
 	r.disk.holdUntilDurable(out.Sends)

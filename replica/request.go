@@ -54,33 +54,23 @@ type proposal struct {
 
 // handleRequest processes a client's operation.
 func (r *Replica) handleRequest(now time.Duration, in Request) {
-	if err := r.config.Machine.Limits.Validate(in.Request); err != nil {
-		r.refuse(now, in.Ticket, err)
-		return
-	}
-
-	// Some requests don't need Raft.
-	if x, ok := in.Request.(kv.RangeRequest); ok && x.Serializable {
-		r.serveLocally(now, in)
-		r.stepRaft(now, raft.Wake{})
-		return
-	}
+	read, _ := in.Request.(kv.RangeRequest)
 	_, isKeepAlive := in.Request.(kv.LeaseKeepAliveRequest)
-	if isKeepAlive && r.config.RenewAtOnce && r.serveLocally(now, in) {
-		r.stepRaft(now, raft.Wake{})
-		return
-	}
 
-	if r.isLearner() {
-		r.refuse(now, in.Ticket, kv.ErrNotSupportedForLearner)
-		return
-	}
-	if r.config.Raft.Options.Forward && !r.knowsLeader() {
+	switch err := r.config.Machine.Limits.Validate(in.Request); {
+	case err != nil:
+		r.refuse(in.Ticket, err)
+	case read.Serializable:
+		r.serveLocally(now, in)
+	case isKeepAlive && r.config.RenewAtOnce && r.serveLocally(now, in):
+	// The lease is renewed without Raft.
+	case r.isLearner():
+		r.refuse(in.Ticket, kv.ErrNotSupportedForLearner)
+	case r.config.Raft.Options.Forward && !r.knowsLeader():
 		r.awaitLeader(now, in)
-		r.stepRaft(now, raft.Wake{})
-		return
+	default:
+		r.submit(now, in)
 	}
-	r.submit(now, in)
 }
 
 // submit hands a client's request to Raft: a read as a ReadIndex request, anything else as a proposal.
@@ -112,10 +102,7 @@ func (r *Replica) proposeInternal(now time.Duration, request kv.Request) {
 func (r *Replica) isLearner() bool { return slices.Contains(r.node.Members().Learners, r.id) }
 
 // refuse replies with err to the client request that ticket identifies.
-func (r *Replica) refuse(now time.Duration, ticket uint64, err error) {
-	r.reply(Reply{Ticket: ticket, Err: err})
-	r.stepRaft(now, raft.Wake{})
-}
+func (r *Replica) refuse(ticket uint64, err error) { r.reply(Reply{Ticket: ticket, Err: err}) }
 
 // nextID returns the ID for the next proposal or read.
 func (r *Replica) nextID() raft.RequestID {
@@ -289,7 +276,7 @@ func (r *Replica) refuseStaleProposals(appliedTerm raft.Term) {
 	k := 0
 	for ; k < len(r.pending) && r.config.Rules.IsRefused(r.pending[k].term, appliedTerm); k++ {
 		if !r.pending[k].maybeApplied {
-			r.reply(Reply{Ticket: r.pending[k].ticket, Err: kv.ErrLeaderChanged})
+			r.refuse(r.pending[k].ticket, kv.ErrLeaderChanged)
 		}
 	}
 	if k > 0 {
@@ -309,9 +296,9 @@ func (r *Replica) markMaybeApplied(snapshotTerm raft.Term) {
 func (r *Replica) handleRefusal(x raft.Refusal) {
 	err := refusalError(x)
 	if p, ok := r.takeProposal(x.Request.Sequence); ok {
-		r.reply(Reply{Ticket: p.ticket, Err: err})
+		r.refuse(p.ticket, err)
 	} else if q, ok := r.takeRead(x.Request.Sequence); ok {
-		r.reply(Reply{Ticket: q.Ticket, Err: err})
+		r.refuse(q.Ticket, err)
 	}
 }
 
