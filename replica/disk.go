@@ -97,21 +97,13 @@ func (d *diskState) holdUntilDurable(sends []raft.Send) {
 
 // releaseSends sends the Raft messages that were held back for WAL writes that are now durable.
 func (r *Replica) releaseSends() {
-	d := &r.disk
-	if len(d.waiting) == 0 {
-		return
-	}
-
-	kept := d.waiting[:0]
-	for _, s := range d.waiting {
-		if s.After > d.durable {
-			kept = append(kept, s)
-			continue
+	r.disk.waiting = slices.DeleteFunc(r.disk.waiting, func(s raft.Send) bool {
+		isDurable := s.After <= r.disk.durable
+		if isDurable {
+			r.out.Sends = append(r.out.Sends, Envelope{s.To, s.Message})
 		}
-		r.out.Sends = append(r.out.Sends, Envelope{s.To, s.Message})
-	}
-	clear(d.waiting[len(kept):])
-	d.waiting = kept
+		return isDurable
+	})
 }
 
 // termVoteRank is a sort key that puts raft.TermVote records last. Only an injected bug that persists the term too

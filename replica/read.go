@@ -25,10 +25,8 @@ type pendingRead struct {
 // IsRead reports whether a request needs no log entry, because it only reads or extends a
 // lease, whose deadline only the leader keeps.
 func IsRead(request kv.Request) bool {
-	if _, ok := request.(kv.LeaseKeepAliveRequest); ok {
-		return true
-	}
-	return kv.ReadOnly(request)
+	_, isKeepAlive := request.(kv.LeaseKeepAliveRequest)
+	return isKeepAlive || kv.ReadOnly(request)
 }
 
 // startRead starts a linearizable read by requesting a read index from Raft.
@@ -77,19 +75,10 @@ func (r *Replica) takeRead(sequence uint64) (pendingRead, bool) {
 
 // serveReads responds to the pending linearizable reads whose read index has been applied.
 func (r *Replica) serveReads(now time.Duration) {
-	if len(r.reads) == 0 {
-		return
-	}
-
-	kept := r.reads[:0]
-	for _, q := range r.reads {
+	r.reads = slices.DeleteFunc(r.reads, func(q pendingRead) bool {
 		mayServe := q.ready && r.config.Rules.MayServe(q.index, r.applied.Index) // thesis §6.4, step 4
-		if !mayServe || !r.completeRead(now, &q) {
-			kept = append(kept, q)
-		}
-	}
-	clear(r.reads[len(kept):])
-	r.reads = kept
+		return mayServe && r.completeRead(now, &q)
+	})
 }
 
 // completeRead responds to a read whose index has been applied, and reports whether it did.

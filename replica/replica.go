@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -182,12 +183,8 @@ func (r *Replica) stepRaft(now time.Duration, raftInput raft.Input) {
 
 	// One Step can call Raft several times. The last deadline counts, and the first problem.
 	r.out.Wake = out.Wake
-	if r.out.Ignored == raft.NotIgnored {
-		r.out.Ignored = out.Ignored
-	}
-	if r.out.Violation == nil {
-		r.out.Violation = out.Violation
-	}
+	r.out.Ignored = cmp.Or(r.out.Ignored, out.Ignored)
+	r.out.Violation = cmp.Or(r.out.Violation, out.Violation)
 
 	r.demoteIfDeposed()
 	r.promoteIfCaughtUp(now)
