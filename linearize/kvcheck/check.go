@@ -74,7 +74,7 @@ func (c *checker) run() {
 	if len(c.gaps) > 0 && len(c.opts.Applied) > 0 {
 		rp := newReplayer(c.replayPlan, &c.budget, c.opts.Applied)
 		if rp.useLogFiller(c.opts.Applied) && rp.run() {
-			v.Result, v.Order = linearize.Linearizable, toInts(rp.linearized)
+			v.Result, v.Order = linearize.Linearizable, rp.linearized
 			v.Rationale += fmt.Sprintf("; the applied log shows which operations created %s", c.formatGaps())
 			return
 		}
@@ -98,7 +98,7 @@ func (c *checker) search() {
 	rp := newReplayer(c.replayPlan, &c.budget, c.opts.Applied)
 	rp.useSearchFiller(c.opts.WatchEvents)
 	ok := rp.run()
-	v.Order = toInts(rp.linearized)
+	v.Order = rp.linearized
 
 	switch {
 	case c.budget.Exhausted:

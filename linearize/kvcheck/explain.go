@@ -65,8 +65,7 @@ func findCore(h linearize.History, v linearize.Verdict, opts linearize.Options) 
 	// Start from the responses that the verdict names if they suffice, and otherwise from all.
 	k := &coreMinimizer{history: h, stepsLeft: maxMinimizeSteps, trialSteps: maxTrialSteps, poll: opts.Poll}
 	if violated, _ := k.check(conflict); !violated {
-		conflict = toInts(plan.order)
-		slices.Sort(conflict)
+		conflict = slices.Sorted(slices.Values(plan.order))
 	}
 	core, minimal := minimize.Core(conflict, k.check)
 	return linearize.Contradiction{Operations: core, Minimal: minimal}
@@ -77,16 +76,15 @@ func findCore(h linearize.History, v linearize.Verdict, opts linearize.Options) 
 func (c *checker) blameFirstImpossible() {
 	k := &coreMinimizer{history: c.history, stepsLeft: math.MaxInt64, poll: c.budget.Poll}
 	k.trialSteps = maxTrialSteps + 2*c.budget.Steps
-	order := toInts(c.order)
-	n := sort.Search(len(order), func(n int) bool {
-		violated, _ := k.check(order[:n+1])
+	n := sort.Search(len(c.order), func(n int) bool {
+		violated, _ := k.check(c.order[:n+1])
 		return violated
 	})
 
 	// If the responses alone fit, the contradiction involves watch events.
-	if v := c.verdict; n < len(order) && order[n] != v.Conflict[0] {
-		v.Rule, v.Conflict = linearize.RuleResponse, []int{order[n]}
-		v.Reason = c.describe(order[n]) + " can't be right, whichever operations created the unacknowledged revisions"
+	if v := c.verdict; n < len(c.order) && c.order[n] != v.Conflict[0] {
+		v.Rule, v.Conflict = linearize.RuleResponse, []int{c.order[n]}
+		v.Reason = c.describe(c.order[n]) + " can't be right, whichever operations created the unacknowledged revisions"
 	}
 }
 

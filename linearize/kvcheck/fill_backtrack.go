@@ -60,7 +60,7 @@ func (f *searchFiller) chooseAffecting(fr *searchFrame, conflictKeys *keySet) bo
 		return f.chooseNext(fr)
 	}
 
-	var list []int32
+	var list []int
 	for _, key := range slices.Sorted(maps.Keys(conflictKeys.named)) {
 		list = append(list, f.byKey[key]...)
 	}
@@ -101,7 +101,7 @@ func (f *searchFiller) chooseAffecting(fr *searchFrame, conflictKeys *keySet) bo
 
 // coversRequiredWrites reports whether the timed-out write f.candidates[n] may write every key that clients saw change
 // at revision fr.gap.
-func (f *searchFiller) coversRequiredWrites(fr *searchFrame, n int32) bool {
+func (f *searchFiller) coversRequiredWrites(fr *searchFrame, n int) bool {
 	for _, m := range f.requiredWrites[fr.gap] {
 		if !f.candidates[n].keys.all && !f.candidates[n].keys.named[m.key] {
 			return false

@@ -12,10 +12,10 @@ import (
 // candidateWrite is a write with an unknown outcome, which may have created a revision that no response accounts for.
 // It records whether the search has currently assigned it such a revision.
 type candidateWrite struct {
-	op   int32
+	op   int
 	used bool
 	// requestID is the same for writes with identical requests, so that the search tries only one of them.
-	requestID int32
+	requestID int
 	keys      keySet
 	// reserved is set if this timed-out write must be the source of a value that a client read. The search then tries
 	// it only for revisions at which a put was observed.
@@ -49,7 +49,7 @@ func (f *searchFiller) reserveCandidates() {
 }
 
 // indexCandidate indexes f.candidates[n] by the keys and values that its request r may write.
-func (f *searchFiller) indexCandidate(n int32, r kv.Request) {
+func (f *searchFiller) indexCandidate(n int, r kv.Request) {
 	// A request is unindexed if the keys or values that it writes depend on the store's contents.
 	unindexed := false
 	spec.EachOp(r, func(op kv.Request) {
@@ -158,7 +158,7 @@ func (f *searchFiller) addChoicesFor(fr *searchFrame, d *gapConstraint) {
 
 // addCandidates adds to fr.choices the unused writes in list (indices into f.candidates) that were called early
 // enough to create revision fr.gap, latest call first.
-func (f *searchFiller) addCandidates(fr *searchFrame, list []int32) {
+func (f *searchFiller) addCandidates(fr *searchFrame, list []int) {
 	for _, n := range slices.Backward(list) {
 		c := &f.candidates[n]
 		available := !c.used && (fr.hasRequiredPut || !c.reserved)
@@ -184,7 +184,7 @@ func (f *searchFiller) addRemainingChoices(fr *searchFrame) bool {
 	for n := calledInTime - 1; n >= 0; n-- {
 		// A reserved write is needed at a revision where a client saw its value.
 		if !f.candidates[n].used && !f.candidates[n].reserved {
-			fr.choices = append(fr.choices, gapChoice{kind: chooseCandidate, index: int32(n)})
+			fr.choices = append(fr.choices, gapChoice{kind: chooseCandidate, index: n})
 		}
 	}
 	for _, id := range f.store.LeasesWithKeys() {

@@ -11,7 +11,7 @@ type logFiller struct {
 	*replayer
 	applied []linearize.AppliedEntry
 	// entryOfGap holds, for each unacknowledged revision, the index in applied of the entry that created it.
-	entryOfGap []int32
+	entryOfGap []int
 	nextGap    int
 	// used holds the history indices of the operations that were already assigned a revision.
 	used map[int]bool
@@ -20,7 +20,7 @@ type logFiller struct {
 // newLogFiller returns a logFiller, which looks up in appliedLog the writes that no client saw acknowledged. It
 // returns nil if the log lacks a revision that rp needs.
 func newLogFiller(rp *replayer, appliedLog []linearize.AppliedEntry) *logFiller {
-	f := &logFiller{replayer: rp, applied: appliedLog, entryOfGap: make([]int32, 0, len(rp.gaps)), used: map[int]bool{}}
+	f := &logFiller{replayer: rp, applied: appliedLog, entryOfGap: make([]int, 0, len(rp.gaps)), used: map[int]bool{}}
 	revision := kv.Revision(1)
 	for k := range appliedLog {
 		a := &appliedLog[k]
@@ -36,7 +36,7 @@ func newLogFiller(rp *replayer, appliedLog []linearize.AppliedEntry) *logFiller 
 
 		n := len(f.entryOfGap)
 		if n < len(rp.gaps) && rp.gaps[n] == revision && a.Op < len(rp.history) {
-			f.entryOfGap = append(f.entryOfGap, int32(k))
+			f.entryOfGap = append(f.entryOfGap, k)
 		}
 	}
 
@@ -83,9 +83,9 @@ func (f *logFiller) fill(pos int) bool {
 
 	if entry.Op >= 0 {
 		f.used[entry.Op] = true
-		f.linearized = append(f.linearized, int32(entry.Op))
+		f.linearized = append(f.linearized, entry.Op)
 		if f.history[entry.Op].Outcome == linearize.Completed {
-			f.earlyRevokes[int32(entry.Op)] = true // mayFill allows a response only for a lease revoke
+			f.earlyRevokes[entry.Op] = true // mayFill allows a response only for a lease revoke
 		}
 	}
 	return true
@@ -95,8 +95,8 @@ func (f *logFiller) fill(pos int) bool {
 // yet, or −1 if there is none.
 func (f *logFiller) findWriter(r kv.Request) int {
 	for _, i := range f.unknownWrites {
-		if !f.used[int(i)] && spec.SameRequest(r, f.history[i].Request) {
-			return int(i)
+		if !f.used[i] && spec.SameRequest(r, f.history[i].Request) {
+			return i
 		}
 	}
 	return -1

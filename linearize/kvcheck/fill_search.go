@@ -16,13 +16,13 @@ type searchFiller struct {
 	gaps       []kv.Revision
 	candidates []candidateWrite // sorted by call time
 	// byPut maps a key and value to the timed-out writes that may put them, as indices into candidates.
-	byPut map[kv.KeyValue][]int32
+	byPut map[kv.KeyValue][]int
 	// byKey maps a key to the timed-out writes that may put or delete it, as indices into candidates.
-	byKey map[string][]int32
+	byKey map[string][]int
 	// byDelete maps a key to the timed-out writes that may delete it, as indices into candidates.
-	byDelete map[string][]int32
+	byDelete map[string][]int
 	// unindexed lists the timed-out writes whose effect depends on the store's contents, such as range deletions.
-	unindexed []int32
+	unindexed []int
 	// frames is the search stack, with one element for each unacknowledged revision that was assigned a write.
 	frames []searchFrame
 }
@@ -33,7 +33,7 @@ type gapChoice struct {
 	kind choiceKind
 	// index identifies the chosen operation. It indexes searchFiller.candidates for a timed-out write, and the
 	// history for a lease revoke.
-	index int32
+	index int
 	lease kv.LeaseID
 }
 
@@ -61,7 +61,7 @@ type searchFrame struct {
 	// exhaustive is set once every write that could have created this revision is listed, not only the likely writes.
 	exhaustive bool
 	// triedRequests holds the requestID of each write that was tried, so that identical writes are skipped.
-	triedRequests []int32
+	triedRequests []int
 	chosen        gapChoice
 	// conflicts holds the keys that led to a dead end when other writes were tried for this revision.
 	conflicts keySet
@@ -74,13 +74,13 @@ func newSearchFiller(rp *replayer, watchEvents []kv.Event) *searchFiller {
 		replayer:    rp,
 		gapEvidence: newGapEvidence(rp.replayPlan, watchEvents),
 		gaps:        rp.gaps,
-		byPut:       map[kv.KeyValue][]int32{},
-		byKey:       map[string][]int32{},
-		byDelete:    map[string][]int32{},
+		byPut:       map[kv.KeyValue][]int{},
+		byKey:       map[string][]int{},
+		byDelete:    map[string][]int{},
 	}
 
 	// Identical requests share a requestID, so that the search tries only one of them for each revision.
-	classes := map[string]int32{}
+	classes := map[string]int{}
 	f.candidates = make([]candidateWrite, len(rp.unknownWrites))
 	var encoded []byte
 	for n, i := range rp.unknownWrites {
@@ -88,13 +88,13 @@ func newSearchFiller(rp *replayer, watchEvents []kv.Event) *searchFiller {
 		encoded = kv.AppendRequest(encoded[:0], r)
 		class, ok := classes[string(encoded)]
 		if !ok {
-			class = int32(len(classes))
+			class = len(classes)
 			classes[string(encoded)] = class
 		}
 
 		f.candidates[n] = candidateWrite{op: i, requestID: class}
 		f.candidates[n].keys.addRequest(r)
-		f.indexCandidate(int32(n), r)
+		f.indexCandidate(n, r)
 	}
 	f.reserveCandidates()
 

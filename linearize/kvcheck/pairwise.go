@@ -39,9 +39,9 @@ func (p *replayPlan) findConflictingPair() *violation {
 		}
 		op := &p.history[i]
 		r := p.slots[k].revision()
-		writerOf[r] = int(i)
+		writerOf[r] = i
 		spec.EachPut(op.Request, op.Response, func(put kv.PutRequest) {
-			puts[put.Key] = append(puts[put.Key], acknowledgedPut{int(i), r, put.Value, put.IgnoreValue})
+			puts[put.Key] = append(puts[put.Key], acknowledgedPut{i, r, put.Value, put.IgnoreValue})
 		})
 	}
 
@@ -51,7 +51,7 @@ func (p *replayPlan) findConflictingPair() *violation {
 		op := &p.history[i]
 		spec.EachPair(op.Request, op.Response, func(pair *kv.KeyValue, at kv.Revision) {
 			if found == nil {
-				found = p.checkObservedPair(observedPair{int(i), pair, at}, puts[pair.Key], writerOf, seen)
+				found = p.checkObservedPair(observedPair{i, pair, at}, puts[pair.Key], writerOf, seen)
 			}
 		})
 		if found != nil {

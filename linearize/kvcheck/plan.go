@@ -43,10 +43,10 @@ type replayPlan struct {
 	history linearize.History
 	// order holds the history indices of the operations with a response, sorted by revision. Within a revision the
 	// write comes first, and the rest follow by call time.
-	order []int32
+	order []int
 	slots []slot // slots[k] is the sort key of order[k]
 	// unknownWrites holds the operations with an unknown outcome that may have created a revision, sorted by call time.
-	unknownWrites []int32
+	unknownWrites []int
 	// gaps holds, in ascending order, the revisions that no acknowledged write created, up to the highest revision in
 	// any response.
 	gaps []kv.Revision
@@ -77,7 +77,7 @@ func (f *violation) report(v *linearize.Verdict) {
 
 // newReplayPlan sorts the operations of h, which must be valid, by revision. It adds them to the counters in v.
 func newReplayPlan(h linearize.History, v *linearize.Verdict) *replayPlan {
-	p := &replayPlan{history: h, order: make([]int32, 0, len(h))}
+	p := &replayPlan{history: h, order: make([]int, 0, len(h))}
 	for i := range h {
 		op := &h[i]
 		if op.Outcome != linearize.Refused && spec.IsSerializable(op.Request) {
@@ -90,10 +90,10 @@ func newReplayPlan(h linearize.History, v *linearize.Verdict) *replayPlan {
 		case op.Outcome == linearize.Refused:
 			continue
 		case op.Outcome == linearize.Completed:
-			p.order = append(p.order, int32(i))
+			p.order = append(p.order, i)
 			p.hasRevisionless = p.hasRevisionless || spec.IsRevisionless(op.Request)
 		case spec.MayWrite(op.Request):
-			p.unknownWrites = append(p.unknownWrites, int32(i))
+			p.unknownWrites = append(p.unknownWrites, i)
 		default:
 			_, grant := op.Request.(kv.LeaseGrantRequest)
 			p.hasUnknownGrant = p.hasUnknownGrant || grant
@@ -103,7 +103,7 @@ func newReplayPlan(h linearize.History, v *linearize.Verdict) *replayPlan {
 	}
 
 	p.sortBySlot()
-	slices.SortStableFunc(p.unknownWrites, func(a, b int32) int { return cmp.Compare(h[a].Call, h[b].Call) })
+	slices.SortStableFunc(p.unknownWrites, func(a, b int) int { return cmp.Compare(h[a].Call, h[b].Call) })
 	return p
 }
 
@@ -128,7 +128,7 @@ func (p *replayPlan) sortBySlot() {
 	}
 
 	// places[s] becomes the position of the next operation with the sort key s.
-	places := make([]int32, highest+2)
+	places := make([]int, highest+2)
 	for _, s := range p.slots {
 		places[s+1]++
 	}
@@ -136,7 +136,7 @@ func (p *replayPlan) sortBySlot() {
 		places[s] += places[s-1]
 	}
 
-	order, slots := make([]int32, n), make([]slot, n)
+	order, slots := make([]int, n), make([]slot, n)
 	for k, i := range p.order {
 		s := p.slots[k]
 		order[places[s]], slots[places[s]] = i, s
@@ -147,7 +147,7 @@ func (p *replayPlan) sortBySlot() {
 
 // sortByComparing sorts p.order by revision with a comparison sort, for histories that a counting sort does not suit.
 func (p *replayPlan) sortByComparing() {
-	slices.SortStableFunc(p.order, func(a, b int32) int {
+	slices.SortStableFunc(p.order, func(a, b int) int {
 		x, y := &p.history[a], &p.history[b]
 		return cmp.Or(cmp.Compare(slotOf(x), slotOf(y)), cmp.Compare(x.Call, y.Call))
 	})
@@ -173,14 +173,14 @@ func (p *replayPlan) checkRevisions() *violation {
 	for from := 0; from < len(p.order); {
 		to := p.slotEnd(from)
 		s := p.slots[from]
-		first := int(p.order[from])
+		first := p.order[from]
 		switch {
 		case s.revisionBefore() < 1:
 			reason := p.describe(first) +
 				" has an impossible revision: an empty store is at 1, and the first change creates 2"
 			return &violation{linearize.RuleEveryRevision, []int{first}, reason}
 		case !s.isRead() && to-from > 1:
-			second := int(p.order[from+1])
+			second := p.order[from+1]
 			reason := fmt.Sprintf("%s and %s both created revision %d",
 				p.describe(first), p.describe(second), p.history[first].Response.At())
 			return &violation{linearize.RuleOneWriter, []int{first, second}, reason}
@@ -191,11 +191,11 @@ func (p *replayPlan) checkRevisions() *violation {
 		for _, i := range p.order[from:to] {
 			op := &p.history[i]
 			if latest >= 0 && p.history[latest].Call > op.Return {
-				reason := p.formatRealTimeViolation(latest, int(i))
-				return &violation{linearize.RuleRealTime, []int{latest, int(i)}, reason}
+				reason := p.formatRealTimeViolation(latest, i)
+				return &violation{linearize.RuleRealTime, []int{latest, i}, reason}
 			}
 			if last < 0 || op.Call > p.history[last].Call {
-				last = int(i)
+				last = i
 			}
 		}
 		latest = last
@@ -219,8 +219,8 @@ func (p *replayPlan) findGaps(maxExpiries int) *violation {
 			if len(p.gaps) == maxGaps {
 				return &violation{
 					rule:     linearize.RuleEveryRevision,
-					conflict: []int{int(p.order[k])},
-					reason:   p.formatTooFewWrites(int(p.order[k]), startRevision, maxGaps),
+					conflict: []int{p.order[k]},
+					reason:   p.formatTooFewWrites(p.order[k], startRevision, maxGaps),
 				}
 			}
 			p.gaps = append(p.gaps, startRevision)

@@ -14,17 +14,17 @@ type replayer struct {
 	*budget.Budget
 	store *spec.Store
 	// linearized is the linearization so far, as history indices.
-	linearized []int32
+	linearized []int
 	// filler supplies the writes that created the unacknowledged revisions. It is nil if there are no such revisions.
 	filler gapFiller
 	// deadEndKeys holds the keys involved if the filler has just found no write for a revision, and otherwise nil.
 	deadEndKeys *keySet
 	// earlyRevokes holds the history indices of the lease revokes that were already replayed as writes. A revoke is
 	// sorted among the reads, because its response does not say whether it created a revision.
-	earlyRevokes map[int32]bool
+	earlyRevokes map[int]bool
 	// logIndices maps operations to their indices in the applied log. It is used only to order compactions and lease
 	// requests.
-	logIndices map[int32]uint64
+	logIndices map[int]uint64
 	// ambiguousLeases is set if the replay had to guess the order of concurrent lease requests. A later wrong
 	// response may be due to that guess, and so does not prove a violation.
 	ambiguousLeases bool
@@ -65,16 +65,16 @@ func newReplayer(p *replayPlan, b *budget.Budget, appliedLog []linearize.Applied
 		replayPlan:   p,
 		Budget:       b,
 		store:        spec.New(spec.Options{KeepPast: p.readsPast}),
-		linearized:   make([]int32, 0, len(p.order)+len(p.gaps)),
-		earlyRevokes: map[int32]bool{},
+		linearized:   make([]int, 0, len(p.order)+len(p.gaps)),
+		earlyRevokes: map[int]bool{},
 	}
 
 	if p.hasRevisionless {
-		rp.logIndices = make(map[int32]uint64, len(appliedLog))
+		rp.logIndices = make(map[int]uint64, len(appliedLog))
 		for _, a := range appliedLog {
 			// Op is negative if no client operation caused the entry.
 			if a.Op >= 0 {
-				rp.logIndices[int32(a.Op)] = a.Index
+				rp.logIndices[a.Op] = a.Index
 			}
 		}
 	}
@@ -140,7 +140,7 @@ func (rp *replayer) advance(pos int) int {
 	if rp.store.Revision() < s.revisionBefore() {
 		if rp.filler == nil || !rp.filler.fill(pos) {
 			rp.recordMismatch(pos, &replayMismatch{
-				op: int(rp.order[pos]), revision: rp.store.Revision(), gap: rp.store.Revision() + 1,
+				op: rp.order[pos], revision: rp.store.Revision(), gap: rp.store.Revision() + 1,
 			})
 			return -1
 		}
@@ -166,7 +166,7 @@ func (rp *replayer) linearizeOp(pos int) bool {
 	}
 	// A read needs the store at the revision of its response, and a write must not find it there yet.
 	if rp.slots[pos].isRead() != (rp.store.Revision() == rp.slots[pos].revision()) {
-		rp.recordMismatch(pos, &replayMismatch{op: int(i), revision: rp.store.Revision()})
+		rp.recordMismatch(pos, &replayMismatch{op: i, revision: rp.store.Revision()})
 		return false
 	}
 
@@ -211,7 +211,7 @@ func (rp *replayer) recordWrongResponse(pos int) {
 	}
 
 	op := &rp.history[rp.order[pos]]
-	s := &replayMismatch{op: int(rp.order[pos]), revision: rp.store.Revision()}
+	s := &replayMismatch{op: rp.order[pos], revision: rp.store.Revision()}
 	switch {
 	case spec.IsLeaseRequest(op.Request):
 		// The reference store only accepts or rejects a lease response, and does not compute one.
@@ -238,13 +238,4 @@ func (rp *replayer) failedKeys(pos int) *keySet {
 	}
 	keys.addRequest(rp.history[rp.order[pos]].Request)
 	return keys
-}
-
-// toInts converts history indices to the type that verdicts use.
-func toInts(indices []int32) []int {
-	ints := make([]int, len(indices))
-	for k, i := range indices {
-		ints[k] = int(i)
-	}
-	return ints
 }

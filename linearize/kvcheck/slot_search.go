@@ -16,8 +16,8 @@ import (
 func (rp *replayer) linearizeReadSlot(from int) int {
 	to := rp.slotEnd(from)
 	// Skip the lease revokes that were already replayed as the write of this revision.
-	ops := slices.DeleteFunc(slices.Clone(rp.order[from:to]), func(i int32) bool { return rp.earlyRevokes[i] })
-	if !slices.ContainsFunc(ops, func(i int32) bool { return spec.IsRevisionless(rp.history[i].Request) }) {
+	ops := slices.DeleteFunc(slices.Clone(rp.order[from:to]), func(i int) bool { return rp.earlyRevokes[i] })
+	if !slices.ContainsFunc(ops, func(i int) bool { return spec.IsRevisionless(rp.history[i].Request) }) {
 		for at := from; at < to; at++ {
 			if !rp.earlyRevokes[rp.order[at]] && !rp.linearizeOp(at) {
 				return -1
@@ -29,7 +29,7 @@ func (rp *replayer) linearizeReadSlot(from int) int {
 	deadline := rp.firstReturn[to]
 	g := &slotSearch{replayer: rp, remaining: ops, bestScore: math.MinInt64, nextReturn: deadline}
 	// Try the order of the applied log first, as far as it is known.
-	slices.SortStableFunc(g.remaining, func(a, b int32) int {
+	slices.SortStableFunc(g.remaining, func(a, b int) int {
 		return cmp.Or(cmp.Compare(rp.logIndex(a), rp.logIndex(b)), cmp.Compare(rp.history[a].Call, rp.history[b].Call))
 	})
 	g.needed = rp.neededLeases(to)
@@ -45,7 +45,7 @@ func (rp *replayer) linearizeReadSlot(from int) int {
 	}
 
 	if g.best == nil {
-		rp.recordMismatch(from, &replayMismatch{op: int(g.opToBlame(rp.order[from:to])), revision: rp.store.Revision()})
+		rp.recordMismatch(from, &replayMismatch{op: g.opToBlame(rp.order[from:to]), revision: rp.store.Revision()})
 		return -1
 	}
 
@@ -67,7 +67,7 @@ func (rp *replayer) linearizeReadSlot(from int) int {
 }
 
 // logIndex returns the Raft log index of operation i or, if that is unknown, MaxUint64, so that i sorts last.
-func (rp *replayer) logIndex(i int32) uint64 {
+func (rp *replayer) logIndex(i int) uint64 {
 	if index, ok := rp.logIndices[i]; ok {
 		return index
 	}
@@ -79,12 +79,12 @@ func (rp *replayer) logIndex(i int32) uint64 {
 // It is better still to leave a timed-out grant unused, because that can create its lease whenever it is needed.
 type slotSearch struct {
 	*replayer
-	remaining, order []int32
+	remaining, order []int
 	// nextReturn is the earliest return time of any operation at a higher revision than the operations being ordered.
 	nextReturn int64
 	// best is the best valid order of operations found so far. Orders are ranked by the leases that they leave alive,
 	// because later responses may need those leases.
-	best []int32
+	best []int
 	// bestScore is the highest leaseScore that any order of operations has reached so far. The search can stop when
 	// bestScore reaches its upper bound, maxScore.
 	bestScore, maxScore int64
@@ -152,7 +152,7 @@ func (g *slotSearch) run() bool {
 
 // maxLeaseScore returns an upper bound on the leaseScore of any order of ops (history indices). An order that reaches
 // it is at least as good as any other for all later responses.
-func (g *slotSearch) maxLeaseScore(ops []int32) int64 {
+func (g *slotSearch) maxLeaseScore(ops []int) int64 {
 	// mayBeAlive ignores timed-out grants that no order must use.
 	mayBeAlive := map[kv.LeaseID]bool{}
 	usedGrants := g.store.UsedGrants()
@@ -196,7 +196,7 @@ func (g *slotSearch) maxLeaseScore(ops []int32) int64 {
 
 // hasConflictingTTLs reports whether two of ops (history indices) grant the same lease with different TTLs. The
 // remaining TTL then depends on their order.
-func (g *slotSearch) hasConflictingTTLs(ops []int32) bool {
+func (g *slotSearch) hasConflictingTTLs(ops []int) bool {
 	ttls := map[kv.LeaseID]kv.TTL{}
 	for _, i := range ops {
 		if resp, ok := g.history[i].Response.(kv.LeaseGrantResponse); ok {
@@ -272,7 +272,7 @@ func eachObservedLease(op *linearize.Operation, visit func(id kv.LeaseID, exists
 
 // opToBlame returns the operation to report when ops (history indices) have no valid order: the first whose response
 // is wrong in the current state, or else ops[0].
-func (g *slotSearch) opToBlame(ops []int32) int32 {
+func (g *slotSearch) opToBlame(ops []int) int {
 	journaling := g.store.SetJournaling(true)
 	defer g.store.SetJournaling(journaling)
 
