@@ -1,6 +1,8 @@
 package kvcheck
 
 import (
+	"cmp"
+
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
@@ -9,41 +11,32 @@ import (
 // logFiller looks up the write that created each unacknowledged revision in the applied log. It never backtracks.
 type logFiller struct {
 	*replayer
-	applied []linearize.AppliedEntry
-	// entryOfGap holds, for each unacknowledged revision, the index in applied of the entry that created it.
-	entryOfGap []int
-	nextGap    int
+	// entries holds the log entries that created the unacknowledged revisions in replayPlan.gaps.
+	entries []linearize.AppliedEntry
+	nextGap int
 	// used holds the history indices of the operations that were already assigned a revision.
 	used map[int]bool
 }
 
-// newLogFiller returns a logFiller, which looks up in appliedLog the writes that no client saw acknowledged. It
-// returns nil if the log lacks a revision that rp needs.
-func newLogFiller(rp *replayer, appliedLog []linearize.AppliedEntry) *logFiller {
-	f := &logFiller{replayer: rp, applied: appliedLog, entryOfGap: make([]int, 0, len(rp.gaps)), used: map[int]bool{}}
+// useLogFiller makes rp look up in appliedLog which write created each revision that no response accounts for. It
+// returns false if the log lacks one of these revisions.
+func (rp *replayer) useLogFiller(appliedLog []linearize.AppliedEntry) bool {
+	var entries []linearize.AppliedEntry
 	revision := kv.Revision(1)
-	for k := range appliedLog {
-		a := &appliedLog[k]
+	for _, a := range appliedLog {
 		if !a.Changed {
 			continue
 		}
 
 		// Count the revisions, because an entry's Revision is 0 if it was not recorded.
-		revision++
-		if a.Revision != 0 {
-			revision = a.Revision
-		}
-
-		n := len(f.entryOfGap)
-		if n < len(rp.gaps) && rp.gaps[n] == revision && a.Op < len(rp.history) {
-			f.entryOfGap = append(f.entryOfGap, k)
+		revision = cmp.Or(a.Revision, revision+1)
+		if n := len(entries); n < len(rp.gaps) && rp.gaps[n] == revision && a.Op < len(rp.history) {
+			entries = append(entries, a)
 		}
 	}
 
-	if len(f.entryOfGap) < len(rp.gaps) {
-		return nil
-	}
-	return f
+	rp.filler = &logFiller{replayer: rp, entries: entries, used: map[int]bool{}}
+	return len(entries) == len(rp.gaps)
 }
 
 // fill implements gapFiller. It creates the store's next revision, which no client saw acknowledged, from the applied
@@ -53,7 +46,7 @@ func (f *logFiller) fill(pos int) bool {
 		return false
 	}
 
-	entry := f.applied[f.entryOfGap[f.nextGap]]
+	entry := f.entries[f.nextGap]
 	// A negative Op means that the log names no operation.
 	if entry.Op < 0 && !spec.IsLeaseRequest(entry.Request) { // only a lease expiry has no client operation
 		if entry.Op = f.findWriter(entry.Request); entry.Op < 0 {

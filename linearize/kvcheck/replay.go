@@ -79,26 +79,12 @@ func newReplayer(p *replayPlan, b *budget.Budget, appliedLog []linearize.Applied
 		}
 	}
 	for i := range p.history {
-		addIfUnknownGrant(rp.store, &p.history[i])
+		op := &p.history[i]
+		if grant, ok := op.Request.(kv.LeaseGrantRequest); ok && op.Outcome == linearize.Unknown {
+			rp.store.AddUnknownGrant(grant, op.Call)
+		}
 	}
 	return rp
-}
-
-// addIfUnknownGrant tells s that op's lease may exist, if op is a lease grant with an unknown outcome.
-func addIfUnknownGrant(s *spec.Store, op *linearize.Operation) {
-	if grant, ok := op.Request.(kv.LeaseGrantRequest); ok && op.Outcome == linearize.Unknown {
-		s.AddUnknownGrant(grant, op.Call)
-	}
-}
-
-// useLogFiller makes rp look up in appliedLog which write created each revision that no response accounts for. It
-// returns false if the log lacks one of these revisions.
-func (rp *replayer) useLogFiller(appliedLog []linearize.AppliedEntry) bool {
-	f := newLogFiller(rp, appliedLog)
-	if f != nil {
-		rp.filler = f
-	}
-	return f != nil
 }
 
 // useSearchFiller makes rp search for the write that created each revision that no response accounts for. watchEvents
