@@ -302,7 +302,7 @@ func (e *gapEvidence) inferPuts(f *keyFacts, prev, next *kv.KeyValue) {
 	}
 	// Each put raises the version by 1. Don't count the put that wrote next itself.
 	putsInBetween := next.Version - version - 1
-	if next.ModRevision > from && putsInBetween > f.putsBetween(from, next.ModRevision) {
+	if next.ModRevision > from && putsInBetween > countBetween(f.puts, from, next.ModRevision) {
 		e.constraints = append(e.constraints, gapConstraint{
 			key: next.Key, from: from, to: next.ModRevision, observed: next,
 		})
@@ -321,9 +321,6 @@ func (f *keyFacts) mergeVersions() {
 	}
 	f.versions = merged
 }
-
-// putsBetween counts the key's acknowledged puts at revisions r with lo < r < hi.
-func (f *keyFacts) putsBetween(lo, hi kv.Revision) int64 { return countBetween(f.puts, lo, hi) }
 
 // countBetween counts the revisions r in the sorted list with from < r < to.
 func countBetween(list []kv.Revision, from, to kv.Revision) int64 {
@@ -373,7 +370,7 @@ func (e *gapEvidence) allowsKeyState(c *spec.KeyState, rev kv.Revision) bool {
 
 		// Each put raises the version by 1. Apart from the put that wrote next and the acknowledged ones, each needs an
 		// unacknowledged revision.
-		missingPuts := next.Version - c.Pair().Version - 1 - f.putsBetween(rev, next.ModRevision)
+		missingPuts := next.Version - c.Pair().Version - 1 - countBetween(f.puts, rev, next.ModRevision)
 		sameGeneration := c.Exists() && c.Pair().CreateRevision == next.CreateRevision
 		return sameGeneration && missingPuts >= 0 && missingPuts <= countBetween(e.gaps, rev, next.ModRevision)
 	}
@@ -404,5 +401,5 @@ func (e *gapEvidence) missingWrites(d *gapConstraint, c *spec.KeyState, rev kv.R
 	}
 
 	// Each put raises the version by 1. Don't count the acknowledged puts, nor the one that wrote d.observed.
-	return d.observed.Version - c.Pair().Version - 1 - e.facts[d.key].putsBetween(rev, d.to)
+	return d.observed.Version - c.Pair().Version - 1 - countBetween(e.facts[d.key].puts, rev, d.to)
 }

@@ -125,9 +125,7 @@ func (rp *replayer) advance(pos int) int {
 	s := rp.slots[pos]
 	if rp.store.Revision() < s.revisionBefore() {
 		if rp.filler == nil || !rp.filler.fill(pos) {
-			rp.recordMismatch(pos, &replayMismatch{
-				op: rp.order[pos], revision: rp.store.Revision(), gap: rp.store.Revision() + 1,
-			})
+			rp.recordMismatch(pos, replayMismatch{op: rp.order[pos], gap: rp.store.Revision() + 1})
 			return -1
 		}
 		return pos
@@ -152,7 +150,7 @@ func (rp *replayer) linearizeOp(pos int) bool {
 	}
 	// A read needs the store at the revision of its response, and a write must not find it there yet.
 	if rp.slots[pos].isRead() != (rp.store.Revision() == rp.slots[pos].revision()) {
-		rp.recordMismatch(pos, &replayMismatch{op: i, revision: rp.store.Revision()})
+		rp.recordMismatch(pos, replayMismatch{op: i})
 		return false
 	}
 
@@ -183,9 +181,10 @@ func (rp *replayer) replay(op *linearize.Operation, deadline int64) bool {
 }
 
 // recordMismatch records that the replay failed at rp.order[pos], unless an earlier attempt got at least as far.
-func (rp *replayer) recordMismatch(pos int, s *replayMismatch) {
+func (rp *replayer) recordMismatch(pos int, s replayMismatch) {
 	if rp.mismatch == nil || pos > rp.deepest {
-		rp.deepest, rp.mismatch = pos, s
+		s.revision = rp.store.Revision()
+		rp.deepest, rp.mismatch = pos, new(s)
 	}
 }
 
@@ -197,7 +196,7 @@ func (rp *replayer) recordWrongResponse(pos int) {
 	}
 
 	op := &rp.history[rp.order[pos]]
-	s := &replayMismatch{op: rp.order[pos], revision: rp.store.Revision()}
+	s := replayMismatch{op: rp.order[pos]}
 	switch {
 	case spec.IsLeaseRequest(op.Request):
 		// The reference store only accepts or rejects a lease response, and does not compute one.

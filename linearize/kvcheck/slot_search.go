@@ -45,7 +45,7 @@ func (rp *replayer) linearizeReadSlot(from int) int {
 	}
 
 	if g.best == nil {
-		rp.recordMismatch(from, &replayMismatch{op: g.opToBlame(rp.order[from:to]), revision: rp.store.Revision()})
+		rp.recordMismatch(from, replayMismatch{op: g.opToBlame(rp.order[from:to])})
 		return -1
 	}
 
