@@ -86,7 +86,7 @@ func (s *Store) checkPut(r *kv.PutRequest) error {
 		return kv.ErrLeaseNotFound
 	}
 	if r.IgnoreValue || r.IgnoreLease {
-		if c := s.keys[r.Key]; c == nil || !c.live {
+		if c := s.keys[r.Key]; c == nil || !c.Exists() {
 			return kv.ErrKeyNotFound
 		}
 	}
@@ -102,7 +102,7 @@ func (s *Store) put(r *kv.PutRequest, out *responseBuffer) {
 	pair := kv.KeyValue{
 		Key: c.pair.Key, Value: r.Value, CreateRevision: now, ModRevision: now, Version: 1, Lease: r.Lease,
 	}
-	if c.live {
+	if c.Exists() {
 		pair.CreateRevision, pair.Version = c.pair.CreateRevision, c.pair.Version+1
 		if r.IgnoreValue {
 			pair.Value = c.pair.Value
@@ -115,14 +115,14 @@ func (s *Store) put(r *kv.PutRequest, out *responseBuffer) {
 		}
 	}
 
-	s.setKey(c, pair, true)
+	s.setKey(c, pair)
 	out.revision = now
 }
 
 // deleteRange executes the validated request r, and writes its response to out.
 func (s *Store) deleteRange(r *kv.DeleteRangeRequest, out *responseBuffer) {
 	s.eachInSpan(r.Span, func(c *KeyState) bool {
-		if c.live {
+		if c.Exists() {
 			if r.PrevKV {
 				out.kvs = append(out.kvs, c.pair)
 			}
@@ -137,7 +137,7 @@ func (s *Store) deleteRange(r *kv.DeleteRangeRequest, out *responseBuffer) {
 // deleteKey replaces key c by a tombstone at the revision that the current request creates.
 func (s *Store) deleteKey(c *KeyState) {
 	s.changed = true
-	s.setKey(c, kv.KeyValue{Key: c.pair.Key, ModRevision: s.pendingRevision()}, false)
+	s.setKey(c, kv.KeyValue{Key: c.pair.Key, ModRevision: s.pendingRevision()})
 }
 
 // compact sets the compaction revision to r.Revision. It fails if that is already compacted or in the future.

@@ -8,9 +8,9 @@ import (
 
 // undoRecord holds what is needed to undo a change to a key, a change to a lease, or the start of a request.
 type undoRecord struct {
-	// key is the key to restore, or nil if this record is not about a key. The embedded keyVersion is its old state.
-	key *KeyState
-	keyVersion
+	// key is the key to restore, or nil if this record is not about a key. pair is its old state.
+	key       *KeyState
+	pair      kv.KeyValue
 	addedPast bool // the change appended to the key's past versions
 	// lease is the lease to restore, or nil if this record is not about a lease. The next two fields hold its old
 	// values.
@@ -49,7 +49,7 @@ func (s *Store) Undo(mark int) {
 		switch {
 		case last.key != nil:
 			s.detachFromLease(last.key)
-			last.key.pair, last.key.live = last.pair, last.live
+			last.key.pair = last.pair
 			s.attachToLease(last.key)
 			if last.addedPast {
 				last.key.past = last.key.past[:len(last.key.past)-1]
@@ -96,25 +96,24 @@ func (s *Store) EventsSince(mark int) []kv.Event {
 		// The key's current state is the result of its last change. That of an earlier one is in the next undo record.
 		c, again := latest[u.key]
 		if again {
-			events[c.event] = u.event(c.before)
-		} else if u.live {
+			events[c.event] = eventOf(u.pair, c.before)
+		} else if u.pair.Version > 0 {
 			c.before = new(u.pair)
 		}
 		latest[u.key] = change{len(events), c.before}
-		events = append(events, keyVersion{u.key.pair, u.key.live}.event(c.before))
+		events = append(events, eventOf(u.key.pair, c.before))
 	}
 	return events
 }
 
-// event returns the put or deletion that has created v. before is the key's pair in the previous revision. As in etcd,
-// a put that creates the key omits it, even if the same transaction has just deleted the key.
-func (v keyVersion) event(before *kv.KeyValue) kv.Event {
-	if !v.live {
-		tombstone := kv.KeyValue{Key: v.pair.Key, ModRevision: v.pair.ModRevision}
-		return kv.Event{Kind: kv.EventDelete, KV: tombstone, Prev: before}
+// eventOf returns the put or deletion that has created pair. before is the key's pair in the previous revision. As in
+// etcd, a put that creates the key omits it, even if the same transaction has just deleted the key.
+func eventOf(pair kv.KeyValue, before *kv.KeyValue) kv.Event {
+	if pair.Version == 0 {
+		return kv.Event{Kind: kv.EventDelete, KV: pair, Prev: before}
 	}
-	if v.pair.CreateRevision == v.pair.ModRevision {
+	if pair.CreateRevision == pair.ModRevision {
 		before = nil
 	}
-	return kv.Event{Kind: kv.EventPut, KV: v.pair, Prev: before}
+	return kv.Event{Kind: kv.EventPut, KV: pair, Prev: before}
 }

@@ -65,9 +65,9 @@ func (s *Store) toggleLeaseDigest(l *lease) {
 	}
 }
 
-// attachToLease adds key c to its lease's set of keys, if c is live and has a lease.
+// attachToLease adds key c to its lease's set of keys, if c has a lease.
 func (s *Store) attachToLease(c *KeyState) {
-	if !c.live || c.pair.Lease == 0 {
+	if c.pair.Lease == 0 {
 		return
 	}
 	l := s.ensureLease(c.pair.Lease)
@@ -77,9 +77,9 @@ func (s *Store) attachToLease(c *KeyState) {
 	l.keys[c] = struct{}{}
 }
 
-// detachFromLease removes key c from its lease's set of keys, if c is live and has a lease.
+// detachFromLease removes key c from its lease's set of keys, if c has a lease.
 func (s *Store) detachFromLease(c *KeyState) {
-	if c.live && c.pair.Lease != 0 {
+	if c.pair.Lease != 0 {
 		delete(s.ensureLease(c.pair.Lease).keys, c)
 	}
 }

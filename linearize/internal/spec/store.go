@@ -13,7 +13,7 @@ import (
 // Store is a sequential key-value store with etcd's semantics. It is changed in place, and is not safe for concurrent
 // use.
 //
-//	keys   ─► KeyState a │ current pair │ live │ past ─► pair, pair …
+//	keys   ─► KeyState a │ current pair │ past ─► pair, pair …
 //	sorted ─► [a b c …] [k l m …]   the same KeyStates in key order, in chunks
 type Store struct {
 	revision kv.Revision
@@ -60,23 +60,17 @@ type Store struct {
 
 // KeyState is the state of a key that exists or has existed.
 type KeyState struct {
+	// pair and the elements of past have version 0 while the key does not exist.
 	pair kv.KeyValue
-	live bool
-	past []keyVersion
+	past []kv.KeyValue
 }
 
 // Exists reports whether the key exists now.
-func (c *KeyState) Exists() bool { return c.live }
+func (c *KeyState) Exists() bool { return c.pair.Version > 0 }
 
 // Pair returns the key's pair after its last change, which the caller must not modify. After a deletion, only Key
 // and ModRevision are set.
 func (c *KeyState) Pair() *kv.KeyValue { return &c.pair }
-
-// keyVersion is an earlier state of a key. If live is false, it is a tombstone.
-type keyVersion struct {
-	pair kv.KeyValue
-	live bool
-}
 
 // Digest is a 128-bit hash of a store. Searches treat stores with equal digests as equal.
 type Digest struct{ a, b uint64 }
@@ -122,7 +116,7 @@ func (s *Store) Lookup(key string) *KeyState { return s.keys[key] }
 // Pairs returns the existing key-value pairs in key order.
 func (s *Store) Pairs() iter.Seq[kv.KeyValue] {
 	return func(yield func(kv.KeyValue) bool) {
-		s.eachInSpan(kv.Span{End: "\x00"}, func(c *KeyState) bool { return !c.live || yield(c.pair) })
+		s.eachInSpan(kv.Span{End: "\x00"}, func(c *KeyState) bool { return !c.Exists() || yield(c.pair) })
 	}
 }
 
@@ -145,14 +139,14 @@ func (s *Store) pendingRevision() kv.Revision {
 	return s.revision
 }
 
-// setKey sets key c to pair, which is a tombstone unless live is set. It updates the key's past versions, its lease,
-// the undo journal and the store's hash.
-func (s *Store) setKey(c *KeyState, pair kv.KeyValue, live bool) {
+// setKey sets key c to pair, which may be a tombstone. It updates the key's past versions, its lease, the undo journal
+// and the store's hash.
+func (s *Store) setKey(c *KeyState, pair kv.KeyValue) {
 	// A version that the current request has itself written does not become a past one.
 	addsPast := s.keepPast && c.pair.ModRevision > 0 && c.pair.ModRevision <= s.revision
 	if s.journaling {
 		s.journalStart()
-		s.journal = append(s.journal, undoRecord{key: c, keyVersion: keyVersion{c.pair, c.live}, addedPast: addsPast})
+		s.journal = append(s.journal, undoRecord{key: c, pair: c.pair, addedPast: addsPast})
 		s.touched = append(s.touched, c)
 	}
 
@@ -161,10 +155,10 @@ func (s *Store) setKey(c *KeyState, pair kv.KeyValue, live bool) {
 		s.toggleKeyDigest(c)
 	}
 	if addsPast {
-		c.past = append(c.past, keyVersion{c.pair, c.live})
+		c.past = append(c.past, c.pair)
 	}
 	s.detachFromLease(c)
-	c.pair, c.live = pair, live
+	c.pair = pair
 	s.attachToLease(c)
 	if s.digesting {
 		s.toggleKeyDigest(c)
@@ -175,20 +169,20 @@ func (s *Store) setKey(c *KeyState, pair kv.KeyValue, live bool) {
 // pairAt returns the key-value pair as of revision r, or nil if the key did not exist then.
 func (c *KeyState) pairAt(r kv.Revision) *kv.KeyValue {
 	if c.pair.ModRevision <= r {
-		if !c.live {
+		if !c.Exists() {
 			return nil
 		}
 		return &c.pair
 	}
-	if n := c.versionsUpTo(r); n > 0 && c.past[n-1].live {
-		return &c.past[n-1].pair
+	if n := c.versionsUpTo(r); n > 0 && c.past[n-1].Version > 0 {
+		return &c.past[n-1]
 	}
 	return nil
 }
 
 // versionsUpTo returns how many of the key's past versions are from revision r or earlier.
 func (c *KeyState) versionsUpTo(r kv.Revision) int {
-	return sort.Search(len(c.past), func(i int) bool { return c.past[i].pair.ModRevision > r })
+	return sort.Search(len(c.past), func(i int) bool { return c.past[i].ModRevision > r })
 }
 
 // ForgetBefore drops the versions of keys, and the deleted keys, that are not needed for reads at revision r or later.
@@ -197,7 +191,7 @@ func (s *Store) ForgetBefore(r kv.Revision) {
 	forget := func(c *KeyState) (dropped bool) {
 		if c.pair.ModRevision <= r {
 			c.past = nil
-			dropped = !c.live
+			dropped = !c.Exists()
 		} else if n := c.versionsUpTo(r); n > 1 { // keep the newest version at or below r, which a read at r sees
 			c.past = slices.Clone(c.past[n-1:])
 		}
@@ -218,7 +212,7 @@ func (s *Store) NumKeys() int { return len(s.keys) }
 
 // toggleKeyDigest XORs the hash of key c, if it is live, into the store's digest. A second call removes it again.
 func (s *Store) toggleKeyDigest(c *KeyState) {
-	if !c.live {
+	if !c.Exists() {
 		return
 	}
 
