@@ -50,27 +50,25 @@ func (s *Store) ApplyLogged(r kv.Request) error {
 
 // execute validates and executes r, which must not be a lease request, and leaves the response in s.out.
 func (s *Store) execute(r kv.Request) error {
+	if err := checkRequest(r); err != nil {
+		return err
+	}
+
 	s.out.reset()
 	switch r := r.(type) {
 	case kv.RangeRequest:
-		if err := cmp.Or(checkRange(&r), s.checkRead(r.Revision)); err != nil {
+		if err := s.checkRead(r.Revision); err != nil {
 			return err
 		}
 		s.readRange(&r, &s.out)
 	case kv.PutRequest:
-		if err := cmp.Or(checkPutShape(&r), s.checkPut(&r)); err != nil {
+		if err := s.checkPut(&r); err != nil {
 			return err
 		}
 		s.put(&r, &s.out)
 	case kv.DeleteRangeRequest:
-		if r.Key == "" {
-			return kv.ErrEmptyKey
-		}
 		s.deleteRange(&r, &s.out)
 	case kv.TxnRequest:
-		if err := checkRequest(r, kv.MaxTxnOps); err != nil {
-			return err
-		}
 		return s.txn(r)
 	case kv.CompactRequest:
 		return s.compact(r)

@@ -198,7 +198,7 @@ func TestInvalidRequests(t *testing.T) {
 func TestRefusalsAgree(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := anyTxn(kvtest.RapidChooser(t), 3)
-		if got, want := spec.CheckRequest(r, kv.MaxTxnOps), kv.Validate(r); !errors.Is(got, want) {
+		if got, want := spec.CheckRequest(r), kv.Validate(r); !errors.Is(got, want) {
 			t.Fatalf("%v: the specification says %v, kv %v", r, got, want)
 		}
 	})

@@ -1,28 +1,22 @@
 package spec
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// checkRequest returns the error with which etcd rejects r regardless of the store's contents, or nil. maxOps limits
-// the operations in a transaction.
-func checkRequest(r kv.Request, maxOps int) error {
-	if err := checkShape(r, maxOps); err != nil {
+// checkRequest returns the error with which etcd rejects r regardless of the store's contents, or nil.
+func checkRequest(r kv.Request) error {
+	if err := checkShape(r, kv.MaxTxnOps); err != nil {
 		return err
 	}
-	txn, ok := r.(kv.TxnRequest)
-	if !ok {
-		return nil
-	}
 
-	for _, branch := range [][]kv.Request{txn.Success, txn.Failure} {
-		if _, err := writeSetOf(branch); err != nil {
-			return err
-		}
-	}
-	return nil
+	txn, _ := r.(kv.TxnRequest)
+	_, successErr := writeSetOf(txn.Success)
+	_, failureErr := writeSetOf(txn.Failure)
+	return cmp.Or(successErr, failureErr)
 }
 
 // checkShape returns an error if r has an empty key or operation, mutually exclusive fields, or more than maxOps
