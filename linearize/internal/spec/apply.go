@@ -109,7 +109,7 @@ func (s *Store) put(r *kv.PutRequest, out *responseBuffer) {
 			pair.Lease = c.pair.Lease
 		}
 		if r.PrevKV {
-			out.prev, out.hasPrev = c.pair, true
+			out.kvs = append(out.kvs, c.pair)
 		}
 	}
 

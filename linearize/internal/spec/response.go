@@ -30,13 +30,11 @@ func (s *Store) MatchesRange(r kv.RangeRequest, resp kv.Response) bool {
 // responseBuffer holds the response to any request on keys. Its slices are reused, so that checking does not allocate.
 type responseBuffer struct {
 	revision kv.Revision
-	// kvs holds the key-value pairs that a range request read, or that a deletion removed.
+	// kvs holds the key-value pairs that a range request read, or that a put or a deletion replaced.
 	kvs []kv.KeyValue
 	// count is the number of keys in the requested range, or the number of keys deleted.
 	count     int64
 	more      bool
-	prev      kv.KeyValue
-	hasPrev   bool
 	succeeded bool
 	inner     []responseBuffer
 	// tieEnds holds the end index in kvs of each run of pairs that tie in the requested sort order, and so may be
@@ -46,11 +44,7 @@ type responseBuffer struct {
 
 // reset empties the buffer for the next response, and keeps the capacity of its slices.
 func (a *responseBuffer) reset() {
-	a.revision, a.count = 0, 0
-	a.more, a.hasPrev, a.succeeded = false, false, false
-	a.kvs = a.kvs[:0]
-	a.inner = a.inner[:0]
-	a.tieEnds = a.tieEnds[:0]
+	*a = responseBuffer{kvs: a.kvs[:0], inner: a.inner[:0], tieEnds: a.tieEnds[:0]}
 }
 
 // appendInner appends an empty response for one operation of a transaction, and returns it.
@@ -79,10 +73,10 @@ func (a *responseBuffer) matches(r kv.Request, clientResp kv.Response, valuesOnl
 		return sameNumber(clientResp.Count, a.count) && a.more == clientResp.More &&
 			a.matchesSorted(clientResp.KVs, valuesOnly)
 	case kv.PutResponse:
-		if !a.hasPrev || clientResp.PrevKV == nil {
-			return !a.hasPrev && clientResp.PrevKV == nil
+		if clientResp.PrevKV == nil {
+			return len(a.kvs) == 0
 		}
-		return matchPair(&a.prev, clientResp.PrevKV, valuesOnly)
+		return len(a.kvs) == 1 && matchPair(&a.kvs[0], clientResp.PrevKV, valuesOnly)
 	case kv.DeleteRangeResponse:
 		return a.count == clientResp.Deleted && matchPairs(a.kvs, clientResp.PrevKVs, valuesOnly)
 	case kv.TxnResponse:
@@ -164,8 +158,8 @@ func (a *responseBuffer) response(r kv.Request) kv.Response {
 	case kv.RangeRequest:
 		return kv.RangeResponse{Header: h, KVs: clonePairs(a.kvs), More: a.more, Count: a.count}
 	case kv.PutRequest:
-		if a.hasPrev {
-			return kv.PutResponse{Header: h, PrevKV: new(a.prev)}
+		if len(a.kvs) == 1 {
+			return kv.PutResponse{Header: h, PrevKV: new(a.kvs[0])}
 		}
 		return kv.PutResponse{Header: h}
 	case kv.DeleteRangeRequest:
