@@ -53,11 +53,9 @@ type Incremental struct {
 	// serializableReads holds the recent serializable reads of each member incarnation, sorted by revision.
 	serializableReads map[Process][]serializableRead
 
-	// watchLog has the events of the entries in recent, and the latest compactions.
-	watchLog    replayedLog
-	watches     map[int]*watchChecker
-	watchResult result
-	suspected   string
+	// replayed has the events of the entries in recent, and the latest compactions. Its result is the suspicion.
+	replayed replayedLog
+	watches  map[int]*watchChecker
 }
 
 // recentEntry is an applied log entry that can still be undone. It holds the request, the position in the store's undo
@@ -123,19 +121,17 @@ func NewIncremental() *Incremental {
 		inFlight:          map[int]*inFlightOp{},
 		unknownWrites:     map[int]uint64{},
 		serializableReads: map[Process][]serializableRead{},
-		watchLog:          replayedLog{firstRevision: 2},
+		replayed:          replayedLog{firstRevision: 2},
 		watches:           map[int]*watchChecker{},
 	}
 }
 
 // SuspectedViolation describes the first inconsistency found in the run, or returns "" if there is none.
-func (inc *Incremental) SuspectedViolation() string { return inc.suspected }
+func (inc *Incremental) SuspectedViolation() string { return inc.replayed.result.Reason }
 
 // suspectf records a suspected violation, unless one is recorded already.
 func (inc *Incremental) suspectf(message string, args ...any) {
-	if inc.suspected == "" {
-		inc.suspected = fmt.Sprintf(message, args...)
-	}
+	inc.replayed.result.violatef(nil, 0, message, args...)
 }
 
 // Call records that the operation at opIndex in the history was called at callTime, a logical time.
@@ -149,31 +145,19 @@ func (inc *Incremental) Call(opIndex int, callTime int64) {
 
 // Apply records a, the next committed log entry. Call it once per entry, when a member first applies it.
 func (inc *Incremental) Apply(a *linearize.AppliedEntry) {
-	mark, before := inc.store.Mark(), inc.store.Revision()
+	mark := inc.store.Mark()
 	// 0 means that no member's response is being checked.
 	inc.servedBy = 0
 	err := inc.store.ApplyLogged(a.Request)
+	changed := inc.replayed.record(inc.entries, a, inc.store, mark, err)
+	compactions := inc.replayed.compactions
+	inc.replayed.compactions = compactions[max(0, len(compactions)-maxCompactions):]
+
 	inc.entries++
 	inc.recent = append(inc.recent, recentEntry{a.Request, mark, inc.store.Revision(), err == nil})
 
 	if grant, ok := a.Request.(kv.LeaseGrantRequest); ok && err == nil {
 		inc.grants[grant.ID] = append(inc.grants[grant.ID], leaseGrant{entry: inc.entries, ttl: grant.TTL})
-	}
-
-	changed := inc.store.Revision() != before
-	if contradictsReplay(a, before, inc.store.Revision()) {
-		inc.suspectf("log entry %d claims to have created revision %d, but by the specification it creates %s",
-			a.Index, a.Revision, formatNewRevision(changed, inc.store.Revision()))
-	}
-
-	if c, ok := a.Request.(kv.CompactRequest); ok && err == nil {
-		list := inc.watchLog.compactions
-		// A compaction's entry counts from 0, unlike inc.entries.
-		list = append(list, compaction{inc.entries - 1, before, c.Revision})
-		inc.watchLog.compactions = list[max(0, len(list)-maxCompactions):]
-	}
-	if changed {
-		inc.watchLog.events = append(inc.watchLog.events, inc.store.EventsSince(mark))
 	}
 
 	hadEffect := changed || err == nil && spec.IsRevisionless(a.Request)
@@ -379,7 +363,7 @@ func (inc *Incremental) findPosition(callRecord *inFlightOp, o *linearize.Operat
 	if spec.IsLeaseRequest(o.Request) {
 		return inc.findLeasePosition(k, o)
 	}
-	compacted := inc.watchLog.compactedBefore(func(c compaction) bool { return c.entry >= k })
+	compacted := inc.replayed.compactedBefore(func(c compaction) bool { return c.entry >= k })
 	if inc.store.MatchesAt(r, compacted, o.Request, o.Response) {
 		return position(2*k + 1)
 	}
@@ -435,7 +419,7 @@ func (inc *Incremental) revisionAfter(k int) kv.Revision {
 // matchesStaleRead reports whether the serializable read o matches the store at the revision in its response header.
 func (inc *Incremental) matchesStaleRead(o *linearize.Operation) bool {
 	r := o.Response.At()
-	compacted := inc.watchLog.compactedBefore(func(c compaction) bool { return c.storeRevision >= r })
+	compacted := inc.replayed.compactedBefore(func(c compaction) bool { return c.storeRevision >= r })
 	return r >= 1 && r <= inc.store.Revision() && inc.store.MatchesAt(r, compacted, o.Request, o.Response)
 }
 

@@ -4,18 +4,15 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
 // Watch records that a client opens watch x, which Receive and Unwatch refer to by id. x.From must be set.
 func (inc *Incremental) Watch(id int, x Watch) {
-	w := newWatchChecker(&x, &inc.watchLog, &inc.watchResult)
+	w := newWatchChecker(&x, &inc.replayed, &inc.replayed.result)
 	w.olderEvents = func(r kv.Revision) []kv.Event { return inc.archiveAt(r, x.Member).history.eventsOf(r) }
 	inc.watches[id] = w
-	if !w.checkStart() {
-		inc.suspectf("%s", inc.watchResult.Reason)
-	}
+	w.checkStart()
 	inc.skipAhead(w)
 }
 
@@ -31,12 +28,9 @@ func (inc *Incremental) Receive(id int, b *Batch) {
 	case !w.checkBatch(b):
 		// b canceled the watch, or is a violation.
 		delete(inc.watches, id)
-	case w.next < inc.watchLog.firstRevision:
+	case w.next < inc.replayed.firstRevision:
 		// The watch is still catching up on revisions that are only in the archive.
 		inc.skipAhead(w)
-	}
-	if inc.watchResult.Result == linearize.Violated {
-		inc.suspectf("%s", inc.watchResult.Reason)
 	}
 }
 
@@ -46,14 +40,14 @@ func (inc *Incremental) Unwatch(id int) { delete(inc.watches, id) }
 // skipAhead advances w to its next matching event while the revisions in between are cheap to get, so that an idle
 // watch never needs those that have been compacted since.
 func (inc *Incremental) skipAhead(w *watchChecker) {
-	if w.next >= min(inc.watchLog.firstRevision, inc.store.Compacted()) {
+	if w.next >= min(inc.replayed.firstRevision, inc.store.Compacted()) {
 		w.skipUnmatched(w.lastRevision())
 	}
 }
 
 // dropOldEvents frees the events that have left the window, after all watches have had the chance to skip them.
 func (inc *Incremental) dropOldEvents() {
-	log := &inc.watchLog
+	log := &inc.replayed
 	// Collect the changed keys, unless there is no watch to compare them with.
 	var keys []string
 	for i := 0; len(inc.watches) > 0 && i < len(log.events); i++ {

@@ -66,15 +66,11 @@ func (log *replayedLog) replay(visit func(k int, s *spec.Store, err error)) *spe
 	return s
 }
 
-// indexEntry records the revision, events or compaction that log.applied[k] has just produced in s. err is the result
-// of applying the entry.
+// indexEntry records log.applied[k], which s has just applied with the result err.
 func (log *replayedLog) indexEntry(k int, s *spec.Store, err error) {
-	prevRevision := log.lastRevision()
 	a := &log.applied[k]
-	changed := s.Revision() != prevRevision
-	if changed {
+	if log.record(k, a, s, 0, err) {
 		log.entryOfRevision = append(log.entryOfRevision, k)
-		log.events = append(log.events, s.EventsSince(0))
 	}
 
 	// Grants, revokes and compactions can have an effect without creating a revision.
@@ -82,26 +78,27 @@ func (log *replayedLog) indexEntry(k int, s *spec.Store, err error) {
 	if a.Changed || revisionless && err == nil {
 		log.effective = append(log.effective, k)
 	}
+}
 
+// record adds the events or the compaction of a, the entry with index k, and checks the revision that it claims. s has
+// just applied a with the result err, and its journal was at mark before. record reports whether a created a revision.
+func (log *replayedLog) record(k int, a *linearize.AppliedEntry, s *spec.Store, mark int, err error) (changed bool) {
+	before := log.lastRevision()
+	changed = s.Revision() != before
+	if changed {
+		log.events = append(log.events, s.EventsSince(mark))
+	}
 	if c, ok := a.Request.(kv.CompactRequest); ok && err == nil {
-		log.compactions = append(log.compactions, compaction{k, prevRevision, c.Revision})
+		log.compactions = append(log.compactions, compaction{k, before, c.Revision})
 	}
 
-	if contradictsReplay(a, prevRevision, s.Revision()) {
+	// A Revision of 0 was not recorded, and contradicts nothing.
+	if a.Changed != changed || changed && a.Revision != 0 && a.Revision != s.Revision() {
 		log.result.violatef(opsOf(a), s.Revision(),
 			"log entry %d (%s) claims to have created revision %d, but by the specification it creates %s",
 			a.Index, format.Shorten(a.Request.String()), a.Revision, formatNewRevision(changed, s.Revision()))
 	}
-}
-
-// contradictsReplay reports whether entry claims another effect than it had on the reference store, where it led from
-// revision before to after.
-func contradictsReplay(entry *linearize.AppliedEntry, before, after kv.Revision) bool {
-	if before == after {
-		return entry.Changed
-	}
-	// A Revision of 0 was not recorded, and contradicts nothing.
-	return !entry.Changed || entry.Revision != 0 && entry.Revision != after
+	return changed
 }
 
 // formatNewRevision returns "revision r" if a log entry changed the store, and "none" otherwise.
