@@ -67,34 +67,24 @@ func (c *checker) checkMonotonicReads(readIndices []int) {
 	}
 
 	h := c.History
-	byProcess := map[Process][]int{}
-	var processes []Process
-	for _, i := range readIndices {
-		if byProcess[c.ServedBy[i]] == nil {
-			processes = append(processes, c.ServedBy[i])
+	calls, returns := slices.Clone(readIndices), slices.Clone(readIndices)
+	slices.SortStableFunc(calls, func(a, b int) int { return cmp.Compare(h[a].Call, h[b].Call) })
+	slices.SortStableFunc(returns, func(a, b int) int { return cmp.Compare(h[a].Return, h[b].Return) })
+
+	// newest holds each process's read with the highest revision, among those that returned before read i was called.
+	newest := map[Process]int{}
+	for _, i := range calls {
+		for ; len(returns) > 0 && h[returns[0]].Return < h[i].Call; returns = returns[1:] {
+			k := returns[0]
+			if old, ok := newest[c.ServedBy[k]]; !ok || h[k].Response.At() > h[old].Response.At() {
+				newest[c.ServedBy[k]] = k
+			}
 		}
-		byProcess[c.ServedBy[i]] = append(byProcess[c.ServedBy[i]], i)
-	}
 
-	for _, process := range processes {
-		calls := byProcess[process]
-		returns := slices.Clone(calls)
-		slices.SortStableFunc(calls, func(a, b int) int { return cmp.Compare(h[a].Call, h[b].Call) })
-		slices.SortStableFunc(returns, func(a, b int) int { return cmp.Compare(h[a].Return, h[b].Return) })
-
-		// newest is the read with the highest revision among those that returned before read i was called.
-		newest, n := -1, 0
-		for _, i := range calls {
-			for ; n < len(returns) && h[returns[n]].Return < h[i].Call; n++ {
-				if newest < 0 || h[returns[n]].Response.At() > h[newest].Response.At() {
-					newest = returns[n]
-				}
-			}
-			if newest >= 0 && h[newest].Response.At() > h[i].Response.At() {
-				c.violatef([]int{newest, i}, h[i].Response.At(),
-					"member %d went back to an older revision without a restart: %s came before %s",
-					process.Member, c.describe(newest), c.describe(i))
-			}
+		if k, ok := newest[c.ServedBy[i]]; ok && h[k].Response.At() > h[i].Response.At() {
+			c.violatef([]int{k, i}, h[i].Response.At(),
+				"member %d went back to an older revision without a restart: %s came before %s",
+				c.ServedBy[i].Member, c.describe(k), c.describe(i))
 		}
 	}
 }
