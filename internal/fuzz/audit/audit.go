@@ -141,7 +141,7 @@ func (a *auditor) wantError(what string, got, want error) {
 }
 
 // equal fails unless got and want are deeply equal.
-func equal[T any](a *auditor, what string, got, want T) {
+func (a *auditor) equal(what string, got, want any) {
 	if !reflect.DeepEqual(got, want) {
 		a.failf("%s is %+v, want %+v", what, got, want)
 	}

@@ -15,7 +15,7 @@ const bytesPerKey = 256
 // checkGrowth checks the machine's estimate of what r adds to its size.
 func (x *machineReplay) checkGrowth(r kv.Request) {
 	want := quotaCost(r)
-	equal(x.auditor, "that it can grow the store", kv.Grows(r), want > 0)
+	x.equal("that it can grow the store", kv.Grows(r), want > 0)
 
 	// A put that keeps the old value copies it.
 	want += costOf(r, func(put kv.PutRequest) int64 {
@@ -33,7 +33,7 @@ func (x *machineReplay) checkGrowth(r kv.Request) {
 		return 0
 	})
 	bytes, copies := x.machine.Growth(r)
-	equal(x.auditor, "its growth in bytes and copies", [...]int64{bytes, copies}, [...]int64{want, wantCopies})
+	x.equal("its growth in bytes and copies", [...]int64{bytes, copies}, [...]int64{want, wantCopies})
 
 	if kv.Validate(r) == nil && x.oneIn(8) {
 		x.checkWriteCost(r)
@@ -79,7 +79,7 @@ func (x *machineReplay) checkWriteCost(r kv.Request) {
 	}
 
 	// The cost is exact if it is within the given limit. Otherwise it only has to exceed the limit.
-	equal(x.auditor, "its cost", s.WriteCost(r, int(want.Keys)+x.choose(2)), want)
+	x.equal("its cost", s.WriteCost(r, int(want.Keys)+x.choose(2)), want)
 	if want.Keys > 0 {
 		if maxKeys := x.choose(int(want.Keys)); s.WriteCost(r, maxKeys).Keys <= int64(maxKeys) {
 			x.failf("it visits %d keys, but its cost does not exceed the limit of %d", want.Keys, maxKeys)
@@ -201,7 +201,7 @@ func (x *machineReplay) checkFinisher(unfinished, response kv.Response, numDefer
 	size := responseSize(response)
 	finished, err := mvcc.Finisher{MaxBytes: size}.Finish(unfinished)
 	x.noError("a limit of the response's size", err)
-	equal(x.auditor, "the response with a limit", finished, response)
+	x.equal("the response with a limit", finished, response)
 
 	if size > 0 {
 		_, err = mvcc.Finisher{MaxBytes: size - 1}.Finish(unfinished)
@@ -243,5 +243,5 @@ func (x *machineReplay) checkReclaiming(s *mvcc.Store) {
 		_, err = s.Apply(kv.PutRequest{Key: "k"})
 		x.noError("a put", err)
 	}
-	equal(x.auditor, "that the store is reclaiming after enough work", s.Reclaiming(), false)
+	x.equal("that the store is reclaiming after enough work", s.Reclaiming(), false)
 }

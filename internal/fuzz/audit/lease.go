@@ -35,7 +35,7 @@ func (x *machineReplay) checkLessorHash() {
 	isSame := !slices.ContainsFunc(ids, func(id kv.LeaseID) bool {
 		return !slices.Equal(slices.Collect(a.Keys(id)), slices.Collect(b.Keys(id)))
 	})
-	equal(x.auditor, "that two lessors have the same hash", a.Hash() == b.Hash(), isSame)
+	x.equal("that two lessors have the same hash", a.Hash() == b.Hash(), isSame)
 }
 
 // checkMassExpiry adds many leases to a clone of the lessor, and checks that a promotion postpones only as many of
@@ -102,7 +102,7 @@ func (x *machineReplay) checkQueue() {
 			line = slices.Delete(line, i, i+1)
 			// Only the first attempt to leave succeeds.
 			for _, want := range [...]bool{true, false} {
-				equal(x.auditor, "that a waiter can leave", execute(w.Leave()).(kv.TxnResponse).Succeeded, want)
+				x.equal("that a waiter can leave", execute(w.Leave()).(kv.TxnResponse).Succeeded, want)
 			}
 		}
 	}

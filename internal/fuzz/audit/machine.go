@@ -75,15 +75,15 @@ func (a *auditor) replayMachine(requests []kv.Request, config machine.Config) {
 	for _, d := range x.deferred {
 		finished, numReads, err := finish(d.unfinished)
 		a.noError("a deferred read after later requests", err)
-		equal(a, "a deferred response after later requests", finished, d.finished)
-		equal(a, "the number of its deferred reads", numReads, d.numReads)
+		a.equal("a deferred response after later requests", finished, d.finished)
+		a.equal("the number of its deferred reads", numReads, d.numReads)
 	}
 }
 
 // advanceClock moves the clock, often to a nanosecond around the next proposal, and checks what is proposed.
 func (x *machineReplay) advanceClock() {
 	_, next := x.model.nextProposal(0)
-	equal(x.auditor, "the time of the next proposal", x.machine.Wake(), next)
+	x.equal("the time of the next proposal", x.machine.Wake(), next)
 	if x.oneIn(6) && next-x.now < time.Minute {
 		x.now = max(x.now, next+time.Duration(x.choose(3)-1))
 	} else if x.oneIn(2) {
@@ -187,7 +187,7 @@ func (x *machineReplay) checkClones() {
 func (x *machineReplay) apply(r kv.Request) {
 	m := x.machine
 	before := x.machine.Store().Revision()
-	equal(x.auditor, "the size", m.Size(), m.Store().Size()+leaseCost*int64(len(x.model.leases)))
+	x.equal("the size", m.Size(), m.Store().Size()+leaseCost*int64(len(x.model.leases)))
 
 	// These expectations depend on the state before the request.
 	refusal := x.model.admit(x.now, r, m.Size())
@@ -206,18 +206,18 @@ func (x *machineReplay) apply(r kv.Request) {
 	case refusal != nil:
 		x.wantError("the request", err, refusal)
 	case isOperation(r) && errors.Is(err, kv.ErrTooLarge): // the specification has no limit on bytes
-		equal(x.auditor, "that it is too large", len(kv.AppendRequest(nil, r)) > kv.MaxRequestBytes, true)
+		x.equal("that it is too large", len(kv.AppendRequest(nil, r)) > kv.MaxRequestBytes, true)
 	case isOperation(r) || isCompaction:
 		x.noError("the result", x.spec.Step(r, response, err))
 	default:
 		x.checkAgainstModel(r, response, err)
 	}
 
-	equal(x.auditor, "the list of alarms", append([]kv.MemberAlarm(nil), m.Alarms()...), x.model.alarms)
+	x.equal("the list of alarms", append([]kv.MemberAlarm(nil), m.Alarms()...), x.model.alarms)
 	changed := m.Store().Revision() != before
 	// The response to a revocation does not show whether it has deleted keys.
 	if _, isRevocation := r.(kv.LeaseRevokeRequest); err != nil || !isRevocation {
-		equal(x.auditor, "that the response shows a write", kv.Wrote(response), changed)
+		x.equal("that the response shows a write", kv.Wrote(response), changed)
 	}
 	if err != nil {
 		return
@@ -246,9 +246,9 @@ func (x *machineReplay) checkAgainstModel(r kv.Request, response kv.Response, er
 	if ttl, ok := response.(kv.LeaseTimeToLiveResponse); ok {
 		ttl.Keys = nil // the specification has checked them
 		response = ttl
-		equal(x.auditor, "that the lease exists", ttl.Exists(), ttl.Granted > 0)
+		x.equal("that the lease exists", ttl.Exists(), ttl.Granted > 0)
 	}
-	equal(x.auditor, "the response", response, want)
+	x.equal("the response", response, want)
 }
 
 // read returns the pairs in span.

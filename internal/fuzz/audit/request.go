@@ -104,7 +104,7 @@ func (a *auditor) checkLimits(r kv.Request, size int) {
 	} else if a.oneIn(100) { // a member must be able to decode what it has accepted
 		nested := nest(r, kv.MaxTxnOps+a.choose(3))
 		_, err := kv.DecodeRequest(kv.AppendRequest(nil, nested))
-		equal(a, "that it is valid when deeply nested", generous.Validate(nested) == nil, err == nil)
+		a.equal("that it is valid when deeply nested", generous.Validate(nested) == nil, err == nil)
 	}
 }
 

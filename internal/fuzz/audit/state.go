@@ -35,7 +35,7 @@ func (x *machineReplay) checkState() {
 			x.failf("the machine's background work does not end")
 		}
 	}
-	equal(x.auditor, "that an idle machine has compacted versions", idle.Store().Reclaiming(), false)
+	x.equal("that an idle machine has compacted versions", idle.Store().Reclaiming(), false)
 	for _, twin := range []*machine.Machine{restored, idle} {
 		x.noError("a restored or idle machine", machine.CheckInvariants(twin))
 		isSame := bytes.Equal(x.save(twin), snapshot) && twin.Hash() == m.Hash() && twin.Size() == m.Size()
@@ -103,9 +103,8 @@ func firstOf[T any](seq iter.Seq[T], n int) (list []T) {
 
 // checkReads compares the store's ways to read with its list of versions.
 func (x *machineReplay) checkReads(s *mvcc.Store, versions []mvcc.Change) {
-	a := x.auditor
 	pairs := x.read(kv.Prefix(""))
-	equal(a, "the number of keys", s.Len(), int64(len(pairs)))
+	x.equal("the number of keys", s.Len(), int64(len(pairs)))
 	n := 1 + x.choose(len(versions)+1)
 	if !slices.Equal(firstOf(s.All(), n), pairs[:min(n, len(pairs))]) ||
 		!slices.Equal(firstOf(s.Versions(), n), versions[:min(n, len(versions))]) {
@@ -122,7 +121,7 @@ func (x *machineReplay) checkReads(s *mvcc.Store, versions []mvcc.Change) {
 		case h.revision > 0 && h.revision < s.Compacted():
 			x.wantError("a compacted revision", err, kv.ErrCompacted)
 		default:
-			equal(a, fmt.Sprint("the hash at revision ", h.revision), hash, h.hash)
+			x.equal(fmt.Sprint("the hash at revision ", h.revision), hash, h.hash)
 		}
 		x.wantError("a read at the revision of a hash", readErr, err)
 	}
@@ -130,7 +129,7 @@ func (x *machineReplay) checkReads(s *mvcc.Store, versions []mvcc.Change) {
 	if len(versions) == 0 {
 		return
 	}
-	key := pick(a, versions...).Key
+	key := pick(x.auditor, versions...).Key
 	prefix := key[:x.choose(len(key)+1)]
 	n = 1 + x.choose(4)
 	var history []kv.KeyValue
@@ -142,8 +141,8 @@ func (x *machineReplay) checkReads(s *mvcc.Store, versions []mvcc.Change) {
 			x.failf("the span of the prefix %q is wrong about %q", prefix, c.Key)
 		}
 	}
-	equal(a, "the history of a key", slices.Collect(s.History(key)), history)
-	equal(a, "the start of the history of a key", firstOf(s.History(key), n), history[:min(n, len(history))])
+	x.equal("the history of a key", slices.Collect(s.History(key)), history)
+	x.equal("the start of the history of a key", firstOf(s.History(key), n), history[:min(n, len(history))])
 
 	_, err := s.Events(s.Compacted() - 1)
 	x.wantError("reading compacted events", err, kv.ErrCompacted)
@@ -178,12 +177,12 @@ func (x *machineReplay) checkRebuild(versions []mvcc.Change) {
 
 	_, err = machine.Assemble(x.model.config, s.Clone(), func(func(kv.LeaseID, kv.TTL) bool) {}, m.Auth())
 	hasLeases := slices.ContainsFunc(x.read(kv.Prefix("")), func(p kv.KeyValue) bool { return p.Lease != 0 })
-	equal(x.auditor, "that assembling the machine without its leases fails", err != nil, hasLeases)
+	x.equal("that assembling the machine without its leases fails", err != nil, hasLeases)
 	assembled, err := machine.Assemble(x.model.config, s, m.Leases().All(), m.Auth())
 	x.noError("assembling the machine", err)
 	x.noError("the assembled machine", machine.CheckInvariants(assembled))
-	equal(x.auditor, "the hash of its leases", assembled.Leases().Hash(), m.Leases().Hash())
-	equal(x.auditor, "the hash of its store", assembled.Store().Hash(), m.Store().Hash())
+	x.equal("the hash of its leases", assembled.Leases().Hash(), m.Leases().Hash())
+	x.equal("the hash of its store", assembled.Store().Hash(), m.Store().Hash())
 }
 
 // checkOperatorTools checks the changes that bypass the log, on a clone of the store.
@@ -194,9 +193,9 @@ func (x *machineReplay) checkOperatorTools(versions []mvcc.Change) {
 		key := pick(x.auditor, versions...).Key
 		pair := x.read(kv.Span{Key: key})
 		hasValue := len(pair) > 0 && pair[0].Value != ""
-		equal(x.auditor, "that a value can be corrupted", s.Corrupt(key), hasValue)
-		equal(x.auditor, "that this changes the hash", s.Hash() != x.machine.Store().Hash(), hasValue)
-		equal(x.auditor, "that it can be corrupted again", s.Corrupt(key), hasValue) // which restores it
+		x.equal("that a value can be corrupted", s.Corrupt(key), hasValue)
+		x.equal("that this changes the hash", s.Hash() != x.machine.Store().Hash(), hasValue)
+		x.equal("that it can be corrupted again", s.Corrupt(key), hasValue) // which restores it
 	} else {
 		want := s.Revision() + kv.Revision(1+x.choose(3))
 		x.noError("bumping the revision", s.BumpRevision(want-s.Revision()))
@@ -231,7 +230,7 @@ func (x *machineReplay) checkDamagedSnapshot(m *machine.Machine, snapshot []byte
 	twin := m.CloneState()
 	if err := twin.Restore(bytes.NewReader(damaged.Bytes())); err != nil {
 		x.wantError("restoring a damaged snapshot", err, mvcc.ErrDamaged)
-		equal(x.auditor, "the hash after that", twin.Hash(), m.Hash())
+		x.equal("the hash after that", twin.Hash(), m.Hash())
 		return
 	}
 
@@ -290,5 +289,5 @@ func (x *machineReplay) checkDamagedHistory(versions []mvcc.Change, compacted kv
 	}
 	restored, err := mvcc.Restore(bytes.NewReader(x.save(s)))
 	x.noError("a store from a damaged history", errors.Join(err, mvcc.CheckInvariants(s)))
-	equal(x.auditor, "its history after a snapshot", slices.Collect(restored.Versions()), slices.Collect(s.Versions()))
+	x.equal("its history after a snapshot", slices.Collect(restored.Versions()), slices.Collect(s.Versions()))
 }

@@ -355,7 +355,7 @@ func (m *member) finish() {
 
 	for _, c := range m.clients {
 		m.hub().Stream(c.stream).Close()
-		equal(m.auditor, "that a closed stream is gone", m.hub().Stream(c.stream) == nil, true)
+		m.equal("that a closed stream is gone", m.hub().Stream(c.stream) == nil, true)
 	}
 	m.clients = nil
 	m.settle(false)

@@ -211,7 +211,7 @@ func (m *member) receive(c *client, r watch.Response) {
 		if len(c.controls) == 0 {
 			m.failf("the response %v belongs to no request", r)
 		}
-		equal(m.auditor, "the response to a watch request", r, c.controls[0].response)
+		m.equal("the response to a watch request", r, c.controls[0].response)
 		// A refused creation has both Created and Canceled set, and changes no watcher.
 		if !r.Canceled {
 			c.watchers = append(c.watchers, c.controls[0].watcher)
@@ -406,9 +406,9 @@ func (m *member) checkProgressIsSent(c *client) {
 	for _, request := range []func(){s.Tick, s.RequestProgress} {
 		request()
 		for _, r := range m.drain(c) {
-			equal(m.auditor, "the revision of a progress notification", r.Revision, m.revision())
+			m.equal("the revision of a progress notification", r.Revision, m.revision())
 			got = append(got, r.ID)
 		}
 	}
-	equal(m.auditor, "the list of watchers with progress notifications", got, want)
+	m.equal("the list of watchers with progress notifications", got, want)
 }
