@@ -61,28 +61,16 @@ type queueItem struct {
 
 // New returns a lessor without leases. It does not expire leases until Promote is called.
 func New(config Config) *Lessor {
-	return &Lessor{
+	l := &Lessor{
 		config:  config,
 		leases:  cow.NewMap[kv.LeaseID, kv.TTL](cmp.Less[kv.LeaseID]),
 		leaseOf: cow.NewMap[string, kv.LeaseID](cmp.Less[string]),
 		attached: cow.NewMap[attachment, struct{}](func(a, b attachment) bool {
 			return a.lease < b.lease || a.lease == b.lease && a.key < b.key
 		}),
-		timers: newTimers(),
-		queue:  newQueue(),
 	}
-}
-
-// newTimers returns an empty map from lease ID to expiry timer.
-func newTimers() cow.Map[kv.LeaseID, timer] {
-	return cow.NewMap[kv.LeaseID, timer](cmp.Less[kv.LeaseID])
-}
-
-// newQueue returns an empty expiry queue, ordered by fire time and then by lease ID.
-func newQueue() cow.Map[queueItem, struct{}] {
-	return cow.NewMap[queueItem, struct{}](func(a, b queueItem) bool {
-		return a.fireAt < b.fireAt || a.fireAt == b.fireAt && a.lease < b.lease
-	})
+	l.Demote()
+	return l
 }
 
 // Clone returns an independent copy of the lessor, in constant time.

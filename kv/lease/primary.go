@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/cow"
 	"github.com/castaway-kv/castaway/kv"
 )
 
@@ -49,8 +50,10 @@ func sortByFireTime(items []queueItem) {
 // Demote stops this member from expiring leases until the next Promote.
 func (l *Lessor) Demote() {
 	l.primary = false
-	l.timers = newTimers()
-	l.queue = newQueue()
+	l.timers = cow.NewMap[kv.LeaseID, timer](cmp.Less[kv.LeaseID])
+	l.queue = cow.NewMap[queueItem, struct{}](func(a, b queueItem) bool {
+		return a.fireAt < b.fireAt || a.fireAt == b.fireAt && a.lease < b.lease
+	})
 }
 
 // Primary reports whether this member's clock decides when leases expire.
