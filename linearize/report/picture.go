@@ -163,22 +163,16 @@ func (p *Picture) visibleBars() []Bar {
 	}
 
 	// Keep the neighbors of each operation in p.Core, the ones that contradict each other.
-	keep := make([]bool, len(bars))
+	var some []Bar
+	next := 0 // the bars before this one have been kept or skipped
 	for i, b := range bars {
 		if slices.Contains(p.Core, b.Op) {
-			for k := max(0, i-contextBars); k < min(len(bars), i+contextBars); k++ {
-				keep[k] = true
-			}
+			end := min(len(bars), i+contextBars)
+			some = append(some, bars[max(next, i-contextBars):end]...)
+			next = end
 		}
 	}
-
-	var some []Bar
-	for i, b := range bars {
-		if keep[i] && len(some) < maxBars {
-			some = append(some, b)
-		}
-	}
-	return some
+	return some[:min(len(some), maxBars)]
 }
 
 // position returns the place on the time axis of the first event at or after time.
