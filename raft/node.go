@@ -76,7 +76,7 @@ func (n *Node) Step(now time.Duration, in Input) *Output {
 	case Propose:
 		n.propose(in)
 	case ProposeBatch:
-		n.proposeBatch(in)
+		n.propose(in.Proposals...)
 	case Read:
 		n.read(in)
 	case QueryResponse:

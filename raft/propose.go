@@ -6,39 +6,20 @@ import (
 	"sort"
 )
 
-// propose appends a command if this member leads (Figure 2, Leaders), and otherwise forwards it to the leader.
-func (n *Node) propose(in Propose) {
-	switch {
-	case !n.isLocalRequest(in.Request):
-		n.ignore(Malformed)
-	case n.role == Leader || n.config.Rules.FollowerAppends(n.leader): // the latter only with an injected bug
-		if n.mayAppend(in.Request, len(in.Data)) {
-			n.appendAsLeader(Entry{Request: in.Request, Data: in.Data})
-			n.replicateAll()
-		}
-	case n.mayForward(in.Request):
-		n.forward(in)
-	}
-}
-
-// proposeBatch appends several commands and sends them together.
-func (n *Node) proposeBatch(in ProposeBatch) {
-	if n.role != Leader {
-		for _, p := range in.Proposals {
-			n.propose(p)
-		}
-		return
-	}
-
+// propose appends commands and sends them together if this member leads (Figure 2, Leaders), and otherwise forwards
+// them to the leader.
+func (n *Node) propose(proposals ...Propose) {
 	last := n.log.last().Index
-	for i := range in.Proposals {
-		p := &in.Proposals[i]
-		if !n.isLocalRequest(p.Request) {
+	for _, p := range proposals {
+		switch {
+		case !n.isLocalRequest(p.Request):
 			n.ignore(Malformed)
-			continue
-		}
-		if n.mayAppend(p.Request, len(p.Data)) {
-			n.stageEntry(Entry{Request: p.Request, Data: p.Data})
+		case n.role == Leader || n.config.Rules.FollowerAppends(n.leader): // the latter only with an injected bug
+			if n.mayAppend(p.Request, len(p.Data)) {
+				n.stageEntry(Entry{Request: p.Request, Data: p.Data})
+			}
+		case n.mayForward(p.Request):
+			n.forward(p)
 		}
 	}
 
