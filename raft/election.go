@@ -1,6 +1,9 @@
 package raft
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // electionState is a member's view of the current or next election.
 type electionState struct {
@@ -57,20 +60,9 @@ func (n *Node) mayCampaign() bool {
 // mayBeVoter reports whether this member is a voter, or was one and its removal is not known to be committed. Such a
 // member must still campaign, because no other log may be complete enough to win (thesis §4.2.2).
 func (n *Node) mayBeVoter() bool {
-	if n.members.IsVoter(n.config.ID) {
-		return true
-	}
-
-	// Look back as far as the newest committed configuration.
-	for k := len(n.configurations) - 1; k >= 0; k-- {
-		if n.configurations[k].IsVoter(n.config.ID) {
-			return true
-		}
-		if n.configurations[k].index <= n.commit {
-			break
-		}
-	}
-	return false
+	isVoter := func(c configurationEntry) bool { return c.IsVoter(n.config.ID) }
+	sinceCommit := n.configurations[n.findConfiguration(n.commit):]
+	return n.members.IsVoter(n.config.ID) || slices.ContainsFunc(sinceCommit, isVoter)
 }
 
 // campaign starts an election, or a pre-vote if Options.PreVote is set.

@@ -71,21 +71,17 @@ func (n *Node) trackConfigurations(entries []Entry) {
 
 // truncateConfigurations forgets the membership changes after lastIndex, once the log has been truncated there.
 func (n *Node) truncateConfigurations(lastIndex Index) {
-	k := len(n.configurations)
-	for k > 1 && n.configurations[k-1].index > lastIndex {
-		k--
-	}
-	n.configurations = n.configurations[:k]
+	n.configurations = n.configurations[:n.findConfiguration(lastIndex)+1]
 	n.refreshMembers()
 }
 
-// configurationAt returns the configuration in force at log index i.
-func (n *Node) configurationAt(i Index) Configuration {
+// findConfiguration returns the position in n.configurations of the one that is in force at log index i.
+func (n *Node) findConfiguration(i Index) int {
 	k := len(n.configurations) - 1
 	for k > 0 && n.configurations[k].index > i {
 		k--
 	}
-	return n.configurations[k].Configuration
+	return k
 }
 
 // proposeChange starts a membership change (§6, thesis §4).

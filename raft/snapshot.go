@@ -19,7 +19,8 @@ func (n *Node) handleSnapshotTaken(in SnapshotTaken) {
 	}
 
 	// §7: a snapshot includes the configuration as of its last entry.
-	members := n.config.Rules.SnapshotMembers(n.configurationAt(in.Index), n.newestConfiguration().Configuration)
+	atSnapshot := n.configurations[n.findConfiguration(in.Index)].Configuration
+	members := n.config.Rules.SnapshotMembers(atSnapshot, n.newestConfiguration().Configuration)
 	n.snapshot = Snapshot{Last: Position{t, in.Index}, Members: members, Size: in.Size, Checksum: in.Checksum}
 	n.writeBase()
 	n.compact(n.compactionIndex())
@@ -66,11 +67,7 @@ func (n *Node) writeBase() uint64 {
 func (n *Node) compact(i Index) {
 	n.log.compact(i)
 
-	k := 0
-	for k+1 < len(n.configurations) && n.configurations[k+1].index <= n.log.base.Index {
-		k++
-	}
-	n.configurations = n.configurations[k:]
+	n.configurations = n.configurations[n.findConfiguration(n.log.base.Index):]
 }
 
 // sendChunk sends follower p the next snapshot chunk, unless one is in flight. A transfer that is making progress
