@@ -2,70 +2,26 @@ package raft
 
 import "slices"
 
-// quorumMetric selects a value that a leader tracks for every member, to find out what a majority has reached.
-type quorumMetric uint8
-
-const (
-	// metricMatch selects the match index: the last entry that is durably replicated on the member.
-	metricMatch quorumMetric = iota
-	// metricAckedRound selects the newest ReadIndex heartbeat round that the member has acknowledged.
-	metricAckedRound
-	// metricLastContact selects the time at which a member last replied to the leader.
-	metricLastContact
-	// metricAckedSendTime selects the time at which the leader sent the newest message that a member has
-	// acknowledged.
-	metricAckedSendTime
-)
-
-// leaderMetric returns the leader's own value of a quantity that it tracks for each follower, such as the match
-// index, so that it can count itself in a quorum. Only its durable entries count as matched.
-func (n *Node) leaderMetric(m quorumMetric) uint64 {
-	switch m {
-	case metricMatch:
-		return uint64(n.config.Rules.LeaderMatch(n.log.durable, n.log.last().Index))
-	case metricAckedRound:
-		return n.lead.round
-	case metricLastContact, metricAckedSendTime:
-		return uint64(n.now)
-	}
-	panic("raft: unknown metric")
-}
-
-// metric returns the follower's value of m, such as its match index, for computing a quorum.
-func (p *progress) metric(m quorumMetric) uint64 {
-	switch m {
-	case metricMatch:
-		return uint64(p.match)
-	case metricAckedRound:
-		return p.ackedRound
-	case metricLastContact:
-		return uint64(p.lastContact)
-	case metricAckedSendTime:
-		return uint64(p.ackedSendTime)
-	}
-	panic("raft: unknown metric")
-}
-
-// quorumValue returns the highest value of m, such as the match index, that a majority of the voters has reached. In a
-// joint configuration, both majorities must have reached it (§6).
-func (n *Node) quorumValue(m quorumMetric) uint64 {
-	value := n.majorityValue(n.members.Voters, m)
+// quorumValue returns the highest value, such as a match index, that a majority of the voters has reached. own is the
+// leader's value, and valueOf returns a follower's. A joint configuration needs both majorities (§6).
+func quorumValue[T ~int64 | ~uint64](n *Node, own T, valueOf func(*progress) T) T {
+	value := majorityValue(n, n.members.Voters, own, valueOf)
 	if n.members.Joint() {
-		value = min(value, n.majorityValue(n.members.Outgoing, m))
+		value = min(value, majorityValue(n, n.members.Outgoing, own, valueOf))
 	}
 	return value
 }
 
-// majorityValue returns the highest value of m, such as the match index, that a majority of voters has reached.
-func (n *Node) majorityValue(voters []ID, m quorumMetric) uint64 {
-	var space [8]uint64 // keeps the values of a usual cluster on the stack
+// majorityValue is quorumValue for one list of voters.
+func majorityValue[T ~int64 | ~uint64](n *Node, voters []ID, own T, valueOf func(*progress) T) T {
+	var space [8]T // keeps the values of a usual cluster on the stack
 	values := space[:0]
 	if containsID(voters, n.config.ID) {
-		values = append(values, n.leaderMetric(m))
+		values = append(values, own)
 	}
 	for i := range n.lead.progress {
 		if p := &n.lead.progress[i]; containsID(voters, p.id) {
-			values = append(values, p.metric(m))
+			values = append(values, valueOf(p))
 		}
 	}
 
@@ -100,7 +56,8 @@ func (n *Node) isMajority(list, voters []ID) bool {
 // advanceCommit implements Figure 2, Leaders, last rule: commit the highest index that a
 // majority has, if its entry is from the current term (§5.3, §5.4.2).
 func (n *Node) advanceCommit() {
-	index := Index(n.quorumValue(metricMatch))
+	own := n.config.Rules.LeaderMatch(n.log.durable, n.log.last().Index) // only its durable entries count
+	index := quorumValue(n, own, func(p *progress) Index { return p.match })
 	if index <= n.commit {
 		return
 	}

@@ -109,7 +109,7 @@ func (n *Node) holdsLease() bool {
 		return false
 	}
 
-	sent := time.Duration(n.quorumValue(metricAckedSendTime))
+	sent := quorumValue(n, n.now, func(p *progress) time.Duration { return p.ackedSendTime })
 	if sent == 0 {
 		return false // no majority has acknowledged a message of this term, and votes grant no lease
 	}
@@ -147,7 +147,7 @@ func (n *Node) startRound() {
 
 // releaseReads completes the queued reads whose heartbeat round a quorum has acknowledged.
 func (n *Node) releaseReads() {
-	confirmed := n.quorumValue(metricAckedRound)
+	confirmed := quorumValue(n, n.lead.round, func(p *progress) uint64 { return p.ackedRound })
 	k := 0
 	for ; k < len(n.reads.queue); k++ {
 		r := n.reads.queue[k]
