@@ -88,7 +88,7 @@ func (n *Node) becomePreCandidate() {
 	n.election.clearVotes()
 	n.resetElectionTimer()
 
-	n.broadcast(&RequestPreVote{Term: n.term + 1, Last: n.log.last()})
+	n.broadcast(&RequestPreVote{Term: n.term + 1, Last: n.log.last})
 	n.countPreVote(n.config.ID, true) // nothing was written, so its own pre-vote counts at once
 }
 
@@ -101,7 +101,7 @@ func (n *Node) becomeCandidate(transfer bool) {
 	n.setAttempt(0)
 	n.resetElectionTimer()
 
-	n.broadcast(&RequestVote{Term: n.term, Last: n.log.last(), Transfer: transfer})
+	n.broadcast(&RequestVote{Term: n.term, Last: n.log.last, Transfer: transfer})
 }
 
 // handleRequestVote implements Figure 2, RequestVote RPC, receiver. It also replies to candidates that are not in this

@@ -33,7 +33,7 @@ type invariantState struct {
 
 // invariantState captures the term, vote, role, log end and commit index, to check later how a step changed them.
 func (n *Node) invariantState() invariantState {
-	return invariantState{n.term, n.vote, n.role, n.log.last(), n.commit}
+	return invariantState{n.term, n.vote, n.role, n.log.last, n.commit}
 }
 
 // checkInvariants checks the invariants of one member and returns the first that does not hold.
@@ -58,7 +58,7 @@ func (n *Node) invariantState() invariantState {
 func (n *Node) checkInvariants() *Violation {
 	before := n.previous
 	n.previous = n.invariantState()
-	last := n.log.last()
+	last := n.log.last
 	sameTerm := n.term == before.term
 	stillLeads := sameTerm && n.role == Leader && before.role == Leader
 
@@ -100,7 +100,7 @@ func (n *Node) hasOrCompacted(p Position) bool {
 
 // checkConfigurations checks that the indexes of membership changes ascend and lie within the log (invariant 10).
 func (n *Node) checkConfigurations() *Violation {
-	last := n.log.last().Index
+	last := n.log.last.Index
 	for k := range n.configurations {
 		if i := n.configurations[k].index; i > last || k > 0 && i <= n.configurations[k-1].index {
 			return newViolation(10, "ConfigurationsInOrder", "configuration %d is at index %d, last %d", k, i, last)
@@ -111,7 +111,7 @@ func (n *Node) checkConfigurations() *Violation {
 
 // checkFollowers checks a leader's per-follower progress and byte counts (invariants 5, 12 and 13).
 func (n *Node) checkFollowers() *Violation {
-	last := n.log.last().Index
+	last := n.log.last.Index
 	for i := range n.lead.progress {
 		p := &n.lead.progress[i]
 		switch {

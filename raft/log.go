@@ -19,8 +19,8 @@ type log struct {
 	// base is the position just before the first entry. It is never after the snapshot's last entry (invariant 11).
 	base    Position
 	entries cow.Vector[Entry]
-	// end is the position of the last entry, or base if there is none.
-	end Position
+	// last is the position of the last entry, or base if there is none.
+	last Position
 	// durable is the index up to which all entries are on disk. It never exceeds the last index (invariant 4).
 	durable Index
 	// pending lists the WAL writes of log entries that have not been synced yet, oldest first.
@@ -34,20 +34,17 @@ type pendingWrite struct {
 	last   Index
 }
 
-// last returns the index and term at which the log ends.
-func (l *log) last() Position { return l.end }
-
 // first returns the index of the first entry.
 func (l *log) first() Index { return l.base.Index + 1 }
 
 // term returns the term of the entry at i, or false if the log does not contain it.
 func (l *log) term(i Index) (Term, bool) {
 	switch {
-	case i == l.end.Index:
-		return l.end.Term, true
+	case i == l.last.Index:
+		return l.last.Term, true
 	case i == l.base.Index:
 		return l.base.Term, true
-	case i < l.base.Index || i > l.end.Index:
+	case i < l.base.Index || i > l.last.Index:
 		return 0, false
 	}
 	return l.at(i).Term, true
@@ -89,13 +86,13 @@ func (l *log) between(afterIndex, lastIndex Index) []Entry {
 // append adds entries to the in-memory log. The caller must persist them.
 func (l *log) append(entries []Entry) {
 	l.entries.Extend(entries)
-	l.end = entries[len(entries)-1].Position()
+	l.last = entries[len(entries)-1].Position()
 }
 
 // add adds e to the in-memory log. The caller must persist it.
 func (l *log) add(e Entry) {
 	l.entries.Append(e)
-	l.end = e.Position()
+	l.last = e.Position()
 }
 
 // trackWrite records that the log will be durable up to lastIndex once the WAL write writeNumber is synced.
@@ -119,7 +116,7 @@ func (l *log) dataSize(afterIndex, lastIndex Index) (sum int) {
 func (l *log) truncate(lastIndex Index) {
 	t, _ := l.term(lastIndex)
 	l.entries.Truncate(int(lastIndex - l.base.Index))
-	l.end = Position{t, lastIndex}
+	l.last = Position{t, lastIndex}
 	l.durable = min(l.durable, lastIndex)
 
 	// Unfinished writes must not make the removed indexes durable: other entries may take their place.
@@ -147,7 +144,7 @@ func (l *log) compact(i Index) {
 }
 
 // reset empties the in-memory log, so that the next entry follows base. The caller must persist the change.
-func (l *log) reset(base Position) { *l = log{base: base, end: base} }
+func (l *log) reset(base Position) { *l = log{base: base, last: base} }
 
 // markDurable advances the durable index, given that every WAL write up to writeNumber is on disk.
 func (l *log) markDurable(writeNumber uint64) {
@@ -156,7 +153,7 @@ func (l *log) markDurable(writeNumber uint64) {
 		l.durable = l.pending[k].last
 		k++
 	}
-	l.pending = l.pending[:copy(l.pending, l.pending[k:])] // drop the first k, but keep the capacity
+	l.pending = slices.Delete(l.pending, 0, k)
 }
 
 // writeCovering returns the Write.Number that makes the log durable up to index i, or 0 if it already is.
@@ -171,7 +168,7 @@ func (l *log) writeCovering(i Index) uint64 {
 // conflictHint tells a leader where to retry after a log mismatch at index prev (§5.3). It returns the local term at
 // prev with that term's first index. If the log ends before prev, it returns term 0 and the next free index.
 func (l *log) conflictHint(prev Index) Position {
-	if last := l.last().Index; prev > last {
+	if last := l.last.Index; prev > last {
 		return Position{Index: last + 1}
 	}
 	t, _ := l.term(prev)

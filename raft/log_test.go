@@ -32,7 +32,7 @@ func TestLogAgainstModel(t *testing.T) {
 					model = append(model, slot{e, number})
 				}
 				l.append(entries)
-				l.trackWrite(number, l.last().Index)
+				l.trackWrite(number, l.last.Index)
 			case 2:
 				number++
 				last := rapid.IntRange(int(l.base.Index), len(model)).Draw(t, "last")
@@ -54,8 +54,8 @@ func compareLogs(t *rapid.T, l *log, model []slot, written uint64) {
 	for durable < len(model) && model[durable].number <= written {
 		durable++
 	}
-	if int(l.durable) != durable || int(l.last().Index) != len(model) {
-		t.Fatalf("durable %d of %d, want %d of %d", l.durable, l.last().Index, durable, len(model))
+	if int(l.durable) != durable || int(l.last.Index) != len(model) {
+		t.Fatalf("durable %d of %d, want %d of %d", l.durable, l.last.Index, durable, len(model))
 	}
 	for i, s := range model {
 		if Index(i+1) <= l.base.Index {

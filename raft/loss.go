@@ -13,7 +13,7 @@ package raft
 // lastForVoting returns the position with which a candidate's log is compared (§5.4.1): the end of this member's log
 // or, if the disk has lost entries, where the log used to end.
 func (n *Node) lastForVoting() Position {
-	if last := n.log.last(); !n.hasLostEntries() || UpToDate(last, n.lost) {
+	if last := n.log.last; !n.hasLostEntries() || UpToDate(last, n.lost) {
 		return last
 	}
 	return n.lost

@@ -162,7 +162,7 @@ func promoteLearners(c Configuration) Configuration {
 // appendConfiguration appends a ConfigChange entry for c to the leader's log, puts c in force and replicates it.
 func (n *Node) appendConfiguration(request RequestID, c Configuration) {
 	n.appendAsLeader(Entry{Kind: ConfigChange, Request: request, Data: c.Encode()})
-	n.trackConfigurations(n.log.slice(n.log.last().Index, 1))
+	n.trackConfigurations(n.log.slice(n.log.last.Index, 1))
 	n.replicateAll()
 }
 
@@ -212,6 +212,6 @@ func (n *Node) haveCaughtUp(learners []ID) bool {
 		}
 
 		// If the learners already have the whole log, the next iteration ends this round at once.
-		*round = catchUpRound{goal: n.log.last().Index, startedAt: n.now}
+		*round = catchUpRound{goal: n.log.last.Index, startedAt: n.now}
 	}
 }

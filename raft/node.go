@@ -244,7 +244,7 @@ func (n *Node) becomeFollower(term Term, leader ID) {
 func (n *Node) enterTerm(term Term) {
 	n.setTermVote(term, 0)
 	n.setAttempt(0)
-	if n.config.Rules.TruncatesOnNewTerm() && n.log.last().Index > n.commit {
+	if n.config.Rules.TruncatesOnNewTerm() && n.log.last.Index > n.commit {
 		n.truncate(n.commit) // only with an injected bug
 	}
 }

@@ -1,6 +1,9 @@
 package raft
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // progress is what a leader knows about one other member (Figure 2, nextIndex and matchIndex).
 type progress struct {
@@ -76,7 +79,7 @@ func (p *progress) advanceMatch(matchIndex, firstIndex Index) {
 		p.inflightBytes -= p.inflight[k].bytes
 		k++
 	}
-	p.inflight = p.inflight[:copy(p.inflight, p.inflight[k:])] // drop the first k, but keep the capacity
+	p.inflight = slices.Delete(p.inflight, 0, k)
 }
 
 // becomeProbing stops pipelining, and probes backward from nextIndex for the last entry that both logs share.

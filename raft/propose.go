@@ -9,7 +9,7 @@ import (
 // propose appends commands and sends them together if this member leads (Figure 2, Leaders), and otherwise forwards
 // them to the leader.
 func (n *Node) propose(proposals ...Propose) {
-	last := n.log.last().Index
+	last := n.log.last.Index
 	for _, p := range proposals {
 		switch {
 		case !n.isLocalRequest(p.Request):
@@ -23,7 +23,7 @@ func (n *Node) propose(proposals ...Propose) {
 		}
 	}
 
-	if n.log.last().Index > last {
+	if n.log.last.Index > last {
 		n.writeStaged(last + 1)
 		n.replicateAll()
 	}
@@ -51,7 +51,7 @@ func (n *Node) mayAppend(request RequestID, payloadBytes int) bool {
 // fitsUncommitted reports whether a proposal of payloadBytes stays within Config.MaxUncommittedBytes. Any size fits if
 // nothing is uncommitted. A term's first entry always fits too, because earlier entries can't commit without it.
 func (n *Node) fitsUncommitted(payloadBytes int) bool {
-	return n.lead.uncommitted == 0 || n.log.last().Term < n.term ||
+	return n.lead.uncommitted == 0 || n.log.last.Term < n.term ||
 		n.lead.uncommitted+payloadBytes <= n.config.MaxUncommittedBytes
 }
 

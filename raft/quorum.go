@@ -56,7 +56,7 @@ func (n *Node) isMajority(list, voters []ID) bool {
 // advanceCommit implements Figure 2, Leaders, last rule: commit the highest index that a
 // majority has, if its entry is from the current term (§5.3, §5.4.2).
 func (n *Node) advanceCommit() {
-	own := n.config.Rules.LeaderMatch(n.log.durable, n.log.last().Index) // only its durable entries count
+	own := n.config.Rules.LeaderMatch(n.log.durable, n.log.last.Index) // only its durable entries count
 	index := quorumValue(n, own, func(p *progress) Index { return p.match })
 	if index <= n.commit {
 		return

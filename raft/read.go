@@ -132,7 +132,7 @@ func (n *Node) serveReads() {
 // term (§8), or its whole log, which contains everything that earlier leaders committed (§5.4).
 func (n *Node) mayRead() bool {
 	t, _ := n.log.term(n.commit)
-	return n.commit == n.log.last().Index || n.config.Rules.MayRead(t, n.term)
+	return n.commit == n.log.last.Index || n.config.Rules.MayRead(t, n.term)
 }
 
 // startRound assigns the commit index to all queued reads, and sends heartbeats to confirm that this member leads.

@@ -46,9 +46,9 @@ func (n *Node) becomeLeader() {
 	n.lead = leaderState{
 		nextQuorumCheck: n.now + n.config.MinElectionTimeout,
 		// Figure 2: nextIndex starts after the leader's last entry, and matchIndex at 0.
-		progress: n.progressFor(n.members, nil, n.log.last().Index+1),
+		progress: n.progressFor(n.members, nil, n.log.last.Index+1),
 		// Uncommitted entries of earlier leaders count toward Config.MaxUncommittedBytes too.
-		uncommitted: n.log.dataSize(n.commit, n.log.last().Index),
+		uncommitted: n.log.dataSize(n.commit, n.log.last.Index),
 	}
 
 	if n.config.Options.NoOp {
@@ -60,7 +60,7 @@ func (n *Node) becomeLeader() {
 // ensureEntryInTerm appends an empty entry if the log has none of this term, so that earlier entries can be
 // committed. That is only needed without Options.NoOp.
 func (n *Node) ensureEntryInTerm() {
-	if n.log.last().Term < n.term {
+	if n.log.last.Term < n.term {
 		n.appendAsLeader(Entry{Kind: NoOp})
 		n.replicateAll()
 	}
@@ -69,20 +69,20 @@ func (n *Node) ensureEntryInTerm() {
 // appendAsLeader appends e to the log with the current term and next index, and queues it to be persisted.
 func (n *Node) appendAsLeader(e Entry) {
 	n.stageEntry(e)
-	n.writeStaged(n.log.last().Index)
+	n.writeStaged(n.log.last.Index)
 }
 
 // stageEntry appends e to the in-memory log with the current term and next index. writeStaged persists it.
 func (n *Node) stageEntry(e Entry) {
 	e.Term = n.term
-	e.Index = n.log.last().Index + 1
+	e.Index = n.log.last.Index + 1
 	n.lead.uncommitted += len(e.Data)
 	n.log.add(e)
 }
 
 // writeStaged adds the leader's in-memory log entries, starting at index i, to Output.Writes to be persisted.
 func (n *Node) writeStaged(i Index) {
-	for last := n.log.last().Index; i <= last; {
+	for last := n.log.last.Index; i <= last; {
 		entries := n.log.slice(i, int(last-i)+1) // may be fewer than requested
 		n.writeEntries(entries)
 		i += Index(len(entries))
@@ -121,7 +121,7 @@ func (n *Node) heartbeat() {
 		p.paused = false // repeat a probe or chunk that may have been lost
 
 		needsSnapshot := p.next < n.log.first()
-		canSendEntries := p.next <= n.log.last().Index && p.canSend(&n.config)
+		canSendEntries := p.next <= n.log.last.Index && p.canSend(&n.config)
 		if needsSnapshot || canSendEntries && !n.config.Options.EmptyHeartbeat {
 			n.replicate(p)
 		} else {
@@ -151,7 +151,7 @@ func (n *Node) replicate(p *progress) {
 	}
 
 	// Figure 2, Leaders: if the last log index ≥ nextIndex, send the entries from nextIndex on.
-	for p.canSend(&n.config) && p.next <= n.log.last().Index {
+	for p.canSend(&n.config) && p.next <= n.log.last.Index {
 		entries, bytes := n.nextBatch(p.next)
 		n.sendAppend(p, entries)
 		p.trackSent(entries[len(entries)-1].Index, bytes)
@@ -253,12 +253,12 @@ func (n *Node) handleAppendEntries(from ID, m *AppendEntries) {
 		return
 	}
 	verified := m.Prev.Index + Index(len(m.Entries))
-	if verified < n.log.last().Index && rules.TruncatesAfterAppend(len(m.Entries)) {
+	if verified < n.log.last.Index && rules.TruncatesAfterAppend(len(m.Entries)) {
 		n.truncate(verified) // only with an injected bug
 	}
 
 	// AppendEntries 5. Entries after verified may differ from the leader's: neither commit nor acknowledge them.
-	last := n.log.last().Index
+	last := n.log.last.Index
 	n.commitTo(min(rules.CommitBound(m.Commit, verified, last), last))
 	n.acknowledge(from, m, rules.AckIndex(verified, last))
 }
@@ -277,7 +277,7 @@ func (n *Node) acknowledge(leaderID ID, m *AppendEntries, matchIndex Index) {
 	if len(m.Entries) == 0 {
 		matchIndex = min(matchIndex, n.log.durable)
 	}
-	if last := n.log.last().Index; matchIndex > last { // only with a wrong Rules.AckIndex
+	if last := n.log.last.Index; matchIndex > last { // only with a wrong Rules.AckIndex
 		panic(fmt.Sprintf("it acknowledges index %d, but its log ends at %d", matchIndex, last))
 	}
 
@@ -337,31 +337,28 @@ func (n *Node) mergeEntries(entries []Entry) bool {
 // existing log entries after them, so that those survive the truncation.
 func (n *Node) withTail(entries []Entry) []Entry {
 	last := entries[len(entries)-1].Index
-	if n.config.Rules.ConflictRemovesTail() || n.log.last().Index <= last {
+	if n.config.Rules.ConflictRemovesTail() || n.log.last.Index <= last {
 		return entries
 	}
-	return slices.Concat(entries, n.log.between(last, n.log.last().Index))
+	return slices.Concat(entries, n.log.between(last, n.log.last.Index))
 }
 
 // truncate removes the log entries after lastIndex.
 func (n *Node) truncate(lastIndex Index) {
 	n.log.truncate(lastIndex)
-	n.write(Truncate{n.log.last()})
+	n.write(Truncate{n.log.last})
 	n.truncateConfigurations(lastIndex)
 }
 
 // handleAppendEntriesReply implements Figure 2, Leaders: advance after a success, and try an earlier
 // entry after a failure.
 func (n *Node) handleAppendEntriesReply(from ID, m *AppendEntriesReply) {
-	p := n.acceptReply(from, m.Term, m.ReplyHeader)
+	p := n.acceptReply(from, m.Term, m.Match, m.ReplyHeader)
 	if p == nil {
 		return
 	}
 
 	switch {
-	case m.Match > n.log.last().Index:
-		n.ignore(Malformed)
-		return
 	case m.Success && p.state == probing && m.Sent < p.rejectedAt:
 		// Only a reply to a probe resumes pipelining. If messages are reordered, successes and rejections from the
 		// abandoned pipeline alternate. If each such pair sent a whole window again, the messages would multiply.
@@ -380,8 +377,8 @@ func (n *Node) handleAppendEntriesReply(from ID, m *AppendEntriesReply) {
 }
 
 // acceptReply updates the contact time and heartbeat round of followerID, and returns its progress. It returns nil if
-// the reply is stale or from a non-member.
-func (n *Node) acceptReply(followerID ID, term Term, header ReplyHeader) *progress {
+// the reply is stale, from a non-member, or claims a match beyond the end of the log.
+func (n *Node) acceptReply(followerID ID, term Term, match Index, header ReplyHeader) *progress {
 	p := n.progressOf(followerID)
 	switch {
 	case term != n.term || n.role != Leader:
@@ -398,6 +395,11 @@ func (n *Node) acceptReply(followerID ID, term Term, header ReplyHeader) *progre
 	p.lastContact = n.now
 	p.ackedRound = max(p.ackedRound, min(header.Round, n.lead.round)) // a reply can't confirm what was not sent yet
 	p.ackedSendTime = max(p.ackedSendTime, min(header.Sent, n.now))
+
+	if match > n.log.last.Index {
+		n.ignore(Malformed)
+		return nil
+	}
 	return p
 }
 
@@ -437,7 +439,7 @@ func (n *Node) backtrack(p *progress, m *AppendEntriesReply) {
 		return
 	}
 
-	if p.state == replicating && n.log.last().Index-p.match > maxCheapBacklog {
+	if p.state == replicating && n.log.last.Index-p.match > maxCheapBacklog {
 		p.rejectedAt = n.now
 	}
 

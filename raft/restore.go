@@ -40,7 +40,7 @@ func Restore(config Config, base Base, tail []Record, incarnation Incarnation) (
 		}
 	}
 
-	n.log.durable = n.log.last().Index
+	n.log.durable = n.log.last.Index
 	n.previous = n.invariantState()
 	return n, nil
 }
@@ -57,7 +57,7 @@ func (n *Node) replay(r Record) error {
 		return n.replayAppend(r.Entries)
 	case Truncate:
 		if !n.log.contains(r.Last) {
-			return fmt.Errorf("truncation to %v, which the log up to %v does not hold", r.Last, n.log.last())
+			return fmt.Errorf("truncation to %v, which the log up to %v does not hold", r.Last, n.log.last)
 		}
 		n.log.truncate(r.Last.Index)
 		n.truncateConfigurations(r.Last.Index)
@@ -76,8 +76,8 @@ func (n *Node) replay(r Record) error {
 func (n *Node) replayAppend(entries []Entry) error {
 	for i := range entries {
 		e := &entries[i]
-		if !e.canFollow(n.log.last(), n.term) {
-			return fmt.Errorf("entry %v after %v in term %d", e.Position(), n.log.last(), n.term)
+		if !e.canFollow(n.log.last, n.term) {
+			return fmt.Errorf("entry %v after %v in term %d", e.Position(), n.log.last, n.term)
 		}
 		if err := e.validate(); err != nil {
 			return fmt.Errorf("entry %v: %w", e.Position(), err)
@@ -93,6 +93,6 @@ func (n *Node) replayAppend(entries []Entry) error {
 func (n *Node) Base() Base {
 	return Base{
 		TermVote: TermVote{n.term, n.vote}, Lost: n.lost, Snapshot: n.snapshot,
-		Entries: n.log.between(n.snapshot.Last.Index, n.log.last().Index),
+		Entries: n.log.between(n.snapshot.Last.Index, n.log.last.Index),
 	}
 }

@@ -123,7 +123,7 @@ func (n *Node) handleInstallSnapshot(from ID, m *InstallSnapshot) {
 	// InstallSnapshot 6: keep a log that has the snapshot's last entry. Checking that first saves the transfer.
 	last := m.Snapshot.Last
 	if n.isSnapshotRedundant(last) {
-		n.commitTo(min(last.Index, n.log.last().Index))
+		n.commitTo(min(last.Index, n.log.last.Index))
 		n.replySnapshot(from, &m.Snapshot, m.Snapshot.Size, last.Index, header)
 		return
 	}
@@ -185,7 +185,7 @@ func (n *Node) handleSnapshotReceived(in SnapshotReceived) {
 	// InstallSnapshot 6, again: the log may have grown while the file was written.
 	last := in.Snapshot.Last
 	if n.isSnapshotRedundant(last) {
-		n.commitTo(min(last.Index, n.log.last().Index))
+		n.commitTo(min(last.Index, n.log.last.Index))
 	} else {
 		n.installSnapshot(in.Snapshot)
 	}
@@ -197,7 +197,7 @@ func (n *Node) installSnapshot(s Snapshot) {
 	n.adoptSnapshot(s)
 
 	// InstallSnapshot 7: discard the entire log.
-	if !n.config.Rules.InstallKeepsLog(n.log.last().Index, s.Last.Index) {
+	if !n.config.Rules.InstallKeepsLog(n.log.last.Index, s.Last.Index) {
 		n.log.reset(s.Last)
 	}
 	n.log.trackWrite(n.writeBase(), s.Last.Index)
@@ -223,20 +223,17 @@ func (n *Node) replySnapshot(leaderID ID, s *Snapshot, nextOffset uint64, matchI
 	reply := &InstallSnapshotReply{
 		Term: n.term, Checksum: s.Checksum, Offset: nextOffset, Match: matchIndex, ReplyHeader: header,
 	}
-	n.sendAfter(leaderID, reply, n.log.writeCovering(min(matchIndex, n.log.last().Index)))
+	n.sendAfter(leaderID, reply, n.log.writeCovering(min(matchIndex, n.log.last.Index)))
 }
 
 // handleInstallSnapshotReply sends the next snapshot chunk, or resumes log replication if the snapshot is installed.
 func (n *Node) handleInstallSnapshotReply(from ID, m *InstallSnapshotReply) {
-	p := n.acceptReply(from, m.Term, m.ReplyHeader)
+	p := n.acceptReply(from, m.Term, m.Match, m.ReplyHeader)
 	if p == nil {
 		return
 	}
 
 	switch {
-	case m.Match > n.log.last().Index:
-		n.ignore(Malformed)
-		return
 	case m.Match > 0:
 		p.advanceMatch(m.Match, n.log.first())
 	case p.advancesSnapshot(m):

@@ -55,7 +55,7 @@ type FollowerState struct {
 func (n *Node) State() State {
 	s := State{
 		ID: n.config.ID, Incarnation: n.incarnation, Term: n.term, Vote: n.vote, Role: n.role, Leader: n.leader,
-		Commit: n.commit, Durable: n.log.durable, Last: n.log.last(),
+		Commit: n.commit, Durable: n.log.durable, Last: n.log.last,
 		TimerFrom: n.election.resetAt, TimerUntil: n.election.deadline,
 		First: n.log.first(), Snapshot: n.snapshot.Last.Index, Lost: n.lost,
 		Members: n.members, MembersAt: n.membersIndex,
@@ -113,14 +113,14 @@ func (n *Node) CommittedBy() Configuration {
 }
 
 // Last returns the position of the last entry.
-func (n *Node) Last() Position { return n.log.last() }
+func (n *Node) Last() Position { return n.log.last }
 
 // First returns the index of the first entry in the log, or of the next one if the log is empty.
 func (n *Node) First() Index { return n.log.first() }
 
 // Entry returns the entry at index i, or false if the log does not contain it.
 func (n *Node) Entry(i Index) (Entry, bool) {
-	if i < n.log.first() || i > n.log.last().Index {
+	if i < n.log.first() || i > n.log.last.Index {
 		return Entry{}, false
 	}
 	return n.log.at(i), true

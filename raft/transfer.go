@@ -50,7 +50,7 @@ func (n *Node) bestTransferTarget() ID {
 
 // tryTransfer sends TimeoutNow to the transfer target p once p has the whole log. That voids the leader's read lease.
 func (n *Node) tryTransfer(p *progress) {
-	if p.match != n.log.last().Index {
+	if p.match != n.log.last.Index {
 		return
 	}
 
@@ -87,7 +87,7 @@ func (n *Node) yieldToPriority() {
 	}
 
 	caughtUp := func(p *progress) bool {
-		return containsID(n.members.Voters, p.id) && p.match == n.log.last().Index &&
+		return containsID(n.members.Voters, p.id) && p.match == n.log.last.Index &&
 			n.now < p.lastContact+n.config.MinElectionTimeout
 	}
 
