@@ -143,8 +143,9 @@ func (s *Store) count(span kv.Span, rev, currentRev kv.Revision) (n int64) {
 // fetchLimit returns how many keys to fetch for r: r.Limit+1, to detect whether there are more, or 0 (all) if r has no
 // limit, or must be filtered or sorted first.
 func fetchLimit(r kv.RangeRequest) int64 {
+	inKeyOrder := r.Order == kv.SortNone || r.Order == kv.SortAscend && r.Target == kv.SortByKey
 	switch {
-	case r.Limit <= 0, hasRevisionBounds(r), !inKeyOrder(r.Order, r.Target):
+	case r.Limit <= 0, hasRevisionBounds(r), !inKeyOrder:
 		return 0
 	case r.Limit == math.MaxInt64: // adding one would overflow
 		return r.Limit
@@ -158,11 +159,6 @@ func hasRevisionBounds(r kv.RangeRequest) bool {
 	return r.MinModRevision != 0 || r.MaxModRevision != 0 || r.MinCreateRevision != 0 || r.MaxCreateRevision != 0
 }
 
-// inKeyOrder reports whether a range with sort order o and target t can be read in ascending key order.
-func inKeyOrder(o kv.SortOrder, t kv.SortTarget) bool {
-	return o == kv.SortNone || o == kv.SortAscend && t == kv.SortByKey
-}
-
 // filterAndSort applies r's revision filters and sort order to versions, which are in key order. Ties stay in key
 // order. If r has a limit, the result may end one version after it.
 func filterAndSort(versions []*version, r kv.RangeRequest) []*version {
@@ -173,17 +169,12 @@ func filterAndSort(versions []*version, r kv.RangeRequest) []*version {
 		})
 	}
 
-	order := r.Order
-	if order == kv.SortNone && r.Target != kv.SortByKey {
-		order = kv.SortAscend
-	}
-	if inKeyOrder(order, r.Target) {
-		return versions
-	}
-
+	// A sort target without an order means ascending.
 	sign := 1
-	if order == kv.SortDescend {
+	if r.Order == kv.SortDescend {
 		sign = -1
+	} else if r.Target == kv.SortByKey {
+		return versions
 	}
 	compare := func(a, b *version) int {
 		if c := compareBy(r.Target, a, b); c != 0 {
