@@ -188,11 +188,6 @@ func anyEvent(kind trace.Kind) trigger {
 	return trigger{kind, func(*adversary, *trace.Event) bool { return true }}
 }
 
-// memberEvent is like anyEvent, but ignores events that name no member.
-func memberEvent(kind trace.Kind) trigger {
-	return trigger{kind, func(_ *adversary, e *trace.Event) bool { return e.Member > 0 }}
-}
-
 // sends returns a trigger that fires when a message of type M is sent. If filter is not nil, the message must
 // satisfy it.
 func sends[M raft.Message](filter func(M) bool) trigger {
