@@ -51,14 +51,12 @@ func staleLeases(rng Source) []sequence {
 // interruptedTransfers returns fault sequences that start a leadership transfer, inject a fault when TimeoutNow is
 // sent or received, and then read from the old leader.
 func interruptedTransfers(rng Source) []sequence {
-	list := []sequence{{repeats: 5, steps: []step{
-		{
-			when:     mix.Pick(rng, "when", isElected, appliesEntry, sendsEntries),
-			skip:     rng("skip", 20),
-			maxDelay: 50 * ms,
-			do:       transferTo(anyOther),
-		},
-	}}}
+	list := []sequence{reaction(5, step{
+		when:     mix.Pick(rng, "when", isElected, appliesEntry, sendsEntries),
+		skip:     rng("skip", 20),
+		maxDelay: 50 * ms,
+		do:       transferTo(anyOther),
+	})}
 
 	if rng.CoinFlip("received") {
 		return append(list, sequence{repeats: 5, timeout: 700 * ms, steps: []step{
@@ -70,29 +68,27 @@ func interruptedTransfers(rng Source) []sequence {
 			)},
 		}})
 	}
-	return append(list, sequence{repeats: 5, steps: []step{
-		{when: sendsTimeoutNow, maxDelay: 6 * ms, do: together(
-			mix.Pick(rng, "injection",
-				isolate(self),
-				partition(self),
-				crash(self, 20*ms),
-				crash(peer, 20*ms),
-				pause(self, 100*ms),
-				holdMessage,
-			),
-			maybe(writeAt(peer)),
-			maybe(afterUpTo(30*ms, writeAt(peer))),
-			repeated(readAt(self), 30*ms, 60*ms),
-			afterUpTo(longDelay, healAll),
-			afterUpTo(longDelay, releaseHeld),
-		)},
-	}})
+	return append(list, reaction(5, step{when: sendsTimeoutNow, maxDelay: 6 * ms, do: together(
+		mix.Pick(rng, "injection",
+			isolate(self),
+			partition(self),
+			crash(self, 20*ms),
+			crash(peer, 20*ms),
+			pause(self, 100*ms),
+			holdMessage,
+		),
+		maybe(writeAt(peer)),
+		maybe(afterUpTo(30*ms, writeAt(peer))),
+		repeated(readAt(self), 30*ms, 60*ms),
+		afterUpTo(longDelay, healAll),
+		afterUpTo(longDelay, releaseHeld),
+	)}))
 }
 
 // pausedLockHolders returns fault sequences that pause a client soon after it acquires a lock, so that its lease may
 // expire.
 func pausedLockHolders(rng Source) []sequence {
-	return []sequence{{repeats: 3, steps: []step{
-		{when: claimsLock, skip: rng("skip", 6), maxDelay: 200 * ms, do: pauseClient(3 * unit.Second)},
-	}}}
+	return []sequence{reaction(3, step{
+		when: claimsLock, skip: rng("skip", 6), maxDelay: 200 * ms, do: pauseClient(3 * unit.Second),
+	})}
 }

@@ -7,18 +7,16 @@ import (
 
 // splitVotes returns fault sequences that make several members candidates in the same term and delay their messages.
 func splitVotes(rng Source) []sequence {
-	list := []sequence{{repeats: 1 + rng("repeats", 6), steps: []step{
-		{when: startsElection, maxDelay: 6 * ms, do: together(
-			forceTimeout(anyOther),
-			maybe(forceTimeout(anyOther)),
-			maybe(blockLink(self, anyOther, oneOrBothWays)),
-		)},
-	}}}
+	list := []sequence{reaction(1+rng("repeats", 6), step{when: startsElection, maxDelay: 6 * ms, do: together(
+		forceTimeout(anyOther),
+		maybe(forceTimeout(anyOther)),
+		maybe(blockLink(self, anyOther, oneOrBothWays)),
+	)})}
 
 	late := mix.Pick(rng, "late", grantsVote, requestsVote, grantsVote, requestsVote, sendsEntries)
-	return append(list, sequence{repeats: 10, steps: []step{
-		{when: late, skip: rng("skip", 2), do: delayMessage(mix.Pick(rng, "by", 20*ms, 60*ms, longDelay))},
-	}})
+	return append(list, reaction(10, step{
+		when: late, skip: rng("skip", 2), do: delayMessage(mix.Pick(rng, "by", 20*ms, 60*ms, longDelay)),
+	}))
 }
 
 // rivalCandidates returns fault sequences that provoke a double vote. Two members campaign in the same term. A voter
@@ -60,17 +58,15 @@ func crashesAfterAck(rng Source) []sequence {
 		writesDisk, isElected, startsElection, syncsDisk, completesRequest,
 	}
 	when := mix.Pick(rng, "ack", acks...)
-	list := []sequence{{repeats: 1 + rng("repeats", 4), steps: []step{
-		{when: when, skip: rng("skip", 4), maxDelay: 2 * ms, do: crash(self, 10*ms)},
-	}}}
+	list := []sequence{reaction(1+rng("repeats", 4), step{
+		when: when, skip: rng("skip", 4), maxDelay: 2 * ms, do: crash(self, 10*ms),
+	})}
 
 	if rng.CoinFlip("slow") {
-		list = append(list, sequence{repeats: 3, steps: []step{{when: when, do: slowDisk(self, 30*ms)}}})
+		list = append(list, reaction(3, step{when: when, do: slowDisk(self, 30*ms)}))
 	}
 	if rng.CoinFlip("race") {
-		list = append(list, sequence{repeats: 3, steps: []step{
-			{when: startsElection, maxDelay: 5 * ms, do: forceTimeout(other)},
-		}})
+		list = append(list, reaction(3, step{when: startsElection, maxDelay: 5 * ms, do: forceTimeout(other)}))
 	}
 	return list
 }
@@ -111,18 +107,16 @@ func leaderChurn(rng Source) []sequence {
 	soon := mix.Pick(rng, "soon", 3*ms, 12*ms, 40*ms)
 	next := mix.Pick(rng, "next", previous, previous, anyOther, first)
 
-	return []sequence{{repeats: 10, steps: []step{
-		{
-			when:     mix.Pick(rng, "when", isElected, isElected, isElected, acceptsEntries),
-			maxDelay: soon,
-			do: together(
-				depose,
-				maybe(writeAt(self)),
-				repeated(forceTimeout(next), 20*ms, 40*ms, 120*ms),
-				maybe(afterUpTo(200*ms, forceTimeout(anyOther))),
-			),
-		},
-	}}}
+	return []sequence{reaction(10, step{
+		when:     mix.Pick(rng, "when", isElected, isElected, isElected, acceptsEntries),
+		maxDelay: soon,
+		do: together(
+			depose,
+			maybe(writeAt(self)),
+			repeated(forceTimeout(next), 20*ms, 40*ms, 120*ms),
+			maybe(afterUpTo(200*ms, forceTimeout(anyOther))),
+		),
+	})}
 }
 
 // alternatingLeaders returns fault sequences modeled on Figure 8 of the Raft paper. Leaders A and B are each isolated
@@ -159,21 +153,19 @@ func diskFaults(rng Source) []sequence {
 		crash(self, 5*ms),
 		together(failSync(self, 20*ms), afterUpTo(20*ms, crash(self, 5*ms))),
 	}
-	return []sequence{{repeats: 1 + rng("repeats", 5), steps: []step{
-		{
-			when: mix.Pick(rng, "when",
-				syncsDisk, writesDisk, acceptsEntries, grantsVote, isElected, savesSnapshot,
-			),
-			skip:     rng("skip", 20),
-			maxDelay: 5 * ms,
-			do: together(
-				mix.Pick(rng, "injection", injections...),
-				maybe(afterUpTo(50*ms, forceTimeout(self))),
-				maybe(afterUpTo(20*ms, isolate(leader))),
-				maybe(afterUpTo(longDelay, healAll)),
-			),
-		},
-	}}}
+	return []sequence{reaction(1+rng("repeats", 5), step{
+		when: mix.Pick(rng, "when",
+			syncsDisk, writesDisk, acceptsEntries, grantsVote, isElected, savesSnapshot,
+		),
+		skip:     rng("skip", 20),
+		maxDelay: 5 * ms,
+		do: together(
+			mix.Pick(rng, "injection", injections...),
+			maybe(afterUpTo(50*ms, forceTimeout(self))),
+			maybe(afterUpTo(20*ms, isolate(leader))),
+			maybe(afterUpTo(longDelay, healAll)),
+		),
+	})}
 }
 
 // lostWrites returns fault sequences in which one follower's disk loses entries that a second follower never receives.

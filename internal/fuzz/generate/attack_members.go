@@ -21,7 +21,7 @@ func partitionedChanges(rng Source) []sequence {
 	when := mix.Pick(rng, "when", sendsConfig, sendsConfig, receivesConfig, commitsConfig)
 	split := mix.Pick(rng, "partition", partition(self), partitionFromSome(self), isolate(self), partition(peer))
 	return []sequence{
-		{repeats: 2, steps: []step{{when: isElected, maxDelay: 50 * ms, do: randomMembershipChange(rng)}}},
+		reaction(2, step{when: isElected, maxDelay: 50 * ms, do: randomMembershipChange(rng)}),
 		{repeats: 2, steps: []step{
 			{when: when, skip: rng("skip", 4), maxDelay: 4 * ms, do: together(
 				split,
@@ -65,7 +65,7 @@ func conflictingChanges(rng Source) []sequence {
 		removeMember(initialMember),
 	)
 	return []sequence{
-		{steps: []step{{when: isElected, maxDelay: 50 * ms, do: change}}},
+		reaction(0, step{when: isElected, maxDelay: 50 * ms, do: change}),
 		{repeats: rng("repeats", 2), timeout: 700 * ms, steps: []step{
 			partialChangeStep(rng),
 			{when: isElected, member: otherMember, do: together(
@@ -83,11 +83,11 @@ func revertedChanges(rng Source) []sequence {
 	begins := partialChangeStep(rng)
 	begins.do = partitionFromInitial(self, oneWay)
 	return []sequence{
-		{steps: []step{{when: isElected, maxDelay: 50 * ms, do: together(
+		reaction(0, step{when: isElected, maxDelay: 50 * ms, do: together(
 			addUnreachable,
 			slowDisk(self, longDelay),
 			repeated(writeAt(self), longDelay, longDelay, longDelay, longDelay),
-		)}}},
+		)}),
 		{timeout: 700 * ms, steps: []step{
 			begins,
 			{when: savesSnapshot, member: sameMember, do: electInitialMember},
@@ -135,25 +135,23 @@ func lateChanges(rng Source) []sequence {
 		addMembers,
 		addTwoMembers,
 	}
-	return []sequence{{repeats: 3, steps: []step{
-		{
-			when:     mix.Pick(rng, "when", isElected, commitsConfig, appliesEntry),
-			skip:     rng("skip", 10),
-			maxDelay: longDelay,
-			do: together(
-				mix.Pick(rng, "change", list...),
-				maybe(afterUpTo(20*ms, partitionFromSome(leader))),
-				afterUpTo(longDelay, healAll),
-			),
-		},
-	}}}
+	return []sequence{reaction(3, step{
+		when:     mix.Pick(rng, "when", isElected, commitsConfig, appliesEntry),
+		skip:     rng("skip", 10),
+		maxDelay: longDelay,
+		do: together(
+			mix.Pick(rng, "change", list...),
+			maybe(afterUpTo(20*ms, partitionFromSome(leader))),
+			afterUpTo(longDelay, healAll),
+		),
+	})}
 }
 
 // unreplicatedChanges returns fault sequences that crash a leader whose latest membership change no other member has
 // received.
 func unreplicatedChanges(rng Source) []sequence {
 	return []sequence{
-		{repeats: 3, steps: []step{{
+		reaction(3, step{
 			when:     mix.Pick(rng, "when", isElected, commitsConfig),
 			maxDelay: 100 * ms,
 			do: mix.Pick(rng, "change",
@@ -163,12 +161,12 @@ func unreplicatedChanges(rng Source) []sequence {
 				removeMember(anyOther),
 				replaceMember(anyOther),
 			),
-		}}},
-		{repeats: 2, steps: []step{{when: sendsConfig, skip: rng("skip", 8), maxDelay: ms, do: together(
+		}),
+		reaction(2, step{when: sendsConfig, skip: rng("skip", 8), maxDelay: ms, do: together(
 			isolate(self),
 			afterUpTo(30*ms, crash(self, 20*ms)),
 			afterUpTo(100*ms, healAll),
 			maybe(afterUpTo(100*ms, forceTimeout(self))),
-		)}}},
+		)}),
 	}
 }

@@ -17,9 +17,9 @@ func delayedMessages(rng Source) []sequence {
 
 	var list []sequence
 	for range 1 + rng("kinds", 2) {
-		list = append(list, sequence{repeats: 40, steps: []step{
-			{when: mix.Pick(rng, "kind", messageTriggers...), skip: rng("skip", 4), do: edit},
-		}})
+		list = append(list, reaction(40, step{
+			when: mix.Pick(rng, "kind", messageTriggers...), skip: rng("skip", 4), do: edit,
+		}))
 	}
 	return list
 }
@@ -42,9 +42,7 @@ func heldBackMessages(rng Source) []sequence {
 
 	list := []sequence{s}
 	if rng.CoinFlip("elections") {
-		list = append(list, sequence{repeats: 5, steps: []step{
-			{when: isElected, maxDelay: 100 * ms, do: forceTimeout(anyOther)},
-		}})
+		list = append(list, reaction(5, step{when: isElected, maxDelay: 100 * ms, do: forceTimeout(anyOther)}))
 	}
 	return list
 }

@@ -26,6 +26,9 @@ type sequence struct {
 	bindings      bindings
 }
 
+// reaction returns a sequence of one step, which fires once and then up to repeats more times.
+func reaction(repeats int, s step) sequence { return sequence{repeats: repeats, steps: []step{s}} }
+
 // step is one stage of a fault sequence. It waits for a matching simulator event, such as a granted vote, and then
 // schedules its faults.
 type step struct {
