@@ -72,6 +72,9 @@ type storeState struct {
 	grantsUntil int64
 }
 
+// storeEvent is an operation on a storeModel.
+type storeEvent = linearize.Event[int, struct{}]
+
 // newStoreChecker returns a porcupine checker for h. If valuesOnly is set, it ignores revisions and versions.
 func newStoreChecker(h linearize.History, valuesOnly bool) *Checker {
 	validate := h.Validate
@@ -84,7 +87,7 @@ func newStoreChecker(h linearize.History, valuesOnly bool) *Checker {
 
 	m := &storeModel{history: h, valuesOnly: valuesOnly, written: map[kv.Revision]bool{}}
 	counts := linearize.Verdict{ValuesOnly: valuesOnly}
-	events := make([]linearize.Event[int, struct{}], len(h))
+	events := make([]storeEvent, len(h))
 	for i := range h {
 		events[i] = m.addOperation(i, &counts)
 	}
@@ -111,18 +114,16 @@ func newStoreChecker(h linearize.History, valuesOnly bool) *Checker {
 
 // addOperation registers operation i of the history, counts it in verdict, and converts it to an event. An operation
 // that porcupine should skip gets the outcome Refused.
-func (m *storeModel) addOperation(i int, verdict *linearize.Verdict) linearize.Event[int, struct{}] {
+func (m *storeModel) addOperation(i int, verdict *linearize.Verdict) storeEvent {
 	op := &m.history[i]
-	skipped := linearize.Event[int, struct{}]{Outcome: linearize.Refused}
+	skipped := storeEvent{Outcome: linearize.Refused}
 	if op.Outcome != linearize.Refused && spec.IsSerializable(op.Request) {
 		verdict.Serializable++
 		return skipped
 	}
 	verdict.Count(op.Outcome)
 
-	e := linearize.Event[int, struct{}]{
-		Client: op.Client, Call: op.Call, Return: op.Return, Input: i, Outcome: op.Outcome,
-	}
+	e := storeEvent{Client: op.Client, Call: op.Call, Return: op.Return, Input: i, Outcome: op.Outcome}
 	switch {
 	case op.Outcome == linearize.Completed:
 		m.revisions = append(m.revisions, op.Response.At())

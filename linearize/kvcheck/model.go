@@ -84,10 +84,16 @@ func (n *stateNode) step(request kv.Request, response kv.Response) (*stateNode, 
 	return next, true
 }
 
-// valuesModel returns a model of the store that ignores revisions, and an event for each operation of h. Its inputs
-// are indices into h. Operations that need no check get the outcome Refused, so that they are skipped.
-func valuesModel(h linearize.History) (linearize.Model[*stateNode, int, struct{}], []linearize.Event[int, struct{}]) {
-	m := linearize.Model[*stateNode, int, struct{}]{
+// The inputs of the model of a store are indices into the history, which also has the responses.
+type (
+	storeModel = linearize.Model[*stateNode, int, struct{}]
+	storeEvent = linearize.Event[int, struct{}]
+)
+
+// valuesModel returns a model of the store that ignores revisions, and an event for each operation of h. Operations
+// that need no check get the outcome Refused, so that they are skipped.
+func valuesModel(h linearize.History) (storeModel, []storeEvent) {
+	m := storeModel{
 		Init:          newEmptyState(),
 		InitPartition: func(string) *stateNode { return newEmptyState() },
 		Step: func(s *stateNode, i int, out *struct{}) (*stateNode, bool) {
@@ -107,7 +113,7 @@ func valuesModel(h linearize.History) (linearize.Model[*stateNode, int, struct{}
 		Describe: func(i int, _ *struct{}) string { return h[i].Describe() },
 	}
 
-	events := make([]linearize.Event[int, struct{}], len(h))
+	events := make([]storeEvent, len(h))
 	for i, op := range h {
 		matters := op.Outcome == linearize.Completed || op.Outcome == linearize.Unknown && spec.MayWrite(op.Request)
 		if !matters || spec.IsSerializable(op.Request) {
@@ -115,9 +121,7 @@ func valuesModel(h linearize.History) (linearize.Model[*stateNode, int, struct{}
 			continue
 		}
 
-		events[i] = linearize.Event[int, struct{}]{
-			Client: op.Client, Call: op.Call, Return: op.Return, Input: i, Outcome: op.Outcome,
-		}
+		events[i] = storeEvent{Client: op.Client, Call: op.Call, Return: op.Return, Input: i, Outcome: op.Outcome}
 		if spec.SingleKey(op.Request) == "" {
 			// One request that is not about a single key rules out checking key by key.
 			m.Partition = nil
@@ -132,9 +136,7 @@ func valuesModel(h linearize.History) (linearize.Model[*stateNode, int, struct{}
 
 // fromAnyValue returns m, a model of one key, with an unknown initial value. That state is nil. It allows every
 // response, and lasts until a put replaces the value.
-func fromAnyValue(
-	m linearize.Model[*stateNode, int, struct{}], h linearize.History,
-) *linearize.Model[*stateNode, int, struct{}] {
+func fromAnyValue(m storeModel, h linearize.History) *storeModel {
 	relaxed := m
 	relaxed.Init, relaxed.InitPartition, relaxed.Hash = nil, nil, nil
 	relaxed.Equal = func(a, b *stateNode) bool { return a == b || a != nil && b != nil && m.Equal(a, b) }
