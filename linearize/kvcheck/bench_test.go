@@ -36,7 +36,7 @@ func busyHistory(seed uint64, operations, clients, keys int) (linearize.History,
 		case n < 55:
 			var mod kv.Revision
 			if c := store.Lookup(key); c != nil {
-				mod = c.Pair().ModRevision
+				mod = c.Pair.ModRevision
 			}
 			r = kv.TxnRequest{
 				Compare: []kv.Compare{{Key: key, Target: kv.TargetMod, Number: int64(mod)}},

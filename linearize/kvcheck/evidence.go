@@ -338,7 +338,7 @@ func (e *gapEvidence) isGap(r kv.Revision) bool {
 // allowsKeyState reports whether an unacknowledged write at revision rev can have left a key in state c. The key must
 // not have been observed unchanged across rev, and its next observed version must be reachable from c.
 func (e *gapEvidence) allowsKeyState(c *spec.KeyState, rev kv.Revision) bool {
-	f := e.facts[c.Pair().Key]
+	f := e.facts[c.Pair.Key]
 	if f == nil {
 		return true
 	}
@@ -349,7 +349,7 @@ func (e *gapEvidence) allowsKeyState(c *spec.KeyState, rev kv.Revision) bool {
 	if n > 0 && f.versions[n-1].until >= rev {
 		return false
 	}
-	if c.Exists() && !e.mayBeDeletedInTime(c.Pair().Key, f, rev) {
+	if c.Exists() && !e.mayBeDeletedInTime(c.Pair.Key, f, rev) {
 		return false
 	}
 
@@ -362,7 +362,7 @@ func (e *gapEvidence) allowsKeyState(c *spec.KeyState, rev kv.Revision) bool {
 		case next == nil:
 			continue
 		case next.ModRevision == rev:
-			return c.Exists() && spec.SamePair(c.Pair(), next)
+			return c.Exists() && spec.SamePair(&c.Pair, next)
 		case next.CreateRevision > rev, next.CreateRevision == linearize.NotRecorded,
 			next.Version == linearize.NotRecorded:
 			return true
@@ -370,8 +370,8 @@ func (e *gapEvidence) allowsKeyState(c *spec.KeyState, rev kv.Revision) bool {
 
 		// Each put raises the version by 1. Apart from the put that wrote next and the acknowledged ones, each needs an
 		// unacknowledged revision.
-		missingPuts := next.Version - c.Pair().Version - 1 - countBetween(f.puts, rev, next.ModRevision)
-		sameGeneration := c.Exists() && c.Pair().CreateRevision == next.CreateRevision
+		missingPuts := next.Version - c.Pair.Version - 1 - countBetween(f.puts, rev, next.ModRevision)
+		sameGeneration := c.Exists() && c.Pair.CreateRevision == next.CreateRevision
 		return sameGeneration && missingPuts >= 0 && missingPuts <= countBetween(e.gaps, rev, next.ModRevision)
 	}
 	return true
@@ -393,7 +393,7 @@ func (e *gapEvidence) mayBeDeletedInTime(key string, f *keyFacts, rev kv.Revisio
 // constraint d. c is the key's state just before rev.
 func (e *gapEvidence) missingWrites(d *gapConstraint, c *spec.KeyState, rev kv.Revision) int64 {
 	// The constraint applies only between the creation and the deletion of the key that was observed.
-	if c == nil || !c.Exists() || c.Pair().CreateRevision != d.observed.CreateRevision {
+	if c == nil || !c.Exists() || c.Pair.CreateRevision != d.observed.CreateRevision {
 		return 0
 	}
 	if d.deletes {
@@ -401,5 +401,5 @@ func (e *gapEvidence) missingWrites(d *gapConstraint, c *spec.KeyState, rev kv.R
 	}
 
 	// Each put raises the version by 1. Don't count the acknowledged puts, nor the one that wrote d.observed.
-	return d.observed.Version - c.Pair().Version - 1 - countBetween(e.facts[d.key].puts, rev, d.to)
+	return d.observed.Version - c.Pair.Version - 1 - countBetween(e.facts[d.key].puts, rev, d.to)
 }

@@ -185,7 +185,7 @@ func (f *searchFiller) agreesWithEvidence(rev kv.Revision) bool {
 	}
 
 	for _, c := range f.store.ChangedKeys() {
-		if c.Pair().ModRevision == rev && !f.allowsKeyState(c, rev) {
+		if c.Pair.ModRevision == rev && !f.allowsKeyState(c, rev) {
 			return false
 		}
 	}
@@ -193,10 +193,10 @@ func (f *searchFiller) agreesWithEvidence(rev kv.Revision) bool {
 	// Each change that a client saw at rev must have happened: a deletion leaves the key missing, a put present.
 	for _, required := range f.requiredWrites[rev] {
 		key := f.store.Lookup(required.key)
-		if key == nil || key.Pair().ModRevision != rev || key.Exists() == required.deleted {
+		if key == nil || key.Pair.ModRevision != rev || key.Exists() == required.deleted {
 			return false
 		}
-		if required.created && key.Pair().CreateRevision != rev {
+		if required.created && key.Pair.CreateRevision != rev {
 			return false
 		}
 	}

@@ -98,18 +98,18 @@ func (s *Store) put(r *kv.PutRequest, out *responseBuffer) {
 
 	now := s.pendingRevision()
 	pair := kv.KeyValue{
-		Key: c.pair.Key, Value: r.Value, CreateRevision: now, ModRevision: now, Version: 1, Lease: r.Lease,
+		Key: c.Pair.Key, Value: r.Value, CreateRevision: now, ModRevision: now, Version: 1, Lease: r.Lease,
 	}
 	if c.Exists() {
-		pair.CreateRevision, pair.Version = c.pair.CreateRevision, c.pair.Version+1
+		pair.CreateRevision, pair.Version = c.Pair.CreateRevision, c.Pair.Version+1
 		if r.IgnoreValue {
-			pair.Value = c.pair.Value
+			pair.Value = c.Pair.Value
 		}
 		if r.IgnoreLease {
-			pair.Lease = c.pair.Lease
+			pair.Lease = c.Pair.Lease
 		}
 		if r.PrevKV {
-			out.kvs = append(out.kvs, c.pair)
+			out.kvs = append(out.kvs, c.Pair)
 		}
 	}
 
@@ -122,7 +122,7 @@ func (s *Store) deleteRange(r *kv.DeleteRangeRequest, out *responseBuffer) {
 	s.eachInSpan(r.Span, func(c *KeyState) bool {
 		if c.Exists() {
 			if r.PrevKV {
-				out.kvs = append(out.kvs, c.pair)
+				out.kvs = append(out.kvs, c.Pair)
 			}
 			s.deleteKey(c)
 			out.count++
@@ -135,7 +135,7 @@ func (s *Store) deleteRange(r *kv.DeleteRangeRequest, out *responseBuffer) {
 // deleteKey replaces key c by a tombstone at the revision that the current request creates.
 func (s *Store) deleteKey(c *KeyState) {
 	s.changed = true
-	s.setKey(c, kv.KeyValue{Key: c.pair.Key, ModRevision: s.pendingRevision()})
+	s.setKey(c, kv.KeyValue{Key: c.Pair.Key, ModRevision: s.pendingRevision()})
 }
 
 // compact sets the compaction revision to r.Revision. It fails if that is already compacted or in the future.

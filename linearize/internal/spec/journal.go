@@ -49,7 +49,7 @@ func (s *Store) Undo(mark int) {
 		switch {
 		case last.key != nil:
 			s.detachFromLease(last.key)
-			last.key.pair = last.pair
+			last.key.Pair = last.pair
 			s.attachToLease(last.key)
 			if last.addedPast {
 				last.key.past = last.key.past[:len(last.key.past)-1]
@@ -101,7 +101,7 @@ func (s *Store) EventsSince(mark int) []kv.Event {
 			c.before = new(u.pair)
 		}
 		latest[u.key] = change{len(events), c.before}
-		events = append(events, eventOf(u.key.pair, c.before))
+		events = append(events, eventOf(u.key.Pair, c.before))
 	}
 	return events
 }

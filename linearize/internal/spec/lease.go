@@ -67,10 +67,10 @@ func (s *Store) toggleLeaseDigest(l *lease) {
 
 // attachToLease adds key c to its lease's set of keys, if c has a lease.
 func (s *Store) attachToLease(c *KeyState) {
-	if c.pair.Lease == 0 {
+	if c.Pair.Lease == 0 {
 		return
 	}
-	l := s.ensureLease(c.pair.Lease)
+	l := s.ensureLease(c.Pair.Lease)
 	if l.keys == nil {
 		l.keys = map[*KeyState]struct{}{}
 	}
@@ -79,8 +79,8 @@ func (s *Store) attachToLease(c *KeyState) {
 
 // detachFromLease removes key c from its lease's set of keys, if c has a lease.
 func (s *Store) detachFromLease(c *KeyState) {
-	if c.pair.Lease != 0 {
-		delete(s.ensureLease(c.pair.Lease).keys, c)
+	if c.Pair.Lease != 0 {
+		delete(s.ensureLease(c.Pair.Lease).keys, c)
 	}
 }
 
@@ -266,7 +266,7 @@ func (s *Store) ForgetLeases() {
 // sortedKeys returns the lease's keys in order.
 func (l *lease) sortedKeys() []*KeyState {
 	return slices.SortedFunc(maps.Keys(l.keys), func(a, b *KeyState) int {
-		return strings.Compare(a.pair.Key, b.pair.Key)
+		return strings.Compare(a.Pair.Key, b.Pair.Key)
 	})
 }
 
@@ -357,7 +357,7 @@ func (s *Store) timeToLive(r kv.LeaseTimeToLiveRequest, clientResp kv.Response) 
 		return len(resp.Keys) == 0
 	}
 	keys := s.leases[r.ID].sortedKeys()
-	return slices.EqualFunc(keys, resp.Keys, func(c *KeyState, key string) bool { return c.pair.Key == key })
+	return slices.EqualFunc(keys, resp.Keys, func(c *KeyState, key string) bool { return c.Pair.Key == key })
 }
 
 // listLeases reports whether clientResp is a valid LeaseList response: the listed leases can be alive, and all others

@@ -60,17 +60,14 @@ type Store struct {
 
 // KeyState is the state of a key that exists or has existed.
 type KeyState struct {
-	// pair and the elements of past have version 0 while the key does not exist.
-	pair kv.KeyValue
+	// Pair is the key's pair after its last change, which the caller must not modify. After a deletion, only Key and
+	// ModRevision are set.
+	Pair kv.KeyValue
 	past []kv.KeyValue
 }
 
 // Exists reports whether the key exists now.
-func (c *KeyState) Exists() bool { return c.pair.Version > 0 }
-
-// Pair returns the key's pair after its last change, which the caller must not modify. After a deletion, only Key
-// and ModRevision are set.
-func (c *KeyState) Pair() *kv.KeyValue { return &c.pair }
+func (c *KeyState) Exists() bool { return c.Pair.Version > 0 }
 
 // Digest is a 128-bit hash of a store. Searches treat stores with equal digests as equal.
 type Digest struct{ a, b uint64 }
@@ -116,7 +113,7 @@ func (s *Store) Lookup(key string) *KeyState { return s.keys[key] }
 // Pairs returns the existing key-value pairs in key order.
 func (s *Store) Pairs() iter.Seq[kv.KeyValue] {
 	return func(yield func(kv.KeyValue) bool) {
-		s.eachInSpan(kv.Span{End: "\x00"}, func(c *KeyState) bool { return !c.Exists() || yield(c.pair) })
+		s.eachInSpan(kv.Span{End: "\x00"}, func(c *KeyState) bool { return !c.Exists() || yield(c.Pair) })
 	}
 }
 
@@ -124,7 +121,7 @@ func (s *Store) Pairs() iter.Seq[kv.KeyValue] {
 func (s *Store) ensureKey(key string) *KeyState {
 	c := s.keys[key]
 	if c == nil {
-		c = &KeyState{pair: kv.KeyValue{Key: key}}
+		c = &KeyState{Pair: kv.KeyValue{Key: key}}
 		s.keys[key] = c
 		s.sorted.insert(c)
 	}
@@ -143,10 +140,10 @@ func (s *Store) pendingRevision() kv.Revision {
 // and the store's hash.
 func (s *Store) setKey(c *KeyState, pair kv.KeyValue) {
 	// A version that the current request has itself written does not become a past one.
-	addsPast := s.keepPast && c.pair.ModRevision > 0 && c.pair.ModRevision <= s.revision
+	addsPast := s.keepPast && c.Pair.ModRevision > 0 && c.Pair.ModRevision <= s.revision
 	if s.journaling {
 		s.journalStart()
-		s.journal = append(s.journal, undoRecord{key: c, pair: c.pair, addedPast: addsPast})
+		s.journal = append(s.journal, undoRecord{key: c, pair: c.Pair, addedPast: addsPast})
 		s.touched = append(s.touched, c)
 	}
 
@@ -155,10 +152,10 @@ func (s *Store) setKey(c *KeyState, pair kv.KeyValue) {
 		s.toggleKeyDigest(c)
 	}
 	if addsPast {
-		c.past = append(c.past, c.pair)
+		c.past = append(c.past, c.Pair)
 	}
 	s.detachFromLease(c)
-	c.pair = pair
+	c.Pair = pair
 	s.attachToLease(c)
 	if s.digesting {
 		s.toggleKeyDigest(c)
@@ -168,11 +165,11 @@ func (s *Store) setKey(c *KeyState, pair kv.KeyValue) {
 
 // pairAt returns the key-value pair as of revision r, or nil if the key did not exist then.
 func (c *KeyState) pairAt(r kv.Revision) *kv.KeyValue {
-	if c.pair.ModRevision <= r {
+	if c.Pair.ModRevision <= r {
 		if !c.Exists() {
 			return nil
 		}
-		return &c.pair
+		return &c.Pair
 	}
 	if n := c.versionsUpTo(r); n > 0 && c.past[n-1].Version > 0 {
 		return &c.past[n-1]
@@ -189,14 +186,14 @@ func (c *KeyState) versionsUpTo(r kv.Revision) int {
 // The undo journal must hold no change up to r.
 func (s *Store) ForgetBefore(r kv.Revision) {
 	forget := func(c *KeyState) (dropped bool) {
-		if c.pair.ModRevision <= r {
+		if c.Pair.ModRevision <= r {
 			c.past = nil
 			dropped = !c.Exists()
 		} else if n := c.versionsUpTo(r); n > 1 { // keep the newest version at or below r, which a read at r sees
 			c.past = slices.Clone(c.past[n-1:])
 		}
 		if dropped {
-			delete(s.keys, c.pair.Key)
+			delete(s.keys, c.Pair.Key)
 		}
 		return dropped
 	}
@@ -219,13 +216,13 @@ func (s *Store) toggleKeyDigest(c *KeyState) {
 	var a, b mix.Hash
 	b.Word(1) // makes the two hashes differ
 	for _, h := range []*mix.Hash{&a, &b} {
-		h.String(c.pair.Key)
-		h.String(c.pair.Value)
-		h.Word(uint64(c.pair.Lease))
+		h.String(c.Pair.Key)
+		h.String(c.Pair.Value)
+		h.Word(uint64(c.Pair.Lease))
 		if !s.valuesOnly {
-			h.Word(uint64(c.pair.CreateRevision))
-			h.Word(uint64(c.pair.ModRevision))
-			h.Word(uint64(c.pair.Version))
+			h.Word(uint64(c.Pair.CreateRevision))
+			h.Word(uint64(c.Pair.ModRevision))
+			h.Word(uint64(c.Pair.Version))
 		}
 	}
 
@@ -269,9 +266,9 @@ func (o *sortedKeys) insert(c *KeyState) {
 		return
 	}
 
-	n := o.chunkIndex(c.pair.Key)
+	n := o.chunkIndex(c.Pair.Key)
 	chunk := o.chunks[n]
-	i, _ := findKey(chunk, c.pair.Key)
+	i, _ := findKey(chunk, c.Pair.Key)
 	chunk = slices.Insert(chunk, i, c)
 	o.chunks[n] = chunk
 
@@ -285,7 +282,7 @@ func (o *sortedKeys) insert(c *KeyState) {
 // chunkIndex returns the index of the chunk to which a key belongs.
 func (o *sortedKeys) chunkIndex(key string) int {
 	n, ok := slices.BinarySearchFunc(o.chunks, key, func(chunk []*KeyState, key string) int {
-		return strings.Compare(chunk[0].pair.Key, key)
+		return strings.Compare(chunk[0].Pair.Key, key)
 	})
 	if !ok && n > 0 {
 		// The key belongs to the last chunk that starts before it.
@@ -297,7 +294,7 @@ func (o *sortedKeys) chunkIndex(key string) int {
 // findKey returns the index at which key is, or would be inserted, in the sorted chunk, and whether it is present.
 func findKey(chunk []*KeyState, key string) (int, bool) {
 	return slices.BinarySearchFunc(chunk, key, func(c *KeyState, key string) int {
-		return strings.Compare(c.pair.Key, key)
+		return strings.Compare(c.Pair.Key, key)
 	})
 }
 
@@ -318,7 +315,7 @@ func (s *Store) eachInSpan(span kv.Span, visit func(*KeyState) bool) {
 	i, _ := findKey(s.sorted.chunks[n], span.Key)
 	for ; n < len(s.sorted.chunks); n++ {
 		for _, c := range s.sorted.chunks[n][i:] {
-			pastEnd := span.End != "\x00" && c.pair.Key >= span.End
+			pastEnd := span.End != "\x00" && c.Pair.Key >= span.End
 			if pastEnd || !visit(c) {
 				return
 			}
