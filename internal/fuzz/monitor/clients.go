@@ -25,9 +25,6 @@ type clients struct {
 	raftSteps, added int
 	// changed is set if Raft has decided about a submission in this step.
 	changed bool
-	// dummy and replies only avoid allocations.
-	dummy   submission
-	replies []replica.Reply
 }
 
 // waitingRequest is a request that waits for a leader until deadline. If silent, its client has given up by then.
@@ -129,13 +126,13 @@ func (c *clients) find(id raft.RequestID) *submission {
 			return &c.submitted[i]
 		}
 	}
-	return &c.dummy
+	return new(submission)
 }
 
 // checkRequests checks that the replica sends exactly the responses that are due.
 func (m *monitor) checkRequests(r *replica.Replica, in replica.Input, e *replica.Effects) {
 	c := &m.clients
-	replies := responses{m, append(c.replies[:0], e.Replies...)}
+	replies := responses{m, slices.Clone(e.Replies)}
 
 	// New requests go to Raft, and so do the waiting ones once there is a leader.
 	passed := m.checkArrival(in, &replies)
@@ -180,7 +177,6 @@ func (m *monitor) checkRequests(r *replica.Replica, in replica.Input, e *replica
 	c.wasLearner = m.isLearner()
 	c.raftSteps = 0
 	c.added = 0
-	c.replies = replies.rest
 }
 
 // checkArrival checks the response to a request that needs no consensus. It returns the request if it must be passed to
