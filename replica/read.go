@@ -62,17 +62,6 @@ func (r *Replica) handleReadReady(x raft.ReadReady) {
 	}
 }
 
-// takeRead removes and returns the pending read with the given RequestID.Sequence, or false if there is none.
-func (r *Replica) takeRead(sequence uint64) (pendingRead, bool) {
-	i := slices.IndexFunc(r.reads, func(q pendingRead) bool { return q.sequence == sequence })
-	if i < 0 {
-		return pendingRead{}, false
-	}
-	q := r.reads[i]
-	r.reads = slices.Delete(r.reads, i, i+1)
-	return q, true
-}
-
 // serveReads responds to the pending linearizable reads whose read index has been applied.
 func (r *Replica) serveReads(now time.Duration) {
 	r.reads = slices.DeleteFunc(r.reads, func(q pendingRead) bool {

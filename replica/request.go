@@ -297,8 +297,12 @@ func (r *Replica) handleRefusal(x raft.Refusal) {
 	err := refusalError(x)
 	if p, ok := r.takeProposal(x.Request.Sequence); ok {
 		r.refuse(p.ticket, err)
-	} else if q, ok := r.takeRead(x.Request.Sequence); ok {
-		r.refuse(q.Ticket, err)
+		return
+	}
+
+	if i := slices.IndexFunc(r.reads, func(q pendingRead) bool { return q.sequence == x.Request.Sequence }); i >= 0 {
+		r.refuse(r.reads[i].Ticket, err)
+		r.reads = slices.Delete(r.reads, i, i+1)
 	}
 }
 
