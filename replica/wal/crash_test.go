@@ -2,12 +2,14 @@ package wal
 
 import (
 	"bytes"
-	"errors"
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/raft"
 	"pgregory.net/rapid"
+
+	"github.com/castaway-kv/castaway/raft"
 )
 
 // The power fails after every step of the script, keeping every subset of the unsynced sectors, or with the tail
@@ -197,10 +199,10 @@ func TestRules(t *testing.T) {
 	torn[1] = torn[1][:len(torn[1])-1]
 	rules := StandardRules()
 	rules.MayTruncateTail = func() bool { return false }
-	if _, err := Recover(torn, rules); !errors.As(err, new(*TornTailError)) {
+	if _, err := Recover(torn, rules); !strings.HasSuffix(fmt.Sprint(err), " is torn") {
 		t.Errorf("a torn tail that may not be truncated: %v", err)
 	}
-	if _, err := Recover([][]byte{b.segments[0][:50]}, rules); !errors.As(err, new(*TornTailError)) {
+	if _, err := Recover([][]byte{b.segments[0][:50]}, rules); !strings.HasSuffix(fmt.Sprint(err), " is torn") {
 		t.Errorf("a torn first record that may not be truncated: %v", err)
 	}
 	if r, err := Recover(b.segments, rules); err != nil || r.Torn {

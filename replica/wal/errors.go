@@ -50,17 +50,6 @@ func (e *ContradictionError) Error() string {
 
 func (e *ContradictionError) Unwrap() error { return e.Reason }
 
-// TornTailError means that the WAL has a torn tail, and an injected bug (Rules.MayTruncateTail) forbids truncating it.
-type TornTailError struct {
-	// Number identifies the first damaged or missing record.
-	Number uint64
-	Location
-}
-
-func (e *TornTailError) Error() string {
-	return fmt.Sprintf("wal: record %d at byte %d of segment %d is torn", e.Number, e.Offset, e.Segment)
-}
-
 // errRules is returned when recovery is given incomplete Rules.
 var errRules = errors.New("wal: rules are missing; see StandardRules")
 

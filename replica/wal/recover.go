@@ -260,7 +260,7 @@ func (r *Recovery) setEnd(segments [][]byte, logEnd LogEnd, missingNumber uint64
 	}
 
 	if r.Torn && !rules.MayTruncateTail() { // only with an injected bug
-		return &TornTailError{missingNumber, Location{logEnd.Segment, logEnd.Size}}
+		return fmt.Errorf("wal: record %d at byte %d of segment %d is torn", missingNumber, logEnd.Size, logEnd.Segment)
 	}
 	return nil
 }
