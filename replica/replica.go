@@ -187,41 +187,24 @@ func (r *Replica) stepRaft(now time.Duration, raftInput raft.Input) {
 	r.out.Violation = cmp.Or(r.out.Violation, out.Violation)
 
 	r.demoteIfDeposed()
-	r.promoteIfCaughtUp(now)
+	// Without raft.Options.NoOp, a leader may have no entry of its own term, at which apply would promote it.
+	if r.applied.Index == r.node.Last().Index {
+		r.promoteIfLeader(now)
+	}
 }
 
 // demoteIfDeposed stops expiring leases if this member is no longer the leader.
 func (r *Replica) demoteIfDeposed() {
-	if r.primaryTerm != 0 && !r.isPrimary() {
+	if r.primaryTerm != 0 && !r.config.Rules.MayExpire(r.node.Role() == raft.Leader, r.primaryTerm, r.node.Term()) {
 		r.primaryTerm = 0
 		r.machine.Demote()
 	}
 }
 
-// isPrimary reports whether this member is the primary lessor of the current term, and so may expire leases.
-func (r *Replica) isPrimary() bool {
-	return r.config.Rules.MayExpire(r.node.Role() == raft.Leader, r.primaryTerm, r.node.Term())
-}
-
-// promoteIfOwnTerm makes a leader the primary lessor if e, the next entry to apply, is from its own term. All entries
-// of earlier terms have then been applied.
-func (r *Replica) promoteIfOwnTerm(now time.Duration, e *raft.Entry) {
-	if r.node.Role() == raft.Leader && e.Term == r.node.Term() {
-		r.promote(now)
-	}
-}
-
-// promoteIfCaughtUp makes a leader the primary lessor once it has applied its whole log. This matters without
-// raft.Options.NoOp, when the leader may have no entry of its own term to wait for.
-func (r *Replica) promoteIfCaughtUp(now time.Duration) {
-	if r.node.Role() == raft.Leader && r.applied.Index == r.node.Last().Index {
-		r.promote(now)
-	}
-}
-
-// promote makes this leader the primary lessor, once per term, which resets all lease deadlines.
-func (r *Replica) promote(now time.Duration) {
-	if term := r.node.Term(); r.primaryTerm != term {
+// promoteIfLeader makes a leader the primary lessor, once per term, which resets all lease deadlines. All entries of
+// earlier terms must have been applied.
+func (r *Replica) promoteIfLeader(now time.Duration) {
+	if term := r.node.Term(); r.node.Role() == raft.Leader && r.primaryTerm != term {
 		r.primaryTerm = term
 		r.machine.Promote(now, r.config.Raft.MinElectionTimeout)
 	}

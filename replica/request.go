@@ -217,7 +217,9 @@ func (r *Replica) execute(now time.Duration, in Request) (kv.Response, error) {
 
 // apply applies a committed entry and replies to the client that waits for it.
 func (r *Replica) apply(now time.Duration, e *raft.Entry) {
-	r.promoteIfOwnTerm(now, e)
+	if e.Term == r.node.Term() {
+		r.promoteIfLeader(now)
+	}
 	r.applied = e.Position()
 
 	a := AppliedEntry{Position: e.Position()}
