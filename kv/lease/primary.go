@@ -71,12 +71,6 @@ func (l *Lessor) schedule(id kv.LeaseID, deadline time.Duration) {
 	l.setTimer(id, timer{deadline: deadline, fireAt: deadline})
 }
 
-// postpone schedules another attempt to revoke the expired lease id at fireAt. The lease's deadline is unchanged.
-func (l *Lessor) postpone(id kv.LeaseID, fireAt time.Duration) {
-	t, _ := l.timers.Get(id)
-	l.setTimer(id, timer{deadline: t.deadline, fireAt: fireAt})
-}
-
 // setTimer replaces the expiry timer of lease id with t, and updates the expiry queue.
 func (l *Lessor) setTimer(id kv.LeaseID, t timer) {
 	l.unschedule(id)
@@ -158,7 +152,8 @@ func (l *Lessor) Expired(now time.Duration) iter.Seq[kv.LeaseID] {
 			if !ok || !l.config.Rules.Expired(next.fireAt, now) {
 				return
 			}
-			l.postpone(next.lease, saturatingAdd(now, retryInterval))
+			deadline, _ := l.Deadline(next.lease)
+			l.setTimer(next.lease, timer{deadline: deadline, fireAt: saturatingAdd(now, retryInterval)})
 			if !yield(next.lease) {
 				return
 			}
