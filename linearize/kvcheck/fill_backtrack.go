@@ -147,19 +147,15 @@ func (k *keySet) addRequest(r kv.Request) {
 	}
 }
 
-// intersects reports whether two sets may have a key in common.
+// intersects reports whether two sets may have a key in common. Its cost depends on the size of k.
 func (k *keySet) intersects(other *keySet) bool {
 	if k.all || other.all {
 		return true
 	}
 
-	small, large := k.named, other.named
-	if len(small) > len(large) {
-		small, large = large, small
-	}
 	//castaway:unordered the loop only tests whether any element matches
-	for key := range small {
-		if large[key] {
+	for key := range k.named {
+		if other.named[key] {
 			return true
 		}
 	}
