@@ -105,9 +105,6 @@ func HasRevisionBounds(r *kv.RangeRequest) bool {
 
 // inRevisionBounds reports whether p passes r's filters on mod and create revision.
 func inRevisionBounds(p *kv.KeyValue, r *kv.RangeRequest) bool {
-	if !HasRevisionBounds(r) {
-		return true
-	}
 	// A bound of 0 is not set.
 	within := func(v, low, high kv.Revision) bool { return (low == 0 || v >= low) && (high == 0 || v <= high) }
 	return within(p.ModRevision, r.MinModRevision, r.MaxModRevision) &&

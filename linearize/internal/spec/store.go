@@ -148,18 +148,14 @@ func (s *Store) setKey(c *KeyState, pair kv.KeyValue) {
 	}
 
 	// The first toggle removes the old pair from the hash, and the second adds the new one.
-	if s.digesting {
-		s.toggleKeyDigest(c)
-	}
+	s.toggleKeyDigest(c)
 	if addsPast {
 		c.past = append(c.past, c.Pair)
 	}
 	s.detachFromLease(c)
 	c.Pair = pair
 	s.attachToLease(c)
-	if s.digesting {
-		s.toggleKeyDigest(c)
-	}
+	s.toggleKeyDigest(c)
 	s.changed = true
 }
 
@@ -209,7 +205,7 @@ func (s *Store) NumKeys() int { return len(s.keys) }
 
 // toggleKeyDigest XORs the hash of key c, if it is live, into the store's digest. A second call removes it again.
 func (s *Store) toggleKeyDigest(c *KeyState) {
-	if !c.Exists() {
+	if !s.digesting || !c.Exists() {
 		return
 	}
 
