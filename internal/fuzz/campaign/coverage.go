@@ -70,15 +70,15 @@ func (c *Coverage) set(feature uint64) {
 	c.bits[bit/64] |= 1 << (bit % 64)
 }
 
-// encodeBitmap returns the whole bitmap in base64.
-func (c *Coverage) encodeBitmap() string {
-	b, _ := binary.Append(nil, binary.LittleEndian, c.bits[:]) // it fails only for types without a fixed size
-	return base64.StdEncoding.EncodeToString(b)
+// MarshalText returns the whole bitmap in base64.
+func (c *Coverage) MarshalText() ([]byte, error) {
+	b, err := binary.Append(nil, binary.LittleEndian, c.bits[:])
+	return base64.StdEncoding.AppendEncode(nil, b), err
 }
 
-// decodeBitmap replaces the contents of c with text, which must come from encodeBitmap.
-func (c *Coverage) decodeBitmap(text string) error {
-	b, err := base64.StdEncoding.DecodeString(text)
+// UnmarshalText replaces the bitmap with the result of MarshalText.
+func (c *Coverage) UnmarshalText(text []byte) error {
+	b, err := base64.StdEncoding.AppendDecode(nil, text)
 	if err != nil || len(b) != coverageBits/8 {
 		return errors.New("fuzz: invalid coverage bitmap")
 	}
@@ -90,7 +90,7 @@ func (c *Coverage) decodeBitmap(text string) error {
 var errInvalidFeatureList = errors.New("fuzz: invalid feature list")
 
 // encodeSparse encodes the positions of the set bits as varint deltas, in base64. For the coverage of a single run
-// this is shorter than encodeBitmap.
+// this is shorter than MarshalText.
 func (c *Coverage) encodeSparse() string {
 	var b []byte
 	last := 0

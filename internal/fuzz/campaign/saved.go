@@ -1,6 +1,7 @@
 package campaign
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -23,8 +24,8 @@ type State struct {
 	// Corpus lists the corpus entries. Their order must be preserved, because later runs pick the cases to mutate by
 	// index.
 	Corpus []SavedEntry `json:"corpus"`
-	// Coverage is the union of all runs' coverage, as encoded by Coverage.encodeBitmap.
-	Coverage string `json:"coverage"`
+	// Coverage is the union of all runs' coverage.
+	Coverage *Coverage `json:"coverage"`
 }
 
 // SavedEntry is the serialized form of a CorpusEntry. The case itself is stored separately, under its digest.
@@ -44,7 +45,7 @@ func (c *Campaign) Save() State {
 		Shards:   c.Shard.N,
 		Progress: c.clone(),
 		Features: c.Coverage.Size(),
-		Coverage: c.Coverage.encodeBitmap(),
+		Coverage: new(c.Coverage),
 	}
 	for i := range c.Corpus {
 		s.Corpus = append(s.Corpus, c.Corpus[i].Saved)
@@ -64,6 +65,9 @@ func (s *State) Validate() error {
 	if s.Runs < 0 || s.Shard < 0 || s.Shard >= s.Shards {
 		return fmt.Errorf("fuzz: %d runs of shard %d of %d", s.Runs, s.Shard, s.Shards)
 	}
+	if s.Coverage == nil {
+		return errors.New("fuzz: the coverage is missing")
+	}
 	if slices.ContainsFunc(s.Growth, func(x Sample) bool { return x.Runs < 1 || x.Runs > s.Runs }) {
 		return fmt.Errorf("fuzz: a sample of the coverage is not from one of the %d runs", s.Runs)
 	}
@@ -76,17 +80,12 @@ func (s *State) Validate() error {
 			return fmt.Errorf("fuzz: invalid digest %q in the corpus", run.Digest)
 		}
 	}
-	return new(Coverage).decodeBitmap(s.Coverage)
+	return nil
 }
 
-// Restore continues the campaign from the saved state s. It calls readCase to load each corpus entry by its digest. If
+// Restore continues the campaign from the valid state s. It calls readCase to load each corpus entry by its digest. If
 // readCase returns nil, that entry is skipped.
 func (c *Campaign) Restore(s *State, readCase func(digest string) (*fuzz.Case, error)) error {
-	var seen Coverage
-	if err := seen.decodeBitmap(s.Coverage); err != nil {
-		return err
-	}
-
 	corpus := make([]CorpusEntry, 0, len(s.Corpus))
 	for _, run := range s.Corpus {
 		x, err := readCase(run.Digest)
@@ -104,7 +103,7 @@ func (c *Campaign) Restore(s *State, readCase func(digest string) (*fuzz.Case, e
 	}
 
 	c.Corpus = corpus
-	c.Coverage = seen
+	c.Coverage = *s.Coverage
 	c.Progress = s.clone()
 	return nil
 }
@@ -128,19 +127,14 @@ type Total struct {
 	coverage Coverage
 }
 
-// Add merges the counters and coverage of s into t. It returns an error if the coverage can't be decoded.
-func (t *Total) Add(s *State) error {
-	var seen Coverage
-	if err := seen.decodeBitmap(s.Coverage); err != nil {
-		return err
-	}
-
+// Add merges the counters and coverage of s into t.
+func (t *Total) Add(s *State) {
 	t.Campaigns++
 	t.Runs += s.Runs
 	t.Simulated += int64(s.Simulated / unit.Second)
 	t.Undecided += s.Undecided
 	t.CrossChecks.add(s.CrossChecks)
-	t.coverage.add(&seen)
+	t.coverage.add(s.Coverage)
 	t.Features = t.coverage.Size()
 
 	if t.Violations == nil {
@@ -154,7 +148,6 @@ func (t *Total) Add(s *State) error {
 	for _, property := range slices.Sorted(maps.Keys(s.Violations)) {
 		t.Violations[property] += s.Violations[property]
 	}
-	return nil
 }
 
 // HasFinding reports whether a property was violated without an injected bug.

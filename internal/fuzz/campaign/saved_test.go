@@ -27,7 +27,12 @@ func TestResumedCampaignIsTheSame(t *testing.T) {
 				t.Fatalf("%s: run %d is %s; without interruption it was %s", name, i+1, got[i], want[i])
 			}
 		}
-		if a, b := fmt.Sprintf("%+v", one.Save()), fmt.Sprintf("%+v", c.Save()); a != b {
+		a, errA := json.Marshal(one.Save())
+		b, errB := json.Marshal(c.Save())
+		if errA != nil || errB != nil {
+			t.Fatal(errA, errB)
+		}
+		if string(a) != string(b) {
 			t.Errorf("%s: in the end\n%s; without interruption\n%s", name, b, a)
 		}
 		if len(one.Corpus) == 0 || len(one.Violations) == 0 {
@@ -80,7 +85,7 @@ func saveAndRestore(t *testing.T, from, like *Campaign) *Campaign {
 		t.Fatal(err)
 	}
 	for i := range c.Corpus {
-		if c.Corpus[i].Coverage.encodeBitmap() != from.Corpus[i].Coverage.encodeBitmap() {
+		if c.Corpus[i].Coverage.bits != from.Corpus[i].Coverage.bits {
 			t.Errorf("run %d of the corpus has other features", i)
 		}
 	}
@@ -93,9 +98,13 @@ func TestDamagedState(t *testing.T) {
 	if err := good.Validate(); err != nil {
 		t.Fatal(err)
 	}
+	for _, text := range []string{`{"coverage": "x"}`, `{"coverage": "AAAA"}`} {
+		if json.Unmarshal([]byte(text), new(State)) == nil {
+			t.Errorf("%s is accepted", text)
+		}
+	}
 	for _, damage := range []func(*State){
-		func(s *State) { s.Coverage = "x" },
-		func(s *State) { s.Coverage = s.Coverage[4:] },
+		func(s *State) { s.Coverage = nil },
 		func(s *State) { s.Shards = 0 },
 		func(s *State) { s.Runs = -1 },
 		func(s *State) { s.Growth = []Sample{{}} },

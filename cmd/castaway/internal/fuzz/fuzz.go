@@ -231,9 +231,7 @@ func (s *search) finish(campaigns []*campaign.Campaign) error {
 	}
 	var total campaign.Total
 	for _, saved := range states {
-		if err := total.Add(saved); err != nil {
-			return err
-		}
+		total.Add(saved)
 	}
 
 	report, reportErr := s.saveCampaignReport(&total)

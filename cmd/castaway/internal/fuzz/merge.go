@@ -145,7 +145,8 @@ func mergeShard(total *campaign.Total, stateFile string, fileByShard map[string]
 		return fmt.Errorf("%s: it is the same shard of the same campaign as %s: omit one of them", stateFile, other)
 	}
 	fileByShard[part] = stateFile
-	return total.Add(saved)
+	total.Add(saved)
+	return nil
 }
 
 // copyCampaignFiles copies a fuzzing campaign's corpus and failing cases from srcDir to destDir. It does nothing if
