@@ -80,7 +80,7 @@ func addBurst(rng Source, c *raftsim.Config, at unit.Time, n int, timeout unit.T
 		key := fmt.Sprint("burst/", keyOf(i))
 		invoke := action.Invoke{Client: name, Member: member, Request: kv.PutRequest{Key: key, Value: name}}
 		if rng.OneInThree("burst read") {
-			invoke.Request = kv.RangeRequest{Span: kv.Span{Key: key}}
+			invoke.Request = kv.Get(key)
 		}
 		addManualClient(c, name, timeout)
 		addAction(c, at, invoke)

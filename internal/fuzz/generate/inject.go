@@ -205,7 +205,7 @@ var manualClients = []string{"h1", "h2", "h3"}
 // readAt returns an injection that sends a linearizable read to member x, whether or not x is the leader.
 func readAt(x memberSelector) injection {
 	return onMember(x, func(in injector, id action.Target) {
-		in.invoke(id, kv.RangeRequest{Span: kv.Span{Key: "k0"}})
+		in.invoke(id, kv.Get("k0"))
 	})
 }
 

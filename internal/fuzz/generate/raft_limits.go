@@ -78,7 +78,7 @@ func withOutage(rng Source, x *raftsim.Config) fuzz.Case {
 
 	requests := []kv.Request{
 		kv.PutRequest{Key: "outage", Value: "1"},
-		kv.RangeRequest{Span: kv.Span{Key: "outage"}},
+		kv.Get("outage"),
 		kv.LeaseKeepAliveRequest{ID: 1},
 		kv.LeaseTimeToLiveRequest{ID: 1},
 	}

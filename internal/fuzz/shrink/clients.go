@@ -258,7 +258,7 @@ func (s *Shrinker) simplifyRequests() {
 			continue
 		}
 
-		candidates := []kv.Request{kv.PutRequest{Key: "x", Value: "1"}, kv.RangeRequest{Span: kv.Span{Key: "x"}}}
+		candidates := []kv.Request{kv.PutRequest{Key: "x", Value: "1"}, kv.Get("x")}
 		for _, simple := range candidates {
 			for _, member := range []action.Target{action.Leader, a.Member} {
 				change := func(c *fuzz.Case) {

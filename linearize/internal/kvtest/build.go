@@ -13,7 +13,7 @@ import (
 func Put(key, value string) kv.Request { return kv.PutRequest{Key: key, Value: value} }
 
 // Get returns a request that reads one key.
-func Get(key string) kv.Request { return kv.RangeRequest{Span: kv.Span{Key: key}} }
+func Get(key string) kv.Request { return kv.Get(key) }
 
 // Delete returns a request that deletes a range, or one key if end is empty.
 func Delete(key, end string) kv.Request {
