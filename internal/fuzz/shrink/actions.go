@@ -96,7 +96,7 @@ func partitionsOf(a, b []action.Target, oneWay bool) []action.Action {
 func simplerPartitions(original action.Partition) []action.Action {
 	switch {
 	case original.OneWay:
-		return []action.Action{action.Partition{A: original.A}, action.Partition{A: original.A, B: original.B}}
+		return partitionsOf(original.A, original.B, false)
 	case original.B != nil:
 		return []action.Action{action.Partition{A: original.A}, action.Partition{A: original.B}}
 	}
