@@ -1,6 +1,10 @@
 package mvcc
 
-import "github.com/castaway-kv/castaway/kv"
+import (
+	"slices"
+
+	"github.com/castaway-kv/castaway/kv"
+)
 
 // precheck is a read-only first pass over a write request. It evaluates the comparisons and finds any error, so that
 // the write itself never needs a rollback.
@@ -41,7 +45,7 @@ func (c *precheck) keyExists(key string) bool {
 // txn evaluates r's comparisons, records the chosen branch, and returns the first error that branch would cause.
 func (c *precheck) txn(r kv.TxnRequest) error {
 	c.budget.Spend(c.store.compareCost(r.Compare, c.budget))
-	succeeded := c.store.allComparesSucceed(r.Compare)
+	succeeded := !slices.ContainsFunc(r.Compare, c.store.compareFails)
 	c.branches = append(c.branches, succeeded)
 
 	for _, op := range branch(r, succeeded) {
@@ -76,24 +80,14 @@ func (c *precheck) readInTxn(r kv.Revision) error {
 	return c.store.checkRead(r)
 }
 
-func (s *Store) allComparesSucceed(compares []kv.Compare) bool {
-	for _, c := range compares {
-		if !s.evalCompare(c) {
-			return false
-		}
-	}
-	return true
-}
-
-// evalCompare reports whether c is true for every live key in its span. If there is none, c is tested against version,
-// revisions and lease 0, and a comparison of the value is false.
-func (s *Store) evalCompare(c kv.Compare) bool {
+// compareFails reports whether c is false for a live key in its span or, if there is none, for a missing key.
+func (s *Store) compareFails(c kv.Compare) bool {
 	found := false
 	for v := range s.liveVersions(c.Span(), s.revision) {
 		found = true
 		if !c.Holds(v.keyValue()) {
-			return false
+			return true
 		}
 	}
-	return found || c.Holds(kv.KeyValue{})
+	return !found && !c.Holds(kv.KeyValue{})
 }
