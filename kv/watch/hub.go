@@ -147,8 +147,11 @@ func (h *Hub) takeReady(yield func(*Stream) bool) {
 }
 
 // Busy reports whether work is left that did not fit into the budget. The caller must then call Work soon.
-func (h *Hub) Busy() bool {
-	return h.fanOut.backlog.len() > 0 || h.working.len() > 0 || h.scan.busy() || h.evictable > h.config.TotalBuffer
+func (h *Hub) Busy() bool { return h.hasWork() || h.evictable > h.config.TotalBuffer }
+
+// hasWork is like Busy, but disregards evictions.
+func (h *Hub) hasWork() bool {
+	return h.fanOut.backlog.len() > 0 || h.working.len() > 0 || h.scan.busy()
 }
 
 // Work begins a new step, and spends its budget on the work that earlier steps have left. Each kind of work has its own

@@ -201,7 +201,6 @@ func (t *tree) check(h *Hub) (err error) {
 // without paying for it, or deferred work that it could afford. If isWork is set, the method is Hub.Work, which must
 // stay within the budget instead. maxEvents is the greatest number of events in a revision.
 func CheckWork(h *Hub, isWork bool, maxEvents int, call func()) error {
-	hasWork := func() bool { return h.fanOut.backlog.len() > 0 || h.working.len() > 0 || h.scan.busy() }
 
 	var watchers []*watcher
 	var states []state
@@ -217,7 +216,7 @@ func CheckWork(h *Hub, isWork bool, maxEvents int, call func()) error {
 
 	before := h.budget
 	visits := h.fanOut.visits
-	hadWork := hasWork()
+	hadWork := h.hasWork()
 	call()
 
 	// The call must pay for each watcher that the fan-out has visited, and for each that has changed its state.
@@ -236,7 +235,7 @@ func CheckWork(h *Hub, isWork bool, maxEvents int, call func()) error {
 		return fmt.Errorf("a call is charged %d units for work of at least %d", spent, least)
 	case isWork && spent > most:
 		return fmt.Errorf("a step does %d units of work, with a budget of %d", spent, h.config.Budget)
-	case !isWork && !hadWork && hasWork() && h.budget.spent < before.limit:
+	case !isWork && !hadWork && h.hasWork() && h.budget.spent < before.limit:
 		return fmt.Errorf("a call defers work, although %d units of its budget are left", before.limit-h.budget.spent)
 	}
 	return nil
