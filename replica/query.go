@@ -75,13 +75,11 @@ func (r *Replica) serveQueries(now time.Duration) {
 
 // encodeQueryResult encodes the leader's response to a forwarded lease keep-alive or time-to-live request.
 func encodeQueryResult(response kv.Response) string {
-	b := make([]byte, 0, 32)
+	b := binary.AppendUvarint(make([]byte, 0, 32), uint64(response.At()))
 	switch x := response.(type) {
 	case kv.LeaseKeepAliveResponse:
-		b = binary.AppendUvarint(b, uint64(x.Revision))
 		b = binary.AppendUvarint(b, uint64(x.TTL))
 	case kv.LeaseTimeToLiveResponse:
-		b = binary.AppendUvarint(b, uint64(x.Revision))
 		b = binary.AppendUvarint(b, uint64(x.TTL))
 		b = binary.AppendUvarint(b, uint64(x.Granted))
 		b = binary.AppendUvarint(b, uint64(len(x.Keys)))
