@@ -74,7 +74,9 @@ func (p *prepared[S, I, O]) leniencyHints(result linearize.Result, opts lineariz
 		return nil
 	}
 
-	for _, distinguish := range []func([]history.Entry) ([]history.Entry, string){distinguishDigits, distinguishKeywords} {
+	for _, distinguish := range []func([]history.Entry) ([]history.Entry, string){
+		distinguishDigits, distinguishKeywords,
+	} {
 		strict, leniency := distinguish(p.entries)
 		if leniency == "" {
 			continue
