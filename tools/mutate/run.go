@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -148,7 +149,7 @@ func (r *runner) run(id, dir string, limit time.Duration, args ...string) (failu
 	// Stop the program at its first failure, so that it spends no time on shrinking or on further tests.
 	for lines := bufio.NewReader(output); failure == ""; {
 		line, err := lines.ReadString('\n')
-		if reportsFailure(line) {
+		if failureLine.MatchString(line) {
 			failure = strings.TrimSpace(line)
 			stop()
 		} else if err != nil {
@@ -162,11 +163,8 @@ func (r *runner) run(id, dir string, limit time.Duration, args ...string) (failu
 	return failure, cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 }
 
-// reportsFailure reports whether the fuzzer, a test or the runtime prints such a line only if it fails.
-func reportsFailure(line string) bool {
-	has := func(prefix string) bool { return strings.HasPrefix(line, prefix) }
-	return slices.ContainsFunc([]string{"--- FAIL", "panic: ", "fatal error: ", "mutant: "}, has)
-}
+// failureLine matches the lines that the fuzzer, a test or the runtime prints only if it fails.
+var failureLine = regexp.MustCompile(`^(--- FAIL|panic: |fatal error: |mutant: )`)
 
 // fuzzer is the file of the program that runs campaigns.
 func (r *runner) fuzzer() string { return filepath.Join(r.dir, "fuzzer") }
