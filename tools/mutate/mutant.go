@@ -84,21 +84,18 @@ func isNotBehavior(f *sourceFile, n ast.Node) bool {
 	return name == "panic" || name == "make" || name == "errors.New" || strings.HasPrefix(name, "fmt.")
 }
 
-// swappedOperators maps each operator to the one that is most easily written instead.
-var swappedOperators = map[token.Token]token.Token{
-	token.LSS: token.LEQ, token.LEQ: token.LSS, token.GTR: token.GEQ, token.GEQ: token.GTR,
-	token.EQL: token.NEQ, token.NEQ: token.EQL, token.LAND: token.LOR, token.LOR: token.LAND,
-	token.ADD: token.SUB, token.SUB: token.ADD,
+// swapped maps each operator or predeclared name to the one that is most easily written instead.
+var swapped = map[string]string{
+	"<": "<=", "<=": "<", ">": ">=", ">=": ">", "==": "!=", "!=": "==",
+	"&&": "||", "||": "&&", "+": "-", "-": "+",
+	"true": "false", "false": "true", "min": "max", "max": "min",
 }
-
-// swappedNames does the same for predeclared names.
-var swappedNames = map[string]string{"true": "false", "false": "true", "min": "max", "max": "min"}
 
 // replacements returns the texts that mutants have instead of n. An empty text drops a statement.
 func replacements(f *sourceFile, n ast.Node) []string {
 	switch n := n.(type) {
 	case *ast.BinaryExpr:
-		if op, ok := swappedOperators[n.Op]; ok {
+		if op, ok := swapped[n.Op.String()]; ok {
 			return []string{fmt.Sprintf("((%s) %s (%s))", f.textOf(n.X), op, f.textOf(n.Y))}
 		}
 	case *ast.UnaryExpr:
@@ -106,7 +103,7 @@ func replacements(f *sourceFile, n ast.Node) []string {
 			return []string{f.textOf(n.X)}
 		}
 	case *ast.Ident:
-		if other, ok := swappedNames[n.Name]; ok {
+		if other, ok := swapped[n.Name]; ok {
 			return []string{other}
 		}
 	case *ast.CallExpr:
