@@ -49,11 +49,7 @@ func (s *State) RequireUser(c Caller) error {
 
 // RequireRoot is like Authorize, for a call that needs the role root.
 func (s *State) RequireRoot(c Caller) error {
-	if !s.enabled || c.Credential == Internal {
-		return nil
-	}
-	a, err := s.identify(c)
-	return cmp.Or(err, a.checkRoot())
+	return s.Authorize(c, nil, nil) // whatever Authorize has no rule for requires the role root
 }
 
 // authorizer checks the requests of an authenticated caller.
