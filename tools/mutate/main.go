@@ -111,7 +111,7 @@ func killAll(r *runner) ([]result, error) {
 	// First make sure that the fuzzer passes without a mutant, whose ID is "".
 	var original result
 	err = cached(filepath.Join(saved, "original"), &original, func(x *result) error {
-		*x = r.fuzz("", *seed, *limit)
+		*x = r.fuzz("")
 		return nil
 	})
 	if failure := cmp.Or(original.Fuzzer, original.Foreign); failure != "" {
@@ -127,7 +127,13 @@ func killAll(r *runner) ([]result, error) {
 	for i, m := range r.mutants {
 		group.Go(func() error {
 			name := filepath.Join(saved, m.id)
-			err := cached(name, &results[i], func(x *result) error { return kill(r, m, x) })
+			err := cached(name, &results[i], func(x *result) (err error) {
+				*x = r.fuzz(m.id)
+				if x.Fuzzer == "" && *tests {
+					x.Tests, err = r.test(m)
+				}
+				return err
+			})
 			log.Printf("%d/%d %v: %v", i+1, len(results), m, results[i])
 			return err
 		})
@@ -161,15 +167,6 @@ func cached(name string, x *result, compute func(*result) error) error {
 	}
 	text, err := json.Marshal(x)
 	return errors.Join(err, os.WriteFile(name, text, 0o600))
-}
-
-// kill runs the fuzzer against m, and then the tests.
-func kill(r *runner, m *mutant, x *result) (err error) {
-	*x = r.fuzz(m.id, *seed, *limit)
-	if x.Fuzzer == "" && *tests {
-		x.Tests, err = r.test(m)
-	}
-	return err
 }
 
 // printSummary prints the mutants that the fuzzer has missed, and the scores.

@@ -21,9 +21,6 @@ type mutant struct {
 	replacement string
 }
 
-// line returns the line at which the change begins.
-func (m *mutant) line() int { return m.file.fset.Position(m.node.Pos()).Line }
-
 // layer returns the top-level folder to which m belongs. For example, internal/kv belongs to kv.
 func (m *mutant) layer() string {
 	top, _, _ := strings.Cut(strings.TrimPrefix(m.file.name, "internal/"), "/")
@@ -40,7 +37,8 @@ func (m *mutant) String() string {
 	if m.replacement != "" {
 		change = oneLine(m.file.textOf(m.node)) + "  →  " + oneLine(m.replacement)
 	}
-	return fmt.Sprintf("%s %s:%d %s: %s", m.id, m.file.name, m.line(), m.function.Name.Name, change)
+	line := m.file.fset.Position(m.node.Pos()).Line
+	return fmt.Sprintf("%s %s:%d %s: %s", m.id, m.file.name, line, m.function.Name.Name, change)
 }
 
 // formatsText matches the functions whose results only people read.

@@ -169,12 +169,12 @@ var failureLine = regexp.MustCompile(`^(--- FAIL|panic: |fatal error: |mutant: )
 // fuzzer is the file of the program that runs campaigns.
 func (r *runner) fuzzer() string { return filepath.Join(r.dir, "fuzzer") }
 
-// fuzz runs both campaigns against mutant id, each for at most limit.
-func (r *runner) fuzz(id string, seed uint64, limit time.Duration) (x result) {
-	if limit > 0 {
-		seedFlag := fmt.Sprint("-seed=", seed)
-		x.Fuzzer, x.CPU = r.run(id, r.dir, limit, r.fuzzer(), seedFlag)
-		x.Foreign, _ = r.run(id, r.dir, limit, r.fuzzer(), seedFlag, "-foreign")
+// fuzz runs both campaigns against mutant id, each for at most the time that -limit gives.
+func (r *runner) fuzz(id string) (x result) {
+	if *limit > 0 {
+		seedFlag := fmt.Sprint("-seed=", *seed)
+		x.Fuzzer, x.CPU = r.run(id, r.dir, *limit, r.fuzzer(), seedFlag)
+		x.Foreign, _ = r.run(id, r.dir, *limit, r.fuzzer(), seedFlag, "-foreign")
 	}
 	return x
 }
