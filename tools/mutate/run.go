@@ -24,16 +24,16 @@ const module = "github.com/castaway-kv/castaway"
 //go:embed testdata/mutant.go
 var mutantPackage string
 
-// goCommand runs the go command and returns its standard output.
-func goCommand(args ...string) (string, error) {
+// goCommand runs the go command and returns the words that it prints, with import paths made relative to the module.
+func goCommand(args ...string) ([]string, error) {
 	var stderr strings.Builder
 	cmd := exec.Command("go", args...)
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if err != nil {
-		return "", fmt.Errorf("go %s: %w\n%s", args[0], err, &stderr)
+		return nil, fmt.Errorf("go %s: %w\n%s", args[0], err, &stderr)
 	}
-	return string(out), nil
+	return strings.Fields(strings.ReplaceAll(string(out), module+"/", "")), nil
 }
 
 // runner builds programs that contain all mutants of a sample, and runs them with one mutant active.
@@ -104,7 +104,7 @@ func (r *runner) buildTests(top string) (programs []testProgram, err error) {
 		return nil, err
 	}
 
-	for dir := range strings.FieldsSeq(strings.ReplaceAll(list, module+"/", "")) {
+	for _, dir := range list {
 		_, err := goCommand("test", "-c", "-vet=off", "-overlay", r.overlay, "-o", r.flatName(dir), "./"+dir)
 		// Empty the file, so that it lists only the mutants that this package's tests reach.
 		if err := errors.Join(err, os.WriteFile(r.reachedFile(), nil, 0o600)); err != nil {

@@ -52,7 +52,7 @@ func readSource(patterns []string) (*source, error) {
 	}
 
 	s := newSource()
-	for name := range strings.FieldsSeq(strings.ReplaceAll(list, module+"/", "")) {
+	for _, name := range list {
 		text, err := os.ReadFile(name)
 		if err != nil {
 			return nil, err
