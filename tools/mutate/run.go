@@ -72,10 +72,7 @@ func newRunner(dir string, mutants []*mutant) (*runner, error) {
 		}
 	}
 	text, err := json.Marshal(map[string]any{"Replace": replace})
-	if err != nil {
-		return nil, err
-	}
-	return r, os.WriteFile(r.overlay, text, 0o600)
+	return r, errors.Join(err, os.WriteFile(r.overlay, text, 0o600))
 }
 
 // flatName returns a file in r.dir that stands for the given path in the repository.
