@@ -21,8 +21,6 @@ const (
 	ExplicitRevisions linearize.PropertyName = "ExplicitRevisions"
 	// WatchIsComplete guarantees that a watch receives every matching event exactly once and in order.
 	WatchIsComplete linearize.PropertyName = "WatchIsComplete"
-	// Compaction guarantees that compacted revisions do not reappear, and members report equal hashes.
-	Compaction linearize.PropertyName = "Compaction"
 	// Durability guarantees that every acknowledged write, lease grant, revoke and compaction is in the final log.
 	Durability linearize.PropertyName = "Durability"
 	// Honesty guarantees that a request that failed with a definite error had no effect.
@@ -30,7 +28,7 @@ const (
 )
 
 // Record is the input of Check: everything that was recorded about a run. A guarantee is reported as NotChecked if
-// the fields that it needs are missing. A simulated run fills in all but Compactions and Hashes.
+// the fields that it needs are missing.
 type Record struct {
 	// History holds the operations of all clients.
 	History linearize.History
@@ -40,10 +38,6 @@ type Record struct {
 	ServedBy []Process
 	// Watches are the event streams that clients had open.
 	Watches []Watch
-	// Compactions lists the MVCC compactions that each member performed, in order.
-	Compactions []MemberCompaction
-	// Hashes lists the hashes that members reported of their key-value stores.
-	Hashes []MemberHash
 	// Poll, if not nil, is called from time to time, so that the caller can do other work.
 	Poll func()
 	// ClientName, if not nil, returns the name by which reasons refer to a client.
@@ -122,7 +116,6 @@ func Check(r *Record) []linearize.Property {
 		run(SerializableReads, (*checker).checkSerializableReads),
 		run(ExplicitRevisions, (*checker).checkExplicitRevisions),
 		run(WatchIsComplete, (*checker).checkWatches),
-		run(Compaction, (*checker).checkCompaction),
 		run(Durability, (*checker).checkDurability),
 		run(Honesty, (*checker).checkHonesty),
 	}

@@ -86,10 +86,6 @@ func validRecord(seed uint64) *Record {
 	add(kvtest.Put("", ""), Process{1, 1}, linearize.Refused, nil, kv.ErrEmptyKey)
 	r.addWatch(Watch{Name: "all", Span: kv.Prefix(""), From: 2, PrevKV: true, Drained: true}, choose)
 	r.addWatch(Watch{Name: "a", Span: kv.Span{Key: "a"}, From: 5, NoDelete: true, Drained: true}, choose)
-	r.Compactions = []MemberCompaction{{Process{1, 1}, 3}, {Process{2, 1}, 3}, {Process{1, 1}, 8}, {Process{1, 2}, 3}}
-	r.Hashes = []MemberHash{
-		{Process{1, 1}, 9, 3, 7}, {Process{2, 1}, 9, 3, 7}, {Process{1, 1}, 9, 8, 5}, {Process{1, 1}, 10, 8, 6},
-	}
 	return r
 }
 
@@ -281,11 +277,6 @@ var corruptions = []corruption{
 		w.Batches = append(w.Batches, Batch{Compacted: 8})
 		return true
 	}},
-	{"compaction undone", Compaction, "after it was at", func(r *Record) bool {
-		r.Compactions = append(r.Compactions, MemberCompaction{Process{1, 1}, 4})
-		return true
-	}},
-	{"members that differ", Compaction, "differ at revision", func(r *Record) bool { r.Hashes[1].Hash++; return true }},
 	{"an acknowledged write is gone", Durability, "the log ends at", func(r *Record) bool {
 		last := r.Applied[len(r.Applied)-1]
 		r.Applied = r.Applied[:len(r.Applied)-1]

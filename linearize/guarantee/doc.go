@@ -1,5 +1,5 @@
 // Package guarantee checks what an etcd-like store guarantees in addition to linearizability: serializable reads,
-// reads at explicit revisions, watches, compaction, durability, and definite errors. The guarantees follow etcd's
+// reads at explicit revisions, watches, durability, and definite errors. The guarantees follow etcd's
 // "KV API guarantees".
 //
 // Most of them can't be checked from a history alone: a stale read is allowed, but only if the store really once

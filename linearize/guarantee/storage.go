@@ -9,46 +9,6 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// MemberCompaction records that a member has discarded the history below Revision.
-type MemberCompaction struct {
-	Process
-	Revision kv.Revision
-}
-
-// MemberHash is a hash of the store, as reported by one member.
-type MemberHash struct {
-	Process
-	// Revision and Compacted are the upper and lower ends of the range of revisions that was hashed.
-	Revision, Compacted kv.Revision
-	Hash                uint64
-}
-
-// checkCompaction checks that a member's compacted revision never decreases within an incarnation, and that members
-// report equal hashes for equal ranges of revisions.
-func (c *checker) checkCompaction() {
-	c.Checked = len(c.Compactions) + len(c.Hashes)
-
-	latest := map[Process]kv.Revision{}
-	for _, m := range c.Compactions {
-		if was := latest[m.Process]; m.Revision < was {
-			c.violatef(nil, m.Revision, "member %d is compacted at %d after it was at %d", m.Member, m.Revision, was)
-		}
-		latest[m.Process] = m.Revision
-	}
-
-	type revisions struct{ at, compacted kv.Revision }
-	reported := map[revisions]MemberHash{}
-	for _, h := range c.Hashes {
-		key := revisions{h.Revision, h.Compacted}
-		if first, ok := reported[key]; ok && first.Hash != h.Hash {
-			c.violatef(nil, h.Revision, "members %d and %d differ at revision %d: their hashes are %016x and %016x",
-				first.Member, h.Member, h.Revision, first.Hash, h.Hash)
-		} else if !ok {
-			reported[key] = h
-		}
-	}
-}
-
 // checkDurability checks that every acknowledged change is in the final log: a write of keys at the acknowledged
 // revision, and a grant, revoke or compaction in an entry of its own.
 func (c *checker) checkDurability() {

@@ -30,7 +30,8 @@ type Watch struct {
 	// Batches holds the responses in order of arrival.
 	Batches []Batch
 	// Drained reports whether the watch was still open at the end of the run, and had enough time without faults to
-	// deliver everything. It must then have reached the end of the log.
+	// deliver everything. It must then have reached the end of the log. Simulated runs don't set it; the fuzzer's audit
+	// looks for silent watches instead.
 	Drained bool
 }
 

@@ -57,12 +57,12 @@ func TestIncrementalSuspectsEveryViolation(t *testing.T) {
 	}
 }
 
-// A run records data for every guarantee except compaction, because no client requests hashes from members.
+// A run records data for every guarantee.
 func TestEveryCheckIsMade(t *testing.T) {
 	w := simtestutil.NewWorld(t, mixedConfig(1))
 	w.RunUntil(10 * unit.Second)
 	for _, p := range guarantee.Check(w.Record().GuaranteeInput(w.Record().LogicalTime() + 1)) {
-		if made := p.Result == linearize.Holds; made == (p.Name == guarantee.Compaction) {
+		if p.Result != linearize.Holds {
 			t.Error(p)
 		}
 	}

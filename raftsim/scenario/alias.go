@@ -34,7 +34,6 @@ var aliases = map[string]string{
 	"serializable reads": "SerializableReads",
 	"explicit revisions": "ExplicitRevisions",
 	"watches":            "WatchIsComplete",
-	"compaction":         "Compaction",
 	"durability":         "Durability",
 	"honesty of errors":  "Honesty",
 }

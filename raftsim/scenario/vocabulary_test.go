@@ -34,7 +34,7 @@ func vocabulary() []string {
 		etcd paper leader any none refused unknown not-started on you torn rate jump wall by log save restore bump is and for snapshot normal unlimited client then times at of right wrong
 		--prefix --from-key --rev --limit --order --sort-by --min-mod-rev --max-mod-rev --min-create-rev --max-create-rev
 		--keys-only --count-only --consistency --lease --prev-kv --ignore-value --ignore-lease --id --once --keys
-		--compare --then --else --key --action put delete create compaction
+		--compare --then --else --key --action put delete create
 		grant revoke keep-alive timetolive list disarm value version mod lease
 		--user --token --jwt --invalid-token --full-access --password-label --no-password
 		| > .. = != <`)...)

@@ -276,12 +276,6 @@ func falsifyEntry(r *record, i int) (list []falsification) {
 	if len(r.History) > 1 {
 		add("entry of another", guarantee.Durability, func(r *record) { r.Applied[k].Op = 1 - min(i, 1) })
 	}
-	n := slices.IndexFunc(r.Hashes, func(h guarantee.MemberHash) bool { return h.Revision == r.Applied[k].Revision })
-	add("hash differs", guarantee.Compaction, func(r *record) { r.Hashes[n].Hash++ })
-	add("compaction undone", guarantee.Compaction, func(r *record) {
-		r.Compactions = slices.Insert(r.Compactions, n+1, r.Compactions[n])
-		r.Compactions[n+1].Revision--
-	})
 	return list
 }
 

@@ -59,8 +59,7 @@ type record struct {
 // tick is the distance between two logical times of a record, which leaves room to move an operation between them.
 const tick = 8
 
-// recordUntil returns what w had recorded at a logical time. It adds the reports of two members, which the simulator
-// does not record.
+// recordUntil returns what w had recorded at a logical time.
 func recordUntil(w *raftsim.World, end int64) *record {
 	r := &record{*w.Record().GuaranteeInput(end), map[uint64]int64{}}
 	for i := range r.History {
@@ -69,11 +68,6 @@ func recordUntil(w *raftsim.World, end int64) *record {
 	}
 	for k, a := range r.Applied {
 		r.appliedAt[a.Index] = w.Record().AppliedTime(k)*tick + tick/2
-		for member := uint64(1); a.Changed && member <= 2; member++ {
-			p := guarantee.Process{Member: member}
-			r.Compactions = append(r.Compactions, guarantee.MemberCompaction{Process: p, Revision: a.Revision})
-			r.Hashes = append(r.Hashes, guarantee.MemberHash{Process: p, Revision: a.Revision, Hash: a.Index})
-		}
 	}
 	return r
 }
@@ -82,7 +76,7 @@ func recordUntil(w *raftsim.World, end int64) *record {
 func (r *record) clone() *record {
 	c := *r
 	c.History, c.Applied, c.ServedBy = slices.Clone(r.History), slices.Clone(r.Applied), slices.Clone(r.ServedBy)
-	c.Watches, c.Compactions, c.Hashes = slices.Clone(r.Watches), slices.Clone(r.Compactions), slices.Clone(r.Hashes)
+	c.Watches = slices.Clone(r.Watches)
 	for i := range c.Watches {
 		c.Watches[i].Batches = slices.Clone(c.Watches[i].Batches)
 	}

@@ -98,7 +98,7 @@ func (x *tester) expectNoVerdictWithoutLog(seed uint64, r *record) {
 	r = r.clone()
 	r.Applied = nil
 	for _, p := range guarantee.Check(&r.Record) {
-		needsLog := p.Name != guarantee.Compaction && p.Name != guarantee.ExplicitRevisions
+		needsLog := p.Name != guarantee.ExplicitRevisions
 		if p.Result == linearize.Violated || p.Result == linearize.Holds && needsLog {
 			x.Fatalf("seed %d, without the log: %v", seed, p)
 		}
@@ -177,8 +177,8 @@ func (r *record) check(f *falsification) (rejected bool, mistake string) {
 			mistake = "Check says " + p.String()
 		}
 	}
-	// An Incremental gets no reports from members, and does not know when a run ends.
-	isVisible := f.violates != guarantee.Compaction && f.name != fallsSilent
+	// An Incremental does not know when a run ends.
+	isVisible := f.name != fallsSilent
 	if mistake == "" && isVisible && (rejected || f.certainty != maybeValid) && r.suspicion() == "" {
 		mistake = "Incremental suspects nothing"
 	}

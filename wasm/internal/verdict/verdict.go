@@ -66,13 +66,8 @@ func passedOrSkipped(v *check.Verdict) bool {
 	return clientChecksPassed(v) || v.Result == linearize.Linearizable && v.Guarantees == nil
 }
 
-// unrecordedGuarantees lists the etcd API guarantees that can't be checked, because simulations don't record the data.
-var unrecordedGuarantees = []linearize.PropertyName{guarantee.Compaction}
-
 // listedGuarantees names the client-visible guarantees, other than linearizability, for which the UI shows a result.
-var listedGuarantees = slices.Clip(slices.DeleteFunc(guarantee.Names(), func(name linearize.PropertyName) bool {
-	return slices.Contains(unrecordedGuarantees, name)
-}))
+var listedGuarantees = slices.Clip(guarantee.Names())
 
 // listChecks returns one UI row for each Raft safety property, for linearizability, for each of guaranteeNames, and
 // for any other violated property. wasTested says which guarantees some operation has tested.

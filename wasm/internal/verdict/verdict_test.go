@@ -33,8 +33,8 @@ func TestCoverageTracksEveryGuarantee(t *testing.T) {
 	}
 	checked := counted.exercised(w, 3)
 	for _, name := range guarantee.Names() {
-		if _, known := checked[name]; known == slices.Contains(unrecordedGuarantees, name) {
-			t.Errorf("%q must be in exactly one of coverage.exercised (%v) and unrecordedGuarantees", name, known)
+		if _, known := checked[name]; !known {
+			t.Errorf("%q is missing from coverage.exercised", name)
 		}
 	}
 }

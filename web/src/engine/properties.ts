@@ -33,7 +33,6 @@ export const meanings: Readonly<Record<string, string>> = {
   "SerializableReads": "A stale read still shows the data as it once was, and a member never goes back in time.",
   "ExplicitRevisions": "A read of an old revision shows the data of exactly that revision.",
   "WatchIsComplete": "A client that watches keys gets every change once and in order.",
-  "Compaction": "Old revisions that a member has deleted don't come back.",
   "Durability": "Every confirmed change is still in the log at the end.",
   "Honesty": "If a client is told that its request failed, the request has changed nothing.",
   "LockOwnership": "No two clients get a lock with the same token.",
