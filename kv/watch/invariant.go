@@ -201,7 +201,6 @@ func (t *tree) check(h *Hub) (err error) {
 // without paying for it, or deferred work that it could afford. If isWork is set, the method is Hub.Work, which must
 // stay within the budget instead. maxEvents is the greatest number of events in a revision.
 func CheckWork(h *Hub, isWork bool, maxEvents int, call func()) error {
-
 	var watchers []*watcher
 	var states []state
 	maxWeight, maxQueue := 1, 0

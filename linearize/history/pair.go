@@ -124,25 +124,25 @@ func (b *fileBuilder) clientID(client string) int {
 	return n
 }
 
-// finish sets the operation's outcome, and its response or error, from the return event e.
-func (op *Entry) finish(e *event) (err error) {
-	switch e.kind {
+// finish sets the operation's outcome, and its response or error, from the return event ending.
+func (e *Entry) finish(ending *event) (err error) {
+	switch ending.kind {
 	case eventOK:
-		op.Outcome, op.Result = linearize.Completed, e.result
-		if op.Request == nil {
+		e.Outcome, e.Result = linearize.Completed, ending.result
+		if e.Request == nil {
 			// A Jepsen-style function, such as "read", has no etcd request, and so no response to decode.
 			return nil
 		}
-		if e.response == nil {
-			return errorAt(e.line, "an answered request needs its \"response\"")
+		if ending.response == nil {
+			return errorAt(ending.line, "an answered request needs its \"response\"")
 		}
-		op.Response, err = decodeResponse(e.response, op.Request)
+		e.Response, err = decodeResponse(ending.response, e.Request)
 	case eventFail:
-		op.Outcome, op.Err = linearize.Refused, parseError(cmp.Or(e.errorText, "failed"))
+		e.Outcome, e.Err = linearize.Refused, parseError(cmp.Or(ending.errorText, "failed"))
 	case eventInfo:
-		op.Outcome = linearize.Unknown
-		if e.errorText != "" {
-			op.Err = errors.New(e.errorText)
+		e.Outcome = linearize.Unknown
+		if ending.errorText != "" {
+			e.Err = errors.New(ending.errorText)
 		}
 	case eventInvoke:
 	}

@@ -35,4 +35,6 @@ func (k *Core) Apply(x *fuzz.Case) {
 }
 
 // allows reports whether this Raft implementation is designed to tolerate act. A nil Core allows every action.
-func (k *Core) allows(act action.Action) bool { return k == nil || k.Tolerates == nil || k.Tolerates(act) }
+func (k *Core) allows(act action.Action) bool {
+	return k == nil || k.Tolerates == nil || k.Tolerates(act)
+}
