@@ -38,6 +38,16 @@ func (w *World) violate(property string, members []raft.ID, format string, args 
 	w.reportViolation(&trace.Violation{Property: property, Members: members, Detail: fmt.Sprintf(format, args...)})
 }
 
+// checkDurable checks that member h counts no entry as durable before a sync has covered it. The safety properties rely
+// on that count, so a member that exaggerates it would otherwise be noticed only if it crashed at that moment.
+func (w *World) checkDurable(h *host) {
+	n := h.replica.Node()
+	if durable := n.Durable(); durable > h.syncedIndex && durable > n.Snapshot().Last.Index {
+		w.violate("DurableInLog", []raft.ID{h.id}, "%s counts index %d as saved, but has synced only up to index %d",
+			raft.Name(h.id), durable, h.syncedIndex)
+	}
+}
+
 // responseCheck holds the state of the property Responsiveness: without faults, every request gets a response.
 //
 // A client's timeout proves nothing, because it may be short or the backlog long. So the check looks at what members

@@ -94,10 +94,16 @@ func (c leaderlessCore) Leader() raft.ID {
 	return 0
 }
 
-// A follower that serves no request is safe, but must not pass.
-func TestFollowersMustServe(t *testing.T) {
+// hastyCore counts entries as durable as soon as it has appended them.
+type hastyCore struct{ *raft.Node }
+
+func (c hastyCore) Durable() raft.Index { return c.Last().Index }
+
+// None of these cores loses data in a run without faults, but they must not pass.
+func TestFaultyCores(t *testing.T) {
 	for property, wrap := range map[string]func(*raft.Node) replica.Core{
 		"Responsiveness": func(n *raft.Node) replica.Core { return refusingCore{n} },
+		"DurableInLog":   func(n *raft.Node) replica.Core { return hastyCore{n} },
 		"Liveness":       func(n *raft.Node) replica.Core { return leaderlessCore{n} },
 	} {
 		c := DefaultConfig(3)

@@ -67,6 +67,9 @@ type host struct {
 	diskSlowdown int64
 	// logSyncs counts the WAL syncs since the member last started, so that each gets its own random latency.
 	logSyncs uint64
+	// syncingIndex is where the log ended when the latest WAL sync began. syncedIndex is the same for the latest one
+	// that has finished, or for the member's start.
+	syncingIndex, syncedIndex raft.Index
 	// damageChoices counts the random file offsets drawn for injected disk corruption. The count seeds the next draw.
 	damageChoices uint64
 }
@@ -178,6 +181,7 @@ func (w *World) startMember(h *host) {
 	h.replica = r
 	h.offlineCore = nil
 	h.paused = false
+	h.syncedIndex = r.Node().Last().Index
 	h.role, h.term = raft.Follower, r.Node().Term()
 	w.emit(trace.Event{
 		Kind: trace.MemberStarted, Member: h.id, Term: h.term, Index: r.Node().Last().Index, N: uint64(h.incarnation),
@@ -277,6 +281,7 @@ func (w *World) stepMember(h *host, input replica.Input) {
 		w.responses.excusePending()
 		w.reportViolation(w.safety.SnapshotInstalled(h.id, s.Last.Index))
 	}
+	w.checkDurable(h)
 	w.reportViolation(w.safety.LogChanged(h.id, h.replica.Node(), e.Appended))
 
 	unreadable := false

@@ -29,6 +29,7 @@ func (w *World) persist(h *host, e *replica.Effects) {
 	if e.Sync {
 		s.BeginSync(storage.LogDir)
 		h.logSyncs++
+		h.syncingIndex = h.replica.Node().Last().Index
 		w.stall(h, w.scheduleSyncEnd(h, h.logSyncs, scheduledEvent{kind: doLogSynced}))
 	}
 	if e.Trim > 0 {
@@ -113,6 +114,7 @@ func (w *World) onLogSynced(x scheduledEvent) {
 		return
 	}
 	w.safety.Synced(h.id, h.replica.Node().State().Incarnation)
+	h.syncedIndex = h.syncingIndex
 	w.stepMember(h, replica.Synced{})
 }
 

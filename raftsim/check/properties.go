@@ -25,7 +25,7 @@ var clusterProperties = [...]property{
 	{"StateIsPossible", "A member never gets into a state that Raft rules out."},
 	{"CommitInLog", "A member only counts entries as committed that are in its log, and never takes that back."},
 	{"OneVote", "A member votes for at most one candidate in a term."},
-	{"DurableInLog", "What a member counts as saved is in its log."},
+	{"DurableInLog", "What a member counts as saved is in its log, and has been synced."},
 	{"ProgressInLog", "What a leader believes about the logs of its followers fits its own log."},
 	{"RoleFitsVote", "Candidates and leaders have voted for themselves, and no entry's term exceeds its member's."},
 	{"CommittedIsKept", "No leader asks a member to replace a committed entry."},
