@@ -103,8 +103,8 @@ func (w *World) checkResponse(a attempt, err error) {
 		return
 	}
 
-	if errors.Is(err, kv.ErrNoLeader) || errors.Is(err, kv.ErrLeaderChanged) ||
-		errors.Is(err, replica.ErrTransferring) {
+	lacksLeader := errors.Is(err, kv.ErrNoLeader) || errors.Is(err, kv.ErrLeaderChanged)
+	if lacksLeader || errors.Is(err, replica.ErrTransferring) {
 		member, op := c.pending[i].member, w.record.Op(a.opIndex())
 		w.violate("Responsiveness", []raft.ID{member},
 			"there was no fault, and %s still leads, but %s refuses the request of client %s: %v",

@@ -49,7 +49,11 @@ func (s *State) RequireUser(c Caller) error {
 
 // RequireRoot is like Authorize, for a call that needs the role root.
 func (s *State) RequireRoot(c Caller) error {
-	return s.Authorize(c, nil, nil) // whatever Authorize has no rule for requires the role root
+	if !s.enabled || c.Credential == Internal {
+		return nil
+	}
+	a, err := s.identify(c)
+	return cmp.Or(err, a.checkRoot())
 }
 
 // authorizer checks the requests of an authenticated caller.

@@ -27,9 +27,7 @@ func (m *Machine) Alarms() []kv.MemberAlarm { return slices.Clone(m.alarms) }
 // admit returns an error if the storage quota or an alarm forbids r. If r exceeds the quota, admit schedules the
 // NoSpace alarm for the leader to propose. Unlike in etcd, a request that gets ErrNoSpace never takes effect.
 func (m *Machine) admit(now time.Duration, r kv.Request) error {
-	// A negative quota means no limit. A request that adds nothing, such as a deletion, is allowed in any case.
-	quota, need := cmp.Or(m.config.Quota, DefaultQuota), quotaCost(r)
-	if quota > 0 && need > 0 && m.Size()+need >= quota {
+	if !m.fitsQuota(r, cmp.Or(m.config.Quota, DefaultQuota)) {
 		// lease.Never means that the alarm is not scheduled yet.
 		if m.proposeAlarmAt == lease.Never && !m.isRaised(kv.NoSpace) {
 			m.proposeAlarmAt = now
@@ -66,6 +64,16 @@ func isMutation(r kv.Request) bool {
 	default:
 		return !kv.ReadOnly(r)
 	}
+}
+
+// fitsQuota reports whether the store stays within quota bytes if r is applied. A negative quota means no limit.
+func (m *Machine) fitsQuota(r kv.Request, quota int64) bool {
+	if quota < 0 {
+		return true
+	}
+	need := quotaCost(r)
+	// A request that adds nothing, such as a deletion, is allowed even if the store is over its quota.
+	return need == 0 || m.Size()+need < quota
 }
 
 // Growth returns an upper estimate of the bytes that r would add to Size now. copies counts its puts with IgnoreValue,

@@ -49,11 +49,22 @@ func (s *Store) Save(w io.Writer) error {
 	b.Uvarint(uint64(s.revision))
 	// compacted is -1 if there was no compaction, and the offset keeps it from being negative.
 	b.Uvarint(uint64(s.compacted + 1))
+	s.saveBeforeCompaction(b)
+	s.saveAtCompaction(b)
+	s.saveAfterCompaction(b)
+	return b.Close()
+}
+
+// saveBeforeCompaction writes the snapshot section with the surviving versions older than the compacted revision.
+func (s *Store) saveBeforeCompaction(b *blocks.Writer) {
 	for v := range s.versionsBeforeCompaction() {
 		saveKept(b, v)
 	}
 	b.Uvarint(tagEnd)
+}
 
+// saveAtCompaction writes the surviving versions whose mod revision equals the compacted revision.
+func (s *Store) saveAtCompaction(b *blocks.Writer) {
 	for v := range s.changes(s.compacted) {
 		if v.mod > s.compacted {
 			break
@@ -61,9 +72,6 @@ func (s *Store) Save(w io.Writer) error {
 		saveKept(b, v)
 	}
 	b.Uvarint(tagEnd)
-
-	s.saveAfterCompaction(b)
-	return b.Close()
 }
 
 // saveAfterCompaction writes the changes after the compacted revision.

@@ -22,7 +22,7 @@ type projection[I, O any] struct {
 // checkProjections looks for a violation in the projections of p's history, and stores it in the undecided verdict v.
 // It has as many steps as the search had.
 func (p *prepared[S, I, O]) checkProjections(v *linearize.Verdict, opts linearize.Options) {
-	// opsPerStep is the number of operations that are projected in the time of one step.
+	// Projecting is charged too, or a history with many elements would take quadratic time.
 	const opsPerStep = 16
 
 	opts.Steps = max(opts.Steps, v.Steps)

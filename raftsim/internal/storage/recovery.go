@@ -32,6 +32,7 @@ func (s *Storage) Open(config replica.Config) (*replica.Replica, replica.OpenRep
 	hasDamagedSnapshot := false
 	contents.Snapshot = func(name raft.Snapshot) (io.Reader, error) {
 		data, err := s.Read(SnapshotName(&name))
+		// Not replica.IsSnapshotIntact, because that is part of the code under test.
 		checksum := crc64.Checksum(data, crc64.MakeTable(crc64.ECMA))
 		hasDamagedSnapshot = err != nil || uint64(len(data)) != name.Size || checksum != name.Checksum
 		return bytes.NewReader(data), err
@@ -182,7 +183,7 @@ func (e *evidence) contradict(got raft.State, report *replica.OpenReport) string
 	return ""
 }
 
-// later returns the end of the more up-to-date of two logs (§5.4.1).
+// later returns the end of the more up-to-date of two logs (§5.4.1). It avoids raft.UpToDate, which is under test.
 func later(a, b raft.Position) raft.Position {
 	if a.Term > b.Term || a.Term == b.Term && a.Index >= b.Index {
 		return a
