@@ -1,7 +1,6 @@
 package raftsim_test
 
 import (
-	"flag"
 	"fmt"
 	"testing"
 
@@ -10,6 +9,8 @@ import (
 	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
+	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/kvcheck"
@@ -141,32 +142,25 @@ func runStressClients(t testingT, c Config) {
 	}
 }
 
-var seeds = flag.Int("seeds", 0, "how many more stress runs to make from seeds")
-
-// TestStressSeeds tries seed after seed, for as long as requested.
+// TestStressSeeds tries the seeds that -castaway.seeds and -castaway.first-seed select.
 func TestStressSeeds(t *testing.T) {
-	for seed := range uint64(*seeds) {
-		ok := t.Run("", func(t *testing.T) {
-			if seed%2 == 0 {
-				runStress(t, faulty.StressConfig(mix.NewSource(seed)))
-			} else {
-				runStressClients(t, stressClientsConfig(mix.NewSource(seed)))
-			}
-		})
-		if !ok {
-			t.Fatalf("seed %d", seed)
+	gotest.RunSubtests(t, gotest.NewSuite[*seedtest.Outcome](t, 2), func(t *testing.T, seed uint64) {
+		if seed%2 == 0 {
+			runStress(t, faulty.StressConfig(mix.NewSource(seed)))
+		} else {
+			runStressClients(t, stressClientsConfig(mix.NewSource(seed)))
 		}
-	}
+	})
 }
-
-var hashes = flag.Int("hashes", 10, "how many stress runs to hash")
 
 // TestHashes executes each run twice, once with a stop and a clone in between, and prints the
 // hash of all hashes. It must be the same natively, in wasm and on 32 bits. See
 // tools/scripts/same-hash.
 func TestHashes(t *testing.T) {
 	var all mix.Hash
-	for seed := range uint64(*hashes) {
+	plan := gotest.ReadPlan(t, 10)
+	for i := range uint64(plan.Count) {
+		seed := plan.First + i
 		c := stressClientsConfig(mix.NewSource(seed))
 		w := simtestutil.NewWorld(t, c)
 		w.RunUntil(simtestutil.FaultPeriod + unit.Second)
@@ -179,7 +173,7 @@ func TestHashes(t *testing.T) {
 		}
 		all.Word(w.Hash())
 	}
-	fmt.Printf("hash of %d runs: %016x\n", *hashes, all.Sum())
+	fmt.Printf("hash of %d runs: %016x\n", plan.Count, all.Sum())
 }
 
 // Members agree on what the quota refuses, whatever else happens, and what is refused changes

@@ -1,12 +1,16 @@
 # The parts of `make soak`. RUNS replaces the number of runs, seeds or programs of a part.
 
+# Each soak test begins with a new seed, and prints it. SEED repeats it. Property tests choose and print their own.
+SEED := $(or $(SEED),$(shell echo $$((RANDOM << 15 | RANDOM))))
+SEEDS = -castaway.first-seed=$(SEED) -castaway.seeds
+
 FUZZTIME ?= 10s
 FIREFOX ?= $(or $(shell command -v firefox),firefox-esr)
 
 SOAK_TEST = go test -count=1 -timeout 3h
 
 soak-fuzz: ## Run the fuzzer for ten minutes (ARGS: other flags of castaway fuzz).
-	go run ./cmd/castaway fuzz --seed random $(or $(ARGS),--for 10m)
+	go run ./cmd/castaway fuzz --seed $(SEED) $(or $(ARGS),--for 10m)
 
 soak-campaign: ## Run the fuzzer until interrupted, resuming the campaign in bin/campaign.
 	go build -o bin/castaway-fuzz ./cmd/castaway
@@ -29,10 +33,10 @@ soak-release: ## Publish the module to a local proxy, and follow the guides with
 	$(SOAK_TEST) ./internal/install -run '^TestPublished$$' -release
 
 soak-stress: ## Run 20,000 simulations with all kinds of faults.
-	$(SOAK_TEST) ./raftsim -run '^TestStressSeeds$$' -seeds $(or $(RUNS),20000)
+	$(SOAK_TEST) ./raftsim -run '^TestStressSeeds$$' $(SEEDS)=$(or $(RUNS),20000)
 
 soak-hashes: ## Compare the hashes of 1,000 runs on 64 bits, on 32 bits and in wasm.
-	tools/scripts/same-hash $(or $(RUNS),1000)
+	tools/scripts/same-hash $(or $(RUNS),1000) $(SEED)
 
 soak-crash: ## Inject 1,000 power failures and disk errors into a server under load.
 	$(SOAK_TEST) ./server -run 'PowerLoss|FailingDisk' -crashes $(or $(RUNS),1000)
@@ -50,22 +54,22 @@ soak-firefox: pack-npm ## Run the npm package's browser tests in Firefox, with 2
 
 soak-etcdtest: ## Run the programs of docs/test/etcd-clients.md with 1,000 seeds each, and under Explore.
 	$(SOAK_TEST) ./etcdtest/internal/programs -skip Guide -explore -castaway.schedules=$(or $(RUNS),1000)
-	$(SOAK_TEST) ./etcdtest/internal/programs -castaway.seeds=$(or $(RUNS),1000)
-	$(SOAK_TEST) ./etcdtest -run TestRightVersionsPass -castaway.seeds=$(or $(RUNS),1000)
+	$(SOAK_TEST) ./etcdtest/internal/programs $(SEEDS)=$(or $(RUNS),1000)
+	$(SOAK_TEST) ./etcdtest -run TestRightVersionsPass $(SEEDS)=$(or $(RUNS),1000)
 
 soak-long-runs: ## Serve real clients for hours and by the thousand within a memory limit, then check 50 long runs with faults.
 	for name in 30m 60m 24h watches burst connections; do \
 		(cd internal/etcdtest/simserver && $(SOAK_TEST) -run '^TestScale$$' -scale $$name); \
 	done
-	$(SOAK_TEST) ./internal/etcdtest/simserver -run '^TestLongRun' -longruns $(or $(RUNS),50)
+	$(SOAK_TEST) ./internal/etcdtest/simserver -run '^TestLongRun' $(SEEDS)=$(or $(RUNS),50)
 
 soak-determinism: ## Check that programs under etcdtest have the same hash in 200 runs of each seed.
-	$(SOAK_TEST) ./etcdtest -run '^Test(Counter|Lock|Watch|Replay)$$' -repeats $(or $(RUNS),200)
+	$(SOAK_TEST) ./etcdtest -run '^Test(Counter|Lock|Watch|Replay)$$' $(SEEDS)=10 -repeats $(or $(RUNS),200)
 
 soak-rafttest: ## Run our small Rafts, etcd's and hashicorp's with 2,000 seeds, and find every injected mistake.
-	$(SOAK_TEST) ./rafttest/internal/rafts -castaway.seeds=$(or $(RUNS),2000)
+	$(SOAK_TEST) ./rafttest/internal/rafts $(SEEDS)=$(or $(RUNS),2000)
 	$(SOAK_TEST) ./rafttest/internal/rafts/practical
-	cd tools/compat && $(SOAK_TEST) ./libraries -castaway.seeds=$(or $(RUNS),2000)
+	cd tools/compat && $(SOAK_TEST) ./libraries $(SEEDS)=$(or $(RUNS),2000)
 
 soak-compat: ## Run 10,000 random programs on etcd and on our store, and 2,000 with users and tokens.
 	cd tools/compat && $(SOAK_TEST) . -v -run '^Test(Auth)?Programs$$' -rapid.checks=$(or $(RUNS),10000)
@@ -77,7 +81,7 @@ soak-v2: ## Compare the v2 API with etcd 3.5 on 1,000 random programs (ARGS=-upd
 	cd tools/compat && $(SOAK_TEST) . -v -run '^TestV2' -etcd35 -rapid.checks=$(or $(RUNS),1000) $(ARGS)
 
 soak-etcd-raft: ## Fuzz our Raft core, etcd's, and mixed clusters with 1,000 runs per profile.
-	cd tools/compat && $(SOAK_TEST) ./etcdraft -v -run '^TestCampaigns$$' -runs $(or $(RUNS),1000)
+	cd tools/compat && $(SOAK_TEST) ./etcdraft -v -run '^TestCampaigns$$' -seed $(SEED) -runs $(or $(RUNS),1000)
 
 soak-kubernetes: kubernetes-programs ## Run a real kube-apiserver on castaway serve and on castaway cluster.
 	cd tools/compat/kubernetes && $(SOAK_TEST) -v $(ARGS)

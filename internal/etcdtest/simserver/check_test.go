@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -14,14 +13,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
 )
-
-var longRuns = flag.Int("longruns", 1, "the `number` of seeds of TestLongRunRaisesNoFalseAlarm")
 
 // spoolEarly makes the spools of the test use their files almost at once.
 func spoolEarly(t *testing.T) {
@@ -34,7 +32,9 @@ func spoolEarly(t *testing.T) {
 // record is on disk.
 func TestLongRunRaisesNoFalseAlarm(t *testing.T) {
 	spoolEarly(t)
-	for seed := uint64(1); seed <= uint64(*longRuns); seed++ {
+	plan := gotest.ReadPlan(t, 1)
+	for i := range uint64(plan.Count) {
+		seed := plan.First + i
 		runScenario(t, fmt.Sprint("seed ", seed), func(t *testing.T, c *Cluster) {
 			ctx, stop := context.WithCancel(t.Context())
 			var clients sync.WaitGroup
