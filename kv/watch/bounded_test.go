@@ -334,16 +334,20 @@ func TestBacklogSurvivesCompaction(t *testing.T) {
 	m := newMember(t, Config{})
 	streams := generate(many/10, func(int) *Stream { return m.open(true, CreateRequest{Span: kv.Span{Key: "k"}}) })
 	last := streams[len(streams)-1]
-	for range 3 {
-		m.put("k", 1)
-	}
-	m.apply(kv.CompactRequest{Revision: m.Revision()})
-	if m.step(last.RequestProgress); m.events[last.id] == 3 || m.progress[last.id] != 0 {
-		t.Fatal("the fan-out was not deferred, or progress was reported before it")
-	}
-	m.settle()
-	if m.expect(3, streams...); m.progress[last.id] != 1 {
-		t.Errorf("%d progress notifications", m.progress[last.id])
+	const puts = 3
+	for round := 1; round <= 2; round++ { // the first request must not keep the second from waiting
+		for range puts {
+			m.put("k", 1)
+		}
+		m.apply(kv.CompactRequest{Revision: m.Revision()})
+		if m.step(last.RequestProgress); m.events[last.id] == round*puts || m.progress[last.id] == round {
+			t.Fatal("the fan-out was not deferred, or progress was reported before it")
+		}
+
+		m.settle()
+		if m.expect(round*puts, streams...); m.progress[last.id] != round {
+			t.Errorf("%d progress notifications for %d requests", m.progress[last.id], round)
+		}
 	}
 }
 
