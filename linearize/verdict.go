@@ -106,7 +106,8 @@ type Verdict struct {
 	Serializable int
 	// Refused counts the operations that were skipped because they did not take effect.
 	Refused int
-	// Steps is the number of model steps that the check took, out of Options.Steps.
+	// Steps is the number of model steps that the check took. A search that runs out of Options.Steps is followed by
+	// searches in parts of the history, so it can be a few times as large.
 	Steps int64
 	// Order is the linearization, as indices into the history. If the history is not linearizable, it is the longest
 	// partial one that was found. Operations with an unknown outcome are included only if they take effect in it.

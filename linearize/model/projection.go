@@ -33,6 +33,7 @@ func (p *prepared[S, I, O]) checkProjections(v *linearize.Verdict, opts lineariz
 
 		ops, indices := x.project(p.ops)
 		found := linearize.CheckModel(p.model, ops, opts)
+		v.Steps += found.Steps
 		opts.Steps -= found.Steps + int64(len(p.ops)/opsPerStep)
 		if found.Result != linearize.Violation {
 			continue
