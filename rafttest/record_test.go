@@ -20,8 +20,8 @@ func TestUnreadableMessagesInReport(t *testing.T) {
 		problem string
 	}{
 		"none":     {func(any) bool { return false }, ""},
-		"replies":  {is[*mutex.AppendEntriesReply], "the reply of Raft.AppendEntries has no field for success"},
-		"requests": {is[*mutex.AppendEntriesArgs], "the request of Raft.AppendEntries has no field for prevLogIndex"},
+		"replies":  {is[*mutex.AppendEntriesReply], "the reply of Raft.AppendEntries has no field recognized as success"},
+		"requests": {is[*mutex.AppendEntriesArgs], "the request of Raft.AppendEntries has no field recognized as prevLogIndex"},
 	} {
 		start := Labrpc(mutex.MakeWithMistake(rafts.None))
 		run, err := simulate(t, start, 0, faults.Plan{Members: 3}, func(c *cluster) {

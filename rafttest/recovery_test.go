@@ -219,7 +219,7 @@ func TestCoverage(t *testing.T) {
 		{"service", LabKV(kv.StartKVServer, kv.MakeClerk), false, 3, []string{"a service hides it"}},
 		{
 			"elections", electorConfig{timeout: time.Second, spread: time.Second}.start, true, 2,
-			[]string{"no command got an index", "rules for votes", "Heartbeat has no field for prevLogIndex"},
+			[]string{"no command got an index", "rules for votes", "Heartbeat has no field recognized as prevLogIndex"},
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {

@@ -120,7 +120,7 @@ func (r *reader) get(role role, standardNames ...string) reflect.Value {
 		v, _ := r.value.FieldByIndexErr(found[0]) // an embedded pointer may be nil
 		return Field(v)
 	case len(names) == 0:
-		r.problem = cmp.Or(r.problem, "has no field for "+standardNames[0])
+		r.problem = cmp.Or(r.problem, "has no field recognized as "+standardNames[0])
 	default:
 		r.problem = cmp.Or(r.problem,
 			fmt.Sprintf("has several fields that could be %s: %s", standardNames[0], strings.Join(names, ", ")))

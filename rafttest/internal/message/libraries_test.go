@@ -92,17 +92,17 @@ func TestProblems(t *testing.T) {
 		problem  string
 	}{
 		{"Vote", struct{ MyTerm, YourTerm, LastIndex, LastTerm int }{}, false, "has several fields that could be term: MyTerm, YourTerm"},
-		{"Vote", struct{ Term, Index, LastTerm int }{}, false, "has no field for lastLogIndex"},
+		{"Vote", struct{ Term, Index, LastTerm int }{}, false, "has no field recognized as lastLogIndex"},
 		{"Append", struct{ Term, LastIndex, PrevIndex, PrevTerm, Commit int }{}, false, "has several fields that could be prevLogIndex: LastIndex, PrevIndex"},
-		{"Append", struct{ Term, PrevIndex, PrevTerm, Commit int }{}, true, "has no field for entries"},
+		{"Append", struct{ Term, PrevIndex, PrevTerm, Commit int }{}, true, "has no field recognized as entries"},
 		{"Append", struct {
 			Term, PrevIndex, PrevTerm, Commit int
 			Log                               []twoCommands
 		}{Log: make([]twoCommands, 1)}, true, "has an entry that has several fields that could be command: Key, Value"},
-		{"Step", union{Type: new(msgSnap)}, false, "has no field for lastIncludedIndex"},
+		{"Step", union{Type: new(msgSnap)}, false, "has no field recognized as lastIncludedIndex"},
 		{"Step", struct{ Type, Term, LastIndex, LastTerm int }{}, false, "is not recognized as an RPC of the paper"},
 		{"Step", []byte("x"), false, "is not recognized as an RPC of the paper"},
-		{"Vote", nil, false, "has no field for term"},
+		{"Vote", nil, false, "has no field recognized as term"},
 	} {
 		if got := ReadRequest(x.method, x.args); got.Readable != x.readable || got.Problem != "the request of "+x.method+" "+x.problem {
 			t.Errorf("%s(%+v) is %+v, want the problem %q", x.method, x.args, got, x.problem)

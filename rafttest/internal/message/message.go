@@ -103,7 +103,7 @@ func ReadRequest(method string, args any) Message {
 		} else {
 			readPosition("lastIncluded")
 			if r.has(kindRole) && m.Index == 0 { // the fields are for other kinds
-				r.problem = cmp.Or(r.problem, "has no field for lastIncludedIndex")
+				r.problem = cmp.Or(r.problem, "has no field recognized as lastIncludedIndex")
 			}
 		}
 		if r.has(doneRole) && !isTrue(r.get(doneRole, "done")) {

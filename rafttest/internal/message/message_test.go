@@ -85,7 +85,7 @@ func TestRequests(t *testing.T) {
 		},
 		{
 			"Raft.AppendEntries", struct{ Term, LeaderId int }{5, 2}, // as long as only elections exist
-			Message{Class: trace.Heartbeat, Term: 5, Problem: "the request of Raft.AppendEntries has no field for prevLogIndex"},
+			Message{Class: trace.Heartbeat, Term: 5, Problem: "the request of Raft.AppendEntries has no field recognized as prevLogIndex"},
 		},
 		{
 			"Raft.InstallSnapshot",
@@ -130,7 +130,7 @@ func TestReplies(t *testing.T) {
 			ConflictTerm, ConflictIndex, Term int
 			Success                           bool
 		}{3, 2, 5, false}, Message{Term: 5, Readable: true}},
-		{trace.AppendEntries, &struct{ Term, MatchIndex int }{5, 7}, Message{Term: 5, Problem: "the reply of M has no field for success"}},
+		{trace.AppendEntries, &struct{ Term, MatchIndex int }{5, 7}, Message{Term: 5, Problem: "the reply of M has no field recognized as success"}},
 		{trace.InstallSnapshot, &struct{ CurrentTerm int }{5}, Message{Term: 5, Readable: true}},
 	} {
 		x.want.Class = x.class
