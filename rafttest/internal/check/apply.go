@@ -36,7 +36,7 @@ func (c *Checker) Applied(id, index int, command string) {
 		}
 		if by, ok := c.skippedBy[index]; ok {
 			c.violate("ApplyOrder", entryScope(e.index, e.index),
-				fmt.Sprintf("Member %d has never applied entry %d, but member %d has.", by.member, index, id),
+				fmt.Sprintf("Member %d has skipped entry %d, which member %d has applied.", by.member, index, id),
 				by.step("applies a later entry instead of entry %d", index), e.applyStep())
 		}
 		c.checkAppliedOnce(e)
@@ -55,10 +55,16 @@ func (e committedEntry) applyStep() trace.Step {
 	return e.step("applies entry %d: “%s”", e.applyIndex, e.command)
 }
 
+// stateMachineStep describes the last change of m's state machine, which may have been a snapshot or a restart.
+func (m *memberModel) stateMachineStep() trace.Step {
+	return m.lastApply.step("has the entries up to %d in its state machine", m.nextApply-1)
+}
+
 // scopeOf returns the scope of a violation that involves two entries and the leader of term: their indices, its
-// election, and all terms since the older entry.
+// election, and all terms since the older entry. A term of 0 is unknown, and has no election.
 func (c *Checker) scopeOf(a, b committedEntry, term int) scope {
-	return scope{between(term, term), between(min(a.term, b.term), c.maxLeaderTerm), between(a.index, b.index)}
+	election := span{max(term, 1), term + 1}
+	return scope{election, between(min(a.term, b.term), c.maxLeaderTerm), between(a.index, b.index)}
 }
 
 // logIndex converts an index of Apply to a log index. For an entry that no message has shown, the result is an estimate
@@ -77,7 +83,7 @@ func (c *Checker) reportReapplied(m *memberModel, e committedEntry) {
 	s := entryScope(e.index, e.index)
 	if m.lastApply.kind != trace.Applied {
 		c.violateBy(AppliedAfterSnapshot, "ApplyOrder", s,
-			fmt.Sprintf("Member %d has a snapshot of entries up to %d, and then applied entry %d again.",
+			fmt.Sprintf("Member %d has a snapshot of entries up to %d, and then applied entry %d.",
 				m.id, m.nextApply-1, e.applyIndex),
 			m.lastApply.step("loads a snapshot of entries up to %d", m.nextApply-1), e.applyStep())
 		return
@@ -105,9 +111,14 @@ func (c *Checker) checkSkipped(m *memberModel, skipped int, e committedEntry) {
 		c.violateBy(NotReapplied, "ApplyOrder", s, fmt.Sprintf("Member %d has restarted with an empty state machine, "+
 			"and has begun with entry %d.", m.id, e.applyIndex), m.restartStep(), e.applyStep())
 	} else if applied || acceptedBySameLeader {
+		// Before a restart, m may well have applied the skipped entry. So say where its state machine was.
+		var steps []trace.Step
+		if m.nextApply > 0 {
+			steps = append(steps, m.stateMachineStep())
+		}
 		c.violate("ApplyOrder", s,
-			fmt.Sprintf("Member %d has applied entry %d, but not entry %d.", m.id, e.applyIndex, skipped),
-			e.applyStep())
+			fmt.Sprintf("Member %d has skipped entry %d, and applied entry %d.", m.id, skipped, e.applyIndex),
+			append(steps, e.applyStep())...)
 	}
 	c.skippedBy[skipped] = c.now
 }
@@ -184,8 +195,7 @@ func (c *Checker) SnapshotApplied(id, index int) {
 		c.violateBy(OldSnapshot, "ApplyOrder", entryScope(last, c.logIndex(m.nextApply-1)),
 			fmt.Sprintf("Member %d has gone back from entry %d to a snapshot that ends at %d.",
 				id, m.nextApply-1, index),
-			m.lastApply.step("has applied the entries up to %d", m.nextApply-1),
-			c.now.step("applies a snapshot of entries up to %d", index))
+			m.stateMachineStep(), c.now.step("applies a snapshot of entries up to %d", index))
 	}
 
 	if !c.hasApplied(m, last) {

@@ -123,6 +123,7 @@ func (c *Checker) checkOnlyLeader(term int) {
 func (c *Checker) checkElected(m *memberModel, term int) {
 	mistake, voters := NotElected, map[int]bool{}
 	var steps []trace.Step
+	// m may have voted for itself without having sent a request yet, so the count is an upper bound.
 	if own, voted := m.votes[term]; !voted || own.candidate == m.id {
 		voters[m.id] = true
 	} else {
@@ -140,7 +141,7 @@ func (c *Checker) checkElected(m *memberModel, term int) {
 
 	if c.votesReadable && len(voters) <= len(c.members)/2 {
 		steps = append(steps,
-			c.now.step("leads term %d, but has only %d of %d votes of this term", term, len(voters), len(c.members)))
+			c.now.step("leads term %d, but has at most %d of %d votes of this term", term, len(voters), len(c.members)))
 		c.deviate(mistake, termScope(term, term), "A member leads without the votes of a majority.", steps...)
 	}
 }

@@ -317,6 +317,19 @@ func TestStepsInsteadOfCause(t *testing.T) {
 	}
 }
 
+// A deposed leader that sends AppendEntries in its new term has no vote of that term, not even its own.
+func TestVotesWithoutCampaign(t *testing.T) {
+	s := script{New(5)}
+	s.replicate("a1")
+	s.call(1, 0, voteRequest(2, ""), rejected(2))
+	s.send(0, 2, "a1", 0, 0)
+
+	want := []string{"leads term 2, but has at most 1 of 5 votes of this term"}
+	if f := s.Deviation(); f == nil || !slices.Equal(stepTexts(f), want) {
+		t.Errorf("got %+v, want the steps %q", f, want)
+	}
+}
+
 func stepTexts(f *trace.Finding) (texts []string) {
 	for _, s := range f.Steps {
 		texts = append(texts, s.Text)

@@ -493,3 +493,30 @@ func TestRequestBeforeReapply(t *testing.T) {
 		t.Errorf("got %+v, want the steps %q", f, want)
 	}
 }
+
+// A member that skips an entry after a restart may have applied it before.
+func TestSkipAfterRestart(t *testing.T) {
+	s := script{New(5)}
+	s.replicate("a1 b1 c1", 1, 2)
+	s.apply("a1 b1 c1", 1, 0)
+	s.apply("a1 b1 c1", 2, 0)
+	s.Restarted(0, 1, true)
+	s.apply("a1 b1 c1", 3, 0)
+
+	const summary = "Member 0 has skipped entry 2, and applied entry 3."
+	want := []string{"has the entries up to 1 in its state machine", "applies entry 3: “c”"}
+	if f := s.Violation(); f == nil || f.Summary != summary || !slices.Equal(stepTexts(f), want) {
+		t.Errorf("got %+v, want %q with the steps %q", f, summary, want)
+	}
+}
+
+// If no message has shown the entries, their terms are unknown, and so is the election that matters.
+func TestNoElectionOfUnknownTerm(t *testing.T) {
+	s := script{New(5)}
+	s.Applied(0, 1, "a")
+	s.Applied(1, 1, "b")
+
+	if f := s.Violation(); f == nil || len(f.Subject.Terms) > 0 {
+		t.Errorf("got %+v, want a violation without a term", f)
+	}
+}
