@@ -67,8 +67,8 @@ soak-determinism: ## Check that programs under etcdtest have the same hash in 20
 	$(SOAK_TEST) ./etcdtest -run '^Test(Counter|Lock|Watch|Replay)$$' $(SEEDS)=10 -repeats $(or $(RUNS),200)
 
 soak-rafttest: ## Run our small Rafts, etcd's and hashicorp's with 2,000 seeds, and find every injected mistake.
-	$(SOAK_TEST) ./rafttest/internal/rafts $(SEEDS)=$(or $(RUNS),2000)
-	$(SOAK_TEST) ./rafttest/internal/rafts/practical
+	$(SOAK_TEST) ./rafttest/internal/rafts -run '^TestRaft$$' $(SEEDS)=$(or $(RUNS),2000)
+	$(SOAK_TEST) ./rafttest/internal/rafts ./rafttest/internal/rafts/practical -skip '^TestRaft$$'
 	cd tools/compat && $(SOAK_TEST) ./libraries $(SEEDS)=$(or $(RUNS),2000)
 
 soak-compat: ## Run 10,000 random programs on etcd and on our store, and 2,000 with users and tokens.
