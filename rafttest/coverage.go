@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"flag"
 	"fmt"
-	"os"
 	"slices"
 	"testing"
 
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
@@ -67,11 +67,5 @@ func reportPass(t *testing.T, headline string, c trace.Coverage, warnings int) {
 		return
 	}
 
-	// Without -v, the log of a test that passes is dropped. "go test PACKAGE" drops its standard output, too.
-	out := os.Stdout
-	if terminal, err := os.OpenFile("/dev/tty", os.O_WRONLY, 0); err == nil {
-		defer func() { _ = terminal.Close() }()
-		out = terminal
-	}
-	_, _ = fmt.Fprintf(out, "%s: %s\n", t.Name(), text)
+	gotest.Announce(t, text)
 }
