@@ -41,13 +41,13 @@ const flags = [
   "--disable-sync",
 ];
 
-/** Runs `castaway play [file]` on a free port. Resolves to its URL and a stop function. */
+/** Runs `castaway play [file]` on a free port. Resolves to its root URL and a stop function. */
 export async function servePlayground(file) {
   const { found, stop } = await serve(
     ["play", ...(file ? [file] : [])],
     /castaway: playground at (http:\S+)/,
   );
-  return { url: found[1], stop };
+  return { url: new URL("/", found[1]).href, stop };
 }
 
 /**

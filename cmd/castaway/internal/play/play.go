@@ -99,10 +99,10 @@ func (p *playgroundServer) play(ctx context.Context) error {
 	}
 
 	url := "http://" + address.String() + "/"
-	fmt.Fprintf(p.out, "castaway: playground at %s\n", url) //nolint:errcheck // nowhere to report it
 	if p.run != nil {
 		url += "lab.html#file"
 	}
+	fmt.Fprintf(p.out, "castaway: playground at %s\n", url) //nolint:errcheck // nowhere to report it
 	if !p.noOpen {
 		OpenBrowser(url)
 	}

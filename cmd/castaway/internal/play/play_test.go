@@ -170,6 +170,28 @@ func TestPlay(t *testing.T) {
 	}
 }
 
+// Without a desktop, the printed URL is the only way to the scenario.
+func TestPlayPrintsScenarioURL(t *testing.T) {
+	run, err := scenario.Parse("castaway 1\nrun 1s\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	out := make(chanWriter, 1)
+	p := playgroundServer{addr: "127.0.0.1", noOpen: true, assets: testAssets, run: run, out: out}
+	ended := make(chan error, 1)
+	go func() { ended <- p.play(ctx) }()
+
+	if line := <-out; !strings.HasSuffix(line, "/lab.html#file\n") {
+		t.Errorf("printed %q", line)
+	}
+	stop()
+	if err := <-ended; err != nil {
+		t.Errorf("it ended with %v", err)
+	}
+}
+
 func TestPlayPortInUse(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
