@@ -11,7 +11,7 @@ import (
 // Explanation is a Verdict prepared for display, as text or as JSON.
 type Explanation struct {
 	Result    string `json:"result"`
-	Algorithm string `json:"judge"`
+	Algorithm string `json:"algorithm"`
 	Rationale string `json:"why"`
 	// Operations counts the checked operations, which exclude refused requests and serializable reads.
 	Operations   int   `json:"operations"`

@@ -115,7 +115,7 @@ type Total struct {
 	Simulated  int64          `json:"simulated_seconds"`
 	Undecided  int            `json:"undecided"`
 	Features   int            `json:"features"`
-	Violations map[string]int `json:"broken"`
+	Violations map[string]int `json:"violations"`
 	// CrossChecks counts the runs whose linearizability verdict was double-checked with the porcupine library.
 	CrossChecks CrossChecks `json:"cross_checks"`
 	// Incomplete has a sentence for each reason why shards are not part of the sum. The caller fills it.

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/fuzz/campaign"
 	"github.com/castaway-kv/castaway/internal/fuzz/generate"
 	"github.com/castaway-kv/castaway/internal/raftsim/bugs"
@@ -283,7 +284,7 @@ type invocationSummary struct {
 	Runs       int               `json:"runs"`
 	Simulated  int64             `json:"simulated_seconds"`
 	Seconds    float64           `json:"seconds"`
-	Violations int               `json:"broken"`
+	Violations int               `json:"violations"`
 	Bug        string            `json:"bug,omitempty"`
 	Found      []reportedFinding `json:"found"`
 }
@@ -330,7 +331,7 @@ func formatTotal(t *campaign.Total) string {
 		return text + "violations: none\n"
 	}
 	for _, property := range t.Properties() {
-		text += fmt.Sprintf("violations: %s in %d runs\n", property, t.Violations[property])
+		text += fmt.Sprintf("violations: %s in %s\n", property, english.Count(t.Violations[property], "run"))
 	}
 	return text
 }

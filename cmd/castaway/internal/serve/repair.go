@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/server"
 )
 
@@ -72,9 +73,9 @@ func repair(dir, backupDir string, skipPrompt bool, stdin io.Reader, stdout io.W
 	if r.AuthEnabled {
 		access = "Authentication will be on, with the users, passwords and permissions of that time."
 	}
-	if _, err := fmt.Fprintf(stdout, "%s is damaged: %s.\nIt can go back to revision %d, with %d keys. %s\n%s\n"+
+	if _, err := fmt.Fprintf(stdout, "%s is damaged: %s.\nIt can go back to revision %d, with %s. %s\n%s\n"+
 		"The directory as it is now will be kept in %s.\n",
-		dir, r.Damage.Detail, r.Revision, r.Keys, lost, access, r.Backup); err != nil {
+		dir, r.Damage.Detail, r.Revision, english.Count(int(r.Keys), "key"), lost, access, r.Backup); err != nil {
 		return err
 	}
 
@@ -111,8 +112,8 @@ Exit status: 0 if all acknowledged writes can be read, 1 if not.`,
 				return cli.Failure(fmt.Errorf("castaway verify: %w", err))
 			}
 
-			text := fmt.Sprintf("%s: intact: %d keys at revision %d; %d entries of the log up to index %d, %d bytes",
-				args[0], r.Keys, r.Revision, r.Entries, r.Last.Index, r.Bytes)
+			text := fmt.Sprintf("%s: intact: %s at revision %d; %d entries of the log up to index %d, %d bytes",
+				args[0], english.Count(int(r.Keys), "key"), r.Revision, r.Entries, r.Last.Index, r.Bytes)
 			if r.Torn > 0 {
 				text += fmt.Sprintf(", the last %d of them left by a crash", r.Torn)
 			}
