@@ -24,11 +24,10 @@ type Outcome struct {
 	Deliveries []Delivery
 }
 
-// Delivery is a watch response, formatted as text, with the stream and watcher that received it.
+// Delivery is a watch response in canonical form, with the stream that received it.
 type Delivery struct {
-	Stream  int
-	WatchID int64
-	Text    string
+	Stream int
+	*pb.WatchResponse
 }
 
 // errorLine formats a gRPC status for Outcome.Response.
@@ -36,14 +35,40 @@ func errorLine(code codes.Code, text string) string { return fmt.Sprintf("%s: %s
 
 // deliver appends response, which arrived on the given watch stream, to o.Deliveries in canonical form.
 func (o *Outcome) deliver(stream int, response *pb.WatchResponse) {
-	o.Deliveries = append(o.Deliveries, Delivery{stream, response.WatchId, formatProto(canonical(response))})
+	canonical(response)
+	o.Deliveries = append(o.Deliveries, Delivery{stream, response})
 }
 
 // sort orders the watch responses by watcher, because etcd's order across watchers is nondeterministic.
 func (o *Outcome) sort() {
 	slices.SortStableFunc(o.Deliveries, func(a, b Delivery) int {
-		return cmp.Or(cmp.Compare(a.Stream, b.Stream), cmp.Compare(a.WatchID, b.WatchID))
+		return cmp.Or(cmp.Compare(a.Stream, b.Stream), cmp.Compare(a.WatchId, b.WatchId))
 	})
+}
+
+// joinBatches returns o with one response in place of several that a watcher got in a row. A revision that is split
+// among responses stays so.
+func (o Outcome) joinBatches() Outcome {
+	var joined []Delivery
+	for _, d := range o.Deliveries {
+		if last := len(joined) - 1; last >= 0 && d.continues(joined[last]) {
+			d.WatchResponse = proto.CloneOf(d.WatchResponse)
+			d.Events = slices.Concat(joined[last].Events, d.Events)
+			joined = joined[:last]
+		}
+		joined = append(joined, d)
+	}
+
+	o.Deliveries = joined
+	return o
+}
+
+// continues reports whether d has events of later revisions for the watcher of previous.
+func (d Delivery) continues(previous Delivery) bool {
+	if d.Stream != previous.Stream || d.WatchId != previous.WatchId || len(d.Events) == 0 || len(previous.Events) == 0 {
+		return false
+	}
+	return d.Events[0].Kv.ModRevision > previous.Events[len(previous.Events)-1].Kv.ModRevision
 }
 
 // String formats the request's response and the watch responses that it caused, one per line.
@@ -53,7 +78,7 @@ func (o Outcome) String() string {
 		lines = append(lines, o.Response)
 	}
 	for _, d := range o.Deliveries {
-		lines = append(lines, fmt.Sprintf("stream %d: %s", d.Stream, d.Text))
+		lines = append(lines, fmt.Sprintf("stream %d: %s", d.Stream, formatProto(d)))
 	}
 
 	if len(lines) == 0 {

@@ -119,12 +119,18 @@ func (r *recording) replayOnEtcd() error {
 	remote := NewRemote(etcd.Conn)
 	defer remote.Close()
 
+	mayBatchDifferently := programBytes(r.program) >= maxSingleResponseBytes
 	for i, step := range r.steps {
 		theirs, err := remote.Do(step)
 		if err != nil {
 			return err
 		}
-		if ours := r.outcomes[i]; ours.String() != theirs.String() {
+
+		ours := r.outcomes[i]
+		if mayBatchDifferently {
+			ours, theirs = ours.joinBatches(), theirs.joinBatches()
+		}
+		if ours.String() != theirs.String() {
 			return &Difference{
 				Program: r.program, Step: min(i, len(r.program)), Request: step, Ours: ours, Theirs: theirs,
 			}
@@ -134,8 +140,8 @@ func (r *recording) replayOnEtcd() error {
 }
 
 // maxSingleResponseBytes is the total request size below which all events of a test program fit in one watch response.
-// Above it, etcd and our store may batch events differently.
-const maxSingleResponseBytes = 100_000
+// Above it, our store may end a response early, because of its size or the work of one step.
+const maxSingleResponseBytes = 5_000
 
 // programBytes returns the total encoded size of the requests in p.
 func programBytes(p Program) (bytes int) {
@@ -163,11 +169,7 @@ func finalSteps(p Program, ourStore executor) Program {
 
 	// As both key and range end, a zero byte selects all keys.
 	all := []byte{0}
-	if programBytes(p) < maxSingleResponseBytes {
-		create(n, &pb.WatchCreateRequest{
-			Key: all, RangeEnd: all, StartRevision: max(1, ourStore.Compacted()), PrevKv: true,
-		})
-	}
+	create(n, &pb.WatchCreateRequest{Key: all, RangeEnd: all, StartRevision: max(1, ourStore.Compacted()), PrevKv: true})
 
 	steps = append(steps, Step{Request: &pb.PutRequest{Key: []byte(last)}}, Step{Request: &pb.LeaseLeasesRequest{}})
 	for _, id := range someLeases {

@@ -5,10 +5,9 @@ import (
 	"fmt"
 	"slices"
 	"testing"
-	"testing/synctest"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"google.golang.org/protobuf/encoding/prototext"
+	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -70,52 +69,35 @@ func TestFragments(t *testing.T) {
 	run(t, append(requests, &pb.DeleteRangeRequest{Key: []byte{0}, RangeEnd: []byte{0}})...)
 }
 
-// TestCatchUp watches 2,500 past revisions. Stores may batch them differently, so only the events are compared.
+// TestCatchUp has 2,500 revisions for the watch with which every comparison ends. etcd needs three responses for them.
 func TestCatchUp(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, testCatchUp)
+	var requests []proto.Message
+	for i := range 2500 {
+		requests = append(requests, &pb.PutRequest{Key: fmt.Append(nil, i%7), Value: fmt.Append(nil, i)})
+	}
+	run(t, requests...)
 }
 
-func testCatchUp(t *testing.T) {
-	etcd, err := StartEtcd(nil)
-	if err != nil {
-		t.Fatal(err)
+// TestCatchUpInSteps has few revisions, but more events than our store reads in one step.
+func TestCatchUpInSteps(t *testing.T) {
+	t.Parallel()
+	txn := new(pb.TxnRequest)
+	for i := range 100 {
+		put := &pb.PutRequest{Key: fmt.Append(nil, i)}
+		txn.Success = append(txn.Success, &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: put}})
 	}
-	defer etcd.Close()
-	theirs, ours := NewRemote(etcd.Conn), NewCastaway()
-	defer theirs.Close()
-	both := func(request proto.Message) (o, o2 Outcome) {
-		if o, err = ours.Do(Step{Request: request}); err != nil {
-			t.Fatal(err)
-		}
-		if o2, err = theirs.Do(Step{Request: request}); err != nil {
-			t.Fatal(err)
-		}
-		return o, o2
-	}
-	const revisions = 2500
-	for i := range revisions {
-		both(&pb.PutRequest{Key: fmt.Appendf(nil, "%d", i%7), Value: fmt.Append(nil, i)})
-	}
-	ourOutcome, etcdOutcome := both(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{
-		Key: []byte{0}, RangeEnd: []byte{0}, StartRevision: 1, PrevKv: true,
-	}}})
-	got, want := events(t, ourOutcome), events(t, etcdOutcome)
-	if len(want) != revisions || !slices.Equal(got, want) {
-		t.Fatalf("the events differ: etcd sent %d, and we sent %d", len(want), len(got))
-	}
+	deleteAll := &pb.DeleteRangeRequest{Key: []byte{0}, RangeEnd: []byte{0}}
+	run(t, slices.Repeat([]proto.Message{txn, deleteAll}, 30)...)
 }
 
-// events are all events that were delivered.
-func events(t *testing.T, o Outcome) (all []string) {
-	for _, d := range o.Deliveries {
-		var response pb.WatchResponse
-		if err := prototext.Unmarshal([]byte(d.Text), &response); err != nil {
-			t.Fatal(err)
-		}
-		for _, e := range response.Events {
-			all = append(all, formatProto(e))
-		}
+// Only whole revisions in their order are joined, so that a wrong split or a repeated event remains a difference.
+func TestJoinBatches(t *testing.T) {
+	var o Outcome
+	for _, revision := range []int64{2, 3, 3, 2} {
+		o.deliver(0, &pb.WatchResponse{Events: []*mvccpb.Event{{Kv: &mvccpb.KeyValue{ModRevision: revision}}}})
 	}
-	return all
+	if joined := o.joinBatches(); len(joined.Deliveries) != 3 || len(joined.Deliveries[0].Events) != 2 {
+		t.Errorf("got\n%s\nwant only the first two responses joined", joined)
+	}
 }
