@@ -337,6 +337,15 @@ func (x *client) interceptUnary(
 		if code := status.Code(err); code == codes.Unavailable || code == codes.DeadlineExceeded {
 			x.maySkipTurn(turn)
 		}
+
+		// The member's copy of the deadline can expire in the same instant as ctx. If its error came first, clientv3
+		// would retry, and so the order of two timers would decide who gets the next turn.
+		if deadline, ok := ctx.Deadline(); ok && !time.Now().Before(deadline) {
+			select {
+			case <-ctx.Done():
+			case <-time.After(time.Nanosecond): // a context of the program's own type may never end
+			}
+		}
 		return err
 	}
 

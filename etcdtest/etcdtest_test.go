@@ -1,6 +1,7 @@
 package etcdtest_test
 
 import (
+	"context"
 	"flag"
 	"slices"
 	"strconv"
@@ -105,6 +106,31 @@ func TestCounter(t *testing.T) {
 		}
 		if n, _ := strconv.Atoi(string(r.Kvs[0].Value)); n < counted[true] || n > 300 {
 			t.Errorf("%d increments are known to count and %d may, but the counter is %d", counted[true], counted[false], n)
+		}
+	})
+}
+
+// gRPC sends a timeout in whole microseconds, and a call takes a nanosecond to start. So here the deadlines of the
+// client and of the member fall into the same instant. A retry would take another nanosecond.
+func TestSimultaneousDeadlines(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cluster := etcdtest.New(t, etcdtest.Members(3))
+		client := cluster.Client()
+		if _, err := client.Get(t.Context(), "k"); err != nil {
+			t.Fatal(err)
+		}
+		cluster.Do("isolate S1")
+		cluster.Do("isolate S2")
+
+		const timeout = 200*time.Millisecond + time.Nanosecond
+		for i := range 500 {
+			start := time.Now()
+			ctx, cancel := context.WithTimeout(t.Context(), timeout)
+			_, err := client.Get(ctx, "k")
+			cancel()
+			if took := time.Since(start); err == nil || took != timeout {
+				t.Fatalf("get %d returns %v after %v of virtual time, want an error after %v", i, err, took, timeout)
+			}
 		}
 	})
 }
