@@ -336,7 +336,12 @@ func (p *prober) followerUnavailable() {
 						failures++
 					}
 				}
-				return fmt.Sprint((failures+3)/6, " in 3 fail")
+				// Every third put fails with etcd. A client of etcdtest can skip a member after a failure, so for it,
+				// up to every second one does.
+				if failures < 3 || failures > 9 {
+					return fmt.Sprint(failures, " fail")
+				}
+				return "some fail, but at most half"
 			})
 		}
 		p.running.Wait()
