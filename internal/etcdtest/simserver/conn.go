@@ -65,6 +65,9 @@ func (x *serverConn) Read(b []byte) (int, error) {
 // Write implements net.Conn. It blocks while the member or the client is paused.
 func (x *serverConn) Write(b []byte) (int, error) {
 	x.waitUntilResumed()
+	if isDone(x.severed) {
+		return 0, net.ErrClosed // sever wakes this goroutine before it closes x.Conn
+	}
 	return x.Conn.Write(b)
 }
 

@@ -50,6 +50,32 @@ func TestFaultsSeverOnlyTheirConnections(t *testing.T) {
 	}
 }
 
+// lateCloser is a connection that still accepts data after Close.
+type lateCloser struct{ net.Conn }
+
+func (lateCloser) Close() error { return nil }
+
+// A crash wakes a paused write before it closes the connection. If that write got through, a client's handshake would
+// sometimes succeed, and reset its backoff.
+func TestCrashDropsPausedWrite(t *testing.T) {
+	inBubble(t, func(t *testing.T, c testCluster) {
+		_, member := c.connect(2, "c1")
+		end := member.(*serverConn)
+		end.Conn = lateCloser{end.Conn}
+		c.execute("pause S2")
+
+		done := make(chan error)
+		go func() {
+			_, err := member.Write([]byte{1})
+			done <- err
+		}()
+		c.execute("crash S2")
+		if <-done == nil {
+			t.Error("the write succeeds")
+		}
+	})
+}
+
 func TestDialFailsWhileMemberIsDown(t *testing.T) {
 	inBubble(t, func(t *testing.T, c testCluster) {
 		c.execute("crash S2")
