@@ -32,6 +32,11 @@ soak-go-fuzz: ## Run each native Go fuzz target for FUZZTIME.
 soak-release: ## Publish the module to a local proxy, and follow the guides with go get and go install.
 	$(SOAK_TEST) ./internal/install -run '^TestPublished$$' -release
 
+soak-race: ## Run all tests of the concurrent packages with the race detector.
+	@$(NEED) "the race detector" gcc gcc libc6-dev
+	$(SOAK_TEST) -race $(CONCURRENT)
+	$(SOAK_TEST) -race -short ./etcdtest
+
 soak-stress: ## Run 20,000 simulations with all kinds of faults.
 	$(SOAK_TEST) ./raftsim -run '^TestStressSeeds$$' $(SEEDS)=$(or $(RUNS),20000)
 

@@ -40,13 +40,19 @@ test-install: ## make install, into bin/installed, and the licence notices for t
 	$(Q)go version -m bin/installed/castaway | awk 'NR == FNR { listed[$$0]; next } \
 		$$1 == "dep" && !($$2 " " $$3 in listed) { print "no licence notice for " $$2; exit 1 }' bin/installed/notices -
 
-# The skipped tests are slow and use only one goroutine.
+CONCURRENT := ./cmd/... ./server ./server/embed ./internal/server/{admission,api,apiv2} \
+	./linearize ./linearize/{crosscheck,kvcheck,model}
+
+# With the race detector, these tests would double the time of the part. The soak test race runs them.
+SLOW_TESTS := Readme ClientExamples RepairEveryDamage LongHistory WindowsAgainstPorcupine RoundTripOf.* \
+	InjectedCheckerBugs StrangersHaveFewPlaces ModelsAgainstBruteForce LongerValidHistories LongConcurrentHistory \
+	Verdicts VerdictsWithUnreadableDumps RightVersionsPass MistakesAreFound SingleEndpoint ShardsEqualOneRun
+SKIP_SLOW := -skip '^Test($(subst $() ,|,$(SLOW_TESTS)))$$|^TestScripts$$/^fuzz-(shrink|resume)$$'
+
 test-race: ## The concurrent packages, with the race detector.
 	@$(NEED) "the race detector" gcc gcc libc6-dev
-	$(Q)$(GO_TEST) -race -skip '^Test(Readme|ClientExamples|RepairEveryDamage|LongHistory|WindowsAgainstPorcupine|RoundTripOf.*|InjectedCheckerBugs)$$|^TestScripts$$/^fuzz-(shrink|resume)$$' \
-		./cmd/... ./server ./internal/server/api ./internal/server/apiv2 ./server/embed ./internal/server/admission ./linearize/model
-	$(Q)$(GO_TEST) -race -short ./etcdtest
-	$(Q)$(GO_TEST) -race ./linearize ./linearize/{kvcheck,crosscheck} -rapid.checks=10
+	$(Q)RAPID_CHECKS=10 $(GO_TEST) -race $(SKIP_SLOW) $(CONCURRENT)
+	$(Q)$(GO_TEST) -race $(SKIP_SLOW) -short ./etcdtest -castaway.seeds=3
 
 test-hashes: ## Equal hashes on 64 bits, on 32 bits and in wasm.
 	$(Q)tools/scripts/same-hash 20
