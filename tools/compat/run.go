@@ -169,7 +169,8 @@ func finalSteps(p Program, ourStore executor) Program {
 
 	// As both key and range end, a zero byte selects all keys.
 	all := []byte{0}
-	create(n, &pb.WatchCreateRequest{Key: all, RangeEnd: all, StartRevision: max(1, ourStore.Compacted()), PrevKv: true})
+	oldest := max(1, ourStore.Compacted())
+	create(n, &pb.WatchCreateRequest{Key: all, RangeEnd: all, StartRevision: oldest, PrevKv: true})
 
 	steps = append(steps, Step{Request: &pb.PutRequest{Key: []byte(last)}}, Step{Request: &pb.LeaseLeasesRequest{}})
 	for _, id := range someLeases {
