@@ -1,6 +1,7 @@
 # The parts of `make soak`. RUNS replaces the number of runs, seeds or programs of a part.
 
-# Each soak test begins with a new seed, and prints it. SEED repeats it. Property tests choose and print their own.
+# The parts that use SEED get a new one each time, which their command shows. Set it to repeat a run. Property tests
+# and those of crashes choose their own.
 SEED := $(or $(SEED),$(shell echo $$((RANDOM << 15 | RANDOM))))
 SEEDS = -castaway.first-seed=$(SEED) -castaway.seeds
 

@@ -43,7 +43,7 @@ test-install: ## make install, into bin/installed, and the licence notices for t
 CONCURRENT := ./cmd/... ./server ./server/embed ./internal/server/{admission,api,apiv2} \
 	./linearize ./linearize/{crosscheck,kvcheck,model}
 
-# With the race detector, these tests would double the time of the part. The soak test race runs them.
+# These tests are slow with the race detector. The soak test race runs them.
 SLOW_TESTS := Readme ClientExamples RepairEveryDamage LongHistory WindowsAgainstPorcupine RoundTripOf.* \
 	InjectedCheckerBugs StrangersHaveFewPlaces ModelsAgainstBruteForce LongerValidHistories LongConcurrentHistory \
 	Verdicts VerdictsWithUnreadableDumps RightVersionsPass MistakesAreFound SingleEndpoint ShardsEqualOneRun
