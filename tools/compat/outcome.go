@@ -68,7 +68,9 @@ func (d Delivery) continues(previous Delivery) bool {
 	if d.Stream != previous.Stream || d.WatchId != previous.WatchId || len(d.Events) == 0 || len(previous.Events) == 0 {
 		return false
 	}
-	return d.Events[0].Kv.ModRevision > previous.Events[len(previous.Events)-1].Kv.ModRevision
+
+	isLater := d.Events[0].Kv.ModRevision > previous.Events[len(previous.Events)-1].Kv.ModRevision
+	return isLater && proto.Equal(d.Header, previous.Header) // joining must not hide a wrong header
 }
 
 // String formats the request's response and the watch responses that it caused, one per line.
