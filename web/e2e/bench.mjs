@@ -5,7 +5,7 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { servePlayground, startBrowser } from "./browser.mjs";
-import { best, labDownload } from "./download.mjs";
+import { best, compressedSizes, labDownload } from "./download.mjs";
 import { Playground } from "./playground.mjs";
 
 const rounds = 10;
@@ -53,7 +53,7 @@ async function front() {
     const found = await page.evaluate(loadTimings);
     first.push(found.first);
     alive.push(found.alive);
-    bytes.push(found.bytes);
+    bytes.push(compressedSizes(found.files, best).total);
     await browser.startTracing(page, { categories: ["toplevel", "blink.user_timing"] });
     rates.push(await page.evaluate(measureFrameRate));
     const trace = await browser.stopTracing();
@@ -63,25 +63,24 @@ async function front() {
   server.stop();
   report("front page: first frame, cold", median(first), "ms", 300);
   report("front page: interactive, cold", median(alive), "ms", 800);
-  report("front page: download besides the engine", median(bytes) / 1000, "kB", 60);
+  report("front page: download besides the engine", median(bytes) / 1000, "kB brotli", 60);
   report("front page: frames per second", median(rates), "/s", 59, true);
   report("front page: main thread, 95th percentile", median(cpuTimes), "ms", 6);
 }
 
 /**
- * Runs in the browser: returns the times of the first paint and the first engine frame, and the bytes
- * downloaded by then.
+ * Runs in the browser: returns the times of the first paint and the first engine frame, and the files
+ * requested by then, besides the engine.
  */
 function loadTimings() {
-  const files = [
-    ...performance.getEntriesByType("navigation"),
-    ...performance.getEntriesByType("resource").filter((r) => !r.name.endsWith(".wasm")),
-  ];
   const alive = performance.getEntriesByName("interactive")[0].startTime;
+  const assets = performance
+    .getEntriesByType("resource")
+    .filter((r) => r.startTime < alive && !r.name.endsWith(".wasm"));
   return {
     first: performance.getEntriesByName("first-contentful-paint")[0]?.startTime ?? alive,
     alive,
-    bytes: files.filter((f) => f.startTime < alive).reduce((sum, f) => sum + f.encodedBodySize, 0),
+    files: ["index.html", ...assets.map((r) => new URL(r.name).pathname)],
   };
 }
 

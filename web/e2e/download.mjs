@@ -9,13 +9,18 @@ export const best = { quality: 11, maxBytes: 1_500_000 };
 /** Quality 9 takes seconds, and its result is 15.6% larger. */
 export const quick = { quality: 9, maxBytes: 1_730_000 };
 
-/** Returns the compressed sizes of lab.html and of each file that it names, and their sum. */
-export function labDownload({ quality }) {
-  const dist = join(root, "web", "dist");
+const dist = join(root, "web", "dist");
+
+/** Returns the compressed size of each of the site's files that is named, and their sum. */
+export function compressedSizes(names, { quality }) {
   const params = { [constants.BROTLI_PARAM_QUALITY]: quality, [constants.BROTLI_PARAM_LGWIN]: 24 };
   const sizeOf = (name) => brotliCompressSync(readFileSync(join(dist, name)), { params }).length;
-
-  const assets = readFileSync(join(dist, "lab.html"), "utf8").match(/assets\/[^")]+/g);
-  const sizes = new Map([...new Set(["lab.html", ...assets])].map((name) => [name, sizeOf(name)]));
+  const sizes = new Map([...new Set(names)].map((name) => [name, sizeOf(name)]));
   return { sizes, total: [...sizes.values()].reduce((sum, size) => sum + size) };
+}
+
+/** Returns the compressed sizes of lab.html and of each file that it names, and their sum. */
+export function labDownload(level) {
+  const assets = readFileSync(join(dist, "lab.html"), "utf8").match(/assets\/[^")]+/g);
+  return compressedSizes(["lab.html", ...assets], level);
 }
