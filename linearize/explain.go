@@ -29,7 +29,7 @@ type Explanation struct {
 	// Core lists a small set of operations whose responses contradict each other.
 	Core []CoreOperation `json:"core,omitempty"`
 	// Unconditional is set if the violation would remain even if the history were missing some requests.
-	Unconditional bool `json:"open,omitempty"`
+	Unconditional bool `json:"unconditional,omitempty"`
 	// Minimal is set if every operation listed in Core is needed to show the violation.
 	Minimal bool `json:"minimal,omitempty"`
 	// Hints suggests recording mistakes, such as a wrong initial value, that would explain the violation.
@@ -37,7 +37,7 @@ type Explanation struct {
 	// ValuesResult is the result of rechecking a violating history while ignoring revisions, or "" if not rechecked.
 	ValuesResult string `json:"values,omitempty"`
 	// Guarantees holds the results for etcd's other guarantees, such as durability, if they were checked.
-	Guarantees []Property `json:"beyond,omitempty"`
+	Guarantees []Property `json:"guarantees,omitempty"`
 	// Order is the linearization, as indices into the history. It is complete if the history is linearizable.
 	Order []int `json:"order"`
 }
@@ -50,7 +50,7 @@ type CoreOperation struct {
 	Return  int64   `json:"return,omitempty"`
 	Outcome Outcome `json:"-"`
 	// Description shows the request and its response.
-	Description string `json:"words"`
+	Description string `json:"description"`
 }
 
 // NewExplanation prepares verdict v and its contradicting operations c for display. It calls describeOp with the

@@ -82,7 +82,7 @@ the values alone: violation`
 		t.Errorf("%s\nwant\n%s", e, want)
 	}
 	text, err := json.Marshal(e)
-	if err != nil || !strings.Contains(string(text), `"core":[{"op":1,"client":"1","call":3,"return":4,"words":"put x 2: OK at revision 3"}`) {
+	if err != nil || !strings.Contains(string(text), `"core":[{"op":1,"client":"1","call":3,"return":4,"description":"put x 2: OK at revision 3"}`) {
 		t.Errorf("%s, %v", text, err)
 	}
 	right := linearize.History{h[0], h[1], h[2], h[4]}
