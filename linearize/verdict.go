@@ -34,7 +34,7 @@ func (r Result) String() string {
 
 // Options configure a check. The zero value selects the defaults.
 type Options struct {
-	// Steps limits how often the checker may apply an operation to the model. Unlike a timeout, this gives the same
+	// Steps limits how often one search may apply an operation to the model. Unlike a timeout, this gives the same
 	// verdict on every machine. Zero or less means DefaultSteps, or DefaultModelSteps for a Model.
 	Steps int64
 	// Applied optionally holds the Raft log entries that the cluster applied, in order. They tell the checker which
@@ -43,7 +43,7 @@ type Options struct {
 	// WatchEvents are events that watchers received, in any order. They show what changed in
 	// revisions that appear in no response.
 	WatchEvents []kv.Event
-	// Poll, if not nil, is called from time to time with the number of steps taken. It can
+	// Poll, if not nil, is called from time to time with the steps that the current search has taken. It can
 	// show progress or enforce a time limit: if it returns false, the check ends undecided.
 	Poll func(steps int64) bool
 	// ClientName, if not nil, returns the name by which reasons and explanations refer to a client.
@@ -107,7 +107,7 @@ type Verdict struct {
 	// Refused counts the operations that were skipped because they did not take effect.
 	Refused int
 	// Steps is the number of model steps that the check took. A search that runs out of Options.Steps is followed by
-	// searches in parts of the history, so it can be a few times as large.
+	// searches in parts of the history, so Steps can be a few times that limit.
 	Steps int64
 	// Order is the linearization, as indices into the history. If the history is not linearizable, it is the longest
 	// partial one that was found. Operations with an unknown outcome are included only if they take effect in it.

@@ -159,7 +159,8 @@ func TestStressSeeds(t *testing.T) {
 func TestHashes(t *testing.T) {
 	var all mix.Hash
 	plan := gotest.ReadPlan(t, 10)
-	for i := range uint64(plan.Count) {
+	runs := max(plan.Count, 1) // 0 if only a time is given
+	for i := range uint64(runs) {
 		seed := plan.First + i
 		c := stressClientsConfig(mix.NewSource(seed))
 		w := simtestutil.NewWorld(t, c)
@@ -173,7 +174,7 @@ func TestHashes(t *testing.T) {
 		}
 		all.Word(w.Hash())
 	}
-	fmt.Printf("hash of %d runs: %016x\n", plan.Count, all.Sum())
+	fmt.Printf("hash of %d runs: %016x\n", runs, all.Sum())
 }
 
 // Members agree on what the quota refuses, whatever else happens, and what is refused changes

@@ -543,7 +543,7 @@ func TestProjectionsAgainstBruteForce(t *testing.T) {
 				continue
 			}
 			found[p.name]++
-			if v.Result != linearize.Violation || p.isLinearizable(h) {
+			if v.Result != linearize.Violation || v.Steps == 0 || p.isLinearizable(h) {
 				t.Fatalf("%s, seed %d, initial %q: %v\n%s", p.name, seed, p.initial, v, formatHistory(prepared, h))
 			}
 		}

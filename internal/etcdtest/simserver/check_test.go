@@ -33,7 +33,7 @@ func spoolEarly(t *testing.T) {
 func TestLongRunRaisesNoFalseAlarm(t *testing.T) {
 	spoolEarly(t)
 	plan := gotest.ReadPlan(t, 1)
-	for i := range uint64(plan.Count) {
+	for i := range uint64(max(plan.Count, 1)) { // Count is 0 if only a time is given
 		seed := plan.First + i
 		runScenario(t, fmt.Sprint("seed ", seed), func(t *testing.T, c *Cluster) {
 			ctx, stop := context.WithCancel(t.Context())

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/castaway-kv/castaway/raft"
@@ -69,6 +70,7 @@ func TestCrashDropsPausedWrite(t *testing.T) {
 			_, err := member.Write([]byte{1})
 			done <- err
 		}()
+		synctest.Wait() // until the write blocks
 		c.execute("crash S2")
 		if <-done == nil {
 			t.Error("the write succeeds")
