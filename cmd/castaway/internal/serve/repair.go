@@ -112,7 +112,7 @@ Exit status: 0 if all acknowledged writes can be read, 1 if not.`,
 				return cli.Failure(fmt.Errorf("castaway verify: %w", err))
 			}
 
-			text := fmt.Sprintf("%s: intact: %s at revision %d; %d entries of the log up to index %d, %d bytes",
+			text := fmt.Sprintf("%s: intact: %s at revision %d; log entries: %d, up to index %d, in %d bytes",
 				args[0], english.Count(int(r.Keys), "key"), r.Revision, r.Entries, r.Last.Index, r.Bytes)
 			if r.Torn > 0 {
 				text += fmt.Sprintf(", the last %d of them left by a crash", r.Torn)
