@@ -13,8 +13,8 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Outcome holds the response and watch events that one request produced, as text that can be compared between etcd and
-// our store.
+// Outcome holds the response and watch events that one request produced, in a form that can be compared between etcd
+// and our store.
 type Outcome struct {
 	// Response is the formatted response or error. It is empty for steps without one, such as watch requests.
 	Response string

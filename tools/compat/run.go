@@ -119,7 +119,7 @@ func (r *recording) replayOnEtcd() error {
 	remote := NewRemote(etcd.Conn)
 	defer remote.Close()
 
-	mayBatchDifferently := programBytes(r.program) >= maxSingleResponseBytes
+	mayBatchDifferently := programBytes(r.program) >= minJoinedProgramBytes
 	for i, step := range r.steps {
 		theirs, err := remote.Do(step)
 		if err != nil {
@@ -139,9 +139,9 @@ func (r *recording) replayOnEtcd() error {
 	return nil
 }
 
-// maxSingleResponseBytes is the total request size below which all events of a test program fit in one watch response.
-// Above it, our store may end a response early, because of its size or the work of one step.
-const maxSingleResponseBytes = 5_000
+// minJoinedProgramBytes is the total size of requests from which watch responses are joined before they are compared.
+// In such a program, our store may end a response early, because of its size or the work of one step.
+const minJoinedProgramBytes = 5_000
 
 // programBytes returns the total encoded size of the requests in p.
 func programBytes(p Program) (bytes int) {
