@@ -79,6 +79,7 @@ func TestWatch(t *testing.T) {
 			time.Sleep(100 * time.Millisecond)
 		}
 		cluster.WaitForFaults()
+		cluster.EndFaults() // the watch does not require a leader, so it would stay with a member that is cut off for good
 		time.Sleep(20 * time.Second)
 		cancel()
 		watching.Wait()

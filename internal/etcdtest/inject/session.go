@@ -119,7 +119,7 @@ func (s *Session) WaitForFaults() {
 
 	sleep(r.transient, time.Until(*r.longOutageEnd.Load()))
 	s.EndTransientFaults()
-	s.Narrate("the random faults end")
+	s.Narrate("the random faults end, unless one is permanent")
 }
 
 // IsInjecting reports whether a round has been started and not finished.
