@@ -286,7 +286,7 @@ test("the user's actions appear in the scenario", async ({ page, p }) => {
   await expect(page.getByRole("textbox", { name: "Scenario" })).toHaveValue(/crash S2/);
 });
 
-test("the menu has 15 examples, and the search finds and opens any", async ({ page, p }) => {
+test("the menu has 15 examples, and the search finds and opens others", async ({ page, p }) => {
   await p.open();
   await p.panel("Scenario");
   await expect(page.getByRole("combobox", { name: "Example" }).locator("option")).toHaveCount(15);
