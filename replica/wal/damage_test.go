@@ -232,6 +232,14 @@ func TestContradictions(t *testing.T) {
 			w.synced = w.number + 1
 			return w.Append(raft.TermVote{Term: 3}).Data
 		}, "synced before"},
+		{"a Base that ends elsewhere than its header says", func(w *Writer) []byte {
+			snapshot := raft.Snapshot{Last: raft.Position{Term: 1, Index: 5}, Members: members}
+			return forge(w, kindBase, appendBase(nil, raft.Base{Snapshot: snapshot})...)
+		}, "contradicts"},
+		{"a Base synced before it was written", func(w *Writer) []byte {
+			w.synced = w.number + 1
+			return w.Append(raft.Base{Snapshot: raft.Snapshot{Members: members}}).Data
+		}, "synced before"},
 		{"loss, and the term goes back", func(w *Writer) []byte {
 			w.number++
 			w.synced, w.state.term = w.number, 1
