@@ -16,6 +16,9 @@ jobs:
       fail-fast: false
       matrix:
         go: ["1.26", "1.27"] # the releases in internal/goruntime/versions.txt
+        command: [.ci/run]
+        include:
+          - { go: "1.27", command: make test PART=e2e } # too long to be a part of .ci/run
     # As root on Debian, .ci/run installs the programs that it needs. One test mounts a small file system and fills it,
     # which needs privileges.
     container:
@@ -28,4 +31,4 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 22
-      - run: .ci/run
+      - run: ${{ matrix.command }}

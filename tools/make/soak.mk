@@ -50,9 +50,6 @@ soak-crash: ## Inject 1,000 power failures and disk errors into a server under l
 soak-server: bin/compat/castaway bin/compat/serverbench ## Run castaway serve for ten minutes with abusive clients and kill -9.
 	cd bin/compat && ./serverbench -castaway ./castaway -soak 10m $(ARGS)
 
-soak-pages: ## Run the browser tests with every example and every bug page (ARGS: for playwright test).
-	EXHAUSTIVE=1 $(MAKE) --no-print-directory test PART=e2e
-
 soak-tabs: pack-npm ## Kill the tab that owns a store 100 times in Chromium, and check the history.
 	@$(NEED_BROWSER)
 	RUNS=$(or $(RUNS),100) $(BROWSER_TESTS) kills

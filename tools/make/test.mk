@@ -15,13 +15,24 @@ GO_TEST := RAPID_SEED=1 go test -vet=off -timeout 30m
 # $(call quick,FLAGS) are flags that reduce the depth of tests, unless COMPLETE is set.
 quick = $(if $(COMPLETE),,$(1))
 
+# $(call named,NAMES) is a pattern for the tests with these names, which lack the prefix Test.
+named = ^Test($(subst $() ,|,$(strip $(1))))$$
+
+# These tests take long, and run only with COMPLETE.
+LONG_TESTS := TestingPage Nondeterministic Published SameVerdicts RepairEveryDamage RandomOrders RandomMessageMoves \
+	SafeAnswersAreNotRefuted ShrinkHidden ShrinkEditedMessages Migration.* Reduction Grade Variants \
+	HarmlessDeviationIsAWarning
+SLOW_SCRIPTS := ^TestScripts$$/^fuzz-(shrink|resume)$$
+SLOW_RAFTS := ^TestExamples$$/service|^Test(Mistakes|Raft)$$/^peers$$
+SKIP_LONG := $(call quick,-skip '$(call named,$(LONG_TESTS))|$(SLOW_SCRIPTS)|$(SLOW_RAFTS)')
+
 # Some tests run go test themselves, whose vetting analyzes every dependency first.
 GOFLAGS += $(call quick,-vet=off)
 
 test-go: ## The Go packages that have no part of their own, and the first steps of the guides.
 	@SKIPPED_FILE= $(NEED) "the pytest example" python3-etcd3 python3-etcd3 python3-pytest || true # only Debian has it
 	@SKIPPED_FILE= $(NEED) "the pytest example" python3-pytest || true # the test skips it
-	$(Q)$(GO_TEST) $(call quick,-short -skip '^Test(TestingPage|Nondeterministic)$$') \
+	$(Q)$(GO_TEST) $(call quick,-short) $(SKIP_LONG) \
 		$$(go list ./... | grep -Ev '/castaway/(internal/)?(etcdtest|rafttest|fuzz)(/|$$)') ./fuzz/simtest
 
 # The runs of a campaign depend on the number of jobs.
@@ -29,7 +40,7 @@ test-campaign: ## 10,000 fuzz runs with a fixed seed.
 	$(Q)go run ./cmd/castaway fuzz --seeds 10000 --seed 1 --jobs 2 --quiet
 
 test-fuzz: ## The fuzzer and the shrinker.
-	$(Q)$(GO_TEST) -short $(call quick,-skip '^TestShrink(Hidden|EditedMessages)$$') ./fuzz ./internal/fuzz/...
+	$(Q)$(GO_TEST) -short $(SKIP_LONG) ./fuzz ./internal/fuzz/...
 
 test-install: ## make install, into bin/installed, and the licence notices for that program and its site.
 	$(Q)GOBIN="$(CURDIR)/bin/installed" $(MAKE) --no-print-directory install
@@ -47,7 +58,7 @@ CONCURRENT := ./cmd/... ./server ./server/embed ./internal/server/{admission,api
 SLOW_TESTS := Readme ClientExamples RepairEveryDamage LongHistory WindowsAgainstPorcupine RoundTripOf.* \
 	InjectedCheckerBugs StrangersHaveFewPlaces ModelsAgainstBruteForce LongerValidHistories LongConcurrentHistory \
 	Verdicts VerdictsWithUnreadableDumps RightVersionsPass MistakesAreFound SingleEndpoint ShardsEqualOneRun
-SKIP_SLOW := -skip '^Test($(subst $() ,|,$(SLOW_TESTS)))$$|^TestScripts$$/^fuzz-(shrink|resume)$$'
+SKIP_SLOW := -skip '$(call named,$(SLOW_TESTS))|$(SLOW_SCRIPTS)'
 
 test-race: ## The concurrent packages, with the race detector.
 	@$(NEED) "the race detector" gcc gcc libc6-dev
@@ -75,15 +86,14 @@ test-compat: ## The store, the server and the Raft core, compared with etcd's.
 	@[ -z "$(COMPLETE)" ] || SKIPPED_FILE= $(NEED) "testing etcd's client for Python" python3-etcd3 || true # only Debian has it
 	@[ -z "$(COMPLETE)" ] || SKIPPED_FILE= $(NEED) "testing the v2 API with Python" python3-etcd || true
 	@$(NEED) "testing the v2 API with curl" curl || true # the tests skip it
-	$(Q)cd tools/compat && RAPID_CHECKS=300 $(GO_TEST) $(call quick,-short -skip '^TestMigration') . ./etcdraft ./hosts
+	$(Q)cd tools/compat && RAPID_CHECKS=300 $(GO_TEST) $(call quick,-short) $(SKIP_LONG) . ./etcdraft ./hosts
 	$(Q)cd tools/compat && $(GO_TEST) -short ./libraries -castaway.seeds=3
 
 test-etcdtest: ## etcd clients against simulated clusters with faults.
-	$(Q)$(GO_TEST) -short ./etcdtest/... ./internal/etcdtest/...
+	$(Q)$(GO_TEST) -short $(SKIP_LONG) ./etcdtest/... ./internal/etcdtest/...
 
 test-rafttest: ## Small Rafts with and without known mistakes.
-	$(Q)$(GO_TEST) -short $(call quick,-skip '^TestGrade$$|^TestExamples$$/service|^TestMistakes$$/^(channels|peers)$$') \
-		./rafttest/...
+	$(Q)$(GO_TEST) -short $(SKIP_LONG) ./rafttest/...
 
 test-web: $(PAGE) ## The playground's types, unit tests and build.
 	$(NPM) run --silent typecheck
@@ -92,9 +102,8 @@ test-web: $(PAGE) ## The playground's types, unit tests and build.
 test-npm: pack-npm ## The npm package: its types, its tests, and the packed package in empty projects.
 	$(PACKAGE_NPM) run --silent typecheck
 	$(PACKAGE_NPM) run --silent test -- --exclude 'test/{etcd,tools}/**' $(ARGS)
-	@if $(NEED_BROWSER); then $(MAKE) --no-print-directory -o pack-npm test-npm-browser; fi
 
-test-npm-browser: pack-npm ## Only the packed package in a Vite project, in Chromium (ARGS: for vitest).
+test-npm-browser: pack-npm ## The packed package in a Vite project, in Chromium (ARGS: for vitest).
 	@$(NEED_BROWSER)
 	$(Q)$(BROWSER_TESTS) --passWithNoTests $(ARGS)
 
@@ -102,7 +111,7 @@ test-npm-etcd: npm ## The npm entry castaway/test, its guide, and the archive un
 	$(Q)tools/scripts/go-wasm build -tags grpcnotrace ./server/... ./internal/server/...
 	$(PACKAGE_NPM) run --silent test -- test/etcd/ $(ARGS)
 
-test-e2e: build site ## The playground in Chromium (CHROMIUM: its path; ARGS: for playwright test).
+test-e2e: build site ## All tests of the playground in Chromium (CHROMIUM: its path; ARGS: for playwright test).
 	@$(NEED_BROWSER)
 	$(Q)$(NPM_WITH_BROWSER) e2e -- $(ARGS)
 

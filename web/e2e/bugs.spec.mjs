@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "./browser.mjs";
-import { audit, expect, main, sample, screenshot, test } from "./fixtures.mjs";
+import { audit, expect, main, screenshot, test } from "./fixtures.mjs";
 import { expectCleanLayout, expectFitsWidth } from "./layout.mjs";
 
 test("a bug page replays its run under either rule, and opens it in the lab", main, async ({ page }) => {
@@ -57,8 +57,7 @@ test("each kind of figure shows both runs on a phone, and passes axe", async ({ 
 const names = readdirSync(join(root, "web", "engine", "bugs")).map((file) => file.replace(".json", ""));
 
 test("bug pages pass axe, and have both rules on the first screen", async ({ page }) => {
-  const tallest = ["commit-old-term", "single-change-2015", "voters-removed-first"];
-  for (const [i, name] of [...tallest, ...sample(names)].entries()) {
+  for (const [i, name] of names.entries()) {
     await page.setViewportSize({ width: 1440, height: 900 });
     await page.emulateMedia({ colorScheme: i % 4 < 2 ? "light" : "dark" });
     await page.goto(`bugs.html#${name}`); // only the fragment changes, so axe stays loaded

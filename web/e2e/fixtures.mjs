@@ -13,9 +13,6 @@ export { expect };
 /** Marks the tests of `make test PART=e2e-main`. */
 export const main = { tag: "@main" };
 
-/** Returns every eighth item of a long list, or all of them in `make soak PART=pages`. */
-export const sample = (items) => items.filter((_, i) => process.env.EXHAUSTIVE || i % 8 === 0);
-
 export const test = base.extend({
   engineLag: [0, { option: true }],
   manualClock: [true, { option: true }],

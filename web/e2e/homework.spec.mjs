@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { binary } from "./browser.mjs";
-import { audit, expect, screenshot, test } from "./fixtures.mjs";
+import { audit, expect, main, screenshot, test } from "./fixtures.mjs";
 
 const task = `castaway 1
 members 4
@@ -66,7 +66,7 @@ test("a homework link shows its task, and the link of a run that is done gets fu
   expect(castaway("grade", file, write("anna.txt", `Here it is: ${link}.`))).toContain("anna,2,yes,");
 });
 
-test("a lesson as homework is done on its page, with the student's seed", async ({ page, site }) => {
+test("a lesson as homework is done on its page, with the student's seed", main, async ({ page, site }) => {
   const links = castaway("grade", "7", "--seed-from-id", "--links", "--base", "lessons.html", "anna");
   await page.goto(/^anna,(.*)$/m.exec(links)[1]);
   await expect(page.getByText("Homework: lesson 7")).toBeVisible();

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { binary, root, servePlayground } from "./browser.mjs";
 import { labDownload, quick } from "./download.mjs";
-import { audit, expect, interceptEngine, main, sample, screenshot, test } from "./fixtures.mjs";
+import { audit, expect, interceptEngine, main, screenshot, test } from "./fixtures.mjs";
 import { gifComment } from "./gif.mjs";
 
 const minority = join(root, "examples", "split-minority.scenario");
@@ -286,7 +286,7 @@ test("the user's actions appear in the scenario", async ({ page, p }) => {
   await expect(page.getByRole("textbox", { name: "Scenario" })).toHaveValue(/crash S2/);
 });
 
-test("the menu has 15 examples, and the search finds and opens others", async ({ page, p }) => {
+test("the menu has 15 examples, and the search finds and opens all of them", async ({ page, p }) => {
   await p.open();
   await p.panel("Scenario");
   await expect(page.getByRole("combobox", { name: "Example" }).locator("option")).toHaveCount(15);
@@ -297,7 +297,7 @@ test("the menu has 15 examples, and the search finds and opens others", async ({
     .filter((file) => /^(bugs\/)?[^/]+\.scenario$/.test(file))
     .map((file) => file.replace(".scenario", ""));
   await expect(page.getByRole("searchbox")).toHaveAttribute("placeholder", `Search ${names.length} examples`);
-  for (const name of sample(names)) {
+  for (const name of names) {
     await page.getByRole("searchbox").fill(name);
     await page.locator(`[data-name="${name}"]`).click();
     await p.settled();
