@@ -44,3 +44,18 @@ for (const [outcome, text, members] of [
     await expect(editor).toHaveValue(`${text}# more\n`);
   });
 }
+
+test("a popup has the focus before the next key can arrive", async ({ page, p }) => {
+  await p.open();
+  await p.panel("Scenario");
+  for (const button of ["#verdict-chip", "#bug-pill"]) {
+    const focused = await page.locator(button).evaluate(async (element) => {
+      element.click();
+      await Promise.resolve(); // Preact renders in a microtask
+      return document.activeElement.closest(".popup, dialog") !== null;
+    });
+    expect(focused, button).toBe(true);
+    await page.keyboard.press("Escape");
+    await p.settled();
+  }
+});

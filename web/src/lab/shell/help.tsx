@@ -1,4 +1,4 @@
-import { useEffect, useRef } from "preact/hooks";
+import { useLayoutEffect, useRef } from "preact/hooks";
 import { selectTab } from "../state/active-tabs";
 import { isViewEnabled } from "../state/url-params";
 import { memoized } from "../ui/memoized";
@@ -13,7 +13,7 @@ interface HelpProps {
 /** The list of keyboard shortcuts, and a short introduction. */
 export const Help = memoized(({ open, onClose }: HelpProps) => {
   const dialog = useRef<HTMLDialogElement>(null);
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (open) dialog.current?.showModal();
     else dialog.current?.close();
   }, [open]);

@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Steps } from "../../bugs/steps";
 import type { Narrative } from "../../bugs/texts";
 import { type Bug, bugs } from "../../engine/bugs";
@@ -44,7 +44,7 @@ export function BugDialog({ player }: { player: Player }) {
   const dialog = useRef<HTMLDialogElement>(null);
   const open = overlay.value === "bugs";
   const [name, setName] = useState("");
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (open && !dialog.current?.open) dialog.current?.showModal();
     if (!open) dialog.current?.close();
   }, [open]);

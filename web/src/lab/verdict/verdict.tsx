@@ -1,4 +1,4 @@
-import { useEffect, useRef } from "preact/hooks";
+import { useLayoutEffect, useRef } from "preact/hooks";
 import { meanings } from "../../engine/properties";
 import type { Check as CheckResult, Frame, OpOutcome, Verdict, VerdictResult } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
@@ -117,7 +117,7 @@ export function VerdictPanel({ player }: { player: Player }) {
 function AllChecks({ player }: { player: Player }) {
   const { verdict } = useTextFrame(player, "time");
   const box = useRef<HTMLElement>(null);
-  useEffect(() => box.current?.focus(), []);
+  useLayoutEffect(() => box.current?.focus(), []); // at once, or a quick Escape would miss it
   const leave = () => {
     closeOverlay();
     document.getElementById("verdict-chip")?.focus();
