@@ -1,6 +1,6 @@
-import { useLayoutEffect, useRef } from "preact/hooks";
 import { selectTab } from "../state/active-tabs";
 import { isViewEnabled } from "../state/url-params";
+import { useModal } from "../ui/dialog";
 import { memoized } from "../ui/memoized";
 import { shortcutGroups } from "./shortcuts";
 
@@ -12,11 +12,7 @@ interface HelpProps {
 
 /** The list of keyboard shortcuts, and a short introduction. */
 export const Help = memoized(({ open, onClose }: HelpProps) => {
-  const dialog = useRef<HTMLDialogElement>(null);
-  useLayoutEffect(() => {
-    if (open) dialog.current?.showModal();
-    else dialog.current?.close();
-  }, [open]);
+  const dialog = useModal(open);
   return (
     <dialog class="help" ref={dialog} aria-labelledby="help-title" onClose={onClose}>
       <h2 id="help-title">Keys</h2>

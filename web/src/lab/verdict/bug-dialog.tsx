@@ -1,4 +1,4 @@
-import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { Steps } from "../../bugs/steps";
 import type { Narrative } from "../../bugs/texts";
 import { type Bug, bugs } from "../../engine/bugs";
@@ -9,6 +9,7 @@ import { pageUrl } from "../../shared/site";
 import { currentExample, examples } from "../state/examples";
 import { openExample, openText } from "../state/open-scenario";
 import { closeOverlay, overlay } from "../state/overlay";
+import { useModal } from "../ui/dialog";
 import { useTextFrame } from "../ui/frame-hooks";
 import { Cross } from "../ui/icons";
 import { bugSearch } from "./bug-search";
@@ -41,13 +42,9 @@ export function BugPill({ frame }: { frame: Frame }) {
  */
 export function BugDialog({ player }: { player: Player }) {
   const frame = useTextFrame(player, "bug");
-  const dialog = useRef<HTMLDialogElement>(null);
   const open = overlay.value === "bugs";
+  const dialog = useModal(open);
   const [name, setName] = useState("");
-  useLayoutEffect(() => {
-    if (open && !dialog.current?.open) dialog.current?.showModal();
-    if (!open) dialog.current?.close();
-  }, [open]);
   const wanted = name || bugSearch.state.value?.bug || frame.bug;
   const bug = bugs.find((b) => b.name === wanted) ?? bugs[0];
   return (
