@@ -18,13 +18,13 @@ quick = $(if $(COMPLETE),,$(1))
 # $(call named,NAMES) is a pattern for the tests with these names, which lack the prefix Test.
 named = ^Test($(subst $() ,|,$(strip $(1))))$$
 
-# These tests take long, and run only with COMPLETE.
+# These tests and subtests take long, and run only with COMPLETE. A name applies to all packages.
 LONG_TESTS := TestingPage Nondeterministic Published SameVerdicts RepairEveryDamage RandomOrders RandomMessageMoves \
 	SafeAnswersAreNotRefuted ShrinkHidden ShrinkEditedMessages Migration.* Reduction Grade Variants \
 	HarmlessDeviationIsAWarning
-SLOW_SCRIPTS := ^TestScripts$$/^fuzz-(shrink|resume)$$
-SLOW_RAFTS := ^TestExamples$$/service|^Test(Mistakes|Raft)$$/^peers$$
-SKIP_LONG := $(call quick,-skip '$(call named,$(LONG_TESTS))|$(SLOW_SCRIPTS)|$(SLOW_RAFTS)')
+LONG_SCRIPTS := ^TestScripts$$/^fuzz-(shrink|resume)$$
+LONG_RAFTS := ^TestExamples$$/service|^Test(Mistakes|Raft)$$/^peers$$
+SKIP_LONG := $(call quick,-skip '$(call named,$(LONG_TESTS))|$(LONG_SCRIPTS)|$(LONG_RAFTS)')
 
 # Some tests run go test themselves, whose vetting analyzes every dependency first.
 GOFLAGS += $(call quick,-vet=off)
@@ -55,15 +55,15 @@ CONCURRENT := ./cmd/... ./server ./server/embed ./internal/server/{admission,api
 	./linearize ./linearize/{crosscheck,kvcheck,model}
 
 # These tests are slow with the race detector. The soak test race runs them.
-SLOW_TESTS := Readme ClientExamples RepairEveryDamage LongHistory WindowsAgainstPorcupine RoundTripOf.* \
+SLOW_WITH_RACE := Readme ClientExamples RepairEveryDamage LongHistory WindowsAgainstPorcupine RoundTripOf.* \
 	InjectedCheckerBugs StrangersHaveFewPlaces ModelsAgainstBruteForce LongerValidHistories LongConcurrentHistory \
 	Verdicts VerdictsWithUnreadableDumps RightVersionsPass MistakesAreFound SingleEndpoint ShardsEqualOneRun
-SKIP_SLOW := -skip '$(call named,$(SLOW_TESTS))|$(SLOW_SCRIPTS)'
+SKIP_WITH_RACE := -skip '$(call named,$(SLOW_WITH_RACE))|$(LONG_SCRIPTS)'
 
 test-race: ## The concurrent packages, with the race detector.
 	@$(NEED) "the race detector" gcc gcc libc6-dev
-	$(Q)RAPID_CHECKS=10 $(GO_TEST) -race $(SKIP_SLOW) $(CONCURRENT)
-	$(Q)$(GO_TEST) -race $(SKIP_SLOW) -short ./etcdtest -castaway.seeds=3
+	$(Q)RAPID_CHECKS=10 $(GO_TEST) -race $(SKIP_WITH_RACE) $(CONCURRENT)
+	$(Q)$(GO_TEST) -race $(SKIP_WITH_RACE) -short ./etcdtest -castaway.seeds=3
 
 test-hashes: ## Equal hashes on 64 bits, on 32 bits and in wasm.
 	$(Q)tools/scripts/same-hash 20

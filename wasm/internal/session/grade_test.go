@@ -12,7 +12,7 @@ import (
 )
 
 // The playground's grade is the one that its link gets, also if the goal is reached after the scenario's end.
-func TestGrade(t *testing.T) {
+func TestGradeInSession(t *testing.T) {
 	const text = "castaway 1\nrun 1s\nat 0s timeout S1\ngoal G member-crashed then is leader any for 2s\n"
 	task, err := scenario.Parse(text)
 	if err != nil {
