@@ -79,12 +79,14 @@ func TestDamageIsFound(t *testing.T) {
 			t.Fatalf("%s: %v", why, err)
 		}
 	}
+
 	for _, i := range []int{0, len(kind), len(kind) + 1, 15, 16, 19, 20, 30, 70_000, 100_000, len(whole) - 9, len(whole) - 8, len(whole) - 4, len(whole) - 1} {
 		damaged := bytes.Clone(whole)
 		damaged[i] ^= 0x10
 		refuse("a flipped bit", damaged)
 		refuse("truncated", whole[:i])
 	}
+
 	start, size := len(kind)+2, headerSize+BlockSize
 	first, second := whole[start:start+size], whole[start+size:start+2*size]
 	refuse("swapped", bytes.Join([][]byte{whole[:start], second, first, whole[start+2*size:]}, nil))
@@ -133,6 +135,7 @@ func TestValuesOutOfBounds(t *testing.T) {
 		if err := w.Close(); err != nil {
 			t.Fatal(err)
 		}
+
 		r := NewReader(&out, kind, version)
 		tc.read(r)
 		err := r.Close()

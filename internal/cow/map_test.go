@@ -32,12 +32,14 @@ func TestMapAgainstGo(t *testing.T) {
 				w.plain[key] = value
 			}
 		}
+
 		for _, w := range worlds {
 			keys := slices.Sorted(maps.Keys(w.plain))
 			first := rapid.IntRange(0, 99).Draw(t, "first")
 			if got := maps.Collect(w.cow.All()); !maps.Equal(got, w.plain) || w.cow.Len() != len(keys) {
 				t.Fatalf("%v (%d), want %v", got, w.cow.Len(), w.plain)
 			}
+
 			i, found := slices.BinarySearch(keys, first)
 			if value, ok := w.cow.Get(first); ok != found || value != w.plain[first] {
 				t.Fatalf("Get(%d): %v, %v", first, value, ok)
@@ -45,8 +47,9 @@ func TestMapAgainstGo(t *testing.T) {
 			if got := keysOf(w.cow.From(first)); !slices.Equal(got, keys[i:]) {
 				t.Fatalf("From(%d): %v of %v", first, got, keys)
 			}
+
 			key, value, ok := w.cow.Min()
-			if ok != (len(keys) > 0) || ok && (key != keys[0] || value != w.plain[key]) {
+			if ok != (len(keys) > 0) || (ok && (key != keys[0] || value != w.plain[key])) {
 				t.Fatalf("Min: %d of %v", key, keys)
 			}
 		}

@@ -1,13 +1,11 @@
 package cow
 
-// Packed is a List whose older values are stored as bytes, in blocks, to save memory.
+// packed implements Sequence. Its older values are stored as bytes, in blocks, to save memory.
 // Reading a value unpacks its whole block, so that reading the neighbors is cheap.
 //
 //	old ─► [block][block][block] …   recent ─► [32 values][up to 32 values]
-//
-// The zero Packed is empty and ready for use.
-type Packed[T any, C Codec[T]] struct {
-	codec C
+type packed[T any] struct {
+	codec Codec[T]
 	// addresses locates the oldest blocks, which PageOut has moved to store. blocks holds those after them.
 	addresses List[int64]
 	store     Store
@@ -39,32 +37,17 @@ type cachedBlock[T any] struct {
 	values []T
 }
 
-// Codec converts the values of a Packed list to a Block and back. Pack must not retain its argument.
-type Codec[T any] interface {
-	Pack(values []T) Block
-	Unpack(b Block) []T
-}
-
-// Block is the packed form of consecutive values of a Packed list. Bytes is their encoding, and Rest holds any parts
-// that the Codec can't encode as bytes.
-type Block struct {
-	Bytes string
-	Rest  []any
-}
-
 // blockSize is the number of values in a block.
 const blockSize = 32
 
-// Len returns the number of values.
-func (p *Packed[T, C]) Len() int {
+func (p *packed[T]) Len() int {
 	return p.numBlocks()*blockSize + len(p.recent[0].values) + len(p.recent[1].values)
 }
 
 // numBlocks returns the number of blocks, in memory and in the store.
-func (p *Packed[T, C]) numBlocks() int { return p.addresses.Len() + p.blocks.Len() }
+func (p *packed[T]) numBlocks() int { return p.addresses.Len() + p.blocks.Len() }
 
-// At returns value i, 0 ≤ i < Len.
-func (p *Packed[T, C]) At(i int) T {
+func (p *packed[T]) At(i int) T {
 	k := i / blockSize
 	if n := p.numBlocks(); k >= n {
 		return p.recent[k-n].values[i%blockSize]
@@ -73,7 +56,7 @@ func (p *Packed[T, C]) At(i int) T {
 }
 
 // block returns the unpacked values of block k, from the cache if possible.
-func (p *Packed[T, C]) block(k int) []T {
+func (p *packed[T]) block(k int) []T {
 	// Try the other cached block. If that is not block k either, it is the one to replace.
 	if p.cache[0].number != k+1 {
 		p.cache[0], p.cache[1] = p.cache[1], p.cache[0]
@@ -85,15 +68,15 @@ func (p *Packed[T, C]) block(k int) []T {
 }
 
 // load returns block k from memory or from the store.
-func (p *Packed[T, C]) load(k int) Block {
+func (p *packed[T]) load(k int) Block {
 	if k < p.addresses.Len() {
-		return p.store.Get(p.addresses.At(k))
+		bytes, rest := p.store.Get(p.addresses.At(k))
+		return Block{bytes, rest}
 	}
 	return p.blocks.At(k - p.addresses.Len())
 }
 
-// Append adds a value at the end.
-func (p *Packed[T, C]) Append(x T) {
+func (p *packed[T]) Append(x T) {
 	if len(p.recent[1].values) == blockSize {
 		p.pack()
 	}
@@ -107,7 +90,7 @@ func (p *Packed[T, C]) Append(x T) {
 }
 
 // pack encodes the older of the two buffers of recent values as a block, to make room for more values.
-func (p *Packed[T, C]) pack() {
+func (p *packed[T]) pack() {
 	first := p.recent[0]
 	p.blocks.Append(p.codec.Pack(first.values))
 	p.recent[0] = p.recent[1]
@@ -117,8 +100,7 @@ func (p *Packed[T, C]) pack() {
 	}
 }
 
-// Set replaces value i, 0 ≤ i < Len.
-func (p *Packed[T, C]) Set(i int, x T) {
+func (p *packed[T]) Set(i int, x T) {
 	k := i / blockSize
 	if n := p.numBlocks(); k >= n {
 		h := &p.recent[k-n]
@@ -131,34 +113,37 @@ func (p *Packed[T, C]) Set(i int, x T) {
 	values[i%blockSize] = x // this also updates the cache
 	b := p.codec.Pack(values)
 	if k < p.addresses.Len() {
-		p.addresses.Set(k, p.store.Put(b))
+		p.addresses.Set(k, p.store.Put(b.Bytes, b.Rest))
 	} else {
 		p.blocks.Set(k-p.addresses.Len(), b)
 	}
 }
 
-// PageOut moves the blocks before value i to store. Only their addresses remain in memory, a quarter of a byte per
-// value. Every call must pass the same store.
-func (p *Packed[T, C]) PageOut(store Store, i int) {
-	n := min(i/blockSize-p.addresses.Len(), p.blocks.Len())
+// PageOut moves whole blocks. Only their addresses remain in memory, a quarter of a byte per value.
+func (p *packed[T]) PageOut(store Store, keep int) {
+	n := min((p.Len()-keep)/blockSize-p.addresses.Len(), p.blocks.Len())
 	if n <= 0 {
 		return
 	}
 
 	var rest List[Block]
 	for k := range p.blocks.Len() {
+		b := p.blocks.At(k)
 		if k < n {
-			p.addresses.Append(store.Put(p.blocks.At(k)))
+			p.addresses.Append(store.Put(b.Bytes, b.Rest))
 		} else {
-			rest.Append(p.blocks.At(k))
+			rest.Append(b)
 		}
 	}
 	p.store = store
 	p.blocks = rest
 }
 
-// truncate keeps the first n values, n ≤ Len.
-func (p *Packed[T, C]) truncate(n int) {
+func (p *packed[T]) Truncate(n int) {
+	if n >= p.Len() {
+		return
+	}
+
 	// Keep k whole blocks, and append the remaining values again.
 	k := min(n/blockSize, p.numBlocks())
 	var tail []T
@@ -175,12 +160,11 @@ func (p *Packed[T, C]) truncate(n int) {
 	}
 }
 
-// Clone returns an independent copy of the list.
-func (p *Packed[T, C]) Clone() Packed[T, C] {
+func (p *packed[T]) Clone() Sequence[T] {
 	p.recent[0].shared, p.recent[1].shared = true, true
 	c := *p
 	c.addresses = p.addresses.Clone()
 	c.blocks = p.blocks.Clone()
 	c.cache = [2]cachedBlock[T]{}
-	return c
+	return &c
 }

@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// list is the common interface of List, Vector and Packed.
+// list is the common interface of List and Vector.
 type list[L any] interface {
 	*L
 	Len() int
@@ -52,6 +52,7 @@ func behavesLikeASlice[L any, P list[L]](t *testing.T, more ...extraOp[P]) {
 				models[i] = more[op-3](t, l, models[i], &next)
 			}
 		}
+
 		for i, l := range lists {
 			got := make([]int, l.Len())
 			for k := range got {

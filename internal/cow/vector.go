@@ -79,7 +79,7 @@ func (v *Vector[T]) reserve(n int) int {
 
 	// Of the vectors that share the chunk, the first to append claims its free slots. The others must copy it.
 	end := int64(len(v.chunks[k]))
-	if v.owned[k] || v.used != nil && v.used.CompareAndSwap(end, end+int64(n)) {
+	if v.owned[k] || (v.used != nil && v.used.CompareAndSwap(end, end+int64(n))) {
 		return k
 	}
 	v.own(k)

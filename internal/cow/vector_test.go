@@ -47,6 +47,7 @@ func TestSlicesStayValid(t *testing.T) {
 	for i := range 300 {
 		v.Append(i)
 	}
+
 	early := v.Slice(260, 290)
 	want := slices.Clone(early)
 	v.Truncate(270)

@@ -18,6 +18,8 @@ type Goroutine struct {
 	Frames []Frame
 	// Creator is the location of the go statement that started the goroutine.
 	Creator Frame
+	// Origins has the calls that led to that statement, with GODEBUG=tracebackancestors.
+	Origins []Frame
 
 	// bubble is the ID of the goroutine's testing/synctest bubble, or 0 if it is in none.
 	bubble int
@@ -128,6 +130,7 @@ func parseGoroutine(text string) (g Goroutine) {
 	g.Frames = parseFrames(calls)
 	if creators := parseFrames(creation); len(creators) > 0 {
 		g.Creator = creators[0]
+		g.Origins = append(g.Origins, creators[1:]...)
 	}
 	return g
 }

@@ -19,6 +19,7 @@ func TestParse(t *testing.T) {
 		},
 		Creator: Frame{"example.com/raft.(*Raft).start", "/src/raft.go", 9},
 	}}
+
 	for _, header := range []string{
 		"goroutine 7 [chan send (durable), synctest bubble 1]:",
 		"goroutine 7 gp=0xc0 m=nil [chan send (durable), 2 minutes, locked to thread, synctest bubble 1]:",
@@ -46,6 +47,7 @@ func TestDumpIsReadCompletelyOrNotAtAll(t *testing.T) {
 	if err != nil || !all[0].IsTest() || all[0].Frames[1].Source() != "all, err := Goroutines()" {
 		t.Fatalf("got %+v, %v", all, err)
 	}
+
 	for old, text := range map[string]string{
 		"goroutine ": "task ", "goroutine 1 [": "goroutine 1 <", "[running": "[active", ".go:": ".go#", "\n\n": "\n",
 	} {

@@ -124,7 +124,7 @@ func (w Watchdog) watchInstant(ctx context.Context) (s Stall, stalled bool) {
 		if w.IsOver != nil && w.IsOver() {
 			overdue += interval
 		}
-		stalled = overdue >= gracePeriod && s.Cause != Unknown || w.exceedsLimit(&s, blocked, now-began)
+		stalled = (overdue >= gracePeriod && s.Cause != Unknown) || w.exceedsLimit(&s, blocked, now-began)
 	}
 	return s, isStill()
 }

@@ -47,13 +47,14 @@ func TestWatchdog(t *testing.T) {
 					}
 				})
 			})
+
 			<-started
 
 			s, ok := Watchdog{
 				Progress: func() int64 { return 0 }, MaxWait: gracePeriod, MaxCPU: interval,
 				IsLoop: func(Goroutine, time.Duration) bool { return test.cause == Busy },
 			}.Await(t.Context())
-			if !ok || s.Cause != test.want || test.want != Unknown && len(s.Culprits) != 1 {
+			if !ok || s.Cause != test.want || (test.want != Unknown && len(s.Culprits) != 1) {
 				t.Errorf("got %+v, want the cause %d", s, test.want)
 			}
 

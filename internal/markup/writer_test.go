@@ -15,10 +15,12 @@ func TestArgumentsAreText(t *testing.T) {
 	if err := w.JSON("data", evil); err != nil {
 		t.Fatal(err)
 	}
+
 	var page strings.Builder
 	if _, err := w.WriteTo(&page); err != nil {
 		t.Fatal(err)
 	}
+
 	text := "&lt;/title&gt;&lt;script&gt;alert(1)&lt;/script&gt;&#34;&#39;&amp;\uFFFD\uFFFD\uFFFD%d"
 	want := `<p title="` + text + `">{` + text + `}, 3 times</p>` + `<script type="application/json" id="data">`
 	if !strings.HasPrefix(page.String(), want) || strings.Count(page.String(), "<") != 4 {

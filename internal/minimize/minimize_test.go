@@ -7,6 +7,7 @@ func TestList(t *testing.T) {
 	for i := range 100 {
 		list = append(list, i)
 	}
+
 	got := List(list, func(l []int) bool {
 		sum := 0
 		for _, x := range l {

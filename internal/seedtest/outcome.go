@@ -95,6 +95,8 @@ func (o *Outcome) Selection() Selection {
 type Fault struct {
 	// ID is "5" for the fifth fault. If the test starts its faults again, "2.5" is the fifth after the second time.
 	ID string
+	// Kind is the same for similar faults. It may be "".
+	Kind string
 	// Text describes the fault on one line.
 	Text string
 }

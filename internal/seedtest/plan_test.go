@@ -33,7 +33,7 @@ func TestParseSettings(t *testing.T) {
 		{settings: Settings{Shard: "0/99999999999999999999"}, problem: shardVariable},
 	} {
 		got, err := test.settings.Parse(1, 20)
-		if (err == nil) != (test.problem == "") || err == nil && got != test.want ||
+		if (err == nil) != (test.problem == "") || (err == nil && got != test.want) ||
 			!strings.Contains(fmt.Sprint(err), test.problem) {
 			t.Errorf("%+v: got %+v, %v", test.settings, got, err)
 		}
@@ -85,7 +85,7 @@ func TestShardsEqualOneRun(t *testing.T) {
 		if slices.Min(failures) != want {
 			t.Errorf("the shards fail in %v, one run in %d", failures, want)
 		}
-		if keepGoing && (len(parts) != len(whole) || len(whole) >= shards && !maps.Equal(parts, whole)) {
+		if keepGoing && (len(parts) != len(whole) || (len(whole) >= shards && !maps.Equal(parts, whole))) {
 			t.Errorf("the shards have the batches %v, one run %v", parts, whole)
 		}
 	})

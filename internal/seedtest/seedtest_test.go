@@ -60,6 +60,7 @@ func TestConclude(t *testing.T) {
 		"failed":    {Verdict: Failed, EndedBeforeFaults: true},
 		"bug":       {Verdict: Bug},
 	}
+
 	for _, test := range []struct {
 		seeds   string
 		verdict Verdict
@@ -107,7 +108,7 @@ var allFaults = Selection{"1", "2", "3", "4", "5", "6", "7", "8"}
 func outcomeWith(only Selection, v Verdict, signature string) *Outcome {
 	o := &Outcome{Verdict: v, Signature: []string{signature}}
 	for _, id := range only {
-		o.Faults = append(o.Faults, Fault{id, "fault " + id})
+		o.Faults = append(o.Faults, Fault{ID: id, Text: "fault " + id})
 	}
 	return o
 }
@@ -127,6 +128,7 @@ func TestShrink(t *testing.T) {
 			return failIf(!slices.ContainsFunc(ids, func(id string) bool { return !only.Includes(id) }), only)
 		}
 	}
+
 	endsAt := func(last int, v Verdict) program {
 		return func(only Selection, n int) *Outcome {
 			if n >= last {
@@ -135,6 +137,7 @@ func TestShrink(t *testing.T) {
 			return needs("3")(only, n)
 		}
 	}
+
 	all := allFaults.String()
 
 	for _, test := range []struct {
@@ -192,6 +195,7 @@ func TestShrinkIsMinimal(t *testing.T) {
 			}
 			return failIf(set == 255 || failing[set] == 5, only)
 		}
+
 		shrink := func(workers int) Selection {
 			s := Shrinker[*Outcome]{Rerun: rerun, Suspects: allFaults, Workers: workers}
 			return s.Shrink(t.Context(), rerun(allFaults)).Smallest.Selection()

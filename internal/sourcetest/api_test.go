@@ -3,7 +3,6 @@ package sourcetest
 import (
 	"go/token"
 	"go/types"
-	"maps"
 	"path"
 	"regexp"
 	"slices"
@@ -11,93 +10,50 @@ import (
 	"testing"
 )
 
-// Reasons for a public package other than a guide.
-const (
-	// inAPI means that its types appear in the API of a package that a guide uses, directly or not.
-	inAPI = "in an API"
-	// embedsFiles means that it only embeds the files of its top-level folder, which no other package can do.
-	embedsFiles = "embeds files"
-)
+// documentedPackages returns the packages in one row of the table in the documentation index.
+func documentedPackages(t *testing.T, row string) (dirs []string) {
+	t.Helper()
+	_, cell, found := strings.Cut(read(t, "docs/README.md"), "\n| "+row)
+	if !found {
+		t.Fatalf("docs/README.md has no row %q", row)
+	}
 
-// publicPackages lists all packages that users can import, each with a guide that uses it or another reason.
-var publicPackages = map[string]string{
-	"etcdtest":             "docs/test/etcd-clients.md",
-	"etcdtest/faults":      "docs/test/etcd-clients.md",
-	"examples":             embedsFiles,
-	"fuzz":                 inAPI,
-	"fuzz/simtest":         "docs/test/state-machines.md",
-	"kv":                   "docs/serve/embed.md",
-	"kv/auth":              inAPI,
-	"kv/lease":             inAPI,
-	"kv/machine":           "docs/test/state-machines.md",
-	"kv/mvcc":              inAPI,
-	"kv/watch":             inAPI,
-	"linearize":            "docs/test/histories.md",
-	"linearize/crosscheck": "docs/test/histories.md",
-	"linearize/guarantee":  "docs/test/histories.md",
-	"linearize/history":    "docs/test/histories.md",
-	"linearize/kvcheck":    "docs/test/histories.md",
-	"linearize/model":      "docs/test/histories.md",
-	"linearize/report":     "docs/test/histories.md",
-	"raft":                 inAPI,
-	"raftsim":              "docs/test/state-machines.md",
-	"raftsim/action":       "docs/test/state-machines.md",
-	"raftsim/check":        "docs/test/state-machines.md",
-	"raftsim/random":       inAPI,
-	"raftsim/record":       inAPI,
-	"raftsim/scenario":     "docs/test/state-machines.md",
-	"raftsim/timeline":     "docs/test/state-machines.md",
-	"raftsim/trace":        "docs/test/state-machines.md",
-	"raftsim/unit":         "docs/test/state-machines.md",
-	"raftsim/workload":     "docs/test/state-machines.md",
-	"rafttest":             "docs/teach/your-raft.md",
-	"rafttest/sync":        "docs/teach/your-raft.md",
-	"replica":              inAPI,
-	"replica/wal":          inAPI,
-	"server":               "docs/serve/embed.md",
-	"server/embed":         "docs/serve/embed.md",
-	"web":                  embedsFiles,
+	cell, _, _ = strings.Cut(cell, "\n")
+	return parsePage([]byte(cell)).codeSpans
 }
 
-const maxPublicPackages = 40
-
-func isInternal(importPath string) bool { return strings.Contains(importPath, "/internal/") }
-
-func TestPublicPackagesAreListed(t *testing.T) {
-	if len(publicPackages) > maxPublicPackages {
-		t.Errorf("there are %d public packages; the limit is %d", len(publicPackages), maxPublicPackages)
-	}
-	for _, p := range readModule(t, token.NewFileSet()) {
-		if p.files[0].Name.Name != "main" && !isInternal(p.path()) && publicPackages[p.dir] == "" {
-			t.Errorf("%s is public: make it internal or, if users need it, add it to publicPackages", p.dir)
+func TestGuidesImportOnlyStablePackages(t *testing.T) {
+	stable := documentedPackages(t, "used in guides")
+	importPath := regexp.MustCompile(`"` + module + `/([\w/]+)"`)
+	for _, name := range repositoryFiles(t) {
+		if path.Ext(name) != ".md" {
+			continue
+		}
+		for _, match := range importPath.FindAllStringSubmatch(read(t, name), -1) {
+			if !slices.Contains(stable, match[1]) {
+				t.Errorf("%s imports %s, which docs/README.md does not list as used in guides", name, match[1])
+			}
 		}
 	}
 }
 
-// Each public package is needed, and its API mentions no type that users can't name.
+// The API of a stable package mentions only types of stable packages.
 func TestPublicAPI(t *testing.T) {
-	var needed []string
-	for dir, reason := range publicPackages {
-		if reason != inAPI {
-			needed = append(needed, dir)
-		}
-		use := regexp.MustCompile(`\b` + dir + "[\"`]|\\b" + path.Base(dir) + `\.[A-Z]`)
-		if path.Ext(reason) == ".md" && !use.MatchString(read(t, reason)) {
-			t.Errorf("%s does not use %s", reason, dir)
-		}
-	}
+	needed := documentedPackages(t, "used in guides")
+	stable := append(documentedPackages(t, "types in their API"), needed...)
+	imports := exports(t, token.NewFileSet(), stable...)
 
-	imports := exports(t, token.NewFileSet(), slices.Collect(maps.Keys(publicPackages))...)
 	for i := 0; i < len(needed); i++ {
 		p, err := imports.Import(module + "/" + needed[i])
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for _, declaration := range exportedDeclarations(p) {
 			types.TypeString(declaration.Type(), func(mentioned *types.Package) string {
 				switch dir, isOurs := strings.CutPrefix(mentioned.Path(), module+"/"); {
-				case isInternal(mentioned.Path()):
-					t.Errorf("%s: %s has a type of %s", needed[i], declaration.Name(), dir)
+				case isOurs && !slices.Contains(stable, dir):
+					t.Errorf("%s: %s has a type of %s, which is not stable", needed[i], declaration.Name(), dir)
 				case isOurs && !slices.Contains(needed, dir):
 					needed = append(needed, dir)
 				}
@@ -106,9 +62,9 @@ func TestPublicAPI(t *testing.T) {
 		}
 	}
 
-	for dir := range publicPackages {
+	for _, dir := range stable {
 		if !slices.Contains(needed, dir) {
-			t.Errorf("no public API has a type of %s: make it internal", dir)
+			t.Errorf("no stable API has a type of %s: remove it from docs/README.md", dir)
 		}
 	}
 }
@@ -120,6 +76,7 @@ func exportedDeclarations(p *types.Package) (list []types.Object) {
 		if _, isConstant := object.(*types.Const); isConstant || !object.Exported() {
 			continue
 		}
+
 		list = append(list, object)
 		if name, isType := object.(*types.TypeName); !isType || name.IsAlias() {
 			continue

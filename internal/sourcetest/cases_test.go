@@ -176,10 +176,12 @@ func expectFindings(t *testing.T, fset *token.FileSet, layer, src string, want [
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	findings, err := check([]*ast.File{f})
 	if err != nil && !slices.Contains(want, "import") && !slices.Contains(want, "platform") {
 		t.Fatal(err) // a case that doesn't compile proves nothing
 	}
+
 	var got []string
 	for _, f := range findings {
 		got = append(got, f.rule)
@@ -208,10 +210,10 @@ func TestForbiddenImportsAreFound(t *testing.T) {
 		{"raftsim", "replica", false},
 		{"raftsim/scenario", "raftsim", false},
 		{"replica", "replica/wal", false},
-		{"raftsim", "raftsim/internal/disk", false},
-		{"raftsim/internal/disk", "internal/cow", false},
-		{"raftsim/internal/disk", "raftsim", true},
-		{"raftsim/internal/disk", "raft", true},
+		{"raftsim", "raftsim/disk", false},
+		{"raftsim/disk", "internal/cow", false},
+		{"raftsim/disk", "raftsim", true},
+		{"raftsim/disk", "raft", true},
 		{"kv/mvcc", "kv", false},
 		{"kv", "internal/mix", false},
 		{"linearize", "kv", false},
@@ -224,10 +226,10 @@ func TestForbiddenImportsAreFound(t *testing.T) {
 		{"raftsim", "wasm/internal/session", true},
 		{"wasm", "cmd/castaway", true},
 		{"internal/mix", "kv", true},
-		{"fuzz", "internal/fuzz/audit", false},
-		{"internal/teach/quiz", "raftsim", false},
-		{"raftsim", "internal/fuzz/audit", true},
-		{"linearize", "internal/kv/queue", true},
+		{"fuzz", "fuzz/internal/audit", false},
+		{"teach/internal/quiz", "raftsim", false},
+		{"raftsim", "fuzz/internal/audit", true},
+		{"linearize", "kv/queue", true},
 		{"attic", "kv", true},
 		{"cmd/castaway", "attic", true},
 	} {

@@ -1,5 +1,5 @@
-// Package sourcetest contains the tests that read the source of this repository. They enforce its structure: size
-// limits, layers, the public API, determinism, statements on lines of their own, and working links.
+// Package sourcetest contains the tests that read the source of this repository. They enforce its structure: layers,
+// the public API, determinism, readable conditions, and working links.
 //
 // Pure packages are deterministic: their results depend only on their input. They use no
 // clock, goroutine, channel, I/O, randomness, logging, platform-dependent file or visible

@@ -38,6 +38,7 @@ func parsePage(source []byte) (p page) {
 		})
 		return s
 	}
+
 	markdown := goldmark.New(goldmark.WithParserOptions(parser.WithAutoHeadingID()))
 	_ = ast.Walk(markdown.Parser().Parse(text.NewReader(source)), func(n ast.Node, entering bool) (ast.WalkStatus, error) {
 		if !entering {
@@ -73,6 +74,7 @@ func deadReferences(files fs.FS, name string, p page) (dead []string) {
 			dead = append(dead, l.destination)
 		}
 	}
+
 	for _, span := range p.codeSpans {
 		built := slices.ContainsFunc(buildOutput, func(dir string) bool { return within(span+"/", dir+"/") })
 		if built || !repositoryPath.MatchString(span) {
@@ -91,6 +93,7 @@ func resolves(files fs.FS, from string, l link) bool {
 	if _, err := fs.Stat(files, file); err != nil {
 		return false
 	}
+
 	target, _ := fs.ReadFile(files, file) // empty for a folder
 	if m := declarationLabel.FindStringSubmatch(l.label); m != nil && path.Ext(file) == ".go" {
 		prefix := `(type|func) `
@@ -109,6 +112,7 @@ func TestLinks(t *testing.T) {
 			indexed[path.Join(dir, l.destination)] = true
 		}
 	}
+
 	for _, name := range repositoryFiles(t) {
 		if path.Ext(name) != ".md" {
 			continue

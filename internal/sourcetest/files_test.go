@@ -52,6 +52,15 @@ func read(t *testing.T, name string) string {
 	return string(text)
 }
 
+func parse(t *testing.T, fset *token.FileSet, name, source string) *ast.File {
+	t.Helper()
+	f, err := parser.ParseFile(fset, name, source, parser.ParseComments|parser.SkipObjectResolution)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return f
+}
+
 // pkg is a parsed package without its tests.
 type pkg struct {
 	dir   string // relative to the root
@@ -68,12 +77,10 @@ func readPackages(t *testing.T, fset *token.FileSet) (all []pkg) {
 		if path.Ext(name) != ".go" || strings.HasSuffix(name, "_test.go") {
 			continue
 		}
-		f, err := parser.ParseFile(fset, name, read(t, name), parser.ParseComments|parser.SkipObjectResolution)
-		if err != nil {
-			t.Fatal(err)
-		}
+		f := parse(t, fset, name, read(t, name))
 		byDir[path.Dir(name)] = append(byDir[path.Dir(name)], f)
 	}
+
 	for _, dir := range slices.Sorted(maps.Keys(byDir)) {
 		all = append(all, pkg{dir, byDir[dir]})
 	}

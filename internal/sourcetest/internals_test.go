@@ -2,7 +2,6 @@ package sourcetest
 
 import (
 	"go/ast"
-	"go/parser"
 	"go/token"
 	"go/types"
 	"regexp"
@@ -38,7 +37,7 @@ func usesOfInternals(f *ast.File) (found []ast.Node) {
 		case *ast.SelectorExpr:
 			dumps := slices.Contains([]string{"runtime.Stack", "goruntime.Dump", "pprof.Lookup"}, types.ExprString(n))
 			opensField := slices.Contains([]string{"FieldByName", "UnsafeAddr", "UnsafePointer"}, n.Sel.Name)
-			if dumps || importsTesting && opensField {
+			if dumps || (importsTesting && opensField) {
 				found = append(found, n)
 			}
 		}
@@ -71,10 +70,7 @@ func TestUsesOfInternalsAreFound(t *testing.T) {
 		`var f = v.FieldByName("Term")`:                              0,
 		`var a, b = "goroutine schedules", "waits for a sync.Mutex"`: 0,
 	} {
-		f, err := parser.ParseFile(token.NewFileSet(), "p.go", "package p\n"+source, parser.ParseComments)
-		if err != nil {
-			t.Fatal(err)
-		}
+		f := parse(t, token.NewFileSet(), "p.go", "package p\n"+source)
 		if got := len(usesOfInternals(f)); got != want {
 			t.Errorf("%s: found %d uses, want %d", source, got, want)
 		}

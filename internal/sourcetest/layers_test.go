@@ -8,10 +8,10 @@ import (
 
 const module = "github.com/castaway-kv/castaway"
 
-// layers lists the layers, the highest first. The layer x consists of the folders x and internal/x. A package imports
-// packages of its own layer and of those below. docs/internals/architecture.md shows the same order.
+// layers lists the top-level folders, the highest first. A package imports packages of its own layer and of those
+// below. docs/internals/architecture.md shows the same order.
 var layers = []string{
-	"tools", "cmd", "wasm", "web", "teach", "terminal", "etcdtest", "rafttest", "fuzz", "server",
+	"tools", "cmd", "wasm", "web", "teach", "etcdtest", "rafttest", "fuzz", "server",
 	"raftsim", "linearize", "replica", "raft", "kv", "examples", "internal",
 }
 
@@ -21,15 +21,17 @@ var pureLayers = []string{"fuzz", "raftsim", "linearize", "replica", "raft", "kv
 // impure lists the exceptions within pureLayers. No pure package may import them.
 var impure = []string{
 	"fuzz/simtest",
-	"internal/fuzz/faulty",
 	"internal/certs",
 	"internal/certtest",
 	"internal/cputime",
+	"internal/depth",
+	"internal/golden",
 	"internal/goruntime",
 	"internal/seedtest",
 	"internal/seedtest/gotest",
+	"kv/requesttest",
 	"linearize/internal/kvtest",
-	"internal/raftsim/simtestutil",
+	"raftsim/internal/simtestutil",
 }
 
 // isPure reports whether a package of this module, given by its import path, must be pure.
@@ -46,7 +48,7 @@ var sees = map[string][]string{
 
 // alone lists the packages that import nothing of this module but internal packages,
 // so that each can be read and tested by itself.
-var alone = []string{"raftsim/internal/disk"}
+var alone = []string{"raftsim/disk"}
 
 // pureImports lists what pure packages may import from outside this module. A
 // package belongs here if its results depend only on its arguments, and if it does
@@ -73,11 +75,8 @@ var layerImports = map[string][]string{
 
 // layerOf returns the layer of a package path or directory inside the module.
 func layerOf(path string) string {
-	folders := strings.Split(strings.TrimPrefix(path, module+"/"), "/")
-	if folders[0] == "internal" && slices.Contains(layers, folders[1]) {
-		return folders[1]
-	}
-	return folders[0]
+	layer, _, _ := strings.Cut(strings.TrimPrefix(path, module+"/"), "/")
+	return layer
 }
 
 // refusedByLayer returns why a package must not import another one of this module,
@@ -105,7 +104,7 @@ func refusedByLayer(from, to string) string {
 
 // within reports whether path is the package p or, if p ends in a slash, below it.
 func within(path, p string) bool {
-	return path == p || strings.HasSuffix(p, "/") && strings.HasPrefix(path, p)
+	return path == p || (strings.HasSuffix(p, "/") && strings.HasPrefix(path, p))
 }
 
 // refusedAsImpure returns why a pure package must not import another one, or "" if

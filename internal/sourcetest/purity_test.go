@@ -26,6 +26,7 @@ func exports(t *testing.T, fset *token.FileSet, dirs ...string) types.Importer {
 	for _, layer := range pureLayers {
 		args = append(args, "./"+layer+"/...")
 	}
+
 	for _, dir := range dirs {
 		args = append(args, "./"+dir)
 	}
@@ -37,6 +38,7 @@ func exports(t *testing.T, fset *token.FileSet, dirs ...string) types.Importer {
 	if err != nil {
 		t.Fatalf("go list: %v\n%s", err, &errors)
 	}
+
 	files := map[string]string{}
 	for row := range strings.Lines(string(out)) {
 		path, file, _ := strings.Cut(strings.TrimSuffix(row, "\n"), "\t")
@@ -64,14 +66,17 @@ func TestPurePackages(t *testing.T) {
 				t.Errorf("%s: platform: a pure package has the same source on every platform: rename the file", name)
 			}
 		}
+
 		findings, err := checkSource(layerOf(p.dir), fset, p.files, imports)
 		if err != nil {
 			t.Errorf("%s: %v", p.dir, err)
 		}
+
 		for _, f := range findings {
 			t.Error(f)
 		}
 	}
+
 	for _, layer := range pureLayers {
 		if !slices.Contains(seen, layer) {
 			t.Errorf("%s is listed as pure, but has no Go file: remove it from pureLayers", layer)
@@ -100,9 +105,10 @@ func TestArchitecturePage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var shown []string
-	for row := range strings.Lines(strings.Split(string(page), "```layers")[1]) {
-		if name, _, found := strings.Cut(row, "/"); found && slices.Contains(layers, name) {
+	for row := range strings.Lines(strings.Split(string(page), "```")[1]) {
+		if name, _, found := strings.Cut(strings.TrimLeft(row, " │"), "/"); found && slices.Contains(layers, name) {
 			shown = append(shown, name)
 		}
 	}

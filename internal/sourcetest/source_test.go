@@ -59,11 +59,13 @@ func checkSource(layer string, fset *token.FileSet, files []*ast.File, imports t
 		s.imports(f)
 		ast.PreorderStack(f, nil, s.node)
 	}
+
 	for _, m := range s.marks {
 		if !m.used {
 			s.report(m.pos, "unordered", "nothing here depends on the order of a map: remove the comment")
 		}
 	}
+
 	slices.SortFunc(s.findings, func(a, b finding) int {
 		return cmp.Or(cmp.Compare(a.pos.Filename, b.pos.Filename), cmp.Compare(a.pos.Offset, b.pos.Offset), cmp.Compare(a.rule, b.rule))
 	})
@@ -155,6 +157,7 @@ func (s *source) ident(id *ast.Ident, stack []ast.Node) {
 	if obj.Pkg() == nil || obj.Parent() != obj.Pkg().Scope() {
 		return
 	}
+
 	name := obj.Name()
 	switch path := obj.Pkg().Path(); {
 	case path == "fmt" && (strings.HasPrefix(name, "Print") || strings.HasPrefix(name, "Scan")):
@@ -188,6 +191,7 @@ func (s *source) consumed(stack []ast.Node) bool {
 	if len(up) < 2 {
 		return false
 	}
+
 	call, isCall := up[0].(*ast.CallExpr)
 	outer, isArgument := up[1].(*ast.CallExpr)
 	if !isCall || !isArgument || !slices.Contains(outer.Args, ast.Expr(call)) {
@@ -239,6 +243,7 @@ func anyTerm(constraint types.Type, f func(types.Type) bool) bool {
 	if !ok {
 		return false
 	}
+
 	for e := range iface.EmbeddedTypes() {
 		switch e := e.(type) {
 		case *types.Union:
@@ -259,7 +264,7 @@ func anyTerm(constraint types.Type, f func(types.Type) bool) bool {
 // isDuration reports whether a name of package time is the type Duration or one of its constants.
 func isDuration(obj types.Object) bool {
 	_, constant := obj.(*types.Const)
-	return obj.Name() == "Duration" || constant && obj.Type().String() == "time.Duration"
+	return obj.Name() == "Duration" || (constant && obj.Type().String() == "time.Duration")
 }
 
 // hasFloat reports whether t is a floating-point or complex number, or a list of

@@ -93,7 +93,8 @@ func TestOverlappingBandsGetSeparateRows(t *testing.T) {
 	bands := []Band{{1000 * ms, 1200 * ms, text}, {1100 * ms, 1300 * ms, text}, {1400 * ms, Forever, text}}
 	var rows []int
 	for _, label := range render(t, Diagram{Bands: bands}).find("fault") {
-		if rows = append(rows, label.Y/rowHeight); label.Text != text {
+		rows = append(rows, label.Y/rowHeight)
+		if label.Text != text {
 			t.Errorf("label %q, want %q", label.Text, text)
 		}
 	}

@@ -54,7 +54,7 @@ func (p *ExprParser[E]) binary(level int) (E, error) {
 // Accept consumes a sign or a whole word, if it is next.
 func (p *ExprParser[E]) Accept(token string) bool {
 	rest, ok := strings.CutPrefix(p.Rest, token)
-	if !ok || IsName(token) && NameLength(p.Rest) != len(token) {
+	if !ok || (IsName(token) && NameLength(p.Rest) != len(token)) {
 		return false
 	}
 	p.Rest = strings.TrimSpace(rest)

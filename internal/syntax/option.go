@@ -66,7 +66,7 @@ func (x *OptionSet) Parse(r *Reader) (args []string, err error) {
 
 // isArgument reports whether w is a positional argument rather than an option.
 func (x *OptionSet) isArgument(w Word) bool {
-	return w.Literal || len(w.Text) < 2 || w.Text[0] != '-' || x.Dashes && w.Text[1] != '-'
+	return w.Literal || len(w.Text) < 2 || w.Text[0] != '-' || (x.Dashes && w.Text[1] != '-')
 }
 
 // takeOption applies the option in arg, such as "--limit=3", and reads its value from r if needed. The set seen holds
@@ -106,7 +106,7 @@ func takeOption(arg string, options []Option, seen map[string]bool, r *Reader) e
 func findOption(name string, options []Option) (Option, error) {
 	var valid []string
 	for _, o := range options {
-		if name == "--"+o.Name || o.Short != "" && name == "-"+o.Short {
+		if name == "--"+o.Name || (o.Short != "" && name == "-"+o.Short) {
 			return o, nil
 		}
 		valid = append(valid, "--"+o.Name)

@@ -62,7 +62,7 @@ func (r *Reader) Next(expected string) (string, error) {
 
 // Accept consumes the next word if it is the given keyword without quotes, and reports whether it did.
 func (r *Reader) Accept(text string) bool {
-	if r.Done() || r.remaining[0].Literal || r.Peek() != text && r.Aliases[r.Peek()] != text {
+	if r.Done() || r.remaining[0].Literal || (r.Peek() != text && r.Aliases[r.Peek()] != text) {
 		return false
 	}
 

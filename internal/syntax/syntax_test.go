@@ -78,6 +78,7 @@ func TestOptionSet(t *testing.T) {
 			return nil
 		}},
 	}}
+
 	r := newTestReader(t, "stop --value=1 '--prefix' -v 2 --prefix stop")
 	args, err := set.Parse(&r)
 	if err != nil || !prefix || fmt.Sprint(args, values) != "[stop --prefix] [1 2]" || r.Peek() != "stop" {

@@ -21,6 +21,7 @@ func TestBuffer(t *testing.T) {
 			t.Fatalf("after part %d, the last %d bytes are wrong", i, len(want))
 		}
 	}
+
 	if len(all) < 2*tail.Size {
 		t.Errorf("only %d bytes were written, so that none had to be dropped", len(all))
 	}

@@ -2,9 +2,9 @@ package sourcetest
 
 import (
 	"go/ast"
-	"go/parser"
 	"go/token"
 	"go/types"
+	"path"
 	"slices"
 	"testing"
 )
@@ -69,14 +69,47 @@ func mentionsAny(conditions []ast.Node, variables []string) bool {
 	return false
 }
 
-func TestNoHiddenStatements(t *testing.T) {
-	fset := token.NewFileSet()
-	for _, p := range readPackages(t, fset) {
-		for _, f := range p.files {
-			for _, statement := range hiddenStatements(f) {
-				t.Errorf("%s: the condition does not use the result of this statement: give it a line of its own",
-					fset.Position(statement.Pos()))
+// mixedConditions returns the operands of || that use && without parentheses.
+func mixedConditions(f *ast.File) (mixed []ast.Expr) {
+	for node := range ast.Preorder(f) {
+		or, ok := node.(*ast.BinaryExpr)
+		if !ok || or.Op != token.LOR {
+			continue
+		}
+		for _, operand := range []ast.Expr{or.X, or.Y} {
+			if and, ok := operand.(*ast.BinaryExpr); ok && and.Op == token.LAND {
+				mixed = append(mixed, and)
 			}
+		}
+	}
+	return mixed
+}
+
+func TestConditionsAreReadable(t *testing.T) {
+	fset := token.NewFileSet()
+	for _, name := range repositoryFiles(t) {
+		if path.Ext(name) != ".go" {
+			continue
+		}
+
+		f := parse(t, fset, name, read(t, name))
+		for _, statement := range hiddenStatements(f) {
+			t.Errorf("%s: the condition does not use the result of this statement: give it a line of its own",
+				fset.Position(statement.Pos()))
+		}
+		for _, operand := range mixedConditions(f) {
+			t.Errorf("%s: && meets ||: name this part, or put it in parentheses", fset.Position(operand.Pos()))
+		}
+	}
+}
+
+func TestMixedConditionsAreFound(t *testing.T) {
+	for condition, want := range map[string]int{
+		"a || (b && c)": 0, "(a || b) && c": 0, "a || b && c": 1, "!f(a && b || c || d && e)": 2,
+	} {
+		f := parse(t, token.NewFileSet(), "p.go", "package p; var x = "+condition)
+		if got := len(mixedConditions(f)); got != want {
+			t.Errorf("%s: found %d mixed conditions, want %d", condition, got, want)
 		}
 	}
 }
@@ -96,10 +129,7 @@ func TestHiddenStatementsAreFound(t *testing.T) {
 		"switch n := f(); kind { case one: }": 1,
 		"switch n++; x.(type) {}":             1,
 	} {
-		f, err := parser.ParseFile(token.NewFileSet(), "p.go", "package p; func f() {"+body+"}", 0)
-		if err != nil {
-			t.Fatal(err)
-		}
+		f := parse(t, token.NewFileSet(), "p.go", "package p; func f() {"+body+"}")
 		if got := len(hiddenStatements(f)); got != want {
 			t.Errorf("%s: found %d hidden statements, want %d", body, got, want)
 		}
