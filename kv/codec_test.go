@@ -19,6 +19,7 @@ func anyRequest(depth int) *rapid.Generator[Request] {
 	span := rapid.Custom(func(t *rapid.T) Span {
 		return Span{Key: texts.Draw(t, "key"), End: texts.Draw(t, "end")}
 	})
+
 	compare := rapid.Custom(func(t *rapid.T) Compare {
 		return Compare{
 			Key:      texts.Draw(t, "key"),
@@ -29,6 +30,7 @@ func anyRequest(depth int) *rapid.Generator[Request] {
 			Value:    texts.Draw(t, "value"),
 		}
 	})
+
 	number := func(t *rapid.T, name string) int64 { return rapid.Int64().Draw(t, name) }
 	flag := func(t *rapid.T, name string) bool { return rapid.Bool().Draw(t, name) }
 	return rapid.Custom(func(t *rapid.T) Request {
@@ -39,6 +41,7 @@ func anyRequest(depth int) *rapid.Generator[Request] {
 		if depth == 0 {
 			kinds = slices.DeleteFunc(kinds, func(kind int) bool { return kind == kindTxn })
 		}
+
 		switch rapid.SampledFrom(kinds).Draw(t, "kind") {
 		case kindRange:
 			return RangeRequest{
@@ -111,10 +114,12 @@ func TestDecodeInvertsAppend(t *testing.T) {
 		if len(encoded) > MaxEncodedSize(want) {
 			t.Fatalf("%d bytes, more than maxEncodedSize (%d)", len(encoded), MaxEncodedSize(want))
 		}
+
 		got, err := DecodeRequest(encoded)
 		if err != nil || !reflect.DeepEqual(got, want) {
 			t.Fatalf("%x\ngot  %#v (%v)\nwant %#v", encoded, got, err, want)
 		}
+
 		for end := range encoded {
 			if r, err := DecodeRequest(encoded[:end]); !errors.Is(err, ErrMalformed) || r != nil {
 				t.Fatalf("the first %d bytes decode to %#v (%v)", end, r, err)
@@ -223,6 +228,7 @@ func TestDeepestValidTransactionHasAnEncoding(t *testing.T) {
 	if err := Validate(TxnRequest{Success: []Request{deepest}}); !errors.Is(err, ErrTooManyOps) {
 		t.Fatalf("one level more: %v", err)
 	}
+
 	got, err := DecodeRequest(AppendRequest(nil, deepest))
 	if err != nil || !reflect.DeepEqual(got, Request(deepest)) {
 		t.Fatal(err)
@@ -254,6 +260,7 @@ func FuzzDecodeRequest(f *testing.F) {
 	} {
 		f.Add(AppendRequest(nil, r))
 	}
+
 	f.Fuzz(func(t *testing.T, encoded []byte) {
 		r, err := DecodeRequest(encoded)
 		if err != nil {

@@ -215,7 +215,9 @@ func quoteIfNeeded(s string) string {
 // needsQuotes reports whether a key or value that contains r must be quoted when printed.
 func needsQuotes(r rune) bool {
 	// A fast path for the two ranges of ASCII with the letters and digits, of which long values mostly consist.
-	if r > '=' && r < unicode.MaxASCII || r >= '*' && r <= ':' {
+	inLetterRange := r > '=' && r < unicode.MaxASCII
+	inDigitRange := r >= '*' && r <= ':'
+	if inLetterRange || inDigitRange {
 		return r == '\\'
 	}
 	return r == unicode.ReplacementChar || !unicode.IsGraphic(r) || unicode.IsSpace(r) ||

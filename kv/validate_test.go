@@ -212,6 +212,7 @@ func flattenChanges(ops []Request, branches map[int]bool, all *[]change, number 
 			*all = append(*all, change{span: r.Span, branches: branches})
 		}
 	}
+
 	for _, op := range ops {
 		if r, ok := op.(TxnRequest); ok {
 			*number++
@@ -229,6 +230,7 @@ func flattenChanges(ops []Request, branches map[int]bool, all *[]change, number 
 			}
 		}
 	}
+
 	for _, op := range ops {
 		if r, ok := op.(PutRequest); ok {
 			*all = append(*all, change{span: Span{Key: r.Key}, put: true, branches: branches})

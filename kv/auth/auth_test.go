@@ -68,7 +68,8 @@ func leasesWith(t rapid.TB, keys ...[]string) *lease.Lessor {
 func save(t rapid.TB, s auth.State) []byte {
 	var file bytes.Buffer
 	w := blocks.NewWriter(&file, "test", 1)
-	if s.Save(w); w.Close() != nil {
+	s.Save(w)
+	if w.Close() != nil {
 		t.Fatal(w.Close())
 	}
 	return file.Bytes()
@@ -81,6 +82,7 @@ func TestApply(t *testing.T) {
 		r.Action = kv.RoleRevokePermission
 		return r
 	}
+
 	for _, test := range []struct {
 		request kv.AuthRequest
 		err     error
@@ -126,8 +128,9 @@ func TestApply(t *testing.T) {
 			t.Errorf("%.50v: the error is %v, want %v; or the old state has changed", test.request, err, test.err)
 		}
 		_, got, _ := after.Apply(test.query)
-		if test.want == "" && !bytes.Equal(save(t, after), saved) ||
-			test.want != "" && (got.String() != test.want || after.Revision() != before.Revision()+1) {
+		unwantedChange := test.want == "" && !bytes.Equal(save(t, after), saved)
+		wrongChange := test.want != "" && (got.String() != test.want || after.Revision() != before.Revision()+1)
+		if unwantedChange || wrongChange {
 			t.Errorf("after %.50v, at revision %d, %v gets %v; want %q", test.request, after.Revision(), test.query, got, test.want)
 		}
 	}
@@ -148,6 +151,7 @@ func TestAuthorize(t *testing.T) {
 	nested := func(op kv.Request) kv.Request {
 		return kv.TxnRequest{Failure: []kv.Request{kv.TxnRequest{Success: []kv.Request{op}}}}
 	}
+
 	allowed := []kv.Request{
 		kv.RangeRequest{Span: r},
 		kv.PutRequest{Key: "w", Lease: 2},
@@ -164,6 +168,7 @@ func TestAuthorize(t *testing.T) {
 		kv.AuthRequest{Action: kv.UserGet, User: "alice"},
 		kv.AuthRequest{Action: kv.RoleGet, Role: "two"},
 	}
+
 	denied := []kv.Request{
 		kv.RangeRequest{Span: w},
 		kv.PutRequest{Key: "r"},
@@ -183,11 +188,13 @@ func TestAuthorize(t *testing.T) {
 		kv.AuthRequest{Action: kv.UserGet, User: "root"},
 		kv.AuthRequest{Action: kv.RoleGet, Role: "root"},
 	}
+
 	for action := kv.AuthEnable; action <= kv.RoleRevokePermission; action++ {
 		if action != kv.UserGet && action != kv.RoleGet {
 			denied = append(denied, kv.AuthRequest{Action: action, User: "alice", Role: "one"})
 		}
 	}
+
 	disabled := apply(t, s, kv.AuthRequest{Action: kv.AuthDisable})
 	for i, request := range slices.Concat(allowed, denied) {
 		for caller, want := range map[auth.Caller]error{
@@ -199,6 +206,7 @@ func TestAuthorize(t *testing.T) {
 			}
 		}
 	}
+
 	if err := s.Authorize(auth.Caller{}, kv.AuthRequest{Action: kv.AuthStatus}, leases); err != nil {
 		t.Errorf("auth status: %v", err)
 	}
@@ -221,11 +229,13 @@ func TestTokensAfterChanges(t *testing.T) {
 			c := auth.Caller{Credential: credential, User: "alice", Revision: revision}
 			return [3]error{s.Authorize(c, kv.PutRequest{Key: "k"}, nil), s.RequireUser(c), s.RequireRoot(c)}
 		}
+
 		token, jwt := [3]error{}, [3]error{auth.ErrOldRevision}
 		if test.revokes {
 			token = [3]error{auth.ErrInvalidToken, auth.ErrInvalidToken, auth.ErrInvalidToken}
 			jwt = [3]error{auth.ErrOldRevision, auth.ErrOldRevision, auth.ErrOldRevision}
 		}
+
 		got := [...][3]error{
 			results(auth.Token, before.Revision()), results(auth.JWT, before.Revision()),
 			results(auth.Token, s.Revision()), results(auth.JWT, s.Revision()),
@@ -270,10 +280,12 @@ func TestPermissionsAgainstEachKey(t *testing.T) {
 			role, access := rapid.SampledFrom([]string{"one", "two"}).Draw(t, "role"), rapid.Byte().Draw(t, "access")%4
 			s = apply(t, s, grant(role, kv.Access(access), x.Key, x.End))
 		}
+
 		file := blocks.NewReader(bytes.NewReader(save(t, s)), "test", 1)
 		if restored := auth.Restore(file); file.Close() != nil || !reflect.DeepEqual(restored, s) {
 			t.Fatalf("the restored state differs: %v", file.Close())
 		}
+
 		permitsAll := func(access kv.Access, list []string) bool {
 			return !slices.ContainsFunc(list, func(key string) bool {
 				return !slices.ContainsFunc(slices.Concat(s.Roles()[0].Permissions, s.Roles()[1].Permissions), func(p kv.Permission) bool {
@@ -281,6 +293,7 @@ func TestPermissionsAgainstEachKey(t *testing.T) {
 				})
 			})
 		}
+
 		x, attached := span.Draw(t, "span"), rapid.SliceOfNDistinct(rapid.SampledFrom(keys), 0, 5, rapid.ID).Draw(t, "attached")
 		inSpan := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return !x.Contains(key) })
 		first, second := attached[:len(attached)/2], attached[len(attached)/2:]
@@ -324,15 +337,18 @@ func TestEncoding(t *testing.T) {
 	if !bytes.Equal(auth.AppendRequest(nil, auth.Caller{}, put), kv.AppendRequest(nil, put)) {
 		t.Error("an anonymous request has a new encoding")
 	}
+
 	want := auth.Caller{Credential: auth.JWT, User: "alice", Revision: 300}
 	data := string(auth.AppendRequest(nil, want, put))
 	if c, r, err := auth.DecodeRequest(data); c != want || r != kv.Request(put) || err != nil || data[:10] != "\x7f\x03\xac\x02\x05alice" {
 		t.Errorf("%q decodes to %+v, %v, %v", data, c, r, err)
 	}
+
 	malformed := []string{"\x7f\x00" + data[2:], "\x7f\x06" + data[2:], data[:10] + data}
 	for n := range data {
 		malformed = append(malformed, data[:n])
 	}
+
 	for _, text := range malformed {
 		if _, _, err := auth.DecodeRequest(text); !errors.Is(err, kv.ErrMalformed) {
 			t.Errorf("%q: %v", text, err)

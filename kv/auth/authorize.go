@@ -181,10 +181,11 @@ func (a *authorizer) checkSpan(access kv.Access, span kv.Span) error {
 	for key := cmp.Or(span.Key, "\x00"); ; {
 		// end is "" if the permission has no upper bound. For a span, that is written as "\x00".
 		end, found := a.findPermitted(access, key)
+		coversRest := span.End != "\x00" && end >= span.End
 		switch {
 		case !found:
 			return ErrPermissionDenied
-		case end == "" || span.End != "\x00" && end >= span.End: // the permission reaches the end of the span
+		case end == "" || coversRest:
 			return nil
 		}
 		key = end

@@ -46,7 +46,10 @@ func (set keySet) extend(s kv.Span) keySet {
 func (set keySet) find(key string) (end string, found bool) {
 	// Only the last interval that begins at or before key can contain it.
 	i := sort.Search(len(set), func(i int) bool { return set[i].begin > key }) - 1
-	if i < 0 || set[i].end != "" && set[i].end <= key {
+	if i < 0 {
+		return "", false
+	}
+	if isBounded := set[i].end != ""; isBounded && set[i].end <= key {
 		return "", false
 	}
 	return set[i].end, true

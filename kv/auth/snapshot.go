@@ -44,7 +44,8 @@ func Assemble(enabled bool, revision uint64, users []*User, roles []*Role) (Stat
 func sortByName[T named](kind string, list []T) error {
 	slices.SortFunc(list, func(a, b T) int { return strings.Compare(a.name(), b.name()) })
 	for i, x := range list {
-		if x.name() == "" || i > 0 && x.name() == list[i-1].name() {
+		isRepeated := i > 0 && x.name() == list[i-1].name()
+		if x.name() == "" || isRepeated {
 			return fmt.Errorf("the name %.40q of a %s is empty or not unique", x.name(), kind)
 		}
 	}

@@ -177,7 +177,8 @@ func (u *User) setPassword(hash string, revision uint64) {
 
 // changeUser deletes a user, or changes the password or the roles.
 func (s *State) changeUser(r kv.AuthRequest) (changed bool, err error) {
-	endsRootAccess := r.Action == kv.UserDelete || r.Action == kv.UserRevokeRole && r.Role == Root
+	revokesRoot := r.Action == kv.UserRevokeRole && r.Role == Root
+	endsRootAccess := r.Action == kv.UserDelete || revokesRoot
 	if s.enabled && r.User == Root && endsRootAccess {
 		return false, ErrInvalidChange
 	}

@@ -66,7 +66,10 @@ func New(config Config) *Lessor {
 		leases:  cow.NewMap[kv.LeaseID, kv.TTL](cmp.Less[kv.LeaseID]),
 		leaseOf: cow.NewMap[string, kv.LeaseID](cmp.Less[string]),
 		attached: cow.NewMap[attachment, struct{}](func(a, b attachment) bool {
-			return a.lease < b.lease || a.lease == b.lease && a.key < b.key
+			if a.lease != b.lease {
+				return a.lease < b.lease
+			}
+			return a.key < b.key
 		}),
 	}
 	l.Demote()

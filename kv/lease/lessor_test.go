@@ -45,6 +45,7 @@ func TestExpiredMayStop(t *testing.T) {
 	for id := range kv.LeaseID(10) {
 		mustGrant(t, l, 0, id+1, 5)
 	}
+
 	now := 5 * time.Second
 	var shown []kv.LeaseID
 	for len(shown) < 10 {
@@ -70,6 +71,7 @@ func TestPromoteSpreads(t *testing.T) {
 	for id := range kv.LeaseID(leases) {
 		mustGrant(t, l, 0, id+1, 10+kv.TTL(id%3))
 	}
+
 	now := 100 * time.Second
 	l.Promote(now, time.Second)
 	perSecond := map[time.Duration]int{}
@@ -79,6 +81,7 @@ func TestPromoteSpreads(t *testing.T) {
 			t.Fatalf("lease %v of %d s expires %d ns after its promotion", id, ttl, x.deadline-now)
 		}
 	}
+
 	for second, n := range perSecond {
 		if n > maxExpiriesPerSecond {
 			t.Errorf("%d leases expire in second %d", n, second)
@@ -101,6 +104,7 @@ func TestRulesAreNeeded(t *testing.T) {
 		if ttl, err := l.Renew(4*time.Second, 1); err == nil {
 			held = 4*time.Second + time.Duration(ttl)*time.Second
 		}
+
 		// Leadership goes away and comes back.
 		l.Demote()
 		l.Promote(8*time.Second, 0)
@@ -111,6 +115,7 @@ func TestRulesAreNeeded(t *testing.T) {
 		}
 		return false
 	}
+
 	for name, replace := range map[string]func(*Rules){
 		"none": func(*Rules) {},
 		"expired": func(r *Rules) {
@@ -127,6 +132,7 @@ func TestRulesAreNeeded(t *testing.T) {
 			t.Errorf("%s: a lease ends early: %v", name, got)
 		}
 	}
+
 	rules := StandardRules()
 	rules.MayRenew = func(_, _ time.Duration) bool { return true }
 	l := New(Config{MinTTL: 1, Rules: rules})
@@ -154,6 +160,7 @@ func BenchmarkRenew(b *testing.B) {
 	for id := range kv.LeaseID(100_000) {
 		_, _ = l.Grant(0, id+1, 60)
 	}
+
 	now := time.Duration(0)
 	b.ReportAllocs()
 	for b.Loop() {
@@ -192,6 +199,7 @@ func TestHash(t *testing.T) {
 	if leader.Hash() != follower.Hash() {
 		t.Error("a leader and a follower differ")
 	}
+
 	for what, change := range map[string]func(*Lessor){
 		"key moved": func(l *Lessor) { l.Attach("k", 2) },
 		"key more":  func(l *Lessor) { l.Attach("l", 1) },

@@ -52,7 +52,10 @@ func (l *Lessor) Demote() {
 	l.primary = false
 	l.timers = cow.NewMap[kv.LeaseID, timer](cmp.Less[kv.LeaseID])
 	l.queue = cow.NewMap[queueItem, struct{}](func(a, b queueItem) bool {
-		return a.fireAt < b.fireAt || a.fireAt == b.fireAt && a.lease < b.lease
+		if a.fireAt != b.fireAt {
+			return a.fireAt < b.fireAt
+		}
+		return a.lease < b.lease
 	})
 }
 

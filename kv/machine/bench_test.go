@@ -22,6 +22,7 @@ func benchMachine(b *testing.B, watchers int, span func(key string) kv.Span) (*m
 			b.Fatal(err)
 		}
 	}
+
 	var s *watch.Stream
 	for i := range watchers {
 		if i%100 == 0 {
@@ -40,6 +41,7 @@ func benchPut(b *testing.B, watchers, want int, span func(key string) kv.Span) {
 	for id := range watchers / 100 {
 		hub.Stream(watch.StreamID(id + 1)).Grant(1)
 	}
+
 	var unacknowledged []watch.StreamID
 	b.ReportAllocs()
 	for b.Loop() {
@@ -91,6 +93,7 @@ func BenchmarkPutLeased(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
+
 	i := 0
 	b.ReportAllocs()
 	for b.Loop() {

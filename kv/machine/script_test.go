@@ -201,10 +201,12 @@ func (s *script) stream(word string, a *arguments) error {
 		s.last = hub.Open().ID()
 		return a.end()
 	}
+
 	stream := hub.Stream(s.last)
 	if stream == nil {
 		return fmt.Errorf("no such command or stream")
 	}
+
 	switch word {
 	case "watch":
 		stream.Create(a.watch())

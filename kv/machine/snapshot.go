@@ -159,7 +159,8 @@ func (m *Machine) restoreMetadata(r io.Reader) error {
 func (m *Machine) restoreUser(b *blocks.Reader) {
 	state := b.Text(math.MaxInt32)
 	// A machine without a user-defined state machine saves the empty string.
-	if b.Err() != nil || m.user == nil && state == "" {
+	nothingToRestore := m.user == nil && state == ""
+	if b.Err() != nil || nothingToRestore {
 		return
 	}
 	if m.user == nil {

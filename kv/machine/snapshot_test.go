@@ -21,6 +21,7 @@ func snapshots(t testing.TB) (all [][]byte) {
 		}
 		all = append(all, b.Bytes())
 	}
+
 	save()
 	for _, r := range []kv.Request{
 		kv.LeaseGrantRequest{ID: -1, TTL: 60},
@@ -63,6 +64,7 @@ func TestDamagedSnapshots(t *testing.T) {
 			t.Errorf("%s at %d of %d: %v", what, at, len(b), err)
 		}
 	}
+
 	for _, b := range snapshots(t) {
 		for i := range b {
 			refused("truncated", i, b[:i])
@@ -101,6 +103,7 @@ func FuzzRestore(f *testing.F) {
 			}
 			return
 		}
+
 		var again bytes.Buffer
 		if err := m.Save(&again); err != nil {
 			t.Fatal(err)

@@ -151,7 +151,8 @@ func (l *changelog) garbageBefore(i int) int64 {
 // search returns the position of the first change at or after revision.
 func (l *changelog) search(revision kv.Revision) int {
 	// If the tail starts at revision itself, earlier changes of that revision may be in a segment.
-	if l.newest == nil || len(l.tail) > 0 && l.tail[0].mod < revision {
+	tailStartsEarlier := len(l.tail) > 0 && l.tail[0].mod < revision
+	if l.newest == nil || tailStartsEarlier {
 		return l.sealedLen() + searchChanges(l.tail, revision)
 	}
 

@@ -45,6 +45,7 @@ func TestChangelogClones(t *testing.T) {
 					logs[k].append(&version{mod: 1000*kv.Revision(k+1) + i})
 				}
 			}
+
 			for k, l := range logs {
 				begin := 1000 * kv.Revision(k+1)
 				if got, want := mods(l, 0), append(revisions(1, n), revisions(begin, begin+segmentSize)...); !slices.Equal(got, want) {
@@ -62,22 +63,26 @@ func TestChangelogSearch(t *testing.T) {
 	for i := range kv.Revision(n) {
 		all = append(all, 2*i, 2*i, 2*i)
 	}
+
 	l := logOf(all...)
 	for r := kv.Revision(-1); r <= 2*n+1; r++ {
 		if got, want := l.search(r), 3*int((max(r, 0)+1)/2); got != min(want, len(all)) {
 			t.Fatalf("revision %d: change %d, want %d", r, got, want)
 		}
 	}
+
 	for i := 0; i < len(all); i += 41 {
 		if got := mods(&l, i); !slices.Equal(got, all[i:]) {
 			t.Fatalf("from change %d: %d", i, got)
 		}
 	}
+
 	for s := l.newest; s.number > 0; s = s.older {
 		if s.older.number != s.number-1 || s.jump.number >= s.number || s.changes[0] != l.sliceFrom(s.number * segmentSize)[0] {
 			t.Fatalf("segment %d links to %d and %d", s.number, s.older.number, s.jump.number)
 		}
 	}
+
 	steps := 0
 	for s := l.newest; s.number > 0; s = s.jump {
 		steps++

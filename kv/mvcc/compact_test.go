@@ -33,16 +33,19 @@ func TestCompactionFrees(t *testing.T) {
 			mustApply(t, s, put(testKey(i), fmt.Sprint(round)))
 		}
 	}
+
 	mustApply(t, s, del(testKey(keys/2), "\x00"))
 	if got, want := len(reachable(s)), keys*rounds+keys/2; got != want {
 		t.Fatalf("%d versions before, want %d", got, want)
 	}
+
 	clone := s.Clone()
 	mustApply(t, s, compact(s.Revision()))
 	// The deletions at the compacted revision itself stay, for watchers.
 	if got := len(reachable(s)); got != keys {
 		t.Errorf("%d versions after the compaction, want %d", got, keys)
 	}
+
 	mustApply(t, s, put("another", "v"))
 	mustApply(t, s, compact(s.Revision()))
 	if got := len(reachable(s)); got != keys/2+1 {
@@ -72,6 +75,7 @@ func TestCompactionReleasesMemory(t *testing.T) {
 	if full := heapInUse() - before; full < 900*size {
 		t.Fatalf("%d bytes before the compaction", full)
 	}
+
 	mustApply(t, s, compact(s.Revision()))
 	if left := int64(heapInUse()) - int64(before); left > 100*size {
 		t.Errorf("%d bytes are left", left)
@@ -98,7 +102,8 @@ func TestCompactionErrors(t *testing.T) {
 	} {
 		before := s.Compacted()
 		response, err := s.Apply(compact(step.at))
-		if !errors.Is(err, step.want) || step.want != nil && (response != nil || s.Compacted() != before) {
+		refusalHadEffect := step.want != nil && (response != nil || s.Compacted() != before)
+		if !errors.Is(err, step.want) || refusalHadEffect {
 			t.Errorf("at %d: %v, %v, compacted at %d; want %v", step.at, response, err, s.Compacted(), step.want)
 		}
 		if step.want == nil && (response != kv.CompactResponse{Header: kv.Header{Revision: 2}} || s.Compacted() != step.at) {
@@ -125,7 +130,8 @@ func TestReadsAfterCompaction(t *testing.T) {
 		{6, "", kv.ErrFutureRevision, kv.ErrFutureRevision},
 	} {
 		got, err := s.Range(at(get("k"), tc.at))
-		if !errors.Is(err, tc.outside) || err == nil && got.String() != tc.want {
+		wrongResult := err == nil && got.String() != tc.want
+		if !errors.Is(err, tc.outside) || wrongResult {
 			t.Errorf("at %d: %v (%v), want %s (%v)", tc.at, got, err, tc.want, tc.outside)
 		}
 		if _, err := s.Apply(then(at(get("k"), tc.at))); !errors.Is(err, tc.inTx) {
@@ -141,6 +147,7 @@ func formatEvents(t testing.TB, s *Store, since kv.Revision) (lines []string) {
 	if err != nil {
 		return []string{err.Error()}
 	}
+
 	for revision, all := range events {
 		line := fmt.Sprint(revision)
 		for _, e := range all {
@@ -166,16 +173,19 @@ func TestEvents(t *testing.T) {
 		then(kv.TxnRequest{Success: []kv.Request{put("k", "c")}}, kv.TxnRequest{Success: []kv.Request{del("k", "l")}}),
 		put("k", "d"),
 	}
+
 	all := []string{"2 put k=a", "3 put l=x put k=b was a", "4 put k=c was b del k was b", "5 put k=d"}
 	s := New()
 	for _, r := range requests {
 		mustApply(t, s, r)
 	}
+
 	for since := kv.Revision(-1); since <= 7; since++ {
 		if got, want := formatEvents(t, s, since), all[min(max(since, 2)-2, 4):]; !slices.Equal(got, want) {
 			t.Errorf("since %d: %q, want %q", since, got, want)
 		}
 	}
+
 	s = compactedStore(t, 4, requests...)
 	for since, want := range map[kv.Revision][]string{
 		3: {kv.ErrCompacted.Error()},
@@ -187,6 +197,7 @@ func TestEvents(t *testing.T) {
 			t.Errorf("compacted, since %d: %q, want %q", since, got, want)
 		}
 	}
+
 	mustApply(t, s, compact(5))
 	if got := formatEvents(t, s, 5); !slices.Equal(got, []string{"5 put k=d"}) {
 		t.Errorf("at the next compacted revision: %q", got)
@@ -200,6 +211,7 @@ func TestEventsSinceEveryRevision(t *testing.T) {
 	for i := range n {
 		mustApply(t, s, put(testKey(i%7), fmt.Sprint(i)))
 	}
+
 	for since := kv.Revision(1); since <= s.Revision()+1; since++ {
 		want := max(since, 2)
 		events, _ := s.Events(since)
@@ -215,6 +227,7 @@ func TestEventsSinceEveryRevision(t *testing.T) {
 			t.Fatalf("since %d: no more after %d", since, want-1)
 		}
 	}
+
 	for s.Revision()-s.Compacted() > segmentSize {
 		mustApply(t, s, compact(max(2, s.Compacted()+97)))
 		if got := formatEvents(t, s, s.Compacted()); len(got) != int(s.Revision()-s.Compacted())+1 {
@@ -253,10 +266,12 @@ func TestBump(t *testing.T) {
 	if err := s.BumpRevision(1000); err != nil || s.Revision() != 1004 || s.Compacted() != 1004 {
 		t.Fatalf("revision %d, compacted %d: %v", s.Revision(), s.Compacted(), err)
 	}
+
 	var file bytes.Buffer
 	if err := s.Save(&file); err != nil {
 		t.Fatal(err)
 	}
+
 	again, err := Restore(&file)
 	if err != nil || again.Hash() != s.Hash() {
 		t.Fatal(err, "the saved store is another one")

@@ -15,18 +15,22 @@ func TestCorrupt(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	right := s.Clone()
 	if s.Corrupt("b") || !s.Corrupt("a") {
 		t.Fatal("b is corrupt, or a is not")
 	}
+
 	var file bytes.Buffer
 	if err := s.Save(&file); err != nil {
 		t.Fatal(err)
 	}
+
 	restored, err := Restore(&file)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, x := range []struct {
 		name  string
 		store *Store

@@ -37,6 +37,7 @@ func TestBudgetsAgainstModel(t *testing.T) {
 			if kv.Validate(r) != nil {
 				continue
 			}
+
 			budget := Budget(rapid.IntRange(0, 4).Draw(t, "budget"))
 			got, gotErr := w.store.ExecuteValid(r, someLeases, &budget)
 			want, wantErr := w.model.apply(r)
@@ -49,6 +50,7 @@ func TestBudgetsAgainstModel(t *testing.T) {
 				}
 			})
 		}
+
 		for _, check := range checks {
 			check()
 		}
@@ -75,6 +77,7 @@ func TestWhichReadsAreDeferred(t *testing.T) {
 	for _, key := range []string{"large1", "large2"} {
 		_, _ = s.Apply(kv.PutRequest{Key: key, Value: strings.Repeat("v", 1<<20)})
 	}
+
 	all, ten := kv.RangeRequest{Span: kv.Prefix("k")}, kv.RangeRequest{Span: kv.Prefix("k001")}
 	page, newest := all, all
 	page.Limit = 10
@@ -120,10 +123,12 @@ func TestFinisherLimits(t *testing.T) {
 	if _, err := f.Finish(response); !errors.Is(err, kv.ErrResponseTooLarge) || reads != 3 {
 		t.Errorf("%v after %d reads, want ErrResponseTooLarge after 3", err, reads)
 	}
+
 	f.MaxBytes = 100 * s.Size()
 	if _, err := f.Finish(response); err != nil {
 		t.Errorf("a response of exactly the limit: %v", err)
 	}
+
 	f.Run = func(func()) error { return kv.ErrTimeout }
 	if _, err := f.Finish(response); !errors.Is(err, kv.ErrTimeout) {
 		t.Errorf("%v, want the error of Run", err)
@@ -143,6 +148,7 @@ func TestCompactionIsIncremental(t *testing.T) {
 			}
 		}
 		checkStore(t, s)
+
 		slices := 0
 		for ; s.Reclaiming(); slices++ {
 			work(s)

@@ -18,11 +18,15 @@ const degree = 32
 // Invariants: a chunk contains 1 to chunkSize sorted keys, from its own lower bound (treeItem.low) up to that of the
 // next chunk, exclusive. The first chunk's lower bound is "". Of two neighbors, one is at least a quarter full.
 type index struct {
-	tree *btree.BTreeG[treeItem]
+	tree any // see treeOf
 	// owner is the copy-on-write token of the chunks that this index may modify in place. A clone replaces it, so
 	// that all chunks count as shared.
 	owner *owner
 }
+
+// treeOf returns the B-tree of x. If a field or a method had its type, every package that imports this one, however
+// indirectly, would compile the tree's methods again.
+func treeOf(x *index) *btree.BTreeG[treeItem] { return x.tree.(*btree.BTreeG[treeItem]) }
 
 // treeItem is an item of the key index's B-tree: a run of sorted keys (chunk), ordered by a lower bound of those keys.
 type treeItem struct {
@@ -46,13 +50,13 @@ func newIndex() index {
 // clone returns an independent copy in constant time. Both indexes then copy a chunk before they first modify it.
 func (x *index) clone() index {
 	x.owner = new(owner)
-	return index{tree: x.tree.Clone(), owner: new(owner)}
+	return index{tree: treeOf(x).Clone(), owner: new(owner)}
 }
 
 // find returns the position at which key is, or would be inserted.
 func (x *index) find(key string) (p keyPosition) {
 	// Find the last chunk that begins at or before key, and then the key in that chunk.
-	x.tree.DescendLessOrEqual(treeItem{low: key}, func(c treeItem) bool {
+	treeOf(x).DescendLessOrEqual(treeItem{low: key}, func(c treeItem) bool {
 		p.treeItem = c
 		return false
 	})
@@ -82,7 +86,7 @@ func (x *index) put(p keyPosition, v *version) {
 	case p.chunk == nil: // the index is empty
 		c := newChunk(nil, nil, x.owner)
 		c.insert(0, v)
-		x.tree.ReplaceOrInsert(treeItem{chunk: c})
+		treeOf(x).ReplaceOrInsert(treeItem{chunk: c})
 	case p.found:
 		x.ownVersions(&p)
 		p.set(p.i, v)
@@ -99,17 +103,17 @@ func (x *index) put(p keyPosition, v *version) {
 // split splits the full chunk at p to make room for key, and updates p. A key beyond the end of the index starts a new
 // chunk instead, so that ascending inserts leave full chunks.
 func (x *index) split(p *keyPosition, key string) {
-	if last, _ := x.tree.Max(); p.i == chunkSize && last.chunk == p.chunk {
+	if last, _ := treeOf(x).Max(); p.i == chunkSize && last.chunk == p.chunk {
 		*p = keyPosition{treeItem: treeItem{key, newChunk(nil, nil, x.owner)}}
-		x.tree.ReplaceOrInsert(p.treeItem)
+		treeOf(x).ReplaceOrInsert(p.treeItem)
 		return
 	}
 
 	const half = chunkSize / 2
 	left := treeItem{p.low, p.slice(0, half, x.owner)}
 	right := treeItem{p.keys[half], p.slice(half, chunkSize, x.owner)}
-	x.tree.ReplaceOrInsert(left)
-	x.tree.ReplaceOrInsert(right)
+	treeOf(x).ReplaceOrInsert(left)
+	treeOf(x).ReplaceOrInsert(right)
 
 	// A key that falls between the halves goes into the left chunk, since it is below the right chunk's lower bound.
 	if p.i <= half {
@@ -136,7 +140,7 @@ func (x *index) remove(p keyPosition) {
 		return
 	}
 	if len(p.keys) == 0 { // it has no neighbor, or it would have been merged
-		x.tree.Delete(p.treeItem)
+		treeOf(x).Delete(p.treeItem)
 	}
 }
 
@@ -147,14 +151,14 @@ func (x *index) tryMerge(left, right treeItem) bool {
 		return false
 	}
 
-	x.tree.Delete(right)
-	x.tree.ReplaceOrInsert(treeItem{left.low, left.join(right.chunk, x.owner)})
+	treeOf(x).Delete(right)
+	treeOf(x).ReplaceOrInsert(treeItem{left.low, left.join(right.chunk, x.owner)})
 	return true
 }
 
 // nextChunk returns the index leaf (chunk) after the one that starts at lowKey, or false if there is none.
 func (x *index) nextChunk(lowKey string) (next treeItem, ok bool) {
-	x.tree.AscendGreaterOrEqual(treeItem{low: lowKey}, func(c treeItem) bool {
+	treeOf(x).AscendGreaterOrEqual(treeItem{low: lowKey}, func(c treeItem) bool {
 		next, ok = c, c.low > lowKey
 		return !ok
 	})
@@ -163,7 +167,7 @@ func (x *index) nextChunk(lowKey string) (next treeItem, ok bool) {
 
 // previousChunk returns the index leaf (chunk) before the one that starts at lowKey, or false if there is none.
 func (x *index) previousChunk(lowKey string) (previous treeItem, ok bool) {
-	x.tree.DescendLessOrEqual(treeItem{low: lowKey}, func(c treeItem) bool {
+	treeOf(x).DescendLessOrEqual(treeItem{low: lowKey}, func(c treeItem) bool {
 		previous, ok = c, c.low < lowKey
 		return !ok
 	})
@@ -180,7 +184,7 @@ func (x *index) ownVersions(p *keyPosition) {
 	c.heads = slices.Clone(c.heads)
 	c.owner = x.owner
 	p.chunk = &c
-	x.tree.ReplaceOrInsert(p.treeItem)
+	treeOf(x).ReplaceOrInsert(p.treeItem)
 }
 
 // ownKeys makes the keys of p's chunk writable, by copying them if a clone shares them. Call ownVersions first.
@@ -239,7 +243,7 @@ func (x *index) visitChunks(span kv.Span, visit func(c *chunk, i, j int) bool) {
 		last = x.find(span.End)
 	}
 
-	x.tree.AscendGreaterOrEqual(treeItem{low: first.low}, func(c treeItem) bool {
+	treeOf(x).AscendGreaterOrEqual(treeItem{low: first.low}, func(c treeItem) bool {
 		i, j := 0, len(c.keys)
 		if c.chunk == first.chunk {
 			i = first.i

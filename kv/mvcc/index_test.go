@@ -84,6 +84,7 @@ func TestRemoveEverywhere(t *testing.T) {
 				t.Fatalf("%d of %d: %q", i, n, got)
 			}
 		}
+
 		for name, next := range map[string]func(left int) int{
 			"left":   func(int) int { return 0 },
 			"right":  func(left int) int { return left - 1 },
@@ -100,8 +101,8 @@ func TestRemoveEverywhere(t *testing.T) {
 					t.Fatalf("from the %s: %d of %d left, want %d", name, got, n, len(left))
 				}
 			}
-			if x.tree.Len() != 0 {
-				t.Fatalf("from the %s: %d chunks left", name, x.tree.Len())
+			if treeOf(&x).Len() != 0 {
+				t.Fatalf("from the %s: %d chunks left", name, treeOf(&x).Len())
 			}
 			x.testPut("again", true)
 			checkIndex(t, &x)
@@ -119,6 +120,7 @@ func TestCountOfEverySpan(t *testing.T) {
 		x.testPut(testKey(2*i), live[i])
 	}
 	checkIndex(t, x)
+
 	for i := -1; i <= 2*n; i++ {
 		want, unbounded := int64(0), int64(0)
 		for k := max(0, (i+1)/2); k < n; k++ {
@@ -126,6 +128,7 @@ func TestCountOfEverySpan(t *testing.T) {
 				unbounded++
 			}
 		}
+
 		for j := i; j <= 2*n; j++ {
 			span := kv.Span{Key: testKey(i), End: testKey(j)}
 			if got := x.count(span); got != want {
@@ -163,6 +166,7 @@ func TestIndexAgainstMap(t *testing.T) {
 				p = pair{&x, want}
 				pairs = append(pairs, p)
 			}
+
 			from, step := rapid.IntRange(0, 1000).Draw(t, "from"), rapid.SampledFrom([]int{1, -1, 7, 389}).Draw(t, "step")
 			kind := rapid.IntRange(0, 4).Draw(t, "kind")
 			for i := range rapid.IntRange(1, 400).Draw(t, "keys") {
@@ -177,6 +181,7 @@ func TestIndexAgainstMap(t *testing.T) {
 				}
 			}
 		}
+
 		for _, p := range pairs {
 			checkIndex(t, p.x)
 			span := kv.Span{Key: testKey(rapid.IntRange(0, 1000).Draw(t, "key")), End: testKey(rapid.IntRange(0, 1000).Draw(t, "end"))}
@@ -192,6 +197,7 @@ func TestIndexAgainstMap(t *testing.T) {
 					}
 				}
 			}
+
 			if got := p.x.count(span); got != count {
 				t.Fatalf("count of %v: %d, want %d", span, got, count)
 			}
@@ -210,16 +216,17 @@ func TestChunksAreWellFilled(t *testing.T) {
 		for i := range n {
 			x.testPut(fmt.Sprintf("%06d", (i*tc.step%n+n)%n), true)
 		}
-		if got := x.tree.Len(); got > tc.maxChunks {
+		if got := treeOf(&x).Len(); got > tc.maxChunks {
 			t.Errorf("%s: %d chunks, expected at most %d", name, got, tc.maxChunks)
 		}
+
 		for i := range n {
 			if i%50 != 0 {
 				x.remove(x.find(fmt.Sprintf("%06d", i)))
 			}
 		}
 		checkIndex(t, &x)
-		if got := x.tree.Len(); got > 2*n/50/(chunkSize/4) {
+		if got := treeOf(&x).Len(); got > 2*n/50/(chunkSize/4) {
 			t.Errorf("%s: %d chunks for %d keys", name, got, n/50)
 		}
 	}
@@ -232,7 +239,7 @@ func TestDescendingIntoAGap(t *testing.T) {
 		x.testPut(fmt.Sprintf("%s/%05d", testKey(2*chunkSize-2), 99999-i), true)
 	}
 	checkIndex(t, x)
-	if got := x.tree.Len(); got > 24 {
+	if got := treeOf(x).Len(); got > 24 {
 		t.Errorf("%d chunks for %d keys", got, 12*chunkSize)
 	}
 }
@@ -246,6 +253,7 @@ func TestBitmap(t *testing.T) {
 			m.insert(i, on)
 			want = slices.Insert(want, i, on)
 		}
+
 		i := rapid.IntRange(0, len(want)).Draw(t, "from")
 		j := rapid.IntRange(i, len(want)).Draw(t, "to")
 		in, all := 0, 0

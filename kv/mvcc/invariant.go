@@ -12,7 +12,8 @@ import (
 // CheckInvariants recomputes what s keeps incrementally, and returns an error if s is inconsistent or retains versions
 // that it has reclaimed. It visits the whole store, so it is meant for tests and the fuzzer.
 func CheckInvariants(s *Store) error {
-	if s.reclaimed > s.compacted || s.compacted > s.revision || s.rewrite != nil && !s.Reclaiming() {
+	hasStaleRewrite := s.rewrite != nil && !s.Reclaiming()
+	if s.reclaimed > s.compacted || s.compacted > s.revision || hasStaleRewrite {
 		return fmt.Errorf("reclaimed up to %d, compacted at %d, at revision %d", s.reclaimed, s.compacted, s.revision)
 	}
 	if err := cmp.Or(s.index.check(), s.log.check(), s.checkVersions()); err != nil {
@@ -33,9 +34,10 @@ func CheckInvariants(s *Store) error {
 func (x *index) check() (err error) {
 	// The first chunk has no predecessor. A length of chunkSize exempts it from the check for small neighbors.
 	lastKey, lastLen := "", chunkSize
-	x.tree.Ascend(func(c treeItem) bool {
+	treeOf(x).Ascend(func(c treeItem) bool {
 		// Only the first chunk begins at "". Every other one begins after the last key so far.
-		if (lastKey == "") != (c.low == "") || c.low != "" && c.low <= lastKey {
+		overlaps := c.low != "" && c.low <= lastKey
+		if (lastKey == "") != (c.low == "") || overlaps {
 			err = fmt.Errorf("a chunk begins at %q, after the key %q", c.low, lastKey)
 		} else if max(lastLen, len(c.keys)) < chunkSize/4 {
 			err = fmt.Errorf("neighboring chunks of %d and %d keys are not merged", lastLen, len(c.keys))
@@ -56,7 +58,8 @@ func (c treeItem) check() error {
 
 	var live bitmap
 	for i, key := range c.keys {
-		if key < c.low || i > 0 && key <= c.keys[i-1] || c.heads[i].key != key {
+		outOfOrder := i > 0 && key <= c.keys[i-1]
+		if key < c.low || outOfOrder || c.heads[i].key != key {
 			return fmt.Errorf("the key %q is misplaced, or has a version of %q", key, c.heads[i].key)
 		}
 		// A version number of 0 marks a tombstone.
@@ -120,7 +123,8 @@ func (s *Store) checkVersions() error {
 			// puts is 0 for a tombstone. Each put takes a revision of its own, and the first write creates revision 2.
 			puts := kv.Revision(v.number)
 			badLink := v.older != nil && (v.older.mod > v.mod || v.older.key != v.key)
-			badCreate := puts > 0 && (v.create < 2 || v.create+puts-1 > v.mod || puts == 1 && v.create != v.mod)
+			badFirstPut := puts == 1 && v.create != v.mod
+			badCreate := puts > 0 && (v.create < 2 || v.create+puts-1 > v.mod || badFirstPut)
 			switch {
 			case v.mod > s.revision, badLink, badCreate:
 				return fmt.Errorf("the version %+v is impossible", v.keyValue())

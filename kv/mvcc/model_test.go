@@ -46,6 +46,7 @@ func (m *model) apply(r kv.Request) (kv.Response, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	t.commit()
 	if txn, ok := response.(kv.TxnResponse); ok {
 		txn.Revision = m.revision()
@@ -125,6 +126,7 @@ func (t *modelTxn) txn(r kv.TxnRequest) (kv.Response, error) {
 	if response.Succeeded {
 		ops = r.Success
 	}
+
 	for _, op := range ops {
 		inner, err := t.run(op)
 		if err != nil {
@@ -143,6 +145,7 @@ func (t *modelTxn) put(r kv.PutRequest) (kv.Response, error) {
 	if !found && (r.IgnoreValue || r.IgnoreLease) {
 		return nil, kv.ErrKeyNotFound
 	}
+
 	pair := kv.KeyValue{Key: r.Key, Value: r.Value, Lease: r.Lease, ModRevision: t.model.revision() + 1, Version: old.Version + 1}
 	pair.CreateRevision = cmp.Or(old.CreateRevision, pair.ModRevision)
 	if r.IgnoreValue {
@@ -151,6 +154,7 @@ func (t *modelTxn) put(r kv.PutRequest) (kv.Response, error) {
 	if r.IgnoreLease {
 		pair.Lease = old.Lease
 	}
+
 	t.now[r.Key] = pair
 	t.events = append(t.events, kv.Event{KV: pair})
 	response := kv.PutResponse{Header: t.header()}
@@ -188,33 +192,40 @@ func (t *modelTxn) find(span kv.Span, state map[string]kv.KeyValue) (found []kv.
 
 func (t *modelTxn) read(r kv.RangeRequest) (kv.Response, error) {
 	state := t.now
+	negativeInTxn := t.inTxn && r.Revision < 0
 	switch {
 	case r.Revision > t.model.revision():
 		return nil, kv.ErrFutureRevision
-	case r.Revision < t.model.compacted && (r.Revision > 0 || t.inTxn && r.Revision < 0):
+	case r.Revision < t.model.compacted && (r.Revision > 0 || negativeInTxn):
 		return nil, kv.ErrCompacted
 	case r.Revision > 0:
 		state = t.model.states[r.Revision-1]
 	}
+
 	found := t.find(r.Span, state)
 	response := kv.RangeResponse{Header: t.header(), Count: int64(len(found))}
 	if r.CountOnly {
 		return response, nil
 	}
+
 	within := slices.DeleteFunc(slices.Clone(found), func(p kv.KeyValue) bool {
-		return r.MinModRevision != 0 && p.ModRevision < r.MinModRevision ||
-			r.MaxModRevision != 0 && p.ModRevision > r.MaxModRevision ||
-			r.MinCreateRevision != 0 && p.CreateRevision < r.MinCreateRevision ||
-			r.MaxCreateRevision != 0 && p.CreateRevision > r.MaxCreateRevision
+		modifiedEarly := r.MinModRevision != 0 && p.ModRevision < r.MinModRevision
+		modifiedLate := r.MaxModRevision != 0 && p.ModRevision > r.MaxModRevision
+		createdEarly := r.MinCreateRevision != 0 && p.CreateRevision < r.MinCreateRevision
+		createdLate := r.MaxCreateRevision != 0 && p.CreateRevision > r.MaxCreateRevision
+		return modifiedEarly || modifiedLate || createdEarly || createdLate
 	})
+
 	unbounded := r.MinModRevision == 0 && r.MaxModRevision == 0 && r.MinCreateRevision == 0 && r.MaxCreateRevision == 0
 	if r.Order == kv.SortNone && unbounded && r.Limit > 0 {
 		within = within[:min(int64(len(within)), r.Limit+1)]
 	}
+
 	sortPairs(within, r.Order, r.Target)
 	if r.Limit > 0 && r.Limit < int64(len(within)) {
 		within, response.More = within[:r.Limit], true
 	}
+
 	for _, p := range within {
 		if r.KeysOnly {
 			p.Value = ""
@@ -301,6 +312,7 @@ func someRange(t *rapid.T) kv.Request {
 	if rapid.Bool().Draw(t, "explicit") {
 		r.Revision = kv.Revision(rapid.Int64Range(-2, 12).Draw(t, "revision"))
 	}
+
 	for _, bound := range []*kv.Revision{&r.MinModRevision, &r.MaxModRevision, &r.MinCreateRevision, &r.MaxCreateRevision} {
 		if rarely.Draw(t, "bounded") {
 			*bound = kv.Revision(rapid.Int64Range(-1, 12).Draw(t, "bound"))

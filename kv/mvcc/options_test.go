@@ -65,7 +65,8 @@ func TestRangeOptions(t *testing.T) {
 		tc.r.Span = kv.Prefix("")
 		got, err := s.Range(tc.r)
 		more := tc.r.Limit > 0 && int64(len(got.KVs)) == tc.r.Limit && strings.Contains(tc.want, "of")
-		if err != nil || got.String() != tc.want || got.More != more && !tc.r.CountOnly {
+		wrongMore := got.More != more && !tc.r.CountOnly
+		if err != nil || got.String() != tc.want || wrongMore {
 			t.Errorf("%v\ngot  %v, more %v (%v)\nwant %v", tc.r, got, got.More, err, tc.want)
 		}
 		if inTxn := mustApply(t, s, then(tc.r)).(kv.TxnResponse); tc.r.Revision >= 0 && !reflect.DeepEqual(inTxn.Responses[0], kv.Response(got)) {
@@ -93,6 +94,7 @@ func TestPutOptions(t *testing.T) {
 	pair := func(value string, create, mod kv.Revision, version int64, lease kv.LeaseID) *kv.KeyValue {
 		return &kv.KeyValue{Key: "k", Value: value, CreateRevision: create, ModRevision: mod, Version: version, Lease: lease}
 	}
+
 	for _, step := range []struct {
 		r    kv.PutRequest
 		want *kv.KeyValue // after it
@@ -115,6 +117,7 @@ func TestPutOptions(t *testing.T) {
 		if found, _ := s.Range(get("k")); len(found.KVs) > 0 {
 			before = &found.KVs[0]
 		}
+
 		step.r.Key, step.r.PrevKV = "k", true
 		response, err := s.Execute(step.r, someLeases)
 		if !errors.Is(err, step.err) {
@@ -123,11 +126,15 @@ func TestPutOptions(t *testing.T) {
 		if err == nil && !reflect.DeepEqual(response, kv.Response(kv.PutResponse{Header: kv.Header{Revision: s.Revision()}, PrevKV: before})) {
 			t.Errorf("%v: %v, was %v", step.r, response, before)
 		}
+
 		found, _ := s.Range(get("k"))
-		if step.want == nil && found.Count != 0 || step.want != nil && (found.Count != 1 || found.KVs[0] != *step.want) {
+		unwantedKey := step.want == nil && found.Count != 0
+		wrongKey := step.want != nil && (found.Count != 1 || found.KVs[0] != *step.want)
+		if unwantedKey || wrongKey {
 			t.Errorf("%v: %#v, want %#v", step.r, found.KVs, step.want)
 		}
 	}
+
 	if response, err := s.Apply(kv.PutRequest{Key: "k", Lease: 7}); response != nil || !errors.Is(err, kv.ErrLeaseNotFound) {
 		t.Errorf("a store without leases: %v, %v", response, err)
 	}
@@ -150,6 +157,7 @@ func TestCompareSpans(t *testing.T) {
 	if _, err := s.Execute(kv.PutRequest{Key: "green", IgnoreValue: true, Lease: 7}, someLeases); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, tc := range []struct {
 		c    kv.Compare
 		want bool
@@ -208,6 +216,7 @@ func TestChecksInTransactions(t *testing.T) {
 			t.Errorf("%v: %v, %v, want %v; %s", tc.r, response, err, tc.want, contents(s))
 		}
 	}
+
 	for _, r := range []kv.Request{
 		kv.TxnRequest{Failure: []kv.Request{putIgnoringValue("none"), unknownLease, compactedRead()}},
 		then(kv.TxnRequest{Failure: []kv.Request{putIgnoringValue("none")}}),

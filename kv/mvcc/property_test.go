@@ -72,6 +72,7 @@ func (w world) checkState(t *rapid.T, revision kv.Revision, state map[string]kv.
 		return
 	}
 	var want []kv.KeyValue
+
 	for _, key := range slices.Sorted(maps.Keys(state)) {
 		want = append(want, state[key])
 	}
@@ -90,11 +91,13 @@ func (w world) checkEvents(t *rapid.T) {
 	if _, err := w.store.Events(w.model.compacted - 1); !errors.Is(err, kv.ErrCompacted) {
 		t.Fatalf("events before the compacted revision: %v", err)
 	}
+
 	for since := w.model.compacted; since <= w.model.revision()+1; since++ {
 		events, err := w.store.Events(since)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		next := max(since, 2)
 		for revision, got := range events {
 			for next < revision && len(w.model.expectedEvents(next)) == 0 {
@@ -125,6 +128,7 @@ func checkStore(t rapid.TB, s *Store) {
 	if size := sizeOf(reclaimed); size != s.Size() {
 		t.Fatalf("size %d, the versions make %d", s.Size(), size)
 	}
+
 	saved := save(t, s)
 	restored, err := Restore(bytes.NewReader(saved))
 	if err != nil {
@@ -138,6 +142,7 @@ func checkStore(t rapid.TB, s *Store) {
 		t.Fatalf("restored: hash %x, size %d, %d changes, want %x, %d, %d",
 			restored.Hash(), restored.Size(), restored.log.len(), s.Hash(), s.Size(), reclaimed.log.len())
 	}
+
 	for newest := range s.index.scan(kv.Prefix("")) {
 		if got, want := slices.Collect(restored.History(newest.key)), slices.Collect(s.History(newest.key)); !slices.Equal(got, want) {
 			t.Fatalf("restored: %v, want %v", got, want)
@@ -162,6 +167,7 @@ func reachable(s *Store) map[*version]bool {
 			all[v] = true
 		}
 	}
+
 	for newest := range s.index.scan(kv.Prefix("")) {
 		hold(newest)
 	}
@@ -199,6 +205,7 @@ func TestHistoryAgainstReads(t *testing.T) {
 		for _, r := range rapid.SliceOfN(someRequest(2), 1, 20).Draw(t, "requests") {
 			_, _ = s.Apply(r)
 		}
+
 		key := someKey.Draw(t, "key")
 		history := slices.Collect(s.History(key))
 		for revision := max(1, s.Compacted()); revision <= s.Revision(); revision++ {
@@ -239,6 +246,7 @@ func TestClonesAreIsolated(t *testing.T) {
 			}
 			w.step(t, requests.Draw(t, "request"))
 		}
+
 		for _, w := range worlds {
 			w.checkState(t, w.store.Revision(), w.model.now())
 			w.checkState(t, max(1, w.store.Compacted()), w.model.states[max(1, w.store.Compacted())-1])
@@ -260,6 +268,7 @@ func TestHashDependsOnContentsAlone(t *testing.T) {
 				t.Fatalf("after %v: %x and %x", r, a.Hash(), b.Hash())
 			}
 		}
+
 		_, _ = b.Apply(kv.CompactRequest{Revision: kv.Revision(rapid.Int64Range(1, int64(b.Revision())).Draw(t, "compact"))})
 		for revision := max(1, b.Compacted()); revision <= b.Revision(); revision++ {
 			got, err := b.HashAt(revision)

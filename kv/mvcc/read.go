@@ -143,7 +143,8 @@ func (s *Store) count(span kv.Span, rev, currentRev kv.Revision) (n int64) {
 // fetchLimit returns how many keys to fetch for r: r.Limit+1, to detect whether there are more, or 0 (all) if r has no
 // limit, or must be filtered or sorted first.
 func fetchLimit(r kv.RangeRequest) int64 {
-	inKeyOrder := r.Order == kv.SortNone || r.Order == kv.SortAscend && r.Target == kv.SortByKey
+	ascendsByKey := r.Order == kv.SortAscend && r.Target == kv.SortByKey
+	inKeyOrder := r.Order == kv.SortNone || ascendsByKey
 	switch {
 	case r.Limit <= 0, hasRevisionBounds(r), !inKeyOrder:
 		return 0
@@ -215,7 +216,9 @@ func smallest(versions []*version, n int, compare func(a, b *version) int) []*ve
 
 // outOfBounds reports whether r is outside [lower, upper]. A bound of 0 is no limit.
 func outOfBounds(r, lower, upper kv.Revision) bool {
-	return lower != 0 && r < lower || upper != 0 && r > upper
+	tooLow := lower != 0 && r < lower
+	tooHigh := upper != 0 && r > upper
+	return tooLow || tooHigh
 }
 
 // compareBy compares the field that t selects in two key versions, and returns -1, 0 or +1.

@@ -4,20 +4,16 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
-	"flag"
 	"fmt"
 	"hash/crc32"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"testing/iotest"
 
 	"github.com/castaway-kv/castaway/internal/blocks"
+	"github.com/castaway-kv/castaway/internal/golden"
 	"github.com/castaway-kv/castaway/kv"
 )
-
-var update = flag.Bool("update", false, "rewrite the golden files")
 
 // sampleStore returns a store with something in each part of its snapshot: keys before the
 // compacted revision, a put and a deletion at it, changes after it, a key with
@@ -41,20 +37,9 @@ func sampleStore(t testing.TB) *Store {
 // The snapshot format must not change, because snapshots are stored on disk and exchanged between versions.
 func TestSnapshotBytes(t *testing.T) {
 	got := save(t, sampleStore(t))
-	golden := filepath.Join("testdata", "sample.snapshot")
-	if *update {
-		if err := os.WriteFile(golden, got, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(golden)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !bytes.Equal(got, want) {
-		t.Errorf("got  %q\nwant %q", got, want)
-	}
-	restored, err := Restore(bytes.NewReader(want))
+	golden.Check(t, "testdata/sample.snapshot", string(got))
+
+	restored, err := Restore(bytes.NewReader(got))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,6 +56,7 @@ func TestRestoredStoreMatchesOriginal(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, r := range []kv.Request{
 		put("counter", "8"), del("gone", ""), kv.CompactRequest{Revision: 9}, put("gone", "again"), kv.CompactRequest{Revision: 11},
 	} {
@@ -251,6 +237,7 @@ func restoreAny(t *testing.T, encoded []byte) {
 		}
 		return
 	}
+
 	read := encoded[:len(encoded)-in.Len()]
 	if again := save(t, s); !bytes.Equal(again, read) {
 		t.Fatalf("not canonical: %x and %x", read, again)

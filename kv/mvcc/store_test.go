@@ -70,6 +70,7 @@ func TestCompareAndSwap(t *testing.T) {
 	campaign := func(node string) kv.Request {
 		return cas(compareNumber(kv.TargetCreate, "leader", kv.Equal, 0), put("leader", node))
 	}
+
 	configure := func(read kv.Revision, v string) kv.Request {
 		return cas(compareNumber(kv.TargetMod, "config", kv.Equal, int64(read)), put("config", v))
 	}
@@ -93,6 +94,7 @@ func TestCompareAndSwap(t *testing.T) {
 			t.Errorf("%v\ngot  %v at %d: %s\nwant %v: %s", step.r, response, response.Revision, contents(s), step.succeeded, step.want)
 		}
 	}
+
 	status := kv.KeyValue{Key: "status", Value: "success", CreateRevision: 3, ModRevision: 3, Version: 1}
 	counter := kv.KeyValue{Key: "counter", Value: "6", CreateRevision: 2, ModRevision: 3, Version: 2}
 	if got, _ := s.Range(at(all(), 3)); !slices.Equal(got.KVs, []kv.KeyValue{counter, status}) {
@@ -117,6 +119,7 @@ func TestIncrementsAreNeverLost(t *testing.T) {
 				c.read = &found.KVs[0]
 				continue
 			}
+
 			var n int
 			_, _ = fmt.Sscan(c.read.Value, &n)
 			swap := cas(compareNumber(kv.TargetMod, "counter", kv.Equal, int64(c.read.ModRevision)), put("counter", fmt.Sprint(n+1)))
@@ -125,6 +128,7 @@ func TestIncrementsAreNeverLost(t *testing.T) {
 			}
 			c.read = nil
 		}
+
 		if found, _ := s.Range(get("counter")); found.KVs[0].Value != fmt.Sprint(clients[0].done+clients[1].done) {
 			t.Fatalf("schedule %b: %v after %v", schedule, found, clients)
 		}
@@ -136,6 +140,7 @@ func TestRevisionsAndVersions(t *testing.T) {
 	if s.Revision() != 1 {
 		t.Fatalf("a fresh store is at revision %d", s.Revision())
 	}
+
 	for _, step := range []struct {
 		r    kv.Request
 		want kv.Response
@@ -180,6 +185,7 @@ func TestHistory(t *testing.T) {
 	} {
 		mustApply(t, s, r)
 	}
+
 	want := []kv.KeyValue{
 		{Key: "k", Value: "a", CreateRevision: 2, ModRevision: 2, Version: 1},
 		{Key: "k", Value: "b", CreateRevision: 2, ModRevision: 4, Version: 2},
@@ -194,6 +200,7 @@ func TestHistory(t *testing.T) {
 	if got := slices.Collect(s.History("never")); got != nil {
 		t.Errorf("a key that never was has the history %v", got)
 	}
+
 	for pair := range s.History("k") {
 		if pair != want[0] {
 			t.Errorf("first %v", pair)
@@ -207,6 +214,7 @@ func TestRange(t *testing.T) {
 	for _, key := range []string{"a", "b", "b/1", "b/2", "b/3", "c"} {
 		mustApply(t, s, put(key, "v"))
 	}
+
 	mustApply(t, s, del("b/2", ""))
 	for _, tc := range []struct {
 		r    kv.RangeRequest
@@ -268,6 +276,7 @@ func TestCompare(t *testing.T) {
 			}
 		}
 	}
+
 	for _, tc := range []struct {
 		c    kv.Compare
 		want bool
@@ -325,6 +334,7 @@ func TestTransactionSeesItself(t *testing.T) {
 			describe(indent+". ", inner)
 		}
 	}
+
 	describe("", response)
 	want := strings.TrimSpace(`
 3 txn true
@@ -378,11 +388,13 @@ func TestErrorsLeaveTheStateUnchanged(t *testing.T) {
 			t.Fatalf("%.60v changed the store", tc.r)
 		}
 	}
+
 	for r, want := range map[kv.RangeRequest]error{get(""): kv.ErrEmptyKey, at(get("k"), 3): kv.ErrFutureRevision} {
 		if response, err := s.Range(r); response.Count != 0 || !errors.Is(err, want) {
 			t.Errorf("Range %v: %v, %v; want %v", r, response, err, want)
 		}
 	}
+
 	// Revisions in a branch that is not taken are not checked.
 	if _, err := s.Apply(kv.TxnRequest{Failure: []kv.Request{at(get("k"), 99)}}); err != nil {
 		t.Error(err)
@@ -403,11 +415,13 @@ func TestHash(t *testing.T) {
 	if got := fmt.Sprintf("%016x", s.Hash()); got != "ddc1ed05282d1d64" {
 		t.Errorf("empty: %s", got)
 	}
+
 	note("empty")
 	for _, r := range []kv.Request{put("k", "v"), put("kv", ""), del("kv", ""), put("k", "v"), del("k", "")} {
 		mustApply(t, s, r)
 		note(r.String())
 	}
+
 	mustApply(t, s, put("counter", "6"))
 	if got := fmt.Sprintf("%016x", s.Hash()); got != "835495904d185162" {
 		t.Errorf("with a counter: %s", got)

@@ -52,7 +52,8 @@ func (m *member) Events(from kv.Revision) (iter.Seq2[kv.Revision, []kv.Event], e
 	history, err := m.Store.Events(from)
 	return func(yield func(kv.Revision, []kv.Event) bool) {
 		for revision, events := range history {
-			if m.scanned += len(events); !yield(revision, events) {
+			m.scanned += len(events)
+			if !yield(revision, events) {
 				return
 			}
 		}
@@ -64,7 +65,8 @@ func (m *member) step(f func()) {
 	before := m.hub.budget.spent
 	f()
 	m.hub.Flush(func(id StreamID, r Response) {
-		switch m.events[id] += len(r.Events); {
+		m.events[id] += len(r.Events)
+		switch {
 		case r.Canceled:
 			m.canceled[id]++
 		case !r.Created && len(r.Events) == 0:
@@ -171,11 +173,13 @@ func TestManyWatchersOnOneStream(t *testing.T) {
 			s := m.open(true, generate(many, func(i int) CreateRequest {
 				return CreateRequest{Span: span(i), ProgressNotify: true}
 			})...)
+
 			m.within(2*many, func() { m.step(s.Tick) })
 			m.within(0, func() { m.step(s.RequestProgress) })
 			if m.progress[s.id] != many+1 {
 				t.Errorf("%d progress notifications, want %d", m.progress[s.id], many+1)
 			}
+
 			m.within(15*many, func() { m.put("k", 1) })
 			m.within(300*many, func() { m.put("k", 20_000) }) // each response fills the queue
 			m.expect(2*many, s)
@@ -195,6 +199,7 @@ func TestStreamsResume(t *testing.T) {
 			for range many {
 				m.put("~", 1)
 			}
+
 			m.put("k", 1)
 			var streams []*Stream
 			m.within(10*many, func() {
@@ -202,7 +207,8 @@ func TestStreamsResume(t *testing.T) {
 					return m.open(true, CreateRequest{Span: span(i), Start: kv.Revision(600 - 2*i)})
 				})
 			})
-			if m.expect(1, streams...); m.scanned > 2*many {
+			m.expect(1, streams...)
+			if m.scanned > 2*many {
 				t.Errorf("%d events were scanned in a history of %d", m.scanned, many)
 			}
 		})
@@ -226,7 +232,8 @@ func newScanningMember(t *testing.T) (*member, *Stream) {
 func TestCompactionDuringScan(t *testing.T) {
 	m, s := newScanningMember(t)
 	m.apply(kv.CompactRequest{Revision: m.Revision()})
-	if m.settle(); m.canceled[s.id] != 1 {
+	m.settle()
+	if m.canceled[s.id] != 1 {
 		t.Errorf("%d events and no cancellation", m.events[s.id])
 	}
 }
@@ -282,11 +289,13 @@ func TestIdleAndStalledStreamsAreFree(t *testing.T) {
 		m.open(true, CreateRequest{Span: kv.Span{Key: "idle"}})
 		m.open(false, CreateRequest{Span: kv.Span{Key: "k"}})
 	}
+
 	s := m.open(true, CreateRequest{Span: kv.Span{Key: "k"}})
 	for range 30 {
 		m.put("k", 1)
 		m.settle()
 	}
+
 	m.within(2, func() {
 		m.put("k", 1)
 		if m.hub.Busy() || m.hub.ready.len() > 0 {
@@ -305,6 +314,7 @@ func TestTotalBuffer(t *testing.T) {
 	stalled := generate(streams, func(i int) *Stream {
 		return m.open(false, CreateRequest{Span: kv.Span{Key: "k"}, Start: kv.Revision(i % 2 * 2)})
 	})
+
 	for range puts {
 		m.put("k", size)
 		m.settle()
@@ -312,14 +322,18 @@ func TestTotalBuffer(t *testing.T) {
 			t.Fatalf("%d bytes are queued, and %d unacknowledged", h.evictable, h.unacknowledged)
 		}
 	}
+
 	s := m.open(true, CreateRequest{Span: kv.Span{Key: "other"}})
 	for range 30 {
 		m.put("other", size)
 	}
+
 	m.within(streams*puts, func() {})
-	if m.expect(30, s); m.scanned != 0 {
+	m.expect(30, s)
+	if m.scanned != 0 {
 		t.Errorf("%d events were read from history", m.scanned)
 	}
+
 	m.within(20*streams*puts, func() {
 		for _, s := range stalled {
 			m.prompt[s.id] = true
@@ -340,12 +354,14 @@ func TestBacklogSurvivesCompaction(t *testing.T) {
 			m.put("k", 1)
 		}
 		m.apply(kv.CompactRequest{Revision: m.Revision()})
-		if m.step(last.RequestProgress); m.events[last.id] == round*puts || m.progress[last.id] == round {
+		m.step(last.RequestProgress)
+		if m.events[last.id] == round*puts || m.progress[last.id] == round {
 			t.Fatal("the fan-out was not deferred, or progress was reported before it")
 		}
 
 		m.settle()
-		if m.expect(round*puts, streams...); m.progress[last.id] != round {
+		m.expect(round*puts, streams...)
+		if m.progress[last.id] != round {
 			t.Errorf("%d progress notifications for %d requests", m.progress[last.id], round)
 		}
 	}
@@ -378,6 +394,7 @@ func TestFanOutOverloadedByFilteredWatchers(t *testing.T) {
 	m.open(true, generate(many/10, func(int) CreateRequest {
 		return CreateRequest{Span: kv.Span{Key: "hot"}, NoPut: true}
 	})...)
+
 	s := m.open(true, CreateRequest{Span: kv.Span{Key: "other"}})
 	for i := range puts {
 		m.acknowledge()
@@ -415,6 +432,7 @@ func TestMaxWatchers(t *testing.T) {
 			t.Errorf("watcher %d: %v", i, r)
 		}
 	}
+
 	s.Cancel(0)
 	s.Create(CreateRequest{Span: kv.Span{Key: "k"}})
 	if got := readAll(s); len(got) != 2 || got[1].Canceled {
@@ -436,10 +454,12 @@ func TestReserveForSmallClients(t *testing.T) {
 			streams = append(streams, s)
 		}
 	}
+
 	greedy, small := fill(h, 1), fill(h, 2)
 	if len(greedy) != 1800 || len(small) != 2 {
 		t.Fatalf("the clients have %d and %d watchers, want 1800 and 2", len(greedy), len(small))
 	}
+
 	clone := h.Clone(newFake())
 	small[0].Cancel(0)
 	small[1].Close()
@@ -455,10 +475,12 @@ func TestReserveForSmallClients(t *testing.T) {
 func TestNewWatcherDoesNotEndOverflow(t *testing.T) {
 	m, s := newScanningMember(t)
 	s.full = true
-	if s.Create(CreateRequest{Span: kv.Span{Key: "other"}}); !s.full {
+	s.Create(CreateRequest{Span: kv.Span{Key: "other"}})
+	if !s.full {
 		t.Error("new events may take the room of the watcher that is catching up")
 	}
-	if m.settle(); s.full {
+	m.settle()
+	if s.full {
 		t.Error("the stream takes no new events after catching up")
 	}
 }

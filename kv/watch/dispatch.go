@@ -167,7 +167,9 @@ func (d *dispatch) copyEvents(from, to int, o options, b *budget) []kv.Event {
 		}
 
 		isPut := e.Kind == kv.EventPut
-		if isPut && o&noPut != 0 || !isPut && o&noDelete != 0 {
+		isUnwantedPut := isPut && o&noPut != 0
+		isUnwantedDelete := !isPut && o&noDelete != 0
+		if isUnwantedPut || isUnwantedDelete {
 			continue
 		}
 		createsKey := isPut && e.KV.CreateRevision == e.KV.ModRevision

@@ -78,10 +78,12 @@ func (f *fakeHistory) apply(changes ...change) (events []kv.Event) {
 		}
 		events = append(events, e)
 	}
+
 	if len(events) > 0 {
 		f.events = append(f.events, events...)
 		f.states = append(f.states, state)
 	}
+
 	withPrev := slices.Clone(events)
 	for i := range withPrev {
 		withPrev[i].Prev = f.before(withPrev[i])

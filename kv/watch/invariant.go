@@ -37,6 +37,7 @@ func CheckInvariants(h *Hub) error {
 		h.evictable, h.unacknowledged, h.buffering.Len(), f.size,
 	}
 
+	stoppedEarly := f.backlog.len() == 0 && f.finished != h.revision
 	switch {
 	case recorded != sums || !maps.Equal(h.clientWeights, clientWeights):
 		return fmt.Errorf("the hub records %+v and %v, but has %+v and %v",
@@ -45,7 +46,7 @@ func CheckInvariants(h *Hub) error {
 		return fmt.Errorf("the watchers have a weight of %d, more than %d", h.weight, h.config.MaxWatchers)
 	case h.evictable > h.config.TotalBuffer && !h.Busy():
 		return fmt.Errorf("the hub is idle with %d unread bytes, more than %d", h.evictable, h.config.TotalBuffer)
-	case h.revision != h.history.Revision() || f.begun < f.finished || f.backlog.len() == 0 && f.finished != h.revision:
+	case h.revision != h.history.Revision() || f.begun < f.finished || stoppedEarly:
 		return fmt.Errorf("the store is at revision %d, the hub at %d, and the fan-out has begun %d and finished %d",
 			h.history.Revision(), h.revision, f.begun, f.finished)
 	}
@@ -83,7 +84,8 @@ func (s *Stream) checkWatchers(sums *hubCounters) error {
 				return fmt.Errorf("invariant 1: watcher %d is not in the tree of state %d", w.id, w.state)
 			}
 		}
-		if w.stream != s || w.batch != nil && !s.closed && !slices.Contains(s.queue.all(), w.batch) {
+		hasUnqueuedBatch := w.batch != nil && !s.closed && !slices.Contains(s.queue.all(), w.batch)
+		if w.stream != s || hasUnqueuedBatch {
 			return fmt.Errorf("watcher %d refers to another stream, or to a response that is not queued", w.id)
 		}
 	}
@@ -110,7 +112,8 @@ func (s *Stream) checkQueue() error {
 		if !r.Created && !r.Canceled {
 			evictable += q.size
 		}
-		if r.Created || r.Canceled || r.ID == NoID && len(r.Events) == 0 {
+		isStreamProgress := r.ID == NoID && len(r.Events) == 0
+		if r.Created || r.Canceled || isStreamProgress {
 			controls++
 		}
 		if len(r.Events) > 0 {
@@ -130,8 +133,9 @@ func (s *Stream) checkQueue() error {
 	}
 
 	recorded := [...]int{s.size, s.evictable, s.numControl, s.unacknowledged}
+	holdsBytesAfterClose := s.closed && size+unacknowledged > 0
 	switch actual := [...]int{size, evictable, controls, unacknowledged}; {
-	case recorded != actual || s.closed && size+unacknowledged > 0:
+	case recorded != actual || holdsBytesAfterClose:
 		return fmt.Errorf("its bytes, evictable bytes, control responses and unacknowledged bytes are %v, not %v",
 			actual, recorded)
 	case eventBytes > s.hub.config.Buffer && withEvents > 1:
@@ -150,8 +154,8 @@ func (s *Stream) checkLists(h *Hub) error {
 	}
 	isListed := isListedOnce(&h.ready, s.inReady) && isListedOnce(&h.working, s.inWorking)
 	isBuffering := s.inBuffering != nil
-
-	if s.hub != h || !isListed || isBuffering != (s.evictable > 0) || isBuffering && streamOf(s.inBuffering) != s {
+	hasForeignElement := isBuffering && streamOf(s.inBuffering) != s
+	if s.hub != h || !isListed || isBuffering != (s.evictable > 0) || hasForeignElement {
 		return fmt.Errorf("it records ready %t, working %t, buffering %t, which contradicts the hub's lists",
 			s.inReady, s.inWorking, isBuffering)
 	}
@@ -164,7 +168,8 @@ func checkFIFO[T comparable](q *fifo[T]) error {
 	isSet := func(x T) bool { return x != zero }
 	popped, spare := q.items[:q.head], q.items[len(q.items):cap(q.items)]
 	retainsItems := slices.ContainsFunc(popped, isSet) || slices.ContainsFunc(spare, isSet)
-	if retainsItems || q.len() == 0 && cap(q.items) > maxIdleCapacity {
+	retainsArray := q.len() == 0 && cap(q.items) > maxIdleCapacity
+	if retainsItems || retainsArray {
 		return fmt.Errorf("a queue of %d items retains old ones, or an array of %d", q.len(), cap(q.items))
 	}
 	return nil

@@ -23,7 +23,8 @@ func (q *queuedResponse) evictable() bool { return !q.response.Created && !q.res
 
 // isControl reports whether this is a control response: of a kind that a client can cause by a request.
 func (q *queuedResponse) isControl() bool {
-	return !q.evictable() || q.watcher == nil && q.response.ID == NoID
+	isStreamProgress := q.watcher == nil && q.response.ID == NoID
+	return !q.evictable() || isStreamProgress
 }
 
 // overhead is the estimated size of a response or an event without its strings, in bytes.

@@ -23,8 +23,11 @@ func (s *Stream) Next() (Response, bool) {
 	for {
 		r, ok := s.poll()
 		s.acknowledge(s.inFlight.len())
-		if ok || !s.hub.Busy() && !s.pending() {
-			return r, ok
+		if ok {
+			return r, true
+		}
+		if isIdle := !s.hub.Busy() && !s.pending(); isIdle {
+			return r, false
 		}
 		s.hub.Work()
 	}
@@ -59,7 +62,8 @@ func (s *Stream) poll() (Response, bool) {
 	h := s.hub
 	// What has been read can't be evicted. If that is too much, streams continue with one small response at a time.
 	scarce := h.unacknowledged > h.config.TotalBuffer/2
-	if s.closed || scarce && s.inFlight.len() > 0 {
+	isThrottled := scarce && s.inFlight.len() > 0
+	if s.closed || isThrottled {
 		return Response{}, false
 	}
 	if len(s.rest.Events) > 0 {

@@ -256,9 +256,9 @@ func (s *Stream) Close() {
 
 // hasWork reports whether the stream has work of its own that it can do now.
 func (s *Stream) hasWork() bool {
-	return s.closed && s.watchers.len() > 0 || // watchers to remove
-		s.numToEnlist > 0 || // watchers to pass to the scan
-		s.ticking && s.size <= s.hub.config.Buffer // a tick, unless the full queue pauses it
+	mustRemoveWatchers := s.closed && s.watchers.len() > 0
+	canTick := s.ticking && s.size <= s.hub.config.Buffer // a full queue pauses the tick
+	return mustRemoveWatchers || s.numToEnlist > 0 || canTick
 }
 
 // step does one unit of the stream's own work, if there is any.

@@ -34,6 +34,7 @@ func TestTreeAgainstScan(t *testing.T) {
 				all = slices.Delete(all, i, i+1)
 				continue
 			}
+
 			span := kv.Span{Key: someKey.Draw(t, "key"), End: someEnd.Draw(t, "end")}
 			if rapid.Bool().Draw(t, "prefix") {
 				span = kv.Prefix(someKey.Draw(t, "prefix"))
@@ -45,6 +46,7 @@ func TestTreeAgainstScan(t *testing.T) {
 			x.add(all[len(all)-1])
 		}
 		x.root.checkBalance(t)
+
 		slices.SortFunc(all, bySpan)
 		for _, key := range []string{"\x00", "a", "aa", "b", "ba", "bb", "c", "\xff", "\xff\xff"} {
 			var got []*watcher
@@ -79,6 +81,7 @@ func TestUnusedID(t *testing.T) {
 		for _, id := range ids {
 			x.add(&watcher{id: ID(id)})
 		}
+
 		from := rapid.Int64Range(0, 20).Draw(t, "from")
 		want := from
 		for slices.Contains(ids, want) {
@@ -102,6 +105,7 @@ func TestFragments(t *testing.T) {
 	for i := range events {
 		changes = append(changes, change{"k" + string(rune('a'+i)), strings.Repeat("v", size)})
 	}
+
 	h.Notify(f.apply(changes...))
 	var parts, whole []Response
 	for _, r := range readAll(s) {
@@ -114,6 +118,7 @@ func TestFragments(t *testing.T) {
 	if len(whole) != 1 || whole[0].Fragment || len(whole[0].Events) != events {
 		t.Fatalf("without fragments: %d responses", len(whole))
 	}
+
 	var keys []string
 	for i, part := range parts {
 		if last := i == len(parts)-1; part.Fragment == last || overhead+eventsSize(part.Events) > FragmentBytes {
@@ -143,6 +148,7 @@ func TestOneLargeEvent(t *testing.T) {
 	if s.size > 3*FragmentBytes {
 		t.Errorf("%d bytes are buffered", s.size)
 	}
+
 	got := readAll(s)
 	if len(got) != 3 || got[2].Fragment || got[2].Events[0].KV.ModRevision != 4 {
 		t.Errorf("%d responses", len(got))
@@ -156,6 +162,7 @@ func TestSlowReaderIsBounded(t *testing.T) {
 	for range 100 {
 		s.Create(CreateRequest{Span: kv.Prefix("k")})
 	}
+
 	readAll(s)
 	for range 200 {
 		h.Notify(f.apply(change{"k", strings.Repeat("v", 100)}))
@@ -163,6 +170,7 @@ func TestSlowReaderIsBounded(t *testing.T) {
 	if s.size > 10_000 {
 		t.Errorf("%d bytes are buffered", s.size)
 	}
+
 	events, peak := 0, 0
 	for r, ok := s.Next(); ok; r, ok = s.Next() {
 		events += len(r.Events)
@@ -182,6 +190,7 @@ func TestReadyAndClose(t *testing.T) {
 	for _, s := range []*Stream{a, b} {
 		s.Create(CreateRequest{Span: kv.Span{Key: "k"}})
 	}
+
 	ready := func() (ids []StreamID) {
 		for s := range h.takeReady {
 			ids = append(ids, s.ID())
@@ -191,15 +200,18 @@ func TestReadyAndClose(t *testing.T) {
 	if got := ready(); !slices.Equal(got, []StreamID{1, 2}) {
 		t.Errorf("ready: %v", got)
 	}
+
 	readAll(a)
 	if got := ready(); len(got) != 0 {
 		t.Errorf("ready again without news: %v", got)
 	}
+
 	b.RequestProgress()
 	b.Close()
 	if h.Stream(2) != nil || len(ready()) != 0 {
 		t.Errorf("a closed stream is there: %v", ready())
 	}
+
 	h.Notify(f.apply(change{"k", "v"}))
 	for s := range h.takeReady {
 		if s != a || s.watchers.len() != 1 || len(readAll(s)) != 1 {

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/kv/move"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/move"
 	"github.com/castaway-kv/castaway/kv/mvcc"
 )
 
@@ -118,8 +118,6 @@ func (s Step) Row() Row {
 		timeout("the request is lost")
 	case move.Delay:
 		timeout("the request is delayed")
-	case move.StallResponse:
-		row.Title = "with a slow response:"
 	case move.Arrive:
 		row.Title, row.Response = "arrives late:", s.Client+" doesn’t know"
 	case move.Expire:

@@ -103,7 +103,11 @@ func (g *Generator) sometimes(label string) bool { return g.rng(label, 6) == 5 }
 func (g *Generator) Request() kv.Request {
 	r := mix.Pick(g.rng, "kind", g.kinds...)()
 	// The generator sees no responses, so it can only guess whether r creates a revision.
-	if _, isPut := r.(kv.PutRequest); isPut || kv.Grows(r) && g.rng.CoinFlip("writes") {
+	_, writes := r.(kv.PutRequest)
+	if !writes && kv.Grows(r) {
+		writes = g.rng.CoinFlip("writes")
+	}
+	if writes {
 		g.revision++
 	}
 	return r

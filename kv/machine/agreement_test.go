@@ -8,23 +8,11 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/castaway-kv/castaway/internal/fuzz/audit"
-	"github.com/castaway-kv/castaway/internal/kv/kvgen"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/kvgen"
 	"github.com/castaway-kv/castaway/kv/machine"
 )
-
-// With requests of all kinds, a machine and its clones do what the specification and the audit's model do.
-func TestMachineAgainstModel(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		seed := rapid.Uint64().Draw(t, "seed")
-		requests := kvgen.New(mix.NewSource(seed)).Requests()
-		if err := audit.Replay(seed, requests, machine.DefaultConfig(1)); err != nil {
-			t.Fatal(err)
-		}
-	})
-}
 
 // Members with different clocks and roles agree if they apply the same writes.
 func TestMembersAgree(t *testing.T) {

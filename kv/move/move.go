@@ -6,7 +6,6 @@ package move
 type Kind uint8
 
 // The kinds of moves. With the three that lose or delay a request, the client times out, and can't tell them apart.
-// Those after Expire need a clock or a watch, which the exercises don't have.
 const (
 	// Serve: the store executes the client's next request, and the client gets the response.
 	Serve Kind = iota
@@ -20,23 +19,7 @@ const (
 	Arrive
 	// Expire: the client's lease expires. The client does not notice.
 	Expire
-	// Compact: the store discards the revisions that the client is about to need.
-	Compact
-	// Stall: time passes before a request is served, or a watch event delivered. The client does not time out.
-	Stall
-	// StallResponse: the store executes the request, and time passes before the client gets the response.
-	StallResponse
-	// Wait: time passes, because no client has anything to send.
-	Wait
 )
 
 // TimesOut reports whether the client gets no response.
 func (k Kind) TimesOut() bool { return k == LoseResponse || k == LoseRequest || k == Delay }
-
-// String names k with a noun, such as "lost response".
-func (k Kind) String() string {
-	return [...]string{
-		"other order", "lost response", "lost request", "delayed request", "late arrival", "expired lease",
-		"compaction", "stall", "slow response", "wait",
-	}[k]
-}

@@ -31,6 +31,7 @@ func TestRow(t *testing.T) {
 	txn := func(otherwise kv.Request, compares ...kv.Compare) kv.Request {
 		return kv.TxnRequest{Compare: compares, Success: []kv.Request{put("n", "42")}, Failure: []kv.Request{otherwise}}
 	}
+
 	staleMod := &Comparison{Subject: "mod(n)", Operator: "=", Expected: Revision(2), Actual: Revision(3)}
 	for _, test := range []struct {
 		request kv.Request
@@ -77,11 +78,13 @@ func TestRevisionsAgreeWithCompaction(t *testing.T) {
 		if _, err := store.Apply(kv.CompactRequest{Revision: compacted}); err != nil {
 			t.Fatal(err)
 		}
+
 		store.Reclaim(100)
 		kept := map[string]bool{}
 		for change := range store.Versions() {
 			kept[fmt.Sprint(change.Key, change.ModRevision)] = true
 		}
+
 		for _, key := range NewRevisions(events, compacted).Keys {
 			for _, v := range key.Versions {
 				if v.Discarded == kept[fmt.Sprint(key.Key, v.Revision)] {

@@ -3,8 +3,8 @@ package queue_test
 import (
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/kv/queue"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/queue"
 )
 
 func TestKeyAndHead(t *testing.T) {

@@ -1,0 +1,52 @@
+package kv_test
+
+import (
+	"os"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"slices"
+	"testing"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/requesttest"
+)
+
+func TestEncodingKeepsEveryField(t *testing.T) {
+	for _, want := range requesttest.Samples(t) {
+		if got, err := kv.DecodeRequest(kv.AppendRequest(nil, want)); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("got %#v, %v; want %#v", got, err, want)
+		}
+	}
+}
+
+func TestEveryTypeOfRequestHasASample(t *testing.T) {
+	var declared, sampled []string
+	files, _ := filepath.Glob("*.go")
+	for _, file := range files {
+		source, _ := os.ReadFile(file)
+		for _, match := range regexp.MustCompile(`(\w+)\) isRequest\(`).FindAllSubmatch(source, -1) {
+			declared = append(declared, string(match[1]))
+		}
+	}
+
+	for _, r := range requesttest.Samples(t) {
+		sampled = append(sampled, reflect.TypeOf(r).Name())
+	}
+
+	slices.Sort(declared)
+	slices.Sort(sampled)
+	if sampled = slices.Compact(sampled); !slices.Equal(sampled, declared) {
+		t.Errorf("kv/requesttest has samples of %v, want %v", sampled, declared)
+	}
+}
+
+func TestUnsetFieldsAreFound(t *testing.T) {
+	got := requesttest.UnsetFields(
+		kv.TxnRequest{Compare: []kv.Compare{{Key: "a", Target: 1}, {Operator: 1, Number: 1, Value: "v"}}},
+		kv.TxnRequest{Success: []kv.Request{nil}},
+	)
+	if want := []string{"TxnRequest.Compare.End", "TxnRequest.Failure"}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
