@@ -26,6 +26,7 @@ func newBench(b *testing.B, n int, change func(*raft.Config)) *benchCluster {
 	for i := range n {
 		voters = append(voters, raft.ID(i+1))
 	}
+
 	c := &benchCluster{}
 	for _, config.ID = range voters {
 		node, err := raft.Restore(config, raft.Base{Snapshot: raft.Snapshot{Members: raft.Configuration{Voters: voters}}}, nil, 1)
@@ -35,6 +36,7 @@ func newBench(b *testing.B, n int, change func(*raft.Config)) *benchCluster {
 		c.nodes = append(c.nodes, node)
 		c.step(config.ID, raft.Wake{})
 	}
+
 	c.now += 200 * time.Millisecond
 	c.step(1, raft.Wake{})
 	c.drain()
@@ -94,6 +96,7 @@ func benchmarkReplicate(b *testing.B, members, batch int, change func(*raft.Conf
 		} else {
 			c.step(1, raft.ProposeBatch{Proposals: proposals})
 		}
+
 		c.drain()
 		if rounds++; rounds%1024 == 0 {
 			c.compact()

@@ -132,6 +132,7 @@ func (c *chaos) converge() string {
 		}
 		c.fireNextTimer()
 	}
+
 	if c.anyEntriesLost() {
 		return "" // the lost entries may exist nowhere else, which is safe but prevents an election
 	}

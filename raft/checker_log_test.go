@@ -50,7 +50,10 @@ func (ch *checker) positions(last raft.Position) []raft.Position {
 
 // isCommitted reports whether a position is committed. Index 0 always is.
 func (ch *checker) isCommitted(p raft.Position) bool {
-	return p.Index == 0 || int(p.Index) <= len(ch.committed) && ch.committed[p.Index-1].entry.Position() == p
+	if p.Index == 0 {
+		return true
+	}
+	return int(p.Index) <= len(ch.committed) && ch.committed[p.Index-1].entry.Position() == p
 }
 
 // checkWrite checks a record when it is passed to the disk.
@@ -62,6 +65,7 @@ func (ch *checker) checkWrite(m *member, before raft.State, r raft.Record) {
 	if a, ok := r.(*raft.Append); ok && leads && a.Entries[0].Kind == raft.ConfigChange {
 		ch.checkConfigChange(m, before)
 	}
+
 	was := ch.logs[m.id]
 	ch.replay(m.id, ch.logs, r)
 	for _, p := range was[min(len(was), len(ch.logs[m.id])):] {
@@ -138,7 +142,8 @@ func isJointMajority(c raft.Configuration, is func(raft.ID) bool) bool {
 func (ch *checker) checkDurable(m *member, c commitment) {
 	has := func(id raft.ID) bool {
 		p := c.entry.Position()
-		return logContains(ch.disks[id], p) || ch.lost[id] != (raft.Position{}) && raft.UpToDate(ch.lost[id], p)
+		mayHaveLostIt := ch.lost[id] != (raft.Position{}) && raft.UpToDate(ch.lost[id], p)
+		return logContains(ch.disks[id], p) || mayHaveLostIt
 	}
 	if members := m.node.CommittedBy(); !isJointMajority(members, has) {
 		ch.violated("CommittedIsDurable", "%v is committed by S%d, but not on the disks of %v", c.entry.Position(), m.id, members)

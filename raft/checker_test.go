@@ -143,6 +143,7 @@ func (ch *checker) checkStep(m *member, before raft.State, out *raft.Output) {
 	for _, w := range out.Writes {
 		ch.checkWrite(m, before, w.Record)
 	}
+
 	after := m.node.State()
 	if after.Role == raft.Leader {
 		ch.checkLeader(m, after)
@@ -151,6 +152,7 @@ func (ch *checker) checkStep(m *member, before raft.State, out *raft.Output) {
 	if out.Installed != nil {
 		ch.checkInstalled(m, *out.Installed)
 	}
+
 	for _, e := range out.Committed {
 		ch.checkApplied(m, e)
 	}
@@ -171,6 +173,7 @@ func (ch *checker) checkLeader(m *member, s raft.State) {
 		}
 		return
 	}
+
 	ch.leaders[s.Term] = m.id
 	ch.elected[s.Term] = slices.Clone(ch.logs[m.id])
 	for _, c := range ch.committed {
@@ -201,6 +204,7 @@ func (ch *checker) checkLeaderProgress(m *member, before, after raft.State) {
 			ch.violated("NeverCommitPrevTerms", "S%d commits %d of term %d in term %d", m.id, after.Commit, t, after.Term)
 		}
 	}
+
 	for _, was := range before.Followers {
 		for _, f := range after.Followers {
 			if f.ID == was.ID && f.Incarnation == was.Incarnation && f.Match < was.Match {
@@ -231,6 +235,7 @@ func (ch *checker) checkApplied(m *member, e raft.Entry) {
 		}
 		return
 	}
+
 	c := commitment{entry: e, term: m.node.Term()}
 	if e.Index > 1 {
 		c.state = ch.committed[e.Index-2].state
@@ -253,14 +258,16 @@ func (ch *checker) firstCommit(m *member, c commitment) {
 	for term := range ch.elected {
 		ch.checkLeaderCompleteness(c, term)
 	}
+
 	id := c.entry.Request
 	p, ok := ch.proposals[id]
+	hasOtherData := ok && p.data != c.entry.Data
 	switch {
 	case p.refused:
 		ch.violated("RefusedNeverHappens", "%v of %v is committed", c.entry.Position(), id)
 	case c.entry.Kind != raft.Normal:
 		// A joint change has two entries, and a no-op has no request.
-	case p.applied || ok && p.data != c.entry.Data:
+	case p.applied || hasOtherData:
 		ch.violated("AppliedOnce", "%v of %v is committed again, or changed", c.entry.Position(), id)
 	}
 	if ok {
@@ -291,6 +298,7 @@ func (ch *checker) checkResponses(m *member, out *raft.Output) {
 		}
 		delete(ch.reads, r.Request)
 	}
+
 	for _, r := range out.Refused {
 		if r.Leader == m.id && r.Reason == raft.NotLeader {
 			ch.violated("RefusedNeverHappens", "S%d refuses %v and names itself", m.id, r.Request)
@@ -311,6 +319,7 @@ func (ch *checker) checkSent(from raft.ID, s raft.Send) {
 	default:
 		ch.sentTerm[from] = max(ch.sentTerm[from], m.MessageTerm())
 	}
+
 	switch m := s.Message.(type) {
 	case *raft.RequestVote:
 		ch.checkVote(from, m.Term, from)

@@ -37,6 +37,7 @@ func (c *chaos) compareWithClones(m *member) string {
 	if m.node.Hash() != twin.Hash() {
 		return "a fresh clone has another hash"
 	}
+
 	for i := range 10 {
 		in := c.inputFor(m)
 		m.clock += time.Duration(c.choose("later", 40)) * time.Millisecond

@@ -135,6 +135,7 @@ func (c *cluster) step(m *member, in raft.Input) {
 	if c.onStep != nil {
 		c.onStep(m, before, out)
 	}
+
 	for _, s := range out.Sends {
 		if s.After <= m.synced || c.leaky {
 			c.send(m, s)
@@ -167,6 +168,7 @@ func (c *cluster) persist(m *member, n int) {
 		m.synced = w.Number
 		c.checker.recordPersisted(m, w.Record)
 	}
+
 	m.cache = slices.Delete(m.cache, 0, n)
 	waiting := m.waiting
 	m.waiting = nil

@@ -10,8 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/raft"
 	"pgregory.net/rapid"
+
+	"github.com/castaway-kv/castaway/raft"
 )
 
 // samples are messages of all kinds from member 1 to member 2, with their encoding after the header.
@@ -99,6 +100,7 @@ func TestDamagedMessageIsRefused(t *testing.T) {
 			t.Errorf("%q: decoded to %+v, %v", data, in.Message, err)
 		}
 	}
+
 	for _, s := range samples {
 		data := framed(s.body)
 		for i := range data {

@@ -72,7 +72,8 @@ func (c Configuration) String() string {
 func (c Configuration) Validate() error {
 	for _, list := range c.lists() {
 		for i, id := range *list {
-			if id == 0 || i > 0 && id <= (*list)[i-1] {
+			outOfOrder := i > 0 && id <= (*list)[i-1]
+			if id == 0 || outOfOrder {
 				return fmt.Errorf("raft: %v: expected different IDs above 0 in ascending order", *list)
 			}
 		}

@@ -45,6 +45,7 @@ func TestEveryChangeReachesTarget(t *testing.T) {
 		if !slices.Equal(step.Outgoing, from.Voters) || !slices.Equal(step.Voters, to.Voters) {
 			t.Fatalf("from %v to %v by %v", from, to, step)
 		}
+
 		end := leaveJoint(step)
 		if err := end.Validate(); err != nil || !slices.Equal(end.Voters, to.Voters) || !slices.Equal(end.Learners, to.Learners) {
 			t.Fatalf("from %v to %v by %v ends in %v: %v", from, to, step, end, err)

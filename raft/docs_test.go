@@ -17,21 +17,25 @@ func TestDocumentationIsCurrent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	known := declaredNames(t)
 	transcripts, err := filepath.Glob("testdata/*.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, transcript := range transcripts {
 		known[filepath.Base(transcript)] = true
 		if !strings.Contains(string(text), "`"+filepath.Base(transcript)+"`") {
 			t.Errorf("docs/internals/raft.md does not mention %s", transcript)
 		}
 	}
+
 	named := regexp.MustCompile("`[^`]+`").FindAllString(string(text), -1)
 	if len(named) < 100 {
 		t.Errorf("only %d names found", len(named))
 	}
+
 	for _, name := range named {
 		if name = strings.Trim(name, "`"); !known[name] {
 			t.Errorf("docs/internals/raft.md names %s, which does not exist", name)
@@ -47,6 +51,7 @@ func declaredNames(t *testing.T) map[string]bool {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, name := range files {
 		known[name] = true
 		if strings.HasSuffix(name, "_test.go") {

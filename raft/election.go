@@ -160,7 +160,8 @@ func (n *Node) handleRequestVoteReply(from ID, m *RequestVoteReply) {
 // handleRequestPreVoteReply counts a pre-vote, unless m is stale or this member is no longer a pre-candidate.
 func (n *Node) handleRequestPreVoteReply(from ID, m *RequestPreVoteReply) {
 	// A granted pre-vote echoes the term that was requested.
-	if n.role != PreCandidate || m.Granted && m.Term != n.term+1 {
+	grantsOtherTerm := m.Granted && m.Term != n.term+1
+	if n.role != PreCandidate || grantsOtherTerm {
 		n.ignore(Stale)
 		return
 	}

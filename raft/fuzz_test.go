@@ -36,6 +36,7 @@ func stepThrough(t *testing.T, data []byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	b.own = raft.RequestID{Member: config.ID, Incarnation: n.State().Incarnation}
 	b.anyTerm = b.flag()
 	now := time.Duration(0)
@@ -69,10 +70,12 @@ func FuzzRestore(f *testing.F) {
 		for len(b.data) > 0 {
 			tail = append(tail, b.record())
 		}
+
 		n, err := raft.Restore(config, base, tail, 2)
 		if err != nil {
 			return
 		}
+
 		n.Step(0, raft.Wake{})
 		if out := n.Step(200*time.Millisecond, raft.Wake{}); out.Violation != nil {
 			t.Fatal(out.Violation)

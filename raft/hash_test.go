@@ -24,6 +24,7 @@ func (n *Node) Hash() uint64 {
 			hashUints(&h, g.from, g.to)
 		}
 	}
+
 	h.Word(uint64(len(n.configurations)))
 	for i := range n.configurations {
 		h.Word(uint64(n.configurations[i].index))

@@ -57,6 +57,7 @@ func TestBoundsOfConfig(t *testing.T) {
 			}
 		}
 	}
+
 	for _, options := range []raft.Options{{LeaseRead: true, CheckQuorum: true}, {LeaseRead: true, Stickiness: true}} {
 		if _, err := restore(func(c *raft.Config, _ *raft.Base) { c.Options = options }); err == nil {
 			t.Errorf("%+v is accepted", options)
@@ -109,6 +110,7 @@ func TestInvalidConfigurations(t *testing.T) {
 			t.Errorf("%#v is accepted", c)
 		}
 	}
+
 	data := threeVoters.Encode()
 	for _, damaged := range []string{data[:len(data)-1], data + "\x00"} { // each configuration has only one encoding
 		if _, err := raft.DecodeConfiguration(damaged); err == nil {
@@ -124,12 +126,14 @@ func TestMalformedMessages(t *testing.T) {
 	entry := func(e raft.Entry) raft.Message {
 		return &raft.AppendEntries{Term: 1, Prev: first, Entries: []raft.Entry{e}}
 	}
+
 	chunk := func(change func(*raft.InstallSnapshot)) raft.Message {
 		snapshot := raft.Snapshot{Last: raft.Position{Term: 1, Index: limit}, Members: threeVoters, Size: 2}
 		m := &raft.InstallSnapshot{Term: 1, Snapshot: snapshot, Length: 2, Data: "ab"}
 		change(m)
 		return m
 	}
+
 	validChunk := chunk(func(*raft.InstallSnapshot) {})
 	const leader, follower = 0, 1
 	c := clusterWithLeader(t)

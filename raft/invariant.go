@@ -61,6 +61,7 @@ func (n *Node) checkInvariants() *Violation {
 	last := n.log.last
 	sameTerm := n.term == before.term
 	stillLeads := sameTerm && n.role == Leader && before.role == Leader
+	lacksOwnVote := n.role >= Candidate && n.vote != n.config.ID
 
 	switch {
 	case n.term < before.term:
@@ -74,7 +75,7 @@ func (n *Node) checkInvariants() *Violation {
 		return newViolation(4, "DurableInLog", "durable %d, last %d", n.log.durable, last.Index)
 	case stillLeads && !n.hasOrCompacted(before.last):
 		return newViolation(6, "LeaderAppendOnly", "%v is gone from the leader's log", before.last)
-	case n.role >= Candidate && n.vote != n.config.ID || last.Term > n.term:
+	case lacksOwnVote || last.Term > n.term:
 		return newViolation(7, "RoleFitsVote", "%v in term %d with vote for %d and last %v",
 			n.role, n.term, n.vote, last)
 	case n.committedConflict != 0:
@@ -102,7 +103,9 @@ func (n *Node) hasOrCompacted(p Position) bool {
 func (n *Node) checkConfigurations() *Violation {
 	last := n.log.last.Index
 	for k := range n.configurations {
-		if i := n.configurations[k].index; i > last || k > 0 && i <= n.configurations[k-1].index {
+		i := n.configurations[k].index
+		outOfOrder := k > 0 && i <= n.configurations[k-1].index
+		if i > last || outOfOrder {
 			return newViolation(10, "ConfigurationsInOrder", "configuration %d is at index %d, last %d", k, i, last)
 		}
 	}
@@ -114,6 +117,7 @@ func (n *Node) checkFollowers() *Violation {
 	last := n.log.last.Index
 	for i := range n.lead.progress {
 		p := &n.lead.progress[i]
+		hasBytesWithoutMessages := len(p.inflight) == 0 && p.inflightBytes != 0
 		switch {
 		case p.match >= p.next || p.match > last:
 			return newViolation(5, "ProgressInLog", "member %d: match %d, next %d, last %d",
@@ -121,13 +125,14 @@ func (n *Node) checkFollowers() *Violation {
 		case p.offset > p.pendingSnapshot.Size:
 			return newViolation(12, "PieceInSnapshot", "sent %d of %d bytes to member %d",
 				p.offset, p.pendingSnapshot.Size, p.id)
-		case p.inflightBytes < 0 || len(p.inflight) == 0 && p.inflightBytes != 0:
+		case p.inflightBytes < 0 || hasBytesWithoutMessages:
 			return newViolation(13, "BytesCounted", "%d bytes in %d messages to %d",
 				p.inflightBytes, len(p.inflight), p.id)
 		}
 	}
 
-	if n.lead.uncommitted < 0 || n.lead.uncommitted > 0 && n.commit == last {
+	hasBytesWithoutEntries := n.lead.uncommitted > 0 && n.commit == last
+	if n.lead.uncommitted < 0 || hasBytesWithoutEntries {
 		return newViolation(13, "BytesCounted", "%d bytes are uncommitted, commit %d, last %d",
 			n.lead.uncommitted, n.commit, last)
 	}

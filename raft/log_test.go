@@ -57,6 +57,7 @@ func compareLogs(t *rapid.T, l *log, model []slot, written uint64) {
 	if int(l.durable) != durable || int(l.last.Index) != len(model) {
 		t.Fatalf("durable %d of %d, want %d of %d", l.durable, l.last.Index, durable, len(model))
 	}
+
 	for i, s := range model {
 		if Index(i+1) <= l.base.Index {
 			continue
@@ -104,6 +105,7 @@ func TestForwardsAreBounded(t *testing.T) {
 	if !o.add(0) || len(o.gaps) != 0 {
 		t.Fatalf("the overtaken proposal was rejected, or gaps remain: %v", o.gaps)
 	}
+
 	oldest := o.next
 	for range 2 * maxGaps {
 		o.add(o.next + 1) // every other message is lost

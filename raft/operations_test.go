@@ -73,10 +73,12 @@ func (c *chaos) deliverAny() {
 		c.syncOrAdvanceTime()
 		return
 	}
+
 	i := c.choose("message", len(c.inflight))
 	if c.choose("early", 4) > 0 {
 		i /= 4
 	}
+
 	latency := latencies[c.choose("travel", len(latencies))]
 	if c.choose("late", 32) == 0 {
 		latency = 120 // outlasts some election timeouts
@@ -167,6 +169,7 @@ func (c *chaos) changeAny() {
 	if m == nil {
 		return
 	}
+
 	target := leaveJoint(m.node.Members())
 	if c.choose("any change", 3) == 0 {
 		target = raft.Configuration{}
@@ -205,10 +208,12 @@ func (c *chaos) assignRole(target *raft.Configuration, id raft.ID) {
 	for _, list := range []*[]raft.ID{&target.Voters, &target.Learners, &target.Promoting} {
 		*list = slices.DeleteFunc(*list, is)
 	}
+
 	add := func(list *[]raft.ID) {
 		*list = append(*list, id)
 		slices.Sort(*list)
 	}
+
 	switch c.choose("place", 5) {
 	case 0, 1:
 		add(&target.Voters)
@@ -280,6 +285,7 @@ func (c *chaos) restartAny() {
 	if m.node != nil {
 		return
 	}
+
 	switch c.choose("disk", 8) {
 	case 0, 1:
 		m.rebase()

@@ -64,6 +64,7 @@ func TestRequestsComplete(t *testing.T) {
 			if v := c.converge(); v != "" {
 				t.Fatal(v)
 			}
+
 			for _, m := range c.members {
 				p, r := c.propose(m, "x"), c.read(m)
 				c.settle()
@@ -85,6 +86,7 @@ func TestLongLog(t *testing.T) {
 	if v := c.converge(); v != "" {
 		t.Fatal(v)
 	}
+
 	leader := c.leader()
 	lagging, restarted := c.members[leader.id%3], c.members[(leader.id+1)%3]
 	c.partition(leader.id, lagging.id)
@@ -93,6 +95,7 @@ func TestLongLog(t *testing.T) {
 		c.propose(leader, fmt.Sprint(i))
 		c.settle()
 	}
+
 	c.crash(restarted, 0)
 	if v := c.converge(); v != "" || c.checker.verdict != "" {
 		t.Fatal(v, c.checker.verdict)

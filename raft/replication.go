@@ -122,7 +122,8 @@ func (n *Node) heartbeat() {
 
 		needsSnapshot := p.next < n.log.first()
 		canSendEntries := p.next <= n.log.last.Index && p.canSend(&n.config)
-		if needsSnapshot || canSendEntries && !n.config.Options.EmptyHeartbeat {
+		carriesEntries := canSendEntries && !n.config.Options.EmptyHeartbeat
+		if needsSnapshot || carriesEntries {
 			n.replicate(p)
 		} else {
 			n.sendAppend(p, nil)

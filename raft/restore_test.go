@@ -44,10 +44,12 @@ func TestRestoreRejects(t *testing.T) {
 			if test.config != nil {
 				test.config(&config)
 			}
+
 			voters := []raft.ID{1, 2, 3}
 			if test.voters != nil {
 				voters = test.voters
 			}
+
 			_, err := raft.Restore(config, raft.Base{Snapshot: raft.Snapshot{Members: raft.Configuration{Voters: voters}}}, test.tail, 1)
 			if err == nil || !strings.Contains(err.Error(), test.want) {
 				t.Errorf("got %v, want an error with %q", err, test.want)
@@ -65,6 +67,7 @@ func TestObserverNeverCampaigns(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	now := n.Step(0, raft.Wake{}).Wake
 	for range 10 {
 		out := n.Step(now, raft.Wake{})
@@ -73,6 +76,7 @@ func TestObserverNeverCampaigns(t *testing.T) {
 		}
 		now = out.Wake
 	}
+
 	n.Step(now, raft.Receive{From: 1, Message: &raft.AppendEntries{Term: 1}})
 	if n.Leader() != 1 {
 		t.Errorf("follows %d", n.Leader())

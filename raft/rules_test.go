@@ -97,6 +97,7 @@ func TestReplacedRuleIsCaught(t *testing.T) {
 	if len(tests) != len(replacements) {
 		t.Errorf("%d rules are replaced, %d tested", len(replacements), len(tests))
 	}
+
 	for _, rule := range slices.Sorted(maps.Keys(replacements)) {
 		t.Run(rule, func(t *testing.T) {
 			verdict := violationWithRule(t, tests[rule].transcript, replacements[rule])

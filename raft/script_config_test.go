@@ -33,6 +33,7 @@ func (s *script) cluster(args []string) error {
 	config.ElectionTimeout = func(id raft.ID, _ raft.Term, attempt int) time.Duration {
 		return (100 + 10*time.Duration(id) + time.Duration(attempt)) * time.Millisecond
 	}
+
 	members := atoi(args[0])
 	voters := members
 	for i := 2; i < len(args); i += 2 {
@@ -56,6 +57,7 @@ func (s *script) cluster(args []string) error {
 			*bound(&config) = atoi(value)
 		}
 	}
+
 	s.c = newCluster(members, voters, config)
 	s.c.onStep = s.printStep
 	s.reported = map[string]bool{}

@@ -22,6 +22,7 @@ func (s *script) pick(args []string, do func(i int)) error {
 			kind = a
 		}
 	}
+
 	want := func(p packet) bool { return onLink(link, p) && (kind == "" || kindOf(p.message) == kind) }
 	count := 0
 	for _, p := range s.c.inflight {
@@ -35,6 +36,7 @@ func (s *script) pick(args []string, do func(i int)) error {
 	if !all {
 		count = 1
 	}
+
 	for range count {
 		s.pickOne(want, nth, do)
 	}

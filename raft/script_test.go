@@ -67,6 +67,7 @@ func (s *script) run(text string) (string, error) {
 			}
 			continue
 		}
+
 		s.out.WriteString(line + "\n")
 		rest, quiet := strings.CutPrefix(command, "quietly ")
 		s.quiet = quiet
@@ -165,10 +166,12 @@ func (s *script) disk(args []string) error {
 	if m == nil || at < 0 {
 		return fmt.Errorf("want a member, term, vote, and log with terms")
 	}
+
 	vote := raft.TermVote{Term: raft.Term(atoi(args[2]))}
 	if args[3] == "vote" {
 		vote.Vote = s.memberNamed(args[4]).id
 	}
+
 	m.records = append(m.records, vote)
 	for i, t := range args[at+1:] {
 		e := raft.Entry{Term: raft.Term(atoi(t)), Index: raft.Index(i + 1), Kind: raft.NoOp}
@@ -323,12 +326,14 @@ func (s *script) printStep(m *member, before raft.State, out *raft.Output) {
 	if out.Ignored != raft.NotIgnored {
 		s.printDetail("%v ignores it: %v", m, out.Ignored)
 	}
+
 	for _, x := range out.Chunks {
 		s.printDetail("%v keeps bytes %d to %d", m, x.Offset, x.Offset+uint64(len(x.Data)))
 	}
 	for _, w := range out.Writes {
 		s.printDetail("%v writes #%d %s", m, w.Number, describeRecord(w.Record))
 	}
+
 	for _, x := range out.Sends {
 		after := ""
 		if x.After > 0 {
@@ -342,6 +347,7 @@ func (s *script) printStep(m *member, before raft.State, out *raft.Output) {
 	if len(out.Committed) > 0 {
 		s.printf("%v commits %s", m, describeEntries(out.Committed))
 	}
+
 	for _, r := range out.Reads {
 		s.printf("%v may serve %s at %d", m, formatRequestID(r.Request), r.Index)
 	}

@@ -100,6 +100,7 @@ func TestLeaseBindsVotesOfLaterTerms(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	at := func(ms time.Duration, from raft.ID, m raft.Message) *raft.Output {
 		return n.Step(ms*time.Millisecond, raft.Receive{From: from, Message: m})
 	}
@@ -107,11 +108,13 @@ func TestLeaseBindsVotesOfLaterTerms(t *testing.T) {
 		reply, ok := out.Sends[0].Message.(*raft.RequestVoteReply)
 		return ok && reply.Granted
 	}
+
 	at(50, 1, &raft.AppendEntries{Term: 1})
 	at(60, 2, &raft.RequestPreVoteReply{Term: 5})
 	if n.Term() != 5 {
 		t.Fatalf("term %d", n.Term())
 	}
+
 	request := &raft.RequestVote{Term: 5}
 	if voted(at(149, 2, request)) {
 		t.Error("votes while the lease may hold")
@@ -150,6 +153,7 @@ func TestLossRecoverySurvivesCrash(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	out := n.Step(0, raft.Wake{})
 	if n.State().Lost != (raft.Position{}) || len(out.Writes) != 1 || out.Writes[0].Record != (raft.Loss{}) {
 		t.Errorf("lost up to %v, writes %v", n.State().Lost, out.Writes)

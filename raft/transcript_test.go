@@ -1,14 +1,13 @@
 package raft_test
 
 import (
-	"flag"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-)
 
-var update = flag.Bool("update", false, "rewrite the transcripts in testdata")
+	"github.com/castaway-kv/castaway/internal/golden"
+)
 
 // TestTranscripts runs the transcripts in testdata and compares their output. A transcript violates a property if and
 // only if it replaces a rule.
@@ -17,12 +16,14 @@ func TestTranscripts(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no transcripts: %v", err)
 	}
+
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
 			want, err := os.ReadFile(file)
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			got, verdict := runTranscript(t, string(want), false)
 			replacesRule := strings.Contains(string(want), " rule ")
 			if replacesRule != (verdict != "") {
@@ -31,12 +32,7 @@ func TestTranscripts(t *testing.T) {
 			if _, verdict := runTranscript(t, string(want), true); verdict != "" {
 				t.Errorf("violated with the standard rules too: %s", verdict)
 			}
-			if *update {
-				err = os.WriteFile(file, []byte(got), 0o644)
-			}
-			if err != nil || !*update && got != string(want) {
-				t.Errorf("%v; rerun with -update if this is meant; got:\n%s", err, got)
-			}
+			golden.Check(t, file, got)
 		})
 	}
 }

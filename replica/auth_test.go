@@ -18,10 +18,12 @@ func TestAuthorizationFollowsTheLog(t *testing.T) {
 	c.elect(leader)
 	root, alice := auth.Caller{Credential: auth.Certificate, User: "root"}, auth.Caller{Credential: auth.Certificate, User: "alice"}
 	var want []error
+
 	send := func(m *member, caller auth.Caller, r kv.Request, err error) {
 		want = append(want, err)
 		c.step(m, replica.Request{Ticket: uint64(len(want)), Request: r, Caller: caller})
 	}
+
 	for _, r := range []kv.AuthRequest{
 		{Action: kv.UserAdd, User: "root"},
 		{Action: kv.UserGrantRole, User: "root", Role: "root"},
@@ -31,6 +33,7 @@ func TestAuthorizationFollowsTheLog(t *testing.T) {
 	} {
 		send(leader, auth.Caller{}, r, nil)
 	}
+
 	send(leader, auth.Caller{}, put("x", "anonymous"), auth.ErrUserEmpty) // authentication is not enabled yet
 	send(leader, alice, kv.LeaseGrantRequest{ID: 1, TTL: 100}, nil)
 	send(leader, alice, kv.PutRequest{Key: "x", Value: "allowed", Lease: 1}, nil)
@@ -48,11 +51,13 @@ func TestAuthorizationFollowsTheLog(t *testing.T) {
 			t.Errorf("request %d got %+v, want the error %v", i+1, got, err)
 		}
 	}
+
 	for _, m := range c.members {
 		if m.replica.Store().Revision() != 2 || m.replica.Machine().Hash() != leader.replica.Machine().Hash() {
 			t.Errorf("S%d is at revision %d, or differs from the leader; %s", m.id, m.replica.Store().Revision(), c.failure)
 		}
 	}
+
 	for stream, caller := range []auth.Caller{root, alice, {}} {
 		c.step(follower, replica.WatchCreate{Stream: uint64(stream + 1), Caller: caller, Create: watch.CreateRequest{Span: kv.Prefix("")}})
 		c.step(follower, replica.WatchCredit{Stream: uint64(stream + 1), N: 1})

@@ -19,6 +19,7 @@ func TestStepBudget(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var now, wake time.Duration
 	var syncing bool
 	var last replica.Reply
@@ -27,16 +28,19 @@ func TestStepBudget(t *testing.T) {
 		if len(e.Applied) > budget || len(e.Write) > budget {
 			t.Fatalf("%T: one step applies %d entries and writes %d", in, len(e.Applied), len(e.Write))
 		}
-		if wake, syncing = e.Wake, syncing || e.Sync; len(e.Replies) > 0 {
+		wake, syncing = e.Wake, syncing || e.Sync
+		if len(e.Replies) > 0 {
 			last = e.Replies[len(e.Replies)-1]
 		}
 	}
+
 	sync := func() {
 		for syncing {
 			syncing = false
 			step(replica.Synced{})
 		}
 	}
+
 	settle := func() (wakes int) {
 		for sync(); wake <= now; sync() {
 			step(replica.Wake{})
@@ -44,6 +48,7 @@ func TestStepBudget(t *testing.T) {
 		}
 		return wakes
 	}
+
 	request := func(x kv.Request) { step(replica.Request{Ticket: 1, Request: x}) }
 
 	step(replica.Campaign{})
@@ -52,15 +57,18 @@ func TestStepBudget(t *testing.T) {
 		request(kv.LeaseGrantRequest{ID: id + 1, TTL: 5})
 		request(kv.PutRequest{Key: fmt.Sprint("k", id), Lease: id + 1})
 	}
+
 	sync()
 	request(kv.RangeRequest{Span: kv.Prefix("k")})
 	if wakes := settle(); wakes < leases/budget || last.Response.(kv.RangeResponse).Count != leases {
 		t.Errorf("after %d steps for the backlog, the read returns %v", wakes, last.Response)
 	}
+
 	now += time.Minute
 	if wakes := settle(); wakes < leases/budget || r.Store().Len() != 0 {
 		t.Errorf("after %d steps for expired leases, %d keys are left", wakes, r.Store().Len())
 	}
+
 	request(kv.CompactRequest{Revision: r.Store().Revision()})
 	if wakes := settle(); wakes < leases/budget || r.Store().Reclaiming() {
 		t.Errorf("%d steps for the compaction; unfinished: %v", wakes, r.Store().Reclaiming())

@@ -46,7 +46,8 @@ func TestChangeTarget(t *testing.T) {
 		{waiting, Change{Promote: []raft.ID{4}, Remove: []raft.ID{1, 5}}, "voters [1 2 3] learners [4] promoting [4] removing [1]", nil},
 	} {
 		got, err := x.change.Target(x.from)
-		if !errors.Is(err, x.err) || err == nil && fmt.Sprint(got) != x.want {
+		wrongResult := err == nil && fmt.Sprint(got) != x.want
+		if !errors.Is(err, x.err) || wrongResult {
 			t.Errorf("%+v of %v: got %v, %v; want %s, %v", x.change, x.from, got, err, x.want, x.err)
 		}
 		if err == nil && got.Validate() != nil {

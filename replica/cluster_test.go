@@ -78,10 +78,12 @@ func (c *cluster) config(id raft.ID) replica.Config {
 	for _, m := range c.members {
 		members.Voters = append(members.Voters, m.id)
 	}
+
 	core := raft.DefaultConfig(id)
 	core.ElectionTimeout = func(id raft.ID, _ raft.Term, attempt int) time.Duration {
 		return time.Duration(100+50*int(id)+10*attempt) * millisecond
 	}
+
 	core.MinElectionTimeout, core.HeartbeatInterval = 100*millisecond, 30*millisecond
 	core.MaxEntries, core.MaxInflight, core.CheckInvariants = 4, 4, true
 	return replica.Config{
@@ -116,6 +118,7 @@ func (c *cluster) step(m *member, in replica.Input) {
 	if e.Violation != nil {
 		c.fail("S%d: %v", m.id, e.Violation)
 	}
+
 	c.store(m, e)
 	c.watched = slices.Clone(e.WatchResponses)
 	for _, s := range e.Sends {
@@ -123,6 +126,7 @@ func (c *cluster) step(m *member, in replica.Input) {
 		c.checkDurable(m, s)
 		c.inflight = append(c.inflight, packet{m.id, s.To, s.Message})
 	}
+
 	for _, a := range e.Applied {
 		c.tracef("   apply %v: %v → %v, revision %d", a.Position, a.Request, a.Response, a.Revision)
 		if first, ok := c.applied[a.Ticket]; ok && a.Ticket > 0 && fmt.Sprint(first) != fmt.Sprint(a) {
@@ -130,6 +134,7 @@ func (c *cluster) step(m *member, in replica.Input) {
 		}
 		c.applied[a.Ticket] = a
 	}
+
 	for _, r := range e.Replies {
 		c.tracef("   reply to %d: %v %v, index %d", r.Ticket, r.Response, r.Err, r.Index)
 		if _, twice := c.replies[r.Ticket]; twice {
@@ -137,8 +142,10 @@ func (c *cluster) step(m *member, in replica.Input) {
 		}
 		c.replies[r.Ticket] = r
 	}
+
 	m.removed = m.removed || e.Removed
-	if m.wake = e.Wake; e.Wake <= m.now {
+	m.wake = e.Wake
+	if e.Wake <= m.now {
 		c.fail("S%d wants to be woken at %d, at %d", m.id, e.Wake, m.now)
 	}
 }
@@ -177,14 +184,17 @@ func (c *cluster) checkDurable(m *member, s replica.Envelope) {
 		c.fail("S%d can't start from what is synced: %v", m.id, err)
 		return
 	}
+
 	after := r.Node().State()
 	if incarnation := m.replica.Node().State().Incarnation; after.Incarnation <= incarnation {
 		c.fail("S%d sends in incarnation %d, but would start incarnation %d after a crash", m.id, incarnation, after.Incarnation)
 	}
+
 	switch s.Message.(type) {
 	case *raft.RequestPreVote, *raft.RequestPreVoteReply:
 		return // pre-votes depend on no durable state
 	}
+
 	term := s.Message.MessageTerm()
 	if after.Term < term {
 		c.fail("S%d sends %s and may forget term %d", m.id, formatMessage(s.Message), term)
@@ -192,6 +202,7 @@ func (c *cluster) checkDurable(m *member, s replica.Envelope) {
 	if after.Term > term {
 		return // a later term supersedes the message
 	}
+
 	switch x := s.Message.(type) {
 	case *raft.RequestVote:
 		c.mustHaveVoted(m, after, m.id)

@@ -30,6 +30,7 @@ func TestForceNewCluster(t *testing.T) {
 	if _, err := replica.ForceNewCluster(c, replica.DiskContents{}); !errors.Is(err, replica.ErrWiped) {
 		t.Error(err)
 	}
+
 	c.FirstStart = true
 	_, log := openAndStep(t, c, nil)
 	c.FirstStart = false
@@ -37,6 +38,7 @@ func TestForceNewCluster(t *testing.T) {
 	if err != nil || !base.Base {
 		t.Fatal(base, err)
 	}
+
 	r, _ := openAndStep(t, c, [][]byte{base.Data})
 	r.Step(0, replica.Campaign{})
 	r.Step(0, replica.Synced{}) // what Open wrote

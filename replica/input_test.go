@@ -43,7 +43,8 @@ func newSingle(t *testing.T, change func(*replica.Config)) *single {
 func (s *single) do(in replica.Input) (replies []replica.Reply) {
 	for {
 		e := s.Step(s.now, in)
-		if replies = append(replies, e.Replies...); !e.Sync {
+		replies = append(replies, e.Replies...)
+		if !e.Sync {
 			return replies
 		}
 		in = replica.Synced{}
@@ -60,6 +61,7 @@ func TestEveryRuleIsRequired(t *testing.T) {
 		func(c *replica.Config) { c.Machine.Lease.Rules.Expired = nil },
 		func(c *replica.Config) { c.Machine.Watch.Rules.MayReportProgress = nil },
 	}
+
 	for i := range reflect.TypeFor[replica.Rules]().NumField() {
 		changes = append(changes, func(c *replica.Config) { reflect.ValueOf(&c.Rules).Elem().Field(i).SetZero() })
 	}
@@ -94,7 +96,8 @@ func TestLeasesOutliveAFullDisk(t *testing.T) {
 	if e := s.Step(s.now, replica.Wake{}); len(e.Write) > 0 || e.Wake <= s.now {
 		t.Errorf("with a full disk, the effects are %+v", e)
 	}
-	if s.do(replica.DiskSpace{}); s.Machine().Leases().Granted(id) {
+	s.do(replica.DiskSpace{})
+	if s.Machine().Leases().Granted(id) {
 		t.Error("the lease does not expire once there is room")
 	}
 }
@@ -107,10 +110,12 @@ func TestRenewAtOnce(t *testing.T) {
 		for range 5 {
 			s.Step(0, replica.Request{Ticket: 2, Request: put("x", "1")})
 		}
+
 		s.do(replica.Synced{})
 		if replies := s.do(replica.Request{Ticket: 3, Request: getX()}); len(replies) > 0 {
 			t.Errorf("RenewAtOnce %t: a read gets %+v", atOnce, replies)
 		}
+
 		replies := s.do(replica.Request{Ticket: 4, Request: kv.LeaseKeepAliveRequest{ID: id}})
 		if (len(replies) == 1) != atOnce || len(replies) > 1 {
 			t.Errorf("RenewAtOnce %t: a keep-alive gets %+v", atOnce, replies)
@@ -162,11 +167,13 @@ func TestWatchTickAndCancel(t *testing.T) {
 		}
 		return list
 	}
+
 	responses(replica.WatchCreate{Stream: 1, Create: watch.CreateRequest{Span: kv.Span{Key: "x"}, ProgressNotify: true}})
 	created := responses(replica.WatchCredit{Stream: 1, N: 10})
 	if len(created) != 1 || s.WatchCongested(1) || s.WatchCongested(2) {
 		t.Fatalf("the creation gets %+v, or a stream is congested", created)
 	}
+
 	for _, in := range []replica.Input{replica.WatchTick{Stream: 2}, replica.WatchCancel{Stream: 2}} {
 		if got := responses(in); got != nil {
 			t.Errorf("%T of an unknown stream gets %+v", in, got)
@@ -187,15 +194,18 @@ func TestSnapshotMustMatchItsName(t *testing.T) {
 	if err := s.Machine().Save(&state); err != nil {
 		t.Fatal(err)
 	}
+
 	backup := replica.Backup{Last: raft.Position{Term: 1, Index: 5}, Members: raft.Configuration{Voters: []raft.ID{1}}}
 	config := replica.DefaultConfig(1, 1)
 	if _, _, err := backup.Restore(config.Machine, bytes.NewReader(state.Bytes()[:3]), &file); err == nil {
 		t.Error("a truncated backup is restored")
 	}
+
 	name, _, err := backup.Restore(config.Machine, &state, &file)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, x := range []struct{ size, checksum uint64 }{{0, 0}, {1, 0}, {0, 1}} {
 		changed, intact := name, x.size+x.checksum == 0
 		changed.Size, changed.Checksum = name.Size+x.size, name.Checksum+x.checksum
@@ -234,11 +244,13 @@ func TestMonitorSeesSteps(t *testing.T) {
 		c.Raft.CheckInvariants = true
 		c.Monitor = func(_ replica.Config, n *raft.Node) replica.Monitor { x.Node = n; return x }
 	})
+
 	x.inputs, x.raftSteps = nil, 0
 	request := replica.Request{Ticket: 1, Request: getX()}
 	if v := s.Step(0, request).Violation; v == nil || v.Error() != "recorded" {
 		t.Errorf("the violation is %v", v)
 	}
+
 	s.Clone().Step(0, request)
 	if x.raftSteps != 1 || !reflect.DeepEqual(x.inputs, []replica.Input{request}) {
 		t.Errorf("the monitor has seen %d steps of Raft and the inputs %v", x.raftSteps, x.inputs)

@@ -52,16 +52,20 @@ func TestRequestsTimeOutWithoutLeader(t *testing.T) {
 	m := c.members[0]
 	sendAll(c, m)
 	const timeout = 5*time.Second + 2*100*time.Millisecond
-	if runIsolated(c, m, timeout-1); len(c.replies) > 0 {
+	runIsolated(c, m, timeout-1)
+	if len(c.replies) > 0 {
 		t.Errorf("replied too early: %+v", c.replies)
 	}
+
 	runIsolated(c, m, timeout)
 	for i, x := range leaderlessRequests {
 		if r, ok := c.replies[uint64(i+1)]; !ok || !errors.Is(r.Err, x.err) {
 			t.Errorf("%v got %+v, want %v", x.request, r, x.err)
 		}
 	}
-	if c.settle(); len(c.applied) > 0 || c.failure != "" {
+
+	c.settle()
+	if len(c.applied) > 0 || c.failure != "" {
 		t.Errorf("applied: %v; %s", c.applied, c.failure)
 	}
 }
@@ -78,6 +82,7 @@ func TestWaitingRequestsResume(t *testing.T) {
 			c.step(c.members[leader], replica.Wake{})
 			c.settle()
 		}
+
 		for i, x := range leaderlessRequests {
 			if r, ok := c.replies[uint64(i+1)]; !ok || r.Err != nil {
 				t.Errorf("S%d leads: %v got %+v", leader+1, x.request, r)
@@ -131,10 +136,12 @@ func TestWatchNeedsLeader(t *testing.T) {
 		c.step(m, in)
 		received = append(received, c.watched...)
 	}
+
 	open := func(stream uint64, needs bool) {
 		step(replica.WatchCreate{Stream: stream, Create: watch.CreateRequest{Span: kv.Span{Key: "x"}}, RequireLeader: needs})
 		step(replica.WatchCredit{Stream: stream, N: 10})
 	}
+
 	check := func(when string, want ...replica.WatchResponse) {
 		t.Helper()
 		if fmt.Sprint(received) != fmt.Sprint(want) {
@@ -142,6 +149,7 @@ func TestWatchNeedsLeader(t *testing.T) {
 		}
 		received = nil
 	}
+
 	refusal := watch.Response{ID: watch.NoID, Created: true, Canceled: true, Reason: kv.ErrNoLeader.Error()}
 	created := watch.Response{Revision: 1, Created: true}
 	open(1, true)
@@ -159,16 +167,19 @@ func TestWatchNeedsLeader(t *testing.T) {
 		m.now = m.wake
 		step(replica.Wake{})
 	}
+
 	lost := m.now
 	for m.wake < lost+300*time.Millisecond {
 		m.now = m.wake
 		step(replica.Wake{})
 	}
 	check("for less than three election timeouts")
+
 	m.now = lost + 300*time.Millisecond
 	step(replica.Wake{})
 	check("after them", replica.WatchResponse{Stream: 3, Response: watch.Response{ID: watch.NoID, Canceled: true, Reason: kv.ErrNoLeader.Error()}})
-	if m.now = m.wake; c.failure != "" {
+	m.now = m.wake
+	if c.failure != "" {
 		t.Error(c.failure)
 	}
 }

@@ -18,6 +18,7 @@ func TestRemovesItself(t *testing.T) {
 	if r, ok := c.replies[1]; !ok || r.Err != nil || c.failure != "" {
 		t.Errorf("the removal got %+v; %s", r, c.failure)
 	}
+
 	for i, m := range c.members {
 		if m.removed != (i == 0) {
 			t.Errorf("S%d stops: %t", m.id, m.removed)
@@ -40,10 +41,12 @@ func TestJointChangeIsNotRefused(t *testing.T) {
 		}
 		c.deliver(0)
 	}
+
 	c.inflight = nil
 	for _, m := range c.members[2:] {
 		m.now += 110 * millisecond // they no longer hear from a leader
 	}
+
 	c.elect(c.members[1])
 	if members := old.replica.Members(); len(members.Members()) != 3 || c.replies[1].Err != nil || c.failure != "" {
 		t.Errorf("the members are %v, and the change got the error %v; %s", members, c.replies[1].Err, c.failure)

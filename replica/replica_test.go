@@ -2,22 +2,20 @@ package replica_test
 
 import (
 	"errors"
-	"flag"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 
+	"pgregory.net/rapid"
+
+	"github.com/castaway-kv/castaway/internal/golden"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
-	"pgregory.net/rapid"
 )
-
-var update = flag.Bool("update", false, "rewrite the transcripts in testdata")
 
 // The transcripts follow a put from the request through the log to the reply.
 func TestTranscripts(t *testing.T) {
@@ -34,33 +32,22 @@ func TestTranscripts(t *testing.T) {
 			for ticket := range uint64(3) {
 				c.step(c.members[0], replica.Request{Ticket: ticket + 2, Request: put("x", fmt.Sprint(ticket+2))})
 			}
+
 			c.settle()
 			if n > 1 {
 				c.tracef("\n--- a put through a follower")
 				c.step(c.members[1], replica.Request{Ticket: 5, Request: put("y", "1")})
 				c.settle()
 			}
+
 			c.tracef("\n--- a read")
 			c.step(c.members[n-1], replica.Request{Ticket: 6, Request: getX()})
 			c.settle()
-			compareGolden(t, fmt.Sprintf("testdata/put-%d.txt", n), trace.String())
+			golden.Check(t, fmt.Sprintf("testdata/put-%d.txt", n), trace.String())
 			if c.failure != "" {
 				t.Error(c.failure)
 			}
 		})
-	}
-}
-
-func compareGolden(t *testing.T, file, got string) {
-	t.Helper()
-	if *update {
-		if err := os.WriteFile(file, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(file)
-	if err != nil || got != string(want) {
-		t.Errorf("%v; rerun with -update if this is meant; got:\n%s", err, got)
 	}
 }
 
@@ -73,6 +60,7 @@ func TestChaos(t *testing.T) {
 			c.settle()
 			c.elect(c.members[0])
 		}
+
 		ticket := uint64(0)
 		for range rapid.IntRange(20, 150).Draw(t, "operations") {
 			m := c.members[rapid.IntRange(0, len(c.members)-1).Draw(t, "member")]
@@ -81,6 +69,7 @@ func TestChaos(t *testing.T) {
 				t.Fatal(c.failure)
 			}
 		}
+
 		for ticket, r := range c.replies {
 			a, applied := c.applied[ticket]
 			switch {
@@ -138,6 +127,7 @@ func TestRestartReplays(t *testing.T) {
 			c.settle()
 		}
 	}
+
 	c.settle()
 	hash, applied := m.replica.Store().Hash(), m.replica.Applied()
 	for range 3 {
@@ -150,6 +140,7 @@ func TestRestartReplays(t *testing.T) {
 			t.Errorf("applied %d, store %x; want %d, %x", m.replica.Applied(), m.replica.Store().Hash(), applied, hash)
 		}
 	}
+
 	if c.failure != "" {
 		t.Error(c.failure)
 	}
@@ -172,6 +163,7 @@ func TestLeaseAtFollower(t *testing.T) {
 		}
 		return fmt.Sprint(reply.Response, reply.Err)
 	}
+
 	send(follower, kv.LeaseGrantRequest{ID: 7, TTL: 100})
 	send(follower, kv.PutRequest{Key: "k", Lease: 7})
 	for _, r := range []kv.Request{
@@ -186,6 +178,7 @@ func TestLeaseAtFollower(t *testing.T) {
 			t.Errorf("%v at a follower: %s, want %s", r, got, want)
 		}
 	}
+
 	if c.failure != "" {
 		t.Error(c.failure)
 	}
@@ -203,6 +196,7 @@ func TestReadWaitsForApplied(t *testing.T) {
 			return entries && p.to == late.id
 		})
 	}
+
 	quietly := func() {
 		for range 20 {
 			lose()
@@ -211,21 +205,25 @@ func TestReadWaitsForApplied(t *testing.T) {
 					c.sync(m)
 				}
 			}
-			if lose(); len(c.inflight) > 0 {
+			lose()
+			if len(c.inflight) > 0 {
 				c.deliver(0)
 			}
 		}
 	}
+
 	c.step(leader, replica.Request{Ticket: 1, Request: put("x", "1")})
 	quietly()
 	if r, ok := c.replies[1]; !ok || r.Err != nil {
 		t.Fatalf("the put got %+v", r)
 	}
+
 	c.step(late, replica.Request{Ticket: 2, Request: getX()})
 	quietly()
 	if r, ok := c.replies[2]; ok {
 		t.Errorf("the read got %+v before S2 has applied the put", r)
 	}
+
 	for range 3 {
 		leader.now = leader.wake
 		c.step(leader, replica.Wake{})
@@ -250,11 +248,13 @@ func TestImmediateReplies(t *testing.T) {
 		{kv.RangeRequest{Span: kv.Span{Key: "x"}, Serializable: true}, nil, "(none)"},
 		{kv.RangeRequest{Span: kv.Span{Key: "x"}, Serializable: true, Revision: 9}, kv.ErrFutureRevision, ""},
 	}
+
 	for _, test := range tests {
 		c := newCluster(3, nil)
 		c.step(c.members[0], replica.Request{Ticket: 1, Request: test.request})
 		r, ok := c.replies[1]
-		if !ok || !errors.Is(r.Err, test.err) || test.err == nil && fmt.Sprint(r.Response) != test.response {
+		wrongResponse := test.err == nil && fmt.Sprint(r.Response) != test.response
+		if !ok || !errors.Is(r.Err, test.err) || wrongResponse {
 			t.Errorf("%v got %+v, want %q, %v", test.request, r, test.response, test.err)
 		}
 	}
@@ -270,10 +270,12 @@ func TestClone(t *testing.T) {
 		for range rapid.IntRange(0, 60).Draw(t, "operations") {
 			randomStep(t, c, c.members[rapid.IntRange(0, len(c.members)-1).Draw(t, "member")], &ticket)
 		}
+
 		m := c.members[0]
 		if m.replica == nil {
 			c.start(m)
 		}
+
 		clone := *m
 		clone.replica = m.replica.Clone()
 		clone.file = slices.Clone(m.file)
@@ -288,6 +290,7 @@ func TestClone(t *testing.T) {
 				return replica.Wake{}
 			},
 		}
+
 		play := func(m *member) string {
 			var trace strings.Builder
 			d := &cluster{members: c.members, replies: map[uint64]replica.Reply{}, applied: map[uint64]replica.AppliedEntry{}, trace: &trace}
@@ -316,11 +319,13 @@ func TestOpenRefuses(t *testing.T) {
 	if err != nil || report.Loss == nil || report.Lost.Index == 0 {
 		t.Errorf("a log that lost synced records: %+v, %v", report, err)
 	}
+
 	config := c.config(1)
 	config.FirstStart = false
 	if _, _, err := replica.Open(config, replica.DiskContents{}); !errors.Is(err, replica.ErrWiped) {
 		t.Errorf("an empty disk of a member that was there: %v", err)
 	}
+
 	var w wal.Writer
 	var contradiction []byte
 	for _, r := range []raft.Record{
@@ -332,6 +337,7 @@ func TestOpenRefuses(t *testing.T) {
 	if _, _, err := replica.Open(c.config(1), diskWith(contradiction)); err == nil || !strings.Contains(err.Error(), "record 1 after the base") {
 		t.Errorf("a log with a gap: %v", err)
 	}
+
 	config = c.config(1)
 	config.Raft.HeartbeatInterval = 0
 	if _, _, err := replica.Open(config, replica.DiskContents{}); err == nil || !strings.HasPrefix(err.Error(), "replica: raft: Config.HeartbeatInterval") {
@@ -370,6 +376,7 @@ func TestEmptyInputs(t *testing.T) {
 		if m.busy {
 			t.Errorf("%T: requests a Sync", in)
 		}
+
 		c.step(m, replica.Request{Ticket: 1, Request: put("x", "1")})
 		c.settle()
 		if r := c.replies[1]; r.Response == nil || c.failure != "" {
@@ -397,6 +404,7 @@ func TestOpenRejectsIncompleteArguments(t *testing.T) {
 			t.Errorf("got %v, want an error with %q", err, test.want)
 		}
 	}
+
 	var w wal.Writer
 	base := w.Append(raft.Base{TermVote: raft.TermVote{Term: 1}, Snapshot: raft.Snapshot{
 		Last: raft.Position{Term: 1, Index: 1}, Members: raft.Configuration{Voters: []raft.ID{1}},

@@ -79,7 +79,8 @@ func WithData(m *raft.InstallSnapshot, data string) *raft.InstallSnapshot {
 func (r *Replica) maybeSnapshot() {
 	since := r.applied.Index - r.node.Snapshot().Last.Index
 	due := r.config.SnapshotEvery > 0 && since >= raft.Index(r.config.SnapshotEvery)
-	if r.saving || !due && !r.snapshotRequested {
+	wanted := due || r.snapshotRequested
+	if r.saving || !wanted {
 		return
 	}
 

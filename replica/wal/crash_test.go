@@ -23,10 +23,12 @@ func TestEveryCrash(t *testing.T) {
 		if len(dirty) > 12 {
 			t.Fatalf("%d sectors are too many for this test", len(dirty))
 		}
+
 		for kept := range 1 << len(dirty) {
 			checkCrash(t, b, b.crash(sector, dirty, func(i int) bool { return kept>>i&1 == 1 }))
 			images++
 		}
+
 		last := len(b.segments) - 1
 		for at := b.syncedSize(last); last >= 0 && at < len(b.segments[last]); at++ {
 			truncated := slices.Clone(b.segments)
@@ -39,6 +41,7 @@ func TestEveryCrash(t *testing.T) {
 			images += 2
 		}
 	}
+
 	if images < 5000 {
 		t.Errorf("only %d images", images)
 	}
@@ -110,6 +113,7 @@ func (b *logModel) crash(sector int, dirty [][2]int, kept func(i int) bool) [][]
 	for s := range image {
 		image[s] = bytes.Clone(b.segments[s][:b.syncedSize(s)])
 	}
+
 	for i, d := range dirty {
 		if !kept(i) {
 			continue
@@ -150,6 +154,7 @@ func checkContinues(t interface{ Fatalf(string, ...any) }, b *logModel, r *Recov
 	if r.Base == nil {
 		next.write(raft.Base{Snapshot: raft.Snapshot{Members: members}})
 	}
+
 	next.start(r.Incarnation + 1)
 	next.write(raft.TermVote{Term: next.now.Term + 1, Vote: 2})
 	again, mismatch := next.check(next.segments)
@@ -177,6 +182,7 @@ func TestOldSegments(t *testing.T) {
 	if mismatch != "" || want.Base.Snapshot.Size == 0 {
 		t.Fatal(mismatch)
 	}
+
 	old := b.segments[0]
 	for name, segments := range map[string][][]byte{
 		"gone":      b.segments[1:],
@@ -208,12 +214,14 @@ func TestRules(t *testing.T) {
 	if r, err := Recover(b.segments, rules); err != nil || r.Torn {
 		t.Errorf("a whole log: %+v, %v", r, err)
 	}
+
 	middle := slices.Clone(b.segments)
 	middle[1] = bytes.Clone(middle[1])
 	middle[1][b.written[12].at] ^= 1 // an entry
 	if r, err := Recover(middle, StandardRules()); err != nil || r.Loss == nil {
 		t.Errorf("a torn middle: %+v, %v", r, err)
 	}
+
 	rules = StandardRules()
 	rules.ProvesLoss = func(uint64, uint64) bool { return false }
 	if r, err := Recover(middle, rules); err != nil || r.Loss != nil || !r.Torn {

@@ -8,8 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/castaway-kv/castaway/raft"
 	"pgregory.net/rapid"
+
+	"github.com/castaway-kv/castaway/raft"
 )
 
 // outcomeCounts counts the outcomes of recovering damaged logs.
@@ -33,6 +34,7 @@ func TestEveryBitFlip(t *testing.T) {
 			checkDamage(t, b, segments, &got)
 		}
 	}
+
 	if got.intact == 0 || got.lost == 0 || got.noBase == 0 || got.unnoticed == 0 {
 		t.Errorf("some outcome was not met: %+v", got)
 	}
@@ -82,6 +84,7 @@ func checkDamage(t interface{ Fatalf(string, ...any) }, b *logModel, segments []
 	if mismatch != "" {
 		t.Fatalf("%s", mismatch)
 	}
+
 	switch {
 	case r == nil:
 		got.noBase++
@@ -110,16 +113,19 @@ func checkRestartAfterLoss(t interface{ Fatalf(string, ...any) }, b *logModel, r
 	if err != nil {
 		t.Fatalf("can't restore: %v", err)
 	}
+
 	newest := b.written[b.expect(segments).newest].state
 	base := n.Base()
 	if base.TermVote != newest.TermVote || base.Lost != r.Lost {
 		t.Fatalf("%v and %v, want %v and %v", base.TermVote, base.Lost, newest.TermVote, r.Lost)
 	}
+
 	w := r.Writer
 	start, anew := w.AppendStart(r.Incarnation+1), w.Append(base)
 	if start.Number != r.Writer.number+1 || !anew.Base {
 		t.Fatalf("the new incarnation starts with record %d after %d", start.Number, r.Writer.number)
 	}
+
 	for _, size := range []int{0, 1, headerSize - 1, headerSize, len(anew.Data) - 1, len(anew.Data)} {
 		for _, started := range []bool{false, true} {
 			after := slices.Clone(segments)
@@ -127,6 +133,7 @@ func checkRestartAfterLoss(t interface{ Fatalf(string, ...any) }, b *logModel, r
 				last := len(after) - 1
 				after[last] = append(slices.Clip(after[last]), start.Data...)
 			}
+
 			after = append(after, anew.Data[:size])
 			again, err := Recover(after, StandardRules())
 			switch {
@@ -246,6 +253,7 @@ func TestContradictions(t *testing.T) {
 			return forge(w, kindTermVote)
 		}, "lower"},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			b := newLog()
@@ -269,6 +277,7 @@ func TestVersion(t *testing.T) {
 		for i := range 4 {
 			record[crcOffset+i] = byte(crc >> (8 * i))
 		}
+
 		segments := slices.Clone(b.segments)
 		segments[w.segment] = data
 		var version *VersionError

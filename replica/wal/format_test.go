@@ -4,16 +4,14 @@ import (
 	"bytes"
 	"encoding/binary"
 	"encoding/hex"
-	"flag"
-	"os"
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/raft"
 	"pgregory.net/rapid"
-)
 
-var update = flag.Bool("update", false, "rewrite the golden log in testdata")
+	"github.com/castaway-kv/castaway/internal/golden"
+	"github.com/castaway-kv/castaway/raft"
+)
 
 // Recovery returns the written records and restores the writer, even with padding between records.
 func TestRoundTrip(t *testing.T) {
@@ -25,6 +23,7 @@ func TestRoundTrip(t *testing.T) {
 		if r, mismatch := b.check(b.segments); mismatch != "" || r.Writer != b.writer {
 			t.Fatalf("%s; the writer continues from %+v, want %+v", mismatch, r.Writer, b.writer)
 		}
+
 		apart := make([][]byte, len(b.segments))
 		for _, w := range b.written {
 			between := rapid.SliceOfN(rapid.SampledFrom([]byte("\x00\xffcast")), 0, 5).Draw(t, "between")
@@ -44,15 +43,7 @@ func TestGoldenLog(t *testing.T) {
 	for _, s := range sampleLog().segments {
 		got += hex.Dump(s)
 	}
-	if *update {
-		if err := os.WriteFile(file, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(file)
-	if err != nil || got != string(want) {
-		t.Fatalf("%v; the log's bytes are not those of %s; got:\n%s", err, file, got)
-	}
+	golden.Check(t, file, got)
 }
 
 // A value that contains an encoded record is never mistaken for one.
@@ -82,10 +73,12 @@ func TestMask(t *testing.T) {
 		}
 		words = append(words, 'c') // the next ones stand at another offset
 	}
+
 	b := newLog()
 	for pad := range 4 {
 		b.append(strings.Repeat(".", pad) + string(words))
 	}
+
 	b.append(strings.Repeat("cast", 1000), strings.Repeat("cas", 1000))
 	if _, mismatch := b.check(b.segments); mismatch != "" {
 		t.Fatal(mismatch)
@@ -105,6 +98,7 @@ func TestMaskAgainstSearch(t *testing.T) {
 				payload = append(payload, magic[i]^byte(m>>(8*(len(payload)%4))))
 			}
 		}
+
 		want := uint32(0)
 		for ; ; want++ {
 			masked := bytes.Clone(payload)
@@ -133,11 +127,13 @@ func FuzzRecover(f *testing.F) {
 		f.Add(b.segments[0][:400], b.segments[0][600:], repaired)
 		f.Add(b.segments[1][300:], b.segments[0], repaired)
 	}
+
 	f.Fuzz(func(t *testing.T, first, second []byte, repaired bool) {
 		segments := [][]byte{bytes.Clone(first), bytes.Clone(second)}
 		if repaired {
 			fixChecksums(segments)
 		}
+
 		r, err := Recover(segments, StandardRules())
 		if err != nil {
 			return
@@ -148,15 +144,18 @@ func FuzzRecover(f *testing.F) {
 		if r.Base == nil || r.Incarnation+1 == 0 {
 			return
 		}
+
 		kept := truncateAt(segments, r.End)
 		again, err := Recover(kept, StandardRules())
 		if err != nil || again.Torn || again.Writer != r.Writer || len(again.Tail) != len(r.Tail) || again.Lost != r.Lost {
 			t.Fatalf("recovery of what was good: %+v, %v; want %+v", again, err, r)
 		}
+
 		w := r.Writer
 		if r.Loss != nil {
 			kept = append(kept, w.Append(*r.Base).Data)
 		}
+
 		last := len(kept) - 1
 		kept[last] = append(kept[last], w.AppendStart(r.Incarnation+1).Data...)
 		more, err := Recover(kept, StandardRules())
@@ -220,6 +219,7 @@ func BenchmarkRecover(b *testing.B) {
 	for _, r := range list {
 		log = append(log, w.Append(r).Data...)
 	}
+
 	b.SetBytes(int64(len(log)))
 	b.ReportAllocs()
 	for b.Loop() {

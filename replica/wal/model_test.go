@@ -190,14 +190,17 @@ func (b *logModel) expect(segments [][]byte) expectedRecovery {
 			r.base = i
 		}
 	}
+
 	bad := uint64(1)
 	if r.base >= 0 {
 		for r.end = r.base + 1; r.end < len(intact) && intact[r.end]; r.end++ {
 		}
 		bad = b.written[r.end-1].number + 1
 	}
+
 	for i := range intact {
-		if w := &b.written[i]; intact[i] {
+		w := &b.written[i]
+		if intact[i] {
 			r.newest = i
 			if w.number > bad && w.synced >= bad && r.proof < 0 {
 				r.proof = i
@@ -237,6 +240,7 @@ func (b *logModel) compare(got *Recovery, want expectedRecovery) string {
 		}
 		return ""
 	}
+
 	last := b.written[want.end-1]
 	base, _ := b.written[want.base].record.(raft.Base)
 	var tail []raft.Record
@@ -245,6 +249,7 @@ func (b *logModel) compare(got *Recovery, want expectedRecovery) string {
 			tail = append(tail, r)
 		}
 	}
+
 	switch {
 	case want.proof >= 0:
 		if s := b.compareLoss(got, want); s != "" {
@@ -273,6 +278,7 @@ func (b *logModel) compareLoss(got *Recovery, want expectedRecovery) string {
 	if got.Loss == nil || *got.Loss != wantLoss {
 		return fmt.Sprintf("record %d is lost, as record %d proves; got %+v", bad.number, b.written[want.proof].number, got.Loss)
 	}
+
 	reached := b.written[want.end-1].state.last
 	for _, former := range []raft.Position{newest.state.last, newest.state.lost} {
 		if !raft.UpToDate(reached, former) && !raft.UpToDate(got.Lost, former) {
@@ -282,6 +288,7 @@ func (b *logModel) compareLoss(got *Recovery, want expectedRecovery) string {
 	if got.Lost != (raft.Position{}) && got.Lost != newest.state.last && got.Lost != newest.state.lost {
 		return fmt.Sprintf("lost is %v, the log went to %v", got.Lost, newest.state.last)
 	}
+
 	n := len(got.Tail)
 	switch {
 	case got.Incarnation < newest.state.incarnation:

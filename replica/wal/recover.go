@@ -254,7 +254,8 @@ func (r *Recovery) setEnd(segments [][]byte, logEnd LogEnd, missingNumber uint64
 	r.End = logEnd
 	for i := logEnd.Segment; i < len(segments); i++ {
 		size := int64(len(segments[i]))
-		if size > logEnd.Size || i > logEnd.Segment && size > 0 {
+		isLaterSegmentWithData := i > logEnd.Segment && size > 0
+		if size > logEnd.Size || isLaterSegmentWithData {
 			r.Torn = true
 		}
 	}
