@@ -78,7 +78,7 @@ func (m *Model[S, I, O]) isReadOnly(op *Event[I, O]) bool {
 
 // canSkip reports whether op has neither an effect nor a response to check.
 func (m *Model[S, I, O]) canSkip(op *Event[I, O]) bool {
-	return op.Outcome == Refused || op.Outcome == Unknown && m.isReadOnly(op)
+	return op.Outcome == Refused || (op.Outcome == Unknown && m.isReadOnly(op))
 }
 
 // Event is one operation on a Model, as a client saw it. See Operation for Client, Call, Return and Outcome.

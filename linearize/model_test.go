@@ -57,7 +57,7 @@ func cellModel(narrow bool) Model[int, cellInput, int] {
 	if narrow {
 		m.Hash = func(s int) uint64 { return uint64(s) }
 		m.ReadOnly = func(in cellInput, out *int) bool {
-			return in.f == cellRead || in.f == cellSwap && out != nil && *out == 0
+			return in.f == cellRead || (in.f == cellSwap && out != nil && *out == 0)
 		}
 	}
 	return m
@@ -77,6 +77,7 @@ func cellHistory(choose chooser) []Event[cellInput, int] {
 			Input:   in,
 			Outcome: Completed,
 		}
+
 		switch in.f {
 		case cellRead:
 			e.Output = s
@@ -85,13 +86,18 @@ func cellHistory(choose chooser) []Event[cellInput, int] {
 				e.Output = 1
 			}
 		}
+
 		next, ok := m.Step(s, in, &e.Output)
-		if !ok {
+		switch {
+		case !ok:
 			e.Outcome = Refused
-		} else if choose(4) > 0 {
+		case choose(4) > 0:
 			s = next
-		} else if e.Outcome = Unknown; choose(2) == 0 {
-			s = next
+		default:
+			e.Outcome = Unknown
+			if choose(2) == 0 {
+				s = next
+			}
 		}
 		if choose(12) == 0 {
 			e.Output = choose(3)
@@ -114,6 +120,7 @@ func bruteForceModel(m Model[int, cellInput, int], h []Event[cellInput, int], re
 	if !pending {
 		return true
 	}
+
 	for i, e := range h {
 		if done[i] || e.Outcome == Refused || e.Call > soonest {
 			continue
@@ -122,10 +129,12 @@ func bruteForceModel(m Model[int, cellInput, int], h []Event[cellInput, int], re
 		if counts(i) {
 			out = &e.Output
 		}
+
 		next, ok := m.Step(s, e.Input, out)
 		if !ok {
 			continue
 		}
+
 		done[i] = true
 		if bruteForceModel(m, h, relaxed, done, next) {
 			return true
@@ -147,12 +156,14 @@ func VerifyModelChecker(
 	if bruteForceModel(cellModel(false), h, none, make([]bool, len(h)), 0) {
 		want = Linearizable
 	}
+
 	for _, narrow := range []bool{false, true} {
 		m := cellModel(narrow)
 		v := CheckModel(m, h, Options{})
 		if v.Result != want {
 			t.Fatalf("brute force says %v, the check %v (narrowed: %v)\n%+v", want, v, narrow, h)
 		}
+
 		alone := crossCheck(m, h)
 		if alone.Result != want {
 			t.Fatalf("brute force says %v, porcupine alone %v\n%+v", want, alone, h)
@@ -160,27 +171,32 @@ func VerifyModelChecker(
 		if want == Linearizable {
 			verifyOrder(t, m, h, alone.Order)
 		}
+
 		mc := newModelChecker(m, h, Options{})
 		for _, ops := range mc.partitions() {
 			if got := newSearch(mc, segment[int]{ops: ops}).run(1 << 30); got != want {
 				t.Fatalf("brute force says %v, the search %v\n%+v", want, got, h)
 			}
 		}
+
 		for maxConfigs := range 4 { // a sweep that gives up early leaves the rest to a search
 			mc := newModelChecker(m, h, Options{})
 			mc.maxConfigs = maxConfigs
 			var v Verdict
-			if mc.run(&v); v.Result != want {
+			mc.run(&v)
+			if v.Result != want {
 				t.Fatalf("brute force says %v, the check %v (at most %d configurations)\n%+v", want, v, maxConfigs, h)
 			}
 			if want == Linearizable {
 				verifyOrder(t, m, h, v.Order)
 			}
 		}
+
 		if want == Linearizable {
 			verifyOrder(t, m, h, v.Order)
 			continue
 		}
+
 		c := FindModelCore(m, h, v, Options{})
 		relaxed := func(kept []int) []bool {
 			r := slices.Repeat([]bool{true}, len(h))
@@ -192,6 +208,7 @@ func VerifyModelChecker(
 		if bruteForceModel(m, h, relaxed(c.Operations), make([]bool, len(h)), 0) {
 			t.Fatalf("core %v is no contradiction\n%+v", c, h)
 		}
+
 		for k := range c.Operations {
 			if !bruteForceModel(m, h, relaxed(slices.Delete(slices.Clone(c.Operations), k, k+1)), make([]bool, len(h)), 0) {
 				t.Fatalf("core %v is not minimal\n%+v", c, h)
@@ -211,10 +228,12 @@ func verifyOrder(t tester, m Model[int, cellInput, int], h []Event[cellInput, in
 				t.Fatalf("order %v is against real time\n%+v", order, h)
 			}
 		}
+
 		var out *int
 		if h[i].Outcome == Completed {
 			out = &h[i].Output
 		}
+
 		next, ok := m.Step(s, h[i].Input, out)
 		if !ok && out != nil {
 			t.Fatalf("order %v does not explain %d\n%+v", order, i, h)
@@ -223,6 +242,7 @@ func verifyOrder(t tester, m Model[int, cellInput, int], h []Event[cellInput, in
 			s = next
 		}
 	}
+
 	for i, op := range h {
 		if op.Outcome == Completed && !slices.Contains(order, i) {
 			t.Fatalf("order %v has no place for %d\n%+v", order, i, h)
@@ -237,6 +257,7 @@ func TestReasonNamesPossibleStates(t *testing.T) {
 			Client: client, Call: call, Return: ret, Input: cellInput{f: cellWrite, arg: value}, Outcome: outcome,
 		}
 	}
+
 	wrong := Event[cellInput, int]{Client: 2, Call: 3, Return: 6, Input: cellInput{f: cellRead}, Outcome: Completed, Output: 9}
 	for _, c := range []struct {
 		name, want string

@@ -161,7 +161,7 @@ func (r *registerChecker) groupByValue(initialWrite *registerOp) (decided bool, 
 		group, writers := r.byValue[op.Read], r.writers[op.Read]
 		isInitial := group != nil && group.writer == initialWrite
 		switch {
-		case len(writers) > 1 || len(writers) == 1 && isInitial:
+		case len(writers) > 1 || (len(writers) == 1 && isInitial):
 			decided = false // ambiguous writer; continue, because another value may have no writer
 			continue
 		case group == nil && len(writers) == 0:

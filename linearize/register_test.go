@@ -49,6 +49,7 @@ func registerHistory(choose chooser, initial int) []Event[cellInput, int] {
 		if choose(20) == 0 {
 			in.arg = choose(4)
 		}
+
 		e := Event[cellInput, int]{
 			Client:  i,
 			Call:    (moment - int64(choose(25))) / resolution,
@@ -56,6 +57,7 @@ func registerHistory(choose chooser, initial int) []Event[cellInput, int] {
 			Input:   in,
 			Outcome: Completed,
 		}
+
 		switch {
 		case in.f == cellRead:
 			e.Output = s
@@ -88,6 +90,7 @@ func verifyRegisterChecker(t tester, choose chooser) (decided bool, want Result)
 	if bruteForceModel(m, h, make([]bool, len(h)), make([]bool, len(h)), initial) {
 		want = Linearizable
 	}
+
 	mc := newModelChecker(m, h, Options{})
 	for _, part := range mc.partitions() {
 		order, wrong := checkRegister(mc, segment[int]{start: initial, ops: part})
@@ -102,6 +105,7 @@ func verifyRegisterChecker(t tester, choose chooser) (decided bool, want Result)
 		}
 		decided = order != nil || wrong != nil
 	}
+
 	if v := CheckModel(m, h, Options{}); v.Result != want {
 		t.Fatalf("brute force says %v, the check %v\n%+v", want, v, h)
 	}
@@ -132,11 +136,13 @@ func TestUnwrittenValueAmongRepeatedOnes(t *testing.T) {
 	var h []Event[cellInput, int]
 	for i := range 2000 {
 		e := Event[cellInput, int]{Client: i % 40, Call: int64(10 * i), Return: int64(10*i + 395), Outcome: Completed}
-		if e.Input = (cellInput{f: cellWrite, arg: i % 5}); i%2 == 0 {
+		e.Input = (cellInput{f: cellWrite, arg: i % 5})
+		if i%2 == 0 {
 			e.Input, e.Output = cellInput{f: cellRead}, i/2%5
 		}
 		h = append(h, e)
 	}
+
 	h[1990].Output = 77
 	if v := CheckModel(m, h, Options{}); v.Result != Violation || len(v.Conflict) != 1 || v.Conflict[0] != 1990 {
 		t.Errorf("%v, conflict %v; want a violation by operation 1990", v, v.Conflict)
@@ -178,6 +184,7 @@ func TestWindowsSkipDecidedPartitions(t *testing.T) {
 		}
 		return m.Step(s, in, out)
 	}
+
 	m.FromAnyState = &relaxed
 
 	// Concurrent writes of repeated values are too hard to search. They are followed by "write 8, write 9, read 8".
@@ -186,10 +193,12 @@ func TestWindowsSkipDecidedPartitions(t *testing.T) {
 		e.Input.arg = i % 9
 		h = append(h, e)
 	}
+
 	for i, value := range []int{1, 2, 3, 4, 8, 9} {
 		at := int64(100 + 2*i)
 		h = append(h, Event[cellInput, int]{Call: at, Return: at, Outcome: Completed, Input: cellInput{f: cellWrite, arg: value}})
 	}
+
 	h = append(h, Event[cellInput, int]{Call: 200, Return: 200, Outcome: Completed, Output: 8})
 	if v := CheckModel(m, h, Options{Steps: 500_000}); !strings.Contains(v.Rationale, "whatever came before") {
 		t.Error(v)

@@ -232,7 +232,7 @@ func (s *sweep[S, I, O]) linearize(config *configuration[S], i int, inFlightMask
 	}
 
 	state, ok := s.step(config.state, i)
-	if !ok || s.feasible != nil && !s.feasible(state) {
+	if !ok || (s.feasible != nil && !s.feasible(state)) {
 		return configuration[S]{}, false
 	}
 

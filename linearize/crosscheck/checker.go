@@ -175,7 +175,7 @@ func (a *porcupineAdapter[S, I, O]) step(prefix *partialLinearization, state S, 
 
 	next, ok := a.Step(state, e.Input, out)
 	// An operation with an unknown outcome that changes nothing may just as well take effect later, or never.
-	if !ok || out == nil && a.Equal(state, next) {
+	if !ok || (out == nil && a.Equal(state, next)) {
 		return nil
 	}
 	return &partialLinearization{state: next, pending: pending, last: i, length: prefix.length + 1, parent: prefix}

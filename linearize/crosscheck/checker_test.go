@@ -19,7 +19,7 @@ func TestPorcupineBudgetNeverDecides(t *testing.T) {
 		full := c.Check(linearize.Options{})
 		for steps := int64(1); steps <= min(full.Steps, 100); steps++ {
 			v := ForStore(h).Check(linearize.Options{Steps: steps})
-			if v.Steps > steps || v.Result != full.Result && (v.Result != linearize.Undecided || steps == full.Steps) {
+			if v.Steps > steps || (v.Result != full.Result && (v.Result != linearize.Undecided || steps == full.Steps)) {
 				t.Fatalf("seed %d, %d of %d steps: %v, want %v", seed, steps, full.Steps, v, full)
 			}
 		}
@@ -34,15 +34,18 @@ func TestPorcupineLimits(t *testing.T) {
 		h = append(h, kvtest.Granted(1, 2*i, 2*i+1, id, 5),
 			kvtest.Completed(1, 100+2*i, 101+2*i, kv.PutRequest{Key: fmt.Sprint(i), Lease: id}, kvtest.PutOK(kv.Revision(i+2))))
 	}
+
 	h = append(h, kvtest.Completed(1, 200, 201, kvtest.Get("a"), kvtest.NotFound(46)))
 	if c := Run(h, linearize.Linearizable); c.Agreement() != OutOfBudget || c.Porcupine.Steps != maxRunSteps {
 		t.Errorf("steps: %v", c)
 	}
+
 	c := ForStore(h)
 	c.maxBytes = 1 << 20
 	if v := c.Check(linearize.Options{}); v.Result != linearize.Undecided || !strings.Contains(v.Reason, "more than 1 MB") {
 		t.Errorf("memory: %v", v)
 	}
+
 	v := ForStore(h).Check(linearize.Options{Poll: func(int64) bool { return false }})
 	if v.Result != linearize.Undecided || v.Steps != budget.YieldInterval {
 		t.Errorf("poll: %v", v)

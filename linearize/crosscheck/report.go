@@ -48,7 +48,7 @@ func Run(h linearize.History, mainResult linearize.Result) Report {
 // Fallback returns own, the verdict of Castaway's own checker under opts, unless that is undecided and porcupine
 // decides within the same budget. newChecker is only called then.
 func Fallback(own linearize.Verdict, newChecker func() *Checker, opts linearize.Options) linearize.Verdict {
-	if own.Result != linearize.Undecided || own.Err != nil || opts.Poll != nil && !opts.Poll(own.Steps) {
+	if own.Result != linearize.Undecided || own.Err != nil || (opts.Poll != nil && !opts.Poll(own.Steps)) {
 		return own
 	}
 

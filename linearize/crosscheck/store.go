@@ -244,7 +244,7 @@ func (m *storeModel) mayAdvance(s storeState, v *storeVersion) bool {
 // mayAdvanceUnobserved reports whether a lease expiry or a timed-out write may create the revision after store state
 // v. No acknowledged write may have that revision, and s must include all responses at lower revisions.
 func (m *storeModel) mayAdvanceUnobserved(s storeState, v *storeVersion) bool {
-	return m.valuesOnly || !m.written[v.id.revision+1] && m.mayAdvance(s, v)
+	return m.valuesOnly || (!m.written[v.id.revision+1] && m.mayAdvance(s, v))
 }
 
 // derive returns the store state after applying c to v: v itself if nothing changed, or nil if c is impossible.

@@ -30,6 +30,7 @@ func validRecord(seed uint64) *Record {
 		r.ServedBy = append(r.ServedBy, served)
 		return len(r.History) - 1
 	}
+
 	for n := range 60 {
 		key := string(rune('a' + choose(3)))
 		var req kv.Request
@@ -68,19 +69,23 @@ func validRecord(seed uint64) *Record {
 		if n == 40 {
 			req = kv.CompactRequest{Revision: 8}
 		}
+
 		before := s.Revision()
 		if err := s.Apply(req); err != nil {
 			continue
 		}
+
 		outcome, resp := linearize.Completed, s.Response(req)
 		if choose(8) == 0 {
 			outcome, resp = linearize.Unknown, nil
 		}
+
 		i := add(req, Process{1, 1}, outcome, resp, nil)
 		r.Applied = append(r.Applied, linearize.AppliedEntry{
 			Index: uint64(len(r.Applied) + 1), Revision: s.Revision(), Op: i, Request: req, Changed: s.Revision() != before,
 		})
 	}
+
 	lagging := kv.RangeRequest{Span: kv.Span{Key: "a"}, Revision: s.Revision(), Serializable: true}
 	add(lagging, Process{3, 2}, linearize.Refused, nil, kv.ErrFutureRevision)
 	add(kvtest.Put("", ""), Process{1, 1}, linearize.Refused, nil, kv.ErrEmptyKey)
@@ -107,6 +112,7 @@ func (r *Record) addWatch(w Watch, choose kvtest.Chooser) {
 			b = Batch{}
 		}
 	}
+
 	b.Revision = t.lastRevision()
 	w.Batches = append(w.Batches, b)
 	r.Watches = append(r.Watches, w)
@@ -123,6 +129,7 @@ func TestValidRecordHolds(t *testing.T) {
 			}
 		}
 	}
+
 	for name, n := range checked {
 		if n == 0 {
 			t.Errorf("nothing was checked: %s", name)
@@ -317,6 +324,7 @@ func TestCorruptionsAreDetected(t *testing.T) {
 			t.Errorf("no corruption violates %q: add one to corruptions", name)
 		}
 	}
+
 	for _, e := range corruptions {
 		t.Run(e.name, func(t *testing.T) {
 			injected := 0
@@ -333,6 +341,7 @@ func TestCorruptionsAreDetected(t *testing.T) {
 					t.Fatalf("seed %d: %v; want that %s is violated: %q", seed, Check(r), e.check, e.reason)
 				}
 			}
+
 			if injected == 0 {
 				t.Error("the corruption never applied")
 			}
@@ -351,6 +360,7 @@ func TestWatchEndedByCompaction(t *testing.T) {
 			Changed:  true,
 		}
 	}
+
 	applied := []linearize.AppliedEntry{
 		put(1, "other"), put(2, "other"), put(3, "mine"),
 		{Index: 4, Revision: 4, Op: -1, Request: kv.CompactRequest{Revision: 4}},
@@ -382,6 +392,7 @@ func watchResults(applied []linearize.AppliedEntry, w Watch) (batch, incremental
 		inc.Call(a.Op, 0)
 		inc.Apply(&a)
 	}
+
 	inc.Watch(1, w)
 	for _, b := range w.Batches {
 		inc.Receive(1, &b)
@@ -426,6 +437,7 @@ func TestWatchOfCompactedRevision(t *testing.T) {
 			for _, r := range compactions {
 				requests = append(requests, kv.CompactRequest{Revision: r})
 			}
+
 			applied := logOf(requests...)
 			w := Watch{Span: kv.Prefix(""), From: 3, PrevKV: true, NoPut: filter == 1, NoDelete: filter == 2, Drained: true}
 			log := newReplayedLog(applied, nil)
@@ -434,6 +446,7 @@ func TestWatchOfCompactedRevision(t *testing.T) {
 			if variant >= 3*4 { // nothing follows
 				applied, later = slices.Delete(applied, 2, 4), nil
 			}
+
 			subset := func(bits int) (events []kv.Event) {
 				for i, e := range log.eventsOf(3) {
 					if bits>>i&1 == 1 && c.matches(&e) {
@@ -442,15 +455,17 @@ func TestWatchOfCompactedRevision(t *testing.T) {
 				}
 				return events
 			}
+
 			for bits := range 1 << len(log.eventsOf(3)) {
 				got := subset(bits)
 				want := reflect.DeepEqual(got, subset(-1)) ||
-					slices.Contains(compactions, 3) && reflect.DeepEqual(got, subset(test.kept))
+					(slices.Contains(compactions, 3) && reflect.DeepEqual(got, subset(test.kept)))
 				all := slices.Concat(got, later)
 				var fragments []Batch
 				for i := range all {
 					fragments = append(fragments, Batch{Events: all[i : i+1], Fragment: i < len(all)-1})
 				}
+
 				for _, w.Batches = range [][]Batch{
 					{{Events: all}},
 					{{Events: got}, {Events: later}},
@@ -477,6 +492,7 @@ func TestDurabilityWithoutRevision(t *testing.T) {
 	revoked := func(at kv.Revision) linearize.Operation {
 		return kvtest.Completed(1, 1, 2, revoke, kv.LeaseRevokeResponse{Header: kvtest.Header(at)})
 	}
+
 	compacted := kvtest.Completed(1, 1, 2, compact, kv.CompactResponse{Header: kvtest.Header(1)})
 	for name, test := range map[string]struct {
 		h   linearize.History

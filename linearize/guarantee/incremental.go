@@ -160,7 +160,7 @@ func (inc *Incremental) Apply(a *linearize.AppliedEntry) {
 		inc.grants[grant.ID] = append(inc.grants[grant.ID], leaseGrant{entry: inc.entries, ttl: grant.TTL})
 	}
 
-	hadEffect := changed || err == nil && spec.IsRevisionless(a.Request)
+	hadEffect := changed || (err == nil && spec.IsRevisionless(a.Request))
 	inc.attributeEntry(a, err == nil, hadEffect)
 	inc.dropOldEntries()
 }
@@ -216,7 +216,7 @@ func hashRequest(r kv.Request) uint64 {
 // client has left the ID of a new lease to the member.
 func isLoggedAs(sent uint64, logged kv.Request) bool {
 	grant, grants := logged.(kv.LeaseGrantRequest)
-	return sent == hashRequest(logged) || grants && sent == hashRequest(kv.LeaseGrantRequest{TTL: grant.TTL})
+	return sent == hashRequest(logged) || (grants && sent == hashRequest(kv.LeaseGrantRequest{TTL: grant.TTL}))
 }
 
 // dropOldEntries frees the undo records, key versions and events from before the window: the last minRecentEntries log

@@ -36,7 +36,7 @@ func (grants leaseGrants) observe(entry int, response kv.Response) bool {
 
 	// Until a response makes it exact, g.ttl is the requested TTL, which the member may have raised.
 	g := &list[n-1]
-	if ttl < g.ttl || g.exact && ttl != g.ttl {
+	if ttl < g.ttl || (g.exact && ttl != g.ttl) {
 		return false
 	}
 

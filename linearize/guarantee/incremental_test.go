@@ -27,6 +27,7 @@ func TestIncrementalSuspectsStaleRead(t *testing.T) {
 	if got := inc.SuspectedViolation(); got != "" {
 		t.Fatalf("after the concurrent read: %s", got)
 	}
+
 	inc.Return(2, &stale, Process{})
 	if got := inc.SuspectedViolation(); !strings.HasPrefix(got, "operation 2 ") {
 		t.Errorf("after the stale read: %q, want operation 2", got)
@@ -120,7 +121,8 @@ func TestIncrementalBeyondItsWindow(t *testing.T) {
 	} {
 		for mistake := range kv.Revision(2) {
 			r := newCounterRun()
-			if test(r, mistake); (r.SuspectedViolation() != "") != (mistake > 0) {
+			test(r, mistake)
+			if (r.SuspectedViolation() != "") != (mistake > 0) {
 				t.Errorf("%s, off by %d: suspicion %q", name, mistake, r.SuspectedViolation())
 			}
 		}
@@ -147,10 +149,12 @@ func TestIncrementalChecksTTL(t *testing.T) {
 		done, header := r.write(kv.LeaseGrantRequest{ID: 7, TTL: requested}, false), kvtest.Header(r.store.Revision())
 		return func(ttl kv.TTL) { done(1, kv.LeaseGrantResponse{Header: header, ID: 7, TTL: ttl}) }
 	}
+
 	renew := func(r *counterRun) func(kv.TTL) {
 		done, header := r.call(kv.LeaseKeepAliveRequest{ID: 7}), kvtest.Header(r.store.Revision())
 		return func(ttl kv.TTL) { done(1, kv.LeaseKeepAliveResponse{Header: header, ID: 7, TTL: ttl}) }
 	}
+
 	revoke := func(r *counterRun) { r.write(kv.LeaseRevokeRequest{ID: 7}, false) }
 	for name, test := range map[string]struct {
 		// run returns the function that completes the last operation.
@@ -188,7 +192,8 @@ func TestIncrementalChecksTTL(t *testing.T) {
 			grant(r, 5)(5)
 			r.write(kv.LeaseRevokeRequest{ID: 7}, false)(1, kv.LeaseRevokeResponse{Header: kvtest.Header(1)})
 			grant(r, 9)(9)
-			if r.runTo(3 * minRecentEntries); len(r.grants[7]) != 1 {
+			r.runTo(3 * minRecentEntries)
+			if len(r.grants[7]) != 1 {
 				t.Errorf("the checker still keeps %v", r.grants)
 			}
 			return renew(r)
@@ -200,7 +205,8 @@ func TestIncrementalChecksTTL(t *testing.T) {
 			if got := r.SuspectedViolation(); got != "" {
 				t.Fatalf("%s: before the last response: %s", name, got)
 			}
-			if done(ttl); (r.SuspectedViolation() == "") != slices.Contains(test.right, ttl) {
+			done(ttl)
+			if (r.SuspectedViolation() == "") != slices.Contains(test.right, ttl) {
 				t.Errorf("%s: TTL %d: the suspicion is %q", name, ttl, r.SuspectedViolation())
 			}
 		}
@@ -219,13 +225,16 @@ func TestIncrementalOrdersLeaseReads(t *testing.T) {
 	} {
 		for _, revokes := range []bool{false, true} {
 			r, before, after := newCounterRun(), read.gone, read.exists
-			if done := r.write(kv.LeaseGrantRequest{ID: 7, TTL: 5}, false); revokes {
+			done := r.write(kv.LeaseGrantRequest{ID: 7, TTL: 5}, false)
+			if revokes {
 				done(1, kv.LeaseGrantResponse{Header: header, ID: 7, TTL: 5})
 				r.write(kv.LeaseRevokeRequest{ID: 7}, false)
 				before, after = after, before
 			}
+
 			for i, response := range []kv.Response{before, before, after, after, before} {
-				if r.call(read.request)(1, response); (r.SuspectedViolation() != "") != (i == 4) {
+				r.call(read.request)(1, response)
+				if (r.SuspectedViolation() != "") != (i == 4) {
 					t.Errorf("%v, revoked %v, read %d: the suspicion is %q", read.request, revokes, i, r.SuspectedViolation())
 				}
 			}
@@ -246,6 +255,7 @@ func TestIncrementalKeepsOpenWatches(t *testing.T) {
 				pair := kv.KeyValue{Key: "w", CreateRevision: at + 1, ModRevision: at + 1, Version: 1}
 				r.Receive(1, &Batch{Events: []kv.Event{{KV: pair}}})
 			}
+
 			r.Receive(1, &Batch{Revision: r.store.Revision(), Progress: true})
 			if (r.SuspectedViolation() != "") != (skipped > 0) {
 				t.Errorf("event after revision %d, %d skipped: the suspicion is %q", at, skipped, r.SuspectedViolation())

@@ -60,7 +60,7 @@ func (inc *Incremental) dropOldEvents() {
 	//castaway:unordered each watch is handled independently of the others
 	for _, w := range inc.watches {
 		i, _ := slices.BinarySearch(keys, w.Span.Key)
-		if w.next < log.firstRevision || i < len(keys) && spec.SpanContains(w.Span, keys[i]) {
+		if w.next < log.firstRevision || (i < len(keys) && spec.SpanContains(w.Span, keys[i])) {
 			inc.skipAhead(w)
 		} else { // none of its keys has changed, which is the usual case among thousands of watches
 			w.next = max(w.next, log.lastRevision()+1)

@@ -75,7 +75,7 @@ func (log *replayedLog) indexEntry(k int, s *spec.Store, err error) {
 
 	// Grants, revokes and compactions can have an effect without creating a revision.
 	revisionless := spec.IsRevisionless(a.Request) && !isUnlogged(a.Request)
-	if a.Changed || revisionless && err == nil {
+	if a.Changed || (revisionless && err == nil) {
 		log.effective = append(log.effective, k)
 	}
 }
@@ -93,7 +93,7 @@ func (log *replayedLog) record(k int, a *linearize.AppliedEntry, s *spec.Store, 
 	}
 
 	// A Revision of 0 was not recorded, and contradicts nothing.
-	if a.Changed != changed || changed && a.Revision != 0 && a.Revision != s.Revision() {
+	if a.Changed != changed || (changed && a.Revision != 0 && a.Revision != s.Revision()) {
 		log.result.violatef(opsOf(a), s.Revision(),
 			"log entry %d (%s) claims to have created revision %d, but by the specification it creates %s",
 			a.Index, format.Shorten(a.Request.String()), a.Revision, formatNewRevision(changed, s.Revision()))

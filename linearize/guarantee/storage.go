@@ -15,7 +15,7 @@ func (c *checker) checkDurability() {
 	unclaimed := c.log.revisionlessEntries()
 	for i := range c.History {
 		op := &c.History[i]
-		if op.Outcome != linearize.Completed || !kv.Wrote(op.Response) && revisionlessChange(op.Request) == nil {
+		if op.Outcome != linearize.Completed || (!kv.Wrote(op.Response) && revisionlessChange(op.Request) == nil) {
 			continue
 		}
 		c.Checked++
@@ -40,7 +40,7 @@ func (c *checker) checkDurability() {
 
 		a := &c.Applied[c.log.entryOfRevision[at-2]]
 		// An entry that names no operation (Op < 0) only needs to have the same request.
-		if a.Op != i && a.Op >= 0 || !spec.SameRequest(a.Request, op.Request) {
+		if (a.Op != i && a.Op >= 0) || !spec.SameRequest(a.Request, op.Request) {
 			c.violatef(append([]int{i}, opsOf(a)...), at,
 				"%s was acknowledged, but in the log that revision was made by %s",
 				c.describe(i), format.Shorten(a.Request.String()))

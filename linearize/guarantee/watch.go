@@ -155,7 +155,7 @@ func (w *watchChecker) allEvents(r kv.Revision) []kv.Event {
 
 // matches reports whether e is in the watch's key range and passes its filters.
 func (w *watchChecker) matches(e *kv.Event) bool {
-	filtered := w.NoPut && e.Kind == kv.EventPut || w.NoDelete && e.Kind == kv.EventDelete
+	filtered := (w.NoPut && e.Kind == kv.EventPut) || (w.NoDelete && e.Kind == kv.EventDelete)
 	return !filtered && spec.SpanContains(w.Span, e.KV.Key)
 }
 

@@ -387,7 +387,7 @@ func (op *etcdOperation) txnResponse(h kv.Header) (kv.Response, error) {
 	if out.Failure {
 		branch = t.OperationsOnFailure
 	}
-	if len(branch) != len(out.Results) || t.isSingleOp() && out.Failure {
+	if len(branch) != len(out.Results) || (t.isSingleOp() && out.Failure) {
 		return nil, fmt.Errorf("a transaction's branch has %d operations, but %d results",
 			len(branch), len(out.Results))
 	}

@@ -70,6 +70,7 @@ func TestReadReport(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	want := []string{
 		`4@1 [10,30] answered put a "(value of hash 00000007)": OK at revision 2`,
 		`5@1 [20,21] answered get --prefix a --limit=1: a="(value of hash 00000007)" (1 of 3) at revision 2`,
@@ -92,6 +93,7 @@ func TestReportRevisionsInTxn(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, e := range r.Entries {
 		if resp, ok := e.Response.(kv.TxnResponse); ok {
 			for i, want := range []kv.Revision{2, 3, 3} {
@@ -137,6 +139,7 @@ func TestBadReports(t *testing.T) {
 			}
 		})
 	}
+
 	if _, _, err := readReport(fstest.MapFS{"a.txt": {}}); err == nil || !strings.HasPrefix(err.Error(), "there is no client-*/operations.json") {
 		t.Error(err)
 	}

@@ -1,10 +1,14 @@
 package history
 
 import (
+	"encoding/json"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/requesttest"
 )
 
 // addFields adds the JSON field names of a type and of all types nested in it.
@@ -15,6 +19,7 @@ func addFields(names map[string]bool, t reflect.Type) {
 	if t.Kind() != reflect.Struct {
 		return
 	}
+
 	for f := range t.Fields() {
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 		if name != "" && !names[name] {
@@ -51,6 +56,24 @@ func TestClosestName(t *testing.T) {
 	} {
 		if got, ok := closestName(name, lineFields); got != want || ok != (want != "") {
 			t.Errorf("%q is near to %q, want %q", name, got, want)
+		}
+	}
+}
+
+func TestJSONKeepsEveryField(t *testing.T) {
+	for _, want := range requesttest.Samples(t) {
+		encoded, err := encodeRequest(want)
+		switch want.(type) {
+		case kv.AlarmRequest, kv.AuthRequest, kv.CommandRequest: // a history is only about keys and leases
+			if err == nil {
+				t.Errorf("%v is not refused", want)
+			}
+			continue
+		}
+
+		text, _ := json.Marshal(encoded)
+		if got, err := decodeRequest(text); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: got %#v, %v; want %#v", text, got, err, want)
 		}
 	}
 }

@@ -122,6 +122,7 @@ func TestReaders(t *testing.T) {
 			if r.Format != test.format {
 				t.Errorf("format %v, want %v", r.Format, test.format)
 			}
+
 			var got []string
 			for i := range entries {
 				got = append(got, formatEntry(&entries[i]))
@@ -297,6 +298,7 @@ func anyResponse(t *rapid.T, r kv.Request) kv.Response {
 	if rapid.Bool().Draw(t, "not recorded") {
 		p.CreateRevision, p.ModRevision, p.Version = linearize.NotRecorded, linearize.NotRecorded, linearize.NotRecorded
 	}
+
 	switch r := r.(type) {
 	case kv.RangeRequest:
 		return kv.RangeResponse{Header: h, KVs: []kv.KeyValue{p}, Count: rapid.SampledFrom([]int64{3, linearize.NotRecorded}).Draw(t, "count"), More: true}
@@ -351,6 +353,7 @@ func TestRoundTrip(t *testing.T) {
 		for _, op := range slices.Insert(slices.Clone(ops), alarm, linearize.Operation{Request: skipped}) {
 			err = errors.Join(err, w.Write(&history.Entry{Operation: op, Name: fmt.Sprint(op.Client)}))
 		}
+
 		var applied []history.AppliedEntry
 		for i := -1; i < len(ops); i++ {
 			a := linearize.AppliedEntry{Index: uint64(i + 2), Revision: 7, Op: i, Request: ops[max(0, i)].Request, Changed: i%2 == 0}
@@ -363,10 +366,12 @@ func TestRoundTrip(t *testing.T) {
 			}
 			err = errors.Join(err, w.WriteApplied(&a))
 		}
+
 		entries, r, readErr := readAll(out.String(), history.Options{})
 		if err := errors.Join(err, readErr); err != nil || len(entries) != len(ops) {
 			t.Fatalf("%v: %d entries of %d\n%s", err, len(entries), len(ops), &out)
 		}
+
 		for i := range ops {
 			if !reflect.DeepEqual(entries[i].Operation, ops[i]) {
 				t.Fatalf("%+v\nread back\n%+v\n%s", ops[i], entries[i].Operation, &out)
@@ -389,13 +394,15 @@ func TestRoundTripOfEvents(t *testing.T) {
 			name := fmt.Sprint(op.Client)
 			err = errors.Join(err, w.Call(name, op.Request), w.Return(name, op.Response, op.Outcome, op.Err))
 		}
+
 		entries, _, readErr := readAll(out.String(), history.Options{})
 		if err := errors.Join(err, readErr); err != nil || len(entries) != len(ops) {
 			t.Fatalf("%v: %d entries of %d\n%s", err, len(entries), len(ops), &out)
 		}
+
 		for i, e := range entries {
 			same := e.Outcome == ops[i].Outcome && reflect.DeepEqual([]any{e.Request, e.Response}, []any{ops[i].Request, ops[i].Response})
-			if !same || i > 0 && entries[i-1].Return >= e.Call {
+			if !same || (i > 0 && entries[i-1].Return >= e.Call) {
 				t.Fatalf("%+v\nread back\n%+v\n%s", ops[i], e.Operation, &out)
 			}
 		}
@@ -429,7 +436,7 @@ func fuzzReader(f *testing.F, format history.Format, corpus ...string) {
 			}
 			for i := range entries {
 				_ = formatEntry(&entries[i])
-				if entries[i].Call < 0 || entries[i].Request == nil && entries[i].F == "" {
+				if entries[i].Call < 0 || (entries[i].Request == nil && entries[i].F == "") {
 					t.Fatalf("%+v", entries[i])
 				}
 			}

@@ -170,13 +170,13 @@ func parseLogLine(text string, lineNumber int) (event, bool, error) {
 	_, err := strconv.Atoi(client)
 	number := err == nil
 	isClient := number || strings.HasPrefix(client, ":")
-	if !isClient || !logged && !strings.HasPrefix(rest, "\t:") {
+	if !isClient || (!logged && !strings.HasPrefix(rest, "\t:")) {
 		return event{}, false, nil
 	}
 
 	kind, rest := cutWord(rest)
 	f, rest := cutWord(rest)
-	if !strings.HasPrefix(kind, ":") || f != "" && f[0] != ':' {
+	if !strings.HasPrefix(kind, ":") || (f != "" && f[0] != ':') {
 		return event{}, false, nil
 	}
 

@@ -161,7 +161,7 @@ func decodeValue(b json.RawMessage) (any, error) {
 	switch {
 	case len(b) == 0:
 		return nil, nil
-	case b[0] == '-' || b[0] >= '0' && b[0] <= '9':
+	case b[0] == '-' || (b[0] >= '0' && b[0] <= '9'):
 		return parseNumber(string(b)), nil
 	case b[0] == '"' && bytes.IndexByte(b, '\\') < 0 && utf8.Valid(b):
 		return string(b[1 : len(b)-1]), nil

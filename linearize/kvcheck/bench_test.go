@@ -23,6 +23,7 @@ func busyHistory(seed uint64, operations, clients, keys int) (linearize.History,
 	for i := range names {
 		names[i] = fmt.Sprintf("/registry/%04d", i)
 	}
+
 	now := int64(0)
 	call := func(client int) {
 		now++
@@ -49,6 +50,7 @@ func busyHistory(seed uint64, operations, clients, keys int) (linearize.History,
 		inflight[client] = len(h)
 		h = append(h, linearize.Operation{Client: client, Call: now, Request: r, Outcome: linearize.Unknown})
 	}
+
 	for c := range clients {
 		call(c)
 	}
@@ -69,6 +71,7 @@ func busyHistory(seed uint64, operations, clients, keys int) (linearize.History,
 				})
 			}
 		}
+
 		now++
 		op.Return = now
 		if lost {

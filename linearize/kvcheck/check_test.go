@@ -231,6 +231,7 @@ func TestCheck(t *testing.T) {
 				t.Errorf("reason %q, want %q in it", v.Reason, test.reason)
 			}
 			wantFromPorcupine(t, crosscheck.ForStore, test.history, test.result)
+
 			small := len(test.history) <= 6
 			if small &&
 				!slices.ContainsFunc(test.history, func(op linearize.Operation) bool { return spec.IsSerializable(op.Request) }) {
@@ -268,6 +269,7 @@ func TestBudget(t *testing.T) {
 			if full.Result == linearize.Undecided {
 				t.Fatalf("%v", full)
 			}
+
 			for steps := int64(1); steps <= full.Steps; steps++ {
 				v := Check(h, linearize.Options{Steps: steps})
 				if steps < full.Steps && (v.Result != linearize.Undecided || v.Steps != steps || v.Reason == "") {
@@ -300,10 +302,12 @@ func TestReadsNarrowTheSearch(t *testing.T) {
 	for i := range writes {
 		h = append(h, kvtest.Unknown(1, int64(i), kvtest.Put(key(i), "1")))
 	}
+
 	for i := range writes {
 		now := int64(writes + 2*i)
 		h = append(h, kvtest.Completed(2, now, now+1, kvtest.Get(key(i)), kvtest.Found(writes+1, key(i), "1", kv.Revision(writes+1-i), 1)))
 	}
+
 	v := Check(h, linearize.Options{Steps: 4 * writes * writes})
 	if v.Result != linearize.Linearizable || v.Order[0] != writes-1 {
 		t.Error(v)

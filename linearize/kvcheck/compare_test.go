@@ -7,14 +7,15 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
 )
 
-// comparisonCount returns the number of histories in TestAlgorithmsAgree: $HISTORIES, or 20,000.
+// comparisonCount returns the number of histories in TestAlgorithmsAgree. $HISTORIES overrides it.
 func comparisonCount(t *testing.T) int {
-	n := 20_000
+	n := depth.Count(4000, 20_000)
 	if text := os.Getenv("HISTORIES"); text != "" {
 		var err error
 		if n, err = strconv.Atoi(text); err != nil {
@@ -32,6 +33,7 @@ func checkByRevisionOrder(h linearize.History, steps int64) linearize.Result {
 	if c.checkRevisions() != nil || c.findGaps(c.maxExpiries()) != nil {
 		return linearize.Violation
 	}
+
 	rp := newReplayer(c.replayPlan, &c.budget, nil)
 	rp.useSearchFiller(nil)
 	ok := rp.run()

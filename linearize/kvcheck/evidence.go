@@ -386,7 +386,7 @@ func (e *gapEvidence) mayBeDeletedInTime(key string, f *keyFacts, rev kv.Revisio
 	}
 	at := f.absentAt[n]
 	// The deletion may be at revision at itself, and the upper bounds are exclusive.
-	return e.hasDeletion(f, rev, at+1) || e.mayDelete(key) && countBetween(e.gaps, rev, at+1) > 0
+	return e.hasDeletion(f, rev, at+1) || (e.mayDelete(key) && countBetween(e.gaps, rev, at+1) > 0)
 }
 
 // missingWrites returns how many unacknowledged writes to d.key are still needed, at revision rev or later, to satisfy

@@ -18,6 +18,7 @@ func verifyCore(t kvtest.TB, h linearize.History) bool {
 	if v.Result != linearize.Violation {
 		return false
 	}
+
 	c := findCore(h, v, linearize.Options{})
 	k := &coreMinimizer{history: h}
 	if len(c.Operations) == 0 || linearizableByBruteForce(k.relaxedHistory(c.Operations)) {
@@ -26,6 +27,7 @@ func verifyCore(t kvtest.TB, h linearize.History) bool {
 	if !c.Minimal || c.Unconditional {
 		return true // an unconditional core need not be minimal relative to the recorded requests
 	}
+
 	for i := range c.Operations {
 		if rest := slices.Delete(slices.Clone(c.Operations), i, i+1); !linearizableByBruteForce(k.relaxedHistory(rest)) {
 			t.Fatalf("core %v is wrong without %d: %v\n%s", c.Operations, c.Operations[i], v, kvtest.Format(h))
@@ -54,6 +56,7 @@ func TestCores(t *testing.T) {
 			}
 		}
 	}
+
 	t.Logf("%d cores, %d of them minimal", cores, minimal)
 	if cores < 100 || minimal < cores {
 		t.Errorf("%d cores, %d of them minimal", cores, minimal)
@@ -68,6 +71,7 @@ func TestExplanation(t *testing.T) {
 		kvtest.Completed(2, 7, 8, kvtest.Get("x"), kvtest.Found(4, "x", "1", 2, 1)),
 		kvtest.Completed(3, 9, 10, kvtest.Get("y"), kvtest.Found(4, "y", "9", 4, 1)),
 	}
+
 	v := Check(h, linearize.Options{})
 	e := Explain(h, v, linearize.Options{})
 	want := `violation (5 operations)
@@ -81,10 +85,12 @@ the values alone: violation`
 	if e.String() != want {
 		t.Errorf("%s\nwant\n%s", e, want)
 	}
+
 	text, err := json.Marshal(e)
 	if err != nil || !strings.Contains(string(text), `"core":[{"op":1,"client":"1","call":3,"return":4,"description":"put x 2: OK at revision 3"}`) {
 		t.Errorf("%s, %v", text, err)
 	}
+
 	right := linearize.History{h[0], h[1], h[2], h[4]}
 	if e := Explain(right, Check(right, linearize.Options{}), linearize.Options{}); !slices.Equal(e.Order, []int{0, 1, 2, 3}) || len(e.Core) > 0 || e.ValuesResult != "" {
 		t.Errorf("%+v", e)

@@ -23,6 +23,7 @@ func bruteForceLeases(h linearize.History, done []bool, s *spec.Store) bool {
 	if !pending {
 		return true
 	}
+
 	for i, op := range h {
 		if done[i] || op.Outcome == linearize.Refused || op.Call > soonest {
 			continue
@@ -39,6 +40,7 @@ func bruteForceLeases(h linearize.History, done []bool, s *spec.Store) bool {
 			s.Undo(mark)
 		}
 	}
+
 	for _, id := range s.LeasesWithKeys() {
 		mark := s.Mark()
 		if s.Expire(id) {
@@ -78,12 +80,14 @@ func TestLeasesAgainstBruteForce(t *testing.T) {
 			want = linearize.Linearizable
 		}
 		wantFromPorcupine(t, crosscheck.ForStore, h, want)
+
 		v := Check(h, linearize.Options{})
-		if v.Result != want && v.Result != linearize.Undecided || !corrupt && v.Result != linearize.Linearizable {
+		if (v.Result != want && v.Result != linearize.Undecided) || (!corrupt && v.Result != linearize.Linearizable) {
 			t.Fatalf("seed %d: brute force says %v, the check %v\n%s", seed, want, v, kvtest.Format(h))
 		}
 		results[v.Result]++
 	}
+
 	t.Logf("%d linearizable, %d violations, %d undecided",
 		results[linearize.Linearizable], results[linearize.Violation], results[linearize.Undecided])
 	if results[linearize.Violation] < 100 || results[linearize.Undecided] > 40 {
@@ -135,6 +139,7 @@ func TestUnknownGrantsAgainstBruteForce(t *testing.T) {
 		}
 		results[v.Result]++
 	}
+
 	if min(results[linearize.Linearizable], results[linearize.Violation]) < 500 || results[linearize.Undecided] > 100 {
 		t.Error(results)
 	}
@@ -166,10 +171,12 @@ func TestUnknownGrantTakesEffectOnce(t *testing.T) {
 		for i, id := range test.grants {
 			h = append(h, kvtest.Unknown(1+i, 1, kv.LeaseGrantRequest{ID: id, TTL: 5}))
 		}
+
 		for i, r := range test.renewals {
 			h = append(h, kvtest.Completed(0, int64(2*i+2), int64(2*i+3), kv.LeaseKeepAliveRequest{ID: r.id},
 				kv.LeaseKeepAliveResponse{Header: kvtest.Header(1), ID: r.id, TTL: r.ttl}))
 		}
+
 		for _, v := range []linearize.Verdict{Check(h, linearize.Options{}), CheckValues(h, linearize.Options{})} {
 			if v.Result != test.want {
 				t.Errorf("%v, want %v\n%s", v, test.want, kvtest.Format(h))
@@ -206,6 +213,7 @@ func TestListBeforeGrant(t *testing.T) {
 		kvtest.Completed(2, 6, 7, kv.PutRequest{Key: "a", Lease: 2}, kvtest.PutOK(2)),
 		kvtest.Completed(3, 8, 9, kv.PutRequest{Key: "b", Lease: 1}, kvtest.PutOK(3)),
 	}
+
 	log := []linearize.AppliedEntry{{Index: 7, Revision: 1, Op: 1, Request: h[1].Request}}
 	for _, opts := range []linearize.Options{{}, {Applied: log}} {
 		if v := Check(h, opts); v.Result != linearize.Linearizable {
@@ -240,6 +248,7 @@ func TestTTLOfUnknownGrant(t *testing.T) {
 			return kvtest.Completed(2, at, at+1, kv.LeaseTimeToLiveRequest{ID: 1}, kv.LeaseTimeToLiveResponse{Header: kvtest.Header(r), ID: 1, Granted: ttl})
 		},
 	}
+
 	for i := range 4 {
 		for change, want := range []linearize.Result{linearize.Linearizable, linearize.Violation} {
 			h := linearize.History{
@@ -269,6 +278,7 @@ func TestRegrantWithUnknownOutcome(t *testing.T) {
 	if v := Check(h, linearize.Options{}); v.Result != linearize.Linearizable {
 		t.Error(v)
 	}
+
 	h[1] = kvtest.Completed(2, 3, 6, kvtest.Get("a"), kvtest.NotFound(1))
 	if v := Check(h, linearize.Options{}); v.Result != linearize.Violation {
 		t.Error(v)
@@ -316,6 +326,7 @@ func TestValidLeaseHistories(t *testing.T) {
 			undecided++
 		}
 	}
+
 	t.Logf("%d of 300 undecided", undecided)
 	if undecided > 15 {
 		t.Errorf("%d of 300 are undecided", undecided)

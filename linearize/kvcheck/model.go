@@ -108,14 +108,14 @@ func valuesModel(h linearize.History) (storeModel, []storeEvent) {
 		ReadOnly: func(i int, out *struct{}) bool {
 			r := h[i].Request
 			readsKeys := kv.ReadOnly(r) && !spec.IsLeaseRequest(r)
-			return readsKeys || out == nil && !spec.MayWrite(r)
+			return readsKeys || (out == nil && !spec.MayWrite(r))
 		},
 		Describe: func(i int, _ *struct{}) string { return h[i].Describe() },
 	}
 
 	events := make([]storeEvent, len(h))
 	for i, op := range h {
-		matters := op.Outcome == linearize.Completed || op.Outcome == linearize.Unknown && spec.MayWrite(op.Request)
+		matters := op.Outcome == linearize.Completed || (op.Outcome == linearize.Unknown && spec.MayWrite(op.Request))
 		if !matters || spec.IsSerializable(op.Request) {
 			events[i].Outcome = linearize.Refused
 			continue
@@ -139,7 +139,7 @@ func valuesModel(h linearize.History) (storeModel, []storeEvent) {
 func fromAnyValue(m storeModel, h linearize.History) *storeModel {
 	relaxed := m
 	relaxed.Init, relaxed.InitPartition, relaxed.Hash = nil, nil, nil
-	relaxed.Equal = func(a, b *stateNode) bool { return a == b || a != nil && b != nil && m.Equal(a, b) }
+	relaxed.Equal = func(a, b *stateNode) bool { return a == b || (a != nil && b != nil && m.Equal(a, b)) }
 	relaxed.Step = func(s *stateNode, i int, out *struct{}) (*stateNode, bool) {
 		if s != nil {
 			return m.Step(s, i, out)

@@ -14,6 +14,7 @@ func eraseNumbers(choose kvtest.Chooser, resp kv.Response) {
 	if !ok {
 		return
 	}
+
 	for i := range get.KVs {
 		p := &get.KVs[i]
 		if choose(2) == 0 {
@@ -35,6 +36,7 @@ func TestNotRecordedMatchesAll(t *testing.T) {
 		if Check(h, linearize.Options{}).Result != linearize.Linearizable {
 			continue // undecided: many ways to fill the gaps
 		}
+
 		for i := range h {
 			if h[i].Outcome == linearize.Completed {
 				eraseNumbers(choose, h[i].Response)
@@ -56,6 +58,7 @@ func TestNotRecordedHidesNothingElse(t *testing.T) {
 			},
 		}
 	}
+
 	for _, test := range []struct {
 		name string
 		get  kv.RangeResponse

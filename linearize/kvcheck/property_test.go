@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
@@ -29,6 +30,7 @@ func bruteForce(h linearize.History, done []bool, store *kvtest.NaiveStore) bool
 	if !pending {
 		return true
 	}
+
 	for i, op := range h {
 		if done[i] || op.Outcome == linearize.Refused || op.Call > soonest {
 			continue
@@ -38,6 +40,7 @@ func bruteForce(h linearize.History, done []bool, store *kvtest.NaiveStore) bool
 		if op.Outcome == linearize.Completed && (resp == nil || !reflect.DeepEqual(resp, op.Response)) {
 			continue
 		}
+
 		done[i] = true
 		if bruteForce(h, done, next) {
 			return true
@@ -62,6 +65,7 @@ func verifyFaultFreeHistory(t *rapid.T) {
 			h[i].Client = i
 		}
 	}
+
 	v := Check(h, linearize.Options{})
 	if v.Result == linearize.Undecided && countUnknownWrites(h) > 8 {
 		return // acceptable, because there are many ways to fill the gaps
@@ -100,6 +104,7 @@ func findOrderError(h linearize.History, order []int) string {
 		}
 		placed[at] = true
 	}
+
 	for i, op := range h {
 		if op.Outcome == linearize.Completed && !placed[i] && !spec.IsSerializable(op.Request) {
 			return "a response without a place"
@@ -119,6 +124,7 @@ func compareWithBruteForce(t kvtest.TB, choose kvtest.Chooser, f kvtest.Fault) b
 	if linearizableByBruteForce(h) {
 		want = linearize.Linearizable
 	}
+
 	v := Check(h, linearize.Options{})
 	if v.Result != want {
 		t.Fatalf("brute force says %v, the check %v\n%s", want, v, kvtest.Format(h))
@@ -149,7 +155,7 @@ func TestFaultsAreFound(t *testing.T) {
 	for f := kvtest.NoFault; f < kvtest.NumFaults; f++ {
 		t.Run(f.String(), func(t *testing.T) {
 			right, wrong := 0, 0
-			for seed := range uint64(3000) {
+			for seed := range depth.Seeds(1000, 3000) {
 				if compareWithBruteForce(t, kvtest.Seeded(seed), f) {
 					right++
 				} else {

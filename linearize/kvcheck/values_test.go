@@ -27,22 +27,26 @@ func TestValuesAgainstBruteForce(t *testing.T) {
 				UnknownPercent: 30 * choose(2),
 				Fault:          f,
 			})
+
 			want := linearize.Violation
 			if bruteForceValues(h, make([]bool, len(h)), kvtest.NewNaiveStore()) {
 				want = linearize.Linearizable
 			}
 			wantFromPorcupine(t, crosscheck.ForValues, h, want)
+
 			v := CheckValues(h, linearize.Options{})
 			if v.Result != want {
 				t.Fatalf("%v, seed %d: brute force says %v, the check %v\n%s", f, seed, want, v, kvtest.Format(h))
 			}
+
 			results[v.Result]++
 			if v.Result != linearize.Violation {
 				continue
 			}
+
 			core := findCore(h, v, linearize.Options{})
 			if rest := (&coreMinimizer{history: h}).relaxedHistory(core.Operations); len(core.Operations) == 0 ||
-				core.Minimal && bruteForceValues(rest, make([]bool, len(rest)), kvtest.NewNaiveStore()) {
+				(core.Minimal && bruteForceValues(rest, make([]bool, len(rest)), kvtest.NewNaiveStore())) {
 				t.Fatalf("%v, seed %d: %v is no contradiction\n%s", f, seed, core, kvtest.Format(h))
 			}
 		}
@@ -62,6 +66,7 @@ func bruteForceValues(h linearize.History, done []bool, s *kvtest.NaiveStore) bo
 	if !pending {
 		return true
 	}
+
 	for i, op := range h {
 		if done[i] || op.Outcome == linearize.Refused || op.Call > soonest {
 			continue
@@ -71,6 +76,7 @@ func bruteForceValues(h linearize.History, done []bool, s *kvtest.NaiveStore) bo
 		if op.Outcome == linearize.Completed && !reflect.DeepEqual(stripRevisions(resp), stripRevisions(op.Response)) {
 			continue
 		}
+
 		done[i] = true
 		if bruteForceValues(h, done, next) {
 			return true
@@ -112,6 +118,7 @@ func TestValuesRefuseRevisions(t *testing.T) {
 	for _, target := range []kv.Target{kv.TargetCreate, kv.TargetMod, kv.TargetVersion} {
 		requests = append(requests, kv.TxnRequest{Compare: []kv.Compare{{Key: "a", Target: target, Number: 2}}})
 	}
+
 	for _, r := range requests {
 		for _, r := range []kv.Request{r, kvtest.Txn(r), kv.TxnRequest{Failure: []kv.Request{r}}} {
 			h := linearize.History{kvtest.Unknown(1, 1, r)}
@@ -132,10 +139,12 @@ func TestWindowsOfValues(t *testing.T) {
 		h := kvtest.Generate(choose, kvtest.Params{
 			Operations: 30, Clients: 3, Keys: 1, UnknownPercent: 10, Fault: kvtest.Fault(choose(int(kvtest.NumFaults))),
 		})
+
 		// Requests on ranges would rule out checking key by key. Removing writes makes further violations.
 		h = slices.DeleteFunc(h, func(op linearize.Operation) bool {
 			return spec.SingleKey(op.Request) == "" && (kv.ReadOnly(op.Request) || seed%2 == 0)
 		})
+
 		m, events := valuesModel(h)
 		const steps = 2000
 		m.Size = func(*stateNode) int { return steps << 10 } // the first step of the search uses up its budget
@@ -145,6 +154,7 @@ func TestWindowsOfValues(t *testing.T) {
 			wantFromPorcupine(t, crosscheck.ForValues, h, linearize.Violation)
 		}
 	}
+
 	if found < 20 {
 		t.Errorf("windows have found only %d violations", found)
 	}

@@ -18,6 +18,7 @@ func TestWatchedEventsFillGaps(t *testing.T) {
 		key := string(rune('a' + i%26))
 		h = append(h, kvtest.Unknown(1, int64(i), kvtest.Put(key, string(rune('A'+i)))))
 	}
+
 	s := spec.New(spec.Options{Journal: true})
 	for _, op := range slices.Backward(h) {
 		s.ClearJournal()
@@ -26,11 +27,13 @@ func TestWatchedEventsFillGaps(t *testing.T) {
 		}
 		watched = append(watched, s.EventsSince(0)...)
 	}
+
 	h = append(h, kvtest.Completed(2, 50, 51, kvtest.Delete("a", ""), kvtest.Deleted(42, 1)))
 	v := Check(h, linearize.Options{WatchEvents: watched, Steps: 200})
 	if v.Result != linearize.Linearizable || v.Order[0] != 39 || v.Order[39] != 0 {
 		t.Error(v, v.Order)
 	}
+
 	// An event that no request explains fits no order.
 	watched[3].KV.Value = "?"
 	if v := Check(h, linearize.Options{WatchEvents: watched}); v.Result != linearize.Violation {
@@ -50,10 +53,12 @@ func TestWatchedEventsChangeNoVerdict(t *testing.T) {
 				UnknownPercent: 15 * choose(3),
 				Fault:          f,
 			})
+
 			v := Check(h, linearize.Options{})
 			if v.Result != linearize.Linearizable {
 				continue
 			}
+
 			s := spec.New(spec.Options{Journal: true})
 			var watched []kv.Event
 			for _, i := range v.Order {
@@ -75,6 +80,7 @@ func TestUnusualEvidence(t *testing.T) {
 	created := func(r kv.Revision) kv.Event {
 		return kv.Event{KV: kv.KeyValue{Key: "a", CreateRevision: r, ModRevision: r, Version: 1}}
 	}
+
 	deleted := func(r kv.Revision) kv.Event {
 		return kv.Event{Kind: kv.EventDelete, KV: kv.KeyValue{Key: "a", ModRevision: r}}
 	}

@@ -63,7 +63,7 @@ var appendKVModel = linearize.Model[appendState, appendInput, string]{
 		}
 		return s, out == nil || *out == s.text
 	},
-	Equal: func(a, b appendState) bool { return a == b || a.isUnread && b.isUnread },
+	Equal: func(a, b appendState) bool { return a == b || (a.isUnread && b.isUnread) },
 	Hash: func(s appendState) uint64 {
 		if s.isUnread {
 			return 0

@@ -33,7 +33,7 @@ var referenceModel = porcupine.Model{
 		st, in, out := state.(int64), input.(etcdInput), output.(readOutput)
 		switch in.op {
 		case 0:
-			return !out.exists && st == -1000000 || out.exists && st == out.value || out.unknown, state
+			return (!out.exists && st == -1000000) || (out.exists && st == out.value) || out.unknown, state
 		case 1:
 			return true, in.arg1
 		}
@@ -41,7 +41,7 @@ var referenceModel = porcupine.Model{
 		if in.arg1 == st {
 			next = in.arg2
 		}
-		return in.arg1 == st && out.ok || in.arg1 != st && !out.ok || out.unknown, next
+		return (in.arg1 == st && out.ok) || (in.arg1 != st && !out.ok) || out.unknown, next
 	},
 }
 
@@ -67,15 +67,18 @@ func referenceEvents(entries []history.Entry) []porcupine.Event {
 			in = etcdInput{op: 2, arg1: number(pair[0]), arg2: number(pair[1])}
 			out.ok = e.Result != false
 		}
+
 		ret := e.Return
 		if e.Outcome == linearize.Unknown {
 			last++
 			ret = last
 		}
+
 		all = append(all,
 			stamped{e.Call, porcupine.Event{ClientId: e.Client, Kind: porcupine.CallEvent, Value: in, Id: id}},
 			stamped{ret, porcupine.Event{ClientId: e.Client, Kind: porcupine.ReturnEvent, Value: out, Id: id}})
 	}
+
 	slices.SortStableFunc(all, func(a, b stamped) int { return cmp.Compare(a.at, b.at) })
 	events := make([]porcupine.Event, len(all))
 	for i := range all {
@@ -99,6 +102,7 @@ func BenchmarkRecordedLogs(b *testing.B) {
 				porcupine.CheckEvents(referenceModel, events)
 			}
 		})
+
 		b.Run(fmt.Sprintf("log=%d/impl=castaway", n), func(b *testing.B) {
 			for b.Loop() {
 				if v := p.Check(linearize.Options{}); want != (v.Result == linearize.Linearizable) {

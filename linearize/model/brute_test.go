@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/history"
 	"github.com/castaway-kv/castaway/linearize/model"
@@ -330,6 +331,7 @@ func (p *naiveModel) randomHistory(r *rand.Rand, n int, corrupt bool) []history.
 		} else if choice == 3 && !corrupt {
 			choice++
 		}
+
 		switch {
 		case !ok && choice > 3:
 			e.Outcome, e.Err = linearize.Refused, errors.New("no")
@@ -366,7 +368,8 @@ func respell(r *rand.Rand, m model.Named, h []history.Entry) []history.Entry {
 			e.F = synonyms[e.F]
 		case m.Name == "counter" && e.F == "add":
 			n := e.Value.(int64)
-			if e.F, e.Value = "increment", n; n < 0 {
+			e.F, e.Value = "increment", n
+			if n < 0 {
 				e.F, e.Value = "decrement", -n
 			}
 			if e.Value == int64(1) {
@@ -399,15 +402,18 @@ func (p *naiveModel) search(h []history.Entry, done []bool, state []any) bool {
 	if !pending {
 		return true
 	}
+
 	for i := range h {
 		e := &h[i]
 		if done[i] || e.Outcome == linearize.Refused || e.Call > soonest {
 			continue
 		}
+
 		next, response, ok := p.apply(state, e)
-		if !ok || e.Outcome == linearize.Completed && history.Text(response) != history.Text(e.Result) {
+		if !ok || (e.Outcome == linearize.Completed && history.Text(response) != history.Text(e.Result)) {
 			continue
 		}
+
 		done[i] = true
 		found := p.search(h, done, next)
 		done[i] = false
@@ -426,12 +432,14 @@ func TestModelsAgainstBruteForce(t *testing.T) {
 			t.Errorf("add the model %s to naiveModels", m.Name)
 		}
 	}
+
 	for _, p := range naiveModels {
 		t.Run(p.name, func(t *testing.T) {
 			initial, err := model.ParseInitial(p.initial)
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			m, _ := model.Find(p.name)
 			results := map[linearize.Result]int{}
 			for seed := range uint64(1000) {
@@ -445,6 +453,7 @@ func TestModelsAgainstBruteForce(t *testing.T) {
 				if err != nil {
 					t.Fatalf("seed %d: %v", seed, err)
 				}
+
 				v := prepared.Check(linearize.Options{})
 				results[v.Result]++
 				if want := p.isLinearizable(h); want != (v.Result == linearize.Linearizable) || v.Result == linearize.Undecided {
@@ -453,6 +462,7 @@ func TestModelsAgainstBruteForce(t *testing.T) {
 				if v.Result != linearize.Violation {
 					continue
 				}
+
 				core := prepared.Core(v, linearize.Options{})
 				relaxed := slices.Clone(h)
 				for i := range relaxed {
@@ -464,6 +474,7 @@ func TestModelsAgainstBruteForce(t *testing.T) {
 					t.Fatalf("seed %d, initial %q: the core %v is no contradiction\n%s", seed, p.initial, core, formatHistory(prepared, h))
 				}
 			}
+
 			if results[linearize.Linearizable] < 300 || results[linearize.Violation] < 8 {
 				t.Errorf("initial %q: %v: the histories test little", p.initial, results)
 			}
@@ -476,7 +487,7 @@ func TestLongerValidHistories(t *testing.T) {
 	for _, p := range naiveModels {
 		initial, _ := model.ParseInitial(p.initial)
 		m, _ := model.Find(p.name)
-		for seed := range uint64(150) {
+		for seed := range depth.Seeds(30, 150) {
 			h := p.randomHistory(rand.New(rand.NewPCG(seed, 2)), 20, false)
 			prepared, err := m.Prepare(h, model.Options{Initial: initial})
 			if err != nil {
@@ -502,15 +513,18 @@ func TestWindowsAgainstPorcupine(t *testing.T) {
 			if err != nil {
 				t.Fatalf("%s, seed %d: %v", p.name, seed, err)
 			}
+
 			v := model.CheckWindows(prepared)
 			if !strings.Contains(v.Rationale, "whatever came before") {
 				continue
 			}
+
 			found++
 			if want := prepared.Porcupine().Check(linearize.Options{Steps: 100_000}); seed%2 == 1 || want.Result == linearize.Linearizable {
 				t.Fatalf("%s, seed %d, initial %q: %v\n%s", p.name, seed, p.initial, v, formatHistory(prepared, h))
 			}
 		}
+
 		hasWindows := !slices.Contains([]string{"queue", "stack", "mutex", "lock", "reentrant-lock", "semaphore"}, p.name)
 		if hasWindows != (found >= 5) {
 			t.Errorf("%s, initial %q: windows have found %d violations", p.name, p.initial, found)
@@ -542,6 +556,7 @@ func TestProjectionsAgainstBruteForce(t *testing.T) {
 			if v.Result == linearize.Undecided {
 				continue
 			}
+
 			found[p.name]++
 			if v.Result != linearize.Violation || v.Steps == 0 || p.isLinearizable(h) {
 				t.Fatalf("%s, seed %d, initial %q: %v\n%s", p.name, seed, p.initial, v, formatHistory(prepared, h))

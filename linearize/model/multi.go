@@ -114,7 +114,7 @@ func multiRegisterModel(initial Initial) linearize.Model[sortedMap, multiInput, 
 		ReadOnly: func(in multiInput, out *multiOutput) bool {
 			return !slices.ContainsFunc(in, func(op microOp) bool {
 				// A read that reveals an initial value adds it to the state.
-				return op.write || out != nil && op.mayRevealInitial
+				return op.write || (out != nil && op.mayRevealInitial)
 			})
 		},
 		Describe: describeMulti,
@@ -221,7 +221,7 @@ func parseMulti(e *history.Entry) (in multiInput, out multiOutput, err error) {
 
 	for i, op := range requested {
 		sameTarget := returned[i].key == op.key && returned[i].write == op.write
-		if !sameTarget || op.write && returned[i].value != op.value {
+		if !sameTarget || (op.write && returned[i].value != op.value) {
 			return nil, nil, fmt.Errorf("micro-operation %d of the response differs from the one in the request", i)
 		}
 		if !op.write {

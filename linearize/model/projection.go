@@ -27,7 +27,7 @@ func (p *prepared[S, I, O]) checkProjections(v *linearize.Verdict, opts lineariz
 
 	opts.Steps = max(opts.Steps, v.Steps)
 	for _, x := range p.projections(p.ops) {
-		if opts.Steps <= 0 || opts.Poll != nil && !opts.Poll(v.Steps) {
+		if opts.Steps <= 0 || (opts.Poll != nil && !opts.Poll(v.Steps)) {
 			return
 		}
 

@@ -103,7 +103,7 @@ func valueProjections(ops []linearize.Event[listInput, any]) (list []projection[
 		isListed[value] = true
 
 		apply := func(op *linearize.Event[listInput, any]) bool {
-			return op.Input.value == value || op.Outcome == linearize.Completed && op.Output == value
+			return op.Input.value == value || (op.Outcome == linearize.Completed && op.Output == value)
 		}
 		list = append(list, projection[listInput, any]{"the value " + history.Text(value), apply})
 	}

@@ -21,10 +21,12 @@ func parseEntries(t *testing.T, text string) []history.Entry {
 		if line == "" {
 			continue
 		}
+
 		client, rest, ok := strings.Cut(line, "| ")
 		if !ok {
 			client, rest = "0", line
 		}
+
 		call, end, _ := strings.Cut(rest, " => ")
 		f, value, _ := strings.Cut(call, " ")
 		kind, response, _ := strings.Cut(end, " ")
@@ -35,6 +37,7 @@ func parseEntries(t *testing.T, text string) []history.Entry {
 			edn.WriteString("{:process " + client + " :type :" + e[0] + " :f :" + f + " :value " + e[1] + "}\n")
 		}
 	}
+
 	file, err := history.Read(strings.NewReader(edn.String()), history.Options{Format: history.EDN})
 	if err != nil {
 		t.Fatalf("%v in\n%s", err, edn.String())
@@ -85,7 +88,7 @@ func TestSplitKeys(t *testing.T) {
 		{"txn [[:r x nil] [:r y nil]] => ok [[:r x nil] [:r y nil]]", false},
 	} {
 		split, ok := model.SplitKeys(parseEntries(t, c.history))
-		if ok != c.split || ok && (split[0].Key != "7" || split[0].Result != nil && split[0].Result != int64(1)) {
+		if ok != c.split || (ok && (split[0].Key != "7" || (split[0].Result != nil && split[0].Result != int64(1)))) {
 			t.Errorf("%s: %t, %+v", c.history, ok, split)
 		}
 	}
@@ -209,11 +212,13 @@ func TestVerdictsAndHints(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			m, _ := model.Find(c.model)
 			p, err := m.Prepare(parseEntries(t, c.history), model.Options{Initial: initial})
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			v := p.Check(linearize.Options{})
 			if hints := strings.Join(p.Hints(v, linearize.Options{}), "\n"); v.Result != c.result || hints != c.hints {
 				t.Errorf("%v\nhints: %s\nwant %v and %s", v, hints, c.result, c.hints)
@@ -235,6 +240,7 @@ func TestViolationAfterTimeouts(t *testing.T) {
 		for i := 1; i <= 30; i++ {
 			text += strings.ReplaceAll("#| "+c.timeout+"\n", "#", strconv.Itoa(i))
 		}
+
 		entries := parseEntries(t, text+c.last)
 		m, _ := model.Find(c.model)
 		p, err := m.Prepare(entries, model.Options{})
@@ -286,10 +292,12 @@ func TestInitialOfKeys(t *testing.T) {
 			t.Errorf("%s: %v", initial, v)
 		}
 	}
+
 	quoted, err := model.ParseInitial([]string{`["a b" 3, "c,d"]`})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	m, _ = model.Find("queue")
 	p, err := m.Prepare(parseEntries(t, "dequeue => ok \"a b\"\n dequeue => ok 3\n dequeue => ok \"c,d\""), model.Options{Initial: quoted})
 	if err != nil {
@@ -298,6 +306,7 @@ func TestInitialOfKeys(t *testing.T) {
 	if v := p.Check(linearize.Options{}); v.Result != linearize.Linearizable {
 		t.Errorf("texts with blanks: %v", v)
 	}
+
 	for _, bad := range []string{"1 2", "x=1 x=2", "=1"} {
 		if _, err := model.ParseInitial(strings.Fields(bad)); err == nil {
 			t.Errorf("%s: no error", bad)

@@ -45,6 +45,7 @@ func readAndPrepare(t testing.TB, path, name string) ([]history.Entry, model.Pre
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	m, _ := model.Find(name)
 	p, err := m.Prepare(file.Entries, model.Options{})
 	if err != nil {
@@ -76,6 +77,7 @@ func TestRecordedEtcdLogs(t *testing.T) {
 	if len(verdicts) != 102 {
 		t.Fatalf("%d published verdicts, want 102", len(verdicts))
 	}
+
 	for n := range 103 {
 		path := filepath.Join(dir, "test_data/jepsen", fmt.Sprintf("etcd_%03d.log", n))
 		want, ok := verdicts[n]

@@ -14,7 +14,8 @@ func sequentialHistory(n int) []registerEvent {
 	h := make([]registerEvent, n)
 	for i := range h {
 		h[i] = registerEvent{Call: int64(2 * i), Return: int64(2*i + 1), Outcome: linearize.Completed}
-		if value := int64(i / 2 % 5); i%2 == 0 {
+		value := int64(i / 2 % 5)
+		if i%2 == 0 {
 			h[i].Input = &registerInput{f: write, value: value}
 		} else {
 			h[i].Input, h[i].Output = &registerInput{}, registerOutput{value: value}
@@ -43,6 +44,7 @@ func uniqueValues(n, clients int) []registerEvent {
 		default:
 			e.Input, e.Output.value = &registerInput{}, value
 		}
+
 		lost := r.IntN(20) == 0
 		if lost {
 			e.Outcome = linearize.Unknown

@@ -74,6 +74,7 @@ func TestSVG(t *testing.T) {
 			t.Error("a band, a place in the order or an open bar is missing")
 		}
 	}
+
 	p := long(5000)
 	p.Core = []int{4000, 4321}
 	text := svg(t, p)
@@ -95,6 +96,7 @@ func TestLabelsAreLegible(t *testing.T) {
 			b.Return = b.Call
 		}
 	}
+
 	text := svg(t, p)
 	for _, b := range p.Bars {
 		if !strings.Contains(text, b.Description+"</text>") {
@@ -147,11 +149,13 @@ func TestHTML(t *testing.T) {
 		Model:        "register", GuessReason: "it has read", Hints: []string{"the hint"},
 		Core: []linearize.CoreOperation{{Op: 1, Client: "c", Description: "put x 1"}},
 	}
+
 	p := long(30)
 	p.Core = []int{1}
 	if err := report.HTML(&out, "h.jsonl", e, p); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, want := range []string{
 		"h.jsonl", "✗ violation", "the rule", "the reason", "register, guessed because it has read",
 		"<b>Hint:</b> the hint", "operation 1 of client c", `id="explanation">{"result":"violation"`,
@@ -179,6 +183,7 @@ func TestModel(t *testing.T) {
 		linearize.CheckModel(counter, history, linearize.Options{})); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, want := range []string{
 		"a counter", "✗ violation", "operation 0 of client 4, from 1 to 2: 5: 5", "operation 1 of client 7",
 	} {

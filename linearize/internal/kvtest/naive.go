@@ -120,7 +120,7 @@ func keysIn(m map[string]kv.KeyValue, s kv.Span) []string {
 	var keys []string
 	for _, k := range slices.Sorted(maps.Keys(m)) {
 		// The range end "\x00" means that there is no upper bound.
-		if k == s.Key || s.End == "\x00" && k > s.Key || s.Key < k && k < s.End {
+		if k == s.Key || (s.End == "\x00" && k > s.Key) || (s.Key < k && k < s.End) {
 			keys = append(keys, k)
 		}
 	}

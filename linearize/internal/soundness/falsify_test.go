@@ -50,6 +50,7 @@ func eachVariant(v reflect.Value, path string, visit func(path string, changed r
 		set(c)
 		visit(change, c)
 	}
+
 	switch v.Kind() {
 	case reflect.Bool:
 		with(path+" flipped", func(c reflect.Value) { c.SetBool(!v.Bool()) })
@@ -121,6 +122,7 @@ func falsifyResponse(r *record, i int) (list []falsification) {
 		if spec.IsSerializable(op.Request) {
 			f.violates = guarantee.SerializableReads
 		}
+
 		list = append(list, f)
 		if get, ok := op.Request.(kv.RangeRequest); ok && get.Revision > 0 && !isHeader {
 			list = append(list, falsification{path, guarantee.ExplicitRevisions, invalid, f.apply})
@@ -139,10 +141,11 @@ func falsifyTime(r *record, i int) (list []falsification) {
 	if stale {
 		property = guarantee.SerializableReads
 	}
+
 	var late, early int64
 	for k, other := range r.History {
 		if other.Outcome != linearize.Completed || spec.IsSerializable(other.Request) != stale ||
-			stale && r.ServedBy[k] != r.ServedBy[i] {
+			(stale && r.ServedBy[k] != r.ServedBy[i]) {
 			continue
 		}
 		if other.Response.At() > op.Response.At() && (late == 0 || other.Return < late) {
@@ -152,6 +155,7 @@ func falsifyTime(r *record, i int) (list []falsification) {
 			early = max(early, other.Call-2)
 		}
 	}
+
 	for _, move := range []struct {
 		name string
 		call int64
@@ -186,6 +190,7 @@ func falsifyOutcome(r *record, i int) (list []falsification) {
 	if hasEffect(&op) {
 		refuse(fmt.Sprintf("%T refused", op.Request), guarantee.Honesty, invalid, kv.ErrNoLeader)
 	}
+
 	get, ok := op.Request.(kv.RangeRequest)
 	if !ok || get.Revision <= 0 {
 		return list
@@ -218,6 +223,7 @@ func falsifyAfterwards(r *record, i int) []falsification {
 			})
 		}}}
 	}
+
 	absent := kv.RangeRequest{Span: kv.Span{Key: "absent"}}
 	switch request := op.Request.(type) {
 	case kv.CompactRequest:
@@ -234,7 +240,9 @@ func falsifyAfterwards(r *record, i int) []falsification {
 		}
 	default:
 	}
-	if header.Revision--; kv.Wrote(op.Response) {
+
+	header.Revision--
+	if kv.Wrote(op.Response) {
 		return add("write not seen", invalid, absent, kv.RangeResponse{Header: header})
 	}
 	return nil
@@ -257,6 +265,7 @@ func falsifyEntry(r *record, i int) (list []falsification) {
 	if k < 0 || !r.Applied[k].Changed || !kv.Wrote(r.History[i].Response) {
 		return list
 	}
+
 	add("entry's revision", guarantee.AppliedLog, func(r *record) { r.Applied[k].Revision++ })
 	add("entry lost", guarantee.Durability, func(r *record) { r.Applied = slices.Delete(r.Applied, k, k+1) })
 	add("entry replaced", guarantee.Durability, func(r *record) { r.Applied[k].Request = kv.PutRequest{Key: "?"} })
@@ -288,18 +297,20 @@ func falsifyBatch(r *record, w, k int) (list []falsification) {
 			r.Watches[w].Batches = slices.Replace(r.Watches[w].Batches, k, k+1, instead...)
 		}})
 	}
+
 	first := b.Events[0].KV.ModRevision
 	eachVariant(reflect.ValueOf(b.Events), "Events", func(path string, changed reflect.Value) {
 		events, c := changed.Interface().([]kv.Event), invalid
-		if path == "Events shortened" && !slices.ContainsFunc(batches[k+1:], hasEvents) || path == "Events.Prev removed" &&
+		if (path == "Events shortened" && !slices.ContainsFunc(batches[k+1:], hasEvents)) || (path == "Events.Prev removed" &&
 			slices.ContainsFunc(r.Applied, func(a linearize.AppliedEntry) bool {
 				compact, ok := a.Request.(kv.CompactRequest)
 				return ok && compact.Revision >= first
-			}) {
+			})) {
 			c = maybeValid // the event may still come, or the previous pair may be compacted
 		}
 		add(path, c, guarantee.Batch{Revision: b.Revision, Events: events})
 	})
+
 	add("response repeated", invalid, b, b)
 	add("progress too early", invalid, guarantee.Batch{Revision: first, Progress: true}, b)
 	add("canceled for a revision that it has", invalid, b, guarantee.Batch{Compacted: first + 1})

@@ -34,6 +34,7 @@ func simulate(t *testing.T, seed uint64) *raftsim.World {
 		}
 		c.Clients = append(c.Clients, client)
 	}
+
 	c.Clients = append(c.Clients,
 		raftsim.Client{Name: "all", Timeout: unit.Second, Watch: &action.Watch{Span: kv.Prefix("k"), PrevKV: true, Start: 1}},
 		raftsim.Client{Name: "one", Timeout: 2 * unit.Second, Watch: &action.Watch{Span: kv.Span{Key: "k0"}, Progress: true}})
@@ -42,6 +43,7 @@ func simulate(t *testing.T, seed uint64) *raftsim.World {
 			{At: 700 * ms, Action: action.Crash{Member: action.Leader}}, {At: 1200 * ms, Action: action.Restart{}},
 		}
 	}
+
 	w, err := raftsim.New(c)
 	if err != nil {
 		t.Fatal(err)
@@ -144,6 +146,7 @@ func (r *record) suspicion() string {
 			steps = append(steps, step{op.Return, func() { inc.Return(i, op, r.ServedBy[i]) }})
 		}
 	}
+
 	for _, a := range r.Applied {
 		steps = append(steps, step{r.appliedAt[a.Index], func() { inc.Apply(&a) }})
 	}
@@ -153,6 +156,7 @@ func (r *record) suspicion() string {
 			s.run()
 		}
 	}
+
 	for id, w := range r.Watches {
 		if w.From > 0 && inc.SuspectedViolation() == "" {
 			inc.Watch(id, w)

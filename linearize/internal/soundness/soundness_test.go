@@ -44,6 +44,7 @@ func TestFalsifiedRecordsAreRejected(t *testing.T) {
 		whole := recordUntil(w, w.Record().LogicalTime()+1)
 		x.expectValid(seed, whole)
 		x.expectNoVerdictWithoutLog(seed, whole)
+
 		seen := map[string]bool{}
 		for i, op := range whole.History {
 			if op.Outcome != linearize.Completed {
@@ -53,6 +54,7 @@ func TestFalsifiedRecordsAreRejected(t *testing.T) {
 			if !seen[kind] {
 				at, seen[kind] = first, true
 			}
+
 			prefix := recordUntil(w, op.Return/tick)
 			other := whole
 			if i%2 == 1 {
@@ -64,6 +66,7 @@ func TestFalsifiedRecordsAreRejected(t *testing.T) {
 		}
 		x.falsifyWatches(seed, whole)
 	}
+
 	for _, name := range append(guarantee.Names(), linearizability) {
 		for _, at := range []place{first, middle, last} {
 			if !x.rejected[fmt.Sprint(name, at)] {
@@ -71,6 +74,7 @@ func TestFalsifiedRecordsAreRejected(t *testing.T) {
 			}
 		}
 	}
+
 	total := 0
 	for _, n := range x.tried {
 		total += n
@@ -81,7 +85,7 @@ func TestFalsifiedRecordsAreRejected(t *testing.T) {
 // expectValid checks that no checker finds fault with the unchanged record r.
 func (x *tester) expectValid(seed uint64, r *record) {
 	for how, v := range r.linearizability() {
-		if v.Result == linearize.Violation || v.Result != linearize.Linearizable && how == withHints {
+		if v.Result == linearize.Violation || (v.Result != linearize.Linearizable && how == withHints) {
 			x.Fatalf("seed %d: %s says %v:\n%s", seed, how, v, kvtest.Format(r.History))
 		}
 		if how == withHints && strings.Contains(v.Rationale, "a search chose") {
@@ -99,7 +103,7 @@ func (x *tester) expectNoVerdictWithoutLog(seed uint64, r *record) {
 	r.Applied = nil
 	for _, p := range guarantee.Check(&r.Record) {
 		needsLog := p.Name != guarantee.ExplicitRevisions
-		if p.Result == linearize.Violated || p.Result == linearize.Holds && needsLog {
+		if p.Result == linearize.Violated || (p.Result == linearize.Holds && needsLog) {
 			x.Fatalf("seed %d, without the log: %v", seed, p)
 		}
 	}
@@ -141,6 +145,7 @@ func (x *tester) try(where string, valid *record, list []falsification, at place
 		if n := uint64(x.tried[kind]); x.rng.Uint64N(1+n*n*n) > *runs/4 {
 			continue
 		}
+
 		x.tried[kind]++
 		r := valid.clone()
 		f.apply(r)
@@ -169,7 +174,7 @@ func (r *record) check(f *falsification) (rejected bool, mistake string) {
 		return false, ""
 	}
 	if f.violates == linearizability {
-		rejected, mistake = r.checkLinearizability(f.certainty == invalid || f.certainty == contradictsLog && r.showsLog())
+		rejected, mistake = r.checkLinearizability(f.certainty == invalid || (f.certainty == contradictsLog && r.showsLog()))
 	} else if f.violates != onlySuspected {
 		results := guarantee.Check(&r.Record)
 		p := results[slices.IndexFunc(results, func(p linearize.Property) bool { return p.Name == f.violates })]
@@ -177,6 +182,7 @@ func (r *record) check(f *falsification) (rejected bool, mistake string) {
 			mistake = "Check says " + p.String()
 		}
 	}
+
 	// An Incremental does not know when a run ends.
 	isVisible := f.name != fallsSilent
 	if mistake == "" && isVisible && (rejected || f.certainty != maybeValid) && r.suspicion() == "" {
@@ -191,6 +197,7 @@ func (r *record) checkLinearizability(isInvalid bool) (rejected bool, mistake st
 	if !isInvalid {
 		want = crosscheck.ForStore(r.History).Check(linearize.Options{Steps: maxSteps}).Result
 	}
+
 	for how, v := range r.linearizability() {
 		if how == withHints && v.Result == linearize.Violation {
 			continue // a history that is valid by itself can contradict the watches
@@ -210,6 +217,6 @@ func (r *record) checkLinearizability(isInvalid bool) (rejected bool, mistake st
 func (r *record) showsLog() bool {
 	return !slices.ContainsFunc(r.History, func(op linearize.Operation) bool {
 		_, grants := op.Request.(kv.LeaseGrantRequest)
-		return grants || op.Outcome == linearize.Unknown && spec.MayWrite(op.Request)
+		return grants || (op.Outcome == linearize.Unknown && spec.MayWrite(op.Request))
 	})
 }

@@ -60,6 +60,7 @@ func (g *generator) request(depth int) kv.Request {
 		}
 		return r
 	}
+
 	r := kv.RangeRequest{
 		Span: g.span(), Revision: g.recentRevision(), Limit: int64(g.choose(3)),
 		Order: kv.SortOrder(g.choose(3) + g.sometimes(20)/19), Target: kv.SortTarget(g.choose(5) + g.sometimes(20)/19),
@@ -82,6 +83,7 @@ func TestSpecificationAgreesWithStore(t *testing.T) {
 		if seed == 0 {
 			g.keys, requests = 2000, 3000
 		}
+
 		s, store := spec.New(spec.Options{KeepPast: true, Journal: true}), mvcc.New()
 		s.ApplyLease(kv.LeaseGrantRequest{ID: 1}, nil)
 		s.ApplyLease(kv.LeaseGrantRequest{ID: 2}, nil)
@@ -91,20 +93,24 @@ func TestSpecificationAgreesWithStore(t *testing.T) {
 			if g.choose(20) == 0 {
 				r = kv.CompactRequest{Revision: g.revision + 1 - kv.Revision(g.choose(6))}
 			}
-			if s.ClearJournal(); s.Compacted() > 1 && seed%2 == 1 {
+
+			s.ClearJournal()
+			if s.Compacted() > 1 && seed%2 == 1 {
 				s.ForgetBefore(s.Compacted())
 			}
+
 			response, want := store.Execute(r, twoLeases{})
-			if err := s.Apply(r); !errors.Is(err, want) || err == nil && !s.Matches(r, response) {
+			if err := s.Apply(r); !errors.Is(err, want) || (err == nil && !s.Matches(r, response)) {
 				t.Fatalf("seed %d: %v:\nthe store says %v, %v\nthe specification %v, %v", seed, r, response, want, s.Response(r), err)
 			}
+
 			events := slices.Clone(store.LatestEvents())
 			for i, e := range events {
 				if e.KV.CreateRevision == e.KV.ModRevision {
 					events[i].Prev = nil // as package watch does
 				}
 			}
-			if got := s.EventsSince(0); s.Revision() != store.Revision() || s.Revision() > g.revision && !reflect.DeepEqual(got, events) {
+			if got := s.EventsSince(0); s.Revision() != store.Revision() || (s.Revision() > g.revision && !reflect.DeepEqual(got, events)) {
 				t.Fatalf("seed %d: %v:\nthe store has the events %v\nthe specification %v", seed, r, events, got)
 			}
 		}
@@ -126,16 +132,20 @@ func TestTimedOutRequestsWithAllOptions(t *testing.T) {
 				ops := []kv.Request{kvtest.Delete(g.key(), "\x00"), kvtest.Put(g.key(), "a"), kvtest.Delete(g.key(), "\x00")}
 				r = kvtest.Txn(ops[g.choose(2) : 2+g.choose(2)]...)
 			}
+
 			response, err := store.Execute(r, twoLeases{})
 			if store.Revision() > g.revision && seed%4 < 2 {
 				opts.WatchEvents = append(opts.WatchEvents, store.LatestEvents()...)
 			}
-			if op := kvtest.Completed(1, 2*i+5, 2*i+6, r, response); g.choose(3) == 0 {
+
+			op := kvtest.Completed(1, 2*i+5, 2*i+6, r, response)
+			if g.choose(3) == 0 {
 				h = append(h, kvtest.Unknown(1, op.Call, r))
 			} else if err == nil {
 				h = append(h, op)
 			}
 		}
+
 		v := kvcheck.Check(h, opts)
 		if v.Result == linearize.Violation || v.Err != nil {
 			t.Fatalf("seed %d: %v\n%s", seed, v, kvtest.Format(h))
@@ -144,6 +154,7 @@ func TestTimedOutRequestsWithAllOptions(t *testing.T) {
 			undecided++
 		}
 	}
+
 	if undecided > int(*runs) {
 		t.Errorf("%d histories are undecided", undecided)
 	}

@@ -133,7 +133,7 @@ func (s *Store) LeasesWithKeys() (ids []kv.LeaseID) {
 // it creates the lease.
 func (s *Store) observeAlive(id kv.LeaseID) bool {
 	l := s.leases[id]
-	return l != nil && l.state != leaseAbsent || s.useUnknownGrant(id, 0)
+	return (l != nil && l.state != leaseAbsent) || s.useUnknownGrant(id, 0)
 }
 
 // findUnknownGrant returns the index of an unused timed-out grant that was called by the deadline and can create lease
@@ -205,11 +205,11 @@ func (s *Store) observeAttach(id kv.LeaseID) bool {
 func (s *Store) observeTTL(id kv.LeaseID, ttl kv.TTL) bool {
 	l := s.leases[id]
 	inDoubt := l.state == leaseMaybeRegranted
-	if l.ttl == 0 || l.ttl == ttl && inDoubt {
+	if l.ttl == 0 || (l.ttl == ttl && inDoubt) {
 		s.setLease(l, leaseAlive, ttl)
 	}
 	mayBeRegranted := len(l.keys) == 0 || inDoubt
-	return l.ttl == ttl || mayBeRegranted && s.useUnknownGrant(id, ttl)
+	return l.ttl == ttl || (mayBeRegranted && s.useUnknownGrant(id, ttl))
 }
 
 // observeGone reports whether a response may claim that lease id does not exist. It may if the lease is absent, or has

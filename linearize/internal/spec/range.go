@@ -74,7 +74,7 @@ func (s *Store) finishRange(r *kv.RangeRequest, out *responseBuffer) {
 	if r.Target != kv.SortByKey {
 		allTied := s.valuesOnly && r.Target != kv.SortByValue
 		for end := 1; end <= len(out.kvs); end++ {
-			if end == len(out.kvs) || !allTied && compareBy(r.Target, &out.kvs[end-1], &out.kvs[end]) != 0 {
+			if end == len(out.kvs) || (!allTied && compareBy(r.Target, &out.kvs[end-1], &out.kvs[end]) != 0) {
 				out.tieEnds = append(out.tieEnds, end)
 			}
 		}
@@ -94,7 +94,7 @@ func (s *Store) finishRange(r *kv.RangeRequest, out *responseBuffer) {
 
 // limitsScan reports whether r has a limit that etcd applies while it scans the keys in ascending order.
 func limitsScan(r *kv.RangeRequest) bool {
-	inKeyOrder := r.Order == kv.SortNone || r.Order == kv.SortAscend && r.Target == kv.SortByKey
+	inKeyOrder := r.Order == kv.SortNone || (r.Order == kv.SortAscend && r.Target == kv.SortByKey)
 	return r.Limit > 0 && inKeyOrder && !HasRevisionBounds(r)
 }
 

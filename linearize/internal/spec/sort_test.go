@@ -25,10 +25,12 @@ func TestOnlyTiedPairsMayBeReordered(t *testing.T) {
 		if err := s.Apply(c.request); err != nil {
 			t.Fatal(err)
 		}
+
 		response, pairs := s.Response(c.request).(kv.RangeResponse), map[byte]kv.KeyValue{}
 		for _, p := range response.KVs {
 			pairs[p.Key[0]] = p
 		}
+
 		for order := range strings.FieldsSeq("abc acb bac bca cab cba bba") {
 			response.KVs = []kv.KeyValue{pairs[order[0]], pairs[order[1]], pairs[order[2]]}
 			if got, want := s.Matches(c.request, response), strings.Contains(c.correct, order); got != want {

@@ -138,6 +138,7 @@ func TestComparisons(t *testing.T) {
 			}
 		}
 	}
+
 	if !s.build().EvalCompare(kv.Compare{Key: "x", Operator: 9}) {
 		t.Error("an unknown operator is false")
 	}
@@ -148,6 +149,7 @@ func TestInvalidRequests(t *testing.T) {
 	branches := func(success, failure kv.Request) kv.Request {
 		return kv.TxnRequest{Success: []kv.Request{success}, Failure: []kv.Request{failure}}
 	}
+
 	for i, test := range []struct {
 		request kv.Request
 		want    error
@@ -187,7 +189,7 @@ func TestInvalidRequests(t *testing.T) {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			s := newImmutableStore()
 			next, _, err := s.Apply(test.request)
-			if !errors.Is(err, test.want) || err != nil && next.Revision() != s.Revision() {
+			if !errors.Is(err, test.want) || (err != nil && next.Revision() != s.Revision()) {
 				t.Errorf("%s: %v, want %v", test.request, err, test.want)
 			}
 		})
@@ -254,6 +256,7 @@ func TestUndo(t *testing.T) {
 			digest   spec.Digest
 			response kv.Response
 		}
+
 		everything := kv.RangeRequest{Span: kv.Span{Key: "a", End: "\x00"}}
 		readAll := func() kv.Response {
 			mark := st.Mark()
@@ -264,6 +267,7 @@ func TestUndo(t *testing.T) {
 			st.Undo(mark)
 			return response
 		}
+
 		var marks []saved
 		for range rapid.IntRange(1, 20).Draw(t, "requests") {
 			r := kvtest.RandomRequest(choose, kvtest.Params{Keys: 3, PastReads: true}, model)
@@ -272,6 +276,7 @@ func TestUndo(t *testing.T) {
 			marks = append(marks, saved{st.Mark(), st.Revision(), st.Digest(), response})
 			st.Apply(r) //nolint:errcheck // some are refused
 		}
+
 		for _, m := range slices.Backward(marks) {
 			st.Undo(m.mark)
 			if st.Revision() != m.revision || st.Digest() != m.digest || !reflect.DeepEqual(readAll(), m.response) {
@@ -289,7 +294,7 @@ func TestAgainstNaiveStore(t *testing.T) {
 			r := kvtest.RandomRequest(choose, kvtest.Params{Keys: 3, PastReads: true}, store)
 			want := store.Apply(r)
 			next, got, err := model.Apply(r)
-			if err != nil && (want != nil || next != model) || err == nil && !reflect.DeepEqual(got, want) {
+			if (err != nil && (want != nil || next != model)) || (err == nil && !reflect.DeepEqual(got, want)) {
 				t.Fatalf("%s: model %v, %v; naive %v", r, got, err, want)
 			}
 			model = next
