@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/fuzz/generate"
+	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/internal/mix"
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv"
 	. "github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
@@ -40,7 +40,7 @@ func BenchmarkBusy(b *testing.B) {
 		w := simtestutil.BusyWorld(b)
 		w.RunUntil(2 * unit.Second)
 		events += w.Steps()
-		ops += w.NumOps()
+		ops += w.Record().NumOps()
 	}
 	b.ReportMetric(float64(events)/b.Elapsed().Seconds(), "events/s")
 	b.ReportMetric(float64(ops)/b.Elapsed().Seconds(), "ops/s")
@@ -60,8 +60,9 @@ func BenchmarkFaults(b *testing.B) {
 			b.Fatal(w.Violation())
 		}
 		events += w.Steps()
-		ops += w.NumOps()
+		ops += w.Record().NumOps()
 	}
+
 	runs := float64(length/unit.Second) * float64(b.N)
 	b.ReportMetric(runs/b.Elapsed().Seconds(), "sim-s/s")
 	b.ReportMetric(float64(events)/b.Elapsed().Seconds(), "events/s")
@@ -94,8 +95,9 @@ func largeWorld(b *testing.B) *World {
 	for i := range 8 {
 		c.Clients = append(c.Clients, Client{Name: fmt.Sprint(i), Timeout: unit.Second, Workload: &keyFiller{prefix: fmt.Sprint("k", i, "/")}})
 	}
+
 	w := simtestutil.NewWorld(b, c)
-	for w.CommitIndex() < 10_000 {
+	for w.Inspector().CommitIndex() < 10_000 {
 		w.RunUntil(w.Now() + 100*unit.Millisecond)
 	}
 	if n := w.CommittedStore().Revision(); n < 10_000 {

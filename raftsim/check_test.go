@@ -7,15 +7,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
+	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/internal/mix"
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/kvcheck"
 	"github.com/castaway-kv/castaway/raft"
 	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/internal/storage"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -33,6 +33,7 @@ func runBursts(t *testing.T, c Config, clients int, timeout unit.Time, request k
 			c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: action.Invoke{Client: name, Member: 1, Request: request}})
 		}
 	}
+
 	w, err := New(c)
 	if err != nil {
 		t.Fatal(err)
@@ -126,7 +127,7 @@ func TestResponsivenessAcceptsSlowClusters(t *testing.T) {
 	c.Network.Latency.Range = unit.Range{Min: 100 * unit.Millisecond, Max: 100 * unit.Millisecond}
 	c.Timing.Election = unit.Range{Min: 300 * unit.Millisecond, Max: 400 * unit.Millisecond}
 	w := runBursts(t, c, 1000, unit.Millisecond, kv.PutRequest{Key: "k"})
-	last := w.Op(w.Record().OpOfEffect(w.Record().NumEffects() - 1))
+	last := w.Record().Op(w.Record().OpOfEffect(w.Record().NumEffects() - 1))
 	if waited := last.Effect.At - last.Called; waited < c.MinResponseDeadline() {
 		t.Errorf("a backlog of %v is too short for this test", waited)
 	}
@@ -146,10 +147,12 @@ func TestKeepAliveOfExpiredLease(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		w.Run(unit.Second)
 		if _, err := w.Send("A", 1, kv.LeaseGrantRequest{ID: 7, TTL: 1}); err != nil {
 			t.Fatal(err)
 		}
+
 		w.Run(unit.Second)
 		response, err := w.Send("A", member, kv.LeaseKeepAliveRequest{ID: 7})
 		if err != nil || response.(kv.LeaseKeepAliveResponse).TTL != 0 {
@@ -167,12 +170,14 @@ func TestSyncedIsKept(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	w.Run(2 * unit.Second)
 	s := w.Storage(1)
 	files := s.List(storage.LogDir)
 	if len(files) == 0 {
 		t.Fatal("there is no log")
 	}
+
 	s.Remove(files[len(files)-1]) // as a bug in Trim would
 	s.BeginSync("")
 	s.EndSync("")
@@ -193,6 +198,7 @@ func TestWrongRecoveryIsNotExcused(t *testing.T) {
 		if isWrong {
 			c.Rules.Wal.ProvesLoss = func(_, _ uint64) bool { return false }
 		}
+
 		w, err := New(c)
 		if err != nil {
 			t.Fatal(err)
@@ -205,7 +211,7 @@ func TestWrongRecoveryIsNotExcused(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if v := w.Violation(); (v != nil) != isWrong || isWrong && (v.Property != "SyncedIsKept" || v.Excuse != "") {
+		if v := w.Violation(); (v != nil) != isWrong || (isWrong && (v.Property != "SyncedIsKept" || v.Excuse != "")) {
 			t.Errorf("with a wrong recovery %t, the violation is %v", isWrong, v)
 		}
 	}
@@ -251,11 +257,12 @@ func TestReplacedRules(t *testing.T) {
 			r.MayRead = func(_, _ raft.Term) bool { return true }
 		}, "linearizability"},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			const seeds = 400
 			for seed := range uint64(seeds) {
-				c := faulty.Config(mix.NewSource(seed))
+				c := generate.CrashConfig(mix.NewSource(seed))
 				test.change(&c.Rules.Raft)
 				if violatedProperty(t, c) != test.violates {
 					continue
@@ -274,7 +281,7 @@ func TestReplacedRules(t *testing.T) {
 // violatedProperty runs a configuration and returns the name of the violated property, or "".
 func violatedProperty(t *testing.T, c Config) string {
 	w := simtestutil.NewWorld(t, c)
-	w.RunUntil(simtestutil.FaultPeriod + unit.Second)
+	w.RunUntil(generate.FaultPeriod + unit.Second)
 	if v := w.Violation(); v != nil {
 		traced := slices.ContainsFunc(w.Events(), func(e trace.Event) bool { return e.Kind == trace.PropertyViolated && errors.Is(e.Err, v) })
 		if !traced {

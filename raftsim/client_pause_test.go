@@ -5,12 +5,12 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
+	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -25,12 +25,14 @@ func TestPauseClient(t *testing.T) {
 		scriptStep(simtestutil.Put("k", "2"), 4*unit.Second, trace.Claim{Key: "lock", Token: 1}), // chosen before the pause, and sent after it
 		scriptStep(nil, unit.Second, trace.Claim{}),
 	}}}}
+
 	c.Schedule = []action.Scheduled{
 		{At: 1020 * unit.Millisecond, Action: action.PauseClient{Client: "a", For: 2 * unit.Second}},
 		{At: 1500 * unit.Millisecond, Action: action.PauseClient{Client: "a", For: unit.Second}},   // shorter: no effect
 		{At: 2 * unit.Second, Action: action.Invoke{Client: "a", Member: 1, Request: kv.Get("k")}}, // waits
 		{At: 5 * unit.Second, Action: action.PauseClient{Client: "a", For: 5 * unit.Second}},
 	}
+
 	w := simtestutil.NewWorld(t, c)
 	w.RunUntil(20 * unit.Second)
 	for i, want := range []struct {
@@ -41,12 +43,13 @@ func TestPauseClient(t *testing.T) {
 		{"get k", 3020 * unit.Millisecond, 3120 * unit.Millisecond},
 		{"put k 2", 10 * unit.Second, 0},
 	} {
-		op := w.Op(i)
+		op := w.Record().Op(i)
 		if op.Request.String() != want.request || op.Called != want.called || op.Outcome != linearize.Completed ||
-			want.returned != 0 && op.Returned != want.returned {
+			(want.returned != 0 && op.Returned != want.returned) {
 			t.Errorf("operation %d: %v, called %d, returned %d, %v; want %+v", i, op.Request, op.Called, op.Returned, op.Outcome, want)
 		}
 	}
+
 	if held := w.Record().LockHolds().Slice(); len(held) != 1 || held[0].Since >= 5*unit.Second || held[0].To <= 10*unit.Second {
 		t.Errorf("the lock hold does not span the pause: %+v", held)
 	}
@@ -64,10 +67,11 @@ func TestTimeoutDuringPause(t *testing.T) {
 	w := simtestutil.NewWorld(t, c)
 	w.RunUntil(10 * unit.Second)
 	resumed := 0
-	for i := range w.NumOps() {
-		op := w.Op(i)
+	for i := range w.Record().NumOps() {
+		op := w.Record().Op(i)
 		if op.Ended && op.Called < 1500*unit.Millisecond && op.Returned > 1500*unit.Millisecond {
-			if resumed++; op.Returned != 6500*unit.Millisecond {
+			resumed++
+			if op.Returned != 6500*unit.Millisecond {
 				t.Errorf("%v ended at %d", op.Request, op.Returned)
 			}
 		}
@@ -83,23 +87,25 @@ func TestTimeoutDuringPause(t *testing.T) {
 func TestClientPausesWithFaults(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rng := simtestutil.RapidRand(t)
-		c := faulty.Config(rng)
-		for at := unit.Time(0); at < simtestutil.FaultPeriod; at += unit.Time(1+rng("interval", 600)) * unit.Millisecond {
+		c := generate.CrashConfig(rng)
+		for at := unit.Time(0); at < generate.FaultPeriod; at += unit.Time(1+rng("interval", 600)) * unit.Millisecond {
 			a := action.PauseClient{Client: c.Clients[rng("client", len(c.Clients))].Name, For: unit.Time(1+rng("pause", 1000)) * unit.Millisecond}
 			c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: a})
 		}
+
 		w := simtestutil.NewWorld(t, c)
-		half := unit.Time(rapid.Int64Range(0, int64(simtestutil.FaultPeriod)).Draw(t, "half"))
+		half := unit.Time(rapid.Int64Range(0, int64(generate.FaultPeriod)).Draw(t, "half"))
 		w.RunUntil(half)
 		clone := w.Clone()
 		missing := "?"
-		for at := simtestutil.FaultPeriod; at <= simtestutil.FaultPeriod+60*unit.Second && missing != "" && w.Violation() == nil; at += unit.Second {
+		for at := generate.FaultPeriod; at <= generate.FaultPeriod+60*unit.Second && missing != "" && w.Violation() == nil; at += unit.Second {
 			w.RunUntil(at)
 			missing = whyNotConverged(w)
 		}
 		if w.Violation() != nil || missing != "" {
 			t.Fatal(w.Violation(), missing)
 		}
+
 		clone.RunUntil(w.Now())
 		if clone.Hash() != w.Hash() {
 			t.Errorf("the clone of %d ns diverged", half)
@@ -119,7 +125,7 @@ func TestSettleResumesClients(t *testing.T) {
 	}
 	w := simtestutil.NewWorld(t, c)
 	w.RunUntil(500 * unit.Millisecond)
-	w.Reschedule(append(c.Schedule, action.Scheduled{At: unit.Second, Action: action.PauseClient{Client: "b", For: unit.Second}}, action.Scheduled{At: unit.Second, Action: action.Invoke{Client: "b", Member: 1, Request: kv.Get("k")}}))
+	w.Driver().Reschedule(append(c.Schedule, action.Scheduled{At: unit.Second, Action: action.PauseClient{Client: "b", For: unit.Second}}, action.Scheduled{At: unit.Second, Action: action.Invoke{Client: "b", Member: 1, Request: kv.Get("k")}}))
 	resumed, skipped := 0, 0
 	for w.Now() < 8*unit.Second {
 		w.Step()
@@ -132,7 +138,7 @@ func TestSettleResumesClients(t *testing.T) {
 			}
 		}
 	}
-	if op := w.Op(0); resumed != 1 || skipped != 2 || op.Called != 3*unit.Second || op.Outcome != linearize.Completed {
+	if op := w.Record().Op(0); resumed != 1 || skipped != 2 || op.Called != 3*unit.Second || op.Outcome != linearize.Completed {
 		t.Errorf("resumed %d times, %d actions are skipped; %+v", resumed, skipped, op)
 	}
 }

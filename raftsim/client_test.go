@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/kvcheck"
 	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -63,6 +63,7 @@ func TestBusyClient(t *testing.T) {
 	for range MaxQueuedRequests + 3 {
 		c.Schedule = append(c.Schedule, action.Scheduled{At: unit.Second, Action: action.Invoke{Client: "you", Member: 1, Request: kv.Get("k")}})
 	}
+
 	w := simtestutil.NewWorld(t, c)
 	skipped := 0
 	for next, ok := w.NextStepTime(); ok && next <= unit.Second; next, ok = w.NextStepTime() {
@@ -86,6 +87,7 @@ func TestOneTurnAtATime(t *testing.T) {
 	for i := range 100 {
 		c.Schedule = append(c.Schedule, action.Scheduled{At: unit.Second + unit.Time(i)*20*unit.Millisecond, Action: action.Invoke{Client: "a", Member: action.Leader, Request: kv.Get("k")}})
 	}
+
 	w := simtestutil.NewWorld(t, c)
 	for w.Now() < 4*unit.Second {
 		w.Step()
@@ -109,12 +111,13 @@ func TestRequestsToCrashedMember(t *testing.T) {
 		{At: 2 * unit.Second, Action: action.Invoke{Client: "b", Member: 1, Request: kv.Get("k")}},
 		{At: 3 * unit.Second, Action: action.Restart{Member: 1}},
 	}
+
 	w := simtestutil.NewWorld(t, c)
 	w.RunUntil(4 * unit.Second)
-	if op := w.Op(0); op.Outcome != linearize.Unknown || op.Cause != trace.CauseConnection || !op.Ended {
+	if op := w.Record().Op(0); op.Outcome != linearize.Unknown || op.Cause != trace.CauseConnection || !op.Ended {
 		t.Errorf("the put in flight: %+v", op)
 	}
-	if op := w.Op(1); op.Outcome != linearize.Refused || op.Effect.Applied {
+	if op := w.Record().Op(1); op.Outcome != linearize.Refused || op.Effect.Applied {
 		t.Errorf("the read of a member that is down: %+v", op)
 	}
 }
@@ -135,12 +138,13 @@ func TestRequestsToPausedMember(t *testing.T) {
 		{At: 4 * unit.Second, Action: action.Crash{Member: 1}},
 		{At: 5 * unit.Second, Action: action.Restart{}},
 	}
+
 	w := simtestutil.NewWorld(t, c)
 	w.RunUntil(10 * unit.Second)
-	if op := w.Op(0); op.Outcome != linearize.Completed || op.Returned < 2*unit.Second {
+	if op := w.Record().Op(0); op.Outcome != linearize.Completed || op.Returned < 2*unit.Second {
 		t.Errorf("sent while the member is paused: %+v", op)
 	}
-	if op := w.Op(1); op.Outcome != linearize.Unknown || op.Cause != trace.CauseConnection || op.Effect.Applied {
+	if op := w.Record().Op(1); op.Outcome != linearize.Unknown || op.Cause != trace.CauseConnection || op.Effect.Applied {
 		t.Errorf("sent before the paused member crashes: %+v", op)
 	}
 	if d := w.Record().Deliveries().At(0); d.At < 2*unit.Second {

@@ -4,13 +4,13 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
+	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/internal/mix"
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -86,6 +86,7 @@ func TestCorruptValueIsNoViolation(t *testing.T) {
 			At: 2*unit.Second + i*100*unit.Millisecond, Action: action.Invoke{Client: "you", Member: 1, Request: kv.PutRequest{Key: "a", Value: "2", PrevKV: true}},
 		})
 	}
+
 	runCorrupt(t, c, 3*unit.Second)
 	w, _ := runCorrupt(t, c, 1500*unit.Millisecond)
 	w.Safety().SetStoresMayDiffer(false)
@@ -98,7 +99,7 @@ func TestCorruptValueIsNoViolation(t *testing.T) {
 // Equal stores never raise the alarm, whatever else happens.
 func TestCorruptCheckWithFaults(t *testing.T) {
 	for seed := range uint64(100) {
-		c := faulty.StressConfig(mix.NewSource(seed))
+		c := generate.StressConfig(mix.NewSource(seed))
 		c.CorruptCheckTime = 20 * unit.Millisecond
 		w := runStress(t, c)
 		for _, id := range w.MemberIDs() {

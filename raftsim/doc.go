@@ -13,7 +13,7 @@
 // nothing depends on the machine. The same Config gives the same [World.Hash] everywhere.
 //
 // Start with [DefaultConfig] and [New]. [World.Step] and [World.Run] advance the simulation, [World.Do] injects a
-// fault, and [World.Send] sends a request. [World.Member] and the other views show the current state, and
+// fault, and [World.Send] sends a request. [World.Member] and [World.Inspector] show the current state, and
 // [World.Clone] copies it cheaply.
 //
 // # Faults
@@ -34,6 +34,7 @@
 //   - [unit]: virtual time and probabilities
 //   - [random]: keyed random choices
 //   - [action]: faults and other inputs, as data
+//   - disk: files, syncs and crashes
 //   - [trace]: the events that a run emits
 //   - [record]: the history of operations, watches and applied entries
 //

@@ -210,18 +210,6 @@ func (w *World) fireTriggers(e *trace.Event) {
 	}
 }
 
-// PendingTriggers returns the conditional actions that have not fired, even those that [action.EndFaults] or
-// [action.Settle] disarmed.
-func (w *World) PendingTriggers() (list []action.When) {
-	for _, x := range w.triggers {
-		// A Times of 0 means 1.
-		if x.matches < max(1, x.Times) {
-			list = append(list, x.When)
-		}
-	}
-	return list
-}
-
 // execEach runs a.Action on each of a.Members.
 func (w *World) execEach(a action.Each) (skipReason trace.Cause) {
 	for _, one := range a.Expand() {

@@ -2,7 +2,7 @@ package raftsim
 
 import (
 	"github.com/castaway-kv/castaway/raftsim/action"
-	"github.com/castaway-kv/castaway/raftsim/internal/disk"
+	"github.com/castaway-kv/castaway/raftsim/disk"
 	"github.com/castaway-kv/castaway/raftsim/internal/storage"
 	"github.com/castaway-kv/castaway/raftsim/random"
 	"github.com/castaway-kv/castaway/raftsim/trace"

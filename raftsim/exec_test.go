@@ -4,10 +4,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv"
 	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -37,12 +37,13 @@ func TestWhen(t *testing.T) {
 	if crashed == 0 || elected == 0 || isolated != elected+1 {
 		t.Errorf("crash at %d, election at %d, partition at %d", crashed, elected, isolated)
 	}
-	if list := w.PendingTriggers(); len(list) != 1 || list[0].Event != "settled" {
+	if list := w.Inspector().PendingTriggers(); len(list) != 1 || list[0].Event != "settled" {
 		t.Errorf("still waiting: %v", list)
 	}
 	if err := w.Do(action.Settle{Within: 5 * unit.Second}); err != nil {
 		t.Fatal(err)
 	}
+
 	w.Run(5 * unit.Second)
 	if !w.HasSettled() || w.Replica(1) == nil {
 		t.Error("Settle did not cancel the trigger")
@@ -57,7 +58,8 @@ func TestWhenReplays(t *testing.T) {
 	for at := unit.Time(0); at < 6*unit.Second; at += 500 * unit.Millisecond {
 		w.RunUntil(at)
 		clone := w.Clone()
-		if clone.RunUntil(6 * unit.Second); clone.Hash() != whole.Hash() {
+		clone.RunUntil(6 * unit.Second)
+		if clone.Hash() != whole.Hash() {
 			t.Errorf("a clone of %v differs", at)
 		}
 	}
@@ -72,10 +74,11 @@ func TestWhenReplays(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	manual.RunUntil(6 * unit.Second)
 	again := simtestutil.NewWorld(t, manual.Config())
 	again.RunUntil(6 * unit.Second)
-	if again.Hash() != manual.Hash() || len(again.PendingTriggers()) != 1 {
+	if again.Hash() != manual.Hash() || len(again.Inspector().PendingTriggers()) != 1 {
 		t.Error("the schedule that Do recorded gives a different run")
 	}
 }
@@ -106,6 +109,7 @@ func TestWithoutEffect(t *testing.T) {
 	} {
 		c.Schedule = append(c.Schedule, action.Scheduled{At: unit.Time(i) * 500 * unit.Millisecond, Action: a})
 	}
+
 	w := simtestutil.NewWorld(t, c)
 	var lines []string
 	for w.Now() < 12*unit.Second {
@@ -117,6 +121,7 @@ func TestWithoutEffect(t *testing.T) {
 			}
 		}
 	}
+
 	want := []string{
 		"no effect: transfer S4: S4 is a learner and can't lead",
 		"no effect: transfer S1: S1 is already the leader",

@@ -4,12 +4,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
+	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/internal/mix"
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/raft"
 	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -34,8 +34,9 @@ func loseLastSync(t *testing.T, c Config, at func(w *World) bool) *World {
 		}
 		w.Step()
 	}
+
 	// The last sync before the power failure is lost.
-	w.Reschedule([]action.Scheduled{
+	w.Driver().Reschedule([]action.Scheduled{
 		{At: w.Now() + 160*unit.Millisecond, Action: action.LoseSync{Member: 1}},
 		{At: w.Now() + 200*unit.Millisecond, Action: action.Crash{Member: 1}},
 		{At: w.Now() + 400*unit.Millisecond, Action: action.Restart{Member: 1}},
@@ -104,7 +105,7 @@ func TestSilentLossIsUndoneWithoutQuorum(t *testing.T) {
 	for c.Seed = range uint64(200) {
 		w := loseLastSync(t, c, func(w *World) bool { return w.Leader() != 0 })
 		schedule := append([]action.Scheduled{{At: w.Now() + 1, Action: action.Partition{A: []action.Target{3}}}}, w.Config().Schedule...)
-		w.Reschedule(schedule)
+		w.Driver().Reschedule(schedule)
 		kinds := countEvents(w)
 		if w.Violation() != nil || kinds[trace.DataLossUndetected] > 0 {
 			t.Fatalf("seed %d: %v, %d undetected losses", c.Seed, w.Violation(), kinds[trace.DataLossUndetected])
@@ -136,7 +137,7 @@ func TestDetectedLoss(t *testing.T) {
 			if e.Kind == trace.DataLossDetected {
 				lost = raft.Position{Term: e.Term, Index: e.Index}
 			}
-			leads = leads || e.Kind == trace.RoleChanged && e.Member == 2 && e.Role == raft.Leader && w.Replica(2).Node().State().Lost != raft.Position{}
+			leads = leads || (e.Kind == trace.RoleChanged && e.Member == 2 && e.Role == raft.Leader && w.Replica(2).Node().State().Lost != raft.Position{})
 		}
 	}
 	if w.Violation() != nil || lost.Index == 0 || leads || w.Member(2).Lost != (raft.Position{}) || w.Member(2).Last != w.Member(1).Last {
@@ -169,6 +170,7 @@ func TestDamagedSnapshotIsNotServed(t *testing.T) {
 		{At: 2*unit.Second + 1, Action: action.Restart{Member: 2}},
 		{At: 3 * unit.Second, Action: action.Settle{Within: 20 * unit.Second}},
 	}
+
 	w := simtestutil.NewWorld(t, c)
 	kinds := countEvents(w)
 	if w.Violation() != nil || kinds[trace.SnapshotDamaged] == 0 || kinds[trace.SnapshotInstalled] == 0 || kinds[trace.Settled] != 1 {
@@ -238,10 +240,10 @@ func TestOldCopiesWithFaults(t *testing.T) {
 	seen := map[trace.Kind]int{}
 	for seed := range uint64(100) {
 		rng := mix.NewSource(seed)
-		c := faulty.StressConfig(rng)
+		c := generate.StressConfig(rng)
 		addDiskCopies(rng, &c)
 		w := simtestutil.NewWorld(t, c)
-		for w.Violation() == nil && w.Now() <= simtestutil.FaultPeriod+simtestutil.SettleTimeout && !w.HasSettled() {
+		for w.Violation() == nil && w.Now() <= generate.FaultPeriod+generate.SettleTimeout && !w.HasSettled() {
 			w.Step()
 			for _, e := range w.Events() {
 				seen[e.Kind]++
@@ -252,6 +254,7 @@ func TestOldCopiesWithFaults(t *testing.T) {
 		}
 		checkHistory(t, w)
 	}
+
 	if seen[trace.DataLossUndetected] == 0 || seen[trace.FaultSkipped] == 0 {
 		t.Errorf("%d losses were tolerated and %d undone; want both", seen[trace.DataLossUndetected], seen[trace.FaultSkipped])
 	}

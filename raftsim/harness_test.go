@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/kvcheck"
 	"github.com/castaway-kv/castaway/raft"
 	. "github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -20,19 +20,21 @@ func whyNotConverged(w *World) string {
 	if leader == 0 {
 		return "there is no leader"
 	}
+
 	for i := range w.Config().Clients {
-		if w.Client(i).Op >= 0 || w.Workload(i) != nil {
+		if w.Inspector().Client(i).Op >= 0 || w.Workload(i) != nil {
 			return fmt.Sprintf("client %s is not done", w.Config().Clients[i].Name)
 		}
 	}
+
 	last := w.Member(leader).Last
 	// Without a no-op, the end of the log may stay uncommitted until there is another request. Until then, nothing
 	// replaces the entries that a follower has beyond it either (§5.3).
 	mayCommit := last.Term == w.Member(leader).Term
 	for _, id := range w.MemberIDs() {
 		m := w.Member(id)
-		hasLog := m.Last == last || !mayCommit && m.Last.Index > last.Index
-		if !m.Up || !hasLog || m.Durable != m.Last.Index || mayCommit && m.Applied != last.Index {
+		hasLog := m.Last == last || (!mayCommit && m.Last.Index > last.Index)
+		if !m.Up || !hasLog || m.Durable != m.Last.Index || (mayCommit && m.Applied != last.Index) {
 			return fmt.Sprintf("%s is not up to date: %v", raft.Name(m.ID), m.State)
 		}
 		if mayCommit && w.Store(m.ID).Hash() != w.Store(leader).Hash() {
@@ -52,8 +54,8 @@ func checkHistory(t testingT, w *World) {
 
 // checkEffects compares the clients' observations with the real effects.
 func checkEffects(t testingT, w *World) {
-	for i := range w.NumOps() {
-		op := w.Op(i)
+	for i := range w.Record().NumOps() {
+		op := w.Record().Op(i)
 		_, keepAlive := op.Request.(kv.LeaseKeepAliveRequest)
 		logged := !kv.ReadOnly(op.Request) && !keepAlive
 		switch {

@@ -3,10 +3,10 @@ package raftsim_test
 import (
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/raft"
 	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -45,7 +45,7 @@ func TestImmediateElection(t *testing.T) {
 		w.RunUntil(unit.Second - 1)
 		before := w.Member(3).Term
 		w.RunUntil(unit.Second + 1)
-		if m := w.Member(3); m.Role == raft.Follower && m.Leader != 3 || m.Term == before {
+		if m := w.Member(3); (m.Role == raft.Follower && m.Leader != 3) || m.Term == before {
 			t.Errorf("%v: %v", a, m.State)
 		}
 	}
@@ -58,16 +58,18 @@ func TestPause(t *testing.T) {
 	w := simtestutil.NewWorld(t, c)
 	leader := firstLeader(t, w)
 	w.RunUntil(unit.Second)
-	w.Reschedule([]action.Scheduled{{At: unit.Second + 1, Action: action.Pause{Member: action.Target(leader)}}, {At: 3 * unit.Second, Action: action.Resume{}}, {At: 4 * unit.Second, Action: action.Settle{Within: 10 * unit.Second}}})
+	w.Driver().Reschedule([]action.Scheduled{{At: unit.Second + 1, Action: action.Pause{Member: action.Target(leader)}}, {At: 3 * unit.Second, Action: action.Resume{}}, {At: 4 * unit.Second, Action: action.Settle{Within: 10 * unit.Second}}})
 	w.RunUntil(2 * unit.Second)
 	if m := w.Member(leader); !m.Paused || m.Role != raft.Leader || w.Leader() == leader || w.Leader() == 0 {
 		t.Errorf("S%d: %v; S%d leads", leader, m.State, w.Leader())
 	}
+
 	clock := w.Member(leader).Clock
 	w.RunUntil(3 * unit.Second)
 	if got := w.Member(leader).Clock - clock; got != unit.Second {
 		t.Errorf("its clock advanced by %d ns in a second", got)
 	}
+
 	kinds := countEvents(w)
 	if w.Violation() != nil || kinds[trace.Settled] != 1 {
 		t.Errorf("%v, %v", w.Violation(), kinds)
@@ -101,6 +103,7 @@ func TestStalledRequestsShareASync(t *testing.T) {
 	for _, name := range []string{"a", "b", "c", "d", "e", "f", "g", "h"} {
 		c.Clients = append(c.Clients, Client{Name: name, Timeout: 5 * unit.Second, Workload: &simtestutil.Putter{Key: name}})
 	}
+
 	w := simtestutil.NewWorld(t, c)
 	completed, synced := 0, 0
 	w.RunWhile(func(w *World) bool {
@@ -132,7 +135,7 @@ func TestPauseDuringStall(t *testing.T) {
 		w := simtestutil.NewWorld(t, c)
 		leader := firstLeader(t, w)
 		w.RunUntil(unit.Second)
-		w.Reschedule([]action.Scheduled{
+		w.Driver().Reschedule([]action.Scheduled{
 			{At: unit.Second + 1, Action: action.SlowDisk{Member: action.Target(leader), Factor: 10_000}},
 			{At: 2 * unit.Second, Action: action.Pause{Member: action.Target(leader)}},
 			{At: 2*unit.Second + 10*unit.Millisecond, Action: action.Resume{}},
@@ -140,10 +143,12 @@ func TestPauseDuringStall(t *testing.T) {
 			{At: 4 * unit.Second, Action: action.RepairDisk{Member: action.Target(leader)}},
 			{At: 5 * unit.Second, Action: action.Settle{Within: 5 * unit.Second}},
 		})
+
 		w.RunUntil(2*unit.Second - 1)
 		if (w.Leader() == leader) != test.leads {
 			t.Errorf("S%d led, and now S%d does", leader, w.Leader())
 		}
+
 		kinds := countEvents(w)
 		if w.Violation() != nil || kinds[trace.Settled] != 1 || (kinds[trace.ActionSkipped] == 0) != test.leads {
 			t.Errorf("%v, %v", w.Violation(), kinds)

@@ -3,10 +3,10 @@ package raftsim_test
 import (
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/raft"
 	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/random"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -22,6 +22,7 @@ func TestPartition(t *testing.T) {
 		{At: 4 * unit.Second, Action: action.Partition{A: []action.Target{4}}},
 		{At: 5 * unit.Second, Action: action.Heal{A: []action.Target{4}}},
 	}
+
 	w := simtestutil.NewWorld(t, c)
 	for _, step := range []struct {
 		until   unit.Time
@@ -37,13 +38,14 @@ func TestPartition(t *testing.T) {
 		count := 0
 		for a := raft.ID(1); a <= 5; a++ {
 			for b := raft.ID(1); b <= 5; b++ {
-				if a != b && w.IsBlocked(a, b) {
+				if a != b && w.Inspector().IsBlocked(a, b) {
 					count++
 				}
 			}
 		}
+
 		for _, p := range step.blocked {
-			if !w.IsBlocked(p[0], p[1]) || !w.IsBlocked(p[1], p[0]) {
+			if !w.Inspector().IsBlocked(p[0], p[1]) || !w.Inspector().IsBlocked(p[1], p[0]) {
 				t.Errorf("at %d: no partition between %d and %d", step.until, p[0], p[1])
 			}
 		}
@@ -137,7 +139,7 @@ func TestDuplicates(t *testing.T) {
 // On a link with a low bandwidth, larger messages take longer.
 func TestBandwidth(t *testing.T) {
 	count := func(bandwidth int64) (ops int) {
-		return observeTraffic(t, func(c *Config) { c.Network.Bandwidth = bandwidth }, 3*unit.Second, func(*trace.Event) {}).NumOps()
+		return observeTraffic(t, func(c *Config) { c.Network.Bandwidth = bandwidth }, 3*unit.Second, func(*trace.Event) {}).Record().NumOps()
 	}
 	if wide, narrow := count(10_000_000), count(10_000); narrow*2 > wide {
 		t.Errorf("%d operations over narrow links, %d over wide ones", narrow, wide)
@@ -161,6 +163,7 @@ func TestSetLink(t *testing.T) {
 		} else if e.Member != 1 || e.Peer != 2 {
 			return
 		}
+
 		switch {
 		case e.Kind == trace.MessageSent:
 			sent[e.N] = e.Time
@@ -180,13 +183,14 @@ func TestPartitionShapes(t *testing.T) {
 	open := func(w *World) (n int) {
 		for a := raft.ID(1); a <= 5; a++ {
 			for b := raft.ID(1); b <= 5; b++ {
-				if a != b && !w.IsBlocked(a, b) {
+				if a != b && !w.Inspector().IsBlocked(a, b) {
 					n++
 				}
 			}
 		}
 		return n
 	}
+
 	for _, test := range []struct {
 		action action.Action
 		want   int
@@ -203,12 +207,15 @@ func TestPartitionShapes(t *testing.T) {
 		if n := open(w); n != test.want {
 			t.Errorf("%v leaves %d directions open, want %d", test.action, n, test.want)
 		}
+
 		for _, p := range test.pairs {
-			if w.IsBlocked(p[0], p[1]) {
+			if w.Inspector().IsBlocked(p[0], p[1]) {
 				t.Errorf("%v blocks the link from S%d to S%d", test.action, p[0], p[1])
 			}
 		}
-		if w.RunUntil(2 * unit.Second); open(w) != 20 {
+
+		w.RunUntil(2 * unit.Second)
+		if open(w) != 20 {
 			t.Errorf("%v is not healed", test.action)
 		}
 	}
@@ -220,12 +227,15 @@ func TestFlap(t *testing.T) {
 	c.Schedule = []action.Scheduled{{At: unit.Second, Action: action.Flap{A: []action.Target{1}, Period: 100 * unit.Millisecond}}, {At: 2 * unit.Second, Action: action.Heal{}}}
 	w := simtestutil.NewWorld(t, c)
 	for at, want := unit.Second, true; at < 2*unit.Second; at, want = at+100*unit.Millisecond, !want {
-		if w.RunUntil(at + 50*unit.Millisecond); w.IsBlocked(1, 2) != want {
-			t.Fatalf("at %d: blocked %v, want %v", w.Now(), w.IsBlocked(1, 2), want)
+		w.RunUntil(at + 50*unit.Millisecond)
+		if w.Inspector().IsBlocked(1, 2) != want {
+			t.Fatalf("at %d: blocked %v, want %v", w.Now(), w.Inspector().IsBlocked(1, 2), want)
 		}
 	}
+
 	for at := 2 * unit.Second; at < 3*unit.Second; at += 50 * unit.Millisecond {
-		if w.RunUntil(at); w.IsBlocked(1, 2) {
+		w.RunUntil(at)
+		if w.Inspector().IsBlocked(1, 2) {
 			t.Fatalf("at %d: blocked after it was healed", at)
 		}
 	}
@@ -239,12 +249,13 @@ func TestMessageFault(t *testing.T) {
 	var f MessageView
 	for f.Message == nil {
 		w.Step()
-		for _, x := range w.InFlight() {
+		for _, x := range w.Inspector().InFlight() {
 			if x.Name.Kind == raft.KindAppendEntries && x.Sent == w.Now() {
 				f = x
 			}
 		}
 	}
+
 	for _, test := range []struct {
 		fault action.MessageFault
 		want  []unit.Time
@@ -255,7 +266,7 @@ func TestMessageFault(t *testing.T) {
 		{action.MessageFault{Fault: action.Deliver, Message: f.Name, By: 0}, []unit.Time{f.Sent + unit.Millisecond}},
 	} {
 		x := w.Clone()
-		x.Reschedule([]action.Scheduled{{At: f.Sent + unit.Millisecond, Action: test.fault}})
+		x.Driver().Reschedule([]action.Scheduled{{At: f.Sent + unit.Millisecond, Action: test.fault}})
 		var got []unit.Time
 		skipped := false
 		for next, ok := x.NextStepTime(); ok && next < f.Sent+30*unit.Millisecond; next, ok = x.NextStepTime() {
@@ -271,13 +282,15 @@ func TestMessageFault(t *testing.T) {
 			t.Errorf("%v: it arrives at %v, want %v", test.fault, got, test.want)
 			continue
 		}
+
 		for i := range got {
 			if got[i] != test.want[i] {
 				t.Errorf("%v: it arrives at %v, want %v", test.fault, got, test.want)
 			}
 		}
 	}
-	w.Reschedule([]action.Scheduled{{At: f.Sent + unit.Second, Action: action.MessageFault{Fault: action.Drop, Message: f.Name, By: 0}}})
+
+	w.Driver().Reschedule([]action.Scheduled{{At: f.Sent + unit.Second, Action: action.MessageFault{Fault: action.Drop, Message: f.Name, By: 0}}})
 	for w.RunUntil(f.Sent + unit.Second - 1); w.Now() < f.Sent+unit.Second; {
 		w.Step()
 	}
@@ -295,7 +308,7 @@ func TestPinnedChoices(t *testing.T) {
 		w := simtestutil.NewWorld(t, c)
 		for w.Now() < 2*unit.Second {
 			w.Step()
-			for _, f := range w.InFlight() {
+			for _, f := range w.Inspector().InFlight() {
 				if f.Message != nil && f.Sent == w.Now() {
 					names = append(names, f.Name)
 				}
@@ -303,18 +316,20 @@ func TestPinnedChoices(t *testing.T) {
 		}
 		return names
 	}
+
 	first := recorded(c)
 	n := first[20]
 	dropped = random.Key{Purpose: random.Drop, Kind: n.Kind, From: uint16(n.From), To: uint16(n.To), Term: uint64(n.Term), Ordinal: n.Ordinal}
 	c.Choices = []random.Choice{{Key: dropped, Value: uint64(unit.Always) - 1}}
 	for i, name := range recorded(c) {
-		if i < 20 && name != first[i] || name == n {
+		if (i < 20 && name != first[i]) || name == n {
 			t.Fatalf("message %d is %v, was %v", i, name, first[i])
 		}
 		if i == 20 {
 			break
 		}
 	}
+
 	c.Choices, c.Benign = nil, true
 	d := c
 	d.Seed = 9

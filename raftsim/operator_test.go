@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/raft"
 	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
@@ -57,6 +57,7 @@ func TestGrowAndShrink(t *testing.T) {
 	for id := action.Target(2); id <= action.MaxMembers; id++ {
 		changes = append(changes, action.Reconfigure{Add: []action.Target{id}})
 	}
+
 	for id := action.Target(1); id < action.MaxMembers; id++ {
 		changes = append(changes, action.Reconfigure{Remove: []action.Target{id}})
 	}
@@ -118,10 +119,12 @@ func TestReconfigureBlocked(t *testing.T) {
 		{At: 5 * unit.Second, Action: action.Reconfigure{Remove: []action.Target{1}}},
 		{At: 7 * unit.Second, Action: action.Settle{Within: 20 * unit.Second}},
 	}
+
 	w, lines := runSettled(t, c)
 	if got := fmt.Sprint(w.Safety().Config().Members()); got != "[2 3]" {
 		t.Errorf("the members are %s", got)
 	}
+
 	requireSentences(t, lines,
 		"members add S4 remove S3 waits until S4 has caught up; S4 is down",
 		"skipped: members add S4 remove S3: another change removes a member that this one is waiting for",
@@ -141,6 +144,7 @@ func TestReconfigureWaitsForWrite(t *testing.T) {
 		{At: 3 * unit.Second, Action: action.Heal{}},
 		{At: 5 * unit.Second, Action: action.Settle{Within: 20 * unit.Second}},
 	}
+
 	w, lines := runSettled(t, c)
 	if got := fmt.Sprint(w.Safety().Config().Members()); got != "[1 2 3 4]" {
 		t.Errorf("the members are %s", got)
@@ -187,6 +191,7 @@ func TestChangesSkipped(t *testing.T) {
 		action.Reconfigure{Add: []action.Target{10, 11, 12, 13, 14, 15, 16}},
 		action.Reconfigure{Remove: []action.Target{1, 2, 3}},
 	))
+
 	requireSentences(t, lines,
 		"skipped: members add S4: this member already exists",
 		"skipped: members add S4: a removed member can't rejoin: add one with a new number",
@@ -203,13 +208,16 @@ func TestTransferLeadership(t *testing.T) {
 	c.Schedule = []action.Scheduled{{At: unit.Second, Action: action.Transfer{To: 1}}, {At: 2 * unit.Second, Action: action.Transfer{To: 2}}, {At: 3 * unit.Second, Action: action.Crash{Member: 3}}, {At: 3*unit.Second + 1, Action: action.Transfer{To: 3}}}
 	w := simtestutil.NewWorld(t, c)
 	for i, want := range []raft.ID{1, 2, 2} {
-		if w.RunUntil(unit.Time(i+1)*unit.Second + 900*unit.Millisecond); w.Leader() != want {
+		w.RunUntil(unit.Time(i+1)*unit.Second + 900*unit.Millisecond)
+		if w.Leader() != want {
 			t.Errorf("at %d: S%d leads, want S%d", w.Now(), w.Leader(), want)
 		}
 	}
-	ops := w.NumOps()
-	if w.RunUntil(5 * unit.Second); w.Violation() != nil || w.NumOps() < ops+10 {
-		t.Errorf("%v; %d operations, %d a second later", w.Violation(), ops, w.NumOps())
+
+	ops := w.Record().NumOps()
+	w.RunUntil(5 * unit.Second)
+	if w.Violation() != nil || w.Record().NumOps() < ops+10 {
+		t.Errorf("%v; %d operations, %d a second later", w.Violation(), ops, w.Record().NumOps())
 	}
 }
 

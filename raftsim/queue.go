@@ -46,7 +46,7 @@ const (
 
 // before reports whether event a runs before event b: the earlier time wins, and then the lower order field.
 func (a heapKey) before(b heapKey) bool {
-	return a.at < b.at || a.at == b.at && a.order < b.order
+	return a.at < b.at || (a.at == b.at && a.order < b.order)
 }
 
 // slot returns the index in queue.arena, the event storage, of the event that this heap key refers to.

@@ -37,6 +37,7 @@ func TestQueue(t *testing.T) {
 			}
 			return model[1:]
 		}
+
 		t.Repeat(map[string]func(*rapid.T){
 			"add": func(t *rapid.T) {
 				n++
@@ -59,6 +60,7 @@ func TestQueue(t *testing.T) {
 				if (p.class == 1 || p.class == 3) && slices.ContainsFunc(model, func(o modelEvent) bool { return compareModelEvents(o, p) == 0 }) {
 					t.Skip("a timer is queued at most once for the same time")
 				}
+
 				q.add(p.at, p.event)
 				model = append(model, p)
 				slices.SortFunc(model, compareModelEvents)
@@ -76,7 +78,7 @@ func TestQueue(t *testing.T) {
 				}
 			},
 			"": func(t *rapid.T) {
-				if at, ok := q.nextTime(); ok != (len(model) > 0) || ok && at != model[0].at {
+				if at, ok := q.nextTime(); ok != (len(model) > 0) || (ok && at != model[0].at) {
 					t.Fatalf("next is %d, %v of %d", at, ok, len(model))
 				}
 				if len(q.arena)-len(q.free) != len(model) {

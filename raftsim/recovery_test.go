@@ -6,10 +6,10 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
+	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
@@ -18,15 +18,16 @@ import (
 // checker must then suspect a violation.
 func TestNewClusters(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := simtestutil.NewWorld(t, faulty.RecoveryConfig(simtestutil.RapidRand(t)))
+		w := simtestutil.NewWorld(t, generate.RecoveryConfig(simtestutil.RapidRand(t)))
 		settled := false
-		for next, ok := w.NextStepTime(); ok && next <= simtestutil.FaultPeriod+simtestutil.SettleTimeout && !settled; next, ok = w.NextStepTime() {
+		for next, ok := w.NextStepTime(); ok && next <= generate.FaultPeriod+generate.SettleTimeout && !settled; next, ok = w.NextStepTime() {
 			w.Step()
 			settled = slices.ContainsFunc(w.Events(), func(e trace.Event) bool { return e.Kind == trace.Settled || e.Kind == trace.QuorumLost })
 		}
 		if w.Violation() != nil || !settled {
 			t.Fatalf("settled: %v; %v", settled, w.Violation())
 		}
+
 		f := check.NewIncremental()
 		f.Advance(w, w.Record().LogicalTime())
 		suspectedAt, _ := f.SuspectedViolation()

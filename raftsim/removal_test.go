@@ -4,11 +4,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -52,6 +52,7 @@ func TestRemovedMemberStops(t *testing.T) {
 		action.Scheduled{At: 8 * unit.Second, Action: action.Restart{Member: 3}},
 		action.Scheduled{At: 9 * unit.Second, Action: action.Settle{Within: 10 * unit.Second}},
 	))
+
 	lines := traceUntil(w, 20*unit.Second)
 	requireSentences(t, lines,
 		"you: get k --consistency=s → (none)",
@@ -60,6 +61,7 @@ func TestRemovedMemberStops(t *testing.T) {
 		"you: get k --consistency=s → refused by S3, it did not happen: connection refused",
 		"skipped: restart S3: a removed member can't rejoin: add one with a new number",
 	)
+
 	received := w.Record().Deliveries().Slice()
 	if last := received[len(received)-1]; last.Member == 3 || len(last.Response.Events) != 1 || !strings.Contains(lines, "the cluster has settled") {
 		t.Errorf("%+v\n%s", last, lines)
@@ -96,7 +98,9 @@ func TestRemovedMemberOfThePaper(t *testing.T) {
 		if err := w.Do(action.Reconfigure{Remove: []action.Target{action.Target(id)}}); err != nil {
 			t.Fatal(err)
 		}
-		if w.RunUntil(5 * unit.Second); !w.Member(id).Up || !w.Member(id).Removed {
+
+		w.RunUntil(5 * unit.Second)
+		if !w.Member(id).Up || !w.Member(id).Removed {
 			t.Errorf("removal of %s: %+v", of, w.Member(id))
 		}
 	}
@@ -111,11 +115,15 @@ func TestRemovalIsReportedOnlyAfterApply(t *testing.T) {
 		{At: 2 * unit.Second, Action: action.Reconfigure{Remove: []action.Target{5}}},
 		{At: 4 * unit.Second, Action: action.Heal{}},
 	}
+
 	w := simtestutil.NewWorld(t, c)
-	if w.RunUntil(4*unit.Second - 1); !w.Member(5).Removed || !w.Member(5).Up {
+	w.RunUntil(4*unit.Second - 1)
+	if !w.Member(5).Removed || !w.Member(5).Up {
 		t.Errorf("with S4 alone: %+v", w.Member(5))
 	}
-	if w.RunUntil(5 * unit.Second); w.Member(5).Up {
+
+	w.RunUntil(5 * unit.Second)
+	if w.Member(5).Up {
 		t.Error("S5 keeps running after the partition heals")
 	}
 }

@@ -6,13 +6,13 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
+	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/kvcheck"
 	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -40,7 +40,7 @@ func TestRetryRule(t *testing.T) {
 	c := lostResponseConfig(increment)
 	w := simtestutil.NewWorld(t, c)
 	w.RunUntil(10 * unit.Second)
-	if op := w.Op(0); op.Outcome != linearize.Unknown || op.Retries != 0 || !op.Effect.Applied || op.Effect.ReappliedAt != 0 {
+	if op := w.Record().Op(0); op.Outcome != linearize.Unknown || op.Retries != 0 || !op.Effect.Applied || op.Effect.ReappliedAt != 0 {
 		t.Errorf("a write without a response: %+v", op)
 	}
 	checkHistory(t, w)
@@ -48,7 +48,7 @@ func TestRetryRule(t *testing.T) {
 	c.Rules.Client.MayRetry = retryAlways
 	w = simtestutil.NewWorld(t, c)
 	w.RunUntil(10 * unit.Second)
-	op := w.Op(0)
+	op := w.Record().Op(0)
 	if op.Outcome != linearize.Completed || op.Retries == 0 || op.Effect.ReappliedAt <= op.Effect.Index {
 		t.Fatalf("retried by a naive client: %+v", op)
 	}
@@ -58,7 +58,7 @@ func TestRetryRule(t *testing.T) {
 
 	w = simtestutil.NewWorld(t, lostResponseConfig(kv.Get("k")))
 	w.RunUntil(10 * unit.Second)
-	if op := w.Op(0); w.NumOps() != 1 || op.Outcome != linearize.Completed || op.Retries == 0 {
+	if op := w.Record().Op(0); w.Record().NumOps() != 1 || op.Outcome != linearize.Completed || op.Retries == 0 {
 		t.Errorf("a read without a response: %+v", op)
 	}
 }
@@ -74,13 +74,15 @@ func TestRetriesEnd(t *testing.T) {
 		w.Step()
 		for _, e := range w.Events() {
 			if e.Kind == trace.OpRetried {
-				if retried++; e.Cause == trace.NoCause && e.Err == nil {
+				retried++
+				if e.Cause == trace.NoCause && e.Err == nil {
 					t.Error("the retry has neither a cause nor an error")
 				}
 			}
 		}
 	}
-	op := w.Op(w.NumOps() - 2)
+
+	op := w.Record().Op(w.Record().NumOps() - 2)
 	if took := op.Returned - op.Called; op.Outcome == linearize.Completed || op.Retries != 3 || took > 4*100*unit.Millisecond+Backoff(0)+Backoff(1)+Backoff(2) {
 		t.Errorf("after %d ns: %+v", took, op)
 	}
@@ -93,19 +95,21 @@ func TestRetriesEnd(t *testing.T) {
 func TestRetriesWithFaults(t *testing.T) {
 	retries, lost := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
-		c := faulty.Config(simtestutil.RapidRand(t))
+		c := generate.CrashConfig(simtestutil.RapidRand(t))
 		for i := range c.Clients {
 			c.Clients[i].Retries = 5
 		}
+
 		w := simtestutil.NewWorld(t, c)
-		w.RunUntil(simtestutil.FaultPeriod + unit.Second)
+		w.RunUntil(generate.FaultPeriod + unit.Second)
 		if w.Violation() != nil {
 			t.Fatal(w.Violation())
 		}
 		checkHistory(t, w)
-		for i := range w.NumOps() {
-			retries += w.Op(i).Retries
-			if w.Op(i).Effect.ReappliedAt != 0 {
+
+		for i := range w.Record().NumOps() {
+			retries += w.Record().Op(i).Retries
+			if w.Record().Op(i).Effect.ReappliedAt != 0 {
 				lost++
 			}
 		}
@@ -124,7 +128,7 @@ func TestStoreErrorsAreNotRetried(t *testing.T) {
 	}}}
 	w := simtestutil.NewWorld(t, c)
 	w.RunUntil(5 * unit.Second)
-	if op := w.Op(0); op.Outcome != linearize.Refused || op.Retries != 0 || !errors.Is(op.Err, kv.ErrKeyNotFound) {
+	if op := w.Record().Op(0); op.Outcome != linearize.Refused || op.Retries != 0 || !errors.Is(op.Err, kv.ErrKeyNotFound) {
 		t.Errorf("%+v", op)
 	}
 }

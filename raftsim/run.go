@@ -3,7 +3,6 @@ package raftsim
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"sort"
 
@@ -11,7 +10,6 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
-	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -78,16 +76,16 @@ func (w *World) Send(client string, member action.Target, request kv.Request) (k
 	}
 
 	// This is the history index that the new operation will get.
-	number := w.NumOps()
+	number := w.record.NumOps()
 	if err := w.Do(invoke); err != nil {
 		return nil, err
 	}
 	w.RunWhile(func(w *World) bool { return c.op == number }, unit.MaxDuration)
-	if number >= w.NumOps() || !w.Op(number).Ended {
+	if number >= w.record.NumOps() || !w.record.Op(number).Ended {
 		return nil, ErrRunEnded
 	}
 
-	op := w.Op(number)
+	op := w.record.Op(number)
 	switch op.Outcome {
 	case linearize.Completed:
 		return op.Response, nil
@@ -96,41 +94,6 @@ func (w *World) Send(client string, member action.Target, request kv.Request) (k
 	default:
 		return nil, fmt.Errorf("%w: %s", ErrUnknownOutcome, op.Cause.Describe(raft.Name(op.Member)))
 	}
-}
-
-// AddClient adds c to a run in progress. c.Manual must be set, so that c acts only when an action tells it to. Config
-// then includes the client, and still reproduces the run.
-func (w *World) AddClient(c Client) error {
-	if !c.Manual {
-		return errors.New("raftsim: only a manual client can be added to a run")
-	}
-	if err := w.config.validateClient(&c, w.clientIndex(c.Name) >= 0); err != nil {
-		return fmt.Errorf("raftsim: %w", err)
-	}
-
-	// Copy on first write: clones of the world and the caller's Config may share these.
-	if !w.ownsClients {
-		w.config.Clients, w.clientIndexes = slices.Clone(w.config.Clients), maps.Clone(w.clientIndexes)
-		w.ownsClients = true
-	}
-	w.config.Clients = append(w.config.Clients, c)
-	w.clientIndexes[c.Name] = len(w.clients)
-	w.clients = append(w.clients, w.newClient(len(w.clients)))
-	return nil
-}
-
-// Reschedule replaces the run's list of timed actions. The new list must start with those already executed, in order.
-func (w *World) Reschedule(schedule []action.Scheduled) {
-	w.ShareSchedule(action.Sorted(schedule))
-	w.ownsSchedule = true
-}
-
-// ShareSchedule replaces the run's list of timed actions, like Reschedule, but without copying the slice, so that many
-// simulations can share it. schedule must be sorted by time.
-func (w *World) ShareSchedule(schedule []action.Scheduled) {
-	w.config.Schedule, w.ownsSchedule = schedule, false
-	w.armActionTimer()
-	w.skipEarlyTimers()
 }
 
 // Schedule arranges for s.Action to run at the future time s.At, after any actions already due at that time. It also
@@ -187,25 +150,4 @@ func (w *World) runNextAction() {
 	w.actionTimer = stoppedTimer
 	w.armActionTimer()
 	w.runAction(a)
-}
-
-// ActionsDone returns how many of the timed actions in Config.Schedule have been executed or skipped.
-func (w *World) ActionsDone() int { return w.actionsDone }
-
-// ForgetActions removes the executed actions from Config.Schedule, which then no longer reproduces the run. It keeps
-// membership changes, to which later actions may refer, and faults of clocks, which the check of leases looks for.
-func (w *World) ForgetActions() {
-	kept := slices.DeleteFunc(slices.Clone(w.config.Schedule[:w.actionsDone]), func(s action.Scheduled) bool {
-		_, changesMembers := action.Innermost(s.Action).(action.Reconfigure)
-		return !changesMembers && !action.ChangesClock(s.Action)
-	})
-	w.config.Schedule = append(kept, w.config.Schedule[w.actionsDone:]...)
-	w.actionsDone, w.ownsSchedule = len(kept), true
-}
-
-// PageOut moves the older parts of the record and of the safety checks' data to store, without changing the run. Call
-// it and ForgetActions regularly to bound the memory of a long run. Every call must pass the same store.
-func (w *World) PageOut(store record.Store) {
-	w.record.PageOut(store, len(w.clients))
-	w.safety.PageOut(store)
 }

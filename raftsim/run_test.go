@@ -9,13 +9,13 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
+	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -25,7 +25,7 @@ import (
 func TestDoEqualsSchedule(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rng := simtestutil.RapidRand(t)
-		c := faulty.Config(rng)
+		c := generate.CrashConfig(rng)
 		c.Clients = append(c.Clients, raftsim.Client{Name: "manual", Manual: true, Timeout: 300 * unit.Millisecond})
 		actions := append(slices.Clip(c.Schedule), action.Scheduled{Action: action.Reconfigure{Add: []action.Target{action.Target(c.Members + 1)}}})
 		c.Schedule = c.Schedule[:rng("scheduled", len(c.Schedule))]
@@ -43,7 +43,7 @@ func TestDoEqualsSchedule(t *testing.T) {
 					t.Fatalf("%v: %v", act, err)
 				}
 			case 2:
-				_, err := w.Send("manual", action.Leader, kv.PutRequest{Key: "k", Value: strconv.Itoa(w.NumOps())})
+				_, err := w.Send("manual", action.Leader, kv.PutRequest{Key: "k", Value: strconv.Itoa(w.Record().NumOps())})
 				if op := lastOp(w, "manual"); (err == nil) != (op.Outcome == linearize.Completed) {
 					t.Fatalf("%v, and it was %v", err, op.Outcome)
 				}
@@ -51,6 +51,7 @@ func TestDoEqualsSchedule(t *testing.T) {
 				w.Run(unit.Time(rng("run", 1000)) * unit.Millisecond)
 			}
 		}
+
 		w.Run(0) // Send can return between two steps with the same time
 		again := simtestutil.NewWorld(t, w.Config())
 		again.RunUntil(w.Now())
@@ -65,8 +66,8 @@ func TestDoEqualsSchedule(t *testing.T) {
 
 // lastOp returns the last operation of a client.
 func lastOp(w *raftsim.World, client string) (last record.Op) {
-	for i := range w.NumOps() {
-		if op := w.Op(i); op.Name == client {
+	for i := range w.Record().NumOps() {
+		if op := w.Record().Op(i); op.Name == client {
 			last = op
 		}
 	}
@@ -83,6 +84,7 @@ func TestDoRejectsInvalidActions(t *testing.T) {
 	if _, err := w.Send("nobody", 1, kv.PutRequest{Key: "k"}); err == nil {
 		t.Error("Send accepted an unknown client")
 	}
+
 	c := raftsim.DefaultConfig(3)
 	c.Clients = []raftsim.Client{{Name: "ann", Manual: true, Timeout: unit.Second}}
 	if _, err := simtestutil.NewWorld(t, c).Send("ann", 1, nil); err == nil || err.Error() != "raftsim: client ann: the request is missing" {
@@ -127,7 +129,7 @@ func TestAfterViolation(t *testing.T) {
 	c.Clients = append(c.Clients, raftsim.Client{Name: "ann", Manual: true, Timeout: unit.Second})
 	w := simtestutil.NewWorld(t, c)
 	if !w.RunWhile(func(*raftsim.World) bool { return true }, 10*unit.Second) || w.Violation() == nil {
-		t.Fatal("it did not end", w.Now(), w.Violation(), w.NumOps())
+		t.Fatal("it did not end", w.Now(), w.Violation(), w.Record().NumOps())
 	}
 	if _, err := w.Send("ann", 1, kv.PutRequest{Key: "k"}); !errors.Is(err, raftsim.ErrRunEnded) {
 		t.Error(err)
@@ -135,6 +137,7 @@ func TestAfterViolation(t *testing.T) {
 	if err := w.Do(action.Heal{}); !errors.Is(err, raftsim.ErrRunEnded) {
 		t.Error(err)
 	}
+
 	v := check.Run(w)
 	if v.Result != linearize.Violation || v.Violation == nil || v.Err() == nil || !strings.Contains(v.String(), "can't add 30") {
 		t.Error(v)

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim/internal/disk"
+	"github.com/castaway-kv/castaway/raftsim/disk"
 	"github.com/castaway-kv/castaway/raftsim/internal/storage"
 	"github.com/castaway-kv/castaway/raftsim/random"
 	"github.com/castaway-kv/castaway/raftsim/trace"

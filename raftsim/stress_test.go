@@ -6,9 +6,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
+	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/internal/mix"
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/kv/machine"
@@ -17,6 +16,7 @@ import (
 	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
@@ -26,7 +26,7 @@ import (
 func runStress(t testingT, c Config) *World {
 	w := simtestutil.NewWorld(t, c)
 	settled := false
-	for next, ok := w.NextStepTime(); ok && next <= simtestutil.FaultPeriod+simtestutil.SettleTimeout && !settled; next, ok = w.NextStepTime() {
+	for next, ok := w.NextStepTime(); ok && next <= generate.FaultPeriod+generate.SettleTimeout && !settled; next, ok = w.NextStepTime() {
 		w.Step()
 		for _, e := range w.Events() {
 			settled = settled || e.Kind == trace.Settled || e.Kind == trace.QuorumLost
@@ -47,7 +47,7 @@ func runStress(t testingT, c Config) *World {
 // With all faults in any order, no property is violated, the history is linearizable, and the
 // cluster settles after the faults.
 func TestStressRuns(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) { runStress(t, faulty.StressConfig(simtestutil.RapidRand(t))) })
+	rapid.Check(t, func(t *rapid.T) { runStress(t, generate.StressConfig(simtestutil.RapidRand(t))) })
 }
 
 // stressLock is the lock in stress runs.
@@ -73,7 +73,7 @@ const numStressWorkloads = 7
 
 // stressClientsConfig returns a run with every kind of fault and client.
 func stressClientsConfig(rng mix.Source) Config {
-	c := faulty.StressConfig(rng)
+	c := generate.StressConfig(rng)
 	c.Clients = nil
 	for i := range 1 + rng("clients", 5) {
 		x := Client{
@@ -85,7 +85,8 @@ func stressClientsConfig(rng mix.Source) Config {
 		}
 		c.Clients = append(c.Clients, x)
 	}
-	for at := unit.Time(0); at < simtestutil.FaultPeriod; at += unit.Time(1+rng("interval", 1500)) * unit.Millisecond {
+
+	for at := unit.Time(0); at < generate.FaultPeriod; at += unit.Time(1+rng("interval", 1500)) * unit.Millisecond {
 		a := action.PauseClient{Client: c.Clients[rng("client", len(c.Clients))].Name, For: unit.Time(1+rng("pause", 3000)) * unit.Millisecond}
 		c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: a})
 	}
@@ -105,7 +106,7 @@ func runStressClients(t testingT, c Config) {
 	w := simtestutil.NewWorld(t, c)
 	m := &referenceStore{machine: machine.New(machine.DefaultConfig(1))}
 	settled := false
-	for next, ok := w.NextStepTime(); ok && next <= simtestutil.FaultPeriod+simtestutil.SettleTimeout && !settled; next, ok = w.NextStepTime() {
+	for next, ok := w.NextStepTime(); ok && next <= generate.FaultPeriod+generate.SettleTimeout && !settled; next, ok = w.NextStepTime() {
 		w.Step()
 		m.observe(w)
 		for _, e := range w.Events() {
@@ -118,6 +119,7 @@ func runStressClients(t testingT, c Config) {
 	if w.Violation() != nil || !settled {
 		t.Fatal(w.Violation(), settled)
 	}
+
 	for until := w.Now() + 20*unit.Second; w.Now() < until; {
 		w.Step()
 		m.observe(w)
@@ -135,6 +137,7 @@ func runStressClients(t testingT, c Config) {
 	if _, same := overlaps(w.Record().LockHolds().Slice()); same {
 		t.Errorf("two have the same token: %+v", w.Record().LockHolds().Slice())
 	}
+
 	for i := range w.Config().Clients {
 		if w.Config().Clients[i].Watch != nil {
 			checkStreams(t, w, i, m.machine.Store())
@@ -146,7 +149,7 @@ func runStressClients(t testingT, c Config) {
 func TestStressSeeds(t *testing.T) {
 	gotest.RunSubtests(t, gotest.NewSuite[*seedtest.Outcome](t, 2), func(t *testing.T, seed uint64) {
 		if seed%2 == 0 {
-			runStress(t, faulty.StressConfig(mix.NewSource(seed)))
+			runStress(t, generate.StressConfig(mix.NewSource(seed)))
 		} else {
 			runStressClients(t, stressClientsConfig(mix.NewSource(seed)))
 		}
@@ -164,11 +167,11 @@ func TestHashes(t *testing.T) {
 		seed := plan.First + i
 		c := stressClientsConfig(mix.NewSource(seed))
 		w := simtestutil.NewWorld(t, c)
-		w.RunUntil(simtestutil.FaultPeriod + unit.Second)
+		w.RunUntil(generate.FaultPeriod + unit.Second)
 		again := simtestutil.NewWorld(t, c)
-		again.RunUntil(simtestutil.FaultPeriod / 2)
+		again.RunUntil(generate.FaultPeriod / 2)
 		again = again.Clone()
-		again.RunUntil(simtestutil.FaultPeriod + unit.Second)
+		again.RunUntil(generate.FaultPeriod + unit.Second)
 		if w.Hash() != again.Hash() || w.Steps() != again.Steps() {
 			t.Errorf("seed %d: hash %x after %d events, then %x after %d", seed, w.Hash(), w.Steps(), again.Hash(), again.Steps())
 		}
@@ -182,7 +185,7 @@ func TestHashes(t *testing.T) {
 func TestQuotaWithFaults(t *testing.T) {
 	raised := 0
 	for seed := range uint64(100) {
-		c := faulty.StressConfig(mix.NewSource(seed))
+		c := generate.StressConfig(mix.NewSource(seed))
 		c.Quota = 1 << (10 + seed%3)
 		w := runStress(t, c)
 		for _, id := range w.MemberIDs() {
@@ -192,6 +195,7 @@ func TestQuotaWithFaults(t *testing.T) {
 			}
 		}
 	}
+
 	if raised < 20 {
 		t.Errorf("only %d runs reached the quota", raised)
 	}

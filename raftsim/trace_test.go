@@ -1,21 +1,18 @@
 package raftsim_test
 
 import (
-	"flag"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
+	"github.com/castaway-kv/castaway/internal/golden"
 	"github.com/castaway-kv/castaway/kv"
 	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
-
-var update = flag.Bool("update", false, "rewrite the golden trace in testdata")
 
 // goldenConfig returns a run with a little of everything.
 func goldenConfig() Config {
@@ -65,17 +62,10 @@ func TestGoldenTrace(t *testing.T) {
 			}
 		}
 	}
+
 	fmt.Fprintf(&lines, "%d events, hash %016x\n", w.Steps(), w.Hash())
 	checkHistory(t, w)
-	if *update {
-		if err := os.WriteFile(file, []byte(lines.String()), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(file)
-	if err != nil || lines.String() != string(want) {
-		t.Errorf("%v; rerun with -update if this is meant; got:\n%s", err, &lines)
-	}
+	golden.Check(t, file, lines.String())
 }
 
 // InFlight lists the messages between members, and those to and from clients.
@@ -85,7 +75,7 @@ func TestInFlight(t *testing.T) {
 	for w.Now() < 4*unit.Second {
 		w.Step()
 		last := int64(-1 << 62)
-		for _, f := range w.InFlight() {
+		for _, f := range w.Inspector().InFlight() {
 			if f.ID <= last || f.Sent > w.Now() || f.Arrives < w.Now() {
 				t.Fatalf("at %d: %+v after number %d", w.Now(), f, last)
 			}

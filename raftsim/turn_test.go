@@ -7,12 +7,12 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -73,6 +73,7 @@ func TestTurns(t *testing.T) {
 		scriptStep(simtestutil.Put("k", "3"), 0, trace.Claim{Key: "lock", Token: 9}),
 		scriptStep(nil, 60*unit.Second, trace.Claim{Key: "lock", Token: 9}),
 	}}}}
+
 	// A manual request, during the pause before the second put. The workload does not see it.
 	c.Schedule = []action.Scheduled{{At: 2 * unit.Second, Action: action.Invoke{Client: "a", Member: 1, Request: kv.Get("manual")}}}
 	w := simtestutil.NewWorld(t, c)
@@ -84,6 +85,7 @@ func TestTurns(t *testing.T) {
 	if at := turns[1].Now; at != MinBackoff || turns[2].Now != at+unit.Second {
 		t.Errorf("wrong times of the turns after pauses: %d, %d", at, turns[2].Now)
 	}
+
 	for i, want := range []kv.Request{nil, nil, nil, simtestutil.Put("k", "1"), simtestutil.Put("k", "2"), nil, kv.Get("k"), simtestutil.Put("k", "3")} {
 		last := turns[i].Last
 		if last == nil && want == nil {
@@ -93,13 +95,15 @@ func TestTurns(t *testing.T) {
 			t.Errorf("in turn %d the last result is %v, want %v", i, last, want)
 		}
 	}
-	second := w.Op(2)
+
+	second := w.Record().Op(2)
 	if second.Request.String() != "put k 2" || second.Called != turns[3].Now+2*unit.Second || turns[4].Last.Called != second.Called {
 		t.Errorf("the second put is called at %d, decided at %d: %v", second.Called, turns[3].Now, second.Request)
 	}
 	if turns[4].Claim != (trace.Claim{Key: "lock", Token: 7}) || turns[6].Claim != (trace.Claim{}) {
 		t.Errorf("claims %v, %v", turns[4].Claim, turns[6].Claim)
 	}
+
 	held := w.Record().LockHolds().Slice()
 	if len(held) != 2 || held[0].Claim != (trace.Claim{Key: "lock", Token: 7}) || held[0].Since != turns[3].Now || held[0].To != turns[5].Now ||
 		held[0].From > second.Call || held[0].Until < second.Return || held[1].Until != 0 || held[1].Name != "a" {
@@ -138,16 +142,18 @@ func TestChoices(t *testing.T) {
 		if manual {
 			c.Schedule = []action.Scheduled{{At: unit.Second, Action: action.Invoke{Client: "a", Member: 1, Request: kv.Get("k")}}}
 		}
+
 		w := simtestutil.NewWorld(t, c)
 		w.RunUntil(10 * unit.Second)
-		for i := range w.NumOps() {
-			if op := w.Op(i); !kv.ReadOnly(op.Request) {
+		for i := range w.Record().NumOps() {
+			if op := w.Record().Op(i); !kv.ReadOnly(op.Request) {
 				all = append(all, op.Request.String())
 			}
 		}
 		slices.Sort(all)
 		return all
 	}
+
 	first := choose(1, false)
 	if len(first) != 40 || len(slices.Compact(slices.Clone(first))) != 40 {
 		t.Errorf("%d choices, not all different: %q", len(first), first)
@@ -174,6 +180,7 @@ func TestNewTurn(t *testing.T) {
 				t.Fatal("ids differ")
 			}
 		}
+
 		if a.Happens(0) || !a.Happens(unit.Always) {
 			t.Fatal("Happens is wrong for probability 0 or 1")
 		}
@@ -189,11 +196,12 @@ func TestEndpoints(t *testing.T) {
 		w = simtestutil.NewWorld(t, c)
 		w.RunUntil(3 * unit.Second)
 		members = map[string]int{}
-		for i := range w.NumOps() {
-			members[raft.Name(w.Op(i).Member)]++
+		for i := range w.Record().NumOps() {
+			members[raft.Name(w.Record().Op(i).Member)]++
 		}
 		return w, members
 	}
+
 	down := action.Scheduled{At: unit.Second, Action: action.Crash{Member: 2}}
 	if _, m := membersUsed(2, down); m["S2"] < 50 || len(m) != 1 {
 		t.Errorf("a client of S2 uses %v", m)
@@ -201,11 +209,12 @@ func TestEndpoints(t *testing.T) {
 	if _, m := membersUsed(0, down, action.Scheduled{At: unit.Second, Action: action.Crash{Member: 1}}, action.Scheduled{At: 2 * unit.Second, Action: action.Restart{}}); len(m) != 3 {
 		t.Errorf("a client of any member, two of which crash, uses %v", m)
 	}
+
 	w, m := membersUsed(action.Leader, action.Scheduled{At: unit.Second, Action: action.Crash{Member: action.Leader}})
 	if len(m) != 2 {
 		t.Errorf("a client of two leaders uses %v", m)
 	}
-	if last := w.Op(w.NumOps() - 2); last.Outcome != linearize.Completed || last.Member != w.Leader() {
+	if last := w.Record().Op(w.Record().NumOps() - 2); last.Outcome != linearize.Completed || last.Member != w.Leader() {
 		t.Errorf("at the end it used %v and %s leads: %v", raft.Name(last.Member), raft.Name(w.Leader()), last.Outcome)
 	}
 }
@@ -217,7 +226,7 @@ func TestIdleClientStaysWithItsMember(t *testing.T) {
 	}
 	w := simtestutil.NewWorld(t, c)
 	for i := range c.Clients {
-		if v := w.Client(i); v.Op != -1 || int(v.Member) != i+1 {
+		if v := w.Inspector().Client(i); v.Op != -1 || int(v.Member) != i+1 {
 			t.Errorf("%+v", v)
 		}
 	}
@@ -233,23 +242,27 @@ func TestClientView(t *testing.T) {
 		}}},
 		{Name: "watcher", Timeout: unit.Second, Watch: &action.Watch{Span: kv.Prefix("")}},
 	}
+
 	c.Schedule = []action.Scheduled{
 		{At: 1500 * unit.Millisecond, Action: action.PauseClient{Client: "ann", For: 5 * unit.Second}},
 		{At: 2 * unit.Second, Action: action.Crash{Member: 1}},
 		{At: 2*unit.Second + 1, Action: action.Invoke{Client: "you", Member: 1, Request: kv.Get("k")}},
 		{At: 2*unit.Second + 1, Action: action.Invoke{Client: "you", Member: 1, Request: kv.Get("k")}},
 	}
+
 	w := simtestutil.NewWorld(t, c)
 	w.RunUntil(1900 * unit.Millisecond)
-	if v := w.Client(2); v.Stream == 0 || v.Next != 3 || v.Member != 1 {
+	if v := w.Inspector().Client(2); v.Stream == 0 || v.Next != 3 || v.Member != 1 {
 		t.Errorf("%+v", v)
 	}
+
 	w.RunUntil(2*unit.Second + 1)
-	if v := w.Client(0); v.Name != "you" || v.Op < 0 || v.Queued != 1 || v.Member != 1 || v.Workload != "" {
+	if v := w.Inspector().Client(0); v.Name != "you" || v.Op < 0 || v.Queued != 1 || v.Member != 1 || v.Workload != "" {
 		t.Errorf("%+v", v)
 	}
+
 	want := "script: 2 turns"
-	if v := w.Client(1); v.Workload != want || v.Claim != (trace.Claim{Key: "lock", Token: 2}) || v.PausedUntil != 6500*unit.Millisecond || v.Op != -1 {
+	if v := w.Inspector().Client(1); v.Workload != want || v.Claim != (trace.Claim{Key: "lock", Token: 2}) || v.PausedUntil != 6500*unit.Millisecond || v.Op != -1 {
 		t.Errorf("%+v", v)
 	}
 }

@@ -156,6 +156,3 @@ func (u userMachine) Restore(state string) (machine.StateMachine, error) {
 	}
 	return userMachine{m}, nil
 }
-
-// LastStepped returns the member whose replica has most recently handled an input, or 0 if none has.
-func (w *World) LastStepped() raft.ID { return w.lastStepped }

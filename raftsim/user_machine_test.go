@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -25,12 +25,15 @@ func TestUserMachine(t *testing.T) {
 	if w.Violation() != nil {
 		t.Fatal(w.Violation())
 	}
+
 	sum := 0
-	for i := range w.NumOps() {
-		if n, _ := strconv.Atoi(w.Op(i).Request.(kv.CommandRequest).Command); w.Op(i).Effect.Applied {
+	for i := range w.Record().NumOps() {
+		n, _ := strconv.Atoi(w.Record().Op(i).Request.(kv.CommandRequest).Command)
+		if w.Record().Op(i).Effect.Applied {
 			sum += n
 		}
 	}
+
 	for _, id := range w.MemberIDs() {
 		response, err := w.Replica(id).Machine().Apply(0, kv.CommandRequest{Query: true})
 		if err != nil || sum < 1000 || fmt.Sprint(response) != strconv.Itoa(sum) {

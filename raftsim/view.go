@@ -10,7 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
-	"github.com/castaway-kv/castaway/raftsim/internal/disk"
+	"github.com/castaway-kv/castaway/raftsim/disk"
 	"github.com/castaway-kv/castaway/raftsim/internal/storage"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
@@ -78,10 +78,35 @@ func (w *World) MemberIDs() []raft.ID {
 	return list
 }
 
+// Inspector shows the details of a World that a figure or an adversary needs: logs, messages, files, leases and
+// clients. It always shows the current state, and changes nothing.
+type Inspector struct{ world *World }
+
+// Inspector returns a view of the logs, the network, the disks and the clients.
+func (w *World) Inspector() Inspector { return Inspector{w} }
+
+// IsResponsive reports whether a member is up, and neither paused nor stalled on its disk.
+func (in Inspector) IsResponsive(id raft.ID) bool { return in.world.host(id).isResponsive() }
+
+// LastStepped returns the member whose replica has most recently handled an input, or 0 if none has.
+func (in Inspector) LastStepped() raft.ID { return in.world.lastStepped }
+
+// PendingTriggers returns the conditional actions that have not fired, even those that [action.EndFaults] or
+// [action.Settle] disarmed.
+func (in Inspector) PendingTriggers() (list []action.When) {
+	for _, x := range in.world.triggers {
+		// A Times of 0 means 1.
+		if x.matches < max(1, x.Times) {
+			list = append(list, x.When)
+		}
+	}
+	return list
+}
+
 // Entry returns entry i of member id's log, or false if there is none. For a stopped member, it reads the log on
 // disk.
-func (w *World) Entry(id raft.ID, i raft.Index) (raft.Entry, bool) {
-	if n := w.host(id).core(); n != nil {
+func (in Inspector) Entry(id raft.ID, i raft.Index) (raft.Entry, bool) {
+	if n := in.world.host(id).core(); n != nil {
 		return n.Entry(i)
 	}
 	return raft.Entry{}, false
@@ -106,7 +131,7 @@ func (w *World) readOfflineCore(h *host) replica.Core {
 }
 
 // IsBlocked reports whether a partition blocks the link from one member to another.
-func (w *World) IsBlocked(from, to raft.ID) bool { return w.network.IsBlocked(from, to) }
+func (in Inspector) IsBlocked(from, to raft.ID) bool { return in.world.network.IsBlocked(from, to) }
 
 // LinkView describes a network link between two members that flaps, or has its own latency or loss settings.
 type LinkView struct {
@@ -118,7 +143,8 @@ type LinkView struct {
 }
 
 // Links returns all links that flap or have non-default settings.
-func (w *World) Links() []LinkView {
+func (in Inspector) Links() []LinkView {
+	w := in.world
 	var list []LinkView
 	for _, from := range w.MemberIDs() {
 		for _, to := range w.MemberIDs() {
@@ -183,7 +209,8 @@ const (
 const streamMessageIDBase = 1 << 50
 
 // InFlight returns the messages in flight, ordered by ID.
-func (w *World) InFlight() []MessageView {
+func (in Inspector) InFlight() []MessageView {
+	w := in.world
 	var list []MessageView
 	for _, k := range w.queue.heap {
 		x := &w.queue.arena[k.slot()]
@@ -192,7 +219,7 @@ func (w *World) InFlight() []MessageView {
 		case doDeliver:
 			f.ID = int64(x.number)
 			f.Name = x.name
-			f.Lost = w.IsBlocked(f.From, f.To) || w.host(f.To).replica == nil
+			f.Lost = w.network.IsBlocked(f.From, f.To) || w.host(f.To).replica == nil
 		case doRequest, doReply:
 			w.fillClientMessage(&f, x)
 		case doWatchCreate, doWatchCredit, doWatchProgress, doWatchClose, doWatchResponse:
@@ -211,9 +238,9 @@ func (w *World) InFlight() []MessageView {
 
 // MessageName returns the name by which an action.MessageFault can select the Raft message with messageID
 // (trace.Event.N), or false if that message is not in flight.
-func (w *World) MessageName(messageID uint64) (action.MessageName, bool) {
-	for _, k := range w.queue.heap {
-		if x := &w.queue.arena[k.slot()]; x.kind == doDeliver && x.number == messageID {
+func (in Inspector) MessageName(messageID uint64) (action.MessageName, bool) {
+	for _, k := range in.world.queue.heap {
+		if x := &in.world.queue.arena[k.slot()]; x.kind == doDeliver && x.number == messageID {
 			return x.name, true
 		}
 	}
@@ -262,43 +289,19 @@ func (w *World) fillStreamMessage(view *MessageView, x *scheduledEvent) {
 type DiskView struct {
 	// Slow is the factor by which all operations are slower, at least 1.
 	Slow int64
-	DiskFaults
+	disk.Faults
 }
 
-// DiskFaults summarizes the injected faults that affect a disk: whether its space is Limited and how much is Free,
-// NextSyncFails and NextSyncLost, and the numbers of Unreadable and Differing sectors.
-type DiskFaults = disk.Faults
-
-// FileView describes a file on a member's disk: its Name, its Size, how many bytes are Synced, and its Sectors.
-type FileView = disk.File
-
-// SectorState says whether the latest contents of a disk sector are durable, only cached, being synced, or damaged.
-type SectorState = disk.SectorState
-
-// The states of a sector.
-const (
-	// SectorDurable means that the sector's latest contents are persisted.
-	SectorDurable = disk.Durable
-	// SectorDirty means that the sector's latest contents are only in the page cache.
-	SectorDirty = disk.Dirty
-	// SectorSyncing means that an fsync of the sector is in progress.
-	SectorSyncing = disk.Syncing
-	// SectorDiffers means that the sector's persisted contents are wrong, because of a faulty fsync or a flipped bit.
-	SectorDiffers = disk.Differs
-	// SectorUnreadable means that reading the sector from stable storage fails.
-	SectorUnreadable = disk.Unreadable
-)
-
 // Files returns the files on a member's disk, sector by sector: the segments of its log and its snapshots.
-func (w *World) Files(id raft.ID) []FileView { return w.host(id).storage.Files() }
+func (in Inspector) Files(id raft.ID) []disk.File { return in.world.host(id).storage.Files() }
 
 // IsLogFile reports whether a file with that name is a log segment.
 func IsLogFile(name string) bool { return strings.HasPrefix(name, storage.LogDir) }
 
 // FileTail returns about the last n bytes of a member's file, in whole sectors, as the process sees them.
-func (w *World) FileTail(id raft.ID, name string, n int64) []byte {
-	return w.host(id).storage.Tail(name, n)
+func (in Inspector) FileTail(id raft.ID, name string, n int64) []byte {
+	return in.world.host(id).storage.Tail(name, n)
 }
 
 // CommitIndex returns the highest index that any member knows to be committed.
-func (w *World) CommitIndex() raft.Index { return w.safety.CommitIndex() }
+func (in Inspector) CommitIndex() raft.Index { return in.world.safety.CommitIndex() }

@@ -36,7 +36,8 @@ type ClientView struct {
 }
 
 // Client returns the current state of the client at index i of Config.Clients.
-func (w *World) Client(i int) ClientView {
+func (in Inspector) Client(i int) ClientView {
+	w := in.world
 	c := &w.clients[i]
 	v := ClientView{
 		Name:        w.config.Clients[i].Name,
@@ -62,18 +63,18 @@ func (w *World) Client(i int) ClientView {
 }
 
 // LastOp returns the newest operation of client i, or false if there is none.
-func (w *World) LastOp(i int) (record.Op, bool) {
-	c := &w.clients[i]
+func (in Inspector) LastOp(i int) (record.Op, bool) {
+	c := &in.world.clients[i]
 	last := max(c.op, c.lastOp) // each is -1 if there is no such operation
 	if last < 0 {
 		return record.Op{}, false
 	}
-	return w.record.Op(last), true
+	return in.world.record.Op(last), true
 }
 
 // Leases returns the leases of a member, or nil if it is down. The caller must not change them.
-func (w *World) Leases(id raft.ID) *lease.Lessor {
-	if r := w.host(id).replica; r != nil {
+func (in Inspector) Leases(id raft.ID) *lease.Lessor {
+	if r := in.world.host(id).replica; r != nil {
 		return r.Machine().Leases()
 	}
 	return nil
@@ -81,7 +82,8 @@ func (w *World) Leases(id raft.ID) *lease.Lessor {
 
 // LeaseRemaining returns the remaining TTL of lease id in nanoseconds, by the leader's clock. It returns 0 for an
 // expired lease, and −1 if there is no leader or no such lease.
-func (w *World) LeaseRemaining(id kv.LeaseID) int64 {
+func (in Inspector) LeaseRemaining(id kv.LeaseID) int64 {
+	w := in.world
 	leader := w.Leader()
 	if leader == 0 {
 		return -1
@@ -106,7 +108,8 @@ type WatcherView struct {
 }
 
 // Watchers returns the clients that watch something, in the order of the configuration.
-func (w *World) Watchers() []WatcherView {
+func (in Inspector) Watchers() []WatcherView {
+	w := in.world
 	var list []WatcherView
 	for i := range w.clients {
 		x := &w.clients[i].watcher
@@ -142,7 +145,8 @@ func (w *World) isStaleRead(op *record.Op) bool {
 }
 
 // HasLostWrite reports whether the leader's log lacks a write that was acknowledged to a client.
-func (w *World) HasLostWrite() bool {
+func (in Inspector) HasLostWrite() bool {
+	w := in.world
 	leader, last := w.Leader(), w.safety.CommitIndex()
 	if leader == 0 || w.safety.HasCommitted(leader, last) {
 		return false

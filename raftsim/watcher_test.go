@@ -8,8 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
+	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/kv/watch"
@@ -18,6 +17,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -56,6 +56,7 @@ func eventsOf(t interface{ Fatal(...any) }, store *mvcc.Store, x *action.Watch, 
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for revision, list := range revisions {
 		if revision > until {
 			break
@@ -112,30 +113,33 @@ func checkWatchers(t testingT, w *World) {
 func TestWatchers(t *testing.T) {
 	streams := map[trace.Cause]int{}
 	rapid.Check(t, func(t *rapid.T) {
-		c := withWatchers(faulty.Config(simtestutil.RapidRand(t)), 700*unit.Millisecond)
+		c := withWatchers(generate.CrashConfig(simtestutil.RapidRand(t)), 700*unit.Millisecond)
 		c.Options.NoOp = true // the last events must come without another request
 		w := simtestutil.NewWorld(t, c)
-		half := unit.Time(rapid.Int64Range(0, int64(simtestutil.FaultPeriod)).Draw(t, "half"))
+		half := unit.Time(rapid.Int64Range(0, int64(generate.FaultPeriod)).Draw(t, "half"))
 		w.RunUntil(half)
 		clone := w.Clone()
 		missing := "?"
-		for at := simtestutil.FaultPeriod; at <= simtestutil.FaultPeriod+60*unit.Second && missing != "" && w.Violation() == nil; at += unit.Second {
+		for at := generate.FaultPeriod; at <= generate.FaultPeriod+60*unit.Second && missing != "" && w.Violation() == nil; at += unit.Second {
 			w.RunUntil(at)
 			missing = whyNotConverged(w)
 		}
 		if w.Violation() != nil || missing != "" {
 			t.Fatal(w.Violation(), missing)
 		}
+
 		w.RunUntil(w.Now() + 20*unit.Second) // the slow client
 		checkWatchers(t, w)
 		clone.RunUntil(w.Now())
 		if clone.Hash() != w.Hash() || clone.Record().Deliveries().Len() != w.Record().Deliveries().Len() {
 			t.Errorf("the clone of %d ns diverged", half)
 		}
+
 		for _, s := range w.Record().Streams().Slice() {
 			streams[s.Cause]++
 		}
 	})
+
 	for _, cause := range []trace.Cause{trace.NoCause, trace.CauseDown, trace.CauseConnection} {
 		if streams[cause] == 0 {
 			t.Errorf("no stream ended because %s", cause.Describe("S1"))
@@ -159,16 +163,18 @@ func TestIdleStream(t *testing.T) {
 	if n := w.Record().Deliveries().Len(); n < 15 {
 		t.Errorf("%d responses are received", n)
 	}
-	member := w.Client(1).Member
+
+	member := w.Inspector().Client(1).Member
 	if err := w.Do(action.Pause{Member: action.Target(member)}); err != nil {
 		t.Fatal(err)
 	}
 	if err := w.Do(action.Pause{Member: 2}); err != nil {
 		t.Fatal(err)
 	}
+
 	w.Run(3 * unit.Second)
 	for _, s := range w.Record().Streams().Slice()[:2] {
-		if closed := s.Closed != 0; closed != (s.Name == "polls") || closed && s.Cause != trace.CauseTimeout {
+		if closed := s.Closed != 0; closed != (s.Name == "polls") || (closed && s.Cause != trace.CauseTimeout) {
 			t.Errorf("%+v", s)
 		}
 	}
@@ -194,12 +200,14 @@ func TestWatchCompacted(t *testing.T) {
 	if compactions != 1 {
 		t.Fatalf("%d compactions were reported", compactions)
 	}
+
 	var read record.Op
-	for i := range w.NumOps() {
-		if op := w.Op(i); op.Client == 1 {
+	for i := range w.Record().NumOps() {
+		if op := w.Record().Op(i); op.Client == 1 {
 			read = op
 		}
 	}
+
 	last := w.Record().Streams().Slice()[w.Record().Streams().Len()-1]
 	if read.Response == nil || last.Create.Start != read.Response.At()+1 || last.Next != last.Create.Start {
 		t.Errorf("it reads %+v, and continues with %+v", read, last)
@@ -219,7 +227,7 @@ func TestStreamsInFlight(t *testing.T) {
 	for w.Now() < 4*unit.Second {
 		w.Step()
 		seen := map[int64]bool{}
-		for _, f := range w.InFlight() {
+		for _, f := range w.Inspector().InFlight() {
 			if seen[f.ID] {
 				t.Fatalf("two messages with id %d", f.ID)
 			}
@@ -227,6 +235,7 @@ func TestStreamsInFlight(t *testing.T) {
 			if (f.Stream != 0) != (f.Message == nil && f.Op < 0) {
 				t.Fatalf("%+v", f)
 			}
+
 			switch {
 			case f.Stream == 0:
 			case f.From == 0:
@@ -249,12 +258,14 @@ func TestManualWatch(t *testing.T) {
 	watch := func(member action.Target, key string, start kv.Revision) action.Action {
 		return action.StartWatch{Client: "you", Member: member, Watch: action.Watch{Span: kv.Span{Key: key}, Start: start}}
 	}
+
 	put := func(key string) action.Action {
 		return action.Invoke{Client: "you", Member: action.Leader, Request: kv.PutRequest{Key: key, Value: "v"}}
 	}
 	for i, a := range []action.Action{put("a"), watch(2, "a", 1), put("a"), watch(3, "b", 0), put("a"), put("b")} {
 		c.Schedule = append(c.Schedule, action.Scheduled{At: unit.Second * unit.Time(i+1), Action: a})
 	}
+
 	w := simtestutil.NewWorld(t, c)
 	w.RunUntil(10 * unit.Second)
 	var received []string
@@ -282,13 +293,14 @@ func TestRequireLeader(t *testing.T) {
 	}
 	w := simtestutil.NewWorld(t, c)
 	w.RunUntil(unit.Second)
-	isolated := w.Record().Streams().Slice()[w.Client(1).Stream-1].Member
+	isolated := w.Record().Streams().Slice()[w.Inspector().Client(1).Stream-1].Member
 	do := func(a action.Action) {
 		if err := w.Do(a); err != nil {
 			t.Fatal(err)
 		}
 		w.Run(2 * unit.Second)
 	}
+
 	received := func() (at []string) {
 		for _, d := range w.Record().Deliveries().Slice() {
 			if len(d.Response.Events) > 0 {
@@ -297,12 +309,14 @@ func TestRequireLeader(t *testing.T) {
 		}
 		return at
 	}
+
 	do(action.StartWatch{Client: "you", Member: action.Target(isolated), Watch: action.Watch{Span: keys}})
 	do(action.Partition{A: []action.Target{action.Target(isolated)}})
 	do(action.Invoke{Client: "you", Member: action.Leader, Request: kv.PutRequest{Key: "k"}})
 	if at := received(); len(at) != 1 || at[0] == fmt.Sprintf("careful from S%d", isolated) || !strings.HasPrefix(at[0], "careful") {
 		t.Errorf("while S%d is isolated: %v", isolated, at)
 	}
+
 	do(action.Heal{})
 	if at := received(); len(at) != 2 || at[1] != fmt.Sprintf("you from S%d", isolated) {
 		t.Errorf("after that: %v", at)

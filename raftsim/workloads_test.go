@@ -7,9 +7,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
+	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/internal/mix"
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/kv/mvcc"
@@ -17,6 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -26,7 +26,7 @@ import (
 // leaseConfig returns a run with faults in which clients hold leases, and both clients and leaders are paused. After
 // the faults, the cluster must settle. The run is long enough for leases to expire.
 func leaseConfig(rng mix.Source, make func(i int) Workload) Config {
-	c := faulty.Config(rng)
+	c := generate.CrashConfig(rng)
 	c.Clocks = Clocks{Offset: unit.Second, Drift: 1000}
 	c.Clients = nil
 	for i := range 3 {
@@ -34,26 +34,28 @@ func leaseConfig(rng mix.Source, make func(i int) Workload) Config {
 			Name: string(rune('a' + i)), Timeout: 400 * unit.Millisecond, Think: unit.Range{Min: unit.Millisecond, Max: 40 * unit.Millisecond}, Workload: make(i),
 		})
 	}
-	for at := unit.Time(0); at < 3*simtestutil.FaultPeriod; at += unit.Time(1+rng("interval", 3000)) * unit.Millisecond {
+
+	for at := unit.Time(0); at < 3*generate.FaultPeriod; at += unit.Time(1+rng("interval", 3000)) * unit.Millisecond {
 		pause := unit.Time(1+rng("pause", 4000)) * unit.Millisecond
 		c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: action.PauseClient{Client: c.Clients[rng("client", 3)].Name, For: pause}})
 		if rng("pause leader", 3) == 0 {
 			c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: action.Pause{Member: action.Leader}}, action.Scheduled{At: at + pause/2, Action: action.Resume{}})
 		}
 	}
-	c.Schedule = append(c.Schedule, action.Scheduled{At: 3 * simtestutil.FaultPeriod, Action: action.Settle{Within: 60 * unit.Second}})
+	c.Schedule = append(c.Schedule, action.Scheduled{At: 3 * generate.FaultPeriod, Action: action.Settle{Within: 60 * unit.Second}})
 	return c
 }
 
 // runLeases runs until the cluster has settled.
 func runLeases(t *rapid.T, c Config) *World {
 	w := simtestutil.NewWorld(t, c)
-	half := unit.Time(rapid.Int64Range(0, int64(3*simtestutil.FaultPeriod)).Draw(t, "half"))
+	half := unit.Time(rapid.Int64Range(0, int64(3*generate.FaultPeriod)).Draw(t, "half"))
 	w.RunUntil(half)
 	clone := w.Clone()
 	if !untilSettled(w, func() {}) {
 		t.Fatal(w.Violation())
 	}
+
 	w.RunUntil(w.Now())
 	clone.RunUntil(w.Now())
 	if clone.Hash() != w.Hash() || clone.Record().LockHolds().Len() != w.Record().LockHolds().Len() {
@@ -83,7 +85,7 @@ func overlaps(holds []record.LockHold) (n int, same bool) {
 				continue
 			}
 			same = same || a.Token == b.Token
-			if a.Until == 0 || a.Until > b.From && (b.Until == 0 || b.Until > a.From) {
+			if a.Until == 0 || (a.Until > b.From && (b.Until == 0 || b.Until > a.From)) {
 				n++
 			}
 		}
@@ -149,8 +151,9 @@ func TestLeaseRuns(t *testing.T) {
 			t.Errorf("a minute after the last keep-alive there are %v", left.KVs)
 		}
 		checkEffects(t, w)
-		for i := range w.NumOps() {
-			op := w.Op(i)
+
+		for i := range w.Record().NumOps() {
+			op := w.Record().Op(i)
 			found, ok := op.Response.(kv.RangeResponse)
 			switch op.Request.(type) {
 			case kv.PutRequest:
@@ -172,15 +175,16 @@ func TestLeaseRuns(t *testing.T) {
 // A bank in a cluster with faults keeps its money, and all clients finish.
 func TestBankRun(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c := faulty.Config(simtestutil.RapidRand(t))
+		c := generate.CrashConfig(simtestutil.RapidRand(t))
 		bank := workload.Bank{Prefix: "b/", Accounts: 2 + rapid.IntRange(0, 3).Draw(t, "accounts"), Balance: 100, Transfers: 10}
 		for i := range c.Clients {
 			b := bank
 			c.Clients[i].Workload = &b
 		}
+
 		w := simtestutil.NewWorld(t, c)
 		missing := "?"
-		for at := simtestutil.FaultPeriod; at <= simtestutil.FaultPeriod+60*unit.Second && missing != ""; at += unit.Second {
+		for at := generate.FaultPeriod; at <= generate.FaultPeriod+60*unit.Second && missing != ""; at += unit.Second {
 			w.RunUntil(at)
 			missing = whyNotConverged(w)
 		}
@@ -227,13 +231,15 @@ func TestMixedRuns(t *testing.T) {
 		if !untilSettled(w, func() { m.observe(w) }) {
 			t.Fatal(w.Violation())
 		}
+
 		for until := w.Now() + 20*unit.Second; w.Now() < until; {
 			w.Step()
 			m.observe(w)
 		}
 		checkEffects(t, w)
-		for i := range w.NumOps() {
-			kinds[fmt.Sprintf("%T", w.Op(i).Request)]++
+
+		for i := range w.Record().NumOps() {
+			kinds[fmt.Sprintf("%T", w.Record().Op(i).Request)]++
 		}
 		for i := range w.Config().Clients {
 			if w.Config().Clients[i].Watch != nil {
@@ -256,6 +262,7 @@ func checkStreams(t testingT, w *World, client int, store *mvcc.Store) (compacti
 	for _, d := range w.Record().Deliveries().Slice() {
 		responses[d.Stream] = append(responses[d.Stream], d.Response)
 	}
+
 	for i, s := range w.Record().Streams().Slice() {
 		if s.Client != client {
 			continue
@@ -266,6 +273,7 @@ func checkStreams(t testingT, w *World, client int, store *mvcc.Store) (compacti
 		if s.Create.Start != next {
 			t.Fatalf("client %s resumes at %d, want %d", s.Name, s.Create.Start, next)
 		}
+
 		for _, r := range responses[uint64(i+1)] {
 			next = checkResponse(t, &r, x, next, store)
 		}
@@ -273,7 +281,8 @@ func checkStreams(t testingT, w *World, client int, store *mvcc.Store) (compacti
 			compactions++
 		}
 	}
-	if last := w.Client(client).Member; !w.Safety().Config().IsMember(last) {
+
+	if last := w.Inspector().Client(client).Member; !w.Safety().Config().IsMember(last) {
 		return compactions // the member was removed, and receives no new events
 	}
 	if rest := eventsOf(t, store, x, next, store.Revision()); len(rest) > 0 {
@@ -285,8 +294,8 @@ func checkStreams(t testingT, w *World, client int, store *mvcc.Store) (compacti
 // lastRead returns the revision of the last response that a client received before a logical time, or 0. A watching
 // client only reads after a compaction.
 func lastRead(w *World, client int, logicalTime int64) (revision kv.Revision) {
-	for i := range w.NumOps() {
-		if op := w.Op(i); op.Client == client && op.Ended && op.Return < logicalTime && op.Response != nil {
+	for i := range w.Record().NumOps() {
+		if op := w.Record().Op(i); op.Client == client && op.Ended && op.Return < logicalTime && op.Response != nil {
 			revision = op.Response.At()
 		}
 	}
@@ -306,6 +315,7 @@ func checkResponse(t testingT, r *watch.Response, x *action.Watch, next kv.Revis
 	case len(r.Events) > 0:
 		until = r.Events[len(r.Events)-1].KV.ModRevision
 	}
+
 	want := eventsOf(t, store, x, next, until)
 	for i := range min(len(want), len(r.Events)) {
 		if r.Events[i].Prev == nil {
@@ -334,9 +344,10 @@ func TestPauseTheHolder(t *testing.T) {
 			w.Step()
 			if held := w.Record().LockHolds().Slice(); len(held) > 0 {
 				pausedAt = w.Now() + 100*unit.Millisecond
-				w.Reschedule([]action.Scheduled{{At: pausedAt, Action: action.PauseClient{Client: held[0].Name, For: 10 * unit.Second}}})
+				w.Driver().Reschedule([]action.Scheduled{{At: pausedAt, Action: action.PauseClient{Client: held[0].Name, For: 10 * unit.Second}}})
 			}
 		}
+
 		w.RunUntil(20 * unit.Second)
 		held, stale := w.Record().LockHolds().Slice(), lock.StaleWrites(w)
 		if len(held) != 2 || held[0].Name == held[1].Name {
@@ -345,6 +356,7 @@ func TestPauseTheHolder(t *testing.T) {
 		if n, _ := overlaps(held); n != 1 || held[1].Since > pausedAt+5*unit.Second {
 			t.Errorf("fenced %v: the second holder does not acquire the lock while the first one is paused: %+v", fenced, held)
 		}
+
 		last, _ := w.CommittedStore().Range(kv.RangeRequest{Span: kv.Span{Key: "precious"}})
 		staleValue := fmt.Sprintf("%d %s.1", held[0].Token, held[0].Name)
 		if over := last.KVs[0].Value == staleValue; over == fenced || (len(stale) == 1) == fenced {

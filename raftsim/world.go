@@ -18,8 +18,16 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// World is a cluster with its network, disks and clients, at one moment of virtual time. Clone
-// returns an independent copy.
+// World is a cluster with its network, disks and clients, at one moment of virtual time. Its methods
+//
+//   - let time pass: [World.Run], [World.RunUntil], [World.RunWhile], or one event at a time with [World.Step];
+//   - act on the cluster: [World.Send] for a request, [World.Do] or [World.Schedule] for a fault, such as
+//     [action.Crash];
+//   - show its state: [World.Now], [World.Leader], [World.Member], [World.Store], and for a log [Inspector.Entry];
+//   - give the results: [World.Violation], [World.History], [World.Record], [World.Hash];
+//   - copy it: [World.Clone].
+//
+// Tools that are built on the simulator find the rest in [Inspector] and [Driver].
 type World struct {
 	config Config
 	rng    *random.Source
@@ -98,6 +106,7 @@ func New(c Config) (*World, error) {
 		config:        c,
 		rng:           rng,
 		network:       network.New(rng, c.Network),
+		record:        record.NewLog(),
 		safety:        safety.New(c.Members),
 		actionTimer:   stoppedTimer,
 		clientIndexes: indexClients(c.Clients),
@@ -111,7 +120,7 @@ func New(c Config) (*World, error) {
 		w.addHost(raft.ID(i + 1))
 		w.queue.add(0, scheduledEvent{kind: doStart, member: raft.ID(i + 1)})
 	}
-	w.Reschedule(c.Schedule)
+	w.Driver().Reschedule(c.Schedule)
 	for i := range c.Clients {
 		w.clients = append(w.clients, w.newClient(i))
 	}
@@ -165,7 +174,7 @@ func (w *World) HasStepBy(t unit.Time) bool {
 
 // HasEnded reports whether a violation has ended the run.
 func (w *World) HasEnded() bool {
-	return w.halted || w.violation != nil && !w.config.ContinueAfterViolation
+	return w.halted || (w.violation != nil && !w.config.ContinueAfterViolation)
 }
 
 // RunUntil runs all events up to and including time t, and advances the clock to t.
@@ -210,13 +219,6 @@ func (w *World) Step() {
 		w.derived = w.derive(w, w.derived)
 	}
 }
-
-// Derive attaches a value that is computed from the simulation's events, such as a tutorial's progress. After each
-// step, the value (initially nil) becomes update(w, value). update must not modify the old value, which clones share.
-func (w *World) Derive(update func(w *World, before any) any) { w.derive = update }
-
-// Derived returns the caller-defined value that is recomputed after each step (see Derive), or nil if there is none.
-func (w *World) Derived() any { return w.derived }
 
 // handleEvent dispatches x, which was just popped from the event queue, to the handler for x.kind.
 func (w *World) handleEvent(x scheduledEvent) {
@@ -322,9 +324,6 @@ func (w *World) Leader() raft.ID {
 // Replica returns a member's replica, or nil if the member is down. The caller must not change it.
 func (w *World) Replica(id raft.ID) *replica.Replica { return w.host(id).replica }
 
-// IsResponsive reports whether a member is up, and neither paused nor stalled on its disk.
-func (w *World) IsResponsive(id raft.ID) bool { return w.host(id).isResponsive() }
-
 // Store returns the store of a member, or nil if it is down. The caller must not change it.
 func (w *World) Store(id raft.ID) *mvcc.Store {
 	if r := w.host(id).replica; r != nil {
@@ -348,18 +347,5 @@ func (w *World) CommittedStore() *mvcc.Store {
 // History returns all client operations so far. An operation that has no response yet has the outcome Unknown.
 func (w *World) History() linearize.History { return w.record.HistoryUntil(w.record.LogicalTime()) }
 
-// StepCost estimates the CPU cost of the last step, in units of about 250 ns. It counts events and
-// copied bytes instead of measuring time, so that it is the same on every machine.
-func (w *World) StepCost() int64 {
-	const bytesPerUnit = 64
-	return 1 + int64(len(w.events)) + w.copiedBytes/bytesPerUnit
-}
-
 // Record returns the record of what clients have observed and members have applied. The caller must not change it.
 func (w *World) Record() *record.Log { return &w.record }
-
-// Op returns the i-th client operation of the run, counting from 0 in the order of their calls.
-func (w *World) Op(i int) record.Op { return w.record.Op(i) }
-
-// NumOps returns the number of operations that clients have started so far.
-func (w *World) NumOps() int { return w.record.NumOps() }

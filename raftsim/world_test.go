@@ -6,13 +6,13 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
+	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/internal/mix"
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
 )
@@ -21,9 +21,9 @@ import (
 // clients finish.
 func TestFaultyRuns(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := simtestutil.NewWorld(t, faulty.Config(simtestutil.RapidRand(t)))
+		w := simtestutil.NewWorld(t, generate.CrashConfig(simtestutil.RapidRand(t)))
 		missing := "?"
-		for at := simtestutil.FaultPeriod; at <= simtestutil.FaultPeriod+simtestutil.SettleTimeout && missing != "" && w.Violation() == nil; at += unit.Second {
+		for at := generate.FaultPeriod; at <= generate.FaultPeriod+generate.SettleTimeout && missing != "" && w.Violation() == nil; at += unit.Second {
 			w.RunUntil(at)
 			missing = whyNotConverged(w)
 		}
@@ -31,7 +31,7 @@ func TestFaultyRuns(t *testing.T) {
 			t.Fatal(w.Violation())
 		}
 		if missing != "" {
-			t.Errorf("%d s after the faults: %s", simtestutil.SettleTimeout/unit.Second, missing)
+			t.Errorf("%d s after the faults: %s", generate.SettleTimeout/unit.Second, missing)
 		}
 		checkHistory(t, w)
 	})
@@ -40,10 +40,10 @@ func TestFaultyRuns(t *testing.T) {
 // With latencies above all timeouts there may be no progress, but no property is violated.
 func TestSlowNetwork(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c := faulty.Config(simtestutil.RapidRand(t))
+		c := generate.CrashConfig(simtestutil.RapidRand(t))
 		c.Network.Latency.Range = unit.Range{Min: action.MinLatency, Max: unit.Time(rapid.IntRange(20, 1500).Draw(t, "slowest")) * unit.Millisecond}
 		w := simtestutil.NewWorld(t, c)
-		w.RunUntil(3 * simtestutil.FaultPeriod)
+		w.RunUntil(3 * generate.FaultPeriod)
 		if w.Violation() != nil {
 			t.Fatal(w.Violation())
 		}
@@ -54,18 +54,19 @@ func TestSlowNetwork(t *testing.T) {
 // The same configuration gives the same run, and a clone behaves like its original.
 func TestDeterminism(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c := faulty.Config(simtestutil.RapidRand(t))
+		c := generate.CrashConfig(simtestutil.RapidRand(t))
 		a, b := simtestutil.NewWorld(t, c), simtestutil.NewWorld(t, c)
-		half := unit.Time(rapid.Int64Range(0, int64(simtestutil.FaultPeriod)).Draw(t, "half"))
+		half := unit.Time(rapid.Int64Range(0, int64(generate.FaultPeriod)).Draw(t, "half"))
 		a.RunUntil(half)
 		clone := a.Clone()
 		hash := a.Hash()
-		a.RunUntil(simtestutil.FaultPeriod + unit.Second)
+		a.RunUntil(generate.FaultPeriod + unit.Second)
 		if clone.Hash() != hash {
 			t.Fatal("the clone moves when its original does")
 		}
-		clone.RunUntil(simtestutil.FaultPeriod + unit.Second)
-		b.RunUntil(simtestutil.FaultPeriod + unit.Second)
+
+		clone.RunUntil(generate.FaultPeriod + unit.Second)
+		b.RunUntil(generate.FaultPeriod + unit.Second)
 		if a.Hash() != b.Hash() || a.Steps() != b.Steps() {
 			t.Errorf("two runs of one configuration: %d events, hash %x; %d events, hash %x", a.Steps(), a.Hash(), b.Steps(), b.Hash())
 		}
@@ -77,7 +78,7 @@ func TestDeterminism(t *testing.T) {
 
 // fixedTimingConfig returns a run with many events at the same time.
 func fixedTimingConfig(rng mix.Source) Config {
-	c := faulty.Config(rng)
+	c := generate.CrashConfig(rng)
 	if rng("tie", 2) == 1 {
 		c.Timing.Election.Max = c.Timing.Election.Min
 	}
@@ -94,16 +95,17 @@ func fixedTimingConfig(rng mix.Source) Config {
 // from the start.
 func TestReschedule(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c := rapid.SampledFrom([]func(mix.Source) Config{faulty.Config, fixedTimingConfig}).Draw(t, "config")(simtestutil.RapidRand(t))
+		c := rapid.SampledFrom([]func(mix.Source) Config{generate.CrashConfig, fixedTimingConfig}).Draw(t, "config")(simtestutil.RapidRand(t))
 		a := simtestutil.NewWorld(t, c)
 		c.Schedule = nil
 		b := simtestutil.NewWorld(t, c)
 		for i, s := range a.Config().Schedule {
 			b.RunUntil(s.At - 1)
-			b.Reschedule(a.Config().Schedule[:i+1])
+			b.Driver().Reschedule(a.Config().Schedule[:i+1])
 		}
-		a.RunUntil(simtestutil.FaultPeriod + unit.Second)
-		b.RunUntil(simtestutil.FaultPeriod + unit.Second)
+
+		a.RunUntil(generate.FaultPeriod + unit.Second)
+		b.RunUntil(generate.FaultPeriod + unit.Second)
 		if a.Hash() != b.Hash() || a.Steps() != b.Steps() {
 			t.Errorf("%d events, hash %x; rescheduled %d events, hash %x", a.Steps(), a.Hash(), b.Steps(), b.Hash())
 		}
@@ -186,6 +188,7 @@ func TestNewRejectsInvalidConfig(t *testing.T) {
 		}},
 		{"raftsim: replica: raft: Config.Rules must be set; see StandardRules", func(c *Config) { c.Rules.Raft = raft.Rules{} }},
 	}
+
 	for _, test := range tests {
 		c := DefaultConfig(3)
 		test.change(&c)
@@ -205,6 +208,7 @@ func TestCore(t *testing.T) {
 		c.Core = func(config raft.Config, base raft.Base, tail []raft.Record, incarnation raft.Incarnation) (replica.Core, error) {
 			return raft.Restore(config, base, tail, incarnation)
 		}
+
 		other := simtestutil.NewWorld(t, c)
 		other.RunUntil(10 * unit.Second)
 		if own.Hash() != other.Hash() || own.Steps() == 0 {
@@ -224,11 +228,13 @@ func TestSchedule(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	w.RunUntil(300 * unit.Millisecond)
 	partition := action.Scheduled{At: 500 * unit.Millisecond, Action: action.Partition{A: []action.Target{1}}}
 	if err := w.Schedule(partition); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, wrong := range []action.Scheduled{
 		{At: 300 * unit.Millisecond, Action: action.Crash{Member: 1}}, {At: 400 * unit.Millisecond, Action: nil}, {At: 400 * unit.Millisecond, Action: action.Crash{Member: 9}},
 	} {
@@ -236,6 +242,7 @@ func TestSchedule(t *testing.T) {
 			t.Errorf("%v was accepted", wrong)
 		}
 	}
+
 	w.RunUntil(5 * unit.Second)
 
 	again, err := New(w.Config())
@@ -254,15 +261,17 @@ func TestMessageName(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for len(w.InFlight()) == 0 {
+
+	for len(w.Inspector().InFlight()) == 0 {
 		w.Step()
 	}
-	f := w.InFlight()[0]
-	if name, ok := w.MessageName(uint64(f.ID)); !ok || name != f.Name {
+	f := w.Inspector().InFlight()[0]
+	if name, ok := w.Inspector().MessageName(uint64(f.ID)); !ok || name != f.Name {
 		t.Errorf("message %d is %v, %v, and not %v", f.ID, name, ok, f.Name)
 	}
+
 	w.RunUntil(f.Arrives)
-	if name, ok := w.MessageName(uint64(f.ID)); ok {
+	if name, ok := w.Inspector().MessageName(uint64(f.ID)); ok {
 		t.Errorf("%v was delivered but is still in flight", name)
 	}
 }

@@ -4,10 +4,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -17,6 +17,7 @@ func TestWhenValidates(t *testing.T) {
 	for range action.MaxWhenDepth + 1 {
 		deep = action.When{Pattern: action.Pattern{Event: "settled"}, Action: deep}
 	}
+
 	for _, test := range []struct {
 		a    action.Action
 		want string

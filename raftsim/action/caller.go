@@ -33,7 +33,7 @@ func FormatCaller(c auth.Caller) string {
 func validateCaller(c auth.Caller) error {
 	hasRevision := c.Credential == auth.Token || c.Credential == auth.JWT
 	hasUser := hasRevision || c.Credential == auth.Certificate
-	badRevision := c.Revision > math.MaxInt64 || c.Revision != 0 && !hasRevision
+	badRevision := c.Revision > math.MaxInt64 || (c.Revision != 0 && !hasRevision)
 	badUser := c.User != "" && !hasUser
 	// Internal is the last kind of credential.
 	if c.Credential > auth.Internal || badRevision || badUser {

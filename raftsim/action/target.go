@@ -59,7 +59,7 @@ func formatOptionalTarget(keyword string, t Target) string {
 // Validate returns an error unless t is Leader, an initial member, or a member that joins during the run that s
 // describes.
 func (t Target) Validate(s Scope) error {
-	if t == Leader || t >= 1 && int(t) <= s.InitialMembers() || s.Joins(t) {
+	if t == Leader || (t >= 1 && int(t) <= s.InitialMembers()) || s.Joins(t) {
 		return nil
 	}
 	if t == 0 {

@@ -84,7 +84,7 @@ const maxWindow = 1 << 20
 func (x *Watch) Validate() error {
 	// As in etcd, this End means all keys from Key on, and an empty End means only Key.
 	const noEnd = "\x00"
-	if x.Key == "" || x.End != "" && x.End != noEnd && x.End <= x.Key {
+	if x.Key == "" || (x.End != "" && x.End != noEnd && x.End <= x.Key) {
 		return fmt.Errorf("watch: the range contains no key")
 	}
 	if x.Start < 0 {

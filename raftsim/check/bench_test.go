@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
@@ -22,9 +22,10 @@ func BenchmarkRun(b *testing.B) {
 			}
 			c.Clients = append(c.Clients, raftsim.Client{Name: fmt.Sprint(i), Timeout: unit.Second, Workload: w, Think: unit.Range{Min: 10 * unit.Millisecond, Max: 40 * unit.Millisecond}})
 		}
+
 		w := simtestutil.NewWorld(b, c)
 		for _, n := range []int{500, 2000, 8000, 32000} {
-			for w.NumOps() < n {
+			for w.Record().NumOps() < n {
 				w.Step()
 			}
 			b.Run(fmt.Sprintf("%s/ops=%d", load, n), func(b *testing.B) {

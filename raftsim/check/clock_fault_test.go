@@ -15,9 +15,10 @@ func TestClockFaultAfterForgottenActions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	v := newInvariantChecker(w)
 	for i, a := range []action.Action{action.Heal{}, action.ClockJump{Member: 1, By: unit.Second}} {
-		w.ForgetActions()
+		w.Driver().ForgetActions()
 		if err := w.Schedule(action.Scheduled{At: w.Now() + unit.Second, Action: a}); err != nil {
 			t.Fatal(err)
 		}

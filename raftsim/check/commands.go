@@ -48,7 +48,7 @@ func checkCommands(w *raftsim.World, logicalTime int64) linearize.Verdict {
 func (c *commandChecker) collect(w *raftsim.World) {
 	for i := range c.history {
 		r, ok := c.history[i].Request.(kv.CommandRequest)
-		op := w.Op(i)
+		op := w.Record().Op(i)
 		// Use the outcome as of the checked time; the operation may have ended since.
 		op.Operation = c.history[i]
 		switch {
@@ -67,7 +67,9 @@ func (c *commandChecker) collect(w *raftsim.World) {
 		c.verdict.Operations++
 	}
 
-	slices.SortFunc(c.commands, func(a, b int) int { return cmp.Compare(w.Op(a).Effect.Index, w.Op(b).Effect.Index) })
+	slices.SortFunc(c.commands, func(a, b int) int {
+		return cmp.Compare(w.Record().Op(a).Effect.Index, w.Record().Op(b).Effect.Index)
+	})
 }
 
 // findFirstReturns fills in c.firstReturn.

@@ -8,11 +8,11 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -25,6 +25,7 @@ func TestCommandChecker(t *testing.T) {
 		if bruteForce(c, nil, 0, c.queries) {
 			want = linearize.Linearizable
 		}
+
 		c.findFirstReturns()
 		c.replay()
 		if c.verdict.Result != want {
@@ -50,6 +51,7 @@ func generateCommands(t *rapid.T) *commandChecker {
 		op.Request = kv.CommandRequest{Command: "1", Query: rapid.Bool().Draw(t, "query")}
 		c.history = append(c.history, op)
 	}
+
 	slices.SortFunc(c.history, func(a, b linearize.Operation) int { return int(a.Call - b.Call) })
 	sum := 0
 	for i := range c.history {
@@ -64,6 +66,7 @@ func generateCommands(t *rapid.T) *commandChecker {
 	if rapid.Bool().Draw(t, "shuffled") {
 		c.commands = rapid.Permutation(c.commands).Draw(t, "commands")
 	}
+
 	for _, i := range c.commands {
 		sum++
 		c.history[i].Response = kv.CommandResponse{Result: strconv.Itoa(sum)}
@@ -99,6 +102,7 @@ func bruteForce(c *commandChecker, order []int, commands int, queries []int) boo
 		bruteForce(c, append(slices.Clip(order), c.commands[commands]), commands+1, queries) {
 		return true
 	}
+
 	for k, i := range queries {
 		if ok(i) && commandResult(c.history[i].Response) == fmt.Sprint(commands) &&
 			bruteForce(c, append(slices.Clip(order), i), commands, slices.Delete(slices.Clone(queries), k, k+1)) {

@@ -18,7 +18,7 @@ func CrossCheck(w *raftsim.World, logicalTime int64, store linearize.Verdict) cr
 	if store.Algorithm == linearize.Porcupine { // it has already decided, because our own checker could not
 		return crosscheck.Report{Porcupine: store}
 	}
-	if w.NumOps() > MaxCrossCheckOps && w.Op(MaxCrossCheckOps).Call <= logicalTime {
+	if w.Record().NumOps() > MaxCrossCheckOps && w.Record().Op(MaxCrossCheckOps).Call <= logicalTime {
 		reason := fmt.Sprintf("porcupine ran out of budget: the history has more than %d operations", MaxCrossCheckOps)
 		return crosscheck.Report{Main: store.Result, Porcupine: linearize.Verdict{Reason: reason}}
 	}

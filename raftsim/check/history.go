@@ -14,8 +14,8 @@ import (
 // express.
 func WriteHistory(w *raftsim.World, out io.Writer) error {
 	file := history.NewWriter(out)
-	for i := range w.NumOps() {
-		op := w.Op(i)
+	for i := range w.Record().NumOps() {
+		op := w.Record().Op(i)
 		details := history.Details{
 			Command: kv.Command(op.Request), Member: raft.Name(op.Member), Called: int64(op.Called),
 			Returned: int64(op.Returned), Cause: op.Cause.Name(), Index: uint64(op.Effect.Index),

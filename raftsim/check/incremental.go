@@ -113,7 +113,7 @@ func (c *Incremental) processClientEvent(w *raftsim.World) {
 	if ends := w.Record().Ends(); c.ends < ends.Len() && ends.At(c.ends).LogicalTime == c.logicalTime {
 		// A negative Op marks the end of a watch stream instead of an operation.
 		if end := ends.At(c.ends); end.Op >= 0 {
-			c.processReturn(w, int(end.Op), new(w.Op(int(end.Op))))
+			c.processReturn(w, int(end.Op), new(w.Record().Op(int(end.Op))))
 		} else if c.history != nil {
 			c.history.Unwatch(int(end.Stream))
 		}
@@ -121,8 +121,8 @@ func (c *Incremental) processClientEvent(w *raftsim.World) {
 		return
 	}
 
-	if c.ops < w.NumOps() && w.Op(c.ops).Call == c.logicalTime {
-		c.processCall(new(w.Op(c.ops)))
+	if c.ops < w.Record().NumOps() && w.Record().Op(c.ops).Call == c.logicalTime {
+		c.processCall(new(w.Record().Op(c.ops)))
 		return
 	}
 

@@ -4,13 +4,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/internal/mix"
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/guarantee"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
@@ -33,7 +34,7 @@ func mixedConfig(seed uint64) raftsim.Config {
 // Incremental suspects every violation that the full check finds in a corrupted record.
 func TestIncrementalSuspectsEveryViolation(t *testing.T) {
 	wrong, missed := 0, 0
-	for seed := range uint64(300) {
+	for seed := range depth.Seeds(40, 300) {
 		w := simtestutil.NewWorld(t, mixedConfig(seed/10))
 		w.RunUntil(3 * unit.Second)
 		corrupt(w, mix.NewSource(seed))
@@ -44,6 +45,7 @@ func TestIncrementalSuspectsEveryViolation(t *testing.T) {
 		if violated {
 			wrong++
 		}
+
 		suspectedAt, _ := f.SuspectedViolation()
 		if violated && suspectedAt == 0 {
 			t.Errorf("seed %d: nothing is suspected, but the full check says %q", seed, v.Reason())
@@ -52,8 +54,10 @@ func TestIncrementalSuspectsEveryViolation(t *testing.T) {
 			missed++
 		}
 	}
-	if t.Logf("%d of 300 are wrong; %d others raise a false suspicion", wrong, missed); wrong < 100 {
-		t.Errorf("only %d of 300 corrupted runs are wrong: that proves little", wrong)
+
+	t.Logf("%d are wrong; %d others raise a false suspicion", wrong, missed)
+	if wrong < depth.Count(10, 100) {
+		t.Errorf("only %d corrupted runs are wrong: that proves little", wrong)
 	}
 }
 
@@ -76,6 +80,7 @@ func TestIncrementalAcceptsOldRevisions(t *testing.T) {
 			Name: name, Timeout: unit.Second, Endpoint: 1, Think: unit.Range{Min: unit.Millisecond, Max: 2 * unit.Millisecond}, Workload: &workload.Mixed{Keys: 3, Prefix: "k"},
 		})
 	}
+
 	c.Clients = append(c.Clients, raftsim.Client{Name: "you", Timeout: unit.Second, Manual: true}, raftsim.Client{Name: "ear", Timeout: unit.Second, Manual: true})
 	read := kv.RangeRequest{Span: kv.Prefix("k"), Serializable: true}
 	long := read
@@ -86,6 +91,7 @@ func TestIncrementalAcceptsOldRevisions(t *testing.T) {
 		{At: 51 * unit.Second, Action: action.Invoke{Client: "you", Member: 1, Request: long}},
 		{At: 52 * unit.Second, Action: action.StartWatch{Client: "ear", Member: 1, Watch: action.Watch{Span: kv.Prefix("k"), Start: 7}}},
 	}
+
 	w, f := simtestutil.NewWorld(t, c), NewIncremental()
 	for at := unit.Second; at <= 54*unit.Second; at += unit.Second {
 		w.RunUntil(at)
@@ -97,8 +103,9 @@ func TestIncrementalAcceptsOldRevisions(t *testing.T) {
 	if w.Record().NumApplied() < 3000 || w.Record().Deliveries().Slice()[1].Response.Events[0].KV.ModRevision != 7 {
 		t.Errorf("%d records are too few, or the watch missed the old ones: %v", w.Record().NumApplied(), w.Record().Deliveries().Slice()[:2])
 	}
-	for i := range w.NumOps() {
-		if op := w.Op(i); op.Name == "you" && op.Outcome != linearize.Completed {
+
+	for i := range w.Record().NumOps() {
+		if op := w.Record().Op(i); op.Name == "you" && op.Outcome != linearize.Completed {
 			t.Errorf("%v has the outcome %v", op.Request, op.Outcome)
 		}
 	}
@@ -112,8 +119,9 @@ func corrupt(w *raftsim.World, rng mix.Source) {
 		w.Record().SetDelivery(i, deliveries[i])
 		return
 	}
-	i, c := rng("operation", w.NumOps()), rng("operation", w.NumOps())
-	op, other := w.Op(i), w.Op(c)
+
+	i, c := rng("operation", w.Record().NumOps()), rng("operation", w.Record().NumOps())
+	op, other := w.Record().Op(i), w.Record().Op(c)
 	switch how := rng("how", 4); {
 	case how == 0 && op.Outcome == linearize.Completed:
 		op.Outcome, op.Response, op.Err = linearize.Refused, nil, kv.ErrKeyNotFound
@@ -159,6 +167,7 @@ func TestWatchCompactedWithoutRead(t *testing.T) {
 		w.RunUntil(at)
 		incremental.Advance(w, w.Record().LogicalTime())
 	}
+
 	const want = "never learns of revision"
 	p := linearize.FirstViolated(RunWithOptions(w, linearize.Options{}).Guarantees)
 	if p == nil || p.Name != guarantee.WatchIsComplete || !strings.Contains(p.Reason, want) {

@@ -183,12 +183,12 @@ func (v *invariantChecker) processApplied(w *raftsim.World, logicalTime int64, a
 
 	grant, grants := a.Request.(kv.LeaseGrantRequest)
 	// Op is negative for an entry that no client proposed.
-	if a.Op < 0 || len(v.declared) == 0 && !grants {
+	if a.Op < 0 || (len(v.declared) == 0 && !grants) {
 		return
 	}
 
 	// A retried request can be in the log twice. Only the entry recorded as its effect counts.
-	if op := w.Op(a.Op); uint64(op.Effect.Index) == a.Index && op.Effect.Response != nil {
+	if op := w.Record().Op(a.Op); uint64(op.Effect.Index) == a.Index && op.Effect.Response != nil {
 		if grants {
 			l := v.lease(grant.ID)
 			l.exists = true
@@ -276,7 +276,7 @@ func (v *invariantChecker) checkExpiration(
 		return
 	}
 
-	op := w.Op(k.op)
+	op := w.Record().Op(k.op)
 	ttl := unit.Time(op.Response.(kv.LeaseKeepAliveResponse).TTL) * unit.Second
 	v.leases.setViolated(logicalTime, fmt.Sprintf(
 		"lease %d expires at %v, at index %d of the log, although %s renewed it at %v for %v",
@@ -317,10 +317,10 @@ const (
 
 // hasClockFault reports whether w's schedule has a clock jump or rate change, so that leases need not last for their
 // TTL. It searches the schedule only when that has changed. Its length alone does not show that, because
-// World.ForgetActions replaces it by a shorter one.
+// Driver.ForgetActions replaces it by a shorter one.
 func (v *invariantChecker) hasClockFault(w *raftsim.World) bool {
 	s := w.Config().Schedule
-	if len(s) != len(v.scheduleSeen) || len(s) > 0 && &s[0] != &v.scheduleSeen[0] {
+	if len(s) != len(v.scheduleSeen) || (len(s) > 0 && &s[0] != &v.scheduleSeen[0]) {
 		v.clocksChange = slices.ContainsFunc(s, func(x action.Scheduled) bool { return action.ChangesClock(x.Action) })
 		v.scheduleSeen = s
 	}

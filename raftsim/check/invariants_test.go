@@ -4,11 +4,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -23,11 +23,12 @@ func TestLeaseIsKeptViolation(t *testing.T) {
 		c.Schedule = append(c.Schedule, action.Scheduled{At: (1 + i) * unit.Second, Action: action.Invoke{Client: "you", Member: 1, Request: request}})
 		request = kv.LeaseKeepAliveRequest{ID: 7}
 	}
+
 	for i := 1; i <= keepAlives; i++ {
 		for extra, want := range []linearize.PropertyResult{linearize.Holds, linearize.Violated} {
 			w := simtestutil.NewWorld(t, c)
 			w.RunUntil(10 * unit.Second)
-			op := w.Op(i)
+			op := w.Record().Op(i)
 			response := op.Response.(kv.LeaseKeepAliveResponse)
 			response.TTL += kv.TTL(keepAlives - i + extra) // up to the last one's deadline, or a second beyond it
 			op.Response = response
@@ -49,6 +50,7 @@ func TestLockOwnershipViolation(t *testing.T) {
 		for i, token := range []kv.Revision{7, test.second} {
 			c.Clients = append(c.Clients, raftsim.Client{Name: string(rune('a' + i)), Timeout: unit.Second, Workload: &lockHolder{token: token}})
 		}
+
 		w := simtestutil.NewWorld(t, c)
 		w.RunUntil(unit.Second)
 		locks := Invariants(w)[0]

@@ -17,6 +17,7 @@ func TestProperties(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for _, file := range files {
 			text, err := os.ReadFile(file)
 			if err != nil {
@@ -27,6 +28,7 @@ func TestProperties(t *testing.T) {
 			}
 		}
 	}
+
 	listed := Properties()
 	slices.Sort(named)
 	slices.Sort(listed)

@@ -33,12 +33,14 @@ func TestShapes(t *testing.T) {
 				}
 			}
 		}
+
 		for k := range counts {
 			if percent := counts[k] * 100 / n; percent > test.upper[k] || percent < test.lower[k] {
 				t.Errorf("%v: %d of 100 lie in part %d, want %d to %d", test.shape, percent, k, test.lower[k], test.upper[k])
 			}
 		}
 	}
+
 	benign := New(Options{Benign: true})
 	if benign.Sample(Key{}, unit.Range{Min: 7, Max: 900}, HeavyTail) != 7 {
 		t.Error("the benign choice is not the shortest time")

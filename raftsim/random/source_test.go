@@ -26,6 +26,7 @@ func TestDurationAndHappens(t *testing.T) {
 			t.Fatal("what never happens did, or what always does did not")
 		}
 	}
+
 	if seen != [5]bool{true, true, true, true, true} {
 		t.Errorf("of %v only some are drawn: %v", s, seen)
 	}

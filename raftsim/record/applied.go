@@ -92,7 +92,7 @@ type LeaseExpiry struct {
 }
 
 // LeaseExpiries returns the expirations of leases, in log order.
-func (l *Log) LeaseExpiries() List[LeaseExpiry] { return List[LeaseExpiry]{&l.expiries} }
+func (l *Log) LeaseExpiries() List[LeaseExpiry] { return List[LeaseExpiry]{l.expiries} }
 
 // Apply records log entry a when the first member applies it, at the given time and simulation step. op is the history
 // index of the client operation that proposed the entry, or −1 if no client did.
@@ -108,7 +108,7 @@ func (l *Log) Apply(a *replica.AppliedEntry, op int, now unit.Time, step int64) 
 // quota or a missing permission rejected. If one changed the store, later responses would contradict the log.
 func (l *Log) appendApplied(a *replica.AppliedEntry, op int, now unit.Time) {
 	if errors.Is(a.Err, kv.ErrNoSpace) || errors.Is(a.Err, kv.ErrCorrupt) ||
-		a.Err != nil && slices.Contains(auth.Denials(), a.Err) {
+		(a.Err != nil && slices.Contains(auth.Denials(), a.Err)) {
 		return
 	}
 	switch a.Request.(type) {

@@ -2,7 +2,7 @@ package record
 
 import (
 	"github.com/castaway-kv/castaway/internal/cow"
-	"github.com/castaway-kv/castaway/internal/kv/codec"
+	"github.com/castaway-kv/castaway/kv/codec"
 )
 
 // The codecs of the lists in a Log. They pack an Op to about a sixth of its size in memory.

@@ -7,25 +7,39 @@ import (
 )
 
 // Log records one simulation run for the checkers: client operations, watch responses, held locks and applied
-// entries. The zero value is empty. Only the simulation that owns a Log may change it.
+// entries. Create one with NewLog. Only the simulation that owns a Log may change it.
 type Log struct {
 	// logicalTime counts the client observations (calls, returns, watch and lock events) so far, and so orders them.
 	logicalTime int64
-	ops         OpList
+	ops         cow.Sequence[Op]
 	// firstInFlight is where PageOut continues its search for the oldest operation that has not ended.
 	firstInFlight int
 	// effects holds the history indexes of the client operations that the cluster applied, in Raft log order.
-	effects cow.Paged[int32, effectCodec]
+	effects cow.Sequence[int32]
 	// ends lists the operations that have returned and the watch streams that were closed, in that order.
-	ends cow.Paged[End, endCodec]
+	ends cow.Sequence[End]
 	// applied lists the requests that the cluster has applied, in log order.
-	applied cow.Packed[appliedEntry, appliedCodec]
+	applied cow.Sequence[appliedEntry]
 	// losses lists the ranges of applied entries that disaster recovery has discarded, oldest first.
 	losses     []lostRange
-	expiries   cow.Paged[LeaseExpiry, expiryCodec]
-	lockHolds  cow.List[LockHold]
-	streams    cow.Paged[WatchStream, streamCodec]
-	deliveries cow.Paged[Delivery, deliveryCodec]
+	expiries   cow.Sequence[LeaseExpiry]
+	lockHolds  cow.Sequence[LockHold]
+	streams    cow.Sequence[WatchStream]
+	deliveries cow.Sequence[Delivery]
+}
+
+// NewLog returns an empty log.
+func NewLog() Log {
+	return Log{
+		ops:        cow.NewPacked(opCodec{}),
+		effects:    cow.NewPaged(effectCodec{}),
+		ends:       cow.NewPaged(endCodec{}),
+		applied:    cow.NewPacked(appliedCodec{}),
+		expiries:   cow.NewPaged(expiryCodec{}),
+		lockHolds:  cow.NewPaged[LockHold](nil),
+		streams:    cow.NewPaged(streamCodec{}),
+		deliveries: cow.NewPaged(deliveryCodec{}),
+	}
 }
 
 // Clone returns an independent copy, in constant time.
@@ -85,7 +99,7 @@ type End struct {
 }
 
 // Ends returns the returns of operations and the closings of watch streams, in the order in which they happened.
-func (l *Log) Ends() List[End] { return List[End]{&l.ends} }
+func (l *Log) Ends() List[End] { return List[End]{l.ends} }
 
 // LockHold is a period during which a client believed that it held a lock.
 type LockHold struct {
@@ -101,7 +115,7 @@ type LockHold struct {
 }
 
 // LockHolds returns the periods during which clients believed that they held a lock, ordered by their start.
-func (l *Log) LockHolds() List[LockHold] { return List[LockHold]{&l.lockHolds} }
+func (l *Log) LockHolds() List[LockHold] { return List[LockHold]{l.lockHolds} }
 
 // BeginLockHold records that a client now believes it holds a lock. It sets hold.From, and returns the index to pass
 // to EndLockHold.

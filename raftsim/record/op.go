@@ -3,7 +3,6 @@ package record
 import (
 	"sort"
 
-	"github.com/castaway-kv/castaway/internal/cow"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
@@ -58,9 +57,6 @@ type Effect struct {
 	ReappliedAt raft.Index
 }
 
-// OpList is a compressed list of operations that is cheap to clone. Len returns its length, and At(i) an [Op].
-type OpList = cow.Packed[Op, opCodec]
-
 // NumOps returns the number of operations that clients have started so far.
 func (l *Log) NumOps() int { return l.ops.Len() }
 
@@ -68,7 +64,7 @@ func (l *Log) NumOps() int { return l.ops.Len() }
 func (l *Log) Op(i int) Op { return l.ops.At(i) }
 
 // CloneOps returns a copy of all client operations. Holding the copy does not keep l's other records in memory.
-func (l *Log) CloneOps() OpList { return l.ops.Clone() }
+func (l *Log) CloneOps() List[Op] { return List[Op]{l.ops.Clone()} }
 
 // BeginOp records that the client with the given index and name has sent request, and returns the new operation's
 // history index. Its outcome is unknown until EndOp.

@@ -1,10 +1,13 @@
 package record
 
-import "github.com/castaway-kv/castaway/internal/cow"
-
-// Store keeps old records outside the heap, for example in a file. Its methods use an internal type, so only Castaway
-// itself can implement it.
-type Store = cow.Store
+// Store keeps blocks of old records outside the heap, for example in a file. A block consists of bytes, and of the
+// values that have no encoding, such as errors.
+type Store interface {
+	// Put stores a block and returns its address.
+	Put(bytes string, rest []any) (address int64)
+	// Get returns the block at an address that Put has returned.
+	Get(address int64) (bytes string, rest []any)
+}
 
 // recentRecords is how many records of a list stay in memory, because a checker that follows the run reads them next.
 const recentRecords = 64
@@ -21,8 +24,8 @@ func (l *Log) PageOut(store Store, clients int) {
 		l.firstInFlight++
 	}
 
-	l.ops.PageOut(store, l.firstInFlight)
-	l.applied.PageOut(store, l.applied.Len())
+	l.ops.PageOut(store, l.ops.Len()-l.firstInFlight)
+	l.applied.PageOut(store, 0)
 	l.effects.PageOut(store, recentRecords)
 	l.ends.PageOut(store, recentRecords)
 	l.expiries.PageOut(store, recentRecords)

@@ -38,7 +38,7 @@ type Delivery struct {
 }
 
 // Streams returns all watch streams, in the order in which they were opened.
-func (l *Log) Streams() List[WatchStream] { return List[WatchStream]{&l.streams} }
+func (l *Log) Streams() List[WatchStream] { return List[WatchStream]{l.streams} }
 
 // Stream returns the watch stream with the given ID. IDs start at 1.
 func (l *Log) Stream(streamID uint64) WatchStream { return l.streams.At(int(streamID - 1)) }
@@ -61,7 +61,7 @@ func (l *Log) CloseStream(streamID uint64, cause trace.Cause) WatchStream {
 }
 
 // Deliveries returns all watch responses that clients have received, in order.
-func (l *Log) Deliveries() List[Delivery] { return List[Delivery]{&l.deliveries} }
+func (l *Log) Deliveries() List[Delivery] { return List[Delivery]{l.deliveries} }
 
 // Deliver records that a client has received a watch response, and sets its LogicalTime.
 func (l *Log) Deliver(d Delivery) {

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/etcdctl"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/etcdctl"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 

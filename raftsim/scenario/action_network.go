@@ -126,7 +126,7 @@ func messageFaultParser(fault action.DeliveryFault) func(*parser) (action.Action
 		a := action.MessageFault{Fault: fault, Message: name}
 
 		// `by TIME` is required for a delay, and optional for a duplicate.
-		hasDelay := fault == action.Delay || fault == action.Duplicate && !r.Done()
+		hasDelay := fault == action.Delay || (fault == action.Duplicate && !r.Done())
 		if err != nil || !hasDelay {
 			return a, err
 		}

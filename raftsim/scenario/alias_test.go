@@ -30,6 +30,7 @@ func TestAliases(t *testing.T) {
 		"client cut register life":   "client cut register life",
 		"expect value answer broken": "expect value answer broken",
 	}
+
 	for alias, keyword := range aliases {
 		if slices.Contains(trace.EventNames(), keyword) {
 			lines["expect count "+alias+" 1"] = "expect count " + keyword + " 1"
@@ -38,6 +39,7 @@ func TestAliases(t *testing.T) {
 			lines["expect holds '"+alias+"'"] = "expect holds " + keyword
 		}
 	}
+
 	const head = "castaway 1\nrun 2s\n"
 	for old, current := range lines {
 		old, current := head+old+"\n", head+current+"\n"
@@ -53,6 +55,7 @@ func TestAliasesAreDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	keywords := append(vocabulary(), propertyNames()...)
 	for alias, keyword := range aliases {
 		if !slices.Contains(keywords, keyword) {

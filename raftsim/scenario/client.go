@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/etcdctl"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/etcdctl"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )

@@ -3,12 +3,12 @@ package scenario
 import (
 	"slices"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/state"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/record"
+	"github.com/castaway-kv/castaway/raftsim/state"
 )
 
 // condition is a predicate on the simulation's state, as written after `is` in a `goal` statement.
@@ -38,7 +38,7 @@ var conditions = []keywordParser[condition]{
 	{"stale", clientCondition(func(_ *raftsim.World, op *record.Op) bool { return op.Stale })},
 	{"fresh", clientCondition(state.IsFreshResponse)},
 	{"linearizable", clientCondition(state.IsLinearizableRead)},
-	{"lost", simpleCondition((*raftsim.World).HasLostWrite)},
+	{"lost", simpleCondition(func(w *raftsim.World) bool { return w.Inspector().HasLostWrite() })},
 	{"violated", parseViolatedCondition},
 }
 
@@ -77,7 +77,7 @@ func clientCondition(predicate func(*raftsim.World, *record.Op) bool) func(*pars
 		name, err := r.clientName()
 		i := slices.Index(r.sc.clientNames(), name)
 		return condition{name, func(w *raftsim.World) bool {
-			op, ok := w.LastOp(i)
+			op, ok := w.Inspector().LastOp(i)
 			return ok && predicate(w, &op)
 		}}, err
 	}
@@ -116,7 +116,7 @@ func parseLeaderCondition(r *parser) (c condition, err error) {
 		want, err = r.Choice("leader", append(r.sc.memberNames(), anyLeader, noLeader)...)
 	}
 	return condition{want, func(w *raftsim.World) bool {
-		return want == anyLeader && w.Leader() != 0 || want == leaderName(w)
+		return (want == anyLeader && w.Leader() != 0) || want == leaderName(w)
 	}}, err
 }
 

@@ -78,10 +78,12 @@ func TestConsoleSessions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	blocks := strings.Split(string(text), "\n\n")
 	if len(blocks) < 10 {
 		t.Fatalf("%d sessions", len(blocks))
 	}
+
 	for _, block := range blocks {
 		x := readTutorial(t, block)
 		got := make([][]string, len(x.commands))
@@ -98,6 +100,7 @@ func TestConsoleSessions(t *testing.T) {
 			t.Errorf("%v\n%v in\n%s", err, r, block)
 			continue
 		}
+
 		for i := range got {
 			slices.SortStableFunc(got[i], func(a, b string) int { return strings.Compare(a[:3], b[:3]) })
 			if !slices.Equal(got[i], x.output[i]) {

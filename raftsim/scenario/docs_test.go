@@ -46,16 +46,19 @@ func TestDocumentation(t *testing.T) {
 		}
 		words = append(words, wordsOf(example)...)
 	}
+
 	listed := slices.Concat(trace.EventNames(), syntax.Names(random.Purposes()), syntax.Names(raft.MessageKinds()), propertyNames()[:10])
 	for _, word := range vocabulary() {
 		if !slices.Contains(words, word) && !slices.Contains(listed, word) {
 			t.Errorf("docs/reference/scenario.md has no example of %s", word)
 		}
 	}
+
 	whole, err := os.ReadFile("../../docs/reference/scenario.md")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, word := range listed {
 		if !strings.Contains(string(whole), "`"+word+"`") {
 			t.Errorf("docs/reference/scenario.md does not list %s", word)

@@ -7,10 +7,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/bugs"
-	"github.com/castaway-kv/castaway/internal/raftsim/rule"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/raftsim/rule"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -21,6 +21,11 @@ func (s *Scenario) WithSeed(seed uint64) *Scenario {
 		return s.mustParse(s.replaceLine(i, text))
 	}
 	return s.mustParse(s.insertLine(1, text)) // line 0 must remain the version line
+}
+
+// WithLength returns a copy of s that runs for length. The error is an *Error, as for an action after that time.
+func (s *Scenario) WithLength(length unit.Time) (*Scenario, error) {
+	return parseEdited(s.replaceLine(s.findLine("run"), "run "+length.String()))
 }
 
 // WithAction returns a copy of s in which actionText, such as `crash S2`, runs at actionTime, after the other actions

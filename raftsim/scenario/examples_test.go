@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/examples"
+	"github.com/castaway-kv/castaway/internal/depth"
 )
 
 func TestExamples(t *testing.T) {
@@ -39,13 +40,15 @@ func TestExamplesUseEveryWord(t *testing.T) {
 	for _, text := range examples.Bugs() {
 		used = append(used, wordsOf(text)...)
 	}
+
 	for _, text := range examples.All() {
 		used = append(used, wordsOf(text)...)
 	}
-	lessons, err := filepath.Glob("../../internal/teach/lessons/en/*.scenario")
+	lessons, err := filepath.Glob("../../teach/lessons/en/*.scenario")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, name := range lessons {
 		text, err := os.ReadFile(name)
 		if err != nil {
@@ -53,6 +56,7 @@ func TestExamplesUseEveryWord(t *testing.T) {
 		}
 		used = append(used, wordsOf(string(text))...)
 	}
+
 	for _, word := range vocabulary() {
 		if !slices.Contains(used, word) {
 			t.Errorf("no example uses %s", word)
@@ -82,7 +86,7 @@ func TestExamplesUnderOtherSeeds(t *testing.T) {
 		if slices.Contains(seedDependent, name) {
 			continue
 		}
-		for seed := range uint64(5) {
+		for seed := range depth.Seeds(1, 5) {
 			if r, _ := run(t, mustRead(t, text).WithSeed(1000+seed).String()); !r.OK() {
 				t.Errorf("%s with seed %d:\n%v", name, 1000+seed, r)
 			}

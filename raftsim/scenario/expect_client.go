@@ -6,10 +6,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/etcdctl"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/raftsim/etcdctl"
 	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
@@ -122,8 +122,8 @@ func parseQuotedCommand(text string) (kv.Request, error) {
 func (e expectResponse) check(r *Result) (actual string, met bool) {
 	var found []string
 	holds := true
-	for i := range r.World.NumOps() {
-		op := r.World.Op(i)
+	for i := range r.World.Record().NumOps() {
+		op := r.World.Record().Op(i)
 		if op.Name != e.client || kv.Command(op.Request) != e.command {
 			continue
 		}
@@ -132,7 +132,7 @@ func (e expectResponse) check(r *Result) (actual string, met bool) {
 		if n := len(found); n < len(e.responses) {
 			want := e.responses[n]
 			// A refusal matches either its exact error message or the word "refused".
-			holds = holds && (want == outcome || want == outcomeRefused && op.Outcome == linearize.Refused)
+			holds = holds && (want == outcome || (want == outcomeRefused && op.Outcome == linearize.Refused))
 		}
 		found = append(found, outcome)
 	}

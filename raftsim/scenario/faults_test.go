@@ -29,6 +29,7 @@ func genFaults() *rapid.Generator[string] {
 				"client you@"+member+" get n", "client you@"+member+" get n --consistency=s")
 			fmt.Fprintf(&text, "at %s %s\n", at.String(), act)
 		}
+
 		end := at.String()
 		fmt.Fprintf(&text, "at %s settle 60s\nrun %s\nexpect increments n\nexpect settled\n", end, at+60*unit.Second)
 		return text.String()

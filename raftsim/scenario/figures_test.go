@@ -20,16 +20,18 @@ func logsAt(t *testing.T, example, mark string) []string {
 	if i < 0 {
 		t.Fatalf("%s has no mark %q", example, mark)
 	}
+
 	world, err := raftsim.New(s.Config())
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	world.RunUntil(s.Marks()[i].At)
 	var logs []string
 	for _, id := range world.MemberIDs() {
 		var terms []string
 		for i := raft.Index(1); ; i++ {
-			entry, ok := world.Entry(id, i)
+			entry, ok := world.Inspector().Entry(id, i)
 			if !ok {
 				break
 			}

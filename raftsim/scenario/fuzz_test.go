@@ -16,6 +16,7 @@ func FuzzParse(f *testing.F) {
 	for _, name := range slices.Sorted(maps.Keys(texts)) {
 		f.Add(texts[name])
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		s, err := Parse(text)
 		var problem *Error
@@ -28,6 +29,7 @@ func FuzzParse(f *testing.F) {
 		if s.String() != text {
 			t.Fatalf("printed back as %q", s)
 		}
+
 		formatted, err := Parse(s.Format())
 		if err != nil || !sameRun(s, formatted) {
 			t.Fatalf("the canonical form %q: %v", s.Format(), err)

@@ -229,11 +229,11 @@ type goalState struct {
 // TrackGoals makes w, a simulation of s, evaluate s's `goal` lines after every step. GoalsAt returns the results.
 func (s *Scenario) TrackGoals(w *raftsim.World) {
 	if len(s.goals) > 0 {
-		w.Derive(s.updateGoals)
+		w.Driver().Derive(s.updateGoals)
 	}
 }
 
-// updateGoals is the World.Derive callback that tracks goals. It takes the []goalState from before w's latest step and
+// updateGoals is the Driver.Derive callback that tracks goals. It takes the []goalState from before w's latest step and
 // returns the new one. It copies on write, because clones of w share the slice.
 func (s *Scenario) updateGoals(w *raftsim.World, before any) any {
 	old, _ := before.([]goalState)
@@ -267,7 +267,7 @@ func (s *Scenario) updateGoals(w *raftsim.World, before any) any {
 // GoalsAt reports which goals w has reached. w must have been passed to TrackGoals, or be a clone of such a world.
 func (s *Scenario) GoalsAt(w *raftsim.World) []GoalResult {
 	// states is nil until w has run a step.
-	states, _ := w.Derived().([]goalState)
+	states, _ := w.Driver().Derived().([]goalState)
 	var list []GoalResult
 	for i := range s.goals {
 		g := GoalResult{Text: s.goals[i].Text}

@@ -33,6 +33,7 @@ func TestStates(t *testing.T) {
 		{"nothing lost", "at 1s client A put x 1\nat 2s crash S1\n", "is lost", "not reached"},
 		{"nothing broken", "at 1s crash S1\n", "is violated", "not reached"},
 	}
+
 	for _, test := range tests {
 		r, output := run(t, head+test.acts+"run 8s\ngoal g "+test.steps+"\n")
 		if got := map[bool]string{true: "reached", false: "not reached"}[r.Goals[0].Reached]; got != test.want {
@@ -46,17 +47,19 @@ func TestStaleReads(t *testing.T) {
 	stale := 0
 	for seed := range 5 {
 		r, _ := run(t, fmt.Sprintf("castaway 1\nmembers 5\nseed %d\nclient A B C register r serializable 50%% think 5ms..20ms\nat 1s partition S1 S2 | S3 S4 S5\nat 3s heal\nrun 5s\n", seed))
-		for i := range r.World.NumOps() {
-			op := r.World.Op(i)
+		for i := range r.World.Record().NumOps() {
+			op := r.World.Record().Op(i)
 			read, ok := op.Request.(kv.RangeRequest)
 			if !ok || op.Outcome != linearize.Completed || !op.Stale {
 				continue
 			}
-			if stale++; !read.Serializable {
+			stale++
+			if !read.Serializable {
 				t.Errorf("seed %d: %v is linearizable, and yet stale: %v", seed, op.Request, op.Response)
 			}
 		}
 	}
+
 	if stale == 0 {
 		t.Error("no serializable read is stale")
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
@@ -22,34 +23,17 @@ type Mark struct {
 	Name string
 }
 
-// Question is a multiple-choice quiz question that pauses playback.
-type Question struct {
-	At      unit.Time
-	Text    string
-	Answers []Answer
-}
-
-// Answer is a possible answer to a Question.
-type Answer struct {
-	Text  string
-	Right bool
-}
-
-// lesson holds a scenario's captions, bookmarks and quiz questions. They don't affect the run.
+// lesson holds a scenario's captions and bookmarks. They don't affect the run.
 type lesson struct {
-	captions  []Caption
-	marks     []Mark
-	questions []Question
+	captions []Caption
+	marks    []Mark
 }
 
-// Captions returns the narration from the `at TIME say` lines, in order of time.
+// Captions returns the narration from the `at TIME say` and `at TIME ask` lines, in order of time.
 func (s *Scenario) Captions() []Caption { return slices.Clone(s.lesson.captions) }
 
 // Marks returns the bookmarks from the `at TIME mark` lines, in order of time.
 func (s *Scenario) Marks() []Mark { return slices.Clone(s.lesson.marks) }
-
-// Questions returns the quiz questions from the `at TIME ask` lines, in order of time.
-func (s *Scenario) Questions() []Question { return slices.Clone(s.lesson.questions) }
 
 // lessonStatements lists the parsers of the `at TIME` lines that only annotate a run: `say`, `mark` and `ask`.
 var lessonStatements = []keywordParser[string]{
@@ -77,15 +61,18 @@ func parseMarkStatement(r *parser) (string, error) {
 	return kv.Quote(name), err
 }
 
-// parseAskStatement reads the rest of `at TIME ask QUESTION right ANSWER wrong ANSWER …`, a quiz question.
+// parseAskStatement reads the rest of `at TIME ask QUESTION right ANSWER wrong ANSWER …`. It is a caption that lists
+// the answers, without saying which is right.
 func parseAskStatement(r *parser) (text string, err error) {
-	q := Question{At: r.line.at}
-	if q.Text, err = r.NonEmpty("a question in quotes"); err != nil {
+	question, err := r.NonEmpty("a question in quotes")
+	if err != nil {
 		return "", err
 	}
 
-	words := []string{q.Text}
-	for len(q.Answers) < 2 || !r.Done() {
+	words := []string{question}
+	var answers []string
+	hasRight := false
+	for len(answers) < 2 || !r.Done() {
 		kind, err := r.Choice("word", "right", "wrong")
 		if err != nil {
 			return "", err
@@ -94,13 +81,16 @@ func parseAskStatement(r *parser) (text string, err error) {
 		if err != nil {
 			return "", err
 		}
-		q.Answers = append(q.Answers, Answer{answer, kind == "right"})
+		answers = append(answers, answer)
+		hasRight = hasRight || kind == "right"
 		words = append(words, kind, answer)
 	}
 
-	if !slices.ContainsFunc(q.Answers, func(a Answer) bool { return a.Right }) {
+	if !hasRight {
 		return "", errors.New("expected at least one right answer")
 	}
-	r.sc.lesson.questions = append(r.sc.lesson.questions, q)
+	slices.Sort(answers)
+	caption := Caption{r.line.at, question + " (" + strings.Join(answers, " / ") + ")"}
+	r.sc.lesson.captions = append(r.sc.lesson.captions, caption)
 	return quoteWords(words...), nil
 }

@@ -35,7 +35,7 @@ func (r *parser) member() (action.Target, error) { return parseWord(r, "a member
 // members reads one or more distinct member names, up to the end of the line or one of stopWords.
 func (r *parser) members(stopWords ...string) ([]action.Target, error) {
 	var list []action.Target
-	for len(list) == 0 || !r.Done() && !slices.Contains(stopWords, r.Peek()) {
+	for len(list) == 0 || (!r.Done() && !slices.Contains(stopWords, r.Peek())) {
 		t, err := r.memberOrSuggest("a member", stopWords)
 		if err == nil && slices.Contains(list, t) {
 			err = fmt.Errorf("%v is named twice", t)
@@ -113,7 +113,7 @@ func (r *parser) groups(stopWords ...string) (a, b []action.Target, oneWay bool,
 		*group = append(*group, member)
 	}
 
-	if sides > 2 || sides == 2 && (a == nil || b == nil) {
+	if sides > 2 || (sides == 2 && (a == nil || b == nil)) {
 		return nil, nil, false, fmt.Errorf("expected members on both sides of one | or >, such as S1 S2 | S3 S4 S5")
 	}
 	return a, b, oneWay, nil

@@ -70,6 +70,7 @@ func TestParse(t *testing.T) {
 		got.Timing != want.Timing || got.Network != want.Network || got.Disk != want.Disk {
 		t.Errorf("Config = %+v; want %+v", got, want)
 	}
+
 	clients := []raftsim.Client{
 		{Name: "A", Workload: &workload.CASCounter{Key: "counter", Increments: 10}, Think: unit.Range{Min: 1e6, Max: 2e6}, Timeout: 5e8},
 		{Name: "B", Workload: &workload.CASCounter{Key: "counter", Increments: 10}, Think: unit.Range{Min: 1e6, Max: 2e6}, Timeout: 5e8},
@@ -79,6 +80,7 @@ func TestParse(t *testing.T) {
 	if !reflect.DeepEqual(got.Clients, clients) {
 		t.Errorf("clients = %+v; want %+v", got.Clients, clients)
 	}
+
 	leader := action.Leader
 	schedule := []action.Scheduled{
 		{At: 1e9, Action: action.Partition{A: []action.Target{1, 2}, B: []action.Target{3, leader, 5}}},
@@ -129,6 +131,7 @@ expect increments counter
 expect leader any
 expect leader S2
 `
+
 	s := mustRead(t, fullScenario)
 	if got := s.Format(); got != want {
 		t.Errorf("Format =\n%s", got)
@@ -144,7 +147,8 @@ func TestDefaults(t *testing.T) {
 	want.Seed = 1
 	want.Clients = []raftsim.Client{{Name: "you", Timeout: unit.Second, Manual: true}}
 	got := s.Config()
-	if got.Rules, want.Rules = (raftsim.Rules{}), (raftsim.Rules{}); !reflect.DeepEqual(got, want) {
+	got.Rules, want.Rules = (raftsim.Rules{}), (raftsim.Rules{})
+	if !reflect.DeepEqual(got, want) {
 		t.Errorf("Config = %+v; want %+v", got, want)
 	}
 	if s.Rules() != "etcd" {
@@ -159,6 +163,7 @@ func TestParseErrors(t *testing.T) {
 		thousand += fmt.Sprintf(" c%03d", i)
 	}
 	var expects strings.Builder
+
 	for i := range 101 {
 		fmt.Fprintf(&expects, "expect value k%d 1\n", i)
 	}
@@ -309,6 +314,7 @@ func TestParseErrors(t *testing.T) {
 		{"nobody increments", head + "client A cas-counter x\nexpect increments y\nrun 3s\n", `line 3, column 19: expect: increments: no client increments "y"`},
 		{"expected twice", head + "expect leader any\nexpect leader\nrun 3s\n", `line 3, column 8: expect: expect leader any is already in an earlier line`},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			_, err := Parse(test.text)
@@ -347,6 +353,7 @@ func TestOffersCostLittle(t *testing.T) {
 	for i := range 1000 {
 		fmt.Fprintf(&text, "client c%d manual\nat 1s client c%d put k v\n", i, i)
 	}
+
 	allocations := func(text string) float64 {
 		return testing.AllocsPerRun(1, func() {
 			if _, err := Parse(text); err != nil {
@@ -354,6 +361,7 @@ func TestOffersCostLittle(t *testing.T) {
 			}
 		})
 	}
+
 	offers := strings.Repeat("offer a crash S4\noffer b client c7 get k\n", 10)
 	if extra := allocations(text.String()+offers) - allocations(text.String()); extra > 5000 {
 		t.Errorf("20 offers take %.0f allocations", extra)

@@ -10,11 +10,11 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
@@ -30,16 +30,19 @@ func genScenario() *rapid.Generator[string] {
 				w.put(s)
 			}
 		}
+
 		at := unit.Time(0)
 		for i := range rapid.IntRange(0, 5).Draw(t, "actions") {
 			at += unit.Time(rapid.Int64Range(0, int64(2*unit.Second)).Draw(t, "later"))
 			w.put("at " + at.String() + " " + rapid.OneOf(genActionText(), genLessonStatement(i)).Draw(t, "action"))
 		}
+
 		w.put("at 10s members add S6 add-learner S7")
 		w.put("run 10s")
 		for _, s := range rapid.SliceOfNDistinct(genExpectation(), 0, 5, rapid.ID[string]).Draw(t, "hopes") {
 			w.put(s)
 		}
+
 		whole := w.text.String()
 		if rapid.Bool().Draw(t, "unended") {
 			whole = strings.TrimRight(whole, "\r\n")
@@ -282,6 +285,7 @@ func TestLossless(t *testing.T) {
 		if got := s.String(); got != text {
 			t.Fatalf("printed back as %q", got)
 		}
+
 		formatted, err := Parse(s.Format())
 		if err != nil {
 			t.Fatalf("%v in\n%s", err, s.Format())
@@ -301,16 +305,19 @@ func TestEdits(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		at := unit.Time(rapid.Int64Range(0, int64(12*unit.Second)).Draw(t, "at"))
 		act := genActionText().Draw(t, "action")
 		edited, err := s.WithAction(at, act)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		parsed, err := s.parseAction(act)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		want := action.Scheduled{At: at, Action: parsed.action}
 		schedule := s.Config().Schedule
 		later := slices.IndexFunc(schedule, func(x action.Scheduled) bool { return x.At > at })
@@ -323,6 +330,7 @@ func TestEdits(t *testing.T) {
 		if edited.Length() < at || edited.Length() < s.Length() {
 			t.Fatalf("the edited run is %d ns long", edited.Length())
 		}
+
 		seed := rapid.Uint64().Draw(t, "new seed")
 		if got := s.WithSeed(seed).WithSeed(s.config.Seed); !sameRun(got, s) || s.WithSeed(seed).config.Seed != seed {
 			t.Fatalf("with another seed:\n%s", s.WithSeed(seed))
@@ -348,6 +356,7 @@ func TestWithAction(t *testing.T) {
 		{"the only one", "castaway 1\n# how long\nrun 3s", 1e9, "heal", "castaway 1\nat 1s heal\n# how long\nrun 3s"},
 		{"after an unended line", "castaway 1\r\nrun 3s\r\nat 1s heal", 1e9, "restart", "castaway 1\r\nrun 3s\r\nat 1s heal\nat 1s restart\n"},
 	}
+
 	for _, test := range tests {
 		s, err := mustRead(t, test.text).WithAction(test.at, test.action)
 		if err != nil || s.String() != test.want {
@@ -368,6 +377,7 @@ func TestWithActionErrors(t *testing.T) {
 		{-1, "heal", "-1ns lies outside of every run"},
 		{unit.MaxDuration + 1, "heal", "3600.000000001s lies outside of every run"},
 	}
+
 	for _, test := range tests {
 		_, err := s.WithAction(test.at, test.text)
 		var problem *Error

@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/state"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/state"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
@@ -156,7 +156,8 @@ func (r *Result) tallyIncrements(key string) Counter {
 			}
 		case linearize.Unknown:
 			c.Unknown++
-			if effect := r.World.Op(i).Effect; effect.Applied && !effect.Lost && txnSucceeded(effect.Response) {
+			effect := r.World.Record().Op(i).Effect
+			if effect.Applied && !effect.Lost && txnSucceeded(effect.Response) {
 				c.TookEffect++
 			}
 		case linearize.Refused: // a refused increment never takes effect
@@ -209,7 +210,7 @@ func (r *Result) OK() bool {
 			return false
 		}
 	}
-	return r.OverallResult() == linearize.Linearizable || r.scenario != nil && r.scenario.statesVerdict
+	return r.OverallResult() == linearize.Linearizable || (r.scenario != nil && r.scenario.statesVerdict)
 }
 
 // Hash returns the run's fingerprint, a hash of all its trace events, as 16 hexadecimal digits.

@@ -74,6 +74,7 @@ func TestExpectations(t *testing.T) {
 		{"at 1ms crash S1\nat 1ms crash S2\nexpect leader none", "expect leader none: holds: none"},
 		{"at 1ms crash S1\nat 1ms crash S2\nexpect leader", "expect leader any: FAILS: none"},
 	}
+
 	for _, test := range tests {
 		r, _ := run(t, head+test.expect)
 		found := r.Expectations[0].String()
@@ -159,10 +160,12 @@ func BenchmarkRun(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	s, err := Parse(string(text))
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	for b.Loop() {
 		if _, err := Run(s, Options{}); err != nil {
 			b.Fatal(err)
@@ -178,6 +181,7 @@ at 20s partition S1 S2 | S3 S4 S5
 at 20s link S1 | S2 latency 100ms..200ms drop 10%
 at 20s say 'The leader is cut off: it takes requests, but reaches no majority.'
 `, 200)
+
 	for b.Loop() {
 		s, err := Parse(text)
 		if err != nil {
@@ -206,6 +210,7 @@ func TestAuditPrecedesExpectations(t *testing.T) {
 	fails := func(*raftsim.World) *linearize.Property {
 		return &linearize.Property{Name: "Audit", Result: linearize.Violated}
 	}
+
 	for _, text := range []string{"expect verdict linearizable\n", corrupt + "expect verdict excused\n"} {
 		s, err := Parse("castaway 1\nrun 3s\n" + text)
 		if err != nil {

@@ -21,7 +21,7 @@ func (r *Result) String() string {
 	for _, c := range r.Counters {
 		fmt.Fprintf(&text, "%v\n", c)
 	}
-	for _, a := range r.World.PendingTriggers() {
+	for _, a := range r.World.Inspector().PendingTriggers() {
 		fmt.Fprintf(&text, "%v: this never happened\n", a)
 	}
 	for _, g := range r.Goals {

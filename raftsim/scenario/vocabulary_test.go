@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/etcdctl"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/etcdctl"
 	"github.com/castaway-kv/castaway/raftsim/random"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
@@ -23,12 +23,14 @@ func vocabulary() []string {
 	for _, keyword := range []string{"timing", "clocks", "disk", "snapshots", "network"} {
 		words = append(words, settingNames(clusterSettings(keyword, &raftsim.Config{}))...)
 	}
+
 	for i := range workloads {
 		words = append(words, settingNames(clientSettings(new(workloads[i].newClient([]string{"a", "b"}))))...)
 	}
 	for _, o := range ruleOptions(&raft.Options{}) {
 		words = append(words, o.name)
 	}
+
 	words = append(words, membershipChanges...)
 	words = append(words, strings.Fields(`
 		etcd paper leader any none refused unknown not-started on you torn rate jump wall by log save restore bump is and for snapshot normal unlimited client then times at of right wrong

@@ -8,7 +8,7 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/cputime"
 	"github.com/castaway-kv/castaway/internal/mix"
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -36,6 +36,7 @@ func BenchmarkSeek(b *testing.B) {
 		tl.Seek(unit.Time(rng.Sum()%uint64(tl.Head())), 0)
 		took = append(took, cputime.Used()-began)
 	}
+
 	slices.Sort(took)
 	b.ReportMetric(took[len(took)*95/100].Seconds()*1000, "ms-p95")
 	b.ReportMetric(took[len(took)-1].Seconds()*1000, "ms-max")

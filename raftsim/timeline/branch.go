@@ -110,7 +110,7 @@ func newBranch(w *raftsim.World) *branch {
 func (b *branch) restore(c *checkpoint) *raftsim.World {
 	w := c.world.Clone()
 	if c.version != b.version {
-		w.Reschedule(b.version.schedule)
+		w.Driver().Reschedule(b.version.schedule)
 	}
 	return w
 }
@@ -148,7 +148,7 @@ func (b *branch) recordStep(w *raftsim.World) {
 		}
 	}
 
-	if n := int(w.CommitIndex()); n > b.committed {
+	if n := int(w.Inspector().CommitIndex()); n > b.committed {
 		b.committed = n
 		seen[MarkCommit] = true
 	}
@@ -163,7 +163,7 @@ func (b *branch) recordStep(w *raftsim.World) {
 // addCheckpoint saves a copy of simulation w for later seeks, if enough work (b.spacing) was simulated since the last
 // copy, and reports whether it did. Call it after each new step. maxBytes limits the memory of all of b's copies.
 func (b *branch) addCheckpoint(w *raftsim.World, maxBytes int) bool {
-	b.cost += w.StepCost()
+	b.cost += w.Driver().StepCost()
 	if b.cost < b.spacing {
 		return false
 	}
@@ -177,7 +177,7 @@ func (b *branch) addCheckpoint(w *raftsim.World, maxBytes int) bool {
 // dropCheckpoints evicts checkpoints until at most maxCheckpoints remain and they fit in maxBytes, but keeps
 // minCheckpoints. Each eviction widens the spacing of future checkpoints.
 func (b *branch) dropCheckpoints(maxBytes int) {
-	for n := len(b.checkpoints); n > maxCheckpoints || n > minCheckpoints && b.size() > maxBytes; n-- {
+	for n := len(b.checkpoints); n > maxCheckpoints || (n > minCheckpoints && b.size() > maxBytes); n-- {
 		k := b.checkpointToDrop()
 		b.checkpoints = slices.Delete(b.checkpoints, k, k+1)
 		b.spacing += 1 + b.spacing/int64(n)
@@ -224,7 +224,7 @@ func (b *branch) truncate(w *raftsim.World) {
 	b.Events = count
 	b.Head = w.Now()
 	b.cost = 0
-	b.committed = int(w.CommitIndex())
+	b.committed = int(w.Inspector().CommitIndex())
 }
 
 // marksUntil returns how many steps up to and including the given one had an event of category m.

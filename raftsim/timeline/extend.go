@@ -30,7 +30,7 @@ func (t *Timeline) Extend(clients []raftsim.Client, actions []action.Scheduled) 
 
 	for _, c := range clients {
 		for _, w := range all {
-			if err := w.AddClient(c); err != nil {
+			if err := w.Driver().AddClient(c); err != nil {
 				return err
 			}
 		}
@@ -48,7 +48,7 @@ func (t *Timeline) Extend(clients []raftsim.Client, actions []action.Scheduled) 
 
 	t.branch.version = &scheduleVersion{schedule} // checkpoints get the new schedule when they are restored
 	for _, w := range moving {
-		w.ShareSchedule(schedule)
+		w.Driver().ShareSchedule(schedule)
 	}
 	return nil
 }
@@ -60,7 +60,7 @@ func (t *Timeline) validateExtension(schedule []action.Scheduled, n int) error {
 	c.Schedule = schedule
 	for i := len(schedule) - n; i < len(schedule); i++ {
 		a := schedule[i]
-		if a.At <= t.branch.Head || i > 0 && a.At < schedule[i-1].At {
+		if a.At <= t.branch.Head || (i > 0 && a.At < schedule[i-1].At) {
 			return fmt.Errorf("timeline: %v at %s comes too late", a.Action, a.At.String())
 		}
 		if err := action.Validate(c.Scope(), a.Action); err != nil {

@@ -29,7 +29,7 @@ type landmarkList struct {
 	// recent holds the newest events uncompressed, because l.ops may not include their client operations yet.
 	recent []trace.Event
 	// ops is a periodically refreshed copy of the run's client operations, from which compressed events are rebuilt.
-	ops record.OpList
+	ops record.List[record.Op]
 }
 
 // packedLandmark is the compact form of a notable event (Landmark). ref is the history index of the client operation
@@ -47,8 +47,9 @@ type packedLandmark struct {
 // client history.
 const maxRecent = 256
 
+// clone returns a copy for another branch of the same timeline. It shares ops, which is only ever replaced as a whole.
 func (l *landmarkList) clone() landmarkList {
-	return landmarkList{l.list.Clone(), l.fullEvents.Clone(), slices.Clone(l.recent), l.ops.Clone()}
+	return landmarkList{l.list.Clone(), l.fullEvents.Clone(), slices.Clone(l.recent), l.ops}
 }
 
 // len returns the number of stored events.

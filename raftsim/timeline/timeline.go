@@ -157,7 +157,7 @@ const maxNearClones = 8
 // cloneNearby is called after each replayed step. At intervals, it saves a copy of the simulation in t.near, to make
 // stepping backward fast.
 func (t *Timeline) cloneNearby() {
-	t.nearCost += t.world.StepCost()
+	t.nearCost += t.world.Driver().StepCost()
 	if t.nearCost < t.branch.spacing/maxNearClones {
 		return
 	}

@@ -7,11 +7,11 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
+	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
 )
@@ -22,15 +22,20 @@ type referenceRun struct {
 	hashes    []uint64
 	times     []unit.Time
 	landmarks []string
+	// unhashed holds what the hash omits of each step: its actions and errors.
+	unhashed map[int]string
 }
 
 func runReference(t interface{ Fatal(...any) }, c raftsim.Config, until unit.Time) referenceRun {
 	w := simtestutil.NewWorld(t, c)
-	s := referenceRun{hashes: []uint64{w.Hash()}, times: []unit.Time{0}}
+	s := referenceRun{hashes: []uint64{w.Hash()}, times: []unit.Time{0}, unhashed: map[int]string{}}
 	for next, ok := w.NextStepTime(); ok && next <= until; next, ok = w.NextStepTime() {
 		w.Step()
 		s.hashes, s.times = append(s.hashes, w.Hash()), append(s.times, w.Now())
 		for _, e := range w.Events() {
+			if e.Action != nil || e.Err != nil {
+				s.unhashed[int(w.Steps())] += fmt.Sprint(e.Action, e.Err)
+			}
 			if e.IsLandmark() {
 				s.landmarks = append(s.landmarks, formatLandmark(&Landmark{e, w.Steps()}))
 			}
@@ -52,7 +57,7 @@ func (s *referenceRun) at(t unit.Time) int64 {
 // The world at an event is the same no matter how the playhead got there.
 func TestTimeline(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c := faulty.Config(simtestutil.RapidRand(t))
+		c := generate.CrashConfig(simtestutil.RapidRand(t))
 		end := unit.Second + unit.Time(rapid.Int64Range(0, int64(unit.Second)).Draw(t, "end"))
 		s := runReference(t, c, end)
 		tl := New(simtestutil.NewWorld(t, c))
@@ -64,6 +69,7 @@ func TestTimeline(t *testing.T) {
 				t.Fatalf("event %d has hash %x, want %x", w.Steps(), w.Hash(), want)
 			}
 		}
+
 		tl.Seek(end, 1<<40)
 		var marks []string
 		for i := range tl.NumLandmarks() {
@@ -114,7 +120,7 @@ func move(t *rapid.T, tl *Timeline, s *referenceRun, end unit.Time) {
 func TestTimelineReschedule(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rng := simtestutil.RapidRand(t)
-		c := faulty.Config(rng)
+		c := generate.CrashConfig(rng)
 		actions := c.Schedule
 		c.Schedule = nil
 		tl := New(simtestutil.NewWorld(t, c))
@@ -131,6 +137,7 @@ func TestTimelineReschedule(t *testing.T) {
 				t.Fatalf("the head is %d after acting at %d", tl.Head(), at)
 			}
 		}
+
 		const end = 2 * unit.Second
 		tl.Seek(end, 1<<40)
 		c.Schedule = schedule
@@ -158,12 +165,12 @@ func TestSeekTakesCheckpoint(t *testing.T) {
 // The playhead can go back to before a new cluster was founded, and forward again.
 func TestTimelineOfNewClusters(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c := faulty.RecoveryConfig(simtestutil.RapidRand(t))
-		s := runReference(t, c, simtestutil.FaultPeriod)
+		c := generate.RecoveryConfig(simtestutil.RapidRand(t))
+		s := runReference(t, c, generate.FaultPeriod)
 		tl := New(simtestutil.NewWorld(t, c))
 		tl.branch.spacing = 1 + rapid.Int64Range(0, 60).Draw(t, "spacing")
 		for range rapid.IntRange(1, 12).Draw(t, "moves") {
-			move(t, tl, &s, simtestutil.FaultPeriod)
+			move(t, tl, &s, generate.FaultPeriod)
 			if w := tl.World(); w.Hash() != s.hashes[w.Steps()] {
 				t.Fatalf("event %d has hash %x, want %x", w.Steps(), w.Hash(), s.hashes[w.Steps()])
 			}

@@ -108,7 +108,7 @@ func (t *Timeline) ForkWithAction(a action.Action) (BranchID, error) {
 // have discarded all steps after the current position.
 func (t *Timeline) setSchedule(schedule []action.Scheduled) {
 	t.branch.version = &scheduleVersion{slices.Clone(schedule)}
-	t.world.Reschedule(schedule)
+	t.world.Driver().Reschedule(schedule)
 	t.near = nil
 	t.nearCost = 0
 	t.sidePlayhead = sidePlayhead{}
@@ -124,7 +124,7 @@ func (t *Timeline) validateSchedule(schedule []action.Scheduled) error {
 	}
 
 	list := action.Sorted(schedule)
-	done := t.world.ActionsDone()
+	done := t.world.Driver().ActionsDone()
 	if len(list) < done {
 		return fmt.Errorf("timeline: %d actions are already done, but the schedule has only %d", done, len(list))
 	}

@@ -8,11 +8,11 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
+	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/internal/mix"
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -43,7 +43,8 @@ func (f *branchTester) move(t *rapid.T, rng mix.Source, actions []action.Schedul
 	case 0, 1:
 		f.Seek(unit.Time(rng("to", int(f.end/unit.Millisecond)))*unit.Millisecond, much)
 	case 2:
-		if f.Step(int64(rng("n", 400) - 200)); f.World().Now() > f.end {
+		f.Step(int64(rng("n", 400) - 200))
+		if f.World().Now() > f.end {
 			f.Seek(f.end, much)
 		}
 	case 3, 4:
@@ -70,7 +71,7 @@ func (f *branchTester) move(t *rapid.T, rng mix.Source, actions []action.Schedul
 func TestBranches(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rng := simtestutil.RapidRand(t)
-		c := faulty.Config(rng)
+		c := generate.CrashConfig(rng)
 		f := &branchTester{Timeline: New(simtestutil.NewWorld(t, c)), config: c, end: 600 * unit.Millisecond, runs: map[BranchID]*referenceRun{}}
 		f.branch.spacing = 1 + rapid.Int64Range(0, 60).Draw(t, "spacing")
 		for range rapid.IntRange(1, 12).Draw(t, "moves") {
@@ -91,18 +92,21 @@ func (f *branchTester) checkCompare(t *rapid.T, rng mix.Source) {
 	if left.ID != 0 && !slices.ContainsFunc(list, func(b Branch) bool { return b.ID == left.Parent }) {
 		t.Fatalf("the parent of branch %d is gone", left.ID)
 	}
+
 	before := f.World().Hash()
 	d, differ, err := f.Compare(left.ID, right.ID, nil, f.end, 1<<40)
 	if err != nil || f.World().Hash() != before {
 		t.Fatalf("compare: %v", err)
 	}
+
 	a, b := f.config, f.config
 	a.Schedule, b.Schedule = left.Schedule, right.Schedule
 	x, y := runReference(t, a, f.end), runReference(t, b, f.end)
 	at := 0
-	for at < min(len(x.hashes), len(y.hashes)) && x.hashes[at] == y.hashes[at] {
+	for at < min(len(x.hashes), len(y.hashes)) && x.hashes[at] == y.hashes[at] && x.unhashed[at] == y.unhashed[at] {
 		at++
 	}
+
 	switch same := at == len(x.hashes) && at == len(y.hashes); {
 	case same == differ:
 		t.Fatalf("compare says different: %v; the runs are alike: %v", differ, same)
@@ -118,7 +122,7 @@ func (d Difference) first() int64 { return min(d.Left.Count, d.Right.Count) }
 func TestMarks(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rng := simtestutil.RapidRand(t)
-		c := faulty.Config(rng)
+		c := generate.CrashConfig(rng)
 		end := unit.Second
 		marks := referenceMarks(simtestutil.NewWorld(t, c), end)
 		tl := New(simtestutil.NewWorld(t, c))
@@ -134,14 +138,14 @@ func TestMarks(t *testing.T) {
 				if found {
 					i++
 				}
-				if ok := tl.Next(m, end, 1<<40); ok != (i < len(list)) || ok && tl.World().Steps() != list[i] {
+				if ok := tl.Next(m, end, 1<<40); ok != (i < len(list)) || (ok && tl.World().Steps() != list[i]) {
 					t.Fatalf("next %v after %d: %v, %d; they are %v", m, now, ok, tl.World().Steps(), list)
 				} else if !ok && tl.World().Now() != end {
 					t.Fatalf("no %v after %d, and it stands at %d", m, now, tl.World().Now())
 				}
 			case 2:
 				// Previous finds only marks before the head.
-				if ok := tl.Previous(m); ok != (i > 0) || ok && tl.World().Steps() != list[i-1] {
+				if ok := tl.Previous(m); ok != (i > 0) || (ok && tl.World().Steps() != list[i-1]) {
 					t.Fatalf("the %v before %d: %v, %d; they are %v", m, now, ok, tl.World().Steps(), list)
 				}
 			}
@@ -152,7 +156,7 @@ func TestMarks(t *testing.T) {
 // referenceMarks returns the event counts of each mark.
 func referenceMarks(w *raftsim.World, end unit.Time) (marks [numMarks][]int64) {
 	for next, ok := w.NextStepTime(); ok && next <= end; next, ok = w.NextStepTime() {
-		committed := w.CommitIndex()
+		committed := w.Inspector().CommitIndex()
 		w.Step()
 		var has [numMarks]bool
 		for i := range w.Events() {
@@ -160,7 +164,8 @@ func referenceMarks(w *raftsim.World, end unit.Time) (marks [numMarks][]int64) {
 				has[m] = true
 			}
 		}
-		has[MarkCommit] = w.CommitIndex() > committed
+
+		has[MarkCommit] = w.Inspector().CommitIndex() > committed
 		for m := range has {
 			if has[m] {
 				marks[m] = append(marks[m], w.Steps())
@@ -197,6 +202,7 @@ func TestForkRefuses(t *testing.T) {
 			t.Errorf("%v; want %q", err, want)
 		}
 	}
+
 	if len(tl.Branches()) != 1 {
 		t.Error("it has forked")
 	}
@@ -223,6 +229,7 @@ func TestForkBetweenActionsOfOneMoment(t *testing.T) {
 	if _, err := tl.ForkWithAction(action.Restart{Member: 1}); err != nil {
 		t.Fatal(err)
 	}
+
 	tl.Seek(3*unit.Second, 1<<40)
 	again := simtestutil.NewWorld(t, tl.World().Config())
 	again.RunUntil(3 * unit.Second)

@@ -6,11 +6,11 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/english"
-	"github.com/castaway-kv/castaway/internal/kv/etcdjson"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/etcdctl"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -192,7 +192,7 @@ func (e *Event) opSentence() string {
 		return op + " is sent again, to " + name
 	case OpCompleted:
 		if e.JSON {
-			return op + " → " + etcdjson.Format(e.Response) + e.hint()
+			return op + " → " + etcdctl.FormatJSON(e.Response) + e.hint()
 		}
 		return op + " → " + fmt.Sprint(e.Response) + e.hint()
 	case OpLost:

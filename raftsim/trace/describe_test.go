@@ -5,13 +5,13 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/castaway-kv/castaway/internal/fuzz/faulty"
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
+	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/random"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -36,7 +36,7 @@ func TestKindsAndCausesAreDescribed(t *testing.T) {
 // All events have a description.
 func TestEveryEventIsDescribed(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := simtestutil.NewWorld(t, faulty.Config(simtestutil.RapidRand(t)))
+		w := simtestutil.NewWorld(t, generate.CrashConfig(simtestutil.RapidRand(t)))
 		for next, ok := w.NextStepTime(); ok && next <= unit.Second; next, ok = w.NextStepTime() {
 			w.Step()
 			for i := range w.Events() {
@@ -57,12 +57,14 @@ func TestNames(t *testing.T) {
 		}
 		seen[kind+name] = true
 	}
+
 	for _, k := range trace.Kinds() {
 		note("event", k.String())
 	}
 	for _, k := range raft.MessageKinds() {
 		note("message", k.String())
 	}
+
 	for _, d := range random.Purposes() {
 		note("purpose", d.String())
 	}

@@ -53,7 +53,7 @@ func (u *FailedCompare) holdsNumerically() bool {
 	found, err1 := strconv.ParseInt(u.Found.Value, 10, 64)
 	expected, err2 := strconv.ParseInt(u.Value, 10, 64)
 	return err1 == nil && err2 == nil &&
-		(u.Operator == kv.Less && found < expected || u.Operator == kv.Greater && found > expected)
+		((u.Operator == kv.Less && found < expected) || (u.Operator == kv.Greater && found > expected))
 }
 
 // confusableTargets lists the fields of a key that users mix up in transaction comparisons, for "did you mean" hints.

@@ -4,10 +4,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -22,6 +22,7 @@ func describeResults(t *testing.T, invokes ...action.Invoke) []string {
 		a.Client, a.Member = "you", action.Leader
 		c.Schedule = append(c.Schedule, action.Scheduled{At: unit.Second + unit.Time(i)*100*unit.Millisecond, Action: a})
 	}
+
 	w := simtestutil.NewWorld(t, c)
 	var lines []string
 	for next, ok := w.NextStepTime(); ok && next < 10*unit.Second; next, ok = w.NextStepTime() {
@@ -130,6 +131,7 @@ func TestFollowUpCompaction(t *testing.T) {
 	if len(lines) != 3 || lines[1] != "you: compaction 2 → compacted" || !strings.Contains(lines[2], "FAILURE") {
 		t.Errorf("%q", lines)
 	}
+
 	c := raftsim.DefaultConfig(1)
 	c.Clients = []raftsim.Client{{Name: "you", Manual: true, Timeout: unit.Second}}
 	c.Schedule = []action.Scheduled{{At: 1, Action: action.Invoke{Client: "you", Member: 1, Request: txn, Then: txn}}}

@@ -55,7 +55,7 @@ func ParsePositiveTime(text string) (Time, error) {
 // returns an error instead of rounding. scale may have only the prime factors 2, 3 and 5.
 func parseDecimal(text string, scale int64) (int64, error) {
 	whole, fraction, point := strings.Cut(text, ".")
-	if !syntax.IsDigits(whole) || point && !syntax.IsDigits(fraction) {
+	if !syntax.IsDigits(whole) || (point && !syntax.IsDigits(fraction)) {
 		return 0, fmt.Errorf("expected a number such as 2 or 1.5 before the unit")
 	}
 
@@ -69,7 +69,7 @@ func parseDecimal(text string, scale int64) (int64, error) {
 	// Each digit is worth d*scale/10, which must be a whole number.
 	for _, digit := range fraction {
 		d := int64(digit - '0')
-		if d*scale%10 != 0 || d > 0 && scale == 0 {
+		if d*scale%10 != 0 || (d > 0 && scale == 0) {
 			return 0, fmt.Errorf("the number has too many decimals")
 		}
 		n += d * scale / 10
@@ -116,7 +116,7 @@ func ParseRate(text string) (int64, error) {
 
 // parseSigned reads a mandatory + or -, and the rest with parse. kind and example describe the value in an error.
 func parseSigned[T ~int64](text, kind, example string, parse func(string) (T, error)) (T, error) {
-	if text == "" || text[0] != '+' && text[0] != '-' {
+	if text == "" || (text[0] != '+' && text[0] != '-') {
 		return 0, fmt.Errorf("%s is not %s: expected a sign first, as in %s", syntax.Quote(text), kind, example)
 	}
 

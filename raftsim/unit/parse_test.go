@@ -27,12 +27,14 @@ func TestTimes(t *testing.T) {
 		{"0.00000000005m", 3, "3ns"},
 		{"60m", MaxDuration, "3600s"},
 	}
+
 	for _, test := range tests {
 		got, err := ParseTime(test.text)
 		if err != nil || got != test.want || got.String() != test.back {
 			t.Errorf("%s is %d ns, %v, printed as %s; want %d, %s", test.text, got, err, got.String(), test.want, test.back)
 		}
 	}
+
 	for _, text := range []string{"", "s", "1", "1h", "1.s", "1,5s", "+1s", "1e3s", "0.00000000051m", "0.0000000000001m", "1msx"} {
 		if got, err := ParseTime(text); err == nil {
 			t.Errorf("%q is %d ns; want an error", text, got)

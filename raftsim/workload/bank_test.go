@@ -33,6 +33,7 @@ func TestBankRequests(t *testing.T) {
 	if from.Key != "b/1" || to.Key != "b/0" || from.Value == "20" || fmt.Sprint(txn.Compare) != "[mod(b/1)=4 mod(b/0)=3]" {
 		t.Errorf("the transfer %v", txn)
 	}
+
 	k.last = txn
 	k.respond(0, txnSucceeded(5), nil).expectRequest("get --prefix b/").respond(0, accounts(4, 16), nil)
 	k.last, _ = b.Next(k.turn)
@@ -66,7 +67,7 @@ func TestCheckBank(t *testing.T) {
 		{read, spoiled, "not a valid balance"},
 	} {
 		h := linearize.History{{Request: test.r, Response: test.all}}
-		if err := bank.Check(h); (err == nil) != (test.want == "") || err != nil && !strings.Contains(err.Error(), test.want) {
+		if err := bank.Check(h); (err == nil) != (test.want == "") || (err != nil && !strings.Contains(err.Error(), test.want)) {
 			t.Errorf("%v → %v: %v, want %q", test.r, test.all, err, test.want)
 		}
 	}
@@ -110,12 +111,14 @@ func newContendedWorld(t *testing.T, seed uint64, workload func() raftsim.Worklo
 			Name: name, Timeout: 300 * unit.Millisecond, Think: unit.Range{Max: 30 * unit.Millisecond}, Workload: workload(),
 		})
 	}
+
 	c.Schedule = []action.Scheduled{
 		{At: unit.Second, Action: action.Partition{A: []action.Target{action.Leader}}},
 		{At: 2 * unit.Second, Action: action.Heal{}},
 		{At: 2500 * unit.Millisecond, Action: action.Crash{Member: 1}},
 		{At: 3 * unit.Second, Action: action.Restart{Member: 1}},
 	}
+
 	w, err := raftsim.New(c)
 	if err != nil {
 		t.Fatal(err)

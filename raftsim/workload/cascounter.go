@@ -104,7 +104,7 @@ func mayHaveSucceeded(e *raftsim.LastResult) bool { return succeeded(e.Response)
 // IsIncrement reports whether r is a compare-and-swap that adds 1 to key, as a CASCounter sends.
 func IsIncrement(r kv.Request, key string) bool {
 	txn, ok := r.(kv.TxnRequest)
-	elseOnlyReads := len(txn.Failure) == 0 || len(txn.Failure) == 1 && txn.Failure[0] == kv.Get(key)
+	elseOnlyReads := len(txn.Failure) == 0 || (len(txn.Failure) == 1 && txn.Failure[0] == kv.Get(key))
 	if !ok || len(txn.Compare) != 1 || len(txn.Success) != 1 || !elseOnlyReads {
 		return false
 	}

@@ -45,11 +45,12 @@ func TestCASCounter(t *testing.T) {
 		{"a scheduled command is ignored", &raftsim.LastResult{Request: read("m"), Response: found("5")}, read("n"), 0},
 		{"a transaction on other keys is ignored", &raftsim.LastResult{Request: kv.TxnRequest{}, Response: kv.TxnResponse{Succeeded: true}}, read("n"), 0},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			c := &CASCounter{Key: "n", Increments: 2}
 			got, ok := c.Next(&raftsim.Turn{Last: test.last})
-			if ok != (test.want != nil) || ok && got.String() != test.want.String() {
+			if ok != (test.want != nil) || (ok && got.String() != test.want.String()) {
 				t.Errorf("Next = %v, %v; want %v", got, ok, test.want)
 			}
 			if c.completed != test.done {
@@ -65,11 +66,12 @@ func TestCASCounterElse(t *testing.T) {
 	next := func(last *raftsim.LastResult) kv.Request {
 		t.Helper()
 		request, ok := c.Next(&raftsim.Turn{Last: last})
-		if _, reads := request.(kv.RangeRequest); !ok || !reads && !IsIncrement(request, "n") {
+		if _, reads := request.(kv.RangeRequest); !ok || (!reads && !IsIncrement(request, "n")) {
 			t.Fatalf("Next = %v, %v", request, ok)
 		}
 		return request
 	}
+
 	first := next(&raftsim.LastResult{Request: read("n"), Response: found("5")})
 	second := next(&raftsim.LastResult{Request: first, Response: kv.TxnResponse{Succeeded: true}})
 	third := next(&raftsim.LastResult{Request: second, Response: kv.TxnResponse{Responses: []kv.Response{found("9")}}})
@@ -92,6 +94,7 @@ func TestCASCounterStops(t *testing.T) {
 	if _, ok := clone.Next(&raftsim.Turn{}); !ok {
 		t.Error("the clone did not keep a count of its own")
 	}
+
 	endless := &CASCounter{Key: "n"}
 	endless.Next(&raftsim.Turn{Last: acknowledged})
 	if _, ok := endless.Next(&raftsim.Turn{Last: acknowledged}); !ok {
@@ -117,6 +120,7 @@ func TestIsIncrement(t *testing.T) {
 		{"another key put", kv.TxnRequest{Compare: []kv.Compare{isFive}, Success: []kv.Request{kv.PutRequest{Key: "m", Value: "6"}}}, false},
 		{"put alone", kv.PutRequest{Key: "n", Value: "6"}, false},
 	}
+
 	for _, test := range tests {
 		if got := IsIncrement(test.r, "n"); got != test.want {
 			t.Errorf("%s: IsIncrement(%v) = %v", test.name, test.r, got)

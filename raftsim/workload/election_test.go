@@ -37,6 +37,7 @@ func TestElectionRequests(t *testing.T) {
 	k.respond(3*unit.Second, nil, nil).expectRequest(proclaim2)
 	k.respond(4*unit.Second, txnSucceeded(12), nil).expectRequest(keepFirst).respond(5*unit.Second, keptAlive(9), nil).expectToken(7)
 	k.expectRequest(proclaim3).respond(8*unit.Second, txnSucceeded(13), nil).expectRequest(keepFirst).respond(8*unit.Second, keptAlive(9), nil)
+
 	k.rewind()
 	k.expectRequest("txn create(e/100000001)=7 → del e/100000001").expectToken(0)
 	k.respond(9*unit.Second, txnSucceeded(13), nil).expectRequest("lease revoke 100000001").respond(9*unit.Second, kv.LeaseRevokeResponse{}, nil).expectRequest("done")

@@ -82,14 +82,17 @@ func (s *fakeCluster) run() {
 				k = i
 			}
 		}
+
 		next := s.scheduled[k]
 		if next.at > 600*unit.Second {
 			break
 		}
+
 		s.scheduled = slices.Delete(s.scheduled, k, k+1)
 		s.advanceTo(next.at)
 		next.do()
 	}
+
 	for i := range s.clients {
 		if !s.clients[i].done {
 			s.t.Fatalf("client %d is not done: %v", i, s.clients[i].workload)
@@ -115,6 +118,7 @@ func (s *fakeCluster) takeTurn(i int) {
 	if s.randomInt("clone", 8) == 0 {
 		c.workload = c.workload.Clone()
 	}
+
 	before := c.turn.Claim
 	request, more := c.workload.Next(c.turn)
 	c.turn.Last = nil
@@ -122,6 +126,7 @@ func (s *fakeCluster) takeTurn(i int) {
 	if c.turn.Claim != before {
 		s.claim(i, c.turn.Claim)
 	}
+
 	switch {
 	case !more:
 		c.turn.Claim = trace.Claim{}
@@ -130,6 +135,7 @@ func (s *fakeCluster) takeTurn(i int) {
 		s.schedule(max(c.turn.Pause, retryPause), func() { s.takeTurn(i) })
 		return
 	}
+
 	pause := c.turn.Pause
 	if s.randomInt("asleep", 30) == 0 {
 		pause += s.randomDuration("sleep", 6000)
@@ -146,6 +152,7 @@ func (s *fakeCluster) claim(i int, claim trace.Claim) {
 	if owner, ok := s.owners[claim]; ok && owner != i {
 		s.t.Fatalf("clients %d and %d both hold %v", owner, i, claim)
 	}
+
 	s.owners[claim] = i
 	s.holdings++
 	for k := range s.clients {

@@ -16,6 +16,7 @@ func TestLeaseRequests(t *testing.T) {
 	k := newDriver(t, l).expectRequest("lease grant 8 --id=100000001").respond(0, granted(firstID, 8), nil)
 	k.expectRequest("put s/ann ann --lease=100000001").respond(unit.Second, nil, nil).expectRequest("put s/ann ann --lease=100000001")
 	k.respond(2*unit.Second, kv.PutResponse{}, nil)
+
 	// It waits, requests the remaining time, and keeps the lease alive.
 	asked := 0
 	for k.turn.Now < 22*unit.Second {
@@ -39,6 +40,7 @@ func TestLeaseRequests(t *testing.T) {
 		t.Error("it never asks for the time that is left")
 	}
 	k.expectRequest("lease revoke 100000001").respond(23*unit.Second, kv.LeaseRevokeResponse{}, nil).expectRequest("lease grant 8 --id=100000002")
+
 	// The next lease expires.
 	l.Expire = unit.Always
 	k.respond(23*unit.Second, granted(firstID+1, 8), nil).expectRequest("put s/ann ann --lease=100000002").respond(23*unit.Second, kv.PutResponse{}, nil)
@@ -58,6 +60,7 @@ func TestLeaseGone(t *testing.T) {
 		k := newDriver(t, &Lease{Prefix: "s/", TTL: 9, Lifetime: unit.Range{Min: 20 * unit.Second, Max: 20 * unit.Second}})
 		return k.expectRequest(grantFirst).respond(0, granted(firstID, 9), nil).expectRequest("put s/ann ann --lease=100000001").respond(unit.Second, kv.PutResponse{}, nil)
 	}
+
 	k := registered()
 	k.turn.Now = 5 * unit.Second
 	k.expectRequest(keepFirst).respond(6*unit.Second, keptAlive(0), nil).expectRequest(grantSecond)

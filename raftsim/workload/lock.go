@@ -214,7 +214,7 @@ func (l *Lock) StaleWrites(w *raftsim.World) (stale []int) {
 		if a.Op < 0 {
 			continue
 		}
-		op := w.Op(a.Op)
+		op := w.Record().Op(a.Op)
 		// A retried request can be in the log twice. Only the entry recorded as its effect counts.
 		took := uint64(op.Effect.Index) == a.Index && op.Effect.Response != nil
 		if took && fencing.Observe(op.Request, op.Effect.Response) != "" {

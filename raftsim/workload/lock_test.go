@@ -109,6 +109,7 @@ func TestLockRequests(t *testing.T) {
 	k.respond(2*unit.Second, txnFailed(7, kv.KeyValue{Key: "lock", CreateRevision: 5, Lease: 1}), nil).expectToken(0).expectRequest(acquire1)
 	k.respond(4*unit.Second, txnFailed(7, kv.KeyValue{Key: "lock", CreateRevision: 5, Lease: 1}), nil).expectRequest(keepFirst)
 	k.respond(5*unit.Second, keptAlive(9), nil).expectRequest(acquire1)
+
 	// The response is lost, but the next attempt finds that the client has the lock.
 	k.respond(6*unit.Second, nil, nil).expectToken(0).expectRequest(acquire1)
 	k.respond(6*unit.Second, txnFailed(8, kv.KeyValue{Key: "lock", CreateRevision: 8, Lease: firstID}), nil)
@@ -116,12 +117,14 @@ func TestLockRequests(t *testing.T) {
 	if k.turn.Pause != unit.Second {
 		t.Errorf("it works for %d", k.turn.Pause)
 	}
+
 	// A write without a response is not repeated.
 	k.respond(7*unit.Second, nil, nil).expectRequest(`txn create(lock)=8 → put precious "8 ann.2"`).expectToken(8)
 	k.respond(8*unit.Second, txnSucceeded(10), nil).expectRequest(keepFirst)
 	k.respond(9*unit.Second, keptAlive(9), nil)
 	k.rewind()
 	k.expectRequest("txn create(lock)=8 → del lock").expectToken(0)
+
 	k.respond(10*unit.Second, txnSucceeded(11), nil).expectRequest(acquire1)
 	k.respond(11*unit.Second, txnSucceeded(12), nil).expectRequest(`txn create(lock)=12 → put precious "12 ann.3"`).expectToken(12)
 	// The write was refused because of the fencing token.
@@ -135,6 +138,7 @@ func TestLockLosesItsLease(t *testing.T) {
 		k := newDriver(t, newTestLock(false)).expectRequest(grantFirst).respond(unit.Second, granted(firstID, 9), nil).expectRequest(acquire1)
 		return k.respond(2*unit.Second, txnSucceeded(5), nil).expectRequest(`put precious "5 ann.1"`).expectToken(5)
 	}
+
 	held().respond(9*unit.Second, kv.PutResponse{}, nil).expectRequest(grantSecond).expectToken(0)
 	k := held().respond(8*unit.Second, kv.PutResponse{}, nil).expectRequest(keepFirst).expectToken(5)
 	k.respond(8*unit.Second, keptAlive(0), nil).expectRequest(grantSecond).expectToken(0)
@@ -143,6 +147,7 @@ func TestLockLosesItsLease(t *testing.T) {
 	k.respond(8*unit.Second+1, nil, errRefused).expectRequest(keepFirst).expectToken(5)
 	k.respond(8*unit.Second+2, nil, nil).expectRequest(keepFirst).expectToken(5)
 	k.respond(9*unit.Second, nil, nil).expectRequest(grantSecond).expectToken(0)
+
 	// A grant without a response is retried. The lease starts with the first request.
 	k = newDriver(t, newTestLock(false)).expectRequest(grantFirst).respond(8*unit.Second, nil, nil).expectRequest(grantFirst)
 	k.respond(8*unit.Second, nil, kv.ErrLeaseExists).expectRequest(keepFirst)
@@ -194,7 +199,7 @@ func TestLocksOnFakeCluster(t *testing.T) {
 			if !testing.Short() && (fenced != (stale == 0)) {
 				t.Errorf("%d stale writes", stale)
 			}
-			if overlapping == 0 || fenced && rejected == 0 {
+			if overlapping == 0 || (fenced && rejected == 0) {
 				t.Errorf("%d holdings overlap, %d writes and releases are rejected", overlapping, rejected)
 			}
 		})

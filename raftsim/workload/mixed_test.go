@@ -21,6 +21,7 @@ func TestMixedOnFakeCluster(t *testing.T) {
 		for range 3 {
 			all = append(all, &Mixed{Keys: 3, Prefix: "m", Compact: unit.Always / 50, Leases: unit.Always / 5, TTL: 5, Requests: 100})
 		}
+
 		s := newFakeCluster(t, all...)
 		s.run()
 		for _, op := range s.ops {
@@ -43,6 +44,7 @@ func TestMixedOnFakeCluster(t *testing.T) {
 	if !testing.Short() && (len(kinds) != 10 || nested == 0) {
 		t.Errorf("%d nested transactions, kinds %v", nested, kinds)
 	}
+
 	for _, err := range []error{kv.ErrCompacted, kv.ErrKeyNotFound, kv.ErrLeaseNotFound} {
 		if refused[err.Error()] == 0 {
 			t.Errorf("no %v", err)

@@ -19,6 +19,7 @@ func TestRegister(t *testing.T) {
 		if !ok {
 			break
 		}
+
 		switch r := r.(type) {
 		case kv.PutRequest:
 			puts++
@@ -53,9 +54,10 @@ func TestRegisterRun(t *testing.T) {
 		if v := check.Run(w); v.Result != linearize.Linearizable {
 			t.Error(v)
 		}
+
 		newest := kv.Revision(0)
-		for i := range w.NumOps() {
-			op := w.Op(i)
+		for i := range w.Record().NumOps() {
+			op := w.Record().Op(i)
 			if r, ok := op.Request.(kv.RangeRequest); ok && r.Serializable && op.Response != nil && op.Response.At() < newest {
 				stale++
 			}
@@ -64,6 +66,7 @@ func TestRegisterRun(t *testing.T) {
 			}
 		}
 	}
+
 	if stale == 0 {
 		t.Error("no serializable read was stale")
 	}

@@ -60,7 +60,7 @@ func TestWorkloadsValidate(t *testing.T) {
 		c := raftsim.DefaultConfig(1)
 		c.Clients = []raftsim.Client{{Name: "a", Timeout: unit.Second, Workload: test.w}}
 		_, err := raftsim.New(c)
-		if test.want == "" && err != nil || test.want != "" && (err == nil || !strings.HasPrefix(err.Error(), "raftsim: client a: workload: "+test.want)) {
+		if (test.want == "" && err != nil) || (test.want != "" && (err == nil || !strings.HasPrefix(err.Error(), "raftsim: client a: workload: "+test.want))) {
 			t.Errorf("%+v: %v, want %q", test.w, err, test.want)
 		}
 		if text := fmt.Sprint(test.w); text == "" || strings.Contains(text, "{") {

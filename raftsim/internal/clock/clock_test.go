@@ -26,7 +26,7 @@ func TestClock(t *testing.T) {
 			case 2:
 				due := time.Duration(rapid.Int64Range(0, 1e13).Draw(t, "due"))
 				at := c.TimeOfReading(due, now)
-				if at < now || c.RawReading(at) < unit.Time(due) || at > now && c.RawReading(at-1) >= unit.Time(due) {
+				if at < now || c.RawReading(at) < unit.Time(due) || (at > now && c.RawReading(at-1) >= unit.Time(due)) {
 					t.Fatalf("%+v should first reach %d at %d, but reads %d then and %d just before", c, due, at, c.RawReading(at), c.RawReading(at-1))
 				}
 			}
@@ -36,6 +36,7 @@ func TestClock(t *testing.T) {
 				last = got
 			}
 		}
+
 		if c.TimeOfReading(raft.Never, now) != math.MaxInt64 {
 			t.Fatal("the clock reaches raft.Never")
 		}

@@ -25,7 +25,7 @@ type LinkSet struct {
 
 // has reports whether s includes the directed link from→to.
 func (s LinkSet) has(from, to raft.ID) bool {
-	return from != to && (s.A.Has(from) && s.B.Has(to) || !s.OneWay && s.B.Has(from) && s.A.Has(to))
+	return from != to && ((s.A.Has(from) && s.B.Has(to)) || (!s.OneWay && s.B.Has(from) && s.A.Has(to)))
 }
 
 // forEachLink calls update for each directed link in s.
@@ -46,7 +46,7 @@ func (n *Network) Partition(s LinkSet) { n.forEachLink(s, func(l *link) { l.bloc
 func (n *Network) Heal(s LinkSet) {
 	n.forEachLink(s, func(l *link) { l.blocked = false })
 	n.flaps = slices.DeleteFunc(n.flaps, func(f Flap) bool {
-		return f.A&s.A != 0 && f.B&s.B != 0 || f.A&s.B != 0 && f.B&s.A != 0
+		return (f.A&s.A != 0 && f.B&s.B != 0) || (f.A&s.B != 0 && f.B&s.A != 0)
 	})
 }
 

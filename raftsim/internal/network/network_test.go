@@ -3,12 +3,13 @@ package network
 import (
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/random"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
-	"pgregory.net/rapid"
 )
 
 // newNetwork returns a network with a constant latency of 1 ms.
@@ -32,6 +33,7 @@ func TestRoute(t *testing.T) {
 	if r := n.Route(0, 2, 1, m); r.Arrival != unit.Millisecond || r.DuplicateArrival != 0 {
 		t.Errorf("in the open direction: %+v", r)
 	}
+
 	n.Heal(links)
 	n.SetLink(links, &action.Link{Latency: n.defaults.Latency, Duplicate: unit.Always})
 	if r := n.Route(0, 1, 2, m); r.DuplicateArrival != unit.Millisecond || r.Name.String() != "S1>S2 RequestVote 3.2" {
@@ -47,6 +49,7 @@ func TestEndFaultsEndsFlaps(t *testing.T) {
 			t.Fatalf("flapping: %v, blocked: %v, want %v", ok, n.IsBlocked(2, 1), want)
 		}
 	}
+
 	clone := n.Clone()
 	n.EndFaults()
 	if _, ok := n.ToggleFlap(id); ok || n.IsBlocked(2, 1) {
@@ -75,6 +78,7 @@ func TestKeys(t *testing.T) {
 				busy.link(2, 1).nextKey(2, 1, genMessage(t))
 				busy.link(1, 3).nextKey(1, 3, genMessage(t))
 			}
+
 			m := genMessage(t)
 			key := alone.link(1, 2).nextKey(1, 2, m)
 			if other := busy.link(1, 2).nextKey(1, 2, m); other != key {

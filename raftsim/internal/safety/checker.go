@@ -20,14 +20,14 @@ type Checker struct {
 	leaders []termLeader
 	// seen holds, for each (index, term) pair, a hash of the first log prefix observed to end in such an entry.
 	// Raft's Log Matching property requires every other log with that entry to have the same prefix.
-	seen cow.Paged[[]termDigest, termDigestsCodec]
+	seen cow.Sequence[[]termDigest]
 	// committed[i-1] is a hash of the committed log up to index i.
-	committed cow.Paged[uint64, digestCodec]
+	committed cow.Sequence[uint64]
 	// commitTerm is the term in which the cluster's commit index last advanced.
 	commitTerm raft.Term
 	// applied holds, for each log index, a digest of the applied entry and its result. The digest is 0 if it is
 	// unknown, because disaster recovery started from a snapshot that covers the entry.
-	applied cow.Paged[uint64, digestCodec]
+	applied cow.Sequence[uint64]
 	// snapshots lists the checksums of saved snapshots, ordered by index.
 	snapshots []snapshotChecksum
 	// storesMayDiffer is set once a fault has corrupted a store. Members' apply results and snapshots are then not
@@ -67,7 +67,11 @@ type termLeader struct {
 
 // New returns a checker for a cluster whose initial voters are 1 to n. Call AddMember for each of them.
 func New(n int) Checker {
-	var c Checker
+	c := Checker{
+		seen:      cow.NewPaged(termDigestsCodec{}),
+		committed: cow.NewPaged(digestCodec{}),
+		applied:   cow.NewPaged(digestCodec{}),
+	}
 	for i := range n {
 		c.config.Voters = append(c.config.Voters, raft.ID(i+1))
 	}

@@ -50,7 +50,7 @@ func newChecker(t *testing.T, logs ...string) *Checker {
 // expect fails the test unless v violates the property, or is nil for "".
 func expect(t *testing.T, v *trace.Violation, property string) {
 	t.Helper()
-	if (v == nil) != (property == "") || v != nil && v.Property != property {
+	if (v == nil) != (property == "") || (v != nil && v.Property != property) {
 		t.Errorf("got the violation %v, want %q", v, property)
 	}
 }
@@ -74,6 +74,7 @@ func TestViolations(t *testing.T) {
 	expect(t, elect(c, 1, 2), "")
 	expect(t, c.AdvanceCommit(1, fakeCore{commit: 2}), "")
 	expect(t, c.Applied(1, &replica.AppliedEntry{Position: raft.Position{Index: 1}}), "")
+
 	clone := func() *Checker { d := c.Clone(); return &d }
 
 	expect(t, elect(clone(), 2, 2), "ElectionSafety")

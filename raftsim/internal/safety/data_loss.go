@@ -43,7 +43,7 @@ func (a *ackedState) advance(newTerm raft.Term, votedFor raft.ID) {
 // keepsTermAndVote reports whether the recovered state s still has the acknowledged term and vote, or has a later
 // term.
 func (a *ackedState) keepsTermAndVote(s *raft.State) bool {
-	return s.Term > a.term || s.Term == a.term && (a.vote == 0 || s.Vote == a.vote)
+	return s.Term > a.term || (s.Term == a.term && (a.vote == 0 || s.Vote == a.vote))
 }
 
 // Sent records the term and any vote that message reveals. The sender must still know both after a restart.
@@ -127,7 +127,8 @@ func (c *Checker) ToleratesLoss(id raft.ID, n replica.Core, configs []raft.Confi
 	lostTerm := s.Term < acked.term
 	lostVote := acked.vote != 0 && (lostTerm || s.Vote != acked.vote)
 	// Only the term of the previous vote is known, not its candidate, so losing that vote is never tolerated.
-	lostPreviousVote := s.Term < acked.previousVoteTerm || s.Term > 0 && s.Term == acked.previousVoteTerm && s.Vote == 0
+	lostPreviousVote := s.Term < acked.previousVoteTerm ||
+		(s.Term > 0 && s.Term == acked.previousVoteTerm && s.Vote == 0)
 
 	switch {
 	// With a reused start count (incarnation), peers could confuse the member's old and new messages.

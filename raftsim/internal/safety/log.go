@@ -204,6 +204,6 @@ func (c *Checker) AdvanceCommit(id raft.ID, n replica.Core) (v *trace.Violation)
 // hasDurable reports whether member m has the committed log up to index i on disk. A member that has lost those
 // entries but detected the loss also counts, because it votes as if it still had them.
 func (c *Checker) hasDurable(m *member, i raft.Index) bool {
-	return m.acked.index >= i && c.digestAt(&m.log, i) == c.CommittedDigest(i) ||
-		m.lostIndex >= i && c.digestAt(&m.lostLog, i) == c.CommittedDigest(i)
+	return (m.acked.index >= i && c.digestAt(&m.log, i) == c.CommittedDigest(i)) ||
+		(m.lostIndex >= i && c.digestAt(&m.lostLog, i) == c.CommittedDigest(i))
 }

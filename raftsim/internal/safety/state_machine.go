@@ -111,7 +111,7 @@ func (c *Checker) IsSettled(m, leader *machine.Machine) bool {
 	}
 
 	hash, err := leader.Store().HashAt(m.Store().Revision())
-	isUndetectable := errors.Is(err, kv.ErrCompacted) || err == nil && hash == m.Store().Hash()
+	isUndetectable := errors.Is(err, kv.ErrCompacted) || (err == nil && hash == m.Store().Hash())
 	isCorrupt := func(a kv.MemberAlarm) bool { return a.Alarm == kv.Corrupt }
 	return isUndetectable || slices.ContainsFunc(leader.Alarms(), isCorrupt)
 }

@@ -43,7 +43,7 @@ func (s *Storage) Open(config replica.Config) (*replica.Replica, replica.OpenRep
 	}
 
 	e := examine(contents.Log)
-	canStart := e.replayed.Number > 0 || config.FirstStart && !e.provesLoss
+	canStart := e.replayed.Number > 0 || (config.FirstStart && !e.provesLoss)
 	var problem string
 	switch {
 	case err != nil && canStart:
@@ -130,7 +130,7 @@ func examine(segments [][]byte) (e evidence) {
 				base = max(base, h.Number)
 			}
 			isSuccessor := base > 0 && h.Number == e.replayed.Number+1 && h.Previous == e.replayed.CRC
-			if isSuccessor || h.Kind == kindBase && h.Number == base {
+			if isSuccessor || (h.Kind == kindBase && h.Number == base) {
 				e.replayed, e.end = h, wal.LogEnd{Segment: i, Size: int64(at)}
 				e.isTorn = false
 			}
@@ -177,7 +177,7 @@ func (e *evidence) contradict(got raft.State, report *replica.OpenReport) string
 		return fmt.Sprintf("it counts this as start %d, after start %d", got.Incarnation, e.incarnation)
 	case report.Records != e.newest.Number:
 		return fmt.Sprintf("it continues its WAL after record %d instead of %d", report.Records, e.newest.Number)
-	case report.Torn != e.isTorn || e.isTorn && report.End != e.end:
+	case report.Torn != e.isTorn || (e.isTorn && report.End != e.end):
 		return "it does not cut off exactly the bytes of a torn write"
 	}
 	return ""
@@ -185,7 +185,7 @@ func (e *evidence) contradict(got raft.State, report *replica.OpenReport) string
 
 // later returns the end of the more up-to-date of two logs (§5.4.1). It avoids raft.UpToDate, which is under test.
 func later(a, b raft.Position) raft.Position {
-	if a.Term > b.Term || a.Term == b.Term && a.Index >= b.Index {
+	if a.Term > b.Term || (a.Term == b.Term && a.Index >= b.Index) {
 		return a
 	}
 	return b

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim/internal/disk"
+	"github.com/castaway-kv/castaway/raftsim/disk"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
 )

@@ -229,7 +229,7 @@ func Equal(e, f *trace.Event) bool {
 		return false
 	}
 	// The hash ignores the parameters of actions and most error messages, so compare those as text.
-	return e.Action == nil && e.Err == nil || fmt.Sprint(e.Action, e.Err) == fmt.Sprint(f.Action, f.Err)
+	return (e.Action == nil && e.Err == nil) || fmt.Sprint(e.Action, e.Err) == fmt.Sprint(f.Action, f.Err)
 }
 
 // bit returns 1 for true and 0 for false.

@@ -1,8 +1,0 @@
-// Package report writes a page about a run: its result, a space-time diagram that includes
-// the operations of the clients, the events as text, and the scenario to run it again.
-//
-//	scenario.Run ─► Recorder ─► one HTML file
-//
-// The page is one file. It has no scripts and loads no fonts or images. All text from the
-// scenario is escaped: see package markup.
-package report

@@ -1,0 +1,304 @@
+package display
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/state"
+)
+
+// maxLogEntries is the length of the log tail that a Member has.
+const maxLogEntries = 12
+
+// Members returns the displayed state of all current and former members of w, including their log tails.
+func Members(w *raftsim.World) []Member { return new(EntryCache).Members(w, "") }
+
+// Members is like the function [Members], but faster when called for frame after frame. If key is not "", it also sets
+// each Member.Value.
+func (c *EntryCache) Members(w *raftsim.World, key string) []Member {
+	// All logs are shown from the same index, so that they line up.
+	ids := w.MemberIDs()
+	first := raft.Index(1)
+	views := make([]raftsim.MemberView, len(ids))
+	for i, id := range ids {
+		views[i] = w.Member(id)
+		if last := views[i].Last.Index; last >= first+maxLogEntries {
+			first = last - maxLogEntries + 1
+		}
+	}
+
+	newest := memberWithNewestConfig(w).Members
+	failed := failedTransactions(w, first)
+	list := make([]Member, len(ids))
+	for i := range views {
+		list[i] = memberState(w, &views[i])
+		list[i].Kind = memberKind(&newest, views[i].ID)
+		list[i].Log = c.logEntries(w, &views[i], first, failed)
+		list[i].Value = selectedValue(w, views[i].ID, key)
+	}
+	return list
+}
+
+// selectedValue returns member id's value for the key selected in the UI, or "" if there is none.
+func selectedValue(w *raftsim.World, id raft.ID, key string) string {
+	store := w.Store(id)
+	if key == "" || store == nil {
+		return ""
+	}
+	value, _ := state.Value(store, key)
+	return Clip(value)
+}
+
+// memberState converts v to the UI's representation. The caller fills in Kind, Log and Value.
+func memberState(w *raftsim.World, v *raftsim.MemberView) Member {
+	m := Member{
+		ID: int(v.ID), Name: raft.Name(v.ID), Role: RoleDown,
+		Term: uint64(v.Term), Vote: int(v.Vote),
+		Last: uint64(v.Last.Index), Durable: uint64(v.Durable), Commit: uint64(v.Commit),
+		Applied: uint64(v.Applied), Revision: int64(v.Revision),
+		DiskBytes: v.DiskBytes, UnsyncedBytes: v.UnsyncedBytes, Isolated: v.Isolated,
+		Paused: v.Paused, ClockOffset: int64(v.Clock - w.Now()), ClockRate: v.ClockRate,
+		DiskState: formatDiskFaults(&v.Disk), SnapshotIndex: uint64(v.Snapshot), LostLog: FormatLostLog(v.Lost),
+		Peers: Peers(v), Stranded: isStranded(w, v),
+	}
+
+	// MissingEntries recovers a clone of the disk, so do that only if the disk is damaged and small.
+	if v.Disk.Differing > 0 && v.DiskBytes <= maxRecoveredBytes {
+		m.Missing = MissingEntries(w, v.ID)
+	}
+	if v.Dead {
+		m.FatalError = Clip(fmt.Sprint(v.DeadReason))
+	}
+	if v.Up {
+		m.Role = Role(v.Role.String())
+		m.Leader = int(v.Leader)
+		m.TimerFrom, m.TimerUntil = int64(v.TimerFrom), int64(v.TimerUntil)
+	}
+	return m
+}
+
+// maxRecoveredBytes bounds the size of a damaged disk that MissingEntries reads for a frame.
+const maxRecoveredBytes = 64 << 10
+
+// MissingEntries counts the entries that a member believes to be on its disk, but would not find after a power
+// failure. No member knows this, so it crashes the member in a clone of w.
+func MissingEntries(w *raftsim.World, id raft.ID) uint64 {
+	durable := w.Member(id).Durable
+	clone := w.Clone()
+	if clone == nil || clone.Do(action.Crash{Member: action.Target(id)}) != nil {
+		return 0
+	}
+	if clone.Member(id).Term == 0 { // it could not start at all, which says nothing about single entries
+		return 0
+	}
+	return uint64(durable - min(durable, clone.Member(id).Last.Index))
+}
+
+// failedTransactions returns the log indexes, from first on, of the transactions that failed and wrote nothing.
+func failedTransactions(w *raftsim.World, first raft.Index) (indexes []raft.Index) {
+	for i := w.Record().NumEffects() - 1; i >= 0; i-- {
+		op := w.Record().Op(w.Record().OpOfEffect(i))
+		if op.Effect.Index < first {
+			break
+		}
+		txn, _ := op.Request.(kv.TxnRequest)
+		response, ok := op.Effect.Response.(kv.TxnResponse)
+		hasFailed := ok && !response.Succeeded && !op.Effect.Lost
+		if hasFailed && kv.ReadOnly(kv.TxnRequest{Failure: txn.Failure}) {
+			indexes = append(indexes, op.Effect.Index)
+		}
+	}
+	return indexes
+}
+
+// logEntries formats the log entries of v from index first on, skipping compacted ones. failed holds the indexes of
+// the committed entries that changed nothing.
+func (c *EntryCache) logEntries(
+	w *raftsim.World, v *raftsim.MemberView, first raft.Index, failed []raft.Index,
+) []Entry {
+	list := make([]Entry, 0, maxLogEntries)
+	for i := first; i <= v.Last.Index; i++ {
+		e, ok := w.Inspector().Entry(v.ID, i)
+		if !ok {
+			continue // the entry has been compacted into a snapshot
+		}
+
+		entry := Entry{Index: uint64(i), Term: uint64(e.Term)}
+		entry.Label, entry.Detail = c.describe(&e)
+		// Another entry may have been committed at that index.
+		entry.Unchanged = slices.Contains(failed, i) && slices.ContainsFunc(w.MemberIDs(), func(id raft.ID) bool {
+			theirs, _ := w.Inspector().Entry(id, i)
+			return theirs.Term == e.Term && w.Member(id).Commit >= i
+		})
+		if e.Kind == raft.ConfigChange {
+			config, _ := raft.DecodeConfiguration(e.Data) // Detail reports the error
+			entry.Voters, entry.Learners = raft.Names(config.Voters), raft.Names(config.Learners)
+			if config.Joint() {
+				entry.Voters = raft.Names(config.Outgoing) + " → " + entry.Voters
+			}
+		}
+		list = append(list, entry)
+	}
+	return list
+}
+
+// formatDiskFaults lists the active faults of d, such as "full, slow x20". It returns "" for a healthy disk.
+func formatDiskFaults(d *raftsim.DiskView) string {
+	var parts []string
+	note := func(is bool, format string, args ...any) {
+		if is {
+			parts = append(parts, fmt.Sprintf(format, args...))
+		}
+	}
+	note(d.Limited && d.Free == 0, "full")
+	note(d.Limited && d.Free > 0, "%d B free", d.Free)
+	note(d.Slow > 1, "slow x%d", d.Slow)
+	note(d.NextSyncFails, "fails to sync")
+	note(d.NextSyncLost, "lies about a sync")
+	note(d.Unreadable > 0, "%s unreadable", english.Count(d.Unreadable, "sector"))
+	note(d.Differing > 0, "%s damaged", english.Count(d.Differing, "sector"))
+	return strings.Join(parts, ", ")
+}
+
+// FormatLostLog returns a notice that a member has lost Raft log entries. p is where its log ended before the loss. If
+// p is zero, nothing was lost and the result is "".
+func FormatLostLog(p raft.Position) string {
+	if p == (raft.Position{}) {
+		return ""
+	}
+	return fmt.Sprintf("it has lost a part of its log, which had reached index %d of term %d", p.Index, p.Term)
+}
+
+// memberWithNewestConfig returns the member whose Raft configuration the UI displays. That is the leader or, if there
+// is none, the member with the most up-to-date log.
+func memberWithNewestConfig(w *raftsim.World) raftsim.MemberView {
+	if leader := w.Leader(); leader != 0 {
+		return w.Member(leader)
+	}
+
+	var newest raftsim.MemberView
+	for _, id := range w.MemberIDs() {
+		v := w.Member(id)
+		// A member without voters does not know any configuration yet.
+		if newest.ID == 0 || (len(v.Members.Voters) > 0 && !raft.UpToDate(newest.Last, v.Last)) {
+			newest = v
+		}
+	}
+	return newest
+}
+
+// NewestMembership returns the cluster's newest Raft configuration, committed or not, for display.
+func NewestMembership(w *raftsim.World) Membership {
+	v := memberWithNewestConfig(w)
+	c := &v.Members
+	return Membership{
+		Committed: v.MembersAt <= v.Commit, Joint: c.Joint(),
+		Voters: toInts(c.Voters), Outgoing: toInts(c.Outgoing), Learners: toInts(c.Learners),
+	}
+}
+
+func toInts(ids []raft.ID) (list []int) {
+	for _, id := range ids {
+		list = append(list, int(id))
+	}
+	return list
+}
+
+// memberKind returns a member's voting status in a configuration.
+func memberKind(c *raft.Configuration, id raft.ID) MemberKind {
+	voter, outgoing := slices.Contains(c.Voters, id), slices.Contains(c.Outgoing, id)
+	switch {
+	case slices.Contains(c.Learners, id):
+		return MemberLearner
+	case voter && c.Joint() && !outgoing:
+		return MemberJoining
+	case outgoing && !voter:
+		return MemberLeaving
+	case voter:
+		return MemberVoter
+	}
+	return MemberOutsider
+}
+
+// EntryCache maps a log entry's data to its short label and full description. It avoids decoding the same entries for
+// every member in every UI frame.
+type EntryCache map[string][2]string
+
+// maxCachedEntries is the maximum number of entries in an EntryCache.
+const maxCachedEntries = 500
+
+// describe returns a short label and the full description of e, from the cache if possible.
+func (c *EntryCache) describe(e *raft.Entry) (label, detail string) {
+	// Only a normal entry is described by its data alone, which is the cache's key.
+	if e.Kind != raft.Normal {
+		return FormatEntry(e)
+	}
+
+	parts, ok := (*c)[e.Data]
+	if !ok {
+		if *c == nil || len(*c) >= maxCachedEntries {
+			*c = EntryCache{}
+		}
+		parts[0], parts[1] = FormatEntry(e)
+		(*c)[e.Data] = parts
+	}
+	return parts[0], parts[1]
+}
+
+// isStranded reports whether the log of v ends in a client's write that no leader is able to commit at present.
+func isStranded(w *raftsim.World, v *raftsim.MemberView) bool {
+	last, _ := w.Inspector().Entry(v.ID, v.Last.Index)
+	if last.Index <= v.Commit || last.Data == "" {
+		return false
+	}
+
+	leader := w.Leader()
+	if leader == 0 || (leader == v.ID && v.Isolated) {
+		return true
+	}
+	leaders, _ := w.Inspector().Entry(leader, last.Index)
+	return leaders.Term != last.Term
+}
+
+// Peers returns each follower's replication progress if v is a leader, or the votes received if v is a candidate.
+func Peers(v *raftsim.MemberView) (list []Peer) {
+	if !v.Up {
+		return nil
+	}
+
+	if v.Role == raft.Leader {
+		for _, p := range v.Followers {
+			list = append(list, Peer{ID: int(p.ID), Next: uint64(p.Next), Match: uint64(p.Match)})
+		}
+		return list
+	}
+
+	for _, id := range v.Granted {
+		if id != v.ID {
+			list = append(list, Peer{ID: int(id), Vote: "granted"})
+		}
+	}
+	for _, id := range v.Refused {
+		list = append(list, Peer{ID: int(id), Vote: "refused"})
+	}
+	return list
+}
+
+// BlockedLinks returns the directed links between members that a partition currently blocks.
+func BlockedLinks(w *raftsim.World) (list []BlockedLink) {
+	ids := w.MemberIDs()
+	for _, from := range ids {
+		for _, to := range ids {
+			if from != to && w.Inspector().IsBlocked(from, to) {
+				list = append(list, BlockedLink{From: int(from), To: int(to)})
+			}
+		}
+	}
+	return list
+}

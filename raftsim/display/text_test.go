@@ -1,0 +1,52 @@
+package display
+
+import (
+	"testing"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+)
+
+func TestTruncate(t *testing.T) {
+	for in, want := range map[string]string{"": "", "äöü": "äöü", "äöüß": "äö…", "a\xff": "a\ufffd"} {
+		if got := Truncate(in, 3); got != want {
+			t.Errorf("Truncate(%q, 3) = %q, want %q", in, got, want)
+		}
+	}
+}
+
+func TestRequest(t *testing.T) {
+	put := kv.PutRequest{Key: "users/anna", Value: "123456"}
+	staleGet := kv.RangeRequest{Span: kv.Span{Key: "x"}, Serializable: true}
+	txn := kv.TxnRequest{Success: []kv.Request{put, kv.PutRequest{Key: "y", Value: "1"}}}
+	if got, want := Request(txn), "txn\nthen put users/anna 123456\nand put y 1"; got != want {
+		t.Errorf("Request = %q, want %q", got, want)
+	}
+
+	mixed := kv.TxnRequest{Success: []kv.Request{staleGet, put}}
+	if got, want := requestLabel(mixed), "a…=123…"; got != want {
+		t.Errorf("requestLabel = %q, want %q", got, want)
+	}
+	if IsSerializable(mixed) || !IsSerializable(kv.TxnRequest{Success: []kv.Request{staleGet}}) {
+		t.Error("a transaction must be serializable exactly if all its requests are")
+	}
+}
+
+func TestSentence(t *testing.T) {
+	sc, err := scenario.Parse("castaway 1\nclient anna manual\nrun 1s\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	w, err := raftsim.New(sc.Config())
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for in, want := range map[string]string{"client 0 reads": "anna reads.", "a read by client 0.": "A read by anna."} {
+		if got := Sentence(w, in); got != want {
+			t.Errorf("Sentence(%q) = %q, want %q", in, got, want)
+		}
+	}
+}

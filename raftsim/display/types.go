@@ -1,0 +1,154 @@
+package display
+
+// Role is a member's Raft role, or RoleDown if it is not running.
+type Role string
+
+// The Raft roles, plus RoleDown for a member that is not running.
+const (
+	RoleFollower     Role = "follower"
+	RolePreCandidate Role = "pre-candidate"
+	RoleCandidate    Role = "candidate"
+	RoleLeader       Role = "leader"
+	RoleDown         Role = "down"
+)
+
+// Member is the displayed state of one cluster member: its Raft state, log tail, clock and disk.
+type Member struct {
+	ID   int    `json:"id"`
+	Name string `json:"name"`
+	Role Role   `json:"role"`
+	Term uint64 `json:"term"`
+	// Vote is the candidate that the member voted for in this term, or 0 if there is none.
+	Vote int `json:"vote"`
+	// Leader is the leader as far as this member knows, or 0 if there is none.
+	Leader int `json:"leader"`
+	// Isolated means that the member can't reach a majority.
+	Isolated bool `json:"isolated"`
+	// Stranded means that its log ends in a client's write that no leader is able to commit at present.
+	Stranded bool `json:"stranded,omitempty"`
+	// TimerFrom and TimerUntil are the start and end of the running election or heartbeat
+	// timer, both 0 if there is none.
+	TimerFrom  int64 `json:"timerFrom"`
+	TimerUntil int64 `json:"timerUntil"`
+	// Last, Durable, Commit and Applied are the indexes of the member's last appended, last synced, last committed
+	// and last applied log entry.
+	Last    uint64 `json:"last"`
+	Durable uint64 `json:"durable"`
+	Commit  uint64 `json:"commit"`
+	Applied uint64 `json:"applied"`
+	// Missing counts the last entries up to Durable that a power failure would lose, because the disk is faulty.
+	Missing uint64 `json:"missing,omitempty"`
+	// Peers lists a leader's replication progress for each follower, or the votes that a candidate has received.
+	Peers []Peer `json:"peers,omitempty"`
+	// Revision is the current revision of the member's store.
+	Revision int64 `json:"revision"`
+	// Log is the tail of the member's Raft log. The same index range is used for all members, so that they line up.
+	Log []Entry `json:"log"`
+	// LogPatch, if set, is sent instead of Log to save space. It lists the entries removed and added since the
+	// previous frame.
+	LogPatch *LogPatch `json:"logPatch,omitempty"`
+	// DiskBytes is the size of the member's write-ahead log. UnsyncedBytes is the part that a crash could lose.
+	DiskBytes     int64 `json:"diskBytes"`
+	UnsyncedBytes int64 `json:"unsyncedBytes"`
+	// Kind is the member's voting status in the newest configuration.
+	Kind MemberKind `json:"kind"`
+	// Paused is set while the member's process is suspended.
+	Paused bool `json:"paused"`
+	// FatalError explains why the member can never restart, or is "" if it can.
+	FatalError string `json:"fatalError,omitempty"`
+	// ClockOffset is how far the member's clock is ahead of simulated time, in nanoseconds. ClockRate is the clock's
+	// drift in parts per million.
+	ClockOffset int64 `json:"clockOffset"`
+	ClockRate   int64 `json:"clockRate"`
+	// DiskState describes the faults of the member's disk, such as "full" or "slow x20". It is "" for a healthy disk.
+	DiskState string `json:"diskState,omitempty"`
+	// SnapshotIndex is the last log index that the member's newest snapshot covers, or 0 if there is no snapshot.
+	SnapshotIndex uint64 `json:"snapshotIndex"`
+	// LostLog describes how far the log reached before a disk fault destroyed part of it. It is "" if nothing was
+	// lost.
+	LostLog string `json:"lostLog,omitempty"`
+	// Value is this member's local value for the key selected in the UI (ViewOptions.Key), or "" if there is none.
+	Value string `json:"value,omitempty"`
+}
+
+// MemberKind is a member's voting status in a configuration.
+type MemberKind string
+
+// The voting statuses that a member can have.
+const (
+	MemberVoter MemberKind = "voter"
+	// MemberLearner receives the Raft log, but does not vote.
+	MemberLearner MemberKind = "learner"
+	// During joint consensus, MemberJoining votes only in the new configuration, and MemberLeaving only in the old.
+	MemberJoining MemberKind = "joining"
+	MemberLeaving MemberKind = "leaving"
+	// MemberOutsider is not in the Raft configuration: it has been removed, or has not been added yet.
+	MemberOutsider MemberKind = "outsider"
+)
+
+// Membership is a Raft configuration: the IDs of the voters and learners.
+type Membership struct {
+	Committed bool `json:"committed"`
+	// Joint is set during joint consensus, when elections and commits need a majority of both the new voters (Voters)
+	// and the old voters (Outgoing).
+	Joint    bool  `json:"joint"`
+	Voters   []int `json:"voters"`
+	Outgoing []int `json:"outgoing"`
+	Learners []int `json:"learners"`
+}
+
+// Entry is one entry of a member's log.
+type Entry struct {
+	Index uint64 `json:"index"`
+	Term  uint64 `json:"term"`
+	// Label abbreviates the entry's command, such as "x=4". It is "∅" for a new leader's no-op entry.
+	Label string `json:"label"`
+	// Detail describes the entry's command without abbreviation.
+	Detail string `json:"detail"`
+	// Voters lists the voters of a configuration entry, such as "S1 S2 S3". During joint consensus, it lists the old
+	// voters, " → ", and the new ones. Learners lists its learners.
+	Voters   string `json:"voters,omitempty"`
+	Learners string `json:"learners,omitempty"`
+	// Unchanged is set for a committed transaction whose comparison failed, and which therefore wrote nothing.
+	Unchanged bool `json:"unchanged,omitempty"`
+}
+
+// LogPatch is an incremental update of a member's displayed Raft log. The UI deletes the entries at the positions in
+// Removed from its previous copy, and then appends Entries.
+type LogPatch struct {
+	Removed []int   `json:"removed"`
+	Entries []Entry `json:"entries"`
+}
+
+// Peer is a leader's replication progress for one follower, or one voter's response to a candidate.
+type Peer struct {
+	ID int `json:"id"`
+	// Next and Match are the leader's nextIndex and matchIndex.
+	Next  uint64 `json:"next"`
+	Match uint64 `json:"match"`
+	// Vote is the peer's response to a candidate: "granted", "refused", or "" for none.
+	Vote string `json:"vote,omitempty"`
+	// Changed tells the UI to highlight this peer, because its progress or vote changed in the latest event at the
+	// leader or candidate.
+	Changed bool `json:"changed,omitempty"`
+}
+
+// BlockedLink is one direction of a network link that a partition blocks.
+type BlockedLink struct {
+	From int `json:"from"`
+	To   int `json:"to"`
+}
+
+// OpOutcome is the result of a client's operation.
+type OpOutcome string
+
+// The outcomes of a client operation. OpFailed is a transaction whose comparison was false. OpRefused is a definite
+// error: the request had no effect. OpStale is a read that missed a write which was committed before it was sent.
+const (
+	OpPending   OpOutcome = "pending"
+	OpSucceeded OpOutcome = "succeeded"
+	OpStale     OpOutcome = "stale"
+	OpFailed    OpOutcome = "failed"
+	OpRefused   OpOutcome = "refused"
+	OpUnknown   OpOutcome = "unknown"
+)

@@ -1,0 +1,92 @@
+package raftsim
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/record"
+)
+
+// Driver has the controls for a program that keeps a World running for somebody else, such as a timeline that rewrites
+// the future, or a server that must bound its memory. A test does not need them.
+type Driver struct{ world *World }
+
+// Driver returns the controls for editing the schedule, adding clients and bounding memory.
+func (w *World) Driver() Driver { return Driver{w} }
+
+// AddClient adds c to a run in progress. c.Manual must be set, so that c acts only when an action tells it to. Config
+// then includes the client, and still reproduces the run.
+func (d Driver) AddClient(c Client) error {
+	w := d.world
+	if !c.Manual {
+		return errors.New("raftsim: only a manual client can be added to a run")
+	}
+	if err := w.config.validateClient(&c, w.clientIndex(c.Name) >= 0); err != nil {
+		return fmt.Errorf("raftsim: %w", err)
+	}
+
+	// Copy on first write: clones of the world and the caller's Config may share these.
+	if !w.ownsClients {
+		w.config.Clients, w.clientIndexes = slices.Clone(w.config.Clients), maps.Clone(w.clientIndexes)
+		w.ownsClients = true
+	}
+	w.config.Clients = append(w.config.Clients, c)
+	w.clientIndexes[c.Name] = len(w.clients)
+	w.clients = append(w.clients, w.newClient(len(w.clients)))
+	return nil
+}
+
+// Reschedule replaces the run's list of timed actions. The new list must start with those already executed, in order.
+func (d Driver) Reschedule(schedule []action.Scheduled) {
+	d.ShareSchedule(action.Sorted(schedule))
+	d.world.ownsSchedule = true
+}
+
+// ShareSchedule replaces the run's list of timed actions, like Reschedule, but without copying the slice, so that many
+// simulations can share it. schedule must be sorted by time.
+func (d Driver) ShareSchedule(schedule []action.Scheduled) {
+	w := d.world
+	w.config.Schedule, w.ownsSchedule = schedule, false
+	w.armActionTimer()
+	w.skipEarlyTimers()
+}
+
+// ActionsDone returns how many of the timed actions in Config.Schedule have been executed or skipped.
+func (d Driver) ActionsDone() int { return d.world.actionsDone }
+
+// ForgetActions removes the executed actions from Config.Schedule, which then no longer reproduces the run. It keeps
+// membership changes, to which later actions may refer, and faults of clocks, which the check of leases looks for.
+func (d Driver) ForgetActions() {
+	w := d.world
+	kept := slices.DeleteFunc(slices.Clone(w.config.Schedule[:w.actionsDone]), func(s action.Scheduled) bool {
+		_, changesMembers := action.Innermost(s.Action).(action.Reconfigure)
+		return !changesMembers && !action.ChangesClock(s.Action)
+	})
+	w.config.Schedule = append(kept, w.config.Schedule[w.actionsDone:]...)
+	w.actionsDone, w.ownsSchedule = len(kept), true
+}
+
+// PageOut moves the older parts of the record and of the safety checks' data to store, without changing the run. Call
+// it and ForgetActions regularly to bound the memory of a long run. Every call must pass the same store.
+func (d Driver) PageOut(store record.Store) {
+	w := d.world
+	w.record.PageOut(store, len(w.clients))
+	w.safety.PageOut(store)
+}
+
+// Derive attaches a value that is computed from the simulation's events, such as a tutorial's progress. After each
+// step, the value (initially nil) becomes update(w, value). update must not modify the old value, which clones share.
+func (d Driver) Derive(update func(w *World, before any) any) { d.world.derive = update }
+
+// Derived returns the caller-defined value that is recomputed after each step (see Derive), or nil if there is none.
+func (d Driver) Derived() any { return d.world.derived }
+
+// StepCost estimates the CPU cost of the last step, in units of about 250 ns. It counts events and
+// copied bytes instead of measuring time, so that it is the same on every machine.
+func (d Driver) StepCost() int64 {
+	const bytesPerUnit = 64
+	return 1 + int64(len(d.world.events)) + d.world.copiedBytes/bytesPerUnit
+}

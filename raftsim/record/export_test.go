@@ -1,4 +1,0 @@
-package record
-
-// RoundTrip encodes and decodes operations.
-func RoundTrip(ops []Op) []Op { return opCodec{}.Unpack(opCodec{}.Pack(ops)) }

@@ -1,0 +1,338 @@
+package runpage
+
+import (
+	"cmp"
+	_ "embed" // for the style sheet
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/castaway-kv/castaway/internal/markup"
+	"github.com/castaway-kv/castaway/internal/spacetime"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+)
+
+// Page holds the caller-supplied parts of an HTML report, such as its title and the commands that reproduce the run.
+type Page struct {
+	// Title is the report's heading, such as the name of the scenario file.
+	Title string
+	// Engine is the version of Castaway that ran the scenario.
+	Engine string
+	// RerunCommands lists commands that repeat the run.
+	RerunCommands []string
+	// Violation is the violation that the fuzzer reported, or nil.
+	Violation *Violation
+	// Steps is preformatted text for the section "Steps to reproduce", for a run that has no scenario.
+	Steps string
+}
+
+// Violation describes a violated correctness property, such as ElectionSafety, for the top of an HTML report.
+type Violation struct {
+	Property, Detail string
+	// Excuse describes an earlier fault outside the fault model, because of which the violation is not a bug, or is
+	// "".
+	Excuse string
+}
+
+// HTML writes a self-contained HTML report of the recorded run of scenario s to out. It returns the first write
+// error.
+func (r *Recorder) HTML(out io.Writer, info Page, s *scenario.Scenario, result *scenario.Result) error {
+	r.annotate(s)
+	return r.writeHTML(out, info, s, result)
+}
+
+// WorldHTML checks simulation w, and writes a self-contained HTML report of it to out. Use it instead of HTML for a
+// run that has no scenario.
+func (r *Recorder) WorldHTML(out io.Writer, info Page, w *raftsim.World) error {
+	v := check.Run(w)
+	result := &scenario.Result{
+		World: w, History: v.History, Verdict: v.Store, Guarantees: v.Guarantees, Elections: r.elections,
+	}
+	// The report shows one verdict: the custom state machine's if that has a violation or the store was unused.
+	if v.Store.Operations == 0 || v.Commands.Result == linearize.Violation {
+		result.Verdict = v.Commands
+	}
+	return r.writeHTML(out, info, nil, result)
+}
+
+// writeHTML writes the complete HTML report to out. s is nil for a run without a scenario.
+func (r *Recorder) writeHTML(out io.Writer, info Page, s *scenario.Scenario, result *scenario.Result) error {
+	w := markup.NewPage(info.Title, spacetime.Style+style)
+	p := newRunDiagram(r, result)
+
+	w.Printf("<h1>%s</h1>\n", info.Title)
+	writeSummary(w, info, s, result)
+	p.writeOverview(w)
+	p.writeCloseUps(w)
+	p.writeStrips(w)
+	r.writeTrace(w, s)
+	writeRerun(w, info, s)
+
+	_, err := w.WriteTo(out)
+	return err
+}
+
+// writeRerun writes the report's "Run it again" section: the shell commands in info, and the text of scenario s unless
+// it is nil.
+func writeRerun(w *markup.Writer, info Page, s *scenario.Scenario) {
+	if s == nil && len(info.RerunCommands) == 0 {
+		return
+	}
+
+	w.Printf("<h2>Run it again</h2>\n")
+	if s != nil {
+		w.Printf("<p>The same text gives the same run on every machine, to the last bit of its hash.</p>\n")
+	}
+	for _, command := range info.RerunCommands {
+		w.Printf("<pre>%s</pre>\n", command)
+	}
+	if s != nil {
+		w.Printf("<pre>%s</pre>\n", s.String())
+	}
+}
+
+// write renders the violation as HTML, followed by the lines of scenario s, if not nil, as the steps to reproduce it.
+func (b *Violation) write(w *markup.Writer, s *scenario.Scenario) {
+	w.Verdict("violation", b.Property+" is violated", "")
+	w.Printf("<p>%s</p>\n", b.Detail)
+	writeMeaning(w, b.Property)
+	if b.Excuse != "" {
+		w.Printf("<p class=\"soft\">It is excused by a fault that no replication survives: %s.</p>\n", b.Excuse)
+	}
+
+	if s != nil {
+		w.Printf("<h2>Steps to reproduce</h2>\n<table class=\"steps\">\n")
+		for step, comment := range s.Lines() {
+			w.Printf("<tr><td><code>%s</code></td><td>%s</td></tr>\n", step, comment)
+		}
+		w.Printf("</table>\n")
+	}
+}
+
+// writeSummary writes the top of the HTML report: any violation, the verdict, each check's result, and details such
+// as the seed.
+func writeSummary(w *markup.Writer, info Page, s *scenario.Scenario, result *scenario.Result) {
+	if info.Violation != nil {
+		info.Violation.write(w, s)
+	}
+	if info.Steps != "" {
+		w.Printf("<h2>Steps to reproduce</h2>\n<pre>%s</pre>\n", info.Steps)
+	}
+	if info.Violation != nil || info.Steps != "" {
+		w.Printf("<h2>The run</h2>\n")
+	}
+
+	if info.Violation == nil || !strings.Contains(result.Reason(), info.Violation.Detail) {
+		writeVerdict(w, result)
+	}
+
+	c := result.World.Config()
+	writeResults(w, result)
+	w.Printf("<dl><dt>members</dt><dd>%d</dd><dt>seed</dt><dd>%s</dd><dt>length</dt><dd>%s, %d events</dd>"+
+		"<dt>elections</dt><dd>%d won</dd><dt>hash</dt><dd><code>%s</code></dd>",
+		c.Members, strconv.FormatUint(c.Seed, 10), spacetime.FormatTime(now(result.World)), result.World.Steps(),
+		result.Elections, result.Hash())
+	if info.Engine != "" {
+		w.Printf("<dt>engine</dt><dd>castaway %s</dd>", info.Engine)
+	}
+	w.Printf("</dl>\n")
+}
+
+// writeMeaning writes an HTML paragraph that explains the named property, such as ElectionSafety, if it is a built-in
+// one.
+func writeMeaning(w *markup.Writer, property string) {
+	if text := check.Meaning(property); text != "" {
+		w.Printf("<p class=\"soft\"><b>%s</b> means: %s</p>\n", property, text)
+	}
+}
+
+// writeVerdict writes, as HTML, whether the run was linearizable and kept all properties, and if not, why.
+func writeVerdict(w *markup.Writer, result *scenario.Result) {
+	w.Verdict(result.OverallResult().String(), result.VerdictName(),
+		fmt.Sprintf("%d operations checked", result.Verdict.Operations))
+	if reason := result.Reason(); reason != "" {
+		w.Printf("<p><b>Why:</b> %s</p>\n", reason)
+	}
+	writeMeaning(w, result.ViolatedProperty())
+	w.Printf("<p class=\"soft\"><b>Checkers:</b> %s</p>\n", result.CrossCheck.String())
+}
+
+// writeResults writes an HTML list of the scenario's expectations and goals, the checked client guarantees, and
+// result.Counters.
+func writeResults(w *markup.Writer, result *scenario.Result) {
+	w.Printf("<ul>\n")
+	for _, e := range result.Expectations {
+		writeResultItem(w, e.Holds, e.String())
+	}
+	for _, g := range result.Goals {
+		writeResultItem(w, g.Reached, g.String())
+	}
+	for _, p := range result.Guarantees {
+		if p.Result != linearize.NotChecked {
+			writeResultItem(w, p.Result == linearize.Holds, p.String())
+		}
+	}
+	for _, c := range result.Counters {
+		w.Printf("<li>%s</li>\n", c)
+	}
+	w.Printf("</ul>\n")
+}
+
+// writeResultItem writes a list item marked as passed or failed.
+func writeResultItem(w *markup.Writer, passed bool, text string) {
+	class := "no"
+	if passed {
+		class = "yes"
+	}
+	w.Printf(`<li class="%s">%s</li>`+"\n", class, text)
+}
+
+// annotate adds the author's annotations in scenario s to the report: captions go into the table of events, and labels
+// for points in time into both the table and the diagram.
+func (r *Recorder) annotate(s *scenario.Scenario) {
+	for _, c := range s.Captions() {
+		r.lines = append(r.lines, traceLine{at: time.Duration(c.At), isCaption: true, text: c.Text})
+	}
+	for _, m := range s.Marks() {
+		drawn := spacetime.Mark{At: time.Duration(m.At), Text: "◆ " + m.Name}
+		r.lines = append(r.lines, traceLine{at: drawn.At, isCaption: true, text: drawn.Text})
+		// This score ranks the author's marks above elections and faults, but below violations.
+		r.marks = append(r.marks, mark{Mark: drawn, kind: trace.ActionDone, score: 200, named: true})
+	}
+
+	slices.SortStableFunc(r.lines, func(a, b traceLine) int { return cmp.Compare(a.at, b.at) })
+	slices.SortStableFunc(r.marks, func(a, b mark) int { return cmp.Compare(a.At, b.At) })
+}
+
+// writeOverview draws the whole run as a single space-time diagram, without messages.
+func (p *runDiagram) writeOverview(w *markup.Writer) {
+	w.Printf("<h2>The run at a glance</h2>\n")
+	p.writeLegend(w)
+	w.Printf(`<div class="strips" tabindex="0">`)
+	p.HideOperationText = true
+	p.Draw(w, 0, max(p.End, time.Millisecond))
+	p.HideOperationText = false
+	w.Printf("</div>\n")
+}
+
+// writeCloseUps draws zoomed-in diagrams, with individual messages, of a few moments such as violations and the first
+// elections.
+func (p *runDiagram) writeCloseUps(w *markup.Writer) {
+	list := p.closeUps()
+	if len(list) == 0 {
+		return
+	}
+
+	w.Printf("<h2>A closer look</h2>\n")
+	p.VisibleClasses = spacetime.AllClasses()
+	for _, s := range list {
+		w.Printf(`<h3>%s: %s</h3><div class="strips" tabindex="0">`, spacetime.FormatTime(s.from), s.title)
+		p.Draw(w, s.from, s.to)
+		w.Printf("</div>\n")
+	}
+}
+
+// writeStrips draws the detailed space-time diagram, wrapped into rows (strips) of equal duration. It skips
+// uneventful periods.
+func (p *runDiagram) writeStrips(w *markup.Writer) {
+	strips, omitted := p.strips()
+	p.VisibleClasses = spacetime.ClassSet{}
+	unseen := p.chooseClasses(strips)
+	if n := len(p.Operations) - maxDrawnOps; n > 0 {
+		p.Operations = p.Operations[:maxDrawnOps]
+		unseen = append(unseen, fmt.Sprintf("the last %d operations", n))
+	}
+
+	w.Printf("<h2>Space and time</h2>\n<p class=\"soft\">Time goes to the right, and on to the next strip. " +
+		"A lane is a member, below them a client; " +
+		"a slanted line is a message. A number in a bar is the operation's place in the linearization order, the " +
+		"dot its moment. Point at anything to read all of it.</p>\n")
+	if len(unseen) > 0 {
+		w.Printf("<p class=\"soft\">Too many to draw them here: %s.</p>\n", strings.Join(unseen, ", "))
+	}
+	if p.omittedMessages > 0 {
+		w.Printf("<p class=\"soft\">Only the first %d messages were recorded; %d are omitted.</p>\n",
+			maxMessages, p.omittedMessages)
+	}
+	if omitted > 0 {
+		w.Printf("<p class=\"soft\">%d strips are omitted because little happens in them.</p>\n", omitted)
+	}
+
+	w.Printf(`<div class="strips" tabindex="0">`)
+	at := time.Duration(0)
+	for _, s := range strips {
+		if s.from > at {
+			w.Printf("<p class=\"gap\">… from %s to %s, where little happens</p>\n",
+				spacetime.FormatTime(at), spacetime.FormatTime(s.from))
+		}
+		p.Draw(w, s.from, s.to)
+		at = s.to
+	}
+	if at < p.End {
+		w.Printf("<p class=\"gap\">… from %s to the end, where little happens</p>\n", spacetime.FormatTime(at))
+	}
+	w.Printf("</div>\n")
+}
+
+// writeLegend writes the HTML legend for the symbols and colors of the space-time diagram.
+func (p *runDiagram) writeLegend(w *markup.Writer) {
+	w.Printf(`<div class="legend">`)
+	spacetime.StateLegend(w)
+	spacetime.MessageLegend(w, spacetime.AllClasses())
+	for _, k := range []struct{ kind, words string }{
+		{"succeeded", "succeeded"},
+		{"failed", "a compare failed"},
+		{"unknown", "no response: unknown"},
+		{"refused", "refused: it did not happen"},
+	} {
+		w.Printf(`<span><svg class="key"><rect class="%s" x="1" y="1" width="24" height="10"/></svg>%s</span>`,
+			k.kind, k.words)
+	}
+	w.Printf("<span>✕ crash</span><span>▲ restart</span><span>▣ snapshot installed</span></div>\n")
+}
+
+// writeTrace writes the recorded events as an HTML table of times and descriptions. s is nil for a run without a
+// scenario.
+func (r *Recorder) writeTrace(w *markup.Writer, s *scenario.Scenario) {
+	w.Printf("<h2>Trace</h2>\n<table>\n")
+	for _, l := range r.lines {
+		class := ""
+		switch l.kind {
+		case trace.RoleChanged:
+			class = "election"
+		case trace.ActionDone, trace.MemberCrashed, trace.MemberStarted, trace.DiskFailed,
+			trace.DataLossDetected, trace.LinkFlapped:
+			class = "fault"
+		case trace.OpUnknown:
+			class = "open"
+		case trace.PropertyViolated:
+			class = "bad"
+		default:
+		}
+		if l.isCaption {
+			class = "caption"
+		}
+
+		w.Printf(`<tr class="%s"><td>%s</td><td>%s</td></tr>`+"\n", class, spacetime.FormatTime(l.at),
+			markup.Clip(l.text, 4*spacetime.MaxTitle))
+	}
+	w.Printf("</table>\n")
+
+	if r.omittedLines > 0 {
+		hint := ""
+		if s != nil {
+			hint = "; castaway run prints them all"
+		}
+		w.Printf("<p class=\"soft\">%d more lines are omitted%s.</p>\n", r.omittedLines, hint)
+	}
+}
+
+//go:embed style.css
+var style string
