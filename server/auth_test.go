@@ -34,26 +34,31 @@ func TestCrashesWithAuthentication(t *testing.T) {
 				}
 			}
 		}
+
 		users := n.Status().Auth
 		if _, err := n.Do(t.Context(), kv.PutRequest{Key: "k"}); !errors.Is(err, auth.ErrUserEmpty) ||
 			users.Revision() < revision || users.User("alice").Hash != "hash" {
 			t.Fatalf("an anonymous put gets %v; the auth revision is %d, and was %d", err, users.Revision(), revision)
 		}
+
 		for key, err := range outcomes.Range {
 			found, _ := n.Do(root, kv.RangeRequest{Span: kv.Span{Key: key.(string)}})
 			if (found.(kv.RangeResponse).Count == 1) != (err == nil) {
 				t.Fatalf("the put of %s got the error %v, and a get finds %v", key, err, found)
 			}
 		}
+
 		d.stepsToFailure.Store(int64(1 + d.random.IntN(100)))
 		var clients sync.WaitGroup
 		for client := range 4 {
 			clients.Go(func() { putAsAlice(n, fmt.Sprint(round, "/", client), &outcomes) })
 		}
+
 		for i, err := 0, error(nil); !errors.Is(err, ErrStopped); i++ {
 			revision = new(n.Status().Auth).Revision()
 			_, err = n.Do(root, kv.AuthRequest{Action: kv.UserGrantRole + kv.AuthAction(i%2), User: "alice", Role: "root"})
 		}
+
 		clients.Wait()
 		if err := n.Close(); !errors.Is(err, errDisk) || d.losePower() != nil {
 			t.Fatal(err)
@@ -70,7 +75,8 @@ func putAsAlice(n *Node, prefix string, outcomes *sync.Map) {
 		if MayHaveApplied(err) {
 			return
 		}
-		if outcomes.Store(key, err); err != nil {
+		outcomes.Store(key, err)
+		if err != nil {
 			time.Sleep(100 * time.Microsecond)
 		}
 	}

@@ -48,6 +48,7 @@ func (c *clientGroup) run(client int, n *Node, random *rand.Rand) {
 		if op.Err != nil {
 			op.Outcome, op.Response = linearize.Unknown, nil
 		}
+
 		c.mu.Lock()
 		c.history = append(c.history, op)
 		c.mu.Unlock()
@@ -83,12 +84,14 @@ func runPowerLosses(t *testing.T, times int, noSync bool) (linearize.Verdict, er
 		markerDelay = time.Hour // updating the marker would sync the log
 		minEvents = 1000        // too many writes to survive by chance
 	}
+
 	var clients clientGroup
 	for range times {
 		n, err := Open(Config{Dir: d.dir, NoSync: noSync, syncMarkerDelay: markerDelay, open: d.open})
 		if err != nil {
 			return linearize.Verdict{}, err
 		}
+
 		// The failure is scheduled in logical time, so that a slow machine has as much to lose as a fast one.
 		moment := clients.clock.Load() + minEvents + d.random.Int64N(500)
 		working := clients.start(n, d.random)
@@ -97,12 +100,14 @@ func runPowerLosses(t *testing.T, times int, noSync bool) (linearize.Verdict, er
 			working.Wait()
 			stopped.Store(true)
 		}()
+
 		for clients.clock.Load() < moment {
 			if stopped.Load() {
 				t.Fatalf("all clients failed before the power was cut: %v", n.Close())
 			}
 			time.Sleep(100 * time.Microsecond)
 		}
+
 		d.off.Store(true)
 		n.fail(errPower)
 		working.Wait()
@@ -122,10 +127,12 @@ func (c *clientGroup) check(t *testing.T, d *faultyDisk, minOps int) (linearize.
 	if err := d.collect(); err != nil {
 		return linearize.Verdict{}, err
 	}
+
 	numbers := map[string]int{}
 	for i := range c.history {
 		numbers[c.history[i].Request.String()] = i
 	}
+
 	var log []linearize.AppliedEntry
 	state := machine.New(machine.DefaultConfig(1))
 	for _, e := range d.entries {
@@ -136,6 +143,7 @@ func (c *clientGroup) check(t *testing.T, d *faultyDisk, minOps int) (linearize.
 		if err != nil {
 			return linearize.Verdict{}, err
 		}
+
 		request, before := in.Request, state.Store().Revision()
 		_, _ = state.Apply(0, request) // a request that fails now also failed originally
 		now := state.Store().Revision()
@@ -145,6 +153,7 @@ func (c *clientGroup) check(t *testing.T, d *faultyDisk, minOps int) (linearize.
 		}
 		log = append(log, linearize.AppliedEntry{Index: uint64(e.Index), Revision: now, Op: op, Request: request, Changed: now != before})
 	}
+
 	v := kvcheck.Check(c.history, linearize.Options{Applied: log})
 	if v.Operations < minOps {
 		t.Fatalf("only %d operations", v.Operations)

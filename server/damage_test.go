@@ -37,6 +37,7 @@ func TestEveryDamage(t *testing.T) {
 			} else {
 				dir = crashImage(t, n, !stop.lossy)
 			}
+
 			refused := 0
 			damageAll(t, dir, func(what string, truncated bool) {
 				switch r, err := Verify(dir); {
@@ -77,10 +78,12 @@ func crashImage(t *testing.T, n *Node, noted bool) string {
 		noted = synced < log.Writer.Number()
 		time.Sleep(time.Millisecond)
 	}
+
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, os.DirFS(n.config.Dir)); err != nil {
 		t.Fatal(err)
 	}
+
 	sizes, err := (&faultyDisk{dir: dir}).sizes("log/*/*")
 	for path, size := range sizes { // two sectors of the allocated zeros stand for all of them
 		err = errors.Join(err, os.Truncate(path, size+1024))
@@ -99,17 +102,20 @@ func damageAll(t *testing.T, dir string, check func(what string, truncated bool)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for _, file := range files {
 			whole, err := os.ReadFile(file)
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			try := func(what string, data []byte, truncated bool) {
 				if err := os.WriteFile(file, data, 0o600); err != nil {
 					t.Fatal(err)
 				}
 				check(fmt.Sprintf("%s of %s", what, filepath.Base(file)), truncated)
 			}
+
 			for i := range whole {
 				try(fmt.Sprint("truncated at byte ", i), whole[:i], true)
 				flipped := []byte(string(whole))

@@ -50,10 +50,12 @@ func expectRepaired(t *testing.T, dir string) {
 	if _, err := Open(Config{Dir: dir}); !errors.As(err, new(*DamagedError)) {
 		t.Fatalf("Open returns %v", err)
 	}
+
 	plan, err := PlanRepair(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	plan.Backup = filepath.Join(t.TempDir(), "backup")
 	if err := cmp.Or(plan.Apply(), plan.Close()); err != nil {
 		t.Fatal(err)

@@ -73,6 +73,7 @@ func (d *faultyDisk) step(name string, do func() error) error {
 	if err := do(); err != nil {
 		return err
 	}
+
 	switch name {
 	case "close":
 		return d.markSynced()
@@ -111,10 +112,12 @@ func (d *faultyDisk) partialWrite(pattern string, write func() error) error {
 	if err := errors.Join(err, write()); err != nil {
 		return err
 	}
+
 	after, err := d.sizes(pattern)
 	if err != nil {
 		return err
 	}
+
 	for path, size := range after {
 		if err := os.Truncate(path, before[path]+d.failureRNG.Int64N(size-before[path]+1)); err != nil {
 			return err
@@ -129,13 +132,15 @@ func (d *faultyDisk) sizes(pattern string) (map[string]int64, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	sizes := map[string]int64{}
 	for _, path := range paths {
 		info, err := os.Stat(path)
 		if err != nil {
 			return nil, err
 		}
-		if sizes[path] = info.Size(); info.Size() == files.SegmentSize {
+		sizes[path] = info.Size()
+		if info.Size() == files.SegmentSize {
 			data, err := os.ReadFile(path)
 			if err != nil {
 				return nil, err
@@ -181,6 +186,7 @@ func (d *faultyDisk) losePower() error {
 	if err != nil {
 		return err
 	}
+
 	for path, size := range sizes {
 		durable := min(d.durable[path], size) // 0 for a new file, which may be there or not
 		if durable == 0 && d.random.IntN(2) == 0 {
@@ -189,6 +195,7 @@ func (d *faultyDisk) losePower() error {
 			}
 			continue
 		}
+
 		data, err := os.ReadFile(path)
 		if err != nil {
 			return err
@@ -196,6 +203,7 @@ func (d *faultyDisk) losePower() error {
 		if len(data) != files.SegmentSize || d.random.IntN(4) == 0 { // an allocated file usually keeps its size
 			data = data[:durable+d.random.Int64N(size-durable+1)]
 		}
+
 		for from := int(durable); from < min(len(data), int(size)); from = (from/512 + 1) * 512 {
 			if d.random.IntN(3) == 0 {
 				clear(data[from:min(len(data), (from/512+1)*512)])
@@ -215,6 +223,7 @@ func recoverLog(dir string) (*wal.Recovery, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var segments [][]byte
 	for _, path := range paths {
 		data, err := os.ReadFile(path)

@@ -34,6 +34,7 @@ func TestExportAndImport(t *testing.T) {
 	if _, err := old.Do(t.Context(), old.noSpaceAlarm()); err != nil {
 		t.Fatal(err)
 	}
+
 	snapshot := export(t, old)
 
 	c := Config{Dir: t.TempDir()}
@@ -136,6 +137,7 @@ func TestInterruptedImport(t *testing.T) {
 				return do()
 			}})
 		}})
+
 		disk.stepsToFailure.Store(limit)
 		finished = n.Import(bytes.NewReader(export(t, old))) == nil
 		_ = n.Close() // it reports the injected error

@@ -20,12 +20,14 @@ const childDir = "CASTAWAY_TEST_DIR"
 func TestChild(t *testing.T) {
 	dir := os.Getenv(childDir)
 	if dir == "" {
-		t.Skip("it is for other tests")
+		t.Skip("TestKill runs it in a child process")
 	}
+
 	n, err := Open(Config{Dir: dir})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var writing sync.WaitGroup
 	for client := range 8 {
 		writing.Go(func() {
@@ -56,6 +58,7 @@ func TestKill(t *testing.T) {
 		if err := child.Start(); err != nil {
 			t.Fatal(err)
 		}
+
 		lines, last := bufio.NewScanner(out), len(acknowledged)+1+rand.IntN(500)
 		for lines.Scan() { // also what it printed before it was killed
 			var key string
@@ -107,6 +110,7 @@ func TestFullDisk(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v: %s", err, out)
 		}
+
 		var acknowledged []string
 		for line := range strings.Lines(string(out)) {
 			if key, ok := strings.CutPrefix(strings.TrimSpace(line), "key "); ok {

@@ -66,6 +66,7 @@ func TestReplaySkipsLongReads(t *testing.T) {
 			do(t, n, kv.TxnRequest{Success: []kv.Request{kv.PutRequest{Key: "a"}, kv.RangeRequest{Span: kv.Prefix("k")}}})
 		}
 	})
+
 	_ = n.Close()
 	verified := allocatedBy(func() { _, _ = Verify(c.Dir) })
 	replayed := allocatedBy(func() { n = open(t, c) })
@@ -83,15 +84,18 @@ func TestLongReadBlocksNobody(t *testing.T) {
 		for range cap(n.longReads) {
 			n.longReads <- struct{}{}
 		}
+
 		got := make(chan int64, 1)
 		go func() { got <- count(t, n, "k") }()
 		synctest.Wait()
 		deleted := do(t, n, kv.DeleteRangeRequest{Span: kv.Prefix("k")})
 		do(t, n, kv.CompactRequest{Revision: deleted.At()})
 		do(t, n, kv.RangeRequest{Span: kv.Span{Key: "k00000"}})
-		if synctest.Wait(); len(got) > 0 {
+		synctest.Wait()
+		if len(got) > 0 {
 			t.Fatal("the long read did not wait for its turn")
 		}
+
 		<-n.longReads
 		if got := <-got; got != want {
 			t.Errorf("the long read found %d keys, want %d", got, want)
@@ -104,6 +108,7 @@ func TestResponseLimit(t *testing.T) {
 	for i := range 4 {
 		put(t, n, fmt.Sprint("k", i), strings.Repeat("v", 1<<20))
 	}
+
 	ranges := func(times int) []kv.Request {
 		return slices.Repeat([]kv.Request{kv.RangeRequest{Span: kv.Prefix("k")}}, times)
 	}
@@ -112,6 +117,7 @@ func TestResponseLimit(t *testing.T) {
 	if !errors.Is(err, kv.ErrResponseTooLarge) || MayHaveApplied(err) {
 		t.Errorf("a response of 100 times the store: %v", err)
 	}
+
 	_, err = n.Do(t.Context(), kv.TxnRequest{Success: append(ranges(100), kv.PutRequest{Key: "a"})})
 	if !errors.Is(err, kv.ErrResponseLost) || !MayHaveApplied(err) || count(t, n, "a") != 1 {
 		t.Errorf("the same with a put: %v", err)
@@ -129,18 +135,23 @@ func TestCostlyWrites(t *testing.T) {
 		if _, err := n.Do(t.Context(), txn(64)); !errors.Is(err, kv.ErrTooExpensive) || MayHaveApplied(err) {
 			t.Errorf("4,096 scans: %v", err)
 		}
+
 		disk.syncGate <- struct{}{}
 		var clients sync.WaitGroup
 		for range 4 {
 			clients.Go(func() { do(t, n, txn(8)) })
 		}
+
 		clients.Go(func() { put(t, n, "a", "") })
-		if synctest.Wait(); n.Status().Index-n.Status().Applied != 2 {
+		synctest.Wait()
+		if n.Status().Index-n.Status().Applied != 2 {
 			t.Errorf("%+v: want one costly write and the put in the log", n.Status())
 		}
+
 		<-disk.syncGate
 		clients.Wait()
-		if awaitIdle(t, n); n.snapshot.size == 0 {
+		awaitIdle(t, n)
+		if n.snapshot.size == 0 {
 			t.Error("no snapshot after 20 million keys were scanned")
 		}
 	})
@@ -158,10 +169,12 @@ func TestCostOfKeysToCome(t *testing.T) {
 		if _, err := n.Do(t.Context(), kv.TxnRequest{Success: []kv.Request{puts, deletes}}); !errors.Is(err, kv.ErrTooExpensive) {
 			t.Errorf("in one transaction: %v", err)
 		}
+
 		reads := slices.Repeat([]kv.Request{kv.RangeRequest{Span: kv.Prefix("k")}}, 5000)
 		if _, err := n.Do(t.Context(), kv.TxnRequest{Success: append(reads, puts)}); !errors.Is(err, kv.ErrTooExpensive) {
 			t.Errorf("a clone for each of many reads: %v", err)
 		}
+
 		disk.syncGate <- struct{}{}
 		go func() { _, _ = n.Do(t.Context(), puts) }()
 		synctest.Wait()
@@ -183,11 +196,13 @@ func TestCloseDuringSnapshot(t *testing.T) {
 			return do()
 		}})
 	}}
+
 	n := open(t, c)
 	closing <- n
 	for i := range 3 {
 		put(t, n, fmt.Sprint("k", i), strings.Repeat("v", 1<<20))
 	}
+
 	n.locked(func() { n.step(replica.TakeSnapshot{}) })
 	err := n.Close()
 	if left, _ := os.ReadDir(filepath.Join(c.Dir, "snapshot")); err != nil || len(left) > 0 {
@@ -279,9 +294,11 @@ func TestHungSync(t *testing.T) {
 		if !n.Status().DiskStalled || !log.contains("the disk does not respond") || count(t, n, "a") != 0 {
 			t.Errorf("status %+v, %d keys, log %s", n.Status(), count(t, n, "a"), &log.text)
 		}
+
 		do(t, n, kv.LeaseKeepAliveRequest{ID: 7})
 		<-disk.syncGate
-		if synctest.Wait(); n.Status().DiskStalled || !log.contains("slow disk") || count(t, n, "a") != 1 {
+		synctest.Wait()
+		if n.Status().DiskStalled || !log.contains("slow disk") || count(t, n, "a") != 1 {
 			t.Errorf("afterwards: status %+v, %d keys, log %s", n.Status(), count(t, n, "a"), &log.text)
 		}
 	})
@@ -299,6 +316,7 @@ func TestBackpressure(t *testing.T) {
 				_, _ = n.Do(ctx, request)
 				cancel()
 			}
+
 			s := n.Status()
 			if pending := int(s.Index - s.Applied); pending > wantAtMost || count(t, n, "a") != 0 {
 				t.Errorf("%d puts of %d bytes are in the log, want at most %d", pending, valueBytes, wantAtMost)
@@ -322,9 +340,12 @@ func TestSnapshotPacesLargeWrites(t *testing.T) {
 				acknowledged.Add(1)
 			}
 		})
-		if synctest.Wait(); acknowledged.Load() > 2+maxUnsyncedBytes>>20 {
+
+		synctest.Wait()
+		if acknowledged.Load() > 2+maxUnsyncedBytes>>20 {
 			t.Errorf("%d MiB were written during a snapshot that makes no progress", acknowledged.Load())
 		}
+
 		put(t, n, "small", "v")
 		<-disk.snapshotGate
 		client.Wait()
@@ -412,6 +433,7 @@ func TestNoRoomOnDisk(t *testing.T) {
 				dir, err := files.Open(path)
 				return smallDisk{dir, path, c.capacity, c.hidden}, err
 			}}
+
 			n, value := open(t, config), strings.Repeat("v", 1<<20)
 			var keys int64
 			for ; ; keys++ {
@@ -422,6 +444,7 @@ func TestNoRoomOnDisk(t *testing.T) {
 				}
 				awaitIdle(t, n)
 			}
+
 			for range 3 {
 				for range 30 { // refused writes take up no space
 					if _, err := n.Do(t.Context(), kv.PutRequest{Key: "k", Value: value}); !errors.Is(err, kv.ErrNoSpace) {
@@ -436,6 +459,7 @@ func TestNoRoomOnDisk(t *testing.T) {
 				}
 				n = open(t, config)
 			}
+
 			do(t, n, kv.DeleteRangeRequest{Span: kv.Prefix("k")})
 			do(t, n, kv.CompactRequest{Revision: n.Status().Revision})
 			if err := n.Defragment(t.Context()); err != nil || bytesIn(config.Dir) > 2*files.SegmentSize {
@@ -478,6 +502,7 @@ func TestDiskFilledByOthers(t *testing.T) {
 			dir, err := files.Open(path)
 			return filledDisk{dir, t, &full}, err
 		}})
+
 		do(t, n, kv.LeaseGrantRequest{ID: 7, TTL: 3})
 		do(t, n, kv.PutRequest{Key: "a", Lease: 7})
 		full.Store(true)
@@ -489,8 +514,10 @@ func TestDiskFilledByOthers(t *testing.T) {
 		if !n.Status().DiskFull || !log.contains("data-dir="+n.config.Dir+" free-bytes=0") {
 			t.Error("the full disk is not reported")
 		}
+
 		full.Store(false)
-		if time.Sleep(time.Second); count(t, n, "a") != 0 || n.Status().DiskFull {
+		time.Sleep(time.Second)
+		if count(t, n, "a") != 0 || n.Status().DiskFull {
 			t.Error("the lease has not expired, or the disk still counts as full")
 		}
 	})
@@ -520,12 +547,15 @@ func TestDefragmentErasesDeletedValues(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	walkFiles(c.Dir, func(path string, _ fs.FileInfo) {
 		if data, _ := os.ReadFile(path); bytes.Contains(data, []byte("a secret")) {
 			t.Errorf("%s still has the deleted value", path)
 		}
 	})
-	if _ = n.Close(); count(t, open(t, c), "kept") != 1 {
+
+	_ = n.Close()
+	if count(t, open(t, c), "kept") != 1 {
 		t.Error("the other key is lost")
 	}
 }
@@ -566,11 +596,13 @@ func TestPermissions(t *testing.T) {
 		})
 		return paths
 	}
+
 	for _, name := range []string{"a new directory", "an old directory"} {
 		if paths := accessible(); paths != nil {
 			t.Errorf("%s: others have access to %v", name, paths)
 		}
 	}
+
 	_ = os.WriteFile(filepath.Join(c.Dir, "notes"), nil, 0o644)
 	if paths := accessible(); !slices.Contains(paths, "data") || !slices.Contains(paths, "notes") || slices.Contains(paths, "log") {
 		t.Errorf("a shared directory: others have access to %v", paths)
@@ -585,6 +617,7 @@ func TestStallDoesNotExpireLeases(t *testing.T) {
 			do(t, n, kv.LeaseGrantRequest{ID: kv.LeaseID(1 + id), TTL: 5})
 			do(t, n, kv.PutRequest{Key: key, Lease: kv.LeaseID(1 + id)})
 		}
+
 		time.Sleep(3 * time.Second)
 		synctest.Wait()
 		n.locked(func() { n.startTime = n.startTime.Add(-time.Minute) }) // a minute passes without a step
@@ -592,12 +625,16 @@ func TestStallDoesNotExpireLeases(t *testing.T) {
 		if r := do(t, n, kv.LeaseKeepAliveRequest{ID: 1}).(kv.LeaseKeepAliveResponse); r.TTL != 5 {
 			t.Errorf("the keep-alive after the stall returned the TTL %d", r.TTL)
 		}
+
 		time.Sleep(5*time.Second - 1)
-		if synctest.Wait(); count(t, n, "renewed") != 1 || count(t, n, "abandoned") != 0 {
+		synctest.Wait()
+		if count(t, n, "renewed") != 1 || count(t, n, "abandoned") != 0 {
 			t.Error("only the abandoned lease should have expired")
 		}
+
 		time.Sleep(2 * time.Nanosecond)
-		if synctest.Wait(); count(t, n, "renewed") != 0 {
+		synctest.Wait()
+		if count(t, n, "renewed") != 0 {
 			t.Error("the renewed lease did not expire on time")
 		}
 	})
@@ -613,14 +650,17 @@ func TestKeepAliveOvertakesCommittedWrites(t *testing.T) {
 		for range 4 { // the first has a sync of its own, and each uses up the budget of a step
 			clients.Go(func() { put(t, n, "k", strings.Repeat("v", 1<<20)) })
 		}
+
 		synctest.Wait()
 		n.locked(func() {
 			n.timer.Stop() // nothing applies the rest
 			n.wakeAt = 0
 		})
+
 		<-disk.syncGate
 		synctest.Wait()
-		if do(t, n, kv.LeaseKeepAliveRequest{ID: 1}); n.Status().Applied == n.Status().Index {
+		do(t, n, kv.LeaseKeepAliveRequest{ID: 1})
+		if n.Status().Applied == n.Status().Index {
 			t.Errorf("%+v: want writes that are not applied", n.Status())
 		}
 		n.timer.Reset(0)
@@ -661,9 +701,11 @@ func TestConcurrentWritesKeepTheQuota(t *testing.T) {
 					}
 				})
 			}
+
 			synctest.Wait()
 			<-disk.syncGate
-			if clients.Wait(); accepted.Load() != c.accepted || refused.Load() != c.refused {
+			clients.Wait()
+			if accepted.Load() != c.accepted || refused.Load() != c.refused {
 				t.Errorf("%s: %d accepted and %d refused, want %d and %d", name, accepted.Load(), refused.Load(), c.accepted, c.refused)
 			}
 		})

@@ -58,10 +58,12 @@ func TestRestart(t *testing.T) {
 		if got := count(t, n, "k"); got != int64(100*incarnation) {
 			t.Errorf("start %d: %d keys, want %d", incarnation, got, 100*incarnation)
 		}
+
 		var all sync.WaitGroup
 		for i := range 100 {
 			all.Go(func() { put(t, n, fmt.Sprint("k", incarnation, "/", i), "v") })
 		}
+
 		all.Wait()
 		if err := n.Close(); err != nil {
 			t.Fatal(err)
@@ -84,6 +86,7 @@ func TestLimitsAndRestart(t *testing.T) {
 	if _, err := n.Do(t.Context(), many); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, limits := range []Limits{
 		{Limits: kv.Limits{TxnOps: 1, RequestBytes: 100}, Quota: 1000}, {}, c.Limits,
 	} {
@@ -100,12 +103,14 @@ func TestLimitsAndRestart(t *testing.T) {
 			t.Errorf("a large transaction with the limits %+v: %v, want %v", limits, err, want)
 		}
 	}
+
 	c.Limits = Limits{Quota: 1000}
 	_ = n.Close()
 	n = open(t, c)
 	if _, err := n.Do(t.Context(), kv.PutRequest{Key: "one more"}); !errors.Is(err, kv.ErrNoSpace) {
 		t.Errorf("a put into a full store: %v", err)
 	}
+
 	_ = n.Close() // the status is published after the response
 	if alarms := n.Status().Alarms; len(alarms) != 1 {
 		t.Errorf("the alarms are %v", alarms)
@@ -124,6 +129,7 @@ func testWatch(t *testing.T) {
 	for i := range 100 {
 		put(t, n, fmt.Sprintf("%c%d", "ab"[i%2], i), "v")
 	}
+
 	received := map[watch.ID]int{}
 	for received[0]+received[1] < 100 {
 		r := <-w.Responses()
@@ -144,6 +150,7 @@ func testLease(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	granted := resp.(kv.LeaseGrantResponse)
 	w := n.Watch(t.Context())
 	defer w.Close()
@@ -151,6 +158,7 @@ func testLease(t *testing.T) {
 	if _, err := n.Do(t.Context(), kv.PutRequest{Key: "k", Lease: granted.ID}); err != nil {
 		t.Fatal(err)
 	}
+
 	began := time.Now()
 	for r := range w.Responses() {
 		w.Next()
@@ -180,6 +188,7 @@ func TestVerify(t *testing.T) {
 	if _, err := Verify(dir); !errors.Is(err, files.ErrLocked) {
 		t.Errorf("while the node runs: %v", err)
 	}
+
 	for i := range 10 {
 		put(t, n, fmt.Sprint("k", i), strings.Repeat("v", 100))
 	}
@@ -189,14 +198,17 @@ func TestVerify(t *testing.T) {
 	if r, err := Verify(dir); err != nil || r.Keys != 10 || r.Revision != 11 {
 		t.Fatalf("%+v, %v", r, err)
 	}
+
 	logs, err := filepath.Glob(filepath.Join(dir, "log", "*", "*"))
 	if err != nil || len(logs) == 0 {
 		t.Fatal("there is no log", err)
 	}
+
 	data, err := os.ReadFile(logs[0])
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	data[len(data)/2] ^= 1
 	if err := os.WriteFile(logs[0], data, 0o600); err != nil {
 		t.Fatal(err)
@@ -218,16 +230,19 @@ func TestSnapshots(t *testing.T) {
 		if got := count(t, n, ""); got != int64(min(incarnation, 1)*keys) {
 			t.Errorf("start %d: %d keys", incarnation, got)
 		}
+
 		for i := range 5 * keys {
 			put(t, n, fmt.Sprint("k", i%keys), strings.Repeat("v", 100))
 		}
 		if err := n.Close(); err != nil {
 			t.Fatal(err)
 		}
+
 		r, err := Verify(c.Dir)
 		if err != nil || r.Keys != keys || r.Revision != kv.Revision(1+5*keys*(incarnation+1)) {
 			t.Errorf("%+v, %v", r, err)
 		}
+
 		snapshots, err := os.ReadDir(filepath.Join(c.Dir, "snapshot"))
 		if err != nil || len(snapshots) == 0 || len(snapshots) > 2 || r.Entries >= 5*keys*(incarnation+1) {
 			t.Errorf("%d snapshots and a log of %d entries, %v", len(snapshots), r.Entries, err)

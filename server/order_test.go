@@ -39,8 +39,10 @@ func TestDoInOrder(t *testing.T) {
 				}
 			})
 		}
+
 		start(0)
-		if synctest.Wait(); numAdmitted.Load() < 2 || numAdmitted.Load() == writes {
+		synctest.Wait()
+		if numAdmitted.Load() < 2 || numAdmitted.Load() == writes {
 			t.Errorf("%d of %d writes are admitted before the first sync, want several", numAdmitted.Load(), writes)
 		}
 		<-disk.syncGate
@@ -98,10 +100,12 @@ func TestLaterRecordsShareASync(t *testing.T) {
 			for _, key := range []string{"a", "b", "c"} {
 				clients.Go(func() { put(t, n, key, "counted") })
 			}
+
 			synctest.Wait()
 			<-disk.syncGate
 			clients.Wait()
-			if synctest.Wait(); !slices.Equal(disk.counts, want) {
+			synctest.Wait()
+			if !slices.Equal(disk.counts, want) {
 				t.Errorf("single-threaded: %t: the appends have %v writes, want %v", singleThreaded, disk.counts, want)
 			}
 		})

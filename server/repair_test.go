@@ -11,12 +11,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
 // All damage that Verify detects can be repaired. The node then serves one of its earlier states.
 func TestRepairEveryDamage(t *testing.T) {
+	depth.SkipIfShort(t, "it repairs a directory twice for each of its bytes")
 	useTmpfs(t)
 	for _, snapshotBytes := range []int64{0, 100} {
 		t.Run(fmt.Sprint("snapshots after ", snapshotBytes), func(t *testing.T) {
@@ -32,6 +34,7 @@ func TestRepairEveryDamage(t *testing.T) {
 			if err := n.Close(); err != nil {
 				t.Fatal(err)
 			}
+
 			served := map[int]int{}
 			damageAll(t, n.config.Dir, func(what string, _ bool) {
 				if _, err := Verify(n.config.Dir); err == nil {
@@ -43,6 +46,7 @@ func TestRepairEveryDamage(t *testing.T) {
 				}
 				served[checkRepair(t, what, dir, states)]++
 			})
+
 			t.Log("the moments that were served, and how often:", served)
 			if len(served) == 0 {
 				t.Error("no damage was refused")
@@ -83,6 +87,7 @@ func checkRepair(t *testing.T, what, dir string, states [][]kv.KeyValue) int {
 	if err := errors.Join(r.Apply(), r.Close()); err != nil {
 		t.Fatalf("%s: %v", what, err)
 	}
+
 	report, err := Verify(dir)
 	if err != nil || report.Revision != r.Revision || report.Keys != r.Keys {
 		t.Fatalf("%s: %+v is planned, and there is %+v, %v", what, r, report, err)
@@ -90,12 +95,14 @@ func checkRepair(t *testing.T, what, dir string, states [][]kv.KeyValue) int {
 	if _, err := Verify(r.Backup); !errors.As(err, new(*DamagedError)) {
 		t.Fatalf("%s: the copy of the damaged directory: %v", what, err)
 	}
+
 	n := open(t, Config{Dir: dir})
 	got := allPairs(t, n)
 	put(t, n, "more", "v")
 	if err := n.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	for i := range states {
 		if reflect.DeepEqual(got, states[i]) {
 			return i
@@ -112,11 +119,13 @@ func TestRepairInterrupted(t *testing.T) {
 	for i := range 5 {
 		put(t, n, fmt.Sprint("k", i), "v")
 	}
+
 	damaged := crashImage(t, n, true)
 	logs, err := filepath.Glob(filepath.Join(damaged, "log/*/*"))
 	if err != nil || len(logs) != 1 {
 		t.Fatal(logs, err)
 	}
+
 	for _, file := range []string{logs[0], filepath.Join(damaged, files.IdentityFile)} {
 		data, err := os.ReadFile(file)
 		if err != nil {
@@ -127,11 +136,13 @@ func TestRepairInterrupted(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	for steps := 0; ; steps++ {
 		dir := filepath.Join(t.TempDir(), "data")
 		if err := os.CopyFS(dir, os.DirFS(damaged)); err != nil {
 			t.Fatal(err)
 		}
+
 		planned, err := interruptedRepair(t, dir, steps)
 		report, verifyErr := Verify(dir)
 		if verifyErr != nil {
@@ -163,6 +174,7 @@ func interruptedRepair(t *testing.T, dir string, steps int) (int64, error) {
 	if err := r.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	begun := false
 	r.dir, err = files.OpenWith(dir, files.Options{Hook: func(_ string, do func() error) error {
 		if begun {
@@ -176,6 +188,7 @@ func interruptedRepair(t *testing.T, dir string, steps int) (int64, error) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	begun = true
 	err = r.Apply()
 	_ = r.Close() // the error of Apply is the relevant one
@@ -188,17 +201,20 @@ func TestRepairUnreadable(t *testing.T) {
 	if _, err := os.ReadFile(unreadable); !errors.Is(err, syscall.EIO) {
 		t.Skip("there is no file here that fails like a bad sector")
 	}
+
 	n := open(t, Config{Dir: t.TempDir()})
 	put(t, n, "a", "v")
 	states := [][]kv.KeyValue{nil, allPairs(t, n)}
 	if err := n.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	n = open(t, n.config)
 	put(t, n, "b", "v")
 	if err := n.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	logs, err := filepath.Glob(filepath.Join(n.config.Dir, "log/*/*"))
 	if err != nil || len(logs) != 2 {
 		t.Fatal(logs, err)

@@ -86,7 +86,7 @@ func (n *Node) logChange(ctx context.Context, request kv.Request, err error) {
 	if err != nil {
 		verb = "may have changed"
 	}
-	if err != nil && !MayHaveApplied(err) || replica.IsRead(request) {
+	if (err != nil && !MayHaveApplied(err)) || replica.IsRead(request) {
 		return
 	}
 

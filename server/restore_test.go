@@ -39,15 +39,18 @@ func TestRestore(t *testing.T) {
 	if err := Restore(dir, state, 0); !errors.Is(err, ErrNotEmpty) {
 		t.Errorf("a second time: %v", err)
 	}
+
 	n := open(t, Config{Dir: dir})
 	if s := n.Status(); s.Revision != 102 || s.Compacted != 102 {
 		t.Errorf("%+v, want revision 102 and a compaction there", s)
 	}
+
 	for range 3 {
 		if grant(t, n, 0) == later {
 			t.Error("a new lease has the ID of one that a client may still hold")
 		}
 	}
+
 	put(t, n, "b", "2")
 	if err := n.Close(); err != nil {
 		t.Fatal(err)
@@ -75,6 +78,7 @@ func TestInterruptedRestore(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		finished = errors.Join(restore(dir, stateOf(t, old), 0), dir.Close()) == nil
 		n, err := Open(Config{Dir: path})
 		if errors.As(err, new(*DamagedError)) && !finished {

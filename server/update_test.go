@@ -55,6 +55,7 @@ func TestUpdateLosesNoChange(t *testing.T) {
 			}
 		})
 	}
+
 	writers.Wait()
 	if got := f.get().Value; got != strings.Repeat("x", 200) {
 		t.Errorf("%d of 200 changes took effect", len(got))

@@ -28,9 +28,12 @@ func testUnreadResponsesStopRequests(t *testing.T) {
 				send(w)
 			}
 		}()
-		if synctest.Wait(); len(sent) > 200 {
+
+		synctest.Wait()
+		if len(sent) > 200 {
 			t.Errorf("%s: %d requests were accepted", name, len(sent))
 		}
+
 		for range 1 + requests {
 			<-w.Responses()
 			w.Next()
@@ -53,6 +56,7 @@ func testCloseEndsWatches(t *testing.T) {
 		}
 		result <- err
 	}()
+
 	synctest.Wait()
 	if err := n.Close(); err != nil {
 		t.Fatal(err)
@@ -60,6 +64,7 @@ func testCloseEndsWatches(t *testing.T) {
 	if err := <-result; !errors.Is(err, ErrStopped) {
 		t.Errorf("AwaitCapacity returned %v", err)
 	}
+
 	for _, w := range []WatchStream{idle, congested, n.Watch(t.Context())} {
 		for range w.Responses() {
 			w.Next()

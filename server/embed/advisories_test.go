@@ -53,6 +53,7 @@ func startTarget(t *testing.T, config embed.Config) *target {
 	for key, access := range map[string]authpb.Permission_Type{"own": authpb.READWRITE, "news": authpb.READ, "inbox": authpb.WRITE} {
 		s.allowed(c.RoleGrantPermission(ctx, "tenant", key, "", clientv3.PermissionType(access)))
 	}
+
 	s.secretLease = s.grant(ctx)
 	s.allowed(c.Put(ctx, "secret", "value", clientv3.WithLease(s.secretLease)))
 	s.allowed(c.AuthEnable(ctx))
@@ -110,7 +111,8 @@ func (s *target) watch(ctx context.Context, key, end string) (*pb.WatchResponse,
 // inTransactions calls try for op in each branch of a transaction, and of transactions nested in each branch.
 func inTransactions(op clientv3.Op, depth int, try func(clientv3.Op)) {
 	for _, txn := range []clientv3.Op{clientv3.OpTxn(nil, []clientv3.Op{op}, nil), clientv3.OpTxn(nil, nil, []clientv3.Op{op})} {
-		if try(txn); depth > 1 {
+		try(txn)
+		if depth > 1 {
 			inTransactions(txn, depth-1, try)
 		}
 	}
@@ -159,6 +161,7 @@ func TestAdvisoryUnguardedMethods(t *testing.T) {
 	alarm := func(action pb.AlarmRequest_AlarmAction) *pb.AlarmRequest {
 		return &pb.AlarmRequest{Action: action, MemberID: 1, Alarm: pb.AlarmType_NOSPACE}
 	}
+
 	type call func(context.Context) (any, error)
 	for _, forUsers := range []call{
 		func(ctx context.Context) (any, error) { return s.c.MemberList(ctx) },
@@ -170,6 +173,7 @@ func TestAdvisoryUnguardedMethods(t *testing.T) {
 		s.fails(auth.ErrUserEmpty)(forUsers(s.anonymous))
 		s.allowed(forUsers(s.tenant))
 	}
+
 	for _, forRoot := range []call{
 		func(ctx context.Context) (any, error) { return s.c.Compact(ctx, 2) },
 		func(ctx context.Context) (any, error) { return s.c.KeepAliveOnce(ctx, s.secretLease) },
@@ -250,6 +254,7 @@ func TestAdvisoryGatewayCertificate(t *testing.T) {
 		defer func() { check(t, conn.Close()) }()
 		return pb.NewKVClient(conn).Range(t.Context(), &pb.RangeRequest{Key: []byte("secret")})
 	}
+
 	tenant, root := ca.ClientConfig(ca.Issue(t, "tenant")), ca.ClientConfig(ca.Issue(t, "root"))
 	s.denied(read(tenant))
 	s.allowed(read(root))
@@ -259,7 +264,8 @@ func TestAdvisoryGatewayCertificate(t *testing.T) {
 		response, err := (&http.Transport{TLSClientConfig: client, DisableKeepAlives: true}).RoundTrip(r)
 		check(t, err)
 		body, err := io.ReadAll(response.Body)
-		if check(t, errors.Join(err, response.Body.Close())); !strings.Contains(string(body), auth.ErrUserEmpty.Error()) {
+		check(t, errors.Join(err, response.Body.Close()))
+		if !strings.Contains(string(body), auth.ErrUserEmpty.Error()) {
 			t.Errorf("the gateway responds %s", body)
 		}
 	}
@@ -276,13 +282,15 @@ func TestAdvisoryStoredCredentials(t *testing.T) {
 	if s.log.count(advisoryPassword) > 0 {
 		t.Error("the log has the password")
 	}
+
 	hasUser := false
 	check(t, filepath.WalkDir(dir, func(path string, entry os.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
 		}
 		data, err := os.ReadFile(path)
-		if hasUser = hasUser || strings.Contains(string(data), "tenant"); strings.Contains(string(data), advisoryPassword) {
+		hasUser = hasUser || strings.Contains(string(data), "tenant")
+		if strings.Contains(string(data), advisoryPassword) {
 			t.Errorf("%s has the password", path)
 		}
 		return err

@@ -23,6 +23,7 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/castaway-kv/castaway/internal/certtest"
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/embed"
@@ -61,7 +62,8 @@ func httpText(t *testing.T, method, url, token, body string) string {
 	t.Helper()
 	request, err := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(body))
 	check(t, err)
-	if request.Close = true; token != "" {
+	request.Close = true
+	if token != "" {
 		request.Header.Set("Authorization", token)
 	}
 	response, err := http.DefaultClient.Do(request)
@@ -93,9 +95,11 @@ func TestUsersSurviveRestart(t *testing.T) {
 		check(t, s.Backend().Defragment(t.Context())) // saves a snapshot
 	}
 	check(t, errors.Join(s.Close(), os.WriteFile(filepath.Join(config.Dir, "synced.json"), nil, 0o600)))
+
 	plan, err := server.PlanRepair(config.Dir)
 	check(t, err)
-	if check(t, plan.Close()); !plan.AuthEnabled {
+	check(t, plan.Close())
+	if !plan.AuthEnabled {
 		t.Error("a repair would turn authentication off")
 	}
 }
@@ -116,6 +120,7 @@ func TestCommonNameIsUser(t *testing.T) {
 				t.Errorf("%s, with --client-cert-auth=%t: got %v, want %v", name, usesName, err, want)
 			}
 		}
+
 		c := dialAs(t, s, "alice", alicePassword, ca.ClientConfig(ca.Issue(t, "root")))
 		if _, err := c.UserList(t.Context()); !errors.Is(err, rpctypes.ErrPermissionDenied) {
 			t.Errorf("a token does not take precedence: %v", err)
@@ -135,12 +140,14 @@ func TestServerWithAuthentication(t *testing.T) {
 	url, alice := s.ClientURLs()[0], dialAs(t, s, "alice", alicePassword, nil)
 	lease, err := alice.Grant(t.Context(), 1)
 	check(t, err)
+
 	events := alice.Watch(t.Context(), "app/k", clientv3.WithFilterPut(), clientv3.WithCreatedNotify())
 	<-events
 	check(t, errOf(alice.Put(t.Context(), "app/k", "", clientv3.WithLease(lease.ID))))
 	if expiry := <-events; len(expiry.Events) != 1 {
 		t.Errorf("the lease does not expire: %+v", expiry)
 	}
+
 	for s.Backend().Status().Compacted < 2 {
 		time.Sleep(time.Millisecond)
 	}
@@ -152,6 +159,7 @@ func TestServerWithAuthentication(t *testing.T) {
 	if _, err := s.Client().Put(t.Context(), "from-a-stranger", ""); !errors.Is(err, rpctypes.ErrUserEmpty) {
 		t.Errorf("an anonymous put: %v", err)
 	}
+
 	const get = `{"key":"YXBwL2s="}`
 	for want, got := range map[string]string{
 		`200 {"health":"true"`: httpText(t, "GET", url+"/health", "", ""),
@@ -166,11 +174,13 @@ func TestServerWithAuthentication(t *testing.T) {
 		}
 	}
 	check(t, errOf(s.Backend().Do(server.WithFullAccess(t.Context()), kv.PutRequest{Key: "other"})))
+
 	history, err := os.ReadFile(record)
 	check(t, err)
 	if !strings.Contains(string(history), "app/k") || strings.Contains(string(history), "from-a-stranger") {
 		t.Errorf("the history must have the requests of users, and no others:\n%s", history)
 	}
+
 	output := string(history) + httpText(t, "GET", url+"/metrics", "", "")
 	for _, secret := range []string{alicePassword, login.Token, "$2a$"} {
 		if strings.Contains(output, secret) || s.log.count(secret) > 0 {
@@ -203,6 +213,7 @@ func TestLoginFloodIsFair(t *testing.T) {
 	for range logins {
 		flood.Go(func() { done <- errOf(flooder.Authenticate(ctx, &pb.AuthenticateRequest{Name: "root"})) })
 	}
+
 	for range 5 {
 		if err := <-done; !errors.Is(err, rpctypes.ErrGRPCAuthFailed) {
 			t.Fatal(err)
@@ -232,6 +243,7 @@ func BenchmarkAuthentication(b *testing.B) {
 					login, _ := s.Client().Authenticate(ctx, "alice", alicePassword)
 					ctx = metadata.AppendToOutgoingContext(ctx, "token", login.Token)
 				}
+
 				key := []byte("app/k")
 				_, err = store.Put(ctx, &pb.PutRequest{Key: key, Value: key})
 				for b.Loop() {
@@ -274,6 +286,7 @@ func TestOwnClientWithPassword(t *testing.T) {
 }
 
 func TestStrangersHaveFewPlaces(t *testing.T) {
+	depth.SkipIfShort(t, "it opens 2,500 streams")
 	s := start(t, embed.Config{ClientURLs: []string{freePort}, Auth: cheapHashes})
 	enableForAlice(t, s.Client())
 	// open opens watch streams until one is refused, but at most 1500.

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 
-	"github.com/castaway-kv/castaway/internal/server/api"
+	"github.com/castaway-kv/castaway/server/api"
 )
 
 type inProcessClient = clientv3.Client

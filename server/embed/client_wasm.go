@@ -1,6 +1,6 @@
 package embed
 
-import "github.com/castaway-kv/castaway/internal/server/api"
+import "github.com/castaway-kv/castaway/server/api"
 
 // inProcessClient stands in for etcd's client, which does not compile for WebAssembly.
 type inProcessClient struct{}

@@ -9,10 +9,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/castaway-kv/castaway/internal/server/api"
-	"github.com/castaway-kv/castaway/internal/server/authn"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/api"
+	"github.com/castaway-kv/castaway/server/authn"
 )
 
 // Config configures a Server. The zero value keeps its data in memory and opens no port. Comments and error messages

@@ -14,10 +14,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/server/api"
-	"github.com/castaway-kv/castaway/internal/server/apiv2"
-	"github.com/castaway-kv/castaway/internal/server/authn"
 	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/api"
+	"github.com/castaway-kv/castaway/server/authn"
+	"github.com/castaway-kv/castaway/server/internal/apiv2"
 )
 
 // Server is a running node with etcd's API. Its methods can be called from several goroutines.

@@ -80,7 +80,8 @@ func withoutLeaks(t *testing.T, f func()) {
 		if !found {
 			return
 		}
-		if stack, _, _ := strings.Cut(rest, "\n\n"); attempt == 1000 {
+		stack, _, _ := strings.Cut(rest, "\n\n")
+		if attempt == 1000 {
 			fmt.Fprintf(os.Stderr, "%s: a goroutine is still running: %s\n", t.Name(), stack)
 		}
 		time.Sleep(time.Millisecond)
@@ -100,6 +101,7 @@ func TestCloseEndsEverything(t *testing.T) {
 		<-events
 		session, err := concurrency.NewSession(client, concurrency.WithTTL(3600))
 		check(t, err)
+
 		direct := s.Backend().Watch(t.Context())
 		direct.Create(watch.CreateRequest{Span: kv.Span{Key: "k"}})
 		<-direct.Responses()
@@ -111,6 +113,7 @@ func TestCloseEndsEverything(t *testing.T) {
 			check(t, err)
 			connections = append(connections, response.Body)
 		}
+
 		for _, url := range append(s.ClientURLs(), s.MetricsURLs()...) {
 			silent, err := net.Dial("tcp", url[strings.LastIndex(url, "/")+1:])
 			check(t, err)
@@ -123,6 +126,7 @@ func TestCloseEndsEverything(t *testing.T) {
 		for range events {
 			continue
 		}
+
 		for range direct.Responses() {
 			continue
 		}
@@ -158,6 +162,7 @@ func TestCloseIsGraceful(t *testing.T) {
 			}
 		})
 	}
+
 	started.Wait()
 	check(t, s.Close())
 	finished.Wait()
@@ -203,10 +208,12 @@ func TestCompactionAndLeasesInVirtualTime(t *testing.T) {
 		if lease.TTL != 6 {
 			t.Errorf("the minimum TTL is %d s", lease.TTL)
 		}
+
 		for range 3 {
 			_, err := s.Client().Put(t.Context(), "k", "v")
 			check(t, err)
 		}
+
 		time.Sleep(6 * time.Minute)
 		if got := s.Backend().Status().Compacted; got != 3 {
 			t.Errorf("compacted at revision %d", got)
@@ -229,7 +236,8 @@ func TestHTTPRestrictions(t *testing.T) {
 		config.ClientURLs = []string{freePort}
 		request, err := http.NewRequest("POST", start(t, config).ClientURLs()[0]+"/v3/kv/put", strings.NewReader(`{"key":"aw=="}`))
 		check(t, err)
-		if request.Host = host; origin != "" {
+		request.Host = host
+		if origin != "" {
 			request.Header.Set("Origin", origin)
 		}
 		response, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
@@ -237,6 +245,7 @@ func TestHTTPRestrictions(t *testing.T) {
 		check(t, response.Body.Close())
 		return response
 	}
+
 	restricted := embed.Config{Hosts: []string{"store"}, Origins: []string{"http://good"}}
 	if r := put(restricted, "store:1", "http://good"); r.StatusCode != 200 || r.Header.Get("Access-Control-Allow-Origin") != "http://good" {
 		t.Errorf("an allowed host and origin: %s, %v", r.Status, r.Header)

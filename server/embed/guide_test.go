@@ -13,6 +13,7 @@ func TestGuide(t *testing.T) {
 	check(t, err)
 	examples, err := os.ReadFile("example_test.go")
 	check(t, err)
+
 	unindented := strings.ReplaceAll(string(examples), "\n\t", "\n")
 	blocks := strings.Split(string(guide), "```go\n")[1:]
 	for _, block := range blocks {

@@ -66,7 +66,7 @@ func (t *TLS) validate(clients, metrics []endpoint) error {
 	firstTLS := slices.IndexFunc(endpoints, endpoint.usesTLS)
 
 	// Client URLs come first. Without any, those of the metrics count.
-	lacksTLS := firstTLS < 0 || len(clients) > 0 && firstTLS >= len(clients)
+	lacksTLS := firstTLS < 0 || (len(clients) > 0 && firstTLS >= len(clients))
 	switch {
 	case (t.CertFile == "") != (t.KeyFile == ""):
 		return errors.New("--cert-file and --key-file must be set together")

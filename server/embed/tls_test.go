@@ -41,6 +41,7 @@ func (s testServer) expect(t *testing.T, isAdmitted bool, who string, client *tl
 	conn, err := grpc.NewClient("passthrough:"+strings.TrimPrefix(s.ClientURLs()[0], "https://"),
 		grpc.WithTransportCredentials(credentials.NewTLS(client)))
 	check(t, err)
+
 	_, err = pb.NewKVClient(conn).Put(t.Context(), &pb.PutRequest{Key: []byte("k")})
 	check(t, conn.Close())
 	for protocol, err := range map[string]error{
@@ -69,6 +70,7 @@ func version1CRL(t *testing.T, ca, revoked *certtest.Certificate) []byte {
 		algorithm, ca.Subject.ToRDNSequence(), time.Now().UTC(), []any{[]any{revoked.SerialNumber, time.Now().UTC()}},
 	})
 	check(t, err)
+
 	digest := sha256.Sum256(contents)
 	signature, err := ecdsa.SignASN1(rand.Reader, ca.Key, digest[:])
 	check(t, err)
@@ -90,6 +92,7 @@ func TestClientCertificates(t *testing.T) {
 	s.expect(t, false, "an allowed name on the issuer", ca.ClientConfig(ca.NewIntermediate(t, "first").Issue(t, "third")))
 	s.expect(t, false, "another authority", ca.ClientConfig(certtest.NewAuthority(t, "ca").Issue(t, "first")))
 	s.expect(t, false, "no certificate", ca.ClientConfig())
+
 	for _, url := range []string{s.ClientURLs()[0], s.MetricsURLs()[0]} {
 		if certtest.Get(strings.Replace(url, "https", "http", 1)+"/metrics", nil) == nil {
 			t.Errorf("%s serves plain HTTP", url)
@@ -137,6 +140,7 @@ func TestRevocation(t *testing.T) {
 		} else {
 			check(t, os.WriteFile(config.TLS.CRLFile, test.contents, 0o600))
 		}
+
 		for _, client := range []*certtest.Certificate{a, b, c} {
 			name := client.Subject.CommonName
 			s.expect(t, strings.Contains(test.admitted, name), test.name+", client "+name, ca.ClientConfig(client))
@@ -147,6 +151,7 @@ func TestRevocation(t *testing.T) {
 			}
 		}
 	}
+
 	if invalid, outdated := s.log.count("until the files are fixed"), s.log.count("out of date"); invalid != 6 || outdated != 1 {
 		t.Errorf("the log reports %d invalid and %d outdated lists, want 6 and 1", invalid, outdated)
 	}
@@ -163,6 +168,7 @@ func TestResumedSessions(t *testing.T) {
 				config.TLS.CRLFile = certtest.TempFile(t, ca.Revoke(t, x509.RevocationList{}))
 				file, contents = config.TLS.CRLFile, ca.Revoke(t, x509.RevocationList{}, identity)
 			}
+
 			s := start(t, config)
 			clients := map[string]*tls.Config{}
 			for _, url := range []string{s.ClientURLs()[0] + "/version", s.MetricsURLs()[0] + "/version"} {
@@ -174,6 +180,7 @@ func TestResumedSessions(t *testing.T) {
 				}
 			}
 			check(t, os.WriteFile(file, contents, 0o600))
+
 			for url, client := range clients {
 				if certtest.Get(url, client) == nil {
 					t.Errorf("%s, %s, revoked %t: the client was admitted", url, tls.VersionName(version), isRevoked)
@@ -227,6 +234,7 @@ func TestVersionsAndCipherSuites(t *testing.T) {
 		c.MinVersion, c.MaxVersion, c.CipherSuites = version, version, suites
 		return c
 	}
+
 	config := mutualTLS(t, ca)
 	config.TLS.CipherSuites = []uint16{}
 	s := start(t, config)
@@ -282,6 +290,7 @@ func TestIneffectiveSettings(t *testing.T) {
 			t.Errorf("the error is %v, want %q", err, want)
 		}
 	}
+
 	if s := start(t, mutualTLS(t, ca)); s.log.count("\n") != 0 {
 		t.Errorf("a complete configuration causes warnings: %s", &s.log.text)
 	}

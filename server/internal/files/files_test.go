@@ -11,9 +11,10 @@ import (
 	"strings"
 	"testing"
 
+	tidwall "github.com/tidwall/wal"
+
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica/wal"
-	tidwall "github.com/tidwall/wal"
 )
 
 var members = raft.Configuration{Voters: []raft.ID{1, 2, 3}}
@@ -39,10 +40,12 @@ func start(path string, kill func(string) error) (*member, *wal.Recovery, error)
 	if m.dir, err = OpenWith(path, Options{Hook: beforeEachStep(kill)}); err != nil {
 		return nil, nil, err
 	}
+
 	log, err := m.dir.Load()
 	if err != nil {
 		return m, nil, err
 	}
+
 	r, err := wal.Recover(log.Segments, wal.StandardRules())
 	if err != nil {
 		return m, nil, err
@@ -52,11 +55,13 @@ func start(path string, kill func(string) error) (*member, *wal.Recovery, error)
 			return m, r, err
 		}
 	}
+
 	m.writer, m.incarnation = r.Writer, r.Incarnation+1
 	m.last = lastOf(r)
 	if r.Base != nil {
 		m.lost = r.Base.Lost
 	}
+
 	var first []wal.Encoded
 	if r.Base == nil || r.Loss != nil {
 		base := raft.Base{Snapshot: raft.Snapshot{Members: members}}
@@ -180,15 +185,18 @@ func TestSameRecords(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	log, err := d.Load()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	segments := log.Segments
 	real, err := wal.Recover(segments, wal.StandardRules())
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	simulated, err := wal.Recover(m.segments, wal.StandardRules())
 	if err != nil {
 		t.Fatal(err)
@@ -196,6 +204,7 @@ func TestSameRecords(t *testing.T) {
 	if real.Torn || real.End.Segment != len(segments)-1 || real.End.Size != int64(len(segments[len(segments)-1])) {
 		t.Errorf("the log ends at %v", real.End)
 	}
+
 	real.End, simulated.End = wal.LogEnd{}, wal.LogEnd{}
 	if !reflect.DeepEqual(real, simulated) {
 		t.Errorf("the real log recovers to\n%+v, the simulated one to\n%+v", real, simulated)
@@ -206,6 +215,7 @@ func TestSameRecords(t *testing.T) {
 	if err := d.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	found := 0
 	for _, file := range logFiles(t, path) {
 		found += checkLibrary(t, filepath.Dir(file), m.records)
@@ -222,6 +232,7 @@ func checkLibrary(t *testing.T, volume string, records map[uint64]wal.Encoded) (
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	first, _ := log.FirstIndex()
 	last, _ := log.LastIndex()
 	for i := first; i <= last; i++ {
@@ -242,10 +253,12 @@ func checkRecovered(t *testing.T, m *member, r *wal.Recovery) {
 	if r.Base == nil {
 		return
 	}
+
 	tail := r.Tail
 	if r.Loss != nil {
 		tail = tail[:len(tail)-2]
 	}
+
 	for _, x := range append([]raft.Record{&raft.Append{Entries: r.Base.Entries}}, tail...) {
 		a, ok := x.(*raft.Append)
 		if !ok {
@@ -257,6 +270,7 @@ func checkRecovered(t *testing.T, m *member, r *wal.Recovery) {
 			}
 		}
 	}
+
 	if r.Loss == nil && r.Writer.Number() > m.writer.Number() {
 		t.Fatalf("record %d was never written", r.Writer.Number())
 	}
@@ -272,6 +286,7 @@ func checkContinues(t *testing.T, path string) {
 	if err := errors.Join(m.entries("more"), m.sync(), m.entries("and more"), m.dir.Close()); err != nil {
 		t.Fatal(err)
 	}
+
 	next, r2, err := start(path, nil)
 	if err != nil || r2.Loss != nil || r2.Incarnation != r.Incarnation+1 || r2.Writer.Number() != m.writer.Number() || r2.Torn {
 		t.Fatalf("after %+v: %+v, %v", r, r2, err)
@@ -296,6 +311,7 @@ func TestEveryDamage(t *testing.T) {
 		}
 		damageAll(t, m, path, outcomes)
 	}
+
 	if len(outcomes) != 4 {
 		t.Errorf("some outcome was not met: %v", outcomes)
 	}
@@ -308,6 +324,7 @@ func damageAll(t *testing.T, m *member, path string, outcomes map[string]int) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for at := range whole {
 			outcomes[tryDamage(t, m, path, file, whole[:at], at%97 == 0)]++
 			for bit := range 8 {
@@ -329,11 +346,13 @@ func tryDamage(t *testing.T, m *member, path, file string, contents []byte, cont
 	if err := os.WriteFile(file, contents, fileMode); err != nil {
 		t.Fatal(err)
 	}
+
 	d := &Dir{path: path}
 	log, err := d.Load()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	r, err := wal.Recover(log.Segments, wal.StandardRules())
 	if err != nil {
 		if !errors.As(err, new(*wal.NoBaseError)) {
@@ -349,6 +368,7 @@ func tryDamage(t *testing.T, m *member, path, file string, contents []byte, cont
 		}
 		checkContinues(t, copied)
 	}
+
 	switch {
 	case r.Loss != nil:
 		return "lost"
@@ -371,6 +391,7 @@ func TestAfterLoss(t *testing.T) {
 	if r.Loss == nil || r.Lost != m.last || n.writer.Number() != m.writer.Number()+2 {
 		t.Fatalf("%+v; want loss of %v", r, m.last)
 	}
+
 	base := m.writer.Number() + 1
 	if err := errors.Join(n.sync(), n.dir.Trim(base), n.dir.Close()); err != nil {
 		t.Fatal(err)
@@ -388,6 +409,7 @@ func TestNamesOfNewFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for i := range 600 {
 		if err := errors.Join(m.entries(strings.Repeat("x", i), strings.Repeat("y", 23*i%9973)), m.sync()); err != nil {
 			t.Fatal(err)
@@ -411,6 +433,7 @@ func TestManyFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for i := range 4 {
 		big := strings.Repeat(string(rune('a'+i)), SegmentSize/2+i)
 		if err := errors.Join(m.entries(big, big+"."), m.sync()); err != nil {
@@ -423,6 +446,7 @@ func TestManyFiles(t *testing.T) {
 	if err := m.dir.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	n, r, err := start(path, nil)
 	if err != nil || len(r.Tail) != 8 || r.Torn {
 		t.Fatalf("%d records, %v", len(r.Tail), err)
@@ -439,6 +463,7 @@ func TestTrim(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var bases []string
 	for range 3 {
 		if err := errors.Join(m.entries("x"), m.base(), m.sync()); err != nil {
@@ -446,6 +471,7 @@ func TestTrim(t *testing.T) {
 		}
 		bases = append(bases, volumeName(m.writer.Number()))
 	}
+
 	for _, trim := range []struct {
 		number uint64
 		want   int
@@ -457,6 +483,7 @@ func TestTrim(t *testing.T) {
 			t.Errorf("after trimming before %d: %v, %v; bases %v", trim.number, names, err, bases)
 		}
 	}
+
 	if err := m.dir.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -484,6 +511,7 @@ func TestLock(t *testing.T) {
 	if d, err = Open(path); err != nil {
 		t.Fatal(err)
 	}
+
 	_ = d.Close()
 	if _, err := Open(filepath.Join(path, "lock")); err == nil {
 		t.Error("a file is opened as a directory")
@@ -504,10 +532,12 @@ func TestErrorIsFinal(t *testing.T) {
 		if err := errors.Join(err, m.entries("a"), m.sync()); err != nil {
 			t.Fatal(err)
 		}
+
 		fail = true
 		if err := errors.Join(m.entries("b"), m.sync()); !errors.Is(err, errIO) {
 			t.Fatalf("%s: %v", step, err)
 		}
+
 		fail = false
 		for name, err := range map[string]error{
 			"append": m.dir.Append(nil), "sync": m.dir.Sync(), "trim": m.dir.Trim(1), "truncate": m.dir.Truncate(wal.LogEnd{}),
@@ -527,6 +557,7 @@ func snapshots(t *testing.T, d *Dir) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var all []string
 	for _, e := range entries {
 		data, err := os.ReadFile(filepath.Join(d.snapshotPath(), e.Name()))

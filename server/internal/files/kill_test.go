@@ -31,7 +31,8 @@ func measureSizes(t *testing.T, path string) durableSizes {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if d[file] = info.Size(); info.Size() == SegmentSize {
+		d[file] = info.Size()
+		if info.Size() == SegmentSize {
 			d[file] = writtenBytes(t, file)
 		}
 	}
@@ -81,6 +82,7 @@ func (m *member) runIncarnation(synced func()) error {
 		}
 		return err
 	}
+
 	steps := []func() error{
 		sync,
 		func() error { return m.entries("a", "b") }, sync,
@@ -91,6 +93,7 @@ func (m *member) runIncarnation(synced func()) error {
 		func() error { return m.entries("e") }, sync,
 		func() error { return m.entries("f") },
 	}
+
 	for _, step := range steps {
 		if err := step(); err != nil {
 			return err
@@ -138,6 +141,7 @@ func logWithTornTail(t *testing.T) (path string) {
 	if err := errors.Join(err, second.sync(), second.entries("x"), second.dir.Close()); err != nil {
 		t.Fatal(err)
 	}
+
 	files := logFiles(t, path)
 	info, err := os.Stat(files[len(files)-1])
 	if err != nil {
@@ -160,6 +164,7 @@ func killAt(t *testing.T, path string, n int, power bool) (done bool) {
 		}
 		return nil
 	})
+
 	var known uint64
 	var incarnation raft.Incarnation
 	var lost raft.Position
@@ -178,8 +183,9 @@ func killAt(t *testing.T, path string, n int, power bool) (done bool) {
 	if power {
 		kept.powerLoss(t, path)
 	}
+
 	next, r, openErr := start(path, nil)
-	if openErr != nil || r.Writer.Number() < known || r.Incarnation < incarnation || lost != (raft.Position{}) && r.Lost != lost && r.Base.Lost != lost {
+	if openErr != nil || r.Writer.Number() < known || r.Incarnation < incarnation || (lost != (raft.Position{}) && r.Lost != lost && r.Base.Lost != lost) {
 		t.Fatalf("killed at step %d, power loss: %v; of %d records in incarnation %d, lost %v, are left %+v, %v", n, power, known, incarnation, lost, r, openErr)
 	}
 	if err := next.dir.Close(); err != nil {
@@ -244,6 +250,7 @@ func TestKill9(t *testing.T) {
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)
 		}
+
 		timer := time.AfterFunc(time.Duration(30+17*round)*time.Millisecond, func() { _ = cmd.Process.Kill() })
 		known, incarnation := uint64(0), uint64(0)
 		for lines := bufio.NewScanner(out); lines.Scan(); {
@@ -255,6 +262,7 @@ func TestKill9(t *testing.T) {
 			known = number
 			incarnation, _ = strconv.ParseUint(words[1], 10, 64)
 		}
+
 		timer.Stop()
 		_ = cmd.Wait() // it was killed
 
@@ -279,10 +287,12 @@ func BenchmarkAppend(b *testing.B) {
 			if err != nil {
 				b.Fatal(err)
 			}
+
 			data := make([]string, group)
 			for i := range data {
 				data[i] = strings.Repeat("v", 100)
 			}
+
 			for b.Loop() {
 				if err := errors.Join(m.entries(data...), m.sync()); err != nil {
 					b.Fatal(err)

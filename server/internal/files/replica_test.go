@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
@@ -120,16 +121,19 @@ func (s *mirroredMember) start(now time.Duration) {
 	if s.dir, err = Open(s.path); err != nil {
 		t.Fatal(err)
 	}
+
 	log, err := s.dir.Load()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	real, opening, err := replica.Open(s.config(), replica.DiskContents{Log: log.Segments, Snapshot: func(x raft.Snapshot) (io.Reader, error) {
 		return s.dir.OpenSnapshot(snapshotName(&x))
 	}})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	simulated, opening2, err := replica.Open(s.config(), replica.DiskContents{Log: s.memory.log(), Snapshot: func(x raft.Snapshot) (io.Reader, error) {
 		data, ok := s.memory.snapshots[snapshotName(&x)]
 		if !ok {
@@ -154,6 +158,7 @@ func (s *mirroredMember) start(now time.Duration) {
 	if opening2.Torn {
 		s.memory.truncate(opening2.End)
 	}
+
 	s.memory.sync()
 	s.kept = measureSizes(t, s.path)
 	s.real, s.simulated, s.started = real, simulated, true
@@ -177,10 +182,12 @@ func (s *mirroredMember) stepBoth(now time.Duration, in, in2 replica.Input) {
 		!reflect.DeepEqual(a.Sends, b.Sends) || !reflect.DeepEqual(a.Replies, b.Replies) || !reflect.DeepEqual(a.Chunks, b.Chunks) {
 		t.Fatalf("S%d, %+v: on files\n%+v, in memory\n%+v", s.id, in, a, b)
 	}
+
 	s.wake = a.Wake
 	if err := s.dir.Append(a.Write); err != nil {
 		t.Fatal(err)
 	}
+
 	s.memory.append(a.Write)
 	if a.Sync {
 		s.later(func() [2]replica.Input { return s.sync() })
@@ -188,6 +195,7 @@ func (s *mirroredMember) stepBoth(now time.Duration, in, in2 replica.Input) {
 	if a.Trim > 0 {
 		s.trim(a.Trim)
 	}
+
 	for i := range a.Chunks {
 		s.receive(&a.Chunks[i])
 	}
@@ -223,6 +231,7 @@ func (s *mirroredMember) save(x, y *replica.SnapshotJob) [2]replica.Input {
 		done = replica.SnapshotSaved{Index: x.Last.Index, Size: size, Checksum: sum}
 		return snapshotName(&raft.Snapshot{Last: x.Last, Checksum: sum}), err
 	})
+
 	var file bytes.Buffer
 	_, sum, err2 := y.Encode(&file)
 	if err := errors.Join(err, err2); err != nil || sum != done.Checksum {
@@ -239,6 +248,7 @@ func (s *mirroredMember) receive(c *raft.Chunk) {
 	if c.Offset+uint64(len(c.Data)) < snapshot.Size {
 		return
 	}
+
 	s.later(func() [2]replica.Input {
 		whole := s.memory.snapshots[name+partSuffix]
 		err := s.dir.SaveSnapshot(saveFunc(name, string(whole)))
@@ -257,10 +267,12 @@ func (s *mirroredMember) withData(e replica.Envelope) replica.Envelope {
 	if !ok {
 		return e
 	}
+
 	f, err := s.dir.OpenSnapshot(snapshotName(&m.Snapshot))
 	if err != nil {
 		s.t.Fatal(err)
 	}
+
 	data := make([]byte, m.Length)
 	if _, err := f.ReadAt(data, int64(m.Offset)); err != nil && m.Length > 0 {
 		s.t.Fatal(err)
@@ -300,6 +312,7 @@ func (s *mirroredMember) lose() bool {
 	if len(starts) < 4 {
 		return false
 	}
+
 	from, to := starts[len(starts)-3], starts[len(starts)-2]
 	record := wal.Encoded{Data: bytes.Clone(last.data[from:to])}
 	for _, file := range logFiles(s.t, s.path) {
@@ -321,6 +334,7 @@ func (s *mirroredMember) lose() bool {
 // side, with crashes, power losses, lost records and snapshots: every record is the
 // same, and so is what each recovers.
 func TestReplicaOnFiles(t *testing.T) {
+	depth.SkipIfShort(t, "it runs 40 clusters on real files")
 	withoutSync(t)
 	var all runStats
 	for seed := range uint64(40) {
@@ -342,6 +356,7 @@ func runOnFiles(t *testing.T, rng *rand.Rand, all *runStats) {
 		s.start(0)
 		sites = append(sites, s)
 	}
+
 	type packet struct {
 		from raft.ID
 		replica.Envelope
@@ -349,7 +364,7 @@ func runOnFiles(t *testing.T, rng *rand.Rand, all *runStats) {
 	var now time.Duration
 	var flight []packet
 	ticket := uint64(0)
-	for i := 0; i < 4000 || i < 5000 && len(flight) > 0; i++ {
+	for i := 0; i < 4000 || (i < 5000 && len(flight) > 0); i++ {
 		s := sites[rng.IntN(len(sites))]
 		switch x := rng.IntN(100); {
 		case s.real == nil:
@@ -387,6 +402,7 @@ func runOnFiles(t *testing.T, rng *rand.Rand, all *runStats) {
 				s.step(now, replica.Wake{})
 			}
 		}
+
 		for _, s := range sites {
 			for _, e := range s.sent {
 				flight = append(flight, packet{s.id, e})
@@ -394,6 +410,7 @@ func runOnFiles(t *testing.T, rng *rand.Rand, all *runStats) {
 			s.sent = nil
 		}
 	}
+
 	for _, s := range sites {
 		if s.real == nil {
 			s.start(now)

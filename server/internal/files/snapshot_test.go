@@ -38,6 +38,7 @@ func TestSnapshots(t *testing.T) {
 	if got, want := snapshots(t, d), "2=TWO 3=three 4.part=fo"; got != want { // 3 came later
 		t.Errorf("%s, want %s", got, want)
 	}
+
 	f, err := d.OpenSnapshot("2")
 	if err != nil {
 		t.Fatal(err)
@@ -45,6 +46,7 @@ func TestSnapshots(t *testing.T) {
 	if data, err := io.ReadAll(f); err != nil || string(data) != "TWO" {
 		t.Errorf("%q, %v", data, err)
 	}
+
 	_ = f.Close()
 	if _, err := d.OpenSnapshot("1"); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("a snapshot that was removed: %v", err)
@@ -104,12 +106,14 @@ func TestSnapshotKilled(t *testing.T) {
 		if openErr != nil {
 			t.Fatal(openErr)
 		}
+
 		got := snapshots(t, after)
 		switch got {
 		case "", "1=one", "1=one 2=two", "2=two":
 		default:
 			t.Errorf("killed at step %d: %s", n, got)
 		}
+
 		_ = after.Close()
 		if err == nil {
 			if got != "2=two" {

@@ -48,7 +48,7 @@ func trimAllocated(data []byte) []byte {
 func endsMidRecord(b []byte) bool {
 	length, n := binary.Uvarint(b)
 	// n is 0 if the length prefix itself is incomplete, and negative if it is invalid.
-	return n == 0 || n > 0 && wal.IsPartialRecord(b[n:], length)
+	return n == 0 || (n > 0 && wal.IsPartialRecord(b[n:], length))
 }
 
 // hasEmptySector reports whether data[from:] has a disk sector, or a partial one at either end, that is all zeros.

@@ -18,14 +18,17 @@ func TestIsTorn(t *testing.T) {
 	if err := errors.Join(err, m.entries("a"), m.sync()); err != nil {
 		t.Fatal(err)
 	}
+
 	durable := m.dir.log.size
 	if err := errors.Join(m.entries(strings.Repeat("large", 300), "b"), m.sync(), m.dir.Close()); err != nil {
 		t.Fatal(err)
 	}
+
 	after, err := readLog(m.dir.logPath())
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	last := len(after.Segments) - 1
 	whole, zeros := after.Segments[last], make([]byte, 3*sectorSize)
 	check := func(what string, at int, data []byte, want bool) {
@@ -38,6 +41,7 @@ func TestIsTorn(t *testing.T) {
 			t.Errorf("%s %d: torn is %v", what, at, !want)
 		}
 	}
+
 	for at := durable; at < len(whole); at++ {
 		check("truncated at", at, whole[:at], true)
 		for bit := range 8 {
@@ -47,6 +51,7 @@ func TestIsTorn(t *testing.T) {
 			check("allocated, bit flip in", at, append(flipped, zeros...), false)
 		}
 	}
+
 	first := durable / sectorSize
 	for kept := range 1 << (len(whole)/sectorSize + 1 - first) {
 		data := bytes.Clone(whole)

@@ -1,0 +1,179 @@
+package api
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/gorilla/websocket"
+	"github.com/prometheus/client_golang/prometheus"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/grpc/health/grpc_health_v1"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/server"
+)
+
+// Keys and values are base64: "aw==" is "k", and "dg==" is "v".
+func TestGateway(t *testing.T) {
+	withServer(t, Config{}, func(f *fixture) {
+		f.expectHTTP("POST /v3/kv/put", `{"key":"aw==","value":"dg==","unknown":1}`, 200, `"revision":"2"`)
+		for _, prefix := range []string{"/v3", "/v3beta", "/v3alpha"} {
+			f.expectHTTP("POST "+prefix+"/kv/range", `{"key":"aw=="}`, 200, `"value":"dg=="`, `"mod_revision":"2"`)
+		}
+		f.expectHTTP("POST /v3/kv/put", `{}`, 400, `"code":3`, kv.ErrEmptyKey.Error())
+		f.expectHTTP("POST /v3/lease/revoke", `{"ID":1}`, 404, kv.ErrLeaseNotFound.Error())
+		f.expectHTTP("POST /v3/lease/grant", `{"ID":1,"TTL":60}`, 200, `"TTL":"60"`)
+		f.expectHTTP("POST /v3/lock/lock", `{"name":"aw==","lease":1}`, 200, `"key":"ay8x"`)
+		f.expectHTTP("POST /v3/lock/lock", `{`, 400)
+		f.expectHTTP("POST /v3/election/leader", `{"name":"dg=="}`, 500, "election: no leader")
+	})
+}
+
+// These streams end when the fixture's context times out.
+func TestGatewayStreams(t *testing.T) {
+	for path, body := range map[string]string{
+		"/v3/watch":            `{"create_request":{"key":"ay8x","start_revision":2}}`,
+		"/v3/election/observe": `{"name":"aw=="}`,
+	} {
+		withServer(t, Config{}, func(f *fixture) {
+			f.apply(put("k/1", "v"))
+			f.expectHTTP("POST "+path, body, 200, `{"result":`, `"value":"dg=="`)
+		})
+	}
+}
+
+func TestHealth(t *testing.T) {
+	withServer(t, Config{}, func(f *fixture) {
+		f.expectHTTP("GET /version", "", 200, `"etcdserver":"`+Version+`"`)
+		f.expectHTTP("GET /health", "", 200, `"health":"true"`)
+		f.expectHTTP("GET /readyz?verbose", "", 200, "[+]data_corruption ok", "[+]non_learner ok")
+		health := must(grpc_health_v1.NewHealthClient(f.server.Conn()).Check(f.ctx, &grpc_health_v1.HealthCheckRequest{}))
+		f.expect("gRPC health", health.Status, "SERVING")
+
+		f.apply(kv.AlarmRequest{Action: kv.RaiseAlarm, Member: 1, Alarm: kv.Corrupt})
+		f.expectHTTP("GET /health", "", 503, `"health":"false"`, "ALARM CORRUPT")
+		f.expectHTTP("GET /health?exclude=CORRUPT", "", 200)
+		f.expectHTTP("GET /readyz", "", 503, "[-]data_corruption failed")
+		f.expectHTTP("GET /readyz?exclude=data_corruption", "", 200)
+		f.expectHTTP("GET /readyz/linearizable_read", "", 200)
+		f.expectHTTP("GET /livez", "", 200)
+
+		f.noError(f.node.Close())
+		f.expectHTTP("GET /livez", "", 503, server.ErrStopped.Error())
+		f.expectHTTP("GET /health?exclude=CORRUPT", "", 503, "RANGE ERROR")
+	})
+}
+
+func TestMetrics(t *testing.T) {
+	syncs := NewSyncHistogram()
+	syncs.Observe(0.01)
+	withServer(t, Config{Quota: 12345, Metrics: []prometheus.Collector{syncs}}, func(f *fixture) {
+		must(f.Put(f.ctx, &pb.PutRequest{Key: []byte("k")}))
+		f.expect("invalid put fails", errorOf(f.Put(f.ctx, &pb.PutRequest{})) != nil, true)
+		f.watch(&pb.WatchCreateRequest{Key: []byte("k")})
+		synctest.Wait()
+		const labels = `grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"}`
+		lines := strings.Split(f.serveHTTP("GET /metrics", "").Body.String(), "\n")
+		for _, line := range []string{
+			`grpc_server_started_total{` + labels + ` 2`,
+			`grpc_server_handled_total{grpc_code="OK",` + labels + ` 1`,
+			`grpc_server_handled_total{grpc_code="InvalidArgument",` + labels + ` 1`,
+			`grpc_server_started_total{grpc_method="Watch",grpc_service="etcdserverpb.Watch",grpc_type="bidi_stream"} 1`,
+			"etcd_network_client_grpc_received_bytes_total 8",
+			"etcd_debugging_mvcc_current_revision 2",
+			"etcd_debugging_mvcc_compact_revision 0",
+			"etcd_server_quota_backend_bytes 12345",
+			"etcd_server_proposals_pending 0",
+			"etcd_disk_wal_fsync_duration_seconds_count 1",
+		} {
+			f.expect(line, slices.Contains(lines, line), true)
+		}
+	})
+}
+
+func TestCORS(t *testing.T) {
+	for allowed, want := range map[string]string{
+		"": "*", "*": "*", "https://example.com": "https://example.com", "https://example.org": "",
+	} {
+		withServer(t, Config{Origins: strings.Fields(allowed)}, func(f *fixture) {
+			w := f.serveHTTP("OPTIONS /v3/kv/put", "")
+			f.expect("preflight", w.Code, 200)
+			f.expect("allowed origin", w.Header().Get("Access-Control-Allow-Origin"), want)
+		})
+	}
+}
+
+func TestHostWhitelist(t *testing.T) {
+	v2 := http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})
+	withServer(t, Config{Hosts: []string{"good", "::1"}, V2: v2}, func(f *fixture) {
+		plain, secure := f.listen(nil).httpClient(1), f.listen(testTLS()).httpClient(2)
+		for _, path := range []string{"/v3/kv/put", "/v3beta/kv/put", "/v2/keys"} {
+			for host, want := range map[string]int{"good": 200, "good:2379": 200, "[::1]:2379": 200, "evil": 421} {
+				f.expect(host+path, post(plain, "http://"+host+path, `{"key":"aw=="}`).code, want)
+			}
+			f.expect("with TLS: "+path, post(secure, "https://evil"+path, `{"key":"aw=="}`).code, 200)
+		}
+		f.expect("revision", f.node.Status().Revision, 1+2*4)
+	})
+}
+
+func TestNoGateway(t *testing.T) {
+	withServer(t, Config{NoGateway: true}, func(f *fixture) {
+		for _, path := range []string{"/v3/kv/put", "/v3beta/kv/put", "/v3alpha/kv/put", lockPath, watchPath} {
+			f.expectHTTP("POST "+path, `{"key":"aw=="}`, 404)
+		}
+		f.expectHTTP("GET /health", "", 200)
+		f.expect("WebSocket", errorOf(f.listen(nil).webSocket("ws://host/v3/watch", "")), websocket.ErrBadHandshake)
+	})
+}
+
+// webSocket opens a WebSocket as a page from origin would.
+func (p port) webSocket(url, origin string) (*websocket.Conn, error) {
+	dialer := websocket.Dialer{NetDial: func(_, _ string) (net.Conn, error) { return p.Dial() }}
+	conn, _, err := dialer.Dial(url, http.Header{"Origin": {origin}})
+	return conn, err
+}
+
+func TestWebSocket(t *testing.T) {
+	withServer(t, Config{Origins: []string{"https://good"}, Hosts: []string{"host"}, RequestBytes: 1}, func(f *fixture) {
+		p := f.listen(nil)
+		f.expect("other origin", errorOf(p.webSocket("ws://host/v3/watch", "https://evil")), websocket.ErrBadHandshake)
+		f.expect("other host", errorOf(p.webSocket("ws://evil/v3/watch", "https://good")), websocket.ErrBadHandshake)
+		conn := must(p.webSocket("ws://host/v3/watch", "https://good"))
+		expect := func(fragment string) {
+			t.Helper()
+			_, message, err := conn.ReadMessage()
+			f.expect(fmt.Sprintf("%s in %s, %v", fragment, message, err), bytes.Contains(message, []byte(fragment)), true)
+			f.expect("one object", json.Valid(message) && !bytes.Contains(message, []byte("\n")), true)
+		}
+
+		f.noError(conn.WriteMessage(websocket.TextMessage, []byte(`{"create_request":{"key":"aw=="}}`)))
+		expect(`"created":true`)
+		time.Sleep(time.Hour / 2)
+		f.apply(put("k", "v"))
+		expect(`"value":"dg=="`)
+
+		go func() {
+			_ = conn.WriteMessage(websocket.TextMessage, []byte(`"`+strings.Repeat("A", 2<<20))) // is cut off
+		}()
+		expect(`"code":8`)
+	})
+}
+
+func TestOptionalEndpoints(t *testing.T) {
+	v2 := http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})
+	for code, config := range map[int]Config{404: {}, 200: {V2: v2, Profile: true}} {
+		withServer(t, config, func(f *fixture) {
+			f.expectHTTP("GET /v2/keys", "", code)
+			f.expectHTTP("GET /debug/pprof/", "", code)
+		})
+	}
+}

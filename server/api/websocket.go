@@ -1,0 +1,98 @@
+package api
+
+import (
+	"bytes"
+	"io"
+	"net/http"
+	"time"
+
+	"github.com/gorilla/websocket"
+
+	"github.com/castaway-kv/castaway/server/internal/admission"
+)
+
+// serveWebSocket serves a stream of the gateway over a WebSocket, with one JSON object in each message.
+func (x *exchange) serveWebSocket(gateway http.Handler, r *http.Request) {
+	// Browsers do not apply CORS to WebSockets, so the server must turn other origins away.
+	upgrader := websocket.Upgrader{CheckOrigin: func(r *http.Request) bool {
+		origin := r.Header.Get("Origin")
+		return origin == "" || allows(x.server.config.Origins, origin)
+	}}
+
+	// Browsers can't set headers either. As in etcd, they offer the subprotocols "Bearer" and the token instead.
+	if offer := websocket.Subprotocols(r); len(offer) == 2 && offer[0] == "Bearer" {
+		upgrader.Subprotocols = offer[:1]
+		r.Header.Set("Authorization", offer[1])
+	}
+
+	conn, err := upgrader.Upgrade(x.ResponseWriter, r, nil)
+	if err != nil {
+		return // Upgrade has responded
+	}
+
+	// To the gateway, the socket looks like a POST with a streamed body.
+	socket := &webSocket{conn: conn, header: http.Header{}}
+	x.ResponseWriter = socket
+	r.Method = http.MethodPost
+	r.Body = &streamBody{ReadCloser: socket, exchange: x}
+	gateway.ServeHTTP(x, r)
+
+	// The connection is closed whether or not the client receives the last message.
+	_ = socket.FlushError()
+	_ = conn.WriteControl(websocket.CloseMessage, websocket.FormatCloseMessage(websocket.CloseNormalClosure, ""),
+		time.Now().Add(admission.DrainInterval))
+	_ = socket.Close()
+}
+
+// webSocket presents a WebSocket as the body and the http.ResponseWriter of a request.
+type webSocket struct {
+	conn   *websocket.Conn
+	header http.Header
+	// in and out are the messages that are being read and written, or nil.
+	in  io.Reader
+	out io.WriteCloser
+}
+
+// Read returns the contents of all messages. A WebSocket can't be half closed, so its end is never io.EOF.
+func (s *webSocket) Read(p []byte) (n int, err error) {
+	for n == 0 && err == nil && len(p) > 0 {
+		if s.in == nil {
+			if _, s.in, err = s.conn.NextReader(); err != nil {
+				return 0, err
+			}
+		}
+
+		if n, err = s.in.Read(p); err == io.EOF { //nolint:errorlint // readers do not wrap it
+			s.in, err = nil, nil
+		}
+	}
+	return n, err
+}
+
+func (s *webSocket) Close() error        { return s.conn.Close() }
+func (s *webSocket) Header() http.Header { return s.header }
+func (*webSocket) WriteHeader(int)       {}
+
+// Write adds to the current message. It drops the newline with which the gateway ends each message.
+func (s *webSocket) Write(p []byte) (n int, err error) {
+	if s.out == nil {
+		if s.out, err = s.conn.NextWriter(websocket.TextMessage); err != nil {
+			return 0, err
+		}
+	}
+
+	if _, err := s.out.Write(bytes.TrimSuffix(p, []byte("\n"))); err != nil {
+		return 0, err
+	}
+	return len(p), nil
+}
+
+// FlushError ends the current message.
+func (s *webSocket) FlushError() error {
+	out := s.out
+	s.out = nil
+	if out == nil {
+		return nil
+	}
+	return out.Close()
+}

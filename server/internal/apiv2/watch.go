@@ -1,0 +1,244 @@
+package apiv2
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/server"
+)
+
+// actionKey is written with every v2 change. Its value, such as "compareAndSwap /a/b", gives watchers the action,
+// which v3 events lack. It sorts just before the v2 keys.
+const actionKey = ".v2-change"
+
+// actionRefresh is stored in actionKey for a TTL refresh, which does not notify watchers.
+const actionRefresh = "refresh"
+
+// actionPut returns the put that records q's action and path under actionKey, from which v2 watchers learn them.
+func (q *request) actionPut(path string) kv.PutRequest {
+	word := string(q.action)
+	if q.refresh {
+		word = actionRefresh
+	}
+	return kv.PutRequest{Key: actionKey, Value: word + " " + path}
+}
+
+// serveWatch serves a long poll or a stream. If it returns an error, it has sent nothing.
+func (h *Handler) serveWatch(ctx context.Context, w http.ResponseWriter, q *request) error {
+	index, err := h.currentIndex(ctx)
+	if err != nil {
+		return err
+	}
+	// Without a waitIndex, the watch begins with the next change.
+	from := cmp.Or(q.waitIndex, index+1)
+	if oldest := h.oldestWatchable(); q.waitIndex != 0 && from < oldest {
+		cause := fmt.Sprintf("the requested history has been cleared [%d/%d]", oldest, from)
+		return &apiError{indexCleared, cause, index}
+	}
+
+	stream, err := h.openWatch(ctx, kv.Span{Key: q.path, End: kv.Prefix(markerKey(q.path)).End}, from)
+	if err != nil {
+		return err
+	}
+	defer stream.Close()
+
+	h.stats[statWatchers].Add(1)
+	defer h.stats[statWatchers].Add(-1)
+	h.writeHeader(w, http.StatusOK, index)
+	h.streamEvents(ctx, w, q, stream)
+	return nil
+}
+
+// maxWatchLag is how many revisions a watcher can lag; etcd keeps 1,000 events. It is limited because reading
+// actionKey takes longer at older revisions.
+const maxWatchLag = 10_000
+
+// oldestWatchable returns the lowest revision at which a v2 watch can start. That is above the compacted revision,
+// because an event includes the key's previous state.
+func (h *Handler) oldestWatchable() kv.Revision {
+	now := h.backend.Status()
+	return max(now.Compacted, now.Revision-maxWatchLag) + 1
+}
+
+// streamEvents writes the events of watch q from stream. It stops after the first event unless q.stream is set. On an
+// error it just ends the response, as etcd does, and the client retries.
+func (h *Handler) streamEvents(ctx context.Context, w http.ResponseWriter, q *request, stream server.WatchStream) {
+	flush := func() { _ = http.NewResponseController(w).Flush() } // the context ends if the client is gone
+	// Send the header now, because the first event may be far off.
+	flush()
+
+	for changes := range watchRevisions(ctx, stream) {
+		events, err := h.eventsForWatcher(ctx, q, changes)
+		if err != nil {
+			return
+		}
+		for e := range events {
+			writeJSON(w, e)
+			if !q.stream || ctx.Err() != nil {
+				return
+			}
+			flush()
+		}
+
+		// End the stream of a watcher that lags too far.
+		if changes[0].KV.ModRevision+1 < h.oldestWatchable() {
+			return
+		}
+	}
+}
+
+// openWatch returns a stream with a watcher of span, which the caller must close. It returns an error with the reason
+// if the watcher is refused, for example because the server has too many.
+func (h *Handler) openWatch(ctx context.Context, span kv.Span, from kv.Revision) (_ server.WatchStream, err error) {
+	w := h.backend.Watch(ctx)
+	w.Create(watch.CreateRequest{Span: span, Start: from, PrevKV: true})
+
+	select {
+	case r, open := <-w.Responses():
+		switch {
+		case !open:
+			err = cmp.Or(w.Err(), server.ErrStopped)
+		case r.Canceled:
+			err = errors.New(r.Reason)
+		default:
+			return w, nil
+		}
+	case <-ctx.Done():
+		err = ctx.Err()
+	}
+
+	w.Close()
+	return nil, err
+}
+
+// watchRevisions iterates over the changes on a stream from openWatch, one revision at a time. It ends with the
+// context, or if it falls behind a compaction.
+func watchRevisions(ctx context.Context, w server.WatchStream) iter.Seq[[]kv.Event] {
+	return func(yield func([]kv.Event) bool) {
+		for {
+			// This acknowledges the previous response, at first the one that openWatch has read.
+			w.Next()
+			var r watch.Response
+			var open bool
+			select {
+			case r, open = <-w.Responses():
+			case <-ctx.Done():
+			}
+			if !open || r.Canceled {
+				return
+			}
+
+			// Events[first:i] is a run of events with the same revision.
+			for first, i := 0, 1; i <= len(r.Events); i++ {
+				if i < len(r.Events) && r.Events[i].KV.ModRevision == r.Events[first].KV.ModRevision {
+					continue
+				}
+				if !yield(r.Events[first:i]) {
+					return
+				}
+				first = i
+			}
+		}
+	}
+}
+
+// watchesPath reports whether the watch request q covers path.
+func (q *request) watchesPath(path string) bool {
+	return (path == q.path && path != "/") || (q.recursive && visible(q.path, path))
+}
+
+// eventsForWatcher converts the changes of one revision to the events that watcher q receives. They are converted one
+// at a time, because a revision can have very many, and many watchers.
+func (h *Handler) eventsForWatcher(ctx context.Context, q *request, changes []kv.Event) (iter.Seq[*event], error) {
+	at := changes[0].KV.ModRevision
+	// Consider every deletion, because it may remove a watched directory. A directory created through the v3 API has
+	// no key of its own, so only the keys inside it produce events.
+	relevant := func(c kv.Event) bool { return c.Kind == kv.EventDelete || q.watchesPath(pathOf(c.KV.Key)) }
+	if !slices.ContainsFunc(changes, relevant) {
+		return slices.Values([]*event{}), nil
+	}
+
+	// Only a change through v2 has written actionKey in the same revision.
+	note, err := execute[kv.RangeResponse](ctx, h, kv.RangeRequest{
+		Span: kv.Span{Key: actionKey}, Revision: at, MinModRevision: at,
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, pair := range note.KVs {
+		// The value is the action and the path, such as "set /a/b".
+		if word, path, ok := strings.Cut(pair.Value, " /"); ok {
+			events, err := h.eventsFromV2(ctx, q, action(word), "/"+path, changes)
+			return slices.Values(events), err
+		}
+	}
+
+	return func(yield func(*event) bool) {
+		for _, c := range changes {
+			if q.watchesPath(pathOf(c.KV.Key)) && !yield(h.eventFromV3(ctx, c)) {
+				return
+			}
+		}
+	}, nil
+}
+
+// eventsFromV2 returns the event that the watch request q receives for the v2 action a on path, if any. A watch also
+// sees the deletion of a directory that contains its path.
+func (h *Handler) eventsFromV2(
+	ctx context.Context, q *request, a action, path string, changes []kv.Event,
+) ([]*event, error) {
+	at := changes[0].KV.ModRevision
+	isWatched := func(c kv.Event) bool { return strings.HasPrefix(c.KV.Key+"/", markerKey(q.path)) }
+	parentDeleted := a.isDelete() && strings.HasPrefix(q.path, markerKey(path)) &&
+		slices.ContainsFunc(changes, isWatched)
+	if a == actionRefresh || (!q.watchesPath(path) && !parentDeleted) {
+		return nil, nil
+	}
+
+	before, after := entry{path: path}, entry{path: path}
+	for _, c := range changes { // two changes have this path if a directory replaces a key
+		if pathOf(c.KV.Key) != path {
+			continue
+		}
+		after.pair = c.KV
+		if c.Prev != nil {
+			before.pair = *c.Prev
+		}
+	}
+
+	if a.isDelete() && !before.exists() { // a directory without a marker, or above the watched path
+		v, err := h.readPathsAt(ctx, []string{path}, at-1, 1)
+		if err != nil {
+			return nil, err
+		}
+		before = v.target
+	}
+	return []*event{h.changeEvent(ctx, a, at, before, after)}, nil
+}
+
+// eventFromV3 returns the v2 event for c, a change caused by a v3 client or by a lease's expiry.
+func (h *Handler) eventFromV3(ctx context.Context, c kv.Event) *event {
+	a, before := actionSet, entry{path: pathOf(c.KV.Key)}
+	if c.Prev != nil {
+		before.pair = *c.Prev
+	}
+
+	if isExpiry(c) {
+		a = actionExpire
+	} else if c.Kind == kv.EventDelete {
+		a = actionDelete
+	}
+	return h.changeEvent(ctx, a, c.KV.ModRevision, before, entry{before.path, c.KV})
+}
+
+// isExpiry reports whether v2 watchers should see the v3 event c as an expiry. The store does not record why a key was
+// deleted, so every deletion of a key with a lease counts.
+func isExpiry(c kv.Event) bool { return c.Kind == kv.EventDelete && c.Prev != nil && c.Prev.Lease != 0 }
