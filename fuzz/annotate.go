@@ -142,7 +142,7 @@ func (s *annotations) add(actionIndex int, text string) {
 func describeTarget(w *raftsim.World, act action.Action) string {
 	switch act := act.(type) {
 	case action.MessageFault:
-		for _, f := range w.InFlight() {
+		for _, f := range w.Inspector().InFlight() {
 			if f.Name == act.Message {
 				return describeMessage(f.Message)
 			}

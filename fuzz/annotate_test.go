@@ -20,6 +20,7 @@ run 5s
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	annotated := c.Annotated()
 	t.Log(annotated)
 	for _, want := range []string{
@@ -36,6 +37,7 @@ run 5s
 			t.Errorf("%q is missing", want)
 		}
 	}
+
 	again, err := Parse(annotated)
 	if err != nil || again.String() != c.String() {
 		t.Errorf("the annotated text is another scenario: %v\n%s", err, annotated)

@@ -84,7 +84,7 @@ func disturb(w *raftsim.World, rng mix.Source) {
 	schedule := func(a action.Action) {
 		_ = w.Schedule(action.Scheduled{At: w.Now() + 1, Action: a}) // invalid actions are skipped
 	}
-	for _, m := range w.InFlight() {
+	for _, m := range w.Inspector().InFlight() {
 		if m.Message != nil && rng("message", 4) == 0 {
 			schedule(action.MessageFault{Fault: mix.Pick(rng, "fault", action.Drop, action.Deliver), Message: m.Name})
 		}
@@ -92,7 +92,7 @@ func disturb(w *raftsim.World, rng mix.Source) {
 
 	for i := range 1 + rng("actions", 4) {
 		client := fmt.Sprint("disturber", i)
-		if w.AddClient(raftsim.Client{Name: client, Manual: true, Timeout: unit.Second}) == nil {
+		if w.Driver().AddClient(raftsim.Client{Name: client, Manual: true, Timeout: unit.Second}) == nil {
 			schedule(randomAction(w, client, rng))
 		}
 	}
@@ -119,8 +119,8 @@ func randomAction(w *raftsim.World, client string, rng mix.Source) action.Action
 
 // randomRequest returns a request that changes much of the store or, more often, one that was recently sent in w.
 func randomRequest(w *raftsim.World, rng mix.Source) kv.Request {
-	if n := w.NumOps(); n > 0 && rng("repeat", 3) > 0 {
-		return w.Op(n - 1 - rng("age", min(n, 16))).Request
+	if n := w.Record().NumOps(); n > 0 && rng("repeat", 3) > 0 {
+		return w.Record().Op(n - 1 - rng("age", min(n, 16))).Request
 	}
 
 	return mix.Pick[kv.Request](rng, "request",

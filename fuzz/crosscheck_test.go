@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/internal/fuzz/generate"
+	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
@@ -34,6 +34,7 @@ func TestCheckersAgreeOnMutatedHistories(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		w := c.Replay(func(w *raftsim.World) { w.RunUntil(c.Length) })
 		rng := mix.NewSource(seed)
 		for range 20 {
@@ -50,7 +51,9 @@ func TestCheckersAgreeOnMutatedHistories(t *testing.T) {
 			}
 		}
 	})
-	if t.Log(agreed); len(agreed) != 2 {
+
+	t.Log(agreed)
+	if len(agreed) != 2 {
 		t.Error("want agreement on both results")
 	}
 }
@@ -60,6 +63,7 @@ func mutateHistory(h linearize.History, rng generate.Source) linearize.History {
 	for i := range h {
 		h[i].Client = i // so that a moved operation overlaps no other of its client
 	}
+
 	for range 1 + rng("mutations", 12) {
 		op := &h[rng("operation", len(h))]
 		switch kind := rng("kind", 12); {

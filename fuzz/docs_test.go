@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/internal/fuzz/generate"
+	"github.com/castaway-kv/castaway/fuzz/generate"
 )
 
 // The scenario in docs/test/fuzz.md violates the property that it names.
@@ -15,6 +15,7 @@ func TestDocs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	_, text, _ := strings.Cut(string(page), "```\ncastaway 1\n")
 	text, _, ok := strings.Cut("castaway 1\n"+text, "```")
 	c, err := fuzz.Parse(text)
@@ -24,6 +25,7 @@ func TestDocs(t *testing.T) {
 	if o, err := fuzz.Run(&c); err != nil || o.Property == "" || !strings.Contains(text, o.Property+" is violated: "+o.Detail) || !fuzz.PassesWithoutBug(&c) {
 		t.Errorf("%+v, %v of\n%s", o, err, text)
 	}
+
 	for _, p := range generate.Profiles {
 		if line := "| `" + p.Name + "` | "; !strings.Contains(string(page), line) {
 			t.Errorf("%s is missing", line)

@@ -13,6 +13,7 @@ func TestRegressions(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatal(files, err)
 	}
+
 	for _, name := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(name), ".scenario"), func(t *testing.T) {
 			text, err := os.ReadFile(name)
@@ -22,11 +23,12 @@ func TestRegressions(t *testing.T) {
 			if !strings.HasPrefix(string(text), "castaway 1\n# ") {
 				t.Error("the second line must be a comment that says why the case is kept")
 			}
+
 			c, err := Parse(string(text))
 			if err != nil {
 				t.Fatal(err)
 			}
-			if o, err := Run(&c); err != nil || o.Property != "" && o.Excuse == "" || o.Undecided {
+			if o, err := Run(&c); err != nil || (o.Property != "" && o.Excuse == "") || o.Undecided {
 				t.Errorf("%+v, %v", o, err)
 			}
 		})

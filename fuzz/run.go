@@ -7,13 +7,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/fuzz/audit"
-	"github.com/castaway-kv/castaway/internal/fuzz/permission"
-	"github.com/castaway-kv/castaway/internal/raftsim/bugs"
+	"github.com/castaway-kv/castaway/fuzz/internal/audit"
+	"github.com/castaway-kv/castaway/fuzz/internal/permission"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/bugs"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -207,7 +207,7 @@ func (o *Outcome) recordEnd(w *raftsim.World, c *Case, observer Observer) {
 	o.At = w.Now()
 	o.Events = w.Steps()
 	o.Hash = w.Hash()
-	o.Operations = w.NumOps()
+	o.Operations = w.Record().NumOps()
 
 	if observer != nil {
 		c.Config.Schedule = slices.Clone(w.Config().Schedule)

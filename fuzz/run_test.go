@@ -22,8 +22,10 @@ func TestEveryViolationIsAFinding(t *testing.T) {
 			t.Errorf("%s is violated, but the outcome is %+v", name, o)
 		}
 	}
+
 	var o Outcome
-	if o.setVerdict(&check.Verdict{Result: linearize.Linearizable, Store: passed, Commands: passed}); o != (Outcome{}) {
+	o.setVerdict(&check.Verdict{Result: linearize.Linearizable, Store: passed, Commands: passed})
+	if o != (Outcome{}) {
 		t.Errorf("all checks pass, but the outcome is %+v", o)
 	}
 }
@@ -46,6 +48,7 @@ run 11s
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		c.Config.Options.Stickiness = stickiness
 		if o, err := Run(&c); err != nil || o.Settled != stickiness || c.IsFair() != stickiness {
 			t.Errorf("stickiness %v: settled %v, fair %v, error %v", stickiness, o.Settled, c.IsFair(), err)

@@ -7,14 +7,18 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/castaway-kv/castaway/internal/depth"
 )
 
 // Each Go block in docs/test/state-machines.md is a complete file: in another module, it compiles and its tests pass.
 func TestTestingPage(t *testing.T) {
+	depth.SkipIfShort(t, "it compiles the code of the guide")
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	read := func(name string) string {
 		text, err := os.ReadFile(filepath.Join(root, name))
 		if err != nil {
@@ -22,6 +26,7 @@ func TestTestingPage(t *testing.T) {
 		}
 		return string(text)
 	}
+
 	const module = "github.com/castaway-kv/castaway"
 	files := map[string]string{
 		"go.mod": strings.Replace(read("go.mod"), "module "+module, "module example.com/page", 1) +
@@ -33,6 +38,7 @@ func TestTestingPage(t *testing.T) {
 		code, _, _ := strings.Cut(block, "```")
 		files[fmt.Sprintf("part%d/part_test.go", i)] = code
 	}
+
 	dir := t.TempDir()
 	for name, text := range files {
 		name = filepath.Join(dir, name)
@@ -43,6 +49,7 @@ func TestTestingPage(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	cmd := exec.Command("go", "test", "-mod=mod", "-v", "./...")
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOWORK=off")
 	out, err := cmd.CombinedOutput()

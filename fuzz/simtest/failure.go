@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/internal/raftsim/report"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/runpage"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
@@ -31,7 +31,7 @@ func explainFailure(c *fuzz.Case, o fuzz.Outcome) *shrunkFailure {
 	if err != nil {
 		panic(err) // the shrinker has already run this configuration
 	}
-	recorder := report.New()
+	recorder := runpage.New()
 	for w.Steps() < s.Outcome.Events && w.HasStepBy(math.MaxInt64) {
 		w.Step()
 		recorder.Observe(w)
@@ -45,8 +45,9 @@ func explainFailure(c *fuzz.Case, o fuzz.Outcome) *shrunkFailure {
 	f.traceTail = f.traceTail[max(0, len(f.traceTail)-maxTailLines):]
 
 	var page bytes.Buffer
-	err = recorder.WorldHTML(&page, report.Page{
-		Title: o.Property, Steps: f.steps, Violation: &report.Violation{Property: o.Property, Detail: f.outcome.Detail},
+	err = recorder.WorldHTML(&page, runpage.Page{
+		Title: o.Property, Steps: f.steps,
+		Violation: &runpage.Violation{Property: o.Property, Detail: f.outcome.Detail},
 	}, w)
 	if err != nil {
 		panic(err) // writing to a bytes.Buffer can't fail

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -148,6 +149,7 @@ func runInjected(t *testing.T, bug, pattern string, flags ...string) (output, te
 // Run finds injected bugs, shrinks what it finds to a few actions, and prints a command that repeats
 // exactly that seed.
 func TestFindings(t *testing.T) {
+	depth.SkipIfShort(t, "it shrinks four runs")
 	for bug, sentence := range map[string]string{
 		"repeated":  `seed \d+: vote "(ann|bob) \d+" returned \d+ \(countedOnce\)`,
 		"forgotten": `seed \d+: the state machine of S\d responds to "\w+ \d+" at index \d+ with "\d+", but another member's responded with "\d+" \(StateMachineSafety\)`,
@@ -160,10 +162,12 @@ func TestFindings(t *testing.T) {
 		if n := strings.Count(out, "\n                at "); n == 0 || n > 8 {
 			t.Errorf("%s: %d actions are left", bug, n)
 		}
+
 		page, err := os.ReadFile(between(out, "Report: ", "\n"))
 		if err != nil || !strings.Contains(string(page), "Steps to reproduce") {
 			t.Errorf("%s: the report is missing: %v", bug, err)
 		}
+
 		pattern, seed := between(out, "go test -run '", "'"), between(out, ": seed ", ":")
 		seedFlag := "-castaway.seed=" + seed
 		if pattern != "^TestInjected$" || !strings.Contains(out, seedFlag+"\n") {
@@ -213,15 +217,18 @@ func TestShrink(t *testing.T) {
 		{At: 2 * unit.Second, Action: action.Resume{}},
 		{At: 3 * unit.Second, Action: action.Crash{Member: 1}},
 	}
+
 	small, err := Shrink(config, 10*unit.Second, countedOnce)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	t.Log(small.Annotated())
 	w, err := raftsim.New(small.Config)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	w.RunUntil(small.Length)
 	if countedOnce(w) == nil || len(small.Config.Schedule) > 2 || small.Length > 3*unit.Second {
 		t.Errorf("%v in\n%s", countedOnce(w), small)

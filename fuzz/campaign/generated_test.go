@@ -1,0 +1,58 @@
+package campaign
+
+import (
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"testing"
+
+	"github.com/castaway-kv/castaway/fuzz/generate"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+)
+
+// notGenerated lists the settings and actions that no campaign varies, with the reason.
+var notGenerated = map[string]string{
+	"Config.Choices": "written by the shrinker", "Config.Benign": "written by the shrinker",
+	"Config.Bug": "injected on request", "Config.SkipInvariants": "set with an injected bug",
+	"Config.Machine": "the user's code", "Config.MaxSteps": "set for each run by fuzz.Options",
+	"Config.RulesMayPanic":          "set with a reader's own rule",
+	"Config.ContinueAfterViolation": "only for showing what a violation leads to",
+}
+
+// markChanged adds the name of each setting in x to changed, and marks those that differ from the default.
+func markChanged(changed map[string]bool, name string, x, standard reflect.Value) {
+	switch {
+	case x.Kind() == reflect.Func: // a scenario can't express it
+	case x.Kind() != reflect.Struct || x.Type().Name() == "Range":
+		changed[name] = changed[name] || !reflect.DeepEqual(x.Interface(), standard.Interface())
+	default:
+		for i := range x.NumField() {
+			markChanged(changed, name+"."+x.Type().Field(i).Name, x.Field(i), standard.Field(i))
+		}
+	}
+}
+
+// A campaign uses every action and varies every setting.
+func TestEverythingIsGenerated(t *testing.T) {
+	generated := map[string]bool{}
+	for _, a := range action.Types() {
+		generated[fmt.Sprintf("%T", a)] = false
+	}
+
+	c := Campaign{Profile: &generate.Profiles[len(generate.Profiles)-1], Shard: Shard{0, 1}}
+	for ; c.Runs < 1000; c.Runs++ {
+		x, _, _ := c.nextCase()
+		markChanged(generated, "Config", reflect.ValueOf(x.Config), reflect.ValueOf(raftsim.DefaultConfig(3)))
+		for _, s := range x.Config.Schedule {
+			generated[fmt.Sprintf("%T", s.Action)] = true
+		}
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(generated)) {
+		if !generated[name] && notGenerated[name] == "" {
+			t.Errorf("%s is never generated: add it to package generate, or to notGenerated with a reason", name)
+		}
+	}
+}

@@ -1,0 +1,78 @@
+package campaign
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/castaway-kv/castaway/fuzz"
+)
+
+func TestCounts(t *testing.T) {
+	x, err := fuzz.Parse(`castaway 1
+at 1s crash S1
+at 1.1s crash S1
+at 1.2s restart S1
+at 1.3s crash S2
+at 1.4s kill S1
+at 1.5s restart S1
+at 3s client you@leader get x --rev=99
+run 4s
+`)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	counts := Counts{}
+	for range 2 {
+		c := newCounter(nil)
+		o, err := fuzz.RunWith(&x, fuzz.Options{Observer: c})
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.addTo(counts, x.Config.Schedule, o.At)
+	}
+	if n := counts[Messages.key("RequestVote of a later term to a follower")]; n.Runs != 2 {
+		t.Errorf("the requests for votes are counted as %+v", n)
+	}
+
+	for topic, rows := range map[Topic][]Row{
+		Actions: {{"crash", Count{2, 4}}, {"restart", Count{2, 4}}, {"kill", Count{2, 2}}, {"flip bit", Count{}}},
+		Events:  {{"action-skipped", Count{2, 2}}, {"snapshot-installed", Count{}}},
+		Causes:  {{"the network lost it", Count{}}},
+		Messages: {
+			{"TimeoutNow of the same term to a follower", Count{}},
+			{"RequestVote of an earlier term to a leader", Count{}},
+		},
+		Refusals: {{"etcdserver: mvcc: required revision is a future revision", Count{2, 2}}},
+	} {
+		got := counts.Rows(topic)
+		for _, want := range rows {
+			if !slices.Contains(got, want) || got[0].Runs != 2 {
+				t.Errorf("%s: %v lacks %v, or is not sorted", topic, got, want)
+			}
+		}
+	}
+}
+
+func TestStatisticsAreBounded(t *testing.T) {
+	samples := 0
+	for run := 1; run < 1<<20; run++ {
+		if isSampled(run) {
+			samples++
+		}
+	}
+	if want := 15 + 8*16; samples != want {
+		t.Errorf("%d samples, want %d", samples, want)
+	}
+
+	counts := Counts{}
+	for i := range 2 * maxCounts {
+		counts.add(Refusals.key(fmt.Sprint(i)), Count{1, 1})
+	}
+
+	counts.add(Events.key("new"), Count{1, 1})
+	if len(counts) != maxCounts+1 {
+		t.Errorf("%d counts", len(counts))
+	}
+}
