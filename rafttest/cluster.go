@@ -9,11 +9,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/castaway-kv/castaway/rafttest/internal/check"
 	"github.com/castaway-kv/castaway/rafttest/internal/clients"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
+	"github.com/castaway-kv/castaway/rafttest/internal/verify"
 )
 
 // cluster is one run of the Raft under test, inside a synctest bubble.
@@ -41,7 +41,7 @@ type cluster struct {
 	startTime time.Time
 	members   []*member
 	queue     []scheduledEvent // ordered by time
-	checker   *check.Checker
+	checker   *verify.Checker
 	recorder  recorder
 	network   network
 	// mayPause is set if the mutexes of the code under test work in virtual time, as far as is known.
@@ -105,7 +105,7 @@ func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 		plan:          plan,
 		decode:        func(message any) any { return message },
 		startTime:     time.Now(),
-		checker:       check.New(plan.Members),
+		checker:       verify.New(plan.Members),
 		network:       network{linkCounts: map[link]uint64{}, rejections: map[rejection]int{}},
 		wake:          make(chan struct{}, 1),
 		pauseEnds:     map[time.Duration]trace.Step{},
@@ -117,7 +117,7 @@ func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 
 	// Apply the faults that are settings for the whole run, and keep the others for scheduleFaults.
 	for _, f := range plan.Faults {
-		if f.IsPause() || f.Action == faults.Snapshots && testedPart < trace.Snapshots {
+		if f.IsPause() || (f.Action == faults.Snapshots && testedPart < trace.Snapshots) {
 			// Pauses are not scheduled: Node.pause looks them up in the plan.
 			continue
 		}
@@ -182,6 +182,9 @@ func (c *cluster) step() {
 // and RPC requests that they have queued.
 func (c *cluster) processOutputs() {
 	synctest.Wait()
+	if s := c.schedule.Load(); s != nil {
+		s.runTurns()
+	}
 	progress.Add(1)
 	for _, m := range c.members {
 		if m.node != nil {

@@ -62,7 +62,7 @@ func reportPass(t *testing.T, headline string, c trace.Coverage, warnings int) {
 	if warnings > 0 && !testing.Verbose() {
 		text += fmt.Sprintf("\nWarnings: %d. The flag -v shows them.", warnings)
 	}
-	if complete && warnings == 0 || testing.Verbose() || *jsonFlag != "" {
+	if (complete && warnings == 0) || testing.Verbose() || *jsonFlag != "" {
 		logf(t, "%s", text)
 		return
 	}

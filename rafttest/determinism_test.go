@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"testing"
 
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/rafttest"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/kv"
@@ -24,14 +25,15 @@ func TestSameSeed(t *testing.T) {
 		{"kv", rafttest.LabKV(kv.StartKVServer, kv.MakeClerk)},
 	} {
 		t.Run(style.name, func(t *testing.T) {
-			const seeds = 4
+			seeds := depth.Seeds(1, 4)
 			if os.Getenv("CASTAWAY_ALONE") != "" {
 				t.Logf("hash %s", rafttest.TraceOf(t, style.start, seeds-1).Hash)
 				return
 			}
+
 			hashes := map[uint64]string{}
 			for range 2 {
-				for seed := range uint64(seeds) {
+				for seed := range seeds {
 					hash := rafttest.TraceOf(t, style.start, seed).Hash
 					if first, ok := hashes[seed]; ok && first != hash {
 						t.Errorf("seed %d: the first run has the hash %s, and the second one %s", seed, first, hash)
@@ -39,6 +41,7 @@ func TestSameSeed(t *testing.T) {
 					hashes[seed] = hash
 				}
 			}
+
 			for _, processors := range []string{"1", "4"} {
 				if hash := hashInChildProcess(t, processors); hash != hashes[seeds-1] {
 					t.Errorf("seed %d: in a process of its own with GOMAXPROCS=%s, the run has the hash %s instead of %s", seeds-1, processors, hash, hashes[seeds-1])

@@ -32,8 +32,12 @@ type triggerEvent struct {
 // first leader is elected.
 func (c *cluster) scheduleFaults() {
 	if c.mayPause && slices.ContainsFunc(c.plan.Faults, faults.Fault.IsPause) {
-		end := c.now() + c.electionTimeouts(faults.PhaseLength)
-		c.schedule.Store(&pauseSchedule{end: end, lineOf: map[locks.Stack]string{}, counts: map[[2]int]uint64{}})
+		c.schedule.Store(&pauseSchedule{
+			end:     c.now() + c.electionTimeouts(faults.PhaseLength) - 1,
+			lineOf:  map[locks.Stack]string{},
+			counts:  map[[2]int]uint64{},
+			waiting: map[int]chan struct{}{},
+		})
 	}
 
 	for _, f := range c.network.plannedFaults {
@@ -166,7 +170,7 @@ func (c *cluster) guessElection(call *rpcCall) {
 // inject starts fault f and schedules its end. The triggering event determines which members f affects.
 func (c *cluster) inject(f faults.Fault, trigger triggerEvent) {
 	// No fault starts once the recovery has begun.
-	if c.recovery.start > 0 || f.Action == faults.Burst && len(c.clients) > 0 { // a service proposes by itself
+	if c.recovery.start > 0 || (f.Action == faults.Burst && len(c.clients) > 0) { // a service proposes by itself
 		return
 	}
 	isCrash := f.Action == faults.Crash || f.Action == faults.CrashAll

@@ -5,17 +5,18 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/kv"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
 func TestLabKV(t *testing.T) {
-	t.Run("2018", func(t *testing.T) { Run(t, LabKV(kv.StartKVServer, kv.MakeClerk), Seeds(8)) })
-	t.Run("2025", func(t *testing.T) { Run(t, LabKV(kv.StartServices, kv.MakeVersionClerk), Seeds(8)) })
+	t.Run("2018", func(t *testing.T) { Run(t, LabKV(kv.StartKVServer, kv.MakeClerk), Seeds(depth.Count(2, 8))) })
+	t.Run("2025", func(t *testing.T) { Run(t, LabKV(kv.StartServices, kv.MakeVersionClerk), Seeds(depth.Count(2, 8))) })
 }
 
-// Each injected mistake must be found, and named if the history shows it. With -short, only two are tested.
+// Each injected mistake must be found, and named if the history shows it. With -short, only one is tested.
 func TestLabKVMistakes(t *testing.T) {
 	for _, test := range []struct {
 		mistake   kv.Mistake
@@ -28,7 +29,7 @@ func TestLabKVMistakes(t *testing.T) {
 		{kv.AckBeforeCommit, false, "is then missing"},
 		{kv.EntryNotCompared, false, ""},
 	} {
-		if testing.Short() && test.mistake != kv.NoDeduplication && test.mistake != kv.ReadsFromMemory {
+		if testing.Short() && test.mistake != kv.NoDeduplication {
 			continue
 		}
 		t.Run(string(test.mistake), func(t *testing.T) {

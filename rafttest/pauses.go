@@ -2,9 +2,11 @@ package rafttest
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
+	"testing/synctest"
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/goruntime"
@@ -18,7 +20,7 @@ import (
 // pauseSchedule decides when goroutines of the code under test are delayed as they lock, save or apply. A scheduler, a
 // disk or a state machine may do that at any time.
 type pauseSchedule struct {
-	// end is when all faults end.
+	// end is when all pauses end: just before the other faults, because Go fires simultaneous timers in random order.
 	end time.Duration
 
 	mu sync.Mutex
@@ -29,6 +31,47 @@ type pauseSchedule struct {
 	lineOf map[locks.Stack]string
 	// counts numbers the opportunities to pause, for each member and fault.
 	counts map[[2]int]uint64
+	// waiting holds the goroutines in awaitTurn, by ID. running is the one whose turn it is, or 0.
+	waiting map[int]chan struct{}
+	running int
+}
+
+// awaitTurn blocks the calling goroutine until runTurns releases it, at the same virtual time.
+//
+// Which goroutine pauses depends on the order in which they run. Go's own order changes whenever it preempts one, or
+// several timers fire together, so a seed would not repeat.
+func (s *pauseSchedule) awaitTurn(c *cluster) {
+	id := goruntime.CurrentID()
+	s.mu.Lock()
+	if id == s.running || id == 0 {
+		s.mu.Unlock()
+		return
+	}
+	turn := make(chan struct{})
+	s.waiting[id] = turn
+	s.mu.Unlock()
+
+	c.wakeLoop()
+	<-turn
+}
+
+// runTurns runs the goroutines in awaitTurn one at a time, the oldest first, until none is left. All goroutines are
+// blocked before and after it.
+func (s *pauseSchedule) runTurns() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for len(s.waiting) > 0 {
+		for _, id := range slices.Sorted(maps.Keys(s.waiting)) {
+			s.running = id
+			close(s.waiting[id])
+			delete(s.waiting, id)
+
+			s.mu.Unlock()
+			synctest.Wait()
+			s.mu.Lock()
+		}
+	}
+	s.running = 0
 }
 
 // beforeLock is called by a goroutine of n that is about to take a substituted mutex.
@@ -46,17 +89,25 @@ func (n *Node) pause(action faults.Action) {
 	s := c.schedule.Load()
 	// SlowDisk always qualifies, because the Persister of MIT's labs shows a save only by taking a lock.
 	mayPause := func(f faults.Fault) bool { return f.Action == action || f.Action == faults.SlowDisk }
-	if s == nil || c.now() >= s.end || !slices.ContainsFunc(c.plan.Faults, mayPause) {
+	if s == nil || !slices.ContainsFunc(c.plan.Faults, mayPause) {
 		return
 	}
 
 	c.mu.Lock()
 	running := n.raft != nil && !n.crashed
 	c.mu.Unlock()
+	if !running {
+		return
+	}
+
+	s.awaitTurn(c) // also after the faults, because the last pauses all end at once
+	if c.now() >= s.end || n.hasCrashed() {
+		return
+	}
 	fault, line, length := s.choose(n, action)
 	// An old Persister saves state and snapshot separately. A pause would let a crash fall between the two.
 	splitsSave := n.savesInTwoSteps && strings.Contains(line, "(*Persister).")
-	if length <= 0 || !running || splitsSave {
+	if length <= 0 || splitsSave {
 		return
 	}
 
@@ -71,6 +122,9 @@ func (n *Node) pause(action faults.Action) {
 		c.pauseEnds[end] = trace.Step{At: c.now(), Member: n.id, Kind: trace.Paused, Text: text}
 	})
 	time.Sleep(length)
+	if !n.hasCrashed() {
+		s.awaitTurn(c)
+	}
 }
 
 // choose returns the pause, usually of length 0, of a goroutine of n that is about to take a lock (faults.Pauses) or to
@@ -147,7 +201,7 @@ func (c *cluster) explainLocks(f *trace.Finding) *trace.Finding {
 	if len(waits) > 0 && (f == nil || f.Property == "Liveness") {
 		all, _ := goruntime.Goroutines() // Deadlock can do without
 		// A wait that is no certain deadlock only explains a run that has already failed.
-		if found, certain := failure.Deadlock(all, waits); certain || f != nil && found != nil {
+		if found, certain := failure.Deadlock(all, waits); certain || (f != nil && found != nil) {
 			return found
 		}
 	}

@@ -1,6 +1,7 @@
 package rafttest
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -55,6 +56,7 @@ func TestPauses(t *testing.T) {
 		if err != nil || run.Finding != nil || len(run.Faults) != 1 || !strings.HasSuffix(run.Faults[0].Text, function) {
 			t.Fatalf("error %v, finding %v, faults %v; want only pauses in %s", err, run.Finding, run.Faults, function)
 		}
+
 		ended := false
 		for _, e := range run.Events {
 			ended = ended || e.Kind == trace.AllFaultsEnded
@@ -65,5 +67,47 @@ func TestPauses(t *testing.T) {
 		if again, _ := simulate(t, start, 0, plan, func(c *cluster) { c.mayPause = true }); again.Hash != run.Hash {
 			t.Errorf("the pauses in %s don't repeat", function)
 		}
+	}
+}
+
+// racingRaft starts goroutines that wake at the same instant, and records the order in which they get a lock.
+type racingRaft struct {
+	*mutex.Raft
+	mu    locks.Mutex
+	order *[]int
+}
+
+func (r *racingRaft) Start(command any) (index, term int, leader bool) {
+	index, term, leader = r.Raft.Start(command)
+	if !leader || index != 3 {
+		return index, term, leader
+	}
+
+	for i := range 20 {
+		go func() {
+			time.Sleep(time.Millisecond)
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			*r.order = append(*r.order, i)
+		}()
+	}
+	return index, term, leader
+}
+
+// Pauses must hit the same goroutines in whichever order Go runs them. It fires simultaneous timers in a random one.
+func TestPausesIgnoreGoScheduler(t *testing.T) {
+	var orders [2][]int
+	for i := range orders {
+		start := Labrpc(func(peers []*labrpc.ClientEnd, me int, p *mutex.Persister, applyCh chan mutex.ApplyMsg) *racingRaft {
+			return &racingRaft{Raft: mutex.Make(peers, me, p, applyCh), order: &orders[i]}
+		})
+		plan := faults.Plan{Members: 3, Faults: []faults.Fault{{Number: 1, Action: faults.Pauses}}}
+		if _, err := simulate(t, start, 0, plan, func(c *cluster) { c.mayPause = true }); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	if slices.IsSorted(orders[0]) || !slices.Equal(orders[0], orders[1]) {
+		t.Errorf("want the same order twice, with some goroutines delayed; got %v", orders)
 	}
 }

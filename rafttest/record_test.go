@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/castaway-kv/castaway/rafttest/internal/explain"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/mutex"
-	"github.com/castaway-kv/castaway/rafttest/internal/report"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
@@ -37,7 +37,7 @@ func TestUnreadableMessagesInReport(t *testing.T) {
 		}
 
 		run.Finding = &trace.Finding{Property: "Liveness"}
-		text := report.Text(run)
+		text := explain.Text(run)
 		isReadable := x.problem == ""
 		if strings.Contains(text, "rejects") || strings.Contains(text, "replies to member") == isReadable ||
 			strings.Contains(text, "Unreadable: "+x.problem+". Declare its fields with rafttest.Decode.") == isReadable {
@@ -75,7 +75,7 @@ func TestPlaceholderIsNoEntry(t *testing.T) {
 	}
 
 	run.Finding = &trace.Finding{Property: "Index", Subject: trace.Subject{Indices: []int{2, 3}}}
-	if text := report.Text(run); strings.Contains(text, "“-1”") || !strings.Contains(text, "is of no term") {
+	if text := explain.Text(run); strings.Contains(text, "“-1”") || !strings.Contains(text, "is of no term") {
 		t.Error(text)
 	}
 }
@@ -88,10 +88,12 @@ func TestFaultPeriods(t *testing.T) {
 		{Number: 3, Action: faults.Duplicate, After: 4, For: 2 * faults.PhaseLength},
 		{Number: 4, Action: faults.Isolate, After: 2.5, For: 3},
 	}}
+
 	run, err := simulate(t, Labrpc(mutex.Make), 0, plan, func(*cluster) {})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	isolation := run.Faults[2]
 	run.ClipFaults()
 
@@ -102,6 +104,7 @@ func TestFaultPeriods(t *testing.T) {
 	if got := run.Faults[2].To; got != isolation.To {
 		t.Errorf("the isolation ends at %v, want %v: a restart does not end it", got, isolation.To)
 	}
+
 	recovery := slices.IndexFunc(run.Events, func(e trace.Event) bool { return e.Kind == trace.AllFaultsEnded })
 	if want := run.Events[recovery].At; duplication.To != want {
 		t.Errorf("all faults end at %v, but one is said to last until %v", want, duplication.To)

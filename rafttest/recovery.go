@@ -9,9 +9,9 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/castaway-kv/castaway/rafttest/internal/check"
 	"github.com/castaway-kv/castaway/rafttest/internal/clients"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
+	"github.com/castaway-kv/castaway/rafttest/internal/verify"
 )
 
 // recoveryPhase is the last part of a run: all faults have ended, and the cluster must make progress.
@@ -46,7 +46,7 @@ const (
 // leaderSeen notes that there is a leader. The first one gives an estimate of the election timeout, and starts the
 // faults. One that has not talked to anybody does not count.
 func (c *cluster) leaderSeen() {
-	if c.measuredTimeout > 0 || c.lastRequest == 0 && len(c.members) > 1 {
+	if c.measuredTimeout > 0 || (c.lastRequest == 0 && len(c.members) > 1) {
 		return
 	}
 	if c.now() < minObservation {
@@ -279,7 +279,8 @@ func (c *cluster) oldestStuckCall(sender int) (oldest *rpcCall, arrivalTime time
 		}
 		for pending, arrived := range m.node.pendingCalls {
 			// The call's number breaks ties, so that the order of the map does not matter.
-			older := arrived < arrivalTime || arrived == arrivalTime && oldest != nil && pending.number < oldest.number
+			older := arrived < arrivalTime ||
+				(arrived == arrivalTime && oldest != nil && pending.number < oldest.number)
 			if older && (sender < 0 || sender == pending.from) {
 				oldest, arrivalTime = pending, arrived
 			}
@@ -323,9 +324,9 @@ func (c *cluster) explainNoProgress() *trace.Finding {
 			Text: fmt.Sprintf("gets %s from member %d, and never replies", pending.method, pending.from),
 		}}
 		if c.members[pending.to].node.appliesInFlight.Load() > 0 {
-			check.BlockedByApply.Explain(f)
+			verify.BlockedByApply.Explain(f)
 		} else if own, _ := c.oldestStuckCall(pending.to); own != nil {
-			check.BlockedByRPC.Explain(f)
+			verify.BlockedByRPC.Explain(f)
 		}
 	case c.lastRequest < halfway:
 		f.Notes = append(f.Notes, fmt.Sprintf("No member has sent a request since %.4f s.", c.lastRequest.Seconds()))

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/kv"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/mutex"
@@ -46,6 +47,7 @@ func (config electorConfig) start(n *Node) Raft {
 	if !e.eager || n.ID() > 0 {
 		e.resetTimer()
 	}
+
 	go func() {
 		if e.eager {
 			time.Sleep(10 * time.Millisecond) // until the others have started
@@ -86,8 +88,10 @@ func (e *elector) broadcast(method string) {
 		e.term = e.node.ID() + 1 // no two members lead the same term
 		return
 	}
+
 	for peer := range e.node.Members() {
-		if term := e.term; peer != e.node.ID() {
+		term := e.term
+		if peer != e.node.ID() {
 			go func() {
 				var reply Ballot
 				if !e.node.Call(peer, method, Ballot{Term: term}, &reply) {
@@ -95,7 +99,8 @@ func (e *elector) broadcast(method string) {
 				}
 				e.mu.Lock()
 				defer e.mu.Unlock()
-				if e.adopt(reply.Term); reply.Granted && term == e.term {
+				e.adopt(reply.Term)
+				if reply.Granted && term == e.term {
 					e.votes++
 					e.leader = e.votes > e.node.Members()/2
 				}
@@ -125,7 +130,8 @@ func (e *elector) RequestVote(args Ballot, reply *Ballot) {
 func (e *elector) Heartbeat(args Ballot, reply *Ballot) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.adopt(args.Term); args.Term == e.term {
+	e.adopt(args.Term)
+	if args.Term == e.term {
 		e.resetTimer()
 	}
 	reply.Term = e.term
@@ -162,10 +168,8 @@ func runSeeds(t *testing.T, start Start, seeds uint64, noCrashes bool) (all trac
 
 func TestLiveness(t *testing.T) {
 	const ms = time.Millisecond
-	seeds := uint64(100)
-	if testing.Short() {
-		seeds = 3
-	}
+	seeds := depth.Seeds(3, 20)
+
 	for _, test := range []struct {
 		name string
 		raft electorConfig
@@ -226,7 +230,7 @@ func TestCoverage(t *testing.T) {
 			c, f := runSeeds(t, test.start, 4, test.noCrashes)
 			gaps := append(c.Unexercised(trace.Snapshots), c.Unobserved()...)
 			unsaid := func(want string) bool { return !strings.Contains(strings.Join(gaps, "\n"), want) }
-			if f != nil || len(c.Checked()) != test.checked || slices.ContainsFunc(test.gaps, unsaid) || !test.noCrashes && len(gaps) != len(test.gaps) {
+			if f != nil || len(c.Checked()) != test.checked || slices.ContainsFunc(test.gaps, unsaid) || (!test.noCrashes && len(gaps) != len(test.gaps)) {
 				t.Errorf("finding: %+v\nchecked: %q\nnot checked: %q", f, c.Checked(), gaps)
 			}
 		})

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
-	"github.com/castaway-kv/castaway/rafttest/internal/report"
+	"github.com/castaway-kv/castaway/rafttest/internal/explain"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
@@ -22,8 +22,8 @@ func reportFailure(t *testing.T, run *trace.Run) {
 		label, command = "To search again", gotest.Command(t.Name(), "-race")
 	}
 
-	saved := gotest.SaveReport(t, ".html", []byte(report.HTML(run, command)))
-	logf(t, "%s\nReport: %s\n%s: %s", report.Text(run), saved, label, command)
+	saved := gotest.SaveReport(t, ".html", []byte(explain.HTML(run, command)))
+	logf(t, "%s\nReport: %s\n%s: %s", explain.Text(run), saved, label, command)
 	if !run.Finding.DeviationOnly {
 		t.Fail()
 	}

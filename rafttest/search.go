@@ -267,7 +267,7 @@ func (s *seedSearch) shrink(failedRun *trace.Run, deadline time.Time) *trace.Run
 
 		// With the same faults, the run must be the same too. One that has crashed its process has no events yet.
 		isRepetition := slices.Equal(only, best.Selection()) && len(best.run.Events) > 0
-		if run == nil || !sameFinding(best.run, run) || isRepetition && run.Length != best.run.Length {
+		if run == nil || !sameFinding(best.run, run) || (isRepetition && run.Length != best.run.Length) {
 			// For the shrinker, any other outcome is a pass.
 			return newResult(failedRun.Seed, seedtest.Passed, "")
 		}

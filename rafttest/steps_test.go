@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/rafttest"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/kv"
@@ -22,13 +23,14 @@ func TestStepsAreEvents(t *testing.T) {
 			starts[string(m)] = rafttest.Labrpc(mutex.MakeWithMistake(m))
 		}
 	}
-	findings := 1
+
+	findings := depth.Count(1, 2)
 	if !testing.Short() {
-		findings = 3
 		for _, m := range []kv.Mistake{kv.NoDeduplication, kv.ReadsFromMemory, kv.AckBeforeCommit} {
 			starts[string(m)] = rafttest.LabKV(kv.StartWithMistake(m), kv.MakeClerk)
 		}
 	}
+
 	for name, start := range starts {
 		t.Run(name, func(t *testing.T) {
 			found := 0
@@ -40,6 +42,7 @@ func TestStepsAreEvents(t *testing.T) {
 				if run.Finding == nil || len(run.Finding.Steps) == 0 {
 					continue
 				}
+
 				found++
 				for _, s := range run.Finding.Steps {
 					if !slices.ContainsFunc(run.Events, func(e trace.Event) bool { return describes(s, e) }) {

@@ -60,6 +60,7 @@ func TestBlockedEventLoop(t *testing.T) {
 					work()
 				}
 			}
+
 			config := peers.Config{ID: n.ID(), Clients: make([]peers.Client, n.Members()), Save: n.Save}
 			config.Saved, _ = n.Saved()
 			config.Apply = func(index int, command any) { onLoop(applies, func() { n.Apply(index, command) }) }
@@ -71,13 +72,14 @@ func TestBlockedEventLoop(t *testing.T) {
 			r.Raft = peers.New(config)
 			return r
 		}
+
 		got := ""
-		for seed := uint64(0); got == "" && (seed < 3 || mistake != "" && seed < 50); seed++ {
+		for seed := uint64(0); got == "" && (seed < 3 || (mistake != "" && seed < 50)); seed++ {
 			if f := rafttest.TraceOf(t, start, seed).Finding; f != nil {
 				got = f.Mistake + "."
 			}
 		}
-		if mistake == "" && got != "" || mistake != "" && got != mistake+"." {
+		if (mistake == "" && got != "") || (mistake != "" && got != mistake+".") {
 			t.Errorf("got the mistake %q, want %q", got, mistake)
 		}
 	}
@@ -105,6 +107,7 @@ func TestFlood(t *testing.T) {
 		}, rafttest.Seeds(100_000))
 		return
 	}
+
 	for flooded, want := range map[string]string{
 		"all": "could not be tested. With seed", "five members": "panics: three members",
 	} {

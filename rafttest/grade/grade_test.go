@@ -15,6 +15,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/internal/goruntime"
 )
 
@@ -36,6 +37,7 @@ func writeSubmission(t *testing.T, dir string, changes ...string) {
 			files["rafts"+strings.TrimPrefix(filepath.ToSlash(name), rafts)] = strings.ReplaceAll(string(text), rafttestPath+"/internal/", "student/")
 		}
 	}
+
 	const raft = "rafts/mutex/raft.go"
 	for i := 0; i < len(changes); i += 2 {
 		if !strings.Contains(files[raft], changes[i]) {
@@ -43,6 +45,7 @@ func writeSubmission(t *testing.T, dir string, changes ...string) {
 		}
 		files[raft] = strings.Replace(files[raft], changes[i], changes[i+1], 1)
 	}
+
 	for name, text := range files {
 		name = filepath.Join(dir, name)
 		if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
@@ -106,6 +109,7 @@ func goOffline(t *testing.T) {
 }
 
 func TestGrade(t *testing.T) {
+	depth.SkipIfShort(t, "it compiles seven submissions")
 	goruntime.SkipIfUnknown(t)
 	goOffline(t)
 	dir, out := t.TempDir(), t.TempDir()
@@ -116,10 +120,12 @@ func TestGrade(t *testing.T) {
 	writeSubmission(t, dir+"/eve", "rf.readPersist()", `println("the disk is empty"); os.Exit(0)`, `"slices"`, "\"os\"\n\t\"slices\"")
 	writeSubmission(t, dir+"/frank", "type role int", `func init() { panic("not today") }; type role int`)
 	writeSubmission(t, dir+"/grace", "func Make(", "func Build(")
+
 	// A student's own tests don't matter.
 	if err := os.WriteFile(dir+"/Zoë [7], B.Sc./rafts/mutex/my_test.go", []byte("package mutex\n\nfunc TestMain() {}\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	before := readTree(t, dir)
 
 	submissions, err := filepath.Glob(dir + "/*")
@@ -137,10 +143,11 @@ func TestGrade(t *testing.T) {
 		{ID: "grace", Result: resultUntestable, Sentence: "There is nothing to test: no package has the labs' function Make."},
 	} {
 		got := rows[want.ID]
-		if got.Result != want.Result || got.Property != want.Property || got.Seed != want.Seed && want.Seed != "" ||
-			want.Mistake != "" && got.Mistake != want.Mistake || want.Sentence != "" && got.Sentence != want.Sentence {
+		if got.Result != want.Result || got.Property != want.Property || (got.Seed != want.Seed && want.Seed != "") ||
+			(want.Mistake != "" && got.Mistake != want.Mistake) || (want.Sentence != "" && got.Sentence != want.Sentence) {
 			t.Errorf("%s\n got %+v\nwant %+v", want.ID, got, want)
 		}
+
 		page, err := os.ReadFile(filepath.Join(out, want.ID+".html"))
 		if want.Result == resultPassed {
 			if err == nil {
@@ -150,6 +157,7 @@ func TestGrade(t *testing.T) {
 			t.Errorf("the page of %s does not say “%s” (%v)", want.ID, got.Sentence, err)
 		}
 	}
+
 	if !maps.Equal(readTree(t, dir), before) {
 		t.Error("the submissions were modified")
 	}
@@ -160,18 +168,22 @@ func TestGrade(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	lines := slices.DeleteFunc(strings.SplitAfter(string(text), "\n"), func(line string) bool { return strings.HasPrefix(line, "carol,") })
 	if err := os.WriteFile(name, []byte(strings.Join(lines, "")+"dora,bro"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	test := filepath.Join(t.TempDir(), "my_test.go")
 	if err := os.WriteFile(test, fmt.Appendf(nil, defaultTest, "mutex", "Labrpc(Make)"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	again := grade(t, out, append([]string{"-test", test, "-package", "rafts/mutex"}, submissions...)...)
 	if again["Zoë [7], B.Sc."] != rows["Zoë [7], B.Sc."] {
 		t.Errorf("a submission was tested again: %+v", again["Zoë [7], B.Sc."])
 	}
+
 	carol := again["carol"]
 	carol.Seconds = rows["carol"].Seconds
 	if carol != rows["carol"] {
@@ -212,6 +224,7 @@ const endlessInit = `func init() {
 type role int`
 
 func TestTimeout(t *testing.T) {
+	depth.SkipIfShort(t, "it waits for a timeout")
 	goOffline(t)
 	dir := t.TempDir()
 	writeSubmission(t, dir+"/heidi", "type role int", endlessInit)

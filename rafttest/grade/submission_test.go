@@ -35,6 +35,7 @@ func TestUnpack(t *testing.T) {
 			if c.fails {
 				continue
 			}
+
 			for _, file := range c.files {
 				if text, err := os.ReadFile(filepath.Join(out, file)); err != nil || string(text) != file {
 					t.Errorf("%s with %v: %s contains %q (%v)", name, c.files, file, text, err)
@@ -42,6 +43,7 @@ func TestUnpack(t *testing.T) {
 			}
 		}
 	}
+
 	if _, err := os.Stat(filepath.Join(dir, "bad")); err == nil {
 		t.Error("a file got out of its directory")
 	}
@@ -102,11 +104,13 @@ import (
 
 var name = "labrpc"
 `
+
 	src, dst := t.TempDir(), filepath.Join(t.TempDir(), "module")
 	files := fstest.MapFS{"raft/raft.go": {Data: []byte(imports)}, "labrpc/a.go": {}, "rpc/a.go": {}, "log/1.txt": {}}
 	if err := errors.Join(os.CopyFS(src, files), copyAsModule(src, dst)); err != nil {
 		t.Fatal(err)
 	}
+
 	want := strings.NewReplacer(`import "labrpc`, `import "lab/labrpc`, "../", "lab/", "example.com/me/", "lab/").Replace(imports)
 	got := readTree(t, dst)
 	if raft := got[filepath.Join(dst, "raft", "raft.go")]; raft != want || got[filepath.Join(dst, "go.mod")] == "" {
@@ -124,6 +128,7 @@ func TestList(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "eve.tar.gz"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, c := range []struct{ paths, want []string }{
 		{[]string{"alice", "eve.tar.gz", "carol/"}, []string{"alice", "eve", "carol"}},
 		{[]string{"alice/lab", "bob/lab"}, []string{"alice", "bob"}},
@@ -134,11 +139,13 @@ func TestList(t *testing.T) {
 		for _, path := range c.paths {
 			paths = append(paths, filepath.Join(dir, path))
 		}
+
 		got, err := listSubmissions(paths)
 		if (err != nil) != (c.want == nil) || len(got) != len(c.want) {
 			t.Errorf("%v: got %v, %v", c.paths, got, err)
 			continue
 		}
+
 		for i, s := range got {
 			if s.id != c.want[i] {
 				t.Errorf("%v: got %v, want %v", c.paths, got, c.want)

@@ -21,6 +21,7 @@ func TestHasAllNames(t *testing.T) {
 		}
 		return regexp.MustCompile(`(?m)^(?:func |type |\t)[A-Z]\w+`).FindAllString(string(out), -1)
 	}
+
 	own := strings.Fields(strings.Join(names("."), " "))
 	for _, declaration := range names("sync") {
 		if _, name, ok := strings.Cut(declaration, " "); ok && !slices.Contains(own, name) {

@@ -26,6 +26,7 @@ func TestCheck(t *testing.T) {
 	version := func(expected uint64) func(*Operation) {
 		return func(o *Operation) { o.Kind, o.Version = PutVersion, expected }
 	}
+
 	a1, b2 := completedOp(0, Append, "x", "a1 ", 1, 2), completedOp(1, Append, "x", "b2 ", 3, 4)
 	for name, test := range map[string]struct {
 		history           []*Operation
@@ -72,7 +73,7 @@ func TestCheck(t *testing.T) {
 			case f == nil && test.sentence != "":
 				t.Error("nothing was found")
 			case f != nil && (f.Summary != test.sentence || !strings.Contains(f.Mistake, test.mistake) ||
-				test.mistake == "" && f.Mistake != ""):
+				(test.mistake == "" && f.Mistake != "")):
 				t.Errorf("found: %s\nmistake: %s", f.Summary, f.Mistake)
 			}
 		})

@@ -42,7 +42,7 @@ var storeModel = linearize.Model[keyState, *Operation, Response]{
 	},
 	Partition: func(o *Operation) string { return o.Key },
 	ReadOnly: func(o *Operation, out *Response) bool {
-		return o.Kind == Get || out != nil && out.VersionMismatch
+		return o.Kind == Get || (out != nil && out.VersionMismatch)
 	},
 	Feasible: matchesObservedOrder,
 }

@@ -131,16 +131,18 @@ func TestCrash(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			switch detector := withRaceDetector(); {
 			case name == "race" && !detector:
-				t.Skip("only the race detector finds it: go test -race")
+				t.Skip("only the race detector finds it: make test PART=race")
 			case name == "memory" && detector:
 				t.Skip("the runtime says something else with the race detector")
 			}
+
 			child := exec.Command(os.Args[0])
 			child.Env = append(os.Environ(), "CASTAWAY_CRASH="+name)
 			output, err := child.CombinedOutput()
 			if err == nil {
 				t.Fatal("the process has not failed")
 			}
+
 			f := Crash(output)
 			t.Logf("%+v", f)
 			if f.Property != c.property || f.Mistake != c.mistake {

@@ -24,6 +24,7 @@ func awaitStall(t *testing.T, run func(), done func(goruntime.Stall) bool) gorun
 		run()
 		time.Sleep(time.Hour)
 	})
+
 	<-started
 	for {
 		all, err := goruntime.Goroutines()

@@ -16,6 +16,7 @@ func TestBlockedOnIO(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s := awaitStall(t, func() {
 		go reader.Read(make([]byte, 1)) //nolint:errcheck // nobody writes before the end
 	}, func(s goruntime.Stall) bool {

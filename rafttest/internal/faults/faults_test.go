@@ -18,7 +18,7 @@ func TestGenerateIsDeterministic(t *testing.T) {
 func TestGenerateWithFixedMembers(t *testing.T) {
 	for seed := range uint64(100) {
 		free, fixed := Generate(seed, 0), Generate(seed, 7)
-		if fixed.Members != 7 || free.Members != 3 && free.Members != 5 {
+		if fixed.Members != 7 || (free.Members != 3 && free.Members != 5) {
 			t.Errorf("seed %d: %d and %d members", seed, free.Members, fixed.Members)
 		}
 		if !reflect.DeepEqual(free.Faults, fixed.Faults) {
@@ -41,16 +41,19 @@ func TestGenerateCoversAllKinds(t *testing.T) {
 			actions[f.Action], triggers[f.When], targets[f.Target] = true, true, true
 		}
 	}
+
 	for a := Isolate; a <= SlowDisk; a++ {
 		if !actions[a] {
 			t.Errorf("action %d never occurs", a)
 		}
 	}
+
 	for m := Immediately; m <= OnOverwrite; m++ {
 		if !triggers[m] {
 			t.Errorf("trigger %d never occurs", m)
 		}
 	}
+
 	for w := Self; w <= Minority; w++ {
 		if !targets[w] {
 			t.Errorf("target %d never occurs", w)

@@ -2,7 +2,6 @@
 package guide
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -10,6 +9,9 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/internal/golden"
 )
 
 const (
@@ -17,8 +19,6 @@ const (
 	// driveExample runs in the module that may depend on etcd's raft.
 	driveExample = "../../../tools/compat/libraries/etcd_test.go"
 )
-
-var update = flag.Bool("update", false, "write the output and the tables into the guide")
 
 // TestCode compares the code on the guide with the files of the examples.
 func TestCode(t *testing.T) {
@@ -46,9 +46,10 @@ func TestDriveExampleIsShort(t *testing.T) {
 
 // TestExamples runs the examples with a correct Raft.
 func TestExamples(t *testing.T) {
+	depth.SkipIfShort(t, "it compiles each example twice")
 	for _, example := range []string{"netrpc", "messages", "service"} {
 		t.Run(example, func(t *testing.T) {
-			if output, err := goTest(t, example, ". -castaway.seeds=20"); err != nil {
+			if output, err := goTest(t, example, fmt.Sprint(". -castaway.seeds=", depth.Count(2, 20))); err != nil {
 				t.Errorf("%v\n%s", err, output)
 			}
 		})
@@ -62,9 +63,7 @@ var (
 
 // TestOutput runs the example whose Raft makes a mistake, and compares what it prints with the guide.
 func TestOutput(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it looks for a mistake that is hard to find")
-	}
+	depth.SkipIfShort(t, "it looks for a mistake that is hard to find")
 	const prompt = "```console\n$ go test "
 	text := read(t, guidePath)
 	_, block, _ := strings.Cut(text, prompt)
@@ -73,17 +72,19 @@ func TestOutput(t *testing.T) {
 	if !ok {
 		t.Fatal("the guide shows no output")
 	}
+
 	// With the default limit, a slow machine would remove fewer faults.
 	const noLimit = " -castaway.shrink=24h0m0s"
 	printed, err := goTest(t, "labs", flags+noLimit)
 	if err == nil {
 		t.Error("the test has passed")
 	}
+
 	printed = strings.NewReplacer(noLimit, "", "at most 24h0m0s", "at most 1m0s").Replace(printed)
 	printed, _, _ = strings.Cut(printed, "\nFAIL") // drop the package name and the duration
 	printed = trailingSpaces.ReplaceAllString(printed+"\n", "")
 	if variableParts.ReplaceAllString(printed, "") != variableParts.ReplaceAllString(shown, "") {
-		updateOrFail(t, text, prompt+block, prompt+flags+"\n"+printed)
+		golden.Check(t, guidePath, strings.Replace(text, prompt+block, prompt+flags+"\n"+printed, 1))
 	}
 }
 
@@ -92,40 +93,45 @@ func TestMistakes(t *testing.T) {
 	const head = "| The evidence shows | |\n|---|---|\n"
 	table := head
 	name, related := regexp.MustCompile(`Name: +"(.*)",`), regexp.MustCompile(`RelatedBug: +"(.*)",`)
-	for _, literal := range strings.Split(read(t, "../check/mistakes.go"), "&trace.Mistake{")[1:] {
+	for _, literal := range strings.Split(read(t, "../verify/mistakes.go"), "&trace.Mistake{")[1:] {
 		if bug := related.FindStringSubmatch(literal); bug != nil {
 			table += fmt.Sprintf("| %s | [see it happen](../../examples/bugs/%s.md) |\n",
 				name.FindStringSubmatch(literal)[1], bug[1])
 		}
 	}
+
 	text := read(t, guidePath)
 	_, shown, ok := strings.Cut(text, head)
 	if !ok {
 		t.Fatal("the guide has no table of mistakes")
 	}
+
 	shown, _, _ = strings.Cut(shown, "\n\n")
 	if shown = head + shown + "\n"; shown != table {
-		updateOrFail(t, text, shown, table)
+		golden.Check(t, guidePath, strings.Replace(text, shown, table, 1))
 	}
 }
 
 // The guide must explain each property, and list only concurrency mistakes that a report can contain.
 func TestPropertiesAndLockMistakes(t *testing.T) {
 	text := read(t, guidePath)
-	source := readAll(t, "../check/*.go", "../failure/*.go", "../../*.go")
+	source := readAll(t, "../verify/*.go", "../failure/*.go", "../../*.go")
 	properties := regexp.MustCompile(`violate\(\s*"(\w+)"`).FindAllStringSubmatch(source, -1)
 	if len(properties) == 0 {
 		t.Fatal("found no property in the checker's source")
 	}
+
 	for _, found := range properties {
 		if !strings.Contains(text, "\n| "+found[1]+" |") {
 			t.Errorf("the guide does not explain %s", found[1])
 		}
 	}
+
 	_, table, ok := strings.Cut(text, "| The evidence shows | What to do |\n|---|---|\n")
 	if !ok {
 		t.Fatal("the guide has no table of mistakes with locks")
 	}
+
 	table, _, _ = strings.Cut(table, "\n\n")
 	for row := range strings.Lines(table) {
 		if words := strings.Split(row, " | ")[0][2:]; !strings.Contains(source, `"`+words+`"`) {
@@ -141,16 +147,6 @@ func goTest(t *testing.T, example, flags string) (output string, err error) {
 	shell.Dir = filepath.Join("testdata", example)
 	out, err := shell.CombinedOutput()
 	return string(out), err
-}
-
-// updateOrFail replaces an outdated part of the guide with -update, and otherwise fails the test.
-func updateOrFail(t *testing.T, text, old, now string) {
-	t.Helper()
-	if !*update {
-		t.Errorf("the guide says\n%s\nwant:\n%s\nTo update it: go test ./rafttest/internal/guide -update", old, now)
-	} else if err := os.WriteFile(guidePath, []byte(strings.Replace(text, old, now, 1)), 0o644); err != nil { //nolint:gosec // a public document
-		t.Fatal(err)
-	}
 }
 
 func readAll(t *testing.T, patterns ...string) string {

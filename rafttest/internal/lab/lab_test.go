@@ -44,6 +44,7 @@ func (e *courseEnd) call(method string, args, reply any) bool {
 	case <-timeout:
 		return false
 	}
+
 	select {
 	case a := <-response:
 		return a.ok && decode(a.reply, reply) == nil
@@ -161,6 +162,7 @@ func startStubRaft[D, M any](t *testing.T, n Node) (*raftMember, *stubRaft[D, M]
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	m := l.Start(n).(*raftMember)
 	p := m.RPCReceivers()[0].(*stubRaft[D, M])
 	// A bubble ends when all of its goroutines have ended.
@@ -204,11 +206,13 @@ func TestLabrpcStop(t *testing.T) {
 		for _, peer := range p.peers {
 			go func() { replies <- peer.call("Raft.Ask", 1, new(int)) || peer.call("Raft.Ask", 2, new(int)) }()
 		}
+
 		synctest.Wait()
 		m.Stop()
 		for i := range 3 {
 			p.applied <- apply2021{CommandValid: true, CommandIndex: i}
 		}
+
 		time.Sleep(time.Minute)
 		if len(replies) > 0 {
 			t.Error("a stopped member got a reply")
@@ -216,6 +220,7 @@ func TestLabrpcStop(t *testing.T) {
 		if !p.killed || len(r.lines) != 3 {
 			t.Errorf("killed is %t; the first three calls, and nothing else, should have arrived: %q", p.killed, r.lines)
 		}
+
 		for range p.peers {
 			<-replies
 		}
@@ -336,7 +341,7 @@ func TestLabKVRefusesOtherFunctions(t *testing.T) {
 		if _, err := NewServiceAdapter(test.server, test.clerk); err != nil {
 			got = err.Error()
 		}
-		if !strings.Contains(got, test.want) || got != "" && test.want == "" {
+		if !strings.Contains(got, test.want) || (got != "" && test.want == "") {
 			t.Errorf("%T, %T: the message is %q, want %q", test.server, test.clerk, got, test.want)
 		}
 	}

@@ -80,7 +80,7 @@ func isApplyChannel(t reflect.Type) bool {
 		return f != nil && f.Kind() == kind
 	}
 	return has(reflect.Interface, "Command") &&
-		(has(reflect.Int, "CommandIndex") && has(reflect.Bool, "CommandValid") || has(reflect.Int, "Index"))
+		((has(reflect.Int, "CommandIndex") && has(reflect.Bool, "CommandValid")) || has(reflect.Int, "Index"))
 }
 
 func isPointerToStruct(t reflect.Type) bool {

@@ -38,7 +38,7 @@ func Rewrite(list []byte, dir string, replace map[string]string) error {
 		isGeneratedMain := filepath.IsAbs(base)
 		isSample := strings.Contains(pkg, "/internal/rafts") || strings.Contains(pkg, "/tools/")
 		// Castaway's own packages keep the real sync, except for those with Rafts to test.
-		if isGeneratedMain || strings.HasPrefix(pkg, ownModule+"/") && !isSample {
+		if isGeneratedMain || (strings.HasPrefix(pkg, ownModule+"/") && !isSample) {
 			continue
 		}
 
@@ -136,7 +136,7 @@ func Rebuild(ctx context.Context, dir, debugFile string) (string, error) {
 	}
 	replace := map[string]string{}
 	// If no file imports sync, this binary will do.
-	if err := Rewrite(list, dir, replace); err != nil || len(replace) == 0 && debugFile == "" {
+	if err := Rewrite(list, dir, replace); err != nil || (len(replace) == 0 && debugFile == "") {
 		return self, err
 	}
 	overlay, err := WriteOverlay(dir, replace)

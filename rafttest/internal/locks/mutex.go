@@ -78,7 +78,7 @@ func (m *RWMutex) acquire(try func() bool, block func()) bool {
 
 	// Don't overtake the queue, unless the lock is external: used outside the synctest bubble, so that callers don't
 	// queue.
-	if m.waiting.Load() > 0 && !m.external.Load() || !try() {
+	if (m.waiting.Load() > 0 && !m.external.Load()) || !try() {
 		if block == nil {
 			return false
 		}

@@ -41,6 +41,7 @@ func TestOrderOfWaiters(t *testing.T) {
 		if m.TryLock() || m.TryRLock() {
 			t.Error("TryLock has overtaken the waiters")
 		}
+
 		group.Wait()
 		if want := []time.Duration{0, 1, 2, 2, 3}; !slices.Equal(got, want) {
 			t.Errorf("locked in the seconds %d, want %d", got, want)
@@ -75,6 +76,7 @@ func TestSharedWithGoroutinesOutsideTheBubble(t *testing.T) {
 			m.Unlock()
 		}
 	}
+
 	var outside sync.WaitGroup
 	outside.Go(add)
 	outside.Go(add)
@@ -91,6 +93,7 @@ func TestRewriteKeepsLinesAndNames(t *testing.T) {
 	if err := os.WriteFile(name, []byte("package a\nimport (\"sync/atomic\"; s \"sync\")\nvar x = \"sync\"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	for path, want := range map[string]string{
 		"example.com/a":         "package a\nimport (\"sync/atomic\"; s \"" + ownModule + "/rafttest/sync\")\nvar x = \"sync\"\n",
 		ownModule + "/rafttest": "",

@@ -80,7 +80,7 @@ func roleOf(field reflect.StructField, parent reflect.Type) role {
 		return termRole
 	case integer && has("commit"):
 		return commitRole
-	case integer && (aboutEntry && has("index", "idx", "pos") || name == "index" && hasLogTerm),
+	case integer && ((aboutEntry && has("index", "idx", "pos")) || (name == "index" && hasLogTerm)),
 		integer && has("prev", "last") && strings.HasSuffix(name, "entry"):
 		return indexRole
 	case flag && has("pre"):

@@ -156,7 +156,7 @@ func ReadReply(method string, request *Message, reply any) Message {
 		}
 		// etcd's raft ignores its log for heartbeats, and for entries that begin before its commit index.
 		short := r.has(indexRole) && Int(r.value, "Index") < request.Index+len(request.Entries)
-		m.LogSkipped = containsAny(r.kind(), "heartbeat") || m.OK && short && containsAny(r.kind(), "app")
+		m.LogSkipped = containsAny(r.kind(), "heartbeat") || (m.OK && short && containsAny(r.kind(), "app"))
 	case m.Class == trace.RequestVote:
 		m.OK = isTrue(r.get(successRole, "voteGranted"))
 	default:

@@ -13,7 +13,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/internal/goruntime"
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/rafttest"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/labrpc"
@@ -36,14 +38,19 @@ func TestRaft(t *testing.T) {
 	if m != rafts.None && !slices.ContainsFunc(rafts.Mistakes, func(known rafts.Expectation) bool { return known.Mistake == m }) {
 		t.Fatalf("-mistake=%s: there is no such mistake; mistake.go lists them", m)
 	}
+
+	var options []rafttest.Option
+	if m == rafts.None { // a mistake must be found with the default seeds
+		options = append(options, rafttest.Seeds(depth.Count(4, 40)))
+	}
 	for _, style := range styles {
-		t.Run(style.name, func(t *testing.T) { rafttest.Run(t, style.start(m)) })
+		t.Run(style.name, func(t *testing.T) { rafttest.Run(t, style.start(m), options...) })
 	}
 }
 
 // A Raft that does not save its vote is correct as long as there are no crashes.
 func TestNoCrashes(t *testing.T) {
-	rafttest.Run(t, rafttest.Labrpc(mutex.MakeWithMistake(rafts.VoteNotSaved)), rafttest.NoCrashes(), rafttest.Seeds(20))
+	rafttest.Run(t, rafttest.Labrpc(mutex.MakeWithMistake(rafts.VoteNotSaved)), rafttest.NoCrashes(), rafttest.Seeds(depth.Count(4, 20)))
 }
 
 // electionOnlyRaft is a solution of the lab's first part: Start is still the course's stub.
@@ -55,7 +62,7 @@ func TestElectionsOnly(t *testing.T) {
 	start := func(peers []*labrpc.ClientEnd, me int, persister *mutex.Persister, applyCh chan mutex.ApplyMsg) electionOnlyRaft {
 		return electionOnlyRaft{mutex.Make(peers, me, persister, applyCh)}
 	}
-	rafttest.Run(t, rafttest.Labrpc(start), rafttest.Seeds(20))
+	rafttest.Run(t, rafttest.Labrpc(start), rafttest.Seeds(depth.Count(4, 20)))
 }
 
 // slowRaft is correct, but sleeps while it holds a lock that other goroutines want.
@@ -90,6 +97,7 @@ func TestWithoutRebuild(t *testing.T) {
 	if err := errors.Join(err, os.WriteFile(copied, program, 0o700)); err != nil { //nolint:gosec // a program
 		t.Fatal(err)
 	}
+
 	for test, want := range map[string]string{
 		"TestSleepUnderLock": `(?s)could not be tested\. Virtual time stalls at rafts_test.go:\d+ .*\nFAIL`,
 		"TestNoCrashes":      `(?s)Not checked: goroutine schedules .*\nPASS`,
@@ -160,13 +168,13 @@ func TestSecondRun(t *testing.T) {
 
 // applies reports whether a style has the mistake. peers has no snapshots, and no goroutine for each request.
 func applies(style string, m rafts.Mistake) bool {
-	return style == "mutex" || m != rafts.SnapshotOffByOne && m != rafts.ApplyUnderLock && m != rafts.TermNotRechecked
+	return style == "mutex" || (m != rafts.SnapshotOffByOne && m != rafts.ApplyUnderLock && m != rafts.TermNotRechecked)
 }
 
 // repeatFlags matches the flags in the command that repeats a run.
 var repeatFlags = regexp.MustCompile(`-castaway\.seed=\d+ -castaway\.faults=[\d,]+`)
 
-// With each mistake (with -short, only two), TestRaft must fail, show its evidence, and print flags that repeat the
+// With each mistake (with -short, a sample), TestRaft must fail, show its evidence, and print flags that repeat the
 // failure.
 func TestMistakes(t *testing.T) {
 	for _, style := range styles {
@@ -174,16 +182,22 @@ func TestMistakes(t *testing.T) {
 			if !applies(style.name, known.Mistake) {
 				continue
 			}
-			short := known.Mistake == rafts.TermNotSaved ||
-				known.Mistake == rafts.LockHeldOverRPC && style.name != "peers"
-			if testing.Short() && !short {
+			isSample := known.Mistake == rafts.TermNotSaved ||
+				(known.Mistake == rafts.LockHeldOverRPC && style.name != "peers")
+			if testing.Short() && !isSample {
 				continue
 			}
+
 			t.Run(style.name+"/"+string(known.Mistake), func(t *testing.T) {
 				if known.Mistake == rafts.LockHeldOverRPC || known.Mistake == rafts.ApplyUnderLock {
 					goruntime.SkipIfUnknown(t)
 				}
 				flags := []string{"-test.run=^TestRaft$/^" + style.name + "$", "-mistake=" + string(known.Mistake)}
+				shrinks := gotest.IsSet("castaway.shrink") || (isSample && depth.Complete())
+				if !shrinks {
+					flags = append(flags, "-castaway.shrink=0") // it takes far longer than the search
+				}
+
 				output, err := exec.Command(os.Args[0], flags...).CombinedOutput()
 				if err == nil {
 					t.Fatal("the mistake is not found")
@@ -194,6 +208,7 @@ func TestMistakes(t *testing.T) {
 				if known.Mistake == rafts.TermNotRechecked && !strings.Contains(string(output), " pauses until ") {
 					t.Errorf("the pause is not named:\n%s", output)
 				}
+
 				flags = append(flags, strings.Fields(repeatFlags.FindString(string(output)))...)
 				if again, err := exec.Command(os.Args[0], flags...).CombinedOutput(); err == nil {
 					t.Errorf("the command in the report does not repeat it:\n%s\n%s", output, again)

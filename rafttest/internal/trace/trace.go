@@ -188,7 +188,7 @@ type Finding struct {
 	RuleSource string `json:"Where"`
 	// Consequence explains how the mistake loses data or stops the cluster.
 	Consequence string `json:"Why"`
-	// RelatedBug names the injectable bug in internal/raftsim/bugs that has the same cause. It is empty if there is
+	// RelatedBug names the injectable bug in raftsim/bugs that has the same cause. It is empty if there is
 	// none.
 	RelatedBug string `json:"Story"`
 	// Locations lists lines of the code under test, the most relevant first: "raft.go:214 in

@@ -22,10 +22,12 @@ func TestJSON(t *testing.T) {
 			Rule: "A member saves its vote.", RuleSource: "Figure 2", Consequence: "It votes twice.", RelatedBug: "vote-not-persisted", Locations: []string{"raft.go:1"},
 		},
 	}
+
 	data, err := json.Marshal(want)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var got Run
 	if err := json.Unmarshal(data, &got); err != nil {
 		t.Fatal(err)

@@ -105,12 +105,14 @@ func expectChildFailure(t *testing.T, test func(), texts ...string) {
 		test()
 		return
 	}
+
 	again := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$") //nolint:gosec // this test binary
 	again.Env = append(os.Environ(), variable+"=1")
 	output, err := again.CombinedOutput()
 	if err == nil {
 		t.Error("the other process has passed")
 	}
+
 	for _, text := range texts {
 		if !strings.Contains(string(output), text) {
 			t.Errorf("the other process does not print %q:\n%s", text, output)

@@ -106,7 +106,7 @@ func (kv *KVServer) Do(op *Op, reply *Reply) {
 		select {
 		case a := <-resultCh:
 			// Another leader may have put another request at this index.
-			reply.Done = a.Client == op.Client && a.Number == op.Number || kv.mistake == EntryNotCompared
+			reply.Done = (a.Client == op.Client && a.Number == op.Number) || kv.mistake == EntryNotCompared
 			reply.Item = a.Item
 			return
 		case <-time.After(100 * time.Millisecond):

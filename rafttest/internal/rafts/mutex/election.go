@@ -101,5 +101,5 @@ func (rf *Raft) upToDate(index, term int) bool {
 	if rf.mistake == rafts.LogsNotCompared {
 		return index >= last.Index
 	}
-	return term > last.Term || term == last.Term && index >= last.Index
+	return term > last.Term || (term == last.Term && index >= last.Index)
 }

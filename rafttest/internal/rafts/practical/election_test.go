@@ -65,6 +65,7 @@ func (r *Raft) requestVotes(isPreVote bool) {
 	if isPreVote {
 		args.Term++
 	}
+
 	votes := 1
 	for peer := range r.node.Members() {
 		if peer != r.node.ID() {
@@ -88,6 +89,7 @@ func (r *Raft) sendRequestVote(peer int, args VoteArgs, votes *int) {
 	if !reply.VoteGranted {
 		return
 	}
+
 	*votes++
 	switch {
 	case *votes != r.node.Members()/2+1:
@@ -110,7 +112,7 @@ func (r *Raft) RequestVote(args *VoteArgs, reply *VoteReply) error {
 // handleVote decides whether to grant a vote or pre-vote.
 func (r *Raft) handleVote(args *VoteArgs) VoteReply {
 	lastTerm := r.at(r.last()).Term
-	upToDate := args.LastLogTerm > lastTerm || args.LastLogTerm == lastTerm && args.LastLogIndex >= r.last()
+	upToDate := args.LastLogTerm > lastTerm || (args.LastLogTerm == lastTerm && args.LastLogIndex >= r.last())
 	if r.has(repeatedVotes) && !args.PreVote && args.Term == r.Term && r.Vote == args.Candidate {
 		return VoteReply{Term: r.Term, VoteGranted: true}
 	}
@@ -123,9 +125,10 @@ func (r *Raft) handleVote(args *VoteArgs) VoteReply {
 	if args.Term > r.Term {
 		r.becomeFollower(args.Term)
 	}
-	if args.Term < r.Term || r.Vote != noVote && r.Vote != args.Candidate || !upToDate {
+	if args.Term < r.Term || (r.Vote != noVote && r.Vote != args.Candidate) || !upToDate {
 		return VoteReply{Term: r.Term}
 	}
+
 	r.Vote, r.lastVote = args.Candidate, time.Now()
 	r.changed()
 	return VoteReply{Term: r.Term, VoteGranted: true}

@@ -99,6 +99,7 @@ func (v variant) start(node *rafttest.Node) rafttest.Raft {
 	if !v.has(savedCommit) || r.Term == 0 {
 		r.Commit = r.Base
 	}
+
 	go r.writeLoop()
 	go r.apply(r.Base)
 	go r.ticker()
@@ -115,6 +116,7 @@ func (r *Raft) Propose(command any) (index, term int, isLeader bool) {
 	if r.has(encodedCommands) {
 		command = strconv.FormatInt(int64(command.(int)), 2) + "b"
 	}
+
 	r.appendEntry(command)
 	if !r.has(batching) {
 		r.broadcast()

@@ -69,6 +69,7 @@ func (r *Raft) replicate(peer int) {
 		go r.sendSnapshot(peer, SnapshotArgs{r.Term, r.Base, r.Log[0].Term, r.Log[0].Shown, 0, nil, false}, r.snapshot)
 		return
 	}
+
 	entries := slices.Clone(r.Log[next-r.Base:])
 	if r.has(oneEntry) {
 		entries = entries[:min(1, len(entries))]
@@ -93,6 +94,7 @@ func (r *Raft) sendSnapshot(peer int, args SnapshotArgs, snapshot []byte) {
 	if r.has(chunkedSnapshots) {
 		size = 6
 	}
+
 	for piece := range slices.Chunk(snapshot, size) {
 		var reply AppendReply
 		args.Data, args.Done = piece, args.Offset+len(piece) == len(snapshot)
@@ -117,6 +119,7 @@ func (r *Raft) handleReply(peer, term, last int, reply AppendReply) {
 	if r.role != leader || r.Term != term {
 		return
 	}
+
 	r.heard[peer] = time.Now()
 	if !reply.Success {
 		r.next[peer] = max(r.match[peer]+1, min(r.next[peer], reply.NextIndex))
@@ -153,6 +156,7 @@ func (r *Raft) follow(term int, handle func() AppendReply) (reply AppendReply) {
 	if term < r.Term || !r.has(termlessReplies) {
 		reply.Term = r.Term
 	}
+
 	r.wake.Broadcast()
 	r.sync()
 	return reply
@@ -179,6 +183,7 @@ func (r *Raft) AppendEntries(args *AppendArgs, reply *AppendReply) {
 			}
 			return AppendReply{NextIndex: next}
 		}
+
 		for i, e := range args.Entries {
 			if index := prev + 1 + i; index > r.last() || r.at(index).Term != e.Term {
 				r.Log = slices.Concat(r.Log[:index-r.Base], args.Entries[i:])
@@ -201,6 +206,7 @@ func (r *Raft) InstallSnapshot(args *SnapshotArgs, reply *AppendReply) {
 		if index != r.incomingIndex || args.Offset != len(r.incoming) {
 			return AppendReply{NextIndex: r.Commit + 1}
 		}
+
 		r.incoming = append(r.incoming, args.Data...)
 		if args.Done && index > r.Commit {
 			log := []Entry{{Term: args.LastIncludedTerm, Shown: args.Shown}}

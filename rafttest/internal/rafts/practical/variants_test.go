@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/rafttest"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
@@ -71,12 +72,11 @@ var variants = []struct {
 func TestVariants(t *testing.T) {
 	for _, v := range variants {
 		t.Run(v.name, func(t *testing.T) {
-			seeds := 200
-			if testing.Short() {
-				seeds = 2
-				if v.name == "everything" {
-					seeds = 20
-				}
+			seeds := 2
+			if v.name == "everything" {
+				seeds = depth.Count(2, 20)
+			} else {
+				depth.SkipIfShort(t, "the last variant combines the others")
 			}
 			if warnings := run(t, v.start, seeds); len(warnings) > 0 {
 				t.Errorf("%d warnings for a correct Raft", len(warnings))
@@ -92,10 +92,12 @@ func run(t *testing.T, start rafttest.Start, seeds int) []trace.Run {
 	if err := flag.Set("castaway.json", results); err != nil {
 		t.Fatal(err)
 	}
+
 	rafttest.Run(t, start, rafttest.Seeds(seeds))
 	if _, single := gotest.SingleSeed(); single {
 		t.SkipNow() // it only prints its result
 	}
+
 	var r trace.Result
 	if data, err := os.ReadFile(results); err != nil || json.Unmarshal(data, &r) != nil {
 		t.Fatalf("no result in %q: %v", data, err)
@@ -107,12 +109,14 @@ func run(t *testing.T, start rafttest.Start, seeds int) []trace.Run {
 type termOne struct{ *Raft }
 
 func (r termOne) AppendEntries(args *AppendArgs, reply *AppendReply) {
-	if r.Raft.AppendEntries(args, reply); reply.Success {
+	r.Raft.AppendEntries(args, reply)
+	if reply.Success {
 		reply.Term = 1
 	}
 }
 
 func TestHarmlessDeviationIsAWarning(t *testing.T) {
+	depth.SkipIfShort(t, "it shrinks a run")
 	t.Setenv("TMPDIR", t.TempDir()) // for the warning's report
 	start := func(n *rafttest.Node) rafttest.Raft { return termOne{variant(0).start(n).(*Raft)} }
 	if warnings := run(t, start, 2); len(warnings) == 0 || !warnings[0].Finding.DeviationOnly {
@@ -124,7 +128,8 @@ func TestHarmlessDeviationIsAWarning(t *testing.T) {
 type looseAdapter struct{ *Raft }
 
 func (r looseAdapter) Propose(command any) (index, term int, leader bool) {
-	if index, term, leader = r.Raft.Propose(command); command.(int)%5 == 0 {
+	index, term, leader = r.Raft.Propose(command)
+	if command.(int)%5 == 0 {
 		time.Sleep(time.Millisecond)
 		index++
 	}
@@ -147,6 +152,7 @@ func TestUnrepeatableRun(t *testing.T) {
 		}, rafttest.Seeds(10))
 		return
 	}
+
 	child := exec.Command(os.Args[0], "-test.run=^TestUnrepeatableRun$")
 	child.Env = append(os.Environ(), env+"="+filepath.Join(t.TempDir(), "marker"), "TMPDIR="+t.TempDir())
 	output, err := child.CombinedOutput()

@@ -1,4 +1,4 @@
-package report
+package explain
 
 import (
 	"fmt"
@@ -125,7 +125,7 @@ func (f *figure) drawLog(m *member, y int) {
 		class := fmt.Sprintf("entry e%d", entry.Term%6) +
 			classIf(i <= m.applied, " applied") + classIf(i == f.highlighted, " highlighted")
 		switch {
-		case !known || m.snapshot > 0 && i <= m.snapshot: // it gets no box of its own
+		case !known || (m.snapshot > 0 && i <= m.snapshot): // it gets no box of its own
 		case f.to-f.from == wideColumns:
 			box(class, i, 1, "term "+formatTerm(entry), markup.Clip(entry.Command, 4))
 		default:
@@ -192,7 +192,7 @@ func (m *member) formatVotes(self int) (text string, twice bool) {
 			names = append(names, fmt.Sprint(candidate))
 		}
 	}
-	if len(names) == 0 || len(names) == 1 && names[0] == "itself" {
+	if len(names) == 0 || (len(names) == 1 && names[0] == "itself") {
 		return "", false
 	}
 

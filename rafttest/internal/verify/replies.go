@@ -1,4 +1,4 @@
-package check
+package verify
 
 import (
 	"github.com/castaway-kv/castaway/rafttest/internal/message"

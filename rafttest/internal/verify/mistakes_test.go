@@ -1,4 +1,4 @@
-package check
+package verify
 
 import (
 	"slices"
@@ -347,7 +347,8 @@ func TestPausedDeviations(t *testing.T) {
 	if s.explain(&f, termScope(6, 8)) {
 		t.Errorf("a paused member is blamed: %+v", f)
 	}
-	if s.send(1, 8, "", 0, 0); !s.explain(&f, termScope(6, 8)) || f.Mistake != NotElected.Name {
+	s.send(1, 8, "", 0, 0)
+	if !s.explain(&f, termScope(6, 8)) || f.Mistake != NotElected.Name {
 		t.Errorf("got %+v", f)
 	}
 }

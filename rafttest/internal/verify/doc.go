@@ -1,4 +1,4 @@
-// Package check verifies a Raft from its messages and applied entries alone, without access to its private state.
+// Package verify verifies a Raft from its messages and applied entries alone, without access to its private state.
 //
 // A violation of safety usually appears long after the mistake that caused it. To connect the two, the [Checker] keeps
 // a model of each member: the term, votes, log and commit index that Figure 2 of the paper requires, given the messages
@@ -23,4 +23,4 @@
 // skipped: a correct Raft must never be reported.
 //
 // The paper is Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm (Extended Version)", 2014.
-package check
+package verify

@@ -1,4 +1,4 @@
-package check
+package verify
 
 import (
 	"slices"
@@ -151,6 +151,7 @@ func TestRequestOfDeposedLeader(t *testing.T) {
 			if f := s.Violation(); f != nil || !s.hasDeviation(EntryOfLaterTerm) {
 				t.Fatalf("want only a deviation while no member has accepted the request, got %+v", f)
 			}
+
 			s.call(0, 1, mixed)
 			f := s.Violation()
 			if f == nil || f.Property != "LogMatching" {
@@ -274,6 +275,7 @@ func TestNoFalsePositives(t *testing.T) {
 				s.apply("c2 d2", 2, id)
 				s.SnapshotTaken(id, 2)
 			}
+
 			s.send(0, 1, "a1 b1", 2, 0, 1)
 			s.call(2, 0, snapshotRequest(2, 2, 2))
 			s.SnapshotApplied(0, 2)
@@ -370,6 +372,7 @@ func TestNoFalsePositives(t *testing.T) {
 				r.Commit--
 				s.call(0, to, r)
 			}
+
 			s.elect(0, 1, "", 1, 2)
 			send(1, appendRequest(1, "-1", 0, 0))
 			send(2, appendRequest(1, "-1", 0, 0))
@@ -429,6 +432,7 @@ func TestDelayedReplies(t *testing.T) {
 		s.RequestArrived(to, &r)
 		return &r
 	}
+
 	first := begin(1, appendRequest(1, "a1", 0, 0))
 	second := begin(1, appendRequest(1, "a1", 1, 1))
 	candidate := begin(1, voteRequest(2, "a1"))
@@ -473,7 +477,7 @@ func TestClaimsAreNoLeadership(t *testing.T) {
 		s := script{New(5)}
 		s.replicate("")
 		x.run(s)
-		if f := s.Violation(); (f == nil) != (x.want == "") || f != nil && !strings.HasSuffix(f.Summary, x.want) {
+		if f := s.Violation(); (f == nil) != (x.want == "") || (f != nil && !strings.HasSuffix(f.Summary, x.want)) {
 			t.Errorf("%s: got %+v, want %q", name, f, x.want)
 		}
 	}

@@ -1,4 +1,4 @@
-package report
+package explain
 
 import (
 	"fmt"
@@ -119,7 +119,7 @@ func (m *message) arrowLabel() string {
 // hasEventIn reports whether m was sent, delivered or lost between the virtual times from and to.
 func (m *message) hasEventIn(from, to time.Duration) bool {
 	here := func(t time.Duration) bool { return from <= t && t <= to }
-	return here(m.Sent) || m.Status != spacetime.InFlight && here(m.Ended)
+	return here(m.Sent) || (m.Status != spacetime.InFlight && here(m.Ended))
 }
 
 // formatTime returns a time in seconds, rounded like the times in the texts of events.

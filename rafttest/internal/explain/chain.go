@@ -1,4 +1,4 @@
-package report
+package explain
 
 import (
 	"fmt"
@@ -85,7 +85,7 @@ func lastActivity(run *trace.Run) (terms, positions []int) {
 		isLast := !seen[t] && (e.Kind == trace.ReplySent || e.Kind == trace.Applied)
 		seen[t] = true
 
-		if isLast || isArrival(e.Kind) && i == len(run.Events)-1 {
+		if isLast || (isArrival(e.Kind) && i == len(run.Events)-1) {
 			positions = append(positions, i)
 		} else if e.Kind == trace.BecameCandidate && terms == nil {
 			terms = []int{e.Term}
@@ -120,7 +120,7 @@ func (c *chain) consider(e *trace.Event) {
 			c.add(e, "restarts")
 		}
 	case trace.BecameLeader:
-		if slices.Contains(c.Terms, e.Term) || len(c.Indices) > 0 && len(c.steps) > 0 {
+		if slices.Contains(c.Terms, e.Term) || (len(c.Indices) > 0 && len(c.steps) > 0) {
 			c.add(e, e.Text)
 		}
 	case trace.Proposed, trace.Applied:

@@ -1,19 +1,15 @@
-package report
+package explain
 
 import (
-	"flag"
 	"fmt"
-	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/golden"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
-
-var update = flag.Bool("update", false, "write testdata again")
 
 // runBuilder builds the events of a run.
 type runBuilder struct {
@@ -54,6 +50,7 @@ func (s *runBuilder) election(at time.Duration, candidate int) {
 	}, trace.Event{
 		Term: 5, OK: true, Text: fmt.Sprintf("votes for %d in term 5", candidate), Fields: "Term:5 VoteGranted:true",
 	})
+
 	s.add(at+2*time.Millisecond, trace.Event{
 		Kind: trace.BecameLeader, Member: candidate, Peer: -1, Term: 5, Text: "leads term 5",
 	})
@@ -79,6 +76,7 @@ func twoLeaders() *trace.Run {
 			RelatedBug:  "vote-not-persisted",
 		},
 	}}
+
 	for id := range 3 {
 		s.add(0, trace.Event{Kind: trace.Started, Member: id, Peer: -1, Text: "starts"})
 	}
@@ -119,6 +117,7 @@ func checkPage(t *testing.T, page string) {
 			t.Fatalf("foreign markup: %q", page[i:min(i+60, len(page))])
 		}
 	}
+
 	for _, tag := range []string{
 		"section", "svg", "g", "div", "p", "ol", "li", "table", "tr", "td", "th", "pre", "text",
 		"title", "span", "b", "i",
@@ -128,6 +127,7 @@ func checkPage(t *testing.T, page string) {
 			t.Errorf("%d of <%s>, %d of </%s>", opened, tag, closed, tag)
 		}
 	}
+
 	for _, forbidden := range []string{"src=", "@import", "<script", "%!"} {
 		if strings.Contains(page, forbidden) {
 			t.Errorf("the report contains %s", forbidden)
@@ -138,20 +138,7 @@ func checkPage(t *testing.T, page string) {
 func TestTwoLeaders(t *testing.T) {
 	page := pageOf(t, twoLeaders())
 	_, text, _ := strings.Cut(page, "</style>")
-	golden := filepath.Join("testdata", "two-leaders.html")
-	if *update {
-		if err := os.WriteFile(golden, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(golden)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if text != string(want) {
-		t.Errorf("the page is not the one in %s; see the difference after: go test ./rafttest/internal/report -update",
-			golden)
-	}
+	golden.Check(t, "testdata/two-leaders.html", text)
 }
 
 // The figures show what a member has forgotten, and who leads although another one does.
@@ -180,6 +167,7 @@ func TestReplay(t *testing.T) {
 			t.Errorf("at %v:\ngot  %s\nwant %s", c.at, got, c.want)
 		}
 	}
+
 	if f := (figure{cluster: replay(run, run.Length)}); !f.isDuplicateLeader(0) || !f.isDuplicateLeader(2) ||
 		f.isDuplicateLeader(1) {
 		t.Error("the two leaders are not recognised")
@@ -196,6 +184,7 @@ func TestLogs(t *testing.T) {
 		}
 		m.appendEntries(&e)
 	}
+
 	for _, c := range []struct {
 		after int
 		terms []int
@@ -229,6 +218,7 @@ func TestTextIsEscaped(t *testing.T) {
 			e.Entries[k].Command = evil
 		}
 	}
+
 	run.Faults[0].Text = evil
 	f := run.Finding
 	f.Property, f.Summary, f.Mistake, f.Rule, f.RuleSource, f.Consequence, f.RelatedBug = evil, evil+"\n"+evil, evil,
@@ -237,6 +227,7 @@ func TestTextIsEscaped(t *testing.T) {
 	for i := range f.Steps {
 		f.Steps[i].Text = evil
 	}
+
 	checkEvil := func() {
 		page := HTML(run, evil)
 		checkPage(t, strings.ReplaceAll(page, "src=x", ""))

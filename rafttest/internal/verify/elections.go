@@ -1,4 +1,4 @@
-package check
+package verify
 
 import (
 	"fmt"
@@ -148,7 +148,7 @@ func (c *Checker) checkElected(m *memberModel, term int) {
 
 // checkReplyTerm checks that the term in m's reply to request r is at least the term that m is known to have.
 func (c *Checker) checkReplyTerm(m *memberModel, r, reply *message.Message) {
-	if reply.Term == 0 || reply.Term < m.term && reply.Term == r.Term && !reply.OK {
+	if reply.Term == 0 || (reply.Term < m.term && reply.Term == r.Term && !reply.OK) {
 		return // the reply has no term, or may just repeat the request's
 	}
 	// observeTerm reports a term that was lost in a restart.
@@ -201,7 +201,7 @@ func (c *Checker) entriesBeyond(m *memberModel, r *message.Message) (steps []tra
 	l := &m.log
 	beyond := func(index int) bool {
 		e, ok := l.entries[index]
-		return ok && (e.Term > r.EntryTerm || e.Term == r.EntryTerm && index > r.Index)
+		return ok && (e.Term > r.EntryTerm || (e.Term == r.EntryTerm && index > r.Index))
 	}
 	last := l.entries[l.last]
 	settled := l.last > l.snapshotIndex || c.hasApplied(m, l.last) // a member may ignore a snapshot silently
@@ -211,7 +211,7 @@ func (c *Checker) entriesBeyond(m *memberModel, r *message.Message) (steps []tra
 	}
 
 	// A leader need not save what a majority of its followers has: Ongaro's dissertation, §10.2.1.
-	c.uncertain = c.uncertain || last.writtenAsLeader && m.restart.at > last.at
+	c.uncertain = c.uncertain || (last.writtenAsLeader && m.restart.at > last.at)
 	first := l.last
 	for beyond(first - 1) {
 		first--

@@ -1,4 +1,4 @@
-package check
+package verify
 
 import (
 	"testing"
@@ -17,6 +17,7 @@ func TestExplainNoProgress(t *testing.T) {
 			s.call(candidate, voter, voteRequest(3+2*round, logs[candidate]), rejected(3+2*round))
 		}
 	}
+
 	rejectAfter := func(index func(round int) int) func(script, int) {
 		return func(s script, round int) { s.call(0, 3, appendRequest(1, log, index(round), 8), rejected(1)) }
 	}
@@ -42,7 +43,8 @@ func TestExplainNoProgress(t *testing.T) {
 		}
 		var got, want trace.Finding
 		s.ExplainNoProgress(&got, 2*time.Second)
-		if x.want.Explain(&want); got.Mistake != want.Mistake {
+		x.want.Explain(&want)
+		if got.Mistake != want.Mistake {
 			t.Errorf("%s: got %q, want %q", name, got.Mistake, want.Mistake)
 		}
 	}

@@ -1,4 +1,4 @@
-package check
+package verify
 
 import (
 	"fmt"
@@ -13,7 +13,7 @@ func (c *Checker) RequestSent(senderID int, r *message.Message) {
 	c.lastActivity = c.now.at
 	if !r.Readable {
 		// The logs can't be followed if this request may change one, or is a response that was sent on its own.
-		c.logsUnreadable = c.logsUnreadable || r.Detached || r.Class != trace.OtherRPC && r.Class != trace.RequestVote
+		c.logsUnreadable = c.logsUnreadable || r.Detached || (r.Class != trace.OtherRPC && r.Class != trace.RequestVote)
 		return
 	}
 

@@ -1,4 +1,4 @@
-package report
+package explain
 
 import (
 	"fmt"
@@ -91,6 +91,7 @@ func TestChainOfTerm(t *testing.T) {
 		b.call(b.next(), trace.Event{Member: candidate, Peer: 1, Class: trace.RequestVote, Term: term, Text: "requests a vote"},
 			trace.Event{Term: term, OK: true, Text: fmt.Sprintf("votes for %d in term %d", candidate, term)})
 	}
+
 	campaign(0, 1)
 	late := b.Events[len(b.Events)-1]
 	campaign(0, 2)
@@ -121,6 +122,7 @@ func TestChainOfCompactedLog(t *testing.T) {
 		b.call(b.next(), trace.Event{Peer: 1, Class: trace.Heartbeat, Term: 1, Index: 2, Commit: commit},
 			trace.Event{Term: 1, Text: "rejects a heartbeat"})
 	}
+
 	b.do(1, trace.SnapshotTaken, "takes a snapshot of it", trace.Event{Index: 2})
 	b.do(1, trace.SnapshotTaken, "takes another", trace.Event{Index: 3})
 

@@ -1,4 +1,4 @@
-package check
+package verify
 
 import (
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
@@ -124,7 +124,7 @@ func (l *logModel) installSnapshot(index, term int, now event) {
 // match.
 func (l *logModel) mayContain(p position) bool {
 	e, ok := l.entries[p.index]
-	return p.index < l.snapshotIndex || p.index <= max(l.last, l.maybeLast) && (!ok || e.Term == p.term)
+	return p.index < l.snapshotIndex || (p.index <= max(l.last, l.maybeLast) && (!ok || e.Term == p.term))
 }
 
 // hasEntry reports whether the log is known to contain entry p, or a snapshot with it.

@@ -1,4 +1,4 @@
-package check
+package verify
 
 import (
 	"slices"
@@ -56,7 +56,7 @@ func (c *Checker) countReplicas(leader *memberModel, p position) int {
 		mayContain := m.log.mayContain(p)
 		for r := range m.pendingRequests { // their entries may be in the log before the reply is sent
 			writes := len(r.Entries) > 0 || r.Class == trace.InstallSnapshot
-			mayContain = mayContain || writes && r.Index+len(r.Entries) >= p.index
+			mayContain = mayContain || (writes && r.Index+len(r.Entries) >= p.index)
 		}
 		if m != leader && mayContain {
 			n++
