@@ -1,0 +1,249 @@
+package inject
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// callFault is a kind of fault that hits one call.
+type callFault struct {
+	kind faults.Kind
+	// targets says which calls to wait for. One element is picked for each fault.
+	targets []target
+	// maxCount limits a fault after which a program must start over, so that it can still finish.
+	maxCount int
+	// generate returns the details of a fault as text, and a function that injects it and releases the call. That is
+	// nil if the fault is impossible.
+	generate func(*round, *generator, *simserver.HeldCall) (details string, inject func())
+}
+
+// target reports whether a fault can hit a call. It runs with the lock of the cluster.
+type target func(*round, simserver.Call) bool
+
+func ofKind(kinds simserver.CallKind) target {
+	return func(_ *round, c simserver.Call) bool { return kinds.Matches(c) }
+}
+
+func withTraits(traits outcome.Traits) target {
+	return func(_ *round, c simserver.Call) bool {
+		request, ok := c.Content.(kv.Request)
+		return ok && outcome.TraitsOf(request).Has(traits)
+	}
+}
+
+var (
+	writes = ofKind(simserver.Write)
+	// mostlyWrites leaves some faults for logins and for the reads with which a program starts.
+	mostlyWrites = []target{writes, writes, ofKind(simserver.Read | simserver.Write)}
+)
+
+const unlimited = math.MaxInt
+
+var callFaults = []callFault{
+	{faults.LostResponse, mostlyWrites, unlimited, (*round).lostResponse},
+	{faults.LostRequest, mostlyWrites, unlimited, (*round).lostRequest},
+	{faults.SlowResponse, mostlyWrites, unlimited, (*round).slowResponse},
+	{faults.LateWrite, []target{writes}, unlimited, (*round).lateWrite},
+	{faults.WatchGap, []target{ofKind(simserver.Watch)}, unlimited, (*round).watchGap},
+	{faults.WatchLag, []target{ofKind(simserver.Events)}, unlimited, (*round).watchLag},
+	{faults.Compaction, []target{withTraits(outcome.NeedsHistory)}, 3, (*round).compactBeforeRead},
+	{faults.Compaction, []target{hasPrevKV}, 3, (*round).compactBeforeEvents},
+	{faults.ProgramCrash, []target{fromProcess(simserver.Write), fromProcess(^simserver.Connect)}, 5, (*round).crash},
+	{faults.KeyDeletion, []target{putsLeasedKey, ofKind(simserver.Routine)}, 5, (*round).deleteKey},
+	{faults.Overload, []target{withTraits(outcome.Proposal)}, unlimited, (*round).overload},
+}
+
+// injectCallFaults injects faults of one kind until the round is finished. Each waits for its call, however long.
+func (r *round) injectCallFaults(stream int, k callFault) {
+	// Seeds differ in their mix: a kind is frequent in some, and rare in others, where it can't mask the rest.
+	rng := r.streamRNG(stream)
+	maxPause := logUniform(rng, time.Second, 4*time.Minute)
+	isArmedAtStart := rng.IntN(3) == 0 || (k.kind == faults.ProgramCrash && rng.IntN(2) == 0) // a process may be brief
+
+	for index := range k.maxCount {
+		number, rng := r.newRNG(stream, index)
+		g := &generator{Rand: rng}
+		pause := logUniform(rng, maxPause/4, maxPause)
+		if (index > 0 || !isArmedAtStart) && !r.pause(pause) {
+			return
+		}
+
+		// Not always the next call, or a program that sleeps between its rounds would always be hit at their beginning.
+		skip := pick(g, []int{0, 0, 0, 0, 1, 1, 2, 3, 4})
+		target := pick(g, k.targets)
+		call := r.Hold(r.transient, func(c simserver.Call) bool { return target(r, c) }, skip, rng.Int())
+		if call == nil {
+			return
+		}
+
+		details, inject := k.generate(r, g, call)
+		if inject != nil && r.admit(number, k.kind, call.Text+details, 0) {
+			inject()
+		} else {
+			call.Release(simserver.CallFault{})
+		}
+	}
+}
+
+var (
+	dropRequest  = simserver.CallFault{Network: &action.RequestFault{Fault: action.Drop}}
+	dropResponse = simserver.CallFault{Network: &action.RequestFault{Fault: action.Drop, Response: true}}
+)
+
+func delayResponse(d time.Duration) simserver.CallFault {
+	return simserver.CallFault{Network: &action.RequestFault{Fault: action.Delay, Response: true, By: unit.Time(d)}}
+}
+
+// lostResponse lets the client wait for its timeout, or breaks its connection once the request has taken effect.
+func (r *round) lostResponse(g *generator, call *simserver.HeldCall) (string, func()) {
+	disconnects, delay := g.IntN(3) == 0, logUniform(g.Rand, 30*time.Millisecond, 60*time.Millisecond)
+	return formatDisconnect(disconnects), func() {
+		call.Release(dropResponse)
+		if disconnects && sleep(r.transient, delay) {
+			call.Disconnect()
+		}
+	}
+}
+
+func (*round) lostRequest(_ *generator, call *simserver.HeldCall) (string, func()) {
+	return "", func() { call.Release(dropRequest) }
+}
+
+func (*round) slowResponse(g *generator, call *simserver.HeldCall) (string, func()) {
+	delay := g.length() / 2
+	return formatDelay(delay), func() {
+		call.Release(delayResponse(delay))
+	}
+}
+
+// lateWrite holds a write until its client has given up, whatever its deadline. The write then arrives together with
+// one of the program's next calls, so that it can fall between any two, or after a random time without them.
+func (r *round) lateWrite(g *generator, call *simserver.HeldCall) (string, func()) {
+	disconnects, delay := g.IntN(2) == 0, logUniform(g.Rand, time.Millisecond, 5*time.Millisecond)
+	calls, limit := 1+g.IntN(1<<g.IntN(5)), logUniform(g.Rand, 100*time.Millisecond, 10*time.Second)
+	return formatDisconnect(disconnects), func() {
+		r.Narrate(call.Text + " is delayed in the network")
+		if disconnects && sleep(r.transient, delay) {
+			call.Disconnect()
+		}
+
+		select {
+		case <-call.Ended:
+			r.awaitCallCount(r.Traffic().Calls+calls, limit)
+		case <-r.transient.Done():
+		}
+		r.Narrate(call.Text + " arrives late")
+		call.Release(simserver.CallFault{})
+	}
+}
+
+// watchGap delays the creation of a watch. In half of the cases, the store is compacted in the meantime.
+func (r *round) watchGap(g *generator, call *simserver.HeldCall) (string, func()) {
+	delay, commands := g.length(), ""
+	if g.IntN(2) == 0 && r.config.Kinds.Has(faults.Compaction) {
+		commands = "; pass-revisions; compact"
+	}
+
+	return formatDelay(delay) + commands, func() {
+		r.Narrate(call.Text + " is delayed in the network")
+		if sleep(r.transient, delay) {
+			r.execAll(commands)
+		}
+		call.Release(simserver.CallFault{})
+	}
+}
+
+// watchLag holds back events. They then come in several responses or, after the watch has resumed, in one.
+func (r *round) watchLag(g *generator, call *simserver.HeldCall) (string, func()) {
+	delay, disconnects := g.length()/2, g.IntN(4) == 0
+	return formatDelay(delay) + formatDisconnect(disconnects), func() {
+		r.Narrate("the watch of " + call.Client + " lags")
+		if sleep(r.transient, delay) && disconnects {
+			call.Disconnect()
+		} else {
+			r.Narrate(call.Client + " gets its backlog, with the newest revision in each header")
+		}
+		call.Release(simserver.CallFault{IsLagging: true})
+	}
+}
+
+func (r *round) compactBeforeRead(_ *generator, call *simserver.HeldCall) (string, func()) {
+	return ", after pass-revisions; compact", func() {
+		r.execAll("pass-revisions; compact")
+		call.Release(simserver.CallFault{})
+	}
+}
+
+func hasPrevKV(_ *round, c simserver.Call) bool {
+	response, ok := c.Content.(watch.Response)
+	return ok && response.Events[0].Prev != nil
+}
+
+func (r *round) compactBeforeEvents(_ *generator, call *simserver.HeldCall) (string, func()) {
+	revision := call.Content.(watch.Response).Events[0].KV.ModRevision
+	return ", without PrevKv", func() { call.Release(simserver.CallFault{Compacted: r.CompactTo(revision)}) }
+}
+
+func putsLeasedKey(_ *round, c simserver.Call) bool { return leasedKey(c.Content) != "" }
+
+// leasedKey returns the first key that a request may put with a lease, or "".
+func leasedKey(request any) (key string) {
+	switch r := request.(type) {
+	case kv.PutRequest:
+		if r.Lease != 0 {
+			return r.Key
+		}
+	case kv.TxnRequest:
+		for _, op := range slices.Concat(r.Success, r.Failure) {
+			key = cmp.Or(key, leasedKey(op))
+		}
+	}
+	return key
+}
+
+// deleteKey deletes the key of the call before its client has the response, or else any key with a lease.
+func (r *round) deleteKey(g *generator, call *simserver.HeldCall) (string, func()) {
+	key := cmp.Or(leasedKey(call.Content), pick(g, r.LeasedKeys()))
+	if key == "" {
+		return "", nil
+	}
+
+	const commitTime = 50 * time.Millisecond
+	text := "an operator deletes " + kv.Quote(key)
+	return ", and then " + text, func() {
+		call.Release(delayResponse(2 * commitTime))
+		if sleep(r.transient, commitTime) && slices.Contains(r.LeasedKeys(), key) && r.Operate(kv.Delete(key)) == nil {
+			r.Narrate(text)
+		}
+	}
+}
+
+func (*round) overload(g *generator, call *simserver.HeldCall) (string, func()) {
+	refusal := outcome.TooManyRequests
+	if g.IntN(2) == 0 && outcome.TraitsOf(call.Content.(kv.Request)).Has(outcome.NoSpace.Needs) {
+		refusal = outcome.NoSpace
+	}
+	return ", " + refusal.Name, func() { call.Release(simserver.CallFault{Refusal: refusal.Err}) }
+}
+
+func formatDelay(d time.Duration) string {
+	return fmt.Sprint(", delayed by ", d.Round(100*time.Millisecond))
+}
+
+func formatDisconnect(disconnects bool) string {
+	if disconnects {
+		return ", and the connection breaks"
+	}
+	return ""
+}

@@ -1,0 +1,216 @@
+package inject
+
+import (
+	"context"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+)
+
+// outage is a fault of members or connections, as opposed to one of a single call.
+type outage struct {
+	Kind faults.Kind
+	// Begin and End are commands for simserver.Cluster.Exec. Each can have several, separated by "; ". End is "" if
+	// none is needed.
+	Begin, End string
+	// Length is the time from Begin to End.
+	Length time.Duration
+	// Hint says how to survive a permanent fault, and is "" for others. Member is the member that it affects, if any.
+	Hint, Member string
+}
+
+// String describes f on one line.
+func (f outage) String() string {
+	switch {
+	case f.Hint != "":
+		return f.Begin + ", for good (" + f.Hint + ")"
+	case f.End == "":
+		return f.Begin
+	}
+	return f.Begin + "; " + f.End + " after " + f.Length.Round(100*time.Millisecond).String()
+}
+
+// never is the index of a fault that a seed does not have.
+const never = math.MaxInt
+
+// injectOutages injects one outage at a time, until the round is finished.
+func (r *round) injectOutages() {
+	// Some outages must come early, and in enough seeds. Each is due from an index on, until it finds a target.
+	rng := r.streamRNG(0)
+	leaseOutageFrom, permanentFrom := never, never
+	if rng.IntN(2) == 0 && r.config.Kinds.Has(faults.LeaseOutage) {
+		leaseOutageFrom = 1 + rng.IntN(3)
+	}
+	if rng.IntN(3) == 0 {
+		permanentFrom = 1 + rng.IntN(6)
+	}
+	isRunning := r.Traffic().Open > 0 // possible in a later round
+	if rng.IntN(5) == 0 && !isRunning && r.config.Kinds.Has(faults.StartupOutage) {
+		r.injectStartupOutage()
+	}
+
+	replacementAt := never
+	if rng.IntN(2) == 0 && r.config.Kinds.Has(faults.Replacement) {
+		replacementAt = 1 + rng.IntN(3)
+	}
+
+	for index := 1; r.AwaitActivity(r.transient) == nil; index++ {
+		number, rng := r.newRNG(0, index)
+		pause := logUniform(rng, 300*time.Millisecond, 8*time.Second)
+		if index == 1 {
+			pause = logUniform(rng, 100*time.Millisecond, 3*time.Second) // early, for short tests
+		}
+		if !r.pause(pause) || !r.awaitTraffic(rng) {
+			return
+		}
+
+		g := r.newGenerator(rng)
+		if index == replacementAt {
+			r.injectReplacement(number, g.some(pick(g, []int{1, len(g.members)})))
+			continue
+		}
+
+		// Once outages are sparse, the permanent one is due at once: the program could end before permanentFrom.
+		isPermanentDue := index >= permanentFrom || (r.isSparse() && permanentFrom != never)
+		if f := g.choose(permanentKinds, r.config.Kinds); f.Begin != "" && isPermanentDue {
+			r.injectPermanent(number, f)
+			permanentFrom = never
+			continue
+		}
+
+		f := g.choose(transientKinds, r.config.Kinds)
+		g.maxTTL = maxTTL
+		if index >= leaseOutageFrom && len(g.leases()) > 0 {
+			// Once in a round, an outage may outlast a long lease, or a limited number of retries.
+			f = g.leaseOutage()
+			f.Kind = faults.LeaseOutage
+			f.Length = max(f.Length, pick(g, []time.Duration{0, 0, time.Minute}))
+			r.outlast(f.Length)
+			leaseOutageFrom = never
+		}
+		if f.Begin != "" {
+			r.injectOutage(number, f, func() {})
+		}
+	}
+}
+
+// awaitTraffic waits until an outage would meet the program's traffic: a request that is in flight, a watch or a lease.
+// It returns false if the round is finished first.
+func (r *round) awaitTraffic(rng *rand.Rand) bool {
+	before := r.Traffic()
+	patience := logUniform(rng, 3*time.Minute, 6*time.Minute)
+	// Within minDelay of a response, which takes a few steps of 1 ns, a client picks the member for its next request.
+	// A connection that broke in the same instant would race with that.
+	const minDelay = 300 * time.Nanosecond
+	// The request is still on its way, or it is being committed.
+	delay := minDelay + time.Duration(rng.IntN(2)*rng.IntN(int(15*time.Millisecond)))
+
+	hasWork := func(t simserver.Traffic) bool { return t.Work > before.Work }
+	if r.isSparse() {
+		// A program that only waits or polls has had its outages. It gets time to recover, even with a long backoff.
+		ctx, cancel := context.WithTimeout(r.transient, patience)
+		defer cancel()
+		if r.AwaitTraffic(ctx, hasWork) {
+			return sleep(r.transient, delay)
+		}
+		before = r.Traffic()
+	}
+
+	hasAny := func(t simserver.Traffic) bool { return t.Calls > before.Calls || t.Open > 0 }
+	return r.AwaitTraffic(r.transient, hasAny) && sleep(r.transient, delay)
+}
+
+// injectStartupOutage begins an outage when the program first connects, however long it takes to start.
+func (r *round) injectStartupOutage() {
+	before := r.Traffic()
+	call := r.Hold(r.transient, simserver.AnyCall.Matches, 0, math.MaxInt)
+	if call == nil {
+		return
+	}
+
+	number, rng := r.newRNG(0, 0)
+	f := r.newGenerator(rng).startupOutage()
+	f.Kind = faults.StartupOutage
+	isInjected := r.injectOutage(number, f, func() { call.Release(simserver.CallFault{}) })
+
+	// A client may connect long before it is used. One that was waiting sends its call when its backoff is over.
+	hasClientTried := r.Traffic().Attempts > before.Attempts
+	if isInjected && !hasClientTried && !r.awaitCallCount(before.Calls+1, maxLength) {
+		r.idleFaults.Add(1)
+	}
+}
+
+// injectOutage begins f, calls onBegin, and ends f on time or with the round. If f is omitted, it still takes its time,
+// so that later outages stay as they were.
+func (r *round) injectOutage(number int, f outage, onBegin func()) (isInjected bool) {
+	end := time.Now().Add(f.Length)
+	isInjected = r.admit(number, f.Kind, f.String(), f.Length)
+	if !isInjected {
+		f = outage{}
+	}
+	r.execAll(f.Begin)
+	onBegin()
+
+	// The last command comes exactly on time, so that later outages don't depend on how long the others take.
+	const leadTime = 200 * time.Millisecond
+	last := strings.LastIndex(f.End, ";") + 1
+	if sleep(r.transient, time.Until(end)-leadTime) {
+		r.execAll(f.End[:last])
+	}
+	sleep(r.transient, time.Until(end))
+	r.execAll(f.End[last:])
+	return isInjected
+}
+
+// injectPermanent begins f, which ends with all faults, or when the clients can't do without its member. It returns
+// then, or when the transient faults end. If f is omitted, it still keeps later outages away.
+func (r *round) injectPermanent(number int, f outage) {
+	if !r.admit(number, f.Kind, f.String(), 0) {
+		f = outage{Member: f.Member}
+	}
+	r.execAll(f.Begin)
+
+	ctx, onEnd := context.WithCancel(r.transient)
+	r.permanentFault.Go(func() {
+		defer onEnd()
+		for sleep(r.permanent, 250*time.Millisecond) {
+			if f.Member != "" && !r.CanSpare(f.Member) {
+				break
+			}
+		}
+		r.execAll(f.End)
+	})
+	<-ctx.Done()
+}
+
+// overlap is how long a member runs beside its successor; see faults.Replacement.
+const overlap = 40 * time.Second
+
+// injectReplacement replaces members one after another. If it is omitted, it still takes its time.
+func (r *round) injectReplacement(number int, members []string) {
+	const removalTime = time.Second
+	length := time.Duration(len(members)) * (overlap + removalTime)
+	r.outlast(length)
+	if !r.admit(number, faults.Replacement, "new members replace "+strings.Join(members, " "), length) {
+		sleep(r.transient, length)
+		return
+	}
+
+	for _, old := range members {
+		var successor string
+		r.Observe(func(w *raftsim.World) { successor = raft.Name(slices.Max(w.MemberIDs()) + 1) })
+		if r.transient.Err() != nil || r.Exec("members add "+successor) != nil || !sleep(r.transient, overlap) {
+			return
+		}
+
+		r.execAll("members remove " + old)
+		sleep(r.transient, removalTime)
+	}
+}

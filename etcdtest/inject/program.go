@@ -1,0 +1,108 @@
+package inject
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
+)
+
+// Process is an incarnation of the program under test.
+type Process interface {
+	// IsRunning reports whether it can crash. It must not block.
+	IsRunning() bool
+	// Crash kills it, and starts the next incarnation after the downtime, or earlier when ctx ends.
+	Crash(ctx context.Context, downtime time.Duration)
+}
+
+// SetProcess lets p crash at the calls of a client.
+func (s *Session) SetProcess(client string, p Process) { s.Locked(func() { s.processes[client] = p }) }
+
+func fromProcess(kinds simserver.CallKind) target {
+	return func(r *round, c simserver.Call) bool {
+		p := r.processes[c.Client]
+		return p != nil && p.IsRunning() && kinds.Matches(c)
+	}
+}
+
+// crash kills the process of a call, before or after it has sent that. Half of the downtimes outlast all leases.
+func (r *round) crash(g *generator, call *simserver.HeldCall) (string, func()) {
+	when, fault := "before", dropRequest
+	if g.IntN(2) == 0 && call.Kind == simserver.Write {
+		when, fault = "after", dropResponse
+	}
+
+	downtime := logUniform(g.Rand, 100*time.Millisecond, time.Second)
+	if g.IntN(2) == 0 {
+		downtime = r.newGenerator(g.Rand).beyondLeases()
+	}
+	r.outlast(downtime)
+
+	text := fmt.Sprintf("crashes %s that, and is down for %v", when, downtime.Round(100*time.Millisecond))
+	return "; its process " + text, func() {
+		var p Process
+		r.Locked(func() { p = r.processes[call.Client] })
+		r.Caption(call.Text + "; its process " + text)
+		call.Release(fault)
+		p.Crash(r.transient, downtime)
+	}
+}
+
+// beyondLeases returns a time within which all present leases expire, except for very long ones.
+func (g *generator) beyondLeases() time.Duration {
+	var ttl time.Duration
+	for _, l := range g.Leases {
+		if l.TTL <= maxTTL {
+			ttl = max(ttl, l.TTL)
+		}
+	}
+	return ttl + logUniform(g.Rand, leaseMargin/4, leaseMargin)
+}
+
+// maxPauses limits the faults of BeforeTouch in a round.
+const maxPauses = 3
+
+// BeforeTouch may suspend the calling goroutine, which is about to do what the text says. Nothing tells which client
+// it belongs to, so the fault also pauses the holder of a random lease.
+func (s *Session) BeforeTouch(text string) {
+	if !s.IsInjecting() || !s.config.Kinds.Has(faults.ProgramPause) {
+		return
+	}
+
+	r := s.round.Load()
+	number, rng, isChosen := r.nextTouch()
+	if !isChosen {
+		return
+	}
+
+	g := r.newGenerator(rng)
+	length := g.beyondLeases()
+	text = fmt.Sprintf("a goroutine is suspended for %v before it %s", length.Round(100*time.Millisecond), text)
+	var command string
+	if holder := pick(g, g.Leases).Client; holder != "" {
+		command = fmt.Sprintf("; pause client %s %dms", holder, length.Milliseconds())
+	}
+
+	r.outlast(length)
+	if r.admit(number, faults.ProgramPause, text+command, length) {
+		r.Caption(text)
+		r.execAll(command)
+		sleep(r.transient, length)
+	}
+}
+
+// nextTouch counts a call of BeforeTouch, and decides whether it gets a fault. The rate differs between seeds.
+func (r *round) nextTouch() (number int, rng *rand.Rand, isChosen bool) {
+	r.Locked(func() {
+		number, rng = r.newRNG(pauseStream, r.touches)
+		r.touches++
+		isChosen = r.pauses < maxPauses && rng.IntN(2<<r.streamRNG(pauseStream).IntN(8)) == 0
+		if isChosen {
+			r.pauses++
+		}
+	})
+	return number, rng, isChosen
+}

@@ -1,0 +1,148 @@
+package inject
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/seedtest"
+)
+
+// MaxShrinkTime limits the real time for shrinking a failure in virtual time.
+const MaxShrinkTime = time.Minute
+
+// Result describes a session.
+type Result struct {
+	seedtest.Outcome
+	// HasFaults is set if a fault has happened, random or chosen. Actions that end faults, such as heal, don't count.
+	HasFaults bool
+	// IsCrossChecked is set if porcupine has confirmed that the history is linearizable.
+	IsCrossChecked bool
+	Summary        simserver.Summary
+	// Narrative is that of simserver.Cluster.
+	Narrative string
+	// Storms are those of simserver.Cluster.
+	Storms map[string]string
+}
+
+func (r *Result) result() *Result { return r }
+
+// FormatFailure describes a failed run, given what the program has printed and what shrinking has found.
+func (r *Result) FormatFailure(output, shrinking string) string {
+	text := fmt.Sprintf("The program fails with seed %d:\n", r.Seed)
+	if r.Verdict != seedtest.Failed {
+		text = fmt.Sprintf("Seed %d says nothing about the program:\n", r.Seed)
+	}
+	for line := range strings.SplitSeq(strings.TrimRight(output+r.Reason, "\n"), "\n") {
+		text += "    " + line + "\n"
+	}
+	return text + shrinking + FormatNarrative(r.Narrative)
+}
+
+// FormatNarrative puts a heading above a narrative, unless that is "".
+func FormatNarrative(narrative string) string {
+	if narrative == "" {
+		return ""
+	}
+	return "What happened:\n" + narrative
+}
+
+// resultPointer is a pointer to a struct that embeds Result.
+type resultPointer interface{ result() *Result }
+
+// WarnOfStorm gives a warning to the seeds in which a client has responded to a fault with a storm of requests. To tell
+// that from a program that is always busy, it has one of them run again without its random faults. It compares only
+// the commands, such as "get", because keys may differ from run to run. For up to shrinkTime, further reruns look for
+// the faults that cause a storm.
+func WarnOfStorm[R resultPointer](passed []R, shrinkTime time.Duration, rerun func(R, seedtest.Selection) R) {
+	ctx, cancel := context.WithTimeout(context.Background(), shrinkTime)
+	defer cancel()
+
+	var faultFree *Result
+	warnings := map[string]string{}
+	for _, x := range passed {
+		r := x.result()
+		again := func(only seedtest.Selection) *Result { return rerun(x, only).result() }
+		for _, command := range slices.Sorted(maps.Keys(r.Storms)) {
+			if len(r.Faults) == 0 || r.Warning != "" {
+				break
+			}
+			if faultFree == nil {
+				faultFree = again(seedtest.Selection{})
+			}
+			if faultFree.Verdict != seedtest.Passed || faultFree.Storms[command] != "" {
+				continue
+			}
+
+			// The seeds share the first one's text, so that they are listed together under that seed.
+			if warnings[command] == "" {
+				warnings[command] = r.Storms[command] + explainStorm(ctx, r, command, again)
+			}
+			r.Warning = warnings[command]
+		}
+	}
+}
+
+// explainStorm names a fault with which alone a rerun has a storm of the command, or returns "".
+func explainStorm(ctx context.Context, r *Result, command string, rerun func(seedtest.Selection) *Result) string {
+	for _, f := range r.Faults {
+		if ctx.Err() != nil {
+			break
+		}
+		if alone := rerun(seedtest.Selection{f.ID}); alone.Storms[command] != "" && len(alone.Faults) == 1 {
+			return ". This fault alone causes such a storm: " + alone.Faults[0].Text
+		}
+	}
+	return ""
+}
+
+// FormatPass says what a program has experienced in the seeds that it has passed: a sentence with the totals and, if
+// there were faults, a line for each of their consequences.
+func FormatPass[R resultPointer](passed []R) string {
+	var requests, denied, faults, crossChecked int
+	var seedsWith simserver.Summary
+	for _, r := range passed {
+		s := r.result().Summary
+		requests += s.Requests
+		denied += s.Denied
+		faults += len(r.result().Faults)
+		if r.result().IsCrossChecked {
+			crossChecked++
+		}
+
+		// These count the seeds with at least one occurrence.
+		seedsWith.Watches += min(1, s.Watches)
+		seedsWith.Leases += min(1, s.Leases)
+		seedsWith.UnknownOutcomes += min(1, s.UnknownOutcomes)
+		seedsWith.SessionsLost += min(1, s.SessionsLost)
+		seedsWith.WatchesCompacted += min(1, s.WatchesCompacted)
+	}
+
+	text := fmt.Sprintf("%s passed, with %s and %s.",
+		english.Count(len(passed), "seed"), english.Count(requests, "request"), english.Count(faults, "fault"))
+	if crossChecked > 0 {
+		text += fmt.Sprint("\nSeeds whose history porcupine has checked too: ", crossChecked)
+	}
+	if denied > 0 {
+		text += fmt.Sprint("\nRequests that were denied for their token or their permissions: ", denied)
+	}
+	if faults == 0 {
+		return text
+	}
+
+	text += fmt.Sprint("\nSeeds in which the outcome of a write was unknown: ", seedsWith.UnknownOutcomes)
+	if seedsWith.Leases > 0 {
+		text += fmt.Sprintf("\nSeeds in which a session was lost: %d of %d with one",
+			seedsWith.SessionsLost, seedsWith.Leases)
+	}
+	if seedsWith.Watches > 0 {
+		text += fmt.Sprintf("\nSeeds in which a watch was compacted: %d of %d with one",
+			seedsWith.WatchesCompacted, seedsWith.Watches)
+	}
+	return text
+}

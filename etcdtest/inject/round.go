@@ -1,0 +1,164 @@
+package inject
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+)
+
+// denseTime is how long after the first request the faults are dense. Later, their pauses are sparseFactor times as
+// long, so that any program can finish its work.
+const denseTime, sparseFactor = time.Minute, 5
+
+// round injects random faults until it is finished.
+type round struct {
+	*Session
+	seed     uint64
+	idPrefix string
+
+	// transient limits the faults that heal by themselves, and permanent the one that does not. endAll ends both.
+	transient, permanent context.Context //nolint:containedctx // signals, not the contexts of requests
+	endTransient, endAll context.CancelFunc
+	// streams counts the goroutines that end with transient, and permanentFault the one that ends with permanent.
+	streams, permanentFault sync.WaitGroup
+	// sparse is closed when denseTime has passed.
+	sparse chan struct{}
+
+	// The lock of the cluster guards the rest. longOutageEnd is when the last fault ends that may outlast a long lease.
+	longOutageEnd time.Time
+	// touches counts the calls of BeforeTouch, and pauses those that were chosen for a fault.
+	touches, pauses int
+}
+
+// startRound starts the streams of faults: one of outages, and one for each kind of fault that hits a call.
+func startRound(s *Session, seed uint64, idPrefix string) *round {
+	r := &round{Session: s, seed: seed, idPrefix: idPrefix, sparse: make(chan struct{})}
+	r.permanent, r.endAll = context.WithCancel(context.Background())
+	r.transient, r.endTransient = context.WithCancel(r.permanent)
+
+	r.streams.Go(r.keepTime)
+	r.streams.Go(r.injectOutages)
+	for i, k := range callFaults {
+		if s.config.Kinds.Has(k.kind) {
+			r.streams.Go(func() { r.injectCallFaults(1+i, k) })
+		}
+	}
+	return r
+}
+
+// keepTime makes the faults sparse, and finishes the round after Config.Length. Both count from the first request.
+func (r *round) keepTime() {
+	if r.AwaitActivity(r.transient) != nil {
+		return
+	}
+
+	defer time.AfterFunc(denseTime, func() { close(r.sparse) }).Stop()
+	if r.config.Length > 0 {
+		defer time.AfterFunc(r.config.Length, r.endTransient).Stop()
+	}
+	<-r.transient.Done()
+}
+
+func (r *round) isSparse() bool {
+	select {
+	case <-r.sparse:
+		return true
+	default:
+		return false
+	}
+}
+
+// The streams are that of the outages, those of callFaults, and that of the program's pauses. maxStreams leaves room,
+// so that a new kind does not change the faults of all seeds.
+const pauseStream, maxStreams = 19, 20
+
+// newRNG returns the number and the random source of a stream's fault with the given index. The streams take turns in
+// the numbers, so that none depends on how far the others have come.
+func (r *round) newRNG(stream, index int) (number int, rng *rand.Rand) {
+	number = 1 + stream + index*maxStreams
+	return number, rand.New(rand.NewPCG(r.seed, uint64(number))) //nolint:gosec // must be reproducible
+}
+
+// streamRNG returns the random source for the choices that concern a whole stream.
+func (r *round) streamRNG(stream int) *rand.Rand {
+	return rand.New(rand.NewPCG(^r.seed, uint64(stream))) //nolint:gosec // must be reproducible
+}
+
+// admit records a fault that is about to begin and returns true, unless Config.Only omits it.
+func (r *round) admit(number int, kind faults.Kind, text string, length time.Duration) bool {
+	f := seedtest.Fault{ID: fmt.Sprint(r.idPrefix, number), Kind: string(kind), Text: fmt.Sprintf("%s: %s", kind, text)}
+	if !r.config.Only.Includes(f.ID) {
+		return false
+	}
+
+	r.Locked(func() { r.injected = append(r.injected, f) })
+	if r.config.OnFault != nil {
+		r.config.OnFault(f, length)
+	}
+	return true
+}
+
+// outlast keeps WaitForFaults from cutting short a fault that begins now.
+func (r *round) outlast(length time.Duration) {
+	r.Locked(func() { r.longOutageEnd = time.Now().Add(max(length, time.Until(r.longOutageEnd))) })
+}
+
+func (r *round) untilLongFaultsEnd() (rest time.Duration) {
+	r.Locked(func() { rest = time.Until(r.longOutageEnd) })
+	return rest
+}
+
+// pause waits between two faults of a stream. It returns false if the round is finished first.
+func (r *round) pause(d time.Duration) bool {
+	if r.isSparse() {
+		d *= sparseFactor
+	}
+	return sleep(r.transient, d)
+}
+
+// newGenerator returns a generator that aims at what the clients are doing now.
+func (r *round) newGenerator(rng *rand.Rand) *generator {
+	g := &generator{Rand: rng, Activity: r.Activity(), maxTTL: maxRegularTTL}
+	r.Observe(func(w *raftsim.World) {
+		for _, id := range w.MemberIDs() {
+			if !w.Member(id).Removed {
+				g.members = append(g.members, raft.Name(id))
+			}
+		}
+	})
+	return g
+}
+
+// execAll executes commands that are separated by semicolons.
+func (r *round) execAll(commands string) {
+	for command := range strings.SplitSeq(commands, ";") {
+		if command != "" {
+			_ = r.Exec(command) // fails if the client has just left, or the cluster has stopped
+		}
+	}
+}
+
+// awaitCallCount waits until the program has made n calls in all, and returns false if that takes longer than limit.
+func (r *round) awaitCallCount(n int, limit time.Duration) bool {
+	ctx, cancel := context.WithTimeout(r.transient, limit)
+	defer cancel()
+	return r.AwaitTraffic(ctx, func(t simserver.Traffic) bool { return t.Calls >= n })
+}
+
+// sleep waits for d, and returns false if ctx ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}

@@ -1,0 +1,72 @@
+package simserver
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/castaway-kv/castaway/kv"
+)
+
+// The summary counts a lost session and an unknown outcome only if there is one, and the narrative explains both.
+func TestSummaryAndNarrative(t *testing.T) {
+	inBubble(t, func(t *testing.T, c testCluster) {
+		do := func(request kv.Request) error {
+			_, err := c.Member(1).Do(c.clientContext(), request)
+			return err
+		}
+
+		for id := range kv.LeaseID(3) {
+			must(t, do(kv.LeaseGrantRequest{ID: id + 1, TTL: 5}))
+		}
+		must(t, do(kv.LeaseKeepAliveRequest{ID: 1}))
+		must(t, do(kv.LeaseKeepAliveRequest{ID: 2}))
+		must(t, do(kv.LeaseRevokeRequest{ID: 2}))
+		if do(kv.LeaseRevokeRequest{ID: 2}) == nil {
+			t.Error("a lease was revoked twice")
+		}
+
+		must(t, c.Exec("pass-revisions"))
+		if got, want := c.Summary(), (Summary{Requests: 7, Leases: 2}); got != want {
+			t.Errorf("without faults: %v, want %v", got, want)
+		}
+
+		must(t, c.Exec("when op-invoked of write drop response"))
+		must(t, do(kv.TxnRequest{Success: []kv.Request{kv.RangeRequest{Span: kv.Span{Key: "k"}}}}))
+		if c.put(1, "k") == nil {
+			t.Error("the response to the first write was not dropped")
+		}
+
+		time.Sleep(time.Minute) // lease 3 expires too, but nobody has kept it alive
+		for range 100 {
+			must(t, c.put(1, "last"))
+		}
+		if got, want := c.Summary(), (Summary{Requests: 109, Leases: 2, SessionsLost: 1, UnknownOutcomes: 1}); got != want {
+			t.Errorf("with faults: %v, want %v", got, want)
+		}
+
+		text := c.Narrative()
+		for _, want := range []string{"the response to c1 is dropped", "1 expires", "it may have taken effect", "…", "put last v"} {
+			if !strings.Contains(text, want) || strings.Count(text, "\n") > 20 {
+				t.Errorf("want a short narrative with %q:\n%s", want, text)
+			}
+		}
+	})
+}
+
+func TestInvalidCommands(t *testing.T) {
+	inBubble(t, func(t *testing.T, c testCluster) {
+		must(t, c.Join("c1"))
+		for command, want := range map[string]string{
+			"partition client":       "expected a client",
+			"partition client c2":    `no client "c2"`,
+			"partition client c1 S4": `found "S4"`,
+			"crash S9":               "S9",
+			"compact now":            "compact",
+		} {
+			if err := c.Exec(command); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("%s: %v, want an error with %s", command, err, want)
+			}
+		}
+	})
+}

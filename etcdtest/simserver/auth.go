@@ -1,0 +1,83 @@
+package simserver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"github.com/castaway-kv/castaway/kv/auth"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/replica"
+	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/authn"
+)
+
+// Authenticator returns what the member's api.Config needs for logins: the cluster's passwords, and its simple tokens.
+// The simulation sees neither, only the auth.Caller of each request.
+func (m *Member) Authenticator() *authn.Authenticator {
+	return &authn.Authenticator{Tokens: m.cluster.tokens.At(m.id), Passwords: &m.cluster.passwords}
+}
+
+// SetTokenTTL sets how long a member accepts a token that is not used there, like etcd's --auth-token-ttl. The default
+// is five minutes.
+func (c *Cluster) SetTokenTTL(ttl time.Duration) { c.tokens.SetTTL(ttl) }
+
+// awaitLogin waits until the member knows the users and roles with which the token of a call was issued. Like etcd, a
+// member that lags must not deny a new user.
+func (m *Member) awaitLogin(ctx context.Context) error {
+	caller := server.Caller(m.Authenticator().Identify(ctx))
+	if caller.Credential != auth.Token {
+		return nil
+	}
+	return m.await(ctx, func(r *replica.Replica) bool {
+		if r == nil {
+			// The member has been removed, and will learn nothing more.
+			return true
+		}
+		state := r.Machine().Auth()
+		return !state.Enabled() || state.Revision() >= caller.Revision
+	})
+}
+
+// noteFailedLogin returns the error of a call. It adds a wrong password to the narrative, because the simulation sees
+// only the read with which a login begins.
+func (m *Member) noteFailedLogin(ctx context.Context, err error) error {
+	if errors.Is(err, rpctypes.ErrGRPCAuthFailed) {
+		client, _ := identifyClient(ctx)
+		m.cluster.Narrate(client + ": login → " + auth.ErrFailed.Error())
+	}
+	return err
+}
+
+// simulatedCaller returns the caller of an action. The cluster's own requests are anonymous as long as there are no
+// users, so that runs without authentication don't mention it. It needs c.mu.
+func (c *Cluster) simulatedCaller(caller auth.Caller) auth.Caller {
+	knowsUsers := func(m *Member) bool {
+		r := c.world.Replica(m.id)
+		return r != nil && !new(r.Machine().Auth()).IsNew()
+	}
+	if caller.Credential == auth.Internal && !c.activity.hasChangedUsers &&
+		!slices.ContainsFunc(c.roster.list, knowsUsers) {
+		return auth.Caller{}
+	}
+	return caller
+}
+
+// expireTokens executes "expire-tokens" for the named members.
+func (c *Cluster) expireTokens(names []string) error {
+	members, where, err := c.parseMembers(names)
+	if err != nil {
+		return fmt.Errorf("expire-tokens: %w", err)
+	}
+	return c.submitAndWait(input{content: "expire-tokens"}, func(at unit.Time) error {
+		for _, id := range members {
+			c.tokens.Forget(id)
+		}
+		c.narrative.AddText(at, "all tokens expire at "+where)
+		return nil
+	})
+}
