@@ -29,6 +29,7 @@ func TestAuthIsDeterministic(t *testing.T) {
 		if lease, err := client.Grant(ctx, 5); err == nil {
 			_, _ = client.KeepAlive(ctx, lease.ID) // it ends with ctx
 		}
+
 		for range 8 {
 			var other sync.WaitGroup // so that two requests find their token expired in the same instant
 			other.Go(func() {
@@ -42,6 +43,7 @@ func TestAuthIsDeterministic(t *testing.T) {
 			other.Wait()
 			time.Sleep(time.Second)
 		}
+
 		cluster.EndFaults()
 		time.Sleep(10 * time.Second)
 		if _, err := client.Put(ctx, "a/1", "x"); err != nil {
@@ -79,6 +81,7 @@ func TestUsers(t *testing.T) {
 				t.Errorf("%s: error = %v, want %v", what, err, want)
 			}
 		}
+
 		_, err := anonymous.Authenticate(ctx, "root", "")
 		want("a login as root before it has a password", err, rpctypes.ErrAuthFailed)
 		_, err = anonymous.Get(ctx, "a/1")
@@ -93,6 +96,7 @@ func TestUsers(t *testing.T) {
 		if r := <-anna.Watch(ctx, "b/1"); r.Err() == nil {
 			t.Errorf("anna watches b/1: %+v", r)
 		}
+
 		// As in etcd, the errors of locks have no status code. An empty message encodes a lock with the empty name.
 		err = anna.ActiveConnection().Invoke(ctx, "/v3lockpb.Lock/Lock", &emptypb.Empty{}, &emptypb.Empty{})
 		want("anna locks", err, status.Error(codes.Unknown, rpctypes.ErrPermissionDenied.Error()))
@@ -102,6 +106,7 @@ func TestUsers(t *testing.T) {
 		if r := <-events; len(r.Events) != 1 {
 			t.Errorf("anna watches a/1: %+v", r)
 		}
+
 		cluster.Compact()
 		_, err = anna.Get(ctx, "a/1", clientv3.WithRev(put.Header.Revision-1))
 		want("a get before the operator's compaction", err, rpctypes.ErrCompacted)
@@ -111,6 +116,7 @@ func TestUsers(t *testing.T) {
 		withToken := metadata.AppendToOutgoingContext(ctx, "token", login.Token)
 		_, err = anonymous.Get(withToken, "a/1")
 		want("a get with a new token", err, nil)
+
 		time.Sleep(61 * time.Second)
 		_, err = anonymous.Get(withToken, "a/1")
 		want("a get with an old token", err, rpctypes.ErrInvalidAuthToken)

@@ -6,21 +6,20 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math/rand"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/cryptotest"
 	"testing/synctest"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/etcdtest/explore"
-	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
-	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
-	"github.com/castaway-kv/castaway/internal/etcdtest/stall"
+	"github.com/castaway-kv/castaway/etcdtest/inject"
+	"github.com/castaway-kv/castaway/etcdtest/internal/explore"
+	"github.com/castaway-kv/castaway/etcdtest/internal/stall"
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -37,6 +36,10 @@ type task struct {
 	// Schedules, unless it is empty, replaces the seed. Describe records their steps.
 	Schedules []explore.Schedule
 	Describe  bool
+	// Unwinds lets the goroutines of a crashed Process run their deferred calls.
+	Unwinds bool
+	// TracesOrigins records where each goroutine was started, which is slow.
+	TracesOrigins bool
 	// NoSeed makes Run return at once.
 	NoSeed bool
 	// Timeout, unless it is 0, replaces the default of the option Timeout.
@@ -69,6 +72,8 @@ const (
 	completed ending = "completed"
 	// stalled is a seed that needs real time, or more of it.
 	stalled ending = "stalled"
+	// stalledByDead is one that waits for a mutex after a Process has crashed, which may have held it.
+	stalledByDead ending = "stalled-by-dead"
 	// undecided is a schedule that can't be followed to an end.
 	undecided   ending = "undecided"
 	failed      ending = "failed"
@@ -85,7 +90,7 @@ func (e ending) verdict() seedtest.Verdict {
 		return seedtest.NotRun
 	case completed:
 		return seedtest.Passed
-	case stalled, undecided:
+	case stalled, stalledByDead, undecided:
 		return seedtest.Undecided
 	case castawayBug:
 		return seedtest.Bug
@@ -178,13 +183,6 @@ func unfinishedEnding(withoutFaults time.Duration) ending {
 	return hung
 }
 
-// seedRandomSources makes math/rand and crypto/rand depend on the seed. math/rand/v2 can't be seeded.
-func seedRandomSources(t *testing.T, seed uint64) {
-	rand.Seed(int64(seed))           //nolint:staticcheck,gosec // for libraries that use the global source
-	defer func() { _ = recover() }() // cryptotest refuses parallel tests
-	cryptotest.SetGlobalRandom(t, seed)
-}
-
 // runInBubble is like synctest.Test, but abandons the goroutines that are still blocked when test has ended.
 func runInBubble(t *testing.T, test func(*testing.T)) {
 	var ended atomic.Bool
@@ -224,7 +222,7 @@ func (c *child) run(t *testing.T, test func(*testing.T, *Cluster), s *settings) 
 		Length:  c.RealTime / 2, // leaves time without faults, in which a hang shows
 		OnEvent: onEvent, OnFault: onFault,
 	})
-	c.cluster.Store(cluster)
+	c.supervise(cluster)
 	isOver := func() bool { return !isRunning || cluster.hasFailed() }
 	cluster.sim.WatchNarrative(isOver, func(text string) { c.write(record{Narrative: text}) })
 
@@ -260,12 +258,11 @@ func (c *child) explore(t *testing.T, test func(*testing.T, *Cluster), s *settin
 		var hasPassed bool
 		runInBubble(t, func(t *testing.T) {
 			cluster := startExploration(t, s, config, c.abort)
-			c.cluster.Store(cluster)
+			c.supervise(cluster)
 			t.Cleanup(func() {
 				trace := cluster.stopExploration()
-				if hasPassed = cluster.result().Verdict == seedtest.Passed; hasPassed {
-					c.write(record{Trace: &trace})
-				}
+				hasPassed = cluster.result().Verdict == seedtest.Passed
+				c.write(record{Trace: &trace})
 				c.finish(completed, "")
 			})
 			callTest(t, test, cluster)
@@ -274,6 +271,15 @@ func (c *child) explore(t *testing.T, test func(*testing.T, *Cluster), s *settin
 			return
 		}
 	}
+}
+
+// supervise makes a new cluster the current one.
+func (c *child) supervise(cluster *Cluster) {
+	cluster.abort = c.abort
+	if c.Unwinds || c.RealTime > 0 { // in real time, nothing would notice a stall
+		cluster.unwind()
+	}
+	c.cluster.Store(cluster)
 }
 
 // callTest calls test. Its name identifies the test's goroutine in a stack trace.
@@ -337,9 +343,18 @@ func (c *child) write(r record) {
 
 // watchClock aborts the seed if virtual time stops.
 func (c *child) watchClock() {
-	if s := stall.Await(c.virtualTime.Load, c.ended.Load); s.Busy {
+	s := stall.Await(c.virtualTime.Load, c.ended.Load)
+	cluster := c.cluster.Load()
+	mayBeHeldByDead := s.Cause == goruntime.Mutex && cluster != nil && cluster.hasDeadProcess()
+
+	switch {
+	case s.Cause == goruntime.Busy:
 		c.abort(stuck, "the test does not end: "+s.Text)
-	} else {
+	case mayBeHeldByDead && !c.Unwinds:
+		c.abort(stalledByDead, s.Text)
+	case s.IsDeadlock && !mayBeHeldByDead && len(c.Schedules) > 0: // a seed is repeated in real time instead
+		c.abort(stuck, "deadlock: "+s.Text+", and no request is in flight")
+	default:
 		c.abort(stalled, s.Text)
 	}
 }

@@ -18,14 +18,14 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
-	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/etcdtest/internal/process"
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -155,23 +155,38 @@ func dialOptionsFor(target *url.URL) []grpc.DialOption {
 	}
 
 	c, isReliable := value.(*Cluster), strings.HasSuffix(member, simserver.Reliable)
+	owner := process.Current()
 	if c.exploration != nil {
-		return c.exploration.DialOptions(isReliable)
+		return append(owner.DialOptions(), c.exploration.DialOptions(isReliable)...)
 	}
 
 	x := c.clientAt(target.Host, isReliable)
-	reconnect := backoff.DefaultConfig // but with the same jitter for all attempts
+	if owner != nil {
+		c.sim.SetProcess(x.name, owner)
+	}
+	return append(owner.DialOptions(), adaptDialOptions(x.dialOptions))
+}
+
+// dialOptions returns the options that connect x to the simulation, given those of the program. They replace its dialer
+// and its TLS configuration, which can't reach a simulated member, and otherwise only remove randomness.
+func (x *client) dialOptions(own ownDialOptions) []grpc.DialOption {
+	reconnect := &own.connect.Backoff // with the same jitter for all attempts
 	reconnect.BaseDelay = time.Duration(float64(reconnect.BaseDelay) * (1 + reconnect.Jitter*x.jitter))
 	reconnect.Jitter = 0
-	return []grpc.DialOption{
-		grpc.WithContextDialer(x.dial),
-		grpc.WithTransportCredentials(insecure.NewCredentials()), // no client could verify a member's certificate
-		grpc.WithConnectParams(grpc.ConnectParams{Backoff: reconnect, MinConnectTimeout: 20 * time.Second}),
-		grpc.WithStaticStreamWindowSize(simserver.WindowBytes),
-		grpc.WithDisableServiceConfig(),
-		grpc.WithDefaultServiceConfig(`{"loadBalancingPolicy":"` + balancerName + `"}`),
+
+	options := []grpc.DialOption{
+		grpc.WithContextDialer(x.dial), grpc.WithTransportCredentials(insecure.NewCredentials()),
+		grpc.WithConnectParams(own.connect),
 		grpc.WithChainUnaryInterceptor(x.interceptUnary), grpc.WithChainStreamInterceptor(x.interceptStream),
 	}
+	if !own.hasWindow {
+		options = append(options, grpc.WithStaticStreamWindowSize(simserver.WindowBytes))
+	}
+	if !own.hasServiceConfig {
+		options = append(options, grpc.WithDisableServiceConfig(),
+			grpc.WithDefaultServiceConfig(`{"loadBalancingPolicy":"`+balancerName+`"}`))
+	}
+	return options
 }
 
 // client is what a cluster knows of a clientv3.Client. It replaces the client's random choices by ones that depend on

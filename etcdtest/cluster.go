@@ -1,6 +1,7 @@
 package etcdtest
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"sync"
@@ -10,9 +11,10 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/castaway-kv/castaway/internal/etcdtest/explore"
-	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
-	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/etcdtest/inject"
+	"github.com/castaway-kv/castaway/etcdtest/internal/explore"
+	"github.com/castaway-kv/castaway/etcdtest/internal/process"
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -35,6 +37,14 @@ type Cluster struct {
 	// lockViolation describes the first use of a lock with a stale fencing token.
 	lockViolation atomic.Pointer[string]
 
+	// deadProcesses ends when the goroutines of crashed processes should exit, which unwind brings about.
+	deadProcesses context.Context //nolint:containedctx // a signal, not the context of a request
+	unwind        context.CancelFunc
+	// abort ends a test that can't return. It is nil unless the test has a process of its own.
+	abort func(ending, string)
+	// hasUsedRandom reports whether a program under Explore has used a seeded source.
+	hasUsedRandom func() bool
+
 	mu sync.Mutex
 	// clients holds the open clients that have made a call, by their address in memory.
 	clients map[string]*client
@@ -43,6 +53,8 @@ type Cluster struct {
 	// ports are the endpoints for other processes, one for each member.
 	ports *simserver.Ports
 	locks map[string]*Lock
+	// processes holds all incarnations of Process.
+	processes []*process.Process
 }
 
 // New starts a cluster and returns when it has a leader. The cluster stops when the test ends. Without options, it has
@@ -80,6 +92,7 @@ func newCluster(t testing.TB) *Cluster {
 		domain:    fmt.Sprintf("n%d.castaway.invalid:2379", numClusters.Add(1)),
 		inProcess: now == now.Round(0), //nolint:staticcheck // only a bubble has no monotonic clock
 	}
+	c.deadProcesses, c.unwind = context.WithCancel(context.Background())
 	clusters.Store(c.domain, c)
 	return c
 }
@@ -93,7 +106,7 @@ func (c *Cluster) simulation(method string) *inject.Session {
 	return c.sim
 }
 
-// startCluster starts a cluster with the faults of s, and waits for a leader. injection has only callbacks.
+// startCluster starts a cluster with the faults of s, and waits for a leader. injection needs no seed or kinds.
 func startCluster(t testing.TB, s *settings, injection inject.Config) *Cluster {
 	t.Helper()
 	config := s.config()
@@ -107,8 +120,10 @@ func startCluster(t testing.TB, s *settings, injection inject.Config) *Cluster {
 	c.inProcess = c.inProcess || s.inProcess
 
 	injection.Seed = s.seed
-	injection.Skip = s.skip
-	injection.Only = gotest.Faults(s.seed)
+	injection.Kinds = s.kinds
+	if injection.Only == nil {
+		injection.Only = gotest.Faults(s.seed)
+	}
 	c.sim = inject.NewSession(world, injection)
 	c.sim.WatchNarrative(c.hasFailed, nil)
 	c.sim.Advertise(c.memberURL)
@@ -145,6 +160,7 @@ func (c *Cluster) finish(repeatCommand string) {
 }
 
 func (c *Cluster) closeClients() {
+	c.unwind()
 	c.mu.Lock()
 	ownClients, clients := c.ownClients, c.clients
 	c.clients = map[string]*client{}
@@ -186,7 +202,7 @@ func (c *Cluster) result() inject.Result {
 		r.Raise(seedtest.Untested, "the test was skipped")
 	}
 	if violation := c.lockViolation.Load(); violation != nil {
-		r.Raise(seedtest.Failed, *violation)
+		r.Raise(seedtest.Failed, *violation, "stale token")
 	}
 	if c.t.Failed() {
 		r.Raise(seedtest.Failed, "")

@@ -16,6 +16,7 @@ func TestRequestsFailAfterViolation(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	synctest.Test(t, func(t *testing.T) {
 		client := etcdtest.New(t, etcdtest.Scenario(string(text))).Client()
 		time.Sleep(time.Second)

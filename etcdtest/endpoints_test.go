@@ -27,6 +27,7 @@ func TestEndpoints(t *testing.T) {
 	if _, err := client.Put(t.Context(), "k", "v"); err != nil {
 		t.Fatal(err)
 	}
+
 	r, err := http.Post(cluster.Endpoint()+"/v3/kv/range", "application/json", strings.NewReader(`{"key": "aw=="}`)) //nolint:noctx // it ends with the cluster
 	if err != nil {
 		t.Fatal(err)
@@ -71,6 +72,7 @@ func TestEndpointsInBubble(t *testing.T) {
 		if got := responders(t, client); len(got) != 2 || got[2] {
 			t.Errorf("the members %v respond, want all but S2", got)
 		}
+
 		cluster.Do("heal")
 		if got := responders(t, client); len(got) != 3 {
 			t.Errorf("after heal, the members %v respond", got)
@@ -101,9 +103,11 @@ func TestBackoff(t *testing.T) {
 			responders(t, client)
 			cluster.Do("crash S1 S2 S3")
 			time.Sleep(5 * time.Minute)
-			if cluster.Do("restart"); endFaults {
+			cluster.Do("restart")
+			if endFaults {
 				cluster.EndFaults()
 			}
+
 			restarted := time.Now()
 			if _, err := client.Get(t.Context(), "k"); err != nil || endFaults != (time.Since(restarted) < 5*time.Second) {
 				t.Errorf("EndFaults is %v: after %v: %v", endFaults, time.Since(restarted), err)
@@ -125,6 +129,7 @@ func TestFaultsWithoutQuorum(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
 		cluster.Do("crash S1 S2")
 		cluster.Do("crash S1")
 		cluster.Compact()

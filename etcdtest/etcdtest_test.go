@@ -13,6 +13,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/castaway-kv/castaway/etcdtest"
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -24,7 +25,7 @@ var repeats = flag.Int("repeats", 2, "how often the tests of determinism run eac
 // checkDeterministic runs a program repeatedly for each seed. All runs, and a replay of their scenario, must have the
 // same hash.
 func checkDeterministic(t *testing.T, program func(*testing.T, *etcdtest.Cluster)) {
-	gotest.RunSubtests(t, gotest.NewSuite[*seedtest.Outcome](t, 10), func(t *testing.T, seed uint64) {
+	gotest.RunSubtests(t, gotest.NewSuite[*seedtest.Outcome](t, depth.Count(2, 10)), func(t *testing.T, seed uint64) {
 		hashes := make([]uint64, *repeats)
 		for i := range hashes {
 			synctest.Test(t, func(t *testing.T) {
@@ -41,6 +42,7 @@ func checkDeterministic(t *testing.T, program func(*testing.T, *etcdtest.Cluster
 				}
 			})
 		}
+
 		if distinct := slices.Compact(slices.Sorted(slices.Values(hashes))); len(distinct) > 1 {
 			t.Errorf("the runs have the hashes %x", distinct)
 		}
@@ -68,11 +70,13 @@ func increment(t *testing.T, client *clientv3.Client, key string) bool {
 		if err != nil {
 			continue
 		}
+
 		n, revision := 0, int64(0)
 		if len(r.Kvs) > 0 {
 			n, _ = strconv.Atoi(string(r.Kvs[0].Value))
 			revision = r.Kvs[0].ModRevision
 		}
+
 		txn, err := client.Txn(t.Context()).If(clientv3.Compare(clientv3.ModRevision(key), "=", revision)).
 			Then(clientv3.OpPut(key, strconv.Itoa(n+1))).Commit()
 		if err != nil || txn.Succeeded {
@@ -99,6 +103,7 @@ func TestCounter(t *testing.T) {
 				}
 			})
 		}
+
 		workers.Wait()
 		r, err := cluster.Client().Get(t.Context(), "n")
 		if err != nil {
@@ -119,6 +124,7 @@ func TestSimultaneousDeadlines(t *testing.T) {
 		if _, err := client.Get(t.Context(), "k"); err != nil {
 			t.Fatal(err)
 		}
+
 		cluster.Do("isolate S1")
 		cluster.Do("isolate S2")
 

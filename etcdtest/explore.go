@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/etcdtest/explore"
+	"github.com/castaway-kv/castaway/etcdtest/internal/explore"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 )
@@ -26,17 +26,19 @@ func init() {
 
 // Explore calls test once for each schedule: each order in which etcd can serve the requests of its clients and deliver
 // their watch events, with each fault at each place. It begins with the schedules that depart least from the order in
-// which every client runs until it blocks, and reports the first that fails. See [the guide].
+// which every client runs until it blocks. After a failure, it continues for a while, and reports each distinct one.
+// See [the guide].
 //
-// By default, a schedule has at most one fault (a timeout, an expired lease or a compaction) and one stall of
-// three seconds, and the search ends after 10,000 schedules. MaxFaults, MaxStall, MaxSchedules and Without change that.
+// By default, a schedule has at most one fault and one stall of three seconds, and the search ends after 10,000
+// schedules. MaxFaults, MaxStall, MaxSchedules, With and Without change that.
+//
 // A pass says how far the search has come, and warns unless it is complete. The options Seeds, Members, Faults,
 // TokenTTL and Scenario have no effect, and the cluster's methods Do, AddUser, Hash and Scenario fail.
 //
-// Time passes only while every client waits, and requests take none. A timeout comes either at once, as when a
-// connection breaks, or at the request's deadline. Requests about users and maintenance end the test without a verdict.
+// A request takes a microsecond, and more time passes only while every client waits. Requests about users, and most
+// about maintenance, end the test without a verdict.
 //
-// The test must be deterministic, and end by itself. Explore fails without a verdict if it finds that it is not, if
+// The test must be deterministic, and end by itself. Explore fails without a verdict if it often is not, if
 // virtual time stalls because a mutex is held during a request, or if there is only one schedule. As with Run, the test
 // runs in other processes, but each of them runs many schedules unless the test has global state.
 //
@@ -58,7 +60,7 @@ func Explore(t *testing.T, test func(t *testing.T, cluster *Cluster), options ..
 		}
 	}
 	if !*isolateFlag || r.needsSameProcess(e.failuresAroundRun) {
-		e.maxBatch = maxBatch
+		e.maxBatch, e.usualTrace = maxBatch, nil
 		if !e.search(1, e.runInThisProcess) {
 			return
 		}
@@ -74,6 +76,13 @@ type explorer struct {
 	// maxBatch is the greatest number of schedules for one process.
 	maxBatch          int
 	failuresAroundRun []*result
+	// usualTrace is that of the default schedule, if two runs in one process have agreed on it. repeated counts the
+	// schedules that have diverged and were run again.
+	usualTrace *explore.Trace
+	repeated   int
+
+	// failures holds the schedules that have not passed. The search ends at the first without a verdict.
+	failures []*result
 }
 
 // maxBatch limits the memory of the goroutines that the schedules of one process leave behind.
@@ -91,16 +100,46 @@ func (e *explorer) limit() int {
 	return cmp.Or(int(*schedulesFlag), own) //nolint:gosec // a count
 }
 
+// attempts is how often a schedule is tried if its runs differ. On a busy machine, Go sometimes preempts a goroutine,
+// which changes the order in which a correct program draws random numbers, for example.
+const attempts = 4
+
 // chooseBatchSize finds out whether a schedule leaves something behind that changes the next one in its process.
 func (e *explorer) chooseBatchSize() {
 	e.t.Helper()
 	e.maxBatch = maxBatch
-	x := e.runInChild([]explore.Schedule{{}, {}})
-	isRepeated := len(x.traces) == 2 && slices.Equal(x.traces[0].Forks, x.traces[1].Forks)
-	if len(x.traces) > 0 && !isRepeated {
-		e.maxBatch = 1
-		e.t.Log("etcdtest: a second run in the same process differs, so each schedule needs its own. That is slower.")
+	for range attempts {
+		x := e.runInChild([]explore.Schedule{{}, {}})
+		if len(x.traces) == 0 {
+			return
+		}
+		if len(x.traces) == 2 && slices.Equal(x.traces[0].Forks, x.traces[1].Forks) {
+			e.usualTrace = &x.traces[0]
+			return
+		}
 	}
+
+	e.maxBatch = 1
+	e.t.Log("etcdtest: a second run in the same process differs, so each schedule needs its own. That is slower.")
+}
+
+// usual returns the trace of a schedule in the usual order of goroutines, given that of one run. A program that often
+// differs from that order still gets no verdict.
+func (e *explorer) usual(schedule explore.Schedule, trace explore.Trace) explore.Trace {
+	switch {
+	case e.usualTrace == nil:
+	case len(schedule.Departures) == 0:
+		return *e.usualTrace
+	case trace.HasDiverged && e.repeated <= attempts+e.schedules.Finished/100:
+		e.repeated++
+		x := e.runInChild(slices.Repeat([]explore.Schedule{schedule}, attempts))
+		i := slices.IndexFunc(x.traces, func(t explore.Trace) bool { return !t.HasDiverged })
+		if i >= 0 && x.Verdict == seedtest.Passed {
+			trace = x.traces[i]
+			trace.Caveats |= explore.Scheduler
+		}
+	}
+	return trace
 }
 
 // search runs schedules until there are no more, or the time is over. It returns false if it has already reported
@@ -118,10 +157,23 @@ func (e *explorer) search(workers int, run func([]explore.Schedule) *result) boo
 		Limit: e.limit(), Shard: e.plan.Shard, Shards: e.plan.Shards, NoReduction: e.settings.noReduction,
 	}
 	e.schedules = s
+	isOver := e.runRounds(workers, run)
+	if len(e.failures) > 0 {
+		e.reportFailures()
+		return false
+	}
+	return isOver
+}
+
+// runRounds runs the schedules of the search. It returns false if that can't continue.
+func (e *explorer) runRounds(workers int, run func([]explore.Schedule) *result) bool {
+	e.t.Helper()
+	s := e.schedules
 	began, reported := time.Now(), time.Now()
 	for size := 1; ; {
 		batches := slices.Collect(slices.Chunk(s.Next(workers*size), size))
-		if len(batches) == 0 {
+		isLate := len(e.failures) > 0 && time.Since(e.firstFailure) > e.furtherTime()
+		if len(batches) == 0 || isLate {
 			return true
 		}
 		roundBegan := time.Now()
@@ -132,6 +184,11 @@ func (e *explorer) search(workers int, run func([]explore.Schedule) *result) boo
 		// A round should take about a second: longer than the start of a process, and shorter than any budget.
 		elapsed := time.Since(roundBegan)
 		size = min(1+int(float64(len(batches[0]))/max(elapsed.Seconds(), 1e-3)), e.maxBatch)
+		if len(e.failures) > 0 {
+			size = min(size, 20) // each failure discards the rest of its round
+			continue
+		}
+
 		if e.plan.Budget > 0 && time.Since(began) >= e.plan.Budget {
 			return true
 		}
@@ -145,7 +202,7 @@ func (e *explorer) search(workers int, run func([]explore.Schedule) *result) boo
 	}
 }
 
-// runRound runs batches at once, and adds their traces to the search in order. Its result is that of search.
+// runRound runs batches at once, and adds their traces to the search in order. Its result is that of runRounds.
 func (e *explorer) runRound(batches [][]explore.Schedule, run func([]explore.Schedule) *result) bool {
 	e.t.Helper()
 	results := make([]*result, len(batches))
@@ -156,22 +213,40 @@ func (e *explorer) runRound(batches [][]explore.Schedule, run func([]explore.Sch
 	workers.Wait()
 
 	for i, x := range results {
-		for _, trace := range x.traces {
-			e.schedules.Add(trace)
+		for j, trace := range x.traces {
+			e.schedules.Add(e.usual(batches[i][j], trace))
 		}
 
 		if !e.hasBegun(x) {
 			return false
 		}
 		if x.Verdict != seedtest.Passed {
-			e.reportSchedule(fmt.Sprint("schedule ", e.schedules.Finished+1), batches[i][len(x.traces)], x)
-			return false
+			return e.addFailure(batches[i][len(x.traces)], x)
 		}
 		if len(x.traces) < len(batches[i]) {
 			break // goroutines that a schedule has left behind have stalled the process
 		}
 	}
 	return true
+}
+
+// After its first failure, a search runs as many schedules again, and minFurtherSchedules more. Each failure costs a
+// process, so it ends at maxFailures.
+const minFurtherSchedules, maxFailures = 1000, 50
+
+// addFailure records that the next schedule of the search has not passed, and reports whether the search continues.
+func (e *explorer) addFailure(schedule explore.Schedule, x *result) bool {
+	s := e.schedules
+	s.Add(x.failedTrace.AfterFailure())
+	x.schedule, x.scheduleNumber = schedule, s.Finished
+	e.failures = append(e.failures, x)
+	if len(e.failures) == 1 {
+		s.Limit = min(s.Limit, 2*s.Finished+minFurtherSchedules)
+		e.firstFailure = time.Now()
+	}
+
+	isIsolated := x.ending != unreached
+	return x.Verdict == seedtest.Failed && isIsolated && len(e.failures) < maxFailures
 }
 
 // hasBegun reports whether a process has got as far as its schedules, and notes if the code around Explore has failed.
@@ -217,9 +292,9 @@ func (e *explorer) runInThisProcess(batch []explore.Schedule) *result {
 
 // startExploration returns a cluster that follows a schedule. abort is called if the test can't end normally.
 func startExploration(t *testing.T, s *settings, config explore.Config, abort func(ending, string)) *Cluster {
-	seedRandomSources(t, 0)
 	c := newCluster(t)
 
+	c.hasUsedRandom = resetRandomSources(t)
 	config.Bounds, config.Endpoint = s.bounds(), c.memberURL(1)
 	config.Abort = func(reason string) { abort(undecided, reason) }
 	c.exploration = explore.Start(config)
@@ -232,5 +307,9 @@ func startExploration(t *testing.T, s *settings, config explore.Config, abort fu
 // stopExploration ends the schedule.
 func (c *Cluster) stopExploration() explore.Trace {
 	clusters.Delete(c.domain)
-	return c.exploration.Stop()
+	trace := c.exploration.Stop()
+	if !trace.HasRetried && c.hasUsedRandom() {
+		trace.Caveats |= explore.RandomNumbers
+	}
+	return trace
 }

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/castaway-kv/castaway/etcdtest/internal/explore"
 	"github.com/castaway-kv/castaway/internal/english"
-	"github.com/castaway-kv/castaway/internal/etcdtest/explore"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 )
@@ -14,7 +14,7 @@ import (
 // conclude reports the result of a search in which no schedule has failed.
 func (e *explorer) conclude() {
 	e.t.Helper()
-	s := e.schedules
+	s, bounds := e.schedules, e.settings.bounds()
 	switch {
 	case s.Diverged > 0:
 		e.t.Errorf("etcdtest: there is no verdict: in %d of %d schedules, the program has not repeated what it did in "+
@@ -25,10 +25,38 @@ func (e *explorer) conclude() {
 	case !s.IsComplete():
 		gotest.Announce(e.t, "etcdtest: warning: "+e.formatPass()+
 			" To get further, use fewer requests, MaxStall(0), or a higher -castaway.schedules.")
-		e.t.Log(s.FormatCoverage())
+		e.t.Log(s.FormatCoverage(bounds))
 	default:
-		e.t.Log("etcdtest: " + e.formatPass() + "\n" + s.FormatCoverage())
+		e.t.Log("etcdtest: " + e.formatPass() + "\n" + s.FormatCoverage(bounds))
 	}
+
+	for _, warning := range s.Caveats.Warnings(bounds) {
+		gotest.Announce(e.t, "etcdtest: warning: "+warning)
+	}
+}
+
+// reportFailures reports each distinct failure, or else the schedule that has had no verdict.
+func (e *explorer) reportFailures() {
+	report := func(x *result) { e.reportSchedule(fmt.Sprint("schedule ", x.scheduleNumber), x.schedule, x) }
+	groups := groupFailures(e.failures)
+	if len(groups) == 0 {
+		report(e.failures[0])
+	}
+
+	for i, group := range groups {
+		if n := e.schedules.Finished; n > 1 {
+			e.printHeading(groups, i, fmt.Sprintf("the first %d schedules", n))
+		}
+		if i < maxReports {
+			report(group[0])
+		} else {
+			e.print("To see it: " + e.commandFor(group[0].schedule) + "\n")
+		}
+	}
+}
+
+func (e *explorer) commandFor(schedule explore.Schedule) string {
+	return gotest.Command(e.t.Name(), "-castaway.schedule="+schedule.String())
 }
 
 func (e *explorer) formatPass() string { return e.schedules.FormatPass(e.settings.bounds()) }
@@ -78,16 +106,16 @@ func (e *explorer) reportSchedule(name string, schedule explore.Schedule, first 
 
 	departures := english.Count(len(schedule.Departures), "departure")
 	page := explore.Page{
-		Test: e.t.Name(), Output: strings.TrimRight(x.output+x.Reason, "\n"), Steps: x.steps,
+		Test: e.t.Name(), Output: strings.TrimRight(x.output+x.Reason, "\n"), Steps: explore.Fold(x.steps),
 		Verdict: fmt.Sprintf("The program fails in %s, with %s from the default order:", name, departures),
-		Command: gotest.Command(e.t.Name(), "-castaway.schedule="+schedule.String()),
+		Command: e.commandFor(schedule),
 	}
 	switch {
 	case x.Verdict != first.Verdict:
 		page.Verdict = fmt.Sprintf("There is no verdict: %s does not repeat (first: %v; alone: %v). Does the program "+
 			"have global state, or depend on the order of goroutines? The first time:",
 			name, first.Verdict, x.Verdict)
-		page.Output = first.output + first.Reason
+		page.Output, page.Steps = first.output+first.Reason, nil // the steps are those of the other run
 	case x.Verdict != seedtest.Failed:
 		page.Verdict = "There is no verdict, because of " + name + ":"
 	}
@@ -96,9 +124,9 @@ func (e *explorer) reportSchedule(name string, schedule explore.Schedule, first 
 	for line := range strings.Lines(page.Output + "\n") {
 		text += "    " + line
 	}
-	if len(x.steps) > 0 {
-		text += "What happened (* is a departure):\n" + explore.FormatSteps(x.steps)
+	if len(page.Steps) > 0 {
+		text += "What happened (* is a departure):\n" + explore.FormatSteps(page.Steps)
 		text += "To see it: " + gotest.SaveReport(e.t, ".html", page.HTML()) + "\n"
 	}
-	fmt.Fprintln(e.t.Output(), text+"To repeat it: "+page.Command) //nolint:errcheck // a log
+	e.print(text + "To repeat it: " + page.Command + "\n")
 }

@@ -15,6 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
@@ -25,12 +26,14 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/internal/programs"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
 type test = func(*testing.T, *etcdtest.Cluster)
 
 // onlyOrders leaves no move but the choice of the next message.
-var onlyOrders = []etcdtest.Option{etcdtest.MaxFaults(0), etcdtest.MaxStall(0)}
+var onlyOrders = []etcdtest.Option{etcdtest.MaxFaults(0), etcdtest.MaxStall(0), etcdtest.Without(faults.SlowResponse)}
 
 func concurrently(functions ...func()) {
 	var all sync.WaitGroup
@@ -66,6 +69,7 @@ func addTwice(add func(context.Context, *clientv3.Client, string) error, sharesC
 				added.Add(1)
 			}
 		}
+
 		concurrently(once, once)
 
 		if n, _ := get(t, cluster.ReliableClient(), "n"); n < fmt.Sprint(added.Load()) {
@@ -87,6 +91,7 @@ func lockTwice(isWrong bool) test {
 				if holders.Add(1) > 1 {
 					t.Error("two clients hold the lock")
 				}
+
 				time.Sleep(200 * time.Millisecond)
 				holders.Add(-1)
 
@@ -151,7 +156,9 @@ func readInOrder(t *testing.T, cluster *etcdtest.Cluster) {
 			}
 		}
 	}
-	if concurrently(reader("1"), reader("2")); order == "21212121" {
+
+	concurrently(reader("1"), reader("2"))
+	if order == "21212121" {
 		t.Error("the readers have alternated")
 	}
 }
@@ -181,14 +188,14 @@ const noVerdict = "here is no verdict"
 var exploredSubjects = map[string]subject{
 	"lost-update": {
 		test: addTwice(programs.AddBlindly, false), fails: true, readsStacks: true,
-		want: []string{"with 1 departure", "an update is lost", `1\. c2: get n → no such key \(counter.go:\d+\)`, `\* +2\. c3: get n`},
+		want: []string{"with 1 departure", "an update is lost", `1\. c2: get n → no such key \(counter.go:\d+ ← .*explore_test.go:\d+`, `\* +2\. c3: get n`},
 	},
 	"lost-update-in-one-client": {test: addTwice(programs.AddBlindly, true), fails: true, want: []string{"with 1 departure"}},
 	"compare-and-swap": {
 		test: addTwice(programs.Add, false),
-		want: []string{`All \d+ schedules with at most 1 fault and 1 stall of 3s passed`, "Never explored: "},
+		want: []string{`All [\d,]+ schedules with at most 1 fault and 1 stall of 3s passed`, "Not explored: "},
 	},
-	"compare-and-swap-in-one-client": {test: addTwice(programs.Add, true), want: []string{"All "}},
+	"compare-and-swap-in-one-client": {slow: true, test: addTwice(programs.Add, true), want: []string{"All "}},
 	"stm": {want: []string{"All "}, options: onlyOrders, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		sell := func(ticket string) func() {
 			return func() { _ = programs.SellOnce(t.Context(), cluster.Client(), ticket) }
@@ -203,23 +210,23 @@ var exploredSubjects = map[string]subject{
 	"budget": {test: addTwice(programs.Add, false), flags: []string{"-castaway.for=1ns"}, want: []string{"warning: 1 schedule "}},
 	"retried-unlock": {
 		test: lockTwice(true), options: []etcdtest.Option{etcdtest.Without(faults.LeaseOutage)}, fails: true, slow: true,
-		want: []string{"two clients hold", `\*.*del lock/\w+ → timeout: the request is delayed`, `\*.*arrives late: del`},
+		want: []string{"two clients hold", `\*.*del lock/\w+ → .*the request is delayed`, `\*.*arrives late: del`},
 	},
 	"guarded-unlock": {
-		test: lockTwice(false), options: []etcdtest.Option{etcdtest.Without(faults.LeaseOutage), etcdtest.MaxStall(0), etcdtest.MaxSchedules(2500)},
+		test: lockTwice(false), options: []etcdtest.Option{etcdtest.Without(faults.LeaseOutage, faults.SlowResponse, faults.Crash, faults.Partition, faults.Transfer), etcdtest.MaxStall(0), etcdtest.MaxSchedules(2500)},
 		slow: true, want: []string{"complete only up to 3 departures"},
 	},
-	"expired-lease": {test: lockTwice(false), fails: true, want: []string{`\*.*c1’s lease expires`}},
+	"expired-lease": {slow: true, test: lockTwice(false), fails: true, want: []string{`\*.*c1’s lease expires`}},
 	"stale-holder": {
-		test: touchLocked, fails: true, want: []string{"the lock was lost", "with a slow response", "lease expires"},
+		test: touchLocked, fails: true, want: []string{"the lock was lost", "is suspended", "lease expires"},
 	},
 	"watch-gap": {
 		test: awaitKey("revision"), fails: true, readsStacks: true,
 		want: []string{"has not ended after 25h", `c1: watch ready \(explore_test.go:\d+\)`},
 	},
 	"compacted-watch": {test: awaitKey("retry"), fails: true, want: []string{"has been compacted", `\*.* compacts`}},
-	"resumed-watch":   {test: awaitKey(""), want: []string{"All ", "compactions"}},
-	"lost-read": {fails: true, want: []string{"get k → timeout: the request is lost"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"resumed-watch":   {test: awaitKey(""), want: []string{"All ", "compaction", "warning: a watch does not require a leader"}},
+	"lost-read": {fails: true, want: []string{"get k → missed deadline: the request is lost"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if _, err := cluster.Client().Get(ctx, "k"); err != nil {
@@ -235,8 +242,8 @@ var exploredSubjects = map[string]subject{
 	}},
 	"late-error": {fails: true, want: []string{"an error after 7s"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		began := time.Now()
-		if _, err := cluster.Client().Put(t.Context(), "k", ""); err != nil && time.Since(began) > 0 {
-			t.Error("an error after", time.Since(began))
+		if _, err := cluster.Client().Put(t.Context(), "k", ""); err != nil && time.Since(began) > time.Second {
+			t.Error("an error after", time.Since(began).Round(time.Second))
 		}
 	}},
 	"lost-transaction": {fails: true, want: []string{"the request is lost"}, test: readInTransaction},
@@ -298,7 +305,8 @@ var exploredSubjects = map[string]subject{
 	}},
 	"short-stall": {fails: true, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		began := time.Now()
-		if get(t, cluster.Client(), "k"); time.Since(began) > time.Second && time.Since(began) < 2*time.Second {
+		get(t, cluster.Client(), "k")
+		if time.Since(began) > time.Second && time.Since(began) < 2*time.Second {
 			t.Error("the read has taken", time.Since(began))
 		}
 	}},
@@ -346,6 +354,7 @@ var exploredSubjects = map[string]subject{
 			_, err := client.Put(ctx, "k", "v")
 			return err
 		}
+
 		client := cluster.Client()
 		if attempt(client) == nil {
 			return
@@ -396,7 +405,7 @@ var exploredSubjects = map[string]subject{
 			t.Error(r)
 		}
 	}},
-	"library": {test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"library": {options: []etcdtest.Option{etcdtest.Without(faults.LostRequest), etcdtest.MaxStall(0)}, want: []string{"warning: the program draws random"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		client, err := clientv3.New(clientv3.Config{
 			Endpoints: cluster.Endpoints(), Username: "anna", Password: "secret", RejectOldCluster: true,
 			DialTimeout: time.Second, DialOptions: []grpc.DialOption{grpc.WithBlock()}, Logger: zap.NewNop(), //nolint:staticcheck // as many do
@@ -405,7 +414,8 @@ var exploredSubjects = map[string]subject{
 			t.Fatal(err)
 		}
 		set(t, client, "owner", fmt.Sprint(rand.Int())) //nolint:gosec // seeded
-		if _ = client.Close(); put(t, client) == nil {
+		_ = client.Close()
+		if put(t, client) == nil {
 			t.Error("a closed client works")
 		}
 	}},
@@ -425,7 +435,7 @@ var exploredSubjects = map[string]subject{
 			}
 		},
 	},
-	"panics": {fails: true, readsStacks: true, want: []string{"panic: ", "timeout: the response is lost"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"panics": {fails: true, readsStacks: true, want: []string{"panic: ", "broken connection: the response is lost"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		r, _ := cluster.Client().Put(t.Context(), "k", "v")
 		t.Log(r.Header.Revision)
 	}},
@@ -443,7 +453,7 @@ var exploredSubjects = map[string]subject{
 	"stale-schedule": {
 		test: putOnce, flags: []string{"-castaway.schedule=7:1"}, fails: true, want: []string{noVerdict, "Has it changed"},
 	},
-	"polls-forever": {fails: true, slow: true, want: []string{noVerdict, "polls or retries forever", "…"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"polls-forever": {fails: true, slow: true, want: []string{noVerdict, "polls or retries forever", "more times until"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		for client := cluster.Client(); ; {
 			get(t, client, "k")
 		}
@@ -471,6 +481,80 @@ var exploredSubjects = map[string]subject{
 		test:  func(_ *testing.T, cluster *etcdtest.Cluster) { cluster.Do("crash leader") },
 		fails: true, want: []string{"Do needs Run or New"},
 	},
+	"two-failures": {fails: true, want: []string{`Failure 1 of 2, in \d+ of the first`, "a broken connection", "Failure 2 of 2", "a timeout"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		if err := put(t, cluster.Client()); errors.Is(err, rpctypes.ErrTimeout) {
+			t.Error("a timeout")
+		} else if status.Code(err) == codes.Unavailable {
+			t.Error("a broken connection")
+		}
+	}},
+	"deadlock": {fails: true, slow: true, readsStacks: true, want: []string{"The program fails", `deadlock: .*\(mu.Lock\(\)\)`}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		done := make(chan struct{})
+		go func() {
+			var mu sync.Mutex
+			for range 2 {
+				mu.Lock()
+				if put(t, cluster.Client()) == nil {
+					mu.Unlock()
+				}
+			}
+			close(done)
+		}()
+		<-done
+	}},
+	"sleeps-under-mutex": {fails: true, slow: true, readsStacks: true, want: []string{noVerdict}, unwanted: "deadlock", test: func(*testing.T, *etcdtest.Cluster) {
+		var mu sync.Mutex
+		work := func() {
+			mu.Lock()
+			defer mu.Unlock()
+			time.Sleep(time.Second)
+		}
+		concurrently(work, work)
+	}},
+	"several-watches": {want: []string{"All ", "resumed watch"}, options: []etcdtest.Option{etcdtest.MaxStall(0)}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		client := cluster.Client()
+		watches := []clientv3.WatchChan{client.Watch(t.Context(), "k"), client.Watch(t.Context(), "k"), client.Watch(t.Context(), "k", clientv3.WithPrefix())}
+		set(t, cluster.ReliableClient(), "k", "")
+		for _, w := range watches {
+			<-w
+		}
+	}},
+	"unread-stream": {want: []string{"All "}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		stream, _ := pb.NewWatchClient(cluster.Client().ActiveConnection()).Watch(t.Context())
+		for _, key := range []string{"a", "b"} {
+			create := &pb.WatchCreateRequest{Key: []byte(key)}
+			_ = stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: create}})
+		}
+		set(t, cluster.ReliableClient(), "a", "")
+		for range 2 {
+			_, _ = stream.Recv()
+		}
+	}},
+	"reads-the-clock": {want: []string{"All "}, unwanted: "warning", test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		client, before := cluster.Client(), time.Now().UnixMicro()
+		if r, _ := client.Status(t.Context(), cluster.Endpoint()); r.Header.Revision != 1 || time.Now().UnixMicro() == before {
+			t.Errorf("%v after no time", r)
+		}
+	}},
+	"simultaneous-timers": {fails: true, options: onlyOrders, want: []string{"an update is lost"}, test: addTwice(func(ctx context.Context, client *clientv3.Client, key string) error {
+		for i := range 3 {
+			_, _ = client.Get(ctx, fmt.Sprint(i))
+		}
+		time.Sleep(time.Second)
+		return programs.AddBlindly(ctx, client, key)
+	}, false)},
+	"no-lost-request": {options: []etcdtest.Option{etcdtest.Without(faults.LostRequest)}, want: []string{"late arrival"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		putOnce(t, cluster)
+		time.Sleep(time.Minute)
+		if value, _ := get(t, cluster.ReliableClient(), "k"); value == "" {
+			t.Error("the request is lost")
+		}
+	}},
+	"beyond-the-bounds": {options: []etcdtest.Option{etcdtest.With(faults.Wipe)}, want: []string{"warning: a request has a deadline", "warning: .*wipe, which needs Run"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		_, _ = cluster.Client().Get(ctx, "k")
+	}},
 	"one-schedule": {test: putOnce, options: onlyOrders, fails: true, want: []string{"nothing was explored"}},
 	"no-requests":  {test: func(*testing.T, *etcdtest.Cluster) {}, fails: true, want: []string{"nothing was explored"}},
 	"skips": {
@@ -502,6 +586,7 @@ func TestReplay(t *testing.T) {
 	if n := strings.Count(steps, "\n") - 1; err != nil || strings.Count(string(page), "<li ") != n {
 		t.Fatalf("the page does not have these %d steps (%v):%s", n, err, steps)
 	}
+
 	for range *repeats {
 		if again, _ := run(regexp.MustCompile(`-castaway.schedule=\S+`).FindString(rest)); again != steps {
 			t.Fatalf("the steps were%s\nand are now%s", steps, again)

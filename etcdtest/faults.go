@@ -16,7 +16,7 @@ import (
 //	heal                                end all partitions
 //	crash S2, kill S2, restart          a crash loses unsynced data, a kill does not
 //	pause S1, resume                    suspend a member's process
-//	pause client c1 8s                  suspend a client; c1 is the first
+//	pause client c1 8s                  hold back a client's traffic, but not its goroutines; c1 is the first
 //	partition client c1 S2              let no data pass between them; without a member, to any
 //	blackhole c1                        let no more data pass on a client's connections; new ones work
 //	disconnect c1                       close a client's connection and its watches

@@ -41,6 +41,7 @@ func TestSharedFlags(t *testing.T) {
 		t.Run("rafttest", func(t *testing.T) { rafttest.Run(t, func(*rafttest.Node) rafttest.Raft { return idleRaft{} }) })
 		return
 	}
+
 	child := gotest.Reexec(t.Name(), 5*time.Minute, "-all-runners", "-test.v", "-castaway.seed=4711")
 	child.Env = append(child.Env, "TMPDIR="+t.TempDir())
 	out, _ := child.CombinedOutput() // idleRaft fails
@@ -73,6 +74,7 @@ func TestShardsEqualOneRun(t *testing.T) {
 		}
 		return regexp.MustCompile(`--- \w+: \S+/seed=\d+|result of .*`).FindAllString(string(out), -1)
 	}
+
 	whole := results("0/1")
 	parts := slices.Concat(results("0/4"), results("1/4"), results("2/4"), results("3/4"))
 	slices.Sort(whole)

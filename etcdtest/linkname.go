@@ -2,11 +2,14 @@ package etcdtest
 
 import (
 	"net/url"
+	"reflect"
+	"time"
 
 	_ "go.etcd.io/etcd/client/v3" // initializes valCtxCh first
 	"google.golang.org/grpc"
 
 	"github.com/castaway-kv/castaway/internal/goruntime"
+	"google.golang.org/grpc/backoff"
 )
 
 // This file has everything that depends on the internals of other modules. If a new version of one of them breaks it,
@@ -31,6 +34,10 @@ func applyLinknames() string {
 		return "grpc-go has changed internal.AddGlobalPerTargetDialOptions or internal.JoinDialOptions, " +
 			"so clients can't reach a simulated cluster"
 	}
+	if !canAdaptDialOptions() {
+		return "grpc-go has changed the fields of dialOptions or funcDialOption"
+	}
+
 	add(perTargetOptions(join))
 	return ""
 }
@@ -41,4 +48,58 @@ type perTargetOptions func(...grpc.DialOption) grpc.DialOption
 // DialOptionForTarget implements grpc-go's interface perTargetDialOption.
 func (join perTargetOptions) DialOptionForTarget(target url.URL) grpc.DialOption {
 	return join(dialOptionsFor(&target)...)
+}
+
+// ownDialOptions is what a program's dial options have set.
+type ownDialOptions struct {
+	connect grpc.ConnectParams
+	// hasServiceConfig is set if the program has disabled that of clientv3, which chooses the load balancer.
+	hasWindow, hasServiceConfig bool
+}
+
+// adaptDialOptions returns an option that looks at the result of the earlier ones, and then applies those that choose
+// returns. gRPC applies the options for a target last, and has no way to make them mere defaults.
+func adaptDialOptions(choose func(ownDialOptions) []grpc.DialOption) grpc.DialOption {
+	adapter := grpc.WithUserAgent("") // any option that consists of a function
+	apply := functionOf(adapter)
+	apply.Set(reflect.MakeFunc(apply.Type(), func(arguments []reflect.Value) []reflect.Value {
+		for _, option := range choose(readDialOptions(arguments[0].Elem())) {
+			functionOf(option).Call(arguments)
+		}
+		return nil
+	}))
+	return adapter
+}
+
+func readDialOptions(options reflect.Value) (own ownDialOptions) {
+	own.connect.Backoff = privateField(options, "bs").Elem().FieldByName("Config").Interface().(backoff.Config)
+	own.connect.MinConnectTimeout = 20 * time.Second // the default
+	if timeout := privateField(options, "minConnectTimeout").Interface().(func() time.Duration); timeout != nil {
+		own.connect.MinConnectTimeout = timeout()
+	}
+
+	own.hasWindow = options.FieldByName("copts").FieldByName("InitialWindowSize").Int() != 0
+	own.hasServiceConfig = options.FieldByName("disableServiceConfig").Bool()
+	return own
+}
+
+// canAdaptDialOptions reports whether gRPC has the private fields that adaptDialOptions needs.
+func canAdaptDialOptions() (ok bool) {
+	defer func() { _ = recover() }() // package reflect panics if one is missing
+
+	want := grpc.ConnectParams{Backoff: backoff.Config{MaxDelay: 1}, MinConnectTimeout: 2}
+	apply := functionOf(grpc.WithConnectParams(want))
+	options := reflect.New(apply.Type().In(0).Elem())
+	apply.Call([]reflect.Value{options})
+	return readDialOptions(options.Elem()).connect == want
+}
+
+func functionOf(option grpc.DialOption) reflect.Value {
+	return privateField(reflect.ValueOf(option).Elem(), "f")
+}
+
+// privateField returns a field of an addressable struct as if it were exported.
+func privateField(of reflect.Value, name string) reflect.Value {
+	field := of.FieldByName(name)
+	return reflect.NewAt(field.Type(), field.Addr().UnsafePointer()).Elem()
 }

@@ -4,9 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/castaway-kv/castaway/etcdtest/internal/process"
 )
 
-// Lock models a resource outside etcd, such as a file, that only the holder of a distributed lock may access.
+// Lock models a resource outside etcd, such as a file, that only the holder of a distributed lock may access. Just
+// before an access, the fault faults.ProgramPause can suspend the caller for longer than its lease. So don't hold a
+// mutex during one, which would stop virtual time, or else omit that kind.
 type Lock struct {
 	cluster *Cluster
 	name    string
@@ -53,6 +57,8 @@ func (l *Lock) TouchFenced(token int64) error {
 // touch records an access with a fencing token. It returns the highest token so far and when that was first used; ok
 // is false if token is lower.
 func (l *Lock) touch(token int64) (newest int64, since time.Time, ok bool) {
+	l.mayPause(token)
+
 	l.cluster.mu.Lock()
 	defer l.cluster.mu.Unlock()
 	if token > l.maxToken {
@@ -62,4 +68,18 @@ func (l *Lock) touch(token int64) (newest int64, since time.Time, ok bool) {
 		run.Observe(fmt.Sprint(l.name, token, l.maxToken)) // the result depends on the order of the clients
 	}
 	return l.maxToken, l.maxTokenSince, token == l.maxToken
+}
+
+// mayPause lets a fault suspend the caller. It does not return in a process that has crashed.
+func (l *Lock) mayPause(token int64) {
+	caller := process.Current()
+	caller.BlockIfDead()
+
+	text := fmt.Sprintf("touches %s with token %d", l.name, token)
+	if l.cluster.exploration != nil {
+		l.cluster.exploration.BeforeTouch(text)
+	} else {
+		l.cluster.sim.BeforeTouch(text)
+	}
+	caller.BlockIfDead()
 }

@@ -15,7 +15,7 @@ import (
 
 	"github.com/castaway-kv/castaway/etcdtest"
 	"github.com/castaway-kv/castaway/etcdtest/faults"
-	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
+	"github.com/castaway-kv/castaway/internal/depth"
 )
 
 // trial is one run of a program that is wrong or right.
@@ -72,7 +72,7 @@ func (x trial) claim(client *clientv3.Client, key string) error {
 		return client.Txn(x.Context()).If(clientv3.Compare(clientv3.Version(key), "=", 0)).
 			Then(clientv3.OpPut(key, "me")).Else(clientv3.OpGet(key)).Commit()
 	})
-	if r.Succeeded || !x.wrong && string(r.Responses[0].GetResponseRange().Kvs[0].Value) == "me" {
+	if r.Succeeded || (!x.wrong && string(r.Responses[0].GetResponseRange().Kvs[0].Value) == "me") {
 		return nil
 	}
 	return errors.New("the key is taken")
@@ -130,6 +130,7 @@ func (x trial) getThenWatch() error {
 		time.Sleep(500 * time.Millisecond)
 		retry(func() (*clientv3.PutResponse, error) { return writer.Put(x.Context(), "ready", "yes") })
 	}
+
 	for isFirst := true; ctx.Err() == nil; isFirst = false {
 		r := retry(func() (*clientv3.GetResponse, error) { return client.Get(x.Context(), "ready") })
 		if r.Count > 0 {
@@ -210,7 +211,7 @@ func TestMistakesAreFound(t *testing.T) {
 	}
 }
 
-// The right versions survive all kinds. make soak PART=etcdtest runs 1,000 seeds.
+// The right versions survive all kinds.
 func TestRightVersionsPass(t *testing.T) {
 	for _, m := range mistakes {
 		if slices.Contains([]faults.Kind{faults.LostRequest, faults.SilentMember, faults.DeadConnection}, m.kind) {
@@ -221,7 +222,7 @@ func TestRightVersionsPass(t *testing.T) {
 				if err := m.run(trial{t, cluster, false}); err != nil {
 					t.Error(err)
 				}
-			}, etcdtest.Seeds(10))
+			}, etcdtest.Seeds(depth.Count(4, 10)))
 		})
 	}
 }
@@ -229,7 +230,7 @@ func TestRightVersionsPass(t *testing.T) {
 // A client is not blamed for the loss of its only endpoint, even if another client has all, or it comes later.
 func TestSingleEndpoint(t *testing.T) {
 	for _, start := range []time.Duration{0, 50 * time.Second} {
-		for seed := range uint64(gotest.DefaultSeeds(100) + 20) {
+		for seed := range depth.Seeds(10, 120) {
 			synctest.Test(t, func(t *testing.T) {
 				x := trial{T: t, Cluster: etcdtest.New(t, etcdtest.Faults(seed), only(faults.IsolatedMember))}
 				x.Client().Watch(t.Context(), "other")
@@ -309,7 +310,7 @@ func TestReliableClient(t *testing.T) {
 			}
 			time.Sleep(170 * time.Millisecond)
 		}
-	}, etcdtest.Seeds(10))
+	}, etcdtest.Seeds(depth.Count(2, 10)))
 }
 
 // A watch of the reliable client gets every event once, whatever has been compacted before it starts or resumes.

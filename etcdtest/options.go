@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/etcdtest/faults"
-	"github.com/castaway-kv/castaway/internal/etcdtest/explore"
-	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/etcdtest/internal/explore"
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -25,8 +25,7 @@ type settings struct {
 	seed uint64
 	// faults enables the injection of random faults.
 	faults bool
-	// skip lists the kinds of faults that are not injected.
-	skip []faults.Kind
+	kinds  faults.Set
 	// timeout is the virtual time that a seed may take, or 0 for the default.
 	timeout time.Duration
 	// tokenTTL is how long a token may stay unused, or 0 for the default.
@@ -43,7 +42,7 @@ type settings struct {
 }
 
 func (s *settings) bounds() explore.Bounds {
-	return explore.Bounds{Faults: s.maxFaults, Stall: s.maxStall, Skip: s.skip}
+	return explore.Bounds{Faults: s.maxFaults, Stall: s.maxStall, Kinds: s.kinds}
 }
 
 // applyOptions returns s with the options applied. It fails the test if they are invalid, or no cluster can work.
@@ -107,16 +106,20 @@ func Faults(seed uint64) Option {
 	}
 }
 
-// Without omits some kinds of random faults, such as faults.Compaction, which a program need not survive.
+// Without omits some kinds of faults, such as faults.Compaction, which a program need not survive.
 func Without(kinds ...faults.Kind) Option {
 	return func(s *settings) error {
-		for _, k := range kinds {
-			if _, err := faults.ParseKind(string(k)); err != nil {
-				return err
-			}
-		}
-		s.skip = append(s.skip, kinds...)
-		return nil
+		s.kinds.Without = append(s.kinds.Without, kinds...)
+		return s.kinds.Validate()
+	}
+}
+
+// With adds kinds of faults that are off by default; see faults.OnRequest. Run fails if one of them never happens.
+// Explore has only faults.KeyDeletion and faults.Overload, and warns of the others.
+func With(kinds ...faults.Kind) Option {
+	return func(s *settings) error {
+		s.kinds.With = append(s.kinds.With, kinds...)
+		return s.kinds.Validate()
 	}
 }
 
@@ -156,8 +159,7 @@ func Scenario(text string) Option {
 	}
 }
 
-// MaxFaults lets each schedule of Explore have up to n faults: timeouts, expired leases and compactions. The default
-// is 1.
+// MaxFaults lets each schedule of Explore have up to n faults. The default is 1.
 func MaxFaults(n int) Option {
 	return func(s *settings) error {
 		s.maxFaults = n
@@ -167,8 +169,8 @@ func MaxFaults(n int) Option {
 
 // MaxStall lets one request or watch event in each schedule of Explore stall for d, while time passes for the
 // other clients. It can end earlier: when one of them has a request or an event, just before its deadline, and after
-// 0.75 s, 1.5 s, 3 s and so on. Other lengths are not tried. The default is three seconds, and 0 turns stalls
-// off.
+// 0.75 s, 1.5 s, 3 s and so on. Other lengths are not tried. The default is three seconds, and with 0 no time
+// passes, but other messages can still overtake one response.
 func MaxStall(d time.Duration) Option {
 	return func(s *settings) error {
 		s.maxStall = d

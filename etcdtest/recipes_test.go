@@ -42,12 +42,14 @@ func useLedger(t *testing.T, client *clientv3.Client, ledger *etcdtest.Lock) {
 	if mutex.Lock(clientv3.WithRequireLeader(t.Context())) != nil {
 		return
 	}
+
 	for range 5 {
 		time.Sleep(200 * time.Millisecond)
 		if ledger.TouchFenced(mutex.Header().Revision) != nil {
 			break
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
 	_ = mutex.Unlock(ctx) // otherwise the lease expires
@@ -72,12 +74,14 @@ func TestWatch(t *testing.T) {
 				}
 			}
 		})
+
 		for range 200 {
 			if _, err := writer.Put(t.Context(), "k", "v"); err == nil {
 				puts++
 			}
 			time.Sleep(100 * time.Millisecond)
 		}
+
 		cluster.WaitForFaults()
 		cluster.EndFaults() // the watch does not require a leader, so it would stay with a member that is cut off for good
 		time.Sleep(20 * time.Second)

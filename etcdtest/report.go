@@ -8,14 +8,142 @@ import (
 	"testing"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
+	"github.com/castaway-kv/castaway/etcdtest/inject"
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 )
 
-// reportFailure shrinks a failure, and logs the shrunk run.
-func (r *runner) reportFailure(failure *result) {
-	shrunk, divergence := r.shrink(failure)
+// maxFurtherTime limits each search for more than the first failure, and maxReports the failures that get a full
+// report.
+const maxFurtherTime, maxReports = 30 * time.Second, 5
+
+// furtherTime returns maxFurtherTime, or less if the timeout of go test could come before the report.
+func (r *runner) furtherTime() time.Duration {
+	if deadline, ok := r.t.Deadline(); ok {
+		return min(maxFurtherTime, time.Until(deadline)/4)
+	}
+	return maxFurtherTime
+}
+
+// isSameFailure is stricter than FailsLike: a panic or a hang must also be at the same lines, beyond the first.
+func isSameFailure(a, b *result) bool {
+	const maxLines = 3
+	linesOf := func(x *result) []string { return goLine.FindAllString(x.text, maxLines) }
+	return a.FailsLike(&b.Outcome) && slices.Equal(linesOf(a), linesOf(b))
+}
+
+// groupFailures returns the results that have failed, grouped by their signature. The order stays the same, except that
+// a bug in Castaway comes first, because it may have caused the rest.
+func groupFailures(results []*result) (groups [][]*result) {
+	for _, x := range results {
+		i := slices.IndexFunc(groups, func(group []*result) bool { return isSameFailure(group[0], x) })
+		if i >= 0 {
+			groups[i] = append(groups[i], x)
+		} else if x.Verdict.IsFailure() {
+			groups = append(groups, []*result{x})
+		}
+	}
+
+	slices.SortStableFunc(groups, func(a, b []*result) int { return int(b[0].Verdict - a[0].Verdict) })
+	return groups
+}
+
+// printHeading introduces group i of the failures among a total, such as "100 seeds".
+func (r *runner) printHeading(groups [][]*result, i int, total string) {
+	r.print(fmt.Sprintf("Failure %d of %d, in %d of %s.\n", i+1, len(groups), len(groups[i]), total))
+}
+
+func (r *runner) print(text string) { fmt.Fprint(r.t.Output(), text) } //nolint:errcheck // a log
+
+// reportFailures reports each distinct failure of the suite, and its warnings.
+func (r *runner) reportFailures(c seedtest.Conclusion[*result]) {
+	results := r.suite.Results()
+	groups := groupFailures(results)
+	for i, group := range groups {
+		if len(results) > 1 {
+			r.printHeading(groups, i, fmt.Sprintf("%d seeds, from seed %d on", len(results), group[0].Seed))
+		}
+		if i >= maxReports {
+			r.print("To see it: " + gotest.Command(r.t.Name(), gotest.SeedFlag(group[0].Seed)) + "\n")
+			continue
+		}
+
+		share := time.Duration(min(len(groups), maxReports))
+		shrunk := r.reportFailure(group, inject.MaxShrinkTime/share)
+		r.reportOtherCauses(shrunk, group, r.furtherTime()/share)
+	}
+
+	if n := len(r.stalledSeeds()); n > 0 {
+		r.print(fmt.Sprintf("Not tested: %s, in which virtual time stalls\n", english.Count(n, "seed")))
+	}
+	for _, warning := range c.Warnings {
+		r.print(warning + "\n")
+	}
+}
+
+// reportOtherCauses looks for seeds that fail like a shrunk one, but without its kinds of faults. A check that a
+// program recovers fails on the same line for all its bugs, so only their causes tell them apart.
+func (r *runner) reportOtherCauses(shrunk *seedtest.Shrunk[*result], others []*result, limit time.Duration) {
+	known := slices.Clone(shrunk.Smallest.Faults)
+	if len(known) == 0 || shrunk.IsFlaky() || shrunk.Smallest.task.RealTime > 0 {
+		return
+	}
+
+	isKnown := func(f seedtest.Fault) bool {
+		return slices.ContainsFunc(known, func(cause seedtest.Fault) bool { return cause.Kind == f.Kind })
+	}
+	heading, deadline := "It also fails with other kinds of faults:\n", time.Now().Add(limit)
+	for _, x := range others {
+		// Without some faults, others can get another target, and so another kind.
+		again := x
+		for again.FailsLike(&x.Outcome) && slices.ContainsFunc(again.Faults, isKnown) && time.Now().Before(deadline) {
+			rest := seedtest.Outcome{Faults: slices.DeleteFunc(slices.Clone(again.Faults), isKnown)}
+			again = r.rerun(x, rest.Selection())
+		}
+		if !again.FailsLike(&x.Outcome) || time.Now().After(deadline) {
+			continue
+		}
+
+		other, _ := r.shrink(again, time.Until(deadline))
+		cause := other.Smallest
+		if other.StoppedEarly || other.IsFlaky() || len(cause.Faults) == 0 {
+			return
+		}
+		if slices.ContainsFunc(cause.Faults, isKnown) {
+			continue
+		}
+
+		r.print(fmt.Sprintf("%s    %s %s\n", heading, gotest.SeedFlag(x.Seed), gotest.FaultsFlag(cause.Selection())))
+		for _, f := range cause.Faults {
+			r.print("        " + f.Text + "\n")
+		}
+		heading, known = "", append(known, cause.Faults...)
+	}
+}
+
+// simplest shrinks the first seed of a group. If that needs several faults, often only to get the timing right for one
+// of them, it tries a few more seeds.
+func (r *runner) simplest(group []*result, limit time.Duration) (best *seedtest.Shrunk[*result], divergence string) {
+	const maxSeeds = 4
+	deadline := time.Now().Add(limit)
+	best, divergence = r.shrink(group[0], limit)
+	for _, x := range group[1:min(len(group), maxSeeds)] {
+		if len(best.Smallest.Faults) <= 1 || best.IsFlaky() || time.Now().After(deadline) {
+			break
+		}
+
+		other, _ := r.shrink(x, time.Until(deadline))
+		if len(other.Smallest.Faults) < len(best.Smallest.Faults) && !other.IsFlaky() {
+			best = other
+		}
+	}
+	return best, divergence
+}
+
+// reportFailure shrinks a failure within a limit, and logs the shrunk run.
+func (r *runner) reportFailure(group []*result, limit time.Duration) *seedtest.Shrunk[*result] {
+	shrunk, divergence := r.simplest(group, limit)
 	x := shrunk.Smallest
 	inRealTime := x.task.RealTime > 0
 	if x.ending == hung && inRealTime && len(r.suite.Conclude().Tested) == 0 { // the program may just be slow
@@ -29,14 +157,15 @@ func (r *runner) reportFailure(failure *result) {
 	}
 
 	flags := []string{gotest.SeedFlag(x.Seed)}
-	if len(x.Faults) < len(failure.Faults) {
+	if len(x.Faults) < len(shrunk.Original.Faults) {
 		flags = append(flags, gotest.FaultsFlag(x.Selection()))
 	}
 	text += "To repeat it: " + gotest.Command(r.t.Name(), flags...) + "\n"
 	if inRealTime {
 		text += "In real time, that repeats the faults, but not the order of the program's requests.\n"
 	}
-	fmt.Fprint(r.t.Output(), text) //nolint:errcheck // a log
+	r.print(text)
+	return shrunk
 }
 
 // saveScenario saves a run that was written with the given error, and says how to open it.
@@ -49,7 +178,7 @@ func saveScenario(t testing.TB, scenario string, err error) string {
 
 // shrink repeats a failed seed with fewer faults. If the same faults give different results in virtual time, divergence
 // says where two such runs begin to differ.
-func (r *runner) shrink(failure *result) (shrunk *seedtest.Shrunk[*result], divergence string) {
+func (r *runner) shrink(failure *result, limit time.Duration) (shrunk *seedtest.Shrunk[*result], divergence string) {
 	if failure.task.RealTime > 0 {
 		return r.shrinkInRealTime(failure), ""
 	}
@@ -58,7 +187,7 @@ func (r *runner) shrink(failure *result) (shrunk *seedtest.Shrunk[*result], dive
 	if failure.ending == hung {
 		rerun.Timeout = maxBusyTime // saves time; only the result is run with the full limit
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), inject.MaxShrinkTime)
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	shrunk = seedtest.Shrinker[*result]{
 		Rerun:    func(only seedtest.Selection) *result { return r.spawn(rerun, only) },

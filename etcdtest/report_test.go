@@ -23,6 +23,7 @@ func TestSeedsCutOffInRealTime(t *testing.T) {
 		r.assessStalls()
 		return r.suite.Conclude()
 	}
+
 	add(task{Seed: 1, RealTime: time.Minute}, stalled)
 	add(task{Seed: 2}, stalled)
 	add(task{Seed: 3}, stalled)

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
+	"github.com/castaway-kv/castaway/etcdtest/inject"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 )
@@ -25,10 +25,11 @@ var (
 )
 
 // Run calls test with a new cluster for each seed, and then checks the cluster. Each seed is a subtest in virtual time,
-// with the random faults of that seed. Seeds run in parallel; after a failure, no further one is started. Run reports
-// the lowest failing seed, with as few faults as cause the same failure. It also fails if nothing was tested: if each
-// seed was skipped, sent no request, ended before its first fault, or lacked a fault of the test's choice that has
-// happened in no other seed either. For a test without faults, call EndFaults before you create a client.
+// with the random faults of that seed. Seeds run in parallel, and after a failure for another 30 seconds at most. Run
+// reports each distinct failure with its lowest seed, and as few faults as cause it. It also fails if nothing was
+// tested: if each seed was skipped, sent no request, ended before its first fault, or lacked a fault of the test's
+// choice that has happened in no other seed either. For a test without faults, call EndFaults before you create a
+// client.
 //
 // Each seed has a process of its own, so it may leak goroutines, keep global state, panic or hang. That process also
 // runs TestMain and the code around Run. If that code fails there, for example because it counts something over all
@@ -52,13 +53,11 @@ func Run(t *testing.T, test func(t *testing.T, cluster *Cluster), options ...Opt
 
 	if *isolateFlag {
 		r.runIsolated()
+		inject.WarnOfStorm(r.suite.Conclude().Tested, r.furtherTime(), r.rerun)
 		if c := r.suite.Conclude(); c.Verdict.IsFailure() {
-			r.reportFailure(c.Cause)
+			r.reportFailures(c)
 			return
 		}
-		inject.WarnOfStorm(r.suite.Conclude().Tested, func(x *result) *result {
-			return r.spawn(x.task, seedtest.Selection{})
-		})
 	}
 	if !*isolateFlag || r.needsSameProcess(r.suite.Results()) {
 		r.runInThisProcess()
@@ -83,6 +82,8 @@ type runner struct {
 	// longest is the real time of the slowest seed so far. finished counts the seeds, and stalls those that stalled.
 	longest          time.Duration
 	finished, stalls int
+	// firstFailure is when the first seed has failed.
+	firstFailure time.Time
 }
 
 // serveParent reports whether this is a child process. It does its task in one call of Run or Explore, and skips all
@@ -98,6 +99,7 @@ func (r *runner) serveParent() bool {
 func (r *runner) runIsolated() {
 	r.t.Helper()
 	r.suite = gotest.NewSuite[*result](r.t, r.settings.seeds)
+	r.suite.KeepGoing = true
 	gotest.RunSubtests(r.t, r.suite, func(t *testing.T, seed uint64) {
 		if deadline, ok := r.t.Deadline(); ok && !r.fitsBefore(deadline) { // that timeout would end all tests
 			r.suite.Stop()
@@ -119,10 +121,29 @@ func (r *runner) runIsolated() {
 		return
 	}
 	r.t.Logf("etcdtest: virtual time stalls, so %d of the seeds need real time. In seed %d, %s.",
-		len(stalls), stalls[0].Seed, stalls[0].text)
+		len(stalls), stalls[0].Seed, r.locateStall(stalls[0]))
+	r.suite.KeepGoing = false // the seeds that have begun by then still finish
 	r.runInRealTime(stalls)
 	r.assessStalls()
 }
+
+// locateStall returns the text of a stall. If the goroutine to blame runs no code of the program, a rerun finds the
+// line that has started it.
+func (r *runner) locateStall(x *result) string {
+	if goLine.MatchString(x.text) {
+		return x.text
+	}
+
+	t := x.task
+	t.TracesOrigins = true
+	if again := r.spawn(t, nil); again.ending == stalled {
+		return again.text
+	}
+	return x.text
+}
+
+// rerun repeats a seed with some of its faults.
+func (r *runner) rerun(x *result, only seedtest.Selection) *result { return r.spawn(x.task, only) }
 
 // fitsBefore reports whether another seed is likely to end before the deadline.
 func (r *runner) fitsBefore(deadline time.Time) bool {
@@ -191,8 +212,8 @@ func (r *runner) assessStalls() {
 	}
 }
 
-// endSubtest records the result of a seed, and gives its subtest that status. The output of a failure is left to
-// reportFailure.
+// endSubtest records the result of a seed, and gives its subtest that status. Failures are left to reportFailures,
+// so without -v, where go test would still print a line for each, only the test itself fails.
 func (r *runner) endSubtest(t *testing.T, x *result) {
 	r.suite.Add(x)
 	r.mu.Lock()
@@ -201,9 +222,17 @@ func (r *runner) endSubtest(t *testing.T, x *result) {
 	if x.ending == stalled {
 		r.stalls++
 	}
+	if x.Verdict.IsFailure() && r.firstFailure.IsZero() {
+		r.firstFailure = time.Now()
+	} else if !r.firstFailure.IsZero() && time.Since(r.firstFailure) > r.furtherTime() {
+		r.suite.Stop()
+	}
 	r.mu.Unlock()
 
 	if x.Verdict.IsFailure() {
+		r.t.Fail()
+	}
+	if x.Verdict.IsFailure() && testing.Verbose() {
 		t.FailNow()
 	}
 	if testing.Verbose() {

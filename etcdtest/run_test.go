@@ -11,6 +11,7 @@ import (
 	"maps"
 	"math/rand"
 	randv2 "math/rand/v2"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -29,10 +30,12 @@ import (
 
 	"github.com/castaway-kv/castaway/etcdtest"
 	"github.com/castaway-kv/castaway/etcdtest/faults"
-	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
+	"google.golang.org/grpc"
 )
 
 var runSubjects = flag.Bool("subjects", false, "run TestSubject, whose subtests fail on purpose")
@@ -301,7 +304,7 @@ var subjects = map[string]subject{
 	},
 	// It is no hang, because the program has not had a minute.
 	"cut-off": {
-		fails: true, flags: []string{"-castaway.realtime=1500ms"}, want: []string{"no verdict: in seed 1, there was not enough real time"},
+		slow: true, fails: true, flags: []string{"-castaway.realtime=1500ms"}, want: []string{"no verdict: in seed 1, there was not enough real time"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			if strings.Contains(t.Name(), "seed=1") {
 				putUnderMutex(t, cluster)
@@ -339,7 +342,7 @@ var subjects = map[string]subject{
 		test: putOnce, flags: []string{"-castaway.seed=1", "-castaway.faults=0"}, want: []string{"1 seed passed"},
 	},
 	"unknown-fault-number": {
-		fails: true, flags: []string{"-castaway.seed=1", "-castaway.faults=7,99"}, want: []string{"no fault with the number 99"},
+		fails: true, flags: []string{"-castaway.seed=1", "-castaway.faults=21,99"}, want: []string{"no fault with the number 99"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) { putForAMinute(t, cluster, func() {}) },
 	},
 	"new-with-chosen-fault-that-never-happens": {
@@ -417,7 +420,7 @@ var subjects = map[string]subject{
 	},
 	"storm": {
 		options: []etcdtest.Option{etcdtest.Seeds(1), only(faults.Compaction)}, test: readAfterEachEvent,
-		want: []string{"warning: .*c1 has sent `get k` \\d+ times per second, after `compaction: "},
+		want: []string{"warning: .*c1 has sent `get k` \\d+ times per second. This fault alone causes such a storm: compaction: "},
 	},
 	"watch-storm": {
 		options: []etcdtest.Option{etcdtest.Seeds(1), only(faults.Compaction)}, want: []string{"c1 has sent `watch k` "},
@@ -430,8 +433,8 @@ var subjects = map[string]subject{
 		},
 	},
 	"storm-of-refused-calls": {
-		options: []etcdtest.Option{etcdtest.Seeds(10), only(faults.QuorumLoss)},
-		want:    []string{"c1 has sent `Watch \\(etcdserver: no leader\\)` .* after `quorum-loss: "},
+		slow: true, options: []etcdtest.Option{etcdtest.Seeds(10), only(faults.QuorumLoss)},
+		want: []string{"c1 has sent `Watch \\(etcdserver: no leader\\)` .* such a storm: quorum-loss: "},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			ctx, cancel := context.WithTimeout(clientv3.WithRequireLeader(t.Context()), time.Minute)
 			defer cancel()
@@ -467,7 +470,7 @@ var subjects = map[string]subject{
 		cluster.Eventually(time.Minute, func(context.Context) error { time.Sleep(11 * time.Second); return nil })
 	}},
 	"recovers-too-late": {
-		fails: true, want: []string{"1m0s after the end of the faults: the check has succeeded only after 1h"},
+		slow: true, fails: true, want: []string{"1m0s after the end of the faults: the check has succeeded only after 1h"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			putOnce(t, cluster)
 			cluster.Eventually(time.Minute, func(context.Context) error { time.Sleep(time.Hour); return nil })
@@ -510,6 +513,64 @@ var subjects = map[string]subject{
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			putOnce(t, cluster)
 			cluster.Eventually(time.Minute, func(context.Context) error { return errors.New("not yet") })
+		},
+	},
+	"two-failures": {
+		fails: true, options: []etcdtest.Option{etcdtest.Seeds(5)},
+		want: []string{`Failure 1 of 2, in 4 of 5 seeds, from seed 0 on\.\n.*\n.*common`, `Failure 2 of 2, in 1 of 5 seeds, from seed 3 on\.\n.*\n.*rare`},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			putWithoutFaults(t, cluster)
+			if strings.HasSuffix(t.Name(), "seed=3") {
+				t.Fatal("rare")
+			}
+			t.Fatal("common")
+		},
+	},
+	"two-causes": {
+		fails: true, options: []etcdtest.Option{only(faults.LostRequest, faults.LostResponse)},
+		want: []string{"Failure 1 of 1", "also fails with other kinds", "lost-request: ", "lost-response: "},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) { putForAMinute(t, cluster, t.Fail) },
+	},
+	"requested-kind-never-happens": {
+		fails: true, options: []etcdtest.Option{etcdtest.With(faults.KeyDeletion)}, want: []string{"nothing was tested: .*key-deletion"},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) { putForAMinute(t, cluster, func() {}) },
+	},
+	"own-backoff": {want: []string{"porcupine has checked too: 1"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		cluster.EndFaults()
+		config := cluster.Config()
+		config.DialOptions = []grpc.DialOption{grpc.WithBackoffMaxDelay(time.Second)} //nolint:staticcheck // as many do
+		client, _ := clientv3.New(config)
+		cluster.Do("crash S1 S2 S3")
+		time.AfterFunc(2*time.Minute, func() { cluster.Do("restart") })
+
+		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute+5*time.Second)
+		defer cancel()
+		if _, err := client.Get(ctx, "k"); err != nil {
+			t.Error(err)
+		}
+	}},
+	"owns-the-cluster": {test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		cluster.EndFaults()
+		cluster.Do("pass-revisions")
+		client := cluster.Client()
+		for revision := range int64(4) {
+			if r, err := client.Get(t.Context(), "", clientv3.WithPrefix(), clientv3.WithRev(revision)); err != nil || r.Count > 0 {
+				t.Errorf("at revision %d: %v, %v", revision, r, err)
+			}
+		}
+
+		set(t, client, "\xfflast", "kept")
+		cluster.Do("pass-revisions")
+		if r := <-client.Watch(t.Context(), "", clientv3.WithPrefix(), clientv3.WithRev(1)); len(r.Events) != 1 || r.Events[0].Kv.ModRevision != 4 {
+			t.Error(r.Events)
+		}
+	}},
+	"web-service": {
+		slow: true, readsStacks: true, options: []etcdtest.Option{etcdtest.Seeds(1)},
+		want: []string{`real network at run_test.go:\d+ .*httptest.NewServer.*Use one in memory`, "1 seed passed"},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			defer httptest.NewServer(nil).Close()
+			putWithoutFaults(t, cluster)
 		},
 	},
 	"no-requests": {fails: true, want: []string{"nothing was tested"}, test: func(*testing.T, *etcdtest.Cluster) {}},
@@ -585,7 +646,7 @@ func scenarioFile(name string) etcdtest.Option {
 
 func TestSubject(t *testing.T) {
 	if !*runSubjects {
-		t.Skip("TestVerdicts runs it")
+		t.Skip("TestVerdicts runs it in a child process")
 	}
 	for name, s := range subjects {
 		t.Run(name, func(t *testing.T) {
@@ -593,7 +654,8 @@ func TestSubject(t *testing.T) {
 			if s.explores {
 				run = etcdtest.Explore
 			}
-			if run(t, s.test, append([]etcdtest.Option{etcdtest.Seeds(3)}, s.options...)...); s.after != nil {
+			run(t, s.test, append([]etcdtest.Option{etcdtest.Seeds(3)}, s.options...)...)
+			if s.after != nil {
 				s.after(t)
 			}
 		})
@@ -608,9 +670,10 @@ func TestVerdicts(t *testing.T) {
 			if s.readsStacks {
 				goruntime.SkipIfUnknown(t)
 			}
-			if s.slow && testing.Short() {
-				t.Skip("it takes seconds to detect")
+			if s.slow {
+				depth.SkipIfShort(t, "it takes seconds to detect")
 			}
+
 			t.Parallel()
 			child := gotest.Reexec("TestSubject/"+name, 10*time.Minute, append(s.flags, "-subjects", "-test.v")...)
 			child.Env = append(child.Env, "TMPDIR="+t.TempDir())
@@ -618,6 +681,7 @@ func TestVerdicts(t *testing.T) {
 			if (err != nil) != s.fails {
 				t.Errorf("the test ends with %v", err)
 			}
+
 			for _, want := range s.want {
 				if !regexp.MustCompile(want).Match(out) {
 					t.Errorf("the output does not match %s", want)
@@ -642,6 +706,7 @@ func TestWarningIsVisible(t *testing.T) {
 	if err := errors.Join(err, os.WriteFile(fakeGo, shell, 0o700)); err != nil { //nolint:gosec // a program
 		t.Fatal(err)
 	}
+
 	test := os.Args[0] + " -subjects -test.run=TestSubject/one-seed-has-faults"
 	for _, command := range [][]string{{"/bin/sh", "-c", test}, {fakeGo, "-c", "(exec " + test + " >/dev/null 2>&1); true"}} {
 		out, err := (&exec.Cmd{Path: command[0], Args: []string{"sh", command[1], command[2]}}).CombinedOutput()
@@ -661,6 +726,7 @@ func init() {
 }
 
 func TestVerdictsWithUnreadableDumps(t *testing.T) {
+	depth.SkipIfShort(t, "it waits for stalls in real time")
 	for _, name := range []string{"mutex", "outside-channel", "fails-in-real-time", "hangs"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -676,9 +742,7 @@ func TestVerdictsWithUnreadableDumps(t *testing.T) {
 
 // In at least a fifth of the seeds, a program experiences each of the faults that it must handle.
 func TestFaultsReachThePrograms(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it needs many seeds")
-	}
+	depth.SkipIfShort(t, "it needs many seeds")
 	const seeds = 50
 	var lost, compacted, unknown atomic.Int64
 	gotest.RunSubtests(t, gotest.NewSuite[*seedtest.Outcome](t, seeds), func(t *testing.T, seed uint64) {
@@ -688,11 +752,13 @@ func TestFaultsReachThePrograms(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			go func() {
 				for r := range cluster.Client().Watch(t.Context(), "k") {
 					compacted.Add(min(r.CompactRevision, 1))
 				}
 			}()
+
 			putForAMinute(t, cluster, sync.OnceFunc(func() { unknown.Add(1) }))
 			cluster.WaitForFaults()
 			select {
@@ -702,6 +768,7 @@ func TestFaultsReachThePrograms(t *testing.T) {
 			}
 		})
 	})
+
 	t.Logf("sessions of 60 s lost: %d, watches compacted: %d, unknown outcomes: %d", lost.Load(), compacted.Load(), unknown.Load())
 	if min(lost.Load(), compacted.Load(), unknown.Load()) < seeds/5 {
 		t.Errorf("one of them is below %d of %d seeds", seeds/5, seeds)

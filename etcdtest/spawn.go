@@ -15,10 +15,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/etcdtest/explore"
-	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
-	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
-	"github.com/castaway-kv/castaway/internal/etcdtest/stall"
+	"github.com/castaway-kv/castaway/etcdtest/inject"
+	"github.com/castaway-kv/castaway/etcdtest/internal/explore"
+	"github.com/castaway-kv/castaway/etcdtest/internal/stall"
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
@@ -37,6 +37,10 @@ type result struct {
 	// traces are those of the schedules that have passed, and steps what task.Describe has recorded.
 	traces []explore.Trace
 	steps  []explore.Step
+	// schedule is the one that has not passed, with its position in the search, and its trace if it has ended.
+	schedule       explore.Schedule
+	scheduleNumber int
+	failedTrace    explore.Trace
 	// output is what the seed, or the last schedule, has printed and logged. outsideOutput is what the process has
 	// printed besides.
 	output, outsideOutput string
@@ -77,15 +81,35 @@ func (r *runner) spawn(t task, only seedtest.Selection) *result {
 	}
 
 	numBegun := x.readRecords()
+	if x.ending == stalledByDead {
+		return r.spawnUnwinding(t, only)
+	}
+
 	x.interpret(string(output.Bytes()), command.ProcessState)
 	if x.ending != completed && x.Verdict != seedtest.Bug { // the output explains more than the child could
 		x.Verdict, x.Reason = x.ending.verdict(), x.text
 		x.Signature = append(x.Signature, string(x.ending))
 	}
-	if x.Verdict != seedtest.Passed && len(x.traces) > 0 {
-		x.traces = x.traces[:numBegun-1] // the last schedule may have panicked after it had written its trace
+	if last := len(x.traces) - 1; x.Verdict != seedtest.Passed && last >= 0 && last == numBegun-1 {
+		x.traces, x.failedTrace = x.traces[:last], x.traces[last]
 	}
 	return x
+}
+
+// spawnUnwinding repeats a task in which a dead process may have held a mutex. That also runs the deferred calls in
+// schedules that don't need it, so a failure only counts if it occurs alone too.
+func (r *runner) spawnUnwinding(t task, only seedtest.Selection) *result {
+	unwinding := t
+	unwinding.Unwinds = true
+	x := r.spawn(unwinding, only)
+	if len(t.Schedules) < 2 || x.Verdict == seedtest.Passed {
+		return x
+	}
+
+	t.Schedules = t.Schedules[len(x.traces):][:1]
+	alone := r.spawn(t, only)
+	alone.traces = append(x.traces, alone.traces...)
+	return alone
 }
 
 // startDir is the working directory before any test has changed it, or "" if that is unknown.
@@ -109,10 +133,15 @@ func (r *runner) command(t *task, only seedtest.Selection) *exec.Cmd {
 	}
 	command := gotest.Reexec(r.t.Name(), timeout, flags...)
 
+	debug := "randseednop=0,"
+	if t.TracesOrigins {
+		debug += "tracebackancestors=5,"
+	}
+
 	text, _ := json.Marshal(t) // can't fail
 	// One thread is faster in a bubble, and makes the order of goroutines more repeatable.
 	command.Env = append(command.Env, taskEnv+"="+string(text), "GOMAXPROCS=1",
-		"GOGC="+cmp.Or(os.Getenv("GOGC"), "400"), "GODEBUG=randseednop=0,"+os.Getenv("GODEBUG"),
+		"GOGC="+cmp.Or(os.Getenv("GOGC"), "400"), "GODEBUG="+debug+os.Getenv("GODEBUG"),
 		"GORACE=atexit_sleep_ms=0 "+os.Getenv("GORACE"))
 	command.Dir = startDir
 	command.WaitDelay = time.Second // a process that the test has started may keep the output open
@@ -193,7 +222,7 @@ func (x *result) interpret(output string, state *os.ProcessState) {
 		untilFailure, _, _ := strings.Cut(inside, failedMarker)
 		x.Signature = failurePlaces(untilFailure)
 	case x.ending.verdict().IsFailure():
-		x.Signature = goLine.FindAllString(x.text, 1)
+		x.Signature = append(x.Signature, goLine.FindAllString(x.text, 1)...)
 	default:
 		x.failsAroundRun = !state.Success() && state.ExitCode() != abortStatus
 	}

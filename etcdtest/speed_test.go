@@ -20,9 +20,18 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/internal/programs"
 	"github.com/castaway-kv/castaway/internal/cputime"
+	"github.com/castaway-kv/castaway/internal/depth"
 )
 
 var rounds = flag.Int("speed", 0, "run this `number` of rounds of each measurement")
+
+// scaled returns the size of a measurement, or without -speed a twentieth of it.
+func scaled(n int) int {
+	if *rounds == 0 {
+		return n / 20
+	}
+	return n
+}
 
 // measurements can't be ordinary benchmarks, because synctest.Test needs a *testing.T.
 var measurements = []struct {
@@ -32,11 +41,11 @@ var measurements = []struct {
 	run              func(t *testing.T)
 }{
 	// Each client sends 60 requests per second. Targets: 60 and 20 simulated seconds per second.
-	{"Put/clients=1", 60, func(t *testing.T) { putToCluster(t, 1, 60*60) }},
-	{"Put/clients=3", 20, func(t *testing.T) { putToCluster(t, 3, 20*60) }},
+	{"Put/clients=1", 60, func(t *testing.T) { putToCluster(t, 1, scaled(60*60)) }},
+	{"Put/clients=3", 20, func(t *testing.T) { putToCluster(t, 3, scaled(20*60)) }},
 	// The same load on grpc-go alone is the upper bound.
-	{"GRPCOnly/clients=1", 60, func(t *testing.T) { putToEchoServer(t, 1, 60*60) }},
-	{"GRPCOnly/clients=3", 20, func(t *testing.T) { putToEchoServer(t, 3, 20*60) }},
+	{"GRPCOnly/clients=1", 60, func(t *testing.T) { putToEchoServer(t, 1, scaled(60*60)) }},
+	{"GRPCOnly/clients=3", 20, func(t *testing.T) { putToEchoServer(t, 3, scaled(20*60)) }},
 	// Target: 6 s.
 	{"KeepAliveSixHours", 0, keepAlive},
 	// From New to the first response, in real time. Targets: 3 ms and 80 ms.
@@ -48,17 +57,18 @@ var measurements = []struct {
 	{"Minute20Seeds", 0, runMinuteSeeds},
 	// Two clients that take a mutex twice each, on all CPUs.
 	{"Explore2000Schedules", 0, func(t *testing.T) {
-		etcdtest.Explore(t, lockTwice(false), etcdtest.Without(faults.LeaseOutage), etcdtest.MaxSchedules(2000))
+		etcdtest.Explore(t, lockTwice(false), etcdtest.Without(faults.LeaseOutage), etcdtest.MaxSchedules(scaled(2000)))
 	}},
 }
 
 // TestSpeed prints its measurements in the format that benchstat reads. CPU time depends less on the machine's load
 // than real time, but does not include the processes in which Run executes seeds.
 func TestSpeed(t *testing.T) {
-	if *rounds == 0 {
-		t.Skip("without -speed")
-	}
+	depth.SkipIfShort(t, "it only keeps the measurements working")
 	for _, m := range measurements {
+		if *rounds == 0 {
+			t.Run(m.name, m.run)
+		}
 		for range *rounds {
 			t.Run(m.name, func(t *testing.T) {
 				start, cpuAtStart := time.Now(), cputime.Used()
@@ -119,6 +129,7 @@ func putToEchoServer(t *testing.T, clients, requests int) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			all.Go(func() {
 				defer func() { _ = conn.Close() }()
 				tick := time.NewTicker(requestInterval)
@@ -130,6 +141,7 @@ func putToEchoServer(t *testing.T, clients, requests int) {
 				}
 			})
 		}
+
 		all.Wait()
 		server.Stop()
 		serving.Wait()
@@ -146,7 +158,7 @@ func keepAlive(t *testing.T) {
 		select {
 		case <-session.Done():
 			t.Error("the lease has expired")
-		case <-time.After(6 * time.Hour):
+		case <-time.After(time.Duration(scaled(6*60)) * time.Minute):
 		}
 		cluster.Check()
 	})
@@ -171,7 +183,7 @@ func runCounterSeeds(t *testing.T) {
 			})
 		}
 		all.Wait()
-	}, etcdtest.Seeds(100))
+	}, etcdtest.Seeds(scaled(100)))
 }
 
 func runMinuteSeeds(t *testing.T) {
@@ -181,5 +193,5 @@ func runMinuteSeeds(t *testing.T) {
 			_, _ = client.Put(t.Context(), "k", "v") // Run checks the history
 			time.Sleep(time.Second)
 		}
-	}, etcdtest.Seeds(20))
+	}, etcdtest.Seeds(scaled(20)))
 }

@@ -7,6 +7,9 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/internal/golden"
 )
 
 const runGuide, exploreGuide = "../../../docs/test/etcd-clients.md", "../../../docs/test/every-schedule.md"
@@ -23,6 +26,7 @@ func TestGuideCode(t *testing.T) {
 			code.WriteString(read(t, name))
 		}
 	}
+
 	_, readme, _ := strings.Cut(read(t, "../../../README.md"), "## Fault-injection tests")
 	readme, _, _ = strings.Cut(readme, "\n## ")
 	for _, text := range []string{read(t, runGuide), read(t, exploreGuide), readme} {
@@ -40,9 +44,7 @@ func TestGuideCode(t *testing.T) {
 
 // TestGuideOutput runs the tests that the guides show, and compares their output.
 func TestGuideOutput(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it repeats each test many times, to find the faults that matter")
-	}
+	depth.SkipIfShort(t, "it repeats each test many times, to find the faults that matter")
 	checkOutput(t, runGuide, "testdata/seats")
 	checkOutput(t, exploreGuide, "testdata/status")
 }
@@ -59,18 +61,12 @@ func checkOutput(t *testing.T, guidePath, dir string) {
 		if equalOutput(printed, shown) {
 			continue
 		}
-		if now = strings.Replace(now, block, flags+"\n"+printed, 1); !*update {
-			t.Errorf("go test %s prints\n%s\nand the guide says\n%s\nIf that is right: go test ./internal/programs -run TestGuide -update", flags, printed, shown)
-		}
+		now = strings.Replace(now, block, flags+"\n"+printed, 1)
 	}
 	if len(blocks) == 0 {
 		t.Error("the guide shows no output")
 	}
-	if *update && now != text {
-		if err := os.WriteFile(guidePath, []byte(now), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
+	golden.Check(t, guidePath, now)
 }
 
 // runGoTest returns the output of go test with the given flags. For this package, it reuses the test binary.
@@ -90,7 +86,7 @@ func runGoTest(t *testing.T, dir, flags string) string {
 // lastLines matches the name of the package and its duration.
 var lastLines = regexp.MustCompile(`(?ms)^(FAIL|PASS)$.*`)
 
-var variableParts = regexp.MustCompile(`\(\d+\.\d+s\)|To see it: .*|\w+\.go:\d+`)
+var variableParts = regexp.MustCompile(`\(\d+\.\d+s\)|To see it: .*|\w+\.go:\d+|← \d+`)
 
 // equalOutput compares two outputs, ignoring durations, line numbers and the names of temporary files.
 func equalOutput(a, b string) bool {
@@ -104,4 +100,13 @@ func read(t *testing.T, name string) string {
 		t.Fatal(err)
 	}
 	return string(text)
+}
+
+// The child process skips the tests of the guide, including this one.
+func TestGuideProgramsUnderExplore(t *testing.T) {
+	depth.SkipIfShort(t, "it runs all programs again")
+	child := exec.CommandContext(t.Context(), os.Args[0], "-test.skip=Guide", "-explore", "-castaway.schedules=10")
+	if out, err := child.CombinedOutput(); err != nil {
+		t.Errorf("%v:\n%s", err, out)
+	}
 }

@@ -21,17 +21,21 @@ import (
 var (
 	wrong   = flag.Bool("wrong", false, "test the wrong programs")
 	explore = flag.Bool("explore", false, "use Explore instead of Run")
-	update  = flag.Bool("update", false, "write what tests print into the guide")
 )
 
 // check runs a test with a few seeds, or with -explore under a few schedules. -castaway.seeds and -castaway.schedules
 // select more.
 func check(t *testing.T, test func(*testing.T, *etcdtest.Cluster)) {
 	t.Helper()
+	seeds := 10
+	if testing.Short() {
+		seeds = 3
+	}
+
 	if *explore {
 		etcdtest.Explore(t, test, etcdtest.MaxSchedules(500))
 	} else {
-		etcdtest.Run(t, test, etcdtest.Seeds(10))
+		etcdtest.Run(t, test, etcdtest.Seeds(seeds))
 	}
 }
 
@@ -198,6 +202,22 @@ func TestRegistration(t *testing.T) {
 		})
 		cancel()
 		registered.Wait()
+	})
+}
+
+func TestJobs(t *testing.T) {
+	finish := choose(programs.FinishInTwoSteps, programs.Finish)
+	check(t, func(t *testing.T, cluster *etcdtest.Cluster) {
+		ctx, reliable := t.Context(), cluster.ReliableClient()
+		for job := range 5 {
+			_, _ = reliable.Put(ctx, fmt.Sprint("todo/", job), "")
+		}
+
+		cluster.Process(func(client *clientv3.Client) { _ = finish(ctx, client) })
+
+		if r, _ := reliable.Get(ctx, "done/", clientv3.WithPrefix()); r.Count != 5 {
+			t.Errorf("%d of 5 jobs are done", r.Count)
+		}
 	})
 }
 

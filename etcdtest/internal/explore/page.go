@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/kv/figure"
 	"github.com/castaway-kv/castaway/internal/markup"
+	"github.com/castaway-kv/castaway/kv/figure"
 )
 
 var (
@@ -31,7 +31,9 @@ type Page struct {
 func (p Page) Sides() (sides [2][]string) {
 	var names []string
 	for _, s := range p.Steps {
-		names = append(names, s.Client)
+		if s.Client != "" {
+			names = append(names, s.Client)
+		}
 	}
 
 	slices.Sort(names)

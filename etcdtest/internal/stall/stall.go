@@ -15,8 +15,10 @@ import (
 
 // Stall says why virtual time does not pass.
 type Stall struct {
-	// Busy is set if a goroutine never blocks. Otherwise all are blocked, and the program may be correct in real time.
-	Busy bool
+	// Cause is Busy if a goroutine never blocks. Otherwise the program may be correct in real time.
+	Cause goruntime.Cause
+	// IsDeadlock is set if the stacks show nothing that could release a mutex.
+	IsDeadlock bool
 	// Text describes the cause, with lines of the program.
 	Text string
 }
@@ -31,19 +33,27 @@ func Await(now func() int64, isOver func() bool) Stall {
 	w := goruntime.Watchdog{Progress: now, MaxWait: 2 * time.Second, MaxCPU: maxBusyCPU, IsLoop: isLoop, IsOver: isOver}
 	s, _ := w.Await(context.Background())
 
+	return Stall{s.Cause, s.Cause == goruntime.Mutex && isDeadlock(s.Bubble), describe(s)}
+}
+
+func describe(s goruntime.Stall) string {
 	where := at(locations(s.Culprits, func(goruntime.Goroutine) bool { return true }))
 	switch s.Cause {
 	case goruntime.Busy:
-		return Stall{true, fmt.Sprintf("a goroutine has computed for %v without waiting%s", maxBusyCPU, where)}
+		return fmt.Sprintf("a goroutine has computed for %v without waiting%s", maxBusyCPU, where)
 	case goruntime.Mutex:
 		if holders := locations(s.Bubble, waitsForResponse); len(holders) > 0 {
 			where += ", while another waits for a response at " + strings.Join(holders[:min(len(holders), 3)], " or ")
 		}
-		return Stall{Text: "a goroutine waits for a mutex" + where}
+		return "a goroutine waits for a mutex" + where
 	case goruntime.Outside:
-		return Stall{Text: "a goroutine waits for I/O, or for a channel that was made outside the test" + where}
+		if slices.ContainsFunc(s.Culprits, func(g goruntime.Goroutine) bool { return g.Calls("net.") }) {
+			return "a goroutine waits for the real network" + where +
+				". Use one in memory, such as httptest.NewTestServer (Go 1.27), net.Pipe or gRPC's bufconn"
+		}
+		return "a goroutine waits for I/O, or for a channel that was made outside the test" + where
 	default:
-		return Stall{Text: fmt.Sprintf("a goroutine waits or computes somewhere (%v)", goruntime.ErrUnreadable)}
+		return fmt.Sprintf("a goroutine waits or computes somewhere (%v)", goruntime.ErrUnreadable)
 	}
 }
 
@@ -51,47 +61,8 @@ func Await(now func() int64, isOver func() bool) Stall {
 // time, in the hope of seeing the line of the program that drives it.
 func isLoop(g goruntime.Goroutine, cpu time.Duration) bool {
 	_, inProgram := ProgramFrame(g)
-	inChecker := g.Calls(project + "internal/etcdtest/simserver.(*Cluster).")
+	inChecker := g.Calls(project + "etcdtest/simserver.(*Cluster).")
 	return !inChecker && (inProgram || cpu > 3*maxBusyCPU)
-}
-
-func waitsForMutex(g goruntime.Goroutine) bool { return g.State == goruntime.OnMutex }
-
-// deadlockSamples is how many looks at a program in real time, one per second, must show a deadlock. Stacks don't show
-// timers, which may still release a mutex.
-const deadlockSamples = 10
-
-// AwaitDeadlock returns when a program in real time has done nothing but wait for a mutex for a while, and says where.
-func AwaitDeadlock() string {
-	for samples, last := 0, ""; ; samples++ {
-		time.Sleep(time.Second)
-		all, _ := goruntime.Goroutines() // without stacks, a deadlock ends at the time limit
-		if where := at(locations(all, waitsForMutex)); !isDeadlock(all) || where != last {
-			samples, last = 0, where
-		} else if samples >= deadlockSamples {
-			return "nothing releases the mutex" + where
-		}
-	}
-}
-
-// isDeadlock reports whether the program waits for a mutex of its own, and for nothing else that could end.
-func isDeadlock(process []goruntime.Goroutine) (found bool) {
-	for _, g := range process {
-		_, inProgram := ProgramFrame(g)
-		caller := slices.IndexFunc(g.Frames, func(f goruntime.Frame) bool { return !f.IsStandard() })
-		switch {
-		case !inProgram, g.Calls("testing.(*T).Run"):
-			// This goroutine is not the program's, or only waits for a subtest.
-		case !isProgram(g.Frames[caller]):
-			// It waits inside a library, for example for a response, which may still come.
-			return false
-		case waitsForMutex(g):
-			found = true
-		case g.State != goruntime.OnWaitGroup:
-			return false
-		}
-	}
-	return found
 }
 
 func waitsForResponse(g goruntime.Goroutine) bool { return !waitsForMutex(g) && g.Calls(etcdClient) }
@@ -125,14 +96,16 @@ func Waiting(function string) (lines []string) {
 		}
 	}
 
-	others := locations(all, func(g goruntime.Goroutine) bool { return !g.IsTest() })
+	others := locations(all, func(g goruntime.Goroutine) bool {
+		return !g.IsTest() && !g.Calls(project+"etcdtest/internal/process.(*Process).BlockIfDead")
+	})
 	for _, line := range others[:min(len(others), maxOthers)] {
 		lines = append(lines, "another goroutine: "+line)
 	}
 	return lines
 }
 
-// Caller returns the innermost line of the program in the calling goroutine, or "" if there is none.
+// Caller returns the innermost lines of the program in the calling goroutine, or "" if there is none.
 func Caller() string { return fileAndLine(current()) }
 
 // IsInKeepAliveOnce reports whether the calling goroutine is in that method of clientv3.
@@ -163,11 +136,21 @@ func WatchCaller() string {
 	return strings.Join(slices.Compact(lines), " or ")
 }
 
+// fileAndLine returns the innermost lines of the program in g, so that calls through a wrapper differ.
 func fileAndLine(g goruntime.Goroutine) string {
-	if f, ok := ProgramFrame(g); ok {
-		return fmt.Sprint(path.Base(f.File), ":", f.Line)
+	const maxLines = 3
+	var lines []string
+	var lastFile string
+	for _, f := range g.Frames {
+		switch {
+		case !isProgram(f) || len(lines) == maxLines:
+		case f.File == lastFile:
+			lines = append(lines, fmt.Sprint(f.Line))
+		default:
+			lines, lastFile = append(lines, fmt.Sprint(path.Base(f.File), ":", f.Line)), f.File
+		}
 	}
-	return ""
+	return strings.Join(lines, " ← ")
 }
 
 // locations returns the innermost lines of the program in the goroutines that match, sorted and without duplicates.
@@ -176,6 +159,7 @@ func locations(all []goruntime.Goroutine, matches func(goruntime.Goroutine) bool
 		if !matches(g) {
 			continue
 		}
+		g.Frames = slices.Concat(g.Frames, g.Origins)
 		if f, ok := ProgramFrame(g); ok {
 			list = append(list, formatFrame(f))
 		}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"strings"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -16,13 +15,16 @@ import (
 	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/status"
 
-	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
-	"github.com/castaway-kv/castaway/internal/etcdtest/stall"
+	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
+	"github.com/castaway-kv/castaway/etcdtest/internal/process"
+	"github.com/castaway-kv/castaway/etcdtest/internal/stall"
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/goruntime"
-	"github.com/castaway-kv/castaway/internal/kv/figure"
 	"github.com/castaway-kv/castaway/internal/mix"
-	"github.com/castaway-kv/castaway/internal/server/api"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/figure"
+	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/server/api"
 )
 
 // client is a gRPC connection of the program. Its calls end in its interceptors.
@@ -36,6 +38,8 @@ type client struct {
 	isOperator bool
 	// creator is the ID of the goroutine that has created the client.
 	creator int
+	// process is nil unless that goroutine belongs to one.
+	process *process.Process
 	// sent counts its requests. observed is a hash of those that have ended, with their responses and times.
 	sent     int
 	observed mix.Hash
@@ -45,6 +49,7 @@ type client struct {
 
 func (r *Run) newClient(isReliable bool) *client {
 	x := &client{run: r, isReliable: isReliable, creator: goruntime.CurrentID(), repeats: map[mix.Hash]int{}}
+	x.process = process.Current()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.unnamed = append(r.unnamed, x)
@@ -92,6 +97,20 @@ func (r *Run) Compact() {
 	r.Do(kv.CompactRequest{Revision: revision})
 }
 
+// touch is the body of a message that stands for an access to something outside etcd. It describes that.
+type touch string
+
+// BeforeTouch may suspend the calling goroutine, which is about to do what the text says.
+func (r *Run) BeforeTouch(text string) {
+	r.mu.Lock()
+	mayPause := r.faultsLeft > 0 && r.couldHave(outcome.ProgramPause)
+	r.mu.Unlock()
+
+	if mayPause {
+		_ = r.program.send(context.Background(), touch(text), nil) // it has no errors
+	}
+}
+
 // hasEnded reports whether the program has ended a new call, or closed its connection. gRPC then has the right error.
 func hasEnded(ctx context.Context, conn *grpc.ClientConn) bool {
 	return ctx.Err() != nil || conn.GetState() == connectivity.Shutdown
@@ -114,24 +133,39 @@ func (x *client) interceptUnary(
 	if hasEnded(ctx, conn) {
 		return invoke(ctx, method, request, reply, conn, options...)
 	}
-	if strings.HasPrefix(method, "/etcdserverpb.KV/") || strings.HasPrefix(method, "/etcdserverpb.Lease/") {
+	switch service, name := path.Split(method); {
+	case service == "/etcdserverpb.KV/", service == "/etcdserverpb.Lease/", name == "Alarm":
 		return x.send(ctx, api.RequestFromWire(request), reply)
-	}
-
-	// The other calls that libraries make don't depend on the schedule.
-	switch reply := reply.(type) {
-	case *pb.StatusResponse:
-		reply.Header = &pb.ResponseHeader{MemberId: 1}
-		reply.Version, reply.Leader = api.Version, 1
-	case *pb.MemberListResponse:
-		reply.Header = &pb.ResponseHeader{MemberId: 1}
-		reply.Members = []*pb.Member{{ID: 1, Name: "S1", ClientURLs: []string{x.run.config.Endpoint}}}
-	case *pb.AuthenticateResponse:
-		return rpctypes.ErrGRPCAuthNotEnabled
-	default:
+	case name == "Status", name == "MemberList", name == "Defragment":
+		return x.send(ctx, query(name), reply)
+	case name != "Authenticate":
 		x.run.abortUnsupported(method)
 	}
-	return nil
+	return rpctypes.ErrGRPCAuthNotEnabled
+}
+
+// query is the body of a request that the store knows nothing of. It is the name of the method.
+type query string
+
+func (r *Run) serveQuery(q query, member *machine.Machine) (figure.Row, result) {
+	row := figure.Row{Kind: figure.ReadRow, Request: string(q), Tone: figure.Muted}
+	header := &pb.ResponseHeader{}
+	switch q {
+	case "Status":
+		header.Revision = int64(member.Store().Revision())
+		index := uint64(header.Revision) //nolint:gosec // positive
+		return row, encode(&pb.StatusResponse{
+			Header: header, Version: api.Version, Leader: 1, RaftTerm: 1, RaftIndex: index, RaftAppliedIndex: index,
+			DbSize: max(1, member.Size()), DbSizeInUse: max(1, member.Size()),
+		})
+	case "MemberList":
+		urls := []string{r.config.Endpoint}
+		members := []*pb.Member{{ID: 1, Name: "S1", ClientURLs: urls, PeerURLs: urls}}
+		response := encode(&pb.MemberListResponse{Header: header, Members: members})
+		response.content = nil // the address differs between schedules
+		return row, response
+	}
+	return row, encode(&pb.DefragmentResponse{Header: header})
 }
 
 func (r *Run) abortUnsupported(method string) {
@@ -139,19 +173,30 @@ func (r *Run) abortUnsupported(method string) {
 }
 
 // send sends a request, and waits for its response.
-func (x *client) send(ctx context.Context, request kv.Request, reply any) error {
+func (x *client) send(ctx context.Context, request, reply any) error {
 	results := make(chan result, 1)
 	x.postRequest(ctx, request, results)
 	return receive(ctx, results, reply)
 }
 
-// postRequest sends a request from a goroutine of the program.
-func (x *client) postRequest(ctx context.Context, request kv.Request, results chan result) {
+// postRequest sends a kv.Request, a query or a touch from a goroutine of the program.
+func (x *client) postRequest(ctx context.Context, request any, results chan result) {
 	m := &message{ctx: ctx, body: request, results: results}
 	if x.run.config.OnStep != nil {
 		m.source = stall.Caller()
 	}
-	x.post(m, encodeRequest(request))
+
+	switch request := request.(type) {
+	case kv.Request:
+		m.traits = outcome.TraitsOf(request) | contextTraits(ctx)
+		x.post(m, encodeRequest(request))
+	case query:
+		m.traits = outcome.Message | outcome.Request | outcome.Local.If(request == "Status") | contextTraits(ctx)
+		x.post(m, []byte(request))
+	case touch:
+		m.traits = outcome.Touch
+		x.post(m, []byte(request))
+	}
 }
 
 // post adds a message of the client to those that wait for a step. content encodes its body.
@@ -184,7 +229,6 @@ func newResult(step figure.Step) result {
 	}
 
 	r := encode(api.ResponseToWire(step.Response).(wireMessage))
-	r.content = r.wire
 	if txn, ok := step.Response.(kv.TxnResponse); ok && len(txn.Responses) > 1 {
 		txn.Responses = sorted(txn.Responses)
 		r.content = encode(api.ResponseToWire(txn).(wireMessage)).wire
@@ -196,6 +240,7 @@ func encode(response wireMessage) (r result) {
 	header := response.GetHeader()
 	header.ClusterId, header.MemberId, header.RaftTerm = 1, 1, 1
 	r.wire, r.err = api.Marshal(response)
+	r.content = r.wire
 	return r
 }
 

@@ -4,9 +4,11 @@
 //
 // etcd is linearizable, so all that a cluster can do to its clients amounts to a choice of order. A [Run] therefore
 // has no Raft and no network, only the state machine. It takes the clients' calls in gRPC's interceptors, and holds
-// them as messages. Whenever all goroutines of the bubble are blocked, it lists the possible moves (package move) and
-// makes one. That is a step. Moves take no time; time passes only while no message is ready. Such a wait has steps
-// too, at growing intervals, so that a lease can expire or a delayed request arrive in the middle of it.
+// them as messages. Whenever all goroutines of the bubble are blocked, it lists the possible moves and makes one.
+// That is a step. A move serves a message, or gives it a row of outcome.Table.
+//
+// Moves take no time on the run's own clock, which advances only while no message is ready. Such a wait has steps too,
+// at growing intervals, so that a lease can expire or a delayed request arrive in the middle of it.
 //
 // The first move in the list is the default: the newest message is served. So a client continues until it blocks,
 // unless its write has caused a watch event. Any other move is a departure, and a [Schedule] is a list of departures.
@@ -30,6 +32,7 @@
 //
 // Every state is still reached, and every move made in it. So a variable that clients share is no problem if its value
 // follows from where they are, as does a count of lock holders. One that records their order can hide a failure.
+// So can one that records which of etcd's three timeouts a client has got, because they have the same hash.
 //
 // The hash also checks that the program is deterministic: a schedule must have, at its last departure, the hash that
 // was found there when the schedule was made.

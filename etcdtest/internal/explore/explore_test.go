@@ -16,7 +16,11 @@ import (
 	"go.uber.org/zap"
 	"pgregory.net/rapid"
 
+	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/internal/goruntime"
+	"github.com/castaway-kv/castaway/kv/figure"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 )
 
 func init() { goruntime.EtcdValCtxCh = nil } // as in etcdtest
@@ -111,10 +115,14 @@ func (p program) run(t *testing.T, bounds Bounds, schedule Schedule) (outcome st
 			all.Go(func() {
 				for _, op := range p.Actors[i] {
 					result, err := a.do(t.Context(), op)
+					if err != nil && strings.HasPrefix(err.Error(), rpctypes.ErrTimeout.Error()) {
+						err = rpctypes.ErrTimeout // the reduction takes all timeouts for one
+					}
 					a.log = append(a.log, fmt.Sprintf("%+v %v at %v", result, err, r.now()))
 				}
 			})
 		}
+
 		all.Wait()
 
 		keys, err := connect(true).Get(t.Context(), "", clientv3.WithPrefix())
@@ -152,9 +160,10 @@ func drawProgram(t *rapid.T) (program, Bounds) {
 	})
 	const stall = 2500 * time.Millisecond
 	bounds := rapid.SampledFrom([]Bounds{{}, {Faults: 1}, {Stall: stall}, {Faults: 2}, {Faults: 1, Stall: stall}}).Draw(t, "bounds")
+	bounds.Kinds.Without = rapid.SliceOfN(rapid.SampledFrom([]faults.Kind{faults.SlowResponse, faults.LostRequest}), 0, 4).Draw(t, "without")
 	n := rapid.IntRange(2, 3).Draw(t, "actors")
 	maxOperations := 5 - n
-	if bounds.Faults == 2 || bounds.Faults > 0 && bounds.Stall > 0 { // otherwise, there are too many schedules
+	if bounds.Faults == 2 || (bounds.Faults > 0 && bounds.Stall > 0) { // otherwise, there are too many schedules
 		n, maxOperations = 2, 2
 	}
 	p.Actors = rapid.SliceOfN(rapid.SliceOfN(op, 1, maxOperations), n, n).Draw(t, "operations")
@@ -163,6 +172,7 @@ func drawProgram(t *rapid.T) (program, Bounds) {
 
 // The reduction loses no outcome, and finds each with as few departures. Nor do shards lose any.
 func TestReduction(t *testing.T) {
+	depth.SkipIfShort(t, "it explores programs without the reduction")
 	const limit = 400
 	var compared, reduced, unreduced int
 	rapid.Check(t, func(rt *rapid.T) {
@@ -202,6 +212,7 @@ func TestReduction(t *testing.T) {
 // Without reduction, the number of schedules is that of the interleavings. Writes are never reduced, because each has
 // a revision that its client can see.
 func TestCounts(t *testing.T) {
+	onlyOrders := Bounds{Kinds: faults.Set{Without: faults.Kinds()}}
 	for _, test := range []struct {
 		verb               string
 		unreduced, reduced int
@@ -214,8 +225,8 @@ func TestCounts(t *testing.T) {
 		}
 
 		all, some := &Search{Limit: 1000, NoReduction: true}, &Search{Limit: 1000}
-		p.outcomes(t, Bounds{}, all)
-		p.outcomes(t, Bounds{}, some)
+		p.outcomes(t, onlyOrders, all)
+		p.outcomes(t, onlyOrders, some)
 		if all.Finished != test.unreduced || some.Finished != test.reduced {
 			t.Errorf("%s: %d schedules, and %d with reduction", test.verb, all.Finished, some.Finished)
 		}
@@ -249,6 +260,28 @@ func TestParseSchedule(t *testing.T) {
 	} {
 		if err := new(Schedule).Set(text); (err == nil) != isValid {
 			t.Errorf("%q: %v", text, err)
+		}
+	}
+}
+
+func TestFold(t *testing.T) {
+	for steps, want := range map[string]string{
+		"a a a":             "a×3",
+		"a b a b a b a":     "a×1 b×3 a×3",
+		"a a new a a":       "a×2 new×1 a×2",
+		"a fault a fault a": "a×1 fault×1 a×1 fault×1 a×1",
+	} {
+		var list []Step
+		for title := range strings.FieldsSeq(steps) {
+			list = append(list, Step{Row: figure.Row{Title: title}, IsDeparture: title == "fault"})
+		}
+
+		var got []string
+		for _, s := range Fold(list) {
+			got = append(got, fmt.Sprint(s.Title, "×", 1+s.Repeats))
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%s: got %v, want %s", steps, got, want)
 		}
 	}
 }

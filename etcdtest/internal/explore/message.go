@@ -8,18 +8,22 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc/metadata"
 )
 
-// message is on its way between a client and the store.
+// message is on its way between a client and the store. Other targets of faults take the same form.
 type message struct {
 	client *client
 	// ctx ends when the client no longer waits for the message.
 	ctx context.Context //nolint:containedctx // that of the call
-	// body is a kv.Request, or its result if the response is slow. With a stream, it is a watch.CreateRequest or a
-	// watch.Response.
+	// body is a kv.Request or a query, its result if the response is slow, or a touch. With a stream, it is a
+	// watch.CreateRequest, a watch.Response or a resumption.
 	body   any
+	traits outcome.Traits
 	stream *stream
 	// results is where the client waits.
 	results chan result
@@ -32,12 +36,25 @@ type message struct {
 	source string
 	// The message is not served by default before stalledUntil, and not at all at the time stalledAt.
 	stalledAt, stalledUntil time.Duration
+	// isLate is set once the client has given up on a request that may still arrive.
+	isLate bool
+}
+
+// contextTraits returns the traits that a request has because of its context.
+func contextTraits(ctx context.Context) outcome.Traits {
+	md, _ := metadata.FromOutgoingContext(ctx)
+	traits := outcome.RequiresLeader.If(len(md[rpctypes.MetadataRequireLeaderKey]) > 0)
+
+	deadline, ok := ctx.Deadline()
+	left := time.Until(deadline)
+	return traits | outcome.Deadline.If(ok && left <= outcome.MaxOutage) |
+		outcome.Patient.If(!ok || left > outcome.RequestTimeout+resolution)
 }
 
 // beforeDeadline returns how much of d can pass before the client gives up on m.
 func (m *message) beforeDeadline(d time.Duration) time.Duration {
 	if deadline, ok := m.ctx.Deadline(); ok && m.stream == nil {
-		return max(0, min(d, time.Until(deadline)-time.Millisecond))
+		return max(0, min(d, time.Until(deadline).Round(resolution)-resolution))
 	}
 	return d
 }
@@ -51,7 +68,7 @@ func (r *Run) repeatKey(m *message) mix.Hash { return r.hashNow(m.content, nil) 
 
 // collectMessages updates the pending messages. All other goroutines must be blocked.
 func (r *Run) collectMessages() {
-	isAbandoned := func(m *message) bool { return m.ctx.Err() != nil || m.stream != nil && m.stream.isBroken }
+	isAbandoned := func(m *message) bool { return m.ctx.Err() != nil || (m.stream != nil && m.stream.isBroken) }
 	r.pending = slices.DeleteFunc(r.pending, isAbandoned)
 	incoming := slices.DeleteFunc(r.incoming, isAbandoned)
 	r.incoming = nil
@@ -61,6 +78,12 @@ func (r *Run) collectMessages() {
 	for _, m := range incoming {
 		x := m.client
 		x.sent++
+		_, hasDeadline := m.ctx.Deadline()
+		isBeyondOutage := hasDeadline && m.traits&(outcome.Request|outcome.Deadline) == outcome.Request
+		if isBeyondOutage && !x.isReliable && r.couldHave(outcome.LostRequest) {
+			r.trace.Caveats |= LongDeadline
+		}
+
 		// A lease's ID must not depend on what other clients have done.
 		if grant, ok := m.body.(kv.LeaseGrantRequest); ok && grant.ID == 0 {
 			grant.ID = kv.LeaseID(x.sent<<16 | x.number)
@@ -110,6 +133,10 @@ func encodeRequest(request kv.Request) []byte {
 // sorted orders the parts of a transaction, its responses or its events. Programs often take them from a map, as
 // concurrency.STM does, and such runs must not count as different.
 func sorted[T any](parts []T) []T {
+	if len(parts) < 2 {
+		return parts
+	}
+
 	byText := func(a, b T) int { return cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)) }
 	return slices.SortedFunc(slices.Values(parts), byText)
 }

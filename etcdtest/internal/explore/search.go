@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/english"
-	"github.com/castaway-kv/castaway/internal/kv/move"
 	"github.com/castaway-kv/castaway/internal/mix"
 )
 
@@ -62,14 +61,24 @@ func (s Schedule) nextStep() int {
 
 // Trace is what a search needs to know of a run.
 type Trace struct {
-	// Forks are the steps after the last departure that had several moves.
-	LastDeparture move.Kind
+	// LastDeparture names the kind of the last departure. Forks are the steps after it that had several moves.
+	LastDeparture string
 	Forks         []Fork
 	// HasDiverged is set if the program has not repeated what it did when the schedule was made. The run has then
 	// continued in the default order, and has no forks.
 	HasDiverged bool
 	// HasPolled is set if a client had to wait because it repeated a request; see maxRepeats.
 	HasPolled bool
+	// HasRetried is set if clientv3 has repeated a request, for which it draws a random number.
+	HasRetried bool
+	Caveats    Caveats
+}
+
+// AfterFailure returns the trace of a schedule that has failed. Further departures would mostly repeat the failure, but
+// the variants of its last one have not been tried.
+func (t Trace) AfterFailure() Trace {
+	t.Forks = slices.DeleteFunc(t.Forks, func(f Fork) bool { return !f.IsVariant })
+	return t
 }
 
 // Fork is a step with several moves.
@@ -78,6 +87,8 @@ type Fork struct {
 	// Moves counts those other than the default, by their rank.
 	Moves [numRanks]int
 	State mix.Hash
+	// IsVariant is set if the moves are variants of the previous one.
+	IsVariant bool `json:",omitempty"`
 }
 
 // end returns the index of the first move that does not have a lower rank than r.
@@ -104,6 +115,8 @@ type Search struct {
 	// schedule of the first.
 	Finished, Diverged int
 	FirstDiverged      Schedule
+	// Caveats has those of all traces.
+	Caveats Caveats
 	// queue holds the schedules that have not finished yet, except for the default one.
 	queue []*node
 	// seen holds recent states, each at an index that its hash determines. To forget one only costs time.
@@ -111,7 +124,7 @@ type Search struct {
 	// firstDepartures is the number of schedules with one departure in all shards, and dealt counts them again.
 	firstDepartures, dealt int
 	hasPolled              bool
-	tried                  map[move.Kind]int
+	tried                  map[string]int
 }
 
 const maxSeen = 1 << 20
@@ -136,23 +149,24 @@ func (s *Search) Next(n int) (list []Schedule) {
 		return []Schedule{{}}
 	}
 
-	for _, x := range s.queue[:min(n, len(s.queue), s.Limit-s.Finished)] {
+	for _, x := range s.queue[:min(n, len(s.queue), max(s.Limit-s.Finished, 0))] {
 		list = append(list, x.schedule())
 	}
 	return list
 }
 
-// Add records that the first schedule of Next has ended without a failure.
+// Add records that the first schedule of Next has ended.
 func (s *Search) Add(t Trace) {
 	var parent *node
 	if s.Finished == 0 {
-		s.seen, s.tried = make([]mix.Hash, maxSeen), map[move.Kind]int{}
+		s.seen, s.tried = make([]mix.Hash, maxSeen), map[string]int{}
 	} else {
 		parent, s.queue = s.queue[0], s.queue[1:]
 		s.tried[t.LastDeparture]++
 	}
 	s.Finished++
 	s.hasPolled = s.hasPolled || t.HasPolled
+	s.Caveats |= t.Caveats
 
 	if t.HasDiverged {
 		if s.Diverged++; s.Diverged == 1 {
@@ -223,21 +237,20 @@ func (s *Search) FormatPass(b Bounds) string {
 }
 
 // FormatCoverage says in a few lines what the schedules have tried, and what none has.
-func (s *Search) FormatCoverage() (text string) {
+func (s *Search) FormatCoverage(b Bounds) (text string) {
 	var counts []string
 	for _, kind := range slices.Sorted(maps.Keys(s.tried)) {
-		counts = append(counts, english.Count(s.tried[kind], kind.String()))
+		counts = append(counts, fmt.Sprintf("%s (%d)", kind, s.tried[kind]))
 	}
 
 	if len(counts) > 0 {
-		text = "Tried: " + english.List(counts) + ".\n"
+		text = "Tried: " + strings.Join(counts, ", ") + ".\n"
 	}
 	if !s.NoReduction {
-		text += "Orders that no client can tell apart were run once.\n"
+		text += "Orders that no client can tell apart, except by the text of a timeout, were run once.\n"
 	}
 	if s.hasPolled {
 		text += fmt.Sprintf("A client polls. After %d equal requests, it had to wait for the others.\n", maxRepeats)
 	}
-	return text + "Never explored: races of goroutines between their requests, delays of other lengths,\n" +
-		"lost renewals of a session, and stale serializable reads."
+	return text + b.formatUnexplored()
 }

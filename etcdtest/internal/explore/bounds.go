@@ -1,0 +1,98 @@
+package explore
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
+	"github.com/castaway-kv/castaway/internal/english"
+)
+
+// Bounds limit what happens in one schedule.
+type Bounds struct {
+	// Faults is the greatest number of faults.
+	Faults int
+	// Stall is the length of the only delay. It ends earlier just before a deadline, or by a departure at another step.
+	// With 0, one response can still be overtaken.
+	Stall time.Duration
+	Kinds faults.Set
+}
+
+// outcomes returns the rows of the table that Explore can give, and that are of the allowed kinds.
+func (b Bounds) outcomes() []*outcome.Outcome {
+	isOff := func(o *outcome.Outcome) bool { return !o.Hits(o.Needs, b.Kinds) }
+	return slices.DeleteFunc(slices.Clone(outcome.Table), isOff)
+}
+
+// String returns a phrase such as "with at most 1 fault and 1 stall of 3s".
+func (b Bounds) String() string {
+	text := "with no fault"
+	if b.Faults > 0 {
+		text = "with at most " + english.Count(b.Faults, "fault")
+	}
+
+	switch isSlow := b.Kinds.Has(outcome.SlowResponse.Kind); {
+	case b.Stall > 0 && (isSlow || b.Kinds.Has(outcome.Stall.Kind)):
+		return fmt.Sprint(text, " and 1 stall of ", b.Stall)
+	case isSlow:
+		return text + " and 1 overtaken response"
+	}
+	return text + " and no stall"
+}
+
+// formatUnexplored lists the outcomes that Run can give, but no schedule within b.
+func (b Bounds) formatUnexplored() string {
+	var names []string
+	if b.Faults == 0 {
+		names = []string{"faults"}
+	}
+	for _, o := range outcome.Table {
+		if b.Faults > 0 && o.Class != outcome.Never && !o.Hits(o.Needs, b.Kinds) {
+			names = append(names, o.Name)
+		}
+	}
+	return "Not explored: " + strings.Join(names, ", ") + ",\nraces of goroutines between their requests, " +
+		"delays of other lengths, and most errors of calls that clientv3 repeats."
+}
+
+// Caveats is a set of the things that a program has been seen to depend on, but that are not explored.
+type Caveats uint8
+
+// The caveats.
+const (
+	RandomNumbers Caveats = 1 << iota
+	LongDeadline
+	SilentWatch
+	Scheduler
+)
+
+var caveatTexts = []string{
+	"the program draws random numbers, and all schedules have had the same ones. Run varies them",
+	"a request has a deadline of more than a minute, which no schedule has let it miss",
+	"a watch does not require a leader, so it would fall silent at an isolated member. Only Run tests that. " +
+		"Use clientv3.WithRequireLeader, or accept it with Without(faults.IsolatedMember)",
+	"the program depends on the order of goroutines, a map or a select. Only its usual order was explored",
+}
+
+// Warnings has a sentence for each caveat, and for each kind that b asks for in vain.
+func (c Caveats) Warnings(b Bounds) (list []string) {
+	for i, text := range caveatTexts {
+		if c&(1<<i) != 0 {
+			list = append(list, text)
+		}
+	}
+	for _, kind := range b.Kinds.With {
+		if !slices.ContainsFunc(b.outcomes(), func(o *outcome.Outcome) bool { return o.Kind == kind }) {
+			list = append(list, fmt.Sprintf("no schedule has had a fault of the kind %s, which needs Run", kind))
+		}
+	}
+	return list
+}
+
+// couldHave reports whether the test has not ruled out an outcome.
+func (r *Run) couldHave(o *outcome.Outcome) bool {
+	return r.config.Bounds.Faults > 0 && r.config.Bounds.Kinds.Has(o.Kind)
+}

@@ -1,0 +1,311 @@
+package explore
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
+	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/figure"
+	"github.com/castaway-kv/castaway/kv/machine"
+)
+
+// Config configures a run.
+type Config struct {
+	Bounds   Bounds
+	Schedule Schedule
+	// Endpoint is the URL in the list of members.
+	Endpoint string
+	// Progress grows as long as steps are made or virtual time passes.
+	Progress *atomic.Int64
+	// OnStep, unless it is nil, is called for each step before a client notices it. That makes the run slower.
+	OnStep func(Step)
+	// Abort is called if the run can't have a verdict, and must not return.
+	Abort func(reason string)
+}
+
+// Run serves the clients of a synctest bubble according to a schedule. It is safe for concurrent use.
+type Run struct {
+	config Config
+	// outcomes are those of the bounds.
+	outcomes []*outcome.Outcome
+
+	start time.Time
+	ticks atomic.Int64
+	timer *time.Timer
+	// wake tells the goroutine that makes the steps that it may no longer have to wait.
+	wake, stopped chan struct{}
+
+	// mu guards the fields below, and those of clients, messages and streams.
+	mu      sync.Mutex
+	machine *machine.Machine
+	// uncompacted serves the watches of reliable clients. It is like machine, but ignores an operator's compactions.
+	// It is nil until there is one of either; see uncompactedMachine.
+	uncompacted *machine.Machine
+	// changes holds the requests that have changed machine.
+	changes []kv.Request
+
+	clients, unnamed []*client
+	// program sends the messages that belong to no connection.
+	program *client
+	// numTested counts the clients that are not reliable.
+	numTested int
+	streams   []*stream
+	// incoming holds the messages since the last step, in a random order. pending holds the earlier ones, the newest
+	// first, and delayed the requests whose clients have timed out.
+	incoming, pending, delayed []*message
+	leases                     map[kv.LeaseID]*lease
+
+	// faultsLeft and mayDelay are what the schedule has left of the bounds. faultsEnd is when the last fault is over.
+	faultsLeft int
+	mayDelay   bool
+	faultsEnd  time.Duration
+	// historyHash is the sum of a hash of each change of the store, and of each call of Observe.
+	historyHash      mix.Hash
+	watchesNeighbour bool
+	nextProgress     time.Duration
+	// waited is the length of the waits since the last other move. waitEnd is when the last of them
+	// ends, or 0.
+	waited, waitEnd time.Duration
+
+	steps int
+	// departures are those of the schedule that are still to come.
+	departures []Departure
+	// isDeparture is set if the current move is one, until it has been described.
+	isDeparture bool
+	trace       Trace
+	// decisions is a hash of the choices that the current move has made so far.
+	decisions mix.Hash
+}
+
+// lease is what the run knows of a lease.
+type lease struct {
+	// owner has been granted the lease.
+	owner *client
+	// isSession is set once it has been renewed in the background. That gets no response before silentUntil.
+	isSession   bool
+	silentUntil time.Duration
+}
+
+// maxSteps is the length of a schedule that is taken to be endless.
+const maxSteps = 10_000
+
+// Start begins a run with an empty store. The caller must be in a bubble, and call Stop.
+func Start(config Config) *Run {
+	r := &Run{
+		config: config, outcomes: config.Bounds.outcomes(), start: time.Now(), timer: time.NewTimer(0),
+		wake: make(chan struct{}, 1), stopped: make(chan struct{}),
+		machine: machine.New(machine.DefaultConfig(1)),
+		leases:  map[kv.LeaseID]*lease{}, nextProgress: progressInterval,
+		faultsLeft: config.Bounds.Faults, mayDelay: true, departures: config.Schedule.Departures,
+	}
+	r.program = &client{run: r}
+	r.machine.Promote(0, 0) // only a leader's machine expires leases
+	go r.run()
+	return r
+}
+
+// Stop ends the run. Calls in flight and later ones are never served.
+func (r *Run) Stop() Trace {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	close(r.stopped)
+	r.trace.HasDiverged = r.trace.HasDiverged || len(r.departures) > 0
+	return r.trace
+}
+
+// EndFaults ends a stall, discards the delayed requests that may be lost, and allows no further fault.
+func (r *Run) EndFaults() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.faultsLeft, r.mayDelay, r.delayed = 0, false, r.boundToArrive()
+	for _, m := range slices.Concat(r.pending, r.delayed) {
+		m.stalledUntil = 0
+	}
+	r.notify()
+}
+
+// WaitForFaults calls EndFaults a minute after the start, or at the end of a fault that has begun by then.
+func (r *Run) WaitForFaults() {
+	time.Sleep(time.Minute - r.now())
+
+	r.mu.Lock()
+	r.faultsLeft = 0
+	rest := r.faultsEnd - r.now()
+	r.mu.Unlock()
+
+	time.Sleep(rest)
+	r.EndFaults()
+}
+
+// Observe adds something that a client has learned outside the store to the state of the run.
+func (r *Run) Observe(text string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.historyHash += r.hashNow(0, []byte(text))
+}
+
+// step makes the move that the schedule has for this step.
+func (r *Run) step(choices []choice) {
+	var others [numRanks]int
+	for _, c := range choices[1:] {
+		others[c.rank]++
+	}
+
+	if choices[0].target != nil {
+		r.waited = 0 // it no longer makes a difference
+	}
+
+	r.decisions = 0
+	index := r.decide(others)
+	chosen := choices[index]
+	if index > 0 {
+		r.isDeparture, r.trace.LastDeparture = true, chosen.name()
+	}
+
+	if chosen.target != nil {
+		r.apply(chosen.target, chosen.outcome)
+		r.waited, r.waitEnd = 0, 0
+		return
+	}
+
+	length := max(r.waited, firstWait)
+	r.waited += length
+	r.waitEnd = r.now() + length
+}
+
+// chooseVariant returns which of n variants of the current move is made, such as which error. Any but the first is a
+// further departure, so that variants don't keep the search from the other moves.
+func (r *Run) chooseVariant(n int) int {
+	if n < 2 {
+		return 0
+	}
+	return r.decide([numRanks]int{detail: n - 1})
+}
+
+// decide returns the index of the choice at the next step of the schedule. others counts those beside the default.
+func (r *Run) decide(others [numRanks]int) (index int) {
+	fork := Fork{Step: r.steps, Moves: others, IsVariant: r.decisions != 0}
+	switch n := fork.end(numRanks); {
+	case len(r.departures) > 0 && r.departures[0].Step == r.steps:
+		index = r.depart(n)
+	case len(r.departures) == 0 && n > 1 && !r.trace.HasDiverged:
+		fork.State = r.hash(n)
+		r.trace.Forks = append(r.trace.Forks, fork)
+	}
+	r.decisions.Word(uint64(1 + index)) //nolint:gosec // positive
+
+	r.steps++
+	if r.steps > maxSteps {
+		r.config.Abort(fmt.Sprintf("the test has not ended after %d steps. If a client polls or retries forever, "+
+			"give it a limit or a longer pause", maxSteps))
+	}
+	return index
+}
+
+// depart returns the index of the next departure among n choices, or 0 if the program has diverged.
+func (r *Run) depart(n int) int {
+	index := r.departures[0].Move
+	r.departures = r.departures[1:]
+
+	expected := r.config.Schedule.State
+	isOtherState := len(r.departures) == 0 && expected != 0 && expected != r.hash(n)
+	if isOtherState || index >= n {
+		r.trace.HasDiverged, r.departures = true, nil
+		return 0
+	}
+	return index
+}
+
+// hash returns a hash of everything that the future of a deterministic program depends on; see the package's comment.
+func (r *Run) hash(numChoices int) mix.Hash {
+	h := r.historyHash
+	h.Word(uint64(r.now()))      //nolint:gosec // not negative
+	h.Word(uint64(r.faultsLeft)) //nolint:gosec // likewise
+	h.String(strconv.FormatBool(r.mayDelay))
+	h.Word(r.decisions.Sum())
+	h.Word(r.program.observed.Sum())
+	h.Word(uint64(r.waited)) //nolint:gosec // not negative
+	for _, x := range r.clients {
+		h.Word(x.observed.Sum())
+	}
+
+	for _, m := range slices.Concat(r.pending, r.delayed) {
+		h.Word(uint64(m.client.number)) //nolint:gosec // positive
+		h.Word(m.identity.Sum())
+		h.Word(uint64(m.stalledUntil)) //nolint:gosec // not negative
+	}
+	h.Word(uint64(numChoices)) //nolint:gosec // positive
+	return h
+}
+
+// execute applies a request to r.machine, or a read to an earlier state of it.
+func (r *Run) execute(member *machine.Machine, x *client, request kv.Request) figure.Step {
+	store := member.Store()
+	step := figure.Step{Client: x.name, Request: request, After: store, Owners: r.ownerName}
+	if r.config.OnStep != nil {
+		step.Before = store.Clone()
+	}
+
+	before := store.Revision()
+	_, isCompaction := request.(kv.CompactRequest)
+	if isCompaction && x.isOperator {
+		r.uncompactedMachine()
+	} else if r.uncompacted != nil && !kv.ReadOnly(request) {
+		_, _ = r.uncompacted.Apply(r.now(), request) // with the same result
+	}
+
+	step.Response, step.Err = member.Apply(r.now(), request)
+	if grant, ok := step.Response.(kv.LeaseGrantResponse); ok {
+		r.leases[grant.ID] = &lease{owner: x}
+	}
+
+	_, isTxn := request.(kv.TxnRequest)
+	if store.Revision() > before || (step.Err == nil && !isTxn && !kv.ReadOnly(request)) {
+		r.noteChange(request)
+	}
+	return step
+}
+
+// uncompactedMachine returns r.uncompacted, and creates it the first time.
+func (r *Run) uncompactedMachine() *machine.Machine {
+	if r.uncompacted == nil {
+		r.uncompacted = r.laggingMember(0)
+	}
+	return r.uncompacted
+}
+
+// noteChange adds a request that has had an effect to the history. Only a lease remembers when that was.
+func (r *Run) noteChange(request kv.Request) {
+	var h mix.Hash
+	h.Bytes(encodeRequest(request))
+	switch request.(type) {
+	case kv.LeaseGrantRequest, kv.LeaseKeepAliveRequest:
+		h.Word(uint64(r.now())) //nolint:gosec // not negative
+	default:
+		h.Word(uint64(r.machine.Store().Revision())) //nolint:gosec // likewise
+	}
+	r.historyHash += h
+
+	if _, isRenewal := request.(kv.LeaseKeepAliveRequest); !isRenewal {
+		r.changes = append(r.changes, request)
+	}
+}
+
+// hashNow returns a hash of h and data, with the present time and revision.
+func (r *Run) hashNow(h mix.Hash, data []byte) mix.Hash {
+	h.Bytes(data)
+	h.Word(uint64(r.now()))                      //nolint:gosec // not negative
+	h.Word(uint64(r.machine.Store().Revision())) //nolint:gosec // likewise
+	return h
+}
+
+func (r *Run) ownerName(id kv.LeaseID) string {
+	return cmp.Or(r.leases[id], &lease{owner: operator}).owner.name
+}

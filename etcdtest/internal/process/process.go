@@ -1,0 +1,150 @@
+// Package process lets a group of goroutines crash like a process.
+//
+// Go can't kill a goroutine. Canceling its context or closing its client would make it clean up, which a dead process
+// does not. So after a crash, each goroutine blocks at its next contact with the outside: a call of one of its clients,
+// or [Process.BlockIfDead]. Until then it can still compute and sleep.
+package process
+
+import (
+	"context"
+	"runtime"
+	"runtime/pprof"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/grpc"
+
+	"github.com/castaway-kv/castaway/internal/goruntime"
+)
+
+// Process is one incarnation of a program. It is safe for concurrent use.
+type Process struct {
+	config Config
+	// untilCrash ends with a crash. exited is closed if the main function ends before that.
+	untilCrash context.Context //nolint:containedctx // a signal, not the context of a request
+	kill       context.CancelFunc
+	exited     chan struct{}
+	// restart is closed when the downtime is over.
+	restart chan struct{}
+	// Unlike channels, these can also be read from outside a bubble.
+	hasEnded, isDead atomic.Bool
+
+	mu    sync.Mutex
+	conns map[*grpc.ClientConn]bool
+}
+
+// Config configures a process.
+type Config struct {
+	// TestEnd is closed before the test's cleanup, which must not block on a dead client.
+	TestEnd <-chan struct{}
+	// Unwind is closed when the blocked goroutines of a dead process should exit. They then run their deferred calls,
+	// which release their mutexes, but still can't reach the outside.
+	Unwind <-chan struct{}
+	// OnReuse is called if a living process uses a client of this one after its crash.
+	OnReuse func()
+}
+
+// New returns a process that has no goroutine yet.
+func New(config Config) *Process {
+	untilCrash, kill := context.WithCancel(context.Background())
+	return &Process{
+		config: config, untilCrash: untilCrash, kill: kill, conns: map[*grpc.ClientConn]bool{},
+		exited: make(chan struct{}), restart: make(chan struct{}),
+	}
+}
+
+// byLabels finds a process by the address of its profiler labels, which goroutines inherit. It keeps the address from
+// being reused.
+var byLabels sync.Map
+
+// Current returns the process of the calling goroutine, or nil.
+func Current() *Process {
+	found, _ := byLabels.Load(goruntime.Labels())
+	p, _ := found.(*Process)
+	return p
+}
+
+// Run calls main in the first goroutine of p. It returns false when main has returned, or true after a crash and its
+// downtime. If main ends its goroutine, as t.Fatal does, that of the caller ends too.
+func (p *Process) Run(main func()) (hasCrashed bool) {
+	hasReturned := false
+	go func() {
+		defer p.end(func() { close(p.exited) })
+		pprof.SetGoroutineLabels(pprof.WithLabels(context.Background(), pprof.Labels("etcdtest", "process")))
+		byLabels.Store(goruntime.Labels(), p)
+		main()
+		hasReturned = true
+	}()
+
+	select {
+	case <-p.restart:
+		return true
+	case <-p.exited:
+		if !hasReturned {
+			runtime.Goexit()
+		}
+		return false
+	}
+}
+
+// end signals a crash or an exit, and returns true, unless p has already ended.
+func (p *Process) end(signal func()) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !p.IsRunning() {
+		return false
+	}
+
+	p.hasEnded.Store(true)
+	signal()
+	return true
+}
+
+// IsRunning reports whether p exists and can crash.
+func (p *Process) IsRunning() bool { return p != nil && !p.hasEnded.Load() }
+
+// IsDead reports whether p exists and has crashed.
+func (p *Process) IsDead() bool { return p != nil && p.isDead.Load() }
+
+// Crash kills p and closes its connections. Run returns after the downtime, or earlier when ctx ends. Crash does not
+// wait for that, and does nothing unless p is running.
+func (p *Process) Crash(ctx context.Context, downtime time.Duration) {
+	if !p.end(func() { p.isDead.Store(true) }) {
+		return
+	}
+
+	p.kill()
+	for conn := range p.conns { // a dead process adds none
+		_ = conn.Close() // fails if the program has closed it
+	}
+	go func() {
+		select {
+		case <-time.After(downtime):
+		case <-ctx.Done():
+		}
+		close(p.restart)
+	}()
+}
+
+// BlockIfDead does not return if p has crashed, except to the test's cleanup. p may be nil.
+func (p *Process) BlockIfDead() {
+	if !p.IsDead() {
+		return
+	}
+
+	caller := Current()
+	if caller.IsRunning() {
+		p.config.OnReuse()
+	}
+	select {
+	case <-p.config.TestEnd:
+		if caller == nil {
+			return
+		}
+	default:
+	}
+
+	<-p.config.Unwind
+	runtime.Goexit()
+}
