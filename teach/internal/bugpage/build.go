@@ -1,0 +1,149 @@
+package bugpage
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/castaway-kv/castaway/raftsim/link"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/teach/internal/markdown"
+)
+
+// Build runs a bug's scenario under both rules, and returns its page. It fails if the narrative does not match a run.
+func Build(narrative *markdown.Narrative, scenarioText string) (*Page, error) {
+	spec, err := parseFigure(narrative.Figure)
+	if err != nil {
+		return nil, err
+	}
+	p := &Page{
+		Title: narrative.Title, Intro: spans(narrative.Intro), Note: spans(narrative.Note),
+		Figure: spec.kind, Focus: uint64(spec.focus),
+	}
+
+	var wrongErr, rightErr error
+	if p.Wrong, wrongErr = buildRun(&narrative.Wrong, scenarioText, spec); wrongErr != nil {
+		wrongErr = fmt.Errorf("under the wrong rule: %w", wrongErr)
+	}
+	if p.Right, rightErr = buildRun(&narrative.Right, RightScenario(scenarioText), spec); rightErr != nil {
+		rightErr = fmt.Errorf("under the right rule: %w", rightErr)
+	}
+
+	p.Sandbox, err = linkTo(sandbox(scenarioText))
+	return p, errors.Join(wrongErr, rightErr, err)
+}
+
+// buildRun simulates a scenario up to each step of its narrative.
+func buildRun(text *markdown.Replay, scenarioText string, spec figureSpec) (Run, error) {
+	run := Run{Rule: spans(text.Rule), Outcome: text.Outcome}
+	r, err := newReplay(scenarioText, spec)
+	if err != nil {
+		return run, err
+	}
+
+	for i, s := range text.Steps {
+		step, err := r.buildStep(s)
+		if err != nil {
+			return run, fmt.Errorf("step %d, at %v: %w", i+1, r.world.Now(), err)
+		}
+		run.Steps = append(run.Steps, step)
+	}
+
+	// Run on to the first violation, at which the lab would stop.
+	for r.world.Violation() == nil && r.step(r.length) {
+	}
+	if v := r.world.Violation(); v != nil {
+		run.EndsAt = int64(v.Time)
+	}
+	run.Link, err = linkTo(scenarioText)
+	return run, err
+}
+
+// buildStep advances to the moment of a step, checks its claims and its text, and draws it.
+func (r *replay) buildStep(text markdown.Step) (Step, error) {
+	script, err := parseScript(text.Script)
+	if err != nil {
+		return Step{}, err
+	}
+	firstEvent := len(r.events)
+	if err := r.advanceTo(script.moment); err != nil {
+		return Step{}, err
+	}
+
+	step := Step{Title: text.Title, Text: unbroken(text.Text), At: int64(r.world.Now())}
+	r.draw(&step)
+
+	prose := text.Title + ". " + text.Text
+	for _, m := range script.marks {
+		if err := r.addMark(&step, m); err != nil {
+			return Step{}, err
+		}
+		prose += " " + m.text + "."
+	}
+	if r.spec.kind == KindVotes {
+		step.Votes = r.drawVotes(&step)
+	}
+	return step, errors.Join(r.checkClaims(script.claims, firstEvent), r.checkProse(prose))
+}
+
+// unbroken keeps each "x = 1" in text on one line.
+func unbroken(text string) string { return strings.ReplaceAll(text, " = ", "\u00a0=\u00a0") }
+
+// RightScenario returns a bug's scenario with the same faults, but without the bug. An fsync that lies is the bug
+// itself, so it goes too.
+func RightScenario(text string) string {
+	return keepLines(text, func(words []string) bool {
+		return words[0] != "bug" && words[0] != "expect" && !slices.Contains(words, "lose-sync")
+	})
+}
+
+// sandboxSettings give all messages and all syncs the same duration. Otherwise a lucky follower could be enough to
+// trigger a bug, before the reader has done anything.
+const sandboxSettings = "network latency 2ms\ndisk write 20us sync 1ms\nrun 60s\n"
+
+// clusterSettings are the statements that a sandbox takes from a bug's scenario.
+var clusterSettings = []string{"castaway", "bug", "members", "rules", "batch", "snapshots", "clocks", "step-budget"}
+
+// workloadLimit matches a setting that makes a client stop.
+var workloadLimit = regexp.MustCompile(` (requests|rounds) \d+`)
+
+// sandbox returns a scenario with the cluster and the bug of a bug's scenario, busy clients, and no faults.
+func sandbox(text string) string {
+	cluster := keepLines(text, func(words []string) bool { return slices.Contains(clusterSettings, words[0]) })
+	clients := keepLines(text, func(words []string) bool {
+		return words[0] == "client" && !slices.Contains(words, "manual")
+	})
+	if clients == "" {
+		clients = "client A B cas-counter counter think 100ms..300ms timeout 300ms\n"
+	}
+	return cluster + workloadLimit.ReplaceAllString(clients, "") + sandboxSettings
+}
+
+// keepLines returns the statements of a scenario whose words satisfy keep, without comments.
+func keepLines(text string, keep func(words []string) bool) (kept string) {
+	for line := range strings.Lines(text) {
+		line, _, _ = strings.Cut(line, "#")
+		if words := strings.Fields(line); len(words) > 0 && keep(words) {
+			kept += strings.TrimSpace(line) + "\n"
+		}
+	}
+	return kept
+}
+
+// linkTo returns the URL fragment, without "#", that opens a scenario in the lab.
+func linkTo(text string) (string, error) {
+	s, err := scenario.Parse(text)
+	if err != nil {
+		return "", err
+	}
+	return strings.TrimPrefix((&link.Link{Scenario: s}).String(), "#"), nil
+}
+
+func spans(text markdown.Text) (list []Span) {
+	for _, s := range text {
+		list = append(list, Span{s.Text, s.Bold})
+	}
+	return list
+}

@@ -1,0 +1,86 @@
+package main
+
+import (
+	"bytes"
+	"os"
+	"slices"
+	"testing"
+
+	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/kv/figure"
+	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/link"
+	"github.com/castaway-kv/castaway/teach/internal/bugpage"
+)
+
+// Building a page checks its text against both runs. This test checks the runs that the page links to, and that
+// the committed TypeScript files are current.
+func TestPages(t *testing.T) {
+	all, err := buildPages("../../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for _, bug := range all {
+		t.Run(bug.Name, func(t *testing.T) {
+			page := bug.Page
+			if check.Meaning(bug.Violates) == "" {
+				t.Errorf("nothing explains %s", bug.Violates)
+			}
+			if _, got := runLink(t, page.Wrong.Link); got != bug.Violates {
+				t.Errorf("the wrong rule violates %q, want %s", got, bug.Violates)
+			}
+			if injected, got := runLink(t, page.Right.Link); got != "" || injected != "" {
+				t.Errorf("the right rule has the bug %q and violates %q", injected, got)
+			}
+			if injected, got := runLink(t, page.Sandbox); got != "" || injected != bug.Name {
+				t.Errorf(`"Break it yourself" has the bug %q, and violates %q by itself`, injected, got)
+			}
+			if !marksViolation(page.Wrong.Steps[2]) || slices.ContainsFunc(page.Right.Steps, marksViolation) {
+				t.Error("the last step of the wrong run must have a red mark, and the right run none")
+			}
+		})
+	}
+
+	files, err := generateTypeScript(all)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{"bugs.ts", "narratives.ts", "properties.ts", "sources.ts"} {
+		if got, err := os.ReadFile("../../../web/src/engine/" + name); err != nil || !bytes.Equal(got, files[name]) {
+			t.Errorf("%s is out of date: run make generate and commit it (%v)", name, err)
+		}
+	}
+}
+
+// runLink runs the scenario in a URL fragment, and returns its bug and the property that it violates.
+func runLink(t *testing.T, fragment string) (bug, property string) {
+	t.Helper()
+	l, err := link.Parse("#" + fragment)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	c, err := fuzz.Parse(l.Scenario.String())
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	outcome, err := fuzz.Run(&c)
+	if err != nil || outcome.Undecided {
+		t.Fatalf("%+v, %v", outcome, err)
+	}
+	return c.Bug, outcome.Property
+}
+
+// marksViolation reports whether the figure of a step has something in red.
+func marksViolation(s bugpage.Step) bool {
+	marked := slices.ContainsFunc(s.Marks, func(m bugpage.Mark) bool { return m.Bad })
+	if s.History != nil {
+		marked = marked || slices.ContainsFunc(s.History.Rows, func(r figure.Row) bool { return r.Violation })
+	}
+	if s.Lanes != nil {
+		marked = marked || slices.ContainsFunc(s.Lanes.Arrows, func(a figure.Arrow) bool { return a.Tone == figure.Bad })
+	}
+	return marked
+}

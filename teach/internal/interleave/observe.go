@@ -1,0 +1,201 @@
+package interleave
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/castaway-kv/castaway/internal/syntax"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/move"
+)
+
+// stepFacts are the names by which a rule refers to a step. SUCCESS and FAILURE describe what the store did, even if
+// the client never finds out.
+var stepFacts = map[string]func(scope) bool{
+	"SUCCESS":  func(s scope) bool { return s.step.outcome() == succeeded },
+	"FAILURE":  func(s scope) bool { return s.step.Failed() },
+	"ERROR":    func(s scope) bool { return s.step.Err != nil },
+	"TIMEOUT":  func(s scope) bool { return s.step.Move.Kind.TimesOut() },
+	"late":     func(s scope) bool { return s.step.Move.Kind == move.Arrive },
+	"expired":  func(s scope) bool { return s.step.Move.Kind == move.Expire },
+	"finished": func(s scope) bool { return len(s.state.Moves()) == 0 },
+}
+
+// stepNumbers are the numbers that a rule can refer to by name. The statement of an expiry is 0.
+var stepNumbers = map[string]func(scope) int64{
+	"revision":  func(s scope) int64 { return int64(s.state.machine.Store().Revision()) },
+	"statement": func(s scope) int64 { return int64(s.step.Statement + 1) },
+	"now":       func(s scope) int64 { return int64(s.state.Now / time.Second) },
+}
+
+// clientFacts are the fields of a client besides its variables and counters.
+var clientFacts = map[string]func(s *State, client int) string{
+	"done":     func(s *State, client int) string { return formatBool(s.Done(client)) },
+	"watching": func(s *State, client int) string { return formatBool(s.Clients[client].Watching) },
+	"paused":   func(s *State, client int) string { return formatNumber(s.Clients[client].Paused) },
+}
+
+// keyFunctions are the functions of a key or a prefix that a rule can call.
+var keyFunctions = map[string]func(s scope, key string) string{
+	"value":   func(s scope, key string) string { return s.state.get(key).Value },
+	"mod":     func(s scope, key string) string { return formatNumber(s.state.get(key).ModRevision) },
+	"create":  func(s scope, key string) string { return formatNumber(s.state.get(key).CreateRevision) },
+	"version": func(s scope, key string) string { return formatNumber(s.state.get(key).Version) },
+	"lease":   func(s scope, key string) string { return s.state.get(key).Lease.String() },
+	"exists":  func(s scope, key string) string { return formatBool(s.state.get(key).Version > 0) },
+	"writer":  func(s scope, key string) string { return s.state.writer(s.state.get(key).ModRevision) },
+	"wrote": func(s scope, key string) string {
+		return formatBool(slices.ContainsFunc(s.step.Events, func(e kv.Event) bool { return e.KV.Key == key }))
+	},
+	"read":  func(s scope, key string) string { return formatBool(readsKey(s.step.Request, s.step.Response, key)) },
+	"count": func(s scope, prefix string) string { return formatNumber(len(s.state.withPrefix(prefix))) },
+	"sum": func(s scope, prefix string) string {
+		sum := "0"
+		for _, pair := range s.state.withPrefix(prefix) {
+			sum = operate(sum, "+", pair.Value)
+		}
+		return sum
+	},
+	"overlooked": func(s scope, key string) string { return s.step.overlooked(key) },
+}
+
+// overlooked returns a value that could have been put into a key just before the step without making its transaction
+// fail, or "". It examines only transactions that rule out a value with !=. The clients of a task write few values, so
+// a list of them passes every schedule. Other weak compares are left to the schedules, which show the actual harm.
+func (s *Step) overlooked(key string) string {
+	txn, _ := s.Request.(kv.TxnRequest)
+	rulesOut := func(c kv.Compare) bool { return c.Target == kv.TargetValue && c.Operator == kv.NotEqual }
+	if s.outcome() != succeeded || !slices.ContainsFunc(txn.Compare, rulesOut) {
+		return ""
+	}
+
+	// Find a value that no compare mentions. The starting point is arbitrary.
+	value := "1000"
+	for slices.ContainsFunc(txn.Compare, func(c kv.Compare) bool { return c.Value == value }) {
+		value = operate(value, "+", "1")
+	}
+
+	store := s.Before.machine.Store().Clone()
+	if _, err := store.Apply(kv.PutRequest{Key: key, Value: value}); err != nil {
+		return ""
+	}
+	response, _ := store.Apply(kv.TxnRequest{Compare: txn.Compare})
+	if r, _ := response.(kv.TxnResponse); !r.Succeeded {
+		return ""
+	}
+	return value
+}
+
+// readsKey reports whether a request obtained the current value of a key.
+func readsKey(request kv.Request, response kv.Response, key string) bool {
+	switch r := response.(type) {
+	case kv.RangeResponse:
+		get := request.(kv.RangeRequest)
+		return !get.KeysOnly && get.Revision <= 0 &&
+			slices.ContainsFunc(r.KVs, func(p kv.KeyValue) bool { return p.Key == key })
+	case kv.TxnResponse:
+		ops := request.(kv.TxnRequest).Failure
+		if r.Succeeded {
+			ops = request.(kv.TxnRequest).Success
+		}
+		for i, op := range ops {
+			if readsKey(op, r.Responses[i], key) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// isReserved reports whether a name has a meaning of its own in expressions or programs.
+func isReserved(name string) bool {
+	return stepFacts[name] != nil || stepNumbers[name] != nil || clientFacts[name] != nil ||
+		slices.Contains([]string{"and", "or", "not", "when", "stop"}, name)
+}
+
+// observation reads an operand of a rule that begins with name, and is not one of the acting client's variables.
+func (p *exprParser) observation(name string) (*Expr, error) {
+	switch {
+	case p.Accept("("):
+		return p.call(name)
+	case p.Accept("."):
+		client := p.task.clientIndex(name)
+		if client < 0 {
+			return nil, fmt.Errorf("unknown client %s", syntax.Quote(name))
+		}
+		field, err := p.clientField(p.Name())
+		return &Expr{eval: func(s scope) string { return field(s.state, client) }}, err
+	case stepFacts[name] != nil:
+		return predicate(stepFacts[name]), nil
+	case stepNumbers[name] != nil:
+		return &Expr{eval: func(s scope) string { return formatNumber(stepNumbers[name](s)) }}, nil
+	default:
+		field, err := p.clientField(name)
+		return &Expr{eval: func(s scope) string { return field(s.state, s.step.Move.Client) }}, err
+	}
+}
+
+// clientField returns a function that reads a variable or a counter of any client, or one of clientFacts.
+func (p *exprParser) clientField(name string) (func(s *State, client int) string, error) {
+	if i := slices.Index(p.task.Variables, name); i >= 0 {
+		return func(s *State, client int) string { return s.Clients[client].Vars[i] }, nil
+	}
+	if i := p.task.counterIndex(name); i >= 0 {
+		return func(s *State, client int) string { return formatNumber(s.Clients[client].counts[i]) }, nil
+	}
+	if fact := clientFacts[name]; fact != nil {
+		return fact, nil
+	}
+
+	names := slices.Concat(p.task.Variables, slices.Sorted(maps.Keys(stepFacts)),
+		slices.Sorted(maps.Keys(stepNumbers)), slices.Sorted(maps.Keys(clientFacts)))
+	for _, c := range p.task.counters {
+		names = append(names, c.name)
+	}
+	return nil, syntax.UnknownWord("name", name, names)
+}
+
+// call reads a function's argument and the closing parenthesis.
+func (p *exprParser) call(function string) (*Expr, error) {
+	if function == "old" {
+		// old(e) is the value of e before the step, with the variables that the request was sent with.
+		e, err := p.parenthesized()
+		return &Expr{eval: func(s scope) string { return e.eval(scope{s.step.sentWith, s.step, s.step.Before}) }}, err
+	}
+
+	argument, rest, closed := strings.Cut(p.Rest, ")")
+	if !closed {
+		return nil, errors.New("a ( is never closed")
+	}
+	argument = strings.Trim(argument, ` "`)
+	p.Rest = strings.TrimSpace(rest)
+
+	switch function {
+	case "ran":
+		if p.task.blankIndex(argument) < 0 {
+			return nil, fmt.Errorf(`ran: expected the name from a "blank" line, found %s`, syntax.Quote(argument))
+		}
+		return predicate(func(s scope) bool { return s.step.Response != nil && s.step.Blank() == argument }), nil
+	case "total":
+		field, err := p.clientField(argument)
+		return &Expr{eval: func(s scope) string {
+			sum := "0"
+			for i := range s.state.Clients {
+				sum = operate(sum, "+", field(s.state, i))
+			}
+			return sum
+		}}, err
+	}
+
+	f := keyFunctions[function]
+	if f == nil {
+		names := append(slices.Sorted(maps.Keys(keyFunctions)), "old", "ran", "total")
+		return nil, syntax.UnknownWord("function", function, names)
+	}
+	key, err := p.task.parseWord(argument)
+	return &Expr{eval: func(s scope) string { return f(s, key.expand(s)) }}, err
+}

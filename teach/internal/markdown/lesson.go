@@ -1,0 +1,167 @@
+package markdown
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Lesson is the parsed Markdown text of a lesson. docs/teach/lessons.md has a template. A comment at the end of a
+// section has these lines:
+//
+//	show MOVE; MOVE     in the CAS track: what Show does, after the moves of the earlier sections
+//	with CHANGE         in the Raft track: how the section's run differs from the lesson's scenario
+//	draw TOPIC, TOPIC   what its figure shows, besides what the notes for the lecturer list under "Figure"
+//	card NAME: TEXT     the caption of a client; in a section with a run, at the end of that run
+//
+// "Ends with" is "quiz KIND" (see package quiz), "exercise NAME" or "nothing".
+type Lesson struct {
+	Title string `json:"title"`
+	// Intro is the text before the first goal.
+	Intro []Block `json:"intro"`
+	// Goals has the text for each goal of a CAS lesson, or for each run of a Raft lesson.
+	Goals []Section `json:"goals"`
+	// Reference links to the paper or to etcd's documentation, and shows a real command.
+	Summary   Section `json:"summary"`
+	Reference Section `json:"reference"`
+	// Objective says what the learner can do after the lesson.
+	Objective string `json:"objective"`
+	Minutes   int    `json:"minutes"`
+	// BuildsOn lists the numbers of prerequisite lessons, such as "03".
+	BuildsOn []string `json:"-"`
+	// Figure lists what the figure shows, and Cards has the clients' captions at the start.
+	Figure []string          `json:"-"`
+	Cards  map[string]string `json:"-"`
+	// Quiz names the kind of generated question that ends the lesson, and Exercises the exercises that follow it.
+	Quiz      string   `json:"-"`
+	Exercises []string `json:"exercises"`
+	// Notes are the remaining notes for the lecturer.
+	Notes []Note `json:"notes"`
+}
+
+// Note is one item of a lesson's notes for the lecturer, written as "Label: Text".
+type Note struct {
+	Label string `json:"label"`
+	Text  Text   `json:"text"`
+}
+
+// noteLabels lists the labels that the notes for the lecturer must have, in order.
+var noteLabels = []string{
+	"After it", "Minutes", "Builds on", "Figure", "Ends with", "Ask first", "Likely answers", "Say",
+}
+
+// ParseLesson parses the text of a lesson.
+func ParseLesson(source []byte) (*Lesson, error) {
+	sections, err := parseSections(source)
+	if err != nil {
+		return nil, err
+	}
+
+	for i := range sections {
+		if err := sections[i].readComment(); err != nil {
+			return nil, err
+		}
+	}
+
+	intro, rest := sections[0], sections[1:]
+	n := len(rest) - 3 // the number of goals
+	if n < 1 {
+		return nil, fmt.Errorf("1: found %d sections that begin with ##: expected one for each goal, "+
+			"then the summary, the reference, and the notes for the lecturer", len(rest))
+	}
+
+	l := &Lesson{Title: intro.Title, Intro: intro.Blocks, Goals: rest[:n:n], Summary: rest[n], Reference: rest[n+1]}
+	l.Cards = intro.Cards
+	if !l.Reference.hasSpan(func(s Span) bool { return s.URL != "" }) ||
+		!l.Reference.hasSpan(func(s Span) bool { return s.Code }) {
+		return nil, fmt.Errorf("%d: the reference must have a link to its source, and a `command`", l.Reference.line)
+	}
+
+	notes := rest[n+2]
+	if err := l.setNotes(notes.Blocks); err != nil {
+		return nil, fmt.Errorf("%d: %w", notes.line, err)
+	}
+	return l, nil
+}
+
+// readComment reads the lines of the section's comment.
+func (s *Section) readComment() error {
+	s.Cards = map[string]string{}
+	for _, line := range s.comment {
+		switch keyword, text, _ := strings.Cut(line, " "); keyword {
+		case "show":
+			s.Moves = append(s.Moves, strings.Split(text, "; ")...)
+		case "with":
+			s.Changes = append(s.Changes, text)
+		case "draw":
+			s.Topics = append(s.Topics, strings.Split(text, ", ")...)
+		case "card":
+			name, caption, _ := strings.Cut(text, ": ")
+			s.Cards[name] = caption
+		default:
+			return fmt.Errorf("%d: expected show, with, draw or card in the comment, found %q", s.line, line)
+		}
+	}
+	return nil
+}
+
+// hasSpan reports whether some span of the section's text satisfies matches.
+func (s *Section) hasSpan(matches func(Span) bool) bool {
+	return slices.ContainsFunc(s.Blocks, func(b Block) bool {
+		return slices.ContainsFunc(slices.Concat(b.Items...), matches)
+	})
+}
+
+// setNotes parses the notes for the lecturer, which are the lesson's last section.
+func (l *Lesson) setNotes(blocks []Block) error {
+	var items []Text
+	for _, block := range blocks {
+		items = append(items, block.Items...)
+	}
+
+	for i, label := range noteLabels {
+		if i >= len(items) || len(items[i]) == 0 || !strings.HasPrefix(items[i][0].Text, label+": ") {
+			return fmt.Errorf("the notes for the lecturer lack %q: expected a list with %s, in this order",
+				label, strings.Join(noteLabels, ", "))
+		}
+		items[i][0].Text = strings.TrimPrefix(items[i][0].Text, label+": ")
+		// The page shows these three elsewhere.
+		if label != "After it" && label != "Figure" && label != "Ends with" {
+			l.Notes = append(l.Notes, Note{label, items[i]})
+		}
+	}
+	if n := len(noteLabels); len(items) > n {
+		return fmt.Errorf("the notes for the lecturer end with %q: found %q after it", noteLabels[n-1], items[n])
+	}
+
+	note := func(label string) string { return items[slices.Index(noteLabels, label)].String() }
+	minutes, err := strconv.Atoi(note("Minutes"))
+	if err != nil || minutes < 1 {
+		return fmt.Errorf("minutes: expected a number, found %q", note("Minutes"))
+	}
+
+	l.Objective = note("After it")
+	l.Minutes = minutes
+	l.Figure = strings.Split(note("Figure"), ", ")
+	if buildsOn := note("Builds on"); buildsOn != "nothing" {
+		l.BuildsOn = slices.Sorted(strings.SplitSeq(buildsOn, ", "))
+	}
+	return l.setEnding(note("Ends with"))
+}
+
+// setEnding parses the note "Ends with", such as "exercise counter, exercise transfer".
+func (l *Lesson) setEnding(text string) error {
+	l.Exercises = []string{}
+	for item := range strings.SplitSeq(text, ", ") {
+		switch kind, name, _ := strings.Cut(item, " "); {
+		case kind == "quiz" && name != "" && l.Quiz == "":
+			l.Quiz = name
+		case kind == "exercise" && name != "":
+			l.Exercises = append(l.Exercises, name)
+		case item != "nothing":
+			return fmt.Errorf(`ends with: expected "quiz KIND", "exercise NAME" or "nothing", found %q`, item)
+		}
+	}
+	return nil
+}

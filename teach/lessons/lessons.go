@@ -1,0 +1,93 @@
+// Package lessons embeds the playground's lessons, and has the helpers with which `castaway grade` checks homework.
+//
+// A lesson is a page of Markdown and a run. In the Raft track, the run is a scenario, which package raftplay
+// records. In the track on transactions, it is a task file, which package storeplay plays. Package quiz generates the
+// closing questions. Runs are deterministic, so a submission for a Raft lesson is just a scenario: package homework
+// replays it to see which goals it earns.
+//
+// docs/teach/lessons.md explains how to write a lesson, and docs/teach/homework.md how to grade one.
+package lessons
+
+import (
+	"embed"
+	"fmt"
+	"io/fs"
+	"path"
+	"strings"
+
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+)
+
+//go:embed */*.md */*.scenario
+var files embed.FS
+
+// English is the language that all others are translated from.
+const English = "en"
+
+// Lesson is an interactive tutorial for the playground.
+type Lesson struct {
+	// Name is the base name of the lesson's files, such as 02-lost-write.
+	Name string
+	// Scenario is the run in which a Raft lesson's rule is missing. Each mark begins a move. It is nil in the other
+	// track, which needs no cluster.
+	Scenario *scenario.Scenario
+	// Markdown is the source of the lesson's text. Package markdown parses it at build time.
+	Markdown []byte
+}
+
+// Find returns an English lesson by its name, or by the number that the name begins with.
+func Find(name string) (*Lesson, error) {
+	all, err := All(English)
+	if err != nil {
+		return nil, err
+	}
+
+	var names []string
+	for _, l := range all {
+		number, _, _ := strings.Cut(l.Name, "-")
+		if name == l.Name || name == number || name == strings.TrimLeft(number, "0") {
+			return l, nil
+		}
+		names = append(names, l.Name)
+	}
+	return nil, fmt.Errorf("there is no lesson %q: expected one of %s", name, strings.Join(names, ", "))
+}
+
+// All returns the lessons of a language in their order.
+func All(language string) ([]*Lesson, error) {
+	pages, _ := fs.Glob(files, language+"/*.md") // a malformed pattern matches nothing
+	if pages == nil {
+		return nil, fmt.Errorf("lessons: there is no language %q", language)
+	}
+
+	var list []*Lesson
+	for _, page := range pages {
+		l, err := readLesson(files, language, strings.TrimSuffix(path.Base(page), ".md"))
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, l)
+	}
+	return list, nil
+}
+
+// readLesson loads the scenario and the Markdown text of the lesson called name. Its errors begin with the file name.
+func readLesson(fsys fs.FS, language, name string) (*Lesson, error) {
+	base := path.Join(language, name)
+	text, err := fs.ReadFile(fsys, base+".md")
+	if err != nil {
+		return nil, err
+	}
+	l := &Lesson{Name: name, Markdown: text}
+
+	// Only the Raft track has scenarios.
+	if source, err := fs.ReadFile(fsys, base+".scenario"); err == nil {
+		if l.Scenario, err = scenario.Parse(string(source)); err != nil {
+			return nil, fmt.Errorf("%s.scenario: %w", base, err)
+		}
+		if len(l.Scenario.Marks()) == 0 {
+			return nil, fmt.Errorf("%s.scenario has no moves: begin each with a line like at 1s mark 'Crash S1'", base)
+		}
+	}
+	return l, nil
+}

@@ -1,0 +1,190 @@
+package raftplay
+
+import (
+	"fmt"
+	"slices"
+	"time"
+	"unicode"
+
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/display"
+	"github.com/castaway-kv/castaway/raftsim/state"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// A figure has room for maxIndexes entries of each log. It shows minIndexes places even if they are empty.
+const minIndexes, maxIndexes = 2, 5
+
+// draw returns the picture of the world, with its timers as they will be at the time now.
+func (r *Recorder) draw(members memberViews, now unit.Time) Cluster {
+	c := Cluster{Clients: r.drawClients()}
+	if r.shows(Logs) {
+		c.Indexes = chooseIndexes(members)
+	}
+
+	for _, id := range r.world.MemberIDs() {
+		v := members[id]
+		m := r.drawMember(&v, now)
+		m.Log = r.drawLog(&v, c.Indexes)
+		c.Members = append(c.Members, m)
+	}
+
+	for _, link := range display.BlockedLinks(r.world) {
+		if r.shows(Leaders) && members[raft.ID(link.From)].Up && members[raft.ID(link.To)].Up {
+			c.Blocked = append(c.Blocked, link)
+		}
+	}
+	return c
+}
+
+// chooseIndexes returns the end of each log, and as many of the indexes before those as there is room for.
+func chooseIndexes(members memberViews) (indexes []uint64) {
+	var ends []uint64
+	for _, m := range members {
+		ends = append(ends, uint64(max(m.Last.Index, minIndexes)))
+	}
+	slices.Sort(ends)
+
+	for back := range uint64(maxIndexes) {
+		for _, end := range slices.Backward(ends) {
+			if end > back && len(indexes) < maxIndexes && !slices.Contains(indexes, end-back) {
+				indexes = append(indexes, end-back)
+			}
+		}
+	}
+	slices.Sort(indexes)
+	return indexes
+}
+
+func (r *Recorder) drawMember(v *raftsim.MemberView, now unit.Time) Member {
+	m := Member{ID: int(v.ID), Name: raft.Name(v.ID), Role: display.RoleFollower, Notes: r.notes(v)}
+	switch {
+	case !v.Up:
+		m.Role = display.RoleDown
+		return m
+	case v.Role == raft.Leader && r.shows(Leaders):
+		m.Role = display.RoleLeader
+	case v.Role == raft.Candidate && r.shows(Elections):
+		m.Role, m.Votes = display.RoleCandidate, len(v.Granted)
+	}
+
+	if r.shows(Terms) {
+		m.Term = uint64(v.Term)
+	}
+	if r.shows(Values) {
+		value, _ := state.Value(r.world.Store(v.ID), LunchKey)
+		m.Value = formatPair(LunchKey, value)
+	}
+	if r.shows(Timers) && v.Role != raft.Leader && v.TimerUntil > v.TimerFrom {
+		m.Elapsed = int(100 * (time.Duration(now) - v.TimerFrom) / (v.TimerUntil - v.TimerFrom))
+	}
+	if r.shows(Disks) && v.Vote != 0 {
+		m.Disk = choose(v.UnsyncedBytes == 0, "saved", "not saved yet")
+	}
+	if r.shows(Indexes) {
+		m.Commit = uint64(v.Commit)
+		for _, f := range v.Followers {
+			m.Peers = append(m.Peers, display.Peer{ID: int(f.ID), Next: uint64(f.Next), Match: uint64(f.Match)})
+		}
+	}
+	return m
+}
+
+// notes returns the remarks beside a member.
+func (r *Recorder) notes(v *raftsim.MemberView) (notes []string) {
+	if leader := r.world.Leader(); leader != 0 && slices.Contains(r.world.Member(leader).Members.Learners, v.ID) {
+		notes = append(notes, "does not count")
+	}
+	if !v.Up {
+		return notes
+	}
+
+	if r.shows(Votes) && v.Vote != v.ID {
+		notes = append(notes, choose(v.Vote == 0, "is free to vote", "last vote: "+raft.Name(v.Vote)))
+	}
+	if r.shows(Commits) && v.Role == raft.Leader && v.Last.Index > v.Commit && v.Last.Term == v.Term {
+		// This is what the leader knows. A copy whose reply is still on its way does not count.
+		copies := 1
+		for _, f := range v.Followers {
+			if f.Match >= v.Last.Index && slices.Contains(v.Members.Voters, f.ID) {
+				copies++
+			}
+		}
+		last, _ := r.world.Inspector().Entry(v.ID, v.Last.Index)
+		notes = append(notes, fmt.Sprintf("%s: %d of %d confirmed", formatEntry(&last), copies, len(v.Members.Voters)))
+	}
+	return notes
+}
+
+func (r *Recorder) drawLog(v *raftsim.MemberView, indexes []uint64) (log []Entry) {
+	for _, index := range indexes {
+		e, ok := r.world.Inspector().Entry(v.ID, raft.Index(index))
+		if !ok {
+			if raft.Index(index) <= v.Snapshot {
+				log = append(log, Entry{Index: index, Label: "gone"})
+			}
+			continue
+		}
+
+		put, isPut := state.Put(&e)
+		log = append(log, Entry{
+			Index: index, Term: choose(r.shows(Terms), uint64(e.Term), 0), Label: formatEntry(&e),
+			Tentative: r.shows(Commits) && e.Index > r.knownCommit(v),
+			Missed:    isPut && r.harm != nil && put.Key == r.harm.Key && put.Value == r.harm.missedValue,
+		})
+	}
+	return log
+}
+
+// knownCommit returns a member's commitIndex. That of a stopped member stays as it was, so that a crash does not seem
+// to undo a commit.
+func (r *Recorder) knownCommit(v *raftsim.MemberView) raft.Index {
+	if v.Up {
+		r.commits[v.ID] = v.Commit
+	}
+	return r.commits[v.ID]
+}
+
+// formatEntry returns what an entry does, such as "sushi".
+func formatEntry(e *raft.Entry) string {
+	switch put, ok := state.Put(e); {
+	case ok:
+		return formatPair(put.Key, put.Value)
+	case e.Kind == raft.NoOp:
+		return "empty"
+	case e.Kind == raft.ConfigChange:
+		return "new list"
+	}
+	return "request"
+}
+
+// formatEntries returns "#2 sushi", "#2 tea + cola" or "#2 to #4". The entries are consecutive.
+func formatEntries(entries []raft.Entry) string {
+	first, last := &entries[0], &entries[len(entries)-1]
+	if first == last {
+		return fmt.Sprintf("#%d %s", first.Index, formatEntry(first))
+	}
+	if len(entries) == 2 {
+		return fmt.Sprintf("#%d %s + %s", first.Index, formatEntry(first), formatEntry(last))
+	}
+	return fmt.Sprintf("#%d to #%d", first.Index, last.Index)
+}
+
+// formatPair returns a value such as "sushi" alone, and a number with its key. An empty value is a missing key.
+func formatPair(key, value string) string {
+	switch {
+	case value == "":
+		return "no " + key
+	case unicode.IsLetter(rune(value[0])):
+		return value
+	}
+	return key + " = " + value
+}
+
+func choose[T any](condition bool, yes, no T) T {
+	if condition {
+		return yes
+	}
+	return no
+}

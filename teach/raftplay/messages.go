@@ -1,0 +1,215 @@
+package raftplay
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// describeEvent returns the message that arrives or is lost in e, and when it was sent. ok is false if there is none to
+// draw. before has the members as they were before e.
+func (r *Recorder) describeEvent(e *trace.Event, before memberViews) (m Message, sent unit.Time, ok bool) {
+	sent = e.Time - r.latency()
+	switch e.Kind {
+	case trace.MessageDelivered, trace.MessageDropped:
+		fate := choose(e.Kind == trace.MessageDropped, Lost, "")
+		m, sent = r.describeRaft(flight{e.Message, before[e.Member], before[e.Peer], fate}), e.Sent
+	case trace.OpArrived:
+		m = r.describeRequest(e.Op, "")
+	case trace.OpCompleted, trace.OpRefused:
+		if !r.arrived[e.Op] {
+			m = r.describeRequest(e.Op, Lost)
+		} else if hasCard(e.Client) {
+			request := r.drawRequest(e.Op)
+			m = Message{From: raft.Name(e.Member), To: e.Client, Label: request.Response, Tone: request.Tone}
+		}
+	default:
+	}
+	return m, sent, m.Label != ""
+}
+
+// inFlight returns the messages that are held up on their way.
+func (r *Recorder) inFlight(members memberViews) (list []Message) {
+	for _, v := range r.world.Inspector().InFlight() {
+		var m Message
+		if v.Message != nil {
+			m = r.describeRaft(flight{v.Message, members[v.From], members[v.To], InFlight})
+		} else if v.Op >= 0 && !r.arrived[v.Op] {
+			m = r.describeRequest(v.Op, InFlight)
+		}
+		if m.Label != "" {
+			list = append(list, m)
+		}
+	}
+	return list
+}
+
+// describeRequest returns the request of operation i. Like the other describe methods, it returns a message without a
+// label if there is nothing to draw.
+func (r *Recorder) describeRequest(i int, fate Fate) Message {
+	op := r.world.Record().Op(i)
+	key, value, isWrite := access(&op)
+	sender, isRelay := relayOf(op.Name)
+	if !isRelay && !hasCard(op.Name) {
+		return Message{}
+	}
+	return Message{
+		From: sender, To: raft.Name(op.Member), Fate: fate,
+		Label: choose(isWrite, formatPair(key, value), key+"?"), Tone: choose(isRelay, ToneEntry, ToneRequest),
+	}
+}
+
+// flight is a message between two members, which are as they were before its arrival.
+type flight struct {
+	message  raft.Message
+	from, to raftsim.MemberView
+	fate     Fate
+}
+
+// appendID identifies an AppendEntries by the fields that its reply repeats.
+type appendID struct {
+	leader, follower raft.ID
+	prev             raft.Index
+	sent             time.Duration
+}
+
+// repetition is equal for the AppendEntries that a reader would take for the same.
+type repetition struct {
+	from, to raft.ID
+	term     raft.Term
+	end      raft.Index
+	label    string
+	fate     Fate
+}
+
+func (r *Recorder) describeRaft(f flight) (m Message) {
+	if !r.shows(Leaders) {
+		return m
+	}
+
+	switch message := f.message.(type) {
+	case *raft.AppendEntries:
+		m = r.describeAppend(&f, message)
+	case *raft.AppendEntriesReply:
+		m = r.describeAppendReply(&f, message)
+	case *raft.InstallSnapshot:
+		m = Message{Label: "the result", Detail: fmt.Sprint("of #1 to #", message.Snapshot.Last.Index), Tone: ToneEntry}
+	case *raft.InstallSnapshotReply:
+		m = Message{Label: choose(message.Match > 0, "got it", ""), Tone: ToneYes}
+	case *raft.ForwardProposal:
+		m = Message{Label: formatEntry(&raft.Entry{Data: message.Data}), Tone: ToneRequest}
+	default:
+		if r.shows(Elections) {
+			m = r.describeElection(&f)
+		}
+	}
+	m.From, m.To, m.Fate = raft.Name(f.from.ID), raft.Name(f.to.ID), f.fate
+
+	if request, ok := f.message.(*raft.AppendEntries); ok && m.Label != "" {
+		end := request.Prev.Index + raft.Index(len(request.Entries))
+		key := repetition{f.from.ID, f.to.ID, request.Term, end, m.Label, f.fate}
+		if r.shown[key] {
+			return Message{}
+		}
+		r.shown[key] = true
+		if !m.Minor {
+			r.awaited[appendID{f.from.ID, f.to.ID, request.Prev.Index, request.Sent}] = true
+		}
+	}
+	return m
+}
+
+func (r *Recorder) describeElection(f *flight) Message {
+	term := choose(r.shows(Terms), fmt.Sprint("term ", f.message.MessageTerm()), "")
+	switch m := f.message.(type) {
+	case *raft.RequestVote:
+		if r.shows(LastEntry) {
+			term = choose(m.Last.Index == 0, "my log is empty", "my last: "+formatPosition(m.Last))
+		}
+		return Message{Label: "vote?", Detail: term, Tone: ToneVote}
+	case *raft.RequestVoteReply:
+		isRepeated := m.Term == f.to.Term && slices.Contains(f.to.Granted, f.from.ID)
+		reply := newReply(m.Granted, choose(isRepeated, "yes, again", "yes"), "no")
+		if m.Term != f.to.Term && term != "" {
+			reply.Label += ", " + term
+		}
+		return reply
+	case *raft.RequestPreVote:
+		return Message{Label: "could I win?", Tone: ToneVote}
+	case *raft.RequestPreVoteReply:
+		return newReply(m.Granted, "you could", "no")
+	}
+	return Message{}
+}
+
+func newReply(accepted bool, yes, no string) Message {
+	return choose(accepted, Message{Label: yes, Tone: ToneYes}, Message{Label: no, Tone: ToneNo})
+}
+
+func formatPosition(p raft.Position) string { return fmt.Sprintf("#%d of term %d", p.Index, p.Term) }
+
+// describeAppend names an AppendEntries after its entries, or else after what it tells its receiver.
+func (r *Recorder) describeAppend(f *flight, request *raft.AppendEntries) Message {
+	var details []string
+	if r.shows(PreviousEntry) && request.Prev.Index > 0 {
+		details = append(details, "after "+formatPosition(request.Prev))
+	}
+	if r.shows(Indexes) {
+		details = append(details, fmt.Sprint("committed: ", request.Commit))
+	}
+
+	prev, _ := r.world.Inspector().Entry(f.to.ID, request.Prev.Index)
+	matches := prev.Term == request.Prev.Term || request.Prev.Index < f.to.First
+	hasArrived := f.fate == "" && request.Term >= f.to.Term
+	// A message that has not arrived has had no effect, so only its content can tell.
+	commits := choose(f.fate == "", r.world.Member(f.to.ID).Commit > f.to.Commit,
+		f.to.Up && matches && min(request.Commit, request.Prev.Index) > f.to.Commit)
+	isNewLeader := f.to.Leader == 0 || f.to.Term != request.Term
+
+	heartbeat := func(label string, isMinor bool) Message {
+		return Message{Label: label, Tone: ToneEntry, Minor: isMinor}
+	}
+	switch {
+	case len(request.Entries) > 0:
+		label := choose(r.shows(Logs), formatEntries(request.Entries), formatEntry(&lastN(request.Entries, 1)[0]))
+		return Message{Label: label, Detail: strings.Join(details, ", "), Tone: ToneEntry}
+	case r.showsHeartbeats && f.fate == "":
+		return Message{Label: "heartbeat", Detail: strings.Join(details, ", "), Tone: ToneEntry}
+	case r.shows(Reads) && f.from.Reads+r.world.Member(f.from.ID).Reads > 0:
+		return Message{Label: "do I still lead?", Tone: ToneVote}
+	case r.shows(PreviousEntry) && hasArrived && !matches:
+		return Message{Label: formatPosition(request.Prev) + "?", Tone: ToneEntry}
+	case r.shows(Commits) && commits:
+		label := choose(r.shows(Logs), fmt.Sprintf("#%d is safe", request.Commit), "it’s safe")
+		return heartbeat(label, !r.shows(Indexes))
+	case r.shows(Timers) && f.to.Up:
+		return heartbeat("I’m here", true)
+	case r.shows(Elections) && hasArrived && isNewLeader:
+		return heartbeat("I lead", true)
+	}
+	return Message{}
+}
+
+func (r *Recorder) describeAppendReply(f *flight, reply *raft.AppendEntriesReply) Message {
+	if r.shows(Terms) && f.fate == "" && reply.Term > f.to.Term {
+		return Message{Label: fmt.Sprint("it’s term ", reply.Term), Tone: ToneNo}
+	}
+	isAwaited := r.showsHeartbeats || r.awaited[appendID{f.to.ID, f.from.ID, reply.Prev, reply.Sent}]
+	if !r.shows(Commits) || !isAwaited {
+		return Message{}
+	}
+
+	yes := "got it"
+	if r.shows(Indexes) {
+		yes = fmt.Sprint("I have up to #", reply.Match)
+	} else if reply.Match == reply.Prev {
+		yes = "yes"
+	}
+	return newReply(reply.Success, yes, "no")
+}

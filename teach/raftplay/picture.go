@@ -1,0 +1,172 @@
+package raftplay
+
+import (
+	"slices"
+
+	"github.com/castaway-kv/castaway/raftsim/display"
+)
+
+// Topic is a part of Raft that a picture can show.
+type Topic string
+
+// The topics, in the order in which the lessons introduce them.
+const (
+	// Values are what the members' stores have for LunchKey.
+	Values Topic = "values"
+	// Leaders includes partitions and the entries that a leader sends.
+	Leaders Topic = "leaders"
+	Logs    Topic = "logs"
+	// Commits includes the followers' replies.
+	Commits Topic = "commits"
+	// Elections are candidates and their messages, and Votes whom each member has voted for.
+	Elections Topic = "elections"
+	Votes     Topic = "votes"
+	Terms     Topic = "terms"
+	// Timers includes all heartbeats.
+	Timers Topic = "timers"
+	Disks  Topic = "disks"
+	// LastEntry is the end of a candidate's log, and PreviousEntry the consistency check of AppendEntries.
+	LastEntry     Topic = "last-entry"
+	PreviousEntry Topic = "previous-entry"
+	// Reads are the messages with which a leader confirms a read.
+	Reads Topic = "reads"
+	// Indexes are nextIndex, matchIndex and leaderCommit.
+	Indexes Topic = "indexes"
+)
+
+// AllTopics lists every Topic.
+var AllTopics = []Topic{
+	Values, Leaders, Logs, Commits, Elections, Votes, Terms, Timers, Disks, LastEntry, PreviousEntry, Reads, Indexes,
+}
+
+// LunchKey is the key that the lessons are about.
+const LunchKey = "lunch"
+
+// Turn is what has happened after a move.
+type Turn struct {
+	// Beats is never empty. The last one has the cluster at the end of the turn.
+	Beats []Beat `json:"beats"`
+	// Narration has a sentence for each change.
+	Narration []string `json:"narration"`
+}
+
+// Still returns the end of the turn, with the last of its messages.
+func (t Turn) Still() Beat {
+	const maxMessages = 60
+	var still Beat
+	for _, b := range t.Beats {
+		still = Beat{append(still.Messages, b.Messages...), b.Cluster}
+	}
+	still.Messages = lastN(still.Messages, maxMessages)
+	return still
+}
+
+// Beat is some messages that travel together, and the cluster after their arrival.
+type Beat struct {
+	Messages []Message `json:"messages,omitempty"`
+	Cluster  Cluster   `json:"cluster"`
+}
+
+// Message is an arrow between two members, or between a member and a client.
+type Message struct {
+	From string `json:"from"`
+	To   string `json:"to"`
+	// Detail is a second line, for which a small figure may have no room.
+	Label  string `json:"label"`
+	Detail string `json:"detail,omitempty"`
+	Tone   Tone   `json:"tone"`
+	// Fate is empty if the message has arrived.
+	Fate Fate `json:"fate,omitempty"`
+	// Minor is set for a heartbeat. Its arrow does not replace that of an earlier message.
+	Minor bool `json:"minor,omitempty"`
+}
+
+// Tone is the colour of a message or a response.
+type Tone string
+
+// The tones.
+const (
+	ToneRequest Tone = "request"
+	ToneEntry   Tone = "entry"
+	ToneVote    Tone = "vote"
+	ToneYes     Tone = "yes"
+	ToneNo      Tone = "no"
+	ToneHarm    Tone = "harm"
+)
+
+// Fate says why a message has not arrived by the end of its turn.
+type Fate string
+
+// The fates.
+const (
+	Lost     Fate = "lost"
+	InFlight Fate = "in flight"
+)
+
+// Cluster is the picture of a moment.
+type Cluster struct {
+	Members []Member `json:"members"`
+	Clients []Client `json:"clients,omitempty"`
+	// Blocked has only the links between running members.
+	Blocked []display.BlockedLink `json:"blocked,omitempty"`
+	// Indexes lists the log indexes that are drawn, in ascending order. With long logs, it has gaps.
+	Indexes []uint64 `json:"indexes,omitempty"`
+}
+
+// Member is a member of a Cluster. A field is zero unless its topic is shown.
+type Member struct {
+	ID   int          `json:"id"`
+	Name string       `json:"name"`
+	Role display.Role `json:"role"`
+	Term uint64       `json:"term,omitempty"`
+	// Value is that of LunchKey, or "no lunch".
+	Value string `json:"value,omitempty"`
+	// Votes is how many votes a candidate has counted.
+	Votes int `json:"votes,omitempty"`
+	// Elapsed is the part of the election timeout that has passed, in percent.
+	Elapsed int     `json:"elapsed,omitempty"`
+	Log     []Entry `json:"log,omitempty"`
+	// Notes stand beside the member, such as "last vote: S2". Disk says whether all its state is "saved".
+	Notes []string `json:"notes,omitempty"`
+	Disk  string   `json:"disk,omitempty"`
+	// Commit is its commitIndex, and Peers a leader's progress.
+	Commit uint64         `json:"commit,omitempty"`
+	Peers  []display.Peer `json:"peers,omitempty"`
+	// Marked is set if a page blames the member.
+	Marked bool `json:"marked,omitempty"`
+}
+
+// Entry is an entry of a log.
+type Entry struct {
+	Index uint64 `json:"index"`
+	Term  uint64 `json:"term,omitempty"`
+	Label string `json:"label"`
+	// Tentative is set if the member does not know the entry to be committed.
+	Tentative bool `json:"tentative,omitempty"`
+	// Missed is set if a read has wrongly missed this write.
+	Missed bool `json:"missed,omitempty"`
+}
+
+// Client is a card with a client's requests, oldest first.
+type Client struct {
+	Name     string    `json:"name"`
+	Requests []Request `json:"requests,omitempty"`
+}
+
+// Request is a client's request, and its response so far.
+type Request struct {
+	Text     string `json:"text"`
+	Response string `json:"response"`
+	// Tone is ToneYes, ToneNo if the client was not served, or ToneHarm for both requests of a Harm.
+	Tone Tone `json:"tone"`
+}
+
+// IsServed reports whether the client's last request has succeeded, and none has come to harm.
+func (c Client) IsServed() bool {
+	if slices.ContainsFunc(c.Requests, func(r Request) bool { return r.Tone == ToneHarm }) {
+		return false
+	}
+	return len(c.Requests) > 0 && c.Requests[len(c.Requests)-1].Tone == ToneYes
+}
+
+func lastN[T any](list []T, n int) []T { return list[max(0, len(list)-n):] }

@@ -1,0 +1,203 @@
+package raftplay
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/state"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// Recorder advances a world, and records it turn by turn.
+type Recorder struct {
+	world  *raftsim.World
+	topics []Topic
+	// showsHeartbeats is set during StepAlone.
+	showsHeartbeats bool
+	// ops lists the operations of the clients with a card.
+	ops  []int
+	harm *Harm
+	// commits holds the commitIndex that each member had when it last ran.
+	commits map[raft.ID]raft.Index
+
+	// beats are the finished beats of this turn. messages belong to the next, and the first of them has arrived at
+	// firstArrival.
+	beats        []Beat
+	messages     []Message
+	firstArrival unit.Time
+	// start is the picture with which the turn began, and startLogs the whole logs at that time.
+	start     Cluster
+	startLogs map[raft.ID][]raft.Entry
+	// causes and votes are the parts of the turn's narration that come from events.
+	causes []string
+	votes  statements
+	// narrated holds the operations of earlier turns, and whether they had ended by then.
+	narrated map[int]bool
+
+	// shown holds the AppendEntries that were drawn, which a leader repeats with every heartbeat.
+	shown map[repetition]bool
+	// awaited holds those whose reply is to be drawn, too.
+	awaited map[appendID]bool
+	// arrived holds the operations whose request has reached a member.
+	arrived map[int]bool
+}
+
+// NewRecorder returns a recorder whose first turn begins now. From then on, nothing else may advance w.
+func NewRecorder(w *raftsim.World, topics []Topic) *Recorder {
+	r := &Recorder{
+		world: w, topics: topics, commits: map[raft.ID]raft.Index{}, narrated: map[int]bool{},
+		shown: map[repetition]bool{}, awaited: map[appendID]bool{}, arrived: map[int]bool{},
+	}
+	r.EndTurn()
+	return r
+}
+
+func (r *Recorder) shows(t Topic) bool { return slices.Contains(r.topics, t) }
+
+// RunBefore records all steps before the time end.
+func (r *Recorder) RunBefore(end unit.Time) {
+	for r.world.HasStepBy(end - 1) {
+		r.Step()
+	}
+	r.world.RunUntil(end - 1) // only the clock is left to advance
+}
+
+// SkipBefore begins a turn at the time end. Only the last moments before it are recorded, and then discarded.
+func (r *Recorder) SkipBefore(end unit.Time) {
+	for r.world.HasStepBy(end - r.world.Config().Timing.Heartbeat - r.latency()) {
+		r.world.Step()
+		for _, e := range r.world.Events() {
+			r.trackClients(&e)
+			if e.Kind == trace.EntryApplied {
+				r.commits[e.Member] = e.Index
+			}
+		}
+	}
+	r.RunBefore(end) // to learn which messages are mere repetitions
+	r.EndTurn()
+}
+
+// trackClients keeps the cards up to date with e.
+func (r *Recorder) trackClients(e *trace.Event) {
+	switch {
+	case e.Kind == trace.OpInvoked && hasCard(e.Client):
+		r.ops = append(r.ops, e.Op)
+	case e.Kind == trace.OpArrived:
+		r.arrived[e.Op] = true
+	case e.Kind == trace.OpCompleted && r.harm == nil:
+		r.harm = harmOf(r.world, e.Op)
+	}
+}
+
+// Step records the world's next step.
+func (r *Recorder) Step() {
+	w := r.world
+	now, _ := w.NextStepTime()
+	members := r.members()
+	before := r.draw(members, now)
+	w.Step()
+
+	for _, e := range w.Events() {
+		r.trackClients(&e)
+		r.narrateEvent(&e)
+
+		m, sent, isShown := r.describeEvent(&e, members)
+		if !isShown && !beginsBeat(&e) {
+			continue
+		}
+		// A message can share a beat only with those that were still on their way when it was sent.
+		if !isShown || len(r.messages) == 0 || sent >= r.firstArrival {
+			r.endBeat(before)
+			r.firstArrival = unit.MaxDuration
+		}
+		if isShown {
+			r.messages = append(r.messages, m)
+			// A partition drops a message at once, but it is drawn with those that were sent at the same time.
+			r.firstArrival = min(r.firstArrival, max(now, sent+r.latency()))
+		}
+		before = r.draw(r.members(), now)
+	}
+}
+
+// StepAlone records the next step as a whole turn. It shows only the message that arrives in that step, even if it is a
+// mere heartbeat.
+func (r *Recorder) StepAlone() Turn {
+	r.showsHeartbeats = true
+	r.Step()
+	r.showsHeartbeats = false
+
+	turn := r.EndTurn()
+	still := turn.Still()
+	still.Messages = slices.DeleteFunc(still.Messages, func(m Message) bool { return m.Fate != "" })
+	for _, m := range still.Messages {
+		detail := choose(m.Detail == "", "", " ("+m.Detail+")")
+		arrival := fmt.Sprintf("%s received “%s”%s from %s.", m.To, m.Label, detail, m.From)
+		turn.Narration = slices.Insert(turn.Narration, 0, arrival)
+	}
+	return Turn{[]Beat{still}, turn.Narration}
+}
+
+// beginsBeat reports whether e changes the picture without a message.
+func beginsBeat(e *trace.Event) bool {
+	switch e.Kind {
+	case trace.MemberCrashed, trace.MemberStarted, trace.ActionDone, trace.OpInvoked, trace.OpUnknown:
+		return true
+	default:
+		return e.Kind == trace.RoleChanged && e.Role == raft.Candidate
+	}
+}
+
+// latency returns the least time that a message takes.
+func (r *Recorder) latency() unit.Time { return r.world.Config().Network.Latency.Min }
+
+// endBeat finishes the current beat with the picture c, unless nothing has happened in it.
+func (r *Recorder) endBeat(c Cluster) {
+	previous := r.start
+	if len(r.beats) > 0 {
+		previous = r.beats[len(r.beats)-1].Cluster
+	}
+	if len(r.messages) > 0 || !reflect.DeepEqual(c, previous) {
+		r.beats = append(r.beats, Beat{r.messages, c})
+	}
+	r.messages = nil
+}
+
+// EndTurn returns what has happened since the last call, and begins the next turn.
+func (r *Recorder) EndTurn() Turn {
+	members := r.members()
+	end := r.draw(members, r.world.Now())
+	r.messages = append(r.messages, r.inFlight(members)...)
+	r.endBeat(end)
+	if len(r.beats) == 0 {
+		r.beats = []Beat{{Cluster: end}}
+	}
+
+	logs := map[raft.ID][]raft.Entry{}
+	for id := range members {
+		logs[id] = state.Log(r.world, id)
+	}
+	turn := Turn{r.beats, r.narrate(end, logs)}
+
+	r.beats, r.causes, r.votes = nil, nil, statements{}
+	r.start, r.startLogs = end, logs
+	// What a partition keeps dropping is no news in a later turn either.
+	for m := range r.shown {
+		r.shown[m] = m.fate == Lost
+	}
+	return turn
+}
+
+// memberViews is the state of all members at one moment.
+type memberViews map[raft.ID]raftsim.MemberView
+
+func (r *Recorder) members() memberViews {
+	views := memberViews{}
+	for _, id := range r.world.MemberIDs() {
+		views[id] = r.world.Member(id)
+	}
+	return views
+}
