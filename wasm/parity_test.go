@@ -50,6 +50,7 @@ func (n nodeEngine) do(t *testing.T, c protocol.Command) protocol.Frame {
 	if !n.out.Scan() {
 		t.Fatalf("the engine under Node gave no frame: %v", n.out.Err())
 	}
+
 	var f protocol.Frame
 	if err := json.Unmarshal(n.out.Bytes(), &f); err != nil {
 		t.Fatalf("%v in %s", err, n.out.Text())
@@ -64,19 +65,23 @@ func startNode(t *testing.T) nodeEngine {
 	if err != nil {
 		t.Fatalf("the wasm build is tested under Node: install it (apt-get install nodejs): %v", err)
 	}
+
 	wasm := filepath.Join(t.TempDir(), "castaway.wasm")
-	build := exec.Command("../tools/scripts/go-wasm", "build", "-o", wasm, ".")
+	build := exec.Command("../tools/scripts/for-wasm", "go", "build", "-o", wasm, ".")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build: %v\n%s", err, out)
 	}
+
 	warning, err := exec.Command("go", "run", "../tools/slim", wasm, wasm).CombinedOutput()
-	if err != nil || len(warning) > 0 && goruntime.IsKnown() {
+	if err != nil || (len(warning) > 0 && goruntime.IsKnown()) {
 		t.Fatalf("the engine is not slimmed: %v\n%s", err, warning)
 	}
+
 	root, err := exec.Command("go", "env", "GOROOT").Output()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	glue := filepath.Join(strings.TrimSpace(string(root)), "lib", "wasm", "wasm_exec.js")
 	process := exec.Command(path, "testdata/driver.js", glue, wasm)
 	process.Stderr = os.Stderr
@@ -84,6 +89,7 @@ func startNode(t *testing.T) nodeEngine {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	out, err := process.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -99,6 +105,7 @@ func startNode(t *testing.T) nodeEngine {
 			t.Errorf("the engine under Node ends with %v", err)
 		}
 	})
+
 	frames := bufio.NewScanner(out)
 	frames.Buffer(nil, 64<<20)
 	return nodeEngine{in, frames}
@@ -111,7 +118,7 @@ var thoroughExamples = []string{"calm", "cas-counter", "split-minority"}
 func TestSameHashEverywhere(t *testing.T) {
 	engines := map[string]engine{runtime.GOARCH: nativeEngine{session.New()}, "wasm": startNode(t)}
 	for name, text := range examples.All() {
-		if testing.Short() && name != "cas-counter" {
+		if testing.Short() && name != "split-minority" {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {
@@ -119,10 +126,12 @@ func TestSameHashEverywhere(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			result, err := scenario.Run(parsed, scenario.Options{})
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			end := int64(result.World.Now()) // a violation ends the run early
 			for arch, e := range engines {
 				for mode, play := range playbackModes {
@@ -133,6 +142,7 @@ func TestSameHashEverywhere(t *testing.T) {
 							continue
 						}
 					}
+
 					for range times {
 						open := e.do(t, protocol.Command{Kind: protocol.CmdOpen, Text: text})
 						if open.Problem != nil {

@@ -5,6 +5,7 @@ export default defineConfig({
   test: {
     include: ["test/**/*.test.ts"],
     exclude: ["test/browser/**"],
+    maxWorkers: "100%", // by default, one of two cores would idle
     testTimeout: 600_000,
     hookTimeout: 600_000,
   },

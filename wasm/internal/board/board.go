@@ -15,9 +15,9 @@ import (
 	"sync"
 	"unicode/utf8"
 
-	"github.com/castaway-kv/castaway/internal/kv/figure"
-	"github.com/castaway-kv/castaway/internal/terminal/ctl"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/figure"
+	"github.com/castaway-kv/castaway/wasm/internal/ctl"
 )
 
 // Figures is what the page draws beside the terminals.
@@ -125,7 +125,7 @@ func display(text string, limit int) string {
 	clipped := shown != text
 
 	unprintable := func(r rune) bool { return r == utf8.RuneError || !strconv.IsPrint(r) }
-	hasOuterSpace := strings.HasPrefix(shown, " ") || !clipped && strings.HasSuffix(shown, " ")
+	hasOuterSpace := strings.HasPrefix(shown, " ") || (!clipped && strings.HasSuffix(shown, " "))
 	if shown == "" || hasOuterSpace || strings.ContainsFunc(shown, unprintable) {
 		// Escapes make the text longer.
 		// The two quotation marks don't count.

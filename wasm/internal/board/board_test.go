@@ -10,12 +10,12 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/castaway-kv/castaway/internal/kv/figure"
-	"github.com/castaway-kv/castaway/internal/raftsim/etcdctl"
-	"github.com/castaway-kv/castaway/internal/terminal/ctl"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/figure"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/raftsim/etcdctl"
+	"github.com/castaway-kv/castaway/wasm/internal/ctl"
 )
 
 // testNode is a state machine with a clock that the test sets.
@@ -34,7 +34,8 @@ func newNode() *testNode {
 }
 
 func (n *testNode) Do(_ context.Context, request kv.Request) (kv.Response, error) {
-	if n.calls++; n.beforeCall != nil {
+	n.calls++
+	if n.beforeCall != nil {
 		n.beforeCall(request)
 	}
 	return n.Apply(n.now, request)
@@ -122,6 +123,7 @@ func TestFigures(t *testing.T) {
 	if f := figures(t, b); f.Revisions.Current != 1 || f.Revisions.Keys != nil || f.Leases != nil {
 		t.Errorf("an empty store: %+v", f)
 	}
+
 	run(t, b, "put color red", "put stock 20", "put color blue", "put job build", "put stock 19", "del job",
 		"compaction 5", "lease grant 60 --id=1f", "put leader A --lease=1f", "put stock 12",
 		`txn --compare 'mod("stock") = "6"' --then 'put stock 18'`)
@@ -135,6 +137,7 @@ func TestFigures(t *testing.T) {
 		"[{000000000000001f {60 38} [leader] 0}] [{6 expected stale} {9 actual }] {60 38}" {
 		t.Error(got)
 	}
+
 	// A new board, as after a reload, only lacks the failure.
 	if got := formatRows(figures(t, New(n)).Revisions); got != strings.Replace(want, "stale", "", 1) {
 		t.Error(got)
@@ -154,6 +157,7 @@ func TestConcurrentChange(t *testing.T) {
 				run(t, b, "lease revoke 1", "compaction 4")
 			}
 		}
+
 		f := figures(t, b)
 		if got := formatRows(f.Revisions); n.beforeCall != nil || f.Leases != nil || got != "a: ×@4; b: 1@3" {
 			t.Errorf("after %d calls: %s, leases %v", call, got, f.Leases)
@@ -187,6 +191,7 @@ func checkFigure(t failer, n *testNode, f Figures) {
 	if r.Current != int64(n.Store().Revision()) || max(r.Compacted, 1) != int64(max(n.Store().Compacted(), 1)) {
 		t.Fatalf("wrong revisions: %+v", r)
 	}
+
 	for _, row := range r.Keys {
 		for at := max(r.First, r.Compacted); at <= r.Current; at++ {
 			var got, want figure.Version
@@ -195,6 +200,7 @@ func checkFigure(t failer, n *testNode, f Figures) {
 					got = v
 				}
 			}
+
 			read, _ := n.Store().Range(kv.RangeRequest{Span: kv.Span{Key: row.Key}, Revision: kv.Revision(at)})
 			if len(read.KVs) > 0 {
 				want = newVersion(kv.Event{KV: read.KVs[0]})
@@ -207,6 +213,7 @@ func checkFigure(t failer, n *testNode, f Figures) {
 			live++
 		}
 	}
+
 	if live != n.Store().Len() {
 		t.Fatalf("the figure accounts for %d of %d keys", live, n.Store().Len())
 	}
@@ -226,6 +233,7 @@ func TestLargeStore(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	run(t, b, "compaction 1234")
 	for _, maxCalls := range []int{24, 13} { // the second time, only the leases can have changed
 		n.calls = 0

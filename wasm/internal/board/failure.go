@@ -7,9 +7,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/castaway-kv/castaway/internal/kv/figure"
-	"github.com/castaway-kv/castaway/internal/terminal/ctl"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/figure"
+	"github.com/castaway-kv/castaway/wasm/internal/ctl"
 )
 
 // Failure explains why a transaction ran its failure branch.

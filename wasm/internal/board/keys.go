@@ -5,10 +5,10 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/castaway-kv/castaway/internal/kv/figure"
-	"github.com/castaway-kv/castaway/internal/terminal/ctl"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/figure"
 	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/wasm/internal/ctl"
 )
 
 // The size of the figure of the keys.

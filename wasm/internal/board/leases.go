@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"github.com/castaway-kv/castaway/internal/kv/figure"
-	"github.com/castaway-kv/castaway/internal/terminal/ctl"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/figure"
+	"github.com/castaway-kv/castaway/wasm/internal/ctl"
 )
 
 // The size of the list of leases.

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/etcdtest/faults"
-	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
-	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/etcdtest/inject"
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
@@ -25,17 +25,15 @@ func (h *Host) startCluster(config *ClusterConfig, urls []string) error {
 		return fmt.Errorf("members: expected 1 to %d, found %d", action.MaxMembers, config.Members)
 	}
 
-	injection := inject.Config{Seed: config.Seed}
+	injection := inject.Config{
+		Seed: config.Seed, Kinds: faults.Set{With: toKinds(config.With), Without: toKinds(config.Without)},
+	}
 	// An empty Only selects all faults.
 	if err := injection.Only.Set(config.Only); err != nil && config.Only != "" {
 		return fmt.Errorf("CASTAWAY_FAULTS: %w", err)
 	}
-	for _, name := range config.Without {
-		kind, err := faults.ParseKind(name)
-		if err != nil {
-			return fmt.Errorf("without: %w", err)
-		}
-		injection.Skip = append(injection.Skip, kind)
+	if err := injection.Kinds.Validate(); err != nil {
+		return err
 	}
 
 	worldConfig := simserver.DefaultConfig(config.Members)
@@ -61,6 +59,13 @@ func (h *Host) startCluster(config *ClusterConfig, urls []string) error {
 		return c.Dial(ctx, l.client, raft.ID(l.member), serve)
 	}
 	return nil
+}
+
+func toKinds(names []string) (kinds []faults.Kind) {
+	for _, name := range names {
+		kinds = append(kinds, faults.Kind(name))
+	}
+	return kinds
 }
 
 // serve serves gRPC and JSON for a member of a simulated cluster.

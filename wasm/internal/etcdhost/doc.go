@@ -3,8 +3,8 @@
 //
 // JavaScript can't wait for Go, so everything is an operation with an ID: it begins with a [Command], may pass bytes in
 // both directions, and ends with a [Result]. A gRPC call passes its messages, and a socket whatever its peer sends.
-// Either reaches a member through a connection in memory, so that internal/server/api serves it and
-// internal/etcdtest/simserver can pause and sever it.
+// Either reaches a member through a connection in memory, so that server/api serves it and
+// etcdtest/simserver can pause and sever it.
 //
 // A Host has no Close, because JavaScript drops the whole instance of the module.
 package etcdhost

@@ -11,10 +11,10 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/status"
 
-	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
-	"github.com/castaway-kv/castaway/internal/server/api"
+	"github.com/castaway-kv/castaway/etcdtest/inject"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/api"
 )
 
 // Host runs the operations of one node or cluster. Its methods never block.

@@ -55,8 +55,9 @@ type Command struct {
 type ClusterConfig struct {
 	Members int    `json:"members"`
 	Seed    uint64 `json:"seed"`
-	// Faults enables the seed's random faults, except for the kinds in Without.
+	// Faults enables the seed's random faults. With and Without are as in faults.Set.
 	Faults  bool     `json:"faults"`
+	With    []string `json:"with,omitempty"`
 	Without []string `json:"without,omitempty"`
 	// Only is as in Trial.
 	Only string `json:"only,omitempty"`

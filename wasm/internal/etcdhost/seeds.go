@@ -7,7 +7,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
+	"github.com/castaway-kv/castaway/etcdtest/inject"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 )
 
@@ -53,7 +53,9 @@ func runSeeds(ctx context.Context, o *operation, command *Command) (*Conclusion,
 		return nil, errors.New(c.Reason)
 	}
 
-	inject.WarnOfStorm(c.Tested, func(r *attemptResult) *attemptResult { return run(Trial{r.Seed, "none"}) })
+	inject.WarnOfStorm(c.Tested, inject.MaxShrinkTime, func(r *attemptResult, only seedtest.Selection) *attemptResult {
+		return run(Trial{r.Seed, only.String()})
+	})
 	c = suite.Conclude()
 
 	pass := &Conclusion{Text: inject.FormatPass(c.Tested), Warnings: c.Warnings}

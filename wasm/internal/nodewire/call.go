@@ -1,8 +1,8 @@
 package nodewire
 
 import (
-	"github.com/castaway-kv/castaway/internal/kv/codec"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/codec"
 	"github.com/castaway-kv/castaway/kv/watch"
 )
 

@@ -4,9 +4,11 @@ import (
 	"errors"
 	"math"
 	"reflect"
+	"slices"
 	"testing"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/requesttest"
 	"github.com/castaway-kv/castaway/kv/watch"
 )
 
@@ -67,6 +69,19 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
+// A new field of a watch must be in calls, and so in the encoding, unless the node's callers have no use for it.
+func TestCallsHaveEveryFieldOfAWatch(t *testing.T) {
+	var watches []watch.CreateRequest
+	for _, c := range calls {
+		watches = append(watches, c.Watch)
+	}
+
+	unused := []string{"CreateRequest.Fragment", "CreateRequest.ID", "CreateRequest.ProgressNotify"}
+	if unset := requesttest.UnsetFields(watches...); !slices.Equal(unset, unused) {
+		t.Errorf("no call sets %v, want only %v", unset, unused)
+	}
+}
+
 func TestErrorMatchesSentinel(t *testing.T) {
 	if err := (&Error{Text: kv.ErrCompacted.Error()}); !errors.Is(err, kv.ErrCompacted) || errors.Is(err, kv.ErrNoSpace) {
 		t.Error("errors.Is does not compare texts")
@@ -80,6 +95,7 @@ func FuzzDecode(f *testing.F) {
 	for _, c := range calls {
 		f.Add(AppendCall(nil, c))
 	}
+
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if r, err := DecodeReply(b); err == nil {
 			checkRoundTrip(t, r, AppendReply, DecodeReply)

@@ -1,6 +1,6 @@
 package protocol
 
-import "github.com/castaway-kv/castaway/internal/teach/view"
+import "github.com/castaway-kv/castaway/teach/raftplay"
 
 // Command is a request from the playground's UI to its WebAssembly engine. Kind determines which other fields apply.
 type Command struct {
@@ -9,7 +9,7 @@ type Command struct {
 	//   - CmdOpen, CmdEdit, CmdCheckText: a scenario.
 	//   - CmdOpenLink: a share link.
 	//   - CmdAct: an action, such as "crash S2".
-	//   - CmdOpenLesson: a scenario with goals. CmdMove: a move, as in raftplay.Run.Play.
+	//   - CmdPlay: the scenario to continue.
 	//   - CmdComplete: a partly typed etcdctl command.
 	//   - CmdInjectBug: the name of a bug.
 	//   - CmdRestore: a serialized session, from Frame.Saved.
@@ -33,8 +33,10 @@ type Command struct {
 	StopAtActivity bool `json:"stopAtActivity,omitempty"`
 	// Mark is the kind of event that CmdFind jumps to, such as an election or a fault.
 	Mark MarkKind `json:"mark,omitempty"`
-	// Setup says how CmdOpenLesson plays its lesson.
-	Setup view.Setup `json:"setup,omitzero"`
+	// Moves and Topics are the arguments of raftplay.Play, for CmdPlay. Seed, if it is not 0, replaces the scenario's.
+	Moves  []string         `json:"moves,omitempty"`
+	Topics []raftplay.Topic `json:"topics,omitempty"`
+	Seed   int              `json:"seed,omitempty"`
 	// View holds the new display options for CmdSetView. They apply to all later frames.
 	View *ViewOptions `json:"view,omitempty"`
 	// Branch is the ID of the timeline branch that CmdSwitchBranch, CmdDropBranch or CmdCompare acts on.
@@ -57,12 +59,9 @@ const (
 	// CmdOpenLink starts the scenario in the share link in Text. Frame.Notice later reports whether the replay
 	// matches the run that was shared.
 	CmdOpenLink CommandKind = "openLink"
-	// CmdOpenLesson starts a lesson, which is then played in turns with CmdMove and CmdUndoMove.
-	CmdOpenLesson CommandKind = "openLesson"
-	// CmdMove makes a move. The playhead goes to the beginning of its turn, and Frame.Playback says how to animate it.
-	CmdMove CommandKind = "move"
-	// CmdUndoMove takes back the last move.
-	CmdUndoMove CommandKind = "undoMove"
+	// CmdPlay makes a learner's moves in a lesson, and leaves the open run alone. The result is in Frame.Position and
+	// Frame.Link, and once all goals are reached, in Frame.Grade.
+	CmdPlay CommandKind = "play"
 	// CmdRestore replays a saved run with all its branches, and returns to the saved playhead. While Frame.Restoring is
 	// set, the UI must send it again without Text. The previous run stays open until the replay is complete.
 	CmdRestore CommandKind = "restore"
@@ -115,7 +114,7 @@ const (
 	// CmdShare encodes the current run as a shareable link, and returns it in Frame.Link.
 	CmdShare CommandKind = "share"
 	// CmdGrade is like CmdShare, and also checks the run as castaway grade would check that link. Command.Text is the
-	// task, as a link or a scenario, or "" for the open lesson or the run itself. The result is in Frame.Grade.
+	// task, as a link or a scenario, or "" for the run itself. The result is in Frame.Grade.
 	CmdGrade CommandKind = "grade"
 	// CmdExport returns the clients' operations so far in Frame.History, as JSON lines that `castaway check` reads.
 	CmdExport CommandKind = "export"

@@ -1,6 +1,10 @@
 package protocol
 
-import "github.com/castaway-kv/castaway/internal/teach/view"
+import (
+	"github.com/castaway-kv/castaway/raftsim/display"
+	"github.com/castaway-kv/castaway/teach/raftplay"
+	"github.com/castaway-kv/castaway/teach/view"
+)
 
 // Frame is everything that the playground shows at one point of a run. Times are simulated nanoseconds since the
 // start of the run. Members are numbered from 1.
@@ -33,18 +37,18 @@ type Frame struct {
 	Summary string `json:"summary"`
 	// Caption is the narration from the scenario's latest `say` line, or "" for none.
 	Caption string `json:"caption,omitempty"`
-	// Lesson is nil if the scenario has no goals. It has only the goals, and Playback is nil, unless CmdOpenLesson has
-	// opened the run.
-	Lesson   *view.Lesson   `json:"lesson,omitempty"`
-	Playback *view.Playback `json:"playback,omitempty"`
+	// Lesson has the goals of the scenario, and is nil if there are none.
+	Lesson *view.Lesson `json:"lesson,omitempty"`
+	// Position is the result of CmdPlay.
+	Position *raftplay.Position `json:"position,omitempty"`
 	// Notice is a message to show once, such as whether a shared link reproduced the original run.
-	Notice  string   `json:"notice,omitempty"`
-	Members []Member `json:"members"`
+	Notice  string           `json:"notice,omitempty"`
+	Members []display.Member `json:"members"`
 	// Leader is the member that can commit entries: it leads a majority in which nobody has a later term. 0 is none.
 	Leader int `json:"leader,omitempty"`
 	// Membership is the newest Raft configuration in the leader's log, committed or not.
-	Membership   Membership    `json:"membership"`
-	BlockedLinks []BlockedLink `json:"blockedLinks"`
+	Membership   display.Membership    `json:"membership"`
+	BlockedLinks []display.BlockedLink `json:"blockedLinks"`
 	// Links lists the network links whose settings differ from the default.
 	Links []LinkState `json:"links,omitempty"`
 	// Clients lists up to 12 clients.
@@ -104,138 +108,12 @@ type Frame struct {
 	Panicked bool `json:"panicked,omitempty"`
 }
 
-// Role is a member's Raft role, or RoleDown if it is not running.
-type Role string
-
-// The Raft roles, plus RoleDown for a member that is not running.
-const (
-	RoleFollower     Role = "follower"
-	RolePreCandidate Role = "pre-candidate"
-	RoleCandidate    Role = "candidate"
-	RoleLeader       Role = "leader"
-	RoleDown         Role = "down"
-)
-
-// Member is the displayed state of one cluster member: its Raft state, log tail, clock and disk.
-type Member struct {
-	ID   int    `json:"id"`
-	Name string `json:"name"`
-	Role Role   `json:"role"`
-	Term uint64 `json:"term"`
-	// Vote is the candidate that the member voted for in this term, or 0 if there is none.
-	Vote int `json:"vote"`
-	// Leader is the leader as far as this member knows, or 0 if there is none.
-	Leader int `json:"leader"`
-	// Isolated means that the member can't reach a majority.
-	Isolated bool `json:"isolated"`
-	// Stranded means that its log ends in a client's write that no leader is able to commit at present.
-	Stranded bool `json:"stranded,omitempty"`
-	// TimerFrom and TimerUntil are the start and end of the running election or heartbeat
-	// timer, both 0 if there is none.
-	TimerFrom  int64 `json:"timerFrom"`
-	TimerUntil int64 `json:"timerUntil"`
-	// Last, Durable, Commit and Applied are the indexes of the member's last appended, last synced, last committed
-	// and last applied log entry.
-	Last    uint64 `json:"last"`
-	Durable uint64 `json:"durable"`
-	Commit  uint64 `json:"commit"`
-	Applied uint64 `json:"applied"`
-	// Missing counts the last entries up to Durable that a power failure would lose, because the disk is faulty.
-	Missing uint64 `json:"missing,omitempty"`
-	// Peers lists a leader's replication progress for each follower, or the votes that a candidate has received.
-	Peers []Peer `json:"peers,omitempty"`
-	// Revision is the current revision of the member's store.
-	Revision int64 `json:"revision"`
-	// Log is the tail of the member's Raft log. The same index range is used for all members, so that they line up.
-	Log []Entry `json:"log"`
-	// LogPatch, if set, is sent instead of Log to save space. It lists the entries removed and added since the
-	// previous frame.
-	LogPatch *LogPatch `json:"logPatch,omitempty"`
-	// DiskBytes is the size of the member's write-ahead log. UnsyncedBytes is the part that a crash could lose.
-	DiskBytes     int64 `json:"diskBytes"`
-	UnsyncedBytes int64 `json:"unsyncedBytes"`
-	// Kind is the member's voting status in the newest configuration.
-	Kind MemberKind `json:"kind"`
-	// Paused is set while the member's process is suspended.
-	Paused bool `json:"paused"`
-	// FatalError explains why the member can never restart, or is "" if it can.
-	FatalError string `json:"fatalError,omitempty"`
-	// ClockOffset is how far the member's clock is ahead of simulated time, in nanoseconds. ClockRate is the clock's
-	// drift in parts per million.
-	ClockOffset int64 `json:"clockOffset"`
-	ClockRate   int64 `json:"clockRate"`
-	// DiskState describes the faults of the member's disk, such as "full" or "slow x20". It is "" for a healthy disk.
-	DiskState string `json:"diskState,omitempty"`
-	// SnapshotIndex is the last log index that the member's newest snapshot covers, or 0 if there is no snapshot.
-	SnapshotIndex uint64 `json:"snapshotIndex"`
-	// LostLog describes how far the log reached before a disk fault destroyed part of it. It is "" if nothing was
-	// lost.
-	LostLog string `json:"lostLog,omitempty"`
-	// Value is this member's local value for the key selected in the UI (ViewOptions.Key), or "" if there is none.
-	Value string `json:"value,omitempty"`
-}
-
-// MemberKind is a member's voting status in a configuration.
-type MemberKind string
-
-// The voting statuses that a member can have.
-const (
-	MemberVoter MemberKind = "voter"
-	// MemberLearner receives the Raft log, but does not vote.
-	MemberLearner MemberKind = "learner"
-	// During joint consensus, MemberJoining votes only in the new configuration, and MemberLeaving only in the old.
-	MemberJoining MemberKind = "joining"
-	MemberLeaving MemberKind = "leaving"
-	// MemberOutsider is not in the Raft configuration: it has been removed, or has not been added yet.
-	MemberOutsider MemberKind = "outsider"
-)
-
-// Membership is a Raft configuration: the IDs of the voters and learners.
-type Membership struct {
-	Committed bool `json:"committed"`
-	// Joint is set during joint consensus, when elections and commits need a majority of both the new voters (Voters)
-	// and the old voters (Outgoing).
-	Joint    bool  `json:"joint"`
-	Voters   []int `json:"voters"`
-	Outgoing []int `json:"outgoing"`
-	Learners []int `json:"learners"`
-}
-
-// Entry is one entry of a member's log.
-type Entry struct {
-	Index uint64 `json:"index"`
-	Term  uint64 `json:"term"`
-	// Label abbreviates the entry's command, such as "x=4". It is "∅" for a new leader's no-op entry.
-	Label string `json:"label"`
-	// Detail describes the entry's command without abbreviation.
-	Detail string `json:"detail"`
-	// Voters lists the voters of a configuration entry, such as "S1 S2 S3". During joint consensus, it lists the old
-	// voters, " → ", and the new ones. Learners lists its learners.
-	Voters   string `json:"voters,omitempty"`
-	Learners string `json:"learners,omitempty"`
-	// Unchanged is set for a committed transaction whose comparison failed, and which therefore wrote nothing.
-	Unchanged bool `json:"unchanged,omitempty"`
-}
-
-// LogPatch is an incremental update of a member's displayed Raft log. The UI deletes the entries at the positions in
-// Removed from its previous copy, and then appends Entries.
-type LogPatch struct {
-	Removed []int   `json:"removed"`
-	Entries []Entry `json:"entries"`
-}
-
 // Grade says whether a run would be accepted as homework.
 type Grade struct {
 	// Earned says for each goal of the task whether it counts.
 	Earned []bool `json:"earned"`
 	// Reason says why the run would not get full marks, or is "" if it would.
 	Reason string `json:"reason"`
-}
-
-// BlockedLink is one direction of a network link that a partition blocks.
-type BlockedLink struct {
-	From int `json:"from"`
-	To   int `json:"to"`
 }
 
 // LinkState describes a network link whose latency, loss or other settings a fault has changed.
@@ -258,7 +136,7 @@ type ClientState struct {
 	// Serializable is set if the pending request is a serializable read, which may return stale data.
 	Serializable bool `json:"serializable"`
 	// Outcome is the result of the client's last completed operation, or OpPending if none has completed.
-	Outcome OpOutcome `json:"outcome"`
+	Outcome display.OpOutcome `json:"outcome"`
 	// Response describes the response to the client's last completed operation, or is "" if none has completed.
 	Response string `json:"response"`
 	Paused   bool   `json:"paused"`
@@ -341,7 +219,7 @@ type Message struct {
 	// Read is the consistency level, if the message is the request or response of a read-only operation.
 	Read ReadKind `json:"read,omitempty"`
 	// Entry is the first entry of an AppendEntries, or the index and term of a candidate's last entry.
-	Entry *Entry `json:"entry,omitempty"`
+	Entry *display.Entry `json:"entry,omitempty"`
 	// Label describes the message in a few words.
 	Label string `json:"label"`
 	// Name identifies the message in scenario actions, such as "S1>S2 AppendEntries 3.7". It may be "".
@@ -442,20 +320,6 @@ const (
 	LineOther    LineKind = "other"
 )
 
-// OpOutcome is the result of a client's operation.
-type OpOutcome string
-
-// The outcomes of a client operation. OpFailed is a transaction whose comparison was false. OpRefused is a definite
-// error: the request had no effect. OpStale is a read that missed a write which was committed before it was sent.
-const (
-	OpPending   OpOutcome = "pending"
-	OpSucceeded OpOutcome = "succeeded"
-	OpStale     OpOutcome = "stale"
-	OpFailed    OpOutcome = "failed"
-	OpRefused   OpOutcome = "refused"
-	OpUnknown   OpOutcome = "unknown"
-)
-
 // Op is a client operation in the history, formatted for display: its request, response and timing.
 type Op struct {
 	// ID is the operation's index in the history.
@@ -465,8 +329,8 @@ type Op struct {
 	Member int   `json:"member"`
 	Call   int64 `json:"call"`
 	// Return is the completion time, or 0 while the operation is pending.
-	Return  int64     `json:"return"`
-	Outcome OpOutcome `json:"outcome"`
+	Return  int64             `json:"return"`
+	Outcome display.OpOutcome `json:"outcome"`
 	// Request is the formatted request. A transaction has a line for each condition and each step:
 	// "txn", "if …", "and …", "then …", "else …".
 	Request string `json:"request"`
@@ -522,11 +386,11 @@ type Mark struct {
 // RoleSpan is a period in which a member kept its role and term. Until is 0 if it has not
 // ended.
 type RoleSpan struct {
-	Member int    `json:"member"`
-	From   int64  `json:"from"`
-	Until  int64  `json:"until"`
-	Role   Role   `json:"role"`
-	Term   uint64 `json:"term"`
+	Member int          `json:"member"`
+	From   int64        `json:"from"`
+	Until  int64        `json:"until"`
+	Role   display.Role `json:"role"`
+	Term   uint64       `json:"term"`
 }
 
 // FaultSpan is the period of a fault. Members are the affected members. Until is 0 if the fault has not ended.
@@ -625,8 +489,8 @@ type Comparison struct {
 	Left  string `json:"left"`
 	Right string `json:"right"`
 	// Members holds the state of each member in the branch shown beside the current one, at the same simulated time.
-	Members []Member `json:"members"`
-	Store   Store    `json:"store"`
+	Members []display.Member `json:"members"`
+	Store   Store            `json:"store"`
 	// Tracks is the content of this branch's timeline panel. It is nil if it has not changed since the previous
 	// frame, or if TracksPatch contains the changes.
 	Tracks      *Tracks      `json:"tracks,omitempty"`
@@ -643,21 +507,8 @@ type Inspection struct {
 	// Extra holds the member state that Figure 2 of the Raft paper omits, such as the snapshot and configuration.
 	Extra []Field `json:"extra"`
 	// Peers lists a leader's replication progress for each follower, or the votes that a candidate has received.
-	Peers []Peer `json:"peers"`
-	Files []File `json:"files"`
-}
-
-// Peer is a leader's replication progress for one follower, or one voter's response to a candidate.
-type Peer struct {
-	ID int `json:"id"`
-	// Next and Match are the leader's nextIndex and matchIndex.
-	Next  uint64 `json:"next"`
-	Match uint64 `json:"match"`
-	// Vote is the peer's response to a candidate: "granted", "refused", or "" for none.
-	Vote string `json:"vote,omitempty"`
-	// Changed tells the UI to highlight this peer, because its progress or vote changed in the latest event at the
-	// leader or candidate.
-	Changed bool `json:"changed,omitempty"`
+	Peers []display.Peer `json:"peers"`
+	Files []File         `json:"files"`
 }
 
 // File is a file on a member's disk.
@@ -702,7 +553,7 @@ type Arrow struct {
 	// Count is the number of log entries or watch events in the message.
 	Count int `json:"count"`
 	// Entry is that of Message.
-	Entry *Entry `json:"entry,omitempty"`
+	Entry *display.Entry `json:"entry,omitempty"`
 	// Positive is set for a successful reply, such as a granted vote or an accepted append.
 	Positive bool `json:"positive"`
 	// Read is the consistency level, if the message belongs to a read-only operation.
@@ -773,26 +624,15 @@ type Evaluation struct {
 
 // Counterexample is a run that violates a property under a student's rule, and none under the paper's.
 type Counterexample struct {
-	// Detail describes the violation, and Harm what a client loses, if the search has found that.
+	// Detail describes the violation, and Harm what happens to a client, if the search has found that.
 	Detail string `json:"detail"`
 	Harm   string `json:"harm"`
 	// Link is the URL fragment of the run in the lab.
 	Link string `json:"link"`
 	// Wrong and Paper are the run under either rule.
-	Wrong []Moment `json:"wrong"`
-	Paper []Moment `json:"paper"`
-	// Member makes the evaluation that leads to the violation, and Moment is the first in Wrong from then on.
+	Wrong []raftplay.Turn `json:"wrong"`
+	Paper []raftplay.Turn `json:"paper"`
+	// Member makes the evaluation that leads to the violation, at the end of Wrong[Turn].
 	Member int `json:"member"`
-	Moment int `json:"moment"`
-}
-
-// Moment is a step in the narrative of a run. Its fields are those of a lesson's Frame.
-type Moment struct {
-	Time      int64         `json:"time"`
-	Events    int64         `json:"events"`
-	Headline  string        `json:"headline"`
-	Narration []string      `json:"narration"`
-	Members   []Member      `json:"members"`
-	Blocked   []BlockedLink `json:"blocked"`
-	Playback  view.Playback `json:"playback"`
+	Turn   int `json:"turn"`
 }

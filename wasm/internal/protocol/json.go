@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+
+	"github.com/castaway-kv/castaway/raftsim/display"
 )
 
 // Marshal returns a response as JSON. It first replaces the nil slices in f by empty ones, because the TypeScript types
@@ -44,7 +46,7 @@ func replaceNilSlices(v reflect.Value) {
 // frame. These lists are long, but lose and gain only a few elements at a time. The zero value is ready to use.
 type DeltaEncoder struct {
 	trace []TraceLine
-	logs  map[int][]Entry
+	logs  map[int][]display.Entry
 }
 
 // Encode replaces f's trace and member logs by patches against the previously encoded frame, where that is shorter.
@@ -53,13 +55,13 @@ func (e *DeltaEncoder) Encode(f *Frame) {
 		return // no run is open, and the UI keeps the previous frame
 	}
 
-	logs := make(map[int][]Entry, len(f.Members))
+	logs := make(map[int][]display.Entry, len(f.Members))
 	for i := range f.Members {
 		m := &f.Members[i]
 		logs[m.ID] = m.Log
 		// A patch is shorter if it reuses at least one element.
 		if removed, added := diff(e.logs[m.ID], m.Log); len(added) < len(m.Log) {
-			m.LogPatch = &LogPatch{removed, added}
+			m.LogPatch = &display.LogPatch{Removed: removed, Entries: added}
 			m.Log = nil
 		}
 	}

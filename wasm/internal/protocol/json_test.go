@@ -8,9 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/teach/view"
-
 	"pgregory.net/rapid"
+
+	"github.com/castaway-kv/castaway/raftsim/display"
+	"github.com/castaway-kv/castaway/teach/view"
 )
 
 // The UI can reconstruct each list from the previous one and the patch.
@@ -21,6 +22,7 @@ func TestDiff(t *testing.T) {
 		if rapid.Bool().Draw(t, "overlap") {
 			next = slices.Concat(old[rapid.IntRange(0, len(old)).Draw(t, "removed"):], next)
 		}
+
 		removed, added := diff(old, next)
 		var patched []int
 		for i, x := range old {
@@ -58,7 +60,7 @@ func populate(v reflect.Value, depth int) (hasNil bool) {
 
 // No nil slice or pointer is encoded as null, however deeply it is nested.
 func TestMarshalWritesNoNull(t *testing.T) {
-	frames := []*Frame{{}, {Members: []Member{{}}, Comparison: &Comparison{}, Lesson: &view.Lesson{}}}
+	frames := []*Frame{{}, {Members: []display.Member{{}}, Comparison: &Comparison{}, Lesson: &view.Lesson{}}}
 	for depth, hasNil := 0, true; hasNil; depth++ {
 		f := &Frame{}
 		hasNil = populate(reflect.ValueOf(f).Elem(), depth)
@@ -75,14 +77,15 @@ func TestMarshalWritesNoNull(t *testing.T) {
 func TestDeltasDistinguishUnchangedFromEmpty(t *testing.T) {
 	var delta DeltaEncoder
 	encode := func(n int) string {
-		f := Frame{Members: []Member{{ID: 1}}}
+		f := Frame{Members: []display.Member{{ID: 1}}}
 		for range n {
 			f.Trace = append(f.Trace, TraceLine{Text: "S1 starts"})
-			f.Members[0].Log = append(f.Members[0].Log, Entry{Index: 1})
+			f.Members[0].Log = append(f.Members[0].Log, display.Entry{Index: 1})
 		}
 		delta.Encode(&f)
 		return string(Marshal(&f))
 	}
+
 	encode(1)
 	unchanged, empty := encode(1), encode(0)
 	for _, want := range []string{`"tracePatch":{"removed":[],"lines":[]}`, `"logPatch":{"removed":[],"entries":[]}`} {

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"iter"
 
-	"github.com/castaway-kv/castaway/internal/fuzz/campaign"
-	"github.com/castaway-kv/castaway/internal/fuzz/generate"
-	"github.com/castaway-kv/castaway/internal/fuzz/shrink"
-	"github.com/castaway-kv/castaway/internal/raftsim/bugs"
-	"github.com/castaway-kv/castaway/internal/raftsim/rule"
-	"github.com/castaway-kv/castaway/wasm/internal/describe"
+	"github.com/castaway-kv/castaway/fuzz/campaign"
+	"github.com/castaway-kv/castaway/fuzz/generate"
+	"github.com/castaway-kv/castaway/fuzz/shrink"
+	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/raftsim/display"
+	"github.com/castaway-kv/castaway/raftsim/rule"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -56,7 +56,7 @@ func findSearch(bug string) (searchFunc, error) {
 		return searchRule, err
 	}
 	if b, ok := bugs.Find(bug); !ok || b.Name != bug { // a search for a challenge's alias would solve it
-		return nil, fmt.Errorf("there is no bug %q", describe.Truncate(bug, 40))
+		return nil, fmt.Errorf("there is no bug %q", display.Truncate(bug, 40))
 	}
 	return searchBug, nil
 }
@@ -89,7 +89,7 @@ func searchBug(state *protocol.SearchState, proceed func() bool) error {
 		if err != nil || !proceed() {
 			return err
 		}
-		if found == nil || !found.Outcome.IsCastawayBug() && !found.IsCausedBy(&bug) {
+		if found == nil || (!found.Outcome.IsCastawayBug() && !found.IsCausedBy(&bug)) {
 			continue
 		}
 

@@ -1,12 +1,12 @@
 package search_test
 
 import (
-	"flag"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 
+	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/internal/golden"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 	"github.com/castaway-kv/castaway/wasm/internal/search"
 )
@@ -30,8 +30,6 @@ func TestAnotherBugStartsOver(t *testing.T) {
 	}
 }
 
-var update = flag.Bool("update", false, "rewrite the files in testdata")
-
 // finish repeats a command until its search is done.
 func finish(e *search.Engine, bug string) protocol.SearchState {
 	for {
@@ -47,23 +45,14 @@ func TestCounterexample(t *testing.T) {
 	const bug = "rule up-to-date candidate.lastIndex >= my.lastIndex"
 	e.Do(protocol.SearchCommand{Bug: "rule quorum false", Runs: 5}) // it is abandoned
 	state := finish(&e, bug)
-	const path = "testdata/up-to-date.scenario"
-	if *update {
-		if err := os.WriteFile(path, []byte(state.Scenario), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if want, _ := os.ReadFile(path); state.Scenario != string(want) {
-		t.Errorf("%s is out of date: run with -update. Got:\n%s", path, state.Scenario)
-	}
+	golden.Check(t, "testdata/up-to-date.scenario", state.Scenario)
 
 	c := state.Counterexample
-	voter := c.Wrong[c.Moment].Members[c.Member-1]
-	if voter.Vote == 0 || voter.Vote == voter.ID || state.Evaluation.Result != "true" {
-		t.Errorf("the culprit is not a vote: %+v, %+v", voter, state.Evaluation)
+	if story := fmt.Sprint(c.Wrong[c.Turn].Narration); !strings.Contains(story, "received “vote?”") || state.Evaluation.Result != "true" {
+		t.Errorf("the culprit is not a vote: %s, %+v", story, state.Evaluation)
 	}
-	if story := fmt.Sprint(c.Paper); !strings.Contains(story, "refused to vote") || strings.Contains(story, "violated") {
-		t.Errorf("under the paper's rule: %s", story)
+	if !strings.Contains(fmt.Sprint(c.Wrong), "harm") || strings.Contains(fmt.Sprint(c.Paper), "harm") {
+		t.Errorf("want harm only under the wrong rule: %v", c)
 	}
 }
 
@@ -81,7 +70,8 @@ func TestParseOnlyKeepsTheSearch(t *testing.T) {
 }
 
 // Every kind of violation is explained, also one that ends the run in the middle of a step.
-func TestEveryViolationHasMoments(t *testing.T) {
+func TestEveryViolationIsNarrated(t *testing.T) {
+	depth.SkipIfShort(t, "it searches and shrinks nine times")
 	var e search.Engine
 	for _, statement := range []string{
 		"acknowledge lastNewIndex + 1", "acknowledge 999", "acknowledge lastNewIndex - 1", "follower-commit 999",
@@ -89,7 +79,7 @@ func TestEveryViolationHasMoments(t *testing.T) {
 	} {
 		state := finish(&e, "rule "+statement)
 		c := state.Counterexample
-		if c == nil || state.Agrees || c.Moment < 0 || len(c.Paper) == 0 {
+		if c == nil || state.Agrees || c.Turn >= len(c.Wrong) || (c.Harm == "" && state.Property != "StateIsPossible") || len(c.Paper) == 0 {
 			t.Fatalf("%s: %+v", statement, state)
 		}
 		if state.Evaluation.Result == state.Evaluation.Expected {

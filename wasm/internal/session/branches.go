@@ -6,10 +6,10 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
 	"github.com/castaway-kv/castaway/raftsim/unit"
-	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -77,7 +77,7 @@ func (s *Session) scheduleAction(actionText string) error {
 		br.scenario = next
 		s.timeline.Reschedule(next.Config().Schedule)
 	} else {
-		label := describe.Truncate(actionText, maxLabelLength)
+		label := display.Truncate(actionText, maxLabelLength)
 		forked := &branch{scenario: next, label: label, actions: actions, numInherited: keep, forkedByAction: true}
 		if err := s.fork(forked); err != nil {
 			return err

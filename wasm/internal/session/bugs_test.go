@@ -22,10 +22,12 @@ func TestBugsAreDetected(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			s, f := mustOpen(t, text)
 			if f.Bug == "" {
 				t.Fatal("no bug is injected")
 			}
+
 			f = seekToOrEnd(t, s, int64(parsed.Length()))
 			if reason := undetectedBugs[name]; reason != "" {
 				if f.Verdict.Result == protocol.ResultViolation {
@@ -36,14 +38,16 @@ func TestBugsAreDetected(t *testing.T) {
 			if f.Verdict.Result != protocol.ResultViolation || f.Verdict.Cause == nil {
 				t.Fatalf("at %d: %s, %s", f.Time, f.Verdict.Result, f.Verdict.Reason)
 			}
+
 			f = mustDo(t, s, protocol.Command{Kind: protocol.CmdShowViolation})
 			c := f.Verdict.Cause
 			if c == nil || c.Property == "" || len(c.Text) == 0 {
 				t.Fatalf("shown at %d: %+v", f.Time, f.Verdict)
 			}
+
 			t.Logf("%s at %d: %q", c.Property, c.Time, c.Text)
 			for _, x := range c.Text {
-				if !strings.HasSuffix(x, ".") && !strings.HasSuffix(x, "…") || strings.Contains(x, "client 0") || strings.Contains(x, "client 1") {
+				if (!strings.HasSuffix(x, ".") && !strings.HasSuffix(x, "…")) || strings.Contains(x, "client 0") || strings.Contains(x, "client 1") {
 					t.Errorf("not a well-formed sentence: %q", x)
 				}
 			}

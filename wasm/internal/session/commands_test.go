@@ -11,6 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	recorded "github.com/castaway-kv/castaway/linearize/history"
+	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 	"github.com/castaway-kv/castaway/wasm/internal/search"
 )
@@ -48,6 +49,7 @@ func TestFrameDependsOnlyOnTime(t *testing.T) {
 				}
 				seen[f.Time], counts[f.Time] = canonicalJSON(t, f), f.Events
 			}
+
 			sought, _ := mustOpen(t, text)
 			mustDo(t, sought, protocol.Command{Kind: protocol.CmdSetView, View: fullView(2)})
 			seekTo(t, sought, f.Time)
@@ -71,6 +73,7 @@ func TestUndoRedo(t *testing.T) {
 	if f.CanUndo || f.CanRedo {
 		t.Error("a new run can be undone or redone")
 	}
+
 	before := mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
 	mustDo(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "crash S3"})
 	later := mustDo(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second})
@@ -78,6 +81,7 @@ func TestUndoRedo(t *testing.T) {
 	if canonicalJSON(t, f) != canonicalJSON(t, before) || f.CanUndo || !f.CanRedo || strings.Contains(f.Scenario, "crash S3") {
 		t.Fatalf("undone %s", firstDifference(canonicalJSON(t, f), canonicalJSON(t, before)))
 	}
+
 	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdRedo})
 	if f.CanRedo || !f.CanUndo {
 		t.Errorf("after redo: CanUndo %v, CanRedo %v", f.CanUndo, f.CanRedo)
@@ -85,6 +89,7 @@ func TestUndoRedo(t *testing.T) {
 	if f = seekTo(t, s, later.Time); canonicalJSON(t, f) != canonicalJSON(t, later) {
 		t.Errorf("after redo %s", firstDifference(canonicalJSON(t, f), canonicalJSON(t, later)))
 	}
+
 	for _, kind := range []protocol.CommandKind{protocol.CmdRedo, protocol.CmdUndo, protocol.CmdUndo} {
 		f = s.Do(protocol.Command{Kind: kind})
 	}
@@ -101,19 +106,22 @@ func TestActWhen(t *testing.T) {
 	if !strings.Contains(f.Scenario, "when becomes-leader crash leader") {
 		t.Fatalf("the scenario is\n%s", f.Scenario)
 	}
+
 	mustDo(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "crash leader"})
 	down := func(f protocol.Frame) (n int) {
 		for _, m := range f.Members {
-			if m.Role == protocol.RoleDown {
+			if m.Role == display.RoleDown {
 				n++
 			}
 		}
 		return n
 	}
+
 	later := seekTo(t, s, 1800*second/1000) // before the restart
 	if down(later) < 2 {
 		t.Errorf("%d members are down", down(later))
 	}
+
 	mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second / 2})
 	if f = seekTo(t, s, later.Time); canonicalJSON(t, f) != canonicalJSON(t, later) {
 		t.Errorf("after going back %s", firstDifference(canonicalJSON(t, f), canonicalJSON(t, later)))
@@ -126,26 +134,31 @@ func TestBranches(t *testing.T) {
 	if len(f.Branches) != 1 || f.Branches[0].Label != "main" || f.Branches[0].Parent != -1 {
 		t.Fatalf("%+v", f.Branches)
 	}
+
 	main := seekTo(t, s, 3*second)
 	mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
 	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "isolate S1"})
 	if len(f.Branches) != 2 || f.Branch != 1 || f.Branches[1].Label != "isolate S1" || f.Branches[1].Parent != 0 || f.Branches[0].Head != 3*second {
 		t.Fatalf("%+v", f.Branches)
 	}
+
 	other := seekTo(t, s, 3*second)
 	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdCompare, Branch: 0})
 	c := f.Comparison
 	if c == nil || c.Branch != 0 || c.At < second || c.At > second+1 || c.Left == "" || c.Left == c.Right || c.Tracks == nil || len(c.Members) != 3 {
 		t.Fatalf("%+v", c)
 	}
+
 	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdSwitchBranch, Branch: 0})
 	if f.Comparison == nil || f.Comparison.Branch != 1 {
 		t.Errorf("after the switch %+v", f.Comparison)
 	}
+
 	mustDo(t, s, protocol.Command{Kind: protocol.CmdCompare, Branch: -1})
 	if f = seekTo(t, s, 3*second); canonicalJSON(t, f) != canonicalJSON(t, main) || f.Branch != 0 {
 		t.Errorf("the first branch %s", firstDifference(canonicalJSON(t, f), canonicalJSON(t, main)))
 	}
+
 	mustDo(t, s, protocol.Command{Kind: protocol.CmdSwitchBranch, Branch: 1})
 	if f = seekTo(t, s, 3*second); canonicalJSON(t, f) != canonicalJSON(t, other) {
 		t.Errorf("the second branch %s", firstDifference(canonicalJSON(t, f), canonicalJSON(t, other)))
@@ -153,18 +166,22 @@ func TestBranches(t *testing.T) {
 	if f = s.Do(protocol.Command{Kind: protocol.CmdDropBranch, Branch: 1}); f.Problem == nil {
 		t.Error("the current branch was dropped")
 	}
+
 	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdUndo})
 	if f.Branch != 0 || len(f.Branches) != 1 || f.Time != second || !f.CanRedo {
 		t.Errorf("undone: %+v", f.Branches)
 	}
+
 	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdRedo})
 	if f.Branch != 2 || len(f.Branches) != 2 {
 		t.Errorf("after redo: %+v", f.Branches)
 	}
+
 	mustDo(t, s, protocol.Command{Kind: protocol.CmdSwitchBranch, Branch: 0})
 	if f = mustDo(t, s, protocol.Command{Kind: protocol.CmdDropBranch, Branch: 2}); len(f.Branches) != 1 {
 		t.Errorf("dropped: %+v", f.Branches)
 	}
+
 	for _, c := range []protocol.Command{{Kind: protocol.CmdSwitchBranch, Branch: 9}, {Kind: protocol.CmdDropBranch, Branch: 0}, {Kind: protocol.CmdDropBranch, Branch: -3}, {Kind: protocol.CmdCompare, Branch: 7}} {
 		if f := s.Do(c); f.Problem == nil {
 			t.Errorf("%+v", c)
@@ -182,6 +199,7 @@ func TestCompareKeepsBranchesApart(t *testing.T) {
 		mustDo(t, s, protocol.Command{Kind: protocol.CmdCompare, Branch: compared})
 		return s, seekTo(t, s, second/2)
 	}
+
 	alone, _ := play(-1)
 	s, f := play(0)
 	if got, want := allTracksJSON(s), allTracksJSON(alone); got != want {
@@ -212,6 +230,7 @@ func TestFind(t *testing.T) {
 	if len(f.Tracks.Marks) != 2 || f.Tracks.Violation != -1 {
 		t.Errorf("marks %+v", f.Tracks.Marks)
 	}
+
 	for kind, want := range map[protocol.MarkKind]int64{protocol.MarkCaption: 1300e6, protocol.MarkFault: 600e6} {
 		mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek})
 		if f := mustDo(t, s, protocol.Command{Kind: protocol.CmdFind, Mark: kind, Events: 1}); f.Time != want {
@@ -221,6 +240,7 @@ func TestFind(t *testing.T) {
 			t.Errorf("before the first %s: %+v", kind, f.Problem)
 		}
 	}
+
 	for _, kind := range []protocol.MarkKind{protocol.MarkElection, protocol.MarkResponse, protocol.MarkCommit} {
 		mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek})
 		first := mustDo(t, s, protocol.Command{Kind: protocol.CmdFind, Mark: kind, Events: 1})
@@ -232,6 +252,7 @@ func TestFind(t *testing.T) {
 			t.Errorf("%s: %s", kind, firstDifference(canonicalJSON(t, back), canonicalJSON(t, first)))
 		}
 	}
+
 	mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: 1400e6})
 	if f := mustDo(t, s, protocol.Command{Kind: protocol.CmdFind, Mark: protocol.MarkCaption, Events: -1}); f.Caption != "Look." {
 		t.Errorf("caption %q", f.Caption)
@@ -271,9 +292,10 @@ at 1.2s client you@S1 put x new
 at 1.5s client you@S3 get x --consistency=s
 run 2s
 `)
+
 	f := mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: 2 * second})
 	fresh, stale := f.Console[1].Outcome, f.Console[3].Outcome
-	if fresh != protocol.OpSucceeded || stale != protocol.OpStale || f.Clients[0].Outcome != protocol.OpStale {
+	if fresh != display.OpSucceeded || stale != display.OpStale || f.Clients[0].Outcome != display.OpStale {
 		t.Errorf("the reads are %s and %s, and the client has %+v", fresh, stale, f.Clients[0])
 	}
 	if f.Key != "x" || f.Members[0].Value != "new" || f.Members[2].Value != "old" {
@@ -281,7 +303,7 @@ run 2s
 	}
 
 	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: f.Console[3].Call})
-	if got := f.Console[3].Outcome; got != protocol.OpPending {
+	if got := f.Console[3].Outcome; got != display.OpPending {
 		t.Errorf("before its response, the read is %s", got)
 	}
 }
@@ -294,14 +316,17 @@ func TestEdit(t *testing.T) {
 	if f.Branch != 1 || f.Time != second || canonicalJSON(t, f) != canonicalJSON(t, before) {
 		t.Errorf("a later edit: branch %d, %s", f.Branch, firstDifference(canonicalJSON(t, f), canonicalJSON(t, before)))
 	}
+
 	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdEdit, Text: busyScenario + "# nothing new\n"})
 	if len(f.Branches) != 2 || !strings.Contains(f.Scenario, "nothing new") {
 		t.Errorf("back again: %+v", f.Branches)
 	}
+
 	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdEdit, Text: busyScenario + "# nothing at all\n"})
 	if len(f.Branches) != 2 || !strings.Contains(f.Scenario, "at all") {
 		t.Errorf("a comment: %+v", f.Branches)
 	}
+
 	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdEdit, Text: strings.Replace(busyScenario, "seed 5", "seed 6", 1)})
 	if len(f.Branches) != 1 || f.Time != second || f.Seed != 6 {
 		t.Errorf("another seed: %+v at %d", f.Branches, f.Time)
@@ -346,6 +371,7 @@ func TestLinks(t *testing.T) {
 	if !strings.HasPrefix(link, "#s=2.") {
 		t.Fatalf("link %q", link)
 	}
+
 	other := New()
 	f := mustDo(t, other, protocol.Command{Kind: protocol.CmdOpenLink, Text: "https://example.org/" + link})
 	if f.Scenario != busyScenario || f.Notice != "This is exactly the run that was shared." {
@@ -368,14 +394,17 @@ func TestExport(t *testing.T) {
 		if f.Problem != nil {
 			continue // the example has no operations
 		}
+
 		file, err := recorded.Read(strings.NewReader(f.History), recorded.Options{})
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
+
 		var got linearize.History
 		for _, e := range file.Entries {
 			got = append(got, e.Operation)
 		}
+
 		seekTo(t, s, 3*second)
 		want := slices.DeleteFunc(s.timeline.World().History(), func(op linearize.Operation) bool {
 			_, isAuth := op.Request.(kv.AuthRequest) // readers skip these
@@ -384,6 +413,7 @@ func TestExport(t *testing.T) {
 		if len(got) != len(want) {
 			t.Fatalf("%s: %d operations, want %d", name, len(got), len(want))
 		}
+
 		for i := range got {
 			if got[i].Call != want[i].Call || got[i].Outcome != want[i].Outcome || fmt.Sprintf("%+v %+v", got[i].Request, got[i].Response) != fmt.Sprintf("%+v %+v", want[i].Request, want[i].Response) {
 				t.Fatalf("%s: operation %d is %+v, want %+v", name, i, got[i], want[i])
@@ -418,23 +448,28 @@ func TestConsole(t *testing.T) {
 		mustDo(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "client you@leader " + command})
 		mustDo(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second})
 	}
+
 	for text, want := range map[string]string{typed: lines, typed[:len(typed)-1]: "", "put x 1": ""} {
 		if f := mustDo(t, s, protocol.Command{Kind: protocol.CmdComplete, Text: text}); f.TxnPreview != want {
 			t.Errorf("typed %s: %q, want %q", text, f.TxnPreview, want)
 		}
 	}
+
 	f := mustDo(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second})
-	if op := f.Console[2]; op.Request != lines || op.Command != typed || op.Outcome != protocol.OpFailed || f.Console[1].Outcome != protocol.OpSucceeded {
+	if op := f.Console[2]; op.Request != lines || op.Command != typed || op.Outcome != display.OpFailed || f.Console[1].Outcome != display.OpSucceeded {
 		t.Errorf("console: %+v", f.Console)
 	}
+
 	want := []string{"x=1 (revision 2)", "x=2 (revision 3)", "y=1 (revision 3)"}
 	if w := f.Store.Watchers; len(w) != 1 || !slices.Equal(w[0].Changes, want) {
 		t.Errorf("watches: %+v", w)
 	}
+
 	var traceText strings.Builder
 	for _, line := range f.Trace {
 		traceText.WriteString(line.Text + "\n")
 	}
+
 	for _, want := range []string{"you: watch --prefix \"\" from now on, at S", "you: watch → x=1 (revision 2)\n", `then put x 2 and put y 1 → FAILURE`} {
 		if !strings.Contains(traceText.String(), want) {
 			t.Errorf("the trace lacks %q:\n%s", want, &traceText)
@@ -459,6 +494,7 @@ func TestConsoleShowsOnlyWhatWasRequested(t *testing.T) {
 	if w := f.Store.Watchers; len(w) != 1 || !slices.Equal(w[0].Changes, []string{`stock="" (revision 3)`}) {
 		t.Errorf("watches: %+v", w)
 	}
+
 	for i, want := range []string{"foo stock (revision 3)", `SUCCESS: foo; stock="" (revision 3)`} {
 		if got := f.Console[2+i].Response; got != want {
 			t.Errorf("got %s, want %s", got, want)
@@ -493,15 +529,18 @@ func TestSearch(t *testing.T) {
 	if !h.Done || h.Property == "" || h.Runs == 0 || h.ShrinkAttempts == 0 || h.Bug != bug {
 		t.Fatalf("%+v", h)
 	}
+
 	t.Logf("%d runs, %d tries, %d lines:\n%s", h.Runs, h.ShrinkAttempts, h.Lines, h.Scenario)
 	s, f := mustOpen(t, h.Scenario)
 	if f.Bug != bug {
 		t.Errorf("%q is injected", f.Bug)
 	}
+
 	f = seekTo(t, s, 600*second)
 	if f.Verdict.Result != protocol.ResultViolation || f.Verdict.Cause == nil || f.Verdict.Cause.Property != h.Property {
 		t.Errorf("%+v", f.Verdict)
 	}
+
 	shown := mustDo(t, s, protocol.Command{Kind: protocol.CmdShowViolation})
 	if shown.Time != f.Verdict.Cause.Time || shown.Verdict.Result != protocol.ResultViolation {
 		t.Errorf("shown at %d: %+v", shown.Time, shown.Verdict)

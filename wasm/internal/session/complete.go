@@ -4,10 +4,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/etcdctl"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim/display"
+	"github.com/castaway-kv/castaway/raftsim/etcdctl"
 	"github.com/castaway-kv/castaway/raftsim/unit"
-	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 	"github.com/castaway-kv/castaway/wasm/internal/view"
 )
@@ -16,7 +16,7 @@ import (
 const maxCompletions = 20
 
 // maxCommandBytes is the length of the longest command that gets suggestions or a preview.
-const maxCommandBytes = 4 * describe.MaxText
+const maxCommandBytes = 4 * display.MaxText
 
 // suggestion is a possible next word of a console command, with its explanation.
 type suggestion struct{ word, hint string }
@@ -92,7 +92,7 @@ func previewTxn(text string) string {
 	if _, ok := c.Request.(kv.TxnRequest); err != nil || !ok {
 		return ""
 	}
-	return describe.Request(c.Request)
+	return display.Request(c.Request)
 }
 
 // complete returns autocomplete suggestions for the last word of text, a partly typed etcdctl command.
@@ -160,10 +160,10 @@ func (s *Session) suggestKeys() []suggestion {
 			break
 		}
 		word := kv.Span{Key: p.Key}.String()
-		if len(word) > describe.MaxText || strings.Contains(word, " ") {
+		if len(word) > display.MaxText || strings.Contains(word, " ") {
 			continue // such a key needs quotes, so it would not match what the user has typed
 		}
-		list = append(list, suggestion{word, "is " + describe.Truncate(p.Value, 40)})
+		list = append(list, suggestion{word, "is " + display.Truncate(p.Value, 40)})
 	}
 	return list
 }

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
 	"github.com/castaway-kv/castaway/raftsim/unit"
-	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 	"github.com/castaway-kv/castaway/wasm/internal/view"
 )
@@ -28,7 +28,7 @@ func (s *Session) find(c *protocol.Command) error {
 	case c.Mark == protocol.MarkCaption:
 		found = s.stepToCaption(forward)
 	case !known:
-		return fmt.Errorf("find: unknown kind of mark %q", describe.Truncate(string(c.Mark), 40))
+		return fmt.Errorf("find: unknown kind of mark %q", display.Truncate(string(c.Mark), 40))
 	case forward:
 		found = s.findNext(mark, unit.Time(max(0, c.Time)))
 	default:
@@ -74,7 +74,7 @@ func (s *Session) stepToCaption(forward bool) bool {
 	}
 
 	for _, m := range marks {
-		if at := unit.Time(m.Time); forward && at > now || !forward && at < now {
+		if at := unit.Time(m.Time); (forward && at > now) || (!forward && at < now) {
 			s.timeline.Seek(at, maxEvents)
 			return true
 		}

@@ -60,6 +60,7 @@ func FuzzDo(f *testing.F) {
 		}
 		f.Add(b[:min(len(b), 360)])
 	}
+
 	f.Fuzz(func(t *testing.T, b []byte) {
 		s := New()
 		s.Do(protocol.Command{Kind: protocol.CmdOpen, Text: busyScenario})

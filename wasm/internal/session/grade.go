@@ -3,20 +3,20 @@ package session
 import (
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/link"
-	"github.com/castaway-kv/castaway/internal/teach/homework"
-	"github.com/castaway-kv/castaway/internal/teach/raftplay"
-	"github.com/castaway-kv/castaway/internal/teach/view"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/display"
+	"github.com/castaway-kv/castaway/raftsim/link"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
-	"github.com/castaway-kv/castaway/wasm/internal/describe"
+	"github.com/castaway-kv/castaway/teach/homework"
+	"github.com/castaway-kv/castaway/teach/raftplay"
+	"github.com/castaway-kv/castaway/teach/view"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // taskView returns the goals of sc for the lab. The lab has no buttons for the offers, so a last hint lists them.
 func taskView(sc *scenario.Scenario, w *raftsim.World) *view.Lesson {
-	l := raftplay.Goals(sc, w)
+	l := &view.Lesson{Goals: raftplay.Goals(sc, w)}
 	for i, g := range sc.Goals() {
 		var actions []string
 		for _, o := range g.Offers {
@@ -24,7 +24,7 @@ func taskView(sc *scenario.Scenario, w *raftsim.World) *view.Lesson {
 		}
 		if len(actions) > 0 {
 			l.Goals[i].Hints = append(l.Goals[i].Hints,
-				"The lesson offers these actions: "+strings.Join(actions, "; ")+".")
+				"The task offers these actions: "+strings.Join(actions, "; ")+".")
 		}
 	}
 	return l
@@ -34,9 +34,6 @@ func taskView(sc *scenario.Scenario, w *raftsim.World) *view.Lesson {
 func (s *Session) grade(taskText string) (err error) {
 	run := s.submission()
 	task := run
-	if s.lesson != nil {
-		task = s.lesson.Task()
-	}
 	// A scenario begins with "castaway". Any other text is a link, and without one, the run is its own task.
 	if strings.HasPrefix(taskText, "castaway") {
 		task, err = scenario.Parse(taskText)
@@ -53,9 +50,13 @@ func (s *Session) grade(taskText string) (err error) {
 	if err := s.share(run); err != nil {
 		return err
 	}
-	r := homework.Check(task, run, nil)
-	s.result.grade = &protocol.Grade{Earned: r.Earned, Reason: describe.Truncate(r.Reason, maxProblemLength)}
+	s.result.grade = newGrade(task, run)
 	return nil
+}
+
+func newGrade(task, run *scenario.Scenario) *protocol.Grade {
+	r := homework.Check(task, run, nil)
+	return &protocol.Grade{Earned: r.Earned, Reason: display.Truncate(r.Reason, maxProblemLength)}
 }
 
 // submission returns the scenario of the current branch. If the user has played beyond its end and reached a goal
@@ -70,14 +71,7 @@ func (s *Session) submission() *scenario.Scenario {
 		return sc
 	}
 
-	text := ""
-	for line := range strings.Lines(sc.Format()) {
-		if strings.HasPrefix(line, "run ") {
-			line = "run " + last.String() + "\n"
-		}
-		text += line
-	}
-	if extended, err := scenario.Parse(text); err == nil {
+	if extended, err := sc.WithLength(last); err == nil {
 		return extended
 	}
 	return sc

@@ -4,10 +4,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/link"
-	"github.com/castaway-kv/castaway/internal/teach/homework"
+	"github.com/castaway-kv/castaway/raftsim/link"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/teach/homework"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -18,6 +18,7 @@ func TestGradeInSession(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	taskLink := (&link.Link{Scenario: task}).String()
 	for _, test := range []struct{ opened, task, want string }{
 		{text, text, ""},
@@ -32,11 +33,13 @@ func TestGradeInSession(t *testing.T) {
 		if f := s.Do(protocol.Command{Kind: protocol.CmdGrade, Text: test.task}); f.Grade.Earned[0] {
 			t.Fatal("the goal is earned before it is reached")
 		}
+
 		s.Do(protocol.Command{Kind: protocol.CmdSeek, Time: int64(4 * unit.Second)})
 		f := s.Do(protocol.Command{Kind: protocol.CmdGrade, Text: test.task})
 		if !strings.HasPrefix(f.Grade.Reason, test.want) || f.Grade.Earned[0] != (test.want == "") {
 			t.Errorf("%+v, want %q", f.Grade, test.want)
 		}
+
 		for _, text := range []string{f.Link, s.Do(protocol.Command{Kind: protocol.CmdShare}).Link} {
 			l, err := link.Parse(text)
 			if err != nil {
@@ -55,7 +58,7 @@ func TestGradeInSession(t *testing.T) {
 func TestOffersBecomeAHint(t *testing.T) {
 	const text = "castaway 1\nrun 1s\ngoal G is value x 2\nhint H\noffer O client you@S1 put x 2\n"
 	hints := New().Do(protocol.Command{Kind: protocol.CmdOpen, Text: text}).Lesson.Goals[0].Hints
-	if got := strings.Join(hints, " "); got != "H The lesson offers these actions: client you@S1 put x 2." {
+	if got := strings.Join(hints, " "); got != "H The task offers these actions: client you@S1 put x 2." {
 		t.Error(got)
 	}
 }

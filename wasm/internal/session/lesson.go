@@ -1,56 +1,34 @@
 package session
 
 import (
-	"errors"
+	"slices"
 
-	"github.com/castaway-kv/castaway/internal/teach/raftplay"
+	"github.com/castaway-kv/castaway/raftsim/link"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
-	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/teach/raftplay"
+	"github.com/castaway-kv/castaway/teach/view"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// openLesson starts the lesson whose scenario is c.Text.
-func (s *Session) openLesson(c *protocol.Command) error {
-	parsed, err := scenario.Parse(c.Text)
+// play executes CmdPlay.
+func (s *Session) play(c *protocol.Command) error {
+	task, err := scenario.Parse(c.Text)
 	if err != nil {
 		return err
 	}
-	run, err := raftplay.Start(parsed, c.Setup)
+	if c.Seed > 0 {
+		task = task.WithSeed(uint64(c.Seed))
+	}
+	position, run, err := raftplay.Play(task, c.Topics, c.Moves)
 	if err != nil {
 		return err
 	}
-	return s.showLesson(run, run.End())
-}
 
-// playLesson makes or undoes a move.
-func (s *Session) playLesson(c *protocol.Command) error {
-	switch {
-	case s.lesson == nil:
-		return errors.New("no lesson is open")
-	case c.Kind == protocol.CmdMove:
-		run, err := s.lesson.Play(c.Text)
-		if err != nil {
-			return err
-		}
-		// The move happens a nanosecond after the end of the previous turn.
-		return s.showLesson(run, run.Begin()+1)
-	case s.lesson.Previous == nil:
-		return errors.New("there is no move to undo")
-	}
-	return s.showLesson(s.lesson.Previous, s.lesson.Previous.End())
-}
-
-// showLesson replaces the session's run by a replay of run, and seeks to a time. A lesson is short enough for that, and
-// the result is an ordinary run that can be shared or opened in the lab.
-func (s *Session) showLesson(run *raftplay.Run, at unit.Time) error {
-	if err := s.startRun(run.Scenario()); err != nil {
-		return err
-	}
-	s.lesson = run
-	s.seek(at)
-	// Each seek simulates a limited number of events, and sets s.seeking if it has not arrived.
-	for s.seeking {
-		s.seek(at)
+	s.result.position = position
+	s.result.link = (&link.Link{Scenario: run}).String()
+	s.result.end = run.Length()
+	if len(position.Goals) > 0 && !slices.ContainsFunc(position.Goals, func(g view.Goal) bool { return !g.Reached }) {
+		s.result.grade = newGrade(task, run)
 	}
 	return nil
 }

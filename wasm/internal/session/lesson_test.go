@@ -3,7 +3,6 @@ package session
 import (
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/teach/view"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -34,18 +33,21 @@ func reachedGoals(f *protocol.Frame) string {
 // User actions reach goals. The goals remain unreached at earlier times and in other branches.
 func TestGoals(t *testing.T) {
 	s, f := mustOpen(t, twoLeaders)
-	if f.Lesson.Goals[1].Hints[0] != "A writes to S1." || f.Playback != nil {
+	if f.Lesson.Goals[1].Hints[0] != "A writes to S1." || f.Position != nil {
 		t.Errorf("the lesson is %+v", f.Lesson)
 	}
+
 	seekTo(t, s, second)
 	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "isolate leader"})
 	if reachedGoals(&f) != "00" {
 		t.Error("a goal is reached by the action alone")
 	}
+
 	f = seekTo(t, s, 3*second)
 	if reachedGoals(&f) != "10" {
 		t.Errorf("after the partition: %+v", f.Lesson)
 	}
+
 	for _, write := range []string{"client A@S1 put x 1", "client B@leader put x 2"} {
 		mustDo(t, s, protocol.Command{Kind: protocol.CmdAct, Text: write})
 	}
@@ -54,6 +56,7 @@ func TestGoals(t *testing.T) {
 	if reachedGoals(&f) != "11" {
 		t.Errorf("after the writes: %+v", f.Lesson)
 	}
+
 	for _, back := range []struct {
 		to   int64
 		want string
@@ -62,41 +65,31 @@ func TestGoals(t *testing.T) {
 			t.Errorf("at %d the goals are %s, want %s", back.to, reachedGoals(&f), back.want)
 		}
 	}
+
 	seekTo(t, s, 2*second)
 	mustDo(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "heal"}) // a branch without the writes
 	if f = seekTo(t, s, 5*second); reachedGoals(&f) != "10" {
 		t.Errorf("in another branch, the goals are %s", reachedGoals(&f))
 	}
+
 	mustDo(t, s, protocol.Command{Kind: protocol.CmdUndo})
 	if f = seekTo(t, s, 5*second); reachedGoals(&f) != "11" {
 		t.Errorf("back in the first branch, the goals are %s", reachedGoals(&f))
 	}
 }
 
-// A move's text and goals appear as its animation plays, and the next offers only at its end.
-func TestLessonInTurns(t *testing.T) {
+// A lesson needs no open run, and is graded once its goals are reached.
+func TestPlay(t *testing.T) {
 	s := New()
-	if f := s.Do(protocol.Command{Kind: protocol.CmdMove, Text: "wait"}); f.Problem == nil {
-		t.Error("a move without a lesson")
+	c := protocol.Command{Kind: protocol.CmdPlay, Text: "castaway 1\nrun 1s\ngoal G member-crashed at S1\n", Seed: 7}
+	start := mustDo(t, s, c)
+	c.Moves = []string{"crash S1; wait 1s"}
+	if f := mustDo(t, s, c); start.Grade != nil || f.Grade == nil || f.Grade.Reason != "" || f.Link == start.Link {
+		t.Errorf("after %q: the grade %v, and the link %s", c.Moves, f.Grade, f.Link)
 	}
-	start := mustDo(t, s, protocol.Command{
-		Kind: protocol.CmdOpenLesson, Text: twoLeaders, Setup: view.Setup{Topics: []view.Topic{view.Terms}},
-	})
-	if len(start.Lesson.Offers) != 1 || start.Lesson.Offers[0].Member != 1 || !start.Lesson.Question.Choices[0].Correct {
-		t.Fatalf("at the start: %+v", start.Lesson)
-	}
-	f := mustDo(t, s, protocol.Command{Kind: protocol.CmdMove, Text: start.Lesson.Offers[0].Move})
-	if reachedGoals(&f) != "00" || len(f.Lesson.Narration) != 1 || len(f.Lesson.Offers) != 0 {
-		t.Errorf("just after the move: %+v", f.Lesson)
-	}
-	f = seekTo(t, s, f.Playback.Stops[len(f.Playback.Stops)-1].Time)
-	if reachedGoals(&f) != "10" || f.Lesson.Headline != "S3 leads term 2" || len(f.Lesson.Offers) != 2 {
-		t.Errorf("at the end of the turn: %+v", f.Lesson)
-	}
-	if f = mustDo(t, s, protocol.Command{Kind: protocol.CmdUndoMove}); f.Hash != start.Hash || f.Lesson.Moves != 0 {
-		t.Errorf("after undo: %+v", f.Lesson)
-	}
-	if f = s.Do(protocol.Command{Kind: protocol.CmdUndoMove}); f.Problem == nil {
-		t.Error("undo without a move")
+
+	c.Moves = []string{"crash S9"}
+	if f := s.Do(c); f.Problem == nil {
+		t.Error("an invalid move is accepted")
 	}
 }

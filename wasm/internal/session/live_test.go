@@ -13,7 +13,7 @@ import (
 
 	"google.golang.org/grpc/peer"
 
-	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -44,11 +44,13 @@ func (f *mirror) sync(seekToEnd bool) protocol.Frame {
 	if f.until < 0 {
 		c.Kind = protocol.CmdFollow
 	}
+
 	synctest.Wait() // the cluster stands still from here on
 	u, err := f.cluster.ScenarioSince(f.until)
 	if err != nil {
 		f.Fatal(err)
 	}
+
 	c.Text, f.until, c.Hash = u.Scenario, u.Until, fmt.Sprintf("%016x", u.Hash)
 	var count int64
 	f.cluster.Observe(func(w *raftsim.World) { count = w.Steps() })
@@ -88,10 +90,12 @@ func TestFollow(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		world, err := raftsim.New(first.Config())
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		f := &mirror{T: t, Session: New(), cluster: simserver.Start(world, nil), until: -1}
 		defer f.cluster.Close()
 		defer f.writers.Wait()
@@ -111,6 +115,7 @@ func TestFollow(t *testing.T) {
 				t.Fatalf("the playhead moved from %d to %d", past.Time, now.Time)
 			}
 		}
+
 		f.inject("heal")
 		f.inject("members add S4")
 		time.Sleep(time.Second)
@@ -133,6 +138,7 @@ func (f *mirror) checkDetach(t *testing.T) {
 	if now := mustDo(t, f.Session, protocol.Command{Kind: protocol.CmdAdvance, Time: 1e9}); now.Time != int64(f.until) {
 		t.Errorf("the playhead is ahead of the cluster: %d after %d", now.Time, f.until)
 	}
+
 	kept := mustDo(t, f.Session, protocol.Command{Kind: protocol.CmdDetach})
 	_, again := mustOpen(t, kept.Scenario)
 	for again.Time < int64(f.until) {
@@ -141,6 +147,7 @@ func (f *mirror) checkDetach(t *testing.T) {
 	if again.Hash != kept.Hash {
 		t.Errorf("the scenario text produces a different run")
 	}
+
 	mustDo(t, f.Session, protocol.Command{Kind: protocol.CmdSeek, Time: 1e9})
 	if now := mustDo(t, f.Session, protocol.Command{Kind: protocol.CmdAct, Text: "crash S1"}); len(now.Branches) != 2 {
 		t.Errorf("an action in the past left %d branches, want 2", len(now.Branches))

@@ -18,7 +18,7 @@ func (s *Session) seekAndCheck(targetTime unit.Time) {
 	if now := s.timeline.World().Now(); targetTime > 0 && targetTime != now {
 		s.seek(targetTime - 1)
 		hasArrived := s.timeline.World().Now() == targetTime-1
-		s.seeking = s.seeking || hasArrived && !s.builder.PrepareVerdict()
+		s.seeking = s.seeking || (hasArrived && !s.builder.PrepareVerdict())
 		if s.seeking {
 			return
 		}
@@ -59,7 +59,9 @@ func startsActivity(w *raftsim.World) bool {
 	if !slices.ContainsFunc(events, isSendEvent) {
 		return false
 	}
-	return slices.ContainsFunc(w.InFlight(), func(x raftsim.MessageView) bool { return view.IsSignificant(w, &x) })
+	return slices.ContainsFunc(w.Inspector().InFlight(), func(x raftsim.MessageView) bool {
+		return view.IsSignificant(w, &x)
+	})
 }
 
 // isSendEvent reports whether an event puts a message, request or response on the network.

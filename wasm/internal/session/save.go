@@ -5,9 +5,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
 	"github.com/castaway-kv/castaway/raftsim/unit"
-	"github.com/castaway-kv/castaway/wasm/internal/describe"
 )
 
 // A saved run contains only what can't be recomputed: the scenario and the user's actions. In the encoding, a number
@@ -166,7 +166,7 @@ type savedBranch struct {
 func (r *saveReader) readBranch(i int) savedBranch {
 	// The parent of branch 0 must be -1, for none.
 	b := savedBranch{parent: r.readInt(min(i-1, 0), i-1), at: r.readTime()}
-	b.label = describe.Truncate(r.readString(), maxLabelLength)
+	b.label = display.Truncate(r.readString(), maxLabelLength)
 	b.base = r.readString()
 	b.actions = r.readActions()
 	b.undone = r.readActions()

@@ -65,6 +65,7 @@ func TestReload(t *testing.T) {
 				saved = f.Saved
 			}
 		}
+
 		branch := func() int { return f.Branches[rapid.IntRange(0, len(f.Branches)-1).Draw(t, "branch")].ID }
 		for range rapid.IntRange(1, 12).Draw(t, "commands") {
 			switch rapid.IntRange(0, 9).Draw(t, "kind") {
@@ -85,11 +86,13 @@ func TestReload(t *testing.T) {
 				do(protocol.Command{Kind: protocol.CmdCompare, Branch: branch()})
 			}
 		}
+
 		do(protocol.Command{Kind: protocol.CmdSetView, View: &protocol.ViewOptions{}})
 		other, g := reload(t, saved, &f)
 		if allTracksJSON(other) != allTracksJSON(s) {
 			t.Fatalf("the tracks are %s", firstDifference(allTracksJSON(other), allTracksJSON(s)))
 		}
+
 		for _, next := range []protocol.Command{{Kind: protocol.CmdSetView, View: &protocol.ViewOptions{}}, {Kind: protocol.CmdUndo}, {Kind: protocol.CmdUndo}, {Kind: protocol.CmdRedo}, {Kind: protocol.CmdAct, Text: "crash S2"}, {Kind: protocol.CmdAdvance, Time: second}} {
 			if formatBranchTree(&g) != formatBranchTree(&f) {
 				t.Fatalf("branches\n%s\nwere\n%s", formatBranchTree(&g), formatBranchTree(&f))
@@ -115,6 +118,7 @@ func TestReloadBetweenSimultaneousEvents(t *testing.T) {
 			for _, c := range commands {
 				f = mustDo(t, s, c)
 			}
+
 			other, g := reload(t, s.save(), &f)
 			if allTracksJSON(other) != allTracksJSON(s) {
 				t.Errorf("the tracks are %s", firstDifference(allTracksJSON(other), allTracksJSON(s)))
@@ -122,10 +126,12 @@ func TestReloadBetweenSimultaneousEvents(t *testing.T) {
 			if formatBranchTree(&g) != formatBranchTree(&f) {
 				t.Errorf("branches\n%s\nwere\n%s", formatBranchTree(&g), formatBranchTree(&f))
 			}
+
 			older := protocol.Command{Kind: protocol.CmdRestore, Text: s.save(), Time: f.Time, Events: int(f.Events)}
 			for _, b := range f.Branches {
 				older.Heads = append(older.Heads, b.Head)
 			}
+
 			_, g = mustRestore(t, older)
 			if g.Hash != f.Hash || len(g.Branches) != len(f.Branches) {
 				t.Errorf("without counts it is after event %d in %d branches, and was after %d in %d", g.Events, len(g.Branches), f.Events, len(f.Branches))
@@ -146,6 +152,7 @@ func TestRestoreCorruptInput(t *testing.T) {
 	for i := range len(saved) - 1 {
 		texts = append(texts, saved[:i+1])
 	}
+
 	s, before := mustOpen(t, busyScenario)
 	for _, text := range texts {
 		f := s.Do(protocol.Command{Kind: protocol.CmdRestore, Text: text})
@@ -161,10 +168,12 @@ func TestRestoreCorruptInput(t *testing.T) {
 		for range rapid.IntRange(1, 5).Draw(t, "changes") {
 			b[rapid.IntRange(0, len(b)-1).Draw(t, "at")] = rapid.SampledFrom([]byte("0123456789:-\n S")).Draw(t, "byte")
 		}
+
 		s := New()
 		f := s.Do(protocol.Command{Kind: protocol.CmdRestore, Text: string(b), Time: second, Events: 1 << 60, Heads: []int64{-5, 2 * second}})
 		for n := 0; f.Restoring; n++ {
-			if f = s.Do(protocol.Command{Kind: protocol.CmdRestore}); n > 10_000 {
+			f = s.Do(protocol.Command{Kind: protocol.CmdRestore})
+			if n > 10_000 {
 				t.Fatal("the restore does not finish")
 			}
 		}
@@ -186,6 +195,7 @@ func TestSavedIsBounded(t *testing.T) {
 	if len(f.Branches) != 4 || len(f.Saved) > maxSavedBytes {
 		t.Fatalf("%d branches are saved in %d bytes", len(f.Branches), len(f.Saved))
 	}
+
 	_, g := reload(t, f.Saved, &f)
 	if canonicalJSON(t, g) != canonicalJSON(t, f) || len(g.Branches) != 1 {
 		t.Errorf("%d branches, %s", len(g.Branches), firstDifference(canonicalJSON(t, g), canonicalJSON(t, f)))

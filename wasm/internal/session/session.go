@@ -4,14 +4,14 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/link"
-	"github.com/castaway-kv/castaway/internal/teach/raftplay"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/display"
+	"github.com/castaway-kv/castaway/raftsim/link"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
 	"github.com/castaway-kv/castaway/raftsim/unit"
-	"github.com/castaway-kv/castaway/wasm/internal/describe"
+	"github.com/castaway-kv/castaway/teach/raftplay"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 	"github.com/castaway-kv/castaway/wasm/internal/view"
 )
@@ -46,8 +46,6 @@ type Session struct {
 	// live is non-nil while the session replays the run of an external `castaway cluster` process.
 	live    *liveRun
 	builder *view.Builder
-	// lesson is non-nil while the run is a lesson that is played in turns.
-	lesson *raftplay.Run
 	// sentScenario is the scenario text last sent to the UI, kept to avoid resending unchanged text.
 	sentScenario string
 	// sentSave is set if the UI already has the current serialized session (Frame.Saved), so it need not be resent.
@@ -64,6 +62,7 @@ type commandResult struct {
 	notice, link, history, txnPreview string
 	completions                       []protocol.Completion
 	grade                             *protocol.Grade
+	position                          *raftplay.Position
 }
 
 // New returns a session without an open scenario.
@@ -106,6 +105,7 @@ func (s *Session) Do(c protocol.Command) (f protocol.Frame) {
 	f.Completions = s.result.completions
 	f.TxnPreview = s.result.txnPreview
 	f.Grade = s.result.grade
+	f.Position = s.result.position
 	f.Restoring = s.restoreJob != nil
 	f.Problem = toProblem(err)
 	return f
@@ -121,9 +121,7 @@ func (s *Session) frame() protocol.Frame {
 	})
 
 	br := s.currentBranch()
-	if s.lesson != nil {
-		f.Lesson, f.Playback = s.lesson.View(s.timeline.World())
-	} else if len(br.scenario.Goals()) > 0 {
+	if len(br.scenario.Goals()) > 0 {
 		f.Lesson = taskView(br.scenario, s.timeline.World())
 	}
 
@@ -151,10 +149,10 @@ func toProblem(err error) *protocol.Problem {
 		return &protocol.Problem{
 			Line:   problem.Line,
 			Column: problem.Column,
-			Text:   describe.Truncate(problem.Text, maxProblemLength),
+			Text:   display.Truncate(problem.Text, maxProblemLength),
 		}
 	}
-	return &protocol.Problem{Text: describe.Truncate(err.Error(), maxProblemLength)}
+	return &protocol.Problem{Text: display.Truncate(err.Error(), maxProblemLength)}
 }
 
 // maxProblemLength is the maximum length of an error message sent to the UI, in characters.
@@ -167,10 +165,8 @@ func (s *Session) dispatch(c protocol.Command) error {
 		return s.open(c.Text)
 	case protocol.CmdOpenLink:
 		return s.openLink(c.Text)
-	case protocol.CmdOpenLesson:
-		return s.openLesson(&c)
-	case protocol.CmdMove, protocol.CmdUndoMove:
-		return s.playLesson(&c)
+	case protocol.CmdPlay:
+		return s.play(&c)
 	case protocol.CmdRestore:
 		return s.restore(&c)
 	case protocol.CmdFollow:
@@ -289,7 +285,7 @@ func (s *Session) dispatchEditing(c protocol.Command) error {
 		s.result.txnPreview = previewTxn(c.Text)
 		return nil
 	default:
-		return fmt.Errorf("unknown command %q", describe.Truncate(string(c.Kind), 40))
+		return fmt.Errorf("unknown command %q", display.Truncate(string(c.Kind), 40))
 	}
 }
 

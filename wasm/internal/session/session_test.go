@@ -9,7 +9,9 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/castaway-kv/castaway/examples"
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
@@ -74,38 +76,46 @@ func TestCommands(t *testing.T) {
 	if f.Time != 0 || f.Scenario != busyScenario || f.Tracks == nil || len(f.Members) != 3 || f.Rules != "etcd" || f.Seed != 5 || len(f.Hash) != 16 {
 		t.Errorf("opened: %+v", f)
 	}
+
 	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 2})
 	if f.Time != second/2 || f.Head != second/2 || f.Next <= f.Time || f.Scenario != "" {
 		t.Errorf("advanced: %+v", f)
 	}
+
 	events := f.Events
 	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdStep, Events: 7})
 	if f.Events != events+7 {
 		t.Errorf("7 events after %d the frame is at %d", events, f.Events)
 	}
+
 	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdStep, Events: -3})
 	if f.Events != events+4 || f.Head < second/2 {
 		t.Errorf("3 events before %d the frame is at %d", events+7, f.Events)
 	}
+
 	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second / 4})
 	if f.Time != second/4 || f.Head < second/2 {
 		t.Errorf("after seeking: %+v", f)
 	}
+
 	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdSetView, View: &protocol.ViewOptions{Member: 2}})
 	if f.Store.Member != 2 || f.Time != second/4 {
 		t.Errorf("store of member 2: %+v", f.Store)
 	}
+
 	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second / 2})
 	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "client you@leader put x 1"})
 	if f.Time != second/2+1 || f.Head != f.Time || !strings.Contains(f.Scenario, "put x 1") || len(f.Console) != 1 {
 		t.Errorf("acted: %+v", f)
 	}
+
 	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 20})
-	if op := f.Console[0]; op.Outcome != protocol.OpSucceeded || op.Return == 0 || op.Client != "you" {
+	if op := f.Console[0]; op.Outcome != display.OpSucceeded || op.Return == 0 || op.Client != "you" {
 		t.Errorf("after the response: %+v", f.Console)
 	}
+
 	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second/2 + 1})
-	if op := f.Console[0]; op.Outcome != protocol.OpPending || op.Return != 0 {
+	if op := f.Console[0]; op.Outcome != display.OpPending || op.Return != 0 {
 		t.Errorf("before the response: %+v", f.Console)
 	}
 }
@@ -133,6 +143,7 @@ func TestBadInput(t *testing.T) {
 		{"unknown client", protocol.Command{Kind: protocol.CmdAct, Text: "client nobody put x 1"}, 0, "nobody"},
 		{"a huge value", protocol.Command{Kind: protocol.CmdAct, Text: "client you put x " + strings.Repeat("y", scenario.MaxBytes)}, 0, ""},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			s, _ := mustOpen(t, busyScenario)
@@ -150,6 +161,7 @@ func TestBadInput(t *testing.T) {
 			if canonicalJSON(t, f) != canonicalJSON(t, before) || f.Scenario != "" || f.Tracks != nil {
 				t.Error("something changed")
 			}
+
 			after := mustDo(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second})
 			other, _ := mustOpen(t, busyScenario)
 			if want := mustDo(t, other, protocol.Command{Kind: protocol.CmdSeek, Time: 2 * second}); canonicalJSON(t, after) != canonicalJSON(t, want) {
@@ -218,6 +230,7 @@ func TestScrubbing(t *testing.T) {
 			seen[to] = canonicalJSON(t, f)
 			mustDo(t, s, protocol.Command{Kind: protocol.CmdStep, Events: rapid.IntRange(-400, 400).Draw(t, "events")})
 		}
+
 		fresh, _ := mustOpen(t, busyScenario)
 		for to, want := range seen {
 			if got := canonicalJSON(t, mustDo(t, fresh, protocol.Command{Kind: protocol.CmdSeek, Time: to})); got != want {
@@ -235,6 +248,7 @@ func TestActInThePast(t *testing.T) {
 		mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: at})
 		return mustDo(t, s, protocol.Command{Kind: protocol.CmdAct, Text: text})
 	}
+
 	act(second/2, "client you put early 1")
 	act(2*second, "client you put late 1")
 	f := act(second, "crash S3")
@@ -246,6 +260,7 @@ func TestActInThePast(t *testing.T) {
 	if f.Head != second+1 || len(f.Console) != 1 {
 		t.Errorf("head %d, console %+v", f.Head, f.Console)
 	}
+
 	text := f.Scenario
 	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: 3 * second})
 	other, _ := mustOpen(t, text)
@@ -256,6 +271,7 @@ func TestActInThePast(t *testing.T) {
 
 // A run with the maximum number of actions.
 func TestManyActions(t *testing.T) {
+	depth.SkipIfShort(t, "it takes 1,000 actions")
 	s, _ := mustOpen(t, busyScenario)
 	mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
 	for range maxActions {
@@ -276,12 +292,12 @@ func TestExamples(t *testing.T) {
 		s, _ := mustOpen(t, text)
 		wantLinearizable := !strings.Contains(text, "expect verdict ") || strings.Contains(text, "expect verdict linearizable")
 		var f protocol.Frame
-		for range 100 {
+		for range depth.Count(15, 100) {
 			f = mustDo(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 10})
 			if n := len(canonicalJSON(t, f)); n > 200_000 {
 				t.Fatalf("%s: a frame of %d bytes", name, n)
 			}
-			if f.Summary == "" || wantLinearizable && f.Verdict.Result != protocol.ResultLinearizable {
+			if f.Summary == "" || (wantLinearizable && f.Verdict.Result != protocol.ResultLinearizable) {
 				t.Fatalf("%s at %d: %q, %+v", name, f.Time, f.Summary, f.Verdict)
 			}
 		}
@@ -299,6 +315,7 @@ func TestDeltasShrinkFrames(t *testing.T) {
 	if n := len(protocol.Marshal(&f)); n != whole {
 		t.Errorf("the first frame has %d bytes, not %d", n, whole)
 	}
+
 	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 60})
 	whole = len(protocol.Marshal(&f))
 	delta.Encode(&f)
@@ -312,7 +329,7 @@ func TestPanic(t *testing.T) {
 	s := New()
 	s.Do(protocol.Command{Kind: protocol.CmdOpen, Text: "castaway 1\nrun 5s\n"})
 	s.Do(protocol.Command{Kind: protocol.CmdAct, Text: "crash S2"})
-	s.timeline.World().Derive(func(*raftsim.World, any) any { panic("injected") })
+	s.timeline.World().Driver().Derive(func(*raftsim.World, any) any { panic("injected") })
 	f := s.DoAndRecover(protocol.Command{Kind: protocol.CmdAdvance, Time: int64(unit.Second)})
 	if !f.Panicked || f.Problem == nil || !strings.Contains(f.Problem.Text, "bug in Castaway (panic: injected)") {
 		t.Fatalf("panicked: %v, problem: %+v", f.Panicked, f.Problem)

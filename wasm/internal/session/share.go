@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/link"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/display"
+	"github.com/castaway-kv/castaway/raftsim/link"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
-	"github.com/castaway-kv/castaway/wasm/internal/describe"
 )
 
 // linkVerifier checks that replaying a share link reproduces the hashes stored in it. It advances a little with each
@@ -61,7 +61,7 @@ func (s *Session) continueLinkVerification() {
 			s.linkVerifier = nil
 			r.world.RunUntil(r.until)
 			r.marks.Observe(r.world)
-			s.result.notice = describe.Sentence(r.world, r.marks.Describe("castaway "+Engine))
+			s.result.notice = display.Sentence(r.world, r.marks.Describe("castaway "+Engine))
 			return
 		}
 		r.world.Step()
@@ -101,7 +101,7 @@ func (s *Session) export() error {
 	if err != nil {
 		return err
 	}
-	if w.NumOps() == 0 {
+	if w.Record().NumOps() == 0 {
 		return errors.New("the history is empty: no client has sent a request yet")
 	}
 

@@ -76,6 +76,7 @@ run 3s
 				}
 			}
 		}
+
 		do(protocol.Command{Kind: protocol.CmdOpen, Text: text})
 		for range rapid.IntRange(1, 40).Draw(t, "commands") {
 			switch rapid.IntRange(0, 10).Draw(t, "command") {
@@ -105,10 +106,12 @@ func TestTracks(t *testing.T) {
 	if f.Tracks == nil && f.TracksPatch == nil {
 		t.Fatal("no tracks are sent")
 	}
+
 	want := tracksJSON(s.builder.Tracks(0))
 	if f = mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second}); f.Tracks != nil || f.TracksPatch != nil {
 		t.Error("tracks are sent again though nothing is new")
 	}
+
 	stepped, f := mustOpen(t, busyScenario)
 	var p fakeUI
 	p.receive(&f)
@@ -119,6 +122,7 @@ func TestTracks(t *testing.T) {
 	if got := tracksJSON(p.tracks); got != want {
 		t.Errorf("in small steps the tracks are\n%s\nwant\n%s", got, want)
 	}
+
 	for _, r := range s.builder.Tracks(0).Roles {
 		if r.Until != 0 && r.Until < r.From {
 			t.Errorf("%+v ends before it begins", r)

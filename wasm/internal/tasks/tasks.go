@@ -7,8 +7,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/castaway-kv/castaway/internal/teach/exercises"
-	"github.com/castaway-kv/castaway/internal/teach/storeplay"
+	"github.com/castaway-kv/castaway/teach/exercises"
+	"github.com/castaway-kv/castaway/teach/storeplay"
 )
 
 // Op says what a command does.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/teach/exercises"
+	"github.com/castaway-kv/castaway/teach/exercises"
 )
 
 func call(t *testing.T, e *Engine, c Command) (r Reply) {
@@ -28,6 +28,7 @@ func TestCheckInPortions(t *testing.T) {
 	if r.Result.Status != exercises.Running || call(t, &e, Command{Op: ShowSquare}).Problem == "" {
 		t.Fatalf("the first portion returns %+v; want a check that is running, and has no squares", r.Result)
 	}
+
 	for r.Result.Status == exercises.Running {
 		r = call(t, &e, Command{Op: Continue})
 	}
@@ -42,11 +43,13 @@ func TestCheckInPortions(t *testing.T) {
 	if !strings.HasPrefix(strings.ReplaceAll(r.Result.Headline, ",", ""), fmt.Sprint(failing, " of ")) {
 		t.Errorf("the squares have %d failures, but the headline is %q", failing, r.Result.Headline)
 	}
+
 	for i, rule := range r.Result.Rules {
 		if s := call(t, &e, Command{Op: ShowRule, Index: i}).Schedule; (s != nil) != (rule.Status == exercises.Failed) {
 			t.Errorf("%+v has the counterexample %+v", rule, s)
 		}
 	}
+
 	for _, index := range []int{-1, len(r.Result.Squares), 1 << 30} {
 		for _, op := range []Op{ShowSquare, ShowRule} {
 			if call(t, &e, Command{Op: op, Index: index}).Problem == "" {

@@ -1,4 +1,4 @@
-// Package terminal is the engine of the Terminal page: it connects the shell and etcdctl of internal/terminal to the
+// Package terminal is the engine of the Terminal page: it connects the shell and etcdctl of wasm/internal to the
 // page and to a node. tools/tsgen generates the TypeScript types from [Command] and [Message].
 package terminal
 
@@ -6,9 +6,9 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/castaway-kv/castaway/internal/terminal/ctl"
-	"github.com/castaway-kv/castaway/internal/terminal/shell"
 	"github.com/castaway-kv/castaway/wasm/internal/board"
+	"github.com/castaway-kv/castaway/wasm/internal/ctl"
+	"github.com/castaway-kv/castaway/wasm/internal/shell"
 )
 
 // Op says what a command does.

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"sync"
 
-	"github.com/castaway-kv/castaway/internal/terminal/ctl"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/wasm/internal/ctl"
 	"github.com/castaway-kv/castaway/wasm/internal/nodewire"
 )
 

@@ -35,7 +35,8 @@ func newScriptedNode(t *testing.T) *scriptedNode {
 // expect checks the calls since the previous check.
 func (s *scriptedNode) expect(want ...nodewire.Call) {
 	s.t.Helper()
-	if synctest.Wait(); !slices.Equal(s.calls, want) {
+	synctest.Wait()
+	if !slices.Equal(s.calls, want) {
 		s.t.Errorf("got the calls %+v, want %+v", s.calls, want)
 	}
 	s.calls = nil
@@ -56,6 +57,7 @@ func TestResetRepeatsOnlyReads(t *testing.T) {
 			}
 		}()
 		n.expect(nodewire.Call{Kind: nodewire.Request, Request: get})
+
 		n.Reset()
 		n.expect(nodewire.Call{Kind: nodewire.Request, Request: get})
 		n.reply(nodewire.Reply{Response: kv.RangeResponse{Header: kv.Header{Revision: 7}}})
@@ -84,18 +86,22 @@ func TestWatchResumesWithoutGap(t *testing.T) {
 			from := func(start kv.Revision) watch.CreateRequest {
 				return watch.CreateRequest{Span: kv.Span{Key: "a"}, Start: start}
 			}
+
 			ctx, cancel := context.WithCancel(t.Context())
 			received := 0
 			go func() { _ = n.Watch(ctx, from(c.start), func(watch.Response) bool { received++; return true }) }()
 			n.expect(nodewire.Call{Kind: nodewire.Watch, Watch: from(c.start)})
+
 			for _, r := range c.responses {
 				n.reply(nodewire.Reply{Watch: &r})
 				n.expect(nodewire.Call{Kind: nodewire.Next})
 			}
+
 			n.Reset()
 			n.expect(nodewire.Call{Kind: nodewire.Watch, Watch: from(c.wantResumed)})
 			n.reply(nodewire.Reply{Watch: new(created(9))})
 			n.expect(nodewire.Call{Kind: nodewire.Next})
+
 			cancel()
 			n.expect(nodewire.Call{Kind: nodewire.Cancel})
 			if want := max(1, len(c.responses)); received != want {

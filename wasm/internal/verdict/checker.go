@@ -136,7 +136,7 @@ func (c *Checker) fullCheckHorizon(w *raftsim.World) int64 {
 		return logicalTime
 	}
 	if c.endLogicalTime == 0 {
-		c.endLogicalTime = lastLogicalTime(w, w.NumOps(), c.end)
+		c.endLogicalTime = lastLogicalTime(w, w.Record().NumOps(), c.end)
 	}
 	return max(logicalTime, c.endLogicalTime)
 }
@@ -146,7 +146,7 @@ func (c *Checker) fullCheckHorizon(w *raftsim.World) int64 {
 func lastLogicalTime(w *raftsim.World, n int, endTime unit.Time) int64 {
 	last := int64(1)
 	for i := range n {
-		op := w.Op(i)
+		op := w.Record().Op(i)
 		if op.Called <= endTime {
 			last = max(last, op.Call)
 		}
@@ -271,7 +271,7 @@ func (c *Checker) isCheap(w *raftsim.World) bool {
 	c.incremental.Advance(w, w.Record().LogicalTime())
 	logicalTime := c.fullCheckHorizon(w)
 	_, ok := c.undecided[logicalTime]
-	return ok || logicalTime <= c.passedUntil || c.violation != nil && c.violation.logicalTime <= logicalTime
+	return ok || logicalTime <= c.passedUntil || (c.violation != nil && c.violation.logicalTime <= logicalTime)
 }
 
 // Prepare does a bounded part of checking w's client history, so that the UI stays responsive. It returns true once

@@ -8,8 +8,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/guarantee"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/record"
-	"github.com/castaway-kv/castaway/wasm/internal/describe"
 )
 
 // coverage records, for every prefix of the history, how many operations were checked and which guarantees they
@@ -23,7 +23,7 @@ type coverage struct {
 
 // add records the completed operation op and the guarantees that it exercises. Call it in order of completion.
 func (c *coverage) add(op *record.Op) {
-	stale := describe.IsSerializable(op.Request)
+	stale := display.IsSerializable(op.Request)
 	succeeded := op.Outcome == linearize.Completed
 	if op.Outcome != linearize.Refused && !stale {
 		c.returnTimes = append(c.returnTimes, uint32(op.Return))

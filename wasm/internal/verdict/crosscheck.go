@@ -30,7 +30,7 @@ func (c *Checker) AddCrossCheck(w *raftsim.World, v protocol.Verdict) protocol.V
 	// A result from past the scenario's end is final, and is reused while the playhead stays past the end.
 	if pastEnd := w.Now() > c.end; c.crossCheck == nil || !c.crossCheck.final || !pastEnd {
 		// One operation beyond the limit is enough to show that the history is too long.
-		logicalTime := lastLogicalTime(w, min(w.NumOps(), check.MaxCrossCheckOps+1), c.end)
+		logicalTime := lastLogicalTime(w, min(w.Record().NumOps(), check.MaxCrossCheckOps+1), c.end)
 		if c.crossCheck == nil || c.crossCheck.logicalTime != logicalTime {
 			c.crossCheck = &cachedCrossCheck{logicalTime: logicalTime, result: c.runCrossCheck(w, logicalTime)}
 		}

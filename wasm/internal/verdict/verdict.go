@@ -9,9 +9,9 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/unit"
-	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -43,27 +43,27 @@ func (c *Checker) buildVerdict(
 
 	out := protocol.Verdict{
 		Operations: c.coverage.numOps(logicalTime),
-		ExcusedBy:  describe.Clip(w.Excuse()),
+		ExcusedBy:  display.Clip(w.Excuse()),
 		Checks:     listChecks(w, v, names, checked),
 	}
 	switch {
 	case w.Violation() != nil:
-		out.Result, out.Reason = protocol.ResultViolation, describe.Clip(w.Violation().Error())
+		out.Result, out.Reason = protocol.ResultViolation, display.Clip(w.Violation().Error())
 		out.Cause = explainSafetyViolation(w)
 	case clientChecksFailed(v):
-		out.Result, out.Reason = protocol.ResultViolation, describe.Clip(v.Reason())
+		out.Result, out.Reason = protocol.ResultViolation, display.Clip(v.Reason())
 		out.Cause = explainViolation(w, v)
 	case passedOrSkipped(v):
 		out.Result = protocol.ResultLinearizable
 	default:
-		out.Result, out.Reason = protocol.ResultUndecided, describe.Clip(v.Store.Reason)
+		out.Result, out.Reason = protocol.ResultUndecided, display.Clip(v.Store.Reason)
 	}
 	return out
 }
 
 // passedOrSkipped reports whether the non-incremental history check that produced v passed, or was not needed.
 func passedOrSkipped(v *check.Verdict) bool {
-	return clientChecksPassed(v) || v.Result == linearize.Linearizable && v.Guarantees == nil
+	return clientChecksPassed(v) || (v.Result == linearize.Linearizable && v.Guarantees == nil)
 }
 
 // listedGuarantees names the client-visible guarantees, other than linearizability, for which the UI shows a result.
@@ -79,7 +79,7 @@ func listChecks(
 		list = append(list, protocol.Check{Name: name, Result: protocol.ResultLinearizable})
 	}
 	if x := w.Violation(); x != nil {
-		violated := protocol.Check{Name: x.Property, Result: protocol.ResultViolation, Reason: describe.Clip(x.Detail)}
+		violated := protocol.Check{Name: x.Property, Result: protocol.ResultViolation, Reason: display.Clip(x.Detail)}
 		if i := slices.Index(safetyProperties, x.Property); i >= 0 {
 			list[i] = violated
 		} else {
@@ -89,9 +89,9 @@ func listChecks(
 
 	c := protocol.Check{Name: linearizability, Result: protocol.ResultLinearizable}
 	if v.Store.Result == linearize.Violation {
-		c.Result, c.Reason = protocol.ResultViolation, describe.Clip(v.Store.Reason)
+		c.Result, c.Reason = protocol.ResultViolation, display.Clip(v.Store.Reason)
 	} else if !passedOrSkipped(v) && !clientChecksFailed(v) {
-		c.Result, c.Reason = protocol.ResultUndecided, describe.Clip(v.Store.Reason)
+		c.Result, c.Reason = protocol.ResultUndecided, display.Clip(v.Store.Reason)
 	}
 	list = append(list, c)
 
@@ -111,7 +111,7 @@ func listChecks(
 func guaranteeCheck(name linearize.PropertyName, v *check.Verdict, wasTested bool) protocol.Check {
 	for _, p := range v.Guarantees {
 		if p.Name == name && p.Result == linearize.Violated {
-			return protocol.Check{Name: string(name), Result: protocol.ResultViolation, Reason: describe.Clip(p.Reason)}
+			return protocol.Check{Name: string(name), Result: protocol.ResultViolation, Reason: display.Clip(p.Reason)}
 		}
 	}
 	if wasTested {
@@ -123,13 +123,13 @@ func guaranteeCheck(name linearize.PropertyName, v *check.Verdict, wasTested boo
 // explainSafetyViolation describes the violation that has stopped w, with the members involved.
 func explainSafetyViolation(w *raftsim.World) *protocol.Cause {
 	x := w.Violation()
-	c := &protocol.Cause{Time: int64(x.Time), Property: x.Property, Text: []string{describe.Sentence(w, x.Detail)}}
+	c := &protocol.Cause{Time: int64(x.Time), Property: x.Property, Text: []string{display.Sentence(w, x.Detail)}}
 	for _, id := range x.Members {
 		c.Members = append(c.Members, int(id))
 	}
 	if x.Excuse != "" {
 		excuse := "this is excused, because no replicated system survives it: " + x.Excuse
-		c.Text = append(c.Text, describe.Sentence(w, excuse))
+		c.Text = append(c.Text, display.Sentence(w, excuse))
 	}
 	return c
 }
@@ -142,18 +142,18 @@ func explainViolation(w *raftsim.World, v *check.Verdict) *protocol.Cause {
 	p := linearize.FirstViolated(v.Guarantees)
 	switch {
 	case v.Store.Result == linearize.Violation:
-		c.Text = append(c.Text, describe.Sentence(w, v.Store.Reason))
+		c.Text = append(c.Text, display.Sentence(w, v.Store.Reason))
 		if rule := v.Store.Rule.String(); rule != "" {
-			c.Text = append(c.Text, describe.Sentence(w, "the violated rule: "+rule))
+			c.Text = append(c.Text, display.Sentence(w, "the violated rule: "+rule))
 		}
 	case p != nil:
 		c.Property = string(p.Name)
-		c.Text = append(c.Text, describe.Sentence(w, p.Reason))
+		c.Text = append(c.Text, display.Sentence(w, p.Reason))
 	}
 
 	for _, i := range c.Ops {
-		op := w.Op(i)
-		c.Text = append(c.Text, describe.Sentence(w, formatOp(&op, i)))
+		op := w.Record().Op(i)
+		c.Text = append(c.Text, display.Sentence(w, formatOp(&op, i)))
 		if id := int(op.Member); id > 0 && !slices.Contains(c.Members, id) {
 			c.Members = append(c.Members, id)
 		}
@@ -165,10 +165,10 @@ func explainViolation(w *raftsim.World, v *check.Verdict) *protocol.Cause {
 func formatOp(op *record.Op, i int) string {
 	result := "there is no response yet"
 	if op.Ended {
-		_, response := describe.OpResult(op)
+		_, response := display.OpResult(op)
 		result = fmt.Sprintf("the result at %s is: %s", formatTime(op.Returned), response)
 	}
-	return describe.Clip(fmt.Sprintf("operation %d: at %s, %s sends to %s: %v; %s",
+	return display.Clip(fmt.Sprintf("operation %d: at %s, %s sends to %s: %v; %s",
 		i, formatTime(op.Called), op.Name, raft.Name(op.Member), op.Request, result))
 }
 

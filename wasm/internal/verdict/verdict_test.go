@@ -22,6 +22,7 @@ func TestCoverageTracksEveryGuarantee(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var counted coverage
 	for i, op := range []linearize.Operation{
 		{Request: kv.PutRequest{Key: "k"}, Outcome: linearize.Completed, Response: kv.PutResponse{}},
@@ -31,6 +32,7 @@ func TestCoverageTracksEveryGuarantee(t *testing.T) {
 		op.Return = int64(i + 1)
 		counted.add(&record.Op{Operation: op})
 	}
+
 	checked := counted.exercised(w, 3)
 	for _, name := range guarantee.Names() {
 		if _, known := checked[name]; !known {
@@ -69,16 +71,19 @@ func TestCrossCheckCache(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	w, err := raftsim.New(sc.Config())
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	c := NewChecker(2 * unit.Second)
 	checkAt := func(at unit.Time) *cachedCrossCheck {
 		w.RunUntil(at)
 		c.AddCrossCheck(w, c.Verdict(w, false))
 		return c.crossCheck
 	}
+
 	first := checkAt(2 * unit.Second)
 	if first == nil || first.result.Porcupine.Operations != 1 {
 		t.Fatalf("at the end: %+v, want 1 operation", first)
@@ -86,6 +91,7 @@ func TestCrossCheckCache(t *testing.T) {
 	if checkAt(4*unit.Second) != first {
 		t.Error("an operation after the end caused another cross-check")
 	}
+
 	c.SetEnd(4 * unit.Second)
 	if got := checkAt(5 * unit.Second); got.result.Porcupine.Operations != 2 {
 		t.Errorf("after moving the end: %+v, want 2 operations", got)

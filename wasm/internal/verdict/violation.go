@@ -23,8 +23,8 @@ type violation struct {
 func newViolation(w *raftsim.World, logicalTime int64, v *check.Verdict) *violation {
 	found := &violation{logicalTime: logicalTime, verdict: *v, time: -1}
 	for _, i := range conflictingOps(v) {
-		if i < w.NumOps() {
-			op := w.Op(i)
+		if i < w.Record().NumOps() {
+			op := w.Record().Op(i)
 			found.time = max(found.time, op.Called, op.Returned)
 		}
 	}
@@ -51,11 +51,11 @@ func conflictingOps(v *check.Verdict) []int {
 
 // approximateTime converts logicalTime to simulated time, using the last client call at or before it.
 func approximateTime(w *raftsim.World, logicalTime int64) unit.Time {
-	n := sort.Search(w.NumOps(), func(i int) bool { return w.Op(i).Call > logicalTime })
+	n := sort.Search(w.Record().NumOps(), func(i int) bool { return w.Record().Op(i).Call > logicalTime })
 	if n == 0 {
 		return 0
 	}
-	return w.Op(n - 1).Called
+	return w.Record().Op(n - 1).Called
 }
 
 // FirstViolation returns the time of the earliest client-visible violation that has been found so far.

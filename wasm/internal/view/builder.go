@@ -5,17 +5,16 @@ import (
 	"fmt"
 
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
 	"github.com/castaway-kv/castaway/raftsim/unit"
-	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 	"github.com/castaway-kv/castaway/wasm/internal/verdict"
 )
 
 // The maximum lengths of the lists in a protocol.Frame, which bound the data sent to the UI.
 const (
-	maxLogEntries = 12
 	maxKeys       = 200
 	maxTraceLines = 40
 	maxConsoleOps = 50
@@ -47,7 +46,7 @@ type Builder struct {
 	divergence *divergence
 	// recorder keeps recent events for the member inspector and the space-time diagram. It is nil if both are hidden.
 	recorder   *eventRecorder
-	entryCache entryCache
+	entryCache display.EntryCache
 	// sentCurrent and sentCompared record the timeline panel data last sent to the UI for the current and the
 	// compared branch, so that only changes need to be sent.
 	sentCurrent, sentCompared sentTracks
@@ -116,12 +115,12 @@ func (b *Builder) Frame(options Options) protocol.Frame {
 		Rules:        sc.Rules(),
 		Seed:         w.Config().Seed,
 		Bug:          sc.Bug(),
-		Key:          describe.Clip(b.options.Key),
-		Summary:      describe.ClusterSummary(w),
+		Key:          display.Clip(b.options.Key),
+		Summary:      display.ClusterSummary(w),
 		Caption:      captionAt(sc, w.Now()),
-		Members:      b.members(w),
-		Membership:   membership(w),
-		BlockedLinks: BlockedLinks(w),
+		Members:      b.entryCache.Members(w, b.options.Key),
+		Membership:   display.NewestMembership(w),
+		BlockedLinks: display.BlockedLinks(w),
 		Links:        linkStates(w),
 		Messages:     messagesInFlight(w),
 		Store:        b.store(at),

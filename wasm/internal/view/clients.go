@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
-	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -35,10 +35,10 @@ func listClients(w *raftsim.World, preferRecent bool) (list []protocol.ClientSta
 func recentlyActive(w *raftsim.World, n int) func(i int) bool {
 	lastOp := make([]int, n)
 	for i := range lastOp {
-		v := w.Client(i)
+		v := w.Inspector().Client(i)
 		lastOp[i] = max(v.Op, v.LastOp)
 		if v.Stream > 0 {
-			lastOp[i] = w.NumOps()
+			lastOp[i] = w.Record().NumOps()
 		}
 	}
 	// Keep maxClients-1 clients, which leaves a place for the console's. One that has sent nothing has -1.
@@ -48,29 +48,29 @@ func recentlyActive(w *raftsim.World, n int) func(i int) bool {
 
 // clientState returns the pending request and last response of w's client with index i, for display.
 func clientState(w *raftsim.World, i int) protocol.ClientState {
-	v := w.Client(i)
+	v := w.Inspector().Client(i)
 	c := protocol.ClientState{
 		Name:     v.Name,
 		Member:   int(v.Member),
-		Outcome:  protocol.OpPending,
+		Outcome:  display.OpPending,
 		Paused:   v.PausedUntil > w.Now(),
-		Workload: describe.Clip(v.Workload),
+		Workload: display.Clip(v.Workload),
 	}
 
 	// Op and LastOp are the history indexes of the pending and the last completed operation, or -1.
 	if v.Op >= 0 {
-		op := w.Op(v.Op)
-		c.Request = describe.Request(op.Request)
+		op := w.Record().Op(v.Op)
+		c.Request = display.Request(op.Request)
 		c.Swap = swapOf(op.Request)
 		c.Since = int64(op.Called)
-		c.Serializable = describe.IsSerializable(op.Request)
+		c.Serializable = display.IsSerializable(op.Request)
 	}
 	if v.LastOp >= 0 {
-		op := w.Op(v.LastOp)
-		c.Outcome, c.Response = describe.OpResult(&op)
+		op := w.Record().Op(v.LastOp)
+		c.Outcome, c.Response = display.OpResult(&op)
 		c.Conflict = conflictOf(op.Response)
 		if op.Stale {
-			c.Outcome = protocol.OpStale
+			c.Outcome = display.OpStale
 		}
 	}
 	return c

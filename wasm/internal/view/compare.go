@@ -3,9 +3,9 @@ package view
 import (
 	"math"
 
+	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
 	"github.com/castaway-kv/castaway/raftsim/unit"
-	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -37,7 +37,7 @@ func (b *Builder) comparison() *protocol.Comparison {
 		At:      int64(d.at),
 		Left:    d.left,
 		Right:   d.right,
-		Members: b.members(other.world),
+		Members: b.entryCache.Members(other.world, b.options.Key),
 		Store:   b.store(other),
 		Verdict: b.verdictAt(other),
 	}
@@ -78,7 +78,7 @@ func (b *Builder) findDivergence(currentID, otherID timeline.BranchID) *divergen
 	if diff, found, err := b.timeline.Compare(currentID, otherID, nil, until, b.eventBudget); err == nil && found {
 		// Take the earlier of the two events. A side that has ended has none.
 		d.at = diff.Left.Event.Time
-		if diff.Left.Ended || !diff.Right.Ended && diff.Right.Event.Time < d.at {
+		if diff.Left.Ended || (!diff.Right.Ended && diff.Right.Event.Time < d.at) {
 			d.at = diff.Right.Event.Time
 		}
 		d.left, d.right = formatSide(&diff.Left), formatSide(&diff.Right)
@@ -94,5 +94,5 @@ func formatSide(x *timeline.Side) string {
 	if x.Ended {
 		return "nothing else happens"
 	}
-	return describe.Clip(x.Event.Describe())
+	return display.Clip(x.Event.Describe())
 }

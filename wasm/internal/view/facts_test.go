@@ -22,6 +22,7 @@ at 2.1s client B@S2 put x 2
 at 3s heal
 run 4s
 `)
+
 	for _, tt := range []struct {
 		at       int64
 		leader   int

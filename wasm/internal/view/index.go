@@ -8,11 +8,11 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
-	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -139,7 +139,7 @@ func (idx *runIndex) addClients(w *raftsim.World) {
 func (idx *runIndex) addEffects(w *raftsim.World) {
 	for ; idx.numEffects < w.Record().NumEffects(); idx.numEffects++ {
 		i := w.Record().OpOfEffect(idx.numEffects)
-		e, x := w.Op(i).Effect, idx.ops.At(i)
+		e, x := w.Record().Op(i).Effect, idx.ops.At(i)
 		x.effect = int64(e.At)
 		x.revision = int64(e.Revision)
 		x.effectEvent = e.Step
@@ -152,7 +152,7 @@ func (idx *runIndex) addEffects(w *raftsim.World) {
 func (idx *runIndex) markStaleReads(w *raftsim.World) {
 	for ends := w.Record().Ends(); idx.numEnds < ends.Len(); idx.numEnds++ {
 		i := int(ends.At(idx.numEnds).Op) // negative for a watch stream
-		if i >= 0 && w.Op(i).Stale {
+		if i >= 0 && w.Record().Op(i).Stale {
 			x := idx.ops.At(i)
 			x.isStale = true
 			idx.ops.Set(i, x)
@@ -180,23 +180,23 @@ func (b *Builder) opAt(id timeline.BranchID, idx *runIndex, i int, numEvents int
 			Client:       called.Client,
 			Member:       int(called.Member),
 			Call:         int64(called.Time),
-			Request:      describe.Request(called.Request),
-			Outcome:      protocol.OpPending,
-			Serializable: describe.IsSerializable(called.Request),
+			Request:      display.Request(called.Request),
+			Outcome:      display.OpPending,
+			Serializable: display.IsSerializable(called.Request),
 			Effect:       x.effect,
 			Revision:     x.revision,
 		}
 		if slices.Contains(idx.manualClients, called.Client) {
-			o.Command = describe.TxnCommand(called.Request)
+			o.Command = display.TxnCommand(called.Request)
 		}
 		if x.ended > 0 {
 			end := b.timeline.LandmarkOf(id, int(x.ended))
 			o.Member = int(end.Member)
 			o.Return = int64(end.Time)
-			o.Outcome, o.Response = describe.EventResult(&end.Event)
+			o.Outcome, o.Response = display.EventResult(&end.Event)
 		}
 		if x.isStale {
-			o.Outcome = protocol.OpStale
+			o.Outcome = display.OpStale
 		}
 		if len(idx.cachedOps) >= maxCachedOps {
 			clear(idx.cachedOps)
@@ -211,7 +211,7 @@ func (b *Builder) opAt(id timeline.BranchID, idx *runIndex, i int, numEvents int
 	if x.ended > 0 && b.timeline.LandmarkOf(id, int(x.ended)).Count > numEvents {
 		o.Member = int(called.Member)
 		o.Return = 0
-		o.Outcome, o.Response = protocol.OpPending, ""
+		o.Outcome, o.Response = display.OpPending, ""
 	}
 	return o
 }
@@ -238,10 +238,10 @@ func (idx *runIndex) addLandmark(m *timeline.Landmark) {
 
 	switch m.Kind {
 	case trace.MemberStarted:
-		idx.addRole(m, protocol.RoleFollower)
+		idx.addRole(m, display.RoleFollower)
 		idx.closeFault(&idx.downSpan[m.Member], m)
 	case trace.RoleChanged:
-		idx.addRole(m, protocol.Role(m.Role.String()))
+		idx.addRole(m, display.Role(m.Role.String()))
 	case trace.MemberCrashed, trace.MemberRemoved, trace.DiskFailed:
 		idx.closeFault(&idx.pauseSpan[m.Member], m)
 		idx.addOutage(m)
@@ -273,7 +273,7 @@ func (idx *runIndex) openFault(span *int, m *timeline.Landmark, label string, me
 		idx.faults = append(idx.faults, protocol.FaultSpan{
 			From:    int64(m.Time),
 			Members: members,
-			Label:   describe.Clip(label),
+			Label:   display.Clip(label),
 		})
 		*span = len(idx.faults)
 	}
@@ -289,7 +289,7 @@ func (idx *runIndex) closeFault(span *int, m *timeline.Landmark) {
 }
 
 // addRole records that m.Member takes role r at the time of event m, which ends its previous role.
-func (idx *runIndex) addRole(m *timeline.Landmark, r protocol.Role) {
+func (idx *runIndex) addRole(m *timeline.Landmark, r display.Role) {
 	// k is the 1-based index of the member's current role, or 0 if it has had none.
 	if k := idx.roleSpan[m.Member]; k > 0 {
 		idx.roles[k-1].Until = int64(m.Time)
@@ -305,7 +305,7 @@ func (idx *runIndex) addRole(m *timeline.Landmark, r protocol.Role) {
 
 // addOutage records that m.Member goes down at the time of event m.
 func (idx *runIndex) addOutage(m *timeline.Landmark) {
-	idx.addRole(m, protocol.RoleDown)
+	idx.addRole(m, display.RoleDown)
 	idx.openFault(&idx.downSpan[m.Member], m, raft.Name(m.Member)+" down", int(m.Member))
 }
 
@@ -364,7 +364,10 @@ func smallerSide(a, b []action.Target) []action.Target {
 func (idx *runIndex) addPartition(
 	m *timeline.Landmark, shownMembers []action.Target, cutPairs []memberPair, label string,
 ) {
-	span := protocol.FaultSpan{From: int64(m.Time), Members: toInts(shownMembers), Label: describe.Clip(label)}
+	span := protocol.FaultSpan{From: int64(m.Time), Label: display.Clip(label)}
+	for _, id := range shownMembers {
+		span.Members = append(span.Members, int(id))
+	}
 	idx.partitions = append(idx.partitions, activePartition{len(idx.faults), cutPairs})
 	idx.faults = append(idx.faults, span)
 }

@@ -8,6 +8,8 @@ import (
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/disk"
+	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/replica/wal"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
@@ -103,7 +105,7 @@ func extraFields(v *raftsim.MemberView) (f fieldList) {
 		f.add("transfers leadership to", raft.Name(v.TransferTo))
 	}
 	if v.Lost != (raft.Position{}) {
-		f.add("lost", formatLostLog(v.Lost))
+		f.add("lost", display.FormatLostLog(v.Lost))
 	}
 	return f
 }
@@ -118,41 +120,17 @@ func formatSnapshot(i raft.Index) string {
 
 // peersWithChanges returns a leader's follower progress, or a candidate's votes, from newState. It sets Changed on
 // each peer that differs from oldState.
-func peersWithChanges(newState, oldState *raftsim.MemberView) []protocol.Peer {
-	list, old := peersOf(newState), peersOf(oldState)
+func peersWithChanges(newState, oldState *raftsim.MemberView) []display.Peer {
+	list, old := display.Peers(newState), display.Peers(oldState)
 	for i, p := range list {
 		list[i].Changed = !slices.Contains(old, p)
 	}
 	return list
 }
 
-// peersOf returns each follower's replication progress if v is a leader, or the votes received if v is a candidate.
-func peersOf(v *raftsim.MemberView) (list []protocol.Peer) {
-	if !v.Up {
-		return nil
-	}
-
-	if v.Role == raft.Leader {
-		for _, p := range v.Followers {
-			list = append(list, protocol.Peer{ID: int(p.ID), Next: uint64(p.Next), Match: uint64(p.Match)})
-		}
-		return list
-	}
-
-	for _, id := range v.Granted {
-		if id != v.ID {
-			list = append(list, protocol.Peer{ID: int(id), Vote: "granted"})
-		}
-	}
-	for _, id := range v.Refused {
-		list = append(list, protocol.Peer{ID: int(id), Vote: "refused"})
-	}
-	return list
-}
-
 // diskFiles describes the last maxFiles files on member id's simulated disk, including the newest WAL records.
 func diskFiles(w *raftsim.World, id raft.ID) (list []protocol.File) {
-	views := w.Files(id)
+	views := w.Inspector().Files(id)
 	newest := ""
 	for _, v := range views {
 		if raftsim.IsLogFile(v.Name) {
@@ -163,7 +141,7 @@ func diskFiles(w *raftsim.World, id raft.ID) (list []protocol.File) {
 	for _, v := range tail(views, maxFiles) {
 		f := protocol.File{Name: v.Name, Cached: v.Size, Durable: v.Synced, Sectors: formatSectors(v.Sectors)}
 		if v.Name == newest {
-			f.Records = wal.Describe(w.FileTail(id, v.Name, maxTailBytes), maxRecords)
+			f.Records = wal.Describe(w.Inspector().FileTail(id, v.Name, maxTailBytes), maxRecords)
 		}
 		list = append(list, f)
 	}
@@ -172,17 +150,25 @@ func diskFiles(w *raftsim.World, id raft.ID) (list []protocol.File) {
 
 // formatSectors encodes the last maxSectors disk sectors as one letter each: d (durable), c (cached only) or x
 // (damaged).
-func formatSectors(states []raftsim.SectorState) string {
+func formatSectors(states []disk.SectorState) string {
 	var text strings.Builder
 	for _, state := range tail(states, maxSectors) {
 		switch state {
-		case raftsim.SectorDurable:
+		case disk.Durable:
 			text.WriteByte('d')
-		case raftsim.SectorDirty, raftsim.SectorSyncing:
+		case disk.Dirty, disk.Syncing:
 			text.WriteByte('c')
-		case raftsim.SectorDiffers, raftsim.SectorUnreadable:
+		case disk.Differs, disk.Unreadable:
 			text.WriteByte('x')
 		}
 	}
 	return text.String()
+}
+
+// existingMember returns id as a raft.ID, or 0 if the cluster has no such member.
+func existingMember(w *raftsim.World, id int) raft.ID {
+	if slices.Contains(w.MemberIDs(), raft.ID(id)) {
+		return raft.ID(id)
+	}
+	return 0
 }

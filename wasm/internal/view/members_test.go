@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/castaway-kv/castaway/wasm/internal/protocol"
+	"github.com/castaway-kv/castaway/raftsim/display"
 )
 
 // A frame has what the logs figure draws: progress, voters, failed transactions, and entries that a disk only claims.
@@ -22,6 +22,7 @@ at 500ms disk S2 lose-sync
 at 600ms client you put x 5
 run 1s
 `)
+
 	members := p.seek(second).Members
 	var unchanged []uint64
 	for _, e := range members[0].Log {
@@ -35,7 +36,8 @@ run 1s
 	if e := members[0].Log[4]; e.Voters != "S1 S2" || e.Learners != "S3" {
 		t.Errorf("the configuration is %+v", e)
 	}
-	want := []protocol.Peer{{ID: 2, Match: 6, Next: 7}, {ID: 3, Match: 6, Next: 7}}
+
+	want := []display.Peer{{ID: 2, Match: 6, Next: 7}, {ID: 3, Match: 6, Next: 7}}
 	if !slices.Equal(members[0].Peers, want) {
 		t.Errorf("the leader's progress is %+v, want %+v", members[0].Peers, want)
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/record"
-	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -20,7 +20,7 @@ const maxMessages = 400
 
 // messagesInFlight returns the newest maxMessages messages that are traveling on w's network, for display.
 func messagesInFlight(w *raftsim.World) []protocol.Message {
-	flights := w.InFlight()
+	flights := w.Inspector().InFlight()
 	list := make([]protocol.Message, 0, len(flights))
 	for i := range flights {
 		list = append(list, toProtocolMessage(w, &flights[i]))
@@ -49,7 +49,7 @@ func toProtocolMessage(w *raftsim.World, x *raftsim.MessageView) protocol.Messag
 	case x.StreamKind != raftsim.NoStream:
 		describeWatchMessage(&m, x)
 	default:
-		describeClientMessage(&m, w.Op(x.Op), x)
+		describeClientMessage(&m, w.Record().Op(x.Op), x)
 	}
 	return m
 }
@@ -99,7 +99,7 @@ func describeRaftMessage(m *protocol.Message, x raft.Message) {
 			noun := english.Plural(m.Count, "entry", "entries")
 			m.Label = fmt.Sprintf("%d %s after %v; commit index %d", m.Count, noun, x.Prev, x.Commit)
 			m.Entry = entryAt(x.Entries[0].Position())
-			m.Entry.Label, _ = describe.Entry(&x.Entries[0])
+			m.Entry.Label, _ = display.FormatEntry(&x.Entries[0])
 		}
 	case *raft.AppendEntriesReply:
 		m.Kind, m.Positive = protocol.MsgAppendReply, x.Success
@@ -137,8 +137,8 @@ func describeRaftMessage(m *protocol.Message, x raft.Message) {
 	}
 }
 
-func entryAt(p raft.Position) *protocol.Entry {
-	return &protocol.Entry{Index: uint64(p.Index), Term: uint64(p.Term)}
+func entryAt(p raft.Position) *display.Entry {
+	return &display.Entry{Index: uint64(p.Index), Term: uint64(p.Term)}
 }
 
 // formatVote returns "grants " or "refuses ", followed by subject, such as "the pre-vote".
@@ -212,7 +212,7 @@ func raftMessageFields(x *raftsim.MessageView) fieldList {
 		f.addReplyHeader(m.ReplyHeader)
 	case *raft.ForwardProposal:
 		f.add("leaderId", raft.Name(m.Leader))
-		_, request := describe.Entry(&raft.Entry{Kind: raft.Normal, Data: m.Data})
+		_, request := display.FormatEntry(&raft.Entry{Kind: raft.Normal, Data: m.Data})
 		f.add("request", request)
 	case *raft.ReadIndex:
 		f.add("request", formatRequestID(m.Request))
@@ -254,13 +254,13 @@ func formatFirst[T any](items []T, format func(*T) string) string {
 
 // formatEntry returns the position and the short label of e.
 func formatEntry(e *raft.Entry) string {
-	label, _ := describe.Entry(e)
+	label, _ := display.FormatEntry(e)
 	return fmt.Sprintf("%v %s", e.Position(), label)
 }
 
 // describeClientMessage fills in m's kind, label and fields from x, the request or the response of operation op.
 func describeClientMessage(m *protocol.Message, op record.Op, x *raftsim.MessageView) {
-	request := describe.Clip(fmt.Sprint(op.Request))
+	request := display.Clip(fmt.Sprint(op.Request))
 	var f fieldList
 	f.add("operation", x.Op)
 	f.add("request", request)
@@ -277,9 +277,9 @@ func describeClientMessage(m *protocol.Message, op record.Op, x *raftsim.Message
 		m.Positive = x.Err == nil
 		m.Label = "response to " + request
 		if x.Err != nil {
-			f.add("error", describe.Clip(x.Err.Error()))
+			f.add("error", display.Clip(x.Err.Error()))
 		} else if x.Response != nil {
-			f.add("response", describe.Clip(fmt.Sprint(x.Response)))
+			f.add("response", display.Clip(fmt.Sprint(x.Response)))
 			f.add("revision", x.Response.At())
 		}
 	}
@@ -303,7 +303,7 @@ func describeWatchMessage(m *protocol.Message, x *raftsim.MessageView) {
 	case raftsim.StreamResponse:
 		m.Kind = protocol.MsgWatchResponse
 		m.Positive = !x.WatchResponse.Canceled
-		m.Label = describe.Clip(x.WatchResponse.String())
+		m.Label = display.Clip(x.WatchResponse.String())
 		m.Count = len(x.WatchResponse.Events)
 		f.add("revision", x.WatchResponse.Revision)
 		f.add("events", cmp.Or(formatFirst(x.WatchResponse.Events, formatWatchEvent), "none"))
@@ -314,11 +314,11 @@ func describeWatchMessage(m *protocol.Message, x *raftsim.MessageView) {
 
 // formatWatchEvent returns "key=value", or "−key" for a deletion.
 func formatWatchEvent(e *kv.Event) string {
-	key := describe.Truncate(e.KV.Key, 20)
+	key := display.Truncate(e.KV.Key, 20)
 	if e.Kind == kv.EventDelete {
 		return "−" + key
 	}
-	return key + "=" + describe.Truncate(e.KV.Value, 20)
+	return key + "=" + display.Truncate(e.KV.Value, 20)
 }
 
 // IsSignificant reports whether x advances an election, replication or a client's request. Heartbeats, redundant
@@ -331,7 +331,7 @@ func IsSignificant(w *raftsim.World, x *raftsim.MessageView) bool {
 	case *raft.AppendEntries:
 		return len(m.Entries) > 0
 	case *raft.AppendEntriesReply:
-		return !m.Success || m.Match > w.CommitIndex() && m.Match > matchIndex(w, x.To, x.From)
+		return !m.Success || (m.Match > w.Inspector().CommitIndex() && m.Match > matchIndex(w, x.To, x.From))
 	case *raft.InstallSnapshotReply:
 		return false
 	}
@@ -356,7 +356,7 @@ func readKind(r kv.Request) protocol.ReadKind {
 	switch {
 	case r == nil || !kv.ReadOnly(r):
 		return ""
-	case describe.IsSerializable(r):
+	case display.IsSerializable(r):
 		return protocol.ReadSerializable
 	}
 	return protocol.ReadLinearizable

@@ -9,23 +9,10 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// BlockedLinks returns the directed links between members that a partition currently blocks.
-func BlockedLinks(w *raftsim.World) (list []protocol.BlockedLink) {
-	ids := w.MemberIDs()
-	for _, from := range ids {
-		for _, to := range ids {
-			if from != to && w.IsBlocked(from, to) {
-				list = append(list, protocol.BlockedLink{From: int(from), To: int(to)})
-			}
-		}
-	}
-	return list
-}
-
 // linkStates describes the network links whose latency, loss or other settings differ from the default.
 func linkStates(w *raftsim.World) (list []protocol.LinkState) {
 	defaults := w.Config().Network
-	for _, v := range w.Links() {
+	for _, v := range w.Inspector().Links() {
 		list = append(list, protocol.LinkState{From: int(v.From), To: int(v.To), Text: formatLink(&defaults, &v)})
 	}
 	return list

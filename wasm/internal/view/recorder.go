@@ -110,7 +110,7 @@ func (r *eventRecorder) catchUp(t *timeline.Timeline, w *raftsim.World) {
 	*r = eventRecorder{member: r.member, window: r.window}
 	replay := t.WorldAt(w.Steps() - maxRecentEvents)
 	r.count = replay.Steps()
-	r.diagram.commit = replay.CommitIndex()
+	r.diagram.commit = replay.Inspector().CommitIndex()
 	for replay.Steps() < w.Steps() {
 		r.Before(replay)
 		replay.Step()

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
-	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -14,10 +14,10 @@ import (
 func Marks(sc *scenario.Scenario) []protocol.Mark {
 	var list []protocol.Mark
 	for _, m := range sc.Marks() {
-		list = append(list, protocol.Mark{Time: int64(m.At), Text: describe.Clip(m.Name)})
+		list = append(list, protocol.Mark{Time: int64(m.At), Text: display.Clip(m.Name)})
 	}
 	for _, c := range sc.Captions() {
-		list = append(list, protocol.Mark{Time: int64(c.At), Text: describe.Clip(c.Text)})
+		list = append(list, protocol.Mark{Time: int64(c.At), Text: display.Clip(c.Text)})
 	}
 	slices.SortStableFunc(list, func(a, b protocol.Mark) int { return cmp.Compare(a.Time, b.Time) })
 	return list
@@ -34,5 +34,5 @@ func captionAt(sc *scenario.Scenario, now unit.Time) string {
 			text = c.Text
 		}
 	}
-	return describe.Truncate(text, maxCaptionLength)
+	return display.Truncate(text, maxCaptionLength)
 }

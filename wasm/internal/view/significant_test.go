@@ -14,6 +14,7 @@ at 100ms crash S3 S4 S5
 at 120ms client you@S1 put x 1
 run 1s
 `)
+
 	significant, routine := map[int64]bool{}, map[int64]bool{}
 	for at := second / 8; at < second/2; at += second / 500 {
 		for _, m := range p.seek(at).Messages {

@@ -7,9 +7,9 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
-	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -52,7 +52,7 @@ func (r *diagramBuffer) add(w *raftsim.World, stepEvents []trace.Event) {
 		}
 	}
 
-	if committed := w.CommitIndex(); committed > r.commit {
+	if committed := w.Inspector().CommitIndex(); committed > r.commit {
 		if id := w.Leader(); id != 0 {
 			text := fmt.Sprintf("index %d is committed", committed)
 			point := protocol.Point{Time: int64(w.Now()), Member: int(id), Kind: protocol.LineOther, Text: text}
@@ -181,7 +181,7 @@ func clientMessage(w *raftsim.World, e *trace.Event) protocol.Message {
 // diagramPoints returns the markers that the space-time diagram draws for e, one per affected member. Client events
 // have none.
 func diagramPoints(e *trace.Event) (points []protocol.Point) {
-	if isClientEvent(e.Kind) || e.Member == 0 && e.Kind != trace.ActionDone {
+	if isClientEvent(e.Kind) || (e.Member == 0 && e.Kind != trace.ActionDone) {
 		return nil
 	}
 	text, ok := e.Sentence()
@@ -196,7 +196,7 @@ func diagramPoints(e *trace.Event) (points []protocol.Point) {
 	}
 	for _, t := range targets {
 		points = append(points, protocol.Point{
-			Time: int64(e.Time), Member: int(t), Kind: lineKind(e.Kind), Text: describe.Clip(text),
+			Time: int64(e.Time), Member: int(t), Kind: lineKind(e.Kind), Text: display.Clip(text),
 		})
 	}
 	return points

@@ -10,10 +10,10 @@ import (
 	"github.com/castaway-kv/castaway/kv/lease"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
-	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -72,7 +72,7 @@ func busiestKey(w *raftsim.World) string {
 // toProtocolKey converts p to the UI's representation, truncating a long key or value.
 func toProtocolKey(p *kv.KeyValue) protocol.Key {
 	k := protocol.Key{
-		Key: describe.Clip(p.Key), Value: describe.Clip(p.Value),
+		Key: display.Clip(p.Key), Value: display.Clip(p.Value),
 		CreateRevision: int64(p.CreateRevision), ModRevision: int64(p.ModRevision), Version: p.Version,
 	}
 	if p.Lease != 0 {
@@ -84,12 +84,12 @@ func toProtocolKey(p *kv.KeyValue) protocol.Key {
 // Lessor returns the leases of the leader, or else of the first running member. It returns nil if all are down.
 func Lessor(w *raftsim.World) *lease.Lessor {
 	if leader := w.Leader(); leader != 0 {
-		return w.Leases(leader)
+		return w.Inspector().Leases(leader)
 	}
 	for _, id := range w.MemberIDs() {
 		// Only a running member has a store.
 		if w.Store(id) != nil {
-			return w.Leases(id)
+			return w.Inspector().Leases(id)
 		}
 	}
 	return nil
@@ -100,7 +100,7 @@ func Lessor(w *raftsim.World) *lease.Lessor {
 func listLeases(w *raftsim.World, member raft.ID) (list []protocol.Lease) {
 	lessor := Lessor(w)
 	if member != 0 {
-		lessor = w.Leases(member)
+		lessor = w.Inspector().Leases(member)
 	}
 	if lessor == nil {
 		return list
@@ -110,12 +110,14 @@ func listLeases(w *raftsim.World, member raft.ID) (list []protocol.Lease) {
 		if len(list) == maxLeases {
 			break
 		}
-		l := protocol.Lease{ID: id.String(), TTL: int64(ttl) * int64(unit.Second), Remaining: w.LeaseRemaining(id)}
+		l := protocol.Lease{
+			ID: id.String(), TTL: int64(ttl) * int64(unit.Second), Remaining: w.Inspector().LeaseRemaining(id),
+		}
 		for key := range lessor.Keys(id) {
 			if len(l.Keys) == maxLeaseKeys {
 				break
 			}
-			l.Keys = append(l.Keys, describe.Clip(key))
+			l.Keys = append(l.Keys, display.Clip(key))
 		}
 		list = append(list, l)
 	}
@@ -126,14 +128,14 @@ func listLeases(w *raftsim.World, member raft.ID) (list []protocol.Lease) {
 func (b *Builder) watchers(pos playhead) (list []protocol.Watcher) {
 	marks := b.updateIndex(pos).watchDeliveries
 	newest := pos.world.CommittedStore().Revision()
-	for _, v := range pos.world.Watchers() {
+	for _, v := range pos.world.Inspector().Watchers() {
 		if len(list) == maxWatchers {
 			break
 		}
 		list = append(list, protocol.Watcher{
 			Client:   v.Name,
 			Member:   int(v.Member),
-			Span:     describe.Clip(fmt.Sprint(v.Span)),
+			Span:     display.Clip(fmt.Sprint(v.Span)),
 			Next:     int64(v.Next),
 			Received: v.Received,
 			Lagging:  v.Next > 0 && v.Next <= newest,
@@ -153,7 +155,7 @@ func (b *Builder) recentChanges(pos playhead, deliveries []int32, count int) []s
 	for ; n > 0 && len(list) < count; n-- {
 		for _, e := range slices.Backward(mark(n - 1).WatchResponse.Events) {
 			if len(list) < count {
-				list = append(list, describe.Clip(trace.FormatChange(&e)))
+				list = append(list, display.Clip(trace.FormatChange(&e)))
 			}
 		}
 	}

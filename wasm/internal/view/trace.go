@@ -5,8 +5,8 @@ import (
 	"sort"
 
 	"github.com/castaway-kv/castaway/internal/cow"
+	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/trace"
-	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -47,7 +47,7 @@ func (b *Builder) traceLine(idx *runIndex, eventIndex int32) protocol.TraceLine 
 			line = protocol.TraceLine{
 				Time: int64(mark.Time),
 				Kind: lineKind(mark.Kind),
-				Text: describe.Clip(describe.ExpandTxn(text, mark.Request)),
+				Text: display.Clip(display.ExpandTxn(text, mark.Request)),
 			}
 		}
 		if mark.Kind == trace.OpCompleted && idx.ops.At(mark.Op).isStale {

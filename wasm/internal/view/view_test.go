@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -69,6 +70,7 @@ func TestFaultsOfMembers(t *testing.T) {
 		{"link S1 latency 9ms", "[1]", ""},
 		{"client you@S2 put x 1", "[]", ""},
 	}
+
 	for _, test := range tests {
 		t.Run(test.act, func(t *testing.T) {
 			p := newPlayer(t, "castaway 1\nmembers 3\nat 1001ms "+test.act+"\nrun 3s\n")
@@ -84,6 +86,7 @@ func TestFaultsOfMembers(t *testing.T) {
 			if fmt.Sprint(marked) != test.members {
 				t.Errorf("marks at %v, want %s", marked, test.members)
 			}
+
 			span := ""
 			for _, x := range p.Tracks(0).Faults {
 				span += fmt.Sprint(x.Members, " ", x.Label)
@@ -148,10 +151,11 @@ at 1s client you@S3 put x 1
 at 4s restart S1
 run 5s
 `)
+
 	p.seek(4 * second)
-	others := p.timeline.World().NumOps()
+	others := p.timeline.World().Record().NumOps()
 	f := p.seek(5 * second)
-	if x := f.Console[0]; x.Outcome != protocol.OpUnknown || x.Effect < 4*second || others-x.ID < 2*maxTrackOps {
+	if x := f.Console[0]; x.Outcome != display.OpUnknown || x.Effect < 4*second || others-x.ID < 2*maxTrackOps {
 		t.Errorf("%d operations later: %+v", others-x.ID, x)
 	}
 }
@@ -163,6 +167,7 @@ func TestStoreInThePast(t *testing.T) {
 	if newest.At != newest.Revision || len(newest.Keys) != 1 {
 		t.Fatalf("%+v", newest)
 	}
+
 	f = p.show(protocol.ViewOptions{Revision: 5})
 	if f.Store.At != 5 || f.Store.Revision != newest.Revision || f.Store.Keys[0].ModRevision > 5 {
 		t.Errorf("at revision 5: %+v", f.Store)
@@ -180,10 +185,11 @@ func TestInspection(t *testing.T) {
 		p.timeline.Step(1)
 		f := p.show(p.view)
 		for _, m := range f.Members {
-			if m.Role == protocol.RoleLeader {
+			if m.Role == display.RoleLeader {
 				leader = m.ID
 			}
 		}
+
 		f = p.show(protocol.ViewOptions{Inspect: leader, Window: second})
 		x := f.Inspection
 		if x == nil || x.Member != leader || len(x.Persistent) != 3 || len(x.Volatile) != 2 || len(x.Peers) != 2 || len(x.Files) == 0 || len(x.Files[0].Records) == 0 {

@@ -7,7 +7,7 @@ import manifest from "../package.json" with { type: "json" };
 
 export const repository = fileURLToPath(new URL("../../../", import.meta.url));
 
-/** The output of `make pack-npm`, in which castaway/test may lack its module. */
+/** The archive for tests, in which castaway/test may lack its module. */
 export const testArchive = path.join(repository, "bin/npm/for-tests.tgz");
 
 /** The output of `make npm`. */

@@ -8,6 +8,8 @@ export interface FaultOptions {
   faults?: boolean;
   /** Kinds of random faults that the program need not survive, such as "compaction". */
   without?: string[];
+  /** Further kinds of random faults: "key-deletion", "restore", "wipe", "replacement" or "overload". */
+  with?: string[];
 }
 
 /** Returns `value`, or throws unless it is an integer in the given range. */
@@ -31,10 +33,13 @@ export function checkKeys<T extends object>(options: T, keys: (keyof T & string)
 
 /** Returns the configuration for a seed. The engine checks the rest of it. */
 export function clusterConfig(
-  { members = 3, faults = false, without = [] }: FaultOptions,
+  { members = 3, faults = false, with: further = [], without = [] }: FaultOptions,
   seed: number,
 ): ClusterConfig {
-  if (!Array.isArray(without))
-    throw new TypeError("castaway/test: without: expected an array of kinds of faults");
-  return { members: checkInteger("members", members, 1, 9), seed, faults: Boolean(faults), without };
+  const kinds = { with: further, without };
+  for (const [name, list] of Object.entries(kinds)) {
+    if (!Array.isArray(list))
+      throw new TypeError(`castaway/test: ${name}: expected an array of kinds of faults`);
+  }
+  return { members: checkInteger("members", members, 1, 9), seed, faults: Boolean(faults), ...kinds };
 }

@@ -95,7 +95,7 @@ export function run(test: Test, options: RunOptions = {}): Promise<RunResult> {
 async function runSeeds(test: Test, options: RunOptions): Promise<RunResult> {
   if (typeof test !== "function")
     throw new TypeError("castaway/test: run: expected a function, and then the options");
-  checkKeys(options, ["seeds", "seed", "members", "faults", "without", "timeout", "signal"]);
+  checkKeys(options, ["seeds", "seed", "members", "faults", "with", "without", "timeout", "signal"]);
   const seed = integerInEnvironment("CASTAWAY_SEED") ?? options.seed;
   const first = { seed: checkInteger("seed", seed ?? 0, 0), only: process.env.CASTAWAY_FAULTS ?? "" };
   const count = checkInteger("seeds", options.seeds ?? 20, 1);

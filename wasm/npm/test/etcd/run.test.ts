@@ -52,7 +52,7 @@ test("a seed has the same hash each time, although the program leaves everything
   };
   const first = await run(program, { seeds: 2 });
   expect(first.summary).toMatch(
-    /^2 seeds passed.*\n.*unknown.*\n.*session was lost.*\n.*watch was compacted/,
+    /^2 seeds passed.*\n.*porcupine.*\n.*unknown.*\n.*session was lost.*\n.*watch was compacted/,
   );
   expect(new Set(first.hashes.values()).size).toBe(2);
   vi.stubEnv("CASTAWAY_SEED", "1");
@@ -226,6 +226,20 @@ test("a failure that does not repeat is not shrunk", async () => {
     expect(++runs).not.toBe(1);
   };
   expect((await failure(program, { seeds: 1 })).message).toContain("is not deterministic");
+});
+
+test("a kind that is off by default happens on request", async () => {
+  const keepsData = async (cluster: Cluster) => {
+    const reliable = new Etcd3(cluster.reliableOptions());
+    await reliable.put("k").value("v");
+    void new Etcd3(cluster.options())
+      .lease(600, { autoKeepAlive: false })
+      .grant()
+      .catch(() => {});
+    await cluster.waitForFaults();
+    expect(await reliable.get("k")).toBe("v");
+  };
+  await expect(run(keepsData, { with: ["wipe"] })).rejects.toThrow("wipe: crash S1 S2 S3");
 });
 
 test("a failure without faults is repeated too", async () => {

@@ -1,4 +1,4 @@
-/** The tools that `make soak PART=npm-tools` installs. They are too large to be installed for every test run. */
+/** The tools that `make soak PART=npm` installs. They are too large to be installed for every test run. */
 export const tools = {
   esbuild: ["esbuild@0.28.2"],
   react: ["react@19.3.1", "react-dom@19.3.1"],

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/castaway-kv/castaway/internal/kv/queue"
-	"github.com/castaway-kv/castaway/internal/terminal/shell"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/queue"
 	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/wasm/internal/shell"
 )
 
 // The TTLs of the leases of lock and elect.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/syntax"
-	"github.com/castaway-kv/castaway/internal/terminal/shell"
+	"github.com/castaway-kv/castaway/wasm/internal/shell"
 )
 
 // commandLine is a command with its flags and arguments, split by the rules of cobra and pflag, which etcdctl uses.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/terminal/shell"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/wasm/internal/shell"
 )
 
 // What the node says about itself. The version is the one that is imitated, and the rest are etcd's defaults.

@@ -1,4 +1,5 @@
-// Package ctltest runs the terminal's etcdctl on a native node, for tests.
+// Package ctltest runs the terminal's etcdctl on a native node, for its tests and for the comparison with the real
+// etcdctl in tools/compat.
 package ctltest
 
 import (
@@ -9,12 +10,12 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/terminal/ctl"
-	"github.com/castaway-kv/castaway/internal/terminal/shell"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/wasm/internal/ctl"
+	"github.com/castaway-kv/castaway/wasm/internal/shell"
 )
 
 // Backend returns node as a ctl.Backend. It reports the default quota.
@@ -117,6 +118,33 @@ func (t *Terminal) Take() (events []shell.Event) {
 func (t *Terminal) Run(text string) []shell.Event {
 	t.Input(text)
 	return t.Until(IsReady)
+}
+
+// Exec runs one complete command, and returns its output and exit status. If stopAfter is not 0, the command gets
+// Ctrl-C after that many lines of output.
+func (t *Terminal) Exec(tb testing.TB, command string, stopAfter int) (output string, status int) {
+	tb.Helper()
+	t.Input(command)
+
+	var printed []shell.Event
+	for ready, ended := false, false; !ready || !ended; {
+		switch e := t.Until(func(shell.Event) bool { return true })[0]; e.Kind {
+		case shell.Stdout, shell.Stderr:
+			printed = append(printed, e)
+			if len(printed) == stopAfter {
+				t.Interrupt(e.Job)
+			}
+		case shell.Ended:
+			ended, status = true, e.Status
+		case shell.Ready:
+			if e.Prompt != shell.CommandPrompt {
+				tb.Fatalf("%s\nwaits for input", command)
+			}
+			ready = true
+		default:
+		}
+	}
+	return Output(printed), status
 }
 
 // Output returns what events print on standard output and standard error.

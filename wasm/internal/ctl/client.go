@@ -10,9 +10,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/terminal/shell"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/wasm/internal/shell"
 )
 
 // Backend is the node that commands run on. Its errors match those of package kv under errors.Is.
@@ -161,7 +161,7 @@ func (c *call) dispatch(ctx context.Context) (err error) {
 
 	switch cmd := c.command; {
 	// A command with neither run nor refusal is a group, such as lease.
-	case c.isSet("help") || cmd.run == nil && cmd.refusal == "":
+	case c.isSet("help") || (cmd.run == nil && cmd.refusal == ""):
 		c.Printf("%s", cmd.help())
 		return nil
 	case cmd.refusal != "":

@@ -2,7 +2,7 @@
 // formats simple, json, fields and table, and has the same error messages and exit statuses. tools/compat compares the
 // two. Explanations go into notes, which are not part of the output.
 //
-// The requests are built by internal/raftsim/etcdctl, which also parses those of scenarios. This package adds what
+// The requests are built by raftsim/etcdctl, which also parses those of scenarios. This package adds what
 // only a command line has: global flags, abbreviated commands, standard input, help and output formats.
 //
 // It differs from etcdctl on purpose in these ways:

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/syntax"
-	"github.com/castaway-kv/castaway/internal/terminal/shell"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/wasm/internal/shell"
 )
 
 // FormatLease formats a lease's ID as etcdctl's simple format does.
@@ -152,7 +152,7 @@ func (c *call) offerLease(ctx context.Context) shell.Note {
 
 	list, err := do[kv.LeaseListResponse](ctx, c, kv.LeaseListRequest{})
 	// Any other lease may be another tab's, and revoking it would release that tab's lock.
-	if err != nil || len(list.Leases) == 0 || c.command.name == "revoke" && !slices.Contains(list.Leases, last) {
+	if err != nil || len(list.Leases) == 0 || (c.command.name == "revoke" && !slices.Contains(list.Leases, last)) {
 		return shell.Note{Text: "the server chooses each ID: use one that lease grant prints here"}
 	}
 

@@ -1,7 +1,6 @@
 package ctl_test
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,11 +11,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/terminal/ctl/ctltest"
-	"github.com/castaway-kv/castaway/internal/terminal/shell"
+	"github.com/castaway-kv/castaway/internal/golden"
+	"github.com/castaway-kv/castaway/wasm/internal/shell"
+	"github.com/castaway-kv/castaway/wasm/terminal/ctltest"
 )
-
-var update = flag.Bool("update", false, "rewrite the results in testdata")
 
 // The files in testdata are sessions. Each case is an input, a line "----", the resulting events, and a line "====".
 // An input can also be ^C, "^C JOB", ^D, or "+5s" to let time pass.
@@ -32,36 +30,29 @@ func TestTranscripts(t *testing.T) {
 	}
 }
 
-func readCases(t testing.TB, file string) (inputs, results []string) {
+func readInputs(t testing.TB, file string) (inputs []string) {
 	t.Helper()
 	text, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for c := range strings.SplitSeq(strings.TrimSuffix(string(text), "====\n"), "====\n") {
-		input, result, _ := strings.Cut(c, "----\n")
-		inputs, results = append(inputs, strings.TrimSuffix(input, "\n")), append(results, result)
+		input, _, _ := strings.Cut(c, "----\n")
+		inputs = append(inputs, strings.TrimSuffix(input, "\n"))
 	}
-	return inputs, results
+	return inputs
 }
 
 func checkTranscript(t *testing.T, file string) {
 	terminal, leases := ctltest.New(t), leaseNames{}
-	inputs, results := readCases(t, file)
+	inputs := readInputs(t, file)
 	var rewritten strings.Builder
-	for i, input := range inputs {
+	for _, input := range inputs {
 		enter(terminal, input)
 		got := leases.replace(formatEvents(terminal.Take()))
-		if got != results[i] && !*update {
-			t.Errorf("%s\n---- got\n%s---- want\n%s", input, got, results[i])
-		}
 		fmt.Fprintf(&rewritten, "%s\n----\n%s====\n", input, got)
 	}
-	if *update {
-		if err := os.WriteFile(file, []byte(rewritten.String()), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
+	golden.Check(t, file, rewritten.String())
 }
 
 func enter(terminal *ctltest.Terminal, input string) {
@@ -97,11 +88,13 @@ func formatEvents(events []shell.Event) string {
 		case shell.Remark:
 			line = "    " + formatNote(e.Note)
 		case shell.Ended:
-			if line = fmt.Sprintf("(exit status %d)", e.Status); e.Status == 0 && e.Job == 0 {
+			line = fmt.Sprintf("(exit status %d)", e.Status)
+			if e.Status == 0 && e.Job == 0 {
 				continue
 			}
 		case shell.Ready:
-			if line = fmt.Sprintf("(waits after %q)", e.Prompt); e.Prompt == shell.CommandPrompt {
+			line = fmt.Sprintf("(waits after %q)", e.Prompt)
+			if e.Prompt == shell.CommandPrompt {
 				continue
 			}
 		case shell.Skipped, shell.Started, shell.Changed:
@@ -152,10 +145,12 @@ func TestPasteTutorials(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	blocks := regexp.MustCompile("(?s)```console\n(.*?)\n```").FindAllStringSubmatch(string(page), -1)
 	if len(blocks) < 10 {
 		t.Fatalf("found only %d blocks", len(blocks))
 	}
+
 	ignored := regexp.MustCompile(`(?m)^\$ .*<<EOF\n(?s:.*?)\nEOF$|^\$ .*|^\^C$|[0-9a-f]{16}|remaining\(\d+s\)`)
 	words := func(text string) string { return strings.Join(strings.Fields(ignored.ReplaceAllString(text, "")), " ") }
 	synctest.Test(t, func(t *testing.T) {

@@ -10,9 +10,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/etcdctl"
-	"github.com/castaway-kv/castaway/internal/terminal/shell"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim/etcdctl"
+	"github.com/castaway-kv/castaway/wasm/internal/shell"
 )
 
 // The three lists of a transaction, in the order in which txn reads them.
@@ -173,7 +173,7 @@ func (c *call) skipPastedPrompt(ctx context.Context, list int) bool {
 	const maxLinesBefore = 8
 	lines := c.Pasted(maxLinesBefore + 1)
 	i := slices.IndexFunc(lines, func(l shell.PastedLine) bool {
-		return l.Text != "" && l.Text[0] != '#' || promptIndex(l.Text) >= 0
+		return (l.Text != "" && l.Text[0] != '#') || promptIndex(l.Text) >= 0
 	})
 	if i < 0 || promptIndex(lines[i].Text) != list {
 		return false

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/etcdctl"
-	"github.com/castaway-kv/castaway/internal/terminal/ctl"
-	"github.com/castaway-kv/castaway/internal/terminal/shell"
+	"github.com/castaway-kv/castaway/raftsim/etcdctl"
+	"github.com/castaway-kv/castaway/wasm/internal/ctl"
+	"github.com/castaway-kv/castaway/wasm/internal/shell"
 )
 
 // translate returns the scenario commands for input, and its errors and notes. It checks that the commands parse.
@@ -28,10 +28,12 @@ func translate(t *testing.T, input string) (commands, messages []string) {
 				messages = append(messages, e.Note.Text)
 			}
 		})
+
 		s.Input(input)
 		synctest.Wait()
 		s.Close()
 	})
+
 	for _, command := range commands {
 		if _, err := etcdctl.Parse(command); err != nil && command != "unwatch" && command != "progress" {
 			t.Errorf("%q becomes %q: %v", input, command, err)
@@ -65,7 +67,7 @@ func TestLab(t *testing.T) {
 	} {
 		commands, messages := translate(t, c.input)
 		got, message := strings.Join(commands, "\n"), strings.Join(messages, "\n")
-		if got != c.want || !strings.Contains(message, c.message) || c.message == "" && message != "" {
+		if got != c.want || !strings.Contains(message, c.message) || (c.message == "" && message != "") {
 			t.Errorf("%s\nbecomes %q with %q, want %q with %q", c.input, got, message, c.want, c.message)
 		}
 	}

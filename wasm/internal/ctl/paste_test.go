@@ -5,7 +5,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/castaway-kv/castaway/internal/terminal/ctl/ctltest"
+	"github.com/castaway-kv/castaway/wasm/terminal/ctltest"
 )
 
 // A paste changes the key a, whose value is 1, only if it is meant to.
@@ -74,10 +74,12 @@ func TestRevokeSuggestsOnlyOwnLease(t *testing.T) {
 			}
 			return text
 		}
+
 		terminal.Run("lock m")
 		if got := suggestion(); got != "" {
 			t.Errorf("suggests %q, which releases the lock", got)
 		}
+
 		id := strings.Fields(ctltest.Output(terminal.Run("lease grant 60 | cat")))
 		if got := suggestion(); got != "etcdctl lease revoke "+id[len(id)-4] {
 			t.Errorf("suggests %q after %q", got, id)

@@ -178,7 +178,7 @@ func markTxnInput(lines []inputLine, subcommands []string) {
 			parts = append(parts, lines[i+1].text)
 		}
 		command := strings.Join(parts, " ")
-		if line.output || isComment(command) && !isEtcdctl(strings.TrimLeft(command, "# ")) {
+		if line.output || (isComment(command) && !isEtcdctl(strings.TrimLeft(command, "# "))) {
 			continue
 		}
 
@@ -291,7 +291,7 @@ func looksLikeShell(line string) bool {
 
 	isProgram := builtins[name] != nil || slices.Contains(otherPrograms, name) || slices.Contains(stateCommands, name)
 	// A line that begins with { is more likely JSON.
-	isSyntax := name == "export" || syntax.IsKeyword(name) && name != "{" || strings.HasPrefix(name, "$")
+	isSyntax := name == "export" || (syntax.IsKeyword(name) && name != "{") || strings.HasPrefix(name, "$")
 	return isProgram || isSyntax || strings.Contains(line, "etcdctl ") || words.Nearest(name, []string{"etcdctl"}) != ""
 }
 

@@ -3,7 +3,7 @@ package ctltest_test
 import (
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/terminal/ctl/ctltest"
+	"github.com/castaway-kv/castaway/wasm/terminal/ctltest"
 )
 
 func TestRunReturnsOnlyItsOwnEvents(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/terminal/ctl/ctltest"
-	"github.com/castaway-kv/castaway/internal/terminal/shell"
+	"github.com/castaway-kv/castaway/wasm/internal/shell"
+	"github.com/castaway-kv/castaway/wasm/terminal/ctltest"
 )
 
 // A command that would run or grow without end is stopped with a message, and the shell goes on.
@@ -74,11 +74,12 @@ func TestWatchOutlastsLimits(t *testing.T) {
 func FuzzTerminal(f *testing.F) {
 	files, _ := filepath.Glob("testdata/*.txt")
 	for _, file := range files {
-		inputs, _ := readCases(f, file)
+		inputs := readInputs(f, file)
 		for _, input := range inputs {
 			f.Add(input)
 		}
 	}
+
 	f.Fuzz(func(t *testing.T, input string) {
 		synctest.Test(t, func(t *testing.T) {
 			terminal := ctltest.New(t)

@@ -6,9 +6,9 @@ import (
 	"reflect"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/kv/etcdjson"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/raftsim/etcdctl"
 )
 
 // object is a JSON object whose members keep their order.
@@ -24,7 +24,7 @@ func (o object) with(name string, value any) object { return append(o, member{na
 
 // unlessZero appends a member unless it is zero or an empty list, as the messages of etcd's protocol do.
 func (o object) unlessZero(name string, value any) object {
-	if v := reflect.ValueOf(value); v.IsZero() || v.Kind() == reflect.Slice && v.Len() == 0 {
+	if v := reflect.ValueOf(value); v.IsZero() || (v.Kind() == reflect.Slice && v.Len() == 0) {
 		return o
 	}
 	return o.with(name, value)
@@ -59,7 +59,7 @@ func jsonHeader(node Status, revision kv.Revision) object {
 }
 
 func jsonEvent(e kv.Event) object {
-	pair := etcdjson.NewPair[[]byte]
+	pair := etcdctl.NewJSONPair[[]byte]
 	return object{}.unlessZero("type", e.Kind).with("kv", pair(&e.KV)).unlessZero("prev_kv", pair(e.Prev))
 }
 
@@ -96,7 +96,7 @@ func jsonResponse(node Status, response any) any {
 		// An empty list must be printed as [], not as null.
 		return header.with("leases", append([]object{}, leases...))
 	default:
-		message := etcdjson.NewResponse[[]byte](r)
+		message := etcdctl.NewJSONResponse[[]byte](r)
 		message.Header = header
 		return message
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/syntax"
-	"github.com/castaway-kv/castaway/internal/terminal/shell"
+	"github.com/castaway-kv/castaway/wasm/internal/shell"
 )
 
 // correction replaces the words of a command that match pattern. replacement is as in [regexp.Regexp.Expand].

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/castaway-kv/castaway/internal/terminal/ctl/ctltest"
-	"github.com/castaway-kv/castaway/internal/terminal/shell"
+	"github.com/castaway-kv/castaway/wasm/internal/shell"
+	"github.com/castaway-kv/castaway/wasm/terminal/ctltest"
 )
 
 // A wrong flag gets etcdctl's error, and a note with a command that does what was meant.
@@ -16,6 +16,7 @@ func TestSuggestionsRun(t *testing.T) {
 		getLeases = "lease timetolive $(lease list | tail -1) --keys"
 		attached  = "attached keys([k])"
 	)
+
 	// output is a part of what the suggestion and the command in then print.
 	for _, c := range []struct{ input, err, then, output string }{
 		{"ID=$(etcdctl lease grant 10 --output=json | jq -r .ID)", "unknown flag: --output", useLease, attached},
@@ -55,6 +56,7 @@ func TestSuggestionsRun(t *testing.T) {
 				enter(terminal, input)
 				return terminal.Take()
 			}
+
 			run("put /a 1; put /a 2; put /b 3")
 
 			events := run(c.input)

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/etcdctl"
-	"github.com/castaway-kv/castaway/internal/terminal/shell"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim/etcdctl"
+	"github.com/castaway-kv/castaway/wasm/internal/shell"
 )
 
 // labCommands exist only in scenarios.
@@ -68,7 +68,7 @@ func (c *call) checkForLab() error {
 		return fail(exitFailure, elsewhere, "watch with --interactive or a command")
 	case name == "lease keep-alive" && !c.isSet("once"):
 		c.hint("the lab renews the lease once; the Terminal page keeps renewing it")
-	case c.format() != "simple" && !c.hasLabJSON() || c.isHex() || c.isSet("print-value-only"):
+	case (c.format() != "simple" && !c.hasLabJSON()) || c.isHex() || c.isSet("print-value-only"):
 		c.hint("the lab shows responses in its own format; the Terminal page has those of etcdctl")
 	}
 	return nil

@@ -62,7 +62,7 @@ func (r *runner) set(name, value string, export bool) {
 		}
 	}
 
-	if bytes > maxVariableBytes || !exists && len(r.vars) >= maxVariables {
+	if bytes > maxVariableBytes || (!exists && len(r.vars) >= maxVariables) {
 		r.task.refuse("there can be at most %d variables, with %d MiB in all", maxVariables, maxVariableBytes>>20)
 		return
 	}

@@ -141,7 +141,7 @@ func (s *Session) serve(ctx context.Context) {
 
 		statements, err := t.readCommand(lineCtx)
 		switch {
-		case lineCtx.Err() != nil || err == nil && len(statements) == 0:
+		case lineCtx.Err() != nil || (err == nil && len(statements) == 0):
 			t.cancel(nil)
 			continue
 		case err != nil:
@@ -199,7 +199,7 @@ func (s *Session) pop() {
 // dropPaste removes what is left of a paste, and reports whether that had a command. mu must be held.
 func (s *Session) dropPaste(paste int) (hadCommand bool) {
 	for len(s.queue) > 0 && s.queue[0].paste == paste {
-		hadCommand = hadCommand || !s.queue[0].output && s.queue[0].command != ""
+		hadCommand = hadCommand || (!s.queue[0].output && s.queue[0].command != "")
 		s.pop()
 	}
 	return hadCommand

@@ -29,7 +29,7 @@ func (p *Process) lines(ctx context.Context) iter.Seq[string] {
 		for ctx.Err() == nil && p.task.spendBytes(lineCost) {
 			line, err := p.ReadLine(ctx)
 			// A last line without a line break comes together with the error.
-			if err != nil && line == "" || !yield(line) || err != nil {
+			if (err != nil && line == "") || !yield(line) || err != nil {
 				return
 			}
 		}
@@ -135,7 +135,7 @@ func awk(ctx context.Context, p *Process) int {
 	n := 0
 	for line := range p.lines(ctx) {
 		n++
-		if lineNumber != "" && lineNumber != strconv.Itoa(n) || !condition.matches(line) {
+		if (lineNumber != "" && lineNumber != strconv.Itoa(n)) || !condition.matches(line) {
 			continue
 		}
 
@@ -327,7 +327,7 @@ func tr(ctx context.Context, p *Process) int {
 
 func wc(ctx context.Context, p *Process) int {
 	option := strings.Join(p.Args, " ")
-	if option != "-l" && option != "-c" || p.Interactive() {
+	if (option != "-l" && option != "-c") || p.Interactive() {
 		return p.usage("wc -l or wc -c" + piped)
 	}
 	text, err := p.ReadAll(ctx)

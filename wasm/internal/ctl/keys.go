@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/english"
-	"github.com/castaway-kv/castaway/internal/raftsim/etcdctl"
 	"github.com/castaway-kv/castaway/internal/syntax"
-	"github.com/castaway-kv/castaway/internal/terminal/shell"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim/etcdctl"
+	"github.com/castaway-kv/castaway/wasm/internal/shell"
 )
 
 // clientFlags don't change the request, so the parser of requests does not have them.
@@ -76,7 +76,7 @@ func (c *call) parseOperation(ctx context.Context, l *commandLine) (kv.Request, 
 	switch {
 	case name == "put":
 		args, err = c.putArguments(ctx, l)
-	case len(args) == 0 || name == "del" && len(args) > 2:
+	case len(args) == 0 || (name == "del" && len(args) > 2):
 		f := fail(exitBadArguments, "%s command needs one argument as key and an optional argument as range_end", name)
 		if len(args) == 0 && name == "get" {
 			f.note = shell.Note{Text: "for all keys, use an empty prefix", Suggestion: `etcdctl get "" --prefix`}
@@ -129,7 +129,7 @@ func (c *call) putArguments(ctx context.Context, l *commandLine) ([]string, erro
 	case l.isSet("ignore-value") || len(l.args) > 1:
 		return l.args, nil
 	// A put within a transaction can't read its value from standard input, nor can the lab prompt for it.
-	case l != &c.commandLine || c.lab != nil && c.Interactive():
+	case l != &c.commandLine || (c.lab != nil && c.Interactive()):
 		return nil, errCount
 	case c.Interactive():
 		c.Note(shell.Note{Text: "there is no value, so put reads it from the next lines, until Ctrl-D"})
