@@ -22,6 +22,7 @@ export default defineConfig({
     cssTarget: ["chrome123", "firefox120", "safari17.5"],
     modulePreload: { polyfill: false },
     rollupOptions: {
+      checks: { bundlerTimings: false }, // prerendering is most of the work
       input: {
         index: "index.html",
         lab: "lab.html",

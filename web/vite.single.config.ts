@@ -10,7 +10,9 @@ export default defineConfig({
     target: "es2023",
     outDir: "dist-single",
     modulePreload: false,
+    chunkSizeWarningLimit: Number.POSITIVE_INFINITY,
     rollupOptions: {
+      checks: { bundlerTimings: false },
       input: "src/entry/single.ts",
       // There is only one chunk, so the lab's dynamic imports are inlined.
       output: { entryFileNames: "single.js", codeSplitting: false },

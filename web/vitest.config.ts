@@ -1,3 +1,5 @@
 import { defineConfig } from "vitest/config";
 
-export default defineConfig({ test: { include: ["test/**/*.test.{ts,tsx}"] } });
+export default defineConfig({
+  test: { include: ["test/**/*.test.{ts,tsx}"], pool: "threads", maxWorkers: "100%" },
+});

@@ -11,13 +11,26 @@ export interface Subpage {
   html: string;
 }
 
-/** Loads the functions that render pages without a browser. */
-export async function loadPrerenderer(): Promise<{ prerender: () => string; subpages: () => Subpage[] }> {
+/** The functions that render pages without a browser. */
+interface Prerenderer {
+  prerender(): string;
+  subpages(): Subpage[];
+}
+
+let prerenderer: Promise<Prerenderer> | undefined;
+
+/** Loads the prerenderer once for all plugins. */
+export function loadPrerenderer(): Promise<Prerenderer> {
+  prerenderer ??= compilePrerenderer();
+  return prerenderer;
+}
+
+async function compilePrerenderer(): Promise<Prerenderer> {
   const server = await createServer({
     configFile: false,
     appType: "custom",
     optimizeDeps: { noDiscovery: true }, // no browser loads anything from this server
-    server: { middlewareMode: true },
+    server: { middlewareMode: true, watch: null, ws: false },
   });
   try {
     return (await server.ssrLoadModule("/src/entry/prerender.tsx")) as never;

@@ -44,10 +44,19 @@ const flags = [
 /** Runs `castaway play [file]` on a free port. Resolves to its root URL and a stop function. */
 export async function servePlayground(file) {
   const { found, stop } = await serve(
-    ["play", ...(file ? [file] : [])],
+    [binary, "play", ...(file ? [file] : [])],
     /castaway: playground at (http:\S+)/,
   );
   return { url: new URL("/", found[1]).href, stop };
+}
+
+/** Runs the server of `make play`. Resolves to its root URL and a stop function. */
+export async function serveLikeMakePlay() {
+  const { found, stop } = await serve(
+    [process.execPath, join(root, "web", "play.mjs")],
+    /playground at (http:\S+)/,
+  );
+  return { url: found[1], stop };
 }
 
 /**
@@ -55,14 +64,17 @@ export async function servePlayground(file) {
  * function.
  */
 export async function serveCluster() {
-  const { found, stop } = await serve(["cluster", "--page"], /ENDPOINTS=(\S+).* at ((http:\S+\/)lab\S+)\n/s);
+  const { found, stop } = await serve(
+    [binary, "cluster", "--page"],
+    /ENDPOINTS=(\S+).* at ((http:\S+\/)lab\S+)\n/s,
+  );
   return { members: found[1].split(","), page: found[2], url: found[3], stop };
 }
 
-/** Runs a castaway command until its output matches a pattern. Resolves to the match and a stop function. */
-function serve([command, ...args], pattern) {
+/** Runs a server until its output matches a pattern. Resolves to the match and a stop function. */
+function serve([program, command, ...args], pattern) {
   return new Promise((resolve, reject) => {
-    const server = spawn(binary, [command, "--port", "0", "--no-open", ...args], {
+    const server = spawn(program, [command, "--port", "0", "--no-open", ...args], {
       stdio: ["ignore", "pipe", "pipe"],
     });
     let output = "";
@@ -74,7 +86,7 @@ function serve([command, ...args], pattern) {
     server.stdout.on("data", onOutput);
     server.stderr.on("data", onOutput);
     server.on("error", (error) =>
-      reject(new Error(`${binary} can't be started: ${error.message}; run make build first`)),
+      reject(new Error(`${program} can't be started: ${error.message}; run make build first`)),
     );
     server.on("exit", (code, signal) => {
       const error = new Error(`castaway ${command} ended, ${signal ?? `status ${code}`}: ${output}`);

@@ -11,14 +11,14 @@ test("a bug page replays its run under either rule, and opens it in the lab", ma
   await page.getByRole("link", { name: "A vote forgotten in a crash" }).click();
   await expect(page).toHaveTitle("A vote forgotten in a crash · Castaway");
   await expect(page).toHaveURL(/\/bugs\/vote-not-persisted\.html$/);
-  const members = page.locator(".shown .member-row");
+  const members = page.locator(".shown .f-scene");
   await expect(members.locator(".leader")).toHaveCount(2);
   await expect(members.locator(".f-highlight")).toHaveCount(2);
   await screenshot(page, "bug-two-leaders");
   // The prerendered page ignores clicks until its script has run.
   await expect(async () => {
     await page.getByRole("button", { name: "S2 crashes" }).click();
-    await expect(members).toContainText("on disk: no vote", { timeout: 100 });
+    await expect(members).toContainText(/on disk: no ?vote/, { timeout: 100 });
   }).toPass();
   await page.keyboard.press("ArrowRight");
   await page.getByRole("radio", { name: "once its vote is on disk" }).check();
@@ -35,7 +35,7 @@ test("a bug page replays its run under either rule, and opens it in the lab", ma
 /** One bug for each kind of figure, and what its figure says under the wrong and the right rule. */
 const figures = [
   ["ack-before-fsync", "put x 9 → OK", "put x 9 → no response"],
-  ["vote-cleared-in-term", "get x → no such key", "get x → refused"],
+  ["vote-cleared-in-term", "read xno x", "read xno leader"],
   ["retry-without-session", "applied twice", "no response"],
   ["lock-without-fencing", "at revision 6", "FAILURE"],
   ["watch-gap-on-compact", "never sent", "watch canceled"],
@@ -102,20 +102,18 @@ test("“Open in the lab” says what was violated, without overlapping text", a
   }
 });
 
-test(
-  "castaway.html leads from the front page to a lesson and a bug, and from there into the lab",
-  main,
-  async ({ page }) => {
-    await page.goto(`file://${join(root, "bin", "site", "castaway.html")}`);
-    await page.getByRole("link", { name: "Learn" }).first().click();
-    await page.getByRole("link", { name: "Two leaders at once?" }).click();
-    await page.getByLabel("Neither").click();
-    await expect(page.locator(".offer").first()).toBeVisible();
-    await page.getByRole("link", { name: "castaway" }).click();
-    await page.getByRole("link", { name: "Bugs" }).first().click();
-    await page.getByRole("link", { name: "A vote forgotten in a crash" }).click();
-    await expect(page.locator(".election .s-bar").first()).toBeVisible();
-    await page.getByRole("link", { name: "Open in the lab" }).click();
-    await expect(page.locator(".diagram .member.leader")).toHaveCount(2);
-  },
-);
+test("castaway.html leads from the front page to a lesson and a bug, and from there into the lab", async ({
+  page,
+}) => {
+  await page.goto(`file://${join(root, "bin", "site", "castaway.html")}`);
+  await page.getByRole("link", { name: "Learn" }).first().click();
+  await page.getByRole("link", { name: "Find the bug" }).click();
+  await page.getByText("Make your own moves").click();
+  await expect(page.locator(".offer").first()).toBeVisible();
+  await page.getByRole("link", { name: "castaway" }).click();
+  await page.getByRole("link", { name: "Bugs" }).first().click();
+  await page.getByRole("link", { name: "A vote forgotten in a crash" }).click();
+  await expect(page.locator(".shown .f-scene .f-member").first()).toBeVisible();
+  await page.getByRole("link", { name: "Open in the lab" }).click();
+  await expect(page.locator(".diagram .member.leader")).toHaveCount(2);
+});

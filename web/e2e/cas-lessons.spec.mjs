@@ -1,4 +1,4 @@
-// The lessons on transactions, played by mouse in several orders. internal/teach/storeplay tests the engine's side.
+// The lessons on transactions, played by mouse in several orders. teach/storeplay tests the engine's side.
 import { audit, expect, main, screenshot, test } from "./fixtures.mjs";
 import { expectFitsWidth } from "./layout.mjs";
 
@@ -25,7 +25,7 @@ const lastRow = (page) => page.locator(".k-history li").last();
 test.use({ reducedMotion: "reduce" });
 
 test("the counter describes the learner's own schedule", main, async ({ page, site }) => {
-  await open(site, "20-cas-counter");
+  await open(site, "16-cas-counter");
   await click(site, "AABB");
   await expect(page.locator(".goal.done")).toHaveCount(0);
   await click(site, "ABBA");
@@ -53,7 +53,7 @@ test("the counter describes the learner's own schedule", main, async ({ page, si
 });
 
 test("an expired lease is a dead end, which undo leaves", async ({ page, site }) => {
-  await open(site, "23-leases");
+  await open(site, "19-leases");
   await click(site, "AA", "Wait 2 s");
   await expect(page.locator(".dead-end")).toHaveCount(0);
   await click(site, "Wait 2 s");
@@ -68,7 +68,7 @@ test("clicks that outrun the engine count once each, and only while they are off
   page,
   site,
 }) => {
-  await open(site, "24-leader-recipe");
+  await open(site, "20-leader-recipe");
   await site.withEngineHeld(async () => {
     for (const name of ["Step A", "Pause A"]) await page.getByRole("button", { name }).dblclick();
   });
@@ -79,7 +79,7 @@ test("clicks that outrun the engine count once each, and only while they are off
 });
 
 test("picking a revision shows the read that returns its column", async ({ page, site }) => {
-  await open(site, "26-watch");
+  await open(site, "22-watch");
   const read = page.locator(".picked-revision");
   await click(site, "AAAA", "Read at revision 5");
   await expect(read).toHaveText('get "" --prefix --rev=5 returns this column.');
@@ -93,21 +93,21 @@ test("picking a revision shows the read that returns its column", async ({ page,
 
 /** For each lesson, one way to its goals, and what the narration then says. */
 const solutions = {
-  "19-revisions": ["The new color has create revision 7 and version 1.", "BABAAA"],
-  "21-aba": ["The mod revision was not fooled", "AABA", "BBAABBBA", "Compare the mod revision", "AABBBA"],
-  "22-unknown-outcome": [
+  "15-revisions": ["The new color has create revision 7 and version 1.", "BABAAA"],
+  "17-aba": ["The mod revision was not fooled", "AABA", "BBAABBBA", "Compare the mod revision", "AABBBA"],
+  "18-unknown-outcome": [
     "The second payment was refused",
     ...["A", "Drop the response", "AA", "Read before retrying"],
     ...["AA", "Delay the request", "A", "Deliver the request", "AA", "Check in the transaction"],
     ...["A", "Drop the response", "BAA"],
   ],
-  "24-leader-recipe": ["A leads, but both think so", "BBAA", "Pause B", "AAAAAAA"],
-  "25-lock": [
+  "20-leader-recipe": ["A leads, but both think so", "BBAA", "Pause B", "AAAAAAA"],
+  "21-lock": [
     "A expected the create revision of lock to be 3, but it was 5.",
     ...["AAA", "Pause A", "Wait 2 s", "AAAAA", "Pause A", "Wait 2 s", "Wait 2 s", "Wait 2 s", "BBBBA"],
     ...["Add a fencing token", "AAA", "Pause A", "Wait 2 s", "Wait 2 s", "Wait 2 s", "BBBBA"],
   ],
-  "26-watch": ["B is up to date again", "BBA", "Disconnect B", "AB", "Disconnect B", "AAABB"],
+  "22-watch": ["B is up to date again", "BBA", "Disconnect B", "AB", "Disconnect B", "AAABB"],
 };
 
 for (const [i, [name, [ending, ...moves]]] of Object.entries(solutions).entries()) {

@@ -10,7 +10,7 @@ import { Site } from "./site.mjs";
 
 export { expect };
 
-/** Marks the tests of `make test PART=e2e-main`. */
+/** Marks a page's main path, which plain `make test` takes. */
 export const main = { tag: "@main" };
 
 export const test = base.extend({

@@ -1,4 +1,5 @@
 // The front page, as a first-time visitor uses it.
+import { serveLikeMakePlay } from "./browser.mjs";
 import { expect, main, screenshot, test } from "./fixtures.mjs";
 
 /** Plays until the sentence below the figure contains a text. */
@@ -113,7 +114,7 @@ test("front page: a failed comparison is explained", async ({ page, site }) => {
     site,
     "Client B's swap fails. The number has changed since it was read. Nothing is written",
   );
-  await expect(page.locator(".figure")).toContainText(/no: it was already \d+/);
+  await expect(page.locator(".figure")).toContainText(/no: it was \d+/);
   await screenshot(page, "front-refused");
   await page.getByRole("button", { name: "Copy the figure for a slide" }).click();
   const [, src] = /^<iframe src="(.+\?figure)" /.exec(await page.locator(".embed code").textContent()) ?? [];
@@ -142,4 +143,11 @@ test("URLs with lab parameters redirect from the front page to the lab", async (
     await expect(page.locator(".app")).toBeVisible();
     await expect(page).toHaveURL(/lab\.html/);
   }
+});
+
+test("make play serves the site, and nothing beside it", main, async ({ site, servers, request }) => {
+  const { url } = servers.add(await serveLikeMakePlay());
+  await site.openFront(url);
+  expect((await request.get(`${url}package.json`)).status()).toBe(404);
+  expect((await request.get(url, { headers: { Host: "evil.example" } })).status()).toBe(403);
 });

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { binary } from "./browser.mjs";
-import { audit, expect, main, screenshot, test } from "./fixtures.mjs";
+import { audit, expect, screenshot, test } from "./fixtures.mjs";
 
 const task = `castaway 1
 members 4
@@ -66,21 +66,20 @@ test("a homework link shows its task, and the link of a run that is done gets fu
   expect(castaway("grade", file, write("anna.txt", `Here it is: ${link}.`))).toContain("anna,2,yes,");
 });
 
-test("a lesson as homework is done on its page, with the student's seed", main, async ({ page, site }) => {
-  const links = castaway("grade", "7", "--seed-from-id", "--links", "--base", "lessons.html", "anna");
+test("a lesson as homework is done on its page, with the student's seed", async ({ page, site }) => {
+  const links = castaway("grade", "2", "--seed-from-id", "--links", "--base", "lessons.html", "anna");
   await page.goto(/^anna,(.*)$/m.exec(links)[1]);
-  await expect(page.getByText("Homework: lesson 7")).toBeVisible();
-  for (const name of ["Isolate S1", "put x 1", "put x 2", "Reconnect S1"]) {
+  await expect(page.getByText("Homework: lesson 2")).toBeVisible();
+  for (const name of ["Isolate", "Let Ann write", "Crash S1", "Let Bob read"]) {
     await expect(page.getByLabel("Hand in this link")).toHaveCount(0);
     await page.getByRole("button", { name }).click();
-    await page.getByRole("button", { name: "Skip", exact: true }).click();
     await site.settled();
   }
-  await expect(page.locator(".show, .experiment")).toHaveCount(0);
+  await expect(page.locator(".story-steps, .strip")).toHaveCount(0);
   await expect(page.locator("main")).not.toContainText("is value");
   await audit(page, "homework that is done");
 
   const link = await page.getByLabel("Hand in this link").inputValue();
-  const grades = castaway("grade", "7", "--seed-from-id", write("anna.txt", link), write("ben.txt", link));
-  expect(grades).toMatch(/^anna,3,yes,.*\nben,0,no,/m);
+  const grades = castaway("grade", "2", "--seed-from-id", write("anna.txt", link), write("ben.txt", link));
+  expect(grades).toMatch(/^anna,1,yes,.*\nben,0,no,/m);
 });

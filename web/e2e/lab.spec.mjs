@@ -10,28 +10,25 @@ import { gifComment } from "./gif.mjs";
 const minority = join(root, "examples", "split-minority.scenario");
 const counter = readFileSync(join(root, "examples", "cas-counter.scenario"), "utf8");
 
-test(
-  "renders at once and plays from the scenario's start; bars reach the playhead",
-  main,
-  async ({ page, p }) => {
-    await p.open("lab.html");
-    await expect.poll(() => page.evaluate(() => performance.getEntriesByName("first-frame").length)).toBe(1);
-    await expect(page.locator(".member")).toHaveCount(5);
-    // Both scenarios begin their first partition at 1000 ms.
-    await p.runUntilShown(".f-partition");
-    await expect(p.slider()).toHaveAttribute("aria-valuenow", /^10\d\d$/);
-    await p.runUntil(barsReachPlayhead, (await p.time()) + 50);
-    await p.choose("Split minority");
-    await p.runUntilShown(".partition-label", "S1 S2 | S3");
-    await expect.poll(() => p.time()).toBeLessThan(1100);
-    await p.settled();
-    await expect(p.playButton()).toHaveText("Pause");
-    await p.pause();
-    await p.key("?");
-    await page.getByRole("button", { name: "Open a scenario" }).press("Enter");
-    await expect(page.getByRole("combobox", { name: "Example" })).toHaveValue("split-minority");
-  },
-);
+test("renders at once and plays from the scenario's start; bars reach the playhead", async ({ page, p }) => {
+  await p.open("lab.html");
+  await expect.poll(() => page.evaluate(() => performance.getEntriesByName("first-frame").length)).toBe(1);
+  await expect(page.locator(".member")).toHaveCount(5);
+  await p.choose("CAS counter");
+  // Both scenarios begin their first partition at 1000 ms.
+  await p.runUntilShown(".f-partition");
+  await expect(p.slider()).toHaveAttribute("aria-valuenow", /^10\d\d$/);
+  await p.runUntil(barsReachPlayhead, (await p.time()) + 50);
+  await p.choose("Split minority");
+  await p.runUntilShown(".partition-label", "S1 S2 | S3");
+  await expect.poll(() => p.time()).toBeLessThan(1100);
+  await p.settled();
+  await expect(p.playButton()).toHaveText("Pause");
+  await p.pause();
+  await p.key("?");
+  await page.getByRole("button", { name: "Open a scenario" }).press("Enter");
+  await expect(page.getByRole("combobox", { name: "Example" })).toHaveValue("split-minority");
+});
 
 /**
  * Runs in the page: throws if the tracks end before the playhead, and returns whether a time in ms is
@@ -64,9 +61,9 @@ test("a leader is elected within three virtual seconds", async ({ p }) => {
   await expect(await p.eventLog()).toContainText("leads term");
 });
 
-test("runs with an engine that was not slimmed", main, async ({ page, p }) => {
+test("runs with an engine that was not slimmed", async ({ page, p }) => {
   // The build uses this engine if tools/slim does not recognize the output of a new version of Go.
-  const whole = { path: join(root, "bin", "castaway-whole.wasm"), contentType: "application/wasm" };
+  const whole = { path: join(root, "bin", "wasm", "castaway.wasm"), contentType: "application/wasm" };
   await page.route("**/castaway-*.wasm", (route) => route.fulfill(whole));
   await p.open();
   await p.playUntil(".member.leader");
@@ -112,7 +109,7 @@ test("scrubbing back shows what was seen before", async ({ p }) => {
   await expect.poll(() => p.stageMarkup()).toBe(early);
 });
 
-test("playing shows what scrubbing shows", main, async ({ p }) => {
+test("playing shows what scrubbing shows", async ({ p }) => {
   await p.open();
   await p.playUntil(".member.leader", { speed: "1/5" });
   const [moment, markup] = [await p.position(), await p.stageMarkup()];
@@ -135,7 +132,7 @@ test("a member is crashed and restarted from its menu", main, async ({ page, p }
   await expect(page.locator(`#member-${id}.follower`)).toBeVisible();
 });
 
-test("a member is isolated from its menu, and healed", main, async ({ page, p }) => {
+test("a member is isolated from its menu, and healed", async ({ page, p }) => {
   await p.open();
   await p.playUntil(".member.leader");
   const id = await p.leader();
@@ -159,7 +156,7 @@ test("a link is partitioned and healed from its menu", async ({ page, p }) => {
   await expect(page.locator(".blocked-link")).toHaveCount(0);
 });
 
-test("menus, help and playback work by keyboard", main, async ({ page, p }) => {
+test("menus, help and playback work by keyboard", async ({ page, p }) => {
   await p.open();
   await p.playUntil(".member.leader");
   const id = await p.follower();
@@ -237,7 +234,7 @@ test("an invalid command shows an error", async ({ page, p }) => {
   await expect(alert).toContainText("putt");
 });
 
-test("the verdict counts operations and stays linearizable", main, async ({ p }) => {
+test("the verdict counts operations and stays linearizable", async ({ p }) => {
   await p.open();
   await p.speed("5");
   await p.play();
@@ -249,7 +246,7 @@ test("the verdict counts operations and stays linearizable", main, async ({ p })
   await expect(p.verdict()).toContainText("Linearizable");
 });
 
-test("acting in the past starts a new branch", main, async ({ page, p }) => {
+test("acting in the past starts a new branch", async ({ page, p }) => {
   await p.open();
   await p.playUntil(".member.leader", { speed: "1" });
   await p.press("ArrowLeft", 5);
@@ -259,7 +256,7 @@ test("acting in the past starts a new branch", main, async ({ page, p }) => {
   await expect(page.locator(".past")).toHaveCount(0);
 });
 
-test("a bad scenario names its line and reason, a good one runs", main, async ({ page, p }) => {
+test("a bad scenario names its line and reason, a good one runs", async ({ page, p }) => {
   await p.open();
   await p.panel("Scenario");
   const area = page.getByRole("textbox", { name: "Scenario" });
@@ -311,45 +308,47 @@ for (const [width, height] of [
   [1440, 900],
   [390, 844],
 ]) {
-  test(
-    `the first screen has at most 15 controls, and leads to a stale read, ${width} × ${height}`,
-    main,
-    async ({ page, p }) => {
-      await page.setViewportSize({ width, height });
-      await p.open("lab.html");
-      await p.runUntilShown(".f-card");
-      await p.runUntilShown(".f-partition");
-      const controls = page.locator(
-        ":is(main, footer) :is(a, button, input, select, textarea, summary, [tabindex]):visible",
-      );
-      expect(await controls.count(), (await controls.allTextContents()).join()).toBeLessThanOrEqual(15);
-      await expect(page.locator(".site-header [aria-current]")).toHaveText("Lab");
-      await expect(page.locator("body")).toHaveCSS("font-family", /^Inter/);
+  test(`the first screen has at most 15 controls, and leads to a stale read, ${width} × ${height}`, async ({
+    page,
+    p,
+  }) => {
+    await page.setViewportSize({ width, height });
+    await p.open("lab.html");
+    await p.runUntilShown(".f-card");
+    await p.runUntilShown(".client.succeeded");
+    await p.runUntilShown(".log-table", " = ");
+    const controls = page.locator(
+      ":is(main, footer) :is(a, button, input, select, textarea, summary, [tabindex]):visible",
+    );
+    expect(await controls.count(), (await controls.allTextContents()).join()).toBeLessThanOrEqual(15);
+    await expect(page.locator(".site-header [aria-current]")).toHaveText("Lab");
+    await expect(page.locator("body")).toHaveCSS("font-family", /^Inter/);
 
-      // Follow the steps that the console lists, with its command.
-      await expect(page.getByText("Click any member")).toBeInViewport();
-      await expect(page.locator(".first-steps")).toBeInViewport({ ratio: 1 });
-      const id = await p.follower();
-      await p.pick(id, "Isolate");
-      await expect(page.getByText("Click any member")).toHaveCount(0);
-      await p.runUntil((isolated) => {
-        const value = (member) =>
-          /c = (\d+)/.exec(document.querySelector(member)?.querySelectorAll("text")[1].textContent)?.[1];
-        return Number(value(".member.leader:not(.isolated)")) > Number(value(`#member-${isolated}`));
-      }, id);
-      await page.locator("#command").fill(await page.locator(".first-steps code").textContent());
-      await page.keyboard.press("Enter");
-      await expect(page.locator(".exchange")).toHaveCount(1);
-      await p.runUntilShown(".exchange:not(.pending)");
-      await p.pause();
+    // Follow the steps that the console lists, with its command.
+    await expect(page.getByText("Click any member")).toBeInViewport();
+    await expect(page.locator(".first-steps")).toBeInViewport({ ratio: 1 });
+    const id = await p.follower();
+    await p.pick(id, "Isolate");
+    await expect(page.getByText("Click any member")).toHaveCount(0);
+    await p.runUntil((isolated) => {
+      const value = (member) =>
+        /^(?:counter = )?(\d+)$/.exec(
+          document.querySelector(member)?.querySelectorAll("text")[1].textContent,
+        )?.[1];
+      return Number(value(".member.leader:not(.isolated)")) > Number(value(`#member-${isolated}`));
+    }, id);
+    await page.locator("#command").fill(await page.locator(".first-steps code").textContent());
+    await page.keyboard.press("Enter");
+    await expect(page.locator(".exchange")).toHaveCount(1);
+    await p.runUntilShown(".exchange:not(.pending)");
+    await p.pause();
 
-      await expect(page.locator(".exchange .tag")).toHaveText("stale");
-      await expect(page.locator(".exchange .tag")).toBeInViewport({ ratio: 1 });
-      await expectStaleRead(page, `S${id} gave you a stale response`);
-      await screenshot(page, `stale-read-${width}`);
-      await audit(page, "a stale read");
-    },
-  );
+    await expect(page.locator(".exchange .tag")).toHaveText("stale");
+    await expect(page.locator(".exchange .tag")).toBeInViewport({ ratio: 1 });
+    await expectStaleRead(page, `S${id} gave you a stale response`);
+    await screenshot(page, `stale-read-${width}`);
+    await audit(page, "a stale read");
+  });
 }
 
 /** Asserts that the headline, the client, the timeline and the verdict all mark a stale read. */
@@ -373,8 +372,8 @@ test("the example of a stale read says so at its end", async ({ page, p }) => {
 test("failed transactions and unknown outcomes are marked", async ({ page, p }) => {
   await p.open("lab.html?at=0.955s");
   const log = page.locator(".log-table tbody tr").first();
-  await expect(log.locator(".logs-entry b:not(:has(s))")).toHaveText(["c = 5", "c = 6", "c = 7"]);
-  await expect(log.locator(".logs-entry s")).toHaveText(["c = 5", "c = 6", "c = 6", "c = 7"]);
+  await expect(log.locator(".logs-entry b:not(:has(s))")).toHaveText(["c… = 5", "c… = 6", "c… = 7"]);
+  await expect(log.locator(".logs-entry s")).toHaveText(["c… = 5", "c… = 6", "c… = 6", "c… = 7"]);
   await expect(page.locator(".log-table")).toContainText("changed nothing");
   await expect(page.locator(".client.failed")).toContainText("compare failed");
   await expect(page.locator(".overview text.failed")).toHaveText("compare failed");
@@ -437,7 +436,7 @@ test.describe(() => {
   });
 });
 
-test("reports an engine crash and restarts the engine", main, async ({ page, p }) => {
+test("reports an engine crash and restarts the engine", async ({ page, p }) => {
   await interceptEngine(page, (engine, command, call) => {
     if (call === 20) throw new Error("out of memory");
     return engine(command);
@@ -451,14 +450,14 @@ test("reports an engine crash and restarts the engine", main, async ({ page, p }
   await expect(p.slider()).toHaveAttribute("aria-valuenow", "0");
 });
 
-test("opens the file of castaway play FILE", main, async ({ page, p, servers }) => {
+test("opens the file of castaway play FILE", async ({ page, p, servers }) => {
   await p.openFile(servers.add(await servePlayground(minority)));
   await p.panel("Scenario");
   await expect(page.getByRole("combobox", { name: "Example" })).toHaveValue("");
   await expect(page.getByRole("textbox", { name: "Scenario" })).toHaveValue(readFileSync(minority, "utf8"));
 });
 
-test("the lab's download is below its limit", main, () => {
+test("the lab's download is below its limit", () => {
   test.skip(Boolean(process.env.UNKNOWN_GO), "tools/slim does not know this release of Go");
   const { sizes, total } = labDownload(quick);
   expect([...sizes.keys()]).toContainEqual(expect.stringMatching(/castaway-.*\.wasm$/));
@@ -471,7 +470,7 @@ test("the README's animation is up to date", main, async () => {
   });
   const hash = /^hash: ([0-9a-f]{16})$/m.exec(out)?.[1];
   const comment = gifComment(readFileSync(join(root, "docs", "img", "playground.gif")));
-  expect(comment, "run make generate PART=screenshots, and commit the images").toBe(
+  expect(comment, "run make screenshots, and commit the images").toBe(
     `castaway examples/cas-counter.scenario hash ${hash}`,
   );
 });

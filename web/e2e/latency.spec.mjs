@@ -1,5 +1,5 @@
 // A late response of the engine must not undo what the user has done in the meantime.
-import { expect, main, test } from "./fixtures.mjs";
+import { expect, test } from "./fixtures.mjs";
 
 test("the console clears the command that was sent, but not the next one", async ({ page, p }) => {
   await p.open();
@@ -45,7 +45,7 @@ for (const [outcome, text, members] of [
   });
 }
 
-test("a popup has the focus before the next key can arrive", main, async ({ page, p }) => {
+test("a popup has the focus before the next key can arrive", async ({ page, p }) => {
   await p.open();
   await p.panel("Scenario");
   for (const button of ["#verdict-chip", "#bug-pill"]) {

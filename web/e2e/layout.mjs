@@ -83,3 +83,49 @@ function findLayoutProblems() {
   });
   return found;
 }
+
+/**
+ * Runs in the browser: returns the labels of the cluster figure that overlap or are clipped, its lines that pass
+ * behind a member, and the elements matching `onScreen` that are not wholly in the window.
+ */
+export async function findFigureProblems(onScreen) {
+  await new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve))); // it follows its box
+  const found = [];
+  const box = (e) => e.getBoundingClientRect();
+  const isInside = (a, b) =>
+    a.left > b.left - 1 && a.right < b.right + 1 && a.top > b.top - 1 && a.bottom < b.bottom + 1;
+  const overlap = (a, b) =>
+    Math.min(a.right, b.right) - Math.max(a.left, b.left) > 0 &&
+    Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top) > 3;
+
+  for (const e of onScreen ? document.querySelectorAll(onScreen) : []) {
+    if (!isInside(box(e), new DOMRect(0, 0, innerWidth, innerHeight)))
+      found.push(`off the screen: ${e.textContent}`);
+  }
+
+  const svg = [...document.querySelectorAll(".f-scene svg")].find((e) =>
+    e.checkVisibility({ visibilityProperty: true }),
+  );
+  const texts = [...svg.querySelectorAll("text")].filter((text) => text.textContent);
+  const shapes = [...svg.querySelectorAll("rect")];
+  for (const [i, text] of texts.entries()) {
+    const own = text.closest(".f-card, .f-client, .f-slot, .f-member")?.querySelector("rect, circle");
+    const fits = isInside(box(text), box(own ?? svg)) && isInside(box(text), box(svg));
+    if (!fits || text.textContent.includes("…")) found.push(`clipped: ${text.textContent}`);
+    for (const other of [...texts.slice(i + 1), ...shapes.filter((shape) => shape !== own)]) {
+      if (overlap(box(text), box(other)))
+        found.push(`overlap: ${text.textContent} / ${other.parentNode.textContent}`);
+    }
+  }
+
+  const members = [...svg.querySelectorAll(".f-track")].map(box);
+  for (const line of svg.querySelectorAll(".f-line")) {
+    const points = Array.from({ length: 21 }, (_, i) =>
+      line.getPointAtLength((line.getTotalLength() * i) / 20).matrixTransform(svg.getScreenCTM()),
+    );
+    const isBehind = (m) =>
+      points.some((p) => Math.hypot(p.x - m.x - m.width / 2, p.y - m.y - m.height / 2) < m.width / 2);
+    if (members.some(isBehind)) found.push(`behind a member: ${line.getAttribute("d")}`);
+  }
+  return found;
+}

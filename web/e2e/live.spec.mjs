@@ -1,7 +1,7 @@
 // The lab attached to a live cluster that serves a real client.
 
 import { serveCluster } from "./browser.mjs";
-import { expect, main, screenshot, test } from "./fixtures.mjs";
+import { expect, screenshot, test } from "./fixtures.mjs";
 
 /** Writes a key through a member's JSON gateway, as a program without a library for etcd does. */
 async function put(member, key, value) {
@@ -15,7 +15,7 @@ async function put(member, key, value) {
 
 test.use({ expectedErrors: /net::ERR_/ }); // the test stops the cluster, possibly during a request
 
-test("a live cluster shows its clients and accepts faults", main, async ({ page, p, servers }) => {
+test("a live cluster shows its clients and accepts faults", async ({ page, p, servers }) => {
   const cluster = servers.add(await serveCluster());
   await p.open(cluster.page);
   await expect(page.locator(".member.leader")).toBeVisible();

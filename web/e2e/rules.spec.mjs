@@ -22,18 +22,17 @@ test("a wrong rule is refuted as it is natively, by keyboard", main, async ({ pa
   await page.keyboard.press("Tab");
   await page.keyboard.press("Enter");
 
-  await expect(page.locator(".w-verdicts h2")).toHaveText("Rule 4 can lose a write");
+  await expect(page.locator(".w-verdicts h2")).toHaveText("Rule 4 is not safe");
   await expect(mark(page, "refuted")).toHaveCount(1);
   await expect(page.locator(".w-evaluation")).toContainText("You did not use candidate.lastTerm");
   await audit(page, "a counterexample");
   await screenshot(page, "rules");
 
-  await button(page, "Step through it").press("Enter");
-  await button(page, "End").press("Enter");
-  await expect(page.getByRole("log")).toContainText("lacks a write that was acknowledged");
-  await page.getByLabel("Paper", { exact: true }).press("Space");
-  await button(page, "End").press("Enter");
-  await expect(page.getByRole("log")).toContainText("No property is violated");
+  await expect(page.locator(".story-key")).toContainText("was told OK");
+  await page.locator(".w-story button").last().press("Enter");
+  await expect(page.locator(".f-client.harm").first()).toBeVisible();
+  await button(page, "Replay with the paper’s rule").press("Enter");
+  await expect(page.locator(".f-client.harm")).toHaveCount(0);
   await audit(page, "the run under the paper's rule");
 
   const lab = page.getByRole("link", { name: "Open in the lab" });
@@ -45,11 +44,11 @@ test("a wrong rule is refuted as it is natively, by keyboard", main, async ({ pa
   await expect(page.locator(".verdict")).toContainText("Injected bug: rule up-to-date");
 });
 
-test("a lesson's blanks as homework, on a phone", async ({ page }) => {
+test("some blanks as homework, on a phone", async ({ page }) => {
   await page.setViewportSize({ width: 390, height: 844 });
-  await page.goto("lessons/04-one-vote.html");
+  await page.goto("lessons.html#rules&only=forget-vote,free-to-vote");
   await page.getByLabel("forget my vote").pressSequentially("my.term < request.term");
-  await page.getByLabel("I am free to vote if").fill("my.vote == none");
+  await page.getByLabel("I am free to vote if").fill("votedFor == null");
   await button(page, "Try to break it").click();
 
   await expect(page.locator(".w-progress")).toContainText("runs");
@@ -57,13 +56,13 @@ test("a lesson's blanks as homework, on a phone", async ({ page }) => {
   await expect(mark(page, "the paper’s rule")).toHaveCount(1);
   await expect(page.locator(".w-mark")).toHaveCount(1);
   await button(page, "Try to break it").click();
-  await expect(page.locator(".w-other")).toContainText("no violation in 5,000 runs");
+  await expect(page.locator(".w-other")).toContainText("Rule 3 is different, but not refuted");
 
   await page.getByLabel("I am free to vote if").fill("false");
   await expect(page.locator(".w-other"), "an edit clears the verdict").toHaveCount(0);
   await page.reload();
   await expect(page.locator(".w-verdicts h2")).toHaveText("Rule 3 stops the cluster");
-  await expect(page.locator(".w-steps li").last().locator(".logs-crown")).toHaveCount(1);
+  await expect(page.locator(".story-key")).toContainText("is not served");
   await button(page, "Share").click();
   await expectFitsWidth(page);
   await audit(page, "a stopped cluster");

@@ -4,7 +4,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { binary, root } from "./browser.mjs";
-import { audit, expect, interceptEngine, main, screenshot, test } from "./fixtures.mjs";
+import { audit, expect, interceptEngine, screenshot, test } from "./fixtures.mjs";
 import { expectCleanLayout } from "./layout.mjs";
 import { serveStatic } from "./static.mjs";
 
@@ -187,7 +187,7 @@ async function drop(page, name, text) {
   await page.dispatchEvent("body", "drop", { dataTransfer: data });
 }
 
-test("links: made, copied, and opened in another window", main, async ({ page, p, other, baseURL }) => {
+test("links: made, copied, and opened in another window", async ({ page, p, other, baseURL }) => {
   await p.open();
   await p.playUntil(".member.leader");
   await p.pick(2, "Crash");
@@ -287,7 +287,7 @@ test("text is never markup", async ({ page, p }) => {
   await expect(page.locator("#app :is(script, img, b:text-is('bold'), b:text-is('x'))")).toHaveCount(0);
 });
 
-test("reload: restores the run, playhead, actions, tab and draft", main, async ({ page, p }) => {
+test("reload: restores the run, playhead, actions, tab and draft", async ({ page, p }) => {
   await p.open();
   await p.playUntil(".member.leader");
   await p.pick(2, "Crash");
@@ -483,7 +483,7 @@ test.describe(() => {
 test.describe(() => {
   test.use({ serviceWorkers: "allow" });
 
-  test("works from a subfolder of a static server, and then offline", main, async ({ page, p, servers }) => {
+  test("works from a subfolder of a static server, and then offline", async ({ page, p, servers }) => {
     const server = servers.add(await serveStatic(join(root, "bin", "site"), "/some/where/"));
     await p.open(`${server.url}lab.html`);
     await page.evaluate(() => navigator.serviceWorker.ready);
@@ -493,7 +493,7 @@ test.describe(() => {
     await expectResponsive(p);
     // Pages of single bugs are not cached, so the service worker redirects to bugs.html.
     await page.goto(`${server.url}bugs/vote-not-persisted.html`);
-    await expect(page.locator(".election .s-bar").first()).toBeVisible();
+    await expect(page.locator(".shown .f-scene .f-member").first()).toBeVisible();
   });
 });
 

@@ -42,7 +42,7 @@ test("the gallery and a bug page on every screen", async ({ page }) => {
   await expect(page.locator(".gallery li").first()).toBeVisible();
   await checkAllSizes(page, "gallery");
   await page.goto("bugs.html#vote-not-persisted");
-  await expect(page.locator(".election .s-bar").first()).toBeVisible();
+  await expect(page.locator(".shown .f-scene .f-member").first()).toBeVisible();
   await checkAllSizes(page, "bug");
 });
 

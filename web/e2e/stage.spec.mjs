@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { root, servePlayground } from "./browser.mjs";
-import { audit, expect, main, screenshot, test } from "./fixtures.mjs";
+import { audit, expect, screenshot, test } from "./fixtures.mjs";
 
 const stageScenario = join(root, "web", "e2e", "stage.scenario");
 
@@ -112,7 +112,7 @@ test("stage: membership", async ({ page, p }) => {
   await screenshot(page, "stage-members");
 });
 
-test("stage: dragging between members creates one-way and two-way partitions", main, async ({ page, p }) => {
+test("stage: dragging between members creates one-way and two-way partitions", async ({ page, p }) => {
   await p.open();
   await playUntilLeader(p);
   const drag = async (from, to) => {

@@ -187,6 +187,7 @@ test("a pasted tutorial, the keys of a shell, and copying", async ({ page }) => 
 
   await run(page, "clear", "put a 1\nget a");
   await expect(output(page)).toContainText("revision 3");
+  await expect(output(page).locator(".stdout > span")).toHaveText(["OK", "a", "1"]);
   await output(page).selectText();
   await page.keyboard.press("ControlOrMeta+c");
   expect((await page.evaluate(() => navigator.clipboard.readText())).trim()).toBe("put a 1\nOK\nget a\na\n1");
@@ -219,7 +220,7 @@ test("a pasted tutorial, the keys of a shell, and copying", async ({ page }) => 
 test("a lesson's commands run on an empty node of their own", async ({ page }) => {
   await open(page);
   await run(page, "put n saved");
-  await page.goto("lessons/20-cas-counter.html");
+  await page.goto("lessons/16-cas-counter.html");
   for (const step of ["A", "B", "B", "A", "Add a compare", "B", "A", "B", "A", "A"]) {
     await button(page, step.length === 1 ? `Step ${step}` : step).click();
     await page.evaluate(() => globalThis.control.settled());

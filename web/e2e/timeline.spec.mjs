@@ -1,5 +1,5 @@
 // The playhead, branches, timeline tracks, the verdict and known bugs.
-import { audit, auditBusy, expect, main, screenshot, test } from "./fixtures.mjs";
+import { audit, auditBusy, expect, screenshot, test } from "./fixtures.mjs";
 import { expectCleanLayout } from "./layout.mjs";
 
 /** Locates the operation bars with a given outcome. */
@@ -295,7 +295,7 @@ test("captions and marks of the scenario", async ({ page, p }) => {
   await screenshot(page, "captions");
 });
 
-test("the verdict lists all checks, and Show me seeks to the violation", main, async ({ page, p }) => {
+test("the verdict lists all checks, and Show me seeks to the violation", async ({ page, p }) => {
   await p.open();
   await choose(p, "CAS counter");
   await p.playTo(2000);

@@ -1,4 +1,5 @@
-import type { Entry, Frame, Member, Message, Op, Role, Tracks } from "../src/engine/types";
+import type { Entry, Member, Role } from "../src/engine/display";
+import type { Frame, Message, Op, Tracks } from "../src/engine/types";
 
 // A typical frame: S1 is isolated and still considers itself the leader of term 4, S3 leads term 5, and S5
 // has crashed.

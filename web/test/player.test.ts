@@ -1,8 +1,9 @@
 import { signal } from "@preact/signals";
 import { describe, expect, it } from "vitest";
 import type { Engine } from "../src/engine/client";
+import type { Role } from "../src/engine/display";
 import { merge } from "../src/engine/merge";
-import type { Command, Frame, Role, TraceLine } from "../src/engine/types";
+import type { Command, Frame, TraceLine } from "../src/engine/types";
 import type { LiveCluster } from "../src/lab/state/live-cluster";
 import { summarizeEvents, visibleLines } from "../src/shared/event-log";
 import { hasMilestone, Pacer } from "../src/shared/playback/pacing";

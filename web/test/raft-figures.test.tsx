@@ -1,13 +1,12 @@
 import { renderToString } from "preact-render-to-string";
 import { describe, expect, it } from "vitest";
-import type { Message as Card } from "../src/engine/lesson";
-import type { Member, Message } from "../src/engine/types";
-import { Ring } from "../src/lessons/raft/ring";
+import type { Message } from "../src/engine/types";
+import { layOutRing } from "../src/lab/stage/ring-layout";
 import { Figure } from "../src/shared/figure/figure";
-import { layOutFigure } from "../src/shared/figure/layout";
+import { layOutFigure, routerOf } from "../src/shared/figure/layout";
 import { Logs } from "../src/shared/figure/logs";
 import type { LogRow } from "../src/shared/figure/logs-layout";
-import { laneBelow } from "../src/shared/figure/replication";
+import { distance, samplesOf } from "../src/shared/figure/routes";
 import { frame } from "./fixture";
 
 describe("messages on the ring", () => {
@@ -19,12 +18,12 @@ describe("messages on the ring", () => {
   const entry = { index: 7, term: 2, label: "x=4", detail: "" };
 
   it.each<[Partial<Message>, RegExp]>([
-    [{ kind: "entries", count: 3, entry }, /f-card entries t2.*>x = 4 \+2</],
+    [{ kind: "entries", count: 3, entry }, /f-message entries entry t2.*>x = 4 \+2</],
     [{ kind: "vote-request", entry }, />vote request<.*>last entry 7, term 2</],
-    [{ kind: "vote-reply", positive: true }, /f-card yes.*>vote</],
-    [{ kind: "vote-reply", positive: false }, /f-card no.*>no vote</],
-    [{ kind: "append-reply", positive: true }, /f-card yes.*>success</],
-    [{ kind: "append-reply", positive: false }, /f-card no.*>rejected</],
+    [{ kind: "vote-reply", positive: true }, /f-message \S+ yes.*>vote</],
+    [{ kind: "vote-reply", positive: false }, /f-message \S+ no.*>no vote</],
+    [{ kind: "append-reply", positive: true }, /f-message \S+ yes.*>success</],
+    [{ kind: "append-reply", positive: false }, /f-message \S+ no.*>rejected</],
     [{ kind: "heartbeat" }, /f-dot/],
   ])("%o says what it is", (change, want) => expect(draw(change)).toMatch(want));
 
@@ -88,53 +87,37 @@ describe("logs", () => {
   });
 });
 
-it("the ring counts a candidate's own vote and the granted ones", () => {
-  const peers = ["granted", "refused", ""].map((vote, i) => ({ id: i + 3, match: 0, next: 0, vote }));
-  const members = frame.members.map((m): Member => (m.id === 2 ? { ...m, role: "candidate", peers } : m));
-  const html = renderToString(
-    <Ring frame={{ ...frame, members }} requests={[]} offers={[]} onMessage={() => {}} />,
+it.each([
+  [374, 340],
+  [780, 470],
+  [1200, 700],
+])("no line passes behind a member in %i by %i pixels", (width, height) => {
+  const rings = [2, 3, 4, 5, 7, 9].map((n) =>
+    layOutRing(
+      Array.from({ length: n }, (_, i) => i + 1),
+      4,
+      width,
+      height,
+    ),
   );
-  // S4 is a candidate in the fixture, and has only its own vote.
-  expect(html.match(/\d of \d votes/g)).toEqual(["2 of 5 votes", "1 of 5 votes"]);
-});
-
-describe("lanes", () => {
-  let id = 0;
-  const card = (from: number, to: number, state: Card["state"], rest: Partial<Card> = {}): Card => {
-    return {
-      id: ++id,
-      from,
-      to,
-      state,
-      title: "",
-      fields: [],
-      reply: false,
-      accepted: false,
-      entries: [],
-      ...rest,
-    };
-  };
-  const lanes = (...messages: Card[]) => [0, 1].map((gap) => laneBelow(gap, [1, 2, 3], messages));
-
-  it("give each follower its own lane, on the side of its leader", () => {
-    for (const [leader, ...followers] of [
-      [1, 2, 3],
-      [2, 1, 3],
-      [3, 1, 2],
-    ] as const) {
-      const shown = lanes(...followers.map((to) => card(leader, to, "in flight")));
-      expect(shown.map((l) => [l.request?.to, l.down])).toEqual(followers.map((to) => [to, to > leader]));
-    }
+  const hidden = [layOutFigure(width, height, 5), ...rings].map(routerOf).flatMap((router) => {
+    const members = [...router.shapes].filter(([, shape]) => shape.round);
+    const links = [...router.shapes.keys()].flatMap((a) =>
+      members.flatMap(([b]) =>
+        a === b
+          ? []
+          : [
+              [a, b],
+              [b, a],
+            ],
+      ),
+    );
+    return links
+      .filter(([from = "", to = ""]) => {
+        const curve = router.route(from, to);
+        return !curve || samplesOf(curve).some((p) => members.some(([, shape]) => distance(shape, p) < 0));
+      })
+      .map((link) => `${link} of ${members.length}`);
   });
-
-  it("show a reply with its request, and never with that of another leader", () => {
-    const request = card(1, 3, "delivered");
-    const reply = card(3, 1, "in flight", { reply: true });
-    expect(lanes(request, card(2, 3, "lost"), reply)[1]).toEqual({ request, reply, down: true });
-  });
-
-  it("keep a held message in view while its retries are delivered", () => {
-    const held = card(1, 2, "held");
-    expect(lanes(held, card(1, 2, "delivered"))[0]?.request).toBe(held);
-  });
+  expect(hidden).toEqual([]);
 });

@@ -1,6 +1,7 @@
 import { renderToString } from "preact-render-to-string";
 import { describe, expect, it } from "vitest";
-import type { Frame, Member, MemberKind } from "../src/engine/types";
+import type { Member, MemberKind } from "../src/engine/display";
+import type { Frame } from "../src/engine/types";
 import { DiskView } from "../src/lab/inspector/disk";
 import { Leases } from "../src/lab/inspector/leases";
 import { describeMembership } from "../src/lab/inspector/membership";
@@ -169,9 +170,9 @@ describe("menu items", () => {
 
 describe("clients", () => {
   it.each([
-    ["stale", /f-note f-start vote[^>]*>x=old<.*>stale</],
-    ["failed", /f-note f-start vote[^>]*>compare failed</],
-    ["unknown", /f-note f-start warn[^>]*>outcome unknown</],
+    ["stale", /f-client vote.*>stale<.*>x=old</],
+    ["failed", /f-client vote.*>compare failed</],
+    ["unknown", /f-client no.*>outcome unknown</],
   ] as const)("show the outcome %s", (outcome, want) => {
     const client = { name: "A", member: 1, request: "", since: 0, serializable: false, paused: false };
     expect(renderCluster({ ...frame, clients: [{ ...client, outcome, response: "x=old" }] })).toMatch(want);

@@ -1,7 +1,8 @@
 import { renderToString } from "preact-render-to-string";
 import { afterEach, describe, expect, it } from "vitest";
 import type { Engine } from "../src/engine/client";
-import type { Frame, Op, OpOutcome } from "../src/engine/types";
+import type { OpOutcome } from "../src/engine/display";
+import type { Frame, Op } from "../src/engine/types";
 import { Workspace } from "../src/lab/shell/workspace";
 import { selectTab } from "../src/lab/state/active-tabs";
 import { highlightedViolation } from "../src/lab/state/highlighted-violation";

@@ -1,7 +1,8 @@
 import { renderToString } from "preact-render-to-string";
 import { describe, expect, it } from "vitest";
 import type { Engine } from "../src/engine/client";
-import type { Frame, Member, OpOutcome, VerdictResult } from "../src/engine/types";
+import type { Member, OpOutcome } from "../src/engine/display";
+import type { Frame, VerdictResult } from "../src/engine/types";
 import { App } from "../src/lab/app";
 import { describeOutcome } from "../src/lab/console/transcript";
 import { LogTable } from "../src/lab/stage/log-table";

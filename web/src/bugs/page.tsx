@@ -5,12 +5,12 @@ import { bugs } from "../engine/bugs";
 import { EmbedButton } from "../shared/embed-button";
 import { HistoryFigure, HistoryHeadings } from "../shared/figure/history";
 import { LanesFigure } from "../shared/figure/lanes";
-import { ClientRow, Logs, SmallLogs } from "../shared/figure/logs";
+import { Logs, SmallLogs } from "../shared/figure/logs";
 import { RevisionsFigure } from "../shared/figure/revisions";
+import { Scene } from "../shared/figure/scene";
 import { StoreFigure } from "../shared/figure/store";
 import { pageUrl, rulesUrl } from "../shared/site";
 import { SiteHeader } from "../shared/site-header";
-import { ElectionDiagram } from "./election";
 import { MemberRow } from "./member-row";
 import { Sources } from "./sources";
 import { Steps } from "./steps";
@@ -48,18 +48,9 @@ export function BugPage({ name, page }: { name: string; page: Page }) {
           <Stack page={page} shown={step} draw={(s) => <State page={page} step={s} />} />
         </section>
         <div class="bug-run">
-          {page.figure !== "logs" && (
+          {page.figure !== "logs" && page.figure !== "votes" && (
             <div class="bug-strip">
-              {run.election ? (
-                <ElectionDiagram
-                  run={run}
-                  election={run.election}
-                  current={current}
-                  fails={rule === "wrong"}
-                />
-              ) : (
-                <Stack page={page} shown={step} draw={(s) => <Past step={s} />} />
-              )}
+              <Stack page={page} shown={step} draw={(s) => <Past step={s} />} />
             </div>
           )}
           <Steps
@@ -97,18 +88,8 @@ function Stack(props: { page: Page; shown: Step | undefined; draw: (step: Step) 
 function State({ page, step }: { page: Page; step: Step }) {
   if (step.revisions) return <RevisionsFigure revisions={step.revisions} />;
   if (step.holders) return <StoreFigure store={step.holders} />;
-  if (page.figure !== "logs") {
-    return (
-      <>
-        <MemberRow step={step} />
-        <div class="bug-clients">
-          {step.clients?.map((client) => (
-            <ClientRow key={client.name} client={client} />
-          ))}
-        </div>
-      </>
-    );
-  }
+  if (step.votes) return <Scene {...step.votes} />;
+  if (page.figure !== "logs") return <MemberRow step={step} />;
   return (
     <Logs
       rows={step.members}

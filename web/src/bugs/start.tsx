@@ -6,7 +6,7 @@ import { applyTheme } from "../shared/theme";
 import { Gallery } from "./gallery";
 import { BugPage } from "./page";
 
-/** Loaders of the pages' data, which wasm/internal/bugsgen writes during the build. */
+/** Loaders of the pages' data, which teach/internal/bugsgen writes during the build. */
 const pages = import.meta.glob<Page>("../../engine/bugs/*.json", { import: "default" });
 
 /** Renders into `root` the page of the known bug that the URL names, or else the list of all known bugs. */

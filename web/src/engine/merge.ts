@@ -1,5 +1,6 @@
+import type { Member } from "./display";
 import { share } from "./structural-sharing";
-import type { Frame, Member, Tracks, TracksPatch } from "./types";
+import type { Frame, Tracks, TracksPatch } from "./types";
 
 /**
  * Returns the complete frame for a delta-encoded `frame` from the engine: omitted fields are copied from the

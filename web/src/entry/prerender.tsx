@@ -5,12 +5,14 @@ import type { Subpage } from "../../build/subpages";
 import { BugPage } from "../bugs/page";
 import { narratives } from "../bugs/texts";
 import type { Page } from "../engine/bug-page";
+import type { Page as RaftPage } from "../engine/raft-page";
 import { type ExerciseFile, exerciseSubpage, exercises } from "../exercises/catalog";
 import { ExercisePage } from "../exercises/page";
 import { FrontPage } from "../front/front";
 import { initialScene } from "../front/scene";
-import { lessons } from "../lessons/lessons";
+import { findLesson, formerNames, lessons } from "../lessons/lessons";
 import { LessonPage } from "../lessons/page";
+import { RaftLesson } from "../lessons/raft/page";
 import type { LessonText } from "../lessons/text-types";
 
 /** Returns the HTML of the front page in its initial state. */
@@ -20,7 +22,12 @@ export function prerender(): string {
 
 /** Returns the prerendered HTML and metadata of the page of every bug, lesson and exercise. */
 export function subpages(): Subpage[] {
-  return [...bugSubpages(), ...lessons.map(lessonSubpage), ...exercises.map(prerenderExercise)];
+  const former = Object.keys(formerNames).map((name) => ({
+    ...lessonSubpage(findLesson(name) as LessonText),
+    name,
+    html: "",
+  }));
+  return [...bugSubpages(), ...former, ...lessons.map(lessonSubpage), ...exercises.map(prerenderExercise)];
 }
 
 /** The data of all bug pages, by path. A browser loads only the one that it shows. */
@@ -42,14 +49,22 @@ function bugSubpages(): Subpage[] {
   });
 }
 
-/** Prerenders the page of one lesson, without its simulation. */
+const raftPages = import.meta.glob<RaftPage>("../../engine/lessons/*.json", {
+  import: "default",
+  eager: true,
+});
+
+/** Prerenders the opening of one lesson. In the CAS track, its figure needs the engine. */
 function lessonSubpage(text: LessonText): Subpage {
+  const page = raftPages[`../../engine/lessons/${text.name}.json`];
   return {
     page: "lessons",
     name: text.name,
     title: text.title,
     description: text.objective,
-    html: renderToString(<LessonPage text={text} run={null} />),
+    html: renderToString(
+      page ? <RaftLesson text={text} page={page} /> : <LessonPage text={text} run={null} />,
+    ),
   };
 }
 

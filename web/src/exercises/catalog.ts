@@ -10,7 +10,7 @@ export interface ExerciseFile {
   source: string;
 }
 
-const sources = import.meta.glob<string>("../../../internal/teach/exercises/*.task", {
+const sources = import.meta.glob<string>("../../../teach/exercises/*.task", {
   query: "?raw",
   import: "default",
   eager: true,

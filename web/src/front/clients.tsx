@@ -1,83 +1,48 @@
-import type { ClientState, Swap } from "../engine/types";
-import { ClientBox } from "../shared/figure/client";
-import { Note } from "../shared/figure/figure";
+import type { Tone } from "../engine/play";
+import type { ClientState } from "../engine/types";
+import { ClientCard } from "../shared/figure/client";
+import { ClientLine } from "../shared/figure/figure";
 import type { FigureLayout } from "../shared/figure/layout";
-import { px } from "../shared/geometry";
 import { millisecond } from "../shared/time";
 import type { Scene } from "./scene";
 
 /** A request that is pending for longer than this simulated time is labelled "no response". */
 const overdueAfter = 60 * millisecond;
 
-/** Returns what has gone wrong for `client` at the simulated time `now`, or "". */
-function clientNote(client: ClientState, now: number, abbreviated: boolean): string {
+/** Returns how a client's last request has ended at the simulated time `now`, and the tone for that. */
+function outcomeOf(client: ClientState, now: number, isShort: boolean): [string, Tone] {
   const isUnanswered = client.request ? now - client.since > overdueAfter : client.outcome === "unknown";
-  if (isUnanswered) return "no response";
-  return client.conflict ? `no: it was ${abbreviated ? "" : "already "}${client.conflict}` : "";
+  if (isUnanswered) return ["no response", "harm"];
+  if (client.conflict) return [`${isShort ? "" : "no: "}it was ${client.conflict}`, "no"];
+  if (client.request) return ["waiting", "request"];
+  return client.outcome === "refused" ? ["refused", "no"] : [client.response && "OK", "request"];
 }
 
-/** Draws the front page's clients, and annotates the first with its latest compare-and-swap. */
-export function Clients({ scene: { frame, swap }, layout }: { scene: Scene; layout: FigureLayout }) {
+/** The front page's clients. A card keeps its compare-and-swap until the next request. */
+export function Clients({ scene: { frame, swaps }, layout }: { scene: Scene; layout: FigureLayout }) {
+  const { compact, scale } = layout;
   return (
     <>
-      {layout.clients.map((at, i) => {
+      {layout.clients.map((box, i) => {
         const client = frame.clients[i];
-        const member = layout.members[(client?.member ?? 0) - 1];
         if (!client) return null;
-        const note = clientNote(client, frame.time, layout.compact);
-        const { compact, scale } = layout;
-        const [width, height] = compact ? [66, 30] : [86 * scale, 36 * scale];
+        const [caption, tone] = outcomeOf(client, frame.time, compact);
+        const swap = client.request ? client.swap : swaps[i];
+        const text = swap ? `if ${swap.expected}, ${compact ? "then" : "make it"} ${swap.next}` : "read it";
         return (
           <g key={client.name}>
-            <ClientBox
-              at={at}
-              member={member}
-              width={width}
-              height={height}
-              fontSize={compact ? 13 : 16 * scale}
-            >
-              client {client.name}
-            </ClientBox>
-            {note !== "" && (
-              <Note
-                at={{ x: i === 0 ? at.x + width / 2 : layout.width, y: at.y + height / 2 + 20 * scale }}
-                lines={[note]}
-                size={compact ? 13 : 16 * scale}
-                kind={note === "no response" ? "bad f-end" : "compare f-end"}
-              />
-            )}
-            {!compact && i === 0 && (
-              <SwapAnnotation x={at.x + 60 * scale} y={at.y} scale={scale} swap={swap} />
-            )}
+            <ClientLine layout={layout} client={i} member={client.member} />
+            <ClientCard
+              box={box}
+              name={compact ? client.name : `client ${client.name}`}
+              caption={caption}
+              tone={tone}
+              requests={[{ text, response: "", tone }]}
+              size={compact ? 12 : 14 * scale}
+            />
           </g>
         );
       })}
-    </>
-  );
-}
-
-/** Draws a compare-and-swap as three lines of text: if, then, else. */
-function SwapAnnotation({ x, y, scale, swap }: { x: number; y: number; scale: number; swap: Swap }) {
-  const lines = [
-    ["if", `it is ${swap.expected}`],
-    ["then", `make it ${swap.next}`],
-    ["else", "read again"],
-  ];
-  return (
-    <>
-      {lines.map(([word, rest], i) => (
-        <g key={word} font-size={16 * scale}>
-          <text class="f-start" x={px(x)} y={px(y + (6 + (i - 1) * 24) * scale)} font-weight="650">
-            {word}
-          </text>
-          <text class="f-start f-soft" x={px(x + 46 * scale)} y={px(y + (6 + (i - 1) * 24) * scale)}>
-            {rest}
-          </text>
-        </g>
-      ))}
-      <text class="f-start f-soft" x={px(x)} y={px(y + 56 * scale)} font-size={14 * scale}>
-        compare-and-swap
-      </text>
     </>
   );
 }

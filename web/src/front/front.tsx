@@ -1,9 +1,10 @@
 import type { ReadonlySignal } from "@preact/signals";
-import { useRef, useState } from "preact/hooks";
+import { useMemo, useRef, useState } from "preact/hooks";
 import { Figure, LogEntry, Note, scissorsPath } from "../shared/figure/figure";
 import { quorumSize } from "../shared/figure/frame";
-import { type FigureLayout, layOutFigure } from "../shared/figure/layout";
-import type { Point } from "../shared/geometry";
+import { type FigureLayout, layOutFigure, routerOf } from "../shared/figure/layout";
+import type { Shape } from "../shared/figure/routes";
+import { pageUrl } from "../shared/site";
 import { SiteHeader } from "../shared/site-header";
 import { useMediaQuery, useSize } from "../shared/size";
 import { Clients } from "./clients";
@@ -26,6 +27,11 @@ export function FrontPage({ scene: now, onToggle }: FrontProps) {
   const figure = <Cluster scene={scene} onToggle={onToggle} preview={preview} />;
   const button = <IsolateButton scene={scene} onToggle={onToggle} onPreview={setPreview} />;
   const state = <Status scene={scene} />;
+  const invitation = (
+    <a class="link-button invitation" href={pageUrl("lessons", "01-two-answers")}>
+      Invent Raft yourself →
+    </a>
+  );
   return (
     <>
       <SiteHeader />
@@ -37,10 +43,12 @@ export function FrontPage({ scene: now, onToggle }: FrontProps) {
             </h1>
             {!narrow && button}
             {!narrow && state}
+            {!narrow && invitation}
           </div>
           {figure}
           {narrow && state}
           {narrow && button}
+          {narrow && invitation}
         </section>
         <SiteLinks />
       </main>
@@ -101,7 +109,8 @@ interface ClusterProps {
 function Cluster({ scene, onToggle, preview }: ClusterProps) {
   const box = useRef<HTMLDivElement>(null);
   const { width, height } = useSize(box, { width: 780, height: 580 });
-  const layout = layOutFigure(width, height, 5);
+  const layout = useMemo(() => layOutFigure(width, height, 5), [width, height]);
+  const notes = placeNotes(scene, layout);
   return (
     <div class="figure fig" ref={box}>
       <Figure
@@ -109,58 +118,63 @@ function Cluster({ scene, onToggle, preview }: ClusterProps) {
         layout={layout}
         isolated={scene.isolated}
         previewed={preview && scene.isolated.length === 0 ? (scene.leader?.id ?? 0) : 0}
+        reserved={notes}
         onMember={onToggle}
         background={<Clients scene={scene} layout={layout} />}
       >
-        <MemberNotes scene={scene} layout={layout} />
+        {notes.map((note) => (
+          <Annotation key={note.id} note={note} scale={layout.scale} />
+        ))}
       </Figure>
     </div>
   );
 }
 
-/** Annotates isolated members, candidates, and the uncommitted entry of an isolated leader. */
-function MemberNotes({ scene, layout }: { scene: Scene; layout: FigureLayout }) {
-  const { frame, isolated, stranded } = scene;
+/** A remark beside a member, below its stranded entry if it has one. */
+type MemberNote = Shape & {
+  id: number;
+  lines: string[];
+  kind: string;
+  size: number;
+  stranded: Scene["stranded"];
+};
+
+/** Returns the notes on isolated members and candidates, as far as there is room for them. */
+function placeNotes(scene: Scene, layout: FigureLayout): MemberNote[] {
+  const { frame, isolated } = scene;
+  const router = routerOf(layout);
   const size = layout.compact ? 14 : 17 * layout.scale;
-  const beside = (id: number): Point => {
-    const at = layout.members[id - 1] ?? { x: 0, y: 0 };
-    return { x: at.x - layout.radius - (layout.compact ? 52 : 78 * layout.scale), y: at.y - 8 };
-  };
+  const notes: MemberNote[] = [];
+  for (const { id, name } of frame.members) {
+    const stranded = scene.stranded?.member === id ? scene.stranded : undefined;
+    const [kind = "", ...lines] = isolated.includes(id)
+      ? ["bad", "no majority:", `1 of ${frame.members.length}`]
+      : candidates(scene).some((m) => m.id === id)
+        ? ["vote", `needs ${quorumSize(frame)} votes`]
+        : [];
+
+    const room = { width: size * 6.6, height: size * (1.3 * lines.length + (stranded ? 2 : 0)) };
+    const [box] = room.height > 0 ? router.placesBeside(router.shapes.get(name) as Shape, room, notes) : [];
+    if (box) notes.push({ ...box, id, lines, kind, size, stranded });
+  }
+  return notes;
+}
+
+function Annotation({ note, scale }: { note: MemberNote; scale: number }) {
+  const { x, size, stranded } = note;
+  const y = note.y - note.height / 2 + size;
   return (
     <>
-      {isolated.map((id) => (
-        <Note
-          key={id}
-          at={beside(id)}
-          lines={["no majority:", `1 of ${frame.members.length}`]}
-          size={size}
-          kind="bad"
-        />
-      ))}
-      {candidates(scene)
-        .slice(0, layout.compact ? 1 : 2)
-        .map((m) => {
-          const at = layout.members[m.id - 1] ?? { x: 0, y: 0 };
-          const below = { x: at.x, y: at.y + layout.radius + size * 1.1 };
-          return (
-            <Note
-              key={m.id}
-              at={below}
-              lines={[`needs ${quorumSize(frame)} votes`]}
-              size={size}
-              kind="vote"
-            />
-          );
-        })}
       {stranded && (
         <LogEntry
-          at={{ x: beside(stranded.member).x, y: beside(stranded.member).y - size * 1.9 }}
-          scale={layout.scale}
+          at={{ x, y }}
+          scale={scale}
           label="+1"
           term={stranded.entry.term}
           overwritten={stranded.replaced}
         />
       )}
+      <Note {...note} at={{ x, y: stranded ? y + 2 * size : y }} />
     </>
   );
 }

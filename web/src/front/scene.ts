@@ -1,4 +1,5 @@
-import type { Entry, Frame, Swap } from "../engine/types";
+import type { Entry } from "../engine/display";
+import type { Frame, Swap } from "../engine/types";
 import { type FigureFrame, type FigureMember, quorumSize } from "../shared/figure/frame";
 import { millisecond } from "../shared/time";
 
@@ -16,8 +17,8 @@ export interface Scene {
   wasStopped: boolean;
   /** A write that an isolated leader could not commit, and whether a later leader has replaced it. */
   stranded?: { member: number; entry: Entry; replaced: boolean } | undefined;
-  /** The first client's latest compare-and-swap, which stays visible after its response. */
-  swap: Swap;
+  /** Each client's latest compare-and-swap, which stays visible after its response. */
+  swaps: (Swap | undefined)[];
   /** The client whose compare-and-swap has just failed, and when. */
   failure?: { client: string; at: number } | undefined;
 }
@@ -44,7 +45,7 @@ export function candidates({ frame, isolated, leader }: Scene): FigureMember[] {
 /** Returns the scene that follows `before`, for the engine's next frame. */
 export function nextScene(before: Scene, frame: Frame, isolated: readonly number[]): Scene {
   const scene = { ...before, frame, isolated, leader: frame.members.find((m) => m.id === frame.leader) };
-  scene.swap = frame.clients[0]?.swap ?? before.swap;
+  scene.swaps = frame.clients.map((c, i) => c.swap ?? before.swaps[i]);
 
   // The visitor's last click is forgotten after two more increments.
   if (isolated !== before.isolated) {
@@ -103,5 +104,5 @@ export const initialScene: Scene = {
   countAtClick: 17,
   returned: [],
   wasStopped: false,
-  swap: { expected: "17", next: "18" },
+  swaps: [{ expected: "17", next: "18" }],
 };

@@ -45,7 +45,10 @@ async function openInitialRun(player: Player): Promise<void> {
   if (saved && saved !== "bad" && !urlParams.file && saved.link === urlParams.link && mayResume) {
     if (await resumeVisit(player, saved)) return;
   }
-  if (!(await openFromUrl(player))) await openExample(player, defaultExample?.name ?? "");
+  // The first fault is the visitor's. Only a link to a moment or to a panel expects a run in which something happens.
+  const isPlainVisit = urlParams.at === null && !urlParams.embed;
+  if (!(await openFromUrl(player)))
+    await openExample(player, isPlainVisit ? "first-visit" : (defaultExample?.name ?? ""));
 }
 
 /** Whether this page load is a reload or a back/forward navigation. */

@@ -1,6 +1,6 @@
 import type { Lesson } from "../engine/lesson";
 import { Marked, noBreakEquations } from "../shared/prose";
-import type { LessonRun } from "./run";
+import type { StoreRun } from "./store/run";
 
 /** What the engine says about the last move. */
 export function Narration({ view }: { view: Lesson }) {
@@ -20,7 +20,7 @@ export function Narration({ view }: { view: Lesson }) {
 }
 
 /** Says so if the remaining goals are out of reach, or a command has failed. */
-export function Trouble({ run }: { run: LessonRun }) {
+export function Trouble({ run }: { run: StoreRun }) {
   const view = run.view.value;
   const leaveDeadEnd = async () => {
     for (let moves = view?.moves ?? 0; moves > 0 && run.view.value?.deadEnd; moves--) await run.undo();

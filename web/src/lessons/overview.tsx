@@ -2,13 +2,28 @@ import { exercises, exerciseUrl, isSolved } from "../exercises/catalog";
 import { pageUrl, rulesUrl } from "../shared/site";
 import { SiteHeader } from "../shared/site-header";
 import { termClass } from "../shared/term";
-import { lessons } from "./lessons";
+import { coreLessons, lessons } from "./lessons";
 import { completedLessons } from "./progress";
 
-/** The two tracks of the course. */
-const tracks = [
-  { track: "raft", title: "Raft", text: "How a cluster agrees on one log, and what it survives." },
-  { track: "cas", title: "Transactions and CAS", text: "How to write correct clients. It needs no Raft." },
+/** The parts of the course. */
+const parts = [
+  {
+    title: "Invent Raft",
+    text: "Break it and fix it, eight times.",
+    list: coreLessons,
+    End: FinalExercise,
+  },
+  {
+    title: "Going further",
+    text: "What a real cluster needs as well.",
+    list: lessons.filter((l) => l.track === "raft" && !coreLessons.includes(l)),
+  },
+  {
+    title: "Transactions and CAS",
+    text: "How to write correct clients. It needs no Raft.",
+    list: lessons.filter((l) => l.track === "cas"),
+    End: ExerciseList,
+  },
 ];
 
 /** The list of lessons. Completed ones have a solid border, and the next one has a ring. */
@@ -37,30 +52,28 @@ export function Overview() {
           )}
         </div>
         <div class="lesson-groups">
-          {tracks.map(({ track, title, text }, i) => (
-            <section key={track}>
+          {parts.map(({ title, text, list, End }, i) => (
+            <section key={title}>
               <h2>{title}</h2>
               <p>{text}</p>
               <ol class={termClass(i + 1)}>
-                {lessons
-                  .filter((l) => l.track === track)
-                  .map((l) => {
-                    const isDone = completedLessons.value.includes(l.name);
-                    return (
-                      <li key={l.name} class={isDone ? "done" : l === next ? "now" : ""}>
-                        <a href={pageUrl("lessons", l.name)}>
-                          <i>{l.number}</i>
-                          <b>
-                            {l.title} <small>{l.minutes} min</small>
-                          </b>
-                          {isDone && <span class="visually-hidden">Done.</span>}
-                          <span>{l.objective}</span>
-                        </a>
-                      </li>
-                    );
-                  })}
+                {list.map((l) => {
+                  const isDone = completedLessons.value.includes(l.name);
+                  return (
+                    <li key={l.name} class={isDone ? "done" : l === next ? "now" : ""}>
+                      <a href={pageUrl("lessons", l.name)}>
+                        <i>{l.number}</i>
+                        <b>
+                          {l.title} <small>{l.minutes} min</small>
+                        </b>
+                        {isDone && <span class="visually-hidden">Done.</span>}
+                        <span>{l.objective}</span>
+                      </a>
+                    </li>
+                  );
+                })}
               </ol>
-              {track === "cas" ? <ExerciseList /> : <FinalExercise />}
+              {End && <End />}
             </section>
           ))}
         </div>

@@ -1,36 +1,33 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { exercises, exerciseUrl } from "../exercises/catalog";
-import { LessonBlanks } from "../rules/blank";
 import { EmbedButton } from "../shared/embed-button";
-import { GoalLine, HandInLink } from "../shared/goal";
-import { InlineText, Prose } from "../shared/prose";
-import { pageUrl, rulesUrl, terminalUrl } from "../shared/site";
+import { GoalLine } from "../shared/goal";
+import { Prose } from "../shared/prose";
+import { pageUrl, terminalUrl } from "../shared/site";
 import { useMediaQuery } from "../shared/size";
-import { choose, ExperimentControls, Plot } from "./experiment";
+import { LecturerNotes } from "./lecturer";
 import { lessons } from "./lessons";
 import { Narration, Trouble } from "./narration";
 import { markCompleted } from "./progress";
 import { Prediction, PredictionResult } from "./question";
 import { Quiz } from "./quiz";
-import type { LessonRun, StartOptions } from "./run";
 import { loadLesson, saveLesson } from "./saved-lesson";
 import { useShortcuts } from "./shortcuts";
+import type { StoreRun } from "./store/run";
 import type { LessonText, Section } from "./text-types";
 
 interface LessonPageProps {
   text: LessonText;
   /** It is null during prerendering. */
-  run: LessonRun | null;
-  /** Homework has no Show buttons and no experiment, and ends with a link to hand in. */
-  isHomework?: boolean;
+  run: StoreRun | null;
 }
 
-/** A lesson: an essay beside its figure, and then a quiz or an exercise. */
+/** A lesson of the CAS track: an essay beside its figure, and then a quiz or an exercise. */
 export function LessonPage(props: LessonPageProps) {
   const { text, run } = props;
   const [inQuiz, setInQuiz] = useState(false);
-  useShortcuts(inQuiz ? null : run);
+  useShortcuts(inQuiz || !run ? {} : { back: () => void run.undo(), other: (key) => run.onKey(key) });
   return (
     <>
       <header class="site-header">
@@ -41,9 +38,7 @@ export function LessonPage(props: LessonPageProps) {
           All lessons
         </a>
         <span class="lesson-number">
-          {props.isHomework
-            ? `Homework: lesson ${text.number}`
-            : `Lesson ${text.number} of ${lessons.length}`}
+          Lesson {text.number} of {lessons.length}
         </span>
       </header>
       <main class="lesson" data-track={inQuiz ? "quiz" : text.track}>
@@ -62,10 +57,8 @@ export function LessonPage(props: LessonPageProps) {
 }
 
 /** All of a lesson's text, with the current section marked, and the figure. */
-function Essay({ text, run, isHomework, onQuiz }: LessonPageProps & { onQuiz: () => void }) {
+function Essay({ text, run, onQuiz }: LessonPageProps & { onQuiz: () => void }) {
   const view = run?.view.value;
-  const changes = run?.changes?.value ?? [];
-  const experiment = isHomework ? undefined : text.experiment;
   const isNarrow = useIsNarrow();
   const { current, next, isDone, replay } = useCurrentSection(text, run);
   // Record a completed lesson before the browser paints, in case the user leaves the page immediately.
@@ -75,65 +68,38 @@ function Essay({ text, run, isHomework, onQuiz }: LessonPageProps & { onQuiz: ()
 
   const movesUpTo = (goal: number) => text.goals.slice(0, goal + 1).flatMap((s) => s.moves ?? []);
   const last = text.goals.length;
-  const script = experiment?.moves ?? movesUpTo(last);
-  // A message has another ID under another rule, so what the learner did to one can't be repeated.
-  const ownMoves = run?.moves.value?.filter((move) => !move.startsWith("at ")) ?? [];
-  const controls = experiment && run && (
-    <ExperimentControls
-      experiment={experiment}
-      changes={changes}
-      onChange={(to) => replay(last, ownMoves.length > 0 ? ownMoves : script, { changes: to })}
-    />
-  );
-  const showOtherRule = () => {
-    const other = experiment?.rules.find((rule) => rule.changes.length > 0);
-    if (experiment && other)
-      replay(last, script, { changes: choose(experiment.rules, other, []), animate: true });
-  };
-  // The other track says more about a move than fits beside its figure.
-  const narration = view && text.track === "cas" && <Narration view={view} />;
+  const narration = view && <Narration view={view} />;
   return (
     <>
       <h1>{text.title}</h1>
       <section class="stage" aria-label="The run">
-        {run && <Toolbar text={text} run={run} isHomework={isHomework} />}
+        {run && <Toolbar text={text} run={run} />}
         <div class="scene">
           {run?.stage()}
           {run && <Trouble run={run} />}
         </div>
-        {isNarrow ? narration : controls}
+        {isNarrow && narration}
       </section>
       <div class="lesson-text">
         <Prose blocks={text.intro} />
         <Guess text={text} run={run} reveal={isDone} />
         {text.goals.map((section, i) => {
           const goal = view?.goals[i];
-          const show = () => replay(i, movesUpTo(i), { changes: [], animate: true });
+          const show = () => replay(i, movesUpTo(i));
           return (
-            <Part
-              key={i}
-              section={section}
-              isCurrent={i === current}
-              onShow={section.moves && !isHomework && show}
-            >
-              {goal && changes.length === 0 && <GoalLine goal={goal} isNext={i === next} />}
-              {!isNarrow && i === Math.min(current, last - 1) && narration}
+            <Part key={i} section={section} isCurrent={i === current} onShow={section.moves && show}>
+              {goal && <GoalLine goal={goal} isNext={i === next} />}
+              {!isNarrow && i === current && narration}
             </Part>
           );
         })}
-        {experiment && (
-          <Part section={experiment} isCurrent={current === last} onShow={script.length > 0 && showOtherRule}>
-            {isNarrow && controls}
-            {experiment.plot && <Plot experiment={experiment} changes={changes} />}
-          </Part>
-        )}
-        {isHomework && run && <HandIn run={run} isDone={isDone} />}
-        {!isHomework && run && <LessonBlanks lesson={text.name} />}
-        <Part section={text.summary}>{!isHomework && <WaysOn text={text} onQuiz={onQuiz} />}</Part>
-        <Part section={text.reference}>
-          {text.track === "cas" && <TerminalLink section={text.reference} />}
+        <Part section={text.summary}>
+          <WaysOn text={text} onQuiz={onQuiz} />
         </Part>
-        {!isHomework && <LecturerNotes text={text} />}
+        <Part section={text.reference}>
+          <TerminalLink section={text.reference} />
+        </Part>
+        <LecturerNotes text={text} />
       </div>
       <p class="visually-hidden" role="status">
         {view && `${view.goals.filter((g) => g.reached).length} of ${last} goals reached`}
@@ -143,27 +109,24 @@ function Essay({ text, run, isHomework, onQuiz }: LessonPageProps & { onQuiz: ()
 }
 
 /**
- * Returns the index of the section that the figure is at, where the experiment follows the goals, and that of
+ * Returns the index of the section that the figure is at, and that of
  * the next goal. `replay` makes moves on behalf of a section, which then stays the current one.
  */
-function useCurrentSection(text: LessonText, run: LessonRun | null) {
+function useCurrentSection(text: LessonText, run: StoreRun | null) {
   const [shown, setShown] = useState<{ section: number; moves: readonly string[] }>();
   const last = text.goals.length;
   const firstOpen = run?.view.value?.goals.findIndex((g) => !g.reached) ?? 0;
 
-  // A goal stays the next one until the move that reaches it has been shown to its end.
-  const next = useRef(0);
-  if (!run?.playing?.value) next.current = firstOpen < 0 ? last : firstOpen;
+  const next = firstOpen < 0 ? last : firstOpen;
+  const isShown = shown && String(shown.moves) === String(run?.moves.value);
+  const current = isShown ? shown.section : Math.min(next, last - 1);
 
-  let current = run?.changes?.value.length ? last : next.current;
-  if (shown && String(shown.moves) === String(run?.moves.value)) current = shown.section;
-  if (!text.experiment) current = Math.min(current, last - 1);
-  const replay = (section: number, moves: readonly string[], options: StartOptions) => {
+  const replay = (section: number, moves: readonly string[]) => {
     setShown({ section, moves });
     if (!isFigureSticky()) document.querySelector(".scene")?.scrollIntoView({ block: "nearest" });
-    void run?.start(moves, options);
+    void run?.start(moves);
   };
-  return { current, next: next.current, isDone: next.current === last, replay };
+  return { current, next, isDone: next === last, replay };
 }
 
 /** Whether the figure is above the text, rather than beside it. An embedded figure has no text. */
@@ -171,10 +134,9 @@ function useIsNarrow(): boolean {
   return useMediaQuery("(max-width: 1000px)") && !document.documentElement.hasAttribute("data-figure");
 }
 
-/** Whether the figure stays on the screen. A tall one on a phone does not. */
+/** Whether the figure stays on the screen. On a phone, the stage has no box, and scrolls with the text. */
 function isFigureSticky(): boolean {
-  const boxes = [...document.querySelectorAll(".stage, .scene")];
-  return boxes.some((box) => getComputedStyle(box).position === "sticky");
+  return Boolean(document.querySelector(".stage")?.getClientRects().length);
 }
 
 /** A section of the essay. It scrolls into view when it becomes the current one. */
@@ -223,20 +185,9 @@ function Guess({ text, run, reveal }: LessonPageProps & { reveal: boolean }) {
 }
 
 /** The buttons that apply to every lesson. */
-function Toolbar({
-  text,
-  run,
-  isHomework,
-}: {
-  text: LessonText;
-  run: LessonRun;
-  isHomework: boolean | undefined;
-}) {
+function Toolbar({ text, run }: { text: LessonText; run: StoreRun }) {
   const moves = run.moves.value ?? [];
-  const state = new URLSearchParams([
-    ...moves.map((move) => ["move", move]),
-    ...(run.changes?.value ?? []).map((change) => ["with", change]),
-  ]);
+  const state = new URLSearchParams(moves.map((move) => ["move", move]));
   const button = (label: string, onClick: () => unknown, enabled = true) => (
     <button
       type="button"
@@ -250,33 +201,9 @@ function Toolbar({
   return (
     <div class="controls">
       {button("Undo", () => run.undo(), moves.length > 0)}
-      {button("Start over", () => run.start([], { changes: [] }), state.size > 0)}
-      {run.openInLab && !isHomework && button("Open in the lab", () => run.openInLab?.())}
-      {!isHomework && (
-        <EmbedButton key={String(state)} title={text.title} label="Embed" state={String(state)} />
-      )}
+      {button("Start over", () => run.start(), state.size > 0)}
+      <EmbedButton key={String(state)} title={text.title} label="Embed" state={String(state)} />
     </div>
-  );
-}
-
-/** The link that a student hands in, once the run would get full marks. */
-function HandIn({ run, isDone }: { run: LessonRun; isDone: boolean }) {
-  const [result, setResult] = useState<{ url: string; reason: string }>();
-  const moves = run.moves.value;
-  useEffect(() => {
-    setResult(undefined);
-    if (isDone && moves) void run.handIn?.().then(setResult);
-  }, [run, isDone, moves]);
-
-  const section = { title: "Hand it in", blocks: [] };
-  return (
-    <Part section={section} isCurrent={isDone}>
-      <div role="status">
-        {!result && <p>Reach all goals, and the link to hand in appears here.</p>}
-        {result?.reason && <p>This run does not count: {result.reason}.</p>}
-        {result?.reason === "" && <HandInLink url={result.url} />}
-      </div>
-    </Part>
   );
 }
 
@@ -314,35 +241,9 @@ function TerminalLink({ section }: { section: Section }) {
 function NextLink({ text, secondary }: { text: LessonText; secondary?: boolean }) {
   const next = lessons[lessons.indexOf(text) + 1];
   const kind = secondary ? "link-button" : "primary-button";
-  if (text.track === "raft" && next?.track !== "raft") {
-    return (
-      <a class={kind} href={rulesUrl()}>
-        Final exercise: Write Figure 2
-      </a>
-    );
-  }
   return (
     <a class={kind} href={pageUrl("lessons", next?.name)}>
       {next ? `Next: ${next.title}` : "All lessons"}
     </a>
-  );
-}
-
-/** A collapsed section with the lesson's teaching notes. */
-function LecturerNotes({ text }: { text: LessonText }) {
-  return (
-    <details class="notes lecturer">
-      <summary>For the lecturer</summary>
-      <dl>
-        {text.notes.map(({ label, text: spans }) => (
-          <div key={label}>
-            <dt>{label}</dt>
-            <dd>
-              <InlineText spans={spans} />
-            </dd>
-          </div>
-        ))}
-      </dl>
-    </details>
   );
 }

@@ -1,6 +1,5 @@
 import type { ComponentChild } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { Logs } from "../shared/figure/logs";
 import { Marked, noBreakEquations } from "../shared/prose";
 import type { QuizQuestion } from "./text-types";
 
@@ -53,7 +52,6 @@ export function Quiz({ questions, onPassed, next }: QuizProps) {
         </h2>
       </div>
       <section class="stage" aria-label="What the question is about">
-        {q.logs && <Logs rows={q.logs} />}
         {q.lines && <pre class="transcript">{q.lines.join("\n")}</pre>}
       </section>
       <form class="lesson-text" onSubmit={submit}>

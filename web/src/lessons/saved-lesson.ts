@@ -3,8 +3,6 @@ import { readSetting, writeSetting } from "../shared/storage";
 /** What the learner has done in a lesson. A run is a pure function of its moves, so they restore it. */
 export interface SavedLesson {
   moves: readonly string[];
-  /** The statements that the switch and the slider have changed. */
-  changes: readonly string[];
   /** The answer to the opening question, or null. */
   guess: string | null;
 }
@@ -24,14 +22,13 @@ const storageKey = (name: string) => `castaway.lesson.${name}`;
 export function loadLesson(name: string): SavedLesson {
   const text = readSetting(storageKey(name), "sessionStorage") ?? "";
   try {
-    const { moves, changes, guess } = JSON.parse(text.slice(0, maxStoredLength));
+    const { moves, guess } = JSON.parse(text.slice(0, maxStoredLength));
     return {
       moves: strings(moves),
-      changes: strings(changes),
       guess: typeof guess === "string" ? guess : null,
     };
   } catch {
-    return { moves: [], changes: [], guess: null };
+    return { moves: [], guess: null };
   }
 }
 

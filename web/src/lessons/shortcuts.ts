@@ -1,32 +1,38 @@
-import { useEffect } from "preact/hooks";
-import { presenter, screenBlanked, togglePresenter } from "../shared/theme";
-import type { LessonRun } from "./run";
+import { useLayoutEffect } from "preact/hooks";
+import { presenter, togglePresenter } from "../shared/theme";
 
-/**
- * Handles a key, and reports whether it has a meaning. Page Up and Page Down, which slide remotes send, have
- * one only in the presenter theme.
- */
-function handleKey(key: string, run: LessonRun): boolean {
-  if (key.startsWith("Page") && !presenter.value) return false;
-  if (run.onKey?.(key)) return true;
-  if (key === "ArrowLeft" || key === "PageUp") void run.undo();
-  else if (key === "p") togglePresenter();
-  else if (key === "b" || key === ".") screenBlanked.value = !screenBlanked.value;
-  else return false;
-  return true;
+/** What the keys do in a lesson. */
+interface Shortcuts {
+  next?: (() => void) | undefined;
+  back?: (() => void) | undefined;
+  /** Handles any other key, and reports whether it has a meaning. */
+  other?: (key: string) => boolean;
 }
 
-/** Installs the lesson's keyboard shortcuts. Keys that the focused element handles are ignored. */
-export function useShortcuts(run: LessonRun | null): void {
-  useEffect(() => {
-    if (!run) return;
+/** Installs a lesson's keyboard shortcuts. Page Up and Page Down, which slide remotes send, need the presenter theme. */
+export function useShortcuts({ next, back, other }: Shortcuts): void {
+  useLayoutEffect(() => {
     const onKeyDown = (event: KeyboardEvent) => {
       if (event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return;
-      const consumers = event.key === " " ? "button, a, summary, input, textarea" : "input, textarea";
-      if (!(event.target as Element).closest?.(consumers) && handleKey(event.key, run))
-        event.preventDefault();
+      const consumers = event.key.startsWith("Arrow")
+        ? "input, textarea"
+        : "input:not([type=radio]), textarea";
+      if ((event.target as Element).closest?.(consumers)) return;
+
+      const remote = presenter.value ? { PageDown: next, PageUp: back } : {};
+      const actions: Record<string, Shortcuts["next"]> = {
+        ArrowRight: next,
+        ArrowLeft: back,
+        p: togglePresenter,
+        P: togglePresenter,
+        ...remote,
+      };
+      const action = actions[event.key];
+      const isHandled = other?.(event.key);
+      if (!isHandled) action?.();
+      if (isHandled || action) event.preventDefault();
     };
     addEventListener("keydown", onKeyDown);
     return () => removeEventListener("keydown", onKeyDown);
-  }, [run]);
+  }, [next, back, other]);
 }

@@ -1,80 +1,101 @@
 import { effect } from "@preact/signals";
 import { render } from "preact";
-import { WorkerEngine } from "../engine/client";
+import type { Page } from "../engine/raft-page";
 import { showExercise } from "../exercises/start";
-import { withStopAlert } from "../shared/engine-stopped";
-import { prefersReducedMotion } from "../shared/motion";
 import { registerServiceWorker } from "../shared/offline";
-import { startAnimationLoop } from "../shared/playback/animation-loop";
-import { Player } from "../shared/playback/player";
 import { applyFigureOnly, currentSubpage } from "../shared/site";
+import { readSetting, writeSetting } from "../shared/storage";
 import { applyTheme } from "../shared/theme";
-import { lessons, sourceOf } from "./lessons";
+import { findLesson, sourceOf } from "./lessons";
 import { Overview } from "./overview";
 import { LessonPage } from "./page";
-import { RaftRun } from "./raft/run";
-import { RaftStage } from "./raft/stage";
-import type { LessonRun } from "./run";
+import { RaftLesson } from "./raft/page";
+import { formatPlace, opening, type Place, parsePlace } from "./raft/place";
 import { loadLesson, saveLesson } from "./saved-lesson";
 import { StoreRun } from "./store/run";
+import type { LessonText } from "./text-types";
+
+/** Loaders of the Raft lessons' runs, which teach/internal/lessonsgen writes during the build. */
+const pages = import.meta.glob<Page>("../../engine/lessons/*.json", { import: "default" });
 
 /** Renders the lesson that the URL names, or else the overview. */
 export function startLessons(root: HTMLElement): void {
   applyTheme();
   applyFigureOnly();
-  let player: Player | undefined;
-  let run: LessonRun | undefined;
+
   const show = () => {
+    const { hash } = location;
     const name = currentSubpage("lessons").replace(/&.*/, "");
-    const text = lessons.find((l) => l.name === name);
+    const link = new URLSearchParams(hash.replace(/^[^&]*/, ""));
+    const text = findLesson(name);
     document.title = `${text?.title ?? "Lessons"} · Castaway`;
-    run?.close?.();
-    run = undefined;
-    const link = new URLSearchParams(location.hash.replace(/^[^&]*/, ""));
-    if (showExercise(name, root)) return;
-    if (name === "rules") {
-      // The reader may have moved on by the time that the page is loaded.
-      const { hash } = location;
-      import("../rules/page").then(
-        ({ showRules }) => hash === location.hash && showRules(link, root),
+
+    // The reader may have moved on by the time that a page is loaded.
+    const whenLoaded = <T,>(loading: Promise<T> | undefined, then: (loaded: T) => void) =>
+      void loading?.then(
+        (loaded) => hash === location.hash && then(loaded),
         () =>
+          hash === location.hash &&
           render(<p role="alert">This page could not be loaded. Check your connection, and reload.</p>, root),
       );
-      return;
-    }
-    if (!text) {
-      render(<Overview />, root);
-      return;
-    }
 
-    // A link can carry moves for an embedded figure, or a student's seed. Homework is saved apart.
-    const seed = text.track === "raft" ? link.get("homework") : null;
-    const key = seed ? `${name}.${seed}` : name;
-    const isEmbedded = document.documentElement.hasAttribute("data-figure");
-    const saved = isEmbedded ? { moves: link.getAll("move"), changes: link.getAll("with") } : loadLesson(key);
-    const options = [...(text.experiment?.rules ?? []), ...(text.experiment?.values ?? [])];
-    const changes = saved.changes.filter((change) => options.some((o) => o.changes.includes(change)));
-
-    if (text.track === "cas") {
-      run = new StoreRun(sourceOf(name));
-    } else {
-      player ??= withStopAlert(new Player(() => new WorkerEngine()));
-      const lesson = { scenario: sourceOf(name), topics: text.topics, seed };
-      run = new RaftRun(player, lesson, prefersReducedMotion, (r) => <RaftStage run={r} text={text} />);
-    }
-    render(<LessonPage key={location.hash} text={text} run={run} isHomework={!!seed} />, root);
-    scrollTo(0, 0);
-
-    const opened = run;
-    const save = () => {
-      const moves = opened.moves.value;
-      if (moves) saveLesson(key, { moves, changes: opened.changes?.value ?? [] });
-    };
-    if (!isEmbedded) effect(save);
-    void run.start(saved.moves, { changes });
+    if (showExercise(name, root)) return;
+    if (name === "rules") whenLoaded(import("../rules/page"), ({ showRules }) => showRules(link, root));
+    else if (link.has("homework") && !isHomework(name, link))
+      render(
+        <p role="alert">This homework link is outdated or incomplete. Ask your lecturer for a new one.</p>,
+        root,
+      );
+    else if (!text) render(<Overview />, root);
+    else if (text.track === "cas") showStoreLesson(text, link, root);
+    else
+      whenLoaded(pages[`../../engine/lessons/${text.name}.json`]?.(), (page) =>
+        showRaftLesson(text, page, link, root),
+      );
   };
+
   addEventListener("hashchange", show);
   show();
-  startAnimationLoop((elapsedMs) => run?.tick?.(elapsedMs));
   registerServiceWorker();
+}
+
+/** Whether a link names a present Raft lesson and a seed. A former lesson had another task. */
+const isHomework = (name: string, link: URLSearchParams) =>
+  `../../engine/lessons/${name}.json` in pages && /^[1-9]\d{0,8}$/.test(link.get("homework") ?? "");
+
+/** An embedded figure takes its state from its link, and saves none. */
+const isEmbedded = () => document.documentElement.hasAttribute("data-figure");
+
+function showStoreLesson(text: LessonText, link: URLSearchParams, root: HTMLElement): void {
+  const run = new StoreRun(sourceOf(text.name));
+  render(<LessonPage key={location.hash} text={text} run={run} />, root);
+  scrollTo(0, 0);
+
+  effect(() => {
+    if (run.moves.value && !isEmbedded()) saveLesson(text.name, { moves: run.moves.value });
+  });
+  void run.start(isEmbedded() ? link.getAll("move") : loadLesson(text.name).moves);
+}
+
+function showRaftLesson(text: LessonText, page: Page, link: URLSearchParams, root: HTMLElement): void {
+  const homework = Number(link.get("homework")) || 0;
+  const key = `castaway.lesson.${text.name}.${homework}`;
+  const saved = parsePlace(
+    page,
+    isEmbedded() ? link : new URLSearchParams(readSetting(key, "sessionStorage") ?? ""),
+  );
+  const save = (place: Place) => isEmbedded() || writeSetting(key, formatPlace(place), "sessionStorage");
+
+  const initial: Place = homework ? { ...opening, phase: "free", moves: saved.moves } : saved;
+  render(
+    <RaftLesson
+      key={location.hash}
+      text={text}
+      page={page}
+      initial={initial}
+      onPlace={save}
+      homework={homework}
+    />,
+    root,
+  );
 }

@@ -6,10 +6,10 @@ import { type Blank, blanks } from "./sheet";
 
 const storageKey = (blank: Blank) => `castaway.rule.${blank.name}`;
 
-/** Returns the answer that was last typed into a blank, on any page. */
-export const savedAnswer = (blank: Blank) => readSetting(storageKey(blank)) ?? "";
+/** Returns the answer that was last typed into a blank. */
+const savedAnswer = (blank: Blank) => readSetting(storageKey(blank)) ?? "";
 
-export const saveAnswer = (blank: Blank, text: string) => writeSetting(storageKey(blank), text || null);
+const saveAnswer = (blank: Blank, text: string) => writeSetting(storageKey(blank), text || null);
 
 /** What the search has concluded about an answer. */
 export type Mark = "same" | "refuted" | "unrefuted";

@@ -1,9 +1,8 @@
 import type { ComponentChildren } from "preact";
-import { useRef, useState } from "preact/hooks";
+import { useRef } from "preact/hooks";
 import { classes } from "../shared/figure/logs";
-import { rulesUrl } from "../shared/site";
-import { type Mark, saveAnswer, savedAnswer } from "./answers";
-import { type Blank, blanks } from "./sheet";
+import type { Mark } from "./answers";
+import type { Blank } from "./sheet";
 
 /** The sign and the name of each verdict. */
 const marks: Record<Mark, [string, string]> = {
@@ -97,40 +96,5 @@ export function BlankLine({ blank, text, problem, mark, isOpen, onText, onFocus,
       </p>
       {children}
     </li>
-  );
-}
-
-/** The blanks that a lesson teaches, if any. Submitting them opens Write Figure 2. */
-export function LessonBlanks({ lesson }: { lesson: string }) {
-  const own = blanks.filter((b) => b.lesson === lesson);
-  const [texts, setTexts] = useState(() => Object.fromEntries(own.map((b) => [b.name, savedAnswer(b)])));
-  if (own.length === 0) return null;
-
-  const submit = (event: Event) => {
-    event.preventDefault();
-    location.assign(rulesUrl({ only: Object.keys(texts).join(), ...texts, run: "" }));
-  };
-  const edit = (blank: Blank, text: string) => {
-    saveAnswer(blank, text);
-    setTexts({ ...texts, [blank.name]: text });
-  };
-  return (
-    <form class="concept" onSubmit={submit}>
-      <h2>Write the rule</h2>
-      <ol class="w-sheet">
-        {own.map((b) => (
-          <BlankLine
-            key={b.name}
-            blank={b}
-            text={texts[b.name] ?? ""}
-            isOpen
-            onText={(text) => edit(b, text)}
-          />
-        ))}
-      </ol>
-      <button type="submit" class="link-button">
-        Try to break it
-      </button>
-    </form>
   );
 }

@@ -1,8 +1,8 @@
-import { useSignalEffect } from "@preact/signals";
+import { computed } from "@preact/signals";
 import { render } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { newSearchEngine } from "../engine/search";
-import { lessons } from "../lessons/lessons";
+import { coreLessons, lessons } from "../lessons/lessons";
 import { Marked } from "../shared/prose";
 import { pageUrl, rulesUrl } from "../shared/site";
 import { SiteHeader } from "../shared/site-header";
@@ -13,6 +13,9 @@ import { Verdicts } from "./verdicts";
 
 /** How long typing must pause before an error appears, in milliseconds. */
 const validationDelayMs = 700;
+
+/** The lesson that follows this page. */
+const further = lessons[coreLessons.length];
 
 /** Renders Write Figure 2 with the parameters of a link. */
 export function showRules(link: URLSearchParams, root: HTMLElement): void {
@@ -30,7 +33,11 @@ function RulesPage({ link }: { link: URLSearchParams }) {
     return () => answers.close();
   }, [answers, link]);
   // The address always has the answers, so that it can be reloaded, shared or handed in.
-  useSignalEffect(() => history.replaceState(null, "", rulesUrl(answers.params)));
+  // useSignalEffect would wait for the next frame, and a reload before that would lose the last edit.
+  useEffect(
+    () => computed(() => rulesUrl(answers.params)).subscribe((url) => history.replaceState(null, "", url)),
+    [answers],
+  );
 
   const submit = (event: Event) => {
     event.preventDefault();
@@ -87,6 +94,9 @@ function RulesPage({ link }: { link: URLSearchParams }) {
               />
             </label>
           )}
+          <p>
+            <a href={pageUrl("lessons", further?.name)}>Going further: {further?.title} →</a>
+          </p>
         </form>
         <Verdicts answers={answers} />
       </main>
@@ -178,7 +188,8 @@ function Syntax() {
           "Compare with `==`, `!=`, `<`, `<=`, `>` and `>=`.",
           "Combine with `and`, `or` and `not`, or with `&&`, `||` and `!`, and choose with `a ? b : c`.",
           "Numbers are whole, and have `+`, `-`, `*`, `/`, `%`, `min(a, b)` and `max(a, b)`. Division rounds towards 0.",
-          "The constants are `true`, `false` and, for a member, `none`.",
+          "The constants are `true`, `false` and, for a member, `none` or `null`.",
+          "The paper’s names work too, such as `votedFor`, `currentTerm` and `lastLogTerm`.",
         ].join(" ")}
       />
     </p>

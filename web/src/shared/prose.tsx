@@ -1,7 +1,7 @@
 import type { ComponentChild } from "preact";
 import { CodeText, RevisionPill } from "./figure/signs";
 
-/** A run of text with uniform formatting. This and the following types mirror the Go package internal/teach/markdown. */
+/** A run of text with uniform formatting. This and the following types mirror the Go package teach/internal/markdown. */
 export interface Span {
   text: string;
   bold?: boolean;

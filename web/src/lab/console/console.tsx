@@ -1,5 +1,6 @@
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { Frame, Op, OpOutcome, Problem, Watcher } from "../../engine/types";
+import type { OpOutcome } from "../../engine/display";
+import type { Frame, Op, Problem, Watcher } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
 import { pageUrl } from "../../shared/site";
 import { consoleMember } from "../state/view-state";

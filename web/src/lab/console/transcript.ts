@@ -1,4 +1,5 @@
-import type { Frame, Op, OpOutcome } from "../../engine/types";
+import type { OpOutcome } from "../../engine/display";
+import type { Frame, Op } from "../../engine/types";
 
 /** The fallback text for an operation that has no response text. */
 const outcomeTexts: Record<OpOutcome, string> = {

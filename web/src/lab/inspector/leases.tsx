@@ -1,4 +1,5 @@
-import type { Lease, Member, Watcher } from "../../engine/types";
+import type { Member } from "../../engine/display";
+import type { Lease, Watcher } from "../../engine/types";
 import { px } from "../../shared/geometry";
 import { formatDuration } from "../../shared/time";
 

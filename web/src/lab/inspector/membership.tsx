@@ -1,4 +1,4 @@
-import type { Membership } from "../../engine/types";
+import type { Membership } from "../../engine/display";
 import type { Player } from "../../shared/playback/player";
 import { openMenu } from "../stage/context-menu";
 import { ringMembers } from "../stage/member-status";

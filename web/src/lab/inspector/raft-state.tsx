@@ -1,4 +1,5 @@
-import type { Field, Inspection, Member, Peer } from "../../engine/types";
+import type { Member, Peer } from "../../engine/display";
+import type { Field, Inspection } from "../../engine/types";
 
 /**
  * A member's state variables, grouped as in Figure 2 of the Raft paper. Those that the last event changed

@@ -1,4 +1,5 @@
-import type { Key, Member, Store, ViewOptions } from "../../engine/types";
+import type { Member } from "../../engine/display";
+import type { Key, Store, ViewOptions } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
 import { updateViewOptions, viewOptions } from "../state/view-options";
 import { Deferred } from "../ui/deferred";

@@ -1,4 +1,5 @@
-import type { Frame, Member } from "../../engine/types";
+import type { Member } from "../../engine/display";
+import type { Frame } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
 import { millisecond } from "../../shared/time";
 import { currentExample, examples } from "../state/examples";

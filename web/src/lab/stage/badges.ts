@@ -1,4 +1,4 @@
-import type { Member, MemberKind } from "../../engine/types";
+import type { Member, MemberKind } from "../../engine/display";
 import { millisecond, second } from "../../shared/time";
 
 /** A short label for an abnormal condition of a member. */

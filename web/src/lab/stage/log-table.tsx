@@ -1,5 +1,5 @@
 import { useRef } from "preact/hooks";
-import type { Member } from "../../engine/types";
+import type { Member } from "../../engine/display";
 import { Crown, classes, EntryBox } from "../../shared/figure/logs";
 import { visibleIndexes } from "../../shared/figure/logs-layout";
 import type { Player } from "../../shared/playback/player";

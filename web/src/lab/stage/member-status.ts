@@ -1,4 +1,4 @@
-import type { Member } from "../../engine/types";
+import type { Member } from "../../engine/display";
 import { roleLabel } from "../../shared/figure/member";
 import { memberBadges } from "./badges";
 

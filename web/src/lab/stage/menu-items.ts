@@ -1,4 +1,5 @@
-import type { BlockedLink, Frame, Member, Message } from "../../engine/types";
+import type { BlockedLink, Member } from "../../engine/display";
+import type { Frame, Message } from "../../engine/types";
 import { formatClockRate } from "./badges";
 
 /** Where a menu item navigates: to the console or inspector for a member ID, or to a simulated time. */

@@ -1,5 +1,6 @@
-import type { BlockedLink } from "../../engine/types";
-import { type Curve, memberPosition } from "../../shared/figure/layout";
+import type { BlockedLink } from "../../engine/display";
+import { memberPosition } from "../../shared/figure/layout";
+import type { Curve } from "../../shared/figure/routes";
 import { centroid, type Point } from "../../shared/geometry";
 import type { Ring } from "./ring-layout";
 

@@ -33,7 +33,7 @@ export function layOutRing(ids: number[], clientCount: number, width: number, he
     }));
   };
   let radius = Math.max(minRadius, Math.floor(Math.min(58 * scale, bottom / 6.6, right / 9)));
-  while (radius > minRadius && minDistance(pointsAt(radius)) < 2.4 * radius) radius--;
+  while (radius > minRadius && minDistance(pointsAt(radius)) < 2.8 * radius) radius--;
 
   const points = pointsAt(radius);
   const members: Point[] = [];
@@ -41,11 +41,12 @@ export function layOutRing(ids: number[], clientCount: number, width: number, he
 
   const clientPitch = compact
     ? width / Math.max(1, clientCount)
-    : Math.min(60 * scale, height / (clientCount + 1));
+    : Math.min(76 * scale, height / (clientCount + 1));
+  const card = { width: (width - right) * 0.74, height: Math.min(48 * scale, clientPitch * 0.85) };
   const clients = Array.from({ length: clientCount }, (_, i) =>
     compact
-      ? { x: (i + 0.5) * clientPitch, y: height - 36 }
-      : { x: right + 48 * scale, y: height / 2 + (i - (clientCount - 1) / 2) * clientPitch },
+      ? { x: (i + 0.5) * clientPitch, y: height - 24, width: Math.min(160, clientPitch * 0.94), height: 42 }
+      : { x: width - 2 - card.width / 2, y: height / 2 + (i - (clientCount - 1) / 2) * clientPitch, ...card },
   );
   return {
     width,

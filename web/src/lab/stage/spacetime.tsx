@@ -1,6 +1,7 @@
 import type { JSX } from "preact";
 import { useRef } from "preact/hooks";
-import type { Arrow, FaultSpan, Frame, Member, Point, RoleSpan } from "../../engine/types";
+import type { Member } from "../../engine/display";
+import type { Arrow, FaultSpan, Frame, Point, RoleSpan } from "../../engine/types";
 import { roleLabel } from "../../shared/figure/member";
 import { isRoutine, MessageCard } from "../../shared/figure/message";
 import { heading, pointAlong, px } from "../../shared/geometry";

@@ -1,7 +1,8 @@
 import { signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useMemo, useRef } from "preact/hooks";
-import type { Frame, Member, Message } from "../../engine/types";
+import type { Member } from "../../engine/display";
+import type { Frame, Message } from "../../engine/types";
 import { Figure, Note } from "../../shared/figure/figure";
 import { memberPosition } from "../../shared/figure/layout";
 import { textWidth } from "../../shared/figure/svg-signs";
@@ -114,7 +115,7 @@ export function ClusterDiagram({ frame, ring, onMessage, children }: ClusterDiag
           <LinkStates links={frame.links ?? []} ring={ring} />
           <LinkHandles ring={ring} />
           {clientsOf(frame).map((client, i) => (
-            <ClientNode key={client.name} client={client} at={ring.clients[i] ?? ring.center} ring={ring} />
+            <ClientNode key={client.name} client={client} index={i} ring={ring} />
           ))}
         </>
       }

@@ -1,4 +1,5 @@
-import type { Frame, Member, Message } from "../../engine/types";
+import type { Member } from "../../engine/display";
+import type { Frame, Message } from "../../engine/types";
 import { roleLabel } from "../../shared/figure/member";
 import { type CardMessage, messageName } from "../../shared/figure/message";
 import type { Point } from "../../shared/geometry";

@@ -22,11 +22,12 @@ export const examples: readonly Example[] = [
 ].flatMap(toExamples);
 
 /** The examples in the menu, from the simplest on. The search finds the others. */
-export const featuredExamples = `calm cas-counter compare-and-swap stale-read split-minority log-replication
-  figure-7 figure-8 paused-leader members-replaced snapshot-for-a-laggard torn-write watching lock-with-fencing
+export const featuredExamples =
+  `first-visit calm cas-counter compare-and-swap stale-read split-minority log-replication
+  figure-8 paused-leader members-replaced snapshot-for-a-laggard torn-write watching lock-with-fencing
   planted-bug`
-  .split(/\s+/)
-  .flatMap((name) => examples.find((s) => s.name === name) ?? []);
+    .split(/\s+/)
+    .flatMap((name) => examples.find((s) => s.name === name) ?? []);
 
 /** Returns the examples that contain all words of `query`. Those with the words in their name come first. */
 export function searchExamples(query: string): Example[] {
@@ -45,7 +46,7 @@ export function exampleSummary(text: string): string {
     .replace(/\.\s.*/s, ".");
 }
 
-/** The example that opens by default. */
+/** The example that a link means if it names a moment or a panel, but no run. */
 export const defaultExample = examples.find((s) => s.name === "cas-counter") ?? examples[0];
 
 /** The name of the open bundled scenario; "" if the text is from somewhere else. */

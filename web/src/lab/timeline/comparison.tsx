@@ -1,5 +1,6 @@
 import { useEffect } from "preact/hooks";
-import type { Comparison, Frame, Member, Store } from "../../engine/types";
+import type { Member } from "../../engine/display";
+import type { Comparison, Frame, Store } from "../../engine/types";
 import { roleLabel } from "../../shared/figure/member";
 import type { Player } from "../../shared/playback/player";
 import { formatTime } from "../../shared/time";

@@ -1,4 +1,5 @@
-import type { OpOutcome, Tracks } from "../../engine/types";
+import type { OpOutcome } from "../../engine/display";
+import type { Tracks } from "../../engine/types";
 import { textWidth } from "../../shared/figure/svg-signs";
 import { px } from "../../shared/geometry";
 import { formatTick } from "../../shared/time";

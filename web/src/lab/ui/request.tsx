@@ -1,4 +1,4 @@
-import type { OpOutcome } from "../../engine/types";
+import type { OpOutcome } from "../../engine/display";
 
 /**
  * The text of a request. A transaction gets one line per comparison and operation. Once its outcome is

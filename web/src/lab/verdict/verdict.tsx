@@ -1,6 +1,7 @@
 import { useLayoutEffect, useRef } from "preact/hooks";
+import type { OpOutcome } from "../../engine/display";
 import { meanings } from "../../engine/properties";
-import type { Check as CheckResult, Frame, OpOutcome, Verdict, VerdictResult } from "../../engine/types";
+import type { Check as CheckResult, Frame, Verdict, VerdictResult } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
 import { formatTime } from "../../shared/time";
 import { closeOverlay, overlay } from "../state/overlay";

@@ -1,11 +1,10 @@
 import { computed, signal } from "@preact/signals";
 import type { View } from "../../engine/store-lesson";
 import { callTasks } from "../../engine/tasks";
-import type { LessonRun } from "../run";
 import { Stage } from "./stage";
 
 /** A lesson on the store alone. The engine keeps no state: it gets the lesson and all moves with each call. */
-export class StoreRun implements LessonRun {
+export class StoreRun {
   readonly #source: string;
   readonly #shown = signal<View | null>(null);
   readonly moves = signal<readonly string[] | null>(null);

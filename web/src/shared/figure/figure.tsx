@@ -2,10 +2,12 @@ import type { ComponentChildren, JSX, SVGAttributes } from "preact";
 import type { Message } from "../../engine/types";
 import { heading, messageProgress, type Point, px } from "../geometry";
 import { termClass } from "../term";
+import { type Arrow, Arrows } from "./arrows";
 import type { FigureFrame, FigureMember } from "./frame";
-import { type Curve, type FigureLayout, memberPosition, pointBetween } from "./layout";
+import { type FigureLayout, memberPosition, routerOf } from "./layout";
 import { MemberNode, roleLabel } from "./member";
-import { isRoutine, MessageCard, messageName } from "./message";
+import { isRoutine, messageName, styleOf } from "./message";
+import { type Curve, pathOf, type Shape } from "./routes";
 
 /** The cluster state that Figure draws, with its layout, highlights and annotations. */
 interface FigureProps {
@@ -33,8 +35,8 @@ interface FigureProps {
   labels?: "number" | "term";
   /** The members involved in a violation. They get a red ring. */
   highlighted?: readonly number[];
-  /** The name of the client at each position in layout.clients. Defaults to the order of frame.clients. */
-  clients?: readonly string[];
+  /** The annotations that the labels of messages must not cover. */
+  reserved?: readonly Shape[];
   /** Content drawn behind the members. */
   background?: ComponentChildren;
   /** Annotations drawn on top. */
@@ -56,12 +58,15 @@ export function Figure({
   valueKey,
   labels = "number",
   highlighted = [],
-  clients = frame.clients.map((c) => c.name),
+  reserved = [],
   background,
   children,
 }: FigureProps): JSX.Element {
   const isPreviewed = previewed !== 0 && !isolated.includes(previewed);
-  const isCrowded = frame.messages.filter((m) => !isRoutine(m)).length > (layout.compact ? 2 : 6);
+  const arrows = frame.messages
+    .filter((m) => allMessages || isVisible(m))
+    .sort((a, b) => Number(isRoutine(a)) - Number(isRoutine(b)))
+    .map((m) => arrowOf(m, frame, onMessage));
   return (
     // biome-ignore lint/a11y/useSemanticElements: an SVG can't be a fieldset.
     <svg role="group" aria-label="The cluster" viewBox={`0 0 ${layout.width} ${layout.height}`}>
@@ -75,21 +80,12 @@ export function Figure({
           <Boundary curve={isolationCurve(layout, memberPosition(layout, previewed))} scale={layout.scale} />
         </g>
       )}
-      <g>
-        {frame.messages
-          .filter((m) => allMessages || isVisible(m))
-          .map((m) => (
-            <InFlightMessage
-              key={m.id}
-              message={m}
-              now={frame.time}
-              layout={layout}
-              clients={clients}
-              brief={isCrowded}
-              onPress={onMessage}
-            />
-          ))}
-      </g>
+      <Arrows
+        router={routerOf(layout)}
+        arrows={arrows}
+        size={layout.compact ? 12 : 13 * layout.scale}
+        reserved={reserved}
+      />
       {frame.members.map((m) => (
         <g
           key={m.id}
@@ -144,9 +140,8 @@ function isVisible(m: Message): boolean {
 function Links({ frame, layout }: { frame: FigureFrame; layout: FigureLayout }) {
   const isBlocked = (a: number, b: number) => frame.blockedLinks.some((c) => c.from === a && c.to === b);
   const line = (a: number, b: number) => {
-    const [from, to] = [layout.members[a - 1], layout.members[b - 1]];
-    if (!from || !to) return "";
-    return `M${px(from.x)} ${px(from.y)}L${px(to.x)} ${px(to.y)}`;
+    const curve = routerOf(layout).route(`S${a}`, `S${b}`, 0);
+    return curve ? pathOf(curve) : "";
   };
   const lines = frame.members.flatMap((a) =>
     frame.members
@@ -156,51 +151,26 @@ function Links({ frame, layout }: { frame: FigureFrame; layout: FigureLayout }) 
   return <path class="f-link" d={lines.join("")} />;
 }
 
-/** How many pixels a message keeps to the right of its link, so that opposite directions do not overlap. */
-const laneOffset = 12;
-
-interface InFlightProps {
-  message: Message;
-  now: number;
-  layout: FigureLayout;
-  clients: readonly string[];
-  brief: boolean;
-  onPress: ((message: Message) => void) | undefined;
+/** Returns the arrow of a message in flight. If it is lost, it ends halfway. */
+function arrowOf(m: Message, frame: FigureFrame, onPress: FigureProps["onMessage"]): Arrow {
+  const client = frame.clients.findIndex((c) => c.name === m.client);
+  const [sender, receiver] = [m.from, m.to].map((id) => (id === 0 ? m.client : `S${id}`));
+  return {
+    ...styleOf(m),
+    key: m.id,
+    from: m.from === 0 ? `client ${client}` : `S${m.from}`,
+    to: m.to === 0 ? `client ${client}` : `S${m.to}`,
+    progress: messageProgress(m, frame.time),
+    lostAt: m.lost ? 0.5 : undefined,
+    attributes: { "data-id": m.id, ...(onPress && svgButton(() => onPress(m))) },
+    title: onPress && `${messageName(m)}, from ${sender} to ${receiver}`,
+  };
 }
 
-/** A message in flight. If a partition drops it, it stops halfway and turns into a cross. */
-function InFlightMessage({ message: m, now, layout, clients, brief, onPress }: InFlightProps) {
-  const client = layout.clients[clients.indexOf(m.client ?? "")];
-  const [from, to] = [m.from, m.to].map((id) => (id === 0 ? client : layout.members[id - 1]));
-  if (!from || !to) return null;
-
-  const length = Math.hypot(to.x - from.x, to.y - from.y);
-  const rim = layout.radius + 22 * layout.scale;
-  if (m.client && length < 2 * rim) return null; // there is no room beside the client
-
-  const inset = (id: number) => (id === 0 ? 36 : Math.min(rim, length * 0.45));
-  const at = pointBetween(from, to, messageProgress(m, now), inset(m.from), inset(m.to));
-  const direction = { x: (to.x - from.x) / length, y: (to.y - from.y) / length };
-  const aside = laneOffset * layout.scale * (isRoutine(m) ? 0.5 : 1);
-  const [x, y] = [at.x - direction.y * aside, at.y + direction.x * aside];
-  const hasEnded = m.lost && now - m.sent > (m.arrives - m.sent) / 2;
-  const [sender, receiver] = [m.from, m.to].map((id) => (id === 0 ? m.client : `S${id}`));
-  return (
-    <g
-      class={`f-message ${m.kind}`}
-      data-id={m.id}
-      transform={`translate(${px(x)} ${px(y)}) scale(${px(layout.scale)})`}
-      {...(onPress && svgButton(() => onPress(m)))}
-    >
-      {onPress && <title>{`${messageName(m)}, from ${sender} to ${receiver}`}</title>}
-      <circle class="f-hit" r="12" />
-      {hasEnded ? (
-        <path class="f-strike" d="M-6-6 6 6M6-6-6 6" />
-      ) : (
-        <MessageCard message={m} size={layout.compact ? 12 : 13} direction={direction} brief={brief} />
-      )}
-    </g>
-  );
+/** The line from the client with the index `client` to a member, if that is in the figure. */
+export function ClientLine(props: { layout: FigureLayout; client: number; member: number; kind?: string }) {
+  const curve = routerOf(props.layout).route(`client ${props.client}`, `S${props.member}`, 0);
+  return curve ? <path class={props.kind ?? "f-client-line"} d={pathOf(curve)} /> : null;
 }
 
 /** SVG path data for the scissors icon, 16 pixels wide. */
@@ -208,7 +178,7 @@ export const scissorsPath =
   "M5.7 4a2.2 2.2 0 1 1-4.4 0a2.2 2.2 0 1 1 4.4 0zM5.7 12a2.2 2.2 0 1 1-4.4 0a2.2 2.2 0 1 1 4.4 0zM5.3 5.3 14 11.5M5.3 10.7 14 4.5";
 
 /** Returns the quadratic Bézier curve that separates the member drawn at `at` from the other members. */
-function isolationCurve({ members, radius, logs }: FigureLayout, at: Point): Curve {
+function isolationCurve({ members, radius }: FigureLayout, at: Point): Curve {
   const middle = {
     x: members.reduce((sum, p) => sum + p.x, 0) / members.length,
     y: members.reduce((sum, p) => sum + p.y, 0) / members.length,
@@ -219,7 +189,7 @@ function isolationCurve({ members, radius, logs }: FigureLayout, at: Point): Cur
     x: at.x + u.x * along - u.y * aside,
     y: at.y + u.y * along + u.x * aside,
   });
-  const [ends, deep, wide] = logs ? [0.85, 3.75, 3.1] : [0.8, 2.15, 1.95];
+  const [ends, deep, wide] = [0.8, 2.15, 1.95];
   return [
     offsetBy(radius * ends, radius * wide),
     offsetBy(radius * deep, 0),

@@ -1,4 +1,5 @@
-import type { Frame, Member } from "../../engine/types";
+import type { Member } from "../../engine/display";
+import type { Frame } from "../../engine/types";
 
 /** The subset of a member's state that the simplified cluster diagram (Figure) draws. */
 export type FigureMember = Pick<
@@ -10,14 +11,6 @@ export type FigureMember = Pick<
 /** The subset of the simulation state that the simplified cluster diagram (Figure) draws. */
 export interface FigureFrame extends Pick<Frame, "time" | "blockedLinks" | "messages" | "clients"> {
   members: readonly FigureMember[];
-}
-
-/** Returns the IDs of the members that are isolated from all others. */
-export function isolatedMembers(frame: FigureFrame): number[] {
-  const others = frame.members.length - 1;
-  return frame.members
-    .map((m) => m.id)
-    .filter((id) => frame.blockedLinks.filter((c) => c.from === id).length === others);
 }
 
 /** Returns the number of members that form a majority. */

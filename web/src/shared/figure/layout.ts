@@ -1,4 +1,5 @@
 import type { Point } from "../geometry";
+import { circleAt, Router, type Shape } from "./routes";
 
 /** The positions and sizes in a cluster figure, in pixels. */
 export interface FigureLayout {
@@ -12,14 +13,9 @@ export interface FigureLayout {
   radius: number;
   /** The centers of the members, indexed by ID - 1. On a ring they run clockwise from the top. */
   members: Point[];
-  /** The centers of the clients' boxes. */
-  clients: Point[];
-  /** Whether each member's log is drawn below it. */
-  logs?: boolean;
+  /** The clients' cards. */
+  clients: Shape[];
 }
-
-/** A quadratic Bézier curve. */
-export type Curve = [from: Point, bend: Point, to: Point];
 
 /** Returns the center of the member with ID `id`. */
 export function memberPosition(layout: Pick<FigureLayout, "members">, id: number): Point {
@@ -34,7 +30,7 @@ export function layOutFigure(width: number, height: number, count: number): Figu
   const compact = width < 520;
   const scale = Math.max(1, Math.min(height / baseHeight, width / 780));
   const radius = Math.min(compact ? 41 : 66 * scale, height / 8.6);
-  const [left, right] = compact ? [12, 44] : [30, 84 * scale];
+  const [left, right] = compact ? [16, 16] : [57 * scale, 57 * scale];
   const [top, bottom] = compact ? [18, 22] : [26 * scale, 30 * scale];
   const members = ringPoints(count, {
     left: left + radius,
@@ -42,15 +38,14 @@ export function layOutFigure(width: number, height: number, count: number): Figu
     top: top + radius,
     bottom: height - radius - bottom,
   });
-  const clients = compact
-    ? [
-        { x: width - 36, y: radius + 12 },
-        { x: width - 36, y: height - radius - bottom },
-      ]
-    : [
-        { x: width - 200 * scale, y: radius + 6 },
-        { x: width - 84 * scale, y: height - radius - bottom },
-      ];
+  const card = compact
+    ? { width: Math.min(116, width * 0.31), height: 42 }
+    : { width: 184 * scale, height: 53 * scale };
+  const clients = [card.width / 2 + 2, width - card.width / 2 - 2].map((x) => ({
+    x,
+    y: card.height / 2 + 2,
+    ...card,
+  }));
   return { width, height, compact, scale, radius, members, clients };
 }
 
@@ -85,18 +80,21 @@ export function ringPoints(count: number, box: Box): Point[] {
   return unitCircle.map((p) => ({ x: x(p.x), y: y(p.y) }));
 }
 
-/**
- * Returns the point at `fraction` (0 to 1) of the line from `a` to `b`, after trimming `startInset` and
- * `endInset` pixels off the line's ends.
- */
-export function pointBetween(
-  a: Point,
-  b: Point,
-  fraction: number,
-  startInset: number,
-  endInset: number,
-): Point {
-  const length = Math.hypot(b.x - a.x, b.y - a.y) || 1;
-  const t = (startInset + (length - startInset - endInset) * fraction) / length;
-  return { x: a.x + (b.x - a.x) * t, y: a.y + (b.y - a.y) * t };
+const routers = new WeakMap<FigureLayout, Router>();
+
+/** Returns the router of a layout. Its shapes are called "S1" and so on, and "client 0" and so on. */
+export function routerOf(layout: FigureLayout): Router {
+  let router = routers.get(layout);
+  if (!router) {
+    const members = layout.members.flatMap((at, i) => [[`S${i + 1}`, circleAt(at, layout.radius)] as const]);
+    const clients = layout.clients.map((box, i) => [`client ${i}`, box] as const);
+    router = new Router(
+      new Map<string, Shape>([...members, ...clients]),
+      layout.width,
+      layout.height,
+      layout.radius / 8,
+    );
+    routers.set(layout, router);
+  }
+  return router;
 }

@@ -1,4 +1,4 @@
-import type { BlockedLink, Entry, Member } from "../../engine/types";
+import type { BlockedLink, Entry, Member } from "../../engine/display";
 
 /** What the logs figure draws of a log entry. Without a label, it shows only the term. */
 export type LogEntry = Pick<Entry, "index" | "term"> & Partial<Entry>;

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from "preact";
-import type { BlockedLink, OpOutcome, Peer } from "../../engine/types";
+import type { BlockedLink, OpOutcome, Peer } from "../../engine/display";
 import { termClass } from "../term";
 import { formatCommand, type LogEntry, type LogRow, layOutPartitions, visibleIndexes } from "./logs-layout";
 
@@ -88,23 +88,20 @@ export function Logs(props: LogsProps) {
  * The logs in miniature, like a panel of the paper's Figure 8. Unless `labelled` is set, an entry has only its term,
  * and only bad marks appear.
  */
-export function SmallLogs(props: SmallLogsProps & { labelled?: boolean }) {
-  const { rows, focus, minIndexes = 1, marks = [], labelled = false } = props;
+export function SmallLogs(props: SmallLogsProps) {
+  const { rows, focus, minIndexes = 1, marks = [] } = props;
   const indexes = visibleIndexes(rows, focus, minIndexes);
   return (
-    <span
-      class={classes("small-logs", rows.length > 3 && "dense", labelled && "labelled")}
-      aria-hidden="true"
-    >
+    <span class={classes("small-logs", rows.length > 3 && "dense")} aria-hidden="true">
       {rows.map((row) => {
-        const own = marks.filter((m) => m.member === row.id && (m.bad || labelled));
+        const own = marks.filter((m) => m.member === row.id && m.bad);
         return (
           <span key={row.id} class="logs-row">
             <span class={classes("logs-name", row.role)}>
               {row.role === "leader" && <Crown />}
               {row.name}
             </span>
-            <Track row={row} indexes={indexes} marks={own} small={!labelled} post={false} />
+            <Track row={row} indexes={indexes} marks={own} small post={false} />
             <Notes marks={own.slice(0, 1)} />
           </span>
         );
@@ -161,7 +158,7 @@ export function Crown() {
 }
 
 /** A member's name, role and term. Fill, crown and shape show the role as in the other figures. */
-export function MemberBadge({ row }: { row: LogRow }) {
+function MemberBadge({ row }: { row: LogRow }) {
   const role = row.role === "pre-candidate" ? "candidate" : row.role;
   const kind = role === "follower" && row.kind === "learner" ? "learner" : role;
   return (
@@ -178,7 +175,7 @@ export function MemberBadge({ row }: { row: LogRow }) {
 }
 
 /** One member's log at `indexes`. */
-export function Track(props: {
+function Track(props: {
   row: LogRow;
   indexes: number[];
   marks: readonly LogMark[];
@@ -290,7 +287,7 @@ function Configuration(props: { voters: string; learners: string | undefined; te
 const numbers = (names: string) => names.replaceAll("S", "").replaceAll(" ", ",");
 
 /** Spells out the configuration entries at `indexes`, for which a narrow figure has no room in its logs. */
-export function ConfigurationList({ rows, indexes }: { rows: readonly LogRow[]; indexes: number[] }) {
+function ConfigurationList({ rows, indexes }: { rows: readonly LogRow[]; indexes: number[] }) {
   const entries = rows
     .flatMap((row) => row.log.filter((e) => e.voters && e.label && indexes.includes(e.index)))
     .filter((e, i, all) => all.findIndex((x) => x.index === e.index && x.term === e.term) === i)
@@ -341,7 +338,7 @@ const kindLabels: Partial<Record<string, string>> = {
 };
 
 /** The line below a log: what is unusual about the member, its disk or its links. */
-export function Status(props: {
+function Status(props: {
   row: LogRow;
   partition: string;
   labelsDisk: boolean;
@@ -376,7 +373,7 @@ function Caption(props: { text: string; bad?: boolean; indexes: number[]; focus:
 }
 
 /** A client's latest request and its response. */
-export function ClientRow({ client }: { client: LogClient }) {
+function ClientRow({ client }: { client: LogClient }) {
   return (
     <div class="logs-client">
       <b class="logs-who">{client.name}</b>

@@ -1,3 +1,4 @@
+import type { ComponentChildren } from "preact";
 import { type Point, px } from "../geometry";
 import type { FigureMember } from "./frame";
 
@@ -21,14 +22,24 @@ interface MemberProps {
 /** SVG path data for the crown that marks a leader. */
 const crownPath = "M-10 0-11-10-5-5.5 0-13 5-5.5 11-10 10 0z";
 
-/** A member in a figure. Fill, crown and shape show its role; the outer ring shows its election timer. */
-export function MemberNode(props: MemberProps) {
-  const { member, at, radius, now, isolated, labels, valueKey, highlighted } = props;
-  const role = member.role === "pre-candidate" ? "candidate" : member.role;
+interface MemberShapeProps extends Pick<MemberProps, "at" | "radius" | "highlighted"> {
+  role: FigureMember["role"];
+  /** Further CSS classes. */
+  kind?: string;
+  /** The part of the election timeout that remains. */
+  timer: number;
+  children: ComponentChildren;
+}
+
+/** A member in any figure. Fill, crown and shape show its role; the outer ring shows its election timer. */
+export function MemberShape(props: MemberShapeProps) {
+  const { at, radius, highlighted, kind = "", timer, children } = props;
+  const role = props.role === "pre-candidate" ? "candidate" : props.role;
   const circumference = 2 * Math.PI * (radius - 2.5);
+  const isSmall = radius < 38;
   return (
     <g
-      class={`f-member ${role}${isolated ? " isolated" : ""} ${member.kind ?? "voter"}`}
+      class={`f-member ${role} ${kind}${isSmall ? " small" : ""}`}
       transform={`translate(${px(at.x)} ${px(at.y)})`}
     >
       <circle class="f-track" r={radius - 2.5} />
@@ -36,12 +47,12 @@ export function MemberNode(props: MemberProps) {
         class="f-timer"
         r={radius - 2.5}
         transform="rotate(-90)"
-        stroke-dasharray={`${px(circumference * timerFraction(member, now))} ${px(circumference)}`}
+        stroke-dasharray={`${px(circumference * timer)} ${px(circumference)}`}
       />
       {role === "candidate" ? (
-        <polygon class="f-body" points={hexagon(radius - 6)} />
+        <polygon class="f-body" points={hexagon(radius - (isSmall ? 3 : 6))} />
       ) : (
-        <circle class="f-body" r={radius - 8} />
+        <circle class="f-body" r={radius - (isSmall ? 4 : 8)} />
       )}
       {role === "leader" && (
         <path
@@ -51,12 +62,23 @@ export function MemberNode(props: MemberProps) {
         />
       )}
       {highlighted && <circle class="f-highlight" r={radius + 5} />}
+      {children}
+    </g>
+  );
+}
+
+/** A member of a running cluster, with its labels. */
+export function MemberNode(props: MemberProps) {
+  const { member, radius, now, isolated, labels, valueKey } = props;
+  const kind = `${isolated ? "isolated " : ""}${member.kind ?? "voter"}`;
+  return (
+    <MemberShape {...props} role={member.role} kind={kind} timer={timerFraction(member, now)}>
       {labels === "number" ? (
         <ValueLabel member={member} radius={radius} isolated={isolated} />
       ) : (
         <TermLabel member={member} radius={radius} isolated={isolated} valueKey={valueKey} />
       )}
-    </g>
+    </MemberShape>
   );
 }
 
@@ -99,7 +121,7 @@ function TermLabel({ member, radius, isolated, valueKey }: LabelProps & { valueK
 
   const nameSize = value ? Math.max(13, radius * 0.28) : Math.max(radius < 26 ? 15 : 17, radius * 0.4);
   const lines: [text: string, size: number, weight: number][] = [[member.name, nameSize, 700]];
-  if (value) lines.push([value, Math.max(13, radius * 0.31), 700]);
+  if (value) lines.push([value, Math.max(13, radius * (value.length > 9 ? 0.25 : 0.31)), 700]);
   if (hasRoomForBoth || (needsRole && radius >= 26)) lines.push([role, small, 600]);
   if (hasRoomForBoth || (!needsRole && radius >= 26)) lines.push([`term ${member.term}`, small, 400]);
 
@@ -116,11 +138,10 @@ function TermLabel({ member, radius, isolated, valueKey }: LabelProps & { valueK
   );
 }
 
-/** Formats a value as "x = 19", shortened to fit into a member. Long keys are abbreviated as in the logs. */
+/** Formats a value as "x = 19". If that does not fit into a member, the key is omitted: half a key would be another one. */
 function formatValue(key: string, value: string, radius: number): string {
-  const name = key.length > 3 ? key.charAt(key.lastIndexOf("/") + 1) : key;
-  const text = `${name} = ${value}`;
-  const maxLength = radius < 40 ? 7 : 9;
+  const maxLength = Math.floor(radius / 4.3);
+  const text = key.length + value.length + 3 > maxLength ? value : `${key} = ${value}`;
   return text.length > maxLength ? `${text.slice(0, maxLength - 1)}…` : text;
 }
 

@@ -1,8 +1,7 @@
 import type { Message } from "../../engine/types";
-import { type Point, px } from "../geometry";
 import { termClass } from "../term";
+import { type Arrow, Pill } from "./arrows";
 import { formatCommand } from "./logs-layout";
-import { textWidth } from "./svg-signs";
 
 /** The fields of a message that its card shows. */
 export type CardMessage = Pick<
@@ -33,14 +32,14 @@ function cardOf({ kind, term, count, positive, read, entry }: CardMessage): Card
         : count > 1
           ? `${count} entries`
           : "entry";
-      return [`entries ${termClass(entry?.term ?? term)}`, text];
+      return [`entry ${termClass(entry?.term ?? term)}`, text];
     }
     case "append-reply":
       return reply("success", "rejected");
     case "vote-request":
-      return last ? ["", "vote request", last] : ["", "vote request"];
+      return last ? ["vote", "vote request", last] : ["vote", "vote request"];
     case "pre-vote-request":
-      return last ? ["", "pre-vote request", last] : ["", "pre-vote request"];
+      return last ? ["vote", "pre-vote request", last] : ["vote", "pre-vote request"];
     case "vote-reply":
       return reply("vote", "no vote");
     case "pre-vote-reply":
@@ -71,46 +70,20 @@ function cardOf({ kind, term, count, positive, read, entry }: CardMessage): Card
 /** Returns what a message's card says, such as "vote request". */
 export const messageName = (m: CardMessage) => cardOf(m)[1];
 
-/** The font size of a card's second line, in pixels. */
-const detailSize = 11.5;
-
-interface MessageCardProps {
-  message: CardMessage;
-  /** The font size in pixels. */
-  size?: number;
-  /** The direction of travel, as a vector of length 1. With it, the card gets an arrowhead. */
-  direction?: Point;
-  /** Whether the card is one of many, and has room for only one word. */
-  brief?: boolean;
+/** Returns the colour and the labels of a message's arrow. A routine message has no label. */
+export function styleOf(m: CardMessage): Pick<Arrow, "tone" | "labels"> {
+  const [tone, name, detail] = cardOf(m);
+  const labels = [...(detail ? [[name, detail]] : []), [name], [name.replace(" request", "?")]];
+  return { tone: `${m.kind} ${tone}`, labels: isRoutine(m) ? [] : labels };
 }
 
 /** A message, centered on the origin: a labelled card, or a dot if it is routine. */
-export function MessageCard({ message, size = 13, direction, brief }: MessageCardProps) {
-  if (isRoutine(message)) return <circle class={message.positive ? "f-dot reply" : "f-dot"} r="4.5" />;
-
-  const [kind, name, more] = cardOf(message);
-  const [text, detail] = brief ? [name.replace(" request", "?")] : [name, more];
-  const width = Math.max(textWidth(text, size), textWidth(detail ?? "", detailSize)) + 14;
-  const height = size + (detail ? 24 : 11);
+export function MessageCard({ message, size = 13 }: { message: CardMessage; size?: number }) {
+  const { tone, labels } = styleOf(message);
+  const lines = labels.at(-1);
   return (
-    <g class={`f-card ${kind}`}>
-      {direction && <path d={arrowhead(direction, width, height)} />}
-      <rect x={px(-width / 2)} y={-height / 2} width={px(width)} height={height} rx="5" />
-      <text y={px(size * 0.36 - (detail ? 7 : 0))} font-size={size} font-weight="600">
-        {text}
-      </text>
-      {detail && (
-        <text y="12" font-size={detailSize}>
-          {detail}
-        </text>
-      )}
+    <g class={`f-tone ${tone}`}>
+      {lines ? <Pill lines={lines} size={size} /> : <circle class="f-dot" r="4.5" />}
     </g>
   );
-}
-
-/** Returns the SVG path of a triangle that sticks out of a card in the direction (x, y). */
-function arrowhead({ x, y }: Point, width: number, height: number): string {
-  const edge = Math.min(width / 2 / Math.abs(x), height / 2 / Math.abs(y));
-  const at = (along: number, aside: number) => `${px(x * along - y * aside)} ${px(y * along + x * aside)}`;
-  return `M${at(edge + 10, 0)}L${at(edge - 4, 7)} ${at(edge - 4, -7)}z`;
 }

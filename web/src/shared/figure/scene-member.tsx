@@ -1,0 +1,160 @@
+import type { ComponentChild } from "preact";
+import type { Member } from "../../engine/play";
+import { px } from "../geometry";
+import { termClass } from "../term";
+import { translate } from "./arrows";
+import { MemberShape } from "./member";
+import type { Shape } from "./routes";
+import { fittingLabel } from "./svg-signs";
+
+/** Pictures of the lessons' lunches, about 32 pixels wide. */
+const dishes: Record<string, () => ComponentChild> = {
+  pizza: () => (
+    <>
+      <path d="M-13-9Q0-16 13-9L0 17z" fill="#fbe2a0" />
+      <path d="M-15-11Q0-20 15-11L13-6Q0-13-13-6z" fill="#dc9c4e" />
+      <circle cx="-4" cy="-3" r="2.4" fill="#cf5546" />
+      <circle cx="4.5" cy="-2" r="2" fill="#cf5546" />
+      <circle cy="6" r="2" fill="#cf5546" />
+    </>
+  ),
+  sushi: () => (
+    <>
+      <path d="M-15-6V7C-15 17 15 17 15 7V-6z" fill="#2f4a3c" />
+      <ellipse cy="-6" rx="15" ry="9" fill="#fff" />
+      <ellipse cy="-6" rx="7" ry="4" fill="#f08a6c" />
+    </>
+  ),
+  tacos: () => (
+    <>
+      <path d="M-17 7q-4-8 3-10q0-9 8-7q6-7 12 0q8-2 8 7q7 2 3 10z" fill="#7fb069" />
+      <path d="M-16 12a16 18 0 0 1 32 0z" fill="#f3c969" />
+    </>
+  ),
+};
+
+/** A member with what the lesson has introduced: its lunch, its term, and a dot for each vote. */
+export function SceneMember({ member, shape, voters }: { member: Member; shape: Shape; voters: number }) {
+  const { name, role, term, value, votes } = member;
+  const radius = shape.width / 2;
+  const small = Math.max(11, radius * 0.23);
+  const rows: { height: number; content: ComponentChild }[] = [];
+  const addText = (text: string, size: number, weight: number) =>
+    rows.push({
+      height: size * 1.18,
+      content: (
+        <text y={px(size * 0.36)} font-size={px(size)} font-weight={weight}>
+          {text}
+        </text>
+      ),
+    });
+
+  addText(name, Math.max(12, radius * (value ? 0.26 : 0.36)), 700);
+  const dish = dishes[value ?? ""];
+  if (dish && !votes && radius >= (term ? 54 : 36)) {
+    const scale = radius / (term ? 80 : 66);
+    rows.push({
+      height: 33 * scale,
+      content: (
+        <g class="f-dish" transform={`scale(${px(scale)})`}>
+          {dish()}
+        </g>
+      ),
+    });
+  }
+  if (value && !votes) addText(value, Math.max(11.5, radius * 0.27), value.includes(" ") ? 450 : 700);
+  if (term) addText(`term ${term}`, small, 450);
+  if (role === "down") addText("down", small, 450);
+  if (votes) {
+    const pitch = Math.min(small, (radius * 0.95) / voters);
+    const dots = Array.from({ length: voters }, (_, i) => (
+      <circle
+        key={i}
+        class={i < votes ? "f-vote on" : "f-vote"}
+        cx={px((i - (voters - 1) / 2) * pitch)}
+        r={px(pitch * 0.36)}
+      />
+    ));
+    rows.push({ height: pitch * 1.3, content: dots });
+  }
+
+  const heightOf = (count: number) => rows.slice(0, count).reduce((sum, row) => sum + row.height, 0);
+  const timer = role === "down" ? 0 : 1 - (member.elapsed ?? 0) / 100;
+  return (
+    <MemberShape role={role} at={shape} radius={radius} timer={timer} highlighted={member.marked ?? false}>
+      {rows.map((row, i) => (
+        <g key={i} transform={translate({ x: 0, y: heightOf(i) + (row.height - heightOf(rows.length)) / 2 })}>
+          {row.content}
+        </g>
+      ))}
+    </MemberShape>
+  );
+}
+
+/** The colours of the terms, without the red one, which would look like harm. */
+const hues = [0, 1, 2, 3, 5];
+
+interface SceneLogProps {
+  member: Member;
+  indexes: readonly number[];
+  box: Shape;
+  size: number;
+  /** A row of a table begins with the member's name, and has a single line for each entry. */
+  isRow: boolean;
+}
+
+/** A log. The colour of an entry is its term, and a dashed border means that it is not known to be committed. */
+export function SceneLog({ member, indexes, box, size, isRow }: SceneLogProps) {
+  const indent = isRow ? size * 1.7 : 0;
+  const pitch = (box.width - indent) / indexes.length;
+  const font = Math.max(11, Math.min(size, pitch / (isRow ? 9 : 5.4)));
+  return (
+    <g class="f-log" font-size={px(font)} transform={translate({ x: box.x - box.width / 2, y: box.y })}>
+      {isRow && (
+        <text class="f-start" y={px(font * 0.36)} font-weight="700">
+          {member.name}
+        </text>
+      )}
+      {indexes.map((index, i) => {
+        const entry = member.log?.find((e) => e.index === index);
+        const { term, missed, tentative } = entry ?? {};
+        const label = (entry?.label ?? "").padEnd(5); // so that short labels are abbreviated like the others
+        const plain = [`#${index} ${label}`, label];
+        const withTerm = [`${plain[0]} · term ${term}`, `${label} · term ${term}`, `${label} t${term}`];
+        if (index !== i + 1) withTerm.splice(1, 1, `${plain[0]} t${term}`, `#${index} t${term}`); // it can't be counted
+        const hasTermLine = term && !isRow;
+        const kind = !entry
+          ? "empty"
+          : missed
+            ? "missed"
+            : `${termClass(hues[(term ?? 1) % hues.length] ?? 1)}${tentative ? " tentative" : ""}`;
+        return (
+          <g
+            key={index}
+            class={`f-slot ${kind}`}
+            transform={translate({ x: indent + pitch * (i + 0.5), y: 0 })}
+          >
+            <rect
+              x={px(1.5 - pitch / 2)}
+              y={px(-box.height / 2)}
+              width={px(pitch - 3)}
+              height={px(box.height)}
+              rx="6"
+            />
+            <text y={px(font * 0.36 - (hasTermLine ? 8 : 0))}>
+              {fittingLabel(term && isRow ? [...withTerm, label] : plain, font, pitch)}
+            </text>
+            {index > (indexes[i - 1] ?? index) + 1 && (
+              <path class="f-gap" d={`M${px(-pitch / 2)} ${px(-box.height / 2 - 1)}v${px(box.height + 2)}`} />
+            )}
+            {hasTermLine && (
+              <text y="14" font-size="12.5" font-weight="450">
+                term {term}
+              </text>
+            )}
+          </g>
+        );
+      })}
+    </g>
+  );
+}

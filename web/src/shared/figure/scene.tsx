@@ -1,0 +1,298 @@
+import { useMemo, useRef, useState } from "preact/hooks";
+import type { Cluster, Member, Message, Request, Tone } from "../../engine/play";
+import { heading, px } from "../geometry";
+import { useSize } from "../size";
+import { type Arrow, Arrows, translate } from "./arrows";
+import { ClientCard } from "./client";
+import { Scissors } from "./figure";
+import { circleAt, leftOf, pathOf, pointOn, type Router, type Shape, samplesOf, shifted } from "./routes";
+import { layOutScene, type SceneLayout } from "./scene-layout";
+import { SceneLog, SceneMember } from "./scene-member";
+import { textWidth } from "./svg-signs";
+
+export interface SceneProps {
+  cluster: Cluster;
+  /** The messages of this move that are at rest, oldest first. */
+  messages?: readonly Message[] | undefined;
+  /** The messages on their way, and the part of it that they have travelled. */
+  flying?: readonly Message[] | undefined;
+  progress?: number;
+  /** What each client's card says, by name. */
+  captions?: Record<string, { text: string; tone?: Tone | undefined }>;
+  /** The number of requests for which a card has room. */
+  rows?: number;
+  /** The magnification, for projectors. */
+  zoom?: number;
+}
+
+/** Above this number of arrows between members, only those of one member have labels. */
+const maxLabelled = 8;
+
+/** A moment of a recorded run: members, logs, clients, and an arrow for each message. It fills its box. */
+export function Scene(props: SceneProps) {
+  const { cluster, captions, rows = 2 } = props;
+  const box = useRef<HTMLDivElement>(null);
+  const size = useSize(box, { width: 760, height: 500 });
+  const zoom = Math.max(props.zoom ?? 1, Math.min(size.width / 840, size.height / 620));
+  const [width, height] = [size.width / zoom, size.height / zoom];
+  const layout = useMemo(() => layOutScene(cluster, rows, width, height), [cluster, rows, width, height]);
+  const [focus, setFocus] = useState("");
+
+  const { router, fontSize } = layout;
+  const arrows = arrowsOf(props, focus);
+  const crowns = cluster.members
+    .filter((m) => m.role === "leader")
+    .map((m) => crownOf(router.shapes.get(m.name) as Shape));
+  const notes = placeNotes(cluster, layout, arrows, crowns);
+  return (
+    <div class={`figure f-scene${cluster.members.length > 5 ? " large" : ""}`} ref={box}>
+      <svg role="img" aria-label={describeCluster(cluster)} viewBox={`0 0 ${px(width)} ${px(height)}`}>
+        <Links cluster={cluster} router={router} arrows={arrows} scale={fontSize / 15} />
+        {cluster.members.map((m) => {
+          const log = router.shapes.get(`${m.name} log`);
+          return (
+            <g key={m.name} onPointerEnter={() => setFocus(m.name)}>
+              <SceneMember
+                member={m}
+                shape={router.shapes.get(m.name) as Shape}
+                voters={cluster.members.length}
+              />
+              {log && (
+                <SceneLog
+                  member={m}
+                  indexes={cluster.indexes ?? []}
+                  box={log}
+                  size={fontSize}
+                  isRow={layout.hasTable}
+                />
+              )}
+            </g>
+          );
+        })}
+        {cluster.clients?.map(({ name, requests = [] }) => (
+          <ClientCard
+            key={name}
+            box={router.shapes.get(name) as Shape}
+            name={name}
+            caption={captions?.[name]?.text ?? ""}
+            tone={captions?.[name]?.tone ?? (requests.some((r) => r.tone === "harm") ? "harm" : "request")}
+            requests={latest(requests, rows)}
+            size={fontSize}
+            hasFace={layout.hasFaces}
+          />
+        ))}
+        <Arrows router={router} arrows={arrows} size={fontSize} reserved={[...crowns, ...notes]} />
+        {notes.map((note) => (
+          <MemberNote key={note.member.id} note={note} size={fontSize} />
+        ))}
+      </svg>
+    </div>
+  );
+}
+
+/** Returns `count` requests: the last, those that have come to harm, and then the most recent. */
+function latest(requests: readonly Request[], count: number): Request[] {
+  const rank = (request: Request) => Number(request.tone === "harm" || request === requests.at(-1));
+  const kept = requests.toSorted((a, b) => rank(a) - rank(b)).slice(-count);
+  return requests.filter((request) => kept.includes(request));
+}
+
+const crownOf = ({ x, y, width }: Shape) => circleAt({ x, y: y - width * 0.55 }, width * 0.16);
+
+/** Returns an arrow for each link in use. It stands for the message on its way, or else for the first and the last. */
+function arrowsOf({ cluster, messages = [], flying = [], progress }: SceneProps, focus: string): Arrow[] {
+  const links = new Map<string, Message[]>();
+  for (const m of [...messages, ...flying]) {
+    const link = `${m.from} ${m.to}`;
+    const earlier = links.get(link)?.filter((other) => !other.minor) ?? [];
+    if (flying.includes(m)) links.set(link, [m]);
+    else if (!m.minor || earlier.length === 0) links.set(link, [...earlier, m]);
+  }
+
+  const idOf = (name: string) => cluster.members.find((m) => m.name === name)?.id;
+  const arrows = [...links].map(([key, list]): Arrow => {
+    const [first, last] = [list[0], list.at(-1)] as [Message, Message];
+    const isFlying = flying.includes(last);
+    const isBlocked = cluster.blocked?.some((l) => l.from === idOf(last.from) && l.to === idOf(last.to));
+    const lostAt = last.fate === "lost" ? (isBlocked ? 0.48 : 0.9) : undefined;
+    const dotted = last.fate === "in flight";
+
+    const linesOf = (m: Message) => [m.label, ...(m.detail?.split(", ") ?? [])];
+    const isSeries = first.label !== last.label && idOf(last.from) && idOf(last.to);
+    const then = `then ${last.label}`;
+    const labels = [
+      ...(isSeries
+        ? [
+            [...linesOf(first), then],
+            [first.label, then],
+          ]
+        : [linesOf(last)]),
+      [last.label],
+    ];
+
+    // A response can turn out to be wrong after it has arrived. A "no, then yes" has neither colour.
+    const request = isFlying ? undefined : cluster.clients?.find((c) => c.name === last.to)?.requests?.at(-1);
+    const ownTone = isSeries && first.tone === "no" ? "" : last.tone;
+    const tone = request?.tone === "harm" ? "harm" : ownTone;
+    const travelled = isFlying ? (progress ?? 0) * (lostAt ?? (dotted ? 0.5 : 1)) : undefined;
+    return {
+      key,
+      from: last.from,
+      to: last.to,
+      tone,
+      labels,
+      lostAt,
+      dotted,
+      progress: travelled,
+    };
+  });
+
+  const inner = arrows.filter((a) => idOf(a.from) && idOf(a.to));
+  const arriving = inner.filter((a) => !a.lostAt);
+  const subject = focus || arriving[0]?.to;
+  for (const a of inner) {
+    const isFutile =
+      cluster.members.some((m) => m.name === a.to && m.role === "down") || inner.length > maxLabelled;
+    if (a.lostAt && isFutile) a.labels = [];
+    else if (arriving.length > maxLabelled) a.labels = a.to === subject ? a.labels.slice(-1) : [];
+  }
+
+  // The best places go to what a client is told, and then to the replies.
+  const rank = (a: Arrow) => (a.progress !== undefined ? 0 : inner.includes(a) ? (a.lostAt ? 3 : 2) : 1);
+  return arrows.toReversed().sort((a, b) => rank(a) - rank(b));
+}
+
+/** The idle links between members, and a cut across each direction that a partition blocks. */
+function Links(props: { cluster: Cluster; router: Router; arrows: Arrow[]; scale: number }) {
+  const { cluster, router, arrows, scale } = props;
+  const isUsed = (ends: string[]) => arrows.some((a) => ends.includes(a.from) && ends.includes(a.to));
+  // In a large cluster, the cuts would hide everything else, so a blocked link is just not drawn.
+  const [cuts = [], omitted = []] =
+    cluster.members.length > 5 ? [[], cluster.blocked] : [cluster.blocked, []];
+  const isOmitted = (a: Member, b: Member) => omitted.some((link) => link.from === a.id && link.to === b.id);
+  const idle = cluster.members.flatMap((a) =>
+    cluster.members.map((b) =>
+      a.id < b.id && !isUsed([a.name, b.name]) && !isOmitted(a, b)
+        ? router.route(a.name, b.name, 0)
+        : undefined,
+    ),
+  );
+
+  return (
+    <>
+      <path class="f-link" d={idle.map((curve) => curve && pathOf(curve)).join("")} />
+      {cuts.map((link, i) => {
+        const curve = router.route(`S${link.from}`, `S${link.to}`, 0);
+        if (!curve) return null;
+        const [middle, left] = [pointOn(curve, 0.5), leftOf(curve[0], curve[2])];
+        const reach = router.lane * (cuts.length > 4 ? 1.6 : 2.6);
+        const [from, to] = [shifted(middle, left, 2), shifted(middle, left, reach)];
+        return (
+          <g key={i}>
+            <path class="f-partition" d={pathOf([from, from, to])} />
+            {i === 0 && (
+              <Scissors
+                at={shifted(to, left, 12 * scale)}
+                degrees={heading({ from: to, to: from })}
+                scale={scale * 0.85}
+              />
+            )}
+          </g>
+        );
+      })}
+    </>
+  );
+}
+
+/** The remarks on a member, in their box. */
+type PlacedNote = Shape & { member: Member; lines: string[] };
+
+/** Puts each member's notes beside it: away from the center, and if possible from all arrows. */
+function placeNotes(cluster: Cluster, layout: SceneLayout, arrows: Arrow[], crowns: Shape[]): PlacedNote[] {
+  const { router, fontSize } = layout;
+  const lineDots = arrows.flatMap((a) => {
+    const curve = router.route(a.from, a.to);
+    return curve ? samplesOf(curve).map((p) => circleAt(p, 2)) : [];
+  });
+
+  const placed: PlacedNote[] = [];
+  for (const member of cluster.members.filter((m) => m.notes || m.disk)) {
+    const shape = router.shapes.get(member.name) as Shape;
+    const lines = (member.notes ?? []).flatMap(
+      (note) =>
+        note.match(
+          cluster.members.length <= 3 || layout.hasFaces ? /\S.{0,15}(?= |$)/g : /\S.{0,8}(?= |$)/g,
+        ) ?? [],
+    );
+    const widths = [...lines, `icon${member.disk ?? ""}`].map((line) => textWidth(line, fontSize));
+    const size = {
+      width: Math.max(...widths),
+      height: fontSize * 1.25 * (lines.length + (member.disk ? 1.2 : 0)),
+    };
+
+    const boxes = router.placesBeside(shape, size, [...crowns, ...placed]);
+    const box = boxes.find((b) => router.isFree(b, lineDots)) ?? boxes[0];
+    if (box) placed.push({ ...box, member, lines });
+  }
+  return placed;
+}
+
+function MemberNote({ note, size }: { note: PlacedNote; size: number }) {
+  const { disk, marked } = note.member;
+  return (
+    <g font-size={size} transform={translate({ x: note.x, y: note.y - note.height / 2 })}>
+      {note.lines.map((line, i) => (
+        <text key={i} class={`f-note ${marked ? "bad" : "f-soft"}`} y={px(size * (1 + 1.25 * i))}>
+          {line}
+        </text>
+      ))}
+      {disk && (
+        <g
+          class={`f-disk ${disk === "saved" ? "yes" : "no"}`}
+          transform={translate({ x: 11 - textWidth(disk, size) / 2, y: note.height - size * 0.3 })}
+        >
+          <path d="M-20-11a7 3 0 0 0 14 0a7 3 0 0 0-14 0v11a7 3 0 0 0 14 0v-11" />
+          <text class="f-note f-start">{disk}</text>
+        </g>
+      )}
+    </g>
+  );
+}
+
+/** Returns all that the figure shows of a cluster, for screen readers. */
+function describeCluster({ members, clients = [], blocked = [] }: Cluster): string {
+  const roles: Record<string, string> = {
+    leader: "wears a crown",
+    down: "is down",
+    candidate: "asks for votes",
+  };
+  const ofMember = (m: Member) => [
+    m.name,
+    roles[m.role],
+    m.votes && `has ${m.votes} of them`,
+    m.term && `term ${m.term}`,
+    m.value,
+    ...(m.notes ?? []),
+    m.disk,
+    ...(m.log ?? []).map(
+      (e) =>
+        `#${e.index} ${e.label}${e.term ? ` of term ${e.term}` : ""}${e.tentative ? " (unconfirmed)" : ""}`,
+    ),
+    ...blocked.filter((link) => link.from === m.id).map((link) => `can’t reach S${link.to}`),
+  ];
+  const ofClients = clients.map((c) => [
+    c.name,
+    ...(c.requests ?? []).map((r) => `${r.text}: ${r.response}`),
+  ]);
+  return [...members.map(ofMember), ...ofClients]
+    .map((parts) => `${parts.filter(Boolean).join(", ")}.`)
+    .join(" ");
+}
+
+/** Returns the arrows of a move, for screen readers. */
+export function describeMessages(messages: readonly Message[]): string {
+  const sentences = messages.map(
+    (m) => `${m.from} to ${m.to}: ${[m.label, m.detail, m.fate].filter(Boolean).join(", ")}.`,
+  );
+  return [...new Set(sentences)].join(" ");
+}
