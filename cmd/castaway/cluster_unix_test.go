@@ -12,6 +12,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/castaway-kv/castaway/internal/depth"
 )
 
 // However castaway cluster ends, the command's descendants end too, even those that ignore SIGINT and SIGTERM.
@@ -39,10 +41,12 @@ func TestClusterEndsProcessGroup(t *testing.T) {
 			if err := syscall.Mkfifo(filepath.Join(c.Dir, "go"), 0o600); err != nil {
 				t.Fatal(err)
 			}
+
 			// Once it forwards output, castaway has finished starting the command.
 			if _, err := bufio.NewReader(startWithOutput(t, c)).ReadString('\n'); err != nil {
 				t.Fatal(err)
 			}
+
 			fifo, err := os.Open(filepath.Join(c.Dir, "input"))
 			if err != nil {
 				t.Fatal(err)
@@ -75,6 +79,7 @@ func TestClientExamples(t *testing.T) {
 			t.Errorf("%v:\n%s", err, out)
 		}
 	}
+
 	t.Run("Node", func(t *testing.T) {
 		t.Parallel()
 		if _, err := exec.LookPath("node"); err != nil {
@@ -82,7 +87,19 @@ func TestClientExamples(t *testing.T) {
 		}
 		run(t, "node", "node --test --test-reporter=tap", "# pass 2")
 	})
+
+	t.Run("crashes", func(t *testing.T) {
+		depth.SkipIfShort(t, "it kills a worker in real time")
+		t.Parallel()
+		wrong := exec.CommandContext(t.Context(), "castaway", "cluster", "--", "../../examples/clients/jobs.sh", "two-writes")
+		if out, err := wrong.CombinedOutput(); err == nil || !strings.Contains(string(out), "is lost") {
+			t.Errorf("%v:\n%s", err, out)
+		}
+		run(t, ".", "./jobs.sh transaction", "passed")
+	})
+
 	t.Run("pytest", func(t *testing.T) {
+		depth.SkipIfShort(t, "it needs Python")
 		t.Parallel()
 		for _, python := range []string{"python3", "/usr/bin/python3"} { // Debian's modules are only for its own Python
 			if exec.CommandContext(t.Context(), python, "-c", "import etcd3, pytest").Run() == nil {

@@ -12,10 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/castaway-kv/castaway/cmd/castaway/internal/check"
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cluster"
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/fuzz"
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/histories"
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/play"
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/run"
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/serve"
@@ -53,7 +53,7 @@ Exit status, unless the command says otherwise:
 		Args: cli.ArgCount(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	commands := slices.Concat(play.Commands(), run.Commands(), check.Commands(), fuzz.Commands(), serve.Commands())
+	commands := slices.Concat(play.Commands(), run.Commands(), histories.Commands(), fuzz.Commands(), serve.Commands())
 	root.AddCommand(commands...)
 	root.AddCommand(cluster.NewCommand(), cluster.NewEventuallyCommand(), newVersionCommand())
 	for _, group := range helpGroups {

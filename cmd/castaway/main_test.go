@@ -21,7 +21,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
-	"github.com/castaway-kv/castaway/internal/server/api"
+	"github.com/castaway-kv/castaway/server/api"
 	"github.com/castaway-kv/castaway/web"
 )
 
@@ -72,26 +72,9 @@ func TestScripts(t *testing.T) {
 				return false, fmt.Errorf("unknown condition %q", condition)
 			}
 			err := exec.Command("unshare", "-rm", "mount", "-t", "tmpfs", "tmpfs", "/tmp").Run() //nolint:noctx // it ends at once
-			if err == nil {
-				return true, nil
-			}
-			return false, reportSkipped("commands on a full disk: unshare can't mount a tmpfs here")
+			return err == nil, nil
 		},
 	})
-}
-
-// reportSkipped records for tools/scripts/test what this machine can't test, and why.
-func reportSkipped(what string) error {
-	name := os.Getenv("SKIPPED_FILE")
-	if name == "" {
-		return nil
-	}
-	list, err := os.OpenFile(name, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
-	if err != nil {
-		return err
-	}
-	_, err = fmt.Fprintln(list, what)
-	return errors.Join(err, list.Close())
 }
 
 // reportRaces fails a test if the race detector wrote anything to a directory. A script may
@@ -117,6 +100,7 @@ func scriptStatus(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	want, err := strconv.Atoi(args[0])
 	ts.Check(err)
+
 	err = ts.Exec(args[1], args[2:]...)
 	got := 0
 	var exit *exec.ExitError
@@ -171,7 +155,7 @@ func TestPlayWithoutPlayground(t *testing.T) {
 	}
 }
 
-// Help and suggestions offer the playground only if it is built in. make test PART=install checks a binary that has it.
+// Help and suggestions offer the playground only if it is built in. make test PART=command checks a binary that has it.
 func TestHelpOffersPlayground(t *testing.T) {
 	offer := regexp.MustCompile(`\bplay\b|--page`)
 	commands := []string{"--help", "plai"}
@@ -180,6 +164,7 @@ func TestHelpOffersPlayground(t *testing.T) {
 			commands = append(commands, cmd.Name()+" --help")
 		}
 	}
+
 	var out bytes.Buffer
 	for _, command := range commands {
 		cli.Execute(t.Context(), newRootCommand(), strings.Fields(command), strings.NewReader(""), &out, &out)
@@ -216,6 +201,7 @@ func TestShrinkInterrupted(t *testing.T) {
 	if !cli.SetGracefulShutdown(false) {
 		t.Error("an interrupt would end the process instead of canceling the context")
 	}
+
 	saved, err := os.ReadFile(name)
 	if err != nil || !bytes.Equal(saved, out.Bytes()) || !bytes.Contains(saved, []byte("\nbug commit-old-term\n")) {
 		t.Errorf("printed\n%s\nand saved (%v)\n%s", &out, err, saved)

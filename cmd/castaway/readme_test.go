@@ -1,15 +1,14 @@
 package main
 
 import (
-	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
-)
 
-var update = flag.Bool("update", false, "write what the commands print into the documents")
+	"github.com/castaway-kv/castaway/internal/golden"
+)
 
 // testedDocuments are the documents whose commands are run.
 var testedDocuments = []string{"README.md", "docs/test/histories.md"}
@@ -28,10 +27,12 @@ func runConsoleBlocks(t *testing.T, file string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	text, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(file)))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	commands, now := 0, string(text)
 	for _, block := range strings.Split(string(text), "```console\n")[1:] {
 		block, _, _ = strings.Cut(block, "```")
@@ -44,18 +45,12 @@ func runConsoleBlocks(t *testing.T, file string) {
 				t.Errorf("$ %s\n%v", command, err)
 			}
 			printed := strings.TrimRight(string(got), "\n")
-			if want = strings.TrimRight(want, "\n"); printed != want && !*update {
-				t.Errorf("$ %s\nprints\n%s\nand the document says\n%s\nIf that is right: go test ./cmd/castaway -run TestReadme -update", command, got, want)
-			}
+			want = strings.TrimRight(want, "\n")
 			now = strings.Replace(now, "$ "+command+"\n"+want, "$ "+command+"\n"+printed, 1)
 			commands++
 		}
 	}
-	if *update && now != string(text) {
-		if err := os.WriteFile(filepath.Join(root, filepath.FromSlash(file)), []byte(now), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
+	golden.Check(t, filepath.Join(root, file), now)
 	if commands == 0 {
 		t.Error("it shows no command")
 	}

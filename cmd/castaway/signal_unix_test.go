@@ -40,6 +40,7 @@ func TestSignals(t *testing.T) {
 		{"check", "check input", `{"process": 0, "type": "invoke", "f": "read"}` + "\n", false, false, syscall.SIGINT, 130},
 		{"fuzz score", "fuzz score --bug commit-old-term --starts 1000000", "", false, true, syscall.SIGINT, 130},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
@@ -47,6 +48,7 @@ func TestSignals(t *testing.T) {
 			if err := os.WriteFile(filepath.Join(c.Dir, "same"), []byte(longScenario), 0o644); err != nil {
 				t.Fatal(err)
 			}
+
 			stdout := startWithOutput(t, c)
 			if test.input != "" {
 				input := writeInput(t, c, test.input)
@@ -54,12 +56,14 @@ func TestSignals(t *testing.T) {
 					input.Close() //nolint:errcheck // the command would miss its end
 				}
 			}
+
 			var got bytes.Buffer
 			if test.prints {
 				if _, err := io.CopyN(&got, stdout, 1); err != nil {
 					t.Fatal(err)
 				}
 			}
+
 			sendSignal(t, c, test.signal)
 			if _, err := io.Copy(&got, stdout); err != nil {
 				t.Fatal(err)
@@ -93,10 +97,12 @@ func TestSecondSignal(t *testing.T) {
 	if err := syscall.SetNonblock(fd, false); err != nil {
 		t.Fatal(err)
 	}
+
 	c.Stdout = writer
 	if err := c.Start(); err != nil {
 		t.Fatal(err)
 	}
+
 	for !exists(filepath.Join(c.Dir, "campaign", "shard-0-of-1.json")) {
 		time.Sleep(time.Millisecond)
 	}

@@ -12,7 +12,7 @@ import (
 // publisher finds that status, it reads the draft, and your transaction copies the text to the key live. It must fail
 // if, and only if, an edit has begun since the status was read.
 func TestABA(t *testing.T) {
-	t.Skip("remove this line, and correct the transaction")
+	skipUnsolved(t) // remove this line, and correct the transaction
 	exploreABA(t, func(txn clientv3.Txn, status key, text string) clientv3.Txn {
 		return txn.If(clientv3.Compare(clientv3.Value("status"), "=", status.text())).Then(clientv3.OpPut("live", text))
 	})
@@ -31,6 +31,7 @@ func exploreABA(t *testing.T, publish func(txn clientv3.Txn, status key, text st
 				if status.text() != "ready" {
 					return
 				}
+
 				text := get(t, client, "draft").text()
 				r := commit(t, publish(client.Txn(t.Context()), status, text))
 
@@ -42,7 +43,7 @@ func exploreABA(t *testing.T, publish func(txn clientv3.Txn, status key, text st
 						t.Fatal("the transaction has failed, although no edit had begun")
 					case r.Succeeded && c.after["live"].text() != c.before["draft"].text():
 						t.Fatalf("the draft is %q, but live is %q", c.before["draft"].Value, c.after["live"].Value)
-					case c.wrote("status") || c.wrote("draft") || !r.Succeeded && c.wrote("live"):
+					case c.wrote("status") || c.wrote("draft") || (!r.Succeeded && c.wrote("live")):
 						t.Fatal("the transaction may only write live, and only if it succeeds")
 					}
 				})

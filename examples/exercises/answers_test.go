@@ -12,8 +12,9 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/castaway-kv/castaway/etcdtest"
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
-	browser "github.com/castaway-kv/castaway/internal/teach/exercises"
+	browser "github.com/castaway-kv/castaway/teach/exercises"
 )
 
 var (
@@ -158,7 +159,7 @@ func depositAnswer(text string, compares func(holder) cmps) answer {
 
 func TestAnswer(t *testing.T) {
 	if !*runAnswers {
-		t.Skip("TestSameVerdicts runs it")
+		t.Skip("TestSameVerdicts runs it in a child process")
 	}
 	if *noReduction {
 		extraOptions = []etcdtest.Option{etcdtest.WithoutReduction()}
@@ -178,6 +179,7 @@ func verdicts(t *testing.T, name string, i int, flags ...string) (inBrowser, inG
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	result, err := browser.Grade(task, strings.ReplaceAll(answers[name][i].text, ";", "\n"))
 	if err != nil {
 		t.Fatal(err)
@@ -193,6 +195,7 @@ func verdicts(t *testing.T, name string, i int, flags ...string) (inBrowser, inG
 
 // Explore and the exercises' own search agree on every answer, and at least three of each exercise are wrong.
 func TestSameVerdicts(t *testing.T) {
+	depth.SkipIfShort(t, "it explores thirty programs")
 	for _, name := range browser.Names() {
 		t.Run(name, func(t *testing.T) {
 			var wrong int
@@ -215,9 +218,7 @@ func TestSameVerdicts(t *testing.T) {
 // Without reduction, both count the same schedules. In the other two exercises, the browser lets a lease expire only
 // while its client holds the key, which Explore can't know.
 func TestSameCounts(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it runs 17,000 schedules")
-	}
+	depth.SkipIfShort(t, "it runs 17,000 schedules")
 	for _, name := range []string{"aba", "counter", "pay-once", "transfer"} {
 		t.Run(name, func(t *testing.T) {
 			if inBrowser, inGo := verdicts(t, name, 0, "-unreduced"); inBrowser != inGo+" pass" {
@@ -225,4 +226,19 @@ func TestSameCounts(t *testing.T) {
 			}
 		})
 	}
+}
+
+// skipUnsolved skips an exercise, after checking that its first attempt is wrong, as it is meant to be.
+func skipUnsolved(t *testing.T) {
+	t.Helper()
+	if *runAnswers {
+		return
+	}
+
+	child := gotest.Reexec(t.Name(), 10*time.Minute, "-answers")
+	child.Env = append(child.Env, "TMPDIR="+t.TempDir())
+	if out, _ := child.CombinedOutput(); !strings.Contains(string(out), "The program fails") {
+		t.Fatalf("if you have solved this exercise, remove skipUnsolved:\n%s", out)
+	}
+	t.Skip("unsolved: it has failed in a child process; remove skipUnsolved to see why")
 }

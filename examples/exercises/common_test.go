@@ -1,6 +1,6 @@
 // Package exercises has the six transaction exercises of the playground as Go tests, on etcd's own client.
 //
-// Each file begins with a test that has a first attempt. Remove its t.Skip, run it, read the counterexample, and
+// Each file begins with a test that has a first attempt. Remove skipUnsolved, run it, read the counterexample, and
 // correct the transaction:
 //
 //	go test ./examples/exercises -run TestCounter -v
@@ -19,15 +19,24 @@ import (
 
 	"github.com/castaway-kv/castaway/etcdtest"
 	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
 // explore checks a test under every schedule with up to maxFaults faults, other than those to skip.
 func explore(t *testing.T, test func(*testing.T, *etcdtest.Cluster), maxFaults int, skip ...faults.Kind) {
 	t.Helper()
-	// No client looks at the time, so a stall makes no difference.
+	// No client looks at the time, or shares a variable with another, so delays make no difference.
+	skip = append(skip, faults.SlowResponse)
+	// As in the playground, one error stands for all after which a request may have taken effect.
+	skip = append(skip, faults.Crash, faults.Partition, faults.Transfer)
+
 	options := []etcdtest.Option{etcdtest.MaxFaults(maxFaults), etcdtest.MaxStall(0), etcdtest.Without(skip...)}
 	etcdtest.Explore(t, test, append(options, extraOptions...)...)
 }
+
+// isUnknown reports whether err is that error, as opposed to one for an invalid transaction.
+func isUnknown(err error) bool { return status.Code(err) == codes.Unavailable }
 
 // setUp puts keys and values in one transaction.
 func setUp(t *testing.T, cluster *etcdtest.Cluster, pairs ...string) {
@@ -144,6 +153,7 @@ func (r *rules) check(t *testing.T, cluster *etcdtest.Cluster) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	cluster.EndFaults()
 
 	var reads []clientv3.Op
@@ -160,6 +170,7 @@ func (r *rules) check(t *testing.T, cluster *etcdtest.Cluster) {
 			t.Fatal("the unrelated key `other` has changed")
 		}
 	})
+
 	for _, check := range r.checks {
 		check(revisions)
 	}

@@ -12,7 +12,7 @@ import (
 // Lose no update: two clients each add 1 to the key n, twice. A client reads n, runs your transaction, and starts over
 // if it fails. v is the value that it has read, and r the mod revision.
 func TestCounter(t *testing.T) {
-	t.Skip("remove this line, and correct the transaction")
+	skipUnsolved(t) // remove this line, and correct the transaction
 	exploreCounter(t, func(txn clientv3.Txn, v int, r int64) clientv3.Txn {
 		return txn.Then(clientv3.OpPut("n", strconv.Itoa(v+1)))
 	})

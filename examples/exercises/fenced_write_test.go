@@ -1,11 +1,9 @@
 package exercises
 
 import (
-	"errors"
 	"strconv"
 	"testing"
 
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/castaway-kv/castaway/etcdtest"
@@ -14,7 +12,7 @@ import (
 // Fence off a late write: two clients take the key lock, read the key balance, add a deposit with your transaction, and
 // unlock. One does this twice. A lease can expire at any point, or a request can time out.
 func TestFencedWrite(t *testing.T) {
-	t.Skip("remove this line, and correct the transaction")
+	skipUnsolved(t) // remove this line, and correct the transaction
 	exploreFencedWrite(t, func(txn clientv3.Txn, h holder, newBalance int) clientv3.Txn {
 		return txn.If(clientv3.Compare(clientv3.Value("lock"), "=", h.name)).
 			Then(clientv3.OpPut("balance", strconv.Itoa(newBalance)))
@@ -47,9 +45,10 @@ func exploreFencedWrite(t *testing.T, deposit func(txn clientv3.Txn, h holder, n
 
 					newBalance := get(t, client, "balance").number() + amount
 					r, err := deposit(client.Txn(t.Context()), h, newBalance).Commit()
-					if err != nil && !errors.Is(err, rpctypes.ErrTimeout) {
+					if err != nil && !isUnknown(err) {
 						t.Fatal(err)
 					}
+
 					rules.addDeposit(t, h, newBalance, r)
 
 					isHeld := clientv3.Compare(clientv3.CreateRevision("lock"), "=", h.token)

@@ -16,7 +16,7 @@ import (
 // Elect a leader: a campaign puts the client's name into the key leader if that is free, and otherwise reads who has
 // won. The loser tries once more, and the winner resigns. A lease can expire at any point, and its key must go with it.
 func TestLeader(t *testing.T) {
-	t.Skip("remove this line, and correct the transactions")
+	skipUnsolved(t) // remove this line, and correct the transactions
 	campaign := func(txn clientv3.Txn, me string, lease clientv3.LeaseID) clientv3.Txn {
 		return txn.Then(clientv3.OpPut("leader", me))
 	}

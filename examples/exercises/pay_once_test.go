@@ -1,12 +1,10 @@
 package exercises
 
 import (
-	"errors"
 	"slices"
 	"strconv"
 	"testing"
 
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/castaway-kv/castaway/etcdtest"
@@ -16,7 +14,7 @@ import (
 // Until then it reads the balance and runs your transaction, which can time out once. v is the balance that it has
 // read, and r the mod revision.
 func TestPayOnce(t *testing.T) {
-	t.Skip("remove this line, and correct the transaction")
+	skipUnsolved(t) // remove this line, and correct the transaction
 	explorePayOnce(t, func(txn clientv3.Txn, receipt string, price, v int, r int64) clientv3.Txn {
 		return txn.If(clientv3.Compare(clientv3.ModRevision("balance"), "=", r)).
 			Then(clientv3.OpPut("balance", strconv.Itoa(v-price)), clientv3.OpPut(receipt, "yes"))
@@ -33,7 +31,7 @@ func explorePayOnce(t *testing.T, pay func(txn clientv3.Txn, receipt string, pri
 			for attempt := 0; attempt < maxAttempts && get(t, client, receipt).Version == 0; attempt++ {
 				balance := get(t, client, "balance")
 				r, err := pay(client.Txn(t.Context()), receipt, price, balance.number(), balance.ModRevision).Commit()
-				if errors.Is(err, rpctypes.ErrTimeout) {
+				if isUnknown(err) {
 					continue
 				} else if err != nil {
 					t.Fatal(err)
@@ -55,6 +53,7 @@ func explorePayOnce(t *testing.T, pay func(txn clientv3.Txn, receipt string, pri
 				}
 			}
 		}
+
 		concurrently(func() { program("receipt/A", 30) }, func() { program("receipt/B", 20) })
 
 		var charges []int

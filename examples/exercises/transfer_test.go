@@ -12,7 +12,7 @@ import (
 // Transfer between two keys: one client moves 30 from alice to bob, and another 20 from bob to carol, twice each. A
 // client reads both accounts, runs your transaction, and starts over if it fails.
 func TestTransfer(t *testing.T) {
-	t.Skip("remove this line, and correct the transaction")
+	skipUnsolved(t) // remove this line, and correct the transaction
 	exploreTransfer(t, func(txn clientv3.Txn, from, to account, amount int) clientv3.Txn {
 		return txn.Then(
 			clientv3.OpPut(from.name, strconv.Itoa(from.balance-amount)),

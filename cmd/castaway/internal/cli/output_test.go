@@ -26,11 +26,13 @@ func TestOutput(t *testing.T) {
 		io.WriteString(out, line[:i%len(line)]) //nolint:errcheck // Flush returns the error
 		io.WriteString(out, line[i%len(line):]) //nolint:errcheck // as above
 	}
+
 	io.WriteString(out, "half a line") //nolint:errcheck // as above
 	out.writeLines()
 	if text := strings.Join(got, ""); text != want.String() {
 		t.Errorf("%d bytes are written, want %d: all lines, and not the half one", len(text), want.Len())
 	}
+
 	for _, text := range got {
 		if len(text) > maxAtomicWrite || !strings.HasSuffix(text, "\n") {
 			t.Errorf("a write of %d bytes ends with %q", len(text), text[len(text)-1:])

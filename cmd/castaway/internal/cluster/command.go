@@ -19,8 +19,7 @@ import (
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/play"
 	"github.com/castaway-kv/castaway/etcdtest/faults"
-	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
-	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -43,7 +42,7 @@ type options struct {
 	plan      seedtest.Plan
 	// random is set if random faults start without the command start-faults.
 	random    bool
-	skip      faultKinds
+	kinds     faults.Set
 	only      seedtest.Selection
 	faultsFor time.Duration
 
@@ -61,7 +60,7 @@ type options struct {
 	sharedArgs []string
 }
 
-// faultKinds is the value of --skip.
+// faultKinds is the value of --skip or --with.
 type faultKinds []faults.Kind
 
 func (k faultKinds) String() string { return k.join(",") }
@@ -150,7 +149,10 @@ func (o *options) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&o.planFlags.Shard, "shard", "", "run only part `i/n` of the seeds, counting from 0")
 	f.StringVar(&o.planFlags.Budget, "for", "", "start seeds for this `time`; without COMMAND, end after it")
 	f.Var(&o.only, "faults", "inject only the seed's faults with these `numbers`, such as 2,5, or none")
-	f.Var(&o.skip, "skip", "inject no random faults of these `kinds`: "+faultKinds(faults.Kinds()).join(", "))
+	f.Var((*faultKinds)(&o.kinds.Without), "skip",
+		"inject no random faults of these `kinds`: "+faultKinds(faults.Kinds()).join(", "))
+	f.Var((*faultKinds)(&o.kinds.With), "with",
+		"also inject random faults of these `kinds`: "+faultKinds(faults.OnRequest()).join(", "))
 	f.DurationVar(&o.faultsFor, "faults-for", 0,
 		"end the random faults after this `time` (default with COMMAND: half of --timeout)")
 	f.DurationVar(&o.timeout, "timeout", 10*time.Minute, "fail a run of COMMAND after this `time`")
@@ -195,7 +197,7 @@ func (o *options) complete(cmd *cobra.Command, args []string) (err error) {
 	if o.plan, err = settings.Parse(1, 1); err != nil {
 		return err
 	}
-	isSearch := settings.Count != "" || o.plan.Budget > 0 && len(o.command) > 0
+	isSearch := settings.Count != "" || (o.plan.Budget > 0 && len(o.command) > 0)
 	o.random = isSearch || settings.First != ""
 
 	if err := o.validate(isSet, len(args) > 0); err != nil {
@@ -238,7 +240,7 @@ func (o *options) complete(cmd *cobra.Command, args []string) (err error) {
 func (o *options) seedSettings() seedtest.Settings {
 	f := o.planFlags
 	f.First = cmp.Or(f.First, o.seed)
-	if len(o.command) == 0 || o.seed != "" && f.Count == "" && f.Budget == "" {
+	if len(o.command) == 0 || (o.seed != "" && f.Count == "" && f.Budget == "") {
 		return f
 	}
 	return f.OrEnvironment(os.Getenv)
@@ -248,7 +250,6 @@ func (o *options) seedSettings() seedtest.Settings {
 func (o *options) validate(isSet func(flag string) bool, hasFile bool) error {
 	hasCommand := len(o.command) > 0
 	hasManySeeds := hasCommand && o.plan.Count != 1
-	skipsAll := inject.SkipsAll(o.skip)
 	// Faults that start-faults injects have a dot in their number. The others exist only with a seed.
 	selectsFirstRound := len(o.only) > 0 && !strings.Contains(o.only[0], ".")
 
@@ -267,7 +268,7 @@ func (o *options) validate(isSet func(flag string) bool, hasFile bool) error {
 		{"timeout", o.timeout <= 0, "must be positive"},
 		{"faults-for", o.faultsFor <= 0, "must be positive"},
 		{"shrink-for", o.shrinkFor < 0, "must not be negative"},
-		{"skip", skipsAll, "leaves no kind of fault: for a run without faults, omit --seed and --seeds"},
+		{"skip", o.kinds.IsEmpty(), "leaves no kind of fault: for a run without faults, omit --seed and --seeds"},
 		{"faults", hasManySeeds, "selects faults of one seed: use --seed instead of --seeds"},
 		{"faults", selectsFirstRound && !o.random, "needs --seed"},
 		{"save record page", hasManySeeds, "applies to one run: use --seed instead of --seeds"},
@@ -297,7 +298,7 @@ func checkDirectory(flag, name string) error {
 }
 
 func isHost(s string) bool {
-	return net.ParseIP(s) != nil || s != "" && !strings.ContainsAny(s, ":/[] ")
+	return net.ParseIP(s) != nil || (s != "" && !strings.ContainsAny(s, ":/[] "))
 }
 
 // formatSharedFlags returns the flags that were set, except for those that select runs or say where output goes.

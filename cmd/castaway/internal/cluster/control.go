@@ -13,8 +13,8 @@ import (
 	"strconv"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/play"
-	"github.com/castaway-kv/castaway/internal/server/api"
 	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/server/api"
 )
 
 // maxCommandBytes limits a command of the console or the control API.
@@ -84,7 +84,7 @@ func (c *controlServer) authorize(handle func(http.ResponseWriter, *http.Request
 		w.Header().Set("Cache-Control", "no-store")
 		site := r.Header.Get("Sec-Fetch-Site") // empty for clients that are not browsers
 		authorized := subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), []byte("Bearer "+c.token)) == 1
-		if !authorized || site != "" && site != "same-origin" {
+		if !authorized || (site != "" && site != "same-origin") {
 			http.Error(w, "the token is missing or wrong: use the address that castaway cluster has printed, "+
 				`or send the header "Authorization: Bearer $CASTAWAY_TOKEN"`, http.StatusForbidden)
 			return

@@ -19,7 +19,8 @@ func send(s *session, request, body string, header map[string]string) (int, stri
 	method, path, _ := strings.Cut(request, " ")
 	r := httptest.NewRequest(method, "http://127.0.0.1"+path, strings.NewReader(body))
 	for name, value := range header {
-		if r.Header.Set(name, value); name == "Host" {
+		r.Header.Set(name, value)
+		if name == "Host" {
 			r.Host = value
 		}
 	}
@@ -53,6 +54,7 @@ func testControlNeedsToken(t *testing.T) {
 			}
 		}
 	}
+
 	if status, _ := send(s, "POST /other", "", nil); status != http.StatusForbidden || s.invalid != nil {
 		t.Errorf("a stranger gets status %d, and the run is invalid because of %v", status, s.invalid)
 	}
@@ -70,17 +72,20 @@ func testControlExecutes(t *testing.T) {
 			t.Errorf("%s: status %d: %s", command, status, body)
 		}
 	}
+
 	var status clusterStatus
 	_, body := send(s, "GET /status", "", authorized)
 	if err := json.Unmarshal([]byte(body), &status); err != nil || len(status.Members) != 4 || !status.RandomFaults ||
 		!status.Members[0].Isolated || status.Members[2].State != "paused" || status.Members[3].State != "down" {
 		t.Errorf("%v in %s", err, body)
 	}
+
 	_, body = send(s, "GET /live?after=-1", "", authorized)
 	var part liveUpdate
 	if err := json.Unmarshal([]byte(body), &part); err != nil {
 		t.Fatalf("%v in %s", err, body)
 	}
+
 	run, err := scenario.Parse(part.Run)
 	if err != nil {
 		t.Fatalf("%v in %s", err, part.Run)

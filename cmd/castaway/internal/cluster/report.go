@@ -12,9 +12,9 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/internal/markup"
-	"github.com/castaway-kv/castaway/internal/raftsim/report"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/syntax"
+	"github.com/castaway-kv/castaway/raftsim/runpage"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
@@ -167,13 +167,13 @@ func (s *suite) writeDiagrams(r *result) (drawn bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	recorder := report.New()
+	recorder := runpage.New()
 	replay, err := scenario.Run(run, scenario.Options{AfterStep: recorder.Observe})
 	if err != nil {
 		return false, err
 	}
 
-	page := report.Page{
+	page := runpage.Page{
 		Title: fmt.Sprintf("The cluster during seed %d", r.Seed), Engine: cli.Version(),
 		RerunCommands: []string{syntax.ShellJoin([]string{"castaway", "run", base + ".scenario"})},
 	}

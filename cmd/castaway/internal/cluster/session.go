@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
-	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/etcdtest/inject"
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -64,7 +64,7 @@ func newSession(ctx context.Context, o *options, t trial, log *eventLog) (*sessi
 
 	s := &session{options: o, trial: t, log: log, quit: make(chan struct{}), commands: make(chan struct{}, 1)}
 	s.cluster = inject.NewSession(world, inject.Config{
-		Seed: t.seed, Skip: o.skip, Only: t.only, OnEvent: s.printEvent,
+		Seed: t.seed, Kinds: o.kinds, Only: t.only, OnEvent: s.printEvent,
 		Length: o.faultsFor,
 	})
 	s.cluster.SetTokenTTL(time.Duration(o.tokenTTL) * time.Second)

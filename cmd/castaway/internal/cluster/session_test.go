@@ -16,6 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/examples"
 	"github.com/castaway-kv/castaway/internal/certtest"
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
@@ -38,6 +39,7 @@ func parse(t *testing.T, line, statements string) (*options, error) {
 			}
 		}
 	}
+
 	var o options
 	var cmd cobra.Command
 	o.addFlags(cmd.Flags())
@@ -203,14 +205,20 @@ func TestListenAddress(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux has the address 127.0.0.2")
 	}
+	depth.SkipIfShort(t, "it listens on all interfaces for a moment")
+
 	isReachable := func(url string) bool {
 		conn, err := net.Dial("tcp", strings.Replace(url, "http://127.0.0.1", "127.0.0.2", 1)) //nolint:noctx // loopback
 		return err == nil && conn.Close() == nil
 	}
+
 	for flags, want := range map[string]bool{"": false, "--addr 0.0.0.0": true} {
 		s := startSession(t, "--port 0 "+flags, "")
 		if err := s.listen(t.Context()); err != nil {
 			t.Fatal(err)
+		}
+		if url := s.ports.URLs()[0]; !strings.HasPrefix(url, "http://127.0.0.1:") {
+			t.Errorf("%q: the advertised URL is %s", flags, url)
 		}
 		if member, control := isReachable(s.ports.URLs()[0]), isReachable(s.control.url); member != want || control {
 			t.Errorf("%q: the member is reachable: %v; the control API: %v", flags, member, control)
@@ -225,6 +233,7 @@ func TestViolation(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	source = strings.TrimPrefix(source, "castaway 1")
 	synctest.Test(t, func(t *testing.T) {
 		s := startSession(t, "FILE", source)
@@ -256,6 +265,7 @@ func TestEndFaultsStopsRandomFaults(t *testing.T) {
 				if list := s.cluster.Faults(); len(list) > 0 {
 					t.Fatalf("faults before the first request: %v", list)
 				}
+
 				putFor(t.Context(), s, 30)
 				mustExecute(t, s, test.command)
 				before := len(s.cluster.Faults())
@@ -264,11 +274,13 @@ func TestEndFaultsStopsRandomFaults(t *testing.T) {
 				if after := len(s.cluster.Faults()); before == 0 || after != before || status.RandomFaults {
 					t.Errorf("%d faults before, %d after; status:\n%v", before, after, status)
 				}
+
 				for _, m := range status.Members {
 					if m.State == "down" || m.State == "paused" || m.Isolated || status.Leader == "" {
 						t.Errorf("the cluster has not recovered:\n%v", status)
 					}
 				}
+
 				mustExecute(t, s, "start-faults")
 				putFor(t.Context(), s, 20)
 				if list := s.cluster.Faults(); len(list) == before || !strings.HasPrefix(list[before].ID, "1.") {

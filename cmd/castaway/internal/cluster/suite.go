@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/etcdtest/inject"
 	"github.com/castaway-kv/castaway/internal/english"
-	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/internal/tail"
@@ -78,10 +78,10 @@ func (s *suite) run(ctx context.Context) (cli.ExitStatus, error) {
 	}
 
 	if c := s.Conclude(); c.Verdict == seedtest.Passed {
-		inject.WarnOfStorm(c.Tested, func(r *result) *result {
+		// Reruns take real time, so there is only the one without faults.
+		inject.WarnOfStorm(c.Tested, 0, func(r *result, none seedtest.Selection) *result {
 			s.printer.printf("Seed %d runs again without faults, to tell a storm from a busy program.\n", r.Seed)
-			faultFree := trial{r.Seed, seedtest.Selection{}}
-			return s.runTrial(ctx, faultFree, "--faults none", func(*result) string { return "" })
+			return s.runTrial(ctx, trial{r.Seed, none}, "--faults none", func(*result) string { return "" })
 		})
 	}
 
@@ -249,7 +249,7 @@ func (s *suite) runProgram(ctx context.Context, session *session, label string) 
 	elapsed := time.Since(started)
 	timedOut := errors.Is(err, context.DeadlineExceeded)
 	session.end()
-	if ctx.Err() != nil || err != nil && !timedOut {
+	if ctx.Err() != nil || (err != nil && !timedOut) {
 		return nil, "", err
 	}
 
@@ -282,7 +282,7 @@ func (s *suite) runCommand(ctx context.Context, session *session, output io.Writ
 }
 
 // streamsOutput reports whether the output of COMMAND is printed at once, rather than after a failure.
-func (s *suite) streamsOutput() bool { return s.verbose || s.Count == 1 && !s.isRerunning }
+func (s *suite) streamsOutput() bool { return s.verbose || (s.Count == 1 && !s.isRerunning) }
 
 // mainFailure returns the run that decides the exit status, or nil if there is nothing to show. Among equals it is the
 // shortest run, which is the easiest to read and to shrink.

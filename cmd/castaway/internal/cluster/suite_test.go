@@ -36,6 +36,7 @@ func runSuite(ctx context.Context, t *testing.T, flags string, p program) (o sui
 	if err := os.WriteFile(stale, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
+
 	var out strings.Builder
 	s := newSuite(mustParse(t, flags+" --out "+o.dir+" -- COMMAND <b>", ""), &out, t.Output())
 	s.program = p
@@ -48,10 +49,12 @@ func runSuite(ctx context.Context, t *testing.T, flags string, p program) (o sui
 	if err := errors.Join(err, htmlErr, junitErr, xml.Unmarshal(junit, &suites)); err != nil {
 		t.Fatal(err)
 	}
+
 	o.status, o.output, o.html, o.junit = status, out.String(), string(html), suites.Suite
 	if _, err := os.Stat(stale); err == nil || strings.Contains(o.html, "<b>") {
 		t.Error("an earlier report's file remains, or the report does not escape its text")
 	}
+
 	for _, link := range regexp.MustCompile(`href="([^#"]+)"`).FindAllStringSubmatch(o.html, -1) {
 		if _, err := os.Stat(filepath.Join(o.dir, link[1])); err != nil {
 			t.Errorf("the report has a dead link: %v", err)
@@ -97,16 +100,16 @@ func TestSuite(t *testing.T) {
 		{"no seeds", "", putThen(1, pass), cli.StatusOK, `the output of seed 1\n`, [3]int{}},
 		{
 			"one seed fails", "--seeds 3 --seed 5 --skip crash",
-			putThen(10, func(s *session) string { return failIf(s.trial.seed == 6 && hasFault(s, "7")) }), cli.StatusFailed,
-			`\| <b>.* of seed 6.*cluster --skip=crash --seed 6 --faults 7 -- \S+ '<b>'\n.*real time.*1 failed, 2 passed`,
+			putThen(10, func(s *session) string { return failIf(s.trial.seed == 6 && hasFault(s, "21")) }), cli.StatusFailed,
+			`\| <b>.* of seed 6.*cluster --skip=crash --seed 6 --faults 21 -- \S+ '<b>'\n.*real time.*1 failed, 2 passed`,
 			[3]int{1, 0, 0},
 		},
 		{
 			"the shortest failure is shrunk, in parallel", "--seeds 3 --jobs 3",
 			func(ctx context.Context, s *session, out io.Writer) (string, error) {
-				return putThen(60-10*int(s.trial.seed), func(s *session) string { return failIf(hasFault(s, "7")) })(ctx, s, out)
+				return putThen(60-10*int(s.trial.seed), func(s *session) string { return failIf(hasFault(s, "21")) })(ctx, s, out)
 			},
-			cli.StatusFailed, `--faults 7: fails\n.*--faults 7: fails\n.*these suffice:\n.*--seed 3 --faults 7 --`,
+			cli.StatusFailed, `--faults 21: fails\n.*--faults 21: fails\n.*these suffice:\n.*--seed 3 --faults 21 --`,
 			[3]int{3, 0, 0},
 		},
 		{

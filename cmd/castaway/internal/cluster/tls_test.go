@@ -29,6 +29,7 @@ func listenTLS(t *testing.T, flags string) (*session, map[string]string) {
 	if err := s.listen(t.Context()); err != nil {
 		t.Fatal(err)
 	}
+
 	env := map[string]string{}
 	for _, variable := range s.environment() {
 		name, value, _ := strings.Cut(variable, "=")
@@ -44,10 +45,12 @@ func TestGeneratedCertificates(t *testing.T) {
 	if ca, err := os.ReadFile(env["ETCDCTL_CACERT"]); err != nil || !anonymous.RootCAs.AppendCertsFromPEM(ca) {
 		t.Fatalf("no authority in %v: %v", env, err)
 	}
+
 	pair, err := tls.LoadX509KeyPair(env["ETCDCTL_CERT"], env["ETCDCTL_KEY"])
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	client := &tls.Config{RootCAs: anonymous.RootCAs, Certificates: []tls.Certificate{pair}}
 	mustExecute(t, s, "members add S4")
 	urls := append(strings.Split(env["ETCD_ENDPOINTS"], ","), "https://"+env["ETCD_HOST"]+":"+env["ETCD_PORT"])
@@ -92,6 +95,7 @@ func TestAuthFlags(t *testing.T) {
 		t.Cleanup(func() { _ = client.Close() })
 		return client
 	}
+
 	root, ctx := connect("root"), t.Context()
 	_, addErr := root.UserAdd(ctx, "root", "secret")
 	_, grantErr := root.UserGrantRole(ctx, "root", "root")
@@ -104,6 +108,7 @@ func TestAuthFlags(t *testing.T) {
 	if _, err := connect("anna").Put(ctx, "k", "v"); !errors.Is(err, rpctypes.ErrPermissionDenied) {
 		t.Errorf("a put with another name: error = %v", err)
 	}
+
 	synctest.Test(t, func(t *testing.T) {
 		tokens := s.cluster.Member(1).Authenticator().Tokens
 		token, _ := tokens.Issue("root", 1)
@@ -111,7 +116,8 @@ func TestAuthFlags(t *testing.T) {
 			idle time.Duration
 			want auth.Credential
 		}{{7 * time.Second, auth.Token}, {8 * time.Second, auth.Invalid}} {
-			if time.Sleep(step.idle); tokens.Verify(token).Credential != step.want {
+			time.Sleep(step.idle)
+			if tokens.Verify(token).Credential != step.want {
 				t.Errorf("after %v, want the credential %d", step.idle, step.want)
 			}
 		}

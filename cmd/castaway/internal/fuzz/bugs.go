@@ -9,10 +9,10 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/examples"
-	"github.com/castaway-kv/castaway/internal/raftsim/bugs"
-	"github.com/castaway-kv/castaway/internal/raftsim/rule"
-	"github.com/castaway-kv/castaway/internal/teach/lessons"
+	"github.com/castaway-kv/castaway/raftsim/bugs"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/rule"
+	"github.com/castaway-kv/castaway/teach/lessons"
 )
 
 // newBugsCommand returns castaway bugs, which lists the known bugs that can be injected into a simulation.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/internal/fuzz/campaign"
+	"github.com/castaway-kv/castaway/fuzz/campaign"
 )
 
 // campaignDir is where a campaign is saved:

@@ -15,13 +15,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/fuzz/campaign"
+	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/internal/english"
-	"github.com/castaway-kv/castaway/internal/fuzz/campaign"
-	"github.com/castaway-kv/castaway/internal/fuzz/generate"
-	"github.com/castaway-kv/castaway/internal/raftsim/bugs"
-	"github.com/castaway-kv/castaway/internal/raftsim/rule"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/raftsim/rule"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 

@@ -13,8 +13,8 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/internal/fuzz/campaign"
-	"github.com/castaway-kv/castaway/internal/fuzz/generate"
+	"github.com/castaway-kv/castaway/fuzz/campaign"
+	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -39,22 +39,26 @@ func searchOnFullDisk(t *testing.T, room int, canPrint bool) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	dir.write = func(name string, data []byte) error {
 		if room--; room < 0 {
 			return fmt.Errorf("can't write %s: %w", name, syscall.ENOSPC)
 		}
 		return cli.WriteFileAtomic(name, data)
 	}
+
 	s := &search{flags: flags, dir: dir, out: &stdout, stderr: &stderr, progress: &cli.Progress{}, interrupted: func() bool { return false }}
 	if !canPrint {
 		s.out = fullOutput{}
 	}
+
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	err = s.run(ctx, cancel, campaigns)
 	if room < 0 && (err == nil || !strings.Contains(err.Error(), "free some space")) {
 		t.Errorf("the disk was full, and the error is %v", err)
 	}
+
 	text := stdout.String() + stderr.String()
 	files, _ := filepath.Glob(filepath.Join(flags.out, foundDir, "*.scenario"))
 	for _, name := range files {
@@ -64,10 +68,12 @@ func searchOnFullDisk(t *testing.T, room int, canPrint bool) {
 		}
 		text += string(data)
 	}
+
 	i := strings.Index(text, "castaway 1\n")
 	if i < 0 {
 		t.Fatalf("the finding is lost: %v\n%s", err, text)
 	}
+
 	text, _, _ = strings.Cut(text[i:], "\n\n")
 	x, err := fuzz.Parse(text)
 	if err != nil {
@@ -90,11 +96,13 @@ func TestSplitRuns(t *testing.T) {
 	for range jobs {
 		parts, whole = append(parts, &campaign.Campaign{}), append(whole, &campaign.Campaign{})
 	}
+
 	for _, runs := range []int{7, 1, 50, 2} {
 		for i, share := range splitRuns(runs, parts) {
 			parts[i].Runs += share
 		}
 	}
+
 	for i, share := range splitRuns(60, whole) {
 		if parts[i].Runs != share {
 			t.Errorf("job %d: %d runs in parts, %d in one", i, parts[i].Runs, share)
@@ -113,6 +121,7 @@ func TestPanicIsAFinding(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	campaigns[0].Core = &generate.Core{
 		Restore: func(c raft.Config, base raft.Base, tail []raft.Record, n raft.Incarnation) (replica.Core, error) {
 			if n > 1 {
@@ -123,6 +132,7 @@ func TestPanicIsAFinding(t *testing.T) {
 		Restrict:  func(*raftsim.Config) {},
 		Tolerates: func(action.Action) bool { return true },
 	}
+
 	s := &search{flags: flags, dir: dir, out: &out, stderr: &out, progress: &cli.Progress{}, interrupted: func() bool { return false }}
 	if err := s.run(t.Context(), func() {}, campaigns); err != nil || s.runs != flags.plan.Count || len(s.reported) == 0 {
 		t.Fatalf("%d runs, %d findings: %v", s.runs, len(s.reported), err)
@@ -130,6 +140,7 @@ func TestPanicIsAFinding(t *testing.T) {
 	if err := s.finish(campaigns); err == nil || !strings.Contains(out.String(), "violations: NoPanic in") {
 		t.Errorf("%v after\n%s", err, &out)
 	}
+
 	found := s.reported[0]
 	saved, err := cli.ReadScenario(found.File, nil)
 	if err != nil || found.Lines > 5 || !strings.Contains(saved.String(), "panic: injected at a restart") {

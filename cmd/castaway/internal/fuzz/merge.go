@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
-	"github.com/castaway-kv/castaway/internal/fuzz/campaign"
+	"github.com/castaway-kv/castaway/fuzz/campaign"
 )
 
 // newFuzzMergeCommand returns castaway fuzz merge, which combines the results in several fuzzing output directories.

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/fuzz/campaign"
 	"github.com/castaway-kv/castaway/internal/english"
-	"github.com/castaway-kv/castaway/internal/fuzz/campaign"
 	"github.com/castaway-kv/castaway/internal/markup"
 	"github.com/castaway-kv/castaway/raftsim/check"
 )
@@ -343,7 +343,7 @@ func formatPercent(fraction float64) string { return strconv.FormatFloat(100*fra
 func formatShort(n int64) string {
 	suffix := 0
 	// Round thousands are shortened too: 2000 becomes "2k".
-	for ; n >= 10_000 || n >= 1000 && n%1000 == 0; suffix++ {
+	for ; n >= 10_000 || (n >= 1000 && n%1000 == 0); suffix++ {
 		n = (n + 500) / 1000
 	}
 	return english.Number(n) + []string{"", "k", "M", "G", "T", "P", "E"}[suffix]

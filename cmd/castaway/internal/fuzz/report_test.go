@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/fuzz/campaign"
+	"github.com/castaway-kv/castaway/fuzz/campaign"
 )
 
 // The report claims a clean campaign only if runs were made and all of them passed.
@@ -35,20 +35,24 @@ func TestReportContents(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, name := range []string{"Honesty-01.scenario", "Honesty-01.html", "Honesty-whole-02.scenario", "undecided-03.scenario", "notes"} {
 		if err := os.WriteFile(filepath.Join(dir.path, foundDir, name), []byte("<script>"), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	total := campaign.Total{Runs: 2000, Counts: campaign.Counts{"action/Crash": {Runs: 1000, Times: 25_400}, "action/Wipe": {Runs: 3, Times: 3}}}
 	name := filepath.Join(root, "report.html")
 	if err := (&campaignReport{total: &total}).save(name, dir.path); err != nil {
 		t.Fatal(err)
 	}
+
 	page, err := os.ReadFile(name)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for text, want := range map[string]int{
 		`href="a%20%231/found/`:               4,
 		"<pre>&lt;script&gt;</pre>":           1,

@@ -12,11 +12,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/fuzz/campaign"
+	"github.com/castaway-kv/castaway/fuzz/generate"
+	"github.com/castaway-kv/castaway/fuzz/shrink"
 	"github.com/castaway-kv/castaway/internal/cputime"
-	"github.com/castaway-kv/castaway/internal/fuzz/campaign"
-	"github.com/castaway-kv/castaway/internal/fuzz/generate"
-	"github.com/castaway-kv/castaway/internal/fuzz/shrink"
-	"github.com/castaway-kv/castaway/internal/raftsim/bugs"
+	"github.com/castaway-kv/castaway/raftsim/bugs"
 )
 
 // scoreCommand implements castaway fuzz score, which measures how quickly the fuzzer finds each known bug.

@@ -11,9 +11,10 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/internal/fuzz/campaign"
-	"github.com/castaway-kv/castaway/internal/fuzz/shrink"
-	"github.com/castaway-kv/castaway/internal/raftsim/bugs"
+	"github.com/castaway-kv/castaway/fuzz/campaign"
+	"github.com/castaway-kv/castaway/fuzz/shrink"
+	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/raftsim/bugs"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -63,7 +64,7 @@ const (
 // run runs each campaign shard in its own goroutine, until --seeds runs are done or ctx is canceled. An error in any
 // shard calls cancel.
 func (s *search) run(ctx context.Context, cancel func(), campaigns []*campaign.Campaign) error {
-	shares := splitRuns(s.flags.plan.Count, campaigns)
+	shares := splitRuns(runsOfShard(s.flags.plan), campaigns)
 	errs := make([]error, len(campaigns))
 	var wait sync.WaitGroup
 	for i := range campaigns {
@@ -75,6 +76,14 @@ func (s *search) run(ctx context.Context, cancel func(), campaigns []*campaign.C
 	}
 	wait.Wait()
 	return errors.Join(errs...)
+}
+
+// runsOfShard returns this process's share of --seeds, or 0 for no limit. No shard is empty, as in a seedtest.Suite.
+func runsOfShard(p seedtest.Plan) int {
+	if p.Count == 0 {
+		return 0
+	}
+	return 1 + max(p.Count-p.Shard-1, 0)/max(p.Shards, 1)
 }
 
 // splitRuns divides totalRuns among the campaigns and returns each campaign's share. If totalRuns is 0, each share is
@@ -102,7 +111,7 @@ func splitRuns(totalRuns int, campaigns []*campaign.Campaign) []int {
 func (s *search) runJob(ctx context.Context, cancel func(), c *campaign.Campaign, maxRuns int) (err error) {
 	defer func() { err = errors.Join(err, s.save(c, err == nil && !s.interrupted())) }()
 	// However short the time is, the first run finishes. Otherwise a pass might have tested nothing.
-	c.Stop = func() bool { return errors.Is(ctx.Err(), context.Canceled) || ctx.Err() != nil && c.Runs > 0 }
+	c.Stop = func() bool { return errors.Is(ctx.Err(), context.Canceled) || (ctx.Err() != nil && c.Runs > 0) }
 	c.OnUndecided = func(f *campaign.Finding) error { return s.reportUndecided(c, f) }
 
 	saved := time.Now()

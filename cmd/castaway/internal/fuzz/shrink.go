@@ -13,9 +13,8 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/internal/fuzz/monitor"
-	"github.com/castaway-kv/castaway/internal/fuzz/shrink"
-	"github.com/castaway-kv/castaway/internal/raftsim/report"
+	"github.com/castaway-kv/castaway/fuzz/shrink"
+	"github.com/castaway-kv/castaway/raftsim/runpage"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
@@ -91,7 +90,7 @@ func runShrink(cmd *cobra.Command, file string, flags *shrinkFlags) error {
 // if no files should be written.
 func (f *shrinkFlags) outputBase(file string) string {
 	switch {
-	case f.out == "-" || f.out == "" && file == "-":
+	case f.out == "-" || (f.out == "" && file == "-"):
 		return ""
 	case f.out != "":
 		return strings.TrimSuffix(f.out, ".scenario")
@@ -149,17 +148,17 @@ func renderReport(c *fuzz.Case, o *fuzz.Outcome, title string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	recorder := report.New()
-	result, err := scenario.Run(s, scenario.Options{AfterStep: recorder.Observe, Monitor: monitor.New})
+	recorder := runpage.New()
+	result, err := fuzz.RunScenario(s, scenario.Options{AfterStep: recorder.Observe})
 	if err != nil {
 		return nil, err
 	}
 
 	var file bytes.Buffer
-	about := report.Page{
+	about := runpage.Page{
 		Title:         title,
 		Engine:        cli.Version(),
-		Violation:     &report.Violation{Property: o.Property, Detail: o.Detail, Excuse: o.Excuse},
+		Violation:     &runpage.Violation{Property: o.Property, Detail: o.Detail, Excuse: o.Excuse},
 		RerunCommands: []string{"castaway run " + title + ".scenario"},
 	}
 	if c.Clones {

@@ -55,6 +55,7 @@ func TestSite(t *testing.T) {
 		{"/icons/castaway-32.png", "image/png", "\x89PNG", "no-cache"},
 		{"/run.scenario", "text/plain; charset=utf-8", "castaway 1\nrun 1s\n", "no-cache"},
 	}
+
 	for _, test := range tests {
 		response := request(handler, "GET", test.path)
 		body, err := io.ReadAll(response.Body)
@@ -64,6 +65,7 @@ func TestSite(t *testing.T) {
 		if h := response.Header; h.Get("Content-Type") != test.contentType || h.Get("Cache-Control") != test.cache {
 			t.Errorf("%s: %q", test.path, h)
 		}
+
 		policy, want := response.Header.Get("Content-Security-Policy"), "default-src 'none'"
 		if strings.HasPrefix(test.contentType, "text/html") {
 			want = "frame-ancestors 'self'" // the rest is in the page
@@ -87,6 +89,7 @@ func TestSiteRefuses(t *testing.T) {
 		{"POST", "/", 405},
 		{"HEAD", "/", 200},
 	}
+
 	for _, test := range tests {
 		if response := request(handler, test.method, "http://localhost"+test.path); response.StatusCode != test.want {
 			t.Errorf("%s %s: %s", test.method, test.path, response.Status)
@@ -144,10 +147,12 @@ func TestPlay(t *testing.T) {
 	if found == nil {
 		t.Fatalf("printed %q", line)
 	}
+
 	response, err := http.Get(found[1])
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	body, err := io.ReadAll(response.Body)
 	if err != nil || string(body) != "<!doctype html>" {
 		t.Errorf("the page is %q, %v", body, err)
@@ -155,6 +160,7 @@ func TestPlay(t *testing.T) {
 	if err := response.Body.Close(); err != nil {
 		t.Error(err)
 	}
+
 	http.DefaultClient.CloseIdleConnections()
 	silent, err := net.Dial("tcp", strings.Trim(found[1], "htp:/")) // browsers open some ahead of time
 	if err != nil {
@@ -176,6 +182,7 @@ func TestPlayPrintsScenarioURL(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	out := make(chanWriter, 1)

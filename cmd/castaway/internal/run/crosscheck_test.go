@@ -9,7 +9,8 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/examples"
-	"github.com/castaway-kv/castaway/internal/fuzz/campaign"
+	"github.com/castaway-kv/castaway/fuzz/campaign"
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
 )
 
@@ -27,6 +28,7 @@ func TestPorcupineDecidesExamples(t *testing.T) {
 			t.Logf("%s: %v", name, r.CrossCheck)
 		}
 	}
+
 	t.Logf("porcupine decided %d of %d examples, in at most %d steps", agreed, all, maxSteps)
 	if all == 0 || 100*agreed < 95*all {
 		t.Error("want at least 95%")
@@ -59,20 +61,24 @@ func buildWithCheckerBugs(t *testing.T) string {
 		injected := strings.ReplaceAll(b.injected, "INJECTED", `(injected == "`+b.name+`")`)
 		sources[b.file] = strings.Replace(sources[b.file], b.old, b.old+injected, 1)
 	}
+
 	dir, replace := t.TempDir(), map[string]string{}
 	for name := range sources {
 		replace["../../../../linearize/kvcheck/"+name] = filepath.Join(dir, name)
 	}
+
 	overlay, err := json.Marshal(map[string]any{"Replace": replace})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	sources["overlay.json"] = string(overlay)
 	for name, text := range sources {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	binary := filepath.Join(dir, "castaway")
 	build := exec.CommandContext(t.Context(), "go", "build", "-overlay", filepath.Join(dir, "overlay.json"), "-o", binary, "../..")
 	if out, err := build.CombinedOutput(); err != nil {
@@ -97,9 +103,7 @@ func fuzzForDisagreement(t *testing.T, binary string) string {
 
 // The cross-check catches both false passes and false alarms of the main checker.
 func TestInjectedCheckerBugs(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it compiles castaway again")
-	}
+	depth.SkipIfShort(t, "it compiles castaway again")
 	binary := buildWithCheckerBugs(t)
 	for _, b := range checkerBugs {
 		t.Run(b.name, func(t *testing.T) {
@@ -112,6 +116,7 @@ func TestInjectedCheckerBugs(t *testing.T) {
 			} else {
 				t.Fatal(err)
 			}
+
 			run := exec.CommandContext(t.Context(), binary, "run", "-")
 			run.Stdin = strings.NewReader(found)
 			if out, err := run.Output(); err == nil || !strings.Contains(string(out), "this is a bug in Castaway") {

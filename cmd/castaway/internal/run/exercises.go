@@ -9,8 +9,7 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/internal/syntax"
-	"github.com/castaway-kv/castaway/internal/teach/exercises"
-	"github.com/castaway-kv/castaway/internal/teach/interleave"
+	"github.com/castaway-kv/castaway/teach/exercises"
 )
 
 // newExercisesCommand returns castaway exercises, which gives lecturers the built-in task files to start from.
@@ -55,7 +54,7 @@ func formatExercises(args []string) (text string, err error) {
 }
 
 // openExercise returns a built-in exercise, or the one in a .task file. It returns nil if nameOrPath is neither.
-func openExercise(nameOrPath string) (task *interleave.Task, err error) {
+func openExercise(nameOrPath string) (task *exercises.Task, err error) {
 	source, found := exercises.Source(nameOrPath)
 	if strings.HasSuffix(nameOrPath, ".task") {
 		source, err = readText(nameOrPath, maxSubmissionBytes)
@@ -75,7 +74,7 @@ func openExercise(nameOrPath string) (task *interleave.Task, err error) {
 // gradeAnswers reaches the exercise's one goal if any of texts passes. There is no partial credit, because a wrong
 // answer can satisfy most rules by doing nothing. A folder may also hold answers to other exercises, so the reason
 // comes from a file that could be checked, if there is one.
-func gradeAnswers(task *interleave.Task, texts []submittedText) gradeResult {
+func gradeAnswers(task *exercises.Task, texts []submittedText) gradeResult {
 	if len(texts) == 0 {
 		return gradeResult{reason: "it contains no answer"}
 	}

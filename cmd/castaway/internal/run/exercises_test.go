@@ -31,6 +31,7 @@ func TestGradeExercise(t *testing.T) {
 		"gus/counter.txt":   "txn increment\n  if mod(n) = 0\n",
 		"gus/leader.answer": "txn resign\n  then del leader\n",
 	})
+
 	const want = `id,goals,all,hash,seed,reason
 anna,1,yes,,,
 ben,0,no,,,774 of 924 schedules fail: An update is lost.
@@ -40,11 +41,13 @@ eve,0,no,,,"eve.answer:2:1: a transaction can't set variables: write only the re
 fay,0,no,,,"fay.answer:1:1: not an answer: expected ""txn"" and the name of a transaction"
 gus,0,no,,,"All 2,704,156 schedules fail: A’s transaction should have succeeded."
 `
+
 	source, err := outputOf(newExercisesCommand(), "counter")
 	file := filepath.Join(t.TempDir(), "mine.task")
 	if err != nil || os.WriteFile(file, []byte(source), 0o644) != nil {
 		t.Fatal(err)
 	}
+
 	for _, exercise := range []string{"counter", file} {
 		if got, err := outputOf(newGradeCommand(), exercise, dir); got != want || err != nil {
 			t.Errorf("%s: error %v, output\n%s\nwant\n%s", exercise, err, got, want)

@@ -12,12 +12,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
-	"github.com/castaway-kv/castaway/internal/raftsim/link"
-	"github.com/castaway-kv/castaway/internal/raftsim/rule"
-	"github.com/castaway-kv/castaway/internal/teach/exercises"
-	"github.com/castaway-kv/castaway/internal/teach/interleave"
-	"github.com/castaway-kv/castaway/internal/teach/lessons"
+	"github.com/castaway-kv/castaway/raftsim/link"
+	"github.com/castaway-kv/castaway/raftsim/rule"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/teach/exercises"
+	"github.com/castaway-kv/castaway/teach/lessons"
 )
 
 // newGradeCommand returns castaway grade, which grades students' solutions to a lesson.
@@ -48,7 +47,7 @@ every schedule passes. See castaway exercises.
 
 LESSON can also be "rules" for the page Write Figure 2, or some of its blanks, as in
 rules:up-to-date,quorum. A submission is then the page's link, or "rule" statements.
-Each answer that is not refuted reaches a goal.
+Each answer that agrees with the paper reaches a goal.
 
 Exit status: 0 if everything was graded, 1 if the results can't be written, 2 for
 invalid input.`,
@@ -115,8 +114,9 @@ func (g *grader) openLesson(nameOrPath string, stderr io.Writer) (err error) {
 		if l.Scenario == nil {
 			return fmt.Errorf("lesson %s has no run to hand in: set a Raft lesson, or an exercise", l.Name)
 		}
-		g.lesson, g.page = l.Scenario, l.Name
-		return nil
+		g.page = l.Name
+		g.lesson, err = l.Task()
+		return err
 	}
 
 	if g.lesson, err = cli.ReadScenario(nameOrPath, nil); err != nil {
@@ -141,7 +141,7 @@ func (g *grader) openLesson(nameOrPath string, stderr io.Writer) (err error) {
 type grader struct {
 	// Exactly one of lesson, exercise and rules is set.
 	lesson            *scenario.Scenario
-	exercise          *interleave.Task
+	exercise          *exercises.Task
 	rules             []*rule.Rule
 	seedFromID, links bool
 	base              string
@@ -234,6 +234,8 @@ func (g *grader) grade(paths []string) error {
 		all := "no"
 		if r.goals == g.goals() {
 			all = "yes"
+		} else if r.goals+r.unrefuted == g.goals() {
+			all = "review"
 		}
 		g.writeRow(s.id, strconv.Itoa(r.goals), all, r.hash, r.seed, fmt.Sprintf("%.*s", maxReasonLength, r.reason))
 	}
@@ -250,6 +252,8 @@ func (g *grader) goals() int {
 
 // gradeResult is the result of one submission. reason explains a rejection, or the first goal that was not earned.
 type gradeResult struct {
+	// unrefuted counts the answers for Figure 2 that are neither the paper's nor refuted.
+	unrefuted          int
 	goals              int
 	hash, seed, reason string
 }

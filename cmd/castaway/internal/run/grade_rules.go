@@ -7,8 +7,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/rule"
-	"github.com/castaway-kv/castaway/internal/teach/refute"
+	"github.com/castaway-kv/castaway/raftsim/rule"
+	"github.com/castaway-kv/castaway/teach/refute"
 )
 
 // findRules returns the blanks of Figure 2 that a task names: "rules" for all, or such as "rules:quorum,truncate". It
@@ -31,7 +31,7 @@ func findRules(task string) (rules []*rule.Rule, err error) {
 	return rules, nil
 }
 
-// gradeRules gives a goal for each rule whose answer is not refuted. The reason has all that are not the paper's.
+// gradeRules gives a goal for each rule whose answer agrees with the paper. The reason has all others.
 func gradeRules(rules []*rule.Rule, texts []submittedText) (result gradeResult) {
 	var reasons []string
 	for _, r := range rules {
@@ -45,9 +45,9 @@ func gradeRules(rules []*rule.Rule, texts []submittedText) (result gradeResult) 
 			reason = err.Error()
 		case v.Counterexample != nil:
 			reason = "violates " + v.Outcome.Property
-		case v.Differs:
-			reason = fmt.Sprintf("differs from the paper, but is not refuted in %d runs", v.Runs)
-			fallthrough
+		case len(v.Differences) > 0:
+			reason = fmt.Sprintf("differs from the paper, but is not refuted in %d runs: review it", v.Runs)
+			result.unrefuted++
 		default:
 			result.goals++
 		}

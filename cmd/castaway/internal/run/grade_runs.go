@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
-	"github.com/castaway-kv/castaway/internal/raftsim/link"
-	"github.com/castaway-kv/castaway/internal/teach/homework"
+	"github.com/castaway-kv/castaway/raftsim/link"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/teach/homework"
 )
 
 // maxAttempts is the maximum number of different runs in one submission.
@@ -45,7 +45,7 @@ func gradeRuns(task *scenario.Scenario, texts []submittedText) gradeResult {
 		// A rejected run has no hash.
 		r := a.grade(task)
 		winsTie := r.hash != "" || best.hash == ""
-		if r.goals > best.goals || r.goals == best.goals && winsTie {
+		if r.goals > best.goals || (r.goals == best.goals && winsTie) {
 			best = r
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/raftsim/link"
+	"github.com/castaway-kv/castaway/raftsim/link"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
@@ -54,6 +54,7 @@ func gradeRows(t *testing.T, paths ...string) [][]string {
 	if err := cmd.Execute(); err != nil {
 		t.Fatal(err)
 	}
+
 	rows, err := csv.NewReader(strings.NewReader(out.String())).ReadAll()
 	if err != nil {
 		t.Fatal(err)
@@ -75,6 +76,7 @@ func TestGradeFindsTheRun(t *testing.T) {
 	for _, b := range []byte(good + "\r\n") {
 		utf16 += string([]byte{b, 0})
 	}
+
 	files := map[string]string{
 		"bare.txt":            good,
 		"sentence.txt":        "My run is " + good + ".",
@@ -90,10 +92,12 @@ func TestGradeFindsTheRun(t *testing.T) {
 		"a.b@c.org/notes":     "I crashed S2.",
 		"a.b@c.org/run/x.txt": good,
 	}
+
 	rows := gradeRows(t, writeFiles(t, files))
 	if len(rows) != len(files)-1 || rows[0][0] != "a.b@c.org" {
 		t.Errorf("the rows are %q", verdicts(rows))
 	}
+
 	for _, row := range rows {
 		if row[2] != "yes" {
 			t.Errorf("%q", row)
@@ -108,6 +112,7 @@ func TestGradeIsolatesStudents(t *testing.T) {
 	for i := range maxAttempts + 1 {
 		many += linkTo(t, testSolution+strings.Repeat("\n", i)) + "\n"
 	}
+
 	dir := writeFiles(t, map[string]string{
 		"a.txt":          good,
 		"b.txt":          idle,
@@ -124,6 +129,7 @@ func TestGradeIsolatesStudents(t *testing.T) {
 	if err := os.Symlink("a.txt", filepath.Join(dir, "symlink.txt")); err != nil {
 		t.Fatal(err)
 	}
+
 	want := []string{
 		"a yes", "b no", "binary no", "empty no", "forger yes", "hidden no", "inflates no", "large no", "many no",
 		"symlink no", "truncated no", "unfinished no",
@@ -132,6 +138,7 @@ func TestGradeIsolatesStudents(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, args := range [][]string{{dir}, paths} {
 		rows := gradeRows(t, args...)
 		if got := verdicts(rows); !slices.Equal(got, want) {
@@ -164,10 +171,12 @@ func TestGradeWritesNoFormulas(t *testing.T) {
 	for _, id := range []string{"=1+1", "+1", "-1", "@SUM(A1)", " =1", "\t=1", "a;=1", "a\n=1", "＝1"} {
 		files[id+".scenario"] = "castaway 1\n'a;=1\t=2'"
 	}
+
 	rows := gradeRows(t, writeFiles(t, files))
 	if len(rows) != len(files) {
 		t.Fatalf("%q", rows)
 	}
+
 	for _, cell := range slices.Concat(rows...) {
 		if strings.ContainsAny(cell, ";\t\r\n") || strings.IndexAny(cell, " =+-@＝") == 0 {
 			t.Errorf("a spreadsheet could evaluate %q", cell)

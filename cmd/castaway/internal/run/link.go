@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
-	"github.com/castaway-kv/castaway/internal/raftsim/link"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/link"
 )
 
 // newLinkCommand returns castaway link, which encodes a scenario as a playground URL.

@@ -13,20 +13,21 @@ import (
 	"github.com/spf13/cobra"
 	"pgregory.net/rapid"
 
-	checkcmd "github.com/castaway-kv/castaway/cmd/castaway/internal/check"
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	checkcmd "github.com/castaway-kv/castaway/cmd/castaway/internal/histories"
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/internal/fuzz/generate"
+	"github.com/castaway-kv/castaway/fuzz/generate"
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/internal/mix"
-	"github.com/castaway-kv/castaway/internal/raftsim/bugs"
-	"github.com/castaway-kv/castaway/internal/raftsim/link"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/guarantee"
 	"github.com/castaway-kv/castaway/linearize/history"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/bugs"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/link"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -51,6 +52,7 @@ func checkHistoryRoundTrip(t rapid.TB, r *scenario.Result, checkHistory func(inp
 	if err := newJSONPrinter(&file).end(r); err != nil {
 		t.Fatal(err)
 	}
+
 	read, err := history.Read(bytes.NewReader(file.Bytes()), history.Options{})
 	want := cli.StatusBadInput // an empty history never passes
 	for _, op := range r.History {
@@ -58,16 +60,19 @@ func checkHistoryRoundTrip(t rapid.TB, r *scenario.Result, checkHistory func(inp
 		case kv.AlarmRequest, kv.AuthRequest:
 			continue
 		}
+
 		want = cli.StatusOK
 		if len(read.Entries) == 0 {
 			t.Fatalf("an operation is missing: %v", err)
 		}
+
 		e := read.Entries[0]
 		read.Entries = read.Entries[1:]
 		if got, want := formatOperation(t, e.Operation), formatOperation(t, op); got != want {
 			t.Fatalf("wrote\n%s\nread\n%s", want, got)
 		}
 	}
+
 	if want == cli.StatusOK && r.Verdict.Completed == 0 {
 		want = cli.StatusUndecided // nor does one without a response
 	}
@@ -99,11 +104,13 @@ func commandRunner(t *testing.T, args ...string) func([]byte) (int, string) {
 }
 
 func TestRoundTripOfExamples(t *testing.T) {
+	depth.SkipIfShort(t, "it runs every example several times")
 	for _, dir := range []string{"examples", "examples/bugs", "fuzz/regress"} {
 		files, err := filepath.Glob(filepath.Join("../../../..", dir, "*.scenario"))
 		if err != nil || len(files) == 0 {
 			t.Fatal(dir, err)
 		}
+
 		for _, name := range files {
 			t.Run(filepath.Base(name), func(t *testing.T) {
 				text, err := os.ReadFile(name)
@@ -123,20 +130,24 @@ func checkRoundTrips(t rapid.TB, c *fuzz.Case, checkHistory func([]byte) (int, s
 	if bug, ok := bugs.Find(c.Bug); ok {
 		bug.Apply(&config)
 	}
+
 	w, err := raftsim.New(config)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	w.RunUntil(c.Length)
 	text, err := c.Text()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s, fromText := runScenario(t, text)
 	l, err := link.Parse((&link.Link{Scenario: s}).String())
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	_, fromLink := runScenario(t, l.Scenario.String())
 	for _, r := range []*scenario.Result{fromText, fromLink} {
 		if want := check.Run(w).Result; r.World.Hash() != w.Hash() || r.OverallResult() != want {

@@ -2,7 +2,6 @@ package run
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -12,13 +11,9 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/internal/fuzz/audit"
-	"github.com/castaway-kv/castaway/internal/fuzz/monitor"
-	"github.com/castaway-kv/castaway/internal/fuzz/permission"
-	"github.com/castaway-kv/castaway/internal/raftsim/link"
-	"github.com/castaway-kv/castaway/internal/raftsim/report"
-	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/link"
+	"github.com/castaway-kv/castaway/raftsim/runpage"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
@@ -98,24 +93,19 @@ type runOutput struct {
 // cli.ErrCheckFailed if a check or an expectation fails.
 func execute(s *scenario.Scenario, r *runOutput) error {
 	r.begin(s)
-	recorder, marker := report.New(), link.NewMarker(s)
+	recorder, marker := runpage.New(), link.NewMarker(s)
 	if r.reportPath != "" {
 		r.observers = append(r.observers, recorder.Observe, marker.Observe)
 	}
 
-	permissions := permission.NewChecker()
-	options := scenario.Options{Observe: r.event, Monitor: monitor.New}
-	options.Audit = func(w *raftsim.World) *linearize.Property { return cmp.Or(permissions.Violated, audit.Check(w)) }
+	options := scenario.Options{Observe: r.event}
 	options.AfterStep = func(w *raftsim.World) {
-		for i := range w.Events() {
-			permissions.Observe(w, &w.Events()[i])
-		}
 		for _, observe := range r.observers {
 			observe(w)
 		}
 	}
 
-	result, err := scenario.Run(s, options)
+	result, err := fuzz.RunScenario(s, options)
 	if err != nil {
 		return err
 	}
@@ -143,9 +133,9 @@ func execute(s *scenario.Scenario, r *runOutput) error {
 // writeReport writes the HTML report of the finished run to r.reportPath. marks holds hashes of the trace at
 // intermediate times. The report's playground link includes them, so that a replay can detect divergence.
 func (r *runOutput) writeReport(
-	recorder *report.Recorder, marks []link.Mark, s *scenario.Scenario, result *scenario.Result,
+	recorder *runpage.Recorder, marks []link.Mark, s *scenario.Scenario, result *scenario.Result,
 ) error {
-	about := report.Page{Title: filepath.Base(cli.DisplayName(r.name)), Engine: cli.Version()}
+	about := runpage.Page{Title: filepath.Base(cli.DisplayName(r.name)), Engine: cli.Version()}
 	const maxLinkLength = 4000 // a longer link would clutter the report
 	again := &link.Link{Scenario: s, Engine: cli.Version(), Marks: marks}
 	if text := again.String(); len(text) <= maxLinkLength {

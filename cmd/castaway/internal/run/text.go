@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
-	"github.com/castaway-kv/castaway/internal/raftsim/link"
+	"github.com/castaway-kv/castaway/raftsim/link"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"

@@ -23,6 +23,7 @@ func TestFold(t *testing.T) {
 		for i, text := range strings.Fields(test.lines) {
 			f.addLine(unit.Time(i+1)*unit.Millisecond, text)
 		}
+
 		f.flush()
 		var got []string
 		for line := range strings.Lines(out.String()) {

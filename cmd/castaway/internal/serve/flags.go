@@ -14,9 +14,9 @@ import (
 
 	"go.etcd.io/etcd/client/pkg/v3/tlsutil"
 
-	"github.com/castaway-kv/castaway/internal/server/authn"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/authn"
 	"github.com/castaway-kv/castaway/server/embed"
 )
 

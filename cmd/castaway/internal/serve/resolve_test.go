@@ -77,6 +77,7 @@ func TestEverySettingTakesEffect(t *testing.T) {
 		"cipher-suites": "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384",
 		"auth-token":    "jwt,sign-method=HS256", "auth-token-ttl": "11", "bcrypt-cost": "12",
 	}
+
 	want := embed.Config{
 		Name: "n", Dir: "d", AdvertiseURLs: []string{"https://a:1"}, ElectionTimeout: 2 * time.Second,
 		Limits:         server.Limits{Quota: 1, Limits: kv.Limits{RequestBytes: 2, TxnOps: 3}},
@@ -93,6 +94,7 @@ func TestEverySettingTakesEffect(t *testing.T) {
 			CipherSuites: []uint16{tls.TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384},
 		},
 	}
+
 	testedElsewhere := []string{"config-file", "memory", "initial-cluster", "initial-cluster-state", "feature-gates", "log-level", "log-format"}
 	var flags, variables, flat, nested, mixed input
 	for i, s := range newServeOptions().table() {
@@ -103,6 +105,7 @@ func TestEverySettingTakesEffect(t *testing.T) {
 			}
 			continue
 		}
+
 		flag, variable := fmt.Sprintf(" -%s=%s", s.name, value), fmt.Sprintf(" %s=%s", variableName(s.name), value)
 		key := yamlFor(s.name, value) + "\n"
 		flags.flags += flag
@@ -115,6 +118,7 @@ func TestEverySettingTakesEffect(t *testing.T) {
 		}
 		*[]*string{&mixed.flags, &mixed.environment, &mixed.file}[i%3] += []string{flag, variable, key}[i%3]
 	}
+
 	nested.file = "client-transport-security:\n" + nested.file
 	agreeing := input{flags.flags, variables.environment, flat.file + nested.file}
 	for _, in := range []input{flags, variables, flat, nested, mixed, agreeing} {
@@ -133,8 +137,8 @@ func TestIgnoredAndRefusedSettings(t *testing.T) {
 		value := cmp.Or(map[string]string{"bool": "true", "duration": "1s"}[s.value.Type()], "7")
 		for _, in := range inEachSource(s, value) {
 			_, warnings, err := in.resolve(t)
-			if s.treatment == ignored && (err != nil || len(warnings) != 1) ||
-				s.treatment == refused && (err == nil || !strings.Contains(err.Error(), s.description)) {
+			if (s.treatment == ignored && (err != nil || len(warnings) != 1)) ||
+				(s.treatment == refused && (err == nil || !strings.Contains(err.Error(), s.description))) {
 				t.Errorf("%+v is %s, but the warnings are %q and the error is %v", in, s.treatment, warnings, err)
 			}
 		}
@@ -280,7 +284,7 @@ func TestAcceptedInput(t *testing.T) {
 		if err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%+v\ngives %+v\nwant  %+v\nerror: %v", test.input, got, want, err)
 		}
-		if all := strings.Join(warnings, "\n"); !strings.Contains(all, test.warning) || test.warning == "" && all != "" {
+		if all := strings.Join(warnings, "\n"); !strings.Contains(all, test.warning) || (test.warning == "" && all != "") {
 			t.Errorf("%+v: the warnings are %q, want %q", test.input, warnings, test.warning)
 		}
 	}

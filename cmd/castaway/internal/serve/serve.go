@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
-	"github.com/castaway-kv/castaway/internal/server/api"
+	"github.com/castaway-kv/castaway/server/api"
 	"github.com/castaway-kv/castaway/server/embed"
 )
 

@@ -16,8 +16,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/castaway-kv/castaway/cmd/castaway/internal/check"
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/histories"
 	"github.com/castaway-kv/castaway/internal/certtest"
 )
 
@@ -47,17 +47,20 @@ func startCommand(t *testing.T, args ...string) testServer {
 		status <- cli.Execute(ctx, newRootCommand(), append([]string{"serve"}, args...), strings.NewReader(""), io.Discard, out)
 		_ = out.Close() // it never fails
 	}()
+
 	lines, rest := bufio.NewReader(log), make(chan string, 1)
 	s := testServer{stop: func() (int, string) {
 		cancel()
 		return <-status, <-rest
 	}}
+
 	var line struct {
 		Message string `json:"msg"`
 		Level   string `json:"level"`
 		URL     string `json:"listen-client-urls"`
 		Metrics string `json:"listen-metrics-urls"`
 	}
+
 	for ; ; s.warnings = append(s.warnings, line.Message) {
 		text, err := lines.ReadBytes('\n')
 		if err := errors.Join(err, json.Unmarshal(text, &line)); err != nil {
@@ -67,9 +70,12 @@ func startCommand(t *testing.T, args ...string) testServer {
 			break
 		}
 	}
-	if s.url, s.metricsURL = line.URL, line.Metrics; line.Message != "ready to serve client requests" {
+
+	s.url, s.metricsURL = line.URL, line.Metrics
+	if line.Message != "ready to serve client requests" {
 		t.Fatalf("the log says %+v", line)
 	}
+
 	go func() {
 		text, _ := io.ReadAll(lines) // it ends with the command
 		rest <- string(text)
@@ -103,6 +109,7 @@ func TestServe(t *testing.T) {
 	if status, log := s.stop(); status != cli.StatusOK {
 		t.Errorf("exit status %d: %s", status, log)
 	}
+
 	s = startServe(t, "--data-dir", dir, "--quota-backend-bytes", "1")
 	if got := s.post(t, "/v3/kv/range", `{"key":"Zm9v"}`); !strings.Contains(got, `"value":"YmFy"`) {
 		t.Errorf("after a restart: %s", got)
@@ -128,6 +135,7 @@ func TestServeRecord(t *testing.T) {
 			t.Fatalf("exit status %d: %s", status, log)
 		}
 	}
+
 	var out, problems bytes.Buffer
 	if status := cli.Execute(t.Context(), newRootCommand(), []string{"check", record}, nil, &out, &problems); status != cli.StatusOK || !strings.Contains(out.String(), "linearizable (5 operations") {
 		t.Errorf("exit status %d: %s%s", status, &out, &problems)
@@ -135,6 +143,7 @@ func TestServeRecord(t *testing.T) {
 	if err := os.Truncate(record, 0); err != nil {
 		t.Fatal(err)
 	}
+
 	problems.Reset()
 	if status := cli.Execute(t.Context(), newRootCommand(), append([]string{"serve", "--listen-client-urls", "http://127.0.0.1:0"}, args...), nil, io.Discard, &problems); status == cli.StatusOK ||
 		!strings.Contains(problems.String(), "a history begins with an empty store") {
@@ -155,6 +164,7 @@ func TestServeOnFailingDisk(t *testing.T) {
 	if err := os.Rename(dir, dir+"-elsewhere"); err != nil {
 		t.Fatal(err)
 	}
+
 	// The next write notices that the lock file is gone.
 	for status := http.StatusOK; status == http.StatusOK; {
 		response, err := http.Post(s.url+"/v3/kv/put", "application/json", strings.NewReader(`{"key":"Zm9v"}`)) //nolint:noctx // it ends
@@ -164,6 +174,7 @@ func TestServeOnFailingDisk(t *testing.T) {
 		status = response.StatusCode
 		_ = response.Body.Close() // it is not read
 	}
+
 	_, _ = io.Copy(io.Discard, watch.Body) // it ends too
 	status, log := s.stop()
 	if status != cli.StatusFailed || strings.Count(log, "files: ") != 1 || !strings.Contains(log, dir) {
@@ -202,6 +213,7 @@ func TestServeKubeadm(t *testing.T) {
 		"--peer-client-cert-auth=true", "--peer-key-file=peer.key", "--peer-trusted-ca-file=" + caFile,
 		"--snapshot-count=10000", "--trusted-ca-file=" + caFile,
 	}
+
 	for name, more := range map[string][]string{
 		"for etcd 3.5": {"--experimental-initial-corrupt-check=true", "--experimental-watch-progress-notify-interval=5s"},
 		"for etcd 3.6": {"--feature-gates=InitialCorruptCheck=true", "--watch-progress-notify-interval=5s"},
@@ -230,15 +242,18 @@ func TestServeSampleFile(t *testing.T) {
 	for _, key := range strings.Fields("cors data-dir discovery discovery-proxy discovery-srv initial-cluster wal-dir") {
 		text.WriteString(key + ":\n")
 	}
+
 	for _, key := range strings.Fields(`election-timeout heartbeat-interval max-snapshots max-wals proxy-dial-timeout
 		proxy-failure-wait proxy-read-timeout proxy-refresh-interval proxy-write-timeout self-signed-cert-validity
 		snapshot-count`) {
 		text.WriteString(key + ": 50\n")
 	}
+
 	for _, key := range strings.Fields(`advertise-client-urls initial-advertise-peer-urls listen-client-urls
 		listen-peer-urls`) {
 		text.WriteString(key + ": http://localhost:0\n")
 	}
+
 	const tls = "auto-tls: false, cert-file: , client-cert-auth: false, key-file: , trusted-ca-file: "
 	text.WriteString(`
 auto-compaction-mode: periodic
@@ -261,6 +276,7 @@ strict-reconfig-check: false
 tls-max-version: TLS1.3
 tls-min-version: TLS1.2
 `)
+
 	t.Chdir(t.TempDir())
 	s := startCommand(t, "--config-file", writeConfig(t, text.String()))
 	defer s.stop()
@@ -274,6 +290,6 @@ tls-min-version: TLS1.2
 
 func newRootCommand() *cobra.Command {
 	root := &cobra.Command{Use: "castaway"}
-	root.AddCommand(append(Commands(), check.Commands()...)...)
+	root.AddCommand(append(Commands(), histories.Commands()...)...)
 	return root
 }

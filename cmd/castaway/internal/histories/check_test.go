@@ -1,4 +1,4 @@
-package check
+package histories
 
 import (
 	"fmt"
@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/anishathalye/porcupine"
+
+	"github.com/castaway-kv/castaway/internal/depth"
 )
 
 // Every checker refers to an operation by its index in the file and its client's name.
@@ -48,12 +50,14 @@ func TestAssignRows(t *testing.T) {
 
 // The length of a history changes neither the verdict nor the names in it.
 func TestLongHistory(t *testing.T) {
+	depth.SkipIfShort(t, "it checks 101,000 operations")
 	const puts = 101_000
 	// Of two puts that time out, the first or the second creates revision 2.
 	var lines strings.Builder
 	line := func(client string, call int, request, rest string) {
 		fmt.Fprintf(&lines, `{"type":"operation","client":%q,"call":%d,"request":%q,%s}`+"\n", client, call, request, rest)
 	}
+
 	answered := func(at int, response string) string {
 		return fmt.Sprintf(`"outcome":"answered","return":%d,"response":{%s}`, at, response)
 	}
@@ -62,6 +66,7 @@ func TestLongHistory(t *testing.T) {
 	for i := range puts {
 		line("alice", 2*i+3, "put x 1", answered(2*i+4, fmt.Sprint(`"revision":`, i+3)))
 	}
+
 	line("bob", 3*puts, "get a", answered(3*puts, fmt.Sprint(`"count":1,"kvs":[{"key":"a","value":"1"}],"revision":`, puts+2)))
 	correct := lines.String()
 	line("bob", 4*puts, "get none", answered(4*puts, fmt.Sprint(`"revision":`, puts)))
@@ -73,7 +78,8 @@ func TestLongHistory(t *testing.T) {
 		cmd.SetOut(&out)
 		cmd.SetErr(&out)
 		cmd.SetArgs([]string{})
-		if err := cmd.ExecuteContext(t.Context()); !strings.Contains(out.String(), want) {
+		err := cmd.ExecuteContext(t.Context())
+		if !strings.Contains(out.String(), want) {
 			t.Errorf("want %q: %v\n%s", want, err, &out)
 		}
 	}

@@ -1,4 +1,4 @@
-package check
+package histories
 
 import (
 	"bytes"
@@ -136,6 +136,7 @@ func prepareCheckers(modelName string, file []byte) (ours checkFunc, theirs func
 		p := must(m.Prepare(entries, model.Options{}))
 		return p.Check, p.Porcupine
 	}
+
 	check, newPorcupine := kvcheck.Check, crosscheck.ForStore
 	if modelName == valuesModel {
 		check, newPorcupine = kvcheck.CheckValues, crosscheck.ForValues

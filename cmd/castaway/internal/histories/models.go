@@ -1,4 +1,4 @@
-package check
+package histories
 
 import (
 	"cmp"
@@ -117,7 +117,7 @@ func notStoreRequestError(e *history.Entry) error {
 func (c *fileChecker) appliedLog(h linearize.History) (log []linearize.AppliedEntry, err error) {
 	for _, a := range c.file.Applied {
 		// Op is negative for an entry that no operation caused, such as the expiry of a lease.
-		if a.Op >= len(h) || a.Request == nil && a.Op < 0 {
+		if a.Op >= len(h) || (a.Request == nil && a.Op < 0) {
 			problem := fmt.Sprintf("an applied record belongs to operation %d, which is not in the history, and has "+
 				"no request: add one of them", a.Op)
 			return nil, &history.Error{Line: a.Line, Text: problem}
