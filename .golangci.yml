@@ -8,6 +8,7 @@ linters:
     - exhaustive
     - gochecksumtype
     - gocritic
+    - lll
     - misspell
     - nolintlint
     - revive
@@ -44,6 +45,9 @@ linters:
       default-signifies-exhaustive: true
     gochecksumtype:
       default-signifies-exhaustive: false
+    lll:
+      line-length: 120
+      tab-width: 4
     nolintlint:
       require-explanation: true
       require-specific: true
@@ -74,6 +78,9 @@ linters:
       - linters: [revive]
         text: "^exported: comment on exported"
         source: '^\s*// \w+: '
+      # Tests quote long lines of output, and existing links depend on the bytes of the dictionary.
+      - linters: [lll]
+        path: _test\.go|raftsim/link/dictionary\.go
       # Only World.exec and action.Retarget must handle every action. Other switches select a few.
       - linters: [gochecksumtype]
         path-except: raftsim/(exec|action/retarget)\.go

@@ -11,14 +11,11 @@ permissions:
 jobs:
   ci:
     runs-on: ubuntu-24.04
-    timeout-minutes: 45
+    timeout-minutes: 90 # with empty caches, two cores need 35 to 70
     strategy:
       fail-fast: false
       matrix:
         go: ["1.26", "1.27"] # the releases in internal/goruntime/versions.txt
-        command: [.ci/run]
-        include:
-          - { go: "1.27", command: make test PART=e2e } # too long to be a part of .ci/run
     # As root on Debian, .ci/run installs the programs that it needs. One test mounts a small file system and fills it,
     # which needs privileges.
     container:
@@ -31,4 +28,13 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 22
-      - run: ${{ matrix.command }}
+      - uses: actions/cache@v4
+        with:
+          path: |
+            /go/pkg/mod
+            ~/.cache/go-build
+            ~/.cache/golangci-lint
+            ~/.npm
+          key: go${{ matrix.go }}-${{ hashFiles('**/go.sum', 'web/package-lock.json', 'wasm/npm/package-lock.json') }}
+          restore-keys: go${{ matrix.go }}-
+      - run: .ci/run

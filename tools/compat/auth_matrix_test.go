@@ -204,11 +204,13 @@ func TestAuthMatrixIsComplete(t *testing.T) {
 	for _, row := range matrix {
 		classified[row.method] = true
 	}
+
 	for name := range etcdMethods {
 		if !classified[name] {
 			t.Errorf("%s is not in the matrix: decide who may call it", name)
 		}
 	}
+
 	for _, p := range []process{startRealEtcd(t), startCastaway(t)} {
 		_, calls := metrics(t, p)
 		for series := range calls {
@@ -235,6 +237,7 @@ func TestAuthMatrix(t *testing.T) {
 					if !isServed {
 						break
 					}
+
 					calls++
 					ours, _ := castaway.outcome(via, r, call)
 					if isDenial(ours) != (r < row.lowest) {
@@ -245,6 +248,7 @@ func TestAuthMatrix(t *testing.T) {
 					}
 				}
 			}
+
 			if calls == 0 {
 				t.Error("the transport serves no method")
 			}
@@ -283,6 +287,7 @@ func prepareMatrix(t *testing.T, p process) *matrixServer {
 			t.Fatalf("%v: %s", call, got)
 		}
 	}
+
 	for r := unprivileged; r <= root; r++ {
 		login, err := pb.NewAuthClient(conn).Authenticate(t.Context(), &pb.AuthenticateRequest{Name: r.String(), Password: r.String()})
 		must(t, err)
@@ -335,9 +340,11 @@ func viaGateway(ctx context.Context, s *matrixServer, m protoreflect.MethodDescr
 	}
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://localhost"+gatewayPath(m), strings.NewReader(protojson.Format(request)))
 	must(s.t, err)
-	if r.Close = true; token != "" {
+	r.Close = true
+	if token != "" {
 		r.Header.Set("Authorization", token)
 	}
+
 	reply, err := httpClient(s.plain).Do(r)
 	must(s.t, err)
 	defer reply.Body.Close() //nolint:errcheck // it was only read
@@ -362,12 +369,14 @@ func viaWebSocket(ctx context.Context, s *matrixServer, m protoreflect.MethodDes
 	if token != "" {
 		dialer.Subprotocols = []string{"Bearer", token}
 	}
+
 	conn, _, err := dialer.DialContext(ctx, "ws://localhost"+gatewayPath(m), nil) //nolint:bodyclose // it has none
 	must(s.t, err)
 	defer conn.Close() //nolint:errcheck // the response has arrived
 	if token != "" && conn.Subprotocol() != "Bearer" {
 		s.t.Errorf("the server selects the subprotocol %q, which a browser would reject", conn.Subprotocol())
 	}
+
 	must(s.t, conn.WriteMessage(websocket.TextMessage, []byte(protojson.Format(request))))
 	_, message, err := conn.ReadMessage()
 	must(s.t, err)
@@ -384,6 +393,7 @@ func decodeJSON(message []byte, m protoreflect.MethodDescriptor, response proto.
 	if !m.IsStreamingServer() {
 		return errors.Join(json.Unmarshal(message, &unary), status.Error(unary.Code, unary.Message))
 	}
+
 	var part struct {
 		Result json.RawMessage
 		Error  failure

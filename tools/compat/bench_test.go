@@ -293,11 +293,13 @@ func benchmarkWatched(b *testing.B, watchers int) {
 			for range stream.Chan() { // until Close
 			}
 		}()
+
 		for _, key := range raw[:watchers] {
 			if _, err := stream.Watch(context.Background(), 0, key, nil, 0); err != nil {
 				b.Fatal(err)
 			}
 		}
+
 		i := 0
 		for b.Loop() {
 			_, _, err := txn.Put(context.Background(), zap.NewNop(), lessor, store,
@@ -313,6 +315,7 @@ func benchmarkWatched(b *testing.B, watchers int) {
 		for _, key := range all[:watchers] {
 			stream.Create(watch.CreateRequest{Span: kv.Span{Key: key}})
 		}
+
 		i := 0
 		for b.Loop() {
 			if _, err := m.Apply(0, kv.PutRequest{Key: all[i%len(all)], Value: benchValue}); err != nil {

@@ -10,10 +10,10 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"github.com/castaway-kv/castaway/internal/server/api"
 	"github.com/castaway-kv/castaway/kv/lease"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/server/api"
 )
 
 // Castaway executes test programs directly on our state machine, acting as the leader, without Raft or gRPC.

@@ -36,6 +36,7 @@ func TestMistakesAreFound(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	const nowhere = -1
 	closing := len(program)
 	rightly := func(step Step) Step { return step }
@@ -100,6 +101,7 @@ func TestText(t *testing.T) {
 		if len(again) != len(p) {
 			t.Fatalf("%d steps became %d", len(p), len(again))
 		}
+
 		for i := range p {
 			if p[i].Stream != again[i].Stream || !proto.Equal(p[i].Request, again[i].Request) {
 				t.Fatalf("%s became %s", p[i], again[i])
@@ -134,6 +136,7 @@ func TestProgramsThatCrashEtcd(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			c := NewCastaway()
 			var o Outcome
 			for _, step := range p {

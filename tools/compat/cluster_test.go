@@ -26,10 +26,12 @@ func startCluster(t *testing.T, flags ...string) (c clusterProcess, endpoints st
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	stdout, err := cmd.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	cmd.Stderr = t.Output()
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -91,6 +93,7 @@ func TestCluster(t *testing.T) {
 			t.Errorf("%s: %q, want %q", step.line, got, step.want)
 		}
 	}
+
 	cluster.typeLine(t, "quit")
 	cluster.await(t, "verdict: linearizable")
 	for _, command := range []string{"check " + record, "run " + saved} {

@@ -10,8 +10,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
 
-	"github.com/castaway-kv/castaway/internal/server/api"
 	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/api"
 )
 
 // startServer starts an in-memory server on loopback and returns a client for it.
@@ -21,14 +21,17 @@ func startServer(t *testing.T) *clientv3.Client {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s, err := api.New(node, api.Config{})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	go func() { _ = s.Serve(l, nil) }() // ends with Stop
 	c, err := clientv3.New(clientv3.Config{Endpoints: []string{l.Addr().String()}})
 	if err != nil {
@@ -70,6 +73,7 @@ func TestConcurrency(t *testing.T) {
 					t.Error(err)
 				}
 			}
+
 			election := concurrency.NewElection(session, "lead")
 			if err := election.Campaign(t.Context(), fmt.Sprint(w)); err != nil {
 				t.Error(err)
@@ -79,6 +83,7 @@ func TestConcurrency(t *testing.T) {
 			}
 		})
 	}
+
 	all.Wait()
 	stored, err := client.Get(t.Context(), "counter")
 	if err != nil {

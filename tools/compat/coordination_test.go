@@ -100,9 +100,11 @@ func (c *coordinationClient) openHTTP(
 		}
 	}()
 	return func(response any) error {
-		if <-answered; err != nil {
+		<-answered
+		if err != nil {
 			return err
 		}
+
 		lines.Scan()
 		line := lines.Text()
 		if resp.StatusCode != http.StatusOK {
@@ -195,10 +197,12 @@ func (c *coordinationClient) useElections() {
 	campaign := func(lease int64, value string) proto.Message {
 		return &electionpb.CampaignRequest{Name: name, Lease: lease, Value: []byte(value)}
 	}
+
 	// nextKey returns the key that a lease gets if it campaigns next.
 	nextKey := func(lease int64) *electionpb.LeaderKey {
 		return &electionpb.LeaderKey{Name: name, Key: fmt.Appendf(nil, "e/%x", lease), Rev: c.dump() + 1, Lease: lease}
 	}
+
 	proclaim := func(key *electionpb.LeaderKey, value string) {
 		c.call("Proclaim", &electionpb.ProclaimRequest{Leader: key, Value: []byte(value)})
 	}
@@ -265,6 +269,7 @@ func TestLocksAndElections(t *testing.T) {
 				c.useElections()
 				transcripts[i] = c.transcript
 			}
+
 			for i, want := range transcripts[0] {
 				if got := transcripts[1][i]; got != want {
 					t.Errorf("etcd says\n%s\nand castaway\n%s", want, got)

@@ -15,6 +15,8 @@ import (
 	"testing"
 
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/castaway-kv/castaway/internal/depth"
 )
 
 // varyingOutput matches output that differs between any two servers: names, times, sizes and hashes.
@@ -108,9 +110,7 @@ func TestEtcdctl(t *testing.T) {
 	t.Run("etcdctl.sh", func(t *testing.T) { comparePrinted(t) })
 	t.Run("etcdctl-auth.sh", func(t *testing.T) { comparePrinted(t, cheapAuth...) })
 	t.Run("etcdctl-full.sh", func(t *testing.T) {
-		if testing.Short() {
-			t.Skip("without -short")
-		}
+		depth.SkipIfShort(t, "it starts further programs")
 		comparePrinted(t, "--quota-backend-bytes", "1")
 	})
 }
@@ -122,6 +122,7 @@ func comparePrinted(t *testing.T, flags ...string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	program := buildEtcdctl(t)
 	etcd := etcdctl{program, startRealEtcd(t, flags...).endpoint(), t.TempDir()}
 	castaway := etcdctl{program, startCastaway(t, flags...).endpoint(), t.TempDir()}

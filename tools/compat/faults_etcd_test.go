@@ -40,6 +40,7 @@ func startEtcdCluster(t *testing.T, program string) *etcdCluster {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	c := &etcdCluster{t: t, ctx: beforeTimeout(t), program: program, dir: dir}
 	c.changed.L = &c.mu
 	t.Cleanup(func() {
@@ -51,6 +52,7 @@ func startEtcdCluster(t *testing.T, program string) *etcdCluster {
 		}
 		_ = os.RemoveAll(dir)
 	})
+
 	for range 3 {
 		c.newPeerURL()
 	}
@@ -70,6 +72,7 @@ func (c *etcdCluster) start(member int, state string) {
 	for i, url := range c.peerURLs {
 		peers = append(peers, memberName(i)+"="+url)
 	}
+
 	clientURL := "unix://" + c.path("client", member)
 	cmd := exec.CommandContext(c.ctx, c.program, "--name", memberName(member), "--data-dir", c.path("data", member),
 		"--listen-client-urls", clientURL, "--advertise-client-urls", clientURL,
@@ -91,6 +94,7 @@ func (c *etcdCluster) newPeerURL() string {
 	if err != nil {
 		c.t.Fatal(err)
 	}
+
 	c.t.Cleanup(func() { _ = l.Close() })
 	url, socket := "http://"+l.Addr().String(), c.path("peer:", len(c.peerURLs))
 	c.peerURLs, c.processes = append(c.peerURLs, url), append(c.processes, nil)
@@ -116,6 +120,7 @@ func (c *etcdCluster) relay(conn net.Conn, url, socket string) {
 	if err != nil {
 		return
 	}
+
 	requests := bufio.NewReader(conn)
 	_, _ = requests.Peek(1) // an error comes again
 	head, _ := requests.Peek(requests.Buffered())
@@ -123,6 +128,7 @@ func (c *etcdCluster) relay(conn net.Conn, url, socket string) {
 	if match := senderHeader.FindSubmatch(head); match != nil {
 		sender = string(match[1])
 	}
+
 	pass := func(read func([]byte) (int, error), to net.Conn) {
 		defer func() { _ = to.Close() }()
 		for buffer := make([]byte, 32<<10); ; {
@@ -150,7 +156,8 @@ func (c *etcdCluster) setIsolated(url string) {
 
 func (c *etcdCluster) inject(f fault, member int) {
 	var err error
-	switch p := c.processes[member]; f {
+	p := c.processes[member]
+	switch f {
 	case kill:
 		err = p.Process.Kill()
 		_ = p.Wait() // it reports the signal

@@ -15,18 +15,19 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// probeAll takes clusters from start through the situations, and returns the outcomes by name. Without -all-faults, no outcome
+// probeAll takes clusters from start through the situations, and returns the outcomes by name. Unless all is set, no outcome
 // depends on the speed of the machine.
-func probeAll(ctx context.Context, t *testing.T, start func() faultyCluster) map[string]string {
-	p := &prober{t: t, ctx: ctx, outcomes: map[string]string{}}
+func probeAll(ctx context.Context, t *testing.T, all bool, start func() faultyCluster) map[string]string {
+	p := &prober{t: t, ctx: ctx, all: all, outcomes: map[string]string{}}
 	// Each list of situations has a cluster of its own. No member may restart after invalidChanges: when etcd 3.7.1
 	// replays its log, it applies changes that it had refused, and then has a wrong peer URL for a member.
 	clusters := [][]func(){{p.healthy, p.invalidChanges}, {p.noQuorum}}
-	if *allFaults {
+	if p.all {
 		clusters[1] = append(clusters[1], p.balancing, p.leaderKilled, p.readInFlight, p.leaderIsolated,
 			p.followerUnavailable, p.transfer, p.allDown)
 		clusters = append(clusters, []func(){p.memberReplaced})
 	}
+
 	for _, situations := range clusters {
 		p.faultyCluster = start()
 		for _, situation := range situations {
@@ -56,6 +57,7 @@ func (p *prober) observeCalls(situation string, member int, lease clientv3.Lease
 			return errorOnly(c.Put(clientv3.WithRequireLeader(ctx), "k", "v"))
 		},
 	}
+
 	for name, call := range calls {
 		if slices.Contains(mayBlock, name) {
 			p.observe(situation+": "+name, wait, call)
@@ -96,6 +98,7 @@ func (p *prober) healthy() {
 		}
 		return r.TTL
 	})
+
 	p.observeHealthy("healthy: put of 1.8 MB", func(ctx context.Context) any {
 		return errorOnly(c.Put(ctx, "big", strings.Repeat("x", 1_800_000)))
 	})
@@ -124,6 +127,7 @@ func (p *prober) invalidChanges() {
 		}
 		return err == nil
 	})
+
 	for _, change := range []struct {
 		name string
 		run  probe
@@ -148,7 +152,7 @@ func (p *prober) invalidChanges() {
 // noQuorum kills two members, and restarts them.
 func (p *prober) noQuorum() {
 	c, lease := p.clients[p.follower], p.grant(600)
-	if *allFaults {
+	if p.all {
 		short := p.grant(10)
 		p.observe("no quorum: KeepAlive of 10 s ends", patience, func(ctx context.Context) any {
 			responses, err := c.KeepAlive(ctx, short)
@@ -159,16 +163,19 @@ func (p *prober) noQuorum() {
 		})
 		time.Sleep(200 * time.Millisecond)
 	}
+
 	p.inject(kill, p.leader)
 	p.inject(kill, p.other)
 	p.await("the loss of the leader", func(ctx context.Context) bool {
 		s, err := p.status(ctx, p.follower)
 		return err == nil && s.Leader == 0
 	})
+
 	wait := 8 * time.Second
-	if *allFaults {
+	if p.all {
 		wait = patience
 	}
+
 	p.observeCalls("no quorum", p.follower, lease, wait, append(retried, "put")...)
 	p.observe("no quorum: new watch, leader required", 0, watchWithLeader(c))
 	p.observe("no quorum: errors in status", 0, func(ctx context.Context) any {
@@ -178,6 +185,7 @@ func (p *prober) noQuorum() {
 		}
 		return s.Errors
 	})
+
 	for name, call := range map[string]probe{
 		"serializable transaction": func(ctx context.Context) any {
 			return errorOnly(c.Txn(ctx).Then(clientv3.OpGet("k", clientv3.WithSerializable())).Commit())
@@ -200,20 +208,22 @@ func (p *prober) noQuorum() {
 		"member remove": func(ctx context.Context) any { return errorOnly(c.MemberRemove(ctx, p.ids[p.follower])) },
 		"move-leader":   func(ctx context.Context) any { return errorOnly(c.MoveLeader(ctx, p.ids[p.leader])) },
 	} {
-		if *allFaults || name != "linearizable transaction" { // etcd may take two timeouts for it
+		if p.all || name != "linearizable transaction" { // etcd may take two timeouts for it
 			p.observe("no quorum: "+name, 0, call)
 		}
 	}
+
 	p.observeHTTP("member down:", p.leader, "/version", "^$")
-	if *allFaults {
+	if p.all {
 		p.observeMonitoring("no quorum", p.follower)
 	} else {
 		p.observeHTTP("no quorum:", p.follower, "/health", `"reason":"[A-Z ]*`)
 		p.observeHTTP("no quorum:", p.follower, "/livez?verbose", `^\[.\]\w+`)
 		p.observeHTTP("no quorum:", p.follower, "/metrics", `^etcd_server_(has_leader|is_leader|is_learner) \d+`)
 	}
+
 	p.running.Wait()
-	if *allFaults {
+	if p.all {
 		p.observeCalls("quorum is back after 1 s", p.follower, lease, 0)
 		time.Sleep(time.Second)
 		p.inject(restart, p.leader)
@@ -239,6 +249,7 @@ func (p *prober) restartOneByOne() {
 		}
 		return r.Count
 	}
+
 	p.observe("restarted alone: keys in a serializable read", 2*time.Second, count)
 	p.running.Wait()
 	p.observe("restarted with a quorum: keys in a serializable read", 0, count)
@@ -259,6 +270,7 @@ func (p *prober) balancing() {
 		}
 		return len(members)
 	})
+
 	p.observe("healthy: user add", 0, func(ctx context.Context) any { return errorOnly(all.UserAdd(ctx, "u", "p")) })
 	p.observeMonitoring("leader", p.leader)
 	p.observeMonitoring("follower", p.follower)
@@ -288,6 +300,7 @@ func (p *prober) readInFlight() {
 	p.observe("election: abandoned put", 200*time.Millisecond, func(ctx context.Context) any {
 		return errorOnly(c.Put(ctx, "abandoned", "v"))
 	})
+
 	time.Sleep(400 * time.Millisecond)
 	p.inject(restart, p.leader)
 	p.inject(restart, p.other)
@@ -311,6 +324,7 @@ func (p *prober) leaderIsolated() {
 		}
 		return fmt.Sprint(err, " ", ctx.Err())
 	})
+
 	time.Sleep(200 * time.Millisecond)
 	p.inject(isolate, p.leader)
 	p.observeCalls("isolated leader", p.leader, lease, patience, retried...)
@@ -326,6 +340,7 @@ func (p *prober) followerUnavailable() {
 		for _, c := range clients {
 			_ = p.writeAgain(p.ctx, c) // the outcome shows a failure
 		}
+
 		time.Sleep(time.Second)
 		p.inject(faults[0], p.follower)
 		for i, c := range clients {
@@ -373,16 +388,19 @@ func (p *prober) allDown() {
 	p.observe("member dies during a put", 0, func(ctx context.Context) any {
 		return errorOnly(p.clients[p.follower].Put(ctx, "k", "v"))
 	})
+
 	time.Sleep(time.Second)
 	for member := range 3 {
 		p.inject(kill, member)
 	}
+
 	time.Sleep(time.Second) // the client notices
 	p.observe("all down: put", patience, func(ctx context.Context) any { return errorOnly(all.Put(ctx, "k", "v")) })
 	time.Sleep(30 * time.Second)
 	for member := range 3 {
 		p.inject(restart, member)
 	}
+
 	p.observe("all down for 30 s: writes work again", time.Minute, func(ctx context.Context) any {
 		return p.writeAgain(ctx, all)
 	})
@@ -410,6 +428,7 @@ func (p *prober) memberReplaced() {
 		id = r.Member.ID
 		return fmt.Sprint(len(r.Members), r.Member.IsLearner, r.Member.Name, slices.Equal(r.Member.PeerURLs, []string{url}))
 	})
+
 	p.observeHealthy("replace: add a second learner", func(ctx context.Context) any {
 		return errorOnly(c.MemberAddAsLearner(ctx, []string{"http://127.0.0.1:2"}))
 	})
@@ -431,6 +450,7 @@ func (p *prober) memberReplaced() {
 		}
 		return describeMembers(r.Members)
 	})
+
 	p.record("transfer: to a learner", errorOnly(p.clients[p.leader].MoveLeader(p.ctx, id)))
 
 	p.inject(kill, added)
@@ -453,6 +473,7 @@ func (p *prober) memberReplaced() {
 		}
 		return len(r.Members)
 	})
+
 	p.record("replace: remove it again", errorOnly(p.clients[p.leader].MemberRemove(p.ctx, p.ids[p.follower])))
 	time.Sleep(6 * time.Second) // the members count as well connected
 	p.record("replace: the leader removes itself", errorOnly(p.clients[p.leader].MemberRemove(p.ctx, p.ids[p.leader])))

@@ -11,6 +11,7 @@ import (
 	"maps"
 	"net"
 	"net/http"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -19,6 +20,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/rogpeppe/go-internal/diff"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
@@ -26,6 +28,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/etcdtest"
+	"github.com/castaway-kv/castaway/internal/golden"
 )
 
 var allFaults = flag.Bool("all-faults", false,
@@ -39,34 +42,68 @@ func TestFaults(t *testing.T) {
 	var runs sync.WaitGroup
 	runs.Go(func() {
 		t.Run("etcd", func(t *testing.T) {
-			etcd = probeAll(beforeTimeout(t), t, func() faultyCluster { return startEtcdCluster(t, program) })
+			etcd = probeAll(beforeTimeout(t), t, *allFaults, func() faultyCluster { return startEtcdCluster(t, program) })
 		})
 	})
+
 	runs.Go(func() {
 		t.Run("ports", func(t *testing.T) {
-			ports = probeAll(beforeTimeout(t), t, simulate(t, true))
+			ports = probeAll(beforeTimeout(t), t, *allFaults, simulate(t, true))
 		})
 	})
-	t.Run("virtual", func(t *testing.T) {
-		synctest.Test(t, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
-			defer cancel()
-			virtual = probeAll(ctx, t, simulate(t, false))
-		})
-	})
-	if runs.Wait(); etcd == nil || virtual == nil || ports == nil {
+
+	t.Run("virtual", func(t *testing.T) { virtual = probeInVirtualTime(t, *allFaults) })
+	runs.Wait()
+	if etcd == nil || virtual == nil || ports == nil {
 		return // a run has failed, or was not selected
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(etcd)) {
 		want := etcd[name]
 		inBubble, probed := virtual[name] // it has no HTTP
 		same := ports[name] == want && (!probed || inBubble == want)
-		if t.Logf("%-72s %s", name, want); !same {
+		t.Logf("%-72s %s", name, want)
+		if !same {
 			t.Errorf("%s:\n  etcd:            %s\n  on ports:        %s\n  in virtual time: %s",
 				name, want, ports[name], inBubble)
 		}
 	}
 	t.Logf("compared %d outcomes", len(etcd))
+
+	if *allFaults {
+		maps.DeleteFunc(etcd, func(name, _ string) bool { return virtual[name] == "" })
+		golden.Check(t, recordedOutcomes, formatOutcomes(etcd))
+	}
+}
+
+// recordedOutcomes has what real etcd did in TestFaults with -all-faults and -update.
+const recordedOutcomes = "testdata/faults.outcomes"
+
+// In virtual time, all situations are quick and repeatable, so they need no soak test.
+func TestFaultsAgainstRecording(t *testing.T) {
+	want, err := os.ReadFile(recordedOutcomes)
+	must(t, err)
+
+	got := formatOutcomes(probeInVirtualTime(t, true))
+	if got != string(want) {
+		t.Errorf("%s", diff.Diff("etcd", want, "the simulation", []byte(got)))
+	}
+}
+
+func probeInVirtualTime(t *testing.T, all bool) (outcomes map[string]string) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		outcomes = probeAll(ctx, t, all, simulate(t, false))
+	})
+	return outcomes
+}
+
+func formatOutcomes(outcomes map[string]string) (text string) {
+	for _, name := range slices.Sorted(maps.Keys(outcomes)) {
+		text += name + ": " + outcomes[name] + "\n"
+	}
+	return text
 }
 
 // fault is an action of the scenario language that applies to one member.
@@ -146,6 +183,8 @@ type prober struct {
 	running  sync.WaitGroup
 	mu       sync.Mutex
 	outcomes map[string]string
+	// all adds the outcomes that take minutes in real time, or need a machine that is not overloaded.
+	all bool
 }
 
 // A probe makes calls, and returns their outcome: an error, or a value to compare.
@@ -218,7 +257,8 @@ func (p *prober) await(what string, condition func(context.Context) bool) {
 	for ; ; time.Sleep(50 * time.Millisecond) {
 		ctx, cancel := context.WithTimeout(p.ctx, 10*time.Second)
 		holds := condition(ctx)
-		if cancel(); holds {
+		cancel()
+		if holds {
 			return
 		}
 		if p.ctx.Err() != nil {
@@ -268,13 +308,15 @@ func (p *prober) settle() {
 			p.t.Fatalf("%s accepts no writes: %v", memberName(member), err)
 		}
 	}
+
 	p.await("a leader", func(ctx context.Context) (found bool) {
 		for member := range 3 {
 			s, err := p.status(ctx, member)
 			if err != nil {
 				return false
 			}
-			if p.ids[member] = s.Header.MemberId; s.Leader == s.Header.MemberId {
+			p.ids[member] = s.Header.MemberId
+			if s.Leader == s.Header.MemberId {
 				p.leader, p.follower, p.other, found = member, (member+1)%3, (member+2)%3, true
 			}
 		}
@@ -300,23 +342,27 @@ func (p *prober) observeHTTP(name string, member int, path, pattern string) {
 	if address == "" {
 		return
 	}
+
 	client := http.Client{Transport: &http.Transport{
 		DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, network, address)
 		},
 	}}
+
 	p.observe(name+" "+path, 0, func(ctx context.Context) any {
 		request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://localhost"+path, nil)
 		if err != nil {
 			return err
 		}
+
 		response, err := client.Do(request)
 		if failure, ok := errors.AsType[*net.OpError](err); ok {
 			return failure.Op + " fails"
 		} else if err != nil {
 			return err
 		}
+
 		body, err := io.ReadAll(response.Body)
 		if err := errors.Join(err, response.Body.Close()); err != nil {
 			return err

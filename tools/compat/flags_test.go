@@ -61,6 +61,7 @@ func TestFlagTable(t *testing.T) {
 	if len(help) < 100 || len(hidden) == 0 {
 		t.Fatalf("found %d flags in etcd's help, and %d hidden ones", len(help), len(hidden))
 	}
+
 	want := slices.Concat(help, hidden)
 	etcdFlagSet().VisitAll(func(f *flag.Flag) { want = append(want, f.Name) })
 	want = append(want,
@@ -79,6 +80,7 @@ func TestFlagTable(t *testing.T) {
 			t.Errorf("the table lacks --%s", name)
 		}
 	}
+
 	for i, name := range got {
 		if !slices.Contains(want, name) || slices.Contains(got[:i], name) {
 			t.Errorf("--%s is not a flag of etcd, or is twice in the table", name)
@@ -97,10 +99,12 @@ func TestFlagDefaults(t *testing.T) {
 			toggles = append(toggles, "-"+f.Name, "-name", "x")
 		}
 	})
+
 	var gates []string
 	for name, gate := range features.DefaultEtcdServerFeatureGates {
 		gates = append(gates, fmt.Sprintf("%s=%t", name, gate.Default))
 	}
+
 	startCastaway(t, append(defaults, "--feature-gates", strings.Join(gates, ","))...)
 	if out := output(t, buildCastaway(t), slices.Concat([]string{"serve"}, toggles, []string{"--version"})...); !strings.HasPrefix(out, "etcd Version") {
 		t.Errorf("with %q: %s", toggles, out)
@@ -118,14 +122,17 @@ func TestConfigFileKeys(t *testing.T) {
 	for field := range reflect.TypeOf(embed.Config{}.SocketOpts).Fields() {
 		sections["socket-options"] = append(sections["socket-options"], field.Tag.Get("json"))
 	}
+
 	keys := map[string]bool{}
 	for _, key := range submatches(tag, top) {
 		keys[key] = true
 	}
+
 	delete(keys, "grpc-additional-server-options") // Go values, which no file can express
 	if len(keys) < 70 || len(sections["peer-transport-security"]) < 10 {
 		t.Fatalf("found only the keys %v and %v", keys, sections)
 	}
+
 	var text strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
 		fmt.Fprintf(&text, "%s:\n", key)
@@ -133,6 +140,7 @@ func TestConfigFileKeys(t *testing.T) {
 			fmt.Fprintf(&text, "  %s:\n", nested)
 		}
 	}
+
 	file := filepath.Join(t.TempDir(), "etcd.yaml")
 	if err := os.WriteFile(file, []byte(text.String()), 0o600); err != nil {
 		t.Fatal(err)

@@ -16,6 +16,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/castaway-kv/castaway/internal/depth"
 )
 
 // request is a line of testdata/gateway.requests.
@@ -63,6 +65,7 @@ func (r request) newResponse(status int, h http.Header, body *bufio.Reader) (htt
 			break
 		}
 	}
+
 	slices.Sort(lines) // etcd lists checks in any order
 	a.body = strings.TrimSpace(strings.Join(lines, "\n"))
 	return a, nil
@@ -91,6 +94,7 @@ func curl(ctx context.Context, r request, socket, url string) (httpResponse, err
 	if r.body != "" {
 		args = append(args, "--data", r.body)
 	}
+
 	cmd := exec.CommandContext(ctx, "curl", args...)
 	out, err := cmd.StdoutPipe()
 	if err != nil {
@@ -103,12 +107,14 @@ func curl(ctx context.Context, r request, socket, url string) (httpResponse, err
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait() // it was killed
 	}()
+
 	reader := bufio.NewReader(out)
 	head := textproto.NewReader(reader)
 	first, err := head.ReadLine()
 	if err != nil {
 		return httpResponse{}, err
 	}
+
 	var protocol string
 	var status int
 	if _, err := fmt.Sscan(first, &protocol, &status); err != nil {
@@ -117,6 +123,7 @@ func curl(ctx context.Context, r request, socket, url string) (httpResponse, err
 	if want := map[bool]string{true: "HTTP/2", false: "HTTP/1.1"}[strings.HasPrefix(url, "https")]; protocol != want {
 		return httpResponse{}, fmt.Errorf("the response uses %s, not %s", protocol, want)
 	}
+
 	header, err := head.ReadMIMEHeader()
 	if err != nil {
 		return httpResponse{}, err
@@ -130,6 +137,7 @@ func goClient(ctx context.Context, r request, socket, url string) (httpResponse,
 	if err != nil {
 		return httpResponse{}, err
 	}
+
 	q.Header.Set("Content-Type", "application/x-www-form-urlencoded") // as curl does
 	client := httpClient(socket)
 	defer client.CloseIdleConnections()
@@ -147,16 +155,18 @@ func TestGateway(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	type sender func(context.Context, request, string, string) (httpResponse, error)
 	for name, send := range map[string]sender{"curl": curl, "Go": goClient} {
 		for _, scheme := range []string{"http", "https"} {
 			t.Run(name+"/"+scheme, func(t *testing.T) {
-				if testing.Short() && (name == "curl" || scheme == "https") {
-					t.Skip("without -short")
+				if name == "curl" || scheme == "https" {
+					depth.SkipIfShort(t, "it repeats the same requests")
 				}
 				if _, err := exec.LookPath("curl"); err != nil && name == "curl" {
 					t.Skip("there is no curl; Go's client sends the same requests")
 				}
+
 				etcd, castaway := startRealEtcd(t), startCastaway(t)
 				for line := range strings.Lines(string(script)) {
 					if line = strings.TrimSpace(line); line[0] == '#' {

@@ -18,10 +18,11 @@ var (
 
 // The commands at the end of each lesson on transactions print what the lesson says, with etcd and with castaway.
 func TestLessonCommands(t *testing.T) {
-	tasks, _ := filepath.Glob("../../internal/teach/lessons/en/*.task")
+	tasks, _ := filepath.Glob("../../teach/lessons/en/*.task")
 	if len(tasks) == 0 {
 		t.Fatal("found no lessons")
 	}
+
 	program := buildEtcdctl(t)
 	for _, task := range tasks {
 		text, err := os.ReadFile(strings.TrimSuffix(task, ".task") + ".md")
@@ -48,10 +49,12 @@ func checkLessonCommands(t *testing.T, client etcdctl, items [][]string) {
 		}
 		script.WriteString(item[1] + "\necho " + separator + "\n")
 	}
+
 	outputs := strings.Split(client.run(t, script.String()), separator)
 	if len(items) == 0 || len(outputs) != len(items)+1 {
 		t.Fatalf("%d commands printed %q", len(items), outputs)
 	}
+
 	for i, item := range items {
 		if item[2] == "" && strings.Contains(outputs[i], "Error") {
 			t.Errorf("%s\nfails:\n%s", item[1], indent(outputs[i]))

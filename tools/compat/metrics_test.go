@@ -31,10 +31,12 @@ func metrics(t *testing.T, p process) (types map[string]string, calls map[string
 	if _, err := c.Put(t.Context(), "k", "v"); err != nil {
 		t.Fatal(err)
 	}
+
 	r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://localhost/metrics", http.NoBody)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	response, err := httpClient(p.plain).Do(r)
 	if err != nil {
 		t.Fatal(err)
@@ -44,10 +46,12 @@ func metrics(t *testing.T, p process) (types map[string]string, calls map[string
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	types, calls = map[string]string{}, map[string]bool{}
 	for _, m := range regexp.MustCompile(`(?m)^# TYPE (\S+) (\S+)$`).FindAllStringSubmatch(string(text), -1) {
 		types[m[1]] = m[2]
 	}
+
 	for _, m := range regexp.MustCompile(`(?m)^(grpc_server_(?:started|handled)_total\{.*\}) `).FindAllStringSubmatch(string(text), -1) {
 		calls[m[1]] = true
 	}
@@ -70,6 +74,7 @@ func TestMetrics(t *testing.T) {
 			t.Errorf("castaway has no %s", name)
 		}
 	}
+
 	for name, kind := range ours {
 		if theirs[name] != kind {
 			t.Errorf("%s is a %s, with etcd %q", name, kind, theirs[name])
@@ -78,6 +83,7 @@ func TestMetrics(t *testing.T) {
 	if len(theirCalls) == 0 {
 		t.Error("etcd counts no calls")
 	}
+
 	for series := range theirCalls {
 		if !ourCalls[series] {
 			t.Errorf("castaway has no %s", series)

@@ -83,6 +83,7 @@ func TestMigration(t *testing.T) {
 	for i := range blocks {
 		blocks[i] = strings.ReplaceAll(blocks[i], "http://", "unix://")
 	}
+
 	save, member, compare, back, mirror := blocks[0], blocks[1], blocks[2], blocks[3], blocks[4]
 	buildEtcd(t)
 	build(t, "etcdutl", ".", "go.etcd.io/etcd/etcdutl/v3")
@@ -96,6 +97,7 @@ func TestMigration(t *testing.T) {
 	for i, name := range []string{"a", "b", "c"} {
 		shell.background(t, fmt.Sprintf("set -e; NAME=%s HOST=10.0.0.%d\n%s", name, i+1, member))
 	}
+
 	for i := range 3 {
 		sameData(t, castaway, shell.at(fmt.Sprintf("unix://10.0.0.%d:2379", i+1)))
 	}
@@ -185,6 +187,7 @@ func testBump(t *testing.T, shell etcdctl) {
 		", 1007, 4, ") {
 		t.Errorf("want revision 1007 and 4 keys:\n%s", got)
 	}
+
 	shell.background(t, fmt.Sprintf("etcdutl snapshot restore bump.db; etcd --listen-peer-urls unix://theirs:2380 "+
 		"--listen-client-urls %s --advertise-client-urls %[1]s", theirs.endpoint))
 	const script = awaitHealth + `etcdctl endpoint hashkv | cut -d, -f2-; etcdctl put next 1; until_lines 3 etcdctl ` +

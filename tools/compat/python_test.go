@@ -3,6 +3,8 @@ package compat
 import (
 	"os/exec"
 	"testing"
+
+	"github.com/castaway-kv/castaway/internal/depth"
 )
 
 // pythonWithClient returns a Python that has a module. Debian's is only for Debian's Python.
@@ -19,9 +21,7 @@ func pythonWithClient(t *testing.T, module string) string {
 
 // The client for Python works with castaway as with etcd.
 func TestPython(t *testing.T) {
-	if testing.Short() {
-		t.Skip("without -short")
-	}
+	depth.SkipIfShort(t, "it starts further programs")
 	python := pythonWithClient(t, "etcd3")
 	for name, start := range map[string]func(*testing.T, ...string) process{
 		"etcd": startRealEtcd, "castaway": startCastaway,

@@ -38,6 +38,7 @@ func build(t *testing.T, name, dir, pkg string) string {
 	if _, ok := built.Load(path); ok {
 		return path
 	}
+
 	cmd := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-s -w", "-o", path, pkg)
 	cmd.Dir = dir
 	if out, err := cmd.CombinedOutput(); err != nil {
@@ -109,6 +110,7 @@ func start(t *testing.T, program string, args ...string) process {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	p := process{filepath.Join(dir, "plain"), filepath.Join(dir, "secure")}
 	cmd := exec.CommandContext(beforeTimeout(t), program,
 		append(args, "--data-dir", filepath.Join(dir, "data"), "--log-level", "error",
@@ -119,12 +121,14 @@ func start(t *testing.T, program string, args ...string) process {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
+
 	running, exited := context.WithCancelCause(context.Background())
 	go func() { exited(cmd.Wait()) }()
 	t.Cleanup(func() {
 		<-running.Done() // the end of the test kills it
 		_ = os.RemoveAll(dir)
 	})
+
 	for ; ; time.Sleep(10 * time.Millisecond) {
 		response, err := httpClient(p.plain).Get("http://localhost/health")
 		if err == nil {

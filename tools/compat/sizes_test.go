@@ -60,6 +60,7 @@ func TestFragments(t *testing.T) {
 			Key: fmt.Append(nil, i), Value: bytes.Repeat([]byte("x"), 1_000_000),
 		})
 	}
+
 	for _, fragment := range []bool{true, false} {
 		requests = append(requests,
 			&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{

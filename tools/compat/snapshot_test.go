@@ -16,7 +16,7 @@ import (
 	"google.golang.org/grpc"
 	"pgregory.net/rapid"
 
-	"github.com/castaway-kv/castaway/internal/server/etcddb"
+	"github.com/castaway-kv/castaway/server/etcddb"
 )
 
 func must(t rapid.TB, err error) {
@@ -45,6 +45,7 @@ func TestSnapshots(t *testing.T) {
 			_, theirErr := theirs.Do(step)
 			must(t, errors.Join(ourErr, theirErr))
 		}
+
 		describe := func(conn grpc.ClientConnInterface, file string) string {
 			saveSnapshot(ctx, t, conn, file)
 			return hashes(ctx, conn, ours.Compacted(), ours.Revision()) + records(t, file)
@@ -52,6 +53,7 @@ func TestSnapshots(t *testing.T) {
 		if got, want := describe(ours.api.Conn(), ourFile), describe(etcd.Conn, theirFile); got != want {
 			t.Fatalf("etcd has\n%s\nand castaway\n%s\nafter\n%s", indent(want), indent(got), p)
 		}
+
 		loaded, err := etcddb.Load(theirFile, etcddb.Options{})
 		must(t, err)
 		var got, want bytes.Buffer

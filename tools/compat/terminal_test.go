@@ -10,8 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/terminal/ctl/ctltest"
-	"github.com/castaway-kv/castaway/internal/terminal/shell"
+	"github.com/castaway-kv/castaway/wasm/terminal/ctltest"
 )
 
 // shellCommand is a command for bash or the Terminal page, which can have several lines.
@@ -41,6 +40,7 @@ func runInBash(t *testing.T, commands []shellCommand) (results []shellResult) {
 		}
 		fmt.Fprintf(&script, "%s\nprintf '\\036%%d\\036' $?\n", c.text)
 	}
+
 	client := etcdctl{buildEtcdctl(t), startRealEtcd(t).endpoint(), t.TempDir()}
 	cmd := client.command(beforeTimeout(t), "exec bash -c \"$script\"")
 	cmd.Env = append(cmd.Env, "script="+script.String())
@@ -49,6 +49,7 @@ func runInBash(t *testing.T, commands []shellCommand) (results []shellResult) {
 	if err != nil || len(parts) != 2*len(commands)+1 {
 		t.Fatalf("bash: %v\n%s", err, out)
 	}
+
 	for i := range commands {
 		status, _ := strconv.Atoi(parts[2*i+1])
 		results = append(results, shellResult{parts[2*i], status})
@@ -61,27 +62,8 @@ func runInTerminal(t *testing.T, commands []shellCommand) (results []shellResult
 	t.Helper()
 	terminal := ctltest.New(t)
 	for _, c := range commands {
-		var lines, status int
-		var ready, ended bool
-		terminal.Input(c.text)
-		var events []shell.Event
-		for !ready || !ended {
-			e := terminal.Until(func(shell.Event) bool { return true })[0]
-			switch events = append(events, e); e.Kind {
-			case shell.Stdout, shell.Stderr:
-				if lines++; lines == c.stopAfter {
-					terminal.Interrupt(e.Job)
-				}
-			case shell.Ended:
-				ended, status = true, e.Status
-			case shell.Ready:
-				if ready = true; e.Prompt != shell.CommandPrompt {
-					t.Fatalf("%s\nwaits for input", c.text)
-				}
-			default:
-			}
-		}
-		results = append(results, shellResult{ctltest.Output(events), status})
+		output, status := terminal.Exec(t, c.text, c.stopAfter)
+		results = append(results, shellResult{output, status})
 	}
 	return results
 }
@@ -127,6 +109,7 @@ func TestTerminal(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var commands []shellCommand
 	withoutHeadings := regexp.MustCompile(`(?m)^\n?## .*\n`).ReplaceAllString(string(script), "")
 	for _, text := range strings.Split(withoutHeadings, "\n$ ")[1:] {
@@ -140,6 +123,7 @@ func TestTerminal(t *testing.T) {
 	if len(commands) < 100 {
 		t.Fatalf("found only %d commands", len(commands))
 	}
+
 	wants, gots := runInBash(t, commands), runInTerminal(t, commands)
 	for i, c := range commands {
 		if want, got := wants[i].normalized(c.text), gots[i].normalized(c.text); got != want {
@@ -157,6 +141,7 @@ func TestTutorialsPage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var commands []shellCommand
 	var printed []string
 	for _, block := range regexp.MustCompile("(?s)```\\w*(\n.*?)\n```").FindAllStringSubmatch(string(page), -1) {
@@ -173,6 +158,7 @@ func TestTutorialsPage(t *testing.T) {
 			commands, printed = append(commands, c), append(printed, output)
 		}
 	}
+
 	if len(commands) != strings.Count(string(page), "\n$ ") || len(commands) < 50 {
 		t.Fatalf("found only %d commands", len(commands))
 	}

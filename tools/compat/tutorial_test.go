@@ -22,10 +22,12 @@ func TestTutorial(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	_, block, found := strings.Cut(string(text), "```shell\n$ castaway serve &\n")
 	if !found {
 		t.Fatal("the README has no such steps")
 	}
+
 	block, _, _ = strings.Cut(block, "```")
 
 	client := etcdctl{buildEtcdctl(t), startCastaway(t).endpoint(), t.TempDir()}
@@ -55,15 +57,18 @@ func TestRangeStream(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	all := &pb.RangeRequest{Key: []byte{0}, RangeEnd: []byte{0}}
 	want, err := client.Range(t.Context(), all, grpc.MaxCallRecvMsgSize(64<<20))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	stream, err := client.RangeStream(t.Context(), all)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	got, parts := &pb.RangeResponse{}, 0
 	for {
 		part, err := stream.Recv()

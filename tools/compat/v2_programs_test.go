@@ -63,7 +63,8 @@ func (p *v2Pair) generateRequest() (method, query string) {
 	maybe(4, "dir", "true")
 	maybe(3, "recursive", "true")
 	maybe(3, "ttl", "1000", "")
-	if maybe(6, "refresh", "true"); form.Has("refresh") {
+	maybe(6, "refresh", "true")
+	if form.Has("refresh") {
 		form.Set("value", "")
 		form.Set("ttl", "1000")
 	}
@@ -101,7 +102,8 @@ func (p *v2Pair) compare(what, got, want string) {
 			return node
 		})
 	}
-	if p.t.Log(what); normal(got) != normal(want) {
+	p.t.Log(what)
+	if normal(got) != normal(want) {
 		p.t.Fatalf("%s\netcd:\n%s\ncastaway:\n%s", what, want, got)
 	}
 }
@@ -128,7 +130,8 @@ func (s v2Server) send(t *rapid.T, method, query string) (text string, index int
 func untilEnd(t *rapid.T, stream io.Reader) (events string) {
 	for lines := bufio.NewReader(stream); !strings.Contains(events, `"value":"end"`); {
 		line, err := lines.ReadString('\n')
-		if must(t, err); !strings.HasSuffix(events, line) {
+		must(t, err)
+		if !strings.HasSuffix(events, line) {
 			events += line
 		}
 	}

@@ -11,12 +11,12 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/internal/golden"
 )
 
-var (
-	withEtcd35 = flag.Bool("etcd35", false, "build etcd 3.5, and compare the v2 API with it")
-	update     = flag.Bool("update", false, "rewrite the responses in transcripts")
-)
+var withEtcd35 = flag.Bool("etcd35", false, "build etcd 3.5, and compare the v2 API with it")
 
 // v2Server is a server with the v2 API, and a shell in which $V2 is its address.
 type v2Server struct {
@@ -34,6 +34,7 @@ func onPort(t *testing.T, p process) v2Server {
 		_, _ = io.Copy(to, from) // the other side notices
 		_ = to.Close()
 	}
+
 	go func() {
 		for client, err := l.Accept(); err == nil; client, err = l.Accept() {
 			server, err := net.Dial("unix", p.plain)
@@ -59,7 +60,7 @@ func startOurV2(t *testing.T) v2Server {
 func startTheirV2(t *testing.T) v2Server {
 	t.Helper()
 	if !*withEtcd35 {
-		t.Skip("make soak PART=v2 runs it")
+		t.Skip("needs etcd 3.5: make soak PART=compat runs it")
 	}
 	program := build(t, "3.5/etcd", "etcd35", "go.etcd.io/etcd/server/v3")
 	dir := t.TempDir() // etcd 3.5 knows only sockets in its working directory
@@ -77,48 +78,50 @@ var (
 	timeToLive = regexp.MustCompile(`"expiration":"[^"]+"(,"ttl":-?\d+)?`)
 )
 
-// replay runs the commands of a transcript, each after a prelude, and compares or records what they print.
-func (s v2Server) replay(t *testing.T, file, prelude string, record bool) {
+// replay runs the commands of a transcript, each after a prelude, and compares what they print. With -update,
+// it records that if s is the reference for the file.
+func (s v2Server) replay(t *testing.T, file, prelude string, isReference bool) {
 	t.Helper()
 	if _, err := exec.LookPath("curl"); err != nil {
 		t.Skip("needs curl")
 	}
+
 	text, err := os.ReadFile(file)
-	if must(t, err); !step.Match(text) {
+	must(t, err)
+	if !step.Match(text) {
 		t.Fatal(file, "has no commands")
 	}
+
 	recorded := step.ReplaceAllStringFunc(string(text), func(old string) string {
 		command, want, _ := strings.Cut(old, "\n")
 		got := s.run(t, "export no_proxy=127.0.0.1; V2=http://"+s.address+"/v2; "+prelude+command[2:])
 		if timeToLive.ReplaceAllString(got, "TTL") == timeToLive.ReplaceAllString(want, "TTL") {
 			return old
 		}
-		if !record {
+		if !isReference {
 			t.Errorf("%s\nprints\n%s\nand %s says\n%s", command, got, file, want)
 		}
 		return command + "\n" + got
 	})
-	if record {
-		must(t, os.WriteFile(file, []byte(recorded), 0o600))
+	if isReference {
+		golden.Check(t, file, recorded)
 	}
 }
 
 func TestV2Page(t *testing.T) {
-	onPort(t, startCastaway(t, "--enable-v2")).replay(t, "../../docs/serve/v2.md", "", *update)
+	onPort(t, startCastaway(t, "--enable-v2")).replay(t, "../../docs/serve/v2.md", "", true)
 }
 
 func TestV2Transcript(t *testing.T) {
 	const file = "testdata/v2.transcript"
 	const prelude = `curl() { command curl -sD header "$@"; echo $(tr -d '\r' <header | awk '/^(HTTP|X-Etcd-Index)/ ` +
 		`{ print $2 }'); }; `
-	t.Run("etcd", func(t *testing.T) { startTheirV2(t).replay(t, file, prelude, *update) })
+	t.Run("etcd", func(t *testing.T) { startTheirV2(t).replay(t, file, prelude, true) })
 	t.Run("castaway", func(t *testing.T) { startOurV2(t).replay(t, file, prelude, false) })
 }
 
 func TestV2Python(t *testing.T) {
-	if testing.Short() {
-		t.Skip("without -short")
-	}
+	depth.SkipIfShort(t, "it starts further programs")
 	python := pythonWithClient(t, "etcd")
 	for name, start := range map[string]func(*testing.T) v2Server{"etcd": startTheirV2, "castaway": startOurV2} {
 		t.Run(name, func(t *testing.T) {

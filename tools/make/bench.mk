@@ -12,29 +12,22 @@ define measure
 	$(Q)$(BENCHSTAT) -col /impl bin/bench/$(@:bench-%=%).txt
 endef
 
-GO_BENCH = go test -vet=off -run '^$$' -benchmem -timeout 1h
+GO_BENCH = go test -run '^$$' -benchmem -timeout 1h
 
 bench-go: $(BENCHSTAT) ## The Go benchmarks (BENCH: a regular expression; ARGS: packages; ROUNDS: samples).
-	$(call measure,$(GO_BENCH) -bench '$(BENCH)' $(or $(ARGS),./...))
+	$(call measure,$(GO_BENCH) -bench '$(BENCH)' $(or $(ARGS),-short ./...))
 
 bench-wasm: $(BENCHSTAT) ## The checker, the timeline and the exercises, compiled to wasm.
 	$(call measure,GOOS=js GOARCH=wasm $(GO_BENCH) -exec="'$(CURDIR)/tools/scripts/in-node'" \
 		-bench 'Exercise|Seek|StepBack|With(out)?Log/clients=(16|64)/.*operations=10000$$' \
-		./linearize/kvcheck ./raftsim/timeline ./internal/teach/exercises)
+		./linearize/kvcheck ./raftsim/timeline ./teach/exercises)
 
-bench-web: build ## The playground in Chromium: download, start-up, frame times and memory.
-	@$(NEED_BROWSER)
-	$(Q)$(NPM_WITH_BROWSER) bench
+bench-web: build ## The playground in Chromium and its engine in Node: download, start-up, frame times and memory.
+	$(Q)$(WITH_BROWSER) $(WEB) bench
+	$(Q)node web/e2e/engine.mjs
 
-bench-engine: $(WASM) ## The playground's engine in Node: frames, seeks and memory over a simulated hour.
-	node web/e2e/engine.mjs
-
-bench-npm: ROUNDS = 5
-bench-npm: pack-npm ## The npm package in Chromium, beside sqlite-wasm and IndexedDB: the figures of docs/javascript/benchmark.md.
-	@$(NEED_BROWSER)
-	$(Q)$(PACKAGE_NPM_WITH_BROWSER) bench -- $(ROUNDS)
-
-bench-reopen: pack-npm bin/compat/castaway $(BENCHSTAT) ## Reopening 100,000 keys of 2 kB in Node and natively, and the memory for iterating over them.
+bench-npm: $(TEST_ARCHIVE) bin/compat/castaway $(BENCHSTAT) ## The npm package in Chromium, beside its peers, and reopening a large store.
+	$(Q)$(WITH_BROWSER) $(PACKAGE) bench -- $(ROUNDS)
 	$(Q)rm -rf bin/compat/reopen
 	$(call measure,node wasm/npm/bench/reopen.js bin/compat/castaway bin/compat/reopen)
 
@@ -46,13 +39,3 @@ bench-server: $(BENCHSTAT) bin/compat/castaway bin/compat/etcd bin/compat/server
 
 bench-kubernetes: $(BENCHSTAT) kubernetes-programs ## castaway serve and etcd under kube-apiserver.
 	$(call measure,cd tools/compat/kubernetes && go test -count=1 -timeout 1h -run 'Cost|Envtest' -cost $(ARGS))
-
-bench-etcdtest: $(BENCHSTAT) ## etcd's client against simulated clusters.
-	$(call measure,cd etcdtest && go test -count=1 -run '^TestSpeed$$' -speed 1)
-
-bench-rafttest: ROUNDS = 1
-bench-rafttest: $(BENCHSTAT) ## Runs per minute, and the time to find each known mistake in a Raft.
-	$(call measure,cd rafttest/internal/rafts && go test -count=1 -timeout 1h -run '^TestSpeed$$' -speed)
-
-bench-bugs: ## How soon the fuzzer finds each known bug: the table of docs/learn/bugs.md.
-	go run ./cmd/castaway fuzz score $(ARGS)

@@ -1,120 +1,82 @@
-# The parts of `make test`.
+# The parts of `make test`. COMPLETE=1 adds parts, and the tests read it too: see internal/depth.
+
+# Only root on Debian can install a browser. Without one, the quick tests still run.
+NO_BROWSER := $(if $(COMPLETE)$(shell command -v "$(CHROMIUM)" || { [ $$UID = 0 ] && command -v apt-get; }),,yes)
+PARTS := go web npm $(if $(NO_BROWSER),,e2e) $(if $(COMPLETE),command compat race platforms)
 
 # With a release of Go that is not supported yet, UNKNOWN_GO has its name, and tests of Go's internals are skipped.
 GO_VERSIONS := internal/goruntime/versions.txt
 GO_RELEASE := $(shell go env GOVERSION | grep -Eo 'go[0-9]+\.[0-9]+')
 export UNKNOWN_GO := $(if $(shell grep -F "$(GO_RELEASE)." $(GO_VERSIONS)),,$(GO_RELEASE))
 
+# make lint vets. As a variable, the flag also reaches the tests that run go test themselves.
+GOFLAGS += -vet=off
+
+# Property tests get a fixed seed, so that a commit passes every time or never. The timeout only ends a test that hangs.
+# Cached results are not good enough for COMPLETE, because Go does not notice what child processes read.
+GO_TEST := RAPID_SEED=1 "$(CURDIR)/bin/tools/testreport" -timeout=30m $(if $(COMPLETE),-count=1)
+SHORT := $(if $(COMPLETE),,-short)
+
 test-all:
-	@MAKE="$(MAKE)" CHROMIUM="$(CHROMIUM)" tools/scripts/test
+	@tools/scripts/steps "$(MAKE) -j2 test-dependencies build" \
+		$(foreach part,$(PARTS),"$(MAKE) test PART=$(part)$(if $(COMPLETE), COMPLETE=1)")
+	@echo "$(if $(COMPLETE),All tests have passed.,The quick tests have passed. COMPLETE=1 make test runs all tests.)"
+	@$(if $(NO_BROWSER),echo "NOT TESTED: the pages. Install Chromium or Chrome or set CHROMIUM to its path.")
+	@$(if $(UNKNOWN_GO),echo "NOT TESTED: what depends on Go's internals. Castaway does not know those of $(UNKNOWN_GO).")
 
-# Property tests get a fixed seed, so that a commit passes every time or never; go test ./... generates new cases.
-# The timeout only ends a test that hangs.
-GO_TEST := RAPID_SEED=1 go test -vet=off -timeout 30m
+test-dependencies: $(PACKAGE_DEPENDENCIES) test-clients
+	@$(if $(NO_BROWSER),,$(NEED_BROWSER))
 
-# $(call quick,FLAGS) are flags that reduce the depth of tests, unless COMPLETE is set.
-quick = $(if $(COMPLETE),,$(1))
+test-clients:
+	@$(foreach client,$(if $(COMPLETE),curl python3-etcd3 python3-etcd python3-pytest),$(NEED) "testing other clients" $(client) &&) true
 
-# $(call named,NAMES) is a pattern for the tests with these names, which lack the prefix Test.
-named = ^Test($(subst $() ,|,$(strip $(1))))$$
+test-go: bin/tools/testreport test-clients ## The Go packages (ARGS: for go test, instead of ./...).
+	$(Q)$(GO_TEST) $(SHORT) $(or $(ARGS),./...)
 
-# These tests and subtests take long, and run only with COMPLETE. A name applies to all packages.
-LONG_TESTS := TestingPage Nondeterministic Published SameVerdicts RepairEveryDamage RandomOrders RandomMessageMoves \
-	SafeAnswersAreNotRefuted ShrinkHidden ShrinkEditedMessages Migration.* Reduction Grade Variants \
-	HarmlessDeviationIsAWarning
-LONG_SCRIPTS := ^TestScripts$$/^fuzz-(shrink|resume)$$
-LONG_RAFTS := ^TestExamples$$/service|^Test(Mistakes|Raft)$$/^peers$$
-SKIP_LONG := $(call quick,-skip '$(call named,$(LONG_TESTS))|$(LONG_SCRIPTS)|$(LONG_RAFTS)')
+test-web: page ## The playground's types and unit tests.
+	$(Q)$(WEB) typecheck
+	$(Q)$(WEB) test -- $(ARGS)
 
-# Some tests run go test themselves, whose vetting analyzes every dependency first.
-GOFLAGS += $(call quick,-vet=off)
+test-npm: $(if $(COMPLETE),npm,$(TEST_ARCHIVE)) ## The npm package in Node; with COMPLETE, also castaway/test and Chromium.
+	$(Q)$(PACKAGE) typecheck
+	$(Q)$(PACKAGE) test -- --exclude 'test/tools/**' $(if $(COMPLETE),,--exclude 'test/etcd/**') $(ARGS)
+ifdef COMPLETE
+	$(Q)$(WITH_BROWSER) $(PACKAGE) test:browser -- $(if $(ARGS),--passWithNoTests $(ARGS))
+endif
 
-test-go: ## The Go packages that have no part of their own, and the first steps of the guides.
-	@SKIPPED_FILE= $(NEED) "the pytest example" python3-etcd3 python3-etcd3 python3-pytest || true # only Debian has it
-	@SKIPPED_FILE= $(NEED) "the pytest example" python3-pytest || true # the test skips it
-	$(Q)$(GO_TEST) $(call quick,-short) $(SKIP_LONG) \
-		$$(go list ./... | grep -Ev '/castaway/(internal/)?(etcdtest|rafttest|fuzz)(/|$$)') ./fuzz/simtest
+test-e2e: build $(if $(COMPLETE)$(ARGS),site) ## Each page's main path in Chromium; with COMPLETE, all (ARGS: for playwright test).
+	$(Q)$(WITH_BROWSER) $(WEB) e2e -- $(if $(COMPLETE)$(ARGS),$(ARGS),--grep @main)
 
 # The runs of a campaign depend on the number of jobs.
-test-campaign: ## 10,000 fuzz runs with a fixed seed.
-	$(Q)go run ./cmd/castaway fuzz --seeds 10000 --seed 1 --jobs 2 --quiet
-
-test-fuzz: ## The fuzzer and the shrinker.
-	$(Q)$(GO_TEST) -short $(SKIP_LONG) ./fuzz ./internal/fuzz/...
-
-test-install: ## make install, into bin/installed, and the licence notices for that program and its site.
-	$(Q)GOBIN="$(CURDIR)/bin/installed" $(MAKE) --no-print-directory install
+test-command: ## The installed command: its licence notices, and 10,000 fuzz runs with a fixed seed.
+	$(Q)GOBIN="$(CURDIR)/bin/installed" $(MAKE) install
 	$(Q)bin/installed/castaway --help | grep '^  play '
 	$(Q)bin/installed/castaway-as/etcd --version | grep '^etcd Version: '
 	$(Q)grep -q '^preact ' web/dist/THIRD_PARTY_NOTICES.txt
 	$(Q)node tools/scripts/notices.mjs "$$(go env GOOS)/$$(go env GOARCH)" >bin/installed/notices
 	$(Q)go version -m bin/installed/castaway | awk 'NR == FNR { listed[$$0]; next } \
 		$$1 == "dep" && !($$2 " " $$3 in listed) { print "no licence notice for " $$2; exit 1 }' bin/installed/notices -
+	$(Q)bin/installed/castaway fuzz --seeds 10000 --seed 1 --jobs 2 --quiet
 
-CONCURRENT := ./cmd/... ./server ./server/embed ./internal/server/{admission,api,apiv2} \
+test-compat: bin/tools/testreport test-clients ## The store, the server and the Raft core, compared with etcd's.
+	$(Q)cd tools/compat && RAPID_CHECKS=300 $(GO_TEST) $(SHORT) $(or $(ARGS),./...)
+
+CONCURRENT := ./cmd/... ./etcdtest ./rafttest/internal/failure ./server ./server/{api,embed,internal/{admission,apiv2}} \
 	./linearize ./linearize/{crosscheck,kvcheck,model}
 
-# These tests are slow with the race detector. The soak test race runs them.
-SLOW_WITH_RACE := Readme ClientExamples RepairEveryDamage LongHistory WindowsAgainstPorcupine RoundTripOf.* \
-	InjectedCheckerBugs StrangersHaveFewPlaces ModelsAgainstBruteForce LongerValidHistories LongConcurrentHistory \
-	Verdicts VerdictsWithUnreadableDumps RightVersionsPass MistakesAreFound SingleEndpoint ShardsEqualOneRun
-SKIP_WITH_RACE := -skip '$(call named,$(SLOW_WITH_RACE))|$(LONG_SCRIPTS)'
-
-test-race: ## The concurrent packages, with the race detector.
+# By default, the race detector lets each child process sleep for a second before it exits.
+test-race: bin/tools/testreport ## The quick tests of the concurrent packages, with the race detector.
 	@$(NEED) "the race detector" gcc gcc libc6-dev
-	$(Q)RAPID_CHECKS=10 $(GO_TEST) -race $(SKIP_WITH_RACE) $(CONCURRENT)
-	$(Q)$(GO_TEST) -race $(SKIP_WITH_RACE) -short ./etcdtest -castaway.seeds=3
+	$(Q)COMPLETE= GORACE=atexit_sleep_ms=0 $(GO_TEST) -race -short $(or $(ARGS),$(CONCURRENT))
 
-test-hashes: ## Equal hashes on 64 bits, on 32 bits and in wasm.
+test-platforms: bin/tools/testreport ## Equal hashes on 32 bits and in wasm, and the other supported Go, which it downloads.
 	$(Q)tools/scripts/same-hash 20
-
-# The examples compare their hashes with the recorded ones, and ./wasm compares those of the slimmed engine with them.
-test-runtime: ## What depends on the version of Go: hashes, slim, stack traces, virtual time and net/http.
-	@go version
-	$(Q)$(GO_TEST) ./examples
-	$(Q)$(GO_TEST) -short ./wasm ./tools/slim ./internal/goruntime ./etcdtest ./internal/server/api \
-		./rafttest/sync ./rafttest/internal/{failure,locks,virtual}
-	$(Q)GODEBUG=tracebacklabels=1 $(GO_TEST) -short ./rafttest/internal/rafts \
-		-run '^Test(LongHeldLock|Mistakes)$$/mutex' # as in a module that declares go 1.27
-
-test-other-go: ## The part runtime, with each supported release of Go but the installed one. It downloads them.
-	$(Q)for version in $$(grep -vF "$(GO_RELEASE)." $(GO_VERSIONS)); do \
-		env -u GOROOT GOTOOLCHAIN=$$version $(MAKE) --no-print-directory test PART=runtime; \
+	$(Q)tools/scripts/for-wasm go build -tags grpcnotrace ./server/...
+	$(Q)unset GOROOT COMPLETE; for version in $$(grep -vF "$(GO_RELEASE)." $(GO_VERSIONS)); do \
+		export GOTOOLCHAIN=$$version GODEBUG=tracebacklabels=1; \
+		go version && $(GO_TEST) -short $(DEPENDS_ON_RUNTIME) && $(GO_TEST) ./etcdtest || exit; \
 	done
 
-test-compat: ## The store, the server and the Raft core, compared with etcd's.
-	@[ -z "$(COMPLETE)" ] || SKIPPED_FILE= $(NEED) "testing etcd's client for Python" python3-etcd3 || true # only Debian has it
-	@[ -z "$(COMPLETE)" ] || SKIPPED_FILE= $(NEED) "testing the v2 API with Python" python3-etcd || true
-	@$(NEED) "testing the v2 API with curl" curl || true # the tests skip it
-	$(Q)cd tools/compat && RAPID_CHECKS=300 $(GO_TEST) $(call quick,-short) $(SKIP_LONG) . ./etcdraft ./hosts
-	$(Q)cd tools/compat && $(GO_TEST) -short ./libraries -castaway.seeds=3
-
-test-etcdtest: ## etcd clients against simulated clusters with faults.
-	$(Q)$(GO_TEST) -short $(SKIP_LONG) ./etcdtest/... ./internal/etcdtest/...
-
-test-rafttest: ## Small Rafts with and without known mistakes.
-	$(Q)$(GO_TEST) -short $(SKIP_LONG) ./rafttest/...
-
-test-web: $(PAGE) ## The playground's types, unit tests and build.
-	$(NPM) run --silent typecheck
-	$(NPM) run --silent test
-
-test-npm: pack-npm ## The npm package: its types, its tests, and the packed package in empty projects.
-	$(PACKAGE_NPM) run --silent typecheck
-	$(PACKAGE_NPM) run --silent test -- --exclude 'test/{etcd,tools}/**' $(ARGS)
-
-test-npm-browser: pack-npm ## The packed package in a Vite project, in Chromium (ARGS: for vitest).
-	@$(NEED_BROWSER)
-	$(Q)$(BROWSER_TESTS) --passWithNoTests $(ARGS)
-
-test-npm-etcd: npm ## The npm entry castaway/test, its guide, and the archive under Jest, publint and attw.
-	$(Q)tools/scripts/go-wasm build -tags grpcnotrace ./server/... ./internal/server/...
-	$(PACKAGE_NPM) run --silent test -- test/etcd/ $(ARGS)
-
-test-e2e: build site ## All tests of the playground in Chromium (CHROMIUM: its path; ARGS: for playwright test).
-	@$(NEED_BROWSER)
-	$(Q)$(NPM_WITH_BROWSER) e2e -- $(ARGS)
-
-test-e2e-main: override ARGS += --grep @main
-test-e2e-main: test-e2e ## The playground's main functions in Chromium.
-	@true
+# Hashes, slim, stack traces, virtual time and net/http. The GODEBUG above is that of a module that declares go 1.27.
+DEPENDS_ON_RUNTIME := ./examples ./wasm ./tools/slim ./internal/goruntime ./server/api \
+	./rafttest/sync ./rafttest/internal/{failure,locks,rafts,virtual}

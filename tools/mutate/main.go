@@ -39,7 +39,10 @@ func main() {
 	flag.Parse()
 	patterns := flag.Args()
 	if len(patterns) == 0 {
-		patterns = []string{"./raft", "./replica/...", "./kv/...", "./internal/kv/queue"}
+		patterns = []string{
+			"./raft", "./replica/...",
+			"./kv", "./kv/auth", "./kv/lease", "./kv/machine", "./kv/mvcc", "./kv/queue", "./kv/watch",
+		}
 	}
 	if err := run(patterns); err != nil {
 		log.Fatal("mutate: ", err)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"go/ast"
 	"go/token"
-	"os"
 	"regexp"
 	"strings"
 )
@@ -21,13 +20,9 @@ type mutant struct {
 	replacement string
 }
 
-// layer returns the top-level folder to which m belongs. For example, internal/kv belongs to kv.
+// layer returns the top-level folder to which m belongs.
 func (m *mutant) layer() string {
-	top, _, _ := strings.Cut(strings.TrimPrefix(m.file.name, "internal/"), "/")
-	// An internal package without a top-level counterpart belongs to internal.
-	if _, err := os.Stat(top); err != nil {
-		return "internal"
-	}
+	top, _, _ := strings.Cut(m.file.name, "/")
 	return top
 }
 
@@ -125,7 +120,7 @@ func replacements(f *sourceFile, n ast.Node) []string {
 func droppedClone(f *sourceFile, call *ast.CallExpr) []string {
 	s, ok := call.Fun.(*ast.SelectorExpr)
 	switch {
-	case !ok || !strings.EqualFold(s.Sel.Name, "clone") && s.Sel.Name != "Clip":
+	case !ok || (!strings.EqualFold(s.Sel.Name, "clone") && s.Sel.Name != "Clip"):
 		return nil
 	// The value is the argument in slices.Clone(x), and the receiver in x.Clone().
 	case len(call.Args) == 1:

@@ -60,6 +60,7 @@ func TestSampleDependsOnlyOnSeedAndText(t *testing.T) {
 		}
 		return list
 	}
+
 	first := ids(example, 1)
 	if moved := ids(strings.Replace(example, "\n", "\n\n\n", 1), 1); !slices.Equal(first, moved) {
 		t.Errorf("new lines change the sample from %v to %v", first, moved)

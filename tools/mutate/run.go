@@ -89,12 +89,11 @@ type testProgram struct {
 	reached string
 }
 
-// buildTests builds the tests in the folders top and internal/top, and runs them without a mutant. The fastest come
-// first.
+// buildTests builds the tests of the folder top, and runs them without a mutant. The fastest come first.
 func (r *runner) buildTests(top string) (programs []testProgram, err error) {
 	args := []string{"list", "-f", "{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}", "./" + top + "/..."}
-	if _, err := os.Stat("internal/" + top); err == nil {
-		args = append(args, "./internal/"+top+"/...")
+	if top == "kv" {
+		args = append(args, "./fuzz/internal/audit") // it compares the store with a model
 	}
 	list, err := goCommand(args...)
 	if err != nil {

@@ -12,6 +12,7 @@ func TestPeepholeOptimizations(t *testing.T) {
 	end, block, loop, branch := bareOp(opEnd), blockOp(opBlock), blockOp(opLoop), blockOp(opIf)
 	load := instruction{op: opI32Load, encoding: []byte{opI32Load, 2, 8}, n: 8}
 	table := instruction{op: opBrTable, encoding: []byte{opBrTable, 2, 0, 1, 1}}
+
 	// begin is the jump table of a function. The first resume point is after one end, the second after two.
 	begin := []instruction{block, loop, block, block, opWith(opLocalGet, localResumePoint), table, end}
 	finish := []instruction{end, bareOp(0), end, constant(1), end}

@@ -31,6 +31,7 @@ func TestUnknownModulesAreCopied(t *testing.T) {
 			if err := os.WriteFile(in, test.module, 0o600); err != nil {
 				t.Fatal(err)
 			}
+
 			var log strings.Builder
 			if err := run(in, out, &log); err != nil {
 				t.Fatal(err)
@@ -73,6 +74,7 @@ func TestInstalledGoIsSupported(t *testing.T) {
 	if before, after := gzipSize(module), gzipSize(slim); after >= before {
 		t.Errorf("the download grew from %d to %d bytes", before, after)
 	}
+
 	out := filepath.Join(t.TempDir(), "slim.wasm")
 	if err := os.WriteFile(out, slim, 0o600); err != nil {
 		t.Fatal(err)
@@ -86,19 +88,23 @@ func TestDamagedTables(t *testing.T) {
 	for rest := buildTestProgram(t)[len(preamble):]; len(rest) > 0; {
 		id := rest[0]
 		r := reader{b: rest[1:]}
-		if body := r.bytes(r.uint()); id == dataSection {
+		body := r.bytes(r.uint())
+		if id == dataSection {
 			section = body
 		}
 		rest = r.b
 	}
+
 	whole, err := readData(section)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	at := bytes.Index(whole, []byte(tableMagic))
 	if at < 0 {
 		t.Fatal("there is no function table")
 	}
+
 	first := at + int(binary.LittleEndian.Uint64(whole[at+headerSize-8:]))
 	for _, place := range []int{at + 8, first} { // the words of the header, and those of the functions
 		for offset := 0; offset < 64; offset += 4 {
@@ -116,7 +122,7 @@ func buildTestProgram(t *testing.T) []byte {
 	t.Helper()
 	goruntime.SkipIfUnknown(t)
 	out := filepath.Join(t.TempDir(), "whole.wasm")
-	build := exec.Command("../scripts/go-wasm", "build", "-o", out, "./testdata/program")
+	build := exec.Command("../scripts/for-wasm", "go", "build", "-o", out, "./testdata/program")
 	if text, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build: %v\n%s", err, text)
 	}
@@ -158,7 +164,8 @@ func withExplicitMemory(t *testing.T, module []byte) []byte {
 		}
 		out = binary.AppendUvarint(append(out, id), uint64(len(body)))
 		out = append(out, body...)
-		if rest = r.b; r.err != nil {
+		rest = r.b
+		if r.err != nil {
 			t.Fatal(r.err)
 		}
 	}

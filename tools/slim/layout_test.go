@@ -24,6 +24,7 @@ func TestLayout(t *testing.T) {
 	build.Default.ToolTags = slices.DeleteFunc(slices.Clone(native.ToolTags), func(tag string) bool {
 		return strings.HasPrefix(tag, "goexperiment.regabi") // arguments in registers, which WebAssembly does not have
 	})
+
 	source := importer.ForCompiler(token.NewFileSet(), "source", nil)
 	scope := func(path string) *types.Scope {
 		p, err := source.Import(path)
@@ -32,6 +33,7 @@ func TestLayout(t *testing.T) {
 		}
 		return p.Scope()
 	}
+
 	runtime, abi := scope("runtime"), scope("internal/abi")
 
 	header, function, module := layoutOf(t, runtime, "pcHeader"), layoutOf(t, runtime, "_func"), layoutOf(t, runtime, "moduledata")
@@ -43,6 +45,7 @@ func TestLayout(t *testing.T) {
 		n, _ := constant.Int64Val(c.Val())
 		return n
 	}
+
 	for name, test := range map[string]struct{ used, actual int64 }{
 		"CurrentPCLnTabMagic":     {int64(binary.LittleEndian.Uint32([]byte(tableMagic))), number("CurrentPCLnTabMagic")},
 		"size of pcHeader":        {headerSize, header["size"]},
@@ -85,15 +88,18 @@ func layoutOf(t *testing.T, scope *types.Scope, name string) map[string]int64 {
 	if object == nil {
 		t.Fatalf("package runtime has no type %s", name)
 	}
+
 	s, ok := object.Type().Underlying().(*types.Struct)
 	if !ok {
 		t.Fatalf("runtime.%s is not a struct", name)
 	}
+
 	sizes := types.SizesFor("gc", "wasm")
 	fields := make([]*types.Var, s.NumFields())
 	for i := range fields {
 		fields[i] = s.Field(i)
 	}
+
 	layout := map[string]int64{"size": sizes.Sizeof(s)}
 	for i, offset := range sizes.Offsetsof(fields) {
 		layout[fields[i].Name()] = offset

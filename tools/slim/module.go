@@ -191,7 +191,7 @@ func appendInt(b []byte, n int64) []byte {
 		c := byte(n & 0x7f)
 		n >>= 7
 		// Stop when the remaining bits only repeat the sign, which is bit 6 of c.
-		if n == 0 && c&0x40 == 0 || n == -1 && c&0x40 != 0 {
+		if (n == 0 && c&0x40 == 0) || (n == -1 && c&0x40 != 0) {
 			return append(b, c)
 		}
 		b = append(b, c|0x80)

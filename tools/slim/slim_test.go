@@ -14,6 +14,7 @@ func TestForeignModulesAreRejected(t *testing.T) {
 		if rapid.Bool().Draw(t, "table") {
 			body = append(append(body, tableMagic...), rapid.SliceOf(rapid.Byte()).Draw(t, "rest")...)
 		}
+
 		m := append(make(memory, 8), body...)
 		section := m.encode()
 		module := append([]byte(preamble), dataSection, byte(len(section)&0x7f|0x80), byte(len(section)>>7))
@@ -34,6 +35,7 @@ func TestDataRoundTrip(t *testing.T) {
 			m = append(m, rapid.SliceOfN(rapid.Byte(), 1, 50).Draw(t, "piece")...)
 			m = append(m, make([]byte, rapid.IntRange(0, 3*minZeroGap).Draw(t, "zeros"))...)
 		}
+
 		m = append(m, 1)
 		again, err := readData(m.encode())
 		if err != nil {

@@ -22,7 +22,7 @@ func TestOutputIsCurrent(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !bytes.Equal(got, want) {
-			t.Errorf("%s is out of date: run go generate ./tools/... and commit it", o.path())
+			t.Errorf("%s is out of date: run make generate and commit it", o.path())
 		}
 	}
 }
@@ -64,6 +64,7 @@ func TestGenerate(t *testing.T) {
 		{"a comment can't end early", "// A */ b.\ntype Root string", "/** A * / b. */\nexport type Root = string;\n"},
 		{"long comments", "// A\n//\n// b.\ntype Root string", "/**\n * A\n *\n * b.\n */\nexport type Root = string;\n"},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			got, err := generate(t, test.source)
@@ -86,6 +87,7 @@ func TestGenerateRefuses(t *testing.T) {
 		{"unlisted packages", "type Root struct {\nA kv.Span `json:\"a\"`\n}", "add it to outputs"},
 		{"functions", "type Root func()", "only structs"},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			_, err := generate(t, test.source)

@@ -40,6 +40,7 @@ func benchmarkCores(b *testing.B, members, batch int) {
 	for i := range commands {
 		commands[i] = fmt.Sprintf("%016d", i)
 	}
+
 	measure := func(b *testing.B, newCluster func(members int) benchCluster) {
 		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 		b.ReportAllocs()
@@ -48,12 +49,14 @@ func benchmarkCores(b *testing.B, members, batch int) {
 			if entries >= maxBenchEntries {
 				c, entries = newCluster(members), 0
 			}
-			if entries += batch; batch > 0 {
+			entries += batch
+			if batch > 0 {
 				c.propose(commands)
 			} else {
 				c.heartbeat()
 			}
 		}
+
 		b.ReportMetric(float64(cputime.Used()-start)/float64(b.N), "ns/op")
 		if want := entries + 1; c.committed() != want { // and the leader's no-op
 			b.Fatalf("commit index %d, want %d", c.committed(), want)
@@ -88,6 +91,7 @@ func newEtcdBench(members int) benchCluster {
 		must(err)
 		c.nodes, c.storages = append(c.nodes, node), append(c.storages, storage)
 	}
+
 	must(c.nodes[0].Campaign())
 	c.deliver()
 	return c
@@ -157,6 +161,7 @@ func newCastawayBench(members int) benchCluster {
 		c.nodes = append(c.nodes, node)
 		c.step(id, raft.Wake{})
 	}
+
 	c.now = 10 * tick
 	c.stepLeader(raft.Campaign{})
 	return c

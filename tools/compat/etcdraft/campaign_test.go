@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/internal/fuzz/campaign"
-	"github.com/castaway-kv/castaway/internal/fuzz/generate"
+	"github.com/castaway-kv/castaway/fuzz/campaign"
+	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"

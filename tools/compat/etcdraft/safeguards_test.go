@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/internal/fuzz/generate"
+	"github.com/castaway-kv/castaway/fuzz/generate"
 )
 
 // Each scenario violates a property if one of the adapter's safeguards is disabled, and none otherwise or with our

@@ -40,10 +40,12 @@ func TestScripts(t *testing.T) {
 			for _, k := range kinds {
 				clusters = append(clusters, newScriptedCluster(t, k))
 			}
+
 			members, possible := len(kinds[0]), scenes
 			if members < 5 {
 				possible = scenes[:len(scenes)-1]
 			}
+
 			for _, scene := range rapid.SliceOfN(rapid.SampledFrom(possible), 1, 12).Draw(t, "script") {
 				follower, puts := rapid.IntRange(1, members-1).Draw(t, "follower"), rapid.IntRange(1, 5).Draw(t, "puts")
 				for i, c := range clusters {
@@ -63,7 +65,8 @@ func TestScriptsDetectDifferences(t *testing.T) {
 		"leaders":  func(a, b *scriptedCluster) { a.perform("transfer $F", 1, 0); b.perform("transfer $F", 2, 0) },
 	} {
 		a, b := newScriptedCluster(t, "eee"), newScriptedCluster(t, "ccc")
-		if diverge(a, b); a.state() == b.state() {
+		diverge(a, b)
+		if a.state() == b.state() {
 			t.Errorf("different %s give the same state", name)
 		}
 	}
@@ -121,12 +124,14 @@ func newScriptedCluster(t rapid.TB, kinds string) *scriptedCluster {
 			o.Castaway = append(o.Castaway, raft.ID(i+1))
 		}
 	}
+
 	s, err := scenario.Parse(fmt.Sprintf("castaway 1\nmembers %d\nbenign\ntiming election %v heartbeat 20ms\n"+
 		"snapshots every 16 keep 0\nclient c0 c1 c2 c3 c4 manual timeout 20ms\nrun 10m\n", len(kinds),
 		scriptElectionTimeout))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	c := &scriptedCluster{t: t, cores: make([]replica.Core, len(kinds))}
 	config := s.Config()
 	config.Core = func(config raft.Config, base raft.Base, tail []raft.Record,
@@ -168,10 +173,12 @@ func (c *scriptedCluster) perform(scene string, follower, puts int) {
 		}
 		c.world.Run(25 * unit.Millisecond)
 	}
+
 	c.world.Run(100 * unit.Millisecond)
 	if c.world.Violation() != nil || c.world.Leader() == 0 {
 		c.t.Fatalf("after %q: violation %v, leader %d", scene, c.world.Violation(), c.world.Leader())
 	}
+
 	for _, core := range c.cores {
 		if core.Commit() != c.cores[c.world.Leader()-1].Last().Index {
 			c.t.Fatalf("after %q, the members have not converged:\n%s", scene, c.state())

@@ -18,6 +18,7 @@ import (
 	"github.com/tetratelabs/wazero/imports/wasi_snapshot_preview1"
 	"github.com/tetratelabs/wazero/sys"
 
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/server"
 )
 
@@ -41,10 +42,12 @@ func runInWazero(ctx context.Context, cacheDir string, args []string) error {
 	if err != nil {
 		return err
 	}
+
 	cache, err := wazero.NewCompilationCacheWithDir(cacheDir)
 	if err != nil {
 		return err
 	}
+
 	r := wazero.NewRuntimeWithConfig(ctx, wazero.NewRuntimeConfig().WithCompilationCache(cache))
 	wasi_snapshot_preview1.MustInstantiate(ctx, r)
 	_, err = r.InstantiateWithConfig(ctx, program, wazero.NewModuleConfig().WithArgs(args...).
@@ -110,13 +113,11 @@ func run(t *testing.T, args ...string) string {
 }
 
 func TestHosts(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it compiles the server three times")
-	}
+	depth.SkipIfShort(t, "it compiles the server three times")
 	bin := t.TempDir()
 	run(t, "go", "build", "-o", bin+"/native", "./opener")
 	run(t, "env", "GOOS=wasip1", "GOARCH=wasm", "go", "build", "-o", bin+"/wasi", "./opener")
-	run(t, "../../scripts/go-wasm", "build", "-o", bin+"/js", "./opener")
+	run(t, "../../scripts/for-wasm", "go", "build", "-o", bin+"/js", "./opener")
 	native := host{bin + "/native"}
 	node := host{"node", "testdata/run.cjs", run(t, "go", "env", "GOROOT") + "/lib/wasm/wasm_exec.js", bin + "/js"}
 	wasi := host{os.Args[0], "wazero", bin, bin + "/wasi"}
@@ -130,6 +131,7 @@ func TestHosts(t *testing.T) {
 			h.expect(t, fmt.Sprintln(keys, "keys"), dir, append(args, "-prefix", fmt.Sprint("closed", round))...)
 		}
 	})
+
 	t.Run("a second opener is refused", func(t *testing.T) {
 		for _, first := range []host{native, node} {
 			dir := t.TempDir()
@@ -144,6 +146,7 @@ func TestHosts(t *testing.T) {
 			node.expect(t, "10 keys\n", dir, "-prefix", "second")
 		}
 	})
+
 	t.Run("the host of a WASI program can lock for it", func(t *testing.T) {
 		if _, err := exec.LookPath("flock"); err != nil {
 			t.Skip(err)

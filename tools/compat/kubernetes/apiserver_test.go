@@ -36,6 +36,7 @@ func startAPIServer(t *testing.T, endpoints string, compaction time.Duration, fl
 		"--service-account-issuer", "https://kubernetes.default.svc", "--service-account-key-file", key,
 		"--service-account-signing-key-file", key,
 	)...)}
+
 	s.CoreV1Client, err = corev1.NewForConfig(&rest.Config{
 		Host: "https://127.0.0.1:" + port, BearerToken: token, QPS: -1,
 		TLSClientConfig: rest.TLSClientConfig{Insecure: true},

@@ -26,6 +26,7 @@ func measure(t *testing.T, program string) {
 		fmt.Printf("Benchmark%s/impl=%s 1 %g cpu-sec %d resident-B %d anonymous-B\n",
 			name, program, cpuSeconds, memory.VmRSS, memory.RssAnon)
 	}
+
 	url := "unix://" + t.TempDir() + "/socket"
 	store := startStore(t, program, url, t.TempDir())
 	s := startAPIServer(t, url, 5*time.Minute)

@@ -63,6 +63,7 @@ func runEnvtest(t *testing.T, program string) {
 	if err := c.Update(ctx, stale); !apierrors.IsConflict(err) {
 		t.Errorf("an update of an old version: %v, want a conflict", err)
 	}
+
 	must(t, c.Delete(ctx, object))
 
 	for _, want := range []watch.EventType{watch.Modified, watch.Deleted} {

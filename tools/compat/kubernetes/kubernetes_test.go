@@ -38,7 +38,9 @@ func TestServe(t *testing.T) {
 	store = startStore(t, "castaway", url, data, "--record", record)
 	writing.Wait()
 	w.check(s)
-	if t.Log(w); w.relists.Load() > 0 {
+
+	t.Log(w)
+	if w.relists.Load() > 0 {
 		t.Error("the watch did not resume after the restart")
 	}
 	checkFeatures(t, w, url)
@@ -60,6 +62,7 @@ func TestCluster(t *testing.T) {
 		found = regexp.MustCompile(`ETCDCTL_ENDPOINTS=(\S+)\n`).FindStringSubmatch(cluster.output())
 		return found != nil
 	})
+
 	leaders := func() int { return strings.Count(cluster.output(), " leads term ") }
 	stopFaults := changeLeaders(t, cluster)
 	s := startAPIServer(t, found[1], *compaction, eventTTL)
@@ -67,10 +70,12 @@ func TestCluster(t *testing.T) {
 	before := leaders()
 	w.write(true)
 	w.check(s)
+
 	for leaders() < before+2*len(faults) {
 		w.write(false)
 		w.check(s)
 	}
+
 	stopFaults()
 	t.Logf("%v, under %d new leaders", w, leaders()-before)
 	s.awaitReady(t)
@@ -81,7 +86,8 @@ func TestCluster(t *testing.T) {
 	must(t, err)
 	must(t, cluster.Wait())
 	_, verdict, _ := strings.Cut(cluster.output(), "verdict: ")
-	if t.Log("castaway cluster:", verdict); !strings.HasPrefix(verdict, "linearizable") {
+	t.Log("castaway cluster:", verdict)
+	if !strings.HasPrefix(verdict, "linearizable") {
 		t.Error("want linearizable")
 	}
 }
@@ -120,13 +126,16 @@ func checkFeatures(t *testing.T, w *workload, endpoints string) {
 		_, err := s.Events(namespace).Create(ctx, e, meta.CreateOptions{})
 		must(t, err)
 	}
+
 	stored := func() string {
 		return run(t, "etcdctl", "--endpoints", endpoints, "get", "--prefix",
 			"/registry/events/default/event-", "-w", "fields")
 	}
+
 	leases := regexp.MustCompile(`"Lease" : [1-9]\d*`).FindAllString(stored(), -1)
 	distinct := len(slices.Compact(slices.Sorted(slices.Values(leases))))
-	if t.Logf("%d events have %d leases", len(leases), distinct); len(leases) != events || distinct == events {
+	t.Logf("%d events have %d leases", len(leases), distinct)
+	if len(leases) != events || distinct == events {
 		t.Error("want all events to have a lease, and some to share one")
 	}
 
@@ -136,6 +145,7 @@ func checkFeatures(t *testing.T, w *workload, endpoints string) {
 	if fresh.metric(t, "etcd_requests_total", `operation="listStream"`, `resource="configmaps"`) == 0 {
 		t.Error("a second kube-apiserver did not fill its cache by RangeStream")
 	}
+
 	fresh.kill()
 
 	await(t, "the events to expire", func() bool { return strings.Contains(stored(), `"Count" : 0`) })
@@ -155,10 +165,12 @@ func checkCachedLists(t *testing.T, s apiserver) {
 		return s.metric(t, "apiserver_watch_cache_consistent_read_total", `resource="podtemplates"`,
 			`fallback="false"`, `success="true"`)
 	}
+
 	await(t, "the cache", func() bool {
 		_, err := s.PodTemplates(namespace).List(t.Context(), meta.ListOptions{})
 		return err == nil
 	})
+
 	before := cached()
 	for range lists {
 		secret, err := s.Secrets(namespace).Create(t.Context(), &core.Secret{
@@ -171,6 +183,7 @@ func checkCachedLists(t *testing.T, s apiserver) {
 			t.Errorf("a list at %s after a write at %s", list.ResourceVersion, secret.ResourceVersion)
 		}
 	}
+
 	if n := cached() - before; n < lists {
 		t.Errorf("the cache served %v of %d consistent lists", n, lists)
 	}

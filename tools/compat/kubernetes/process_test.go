@@ -66,7 +66,8 @@ func start(t *testing.T, program string, args ...string) *process {
 	must(t, p.Start())
 	t.Cleanup(func() {
 		p.kill()
-		if out := p.output(); t.Failed() {
+		out := p.output()
+		if t.Failed() {
 			t.Logf("%s ends with:\n%s", program, out[max(0, len(out)-3000):])
 		}
 	})

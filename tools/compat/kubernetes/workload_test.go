@@ -81,6 +81,7 @@ func (w *workload) write(create bool) {
 		}
 		return stored, err
 	}
+
 	var all sync.WaitGroup
 	for first := range writers {
 		all.Go(func() {
@@ -94,6 +95,7 @@ func (w *workload) write(create bool) {
 					}
 					time.Sleep(100 * time.Millisecond)
 				}
+
 				w.mu.Lock()
 				w.written[m.Name] = stored.ResourceVersion
 				w.mu.Unlock()
@@ -163,6 +165,7 @@ func (w *workload) check(s apiserver) {
 				limit, len(listed), len(w.written))
 		}
 	}
+
 	await(w.t, "the watch to see all writes", func() bool {
 		w.mu.Lock()
 		defer w.mu.Unlock()

@@ -72,7 +72,8 @@ func (d *disk) boundary(choose func([]uint64) uint64) (uint64, error) {
 }
 
 func (d *disk) GetLog(index uint64, entry *raft.Log) error {
-	if *entry, _ = read(d, func() raft.Log { return d.Entries[index] }); entry.Index == 0 {
+	*entry, _ = read(d, func() raft.Log { return d.Entries[index] })
+	if entry.Index == 0 {
 		return raft.ErrLogNotFound
 	}
 	return nil

@@ -47,6 +47,7 @@ func startHashicorp(node *rafttest.Node) rafttest.Raft {
 		}
 		must(raft.BootstrapCluster(config, d, d, d, transport{m: m}, cluster))
 	}
+
 	var err error
 	m.raft, err = raft.NewRaft(config, machine{m}, d, d, d, transport{m: m})
 	must(err)
@@ -99,6 +100,7 @@ func handle[R any](m *member, request any, body []byte, response *R) error {
 	case m.inbox <- raft.RPC{Command: request, Reader: bytes.NewReader(body), RespChan: done}:
 	case <-m.stopped:
 	}
+
 	select {
 	case r := <-done:
 		if r.Error == nil {

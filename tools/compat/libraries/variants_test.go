@@ -13,6 +13,8 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/rafttest"
 )
 
@@ -114,10 +116,10 @@ func TestBytes(t *testing.T) {
 	rafttest.Run(t, start, rafttest.Decode(func(message any) any { return message.(*envelope).unmarshal() }))
 }
 
-// With -short, a warning suffices: two leaders take hundreds of seeds.
+// Unless a soak test asks for more seeds, a warning suffices: two leaders take hundreds of seeds.
 func TestVoteNotSaved(t *testing.T) {
 	flags, want := []string{"-test.run=^TestBytes$", "-forget-vote"}, []string{"shows: after a restart, a member votes again"}
-	if testing.Short() {
+	if !gotest.IsSet("castaway.seeds") {
 		wantOutput(t, want, append(flags, "-castaway.seeds=5")...)
 	} else {
 		wantOutput(t, append(want, "--- FAIL"), append(flags, "-castaway.seeds=2000")...)
@@ -126,10 +128,8 @@ func TestVoteNotSaved(t *testing.T) {
 
 // With a short log, hashicorp/raft has to install snapshots, and then really fails: see README.md.
 func TestStaleSnapshot(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it searches for a seed")
-	}
-	wantOutput(t, []string{"--- FAIL", "violates ApplyOrder"}, "-test.run=^TestHashicorp$", "-trailing-logs=1")
+	depth.SkipIfShort(t, "it searches for a seed")
+	wantOutput(t, []string{"--- FAIL", "violates ApplyOrder"}, "-test.run=^TestHashicorp$", "-trailing-logs=1", "-castaway.seeds=200", "-castaway.shrink=0")
 }
 
 // A pass means little unless the checker could follow the votes and the logs.
@@ -157,4 +157,11 @@ func wantOutput(t *testing.T, want []string, flags ...string) string {
 		}
 	}
 	return string(output)
+}
+
+// The tests are also examples, so they don't choose their seeds. A few are enough, unless a flag asks for more.
+func init() {
+	if os.Getenv("CASTAWAY_SEEDS") == "" {
+		must(os.Setenv("CASTAWAY_SEEDS", "3"))
+	}
 }

@@ -13,10 +13,10 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/castaway-kv/castaway/internal/server/api"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/kvcheck"
+	"github.com/castaway-kv/castaway/server/api"
 )
 
 // maxMemoryGrowth is how much higher the peak memory may be in the second half of a soak's uninterrupted part than in

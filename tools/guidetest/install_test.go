@@ -1,17 +1,18 @@
 //go:build unix
 
-// Package install follows the guides as a new user does: in an empty directory, with the commands and the code that
+// Package guidetest follows the guides as a new user does: in an empty directory, with the commands and the code that
 // they show.
-package install
+package guidetest
 
 import (
-	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/castaway-kv/castaway/internal/depth"
 )
 
 const (
@@ -47,6 +48,7 @@ var guides = []guide{
 }
 
 func TestFromClone(t *testing.T) {
+	depth.SkipIfShort(t, "it compiles the code of each guide")
 	shell{dir: root}.succeed(t, "go mod download")
 	offline := []string{"GOPROXY=off", "GOSUMDB=off"}
 	for _, g := range guides {
@@ -54,6 +56,7 @@ func TestFromClone(t *testing.T) {
 			g.run(t, g.setUp(t, offline, codeBlock(t, g.page, "sh", "~/castaway")))
 		})
 	}
+
 	t.Run("teach/grading.md", func(t *testing.T) { grade(t, offline, "~/castaway") })
 	t.Run("site", func(t *testing.T) {
 		script, prompt := "go mod init example.com/seats", regexp.MustCompile(`<i>\$ </i>(.*)`)
@@ -64,23 +67,24 @@ func TestFromClone(t *testing.T) {
 	})
 }
 
-var buildsRelease = flag.Bool("release", false, "also compile and run the guides with a published module")
-
-// With a new module cache, all dependencies must be compiled again. So without -release, this only downloads and
+// With a new module cache, all dependencies must be compiled again. So without COMPLETE, this only downloads and
 // resolves them. TestFromClone runs the same code.
 func TestPublished(t *testing.T) {
+	depth.SkipIfShort(t, "it fills a new module cache")
 	shell{dir: root}.succeed(t, "go mod download")
 	env := publish(t)
 	for _, g := range guides {
 		t.Run(g.page, func(t *testing.T) {
-			if user := g.setUp(t, env, codeBlock(t, g.page, "sh", "go get ")); *buildsRelease {
+			user := g.setUp(t, env, codeBlock(t, g.page, "sh", "go get "))
+			if depth.Complete() {
 				g.run(t, user)
 			}
 		})
 	}
-	if !*buildsRelease {
+	if !depth.Complete() {
 		return
 	}
+
 	t.Run("teach/grading.md", func(t *testing.T) { grade(t, env, "@latest") })
 	t.Run("command", func(t *testing.T) {
 		user := shell{t.TempDir(), env}
@@ -97,6 +101,7 @@ func (g guide) setUp(t *testing.T, env []string, script string) shell {
 	if g.hasRaft {
 		writeRaft(t, user.dir)
 	}
+
 	// A guide either shows the code first, or the commands. go get and go mod tidy notice the difference.
 	page, code := read(t, "docs/"+g.page), codeBlock(t, g.page, "go", "package ")
 	if strings.Index(page, code) < strings.Index(page, script) {
@@ -106,6 +111,7 @@ func (g guide) setUp(t *testing.T, env []string, script string) shell {
 		user.succeed(t, script)
 		write(t, filepath.Join(user.dir, g.file), code)
 	}
+
 	packages := user.succeed(t, "go list -deps -test .")
 	if got := strings.Contains(packages, "google.golang.org/grpc"); got != g.needsGRPC {
 		t.Errorf("depends on gRPC: %v, want %v\n%s", got, g.needsGRPC, packages)

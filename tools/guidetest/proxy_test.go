@@ -1,6 +1,6 @@
 //go:build unix
 
-package install
+package guidetest
 
 import (
 	"archive/zip"
@@ -26,6 +26,7 @@ func publish(t *testing.T) (env []string) {
 	} {
 		write(t, filepath.Join(proxy, module, "@v", name), content)
 	}
+
 	cache := strings.TrimSpace(shell{dir: root}.succeed(t, "go env GOMODCACHE"))
 	return []string{
 		"GOPROXY=file://" + proxy + ",file://" + cache + "/cache/download",
@@ -55,6 +56,7 @@ func zipModule(t *testing.T, prefix string) string {
 		if !entry.Type().IsRegular() || slices.Contains(ignored, "/"+name) {
 			return nil
 		}
+
 		file, err := archive.CreateHeader(&zip.FileHeader{Name: prefix + name})
 		if err == nil {
 			_, err = file.Write([]byte(read(t, name)))

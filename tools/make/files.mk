@@ -1,0 +1,111 @@
+# How the files of the site, the npm package and the tools are made.
+
+.PHONY: engine page link-wasm
+
+WEB_DEPENDENCIES := web/node_modules/.package-lock.json
+PACKAGE_DEPENDENCIES := wasm/npm/node_modules/.package-lock.json
+
+%/node_modules/.package-lock.json: %/package.json %/package-lock.json
+	@echo "install $(@D)"
+	$(Q)npm --prefix $* ci --no-audit --no-fund --prefer-offline --ignore-scripts >/dev/null
+	@touch $@
+
+# The engine: all that the site needs from Go. The go command knows best whether anything has changed, so it always
+# runs. A file is replaced only if its bytes differ, so that nothing after it is rebuilt needlessly.
+
+SITE_MODULES := $(patsubst %,web/engine/%.wasm,castaway search tasks terminal)
+STORE_MODULES := wasm/npm/modules/node.wasm wasm/npm/modules/go.js
+ENGINE := $(SITE_MODULES) $(STORE_MODULES) web/engine/wasm_exec.js web/engine/bugs web/engine/lessons
+SLIM := $(wildcard tools/slim/*.go) internal/goruntime/versions.txt
+
+# The engine has the version that castaway version shows; to read it in the browser would cost 7 kB to download.
+VERSION = github.com/castaway-kv/castaway/wasm/internal/session.Engine=$$(go version -m bin/slim | awk '$$1 == "mod" { print $$3 }')
+
+engine: $(WEB_DEPENDENCIES) $(ENGINE)
+
+bin/slim: FORCE
+	$(Q)go build -o $@ ./tools/slim
+
+link-wasm: bin/slim
+	$(Q)tools/scripts/for-wasm go build -ldflags="-s -w -X '$(VERSION)'" -o bin/wasm/ ./wasm ./wasm/{search,tasks,terminal,node}
+
+$(patsubst %,bin/wasm/%.wasm,castaway search tasks terminal node): bin/wasm/%.wasm: link-wasm
+	@linked=bin/wasm/$(*:castaway=wasm); cmp -s $$linked $@ || cp $$linked $@
+
+$(SITE_MODULES): web/engine/%: bin/wasm/% $(SLIM) | web/engine/wasm_exec.js
+	@echo "build $@"
+	$(Q)bin/slim $< $@
+
+wasm/npm/modules/node.wasm: bin/wasm/node.wasm $(SLIM)
+	@echo "build $@"
+	$(Q)bin/slim $< $@
+
+web/engine/wasm_exec.js: FORCE
+	@mkdir -p $(@D)
+	@glue="$$(go env GOROOT)/lib/wasm/wasm_exec.js"; cmp -s "$$glue" $@ || cp -f "$$glue" $@
+
+wasm/npm/modules/go.js: FORCE
+	@wasm/npm/scripts/wrap-go | cmp -s - $@ || wasm/npm/scripts/wrap-go >$@
+
+# The figures of the bug pages and the lessons come from the simulator, which has changed if the engine has.
+web/engine/bugs: bin/wasm/castaway.wasm $(wildcard examples/bugs/* teach/internal/*/*.go kv/figure/*.go)
+	@echo "build $@"
+	$(Q)go run ./teach/internal/bugsgen -pages -out $@
+	@touch $@
+
+web/engine/lessons: bin/wasm/castaway.wasm $(wildcard teach/lessons/*.go teach/lessons/en/* teach/internal/*/*.go)
+	@echo "build $@"
+	$(Q)go run ./teach/internal/lessonsgen -pages $@
+	@touch $@
+
+# The site.
+
+page: web/dist/index.html
+
+web/src/lessons/texts.ts: teach/lessons/en $(wildcard teach/lessons/en/*.md)
+	$(Q)go generate ./teach/internal/lessonsgen
+
+web/dist/index.html: $(WEB_DEPENDENCIES) $(ENGINE) \
+		$(shell find web/{*.html,vite.config.ts,tsconfig.json,public,src,build} wasm/npm/src examples teach kv/figure -type f ! -name '*.go')
+	@echo "build web/dist"
+	$(Q)$(WEB) build -- --logLevel warn
+	$(Q)node tools/scripts/notices.mjs site >web/dist/THIRD_PARTY_NOTICES.txt
+	@touch $@
+
+# The npm package. Most tests don't need the module of its entry castaway/test, which takes long to build. Their archive
+# may lack it, so only `make npm` copies that to the name of a release.
+
+ETCD_MODULE := wasm/npm/modules/etcd.wasm.gz
+TEST_ARCHIVE := bin/npm/for-tests.tgz
+RELEASE_ARCHIVE = bin/castaway-$(shell node -p 'require("./wasm/npm/package.json").version').tgz
+
+$(TEST_ARCHIVE): $(STORE_MODULES) $(PACKAGE_DEPENDENCIES) FORCE
+	@echo "build wasm/npm/dist"
+	$(Q)rm -rf wasm/npm/dist
+	$(Q)$(PACKAGE) build
+	$(Q)cp LICENSE wasm/npm
+	$(Q)node tools/scripts/notices.mjs npm >wasm/npm/THIRD_PARTY_NOTICES.txt
+	$(Q)mkdir -p $(@D) && cd $(@D) && mv "$$(npm pack --silent "$(CURDIR)/wasm/npm")" $(@F)
+
+# The tag omits gRPC's debug pages, whose templates would keep the linker from removing unused methods.
+$(ETCD_MODULE): bin/slim FORCE
+	@echo "build $@"
+	$(Q)tools/scripts/for-wasm go build -tags grpcnotrace -ldflags='-s -w' -o bin/wasm/ ./wasm/etcd
+	$(Q)bin/slim bin/wasm/etcd bin/wasm/etcd.wasm
+	$(Q)gzip -dc $@ 2>/dev/null | cmp -s - bin/wasm/etcd.wasm || gzip -nc bin/wasm/etcd.wasm >$@
+
+# Tools are pinned in their own module, so that their dependencies don't affect ours.
+
+LINT := bin/tools/golangci-lint
+VET := bin/tools/vet
+BENCHSTAT := bin/tools/benchstat
+
+$(LINT): MAIN := github.com/golangci/golangci-lint/v2/cmd/golangci-lint
+$(BENCHSTAT): MAIN := golang.org/x/perf/cmd/benchstat
+$(VET): MAIN := ./vet
+$(LINT) $(VET) $(BENCHSTAT): tools/lint/go.mod tools/lint/go.sum
+	@echo "build $@"
+	$(Q)cd tools/lint && go build -ldflags='-s -w' -o ../../$@ $(MAIN)
+
+bin/tools/testreport: FORCE
+	$(Q)go build -o $@ ./tools/testreport

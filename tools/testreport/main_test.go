@@ -1,0 +1,48 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"testing/fstest"
+)
+
+func TestVerdicts(t *testing.T) {
+	file := func(header, body string) *fstest.MapFile {
+		return &fstest.MapFile{Data: []byte(header + "\npackage p\nimport \"testing\"\n" + body)}
+	}
+	t.Chdir(t.TempDir())
+	err := os.CopyFS(".", fstest.MapFS{
+		"go.mod":         {Data: []byte("module m\n")},
+		"hidden_test.go": file("//go:build never\n", "func TestHidden(t *testing.T) {}"),
+		"testdata/x_test.go": file("", `import "os"
+			func TestMain(m *testing.M) { m.Run(); os.Exit(0) }
+			func TestFails(t *testing.T) { t.Fail() }`),
+		"p_test.go": file("", `
+			func TestPasses(t *testing.T) {}
+			func TestChild(t *testing.T) { t.Skip("it runs in a child process") }
+			func TestSkips(t *testing.T) { t.Run("a", func(t *testing.T) { t.Skip("needs curl") }) }
+			func TestCrashes(t *testing.T) { go panic(1); select {} }`),
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	const nothing = "nothing was tested: no test matches, or all were skipped"
+	for _, c := range []struct{ complete, args, want string }{
+		{"", "-skip Crashes ./...", "<nil>"},
+		{"1", "-run Passes|Child", "<nil>"},
+		{"", "-run Child", nothing},
+		{"", "-run Skips/mistyped", nothing},
+		{"", "./testdata", "FAILED: m/testdata TestFails"},
+		{"", "-run Crashes", "FAILED: m TestCrashes\nFAILED: m"},
+		{"1", "-skip Crashes ./...", "COMPLETE is set, but m TestSkips/a is skipped: needs curl\n" +
+			"m TestHidden is in the source, but has not run\nm TestCrashes is in the source, but has not run"},
+	} {
+		t.Setenv("COMPLETE", c.complete)
+		if got := fmt.Sprint(run(strings.Fields("-vet=off "+c.args), t.Output())); got != c.want {
+			t.Errorf("COMPLETE=%s %s: got %q, want %q", c.complete, c.args, got, c.want)
+		}
+	}
+}
