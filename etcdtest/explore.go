@@ -263,6 +263,7 @@ func (e *explorer) runInChild(batch []explore.Schedule) *result {
 
 // runInThisProcess runs schedules without supervision.
 func (e *explorer) runInThisProcess(batch []explore.Schedule) *result {
+	defer explore.UseOneThread()()
 	x := &result{}
 	e.t.Run("schedules", func(t *testing.T) {
 		for _, schedule := range batch {

@@ -20,13 +20,14 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"google.golang.org/grpc/metadata"
+
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/inject"
 	"github.com/castaway-kv/castaway/etcdtest/internal/explore"
 	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
 	"github.com/castaway-kv/castaway/internal/golden"
 	"github.com/castaway-kv/castaway/internal/seedtest"
-	"google.golang.org/grpc/metadata"
 )
 
 // runSeed calls test on the simulated cluster, and returns the faults that it has had.
@@ -45,6 +46,7 @@ func runSeed(t *testing.T, s settings, only seedtest.Selection, test func(*Clust
 
 // findSchedule explores test until it returns true.
 func findSchedule(t *testing.T, s settings, test func(*Cluster) bool) (search *explore.Search, isFound bool) {
+	defer explore.UseOneThread()()
 	search = &explore.Search{Limit: 20_000}
 	for next := search.Next(1); len(next) > 0 && !isFound; next = search.Next(1) {
 		runInBubble(t, func(t *testing.T) {

@@ -16,11 +16,12 @@ import (
 	"go.uber.org/zap"
 	"pgregory.net/rapid"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/kv/figure"
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 )
 
 func init() { goruntime.EtcdValCtxCh = nil } // as in etcdtest
@@ -85,6 +86,7 @@ type program struct {
 
 // run runs p under a schedule. The outcome has all that its goroutines have observed, and the final keys.
 func (p program) run(t *testing.T, bounds Bounds, schedule Schedule) (outcome string, trace Trace) {
+	defer UseOneThread()()
 	synctest.Test(t, func(t *testing.T) {
 		r := Start(Config{Bounds: bounds, Schedule: schedule, Progress: new(atomic.Int64), Abort: func(s string) { panic(s) }})
 		connect := func(isReliable bool) *clientv3.Client {

@@ -3,6 +3,7 @@ package explore
 import (
 	"cmp"
 	"fmt"
+	"runtime"
 	"slices"
 	"strconv"
 	"sync"
@@ -96,7 +97,21 @@ type lease struct {
 // maxSteps is the length of a schedule that is taken to be endless.
 const maxSteps = 10_000
 
-// Start begins a run with an empty store. The caller must be in a bubble, and call Stop.
+// threads guards GOMAXPROCS.
+var threads sync.Mutex
+
+// UseOneThread limits the process to one thread until restore is called. A run orders goroutines by their IDs, and with
+// several threads, Go does not assign those in the order of the go statements.
+func UseOneThread() (restore func()) {
+	threads.Lock()
+	before := runtime.GOMAXPROCS(1)
+	return func() {
+		runtime.GOMAXPROCS(before)
+		threads.Unlock()
+	}
+}
+
+// Start begins a run with an empty store. The caller must be in a bubble that has only had one thread, and call Stop.
 func Start(config Config) *Run {
 	r := &Run{
 		config: config, outcomes: config.Bounds.outcomes(), start: time.Now(), timer: time.NewTimer(0),
