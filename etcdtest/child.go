@@ -353,7 +353,7 @@ func (c *child) watchClock() {
 	case mayBeHeldByDead && !c.Unwinds:
 		c.abort(stalledByDead, s.Text)
 	case s.IsDeadlock && !mayBeHeldByDead && len(c.Schedules) > 0: // a seed is repeated in real time instead
-		c.abort(stuck, "deadlock: "+s.Text+", and no request is in flight")
+		c.abort(stuck, "deadlock: "+s.Text)
 	default:
 		c.abort(stalled, s.Text)
 	}

@@ -123,23 +123,26 @@ func (e *explorer) chooseBatchSize() {
 	e.t.Log("etcdtest: a second run in the same process differs, so each schedule needs its own. That is slower.")
 }
 
-// usual returns the trace of a schedule in the usual order of goroutines, given that of one run. A program that often
-// differs from that order still gets no verdict.
-func (e *explorer) usual(schedule explore.Schedule, trace explore.Trace) explore.Trace {
+// usual returns the trace of a schedule in the usual order of goroutines, given that of one run, or else a further run
+// that has not passed. A program that often differs from that order still gets no verdict.
+func (e *explorer) usual(schedule explore.Schedule, trace explore.Trace) (_ explore.Trace, failure *result) {
 	switch {
 	case e.usualTrace == nil:
-	case len(schedule.Departures) == 0:
-		return *e.usualTrace
+	case len(schedule.Departures) == 0 && !slices.Equal(trace.Forks, e.usualTrace.Forks):
+		trace = *e.usualTrace
+		trace.Caveats |= explore.Scheduler
 	case trace.HasDiverged && e.repeated <= attempts+e.schedules.Finished/100:
 		e.repeated++
 		x := e.runInChild(slices.Repeat([]explore.Schedule{schedule}, attempts))
-		i := slices.IndexFunc(x.traces, func(t explore.Trace) bool { return !t.HasDiverged })
-		if i >= 0 && x.Verdict == seedtest.Passed {
+		if x.Verdict != seedtest.Passed {
+			return trace, x
+		}
+		if i := slices.IndexFunc(x.traces, func(t explore.Trace) bool { return !t.HasDiverged }); i >= 0 {
 			trace = x.traces[i]
 			trace.Caveats |= explore.Scheduler
 		}
 	}
-	return trace
+	return trace, nil
 }
 
 // search runs schedules until there are no more, or the time is over. It returns false if it has already reported
@@ -214,7 +217,11 @@ func (e *explorer) runRound(batches [][]explore.Schedule, run func([]explore.Sch
 
 	for i, x := range results {
 		for j, trace := range x.traces {
-			e.schedules.Add(e.usual(batches[i][j], trace))
+			trace, failure := e.usual(batches[i][j], trace)
+			if failure != nil {
+				return e.addFailure(batches[i][j], failure)
+			}
+			e.schedules.Add(trace)
 		}
 
 		if !e.hasBegun(x) {

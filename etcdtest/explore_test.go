@@ -22,12 +22,13 @@ import (
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"github.com/castaway-kv/castaway/etcdtest"
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/internal/programs"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 )
 
 type test = func(*testing.T, *etcdtest.Cluster)
@@ -489,8 +490,7 @@ var exploredSubjects = map[string]subject{
 		}
 	}},
 	"deadlock": {fails: true, slow: true, readsStacks: true, want: []string{"The program fails", `deadlock: .*\(mu.Lock\(\)\)`}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
-		done := make(chan struct{})
-		go func() {
+		concurrently(func() {
 			var mu sync.Mutex
 			for range 2 {
 				mu.Lock()
@@ -498,9 +498,7 @@ var exploredSubjects = map[string]subject{
 					mu.Unlock()
 				}
 			}
-			close(done)
-		}()
-		<-done
+		})
 	}},
 	"sleeps-under-mutex": {fails: true, slow: true, readsStacks: true, want: []string{noVerdict}, unwanted: "deadlock", test: func(*testing.T, *etcdtest.Cluster) {
 		var mu sync.Mutex

@@ -4,7 +4,6 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"regexp"
 	"slices"
 	"time"
 
@@ -30,43 +29,33 @@ func AwaitDeadlock() string {
 	}
 }
 
-// isDeadlock reports whether the program waits for a mutex that none of its goroutines can release. A mutex has no
-// owner, so that takes one of two conditions: no goroutine can continue at all, or only the waiting ones are in
-// functions that deal with locks, and only the test itself sleeps.
-func isDeadlock(process []goruntime.Goroutine) bool {
-	var hasWaiter, canContinue, mayHold bool
+// isDeadlock reports whether the program waits for a mutex, and none of its goroutines can continue. A mutex has no
+// owner, so any goroutine that a timer could wake might release it.
+func isDeadlock(process []goruntime.Goroutine) (hasWaiter bool) {
 	for _, g := range process {
 		if _, inProgram := ProgramFrame(g); !inProgram || g.Calls("testing.(*T).Run") {
 			continue
 		}
 
 		caller := g.Frames[slices.IndexFunc(g.Frames, func(f goruntime.Frame) bool { return !f.IsStandard() })]
-		switch {
-		case !isProgram(caller) && !IsCastaway(caller), g.Calls(etcdClient), mentions(g, timerCall):
-			return false // it waits for a response, which may still come, or a timer may act for it
-		case waitsForMutex(g):
-			hasWaiter = hasWaiter || isProgram(caller)
-		default:
-			canContinue = canContinue || (g.State != goruntime.OnWaitGroup && g.State != goruntime.OnSend)
-			mayHold = mayHold || (g.State == goruntime.OnSleep && !g.IsTest()) || mentions(g, lockCall)
-		}
-	}
-	return hasWaiter && (!canContinue || !mayHold)
-}
-
-var lockCall, timerCall = regexp.MustCompile(`(?i)lock|acquire|release|begin`), regexp.MustCompile(`^AfterFunc$`)
-
-// mentions reports whether a function of the program on the stack of g has a matching name in its body, or can't be
-// read.
-func mentions(g goruntime.Goroutine, name *regexp.Regexp) bool {
-	return slices.ContainsFunc(g.Frames, func(f goruntime.Frame) bool {
-		if !isProgram(f) {
+		isInLibrary := (!isProgram(caller) && !IsCastaway(caller)) || g.Calls(etcdClient)
+		needsOthers := waitsForMutex(g) || g.State == goruntime.OnWaitGroup || g.State == goruntime.OnSend
+		if isInLibrary || !needsOthers || slices.ContainsFunc(g.Frames, mayHaveTimer) {
 			return false
 		}
+		hasWaiter = hasWaiter || (waitsForMutex(g) && isProgram(caller))
+	}
+	return hasWaiter
+}
 
-		names := namesAround(f)
-		return len(names) == 0 || slices.ContainsFunc(names, name.MatchString)
-	})
+// mayHaveTimer reports whether a function of the program calls AfterFunc, which no stack shows, or can't be read.
+func mayHaveTimer(f goruntime.Frame) bool {
+	if !isProgram(f) {
+		return false
+	}
+
+	names := namesAround(f)
+	return len(names) == 0 || slices.Contains(names, "AfterFunc")
 }
 
 // namesAround returns the identifiers in the function of a frame, without the functions on its other lines.

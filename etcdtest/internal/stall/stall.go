@@ -44,6 +44,8 @@ func describe(s goruntime.Stall) string {
 	case goruntime.Mutex:
 		if holders := locations(s.Bubble, waitsForResponse); len(holders) > 0 {
 			where += ", while another waits for a response at " + strings.Join(holders[:min(len(holders), 3)], " or ")
+		} else {
+			where += ", and no request is in flight"
 		}
 		return "a goroutine waits for a mutex" + where
 	case goruntime.Outside:
