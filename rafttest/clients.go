@@ -33,9 +33,6 @@ var clientKeys = []string{"x", "y"}
 
 // serviceStarted is called when a member of a key-value service is ready. The first call starts the clients.
 func (c *cluster) serviceStarted(m *member, s *lab.Server) {
-	if c.snapshotEvery > 0 {
-		c.checker.SnapshotTaken(m.id, 0) // a service takes snapshots without notifying us
-	}
 	if len(c.clients) > 0 {
 		return
 	}
@@ -77,7 +74,7 @@ func (c *cluster) startOperation(client *serviceClient, clerk lab.Client) {
 	o := c.generateOperation(client, rng)
 	client.currentOp = o
 	c.history = append(c.history, o)
-	c.note(trace.ClientCall, -1, "", trace.Event{})
+	o.Called = c.record(&trace.Event{Kind: trace.ClientCalled, Member: -1, Value: clients.Name(o.Client) + ": " + o.String()})
 
 	go func() {
 		response, outcome := clerk.Do(o)
@@ -137,9 +134,8 @@ func (c *cluster) operationReturned(client *serviceClient, o *clients.Operation)
 		client.observedVersions[o.Key] = o.Response.Version
 	}
 
-	c.recorder.hash.String(fmt.Sprint(o.Client, o.Key, o.Value, o.Response.Value, o.Response.Version,
-		o.Response.VersionMismatch))
-	c.note(trace.ClientResponse, o.Member, "", trace.Event{})
+	text := fmt.Sprintf("%s → %s (requests: %d, last reply: member %d)", o.Called.Value, o.FormatResult(), o.Attempts, o.Member)
+	o.Returned = c.record(&trace.Event{Kind: trace.ClientReturned, Member: o.Member, Since: o.Call, Value: text})
 	c.leaderSeen() // in case no message can be read
 	for _, m := range c.members {
 		c.countSnapshot(m)
@@ -154,29 +150,18 @@ func (c *cluster) operationReturned(client *serviceClient, o *clients.Operation)
 	}
 }
 
-// recordClientMessage records that the request or reply of a client's RPC was sent, delivered or lost, according to
-// kind, and injects any faults that wait for that event.
-func (c *cluster) recordClientMessage(call *rpcCall, kind trace.Kind) {
-	o := call.operation
-	switch kind {
-	case trace.RequestSent:
-		o.Attempts++
-		return
-	case trace.RequestArrived:
-		call.receiverTerm = c.checker.Term(call.to)
-		if c.checker.IsLeader(call.to) {
-			c.fireTrigger(triggerEvent{faults.OnPropose, call.to, -1})
-		}
-	case trace.ReplySent:
-		o.Member = call.to
-		if !o.RepliedLocally {
-			c.fireTrigger(triggerEvent{faults.OnApply, call.to, -1})
-		}
-	case trace.ReplyLost:
-	default:
-		return
+// observeClientMessage counts the request or reply of a client's RPC, and injects the faults that wait for it.
+func (c *cluster) observeClientMessage(call *rpcCall, kind trace.Kind) {
+	switch {
+	case kind == trace.RequestSent:
+		call.operation.Attempts++
+	case kind == trace.RequestArrived && c.checker.IsLeader(call.to):
+		c.fireTrigger(triggerEvent{faults.OnPropose, call.to, -1})
+	case kind == trace.ReplySent && call.arrived < c.now(): // a round trip to another member takes virtual time
+		c.fireTrigger(triggerEvent{faults.OnApply, call.to, -1})
+	case kind == trace.ReplyArrived:
+		call.operation.Member = call.to
 	}
-	c.note(trace.ClientRequest, call.to, "", trace.Event{})
 }
 
 // isolatedClients returns the node IDs of the clients that partition f isolates along with its target members. It
@@ -200,47 +185,22 @@ func (c *cluster) formatClients(ids []int) string {
 	return strings.Join(names, " and ")
 }
 
-// checkHistory describes why the clients' history is not linearizable, or returns nil if it finds no violation. If the
-// underlying Raft has violated a rule of the Raft paper, that is mentioned.
+// checkHistory returns nil unless it finds that the clients' history is not linearizable.
 func (c *cluster) checkHistory() *trace.Finding {
-	f := clients.Check(c.history)
-	if f != nil {
-		c.checker.MentionDeviation(f)
-	} else if !clients.IsDecided(c.history) {
+	var events []*trace.Event
+	for _, o := range clients.Check(c.history) {
+		if o.Outcome == clients.Pending {
+			events = append(events, o.Called)
+		} else {
+			events = append(events, o.Returned)
+		}
+	}
+	if len(events) > 0 {
+		return trace.NewFinding(trace.Linearizability, events...)
+	}
+
+	if !clients.IsDecided(c.history) {
 		c.undecided = "the history is too complex to check its linearizability."
 	}
-	return f
-}
-
-// explainStuckClient fills in the failure description f for stuckCall, a client request that reached a member at
-// arrivalTime and never got a reply.
-func (c *cluster) explainStuckClient(f *trace.Finding, stuckCall *rpcCall, arrivalTime time.Duration) {
-	name := clients.Name(stuckCall.operation.Client)
-	f.Summary = fmt.Sprintf("Client %s got no response in the %.0f seconds after all faults ended.",
-		name, (c.now() - c.recovery.start).Seconds())
-	f.Steps = []trace.Step{{
-		At: arrivalTime, Member: stuckCall.to, Kind: trace.ClientRequest,
-		Text: fmt.Sprintf("gets a request from client %s in term %d, and never replies: %v",
-			name, stuckCall.receiverTerm, stuckCall.operation),
-	}}
-
-	if now := c.checker.Term(stuckCall.to); now != stuckCall.receiverTerm {
-		f.Notes = append(f.Notes, fmt.Sprintf("Member %d has since reached term %d.", stuckCall.to, now))
-	}
-}
-
-// trimAfterViolation removes from run the events and faults after the first non-linearizable response. A run continues
-// past that response because its history is checked only at the end.
-func trimAfterViolation(run *trace.Run) {
-	if run.Finding == nil || run.Finding.Property != clients.Linearizability {
-		return
-	}
-
-	// The last event is the violation. Move it back to the last step of the explanation.
-	violation := run.Events[len(run.Events)-1]
-	violation.At = run.Finding.Steps[len(run.Finding.Steps)-1].At
-	run.Length = violation.At
-	run.Events = slices.DeleteFunc(run.Events, func(e trace.Event) bool { return e.At > violation.At })
-	run.Events = append(run.Events, violation)
-	run.Faults = slices.DeleteFunc(run.Faults, func(f trace.Fault) bool { return f.From > violation.At })
+	return nil
 }

@@ -1,6 +1,7 @@
 package rafttest
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"sort"
@@ -11,7 +12,7 @@ import (
 
 	"github.com/castaway-kv/castaway/rafttest/internal/clients"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
-	"github.com/castaway-kv/castaway/rafttest/internal/message"
+	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 	"github.com/castaway-kv/castaway/rafttest/internal/verify"
 )
@@ -50,8 +51,8 @@ type cluster struct {
 	schedule atomic.Pointer[pauseSchedule]
 	// locked is set once a member has taken a substituted mutex.
 	locked atomic.Bool
-	// pauseEnds maps the end of each pause to its beginning.
-	pauseEnds map[time.Duration]trace.Step
+	// inspects gives each member an inspector.
+	inspects bool
 	// measuredTimeout estimates the Raft's election timeout, the unit of all fault durations. It is 0 until the first
 	// leader is elected.
 	measuredTimeout time.Duration
@@ -108,7 +109,6 @@ func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 		checker:       verify.New(plan.Members),
 		network:       network{linkCounts: map[link]uint64{}, rejections: map[rejection]int{}},
 		wake:          make(chan struct{}, 1),
-		pauseEnds:     map[time.Duration]trace.Step{},
 		lateReplies:   map[triggerEvent][]func(){},
 		appliedHashes: map[int]uint64{},
 	}
@@ -129,7 +129,7 @@ func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 			text = fmt.Sprintf("state machines snapshot every %d to %d entries", c.snapshotEvery, c.snapshotEvery+2)
 		case faults.StopLeader:
 			c.stopLeader = true
-			text = "the leader stops when all other faults end"
+			text = "an acting leader, if any, is stopped when the other faults end"
 		case faults.ReplayStale:
 			c.replayStale = true
 			text = "old requests arrive again after each restart, and after all other faults"
@@ -154,7 +154,7 @@ func (c *cluster) run() {
 	for _, m := range c.members {
 		c.after(startDelay(1+m.id), func() { c.boot(m) })
 	}
-	c.awaitProgress(0, c.explainNoLeader)
+	c.awaitProgress(0)
 	c.after(50*time.Millisecond, c.proposeCommands)
 
 	for !c.finished && len(c.queue) > 0 {
@@ -173,7 +173,6 @@ func (c *cluster) step() {
 	case <-c.wake:
 	case <-timer.C:
 		c.queue = c.queue[1:]
-		c.checker.SetTime(c.now())
 		first.do()
 	}
 }
@@ -189,9 +188,9 @@ func (c *cluster) processOutputs() {
 	for _, m := range c.members {
 		if m.node != nil {
 			m.node.lockCount.Store(0)
+			m.node.inspector.read(locks.Stack{})
 		}
 	}
-	c.checker.SetTime(c.now())
 
 	c.mu.Lock()
 	calls, replies, callbacks := c.newCalls, c.newReplies, c.callbacks
@@ -221,26 +220,15 @@ func (c *cluster) processOutputs() {
 	}
 }
 
-// finish ends the run with failure f. A nil f means success, with a warning if a member has deviated from
-// the Raft paper's Figure 2.
+// finish ends the run with the violation f. If f is nil, it passes, unless there is a deadlock.
 func (c *cluster) finish(f *trace.Finding) {
 	c.finished = true
-	f = c.explainLocks(f)
 	if f == nil {
-		f = c.checker.Deviation()
+		if events, isCertain := c.recordLockWaits(); isCertain {
+			f = trace.NewFinding(trace.NoDeadlock, events...)
+		}
 	}
-
-	c.recorder.finding = f
-	if f == nil {
-		return
-	}
-
-	message.NoteUnexportedFields(f, c.unexportedFields)
-	if c.coverage.Restarts > 0 && !slices.ContainsFunc(c.members, (*member).hasSaved) {
-		f.Notes = append(f.Notes,
-			"Your Raft has saved nothing. As long as it can't, add the option rafttest.NoCrashes() to Run.")
-	}
-	c.note(trace.Violation, -1, f.Summary, trace.Event{})
+	c.recorder.finding = cmp.Or(f, cmp.Or(c.checker.Deviations()...))
 }
 
 // wakeLoop tells the event loop, without blocking, that a request, reply or callback has been queued.

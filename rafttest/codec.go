@@ -5,6 +5,8 @@ import (
 	"encoding/gob"
 	"io"
 	"net/rpc"
+
+	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 )
 
 // clientCodec is an rpc.ClientCodec that sends calls through the simulated network.
@@ -30,8 +32,9 @@ func (c *clientCodec) WriteRequest(r *rpc.Request, args any) error {
 	}
 
 	response := rpc.Response{ServiceMethod: r.ServiceMethod, Seq: r.Seq}
+	method := locks.WithCaller(r.ServiceMethod)
 	go func() {
-		reply := c.node.callEncoded(c.peer, response.ServiceMethod, data)
+		reply := c.node.callEncoded(c.peer, method, data)
 		if reply == nil {
 			response.Error = "no reply came"
 		}

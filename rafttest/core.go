@@ -212,5 +212,7 @@ func (d *driver[M, R]) Snapshot(index int, snapshot []byte) {
 	})
 }
 
+func (d *driver[M, R]) drivenCore() any { return d.core }
+
 // Stop implements Raft. It would come too late to protect the storage, so each step asks hasCrashed.
 func (*driver[M, R]) Stop() {}

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
-	"github.com/castaway-kv/castaway/rafttest/internal/message"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
@@ -20,7 +19,7 @@ func init() {
 }
 
 // noteUnreadable remembers why m, the request or the reply of an RPC between members, could not be read.
-func (c *cluster) noteUnreadable(m *message.Message) {
+func (c *cluster) noteUnreadable(m *trace.Message) {
 	if m.Problem != "" && !slices.Contains(c.coverage.Unreadable, m.Problem) {
 		c.coverage.Unreadable = append(c.coverage.Unreadable, m.Problem)
 	}

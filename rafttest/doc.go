@@ -8,15 +8,15 @@
 // network, its disk and its state machine.
 //
 // [Run] simulates hundreds of runs, each with different faults. The first one that violates a property of the Raft
-// paper fails the test. The output shows the evidence, the few faults that matter, and the history of the entry or
-// term concerned. It links to an HTML report, and ends with the command that repeats the run. The guide is at
+// paper fails the test. The output quotes the events that contradict it, with their lines in your code, and the few
+// faults that matter. It links to an HTML report, and ends with the command that repeats the run. The guide is at
 // https://github.com/castaway-kv/castaway/blob/main/docs/teach/your-raft.md.
 //
 // # Reading messages
 //
 // Requests and replies need the fields of Figure 2. Their names may differ a little, such as PrevIndex for
 // prevLogIndex. If a field is missing, or two could be meant, the test says so, and [Decode] can convert the message.
-// Run never reads the variables of a member, only what it sends, saves, applies and returns.
+// A verdict rests only on what members send, apply and return. Their variables are read for the report.
 //
 // # Faults
 //
@@ -35,8 +35,9 @@
 // messages by reflection and compares them with Figure 2 of the paper. Seeds run in child processes, so that a panic
 // or a deadlock becomes a finding like any other.
 //
-// The child processes run a second build of the test, in which an overlay substitutes the mutexes of the main module.
-// These let virtual time advance while a goroutine waits, and let the simulation pause a goroutine before it locks.
+// The child processes run a second build of the test, in which an overlay substitutes the mutexes and timers of the
+// main module. The mutexes let virtual time advance while a goroutine waits, and let the simulation pause a goroutine
+// before it locks. The timers fire about a millisecond late, as real ones do.
 // That build reads the files as they are at that moment, and ignores the flag -overlay. Mutexes in the module cache or
 // behind a replace directive remain. If one of them stalls a pause, the test continues without pauses, and says so.
 package rafttest

@@ -101,10 +101,10 @@ func (c *cluster) followDeviation(member int) {
 	}
 }
 
-// observeRequest infers from call's request whether its sender has just become candidate or leader. If so, it records
-// that event and injects the faults that wait for it.
+// observeRequest infers from call's request whether its sender has just become candidate or leader. If so, it injects
+// the faults that wait for that.
 func (c *cluster) observeRequest(call *rpcCall) {
-	r := &call.request
+	r := call.request
 	if !r.Readable {
 		if call.operation == nil && c.checker.Leader() < 0 { // without a leader, it is probably about an election
 			c.fireTrigger(triggerEvent{faults.OnCampaign, call.from, call.to})
@@ -119,22 +119,23 @@ func (c *cluster) observeRequest(call *rpcCall) {
 	isNewTerm := r.Term > known
 
 	switch {
-	case r.Class == trace.RequestVote && isNewTerm:
-		c.note(trace.BecameCandidate, call.from, "", trace.Event{Term: r.Term})
+	case r.Class == message.RequestVote && isNewTerm:
 		c.fireTrigger(triggerEvent{faults.OnCampaign, call.from, call.to})
 		c.lastCampaign = c.now()
-	case r.Class != trace.RequestVote && (isNewTerm || !c.checker.IsLeader(call.from)):
+	case r.Class != message.RequestVote && (isNewTerm || !c.checker.IsLeader(call.from)):
 		// Only a leader sends entries, heartbeats and snapshots.
-		c.note(trace.BecameLeader, call.from, fmt.Sprintf("leads term %d", r.Term), trace.Event{Term: r.Term})
 		c.leaderSeen()
 		c.fireTrigger(triggerEvent{faults.OnElected, call.from, call.to})
 	}
 }
 
-// observeReply injects any faults whose trigger is a granted vote or an accepted AppendEntries, if reply grants a vote
-// or accepts entries.
-func (c *cluster) observeReply(call *rpcCall, reply *message.Message) {
-	if call.request.Class == trace.InstallSnapshot && reply.Term <= call.request.Term {
+// observeReply injects the faults that wait for a vote, or for accepted entries. e has sent the reply to call.
+func (c *cluster) observeReply(call *rpcCall, e *trace.Event) {
+	reply := call.reply
+	if !reply.Readable && !call.unsaved && c.checker.Leader() < 0 {
+		c.guessElection(call)
+	}
+	if call.request.Class == message.InstallSnapshot && reply.Term <= call.request.Term {
 		c.coverage.SnapshotsInstalled += min(len(c.clients), 1) // a service does not show what it applies
 		c.fireTrigger(triggerEvent{faults.OnSnapshot, call.to, call.from})
 	}
@@ -143,15 +144,14 @@ func (c *cluster) observeReply(call *rpcCall, reply *message.Message) {
 		return
 	}
 	switch call.request.Class {
-	case trace.RequestVote:
-		c.record(trace.Event{Kind: trace.Voted, Member: call.to, Peer: call.from, Term: call.request.Term})
+	case message.RequestVote:
 		c.fireTrigger(triggerEvent{faults.OnVote, call.to, call.from})
-	case trace.AppendEntries:
+	case message.AppendEntries:
 		c.fireTrigger(triggerEvent{faults.OnAppend, call.to, call.from})
-		if c.checker.HasOverwritten(call.to) {
+		if c.checker.IsOverwrite(e) {
 			c.fireTrigger(triggerEvent{faults.OnOverwrite, call.to, call.from})
 		}
-	case trace.Heartbeat, trace.InstallSnapshot, trace.OtherRPC:
+	case message.Heartbeat, message.InstallSnapshot, message.OtherRPC:
 	}
 }
 
@@ -187,7 +187,6 @@ func (c *cluster) inject(f faults.Fault, trigger triggerEvent) {
 	if len(a.clients) > 0 {
 		recorded.Text += "; clients on its side: " + c.formatClients(a.clients)
 	}
-	c.note(trace.FaultBegan, targets[0], "", trace.Event{RPC: f.Number})
 	c.recorder.addFault(recorded)
 
 	end := func() {}
@@ -221,7 +220,6 @@ func (c *cluster) inject(f faults.Fault, trigger triggerEvent) {
 	c.after(c.electionTimeouts(f.For), func() {
 		// startRecovery ends all faults by itself.
 		if c.recovery.start == 0 {
-			c.note(trace.FaultEnded, targets[0], "", trace.Event{RPC: f.Number})
 			end()
 		}
 	})
@@ -263,7 +261,7 @@ func (a *activeFault) String() string {
 	}
 	last := a.members[len(a.members)-1]
 	return map[faults.Action]string{
-		faults.Isolate:           who + is + " isolated",
+		faults.Isolate:           who + is + " partitioned from the others",
 		faults.IsolateOutbound:   "a one-way partition blocks messages from " + who,
 		faults.IsolateInbound:    "a one-way partition blocks messages to " + who,
 		faults.IsolateExceptOne:  fmt.Sprintf("member %d is partitioned from all but member %d", a.members[0], last),
@@ -317,7 +315,7 @@ func (c *cluster) route(call *rpcCall, isReply bool, rng func() float64) (delay 
 	delay = 300*time.Microsecond + time.Duration(rng()*float64(time.Millisecond))
 	dropped = c.partitioned(from, to)
 
-	vote := call.request.Class == trace.RequestVote
+	vote := call.request.Class == message.RequestVote
 	for _, a := range c.network.activeFaults {
 		switch {
 		case a.Action == faults.DelayRequests && !isReply,

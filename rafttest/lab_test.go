@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/rafttest/internal/explain"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/kv"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
@@ -16,33 +17,32 @@ func TestLabKV(t *testing.T) {
 	t.Run("2025", func(t *testing.T) { Run(t, LabKV(kv.StartServices, kv.MakeVersionClerk), Seeds(depth.Count(2, 8))) })
 }
 
-// Each injected mistake must be found, and named if the history shows it. With -short, only one is tested.
+// Each injected mistake must be found. With -short, only one is tested.
 func TestLabKVMistakes(t *testing.T) {
 	for _, test := range []struct {
 		mistake   kv.Mistake
 		snapshots bool
-		want      string
 	}{
-		{kv.NoDeduplication, false, "a request is applied twice"},
-		{kv.SessionsNotInSnapshot, true, "a request is applied twice"},
-		{kv.ReadsFromMemory, false, "a stale read"},
-		{kv.AckBeforeCommit, false, "is then missing"},
-		{kv.EntryNotCompared, false, ""},
+		{kv.NoDeduplication, false},
+		{kv.SessionsNotInSnapshot, true},
+		{kv.ReadsFromMemory, false},
+		{kv.AckBeforeCommit, false},
+		{kv.EntryNotCompared, false},
 	} {
 		if testing.Short() && test.mistake != kv.NoDeduplication {
 			continue
 		}
 		t.Run(string(test.mistake), func(t *testing.T) {
-			f := firstFinding(t, LabKV(kv.StartWithMistake(test.mistake), kv.MakeClerk), test.snapshots, test.want != "")
-			if f.Property != "Linearizability" || !strings.Contains(f.Mistake, test.want) {
-				t.Errorf("found %s: %s\nThe mistake is %q, want %q", f.Property, f.Summary, f.Mistake, test.want)
+			f := firstFinding(t, LabKV(kv.StartWithMistake(test.mistake), kv.MakeClerk), test.snapshots)
+			if f.Property != trace.Linearizability {
+				t.Errorf("found %+v", f)
 			}
 		})
 	}
 }
 
-// firstFinding runs seeds until one has a finding. If named is set, it must name a mistake.
-func firstFinding(t *testing.T, start Start, snapshots, named bool) *trace.Finding {
+// firstFinding runs seeds until one has a finding.
+func firstFinding(t *testing.T, start Start, snapshots bool) *trace.Finding {
 	t.Helper()
 	const maxSeeds = 60
 	for seed := range uint64(maxSeeds) {
@@ -52,8 +52,8 @@ func firstFinding(t *testing.T, start Start, snapshots, named bool) *trace.Findi
 		if err != nil {
 			t.Fatal(err)
 		}
-		if run.Finding != nil && (run.Finding.Mistake != "" || !named) {
-			t.Logf("seed %d: %s", seed, run.Finding.Summary)
+		if run.Finding != nil {
+			t.Log(explain.Text(run))
 			return run.Finding
 		}
 	}

@@ -34,15 +34,14 @@ func (n *Node) Apply(index int, command any) {
 	s.sinceSnapshot++
 	hash := s.hash.Sum()
 	raft := n.raft
-	n.appliesInFlight.Add(1)
-	defer n.appliesInFlight.Add(-1)
 	snapshotDue := c.snapshotEvery > 0 && s.sinceSnapshot >= c.snapshotEvery+n.id%3 // so that the snapshots differ
 	if snapshotDue {
 		s.sinceSnapshot = 0
 	}
 	c.mu.Unlock()
 
-	c.post(n.id, func() { c.entryApplied(n, index, text, hash) })
+	e := n.newEvent(trace.Applied, trace.Entry{Index: index, Command: text})
+	c.post(n.id, func() { c.entryApplied(e, hash) })
 	if s, ok := raft.(Snapshotter); ok && snapshotDue {
 		c.post(n.id, func() { c.snapshotTaken(n, index) })
 		s.Snapshot(index, encodeSnapshot(index, hash))
@@ -63,36 +62,38 @@ func (n *Node) ApplySnapshot(index int, snapshot []byte) {
 		return
 	}
 
+	e := n.newEvent(trace.SnapshotApplied, trace.Entry{Index: index})
 	c.post(n.id, func() {
-		c.note(trace.SnapshotApplied, n.id, fmt.Sprintf("applies a snapshot of entries up to %d", index),
-			trace.Event{Index: index})
-		if ok && contained == index {
-			c.snapshotApplied(n, index, hash.Sum())
+		want, isKnown := c.appliedHashes[contained]
+		switch {
+		case !ok || (isKnown && want != hash.Sum()):
+			e.Value = fmt.Sprintf("%d bytes, which are no valid snapshot,", len(snapshot))
+		case contained != index:
+			e.Value = fmt.Sprintf("the bytes of snapshot %d", contained)
+		default:
+			e.Value = "a snapshot"
+			c.record(e)
+			c.snapshotApplied(n, index)
 			return
 		}
-
-		f := &trace.Finding{Property: "StateMachineSafety", Summary: fmt.Sprintf(
-			"Member %d has applied a snapshot of entries up to %d as one that ends at %d.", n.id, contained, index)}
-		f.Subject.Indices = []int{contained, index}
-		if !ok {
-			f.Summary = fmt.Sprintf("Member %d has applied %d bytes that are no snapshot.", n.id, len(snapshot))
-			f.Subject.Indices = []int{index}
-		}
-		c.finish(f)
+		c.finish(trace.NewFinding(trace.StateMachineSafety, c.record(e)))
 	})
 }
 
-// restoreSnapshot loads the persisted snapshot into the state machine after a restart, and returns the snapshot's last
-// index. saved is false if no snapshot was loaded.
-func (n *Node) restoreSnapshot() (index int, saved bool) {
-	if len(n.cluster.clients) > 0 {
-		return 0, false // a key-value service has its own snapshot format
-	}
+// newEvent returns the event for a call that the code under test is making.
+func (n *Node) newEvent(kind trace.Kind, entry trace.Entry) *trace.Event {
+	return &trace.Event{Kind: kind, Member: n.id, Entry: &entry, Code: n.inspector.callers()}
+}
+
+// restoreSnapshot loads the saved snapshot into the state machine, and returns its last index, or nil if there is none.
+func (n *Node) restoreSnapshot() *trace.Entry {
 	index, hash, ok := decodeSnapshot(n.snapshot)
-	if ok {
-		n.machine = stateMachine{hash: hash}
+	if !ok || len(n.cluster.clients) > 0 { // a key-value service has its own format
+		return nil
 	}
-	return index, ok
+
+	n.machine = stateMachine{hash: hash}
+	return &trace.Entry{Index: index}
 }
 
 // encodeSnapshot serializes a state machine: its last applied index, and the hash of all commands up to that index.
@@ -110,44 +111,29 @@ func decodeSnapshot(data []byte) (index int, hash mix.Hash, ok bool) {
 	return int(i), mix.Hash(h), k > 0
 }
 
-// entryApplied records and checks that n has applied command at index. hash covers all commands up to index.
-func (c *cluster) entryApplied(n *Node, index int, command string, hash uint64) {
-	c.note(trace.Applied, n.id, fmt.Sprintf("applies entry %d: “%s”", index, command),
-		trace.Event{Index: index, Command: command})
-	c.checker.Applied(n.id, index, command)
-	if _, ok := c.appliedHashes[index]; !ok {
-		c.appliedHashes[index] = hash
+// entryApplied records that a member has applied an entry. hash covers all commands up to it.
+func (c *cluster) entryApplied(e *trace.Event, hash uint64) {
+	c.record(e)
+	if _, ok := c.appliedHashes[e.Entry.Index]; !ok {
+		c.appliedHashes[e.Entry.Index] = hash
 	}
-	c.fireTrigger(triggerEvent{faults.OnApply, n.id, -1})
-	c.trackRecovery(n.id, index, command)
+	c.fireTrigger(triggerEvent{faults.OnApply, e.Member, -1})
+	c.trackRecovery(e.Member, e.Entry.Index, e.Entry.Command)
 }
 
-// snapshotTaken tells the safety checker and the trace that node n has taken a snapshot of the log up to index.
+// snapshotTaken records that node n has taken a snapshot of the log up to index.
 func (c *cluster) snapshotTaken(n *Node, index int) {
-	c.checker.SnapshotTaken(n.id, index)
 	m := c.members[n.id]
 	m.maxSnapshotIndex = max(m.maxSnapshotIndex, index)
 	c.countSnapshot(m)
-	c.note(trace.SnapshotTaken, n.id, fmt.Sprintf("takes a snapshot of entries up to %d", index),
-		trace.Event{Index: index})
+	c.record(&trace.Event{Kind: trace.SnapshotTaken, Member: n.id, Entry: &trace.Entry{Index: index}})
 }
 
-// snapshotApplied checks that n has installed a snapshot ending at index. hash is the snapshot's hash of
-// all commands up to index.
-func (c *cluster) snapshotApplied(n *Node, index int, hash uint64) {
-	c.checker.SnapshotApplied(n.id, index)
+// snapshotApplied notes that n has installed a snapshot that ends at index.
+func (c *cluster) snapshotApplied(n *Node, index int) {
 	if m := c.members[n.id]; index > m.maxSnapshotIndex { // some Rafts apply their own snapshot after a restart
 		m.maxSnapshotIndex = index
 		c.coverage.SnapshotsInstalled++
-	}
-
-	if want, ok := c.appliedHashes[index]; ok && want != hash {
-		c.finish(&trace.Finding{
-			Property: "StateMachineSafety", Subject: trace.Subject{Indices: []int{index}},
-			Summary: fmt.Sprintf(
-				"Member %d has received a snapshot of entry %d with other commands than other members have applied.",
-				n.id, index),
-		})
 	}
 	c.trackRecovery(n.id, index, "")
 }

@@ -4,7 +4,6 @@ import (
 	"reflect"
 	"runtime"
 	"strings"
-	"time"
 
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/rafttest/internal/lab"
@@ -35,21 +34,22 @@ func (c *cluster) boot(m *member) {
 	}
 
 	node := &Node{
-		cluster: c, id: m.id, pendingCalls: map[*rpcCall]time.Duration{}, state: m.state, snapshot: m.snapshot,
+		cluster: c, id: m.id, pendingCalls: map[*rpcCall]bool{}, state: m.state, snapshot: m.snapshot,
 	}
-	node.goroutines = locks.NewMember(node.beforeLock)
+	node.goroutines = locks.NewMember(m.id, node.beforeLock)
+	if c.inspects {
+		node.inspector = newInspector(node)
+	}
 	m.node = node
-	m.incarnation++
-	if m.incarnation > 1 {
+	if m.incarnation++; m.incarnation > 1 {
 		c.coverage.Restarts++
-		index, saved := node.restoreSnapshot()
-		c.checker.Restarted(m.id, index, saved)
 	}
-	c.note(trace.Started, m.id, "starts", trace.Event{})
+	c.record(&trace.Event{Kind: trace.Started, Member: m.id, Entry: node.restoreSnapshot()})
 
 	go func() {
 		node.goroutines.Enter()
 		raft := c.start(node)
+		node.inspector.attach(raft)
 		c.mu.Lock()
 		node.raft = raft
 		c.mu.Unlock()
@@ -73,7 +73,7 @@ func (c *cluster) memberStarted(m *member, node *Node, raft Raft) {
 	// With the fault ReplayStale, the member gets old requests of its current term again.
 	c.redeliver(func(old *rpcCall) bool { return old.to == m.id && old.request.Term == c.checker.Term(m.id) })
 	if m.incarnation == 1 {
-		for _, r := range m.rpcReceivers() {
+		for _, r := range rpcReceivers(m.raft) {
 			c.unexportedFields = append(c.unexportedFields, message.UnexportedFields(r)...)
 		}
 	}
@@ -97,7 +97,7 @@ func (c *cluster) crash(m *member) {
 		go raft.Stop()
 	}
 	m.node, m.raft = nil, nil
-	c.note(trace.Crashed, m.id, "crashes", trace.Event{})
+	c.record(&trace.Event{Kind: trace.Crashed, Member: m.id})
 }
 
 // persistedState returns the contents of a running member's disk.
@@ -135,8 +135,8 @@ func (m *member) diskHash() uint64 {
 }
 
 // rpcReceivers returns the values whose methods handle RPCs, or nil if the member is down.
-func (m *member) rpcReceivers() []any {
-	switch r := m.raft.(type) {
+func rpcReceivers(raft Raft) []any {
+	switch r := raft.(type) {
 	case nil:
 		return nil
 	case lab.Member:
@@ -146,10 +146,10 @@ func (m *member) rpcReceivers() []any {
 	}
 }
 
-// findHandler returns m's handler for an RPC name such as "Raft.RequestVote" or "RequestVote", and whether it exists.
+// findHandler returns m's handler for an RPC name such as "RequestVote", and whether it exists.
 func (m *member) findHandler(name string) (reflect.Value, bool) {
-	for _, r := range m.rpcReceivers() {
-		f := reflect.ValueOf(r).MethodByName(name[strings.LastIndexByte(name, '.')+1:])
+	for _, r := range rpcReceivers(m.raft) {
+		f := reflect.ValueOf(r).MethodByName(name)
 		if f.IsValid() && f.Type().NumIn() == 2 && f.Type().In(1).Kind() == reflect.Pointer {
 			return f, true
 		}
@@ -202,5 +202,7 @@ func (m *member) handle(method string, data []byte) (value any, reply []byte) {
 	if err != nil {
 		return nil, nil
 	}
-	return out.Interface(), reply
+	sent := reflect.New(out.Type().Elem()) // a goroutine of the handler may still change the original
+	sent.Elem().Set(out.Elem())
+	return sent.Interface(), reply
 }

@@ -4,12 +4,15 @@ import (
 	"bytes"
 	"cmp"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/rafttest/internal/clients"
+	"github.com/castaway-kv/castaway/rafttest/internal/failure"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
+	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
@@ -23,19 +26,18 @@ type rpcCall struct {
 	// caller is the Node that sent the request. If the sender restarts, caller remains the old, crashed Node.
 	caller *Node
 	// result receives the gob-encoded reply, or nil if none arrives.
-	result  chan []byte
-	request message.Message
-	// decodedArgs and decodedReply are shown in the trace. Either is nil if it was not decoded.
-	decodedArgs, decodedReply any
-	isDuplicate               bool
+	result         chan []byte
+	request, reply *trace.Message
+	// senderCode and handlerCode are lines of the code under test, if they are known.
+	senderCode, handlerCode []string
+	arrived                 time.Duration
+	isDuplicate             bool
 	// diskHashOnArrival is a hash of the receiver's saved state when the request arrived.
 	diskHashOnArrival uint64
 	// unsaved is set if that state was still the same when the receiver replied.
 	unsaved bool
 	// operation is the client operation for which the RPC was sent. It is nil for an RPC between members.
 	operation *clients.Operation
-	// receiverTerm is the receiving member's term when the request arrived. It is set only for a client's RPC.
-	receiverTerm int
 }
 
 // handledCall is an RPC whose handler has returned.
@@ -44,6 +46,7 @@ type handledCall struct {
 	node  *Node
 	value any
 	reply []byte
+	code  []string
 }
 
 // network holds the state that determines the delay and loss of messages.
@@ -101,7 +104,13 @@ func fraction(h mix.Hash) float64 { return float64(h.Sum()>>11) / (1 << 53) }
 // callEncoded sends an RPC to member peer and waits for the reply. args and reply are gob-encoded. reply is nil if
 // none arrived.
 func (n *Node) callEncoded(peer int, method string, args []byte) (reply []byte) {
+	method, stack := locks.CutCaller(method)
+	method = method[strings.LastIndexByte(method, '.')+1:]
 	c := &rpcCall{from: n.id, to: peer, method: method, args: args, caller: n, result: make(chan []byte, 1)}
+	if n.inspector != nil {
+		c.senderCode = failure.Lines(stack)
+	}
+
 	n.cluster.mu.Lock()
 	dead := n.crashed
 	if !dead {
@@ -125,7 +134,6 @@ func (c *cluster) sendRequest(call *rpcCall) {
 	const maxBytes, overhead = 20 << 20, 300
 	if c.network.bytes += len(call.args) + overhead; c.network.bytes > maxBytes {
 		c.finished = true
-		c.recorder.events = nil
 		c.undecided = "the members send more than 20 MB. Do they repeat a request without waiting?"
 	}
 	if call.caller.crashed {
@@ -137,18 +145,17 @@ func (c *cluster) sendRequest(call *rpcCall) {
 	if client := call.from - len(c.members); client >= 0 {
 		call.operation = c.clients[client].currentOp
 	}
-	call.request.Class = trace.OtherRPC
+	call.request = &trace.Message{Message: message.Message{Class: message.OtherRPC}, Method: call.method, Sent: c.now()}
 	args := c.newArgumentsFor(call.method)
 	if args != nil && call.operation == nil && gobDecode(call.args, args) == nil {
-		call.decodedArgs = c.decode(args)
-		call.request = message.ReadRequest(call.method, call.decodedArgs)
+		call.request.Value = c.decode(args)
+		call.request.Message = message.ReadRequest(call.method, call.request.Value)
 	}
 
-	c.recordMessage(call, trace.RequestSent)
-	c.noteUnreadable(&call.request)
+	c.noteUnreadable(call.request)
 	c.noteActivity(call)
 	c.observeRequest(call)
-	c.checker.RequestSent(call.from, &call.request)
+	c.recordMessage(call, trace.RequestSent)
 	c.keepForReplay(call)
 
 	rng := c.network.newRNG(link{from: call.from, to: call.to})
@@ -191,15 +198,16 @@ func (c *cluster) deliverRequest(call *rpcCall) {
 
 	c.recordMessage(call, trace.RequestArrived)
 	node := m.node
-	node.pendingCalls[call] = c.now()
-	c.checker.RequestArrived(call.to, &call.request)
+	node.pendingCalls[call], call.arrived = true, c.now()
 	call.diskHashOnArrival = m.diskHash()
 
 	go func() {
 		node.goroutines.Enter()
-		value, reply := m.handle(call.method, call.args)
+		h := handledCall{call: call, node: node}
+		h.code = node.inspector.call(call.method, func() { h.value, h.reply = m.handle(call.method, call.args) })
+
 		c.mu.Lock()
-		c.newReplies = append(c.newReplies, handledCall{call, node, value, reply})
+		c.newReplies = append(c.newReplies, h)
 		c.mu.Unlock()
 		c.wakeLoop()
 	}()
@@ -208,49 +216,39 @@ func (c *cluster) deliverRequest(call *rpcCall) {
 // sendReply traces the RPC reply in h, checks it against Raft's rules, and schedules its delivery or loss.
 func (c *cluster) sendReply(h handledCall) {
 	call := h.call
-	arrived, waiting := h.node.pendingCalls[call]
+	waiting := h.node.pendingCalls[call]
 	if !waiting && (h.node.crashed || h.reply == nil || call.operation != nil) {
 		return // the call has already been aborted, and its reply says nothing about a running member's log
 	}
 	delete(h.node.pendingCalls, call)
 	if h.node.crashed || h.reply == nil {
-		c.checker.RequestAborted(call.to, &call.request)
 		c.failCall(call)
 		return
 	}
 
-	call.decodedReply = h.value
-	if call.operation == nil {
-		call.decodedReply = c.decode(h.value)
-	}
-	reply := message.ReadReply(call.method, &call.request, call.decodedReply)
 	// Without crashes, persistence is not checked, so everything counts as saved.
 	call.unsaved = !c.noCrashes && c.members[call.to].diskHash() == call.diskHashOnArrival
-	c.checker.RequestHandled(call.to, call.from, &call.request, &reply)
-	if call.operation != nil {
-		// A round trip to another member would have taken virtual time.
-		call.operation.RepliedLocally = arrived == c.now()
-	} else {
-		c.noteUnreadable(&reply)
+	call.reply, call.handlerCode = &trace.Message{}, h.code
+	if call.operation == nil {
+		call.reply.Value = c.decode(h.value)
+		call.reply.Message = message.ReadReply(call.method, &call.request.Message, call.reply.Value)
+		c.noteUnreadable(call.reply)
 	}
-
-	c.recordMessage(call, trace.ReplySent)
-	c.observeReply(call, &reply)
-	if !reply.Readable && call.operation == nil && !call.unsaved && c.checker.Leader() < 0 {
-		c.guessElection(call)
+	if e := c.recordMessage(call, trace.ReplySent); e != nil {
+		c.observeReply(call, e)
 	}
 
 	if !waiting { // a partition has already made the call fail
 		c.recordMessage(call, trace.ReplyLost)
 	} else if !call.isDuplicate {
-		c.routeReply(call, &reply, h.reply)
+		c.routeReply(call, h.reply)
 	}
 }
 
 // routeReply schedules the delivery or loss of the reply to call.
-func (c *cluster) routeReply(call *rpcCall, reply *message.Message, encoded []byte) {
+func (c *cluster) routeReply(call *rpcCall, encoded []byte) {
 	delay, dropped := c.route(call, true, c.network.newRNG(link{from: call.to, to: call.from, reply: true}))
-	dropped = dropped || c.isRedundant(call, reply)
+	dropped = dropped || c.isRedundant(call)
 	// The reply arrives after its delay or at the trigger below, whichever is first.
 	arrive := sync.OnceFunc(func() {
 		if dropped || call.caller.crashed || c.partitioned(call.to, call.from) {
@@ -259,24 +257,23 @@ func (c *cluster) routeReply(call *rpcCall, reply *message.Message, encoded []by
 			return
 		}
 		c.recordMessage(call, trace.ReplyArrived)
-		c.checker.ReplyArrived(call.from, call.to, &call.request, reply)
 		call.result <- encoded
 	})
 	c.after(delay, arrive)
 
 	if delay > c.electionTimeout() { // a late reply does the most harm when its receiver is in the same role again
 		again := triggerEvent{faults.OnElected, call.from, -1}
-		if call.request.Class == trace.RequestVote {
+		if call.request.Class == message.RequestVote {
 			again.kind = faults.OnCampaign
 		}
 		c.lateReplies[again] = append(c.lateReplies[again], arrive)
 	}
 }
 
-// isRedundant reports whether reply is a rejection that its receiver has just got many times. Dropping it withholds no
+// isRedundant reports whether the reply is a rejection that its receiver has just got many times. Dropping it withholds no
 // information, and slows down a member that retries at once, so that its run can reach a verdict.
-func (c *cluster) isRedundant(call *rpcCall, reply *message.Message) bool {
-	if !reply.Readable || reply.OK || reply.Class == trace.InstallSnapshot {
+func (c *cluster) isRedundant(call *rpcCall) bool {
+	if reply := call.reply; !reply.Readable || reply.OK || reply.Class == message.InstallSnapshot {
 		return false
 	}
 	key := rejection{call.to, call.from, call.request.Term, call.request.Index, int(c.now() / c.electionTimeout())}

@@ -5,7 +5,6 @@ import (
 	"net/rpc"
 	"slices"
 	"sync/atomic"
-	"time"
 
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/locks"
@@ -45,10 +44,11 @@ type Node struct {
 	id      int
 	// goroutines identifies the goroutines of this incarnation to its mutexes.
 	goroutines *locks.Member
-	// pendingCalls maps the requests that the member is still handling to their arrival times.
-	pendingCalls map[*rpcCall]time.Duration
-	// appliesInFlight counts the calls of Apply that have not returned, and lockCount the locks since the last step.
-	appliesInFlight, lockCount atomic.Int32
+	inspector  *inspector
+	// pendingCalls has the requests that the member is still handling.
+	pendingCalls map[*rpcCall]bool
+	// lockCount counts the locks since the last step.
+	lockCount atomic.Int32
 	// The fields below are guarded by cluster.mu. raft is nil until the Start function has returned.
 	raft            Raft
 	crashed         bool
@@ -84,7 +84,7 @@ func (n *Node) prepare(peer int, method string, args any) func(reply any) bool {
 		panic(fmt.Sprintf("rafttest: the arguments of %s can't be sent: %v", method, err))
 	}
 	return func(reply any) bool {
-		encodedReply := n.callEncoded(peer, method, data)
+		encodedReply := n.callEncoded(peer, locks.WithCaller(method), data)
 		if encodedReply == nil {
 			return false
 		}

@@ -1,7 +1,6 @@
 package rafttest
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -111,15 +110,15 @@ func (n *Node) pause(action faults.Action) {
 		return
 	}
 
+	code := n.inspector.callers()
+	if len(code) == 0 {
+		code = []string{line}
+	}
 	c.post(n.id, func() {
 		if !slices.ContainsFunc(c.recorder.faults, func(f trace.Fault) bool { return f.Text == fault.Text }) {
 			c.recorder.addFault(fault)
 		}
-		end := c.now() + length
-		text := fmt.Sprintf("pauses until %.4f s at %s", end.Seconds(), line)
-		c.note(trace.Paused, n.id, text, trace.Event{RPC: fault.Number})
-		c.checker.Paused(n.id, end)
-		c.pauseEnds[end] = trace.Step{At: c.now(), Member: n.id, Kind: trace.Paused, Text: text}
+		c.record(&trace.Event{Kind: trace.Paused, Member: n.id, Until: c.now() + length, Code: code})
 	})
 	time.Sleep(length)
 	if !n.hasCrashed() {
@@ -187,29 +186,21 @@ func (s *pauseSchedule) nextLength(n *Node, fault int, longest time.Duration) ti
 	return time.Duration(x * x * float64(longest))
 }
 
-// explainLocks adds what locks contribute to f, with which the run ends: a pause that ends at this very moment, or a
-// lock that a running member has not released for seconds. A deadlock fails even a run in which the others progress.
-func (c *cluster) explainLocks(f *trace.Finding) *trace.Finding {
-	if step, ok := c.pauseEnds[c.now()]; ok && f != nil {
-		f.Steps = append(f.Steps, step)
-	}
-
+// recordLockWaits records who waits for a mutex that a running member has not released for seconds. isCertain is true
+// for a deadlock.
+func (c *cluster) recordLockWaits() (events []*trace.Event, isCertain bool) {
 	waits := slices.DeleteFunc(locks.Stuck(5*time.Second), func(w locks.Wait) bool {
-		running := func(m *member) bool { return m.node != nil && m.node.goroutines == w.Waiter.Member }
-		return !slices.ContainsFunc(c.members, running)
+		n := c.members[w.Waiter.Member.ID].node
+		return n == nil || n.goroutines != w.Waiter.Member
 	})
-	if len(waits) > 0 && (f == nil || f.Property == "Liveness") {
-		all, _ := goruntime.Goroutines() // Deadlock can do without
-		// A wait that is no certain deadlock only explains a run that has already failed.
-		if found, certain := failure.Deadlock(all, waits); certain || (f != nil && found != nil) {
-			return found
-		}
+	if len(waits) == 0 {
+		return nil, false
 	}
-	return f
-}
 
-// isReportable reports whether f is a violation or a reliable warning. The model of Figure 2 assumes that handlers
-// take no time, so after a pause a deviation is only a lead for the search.
-func (c *cluster) isReportable(f *trace.Finding) bool {
-	return f != nil && (!f.DeviationOnly || len(c.pauseEnds) == 0)
+	all, _ := goruntime.Goroutines() // Deadlock can do without
+	events, isCertain = failure.Deadlock(all, waits)
+	for _, e := range events {
+		c.record(e)
+	}
+	return events, isCertain
 }

@@ -60,8 +60,8 @@ func TestPauses(t *testing.T) {
 		ended := false
 		for _, e := range run.Events {
 			ended = ended || e.Kind == trace.AllFaultsEnded
-			if e.Kind == trace.Paused && (ended || !strings.HasSuffix(e.Text, function)) {
-				t.Errorf("at %v, member %d %s", e.At, e.Member, e.Text)
+			if e.Kind == trace.Paused && (ended || !strings.HasSuffix(e.Code[0], function)) {
+				t.Errorf("at %v, member %d %s", e.At, e.Member, e.Code[0])
 			}
 		}
 		if again, _ := simulate(t, start, 0, plan, func(c *cluster) { c.mayPause = true }); again.Hash != run.Hash {

@@ -1,59 +1,74 @@
 package rafttest
 
 import (
-	"cmp"
 	"fmt"
+	"slices"
+	"sync"
 
 	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/rafttest/internal/explain"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// recorder collects the trace of a run. To keep the event loop fast, messages are formatted only after the run.
+// recorder collects the trace of a run.
 type recorder struct {
 	hash    mix.Hash
-	events  []recordedEvent
 	faults  []trace.Fault
 	finding *trace.Finding
 	// stream, if set, is called with each fault as it is recorded, so that it survives a panic. With streamEvents, it
 	// is called with each event, too.
 	stream       func(workerRecord)
 	streamEvents bool
+
+	// mu guards events, to which inspectors add in the members' goroutines.
+	mu     sync.Mutex
+	events []*trace.Event
 }
 
-// recordedEvent is an event of the trace. For a message, only At, Kind and call are set until fillFromCall is called.
-type recordedEvent struct {
-	trace.Event
-	call *rpcCall
-}
-
-// record appends e to the trace at the current virtual time, and mixes it into the hash that identifies the run.
-func (c *cluster) record(e trace.Event) {
+// record adds e to the trace at the current time, and to the hash that identifies the run. It checks e, and returns it.
+func (c *cluster) record(e *trace.Event) *trace.Event {
 	e.At = c.now()
-	c.recorder.hash.Word(uint64(e.At)) //nolint:gosec // it is not negative
-	// Leave e.Text out of the run's hash, so that rewording an event's description does not change the hash.
-	c.recorder.hash.String(string(e.Kind))
-	c.recorder.hash.String(e.Command)
-	for _, n := range [...]int{e.Member, e.Peer, e.RPC, e.Term, e.Index} {
-		c.recorder.hash.Word(uint64(n)) //nolint:gosec // only the bits matter
+	h := &c.recorder.hash
+	for _, n := range [...]int64{int64(e.At), int64(e.Kind), int64(e.Member), int64(e.Peer)} {
+		h.Word(uint64(n)) //nolint:gosec // only the bits matter
 	}
-	c.recorder.addEvent(recordedEvent{Event: e})
+	h.String(e.Value)
+	if e.Entry != nil {
+		h.String(fmt.Sprint(*e.Entry))
+	} else if e.Kind == trace.RequestSent {
+		h.String(fmt.Sprint(e.Request.Message)) // not the encoded bytes: gob's type IDs vary between processes
+	}
+
+	c.recorder.add(e)
+	c.checker.Observe(e)
+	return e
 }
 
-// note records an event that involves no second member. The other fields of the event are those of e.
-func (c *cluster) note(kind trace.Kind, member int, text string, e trace.Event) {
-	e.Kind, e.Member, e.Peer, e.Text = kind, member, -1, text
-	c.record(e)
-}
+func (s *recorder) add(e *trace.Event) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.events = append(s.events, e)
+	e.Number = len(s.events)
 
-// addEvent appends an event to the trace.
-func (s *recorder) addEvent(t recordedEvent) {
-	s.events = append(s.events, t)
 	if s.streamEvents {
-		t.fillFromCall()
-		s.stream(workerRecord{Event: &t.Event})
+		e.Request.Format()
+		e.Reply.Format()
+		s.stream(workerRecord{Event: e})
 	}
+}
+
+// last returns the latest event of a kind at a member, or nil.
+func (s *recorder) last(kind trace.Kind, member int) *trace.Event {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, e := range slices.Backward(s.events) {
+		if e.Kind == kind && e.Member == member {
+			return e
+		}
+	}
+	return nil
 }
 
 // addFault appends a fault to the trace.
@@ -64,39 +79,35 @@ func (s *recorder) addFault(f trace.Fault) {
 	}
 }
 
-// recordMessage records that a request or reply was sent, delivered or dropped.
-func (c *cluster) recordMessage(call *rpcCall, kind trace.Kind) {
-	// Only the calls of clients have an operation.
+// recordMessage records that a request or reply was sent, delivered or dropped. It returns nil for that of a client.
+func (c *cluster) recordMessage(call *rpcCall, kind trace.Kind) *trace.Event {
 	if call.operation != nil {
-		c.recordClientMessage(call, kind)
-		return
+		c.observeClientMessage(call, kind)
+		return nil
 	}
 
-	at := c.now()
-	h := &c.recorder.hash
-	h.Word(uint64(at))                                                      //nolint:gosec // never negative
-	h.Word(uint64(call.number)<<8 | uint64(call.from)<<4 | uint64(call.to)) //nolint:gosec // never negative
-	h.String(string(kind))
-	if kind == trace.RequestSent {
-		h.String(fmt.Sprint(call.method, call.request)) // not the encoded bytes: gob's type IDs vary between processes
+	e := &trace.Event{Kind: kind, Member: call.to, Peer: call.from, Request: call.request}
+	switch kind {
+	case trace.RequestSent:
+		e.Member, e.Peer, e.Code = call.from, call.to, call.senderCode
+	case trace.ReplySent:
+		e.Reply, e.Since, e.IsUnsaved, e.Code = call.reply, call.arrived, call.unsaved, call.handlerCode
+	case trace.ReplyArrived:
+		e.Member, e.Peer, e.Reply, e.Code = call.from, call.to, call.reply, call.senderCode
+	case trace.ReplyLost:
+		e.Member, e.Peer, e.Reply = call.from, call.to, call.reply
+	default:
 	}
-	c.recorder.addEvent(recordedEvent{trace.Event{At: at, Kind: kind}, call})
+	return c.record(e)
 }
 
-// proposalAccepted records and checks that node, as leader, has returned index and term for command.
-func (c *cluster) proposalAccepted(node *Node, index, term, command int) {
+// proposalAccepted records that node, as leader, has returned an index and a term for a command.
+func (c *cluster) proposalAccepted(node *Node, entry *trace.Entry, code []string) {
 	if node.crashed {
 		return
 	}
 
-	wasLeader := c.checker.IsLeader(node.id)
-	c.checker.Proposed(node.id, index, term, fmt.Sprint(command))
-	if !wasLeader && c.checker.IsLeader(node.id) { // it has not sent its first heartbeat yet
-		c.note(trace.BecameLeader, node.id, fmt.Sprintf("leads term %d", term), trace.Event{Term: term})
-	}
-	// What it has returned need not be what it has put into its log.
-	text := fmt.Sprintf("gets the command “%d”, and returns index %d and term %d", command, index, term)
-	c.note(trace.Proposed, node.id, text, trace.Event{Term: term, Index: index, Command: fmt.Sprint(command)})
+	c.record(&trace.Event{Kind: trace.Proposed, Member: node.id, Entry: entry, Code: code})
 	c.leaderSeen()
 	c.fireTrigger(triggerEvent{faults.OnPropose, node.id, -1})
 }
@@ -105,83 +116,25 @@ func (c *cluster) proposalAccepted(node *Node, index, term, command int) {
 func (c *cluster) buildTrace() *trace.Run {
 	run := &trace.Run{
 		Seed: c.seed, Members: len(c.members), Length: c.now(), Faults: c.recorder.faults, Finding: c.recorder.finding,
-		Hash: fmt.Sprintf("%012x", c.recorder.hash.Sum()&(1<<48-1)),
+		Hash: fmt.Sprintf("%012x", c.recorder.hash.Sum()&(1<<48-1)), Events: c.recorder.events,
 	}
-	if run.Finding == nil && c.recorder.stream != nil {
-		return run // a worker does not report its events, and formatting them is expensive
+	if run.Finding == nil {
+		return run
 	}
 
-	for _, t := range c.recorder.events {
-		t.fillFromCall()
-		run.Events = append(run.Events, t.Event)
+	if run.Finding.IsViolation() {
+		run.Deviations = explain.SelectDeviations(run.Finding, c.checker.Deviations())
 	}
-	trimAfterViolation(run)
+	run.Unreadable, run.Unexported = c.coverage.Unreadable, message.ProtocolFields(c.unexportedFields)
+	run.HasEmptyDisks = c.coverage.Restarts > 0 && !slices.ContainsFunc(c.members, (*member).hasSaved)
+
+	// A run continues after a deviation, and a history is checked only at its end.
+	last := run.Finding.Last()
+	run.Length, run.Events = last.At, run.Events[:last.Number]
+	run.Faults = slices.DeleteFunc(run.Faults, func(f trace.Fault) bool { return f.From > last.At })
+	for _, e := range run.Events {
+		e.Request.Format()
+		e.Reply.Format()
+	}
 	return run
-}
-
-// fillFromCall sets a message event's sender, receiver, term and text from its RPC. Other events are unchanged.
-func (t *recordedEvent) fillFromCall() {
-	if t.call == nil {
-		return
-	}
-
-	r := &t.call.request
-	t.Member, t.Peer = t.call.from, t.call.to
-	t.RPC = t.call.number
-	t.Class, t.Term, t.Problem = r.Class, r.Term, r.Problem
-	if !r.Readable || r.Problem != "" {
-		t.Class = trace.OtherRPC
-	}
-	request := t.call.method
-	if t.Class != trace.OtherRPC {
-		request = formatRequest(r)
-	}
-
-	if !t.Kind.IsReply() {
-		t.Text = fmt.Sprintf("sends member %d %s", t.Peer, request)
-		t.Index, t.Commit, t.Fields = r.Index, r.Commit, message.FormatFields(t.call.decodedArgs)
-		if t.Kind == trace.RequestSent && t.Class != trace.OtherRPC {
-			t.Entries = r.Entries
-		}
-		return
-	}
-
-	reply := message.ReadReply(t.call.method, r, t.call.decodedReply)
-	t.Member, t.Peer = t.Peer, t.Member
-	t.Term, t.OK, t.Problem = reply.Term, reply.OK, cmp.Or(r.Problem, reply.Problem)
-	t.Text, t.Fields = t.formatReply(request), message.FormatFields(t.call.decodedReply)
-}
-
-// formatRequest describes a readable request: "AppendEntries of term 3 (entries 5 to 7, commit index 4)".
-func formatRequest(r *message.Message) string {
-	entries := fmt.Sprintf("entries %d to %d", r.Index+1, r.Index+len(r.Entries))
-	switch {
-	case r.Class == trace.RequestVote:
-		return fmt.Sprintf("RequestVote of term %d (%s)", r.Term, r.FormatLastEntry())
-	case r.Class == trace.InstallSnapshot:
-		return fmt.Sprintf("InstallSnapshot of term %d (entries up to %d)", r.Term, r.Index)
-	case len(r.Entries) == 0:
-		entries = fmt.Sprintf("nothing after entry %d", r.Index)
-	case len(r.Entries) == 1:
-		entries = fmt.Sprintf("entry %d", r.Index+1)
-	}
-	return fmt.Sprintf("AppendEntries of term %d (%s, commit index %d)", r.Term, entries, r.Commit)
-}
-
-// formatReply describes t, the reply to request, as a phrase that follows the sender's name.
-func (t *recordedEvent) formatReply(request string) string {
-	text := fmt.Sprintf("member %d's %s", t.Peer, request)
-	if t.Term != 0 && t.Term != t.call.request.Term { // it is 0 if the reply has none that could be read
-		text += fmt.Sprintf("; the reply has term %d", t.Term)
-	}
-
-	switch {
-	case t.Problem != "" || t.Class == trace.OtherRPC || t.Class == trace.InstallSnapshot:
-		return "replies to " + text
-	case !t.OK:
-		return "rejects " + text
-	case t.call.unsaved && t.Class != trace.Heartbeat:
-		text += "; its disk is unchanged"
-	}
-	return "accepts " + text
 }

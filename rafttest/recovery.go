@@ -9,9 +9,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/castaway-kv/castaway/rafttest/internal/clients"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
-	"github.com/castaway-kv/castaway/rafttest/internal/verify"
 )
 
 // recoveryPhase is the last part of a run: all faults have ended, and the cluster must make progress.
@@ -78,9 +76,9 @@ func (c *cluster) noteActivity(call *rpcCall) {
 	c.lastRequest = c.now()
 }
 
-// awaitProgress ends the run with the result of explain if the phase that began at since takes too long: the wait for
+// awaitProgress ends the run with a violation if the phase that began at since takes too long: the wait for
 // the first leader, or the recovery. The limit grows if the Raft turns out to be slower than it seemed.
-func (c *cluster) awaitProgress(since time.Duration, explain func() *trace.Finding) {
+func (c *cluster) awaitProgress(since time.Duration) {
 	limit := max(livenessTimeouts*min(c.longestWait, maxSilence), minLivenessLimit)
 	isTimeoutUnknown := c.measuredTimeout <= minObservation
 	if isTimeoutUnknown && c.now()-c.lastRequest > minLivenessLimit/2 {
@@ -94,9 +92,9 @@ func (c *cluster) awaitProgress(since time.Duration, explain func() *trace.Findi
 	switch left := since + limit - c.now(); {
 	case since == 0 && c.measuredTimeout > 0: // the first leader is elected
 	case left > 0:
-		c.after(min(left, minLivenessLimit), func() { c.awaitProgress(since, explain) })
+		c.after(min(left, minLivenessLimit), func() { c.awaitProgress(since) })
 	default:
-		c.finish(explain())
+		c.finish(c.noProgress())
 	}
 }
 
@@ -112,7 +110,7 @@ func (c *cluster) startRecovery() {
 		start: c.now(), firstCommand: c.lastCommand + 1, targetIndex: math.MaxInt, waitingFor: map[int]bool{},
 	}
 	c.network.activeFaults, c.armedFaults = nil, nil
-	c.note(trace.AllFaultsEnded, -1, "all faults have ended", trace.Event{})
+	c.record(&trace.Event{Kind: trace.AllFaultsEnded, Member: -1})
 
 	// With fewer than three members, the others would be no majority.
 	if leader := c.checker.Leader(); c.stopLeader && leader >= 0 && !c.electionsOnly && len(c.members) >= 3 {
@@ -132,7 +130,7 @@ func (c *cluster) startRecovery() {
 		c.recovery.waitingFor[k.node.id] = true
 	}
 
-	c.awaitProgress(c.recovery.start, c.explainNoProgress)
+	c.awaitProgress(c.recovery.start)
 	if c.replayStale {
 		c.replayStaleRequests()
 	}
@@ -190,8 +188,9 @@ func (c *cluster) propose(m *member) {
 		node.goroutines.Enter()
 		began := c.now()
 		index, term, ok := -1, 0, true // what the labs' stub returns
+		var code []string
 		if testedPart > trace.Elections {
-			index, term, ok = raft.Propose(command)
+			code = node.inspector.call("Propose", func() { index, term, ok = raft.Propose(command) })
 		}
 
 		// A leader that returns no index has no log yet, so only its election can be checked.
@@ -202,7 +201,8 @@ func (c *cluster) propose(m *member) {
 		} else if ok && (c.now() == began || !isAdapter(raft)) {
 			// Otherwise the proposal is ignored: an adapter that took time may have read index and term at different
 			// moments.
-			c.post(m.id, func() { c.proposalAccepted(node, index, term, command) })
+			entry := &trace.Entry{Index: index, Term: term, Command: strconv.Itoa(command)}
+			c.post(m.id, func() { c.proposalAccepted(node, entry, code) })
 		}
 	}()
 }
@@ -214,14 +214,14 @@ func (c *cluster) leadershipClaimed(node *Node, term int) {
 		return
 	}
 	c.electionsOnly = true
-	c.checker.ClaimedLeadership(node.id, term)
+	c.record(&trace.Event{Kind: trace.ClaimedLeadership, Member: node.id, Entry: &trace.Entry{Term: term}})
 	c.leaderSeen()
 
 	switch r := &c.recovery; {
 	case r.start == 0 || c.now() <= r.start+startDelay(len(c.members)) || c.finished: // members are still starting
 	case r.deposed == nil && len(c.members) >= 3: // the others are still a majority
 		c.depose(c.members[node.id], term)
-	case term > r.deposedTerm:
+	case r.deposed == nil || term > r.deposedTerm:
 		c.finish(nil)
 	}
 }
@@ -260,79 +260,82 @@ func (c *cluster) keepForReplay(sentCall *rpcCall) {
 	}
 }
 
-// explainNoLeader describes a run in which no leader was elected even before the first fault.
-func (c *cluster) explainNoLeader() *trace.Finding {
-	text := fmt.Sprintf("No member was elected in the first %.0f seconds, without any fault.", c.now().Seconds())
-	if c.lastRequest == 0 {
-		text += " No member has sent a request."
+// noProgress returns the finding of a run whose time is over: a mutex that is not released, or else a request without
+// a reply, or else the last actions of the members.
+func (c *cluster) noProgress() *trace.Finding {
+	if f := c.checkHistory(); f != nil {
+		return f
 	}
-	return &trace.Finding{Property: "Liveness", Summary: text}
+	events, isDeadlock := c.recordLockWaits()
+	if isDeadlock {
+		return trace.NewFinding(trace.NoDeadlock, events...)
+	}
+
+	awaited, member := c.formatAwaited()
+	if len(events) > 0 {
+		member = events[0].Member
+	} else if call := c.oldestStuckCall(); call != nil {
+		member = call.to
+		events = append(events, c.record(&trace.Event{
+			Kind: trace.Unanswered, Member: member, Value: call.method, Since: call.arrived,
+		}))
+	} else {
+		events = c.lastActions()
+	}
+
+	if n := c.members[member].node; n != nil {
+		for _, e := range n.inspector.blocked() {
+			if !slices.ContainsFunc(events, func(shown *trace.Event) bool { return shown.Goroutine == e.Goroutine }) {
+				events = append(events, c.record(e))
+			}
+		}
+	}
+	end := c.record(&trace.Event{Kind: trace.TimedOut, Member: -1, Value: awaited})
+	return trace.NewFinding(trace.Liveness, append(events, c.recorder.last(trace.AllFaultsEnded, -1), end)...)
 }
 
-// oldestStuckCall returns the oldest request whose handler has been blocked for more than half of the recovery, and
-// its arrival time. It returns nil if there is none. Unless sender is -1, only its requests count.
-func (c *cluster) oldestStuckCall(sender int) (oldest *rpcCall, arrivalTime time.Duration) {
-	arrivalTime = (c.recovery.start + c.now()) / 2 // no later arrival counts
+// formatAwaited says what the test is waiting for, and returns a member that may have to do with it.
+func (c *cluster) formatAwaited() (text string, member int) {
+	switch ids := slices.Sorted(maps.Keys(c.recovery.waitingFor)); {
+	case len(ids) == 0:
+		return "the first leader that has sent a request", 0
+	case c.electionsOnly:
+		return "a new leader", ids[0]
+	case len(c.clients) > 0:
+		return "the operations of " + c.formatClients(ids), max(c.checker.Leader(), 0)
+	default:
+		return fmt.Sprintf("members %v to apply a command from after the faults", ids), ids[0]
+	}
+}
+
+// lastActions returns the last request, reply and applied entry of each running member, and the crash of the others.
+func (c *cluster) lastActions() (events []*trace.Event) {
+	for _, m := range c.members {
+		kinds := []trace.Kind{trace.RequestSent, trace.ReplySent, trace.Applied}
+		if m.node == nil {
+			kinds = []trace.Kind{trace.Crashed}
+		}
+		for _, kind := range kinds {
+			if e := c.recorder.last(kind, m.id); e != nil {
+				events = append(events, e)
+			}
+		}
+	}
+	return events
+}
+
+// oldestStuckCall returns the oldest request whose handler has been blocked for half of the recovery, or nil.
+func (c *cluster) oldestStuckCall() (oldest *rpcCall) {
 	for _, m := range c.members {
 		if m.node == nil {
 			continue
 		}
-		for pending, arrived := range m.node.pendingCalls {
-			// The call's number breaks ties, so that the order of the map does not matter.
-			older := arrived < arrivalTime ||
-				(arrived == arrivalTime && oldest != nil && pending.number < oldest.number)
-			if older && (sender < 0 || sender == pending.from) {
-				oldest, arrivalTime = pending, arrived
+		for call := range m.node.pendingCalls {
+			isOlder := oldest == nil || cmp.Or(cmp.Compare(call.arrived, oldest.arrived), call.number-oldest.number) < 0
+			if isOlder && call.arrived < (c.recovery.start+c.now())/2 {
+				oldest = call
 			}
 		}
 	}
-	return oldest, arrivalTime
-}
-
-// explainNoProgress diagnoses a cluster that has not made progress in time after all faults ended.
-func (c *cluster) explainNoProgress() *trace.Finding {
-	if f := c.checkHistory(); f != nil {
-		return f
-	}
-
-	text, waited := "No new command was committed", c.now()-c.recovery.start
-	switch r := &c.recovery; {
-	case r.targetIndex != math.MaxInt:
-		// Some member has applied a new command.
-		text = fmt.Sprintf("Member %d has not caught up", slices.Sorted(maps.Keys(r.waitingFor))[0])
-	case r.deposed != nil && c.checker.MaxLeaderTerm() <= r.deposedTerm:
-		text = fmt.Sprintf("Member %d, the leader, was stopped. No other member became leader", r.deposed.id)
-	case c.checker.Leader() < 0 || c.electionsOnly:
-		text = "No member became leader"
-	case len(c.clients) > 0:
-		waiting := slices.IndexFunc(c.clients, func(k *serviceClient) bool { return c.recovery.waitingFor[k.node.id] })
-		text = fmt.Sprintf("Client %s got no response", clients.Name(waiting))
-	}
-	f := &trace.Finding{
-		Property: "Liveness",
-		Summary:  text + fmt.Sprintf(" in the %.0f seconds after all faults ended.", waited.Seconds()),
-	}
-
-	halfway := (c.recovery.start + c.now()) / 2
-	switch pending, at := c.oldestStuckCall(-1); {
-	case pending != nil && pending.operation != nil:
-		c.explainStuckClient(f, pending, at)
-	case pending != nil:
-		f.Summary = fmt.Sprintf("Member %d has never replied to a request.", pending.to)
-		f.Steps = []trace.Step{{
-			At: at, Member: pending.to, Kind: trace.RequestArrived,
-			Text: fmt.Sprintf("gets %s from member %d, and never replies", pending.method, pending.from),
-		}}
-		if c.members[pending.to].node.appliesInFlight.Load() > 0 {
-			verify.BlockedByApply.Explain(f)
-		} else if own, _ := c.oldestStuckCall(pending.to); own != nil {
-			verify.BlockedByRPC.Explain(f)
-		}
-	case c.lastRequest < halfway:
-		f.Notes = append(f.Notes, fmt.Sprintf("No member has sent a request since %.4f s.", c.lastRequest.Seconds()))
-		fallthrough
-	default:
-		c.checker.ExplainNoProgress(f, halfway)
-	}
-	return f
+	return oldest
 }

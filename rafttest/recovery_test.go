@@ -180,15 +180,15 @@ func TestLiveness(t *testing.T) {
 		{"slow after the first election", electorConfig{timeout: 30 * time.Second, spread: 30 * time.Second, eager: true}, ""},
 		{"fast", electorConfig{timeout: 5 * ms, spread: 5 * ms}, ""},
 		{"narrow", electorConfig{timeout: time.Second, spread: 2 * ms}, ""},
-		{"mute", electorConfig{timeout: 300 * ms, spread: 300 * ms, mute: true}, "No member has sent a request."},
-		{"one candidate", electorConfig{timeout: 300 * ms, spread: 300 * ms, onlyFirst: true}, "No other member became leader"},
+		{"mute", electorConfig{timeout: 300 * ms, spread: 300 * ms, mute: true}, "the first leader"},
+		{"one candidate", electorConfig{timeout: 300 * ms, spread: 300 * ms, onlyFirst: true}, "a new leader"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			c, f := runSeeds(t, test.raft.start, seeds, true)
 			switch {
 			case test.want == "" && (f != nil || c.Elections < 2*int(seeds)):
 				t.Errorf("%d elections, finding: %+v", c.Elections, f)
-			case test.want != "" && (f == nil || f.Property != "Liveness" || !strings.Contains(f.Summary, test.want) || f.Mistake != ""):
+			case test.want != "" && (f == nil || f.Property != "Liveness" || !strings.Contains(f.Last().String(), test.want)):
 				t.Errorf("finding: %+v, want %q", f, test.want)
 			}
 		})

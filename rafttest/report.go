@@ -24,7 +24,7 @@ func reportFailure(t *testing.T, run *trace.Run) {
 
 	saved := gotest.SaveReport(t, ".html", []byte(explain.HTML(run, command)))
 	logf(t, "%s\nReport: %s\n%s: %s", explain.Text(run), saved, label, command)
-	if !run.Finding.DeviationOnly {
+	if run.Finding.IsViolation() {
 		t.Fail()
 	}
 }

@@ -135,7 +135,7 @@ func runSingleSeed(t *testing.T, start Start, seed uint64, s settings) {
 	var c *cluster
 	run, err := simulate(t, start, seed, plan, func(made *cluster) {
 		c = made
-		c.noCrashes = s.noCrashes
+		c.noCrashes, c.inspects = s.noCrashes, true
 		c.mayPause = unexplored == ""
 		c.coverage.Unexplored = unexplored
 	})
@@ -143,10 +143,10 @@ func runSingleSeed(t *testing.T, start Start, seed uint64, s settings) {
 		t.Fatal(err)
 	}
 
-	if c.undecided != "" && (run.Finding == nil || run.Finding.DeviationOnly) {
+	if c.undecided != "" && !run.Finding.IsViolation() {
 		t.Fatalf("This Raft could not be tested. With seed %d, %s", seed, c.undecided)
 	}
-	if !c.isReportable(run.Finding) {
+	if run.Finding == nil {
 		length := run.Length.Round(time.Millisecond)
 		text := fmt.Sprintf("Seed %d: no violation found in %v of virtual time.", seed, length)
 		reportPass(t, text, c.finalCoverage(), 0)
@@ -161,6 +161,7 @@ func runSingleSeed(t *testing.T, start Start, seed uint64, s settings) {
 //
 //	func TestMain(m *testing.M) { rafttest.VirtualTime(m) }
 //
+// It builds the test again, with timers that fire slightly late, as real ones do.
 // Everything must happen within the process: virtual time stalls while a test waits for a network, a file or another
 // process. If a new version of Go makes this impossible, the tests run in real time, with a warning.
 func VirtualTime(m *testing.M) { virtual.RunTests(m) }

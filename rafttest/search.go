@@ -20,6 +20,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/internal/tail"
+	"github.com/castaway-kv/castaway/rafttest/internal/explain"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
@@ -45,14 +46,14 @@ type seedSearch struct {
 
 	mu   sync.Mutex
 	runs int
-	// warnings holds, for each mistake, the run with the lowest seed that deviated from Figure 2 without a violation.
+	// warnings holds, for each rule, the run with the lowest seed that deviated from Figure 2 without a violation.
 	warnings   []*trace.Run
 	coverage   trace.Coverage
 	dataRace   *trace.Finding
 	setupError string
 	fileCount  atomic.Int64
-	// program is the test binary that workers run.
-	program string
+	// program is the test binary that workers run. rebuildFailure says why it is this one, or is empty.
+	program, rebuildFailure string
 	// undecidedRuns counts the runs without a verdict.
 	undecidedRuns int
 	// lastProgress is when the search began, or last logged its progress.
@@ -72,7 +73,7 @@ func newResult(seed uint64, v seedtest.Verdict, reason string) *result {
 
 // newFailure returns the result of a run that has a finding.
 func newFailure(run *trace.Run) *result {
-	r := newResult(run.Seed, seedtest.Failed, run.Finding.Summary)
+	r := newResult(run.Seed, seedtest.Failed, explain.Headline(run.Finding))
 	r.run = run
 
 	numbers := map[int]bool{} // one fault can pause at several lines
@@ -93,7 +94,8 @@ func newSeedSearch(t *testing.T, call string, s settings) *seedSearch {
 		t.Fatal("rafttest: the first seed is too large: use at most 11 digits")
 	}
 
-	search.program, search.coverage.Unexplored = rebuild(t)
+	search.program, search.rebuildFailure = rebuild(t)
+	search.coverage.Unexplored = search.rebuildFailure
 	search.lastProgress = time.Now()
 	return search
 }
@@ -112,6 +114,11 @@ func (s *seedSearch) run() {
 		if c.Cause != nil {
 			untestable = c.Cause.Reason // it names the follow-up, if that is what has no verdict
 		}
+	}
+	if found != nil && found.Finding.Property == trace.Liveness && s.rebuildFailure != "" {
+		untestable = fmt.Sprintf("Seed %d makes no progress, but its timers are more exact than real ones, because %s",
+			found.Seed, s.rebuildFailure)
+		found = nil
 	}
 	s.writeJSON(found, untestable)
 
@@ -177,17 +184,17 @@ func (s *seedSearch) addResults(t workerTask, r workerResults) (next uint64) {
 
 // addFinding records a run with a violation or a warning. The caller holds s.mu.
 func (s *seedSearch) addFinding(run *trace.Run) {
-	if !run.Finding.DeviationOnly {
+	if run.Finding.IsViolation() {
 		s.suite.Add(newFailure(run))
 		// If this fails, the other workers only finish their batches.
 		_ = os.WriteFile(filepath.Join(s.dir, failedSeedFile), fmt.Append(nil, faults.BaseSeed(run.Seed)), 0o600)
 		return
 	}
 
-	// Keep only the lowest seed for each mistake.
+	// Keep only the lowest seed for each rule.
 	s.warnings = append(s.warnings, run)
 	slices.SortFunc(s.warnings, func(a, b *trace.Run) int {
-		return cmp.Or(cmp.Compare(a.Finding.Mistake, b.Finding.Mistake), cmp.Compare(a.Seed, b.Seed))
+		return cmp.Or(cmp.Compare(a.Finding.Property, b.Finding.Property), cmp.Compare(a.Seed, b.Seed))
 	})
 	s.warnings = slices.CompactFunc(s.warnings, sameFinding)
 }
@@ -199,15 +206,15 @@ func (s *seedSearch) findFailure() *trace.Run {
 	s.t.Helper()
 	deadline := time.Now().Add(*maxShrinkTime)
 	for i := 0; i < len(s.warnings) && !s.hasViolation(); i++ {
-		s.warnings[i] = s.shrink(s.warnings[i], deadline) // this may come across a violation
+		s.warnings[i] = s.inspect(s.shrink(s.warnings[i], deadline)) // this may come across a violation
 	}
 	if s.hasViolation() {
 		s.warnings = nil
 		run := s.suite.Conclude().Cause.run
 		// The log of a test is lost if it is interrupted, unlike its standard output.
-		fmt.Printf("%s: seed %d fails. %s Shrinking, for at most %v.\n",
-			s.t.Name(), run.Seed, run.Finding.Summary, maxShrinkTime)
-		return s.shrink(run, time.Now().Add(*maxShrinkTime))
+		fmt.Printf("%s: seed %d fails. %s. Shrinking, for at most %v.\n",
+			s.t.Name(), run.Seed, explain.Headline(run.Finding), maxShrinkTime)
+		return s.inspect(s.shrink(run, time.Now().Add(*maxShrinkTime)))
 	}
 
 	for _, run := range s.warnings {
@@ -263,7 +270,7 @@ func (s *seedSearch) shrink(failedRun *trace.Run, deadline time.Time) *trace.Run
 
 	best := newFailure(failedRun)
 	rerun := func(only seedtest.Selection) *result {
-		run := s.rerun(failedRun, only)
+		run := s.rerun(failedRun, only, false)
 
 		// With the same faults, the run must be the same too. One that has crashed its process has no events yet.
 		isRepetition := slices.Equal(only, best.Selection()) && len(best.run.Events) > 0
@@ -285,11 +292,19 @@ func (s *seedSearch) shrink(failedRun *trace.Run, deadline time.Time) *trace.Run
 	return best.run
 }
 
-// sameFinding reports whether b violates the same property as a, and keeps the evidence for a's mistake, if it has one.
-func sameFinding(a, b *trace.Run) bool {
-	f, g := a.Finding, b.Finding
-	return f.Property == g.Property && (f.Mistake == "" || f.Mistake == g.Mistake)
+// inspect repeats a run with the members' variables and lines. It returns run itself if that does not repeat.
+func (s *seedSearch) inspect(run *trace.Run) *trace.Run {
+	for range 5 {
+		if again := s.rerun(run, newFailure(run).Selection(), true); again != nil && sameFinding(run, again) {
+			again.Unrepeatable, again.ShrinkingStopped = run.Unrepeatable, run.ShrinkingStopped
+			again.PlannedFaults = run.PlannedFaults
+			return again
+		}
+	}
+	return run
 }
+
+func sameFinding(a, b *trace.Run) bool { return a.Finding.Property == b.Finding.Property }
 
 // plan returns the selected faults of a seed.
 func (s *settings) plan(seed uint64, only seedtest.Selection) faults.Plan {
@@ -300,17 +315,18 @@ func (s *settings) plan(seed uint64, only seedtest.Selection) faults.Plan {
 
 // rerun runs the seed of run with the given faults in a child process, and returns the trace, or nil if it has no
 // finding. It records the first violation, so that one which appears while a warning is shrunk fails the test.
-func (s *seedSearch) rerun(run *trace.Run, only seedtest.Selection) *trace.Run {
+func (s *seedSearch) rerun(run *trace.Run, only seedtest.Selection, inspect bool) *trace.Run {
 	r := s.spawnWorker(workerTask{
 		From: run.Seed, To: run.Seed + 1, Plan: new(s.settings.plan(run.Seed, only)),
 		// A run without a hash has crashed its process, so its events must be written as they happen.
-		Stream: run.Hash == "", Pauses: true,
+		Stream: run.Hash == "", Pauses: true, Inspect: inspect,
 	})
 	if len(r.findings) == 0 {
 		return nil
 	}
 
-	if !r.findings[0].Finding.DeviationOnly && !s.hasViolation() {
+	mayBeOwnPanic := inspect && r.findings[0].Finding.Property == trace.NoPanic
+	if !mayBeOwnPanic && r.findings[0].Finding.IsViolation() && !s.hasViolation() {
 		s.suite.Add(newFailure(r.findings[0]))
 	}
 	return r.findings[0]

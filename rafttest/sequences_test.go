@@ -13,7 +13,7 @@ func TestSequences(t *testing.T) {
 	for seed, mistake := range map[uint64]rafts.Mistake{
 		5: rafts.OldTermCommit, 7: rafts.VoteNotSaved, 15: rafts.OldVotes, 21: rafts.LogNotSaved,
 	} {
-		if f := rafttest.TraceOf(t, peers.Start(mistake), seed).Finding; f == nil || f.DeviationOnly {
+		if f := rafttest.TraceOf(t, peers.Start(mistake), seed).Finding; !f.IsViolation() {
 			t.Errorf("seed %d with %s: got %+v, want a violation", seed, mistake, f)
 		}
 		if f := rafttest.TraceOf(t, peers.Start(rafts.None), seed).Finding; f != nil {

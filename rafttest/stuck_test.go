@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -12,6 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/rafttest"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/peers"
+	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
 // loopRaft does one thing at a time, like a Raft with an event loop. It waits on a channel, so no mutex shows why.
@@ -48,8 +50,7 @@ func (c loopClient) Call(method string, args, reply any) (err error) {
 }
 
 func TestBlockedEventLoop(t *testing.T) {
-	const applies, calls = "a request gets no reply while its receiver applies an entry",
-		"a request gets no reply while its receiver waits for one"
+	const applies, calls = "applies", "calls"
 	for _, mistake := range []string{"", applies, calls} {
 		start := func(n *rafttest.Node) rafttest.Raft {
 			r := loopRaft{busy: make(chan bool, 1)}
@@ -73,14 +74,13 @@ func TestBlockedEventLoop(t *testing.T) {
 			return r
 		}
 
-		got := ""
-		for seed := uint64(0); got == "" && (seed < 3 || (mistake != "" && seed < 50)); seed++ {
-			if f := rafttest.TraceOf(t, start, seed).Finding; f != nil {
-				got = f.Mistake + "."
-			}
+		var f *trace.Finding
+		for seed := uint64(0); f == nil && (seed < 3 || (mistake != "" && seed < 50)); seed++ {
+			f = rafttest.TraceOf(t, start, seed).Finding
 		}
-		if (mistake == "" && got != "") || (mistake != "" && got != mistake+".") {
-			t.Errorf("got the mistake %q, want %q", got, mistake)
+		isUnanswered := func(e trace.Event) bool { return e.Kind == trace.Unanswered }
+		if (f == nil) != (mistake == "") || (f != nil && !slices.ContainsFunc(f.Events, isUnanswered)) {
+			t.Errorf("with the mistake %q: %+v", mistake, f)
 		}
 	}
 }
@@ -161,7 +161,7 @@ func TestSnapshotWithAnotherIndex(t *testing.T) {
 		n.ApplySnapshot(4, rafttest.EncodeSnapshot(2, 0))
 		return peers.Start("")(n)
 	}, 7).Finding
-	if f == nil || f.Property != "StateMachineSafety" || !strings.HasSuffix(f.Summary, "up to 2 as one that ends at 4.") {
+	if f == nil || f.Property != "StateMachineSafety" || !strings.HasSuffix(f.Last().String(), "bytes of snapshot 2 with index 4") {
 		t.Errorf("got %+v, want a violation that names both indices", f)
 	}
 }

@@ -35,6 +35,8 @@ type workerTask struct {
 	Pauses bool
 	// Stream writes every event immediately, so that the trace survives a crash of the process.
 	Stream bool
+	// Inspect records the variables of the members, and the lines of their code.
+	Inspect bool
 }
 
 // workerRecord is one line of JSON in a worker's result file. Unless one of StartedMembers, Event, Fault, Stall and
@@ -95,7 +97,7 @@ func runWorker(t *testing.T, start Start, task workerTask) {
 		var c *cluster
 		run, err := simulate(t, start, seed, plan, func(made *cluster) {
 			c = made
-			c.noCrashes, c.mayPause = task.NoCrashes, task.Pauses
+			c.noCrashes, c.mayPause, c.inspects = task.NoCrashes, task.Pauses, task.Inspect
 			c.recorder.stream, c.recorder.streamEvents = write, task.Stream
 			for _, f := range c.recorder.faults { // settings that apply to the whole run
 				write(workerRecord{Fault: &f})
@@ -108,11 +110,11 @@ func runWorker(t *testing.T, start Start, task workerTask) {
 
 		l := workerRecord{Seed: seed, Coverage: c.finalCoverage(), Undecided: c.undecided}
 		// A follow-up's warning is not new.
-		if c.isReportable(run.Finding) && (!run.Finding.DeviationOnly || seed < task.To) {
+		if run.Finding.IsViolation() || (run.Finding != nil && seed < task.To) {
 			l.Run = run
 		}
 		write(l)
-		return run.Finding, c.undecided == "" && (run.Finding == nil || run.Finding.DeviationOnly)
+		return run.Finding, c.undecided == "" && !run.Finding.IsViolation()
 	})
 }
 
@@ -201,7 +203,7 @@ func collectResults(t workerTask, lines []workerRecord, output []byte) workerRes
 				r.nextSeed = l.Seed + 1
 			}
 		case l.Event != nil:
-			run.Events = append(run.Events, *l.Event)
+			run.Events = append(run.Events, l.Event)
 			run.Length = l.Event.At
 		case l.Fault != nil:
 			run.Faults = append(run.Faults, *l.Fault)
@@ -218,7 +220,7 @@ func collectResults(t workerTask, lines []workerRecord, output []byte) workerRes
 			if l.Undecided != "" {
 				r.undecided = fmt.Sprintf("With seed %d, %s", l.Seed, l.Undecided)
 			}
-			if l.Undecided == "" && l.Seed < t.To && (l.Run == nil || l.Run.Finding.DeviationOnly) {
+			if l.Undecided == "" && l.Seed < t.To && (l.Run == nil || !l.Run.Finding.IsViolation()) {
 				r.passed = append(r.passed, l.Seed)
 			}
 			if l.Run != nil {

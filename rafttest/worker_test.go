@@ -24,7 +24,7 @@ func TestFailureSupersedesLaterBatches(t *testing.T) {
 		return (&workerTask{From: from, ResultFile: filepath.Join(s.dir, "1")}).isSuperseded()
 	}
 
-	s.addFinding(&trace.Run{Seed: 20, Finding: &trace.Finding{DeviationOnly: true}})
+	s.addFinding(&trace.Run{Seed: 20, Finding: &trace.Finding{Property: trace.SingleVote}})
 	if isSuperseded(40) {
 		t.Error("a warning has ended a batch")
 	}

@@ -78,7 +78,7 @@ func (g *grader) build(ctx context.Context, r raftPackage, dir string) (program 
 	// The test can't rebuild itself where it runs, so substitute its mutexes now, unless that does not compile.
 	substituted := maps.Clone(replace)
 	if list, err := withOverlay(replace, locks.ListFiles...).Output(); err == nil {
-		_ = locks.Rewrite(list, dir, substituted) // the compiler reports a syntax error better
+		_ = locks.Rewrite(list, dir, substituted) // the compiler reports an unreadable file better
 	}
 
 	program = filepath.Join(dir, "raft.test")

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/rafttest/internal/explain"
 	"github.com/castaway-kv/castaway/rafttest/internal/failure"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
@@ -70,8 +71,7 @@ func (g *grader) evaluate(ctx context.Context, s submission, dir string) (outcom
 		if !hasModule || !hasCompileError(ctx, raft, dir) {
 			return untestable(firstError(text), text), nil
 		}
-		f := &trace.Finding{Summary: firstError(text), Mistake: "the program does not compile"}
-		return fallbackOutcome(resultFailed, 0, f, []byte(text)), nil
+		return fallbackOutcome(row{Result: resultFailed, Sentence: firstError(text)}, []byte(text)), nil
 	}
 	return g.runTest(ctx, program, dir)
 }
@@ -107,7 +107,7 @@ func (g *grader) runTest(ctx context.Context, program, dir string) (outcome, err
 	case err == nil && r.SetupError+r.Untestable != "":
 		return untestable(cmp.Or(r.SetupError, r.Untestable), ""), nil
 	case err != nil, r.Runs == 0, r.Failure == nil && failed != nil: // the test binary crashed or exited early
-		return fallbackOutcome(resultFailed, r.Runs, failure.Crash(output), output), nil
+		return fallbackOutcome(findingRow(failure.Crash(output), r.Runs), output), nil
 	case r.Failure == nil:
 		return outcome{g.passRow(r), text}, nil
 	}
@@ -144,18 +144,22 @@ func (g *grader) passRow(r trace.Result) row {
 
 	remarks := r.Coverage.Remarks(append(missing, r.Coverage.Unobserved()...))
 	for _, w := range r.Warnings {
-		remarks = append(remarks, fmt.Sprintf("Warning (seed %d): %s", w.Seed, w.Finding.Summary))
+		remarks = append(remarks, fmt.Sprintf("%s (seed %d).", explain.Headline(w.Finding), w.Seed))
 	}
 	x.Remark = strings.Join(remarks, " ")
 	return x
 }
 
+func findingRow(f *trace.Finding, runs int) row {
+	return row{Result: resultFailed, Property: string(f.Property), Sentence: f.Last().String(), Runs: runs}
+}
+
 // failureRow converts r, the result of a failed test, to a row of results.csv. r.Failure must not be nil.
 func failureRow(r trace.Result) row {
-	f := r.Failure.Finding
-	x := row{
-		Result: resultFailed, Property: f.Property, Mistake: f.Mistake, Sentence: f.Summary,
-		Seed: strconv.FormatUint(r.Failure.Seed, 10), Runs: r.Runs,
+	x := findingRow(r.Failure.Finding, r.Runs)
+	x.Seed = strconv.FormatUint(r.Failure.Seed, 10)
+	if first := cmp.Or(r.Failure.Deviations...); first != nil {
+		x.Deviation = string(first.Property)
 	}
 
 	var numbers []string
@@ -170,19 +174,12 @@ func failureRow(r trace.Result) row {
 // untestable returns the outcome of a submission that the test can't run, although it may be correct. summary gives
 // the reason in one sentence, and output is the go command's output, if any.
 func untestable(summary, output string) outcome {
-	return fallbackOutcome(resultUntestable, 0, &trace.Finding{Summary: summary}, []byte(output))
+	return fallbackOutcome(row{Result: resultUntestable, Sentence: summary}, []byte(output))
 }
 
 // timeoutOutcome returns the outcome of a submission whose build or test has timed out.
 func (g *grader) timeoutOutcome() outcome {
 	return untestable(fmt.Sprintf("There is no result after %v.", g.timeout), "")
-}
-
-// fallbackOutcome returns the outcome of a submission whose test wrote no HTML report, with a minimal report of f and
-// output. result is a value of the result column, such as resultFailed.
-func fallbackOutcome(result string, runs int, f *trace.Finding, output []byte) outcome {
-	r := row{Result: result, Property: f.Property, Mistake: f.Mistake, Sentence: f.Summary, Runs: runs}
-	return outcome{r, fallbackReport(r, f, output)}
 }
 
 // firstError returns the first line of a compiler's output that names an error.

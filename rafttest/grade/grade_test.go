@@ -136,15 +136,15 @@ func TestGrade(t *testing.T) {
 	for _, want := range []row{
 		{ID: "Zoë [7], B.Sc.", Result: resultPassed, Runs: 5},
 		{ID: "bob", Result: resultFailed, Property: "Liveness", Seed: "2"},
-		{ID: "carol", Result: resultFailed, Property: "Liveness", Mistake: "the lock is held during an RPC", Seed: "0"},
+		{ID: "carol", Result: resultFailed, Property: "Liveness", Seed: "0"},
 		{ID: "dan", Result: resultFailed, Sentence: "./raft.go:28:25: undefined: undefined"},
-		{ID: "eve", Result: resultFailed, Property: "Exit", Sentence: "The program has ended the process. It has printed: “the disk is empty”."},
-		{ID: "frank", Result: resultFailed, Property: "NoPanic", Sentence: "init() panics: not today."},
+		{ID: "eve", Result: resultFailed, Property: "NoPanic", Sentence: "the process ends. Its last output is: the disk is empty"},
+		{ID: "frank", Result: resultFailed, Property: "NoPanic", Sentence: "the program panics: not today"},
 		{ID: "grace", Result: resultUntestable, Sentence: "There is nothing to test: no package has the labs' function Make."},
 	} {
 		got := rows[want.ID]
 		if got.Result != want.Result || got.Property != want.Property || (got.Seed != want.Seed && want.Seed != "") ||
-			(want.Mistake != "" && got.Mistake != want.Mistake) || (want.Sentence != "" && got.Sentence != want.Sentence) {
+			(want.Sentence != "" && got.Sentence != want.Sentence) {
 			t.Errorf("%s\n got %+v\nwant %+v", want.ID, got, want)
 		}
 

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/markup"
-	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
 // formatResultCounts formats the number of submissions with each result: "passed: 131, failed: 48, incomplete: 2".
@@ -28,8 +27,8 @@ func formatResultCounts(rows []row) string {
 	return strings.Join(parts, ", ")
 }
 
-// groupByMistake groups the rows of failed submissions by mistake, the most frequent mistake first.
-func groupByMistake(rows []row) [][]row {
+// groupByFinding groups the rows of failed submissions by their finding, the most frequent first.
+func groupByFinding(rows []row) [][]row {
 	groups := map[string][]row{}
 	for _, r := range rows {
 		if r.Result == resultFailed {
@@ -48,9 +47,9 @@ func writeIndex(name string, rows []row) error {
 	w := markup.NewPage("Results", "")
 	w.Printf("<h1>%d submissions</h1>\n<p>%s</p>\n", len(rows), formatResultCounts(rows))
 
-	if groups := groupByMistake(rows); len(groups) > 0 {
+	if groups := groupByFinding(rows); len(groups) > 0 {
 		w.Printf("<h2>What to explain again</h2>\n")
-		w.Table("runs", "Students", "Mistake", "Who")
+		w.Table("runs", "Students", "Finding", "Who")
 		for _, group := range groups {
 			who := link(group[0])
 			for _, r := range group[1:] {
@@ -62,9 +61,9 @@ func writeIndex(name string, rows []row) error {
 	}
 
 	w.Printf("<h2>All submissions</h2>\n")
-	w.Table("runs", "Submission", "Result", "Mistake", "What happened")
+	w.Table("runs", "Submission", "Result", "Property", "What happened")
 	for _, r := range rows {
-		w.Row("", link(r), r.Result, r.Mistake, cmp.Or(r.Sentence, r.Remark))
+		w.Row("", link(r), r.Result, r.Property, cmp.Or(r.Sentence, r.Remark))
 	}
 	w.EndTable()
 	return os.WriteFile(name, []byte(w.String()), 0o644)
@@ -81,25 +80,16 @@ func link(r row) *markup.Writer {
 // maxOutputBytes limits the program output that a report shows.
 const maxOutputBytes = 10_000
 
-// fallbackReport returns a minimal HTML report of failure f and the program's output, for a submission whose test
-// wrote no report.
-func fallbackReport(r row, f *trace.Finding, output []byte) []byte {
+// fallbackOutcome returns the outcome of a submission whose test wrote no report. Its page has the program's output.
+func fallbackOutcome(r row, output []byte) outcome {
 	if len(output) > maxOutputBytes {
 		output = append([]byte("…"), output[len(output)-maxOutputBytes:]...)
 	}
 
 	w := markup.NewPage(r.Result, "")
-	optional := func(format, text string) {
-		if text != "" {
-			w.Printf(format, text)
-		}
+	w.Printf("<p>%s</p>\n<h1>%s</h1>\n", r.Result, r.Sentence)
+	if len(output) > 0 {
+		w.Printf("<h2>Output</h2><pre>%s</pre>\n", string(output))
 	}
-
-	w.Printf("<p>%s</p>\n<h1>%s</h1>\n", r.Result, f.Summary)
-	optional("<p>The evidence shows: <b>%s</b>.</p>\n", f.Mistake)
-	optional("<pre>%s</pre>\n", strings.Join(f.Locations, "\n"))
-	optional("<p>%s</p>\n", f.Rule)
-	optional("<p><b>Why it matters.</b> %s</p>\n", f.Consequence)
-	optional("<h2>Output</h2><pre>%s</pre>\n", string(output))
-	return []byte(w.String())
+	return outcome{r, []byte(w.String())}
 }

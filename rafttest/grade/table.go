@@ -24,9 +24,9 @@ const (
 // row is the line of results.csv for one submission.
 type row struct {
 	ID, Result string
-	// Property is the violated property, Mistake what the run proves, and Sentence a summary of the failure. All are
-	// empty if the submission passed.
-	Property, Mistake, Sentence string
+	// Property is the violated property, and Sentence the last event that contradicts it, or an error. Deviation is a
+	// rule of Figure 2 from which the same run deviates. All are empty if the submission passed.
+	Property, Deviation, Sentence string
 	// Seed and Faults are the values of -castaway.seed and -castaway.faults that reproduce the failing run.
 	Seed, Faults string
 	Runs         int
@@ -39,28 +39,33 @@ type row struct {
 
 // columns is the header row of results.csv.
 var columns = []string{
-	"id", "result", "property", "mistake", "sentence", "seed", "faults", "runs", "seconds", "page", "remark",
+	"id", "result", "property", "deviation", "sentence", "seed", "faults", "runs", "seconds", "page", "remark",
 }
 
 // fields returns r as a CSV record, in the order of columns.
 func (r *row) fields() []string {
 	return []string{
-		r.ID, r.Result, r.Property, sanitizeCell(r.Mistake), sanitizeCell(r.Sentence), r.Seed, r.Faults,
+		r.ID, r.Result, r.Property, sanitizeCell(r.Deviation), sanitizeCell(r.Sentence), r.Seed, r.Faults,
 		strconv.Itoa(r.Runs), fmt.Sprintf("%.1f", r.Seconds), r.Page, sanitizeCell(r.Remark),
 	}
 }
 
-// groupName returns the heading under which index.html lists a failed submission: usually the mistake.
-func (r *row) groupName() string { return cmp.Or(r.Mistake, r.Property+" is violated") }
+// groupName returns the heading under which index.html lists a failed submission.
+func (r *row) groupName() string {
+	if r.Deviation != "" {
+		return r.Property + ", after a deviation from " + r.Deviation
+	}
+	return cmp.Or(r.Property, "the program does not compile")
+}
 
 // formatResult summarizes a submission's result for the line that is printed when it has been graded.
 func (r *row) formatResult() string {
-	return strings.TrimSuffix(r.Result+": "+cmp.Or(r.Mistake, r.Sentence, r.Remark), ": ")
+	return strings.TrimSuffix(r.Result+": "+cmp.Or(r.Property, r.Sentence, r.Remark), ": ")
 }
 
 // parseRow parses one record of results.csv. Its fields are in the order of columns.
 func parseRow(fields []string) (r row, err error) {
-	for i, f := range []*string{&r.ID, &r.Result, &r.Property, &r.Mistake, &r.Sentence, &r.Seed, &r.Faults} {
+	for i, f := range []*string{&r.ID, &r.Result, &r.Property, &r.Deviation, &r.Sentence, &r.Seed, &r.Faults} {
 		*f = fields[i]
 	}
 	r.Page, r.Remark = fields[9], fields[10]

@@ -79,4 +79,4 @@ test-platforms: bin/tools/testreport ## Equal hashes on 32 bits and in wasm, and
 
 # Hashes, slim, stack traces, virtual time and net/http. The GODEBUG above is that of a module that declares go 1.27.
 DEPENDS_ON_RUNTIME := ./examples ./wasm ./tools/slim ./internal/goruntime ./server/api \
-	./rafttest/sync ./rafttest/internal/{failure,locks,rafts,virtual}
+	./rafttest/internal/{failure,locks,rafts,virtual}

@@ -4,56 +4,43 @@ import (
 	"cmp"
 	"slices"
 	"sort"
+	"strings"
 	"time"
 
 	"github.com/castaway-kv/castaway/linearize"
-	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
-
-// Linearizability is the property that Check checks: each operation appears to take effect atomically between its
-// call and its return.
-const Linearizability = "Linearizability"
 
 // IsDecided reports whether the linearizability checker reaches a verdict on ops within its step budget. If not, a nil
 // result of Check proves nothing.
-func IsDecided(ops []*Operation) bool { return verdict(ops, 0).Result != linearize.Undecided }
+func IsDecided(ops []*Operation) bool { return verdict(ops).Result != linearize.Undecided }
 
-// Check explains why a client history is not linearizable, or returns nil if it finds no violation.
-func Check(ops []*Operation) *trace.Finding {
+// Check returns a few operations that show that a history is not linearizable, or none if it finds no violation.
+func Check(ops []*Operation) (conflicting []*Operation) {
 	if !isViolation(ops) {
 		return nil
 	}
 
-	ops, violating := shortestViolatingPrefix(ops)
-	cause, affected := diagnose(ops, violating)
-	if affected.Kind == Get {
-		// A stale read is the wrong response, even if only a later one has proved that.
-		violating = affected
+	ops, last := shortestViolatingPrefix(ops)
+	core := linearize.FindModelCore(storeModel, toEvents(ops), verdict(ops), linearize.Options{})
+	for i, o := range ops {
+		// A write is shown if a response ends with its value, or has it twice.
+		showsWrite := func(j int) bool {
+			read := ops[j].Response.Value
+			return o.Kind != Get && (strings.HasSuffix(read, o.Value) || strings.Count(read, o.Value) > 1)
+		}
+		if o == last || slices.Contains(core.Operations, i) || slices.ContainsFunc(core.Operations, showsWrite) {
+			conflicting = append(conflicting, o)
+		}
 	}
-
-	conflicting := conflictingOps(ops, affected, violating)
-	f := &trace.Finding{Property: Linearizability, Summary: formatViolation(cause, affected, violating, conflicting)}
-	cause.Explain(f)
-	for _, o := range conflicting {
-		f.Steps = append(f.Steps, operationStep(o))
-		f.Subject.Value = cmp.Or(f.Subject.Value, o.Value) // the affected operation is the first
-	}
-	trace.SortSteps(f.Steps)
-	return f
+	return conflicting
 }
 
-// verdict checks the history ops with a budget of steps, or with the default one if that is 0.
-func verdict(ops []*Operation, steps int64) linearize.Verdict {
-	return linearize.CheckModel(storeModel, toEvents(ops), linearize.Options{Steps: steps})
+func verdict(ops []*Operation) linearize.Verdict {
+	return linearize.CheckModel(storeModel, toEvents(ops), linearize.Options{})
 }
 
 // isViolation reports whether the checker proves that the history ops is not linearizable.
-func isViolation(ops []*Operation) bool { return verdict(ops, 0).Result == linearize.Violation }
-
-// isClearlyLinearizable reports whether the checker finds a linearization of ops within a small step budget.
-func isClearlyLinearizable(ops []*Operation) bool {
-	return verdict(ops, 50_000).Result == linearize.Linearizable
-}
+func isViolation(ops []*Operation) bool { return verdict(ops).Result == linearize.Violation }
 
 // shortestViolatingPrefix returns the shortest prefix of the history ops that is not linearizable, and the operation
 // whose response ends that prefix.
@@ -92,17 +79,4 @@ func modifiedCopy(o *Operation, change func(*Operation)) *Operation {
 	c := *o
 	change(&c)
 	return &c
-}
-
-// conflictingOps returns the operations to show in a report: suspects, plus a small subset of ops whose responses
-// contradict each other.
-func conflictingOps(ops []*Operation, suspects ...*Operation) []*Operation {
-	core := linearize.FindModelCore(storeModel, toEvents(ops), verdict(ops, 0), linearize.Options{})
-	conflicting := slices.Compact(suspects)
-	for _, i := range core.Operations {
-		if !slices.Contains(conflicting, ops[i]) {
-			conflicting = append(conflicting, ops[i])
-		}
-	}
-	return conflicting
 }

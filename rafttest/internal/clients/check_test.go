@@ -1,7 +1,7 @@
 package clients
 
 import (
-	"strings"
+	"slices"
 	"testing"
 	"time"
 )
@@ -20,8 +20,6 @@ func completedOp(client int, do Kind, key, value string, call, end time.Duration
 }
 
 func TestCheck(t *testing.T) {
-	again := func(o *Operation) { o.Attempts = 2 }
-	atOnce := func(o *Operation) { o.RepliedLocally = true }
 	waits := func(o *Operation) { o.Outcome, o.Return = Pending, 0 }
 	version := func(expected uint64) func(*Operation) {
 		return func(o *Operation) { o.Kind, o.Version = PutVersion, expected }
@@ -29,52 +27,49 @@ func TestCheck(t *testing.T) {
 
 	a1, b2 := completedOp(0, Append, "x", "a1 ", 1, 2), completedOp(1, Append, "x", "b2 ", 3, 4)
 	for name, test := range map[string]struct {
-		history           []*Operation
-		sentence, mistake string
+		history []*Operation
+		// write is the value of an operation that must be shown, beside the last one.
+		write string
 	}{
 		"linearizable": {history: []*Operation{a1, b2, completedOp(2, Get, "x", "a1 b2 ", 5, 6)}},
 		"no response, but applied": {
 			history: []*Operation{modifiedCopy(a1, waits), b2, completedOp(2, Get, "x", "b2 ", 5, 6), completedOp(2, Get, "x", "b2 a1 ", 7, 8)},
 		},
 		"twice": {
-			[]*Operation{modifiedCopy(a1, again), b2, completedOp(2, Get, "x", "a1 b2 a1 ", 5, 6)},
-			"Client c has read x, and “a1” is there twice. Client a has appended it once.", "applied twice",
+			[]*Operation{a1, b2, completedOp(2, Get, "x", "a1 b2 a1 ", 5, 6)},
+			"a1 ",
 		},
 		"put twice": {
-			[]*Operation{modifiedCopy(completedOp(0, Put, "x", "a1 ", 1, 2), again), b2, completedOp(2, Get, "x", "a1 ", 5, 6)},
-			"Client c has read x without “b2”, which client b had already written.", "",
+			[]*Operation{completedOp(0, Put, "x", "a1 ", 1, 2), b2, completedOp(2, Get, "x", "a1 ", 5, 6)},
+			"b2 ",
 		},
 		"old read": {
-			[]*Operation{a1, b2, modifiedCopy(completedOp(2, Get, "x", "a1 ", 5, 6), atOnce)},
-			"Client c has read x without “b2”, which client b had already written.", "a stale read",
+			[]*Operation{a1, b2, completedOp(2, Get, "x", "a1 ", 5, 6)},
+			"b2 ",
 		},
 		"older than another read": {
 			[]*Operation{
-				a1, modifiedCopy(completedOp(1, Put, "x", "b2 ", 3, 0), waits), completedOp(0, Get, "x", "b2 ", 5, 6), modifiedCopy(completedOp(2, Get, "x", "a1 ", 7, 8), atOnce),
+				a1, modifiedCopy(completedOp(1, Put, "x", "b2 ", 3, 0), waits), completedOp(0, Get, "x", "b2 ", 5, 6), completedOp(2, Get, "x", "a1 ", 7, 8),
 			},
-			"Client c has read an older value of x than client a before.", "a stale read",
-		},
-		"lost": {
-			[]*Operation{a1, modifiedCopy(b2, atOnce), completedOp(2, Get, "x", "a1 ", 5, 6)},
-			"Client c has read x without “b2”, which client b had already written.", "is then missing",
+			"b2 ",
 		},
 		"other key": {
 			[]*Operation{a1, b2, completedOp(2, Get, "y", "a1 b2 ", 5, 6)},
-			"Client c has read y, and got what was written to x.", "",
+			"b2 ",
 		},
 		"one version for two": {
 			[]*Operation{modifiedCopy(completedOp(0, Put, "x", "a1 ", 1, 2), version(0)), modifiedCopy(completedOp(1, Put, "x", "b2 ", 3, 4), version(0))},
-			"Client b got a response that no order of all operations explains: put “b2” into x if its version is 0: done.", "",
+			"a1 ",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := Check(test.history)
-			switch {
-			case f == nil && test.sentence != "":
-				t.Error("nothing was found")
-			case f != nil && (f.Summary != test.sentence || !strings.Contains(f.Mistake, test.mistake) ||
-				(test.mistake == "" && f.Mistake != "")):
-				t.Errorf("found: %s\nmistake: %s", f.Summary, f.Mistake)
+			shown := Check(test.history)
+			if test.write == "" && len(shown) == 0 {
+				return
+			}
+			hasWrite := slices.ContainsFunc(shown, func(o *Operation) bool { return o.Value == test.write })
+			if test.write == "" || !hasWrite || !slices.Contains(shown, test.history[len(test.history)-1]) {
+				t.Errorf("got %v", shown)
 			}
 		})
 	}

@@ -1,13 +1,12 @@
-// Package clients checks the history of a key-value service for linearizability, and diagnoses violations.
-//
-// The diagnosis tests hypotheses by editing the history. For example, if it becomes linearizable once a retried write
-// may take effect a second time, the service probably does not deduplicate requests.
+// Package clients checks the history of a key-value service for linearizability.
 package clients
 
 import (
 	"fmt"
-	"strings"
+	"strconv"
 	"time"
+
+	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
 // Operation is one call of a client, including all its retries.
@@ -22,12 +21,12 @@ type Operation struct {
 	Call, Return time.Duration
 	Outcome      Outcome
 	Response     Response
+	// Called and Returned are the events of the call and of its response.
+	Called, Returned *trace.Event
 	// Attempts counts the requests that the client has sent for this operation.
 	Attempts int
-	// Member is the ID of the last member that replied to the client, or -1 if none has.
+	// Member is the ID of the last member whose reply has reached the client, or -1 if none has.
 	Member int
-	// RepliedLocally is set if the last member to reply did so instantly, without a round trip to any other member.
-	RepliedLocally bool
 }
 
 // Response is the result of an operation.
@@ -64,48 +63,31 @@ const (
 // Name returns the display name of the client with the given index: "a" for 0, "b" for 1.
 func Name(client int) string { return string(rune('a' + client)) }
 
-// String describes the operation without its response: append “b7” to x.
+// String formats the call: Append(x, "b7 ").
 func (o *Operation) String() string {
-	value := formatValue(o.Value)
 	switch o.Kind {
 	case Put:
-		return fmt.Sprintf("put %s into %s", value, o.Key)
+		return fmt.Sprintf("Put(%s, %q)", o.Key, o.Value)
 	case Append:
-		return fmt.Sprintf("append %s to %s", value, o.Key)
+		return fmt.Sprintf("Append(%s, %q)", o.Key, o.Value)
 	case PutVersion:
-		return fmt.Sprintf("put %s into %s if its version is %d", value, o.Key, o.Version)
+		return fmt.Sprintf("Put(%s, %q, version %d)", o.Key, o.Value, o.Version)
 	case Get:
 	}
-	return "get " + o.Key
+	return "Get(" + o.Key + ")"
 }
 
-// formatResult describes the operation's outcome and response.
-func (o *Operation) formatResult() string {
+// FormatResult formats what the call has returned.
+func (o *Operation) FormatResult() string {
 	switch {
-	case o.Outcome == Pending:
-		return "no response"
-	case o.Outcome == Indeterminate:
+	case o.Outcome != Completed:
 		return "outcome unknown"
 	case o.Response.VersionMismatch:
 		return "version mismatch"
 	case o.Kind != Get:
 		return "done"
 	case o.Response.Version > 0:
-		return fmt.Sprintf("%s, version %d", formatValue(o.Response.Value), o.Response.Version)
+		return fmt.Sprintf("%q, version %d", o.Response.Value, o.Response.Version)
 	}
-	return formatValue(o.Response.Value)
-}
-
-// formatValue quotes value for a report. Only the last words of a long value are kept, because appends change the end.
-func formatValue(value string) string {
-	const maxWords = 8
-	words := strings.Fields(value)
-	if len(words) == 0 {
-		return "nothing"
-	}
-	ellipsis := ""
-	if len(words) > maxWords {
-		words, ellipsis = words[len(words)-maxWords:], "… "
-	}
-	return "“" + ellipsis + strings.Join(words, " ") + "”"
+	return strconv.Quote(o.Response.Value)
 }

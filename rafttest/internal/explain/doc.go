@@ -1,6 +1,7 @@
-// Package explain describes a failed run, as text and as an HTML page: the violation, its steps, and diagrams.
+// Package explain reports a run with a finding, as text and as an HTML page.
 //
-//	trace.Run ─► replay: the members at any moment ─► figures, diagrams, tables ─► one HTML file
+// A report consists of recorded events, and of the fixed text of their property. This package only selects and arranges
+// the events. A poor selection can make a report less useful, but not false.
 //
 // The page loads nothing and runs no script. All text from the run is escaped: see package markup.
 package explain

@@ -8,92 +8,127 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// Text describes a failed run for the test's output.
-func Text(run *trace.Run) string {
-	var b strings.Builder
-	f := run.Finding
-	switch {
-	case f.DeviationOnly:
-		fmt.Fprintln(&b, "Warning:", f.Summary, "That differs from Figure 2, but no property was violated.")
-	case f.Property == "NoPanic" || f.Property == "Exit" || f.Property == "DataRace":
-		fmt.Fprintln(&b, f.Summary)
-	default:
-		fmt.Fprintf(&b, "%s That violates %s.\n", f.Summary, f.Property)
+// section is a part of a report. The text and the page have the same ones.
+type section struct {
+	title, introduction string
+	events              []*trace.Event
+	lines               []string
+	advice              string
+}
+
+// Headline names a finding: "ElectionSafety is violated".
+func Headline(f *trace.Finding) string {
+	if f.IsViolation() {
+		return fmt.Sprintf("%s is violated", f.Property)
+	}
+	return fmt.Sprintf("Warning: the run deviates from %s, a rule of Figure 2", f.Property)
+}
+
+func sections(run *trace.Run) []section {
+	list := []section{findingSection(Headline(run.Finding), run.Finding)}
+	for _, f := range run.Deviations {
+		title := fmt.Sprintf("Possibly related: the run deviates from %s, a rule of Figure 2", f.Property)
+		list = append(list, findingSection(title, f))
 	}
 
-	if f.Mistake != "" {
-		fmt.Fprintf(&b, "\nThe evidence shows: %s.\n", f.Mistake)
-	} else {
-		b.WriteString("\nThe cause is unknown.\n")
+	if notes := formatNotes(run); len(notes) > 0 {
+		list = append(list, section{title: "Notes", lines: notes})
 	}
-	steps, end := orderedSteps(run)
-	b.WriteString(formatSteps(steps))
-	for _, line := range slices.Concat(f.Locations, notes(run)) {
-		fmt.Fprintf(&b, "  %s\n", line)
+	if run.Members > 0 { // a data race belongs to no run
+		list = append(list, faultSection(run))
 	}
 
-	if f.Rule != "" {
-		fmt.Fprintln(&b, "The rule:", strings.TrimSuffix(f.Rule+" ("+f.RuleSource+")", " ()"))
+	if events := history(run); len(events) > 0 {
+		list = append(list, section{
+			title: "Selected events", events: events,
+			introduction: "“Has” shows the variables that differ from the last reading, and the line at which they were read.",
+		})
 	}
-	if f.Consequence != "" {
-		fmt.Fprintf(&b, "Why it matters: %s\n", f.Consequence)
+	if lines := lastVariables(run); len(lines) > 0 {
+		list = append(list, section{title: "The variables, as last read", lines: lines})
 	}
-	if run.Unrepeatable {
-		fmt.Fprintf(&b, "\n%s\n", unrepeatable)
-	}
-	if run.Members == 0 { // a data race belongs to no run
-		return b.String()
-	}
+	return list
+}
 
-	fmt.Fprintf(&b, "\nSeed %d, %d members. ", run.Seed, run.Members)
+func findingSection(title string, f *trace.Finding) section {
+	d := trace.Properties[f.Property]
+	s := section{title: title, introduction: d.Statement, advice: "Usual causes in Rafts in general: " + d.UsualCauses}
+	for i := range f.Events {
+		s.events = append(s.events, &f.Events[i])
+	}
+	return s
+}
+
+func faultSection(run *trace.Run) section {
+	s := section{title: fmt.Sprintf("Seed %d, %d members", run.Seed, run.Members), introduction: "The faults:"}
 	switch n := len(run.Faults); {
-	case n == 0 && !run.Unrepeatable:
-		b.WriteString("It happens without any fault.\n")
+	case n == 0:
+		s.introduction = "The run has no faults."
 	case n < run.PlannedFaults:
-		fmt.Fprintf(&b, "Of %d faults, these suffice:\n", run.PlannedFaults)
-	default:
-		b.WriteString("The faults:\n")
-	}
-	for _, x := range run.Faults {
-		fmt.Fprintf(&b, "  %-22s  %s\n", formatPeriod(x), x.Text)
+		s.introduction = fmt.Sprintf("Of %d faults, these suffice:", run.PlannedFaults)
 	}
 
-	if run.ShrinkingStopped {
-		b.WriteString("Shrinking stopped early, so fewer faults may suffice. -castaway.shrink=10m allows longer.\n")
+	for _, f := range run.Faults {
+		period := "always"
+		if f.To > 0 {
+			period = trace.FormatTime(f.From) + " to " + trace.FormatTime(f.To)
+		}
+		s.lines = append(s.lines, fmt.Sprintf("%-22s  %s", period, f.Text))
 	}
 
-	if title, chain := causalChain(run, end); len(chain) > 0 {
-		fmt.Fprintf(&b, "\n%s:\n%s", title, formatSteps(chain))
+	s.lines = slices.Compact(s.lines)
+
+	if run.Unrepeatable {
+		s.advice = "This run did not repeat, so its faults were not reduced, and the command may pass. The seed does " +
+			"not control simultaneous timers, select, the order of maps, other random sources, or a busy machine."
+	} else if run.ShrinkingStopped {
+		s.advice = "Shrinking stopped early, so fewer faults may suffice. -castaway.shrink=10m allows longer."
+	}
+	return s
+}
+
+func formatNotes(run *trace.Run) (list []string) {
+	for _, problem := range run.Unreadable {
+		list = append(list, "Unreadable: "+problem+". Declare its fields with rafttest.Decode.")
+	}
+	for _, name := range run.Unexported {
+		list = append(list, name+" is unexported (lowercase), so it is never sent.")
+	}
+	if run.HasEmptyDisks {
+		list = append(list, "No member has any saved state. If your Raft can't save yet, use -castaway.part=log.")
+	}
+	return list
+}
+
+// Text describes a run with a finding for the test's output.
+func Text(run *trace.Run) string {
+	var parts []string
+	for _, s := range sections(run) {
+		text := strings.TrimSpace(s.title+". "+s.introduction) + "\n" + formatEvents(s.events)
+		for _, line := range s.lines {
+			text += "  " + line + "\n"
+		}
+		parts = append(parts, strings.TrimSpace(text+s.advice)+"\n")
+	}
+	return strings.Join(parts, "\n")
+}
+
+func formatEvents(events []*trace.Event) string {
+	var b strings.Builder
+	for _, e := range events {
+		fmt.Fprintf(&b, "%11s  %v\n", formatWhen(e), e)
+		if len(e.Code) > 0 {
+			fmt.Fprintf(&b, "%17s%s\n", "", formatCode(e))
+		}
 	}
 	return b.String()
 }
 
-// formatPeriod says when f was in effect.
-func formatPeriod(f trace.Fault) string {
-	if f.To == 0 {
-		return "always"
+func formatWhen(e *trace.Event) string {
+	if e.Number == 0 {
+		return ""
 	}
-	return formatTime(f.From) + " to " + formatTime(f.To)
+	return trace.FormatTime(e.At)
 }
 
-// formatSteps returns a line for each step.
-func formatSteps(steps []trace.Step) (text string) {
-	for _, s := range steps {
-		if s.Member >= 0 {
-			s.Text = fmt.Sprintf("member %d %s", s.Member, s.Text)
-		}
-		text += fmt.Sprintf("  %9s  %s\n", formatTime(s.At), s.Text)
-	}
-	return text
-}
-
-// notes returns the notes of run's finding, and says which of its messages could not be read.
-func notes(run *trace.Run) []string {
-	list := slices.Clone(run.Finding.Notes)
-	for _, e := range run.Events {
-		if e.Problem != "" {
-			list = appendUnique(list, "Unreadable: "+e.Problem+". Declare its fields with rafttest.Decode.")
-		}
-	}
-	return list
-}
+func formatCode(e *trace.Event) string { return strings.Join(e.Code, " ← ") }

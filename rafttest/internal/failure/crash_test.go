@@ -11,12 +11,13 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/rafttest/internal/locks"
+	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
 // crashCase is a program that terminates its process, with the expected finding.
 type crashCase struct {
-	run               func(rf *student)
-	property, mistake string
+	run      func(rf *student)
+	property trace.Property
 	// code has a part of the first line that the finding must name.
 	code string
 }
@@ -63,16 +64,15 @@ func (rf *student) retry(n int) int {
 var crashCases = map[string]crashCase{
 	"previous entry": {
 		func(rf *student) { rf.AppendEntries(&appendEntriesArgs{7}) },
-		"NoPanic", "", "rf.log[args.PrevLogIndex]",
+		trace.NoPanic, "rf.log[args.PrevLogIndex]",
 	},
-	// An index outside of the log has many causes, and the names in the line don't tell which.
-	"next entry":   {func(rf *student) { rf.sendEntries(0) }, "NoPanic", "", "rf.log[rf.nextIndex[peer]:]"},
-	"commit index": {func(rf *student) { rf.applyAll() }, "NoPanic", "", "rf.log[index-rf.lastIndex]"},
+	"next entry":   {func(rf *student) { rf.sendEntries(0) }, trace.NoPanic, "rf.log[rf.nextIndex[peer]:]"},
+	"commit index": {func(rf *student) { rf.applyAll() }, trace.NoPanic, "rf.log[index-rf.lastIndex]"},
 	"before the log": {
-		func(rf *student) { rf.readAt(-1) }, "NoPanic", "", "rf.log[index-rf.lastIndex]",
+		func(rf *student) { rf.readAt(-1) }, trace.NoPanic, "rf.log[index-rf.lastIndex]",
 	},
-	"nil pointer": {func(rf *student) { rf.next.commitIndex = 1 }, "NoPanic", "", "rf.next.commitIndex"},
-	"own panic":   {func(*student) { panic("two leaders") }, "NoPanic", "", `panic("two leaders")`},
+	"nil pointer": {func(rf *student) { rf.next.commitIndex = 1 }, trace.NoPanic, "rf.next.commitIndex"},
+	"own panic":   {func(*student) { panic("two leaders") }, trace.NoPanic, `panic("two leaders")`},
 	"two writers": {
 		func(rf *student) {
 			rf.sessions = map[int]int{}
@@ -85,14 +85,14 @@ var crashCases = map[string]crashCase{
 			}
 			select {}
 		},
-		"DataRace", "data is shared without a lock", "rf.sessions[1]++",
+		trace.NoPanic, "rf.sessions[1]++",
 	},
 	"unlocked twice": {
 		func(*student) {
 			a, _ := newRafts()
 			a.mu.Unlock()
 		},
-		"NoPanic", "a lock that is not held is released", "a.mu.Unlock()",
+		trace.NoPanic, "a.mu.Unlock()",
 	},
 	"a deferred unlock during a panic": {
 		func(*student) {
@@ -101,18 +101,18 @@ var crashCases = map[string]crashCase{
 			defer mu.Unlock()
 			_ = log[len(log)-1]
 		},
-		"NoPanic", "", "log[len(log)-1]",
+		trace.NoPanic, "log[len(log)-1]",
 	},
 	"recursion": {
 		func(rf *student) {
 			debug.SetMaxStack(1 << 16)
 			rf.retry(1)
 		},
-		"NoPanic", "a recursion overflows the stack", "retry(n",
+		trace.NoPanic, "retry(n",
 	},
-	"memory": {func(rf *student) { rf.log = make([]int, 1<<44+rf.commitIndex) }, "NoPanic", "", "make([]int"},
-	"race":   {func(*student) { raceForTerm() }, "DataRace", "data is shared without a lock", "term++"},
-	"fatal":  {func(*student) { log.Fatal("the log is inconsistent") }, "Exit", "", ""},
+	"memory": {func(rf *student) { rf.log = make([]int, 1<<44+rf.commitIndex) }, trace.NoPanic, "make([]int"},
+	"race":   {func(*student) { raceForTerm() }, trace.NoDataRace, "term++"},
+	"fatal":  {func(*student) { log.Fatal("the log is inconsistent") }, trace.NoPanic, ""},
 }
 
 // TestMain runs one of the programs if this process is a child.
@@ -145,14 +145,13 @@ func TestCrash(t *testing.T) {
 
 			f := Crash(output)
 			t.Logf("%+v", f)
-			if f.Property != c.property || f.Mistake != c.mistake {
-				t.Errorf("got %s, %q, want %s, %q\n%s", f.Property, f.Mistake, c.property, c.mistake, output)
+			if f.Property != c.property {
+				t.Errorf("got %s, want %s\n%s", f.Property, c.property, output)
 			}
 			if c.code != "" {
-				f.Locations = f.Locations[:min(1, len(f.Locations))]
-				checkLocations(t, f, []string{c.code})
-			} else if !strings.Contains(f.Summary, "the log is inconsistent") {
-				t.Errorf("the last line is missing: %s", f.Summary)
+				checkLine(t, &f.Events[0], c.code)
+			} else if !strings.Contains(f.Last().Value, "the log is inconsistent") {
+				t.Errorf("the last line is missing: %s", f.Last().Value)
 			}
 		})
 	}

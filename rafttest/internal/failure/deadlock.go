@@ -2,6 +2,7 @@ package failure
 
 import (
 	"cmp"
+	"reflect"
 	"runtime"
 	"slices"
 	"strings"
@@ -11,124 +12,77 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// lockWait describes a goroutine that can't acquire a lock.
-type lockWait struct {
-	cause deadlockCause
-	// holder and waiter are where these goroutines are blocked, and lockedAt is where the holder took the lock.
-	holder, lockedAt, waiter goruntime.Frame
-}
+// Deadlock returns the events of one chain of waits: who waits for a mutex, who holds it, and where that goroutine is.
+// all has every goroutine of the process, or none if their stacks can't be read. isCertain is true if the holders wait
+// for each other or have exited.
+func Deadlock(all []goruntime.Goroutine, waits []locks.Wait) (events []*trace.Event, isCertain bool) {
+	// The order of the goroutines must not decide which chain it is.
+	slices.SortFunc(waits, func(a, b locks.Wait) int {
+		return cmp.Or(a.Waiter.Member.ID-b.Waiter.Member.ID, a.Waiter.Goroutine-b.Waiter.Goroutine)
+	})
 
-func (b lockWait) locations() []string { return locations(b.holder, b.lockedAt, b.waiter) }
-
-// Deadlock explains why the goroutines in waits don't get their locks. all has every goroutine of the process, or none
-// if their stacks can't be read. It returns nil if no holder is known. certain is true if the holders wait for each
-// other or have exited.
-func Deadlock(all []goruntime.Goroutine, waits []locks.Wait) (f *trace.Finding, certain bool) {
-	goroutines := map[int]goruntime.Goroutine{}
-	for _, g := range all {
-		goroutines[g.ID] = g
-	}
-	graph := waitGraph{}
 	for _, w := range waits {
-		graph[w.Waiter.Goroutine] = w.Holder
-	}
-	delete(graph, 0) // unknown goroutines must not look like a single one that waits for itself
-
-	var found []lockWait
-	for _, w := range waits {
-		if w.Holder == nil {
-			continue
-		}
-		cycle := graph.inCycle(w.Waiter.Goroutine)
-		if _, holderWaits := graph[w.Holder.Goroutine]; holderWaits && !cycle {
-			continue // the cause is further down the chain
-		}
-		b := classify(w, cycle, goroutines)
-		certain = certain || cycle || b.cause == notReleased
-		found = append(found, b)
-	}
-	if len(found) == 0 {
-		return nil, false
-	}
-
-	// The lowest cause is the most certain one. Locations break ties, so that the report is reproducible.
-	return slices.MinFunc(found, func(a, b lockWait) int {
-		return cmp.Or(cmp.Compare(a.cause, b.cause), slices.Compare(a.locations(), b.locations()))
-	}).explain(), certain
-}
-
-// waitGraph maps each waiting goroutine to the holder of its lock, which is nil if it is unknown.
-type waitGraph map[int]*locks.Call
-
-// inCycle reports whether a goroutine waits, directly or through others, for itself.
-func (g waitGraph) inCycle(goroutine int) bool {
-	holder := g[goroutine]
-	// The limit ends the walk in a cycle that goroutine is not part of.
-	for steps := 0; holder != nil && steps < len(g); steps++ {
-		if holder.Goroutine == goroutine {
-			return true
-		}
-		holder = g[holder.Goroutine]
-	}
-	return false
-}
-
-// classify finds the cause of w, given whether it is part of a cycle, and all goroutines by their IDs.
-func classify(w locks.Wait, cycle bool, goroutines map[int]goruntime.Goroutine) lockWait {
-	waiter, readable := goroutines[w.Waiter.Goroutine]
-	holder, alive := goroutines[w.Holder.Goroutine]
-	atLock := stackOf(w.Holder.Stack)
-	b := lockWait{holder: userFrame(atLock), lockedAt: userFrame(atLock), waiter: userFrame(stackOf(w.Waiter.Stack))}
-	if alive {
-		b.holder = userFrame(holder)
-	}
-
-	switch {
-	case !readable || w.Holder.Goroutine == 0: // then the holder's absence does not mean that it has exited
-		b.cause = unknownCause
-	case !alive:
-		b.cause = notReleased
-	case !cycle:
-		b.cause = blockedOn(holder, waiter)
-	case inApply(holder) && !inApply(atLock):
-		// The holder took the lock before it called Apply, and the state machine has called back.
-		b.cause = heldDuringApply
-	case holder.ID == waiter.ID:
-		b.cause = takenTwice
-	default:
-		b.cause = lockOrderInversion
-	}
-	return b
-}
-
-// blockedOn returns what g does while it holds a lock that waiter wants.
-func blockedOn(g, waiter goruntime.Goroutine) deadlockCause {
-	callee := slices.IndexFunc(g.Frames, isUserCode) - 1 // what the code under test has called
-	switch {
-	case callee >= 0 && strings.HasSuffix(g.Frames[callee].Function, ").Call"):
-		return heldDuringRPC
-	case g.State == goruntime.OnSleep:
-		return heldDuringSleep
-	case g.State == goruntime.OnWaitGroup:
-		return heldDuringWaitGroup
-	case g.State == goruntime.OnSend && inApply(waiter):
-		return heldDuringApply
-	default:
-		return heldDuringChannelOp
-	}
-}
-
-// inApply reports whether g is in a call that the state machine made back into the Raft.
-func inApply(g goruntime.Goroutine) bool { return g.Calls(rafttestPath + ".(*Node).Apply") }
-
-// locations formats frames, without repetitions.
-func locations(frames ...goruntime.Frame) (list []string) {
-	for _, f := range frames {
-		if !slices.Contains(list, f.String()) {
-			list = append(list, f.String())
+		chain, certain := followWait(w, waits, all)
+		if events == nil || (certain && (!isCertain || len(chain) < len(events))) {
+			events, isCertain = chain, certain
 		}
 	}
-	return list
+	return events, isCertain
+}
+
+// followWait follows the wait-for graph from w. Its results are like those of Deadlock.
+func followWait(w locks.Wait, waits []locks.Wait, all []goruntime.Goroutine) (events []*trace.Event, isCertain bool) {
+	add := func(kind trace.Kind, c *locks.Call, code []string) {
+		events = append(events, &trace.Event{Kind: kind, Member: c.Member.ID, Goroutine: c.Goroutine, Code: code})
+	}
+
+	for visited := map[int]bool{}; !visited[w.Waiter.Goroutine]; {
+		visited[w.Waiter.Goroutine] = true
+		add(trace.AwaitsMutex, w.Waiter, Lines(w.Waiter.Stack))
+		holder := w.Holder
+		if holder == nil || holder.Goroutine == 0 {
+			return events, false
+		}
+		add(trace.HoldsMutex, holder, Lines(holder.Stack))
+
+		next := slices.IndexFunc(waits, func(w locks.Wait) bool { return w.Waiter.Goroutine == holder.Goroutine })
+		alive := slices.IndexFunc(all, func(g goruntime.Goroutine) bool { return g.ID == holder.Goroutine })
+		switch {
+		case next >= 0:
+			w = waits[next]
+		case alive >= 0:
+			return append(events, Blocked(holder.Member.ID, all[alive])), false
+		case len(all) == 0: // then its absence proves nothing
+			return events, false
+		default:
+			add(trace.GoroutineEnded, holder, nil)
+			return events, true
+		}
+	}
+	return events, true
+}
+
+// Blocked returns the event that says where g, a goroutine of a member, is.
+func Blocked(member int, g goruntime.Goroutine) *trace.Event {
+	return &trace.Event{Kind: trace.Blocked, Member: member, Goroutine: g.ID, Code: userLines(g.Frames)}
+}
+
+// Lines returns the innermost lines of the code under test in stack.
+func Lines(stack locks.Stack) []string { return userLines(stackOf(stack).Frames) }
+
+// Declaration returns the line at which a method of the code under test begins, if that is known.
+func Declaration(receiver any, name string) []string {
+	method, ok := reflect.TypeOf(receiver).MethodByName(name)
+	if !ok {
+		return nil
+	}
+	return Lines(locks.Stack{method.Func.Pointer() + 1}) // a stack has return addresses
+}
+
+// IsCourseCode reports whether stack is in the disk or the encoder of MIT's labs, which have mutexes of their own.
+func IsCourseCode(stack locks.Stack) bool {
+	name := userFrame(stackOf(stack)).Function
+	return strings.Contains(name, "(*Persister).") || strings.Contains(name, "labgob.")
 }
 
 // CallingLine returns the innermost line of the code under test in stack: "raft.go:214 in (*Raft).ticker".

@@ -39,20 +39,20 @@ func awaitStall(t *testing.T, run func(), done func(goruntime.Stall) bool) gorun
 }
 
 // diagnose runs the program of d, and returns the results of Deadlock.
-func (d deadlockCase) diagnose(t *testing.T) (f *trace.Finding, certain bool) {
+func (d deadlockCase) diagnose(t *testing.T) (events []*trace.Event, certain bool) {
 	done, never := make(chan bool), make(chan bool)
 	go synctest.Test(t, func(*testing.T) {
 		locks.BeginRun()
-		locks.NewMember(func() {}).Enter()
+		locks.NewMember(0, func() {}).Enter()
 		d.run(newRafts())
 		time.Sleep(time.Minute)
 		all, _ := goruntime.Goroutines()
-		f, certain = Deadlock(all, locks.Stuck(time.Second))
+		events, certain = Deadlock(all, locks.Stuck(time.Second))
 		done <- true
 		<-never
 	})
 	<-done
-	return f, certain
+	return events, certain
 }
 
 func TestDeadlock(t *testing.T) {
@@ -61,18 +61,18 @@ func TestDeadlock(t *testing.T) {
 		for _, setting := range []string{"tracebacklabels=0", "tracebacklabels=1"} {
 			t.Run(d.name+"/"+setting, func(t *testing.T) {
 				t.Setenv("GODEBUG", setting)
-				found, _ := d.diagnose(t)
-				t.Logf("%+v", found)
-				if found.Property != "Liveness" || found.Mistake != d.mistake {
-					t.Errorf("got the mistake %q, want %q", found.Mistake, d.mistake)
+				events, certain := d.diagnose(t)
+				if certain != d.isCertain {
+					t.Errorf("certain: %v, with %v", certain, events)
 				}
-				checkLocations(t, found, d.code)
+				events = slices.DeleteFunc(events, func(e *trace.Event) bool { return e.Kind == trace.GoroutineEnded })
+				checkLine(t, events[len(events)-1], d.code)
 			})
 		}
 	}
 }
 
-// Without readable stacks, no mistake is named, and only a cycle of known goroutines is certain.
+// Without readable stacks, only a cycle of known goroutines is certain.
 func TestUnreadableDumpIsNoEvidence(t *testing.T) {
 	goruntime.SkipIfUnknown(t)
 	defer func() { goruntime.Dump = runtime.Stack }()
@@ -83,25 +83,20 @@ func TestUnreadableDumpIsNoEvidence(t *testing.T) {
 		for _, d := range deadlockCases {
 			f, certain := d.diagnose(t)
 			provable := damaged == "[" && slices.Contains([]string{"twice", "order", "upgrade"}, d.name)
-			if certain != provable || f.Mistake != "" || !strings.Contains(f.Summary, "can't read the stack traces") {
+			if certain != provable {
 				t.Errorf("%s without %q: got %+v, certain: %t", d.name, damaged, f, certain)
 			}
 		}
 	}
 }
 
-// checkLocations checks that the i-th source line in a finding contains parts[i].
-func checkLocations(t *testing.T, f *trace.Finding, parts []string) {
+// checkLine checks that the innermost source line of an event contains part.
+func checkLine(t *testing.T, e *trace.Event, part string) {
 	t.Helper()
-	if len(f.Locations) != len(parts) {
-		t.Fatalf("got the lines %q, want %q", f.Locations, parts)
-	}
-	for i, location := range f.Locations {
-		file, number, _ := strings.Cut(strings.Fields(location)[0], ":")
-		line, _ := strconv.Atoi(number)
-		if text := (goruntime.Frame{File: file, Line: line}).Source(); !strings.Contains(text, parts[i]) {
-			t.Errorf("line %d is %s: %q, want %q", i, location, text, parts[i])
-		}
+	file, number, _ := strings.Cut(strings.Fields(e.Code[0])[0], ":")
+	line, _ := strconv.Atoi(number)
+	if text := (goruntime.Frame{File: file, Line: line}).Source(); !strings.Contains(text, part) {
+		t.Errorf("%v %s: the line is %q, want %q", e, e.Code[0], text, part)
 	}
 }
 

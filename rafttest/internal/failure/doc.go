@@ -1,4 +1,4 @@
-// Package failure diagnoses failures of the code under test that are not specific to Raft: panics, deadlocks, busy
+// Package failure records failures of the code under test that are not specific to Raft: panics, deadlocks, busy
 // loops and data races.
 //
 // It works from the stack traces that the Go runtime prints. For a deadlock, package locks supplies the wait-for

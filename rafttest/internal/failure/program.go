@@ -31,9 +31,6 @@ func baseName(f goruntime.Frame) string {
 	return name[strings.LastIndexByte(name, '.')+1:]
 }
 
-// displayName returns the function's name for use in a sentence: "ticker()".
-func displayName(f goruntime.Frame) string { return baseName(f) + "()" }
-
 // userFrame returns g's innermost frame in the code under test, or else the line that started g. It skips lock
 // wrappers such as rf.lock() if it can.
 func userFrame(g goruntime.Goroutine) goruntime.Frame {

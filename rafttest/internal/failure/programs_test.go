@@ -1,17 +1,18 @@
 package failure
 
 import (
+	"sync"
 	"sync/atomic"
 	"testing/synctest"
 	"time"
 
-	"github.com/castaway-kv/castaway/rafttest/sync"
+	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 )
 
 // raft has the shape of a student's Raft. Its methods make common mistakes with locks.
 type raft struct {
-	mu, logMu sync.Mutex
-	state     sync.RWMutex
+	mu, logMu locks.Mutex
+	state     locks.RWMutex
 	term      int
 	peers     []*ClientEnd
 	applyCh   chan int
@@ -168,85 +169,86 @@ func (rf *raft) busy() {
 
 // deadlockCase is a program that does not release a lock, with the expected finding.
 type deadlockCase struct {
-	name, mistake string
-	run           func(a, b *raft)
-	// code has a part of each line that the finding must name.
-	code []string
+	name      string
+	isCertain bool
+	run       func(a, b *raft)
+	// code is a part of the last line in the events.
+	code string
 }
 
 var deadlockCases = []deadlockCase{
 	{
-		"RPC", "the lock is held during an RPC",
+		"RPC", false,
 		func(a, b *raft) {
 			go a.startElection()
 			go b.startElection()
 		},
-		[]string{"return peer.Call()", "rf.mu.Lock()", "rf.mu.Lock()"},
+		"return peer.Call()",
 	},
 	{
-		"apply", "the lock is held while waiting for a channel", // its name proves nothing
+		"apply", false,
 		func(a, _ *raft) {
 			go a.service()
 			go a.applier()
 		},
-		[]string{"rf.applyCh <- i", "rf.mu.Lock()", "rf.mu.Lock()"},
+		"rf.applyCh <- i",
 	},
 	{
-		"twice", "the lock is taken twice by the same goroutine",
+		"twice", true,
 		func(a, b *raft) {
 			go a.becomeLeader()
 			go b.startElection() // holds its lock too, and waits for the reply of a
 		},
-		[]string{"rf.mu.Lock()", "rf.mu.Lock()"},
+		"rf.mu.Lock()",
 	},
 	{
-		"sleep", "the lock is held during a sleep",
+		"sleep", false,
 		func(a, _ *raft) {
 			go a.ticker()
 			synctest.Wait()
 			go a.GetState()
 		},
-		[]string{"time.Sleep(time.Hour)", "rf.mu.Lock()", "rf.mu.Lock()"},
+		"time.Sleep(time.Hour)",
 	},
 	{
-		"channel", "the lock is held while waiting for a channel",
+		"channel", false,
 		func(a, _ *raft) {
 			go a.countVotes()
 			synctest.Wait()
 			go a.GetState()
 		},
-		[]string{"select {", "rf.mu.Lock()", "rf.mu.Lock()"},
+		"select {",
 	},
 	{
-		"group", "the lock is held while waiting for other goroutines",
+		"group", false,
 		func(a, _ *raft) { go a.waitForAll() },
-		[]string{"group.Wait()", "rf.state.Lock()", "rf.state.RLock()"},
+		"group.Wait()",
 	},
 	{
-		"order", "two locks are taken in different order",
+		"order", true,
 		func(a, _ *raft) {
 			go a.logThenState()
 			go a.stateThenLog()
 		},
-		[]string{"rf.", "rf.", "rf."},
+		"rf.",
 	},
 	{
-		"not released", "the lock is never released",
+		"not released", true,
 		func(a, b *raft) {
 			go a.AppendEntries(-1)
 			synctest.Wait()
 			go b.carefulElection()
 		},
-		[]string{"rf.mu.Lock()", "rf.mu.Lock()"},
+		"rf.mu.Lock()",
 	},
 	{
-		"upgrade", "the lock is taken twice by the same goroutine",
+		"upgrade", true,
 		func(a, _ *raft) {
 			go func() {
 				a.state.RLock()
 				a.waitForAll()
 			}()
 		},
-		[]string{"rf.state.Lock()", "a.state.RLock()"},
+		"a.state.RLock()",
 	},
 }

@@ -5,6 +5,8 @@ import (
 	"runtime/debug"
 	"slices"
 	"testing"
+
+	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
 // withRaceDetector reports whether this test was built with -race.
@@ -32,11 +34,8 @@ func TestDataRace(t *testing.T) {
 		t.Fatal(err)
 	}
 	f := Crash(output)
-	t.Logf("%+v", f)
-	if f.Property != "DataRace" || f.Mistake != dataRace.Name {
-		t.Errorf("got %s, %q", f.Property, f.Mistake)
-	}
-	if want := []string{"raft.go:17 in (*Raft).startElection", "raft.go:11 in (*Raft).GetState"}; !slices.Equal(f.Locations, want) {
-		t.Errorf("got the lines %q, want %q", f.Locations, want)
+	want := []string{"raft.go:17 in (*Raft).startElection", "raft.go:11 in (*Raft).GetState"}
+	if f.Property != trace.NoDataRace || !slices.Equal([]string{f.Events[0].Code[0], f.Last().Code[0]}, want) {
+		t.Errorf("got %+v, want the lines %q", f, want)
 	}
 }

@@ -17,8 +17,8 @@ func FormatStall(s goruntime.Stall) string {
 	}
 	if i := slices.IndexFunc(s.Culprits, InUserCode); s.Cause == goruntime.Busy && i >= 0 {
 		return "Virtual time stalls at " +
-			strings.Join(locations(topUserFrames(s.Culprits[i].Frames)...), ", called from ") +
-			". A goroutine keeps the CPU busy: its loop never ends, or sleeps too little. time.Sleep(50) is 50 ns."
+			strings.Join(userLines(s.Culprits[i].Frames), ", called from ") +
+			". A goroutine keeps the CPU busy. Look for a loop that does not wait."
 	}
 
 	var lines []string

@@ -44,7 +44,7 @@ func TestBlockedOnMutex(t *testing.T) {
 func checkStall(t *testing.T, s goruntime.Stall, code, reason string) {
 	t.Helper()
 	text := strings.TrimPrefix(FormatStall(s), "Virtual time stalls at ")
-	checkLocations(t, &trace.Finding{Locations: []string{text}}, []string{code})
+	checkLine(t, &trace.Event{Code: []string{text}}, code)
 	if !strings.Contains(text, reason) {
 		t.Errorf("got %q, want %q", text, reason)
 	}

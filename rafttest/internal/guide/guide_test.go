@@ -12,6 +12,7 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/internal/golden"
+	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
 const (
@@ -88,54 +89,10 @@ func TestOutput(t *testing.T) {
 	}
 }
 
-// TestMistakes compares the guide's table of mistakes with those of the checker that have a simulated run.
-func TestMistakes(t *testing.T) {
-	const head = "| The evidence shows | |\n|---|---|\n"
-	table := head
-	name, related := regexp.MustCompile(`Name: +"(.*)",`), regexp.MustCompile(`RelatedBug: +"(.*)",`)
-	for _, literal := range strings.Split(read(t, "../verify/mistakes.go"), "&trace.Mistake{")[1:] {
-		if bug := related.FindStringSubmatch(literal); bug != nil {
-			table += fmt.Sprintf("| %s | [see it happen](../../examples/bugs/%s.md) |\n",
-				name.FindStringSubmatch(literal)[1], bug[1])
-		}
-	}
-
-	text := read(t, guidePath)
-	_, shown, ok := strings.Cut(text, head)
-	if !ok {
-		t.Fatal("the guide has no table of mistakes")
-	}
-
-	shown, _, _ = strings.Cut(shown, "\n\n")
-	if shown = head + shown + "\n"; shown != table {
-		golden.Check(t, guidePath, strings.Replace(text, shown, table, 1))
-	}
-}
-
-// The guide must explain each property, and list only concurrency mistakes that a report can contain.
-func TestPropertiesAndLockMistakes(t *testing.T) {
-	text := read(t, guidePath)
-	source := readAll(t, "../verify/*.go", "../failure/*.go", "../../*.go")
-	properties := regexp.MustCompile(`violate\(\s*"(\w+)"`).FindAllStringSubmatch(source, -1)
-	if len(properties) == 0 {
-		t.Fatal("found no property in the checker's source")
-	}
-
-	for _, found := range properties {
-		if !strings.Contains(text, "\n| "+found[1]+" |") {
-			t.Errorf("the guide does not explain %s", found[1])
-		}
-	}
-
-	_, table, ok := strings.Cut(text, "| The evidence shows | What to do |\n|---|---|\n")
-	if !ok {
-		t.Fatal("the guide has no table of mistakes with locks")
-	}
-
-	table, _, _ = strings.Cut(table, "\n\n")
-	for row := range strings.Lines(table) {
-		if words := strings.Split(row, " | ")[0][2:]; !strings.Contains(source, `"`+words+`"`) {
-			t.Errorf("no report says %q", words)
+func TestGuideNamesEachProperty(t *testing.T) {
+	for p := range trace.Properties {
+		if !strings.Contains(read(t, guidePath), "\n| "+string(p)+" |") {
+			t.Errorf("the guide does not explain %s", p)
 		}
 	}
 }

@@ -8,8 +8,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"go/parser"
-	"go/token"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -26,8 +24,8 @@ const ownModule = "github.com/castaway-kv/castaway"
 var ListFiles = []string{"list", "-deps", "-test", "-f", `{{if and .Module .Module.Main}}` +
 	`{{range .GoFiles}}{{printf "%s\t%s\t%s\n" $.ImportPath $.Dir .}}{{end}}{{end}}`}
 
-// Rewrite adds to replace, a build overlay, a copy in dir of each listed file that imports sync. The copies import
-// rafttest/sync instead, on the same line. list is the output of ListFiles.
+// Rewrite adds to replace, a build overlay, a copy in dir of each listed file that has something to substitute. list is
+// the output of ListFiles.
 func Rewrite(list []byte, dir string, replace map[string]string) error {
 	for line := range strings.Lines(string(list)) {
 		f := strings.Split(strings.TrimSpace(line), "\t")
@@ -37,7 +35,7 @@ func Rewrite(list []byte, dir string, replace map[string]string) error {
 		pkg, folder, base := f[0], f[1], f[2]
 		isGeneratedMain := filepath.IsAbs(base)
 		isSample := strings.Contains(pkg, "/internal/rafts") || strings.Contains(pkg, "/tools/")
-		// Castaway's own packages keep the real sync, except for those with Rafts to test.
+		// Castaway's own packages stay as they are, except for those with Rafts to test.
 		if isGeneratedMain || (strings.HasPrefix(pkg, ownModule+"/") && !isSample) {
 			continue
 		}
@@ -47,21 +45,10 @@ func Rewrite(list []byte, dir string, replace map[string]string) error {
 		if err != nil {
 			return err
 		}
-		file, err := parser.ParseFile(token.NewFileSet(), name, text, parser.ImportsOnly)
-		if err != nil {
-			return err
-		}
-
-		for _, i := range file.Imports {
-			at := int(i.Path.Pos() - file.FileStart)
-			if i.Path.Value == `"sync"` {
-				// at+1 is just after the opening quote.
-				text = slices.Insert(text, at+1, []byte(ownModule+"/rafttest/")...)
-				replace[name] = filepath.Join(dir, fmt.Sprintf("%x.go", sha256.Sum256([]byte(name))))
-				if err := os.WriteFile(replace[name], text, 0o600); err != nil {
-					return err
-				}
-				break
+		if text = substitute(text); text != nil {
+			replace[name] = filepath.Join(dir, fmt.Sprintf("%x.go", sha256.Sum256([]byte(name))))
+			if err := os.WriteFile(replace[name], text, 0o600); err != nil {
+				return err
 			}
 		}
 	}
@@ -84,7 +71,7 @@ func Rebuild(ctx context.Context, dir, debugFile string) (string, error) {
 	building.Lock()
 	defer building.Unlock()
 	self, err := os.Executable()
-	if err != nil || Substituted {
+	if err != nil || (Substituted && debugFile == "") {
 		return self, err
 	}
 
@@ -135,7 +122,7 @@ func Rebuild(ctx context.Context, dir, debugFile string) (string, error) {
 		return "", err
 	}
 	replace := map[string]string{}
-	// If no file imports sync, this binary will do.
+	// If there is nothing to substitute, this binary will do.
 	if err := Rewrite(list, dir, replace); err != nil || (len(replace) == 0 && debugFile == "") {
 		return self, err
 	}

@@ -3,12 +3,14 @@
 // In a synctest bubble, time stands still while a goroutine waits for a sync.Mutex, so its holder can neither sleep
 // nor wait for an RPC. The mutexes here wait on a sync.Cond instead, which lets time advance. They also record their
 // holder, to explain deadlocks, and let the simulation pause a goroutine before it locks, to explore schedules.
-// [Rewrite] makes a build overlay that changes only the import path of package sync.
+// [Rewrite] makes the build overlay that substitutes them, and the timers of package shim.
 package locks
 
 import (
 	"context"
+	"encoding/json"
 	"runtime/pprof"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -33,18 +35,22 @@ func BeginRun() {
 	currentRun.Add(1)
 	members.Clear()
 	waits.Clear()
-	NewMember(nil).Enter()
+	NewMember(-1, nil).Enter()
 }
 
 // Member identifies the goroutines of one incarnation of a cluster member.
 type Member struct {
+	ID int
+	// OnLock, if set, is called just after a goroutine has locked a mutex, and just before it unlocks one.
+	OnLock func(isUnlock bool)
+
 	labels context.Context //nolint:containedctx // only a container of labels
 	pause  func()
 }
 
 // NewMember returns a member whose goroutines call pause before they take a lock.
-func NewMember(pause func()) *Member {
-	return &Member{pprof.WithLabels(context.Background(), pprof.Labels("rafttest", "member")), pause}
+func NewMember(id int, pause func()) *Member {
+	return &Member{ID: id, labels: pprof.WithLabels(context.Background(), pprof.Labels("rafttest", "member")), pause: pause}
 }
 
 // Enter assigns the calling goroutine, and all that it starts, to m.
@@ -58,4 +64,23 @@ func currentMember() *Member {
 	found, _ := members.Load(goruntime.Labels())
 	m, _ := found.(*Member)
 	return m
+}
+
+// WithCaller appends the caller's stack to the name of an RPC, if its member is observed with OnLock. The name is all
+// that labrpc passes on from the goroutine that calls.
+func WithCaller(method string) string {
+	if m := currentMember(); m == nil || m.OnLock == nil {
+		return method
+	}
+	stack, _ := json.Marshal(Callers()) // can't fail
+	return method + " " + string(stack)
+}
+
+// CutCaller reverses WithCaller. The stack is empty if there is none.
+func CutCaller(name string) (method string, stack Stack) {
+	method, caller, ok := strings.Cut(name, " ")
+	if !ok || json.Unmarshal([]byte(caller), &stack) != nil {
+		return name, Stack{}
+	}
+	return method, stack
 }

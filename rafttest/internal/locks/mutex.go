@@ -85,13 +85,21 @@ func (m *RWMutex) acquire(try func() bool, block func()) bool {
 		m.wait(call, try, block)
 	}
 	m.setHolder(call)
+	m.notify(false)
 	return true
+}
+
+// notify calls the OnLock of the caller's member.
+func (m *RWMutex) notify(isUnlock bool) {
+	if member := m.identify(); member != nil && member.OnLock != nil {
+		member.OnLock(isUnlock)
+	}
 }
 
 // identify prepares m for the calling goroutine, and returns that goroutine's member, or nil.
 func (m *RWMutex) identify() *Member {
 	member := currentMember()
-	if member == nil && !inBubble() {
+	if member == nil && (currentRun.Load() == 0 || !inBubble()) {
 		m.external.Store(true)
 		return nil
 	}
@@ -160,6 +168,7 @@ func (m *RWMutex) release(unlock func()) {
 	if m.inner.TryLock() { // the runtime's fatal error would hide the message of a panic that is in progress
 		panic("sync: unlock of unlocked mutex")
 	}
+	m.notify(true)
 	m.setHolder(nil)
 	unlock()
 
@@ -187,7 +196,7 @@ type Call struct {
 }
 
 // Stack holds the program counters of a goroutine's innermost calls.
-type Stack [10]uintptr
+type Stack [12]uintptr
 
 // Callers returns the stack of its caller's caller.
 func Callers() (s Stack) {

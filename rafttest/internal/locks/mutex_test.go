@@ -1,8 +1,6 @@
 package locks
 
 import (
-	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"testing"
@@ -15,7 +13,7 @@ func inRun(t *testing.T, f func()) {
 	done, never := make(chan bool), make(chan bool)
 	go synctest.Test(t, func(*testing.T) {
 		BeginRun()
-		NewMember(func() {}).Enter()
+		NewMember(0, func() {}).Enter()
 		f()
 		done <- true
 		<-never
@@ -87,23 +85,17 @@ func TestSharedWithGoroutinesOutsideTheBubble(t *testing.T) {
 	}
 }
 
-func TestRewriteKeepsLinesAndNames(t *testing.T) {
-	dir := t.TempDir()
-	name := filepath.Join(dir, "a.go")
-	if err := os.WriteFile(name, []byte("package a\nimport (\"sync/atomic\"; s \"sync\")\nvar x = \"sync\"\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-
-	for path, want := range map[string]string{
-		"example.com/a":         "package a\nimport (\"sync/atomic\"; s \"" + ownModule + "/rafttest/sync\")\nvar x = \"sync\"\n",
-		ownModule + "/rafttest": "",
+func TestSubstitute(t *testing.T) {
+	const shim = `; import castawayShim "` + ownModule + `/rafttest/shim"`
+	for source, want := range map[string]string{
+		`package a; import s "sync"; var x s.Mutex`:                             "package a" + shim + `; import s "sync"; var x castawayShim.Mutex` + "\nvar _ s.Locker",
+		`package a; import "sync"; var x, y = sync.Once{}, "sync.Mutex"`:        "",
+		`package a; import time "other/time"; var x time.Timer`:                 "",
+		`package a; import "time"; func f(time time.Time) { time.After(time) }`: "",
+		`package a; import "sync"; var x sync.Mutex {`:                          "",
 	} {
-		replace := map[string]string{}
-		if err := Rewrite([]byte(path+"\t"+dir+"\ta.go\n"), dir, replace); err != nil {
-			t.Fatal(err)
-		}
-		if got, _ := os.ReadFile(replace[name]); string(got) != want {
-			t.Errorf("package %s: got %q, want %q", path, got, want)
+		if got := string(substitute([]byte(source))); got != want {
+			t.Errorf("%s\nbecomes %q, want %q", source, got, want)
 		}
 	}
 }

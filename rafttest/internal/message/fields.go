@@ -146,10 +146,13 @@ func Field(v reflect.Value, path ...string) reflect.Value {
 
 // Int returns the value of the integer, of any type, at the path below v. It returns 0 for everything else.
 func Int(v reflect.Value, path ...string) int {
-	if v = Field(v, path...); !v.CanInt() && !v.CanUint() {
-		return 0
+	switch v = Field(v, path...); {
+	case v.CanInt():
+		return int(v.Int())
+	case v.CanUint():
+		return int(v.Uint()) //nolint:gosec // indices and terms are small
 	}
-	return int(v.Convert(reflect.TypeFor[int]()).Int())
+	return 0
 }
 
 // isTrue reports whether v is the bool true.

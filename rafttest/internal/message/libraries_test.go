@@ -4,8 +4,6 @@ import (
 	"reflect"
 	"testing"
 	"time"
-
-	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
 type kind int
@@ -45,7 +43,7 @@ type typedEntry struct {
 
 func TestRequestsOfLibraries(t *testing.T) {
 	entries := []*typedEntry{{Index: 8, Term: 5, Data: []byte("31")}}
-	appended := Message{Class: trace.AppendEntries, Term: 5, Index: 7, EntryTerm: 4, Commit: 6, Entries: []trace.Entry{{Term: 5, Command: "31"}}, Readable: true}
+	appended := Message{Class: AppendEntries, Term: 5, Index: 7, EntryTerm: 4, Commit: 6, Entries: []Entry{{Term: 5, Command: "31"}}, Readable: true}
 	for _, x := range []struct {
 		method string
 		args   any
@@ -60,18 +58,18 @@ func TestRequestsOfLibraries(t *testing.T) {
 			Entries                                                                 []*typedEntry
 		}{9, 3, 5, 7, 4, 6, entries}, appended},
 		{"Step", &union{Term: new(5), Index: new(7), LogTerm: new(4), Commit: new(6), Entries: entries}, appended},
-		{"Step", union{Type: new(msgVote), Term: new(5)}, Message{Class: trace.RequestVote, Term: 5, Readable: true}},
-		{"Step", union{Type: new(msgPreVote), Term: new(5)}, Message{Class: trace.OtherRPC}},
+		{"Step", union{Type: new(msgVote), Term: new(5)}, Message{Class: RequestVote, Term: 5, Readable: true}},
+		{"Step", union{Type: new(msgPreVote), Term: new(5)}, Message{Class: OtherRPC}},
 		{
 			"Step",
 			union{Type: new(msgVoteResp), Term: new(5)},
-			Message{Class: trace.OtherRPC, Detached: true, Problem: "the request of Step carries a response that can't be matched with its request"},
+			Message{Class: OtherRPC, Detached: true, Problem: "the request of Step carries a response that can't be matched with its request"},
 		},
-		{"Step", union{Type: new(msgHeartbeat), Term: new(5), Commit: new(6)}, Message{Class: trace.Heartbeat, Term: 5, Commit: 6, Readable: true}},
+		{"Step", union{Type: new(msgHeartbeat), Term: new(5), Commit: new(6)}, Message{Class: Heartbeat, Term: 5, Commit: 6, Readable: true}},
 		{
 			"Step",
 			union{Type: new(msgSnap), Term: new(5), Snapshot: &snapshot{struct{ Index, Term uint64 }{7, 4}}},
-			Message{Class: trace.InstallSnapshot, Term: 5, Index: 7, EntryTerm: 4, Readable: true},
+			Message{Class: InstallSnapshot, Term: 5, Index: 7, EntryTerm: 4, Readable: true},
 		},
 	} {
 		if got := ReadRequest(x.method, x.args); !reflect.DeepEqual(got, x.want) {
@@ -111,7 +109,7 @@ func TestProblems(t *testing.T) {
 }
 
 func TestRepliesOfLibraries(t *testing.T) {
-	request := Message{Class: trace.AppendEntries, Term: 5, Index: 7, Entries: make([]trace.Entry, 2)}
+	request := Message{Class: AppendEntries, Term: 5, Index: 7, Entries: make([]Entry, 2)}
 	for name, x := range map[string]struct {
 		reply any
 		want  Message

@@ -1,4 +1,4 @@
-// Package message parses the RPCs of the Raft under test by reflection, because their types and field names vary.
+// Package message reads the RPCs and variables of the Raft under test by reflection, because their types vary.
 package message
 
 import (
@@ -7,19 +7,16 @@ import (
 	"fmt"
 	"reflect"
 	"strings"
-
-	"github.com/castaway-kv/castaway/internal/markup"
-	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
 // Message is an RPC request or reply, normalized to the fields of the Raft paper. Missing fields are zero.
 type Message struct {
-	Class trace.Class
+	Class Class
 	Term  int
 	// Index and EntryTerm are lastLogIndex and lastLogTerm in RequestVote, prevLogIndex and prevLogTerm in
 	// AppendEntries, and lastIncludedIndex and lastIncludedTerm in InstallSnapshot.
 	Index, EntryTerm int
-	Entries          []trace.Entry
+	Entries          []Entry `json:"-"` // they would make a trace very large
 	Commit           int
 	// OK is the voteGranted field of a RequestVote reply, or the success field of an AppendEntries reply.
 	OK bool
@@ -33,13 +30,24 @@ type Message struct {
 	Problem string
 }
 
-// FormatLastEntry describes the end of a candidate's log: "log is empty" or "last entry is 7 of term 4".
-func (m *Message) FormatLastEntry() string {
-	if m.EntryTerm <= 0 {
-		return "log is empty"
-	}
-	return fmt.Sprintf("last entry is %d of term %d", m.Index, m.EntryTerm)
+// Entry is an entry of a log.
+type Entry struct {
+	Term int
+	// Command is the entry's command formatted as text. Commands are only compared, so their type is not needed.
+	Command string
 }
+
+// Class is the type of an RPC, such as RequestVote or AppendEntries.
+type Class string
+
+// The RPCs of the paper. Heartbeat is an AppendEntries without entries.
+const (
+	RequestVote     Class = "RequestVote"
+	AppendEntries   Class = "AppendEntries"
+	Heartbeat       Class = "heartbeat"
+	InstallSnapshot Class = "InstallSnapshot"
+	OtherRPC        Class = "other"
+)
 
 // kind returns the normalized name of the message's kind, such as "msgappresp", or "" if it has none.
 func (r *reader) kind() string {
@@ -55,34 +63,34 @@ func IsResponse(message reflect.Value) bool {
 }
 
 // classify infers the type of an RPC from the names of its method and its kind, or else from its fields.
-func (r *reader) classify(method string) trace.Class {
+func (r *reader) classify(method string) Class {
 	name := normalizeName(method[strings.LastIndexByte(method, '.')+1:]) + " " + r.kind()
 	has := func(words ...string) bool { return containsAny(name, words...) }
 	vote := has("vote", "elect")
 	switch {
 	case vote && has("pre"), has("reply", "resp", "result"): // some Rafts send replies as separate RPCs
-		return trace.OtherRPC
+		return OtherRPC
 	case vote:
-		return trace.RequestVote
+		return RequestVote
 	case has("snap"):
-		return trace.InstallSnapshot
+		return InstallSnapshot
 	case has("append", "msgapp", "entries", "heartbeat", "replicat"):
-		return trace.AppendEntries
+		return AppendEntries
 	case r.has(kindRole), r.has(successRole), r.has(rejectRole): // the fields are those of several kinds of messages
 	case r.has(entriesRole) && r.has(commitRole):
-		return trace.AppendEntries
+		return AppendEntries
 	case r.has(indexRole) && r.has(entryTermRole) && r.has(termRole) && !r.has(commitRole):
-		return trace.RequestVote
+		return RequestVote
 	}
 	r.problem = "is not recognized as an RPC of the paper"
-	return trace.OtherRPC
+	return OtherRPC
 }
 
 // ReadRequest extracts Raft's standard fields from the arguments of an RPC.
 func ReadRequest(method string, args any) Message {
 	r := newReader(reflect.ValueOf(args))
 	m := Message{Class: r.classify(method)}
-	if m.Class != trace.OtherRPC {
+	if m.Class != OtherRPC {
 		m.Term = Int(r.get(termRole, "term"))
 	}
 
@@ -91,12 +99,12 @@ func ReadRequest(method string, args any) Message {
 		m.EntryTerm = Int(r.get(entryTermRole, prefix+"Term"))
 	}
 	switch m.Class {
-	case trace.RequestVote:
+	case RequestVote:
 		readPosition("lastLog")
 		if r.has(preVoteRole) && isTrue(r.get(preVoteRole, "preVote")) {
-			m.Class = trace.OtherRPC // it changes no vote
+			m.Class = OtherRPC // it changes no vote
 		}
-	case trace.InstallSnapshot:
+	case InstallSnapshot:
 		// etcd's raft keeps the position in the snapshot's metadata.
 		if meta := Field(r.value, "Snapshot", "Metadata"); Int(meta, "Index") > 0 {
 			m.Index, m.EntryTerm = Int(meta, "Index"), Int(meta, "Term")
@@ -107,26 +115,26 @@ func ReadRequest(method string, args any) Message {
 			}
 		}
 		if r.has(doneRole) && !isTrue(r.get(doneRole, "done")) {
-			m.Class = trace.OtherRPC // a partial snapshot changes no log
+			m.Class = OtherRPC // a partial snapshot changes no log
 		}
-	case trace.AppendEntries, trace.Heartbeat:
+	case AppendEntries, Heartbeat:
 		readPosition("prevLog")
 		m.Commit = Int(r.get(commitRole, "leaderCommit"))
-	case trace.OtherRPC:
+	case OtherRPC:
 		if m.Detached = containsAny(r.kind(), "resp", "reply"); m.Detached {
 			r.problem = "carries a response that can't be matched with its request"
 		}
 	}
 	// This is decided before the entries are read: a problem with them leaves the other fields usable.
-	m.Readable = m.Class != trace.OtherRPC && r.problem == ""
+	m.Readable = m.Class != OtherRPC && r.problem == ""
 
-	if m.Class == trace.AppendEntries {
+	if m.Class == AppendEntries {
 		// A separate RPC for heartbeats needs no field for entries.
 		if r.has(entriesRole) || !containsAny(normalizeName(method), "heartbeat") {
 			m.Entries = r.readEntries()
 		}
 		if len(m.Entries) == 0 {
-			m.Class = trace.Heartbeat
+			m.Class = Heartbeat
 		}
 	}
 	if r.problem != "" {
@@ -144,20 +152,21 @@ func ReadReply(method string, request *Message, reply any) Message {
 	}
 
 	switch {
-	case m.Class == trace.OtherRPC:
+	case m.Class == OtherRPC:
 		return m
-	case m.Class == trace.InstallSnapshot:
+	case m.Class == InstallSnapshot:
 		// In the paper, this reply has only a term.
 	case r.has(rejectRole) && !r.has(successRole):
 		// Neither an empty reply nor one that only announces a newer term is a success.
-		m.OK = !isTrue(r.get(rejectRole, "reject")) && m.Term > 0 && m.Term <= request.Term
-		if m.Term == 0 && !containsAny(r.kind(), "heartbeat") {
+		hasTerm := m.Term > 0 || request.Term == 0
+		m.OK = !isTrue(r.get(rejectRole, "reject")) && hasTerm && m.Term <= request.Term
+		if !hasTerm && !containsAny(r.kind(), "heartbeat") {
 			r.problem = cmp.Or(r.problem, "has no term")
 		}
 		// etcd's raft ignores its log for heartbeats, and for entries that begin before its commit index.
 		short := r.has(indexRole) && Int(r.value, "Index") < request.Index+len(request.Entries)
 		m.LogSkipped = containsAny(r.kind(), "heartbeat") || (m.OK && short && containsAny(r.kind(), "app"))
-	case m.Class == trace.RequestVote:
+	case m.Class == RequestVote:
 		m.OK = isTrue(r.get(successRole, "voteGranted"))
 	default:
 		m.OK = isTrue(r.get(successRole, "success"))
@@ -171,7 +180,7 @@ func ReadReply(method string, request *Message, reply any) Message {
 }
 
 // readEntries extracts the term and command of each log entry in the message.
-func (r *reader) readEntries() (entries []trace.Entry) {
+func (r *reader) readEntries() (entries []Entry) {
 	list := r.get(entriesRole, "entries")
 	for i := 0; list.IsValid() && i < list.Len(); i++ {
 		e, role := newReader(list.Index(i)), termRole
@@ -179,12 +188,9 @@ func (r *reader) readEntries() (entries []trace.Entry) {
 			role = entryTermRole
 		}
 
-		entries = append(entries, trace.Entry{Term: Int(e.get(role, "term"))})
+		entries = append(entries, Entry{Term: Int(e.get(role, "term"))})
 		if command := e.get(commandRole, "command", "cmd", "data"); command.IsValid() {
 			entries[i].Command = FormatCommand(command.Interface())
-		}
-		if entries[i].Term <= 0 { // terms start at 1, so it is a placeholder
-			e.problem = cmp.Or(e.problem, "is of no term")
 		}
 		if e.problem != "" {
 			r.problem = cmp.Or(r.problem, "has an entry that "+e.problem)
@@ -207,13 +213,4 @@ func FormatCommand(command any) string {
 	default:
 	}
 	return fmt.Sprint(command)
-}
-
-// FormatFields formats a message with %+v, and truncates long results.
-func FormatFields(value any) string {
-	v := reflect.Indirect(reflect.ValueOf(value))
-	if !v.IsValid() {
-		return ""
-	}
-	return markup.Clip(strings.Trim(fmt.Sprintf("%+v", v), "{}"), 400)
 }

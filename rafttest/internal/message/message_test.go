@@ -3,8 +3,6 @@ package message
 import (
 	"reflect"
 	"testing"
-
-	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
 type entry struct {
@@ -30,12 +28,12 @@ func TestRequests(t *testing.T) {
 	}{
 		{
 			"Raft.RequestVote", &struct{ Term, CandidateId, LastLogIndex, LastLogTerm int }{5, 2, 7, 4},
-			Message{Class: trace.RequestVote, Term: 5, Index: 7, EntryTerm: 4, Readable: true},
+			Message{Class: RequestVote, Term: 5, Index: 7, EntryTerm: 4, Readable: true},
 		},
 		{
 			"Raft.RequestVote",
 			struct{ Candidate_Curr_Term, Candidate_Id, Last_Log_Index, Last_Log_Term int }{5, 2, 7, 4},
-			Message{Class: trace.RequestVote, Term: 5, Index: 7, EntryTerm: 4, Readable: true},
+			Message{Class: RequestVote, Term: 5, Index: 7, EntryTerm: 4, Readable: true},
 		},
 		{
 			"StartElection",
@@ -45,7 +43,7 @@ func TestRequests(t *testing.T) {
 				LastLogIdx   uint64
 				ElectionTerm int32
 			}{"m2", 4, 7, 5},
-			Message{Class: trace.RequestVote, Term: 5, Index: 7, EntryTerm: 4, Readable: true},
+			Message{Class: RequestVote, Term: 5, Index: 7, EntryTerm: 4, Readable: true},
 		},
 		{
 			"Raft.RequestVote",
@@ -53,7 +51,7 @@ func TestRequests(t *testing.T) {
 				PreVote                         bool
 				Term, LastLogIndex, LastLogTerm int
 			}{true, 5, 7, 4},
-			Message{Class: trace.OtherRPC, Term: 5, Index: 7, EntryTerm: 4},
+			Message{Class: OtherRPC, Term: 5, Index: 7, EntryTerm: 4},
 		},
 		{
 			"Raft.AppendEntries",
@@ -62,7 +60,7 @@ func TestRequests(t *testing.T) {
 				Entries                                   []entry
 				LeaderCommit                              int
 			}{5, 2, 7, 4, []entry{{5, 31}, {5, op{"x", number5()}}}, 6},
-			Message{Class: trace.AppendEntries, Term: 5, Index: 7, EntryTerm: 4, Commit: 6, Entries: []trace.Entry{{Term: 5, Command: "31"}, {Term: 5, Command: `{"Key":"x","Value":5}`}}, Readable: true},
+			Message{Class: AppendEntries, Term: 5, Index: 7, EntryTerm: 4, Commit: 6, Entries: []Entry{{Term: 5, Command: "31"}, {Term: 5, Command: `{"Key":"x","Value":5}`}}, Readable: true},
 		},
 		{
 			"Raft.AppendEntries",
@@ -72,7 +70,7 @@ func TestRequests(t *testing.T) {
 				LogEntries              []*entry
 				LeaderCommittedIndex    int
 			}{5, 7, 4, nil, 6},
-			Message{Class: trace.Heartbeat, Term: 5, Index: 7, EntryTerm: 4, Commit: 6, Readable: true},
+			Message{Class: Heartbeat, Term: 5, Index: 7, EntryTerm: 4, Commit: 6, Readable: true},
 		},
 		{
 			"Raft.Sync",
@@ -81,11 +79,11 @@ func TestRequests(t *testing.T) {
 				Log                           []struct{ LogTerm, Cmd int }
 				CommitIdx                     int
 			}{5, 7, 4, []struct{ LogTerm, Cmd int }{{5, 31}}, 6},
-			Message{Class: trace.AppendEntries, Term: 5, Index: 7, EntryTerm: 4, Commit: 6, Entries: []trace.Entry{{Term: 5, Command: "31"}}, Readable: true},
+			Message{Class: AppendEntries, Term: 5, Index: 7, EntryTerm: 4, Commit: 6, Entries: []Entry{{Term: 5, Command: "31"}}, Readable: true},
 		},
 		{
 			"Raft.AppendEntries", struct{ Term, LeaderId int }{5, 2}, // as long as only elections exist
-			Message{Class: trace.Heartbeat, Term: 5, Problem: "the request of Raft.AppendEntries has no field recognized as prevLogIndex"},
+			Message{Class: Heartbeat, Term: 5, Problem: "the request of Raft.AppendEntries has no field recognized as prevLogIndex"},
 		},
 		{
 			"Raft.InstallSnapshot",
@@ -93,7 +91,7 @@ func TestRequests(t *testing.T) {
 				TermNumber, LastIncludeIndex, LastIncludeTerm int
 				SnapshotData                                  []byte
 			}{5, 7, 4, nil},
-			Message{Class: trace.InstallSnapshot, Term: 5, Index: 7, EntryTerm: 4, Readable: true},
+			Message{Class: InstallSnapshot, Term: 5, Index: 7, EntryTerm: 4, Readable: true},
 		},
 		{
 			"Raft.InstallSnapshot",
@@ -101,7 +99,7 @@ func TestRequests(t *testing.T) {
 				Term, LastIncludedIndex, LastIncludedTerm, Offset int
 				Done                                              bool
 			}{5, 7, 4, 0, false},
-			Message{Class: trace.OtherRPC, Term: 5, Index: 7, EntryTerm: 4},
+			Message{Class: OtherRPC, Term: 5, Index: 7, EntryTerm: 4},
 		},
 	} {
 		if got := ReadRequest(x.method, x.args); !reflect.DeepEqual(got, x.want) {
@@ -113,25 +111,25 @@ func TestRequests(t *testing.T) {
 //nolint:revive,staticcheck // these names, too
 func TestReplies(t *testing.T) {
 	for _, x := range []struct {
-		class trace.Class
+		class Class
 		reply any
 		want  Message
 	}{
-		{trace.RequestVote, &struct {
+		{RequestVote, &struct {
 			Term        int
 			VoteGranted bool
 		}{5, true}, Message{Term: 5, OK: true, Readable: true}},
-		{trace.RequestVote, &struct {
+		{RequestVote, &struct {
 			Current_Term int
 			Vote_Granted bool
 		}{5, true}, Message{Term: 5, OK: true, Readable: true}},
-		{trace.AppendEntries, &struct{ IsSuccess, GotReply bool }{true, true}, Message{OK: true, Readable: true}},
-		{trace.AppendEntries, &struct {
+		{AppendEntries, &struct{ IsSuccess, GotReply bool }{true, true}, Message{OK: true, Readable: true}},
+		{AppendEntries, &struct {
 			ConflictTerm, ConflictIndex, Term int
 			Success                           bool
 		}{3, 2, 5, false}, Message{Term: 5, Readable: true}},
-		{trace.AppendEntries, &struct{ Term, MatchIndex int }{5, 7}, Message{Term: 5, Problem: "the reply of M has no field recognized as success"}},
-		{trace.InstallSnapshot, &struct{ CurrentTerm int }{5}, Message{Term: 5, Readable: true}},
+		{AppendEntries, &struct{ Term, MatchIndex int }{5, 7}, Message{Term: 5, Problem: "the reply of M has no field recognized as success"}},
+		{InstallSnapshot, &struct{ CurrentTerm int }{5}, Message{Term: 5, Readable: true}},
 	} {
 		x.want.Class = x.class
 		if got := ReadReply("M", &Message{Class: x.class}, x.reply); !reflect.DeepEqual(got, x.want) {
@@ -151,7 +149,7 @@ func TestClassify(t *testing.T) {
 		"Raft.PreVote": nil, "Raft.RequestPreVote": nil, "Raft.PreElection": nil, "Raft.TimeoutNow": struct{ Term int }{}, "Raft.ReadIndex": struct{}{},
 		"Raft.RequestVoteReply": nil, "Raft.AppendEntriesResponse": nil, "Raft.Step": everything,
 	} {
-		if class := ReadRequest(method, args).Class; class != trace.OtherRPC {
+		if class := ReadRequest(method, args).Class; class != OtherRPC {
 			t.Errorf("%s is taken for %s", method, class)
 		}
 	}

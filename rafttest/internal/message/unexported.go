@@ -6,8 +6,6 @@ import (
 	"reflect"
 	"regexp"
 	"slices"
-
-	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
 // UnexportedFields lists the unexported fields in the arguments and replies of receiver's RPC handlers, such as
@@ -29,13 +27,10 @@ func UnexportedFields(receiver any) []string {
 var paperField = regexp.MustCompile(
 	`(?i)\..*(term|vote|grant|success|index|entr|log|commit|command|cmd|candidate|leader|snapshot|data|key|value|err)`)
 
-// NoteUnexportedFields mentions in f those of the given unexported fields that are named like a part of the protocol.
-func NoteUnexportedFields(f *trace.Finding, fields []string) {
-	for _, name := range slices.Compact(slices.Sorted(slices.Values(fields))) {
-		if paperField.MatchString(name) {
-			f.Notes = append(f.Notes, name+" is unexported (lowercase), so it is never sent. It arrives as zero.")
-		}
-	}
+// ProtocolFields returns those of the given fields that are named like a part of the protocol, sorted.
+func ProtocolFields(fields []string) []string {
+	isOther := func(name string) bool { return !paperField.MatchString(name) }
+	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(fields))), isOther)
 }
 
 // unexportedFieldSearch collects the names of unexported struct fields while walking RPC types.

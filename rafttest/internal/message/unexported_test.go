@@ -4,8 +4,6 @@ import (
 	"slices"
 	"testing"
 	"time"
-
-	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
 type lossy struct{}
@@ -31,13 +29,9 @@ func TestUnexportedFields(t *testing.T) {
 	}
 }
 
-// An unexported field may be harmless, so it replaces no diagnosis. Those of protobuf carry nothing.
-func TestNoteUnexportedFields(t *testing.T) {
-	f := trace.Finding{Mistake: "a member votes twice in one term"}
-	NoteUnexportedFields(&f, []string{"b.term", "VoteRequest.state", "a.term", "VoteRequest.sizeCache", "b.term"})
-
-	const note = " is unexported (lowercase), so it is never sent. It arrives as zero."
-	if f.Mistake != "a member votes twice in one term" || !slices.Equal(f.Notes, []string{"a.term" + note, "b.term" + note}) {
-		t.Errorf("got %+v", f)
+func TestProtocolFields(t *testing.T) {
+	got := ProtocolFields([]string{"b.term", "VoteRequest.state", "a.term", "VoteRequest.sizeCache", "b.term"})
+	if !slices.Equal(got, []string{"a.term", "b.term"}) {
+		t.Error(got)
 	}
 }

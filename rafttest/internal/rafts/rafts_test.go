@@ -1,6 +1,7 @@
 package rafts_test
 
 import (
+	"context"
 	"errors"
 	"flag"
 	"os"
@@ -89,6 +90,36 @@ func TestSleepUnderLock(t *testing.T) {
 	rafttest.Run(t, rafttest.Labrpc(start), rafttest.Seeds(3))
 }
 
+// Each kind of timer fires after its deadline, even for a program that counts whole milliseconds.
+func TestTimersAreLate(t *testing.T) {
+	const d = 200 * time.Millisecond
+	waits := map[string]func(){
+		"Sleep":        func() { time.Sleep(d) },
+		"After":        func() { <-time.After(d) },
+		"Tick":         func() { <-time.Tick(d) },
+		"Timer":        func() { <-time.NewTimer(d).C },
+		"Ticker":       func() { <-time.NewTicker(d).C },
+		"Timer.Reset":  func() { x := time.NewTimer(time.Hour); x.Reset(d); <-x.C },
+		"Ticker.Reset": func() { x := time.NewTicker(time.Hour); x.Reset(d); <-x.C },
+		"AfterFunc":    func() { done := make(chan bool); time.AfterFunc(d, func() { close(done) }); <-done },
+		"context":      func() { ctx, cancel := context.WithTimeout(context.Background(), d); <-ctx.Done(); cancel() }, //nolint:usetesting // t's is outside the bubble
+	}
+
+	rafttest.Run(t, func(n *rafttest.Node) rafttest.Raft {
+		for name, wait := range waits {
+			go func() {
+				deadline := time.Now().Add(d)
+				wait()
+				// This variable must not be taken for the package.
+				if time := time.Now(); !time.After(deadline) || time.UnixMilli() == deadline.UnixMilli() {
+					panic(name + " is exact")
+				}
+			}()
+		}
+		return peers.Start(rafts.None)(n)
+	}, rafttest.Seeds(1))
+}
+
 // Without a go command, the mutexes can't be replaced. That must be said, and must not be blamed on the Raft.
 func TestWithoutRebuild(t *testing.T) {
 	goruntime.SkipIfUnknown(t)
@@ -105,7 +136,7 @@ func TestWithoutRebuild(t *testing.T) {
 		cmd := exec.Command(copied, "-test.v", "-test.run="+test, "-castaway.seeds=1")
 		cmd.Env = append(os.Environ(), "PATH=")
 		output, _ := cmd.CombinedOutput()
-		if !regexp.MustCompile(want).Match(output) || strings.Contains(string(output), "violates") {
+		if !regexp.MustCompile(want).Match(output) || strings.Contains(string(output), "violated") {
 			t.Errorf("%s: want %s, and no violation:\n%s", test, want, output)
 		}
 	}
@@ -136,11 +167,11 @@ func TestLongHeldLock(t *testing.T) {
 	rafttest.Run(t, rafttest.Labrpc(start), rafttest.Seeds(3))
 }
 
-// Without readable stack dumps, the verdicts are the same, with a warning and without a guess at the mistake.
+// Without readable stack dumps, the verdicts are the same, with a warning.
 func TestUnreadableDumps(t *testing.T) {
 	for flags, want := range map[string]string{
 		"-test.run=TestLongHeldLock":                        `\nPASS`,
-		"-test.run=TestRaft/mutex -mistake=LockHeldOverRPC": `violates Liveness.*The cause is unknown.*\nFAIL`,
+		"-test.run=TestRaft/mutex -mistake=LockHeldOverRPC": `Liveness is violated.*\nFAIL`,
 	} {
 		cmd := exec.Command(os.Args[0], strings.Fields(flags)...)
 		cmd.Env = append(os.Environ(), unreadableEnv+"=1")
@@ -205,7 +236,7 @@ func TestMistakes(t *testing.T) {
 				if !strings.Contains(string(output), known.Evidence) {
 					t.Errorf("the evidence is not shown:\n%s", output)
 				}
-				if known.Mistake == rafts.TermNotRechecked && !strings.Contains(string(output), " pauses until ") {
+				if known.Mistake == rafts.TermNotRechecked && !strings.Contains(string(output), " paused until ") {
 					t.Errorf("the pause is not named:\n%s", output)
 				}
 

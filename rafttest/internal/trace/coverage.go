@@ -37,7 +37,7 @@ type Coverage struct {
 	// Elections counts the terms that had a leader, and Operations those of a key-value service's clients.
 	Elections, Commits, Restarts, SnapshotsTaken, SnapshotsInstalled, Operations int
 	// VotesFollowed is set if the checker could read votes. CommitsFollowed counts the commits of the runs in which it
-	// could reconstruct the logs from the messages.
+	// could read the entries in the messages.
 	VotesFollowed   bool
 	CommitsFollowed int
 	// Unreadable says which messages could not be read, and why. Add sorts it.
@@ -110,7 +110,7 @@ func (c *Coverage) Checked() []string {
 		}
 	}
 	add(c.Elections > 0, "ElectionSafety")
-	// These two count only if the logs could be reconstructed for at least half of the commits.
+	// These two count only if entries could be read for at least half of the commits.
 	add(c.Commits > 0 && c.CommitsFollowed >= c.Commits/2, "LogMatching", "LeaderCompleteness")
 	add(c.Commits > 0, "StateMachineSafety", "ApplyOrder", "AppliedOnce", "Index")
 	add(c.Operations > 0, "Linearizability")

@@ -1,229 +1,240 @@
 package verify
 
 import (
-	"time"
+	"cmp"
 
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// Checker verifies Raft's safety properties during one run, from the members' messages and applied entries. Create it
-// with New.
+// Checker checks the events of one run. Create it with New.
 type Checker struct {
 	// OnDeviation, if set, is called when a member deviates from Figure 2.
 	OnDeviation func(member int)
 
-	members []*memberModel
-	// now is the event that is being checked.
-	now event
-	// lastActivity is when any member last sent or received a request, and lastLeaderRequest when a leader sent one.
-	lastActivity, lastLeaderRequest time.Duration
-	// leaders maps each term to the first event at which a member acted as its leader. maxLeaderTerm is the highest.
-	leaders       map[int]event
+	members []*member
+	// leaders has the terms in which a member has acted as leader. maxLeaderTerm is the highest of them.
+	leaders       map[int]*leadership
 	maxLeaderTerm int
-	// seen holds the entries that messages have shown to be in some member's log.
-	seen map[position]seenEntry
-	// positions maps each command seen in a message to its place in the log. Proposed commands are unique, so this
-	// relates log indices to those of Propose and Apply, which may start elsewhere, or not count no-ops.
-	positions map[string]position
-	// commandsSeen is set once a proposed command was seen in a message.
-	commandsSeen bool
-	// applied holds the entries that any member has applied, by the index of Apply. committed holds those that were
-	// also seen in a message, by log index.
-	applied, committed map[int]committedEntry
-	lastCommitted      committedEntry
-	// skippedBy maps an index of Apply to the event at which a member skipped it, by applying a later entry.
-	skippedBy map[int]event
-	// proposals holds the commands that leaders have accepted, and assigned the same by what Propose has returned.
-	proposals map[string]*proposal
-	assigned  map[position]*proposal
+	// minTerm is 1, or the lowest term of a request. An entry of a lower term is a placeholder.
+	minTerm int
 
-	// votesReadable is set once a granted vote was parsed from a reply. Until then the checker can't count votes, so it
-	// does not require leaders to have a majority.
-	votesReadable bool
-	// logsUnreadable is set once a replication message could not be parsed. The members' logs, which the checker
-	// reconstructs from such messages, are then unreliable.
-	logsUnreadable bool
-	// uncertain is set if the model may be wrong about the current event. No deviation is recorded then.
-	uncertain bool
+	// claims has the first message by which a member has claimed to have an entry, and carriers the first request with
+	// each command.
+	claims   map[position]*trace.Event
+	carriers map[string]*trace.Event
+	// proposals has the accepted commands, and assigned the same by what Propose has returned.
+	proposals map[string]*trace.Event
+	assigned  map[position]*trace.Event
+	// applied has each entry by the index of Apply, and committed by that of its carrier.
+	applied, committed map[int]appliedEntry
+	// skipped has the two events between which a member has skipped an index of Apply.
+	skipped map[int][2]*trace.Event
+	// maxCommit is the highest index that some leader has been allowed to commit, or has committed anyway.
+	maxCommit int
+
+	// hasVotes and hasCommands are set once a message has shown a granted vote, or a proposed command.
+	hasVotes, hasCommands bool
+	// hasUnreadable is set once a message about the log could not be read.
+	hasUnreadable bool
 
 	violation  *trace.Finding
-	deviations []deviation
+	deviations []*trace.Finding
 }
 
-// position identifies a log entry by its index and term.
+// position identifies a log entry.
 type position struct{ index, term int }
 
-// seenEntry is a log entry as it was first sent or accepted, with the term of the preceding entry.
-type seenEntry struct {
-	event
-	verb, command string
-	prevTerm      int
-}
+func positionOf(e *trace.Event) position { return position{e.Entry.Index, e.Entry.Term} }
 
-// committedEntry is an entry that some state machine has applied.
-type committedEntry struct {
-	// event is the first time that the entry was applied, with the index applyIndex.
-	event
-	applyIndex int
-	command    string
-	// position is the entry's place in the log. If no message has shown it, the term is 0 and the index is estimated.
-	position
-	// maxCommitTerm is the latest term in which the entry can have been committed: the latest that had a leader when
-	// the entry was first applied.
-	maxCommitTerm int
-}
+// member has the events of one member that a later one may contradict.
+type member struct {
+	start *trace.Event
+	// terms has each event that has shown a higher term than those before.
+	terms []shownTerm
+	// votes has its vote in each term, campaigns its first RequestVote, and granted the votes that have reached it.
+	votes, campaigns map[int]*trace.Event
+	granted          []*trace.Event
+	// lastLead is its latest request as leader. isLeader is set if it has acted as leader of its highest term since
+	// its start.
+	lastLead *trace.Event
+	isLeader bool
 
-// proposal is a command that a leader has accepted, with the index and term that Propose returned.
-type proposal struct {
-	event
-	position
-	command string
-	// appliedIndex is the index at which the command was applied, or noIndex.
-	appliedIndex int
-}
+	// leaderTerm is the highest term of a leader's request that it has sent or received.
+	leaderTerm int
+	// acknowledged is the latest entry that it must still have after a restart, and used one that it may then lose.
+	acknowledged, used *heldEntry
+	// sent has the term of each entry that it has sent since its start. overwrite is its last acceptance of another.
+	sent      map[int]int
+	overwrite *trace.Event
 
-// memberModel is the term, vote and log that a member must have, given its messages and the Raft paper's Figure 2.
-type memberModel struct {
-	// pausedUntil is when the last pause of one of the member's goroutines ends.
-	pausedUntil time.Duration
-	id          int
-	// term is the member's current term according to the messages that it has sent.
-	term   int
-	leader bool
-	// campaignTerm is the last term in which the member has requested votes since its restart, and campaign
-	// the first such request.
-	campaignTerm int
-	campaign     exchange
-	// campaigns holds all terms in which the member has requested votes. ledTerm is the latest term in which it has
-	// sent AppendEntries or a snapshot.
-	campaigns map[int]bool
-	ledTerm   int
-	// pendingRequests maps the requests that the member is still handling to their arrival times.
-	pendingRequests map[*message.Message]time.Duration
-	// votes holds the member's vote in each term.
-	votes map[int]vote
-	// votesReceived holds the granted votes that have reached this member.
-	votesReceived []receivedVote
-	log           logModel
-	// commit is the highest log index that the member may apply.
-	commit int
-	// outdated describes the last AppendEntries that the member has accepted although it confirms less than commit.
-	outdated trace.Step
-	// nextApply is the lowest index that the member may pass to Apply next.
-	nextApply int
-	// lastApply is the last time that the state machine has changed: by an entry, a snapshot or a restart.
-	lastApply event
-	// refusal is the last vote that the member has refused without a reason.
-	refusal exchange
-	// lastAppend is the last AppendEntries of its own term that the member has answered. If it has rejected that,
-	// rejection is the first of the consecutive ones with the same prevLogIndex.
-	lastAppend, rejection exchange
-	// restart is the member's last restart. Its time is 0 if there was none.
-	restart event
-	// termBeforeRestart is the term that the member had reached before its last restart.
-	termBeforeRestart int
-}
-
-// vote records for which candidate a member voted.
-type vote struct {
-	event
-	candidate int
-}
-
-// receivedVote is the arrival of a granted vote at a candidate.
-type receivedVote struct {
-	event
-	voter, term int
+	// confirmed is the highest index that it may apply. commitNotice is the request with the highest leaderCommit.
+	confirmed    int
+	commitNotice *trace.Event
+	// lastApply has last changed its state machine: an entry, a snapshot or its start.
+	lastApply *trace.Event
 }
 
 // New returns a checker for a cluster of the given size.
 func New(members int) *Checker {
 	c := &Checker{
-		leaders: map[int]event{}, seen: map[position]seenEntry{}, positions: map[string]position{},
-		applied: map[int]committedEntry{}, committed: map[int]committedEntry{}, skippedBy: map[int]event{},
-		proposals: map[string]*proposal{}, assigned: map[position]*proposal{},
+		leaders: map[int]*leadership{}, minTerm: 1,
+		claims: map[position]*trace.Event{}, carriers: map[string]*trace.Event{},
+		proposals: map[string]*trace.Event{}, assigned: map[position]*trace.Event{},
+		applied: map[int]appliedEntry{}, committed: map[int]appliedEntry{}, skipped: map[int][2]*trace.Event{},
 	}
-	for id := range members {
-		c.members = append(c.members, &memberModel{
-			id: id, votes: map[int]vote{}, campaigns: map[int]bool{}, log: newLog(),
-			pendingRequests: map[*message.Message]time.Duration{},
-		})
+	for range members {
+		c.members = append(c.members, &member{votes: map[int]*trace.Event{}, campaigns: map[int]*trace.Event{}})
 	}
 	return c
 }
 
-// SetTime sets the virtual time at which subsequently reported events are recorded.
-func (c *Checker) SetTime(now time.Duration) { c.now.at = now }
+// Observe checks the next event. The first one of each member must be its start.
+func (c *Checker) Observe(e *trace.Event) {
+	if e.Member < 0 || !c.isReadable(e) {
+		return
+	}
 
-// begin makes an event of the given kind at member id the current one, and returns the member's model.
-func (c *Checker) begin(id int, kind trace.Kind) *memberModel {
-	c.now.member, c.now.kind = id, kind
-	c.uncertain = false
-	return c.members[id]
+	switch m := c.members[e.Member]; e.Kind {
+	case trace.Started:
+		m.start, m.lastApply = e, e
+		m.isLeader, m.used, m.sent = false, nil, map[int]int{}
+	case trace.RequestSent:
+		c.checkRequest(m, e)
+	case trace.RequestArrived:
+		if e.Request.Class != message.RequestVote {
+			m.allowReplacement(e.Request)
+			m.noteCommit(e)
+		}
+	case trace.ReplySent:
+		c.checkReply(m, e)
+	case trace.ReplyArrived:
+		if e.Request.Class == message.RequestVote && e.Reply.OK {
+			m.granted = append(m.granted, e)
+		}
+	case trace.Proposed:
+		c.checkProposal(m, e)
+	case trace.ClaimedLeadership:
+		c.checkOnlyLeader(e, e.Entry.Term)
+	case trace.Applied:
+		c.checkApplied(m, e)
+	case trace.SnapshotApplied:
+		c.checkSnapshot(m, e)
+	default:
+	}
 }
 
-// Violation returns the first violation of a Raft safety property, or nil if there is none.
+// isReadable reports whether the messages of e, if any, could be read. Otherwise it turns off the checks that need them.
+func (c *Checker) isReadable(e *trace.Event) bool {
+	r := e.Request
+	if r == nil {
+		return true
+	}
+
+	isReadable := r.Readable && (e.Reply == nil || e.Reply.Readable)
+	concernsLog := r.Detached || (r.Class != message.OtherRPC && r.Class != message.RequestVote)
+	c.hasUnreadable = c.hasUnreadable || (concernsLog && !isReadable)
+	return isReadable
+}
+
+func (c *Checker) checkRequest(m *member, e *trace.Event) {
+	r := e.Request
+	c.minTerm = min(c.minTerm, r.Term)
+	c.checkTerm(m, e, r.Term, m.start.At) // within an incarnation, it may be an old request
+	m.showTerm(e, r.Term)
+
+	if r.Class == message.RequestVote {
+		m.campaigns[r.Term] = cmp.Or(m.campaigns[r.Term], e)
+		c.checkVote(m, e)
+		return
+	}
+
+	if r.Term >= m.leaderTerm {
+		m.lastLead, m.leaderTerm = e, r.Term
+	}
+	c.checkLeader(m, e, r.Term)
+	c.checkSentEntries(m, e)
+	c.checkLeaderCommit(e, r.Term, r.Commit)
+}
+
+func (c *Checker) checkReply(m *member, e *trace.Event) {
+	r, reply := e.Request, e.Reply
+	if reply.OK {
+		c.checkTerm(m, e, r.Term, e.Since)
+		m.showTerm(e, r.Term)
+	}
+	// A reply may leave its term unset, or just repeat that of the request.
+	if reply.Term > 0 && reply.Term != r.Term {
+		c.checkTerm(m, e, reply.Term, e.Since)
+	}
+	m.showTerm(e, reply.Term)
+
+	switch {
+	case reply.LogSkipped:
+		m.confirmed = max(m.confirmed, r.Commit)
+	case reply.OK && r.Class == message.RequestVote:
+		c.hasVotes = true
+		c.checkVote(m, e)
+	case reply.OK:
+		c.countAcknowledgment(e)
+		c.checkAcceptedEntries(m, e)
+	}
+}
+
+// report records that the events contradict p. Only the first violation counts, and nothing after it.
+func (c *Checker) report(p trace.Property, events ...*trace.Event) {
+	switch f := trace.NewFinding(p, events...); {
+	case c.violation != nil:
+	case f.IsViolation():
+		c.violation = f
+	default:
+		c.deviations = append(c.deviations, f)
+		if c.OnDeviation != nil {
+			c.OnDeviation(f.Last().Member)
+		}
+	}
+}
+
+// restartSince returns the start of m if it has come after e, or else nil.
+func (m *member) restartSince(e *trace.Event) *trace.Event {
+	if m.start.Number < e.Number {
+		return nil
+	}
+	return m.start
+}
+
+// Violation returns the first violation of a property, or nil if there is none.
 func (c *Checker) Violation() *trace.Finding { return c.violation }
 
-// Leader returns the ID of the member that acts as leader in the highest term, or -1 if there is none.
+// Deviations returns the deviations from Figure 2, in the order of the run.
+func (c *Checker) Deviations() []*trace.Finding { return c.deviations }
+
+// Leader returns the member that seems to lead the highest term, or -1. Like IsLeader, it serves to aim faults.
 func (c *Checker) Leader() int {
 	best := -1
-	for _, m := range c.members {
-		if m.leader && (best < 0 || m.term > c.members[best].term) {
-			best = m.id
+	for id, m := range c.members {
+		if m.isLeader && (best < 0 || m.term() > c.Term(best)) {
+			best = id
 		}
 	}
 	return best
 }
 
-// Term returns the current term of member id, as inferred from its messages.
-func (c *Checker) Term(id int) int { return c.members[id].term }
+// IsLeader reports whether a member has acted as the leader of its Term since its start.
+func (c *Checker) IsLeader(id int) bool { return c.members[id].isLeader }
 
-// MaxLeaderTerm returns the highest term that has had a leader.
-func (c *Checker) MaxLeaderTerm() int { return c.maxLeaderTerm }
+// Term returns the highest term that a member has shown, or -1.
+func (c *Checker) Term(id int) int { return c.members[id].term() }
+
+// IsOverwrite reports whether a reply accepts entries in place of those that its member has sent as leader.
+func (c *Checker) IsOverwrite(reply *trace.Event) bool {
+	return c.members[reply.Member].overwrite == reply
+}
 
 // Elections returns the number of terms that have had a leader.
 func (c *Checker) Elections() int { return len(c.leaders) }
 
-// IsLeader reports whether member id acts as the leader of its current term.
-func (c *Checker) IsLeader(id int) bool { return c.members[id].leader }
+// Followed reports whether the messages have shown votes, and the entries of logs. Otherwise their checks were off.
+func (c *Checker) Followed() (votes, logs bool) { return c.hasVotes, c.followsLogs() }
 
-// HasOverwritten reports whether member id has just replaced entries that it wrote as leader.
-func (c *Checker) HasOverwritten(id int) bool { return c.members[id].log.overwritten == c.now }
-
-// Restarted records the restart of member id. If hasSnapshot is set, its state machine resumes after snapshotIndex.
-func (c *Checker) Restarted(id int, snapshotIndex int, hasSnapshot bool) {
-	m := c.begin(id, trace.Started)
-	m.restart = c.now
-	m.termBeforeRestart = m.term
-	m.leader = false
-	m.campaignTerm = 0
-
-	m.nextApply, m.lastApply = snapshotIndex+1, c.now
-	// Convert the index of Apply to a log index. They can differ, for example if a Raft hides its no-ops.
-	snapshotIndex = c.logIndex(snapshotIndex)
-	if !hasSnapshot {
-		snapshotIndex, m.nextApply = noIndex, 0
-	}
-
-	for r := range m.pendingRequests { // the member may have saved their effects before it crashed
-		c.RequestAborted(id, r)
-	}
-	m.log.restart(snapshotIndex, m.commit)
-}
-
-// logIsKnown reports whether the checker's model of m's log is reliable. It is not while m is handling a request,
-// which may already have changed the real log.
-func (c *Checker) logIsKnown(m *memberModel) bool {
-	return c.followsLogs() && len(m.pendingRequests) == 0
-}
-
-// followsLogs reports whether messages have shown proposed commands, and all of them could be read.
-func (c *Checker) followsLogs() bool { return c.commandsSeen && !c.logsUnreadable }
-
-// Followed reports whether the checker could reconstruct the members' votes and logs from the messages of this run.
-// Otherwise the checks that need them were off.
-func (c *Checker) Followed() (votes, logs bool) {
-	return c.votesReadable, c.followsLogs()
-}
+func (c *Checker) followsLogs() bool { return c.hasCommands && !c.hasUnreadable }

@@ -1,66 +1,83 @@
 package verify
 
 import (
+	"math"
 	"slices"
 
+	"github.com/castaway-kv/castaway/rafttest/internal/message"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// maxCommittable returns the highest commit index that Raft's commit rule allows leader m, given the members' logs.
-func (c *Checker) maxCommittable(m *memberModel) int {
-	reached := m.commit
-	for index := m.commit + 1; index <= m.log.last; index++ {
-		e, ok := m.log.entries[index]
-		if ok && e.Term == m.term && c.countReplicas(m, position{index, e.Term}) > len(c.members)/2 {
-			reached = index
+// leadership is what the leader of a term has done.
+type leadership struct {
+	first *trace.Event
+	// firstIndex is the lowest index of an entry of this term that it has sent.
+	firstIndex int
+	// acknowledgments has each member's successful reply to the request that reaches furthest, or nil.
+	acknowledgments []*trace.Event
+}
+
+// countAcknowledgment applies Raft's commit rule to a successful reply. The leader may learn of it in another way, so
+// it need not arrive.
+func (c *Checker) countAcknowledgment(e *trace.Event) {
+	l := c.leaders[e.Request.Term]
+	best := l.acknowledgments[e.Member]
+	if e.Member == e.Peer || (best != nil && lastIndex(best.Request) >= lastIndex(e.Request)) {
+		return
+	}
+
+	if n := len(e.Request.Entries); n > 0 {
+		e = e.WithEntry(n - 1)
+	}
+	l.acknowledgments[e.Member] = e
+
+	indices := make([]int, len(c.members))
+	for i, a := range l.acknowledgments {
+		if a != nil {
+			indices[i] = lastIndex(a.Request)
 		}
 	}
-	return reached
-}
-
-// checkCommit records that leader m has committed up to commitIndex, and checks that Raft's commit rule allows it.
-func (c *Checker) checkCommit(m *memberModel, commitIndex int) {
-	// What another member knows, m may have learned from a request that it has replied to late, or never.
-	isKnown := slices.ContainsFunc(c.members, func(other *memberModel) bool { return other.commit >= commitIndex })
-	if !isKnown && commitIndex > c.maxCommittable(m) {
-		c.reportEarlyCommit(m, commitIndex)
+	indices[e.Peer] = math.MaxInt
+	slices.Sort(indices)
+	if onMajority := indices[(len(indices)-1)/2]; onMajority >= l.firstIndex {
+		c.maxCommit = max(c.maxCommit, onMajority)
+		c.members[e.Peer].confirmed = max(c.members[e.Peer].confirmed, onMajority)
 	}
-	m.commit = max(m.commit, commitIndex)
 }
 
-// reportEarlyCommit records why leader m was not allowed to commit the entry at commitIndex: the entry is not on a
-// majority, or is of an earlier term.
-func (c *Checker) reportEarlyCommit(m *memberModel, commitIndex int) {
-	e := m.log.entries[commitIndex]
-	p := position{commitIndex, e.Term}
-	copies := c.countReplicas(m, p)
-	s := entryScope(m.commit+1, commitIndex)
-	had := e.storedStep(p.index)
+// checkLeaderCommit checks e, which shows that the leader of term has committed an index.
+func (c *Checker) checkLeaderCommit(e *trace.Event, term, index int) {
+	if index > c.maxCommit && c.followsLogs() && len(c.members) > 1 {
+		c.report(trace.LeaderCommit, append([]*trace.Event{e}, c.leaders[term].acknowledgments...)...)
+	}
+	c.maxCommit = max(c.maxCommit, index)
+}
 
+// noteCommit records what the arrival of a leader's request allows m to apply. It may do so before it replies.
+func (m *member) noteCommit(e *trace.Event) {
+	r := e.Request
+	if r.Class == message.InstallSnapshot {
+		m.confirmed = max(m.confirmed, r.Index)
+		return
+	}
+
+	m.confirmed = max(m.confirmed, min(r.Commit, lastIndex(r)))
+	if held := m.acknowledged; held != nil && held.leaderTerm == r.Term { // this leader has confirmed it before
+		m.confirmed = max(m.confirmed, min(r.Commit, held.index))
+	}
+	if m.commitNotice == nil || r.Commit >= m.commitNotice.Request.Commit {
+		m.commitNotice = e
+	}
+}
+
+// checkCommitted checks that m could know that the entry at p, which it applies at e, is committed.
+func (c *Checker) checkCommitted(m *member, e *trace.Event, p position) {
 	switch {
-	case e.Term == 0: // the entry was seen in no message
-	case copies <= len(c.members)/2:
-		c.deviate(CommitWithoutMajority, s, "A leader has committed an entry that most members have not acknowledged.",
-			had, c.now.step("counts entry %d as committed; at most %d of %d members have sent or acknowledged it",
-				p.index, copies, len(c.members)))
-	case e.Term < m.term:
-		c.deviate(OldTermCommit, s, "A leader has committed an entry of an earlier term too early.", had,
-			c.now.step("counts it as committed in term %d; no entry of that term is on a majority yet", m.term))
+	case p.index <= m.confirmed || !c.followsLogs():
+	case m.lastLead != nil && m.lastLead.Request.Term == m.leaderTerm:
+		c.checkLeaderCommit(e, m.leaderTerm, p.index)
+	case !m.isLeader:
+		c.report(trace.FollowerCommit, m.commitNotice, e)
 	}
-}
-
-// countReplicas counts the members whose logs may contain entry p, including the leader.
-func (c *Checker) countReplicas(leader *memberModel, p position) int {
-	n := 1
-	for _, m := range c.members {
-		mayContain := m.log.mayContain(p)
-		for r := range m.pendingRequests { // their entries may be in the log before the reply is sent
-			writes := len(r.Entries) > 0 || r.Class == trace.InstallSnapshot
-			mayContain = mayContain || (writes && r.Index+len(r.Entries) >= p.index)
-		}
-		if m != leader && mayContain {
-			n++
-		}
-	}
-	return n
+	m.confirmed = max(m.confirmed, p.index)
 }

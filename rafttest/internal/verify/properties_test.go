@@ -2,9 +2,7 @@ package verify
 
 import (
 	"slices"
-	"strings"
 	"testing"
-	"time"
 
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
@@ -73,13 +71,13 @@ func TestProperties(t *testing.T) {
 		},
 		{
 			"ApplyOrder", "an entry of the snapshot again",
-			func(s script) { s.commitFirstEntry(); s.Restarted(0, 1, true); s.apply("a1", 1, 0) },
-			func(s script) { s.commitFirstEntry(); s.Restarted(0, 0, true); s.apply("a1", 1, 0) },
+			func(s script) { s.commitFirstEntry(); s.note(trace.Started, 0, 1, 0, ""); s.apply("a1", 1, 0) },
+			func(s script) { s.commitFirstEntry(); s.note(trace.Started, 0, 0, 0, ""); s.apply("a1", 1, 0) },
 		},
 		{
 			"ApplyOrder", "an old snapshot",
-			func(s script) { s.commitFirstEntry(); s.SnapshotApplied(0, 0) },
-			func(s script) { s.commitFirstEntry(); s.SnapshotApplied(0, 1) },
+			func(s script) { s.commitFirstEntry(); s.install(0, 0) },
+			func(s script) { s.commitFirstEntry(); s.install(0, 1) },
 		},
 		{
 			"ApplyOrder", "a command is skipped",
@@ -88,32 +86,32 @@ func TestProperties(t *testing.T) {
 		},
 		{
 			"Index", "a command moves",
-			func(s script) { s.replicate("a1"); s.Applied(0, 2, "a") },
-			func(s script) { s.replicate("a1", 1, 2); s.Applied(0, 1, "a") },
+			func(s script) { s.replicate("a1"); s.appliedAt(0, 2, "a") },
+			func(s script) { s.replicate("a1", 1, 2); s.appliedAt(0, 1, "a") },
 		},
 		{
 			"Index", "a command is replaced",
-			func(s script) { s.replicate("a1 b1", 1, 2); s.Applied(0, 1, "<nil>"); s.Applied(0, 2, "b") },
-			func(s script) { s.replicate("-1 b1", 1, 2); s.Applied(0, 1, "<nil>"); s.Applied(0, 2, "b") },
+			func(s script) { s.replicate("a1 b1", 1, 2); s.appliedAt(0, 1, "<nil>"); s.appliedAt(0, 2, "b") },
+			func(s script) { s.replicate("-1 b1", 1, 2); s.appliedAt(0, 1, "<nil>"); s.appliedAt(0, 2, "b") },
 		},
 		{
 			"AppliedOnce", "a command comes twice",
-			func(s script) { s.commitFirstEntry(); s.Proposed(0, 2, 1, "b"); s.Applied(0, 2, "a") },
+			func(s script) { s.commitFirstEntry(); s.proposed(0, 2, 1, "b"); s.appliedAt(0, 2, "a") },
 			func(s script) {
 				s.commitFirstEntry()
-				s.Proposed(0, 2, 1, "b")
+				s.proposed(0, 2, 1, "b")
 				s.send(0, 1, "a1 b1", 1, 1, 1, 2)
-				s.Applied(0, 2, "b")
+				s.appliedAt(0, 2, "b")
 			},
 		},
 	} {
 		t.Run(x.property+"/"+x.name, func(t *testing.T) {
-			wrong := script{New(5)}
+			wrong := newScript()
 			x.wrong(wrong)
-			if f := wrong.Violation(); f == nil || f.Property != x.property {
+			if f := wrong.Violation(); f == nil || string(f.Property) != x.property {
 				t.Errorf("the violation is not detected: %+v", f)
 			}
-			right := script{New(5)}
+			right := newScript()
 			x.right(right)
 			right.expectNoFinding(t)
 		})
@@ -137,18 +135,17 @@ func (s script) electSecondLeader(log string) {
 // A deposed leader may read its log while the next leader overwrites it. Such a request shows no log that ever existed.
 func TestRequestOfDeposedLeader(t *testing.T) {
 	mixed, overwrite := appendRequest(1, "a1 c2", 0, 0), appendRequest(2, "b2 c2", 0, 0)
-	overwrite.Readable = true
 	for name, depose := range map[string]func(script){
 		"after its reply":  func(s script) { s.call(2, 0, overwrite) },
-		"before its reply": func(s script) { s.RequestArrived(0, &overwrite) },
+		"before its reply": func(s script) { s.deliver(2, 0, overwrite) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := script{New(5)}
+			s := newScript()
 			s.electSecondLeader("b2 c2")
 			depose(s)
 			s.sendDropped(0, mixed)
 			s.call(0, 3, mixed, rejected(2))
-			if f := s.Violation(); f != nil || !s.hasDeviation(EntryOfLaterTerm) {
+			if f := s.Violation(); f != nil || !slices.Contains(s.findings(), trace.EntryTerms) {
 				t.Fatalf("want only a deviation while no member has accepted the request, got %+v", f)
 			}
 
@@ -157,22 +154,10 @@ func TestRequestOfDeposedLeader(t *testing.T) {
 			if f == nil || f.Property != "LogMatching" {
 				t.Fatalf("the violation is not detected: %+v", f)
 			}
-			if last := f.Steps[len(f.Steps)-1]; last.Member != 1 || last.Text != "accepts entry 2 after an entry of term 1" {
+			if last := f.Last(); last.Member != 1 || last.Kind != trace.ReplySent {
 				t.Errorf("the last step is %+v", last)
 			}
 		})
-	}
-}
-
-// A member that is handling a request without entries gains none by it.
-func TestPendingHeartbeatIsNoReplica(t *testing.T) {
-	s := script{New(5)}
-	s.replicate("a1", 1)
-	heartbeat := appendRequest(1, "a1", 1, 0)
-	s.RequestArrived(2, &heartbeat)
-	s.apply("a1", 1, 0)
-	if !s.hasDeviation(CommitWithoutMajority) {
-		t.Error("two of five members count as a majority")
 	}
 }
 
@@ -210,13 +195,11 @@ func TestNoFalsePositives(t *testing.T) {
 			s.apply("b2", 1, 1)
 			s.send(1, 2, "b2", 1, 1, 0)
 			s.apply("b2", 1, 0)
-			s.SnapshotTaken(0, 1)
 			s.sendDropped(0, voteRequest(2, "a1"))
 		}},
 		{"a follower acknowledges an entry by a heartbeat, before it replies to the request with that entry", func(s script) {
 			s.replicate("a1", 1)
-			slow := appendRequest(1, "a1", 0, 0)
-			s.RequestArrived(2, &slow)
+			s.deliver(0, 2, appendRequest(1, "a1", 0, 0))
 			s.send(0, 1, "a1", 1, 0, 2)
 			s.apply("a1", 1, 0)
 		}},
@@ -245,9 +228,8 @@ func TestNoFalsePositives(t *testing.T) {
 			s.replicate("a1 b1", 1, 2)
 			s.apply("a1 b1", 1, 0)
 			s.apply("a1 b1", 2, 0)
-			s.SnapshotTaken(0, 2)
 			s.call(0, 3, snapshotRequest(1, 2, 1))
-			s.SnapshotApplied(3, 2)
+			s.install(3, 2)
 			s.send(0, 1, "a1 b1 -1", 2, 2, 3)
 			s.elect(3, 2, "a1 b1 -1", 1, 2)
 		}},
@@ -255,11 +237,9 @@ func TestNoFalsePositives(t *testing.T) {
 			s.replicate("a1", 1, 2)
 			s.send(0, 1, "a1", 1, 1, 1)
 			s.apply("a1 b1", 1, 1)
-			r := appendRequest(1, "a1 b1", 1, 2)
-			r.Readable = true
-			s.RequestArrived(1, &r)
+			s.send(0, 1, "a1 b1", 1, 1, 2, 3)
+			s.deliver(0, 1, appendRequest(1, "a1 b1", 1, 2))
 			s.apply("a1 b1", 2, 1)
-			s.SnapshotTaken(1, 2)
 			s.restart(1)
 			s.elect(1, 2, "a1")
 		}},
@@ -273,12 +253,11 @@ func TestNoFalsePositives(t *testing.T) {
 			for _, id := range []int{2, 3, 4} {
 				s.apply("c2 d2", 1, id)
 				s.apply("c2 d2", 2, id)
-				s.SnapshotTaken(id, 2)
 			}
 
 			s.send(0, 1, "a1 b1", 2, 0, 1)
 			s.call(2, 0, snapshotRequest(2, 2, 2))
-			s.SnapshotApplied(0, 2)
+			s.install(0, 2)
 			s.send(2, 2, "c2 d2 -2", 2, 2, 0)
 		}},
 		{"a snapshot is silently ignored", func(s script) {
@@ -315,25 +294,38 @@ func TestNoFalsePositives(t *testing.T) {
 		}},
 		{"the indices of Propose and Apply don't count no-ops", func(s script) {
 			s.elect(0, 1, "", 1, 2)
-			s.Proposed(0, 1, 1, "a")
+			s.proposed(0, 1, 1, "a")
 			s.send(0, 1, "-1 a1", 0, 0, 1, 2)
-			s.Applied(0, 1, "a")
+			s.appliedAt(0, 1, "a")
 			s.elect(1, 2, "-1 a1", 0, 2)
-			s.Proposed(1, 2, 2, "b")
+			s.proposed(1, 2, 2, "b")
 			s.send(1, 2, "-1 a1 -2 b2", 0, 0, 0, 2)
-			s.Proposed(1, 3, 2, "c")
-			s.Applied(1, 1, "a")
-			s.Applied(1, 2, "b")
+			s.proposed(1, 3, 2, "c")
+			s.appliedAt(1, 1, "a")
+			s.appliedAt(1, 2, "b")
 		}},
 		{"a deposed leader accepts a command, and its successor's messages can't be read", func(s script) {
-			s.Proposed(0, 1, 1, "a")
-			s.Applied(2, 2, "no-op")
-			s.Proposed(0, 2, 1, "b")
+			s.proposed(0, 1, 1, "a")
+			s.appliedAt(2, 2, "no-op")
+			s.proposed(0, 2, 1, "b")
 		}},
 		{"a follower commits on a heartbeat but replies false", func(s script) {
 			s.replicate("a1", 1, 2)
 			s.call(0, 1, appendRequest(1, "a1", 1, 1), rejected(1))
 			s.apply("a1", 1, 1)
+		}},
+		{"a follower accepts a heartbeat without checking its log", func(s script) {
+			s.replicate("a1", 1, 2)
+			s.send(0, 1, "a1", 1, 0, 3)
+			s.elect(3, 2, "")
+		}},
+		{"a member waits for its disk before it replies", func(s script) {
+			s.replicate("a1", 2, 3)
+			toLeader, toCandidate := s.deliver(0, 1, appendRequest(1, "a1", 0, 1)), s.deliver(2, 1, voteRequest(2, "a1"))
+			s.apply("a1", 1, 1)
+			s.elect(1, 3, "a1")
+			toCandidate(accepted(2))
+			toLeader(accepted(1))
 		}},
 		{"replies have no term", func(s script) {
 			s.elect(0, 1, "", 1, 2)
@@ -386,7 +378,7 @@ func TestNoFalsePositives(t *testing.T) {
 		}},
 	} {
 		t.Run(x.name, func(t *testing.T) {
-			s := script{New(5)}
+			s := newScript()
 			x.run(s)
 			s.expectNoFinding(t)
 		})
@@ -395,132 +387,51 @@ func TestNoFalsePositives(t *testing.T) {
 
 // snapshotRequest returns an InstallSnapshot request.
 func snapshotRequest(term, index, entryTerm int) message.Message {
-	return message.Message{Class: trace.InstallSnapshot, Term: term, Index: index, EntryTerm: entryTerm}
+	return message.Message{Class: message.InstallSnapshot, Term: term, Index: index, EntryTerm: entryTerm}
 }
 
-// A deviation explains a violation only if both concern the same term or entry.
-func TestUnrelatedDeviation(t *testing.T) {
-	s := script{New(5)}
-	s.elect(0, 1, "", 1)
-	s.elect(2, 1, "", 1)
-	s.Proposed(3, 1, 7, "a")
-	s.deviations = s.deviations[:1] // only the second vote of term 1 remains
-	s.ClaimedLeadership(4, 7)
-	if f := s.Violation(); f == nil || f.Mistake != "" || len(f.Notes) != 1 {
-		t.Errorf("got %+v, want a violation without a mistake, and with a note", f)
-	}
-}
-
-// Many followers accept heartbeats without checking their log. That is harmless by itself.
-func TestUncheckedHeartbeat(t *testing.T) {
-	s := script{New(5)}
-	s.replicate("a1", 1, 2)
-	s.send(0, 1, "a1", 1, 0, 3)
-	s.elect(3, 2, "")
-	if f := s.Deviation(); f != nil {
-		t.Errorf("false positive: %+v", *f)
-	}
-}
-
-// A member may wait for its disk before it replies, and meanwhile handle other requests and apply entries.
-func TestDelayedReplies(t *testing.T) {
-	s := script{New(3)}
-	s.elect(0, 1, "", 1)
-	s.propose(0, "a1")
-	begin := func(to int, r message.Message) *message.Message {
-		r.Readable = true
-		s.RequestArrived(to, &r)
-		return &r
-	}
-
-	first := begin(1, appendRequest(1, "a1", 0, 0))
-	second := begin(1, appendRequest(1, "a1", 1, 1))
-	candidate := begin(1, voteRequest(2, "a1"))
-	s.apply("a1", 1, 1)
-	s.elect(1, 3, "a1")
-	s.SetTime(s.now.at + time.Millisecond)
-	for _, r := range []*message.Message{candidate, second, first} {
-		reply := accepted(r.Term)
-		s.RequestHandled(1, 0, r, &reply)
-	}
-	if f := s.Deviation(); f != nil || s.Violation() != nil {
-		t.Errorf("false positive: %+v, %+v", f, s.Violation())
-	}
-}
-
-// hasDeviation reports whether a deviation shows mistake m.
-func (s script) hasDeviation(m *trace.Mistake) bool {
-	return slices.ContainsFunc(s.deviations, func(d deviation) bool { return d.Mistake == m.Name })
-}
-
-// What Propose and State return is a claim. Only requests show that two members have led a term.
-func TestClaimsAreNoLeadership(t *testing.T) {
+// What Propose returns may be late.
+func TestClaimedLeadership(t *testing.T) {
 	for name, x := range map[string]struct {
 		run  func(script)
-		want string
+		want trace.Property
 	}{
 		"a term without a campaign": {
-			func(s script) { s.elect(1, 2, "", 2, 3); s.send(1, 2, "", 0, 0); s.Proposed(1, 1, 1, "a") },
-			"Propose has returned term 1, but member 1 has last sent AppendEntries in term 2.",
+			func(s script) { s.elect(1, 2, "", 2, 3); s.send(1, 2, "", 0, 0); s.proposed(1, 1, 1, "a") },
+			trace.Index,
 		},
 		"a term that it has lost": {
-			func(s script) { s.elect(1, 1, ""); s.elect(1, 2, "", 2, 3); s.Proposed(1, 1, 1, "a") }, "",
+			func(s script) { s.elect(1, 1, ""); s.elect(1, 2, "", 2, 3); s.proposed(1, 1, 1, "a") }, "",
 		},
-		"before its first heartbeat": {func(s script) { s.elect(1, 2, "", 2, 3); s.Proposed(1, 1, 1, "a") }, ""},
+		"before its first heartbeat": {func(s script) { s.elect(1, 2, "", 2, 3); s.proposed(1, 1, 1, "a") }, ""},
 		"a return after its next election": {
-			func(s script) { s.elect(0, 2, "", 2, 3); s.send(0, 2, "", 0, 0); s.Proposed(0, 1, 1, "a") }, "",
+			func(s script) { s.elect(0, 2, "", 2, 3); s.send(0, 2, "", 0, 0); s.proposed(0, 1, 1, "a") }, "",
 		},
-		"no readable message": {func(s script) { s.Proposed(1, 1, 1, "a") }, "have both claimed to lead term 1."},
-		"State":               {func(s script) { s.ClaimedLeadership(1, 1) }, "have both claimed to lead term 1."},
-		"requests":            {func(s script) { s.send(1, 1, "", 0, 0) }, "have both led term 1."},
+		"no readable message": {func(s script) { s.proposed(1, 1, 1, "a") }, trace.ElectionSafety},
+		"State":               {func(s script) { s.note(trace.ClaimedLeadership, 1, 0, 1, "") }, trace.ElectionSafety},
+		"requests":            {func(s script) { s.send(1, 1, "", 0, 0) }, trace.ElectionSafety},
 	} {
-		s := script{New(5)}
+		s := newScript()
 		s.replicate("")
 		x.run(s)
-		if f := s.Violation(); (f == nil) != (x.want == "") || (f != nil && !strings.HasSuffix(f.Summary, x.want)) {
+		if f := s.Violation(); (f == nil) != (x.want == "") || (f != nil && f.Property != x.want) {
 			t.Errorf("%s: got %+v, want %q", name, f, x.want)
 		}
 	}
 }
 
-// A follower that applies an entry again has often been told an older commit index just before.
-func TestRequestBeforeReapply(t *testing.T) {
-	s := script{New(5)}
-	s.commitFirstEntry()
-	s.apply("a1", 1, 1)
-	s.send(0, 1, "a1", 0, 0, 1)
-	s.send(0, 1, "a1", 1, 1, 1)
-	s.apply("a1", 1, 1)
+// Term 0 is a term if an election has it. Otherwise, such an entry is a placeholder.
+func TestTermZero(t *testing.T) {
+	for firstTerm, want := range []bool{true, false} {
+		s := newScript()
+		s.elect(0, firstTerm, "", 1, 2)
+		s.proposed(0, 1, firstTerm, "a")
+		s.send(0, firstTerm, "a0", 0, 0, 1, 2)
+		s.apply("a0", 1, 0)
 
-	want := []string{"applies entry 1", "accepts AppendEntries that end at entry 1, with commit index 0", "applies entry 1: “a”"}
-	if f := s.Violation(); f == nil || !slices.Equal(stepTexts(f), want) || !slices.Equal(f.Subject.Indices, []int{1}) {
-		t.Errorf("got %+v, want the steps %q", f, want)
-	}
-}
-
-// A member that skips an entry after a restart may have applied it before.
-func TestSkipAfterRestart(t *testing.T) {
-	s := script{New(5)}
-	s.replicate("a1 b1 c1", 1, 2)
-	s.apply("a1 b1 c1", 1, 0)
-	s.apply("a1 b1 c1", 2, 0)
-	s.Restarted(0, 1, true)
-	s.apply("a1 b1 c1", 3, 0)
-
-	const summary = "Member 0 has skipped entry 2, and applied entry 3."
-	want := []string{"has the entries up to 1 in its state machine", "applies entry 3: “c”"}
-	if f := s.Violation(); f == nil || f.Summary != summary || !slices.Equal(stepTexts(f), want) {
-		t.Errorf("got %+v, want %q with the steps %q", f, summary, want)
-	}
-}
-
-// If no message has shown the entries, their terms are unknown, and so is the election that matters.
-func TestNoElectionOfUnknownTerm(t *testing.T) {
-	s := script{New(5)}
-	s.Applied(0, 1, "a")
-	s.Applied(1, 1, "b")
-
-	if f := s.Violation(); f == nil || len(f.Subject.Terms) > 0 {
-		t.Errorf("got %+v, want a violation without a term", f)
+		s.expectNoFinding(t)
+		if _, logs := s.Followed(); logs != want || s.Leader() != 0 {
+			t.Errorf("first term %d: logs are followed: %v, leader: %d", firstTerm, logs, s.Leader())
+		}
 	}
 }

@@ -1,174 +1,188 @@
 package verify
 
 import (
-	"fmt"
+	"cmp"
 
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// RequestSent checks that request r, which member senderID is sending now, is consistent with that member's inferred
-// term, vote and log.
-func (c *Checker) RequestSent(senderID int, r *message.Message) {
-	c.lastActivity = c.now.at
-	if !r.Readable {
-		// The logs can't be followed if this request may change one, or is a response that was sent on its own.
-		c.logsUnreadable = c.logsUnreadable || r.Detached || (r.Class != trace.OtherRPC && r.Class != trace.RequestVote)
+// checkProposal checks the index and the term that m has returned for a command.
+func (c *Checker) checkProposal(m *member, e *trace.Event) {
+	p := positionOf(e)
+	// The term may be wrong or late. It counts only if the vote requests of m confirm it, or can't be read.
+	switch hasCampaigned := m.campaigns[p.term] != nil; {
+	case len(m.campaigns) == 0, hasCampaigned && p.term >= m.term():
+		m.showTerm(e, p.term)
+		c.checkLeader(m, e, p.term)
+	case !hasCampaigned && m.lastLead != nil && m.campaigns[m.lastLead.Request.Term] != nil:
+		c.report(trace.Index, m.lastLead, e)
+	}
+
+	if earlier := c.assigned[p]; earlier != nil {
+		c.report(trace.Index, earlier, e)
+	}
+	c.proposals[e.Entry.Command], c.assigned[p] = e, e
+
+	if known := c.applied[p.index]; c.hasLed(e.Member, p.term) && c.isCommittedBefore(known, p.term) {
+		c.report(trace.LeaderCompleteness, c.proposals[known.first.Entry.Command], known.first, e)
+	}
+}
+
+// checkSentEntries checks the request of a leader. Heartbeats prove nothing: some Rafts leave their prevLogTerm unset.
+func (c *Checker) checkSentEntries(m *member, e *trace.Event) {
+	r := e.Request
+	c.noteCarrier(e)
+	if c.hasUnreadable || r.Class == message.Heartbeat {
 		return
 	}
 
-	m := c.begin(senderID, trace.RequestSent)
-	// Check the term that m gives for the last entry of its snapshot. A term of 0 means that r gives none.
-	known, committed := c.committed[r.Index]
-	endsSnapshot := committed && r.Index == m.log.snapshotIndex && c.hasApplied(m, r.Index)
-	wrongTerm := r.EntryTerm > 0 && r.EntryTerm != known.term
-	if endsSnapshot && wrongTerm && r.Term >= known.maxCommitTerm && c.showsCurrentLog(m, r) {
-		c.deviate(WrongSnapshotTerm, scope{terms: between(r.Term, r.Term), entries: between(r.Index, r.Index+1)},
-			"A member has the wrong term for the last entry of its snapshot.",
-			c.now.step("says that entry %d is of term %d, not %d", r.Index, r.EntryTerm, known.term))
-	}
-
-	switch r.Class {
-	case trace.RequestVote:
-		c.checkVoteRequest(m, r)
-	case trace.AppendEntries, trace.Heartbeat:
-		c.lastLeaderRequest = c.now.at
-		c.checkLeader(m, r.Term)
-		c.checkSentEntries(m, r)
-		if m.term == r.Term && c.logIsKnown(m) {
-			c.checkCommit(m, r.Commit)
-		}
-	case trace.InstallSnapshot:
-		c.checkLeader(m, r.Term)
-	case trace.OtherRPC:
-	}
-}
-
-// showsCurrentLog reports whether no other leader can have changed m's log since m began to build its request r. A
-// member may send or repeat a request long after building it.
-func (c *Checker) showsCurrentLog(m *memberModel, r *message.Message) bool {
-	leader, led := c.leaders[r.Term]
-	return r.Term >= m.term && (!led || leader.member == m.id) && !c.logsUnreadable && len(m.pendingRequests) == 0
-}
-
-// Proposed records that leader id has accepted command, and returned index and term for it. It checks that no
-// committed entry and no other command of that term has this index.
-func (c *Checker) Proposed(id, index, term int, command string) {
-	m := c.begin(id, trace.Proposed)
-	p := &proposal{c.now, position{index, term}, command, noIndex}
-
-	// The returned term may be wrong or late. It counts only if m's vote requests confirm it, or can't be read.
-	switch {
-	case len(m.campaigns) == 0, m.campaigns[term] && term >= m.term:
-		c.checkLeader(m, term)
-	case m.campaigns[m.ledTerm] && !m.campaigns[term]:
-		c.violateBy(WrongProposalTerm, "Index", electionScope(m.ledTerm), fmt.Sprintf(
-			"Propose has returned term %d, but member %d has last sent AppendEntries in term %d.", term, id, m.ledTerm),
-			p.step("accepts “%s” as leader of term %d, in which it has requested no votes", command, term))
-	}
-
-	if old := c.assigned[p.position]; old != nil {
-		c.violate("Index", scope{between(term, term), between(term, term), between(index, index)},
-			fmt.Sprintf("Member %d has returned index %d and term %d for two commands.", id, index, term),
-			old.step("accepts “%s” as entry %d", old.command, index), p.step("gives “%s” the same index", command))
-	}
-	c.proposals[command] = p
-	c.assigned[p.position] = p
-
-	leader, led := c.leaders[term]
-	if known, ok := c.applied[index]; ok && led && leader.member == id && c.committedBefore(known, term) {
-		c.reportIncompleteLeader(m, term, known, "a new command")
-	}
-}
-
-// checkSentEntries checks the entries in leader m's AppendEntries r for Log Matching and Leader Completeness, and adds
-// them to the checker's model of m's log. Heartbeats prove nothing: some Rafts don't fill in their prevLogTerm.
-func (c *Checker) checkSentEntries(m *memberModel, r *message.Message) {
-	c.locateCommands(r)
-	if c.logsUnreadable || len(r.Entries) == 0 {
-		return
-	}
-
-	prev, ok := c.committed[r.Index]
-	// An EntryTerm of 0 or less means that r gives no term for the preceding entry.
-	if ok && c.committedBefore(prev, r.Term) && r.EntryTerm > 0 && prev.term != r.EntryTerm {
-		c.reportIncompleteLeader(m, r.Term, prev, fmt.Sprint("an entry of term ", r.EntryTerm))
-	}
-	// A deposed leader may have read its log while that was overwritten. Then only an acceptance in r's term counts.
-	if c.showsCurrentLog(m, r) {
-		c.checkLogMatching(r, "sends")
-	}
-
-	for i, e := range r.Entries {
-		p := position{r.Index + 1 + i, e.Term}
-		if e.Term > r.Term {
-			c.deviate(EntryOfLaterTerm, entryScope(r.Index, p.index), "A request has an entry of a later term.",
-				c.now.step("sends entry %d of term %d in a request of term %d", p.index, e.Term, r.Term))
-		}
-		if known, ok := c.committed[p.index]; ok && c.committedBefore(known, r.Term) && known.command != e.Command {
-			c.reportIncompleteLeader(m, r.Term, known, fmt.Sprint("another entry of term ", e.Term))
-		}
-		if m.term == r.Term {
-			m.log.set(p.index, logEntry{e, c.now, true})
+	before := c.committed[r.Index]
+	if before.first != nil && r.EntryTerm > 0 && r.EntryTerm != before.carrier.Entry.Term {
+		if r.Class == message.InstallSnapshot {
+			c.report(trace.EntryTerms, before.carrier, before.first, e)
+		} else if c.isCommittedBefore(before, r.Term) {
+			c.report(trace.LeaderCompleteness, before.carrier, before.first, e)
 		}
 	}
-}
 
-// locateCommands records the positions of the commands in r. If a proposed command has moved, the fields of r may not
-// mean what they do in the paper, so that from then on only what members apply is evidence.
-func (c *Checker) locateCommands(r *message.Message) {
-	for i, e := range r.Entries {
-		p := position{r.Index + 1 + i, e.Term}
-		old, seen := c.positions[e.Command]
-		if !seen {
-			c.positions[e.Command] = p
-		}
-
-		moved := seen && old != p && c.isProposed(e.Command)
-		c.commandsSeen = c.commandsSeen || c.isProposed(e.Command)
-		c.logsUnreadable = c.logsUnreadable || e.Term <= 0 || moved
+	// A deposed leader may have read its log while that was overwritten. Then only an acceptance counts.
+	isCurrent := r.Term >= max(m.term(), m.leaderTerm)
+	if isCurrent && len(r.Entries) > 0 {
+		c.checkLogMatching(e)
+		last := e.WithEntry(len(r.Entries) - 1)
+		m.hold(&m.used, last, positionOf(last))
 	}
-}
 
-// checkLogMatching checks that entries with the same index and term have the same command and the same predecessor.
-// The member of the current event claims that its log matches r, by sending or accepting it, as verb says.
-func (c *Checker) checkLogMatching(r *message.Message, verb string) {
-	prevTerm := r.EntryTerm
 	for i, entry := range r.Entries {
-		p := position{r.Index + 1 + i, entry.Term}
-		e := seenEntry{c.now, verb, entry.Command, prevTerm}
-		switch old, ok := c.seen[p]; {
-		case !ok:
-			c.seen[p] = e
-		case old.command != e.command:
-			c.violate("LogMatching", scope{terms: between(p.term, p.term), entries: between(p.index, p.index)},
-				fmt.Sprintf("Entry %d of term %d is “%s” in one log and “%s” in that of member %d.",
-					p.index, p.term, old.command, e.command, e.member),
-				old.step("%s “%s” as entry %d", old.verb, old.command, p.index),
-				e.step("%s “%s” instead", verb, e.command))
-		case old.prevTerm != e.prevTerm && min(old.prevTerm, e.prevTerm) > 0:
-			// Terms start at 1. A lower prevTerm means that the request gave none, which contradicts nothing.
-			c.violate("LogMatching", entryScope(p.index-1, p.index),
-				fmt.Sprintf("Two logs have the same entry %d of term %d, but different ones before it.",
-					p.index, p.term),
-				old.step("%s entry %d after an entry of term %d", old.verb, p.index, old.prevTerm),
-				e.step("%s entry %d after an entry of term %d", verb, p.index, e.prevTerm))
+		index := r.Index + 1 + i
+		if known := c.committed[index]; c.isCommittedBefore(known, r.Term) && known.first.Entry.Command != entry.Command {
+			c.report(trace.LeaderCompleteness, known.carrier, known.first, e.WithEntry(i))
 		}
-		prevTerm = entry.Term
+		if entry.Term > r.Term {
+			c.report(trace.EntryTerms, e.WithEntry(i))
+		}
+		if l := c.leaders[r.Term]; entry.Term == r.Term {
+			l.firstIndex = min(l.firstIndex, index)
+		}
+		if isCurrent {
+			m.sent[index] = entry.Term
+		}
 	}
 }
 
-// reportIncompleteLeader records a violation of Leader Completeness: m leads term, but lacks the committed entry lost.
-// other is a phrase for what m has in its place.
-func (c *Checker) reportIncompleteLeader(m *memberModel, term int, lost committedEntry, other string) {
-	c.violate("LeaderCompleteness", c.scopeOf(lost, lost, term),
-		fmt.Sprintf("Member %d leads term %d without entry %d, which was committed.", m.id, term, lost.applyIndex),
-		lost.applyStep(),
-		c.now.step("is leader of term %d, and has %s in place of entry %d", term, other, lost.applyIndex))
+// noteCarrier records where the commands of a request are. If a proposed one has moved, the fields may not mean what
+// they do in the paper, so that from then on only what members apply is evidence.
+func (c *Checker) noteCarrier(e *trace.Event) {
+	for i, entry := range e.Request.Entries {
+		if c.carriers[entry.Command] == nil {
+			c.carriers[entry.Command] = e.WithEntry(i)
+		}
+
+		isProposed := c.proposals[entry.Command] != nil
+		hasMoved := positionOf(c.carriers[entry.Command]) != position{e.Request.Index + 1 + i, entry.Term}
+		c.hasCommands = c.hasCommands || isProposed
+		c.hasUnreadable = c.hasUnreadable || entry.Term < c.minTerm || (isProposed && hasMoved)
+	}
 }
 
-// committedBefore reports whether e was certainly committed before term. Unless the leaders' messages can be read, a
-// later leader may have gone unnoticed.
-func (c *Checker) committedBefore(e committedEntry, term int) bool {
-	return c.followsLogs() && e.maxCommitTerm < term
+// checkAcceptedEntries checks a successful reply to AppendEntries.
+func (c *Checker) checkAcceptedEntries(m *member, e *trace.Event) {
+	r := e.Request
+	if c.hasUnreadable || len(r.Entries) == 0 || r.Term < m.term() {
+		return
+	}
+
+	c.checkLogMatching(e)
+	if r.Term >= m.leaderTerm {
+		last := e.WithEntry(len(r.Entries) - 1)
+		m.hold(&m.acknowledged, last, positionOf(last))
+	}
+	for i, entry := range r.Entries {
+		if term, ok := m.sent[r.Index+1+i]; ok && term != entry.Term {
+			m.overwrite = e
+			clear(m.sent)
+		}
+	}
+}
+
+// checkLogMatching checks e, by which a member claims that its log has the entries of a request.
+func (c *Checker) checkLogMatching(e *trace.Event) {
+	for i, entry := range e.Request.Entries {
+		p := position{e.Request.Index + 1 + i, entry.Term}
+		earlier := c.claims[p]
+		if earlier == nil {
+			c.claims[p] = e.WithEntry(i)
+			continue
+		}
+
+		// A term of 0 may be unset, which contradicts nothing.
+		a, b := termAt(earlier.Request, p.index-1), termAt(e.Request, p.index-1)
+		if earlier.Entry.Command != entry.Command || (a != b && min(a, b) > 0) {
+			c.report(trace.LogMatching, earlier, e.WithEntry(i))
+		}
+	}
+}
+
+// termAt returns the term that r gives for an index from prevLogIndex to lastIndex.
+func termAt(r *trace.Message, index int) int {
+	if index == r.Index {
+		return r.EntryTerm
+	}
+	return r.Entries[index-r.Index-1].Term
+}
+
+func lastIndex(r *trace.Message) int { return r.Index + len(r.Entries) }
+
+// heldEntry is an entry that an event obliges its member to have.
+type heldEntry struct {
+	position
+	event *trace.Event
+	// leaderTerm is that of the member at the event.
+	leaderTerm int
+}
+
+// isAfter reports whether a log that ends at p is more up to date than one that ends at q (§5.4.1).
+func (p position) isAfter(q position) bool {
+	return cmp.Or(cmp.Compare(p.term, q.term), cmp.Compare(p.index, q.index)) > 0
+}
+
+// hold stores the entry at p in a field of m, unless that has a later one.
+func (m *member) hold(field **heldEntry, e *trace.Event, p position) {
+	if *field == nil || p.isAfter((*field).position) {
+		*field = &heldEntry{p, e, m.leaderTerm}
+	}
+}
+
+// allowReplacement releases m from the entries that r, a request of a later leader, does not confirm.
+func (m *member) allowReplacement(r *trace.Message) {
+	m.leaderTerm = max(m.leaderTerm, r.Term)
+	for _, field := range []**heldEntry{&m.acknowledged, &m.used} {
+		if held := *field; held != nil && held.leaderTerm < r.Term {
+			isConfirmed := held.index <= lastIndex(r) && termAt(r, max(held.index, r.Index)) == held.term
+			if !isConfirmed {
+				*field = nil
+			}
+		}
+	}
+}
+
+// checkKeptEntries checks e, which sends or grants a RequestVote.
+func (c *Checker) checkKeptEntries(m *member, e *trace.Event) {
+	r := e.Request
+	for _, held := range []*heldEntry{m.acknowledged, m.used} {
+		// An entry from a leader of r's own term can have arrived after the vote.
+		if held == nil || held.leaderTerm >= r.Term || !c.followsLogs() {
+			continue
+		}
+
+		if held.isAfter(position{r.Index, r.EntryTerm}) {
+			c.report(trace.KeptEntries, held.event, m.restartSince(held.event), e)
+			return
+		}
+		if e.Kind == trace.RequestSent && held.index == r.Index && held.term != r.EntryTerm {
+			c.report(trace.EntryTerms, held.event, e)
+			return
+		}
+	}
 }

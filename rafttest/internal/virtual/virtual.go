@@ -1,8 +1,11 @@
 package virtual
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"runtime"
 	"slices"
 	"strings"
@@ -13,10 +16,18 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/rafttest/internal/failure"
+	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 )
 
 // RunTests runs each test of m in its own synctest bubble. It implements rafttest.VirtualTime.
 func RunTests(m *testing.M) {
+	status, err := runRebuilt()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "warning: timers fire exactly on time, which real ones never do:", err)
+	} else if status != nil {
+		os.Exit(status.ExitCode())
+	}
+
 	tests, ok := goruntime.Tests(m)
 	if !ok {
 		fmt.Fprintf(os.Stderr,
@@ -27,6 +38,30 @@ func RunTests(m *testing.M) {
 		tests[i].F = func(t *testing.T) { runInBubble(t, test.F) }
 	}
 	m.Run()
+}
+
+// runRebuilt runs the tests in a build with substituted timers. It returns nil if this process needs none.
+func runRebuilt() (*os.ProcessState, error) {
+	if testing.CoverMode() != "" {
+		return nil, errors.New("a test with -cover can't be rebuilt")
+	}
+	dir, err := os.MkdirTemp("", "castaway")
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+
+	program, err := locks.Rebuild(context.Background(), dir, "")
+	if self, _ := os.Executable(); err != nil || program == self {
+		return nil, err
+	}
+
+	cmd := exec.CommandContext(context.Background(), program, os.Args[1:]...) //nolint:gosec // this test
+	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
+	if err := cmd.Run(); cmd.ProcessState == nil {
+		return nil, err
+	}
+	return cmd.ProcessState, nil
 }
 
 // runInBubble runs test in a synctest bubble, and watches from outside the bubble for stalls of virtual time.

@@ -118,7 +118,7 @@ func TestBytes(t *testing.T) {
 
 // Unless a soak test asks for more seeds, a warning suffices: two leaders take hundreds of seeds.
 func TestVoteNotSaved(t *testing.T) {
-	flags, want := []string{"-test.run=^TestBytes$", "-forget-vote"}, []string{"shows: after a restart, a member votes again"}
+	flags, want := []string{"-test.run=^TestBytes$", "-forget-vote"}, []string{"deviates from SingleVote"}
 	if !gotest.IsSet("castaway.seeds") {
 		wantOutput(t, want, append(flags, "-castaway.seeds=5")...)
 	} else {
@@ -129,7 +129,7 @@ func TestVoteNotSaved(t *testing.T) {
 // With a short log, hashicorp/raft has to install snapshots, and then really fails: see README.md.
 func TestStaleSnapshot(t *testing.T) {
 	depth.SkipIfShort(t, "it searches for a seed")
-	wantOutput(t, []string{"--- FAIL", "violates ApplyOrder"}, "-test.run=^TestHashicorp$", "-trailing-logs=1", "-castaway.seeds=200", "-castaway.shrink=0")
+	wantOutput(t, []string{"--- FAIL", "ApplyOrder is violated"}, "-test.run=^TestHashicorp$", "-trailing-logs=1", "-castaway.seeds=200", "-castaway.shrink=0")
 }
 
 // A pass means little unless the checker could follow the votes and the logs.

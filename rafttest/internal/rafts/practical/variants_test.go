@@ -119,7 +119,7 @@ func TestHarmlessDeviationIsAWarning(t *testing.T) {
 	depth.SkipIfShort(t, "it shrinks a run")
 	t.Setenv("TMPDIR", t.TempDir()) // for the warning's report
 	start := func(n *rafttest.Node) rafttest.Raft { return termOne{variant(0).start(n).(*Raft)} }
-	if warnings := run(t, start, 2); len(warnings) == 0 || !warnings[0].Finding.DeviationOnly {
+	if warnings := run(t, start, 2); len(warnings) == 0 || warnings[0].Finding.Property != trace.CurrentTerm {
 		t.Errorf("got the warnings %+v, want one about the term", warnings)
 	}
 }
@@ -156,7 +156,7 @@ func TestUnrepeatableRun(t *testing.T) {
 	child := exec.Command(os.Args[0], "-test.run=^TestUnrepeatableRun$")
 	child.Env = append(os.Environ(), env+"="+filepath.Join(t.TempDir(), "marker"), "TMPDIR="+t.TempDir())
 	output, err := child.CombinedOutput()
-	if err == nil || !regexp.MustCompile(`(?s)did not repeat.* down\n.*To try it again`).Match(output) {
+	if err == nil || !regexp.MustCompile(`(?s) down\n.*did not repeat.*To try it again`).Match(output) {
 		t.Errorf("got the error %v and the output:\n%s", err, output)
 	}
 }

@@ -3,74 +3,73 @@ package verify
 import (
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
 // mistakeScripts has a script with each mistake, and a nearly identical correct one. There are five members.
 var mistakeScripts = []struct {
-	mistake      *trace.Mistake
+	property     trace.Property
 	name         string
 	wrong, right func(script)
 }{
 	{
-		VotesAgainAfterRestart, "a vote",
+		trace.SingleVote, "a vote",
 		func(s script) { s.elect(0, 1, "", 1); s.restart(1); s.elect(2, 1, "", 1) },
 		func(s script) { s.elect(0, 1, "", 1); s.restart(1); s.elect(2, 2, "", 1) },
 	},
 	{
-		VotesAgainAfterRestart, "its own vote",
+		trace.SingleVote, "its own vote",
 		func(s script) { s.elect(0, 1, ""); s.restart(0); s.elect(1, 1, "", 0) },
 		func(s script) { s.elect(0, 1, ""); s.restart(0); s.elect(1, 2, "", 0) },
 	},
 	{
-		VotesTwice, "",
+		trace.SingleVote, "votes twice",
 		func(s script) { s.elect(0, 1, "", 1); s.elect(2, 1, "", 1) },
 		func(s script) { s.elect(0, 1, "", 1); s.elect(0, 1, "", 1) }, // the same request arrives again
 	},
 	{
-		NotElected, "a vote that was given away",
+		trace.SingleVote, "a vote that was given away",
 		func(s script) { s.elect(0, 1, "", 2, 3); s.elect(1, 1, "", 0); s.send(0, 1, "", 0, 0) },
-		func(s script) { s.elect(0, 1, "", 2, 3); s.elect(1, 1, "", 0) },
+		func(s script) { s.elect(0, 1, "", 2, 3); s.elect(1, 2, "", 0) },
 	},
 	{
-		TermLostInRestart, "",
+		trace.CurrentTerm, "term lost in restart",
 		func(s script) { s.elect(0, 5, ""); s.restart(0); s.elect(0, 1, "") },
 		func(s script) { s.elect(0, 5, ""); s.restart(0); s.elect(0, 6, "") },
 	},
 	{
-		TermDecreases, "",
+		trace.CurrentTerm, "term decreases",
 		func(s script) { s.elect(1, 7, ""); s.elect(0, 6, "", 1) },
 		func(s script) { s.elect(1, 7, ""); s.elect(0, 8, "", 1) },
 	},
 	{
-		EntriesLostAfterRestart, "",
+		trace.KeptEntries, "entries lost after restart",
 		func(s script) { s.replicate("a1", 1); s.restart(1); s.elect(1, 2, "") },
 		func(s script) { s.replicate("a1", 1); s.restart(1); s.elect(1, 2, "a1") },
 	},
 	{
-		EntriesLost, "never stored",
+		trace.KeptEntries, "never stored",
 		func(s script) { s.replicate("a1", 1); s.elect(1, 2, "") },
 		func(s script) { s.replicate("a1", 1); s.elect(1, 2, "a1") },
 	},
 	{
-		StaleVotesCounted, "",
+		trace.MajorityVotes, "stale votes counted",
 		func(s script) { s.elect(0, 2, ""); s.call(0, 1, voteRequest(1, "")); s.send(0, 2, "", 0, 0) },
 		func(s script) { s.elect(0, 1, ""); s.elect(0, 2, "", 1, 2); s.send(0, 2, "", 0, 0) },
 	},
 	{
-		NotElected, "old votes that may not have counted",
+		trace.MajorityVotes, "old votes that may not have counted",
 		func(s script) { s.elect(0, 1, "", 1, 2); s.restart(3); s.elect(0, 2, ""); s.send(0, 2, "", 0, 0) },
 		func(s script) { s.elect(0, 1, "", 1, 2); s.restart(3); s.elect(0, 2, ""); s.send(0, 1, "", 0, 0) },
 	},
 	{
-		WrongProposalTerm, "",
-		func(s script) { s.replicate("a1", 1, 2); s.Proposed(0, 2, 3, "b") },
-		func(s script) { s.replicate("a1", 1, 2); s.elect(0, 3, "a1", 1, 2); s.Proposed(0, 2, 3, "b") },
+		trace.Index, "wrong proposal term",
+		func(s script) { s.replicate("a1", 1, 2); s.proposed(0, 2, 3, "b") },
+		func(s script) { s.replicate("a1", 1, 2); s.elect(0, 3, "a1", 1, 2); s.proposed(0, 2, 3, "b") },
 	},
 	{
-		OldTermAccepted, "",
+		trace.CurrentTerm, "old term accepted",
 		func(s script) {
 			s.replicate("a1")
 			s.elect(1, 2, "")
@@ -83,17 +82,19 @@ var mistakeScripts = []struct {
 		},
 	},
 	{
-		VoteForOlderLog, "",
+		trace.KeptEntries, "vote for older log",
 		func(s script) { s.replicate("a1", 1); s.elect(2, 2, "", 1) },
 		func(s script) { s.replicate("a1", 1); s.elect(1, 2, "a1", 2) },
 	},
 	{
-		MismatchAccepted, "",
+		trace.StateMachineSafety, "mismatch accepted",
 		func(s script) {
 			s.replicate("a1", 1)
 			s.elect(2, 2, "", 3, 4)
 			s.propose(2, "b2")
-			s.send(2, 2, "b2 c2", 1, 0, 1)
+			s.send(2, 2, "b2 c2", 1, 0, 1, 3)
+			s.apply("b2", 1, 2)
+			s.apply("a1", 1, 1)
 		},
 		func(s script) {
 			s.replicate("a1", 1)
@@ -103,12 +104,12 @@ var mistakeScripts = []struct {
 		},
 	},
 	{
-		EntriesLost, "truncated",
+		trace.KeptEntries, "truncated",
 		func(s script) { s.replicate("a1 b1", 1); s.send(0, 1, "a1", 0, 0, 1); s.elect(1, 2, "a1") },
 		func(s script) { s.replicate("a1 b1", 1); s.send(0, 1, "a1", 0, 0, 1); s.elect(1, 2, "a1 b1") },
 	},
 	{
-		OldTermCommit, "",
+		trace.LeaderCommit, "old term commit",
 		func(s script) {
 			s.replicate("a1", 1)
 			s.elect(0, 2, "a1", 1, 2)
@@ -123,12 +124,12 @@ var mistakeScripts = []struct {
 		},
 	},
 	{
-		CommitWithoutMajority, "",
+		trace.LeaderCommit, "commit without majority",
 		func(s script) { s.replicate("a1", 1); s.send(0, 1, "a1", 1, 1) },
 		func(s script) { s.replicate("a1", 1, 2); s.send(0, 1, "a1", 1, 1) },
 	},
 	{
-		UnconfirmedApply, "",
+		trace.FollowerCommit, "unconfirmed apply",
 		func(s script) {
 			s.replicate("a1 b1", 1, 2)
 			s.send(0, 1, "a1 b1", 1, 1, 1)
@@ -143,63 +144,63 @@ var mistakeScripts = []struct {
 		},
 	},
 	{
-		NotElected, "too few votes",
+		trace.MajorityVotes, "too few votes",
 		func(s script) { s.elect(0, 1, "", 1); s.send(0, 1, "", 0, 0) },
 		func(s script) { s.elect(0, 1, "", 1, 2); s.send(0, 1, "", 0, 0) },
 	},
 	{
-		NotElected, "no campaign",
+		trace.MajorityVotes, "no campaign",
 		func(s script) { s.replicate("a1"); s.elect(1, 2, "a1", 0); s.send(0, 2, "a1", 0, 0) },
 		func(s script) { s.replicate("a1"); s.elect(1, 2, "a1", 0); s.send(0, 1, "a1", 0, 0) },
 	},
 	{
-		ConflictKept, "",
+		trace.StateMachineSafety, "conflict kept",
 		func(s script) { s.replaceEntry(); s.apply("a1", 1, 1) },
 		func(s script) { s.replaceEntry(); s.apply("b2", 1, 1) },
 	},
 	{
-		EntryOfLaterTerm, "",
+		trace.EntryTerms, "entry of later term",
 		func(s script) { s.replicate("a1"); s.send(0, 1, "a1 b2", 0, 0) },
 		func(s script) { s.replicate("a1"); s.send(0, 1, "a1 b1", 0, 0) },
 	},
 	{
-		WrongSnapshotTerm, "",
-		func(s script) { s.compactFollower("a1 b1", 2, 1); s.elect(1, 3, "a1 b2") },
-		func(s script) { s.compactFollower("a1 b1", 2, 1); s.elect(1, 3, "a1 b1") },
+		trace.EntryTerms, "wrong snapshot term",
+		func(s script) { s.applyAtFollower("a1 b1", 2, 1); s.elect(1, 3, "a1 b2") },
+		func(s script) { s.applyAtFollower("a1 b1", 2, 1); s.elect(1, 3, "a1 b1") },
 	},
 	{
-		OldSnapshot, "",
-		func(s script) { s.compactFollower("a1 b1", 2, 1); s.SnapshotApplied(1, 1) },
-		func(s script) { s.compactFollower("a1 b1", 2, 1); s.SnapshotApplied(1, 2) },
+		trace.ApplyOrder, "old snapshot",
+		func(s script) { s.applyAtFollower("a1 b1", 2, 1); s.install(1, 1) },
+		func(s script) { s.applyAtFollower("a1 b1", 2, 1); s.install(1, 2) },
 	},
 	{
-		AppliedAfterSnapshot, "",
-		func(s script) { s.compactFollower("a1 b1", 2, 1); s.SnapshotApplied(2, 1); s.apply("a1", 1, 2) },
-		func(s script) { s.compactFollower("a1 b1", 2, 1); s.SnapshotApplied(2, 2) },
+		trace.ApplyOrder, "applied after snapshot",
+		func(s script) { s.applyAtFollower("a1 b1", 2, 1); s.install(2, 1); s.apply("a1", 1, 2) },
+		func(s script) { s.applyAtFollower("a1 b1", 2, 1); s.install(2, 2) },
 	},
 	{
-		NotReapplied, "a lost snapshot",
+		trace.ApplyOrder, "a lost snapshot",
 		func(s script) {
-			s.compactFollower("a1 b1", 1, 1)
+			s.applyAtFollower("a1 b1", 1, 1)
 			s.restart(1)
 			s.apply("a1 b1", 2, 1)
 		},
-		func(s script) { s.compactFollower("a1 b1", 1, 1); s.restart(1); s.apply("a1 b1", 1, 1) },
+		func(s script) { s.applyAtFollower("a1 b1", 1, 1); s.restart(1); s.apply("a1 b1", 1, 1) },
 	},
 	{
-		NotReapplied, "no snapshot",
-		func(s script) { s.compactFollower("a1 b1", 1, 1); s.restart(2); s.apply("a1 b1", 2, 2) },
-		func(s script) { s.compactFollower("a1 b1", 1, 2); s.restart(2); s.apply("a1 b1", 1, 2) },
+		trace.ApplyOrder, "no snapshot",
+		func(s script) { s.applyAtFollower("a1 b1", 1, 1); s.restart(2); s.apply("a1 b1", 2, 2) },
+		func(s script) { s.applyAtFollower("a1 b1", 1, 2); s.restart(2); s.apply("a1 b1", 1, 2) },
 	},
 	{
-		EntriesLost, "a stale suffix",
+		trace.KeptEntries, "a stale suffix",
 		func(s script) { s.contradictLog(); s.elect(1, 3, "b2 -1 -1") },
 		func(s script) { s.contradictLog(); s.elect(1, 3, "b2") },
 	},
 	{
-		EntriesLost, "behind its snapshot",
-		func(s script) { s.compactFollower("a1 b1 c1", 3, 1); s.elect(1, 2, "a1") },
-		func(s script) { s.compactFollower("a1 b1 c1", 2, 1); s.elect(1, 2, "a1 b1 c1") },
+		trace.KeptEntries, "behind its snapshot",
+		func(s script) { s.applyAtFollower("a1 b1 c1", 3, 1); s.elect(1, 2, "a1") },
+		func(s script) { s.applyAtFollower("a1 b1 c1", 2, 1); s.elect(1, 2, "a1 b1 c1") },
 	},
 }
 
@@ -208,20 +209,19 @@ func (s script) replicate(log string, followers ...int) {
 	s.elect(0, 1, "", 1, 2)
 	for i, e := range parseLog(log) {
 		if e.Command != "-" {
-			s.Proposed(0, i+1, e.Term, e.Command)
+			s.proposed(0, i+1, e.Term, e.Command)
 		}
 	}
 	s.send(0, 1, log, 0, 0, followers...)
 }
 
-// compactFollower gives a follower a log that is compacted up to index.
-func (s script) compactFollower(log string, index, follower int) {
+// applyAtFollower gives a follower a log that it applies up to index.
+func (s script) applyAtFollower(log string, index, follower int) {
 	s.replicate(log, 1, 2)
 	s.send(0, 1, log, len(parseLog(log)), index, follower)
 	for i := range index {
 		s.apply(log, i+1, follower)
 	}
-	s.SnapshotTaken(follower, index)
 }
 
 // replaceEntry gives member 1 an entry of term 1, and then a committed one of term 2 in its place.
@@ -231,6 +231,7 @@ func (s script) replaceEntry() {
 	s.propose(2, "b2")
 	s.send(2, 2, "b2", 0, 0, 3, 4)
 	s.send(2, 2, "b2", 0, 1, 1)
+	s.apply("b2", 1, 2)
 }
 
 // contradictLog gives member 1 three entries of term 1, and then a snapshot that ends with entry 1 of term 2.
@@ -241,26 +242,7 @@ func (s script) contradictLog() {
 	s.send(2, 2, "b2", 0, 0, 3, 4)
 	s.apply("b2", 1, 2)
 	s.call(2, 1, snapshotRequest(2, 1, 2))
-	s.SnapshotApplied(1, 1)
-}
-
-// likelyCause returns a violation that names its mistake, or else the first deviation.
-func (s script) likelyCause() *trace.Finding {
-	if f := s.Violation(); f != nil && f.Mistake != "" {
-		return f
-	}
-	return s.Deviation()
-}
-
-func TestNoSecondElection(t *testing.T) {
-	s := script{New(3)}
-	s.elect(0, 1, "", 1)
-	var recent, silent trace.Finding
-	s.ExplainNoProgress(&recent, s.now.at)
-	s.ExplainNoProgress(&silent, s.now.at+1)
-	if recent.Mistake != "" || silent.Mistake != NoSecondElection.Name {
-		t.Errorf("a recent candidate gives %q, and a silent one %q", recent.Mistake, silent.Mistake)
-	}
+	s.install(1, 1)
 }
 
 // Each of these is safe, although Figure 2 does not do it.
@@ -269,10 +251,7 @@ func TestSafeDepartures(t *testing.T) {
 		"a leader saves its role": func(s script) { s.replicate("a1", 1); s.restart(0); s.send(0, 1, "a1", 0, 0) },
 		"a member saves the commit index of a request that it never replies to": func(s script) {
 			s.replicate("a1", 1, 2)
-			r := appendRequest(1, "a1", 1, 1)
-			r.Readable = true
-			s.RequestSent(0, &r)
-			s.RequestArrived(1, &r)
+			s.deliver(0, 1, appendRequest(1, "a1", 1, 1))
 			s.elect(1, 2, "a1", 2, 3)
 			s.restart(1)
 			s.apply("a1", 1, 1)
@@ -292,89 +271,39 @@ func TestSafeDepartures(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := script{New(5)}
+			s := newScript()
 			run(s)
 			s.expectNoFinding(t)
 		})
 	}
 }
 
-// The same messages can have different causes in the code, so the finding names none, and lists what happened.
-func TestStepsInsteadOfCause(t *testing.T) {
-	s := script{New(5)}
-	s.replicate("a1 b1", 1)
-	s.restart(1)
-	s.send(0, 1, "a1", 0, 0, 1)
-	s.elect(2, 2, "a1", 1)
-
-	f := s.Deviation()
-	want := []string{
-		"has entry 2 of term 1", "restarts", "accepts AppendEntries that end at entry 1",
-		"votes for member 2, whose last entry is 1 of term 1",
-	}
-	if f == nil || f.Mistake != VoteForOlderLog.Name || !slices.Equal(stepTexts(f), want) {
-		t.Errorf("got %+v, want the steps %q", f, want)
-	}
-}
-
-// A deposed leader that sends AppendEntries in its new term has no vote of that term, not even its own.
-func TestVotesWithoutCampaign(t *testing.T) {
-	s := script{New(5)}
-	s.replicate("a1")
-	s.call(1, 0, voteRequest(2, ""), rejected(2))
-	s.send(0, 2, "a1", 0, 0)
-
-	want := []string{"leads term 2, but has at most 1 of 5 votes of this term"}
-	if f := s.Deviation(); f == nil || !slices.Equal(stepTexts(f), want) {
-		t.Errorf("got %+v, want the steps %q", f, want)
-	}
-}
-
-func stepTexts(f *trace.Finding) (texts []string) {
-	for _, s := range f.Steps {
-		texts = append(texts, s.Text)
-	}
-	return texts
-}
-
-// During a pause, a stale reply proves nothing, but leading without votes does.
-func TestPausedDeviations(t *testing.T) {
-	s := script{New(5)}
-	s.Paused(1, time.Hour)
-	s.elect(1, 7, "")
-	s.elect(0, 6, "", 1)
-	var f trace.Finding
-	if s.explain(&f, termScope(6, 8)) {
-		t.Errorf("a paused member is blamed: %+v", f)
-	}
-	s.send(1, 8, "", 0, 0)
-	if !s.explain(&f, termScope(6, 8)) || f.Mistake != NotElected.Name {
-		t.Errorf("got %+v", f)
-	}
-}
-
-func TestMistakes(t *testing.T) {
+func TestDeviations(t *testing.T) {
 	for _, x := range mistakeScripts {
-		t.Run(x.mistake.Name+"/"+x.name, func(t *testing.T) {
-			wrong := script{New(5)}
+		t.Run(string(x.property)+"/"+x.name, func(t *testing.T) {
+			wrong, right := newScript(), newScript()
 			x.wrong(wrong)
-			if f := wrong.likelyCause(); f == nil || f.Mistake != x.mistake.Name {
-				t.Errorf("the mistake is not detected: %+v", f)
+			if !slices.Contains(wrong.findings(), x.property) {
+				t.Errorf("found only %v", wrong.findings())
 			}
-			right := script{New(5)}
 			x.right(right)
 			right.expectNoFinding(t)
 		})
 	}
 }
 
-// expectNoFinding checks that the checker has recorded nothing.
+func (s script) findings() (list []trace.Property) {
+	for _, f := range append(s.Deviations(), s.Violation()) {
+		if f != nil {
+			list = append(list, f.Property)
+		}
+	}
+	return list
+}
+
 func (s script) expectNoFinding(t *testing.T) {
 	t.Helper()
-	if s.Violation() != nil {
-		t.Errorf("false positive: %+v", *s.Violation())
-	}
-	if f := s.likelyCause(); f != nil {
-		t.Errorf("false positive: %+v", *f)
+	if list := s.findings(); len(list) > 0 {
+		t.Errorf("false positives: %v", list)
 	}
 }

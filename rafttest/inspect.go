@@ -1,0 +1,182 @@
+package rafttest
+
+import (
+	"maps"
+	"runtime/debug"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/castaway-kv/castaway/internal/goruntime"
+	"github.com/castaway-kv/castaway/rafttest/internal/failure"
+	"github.com/castaway-kv/castaway/rafttest/internal/locks"
+	"github.com/castaway-kv/castaway/rafttest/internal/message"
+	"github.com/castaway-kv/castaway/rafttest/internal/trace"
+)
+
+// inspector reads the variables of one incarnation of a member, and the lines at which its goroutines are. That is
+// slow, so only a run that will be reported has inspectors. No verdict depends on them. The methods accept nil.
+type inspector struct {
+	node *Node
+
+	mu sync.Mutex
+	// roots has the structs to read, once the member has started.
+	roots []any
+	// values has the last reading of each variable, and commands that of each log.
+	values   map[string]string
+	commands map[string][]string
+	// unlocks has the last Unlock of each goroutine that is known to belong to the member.
+	unlocks map[int]locks.Stack
+	// reader is the goroutine that has made the last reading, at the time readAt.
+	reader int
+	readAt time.Duration
+}
+
+// newInspector returns nil with the race detector, which would blame the program for the inspector's reads.
+func newInspector(n *Node) *inspector {
+	info, ok := debug.ReadBuildInfo()
+	if ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+		return nil
+	}
+
+	i := &inspector{
+		node: n, commands: map[string][]string{}, unlocks: map[int]locks.Stack{},
+	}
+	n.goroutines.OnLock = i.onLock
+	return i
+}
+
+// attach begins to read the variables of raft.
+func (i *inspector) attach(raft Raft) {
+	if i == nil {
+		return
+	}
+
+	i.mu.Lock()
+	i.roots = rpcReceivers(raft)
+	if d, ok := raft.(interface{ drivenCore() any }); ok {
+		i.roots = []any{d.drivenCore()}
+	}
+	i.mu.Unlock()
+	i.read(locks.Stack{})
+}
+
+// onLock reads at both ends of a critical section, so that an Unlock is shown only with the changes since the Lock.
+func (i *inspector) onLock(isUnlock bool) {
+	stack := locks.Callers()
+	if failure.IsCourseCode(stack) {
+		return
+	}
+
+	if isUnlock {
+		i.mu.Lock()
+		i.unlocks[goruntime.CurrentID()] = stack
+		i.mu.Unlock()
+	}
+	i.read(stack)
+}
+
+// read records the variables that differ from the last reading. at may be empty.
+func (i *inspector) read(at locks.Stack) {
+	if i == nil || i.node.hasCrashed() {
+		return
+	}
+	i.mu.Lock()
+	defer i.mu.Unlock()
+
+	// If any other goroutine has run since, it may have made the changes.
+	c, id := i.node.cluster, goruntime.CurrentID()
+	if id != i.reader || c.now() != i.readAt {
+		at = locks.Stack{}
+	}
+	i.reader, i.readAt = id, c.now()
+
+	var changes []trace.Change
+	old := i.values
+	i.values = make(map[string]string, len(old))
+	for _, v := range message.ReadVariables(i.roots...) {
+		for i.values[v.Name] != "" { // a server and its Raft may use the same name
+			v.Name += "'"
+		}
+		i.values[v.Name] = v.Value
+		if v.Value != old[v.Name] {
+			before, after := i.commands[v.Name], slices.Sorted(slices.Values(v.Commands()))
+			i.commands[v.Name] = after
+			moved := slices.Concat(without(before, after), without(after, before))
+			changes = append(changes, trace.Change{Name: v.Name, Old: old[v.Name], New: v.Value, Commands: moved})
+		}
+		delete(old, v.Name)
+	}
+	for _, name := range slices.Sorted(maps.Keys(old)) {
+		changes = append(changes, trace.Change{Name: name, Old: old[name]})
+	}
+
+	if len(changes) > 0 {
+		c.recorder.add(&trace.Event{
+			At: c.now(), Kind: trace.Changed, Member: i.node.id, Changes: changes, Code: failure.Lines(at),
+		})
+	}
+}
+
+// without returns the elements of list that sorted lacks.
+func without(list, sorted []string) []string {
+	return slices.DeleteFunc(slices.Clone(list), func(s string) bool {
+		_, found := slices.BinarySearch(sorted, s)
+		return found
+	})
+}
+
+// callers returns the lines of the code under test in the calling goroutine, which belongs to the member.
+func (i *inspector) callers() []string {
+	if i == nil {
+		return nil
+	}
+
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.unlocks[goruntime.CurrentID()] = locks.Stack{}
+	return failure.Lines(locks.Callers())
+}
+
+// call calls f, which calls a method of the member. It returns the lines of that method's last Unlock, which is usually
+// where it has returned, or else of its declaration.
+func (i *inspector) call(method string, f func()) []string {
+	i.callers()
+	f()
+	if i == nil {
+		return nil
+	}
+
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	var lines []string
+	if id := goruntime.CurrentID(); id != 0 {
+		lines = failure.Lines(i.unlocks[id])
+	}
+	for _, root := range i.roots {
+		if len(lines) == 0 {
+			lines = failure.Declaration(root, method)
+		}
+	}
+	return lines
+}
+
+// blocked returns where the member's known goroutines are, once for each line.
+func (i *inspector) blocked() (events []*trace.Event) {
+	if i == nil {
+		return nil
+	}
+
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	all, _ := goruntime.Goroutines() // without stacks, there are no such events
+	slices.SortFunc(all, func(a, b goruntime.Goroutine) int { return a.ID - b.ID })
+	for _, g := range all {
+		e := failure.Blocked(i.node.id, g)
+		isRepeated := slices.ContainsFunc(events, func(other *trace.Event) bool { return slices.Equal(other.Code, e.Code) })
+		if _, isOwn := i.unlocks[g.ID]; isOwn && len(e.Code) > 0 && !isRepeated {
+			events = append(events, e)
+		}
+	}
+	return events
+}

@@ -1,0 +1,214 @@
+package explain
+
+import (
+	"cmp"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/castaway-kv/castaway/rafttest/internal/trace"
+)
+
+// SelectDeviations returns at most two deviations before a violation, of different rules. It prefers the first ones
+// about the same term or entry, since later ones may be their consequences.
+func SelectDeviations(violation *trace.Finding, all []*trace.Finding) (list []*trace.Finding) {
+	var related, others []*trace.Finding
+	s := subjectOf(violation)
+	for _, f := range all {
+		other := subjectOf(f)
+		switch {
+		case f.Last().Number > violation.Last().Number:
+		case s.term == other.term, other.maxIndex >= s.minIndex:
+			related = append(related, f)
+		default:
+			others = []*trace.Finding{f}
+		}
+	}
+
+	if len(related) == 0 {
+		return others
+	}
+	for _, f := range related {
+		if len(list) == 0 || (len(list) == 1 && list[0].Property != f.Property) {
+			list = append(list, f)
+		}
+	}
+	return list
+}
+
+// subject is what the events of a finding mention.
+type subject struct {
+	members            map[int]bool
+	commands           []string
+	minIndex, maxIndex int
+	// term is that of the last event with one.
+	term       int
+	isElection bool
+}
+
+func subjectOf(f *trace.Finding) subject {
+	s := subject{members: map[int]bool{}, minIndex: math.MaxInt}
+	s.isElection = slices.Contains(
+		[]trace.Property{trace.ElectionSafety, trace.SingleVote, trace.CurrentTerm, trace.MajorityVotes}, f.Property)
+
+	for _, e := range f.Events {
+		s.members[e.Member] = true
+		if x := e.Entry; x != nil && e.Kind != trace.Started {
+			s.term = cmp.Or(x.Term, s.term)
+			if !s.isElection && f.Property != trace.Liveness {
+				s.commands = append(s.commands, x.Command)
+				s.minIndex, s.maxIndex = min(s.minIndex, x.Index), max(s.maxIndex, x.Index)
+			}
+		}
+		if e.Request != nil {
+			s.term = e.Request.Term
+		}
+	}
+	return s
+}
+
+var (
+	electionVariable = regexp.MustCompile(`(?i)^(cur\w*)?term$|\.(cur\w*)?term$|vote|stat(e|us)$|role|lead|ident`)
+	progressVariable = regexp.MustCompile(`(?i)commit|appl|match|snap|includ`)
+)
+
+// isInLog reports whether a change adds or removes an entry of s.
+func (s subject) isInLog(c trace.Change) bool {
+	return slices.ContainsFunc(s.commands, func(command string) bool { return slices.Contains(c.Commands, command) })
+}
+
+// isCrossed reports whether a change moves an index across an entry of s.
+func (s subject) isCrossed(c trace.Change) bool {
+	return movesIndex(c, func(from, to int) bool {
+		return (from < s.minIndex) != (to < s.minIndex) || (from < s.maxIndex) != (to < s.maxIndex)
+	})
+}
+
+// movesIndex reports whether c changes an index, or one in a list, in a way that matches.
+func movesIndex(c trace.Change, matches func(from, to int) bool) bool {
+	before, after := strings.Fields(strings.Trim(c.Old, "[]")), strings.Fields(strings.Trim(c.New, "[]"))
+	for i := range min(len(before), len(after)) {
+		from, _ := strconv.Atoi(before[i])
+		to, _ := strconv.Atoi(after[i])
+		if matches(from, to) {
+			return progressVariable.MatchString(c.Name)
+		}
+	}
+	return false
+}
+
+// selection is a set of events of a run.
+type selection struct {
+	all        []*trace.Event
+	isSelected map[*trace.Event]bool
+}
+
+// history selects the events that may show how the findings of a run came about.
+func history(run *trace.Run) []*trace.Event {
+	h := selection{run.Events, map[*trace.Event]bool{}}
+	end := len(h.all)
+	for _, f := range append([]*trace.Finding{run.Finding}, run.Deviations...) {
+		s := subjectOf(f)
+		for _, e := range f.Events {
+			if e.Member >= 0 && e.Kind < trace.Changed && f.Property != trace.Liveness {
+				h.addRecent(e.Member, e.Number, s.isElection)
+			}
+		}
+		for _, concerns := range []func(trace.Change) bool{s.isInLog, s.isCrossed} {
+			h.addLast(4, f.Last().Number, func(e *trace.Event) bool {
+				return s.members[e.Member] && slices.ContainsFunc(e.Changes, concerns)
+			})
+		}
+	}
+
+	if len(h.isSelected) == 0 { // the finding points at no member
+		for id := range run.Members {
+			h.addRecent(id, end, false)
+		}
+		h.addLast(1, end, func(e *trace.Event) bool { return e.Kind == trace.RequestArrived || e.Kind == trace.ReplyArrived })
+	}
+	return slices.DeleteFunc(slices.Clone(h.all), func(e *trace.Event) bool { return !h.isSelected[e] })
+}
+
+// addRecent adds what has last happened at a member within the first n events.
+func (h selection) addRecent(member, n int, isElection bool) {
+	matters := func(c trace.Change) bool { return !isElection || electionVariable.MatchString(c.Name) }
+	limit := 2
+	if isElection {
+		limit = 3 // a campaign, its result, and what has followed
+	}
+	h.addLast(limit, n, func(e *trace.Event) bool { return e.Member == member && slices.ContainsFunc(e.Changes, matters) })
+
+	// An index that moves backward is rare enough to be worth a look.
+	h.addLast(1, n, func(e *trace.Event) bool {
+		return e.Member == member && !isElection && slices.ContainsFunc(e.Changes, movesBack)
+	})
+	h.addLast(1, n, func(e *trace.Event) bool { return e.Member == member && e.Until == h.all[n-1].At })
+}
+
+func movesBack(c trace.Change) bool {
+	return movesIndex(c, func(from, to int) bool { return 0 < to && to < from })
+}
+
+// addLast adds the last matches, up to a limit, within the first n events, and their inputs.
+func (h selection) addLast(limit, n int, matches func(*trace.Event) bool) {
+	for i := n - 1; i >= 0 && limit > 0; i-- {
+		e := h.all[i]
+		if !matches(e) {
+			continue
+		}
+
+		h.isSelected[e] = true
+		limit--
+		h.addInput(i)
+	}
+}
+
+// addInput adds what the member of the i-th event has got in the same instant, or before a pause that has just ended.
+func (h selection) addInput(i int) {
+	e := h.all[i]
+	for j, before := range slices.Backward(h.all[:i]) {
+		switch {
+		case before.Member != e.Member:
+		case before.Kind == trace.Paused && before.Until == e.At:
+			h.addInput(j)
+			fallthrough
+		case before.At == e.At && slices.Contains(inputs, before.Kind):
+			h.isSelected[before] = true
+			return
+		}
+	}
+}
+
+var inputs = []trace.Kind{trace.RequestArrived, trace.ReplyArrived, trace.Started}
+
+// lastVariables returns a line for each member, with the last value that was read of each variable.
+func lastVariables(run *trace.Run) (lines []string) {
+	for id := range run.Members {
+		last, prefix := trace.Event{Kind: trace.Changed, Member: id}, ""
+		for _, e := range run.Events {
+			if e.Member != id {
+				continue
+			}
+			if e.Kind == trace.Started {
+				last.Changes, prefix = nil, ""
+			} else if e.Kind == trace.Crashed {
+				prefix = "before its crash, "
+			}
+			for _, c := range e.Changes {
+				last.Changes = slices.DeleteFunc(last.Changes, func(old trace.Change) bool { return old.Name == c.Name })
+				if c.New != "" {
+					last.Changes = append(last.Changes, trace.Change{Name: c.Name, New: c.New})
+				}
+			}
+		}
+
+		if len(last.Changes) > 0 {
+			slices.SortFunc(last.Changes, func(a, b trace.Change) int { return strings.Compare(a.Name, b.Name) })
+			lines = append(lines, prefix+last.String())
+		}
+	}
+	return lines
+}

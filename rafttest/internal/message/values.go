@@ -1,0 +1,183 @@
+package message
+
+import (
+	"fmt"
+	"reflect"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/castaway-kv/castaway/internal/markup"
+)
+
+// FormatFields formats what gob transmits of a message, much like %+v. It omits the middle of long slices.
+func FormatFields(message any) string { return formatValue(reflect.ValueOf(message), true) }
+
+func formatValue(v reflect.Value, withNames bool) string {
+	var parts []string
+	switch v.Kind() {
+	case reflect.Invalid:
+		return "nil"
+	case reflect.Pointer, reflect.Interface:
+		return formatValue(v.Elem(), withNames)
+	case reflect.Struct:
+		for field, value := range v.Fields() {
+			switch {
+			case !field.IsExported(), withNames && value.Kind() == reflect.Pointer && value.IsNil():
+			case withNames:
+				parts = append(parts, field.Name+":"+formatValue(value, true))
+			default:
+				parts = append(parts, formatValue(value, false))
+			}
+		}
+		return "{" + strings.Join(parts, " ") + "}"
+	case reflect.Slice:
+		if v.Type().Elem().Kind() == reflect.Uint8 {
+			return fmt.Sprintf("(%d bytes)", v.Len())
+		}
+		for i := 0; i < v.Len(); i++ {
+			if i == 1 && v.Len() > 3 {
+				parts = append(parts, fmt.Sprintf("…%d more…", v.Len()-2))
+				i = v.Len() - 1
+			}
+			parts = append(parts, formatValue(v.Index(i), withNames && i == 0))
+		}
+		return "[" + strings.Join(parts, " ") + "]"
+	default:
+		return markup.Clip(fmt.Sprint(v), 40)
+	}
+}
+
+// Variable is a field of the Raft under test, such as "log.offset". The value of a log is the list of its terms.
+type Variable struct {
+	Name, Value string
+	log         reflect.Value
+}
+
+// Commands returns the commands of a log, and nothing for other variables. The log must not have changed since v was
+// read.
+func (v Variable) Commands() (list []string) {
+	for i := 0; v.log.IsValid() && i < v.log.Len(); i++ {
+		list = append(list, formatValue(newReader(v.log.Index(i)).get(commandRole, "command", "cmd", "data"), false))
+	}
+	return list
+}
+
+// ReadVariables returns those fields of the given structs, and of the structs in them, that are named like a part of
+// Raft's state. It calls none of their code, and skips maps, which a preempted goroutine may be writing.
+func ReadVariables(roots ...any) []Variable {
+	r := variableReader{seen: map[reflect.Value]bool{}}
+	for _, root := range roots {
+		r.read("", reflect.ValueOf(root), 0)
+	}
+	return r.list
+}
+
+type variableReader struct {
+	list []Variable
+	seen map[reflect.Value]bool
+}
+
+const maxDepth, maxElements = 4, 9
+
+func (r *variableReader) read(name string, v reflect.Value, depth int) {
+	switch kind := v.Kind(); {
+	case kind == reflect.Pointer && !v.IsNil():
+		if target := reflect.NewAt(v.Type().Elem(), v.UnsafePointer()); !r.seen[target] {
+			r.seen[target] = true
+			r.read(name, v.Elem(), depth)
+		}
+	case kind == reflect.Struct && depth < maxDepth:
+		for _, f := range stateFields(v.Type()) {
+			r.read(strings.Trim(name+"."+f.Name, "."), v.Field(f.Index[0]), depth+1)
+		}
+	case kind == reflect.Slice && isEntry(v.Type().Elem()):
+		r.list = append(r.list, Variable{"terms(" + name + ")", formatTerms(v), v})
+		if v.Len() > 0 {
+			r.read(name+"[0].Index", Field(v.Index(0), "Index"), depth)
+		}
+	case kind == reflect.Slice && v.Type().Elem().Kind() == reflect.Uint8:
+		r.list = append(r.list, Variable{Name: name, Value: formatValue(v, false)})
+	case (kind == reflect.Slice || kind == reflect.Array) && v.Len() <= maxElements:
+		r.readElements(name, v, depth)
+	case v.CanInt():
+		r.list = append(r.list, Variable{Name: name, Value: strconv.FormatInt(v.Int(), 10)})
+	case v.CanUint():
+		r.list = append(r.list, Variable{Name: name, Value: strconv.FormatUint(v.Uint(), 10)})
+	case kind == reflect.Bool:
+		r.list = append(r.list, Variable{Name: name, Value: strconv.FormatBool(v.Bool())})
+	case kind == reflect.String:
+		r.list = append(r.list, Variable{Name: name, Value: strconv.Quote(markup.Clip(v.String(), 20))})
+	}
+}
+
+// readElements reads a slice of numbers as one variable, and any other as one for each element.
+func (r *variableReader) readElements(name string, v reflect.Value, depth int) {
+	var numbers []int
+	for i := range v.Len() {
+		if x := v.Index(i); x.CanInt() || x.CanUint() {
+			numbers = append(numbers, Int(x))
+		} else {
+			r.read(name+"["+strconv.Itoa(i)+"]", x, depth)
+		}
+	}
+	if numbers != nil {
+		r.list = append(r.list, Variable{Name: name, Value: fmt.Sprint(numbers)})
+	}
+}
+
+var (
+	stateName = regexp.MustCompile(
+		`(?i)term|vote|stat|role|lead|ident|log|entr|ind|idx|commit|appl|next|match|snap|offset|base|includ|^v$`)
+	// otherName matches a field's name and type. Clocks would change all the time.
+	otherName = regexp.MustCompile(`(?i)time|tick|elapsed|heart|persister|logger| .*\b(sync|locks|rafttest|\w*rpc)\.`)
+
+	stateFieldCache sync.Map // reflect.Type → []reflect.StructField
+)
+
+// stateFields returns the fields of t that may hold state. Those that the source need not name have no name.
+func stateFields(t reflect.Type) (list []reflect.StructField) {
+	if cached, ok := stateFieldCache.Load(t); ok {
+		return cached.([]reflect.StructField)
+	}
+
+	for f := range t.Fields() {
+		isNested := Field(reflect.Zero(f.Type)).Kind() == reflect.Struct && f.Type.PkgPath() != "sync/atomic"
+		if (isNested || stateName.MatchString(f.Name)) && !otherName.MatchString(f.Name+" "+f.Type.String()) {
+			if (f.Anonymous && isNested) || t.PkgPath() == "sync/atomic" {
+				f.Name = ""
+			}
+			list = append(list, f)
+		}
+	}
+	stateFieldCache.Store(t, list)
+	return list
+}
+
+// isEntry reports whether t looks like a log entry. An ApplyMsg has flags beside its term.
+func isEntry(t reflect.Type) bool {
+	r := newReader(reflect.Zero(t))
+	return len(r.candidates[termRole])+len(r.candidates[entryTermRole]) == 1 && !Field(r.value, "SnapshotValid").IsValid()
+}
+
+// formatTerms lists the terms of a log's entries: "[0 1×4 3×2]".
+func formatTerms(log reflect.Value) string {
+	fields := newReader(reflect.Zero(log.Type().Elem())).candidates
+	field := slices.Concat(fields[termRole], fields[entryTermRole])[0].Index
+	termAt := func(i int) int {
+		term, _ := Field(log.Index(i)).FieldByIndexErr(field)
+		return Int(term)
+	}
+
+	var parts []string
+	for from, to := 0, 0; from < log.Len(); from = to {
+		term := termAt(from)
+		for to < log.Len() && termAt(to) == term {
+			to++
+		}
+		parts = append(parts, strings.TrimSuffix(fmt.Sprint(term, "×", to-from), "×1"))
+	}
+	return "[" + strings.Join(parts, " ") + "]"
+}

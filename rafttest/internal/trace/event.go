@@ -1,0 +1,203 @@
+package trace
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/castaway-kv/castaway/internal/markup"
+	"github.com/castaway-kv/castaway/rafttest/internal/message"
+)
+
+// Event is something that the test has done or observed. Its Kind determines which fields are set.
+type Event struct {
+	// Number is the position in the run, from 1. It is 0 for what was read from the output of a dead process.
+	Number int
+	At     time.Duration
+	Kind   Kind
+	// Member is where the event happened, or -1. Peer is the other end of a message.
+	Member, Peer int
+	// Request is also set for a reply.
+	Request, Reply *Message `json:",omitempty"`
+	// Since is when the request of a ReplySent arrived, or when an operation was called. Until is the end of a pause.
+	Since, Until time.Duration `json:",omitempty"`
+	// IsUnsaved is set for a ReplySent if the member's saved state was the same then.
+	IsUnsaved bool `json:",omitempty"`
+	// Entry has the values of a call such as Apply. For a message in a finding, it is the entry that matters.
+	Entry *Entry `json:",omitempty"`
+	// Value is the formatted content of other events, such as the message of a panic.
+	Value   string   `json:",omitempty"`
+	Changes []Change `json:",omitempty"`
+	// Goroutine is an ID as in a stack trace.
+	Goroutine int `json:",omitempty"`
+	// Code has the lines of the code under test, the innermost first, if they are known.
+	Code []string `json:",omitempty"`
+}
+
+// Kind is the type of an Event.
+type Kind int
+
+// The kinds of events. [Event.String] says what each means.
+const (
+	RequestSent Kind = iota + 1
+	RequestArrived
+	RequestLost
+	ReplySent
+	ReplyArrived
+	ReplyLost
+
+	Started
+	Crashed
+	Paused
+	Proposed
+	ClaimedLeadership
+	Applied
+	SnapshotTaken
+	SnapshotApplied
+	Changed
+
+	AwaitsMutex
+	HoldsMutex
+	Blocked
+	GoroutineEnded
+	Unanswered
+
+	ClientCalled
+	ClientReturned
+	AllFaultsEnded
+	TimedOut
+	Panicked
+	Exited
+	Raced
+)
+
+// Message is a request or a reply.
+type Message struct {
+	message.Message
+	Method string
+	Sent   time.Duration
+	// Value is the message in its own type. Format turns it into Fields.
+	Value  any `json:"-"`
+	Fields string
+}
+
+// Format sets the Fields of m, which may be nil. That is expensive, so only runs with a finding do it.
+func (m *Message) Format() {
+	if m != nil && m.Value != nil {
+		m.Fields, m.Value = message.FormatFields(m.Value), nil
+	}
+}
+
+// Entry is a log entry with its index.
+type Entry struct {
+	Index, Term int
+	Command     string
+}
+
+// Change is the difference between two readings of a variable. A value is empty if there was no such variable.
+type Change struct {
+	Name, Old, New string
+	// Commands are those that a log has gained or lost.
+	Commands []string `json:",omitempty"`
+}
+
+func (c Change) String() string {
+	if c.Old == "" {
+		return c.Name + "=" + c.New
+	}
+	return c.Name + "=" + c.Old + "→" + cmp.Or(c.New, "none")
+}
+
+// WithEntry returns a copy of e that points out the i-th entry of its request.
+func (e *Event) WithEntry(i int) *Event {
+	copied, entry := *e, e.Request.Entries[i]
+	copied.Entry = &Entry{e.Request.Index + 1 + i, entry.Term, entry.Command}
+	return &copied
+}
+
+// String describes the event. Everything that a report says about a member comes from here.
+func (e *Event) String() string {
+	switch {
+	case e.Kind <= ReplyLost:
+		return e.formatMessage()
+	case e.Kind <= Changed:
+		return fmt.Sprintf("member %d %s", e.Member, e.formatAction())
+	case e.Kind <= GoroutineEnded:
+		return fmt.Sprintf("goroutine %d of member %d %s", e.Goroutine, e.Member, phrases[e.Kind])
+	case e.Kind == Unanswered:
+		return fmt.Sprintf("member %d has not replied to %s since %s", e.Member, e.Value, FormatTime(e.Since))
+	case e.Kind == ClientReturned:
+		return fmt.Sprintf("client %s, called at %s", e.Value, FormatTime(e.Since))
+	default:
+		return phrases[e.Kind] + e.Value
+	}
+}
+
+var phrases = map[Kind]string{
+	AwaitsMutex:    "waits for a mutex",
+	HoldsMutex:     "holds that mutex, which it has locked here:",
+	Blocked:        "waits or sleeps here:",
+	GoroutineEnded: "has ended",
+	ClientCalled:   "a call begins: client ",
+	AllFaultsEnded: "the phase with faults ends",
+	TimedOut:       "the test stops waiting for ",
+	Panicked:       "the program panics: ",
+	Exited:         "the process ends. Its last output is: ",
+	Raced:          "the race detector reports a ",
+}
+
+func (e *Event) formatAction() string {
+	switch x := e.Entry; e.Kind {
+	case Started:
+		if x != nil {
+			return fmt.Sprintf("starts; its state machine loads the saved snapshot of index %d", x.Index)
+		}
+		return "starts"
+	case Crashed:
+		return "crashes"
+	case Paused:
+		return "has a goroutine paused until " + FormatTime(e.Until)
+	case Proposed:
+		return fmt.Sprintf("gets the command %q, and returns index %d, term %d and true", x.Command, x.Index, x.Term)
+	case ClaimedLeadership:
+		return fmt.Sprintf("is asked for its state, and returns term %d and true", x.Term)
+	case Applied:
+		return fmt.Sprintf("applies %q with index %d", markup.Clip(x.Command, 80), x.Index)
+	case SnapshotTaken:
+		return fmt.Sprintf("gets a snapshot of index %d from its state machine", x.Index)
+	case SnapshotApplied:
+		return fmt.Sprintf("applies %s with index %d", e.Value, x.Index)
+	default:
+		list := fmt.Sprint(e.Changes)
+		return "has " + list[1:len(list)-1]
+	}
+}
+
+func (e *Event) formatMessage() string {
+	request := e.Request.Method + e.Request.Fields
+	if e.At-e.Request.Sent > 10*time.Millisecond {
+		request += ", sent at " + FormatTime(e.Request.Sent)
+	}
+	text := fmt.Sprintf(messageFormats[e.Kind], e.Member, e.Peer, request, cmp.Or(e.Reply, &Message{}).Fields)
+
+	if x := e.Entry; x != nil {
+		text += fmt.Sprintf(", whose entry %d is %q of term %d", x.Index, markup.Clip(x.Command, 80), x.Term)
+	}
+	if e.IsUnsaved && e.Reply.OK && e.Request.Class != message.Heartbeat {
+		text += "; its saved state is unchanged"
+	}
+	return text
+}
+
+// messageFormats take the member, the peer, the request and the reply.
+var messageFormats = map[Kind]string{
+	RequestSent:    "member %d sends member %d %[3]s",
+	RequestArrived: "member %d gets member %d's %[3]s",
+	RequestLost:    "member %d does not get member %d's %[3]s",
+	ReplySent:      "member %d replies %[4]s to member %[2]d's %s",
+	ReplyArrived:   "member %d gets member %d's reply %[4]s to %[3]s",
+	ReplyLost:      "member %d does not get member %d's reply %[4]s to %[3]s",
+}
+
+// FormatTime formats a virtual time.
+func FormatTime(t time.Duration) string { return fmt.Sprintf("%.4f s", t.Seconds()) }
