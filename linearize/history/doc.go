@@ -65,7 +65,9 @@
 // # Jepsen's formats
 //
 // EDN has maps with :process, :type, :f, :value and sometimes :key and :error. Log lines have the same, separated by
-// tabs. Events of the nemesis become bands. Values are read as pairs [key value] if a read is called with one, or if
+// tabs or spaces. Events of the nemesis become bands.
+//
+// Values are read as pairs [key value] if a read is called with one, or if
 // Options.Independent is set. As in Knossos, :fail means that an operation had no effect, except in logs of 2014,
 // which contain "jepsen.util - ": there, a :fail of a :cas means that the comparison failed.
 //

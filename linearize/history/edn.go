@@ -190,14 +190,25 @@ func (r *ednReader) readMap(depth int) any {
 	return m
 }
 
+// sortedByText sorts the elements of a set, so that equal sets become equal lists. It formats each only once.
+func sortedByText(set []any) []any {
+	type element struct {
+		value any
+		text  string
+	}
+	sorted := convert(set, func(v any) element { return element{v, Text(v)} })
+	slices.SortFunc(sorted, func(a, b element) int { return cmp.Compare(a.text, b.text) })
+	for i, e := range sorted {
+		set[i] = e.value
+	}
+	return set
+}
+
 // readDispatch reads a value that begins with #: a set, a discarded value, or a tagged one.
 func (r *ednReader) readDispatch(depth int) any {
 	switch c := r.readByte(); c {
 	case '{':
-		set := r.readList('}', depth)
-		// Sort the elements, so that equal sets become equal lists.
-		slices.SortFunc(set, func(a, b any) int { return cmp.Compare(Text(a), Text(b)) })
-		return set
+		return sortedByText(r.readList('}', depth))
 	case '#': // ##Inf, ##NaN
 		return r.readToken("##")
 	case '_':

@@ -108,6 +108,12 @@ func TestReaders(t *testing.T) {
 			want: []string{"0@1 [1,2] answered cas x [1 2]: false"},
 		},
 		{
+			name: "pasted", format: history.Log,
+			text: "$ cat history.txt\r\n  0     :invoke :cas  [1 2]  \r\n> 0 :ok :cas [1 2]\n" +
+				"1\u00a0 :invoke\u00a0:read \u00a0nil\n\x1b[1;32m1 :ok :read 2\x1b[0m\n$ ",
+			want: []string{"0@2 [1,2] answered cas [1 2]: [1 2]", "1@4 [3,4] answered read: 2"},
+		},
+		{
 			name: "log", format: history.Log,
 			text: "2014 INFO  jepsen.util - 0\t:invoke\t:cas\t[1 2]\nnoise\nINFO  jepsen.util - 0\t:fail\t:cas\t[1 2]\n" +
 				"INFO  jepsen.util - 1 :invoke :read nil\nINFO  jepsen.util - 1 :fail :read :timed-out\nINFO  jepsen.util - :nemesis :info :start nil\n",
@@ -209,7 +215,7 @@ func TestBadInput(t *testing.T) {
 		{"edn half a character", `{:process 0, :type :invoke, :f :write, :value "\ud83d"}`, 1, `\ud83d is an unpaired surrogate`},
 		{"edn two wrong halves", `{:process 0, :type :invoke, :f :write, :value "\ud83d\u0041"}`, 1, `\ud83d\u0041 is not a valid surrogate pair`},
 		{"log value", "INFO  jepsen.util - 0\t:invoke\t:cas\t[1 2", 1, "truncated"},
-		{"neither", "hello", 1, `no operations found: looked for Jepsen's lines such as "1 :invoke :read nil", with tabs between the words; the file begins with "hello"`},
+		{"neither", "hello", 1, `no operations found: looked for Jepsen's lines such as "1 :invoke :read nil"; the file begins with "hello"`},
 		{"long line", `{"type":"` + strings.Repeat("x", history.MaxJSONLine) + `"}`, 1, "more than 134217728"},
 		{"long line of a log", strings.Repeat("x", history.MaxLine+1), 1, "more than 16777216"},
 	} {

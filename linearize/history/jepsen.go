@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 )
 
 // endsFault reports whether f, an operation of Jepsen's fault injector (nemesis), ends a fault, as "stop" does.
@@ -129,8 +130,8 @@ func (e *event) splitIndependentKey() error {
 	return nil
 }
 
-// readLog reads Jepsen's history.txt or log until an error, which is io.EOF at the end of in. Tabs separate the client,
-// type, function, value and optional error:
+// readLog reads Jepsen's history.txt or log until an error, which is io.EOF at the end of in. White space separates the
+// client, type, function, value and optional error:
 //
 //	0	:invoke	:write	3
 //	2024-05-06 07:08:09,010{GMT}	INFO	[jepsen worker 0] jepsen.util: 0	:invoke	:write	3
@@ -156,13 +157,18 @@ func (b *fileBuilder) readLog(in *bufio.Reader) error {
 
 // parseLogLine parses one line of a Jepsen log. It returns false if the line contains no operation.
 func parseLogLine(text string, lineNumber int) (event, bool, error) {
+	text = removeColors(text)
+	if !strings.Contains(text, `"`) {
+		text = strings.ReplaceAll(text, "\u00a0", " ") // web pages align columns with no-break spaces
+	}
+
 	// In a log, the operation follows "jepsen.util:", or "jepsen.util - " in the old format. In history.txt, it is the
 	// whole line.
 	_, rest, logged := strings.Cut(text, "jepsen.util")
 	rest, old := strings.CutPrefix(rest, " - ")
 	rest = strings.TrimPrefix(rest, ":")
 	if !logged {
-		rest = text
+		rest = strings.TrimLeft(text, "> ") // as quoted in an email or an issue
 	}
 
 	// A client is a number, or a keyword such as :nemesis for the fault injector.
@@ -170,7 +176,7 @@ func parseLogLine(text string, lineNumber int) (event, bool, error) {
 	_, err := strconv.Atoi(client)
 	number := err == nil
 	isClient := number || strings.HasPrefix(client, ":")
-	if !isClient || (!logged && !strings.HasPrefix(rest, "\t:")) {
+	if !isClient {
 		return event{}, false, nil
 	}
 
@@ -180,7 +186,7 @@ func parseLogLine(text string, lineNumber int) (event, bool, error) {
 		return event{}, false, nil
 	}
 
-	value, failed, err := parseLogValue(rest, lineNumber)
+	value, failed, err := parseLogValue(strings.TrimSpace(rest), lineNumber)
 	if f == "" || errors.Is(err, io.EOF) {
 		return event{}, false, errorAt(lineNumber, "the line ends before its value: it is truncated")
 	}
@@ -198,6 +204,15 @@ func parseLogLine(text string, lineNumber int) (event, bool, error) {
 	return e, true, err
 }
 
+// removeColors returns text without the escape sequences that color a terminal, such as "\x1b[1;31m".
+func removeColors(text string) string {
+	parts := strings.Split(text, "\x1b[")
+	for i := 1; i < len(parts); i++ {
+		parts[i] = strings.TrimPrefix(strings.TrimLeft(parts[i], "0123456789;"), "m")
+	}
+	return strings.Join(parts, "")
+}
+
 // parseLogValue parses the end of a Jepsen log line: an EDN value, and the error message that may follow it.
 func parseLogValue(text string, line int) (value any, opError string, err error) {
 	// 16 bytes is bufio's smallest buffer. The text is already in memory.
@@ -213,8 +228,8 @@ func parseLogValue(text string, line int) (value any, opError string, err error)
 
 // cutWord splits text after its first word.
 func cutWord(text string) (word, rest string) {
-	text = strings.TrimLeft(text, " \t")
-	i := strings.IndexAny(text, " \t")
+	text = strings.TrimLeftFunc(text, unicode.IsSpace)
+	i := strings.IndexFunc(text, unicode.IsSpace)
 	if i < 0 {
 		return text, ""
 	}

@@ -191,7 +191,7 @@ func noOperationsError(format Format, firstLine string) error {
 	case EDN:
 		expected = "maps such as {:process 1, :type :invoke, :f :read}"
 	case Log:
-		expected = `Jepsen's lines such as "1 :invoke :read nil", with tabs between the words`
+		expected = `Jepsen's lines such as "1 :invoke :read nil"`
 	case EtcdReport:
 		expected = `objects such as {"ClientId":1,"Input":{…},"Call":10,"Output":{…},"Return":20}`
 	}
