@@ -14,7 +14,7 @@ import (
 type modelChecker[S, I, O any] struct {
 	Model[S, I, O]
 	history []Event[I, O]
-	// historyIndices[i] is the original index of history[i], if only a window of the history is being checked.
+	// historyIndices[i] is the original index of history[i], if only a part of the history is being checked.
 	// Otherwise historyIndices is nil.
 	historyIndices []int
 	clientName     func(int) string
@@ -65,6 +65,17 @@ func (mc *modelChecker[S, I, O]) run(v *Verdict) (unfinished []*segment[S]) {
 
 	var orders [][]int
 	for _, part := range mc.partitions() {
+		if s := mc.solve(part); s.Result != Undecided {
+			v.recordAlgorithm(Solver)
+			if s.Result == Violation {
+				v.Result, v.Rule, v.Conflict = Violation, RuleNoOrder, s.Conflict
+				v.Reason = mc.describeOp(s.Conflict[0]) + " " + s.Reason
+				return nil
+			}
+			orders = append(orders, s.Order)
+			continue
+		}
+
 		feasible := mc.feasibleFunc(part)
 		s := mc.sweepPartition(part, feasible)
 		if s.stuck >= 0 && feasible != nil {
@@ -109,6 +120,7 @@ func (mc *modelChecker[S, I, O]) sweepPartition(opIndices []int, feasible func(S
 // rationales holds, for each algorithm of CheckModel, the text that tells the user why it was used.
 var rationales = [...]string{
 	Sweep:        "the responses contain no revisions",
+	Solver:       "it applies to these operations, and need not try every order",
 	UniqueValues: "many operations are concurrent, and the values that matter show which operation wrote them",
 	DepthFirst:   "many operations are concurrent",
 }
@@ -291,12 +303,16 @@ func (mc *modelChecker[S, I, O]) feasibleFunc(opIndices []int) func(S) bool {
 	if mc.Feasible == nil {
 		return nil
 	}
+	return mc.Feasible(mc.events(opIndices))
+}
 
+// events returns the operations at opIndices in the history.
+func (mc *modelChecker[S, I, O]) events(opIndices []int) []Event[I, O] {
 	ops := make([]Event[I, O], len(opIndices))
 	for n, i := range opIndices {
 		ops[n] = mc.history[i]
 	}
-	return mc.Feasible(ops)
+	return ops
 }
 
 // returnTime returns the time at which operation i returned, or the maximum time if its outcome is unknown.

@@ -23,7 +23,8 @@
 //	history     readers and a writer for history files
 //	report      verdicts as HTML
 //
-// [CheckModel] checks each partition of the state separately, and tries the following three algorithms in order.
+// [CheckModel] checks each partition of the state separately, and tries the following three algorithms in order,
+// after the model's own (Model.Solve) if there is one.
 //
 // # The sweep
 //
@@ -91,7 +92,8 @@
 // quarters and finally single operations, and keeps each relaxation that preserves the violation, as in delta debugging
 // (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002). Because relaxation is monotonic,
 // one pass over single operations leaves a minimal core. In the example above, the core is write 1 and the two reads.
-// The response to write 2 is not needed, because the first read proves that it took effect.
+// The response to write 2 is not needed, because the first read proves that it took effect. If write 2 has timed
+// out, it is listed beside the core, because an order that explains the first read no longer does so without it.
 //
 // [porcupine]: https://github.com/anishathalye/porcupine
 // [guide]: https://github.com/castaway-kv/castaway/blob/main/docs/test/histories.md

@@ -28,6 +28,8 @@ type Explanation struct {
 	Reason string `json:"reason,omitempty"`
 	// Core lists a small set of operations whose responses contradict each other.
 	Core []CoreOperation `json:"core,omitempty"`
+	// Timeouts lists writes without a response that explain what the operations in Core saw.
+	Timeouts []CoreOperation `json:"timeouts,omitempty"`
 	// Unconditional is set if the violation would remain even if the history were missing some requests.
 	Unconditional bool `json:"unconditional,omitempty"`
 	// Minimal is set if every operation listed in Core is needed to show the violation.
@@ -71,6 +73,11 @@ func NewExplanation(v Verdict, c Contradiction, describeOp func(i int) CoreOpera
 		}
 		e.Core = append(e.Core, op)
 	}
+	for _, i := range c.Timeouts {
+		op := describeOp(i)
+		op.Return = 0
+		e.Timeouts = append(e.Timeouts, op)
+	}
 	return e
 }
 
@@ -102,6 +109,12 @@ func (e Explanation) String() string {
 	if len(e.Core) > 0 {
 		fmt.Fprintf(&b, "\n%s:", e.CoreHeading())
 		for _, op := range e.Core {
+			fmt.Fprintf(&b, "\n  %s", op)
+		}
+	}
+	if len(e.Timeouts) > 0 {
+		fmt.Fprintf(&b, "\n%s:", e.TimeoutsHeading())
+		for _, op := range e.Timeouts {
 			fmt.Fprintf(&b, "\n  %s", op)
 		}
 	}
@@ -144,6 +157,11 @@ func (e Explanation) CoreHeading() string {
 	}
 	return "these responses contradict each other, even if no other operation had one; " +
 		"without any one of them, the others fit"
+}
+
+// TimeoutsHeading returns the sentence that introduces e.Timeouts.
+func (e Explanation) TimeoutsHeading() string {
+	return "what was read can have come from " + english.Plural(len(e.Timeouts), "this write", "these writes")
 }
 
 // String returns a line such as `operation 3 of client 2, from 5 to 9: get x: x=1 at revision 2`.

@@ -50,6 +50,7 @@ func FindModelCore[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdi
 		found = Contradiction{Operations: suspects}
 	}
 	slices.Sort(found.Operations)
+	found.Timeouts = c.seenTimeouts(found.Operations, v.Conflict)
 	return found
 }
 
@@ -140,26 +141,35 @@ func (c *modelMinimizer[S, I, O]) check(endTime int64, responses []int) Result {
 		return Undecided
 	}
 
+	mc := c.relaxedChecker(endTime, responses)
+	mc.resultOnly = true
+	return c.run(mc).Result
+}
+
+// relaxedChecker returns a checker of the history that check describes.
+func (c *modelMinimizer[S, I, O]) relaxedChecker(endTime int64, responses []int) *modelChecker[S, I, O] {
+	mc := newModelChecker(c.model, nil, Options{Steps: max(1, min(c.stepsPerTrial, c.stepsLeft)), Poll: c.poll})
 	responses = slices.Sorted(slices.Values(responses))
-	var relaxed []Event[I, O]
 	for _, i := range c.partition {
 		op := c.history[i]
 		if _, kept := slices.BinarySearch(responses, i); !kept {
 			op.Outcome = Unknown
 		}
 		if op.Call <= endTime {
-			relaxed = append(relaxed, op)
+			mc.history = append(mc.history, op)
+			mc.historyIndices = append(mc.historyIndices, i)
 		}
 	}
+	return mc
+}
 
-	mc := newModelChecker(c.model, relaxed, Options{Steps: min(c.stepsPerTrial, c.stepsLeft), Poll: c.poll})
-	mc.resultOnly = true
-	var v Verdict
+// run returns the verdict of mc, and charges its steps to c.
+func (c *modelMinimizer[S, I, O]) run(mc *modelChecker[S, I, O]) (v Verdict) {
 	mc.run(&v)
 
 	// Charge at least one step, so that the number of rechecks is bounded too.
 	c.stepsLeft -= max(1, v.Steps)
-	return v.Result
+	return v
 }
 
 // minimize ignores as many responses as it can while the history up to endTime stays non-linearizable, and returns

@@ -35,6 +35,10 @@ type Model[S, I, O any] struct {
 	// Value returns the value that a register holds in the given state, if known. If both Access and Value are set, a
 	// history whose written values are unique is checked without a search.
 	Value func(S) (value any, known bool)
+	// Solve, if not nil, is an algorithm for this model that is tried before the general ones, which continue if it is
+	// undecided. It receives the operations of a partition in call order, without refused ones and reads that have no
+	// response. If it searches, it must call spend for each step, and give up when that returns false.
+	Solve func(start S, ops []Event[I, O], spend func() bool) Solution
 	// FromAnyState, if not nil, is this model with an unknown initial state: it must accept every history that this
 	// one accepts from some state. With it, a few neighboring operations can prove a violation in a history that is
 	// too hard to search.
@@ -99,7 +103,8 @@ func (op *Event[I, O]) output() *O {
 	return &op.Output
 }
 
-// DefaultModelSteps returns the default step budget of CheckModel for n operations: about a second if n is small.
+// DefaultModelSteps returns the default step budget of CheckModel for n operations. A step takes about a
+// microsecond, depending on the model.
 func DefaultModelSteps(n int) int64 { return 1<<22 + 64*int64(n) }
 
 // CheckModel decides whether a history is linearizable with respect to a model. Of the options it uses Steps, Poll

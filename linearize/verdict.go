@@ -50,7 +50,7 @@ type Options struct {
 	ClientName func(client int) string
 }
 
-// DefaultSteps returns the default step budget for a [History] of n operations. Using it up takes about a second.
+// DefaultSteps returns the default step budget for a [History] of n operations.
 func DefaultSteps(n int) int64 { return 1<<21 + 64*int64(n) }
 
 // Algorithm identifies the algorithm that reached a verdict.
@@ -63,6 +63,8 @@ const (
 	RevisionOrder
 	// Sweep processes operations in real-time order and tracks every possible state.
 	Sweep
+	// Solver is the model's own algorithm, Model.Solve.
+	Solver
 	// UniqueValues orders the operations on a register whose values were each written only once.
 	UniqueValues
 	// Porcupine is the search of the porcupine library. See package crosscheck.
@@ -80,6 +82,8 @@ func (a Algorithm) String() string {
 		return "revision order"
 	case Sweep:
 		return "sweep"
+	case Solver:
+		return "the model's solver"
 	case UniqueValues:
 		return "order of values"
 	case Porcupine:
@@ -184,6 +188,8 @@ func (r Rule) String() string {
 type Contradiction struct {
 	// Operations holds indices into the history, in ascending order.
 	Operations []int
+	// Timeouts holds, in the same way, writes with an unknown outcome that explain what those operations saw.
+	Timeouts []int
 	// Unconditional means that no other operation, even an unrecorded one, could resolve the contradiction. If it is
 	// false, the contradiction assumes that the history lists every request that was sent.
 	Unconditional bool

@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"github.com/castaway-kv/castaway/internal/minimize"
+	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/internal/format"
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
@@ -15,6 +16,9 @@ import (
 // operations and rechecks h without revisions, both with a limited budget.
 func Explain(h linearize.History, v linearize.Verdict, opts linearize.Options) linearize.Explanation {
 	c := findCore(h, v, opts)
+	if c.Timeouts == nil {
+		c.Timeouts = seenTimeouts(h, c.Operations)
+	}
 	e := linearize.NewExplanation(v, c, func(i int) linearize.CoreOperation {
 		op := &h[i]
 		return linearize.CoreOperation{
@@ -27,6 +31,30 @@ func Explain(h linearize.History, v linearize.Verdict, opts linearize.Options) l
 		e.ValuesResult = CheckValues(h, linearize.Options{Steps: maxValuesSteps, Poll: opts.Poll}).Result.String()
 	}
 	return e
+}
+
+// seenTimeouts returns the operations with an unknown outcome that are the last to put a key and value which one of
+// the listed operations then read. It omits those that are listed themselves.
+func seenTimeouts(h linearize.History, listed []int) (seen []int) {
+	for _, i := range listed {
+		lastPut := map[[2]string]int{}
+		for k, op := range h {
+			spec.EachOp(op.Request, func(r kv.Request) {
+				if put, ok := r.(kv.PutRequest); ok && op.Outcome != linearize.Refused && op.Call <= h[i].Return {
+					lastPut[[2]string{put.Key, put.Value}] = k
+				}
+			})
+		}
+
+		spec.EachPair(h[i].Request, h[i].Response, func(p *kv.KeyValue, _ kv.Revision) {
+			k, ok := lastPut[[2]string{p.Key, p.Value}]
+			if ok && h[k].Outcome == linearize.Unknown && !slices.Contains(listed, k) {
+				seen = append(seen, k)
+			}
+		})
+	}
+	slices.Sort(seen)
+	return slices.Compact(seen)
 }
 
 // Limits on the work of Explain and findCore.

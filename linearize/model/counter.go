@@ -44,6 +44,7 @@ var counterModel = linearize.Model[counterState, counterInput, int64]{
 	Hash:      func(s counterState) uint64 { return hashUint(uint64(s.n)) },
 	Partition: func(in counterInput) string { return in.key },
 	ReadOnly:  func(in counterInput, _ *int64) bool { return in.add == 0 },
+	Solve:     solveCounter,
 	Describe: func(in counterInput, out *int64) string {
 		desc := withKey("read", in.key)
 		if in.add != 0 || !in.read {

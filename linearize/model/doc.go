@@ -14,4 +14,21 @@
 // {:client "a" :fence 7}.
 //
 // To check other systems, write your own [linearize.Model], which takes about twenty lines.
+//
+// # Sets that only grow
+//
+// The general algorithms try the subsets of the timed-out adds, which is hopeless for twenty. But without removes, the
+// reads must be in the order of their sizes, and each element appears just before the first read that has it. If
+// everything takes effect as early as that order allows, and an operation is still too late, there is a violation.
+//
+// # Counters that only grow
+//
+// Without negative amounts, the reads must be in the order of their values. Bounds on each read, like those of Jepsen's
+// checker, find most violations. It remains to assign adds to the gap before each read, so that they sum to the
+// difference of the values. That is NP-complete, but small amounts leave few choices that matter: it never helps to
+// skip an add and then take others with the same sum that could wait longer. A beam search keeps the most promising
+// assignments after each gap. When none is left, it goes back and keeps more. It reports a violation only if it has
+// dropped none.
+//
+// Both solvers need to know the initial state.
 package model

@@ -11,6 +11,7 @@ func (p *prepared[S, I, O]) checkWindows() linearize.Verdict {
 	const steps = 2000
 	m := p.model
 	m.Size = func(S) int { return steps << 10 }
+	m.Solve = nil
 	m.Access = nil // the check of unique values takes no steps
 	return linearize.CheckModel(m, p.ops, linearize.Options{Steps: steps})
 }
@@ -27,4 +28,18 @@ func (p *prepared[S, I, O]) projectionsOnly() (v linearize.Verdict, ok bool) {
 		p.checkProjections(&v, linearize.Options{Steps: 100_000})
 	}
 	return v, p.projections != nil
+}
+
+// RelaxedSearchRefutes reports whether the relaxed search, which otherwise only large histories reach, finds a
+// violation in p. That must be the history of a counter whose reads are within their bounds.
+func RelaxedSearchRefutes(p Prepared) bool {
+	var h counterHistory
+	for _, op := range p.(*prepared[counterState, counterInput, int64]).ops {
+		if op.Outcome == linearize.Completed || op.Input.add > 0 {
+			h = append(h, op)
+		}
+	}
+	s := newGapSearch(h, h.gaps(0), func() bool { return true })
+	s.relaxed = true
+	return s.run(64).Result == linearize.Violation
 }

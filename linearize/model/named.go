@@ -177,6 +177,7 @@ func prepareWith[S, I, O any](newAdapter func([]history.Entry, Initial) *adapter
 		// Queues and locks can't begin in an unknown state.
 		relaxed := a.model
 		relaxed.Step = newAdapter(nil, observedInitial).model.Step // multi-register looks up initial values in Step
+		relaxed.Solve = nil
 		relaxed.ReadOnly = readOnlyIfUnknown(relaxed.ReadOnly)
 		if relaxed.Init, err = a.initialState(observedInitial.allKeys); err == nil {
 			m.FromAnyState = &relaxed

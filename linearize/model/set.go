@@ -120,6 +120,7 @@ func setAdapter([]history.Entry, Initial) *adapter[setState, setInput, setOutput
 			Size:      func(s setState) int { return (s.present.BitLen() + s.unknown.BitLen()) / 8 },
 			Partition: func(in setInput) string { return in.key },
 			ReadOnly:  func(in setInput, _ *setOutput) bool { return in.f == "read" || in.f == "contains" },
+			Solve:     solveSet,
 			Describe:  elements.describe,
 		},
 		parse:       elements.parse,

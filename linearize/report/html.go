@@ -17,7 +17,7 @@ const pageStyle = ".picture { overflow-x: auto; border: 1px solid var(--line); b
 // Order and Core it sets from e, and embeds e as JSON. The page runs no script.
 func HTML(out io.Writer, title string, e linearize.Explanation, p *Picture) error {
 	p.Order, p.Core = e.Order, nil
-	for _, op := range e.Core {
+	for _, op := range slices.Concat(e.Core, e.Timeouts) {
 		p.Core = append(p.Core, op.Op)
 	}
 
@@ -38,12 +38,19 @@ func HTML(out io.Writer, title string, e linearize.Explanation, p *Picture) erro
 	paragraph("Rule:", e.Rule)
 	paragraph("Reason:", e.Reason)
 
-	if len(e.Core) > 0 {
-		w.Printf("<h2>%s</h2>\n<ul>\n", english.Capitalize(e.CoreHeading()))
-		for _, o := range e.Core {
+	list := func(heading string, ops []linearize.CoreOperation) {
+		w.Printf("<h2>%s</h2>\n<ul>\n", english.Capitalize(heading))
+		for _, o := range ops {
 			w.Printf("<li><code>%s</code></li>\n", o)
 		}
-		w.Printf("</ul>\n<div class=\"picture\" tabindex=\"0\">\n")
+		w.Printf("</ul>\n")
+	}
+	if len(e.Core) > 0 {
+		list(e.CoreHeading(), e.Core)
+		if len(e.Timeouts) > 0 {
+			list(e.TimeoutsHeading(), e.Timeouts)
+		}
+		w.Printf("<div class=\"picture\" tabindex=\"0\">\n")
 		p.closeUp().draw(w)
 		w.Printf("</div>\n")
 	}
@@ -60,8 +67,9 @@ func HTML(out io.Writer, title string, e linearize.Explanation, p *Picture) erro
 
 	w.Printf("<h2>The history</h2>\n<p class=\"soft\">A row is a client, time goes to the right and then on to the " +
 		"next rows, by events. " +
-		"A number and a dot are the place in the linearization order; a dashed bar has no response. " +
-		"Point at a bar for its number and times.</p>\n<div class=\"picture\" tabindex=\"0\">\n")
+		"A bar begins with the number of its operation, and a dashed one has no response. " +
+		"A dot is where it takes effect. " +
+		"Point at a bar for its times and its place in the order.</p>\n<div class=\"picture\" tabindex=\"0\">\n")
 	p.draw(w)
 	w.Printf("</div>\n")
 

@@ -69,9 +69,9 @@ func TestSVG(t *testing.T) {
 		if elements := wellFormed(t, text); elements["title"] < n {
 			t.Errorf("%d operations: %d bars", n, elements["title"])
 		}
-		if n == 60 && (!strings.Contains(text, "partition S1 | S2") || !strings.Contains(text, "1·put x 0") ||
+		if n == 60 && (!strings.Contains(text, "partition S1 | S2") || !strings.Contains(text, ">0·put x 0") ||
 			!strings.Contains(text, `class="open"`)) {
-			t.Error("a band, a place in the order or an open bar is missing")
+			t.Error("a band, an operation's number or an open bar is missing")
 		}
 	}
 

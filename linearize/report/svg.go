@@ -29,7 +29,7 @@ const (
 var style string
 
 // draw writes p to w as an <svg> element. Each client has a lane, and time runs from left to right, wrapping into rows.
-// A numbered dot marks a linearization point, and a dashed bar an operation without a response. Contradicting
+// A dot marks a linearization point, and a dashed bar an operation without a response. Contradicting
 // operations are highlighted.
 func (p *Picture) draw(w *markup.Writer) {
 	l := p.layout()
@@ -150,13 +150,10 @@ func (r *row) drawBar(d *positionedBar, centerY int) {
 	r.Printf("</g>\n")
 }
 
-// formatLabel returns the text on the bar: the operation's position in the linearization and its description.
+// formatLabel returns the text on the bar: the operation's number, as in the explanation, and its description.
 func (d *positionedBar) formatLabel() string {
-	label := d.Description
-	if d.ordinal > 0 {
-		label = fmt.Sprintf("%d·%s", d.ordinal, label)
-	}
-	if d.core {
+	label := fmt.Sprintf("%d·%s", d.Op, d.Description)
+	if d.core && d.Outcome != linearize.Unknown {
 		label = "✗ " + label
 	}
 	return fit(label)

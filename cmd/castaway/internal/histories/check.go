@@ -42,6 +42,10 @@ with JSON lines, Jepsen's EDN or a log of Jepsen, or a report directory of etcd'
 robustness tests. docs/test/histories.md describes these formats. Without FILE, or if it is
 "-", read the standard input.
 
+By default, a search stops after about 4 million steps (2 million for the model etcd),
+plus 64 per operation. Searches in parts of the history and porcupine then get steps
+of their own, so an undecided verdict can take half a minute. --timeout limits the total.
+
 Exit status: 0 if every history is linearizable, 1 if one is not, 2 for invalid
 input, 3 if one is undecided. Errors begin with FILE:LINE.`,
 		Example: "  castaway check --model cas-register --report out.html history.edn",
@@ -64,7 +68,7 @@ input, 3 if one is undecided. Errors begin with FILE:LINE.`,
 	f.DurationVar(&flags.timeout, "timeout", 0,
 		"stop after this `time`, such as 30s, with the result undecided (default: no limit)")
 	f.Int64Var(&flags.steps, "steps", 0,
-		"stop after this `number` of steps, with the result undecided; unlike --timeout, this is deterministic")
+		"stop a search after this `number` of steps; unlike --timeout, this is deterministic")
 	f.StringVar(&flags.report, "report", "", "also write the verdict and a picture of the history to this HTML `file`")
 	f.BoolVar(&flags.independent, "independent", false,
 		"each value is a pair [key value], as from Jepsen's independent generators")
