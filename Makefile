@@ -1,7 +1,7 @@
 # `make` lists the targets. tools/make has the rules for the files, and the parts of test, bench and soak.
 
-SHELL := bash
-.SHELLFLAGS := -euo pipefail -c
+# macOS has bash 3.2, BSD's tools, and make 3.81, which ignores .SHELLFLAGS.
+SHELL := bash -euo pipefail
 .DELETE_ON_ERROR:
 .DEFAULT_GOAL := help
 MAKEFLAGS += --no-print-directory
