@@ -38,3 +38,19 @@ jobs:
           key: go${{ matrix.go }}-${{ hashFiles('**/go.sum', 'web/package-lock.json', 'wasm/npm/package-lock.json') }}
           restore-keys: go${{ matrix.go }}-
       - run: .ci/run
+
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.27"
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22
+      # The system's make, bash and tools come before Homebrew's.
+      - run: PATH="/usr/bin:/bin:$PATH" make test
