@@ -201,7 +201,7 @@ func eventNote(e *trace.Event) string {
 	case e.Kind == trace.RoleChanged && e.Before == raft.Leader:
 		return raft.Name(e.Member) + " steps down"
 	case e.Kind == trace.ActionSkipped:
-		return "skipped: " + e.Cause.Describe("it")
+		return "skipped: " + e.SkipReason("it")
 	case slices.Contains(annotatedKinds, e.Kind):
 		sentence, _ := e.Sentence()
 		return sentence

@@ -113,10 +113,8 @@ func (w *World) execRevertDisk(h *host) (skipReason trace.Cause) {
 func (w *World) execCorruptValue(a action.CorruptValue) (skipReason trace.Cause) {
 	return w.onMember(a.Member, func(h *host) trace.Cause {
 		switch {
-		case h.replica == nil:
-			return trace.CauseDown
 		case !h.isResponsive():
-			return trace.CausePaused
+			return h.unresponsiveCause()
 		case !w.config.BeyondModel:
 			return trace.CauseBeyondModel
 		case !h.replica.Store().Corrupt(a.Key):

@@ -1,6 +1,9 @@
 package raftsim
 
 import (
+	"slices"
+
+	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -70,13 +73,8 @@ func (w *World) execResume(h *host) (skipReason trace.Cause) {
 
 // execTimeout makes h campaign, as if its election timeout had expired.
 func (w *World) execTimeout(h *host) (skipReason trace.Cause) {
-	switch {
-	case h.replica == nil:
-		return trace.CauseDown
-	case h.paused:
-		return trace.CausePaused
-	case h.stalled:
-		return trace.CauseDiskStalled
+	if !h.isResponsive() {
+		return h.unresponsiveCause()
 	}
 
 	w.traceAction(action.Timeout{Member: action.Target(h.id)})
@@ -96,35 +94,60 @@ func (w *World) execTransfer(a action.Transfer) (skipReason trace.Cause) {
 		}
 
 		w.traceAction(action.Transfer{To: action.Target(h.id)})
+		refusal := transferRefusal(leader, h)
+		if refusal != trace.NoCause {
+			w.emit(trace.Event{Kind: trace.ActionWithoutEffect, Member: h.id, Action: a, Cause: refusal})
+		}
 		w.stepMember(leader, replica.Transfer{To: h.id})
 
-		// The leader gets the request in any case. The obstacle only explains the outcome in the trace.
-		if cause := w.transferObstacle(leader, h); cause != trace.NoCause {
-			w.emit(trace.Event{Kind: trace.ActionWithoutEffect, Member: h.id, Action: a, Cause: cause})
+		if refusal == trace.NoCause && leader.replica != nil && leader.core().State().TransferTo == h.id {
+			leader.transferTo = h.id
+			if cause := w.transferObstacle(leader, h); cause != trace.NoCause {
+				w.emit(trace.Event{Kind: trace.TransferBlocked, Member: leader.id, Peer: h.id, Cause: cause})
+			}
 		}
 		return trace.NoCause
 	})
 }
 
-// transferObstacle returns why leader can't transfer leadership to member h now, or NoCause if it can.
-func (w *World) transferObstacle(leader, h *host) trace.Cause {
-	members := leader.core().Members()
+// transferRefusal returns why leader ignores a request to transfer leadership to member h, or NoCause.
+func transferRefusal(leader, h *host) trace.Cause {
+	s := leader.core().State()
 	switch {
 	case h == leader:
 		return trace.CauseAlreadyLeader
-	case !members.IsMember(h.id):
+	case !s.Members.IsMember(h.id):
 		return trace.CauseNotMember
-	case !members.IsVoter(h.id):
+	case !s.Members.IsVoter(h.id):
 		return trace.CauseLearner
-	case h.replica == nil:
-		return trace.CauseDown
-	case h.paused:
-		return trace.CausePaused
-	case w.network.IsBlocked(leader.id, h.id):
-		return trace.CausePartition
+	case !slices.Contains(s.Members.Voters, h.id):
+		return trace.CauseLeaving
+	case s.TransferTo != 0:
+		return trace.CauseTransferring
 	default:
 		return trace.NoCause
 	}
+}
+
+// transferObstacle returns why member h can't receive leader's messages now, or NoCause. That may change in time for
+// a transfer.
+func (w *World) transferObstacle(leader, h *host) trace.Cause {
+	if h.isResponsive() && w.network.IsBlocked(leader.id, h.id) {
+		return trace.CausePartition
+	}
+	return h.unresponsiveCause()
+}
+
+// traceTransferEnd emits TransferAborted if h still leads after the transfer that an action has requested. Any other
+// end shows as a change of role.
+func (w *World) traceTransferEnd(h *host) {
+	if h.transferTo == 0 || h.core().State().TransferTo == h.transferTo {
+		return
+	}
+	if h.role == raft.Leader {
+		w.emit(trace.Event{Kind: trace.TransferAborted, Member: h.id, Peer: h.transferTo, Term: h.term})
+	}
+	h.transferTo = 0
 }
 
 // execSetWallClock only traces the action, because members use nothing but their monotonic clocks.

@@ -115,7 +115,8 @@ func TestWithoutEffect(t *testing.T) {
 	for w.Now() < 12*unit.Second {
 		w.Step()
 		for _, e := range w.Events() {
-			if e.Kind == trace.ActionSkipped || e.Kind == trace.ActionWithoutEffect {
+			if e.Kind == trace.ActionSkipped || e.Kind == trace.ActionWithoutEffect ||
+				e.Kind == trace.TransferBlocked || e.Kind == trace.TransferAborted {
 				text, _ := e.Sentence()
 				lines = append(lines, text)
 			}
@@ -127,8 +128,10 @@ func TestWithoutEffect(t *testing.T) {
 		"no effect: transfer S1: S1 is already the leader",
 		"no effect: transfer S4: S4 is not a member of the cluster",
 		"skipped: members add S4: a removed member can't rejoin: add one with a new number",
-		"no effect: transfer S2: S2 is down",
-		"no effect: transfer S2: the link is partitioned",
+		"transfer S2 waits: S2 is down",
+		"S1 gives up the transfer to S2",
+		"transfer S2 waits: the link is partitioned",
+		"S1 gives up the transfer to S2",
 		"skipped: crash S2: S2 is down",
 	}
 	if strings.Join(lines, "\n") != strings.Join(want, "\n") {

@@ -22,6 +22,10 @@ func (w *World) Storage(id raft.ID) *storage.Storage { return &w.host(id).storag
 
 func (w *World) Workload(client int) Workload { return w.clients[client].workload }
 
+func (w *World) IsBlocked(from, to raft.ID) bool { return w.network.IsBlocked(from, to) }
+
+func (w *World) IsAbandoned(id raft.ID) bool { return w.isAbandoned(w.host(id)) }
+
 // HasSettled reports whether a Settle action has completed.
 func (w *World) HasSettled() bool { return w.draining && w.settleDeadline == 0 }
 

@@ -61,6 +61,8 @@ type host struct {
 	// role and term are the member's most recently traced role and term, kept to detect changes.
 	role raft.Role
 	term raft.Term
+	// transferTo is the target of the action.Transfer that the member is working on, or 0.
+	transferTo raft.ID
 	// wakeAt is the deadline of the replica's next timeout, on the member's own clock.
 	wakeAt time.Duration
 	// diskSlowdown multiplies the duration of all disk operations.
@@ -86,6 +88,19 @@ func (h *host) clone() host {
 
 // isResponsive reports whether the member is up, not paused, and not blocked on a slow fsync.
 func (h *host) isResponsive() bool { return h.replica != nil && !h.paused && !h.stalled }
+
+// unresponsiveCause returns why the member is not responsive, or NoCause if it is.
+func (h *host) unresponsiveCause() trace.Cause {
+	switch {
+	case h.replica == nil:
+		return trace.CauseDown
+	case h.paused:
+		return trace.CausePaused
+	case h.stalled:
+		return trace.CauseDiskStalled
+	}
+	return trace.NoCause
+}
 
 // postponeIfSuspended queues x for later if the member is paused or blocked on a sync, and reports whether it did.
 func (h *host) postponeIfSuspended(x scheduledEvent) bool {
@@ -231,6 +246,7 @@ func (w *World) stopMember(h *host) {
 	h.paused, h.stalled = false, false
 	h.timer.deadline = never
 	h.logSyncs = 0
+	h.transferTo = 0
 	h.wakeAt = raft.Never
 	w.safety.Stopped(h.id)
 	h.storage.Close()
@@ -274,6 +290,7 @@ func (w *World) stepMember(h *host, input replica.Input) {
 	}
 
 	w.traceRoleChange(h)
+	w.traceTransferEnd(h)
 	if s := e.Installed; s != nil {
 		w.emit(trace.Event{
 			Kind: trace.SnapshotInstalled, Member: h.id, Term: s.Last.Term, Index: s.Last.Index, N: s.Size,

@@ -167,30 +167,56 @@ func (w *World) traceObstacle() {
 // describeObstacle describes what the current membership change is waiting for.
 func (w *World) describeObstacle() string {
 	c := w.newestConfig()
-	// list holds the members that the change waits for.
-	list := c.Promoting
-	var text string
-	leader := w.resolveTarget(action.Leader)
+	if leader := w.resolveTarget(action.Leader); leader != nil {
+		s := leader.core().State()
+		c = s.Members
+		switch lagging := laggingLearners(&s); {
+		case s.Last.Term < s.Term:
+			return fmt.Sprintf("until %s has committed an entry of its term", raft.Name(s.ID))
+		case s.Commit < s.MembersAt:
+		case len(lagging) > 0:
+			verb := english.Plural(len(lagging), "has", "have")
+			return fmt.Sprintf("until %s %s caught up", raft.Names(lagging), verb) + w.describeUnresponsive(lagging)
+		case s.TransferTo != 0:
+			return fmt.Sprintf("until the transfer to %s has ended", raft.Name(s.TransferTo))
+		}
+	}
 
-	switch {
-	case leader != nil && leader.core().Last().Term < leader.term:
-		return fmt.Sprintf("until a client writes: %s must first commit an entry of its term", raft.Name(leader.id))
-	case leader != nil && len(list) > 0:
-		text = fmt.Sprintf("until %s %s caught up", raft.Names(list), english.Plural(len(list), "has", "have"))
-	case c.Joint():
-		list = slices.Concat(c.Outgoing, c.Voters)
+	text := "for " + english.Plural(len(c.Voters), "", "a majority of ") + raft.Names(c.Voters)
+	if c.Joint() {
 		text = fmt.Sprintf("for a majority of %s and one of %s", raft.Names(c.Outgoing), raft.Names(c.Voters))
-	default:
-		list = c.Voters
-		text = "for " + english.Plural(len(list), "", "a majority of ") + raft.Names(list)
 	}
+	return text + w.describeUnresponsive(slices.Concat(c.Outgoing, c.Voters))
+}
 
-	down := slices.DeleteFunc(slices.Clone(list), func(id raft.ID) bool { return w.host(id).isResponsive() })
-	slices.Sort(down)
-	down = slices.Compact(down)
-	if len(down) > 0 {
-		text += fmt.Sprintf("; %s %s down", raft.Names(down), english.Plural(len(down), "is", "are"))
+// laggingLearners returns the learners that hold up their promotion by leader: those that have not acknowledged the
+// membership change itself, or else the slowest. Under load, even a healthy one lacks the newest entries.
+func laggingLearners(leader *raft.State) (lagging []raft.ID) {
+	learners := slices.DeleteFunc(slices.Clone(leader.Followers), func(f raft.FollowerState) bool {
+		return !slices.Contains(leader.Members.Promoting, f.ID) || f.Match == leader.Last.Index
+	})
+	for _, f := range learners {
+		isSlower := func(other raft.FollowerState) bool { return other.Match < f.Match }
+		if f.Match < leader.MembersAt || !slices.ContainsFunc(learners, isSlower) {
+			lagging = append(lagging, f.ID)
+		}
 	}
+	return lagging
+}
+
+// describeUnresponsive returns clauses such as "; S1 S2 are down; S3 is paused" for the members in list.
+func (w *World) describeUnresponsive(list []raft.ID) (text string) {
+	describe := func(cause trace.Cause, state string) {
+		ids := slices.DeleteFunc(w.MemberIDs(), func(id raft.ID) bool {
+			return !slices.Contains(list, id) || w.host(id).unresponsiveCause() != cause
+		})
+		if len(ids) > 0 {
+			text += fmt.Sprintf("; %s %s %s", raft.Names(ids), english.Plural(len(ids), "is", "are"), state)
+		}
+	}
+	describe(trace.CauseDown, "down")
+	describe(trace.CausePaused, "paused")
+	describe(trace.CauseDiskStalled, "stalled")
 	return text
 }
 
@@ -301,10 +327,13 @@ func (w *World) execReconfigure(a action.Reconfigure) (skipReason trace.Cause) {
 	return trace.NoCause
 }
 
-// duplicateMemberCause returns why the already used member id can't be added again: CauseExists or CauseRemoved.
+// duplicateMemberCause returns why the already used member id can't be added again.
 func (w *World) duplicateMemberCause(id raft.ID) trace.Cause {
 	if w.safety.Config().IsMember(id) || w.operator.hasPendingAdd(id) {
 		return trace.CauseExists
+	}
+	if w.host(id).removedAt == 0 {
+		return trace.CauseUsedID
 	}
 	return trace.CauseRemoved
 }

@@ -127,7 +127,7 @@ func TestReconfigureBlocked(t *testing.T) {
 
 	requireSentences(t, lines,
 		"members add S4 remove S3 waits until S4 has caught up; S4 is down",
-		"skipped: members add S4 remove S3: another change removes a member that this one is waiting for",
+		"canceled: members add S4 remove S3: another change removes a member that this one is waiting for",
 		"members remove S1 waits for a majority of S1 S2 S3; S1 S2 are down",
 	)
 }
@@ -149,9 +149,17 @@ func TestReconfigureWaitsForWrite(t *testing.T) {
 	if got := fmt.Sprint(w.Safety().Config().Members()); got != "[1 2 3 4]" {
 		t.Errorf("the members are %s", got)
 	}
-	if !strings.Contains(lines, "must first commit an entry of its term") {
+	if !strings.Contains(lines, "has committed an entry of its term") {
 		t.Error(lines)
 	}
+}
+
+// Of two learners, only the one that lags is blamed, and a paused member is not called down.
+func TestLaggingLearner(t *testing.T) {
+	learners := []action.Target{4, 5}
+	_, lines := runSettled(t, membershipConfig(3,
+		action.Reconfigure{AddLearner: learners}, action.Pause{Member: 4}, action.Reconfigure{Promote: learners}))
+	requireSentences(t, lines, "members promote S4 S5 waits until S4 has caught up; S4 is paused")
 }
 
 // requireSentences checks that a trace contains the sentences.

@@ -97,11 +97,11 @@ func (w *World) execSaveSnapshot(a action.SaveSnapshot) (skipReason trace.Cause)
 	return w.onMember(a.Member, func(h *host) trace.Cause {
 		switch {
 		case !h.isResponsive():
-			return trace.CauseDown
+			return h.unresponsiveCause()
 		case w.isAbandoned(h):
 			return trace.CauseOtherCluster
 		case h.replica.Applied() == 0: // the member has not learned the commit index yet
-			return trace.CauseNoLeader
+			return trace.CauseNothingApplied
 		}
 
 		a.Member = action.Target(h.id)

@@ -261,8 +261,8 @@ func (w *World) handleEvent(x scheduledEvent) {
 // emit timestamps e, adds it to the trace and the run's hash, and fires any action.When that waits for it.
 func (w *World) emit(e trace.Event) {
 	e.Time = w.now
-	// ActionWithoutEffect only annotates an action that has its own event.
-	if e.Kind != trace.ActionWithoutEffect {
+	// These kinds only annotate an action that has its own event.
+	if e.Kind != trace.ActionWithoutEffect && e.Kind != trace.TransferBlocked && e.Kind != trace.TransferAborted {
 		tracehash.Event(&w.hash, &e)
 	}
 	w.events = append(w.events, e)

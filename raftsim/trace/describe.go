@@ -45,6 +45,10 @@ func (e *Event) Sentence() (string, bool) {
 		return e.skippedSentence(), true
 	case ReconfigureBlocked:
 		return fmt.Sprintf("%v waits %v", e.Action, e.Err), true
+	case TransferBlocked:
+		return fmt.Sprintf("transfer %s waits: %s", raft.Name(e.Peer), e.Cause.Describe(raft.Name(e.Peer))), true
+	case TransferAborted:
+		return fmt.Sprintf("%s gives up the transfer to %s", raft.Name(e.Member), raft.Name(e.Peer)), true
 	case PropertyViolated:
 		return e.Err.Error(), true
 	case TimerFired, MessageSent, MessageDelivered, MessageDropped, DiskWritten, DiskSynced, SnapshotSaved, LinkFlapped,
@@ -65,7 +69,7 @@ func (e *Event) memberSentence() string {
 	case DataLossDetected:
 		return e.lossSentence()
 	case DataLossUndetected:
-		return fmt.Sprintf("%s has lost synced data up to index %d without noticing; the other members still have it",
+		return fmt.Sprintf("%s has lost synced data up to index %d without noticing; a quorum still has it",
 			name, e.Index)
 	case FaultSkipped:
 		return fmt.Sprintf("the disk of %s is restored, "+
@@ -154,7 +158,8 @@ func formatConfig(c *raft.Configuration) string {
 		text += "; learners: " + raft.Names(c.Learners)
 	}
 	if len(c.Removing) > 0 {
-		text += fmt.Sprintf("; %s will replace %s", raft.Names(c.Promoting), raft.Names(c.Removing))
+		text += fmt.Sprintf("; %s %s to replace %s",
+			raft.Names(c.Promoting), english.Plural(len(c.Promoting), "is", "are"), raft.Names(c.Removing))
 	}
 	return text
 }
@@ -168,7 +173,7 @@ func (e *Event) roleSentence() (string, bool) {
 		text := fmt.Sprintf("%s leads term %d", name, e.Term)
 		// N counts the uncommitted entries of a leader that appends no no-op entry.
 		if e.N > 0 {
-			text += fmt.Sprintf("; until a client sends a request, it can't know whether its last %s committed",
+			text += fmt.Sprintf("; until it appends an entry, it can't know whether its last %s committed",
 				english.Plural(int(e.N), "entry is", fmt.Sprint(e.N, " entries are")))
 		}
 		return text, true
@@ -274,7 +279,7 @@ func (e *Event) actionSentence() string {
 	case action.RevertDisk:
 		return fmt.Sprintf("%v is stopped, and its files are reverted to their copy", a.Member)
 	case action.CorruptValue:
-		return fmt.Sprintf("a bit flips in the value of %s in the store of %v, and nobody notices",
+		return fmt.Sprintf("a bit flips silently in the value of %s in the store of %v",
 			kv.Quote(a.Key), a.Member)
 	case action.Partition:
 		if a.OneWay {
@@ -361,15 +366,41 @@ func (e *Event) requestFaultSentence(a action.RequestFault) string {
 
 // skippedSentence says in English why e.Action was skipped or had no effect.
 func (e *Event) skippedSentence() string {
-	why := e.Cause.Describe(actionSubject(e.Action))
+	why := e.SkipReason(actionSubject(e.Action))
 	switch {
 	case e.Kind == ActionWithoutEffect:
 		return fmt.Sprintf("no effect: %v: %s", e.Action, why)
+	case e.Cause == CauseSuperseded, e.Cause == CauseNewCluster: // its first steps may have happened
+		return fmt.Sprintf("canceled: %v: %s", e.Action, why)
 	case e.Err != nil:
 		return fmt.Sprintf("skipped: %v: %s: %v", e.Action, why, e.Err)
 	default:
 		return fmt.Sprintf("skipped: %v: %s", e.Action, why)
 	}
+}
+
+// SkipReason describes e.Cause as it applies to e.Action, whose target it calls subject.
+func (e *Event) SkipReason(subject string) string {
+	switch a := e.Action.(type) {
+	case action.Restart:
+		if a.Member == action.AllMembers {
+			return "no member of the cluster is down and able to start"
+		}
+	case action.Resume:
+		if a.Member == action.AllMembers {
+			return "no member of the cluster is paused"
+		}
+		if e.Cause == CauseUp {
+			return subject + " is not paused"
+		}
+	case action.Transfer:
+		if e.Cause == CauseDiskStalled {
+			subject = "the leader"
+		}
+	case action.RestoreSnapshot:
+		subject = "the snapshot"
+	}
+	return e.Cause.Describe(subject)
 }
 
 // actionSubject returns the grammatical subject for a sentence about action a: a name such as "S2" if the action

@@ -148,7 +148,7 @@ const (
 	PropertyViolated
 	// ReconfigureBlocked reports that a membership change is overdue. Event.Err says what it is waiting for.
 	ReconfigureBlocked
-	// ActionWithoutEffect reports an action that ran but can't work, such as a leadership transfer to a learner.
+	// ActionWithoutEffect reports an action that a member ignores, such as a leadership transfer to a learner.
 	// Event.Cause says why. The event does not affect the run's hash.
 	ActionWithoutEffect
 	// DiskStalled reports that a slow WAL fsync blocks the leader, which sends no heartbeats until the fsync ends.
@@ -165,10 +165,15 @@ const (
 	OpLost
 	// ClusterSplit: Member leads a cluster that disaster recovery has replaced (split brain).
 	ClusterSplit
+	// TransferBlocked: Member has begun a leadership transfer to Peer, which can't hear it now because of Cause. The
+	// event does not affect the run's hash.
+	TransferBlocked
+	// TransferAborted: Member has given up a leadership transfer to Peer. The event does not affect the run's hash.
+	TransferAborted
 )
 
 // numKinds is the number of event kinds.
-const numKinds = int(ClusterSplit) + 1
+const numKinds = int(TransferAborted) + 1
 
 // Kinds returns all kinds of events.
 func Kinds() []Kind {
@@ -229,6 +234,8 @@ func (k Kind) String() string {
 		ClusterCreated:      "cluster-created",
 		OpLost:              "op-lost",
 		ClusterSplit:        "cluster-split",
+		TransferBlocked:     "transfer-blocked",
+		TransferAborted:     "transfer-aborted",
 	}[k]
 }
 
@@ -241,7 +248,7 @@ func (e *Event) IsLandmark() bool {
 		AlarmRaised, RoleChanged, ActionDone, ActionSkipped, ReconfigureBlocked, Settled, QuorumLost, PropertyViolated,
 		ActionWithoutEffect, DiskStalled, MemberRemoved, OpInvoked, OpRetried, OpCompleted, OpRefused, OpUnknown,
 		WatchOpened, WatchDelivered, WatchClosed, LockClaimed, LockReleased, ClientResumed, ClusterCreated, OpLost,
-		ClusterSplit:
+		ClusterSplit, TransferBlocked, TransferAborted:
 		return true
 	case TimerFired, MessageSent, MessageDelivered, MessageDropped, DiskWritten, DiskSynced, EntryApplied, OpArrived:
 		return false

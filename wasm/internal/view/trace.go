@@ -65,7 +65,8 @@ func lineKind(k trace.Kind) protocol.LineKind {
 	case trace.RoleChanged:
 		return protocol.LineElection
 	case trace.MemberCrashed, trace.MemberStarted, trace.StartFailed, trace.MemberRemoved, trace.ActionDone,
-		trace.ActionSkipped, trace.ActionWithoutEffect, trace.PropertyViolated:
+		trace.ActionSkipped, trace.ActionWithoutEffect, trace.TransferBlocked, trace.TransferAborted,
+		trace.PropertyViolated:
 		return protocol.LineFault
 	case trace.OpCompleted, trace.WatchDelivered:
 		return protocol.LineResponse
