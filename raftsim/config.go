@@ -306,5 +306,5 @@ func (s *configScope) IsManual(name string) bool {
 	return s.HasClient(name) && s.config.Clients[s.clients[name]].Manual
 }
 
-// HasEvent reports whether name is a trace event that an action can wait for, such as "becomes-leader".
-func (*configScope) HasEvent(name string) bool { return slices.Contains(trace.EventNames(), name) }
+// EventNames lists the trace events that an action can wait for, such as "becomes-leader".
+func (*configScope) EventNames() []string { return trace.EventNames() }

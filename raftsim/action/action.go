@@ -82,8 +82,8 @@ type Scope interface {
 	HasClient(name string) bool
 	// IsManual reports whether the named client exists and is driven only by scheduled actions.
 	IsManual(name string) bool
-	// HasEvent reports whether name is a trace event that an action can wait for, such as "becomes-leader".
-	HasEvent(name string) bool
+	// EventNames lists the trace events that an action can wait for, such as "becomes-leader".
+	EventNames() []string
 }
 
 // Limits that apply both to actions and to the initial configuration.

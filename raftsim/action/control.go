@@ -3,8 +3,10 @@ package action
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -37,8 +39,8 @@ const ReliableClient = "reliable"
 const MaxWhenDepth = 10
 
 func (a When) validate(s Scope) error {
-	if !s.HasEvent(a.Event) {
-		return fmt.Errorf("when: there is no event %q", a.Event)
+	if names := s.EventNames(); !slices.Contains(names, a.Event) {
+		return fmt.Errorf("when: %w", syntax.UnknownWord("event", a.Event, names))
 	}
 	if a.Client != "" && !s.HasClient(a.Client) {
 		return fmt.Errorf("when: client %q does not exist", a.Client)
