@@ -193,7 +193,7 @@ func (w *World) whyNotSettled() string {
 		if text := w.describeLag(w.host(id), last); text != "" {
 			return text
 		}
-		if m, want := w.Replica(id).Machine(), w.Replica(leader).Machine(); !w.safety.IsSettled(m, want) {
+		if m, want := w.Replica(id).Machine(), w.Replica(leader).Machine(); !w.hasSettledState(m, want) {
 			w.checkUserState(id, leader)
 			return fmt.Sprintf("%s has a different state than %s", raft.Name(id), raft.Name(leader))
 		}

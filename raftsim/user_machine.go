@@ -2,14 +2,26 @@ package raftsim
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 
+	"github.com/castaway-kv/castaway/internal/statediff"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/internal/storage"
 	"github.com/castaway-kv/castaway/replica"
 )
+
+// Machine returns a member's copy of Config.Machine, which has the user's own type: w.Machine(id).(*Queue). It returns
+// nil if the member is down, or if id is 0, as from Leader when there is none. The caller must not change it.
+func (w *World) Machine(id raft.ID) machine.StateMachine {
+	if id == 0 || w.Replica(id) == nil {
+		return nil
+	}
+	u, _ := w.Replica(id).Machine().User().(userMachine)
+	return u.StateMachine
+}
 
 // recoverUserPanic turns a panic of the user's state machine, or one that the user's rule has caused, into a violation
 // that ends the run. It must be deferred.
@@ -29,12 +41,12 @@ func (w *World) recoverUserPanic() {
 	}
 
 	var members []raft.ID
-	text := "the state machine panics"
+	text := "the state machine"
 	if w.lastStepped != 0 {
 		members = []raft.ID{w.lastStepped}
-		text = fmt.Sprintf("the state machine of %s panics", raft.Name(w.lastStepped))
+		text += " of " + raft.Name(w.lastStepped)
 	}
-	w.violate("StateMachineSafety", members, "%s: %v", text, wrapped.Value)
+	w.violate("StateMachineSafety", members, "%s %s", text, wrapped)
 }
 
 // describeResultMismatch describes how the result of user command a on member h differs from the result on the first
@@ -45,12 +57,24 @@ func (w *World) describeResultMismatch(h *host, a *replica.AppliedEntry) string 
 		op := w.record.Op(i)
 		mine, other := commandResult(a.Response), commandResult(op.Effect.Response)
 		if op.Effect.Index == a.Position.Index && mine != other {
-			return fmt.Sprintf("the state machine of %s responds to %q at index %d with %q, "+
-				"but another member's responded with %q",
+			mine, other = statediff.Excerpts(mine, other)
+			return fmt.Sprintf("the state machine of %s responds to %q at index %d with %s, "+
+				"but another member's responded with %s",
 				raft.Name(h.id), command.Command, a.Position.Index, mine, other)
 		}
 	}
 	return ""
+}
+
+// hasSettledState reports whether m has the state that it should have, given the leader's at the same index.
+func (w *World) hasSettledState(m, leader *machine.Machine) bool {
+	if w.safety.IsSettled(m, leader) {
+		return true
+	}
+
+	// Snapshots are saved from clones, so a member that has restored one may have nil where others have an empty slice.
+	return m.User() != nil && statediff.Equivalent(m.User().Save(), leader.User().Save()) &&
+		w.safety.IsSettled(m.CloneState(), leader.CloneState())
 }
 
 // checkUserState reports a violation of StateMachineSafety if members id and otherID, which have applied the same log,
@@ -61,8 +85,9 @@ func (w *World) checkUserState(id, otherID raft.ID) {
 		return
 	}
 	if x, y := a.Machine().User().Save(), b.Machine().User().Save(); x != y {
+		x, y = statediff.Excerpts(x, y)
 		w.violate("StateMachineSafety", []raft.ID{id, otherID},
-			"after index %d of the log, the state machine of %s saves %q, that of %s %q",
+			"after index %d of the log, the state machine of %s saves %s, that of %s %s",
 			a.Applied(), raft.Name(id), x, raft.Name(otherID), y)
 	}
 }
@@ -75,7 +100,8 @@ func (w *World) describeSnapshotMismatch(h *host, s *raft.Snapshot) string {
 		x := &w.hosts[i]
 		for _, name := range x.storage.SnapshotsAt(s.Last.Index) {
 			if other, ok := w.userStateInSnapshot(x, name); ok && other != mine {
-				return fmt.Sprintf(": its state machine saves %q, that of %s %q", mine, raft.Name(x.id), other)
+				mine, other = statediff.Excerpts(mine, other)
+				return fmt.Sprintf(": its state machine saves %s, that of %s %s", mine, raft.Name(x.id), other)
 			}
 		}
 	}
@@ -102,8 +128,9 @@ func commandResult(r kv.Response) string {
 	return command.Result
 }
 
-// userPanic wraps a panic value from the user's state machine (Config.Machine), as opposed to a simulator bug.
-type userPanic struct{ Value any }
+// userPanic is the panic value for a failure of the user's state machine (Config.Machine), as opposed to a simulator
+// bug. It continues the sentence "the state machine …".
+type userPanic string
 
 // userMachine wraps the user's state machine, so that its panics can be distinguished from our own.
 type userMachine struct{ machine.StateMachine }
@@ -119,7 +146,10 @@ func wrapUserMachine(m machine.StateMachine) machine.StateMachine {
 // markPanic, deferred around a call into the user's state machine, rethrows any panic as a userPanic.
 func markPanic() {
 	if x := recover(); x != nil {
-		panic(userPanic{x})
+		if _, isMarked := x.(userPanic); !isMarked {
+			x = userPanic(fmt.Sprint("panics: ", x))
+		}
+		panic(x)
 	}
 }
 
@@ -151,8 +181,12 @@ func (u userMachine) Save() string {
 func (u userMachine) Restore(state string) (machine.StateMachine, error) {
 	defer markPanic()
 	m, err := u.StateMachine.Restore(state)
+	if err == nil && m == nil {
+		err = errors.New("Restore returns nil")
+	}
 	if err != nil {
-		return nil, err
+		// state has passed a checksum. As an error, this would look like a damaged disk, which the cluster survives.
+		panic(userPanic(fmt.Sprintf("can't restore %s: %v", statediff.Quote(state), err)))
 	}
 	return userMachine{m}, nil
 }

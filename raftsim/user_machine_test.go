@@ -1,12 +1,14 @@
 package raftsim_test
 
 import (
-	"fmt"
+	"errors"
 	"regexp"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -35,13 +37,30 @@ func TestUserMachine(t *testing.T) {
 	}
 
 	for _, id := range w.MemberIDs() {
-		response, err := w.Replica(id).Machine().Apply(0, kv.CommandRequest{Query: true})
-		if err != nil || sum < 1000 || fmt.Sprint(response) != strconv.Itoa(sum) {
-			t.Errorf("S%d has %v (%v), want %d", id, response, err, sum)
+		if got := w.Machine(id).(*simtestutil.Accumulator).Query(""); sum < 1000 || got != strconv.Itoa(sum) {
+			t.Errorf("S%d has %v, want %d", id, got, sum)
 		}
 	}
 	if !installed {
 		t.Error("nobody installed a snapshot")
+	}
+}
+
+// unrestorable is a state machine whose Restore fails.
+type unrestorable struct{ machine.StateMachine }
+
+func (u unrestorable) Clone() machine.StateMachine { return unrestorable{u.StateMachine.Clone()} }
+
+func (unrestorable) Restore(string) (machine.StateMachine, error) { return nil, errors.ErrUnsupported }
+
+// An error of Restore is not taken for a damaged disk.
+func TestUserMachineCannotRestore(t *testing.T) {
+	c := simtestutil.AccumulatorConfig(&simtestutil.Accumulator{})
+	c.Machine = unrestorable{c.Machine}
+	w := simtestutil.NewWorld(t, c)
+	w.RunUntil(12 * unit.Second)
+	if v := w.Violation(); v == nil || !strings.Contains(v.Detail, "can't restore") {
+		t.Error(v)
 	}
 }
 

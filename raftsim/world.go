@@ -23,7 +23,8 @@ import (
 //   - let time pass: [World.Run], [World.RunUntil], [World.RunWhile], or one event at a time with [World.Step];
 //   - act on the cluster: [World.Send] for a request, [World.Do] or [World.Schedule] for a fault, such as
 //     [action.Crash];
-//   - show its state: [World.Now], [World.Leader], [World.Member], [World.Store], and for a log [Inspector.Entry];
+//   - show its state: [World.Now], [World.Leader], [World.Member], [World.Store], [World.Machine], and for a log
+//     [Inspector.Entry];
 //   - give the results: [World.Violation], [World.History], [World.Record], [World.Hash];
 //   - copy it: [World.Clone].
 //

@@ -12,9 +12,10 @@ type StateMachine interface {
 	Query(query string) (result string)
 	// Clone returns an independent copy of the machine.
 	Clone() StateMachine
-	// Save serializes the machine's whole state for a snapshot.
+	// Save serializes the machine's whole state for a snapshot. Equal states must give equal strings.
 	Save() string
-	// Restore returns a machine with the given state, which Save produced.
+	// Restore returns a machine with the given state, which Save produced, whatever the receiver's state is. It may
+	// overwrite and return the receiver.
 	Restore(state string) (StateMachine, error)
 }
 

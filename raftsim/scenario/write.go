@@ -49,6 +49,11 @@ func describe(c *raftsim.Config, length unit.Time, bug string) *printer {
 
 	w.writeClients(c.Clients)
 	for _, s := range action.Sorted(c.Schedule) {
+		// With a user's state machine the text can't be parsed anyway, so its commands need no exact encoding.
+		if x, ok := s.Action.(action.Invoke); ok && c.Machine != nil {
+			w.writeLine("at " + s.At.String() + " " + x.String())
+			continue
+		}
 		w.writeLine(FormatScheduled(&c.Network, s))
 	}
 	w.writeLine("run " + length.String())
