@@ -1,13 +1,17 @@
 package simtest
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"reflect"
 	"runtime"
+	"slices"
 	"strings"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/statediff"
+	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
@@ -56,23 +60,42 @@ func funcName(check func(*raftsim.World) error) string {
 // nondeterministic is reported as the violated property if two runs with the same seed differ.
 const nondeterministic = "your workload or state machine is not deterministic"
 
-// hashAfter simulates config for the given number of events and returns the hash of the trace, or 0 if config is
-// invalid.
-func hashAfter(config raftsim.Config, events int64) uint64 {
-	w, err := raftsim.New(config)
-	if err != nil {
-		return 0
+// simulate runs c as far as fuzz.Run does, without its checks, and reports the calls of the state machine to p.
+func simulate(c *fuzz.Case, p *probe) (w *raftsim.World, err error) {
+	defer func() {
+		if w == nil && p.lastPanic != "" { // raftsim.New clones the machine
+			_ = recover()
+			err = errors.New(p.lastPanic)
+		}
+	}()
+
+	config := c.Config
+	config.Machine = p.wrap(config.Machine)
+	if w, err = raftsim.New(config); err != nil {
+		return nil, err
 	}
-	for w.Steps() < events && w.HasStepBy(math.MaxInt64) {
+
+	isEnd := func(e trace.Event) bool { return e.Kind == trace.Settled || e.Kind == trace.QuorumLost }
+	for w.HasStepBy(c.Length) && !slices.ContainsFunc(w.Events(), isEnd) {
 		w.Step()
 	}
-	return w.Hash()
+	return w, nil
+}
+
+// lacksMachine reports whether a client of w has sent a command, although there is no state machine to execute it.
+func lacksMachine(w *raftsim.World) bool {
+	for i := 0; w.Config().Machine == nil && i < w.Record().NumOps(); i++ {
+		if _, ok := w.Record().Op(i).Request.(kv.CommandRequest); ok {
+			return true
+		}
+	}
+	return false
 }
 
 // describeDivergence describes the first event in which two runs of a seed differ. It may need several attempts,
 // because two runs can happen to agree.
 func (r *runner) describeDivergence(seed uint64) string {
-	const attempts = 100
+	const attempts = 20
 	for range attempts {
 		c, again := r.newCase(seed), r.newCase(seed)
 		left, err := raftsim.New(c.Config)
@@ -86,11 +109,16 @@ func (r *runner) describeDivergence(seed uint64) string {
 
 		d, differ, err := timeline.FirstDifference(left, right, nil, c.Length, math.MaxInt64)
 		if err == nil && differ {
+			first, second := formatSide(d.Left), formatSide(d.Right)
+			if first == second { // the sentences omit some fields
+				x, y := statediff.Excerpts(fmt.Sprintf("%#v", d.Left.Event), fmt.Sprintf("%#v", d.Right.Event))
+				first, second = first+": "+x, second+": "+y
+			}
 			return fmt.Sprintf("two runs are identical for %d events, and then differ:\n    first:  %v\n    second: %v",
-				d.EqualEvents, formatSide(d.Left), formatSide(d.Right))
+				d.EqualEvents, first, second)
 		}
 	}
-	return fmt.Sprintf("two runs differed, but %d more pairs did not", attempts)
+	return fmt.Sprintf("two runs differed, but %d more pairs did not. Usual cause: a global variable.", attempts)
 }
 
 // formatSide describes the event at which one of two compared runs diverged. For an applied command, it includes the

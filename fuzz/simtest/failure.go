@@ -58,8 +58,7 @@ func explainFailure(c *fuzz.Case, o fuzz.Outcome) *shrunkFailure {
 
 // String formats the failure for the test's output.
 func (f *shrunkFailure) String() string {
-	return fmt.Sprintf("%s (%s)\nThe smallest failing run found:\n%s\nIts last events:\n%s",
-		f.outcome.Detail, f.outcome.Property,
+	return fmt.Sprintf("The smallest failing run found:\n%s\nIts last events:\n%s",
 		indent(strings.TrimSuffix(f.steps, "\n")), indent(strings.Join(f.traceTail, "\n")))
 }
 

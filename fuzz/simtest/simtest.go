@@ -20,6 +20,7 @@
 package simtest
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -30,14 +31,12 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
+	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raftsim"
-	"github.com/castaway-kv/castaway/raftsim/action"
-	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Option configures Run.
@@ -57,6 +56,11 @@ func Check(check func(*raftsim.World) error) Option {
 // if two runs of the same seed differ. The test also fails if nothing was tested: if each seed has a fault that Raft is
 // not designed to survive, or has neither a request nor a check.
 //
+// A Config.Machine is also tested by itself, with the requests of each run: neither the clock, nor Query, Save, Clone
+// or Restore may change its results. The test fails if one of its methods was never called. Config.Snapshots.Every and
+// Keep get small values that vary by seed, unless config changes them from those of raftsim.DefaultConfig. In some
+// seeds, the random faults follow a phase in which commands take effect long after their clients have timed out.
+//
 // A configuration without a schedule gets random faults of all kinds for five seconds. Then the cluster must recover,
 // and the run ends with the checks. A schedule can end its faults with a Settle action; without one, they end a second
 // after its last action.
@@ -70,6 +74,7 @@ func Run(t *testing.T, config func(seed uint64) raftsim.Config, options ...Optio
 		callSite: fmt.Sprintf("%s:%d", filepath.Base(file), line),
 		seeds:    gotest.DefaultSeeds(100),
 		config:   config,
+		calls:    map[string]int{},
 	}
 	for _, option := range options {
 		option(r)
@@ -77,7 +82,18 @@ func Run(t *testing.T, config func(seed uint64) raftsim.Config, options ...Optio
 
 	r.suite = gotest.NewSuite[*seedtest.Outcome](t, r.seeds)
 	r.suite.KeepGoing = true // another seed may violate another property
-	gotest.RunSubtests(t, r.suite, r.testSeed)
+	var first sync.Once
+	gotest.RunSubtests(t, r.suite, func(t *testing.T, seed uint64) {
+		// One seed runs alone, so that a global map is reported before parallel writes to it end the process.
+		isFirst := false
+		first.Do(func() {
+			isFirst = true
+			r.testSeed(t, seed)
+		})
+		if !isFirst {
+			r.testSeed(t, seed)
+		}
+	})
 	r.summarize(t)
 }
 
@@ -95,32 +111,93 @@ type runner struct {
 	suite *seedtest.Suite[*seedtest.Outcome]
 	// reported is the set of properties whose violation has been printed.
 	reported sync.Map
+
+	mu sync.Mutex
+	// calls counts the calls of the user's state machine by method. It is empty if there is no such machine.
+	calls map[string]int
 }
 
-// testSeed simulates and checks seed, and reruns it to verify determinism. Only the first seed that violates each
-// property fails t; later seeds are skipped.
+// testSeed simulates seed, audits the state machine with the requests of that run, and then checks the cluster.
 func (r *runner) testSeed(t *testing.T, seed uint64) {
-	t.Helper()
+	if seed >= r.suite.End() {
+		t.Skip("another seed has ended the test")
+	}
+	p := &probe{calls: map[string]int{}}
+	defer r.addCalls(p)
+
+	w, err := simulate(new(r.newCase(seed)), p)
+	if err == nil && lacksMachine(w) {
+		err = errors.New("a client sends a kv.CommandRequest, but Config.Machine is not set")
+	}
+	r.requireValid(t, seed, err)
+
+	memberPanic := p.lastPanic
+	if w.Config().Machine != nil && w.Excuse() == "" {
+		a := auditor{t: t, probe: p, newMachine: func() machine.StateMachine { return r.config(seed).Machine }}
+		if finding, detail := a.audit(w, mix.NewSource(seed)); finding != "" {
+			r.suite.Stop() // other seeds would only add symptoms
+			r.addOutcome(t, seed, &fuzz.Outcome{Property: finding, Detail: detail})
+			r.fail(t, seed, finding+"\n"+detail)
+			return
+		}
+	}
+	r.testCluster(t, seed, w, memberPanic)
+}
+
+// testCluster runs seed again with all checks, and compares it with the first run. memberPanic describes the panic of
+// the state machine in that run, or is "".
+func (r *runner) testCluster(t *testing.T, seed uint64, first *raftsim.World, memberPanic string) {
 	c := r.newCase(seed)
 	o, err := fuzz.Run(&c)
+	r.requireValid(t, seed, err)
+	if o.Hash != first.Hash() {
+		r.suite.Stop()
+		o.Property, o.Detail = nondeterministic, r.describeDivergence(seed)
+		if v := first.Violation(); v != nil {
+			o.Detail += "\nIn the original run, " + v.Error()
+		}
+	}
+	r.addOutcome(t, seed, &o)
+
+	switch o.Property {
+	case "":
+	case nondeterministic, undecided:
+		r.fail(t, seed, strings.TrimSpace(o.Property+": "+o.Detail+"\n"+memberPanic))
+	default:
+		finding := fmt.Sprintf("%s (%s)", o.Detail, o.Property)
+		r.fail(t, seed, strings.TrimSpace(finding+"\n"+memberPanic))
+		if !testing.Verbose() { // go test holds the output back until the test ends
+			gotest.Announce(t, finding+"; shrinking the run")
+		}
+
+		f := explainFailure(&c, o)
+		_, _ = fmt.Fprintln(t.Output(), indent(fmt.Sprintf("%v\nReport: %s", f, gotest.SaveReport(t, ".html", f.html))))
+	}
+}
+
+// requireValid ends the test if err says that seed can't be run.
+func (r *runner) requireValid(t *testing.T, seed uint64, err error) {
 	if err != nil {
 		r.suite.Add(&seedtest.Outcome{Seed: seed, Verdict: seedtest.Invalid})
-		t.Fatal(err)
+		r.suite.Stop()
+		r.fail(t, seed, err.Error())
+		t.FailNow()
 	}
-	if hashAfter(r.newCase(seed).Config, o.Events) != o.Hash {
-		o.Property, o.Detail = nondeterministic, r.describeDivergence(seed)
-	}
-	r.suite.Add(r.assess(seed, &o))
+}
 
-	switch _, isReported := r.reported.LoadOrStore(o.Property, nil); {
-	case o.Property == "":
-	case isReported:
+// addOutcome records the outcome of seed. It skips the rest of t if another seed has violated the same property.
+func (r *runner) addOutcome(t *testing.T, seed uint64, o *fuzz.Outcome) {
+	r.suite.Add(r.assess(seed, o))
+	if _, isReported := r.reported.LoadOrStore(o.Property, nil); isReported && o.Property != "" {
 		t.Skipf("seed %d: %s (%s): already reported for another seed", seed, o.Detail, o.Property)
-	case o.Property == nondeterministic, o.Property == undecided:
-		r.fail(t, seed, o.Property+": "+o.Detail)
-	default:
-		f := explainFailure(&c, o)
-		r.fail(t, seed, fmt.Sprintf("%v\nReport: %s", f, gotest.SaveReport(t, ".html", f.html)))
+	}
+}
+
+func (r *runner) addCalls(p *probe) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for method, n := range p.calls {
+		r.calls[method] += n
 	}
 }
 
@@ -151,7 +228,7 @@ func (r *runner) assess(seed uint64, o *fuzz.Outcome) *seedtest.Outcome {
 func (r *runner) summarize(t *testing.T) {
 	t.Helper()
 	if c := gotest.Conclude(t, "simtest", r.suite); c.Verdict == seedtest.Passed {
-		t.Logf("simtest: %s passed.", english.Count(len(c.Tested), "seed"))
+		r.reportPass(t, english.Count(len(c.Tested), "seed"))
 	}
 
 	results := r.suite.Results()
@@ -167,36 +244,27 @@ func (r *runner) summarize(t *testing.T) {
 	}
 }
 
-const (
-	// faultPhaseLength is how long random faults are injected.
-	faultPhaseLength = 5 * unit.Second
-	// settleAfter is the delay between the last action of a user's schedule and the repair of all faults.
-	settleAfter = unit.Second
-	// settleWithin is how long the cluster may take to recover after all faults have been repaired.
-	settleWithin = 30 * unit.Second
-)
-
-// newCase returns the test case for seed. It adds random faults if the user's schedule is empty, and a final recovery
-// phase (action.Settle) if the schedule has none.
-func (r *runner) newCase(seed uint64) fuzz.Case {
-	config := r.config(seed)
-	if len(config.Schedule) == 0 {
-		config.Schedule = generate.Faults(&config, faultPhaseLength, mix.NewSource(seed))
+// reportPass logs how often the seeds have called each method of the state machine, and fails t if they missed one.
+func (r *runner) reportPass(t *testing.T, seeds string) {
+	t.Helper()
+	if len(r.calls) == 0 {
+		t.Logf("simtest: %s passed.", seeds)
+		return
 	}
 
-	var last, length unit.Time
-	for _, s := range config.Schedule {
-		last = max(last, s.At)
-		if a, ok := s.Action.(action.Settle); ok {
-			length = max(length, s.At+a.Within)
+	var counts, missed []string
+	for _, method := range methods {
+		counts = append(counts, method+" "+english.Number(r.calls[method]))
+		if r.calls[method] == 0 {
+			missed = append(missed, method)
 		}
 	}
-	if length == 0 {
-		end := action.Scheduled{At: last + settleAfter, Action: action.Settle{Within: settleWithin}}
-		config.Schedule = append(slices.Clip(config.Schedule), end)
-		length = end.At + settleWithin
+	calls := "Calls: " + strings.Join(counts, ", ") + "."
+	if len(missed) > 0 {
+		t.Errorf("simtest: no pass, because %s never ran in %s. %s\n"+
+			"Let a workload send kv.CommandRequest both with and without Query: true.",
+			english.List(missed), seeds, calls)
+		return
 	}
-
-	check := func(w *raftsim.World) (property, detail string) { return checkRun(w, r.checks) }
-	return fuzz.Case{Config: config, Length: length, Check: check}
+	t.Logf("simtest: %s passed. %s", seeds, calls)
 }

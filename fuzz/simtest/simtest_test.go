@@ -24,7 +24,7 @@ import (
 // ballot counts votes: "ann 3" is ann's third vote, and returns her total.
 type ballot struct {
 	votes map[string]int
-	// bug is "repeated" if a retried vote counts again, "forgotten" if snapshots omit the votes, and "random" if
+	// bug is "repeated" if a retried vote counts again, "panic" if a third vote panics, and "random" if
 	// results are nondeterministic.
 	bug string
 }
@@ -38,6 +38,9 @@ func (b *ballot) Apply(command string) string {
 	if b.votes[name] < n || b.bug == "repeated" {
 		b.votes[name]++
 	}
+	if b.bug == "panic" && n == 3 {
+		panic("third vote")
+	}
 	if b.bug == "random" && rand.N(50) == 0 {
 		return "many"
 	}
@@ -49,9 +52,6 @@ func (b *ballot) Query(name string) string { return fmt.Sprint(b.votes[name]) }
 func (b *ballot) Clone() machine.StateMachine { return &ballot{maps.Clone(b.votes), b.bug} }
 
 func (b *ballot) Save() string {
-	if b.bug == "forgotten" {
-		return "{}"
-	}
 	state, _ := json.Marshal(b.votes) // a map of numbers always works
 	return string(state)
 }
@@ -66,6 +66,9 @@ type voter struct{ n int }
 
 func (v *voter) Next(t *raftsim.Turn) (kv.Request, bool) {
 	if t.Last == nil || t.Last.Response != nil {
+		if t.Choose(4) == 0 {
+			return kv.CommandRequest{Command: t.Name, Query: true}, true
+		}
 		v.n++
 	}
 	return kv.CommandRequest{Command: fmt.Sprint(t.Name, " ", v.n)}, true
@@ -93,7 +96,7 @@ func election(bug string) func(uint64) raftsim.Config {
 func countedOnce(w *raftsim.World) error {
 	for _, op := range w.History() {
 		command := op.Request.(kv.CommandRequest).Command
-		if _, n, _ := strings.Cut(command, " "); op.Response != nil && op.Response.(kv.CommandResponse).Result != n {
+		if _, n, isVote := strings.Cut(command, " "); isVote && op.Response != nil && op.Response.(kv.CommandResponse).Result != n {
 			return fmt.Errorf("vote %q returned %v", command, op.Response)
 		}
 	}
@@ -151,15 +154,16 @@ func runInjected(t *testing.T, bug, pattern string, flags ...string) (output, te
 func TestFindings(t *testing.T) {
 	depth.SkipIfShort(t, "it shrinks four runs")
 	for bug, sentence := range map[string]string{
-		"repeated":  `seed \d+: vote "(ann|bob) \d+" returned \d+ \(countedOnce\)`,
-		"forgotten": `seed \d+: the state machine of S\d responds to "\w+ \d+" at index \d+ with "\d+", but another member's responded with "\d+" \(StateMachineSafety\)`,
+		"repeated": `seed \d+: vote "(ann|bob) \d+" returned \d+ \(countedOnce\)`,
+		"panic": `seed \d+: the state machine of S\d panics: third vote \(StateMachineSafety\)\s+Apply\("\w+ 3"\) panics: third vote\s+` +
+			`\S+simtest_test.go:\d+: simtest.\(\*ballot\).Apply\s+To repeat it(?s:.*)smallest`,
 	} {
 		out, temp := runInjected(t, bug, "^TestInjected$")
 		t.Log(out)
 		if !regexp.MustCompile(`simtest_test\.go:\d+: ` + sentence).MatchString(out) {
 			t.Errorf("%s: there is no %s", bug, sentence)
 		}
-		if n := strings.Count(out, "\n                at "); n == 0 || n > 8 {
+		if n := strings.Count(out, "\n                at "); n > 8 {
 			t.Errorf("%s: %d actions are left", bug, n)
 		}
 
@@ -189,13 +193,50 @@ func between(text, before, after string) string {
 	return text
 }
 
-// Run reports where two runs of a nondeterministic state machine diverge.
-func TestNondeterministic(t *testing.T) {
-	out, _ := runInjected(t, "random", "^TestInjected$")
-	t.Log(out)
-	for _, want := range []string{"your workload or state machine is not deterministic: two runs are identical for ", "first: ", "second: ", "many"} {
-		if !strings.Contains(out, want) {
-			t.Errorf("%q is missing", want)
+// restless is a workload whose requests differ from run to run.
+type restless struct{}
+
+func (restless) Next(*raftsim.Turn) (kv.Request, bool) {
+	return kv.CommandRequest{Command: fmt.Sprint("ann ", rand.Int())}, true
+}
+
+func (restless) Clone() raftsim.Workload { return restless{} }
+
+// TestMisused fails, for TestMessages, if BUG names a mistake outside the state machine.
+func TestMisused(t *testing.T) {
+	bug, ok := os.LookupEnv("BUG")
+	if !ok {
+		return
+	}
+	Run(t, func(seed uint64) raftsim.Config {
+		c := election("")(seed)
+		switch bug {
+		case "workload":
+			c.Clients[0].Workload = restless{}
+		case "no machine":
+			c.Machine = nil
+		case "no query":
+			c.Clients = []raftsim.Client{{Name: "ann", Manual: true, Timeout: unit.Second}}
+			vote := action.Invoke{Client: "ann", Member: action.Leader, Request: kv.CommandRequest{Command: "ann 1"}}
+			c.Schedule = []action.Scheduled{{At: unit.Second, Action: vote}}
+		case "event":
+			when := action.When{Pattern: action.Pattern{Event: "become-leader"}, Action: action.Heal{}}
+			c.Schedule = []action.Scheduled{{Action: when}}
+		}
+		return c
+	}, Seeds(1))
+}
+
+func TestMessages(t *testing.T) {
+	for _, test := range []struct{ name, bug, want string }{
+		{"TestInjected", "random", `Apply is not deterministic(?s:.*)"many"`},
+		{"TestMisused", "workload", `not deterministic: two runs are identical for .*\s+first: .*\s+second: `},
+		{"TestMisused", "no machine", "Config.Machine is not set"},
+		{"TestMisused", "no query", `Query never ran in 1 seed. Calls: Apply [1-9]\d*, Query 0, `},
+		{"TestMisused", "event", `did you mean "becomes-leader"`},
+	} {
+		if out, _ := runInjected(t, test.bug, "^"+test.name+"$"); !regexp.MustCompile(test.want).MatchString(out) {
+			t.Errorf("%s: there is no %s in\n%s", test.bug, test.want, out)
 		}
 	}
 }
@@ -206,6 +247,15 @@ func TestArtifacts(t *testing.T) {
 	out, _ := runInjected(t, "repeated", "^TestInjected$", "-test.artifacts", "-test.outputdir", dir)
 	if page := between(out, "Report: ", "\n"); !strings.HasPrefix(page, dir) {
 		t.Errorf("the report is %s, not in %s", page, dir)
+	}
+}
+
+// A report shows a command as text.
+func TestCommandAsText(t *testing.T) {
+	c := election("")(0)
+	c.Schedule = []action.Scheduled{{Action: action.Invoke{Client: "ann", Request: kv.CommandRequest{Command: "ann 1"}}}}
+	if text := scenario.Describe(&c, unit.Second, ""); !strings.Contains(text, `command "ann 1"`) {
+		t.Error(text)
 	}
 }
 

@@ -1,0 +1,244 @@
+package simtest
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/minimize"
+	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/internal/statediff"
+	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/raftsim"
+)
+
+// auditor tests a user's state machine outside the cluster, with the requests of one run.
+//
+// Members differ in many ways at once, and restore a snapshot at the one moment that matters only by luck. So the
+// auditor gives two instances the same requests, and varies one thing at a time: the second is cloned, or restored, or
+// sees another clock (see treatments). A difference between their results then names the method.
+type auditor struct {
+	t     *testing.T
+	probe *probe
+	// newMachine returns Config.Machine from another call of the user's function.
+	newMachine func() machine.StateMachine
+	// isShared is set if those machines share memory, so that only their clones may be changed.
+	isShared bool
+	// hasGoroutines is set if a machine has left goroutines behind. They might tick all through a long wait.
+	hasGoroutines bool
+}
+
+const (
+	// A script gets as many random checkpoints as save about checkpointBytes, within these limits.
+	minCheckpoints, maxCheckpoints, checkpointBytes = 6, 100, 16 << 10
+	// maxTrials limits the scripts that are tried to shorten a failing one.
+	maxTrials = 1000
+	// controlRuns is how often a script is repeated to reveal nondeterminism. Two iterations over a small map have the
+	// same order up to 7 times out of 8.
+	controlRuns = 100
+)
+
+// audit returns what is wrong with the state machine, given the requests of w, and the evidence; or "".
+func (a *auditor) audit(w *raftsim.World, rng mix.Source) (finding, detail string) {
+	a.isShared = len(compareFields(a.newMachine(), a.newMachine()).shared) > 0
+	requests, risky := requestScript(w)
+	results := a.run(append(slices.Clip(requests), step{statement: save}), false).results
+	checkpoints := min(max(checkpointBytes/(1+len(results[len(results)-1])), minCheckpoints), maxCheckpoints)
+
+	rounds := 1
+	if w.Violation() != nil {
+		rounds = controlRuns / 5 // the run has ended at the first symptom, which may be a matter of chance
+	}
+	for range rounds {
+		script := addCheckpoints(requests, risky, checkpoints, rng)
+		if finding, detail := a.checkAlone(script); finding != "" {
+			return finding, detail
+		}
+		for i := range treatments {
+			if d := a.compare(treatments[i].edit(script)); d != nil {
+				return a.explain(i, d)
+			}
+		}
+	}
+	return "", ""
+}
+
+// checkAlone looks for what is wrong without a second instance: a panic of Save, or a result that changes later.
+func (a *auditor) checkAlone(script []step) (finding, detail string) {
+	x := a.run(script, false)
+	script = script[:len(x.results)]
+	if x.failure != "" && script[len(script)-1].statement == save {
+		return "Save panics", "A new instance gets these calls:\n" + formatScript(script, "") + "\n" + x.failure
+	}
+
+	for i, s := range script {
+		if x.results[i] != x.returned[i] {
+			before, after := statediff.Excerpts(x.results[i], x.returned[i])
+			return "a returned string changes", fmt.Sprintf("%v returned %s, which later calls turned into %s.\n"+
+				"Usual cause: unsafe.String of a buffer that is used again.", s, before, after)
+		}
+	}
+	return "", ""
+}
+
+// run executes script on a new instance. The clock always starts at the same time, and advances only in a wait.
+func (a *auditor) run(script []step, withExtras bool) (x *instance) {
+	x, isFinished := &instance{probe: a.probe}, false
+	defer func() {
+		// synctest panics if goroutines remain, but a machine has no method that could stop them.
+		if isFinished && recover() != nil {
+			a.hasGoroutines = true
+		}
+	}()
+
+	synctest.Test(a.t, func(*testing.T) {
+		x.initial, x.m = a.probe.wrap(a.newMachine()), a.probe.wrap(a.newMachine())
+		if a.isShared {
+			x.m = x.m.Clone()
+		}
+
+		for i := 0; i < len(script) && x.failure == ""; i++ {
+			result := ""
+			isTooLong := a.hasGoroutines && script[i].statement == waitYear
+			if (withExtras || !script[i].isExtra) && !isTooLong {
+				result = x.execute(script[i])
+			}
+			x.results = append(x.results, strings.Clone(result))
+			x.returned = append(x.returned, result)
+		}
+		isFinished = true
+	})
+	return x
+}
+
+// difference is a script whose last step has different outcomes in two instances.
+type difference struct {
+	script        []step
+	first, second *instance
+}
+
+// compare executes script on two instances, and returns their first difference, or nil.
+func (a *auditor) compare(script []step) *difference {
+	first, second := a.run(script, false), a.run(script, true)
+	for i, s := range script {
+		x, y := first.results[i], second.results[i]
+		isEqual := s.isExtra || x == y || (s.statement == save && statediff.Equivalent(x, y))
+		switch firstFails, secondFails := first.failureAt(i) != "", second.failureAt(i) != ""; {
+		case secondFails && firstFails, secondFails && s.statement == query && s.isExtra:
+			return nil // the machine may reject this call here; if a client can cause the panic, the cluster reports it
+		case firstFails || secondFails || !isEqual:
+			return &difference{script[:i+1], first, second}
+		}
+	}
+	return nil
+}
+
+// shorten removes steps from d as long as the instances differ.
+func (a *auditor) shorten(d *difference) *difference {
+	trials := 0
+	stillDiffers := func(script []step) bool {
+		trials++
+		if trials > maxTrials {
+			return false
+		}
+		shorter := a.compare(script)
+		d = cmp.Or(shorter, d)
+		return shorter != nil
+	}
+	for before := 0; len(d.script) != before; {
+		before = len(d.script)
+		minimize.List(d.script, stillDiffers)
+	}
+	return d
+}
+
+// explain describes d, which treatments[index] has caused, unless an earlier treatment explains it too. Those may have
+// passed by chance, so they are repeated with the steps that matter.
+func (a *auditor) explain(index int, d *difference) (finding, detail string) {
+	d = a.shorten(d)
+	common := slices.DeleteFunc(slices.Clone(d.script), func(s step) bool { return s.isExtra })
+	for i := range index {
+		for range controlRuns {
+			if earlier := a.compare(treatments[i].edit(common)); earlier != nil {
+				return a.explain(i, earlier)
+			}
+		}
+	}
+
+	finding = treatments[index].finding
+	if index == 0 {
+		finding = a.nondeterministicMethod(d.script) + " " + finding
+	}
+	return finding, d.String() + a.formatFields(d) + "\nUsual causes: " + treatments[index].advice + "."
+}
+
+// nondeterministicMethod returns the method to blame if two executions of script differ in the last step: the read of
+// that step if it varies on a single instance, and otherwise Apply.
+func (a *auditor) nondeterministicMethod(script []step) string {
+	last := len(script) - 1
+	if method, isRead := map[statement]string{query: "Query", save: "Save"}[script[last].statement]; isRead {
+		x := a.run(slices.Concat(script, slices.Repeat(script[last:], controlRuns)), false)
+		if len(slices.Compact(x.results[min(last, len(x.results)):])) > 1 {
+			return method
+		}
+	}
+	if !slices.ContainsFunc(script, func(s step) bool { return s.statement == apply }) {
+		return "the initial state"
+	}
+	return "Apply"
+}
+
+// String lists the steps and the two outcomes.
+func (d *difference) String() string {
+	last := len(d.script) - 1
+	x, y := statediff.Excerpts(d.first.results[last], d.second.results[last])
+	text := "Two new instances get these calls:\n" + formatScript(d.script, "both:   ") + "\nThe last one gives:"
+	if !d.script[last].isExtra {
+		text += "\n" + indent("first:  "+cmp.Or(d.first.failureAt(last), x))
+	}
+	text += "\n" + indent("second: "+cmp.Or(d.second.failureAt(last), y))
+	return text
+}
+
+// formatFields lists the fields that differ before the last step of d, which would add its own consequences.
+func (a *auditor) formatFields(d *difference) string {
+	before := d.script[:len(d.script)-1]
+	first, second := a.run(before, false), a.run(before, true)
+	return formatPaths("Before it, they differ in", compareFields(unwrap(first.m), unwrap(second.m)).different) +
+		formatPaths("m and other share", compareFields(unwrap(second.m), unwrap(second.other)).shared)
+}
+
+// formatScript lists the steps of script. Of a long one, it keeps both ends and the extra steps.
+func formatScript(script []step, commonLabel string) string {
+	const keptAtEnds = 10
+	var lines []string
+	omitted := 0
+	for i, s := range script {
+		if !s.isExtra && i >= keptAtEnds && i < len(script)-keptAtEnds {
+			omitted++
+			continue
+		}
+		if omitted > 0 {
+			lines = append(lines, commonLabel+"… "+english.Count(omitted, "more call"))
+			omitted = 0
+		}
+		lines = append(lines, map[bool]string{false: commonLabel, true: "second: "}[s.isExtra]+s.String())
+	}
+	return indent(strings.Join(lines, "\n"))
+}
+
+// formatPaths returns a line with the first few paths, or "" if there is none.
+func formatPaths(label string, paths []string) string {
+	const maxPaths = 6
+	if len(paths) == 0 {
+		return ""
+	}
+	if len(paths) > maxPaths {
+		paths = append(paths[:maxPaths], "more")
+	}
+	return fmt.Sprintf("\n%s %s.", label, english.List(paths))
+}

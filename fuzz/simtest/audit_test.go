@@ -1,0 +1,248 @@
+package simtest
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+	"unsafe"
+
+	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/internal/golden"
+	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/raftsim"
+)
+
+// queue is a state machine for the commands of a voter: of four numbers, two add a job and two take one. variant
+// selects a mistake, or an unusual way to be correct.
+type queue struct {
+	Jobs   []string
+	Owners map[string]string
+	Latest map[string]int
+	Stamp  int64
+
+	variant  string
+	capacity int
+	reads    int
+	cache    string
+	buffer   [64]byte
+}
+
+var globalStamp int64
+
+func newQueue(variant string) *queue {
+	return &queue{Owners: map[string]string{}, Latest: map[string]int{}, variant: variant, capacity: 100}
+}
+
+func (q *queue) Apply(command string) string {
+	var name string
+	var n int
+	_, _ = fmt.Sscan(command, &name, &n)
+	if n <= q.Latest[name] {
+		return "repeated"
+	}
+	if q.variant == "rejects gaps" && n > q.Latest[name]+1 {
+		panic("gap")
+	}
+	q.Latest[name] = n
+	if q.variant != "stale cache" {
+		q.cache = ""
+	}
+
+	switch q.variant {
+	case "global":
+		globalStamp++
+		q.Stamp = globalStamp
+	case "date":
+		q.Stamp = int64(time.Now().Year())
+	case "map order":
+		for other := range q.Latest {
+			q.Stamp = int64(other[0])
+		}
+	case "reused buffer":
+		return unsafe.String(&q.buffer[0], copy(q.buffer[:], command))
+	case "goroutine":
+		if n == 1 {
+			go func() {
+				for {
+					time.Sleep(time.Minute)
+				}
+			}()
+		}
+	}
+
+	if n%4 < 2 && len(q.Jobs) < q.capacity {
+		q.Jobs, q.Owners[command] = append(q.Jobs, command), name
+		return "added"
+	}
+	if len(q.Jobs) == 0 {
+		return "none"
+	}
+	job := q.Jobs[0]
+	q.Jobs = q.Jobs[1:]
+	delete(q.Owners, job)
+	return job
+}
+
+func (q *queue) Query(string) string {
+	q.reads++
+	switch q.variant {
+	case "Query sorts":
+		slices.Sort(q.Jobs)
+	case "Query in map order":
+		return fmt.Sprint(slices.Collect(maps.Keys(q.Latest)))
+	}
+	if q.cache == "" {
+		q.cache = fmt.Sprint(len(q.Jobs))
+	}
+	return q.cache
+}
+
+func (q *queue) Clone() machine.StateMachine {
+	c := *q
+	c.Jobs, c.Owners, c.Latest = slices.Clone(q.Jobs), maps.Clone(q.Owners), maps.Clone(q.Latest)
+	switch q.variant {
+	case "shared map":
+		c.Owners = q.Owners
+	case "shared array":
+		c.Jobs = q.Jobs
+	case "clipped array":
+		c.Jobs = slices.Clip(q.Jobs)
+	case "nil for empty":
+		c.Jobs = append([]string(nil), q.Jobs...)
+	case "forgotten setting":
+		c.capacity = 0
+	}
+	return &c
+}
+
+func (q *queue) Save() string {
+	c := *q
+	switch q.variant {
+	case "forgotten duplicates":
+		c.Latest = map[string]int{}
+	case "Save sorts":
+		slices.Sort(q.Jobs)
+	case "Save panics":
+		_ = q.Jobs[0]
+	case "Save in map order":
+		return fmt.Sprint(slices.Collect(maps.Keys(q.Latest)))
+	}
+	state, _ := json.Marshal(c)
+	return string(state)
+}
+
+func (q *queue) Restore(state string) (machine.StateMachine, error) {
+	c := newQueue(q.variant)
+	switch q.variant {
+	case "drops all":
+		return c, nil
+	case "error":
+		return nil, errors.ErrUnsupported
+	case "nil map":
+		defer func() { c.Owners = nil }()
+	case "merges":
+		c, q.cache = q, ""
+	case "in place":
+		*q, c = *c, q
+	}
+	return c, json.Unmarshal([]byte(state), c)
+}
+
+// queueConfig returns the default cluster with a queue.
+func queueConfig(variant string) func(uint64) raftsim.Config {
+	shared := newQueue(variant)
+	return func(seed uint64) raftsim.Config {
+		c := raftsim.DefaultConfig(3)
+		c.Seed, c.Machine, c.Clients = seed, newQueue(variant), election("")(seed).Clients
+		if variant == "one initial map" {
+			c.Machine = new(*shared)
+		}
+		return c
+	}
+}
+
+// auditQueue returns the first finding in ten seeds.
+func auditQueue(t *testing.T, variant string) (finding, detail string) {
+	r := runner{config: queueConfig(variant)}
+	for seed := uint64(0); seed < 10 && finding == ""; seed++ {
+		p := &probe{calls: map[string]int{}}
+		w, err := simulate(new(r.newCase(seed)), p)
+		if err != nil {
+			t.Fatal(err)
+		}
+		a := auditor{t: t, probe: p, newMachine: func() machine.StateMachine { return newQueue(variant) }}
+		finding, detail = a.audit(w, mix.NewSource(seed))
+	}
+	return finding, detail
+}
+
+func TestAuditNamesTheMethod(t *testing.T) {
+	for want, variants := range map[string][]string{
+		"Apply is not deterministic": {"global", "map order"},
+		"Query is not deterministic": {"Query in map order"},
+		"Save is not deterministic":  {"Save in map order"},
+		clockFinding:                 {"date"},
+		"a returned string changes":  {"reused buffer"},
+		"Query changes":              {"Query sorts", "stale cache"},
+		"Save changes":               {"Save sorts"},
+		"Save panics":                {"Save panics"},
+		"Clone does not copy":        {"forgotten setting"},
+		sharingFinding:               {"shared map", "shared array"},
+		"Save and Restore":           {"forgotten duplicates", "drops all", "error", "nil map"},
+		"Restore depends":            {"merges"},
+	} {
+		for _, variant := range variants {
+			if finding, detail := auditQueue(t, variant); !strings.HasPrefix(finding, want) {
+				t.Errorf("%s: got %q, want %q\n%s", variant, finding, want, detail)
+			}
+		}
+	}
+}
+
+func TestAuditReports(t *testing.T) {
+	var reports []string
+	for _, variant := range []string{"forgotten duplicates", "error", "shared map"} {
+		finding, detail := auditQueue(t, variant)
+		reports = append(reports, finding+"\n"+detail+"\n")
+	}
+	golden.Check(t, "testdata/audit.txt", strings.Join(reports, "\n"))
+}
+
+func TestUnusualMachinesPass(t *testing.T) {
+	for _, variant := range []string{"rejects gaps", "goroutine", "clipped array", "nil for empty", "in place", "one initial map"} {
+		t.Run(variant, func(t *testing.T) { Run(t, queueConfig(variant), Seeds(depth.Count(2, 10))) })
+	}
+}
+
+// With the default configuration, members restore snapshots, and commands are overtaken by their client's later ones.
+func TestDefaultCoverage(t *testing.T) {
+	r, p := runner{config: queueConfig("")}, &probe{calls: map[string]int{}}
+	late := 0
+	for seed := range uint64(10) {
+		w, err := simulate(new(r.newCase(seed)), p)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		script, _ := requestScript(w)
+		latest := map[string]int{}
+		for _, s := range script {
+			name, number, _ := strings.Cut(s.argument, " ")
+			n, _ := strconv.Atoi(number)
+			if s.statement == apply && n < latest[name] {
+				late++
+			}
+			latest[name] = max(latest[name], n)
+		}
+	}
+	if p.calls["Restore"] == 0 || late < 3 {
+		t.Errorf("calls: %v; late commands: %d", p.calls, late)
+	}
+}

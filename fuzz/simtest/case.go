@@ -1,0 +1,98 @@
+package simtest
+
+import (
+	"slices"
+
+	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/generate"
+	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+const (
+	// faultPhaseLength is how long random faults are injected.
+	faultPhaseLength = 5 * unit.Second
+	// settleAfter is the delay between the last action of a user's schedule and the repair of all faults.
+	settleAfter = unit.Second
+	// settleWithin is how long the cluster may take to recover after all faults have been repaired.
+	settleWithin = 30 * unit.Second
+)
+
+// newCase returns the test case for seed. It adds random faults if the user's schedule is empty, and a final recovery
+// phase (action.Settle) if the schedule has none.
+func (r *runner) newCase(seed uint64) fuzz.Case {
+	config := r.config(seed)
+	varySnapshots(&config.Snapshots, seed)
+	if len(config.Schedule) == 0 {
+		config.Schedule = generate.Faults(&config, faultPhaseLength, mix.NewSource(seed))
+		if config.Machine != nil && seed%3 == 1 {
+			prependLateRequests(&config)
+		}
+	}
+
+	var last, length unit.Time
+	for _, s := range config.Schedule {
+		last = max(last, s.At)
+		if a, ok := s.Action.(action.Settle); ok {
+			length = max(length, s.At+a.Within)
+		}
+	}
+	if length == 0 {
+		end := action.Scheduled{At: last + settleAfter, Action: action.Settle{Within: settleWithin}}
+		config.Schedule = append(slices.Clip(config.Schedule), end)
+		length = end.At + settleWithin
+	}
+
+	check := func(w *raftsim.World) (property, detail string) { return checkRun(w, r.checks) }
+	return fuzz.Case{Config: config, Length: length, Check: check}
+}
+
+// varySnapshots replaces the default settings in s, with which a run would end before its first snapshot.
+func varySnapshots(s *raftsim.Snapshots, seed uint64) {
+	defaults := raftsim.DefaultConfig(1).Snapshots
+	if s.Every == defaults.Every {
+		s.Every = []int{20, 50, 5, 150}[seed%4]
+	}
+	if s.Keep == defaults.Keep {
+		s.Keep = []int{0, 5, 30}[seed%3]
+	}
+}
+
+// prependLateRequests begins the schedule of c with a phase in which forwarded requests reach the leader only after
+// their clients have timed out and sent later ones. Random faults rarely do that, because the leader must stay.
+func prependLateRequests(c *raftsim.Config) {
+	const maxDelay = 5 * unit.Second
+	var delay unit.Time
+	for i := range c.Clients {
+		delay = max(delay, c.Clients[i].Timeout+3*c.Clients[i].Think.Max+c.Timing.Election.Min)
+	}
+	if c.Members == 1 || delay > maxDelay {
+		return
+	}
+
+	slow := c.Network
+	slow.Latency, slow.Reorder = action.Latency{Range: unit.Range{Min: delay, Max: delay}}, unit.Always
+	slowDown := action.SetLink{B: []action.Target{action.Leader}, OneWay: true, Link: &slow}
+	for i := range c.Members {
+		slowDown.A = append(slowDown.A, action.Target(i+1))
+	}
+
+	// Each slow period is so short that the leader does not miss its quorum.
+	const periods = 4
+	var phase []action.Scheduled
+	at := 2 * c.Timing.Election.Max
+	for range periods {
+		end := at + c.Timing.Election.Min/2
+		phase = append(phase,
+			action.Scheduled{At: at, Action: slowDown},
+			action.Scheduled{At: end, Action: action.SetLink{}})
+		at = end + c.Timing.Election.Min
+	}
+
+	for i := range c.Schedule {
+		c.Schedule[i].At += at + delay
+	}
+	c.Schedule = append(phase, c.Schedule...)
+}
