@@ -22,7 +22,7 @@ func TestWhenValidates(t *testing.T) {
 		a    action.Action
 		want string
 	}{
-		{action.When{Pattern: action.Pattern{Event: "rain"}, Action: action.Ring{}}, `no event "rain"`},
+		{action.When{Pattern: action.Pattern{Event: "rain"}, Action: action.Ring{}}, `unknown event "rain"`},
 		{action.When{Pattern: action.Pattern{Event: "settled", Client: "me"}, Action: action.Ring{}}, `client "me" does not exist`},
 		{action.When{Pattern: action.Pattern{Event: "settled"}}, "the action is missing"},
 		{action.When{Pattern: action.Pattern{Event: "settled"}, Action: action.Crash{Member: 9}}, "S9 does not exist"},
