@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"testing"
-	"testing/synctest"
 
 	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/minimize"
@@ -20,14 +18,15 @@ import (
 //
 // Members differ in many ways at once, and restore a snapshot at the one moment that matters only by luck. So the
 // auditor gives two instances the same requests, and varies one thing at a time: the second is cloned, or restored, or
-// sees another clock (see treatments). A difference between their results then names the method.
+// sees another clock (see treatments). A difference between their results then points at that one thing.
 type auditor struct {
-	t     *testing.T
 	probe *probe
 	// newMachine returns Config.Machine from another call of the user's function.
 	newMachine func() machine.StateMachine
 	// isShared is set if those machines share memory, so that only their clones may be changed.
 	isShared bool
+	// enclose calls execute, which is the whole life of an instance.
+	enclose func(execute func())
 	// hasGoroutines is set if a machine has left goroutines behind. They might tick all through a long wait.
 	hasGoroutines bool
 }
@@ -42,10 +41,22 @@ const (
 	controlRuns = 100
 )
 
+func (r *runner) newAuditor(seed uint64, p *probe) *auditor {
+	newMachine := func() machine.StateMachine { return r.config(seed).Machine }
+	return &auditor{
+		probe:      p,
+		newMachine: newMachine,
+		isShared:   len(compareFields(newMachine(), newMachine()).shared) > 0,
+		enclose:    func(execute func()) { execute() },
+	}
+}
+
+// scriptCheck returns what a script shows to be wrong with the state machine, and the evidence; or "".
+type scriptCheck func(script []step) (finding, detail string)
+
 // audit returns what is wrong with the state machine, given the requests of w, and the evidence; or "".
-func (a *auditor) audit(w *raftsim.World, rng mix.Source) (finding, detail string) {
-	a.isShared = len(compareFields(a.newMachine(), a.newMachine()).shared) > 0
-	requests, risky := requestScript(w)
+func (a *auditor) audit(w *raftsim.World, rng mix.Source, checkClock scriptCheck) (finding, detail string) {
+	requests, unanswered := requestScript(w)
 	results := a.run(append(slices.Clip(requests), step{statement: save}), false).results
 	checkpoints := min(max(checkpointBytes/(1+len(results[len(results)-1])), minCheckpoints), maxCheckpoints)
 
@@ -53,15 +64,28 @@ func (a *auditor) audit(w *raftsim.World, rng mix.Source) (finding, detail strin
 	if w.Violation() != nil {
 		rounds = controlRuns / 5 // the run has ended at the first symptom, which may be a matter of chance
 	}
-	for range rounds {
-		script := addCheckpoints(requests, risky, checkpoints, rng)
+	for round := range rounds {
+		script := addCheckpoints(requests, unanswered, checkpoints, rng)
 		if finding, detail := a.checkAlone(script); finding != "" {
 			return finding, detail
 		}
-		for i := range treatments {
-			if d := a.compare(treatments[i].edit(script)); d != nil {
-				return a.explain(i, d)
+		if round == 0 { // before the other treatments, which would be blamed for a tick of the real clock
+			if finding, detail := checkClock(script); finding != "" {
+				return finding, detail
 			}
+		}
+		if finding, detail := a.try(treatments, script); finding != "" {
+			return finding, detail
+		}
+	}
+	return "", ""
+}
+
+// try explains the first difference that a treatment in list causes in script, or returns "".
+func (a *auditor) try(list []*treatment, script []step) (finding, detail string) {
+	for i, suspect := range list {
+		if d := a.compare(suspect.edit(script)); d != nil {
+			return a.explain(d, suspect, list[:i])
 		}
 	}
 	return "", ""
@@ -85,17 +109,10 @@ func (a *auditor) checkAlone(script []step) (finding, detail string) {
 	return "", ""
 }
 
-// run executes script on a new instance. The clock always starts at the same time, and advances only in a wait.
-func (a *auditor) run(script []step, withExtras bool) (x *instance) {
-	x, isFinished := &instance{probe: a.probe}, false
-	defer func() {
-		// synctest panics if goroutines remain, but a machine has no method that could stop them.
-		if isFinished && recover() != nil {
-			a.hasGoroutines = true
-		}
-	}()
-
-	synctest.Test(a.t, func(*testing.T) {
+// run executes script on a new instance.
+func (a *auditor) run(script []step, withExtras bool) *instance {
+	x := &instance{probe: a.probe}
+	a.enclose(func() {
 		x.initial, x.m = a.probe.wrap(a.newMachine()), a.probe.wrap(a.newMachine())
 		if a.isShared {
 			x.m = x.m.Clone()
@@ -103,14 +120,13 @@ func (a *auditor) run(script []step, withExtras bool) (x *instance) {
 
 		for i := 0; i < len(script) && x.failure == ""; i++ {
 			result := ""
-			isTooLong := a.hasGoroutines && script[i].statement == waitYear
+			isTooLong := a.hasGoroutines && (script[i].statement == waitYear || script[i].statement == waitCentury)
 			if (withExtras || !script[i].isExtra) && !isTooLong {
 				result = x.execute(script[i])
 			}
 			x.results = append(x.results, strings.Clone(result))
 			x.returned = append(x.returned, result)
 		}
-		isFinished = true
 	})
 	return x
 }
@@ -156,24 +172,24 @@ func (a *auditor) shorten(d *difference) *difference {
 	return d
 }
 
-// explain describes d, which treatments[index] has caused, unless an earlier treatment explains it too. Those may have
+// explain describes d, which suspect has caused, unless an earlier treatment explains it too. Those may have
 // passed by chance, so they are repeated with the steps that matter.
-func (a *auditor) explain(index int, d *difference) (finding, detail string) {
+func (a *auditor) explain(d *difference, suspect *treatment, earlier []*treatment) (finding, detail string) {
 	d = a.shorten(d)
 	common := slices.DeleteFunc(slices.Clone(d.script), func(s step) bool { return s.isExtra })
-	for i := range index {
+	for i := range earlier {
 		for range controlRuns {
-			if earlier := a.compare(treatments[i].edit(common)); earlier != nil {
-				return a.explain(i, earlier)
+			if simpler := a.compare(earlier[i].edit(common)); simpler != nil {
+				return a.explain(simpler, earlier[i], earlier[:i])
 			}
 		}
 	}
 
-	finding = treatments[index].finding
-	if index == 0 {
+	finding = suspect.finding
+	if suspect == repetition {
 		finding = a.nondeterministicMethod(d.script) + " " + finding
 	}
-	return finding, d.String() + a.formatFields(d) + "\nUsual causes: " + treatments[index].advice + "."
+	return finding, d.String() + a.formatFields(d) + "\nUsual causes: " + suspect.advice + "."
 }
 
 // nondeterministicMethod returns the method to blame if two executions of script differ in the last step: the read of
@@ -208,7 +224,9 @@ func (d *difference) String() string {
 func (a *auditor) formatFields(d *difference) string {
 	before := d.script[:len(d.script)-1]
 	first, second := a.run(before, false), a.run(before, true)
-	return formatPaths("Before it, they differ in", compareFields(unwrap(first.m), unwrap(second.m)).different) +
+	different := compareFields(unwrap(first.m), unwrap(second.m)).different
+	different = slices.DeleteFunc(different, func(path string) bool { return path == rootPath })
+	return formatPaths("Before it, they differ in", different) +
 		formatPaths("m and other share", compareFields(unwrap(second.m), unwrap(second.other)).shared)
 }
 

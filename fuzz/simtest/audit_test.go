@@ -1,6 +1,7 @@
 package simtest
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -31,13 +32,21 @@ type queue struct {
 	capacity int
 	reads    int
 	cache    string
+	saved    string
+	memo     *string
 	buffer   [64]byte
 }
 
 var globalStamp int64
 
+// channelPool is like a sync.Pool that never drops an element.
+var channelPool = make(chan chan int, 1)
+
+// workerJobs is served by a goroutine of TestQueueVariant.
+var workerJobs = make(chan chan int)
+
 func newQueue(variant string) *queue {
-	return &queue{Owners: map[string]string{}, Latest: map[string]int{}, variant: variant, capacity: 100}
+	return &queue{Owners: map[string]string{}, Latest: map[string]int{}, variant: variant, capacity: 100, memo: new("")}
 }
 
 func (q *queue) Apply(command string) string {
@@ -51,6 +60,7 @@ func (q *queue) Apply(command string) string {
 		panic("gap")
 	}
 	q.Latest[name] = n
+	q.saved, *q.memo = "", ""
 	if q.variant != "stale cache" {
 		q.cache = ""
 	}
@@ -61,6 +71,22 @@ func (q *queue) Apply(command string) string {
 		q.Stamp = globalStamp
 	case "date":
 		q.Stamp = int64(time.Now().Year())
+	case "deadline":
+		return fmt.Sprint(time.Now().Year() > 2090)
+	case "nanoseconds":
+		q.Stamp = time.Now().UnixNano()
+	case "pool":
+		if len(channelPool) == 0 {
+			channelPool <- make(chan int, 1)
+		}
+		c := <-channelPool
+		c <- n
+		n = <-c
+		channelPool <- c
+	case "worker":
+		done := make(chan int)
+		workerJobs <- done
+		<-done
 	case "map order":
 		for other := range q.Latest {
 			q.Stamp = int64(other[0])
@@ -93,6 +119,9 @@ func (q *queue) Apply(command string) string {
 func (q *queue) Query(string) string {
 	q.reads++
 	switch q.variant {
+	case "shared cache":
+		*q.memo = cmp.Or(*q.memo, fmt.Sprint(len(q.Jobs)))
+		return *q.memo
 	case "Query sorts":
 		slices.Sort(q.Jobs)
 	case "Query in map order":
@@ -107,7 +136,10 @@ func (q *queue) Query(string) string {
 func (q *queue) Clone() machine.StateMachine {
 	c := *q
 	c.Jobs, c.Owners, c.Latest = slices.Clone(q.Jobs), maps.Clone(q.Owners), maps.Clone(q.Latest)
+	c.cache, c.saved, c.memo = "", "", new("")
 	switch q.variant {
+	case "shared cache":
+		c.memo = q.memo
 	case "shared map":
 		c.Owners = q.Owners
 	case "shared array":
@@ -135,7 +167,8 @@ func (q *queue) Save() string {
 		return fmt.Sprint(slices.Collect(maps.Keys(q.Latest)))
 	}
 	state, _ := json.Marshal(c)
-	return string(state)
+	q.saved = cmp.Or(q.saved, string(state))
+	return q.saved
 }
 
 func (q *queue) Restore(state string) (machine.StateMachine, error) {
@@ -148,7 +181,11 @@ func (q *queue) Restore(state string) (machine.StateMachine, error) {
 	case "nil map":
 		defer func() { c.Owners = nil }()
 	case "merges":
-		c, q.cache = q, ""
+		c, q.cache, q.saved = q, "", ""
+	case "keeps Query's cache":
+		c.cache = q.cache
+	case "keeps Save's cache":
+		c.saved = q.saved
 	case "in place":
 		*q, c = *c, q
 	}
@@ -177,8 +214,9 @@ func auditQueue(t *testing.T, variant string) (finding, detail string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		a := auditor{t: t, probe: p, newMachine: func() machine.StateMachine { return newQueue(variant) }}
-		finding, detail = a.audit(w, mix.NewSource(seed))
+		a := r.newAuditor(seed, p)
+		checkClock := func(script []step) (string, string) { return a.auditClock(t, script) }
+		finding, detail = a.audit(w, mix.NewSource(seed), checkClock)
 	}
 	return finding, detail
 }
@@ -188,21 +226,53 @@ func TestAuditNamesTheMethod(t *testing.T) {
 		"Apply is not deterministic": {"global", "map order"},
 		"Query is not deterministic": {"Query in map order"},
 		"Save is not deterministic":  {"Save in map order"},
-		clockFinding:                 {"date"},
+		clockFinding:                 {"date", "deadline", "nanoseconds"},
 		"a returned string changes":  {"reused buffer"},
 		"Query changes":              {"Query sorts", "stale cache"},
 		"Save changes":               {"Save sorts"},
 		"Save panics":                {"Save panics"},
 		"Clone does not copy":        {"forgotten setting"},
-		sharingFinding:               {"shared map", "shared array"},
+		sharingFinding:               {"shared map", "shared array", "shared cache"},
 		"Save and Restore":           {"forgotten duplicates", "drops all", "error", "nil map"},
-		"Restore depends":            {"merges"},
+		"Restore depends":            {"merges", "keeps Query's cache", "keeps Save's cache"},
 	} {
 		for _, variant := range variants {
 			if finding, detail := auditQueue(t, variant); !strings.HasPrefix(finding, want) {
 				t.Errorf("%s: got %q, want %q\n%s", variant, finding, want, detail)
 			}
 		}
+	}
+}
+
+// Long waits pass a deadline with a single checkpoint, and do not overflow the clock with many.
+func TestLongWaits(t *testing.T) {
+	for variant, test := range map[string]struct {
+		checkpoints int
+		want        string
+	}{"deadline": {1, clockFinding}, "": {300, ""}} {
+		r := runner{config: queueConfig(variant)}
+		script := append(slices.Repeat([]step{{statement: save}}, test.checkpoints), step{apply, "ann 1", false})
+		if got, _ := r.newAuditor(0, &probe{calls: map[string]int{}}).auditClock(t, script); got != test.want {
+			t.Errorf("%q: got %q, want %q", variant, got, test.want)
+		}
+	}
+}
+
+// tally is a state machine without fields.
+type tally int
+
+func (n *tally) Apply(string) string                          { *n++; return "" }
+func (n *tally) Query(string) string                          { return "" }
+func (n *tally) Save() string                                 { return fmt.Sprint(*n) }
+func (n *tally) Clone() machine.StateMachine                  { return new(*n) }
+func (n *tally) Restore(string) (machine.StateMachine, error) { return new(tally), nil }
+
+func TestNoHintWithoutFields(t *testing.T) {
+	r := runner{config: func(uint64) raftsim.Config { return raftsim.Config{Machine: new(tally)} }}
+	a := r.newAuditor(0, &probe{calls: map[string]int{}})
+	finding, detail := a.try(treatments, []step{{statement: apply}, {statement: save}})
+	if finding == "" || strings.Contains(detail, "differ in") {
+		t.Error(finding, detail)
 	}
 }
 

@@ -82,14 +82,19 @@ func simulate(c *fuzz.Case, p *probe) (w *raftsim.World, err error) {
 	return w, nil
 }
 
-// lacksMachine reports whether a client of w has sent a command, although there is no state machine to execute it.
-func lacksMachine(w *raftsim.World) bool {
-	for i := 0; w.Config().Machine == nil && i < w.Record().NumOps(); i++ {
-		if _, ok := w.Record().Op(i).Request.(kv.CommandRequest); ok {
+// hasSent reports whether a client of w has sent a kv.CommandRequest whose field Query is isQuery.
+func hasSent(w *raftsim.World, isQuery bool) bool {
+	for i := range w.Record().NumOps() {
+		if r, ok := w.Record().Op(i).Request.(kv.CommandRequest); ok && r.Query == isQuery {
 			return true
 		}
 	}
 	return false
+}
+
+// lacksMachine reports whether a client of w has sent a command, although there is no state machine to execute it.
+func lacksMachine(w *raftsim.World) bool {
+	return w.Config().Machine == nil && (hasSent(w, false) || hasSent(w, true))
 }
 
 // describeDivergence describes the first event in which two runs of a seed differ. It may need several attempts,

@@ -7,8 +7,11 @@ import (
 	"time"
 )
 
-// fieldComparison compares two state machines in memory, including unexported fields. It never decides a verdict: a
-// cache may differ, and immutable data may be shared.
+// rootPath is the path of a whole machine.
+const rootPath = "m"
+
+// fieldComparison compares two state machines in memory, including unexported fields. It adds hints to a report, and
+// sets auditor.isShared. What it finds is no mistake in itself: a cache may differ, and immutable data may be shared.
 type fieldComparison struct {
 	// different and shared are paths such as "m.jobs[…].owner".
 	different, shared []string
@@ -17,7 +20,7 @@ type fieldComparison struct {
 
 func compareFields(a, b any) *fieldComparison {
 	c := &fieldComparison{visited: map[[2]uintptr]bool{}}
-	c.compare("m", reflect.ValueOf(a), reflect.ValueOf(b))
+	c.compare(rootPath, reflect.ValueOf(a), reflect.ValueOf(b))
 	slices.Sort(c.different)
 	slices.Sort(c.shared)
 	c.different, c.shared = slices.Compact(c.different), slices.Compact(c.shared)

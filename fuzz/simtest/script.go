@@ -20,16 +20,19 @@ import (
 type statement string
 
 const (
-	apply        statement = "m.Apply(%s)"
-	query        statement = "m.Query(%s)"
-	save         statement = "m.Save()"
-	waitSecond   statement = "// about a second passes"
-	waitYear     statement = "// about a year passes"
-	useClone     statement = "m, other = m.Clone(), m"
-	keepClone    statement = "other = m.Clone()"
-	applyOther   statement = "other.Apply(%s)"
-	restoreFresh statement = "m, err = initial.Clone().Restore(m.Save())"
-	restoreOther statement = "m, err = other.Restore(m.Save())"
+	apply         statement = "m.Apply(%s)"
+	query         statement = "m.Query(%s)"
+	save          statement = "m.Save()"
+	waitSecond    statement = "// about a second passes"
+	waitYear      statement = "// about a year passes"
+	waitCentury   statement = "// about a century passes"
+	switchToClone statement = "m, other = m.Clone(), m"
+	cloneAside    statement = "other = m.Clone()"
+	applyOther    statement = "other.Apply(%s)"
+	queryOther    statement = "other.Query(%s)"
+	saveOther     statement = "other.Save()"
+	restoreFresh  statement = "m, err = initial.Clone().Restore(m.Save())"
+	restoreOther  statement = "m, err = other.Restore(m.Save())"
 )
 
 // step is an element of a script, which two instances of a state machine execute.
@@ -44,12 +47,18 @@ func (s step) String() string {
 	return strings.Replace(string(s.statement), "%s", statediff.Quote(s.argument), 1)
 }
 
+// onOther returns the extra step that makes the call of s, which is apply, query or save, on the other copy.
+func (s step) onOther() step {
+	counterparts := map[statement]statement{apply: applyOther, query: queryOther, save: saveOther}
+	return step{counterparts[s.statement], s.argument, true}
+}
+
 // requestScript returns the commands that w has applied, in the order of its log, and each query that got a response
-// after the commands that were applied by then. risky holds the indexes of the commands whose clients got no response.
-// A retry may follow them, and with it the only use of a table of duplicates.
+// after the commands that were applied by then. unanswered holds the indexes of the commands whose clients got no
+// response. A retry may follow them, and with it the only use of a table of duplicates.
 //
 // It invents no command, because a machine may rely on what its clients send, such as unique IDs.
-func requestScript(w *raftsim.World) (script []step, risky []int) {
+func requestScript(w *raftsim.World) (script []step, unanswered []int) {
 	var ops []record.Op
 	for i := range w.Record().NumOps() {
 		op := w.Record().Op(i)
@@ -72,21 +81,21 @@ func requestScript(w *raftsim.World) (script []step, risky []int) {
 			script[i].statement = query
 		}
 		if ops[i].Outcome != linearize.Completed {
-			risky = append(risky, i)
+			unanswered = append(unanswered, i)
 		}
 	}
-	return script, risky
+	return script, unanswered
 }
 
 // addCheckpoints returns requests with checkpoints: at both ends, at up to n random places, and around up to n of the
-// risky requests. A checkpoint saves the state and repeats two earlier queries.
-func addCheckpoints(requests []step, risky []int, n int, rng mix.Source) (script []step) {
+// unanswered requests. A checkpoint saves the state and repeats two earlier queries.
+func addCheckpoints(requests []step, unanswered []int, n int, rng mix.Source) (script []step) {
 	isCheckpoint := map[int]bool{0: true, len(requests): true}
 	for range n {
 		// Early states are preferred: they are cheap, and have most of the corner cases.
 		isCheckpoint[rng("place", 1+len(requests)>>rng("early", 4))] = true
-		if len(risky) > 0 {
-			isCheckpoint[mix.Pick(rng, "risky", risky...)+rng("after", 2)] = true
+		if len(unanswered) > 0 {
+			isCheckpoint[mix.Pick(rng, "unanswered", unanswered...)+rng("after", 2)] = true
 		}
 	}
 
@@ -109,6 +118,13 @@ func addCheckpoints(requests []step, risky []int, n int, rng mix.Source) (script
 	}
 }
 
+const (
+	// longYear changes the time in each unit from seconds to years.
+	longYear = (398*24+1)*time.Hour + 61*time.Second
+	// maxYear keeps the clock from overflowing, in 2262.
+	maxYear = 2250
+)
+
 // instance holds the variables of one execution of a script.
 type instance struct {
 	initial, m, other machine.StateMachine
@@ -121,10 +137,15 @@ type instance struct {
 
 // execute executes s and returns its result, if it has one.
 func (x *instance) execute(s step) string {
+	isOnOther := s.statement == applyOther || s.statement == queryOther || s.statement == saveOther
+	if isOnOther && x.other == nil {
+		return ""
+	}
+
 	defer func() {
 		switch {
 		case recover() == nil:
-		case s.statement == applyOther: // it gets commands out of order, which it may reject
+		case isOnOther: // it gets requests out of order, which it may reject
 			x.other = nil
 		default:
 			x.failure = x.probe.lastPanic
@@ -141,15 +162,21 @@ func (x *instance) execute(s step) string {
 	case waitSecond:
 		time.Sleep(1_001_001_001) // changes the time in each unit
 	case waitYear:
-		time.Sleep((398*24+1)*time.Hour + 61*time.Second)
-	case useClone:
+		if time.Now().Year() < maxYear {
+			time.Sleep(longYear)
+		}
+	case waitCentury:
+		time.Sleep(99*365*24*time.Hour + longYear)
+	case switchToClone:
 		x.m, x.other = x.m.Clone(), x.m
-	case keepClone:
+	case cloneAside:
 		x.other = x.m.Clone()
 	case applyOther:
-		if x.other != nil {
-			x.other.Apply(s.argument)
-		}
+		x.other.Apply(s.argument)
+	case queryOther:
+		x.other.Query(s.argument)
+	case saveOther:
+		x.other.Save()
 	case restoreFresh:
 		x.restore(x.initial.Clone())
 	case restoreOther:

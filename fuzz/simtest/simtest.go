@@ -23,11 +23,13 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/castaway-kv/castaway/fuzz"
@@ -35,7 +37,6 @@ import (
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
-	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
@@ -57,9 +58,13 @@ func Check(check func(*raftsim.World) error) Option {
 // not designed to survive, or has neither a request nor a check.
 //
 // A Config.Machine is also tested by itself, with the requests of each run: neither the clock, nor Query, Save, Clone
-// or Restore may change its results. The test fails if one of its methods was never called. Config.Snapshots.Every and
-// Keep get small values that vary by seed, unless config changes them from those of raftsim.DefaultConfig. In some
-// seeds, the random faults follow a phase in which commands take effect long after their clients have timed out.
+// or Restore may change its results. The test fails if one of its methods was never called, but only warns if no
+// client sends a query. To vary the clock, each seed runs the test up to this call in a child process. So calls of Run
+// in a loop need a subtest each.
+//
+// Config.Snapshots.Every and Keep get small values that vary by seed, unless config changes them from those of
+// raftsim.DefaultConfig. With a Config.Machine, the random faults of some seeds follow a phase in which commands take
+// effect long after their clients have timed out.
 //
 // A configuration without a schedule gets random faults of all kinds for five seconds. Then the cluster must recover,
 // and the run ends with the checks. A schedule can end its faults with a Settle action; without one, they end a second
@@ -71,6 +76,7 @@ func Run(t *testing.T, config func(seed uint64) raftsim.Config, options ...Optio
 	_, file, line, _ := runtime.Caller(1)
 	r := &runner{
 		testName: t.Name(),
+		call:     gotest.IdentifyCall(t),
 		callSite: fmt.Sprintf("%s:%d", filepath.Base(file), line),
 		seeds:    gotest.DefaultSeeds(100),
 		config:   config,
@@ -78,6 +84,13 @@ func Run(t *testing.T, config func(seed uint64) raftsim.Config, options ...Optio
 	}
 	for _, option := range options {
 		option(r)
+	}
+
+	if call, isChild := os.LookupEnv(clockCallVariable); isChild {
+		if call == r.call {
+			r.serveClockTask(t)
+		}
+		return
 	}
 
 	r.suite = gotest.NewSuite[*seedtest.Outcome](t, r.seeds)
@@ -100,6 +113,8 @@ func Run(t *testing.T, config func(seed uint64) raftsim.Config, options ...Optio
 // runner holds the settings of one simulation test, and its results.
 type runner struct {
 	testName string
+	// call identifies this call of Run to a child process.
+	call string
 	// callSite is the file and line at which the user's test called Run. It is saved because failures are reported
 	// from other goroutines, where t.Helper can't find it.
 	callSite string
@@ -111,6 +126,10 @@ type runner struct {
 	suite *seedtest.Suite[*seedtest.Outcome]
 	// reported is the set of properties whose violation has been printed.
 	reported sync.Map
+	// hasQueries is set once a client has sent a query to the user's state machine.
+	hasQueries atomic.Bool
+	// clockGap says why the clock was not checked, or is nil. It continues the sentence "the child process …".
+	clockGap atomic.Pointer[string]
 
 	mu sync.Mutex
 	// calls counts the calls of the user's state machine by method. It is empty if there is no such machine.
@@ -131,10 +150,14 @@ func (r *runner) testSeed(t *testing.T, seed uint64) {
 	}
 	r.requireValid(t, seed, err)
 
+	if hasSent(w, true) {
+		r.hasQueries.Store(true)
+	}
+
 	memberPanic := p.lastPanic
 	if w.Config().Machine != nil && w.Excuse() == "" {
-		a := auditor{t: t, probe: p, newMachine: func() machine.StateMachine { return r.config(seed).Machine }}
-		if finding, detail := a.audit(w, mix.NewSource(seed)); finding != "" {
+		checkClock := func(script []step) (string, string) { return r.auditClockInChild(t, seed, script) }
+		if finding, detail := r.newAuditor(seed, p).audit(w, mix.NewSource(seed), checkClock); finding != "" {
 			r.suite.Stop() // other seeds would only add symptoms
 			r.addOutcome(t, seed, &fuzz.Outcome{Property: finding, Detail: detail})
 			r.fail(t, seed, finding+"\n"+detail)
@@ -189,7 +212,7 @@ func (r *runner) requireValid(t *testing.T, seed uint64, err error) {
 func (r *runner) addOutcome(t *testing.T, seed uint64, o *fuzz.Outcome) {
 	r.suite.Add(r.assess(seed, o))
 	if _, isReported := r.reported.LoadOrStore(o.Property, nil); isReported && o.Property != "" {
-		t.Skipf("seed %d: %s (%s): already reported for another seed", seed, o.Detail, o.Property)
+		t.Skipf("seed %d: %s: already reported for another seed", seed, o.Property)
 	}
 }
 
@@ -245,6 +268,7 @@ func (r *runner) summarize(t *testing.T) {
 }
 
 // reportPass logs how often the seeds have called each method of the state machine, and fails t if they missed one.
+// It warns of what could not be checked.
 func (r *runner) reportPass(t *testing.T, seeds string) {
 	t.Helper()
 	if len(r.calls) == 0 {
@@ -255,16 +279,25 @@ func (r *runner) reportPass(t *testing.T, seeds string) {
 	var counts, missed []string
 	for _, method := range methods {
 		counts = append(counts, method+" "+english.Number(r.calls[method]))
-		if r.calls[method] == 0 {
+		isRequired := method != "Query" || r.hasQueries.Load()
+		if isRequired && r.calls[method] == 0 {
 			missed = append(missed, method)
 		}
 	}
 	calls := "Calls: " + strings.Join(counts, ", ") + "."
 	if len(missed) > 0 {
 		t.Errorf("simtest: no pass, because %s never ran in %s. %s\n"+
-			"Let a workload send kv.CommandRequest both with and without Query: true.",
+			"Let a workload send kv.CommandRequest, also without Query: true, while the cluster can respond.",
 			english.List(missed), seeds, calls)
 		return
 	}
 	t.Logf("simtest: %s passed. %s", seeds, calls)
+
+	const warning = "simtest: warning: Not checked: "
+	if !r.hasQueries.Load() {
+		gotest.Announce(t, warning+"Query, because no client has sent a kv.CommandRequest with Query: true.")
+	}
+	if gap := r.clockGap.Load(); gap != nil {
+		gotest.Announce(t, warning+"dependence on the clock, because the child process that varies it "+*gap+".")
+	}
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -215,10 +216,14 @@ func TestMisused(t *testing.T) {
 			c.Clients[0].Workload = restless{}
 		case "no machine":
 			c.Machine = nil
-		case "no query":
+		case "no query", "no command", "lost query":
 			c.Clients = []raftsim.Client{{Name: "ann", Manual: true, Timeout: unit.Second}}
-			vote := action.Invoke{Client: "ann", Member: action.Leader, Request: kv.CommandRequest{Command: "ann 1"}}
-			c.Schedule = []action.Scheduled{{At: unit.Second, Action: vote}}
+			request := kv.CommandRequest{Command: "ann 1", Query: bug != "no query"}
+			invoke := action.Invoke{Client: "ann", Member: 1, Request: request}
+			c.Schedule = []action.Scheduled{{At: unit.Second, Action: invoke}}
+			if bug == "lost query" {
+				c.Schedule = append([]action.Scheduled{{Action: action.Crash{Member: 1}}}, c.Schedule...)
+			}
 		case "event":
 			when := action.When{Pattern: action.Pattern{Event: "become-leader"}, Action: action.Heal{}}
 			c.Schedule = []action.Scheduled{{Action: when}}
@@ -232,7 +237,9 @@ func TestMessages(t *testing.T) {
 		{"TestInjected", "random", `Apply is not deterministic(?s:.*)"many"`},
 		{"TestMisused", "workload", `not deterministic: two runs are identical for .*\s+first: .*\s+second: `},
 		{"TestMisused", "no machine", "Config.Machine is not set"},
-		{"TestMisused", "no query", `Query never ran in 1 seed. Calls: Apply [1-9]\d*, Query 0, `},
+		{"TestMisused", "no command", `Apply never ran in 1 seed. Calls: Apply 0, Query [1-9]`},
+		{"TestMisused", "lost query", `Query never ran`},
+		{"TestQueueVariant", "nanoseconds", clockFinding},
 		{"TestMisused", "event", `did you mean "becomes-leader"`},
 	} {
 		if out, _ := runInjected(t, test.bug, "^"+test.name+"$"); !regexp.MustCompile(test.want).MatchString(out) {
@@ -241,10 +248,43 @@ func TestMessages(t *testing.T) {
 	}
 }
 
-// With -artifacts, reports are kept with the test's artifacts.
+// TestQueueVariant tests the variant of queue that BUG names, after a call of Run that child processes must skip.
+func TestQueueVariant(t *testing.T) {
+	variant, ok := os.LookupEnv("BUG")
+	if !ok {
+		return
+	}
+	go func() {
+		for done := range workerJobs {
+			close(done)
+		}
+	}()
+	Run(t, election(""), Seeds(1))
+	Run(t, queueConfig(variant), Seeds(1))
+}
+
+func TestWarnings(t *testing.T) {
+	for _, test := range []struct{ name, bug, want string }{
+		{"TestMisused", "no query", "Query"},
+		{"TestQueueVariant", "pool", "dependence on the clock"},
+		{"TestQueueVariant", "worker", "dependence on the clock"},
+		{"TestQueueVariant", "goroutine", ""},
+	} {
+		child := gotest.Reexec(test.name, 0, gotest.SeedFlag(0), "-test.v")
+		child.Env = append(child.Env, "BUG="+test.bug)
+		if out, err := child.CombinedOutput(); err != nil || between(string(out), "Not checked: ", ",") != test.want {
+			t.Errorf("%s: %v, want a pass that has not checked %q:\n%s", test.bug, err, test.want, out)
+		}
+	}
+}
+
+// With -artifacts, reports are kept with the test's artifacts. With -v, a duplicate takes one line.
 func TestArtifacts(t *testing.T) {
 	dir := t.TempDir()
-	out, _ := runInjected(t, "repeated", "^TestInjected$", "-test.artifacts", "-test.outputdir", dir)
+	out, _ := runInjected(t, "repeated", "^TestInjected$", "-test.artifacts", "-test.outputdir", dir, "-test.v")
+	if !regexp.MustCompile(`seed \d+: countedOnce: already reported`).MatchString(out) {
+		t.Errorf("no duplicate is reported by its property alone:\n%s", out)
+	}
 	if page := between(out, "Report: ", "\n"); !strings.HasPrefix(page, dir) {
 		t.Errorf("the report is %s, not in %s", page, dir)
 	}

@@ -13,10 +13,8 @@ type treatment struct {
 }
 
 // treatments is ordered so that each relies only on what the earlier ones have tested.
-var treatments = []treatment{
+var treatments = []*treatment{
 	repetition,
-	{clockFinding, clockAdvice, atCheckpoints(waitSecond)},
-	{clockFinding, clockAdvice, atCheckpoints(waitYear)},
 	{
 		"Query changes the state",
 		"a read that inserts, deletes, counts or sorts in place; a stale cache",
@@ -30,32 +28,40 @@ var treatments = []treatment{
 	{
 		"Clone does not copy the state",
 		"a field that is not copied; pointers into the original",
-		atCheckpoints(useClone),
+		atCheckpoints(switchToClone),
 	},
-	{sharingFinding, sharingAdvice, divergeAfter(keepClone)},
-	{sharingFinding, sharingAdvice, divergeAfter(useClone)},
+	{sharingFinding, sharingAdvice, divergeAfter(cloneAside)},
+	{sharingFinding, sharingAdvice, divergeAfter(switchToClone)},
 	{
 		"Save and Restore do not preserve the state",
 		"a field that is not saved, or unexported; an index that is not rebuilt; a nil map; a lossy encoding",
 		atCheckpoints(restoreFresh),
 	},
-	{
-		"Restore depends on the state of its receiver",
-		"decoding into the receiver's maps or fields, which merges the two states",
-		atCheckpoints(restoreOther, keepClone),
-	},
+	{receiverFinding, receiverAdvice, atCheckpoints(restoreOther, cloneAside)},
+	{receiverFinding, receiverAdvice, restoreIntoUsed},
+}
+
+// clockTreatments is like treatments, but needs a simulated clock.
+var clockTreatments = []*treatment{
+	repetition,
+	{clockFinding, clockAdvice, atCheckpoints(waitSecond)},
+	{clockFinding, clockAdvice, waitLong},
 }
 
 // repetition treats both instances alike. Its finding follows the name of a method.
-var repetition = treatment{
-	"is not deterministic", "map order (also in encoding/gob); random numbers; a global variable", slices.Clone[[]step],
+var repetition = &treatment{
+	"is not deterministic",
+	"map order (also in encoding/gob); random numbers; a global variable; the clock",
+	slices.Clone[[]step],
 }
 
 const (
-	clockFinding   = "the state machine depends on the clock"
-	clockAdvice    = "time.Now or time.Since, instead of a time in the command"
-	sharingFinding = "Clone shares state with the original"
-	sharingAdvice  = "a map, slice or pointer that is not copied, also inside another one; a global variable"
+	clockFinding    = "the state machine depends on the clock"
+	clockAdvice     = "time.Now or time.Since, instead of a time in the command"
+	sharingFinding  = "Clone shares state with the original"
+	sharingAdvice   = "a map, slice or pointer that is not copied, also inside another one; a global variable"
+	receiverFinding = "Restore depends on the state of its receiver"
+	receiverAdvice  = "decoding into the receiver's maps or fields, which merges two states; a cache that is not reset"
 )
 
 // atCheckpoints adds the statements before each checkpoint.
@@ -71,6 +77,31 @@ func atCheckpoints(statements ...statement) func([]step) []step {
 		}
 		return edited
 	}
+}
+
+// waitLong begins with a century, so that any date near the present lies between the clocks of the two instances,
+// however few checkpoints there are. Then a year passes at each of them.
+func waitLong(script []step) []step {
+	return slices.Insert(atCheckpoints(waitYear)(script), 0, step{statement: waitCentury, isExtra: true})
+}
+
+// restoreIntoUsed restores each checkpoint into a copy from the previous one. That copy first gets the calls that are
+// about to follow, so that its caches hold wrong results for them.
+func restoreIntoUsed(script []step) (edited []step) {
+	for i, s := range script {
+		if s.statement == save {
+			reads := script[i:]
+			if next := slices.IndexFunc(reads, func(s step) bool { return s.statement == apply }); next >= 0 {
+				edited = append(edited, reads[next].onOther()) // first, because it may clear the caches of the reads
+				reads = reads[:next]
+			}
+			for _, read := range reads {
+				edited = append(edited, read.onOther())
+			}
+		}
+		edited = append(edited, s)
+	}
+	return atCheckpoints(restoreOther, cloneAside)(edited)
 }
 
 // omitInFirst leaves the statement to the second instance, except after the last command.
@@ -91,12 +122,13 @@ func omitInFirst(omitted statement) func([]step) []step {
 
 // divergeAfter clones the machine at each checkpoint, and keeps the other copy busy. Alternately, that copy runs one
 // command ahead, or skips one: with the same commands, two copies that append to one array write equal elements.
+// It also gets each read first, which fills a cache that they share.
 func divergeAfter(clone statement) func([]step) []step {
 	return func(script []step) (edited []step) {
 		upcoming := slices.DeleteFunc(slices.Clone(script), func(s step) bool { return s.statement != apply })
 		disturb := func(i int) {
 			if i < len(upcoming) {
-				edited = append(edited, step{applyOther, upcoming[i].argument, true})
+				edited = append(edited, upcoming[i].onOther())
 			}
 		}
 
@@ -110,6 +142,9 @@ func divergeAfter(clone statement) func([]step) []step {
 				}
 			}
 
+			if s.statement != apply {
+				edited = append(edited, s.onOther())
+			}
 			edited = append(edited, s)
 			if s.statement == apply {
 				disturb(1)

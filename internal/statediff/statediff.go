@@ -9,8 +9,9 @@ import (
 
 var emptyToNull = strings.NewReplacer("[]", "null", "{}", "null", `""`, "null")
 
-// Equivalent reports whether two saved states differ at most in JSON's spelling of nil and empty slices and maps. The
-// usual ways to copy a slice turn one into the other.
+// Equivalent reports whether two saved states are equal if [], {}, "" and null count as the same text. These are JSON's
+// spellings of empty and nil slices and maps, which the usual ways to copy turn into each other. The states are not
+// parsed, so this also applies inside strings and to other formats.
 func Equivalent(a, b string) bool { return a == b || emptyToNull.Replace(a) == emptyToNull.Replace(b) }
 
 // Excerpts quotes a and b. Of long strings, it keeps only the surroundings of the first difference.

@@ -1,0 +1,111 @@
+package simtest
+
+import (
+	"bytes"
+	"encoding/gob"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
+)
+
+// Only a synctest bubble can change the clock that a machine sees. But the runtime ends the process if a channel
+// crosses the boundary of a bubble, which happens in correct machines with a pool or a shared worker. So bubbles exist
+// only in a child process, which runs the user's test up to the same call of Run.
+
+const (
+	// clockCallVariable tells a child which call of Run is meant; see gotest.IdentifyCall.
+	clockCallVariable = "CASTAWAY_SIMTEST_CALL"
+	// clockTimeout ends a child whose clock stands still, because a goroutine waits for something outside the bubble.
+	clockTimeout = time.Minute
+)
+
+// clockTask is the standard input of a child.
+type clockTask struct {
+	Seed uint64
+	// Steps holds the statement and argument of each step.
+	Steps [][2]string
+	// ResultFile gets a line with the finding, and then the detail.
+	ResultFile string
+}
+
+var crashLine = regexp.MustCompile(`(?m)^(fatal error|panic): .*`)
+
+// auditClockInChild returns the result of auditClock in a child process. If there is none, it sets r.clockGap.
+func (r *runner) auditClockInChild(t *testing.T, seed uint64, script []step) (finding, detail string) {
+	if r.clockGap.Load() != nil {
+		return "", ""
+	}
+
+	task := clockTask{Seed: seed, ResultFile: filepath.Join(t.TempDir(), "result")}
+	for _, s := range script {
+		task.Steps = append(task.Steps, [2]string{string(s.statement), s.argument})
+	}
+	var input bytes.Buffer
+	if err := gob.NewEncoder(&input).Encode(task); err != nil {
+		panic(err) // gob supports all its types
+	}
+
+	child := gotest.Reexec(r.testName, clockTimeout, gotest.SeedFlag(seed), fmt.Sprint("-test.short=", testing.Short()))
+	child.Stdin = &input
+	child.Env = append(child.Env, clockCallVariable+"="+r.call, "GORACE=atexit_sleep_ms=0 "+os.Getenv("GORACE"))
+	output, exitErr := child.CombinedOutput()
+	if result, err := os.ReadFile(task.ResultFile); err == nil {
+		finding, detail, _ = strings.Cut(string(result), "\n")
+		return finding, detail
+	}
+
+	gap := "did not reach this call of Run"
+	if crash := crashLine.Find(output); crash != nil {
+		gap = fmt.Sprintf("ended with %q. Usual cause: instances share a channel or goroutine, "+
+			"which testing/synctest forbids", crash)
+	} else if exitErr != nil {
+		gap = "failed: " + exitErr.Error()
+	}
+	r.clockGap.Store(&gap)
+	return "", ""
+}
+
+// serveClockTask is the child's side of auditClockInChild. It skips the rest of the user's test.
+func (r *runner) serveClockTask(t *testing.T) {
+	var task clockTask
+	if err := gob.NewDecoder(os.Stdin).Decode(&task); err != nil {
+		t.Fatal(err)
+	}
+	var script []step
+	for _, s := range task.Steps {
+		script = append(script, step{statement: statement(s[0]), argument: s[1]})
+	}
+
+	finding, detail := r.newAuditor(task.Seed, &probe{calls: map[string]int{}}).auditClock(t, script)
+	if err := os.WriteFile(task.ResultFile, []byte(finding+"\n"+detail), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	t.SkipNow()
+}
+
+// auditClock tries clockTreatments. Each instance's clock starts in the year 2000, and advances only in a wait.
+func (a *auditor) auditClock(t *testing.T, script []step) (finding, detail string) {
+	bubbled := *a
+	bubbled.enclose = func(execute func()) {
+		isFinished := false
+		defer func() {
+			// synctest panics if goroutines remain, but a machine has no method that could stop them.
+			if isFinished && recover() != nil {
+				bubbled.hasGoroutines = true
+			}
+		}()
+
+		synctest.Test(t, func(*testing.T) {
+			execute()
+			isFinished = true
+		})
+	}
+	return bubbled.try(clockTreatments, script)
+}
