@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/rafttest/internal/explain"
@@ -137,4 +138,19 @@ func (c *cluster) buildTrace() *trace.Run {
 		e.Reply.Format()
 	}
 	return run
+}
+
+// lastReplies returns a member's last reply for each method that it has answered after the given time.
+func (r *recorder) lastReplies(member int, after time.Duration) (replies []*trace.Event) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	seen := map[string]bool{}
+	for _, e := range slices.Backward(r.events) {
+		if e.Kind == trace.ReplySent && e.Member == member && e.At > after && !seen[e.Request.Method] {
+			seen[e.Request.Method] = true
+			replies = append(replies, e)
+		}
+	}
+	return replies
 }

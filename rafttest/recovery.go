@@ -304,14 +304,15 @@ func (c *cluster) formatAwaited() (text string, member int) {
 	case len(c.clients) > 0:
 		return "the operations of " + c.formatClients(ids), max(c.checker.Leader(), 0)
 	default:
-		return fmt.Sprintf("members %v to apply a command from after the faults", ids), ids[0]
+		return fmt.Sprintf("members %v to apply a new command", ids), ids[0]
 	}
 }
 
-// lastActions returns the last request, reply and applied entry of each running member, and the crash of the others.
+// lastActions returns the last request, the last applied entry and the last reply of each method for each running
+// member, and the crash of the others.
 func (c *cluster) lastActions() (events []*trace.Event) {
 	for _, m := range c.members {
-		kinds := []trace.Kind{trace.RequestSent, trace.ReplySent, trace.Applied}
+		kinds := []trace.Kind{trace.RequestSent, trace.Applied}
 		if m.node == nil {
 			kinds = []trace.Kind{trace.Crashed}
 		}
@@ -320,6 +321,7 @@ func (c *cluster) lastActions() (events []*trace.Event) {
 				events = append(events, e)
 			}
 		}
+		events = append(events, c.recorder.lastReplies(m.id, c.recovery.start)...)
 	}
 	return events
 }

@@ -33,6 +33,12 @@ const seedsPerWorker = 20
 // messages takes seconds each time.
 const maxUndecided = 5
 
+// These limit the attempts to repeat a run with an inspector, which is slow if logs are long and locks frequent.
+const (
+	minInspections, maxInspections = 5, 60
+	maxInspectionTime              = time.Minute
+)
+
 // maxShrinkTime limits the shrinking of a failure, and that of all warnings together.
 var maxShrinkTime = flag.Duration("castaway.shrink", time.Minute, "rafttest: remove faults for at most this `time`")
 
@@ -206,15 +212,16 @@ func (s *seedSearch) findFailure() *trace.Run {
 	s.t.Helper()
 	deadline := time.Now().Add(*maxShrinkTime)
 	for i := 0; i < len(s.warnings) && !s.hasViolation(); i++ {
-		s.warnings[i] = s.inspect(s.shrink(s.warnings[i], deadline)) // this may come across a violation
+		s.warnings[i] = s.inspect(s.shrink(s.warnings[i], deadline), deadline) // this may come across a violation
 	}
 	if s.hasViolation() {
 		s.warnings = nil
 		run := s.suite.Conclude().Cause.run
 		// The log of a test is lost if it is interrupted, unlike its standard output.
-		fmt.Printf("%s: seed %d fails. %s. Shrinking, for at most %v.\n",
+		fmt.Printf("%s: seed %d fails. %s. Shrinking, with a budget of %v.\n",
 			s.t.Name(), run.Seed, explain.Headline(run.Finding), maxShrinkTime)
-		return s.inspect(s.shrink(run, time.Now().Add(*maxShrinkTime)))
+		deadline = time.Now().Add(*maxShrinkTime)
+		return s.inspect(s.shrink(run, deadline), deadline)
 	}
 
 	for _, run := range s.warnings {
@@ -241,7 +248,18 @@ func (s *seedSearch) spawnWorker(t workerTask) workerResults {
 	run.Path = s.program
 	run.Env = append(run.Env, taskEnv+"="+string(text), "GOTRACEBACK=all")
 	run.Stdout, run.Stderr = &output, &output
-	_ = run.Run() // the result file shows how far the worker got
+	if err := run.Start(); err != nil {
+		return workerResults{setupError: "rafttest: can't start a worker process: " + err.Error()}
+	}
+
+	var limit *time.Timer
+	if t.Inspect {
+		limit = time.AfterFunc(maxInspectionTime, func() { _ = run.Process.Kill() })
+	}
+	_ = run.Wait() // the result file shows how far the worker got
+	if limit != nil && !limit.Stop() {
+		return workerResults{}
+	}
 
 	lines, err := readRecords(t.ResultFile)
 	if err != nil {
@@ -292,9 +310,14 @@ func (s *seedSearch) shrink(failedRun *trace.Run, deadline time.Time) *trace.Run
 	return best.run
 }
 
-// inspect repeats a run with the members' variables and lines. It returns run itself if that does not repeat.
-func (s *seedSearch) inspect(run *trace.Run) *trace.Run {
-	for range 5 {
+// inspect repeats a run with the members' variables and lines. It returns run itself if that does not repeat. A Raft
+// that is not deterministic gets further attempts in the time that shrinking has left.
+func (s *seedSearch) inspect(run *trace.Run, deadline time.Time) *trace.Run {
+	began := time.Now()
+	for i := range maxInspections {
+		if time.Since(began) > maxInspectionTime || (i >= minInspections && time.Now().After(deadline)) {
+			break
+		}
 		if again := s.rerun(run, newFailure(run).Selection(), true); again != nil && sameFinding(run, again) {
 			again.Unrepeatable, again.ShrinkingStopped = run.Unrepeatable, run.ShrinkingStopped
 			again.PlannedFaults = run.PlannedFaults

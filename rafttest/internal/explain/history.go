@@ -115,6 +115,9 @@ func history(run *trace.Run) []*trace.Event {
 			if e.Member >= 0 && e.Kind < trace.Changed && f.Property != trace.Liveness {
 				h.addRecent(e.Member, e.Number, s.isElection)
 			}
+			if e.Kind == trace.Started {
+				h.addRestart(e.Member, e.Number)
+			}
 		}
 		for _, concerns := range []func(trace.Change) bool{s.isInLog, s.isCrossed} {
 			h.addLast(4, f.Last().Number, func(e *trace.Event) bool {
@@ -146,6 +149,23 @@ func (h selection) addRecent(member, n int, isElection bool) {
 		return e.Member == member && !isElection && slices.ContainsFunc(e.Changes, movesBack)
 	})
 	h.addLast(1, n, func(e *trace.Event) bool { return e.Member == member && e.Until == h.all[n-1].At })
+}
+
+// addRestart adds, for a start that is the n-th event, the crash before it, a pause that the crash has cut short, and
+// the variables with which the member begins.
+func (h selection) addRestart(member, n int) {
+	for _, crash := range slices.Backward(h.all[:n]) {
+		if crash.Member == member && crash.Kind == trace.Crashed {
+			h.isSelected[crash] = true
+			h.addLast(1, n, func(e *trace.Event) bool { return e.Member == member && e.Until > crash.At })
+			break
+		}
+	}
+
+	isReading := func(e *trace.Event) bool { return e.Member == member && e.Kind == trace.Changed }
+	if i := slices.IndexFunc(h.all[n:], isReading); i >= 0 {
+		h.isSelected[h.all[n+i]] = true
+	}
 }
 
 func movesBack(c trace.Change) bool {

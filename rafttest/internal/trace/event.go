@@ -139,7 +139,7 @@ var phrases = map[Kind]string{
 	Blocked:        "waits or sleeps here:",
 	GoroutineEnded: "has ended",
 	ClientCalled:   "a call begins: client ",
-	AllFaultsEnded: "the phase with faults ends",
+	AllFaultsEnded: "partitions and message loss end",
 	TimedOut:       "the test stops waiting for ",
 	Panicked:       "the program panics: ",
 	Exited:         "the process ends. Its last output is: ",

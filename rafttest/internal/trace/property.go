@@ -68,17 +68,19 @@ var Properties = map[Property]Definition{
 		Statement: "From its start or a snapshot on, a member applies each command once, in the order of the log, " +
 			"and no snapshot of an earlier index (Figure 2).",
 		UsualCauses: "Several goroutines apply entries or snapshots. lastApplied moves backward, or is not set by a " +
-			"snapshot or a restart. The snapshot is not saved, or not restored. A late InstallSnapshot is accepted.",
+			"snapshot or a restart. The snapshot or its index is not saved with the state in one step, or not " +
+			"restored. A late InstallSnapshot is accepted.",
 	},
 	AppliedOnce: {
 		Statement:   "A command that was proposed once is applied at one index.",
 		UsualCauses: "A follower appends the entries of a repeated request again. An index is off after a snapshot.",
 	},
 	Index: {
-		Statement: "A leader returns its own term for a command, and a new index. If the command is committed, it " +
-			"is applied at that index.",
+		Statement: "A member that accepts a command returns a term in which it has requested votes, and a new " +
+			"index. If the command is committed, it is applied at that index.",
 		UsualCauses: "The result is computed before the append, or under another lock. An index is off after a " +
-			"snapshot or a restart. A follower appends at the end of its log, not after prevLogIndex.",
+			"snapshot or a restart. A follower appends at the end of its log, not after prevLogIndex. A leader's " +
+			"term is raised, by a message or a late election, but it keeps its role.",
 	},
 	Linearizability: {
 		Statement: "Each operation of a client takes effect once, between its call and its return (section 8).",
@@ -87,7 +89,8 @@ var Properties = map[Property]Definition{
 			"applied at its index.",
 	},
 	Liveness: {
-		Statement: "Without faults, a leader is elected, and all running members apply new commands.",
+		Statement: "While a majority runs and no message is lost, a leader is elected, and all running members " +
+			"apply new commands, even if old requests arrive again.",
 		UsualCauses: "A mutex is held during an RPC or a send on a channel. The election timer is not restarted, or " +
 			"is reset by rejected requests. nextIndex is stuck at a rejection or a snapshot. The goroutine " +
 			"that applies is not woken.",
@@ -127,10 +130,10 @@ var Properties = map[Property]Definition{
 	},
 	KeptEntries: {
 		IsRule: true,
-		Statement: "A member keeps the entries that it has acknowledged, sent or applied, unless a later leader " +
-			"has others. So it neither sends nor grants a RequestVote with an older last entry.",
+		Statement: "A member neither sends nor grants a RequestVote whose last entry is older than one that it has " +
+			"acknowledged, sent or applied, unless a later leader has others.",
 		UsualCauses: "A follower replies with success but does not store or save the entries. A late request or a " +
-			"snapshot truncates its log. A voter compares logs wrongly.",
+			"snapshot truncates its log, or leaves conflicting entries at its end. A voter compares logs wrongly.",
 	},
 	EntryTerms: {
 		IsRule:    true,
