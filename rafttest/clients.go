@@ -74,7 +74,8 @@ func (c *cluster) startOperation(client *serviceClient, clerk lab.Client) {
 	o := c.generateOperation(client, rng)
 	client.currentOp = o
 	c.history = append(c.history, o)
-	o.Called = c.record(&trace.Event{Kind: trace.ClientCalled, Member: -1, Value: clients.Name(o.Client) + ": " + o.String()})
+	text := clients.Name(o.Client) + ": " + o.String()
+	o.Called = c.record(&trace.Event{Kind: trace.ClientCalled, Member: -1, Value: text})
 
 	go func() {
 		response, outcome := clerk.Do(o)
@@ -134,7 +135,8 @@ func (c *cluster) operationReturned(client *serviceClient, o *clients.Operation)
 		client.observedVersions[o.Key] = o.Response.Version
 	}
 
-	text := fmt.Sprintf("%s → %s (requests: %d, last reply: member %d)", o.Called.Value, o.FormatResult(), o.Attempts, o.Member)
+	text := fmt.Sprintf("%s → %s (requests: %d, last reply: member %d)",
+		o.Called.Value, o.FormatResult(), o.Attempts, o.Member)
 	o.Returned = c.record(&trace.Event{Kind: trace.ClientReturned, Member: o.Member, Since: o.Call, Value: text})
 	c.leaderSeen() // in case no message can be read
 	for _, m := range c.members {

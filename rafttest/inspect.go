@@ -173,7 +173,7 @@ func (i *inspector) blocked() (events []*trace.Event) {
 	slices.SortFunc(all, func(a, b goruntime.Goroutine) int { return a.ID - b.ID })
 	for _, g := range all {
 		e := failure.Blocked(i.node.id, g)
-		isRepeated := slices.ContainsFunc(events, func(other *trace.Event) bool { return slices.Equal(other.Code, e.Code) })
+		isRepeated := slices.ContainsFunc(events, func(o *trace.Event) bool { return slices.Equal(o.Code, e.Code) })
 		if _, isOwn := i.unlocks[g.ID]; isOwn && len(e.Code) > 0 && !isRepeated {
 			events = append(events, e)
 		}

@@ -270,7 +270,7 @@ func (c *cluster) routeReply(call *rpcCall, encoded []byte) {
 	}
 }
 
-// isRedundant reports whether the reply is a rejection that its receiver has just got many times. Dropping it withholds no
+// isRedundant reports whether the reply is a rejection that its receiver just got many times. Dropping it withholds no
 // information, and slows down a member that retries at once, so that its run can reach a verdict.
 func (c *cluster) isRedundant(call *rpcCall) bool {
 	if reply := call.reply; !reply.Readable || reply.OK || reply.Class == message.InstallSnapshot {

@@ -141,12 +141,12 @@ func (c *cluster) buildTrace() *trace.Run {
 }
 
 // lastReplies returns a member's last reply for each method that it has answered after the given time.
-func (r *recorder) lastReplies(member int, after time.Duration) (replies []*trace.Event) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
+func (s *recorder) lastReplies(member int, after time.Duration) (replies []*trace.Event) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 
 	seen := map[string]bool{}
-	for _, e := range slices.Backward(r.events) {
+	for _, e := range slices.Backward(s.events) {
 		if e.Kind == trace.ReplySent && e.Member == member && e.At > after && !seen[e.Request.Method] {
 			seen[e.Request.Method] = true
 			replies = append(replies, e)

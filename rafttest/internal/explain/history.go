@@ -71,7 +71,7 @@ func subjectOf(f *trace.Finding) subject {
 
 var (
 	electionVariable = regexp.MustCompile(`(?i)^(cur\w*)?term$|\.(cur\w*)?term$|vote|stat(e|us)$|role|lead|ident`)
-	progressVariable = regexp.MustCompile(`(?i)commit|appl|match|snap|includ`)
+	progressVariable = regexp.MustCompile(`(?i)commit|appl|match|snap|include`)
 )
 
 // isInLog reports whether a change adds or removes an entry of s.
@@ -130,7 +130,9 @@ func history(run *trace.Run) []*trace.Event {
 		for id := range run.Members {
 			h.addRecent(id, end, false)
 		}
-		h.addLast(1, end, func(e *trace.Event) bool { return e.Kind == trace.RequestArrived || e.Kind == trace.ReplyArrived })
+		h.addLast(1, end, func(e *trace.Event) bool {
+			return e.Kind == trace.RequestArrived || e.Kind == trace.ReplyArrived
+		})
 	}
 	return slices.DeleteFunc(slices.Clone(h.all), func(e *trace.Event) bool { return !h.isSelected[e] })
 }
@@ -142,7 +144,9 @@ func (h selection) addRecent(member, n int, isElection bool) {
 	if isElection {
 		limit = 3 // a campaign, its result, and what has followed
 	}
-	h.addLast(limit, n, func(e *trace.Event) bool { return e.Member == member && slices.ContainsFunc(e.Changes, matters) })
+	h.addLast(limit, n, func(e *trace.Event) bool {
+		return e.Member == member && slices.ContainsFunc(e.Changes, matters)
+	})
 
 	// An index that moves backward is rare enough to be worth a look.
 	h.addLast(1, n, func(e *trace.Event) bool {
@@ -214,11 +218,12 @@ func lastVariables(run *trace.Run) (lines []string) {
 			}
 			if e.Kind == trace.Started {
 				last.Changes, prefix = nil, ""
-			} else if e.Kind == trace.Crashed {
+			}
+			if e.Kind == trace.Crashed {
 				prefix = "before its crash, "
 			}
 			for _, c := range e.Changes {
-				last.Changes = slices.DeleteFunc(last.Changes, func(old trace.Change) bool { return old.Name == c.Name })
+				last.Changes = slices.DeleteFunc(last.Changes, func(o trace.Change) bool { return o.Name == c.Name })
 				if c.New != "" {
 					last.Changes = append(last.Changes, trace.Change{Name: c.Name, New: c.New})
 				}

@@ -65,9 +65,11 @@ func writeEvents(w *markup.Writer, run *trace.Run, events []*trace.Event) {
 			w.Printf(`<path d="M%d 20H%dM%d 15L%d 20 %d 25"/>`, from, to, barb, to, barb)
 		}
 		if e.Member >= 0 {
-			w.Printf(`<circle cx="%d" cy="20" r="11"/><text x="%d" y="25">%d</text>`, x(e.Member), x(e.Member), e.Member)
+			w.Printf(`<circle cx="%d" cy="20" r="11"/><text x="%d" y="25">%d</text>`,
+				x(e.Member), x(e.Member), e.Member)
 		}
 
-		w.Printf("</svg></div><p><time>%s</time> %s <code>%s</code></p></div>\n", formatWhen(e), e.String(), formatCode(e))
+		w.Printf("</svg></div><p><time>%s</time> %s <code>%s</code></p></div>\n",
+			formatWhen(e), e.String(), formatCode(e))
 	}
 }

@@ -41,7 +41,8 @@ func sections(run *trace.Run) []section {
 	if events := history(run); len(events) > 0 {
 		list = append(list, section{
 			title: "Selected events", events: events,
-			introduction: "“Has” shows the variables that differ from the last reading, and the line at which they were read.",
+			introduction: "“Has” shows the variables that differ from the last reading, and the line at " +
+				"which they were read.",
 		})
 	}
 	if lines := lastVariables(run); len(lines) > 0 {

@@ -50,7 +50,8 @@ type Member struct {
 
 // NewMember returns a member whose goroutines call pause before they take a lock.
 func NewMember(id int, pause func()) *Member {
-	return &Member{ID: id, labels: pprof.WithLabels(context.Background(), pprof.Labels("rafttest", "member")), pause: pause}
+	labels := pprof.WithLabels(context.Background(), pprof.Labels("rafttest", "member"))
+	return &Member{ID: id, labels: labels, pause: pause}
 }
 
 // Enter assigns the calling goroutine, and all that it starts, to m.

@@ -43,7 +43,7 @@ func substitute(source []byte) []byte {
 		switch n := node.(type) {
 		case *ast.SelectorExpr:
 			x, ok := n.X.(*ast.Ident)
-			if ok && x.Obj == nil && slices.Contains(substitutes[imports[x.Name]], n.Sel.Name) { // a variable has an Obj
+			if ok && x.Obj == nil && slices.Contains(substitutes[imports[x.Name]], n.Sel.Name) { // variables have Obj
 				replace(x.Pos(), x.End(), shim)
 				uses = fmt.Appendf(uses, "\nvar _ %s.%s", x.Name, anyType[imports[x.Name]])
 			}

@@ -130,7 +130,7 @@ func (r *variableReader) readElements(name string, v reflect.Value, depth int) {
 
 var (
 	stateName = regexp.MustCompile(
-		`(?i)term|vote|stat|role|lead|ident|log|entr|ind|idx|commit|appl|next|match|snap|offset|base|includ|^v$`)
+		`(?i)term|vote|stat|role|lead|ident|log|entr|ind|idx|commit|appl|next|match|snap|offset|base|include|^v$`)
 	// otherName matches a field's name and type. Clocks would change all the time.
 	otherName = regexp.MustCompile(`(?i)time|tick|elapsed|heart|persister|logger| .*\b(sync|locks|rafttest|\w*rpc)\.`)
 
@@ -159,7 +159,8 @@ func stateFields(t reflect.Type) (list []reflect.StructField) {
 // isEntry reports whether t looks like a log entry. An ApplyMsg has flags beside its term.
 func isEntry(t reflect.Type) bool {
 	r := newReader(reflect.Zero(t))
-	return len(r.candidates[termRole])+len(r.candidates[entryTermRole]) == 1 && !Field(r.value, "SnapshotValid").IsValid()
+	return len(r.candidates[termRole])+len(r.candidates[entryTermRole]) == 1 &&
+		!Field(r.value, "SnapshotValid").IsValid()
 }
 
 // formatTerms lists the terms of a log's entries: "[0 1×4 3×2]".

@@ -96,7 +96,7 @@ type Result struct {
 	Coverage Coverage
 	// Failure is the failed run that the test reported, without its events. It is nil if no run failed.
 	Failure *Run
-	// Warnings holds a run, without its events, for each rule of Figure 2 with a deviation. It is empty if a run failed.
+	// Warnings holds a run without events for each rule of Figure 2 with a deviation. It is empty if a run failed.
 	Warnings []Run `json:",omitempty"`
 	// Untestable says why the Raft could not be tested, although it may be correct. Failure is nil then.
 	Untestable string

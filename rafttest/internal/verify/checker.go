@@ -124,7 +124,7 @@ func (c *Checker) Observe(e *trace.Event) {
 	}
 }
 
-// isReadable reports whether the messages of e, if any, could be read. Otherwise it turns off the checks that need them.
+// isReadable reports whether the messages of e, if any, could be read. If not, it turns off the checks that need them.
 func (c *Checker) isReadable(e *trace.Event) bool {
 	r := e.Request
 	if r == nil {

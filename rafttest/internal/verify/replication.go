@@ -56,7 +56,8 @@ func (c *Checker) checkSentEntries(m *member, e *trace.Event) {
 
 	for i, entry := range r.Entries {
 		index := r.Index + 1 + i
-		if known := c.committed[index]; c.isCommittedBefore(known, r.Term) && known.first.Entry.Command != entry.Command {
+		known := c.committed[index]
+		if c.isCommittedBefore(known, r.Term) && known.first.Entry.Command != entry.Command {
 			c.report(trace.LeaderCompleteness, known.carrier, known.first, e.WithEntry(i))
 		}
 		if entry.Term > r.Term {
