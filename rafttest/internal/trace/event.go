@@ -147,7 +147,8 @@ var phrases = map[Kind]string{
 }
 
 func (e *Event) formatAction() string {
-	switch x := e.Entry; e.Kind {
+	x := e.Entry
+	switch e.Kind {
 	case Started:
 		if x != nil {
 			return fmt.Sprintf("starts; its state machine loads the saved snapshot of index %d", x.Index)

@@ -95,7 +95,8 @@ func (c *Checker) Observe(e *trace.Event) {
 		return
 	}
 
-	switch m := c.members[e.Member]; e.Kind {
+	m := c.members[e.Member]
+	switch e.Kind {
 	case trace.Started:
 		m.start, m.lastApply = e, e
 		m.isLeader, m.used, m.sent = false, nil, map[int]int{}

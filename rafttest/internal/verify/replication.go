@@ -63,7 +63,8 @@ func (c *Checker) checkSentEntries(m *member, e *trace.Event) {
 		if entry.Term > r.Term {
 			c.report(trace.EntryTerms, e.WithEntry(i))
 		}
-		if l := c.leaders[r.Term]; entry.Term == r.Term {
+		if entry.Term == r.Term {
+			l := c.leaders[r.Term]
 			l.firstIndex = min(l.firstIndex, index)
 		}
 		if isCurrent {

@@ -58,7 +58,8 @@ func runRebuilt() (*os.ProcessState, error) {
 
 	cmd := exec.CommandContext(context.Background(), program, os.Args[1:]...) //nolint:gosec // this test
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
-	if err := cmd.Run(); cmd.ProcessState == nil {
+	err = cmd.Run()
+	if cmd.ProcessState == nil {
 		return nil, err
 	}
 	return cmd.ProcessState, nil
