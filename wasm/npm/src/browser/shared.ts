@@ -1,10 +1,11 @@
 import type { Connection, Listener } from "../connection.ts";
+import { type Deferred, deferred } from "../deferred.ts";
 import { CallKind } from "../encode.ts";
 import type { NodeOptions } from "../engine.ts";
 import { UnavailableError } from "../errors.ts";
 import { readMessages } from "../framing.ts";
 import { Candidate } from "./candidate.ts";
-import { checkStorage, DestroyedError, startWorker, storageDenied } from "./errors.ts";
+import { checkStorage, DestroyedError, NoStorageError, startWorker, storageDenied } from "./errors.ts";
 import { errorName, isMissing, storesDirectory, whenClosed } from "./handles.ts";
 import { holdLock } from "./locks.ts";
 import {
@@ -69,7 +70,7 @@ export class SharedConnection implements Connection {
   #wasIdle = false;
   #silentSeconds = 0;
   /** Those who wait for the next session. */
-  readonly #waiting: PromiseWithResolvers<void>[] = [];
+  readonly #waiting: Deferred<void>[] = [];
   #isOpen = false;
 
   /** Resolves once an owner serves this tab, which may be the tab itself. */
@@ -227,7 +228,7 @@ export class SharedConnection implements Connection {
   }
 
   #nextSession(): Promise<void> {
-    const waiter = Promise.withResolvers<void>();
+    const waiter = deferred<void>();
     this.#waiting.push(waiter);
     this.#silentSeconds = 0;
     return waiter.promise;
@@ -335,11 +336,11 @@ export async function destroyShared(name: string): Promise<void> {
         const signal = AbortSignal.timeout(STALL_SECONDS * 1000);
         return navigator.locks.request(names.ownerLock, { signal }, remove).then(resolve, reject);
       });
-      steal.catch((error) => errorName(error) === "AbortError" || reject(error));
+      steal.catch((error) => errorName(error) === "AbortError" || reject(storageDenied(error)));
     });
   } catch (error) {
     if (errorName(error) === "NotFoundError") return;
-    if (errorName(error) === "SecurityError") throw storageDenied(error);
+    if (error instanceof NoStorageError) throw error;
     if (errorName(error) === "TimeoutError") throw stalled();
     throw new UnavailableError(`the store can't be destroyed: ${error}`, { cause: error });
   }

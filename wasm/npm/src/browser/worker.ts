@@ -1,10 +1,18 @@
 // The worker in which the owner runs the node. It is idle until its tab has the store's lock.
 import type { Connection } from "../connection.ts";
 import { MIN_BROWSER_SPACE } from "../decode.ts";
+import { deferred } from "../deferred.ts";
 import { startEngine } from "../engine.ts";
 import { NoSpaceError } from "../errors.ts";
-import { storageDenied } from "./errors.ts";
-import { errorName, fileHandle, isQuotaError, openAccess, storesDirectory, whenClosed } from "./handles.ts";
+import { NoStorageError } from "./errors.ts";
+import {
+  fileHandle,
+  isQuotaError,
+  openAccess,
+  probeStorage,
+  storesDirectory,
+  whenClosed,
+} from "./handles.ts";
 import { openFileSystem } from "./opfs.ts";
 import { Owner } from "./owner.ts";
 import {
@@ -20,19 +28,29 @@ import {
 const held: unknown[] = [];
 
 /** The module arrives on its own, so that the files can be opened while it is downloaded. */
-const compiled = Promise.withResolvers<WebAssembly.Module>();
+const compiled = deferred<WebAssembly.Module>();
 
 /** Resolves if the node fails. It answers no calls after that. */
-const failed = Promise.withResolvers<void>();
+const failed = deferred<void>();
 
 let serving: { client: string; owner: Owner; node: Connection } | undefined;
 
 addEventListener("message", ({ data }: MessageEvent<ToWorker>) => {
   if (data.type === "batch") serving?.owner.receive(serving.client, data);
   else if (data.type === "module") compiled.resolve(data.module);
-  else if (data.type === "start") serve(data).catch(stop);
+  else if (data.type === "start") serve(data).catch(onStartFailure);
   else close().then(() => stop(), stop);
 });
+
+/** Reports that storage does not work at all, if that is so, and otherwise the error. */
+async function onStartFailure(error: unknown): Promise<void> {
+  try {
+    if (!(error instanceof NoStorageError || lacksSpace(error))) await probeStorage();
+  } catch (cause) {
+    return stop(cause);
+  }
+  stop(error);
+}
 
 async function close(): Promise<void> {
   await Promise.race([serving?.owner.leave(serving.client), failed.promise]);
@@ -45,7 +63,7 @@ async function serve({ name, options, join }: Start): Promise<void> {
   const directory = await lockDirectory(names.directory);
   const announcements = new BroadcastChannel(names.channel);
   // Clients learn now that the previous owner is gone, and keep their new calls until they are welcomed.
-  const started = Promise.withResolvers<Owner>();
+  const started = deferred<Owner>();
   announcements.onmessage = ({ data }: MessageEvent<Announcement>) => {
     if (data.type === "join") void started.promise.then((owner) => owner.join(data));
   };
@@ -82,7 +100,9 @@ async function serve({ name, options, join }: Start): Promise<void> {
 async function lockDirectory(name: string): Promise<FileSystemDirectoryHandle> {
   const directory = await (await storesDirectory()).getDirectoryHandle(name, { create: true });
   const lock = await fileHandle(directory, "lock");
-  held.push(await whenClosed(() => openAccess(lock)));
+  const open = () => openAccess(lock);
+  // Only if another file can be opened is this one busy, and worth waiting for.
+  held.push(await open().catch(() => probeStorage().then(() => whenClosed(open))));
   return directory;
 }
 
@@ -118,6 +138,5 @@ function explain(cause: unknown): Error {
       `the origin's quota or the disk is full: free some space, and open again; ${MIN_BROWSER_SPACE} (${cause})`,
     );
   }
-  if (errorName(cause) === "SecurityError") return storageDenied(cause);
   return cause instanceof Error ? cause : new Error(String(cause));
 }
