@@ -1,10 +1,11 @@
 // Measures the engine under Node: memory as a run grows, time per frame, and seek latency.
 //
 //   node engine.mjs [minutes]    default 60
+import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { performance } from "node:perf_hooks";
-import { root } from "./browser.mjs";
+import { binary, root } from "./browser.mjs";
 
 await import(join(root, "web", "engine", "wasm_exec.js"));
 
@@ -55,6 +56,12 @@ function play(engine) {
     `  a frame takes ${ms.join(", ")} ms (median, 95th, 99th, max), ${(bytes / 1200 / 1000).toFixed(0)} kB`,
   );
 }
+
+const linked = await start();
+const input = scenarios.mixed.replace("60m", "10m");
+linked.call({ kind: "openLink", text: String(execFileSync(binary, ["link", "-"], { input })).trim() });
+console.log("mixed, from a link");
+play(linked);
 
 for (const [name, text] of Object.entries(scenarios)) {
   const engine = await start();

@@ -114,6 +114,16 @@ describe("player", () => {
     expect(engine.commands[1]?.kind).toBe("advance");
   });
 
+  it("makes up for the time in which the engine was busy", async () => {
+    const { player, engine } = await openPlayer();
+    player.speed.value = 1;
+    player.play();
+    for (let i = 0; i < 3; i++) player.tick(10);
+    await engine.respond({ time: frame.time + 10e6 });
+    player.tick(10);
+    expect(engine.commands.slice(1).map((c) => c.time)).toEqual([10e6, 30e6]);
+  });
+
   it("drops superseded seeks", async () => {
     const { player, engine } = await openPlayer();
     for (const time of [1, 2, 3, 4]) void player.seek(time);

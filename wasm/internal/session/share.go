@@ -19,7 +19,12 @@ type linkVerifier struct {
 	world *raftsim.World
 	marks *link.Replay
 	until unit.Time
+	// shownSteps is the number of steps of the run on screen at the previous command.
+	shownSteps int64
 }
+
+// minVerifiedEvents is how far verification advances in a frame of slow playback.
+const minVerifiedEvents = 25
 
 // openLink opens the scenario in the share link text, and starts verifying the replay against the link's hashes.
 func (s *Session) openLink(text string) error {
@@ -38,13 +43,13 @@ func (s *Session) openLink(text string) error {
 	if err != nil {
 		return err
 	}
-	s.linkVerifier = &linkVerifier{world, link.NewReplay(l), l.Marks[len(l.Marks)-1].At}
+	s.linkVerifier = &linkVerifier{world: world, marks: link.NewReplay(l), until: l.Marks[len(l.Marks)-1].At}
 	return nil
 }
 
 // continueLinkVerification replays a little more of an opened share link, if any. When it finishes, it tells the user
 // whether the replay matched the link's hashes.
-func (s *Session) continueLinkVerification() {
+func (s *Session) continueLinkVerification(isPlaying bool) {
 	r := s.linkVerifier
 	if r == nil {
 		return
@@ -54,7 +59,11 @@ func (s *Session) continueLinkVerification() {
 	limit := maxEvents / 4
 	if r.world.Steps() == 0 {
 		limit = 3 * maxEvents // the command that opens a link simulates little else, so it can verify more
+	} else if isPlaying {
+		// An animation has no time to spare. It is enough to keep pace with it.
+		limit = int(min(max(s.timeline.World().Steps()-r.shownSteps, minVerifiedEvents), maxEvents))
 	}
+	r.shownSteps = s.timeline.World().Steps()
 
 	for range limit {
 		if !r.world.HasStepBy(r.until) || r.marks.Differs {

@@ -1,8 +1,6 @@
 package view
 
 import (
-	"cmp"
-	"math"
 	"sort"
 
 	"github.com/castaway-kv/castaway/raftsim/timeline"
@@ -114,7 +112,9 @@ func (b *Builder) patchTracks(lastSent *sentTracks, id timeline.BranchID) *proto
 // countUntil returns how many role periods, faults and operations of branch id had started by timeNanos. If timeNanos
 // is 0, it counts everything in idx.
 func (b *Builder) countUntil(id timeline.BranchID, idx *runIndex, timeNanos int64) (roles, faults, ops int) {
-	timeNanos = cmp.Or(timeNanos, math.MaxInt64)
+	if timeNanos == 0 {
+		return len(idx.roles), len(idx.faults), idx.ops.Len()
+	}
 	return sort.Search(len(idx.roles), func(i int) bool { return idx.roles[i].From > timeNanos }),
 		sort.Search(len(idx.faults), func(i int) bool { return idx.faults[i].From > timeNanos }),
 		sort.Search(idx.ops.Len(), func(i int) bool {

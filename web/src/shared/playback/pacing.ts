@@ -16,7 +16,7 @@ const idleGrowthRate = 5.6;
  * Caps the real time that one animation frame accounts for, so that playback does not jump after the tab was
  * in the background.
  */
-const maxTickMs = 100;
+export const maxTickMs = 100;
 
 /**
  * Controls the playback speed. It uses the selected speed while votes, entries or client requests are in

@@ -3,7 +3,7 @@ import type { Engine } from "../../engine/client";
 import { merge } from "../../engine/merge";
 import type { Command, Frame, MarkKind, Problem, ViewOptions } from "../../engine/types";
 import { defaultSpeed, maxSpeed } from "../time";
-import { AdaptiveStep, hasMilestone, Pacer, type PlaybackStep } from "./pacing";
+import { AdaptiveStep, hasMilestone, maxTickMs, Pacer, type PlaybackStep } from "./pacing";
 import { RenderScheduler } from "./scheduler";
 
 /** A serialized simulation run and its playback position, from which the engine can restore both. */
@@ -46,6 +46,9 @@ interface CommandResult {
   frame: Frame | null;
   problem: Problem | undefined;
 }
+
+/** Playback makes up for a delay of at most this length. */
+const maxOwedMs = 1000;
 
 /** If restoring an autosaved run takes longer than this, the UI shows a progress message. */
 const slowRestoreMs = 500;
@@ -101,6 +104,8 @@ export class Player {
   #engine: Engine;
   #queue: QueuedCommand[] = [];
   #busy = false;
+  /** The real time that has passed, but has not been played yet. */
+  #owedMs = 0;
   #lastScenario = "";
   #viewOptions: ViewOptions | null = null;
   /** Counts user commands, so that a long seek can detect that it has been superseded. */
@@ -380,11 +385,18 @@ export class Player {
     return this.skipIdle.value || this.#pauseAt < Number.POSITIVE_INFINITY;
   }
 
-  /** Advances playback by `milliseconds` of real time, unless paused or the engine is busy. */
-  tick(milliseconds: number): void {
+  /** Advances playback by `elapsedMs` of real time. If the engine is busy, a later tick makes up for it. */
+  tick(elapsedMs: number): void {
     const frame = this.frame.value;
-    if (!frame || !this.playing.value || this.atLiveEdge.value || this.#busy || this.fatalError.value !== "")
+    if (!frame || !this.playing.value || this.atLiveEdge.value || this.fatalError.value !== "") {
+      this.#owedMs = 0;
       return;
+    }
+    this.#owedMs = Math.min(this.#owedMs + Math.min(elapsedMs, maxTickMs), maxOwedMs);
+    if (this.#busy) return;
+
+    const milliseconds = Math.min(this.#owedMs, maxTickMs);
+    this.#owedMs -= milliseconds;
     const speed = this.speed.value;
     const step =
       speed === maxSpeed
