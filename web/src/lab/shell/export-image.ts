@@ -44,6 +44,9 @@ function buildSvg(): Element {
   if (!source) throw new Error("there is no diagram on the screen");
   const copy = source.cloneNode(true) as Element;
   inlineStyles(source, copy, null);
+  for (const path of source.parentElement?.querySelectorAll(":scope > .motion path") ?? []) {
+    inlineStyles(path, copy.appendChild(path.cloneNode() as Element), null);
+  }
   copy.setAttribute("width", String(source.clientWidth));
   copy.setAttribute("height", String(source.clientHeight));
   copy.setAttribute("xmlns", "http://www.w3.org/2000/svg");

@@ -13,7 +13,7 @@ import { readSetting, writeSetting } from "../../shared/storage";
 import { highlightedViolation } from "../state/highlighted-violation";
 import { urlParams } from "../state/url-params";
 import { consoleMember } from "../state/view-state";
-import { useFrame } from "../ui/frame-hooks";
+import { latestFrame, useDiagramFrame, useFrameSelector } from "../ui/frame-hooks";
 import { memberBadges } from "./badges";
 import { clientsOf } from "./client-state";
 import { ClientNode } from "./clients";
@@ -21,6 +21,7 @@ import { openedMenu, openMenu } from "./context-menu";
 import { useDrag } from "./drag";
 import { BlockedLinkLine, DragLine, LinkHandles, LinkStates } from "./links";
 import { describeMember, ringMembers } from "./member-status";
+import { Motion, withoutMotion } from "./motion";
 import { blockedPairs, partitionBoundary, partitionLabel, partitionSides } from "./partition-geometry";
 import { layOutRing, type Ring } from "./ring-layout";
 
@@ -41,11 +42,22 @@ function pickMessage({ id }: Pick<Message, "id">): void {
   openMenu({ kind: "message", id }, document.querySelector(`.f-message[data-id="${id}"]`));
 }
 
+/** From this speed on, a message is on screen too briefly for anyone to read its label. */
+const fastSpeed = 1 / 5;
+
+/** Returns the frame to draw. In fast playback, a new role shows at once, and other text at a readable rate. */
+function useStageFrame(player: Player, isFast: boolean): Frame {
+  useFrameSelector(player, ({ members }) => members.map((m) => m.role).join());
+  const throttled = useDiagramFrame(player, "time");
+  return isFast ? throttled : latestFrame(player).value;
+}
+
 /** The cluster at the playhead. */
 export function Stage({ player }: { player: Player }) {
   const box = useRef<HTMLDivElement>(null);
   const { width, height } = useSize(box, { width: 856, height: 460 });
-  const frame = useFrame(player);
+  const isFast = player.playing.value && player.speed.value >= fastSpeed;
+  const frame = useStageFrame(player, isFast);
   const ids = ringMembers(frame.members).map((m) => m.id);
   const clientCount = frame.clients.length;
   const ring = useMemo(
@@ -61,10 +73,15 @@ export function Stage({ player }: { player: Player }) {
   };
   return (
     <div class="figure diagram" ref={box} onPointerDown={onPress}>
-      <ClusterDiagram frame={frame} ring={ring} onMessage={player.playing.value ? undefined : pickMessage}>
+      <ClusterDiagram
+        frame={isFast ? withoutMotion(frame) : frame}
+        ring={ring}
+        onMessage={player.playing.value ? undefined : pickMessage}
+      >
         {needsHint.value && <ClickHint ring={ring} />}
         {drag && <DragLine ring={ring} drag={drag} />}
       </ClusterDiagram>
+      {isFast && <Motion player={player} ring={ring} />}
     </div>
   );
 }

@@ -152,7 +152,7 @@ function Links({ frame, layout }: { frame: FigureFrame; layout: FigureLayout }) 
 }
 
 /** Returns the arrow of a message in flight. If it is lost, it ends halfway. */
-function arrowOf(m: Message, frame: FigureFrame, onPress: FigureProps["onMessage"]): Arrow {
+export function arrowOf(m: Message, frame: FigureFrame, onPress?: FigureProps["onMessage"]): Arrow {
   const client = frame.clients.findIndex((c) => c.name === m.client);
   const [sender, receiver] = [m.from, m.to].map((id) => (id === 0 ? m.client : `S${id}`));
   return {

@@ -157,7 +157,7 @@ export function roleLabel(m: Pick<FigureMember, "role" | "kind" | "fatalError">,
  * Returns the fraction (0 to 1) of the election timeout of `m` that remains at the simulated time `now`.
  * Returns 1 for a leader.
  */
-function timerFraction(m: FigureMember, now: number): number {
+export function timerFraction(m: FigureMember, now: number): number {
   if (m.role === "leader") return 1;
   if (m.timerUntil <= m.timerFrom) return 0;
   return Math.min(1, Math.max(0, (m.timerUntil - now) / (m.timerUntil - m.timerFrom)));
