@@ -1,25 +1,30 @@
+import { statSync } from "node:fs";
 import { defineConfig } from "vite";
+import { supportedBrowsers } from "./build/browsers.ts";
 import { contentSecurityPolicy } from "./build/csp.ts";
 import { inlineFrontCss } from "./build/inline-css.ts";
 import { precache } from "./build/precache.ts";
-import { preloadEngine } from "./build/preload-engine.ts";
 import { prerenderFrontPage } from "./build/prerender.ts";
 import { emitSubpages } from "./build/subpages.ts";
+
+const moduleBytes = Object.fromEntries([
+  ...["castaway", "search", "tasks", "terminal"].map((name) => [name, statSync(`engine/${name}.wasm`).size]),
+  ["node", statSync("../wasm/npm/modules/node.wasm").size],
+]);
 
 export default defineConfig({
   // Relative, so that the built page works from any folder.
   base: "./",
+  define: { __MODULE_BYTES__: moduleBytes },
   plugins: [
     prerenderFrontPage(),
     inlineFrontCss(),
-    preloadEngine(),
+    supportedBrowsers(),
     contentSecurityPolicy(),
     precache(),
     emitSubpages(),
   ],
   build: {
-    target: "es2023",
-    cssTarget: ["chrome123", "firefox120", "safari17.5"],
     modulePreload: { polyfill: false },
     rollupOptions: {
       checks: { bundlerTimings: false }, // prerendering is most of the work

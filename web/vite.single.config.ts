@@ -1,4 +1,5 @@
 import { defineConfig } from "vite";
+import { supportedBrowsers } from "./build/browsers.ts";
 
 /**
  * Builds the script of castaway.html, in which all pages are one file; tools/scripts/site.mjs puts it
@@ -6,8 +7,8 @@ import { defineConfig } from "vite";
  */
 export default defineConfig({
   base: "./",
+  plugins: [supportedBrowsers()],
   build: {
-    target: "es2023",
     outDir: "dist-single",
     modulePreload: false,
     chunkSizeWarningLimit: Number.POSITIVE_INFINITY,

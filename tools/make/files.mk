@@ -53,7 +53,7 @@ web/engine/bugs: bin/wasm/castaway.wasm $(wildcard examples/bugs/* teach/interna
 	$(Q)go run ./teach/internal/bugsgen -pages -out $@
 	@touch $@
 
-web/engine/lessons: bin/wasm/castaway.wasm $(wildcard teach/lessons/*.go teach/lessons/en/* teach/internal/*/*.go)
+web/engine/lessons: bin/wasm/search.wasm bin/wasm/tasks.wasm $(wildcard teach/lessons/*.go teach/lessons/en/* teach/internal/*/*.go)
 	@echo "build $@"
 	$(Q)go run ./teach/internal/lessonsgen -pages $@
 	@touch $@

@@ -29,13 +29,14 @@ const hash = (code) => `'sha256-${createHash("sha256").update(code).digest("base
 /** All pages with what they need inside. The policy lets only these scripts and styles run, and nothing be fetched. */
 function singleFile() {
   const script = inScript(text("web/dist-single/single.js"));
+  const [, early] = /<script>([^]*?)<\/script>/.exec(text(join(dist, "index.html")));
   const styles = { front: "index-", lab: "lab-", bugs: "bugs-", lessons: "lessons-", terminal: "terminal-" };
   const looks = Object.entries(styles).map(([page, begin]) => [page, text(asset(begin, ".css")).replaceAll("</style", "<\\/style")]);
   const worker = inScript(text(asset("worker-", ".js")));
   const wasm = (begin) => gzipSync(readFileSync(asset(begin, ".wasm")), { level: constants.Z_BEST_COMPRESSION }).toString("base64");
   const policy = [
     "default-src 'none'",
-    `script-src ${hash(script)} 'wasm-unsafe-eval' blob:`,
+    `script-src ${hash(script)} ${hash(early)} 'wasm-unsafe-eval' blob:`,
     "worker-src blob:",
     `style-src ${looks.map(([, style]) => hash(style)).join(" ")}`,
     "font-src data:",
@@ -48,15 +49,14 @@ function singleFile() {
   const head = text(join(dist, "index.html"))
     .replace(/<meta http-equiv="Content-Security-Policy"[^>]*>/, () => `<meta http-equiv="Content-Security-Policy" content="${policy}">`)
     .replace(/^.*<(script type="module"|link rel="(stylesheet|modulepreload)").*\n/gm, "")
-    .replace(/<(style|script)>[^]*?<\/\1>/g, "")
+    .replace(/<style>[^]*?<\/style>/g, "")
     // The prerendered page links to other files, and could be clicked while this long file is still loading.
     .replace(/(<div id="app">)[^]*(<\/div>)/, "$1$2");
   const parts = [
     `<script type="text/plain" id="inter-license">${text(join(dist, "inter-license.txt"))}</script>`,
     ...looks.map(([page, style]) => `<style data-page="${page}" media="not all">${style}</style>`),
     `<script type="text/plain" id="engine-worker">${worker}</script>`,
-    `<script type="text/plain" id="engine-wasm">${wasm("castaway-")}</script>`,
-    ...["search", "tasks", "terminal", "node"].map((name) => `<script type="text/plain" id="${name}-wasm">${wasm(`${name}-`)}</script>`),
+    ...["castaway", "search", "tasks", "terminal", "node"].map((name) => `<script type="text/plain" id="${name}-wasm">${wasm(`${name}-`)}</script>`),
     `<script type="module">${script}</script>`,
   ];
   return head.replace("</body>", () => `${parts.join("\n")}\n</body>`);

@@ -14,7 +14,7 @@ const policy = (scripts: string[], styles: string[]) =>
     "base-uri 'none'",
     "form-action 'none'",
     "require-trusted-types-for 'script'",
-    "trusted-types castaway engine",
+    "trusted-types castaway",
   ].join("; ");
 
 /** Returns the CSP hashes of a page's inline scripts or styles. */

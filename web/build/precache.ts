@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import type { Plugin } from "vite";
 
-/** The modules of the Terminal page and of the fuzzer are large, and most visitors never need them. */
-const isOnDemand = (file: string) => /^assets\/(terminal|node|search)-.*\.wasm$/.test(file);
+/** The modules are large, and few visitors need all of them. */
+const isOnDemand = (file: string) => file.endsWith(".wasm");
 
 /** Injects the list of files to cache, and a hash of their contents, into the service worker. */
 export function precache(): Plugin {

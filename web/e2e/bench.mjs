@@ -1,12 +1,13 @@
 // Measures the playground against its performance targets, as medians of ten rounds. An optional argument
 // selects one benchmark; see the list at the end.
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { servePlayground, startBrowser } from "./browser.mjs";
+import { root, servePlayground, startBrowser } from "./browser.mjs";
 import { best, compressedSizes, labDownload } from "./download.mjs";
 import { Playground } from "./playground.mjs";
+import { serveSlowly } from "./static.mjs";
 
 const rounds = 10;
 
@@ -112,6 +113,40 @@ function download() {
   for (const [name, size] of sizes)
     console.log(`     ${name.padEnd(44)} ${String(size).padStart(8)} B brotli`);
   report("the lab's download", total / 1e6, "MB brotli", best.maxBytes / 1e6);
+}
+
+/** Measures first visits on a slow line. The line decides, so one round is enough. */
+async function slowLine() {
+  const browser = await startBrowser();
+  const visit = async (path, first, then) => {
+    const { url, line, stop } = await serveSlowly(join(root, "web", "dist"));
+    const page = await (await browser.newContext()).newPage();
+    await page.goto(url + path, { waitUntil: "commit" });
+    await page.waitForFunction(() => performance.getEntriesByName("first-contentful-paint").length > 0);
+    report(`first figure of /${path}`, line.bytes / 1000, "kB", 150);
+    await page.locator(first).last().click();
+    await then?.(page, url, line);
+    await page.context().close();
+    stop();
+  };
+
+  await visit("", ".primary-button");
+  await visit("lessons/16-cas-counter.html", "text=Step A");
+  await visit("lessons/01-two-answers.html", ".primary-button", async (page, url, line) => {
+    await page.getByRole("button", { name: "Back" }).waitFor();
+    report("lesson 1 answers its first move", await page.evaluate(() => performance.now()), "ms", 2000);
+
+    await page.evaluate(() => navigator.serviceWorker.ready); // it has all scripts and recorded runs
+    for (const name of readdirSync(join(root, "web", "dist", "lessons"))) {
+      await page.evaluate((path) => fetch(path).then((response) => response.text()), name);
+    }
+    await page.goto(`${url}lessons/exercise-counter.html`);
+    await page.getByText("Check every schedule").waitFor();
+    await page.goto(`${url}lessons.html#rules&quorum=true&run`);
+    await page.getByText("is not safe").first().waitFor();
+    report("the whole course", line.bytes / 1e6, "MB", 4);
+  });
+  await browser.close();
 }
 
 /** Opens a busy scenario of the given length, optionally at a given time, and calls measure. */
@@ -277,7 +312,7 @@ async function memory() {
   });
 }
 
-const benchmarks = { front, firstFrame, download, frames, seeks, memory };
+const benchmarks = { front, firstFrame, download, slowLine, frames, seeks, memory };
 const only = process.argv[2];
 if (process.env.BUSY !== "ignore") {
   const busy = Number(execFileSync("cat", ["/proc/loadavg"], { encoding: "utf8" }).split(" ")[0]);

@@ -1,5 +1,5 @@
 // The size of the lab's download. The lab does not load node.wasm, whose limit is left to wasm/npm/bench.
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { brotliCompressSync, constants } from "node:zlib";
 import { root } from "./browser.mjs";
@@ -19,8 +19,9 @@ export function compressedSizes(names, { quality }) {
   return { sizes, total: [...sizes.values()].reduce((sum, size) => sum + size) };
 }
 
-/** Returns the compressed sizes of lab.html and of each file that it names, and their sum. */
+/** Returns the compressed sizes of lab.html, of each file that it names and of the engine, and their sum. */
 export function labDownload(level) {
   const assets = readFileSync(join(dist, "lab.html"), "utf8").match(/assets\/[^")]+/g);
-  return compressedSizes(["lab.html", ...assets], level);
+  const engine = readdirSync(join(dist, "assets")).filter((name) => /^(castaway|worker)-/.test(name));
+  return compressedSizes(["lab.html", ...assets, ...engine.map((name) => `assets/${name}`)], level);
 }

@@ -54,6 +54,19 @@ test.describe(() => {
   });
 });
 
+test("fast playback draws messages as dots, and a pause brings their labels back", async ({ page, p }) => {
+  await p.open();
+  await p.choose("CAS counter");
+  await p.pause();
+  await p.speed("1/5");
+  await p.play();
+  await p.runUntilShown('.motion-significant[d^="M"]');
+  await expect(page.locator(".diagram .f-message")).toHaveCount(0);
+  await p.pause();
+  await expect(page.locator(".motion")).toHaveCount(0);
+  await expect(page.locator(".diagram .f-message").first()).toBeVisible();
+});
+
 test("a leader is elected within three virtual seconds", async ({ p }) => {
   await p.open();
   await p.playUntil(".member.leader");
@@ -431,8 +444,8 @@ test.describe(() => {
   test("reports an engine that fails to load", async ({ page }) => {
     await page.route("**/castaway-*.wasm", (route) => route.fulfill({ status: 404 }));
     await page.goto("lab.html");
-    const alert = page.locator(".loading [role=alert]");
-    await expect(alert).toContainText("can't start");
+    const alert = page.locator(".engine-alert");
+    await expect(alert).toContainText("could not be loaded (status 404)");
   });
 });
 

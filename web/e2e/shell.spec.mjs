@@ -486,7 +486,11 @@ test.describe(() => {
   test("works from a subfolder of a static server, and then offline", async ({ page, p, servers }) => {
     const server = servers.add(await serveStatic(join(root, "bin", "site"), "/some/where/"));
     await p.open(`${server.url}lab.html`);
-    await page.evaluate(() => navigator.serviceWorker.ready);
+    const cached = async () => {
+      await navigator.serviceWorker.ready;
+      return (await (await caches.open((await caches.keys())[0])).keys()).map(({ url }) => url).join();
+    };
+    await expect.poll(() => page.evaluate(cached)).toMatch(/castaway-.{8}\.wasm/);
     server.stop();
     await page.reload();
     await expect(page.locator(".diagram .member").first()).toBeVisible();

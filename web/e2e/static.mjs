@@ -2,11 +2,14 @@
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { extname, join, normalize } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { promisify } from "node:util";
+import { gzip } from "node:zlib";
 
 const types = { ".html": "text/html", ".js": "text/javascript", ".css": "text/css" };
 
-/** Serves a folder under a path. Resolves to the URL and a stop function. */
-export function serveStatic(folder, path = "/") {
+/** Serves a folder under a path. Resolves to the URL and a stop function. `send` writes a body. */
+export function serveStatic(folder, path = "/", send = (response, body) => response.end(body)) {
   const server = createServer(async (request, response) => {
     const { pathname } = new URL(request.url, "http://localhost");
     const name = pathname.startsWith(path) ? normalize(pathname.slice(path.length)) : "..";
@@ -14,8 +17,8 @@ export function serveStatic(folder, path = "/") {
       if (name.startsWith("..")) throw new Error("not in the folder");
       const file = join(folder, name === "." || name === "" ? "index.html" : name);
       const body = await readFile(file);
-      response.writeHead(200, { "Content-Type": types[extname(file)] ?? "application/octet-stream" });
-      response.end(body);
+      response.setHeader("Content-Type", types[extname(file)] ?? "application/octet-stream");
+      await send(response, body);
     } catch {
       response.writeHead(404);
       response.end();
@@ -30,4 +33,23 @@ export function serveStatic(folder, path = "/") {
       resolve({ url: `http://localhost:${server.address().port}${path}`, stop });
     });
   });
+}
+
+/** Serves a folder with gzip over one line of 1.6 Mbit/s and 150 ms. The result also counts the bytes. */
+export async function serveSlowly(folder) {
+  const line = { bytes: 0, freeAt: 0 };
+  const server = await serveStatic(folder, "/", async (response, body) => {
+    const [gzipped] = await Promise.all([promisify(gzip)(body), sleep(150)]);
+    if (response.req.url.endsWith(".wasm")) response.setHeader("Content-Type", "application/wasm");
+    response.writeHead(200, { "Content-Encoding": "gzip", "Cache-Control": "max-age=600" });
+    for (let at = 0; at < gzipped.length && !response.destroyed; at += 8000) {
+      const packet = gzipped.subarray(at, at + 8000);
+      line.freeAt = Math.max(line.freeAt, performance.now()) + packet.length / 200;
+      await sleep(line.freeAt - performance.now());
+      line.bytes += packet.length;
+      response.write(packet);
+    }
+    response.end();
+  });
+  return { ...server, line };
 }

@@ -280,10 +280,10 @@ test.describe(() => {
         return requests.flatMap(({ url }) => url.match(/(\w+)-.{8}\.wasm$/)?.[1] ?? []).sort();
       });
     await page.goto(`${server.url}lessons.html`);
-    expect(await cachedModules()).toEqual(["castaway", "tasks"]);
+    expect(await cachedModules()).toEqual([]);
     await open(page, `${server.url}terminal.html`);
     await run(page, "put a 1");
-    await expect.poll(cachedModules).toEqual(["castaway", "node", "tasks", "terminal"]);
+    await expect.poll(cachedModules).toEqual(["node", "terminal"]);
     server.stop();
     await page.reload();
     await expect(keys(page)).toHaveAccessibleName(/a: 1 at revision 2/);

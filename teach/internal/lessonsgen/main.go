@@ -15,6 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/teach/internal/quiz"
 	"github.com/castaway-kv/castaway/teach/internal/raftpage"
 	"github.com/castaway-kv/castaway/teach/lessons"
+	"github.com/castaway-kv/castaway/teach/storeplay"
 )
 
 //go:generate go run .
@@ -33,7 +34,7 @@ const footer = `];
 export const rules: readonly Rule[] = %s;
 `
 
-var pages = flag.String("pages", "", "write the runs of the Raft lessons to this `directory`, instead of the texts")
+var pages = flag.String("pages", "", "write the figures of the lessons to this `directory`, instead of the texts")
 
 func main() {
 	flag.Parse()
@@ -55,17 +56,18 @@ func writeTexts() error {
 	return os.WriteFile("../../../web/src/lessons/texts.ts", code, 0o644)
 }
 
-// writePages writes a JSON file for each Raft lesson.
+// writePages writes a JSON file for each lesson.
 func writePages() error {
 	all, err := lessons.All(lessons.English)
-	if err := errors.Join(err, os.MkdirAll(*pages, 0o755)); err != nil {
+	if err := errors.Join(err, os.MkdirAll(filepath.Join(*pages, "cas"), 0o755)); err != nil {
 		return err
 	}
 	for _, l := range all {
+		write := writePage
 		if l.Scenario == nil {
-			continue
+			write = writeOpening
 		}
-		if err := writePage(l); err != nil {
+		if err := write(l); err != nil {
 			return fmt.Errorf("teach/lessons/%s/%s.md: %w", lessons.English, l.Name, err)
 		}
 	}
@@ -81,11 +83,28 @@ func writePage(l *lessons.Lesson) error {
 	if err != nil {
 		return err
 	}
-	data, err := json.Marshal(page)
+	return writeJSON(l.Name, page)
+}
+
+// writeOpening writes the first figure of a CAS lesson, which the page shows while its engine loads.
+func writeOpening(l *lessons.Lesson) error {
+	source, err := os.ReadFile(filepath.Join("teach/lessons", lessons.English, l.Name+".task"))
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(*pages, l.Name+".json"), data, 0o644)
+	view, err := storeplay.Play(string(source), nil)
+	if err != nil {
+		return err
+	}
+	return writeJSON("cas/"+l.Name, view)
+}
+
+func writeJSON(name string, value any) error {
+	data, err := json.Marshal(value)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(*pages, name+".json"), data, 0o644)
 }
 
 // generate returns the TypeScript source, with one line per lesson.

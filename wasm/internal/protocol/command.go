@@ -1,7 +1,5 @@
 package protocol
 
-import "github.com/castaway-kv/castaway/teach/raftplay"
-
 // Command is a request from the playground's UI to its WebAssembly engine. Kind determines which other fields apply.
 type Command struct {
 	Kind CommandKind `json:"kind"`
@@ -9,7 +7,6 @@ type Command struct {
 	//   - CmdOpen, CmdEdit, CmdCheckText: a scenario.
 	//   - CmdOpenLink: a share link.
 	//   - CmdAct: an action, such as "crash S2".
-	//   - CmdPlay: the scenario to continue.
 	//   - CmdComplete: a partly typed etcdctl command.
 	//   - CmdInjectBug: the name of a bug.
 	//   - CmdRestore: a serialized session, from Frame.Saved.
@@ -33,10 +30,6 @@ type Command struct {
 	StopAtActivity bool `json:"stopAtActivity,omitempty"`
 	// Mark is the kind of event that CmdFind jumps to, such as an election or a fault.
 	Mark MarkKind `json:"mark,omitempty"`
-	// Moves and Topics are the arguments of raftplay.Play, for CmdPlay. Seed, if it is not 0, replaces the scenario's.
-	Moves  []string         `json:"moves,omitempty"`
-	Topics []raftplay.Topic `json:"topics,omitempty"`
-	Seed   int              `json:"seed,omitempty"`
 	// View holds the new display options for CmdSetView. They apply to all later frames.
 	View *ViewOptions `json:"view,omitempty"`
 	// Branch is the ID of the timeline branch that CmdSwitchBranch, CmdDropBranch or CmdCompare acts on.
@@ -59,9 +52,6 @@ const (
 	// CmdOpenLink starts the scenario in the share link in Text. Frame.Notice later reports whether the replay
 	// matches the run that was shared.
 	CmdOpenLink CommandKind = "openLink"
-	// CmdPlay makes a learner's moves in a lesson, and leaves the open run alone. The result is in Frame.Position and
-	// Frame.Link, and once all goals are reached, in Frame.Grade.
-	CmdPlay CommandKind = "play"
 	// CmdRestore replays a saved run with all its branches, and returns to the saved playhead. While Frame.Restoring is
 	// set, the UI must send it again without Text. The previous run stays open until the replay is complete.
 	CmdRestore CommandKind = "restore"

@@ -39,8 +39,6 @@ type Frame struct {
 	Caption string `json:"caption,omitempty"`
 	// Lesson has the goals of the scenario, and is nil if there are none.
 	Lesson *view.Lesson `json:"lesson,omitempty"`
-	// Position is the result of CmdPlay.
-	Position *raftplay.Position `json:"position,omitempty"`
 	// Notice is a message to show once, such as whether a shared link reproduced the original run.
 	Notice  string           `json:"notice,omitempty"`
 	Members []display.Member `json:"members"`
@@ -580,6 +578,8 @@ type Completion struct {
 // SearchCommand makes the fuzzer's engine (wasm/search) inject a bug, and look for a run that exposes it. Repeating the
 // command with the same bug continues the search.
 type SearchCommand struct {
+	// Play, if it is set, is executed instead, and leaves the search in progress alone.
+	Play *Play `json:"play,omitempty"`
 	// Bug is the name of a known bug, or a student's statement `rule NAME EXPRESSION`.
 	Bug string `json:"bug"`
 	// ParseOnly only checks Bug, and leaves the search in progress alone.
@@ -588,11 +588,31 @@ type SearchCommand struct {
 	Runs int `json:"runs"`
 }
 
+// Play makes a learner's own moves in a Raft lesson.
+type Play struct {
+	// Text is the scenario to continue. Seed, if it is not 0, replaces its seed.
+	Text   string           `json:"text"`
+	Seed   int              `json:"seed"`
+	Moves  []string         `json:"moves"`
+	Topics []raftplay.Topic `json:"topics"`
+}
+
+// Played is the result of a Play.
+type Played struct {
+	Position raftplay.Position `json:"position"`
+	// Link is the fragment of a link to the run, which ends at the simulated time End.
+	Link string `json:"link"`
+	End  int64  `json:"end"`
+	// Grade is set once all goals are reached.
+	Grade *Grade `json:"grade,omitempty"`
+}
+
 // SearchState is the response to a SearchCommand: the progress of the search.
 type SearchState struct {
 	// Problem says why the command failed. If it is set, no other field is.
-	Problem string `json:"problem,omitempty"`
-	Bug     string `json:"bug"`
+	Problem string  `json:"problem,omitempty"`
+	Played  *Played `json:"played,omitempty"`
+	Bug     string  `json:"bug"`
 	// Runs is the number of simulations that the fuzzer has run so far.
 	Runs int `json:"runs"`
 	// Simulated is the total simulated time of the fuzzer's runs, in nanoseconds.

@@ -1,5 +1,6 @@
 // Package search runs the fuzzer for the playground: it looks for a run that exposes an injected bug or a student's
-// rule, and shrinks it. The work is done in slices, so that the page can show the progress.
+// rule, and shrinks it. The work is done in slices, so that the page can show the progress. It also makes a
+// learner's own moves in the Raft lessons.
 package search
 
 import (
@@ -29,6 +30,14 @@ type Engine struct {
 // Do executes up to c.Runs more fuzzing or shrinking runs to expose c.Bug, and returns the progress. It starts over
 // if the bug has changed. A search is deterministic.
 func (e *Engine) Do(c protocol.SearchCommand) protocol.SearchState {
+	if c.Play != nil {
+		played, err := play(c.Play)
+		if err != nil {
+			return protocol.SearchState{Problem: display.Truncate(err.Error(), 400)}
+		}
+		return protocol.SearchState{Played: played}
+	}
+
 	search, err := findSearch(c.Bug)
 	switch {
 	case err != nil:

@@ -88,3 +88,19 @@ func TestEveryViolationIsNarrated(t *testing.T) {
 		protocol.Marshal(&state)
 	}
 }
+
+// A lesson is graded once its goals are reached.
+func TestPlay(t *testing.T) {
+	after := func(moves ...string) protocol.SearchState {
+		p := &protocol.Play{Text: "castaway 1\nrun 1s\ngoal G member-crashed at S1\n", Seed: 7, Moves: moves}
+		return new(search.Engine).Do(protocol.SearchCommand{Play: p})
+	}
+
+	start, end := after().Played, after("crash S1; wait 1s").Played
+	if start.Grade != nil || end.Grade == nil || end.Grade.Reason != "" || end.Link == start.Link {
+		t.Errorf("the grade is %v, and the link %s", end.Grade, end.Link)
+	}
+	if after("crash S9").Problem == "" {
+		t.Error("an invalid move is accepted")
+	}
+}

@@ -50,13 +50,9 @@ func (s *Session) grade(taskText string) (err error) {
 	if err := s.share(run); err != nil {
 		return err
 	}
-	s.result.grade = newGrade(task, run)
-	return nil
-}
-
-func newGrade(task, run *scenario.Scenario) *protocol.Grade {
 	r := homework.Check(task, run, nil)
-	return &protocol.Grade{Earned: r.Earned, Reason: display.Truncate(r.Reason, maxProblemLength)}
+	s.result.grade = &protocol.Grade{Earned: r.Earned, Reason: display.Truncate(r.Reason, maxProblemLength)}
+	return nil
 }
 
 // submission returns the scenario of the current branch. If the user has played beyond its end and reached a goal

@@ -33,7 +33,7 @@ func reachedGoals(f *protocol.Frame) string {
 // User actions reach goals. The goals remain unreached at earlier times and in other branches.
 func TestGoals(t *testing.T) {
 	s, f := mustOpen(t, twoLeaders)
-	if f.Lesson.Goals[1].Hints[0] != "A writes to S1." || f.Position != nil {
+	if f.Lesson.Goals[1].Hints[0] != "A writes to S1." {
 		t.Errorf("the lesson is %+v", f.Lesson)
 	}
 
@@ -75,21 +75,5 @@ func TestGoals(t *testing.T) {
 	mustDo(t, s, protocol.Command{Kind: protocol.CmdUndo})
 	if f = seekTo(t, s, 5*second); reachedGoals(&f) != "11" {
 		t.Errorf("back in the first branch, the goals are %s", reachedGoals(&f))
-	}
-}
-
-// A lesson needs no open run, and is graded once its goals are reached.
-func TestPlay(t *testing.T) {
-	s := New()
-	c := protocol.Command{Kind: protocol.CmdPlay, Text: "castaway 1\nrun 1s\ngoal G member-crashed at S1\n", Seed: 7}
-	start := mustDo(t, s, c)
-	c.Moves = []string{"crash S1; wait 1s"}
-	if f := mustDo(t, s, c); start.Grade != nil || f.Grade == nil || f.Grade.Reason != "" || f.Link == start.Link {
-		t.Errorf("after %q: the grade %v, and the link %s", c.Moves, f.Grade, f.Link)
-	}
-
-	c.Moves = []string{"crash S9"}
-	if f := s.Do(c); f.Problem == nil {
-		t.Error("an invalid move is accepted")
 	}
 }

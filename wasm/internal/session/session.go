@@ -11,7 +11,6 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
 	"github.com/castaway-kv/castaway/raftsim/unit"
-	"github.com/castaway-kv/castaway/teach/raftplay"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 	"github.com/castaway-kv/castaway/wasm/internal/view"
 )
@@ -62,7 +61,6 @@ type commandResult struct {
 	notice, link, history, txnPreview string
 	completions                       []protocol.Completion
 	grade                             *protocol.Grade
-	position                          *raftplay.Position
 }
 
 // New returns a session without an open scenario.
@@ -94,7 +92,7 @@ func (s *Session) Do(c protocol.Command) (f protocol.Frame) {
 	s.seeking = false
 	err := s.dispatch(c)
 	if s.timeline != nil {
-		s.continueLinkVerification()
+		s.continueLinkVerification(c.Kind == protocol.CmdAdvance)
 		f = s.frame()
 	}
 
@@ -105,7 +103,6 @@ func (s *Session) Do(c protocol.Command) (f protocol.Frame) {
 	f.Completions = s.result.completions
 	f.TxnPreview = s.result.txnPreview
 	f.Grade = s.result.grade
-	f.Position = s.result.position
 	f.Restoring = s.restoreJob != nil
 	f.Problem = toProblem(err)
 	return f
@@ -165,8 +162,6 @@ func (s *Session) dispatch(c protocol.Command) error {
 		return s.open(c.Text)
 	case protocol.CmdOpenLink:
 		return s.openLink(c.Text)
-	case protocol.CmdPlay:
-		return s.play(&c)
 	case protocol.CmdRestore:
 		return s.restore(&c)
 	case protocol.CmdFollow:

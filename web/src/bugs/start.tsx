@@ -1,5 +1,6 @@
 import { render } from "preact";
 import type { Page } from "../engine/bug-page";
+import { LoadFailure, replayEarlyClick } from "../shared/loading";
 import { registerServiceWorker } from "../shared/offline";
 import { applyFigureOnly, currentSubpage } from "../shared/site";
 import { applyTheme } from "../shared/theme";
@@ -19,8 +20,9 @@ export function startBugs(root: HTMLElement): void {
     if (name !== currentSubpage("bugs")) return; // the reader has moved on meanwhile
     document.title = `${page?.title ?? "Bugs"} · Castaway`;
     render(page ? <BugPage key={name} name={name} page={page} /> : <Gallery />, root);
+    replayEarlyClick();
   };
-  addEventListener("hashchange", () => void show().then(() => scrollTo(0, 0)));
-  void show();
-  registerServiceWorker();
+  const onFailure = () => render(<LoadFailure />, root);
+  addEventListener("hashchange", () => void show().then(() => scrollTo(0, 0), onFailure));
+  show().then(registerServiceWorker, onFailure);
 }

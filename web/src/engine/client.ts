@@ -1,4 +1,4 @@
-import { cacheModule, startWorker } from "./load";
+import { startWorker } from "./load";
 import type { WorkerMessage } from "./protocol";
 import type { Command, Frame } from "./types";
 
@@ -27,11 +27,9 @@ export class WorkerEngine<C = Command, R = Frame> {
   /** The calls that await a response, oldest first. The worker responds in order. */
   readonly #pending: { resolve: (response: R) => void; reject: (error: Error) => void }[] = [];
   #fatalError: Error | null = null;
-  readonly #onCompiled: (module: WebAssembly.Module) => void;
 
-  constructor(worker = startWorker(), onCompiled = cacheModule) {
+  constructor(worker = startWorker()) {
     this.#worker = worker;
-    this.#onCompiled = onCompiled;
     this.#worker.onmessage = (event: MessageEvent<WorkerMessage>) => this.#onMessage(event.data);
     this.#worker.onerror = (event) => this.#fail(event.message || "its worker could not be started");
   }
@@ -51,13 +49,10 @@ export class WorkerEngine<C = Command, R = Frame> {
   }
 
   /**
-   * Handles a message from the simulator's Web Worker: compiled WebAssembly, a response, or a fatal error.
+   * Handles a message from the simulator's Web Worker: a response, or a fatal error.
    */
   #onMessage(message: WorkerMessage): void {
     switch (message.kind) {
-      case "compiled":
-        this.#onCompiled(message.module);
-        return;
       case "frame":
         this.#resolveNext(message.json);
         return;

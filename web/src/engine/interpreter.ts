@@ -1,11 +1,8 @@
 // The interpreter of shell and etcdctl commands, terminal.wasm. It runs in the page, because it mostly waits.
 import { startGo } from "../../../wasm/npm/src/go.ts";
 import wasm from "../../engine/terminal.wasm?url";
-import { compile } from "./compile";
-import { locateWasm } from "./load";
+import { loadModule } from "./load";
 import type { Command, Message } from "./terminal-types";
-
-export { wasm as interpreterUrl };
 
 /** The callbacks of an interpreter. They are never called from within one of its methods, or after stop. */
 export interface InterpreterHost {
@@ -31,13 +28,11 @@ type Connect = (
   toNode: (id: number, call: Uint8Array) => void,
 ) => Pick<Interpreter, "fromNode" | "reset"> & { command(json: string): void };
 
-let compiled: WebAssembly.Module | undefined;
-
 /** Starts an interpreter. The first call downloads it. */
 export async function startInterpreter(host: InterpreterHost): Promise<Interpreter> {
   let isStopped = false;
   const later = (callback: () => void) => queueMicrotask(() => isStopped || callback());
-  compiled ??= await compile(locateWasm("terminal-wasm", wasm));
+  const compiled = await loadModule("terminal", wasm);
   const program = await startGo(compiled, { onExit: (error) => later(() => host.onExit(error)) });
   const { command, ...connection } = (program.scope.castaway as Connect)(
     (json) => later(() => host.onMessage(JSON.parse(json))),

@@ -1,3 +1,4 @@
+import { signal } from "@preact/signals";
 import wasm from "../../engine/castaway.wasm?url";
 import type { StartMessage } from "./protocol";
 import { trustedScriptUrl } from "./trusted-types";
@@ -13,31 +14,89 @@ function inlinedAsset(id: string): string | null {
 
 /** Whether this is castaway.html, the single-file build. */
 export function isSingleFile(): boolean {
-  return typeof document !== "undefined" && document.getElementById("engine-wasm") !== null;
+  return typeof document !== "undefined" && document.getElementById("engine-worker") !== null;
 }
 
-/** The engine's compiled WebAssembly, once the first worker has compiled it. */
-let cachedModule: WebAssembly.Module | undefined;
-
-/** Caches the simulator's compiled WebAssembly, so that later Web Workers need not compile it again. */
-export function cacheModule(module: WebAssembly.Module): void {
-  cachedModule = module;
+export interface Download {
+  /** How much has arrived, from 0 to 1. */
+  progress: number;
+  /** Set if it has failed, and waits for the visitor. */
+  failure?: { reason: string; retry(): void };
 }
 
-/** Holds the simulator's Web Worker if an inline script started it early, while this bundle was loading. */
-const preloaded = globalThis as { engine?: Worker | undefined };
+/** The downloads of modules that have not finished, by URL. */
+export const downloads = signal<Record<string, Download>>({});
 
-/** Returns a Web Worker that runs the simulator, reusing the worker started during page load if possible. */
-export function startWorker(): Worker {
-  const started = preloaded.engine;
-  preloaded.engine = undefined;
-  return started ?? startWorkerFor(cachedModule ?? locateWasm("engine-wasm", wasm));
+/** The URLs of the modules that have been loaded. */
+export const loadedModules = signal<readonly string[]>([]);
+
+/** The size of each module without compression, which a response does not tell; see vite.config.ts. */
+declare const __MODULE_BYTES__: Record<string, number>;
+
+const modules = new Map<string, Promise<WebAssembly.Module>>();
+
+/**
+ * Downloads and compiles a module once. It never rejects: after a failure it waits for a retry, so that the
+ * commands that wait for the module are not lost.
+ */
+export function loadModule(name: string, url: string): Promise<WebAssembly.Module> {
+  const module = modules.get(name) ?? loadWithRetries(name, url);
+  modules.set(name, module);
+  return module;
 }
 
-/** Returns a new Web Worker that runs a WebAssembly module. */
-export function startWorkerFor(engine: StartMessage["engine"]): Worker {
+async function loadWithRetries(name: string, url: string): Promise<WebAssembly.Module> {
+  const report = (download?: Download) => {
+    const { [url]: _, ...others } = downloads.peek();
+    downloads.value = download ? { ...others, [url]: download } : others;
+  };
+
+  for (;;) {
+    try {
+      report({ progress: 0 });
+      const module = await compile(name, url, (progress) => report({ progress }));
+      report();
+      loadedModules.value = [...loadedModules.peek(), url];
+      return module;
+    } catch (error) {
+      const reason = error instanceof Error ? error.message : String(error);
+      await new Promise<void>((retry) => report({ progress: 0, failure: { reason, retry } }));
+    }
+  }
+}
+
+async function compile(name: string, url: string, onProgress: (progress: number) => void) {
+  const inlined = inlinedAsset(`${name}-wasm`);
+  if (inlined !== null) {
+    const gzipped = new Response(Uint8Array.from(atob(inlined), (c) => c.charCodeAt(0)));
+    return WebAssembly.compile(
+      await new Response(gzipped.body?.pipeThrough(new DecompressionStream("gzip"))).arrayBuffer(),
+    );
+  }
+
+  const response = await fetch(url);
+  if (!response.ok) throw new Error(`status ${response.status}`);
+
+  // Browsers cache the compiled code only for the original response, so a copy is counted.
+  const copy = response.clone().body?.getReader();
+  const compiled =
+    response.headers.get("Content-Type") === "application/wasm"
+      ? WebAssembly.compileStreaming(response)
+      : response.arrayBuffer().then((bytes) => WebAssembly.compile(bytes));
+  compiled.catch(() => {}); // it is awaited below
+
+  let bytes = 0;
+  for (let chunk = await copy?.read(); chunk?.value; chunk = await copy?.read()) {
+    bytes += chunk.value.length;
+    onProgress(bytes / (__MODULE_BYTES__[name] ?? bytes));
+  }
+  return compiled;
+}
+
+/** Returns a new Web Worker that runs a module, by default the lab's. It accepts commands at once. */
+export function startWorker(module = loadModule("castaway", wasm)): Worker {
   const created = newWorker();
-  created.postMessage({ engine } satisfies StartMessage);
+  void module.then((engine) => created.postMessage({ engine } satisfies StartMessage));
   return created;
 }
 
@@ -48,11 +107,4 @@ function newWorker(): Worker {
   // Run the script as a classic worker from a blob URL, because file: pages can't start module workers.
   const url = URL.createObjectURL(new Blob([code], { type: "text/javascript" }));
   return new Worker(trustedScriptUrl(url), { name: "engine" });
-}
-
-/** Returns the gzipped WebAssembly binary that the single-file build inlines in the element `id`, or its URL. */
-export function locateWasm(id: string, url: string): Blob | string {
-  const text = inlinedAsset(id);
-  if (text === null) return new URL(url, document.baseURI).href;
-  return new Blob([Uint8Array.from(atob(text), (c) => c.charCodeAt(0))]);
 }

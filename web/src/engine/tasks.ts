@@ -1,7 +1,7 @@
 // The second engine, which runs the exercises and the lessons that need no cluster.
 import wasm from "../../engine/tasks.wasm?url";
 import { WorkerEngine } from "./client";
-import { locateWasm, startWorkerFor } from "./load";
+import { loadModule, startWorker } from "./load";
 import type { Command, Reply } from "./task-types";
 
 let engine: WorkerEngine<Command, Reply> | undefined;
@@ -10,13 +10,16 @@ let engine: WorkerEngine<Command, Reply> | undefined;
  * Executes a command, and starts the engine if necessary. It never rejects: if the engine stops, the reply
  * has a problem, and the next call starts a new one.
  */
-export async function callTasks(command: Command): Promise<Reply> {
-  engine ??= new WorkerEngine(startWorkerFor(locateWasm("tasks-wasm", wasm)), () => {});
+export async function callTasks(command: Command): Promise<Reply & { hasStopped?: true }> {
+  engine ??= new WorkerEngine(startWorker(loadModule("tasks", wasm)));
   const called = engine;
   try {
     return await called.call(command);
   } catch (error) {
     if (engine === called) engine = undefined;
-    return { problem: `the engine has stopped: ${error instanceof Error ? error.message : error}` };
+    return {
+      problem: `the engine has stopped: ${error instanceof Error ? error.message : error}`,
+      hasStopped: true,
+    };
   }
 }

@@ -12,7 +12,6 @@ export interface Command {
    *   - CmdOpen, CmdEdit, CmdCheckText: a scenario.
    *   - CmdOpenLink: a share link.
    *   - CmdAct: an action, such as "crash S2".
-   *   - CmdPlay: the scenario to continue.
    *   - CmdComplete: a partly typed etcdctl command.
    *   - CmdInjectBug: the name of a bug.
    *   - CmdRestore: a serialized session, from Frame.Saved.
@@ -45,10 +44,6 @@ export interface Command {
   stopAtActivity?: boolean;
   /** Mark is the kind of event that CmdFind jumps to, such as an election or a fault. */
   mark?: MarkKind;
-  /** Moves and Topics are the arguments of raftplay.Play, for CmdPlay. Seed, if it is not 0, replaces the scenario's. */
-  moves?: string[];
-  topics?: raftplay.Topic[];
-  seed?: number;
   /** View holds the new display options for CmdSetView. They apply to all later frames. */
   view?: ViewOptions;
   /** Branch is the ID of the timeline branch that CmdSwitchBranch, CmdDropBranch or CmdCompare acts on. */
@@ -104,8 +99,6 @@ export interface Frame {
   caption?: string;
   /** Lesson has the goals of the scenario, and is nil if there are none. */
   lesson?: view.Lesson;
-  /** Position is the result of CmdPlay. */
-  position?: raftplay.Position;
   /** Notice is a message to show once, such as whether a shared link reproduced the original run. */
   notice?: string;
   members: display.Member[];
@@ -192,6 +185,8 @@ export interface Frame {
  * command with the same bug continues the search.
  */
 export interface SearchCommand {
+  /** Play, if it is set, is executed instead, and leaves the search in progress alone. */
+  play?: Play;
   /** Bug is the name of a known bug, or a student's statement `rule NAME EXPRESSION`. */
   bug: string;
   /** ParseOnly only checks Bug, and leaves the search in progress alone. */
@@ -204,6 +199,7 @@ export interface SearchCommand {
 export interface SearchState {
   /** Problem says why the command failed. If it is set, no other field is. */
   problem?: string;
+  played?: Played;
   bug: string;
   /** Runs is the number of simulations that the fuzzer has run so far. */
   runs: number;
@@ -236,11 +232,6 @@ export type CommandKind =
    * matches the run that was shared.
    */
   | "openLink"
-  /**
-   * CmdPlay makes a learner's moves in a lesson, and leaves the open run alone. The result is in Frame.Position and
-   * Frame.Link, and once all goals are reached, in Frame.Grade.
-   */
-  | "play"
   /**
    * CmdRestore replays a saved run with all its branches, and returns to the saved playhead. While Frame.Restoring is
    * set, the UI must send it again without Text. The previous run stays open until the replay is complete.
@@ -619,6 +610,25 @@ export interface Problem {
   line: number;
   column: number;
   text: string;
+}
+
+/** Play makes a learner's own moves in a Raft lesson. */
+export interface Play {
+  /** Text is the scenario to continue. Seed, if it is not 0, replaces its seed. */
+  text: string;
+  seed: number;
+  moves: string[];
+  topics: raftplay.Topic[];
+}
+
+/** Played is the result of a Play. */
+export interface Played {
+  position: raftplay.Position;
+  /** Link is the fragment of a link to the run, which ends at the simulated time End. */
+  link: string;
+  end: number;
+  /** Grade is set once all goals are reached. */
+  grade?: Grade;
 }
 
 /** Evaluation has the values of a rule's variables, and the results of the student's rule and of the paper's. */

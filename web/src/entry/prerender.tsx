@@ -13,6 +13,7 @@ import { initialScene } from "../front/scene";
 import { findLesson, formerNames, lessons } from "../lessons/lessons";
 import { LessonPage } from "../lessons/page";
 import { RaftLesson } from "../lessons/raft/page";
+import { StoreRun } from "../lessons/store/run";
 import type { LessonText } from "../lessons/text-types";
 
 /** Returns the HTML of the front page in its initial state. */
@@ -54,7 +55,7 @@ const raftPages = import.meta.glob<RaftPage>("../../engine/lessons/*.json", {
   eager: true,
 });
 
-/** Prerenders the opening of one lesson. In the CAS track, its figure needs the engine. */
+/** Prerenders the opening of one lesson. */
 function lessonSubpage(text: LessonText): Subpage {
   const page = raftPages[`../../engine/lessons/${text.name}.json`];
   return {
@@ -63,7 +64,11 @@ function lessonSubpage(text: LessonText): Subpage {
     title: text.title,
     description: text.objective,
     html: renderToString(
-      page ? <RaftLesson text={text} page={page} /> : <LessonPage text={text} run={null} />,
+      page ? (
+        <RaftLesson text={text} page={page} />
+      ) : (
+        <LessonPage text={text} run={new StoreRun(text.name)} />
+      ),
     ),
   };
 }

@@ -28,6 +28,8 @@ export class Demo {
   #isolated = initialScene.isolated;
   /** The count that the cluster has to exceed next. */
   #count = 0;
+  readonly #pendingMembers = new Set<number>();
+  /** Resolves after the start and all clicks so far. */
   #started = Promise.resolve(false);
 
   constructor(player: Player, reducedMotion: boolean) {
@@ -61,18 +63,28 @@ export class Demo {
    * Partitions the member with ID `member` from all others, or reconnects it if it is already isolated. An
    * ID of 0 reconnects all members.
    */
-  async toggleIsolation(member: number): Promise<void> {
-    if (!(await this.#started)) return; // a click may come before the engine has loaded
+  toggleIsolation(member: number): void {
+    // A click may come before the engine has loaded. Nothing shows it then, so a second one means the same.
+    if (this.#pendingMembers.has(member)) return;
+    this.#pendingMembers.add(member);
+    this.#started = this.#started.then(async (hasStarted) => {
+      if (hasStarted) await this.#toggle(member);
+      this.#pendingMembers.delete(member);
+      return hasStarted;
+    });
+  }
+
+  async #toggle(member: number): Promise<void> {
     const before = this.#isolated;
     const connected = this.scene.value.frame.members.filter((m) => !before.includes(m.id)).map((m) => m.name);
     const isolates = member !== 0 && !before.includes(member);
     const after = isolates ? [...before, member] : before.filter((id) => member !== 0 && id !== member);
-    this.#isolated = after;
     await this.#playback.update(async () => {
       if (isolates) await this.#player.act(`isolate S${member}`);
       else if (member === 0) await this.#player.act("heal");
       // Only its links to the connected members: the other isolated members stay isolated.
       else if (connected.length > 0) await this.#player.act(`heal S${member} | ${connected.join(" ")}`);
+      this.#isolated = after; // not earlier: a frame in flight is still from before the click
       this.#awaitIncrement(0);
     });
   }

@@ -1,5 +1,6 @@
 import { render } from "preact";
 import { WorkerEngine } from "../engine/client";
+import { showDownloads } from "../shared/loading";
 import { registerServiceWorker } from "../shared/offline";
 import { startAnimationLoop } from "../shared/playback/animation-loop";
 import { Player } from "../shared/playback/player";
@@ -19,6 +20,7 @@ import { restoreViewState } from "./state/view-state";
 export function startLab(root: HTMLElement): void {
   const player = new Player(() => new WorkerEngine());
   applyTheme();
+  showDownloads();
   render(<App player={player} />, root);
   startAnimationLoop((elapsedMs) => player.tick(elapsedMs));
   // Pasting a shared run's URL into the address bar changes only the fragment, so the page does not reload.

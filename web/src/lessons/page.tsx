@@ -19,15 +19,14 @@ import type { LessonText, Section } from "./text-types";
 
 interface LessonPageProps {
   text: LessonText;
-  /** It is null during prerendering. */
-  run: StoreRun | null;
+  run: StoreRun;
 }
 
 /** A lesson of the CAS track: an essay beside its figure, and then a quiz or an exercise. */
 export function LessonPage(props: LessonPageProps) {
   const { text, run } = props;
   const [inQuiz, setInQuiz] = useState(false);
-  useShortcuts(inQuiz || !run ? {} : { back: () => void run.undo(), other: (key) => run.onKey(key) });
+  useShortcuts(inQuiz ? {} : { back: () => void run.undo(), other: (key) => run.onKey(key) });
   return (
     <>
       <header class="site-header">
@@ -58,7 +57,7 @@ export function LessonPage(props: LessonPageProps) {
 
 /** All of a lesson's text, with the current section marked, and the figure. */
 function Essay({ text, run, onQuiz }: LessonPageProps & { onQuiz: () => void }) {
-  const view = run?.view.value;
+  const view = run.view.value;
   const isNarrow = useIsNarrow();
   const { current, next, isDone, replay } = useCurrentSection(text, run);
   // Record a completed lesson before the browser paints, in case the user leaves the page immediately.
@@ -73,10 +72,10 @@ function Essay({ text, run, onQuiz }: LessonPageProps & { onQuiz: () => void }) 
     <>
       <h1>{text.title}</h1>
       <section class="stage" aria-label="The run">
-        {run && <Toolbar text={text} run={run} />}
+        <Toolbar text={text} run={run} />
         <div class="scene">
-          {run?.stage()}
-          {run && <Trouble run={run} />}
+          {run.stage()}
+          <Trouble run={run} />
         </div>
         {isNarrow && narration}
       </section>
@@ -112,19 +111,19 @@ function Essay({ text, run, onQuiz }: LessonPageProps & { onQuiz: () => void }) 
  * Returns the index of the section that the figure is at, and that of
  * the next goal. `replay` makes moves on behalf of a section, which then stays the current one.
  */
-function useCurrentSection(text: LessonText, run: StoreRun | null) {
+function useCurrentSection(text: LessonText, run: StoreRun) {
   const [shown, setShown] = useState<{ section: number; moves: readonly string[] }>();
   const last = text.goals.length;
-  const firstOpen = run?.view.value?.goals.findIndex((g) => !g.reached) ?? 0;
+  const firstOpen = run.view.value?.goals.findIndex((g) => !g.reached) ?? 0;
 
   const next = firstOpen < 0 ? last : firstOpen;
-  const isShown = shown && String(shown.moves) === String(run?.moves.value);
+  const isShown = shown && String(shown.moves) === String(run.moves.value);
   const current = isShown ? shown.section : Math.min(next, last - 1);
 
   const replay = (section: number, moves: readonly string[]) => {
     setShown({ section, moves });
     if (!isFigureSticky()) document.querySelector(".scene")?.scrollIntoView({ block: "nearest" });
-    void run?.start(moves);
+    void run.start(moves);
   };
   return { current, next, isDone: next === last, replay };
 }
@@ -172,7 +171,7 @@ function Part(props: {
 /** The prediction that opens a lesson, and later its answer. */
 function Guess({ text, run, reveal }: LessonPageProps & { reveal: boolean }) {
   const [saved, setGuess] = useState(() => loadLesson(text.name).guess);
-  const question = run?.view.value?.question;
+  const question = run.view.value?.question;
   if (!question) return null;
 
   const guess = question.choices.find((c) => c.text === saved)?.text ?? null;
@@ -201,7 +200,7 @@ function Toolbar({ text, run }: { text: LessonText; run: StoreRun }) {
   return (
     <div class="controls">
       {button("Undo", () => run.undo(), moves.length > 0)}
-      {button("Start over", () => run.start(), state.size > 0)}
+      {button("Start over", () => run.start(), moves.length > 0)}
       <EmbedButton key={String(state)} title={text.title} label="Embed" state={String(state)} />
     </div>
   );

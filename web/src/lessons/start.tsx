@@ -2,11 +2,12 @@ import { effect } from "@preact/signals";
 import { render } from "preact";
 import type { Page } from "../engine/raft-page";
 import { showExercise } from "../exercises/start";
+import { LoadFailure, replayEarlyClick, showDownloads } from "../shared/loading";
 import { registerServiceWorker } from "../shared/offline";
 import { applyFigureOnly, currentSubpage } from "../shared/site";
 import { readSetting, writeSetting } from "../shared/storage";
 import { applyTheme } from "../shared/theme";
-import { findLesson, sourceOf } from "./lessons";
+import { findLesson } from "./lessons";
 import { Overview } from "./overview";
 import { LessonPage } from "./page";
 import { RaftLesson } from "./raft/page";
@@ -21,9 +22,10 @@ const pages = import.meta.glob<Page>("../../engine/lessons/*.json", { import: "d
 /** Renders the lesson that the URL names, or else the overview. */
 export function startLessons(root: HTMLElement): void {
   applyTheme();
+  showDownloads();
   applyFigureOnly();
 
-  const show = () => {
+  const show = async () => {
     const { hash } = location;
     const name = currentSubpage("lessons").replace(/&.*/, "");
     const link = new URLSearchParams(hash.replace(/^[^&]*/, ""));
@@ -32,15 +34,13 @@ export function startLessons(root: HTMLElement): void {
 
     // The reader may have moved on by the time that a page is loaded.
     const whenLoaded = <T,>(loading: Promise<T> | undefined, then: (loaded: T) => void) =>
-      void loading?.then(
+      loading?.then(
         (loaded) => hash === location.hash && then(loaded),
-        () =>
-          hash === location.hash &&
-          render(<p role="alert">This page could not be loaded. Check your connection, and reload.</p>, root),
+        () => hash === location.hash && render(<LoadFailure />, root),
       );
 
     if (showExercise(name, root)) return;
-    if (name === "rules") whenLoaded(import("../rules/page"), ({ showRules }) => showRules(link, root));
+    if (name === "rules") await whenLoaded(import("../rules/page"), ({ showRules }) => showRules(link, root));
     else if (link.has("homework") && !isHomework(name, link))
       render(
         <p role="alert">This homework link is outdated or incomplete. Ask your lecturer for a new one.</p>,
@@ -49,14 +49,16 @@ export function startLessons(root: HTMLElement): void {
     else if (!text) render(<Overview />, root);
     else if (text.track === "cas") showStoreLesson(text, link, root);
     else
-      whenLoaded(pages[`../../engine/lessons/${text.name}.json`]?.(), (page) =>
+      await whenLoaded(pages[`../../engine/lessons/${text.name}.json`]?.(), (page) =>
         showRaftLesson(text, page, link, root),
       );
   };
 
-  addEventListener("hashchange", show);
-  show();
-  registerServiceWorker();
+  addEventListener("hashchange", () => void show());
+  void show().then(() => {
+    replayEarlyClick();
+    setTimeout(registerServiceWorker, 500); // an effect may still begin to load an engine
+  });
 }
 
 /** Whether a link names a present Raft lesson and a seed. A former lesson had another task. */
@@ -67,9 +69,9 @@ const isHomework = (name: string, link: URLSearchParams) =>
 const isEmbedded = () => document.documentElement.hasAttribute("data-figure");
 
 function showStoreLesson(text: LessonText, link: URLSearchParams, root: HTMLElement): void {
-  const run = new StoreRun(sourceOf(text.name));
+  const run = new StoreRun(text.name);
   render(<LessonPage key={location.hash} text={text} run={run} />, root);
-  scrollTo(0, 0);
+  if (location.hash) scrollTo(0, 0); // on a prerendered page, the reader may have scrolled already
 
   effect(() => {
     if (run.moves.value && !isEmbedded()) saveLesson(text.name, { moves: run.moves.value });

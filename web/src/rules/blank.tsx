@@ -1,5 +1,5 @@
 import type { ComponentChildren } from "preact";
-import { useRef } from "preact/hooks";
+import { useLayoutEffect, useRef } from "preact/hooks";
 import { classes } from "../shared/figure/logs";
 import type { Mark } from "./answers";
 import type { Blank } from "./sheet";
@@ -34,6 +34,18 @@ interface BlankLineProps {
 /** A sentence with its blank. Tab completes the variable that is being typed, and Enter submits the form. */
 export function BlankLine({ blank, text, problem, mark, isOpen, onText, onFocus, children }: BlankLineProps) {
   const field = useRef<HTMLTextAreaElement>(null);
+  // The field grows with its text. Only recent browsers have field-sizing.
+  useLayoutEffect(() => {
+    const area = field.current as HTMLTextAreaElement;
+    const resize = () => {
+      area.style.height = "0";
+      area.style.height = `${area.scrollHeight + area.offsetHeight - area.clientHeight}px`;
+    };
+    resize();
+    addEventListener("resize", resize);
+    return () => removeEventListener("resize", resize);
+  });
+
   const id = `rule-${blank.name}`;
   const names = blank.variables.map((v) => v.name);
 

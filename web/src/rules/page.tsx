@@ -1,4 +1,4 @@
-import { computed } from "@preact/signals";
+import { computed, effect } from "@preact/signals";
 import { render } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { newSearchEngine } from "../engine/search";
@@ -34,10 +34,10 @@ function RulesPage({ link }: { link: URLSearchParams }) {
   }, [answers, link]);
   // The address always has the answers, so that it can be reloaded, shared or handed in.
   // useSignalEffect would wait for the next frame, and a reload before that would lose the last edit.
-  useEffect(
-    () => computed(() => rulesUrl(answers.params)).subscribe((url) => history.replaceState(null, "", url)),
-    [answers],
-  );
+  useEffect(() => {
+    const url = computed(() => rulesUrl(answers.params));
+    return effect(() => setAddress(url.value));
+  }, [answers]);
 
   const submit = (event: Event) => {
     event.preventDefault();
@@ -102,6 +102,21 @@ function RulesPage({ link }: { link: URLSearchParams }) {
       </main>
     </>
   );
+}
+
+/** Browsers refuse or ignore frequent changes of the address, so this tries until it works, or its result is called. */
+function setAddress(url: string): () => void {
+  const attempt = () => {
+    try {
+      history.replaceState(null, "", url);
+    } catch {
+      return;
+    }
+    if (location.hash === new URL(url, location.href).hash) clearInterval(timer);
+  };
+  const timer = setInterval(attempt, 500);
+  attempt();
+  return () => clearInterval(timer);
 }
 
 /** Stops the search. The same button then submits the form, which this click must not do. */

@@ -4,12 +4,9 @@ import { DestroyedError, NoStorageError } from "../../../wasm/npm/src/browser/er
 import { destroyShared, SharedConnection } from "../../../wasm/npm/src/browser/shared.ts";
 import type { Connection, Listener } from "../../../wasm/npm/src/connection.ts";
 import { nodeOptions, startEngine } from "../../../wasm/npm/src/engine.ts";
-import { compile } from "../engine/compile";
-import { isSingleFile, locateWasm } from "../engine/load";
+import { isSingleFile, loadModule } from "../engine/load";
 import { trustedScriptUrl } from "../engine/trusted-types";
 import workerUrl from "./node-worker.ts?worker&url";
-
-export { wasm as nodeUrl };
 
 const storeName = "castaway-terminal";
 
@@ -28,12 +25,7 @@ export interface Node {
   storage: Storage;
 }
 
-let compiled: WebAssembly.Module | undefined;
-
-async function module(): Promise<WebAssembly.Module> {
-  compiled ??= await compile(locateWasm("node-wasm", wasm));
-  return compiled;
-}
+const module = () => loadModule("node", wasm);
 
 /** Opens the store that all tabs share. If `inMemory` is set, or there is no storage, it opens an empty one. */
 export async function openNode(inMemory: boolean, listener: Listener): Promise<Node> {
@@ -44,6 +36,8 @@ export async function openNode(inMemory: boolean, listener: Listener): Promise<N
   if (inMemory) return memory({ saved: false });
   if (isSingleFile())
     return memory({ saved: false, reason: "this single-file version of the site has no storage" });
+
+  await module(); // a tab that waits for its download must not hold the store's lock
   try {
     const worker = () => new Worker(trustedScriptUrl(workerUrl), { type: "module", name: "node" });
     const connection = await SharedConnection.open({ name: storeName, options, module, worker }, listener);

@@ -1,11 +1,11 @@
 import { batch, signal } from "@preact/signals";
 import type { Figures } from "../engine/board";
-import { type Interpreter, interpreterUrl, startInterpreter } from "../engine/interpreter";
+import { type Interpreter, startInterpreter } from "../engine/interpreter";
 import type { Event, Prompt } from "../engine/shell";
 import type { Command, Message } from "../engine/terminal-types";
-import { keepOffline, registerServiceWorker } from "../shared/offline";
+import { registerServiceWorker } from "../shared/offline";
 import { Guide } from "./guide";
-import { eraseNode, type Node, nodeUrl, openNode, type Storage, wasErased } from "./node";
+import { eraseNode, type Node, openNode, type Storage, wasErased } from "./node";
 import type { Recipe } from "./recipes";
 import { type Screen, Scrollback } from "./scrollback";
 
@@ -70,7 +70,6 @@ export class Session {
     setInterval(() => document.hidden || this.#isPublishing || this.#refresh(), refreshMs);
     await this.#open();
     registerServiceWorker();
-    keepOffline(interpreterUrl, nodeUrl);
   }
 
   /** Runs the text of the input line. */

@@ -1,7 +1,8 @@
 // Turns what is typed into the console into the commands of a scenario, with the Terminal page's interpreter.
-import { type Interpreter, interpreterUrl, startInterpreter } from "../../engine/interpreter";
+
+import { type Deferred, deferred } from "../../../../wasm/npm/src/deferred.ts";
+import { type Interpreter, startInterpreter } from "../../engine/interpreter";
 import type { Message } from "../../engine/terminal-types";
-import { keepOffline } from "../../shared/offline";
 
 /** The result of one input, which can have several lines. */
 export interface Translation {
@@ -17,7 +18,7 @@ export interface Translation {
 let started: Promise<Interpreter> | undefined;
 /** The newest input. The next one waits for it, so that each gets its own result. */
 let queue: Promise<unknown> = Promise.resolve();
-let pending: PromiseWithResolvers<void> | undefined;
+let pending: Deferred<void> | undefined;
 let result = emptyResult();
 /** The lines of the command that is being read, and what it has printed meanwhile. */
 let dialogue: string[] = [];
@@ -34,7 +35,7 @@ export function prepare(): Promise<Interpreter> {
   };
   if (!started) {
     started = startInterpreter({ onMessage, onExit });
-    started.then(() => keepOffline(interpreterUrl), onExit);
+    started.catch(onExit);
   }
   return started;
 }
@@ -48,7 +49,7 @@ function exchange(command: Parameters<Interpreter["send"]>[0]): Promise<Translat
   const translation = queue.then(async () => {
     const interpreter = await prepare();
     result = emptyResult();
-    pending = Promise.withResolvers();
+    pending = deferred();
     interpreter.send(command);
     await pending.promise;
     return result;

@@ -18,9 +18,9 @@ export interface MainMenuProps {
 
 /** The main menu: files, image export and themes. */
 export const MainMenu = memoized(({ player, onHelp }: MainMenuProps) => {
-  const box = useRef<HTMLElement>(null);
+  const box = useRef<HTMLDialogElement>(null);
   const closeAnd = (action: () => unknown) => () => {
-    box.current?.hidePopover();
+    box.current?.close();
     void action();
   };
   return (
@@ -28,14 +28,20 @@ export const MainMenu = memoized(({ player, onHelp }: MainMenuProps) => {
       <button
         type="button"
         class="round main-menu"
-        popovertarget="main-menu"
+        onClick={() => box.current?.showModal()}
         title="Files, images, themes"
         aria-label="Main menu"
       >
         <Dots />
       </button>
-      <section id="main-menu" ref={box} popover="auto" aria-label="Main menu">
-        <OpenButton player={player} onDone={() => box.current?.hidePopover()} />
+      {/* biome-ignore lint/a11y/useKeyWithClickEvents: Escape closes a dialog. This click is on its backdrop. */}
+      <dialog
+        id="main-menu"
+        ref={box}
+        aria-label="Main menu"
+        onClick={(e) => e.target === box.current && box.current?.close()}
+      >
+        <OpenButton player={player} onDone={() => box.current?.close()} />
         {!urlParams.hideScenario && (
           <button type="button" onClick={closeAnd(() => saveScenario(player))}>
             Save the scenario
@@ -54,7 +60,7 @@ export const MainMenu = memoized(({ player, onHelp }: MainMenuProps) => {
         <button type="button" onClick={closeAnd(onHelp)}>
           Keys and help
         </button>
-      </section>
+      </dialog>
     </>
   );
 });

@@ -9,7 +9,7 @@ export function Watchdog({ player }: { player: Player }) {
   const [slow, setSlow] = useState(false);
   useEffect(() => {
     const timer = setInterval(() => {
-      const since = player.pendingSince;
+      const since = player.frame.peek() && player.pendingSince; // the first command also waits for the download
       setSlow(since !== null && performance.now() - since > unresponsiveAfterMs);
     }, 500);
     return () => clearInterval(timer);

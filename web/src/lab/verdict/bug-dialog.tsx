@@ -4,6 +4,7 @@ import type { Narrative } from "../../bugs/texts";
 import { type Bug, bugs } from "../../engine/bugs";
 import { newSearchEngine } from "../../engine/search";
 import type { Frame, SearchState } from "../../engine/types";
+import { Downloads } from "../../shared/loading";
 import type { Player } from "../../shared/playback/player";
 import { pageUrl } from "../../shared/site";
 import { currentExample, examples } from "../state/examples";
@@ -58,6 +59,7 @@ export function BugDialog({ player }: { player: Player }) {
     >
       {open && (
         <>
+          <Downloads />
           <div class="dialog-head">
             <h2 id="bugs-title">Known bugs</h2>
             <form method="dialog">

@@ -1,17 +1,16 @@
 import { useEffect, useState } from "preact/hooks";
-import { WorkerEngine } from "../../engine/client";
 import type { Offer } from "../../engine/lesson";
-import type { Cluster, Position } from "../../engine/play";
+import type { Cluster } from "../../engine/play";
 import type { Page, Run } from "../../engine/raft-page";
-import type { Frame } from "../../engine/types";
+import { newSearchEngine, type SearchEngine } from "../../engine/search";
+import type { Played, SearchState } from "../../engine/types";
 import { HandInLink } from "../../shared/goal";
 import { pageUrl } from "../../shared/site";
 import type { Place } from "./place";
 import { endOf } from "./playback";
 
 /** The engine's response to the learner's own moves. */
-export interface FreeRun extends Pick<Frame, "link" | "end" | "grade"> {
-  position?: Position;
+export interface FreeRun extends Partial<Played> {
   moves: readonly string[];
   /** The picture before the last move, if that has just been made. */
   start?: Cluster | undefined;
@@ -19,7 +18,7 @@ export interface FreeRun extends Pick<Frame, "link" | "end" | "grade"> {
 }
 
 /** It is downloaded for the first free move. The lesson's own runs were recorded when the site was built. */
-let engine: WorkerEngine | undefined;
+let engine: SearchEngine | undefined;
 
 /** Runs the free moves of `place`. The result is undefined in any other phase, and until the engine has started. */
 export function useFreeRun(page: Page, place: Place, seed: number): FreeRun | undefined {
@@ -33,19 +32,21 @@ export function useFreeRun(page: Page, place: Place, seed: number): FreeRun | un
     const topics = place.run === 0 ? run.topics : run.topics.concat("commits", "elections");
 
     let isWanted = true;
-    const show = ({ problem, ...frame }: Partial<Frame>) =>
+    const show = ({ problem, played }: SearchState) =>
       isWanted &&
       setResult((last) => {
         const start =
           last?.position && last.moves.length < moves.length ? endOf(last.position.turn) : undefined;
-        return { ...frame, moves, start, problem: problem?.text } as FreeRun;
+        return { ...played, moves, start, problem };
       });
 
-    engine ??= new WorkerEngine();
-    engine.call({ kind: "play", text, topics, moves: [...moves], seed }).then(show, (error: Error) => {
-      engine = undefined;
-      if (isWanted) setResult({ moves, problem: `the engine has stopped: ${error.message}` });
-    });
+    engine ??= newSearchEngine();
+    engine
+      .call({ bug: "", runs: 0, play: { text, topics, moves: [...moves], seed } })
+      .then(show, (error: Error) => {
+        engine = undefined;
+        if (isWanted) setResult({ moves, problem: `the engine has stopped: ${error.message}` });
+      });
     return () => {
       isWanted = false;
     };

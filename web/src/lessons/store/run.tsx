@@ -1,7 +1,14 @@
 import { computed, signal } from "@preact/signals";
 import type { View } from "../../engine/store-lesson";
 import { callTasks } from "../../engine/tasks";
+import { sourceOf } from "../lessons";
 import { Stage } from "./stage";
+
+/** The first figure of each lesson, which teach/internal/lessonsgen writes during the build. */
+const openings = import.meta.glob<View>("../../../engine/lessons/cas/*.json", {
+  import: "default",
+  eager: true,
+});
 
 /** A lesson on the store alone. The engine keeps no state: it gets the lesson and all moves with each call. */
 export class StoreRun {
@@ -10,16 +17,20 @@ export class StoreRun {
   readonly moves = signal<readonly string[] | null>(null);
   /** Commands run one after the other, so that each builds on the moves before it. */
   #queue = Promise.resolve();
+  #wasRejected = false;
   readonly view = computed(() => this.#shown.value?.lesson ?? null);
   readonly problem = signal("");
 
-  constructor(source: string) {
-    this.#source = source;
+  constructor(name: string) {
+    this.#source = sourceOf(name);
+    this.#shown.value = openings[`../../../engine/lessons/cas/${name}.json`] ?? null;
   }
 
+  /** Makes the given moves from the beginning, or none if the lesson no longer offers them. */
   async start(moves: readonly string[] = []): Promise<void> {
+    if (!this.moves.value && moves.length > 0) this.#shown.value = null; // the first figure would mislead
     await this.#change(() => moves);
-    if (this.problem.value && moves.length > 0) await this.start();
+    if (this.#wasRejected && moves.length > 0) await this.start();
   }
 
   undo(): Promise<void> {
@@ -27,7 +38,8 @@ export class StoreRun {
   }
 
   /** Makes a move, unless a move before it has withdrawn the offer, as with a double click on "Pause A". */
-  play(move: string): Promise<void> {
+  async play(move: string): Promise<void> {
+    if (!this.view.value) return;
     return this.#change((moves) =>
       this.view.value?.offers.some((o) => o.move === move) ? [...moves, move] : moves,
     );
@@ -51,6 +63,7 @@ export class StoreRun {
       const moves = [...edit(this.moves.value ?? [])];
       const reply = await callTasks({ op: "play", source: this.#source, moves });
       this.problem.value = reply.problem ?? "";
+      this.#wasRejected = Boolean(reply.problem) && !reply.hasStopped;
       if (!reply.lesson) return;
       this.moves.value = moves;
       this.#shown.value = reply.lesson;

@@ -109,7 +109,9 @@ export function RevisionsFigure({ revisions, onPick, picked, detailed = false }:
           </Label>
         ))}
       </svg>
+      {/* The content security policy forbids style attributes in a prerendered page. */}
       {onPick &&
+        !import.meta.env.SSR &&
         shown.map((revision) => (
           <button
             key={revision}

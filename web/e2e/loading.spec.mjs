@@ -1,0 +1,74 @@
+// What a visitor with a slow line or an old browser gets.
+import { expect, test } from "./fixtures.mjs";
+
+test.use({ expectedErrors: /Failed to load resource/ });
+
+/** Holds back the responses for a pattern, until the result is called. */
+async function hold(page, pattern) {
+  let release;
+  const released = new Promise((resolve) => {
+    release = resolve;
+  });
+  await page.route(pattern, (route) => released.then(() => route.continue()));
+  return release;
+}
+
+for (const [path, first, then] of [
+  ["./", ".primary-button", "Reconnect S1"],
+  ["lessons/01-two-answers.html", ".primary-button", "Back"],
+  ["lessons/16-cas-counter.html", "text=Step A", "Undo"],
+]) {
+  test(`${path} has a figure before any script, and keeps a click`, async ({ page }) => {
+    const release = await hold(page, /\.(js|wasm)$/);
+    await page.goto(path, { waitUntil: "commit" });
+    await expect(page.locator(".f-member, .scene .offer").first()).toBeVisible();
+    await page.locator(first).last().click();
+    release();
+    await expect(page.getByRole("button", { name: then, exact: true }).first()).toBeEnabled();
+  });
+}
+
+test("a download shows progress, and a move survives its failure", async ({ page }) => {
+  const release = await hold(page, /\.wasm$/);
+  await page.route(/\.wasm$/, (route) => route.abort(), { times: 1 });
+  await page.goto("lessons/16-cas-counter.html");
+  await page.getByRole("button", { name: "Step A" }).click();
+  await page.getByRole("button", { name: "Try again" }).click();
+  await expect(page.getByRole("progressbar", { name: "Loading the engine" })).toBeVisible();
+  release();
+  await expect(page.getByRole("button", { name: "Undo" })).toBeEnabled();
+});
+
+test("a script that fails to load offers a retry", async ({ page }) => {
+  await page.route(/lessons-.*\.js$/, (route) => route.abort(), { times: 1 });
+  await page.goto("lessons.html", { waitUntil: "commit" });
+  await page.getByRole("button", { name: "Try again" }).click();
+  await expect(page.getByRole("link", { name: "Write Figure 2" })).toBeVisible();
+});
+
+test("an old browser gets a sentence", async ({ page }) => {
+  await page.addInitScript("delete Array.prototype.toSorted");
+  await page.goto("./", { waitUntil: "commit" });
+  await expect(page.locator("body")).toHaveText(/^This browser is too old.*Safari 16.4.*newer browser.$/);
+});
+
+test("the address has the last answer, although the browser limits changes", async ({ page }) => {
+  await page.goto("lessons.html#rules&only=quorum");
+  await page.evaluate("void (history.replaceState = () => { throw new Error('too often') })");
+  await page.getByRole("textbox").fill("false");
+  await page.evaluate("delete history.replaceState");
+  await expect(page).toHaveURL(/quorum=false/);
+});
+
+test("saved moves survive an engine that does not start", async ({ page }) => {
+  const undo = page.getByRole("button", { name: "Undo" });
+  await page.goto("lessons/16-cas-counter.html");
+  await page.getByRole("button", { name: "Step A" }).click();
+  await expect(undo).toBeEnabled();
+
+  await page.route(/worker-.*\.js$/, (route) => route.abort(), { times: 1 });
+  await page.reload();
+  await expect(page.getByText("the engine has stopped")).toBeVisible();
+  await page.reload();
+  await expect(undo).toBeEnabled();
+});
