@@ -2,7 +2,7 @@
 
 # Only root on Debian can install a browser. Without one, the quick tests still run.
 NO_BROWSER := $(if $(COMPLETE)$(shell command -v "$(CHROMIUM)" || { [ $$UID = 0 ] && command -v apt-get; }),,yes)
-PARTS := go web npm $(if $(NO_BROWSER),,e2e) $(if $(COMPLETE),command compat race platforms)
+PARTS := go web npm $(if $(NO_BROWSER),,e2e) $(if $(COMPLETE),browsers command compat race platforms)
 
 # With a release of Go that is not supported yet, UNKNOWN_GO has its name, and tests of Go's internals are skipped.
 GO_VERSIONS := internal/goruntime/versions.txt
@@ -41,11 +41,17 @@ test-npm: $(if $(COMPLETE),npm,$(TEST_ARCHIVE)) ## The npm package in Node; with
 	$(Q)$(PACKAGE) typecheck
 	$(Q)$(PACKAGE) test -- --exclude 'test/tools/**' $(if $(COMPLETE),,--exclude 'test/etcd/**') $(ARGS)
 ifdef COMPLETE
-	$(Q)$(WITH_BROWSER) $(PACKAGE) test:browser -- $(if $(ARGS),--passWithNoTests $(ARGS))
+	$(Q)$(WITH_BROWSER) $(PACKAGE) test:browser -- --exclude 'test/tour/**' $(if $(ARGS),--passWithNoTests $(ARGS))
 endif
 
 test-e2e: build $(if $(COMPLETE)$(ARGS),site) ## Each page's main path in Chromium; with COMPLETE, all (ARGS: for playwright test).
 	$(Q)$(WITH_BROWSER) $(WEB) e2e -- $(if $(COMPLETE)$(ARGS),$(ARGS),--grep @main)
+
+test-browsers: build site $(TEST_ARCHIVE) ## A tour of the pages and the store in Chromium, Firefox and WebKit.
+	@$(NEED) "testing in Firefox" firefox-esr
+	@$(NEED) "testing in WebKit" WebKitWebDriver webkit2gtk-driver dbus-x11 libgl1-mesa-dri
+	@$(NEED) "testing in WebKit" xvfb-run xvfb && $(NEED) "testing in WebKit" xauth
+	$(Q)$(WITH_BROWSER) xvfb-run -a $(PACKAGE) test:browser -- test/tour $(ARGS)
 
 # The runs of a campaign depend on the number of jobs.
 test-command: ## The installed command: its licence notices, and 10,000 fuzz runs with a fixed seed.
@@ -69,7 +75,7 @@ test-race: bin/tools/testreport ## The quick tests of the concurrent packages, w
 	@$(NEED) "the race detector" gcc gcc libc6-dev
 	$(Q)COMPLETE= GORACE=atexit_sleep_ms=0 $(GO_TEST) -race -short $(or $(ARGS),$(CONCURRENT))
 
-test-platforms: bin/tools/testreport ## Equal hashes on 32 bits and in wasm, and the other supported Go, which it downloads.
+test-platforms: bin/tools/testreport ## Equal hashes on 32 bits, arm64 and wasm, and the other supported Go, which it downloads.
 	$(Q)tools/scripts/same-hash 20
 	$(Q)tools/scripts/for-wasm go build -tags grpcnotrace ./server/...
 	$(Q)unset GOROOT COMPLETE; for version in $$(grep -vF "$(GO_RELEASE)." $(GO_VERSIONS)); do \

@@ -23,7 +23,7 @@ function siteOf(server: PreviewServer | ViteDevServer): Site {
 }
 
 /** Vite's preview would compress the modules again for each request, which takes longer than compiling them. */
-const withoutCompression: Plugin = {
+export const withoutCompression: Plugin = {
   name: "without-compression",
   configurePreviewServer(server) {
     server.httpServer.prependListener("request", (request) => delete request.headers["accept-encoding"]);

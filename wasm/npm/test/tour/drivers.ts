@@ -1,0 +1,73 @@
+// The three browser engines behind one interface. Debian has WebDriver for WebKit, but only BiDi for Firefox.
+import { createRequire } from "node:module";
+import puppeteer, { type Browser } from "puppeteer-core";
+import { launch } from "../browser/browser.ts";
+
+// The published types lack most of these.
+const require = createRequire(import.meta.url);
+const { Builder, By } = require("selenium-webdriver");
+const { findFreePort } = require("selenium-webdriver/net/portprober");
+const { DriverService } = require("selenium-webdriver/remote");
+
+export interface Tab {
+  goto(url: string): Promise<unknown>;
+  /** Evaluates an expression, and awaits its result. */
+  evaluate(expression: string): Promise<unknown>;
+  click(xpath: string): Promise<void>;
+  /** Types into the element that has the focus. */
+  type(text: string): Promise<void>;
+  close(): Promise<void>;
+}
+
+const size = { width: 1280, height: 900 };
+
+async function puppeteerTab(browser: Browser): Promise<Tab> {
+  const page = await browser.newPage();
+  await page.setViewport(size);
+  page.setDefaultTimeout(0);
+  return {
+    goto: (url) => page.goto(url),
+    evaluate: (expression) => page.evaluate(expression),
+    click: (xpath) => page.click(`xpath/${xpath}`),
+    type: (text) => page.keyboard.type(text),
+    close: () => browser.close(),
+  };
+}
+
+/** Starts WebKitGTK, which needs a display. An automated session is always a private one. */
+async function webkitTab(): Promise<Tab> {
+  const port = await findFreePort();
+  const service = new DriverService("WebKitWebDriver", {
+    port,
+    loopback: true,
+    args: [`--port=${port}`],
+    env: { ...process.env, WEBKIT_DISABLE_COMPOSITING_MODE: "1", WEBKIT_DISABLE_DMABUF_RENDERER: "1" },
+  });
+
+  // These features are on in Safari, and off in this port.
+  const args = ["--automation", "--features=+StorageAPI,+StorageAPIEstimate,+FileSystem,+AccessHandle"];
+  const driver = await new Builder()
+    .usingServer(await service.start(600_000))
+    .withCapabilities({
+      browserName: "MiniBrowser",
+      "webkitgtk:browserOptions": { args },
+      timeouts: { script: 600_000 },
+    })
+    .build();
+  return {
+    goto: (url) => driver.get(url),
+    evaluate: (expression) => driver.executeScript(`return ${expression}`),
+    click: (xpath) => driver.findElement(By.xpath(xpath)).click(),
+    type: (text) => driver.switchTo().activeElement().sendKeys(text.replaceAll("\n", "\uE007")),
+    close: () => driver.quit().finally(() => service.kill()),
+  };
+}
+
+export const drivers = {
+  Chromium: async () => puppeteerTab(await launch()),
+  Firefox: async () =>
+    puppeteerTab(
+      await puppeteer.launch({ browser: "firefox", executablePath: "/usr/bin/firefox-esr", timeout: 0 }),
+    ),
+  WebKit: webkitTab,
+};
