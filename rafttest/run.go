@@ -153,6 +153,9 @@ func runSingleSeed(t *testing.T, start Start, seed uint64, s settings) {
 		return
 	}
 
+	if reason := blameTimers(run, unexplored); reason != "" {
+		t.Fatal("This Raft could not be tested.", reason)
+	}
 	reportFailure(t, run)
 }
 

@@ -121,10 +121,8 @@ func (s *seedSearch) run() {
 			untestable = c.Cause.Reason // it names the follow-up, if that is what has no verdict
 		}
 	}
-	if found != nil && found.Finding.Property == trace.Liveness && s.rebuildFailure != "" {
-		untestable = fmt.Sprintf("Seed %d makes no progress, but its timers are more exact than real ones, because %s",
-			found.Seed, s.rebuildFailure)
-		found = nil
+	if reason := blameTimers(found, s.rebuildFailure); reason != "" {
+		found, untestable = nil, reason
 	}
 	s.writeJSON(found, untestable)
 
@@ -217,6 +215,10 @@ func (s *seedSearch) findFailure() *trace.Run {
 	if s.hasViolation() {
 		s.warnings = nil
 		run := s.suite.Conclude().Cause.run
+		if blameTimers(run, s.rebuildFailure) != "" {
+			return run
+		}
+
 		// The log of a test is lost if it is interrupted, unlike its standard output.
 		fmt.Printf("%s: seed %d fails. %s. Shrinking, with a budget of %v.\n",
 			s.t.Name(), run.Seed, explain.Headline(run.Finding), maxShrinkTime)
@@ -318,7 +320,7 @@ func (s *seedSearch) inspect(run *trace.Run, deadline time.Time) *trace.Run {
 		if time.Since(began) > maxInspectionTime || (i >= minInspections && time.Now().After(deadline)) {
 			break
 		}
-		if again := s.rerun(run, newFailure(run).Selection(), true); again != nil && sameFinding(run, again) {
+		if again := s.rerun(run, newFailure(run).Selection(), true); again != nil && isSameFailure(run, again) {
 			again.Unrepeatable, again.ShrinkingStopped = run.Unrepeatable, run.ShrinkingStopped
 			again.PlannedFaults = run.PlannedFaults
 			return again
@@ -328,6 +330,21 @@ func (s *seedSearch) inspect(run *trace.Run, deadline time.Time) *trace.Run {
 }
 
 func sameFinding(a, b *trace.Run) bool { return a.Finding.Property == b.Finding.Property }
+
+// isSameFailure also tells panics apart, so that one of the inspector does not replace that of the program.
+func isSameFailure(a, b *trace.Run) bool {
+	return sameFinding(a, b) &&
+		(a.Finding.Property != trace.NoPanic || slices.Equal(a.Finding.Last().Code, b.Finding.Last().Code))
+}
+
+// blameTimers says why the finding of a run is no verdict, or returns "". Only the rebuilt test has realistic timers.
+func blameTimers(run *trace.Run, rebuildFailure string) string {
+	if run == nil || run.Finding.Property != trace.Liveness || rebuildFailure == "" {
+		return ""
+	}
+	return fmt.Sprintf("Seed %d makes no progress, but its timers are more exact than real ones, because %s",
+		run.Seed, rebuildFailure)
+}
 
 // plan returns the selected faults of a seed.
 func (s *settings) plan(seed uint64, only seedtest.Selection) faults.Plan {

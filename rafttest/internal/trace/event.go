@@ -94,7 +94,7 @@ type Entry struct {
 	Command     string
 }
 
-// Change is the difference between two readings of a variable. A value is empty if there was no such variable.
+// Change is the difference between two readings of a variable. A value is empty if it was not read.
 type Change struct {
 	Name, Old, New string
 	// Commands are those that a log has gained or lost.
@@ -105,7 +105,7 @@ func (c Change) String() string {
 	if c.Old == "" {
 		return c.Name + "=" + c.New
 	}
-	return c.Name + "=" + c.Old + "→" + cmp.Or(c.New, "none")
+	return c.Name + "=" + c.Old + "→" + cmp.Or(c.New, "unread")
 }
 
 // WithEntry returns a copy of e that points out the i-th entry of its request.
@@ -125,7 +125,7 @@ func (e *Event) String() string {
 	case e.Kind <= GoroutineEnded:
 		return fmt.Sprintf("goroutine %d of member %d %s", e.Goroutine, e.Member, phrases[e.Kind])
 	case e.Kind == Unanswered:
-		return fmt.Sprintf("member %d has not replied to %s since %s", e.Member, e.Value, FormatTime(e.Since))
+		return fmt.Sprintf("member %d has not replied to one %s, got at %s", e.Member, e.Value, FormatTime(e.Since))
 	case e.Kind == ClientReturned:
 		return fmt.Sprintf("client %s, called at %s", e.Value, FormatTime(e.Since))
 	default:
@@ -139,7 +139,7 @@ var phrases = map[Kind]string{
 	Blocked:        "waits or sleeps here:",
 	GoroutineEnded: "has ended",
 	ClientCalled:   "a call begins: client ",
-	AllFaultsEnded: "partitions and message loss end",
+	AllFaultsEnded: "partitions and random message loss end",
 	TimedOut:       "the test stops waiting for ",
 	Panicked:       "the program panics: ",
 	Exited:         "the process ends. Its last output is: ",
@@ -194,7 +194,7 @@ func (e *Event) formatMessage() string {
 var messageFormats = map[Kind]string{
 	RequestSent:    "member %d sends member %d %[3]s",
 	RequestArrived: "member %d gets member %d's %[3]s",
-	RequestLost:    "member %d does not get member %d's %[3]s",
+	RequestLost:    "member %d does not get one copy of member %d's %[3]s",
 	ReplySent:      "member %d replies %[4]s to member %[2]d's %s",
 	ReplyArrived:   "member %d gets member %d's reply %[4]s to %[3]s",
 	ReplyLost:      "member %d does not get member %d's reply %[4]s to %[3]s",

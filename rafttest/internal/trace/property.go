@@ -89,7 +89,7 @@ var Properties = map[Property]Definition{
 			"applied at its index.",
 	},
 	Liveness: {
-		Statement: "While a majority runs and no message is lost, a leader is elected, and all running members " +
+		Statement: "While a majority runs and can communicate, a leader is elected, and all running members " +
 			"apply new commands, even if old requests arrive again.",
 		UsualCauses: "A mutex is held during an RPC or a send on a channel. The election timer is not restarted, or " +
 			"is reset by rejected requests. nextIndex is stuck at a rejection or a snapshot. The goroutine " +
@@ -144,7 +144,7 @@ var Properties = map[Property]Definition{
 	LeaderCommit: {
 		IsRule: true,
 		Statement: "A leader commits only up to an entry of its own term that a majority has acknowledged (see " +
-			"also Figure 8). The events include each follower's highest acknowledgment in that term.",
+			"also Figure 8). The events include each follower's highest confirmed AppendEntries of that term.",
 		UsualCauses: "The term of the entry is not checked. matchIndex is set from the log instead of the request, " +
 			"by a reply of an earlier term, or not reset after an election.",
 	},
