@@ -32,6 +32,9 @@ func formatValue(v reflect.Value, withNames bool) string {
 				parts = append(parts, formatValue(value, false))
 			}
 		}
+		if len(parts) == 0 && !v.IsZero() {
+			return "{…}" // such as a time.Time
+		}
 		return "{" + strings.Join(parts, " ") + "}"
 	case reflect.Slice:
 		if v.Type().Elem().Kind() == reflect.Uint8 {

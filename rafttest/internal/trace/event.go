@@ -159,7 +159,7 @@ func (e *Event) formatAction() string {
 	case Paused:
 		return "has a goroutine paused until " + FormatTime(e.Until)
 	case Proposed:
-		return fmt.Sprintf("gets the command %q, and returns index %d, term %d and true", x.Command, x.Index, x.Term)
+		return fmt.Sprintf("answers the command %q with index %d, term %d and true", x.Command, x.Index, x.Term)
 	case ClaimedLeadership:
 		return fmt.Sprintf("is asked for its state, and returns term %d and true", x.Term)
 	case Applied:
