@@ -25,7 +25,8 @@ func play(p *protocol.Play) (*protocol.Played, error) {
 		return nil, err
 	}
 
-	result := &protocol.Played{Position: *position, Link: (&link.Link{Scenario: run}).String(), End: int64(run.Length())}
+	shared := &link.Link{Scenario: run}
+	result := &protocol.Played{Position: *position, Link: shared.String(), End: int64(run.Length())}
 	if len(position.Goals) > 0 && !slices.ContainsFunc(position.Goals, func(g view.Goal) bool { return !g.Reached }) {
 		r := homework.Check(task, run, nil)
 		result.Grade = &protocol.Grade{Earned: r.Earned, Reason: r.Reason}
