@@ -41,7 +41,7 @@ var guides = []guide{
 	etcdClientsGuide,
 	{
 		page: "teach/your-raft.md", file: "castaway_test.go", hasRaft: true,
-		command: "go test -v -run Castaway .", want: "The evidence shows: " + mistake,
+		command: "go test -v -run Castaway .", want: "holds that mutex, which it has locked here",
 	},
 	{page: "test/state-machines.md", file: "votes_test.go", command: "go test", want: "PASS\nok"},
 	{page: "install.md", file: "main.go", command: "go run .", want: "linearizable (1 operation"},
@@ -132,13 +132,13 @@ func (g guide) run(t *testing.T, user shell) {
 func grade(t *testing.T, env []string, marker string) {
 	user := shell{t.TempDir(), env}
 	writeRaft(t, filepath.Join(user.dir, "submissions", "ann"))
-	if got := user.succeed(t, codeBlock(t, "teach/grading.md", "sh", marker)); !strings.Contains(got, mistake) {
-		t.Errorf("want %q in the output:\n%s", mistake, got)
+	if got := user.succeed(t, codeBlock(t, "teach/grading.md", "sh", marker)); !strings.Contains(got, verdict) {
+		t.Errorf("want %q in the output:\n%s", verdict, got)
 	}
 }
 
-// mistake is the bug in the Raft of writeRaft. The first run finds it.
-const mistake = "the lock is held during an RPC"
+// verdict is the grade of the Raft of writeRaft, which holds its lock during an RPC. The first run finds that.
+const verdict = "ann: failed: Liveness"
 
 // writeRaft writes a student's module to dir.
 func writeRaft(t *testing.T, dir string) {
