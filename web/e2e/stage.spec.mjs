@@ -205,6 +205,7 @@ test("stage: a message is duplicated, delayed, delivered", async ({ page, p }) =
 test("stage: a press on a moving message pauses and opens its menu", async ({ page, p }) => {
   await p.open();
   const id = await stepUntilInFlight(p);
+  await p.speed("1/10"); // faster messages are only dots
   await p.play();
   await openMessage(page, id);
   await expect(p.playButton()).toHaveText("Play");

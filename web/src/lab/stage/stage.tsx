@@ -47,7 +47,7 @@ const fastSpeed = 1 / 5;
 
 /** Returns the frame to draw. In fast playback, a new role shows at once, and other text at a readable rate. */
 function useStageFrame(player: Player, isFast: boolean): Frame {
-  useFrameSelector(player, ({ members }) => members.map((m) => m.role).join());
+  useFrameSelector(player, ({ members }) => members.map((m) => m.role + m.kind).join());
   const throttled = useDiagramFrame(player, "time");
   return isFast ? throttled : latestFrame(player).value;
 }
