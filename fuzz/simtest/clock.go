@@ -35,7 +35,7 @@ type clockTask struct {
 	ResultFile string
 }
 
-var crashLine = regexp.MustCompile(`(?m)^(fatal error|panic): .*`)
+var crashLine = regexp.MustCompile(`(?m)^(fatal error|panic): .+`)
 
 // auditClockInChild returns the result of auditClock in a child process. If there is none, it sets r.clockGap.
 func (r *runner) auditClockInChild(t *testing.T, seed uint64, script []step) (finding, detail string) {
@@ -96,9 +96,16 @@ func (a *auditor) auditClock(t *testing.T, script []step) (finding, detail strin
 	bubbled.enclose = func(execute func()) {
 		isFinished := false
 		defer func() {
-			// synctest panics if goroutines remain, but a machine has no method that could stop them.
-			if isFinished && recover() != nil {
+			switch deadlock := recover(); {
+			case deadlock == nil:
+			case isFinished:
+				// synctest panics if goroutines remain, but a machine has no method that could stop them.
 				bubbled.hasGoroutines = true
+			default:
+				// The machine waits for a goroutine outside the bubble, whose response is a fatal error. A panic at
+				// the same moment can deadlock Go's runtime, so exit without one.
+				fmt.Fprintln(os.Stderr, "\npanic:", deadlock)
+				os.Exit(2)
 			}
 		}()
 

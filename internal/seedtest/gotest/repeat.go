@@ -1,6 +1,7 @@
 package gotest
 
 import (
+	"context"
 	"errors"
 	"flag"
 	"fmt"
@@ -37,9 +38,22 @@ func Command(test string, flags ...string) string {
 // this process and the given flags. A timeout of 0 means no limit.
 func Reexec(test string, timeout time.Duration, flags ...string) *exec.Cmd {
 	args := []string{"-test.run=" + runPattern(test), "-test.count=1", "-test.timeout=" + timeout.String()}
-	cmd := exec.Command(os.Args[0], append(args, inheritFlags(flags)...)...) //nolint:gosec // this test binary
+	args = append(args, inheritFlags(flags)...)
+	cmd := exec.CommandContext(killAfter(timeout), os.Args[0], args...) //nolint:gosec // this test binary
 	cmd.Env = os.Environ()
 	return cmd
+}
+
+// killAfter returns a context that ends when a child has had the time to report its own timeout. The child's timer is
+// not enough: if one goroutine panics while another has a fatal error, Go's runtime can deadlock, and no timer fires.
+func killAfter(timeout time.Duration) context.Context {
+	const reportTime = 30 * time.Second
+	if timeout == 0 {
+		return context.Background()
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	time.AfterFunc(timeout+reportTime, cancel)
+	return ctx
 }
 
 // calls is the set of the results of IdentifyCall in the tests that are running.
