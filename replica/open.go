@@ -27,6 +27,8 @@ type DiskContents struct {
 type OpenReport struct {
 	// Records is the sequence number of the last WAL record that was recovered.
 	Records uint64
+	// Last is the index of the last entry that those records contain.
+	Last raft.Index
 	// Torn is set if the WAL ends in a torn write. The caller must durably truncate the WAL at End before appending.
 	Torn bool
 	End  wal.LogEnd
@@ -37,6 +39,13 @@ type OpenReport struct {
 	Lost raft.Position
 	// SnapshotErr says why the snapshot can't be read, nil if it can.
 	SnapshotErr error
+}
+
+// ReportLog returns the part of an OpenReport that depends only on the log.
+func ReportLog(log *wal.Recovery) OpenReport {
+	return OpenReport{
+		Records: log.Writer.Number(), Last: log.Writer.Last(), Torn: log.Torn, End: log.End, Loss: log.Loss, Lost: log.Lost,
+	}
 }
 
 // Open starts a member from its disk. Every start is a new incarnation. The caller must call
@@ -61,7 +70,7 @@ func Open(config Config, contents DiskContents) (*Replica, OpenReport, error) {
 		config: config, id: config.Raft.ID, incarnation: log.Incarnation + 1, machine: machine.New(config.Machine),
 		disk: diskState{writer: log.Writer, durable: log.Writer.Number()},
 	}
-	report := OpenReport{Records: log.Writer.Number(), Torn: log.Torn, End: log.End, Loss: log.Loss, Lost: log.Lost}
+	report := ReportLog(log)
 	if err := r.restore(log, contents, &report); err != nil {
 		return nil, OpenReport{}, fmt.Errorf("replica: %w", err)
 	}

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
+	"syscall"
 
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
@@ -35,6 +35,37 @@ func asDamagedError(dir string, log files.Log, err error) error {
 	return err
 }
 
+// checkSmallFiles returns the identity of a directory, which is zero if it is new. It returns a *DamagedError unless
+// the marker and the identity are as a node may have left them beside log. Only then can findDamage trust the marker.
+func checkSmallFiles(dir string, log *files.Log) (Identity, error) {
+	identity, identityErr := readIdentity(dir)
+	hasData := log.NewestVolume > 0 || len(log.Snapshots) > 0
+	for _, f := range []struct {
+		name, purpose string
+		err           error
+		// isRequired is set if there is a file that is written after this one.
+		isRequired bool
+	}{
+		{files.MarkerFile, "records where the log ended", log.MarkerErr, hasData || !errors.Is(identityErr, fs.ErrNotExist)},
+		{files.IdentityFile, "holds the cluster and member IDs", identityErr, hasData},
+	} {
+		file := fmt.Sprintf("%s, which %s,", filepath.Join(dir, f.name), f.purpose)
+		switch isMissing := errors.Is(f.err, fs.ErrNotExist); {
+		case isMissing && f.isRequired:
+			return Identity{}, &DamagedError{dir, file + " is missing"}
+		case errors.Is(f.err, files.ErrChecksum), errors.Is(f.err, syscall.EIO):
+			return Identity{}, &DamagedError{dir, file + " can't be read"}
+		case f.err != nil && !isMissing:
+			return Identity{}, f.err
+		}
+	}
+
+	if log.Marker.Volume != 0 && log.Marker.Volume < log.NewestVolume {
+		return Identity{}, &DamagedError{dir, filepath.Join(dir, files.MarkerFile) + " is older than the log"}
+	}
+	return identity, nil
+}
+
 // findDamage returns a *DamagedError if synced data is missing from a directory.
 func findDamage(dir string, log files.Log, found replica.OpenReport) error {
 	if x := found.Loss; x != nil {
@@ -46,24 +77,21 @@ func findDamage(dir string, log files.Log, found replica.OpenReport) error {
 		return &DamagedError{dir, fmt.Sprintf("the snapshot on which the log depends: %v", found.SnapshotErr)}
 	}
 
-	// Only complete snapshots have names of this form.
-	snapshots, _ := fs.Glob(os.DirFS(filepath.Join(dir, "snapshot")), "*-*-*")
-	if dir != "" && found.Records == 0 && len(snapshots) > 0 {
-		return &DamagedError{dir, "it has the snapshot " + snapshots[0] + ", but no log"}
-	}
-
-	synced, err := readSyncMarker(dir)
-	if err != nil {
-		return err
-	}
-	if found.Records < synced {
+	if found.Records < log.Marker.Record {
 		return &DamagedError{dir, fmt.Sprintf(
 			"its log was synced up to record %d, and is intact only up to record %d%s",
-			synced, found.Records, formatLogEnd(log, found.End))}
+			log.Marker.Record, found.Records, formatLogEnd(log, found.End))}
 	}
 	if found.Torn && !files.IsTorn(log.Segments, found.End) {
 		return &DamagedError{dir, fmt.Sprintf("record %d was written to its end, and then damaged%s",
 			found.Records+1, formatLogEnd(log, found.End))}
+	}
+
+	for _, name := range log.Snapshots {
+		if s, ok := parseSnapshotName(name); ok && s.Last.Index > found.Last {
+			return &DamagedError{dir, fmt.Sprintf("the snapshot %s includes entry %d, but the log ends with entry %d",
+				name, s.Last.Index, found.Last)}
+		}
 	}
 	return nil
 }

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
 // After any bit flip or truncation in a data directory, either all acknowledged data is present or the damage is
@@ -71,11 +73,11 @@ func crashImage(t *testing.T, n *Node, noted bool) string {
 	t.Helper()
 	for noted {
 		log, err := recoverLog(n.config.Dir)
-		synced, err2 := readSyncMarker(n.config.Dir)
+		found, err2 := n.storage.(*files.Dir).ReadLog()
 		if err := errors.Join(err, err2); err != nil {
 			t.Fatal(err)
 		}
-		noted = synced < log.Writer.Number()
+		noted = found.Marker.Record < log.Writer.Number()
 		time.Sleep(time.Millisecond)
 	}
 
@@ -98,12 +100,12 @@ func crashImage(t *testing.T, n *Node, noted bool) string {
 func damageAll(t *testing.T, dir string, check func(what string, truncated bool)) {
 	t.Helper()
 	for _, pattern := range []string{"*.json", "log/*/*", "snapshot/*"} {
-		files, err := filepath.Glob(filepath.Join(dir, pattern))
+		paths, err := filepath.Glob(filepath.Join(dir, pattern))
 		if err != nil {
 			t.Fatal(err)
 		}
 
-		for _, file := range files {
+		for _, file := range paths {
 			whole, err := os.ReadFile(file)
 			if err != nil {
 				t.Fatal(err)

@@ -23,11 +23,14 @@
 //
 // [Open] returns a [DamagedError] if acknowledged data is missing. Every log record has a checksum and says how far the
 // log was synced, and the file synced.json says that for the end of the log, at most a second late. A torn last write,
-// which ends within a record or has sectors of zeros, is not damage, and is removed.
+// which ends within a record or has sectors of zeros, is not damage, and is removed. The files vouch for each other, so
+// Open also refuses if synced.json or identity.json is missing, if synced.json is older than the newest volume of the
+// log, or if a snapshot is ahead of the log.
 //
-// In two cases these can't be told apart. A log that was truncated or zeroed after a crash looks torn, so the writes of
-// the last second can be lost silently. And a file system that exposes old data in place of an unfinished write, such
-// as ext4 with data=writeback, makes a torn write look like damage.
+// A loss goes unnoticed only if the directory is empty, or looks as it did at an earlier moment. So if the log is
+// truncated or zeroed after a crash, the writes of the last second can be lost silently. Conversely, a file system that
+// exposes old data in place of an unfinished write, such as ext4 with data=writeback, makes a torn write look like
+// damage.
 //
 // The free space is known only on Linux, macOS and FreeBSD, and under Node. Elsewhere, a full disk stops the node, so
 // set [Limits.Quota] well below the size of the disk.

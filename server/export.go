@@ -14,6 +14,12 @@ import (
 // ErrNotNew is returned by Import if the store already has keys, a history, leases or users.
 var ErrNotNew = errors.New("a snapshot can only be imported into a new store, and this one has been written to")
 
+// ErrRevisionTooHigh is returned by Import and Restore for a revision that no real store reaches.
+var ErrRevisionTooHigh = errors.New("a revision above 2^52 leaves too little room for writes")
+
+// maxImportedRevision is half of the range in which JavaScript's numbers are exact.
+const maxImportedRevision = 1 << 52
+
 // Export writes the keys, their history, the leases and the users at one revision, for Import and castaway restore.
 // Unlike a snapshot in etcd's format, this also works in WebAssembly. With authentication, the caller must be root.
 func (n *Node) Export(ctx context.Context, w io.Writer) error {
@@ -24,24 +30,43 @@ func (n *Node) Export(ctx context.Context, w io.Writer) error {
 	if err := new(state.Auth()).RequireRoot(Caller(ctx)); err != nil {
 		return err
 	}
-
-	// The alarms concern this member and its disk, not the one that the data moves to.
-	for _, a := range state.Alarms() {
-		_, _ = state.Apply(0, kv.AlarmRequest{Action: kv.DisarmAlarm, Member: a.Member, Alarm: a.Alarm}) // can't fail
-	}
 	return state.Save(w)
 }
 
+// prepareImport makes a state from elsewhere fit to be written to, after bump has been added to its revision.
+func prepareImport(state *machine.Machine, bump kv.Revision) error {
+	if revision := state.Store().Revision(); revision > maxImportedRevision-bump {
+		return fmt.Errorf("the store would begin at revision %d: %w", uint64(revision)+uint64(bump), ErrRevisionTooHigh)
+	}
+	if revision := new(state.Auth()).Revision(); revision > maxImportedRevision {
+		return fmt.Errorf("the users and roles are at revision %d: %w", revision, ErrRevisionTooHigh)
+	}
+
+	// The alarms concern the member and the disk that the state comes from.
+	for _, a := range state.Alarms() {
+		_, _ = state.Apply(0, kv.AlarmRequest{Action: kv.DisarmAlarm, Member: a.Member, Alarm: a.Alarm}) // can't fail
+	}
+	return nil
+}
+
 // Import fills a new store from the output of Export. It is atomic, and other writes wait for it. Leases start with
-// their full TTL. It fails beyond the quota, and with ErrNotNew, kv.ErrNoSpace, mvcc.ErrDamaged or an error of r. If
-// the disk fails or times out, the node stops, and the next start has either all of the snapshot or nothing.
-func (n *Node) Import(r io.Reader) error {
+// their full TTL. If the export has authentication enabled, the caller must be root in it, or have full access.
+//
+// Import fails beyond the quota, and with ErrNotNew, ErrRevisionTooHigh, kv.ErrNoSpace, mvcc.ErrDamaged or an error of
+// r. If the disk fails or times out, the node stops, and the next start has either all of the snapshot or nothing.
+func (n *Node) Import(ctx context.Context, r io.Reader) error {
 	state := machine.New(n.replicaConfig().Machine)
 	if err := state.Restore(r); err != nil {
 		return fmt.Errorf("this is not a complete export (a snapshot of etcd needs castaway restore): %w", err)
 	}
+	if err := new(state.Auth()).RequireRoot(Caller(ctx)); err != nil {
+		return fmt.Errorf("the export has authentication enabled, which would lock you out; use castaway restore: %w", err)
+	}
+	if err := prepareImport(state, 0); err != nil {
+		return err
+	}
 
-	ctx := context.Background()
+	ctx = context.WithoutCancel(ctx) // an import that has begun can only be ended by stopping the node
 	if err := n.lockWhen(ctx, func() bool { return n.snapshot.isIdle() && len(n.waiting) == 0 }); err != nil {
 		return err
 	}

@@ -2,10 +2,8 @@ package server
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"hash/crc32"
-	"io/fs"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -35,50 +33,31 @@ func (i Identity) checksum() uint32 {
 	return crc32.ChecksumIEEE(fmt.Appendf(nil, "%x %x", i.Cluster, i.Member))
 }
 
-func (s savedIdentity) isIntact() bool { return s.Checksum == s.checksum() }
-
-// readIdentity reads the identity of a data directory. The error matches fs.ErrNotExist if it has none yet.
+// readIdentity reads the identity of a data directory. The error matches fs.ErrNotExist if it has none.
 func readIdentity(dir string) (Identity, error) {
+	data, err := os.ReadFile(filepath.Join(dir, files.IdentityFile))
+	if err != nil {
+		return Identity{}, err
+	}
+
 	var saved savedIdentity
-	err := readChecked(dir, files.IdentityFile, "holds the cluster and member IDs", &saved)
-	return saved.Identity, err
-}
-
-// loadIdentity reads the cluster and member IDs stored in dir. If there are none, it generates them and writes them to
-// dst.
-func loadIdentity(dir string, dst storage) (Identity, error) {
-	i, err := readIdentity(dir)
-	if !errors.Is(err, fs.ErrNotExist) {
-		return i, err
+	if json.Unmarshal(data, &saved) != nil || saved.Checksum != saved.checksum() {
+		return Identity{}, files.ErrChecksum
 	}
-
-	i = newIdentity()
-	return i, writeIdentity(dst, i)
+	return saved.Identity, nil
 }
 
-// writeIdentity persists the cluster and member IDs, with a checksum, in the data directory's identity.json.
+// writeIdentity persists the cluster and member IDs in files.IdentityFile.
 func writeIdentity(to storage, i Identity) error {
-	return writeJSON(to, files.IdentityFile, savedIdentity{i, i.checksum()})
+	data, _ := json.Marshal(savedIdentity{i, i.checksum()}) // can't fail
+	return to.WriteFile(files.IdentityFile, append(data, '\n'))
 }
 
-// readChecked reads a JSON file with a checksum. purpose describes the file in a *DamagedError.
-func readChecked(dir, name, purpose string, content interface{ isIntact() bool }) error {
-	path := filepath.Join(dir, name)
-	data, err := os.ReadFile(path)
-	if err != nil {
+// initialize writes the first files of a new directory, whose log must reach the given record. checkSmallFiles relies
+// on their order: the marker, the identity, and then the rest.
+func initialize(dir storage, i Identity, record uint64) error {
+	if err := dir.Mark(record); err != nil {
 		return err
 	}
-
-	if json.Unmarshal(data, content) != nil || !content.isIntact() {
-		return &DamagedError{dir, fmt.Sprintf("%s, which %s, can't be read", path, purpose)}
-	}
-	return nil
-}
-
-func writeJSON(to storage, name string, content any) error {
-	data, err := json.Marshal(content)
-	if err != nil {
-		return err
-	}
-	return to.WriteFile(name, append(data, '\n'))
+	return writeIdentity(dir, i)
 }

@@ -136,17 +136,25 @@ func (n *Node) open() (logFiles int, err error) {
 		return 0, err
 	}
 
-	if n.config.Dir == "" {
-		n.identity = newIdentity()
-	} else if n.identity, err = loadIdentity(n.config.Dir, n.storage); err != nil {
-		return 0, err
-	}
-
 	log, err := n.storage.Load()
 	if err != nil {
 		return 0, err
 	}
-	return len(log.Files), n.openReplica(log)
+
+	if n.config.Dir != "" {
+		if n.identity, err = checkSmallFiles(n.config.Dir, &log); err != nil {
+			return 0, err
+		}
+	}
+	isNew := n.identity == Identity{}
+	if isNew {
+		n.identity = newIdentity()
+	}
+
+	if err := n.openReplica(log); err != nil || !isNew {
+		return len(log.Files), err
+	}
+	return 0, initialize(n.storage, n.identity, 0)
 }
 
 // openReplica recovers the replica from its log.
@@ -173,9 +181,7 @@ func (n *Node) openReplica(log files.Log) error {
 	n.freeBytes.Store(math.MaxInt64) // until the first sync
 
 	// A crash can leave a snapshot that the log does not refer to. If it was being imported, a repair must not use it.
-	// One beyond the end of the log stays, because it may be the only copy of what it contains.
-	beyondLog := raft.Snapshot{Last: raft.Position{Index: r.Node().Last().Index + 1}}
-	return n.storage.RemoveSnapshots(snapshotName(&beyondLog), n.snapshotNames()...)
+	return removeSnapshotsUpTo(n.storage, report.Last, n.snapshotNames()...)
 }
 
 // mergeLogFiles replaces the log by a snapshot if it has more files than the size of the data explains. Each start adds

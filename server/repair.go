@@ -40,6 +40,8 @@ type RepairPlan struct {
 	writer wal.Writer
 	// corrected holds the corrected snapshots, by name.
 	corrected map[string][]byte
+	// newestSnapshot is the highest index of any snapshot, usable or not.
+	newestSnapshot raft.Index
 }
 
 // PlanRepair determines what can be salvaged from a data directory, without modifying it. It returns nil if the
@@ -72,7 +74,8 @@ func (r *RepairPlan) plan(path string) error {
 		return err
 	}
 
-	number, _ := readSyncMarker(path) // if it is unreadable, rely on the record numbers in the log
+	// If the marker is unreadable, rely on the numbers in the log.
+	number := max(log.Marker.Record, log.NewestVolume)
 	// A file of the log is named after the number of its first record.
 	if n := len(log.Files); n > 0 {
 		first, err := strconv.ParseUint(filepath.Base(log.Files[n-1]), 10, 64)
@@ -86,7 +89,7 @@ func (r *RepairPlan) plan(path string) error {
 	if err != nil {
 		return err
 	}
-	snapshots, err := r.usableSnapshots(path)
+	snapshots, err := r.usableSnapshots(path, log.Snapshots)
 	if err != nil {
 		return err
 	}
@@ -142,19 +145,15 @@ func longestPrefix(snapshots []raft.Snapshot, entries []raft.Entry) (best raft.B
 }
 
 // usableSnapshots returns the snapshots of a directory that are intact or can be corrected.
-func (r *RepairPlan) usableSnapshots(path string) (usable []raft.Snapshot, err error) {
-	entries, err := os.ReadDir(filepath.Join(path, "snapshot"))
-	if err != nil {
-		return nil, err
-	}
-	for _, entry := range entries {
-		var s raft.Snapshot
-		// The format is that of snapshotName.
-		if _, err := fmt.Sscanf(entry.Name(), "%x-%x-%x", &s.Last.Index, &s.Last.Term, &s.Checksum); err != nil {
+func (r *RepairPlan) usableSnapshots(path string, names []string) (usable []raft.Snapshot, err error) {
+	for _, name := range names {
+		s, ok := parseSnapshotName(name)
+		if !ok {
 			continue
 		}
+		r.newestSnapshot = max(r.newestSnapshot, s.Last.Index)
 
-		data, err := os.ReadFile(filepath.Join(path, "snapshot", entry.Name()))
+		data, err := os.ReadFile(filepath.Join(path, "snapshot", name))
 		if err != nil && !errors.Is(err, syscall.EIO) {
 			return nil, err
 		}
@@ -163,7 +162,7 @@ func (r *RepairPlan) usableSnapshots(path string) (usable []raft.Snapshot, err e
 			if !replica.RepairSnapshot(&s, data) {
 				continue
 			}
-			r.corrected[entry.Name()] = data
+			r.corrected[name] = data
 		}
 		usable = append(usable, s)
 	}
@@ -212,7 +211,7 @@ func (r *RepairPlan) Apply() error {
 		return err
 	}
 
-	if err := writeSyncMarker(r.dir, base.Number); err != nil {
+	if err := r.dir.Mark(base.Number); err != nil {
 		return err
 	}
 	if _, err := readIdentity(r.Damage.Dir); err != nil {
@@ -221,6 +220,10 @@ func (r *RepairPlan) Apply() error {
 		}
 	}
 
+	// A snapshot that is ahead of the new log would still count as damage.
+	if err := removeSnapshotsUpTo(r.dir, r.newestSnapshot, snapshotName(&r.base.Snapshot)); err != nil {
+		return err
+	}
 	return r.dir.Trim(base.Number)
 }
 

@@ -21,8 +21,13 @@ import (
 var ErrNotEmpty = errors.New("the directory is not empty, and nothing was changed")
 
 // Restore creates a data directory at path that contains state, with new cluster and member IDs. bump is added to the
-// revision; see replica.Backup. The directory must be empty or absent. If Restore fails midway, Open rejects it.
+// revision; see replica.Backup. It returns ErrRevisionTooHigh, and ErrNotEmpty unless the directory is empty or absent.
+// If Restore fails midway, Open rejects the directory.
 func Restore(path string, state *machine.Machine, bump kv.Revision) error {
+	if err := prepareImport(state, bump); err != nil {
+		return err
+	}
+
 	entries, err := os.ReadDir(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -49,10 +54,10 @@ func restore(dst storage, state *machine.Machine, revisionBump kv.Revision) erro
 		return err
 	}
 
-	// Record in synced.json that the WAL has two records before writing them, so that an interrupted restore leaves a
-	// directory that looks damaged rather than empty.
+	// The marker demands the two records before they exist, so that an interrupted restore leaves a directory that
+	// looks damaged rather than empty.
 	const records = 2
-	if err := writeSyncMarker(dst, records); err != nil {
+	if err := initialize(dst, newIdentity(), records); err != nil {
 		return err
 	}
 

@@ -144,6 +144,9 @@ func (n *Node) saveSnapshot(s *replica.SnapshotJob) {
 	n.workers.Go(func() {
 		var taken raft.Snapshot
 		err := n.storage.SaveSnapshot(func(w io.Writer) (string, error) {
+			if err := n.syncIfDeferred(); err != nil { // a snapshot that is ahead of the log counts as damage
+				return "", err
+			}
 			size, checksum, err := s.Encode(&snapshotWriter{node: n, to: w})
 			taken = raft.Snapshot{Last: s.Last, Size: size, Checksum: checksum}
 			return snapshotName(&taken), err

@@ -21,6 +21,7 @@ type storage interface {
 	Truncate(wal.LogEnd) error
 	Append([]wal.Encoded) error
 	Sync() error
+	Mark(record uint64) error
 	Trim(number uint64) error
 	SaveSnapshot(save func(io.Writer) (name string, err error)) error
 	OpenSnapshot(name string) (*os.File, error)
@@ -39,6 +40,7 @@ func (nopStorage) Load() (files.Log, error)                { return files.Log{},
 func (nopStorage) Truncate(wal.LogEnd) error               { return nil }
 func (nopStorage) Append([]wal.Encoded) error              { return nil }
 func (nopStorage) Sync() error                             { return nil }
+func (nopStorage) Mark(uint64) error                       { return nil }
 func (nopStorage) Trim(uint64) error                       { return nil }
 func (nopStorage) OpenSnapshot(string) (*os.File, error)   { return nil, os.ErrNotExist }
 func (nopStorage) RemoveSnapshots(string, ...string) error { return nil }
@@ -54,6 +56,18 @@ func (nopStorage) SaveSnapshot(save func(io.Writer) (string, error)) error {
 // snapshotName is the name of a snapshot's file.
 func snapshotName(s *raft.Snapshot) string {
 	return fmt.Sprintf("%016x-%016x-%016x", uint64(s.Last.Index), uint64(s.Last.Term), s.Checksum)
+}
+
+// parseSnapshotName is the inverse of snapshotName. The result has no size.
+func parseSnapshotName(name string) (s raft.Snapshot, ok bool) {
+	_, err := fmt.Sscanf(name, "%x-%x-%x", &s.Last.Index, &s.Last.Term, &s.Checksum)
+	return s, err == nil && name == snapshotName(&s)
+}
+
+// removeSnapshotsUpTo removes the snapshots that end at or before index, except those with the given names.
+func removeSnapshotsUpTo(from storage, index raft.Index, keep ...string) error {
+	next := raft.Snapshot{Last: raft.Position{Index: index + 1}}
+	return from.RemoveSnapshots(snapshotName(&next), keep...)
 }
 
 // recoverReplica is replica.Open on a log and the snapshots of a storage. It leaves no file open, because Windows and
@@ -94,6 +108,9 @@ const maxStorageJobs = 4
 
 // slowJobTime is the duration from which a storage job is logged, as in etcd.
 const slowJobTime = time.Second
+
+// syncMarkerDelay is the longest time between a write and the update of files.MarkerFile.
+const syncMarkerDelay = time.Second
 
 // runStorage performs the storage jobs in order and reports each sync to the replica, until the node stops.
 func (n *Node) runStorage() {
@@ -168,10 +185,8 @@ func (n *Node) supervise(watchdog *time.Timer, job func() error) bool {
 // perform executes j: it either appends and syncs WAL records, or deletes obsolete records and snapshots.
 func (n *Node) perform(j storageJob) error {
 	if j.trim > 0 {
-		if n.config.NoSync { // even with NoSync, sync the checkpoint before deleting the records that it replaces
-			if err := n.storage.Sync(); err != nil {
-				return err
-			}
+		if err := n.syncIfDeferred(); err != nil {
+			return err
 		}
 		if err := n.storage.Trim(j.trim); err != nil {
 			return err
@@ -197,6 +212,27 @@ func (n *Node) perform(j storageJob) error {
 	}
 	n.lastSynced = j.records[len(j.records)-1].Number
 	return nil
+}
+
+// updateSyncMarker notes in files.MarkerFile how far the log was synced, if that has changed.
+func (n *Node) updateSyncMarker() error {
+	if n.lastMarked == n.lastSynced || n.storage.Free() < minFreeToShrink { // an older marker is still a lower bound
+		return nil
+	}
+
+	if err := n.syncIfDeferred(); err != nil {
+		return err
+	}
+	n.lastMarked = n.lastSynced
+	return n.storage.Mark(n.lastSynced)
+}
+
+// syncIfDeferred makes the log durable even with Config.NoSync, before another file comes to depend on it.
+func (n *Node) syncIfDeferred() error {
+	if !n.config.NoSync {
+		return nil
+	}
+	return n.storage.Sync()
 }
 
 // complete records that j was performed. The caller must hold n.mu.

@@ -41,9 +41,6 @@ type Report struct {
 func Verify(dir string) (Report, error) {
 	var r Report
 	log, err := files.Read(dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return r, fmt.Errorf("server: %s is not a data directory of castaway: %w", dir, err)
-	}
 	if errors.Is(err, syscall.EIO) {
 		return r, &DamagedError{dir, err.Error()}
 	}
@@ -51,17 +48,19 @@ func Verify(dir string) (Report, error) {
 		return r, err
 	}
 
+	identity, err := checkSmallFiles(dir, &log)
+	if err != nil {
+		return r, err
+	}
 	recovered, err := wal.Recover(log.Segments, wal.StandardRules())
 	if err != nil {
 		return r, asDamagedError(dir, log, err)
 	}
-	if err := findDamage(dir, log, replica.OpenReport{
-		Records: recovered.Writer.Number(), Torn: recovered.Torn, End: recovered.End, Loss: recovered.Loss,
-	}); err != nil {
+	if err := findDamage(dir, log, replica.ReportLog(recovered)); err != nil {
 		return r, err
 	}
-	if _, err := readIdentity(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return r, err
+	if identity == (Identity{}) {
+		return r, fmt.Errorf("server: %s is not a data directory of castaway: %s: %w", dir, files.IdentityFile, fs.ErrNotExist)
 	}
 
 	for _, segment := range log.Segments {

@@ -33,6 +33,9 @@ type Writer struct {
 // Number returns the number of the last record.
 func (w *Writer) Number() uint64 { return w.number }
 
+// Last returns the index of the last entry of the Raft log.
+func (w *Writer) Last() raft.Index { return w.state.last.Index }
+
 // Synced tells the writer that all records up to recordNumber are durable. Later record headers carry that number.
 func (w *Writer) Synced(recordNumber uint64) { w.synced = max(w.synced, recordNumber) }
 

@@ -98,7 +98,7 @@ func (s *session) receive(id uint32, message []byte) {
 	case c.Kind == nodewire.Import:
 		s.maintain(id, func() error {
 			growMemory(int64(len(c.Snapshot)))
-			return s.node.Import(strings.NewReader(c.Snapshot))
+			return s.node.Import(context.Background(), strings.NewReader(c.Snapshot))
 		})
 	case c.Kind == nodewire.Close:
 		s.closeOnce.Do(func() { close(s.closing) })

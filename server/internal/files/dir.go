@@ -23,10 +23,10 @@ const (
 	fileMode = 0o600
 )
 
-// The small files in a directory, which are written with WriteFile.
+// The small files in a directory.
 const (
-	IdentityFile   = "identity.json"
-	SyncMarkerFile = "synced.json"
+	IdentityFile = "identity.json"
+	MarkerFile   = "synced.json"
 )
 
 // ballastFile holds disk space for the next start, which must write to the log even if the disk has filled up.
@@ -41,6 +41,8 @@ type Dir struct {
 	path string
 	lock dirLock
 	log  volumeLog
+	// marker is the content of MarkerFile.
+	marker Marker
 	// hasBallast is Options.Ballast.
 	hasBallast bool
 	// err is the first error of a write or a sync. It is permanent.
@@ -118,7 +120,7 @@ func (d *Dir) restrictAccess() {
 	entries, _ := os.ReadDir(d.path)
 	for _, e := range entries {
 		switch strings.TrimSuffix(e.Name(), partSuffix) {
-		case "log", "snapshot", "lock", ballastFile, IdentityFile, SyncMarkerFile, "lost+found":
+		case "log", "snapshot", "lock", ballastFile, IdentityFile, MarkerFile, "lost+found":
 		default: // something else uses the directory
 			roots = []string{d.logPath(), d.snapshotPath()}
 		}
@@ -203,14 +205,15 @@ func (d *Dir) Close() error {
 
 // WriteFile writes a small file in the directory, atomically and durably.
 func (d *Dir) WriteFile(name string, data []byte) error {
-	return d.mutate("writing "+name, func() error {
-		path := filepath.Join(d.path, name)
-		write := func() error { return os.WriteFile(path+partSuffix, data, fileMode) }
-		if err := d.step("write file", write); err != nil {
-			return err
-		}
-		return d.publish(path+partSuffix, path)
-	})
+	return d.mutate("writing "+name, func() error { return d.writeFile(name, data) })
+}
+
+func (d *Dir) writeFile(name string, data []byte) error {
+	path := filepath.Join(d.path, name)
+	if err := d.step("write file", func() error { return os.WriteFile(path+partSuffix, data, fileMode) }); err != nil {
+		return err
+	}
+	return d.publish(path+partSuffix, path)
 }
 
 // publish syncs the file at path, renames it to finalPath, and syncs the directory.

@@ -24,7 +24,7 @@ func TestIsTorn(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	after, err := readLog(m.dir.logPath())
+	after, err := m.dir.ReadLog()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -61,10 +61,11 @@ func listNumbered(path string) (names []string, err error) {
 // not, parts of them may exist only in the page cache. Load must not be called after Append.
 func (d *Dir) Load() (l Log, err error) {
 	err = d.mutate("loading the log", func() error {
-		if l, err = readLog(d.logPath()); err != nil {
+		if l, err = readLog(d.path); err != nil {
 			return err
 		}
 		d.log.loaded = l.Files
+		d.marker = l.Marker
 
 		if n := len(l.Files); n > 0 {
 			if err := d.step("rewrite", func() error { return rewrite(l.Files[n-1], l.Segments[n-1]) }); err != nil {
@@ -244,7 +245,13 @@ func (v *volumeLog) trackSize(r *wal.Encoded) {
 // replaces an existing volume of that name, which can't contain any records.
 func (d *Dir) startVolume(number uint64) error {
 	v := &d.log
+	if err := d.sync(); err != nil { // closing would not sync the names of new files, which the marker relies on
+		return err
+	}
 	if err := d.step("close", v.close); err != nil {
+		return err
+	}
+	if err := d.advanceMarker(Marker{Record: number - 1, Volume: number}); err != nil {
 		return err
 	}
 
@@ -320,36 +327,36 @@ func (v *volumeLog) releaseAllocated() (err error) {
 }
 
 // Sync makes all appended records durable.
-func (d *Dir) Sync() error {
-	return d.mutate("syncing the log", func() error {
-		v := &d.log
-		if v.current == nil {
-			return nil
-		}
-		// If no file was created since the last sync, no directory needs one.
-		if v.numFiles == v.numDurable {
-			return d.step("sync", func() error { return syncData(v.allocated) })
-		}
+func (d *Dir) Sync() error { return d.mutate("syncing the log", d.sync) }
 
-		if err := d.step("allocate", v.allocateNewest); err != nil {
-			return err
-		}
-		if err := d.step("sync", v.current.Sync); err != nil {
-			return err
-		}
-		// tidwall/wal does not sync the directory after it creates a file.
-		if err := d.stepOn("sync", syncDir, v.path); err != nil {
-			return err
-		}
-		// A negative count means that the volume's directory is new too.
-		if v.numDurable < 0 {
-			if err := d.stepOn("sync", syncDir, d.logPath()); err != nil {
-				return err
-			}
-		}
-		v.numDurable = v.numFiles
+func (d *Dir) sync() error {
+	v := &d.log
+	if v.current == nil {
 		return nil
-	})
+	}
+	// If no file was created since the last sync, no directory needs one.
+	if v.numFiles == v.numDurable {
+		return d.step("sync", func() error { return syncData(v.allocated) })
+	}
+
+	if err := d.step("allocate", v.allocateNewest); err != nil {
+		return err
+	}
+	if err := d.step("sync", v.current.Sync); err != nil {
+		return err
+	}
+	// tidwall/wal does not sync the directory after it creates a file.
+	if err := d.stepOn("sync", syncDir, v.path); err != nil {
+		return err
+	}
+	// A negative count means that the volume's directory is new too.
+	if v.numDurable < 0 {
+		if err := d.stepOn("sync", syncDir, d.logPath()); err != nil {
+			return err
+		}
+	}
+	v.numDurable = v.numFiles
+	return nil
 }
 
 // Trim removes the WAL directories that contain only records before recordNumber, which should identify a durable

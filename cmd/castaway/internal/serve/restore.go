@@ -80,9 +80,12 @@ func (o *restoreOptions) restore(file string, out io.Writer) error {
 	if err != nil {
 		return snapshotError(file, err)
 	}
-	if err := server.Restore(o.dataDir, state, kv.Revision(o.bump)); errors.Is(err, server.ErrNotEmpty) {
+	switch err := server.Restore(o.dataDir, state, kv.Revision(o.bump)); {
+	case errors.Is(err, server.ErrNotEmpty):
 		return fmt.Errorf("%w; choose another one with --data-dir", err)
-	} else if err != nil {
+	case errors.Is(err, server.ErrRevisionTooHigh):
+		return fmt.Errorf("%s: %w; check where the file comes from, and --bump-revision", file, err)
+	case err != nil:
 		return cli.Failure(err)
 	}
 

@@ -1,5 +1,6 @@
 import type { Browser, Page } from "puppeteer-core";
 import { afterAll, afterEach, beforeAll, describe, expect, inject, test } from "vitest";
+import { checkAnyLoss, type Image, type Subject } from "../damage.ts";
 import { crash, INSECURE_HOST, isFirefox, launch, newTab, openStore, ownsStore, prepare } from "./browser.ts";
 
 const ports = inject("ports");
@@ -24,6 +25,46 @@ async function tab(name?: string, url = origin): Promise<Page> {
 
 const get = (page: Page, key: string) => page.evaluate(async (key) => (await db.get(key))?.value, key);
 const put = (page: Page, key: string, value: string) => page.evaluate((k, v) => db.put(k, v), key, value);
+
+/** Is Subject.use, in a page. */
+async function useStore(keys: string[], takesSnapshot: boolean): Promise<Image> {
+  const db = await castaway.open("damaged");
+  for (const key of keys) await db.put(key, "v");
+  if (takesSnapshot) await db.reclaimSpace();
+  await db.close();
+
+  let root = await navigator.storage.getDirectory();
+  for (const name of ["castaway", "damaged", "data"]) root = await root.getDirectoryHandle(name);
+  const image: Image = {};
+  const directories = new Map([["", root]]); // the loop also visits those that it adds
+  for (const [prefix, directory] of directories) {
+    for await (const entry of directory.values()) {
+      if (entry.kind === "directory") directories.set(`${prefix}${entry.name}/`, entry);
+      else image[prefix + entry.name] = [...new Uint8Array(await (await entry.getFile()).arrayBuffer())];
+    }
+  }
+  return image;
+}
+
+/** Is Subject.openWith, in a page. */
+async function openWith(image: Image): Promise<string> {
+  await castaway.destroy("damaged");
+  for (const [path, data] of Object.entries(image)) {
+    const names = `castaway/damaged/data/${path}`.split("/");
+    const fileName = names.pop() ?? "";
+    let directory = await navigator.storage.getDirectory();
+    for (const name of names) directory = await directory.getDirectoryHandle(name, { create: true });
+    const stream = await (await directory.getFileHandle(fileName, { create: true })).createWritable();
+    await stream.write(Uint8Array.from(data));
+    await stream.close();
+  }
+
+  const db = await castaway.open("damaged").catch((error: Error) => error);
+  if (db instanceof Error) return db.name;
+  const { kvs } = await db.list();
+  await db.close();
+  return kvs.map((kv) => kv.key).join();
+}
 
 describe("one tab", () => {
   test.for(["built", "development"] as const)("a store survives a reload: %s", async (mode) => {
@@ -70,7 +111,7 @@ describe("one tab", () => {
     expect(volumes).toBeLessThan(12);
   });
 
-  test("a torn write is removed, and a missing log is reported", async () => {
+  test("a torn write is removed", async () => {
     const results = await (await tab("torn")).evaluate(async () => {
       await db.put("k", "v");
       await db.close();
@@ -87,10 +128,18 @@ describe("one tab", () => {
       const value = (await reopened.get("k"))?.value;
       await reopened.close();
       const extraBytes = (await file.getFile()).size - size;
-      await log.removeEntry(first, { recursive: true });
-      return [value, extraBytes, await errorOf(castaway.open("torn"))];
+      return [value, extraBytes];
     });
-    expect(results).toEqual(["v", 0, expect.stringMatching(/^DamagedError/)]);
+    expect(results).toEqual(["v", 0]);
+  });
+
+  test("after any loss of files, a store is complete or refused", async () => {
+    const page = await tab();
+    const subject: Subject = {
+      use: (...args) => page.evaluate(useStore, ...args),
+      openWith: (image) => page.evaluate(openWith, image),
+    };
+    await checkAnyLoss(subject, 20);
   });
 });
 

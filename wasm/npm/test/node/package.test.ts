@@ -1,9 +1,10 @@
 import { once } from "node:events";
-import { readFileSync, rmSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { createInterface } from "node:readline";
 import { afterAll, expect, test } from "vitest";
-import { DamagedError, LockedError, open } from "../../src/node/index.ts";
+import { LockedError, open } from "../../src/node/index.ts";
+import { checkAnyLoss, type Subject } from "../damage.ts";
 import { repository, testArchive } from "../install.ts";
 import { Project } from "./project.ts";
 
@@ -170,12 +171,32 @@ test("writes keep their order when large ones must wait, and reads overtake them
   await db.close();
 });
 
-test("a directory that has lost its log is not opened", async () => {
-  const db = await open(project.path("damaged"));
-  await db.put("k", "v");
-  await db.close();
-  rmSync(project.path("damaged/log"), { recursive: true });
-  await expect(open(project.path("damaged"))).rejects.toThrow(DamagedError);
+test("after any loss of files, a store is complete or refused", async () => {
+  const directory = project.path("damaged");
+  const subject: Subject = {
+    async use(keys, takesSnapshot) {
+      const db = await open(directory);
+      for (const key of keys) await db.put(key, "v");
+      if (takesSnapshot) await db.reclaimSpace();
+      await db.close();
+      const names = readdirSync(directory, { recursive: true, encoding: "utf8" });
+      const files = names.filter((name) => name !== "ballast" && statSync(path.join(directory, name)).isFile());
+      return Object.fromEntries(files.map((name) => [name, [...readFileSync(path.join(directory, name))]]));
+    },
+    async openWith(image) {
+      rmSync(directory, { recursive: true });
+      for (const [name, data] of Object.entries(image)) {
+        mkdirSync(path.dirname(path.join(directory, name)), { recursive: true });
+        writeFileSync(path.join(directory, name), Uint8Array.from(data));
+      }
+      const db = await open(directory).catch((error: Error) => error);
+      if (db instanceof Error) return db.name;
+      const { kvs } = await db.list();
+      await db.close();
+      return kvs.map((kv) => kv.key).join();
+    },
+  };
+  await checkAnyLoss(subject, process.env.COMPLETE ? 60 : 10);
 });
 
 const KILLS = Number(process.env.KILLS ?? 4);

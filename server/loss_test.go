@@ -1,0 +1,245 @@
+package server
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/server/internal/files"
+)
+
+// image is a copy of the files of a data directory, by their paths in it.
+type image map[string][]byte
+
+func readImage(t *testing.T, dir string) image {
+	t.Helper()
+	copied := image{}
+	if err := fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
+		if err != nil || e.IsDir() {
+			return err
+		}
+		data, err := os.ReadFile(filepath.Join(dir, name))
+		if len(data) == files.SegmentSize { // a sector of the allocated zeros stands for all of them
+			data = slices.Clone(data[:min(writtenBytes(data)+512, files.SegmentSize)])
+		}
+		copied[name] = data
+		return err
+	}); err != nil {
+		t.Fatal(err)
+	}
+	return copied
+}
+
+// write replaces the contents of dir by the image.
+func (m image) write(t *testing.T, dir string) {
+	t.Helper()
+	err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700))
+	for name, data := range m {
+		file := filepath.Join(dir, name)
+		err = errors.Join(err, os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, data, 0o600))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func (m image) newestVolume() (newest string) {
+	for name := range m {
+		if strings.HasPrefix(name, "log/") {
+			newest = max(newest, path.Dir(name))
+		}
+	}
+	return newest
+}
+
+// usedDirectory is the past of a data directory: its files and its keys after each step.
+type usedDirectory struct {
+	identity Identity
+	images   []image
+	states   [][]kv.KeyValue
+}
+
+// useDirectory lets a node take random steps in dir. Each put gives a state that there has not been before.
+func useDirectory(t *testing.T, rt *rapid.T, dir string) (u usedDirectory) {
+	t.Helper()
+	config := Config{Dir: dir, syncMarkerDelay: time.Hour}
+	n := open(t, config)
+	u.identity = n.Identity()
+	record := func() { u.images = append(u.images, readImage(t, dir)) }
+	record()
+	u.states = append(u.states, nil)
+
+	steps := []string{"put", "put", "put", "large put", "snapshot", "restart", "crash"}
+	for i, step := range rapid.SliceOfN(rapid.SampledFrom(steps), 1, 8).Draw(rt, "steps") {
+		var err error
+		switch step {
+		case "put":
+			put(t, n, fmt.Sprint("k", i), "v")
+		case "large put": // it fills a file of the log
+			put(t, n, fmt.Sprint("k", i), strings.Repeat("v", files.SegmentSize))
+		case "snapshot":
+			err = n.Defragment(t.Context())
+		case "restart":
+			err = n.Close()
+			record()
+			u.states = append(u.states, u.states[len(u.states)-1])
+			n = open(t, config)
+		case "crash":
+			err = n.Close()
+			u.images[len(u.images)-1].write(t, dir)
+			n = open(t, config)
+		}
+		if err != nil {
+			rt.Fatal(err)
+		}
+		record()
+		u.states = append(u.states, allPairs(t, n))
+	}
+
+	if err := n.Close(); err != nil {
+		rt.Fatal(err)
+	}
+	if rapid.Bool().Draw(rt, "stops cleanly") {
+		record()
+		u.states = append(u.states, u.states[len(u.states)-1])
+	}
+	return u
+}
+
+// damage returns the last image, with any files deleted, emptied, truncated or replaced by an older copy.
+func (u *usedDirectory) damage(rt *rapid.T) image {
+	damaged := maps.Clone(u.images[len(u.images)-1])
+	all := image{}
+	for _, m := range u.images {
+		maps.Copy(all, m)
+	}
+
+	// Old copies from one moment fit together best, and so are hardest to detect.
+	backup := u.images[rapid.IntRange(0, len(u.images)-1).Draw(rt, "backup")]
+	changes := []string{"backup", "backup", "delete", "empty", "truncate", "older"}
+	changes = append(changes, slices.Repeat([]string{"keep"}, rapid.IntRange(1, 20).Draw(rt, "weight of keep"))...)
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		data, exists := damaged[name]
+		switch rapid.SampledFrom(changes).Draw(rt, name) {
+		case "backup":
+			data, exists = backup[name]
+		case "older":
+			data, exists = u.images[rapid.IntRange(0, len(u.images)-1).Draw(rt, "image")][name]
+		case "delete":
+			exists = false
+		case "empty":
+			data = nil
+		case "truncate":
+			data = data[:rapid.IntRange(0, len(data)).Draw(rt, "size")]
+		}
+
+		damaged[name] = data
+		if !exists {
+			delete(damaged, name)
+		}
+	}
+	return damaged
+}
+
+// findEvidence returns what shows that damaged is not from a crash during the given step or before it, or "".
+func (u *usedDirectory) findEvidence(damaged image, step int) string {
+	past := u.images[:step+1]
+	if !slices.ContainsFunc(past, func(m image) bool {
+		return bytes.Equal(m[files.MarkerFile], damaged[files.MarkerFile]) && m.newestVolume() >= damaged.newestVolume()
+	}) {
+		return files.MarkerFile
+	}
+
+	for name, data := range damaged {
+		// After a crash, any file of a volume may exist, with a part of a record.
+		length, n := binary.Uvarint(data)
+		if strings.HasPrefix(name, "log/") && (length == 0 || uint64(len(data)-n) < length) {
+			continue
+		}
+		if !slices.ContainsFunc(past, func(m image) bool {
+			old, exists := m[name]
+			return exists && bytes.HasPrefix(old, bytes.TrimRight(data, "\x00"))
+		}) {
+			return name
+		}
+	}
+	return ""
+}
+
+// Whatever happens to the files of a directory, the node serves all that it has acknowledged, or refuses to start.
+// Verify agrees, and a repair helps. The exception is a directory that is empty, or as it may have been earlier.
+func TestAnyLossOfFiles(t *testing.T) {
+	useTmpfs(t)
+	base := t.TempDir()
+	outcomes := map[string]int{}
+	rapid.Check(t, func(rt *rapid.T) {
+		dir := filepath.Join(base, "data")
+		image{}.write(t, dir)
+		u := useDirectory(t, rt, dir)
+		outcomes[u.check(t, rt, dir, u.images[len(u.images)-1])+" without damage"]++
+		for range 5 {
+			outcomes[u.check(t, rt, dir, u.damage(rt))]++
+		}
+	})
+
+	t.Log(outcomes)
+	if outcomes["complete"] == 0 || outcomes["refused"] == 0 || outcomes["refused without damage"] > 0 {
+		t.Error("expected both outcomes after damage, and no refusal without it")
+	}
+}
+
+// check starts a node on a damaged image, and returns the outcome.
+func (u *usedDirectory) check(t *testing.T, rt *rapid.T, dir string, damaged image) string {
+	t.Helper()
+	damaged.write(t, dir)
+	report, verifyErr := Verify(dir)
+	n, err := Open(Config{Dir: dir})
+	if err != nil {
+		if !errors.As(err, new(*DamagedError)) || !errors.As(verifyErr, new(*DamagedError)) {
+			rt.Fatalf("Open: %v\nVerify: %v", err, verifyErr)
+		}
+		checkRepair(t, err.Error(), dir, u.states)
+		if err := os.RemoveAll(dir + ".damaged-1"); err != nil {
+			rt.Fatal(err)
+		}
+		return "refused"
+	}
+
+	served := allPairs(t, n)
+	if err := n.Close(); err != nil {
+		rt.Fatal(err)
+	}
+	_, hasIdentity := damaged[files.IdentityFile]
+	if !hasIdentity && damaged.newestVolume() == "" && errors.Is(verifyErr, fs.ErrNotExist) && len(served) == 0 {
+		return "new"
+	}
+	if verifyErr != nil || report.Keys != int64(len(served)) || n.Identity() != u.identity {
+		rt.Fatalf("the node %v, which was %v, serves %d keys; Verify: %+v, %v", n.Identity(), u.identity, len(served), report, verifyErr)
+	}
+
+	firstLost := slices.IndexFunc(u.states, func(state []kv.KeyValue) bool { return len(state) > len(served) })
+	if !slices.ContainsFunc(u.states, func(state []kv.KeyValue) bool { return reflect.DeepEqual(state, served) }) {
+		rt.Fatalf("the node serves %d keys that it never had together", len(served))
+	}
+	if firstLost < 0 {
+		return "complete"
+	}
+	if evidence := u.findEvidence(damaged, firstLost); evidence != "" {
+		rt.Fatalf("the node has lost the put of step %d, although %s shows that", firstLost, evidence)
+	}
+	return "earlier"
+}
