@@ -35,7 +35,9 @@ type exchange struct {
 	http.ResponseWriter
 	server *Server
 	conn   *admission.Conn
-	ctx    context.Context
+	// ownsConn is set for HTTP/1, where no other request uses conn at the same time.
+	ownsConn bool
+	ctx      context.Context
 	// cancel ends the request. If the cause is a gRPC status error, the gateway sends that to the client.
 	cancel context.CancelCauseFunc
 	// working is set from the arrival of the body until the response is ready.
@@ -67,6 +69,7 @@ func (s *Server) limit(next http.Handler, precheck func(http.ResponseWriter, *ht
 		if x.conn != nil {
 			// The gate has removed TLS, so net/http does not know of it.
 			r.TLS = x.conn.TLS
+			x.ownsConn = r.ProtoMajor == 1
 		}
 		if r.ContentLength != 0 { // net/http also reads the body of a request that was rejected
 			x.setReadDeadline(time.Now().Add(bodyTimeout))
@@ -313,14 +316,33 @@ func (x *exchange) Write(p []byte) (int, error) {
 		x.expect(grant)
 	}
 
-	for chunk := range slices.Chunk(p, chunkBytes) {
-		if _, err := x.ResponseWriter.Write(chunk); err != nil {
-			x.cancel(err)
-			break
-		}
-		x.withResponse(func(g *admission.Grant) { g.Progress(int64(len(chunk)) * jsonCopies) })
+	if err := x.writeWithProgress(p); err != nil {
+		x.cancel(err)
 	}
 	return len(p), nil
+}
+
+// writeWithProgress writes p, and credits the response's grant with each part that the client takes.
+func (x *exchange) writeWithProgress(p []byte) error {
+	progress := func(bytes int) {
+		x.withResponse(func(g *admission.Grant) { g.Progress(int64(bytes) * jsonCopies) })
+	}
+
+	// In HTTP/1, each write becomes a chunk, which clients such as etcd3gw parse as one message. So only the
+	// connection may split it.
+	if x.ownsConn {
+		defer x.conn.ReportWrites(progress)()
+		_, err := x.ResponseWriter.Write(p)
+		return err
+	}
+
+	for part := range slices.Chunk(p, chunkBytes) {
+		if _, err := x.ResponseWriter.Write(part); err != nil {
+			return err
+		}
+		progress(len(part))
+	}
+	return nil
 }
 
 // FlushError is called by http.ResponseController, once after each message of a stream. It fails as Write does.

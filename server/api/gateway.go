@@ -30,6 +30,19 @@ var marshaler = jsonMarshaler{&runtime.JSONPb{
 	UnmarshalOptions: protojson.UnmarshalOptions{DiscardUnknown: true},
 }}
 
+// Marshal implements runtime.Marshaler. It ends a message of a stream, which the gateway wraps in a map, with its
+// newline. As a Delimiter, that would be an HTTP chunk of its own, which some clients fail to parse.
+func (m jsonMarshaler) Marshal(v any) ([]byte, error) {
+	data, err := m.Marshaler.Marshal(v)
+	if _, isUnary := v.(proto.Message); !isUnary {
+		data = append(data, '\n')
+	}
+	return data, err
+}
+
+// Delimiter implements runtime.Delimited.
+func (jsonMarshaler) Delimiter() []byte { return nil }
+
 // NewDecoder implements runtime.Marshaler. It tells a streamBody where each message ends.
 func (m jsonMarshaler) NewDecoder(r io.Reader) runtime.Decoder {
 	decoder := m.Marshaler.NewDecoder(r)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"slices"
@@ -19,6 +20,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/internal/admission"
 )
 
 // Keys and values are base64: "aw==" is "k", and "dg==" is "v".
@@ -48,6 +50,47 @@ func TestGatewayStreams(t *testing.T) {
 			f.expectHTTP("POST "+path, body, 200, `{"result":`, `"value":"dg=="`)
 		})
 	}
+}
+
+// Clients such as etcd3gw parse each HTTP chunk as one message.
+func TestOneChunkPerMessage(t *testing.T) {
+	for path, body := range map[string]string{
+		watchPath:    `{"create_request":{"key":"ay8x","start_revision":2}}`,
+		observePath:  `{"name":"aw=="}`,
+		snapshotPath: `{}`,
+	} {
+		for _, size := range []int{1, 3000, 1 << 20} {
+			withServer(t, Config{}, func(f *fixture) {
+				f.apply(put("k/1", strings.Repeat("v", size)))
+				c := f.listen(nil).send(httpRequest(path, body))
+				f.noError(c.SetReadDeadline(time.Now().Add(time.Second)))
+				raw, _ := io.ReadAll(c) // it ends at the deadline
+
+				_, chunks, _ := strings.Cut(strings.TrimSuffix(string(raw), "0\r\n\r\n"), "\r\n\r\n")
+				f.expect(path+" has sent the value", len(chunks) > size, true)
+				for i, line := range strings.Split(chunks, "\r\n") { // sizes and data alternate
+					if isMessage := json.Valid([]byte(line)) && strings.HasSuffix(line, "}\n"); i%2 == 1 && !isMessage {
+						t.Fatalf("%s with a value of %d bytes: a chunk is %.50q", path, size, line)
+					}
+				}
+			})
+		}
+	}
+}
+
+// A client that takes long to read one chunk does not count as stalled, even if another waits for its memory.
+func TestSlowReaderOfOneChunk(t *testing.T) {
+	withServer(t, Config{}, func(f *fixture) {
+		f.server.budgets.streamed = budget(1, 1, 0)
+		f.apply(put("k/1", strings.Repeat("v", 1<<20)))
+		p, request := f.listen(nil), httpRequest(observePath, `{"name":"aw=="}`)
+		slow := p.send(request)
+		p.send(request)
+		for range 5 {
+			time.Sleep(admission.CheckInterval - time.Millisecond)
+			f.noError(errorOf(io.CopyN(io.Discard, slow, admission.ChunkBytes)))
+		}
+	})
 }
 
 func TestHealth(t *testing.T) {

@@ -41,7 +41,7 @@ const (
 	// pairBytes is the memory of a key-value pair in a result, whose strings the store shares.
 	pairBytes = 64
 	// chunkBytes is the unit in which a client's progress with a large message is measured.
-	chunkBytes = 256 << 10
+	chunkBytes = admission.ChunkBytes
 	// slotBytes is the amount for which one call counts where only the number of calls is limited. It sets the rate at
 	// which the client of such a call must read, if others are waiting.
 	slotBytes = 1 << 20

@@ -36,3 +36,14 @@ func TestPython(t *testing.T) {
 		})
 	}
 }
+
+// etcd3gw catches up on a large backlog. etcd 3.7 can't serve as the reference: it sends the newline after a large
+// message as a chunk of its own, which etcd3gw 2.0 fails to parse.
+func TestPythonGateway(t *testing.T) {
+	depth.SkipIfShort(t, "it starts further programs")
+	python := pythonWithClient(t, "etcd3gw")
+	cmd := exec.CommandContext(beforeTimeout(t), python, "testdata/client_gateway.py", startCastaway(t).plain)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+}

@@ -28,7 +28,7 @@ test-dependencies: $(PACKAGE_DEPENDENCIES) test-clients
 	@$(if $(NO_BROWSER),,$(NEED_BROWSER))
 
 test-clients:
-	@$(foreach client,$(if $(COMPLETE),curl python3-etcd3 python3-etcd python3-pytest),$(NEED) "testing other clients" $(client) &&) true
+	@$(foreach client,$(if $(COMPLETE),curl python3-etcd3 python3-etcd3gw python3-etcd python3-pytest),$(NEED) "testing other clients" $(client) &&) true
 
 test-go: bin/tools/testreport test-clients ## The Go packages (ARGS: for go test, instead of ./...).
 	$(Q)$(GO_TEST) $(SHORT) $(or $(ARGS),./...)

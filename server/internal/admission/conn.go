@@ -5,8 +5,12 @@ import (
 	"context"
 	"crypto/tls"
 	"net"
+	"slices"
 	"sync/atomic"
 )
+
+// ChunkBytes is the unit in which a client's progress with a large message is measured.
+const ChunkBytes = 256 << 10
 
 // Conn is a client connection that a Gate has admitted. It reads and writes plain text. BeginWork and EndWork may be
 // called on a nil Conn.
@@ -35,6 +39,8 @@ type Conn struct {
 	// working counts the requests that the server is executing. activity grows with the bytes written, and by
 	// minDrainBytes with each request that ends.
 	working, activity atomic.Int64
+	// onWrite is the function of ReportWrites, or nil.
+	onWrite atomic.Pointer[func(bytes int)]
 }
 
 // lastConnID is the ID of the newest Conn of all Gates.
@@ -93,7 +99,7 @@ func (c *Conn) Read(p []byte) (int, error) {
 }
 
 // Write implements net.Conn.
-func (c *Conn) Write(p []byte) (int, error) {
+func (c *Conn) Write(p []byte) (written int, err error) {
 	// Drop the server's HTTP/2 settings acknowledgement, because firstContentType has sent one already.
 	if c.ownAck.active {
 		if _, err := c.Conn.Write(c.ownAck.filter(p)); err != nil {
@@ -102,9 +108,24 @@ func (c *Conn) Write(p []byte) (int, error) {
 		return len(p), nil
 	}
 
-	n, err := c.Conn.Write(p)
-	c.activity.Add(int64(n))
-	return n, err
+	for chunk := range slices.Chunk(p, ChunkBytes) {
+		n, err := c.Conn.Write(chunk)
+		written += n
+		c.activity.Add(int64(n))
+		if report := c.onWrite.Load(); report != nil {
+			(*report)(n)
+		}
+		if err != nil {
+			return written, err
+		}
+	}
+	return written, nil
+}
+
+// ReportWrites makes Write call report after each ChunkBytes or fewer that the client has taken, until stop is called.
+func (c *Conn) ReportWrites(report func(bytes int)) (stop func()) {
+	c.onWrite.Store(&report)
+	return func() { c.onWrite.Store(nil) }
 }
 
 // CloseWrite shuts down the sending side if the connection can. net/http uses it to deliver an error response to a
