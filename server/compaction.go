@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/server/internal/throttle"
 )
 
 // Compaction says how much history a node keeps, as etcd's automatic compaction does. The zero value keeps all.
@@ -17,7 +18,7 @@ type Compaction struct {
 	Revisions int64
 }
 
-// Run compacts the history of a backend until the context ends.
+// Run compacts the history of a backend until the context ends, and logs each compaction.
 func (c Compaction) Run(ctx context.Context, b Backend, log *slog.Logger) {
 	if c == (Compaction{}) {
 		return
@@ -30,6 +31,8 @@ func (c Compaction) Run(ctx context.Context, b Backend, log *slog.Logger) {
 	}
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
+	throttled := throttle.New(log) // a short retention makes the interval short too
+	defer throttled.Flush()
 
 	// seen holds the store's revision at each tick within the retention period, oldest first.
 	var seen []kv.Revision
@@ -55,8 +58,10 @@ func (c Compaction) Run(ctx context.Context, b Backend, log *slog.Logger) {
 		}
 
 		_, err := b.Do(WithFullAccess(ctx), kv.CompactRequest{Revision: target})
-		if err != nil && !errors.Is(err, context.Canceled) {
-			log.Warn("the history can't be compacted", "revision", target, "error", err)
+		if err == nil {
+			throttled.Info("compacted the history automatically", "revision", int64(target))
+		} else if !errors.Is(err, context.Canceled) {
+			throttled.Warn("the history can't be compacted", "error", err, "revision", int64(target))
 		}
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/authn"
 	"github.com/castaway-kv/castaway/server/internal/admission"
+	"github.com/castaway-kv/castaway/server/internal/throttle"
 )
 
 // Version is the version of etcd whose API is served. Clients use it to detect features.
@@ -42,6 +43,9 @@ type Config struct {
 	TxnOps int
 	// ProgressInterval is the time between progress notifications to idle watchers that requested them.
 	ProgressInterval time.Duration
+	// ScratchDir, if not nil, returns a directory with room for a file of the given size. A snapshot is built there if
+	// that fails in os.TempDir.
+	ScratchDir func(bytes int64) (string, error)
 	// Metrics are additional collectors to serve under /metrics.
 	Metrics []prometheus.Collector
 	// Origins lists the allowed CORS origins. As in etcd, an empty list or * allows all.
@@ -66,7 +70,7 @@ type Config struct {
 	Unlimited bool
 	// CrashOnPanic applies the function of that name to the HTTP handlers.
 	CrashOnPanic bool
-	// Log receives warnings about rejected clients. It may be nil.
+	// Log receives compactions, backups, and warnings about rejected clients, at a bounded rate. It may be nil.
 	Log *slog.Logger
 	// Profile serves profiles of the process under /debug/pprof/.
 	Profile bool
@@ -129,8 +133,7 @@ type service struct {
 	// stopping ends when the server takes no more requests.
 	stopping context.Context
 	budgets  *budgets
-	// warn logs what clients can cause at any rate.
-	warn func(message string, args ...any)
+	log      *throttle.Log
 	// watchEncoding is the mutex of all watchResponses.
 	watchEncoding sync.Mutex
 }
@@ -140,7 +143,14 @@ func newService(stopping context.Context, b server.Backend, c Config, budgets *b
 	if c.Authenticator == nil {
 		c.Authenticator, _ = authn.New(authn.Config{}) // the defaults are valid
 	}
-	return &service{config: c, backend: b, cluster: cluster, stopping: stopping, budgets: budgets, warn: c.Log.Warn}
+	return &service{
+		config: c, backend: b, cluster: cluster, stopping: stopping, budgets: budgets, log: throttle.New(c.Log),
+	}
+}
+
+// clientAttrs returns the log attributes that say who has sent the request of ctx, followed by args.
+func clientAttrs(ctx context.Context, args ...any) []any {
+	return append([]any{"by", server.Caller(ctx).User, "remote-addr", admission.FromContext(ctx).RemoteHost()}, args...)
 }
 
 // fillHeader adds the cluster ID, member ID and term to a response header.

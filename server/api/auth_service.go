@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/base64"
 	"errors"
-	"fmt"
 	"unicode/utf8"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -13,6 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/server/authn"
 	"github.com/castaway-kv/castaway/server/etcddb"
+	"github.com/castaway-kv/castaway/server/internal/admission"
 )
 
 // errNoPermission is returned for a grant without a permission.
@@ -34,7 +34,13 @@ func (s *service) executeAuth(ctx context.Context, r kv.AuthRequest) (kv.AuthRes
 func (s *service) Authenticate(ctx context.Context, r *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
 	token, err := s.config.Authenticator.Login(ctx, s.backend, r.Name, r.Password)
 	if errors.Is(err, auth.ErrFailed) || errors.Is(err, authn.ErrNoPassword) {
-		s.warn("a login has failed", "user", fmt.Sprintf("%.100s", r.Name))
+		// Invented names have a message of their own, so that they can't crowd out those of real users.
+		state, host := s.backend.Status().Auth, admission.FromContext(ctx).RemoteHost()
+		if state.User(r.Name) == nil {
+			s.log.Warn("a login has failed: there is no such user", "remote-addr", host, "user", r.Name)
+		} else {
+			s.log.Warn("a login has failed", "user", r.Name, "remote-addr", host)
+		}
 	}
 	return &pb.AuthenticateResponse{Header: s.newHeader(), Token: token}, err
 }

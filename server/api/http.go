@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/internal/admission"
 )
 
 // The paths of the gateway that need special treatment.
@@ -69,8 +70,8 @@ func (s *Server) checkAccess(w http.ResponseWriter, r *http.Request) bool {
 	}
 	// With TLS, the certificate already shows the client whether it has reached the host that it meant.
 	if r.TLS == nil && !allows(s.config.Hosts, host) {
-		s.clientGate.Warn("rejected an HTTP request for a host that is not on the whitelist",
-			"host", host, "remote-addr", r.RemoteAddr)
+		s.service.log.Warn("rejected an HTTP request for a host that is not on the whitelist",
+			"remote-addr", admission.FromContext(r.Context()).RemoteHost(), "host", host)
 		http.Error(w, fmt.Sprintf("castaway: the host %q is not in --host-whitelist, which protects against DNS "+
 			"rebinding (CVE-2018-5702); add it there, or use TLS", host), http.StatusMisdirectedRequest)
 		return false

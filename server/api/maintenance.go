@@ -3,7 +3,9 @@ package api
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"os"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc/codes"
@@ -45,6 +47,19 @@ func formatAlarm(a kv.MemberAlarm) string {
 // Downgrade always fails, because no other version can read the data directory.
 func (*service) Downgrade(context.Context, *pb.DowngradeRequest) (*pb.DowngradeResponse, error) {
 	return nil, status.Error(codes.FailedPrecondition, "castaway: this server does not support downgrades")
+}
+
+// Compact discards the history before a revision.
+func (s *service) Compact(ctx context.Context, r *pb.CompactionRequest) (*pb.CompactionResponse, error) {
+	response, err := s.execute(ctx, r)
+	if err == nil {
+		s.log.Info("compacted the history", clientAttrs(ctx, "revision", r.Revision)...)
+	} else if server.MayHaveApplied(err) {
+		s.log.Info("may have compacted the history", clientAttrs(ctx, "revision", r.Revision)...)
+	}
+
+	compacted, _ := response.(*pb.CompactionResponse)
+	return compacted, err
 }
 
 // Defragment frees the disk space of deleted and compacted data.
@@ -107,13 +122,34 @@ func (s *service) MoveLeader(ctx context.Context, r *pb.MoveLeaderRequest) (*pb.
 
 // Snapshot streams the state in etcd's snapshot format.
 func (s *service) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenance_SnapshotServer) error {
-	state, err := s.stateForRoot(stream.Context())
+	ctx := stream.Context()
+	state, err := s.stateForRoot(ctx)
 	if err != nil {
 		return err
 	}
 
+	sent := 0
 	send := func(blob []byte, remaining int64) error {
+		sent += len(blob)
 		return stream.Send(&pb.SnapshotResponse{RemainingBytes: uint64(remaining), Blob: blob, Version: storageVersion})
 	}
-	return etcddb.Save(stream.Context(), state, send)
+
+	// The data directory is the second choice, because there the file competes with the log for space and bandwidth.
+	err = etcddb.Save(ctx, state, os.TempDir(), send)
+	if errors.Is(err, etcddb.ErrTempFile) && ctx.Err() == nil && s.config.ScratchDir != nil {
+		// Half of each page of the file can be unused.
+		if dir, noRoom := s.config.ScratchDir(2 * state.Store().Size()); noRoom == nil {
+			err = etcddb.Save(ctx, state, dir, send)
+		} else {
+			err = fmt.Errorf("%w; %w", err, noRoom)
+		}
+	}
+
+	if err != nil {
+		s.log.Warn("a backup snapshot has failed", clientAttrs(ctx, "error", err)...)
+	} else {
+		revision := int64(state.Store().Revision())
+		s.log.Info("sent a backup snapshot", clientAttrs(ctx, "revision", revision, "bytes", sent)...)
+	}
+	return err
 }

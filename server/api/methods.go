@@ -77,7 +77,7 @@ func (s *service) methods() (all []method) {
 	add("etcdserverpb.KV", anybody,
 		translated[pb.RangeRequest](s, "Range"), translated[pb.PutRequest](s, "Put"),
 		translated[pb.DeleteRangeRequest](s, "DeleteRange"), translated[pb.TxnRequest](s, "Txn"),
-		translated[pb.CompactionRequest](s, "Compact"), method{name: "RangeStream", stream: s.rangeStream})
+		unary("Compact", s.Compact), method{name: "RangeStream", stream: s.rangeStream})
 	add("etcdserverpb.Watch", anybody, bidiStream[pb.WatchRequest, pb.WatchResponse]("Watch", s.Watch))
 	add("etcdserverpb.Lease", anybody,
 		translated[pb.LeaseGrantRequest](s, "LeaseGrant"), translated[pb.LeaseRevokeRequest](s, "LeaseRevoke"),

@@ -102,7 +102,6 @@ func New(b server.Backend, c Config) (*Server, error) {
 	s.grpc = s.newGRPCServer(s.clientOptions()...)
 	s.gatewayServer = s.newGRPCServer()
 	s.service = newService(s.stopping, b, c, &s.budgets)
-	s.service.warn = func(message string, args ...any) { s.clientGate.Warn(message, args...) }
 	methods := s.service.methods()
 	register(s.grpc, methods, s.describe(false))
 	register(s.gatewayServer, methods, s.describe(true))
@@ -110,7 +109,7 @@ func New(b server.Backend, c Config) (*Server, error) {
 	calls, requests, checks := admission.NewQueue(), admission.NewQueue(), admission.NewQueue()
 	gate := func(maxConns int, grpc, http *admission.Queue) *admission.Gate {
 		return admission.NewGate(admission.Config{
-			MaxConns: maxConns, MaxStreams: c.MaxConcurrentStreams, GRPC: grpc, HTTP: http, Log: c.Log,
+			MaxConns: maxConns, MaxStreams: c.MaxConcurrentStreams, GRPC: grpc, HTTP: http, Log: s.service.log,
 		})
 	}
 	s.clientGate = gate(c.MaxConnections, calls, requests)
@@ -294,6 +293,7 @@ func (s *Server) release() error {
 	s.grpc.Stop()
 	s.gatewayServer.Stop()
 	s.running.Wait()
+	s.service.log.Flush()
 	return err
 }
 

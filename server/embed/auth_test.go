@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -283,6 +284,28 @@ func TestOwnClientWithPassword(t *testing.T) {
 			t.Errorf("the log has %q %d times, want %d", text, got, want)
 		}
 	}
+}
+
+// Failures under invented names hide no guesses at a real password, and the gateway hides no address.
+func TestFailedLoginsAreLogged(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := start(t, embed.Config{Auth: cheapHashes})
+		enableForAlice(t, s.Client())
+		for i := range 100 {
+			_, _ = s.Client().Authenticate(t.Context(), fmt.Sprint("guest", i), "guess")
+		}
+		for range 5 {
+			_, _ = s.Client().Authenticate(t.Context(), "alice", "guess")
+		}
+		s.expectLog(t, "user=alice remote-addr=bufconn count=1", "user=alice remote-addr=bufconn count=4", "last-user=guest99")
+	})
+
+	s := start(t, embed.Config{Auth: cheapHashes, ClientURLs: []string{freePort}})
+	enableForAlice(t, s.Client())
+	response, err := http.Post(s.ClientURLs()[0]+"/v3/auth/authenticate", "", strings.NewReader(`{"name":"alice"}`))
+	check(t, err)
+	check(t, response.Body.Close())
+	s.expectLog(t, "user=alice remote-addr=127.0.0.1 count=1")
 }
 
 func TestStrangersHaveFewPlaces(t *testing.T) {

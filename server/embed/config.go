@@ -73,7 +73,7 @@ type Config struct {
 
 	// Record names a file that receives all requests and responses, for castaway check. See server.NewRecorder.
 	Record string
-	// Log receives warnings and errors, such as a slow disk or a rejected certificate. nil means slog.Default.
+	// Log receives compactions, backups, and problems such as a slow disk or a failed login. nil means slog.Default.
 	Log *slog.Logger
 }
 

@@ -124,6 +124,7 @@ func (s *Server) start() (err error) {
 
 	apiConfig := c.apiConfig(syncs)
 	apiConfig.Authenticator = authenticator
+	apiConfig.ScratchDir = s.node.ScratchDir
 	if c.V2 {
 		apiConfig.V2 = s.startV2()
 	}

@@ -59,6 +59,17 @@ func start(t *testing.T, config embed.Config) testServer {
 	return testServer{embed.StartTest(t, config), log}
 }
 
+// expectLog closes the server, which completes its log, and checks that each text is there once.
+func (s testServer) expectLog(t *testing.T, texts ...string) {
+	t.Helper()
+	check(t, s.Close())
+	for _, text := range texts {
+		if s.log.count(text) != 1 {
+			t.Errorf("expected %s once in the log:\n%s", text, &s.log.text)
+		}
+	}
+}
+
 func check(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
@@ -218,7 +229,31 @@ func TestCompactionAndLeasesInVirtualTime(t *testing.T) {
 		if got := s.Backend().Status().Compacted; got != 3 {
 			t.Errorf("compacted at revision %d", got)
 		}
+
+		check(t, errOf(s.Client().Compact(t.Context(), 4)))
+		s.expectLog(t, `"compacted the history automatically" revision=3`, `"compacted the history" by="" remote-addr=bufconn revision=4`)
 	})
+}
+
+// A backup needs no directory but the data directory, and has no name there that a crash could leave behind.
+func TestBackupWithoutTempDir(t *testing.T) {
+	dir := t.TempDir()
+	for _, name := range []string{"TMPDIR", "TMP"} {
+		t.Setenv(name, filepath.Join(dir, "absent"))
+	}
+
+	for dataDir, want := range map[string]string{dir: "sent a backup snapshot", "": "a backup snapshot has failed"} {
+		s := start(t, embed.Config{Dir: dataDir})
+		backup, err := s.Client().Snapshot(t.Context())
+		if err == nil {
+			_, err = io.Copy(io.Discard, backup)
+		}
+		left, _ := filepath.Glob(filepath.Join(dir, "*", "*.part"))
+		if (err == nil) != (dataDir != "") || len(left) > 0 {
+			t.Errorf("with the directory %q, the error is %v, and %q is left", dataDir, err, left)
+		}
+		s.expectLog(t, want)
+	}
 }
 
 func TestClientFollowsTheServersLimits(t *testing.T) {

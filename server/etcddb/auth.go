@@ -9,6 +9,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"path/filepath"
 
 	"go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/authpb"
@@ -55,7 +56,7 @@ func writeAuth(ctx context.Context, db *bbolt.DB, state auth.State) error {
 	}
 
 	if err := cmp.Or(settings.commit(ctx), users.commit(ctx), roles.commit(ctx)); err != nil {
-		return tempFileError(err)
+		return tempFileError(filepath.Dir(db.Path()), err)
 	}
 	return nil
 }

@@ -40,7 +40,7 @@ func someState(t testing.TB, puts int) *machine.Machine {
 }
 
 func saved(t testing.TB, m *machine.Machine) (snapshot []byte) {
-	if err := Save(t.Context(), m, func(part []byte, _ int64) error {
+	if err := Save(t.Context(), m, "", func(part []byte, _ int64) error {
 		snapshot = append(snapshot, part...)
 		return nil
 	}); err != nil {
@@ -162,7 +162,7 @@ func TestRevokedTokenStaysRevoked(t *testing.T) {
 
 func TestNameTooLong(t *testing.T) {
 	m := withUsers(t, kv.AuthRequest{Action: kv.RoleAdd, Role: strings.Repeat("x", bbolt.MaxKeySize+1)})
-	if err := Save(t.Context(), m, nil); err == nil || !strings.Contains(err.Error(), `can't hold the role "xxx`) {
+	if err := Save(t.Context(), m, "", nil); err == nil || !strings.Contains(err.Error(), `can't hold the role "xxx`) {
 		t.Error(err)
 	}
 }
@@ -187,13 +187,13 @@ func TestSaveLeavesNoFile(t *testing.T) {
 	saved(t, someState(t, 1))
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := Save(ctx, someState(t, 1), nil); !errors.Is(err, context.Canceled) {
+	if err := Save(ctx, someState(t, 1), dir, nil); !errors.Is(err, context.Canceled) {
 		t.Errorf("after its context has ended: %v", err)
 	}
 	if err := os.Remove(dir); err != nil {
 		t.Fatal(err)
 	}
-	if err := Save(t.Context(), someState(t, 1), nil); err == nil || !strings.Contains(err.Error(), "TMPDIR") {
+	if err := Save(t.Context(), someState(t, 1), dir, nil); err == nil || !strings.Contains(err.Error(), "TMPDIR") {
 		t.Errorf("without a directory: %v", err)
 	}
 }
@@ -264,7 +264,7 @@ func BenchmarkMillionKeys(b *testing.B) {
 		})
 	}
 
-	run("save", func() error { return Save(b.Context(), m, func([]byte, int64) error { return nil }) })
+	run("save", func() error { return Save(b.Context(), m, "", func([]byte, int64) error { return nil }) })
 	run("load", func() error { _, err := Load(path, Options{}); return err })
 	run("hash", func() error { _, err := Hash(m.Store(), m.Store().Revision()); return err })
 }

@@ -16,6 +16,7 @@ package etcddb
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"math"
 
@@ -135,3 +136,6 @@ func PermissionsToWire(permissions []kv.Permission) (list []*authpb.Permission) 
 	}
 	return list
 }
+
+// ErrTempFile is returned by Save if it can't write its temporary file. It has then sent nothing.
+var ErrTempFile = errors.New("castaway: can't build the snapshot")

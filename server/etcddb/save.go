@@ -24,12 +24,15 @@ const (
 )
 
 // Save streams a snapshot of state in parts, each with the number of database bytes that remain. The checksum is the
-// last part. Save builds the database in os.TempDir, and returns errors from that file, from ctx and from send.
+// last part. Save builds the database in dir, and returns ErrTempFile, and the errors of ctx and send.
 // It also fails if the name of a user or a role is too long for etcd.
-func Save(ctx context.Context, state *machine.Machine, send func(part []byte, remaining int64) error) error {
-	file, err := os.CreateTemp("", "castaway-snapshot-")
+func Save(
+	ctx context.Context, state *machine.Machine, dir string, send func(part []byte, remaining int64) error,
+) error {
+	// A node removes files with this suffix from its directory when it starts.
+	file, err := os.CreateTemp(dir, "castaway-snapshot-*.part")
 	if err != nil {
-		return tempFileError(err)
+		return tempFileError(dir, err)
 	}
 	if os.Remove(file.Name()) != nil { // an unlinked file disappears even after a crash
 		defer os.Remove(file.Name()) //nolint:errcheck // there is nothing else to try
@@ -39,12 +42,12 @@ func Save(ctx context.Context, state *machine.Machine, send func(part []byte, re
 		NoSync: true, NoGrowSync: true, OpenFile: func(string, int, os.FileMode) (*os.File, error) { return file, nil },
 	})
 	if err != nil {
-		return tempFileError(err)
+		return tempFileError(dir, err)
 	}
 	defer db.Close() //nolint:errcheck // the file is not kept
 
 	if err := writeBuckets(ctx, db, state); err != nil {
-		return tempFileError(err)
+		return tempFileError(dir, err)
 	}
 	if err := writeAuth(ctx, db, state.Auth()); err != nil {
 		return err
@@ -52,10 +55,9 @@ func Save(ctx context.Context, state *machine.Machine, send func(part []byte, re
 	return db.View(func(tx *bbolt.Tx) error { return sendParts(io.NewSectionReader(file, 0, tx.Size()), send) })
 }
 
-// tempFileError wraps a failure to build the snapshot's temporary file, and adds a hint about TMPDIR.
-func tempFileError(err error) error {
-	return fmt.Errorf("castaway: can't build the snapshot in %s: %w; the server's TMPDIR chooses another directory",
-		os.TempDir(), err)
+// tempFileError wraps a failure to build the snapshot's temporary file in dir.
+func tempFileError(dir string, err error) error {
+	return fmt.Errorf("%w in %s: %w; the server's TMPDIR chooses another directory", ErrTempFile, dir, err)
 }
 
 // writeBuckets writes the keys and leases of state to db, in the bucket layout of an etcd database.

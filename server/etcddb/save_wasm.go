@@ -10,6 +10,6 @@ import (
 )
 
 // Save fails with gRPC's code Unimplemented, because bbolt does not compile for WebAssembly.
-func Save(context.Context, *machine.Machine, func(part []byte, remaining int64) error) error {
+func Save(context.Context, *machine.Machine, string, func(part []byte, remaining int64) error) error {
 	return status.Error(codes.Unimplemented, "castaway: snapshots in etcd's format are not available in WebAssembly")
 }

@@ -67,7 +67,7 @@ test-command: ## The installed command: its licence notices, and 10,000 fuzz run
 test-compat: bin/tools/testreport test-clients ## The store, the server and the Raft core, compared with etcd's.
 	$(Q)cd tools/compat && RAPID_CHECKS=300 $(GO_TEST) $(SHORT) $(or $(ARGS),./...)
 
-CONCURRENT := ./cmd/... ./etcdtest ./rafttest/internal/failure ./server ./server/{api,embed,internal/{admission,apiv2}} \
+CONCURRENT := ./cmd/... ./etcdtest ./rafttest/internal/failure ./server ./server/{api,embed,internal/{admission,apiv2,throttle}} \
 	./linearize ./linearize/{crosscheck,kvcheck,model}
 
 # By default, the race detector lets each child process sleep for a second before it exits.

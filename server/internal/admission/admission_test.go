@@ -7,6 +7,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +16,8 @@ import (
 
 	"golang.org/x/net/http2"
 	"google.golang.org/grpc/test/bufconn"
+
+	"github.com/castaway-kv/castaway/server/internal/throttle"
 )
 
 // fixture is a Gate on an in-memory listener, in virtual time.
@@ -29,7 +32,7 @@ type fixture struct {
 func withGate(t *testing.T, maxConns int, test func(*fixture)) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fixture{T: t, listener: bufconn.Listen(1 << 10), queue: NewQueue()}
-		log := slog.New(slog.NewTextHandler(&f.log, nil))
+		log := throttle.New(slog.New(slog.NewTextHandler(&f.log, nil)))
 		f.gate = NewGate(Config{MaxConns: maxConns, GRPC: f.queue, HTTP: f.queue, Log: log})
 		defer f.gate.Close()
 		go func() { _ = f.gate.Serve(f.listener, nil) }()
@@ -86,7 +89,8 @@ func TestConnectionLimit(t *testing.T) {
 		f.accept()
 		f.expect("three too many", closed(busy, idle), "[false true]")
 		f.expect("all in use", closed(busy, f.dial()), "[false true]")
-		f.expect("warnings", strings.Count(f.log.String(), "\n"), 1)
+		f.gate.config.Log.Flush()
+		f.expect("warnings", regexp.MustCompile(`count=\d+`).FindAllString(f.log.String(), -1), "[count=1 count=3]")
 		_ = busy.Close()
 		f.expect("after one has left", closed(f.dial()), "[false]")
 	})

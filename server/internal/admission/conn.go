@@ -4,6 +4,7 @@ import (
 	"container/list"
 	"context"
 	"crypto/tls"
+	"fmt"
 	"net"
 	"slices"
 	"sync/atomic"
@@ -73,6 +74,20 @@ func (c *Conn) LocalAddr() net.Addr { return localAddr{c.raw.LocalAddr(), c} }
 func ConnAt(addr net.Addr) *Conn {
 	local, _ := addr.(localAddr)
 	return local.conn
+}
+
+// RemoteHost returns the client's address without the port, which differs for each connection. It is "in-process" for a
+// nil Conn.
+func (c *Conn) RemoteHost() string {
+	if c == nil {
+		return "in-process"
+	}
+
+	addr := fmt.Sprint(c.raw.RemoteAddr())
+	if host, _, err := net.SplitHostPort(addr); err == nil {
+		return host
+	}
+	return c.raw.LocalAddr().Network() // the client of a Unix socket has no address
 }
 
 // Read implements net.Conn.

@@ -5,14 +5,14 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"io"
-	"log/slog"
 	"maps"
 	"net"
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/castaway-kv/castaway/server/internal/throttle"
 )
 
 const (
@@ -21,8 +21,6 @@ const (
 	// DrainInterval is the time in which a connection must take minDrainBytes, or else Drain closes it.
 	DrainInterval = 500 * time.Millisecond
 	minDrainBytes = 16 << 10
-	// warnInterval is the least time between equal warnings, so that clients can't flood the log.
-	warnInterval = 10 * time.Second
 	// acceptPause is the time to wait after a temporary failure to accept a connection.
 	acceptPause = 50 * time.Millisecond
 )
@@ -36,7 +34,7 @@ type Config struct {
 	// GRPC and HTTP receive the connections of each protocol. If GRPC is nil, HTTP receives all.
 	GRPC, HTTP *Queue
 	// Log receives warnings about clients that were turned away.
-	Log *slog.Logger
+	Log *throttle.Log
 }
 
 // Gate admits connections from any number of listeners, and passes each to the server for its protocol.
@@ -54,14 +52,11 @@ type Gate struct {
 	// silent holds the connections that have never sent a request, and idle the HTTP connections that are between
 	// requests. The oldest come first.
 	silent, idle list.List
-	lastWarning  map[string]time.Time
 }
 
 // NewGate returns a Gate without listeners. Call Close to release its resources.
 func NewGate(c Config) *Gate {
-	return &Gate{
-		config: c, removed: make(chan struct{}, 1), conns: map[*Conn]struct{}{}, lastWarning: map[string]time.Time{},
-	}
+	return &Gate{config: c, removed: make(chan struct{}, 1), conns: map[*Conn]struct{}{}}
 }
 
 // Serve admits the connections of l, with TLS if tlsConfig is not nil. Drain and Close close l. It returns nil once l
@@ -191,22 +186,8 @@ func (g *Gate) remove(c *Conn) {
 	}
 }
 
-// Warn logs a warning about a client, unless it has logged the same message recently.
-func (g *Gate) Warn(message string, args ...any) {
-	g.mu.Lock()
-	recent := time.Since(g.lastWarning[message]) < warnInterval
-	if !recent {
-		g.lastWarning[message] = time.Now()
-	}
-	g.mu.Unlock()
-
-	if !recent {
-		g.config.Log.Warn(message, args...)
-	}
-}
-
 func (g *Gate) warn(message string, c *Conn, args ...any) {
-	g.Warn(message, append(args, "remote-addr", fmt.Sprint(c.raw.RemoteAddr()))...)
+	g.config.Log.Warn(message, append([]any{"remote-addr", c.RemoteHost()}, args...)...)
 }
 
 // stopAccepting closes the listeners, and returns the connections.
