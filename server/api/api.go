@@ -34,6 +34,8 @@ type Config struct {
 	// Name of the member, and the URLs under which clients reach it.
 	Name       string
 	ClientURLs []string
+	// PeerURLs only appear in the member list. The default is DefaultPeerURL.
+	PeerURLs []string
 	// Quota is the storage quota in bytes, as reported by Status and the metrics.
 	Quota int64
 	// RequestBytes is the maximum size of a request. gRPC rejects messages that are much larger without reading them.
@@ -97,6 +99,9 @@ func (c Config) withDefaults() Config {
 	// Above the limit on calls, so that a client with too many gets an error instead of waiting.
 	orDefault(&c.MaxConcurrentStreams, 2*maxCallsPerConn)
 
+	if len(c.PeerURLs) == 0 {
+		c.PeerURLs = []string{DefaultPeerURL}
+	}
 	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
 	return c
 }

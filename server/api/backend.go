@@ -11,8 +11,8 @@ import (
 // ClientKey is the gRPC metadata key under which the JSON gateway forwards the client's address.
 const ClientKey = "castaway-client"
 
-// PeerURL is a placeholder for member lists, where clients expect one. Nothing listens on it.
-const PeerURL = "http://localhost:2380"
+// DefaultPeerURL is etcd's default for --initial-advertise-peer-urls.
+const DefaultPeerURL = "http://localhost:2380"
 
 // ErrSingleMember is the error for all membership changes.
 var ErrSingleMember = errors.New("castaway: this server is a cluster of one member, which can't change")

@@ -42,7 +42,7 @@ func TestDroppedResponse(t *testing.T) {
 	listener, queue := bufconn.Listen(1<<10), admission.NewQueue()
 	gate := admission.NewGate(admission.Config{MaxConns: 1, HTTP: queue})
 	defer gate.Close()
-	go func() { _ = gate.Serve(listener, nil) }() // ends with Close
+	go func() { _ = gate.Serve(listener, nil, admission.OnlyHTTP) }() // ends with Close
 	must(listener.Dial())
 	conn := must(queue.Accept()).(*admission.Conn)
 	for _, size := range []int{1, maxBufferBytes + 1, 2 * chunkBytes} {

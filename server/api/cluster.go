@@ -29,7 +29,7 @@ func (s *service) MemberList(ctx context.Context, r *pb.MemberListRequest) (*pb.
 	// Without a cluster, this server is the only member.
 	list := []Member{{
 		ID: s.backend.Identity().Member, Name: s.config.Name,
-		ClientURLs: s.config.ClientURLs, PeerURLs: []string{PeerURL},
+		ClientURLs: s.config.ClientURLs, PeerURLs: s.config.PeerURLs,
 	}}
 	var err error
 	if s.cluster != nil {

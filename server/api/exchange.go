@@ -89,7 +89,7 @@ func (x *exchange) serve(next http.Handler, r *http.Request) error {
 	if r.ProtoMajor == 2 && strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc") {
 		// Only the first request of a connection can pass it to the gRPC server.
 		x.Header().Set("Connection", "close")
-		return status.Error(codes.Unavailable, "castaway: gRPC needs a connection of its own")
+		return status.Error(codes.Unavailable, "castaway: gRPC needs its own connection to --listen-client-urls")
 	}
 
 	token := metadata.MD{rpctypes.TokenFieldNameSwagger: r.Header.Values("Authorization")}

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/pprof"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,6 +30,9 @@ const (
 	campaignPath  = "/v3/election/campaign"
 	observePath   = "/v3/election/observe"
 )
+
+// probePaths matches the health checks and /version.
+var probePaths = regexp.MustCompile(`^/(health|version|(livez|readyz)(/\w+)?)$`)
 
 // newHTTPHandler returns the handler for all HTTP requests of clients. status serves the paths that are not the API's.
 func (s *Server) newHTTPHandler(status http.Handler) (http.Handler, error) {
@@ -56,12 +60,18 @@ func (s *Server) newHTTPHandler(status http.Handler) (http.Handler, error) {
 	return s.limit(mux, s.checkAccess), nil
 }
 
-// checkAccess applies etcd's rules for hosts and origins. It returns false if it has responded to the request.
+// checkAccess applies etcd's rules for listeners, hosts and origins. It returns false if it has responded.
 func (s *Server) checkAccess(w http.ResponseWriter, r *http.Request) bool {
 	for _, old := range []string{"/v3alpha/", "/v3beta/"} { // the prefixes of older clients
 		if rest, ok := strings.CutPrefix(r.URL.Path, old); ok {
 			r.URL.Path = "/v3/" + rest
 		}
+	}
+
+	conn := admission.FromContext(r.Context())
+	if conn != nil && conn.Protocols == admission.OnlyGRPC && !probePaths.MatchString(r.URL.Path) {
+		http.Error(w, "castaway: this URL is for gRPC; use one of --listen-client-http-urls", http.StatusNotFound)
+		return false
 	}
 
 	host, _, err := net.SplitHostPort(r.Host)
@@ -71,7 +81,7 @@ func (s *Server) checkAccess(w http.ResponseWriter, r *http.Request) bool {
 	// With TLS, the certificate already shows the client whether it has reached the host that it meant.
 	if r.TLS == nil && !allows(s.config.Hosts, host) {
 		s.service.log.Warn("rejected an HTTP request for a host that is not on the whitelist",
-			"remote-addr", admission.FromContext(r.Context()).RemoteHost(), "host", host)
+			"remote-addr", conn.RemoteHost(), "host", host)
 		http.Error(w, fmt.Sprintf("castaway: the host %q is not in --host-whitelist, which protects against DNS "+
 			"rebinding (CVE-2018-5702); add it there, or use TLS", host), http.StatusMisdirectedRequest)
 		return false

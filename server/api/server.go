@@ -121,7 +121,7 @@ func New(b server.Backend, c Config) (*Server, error) {
 	s.running.Go(func() { _ = s.gatewayServer.Serve(loopback) })
 	s.running.Go(func() { _ = s.http.Serve(requests) })
 	s.running.Go(func() { _ = s.status.Serve(checks) })
-	s.running.Go(func() { _ = s.pipeGate.Serve(s.pipes, nil) })
+	s.running.Go(func() { _ = s.pipeGate.Serve(s.pipes, nil, admission.GRPCAndHTTP) })
 	return s, nil
 }
 
@@ -226,12 +226,22 @@ func CrashOnPanic(handler http.Handler) http.Handler {
 // Serve serves gRPC and HTTP on a listener, with TLS if tlsConfig is not nil. Shutdown and Stop close the listener, and
 // Serve then returns nil.
 func (s *Server) Serve(l net.Listener, tlsConfig *tls.Config) error {
-	return s.clientGate.Serve(l, tlsConfig)
+	return s.clientGate.Serve(l, tlsConfig, admission.GRPCAndHTTP)
+}
+
+// ServeOnlyGRPC is like Serve, but of HTTP it serves only the health checks and /version.
+func (s *Server) ServeOnlyGRPC(l net.Listener, tlsConfig *tls.Config) error {
+	return s.clientGate.Serve(l, tlsConfig, admission.OnlyGRPC)
+}
+
+// ServeOnlyHTTP is like Serve, without gRPC.
+func (s *Server) ServeOnlyHTTP(l net.Listener, tlsConfig *tls.Config) error {
+	return s.clientGate.Serve(l, tlsConfig, admission.OnlyHTTP)
 }
 
 // ServeStatus is like Serve, but serves only the health checks, /version and /metrics.
 func (s *Server) ServeStatus(l net.Listener, tlsConfig *tls.Config) error {
-	return s.statusGate.Serve(l, tlsConfig)
+	return s.statusGate.Serve(l, tlsConfig, admission.OnlyHTTP)
 }
 
 // Dial opens a connection to the gRPC services from within the process. It does not count towards MaxConnections.

@@ -171,7 +171,7 @@ func TestSingleMember(t *testing.T) {
 	withServer(t, Config{Name: "solo", ClientURLs: []string{"http://solo"}}, func(f *fixture) {
 		id := f.node.Identity().Member
 		f.expect("members", must(f.MemberList(f.ctx, &pb.MemberListRequest{})).Members, []*pb.Member{
-			{ID: id, Name: "solo", ClientURLs: []string{"http://solo"}, PeerURLs: []string{PeerURL}},
+			{ID: id, Name: "solo", ClientURLs: []string{"http://solo"}, PeerURLs: []string{DefaultPeerURL}},
 		})
 		f.expect("add", errorOf(f.MemberAdd(f.ctx, &pb.MemberAddRequest{})), errSingleMember)
 		f.expect("remove", errorOf(f.MemberRemove(f.ctx, &pb.MemberRemoveRequest{ID: id})), errSingleMember)

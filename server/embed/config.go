@@ -40,9 +40,15 @@ type Config struct {
 	// http://127.0.0.1:2379 or unix:///run/store.sock. The schemes https and unixs use TLS. Port 0 selects a free port.
 	// Only its owner can connect to a Unix socket.
 	ClientURLs []string
+	// HTTPURLs, if there are any, serve HTTP, and leave ClientURLs with gRPC, the health checks and /version
+	// (--listen-client-http-urls).
+	HTTPURLs []string
 	// AdvertiseURLs appear in the member list (--advertise-client-urls). The default is ClientURLs, or
 	// http://in-process if there are none.
 	AdvertiseURLs []string
+	// PeerURLs appear in the member list too (--initial-advertise-peer-urls), but nothing listens on them. The default
+	// is those that Dir was last served with, or else http://localhost:2380.
+	PeerURLs []string
 	// MetricsURLs serve only /metrics, /version and the health checks (--listen-metrics-urls).
 	MetricsURLs []string
 	// TLS applies to all https and unixs URLs.
@@ -92,9 +98,11 @@ type Auth struct {
 // files. Start calls it too.
 func (c *Config) Validate() error {
 	clients, errClients := parseEndpoints("--listen-client-urls", c.ClientURLs)
+	web, errWeb := parseEndpoints("--listen-client-http-urls", c.HTTPURLs)
 	metrics, errMetrics := parseEndpoints("--listen-metrics-urls", c.MetricsURLs)
 	_, errAdvertise := parseEndpoints("--advertise-client-urls", c.AdvertiseURLs)
-	if err := cmp.Or(errClients, errMetrics, errAdvertise); err != nil {
+	_, errPeers := parseEndpoints("--initial-advertise-peer-urls", c.PeerURLs)
+	if err := cmp.Or(errClients, errWeb, errMetrics, errAdvertise, errPeers); err != nil {
 		return err
 	}
 
@@ -120,7 +128,7 @@ func (c *Config) Validate() error {
 	if age := c.Compaction.Age; age > 0 && age < time.Millisecond {
 		return errors.New("--auto-compaction-retention must be at least 1ms")
 	}
-	return cmp.Or(authn.Config(c.Auth).Validate(), c.TLS.validate(clients, metrics))
+	return cmp.Or(authn.Config(c.Auth).Validate(), c.TLS.validate(clients, append(web, metrics...)))
 }
 
 // requestTimeout returns how long a request may wait for the node, by etcd's formula.
@@ -145,6 +153,7 @@ func (c *Config) apiConfig(metrics ...prometheus.Collector) api.Config {
 	return api.Config{
 		Name:                 c.Name,
 		ClientURLs:           c.AdvertiseURLs,
+		PeerURLs:             c.PeerURLs,
 		Quota:                cmp.Or(c.Limits.Quota, machine.DefaultQuota),
 		RequestBytes:         c.Limits.RequestBytes,
 		TxnOps:               c.Limits.TxnOps,

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -25,11 +26,11 @@ type Server struct {
 	config Config
 
 	// The parts of the server, in the order in which they start. After a failed start, the later ones are nil.
-	clientListeners, metricsListeners []listener
-	node                              *server.Node
-	recorder                          *server.Recorder
-	api                               *api.Server
-	client                            *inProcessClient
+	clientListeners, httpListeners, metricsListeners []listener
+	node                                             *server.Node
+	recorder                                         *server.Recorder
+	api                                              *api.Server
+	client                                           *inProcessClient
 
 	// running ends when Close is called or a part fails. Its cause is the error of a listener, if one has failed.
 	running context.Context
@@ -102,17 +103,13 @@ func (s *Server) start() (err error) {
 	if s.clientListeners, err = listenAll("--listen-client-urls", c.ClientURLs); err != nil {
 		return err
 	}
+	if s.httpListeners, err = listenAll("--listen-client-http-urls", c.HTTPURLs); err != nil {
+		return err
+	}
 	if s.metricsListeners, err = listenAll("--listen-metrics-urls", c.MetricsURLs); err != nil {
 		return err
 	}
-	c.TLS.warnAboutPlaintext(s.clientListeners, c.Log)
-
-	if len(c.AdvertiseURLs) == 0 {
-		c.AdvertiseURLs = s.ClientURLs()
-	}
-	if len(c.AdvertiseURLs) == 0 { // Client.Sync replaces the client's endpoints by these
-		c.AdvertiseURLs = []string{inProcessURL}
-	}
+	c.TLS.warnAboutPlaintext(slices.Concat(s.clientListeners, s.httpListeners), c.Log)
 
 	syncs := api.NewSyncHistogram()
 	if s.node, err = server.Open(c.nodeConfig(syncs.Observe)); err != nil {
@@ -122,6 +119,7 @@ func (s *Server) start() (err error) {
 		return err
 	}
 
+	s.completeURLs()
 	apiConfig := c.apiConfig(syncs)
 	apiConfig.Authenticator = authenticator
 	apiConfig.ScratchDir = s.node.ScratchDir
@@ -135,7 +133,12 @@ func (s *Server) start() (err error) {
 		return err
 	}
 
-	s.serve(s.clientListeners, s.api.Serve, tlsConfig)
+	serveClients := s.api.Serve
+	if len(c.HTTPURLs) > 0 {
+		serveClients = s.api.ServeOnlyGRPC
+	}
+	s.serve(s.clientListeners, serveClients, tlsConfig)
+	s.serve(s.httpListeners, s.api.ServeOnlyHTTP, tlsConfig)
 	s.serve(s.metricsListeners, s.api.ServeStatus, tlsConfig)
 	s.workers.Go(func() { c.Compaction.Run(s.running, s.Backend(), c.Log) })
 	s.workers.Go(func() {
@@ -152,6 +155,33 @@ func rejectEtcdDir(dir string) error {
 	}
 	return fmt.Errorf("%s is a data directory of etcd: nothing was changed; "+
 		"give castaway another one with --data-dir; castaway restore takes over etcd's data", dir)
+}
+
+// completeURLs applies the defaults of the URLs in the member list, and sorts them as etcd does.
+func (s *Server) completeURLs() {
+	c := &s.config
+	c.AdvertiseURLs = slices.Sorted(slices.Values(c.AdvertiseURLs))
+	if len(c.AdvertiseURLs) == 0 {
+		c.AdvertiseURLs = s.ClientURLs()
+	}
+	if len(c.AdvertiseURLs) == 0 { // Client.Sync replaces the client's endpoints by these
+		c.AdvertiseURLs = []string{inProcessURL}
+	}
+
+	c.PeerURLs = slices.Sorted(slices.Values(c.PeerURLs))
+	if c.Dir != "" {
+		// Installers such as k3s give the peer URLs only at the first start, and later find their member by them.
+		path := filepath.Join(c.Dir, "peer-urls")
+		text, _ := os.ReadFile(path) // there may be none
+		if saved := strings.Fields(string(text)); len(c.PeerURLs) == 0 || slices.Equal(saved, c.PeerURLs) {
+			c.PeerURLs = saved
+		} else if err := os.WriteFile(path, []byte(strings.Join(c.PeerURLs, "\n")+"\n"), 0o600); err != nil {
+			c.Log.Warn("the peer URLs can't be saved: set --initial-advertise-peer-urls at each start", "error", err)
+		}
+	}
+	if len(c.PeerURLs) == 0 {
+		c.PeerURLs = []string{api.DefaultPeerURL}
+	}
 }
 
 // startRecorder opens the file Config.Record, if there is one.
@@ -178,7 +208,7 @@ func (s *Server) startV2() *apiv2.Handler {
 			"set --auto-compaction-retention")
 	}
 
-	h := apiv2.New(s.Backend(), c.Name, c.AdvertiseURLs)
+	h := apiv2.New(s.Backend(), c.Name, c.AdvertiseURLs, c.PeerURLs)
 	s.workers.Go(func() { h.Run(s.running) })
 	return h
 }
@@ -213,6 +243,9 @@ func (s *Server) Backend() server.Backend {
 // ClientURLs returns Config.ClientURLs, with the ports that were bound.
 func (s *Server) ClientURLs() []string { return boundURLs(s.clientListeners) }
 
+// HTTPURLs returns Config.HTTPURLs, with the ports that were bound.
+func (s *Server) HTTPURLs() []string { return boundURLs(s.httpListeners) }
+
 // MetricsURLs returns Config.MetricsURLs, with the ports that were bound.
 func (s *Server) MetricsURLs() []string { return boundURLs(s.metricsListeners) }
 
@@ -245,7 +278,7 @@ func (s *Server) close() error {
 		}
 	}
 
-	closeAll(slices.Concat(s.clientListeners, s.metricsListeners))
+	closeAll(slices.Concat(s.clientListeners, s.httpListeners, s.metricsListeners))
 	if s.client != nil {
 		_ = s.client.Close() // fails only if the program has closed it already
 	}

@@ -17,8 +17,11 @@ import (
 	"testing/synctest"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials/insecure"
 
 	"github.com/castaway-kv/castaway/internal/certtest"
 	"github.com/castaway-kv/castaway/kv"
@@ -303,6 +306,44 @@ func TestMetricsURLServesNoData(t *testing.T) {
 		if certtest.Get(url+path, nil) == nil {
 			t.Errorf("%s is served", path)
 		}
+	}
+}
+
+func TestSeparateHTTPURLs(t *testing.T) {
+	s := start(t, embed.Config{ClientURLs: []string{freePort}, HTTPURLs: []string{freePort}, V2: true})
+	rpc, web := s.ClientURLs()[0], s.HTTPURLs()[0]
+	for url, isServed := range map[string]bool{
+		web + "/v2/keys": true, web + "/metrics": true, rpc + "/readyz": true, rpc + "/v2/keys": false, rpc + "/metrics": false,
+	} {
+		if err := certtest.Get(url, nil); (err == nil) != isServed {
+			t.Errorf("%s: the error is %v", url, err)
+		}
+	}
+
+	for _, url := range []string{rpc, web} {
+		conn, err := grpc.NewClient(strings.TrimPrefix(url, "http://"), grpc.WithTransportCredentials(insecure.NewCredentials()))
+		check(t, err)
+		if _, err := pb.NewKVClient(conn).Put(t.Context(), &pb.PutRequest{Key: []byte("k")}); (err == nil) != (url == rpc) {
+			t.Errorf("gRPC at %s: the error is %v", url, err)
+		}
+		check(t, conn.Close())
+	}
+}
+
+// The peer URLs of the last start that had any stay in the member list.
+func TestPeerURLs(t *testing.T) {
+	dir := t.TempDir()
+	for _, test := range []struct{ given, want string }{
+		{"", "http://localhost:2380"}, {"https://b:1 https://a:1", "https://a:1 https://b:1"},
+		{"", "https://a:1 https://b:1"}, {"http://c:1", "http://c:1"},
+	} {
+		s := start(t, embed.Config{Dir: dir, PeerURLs: strings.Fields(test.given)})
+		list, err := s.Client().MemberList(t.Context())
+		check(t, err)
+		if got := strings.Join(list.Members[0].PeerURLs, " "); got != test.want {
+			t.Errorf("with %q, the list has %q, want %q", test.given, got, test.want)
+		}
+		check(t, s.Close())
 	}
 }
 

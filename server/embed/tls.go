@@ -61,11 +61,11 @@ func (t *TLS) Load(log *slog.Logger) (*tls.Config, error) {
 }
 
 // validate returns an error if the settings contradict each other, or can't take effect at the given endpoints.
-func (t *TLS) validate(clients, metrics []endpoint) error {
-	endpoints := slices.Concat(clients, metrics)
+func (t *TLS) validate(clients, others []endpoint) error {
+	endpoints := slices.Concat(clients, others)
 	firstTLS := slices.IndexFunc(endpoints, endpoint.usesTLS)
 
-	// Client URLs come first. Without any, those of the metrics count.
+	// Client URLs come first. Without any, the others count.
 	lacksTLS := firstTLS < 0 || (len(clients) > 0 && firstTLS >= len(clients))
 	switch {
 	case (t.CertFile == "") != (t.KeyFile == ""):

@@ -35,7 +35,7 @@ func withGate(t *testing.T, maxConns int, test func(*fixture)) {
 		log := throttle.New(slog.New(slog.NewTextHandler(&f.log, nil)))
 		f.gate = NewGate(Config{MaxConns: maxConns, GRPC: f.queue, HTTP: f.queue, Log: log})
 		defer f.gate.Close()
-		go func() { _ = f.gate.Serve(f.listener, nil) }()
+		go func() { _ = f.gate.Serve(f.listener, nil, GRPCAndHTTP) }()
 		test(f)
 	})
 }

@@ -21,6 +21,8 @@ type Conn struct {
 	ID uint64
 	// TLS is the state after the handshake, or nil without TLS.
 	TLS *tls.ConnectionState
+	// Protocols are those of the listener.
+	Protocols Protocols
 
 	gate *Gate
 	// raw is the connection below TLS.

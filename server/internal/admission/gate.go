@@ -31,7 +31,7 @@ type Config struct {
 	MaxConns int
 	// MaxStreams is the limit on concurrent HTTP/2 streams that the servers behind the Gate have.
 	MaxStreams uint32
-	// GRPC and HTTP receive the connections of each protocol. If GRPC is nil, HTTP receives all.
+	// GRPC and HTTP receive the connections of each protocol.
 	GRPC, HTTP *Queue
 	// Log receives warnings about clients that were turned away.
 	Log *throttle.Log
@@ -59,9 +59,9 @@ func NewGate(c Config) *Gate {
 	return &Gate{config: c, removed: make(chan struct{}, 1), conns: map[*Conn]struct{}{}}
 }
 
-// Serve admits the connections of l, with TLS if tlsConfig is not nil. Drain and Close close l. It returns nil once l
-// is closed.
-func (g *Gate) Serve(l net.Listener, tlsConfig *tls.Config) error {
+// Serve admits the connections of l for the given protocols, with TLS if tlsConfig is not nil. Drain and Close close l.
+// It returns nil once l is closed.
+func (g *Gate) Serve(l net.Listener, tlsConfig *tls.Config, protocols Protocols) error {
 	g.mu.Lock()
 	if g.stopped {
 		g.mu.Unlock()
@@ -80,6 +80,7 @@ func (g *Gate) Serve(l net.Listener, tlsConfig *tls.Config) error {
 		switch {
 		case err == nil:
 			if c := g.admit(raw); c != nil {
+				c.Protocols = protocols
 				g.running.Go(func() { g.dispatch(c, tlsConfig) })
 			}
 		case errors.Is(err, net.ErrClosed) || g.isStopped():
@@ -158,7 +159,7 @@ func (g *Gate) dispatch(c *Conn, tlsConfig *tls.Config) {
 
 	var isGRPC bool
 	var err error
-	if g.config.GRPC != nil {
+	if c.Protocols != OnlyHTTP {
 		isGRPC, err = c.speaksGRPC(g.config.MaxStreams)
 	}
 	_ = c.raw.SetDeadline(time.Time{}) // the servers have their own timeouts

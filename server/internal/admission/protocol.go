@@ -22,6 +22,16 @@ const (
 	headerTableBytes = 4 << 10
 )
 
+// Protocols says what a listener is meant for.
+type Protocols int
+
+// A listener with OnlyGRPC still passes HTTP to its server, which may respond to health checks.
+const (
+	GRPCAndHTTP Protocols = iota
+	OnlyGRPC
+	OnlyHTTP
+)
+
 // withALPN returns a copy of c that offers HTTP/2 and HTTP/1.1. It returns nil for nil.
 func withALPN(c *tls.Config) *tls.Config {
 	if c == nil {

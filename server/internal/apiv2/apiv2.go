@@ -21,7 +21,6 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server"
-	"github.com/castaway-kv/castaway/server/api"
 )
 
 // Handler serves the paths below /v2/ for a cluster of one member.
@@ -36,12 +35,12 @@ type Handler struct {
 	largeListings chan struct{}
 }
 
-// New returns a v2 API handler for b. name and urls appear in the member list. Call Run to make directories expire.
-func New(b server.Backend, name string, urls []string) *Handler {
+// New returns a v2 API handler for b. The other arguments are for the member list. Call Run to make directories expire.
+func New(b server.Backend, name string, clientURLs, peerURLs []string) *Handler {
 	id := fmt.Sprintf("%x", b.Identity().Member)
 	h := &Handler{
 		backend: b, startTime: time.Now(), mux: http.NewServeMux(), stats: newStats(),
-		self:          member{ID: id, Name: name, PeerURLs: []string{api.PeerURL}, ClientURLs: urls},
+		self:          member{ID: id, Name: name, PeerURLs: peerURLs, ClientURLs: clientURLs},
 		largeListings: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)-1)),
 	}
 

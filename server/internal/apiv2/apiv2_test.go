@@ -35,7 +35,7 @@ func start(t *testing.T, c server.Config) client {
 		t.Fatal(err)
 	}
 
-	h := New(n, "test", nil)
+	h := New(n, "test", nil, nil)
 	ctx, cancel := context.WithCancel(t.Context())
 	go h.Run(ctx)
 	stop := sync.OnceFunc(func() {
@@ -299,7 +299,7 @@ func TestEveryRace(t *testing.T) {
 		if !race {
 			sendFirst()
 		}
-		resp := client{t: t, Handler: New(hookedBackend{c.backend, sendFirst}, "", nil)}.send(second)
+		resp := client{t: t, Handler: New(hookedBackend{c.backend, sendFirst}, "", nil, nil)}.send(second)
 		return fmt.Sprintln(result, resp, c.v3(kv.RangeRequest{Span: kv.Prefix("/")})), raced
 	}
 
@@ -455,7 +455,7 @@ func TestListingStopsWhenItsClientLeaves(t *testing.T) {
 		ctx, cancel := context.WithCancel(c.t.Context())
 		defer cancel()
 		b := &leavingBackend{Backend: c.backend, cancel: cancel}
-		if _, _, err := New(b, "test", nil).get(ctx, &request{path: "/d"}); err == nil || b.reads != 1 {
+		if _, _, err := New(b, "test", nil, nil).get(ctx, &request{path: "/d"}); err == nil || b.reads != 1 {
 			t.Errorf("the listing visited %d keys, and returned %v", b.reads, err)
 		}
 	})

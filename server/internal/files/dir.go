@@ -120,7 +120,7 @@ func (d *Dir) restrictAccess() {
 	entries, _ := os.ReadDir(d.path)
 	for _, e := range entries {
 		switch strings.TrimSuffix(e.Name(), partSuffix) {
-		case "log", "snapshot", "lock", ballastFile, IdentityFile, MarkerFile, "lost+found":
+		case "log", "snapshot", "lock", ballastFile, IdentityFile, MarkerFile, "peer-urls", "lost+found":
 		default: // something else uses the directory
 			roots = []string{d.logPath(), d.snapshotPath()}
 		}
