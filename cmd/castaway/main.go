@@ -5,10 +5,8 @@ package main
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"runtime"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -22,8 +20,7 @@ import (
 )
 
 func main() {
-	// Under etcd's name, the program stands in for it.
-	if strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe") == "etcd" {
+	if serve.RunsAsEtcd() {
 		os.Args = slices.Insert(os.Args, 1, "serve")
 	}
 	cli.Main(newRootCommand())

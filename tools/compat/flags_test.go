@@ -67,8 +67,9 @@ func TestFlagTable(t *testing.T) {
 	want = append(want,
 		// castaway's own
 		"list-flags", "memory", "record", "max-connections",
-		// from earlier versions of etcd, which its sample file or kubeadm still use
-		"enable-v2", "ca-file", "experimental-initial-corrupt-check", "proxy", "proxy-dial-timeout",
+		// from earlier versions of etcd, which deployed configurations still use
+		"debug", "log-output", "log-package-levels", "peer-ca-file", "peer-transport-security.peer-client-cert-auth",
+		"enable-v2", "ca-file", "proxy", "proxy-dial-timeout",
 		"proxy-failure-wait", "proxy-read-timeout", "proxy-refresh-interval", "proxy-write-timeout",
 		// only in etcd's configuration file
 		"client-transport-security.allowed-cn", "client-transport-security.skip-client-san-verification")
@@ -82,7 +83,8 @@ func TestFlagTable(t *testing.T) {
 	}
 
 	for i, name := range got {
-		if !slices.Contains(want, name) || slices.Contains(got[:i], name) {
+		isKnown := slices.Contains(want, name) || strings.HasPrefix(name, "experimental-") // etcd 3.7 has removed those
+		if !isKnown || slices.Contains(got[:i], name) {
 			t.Errorf("--%s is not a flag of etcd, or is twice in the table", name)
 		}
 	}

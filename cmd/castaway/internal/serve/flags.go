@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
@@ -22,10 +20,13 @@ import (
 
 // serveOptions holds the implemented flags of castaway serve.
 type serveOptions struct {
-	version, listFlags  bool
-	configFile          string
-	clusterState        string
-	logLevel, logFormat string
+	version, listFlags   bool
+	configFile           string
+	clusterState, walDir string
+	logLevel, logFormat  string
+
+	// asEtcd is the result of RunsAsEtcd.
+	asEtcd bool
 
 	// config receives most flags directly.
 	config embed.Config
@@ -113,9 +114,8 @@ func (o *serveOptions) finishConfig() (err error) {
 // checkClusterState rejects the state "existing" for a new member, which would be meant to join a cluster. Deployment
 // tools leave that state in place after the first start.
 func checkClusterState(state, dir string) error {
-	_, err := os.Stat(filepath.Join(dir, "log"))
 	switch {
-	case state == "existing" && (dir == "" || err != nil):
+	case state == "existing" && !hasData(dir):
 		return errors.New("--initial-cluster-state is existing, but there is no data yet: " +
 			"castaway serves a cluster of one, and can't join another")
 	case state != "" && state != "new" && state != "existing":

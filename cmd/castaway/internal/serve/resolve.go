@@ -30,16 +30,23 @@ func (o *serveOptions) resolve(table []*setting, flags []assignment, environ []s
 		return nil, err
 	}
 
+	// etcdReads has the assignments that etcd would apply.
+	etcdReads := slices.Concat(variables, flags)
 	if o.configFile != "" {
-		keys, err := parseFile(table, o.configFile)
-		if err != nil {
+		if etcdReads, warnings, err = parseFile(table, o.configFile); err != nil {
 			return nil, err
 		}
-		if err := r.applyAll(keys); err != nil {
+		r.warnings = append(r.warnings, warnings...)
+		if err := r.applyAll(etcdReads); err != nil {
 			return nil, err
 		}
 	}
-	return r.warnings, o.finishConfig()
+
+	if err := o.finishConfig(); err != nil {
+		return nil, err
+	}
+	warnings, err = o.checkDirectories(etcdDir(etcdReads))
+	return append(r.warnings, warnings...), err
 }
 
 func (r *resolver) applyAll(assignments []assignment) error {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
@@ -36,6 +37,7 @@ func (in input) resolve(t *testing.T) (config embed.Config, warnings []string, e
 		args = append(args, "--config-file", writeConfig(t, in.file))
 	}
 	o := newServeOptions()
+	o.asEtcd = true
 	table := o.table()
 	flags, err := parseCommandLine(table, args)
 	if err == nil {
@@ -70,6 +72,7 @@ func TestEverySettingTakesEffect(t *testing.T) {
 		"grpc-keepalive-timeout": "8s", "auto-compaction-mode": "revision", "auto-compaction-retention": "9",
 		"watch-progress-notify-interval": "10s", "unsafe-no-fsync": "true", "record": "r",
 		"listen-client-urls": "https://b:1,unix://c", "listen-metrics-urls": "https://d:1", "cors": "https://e",
+		"listen-client-http-urls": "https://j:1", "initial-advertise-peer-urls": "https://k:1",
 		"host-whitelist": "f,g", "enable-grpc-gateway": "false", "enable-pprof": "true", "enable-v2": "true",
 		"cert-file": "cert", "key-file": "key", "auto-tls": "true", "self-signed-cert-validity": "2",
 		"trusted-ca-file": "ca", "client-cert-auth": "true", "client-crl-file": "crl",
@@ -85,6 +88,7 @@ func TestEverySettingTakesEffect(t *testing.T) {
 		KeepAliveInterval: 7 * time.Second, KeepAliveTimeout: 8 * time.Second,
 		Compaction: server.Compaction{Revisions: 9}, ProgressInterval: 10 * time.Second, NoSync: true, Record: "r",
 		ClientURLs: []string{"https://b:1", "unix://c"}, MetricsURLs: []string{"https://d:1"},
+		HTTPURLs: []string{"https://j:1"}, PeerURLs: []string{"https://k:1"},
 		Origins: []string{"https://e"}, Hosts: []string{"f", "g"}, NoGateway: true, Profile: true, V2: true,
 		Auth: embed.Auth{Token: "jwt,sign-method=HS256", TTL: 11 * time.Second, BcryptCost: 12},
 		TLS: embed.TLS{
@@ -95,7 +99,7 @@ func TestEverySettingTakesEffect(t *testing.T) {
 		},
 	}
 
-	testedElsewhere := []string{"config-file", "memory", "initial-cluster", "initial-cluster-state", "feature-gates", "log-level", "log-format"}
+	testedElsewhere := []string{"config-file", "memory", "wal-dir", "initial-cluster", "initial-cluster-state", "feature-gates", "log-level", "log-format"}
 	var flags, variables, flat, nested, mixed input
 	for i, s := range newServeOptions().table() {
 		value, ok := values[s.name]
@@ -221,7 +225,12 @@ func TestRejectedInput(t *testing.T) {
 
 		{input{flags: "--config-file missing"}, "--config-file: open missing"},
 		{input{file: "client-transport-security: {crl-file: x}"}, `no setting "client-transport-security.crl-file"`},
-		{input{file: "client-transport-securty:"}, `no setting "client-transport-securty"`},
+		{input{file: "client-transport-securty: {auto-tls: true}"}, `no setting "client-transport-securty"`},
+		{input{file: "enable-grpc-gatway: false"}, `no setting "enable-grpc-gatway"`},
+		{input{file: "experimental-enable-lease-checkpoint: true"}, "not supported"},
+		{input{file: "experimental-memory-mlock: true"}, "not supported"},
+		{input{file: "wal-dir: /fast/disk"}, "is not within --data-dir"},
+		{input{file: "listen-client-http-urls: https://127.0.0.1:0"}, "needs a certificate"},
 		{input{file: "client-transport-security: true"}, "expected a section"},
 		{input{file: "client-transport-security: [cert-file]"}, "expected a section"},
 		{input{file: "auto-tls: true\nclient-transport-security: {auto-tls: false}"}, "can't be overridden"},
@@ -267,6 +276,10 @@ func TestAcceptedInput(t *testing.T) {
 		{input{flags: "--cors a --auto-tls", file: "cors:\nclient-transport-security:"}, "--cors a --auto-tls", ""},
 
 		{input{file: "# nothing"}, "", ""},
+		{input{file: "unknown: false\nempty:\nsection: {list: [], toggle: false}"}, "", "unknown has no effect"},
+		{input{file: "debug: true\nlog-package-levels: a=INFO\nexperimental-corrupt-check-time: 1"}, "", "--debug has no"},
+		{input{file: "peer-transport-security: {peer-client-cert-auth: true, ca-file: a}"}, "", "no peer port"},
+		{input{file: "data-dir: a\nwal-dir: a/wal"}, "--data-dir a", "--wal-dir has no effect"},
 		{input{file: "---\nname: a\n---\n"}, "--name a", ""},
 		{input{file: "data-dir: ~\nname: ''\nmax-txn-ops:\nproxy: off"}, "", ""},
 		{input{file: "name: no\ndata-dir: 010"}, "--name no --data-dir 010", ""},
@@ -286,6 +299,29 @@ func TestAcceptedInput(t *testing.T) {
 		}
 		if all := strings.Join(warnings, "\n"); !strings.Contains(all, test.warning) || (test.warning == "" && all != "") {
 			t.Errorf("%+v: the warnings are %q, want %q", test.input, warnings, test.warning)
+		}
+	}
+}
+
+// In etcd's place, the server does not start empty where etcd would find its data.
+func TestDataOfEtcd(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := os.CopyFS(".", fstest.MapFS{
+		"default.etcd/member/snap/db": {}, "a.etcd/member/snap/db": {}, "a.castaway/lock": {}, "split/wal/0.wal": {},
+		"moved.etcd/member/snap/db": {}, "moved.castaway/log/1/1": {},
+	}); err != nil {
+		t.Fatal(err)
+	}
+
+	for in, isRefused := range map[input]bool{
+		{}: true, {flags: "--name a"}: true, {environment: "ETCD_NAME=a"}: true, {file: "name: a\ndata-dir:"}: true,
+		{flags: "--data-dir split --wal-dir split/wal"}: true,
+		// With a file, etcd ignores flags and variables.
+		{flags: "--name b", file: "max-wals: 1"}: true, {environment: "ETCD_DATA_DIR=b", file: "name: a"}: true,
+		{flags: "--name b"}: false, {flags: "--data-dir b"}: false, {flags: "--name moved"}: false, {flags: "--memory"}: false,
+	} {
+		if _, _, err := in.resolve(t); (err != nil) != isRefused || (isRefused && !strings.Contains(err.Error(), "castaway restore")) {
+			t.Errorf("%+v: the error is %v", in, err)
 		}
 	}
 }

@@ -50,6 +50,7 @@ Exit status: 0 after SIGINT or SIGTERM, 1 if it can't serve, 2 for invalid input
 
 func runServe(cmd *cobra.Command, args []string) error {
 	o := newServeOptions()
+	o.asEtcd = RunsAsEtcd()
 	table := o.table()
 	flags, err := parseCommandLine(table, args)
 	if errors.Is(err, flag.ErrHelp) {
@@ -103,6 +104,7 @@ func serve(ctx context.Context, config embed.Config) error {
 	pacer.Go(func() { paceGC(pacing) })
 
 	config.Log.Info("ready to serve client requests", "listen-client-urls", strings.Join(s.ClientURLs(), ","),
+		"listen-client-http-urls", strings.Join(s.HTTPURLs(), ","),
 		"listen-metrics-urls", strings.Join(s.MetricsURLs(), ","), "data-dir", config.Dir)
 	_, _ = daemon.SdNotify(false, daemon.SdNotifyReady) // a no-op without systemd
 	select {

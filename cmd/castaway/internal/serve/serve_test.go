@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -200,8 +201,8 @@ func TestServeIgnoredFlags(t *testing.T) {
 	}
 }
 
-// The server starts with the command lines of kubeadm, and admits only clients with a certificate.
-func TestServeKubeadm(t *testing.T) {
+// The server starts with the settings of the installers of Kubernetes, and admits only clients with a certificate.
+func TestServeKubernetes(t *testing.T) {
 	ca := certtest.NewAuthority(t, "etcd-ca")
 	certFile, keyFile := ca.Issue(t, "node").WriteFiles(t)
 	caFile := ca.WriteFile(t)
@@ -214,9 +215,28 @@ func TestServeKubeadm(t *testing.T) {
 		"--snapshot-count=10000", "--trusted-ca-file=" + caFile,
 	}
 
+	security := fmt.Sprintf("{cert-file: %s, key-file: %s, trusted-ca-file: %s, client-cert-auth: true}", certFile, keyFile, caFile)
+	k3s := writeConfig(t, `
+client-transport-security: `+security+`
+peer-transport-security: `+security+`
+election-timeout: 5000
+experimental-initial-corrupt-check: true
+experimental-watch-progress-notify-interval: 5000000000
+heartbeat-interval: 500
+listen-client-http-urls: https://127.0.0.1:0
+log-outputs: [stderr]
+logger: zap
+socket-options: {reuse-address: true, reuse-port: true}
+`)
+
 	for name, more := range map[string][]string{
-		"for etcd 3.5": {"--experimental-initial-corrupt-check=true", "--experimental-watch-progress-notify-interval=5s"},
-		"for etcd 3.6": {"--feature-gates=InitialCorruptCheck=true", "--watch-progress-notify-interval=5s"},
+		"kubeadm for etcd 3.5": {"--experimental-initial-corrupt-check=true", "--experimental-watch-progress-notify-interval=5s"},
+		"kubeadm for etcd 3.6": {"--feature-gates=InitialCorruptCheck=true", "--watch-progress-notify-interval=5s"},
+		"k3s and RKE2":         {"--config-file=" + k3s},
+		"k0s": {
+			"--tls-min-version=TLS1.2", "--log-level=info", "--enable-pprof=false",
+			"--cipher-suites=TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256,TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := startCommand(t, slices.Concat(common, more, []string{"--data-dir=" + t.TempDir()})...)
@@ -236,7 +256,7 @@ func TestServeKubeadm(t *testing.T) {
 	}
 }
 
-// The server starts with a file that has every key of etcd's sample file, in the same forms.
+// The server starts with a file that has every key of etcd's sample files since 3.4, in the same forms.
 func TestServeSampleFile(t *testing.T) {
 	var text strings.Builder
 	for _, key := range strings.Fields("cors data-dir discovery discovery-proxy discovery-srv initial-cluster wal-dir") {
@@ -260,8 +280,10 @@ auto-compaction-mode: periodic
 auto-compaction-retention: "3"
 cipher-suites: [TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384]
 client-transport-security: {` + tls + `}
+debug: false
 discovery-fallback: proxy
 enable-pprof: true
+enable-v2: true
 force-new-cluster: false
 initial-cluster-state: new
 initial-cluster-token: token

@@ -26,8 +26,10 @@ const (
 // setting is a row of the table of flags.
 type setting struct {
 	// name is the flag's name, from which that of the environment variable is derived. It is also a key of the
-	// configuration file. alias is a name that it had in an earlier version of etcd, or empty.
-	name, alias string
+	// configuration file.
+	name string
+	// wasExperimental is set if the name had the prefix "experimental-" before etcd 3.6, which is accepted too.
+	wasExperimental bool
 	// fileKey is the setting's path in etcd's configuration file, joined by dots, if that differs from name.
 	fileKey   string
 	treatment treatment
@@ -95,7 +97,7 @@ func treat(t treatment, description string, settings ...*setting) []*setting {
 
 // These methods set one field of a row of the table.
 
-func (s *setting) formerly(alias string) *setting  { s.alias = alias; return s }
+func (s *setting) experimental() *setting          { s.wasExperimental = true; return s }
 func (s *setting) inFile(key string) *setting      { s.fileKey = key; return s }
 func (s *setting) unless(harmless string) *setting { s.harmless = harmless; return s }
 
@@ -106,10 +108,10 @@ func (s *setting) checkedBy(check func(value string) (warnings []string, err err
 
 // names returns the names of the setting's flag.
 func (s *setting) names() []string {
-	if s.alias == "" {
-		return []string{s.name}
+	if s.wasExperimental {
+		return []string{s.name, "experimental-" + s.name}
 	}
-	return []string{s.name, s.alias}
+	return []string{s.name}
 }
 
 // list is a flag with comma-separated items. As in etcd, a second value replaces the first. Appending, as pflag's

@@ -16,6 +16,8 @@ import (
 	"github.com/castaway-kv/castaway/internal/spell"
 )
 
+const noSuchSetting = "castaway has no such setting"
+
 // assignment is a value that one source gives to a setting.
 type assignment struct {
 	setting *setting
@@ -77,18 +79,24 @@ func parseEnvironment(table []*setting, environ []string) (assignments []assignm
 			continue
 		}
 
-		for _, s := range table {
-			// Short names get fewer edits, so that ETCD_PORT and ETCD_HOST are not taken for ETCD_CORS.
-			meant := variableName(s.name)
-			isClose := spell.Distance(strings.ToUpper(name), meant) <= min(2, len(s.name)/4)
-			// Bitnami's images always set ETCD_CONF_FILE, for their own scripts.
-			if s.isSecurity && isClose && name != "ETCD_CONF_FILE" {
-				return nil, nil, fmt.Errorf("castaway has no setting %s: did you mean %s?", name, meant)
-			}
+		// Bitnami's images always set ETCD_CONF_FILE, for their own scripts.
+		if s := misspelledSecuritySetting(table, name); s != nil && name != "ETCD_CONF_FILE" {
+			return nil, nil, fmt.Errorf("castaway has no setting %s: did you mean %s?", name, variableName(s.name))
 		}
-		warnings = append(warnings, name+" has no effect: castaway has no such setting")
+		warnings = append(warnings, name+" has no effect: "+noSuchSetting)
 	}
 	return assignments, warnings, nil
+}
+
+// misspelledSecuritySetting returns the security setting that an unknown variable resembles, or nil.
+func misspelledSecuritySetting(table []*setting, variable string) *setting {
+	for _, s := range table {
+		// Short names get fewer edits, so that ETCD_PORT and ETCD_HOST are not taken for ETCD_CORS.
+		if s.isSecurity && spell.Distance(strings.ToUpper(variable), variableName(s.name)) <= min(2, len(s.name)/4) {
+			return s
+		}
+	}
+	return nil
 }
 
 // variableName returns the environment variable for a flag, such as ETCD_DATA_DIR for data-dir.
@@ -96,29 +104,29 @@ func variableName(flagName string) string {
 	return "ETCD_" + strings.ToUpper(strings.ReplaceAll(flagName, "-", "_"))
 }
 
-// parseFile returns the assignments in one of etcd's configuration files. Unlike in etcd, an unknown or repeated key
-// is an error, because it could be a security setting.
-func parseFile(table []*setting, path string) ([]assignment, error) {
+// parseFile returns the assignments in one of etcd's configuration files. Unlike in etcd, a repeated key is an error,
+// and so is an unknown one that is neither empty nor false, because it could ask for a protection.
+func parseFile(table []*setting, path string) (assignments []assignment, warnings []string, err error) {
 	data, err := os.ReadFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("--config-file: %w", err)
+		return nil, nil, fmt.Errorf("--config-file: %w", err)
 	}
 
 	var top, next map[string]yamlValue
 	decoder := yaml.NewDecoder(bytes.NewReader(data))
 	decoder.SetStrict(true)
 	if err = decoder.Decode(&top); err != nil && !errors.Is(err, io.EOF) {
-		return nil, fmt.Errorf("%s: %w", path, err)
+		return nil, nil, fmt.Errorf("%s: %w", path, err)
 	}
 
 	for err == nil && next == nil { // skip empty documents
 		err = decoder.Decode(&next)
 	}
 	if !errors.Is(err, io.EOF) {
-		return nil, fmt.Errorf("%s: expected one YAML document, found more after ---", path)
+		return nil, nil, fmt.Errorf("%s: expected one YAML document, found more after ---", path)
 	}
 
-	p := fileParser{path: path, settings: map[string]*setting{}}
+	p := fileParser{path: path, table: table, settings: map[string]*setting{}}
 	for _, s := range table {
 		for _, key := range append(s.names(), s.fileKey) {
 			if key != "" && !s.isAction && s.name != "config-file" {
@@ -128,15 +136,17 @@ func parseFile(table []*setting, path string) ([]assignment, error) {
 	}
 
 	err = p.parseSection("", top)
-	return p.assignments, err
+	return p.assignments, p.warnings, err
 }
 
 // fileParser collects the assignments of a configuration file.
 type fileParser struct {
-	path string
+	path  string
+	table []*setting
 	// settings maps each valid key, joined with those of its sections by dots, to its setting.
 	settings    map[string]*setting
 	assignments []assignment
+	warnings    []string
 }
 
 // parseSection adds the assignments of a section, whose keys are prefixed with prefix.
@@ -146,7 +156,13 @@ func (p *fileParser) parseSection(prefix string, section map[string]yamlValue) e
 		s := p.settings[key]
 		switch {
 		case s == nil && !p.isSection(key):
-			return fmt.Errorf("%s: castaway has no setting %q", p.path, key)
+			// False asks for a protection if it turns off what is on, such as the gateway.
+			meant := misspelledSecuritySetting(p.table, variableName(key))
+			if !value.isOff() || (meant != nil && meant.value.String() == "true") {
+				return fmt.Errorf("%s: castaway has no setting %q: correct or remove it; "+
+					"castaway serve --list-flags shows all settings", p.path, key)
+			}
+			p.warnings = append(p.warnings, fmt.Sprintf("%s: %s has no effect: %s", p.path, key, noSuchSetting))
 		case value.typed == nil || value.typed == "": // the default, as in etcd's sample file
 		case s == nil && value.section == nil:
 			return fmt.Errorf("%s: %s: expected a section with settings", p.path, key)
@@ -204,6 +220,16 @@ func (v *yamlValue) UnmarshalYAML(unmarshal func(any) error) error {
 		return err
 	}
 	return unmarshal(&v.text)
+}
+
+// isOff reports whether v is empty or false, or a section of such values.
+func (v yamlValue) isOff() bool {
+	for _, nested := range v.section {
+		if !nested.isOff() {
+			return false
+		}
+	}
+	return v.text == "" || v.typed == false
 }
 
 // format returns v as the command line would give it to s.

@@ -27,8 +27,10 @@ func (o *serveOptions) memberSettings() []*setting {
 		action("list-flags", &o.listFlags, "print how each of etcd's flags is treated, and exit"),
 		implement("name", &c.Name, "`name` of the member"),
 		implement("data-dir", &c.Dir, "data `directory` (default NAME.castaway)"),
+		implement("wal-dir", &o.walDir, "`directory` within --data-dir; it stays unused"),
 		implement("advertise-client-urls", &c.AdvertiseURLs,
 			"`URLs` to advertise to clients (default --listen-client-urls)"),
+		implement("initial-advertise-peer-urls", &c.PeerURLs, "peer `URLs` for the member list; nothing listens there"),
 		implement("initial-cluster", new(string), "initial `members`; only one is supported").
 			checkedBy(checkInitialCluster),
 		implement("initial-cluster-state", &o.clusterState, "cluster `state`: new, or existing if there is data"),
@@ -48,8 +50,7 @@ func (o *serveOptions) memberSettings() []*setting {
 		implement("auto-compaction-retention", &o.compactionRetention,
 			"`amount` of history to keep: 1h, 30m, or a number of hours or revisions; 0 means all"),
 		implement("watch-progress-notify-interval", &c.ProgressInterval,
-			"`interval` between progress notifications to idle watchers").
-			formerly("experimental-watch-progress-notify-interval"),
+			"`interval` between progress notifications to idle watchers").experimental(),
 		implement("feature-gates", new(string), "etcd's feature `gates`; each is ignored with a warning, or refused").
 			checkedBy(checkFeatureGates),
 		implement("log-level", &o.logLevel, "log `level`: debug, info, warn or error"),
@@ -68,6 +69,7 @@ func (o *serveOptions) securitySettings() []*setting {
 		implement("record", &c.Record, "write all requests and responses to this `file`, which castaway check reads"),
 		implement("listen-client-urls", &c.ClientURLs,
 			"`URLs` to serve clients at: http, https, unix or unixs"),
+		implement("listen-client-http-urls", &c.HTTPURLs, "`URLs` to serve HTTP at, apart from gRPC"),
 		implement("listen-metrics-urls", &c.MetricsURLs,
 			"more `URLs` to serve /metrics and the health checks at"),
 		implement("cors", &c.Origins, "`origins` whose pages may use the server in a browser; * means all").
@@ -107,10 +109,11 @@ func (o *serveOptions) securitySettings() []*setting {
 
 // Reasons that apply to several flags and feature gates.
 const (
-	noPeers      = "a single member has no peers"
-	noDiscovery  = "a single member discovers no peers"
-	noBackend    = "the store is in memory"
-	alwaysChecks = "every start verifies the checksums of the data"
+	noPeers       = "a single member has no peers"
+	noDiscovery   = "a single member discovers no peers"
+	noBackend     = "the store is in memory"
+	alwaysChecks  = "every start verifies the checksums of the data"
+	noCheckpoints = "a restart gives every lease its full TTL again"
 )
 
 // ignoredSettings returns the flags that are accepted with a warning, grouped by reason.
@@ -118,10 +121,13 @@ func ignoredSettings() []*setting {
 	const peer, discovery = "peer-transport-security.", "discovery-config.client."
 	return slices.Concat(
 		ignore(noPeers,
-			text("initial-advertise-peer-urls"), text("listen-peer-urls"), text("initial-cluster-token"),
-			number("max-learners"), duration("raft-read-timeout"), duration("raft-write-timeout"),
-			number("snapshot-catchup-entries"), duration("corrupt-check-time"), duration("compact-hash-check-time"),
-			duration("downgrade-check-time"), toggle("strict-reconfig-check"), toggle("force-new-cluster")),
+			text("listen-peer-urls"), text("initial-cluster-token"), number("max-learners").experimental(),
+			duration("raft-read-timeout"), duration("raft-write-timeout"),
+			number("snapshot-catchup-entries").experimental().inFile("experimental-snapshot-catch-up-entries"),
+			duration("corrupt-check-time").experimental(), duration("compact-hash-check-time").experimental(),
+			duration("downgrade-check-time").experimental(), duration("experimental-wait-cluster-ready-timeout"),
+			toggle("experimental-compact-hash-check-enabled"), toggle("experimental-set-member-localaddr"),
+			toggle("strict-reconfig-check"), toggle("force-new-cluster")),
 		ignore("no peer port is opened",
 			text("peer-cert-file").inFile(peer+"cert-file"),
 			text("peer-key-file").inFile(peer+"key-file"),
@@ -130,10 +136,10 @@ func ignoredSettings() []*setting {
 			text("peer-trusted-ca-file").inFile(peer+"trusted-ca-file"),
 			text("peer-cert-allowed-cn").inFile(peer+"allowed-cn"),
 			text("peer-cert-allowed-hostname").inFile(peer+"allowed-hostname"),
-			text("peer-crl-file"),
+			text("peer-crl-file"), text("peer-ca-file").inFile(peer+"ca-file"), toggle(peer+"peer-client-cert-auth"),
 			toggle("peer-client-cert-auth").inFile(peer+"client-cert-auth"),
 			toggle("peer-auto-tls").inFile(peer+"auto-tls"),
-			toggle("peer-skip-client-san-verification").inFile(peer+"skip-client-san-verification")),
+			toggle("peer-skip-client-san-verification").experimental().inFile(peer+"skip-client-san-verification")),
 		ignore("the server opens no connections, so it needs no client certificate",
 			text("client-cert-file").inFile("client-transport-security.client-cert-file"),
 			text("client-key-file").inFile("client-transport-security.client-key-file")),
@@ -158,22 +164,30 @@ func ignoredSettings() []*setting {
 		ignore("files are removed as soon as a newer snapshot replaces them",
 			number("max-snapshots"), number("max-wals")),
 		ignore(noBackend,
-			duration("backend-batch-interval"), number("backend-batch-limit"), text("backend-bbolt-freelist-type"),
-			number("bootstrap-defrag-threshold-megabytes")),
+			duration("backend-batch-interval"), number("backend-batch-limit"),
+			text("backend-bbolt-freelist-type").experimental(),
+			number("bootstrap-defrag-threshold-megabytes").experimental(),
+			toggle("experimental-txn-mode-write-with-shared-buffer"),
+			toggle("experimental-stop-grpc-service-on-defrag")),
 		ignore("compaction paces itself, in short steps between requests",
-			number("compaction-batch-limit"), duration("compaction-sleep-interval")),
+			number("compaction-batch-limit").experimental(), duration("compaction-sleep-interval").experimental()),
 		ignore(alwaysChecks, toggle("experimental-initial-corrupt-check")),
 		ignore("a port in TIME_WAIT can always be bound",
 			toggle("socket-reuse-address").inFile("socket-options.reuse-address")),
+		ignore("a port is never shared, because the other server would have other data",
+			toggle("socket-reuse-port").inFile("socket-options.reuse-port")),
 		ignore("the log goes to standard error",
-			text("logger"), text("log-outputs"), toggle("enable-log-rotation"), text("log-rotation-config-json")),
+			text("logger"), text("log-outputs"), text("log-output"),
+			toggle("enable-log-rotation"), text("log-rotation-config-json")),
+		ignore("--log-level has replaced it", toggle("debug"), text("log-package-levels")),
 		ignore("slow disk syncs are logged, but not slow requests",
-			duration("warning-apply-duration"), duration("warning-unary-request-duration")),
+			duration("warning-apply-duration").experimental(), duration("warning-unary-request-duration").experimental()),
 		ignore("the metrics are always etcd's basic ones", text("metrics")),
 		ignore("no traces are exported",
-			toggle("enable-distributed-tracing"), text("distributed-tracing-address"),
-			text("distributed-tracing-service-name"), text("distributed-tracing-instance-id"),
-			number("distributed-tracing-sampling-rate")),
+			toggle("enable-distributed-tracing").experimental(), text("distributed-tracing-address").experimental(),
+			text("distributed-tracing-service-name").experimental(),
+			text("distributed-tracing-instance-id").experimental(),
+			number("distributed-tracing-sampling-rate").experimental()),
 		ignore("there is no separate v2 store", text("v2-deprecation")),
 		ignore("etcd 3.7 ignores it too",
 			number("proxy-failure-wait"), number("proxy-refresh-interval"), number("proxy-dial-timeout"),
@@ -194,17 +208,15 @@ func refusedSettings() []*setting {
 		refuse("it is now called --trusted-ca-file",
 			text("ca-file").inFile("client-transport-security.ca-file")),
 		refuse("the file would not be read; use --config-file", obsolete("config")),
-		refuse("HTTP can't be separated from gRPC; see --enable-grpc-gateway and --listen-metrics-urls",
-			text("listen-client-http-urls")),
 		refuse("castaway serves a cluster of one, and can't join another",
 			text("discovery"), text("discovery-srv"),
 			text("discovery-token").inFile("discovery-config.token"),
 			text("discovery-endpoints").inFile("discovery-config.client.endpoints")),
 		refuse("castaway can't be a proxy", text("proxy").unless("off")),
-		refuse("the log is always in --data-dir; put that on the disk for the log", text("wal-dir")),
-		refuse("memory is not locked; disable swap for the process instead", toggle("memory-mlock")),
-		refuse("two servers with different data could share the port",
-			toggle("socket-reuse-port").inFile("socket-options.reuse-port")),
+		refuse("v2 can't be confined to a prefix; see --enable-v2", text("experimental-enable-v2v3")),
+		refuse(noCheckpoints,
+			toggle("experimental-enable-lease-checkpoint"), toggle("experimental-enable-lease-checkpoint-persist")),
+		refuse("memory is not locked; disable swap for the process instead", toggle("memory-mlock").experimental()),
 	)
 }
 
@@ -221,8 +233,8 @@ var featureGates = map[string]featureGate{
 	"CompactHashCheck":             {why: noPeers},
 	"FastLeaseKeepAlive":           {why: "it only tunes etcd's speed"},
 	"InitialCorruptCheck":          {why: alwaysChecks},
-	"LeaseCheckpoint":              {why: "a restart gives every lease its full TTL again", refusedIfOn: true},
-	"LeaseCheckpointPersist":       {why: "a restart gives every lease its full TTL again", refusedIfOn: true},
+	"LeaseCheckpoint":              {why: noCheckpoints, refusedIfOn: true},
+	"LeaseCheckpointPersist":       {why: noCheckpoints, refusedIfOn: true},
 	"PriorityRequest":              {why: "it only tunes etcd's speed"},
 	"SetMemberLocalAddr":           {why: noPeers},
 	"StopGRPCServiceOnDefrag":      {why: "defragmenting does not block requests"},

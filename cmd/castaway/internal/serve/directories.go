@@ -1,0 +1,75 @@
+package serve
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// RunsAsEtcd reports whether the program was started under etcd's name, and so stands in for it.
+func RunsAsEtcd() bool { return strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe") == "etcd" }
+
+// etcdDir returns the data directory that etcd would use with the given assignments.
+func etcdDir(assignments []assignment) string {
+	values := map[string]string{}
+	for _, a := range assignments {
+		values[a.setting.name] = a.value
+	}
+	return cmp.Or(values["data-dir"], cmp.Or(values["name"], "default")+".etcd")
+}
+
+// hasData reports whether dir is a data directory of castaway that has been used.
+func hasData(dir string) bool {
+	volumes, _ := os.ReadDir(filepath.Join(dir, "log")) // server.Open reports a directory that can't be read
+	return dir != "" && len(volumes) > 0
+}
+
+// hasEtcdData reports whether etcd has used dir. If it can't be read, it probably belongs to the user that ran etcd.
+func hasEtcdData(dir string) bool {
+	_, errDir := os.Stat(dir)
+	_, err := os.Lstat(filepath.Join(dir, "member"))
+	return errDir == nil && (err == nil || errors.Is(err, fs.ErrPermission))
+}
+
+// checkDirectories makes sure that the server does not overlook the data that etcd would serve from etcdDir. In etcd's
+// place, it must not start empty, and so without authentication. embed rejects etcd's data in --data-dir itself.
+func (o *serveOptions) checkDirectories(etcdDir string) (warnings []string, err error) {
+	dir := o.config.Dir
+	if dir == "" {
+		return nil, nil
+	}
+
+	if o.walDir != "" {
+		if !isWithin(o.walDir, dir) {
+			return nil, fmt.Errorf("--wal-dir %s is not within --data-dir %s, where the log always is: "+
+				"remove the setting, and put --data-dir on the disk for the log", o.walDir, dir)
+		}
+		if logs, _ := fs.Glob(os.DirFS(o.walDir), "*.wal"); len(logs) > 0 {
+			return nil, fmt.Errorf("--wal-dir %s holds a log of etcd, which castaway can't read: "+
+				"take over etcd's data with castaway restore, and remove the setting", o.walDir)
+		}
+		warnings = []string{"--wal-dir has no effect: the log is always in " + filepath.Join(dir, "log")}
+	}
+
+	switch {
+	case etcdDir == dir || !hasEtcdData(etcdDir):
+		return warnings, nil
+	case o.asEtcd && !hasData(dir):
+		return nil, fmt.Errorf("%[1]s is a data directory of etcd, and %[2]s would be empty: nothing was changed; "+
+			"to take over etcd's data, run castaway restore %[3]s --skip-hash-check --data-dir %[2]s; "+
+			"to start empty, move %[1]s away", etcdDir, dir, filepath.Join(etcdDir, "member", "snap", "db"))
+	}
+	return append(warnings, fmt.Sprintf("etcd's data in %s is not served: the data directory is %s", etcdDir, dir)), nil
+}
+
+// isWithin reports whether path is dir or below it, going by their names.
+func isWithin(path, dir string) bool {
+	path, errPath := filepath.Abs(path)
+	dir, errDir := filepath.Abs(dir)
+	relative, err := filepath.Rel(dir, path)
+	return cmp.Or(errPath, errDir, err) == nil && filepath.IsLocal(relative)
+}
