@@ -114,6 +114,11 @@ func TestReaders(t *testing.T) {
 			want: []string{"0@2 [1,2] answered cas [1 2]: [1 2]", "1@4 [3,4] answered read: 2"},
 		},
 		{
+			name: "pasted with prefixes", format: history.Log,
+			text: "control_1  | 0 :invoke :read nil\x1b[m\x1b[K\nINFO [worker 0] jepsen.print 0 :ok :read 2\x1b(B\x1b[m\n",
+			want: []string{"0@1 [1,2] answered read: 2"},
+		},
+		{
 			name: "log", format: history.Log,
 			text: "2014 INFO  jepsen.util - 0\t:invoke\t:cas\t[1 2]\nnoise\nINFO  jepsen.util - 0\t:fail\t:cas\t[1 2]\n" +
 				"INFO  jepsen.util - 1 :invoke :read nil\nINFO  jepsen.util - 1 :fail :read :timed-out\nINFO  jepsen.util - :nemesis :info :start nil\n",

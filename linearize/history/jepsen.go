@@ -157,18 +157,25 @@ func (b *fileBuilder) readLog(in *bufio.Reader) error {
 
 // parseLogLine parses one line of a Jepsen log. It returns false if the line contains no operation.
 func parseLogLine(text string, lineNumber int) (event, bool, error) {
-	text = removeColors(text)
+	text = removeEscapes(text)
 	if !strings.Contains(text, `"`) {
 		text = strings.ReplaceAll(text, "\u00a0", " ") // web pages align columns with no-break spaces
 	}
 
-	// In a log, the operation follows "jepsen.util:", or "jepsen.util - " in the old format. In history.txt, it is the
+	// In a log, the operation follows the logger's name and ":", or " - " in the old format. In history.txt, it is the
 	// whole line.
 	_, rest, logged := strings.Cut(text, "jepsen.util")
+	if !logged {
+		_, rest, logged = strings.Cut(text, "jepsen.print")
+	}
 	rest, old := strings.CutPrefix(rest, " - ")
 	rest = strings.TrimPrefix(rest, ":")
 	if !logged {
 		rest = strings.TrimLeft(text, "> ") // as quoted in an email or an issue
+		_, afterName := cutWord(rest)
+		if bar, afterBar := cutWord(afterName); bar == "|" { // Docker Compose names the container
+			rest = afterBar
+		}
 	}
 
 	// A client is a number, or a keyword such as :nemesis for the fault injector.
@@ -204,11 +211,13 @@ func parseLogLine(text string, lineNumber int) (event, bool, error) {
 	return e, true, err
 }
 
-// removeColors returns text without the escape sequences that color a terminal, such as "\x1b[1;31m".
-func removeColors(text string) string {
-	parts := strings.Split(text, "\x1b[")
+// removeEscapes returns text without a terminal's escape sequences (ECMA-48), such as the color "\x1b[1;31m".
+func removeEscapes(text string) string {
+	parts := strings.Split(text, "\x1b")
 	for i := 1; i < len(parts); i++ {
-		parts[i] = strings.TrimPrefix(strings.TrimLeft(parts[i], "0123456789;"), "m")
+		// The parameters are below "@", and one letter follows them.
+		rest := strings.TrimLeftFunc(strings.TrimPrefix(parts[i], "["), func(r rune) bool { return ' ' <= r && r < '@' })
+		parts[i] = rest[min(1, len(rest)):]
 	}
 	return strings.Join(parts, "")
 }
