@@ -126,7 +126,7 @@ func TestWithoutEffect(t *testing.T) {
 	want := []string{
 		"no effect: transfer S4: S4 is a learner and can't lead",
 		"no effect: transfer S1: S1 is already the leader",
-		"no effect: transfer S4: S4 is not a member of the cluster",
+		"no effect: transfer S4: S4 is not in the leader's latest configuration",
 		"skipped: members add S4: a removed member can't rejoin: add one with a new number",
 		"transfer S2 waits: S2 is down",
 		"S1 gives up the transfer to S2",

@@ -169,7 +169,7 @@ var causeTemplates = [...]string{
 	CauseRemoved:        "a removed member can't rejoin: add one with a new number",
 	CauseSuperseded:     "another change removes a member that this one is waiting for",
 	CauseLearner:        "% is a learner and can't lead",
-	CauseNotMember:      "% is not a member of the cluster",
+	CauseNotMember:      "% is not in the leader's latest configuration",
 	CauseAlreadyLeader:  "% is already the leader",
 	CauseDiskStalled:    "% waits for a stalled disk",
 	CauseNoCopy:         "there is no copy of the disk of %",

@@ -282,6 +282,9 @@ func (e *Event) actionSentence() string {
 		return fmt.Sprintf("a bit flips silently in the value of %s in the store of %v",
 			kv.Quote(a.Key), a.Member)
 	case action.Partition:
+		if len(a.A) == 0 || len(a.B) == 0 {
+			return "a partition with no member on one side"
+		}
 		if a.OneWay {
 			return action.FormatTargets(a.A) + " can't reach " + action.FormatTargets(a.B)
 		}
