@@ -176,6 +176,10 @@ func (q *queue) Restore(state string) (machine.StateMachine, error) {
 	switch q.variant {
 	case "drops all":
 		return c, nil
+	case "expires":
+		if time.Now().Year() > 2090 {
+			return c, nil
+		}
 	case "error":
 		return nil, errors.ErrUnsupported
 	case "nil map":
@@ -227,6 +231,7 @@ func TestAuditNamesTheMethod(t *testing.T) {
 		"Query is not deterministic": {"Query in map order"},
 		"Save is not deterministic":  {"Save in map order"},
 		clockFinding:                 {"date", "deadline", "nanoseconds"},
+		lateRestore.finding:          {"expires"},
 		"a returned string changes":  {"reused buffer"},
 		"Query changes":              {"Query sorts", "stale cache"},
 		"Save changes":               {"Save sorts"},

@@ -90,7 +90,7 @@ func (r *runner) serveClockTask(t *testing.T) {
 	t.SkipNow()
 }
 
-// auditClock tries clockTreatments. Each instance's clock starts in the year 2000, and advances only in a wait.
+// auditClock tries clockTreatments and lateRestore. Each instance's clock starts in the year 2000, and advances only in a wait.
 func (a *auditor) auditClock(t *testing.T, script []step) (finding, detail string) {
 	bubbled := *a
 	bubbled.enclose = func(execute func()) {
@@ -114,5 +114,16 @@ func (a *auditor) auditClock(t *testing.T, script []step) (finding, detail strin
 			isFinished = true
 		})
 	}
-	return bubbled.try(clockTreatments, script)
+	if finding, detail := bubbled.try(clockTreatments, script); finding != "" {
+		return finding, detail
+	}
+
+	d := bubbled.compare(lateRestore.edit(script))
+	if d == nil {
+		return "", ""
+	}
+	if finding, detail := bubbled.try(treatments, script); finding != "" {
+		return finding, detail
+	}
+	return bubbled.explain(d, lateRestore, nil)
 }

@@ -48,6 +48,13 @@ var clockTreatments = []*treatment{
 	{clockFinding, clockAdvice, waitLong},
 }
 
+// lateRestore restores each checkpoint after a long wait. It relies on all other treatments.
+var lateRestore = &treatment{
+	"Save or Restore depends on the clock",
+	"dropping expired entries; restarting timers",
+	func(script []step) []step { return waitLong(atCheckpoints(restoreFresh)(script)) },
+}
+
 // repetition treats both instances alike. Its finding follows the name of a method.
 var repetition = &treatment{
 	"is not deterministic",
