@@ -14,10 +14,16 @@
     replacePage("This browser is too old for Castaway, which needs BROWSERS, or a newer browser.");
   }
 
+  // A host or an extension may add files from elsewhere. The policy blocks them, and the page works without them.
+  const isOwnFile = (element) =>
+    element instanceof Element &&
+    element.matches("script, [rel=stylesheet]") &&
+    String(element.src || element.href).startsWith(`${location.origin}/`);
+
   addEventListener(
     "error",
     (event) => {
-      if (!(event.target instanceof Element && event.target.matches("script, [rel=stylesheet]"))) return;
+      if (!isOwnFile(event.target)) return;
       replacePage("This page could not be loaded. Check your connection. ");
       const retry = document.body.appendChild(document.createElement("button"));
       retry.textContent = "Try again";

@@ -46,6 +46,17 @@ test("a script that fails to load offers a retry", async ({ page }) => {
   await expect(page.getByRole("link", { name: "Write Figure 2" })).toBeVisible();
 });
 
+test("a page survives the failure of a file that a host or an extension adds", async ({ page }) => {
+  await page.goto("lessons.html");
+  await page.evaluate(() => {
+    // With this type, the browser makes no request, which would violate the page's policy.
+    const file = { rel: "stylesheet", type: "text/plain", href: "https://example.invalid/added.css" };
+    const link = Object.assign(document.createElement("link"), file);
+    document.head.appendChild(link).dispatchEvent(new Event("error"));
+  });
+  await expect(page.getByRole("link", { name: "Write Figure 2" })).toBeVisible();
+});
+
 test("an old browser gets a sentence", async ({ page }) => {
   await page.addInitScript("delete Array.prototype.toSorted");
   await page.goto("./", { waitUntil: "commit" });
