@@ -38,13 +38,14 @@ const (
 	kindAlarm
 	kindCommand
 	kindAuth
+	kindLeaseCheckpoint
 )
 
 // requestNames describes each type of request in errors. It is indexed by the wire tag minus one.
 var requestNames = [...]string{
 	"a range", "a put", "a delete", "a transaction", "a compaction",
 	"a lease grant", "a lease revocation", "a keep-alive", "a time-to-live request", "a lease list",
-	"an alarm request", "a command", "a request on users or roles",
+	"an alarm request", "a command", "a request on users or roles", "a lease checkpoint",
 }
 
 // The field numbers in the encoding of each request type, and of Compare.
@@ -89,6 +90,7 @@ const (
 	leaseID   = 1
 	leaseTTL  = 2 // in a LeaseGrantRequest
 	leaseKeys = 2 // in a LeaseTimeToLiveRequest
+	leaseTime = 2 // in a LeaseCheckpointRequest
 
 	alarmAction = 1
 	alarmMember = 2
@@ -145,6 +147,9 @@ func AppendRequest(dst []byte, r Request) []byte {
 		dst = appendFlag(dst, leaseKeys, r.Keys)
 	case LeaseListRequest:
 		dst = append(dst, kindLeaseList)
+	case LeaseCheckpointRequest:
+		dst = appendNumber(append(dst, kindLeaseCheckpoint), leaseID, uint64(r.ID))
+		dst = appendNumber(dst, leaseTime, uint64(r.Time))
 	case AlarmRequest:
 		dst = appendNumber(append(dst, kindAlarm), alarmAction, uint64(r.Action))
 		dst = appendNumber(dst, alarmMember, r.Member)
@@ -304,6 +309,8 @@ func (d *decoder) request(maxNesting int) (r Request) {
 		r = LeaseTimeToLiveRequest{ID: LeaseID(d.number(leaseID)), Keys: d.flag(leaseKeys)}
 	case kindLeaseList:
 		r = LeaseListRequest{}
+	case kindLeaseCheckpoint:
+		r = LeaseCheckpointRequest{ID: LeaseID(d.number(leaseID)), Time: WallTime(d.number(leaseTime))}
 	case kindAlarm:
 		r = AlarmRequest{
 			Action: AlarmAction(d.enum(alarmAction)), Member: d.number(alarmMember), Alarm: Alarm(d.enum(alarmAlarm)),

@@ -183,7 +183,7 @@ func TestDecodeRefuses(t *testing.T) {
 	for _, tc := range []struct{ encoded, why string }{
 		{"", "byte 0 of 0: ends too early"},
 		{"\x00", "unknown kind of request 0"},
-		{"\x0e\x00", "unknown kind of request 14"},
+		{"\x0f\x00", "unknown kind of request 15"},
 		{"\x02", "ends too early"},
 		{"\x02\x00\x00", "byte 2 of 3: 1 bytes after its end"},
 		{"\x02\x07\x01\x00", "a put has no field 7"},

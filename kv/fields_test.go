@@ -12,8 +12,14 @@ import (
 	"github.com/castaway-kv/castaway/kv/requesttest"
 )
 
+// samples adds the request that has only the binary form, because no client sends it.
+func samples(t *testing.T) []kv.Request {
+	t.Helper()
+	return append(requesttest.Samples(t), kv.LeaseCheckpointRequest{ID: 1, Time: 2})
+}
+
 func TestEncodingKeepsEveryField(t *testing.T) {
-	for _, want := range requesttest.Samples(t) {
+	for _, want := range samples(t) {
 		if got, err := kv.DecodeRequest(kv.AppendRequest(nil, want)); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("got %#v, %v; want %#v", got, err, want)
 		}
@@ -30,7 +36,7 @@ func TestEveryTypeOfRequestHasASample(t *testing.T) {
 		}
 	}
 
-	for _, r := range requesttest.Samples(t) {
+	for _, r := range samples(t) {
 		sampled = append(sampled, reflect.TypeOf(r).Name())
 	}
 

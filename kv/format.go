@@ -88,6 +88,9 @@ func (r LeaseRevokeRequest) String() string { return "lease revoke " + r.ID.Stri
 // String returns the request as an etcdctl command, such as `lease keep-alive --once 1f`.
 func (r LeaseKeepAliveRequest) String() string { return "lease keep-alive --once " + r.ID.String() }
 
+// String returns text such as `lease checkpoint 1f`. etcdctl has no such command.
+func (r LeaseCheckpointRequest) String() string { return "lease checkpoint " + r.ID.String() }
+
 // String returns the request as an etcdctl command, such as `lease timetolive 1f`.
 func (r LeaseTimeToLiveRequest) String() string {
 	return "lease timetolive " + r.ID.String() + formatFlag("keys", r.Keys)

@@ -49,6 +49,17 @@ type LeaseTimeToLiveRequest struct {
 // LeaseListRequest lists all leases.
 type LeaseListRequest struct{}
 
+// LeaseCheckpointRequest records by when a lease was last granted or renewed, so that its deadline survives a restart.
+// Clients don't send it: a single node logs it for itself. Its response is an empty LeaseKeepAliveResponse.
+type LeaseCheckpointRequest struct {
+	// ID 0 limits the times of all leases to Time, which also replaces unknown ones. So the zero request forgets them.
+	ID   LeaseID
+	Time WallTime
+}
+
+// WallTime is a reading of the wall clock, in nanoseconds since 1970. 0 means unknown.
+type WallTime uint64
+
 // LeaseGrantResponse is the response to a LeaseGrantRequest.
 type LeaseGrantResponse struct {
 	Header
@@ -99,3 +110,4 @@ func (LeaseRevokeRequest) isRequest()     {}
 func (LeaseKeepAliveRequest) isRequest()  {}
 func (LeaseTimeToLiveRequest) isRequest() {}
 func (LeaseListRequest) isRequest()       {}
+func (LeaseCheckpointRequest) isRequest() {}

@@ -26,7 +26,7 @@ type KeyValue struct {
 //     is made of these;
 //   - on the history of keys: CompactRequest;
 //   - on leases: LeaseGrantRequest, LeaseRevokeRequest, LeaseKeepAliveRequest,
-//     LeaseTimeToLiveRequest, LeaseListRequest;
+//     LeaseTimeToLiveRequest, LeaseListRequest, LeaseCheckpointRequest;
 //   - on alarms: AlarmRequest;
 //   - on users and roles: AuthRequest;
 //   - on a user-defined state machine: CommandRequest.

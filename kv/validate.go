@@ -17,7 +17,7 @@ func Validate(r Request) error { return Limits{}.Validate(r) }
 // checkRequest validates r, except for duplicate keys and its size. maxOps limits the operations of a transaction.
 func checkRequest(r Request, maxOps int) error {
 	switch r := r.(type) {
-	case CompactRequest, CommandRequest,
+	case CompactRequest, CommandRequest, LeaseCheckpointRequest,
 		LeaseGrantRequest, LeaseRevokeRequest, LeaseKeepAliveRequest, LeaseTimeToLiveRequest, LeaseListRequest:
 		return nil
 	case AlarmRequest:

@@ -11,10 +11,13 @@
 //	lease 7   TTL 10 s   keys a, b               expires at 14.2 s
 //	lease 9   TTL 60 s   key  c                  expires at 61.0 s
 //
-// Members' clocks differ, so the replicated state never contains times. The leader decides by its own clock that a
+// Members' clocks differ, so a cluster's replicated state has no times. The leader decides by its own clock that a
 // lease has expired, and proposes a revocation. A new leader knows neither the old one's clock nor its renewals,
 // which are not in the log. It resets every lease to its full TTL, so a lease can outlive its TTL, but never expires
 // early. All of this works like etcd's lessor, with time as an argument.
+//
+// A single node has only one clock. It can log the times of renewals with [Lessor.Checkpoint], and continue from them
+// after a restart with [Lessor.Resume].
 //
 // A Lessor must be used by one goroutine at a time. The cost of Clone does not depend on the number of leases.
 package lease

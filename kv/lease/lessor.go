@@ -25,6 +25,8 @@ type Lessor struct {
 	config Config
 	// leases maps each lease's ID to its granted TTL.
 	leases cow.Map[kv.LeaseID, kv.TTL]
+	// renewedAt holds by when each lease was last granted or renewed, if Checkpoint has recorded that.
+	renewedAt cow.Map[kv.LeaseID, kv.WallTime]
 	// leaseOf maps each attached key to its lease, which always exists (invariant 2).
 	leaseOf cow.Map[string, kv.LeaseID]
 	// attached holds the same key-lease pairs as leaseOf (invariant 1), ordered by lease to find a lease's keys.
@@ -62,9 +64,10 @@ type queueItem struct {
 // New returns a lessor without leases. It does not expire leases until Promote is called.
 func New(config Config) *Lessor {
 	l := &Lessor{
-		config:  config,
-		leases:  cow.NewMap[kv.LeaseID, kv.TTL](cmp.Less[kv.LeaseID]),
-		leaseOf: cow.NewMap[string, kv.LeaseID](cmp.Less[string]),
+		config:    config,
+		leases:    cow.NewMap[kv.LeaseID, kv.TTL](cmp.Less[kv.LeaseID]),
+		renewedAt: cow.NewMap[kv.LeaseID, kv.WallTime](cmp.Less[kv.LeaseID]),
+		leaseOf:   cow.NewMap[string, kv.LeaseID](cmp.Less[string]),
 		attached: cow.NewMap[attachment, struct{}](func(a, b attachment) bool {
 			if a.lease != b.lease {
 				return a.lease < b.lease
@@ -80,6 +83,7 @@ func New(config Config) *Lessor {
 func (l *Lessor) Clone() *Lessor {
 	c := *l
 	c.leases = l.leases.Clone()
+	c.renewedAt = l.renewedAt.Clone()
 	c.timers = l.timers.Clone()
 	c.queue = l.queue.Clone()
 	c.leaseOf = l.leaseOf.Clone()
@@ -122,6 +126,7 @@ func (l *Lessor) Revoke(id kv.LeaseID) (keys []string, err error) {
 	}
 
 	l.leases.Delete(id)
+	l.renewedAt.Delete(id)
 	l.unschedule(id)
 	return keys, nil
 }

@@ -58,8 +58,8 @@ func (m *Machine) CheckAlarms(r kv.Request) error {
 // isMutation reports whether a request can change keys or leases.
 func isMutation(r kv.Request) bool {
 	switch r.(type) {
-	case kv.AlarmRequest, kv.AuthRequest, kv.LeaseKeepAliveRequest:
-		// A keep-alive changes only a deadline on the leader, not the replicated lease.
+	case kv.AlarmRequest, kv.AuthRequest, kv.LeaseKeepAliveRequest, kv.LeaseCheckpointRequest:
+		// The last two change only a deadline.
 		return false
 	default:
 		return !kv.ReadOnly(r)

@@ -44,6 +44,9 @@ func (m *Machine) ApplyWithin(now time.Duration, r kv.Request, budget *mvcc.Budg
 		return m.revoke(r, budget)
 	case kv.LeaseKeepAliveRequest:
 		return m.keepAlive(now, r)
+	case kv.LeaseCheckpointRequest:
+		m.leases.Checkpoint(r)
+		return kv.LeaseKeepAliveResponse{Header: m.header()}, nil
 	case kv.LeaseTimeToLiveRequest:
 		return m.timeToLive(now, r, budget)
 	case kv.LeaseListRequest:

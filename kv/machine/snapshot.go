@@ -21,7 +21,7 @@ import (
 //	user · state of the user's machine
 //	users and roles        see auth.State.Save; absent if there have never been any
 //
-// Each list begins with its length.
+// Each list begins with its length. If a lease has a checkpoint, 0 and that time precede its ID, which is never 0.
 const (
 	snapshotKind    = "castaway machine"
 	snapshotVersion = 2
@@ -34,6 +34,10 @@ func (m *Machine) Save(w io.Writer) error {
 	b := blocks.NewWriter(w, snapshotKind, snapshotVersion)
 	b.Uvarint(uint64(m.leases.Len()))
 	for id, ttl := range m.leases.All() {
+		if at := m.leases.RenewedAt(id); at != 0 {
+			b.Uvarint(0)
+			b.Uvarint(uint64(at))
+		}
 		b.Uvarint(uint64(id))
 		b.Uvarint(uint64(ttl))
 	}
@@ -178,7 +182,12 @@ func (m *Machine) restoreUser(b *blocks.Reader) {
 
 // restoreLease reads one lease from a snapshot and grants it. It records errors in b.
 func (m *Machine) restoreLease(b *blocks.Reader) {
+	var renewedAt kv.WallTime
 	id := kv.LeaseID(b.Uvarint(math.MaxUint64))
+	if id == 0 {
+		renewedAt = kv.WallTime(b.Uvarint(math.MaxUint64))
+		id = kv.LeaseID(b.Uvarint(math.MaxUint64))
+	}
 	ttl := kv.TTL(b.Uvarint(uint64(kv.MaxTTL)))
 	if b.Err() != nil {
 		return
@@ -187,5 +196,7 @@ func (m *Machine) restoreLease(b *blocks.Reader) {
 	// The time 0 is not used: a machine that is being restored does not lead, and so sets no expiry timers.
 	if _, err := m.leases.Grant(0, id, ttl); err != nil {
 		b.Fail("the lease %v of %d seconds: %v", id, ttl, err)
+		return
 	}
+	m.leases.Checkpoint(kv.LeaseCheckpointRequest{ID: id, Time: renewedAt})
 }
