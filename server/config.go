@@ -26,6 +26,9 @@ type Config struct {
 	// ElectionTimeout only determines the minimum lease TTL, which is 1.5 times as long, rounded up to whole seconds.
 	// 0 means 1 s, as in etcd.
 	ElectionTimeout time.Duration
+	// KeepDeadlines ends a lease at its deadline on the wall clock, even if the node was closed or suspended meanwhile.
+	// That costs a sync for each renewal. Otherwise, as in etcd, a restart gives every lease its full TTL.
+	KeepDeadlines bool
 	// RequestTimeout is how long a request waits for the disk before it fails with kv.ErrTimeout. 0 means 7 s, as in
 	// etcd.
 	RequestTimeout time.Duration

@@ -19,6 +19,12 @@
 // Everything that arrives during a sync shares the next one (group commit). The node stops at the first error of the
 // log, because the state of the disk is then unknown. A restart recovers from the data on disk.
 //
+// # Leases
+//
+// With [Config.KeepDeadlines], a grant or a renewal is acknowledged only after a [kv.LeaseCheckpointRequest] with the
+// time of the wall clock is in the log. Snapshots and exports keep these times. A start without that option erases
+// them, because it does not log renewals. A lease without a time gets its full TTL, so none ends early.
+//
 // # Damage
 //
 // [Open] returns a [DamagedError] if acknowledged data is missing. Every log record has a checksum and says how far the

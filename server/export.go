@@ -49,8 +49,8 @@ func prepareImport(state *machine.Machine, bump kv.Revision) error {
 	return nil
 }
 
-// Import fills a new store from the output of Export. It is atomic, and other writes wait for it. Leases start with
-// their full TTL. If the export has authentication enabled, the caller must be root in it, or have full access.
+// Import fills a new store from the output of Export. It is atomic, and other writes wait for it. Leases resume as
+// in Open. If the export has authentication enabled, the caller must be root in it, or have full access.
 //
 // Import fails beyond the quota, and with ErrNotNew, ErrRevisionTooHigh, kv.ErrNoSpace, mvcc.ErrDamaged or an error of
 // r. If the disk fails or times out, the node stops, and the next start has either all of the snapshot or nothing.
@@ -65,6 +65,7 @@ func (n *Node) Import(ctx context.Context, r io.Reader) error {
 	if err := prepareImport(state, 0); err != nil {
 		return err
 	}
+	_, _ = state.Apply(0, kv.LeaseCheckpointRequest{Time: n.wallTime()}) // as in resumeLeases; it can't fail
 
 	ctx = context.WithoutCancel(ctx) // an import that has begun can only be ended by stopping the node
 	if err := n.lockWhen(ctx, func() bool { return n.snapshot.isIdle() && len(n.waiting) == 0 }); err != nil {
@@ -93,6 +94,7 @@ func (n *Node) Import(ctx context.Context, r io.Reader) error {
 		if err == nil {
 			n.replica.Machine().Adopt(state)
 			n.replica.Machine().Promote(n.advanceClock(), 0)
+			n.restoreDeadlines()
 			n.step(replica.Wake{})
 		}
 		n.snapshot.imported = nil

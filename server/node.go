@@ -55,6 +55,11 @@ type Node struct {
 	unwritten []wal.Encoded
 	// clock is the replica's time at the last step: the time since startTime, less the time that the node was stalled.
 	clock, stalled time.Duration
+	// wallElapsed is how far the wall clock has moved forward between startTime and its last reading, lastWall.
+	wallElapsed time.Duration
+	lastWall    time.Time
+	// expiryIndex is the end of the log after the last step in which a lease has expired.
+	expiryIndex raft.Index
 	// timer fires at wakeAt, which is no later than the replica's next deadline.
 	timer  *time.Timer
 	wakeAt time.Duration
@@ -97,6 +102,7 @@ func Open(config Config) (*Node, error) {
 	n := &Node{
 		config:    config.withDefaults(),
 		startTime: time.Now(),
+		lastWall:  time.Now(),
 		waiting:   map[uint64]waiter{},
 		streams:   map[uint64]*nodeStream{},
 		jobs:      make(chan storageJob, maxStorageJobs),
@@ -241,12 +247,13 @@ func (n *Node) replicaConfig() replica.Config {
 	return c
 }
 
-// campaign makes the node the leader of its single-member cluster, and waits until it has applied its log.
+// campaign makes the node the leader of its single-member cluster, waits until it has applied its log, and resumes
+// its leases.
 func (n *Node) campaign() error {
 	n.locked(func() { n.step(replica.Campaign{}) })
 	select {
 	case <-n.ready:
-		return nil
+		return n.resumeLeases()
 	case <-n.stopped:
 		return n.err
 	}

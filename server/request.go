@@ -47,7 +47,7 @@ func (n *Node) Do(ctx context.Context, request kv.Request) (kv.Response, error) 
 // DoInOrder is like Do, and lets a caller pipeline writes without having them reordered. It calls admitted once, as
 // soon as no write that starts later can overtake this request. admitted must not block or use the node.
 func (n *Node) DoInOrder(ctx context.Context, request kv.Request, admitted func()) (kv.Response, error) {
-	if err := n.config.Limits.Validate(request); err != nil {
+	if err := cmp.Or(n.config.Limits.Validate(request), n.revokeExpired(ctx)); err != nil {
 		admitted()
 		return nil, err
 	}
@@ -56,6 +56,9 @@ func (n *Node) DoInOrder(ctx context.Context, request kv.Request, admitted func(
 	n.logChange(ctx, request, reply.Err)
 	if reply.Err != nil {
 		return nil, reply.Err
+	}
+	if err := n.checkpointLease(ctx, reply.Response); err != nil {
+		return nil, err
 	}
 
 	limit := n.status.Load().Size + extraResponseBytes

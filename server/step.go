@@ -64,8 +64,8 @@ func (n *Node) wakeBy(now, deadline time.Duration) {
 	if n.hasLeases() {
 		deadline = min(deadline, now+tickInterval)
 	}
-	// raft.Never means that the timer is not running.
-	if deadline < n.wakeAt || n.wakeAt == raft.Never {
+	// raft.Never means that the timer is not running. If it is long overdue, the wall clock may have jumped.
+	if deadline < n.wakeAt || n.wakeAt == raft.Never || n.wakeAt < now-maxClockStep {
 		n.wakeAt = min(deadline, now+maxSleep)
 		n.timer.Reset(n.wakeAt - now)
 	}
@@ -75,7 +75,17 @@ func (n *Node) hasLeases() bool { return n.replica.Machine().Leases().Len() > 0 
 
 // advanceClock returns the replica's time for a new step. That time stands still during a stall, because clients can't
 // renew their leases then. It never runs fast, so no lease expires early.
+//
+// With Config.KeepDeadlines, stalls count. So does the time that only the wall clock shows, as when a laptop sleeps.
 func (n *Node) advanceClock() time.Duration {
+	if n.config.KeepDeadlines {
+		now := time.Now()
+		wall := now.Round(0) // without the monotonic reading
+		n.wallElapsed += max(0, wall.Sub(n.lastWall))
+		n.lastWall = wall
+		return max(now.Sub(n.startTime), n.wallElapsed)
+	}
+
 	now := time.Since(n.startTime) - n.stalled
 	if excess := now - n.clock - maxClockStep; excess > 0 && n.hasLeases() {
 		n.stalled += excess
@@ -89,7 +99,11 @@ func (n *Node) advanceClock() time.Duration {
 // caller must hold n.mu. The effects are valid until the next step.
 func (n *Node) step(in replica.Input) *replica.Effects {
 	now := n.advanceClock()
+	isDue := n.config.KeepDeadlines && n.hasDueProposals(now)
 	e := n.replica.Step(now, in)
+	if isDue {
+		n.expiryIndex = n.replica.Node().Last().Index
+	}
 	n.wakeBy(now, e.Wake)
 	n.publishStatus() // before any reply, so that the status is never behind an acknowledged write
 
