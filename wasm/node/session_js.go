@@ -51,6 +51,7 @@ func open(o options, send func(uint32, nodewire.Reply)) *session {
 	growMemory(directorySize(o.Dir))
 	node, err := server.Open(server.Config{
 		Dir: o.Dir, NoSync: o.NoSync, AllowUnlocked: o.AllowUnlocked, Limits: server.Limits{Quota: o.Quota},
+		KeepDeadlines:  true,      // a page may never be open for as long as a lease lasts
 		RequestTimeout: time.Hour, // a blocked event loop looks like a stalled disk, and callers can abort
 	})
 	if err != nil {

@@ -139,13 +139,10 @@ test("a key expires with its lease, and a recipe stops if that comes too early",
     const { setTimeout } = globalThis;
     let now = 0;
     performance.now = () => now;
-    // The node takes a jump of more than 200 ms for a stall. Timers of equal delay fire in order, so it sees each step.
+    Date.prototype.getTime = () => Date.UTC(2030, 0) + now;
     globalThis.setTimeout = (callback, ms = 0) => setTimeout(callback, Math.min(ms, 4));
-    globalThis.elapse = async (ms) => {
-      for (const end = now + ms; now < end; ) {
-        now += 200;
-        await new Promise((resolve) => setTimeout(resolve, 4));
-      }
+    globalThis.elapse = (ms) => {
+      now += ms;
     };
   });
   const elapse = (ms) => page.evaluate((ms) => globalThis.elapse(ms), ms);

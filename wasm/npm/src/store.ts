@@ -161,12 +161,12 @@ export class Store<T extends Data = string> {
     return new Watch(this.#client, this.#decode, keys, options);
   }
 
-  /** Grants a lease for `ttl` seconds, but for at least 2, as etcd does. */
+  /** Grants a lease for `ttl` seconds, but for at least 2. Its time also runs while the store is closed. */
   async lease(ttl: number, options: CallOptions = {}): Promise<Lease<T>> {
     return this.#lease((await this.#send(encode.grant(ttl), options)).bigint());
   }
 
-  /** Returns all leases. They survive a restart, and then begin their time anew. */
+  /** Returns all leases. */
   async leases(options: CallOptions = {}): Promise<Lease<T>[]> {
     const reply = await this.#send(encode.leases(), options);
     return reply.list(() => this.#lease(reply.bigint()));

@@ -1,4 +1,4 @@
-import { afterEach, expect, test } from "vitest";
+import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import * as castaway from "../src/node/index.ts";
 
 const stores: castaway.Store[] = [];
@@ -165,7 +165,7 @@ test("writes that are not awaited start in order", async () => {
 
 test("leases", async () => {
   const db = await open();
-  const [long, short] = [await db.lease(600), await db.lease(1)];
+  const [long, short] = [await db.lease(6000), await db.lease(600)];
   const events = db.watch({ prefix: "" }, { previous: true });
   await db.txn({
     success: [
@@ -175,6 +175,10 @@ test("leases", async () => {
   });
   const stop = new AbortController();
   const renewing = long.keepAliveUntil(stop.signal);
+  // A laptop wakes up: only the wall clock has moved.
+  const clock = vi.spyOn(Date.prototype, "getTime").mockImplementation(() => Date.now() + 600_000);
+  onTestFinished(() => clock.mockRestore());
+  expect(await db.get("short")).toBeUndefined();
   expect((await take(events, 3))[2]).toMatchObject({
     type: "delete",
     key: "short",
@@ -183,8 +187,8 @@ test("leases", async () => {
   stop.abort();
   await renewing;
   expect((await db.leases()).map((lease) => lease.id)).toEqual([long.id]);
-  expect(await long.keepAlive()).toBe(600);
-  expect(await long.timeToLive()).toMatchObject({ grantedTtl: 600, keys: ["long"] });
+  expect(await long.keepAlive()).toBe(6000);
+  expect(await long.timeToLive()).toMatchObject({ grantedTtl: 6000, keys: ["long"] });
   await long.revoke();
   expect(await db.get("long")).toBeUndefined();
   const forEver = new AbortController().signal;

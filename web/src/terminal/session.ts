@@ -124,7 +124,7 @@ export class Session {
     try {
       await this.#running.node.connection.restart?.();
       this.#notice(
-        "The node has restarted, and recovered its data from the log. Each lease has its full time again.",
+        "The node has restarted, and recovered its data from the log. Leases keep their deadlines; etcd would renew them.",
       );
     } catch (error) {
       this.#notice(`The node has not restarted: ${reasonOf(error)}.`);

@@ -31,19 +31,41 @@ test("the package has the licences of what is compiled into it, and no others", 
   expect(notices).not.toMatch(/progressbar|preact/);
 });
 
+/** Returns a statement that sets the store's wall clock ahead. */
+const skip = (seconds: number) =>
+  `Date.prototype.getTime = function () { return this.valueOf() + ${seconds * 1000} };`;
+
+test("a lease ends at its deadline after its last renewal, although the process was killed", () => {
+  const renew = `const db = await open("leases");
+    const lease = await db.lease(6000);
+    await db.put("k", "v", { lease: lease.id });
+    ${skip(3000)}
+    await lease.keepAlive();
+    process.kill(process.pid, "SIGKILL");`;
+  expect(() => project.evaluate(renew)).toThrow("has the status null");
+  const get = `console.log((await (await open("leases")).get("k"))?.value)`;
+  expect([7000, 9600].map((seconds) => project.evaluate(skip(seconds) + get))).toEqual([
+    "v\n",
+    "undefined\n",
+  ]);
+});
+
 test("an open store keeps the process alive only while something waits for it", () => {
   expect(project.evaluate(`await (await open("idle")).put("k", "v")`)).toBe("");
   const expiry = `const db = await open("idle");
-    await db.put("k", "v", { lease: (await db.lease(1)).id });
-    for await (const event of db.watch("k")) { console.log(event.type); break; }`;
+    const { revision } = await db.put("k", "v", { lease: (await db.lease(600)).id });
+    ${skip(599)}
+    for await (const event of db.watch("k", { from: revision + 1 })) { console.log(event.type); break; }`;
   expect(project.evaluate(expiry)).toBe("delete\n");
 });
 
 test("fake timers that were installed before the import stop neither calls nor leases", () => {
-  const script = `require("@sinonjs/fake-timers").install({ toNotFake: ["nextTick"] });
+  const script = `const RealDate = Date;
+    require("@sinonjs/fake-timers").install({ toNotFake: ["nextTick"] });
     require("castaway").open().then(async (db) => {
       for (let i = 0; i < 2000; i++) await db.put("k", "v");
-      await db.put("k", "v", { lease: (await db.lease(1)).id });
+      await db.put("k", "v", { lease: (await db.lease(600)).id });
+      { const Date = RealDate; ${skip(599)} }
       for await (const event of db.watch("k", { from: 2003 })) { console.log(event.type); break; }
     });`;
   expect(project.run("node", "-e", script)).toBe("delete\n");

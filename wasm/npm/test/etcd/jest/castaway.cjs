@@ -1,6 +1,7 @@
-// The tests of a Jest project. release.test.ts runs them in the environments node and jsdom.
+// The tests of a Jest project. release.test.ts runs them in the environments node and jsdom, and as a module.
 const { run, SeedError, startCluster, startNode } = require("castaway/test");
 const { CompactedError, LockedError, open, StoreError } = require("castaway");
+const browser = require("castaway/browser");
 const { Etcd3 } = require("etcd3");
 const { once } = require("node:events");
 const { get } = require("node:http");
@@ -11,7 +12,7 @@ const environment = typeof document === "undefined" ? "node" : "jsdom";
 
 // The timeout only ends a test that hangs.
 jest.setTimeout(600_000);
-afterEach(() => jest.useRealTimers());
+afterEach(() => jest.useRealTimers().restoreAllMocks());
 
 test("a store keeps strings and bytes in a directory", async () => {
   const directory = `data-${environment}`;
@@ -37,11 +38,13 @@ test("a store keeps strings and bytes in a directory", async () => {
 });
 
 test("a store's watches, signals and leases work under fake timers", async () => {
+  const RealDate = Date;
   jest.useFakeTimers();
   const db = await open();
   const controller = new AbortController();
   const events = db.watch("k", { from: 1, signal: controller.signal });
-  await db.put("k", "v", { lease: (await db.lease(1)).id });
+  await db.put("k", "v", { lease: (await db.lease(600)).id });
+  jest.spyOn(RealDate.prototype, "getTime").mockImplementation(() => RealDate.now() + 599_000);
   expect((await events.next()).value.type).toBe("put");
   expect((await events.next()).value.type).toBe("delete");
 
@@ -52,7 +55,6 @@ test("a store's watches, signals and leases work under fake timers", async () =>
 });
 
 test("castaway/browser has no storage, and shares its errors", async () => {
-  const browser = require("castaway/browser");
   const error = await browser.open("data").catch((error) => error);
   expect(error).toBeInstanceOf(browser.NoStorageError);
   expect(error).toBeInstanceOf(StoreError);
