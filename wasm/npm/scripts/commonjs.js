@@ -2,6 +2,7 @@
 //
 // The store's twins are for Jest, which can't require an ES module, and for TypeScript. Node and bundlers match the
 // conditions "module-sync" and "module" in package.json first, so that `import` and `require` give them the same classes.
+// Only Jest's jsdom matches "browser" and "module-sync" without "module". There, `import` gets the twins too.
 // castaway/test replaces timers and must therefore exist only once, even under Jest: it keeps only the CommonJS form.
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { build } from "rolldown";
