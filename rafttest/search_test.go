@@ -57,6 +57,17 @@ func TestShrinking(t *testing.T) {
 	}
 }
 
+// A Raft that can't be started has violated nothing.
+func TestSetupErrorIsNoFinding(t *testing.T) {
+	if os.Getenv(childEnv) != "" {
+		rafttest.Run(t, rafttest.Labrpc(func() {}), rafttest.Seeds(1))
+		return
+	}
+	if output := failingChild(t, "setup"); !strings.Contains(output, "rafttest.Labrpc") || strings.Contains(output, "violated") {
+		t.Error(output)
+	}
+}
+
 // The first busy loop ends the search, although the next seed would show a violation.
 func TestBusyLoopEndsSearch(t *testing.T) {
 	depth.SkipIfShort(t, "a busy loop takes seconds to detect")

@@ -197,6 +197,7 @@ func collectResults(t workerTask, lines []workerRecord, output []byte) workerRes
 		switch {
 		case l.SetupError != "":
 			r.setupError = l.SetupError
+			return r // the run has no end, but the worker has not died in it
 		case l.StartedMembers != 0:
 			run = &trace.Run{Seed: l.Seed, Members: l.StartedMembers}
 			if l.Seed < t.To { // not a follow-up

@@ -42,7 +42,7 @@ func sections(run *trace.Run) []section {
 		list = append(list, section{
 			title: "Selected events", events: events,
 			introduction: "“Has” shows the variables that differ from the last reading, and the line at " +
-				"which they were read.",
+				"which they were read, if known.",
 		})
 	}
 	if lines := lastVariables(run); len(lines) > 0 {
