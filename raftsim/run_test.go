@@ -90,6 +90,9 @@ func TestDoRejectsInvalidActions(t *testing.T) {
 	if _, err := simtestutil.NewWorld(t, c).Send("ann", 1, nil); err == nil || err.Error() != "raftsim: client ann: the request is missing" {
 		t.Error(err)
 	}
+	if _, err := simtestutil.NewWorld(t, c).Send("ann", 1, kv.LeaseCheckpointRequest{}); err == nil {
+		t.Error("a client has sent a lease checkpoint")
+	}
 }
 
 // Send returns a response, a definite error or ErrUnknownOutcome.

@@ -57,6 +57,9 @@ func (a Invoke) validate(s Scope) error {
 	if a.Request == nil {
 		return fmt.Errorf("client %s: the request is missing", a.Client)
 	}
+	if _, isInternal := a.Request.(kv.LeaseCheckpointRequest); isInternal {
+		return fmt.Errorf("client %s: only a node itself logs a lease checkpoint: send a keep-alive", a.Client)
+	}
 
 	// Only the errors below invalidate the action. Other invalid requests are sent, for the member to reject.
 	err := kv.Validate(a.Request)
