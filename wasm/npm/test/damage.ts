@@ -18,7 +18,9 @@ export async function checkAnyLoss(subject: Subject, rounds: number): Promise<vo
   const [middle, last] = [images[1] ?? {}, await subject.use(["c", "d"], false)];
   const names = Object.keys(Object.assign({}, ...images, last)).sort();
   expect(await subject.openWith(last)).toBe("a,b,c,d");
-  expect(await subject.openWith({ ...last, "synced.json": middle["synced.json"] ?? [] })).toBe("DamagedError");
+  expect(await subject.openWith({ ...last, "synced.json": middle["synced.json"] ?? [] })).toBe(
+    "DamagedError",
+  );
 
   let seed = 1;
   const random = (n: number) => {
@@ -30,7 +32,12 @@ export async function checkAnyLoss(subject: Subject, rounds: number): Promise<vo
     const damaged: Image = {};
     for (const name of names) {
       const data = last[name];
-      const changes = [undefined, [], data?.slice(0, random(data.length + 1)), ...images.map((old) => old[name])];
+      const changes = [
+        undefined,
+        [],
+        data?.slice(0, random(data.length + 1)),
+        ...images.map((old) => old[name]),
+      ];
       const changed = random(4) === 0 ? changes[random(changes.length)] : data;
       if (changed) damaged[name] = changed;
     }

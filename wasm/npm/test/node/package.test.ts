@@ -202,7 +202,9 @@ test("after any loss of files, a store is complete or refused", async () => {
       if (takesSnapshot) await db.reclaimSpace();
       await db.close();
       const names = readdirSync(directory, { recursive: true, encoding: "utf8" });
-      const files = names.filter((name) => name !== "ballast" && statSync(path.join(directory, name)).isFile());
+      const files = names.filter(
+        (name) => name !== "ballast" && statSync(path.join(directory, name)).isFile(),
+      );
       return Object.fromEntries(files.map((name) => [name, [...readFileSync(path.join(directory, name))]]));
     },
     async openWith(image) {
