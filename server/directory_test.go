@@ -73,6 +73,18 @@ func TestSnapshotWithoutLog(t *testing.T) {
 	expectRepaired(t, dir)
 }
 
+// A browser may be killed while it renames the marker.
+func TestMarkerWithTemporaryName(t *testing.T) {
+	dir := withSnapshot(t)
+	marker := filepath.Join(dir, "synced.json")
+	if err := os.Rename(marker, marker+".part"); err != nil {
+		t.Fatal(err)
+	}
+	if got := count(t, open(t, Config{Dir: dir}), "k"); got != 3 {
+		t.Errorf("%d keys, want 3", got)
+	}
+}
+
 func TestDamagedSnapshot(t *testing.T) {
 	damage := func(change func(data []byte)) (dir string) {
 		dir = withSnapshot(t)

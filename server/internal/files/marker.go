@@ -64,6 +64,16 @@ func readMarkerFile(path string) (Marker, error) {
 	return saved.Marker, nil
 }
 
+// keepMarker gives the marker its final name if readMarker has found it under the temporary one, which the next write
+// would truncate.
+func (d *Dir) keepMarker() error {
+	path := filepath.Join(d.path, MarkerFile)
+	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
+		return d.publish(path+partSuffix, path)
+	}
+	return nil
+}
+
 // Mark durably notes that the log must reach the given record, which the caller has synced.
 func (d *Dir) Mark(record uint64) error {
 	return d.mutate("writing "+MarkerFile, func() error { return d.advanceMarker(Marker{Record: record, Volume: 1}) })

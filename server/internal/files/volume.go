@@ -66,6 +66,11 @@ func (d *Dir) Load() (l Log, err error) {
 		}
 		d.log.loaded = l.Files
 		d.marker = l.Marker
+		if l.MarkerErr == nil {
+			if err := d.keepMarker(); err != nil {
+				return err
+			}
+		}
 
 		if n := len(l.Files); n > 0 {
 			if err := d.step("rewrite", func() error { return rewrite(l.Files[n-1], l.Segments[n-1]) }); err != nil {
