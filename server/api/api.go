@@ -141,6 +141,8 @@ type service struct {
 	log      *throttle.Log
 	// watchEncoding is the mutex of all watchResponses.
 	watchEncoding sync.Mutex
+	// scratch is held by the backup that uses Config.ScratchDir.
+	scratch sync.Mutex
 }
 
 func newService(stopping context.Context, b server.Backend, c Config, budgets *budgets) *service {

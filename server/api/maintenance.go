@@ -136,7 +136,10 @@ func (s *service) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenance_Snapshot
 
 	// The data directory is the second choice, because there the file competes with the log for space and bandwidth.
 	err = etcddb.Save(ctx, state, os.TempDir(), send)
-	if errors.Is(err, etcddb.ErrTempFile) && ctx.Err() == nil && s.config.ScratchDir != nil {
+	needsScratch := errors.Is(err, etcddb.ErrTempFile) && ctx.Err() == nil
+	if needsScratch && s.config.ScratchDir != nil && s.scratch.TryLock() {
+		defer s.scratch.Unlock() // the free space is checked for one backup
+
 		// Half of each page of the file can be unused.
 		if dir, noRoom := s.config.ScratchDir(2 * state.Store().Size()); noRoom == nil {
 			err = etcddb.Save(ctx, state, dir, send)

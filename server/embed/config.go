@@ -128,6 +128,9 @@ func (c *Config) Validate() error {
 	if age := c.Compaction.Age; age > 0 && age < time.Millisecond {
 		return errors.New("--auto-compaction-retention must be at least 1ms")
 	}
+	if len(clients) == 0 { // the HTTP URLs serve all data too, so they are the ones to protect
+		clients, web = web, nil
+	}
 	return cmp.Or(authn.Config(c.Auth).Validate(), c.TLS.validate(clients, append(web, metrics...)))
 }
 
