@@ -71,8 +71,9 @@ func (n *Node) revokeExpired(ctx context.Context) error {
 
 	var index raft.Index
 	n.locked(func() {
-		// A step proposes only as many revocations as its budget allows, and none if the disk is full.
-		for n.hasLeases() && n.hasDueProposals(n.advanceClock()) {
+		// A step proposes only as many revocations as its budget allows, and none if the disk is full. The time is
+		// read once, because a proposal that is not applied becomes due again.
+		for now := n.advanceClock(); n.hasLeases() && n.hasDueProposals(now); {
 			if len(n.step(replica.Wake{}).Write) == 0 {
 				break
 			}

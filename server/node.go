@@ -253,10 +253,12 @@ func (n *Node) campaign() error {
 	n.locked(func() { n.step(replica.Campaign{}) })
 	select {
 	case <-n.ready:
-		return n.resumeLeases()
+		if err := n.resumeLeases(); !errors.Is(err, ErrStopped) {
+			return err
+		}
 	case <-n.stopped:
-		return n.err
 	}
+	return n.err
 }
 
 // State returns an independent copy of the node's state, without its watchers.
