@@ -44,7 +44,8 @@ type OpenReport struct {
 // ReportLog returns the part of an OpenReport that depends only on the log.
 func ReportLog(log *wal.Recovery) OpenReport {
 	return OpenReport{
-		Records: log.Writer.Number(), Last: log.Writer.Last(), Torn: log.Torn, End: log.End, Loss: log.Loss, Lost: log.Lost,
+		Records: log.Writer.Number(), Last: log.Writer.Last(),
+		Torn: log.Torn, End: log.End, Loss: log.Loss, Lost: log.Lost,
 	}
 }
 

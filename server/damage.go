@@ -39,6 +39,7 @@ func asDamagedError(dir string, log files.Log, err error) error {
 // the marker and the identity are as a node may have left them beside log. Only then can findDamage trust the marker.
 func checkSmallFiles(dir string, log *files.Log) (Identity, error) {
 	identity, identityErr := readIdentity(dir)
+	hasIdentity := !errors.Is(identityErr, fs.ErrNotExist)
 	hasData := log.NewestVolume > 0 || len(log.Snapshots) > 0
 	for _, f := range []struct {
 		name, purpose string
@@ -46,7 +47,7 @@ func checkSmallFiles(dir string, log *files.Log) (Identity, error) {
 		// isRequired is set if there is a file that is written after this one.
 		isRequired bool
 	}{
-		{files.MarkerFile, "records where the log ended", log.MarkerErr, hasData || !errors.Is(identityErr, fs.ErrNotExist)},
+		{files.MarkerFile, "records where the log ended", log.MarkerErr, hasData || hasIdentity},
 		{files.IdentityFile, "holds the cluster and member IDs", identityErr, hasData},
 	} {
 		file := fmt.Sprintf("%s, which %s,", filepath.Join(dir, f.name), f.purpose)

@@ -23,8 +23,8 @@
 //
 // With [Config.KeepDeadlines], a grant or a renewal is acknowledged only after a [kv.LeaseCheckpointRequest] with the
 // time of the wall clock is in the log. Snapshots and exports keep these times. A start without that option erases
-// them, because it does not log renewals. A lease without a time gets its full TTL. Every forward jump of the wall clock
-// counts as time that has passed, even one that corrects an error.
+// them, because it does not log renewals. A lease without a time gets its full TTL. Every forward jump of the wall
+// clock counts as time that has passed, even one that corrects an error.
 //
 // # Damage
 //

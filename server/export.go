@@ -60,7 +60,8 @@ func (n *Node) Import(ctx context.Context, r io.Reader) error {
 		return fmt.Errorf("this is not a complete export (a snapshot of etcd needs castaway restore): %w", err)
 	}
 	if err := new(state.Auth()).RequireRoot(Caller(ctx)); err != nil {
-		return fmt.Errorf("the export has authentication enabled, which would lock you out; use castaway restore: %w", err)
+		return fmt.Errorf("the export has authentication enabled, which would lock you out; "+
+			"use castaway restore: %w", err)
 	}
 	if err := prepareImport(state, 0); err != nil {
 		return err

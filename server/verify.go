@@ -60,7 +60,8 @@ func Verify(dir string) (Report, error) {
 		return r, err
 	}
 	if identity == (Identity{}) {
-		return r, fmt.Errorf("server: %s is not a data directory of castaway: %s: %w", dir, files.IdentityFile, fs.ErrNotExist)
+		return r, fmt.Errorf("server: %s is not a data directory of castaway: %s: %w",
+			dir, files.IdentityFile, fs.ErrNotExist)
 	}
 
 	for _, segment := range log.Segments {

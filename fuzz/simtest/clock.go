@@ -90,7 +90,8 @@ func (r *runner) serveClockTask(t *testing.T) {
 	t.SkipNow()
 }
 
-// auditClock tries clockTreatments and lateRestore. Each instance's clock starts in the year 2000, and advances only in a wait.
+// auditClock tries clockTreatments and lateRestore. Each instance's clock starts in the year 2000, and advances
+// only in a wait.
 func (a *auditor) auditClock(t *testing.T, script []step) (finding, detail string) {
 	bubbled := *a
 	bubbled.enclose = func(execute func()) {

@@ -216,7 +216,8 @@ func removeEscapes(text string) string {
 	parts := strings.Split(text, "\x1b")
 	for i := 1; i < len(parts); i++ {
 		// The parameters are below "@", and one letter follows them.
-		rest := strings.TrimLeftFunc(strings.TrimPrefix(parts[i], "["), func(r rune) bool { return ' ' <= r && r < '@' })
+		rest := strings.TrimPrefix(parts[i], "[")
+		rest = strings.TrimLeftFunc(rest, func(r rune) bool { return ' ' <= r && r < '@' })
 		parts[i] = rest[min(1, len(rest)):]
 	}
 	return strings.Join(parts, "")

@@ -334,8 +334,10 @@ func TestSeparateHTTPURLs(t *testing.T) {
 func TestPeerURLs(t *testing.T) {
 	dir := t.TempDir()
 	for _, test := range []struct{ given, want string }{
-		{"", "http://localhost:2380"}, {"https://b:1 https://a:1", "https://a:1 https://b:1"},
-		{"", "https://a:1 https://b:1"}, {"http://c:1", "http://c:1"},
+		{"", "http://localhost:2380"},
+		{"https://b:1 https://a:1", "https://a:1 https://b:1"},
+		{"", "https://a:1 https://b:1"},
+		{"http://c:1", "http://c:1"},
 	} {
 		s := start(t, embed.Config{Dir: dir, PeerURLs: strings.Fields(test.given)})
 		list, err := s.Client().MemberList(t.Context())
