@@ -187,6 +187,9 @@ func (m *Machine) restoreLease(b *blocks.Reader) {
 	if id == 0 {
 		renewedAt = kv.WallTime(b.Uvarint(math.MaxUint64))
 		id = kv.LeaseID(b.Uvarint(math.MaxUint64))
+		if renewedAt == 0 { // Save omits it, so that equal states have equal snapshots
+			b.Fail("the lease %v has a checkpoint without a time", id)
+		}
 	}
 	ttl := kv.TTL(b.Uvarint(uint64(kv.MaxTTL)))
 	if b.Err() != nil {
