@@ -89,7 +89,7 @@ var claims = []struct {
 
 	{"@ is already the leader", func(s statement) bool { return s.member().Role == raft.Leader }},
 	{"@ is a learner", func(s statement) bool { return slices.Contains(s.leader().Members.Learners, s.id) }},
-	{"@ is not a member", func(s statement) bool { return !s.leader().Members.IsMember(s.id) }},
+	{"@ is not in the leader's latest configuration", func(s statement) bool { return !s.leader().Members.IsMember(s.id) }},
 	{"a transfer is already in progress", func(s statement) bool { return s.leader().TransferTo != 0 }},
 	{"transfer (?:to )?@ (waits|has ended)", func(s statement) bool { return s.leader().TransferTo == s.id }},
 	{"@ waits: the link is partitioned", func(s statement) bool { return s.IsBlocked(s.Leader(), s.id) }},
