@@ -4,6 +4,7 @@ const { CompactedError, LockedError, open, StoreError } = require("castaway");
 const browser = require("castaway/browser");
 const { Etcd3 } = require("etcd3");
 const { once } = require("node:events");
+const { mkdtempSync } = require("node:fs");
 const { get } = require("node:http");
 const { json } = require("node:stream/consumers");
 const { setTimeout: sleep } = require("node:timers/promises");
@@ -15,7 +16,7 @@ jest.setTimeout(600_000);
 afterEach(() => jest.useRealTimers().restoreAllMocks());
 
 test("a store keeps strings and bytes in a directory", async () => {
-  const directory = `data-${environment}`;
+  const directory = mkdtempSync("data-");
   let db = await open(directory);
   await db.put("text", "grün");
   await db.put("array", Uint8Array.of(0, 255));
