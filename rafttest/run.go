@@ -105,7 +105,7 @@ var debugFlag = flag.String("castaway.debug", "", "rafttest: build the test for 
 func rebuild(t *testing.T) (program, failure string) {
 	program, err := locks.Rebuild(t.Context(), t.TempDir(), "")
 	if err != nil {
-		return os.Args[0], "the test can't be rebuilt: " + err.Error()
+		return os.Args[0], "the test can't be rebuilt with other mutexes and with realistic timers: " + err.Error()
 	}
 	return program, ""
 }

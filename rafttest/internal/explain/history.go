@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/rafttest/internal/message"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
@@ -148,11 +149,29 @@ func (h selection) addRecent(member, n int, isElection bool) {
 		return e.Member == member && slices.ContainsFunc(e.Changes, matters)
 	})
 
-	// An index that moves backward is rare enough to be worth a look.
-	h.addLast(1, n, func(e *trace.Event) bool {
-		return e.Member == member && !isElection && slices.ContainsFunc(e.Changes, movesBack)
-	})
 	h.addLast(1, n, func(e *trace.Event) bool { return e.Member == member && e.Until == h.all[n-1].At })
+	if isElection {
+		return
+	}
+
+	// These two are rare enough to be worth a look: an index that moves backward, and a snapshot from the leader.
+	h.addLast(1, n, func(e *trace.Event) bool { return e.Member == member && slices.ContainsFunc(e.Changes, movesBack) })
+	h.addSnapshot(member, n)
+}
+
+// addSnapshot adds the last changes that a member has made while it was handling an InstallSnapshot.
+func (h selection) addSnapshot(member, n int) {
+	for i, reply := range slices.Backward(h.all[:n]) {
+		if reply.Member != member || reply.Kind != trace.ReplySent || reply.Request.Class != message.InstallSnapshot {
+			continue
+		}
+
+		isMeanwhile := func(e *trace.Event) bool { return e.Member == member && e.At >= reply.Since && e.Changes != nil }
+		if slices.ContainsFunc(h.all[:i], isMeanwhile) {
+			h.addLast(2, i, isMeanwhile)
+			return
+		}
+	}
 }
 
 // addRestart adds, for a start that is the n-th event, the crash before it, a pause that the crash has cut short, and

@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -104,6 +105,7 @@ func Rebuild(ctx context.Context, dir, debugFile string) (string, error) {
 		flags = append(flags, "-ldflags=", "-gcflags=all=-N -l")
 	}
 
+	replace := map[string]string{}
 	run := func(args ...string) ([]byte, error) {
 		var stderr bytes.Buffer
 		args = slices.Concat(args, flags, []string{strings.TrimSuffix(info.Path, ".test")})
@@ -111,8 +113,7 @@ func Rebuild(ctx context.Context, dir, debugFile string) (string, error) {
 		cmd.Stderr = &stderr
 		out, err := cmd.Output()
 		if err != nil {
-			text := strings.Join(strings.Fields(stderr.String()), " ")
-			err = fmt.Errorf("go %s: %.300s", args[0], cmp.Or(text, err.Error()))
+			err = fmt.Errorf("go %s: %s", args[0], cmp.Or(firstError(stderr.String(), replace), err.Error()))
 		}
 		return out, err
 	}
@@ -121,7 +122,6 @@ func Rebuild(ctx context.Context, dir, debugFile string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	replace := map[string]string{}
 	// If there is nothing to substitute, this binary will do.
 	if err := Rewrite(list, dir, replace); err != nil || (len(replace) == 0 && debugFile == "") {
 		return self, err
@@ -138,3 +138,15 @@ func Rebuild(ctx context.Context, dir, debugFile string) (string, error) {
 	}
 	return program, os.Rename(partial, program)
 }
+
+// firstError returns the first error in the output of the go command on one line, with the user's names for the files
+// of an overlay.
+func firstError(output string, replace map[string]string) string {
+	for name, copied := range replace {
+		output = strings.ReplaceAll(output, copied, name)
+	}
+	return strings.Join(strings.Fields(errorWithDetails.FindString(output)), " ")
+}
+
+// errorWithDetails matches a line that is not the heading of a package, and the indented lines after it.
+var errorWithDetails = regexp.MustCompile(`(?m)^[^#\n].*(\n\t.*)*`)

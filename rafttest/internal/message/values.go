@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/castaway-kv/castaway/internal/markup"
 )
@@ -92,6 +93,8 @@ func (r *variableReader) read(name string, v reflect.Value, depth int) {
 			r.seen[target] = true
 			r.read(name, v.Elem(), depth)
 		}
+	case v.IsValid() && v.Type() == reflect.TypeFor[atomic.Value](): // another interface may be half written
+		r.read(name, v.Field(0).Elem(), depth)
 	case kind == reflect.Struct && depth < maxDepth:
 		for _, f := range stateFields(v.Type()) {
 			r.read(strings.Trim(name+"."+f.Name, "."), v.Field(f.Index[0]), depth+1)

@@ -27,6 +27,7 @@ func TestReadVariables(t *testing.T) {
 	type raft struct {
 		self        *raft
 		role        atomic.Int32
+		state, vote atomic.Value
 		voteTimeout time.Duration
 		votes       map[int]bool
 		nextIndex   []uint64
@@ -35,12 +36,13 @@ func TestReadVariables(t *testing.T) {
 	r := &raft{voteTimeout: 1, votes: map[int]bool{1: true}, nextIndex: []uint64{4, 5}}
 	r.self, r.disk.log = r, []loggedCommand{{0, nil}, {2, 7}, {2, 8}}
 	r.role.Store(2)
+	r.state.Store("leader")
 
 	var got string
 	for _, v := range ReadVariables(r, r) {
 		got += fmt.Sprintf("%s=%s%v ", v.Name, v.Value, v.Commands())
 	}
-	if want := "role=2[] nextIndex=[4 5][] terms(disk.log)=[0 2×2][nil 7 8] "; got != want {
+	if want := `role=2[] state="leader"[] nextIndex=[4 5][] terms(disk.log)=[0 2×2][nil 7 8] `; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

@@ -47,15 +47,16 @@ var Properties = map[Property]Definition{
 			"role under the same lock.",
 	},
 	LogMatching: {
-		Statement: "Entries with the same index and term have the same command, and follow the same entry (Figure " +
-			"3).",
+		Statement: "If two requests carry an entry with the same index and term, it has the same command in both, " +
+			"and the entry that they carry before it has the same term (Figure 3).",
 		UsualCauses: "A request shares its entries with the log instead of copying them, or its fields are read " +
 			"under different locks. An index is off after a snapshot. A follower keeps a conflicting entry.",
 	},
 	LeaderCompleteness: {
-		Statement: "Once an entry is applied, the leader of each later term has it at that index (Figure 3).",
+		Statement: "Once a command is applied, no leader of a later term sends or accepts another one for its " +
+			"index (Figure 3).",
 		UsualCauses: "An entry is committed too early. A follower loses entries that it has acknowledged, to a late " +
-			"AppendEntries, a snapshot or a restart. A voter compares logs wrongly.",
+			"AppendEntries, a snapshot or a restart. A voter compares logs wrongly. An index is off after a snapshot.",
 	},
 	StateMachineSafety: {
 		Statement: "All members apply the same command at an index, and a snapshot holds the commands up to its " +
@@ -136,10 +137,11 @@ var Properties = map[Property]Definition{
 			"snapshot truncates its log, or leaves conflicting entries at its end. A voter compares logs wrongly.",
 	},
 	EntryTerms: {
-		IsRule:    true,
-		Statement: "An entry keeps its term, which is at most that of a request that carries it.",
-		UsualCauses: "A request shares its entries with the log, or its term is from before an unlock. A snapshot " +
-			"gets the current term instead of that of its last entry.",
+		IsRule: true,
+		Statement: "Messages agree on the term at an index that is applied, acknowledged, or followed by the same " +
+			"entry. An entry's term is at most that of a request that carries it.",
+		UsualCauses: "A request shares its entries with the log, or its term is from before an unlock. The term of a " +
+			"snapshot's last entry is not stored, or is taken from elsewhere. A follower keeps a conflicting entry.",
 	},
 	LeaderCommit: {
 		IsRule: true,

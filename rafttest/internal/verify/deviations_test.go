@@ -164,6 +164,16 @@ var mistakeScripts = []struct {
 		func(s script) { s.replicate("a1"); s.send(0, 1, "a1 b1", 0, 0) },
 	},
 	{
+		trace.EntryTerms, "prevLogTerm of applied entry",
+		func(s script) { s.commitFirstEntry(); s.elect(1, 3, "a1", 2, 4); s.send(1, 3, "a2 -3", 1, 0) },
+		func(s script) { s.commitFirstEntry(); s.elect(1, 3, "a1", 2, 4); s.send(1, 3, "a1 -3", 1, 0) },
+	},
+	{
+		trace.EntryTerms, "prevLogTerm before known entry",
+		func(s script) { s.electSecondLeader("b2 c2"); s.send(2, 2, "b1 c2", 1, 0) },
+		func(s script) { s.electSecondLeader("b2 c2"); s.send(2, 2, "b2 c2", 1, 0) },
+	},
+	{
 		trace.EntryTerms, "wrong snapshot term",
 		func(s script) { s.applyAtFollower("a1 b1", 2, 1); s.elect(1, 3, "a1 b2") },
 		func(s script) { s.applyAtFollower("a1 b1", 2, 1); s.elect(1, 3, "a1 b1") },

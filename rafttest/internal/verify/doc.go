@@ -7,6 +7,9 @@
 // also notes deviations from the rules of Figure 2, such as two votes in a term. They are warnings, and leads for the
 // search.
 //
+// A violation rests only on entries that were carried or applied, and on what calls have returned. A field that merely
+// describes a log, such as prevLogTerm, may be wrong while that log is right, so it can show no more than a deviation.
+//
 // A message shows its sender's state at some earlier moment: a handler can take any time, and a request can be sent or
 // repeated long after it was built. Each check must hold for all these moments.
 //

@@ -36,8 +36,8 @@ func TestProperties(t *testing.T) {
 		},
 		{
 			"LogMatching", "other entries before it",
-			func(s script) { s.electSecondLeader("b2 c2"); s.send(2, 2, "a1 c2", 1, 0) },
-			func(s script) { s.electSecondLeader("b2 c2"); s.send(2, 2, "b2 c2", 1, 0) },
+			func(s script) { s.electSecondLeader("b2 c2"); s.send(2, 2, "a1 c2", 0, 0) },
+			func(s script) { s.electSecondLeader("b2 c2"); s.send(2, 2, "b2 c2", 0, 0) },
 		},
 		{
 			"LeaderCompleteness", "a leader replaces an entry",
@@ -48,11 +48,6 @@ func TestProperties(t *testing.T) {
 			"LeaderCompleteness", "a leader sends another entry",
 			func(s script) { s.commitFirstEntry(); s.elect(3, 2, "", 1, 4); s.send(3, 2, "-2", 0, 0) },
 			func(s script) { s.commitFirstEntry(); s.elect(1, 2, "a1", 2, 4); s.send(1, 2, "a1 -2", 0, 0) },
-		},
-		{
-			"LeaderCompleteness", "a leader has another entry",
-			func(s script) { s.commitFirstEntry(); s.elect(3, 3, "-2", 1, 4); s.send(3, 3, "-2 -3", 1, 0) },
-			func(s script) { s.commitFirstEntry(); s.elect(1, 3, "a1", 2, 4); s.send(1, 3, "a1 -3", 1, 0) },
 		},
 		{
 			"Index", "two commands get one index",

@@ -38,12 +38,9 @@ func (c *Checker) checkSentEntries(m *member, e *trace.Event) {
 	}
 
 	before := c.committed[r.Index]
-	if before.first != nil && r.EntryTerm > 0 && r.EntryTerm != before.carrier.Entry.Term {
-		if r.Class == message.InstallSnapshot {
-			c.report(trace.EntryTerms, before.carrier, before.first, e)
-		} else if c.isCommittedBefore(before, r.Term) {
-			c.report(trace.LeaderCompleteness, before.carrier, before.first, e)
-		}
+	mustAgree := (before.first != nil && r.Class == message.InstallSnapshot) || c.isCommittedBefore(before, r.Term)
+	if mustAgree && r.EntryTerm > 0 && r.EntryTerm != before.carrier.Entry.Term {
+		c.report(trace.EntryTerms, before.carrier, before.first, e)
 	}
 
 	// A deposed leader may have read its log while that was overwritten. Then only an acceptance counts.
@@ -118,10 +115,13 @@ func (c *Checker) checkLogMatching(e *trace.Event) {
 			continue
 		}
 
-		// A term of 0 may be unset, which contradicts nothing.
 		a, b := termAt(earlier.Request, p.index-1), termAt(e.Request, p.index-1)
-		if earlier.Entry.Command != entry.Command || (a != b && min(a, b) > 0) {
+		bothCarryPrevious := p.index-1 > max(earlier.Request.Index, e.Request.Index)
+		switch {
+		case earlier.Entry.Command != entry.Command, a != b && bothCarryPrevious:
 			c.report(trace.LogMatching, earlier, e.WithEntry(i))
+		case a != b && min(a, b) > 0: // a term of 0 may be unset, which contradicts nothing
+			c.report(trace.EntryTerms, earlier, e.WithEntry(i))
 		}
 	}
 }
