@@ -168,7 +168,11 @@ func (u userMachine) Query(query string) string {
 // Clone implements machine.StateMachine.
 func (u userMachine) Clone() machine.StateMachine {
 	defer markPanic()
-	return userMachine{u.StateMachine.Clone()}
+	clone := u.StateMachine.Clone()
+	if clone == nil {
+		panic(userPanic("returns nil from Clone"))
+	}
+	return userMachine{clone}
 }
 
 // Save implements machine.StateMachine.

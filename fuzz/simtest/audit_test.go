@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -73,6 +74,12 @@ func (q *queue) Apply(command string) string {
 		q.Stamp = int64(time.Now().Year())
 	case "deadline":
 		return fmt.Sprint(time.Now().Year() > 2090)
+	case "Goexit":
+		runtime.Goexit()
+	case "late Goexit":
+		if time.Now().Year() > 2090 {
+			runtime.Goexit()
+		}
 	case "nanoseconds":
 		q.Stamp = time.Now().UnixNano()
 	case "pool":
@@ -150,6 +157,14 @@ func (q *queue) Clone() machine.StateMachine {
 		c.Jobs = append([]string(nil), q.Jobs...)
 	case "forgotten setting":
 		c.capacity = 0
+	case "nil clone":
+		return nil
+	case "late nil clone":
+		if len(q.Latest) > 0 {
+			return nil
+		}
+	case "Clone panics":
+		panic("no copy")
 	}
 	return &c
 }
@@ -288,6 +303,17 @@ func TestAuditReports(t *testing.T) {
 		reports = append(reports, finding+"\n"+detail+"\n")
 	}
 	golden.Check(t, "testdata/audit.txt", strings.Join(reports, "\n"))
+}
+
+func TestNilCloneInCluster(t *testing.T) {
+	r := runner{config: queueConfig("late nil clone")}
+	w, err := simulate(new(r.newCase(0)), &probe{calls: map[string]int{}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if v := w.Violation(); v == nil || !strings.HasSuffix(v.Detail, "returns nil from Clone") {
+		t.Error(v)
+	}
 }
 
 func TestUnusualMachinesPass(t *testing.T) {

@@ -63,9 +63,9 @@ const nondeterministic = "your workload or state machine is not deterministic"
 // simulate runs c as far as fuzz.Run does, without its checks, and reports the calls of the state machine to p.
 func simulate(c *fuzz.Case, p *probe) (w *raftsim.World, err error) {
 	defer func() {
-		if w == nil && p.lastPanic != "" { // raftsim.New clones the machine
+		if w == nil && p.lastFailure != "" { // raftsim.New clones the machine
 			_ = recover()
-			err = errors.New(p.lastPanic)
+			err = errors.New(p.lastFailure)
 		}
 	}()
 

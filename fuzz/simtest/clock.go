@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -83,11 +84,20 @@ func (r *runner) serveClockTask(t *testing.T) {
 		script = append(script, step{statement: statement(s[0]), argument: s[1]})
 	}
 
-	finding, detail := r.newAuditor(task.Seed, &probe{calls: map[string]int{}}).auditClock(t, script)
-	if err := os.WriteFile(task.ResultFile, []byte(finding+"\n"+detail), 0o600); err != nil {
-		t.Fatal(err)
+	respond := func(finding, detail string) {
+		if err := os.WriteFile(task.ResultFile, []byte(finding+"\n"+detail), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		t.SkipNow()
 	}
-	t.SkipNow()
+
+	p := &probe{calls: map[string]int{}}
+	defer func() {
+		if p.exit != "" {
+			respond("with a simulated clock, the state machine ends its goroutine", p.exit)
+		}
+	}()
+	respond(r.newAuditor(task.Seed, p).auditClock(t, script))
 }
 
 // auditClock tries clockTreatments and lateRestore. Each instance's clock starts in the year 2000, and advances
@@ -98,6 +108,8 @@ func (a *auditor) auditClock(t *testing.T, script []step) (finding, detail strin
 		isFinished := false
 		defer func() {
 			switch deadlock := recover(); {
+			case a.probe.exit != "":
+				runtime.Goexit() // continue it outside the bubble
 			case deadlock == nil:
 			case isFinished:
 				// synctest panics if goroutines remain, but a machine has no method that could stop them.
@@ -110,7 +122,12 @@ func (a *auditor) auditClock(t *testing.T, script []step) (finding, detail strin
 			}
 		}()
 
-		synctest.Test(t, func(*testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			defer func() {
+				if a.probe.exit != "" {
+					t.SkipNow() // or package testing would end the process
+				}
+			}()
 			execute()
 			isFinished = true
 		})

@@ -2,7 +2,7 @@ package simtest
 
 import (
 	"fmt"
-	"reflect"
+	"regexp"
 	"runtime"
 	"strings"
 
@@ -17,34 +17,62 @@ var methods = []string{"Apply", "Query", "Clone", "Save", "Restore"}
 type probe struct {
 	// calls counts the calls by method.
 	calls map[string]int
-	// lastPanic describes the latest call that has panicked, with the user's stack frames, or is "".
-	lastPanic string
+	// lastFailure describes the latest call that has panicked, or has returned no machine, or is "".
+	lastFailure string
+	// exit describes the call that has ended its goroutine with runtime.Goexit, or is "".
+	exit string
 }
 
-// record must be deferred around a call of the user's method. A panic continues.
-func (p *probe) record(method string, arguments ...string) {
+// call runs f, which calls the user's method. A panic or runtime.Goexit continues.
+func (p *probe) call(f func(), method string, arguments ...string) {
 	p.calls[method]++
-	x := recover()
-	if x == nil {
-		return
-	}
+	observe(f, func(panicValue any, frames string) {
+		for i := range arguments {
+			arguments[i] = statediff.Quote(arguments[i])
+		}
+		call := fmt.Sprintf("%s(%s)", method, strings.Join(arguments, ", "))
 
-	for i := range arguments {
-		arguments[i] = statediff.Quote(arguments[i])
-	}
-	p.lastPanic = fmt.Sprintf("%s(%s) panics: %v%s", method, strings.Join(arguments, ", "), x, formatUserFrames())
-	panic(x)
+		if panicValue == nil {
+			p.exit = call + " " + callsGoexit + frames
+		} else {
+			p.lastFailure = fmt.Sprintf("%s panics: %v%s", call, panicValue, frames)
+		}
+	})
 }
 
-// formatUserFrames lists the frames between a panic and the method of probed that has called the user's code.
+// callsGoexit follows the name of the code that has ended its goroutine.
+const callsGoexit = "calls runtime.Goexit, as t.Fatal and t.Skip do"
+
+// observe runs f. If f does not return, it calls onAbort with the user's stack frames and the value of the panic, or
+// nil for runtime.Goexit. Then the panic or exit continues.
+func observe(f func(), onAbort func(panicValue any, frames string)) {
+	hasReturned := false
+	defer func() {
+		if hasReturned {
+			return
+		}
+		x := recover()
+		onAbort(x, formatUserFrames())
+		if x != nil {
+			panic(x)
+		}
+	}()
+
+	f()
+	hasReturned = true
+}
+
+// userCaller matches the functions of this package through which the user's code is called.
+var userCaller = regexp.MustCompile(`/simtest\.(probed\.|\(\*runner\)\.|simulate$|checkRun$)`)
+
+// formatUserFrames lists the frames between a panic or runtime.Goexit and the nearest userCaller.
 func formatUserFrames() string {
-	const ownFrames = 3 // Callers, this function and probe.record
+	const ownFrames = 3 // Callers, this function and the one that observe defers
 	callers := make([]uintptr, 32)
 	frames := runtime.CallersFrames(callers[:runtime.Callers(ownFrames, callers)])
-	wrapper := reflect.TypeFor[probed]().String() + "."
 
 	var text strings.Builder
-	for f, more := frames.Next(); more && !strings.Contains(f.Function, wrapper); f, more = frames.Next() {
+	for f, more := frames.Next(); more && !userCaller.MatchString(f.Function); f, more = frames.Next() {
 		if !strings.HasPrefix(strings.TrimPrefix(f.Function, "internal/"), "runtime") {
 			fmt.Fprintf(&text, "\n    %s:%d: %s", f.File, f.Line, f.Function[strings.LastIndex(f.Function, "/")+1:])
 		}
@@ -73,36 +101,34 @@ type probed struct {
 }
 
 // Apply implements machine.StateMachine.
-func (m probed) Apply(command string) string {
-	defer m.probe.record("Apply", command)
-	return m.user.Apply(command)
+func (m probed) Apply(command string) (result string) {
+	m.probe.call(func() { result = m.user.Apply(command) }, "Apply", command)
+	return result
 }
 
 // Query implements machine.StateMachine.
-func (m probed) Query(query string) string {
-	defer m.probe.record("Query", query)
-	return m.user.Query(query)
+func (m probed) Query(query string) (result string) {
+	m.probe.call(func() { result = m.user.Query(query) }, "Query", query)
+	return result
 }
 
 // Clone implements machine.StateMachine.
-func (m probed) Clone() machine.StateMachine {
-	defer m.probe.record("Clone")
-	c := m.user.Clone()
-	if c == nil {
-		panic("its result is nil")
+func (m probed) Clone() (clone machine.StateMachine) {
+	m.probe.call(func() { clone = m.user.Clone() }, "Clone")
+	if clone == nil {
+		m.probe.lastFailure = "Clone() returns nil"
 	}
-	return m.probe.wrap(c)
+	return m.probe.wrap(clone)
 }
 
 // Save implements machine.StateMachine.
-func (m probed) Save() string {
-	defer m.probe.record("Save")
-	return m.user.Save()
+func (m probed) Save() (state string) {
+	m.probe.call(func() { state = m.user.Save() }, "Save")
+	return state
 }
 
 // Restore implements machine.StateMachine.
-func (m probed) Restore(state string) (machine.StateMachine, error) {
-	defer m.probe.record("Restore", state)
-	restored, err := m.user.Restore(state)
+func (m probed) Restore(state string) (restored machine.StateMachine, err error) {
+	m.probe.call(func() { restored, err = m.user.Restore(state) }, "Restore", state)
 	return m.probe.wrap(restored), err
 }

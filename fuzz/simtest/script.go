@@ -148,7 +148,7 @@ func (x *instance) execute(s step) string {
 		case isOnOther: // it gets requests out of order, which it may reject
 			x.other = nil
 		default:
-			x.failure = x.probe.lastPanic
+			x.failure = x.probe.lastFailure
 		}
 	}()
 
@@ -168,9 +168,9 @@ func (x *instance) execute(s step) string {
 	case waitCentury:
 		time.Sleep(99*365*24*time.Hour + longYear)
 	case switchToClone:
-		x.m, x.other = x.m.Clone(), x.m
+		x.m, x.other = mustClone(x.m), x.m
 	case cloneAside:
-		x.other = x.m.Clone()
+		x.other = mustClone(x.m)
 	case applyOther:
 		x.other.Apply(s.argument)
 	case queryOther:
@@ -178,7 +178,7 @@ func (x *instance) execute(s step) string {
 	case saveOther:
 		x.other.Save()
 	case restoreFresh:
-		x.restore(x.initial.Clone())
+		x.restore(mustClone(x.initial))
 	case restoreOther:
 		if x.other != nil {
 			x.restore(x.other)
@@ -186,6 +186,15 @@ func (x *instance) execute(s step) string {
 		}
 	}
 	return ""
+}
+
+// mustClone returns a clone of m. If that is nil, it aborts the step, which then fails with the probe's description.
+func mustClone(m machine.StateMachine) machine.StateMachine {
+	clone := m.Clone()
+	if clone == nil {
+		panic("simtest: Clone returns nil")
+	}
+	return clone
 }
 
 // restore replaces x.m by what receiver makes of its saved state.

@@ -20,6 +20,7 @@
 package simtest
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -136,7 +137,7 @@ type runner struct {
 	calls map[string]int
 }
 
-// testSeed simulates seed, audits the state machine with the requests of that run, and then checks the cluster.
+// testSeed runs checkSeed. It reports if seed can't be run, or if the user's code ends the goroutine.
 func (r *runner) testSeed(t *testing.T, seed uint64) {
 	if seed >= r.suite.End() {
 		t.Skip("another seed has ended the test")
@@ -144,35 +145,53 @@ func (r *runner) testSeed(t *testing.T, seed uint64) {
 	p := &probe{calls: map[string]int{}}
 	defer r.addCalls(p)
 
-	w, err := simulate(new(r.newCase(seed)), p)
-	if err == nil && lacksMachine(w) {
-		err = errors.New("a client sends a kv.CommandRequest, but Config.Machine is not set")
+	var err error
+	observe(func() { err = r.checkSeed(t, seed, p) }, func(panicValue any, frames string) {
+		if panicValue == nil && !t.Skipped() {
+			r.abort(t, seed, cmp.Or(p.exit, "your code "+callsGoexit+frames))
+		}
+	})
+	if err != nil {
+		r.abort(t, seed, err.Error())
 	}
-	r.requireValid(t, seed, err)
+}
+
+// checkSeed simulates seed, audits the state machine with the requests of that run, and then checks the cluster. It
+// returns an error if seed can't be run.
+func (r *runner) checkSeed(t *testing.T, seed uint64, p *probe) error {
+	w, err := simulate(new(r.newCase(seed)), p)
+	if err != nil {
+		return err
+	}
+	if lacksMachine(w) {
+		return errors.New("a client sends a kv.CommandRequest, but Config.Machine is not set")
+	}
 
 	if hasSent(w, true) {
 		r.hasQueries.Store(true)
 	}
 
-	memberPanic := p.lastPanic
+	memberFailure := p.lastFailure
 	if w.Config().Machine != nil && w.Excuse() == "" {
 		checkClock := func(script []step) (string, string) { return r.auditClockInChild(t, seed, script) }
 		if finding, detail := r.newAuditor(seed, p).audit(w, mix.NewSource(seed), checkClock); finding != "" {
 			r.suite.Stop() // other seeds would only add symptoms
 			r.addOutcome(t, seed, &fuzz.Outcome{Property: finding, Detail: detail})
 			r.fail(t, seed, finding+"\n"+detail)
-			return
+			return nil
 		}
 	}
-	r.testCluster(t, seed, w, memberPanic)
+	return r.testCluster(t, seed, w, memberFailure)
 }
 
-// testCluster runs seed again with all checks, and compares it with the first run. memberPanic describes the panic of
-// the state machine in that run, or is "".
-func (r *runner) testCluster(t *testing.T, seed uint64, first *raftsim.World, memberPanic string) {
+// testCluster runs seed again with all checks, and compares it with the first run. memberFailure is the probe's
+// lastFailure after that run.
+func (r *runner) testCluster(t *testing.T, seed uint64, first *raftsim.World, memberFailure string) error {
 	c := r.newCase(seed)
 	o, err := fuzz.Run(&c)
-	r.requireValid(t, seed, err)
+	if err != nil {
+		return err
+	}
 	if o.Hash != first.Hash() {
 		r.suite.Stop()
 		o.Property, o.Detail = nondeterministic, r.describeDivergence(seed)
@@ -185,10 +204,10 @@ func (r *runner) testCluster(t *testing.T, seed uint64, first *raftsim.World, me
 	switch o.Property {
 	case "":
 	case nondeterministic, undecided:
-		r.fail(t, seed, strings.TrimSpace(o.Property+": "+o.Detail+"\n"+memberPanic))
+		r.fail(t, seed, strings.TrimSpace(o.Property+": "+o.Detail+"\n"+memberFailure))
 	default:
 		finding := fmt.Sprintf("%s (%s)", o.Detail, o.Property)
-		r.fail(t, seed, strings.TrimSpace(finding+"\n"+memberPanic))
+		r.fail(t, seed, strings.TrimSpace(finding+"\n"+memberFailure))
 		if !testing.Verbose() { // go test holds the output back until the test ends
 			gotest.Announce(t, finding+"; shrinking the run")
 		}
@@ -196,16 +215,18 @@ func (r *runner) testCluster(t *testing.T, seed uint64, first *raftsim.World, me
 		f := explainFailure(&c, o)
 		_, _ = fmt.Fprintln(t.Output(), indent(fmt.Sprintf("%v\nReport: %s", f, gotest.SaveReport(t, ".html", f.html))))
 	}
+	return nil
 }
 
-// requireValid ends the test if err says that seed can't be run.
-func (r *runner) requireValid(t *testing.T, seed uint64, err error) {
-	if err != nil {
+// abort ends the test, because seed can't be run to its end. It may be called during runtime.Goexit, for which package
+// testing would end the process unless t.FailNow follows.
+func (r *runner) abort(t *testing.T, seed uint64, reason string) {
+	if !t.Failed() { // otherwise seed has its outcome, and was being shrunk
 		r.suite.Add(&seedtest.Outcome{Seed: seed, Verdict: seedtest.Invalid})
-		r.suite.Stop()
-		r.fail(t, seed, err.Error())
-		t.FailNow()
 	}
+	r.suite.Stop()
+	r.fail(t, seed, reason)
+	t.FailNow()
 }
 
 // addOutcome records the outcome of seed. It skips the rest of t if another seed has violated the same property.

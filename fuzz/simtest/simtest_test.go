@@ -229,7 +229,12 @@ func TestMisused(t *testing.T) {
 			c.Schedule = []action.Scheduled{{Action: when}}
 		}
 		return c
-	}, Seeds(1))
+	}, Seeds(1), Check(func(*raftsim.World) error {
+		if bug == "fatal check" {
+			t.Fatal("wrong")
+		}
+		return nil
+	}))
 }
 
 func TestMessages(t *testing.T) {
@@ -240,10 +245,18 @@ func TestMessages(t *testing.T) {
 		{"TestMisused", "no command", `Apply never ran in 1 seed. Calls: Apply 0, Query [1-9]`},
 		{"TestMisused", "lost query", `Query never ran`},
 		{"TestQueueVariant", "nanoseconds", clockFinding},
+		{"TestQueueVariant", "nil clone", `seed 0: Clone\(\) returns nil\s+To repeat`},
+		{"TestQueueVariant", "late nil clone", `second: Clone\(\) returns nil\n`},
+		{"TestQueueVariant", "Clone panics", `seed 0: Clone\(\) panics: no copy\s+\S+audit_test.go:\d+: `},
+		{"TestQueueVariant", "Goexit", `Apply\("\w+ 1"\) calls runtime.Goexit.*\s+\S+audit_test.go:.*\s+To repeat`},
+		{"TestQueueVariant", "late Goexit", `simulated clock.*\s+Apply\("\w+ 1"\) calls runtime.Goexit`},
+		{"TestMisused", "fatal check", `your code calls runtime.Goexit(?s:.*)simtest_test.go:.*\s+To repeat`},
 		{"TestMisused", "event", `did you mean "becomes-leader"`},
 	} {
 		if out, _ := runInjected(t, test.bug, "^"+test.name+"$"); !regexp.MustCompile(test.want).MatchString(out) {
 			t.Errorf("%s: there is no %s in\n%s", test.bug, test.want, out)
+		} else if crashLine.MatchString(out) {
+			t.Errorf("%s: the process has crashed:\n%s", test.bug, out)
 		}
 	}
 }
