@@ -186,8 +186,13 @@ func (a *auditor) explain(d *difference, suspect *treatment, earlier []*treatmen
 	}
 
 	finding = suspect.finding
-	if suspect == repetition {
+	switch finding {
+	case repetition.finding:
 		finding = a.nondeterministicMethod(d.script) + " " + finding
+	case clockFinding:
+		if method := a.timeSensitiveMethod(d.script); method != "" {
+			finding += ": it matters when " + method + " is called"
+		}
 	}
 	return finding, d.String() + a.formatFields(d) + "\nUsual causes: " + suspect.advice + "."
 }
@@ -196,7 +201,7 @@ func (a *auditor) explain(d *difference, suspect *treatment, earlier []*treatmen
 // that step if it varies on a single instance, and otherwise Apply.
 func (a *auditor) nondeterministicMethod(script []step) string {
 	last := len(script) - 1
-	if method, isRead := map[statement]string{query: "Query", save: "Save"}[script[last].statement]; isRead {
+	if method := methodNames[script[last].statement]; method == "Query" || method == "Save" {
 		x := a.run(slices.Concat(script, slices.Repeat(script[last:], controlRuns)), false)
 		if len(slices.Compact(x.results[min(last, len(x.results)):])) > 1 {
 			return method
@@ -206,6 +211,24 @@ func (a *auditor) nondeterministicMethod(script []step) string {
 		return "the initial state"
 	}
 	return "Apply"
+}
+
+// timeSensitiveMethod postpones the last wait of script, one call at a time, and returns the method of the call at
+// which the difference disappears, or "". The last step may only show what an earlier one has stored.
+func (a *auditor) timeSensitiveMethod(script []step) string {
+	script = slices.Clone(script)
+	wait := len(script) - 1
+	for wait >= 0 && !script[wait].isExtra {
+		wait--
+	}
+
+	for ; wait >= 0 && wait+1 < len(script); wait++ {
+		script[wait], script[wait+1] = script[wait+1], script[wait]
+		if a.compare(script) == nil {
+			return methodNames[script[wait].statement]
+		}
+	}
+	return ""
 }
 
 // String lists the steps and the two outcomes.

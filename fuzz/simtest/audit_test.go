@@ -129,6 +129,8 @@ func (q *queue) Query(string) string {
 	case "shared cache":
 		*q.memo = cmp.Or(*q.memo, fmt.Sprint(len(q.Jobs)))
 		return *q.memo
+	case "Query shows the date":
+		return fmt.Sprint(time.Now().Year())
 	case "Query sorts":
 		slices.Sort(q.Jobs)
 	case "Query in map order":
@@ -174,6 +176,8 @@ func (q *queue) Save() string {
 	switch q.variant {
 	case "forgotten duplicates":
 		c.Latest = map[string]int{}
+	case "Save shows the date":
+		c.Stamp = int64(time.Now().Year())
 	case "Save sorts":
 		slices.Sort(q.Jobs)
 	case "Save panics":
@@ -240,12 +244,18 @@ func auditQueue(t *testing.T, variant string) (finding, detail string) {
 	return finding, detail
 }
 
+func clockFindingIn(method string) string {
+	return clockFinding + ": it matters when " + method + " is called"
+}
+
 func TestAuditNamesTheMethod(t *testing.T) {
 	for want, variants := range map[string][]string{
 		"Apply is not deterministic": {"global", "map order"},
 		"Query is not deterministic": {"Query in map order"},
 		"Save is not deterministic":  {"Save in map order"},
-		clockFinding:                 {"date", "deadline", "nanoseconds"},
+		clockFindingIn("Apply"):      {"date", "deadline", "nanoseconds"},
+		clockFindingIn("Query"):      {"Query shows the date"},
+		clockFindingIn("Save"):       {"Save shows the date"},
 		lateRestore.finding:          {"expires"},
 		"a returned string changes":  {"reused buffer"},
 		"Query changes":              {"Query sorts", "stale cache"},
@@ -269,7 +279,7 @@ func TestLongWaits(t *testing.T) {
 	for variant, test := range map[string]struct {
 		checkpoints int
 		want        string
-	}{"deadline": {1, clockFinding}, "": {300, ""}} {
+	}{"deadline": {1, clockFindingIn("Apply")}, "": {300, ""}} {
 		r := runner{config: queueConfig(variant)}
 		script := append(slices.Repeat([]step{{statement: save}}, test.checkpoints), step{apply, "ann 1", false})
 		if got, _ := r.newAuditor(0, &probe{calls: map[string]int{}}).auditClock(t, script); got != test.want {

@@ -35,6 +35,9 @@ const (
 	restoreOther  statement = "m, err = other.Restore(m.Save())"
 )
 
+// methodNames holds the method of each statement that has a result.
+var methodNames = map[statement]string{apply: "Apply", query: "Query", save: "Save"}
+
 // step is an element of a script, which two instances of a state machine execute.
 type step struct {
 	statement statement
