@@ -67,6 +67,9 @@
 // EDN has maps with :process, :type, :f, :value and sometimes :key and :error. Log lines have the same, separated by
 // tabs or spaces. Events of the nemesis become bands.
 //
+// Both may be pasted from a terminal: with colors, with prompts before and after them, and with the prefix of Jepsen's
+// logger on each line. A line that may be a damaged operation is an error: skipping it could change the verdict.
+//
 // Values are read as pairs [key value] if a read is called with one, or if
 // Options.Independent is set. As in Knossos, :fail means that an operation had no effect, except in logs of 2014,
 // which contain "jepsen.util - ": there, a :fail of a :cas means that the comparison failed.

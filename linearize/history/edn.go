@@ -25,6 +25,14 @@ type ednReader struct {
 	// inVector is set while reading a top-level vector that wraps all operations. started is set after the first
 	// token.
 	inVector, started bool
+	// inString is set within a string, where a terminal's escape sequences are data.
+	inString bool
+	// filter, if not nil, allows the text that a terminal or log adds between values.
+	filter *lineFilter
+	// tokenLine is the last line on which a token was read. hasPrefix is set if a prefix of the current value's line was
+	// skipped, and isLogged if that was a logger's.
+	tokenLine           int
+	hasPrefix, isLogged bool
 	// err is the first error. Once it is set, no more input is consumed, and the values that are read are meaningless.
 	err error
 }
@@ -46,6 +54,15 @@ func (r *ednReader) next() (any, int, error) {
 		r.size = 0
 		c := r.skipSpace()
 		line := r.line
+		if r.filter != nil && r.err == nil && line > r.tokenLine {
+			r.tokenLine, r.hasPrefix, r.isLogged = line, false, false
+			if c != '{' {
+				r.unreadByte(c)
+				r.skipDecoration()
+				continue
+			}
+		}
+
 		isFirst := !r.started
 		r.started = true
 
@@ -64,7 +81,11 @@ func (r *ednReader) next() (any, int, error) {
 		}
 
 		v := r.readValue(c, 0)
+		r.tokenLine = r.line
 		switch {
+		case r.hasPrefix && r.line > line: // the next line's prefix would be read as data
+			r.err = errorAt(line, "an operation after a prefix does not end on its line: "+
+				"join its lines, or remove the prefixes")
 		case errors.Is(r.err, errClosingBracket):
 			r.err = errorAt(line, "a closing bracket without an opening one")
 		case errors.Is(r.err, io.EOF):
@@ -92,6 +113,10 @@ func (r *ednReader) readByte() byte {
 	if err != nil {
 		r.err = err
 		return 0
+	}
+	if c == '\x1b' && !r.inString {
+		r.skipEscapes()
+		return r.readByte()
 	}
 
 	if r.size++; r.size > maxLine {
@@ -264,6 +289,9 @@ func (r *ednReader) readAtom(c byte) any {
 
 // readString reads a string after its opening quote.
 func (r *ednReader) readString() string {
+	r.inString = true
+	defer func() { r.inString = false }()
+
 	var b strings.Builder
 	for c := r.readByte(); c != '"' && r.err == nil; c = r.readByte() {
 		if c == '\\' {

@@ -3,6 +3,7 @@ package history
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -22,8 +23,13 @@ func endsFault(f string) bool {
 
 // readEDN reads calls and returns in EDN until an error, which is io.EOF at the end of in.
 func (b *fileBuilder) readEDN(in *bufio.Reader) error {
-	for r := newEDNReader(in); ; {
+	r := newEDNReader(in)
+	r.filter = &lineFilter{}
+	for {
 		e, err := r.nextEvent()
+		if err == nil {
+			err = r.filter.noteOperation(r.isLogged)
+		}
 		if err == nil {
 			err = b.addEvent(&e)
 		}
@@ -137,17 +143,26 @@ func (e *event) splitIndependentKey() error {
 //	2024-05-06 07:08:09,010{GMT}	INFO	[jepsen worker 0] jepsen.util: 0	:invoke	:write	3
 //	INFO  jepsen.util - 0	:invoke	:write	3
 //
-// Other lines are skipped.
+// Other lines are skipped if lineFilter allows it.
 func (b *fileBuilder) readLog(in *bufio.Reader) error {
+	filter := lineFilter{skipsEDNInMessages: true}
 	for line := 1; ; line++ {
-		text, err := readLine(in, line, maxLine)
+		raw, err := readLine(in, line, maxLine)
 		if err != nil {
 			return err
 		}
 
-		e, ok, err := parseLogLine(string(text), line)
-		if ok && err == nil {
-			err = b.addEvent(&e)
+		text := cleanLogLine(string(raw))
+		body, isLogged := cutPrefix(text)
+		e, ok, err := parseLogLine(body, line, isLogged && strings.Contains(text, "jepsen.util - "))
+		switch {
+		case err != nil:
+		case !ok:
+			err = filter.skip(text, line)
+		case hasColumns(":" + e.errorText): // two lines were joined
+			err = damagedLineError(text, line)
+		default:
+			err = cmp.Or(filter.noteOperation(isLogged), b.addEvent(&e))
 		}
 		if err != nil {
 			return err
@@ -155,35 +170,22 @@ func (b *fileBuilder) readLog(in *bufio.Reader) error {
 	}
 }
 
-// parseLogLine parses one line of a Jepsen log. It returns false if the line contains no operation.
-func parseLogLine(text string, lineNumber int) (event, bool, error) {
+// cleanLogLine removes what terminals and web pages add to a line.
+func cleanLogLine(text string) string {
 	text = removeEscapes(text)
-	if !strings.Contains(text, `"`) {
-		text = strings.ReplaceAll(text, "\u00a0", " ") // web pages align columns with no-break spaces
+	if strings.Contains(text, `"`) {
+		return text
 	}
+	return strings.ReplaceAll(text, "\u00a0", " ") // web pages align columns with no-break spaces
+}
 
-	// In a log, the operation follows the logger's name and ":", or " - " in the old format. In history.txt, it is the
-	// whole line.
-	_, rest, logged := strings.Cut(text, "jepsen.util")
-	if !logged {
-		_, rest, logged = strings.Cut(text, "jepsen.print")
-	}
-	rest, old := strings.CutPrefix(rest, " - ")
-	rest = strings.TrimPrefix(rest, ":")
-	if !logged {
-		rest = strings.TrimLeft(text, "> ") // as quoted in an email or an issue
-		_, afterName := cutWord(rest)
-		if bar, afterBar := cutWord(afterName); bar == "|" { // Docker Compose names the container
-			rest = afterBar
-		}
-	}
-
-	// A client is a number, or a keyword such as :nemesis for the fault injector.
-	client, rest := cutWord(rest)
+// parseLogLine parses a line of a Jepsen log after its prefix. It returns false if that is no operation. old is set
+// for the format of 2014.
+func parseLogLine(body string, lineNumber int, old bool) (event, bool, error) {
+	client, rest := cutWord(body)
 	_, err := strconv.Atoi(client)
 	number := err == nil
-	isClient := number || strings.HasPrefix(client, ":")
-	if !isClient {
+	if !number && client != ":nemesis" {
 		return event{}, false, nil
 	}
 
@@ -209,18 +211,6 @@ func parseLogLine(text string, lineNumber int) (event, bool, error) {
 		e.kind, e.result = eventOK, false
 	}
 	return e, true, err
-}
-
-// removeEscapes returns text without a terminal's escape sequences (ECMA-48), such as the color "\x1b[1;31m".
-func removeEscapes(text string) string {
-	parts := strings.Split(text, "\x1b")
-	for i := 1; i < len(parts); i++ {
-		// The parameters are below "@", and one letter follows them.
-		rest := strings.TrimPrefix(parts[i], "[")
-		rest = strings.TrimLeftFunc(rest, func(r rune) bool { return ' ' <= r && r < '@' })
-		parts[i] = rest[min(1, len(rest)):]
-	}
-	return strings.Join(parts, "")
 }
 
 // parseLogValue parses the end of a Jepsen log line: an EDN value, and the error message that may follow it.

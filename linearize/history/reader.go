@@ -117,7 +117,7 @@ func Read(in io.Reader, options Options) (File, error) {
 // peekStart returns the first bytes of a file after white space, and discards a byte order mark. It rejects gzip and
 // UTF-16.
 func peekStart(b *bufio.Reader) ([]byte, error) {
-	head, err := b.Peek(4096)
+	head, err := b.Peek(b.Size())
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}
@@ -143,8 +143,7 @@ func isUTF16(head []byte) bool {
 
 const byteOrderMark = "\ufeff"
 
-// detectFormat recognizes the format by how a file begins. If it is neither JSON nor EDN, it is a
-// log, whose operations may come after many other lines.
+// detectFormat recognizes the format by how a file begins. Jepsen's operations may come after many other lines.
 func detectFormat(head []byte) (Format, error) {
 	first, rest := cutByte(head)
 	// Both JSON and EDN may wrap the operations in brackets, so look at what follows.
@@ -164,10 +163,25 @@ func detectFormat(head []byte) (Format, error) {
 			"give the directory of the report")
 	case first == 0, first == '{' && (len(rest) == 0 || rest[0] == '"' || rest[0] == '}'):
 		return JSONLines, nil
-	case bytes.IndexByte([]byte("{(#;"), first) >= 0:
+	case first == '{':
 		return EDN, nil
 	}
-	return Log, nil
+
+	format := Log
+	if strings.IndexByte("(#;", first) >= 0 {
+		format = EDN
+	}
+	for line := range strings.Lines(string(head)) {
+		line = cleanLogLine(line)
+		body, _ := cutPrefix(line)
+		if _, ok, _ := parseLogLine(body, 0, false); ok {
+			return Log, nil // even after maps, which a log's other messages may have
+		}
+		if strings.Contains(line, ":type :invoke") {
+			format = EDN
+		}
+	}
+	return format, nil
 }
 
 // cutByte returns the first byte of b, or 0 if b is empty, and the rest without leading white space.
