@@ -93,7 +93,7 @@ func bankAdapter([]history.Entry, Initial) *adapter[bankState, bankInput, sorted
 		model: bankModel,
 		parse: parseBank,
 		projections: func([]linearize.Event[bankInput, sortedMap]) []projection[bankInput, sortedMap] {
-			return []projection[bankInput, sortedMap]{{"the total of all balances", projectTotal}}
+			return []projection[bankInput, sortedMap]{{subject: "the total of all balances", apply: projectTotal}}
 		},
 		initialState: func(s initialValue) (bankState, error) {
 			if s.given && !s.observed {

@@ -2,10 +2,12 @@ package model
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"slices"
 	"sort"
 
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/linearize"
 )
 
@@ -119,13 +121,40 @@ func (h counterHistory) checkLowerBounds(start int64) *linearize.Solution {
 		}
 
 		b := bounds[bounds[len(bounds)-1].best]
-		if minValue := acknowledged + b.excess + h[i].Input.add; h.isRead(i) && h[i].Output < minValue {
-			return violation([]int{i, b.read},
-				"can't be right: the counter had been %d, and with the adds acknowledged since then it was at least %d",
-				b.value, minValue)
+		if h.isRead(i) && h.valueBefore(i) < acknowledged+b.excess {
+			return h.tooLow(i, b.read, b.value)
 		}
 	}
 	return nil
+}
+
+// tooLow returns the violation in which read i is less than value plus the adds since then. value is the result of
+// the read earlier, or the initial value if that is noOp.
+func (h counterHistory) tooLow(i, earlier int, value int64) *linearize.Solution {
+	var adds []int
+	var sum int64
+	for k, op := range h {
+		isAfter := earlier == noOp || op.Call > h[earlier].Return
+		if isAfter && op.Outcome == linearize.Completed && op.Return < h[i].Call && op.Input.add > 0 {
+			adds = append(adds, k)
+			sum += op.Input.add
+		}
+	}
+
+	reason := fmt.Sprintf("the counter had been %d", value)
+	if len(adds) == 0 {
+		reason += " before, and no add is negative"
+	} else {
+		reason += fmt.Sprintf(", and %s called and acknowledged since then raised it by %d to at least %d",
+			english.Count(len(adds), "add"), sum, value+sum)
+	}
+	if h[i].Input.add > 0 {
+		reason += fmt.Sprintf(", so this result must be at least %d", value+sum+h[i].Input.add)
+	}
+
+	const maxListed = 20 // a final read can follow thousands
+	conflict := append([]int{i, earlier}, adds[max(0, len(adds)-maxListed):]...)
+	return violation(conflict, "can't be right: %s", reason)
 }
 
 // gap is the part of a linearization between a read and the one before it.

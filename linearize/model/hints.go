@@ -85,7 +85,7 @@ func (p *prepared[S, I, O]) leniencyHints(result linearize.Result, opts lineariz
 		// There is an error if the model needs a number where the history has a string.
 		verb := "depends"
 		if q, err := p.named.prepare(p.named, strict, p.options); err == nil {
-			switch q.Check(opts).Result {
+			switch q.check(opts, false).Result {
 			case result:
 				continue
 			case linearize.Undecided:
@@ -163,7 +163,7 @@ func (t *hintSearch) isLinearizable(entries []history.Entry, initial Initial) bo
 		return false
 	}
 
-	v := p.Check(linearize.Options{Steps: min(maxTrialSteps, t.stepsLeft), Poll: t.poll})
+	v := p.check(linearize.Options{Steps: min(maxTrialSteps, t.stepsLeft), Poll: t.poll}, false)
 	// Also charge a step for parsing each entry.
 	t.stepsLeft -= v.Steps + int64(len(entries))
 	return v.Result == linearize.Linearizable

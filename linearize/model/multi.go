@@ -191,7 +191,7 @@ func keyProjections(ops []linearize.Event[multiInput, multiOutput]) (list []proj
 			}
 			return txn.Input != nil
 		}
-		list = append(list, projection[multiInput, multiOutput]{"the key " + key, apply})
+		list = append(list, projection[multiInput, multiOutput]{subject: "the key " + key, apply: apply})
 	}
 	return list
 }

@@ -45,6 +45,9 @@ type Prepared interface {
 	// each. It also says if the verdict depends on reading strings as numbers, or keywords as strings. Each statement
 	// was verified by checking the changed history.
 	Hints(linearize.Verdict, linearize.Options) []string
+
+	// check is like Check, but spends no extra steps on the reason of a violation unless needsReason is set.
+	check(opts linearize.Options, needsReason bool) linearize.Verdict
 }
 
 // All lists the built-in models, which the [guide] describes. Stores with revisions are checked by package kvcheck
@@ -220,9 +223,18 @@ func (n Named) unknownFunctionText(f string, modelInferred bool) string {
 
 // Check implements Prepared. It decides whether p's history is linearizable with respect to p's model.
 func (p *prepared[S, I, O]) Check(opts linearize.Options) linearize.Verdict {
+	return p.check(opts, true)
+}
+
+// check implements Prepared.
+func (p *prepared[S, I, O]) check(opts linearize.Options, needsReason bool) linearize.Verdict {
 	v := linearize.CheckModel(p.model, p.ops, opts)
-	if v.Result == linearize.Undecided && v.Err == nil && p.projections != nil {
+	switch {
+	case p.projections == nil, v.Err != nil:
+	case v.Result == linearize.Undecided:
 		p.checkProjections(&v, opts)
+	case needsReason && v.Result == linearize.Violation && v.Algorithm != linearize.Solver:
+		p.addMismatch(&v, opts)
 	}
 	return v
 }

@@ -13,18 +13,20 @@ import (
 // Timeouts that change different parts of a state multiply its possible values: 20 adds to a set give a million. A
 // projection drops most of them, so it can prove a violation where the search gives up.
 type projection[I, O any] struct {
-	// subject names the aspect, such as "the element 7".
+	// subject names the aspect, such as "the key x".
 	subject string
+	// mismatch, if not nil, replaces subject. It says how the response of op is wrong about the aspect.
+	mismatch func(op *linearize.Event[I, O]) string
 	// apply reduces a copy of an operation to the aspect. It returns false if the operation is irrelevant to it.
 	apply func(*linearize.Event[I, O]) bool
 }
 
+// opsPerStep is the charge for projecting, without which a history with many elements would take quadratic time.
+const opsPerStep = 16
+
 // checkProjections looks for a violation in the projections of p's history, and stores it in the undecided verdict v.
 // It has as many steps as the search had.
 func (p *prepared[S, I, O]) checkProjections(v *linearize.Verdict, opts linearize.Options) {
-	// Projecting is charged too, or a history with many elements would take quadratic time.
-	const opsPerStep = 16
-
 	opts.Steps = max(opts.Steps, v.Steps)
 	for _, x := range p.projections(p.ops) {
 		if opts.Steps <= 0 || (opts.Poll != nil && !opts.Poll(v.Steps)) {
@@ -50,8 +52,35 @@ func (p *prepared[S, I, O]) checkProjections(v *linearize.Verdict, opts lineariz
 		client := format.Client(p.ops[blamed].Client, opts.ClientName)
 		v.Result, v.Rule, v.Algorithm = linearize.Violation, found.Rule, found.Algorithm
 		v.Rationale = "the whole history has too many orders, but a part of it fits none"
-		v.Reason = format.Operation(blamed, client, p.Describe(blamed)) + " can't be right about " + x.subject
+		reason := " about " + x.subject
+		if x.mismatch != nil {
+			reason = ": " + x.mismatch(&p.ops[blamed])
+		}
+		v.Reason = format.Operation(blamed, client, p.Describe(blamed)) + " can't be right" + reason
 		return
+	}
+}
+
+// addMismatch extends the reason of violation v, which a search has found, if one projection alone refutes the same
+// response. A search only lists whole states, and abbreviates large ones.
+func (p *prepared[S, I, O]) addMismatch(v *linearize.Verdict, opts linearize.Options) {
+	if opts.Steps <= 0 {
+		opts.Steps = linearize.DefaultModelSteps(len(p.ops))
+	}
+
+	blamed := v.Conflict[0]
+	for _, x := range p.projections(p.ops) {
+		if x.mismatch == nil || opts.Steps <= 0 || (opts.Poll != nil && !opts.Poll(v.Steps)) {
+			return
+		}
+
+		ops, indices := x.project(p.ops)
+		found := linearize.CheckModel(p.model, ops, opts)
+		opts.Steps -= found.Steps + int64(len(p.ops)/opsPerStep)
+		if found.Result == linearize.Violation && indices[found.Conflict[0]] == blamed {
+			v.Reason += "; " + x.mismatch(&p.ops[blamed])
+			return
+		}
 	}
 }
 

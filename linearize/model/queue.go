@@ -105,7 +105,7 @@ func valueProjections(ops []linearize.Event[listInput, any]) (list []projection[
 		apply := func(op *linearize.Event[listInput, any]) bool {
 			return op.Input.value == value || (op.Outcome == linearize.Completed && op.Output == value)
 		}
-		list = append(list, projection[listInput, any]{"the value " + history.Text(value), apply})
+		list = append(list, projection[listInput, any]{subject: "the value " + history.Text(value), apply: apply})
 	}
 	return list
 }

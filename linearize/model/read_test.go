@@ -230,8 +230,8 @@ func TestVerdictsAndHints(t *testing.T) {
 // Timeouts that give the search too many states don't hide a violation that concerns one part of the state.
 func TestViolationAfterTimeouts(t *testing.T) {
 	for _, c := range []struct{ model, first, timeout, last, reason string }{
-		{"set", "add x => ok", "add # => info", "read => ok [1 2]", "the element x"},
-		{"set", "remove x => ok\n add x => ok", "add # => info", "read => ok [1 2]", "the element x"},
+		{"set", "add x => ok", "add # => info", "read => ok [1 2]", "the element x is missing"},
+		{"set", "remove x => ok\n add x => ok", "add # => info", "read => ok [1 2]", "the element x is missing"},
 		{"queue", "enqueue x => ok", "enqueue # => info", "dequeue => ok x\n dequeue => ok x", "the value x"},
 		{"stack", "push x => ok", "push # => info", "pop => ok y", "the value y"},
 		{"bank", "read => ok {:a 5}", "transfer {:from a :to b# :amount 1} => info", "read => ok {:a 6}", "the total of all balances"},

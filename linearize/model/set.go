@@ -144,7 +144,7 @@ func setAdapter([]history.Entry, Initial) *adapter[setState, setInput, setOutput
 
 // projections follows each element on its own.
 func (e *setElements) projections([]linearize.Event[setInput, setOutput]) (list []projection[setInput, setOutput]) {
-	for n, v := range e.values {
+	for n := range e.values {
 		apply := func(op *linearize.Event[setInput, setOutput]) bool {
 			if op.Input.f == "read" && op.Outcome == linearize.Completed {
 				op.Input.f, op.Input.element = "contains", n
@@ -152,9 +152,19 @@ func (e *setElements) projections([]linearize.Event[setInput, setOutput]) (list 
 			}
 			return op.Input.element == n
 		}
-		list = append(list, projection[setInput, setOutput]{"the element " + history.Text(v), apply})
+		mismatch := func(op *linearize.Event[setInput, setOutput]) string { return e.formatMismatch(n, op) }
+		list = append(list, projection[setInput, setOutput]{apply: apply, mismatch: mismatch})
 	}
 	return list
+}
+
+// formatMismatch says what is wrong about element n in the response of op, a read or contains.
+func (e *setElements) formatMismatch(n int, op *linearize.Event[setInput, setOutput]) string {
+	bit := op.Output.bit
+	if op.Input.f == "read" {
+		bit = op.Output.all.Bit(n)
+	}
+	return fmt.Sprintf("the element %s is %s", history.Text(e.values[n]), [...]string{"missing", "unexpected"}[bit])
 }
 
 // describe formats an operation with its result. out is nil if there was no response.

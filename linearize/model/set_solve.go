@@ -159,7 +159,8 @@ func (s *setSolver) denies(i int) bool {
 
 // wrongAbout returns the violation in which the first operation of conflict contradicts the others about element e.
 func (s *setSolver) wrongAbout(e int, conflict ...int) *linearize.Solution {
-	return violation(append(conflict, s.firstAdd(e)), "can't be right about the element %s", s.name(e))
+	mismatch := s.start.elements.formatMismatch(e, &s.ops[conflict[0]])
+	return violation(append(conflict, s.firstAdd(e)), "can't be right: %s", mismatch)
 }
 
 // name formats element e.

@@ -2,10 +2,12 @@ package model_test
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"math/rand/v2"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/castaway-kv/castaway/internal/depth"
@@ -162,6 +164,40 @@ func TestSolversAgainstPorcupine(t *testing.T) {
 		}
 		if min(results[linearize.Linearizable], results[linearize.Violation]) < int(seeds/5) {
 			t.Errorf("%+v: %v: the histories test little", g, results)
+		}
+	}
+}
+
+func TestReasonsOfSetsAndCounters(t *testing.T) {
+	for _, test := range []struct {
+		// ops holds operations that run one after another, each as a function, a value and a result.
+		model, ops, reason string
+		conflict           []int
+	}{
+		{"set", "add 1; add 2; read nil [1]", "the element 2 is missing", []int{2, 1}},
+		{"set", "add 1; read nil [1 2]", "the element 2 is unexpected", []int{1}},
+		{"set", "add 1; contains 1 false", "the element 1 is missing", []int{1, 0}},
+		{"set", "contains 1 true; add 1", "the element 1 is unexpected", []int{0, 1}},
+		{"set", "add 1; add 2; remove 1; read nil []", "; the element 2 is missing", []int{3}},
+		{"set", "add 1; add 2; remove 2; read nil [1 2]", "; the element 2 is unexpected", []int{3}},
+		{"counter", "add 2; read nil 2; add 3; add 0; add 1; read nil 5; add 1",
+			"had been 2, and 2 adds called and acknowledged since then raised it by 4 to at least 6", []int{5, 1, 2, 4}},
+		{"counter", "add 2; read nil 2; read nil 1", "had been 2 before, and no add is negative", []int{2, 1}},
+		{"counter", "add 2; add-and-get 3 4", "by 2 to at least 2, so this result must be at least 5", []int{1, 0}},
+	} {
+		text := ""
+		for op := range strings.SplitSeq(test.ops, "; ") {
+			words := strings.SplitN(op, " ", 3)
+			text += fmt.Sprintf("0 :invoke :%s %s\n0 :ok :%[1]s %[3]s\n", words[0], words[1], words[len(words)-1])
+		}
+		file, err := history.Read(strings.NewReader(text), history.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		_, v := growthTest{model: test.model}.check(t, file.Entries)
+		if !strings.HasSuffix(v.Reason, test.reason) || !slices.Equal(v.Conflict, test.conflict) {
+			t.Errorf("%s: %v, conflict %v; want %q, %v", test.ops, v, v.Conflict, test.reason, test.conflict)
 		}
 	}
 }
