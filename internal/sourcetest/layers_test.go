@@ -57,7 +57,7 @@ var pureImports = []string{
 	"bufio", "bytes", "cmp", "compress/flate", "container/heap", "container/list",
 	"embed", "encoding/base64", "encoding/binary", "encoding/hex", "encoding/json",
 	"errors", "fmt", "hash", "hash/crc32", "hash/crc64", "hash/fnv", "io", "io/fs", "iter", "maps", "math", "math/big", "math/bits", "slices",
-	"sort", "strconv", "strings", "time", "unicode", "unicode/utf16", "unicode/utf8",
+	"regexp", "sort", "strconv", "strings", "time", "unicode", "unicode/utf16", "unicode/utf8",
 	"github.com/google/btree",
 }
 

@@ -24,7 +24,7 @@ func endsFault(f string) bool {
 // readEDN reads calls and returns in EDN until an error, which is io.EOF at the end of in.
 func (b *fileBuilder) readEDN(in *bufio.Reader) error {
 	r := newEDNReader(in)
-	r.filter = &lineFilter{}
+	r.filter = &lineFilter{patterns: newPatterns()}
 	for {
 		e, err := r.nextEvent()
 		if err == nil {
@@ -145,21 +145,21 @@ func (e *event) splitIndependentKey() error {
 //
 // Other lines are skipped if lineFilter allows it.
 func (b *fileBuilder) readLog(in *bufio.Reader) error {
-	filter := lineFilter{skipsEDNInMessages: true}
+	filter := lineFilter{patterns: newPatterns(), skipsEDNInMessages: true}
 	for line := 1; ; line++ {
 		raw, err := readLine(in, line, maxLine)
 		if err != nil {
 			return err
 		}
 
-		text := cleanLogLine(string(raw))
-		body, isLogged := cutPrefix(text)
+		text := filter.cleanLogLine(string(raw))
+		body, isLogged := filter.cutPrefix(text)
 		e, ok, err := parseLogLine(body, line, isLogged && strings.Contains(text, "jepsen.util - "))
 		switch {
 		case err != nil:
 		case !ok:
 			err = filter.skip(text, line)
-		case hasColumns(":" + e.errorText): // two lines were joined
+		case e.errorText != "" && filter.hasColumns(":"+e.errorText): // two lines were joined
 			err = damagedLineError(text, line)
 		default:
 			err = cmp.Or(filter.noteOperation(isLogged), b.addEvent(&e))
@@ -171,8 +171,8 @@ func (b *fileBuilder) readLog(in *bufio.Reader) error {
 }
 
 // cleanLogLine removes what terminals and web pages add to a line.
-func cleanLogLine(text string) string {
-	text = removeEscapes(text)
+func (p *patterns) cleanLogLine(text string) string {
+	text = p.removeEscapes(text)
 	if strings.Contains(text, `"`) {
 		return text
 	}

@@ -5,57 +5,75 @@ import (
 	"strings"
 )
 
-// escapePattern matches the sequences with which a terminal sets colors and titles, such as "\x1b[1;31m" (ECMA-48).
-const escapePattern = `\x1b(\[[0-9;?]*[A-Za-z]|\(B|\][^\a\n]*\a)`
-
-var (
-	escape        = regexp.MustCompile(escapePattern)
-	leadingEscape = regexp.MustCompile(`^` + escapePattern)
-
+// patterns recognizes what terminals and logs add to a history. They are not package variables, which would link
+// package regexp into the playground's engine, although that only writes histories.
+type patterns struct {
+	// escape matches the sequences with which a terminal sets colors and titles, such as "\x1b[1;31m" (ECMA-48).
+	escape, leadingEscape *regexp.Regexp
 	// pastePrefix matches the quoting of an email, Docker Compose's name of a container, and the timestamp of a CI log.
-	pastePrefix = regexp.MustCompile(`^[>\s]*([\w.-]+\s+\|\s)?\s*(\d{4}-\d\d-\d\dT[\d:.]+Z\s)?`)
+	pastePrefix *regexp.Regexp
 	// logLevel matches the first line of a message in a log.
-	logLevel = regexp.MustCompile(`\b(TRACE|DEBUG|INFO|WARN|ERROR)\b`)
+	logLevel *regexp.Regexp
 	// loggedMessage matches what follows the name of a logger of operations in a sentence, or in a stack trace.
-	loggedMessage = regexp.MustCompile(`^[A-Z$.]`)
-
-	keyword = regexp.MustCompile(`(^|[\s,\[({]):[a-z]`)
+	loggedMessage *regexp.Regexp
 	// operationFragment matches text that may be part of an operation: keywords, braces, the end of a list, or numbers.
-	operationFragment = regexp.MustCompile(keyword.String() + `|[{}]|^[^\[]*\]|^[-\d\s]+(:|$)`)
+	keyword, operationFragment *regexp.Regexp
 	// clientColumn matches a client's number, if a keyword is in one of the next two columns.
-	clientColumn = regexp.MustCompile(`^\d+\s+(\w+\s+)?:[a-z]`)
+	clientColumn *regexp.Regexp
 	// typeColumn matches the columns of an operation's type and function.
-	typeColumn = regexp.MustCompile(`(^|[\s\d]):(invoke|ok|fail|info)\s*:`)
-)
+	typeColumn *regexp.Regexp
+	// ednStart matches a line that is read as EDN: after any brackets and tag, it has a map, a comment or nothing.
+	ednStart *regexp.Regexp
+}
+
+func newPatterns() *patterns {
+	const (
+		escape  = `\x1b(\[[0-9;?]*[A-Za-z]|\(B|\][^\a\n]*\a)`
+		keyword = `(^|[\s,\[({]):[a-z]`
+	)
+	return &patterns{
+		escape:            regexp.MustCompile(escape),
+		leadingEscape:     regexp.MustCompile(`^` + escape),
+		pastePrefix:       regexp.MustCompile(`^[>\s]*([\w.-]+\s+\|\s)?\s*(\d{4}-\d\d-\d\dT[\d:.]+Z\s)?`),
+		logLevel:          regexp.MustCompile(`\b(TRACE|DEBUG|INFO|WARN|ERROR)\b`),
+		loggedMessage:     regexp.MustCompile(`^[A-Z$.]`),
+		keyword:           regexp.MustCompile(keyword),
+		operationFragment: regexp.MustCompile(keyword + `|[{}]|^[^\[]*\]|^[-\d\s]+(:|$)`),
+		clientColumn:      regexp.MustCompile(`^\d+\s+(\w+\s+)?:[a-z]`),
+		typeColumn:        regexp.MustCompile(`(^|[\s\d]):(invoke|ok|fail|info)\s*:`),
+		ednStart:          regexp.MustCompile(`^[\s,\[\]()]*(#_|(#[^\s{]+\s*)?([{;]|$))`),
+	}
+}
 
 // removeEscapes returns text without a terminal's escape sequences.
-func removeEscapes(text string) string {
+func (p *patterns) removeEscapes(text string) string {
 	if !strings.Contains(text, "\x1b") {
 		return text
 	}
-	return escape.ReplaceAllString(text, "")
+	return p.escape.ReplaceAllString(text, "")
 }
 
 // cutPrefix returns the part of a line in which an operation would be. isLogged is set if it follows the name of a
 // logger that Jepsen uses for operations.
-func cutPrefix(line string) (body string, isLogged bool) {
+func (p *patterns) cutPrefix(line string) (body string, isLogged bool) {
 	for _, logger := range []string{"jepsen.util", "jepsen.print"} {
 		// After a keyword, the name is part of an operation, such as its error.
-		if prefix, rest, ok := strings.Cut(line, logger); ok && !keyword.MatchString(prefix) {
+		if prefix, rest, ok := strings.Cut(line, logger); ok && !p.keyword.MatchString(prefix) {
 			return strings.TrimPrefix(strings.TrimPrefix(rest, ":"), " - "), true
 		}
 	}
-	return line[len(pastePrefix.FindString(line)):], false
+	return line[len(p.pastePrefix.FindString(line)):], false
 }
 
 // hasColumns reports whether text has the columns of an operation, as opposed to a map with the key :type.
-func hasColumns(text string) bool {
-	return typeColumn.MatchString(strings.ReplaceAll(text, ":type :", ""))
+func (p *patterns) hasColumns(text string) bool {
+	return p.typeColumn.MatchString(strings.ReplaceAll(text, ":type :", ""))
 }
 
 // lineFilter decides which lines without an operation may be skipped. Dropping a damaged operation could change the
 // verdict, so it refuses a line in case of doubt.
 type lineFilter struct {
+	*patterns
 	// skipsEDNInMessages allows any EDN in a log's other messages. Jepsen's analysis quotes operations as maps.
 	skipsEDNInMessages bool
 	// inMessage is set from the first line of such a message to the next operation.
@@ -67,17 +85,17 @@ type lineFilter struct {
 
 // skip returns an error unless line, which was not read as an operation, can be ignored.
 func (f *lineFilter) skip(line string, number int) error {
-	body, isLogged := cutPrefix(line)
+	body, isLogged := f.cutPrefix(line)
 	body = strings.TrimSpace(body)
 	if isLogged {
-		f.inMessage = loggedMessage.MatchString(body)
-	} else if logLevel.MatchString(line) {
+		f.inMessage = f.loggedMessage.MatchString(body)
+	} else if f.logLevel.MatchString(line) {
 		f.inMessage = true
 	}
 
-	isFragment := operationFragment.MatchString(body) || (isLogged && body == "")
+	isFragment := f.operationFragment.MatchString(body) || (isLogged && body == "")
 	mayHaveEDN := f.inMessage && f.skipsEDNInMessages
-	if hasColumns(line) || clientColumn.MatchString(body) || (isFragment && !mayHaveEDN) {
+	if f.hasColumns(line) || f.clientColumn.MatchString(body) || (isFragment && !mayHaveEDN) {
 		return damagedLineError(line, number)
 	}
 
@@ -103,19 +121,16 @@ func damagedLineError(line string, number int) error {
 		"without a prefix, or delete the line if it is none", quoteExcerpt(strings.TrimSpace(line)))
 }
 
-// ednStart matches a line that the EDN reader takes as it is: after any brackets and tag, a map, a comment or nothing.
-var ednStart = regexp.MustCompile(`^[\s,\[\]()]*(#_|(#[^\s{]+\s*)?([{;]|$))`)
-
 // skipDecoration is called at the first token of a line between operations. It consumes the line's prefix, or the
 // whole line if that is no EDN, such as a shell's prompt.
 func (r *ednReader) skipDecoration() {
 	const maxPrefix = 1024
 	head, _ := r.in.Peek(maxPrefix) // an error recurs when these bytes have been read
 	line, _, _ := strings.Cut(string(head), "\n")
-	line = removeEscapes(line)
+	line = r.filter.removeEscapes(line)
 
-	body, isLogged := cutPrefix(line)
-	if ednStart.MatchString(body) && (!isLogged || strings.Contains(body, "{")) {
+	body, isLogged := r.filter.cutPrefix(line)
+	if r.filter.ednStart.MatchString(body) && (!isLogged || strings.Contains(body, "{")) {
 		r.hasPrefix, r.isLogged = body != line, isLogged
 		for range len(line) - len(body) {
 			r.readByte()
@@ -125,7 +140,7 @@ func (r *ednReader) skipDecoration() {
 
 	text, err := readLine(r.in, r.line, maxLine)
 	if err == nil {
-		err = r.filter.skip(removeEscapes(string(text)), r.line)
+		err = r.filter.skip(r.filter.removeEscapes(string(text)), r.line)
 	}
 	r.err = err
 	r.line++
@@ -141,7 +156,10 @@ func (r *ednReader) skipEscapes() {
 			return
 		}
 
-		n, _ := r.in.Discard(len(leadingEscape.Find(head)))
+		n := 0
+		if r.filter != nil { // otherwise the line has been cleaned already
+			n, _ = r.in.Discard(len(r.filter.leadingEscape.Find(head)))
+		}
 		if n == 0 {
 			r.failf("an unknown escape sequence of a terminal: remove it, or check the original file")
 		}

@@ -171,9 +171,10 @@ func detectFormat(head []byte) (Format, error) {
 	if strings.IndexByte("(#;", first) >= 0 {
 		format = EDN
 	}
+	p := newPatterns()
 	for line := range strings.Lines(string(head)) {
-		line = cleanLogLine(line)
-		body, _ := cutPrefix(line)
+		line = p.cleanLogLine(line)
+		body, _ := p.cutPrefix(line)
 		if _, ok, _ := parseLogLine(body, 0, false); ok {
 			return Log, nil // even after maps, which a log's other messages may have
 		}
