@@ -29,8 +29,8 @@ type ednReader struct {
 	inString bool
 	// filter, if not nil, allows the text that a terminal or log adds between values.
 	filter *lineFilter
-	// tokenLine is the last line on which a token was read. hasPrefix is set if a prefix of the current value's line was
-	// skipped, and isLogged if that was a logger's.
+	// tokenLine is the last line on which a token was read. hasPrefix is set if a prefix of the current value's line
+	// was skipped, and isLogged if that was a logger's.
 	tokenLine           int
 	hasPrefix, isLogged bool
 	// err is the first error. Once it is set, no more input is consumed, and the values that are read are meaningless.

@@ -117,8 +117,9 @@ func (f *lineFilter) noteOperation(isLogged bool) error {
 }
 
 func damagedLineError(line string, number int) error {
-	return errorAt(number, "can't read %s, which may be part of an operation: put each operation on a line of its own, "+
-		"without a prefix, or delete the line if it is none", quoteExcerpt(strings.TrimSpace(line)))
+	return errorAt(number, "can't read %s, which may be part of an operation: "+
+		"put each operation on a line of its own, without a prefix, or delete the line if it is none",
+		quoteExcerpt(strings.TrimSpace(line)))
 }
 
 // skipDecoration is called at the first token of a line between operations. It consumes the line's prefix, or the
