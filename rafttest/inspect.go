@@ -64,7 +64,7 @@ func (i *inspector) attach(raft Raft) {
 // onLock reads at both ends of a critical section, so that an Unlock is shown only with the changes since the Lock.
 func (i *inspector) onLock(isUnlock bool) {
 	stack := locks.Callers()
-	if failure.IsCourseCode(stack) {
+	if failure.InPersister(stack) {
 		return
 	}
 

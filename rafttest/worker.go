@@ -83,8 +83,9 @@ func runWorker(t *testing.T, start Start, task workerTask) {
 		os.Exit(0)
 	})
 
+	parent := os.Getppid() // it changes if the test is killed, as by its timeout
 	task.forEachSeed(func(seed uint64) (f *trace.Finding, ok bool) {
-		if task.Plan == nil && task.isSuperseded() {
+		if os.Getppid() != parent || (task.Plan == nil && task.isSuperseded()) {
 			return nil, false
 		}
 

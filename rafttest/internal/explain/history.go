@@ -149,7 +149,9 @@ func (h selection) addRecent(member, n int, isElection bool) {
 		return e.Member == member && slices.ContainsFunc(e.Changes, matters)
 	})
 
-	h.addLast(1, n, func(e *trace.Event) bool { return e.Member == member && e.Until == h.all[n-1].At })
+	h.addLast(n, n, func(e *trace.Event) bool { // the pauses that have just ended
+		return e.Member == member && e.Kind == trace.Paused && e.Until == h.all[n-1].At
+	})
 	if isElection {
 		return
 	}

@@ -39,11 +39,12 @@ func sections(run *trace.Run) []section {
 	}
 
 	if events := history(run); len(events) > 0 {
-		list = append(list, section{
-			title: "Selected events", events: events,
-			introduction: "“Has” shows the variables that differ from the last reading, and the line at " +
-				"which they were read, if known.",
-		})
+		s := section{title: "Selected events", events: events}
+		if slices.ContainsFunc(events, func(e *trace.Event) bool { return e.Kind == trace.Changed }) {
+			s.introduction = "“Has” shows the variables that differ from the last reading, and the line at " +
+				"which they were read, if known."
+		}
+		list = append(list, s)
 	}
 	if lines := lastVariables(run); len(lines) > 0 {
 		list = append(list, section{title: "The variables, as last read", lines: lines})
@@ -80,8 +81,9 @@ func faultSection(run *trace.Run) section {
 	s.lines = slices.Compact(s.lines)
 
 	if run.Unrepeatable {
-		s.advice = "This run did not repeat, so its faults were not reduced, and the command may pass. The seed does " +
-			"not control simultaneous timers, select, the order of maps, other random sources, or a busy machine."
+		s.advice = "This run did not repeat, so its faults were not reduced, and the command may pass. The test has " +
+			"not found out why. In general, the seed does not control simultaneous timers, select, the order of " +
+			"maps, other random sources, global variables from earlier runs, or a busy machine."
 	} else if run.ShrinkingStopped {
 		s.advice = "Shrinking stopped early, so fewer faults may suffice. -castaway.shrink=10m allows longer."
 	}

@@ -79,10 +79,9 @@ func Declaration(receiver any, name string) []string {
 	return Lines(locks.Stack{method.Func.Pointer() + 1}) // a stack has return addresses
 }
 
-// IsCourseCode reports whether stack is in the disk or the encoder of MIT's labs, which have mutexes of their own.
-func IsCourseCode(stack locks.Stack) bool {
-	name := userFrame(stackOf(stack)).Function
-	return strings.Contains(name, "(*Persister).") || strings.Contains(name, "labgob.")
+// InPersister reports whether stack is in the disk of MIT's labs, which has a mutex of its own.
+func InPersister(stack locks.Stack) bool {
+	return strings.Contains(userFrame(stackOf(stack)).Function, "(*Persister).")
 }
 
 // CallingLine returns the innermost line of the code under test in stack: "raft.go:214 in (*Raft).ticker".

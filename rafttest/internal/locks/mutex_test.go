@@ -92,6 +92,7 @@ func TestSubstitute(t *testing.T) {
 		`package a; import "sync"; var x, y = sync.Once{}, "sync.Mutex"`:        "",
 		`package a; import time "other/time"; var x time.Timer`:                 "",
 		`package a; import "time"; func f(time time.Time) { time.After(time) }`: "",
+		`package labgob; import "sync"; var x sync.Mutex`:                       "",
 		`package a; import "sync"; var x sync.Mutex {`:                          "",
 	} {
 		if got := string(substitute([]byte(source))); got != want {

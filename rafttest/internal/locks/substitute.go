@@ -21,7 +21,8 @@ var substitutes = map[string][]string{
 // or if there is a syntax error, which the compiler reports better.
 func substitute(source []byte) []byte {
 	file, err := parser.ParseFile(token.NewFileSet(), "", source, 0)
-	if err != nil {
+	// The encoder of MIT's labs locks more often in the first run of a process, so pauses there would not repeat.
+	if err != nil || file.Name.Name == "labgob" {
 		return nil
 	}
 	imports := map[string]string{} // by the name in this file

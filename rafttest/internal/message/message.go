@@ -181,6 +181,10 @@ func ReadReply(method string, request *Message, reply any) Message {
 
 // readEntries extracts the term and command of each log entry in the message.
 func (r *reader) readEntries() (entries []Entry) {
+	if !r.has(entriesRole) {
+		r.problem = cmp.Or(r.problem, "has no slice of entries with a field recognized as their term")
+	}
+
 	list := r.get(entriesRole, "entries")
 	for i := 0; list.IsValid() && i < list.Len(); i++ {
 		e, role := newReader(list.Index(i)), termRole

@@ -113,6 +113,7 @@ func (c *Coverage) Checked() []string {
 	// These two count only if entries could be read for at least half of the commits.
 	add(c.Commits > 0 && c.CommitsFollowed >= c.Commits/2, "LogMatching", "LeaderCompleteness")
 	add(c.Commits > 0, "StateMachineSafety", "ApplyOrder", "AppliedOnce", "Index")
+	add(c.Commits > 0 && c.VotesFollowed, "LeaderTerm")
 	add(c.Operations > 0, "Linearizability")
 	return list
 }

@@ -12,6 +12,7 @@ const (
 	ApplyOrder         Property = "ApplyOrder"
 	AppliedOnce        Property = "AppliedOnce"
 	Index              Property = "Index"
+	LeaderTerm         Property = "LeaderTerm"
 	Linearizability    Property = "Linearizability"
 	Liveness           Property = "Liveness"
 	NoDeadlock         Property = "NoDeadlock"
@@ -77,11 +78,14 @@ var Properties = map[Property]Definition{
 		UsualCauses: "A follower appends the entries of a repeated request again. An index is off after a snapshot.",
 	},
 	Index: {
-		Statement: "A member that accepts a command returns a term in which it has requested votes, and a new " +
-			"index. If the command is committed, it is applied at that index.",
+		Statement: "A member that accepts a command returns an index that is new in its term. If the command is " +
+			"committed, it is applied at that index.",
 		UsualCauses: "The result is computed before the append, or under another lock. An index is off after a " +
-			"snapshot or a restart. A follower appends at the end of its log, not after prevLogIndex. A leader's " +
-			"term is raised, by a message or a late election, but it keeps its role.",
+			"snapshot or a restart. A follower appends at the end of its log, not after prevLogIndex.",
+	},
+	LeaderTerm: {
+		Statement:   "A member that accepts a command returns a term in which it has sent RequestVote.",
+		UsualCauses: "A leader's term is raised, by a message or a late election, but it keeps its role.",
 	},
 	Linearizability: {
 		Statement: "Each operation of a client takes effect once, between its call and its return (section 8).",

@@ -64,7 +64,7 @@ var mistakeScripts = []struct {
 		func(s script) { s.elect(0, 1, "", 1, 2); s.restart(3); s.elect(0, 2, ""); s.send(0, 1, "", 0, 0) },
 	},
 	{
-		trace.Index, "wrong proposal term",
+		trace.LeaderTerm, "wrong proposal term",
 		func(s script) { s.replicate("a1", 1, 2); s.proposed(0, 2, 3, "b") },
 		func(s script) { s.replicate("a1", 1, 2); s.elect(0, 3, "a1", 1, 2); s.proposed(0, 2, 3, "b") },
 	},

@@ -393,7 +393,7 @@ func TestClaimedLeadership(t *testing.T) {
 	}{
 		"a term without a campaign": {
 			func(s script) { s.elect(1, 2, "", 2, 3); s.send(1, 2, "", 0, 0); s.proposed(1, 1, 1, "a") },
-			trace.Index,
+			trace.LeaderTerm,
 		},
 		"a term that it has lost": {
 			func(s script) { s.elect(1, 1, ""); s.elect(1, 2, "", 2, 3); s.proposed(1, 1, 1, "a") }, "",

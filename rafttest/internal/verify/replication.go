@@ -16,7 +16,7 @@ func (c *Checker) checkProposal(m *member, e *trace.Event) {
 		m.showTerm(e, p.term)
 		c.checkLeader(m, e, p.term)
 	case !hasCampaigned && m.lastLead != nil && m.campaigns[m.lastLead.Request.Term] != nil:
-		c.report(trace.Index, m.lastLead, e)
+		c.report(trace.LeaderTerm, m.lastLead, e)
 	}
 
 	if earlier := c.assigned[p]; earlier != nil {
