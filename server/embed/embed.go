@@ -19,6 +19,7 @@ import (
 	"github.com/castaway-kv/castaway/server/api"
 	"github.com/castaway-kv/castaway/server/authn"
 	"github.com/castaway-kv/castaway/server/internal/apiv2"
+	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
 // Server is a running node with etcd's API. Its methods can be called from several goroutines.
@@ -171,11 +172,11 @@ func (s *Server) completeURLs() {
 	c.PeerURLs = slices.Sorted(slices.Values(c.PeerURLs))
 	if c.Dir != "" {
 		// Installers such as k3s give the peer URLs only at the first start, and later find their member by them.
-		path := filepath.Join(c.Dir, "peer-urls")
-		text, _ := os.ReadFile(path) // there may be none
+		const name = "peer-urls"
+		text, _ := os.ReadFile(filepath.Join(c.Dir, name)) // there may be none
 		if saved := strings.Fields(string(text)); len(c.PeerURLs) == 0 || slices.Equal(saved, c.PeerURLs) {
 			c.PeerURLs = saved
-		} else if err := os.WriteFile(path, []byte(strings.Join(c.PeerURLs, "\n")+"\n"), 0o600); err != nil {
+		} else if err := files.WriteFile(c.Dir, name, []byte(strings.Join(c.PeerURLs, "\n")+"\n")); err != nil {
 			c.Log.Warn("the peer URLs can't be saved: set --initial-advertise-peer-urls at each start", "error", err)
 		}
 	}

@@ -208,6 +208,9 @@ func (d *Dir) WriteFile(name string, data []byte) error {
 	return d.mutate("writing "+name, func() error { return d.writeFile(name, data) })
 }
 
+// WriteFile is like Dir.WriteFile, for a file that a member can do without: an error does not stop it.
+func WriteFile(dir, name string, data []byte) error { return (&Dir{path: dir}).writeFile(name, data) }
+
 func (d *Dir) writeFile(name string, data []byte) error {
 	path := filepath.Join(d.path, name)
 	if err := d.step("write file", func() error { return os.WriteFile(path+partSuffix, data, fileMode) }); err != nil {
