@@ -92,7 +92,7 @@ func TestProblems(t *testing.T) {
 		{"Vote", struct{ MyTerm, YourTerm, LastIndex, LastTerm int }{}, false, "has several fields that could be term: MyTerm, YourTerm"},
 		{"Vote", struct{ Term, Index, LastTerm int }{}, false, "has no field recognized as lastLogIndex"},
 		{"Append", struct{ Term, LastIndex, PrevIndex, PrevTerm, Commit int }{}, false, "has several fields that could be prevLogIndex: LastIndex, PrevIndex"},
-		{"Append", struct{ Term, PrevIndex, PrevTerm, Commit int }{}, true, "with a field recognized as their term"},
+		{"Append", struct{ Term, PrevIndex, PrevTerm, Commit int }{}, true, "has no slice of entries with a field recognized as their term"},
 		{"Append", struct {
 			Term, PrevIndex, PrevTerm, Commit int
 			Log                               []twoCommands
