@@ -28,9 +28,10 @@ type Config struct {
 	// DeferReads keeps long reads out of Step. The caller must then pass the responses in Effects.Replies and
 	// Effects.Applied to mvcc.Finisher.Finish before it uses them, at any time and on any goroutine.
 	DeferReads bool
-	// RenewAtOnce serves a keep-alive without a read index, so that it does not wait for committed entries that take
-	// long to apply. It is only safe in a cluster of one member.
-	RenewAtOnce bool
+	// Standalone declares that the member will never have peers, nor be cloned. A keep-alive then needs no read index,
+	// so it does not wait for committed entries that take long to apply. And the log takes no memory beside the store:
+	// Open consumes DiskContents.Log (see wal.Consume), and entries are discarded once they are applied.
+	Standalone bool
 	// NewLeaseID proposes a positive ID for a new lease. If it is nil, an ID consists of the member's ID, the number of
 	// its starts and a counter. Those are deterministic, but repeat in another cluster, or in a copy of the disk.
 	NewLeaseID func() kv.LeaseID
@@ -51,11 +52,13 @@ func DefaultConfig(id raft.ID, voters ...raft.ID) Config {
 	}
 }
 
-// validate returns an error if c.Rules or c.Machine has not been initialized.
+// validate returns an error if c.Rules or c.Machine has not been initialized, or if fields contradict each other.
 func (c *Config) validate() error {
 	switch {
 	case !c.Rules.allSet():
 		return errors.New("replica: Config.Rules must be set; see DefaultConfig")
+	case c.Standalone && (c.Core != nil || c.Raft.CheckInvariants):
+		return errors.New("replica: Config.Standalone excludes Core and CheckInvariants, which need the whole log")
 	case c.Machine.Lease.Rules.Expired == nil || c.Machine.Watch.Rules.MayReportProgress == nil:
 		return errors.New("replica: Config.Machine must be set; see DefaultConfig")
 	}

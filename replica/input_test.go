@@ -102,10 +102,10 @@ func TestLeasesOutliveAFullDisk(t *testing.T) {
 	}
 }
 
-// With RenewAtOnce, a keep-alive overtakes committed entries that are not applied yet. Other reads never do.
-func TestRenewAtOnce(t *testing.T) {
+// With Standalone, a keep-alive overtakes committed entries that are not applied yet. Other reads never do.
+func TestStandalone(t *testing.T) {
 	for _, atOnce := range []bool{false, true} {
-		s := newSingle(t, func(c *replica.Config) { c.RenewAtOnce, c.Machine.Budget = atOnce, 1 })
+		s := newSingle(t, func(c *replica.Config) { c.Standalone, c.Machine.Budget = atOnce, 1 })
 		id := s.grant(0)
 		for range 5 {
 			s.Step(0, replica.Request{Ticket: 2, Request: put("x", "1")})
@@ -113,13 +113,30 @@ func TestRenewAtOnce(t *testing.T) {
 
 		s.do(replica.Synced{})
 		if replies := s.do(replica.Request{Ticket: 3, Request: getX()}); len(replies) > 0 {
-			t.Errorf("RenewAtOnce %t: a read gets %+v", atOnce, replies)
+			t.Errorf("Standalone %t: a read gets %+v", atOnce, replies)
 		}
 
 		replies := s.do(replica.Request{Ticket: 4, Request: kv.LeaseKeepAliveRequest{ID: id}})
 		if (len(replies) == 1) != atOnce || len(replies) > 1 {
-			t.Errorf("RenewAtOnce %t: a keep-alive gets %+v", atOnce, replies)
+			t.Errorf("Standalone %t: a keep-alive gets %+v", atOnce, replies)
 		}
+	}
+}
+
+// A standalone member keeps no applied entry, except those that the checkpoint after a snapshot must repeat.
+func TestStandaloneDiscardsEntries(t *testing.T) {
+	s := newSingle(t, func(c *replica.Config) { c.Standalone = true })
+	s.do(replica.Request{Ticket: 1, Request: put("x", "1")})
+	if first := s.Node().First(); first != s.Applied()+1 {
+		t.Errorf("the log begins at %d, and %d is applied", first, s.Applied())
+	}
+
+	job := s.Step(0, replica.TakeSnapshot{}).Save
+	s.do(replica.Request{Ticket: 2, Request: put("x", "2")})
+	written := s.Step(0, replica.SnapshotSaved{Index: job.Last.Index, Size: 1}).Write
+	log, err := wal.Recover([][]byte{written[0].Data}, wal.StandardRules())
+	if err != nil || len(log.Base.Entries) != 1 || s.Node().First() != s.Applied()+1 {
+		t.Errorf("the checkpoint is %+v, %v, and the log begins at %d", log, err, s.Node().First())
 	}
 }
 
@@ -140,7 +157,7 @@ func TestEveryInputRunsTimers(t *testing.T) {
 		replica.WatchProgress{},
 		replica.WatchClose{},
 	} {
-		s := newSingle(t, func(c *replica.Config) { c.RenewAtOnce = true })
+		s := newSingle(t, func(c *replica.Config) { c.Standalone = true })
 		s.grant(1)
 		const now = 9 * time.Second
 		if wake := s.Step(now, in).Wake; wake <= now {

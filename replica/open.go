@@ -59,7 +59,11 @@ func Open(config Config, contents DiskContents) (*Replica, OpenReport, error) {
 		return nil, OpenReport{}, err
 	}
 
-	log, err := wal.Recover(contents.Log, config.Wal)
+	read := wal.Recover
+	if config.Standalone {
+		read = wal.Consume
+	}
+	log, err := read(contents.Log, config.Wal)
 	if err != nil {
 		return nil, OpenReport{}, err
 	}

@@ -66,7 +66,7 @@ func (r *Replica) Step(now time.Duration, in Input) *Effects {
 	switch in := in.(type) {
 	case Wake:
 		r.machine.Work()
-		r.unapplied = r.applyWithinBudget(now, r.unapplied)
+		r.applyQueued(now)
 	case Campaign:
 		r.stepRaft(now, raft.Campaign{})
 	case Receive:
@@ -147,6 +147,9 @@ func (r *Replica) finishStep(now time.Duration) {
 	r.checkCorruption(now)
 	r.deliverWatchResponses()
 	r.maybeSnapshot()
+	if r.config.Standalone && !r.saving { // the checkpoint after a snapshot repeats the entries since it began
+		r.raftNode.Discard(r.applied.Index)
+	}
 
 	r.out.Wake = min(r.out.Wake, r.proposalDeadline(), r.leaderlessDeadline())
 	if r.machine.Busy() || len(r.unapplied) > 0 {

@@ -62,7 +62,7 @@ func (r *Replica) handleRequest(now time.Duration, in Request) {
 		r.refuse(in.Ticket, err)
 	case read.Serializable:
 		r.serveLocally(now, in)
-	case isKeepAlive && r.config.RenewAtOnce && r.serveLocally(now, in):
+	case isKeepAlive && r.config.Standalone && r.serveLocally(now, in):
 	// The lease is renewed without Raft.
 	case r.isLearner():
 		r.refuse(in.Ticket, kv.ErrNotSupportedForLearner)
@@ -188,6 +188,15 @@ func (r *Replica) commit(now time.Duration, entries []raft.Entry) {
 		entries = r.applyWithinBudget(now, entries)
 	}
 	r.unapplied = append(r.unapplied, entries...)
+}
+
+// applyQueued applies entries that earlier steps have left.
+func (r *Replica) applyQueued(now time.Duration) {
+	queued := r.unapplied
+	r.unapplied = r.applyWithinBudget(now, queued)
+	if r.config.Standalone { // after a start, this array has the whole log
+		clear(queued[:len(queued)-len(r.unapplied)])
+	}
 }
 
 // applyWithinBudget applies entries until the step's budget is used up, and returns the rest.

@@ -442,6 +442,9 @@ func TestNoRoomOnDisk(t *testing.T) {
 				} else if err != nil || keys > 100 {
 					t.Fatalf("after %d MiB: %v", keys, err)
 				}
+				if c.snapshotBytes < c.capacity { // growth alone needs no snapshot
+					n.locked(func() { n.snapshot.replayCost += 2 << 20 })
+				}
 				awaitIdle(t, n)
 			}
 

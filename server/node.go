@@ -165,6 +165,7 @@ func (n *Node) open() (logFiles int, err error) {
 
 // openReplica recovers the replica from its log.
 func (n *Node) openReplica(log files.Log) error {
+	n.logBytes = log.Size()
 	r, report, err := recoverReplica(n.replicaConfig(), log, n.storage)
 	if err != nil {
 		return asDamagedError(n.config.Dir, log, err)
@@ -179,9 +180,7 @@ func (n *Node) openReplica(log files.Log) error {
 		}
 	}
 
-	for _, segment := range log.Segments {
-		n.logBytes += int64(len(segment))
-	}
+	n.snapshot.storeSize = r.Machine().Size()
 	n.snapshot.size = int64(r.Node().Snapshot().Size) //nolint:gosec // no file is that large
 	n.replica = r
 	n.freeBytes.Store(math.MaxInt64) // until the first sync
@@ -238,7 +237,7 @@ func (n *Node) replicaConfig() replica.Config {
 	c.SnapshotEvery = 0    // the node triggers snapshots itself
 	c.Raft.KeepEntries = 0 // there are no followers that need them
 	c.DeferReads = true    // Do finishes them; during replay nobody does
-	c.RenewAtOnce = true   // no other member can have become leader
+	c.Standalone = true
 	c.NewLeaseID = newLeaseID
 
 	c.Machine = machine.DefaultConfig(n.identity.Member)

@@ -221,6 +221,35 @@ func TestVerify(t *testing.T) {
 	}
 }
 
+// Large values are not written again while the store only grows, not even after a restart. Once half of them are
+// compacted, they are.
+func TestSnapshotsOnlyIfTheyFreeSpace(t *testing.T) {
+	useTmpfs(t)
+	const keys, valueBytes = 40, 100_000
+	c := Config{Dir: t.TempDir(), snapshotBytes: 2 * valueBytes}
+	n := open(t, c)
+	for i := range keys {
+		put(t, n, fmt.Sprintf("k%02d", i), strings.Repeat("v", valueBytes))
+	}
+	if err := n.Close(); err != nil {
+		t.Fatal(err)
+	}
+
+	n = open(t, c)
+	for _, step := range []struct{ deleted, onDisk int }{{0, 40}, {15, 40}, {25, 15}} {
+		do(t, n, kv.DeleteRangeRequest{Span: kv.Span{Key: "k", End: fmt.Sprintf("k%02d", step.deleted)}})
+		put(t, n, "later", "v")
+		do(t, n, kv.CompactRequest{Revision: n.Status().Revision})
+		awaitIdle(t, n)
+
+		snapshots, logs := bytesIn(filepath.Join(c.Dir, "snapshot")), int64(0)
+		n.locked(func() { logs = n.logBytes })
+		if got := int((snapshots + logs) / valueBytes); got != step.onDisk || (snapshots > valueBytes) != (got < keys) {
+			t.Errorf("%+v: %d bytes of snapshots and %d of log", step, snapshots, logs)
+		}
+	}
+}
+
 // Snapshots replace the start of the log while the node serves, and a restart uses the newest one.
 func TestSnapshots(t *testing.T) {
 	c := Config{Dir: t.TempDir(), snapshotBytes: 10_000}

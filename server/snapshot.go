@@ -13,9 +13,11 @@ import (
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
-// minSnapshotLogBytes is how much the log must grow before the next snapshot. Until then its entries also stay in
-// memory.
+// minSnapshotLogBytes is how much the log must grow before the next snapshot.
 const minSnapshotLogBytes = 16 << 20
+
+// entryReplayCost is the work of replaying an entry apart from its data, as the number of bytes that take about as long.
+const entryReplayCost = 1 << 10
 
 // A failed log write stops the node, so it keeps some space on the disk free. As the disk fills up, it first refuses
 // writes that grow the store, then snapshots, and then deletes and compactions.
@@ -29,6 +31,8 @@ const (
 type snapshotState struct {
 	// size is the size in bytes of the last snapshot.
 	size int64
+	// storeSize is the machine's Size when the last snapshot began.
+	storeSize int64
 	// saving is set while a snapshot is being written, and written counts its bytes so far.
 	saving  bool
 	written int64
@@ -87,11 +91,19 @@ func (n *Node) fitsQuota(growth int64) bool {
 
 // wantsSnapshot reports whether a snapshot is due: the WAL has grown by more than the size of the last snapshot, and
 // by more than minSnapshotLogBytes. Each key that a replay would visit counts as a byte, which takes about as long.
+//
+// Large entries that have grown the store count as if they were in that snapshot. Writing them again would neither
+// free space nor shorten a restart.
 func (n *Node) wantsSnapshot() bool {
-	return n.snapshot.isIdle() && !n.isDiskFull() && n.logBytes+n.snapshot.replayCost > n.maxLogBytes()
-}
+	if !n.snapshot.isIdle() || n.isDiskFull() {
+		return false
+	}
 
-func (n *Node) maxLogBytes() int64 { return max(n.config.snapshotBytes, n.snapshot.size) }
+	entries := int64(n.replica.Applied() - n.replica.Node().Snapshot().Last.Index) //nolint:gosec // a count
+	growth := n.replica.Machine().Size() - n.snapshot.storeSize
+	worthKeeping := max(0, min(n.logBytes, growth-entries*entryReplayCost))
+	return n.logBytes-worthKeeping+n.snapshot.replayCost > max(n.config.snapshotBytes, n.snapshot.size+worthKeeping)
+}
 
 // outrunsSnapshot reports whether the log grows too fast for the snapshot that is being written. The checkpoint after
 // a snapshot repeats all entries since it began, in one step.
@@ -140,6 +152,7 @@ func (n *Node) saveSnapshot(s *replica.SnapshotJob) {
 	if n.snapshot.imported != nil && s.Last.Index >= n.snapshot.importIndex {
 		s.State = n.snapshot.imported
 	}
+	n.snapshot.storeSize = s.State.Size()
 
 	n.workers.Go(func() {
 		var taken raft.Snapshot

@@ -52,7 +52,8 @@ func Verify(dir string) (Report, error) {
 	if err != nil {
 		return r, err
 	}
-	recovered, err := wal.Recover(log.Segments, wal.StandardRules())
+	size := log.Size()
+	recovered, err := wal.Consume(log.Segments, wal.StandardRules())
 	if err != nil {
 		return r, asDamagedError(dir, log, err)
 	}
@@ -64,9 +65,7 @@ func Verify(dir string) (Report, error) {
 			dir, files.IdentityFile, fs.ErrNotExist)
 	}
 
-	for _, segment := range log.Segments {
-		r.Bytes += int64(len(segment))
-	}
+	r.Bytes = size
 	r.Torn = files.TornBytes(log.Segments, recovered.End)
 	return r, r.replay(dir, recovered, replica.IsSnapshotIntact)
 }

@@ -228,3 +228,27 @@ func TestRules(t *testing.T) {
 		t.Errorf("a torn middle that nothing proves: %+v, %v", r, err)
 	}
 }
+
+// Consume releases the segments that it has replayed, and none that its caller needs to examine a torn tail.
+func TestConsume(t *testing.T) {
+	b := newLog()
+	for range 3 {
+		b.write(raft.TermVote{Term: 7})
+	}
+	var segments [][]byte
+	for _, w := range b.written {
+		segments = append(segments, b.segments[0][w.at:w.end])
+	}
+	last := len(segments) - 1
+	segments[last] = segments[last][:headerSize/2]
+
+	r, err := Consume(segments, StandardRules())
+	if err != nil || !r.Torn || r.End.Segment != last-1 {
+		t.Fatalf("%+v, %v", r, err)
+	}
+	for i, segment := range segments {
+		if isReleased := segment == nil; isReleased != (i < r.End.Segment) {
+			t.Errorf("segment %d is released: %t", i, isReleased)
+		}
+	}
+}

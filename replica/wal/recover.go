@@ -2,6 +2,7 @@ package wal
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/castaway-kv/castaway/raft"
 )
@@ -50,6 +51,12 @@ type Loss struct {
 // It returns a *NoBaseError if too much is lost to start at all, a *VersionError or
 // *ContradictionError for undamaged records that it can't use, and no error after a mere crash.
 func Recover(segments [][]byte, rules Rules) (*Recovery, error) {
+	return Consume(slices.Clone(segments), rules)
+}
+
+// Consume is like Recover, but sets segments to nil as it decodes them, so that a large log is not in memory twice. It
+// leaves those from Recovery.End on.
+func Consume(segments [][]byte, rules Rules) (*Recovery, error) {
 	if rules.ProvesLoss == nil || rules.MayTruncateTail == nil {
 		return nil, errRules
 	}
@@ -66,7 +73,7 @@ func Recover(segments [][]byte, rules Rules) (*Recovery, error) {
 	if !c.findBase() {
 		return c.recoverWithoutBase(segments, rules)
 	}
-	if err := c.replay(); err != nil {
+	if err := c.replay(segments); err != nil {
 		return nil, err
 	}
 
@@ -109,8 +116,9 @@ func (c *chain) findBase() bool {
 	return c.last != nil
 }
 
-// replay decodes the checkpoint record and the consecutive records after it into c.recovery.
-func (c *chain) replay() error {
+// replay decodes the checkpoint record and the consecutive records after it into c.recovery. It releases the segments
+// that it has passed.
+func (c *chain) replay(segments [][]byte) error {
 	base, err := decodeBase(c.last.payload(), c.last.memberState)
 	if err == nil {
 		err = c.checkBase(base)
@@ -125,6 +133,9 @@ func (c *chain) replay() error {
 		if r.number != c.last.number+1 || r.previousCRC != c.last.crc {
 			continue // not the successor of the last replayed record
 		}
+
+		clear(segments[c.last.at.Segment:r.at.Segment])
+		c.last.data = nil
 		if err := c.add(r); err != nil {
 			return &ContradictionError{r.number, r.at, err}
 		}

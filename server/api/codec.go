@@ -1,6 +1,7 @@
 package api
 
 import (
+	"sync"
 	"sync/atomic"
 
 	"google.golang.org/grpc/mem"
@@ -48,10 +49,27 @@ func contiguous(data mem.BufferSlice) mem.Buffer {
 
 	defer data.Free()
 	if data.Len() > maxBufferBytes {
-		return mem.SliceBuffer(data.Materialize())
+		return data.MaterializeToBuffer(&largeBuffers)
 	}
 	return data.MaterializeToBuffer(mem.DefaultBufferPool())
 }
+
+// largeBuffers holds requests while they are decoded. gRPC's own pool would clear a whole MiB for each.
+var largeBuffers unclearedPool
+
+// unclearedPool is a mem.BufferPool for buffers that will be overwritten.
+type unclearedPool struct{ pool sync.Pool }
+
+// Get implements mem.BufferPool.
+func (p *unclearedPool) Get(size int) *[]byte {
+	if data, ok := p.pool.Get().(*[]byte); ok && cap(*data) >= size {
+		return new((*data)[:size])
+	}
+	return new(make([]byte, size))
+}
+
+// Put implements mem.BufferPool.
+func (p *unclearedPool) Put(data *[]byte) { p.pool.Put(data) }
 
 // Marshal encodes a message of etcd 3.6 or 3.7.
 func Marshal(message any) ([]byte, error) {

@@ -23,6 +23,14 @@ type Log struct {
 	MarkerErr error
 }
 
+// Size returns the bytes in l's segments.
+func (l *Log) Size() (size int64) {
+	for _, segment := range l.Segments {
+		size += int64(len(segment))
+	}
+	return size
+}
+
 // Read reads the log of a directory without changing anything. It returns ErrLocked if a member uses the directory. If
 // there is no directory, the log is empty.
 func Read(path string) (l Log, err error) {
