@@ -126,7 +126,8 @@ func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 		case faults.Snapshots:
 			c.snapshotEvery = int(f.Strength)
 			// Node.Apply adds up to 2, depending on the member.
-			text = fmt.Sprintf("state machines snapshot every %d to %d entries", c.snapshotEvery, c.snapshotEvery+2)
+			text = fmt.Sprintf("Snapshot, if it exists, is called every %d to %d entries",
+				c.snapshotEvery, c.snapshotEvery+2)
 		case faults.StopLeader:
 			c.stopLeader = true
 			text = "an acting leader, if any, is stopped when the other faults end"

@@ -130,12 +130,21 @@ func history(run *trace.Run) []*trace.Event {
 	if len(h.isSelected) == 0 { // the finding points at no member
 		for id := range run.Members {
 			h.addRecent(id, end, false)
+			h.addLast(2, end, func(e *trace.Event) bool { return e.Member == id && touchesLog(e) })
 		}
+		h.addLast(end, end, func(e *trace.Event) bool { return e.Kind == trace.Paused && e.Until >= h.all[end-1].At })
 		h.addLast(1, end, func(e *trace.Event) bool {
 			return e.Kind == trace.RequestArrived || e.Kind == trace.ReplyArrived
 		})
 	}
 	return slices.DeleteFunc(slices.Clone(h.all), func(e *trace.Event) bool { return !h.isSelected[e] })
+}
+
+// touchesLog reports whether e changes a log, or is about a snapshot.
+func touchesLog(e *trace.Event) bool {
+	return e.Kind == trace.SnapshotTaken || slices.ContainsFunc(e.Changes, func(c trace.Change) bool {
+		return len(c.Commands) > 0 || strings.Contains(strings.ToLower(c.Name), "snap")
+	})
 }
 
 // addRecent adds what has last happened at a member within the first n events.

@@ -54,8 +54,11 @@ func (l *RaftAdapter) Start(n Node) Member {
 	m.raft = raft[0].Interface().(studentRaft)
 	go m.forwardApplied(applied)
 
-	if s, ok := m.raft.(snapshotter); ok {
-		return snapshottingMember{m, s}
+	switch r := m.raft.(type) {
+	case interface{ Snapshot(int, []byte) }:
+		return snapshottingMember{m, r.Snapshot}
+	case interface{ Snapshot(int, []byte) bool }:
+		return snapshottingMember{m, func(index int, snapshot []byte) { r.Snapshot(index, snapshot) }}
 	}
 	return m
 }
@@ -84,16 +87,13 @@ func (m *raftMember) PersistedState() (state, snapshot []byte) {
 // RPCReceivers returns the only value whose methods handle the member's RPCs: the student's Raft.
 func (m *raftMember) RPCReceivers() []any { return []any{m.raft} }
 
-// snapshotter is a student's Raft that supports log compaction.
-type snapshotter interface {
-	Snapshot(index int, snapshot []byte)
-}
-
 // snapshottingMember is a member whose Raft has the method Snapshot, as in the labs since 2021.
 type snapshottingMember struct {
 	*raftMember
-	snapshotter
+	snapshot func(index int, snapshot []byte)
 }
+
+func (m snapshottingMember) Snapshot(index int, snapshot []byte) { m.snapshot(index, snapshot) }
 
 // forwardApplied passes each ApplyMsg from applyCh to the state machine, until the channel is closed.
 func (m *raftMember) forwardApplied(applyCh reflect.Value) {

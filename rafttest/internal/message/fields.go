@@ -25,6 +25,7 @@ const (
 	successRole
 	rejectRole
 	preVoteRole
+	snapshotRole
 	// doneRole marks the last chunk of a snapshot.
 	doneRole
 )
@@ -83,6 +84,8 @@ func roleOf(field reflect.StructField, parent reflect.Type) role {
 	case integer && ((aboutEntry && has("index", "idx", "pos")) || (name == "index" && hasLogTerm)),
 		integer && has("prev", "last") && strings.HasSuffix(name, "entry"):
 		return indexRole
+	case has("snap") && (flag || field.Type == reflect.TypeFor[[]byte]()):
+		return snapshotRole
 	case flag && has("pre"):
 		return preVoteRole
 	case flag && has("done", "last", "final", "finish"):

@@ -100,6 +100,10 @@ func TestProblems(t *testing.T) {
 		{"Step", union{Type: new(msgSnap)}, false, "has no field recognized as lastIncludedIndex"},
 		{"Step", struct{ Type, Term, LastIndex, LastTerm int }{}, false, "is not recognized as an RPC of the paper"},
 		{"Step", []byte("x"), false, "is not recognized as an RPC of the paper"},
+		{"Append", struct {
+			Term, PrevIndex, PrevTerm, Commit int
+			HasSnapshot                       bool
+		}{HasSnapshot: true}, false, "may carry a snapshot, which in the paper only InstallSnapshot does"},
 		{"Vote", nil, false, "has no field recognized as term"},
 	} {
 		if got := ReadRequest(x.method, x.args); got.Readable != x.readable || got.Problem != "the request of "+x.method+" "+x.problem {

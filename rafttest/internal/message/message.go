@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 )
 
@@ -128,6 +129,10 @@ func ReadRequest(method string, args any) Message {
 	// This is decided before the entries are read: a problem with them leaves the other fields usable.
 	m.Readable = m.Class != OtherRPC && r.problem == ""
 
+	if m.Class == AppendEntries && r.carriesSnapshot() {
+		m.Readable = false
+		r.problem = "may carry a snapshot, which in the paper only InstallSnapshot does"
+	}
 	if m.Class == AppendEntries {
 		// A separate RPC for heartbeats needs no field for entries.
 		if r.has(entriesRole) || !containsAny(normalizeName(method), "heartbeat") {
@@ -141,6 +146,15 @@ func ReadRequest(method string, args any) Message {
 		m.Problem = fmt.Sprintf("the request of %s %s", method, r.problem)
 	}
 	return m
+}
+
+// carriesSnapshot reports whether a flag or bytes with "snap" in their name are set.
+func (r *reader) carriesSnapshot() bool {
+	isSet := func(f reflect.StructField) bool {
+		v, _ := r.value.FieldByIndexErr(f.Index) // an embedded pointer may be nil
+		return isTrue(v) || (v.Kind() == reflect.Slice && v.Len() > 0)
+	}
+	return slices.ContainsFunc(r.candidates[snapshotRole], isSet)
 }
 
 // ReadReply extracts the term and the success flag from the reply to request.

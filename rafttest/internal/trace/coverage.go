@@ -74,7 +74,7 @@ func (c *Coverage) Unexercised(required Part) (list []string) {
 	switch {
 	case required < Snapshots || c.SnapshotsInstalled > 0:
 	case c.SnapshotsTaken == 0:
-		list = append(list, "snapshots, because no member has saved one")
+		list = append(list, "snapshots, because no member has saved one with a method Snapshot(int, []byte)")
 	default:
 		list = append(list, "the installation of snapshots, because no member has needed one")
 	}

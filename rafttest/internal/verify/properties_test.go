@@ -127,6 +127,18 @@ func (s script) electSecondLeader(log string) {
 	s.send(2, 2, log, 0, 0)
 }
 
+// A request whose numbers contradict Propose says nothing about a log.
+func TestRequestWithOtherNumbers(t *testing.T) {
+	s := newScript()
+	s.commitFirstEntry()
+	s.elect(1, 2, "a1", 2, 4)
+	s.proposed(1, 3, 2, "c")
+	s.sendDropped(1, appendRequest(2, "c2", 0, 0))
+	if _, logs := s.Followed(); logs || s.Violation() != nil {
+		t.Errorf("logs are followed: %t; violation: %+v", logs, s.Violation())
+	}
+}
+
 // A deposed leader may read its log while the next leader overwrites it. Such a request shows no log that ever existed.
 func TestRequestOfDeposedLeader(t *testing.T) {
 	mixed, overwrite := appendRequest(1, "a1 c2", 0, 0), appendRequest(2, "b2 c2", 0, 0)

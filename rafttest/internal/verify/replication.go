@@ -70,18 +70,23 @@ func (c *Checker) checkSentEntries(m *member, e *trace.Event) {
 	}
 }
 
-// noteCarrier records where the commands of a request are. If a proposed one has moved, the fields may not mean what
-// they do in the paper, so that from then on only what members apply is evidence.
+// noteCarrier records where the commands of a request are. If a proposed one has moved, or is before the index that
+// Propose has returned, the fields may not mean what they do in the paper. From then on, only what members apply is
+// evidence.
 func (c *Checker) noteCarrier(e *trace.Event) {
 	for i, entry := range e.Request.Entries {
 		if c.carriers[entry.Command] == nil {
 			c.carriers[entry.Command] = e.WithEntry(i)
 		}
 
-		isProposed := c.proposals[entry.Command] != nil
-		hasMoved := positionOf(c.carriers[entry.Command]) != position{e.Request.Index + 1 + i, entry.Term}
-		c.hasCommands = c.hasCommands || isProposed
-		c.hasUnreadable = c.hasUnreadable || entry.Term < c.minTerm || (isProposed && hasMoved)
+		c.hasUnreadable = c.hasUnreadable || entry.Term < c.minTerm
+		if proposal := c.proposals[entry.Command]; proposal != nil {
+			p := position{e.Request.Index + 1 + i, entry.Term}
+			hasMoved := p != positionOf(c.carriers[entry.Command])
+			isTooEarly := p.index < proposal.Entry.Index-1 // messages may count from 0
+			c.hasCommands = true
+			c.hasUnreadable = c.hasUnreadable || hasMoved || isTooEarly
+		}
 	}
 }
 
