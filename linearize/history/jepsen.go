@@ -163,6 +163,7 @@ func (b *fileBuilder) readLog(in *bufio.Reader) error {
 			err = damagedLineError(text, line)
 		default:
 			err = cmp.Or(filter.noteOperation(isLogged), b.addEvent(&e))
+			filter.inMessage = e.errorText != "" // an error may have more lines
 		}
 		if err != nil {
 			return err
@@ -185,7 +186,7 @@ func parseLogLine(body string, lineNumber int, old bool) (event, bool, error) {
 	client, rest := cutWord(body)
 	_, err := strconv.Atoi(client)
 	number := err == nil
-	if !number && client != ":nemesis" {
+	if !number && !strings.HasPrefix(client, ":nemesis") { // any other keyword may be the rest of a damaged line
 		return event{}, false, nil
 	}
 

@@ -85,6 +85,7 @@ type lineFilter struct {
 
 // skip returns an error unless line, which was not read as an operation, can be ignored.
 func (f *lineFilter) skip(line string, number int) error {
+	line = strings.ReplaceAll(line, "\u00a0", " ") // for the patterns, a no-break space is no space
 	body, isLogged := f.cutPrefix(line)
 	body = strings.TrimSpace(body)
 	if isLogged {

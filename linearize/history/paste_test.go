@@ -55,6 +55,7 @@ func TestPastesAreRead(t *testing.T) {
 		strings.ReplaceAll(maps, "2", "\x1b[31m2\x1b[m"), // as grep marks a match
 		strings.ReplaceAll(maps, ":f :add", `:f :add, :note "jepsen.util"`),
 		strings.Replace(columns, ":ok :add 12", ":ok :add 12 slow in jepsen.util", 1),
+		strings.Replace(columns, ":ok :add 12", ":ok :add 12 slow\n  Detail: {:node n1}\n  Hint: wait", 1),
 		columns + "\nINFO [main] jepsen.core {:valid? false,\n :op\n {:process 1, :type :ok, :f :read}}\nAnalysis invalid!",
 	}
 	for _, lines := range plainHistories {
@@ -80,6 +81,7 @@ func TestDamagedLinesAreRefused(t *testing.T) {
 	for i, damaged := range [][]string{
 		{
 			"l :ok :read #{12 34}", ":1 :ok :read 2", ":ok :read 2", "1 ok :read 2", "1 :ok read 2", "1:ok :read 2", "1",
+			"\u00a0-\u00a01\u00a0:ok\u00a0:read\u00a0\"a\"",
 			"12:00:01 1 :ok :read 2", "2 :invoke :read nil 1 :ok :read 2", "1 :ok :read 1\x1b2", plainHistories[1][3],
 		},
 		{
