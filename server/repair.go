@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
@@ -35,11 +36,13 @@ type RepairPlan struct {
 	Backup string
 
 	dir *files.Dir
-	// base is the checkpoint record that will replace the damaged WAL, and writer encodes it.
+	// state is what can be saved. Its snapshot and base, a checkpoint record that writer encodes, replace the damaged
+	// WAL. A single record could not hold the entries of a large one.
+	state  *machine.Machine
 	base   raft.Base
 	writer wal.Writer
-	// corrected holds the corrected snapshots, by name.
-	corrected map[string][]byte
+	// corrected is the set of the names of the snapshots that have a single damaged byte.
+	corrected map[string]bool
 	// newestSnapshot is the highest index of any snapshot, usable or not.
 	newestSnapshot raft.Index
 }
@@ -47,7 +50,7 @@ type RepairPlan struct {
 // PlanRepair determines what can be salvaged from a data directory, without modifying it. It returns nil if the
 // directory is not damaged, and any error of Verify that a repair can't fix.
 func PlanRepair(path string) (*RepairPlan, error) {
-	r := &RepairPlan{corrected: map[string][]byte{}}
+	r := &RepairPlan{corrected: map[string]bool{}}
 	if _, err := Verify(path); err == nil || !errors.As(err, &r.Damage) {
 		return nil, err
 	}
@@ -97,7 +100,7 @@ func (r *RepairPlan) plan(path string) error {
 	r.writer = salvage.Writer
 	r.base = longestPrefix(snapshots, salvage.Entries)
 	r.base.TermVote = salvage.TermVote
-	r.CorrectsByte = r.corrected[snapshotName(&r.base.Snapshot)] != nil
+	r.CorrectsByte = r.corrected[snapshotName(&r.base.Snapshot)]
 	r.LosesSnapshot = salvage.Last.Index > 0 && r.base.Snapshot.Last.Index == 0 && len(r.base.Entries) == 0
 
 	end := r.base.Snapshot.Last
@@ -113,9 +116,10 @@ func (r *RepairPlan) plan(path string) error {
 	}
 
 	var report Report
-	if err := report.replay(path, &wal.Recovery{Base: &r.base}, replica.RepairSnapshot); err != nil {
+	if r.state, err = report.replay(path, &wal.Recovery{Base: &r.base}, replica.RepairSnapshot); err != nil {
 		return err
 	}
+	r.base.Snapshot.Last, r.base.Entries = end, nil
 	r.Revision = report.Revision
 	r.Keys = report.Keys
 	r.AuthEnabled = report.AuthEnabled
@@ -162,7 +166,7 @@ func (r *RepairPlan) usableSnapshots(path string, names []string) (usable []raft
 			if !replica.RepairSnapshot(&s, data) {
 				continue
 			}
-			r.corrected[name] = data
+			r.corrected[name] = true
 		}
 		usable = append(usable, s)
 	}
@@ -192,11 +196,10 @@ func (r *RepairPlan) Apply() error {
 		return fmt.Errorf("server: can't make a copy before the repair, and nothing was changed: %w", err)
 	}
 
-	if r.CorrectsByte {
-		name := snapshotName(&r.base.Snapshot)
-		if err := r.dir.SaveSnapshot(func(w io.Writer) (string, error) {
-			_, err := w.Write(r.corrected[name])
-			return name, err
+	if s := &r.base.Snapshot; s.Last.Index > 0 {
+		if err := r.dir.SaveSnapshot(func(w io.Writer) (name string, err error) {
+			s.Size, s.Checksum, err = (&replica.SnapshotJob{State: r.state}).Encode(w)
+			return snapshotName(s), err
 		}); err != nil {
 			return err
 		}

@@ -67,16 +67,17 @@ func Verify(dir string) (Report, error) {
 
 	r.Bytes = size
 	r.Torn = files.TornBytes(log.Segments, recovered.End)
-	return r, r.replay(dir, recovered, replica.IsSnapshotIntact)
+	_, err = r.replay(dir, recovered, replica.IsSnapshotIntact)
+	return r, err
 }
 
 // snapshotCheck is replica.IsSnapshotIntact or replica.RepairSnapshot.
 type snapshotCheck func(*raft.Snapshot, []byte) bool
 
-// replay applies log to its snapshot in dir, and fills in r's entry count, last position, revision and key count.
-func (r *Report) replay(dir string, log *wal.Recovery, check snapshotCheck) error {
+// replay applies log to its snapshot in dir, returns the resulting state, and describes it in r.
+func (r *Report) replay(dir string, log *wal.Recovery, check snapshotCheck) (*machine.Machine, error) {
 	if log.Base == nil {
-		return nil // nothing was ever acknowledged
+		return nil, nil //nolint:nilnil // nothing was ever acknowledged
 	}
 
 	config := machine.DefaultConfig(1)
@@ -88,7 +89,7 @@ func (r *Report) replay(dir string, log *wal.Recovery, check snapshotCheck) erro
 		r.Last = s.Last
 		name := snapshotName(&s)
 		if err := readState(dir, name, &s, state, check); err != nil {
-			return &DamagedError{dir, fmt.Sprintf("the snapshot %s, on which the log depends: %v", name, err)}
+			return nil, &DamagedError{dir, fmt.Sprintf("the snapshot %s, on which the log depends: %v", name, err)}
 		}
 	}
 
@@ -102,7 +103,7 @@ func (r *Report) replay(dir string, log *wal.Recovery, check snapshotCheck) erro
 
 		in, err := replica.DecodeEntry(e.Data)
 		if err != nil {
-			return fmt.Errorf("server: the entry %v: %w", e.Position(), err)
+			return nil, fmt.Errorf("server: the entry %v: %w", e.Position(), err)
 		}
 		// A request that fails now also failed originally. Without a budget, its reads are never executed.
 		if state.Authorize(in.Caller, in.Request) == nil {
@@ -113,7 +114,7 @@ func (r *Report) replay(dir string, log *wal.Recovery, check snapshotCheck) erro
 	r.Revision = state.Store().Revision()
 	r.Keys = state.Store().Len()
 	r.AuthEnabled = new(state.Auth()).Enabled()
-	return nil
+	return state, nil
 }
 
 // logEntries returns all Raft entries in log. It ignores truncations, which never occur in a single-member cluster.
