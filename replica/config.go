@@ -29,7 +29,7 @@ type Config struct {
 	// Effects.Applied to mvcc.Finisher.Finish before it uses them, at any time and on any goroutine.
 	DeferReads bool
 	// Standalone declares that the member will never have peers, nor be cloned. A keep-alive then needs no read index,
-	// so it does not wait for committed entries that take long to apply. And the log takes no memory beside the store:
+	// so it does not wait for committed entries that take long to apply. And the log takes little memory:
 	// Open consumes DiskContents.Log (see wal.Consume), and entries are discarded once they are applied.
 	Standalone bool
 	// NewLeaseID proposes a positive ID for a new lease. If it is nil, an ID consists of the member's ID, the number of
@@ -57,8 +57,8 @@ func (c *Config) validate() error {
 	switch {
 	case !c.Rules.allSet():
 		return errors.New("replica: Config.Rules must be set; see DefaultConfig")
-	case c.Standalone && (c.Core != nil || c.Raft.CheckInvariants):
-		return errors.New("replica: Config.Standalone excludes Core and CheckInvariants, which need the whole log")
+	case c.Standalone && (len(c.Members.Voters)+len(c.Members.Learners) > 1 || c.Core != nil || c.Raft.CheckInvariants):
+		return errors.New("replica: Config.Standalone excludes peers, Core and CheckInvariants, which need the log")
 	case c.Machine.Lease.Rules.Expired == nil || c.Machine.Watch.Rules.MayReportProgress == nil:
 		return errors.New("replica: Config.Machine must be set; see DefaultConfig")
 	}

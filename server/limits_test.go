@@ -330,8 +330,9 @@ func TestBackpressure(t *testing.T) {
 // During a snapshot, large writes are held back so that the checkpoint after it stays small. Small ones are not.
 func TestSnapshotPacesLargeWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n, disk := openGated(t, Config{snapshotBytes: 1 << 20})
+		n, disk := openGated(t, Config{})
 		disk.snapshotGate <- struct{}{}
+		n.locked(func() { n.step(replica.TakeSnapshot{}) })
 		var acknowledged atomic.Int64
 		var client sync.WaitGroup
 		client.Go(func() {
@@ -442,7 +443,7 @@ func TestNoRoomOnDisk(t *testing.T) {
 				} else if err != nil || keys > 100 {
 					t.Fatalf("after %d MiB: %v", keys, err)
 				}
-				if c.snapshotBytes < c.capacity { // growth alone needs no snapshot
+				if c.hidden { // on what seems a large disk, growth alone needs no snapshot
 					n.locked(func() { n.snapshot.replayCost += 2 << 20 })
 				}
 				awaitIdle(t, n)

@@ -250,6 +250,25 @@ func TestSnapshotsOnlyIfTheyFreeSpace(t *testing.T) {
 	}
 }
 
+// Small values load faster from a snapshot than from the log, even if they came in large transactions.
+func TestSnapshotsOfSmallValues(t *testing.T) {
+	n := open(t, Config{snapshotBytes: 10_000})
+	var txn kv.TxnRequest
+	for i := range 100 {
+		txn.Success = append(txn.Success, kv.PutRequest{Key: fmt.Sprint(i), Value: strings.Repeat("v", 256)})
+	}
+	for range 3 {
+		do(t, n, txn)
+		awaitIdle(t, n)
+	}
+
+	n.locked(func() {
+		if n.snapshot.storeChanges < 200 {
+			t.Errorf("the last snapshot has %d of 300 changes", n.snapshot.storeChanges)
+		}
+	})
+}
+
 // Snapshots replace the start of the log while the node serves, and a restart uses the newest one.
 func TestSnapshots(t *testing.T) {
 	c := Config{Dir: t.TempDir(), snapshotBytes: 10_000}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/server/internal/files"
@@ -16,8 +17,9 @@ import (
 // minSnapshotLogBytes is how much the log must grow before the next snapshot.
 const minSnapshotLogBytes = 16 << 20
 
-// entryReplayCost is the work of replaying an entry apart from its data, as the number of bytes that take about as long.
-const entryReplayCost = 1 << 10
+// writeReplayCost is how much longer it takes to replay a write than to load it from a snapshot, as the number of bytes
+// that take about as long.
+const writeReplayCost = 512
 
 // A failed log write stops the node, so it keeps some space on the disk free. As the disk fills up, it first refuses
 // writes that grow the store, then snapshots, and then deletes and compactions.
@@ -31,8 +33,8 @@ const (
 type snapshotState struct {
 	// size is the size in bytes of the last snapshot.
 	size int64
-	// storeSize is the machine's Size when the last snapshot began.
-	storeSize int64
+	// storeSize and storeChanges describe the store in that snapshot.
+	storeSize, storeChanges int64
 	// saving is set while a snapshot is being written, and written counts its bytes so far.
 	saving  bool
 	written int64
@@ -45,6 +47,11 @@ type snapshotState struct {
 	// imported is set during Import. From importIndex on, snapshots contain it instead of the replica's empty state.
 	imported    *machine.Machine
 	importIndex raft.Index
+}
+
+// noteStore records the store of the last snapshot, from which its growth is measured.
+func (s *snapshotState) noteStore(store *mvcc.Store) {
+	s.storeSize, s.storeChanges = store.Size(), store.Changes()
 }
 
 // isIdle reports whether there is neither a snapshot nor an import in progress.
@@ -92,16 +99,21 @@ func (n *Node) fitsQuota(growth int64) bool {
 // wantsSnapshot reports whether a snapshot is due: the WAL has grown by more than the size of the last snapshot, and
 // by more than minSnapshotLogBytes. Each key that a replay would visit counts as a byte, which takes about as long.
 //
-// Large entries that have grown the store count as if they were in that snapshot. Writing them again would neither
-// free space nor shorten a restart.
+// Large values that have grown the store count as if they were in that snapshot. Writing them again would neither
+// free space nor shorten a restart. But on a small disk, a snapshot that doesn't fit is what raises the alarm NoSpace
+// while there is still room to recover.
 func (n *Node) wantsSnapshot() bool {
 	if !n.snapshot.isIdle() || n.isDiskFull() {
 		return false
 	}
 
 	entries := int64(n.replica.Applied() - n.replica.Node().Snapshot().Last.Index) //nolint:gosec // a count
-	growth := n.replica.Machine().Size() - n.snapshot.storeSize
-	worthKeeping := max(0, min(n.logBytes, growth-entries*entryReplayCost))
+	writes := max(entries, n.replica.Store().Changes()-n.snapshot.storeChanges)
+	growth := n.replica.Store().Size() - n.snapshot.storeSize
+	worthKeeping := max(0, min(n.logBytes, growth-writes*writeReplayCost))
+	if n.freeBytes.Load() < 2*n.replica.Store().Size()+minFreeToGrow {
+		worthKeeping = 0
+	}
 	return n.logBytes-worthKeeping+n.snapshot.replayCost > max(n.config.snapshotBytes, n.snapshot.size+worthKeeping)
 }
 
@@ -152,7 +164,7 @@ func (n *Node) saveSnapshot(s *replica.SnapshotJob) {
 	if n.snapshot.imported != nil && s.Last.Index >= n.snapshot.importIndex {
 		s.State = n.snapshot.imported
 	}
-	n.snapshot.storeSize = s.State.Size()
+	n.snapshot.noteStore(s.State.Store())
 
 	n.workers.Go(func() {
 		var taken raft.Snapshot

@@ -48,6 +48,9 @@ func (s *Store) Compacted() kv.Revision { return s.compacted }
 // that are kept, and the same on every member. Quotas refer to it.
 func (s *Store) Size() int64 { return s.size }
 
+// Changes returns the number of puts and deletions in the store's history. It may include some that are compacted.
+func (s *Store) Changes() int64 { return int64(s.log.len()) }
+
 // Len returns the number of keys at the current revision.
 func (s *Store) Len() int64 { return s.index.count(kv.Prefix("")) }
 

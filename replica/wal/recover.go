@@ -54,8 +54,8 @@ func Recover(segments [][]byte, rules Rules) (*Recovery, error) {
 	return Consume(slices.Clone(segments), rules)
 }
 
-// Consume is like Recover, but sets segments to nil as it decodes them, so that a large log is not in memory twice. It
-// leaves those from Recovery.End on.
+// Consume is like Recover, but sets each segment to nil once it has replayed it, so that a large log is not in memory
+// twice. The segment Recovery.End.Segment and later ones are kept, for the caller to examine a torn tail.
 func Consume(segments [][]byte, rules Rules) (*Recovery, error) {
 	if rules.ProvesLoss == nil || rules.MayTruncateTail == nil {
 		return nil, errRules
