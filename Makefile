@@ -109,7 +109,7 @@ fmt: $(LINT) $(WEB_DEPENDENCIES) ## Format Go and TypeScript.
 generate: ## Regenerate the TypeScript types and catalogues that are derived from Go.
 	go generate ./...
 
-screenshots: build ## Regenerate the images of the README and of link previews.
+screenshots: build ## Regenerate the README's recording and the image for link previews.
 	$(Q)$(WITH_BROWSER) $(WEB) screenshots
 
 bench: bench-$(or $(PART),go) ## Run benchmarks and summarize them with benchstat.

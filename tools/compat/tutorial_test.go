@@ -16,16 +16,16 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// The README's first steps with etcdctl print what the README says.
+// The guide's first steps with etcdctl print what it says.
 func TestTutorial(t *testing.T) {
-	text, err := os.ReadFile("../../README.md")
+	text, err := os.ReadFile("../../docs/serve/serve.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	_, block, found := strings.Cut(string(text), "```shell\n$ castaway serve &\n")
 	if !found {
-		t.Fatal("the README has no such steps")
+		t.Fatal("the guide has no such steps")
 	}
 
 	block, _, _ = strings.Cut(block, "```")
@@ -35,7 +35,7 @@ func TestTutorial(t *testing.T) {
 		command, want, _ := strings.Cut(step, "\n")
 		got := client.run(t, command)
 		if strings.TrimSpace(got) != strings.TrimSpace(want) {
-			t.Errorf("$ %s\nprints\n%s\nand the README says\n%s", command, got, want)
+			t.Errorf("$ %s\nprints\n%s\nand the guide says\n%s", command, got, want)
 		}
 	}
 }

@@ -1,11 +1,25 @@
 // Encodes screenshots as a GIF with a shared palette, delta frames and a comment.
+import { hash } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import gifenc from "gifenc";
 import { PNG } from "pngjs";
+import { root } from "./browser.mjs";
+
+/** The README's recording. Its comment has a hash of the lesson, so that a test can detect when it is stale. */
+export const recording = {
+  path: join(root, "docs", "img", "lesson.gif"),
+  lesson: "01-two-answers",
+  comment() {
+    const read = (type) => readFileSync(join(root, "teach", "lessons", "en", `${this.lesson}.${type}`));
+    return hash("sha256", read("md") + read("scenario"));
+  },
+};
 
 const { GIFEncoder, quantize, applyPalette } = gifenc;
 
 /** The size of the palette. One more index is transparent and marks unchanged pixels. */
-const colors = 63;
+const colors = 127;
 
 /**
  * Encodes PNGs, each shown for its milliseconds, as a GIF that repeats.
@@ -32,7 +46,7 @@ export function encodeGif(shots, comment) {
 
 /** Returns the pixels of a few frames, from which the palette is chosen. */
 function samplePixels(images) {
-  const step = Math.max(1, Math.floor(images.length / 4));
+  const step = Math.max(1, Math.floor(images.length / 12));
   return new Uint8Array(Buffer.concat(images.filter((_, i) => i % step === 0).map((p) => p.data)));
 }
 

@@ -5,7 +5,6 @@ import { join } from "node:path";
 import { binary, root, servePlayground } from "./browser.mjs";
 import { labDownload, quick } from "./download.mjs";
 import { audit, expect, interceptEngine, main, screenshot, test } from "./fixtures.mjs";
-import { gifComment } from "./gif.mjs";
 
 const minority = join(root, "examples", "split-minority.scenario");
 const counter = readFileSync(join(root, "examples", "cas-counter.scenario"), "utf8");
@@ -475,17 +474,6 @@ test("the lab's download is below its limit", () => {
   const { sizes, total } = labDownload(quick);
   expect([...sizes.keys()]).toContainEqual(expect.stringMatching(/castaway-.*\.wasm$/));
   expect(total, [...sizes].join("\n")).toBeLessThan(quick.maxBytes);
-});
-
-test("the README's animation is up to date", main, async () => {
-  const out = execFileSync(binary, ["run", join(root, "examples", "cas-counter.scenario")], {
-    encoding: "utf8",
-  });
-  const hash = /^hash: ([0-9a-f]{16})$/m.exec(out)?.[1];
-  const comment = gifComment(readFileSync(join(root, "docs", "img", "playground.gif")));
-  expect(comment, "run make screenshots, and commit the images").toBe(
-    `castaway examples/cas-counter.scenario hash ${hash}`,
-  );
 });
 
 /** Drags the playhead to a fraction of the time axis. */

@@ -1,8 +1,9 @@
 // The Raft lessons, played by mouse and by keyboard. go test ./teach/internal/raftpage checks what their runs do.
-import { readdirSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "./browser.mjs";
 import { audit, expect, main, screenshot, test } from "./fixtures.mjs";
+import { gifComment, recording } from "./gif.mjs";
 import { findFigureProblems } from "./layout.mjs";
 
 test.use({ manualClock: false });
@@ -119,6 +120,11 @@ test("the front page leads into lesson 1, where a click skips a flight", async (
   await next(page).click();
   await expect(page.locator(".f-message")).toHaveText(["OK", "pizza"]);
   await expect(page.locator(".story-steps li")).toHaveCount(1);
+});
+
+test("the README's recording is up to date", main, () => {
+  const comment = gifComment(readFileSync(recording.path));
+  expect(comment, "run make screenshots, and commit the images").toBe(recording.comment());
 });
 
 test("a reload and an embedded figure keep the place", async ({ page }) => {

@@ -138,17 +138,6 @@ export class Playground extends Site {
     }
   }
 
-  /** Advances to a time in milliseconds, by pressing Shift+ArrowRight once per millisecond. */
-  async moveTo(time) {
-    const presses = time - (await this.time());
-    await this.page.evaluate((n) => {
-      const init = { key: "ArrowRight", shiftKey: true, bubbles: true };
-      for (let i = 0; i < n; i++) document.body.dispatchEvent(new KeyboardEvent("keydown", init));
-    }, presses);
-    await this.page.waitForSelector(`[role=slider][aria-valuenow="${time}"]`);
-    await this.settled();
-  }
-
   /** Returns the event count and the time, which together identify the playhead's position. */
   async position() {
     await this.settled();
