@@ -1,6 +1,7 @@
 package rafttest
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 
@@ -96,15 +97,20 @@ func (n *Node) restoreSnapshot() *trace.Entry {
 	return &trace.Entry{Index: index}
 }
 
+// snapshotMagic tells a snapshot from other bytes. A Raft may save it in a wrapping of its own, and apply it at its
+// start.
+const snapshotMagic = "\xffsnap"
+
 // encodeSnapshot serializes a state machine: its last applied index, and the hash of all commands up to that index.
 func encodeSnapshot(index int, hash uint64) []byte {
-	return binary.AppendUvarint(binary.AppendVarint(nil, int64(index)), hash)
+	return binary.AppendUvarint(binary.AppendVarint([]byte(snapshotMagic), int64(index)), hash)
 }
 
 // decodeSnapshot returns a snapshot's last index and its hash of all commands. ok is false if data is malformed.
 func decodeSnapshot(data []byte) (index int, hash mix.Hash, ok bool) {
+	data, ok = bytes.CutPrefix(data, []byte(snapshotMagic))
 	i, n := binary.Varint(data)
-	if n <= 0 {
+	if !ok || n <= 0 {
 		return 0, 0, false
 	}
 	h, k := binary.Uvarint(data[n:])

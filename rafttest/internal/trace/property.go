@@ -95,7 +95,8 @@ var Properties = map[Property]Definition{
 	},
 	Liveness: {
 		Statement: "While a majority runs and can communicate, a leader is elected, and all running members " +
-			"apply new commands, even if old requests arrive again.",
+			"apply new commands, even if old requests arrive again. Unless something is blocked, the events are the " +
+			"last of their kind at each member, however old.",
 		UsualCauses: "A mutex is held during an RPC or a send on a channel. The election timer is not restarted, or " +
 			"is reset by rejected requests. nextIndex is stuck at a rejection or a snapshot. The goroutine " +
 			"that applies is not woken.",

@@ -39,10 +39,12 @@ func (c *Checker) countAcknowledgment(e *trace.Event) {
 	}
 	indices[e.Peer] = math.MaxInt
 	slices.Sort(indices)
+	allowed := indices[0] // what all members have is safe, whatever its term (§5.4.2)
 	if onMajority := indices[(len(indices)-1)/2]; onMajority >= l.firstIndex {
-		c.maxCommit = max(c.maxCommit, onMajority)
-		c.members[e.Peer].confirmed = max(c.members[e.Peer].confirmed, onMajority)
+		allowed = onMajority
 	}
+	c.maxCommit = max(c.maxCommit, allowed)
+	c.members[e.Peer].confirmed = max(c.members[e.Peer].confirmed, allowed)
 }
 
 // checkLeaderCommit checks e, which shows that the leader of term has committed an index.
