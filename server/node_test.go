@@ -222,7 +222,7 @@ func TestVerify(t *testing.T) {
 }
 
 // Large values are not written again while the store only grows, not even after a restart. Once half of them are
-// compacted, they are.
+// compacted, the rest is.
 func TestSnapshotsOnlyIfTheyFreeSpace(t *testing.T) {
 	useTmpfs(t)
 	const keys, valueBytes = 40, 100_000
@@ -236,7 +236,7 @@ func TestSnapshotsOnlyIfTheyFreeSpace(t *testing.T) {
 	}
 
 	n = open(t, c)
-	for _, step := range []struct{ deleted, onDisk int }{{0, 40}, {15, 40}, {25, 15}} {
+	for _, step := range []struct{ deleted, onDisk int }{{0, 40}, {15, 40}, {25, 15}, {30, 15}, {35, 5}} {
 		do(t, n, kv.DeleteRangeRequest{Span: kv.Span{Key: "k", End: fmt.Sprintf("k%02d", step.deleted)}})
 		put(t, n, "later", "v")
 		do(t, n, kv.CompactRequest{Revision: n.Status().Revision})

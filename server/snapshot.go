@@ -110,11 +110,13 @@ func (n *Node) wantsSnapshot() bool {
 	entries := int64(n.replica.Applied() - n.replica.Node().Snapshot().Last.Index) //nolint:gosec // a count
 	writes := max(entries, n.replica.Store().Changes()-n.snapshot.storeChanges)
 	growth := n.replica.Store().Size() - n.snapshot.storeSize
-	worthKeeping := max(0, min(n.logBytes, growth-writes*writeReplayCost))
+	kept := max(0, min(n.logBytes, growth-writes*writeReplayCost))
 	if n.freeBytes.Load() < 2*n.replica.Store().Size()+minFreeToGrow {
-		worthKeeping = 0
+		kept = 0
 	}
-	return n.logBytes-worthKeeping+n.snapshot.replayCost > max(n.config.snapshotBytes, n.snapshot.size+worthKeeping)
+
+	kept = min(kept, growth) // if the store has shrunk, a part of the last snapshot is garbage too
+	return n.logBytes-kept+n.snapshot.replayCost > max(n.config.snapshotBytes, n.snapshot.size+kept)
 }
 
 // outrunsSnapshot reports whether the log grows too fast for the snapshot that is being written. The checkpoint after
