@@ -83,6 +83,10 @@ func findDamage(dir string, log files.Log, found replica.OpenReport) error {
 			"its log was synced up to record %d, and is intact only up to record %d%s",
 			log.Marker.Record, found.Records, formatLogEnd(log, found.End))}
 	}
+	// A repair may use the numbers of lost records again, so an older log can reach the marker.
+	if volume := log.Marker.Volume; log.NewestVolume < volume && found.Records >= volume {
+		return &DamagedError{dir, fmt.Sprintf("record %d should begin a directory of its log, which is missing", volume)}
+	}
 	if found.Torn && !files.IsTorn(log.Segments, found.End) {
 		return &DamagedError{dir, fmt.Sprintf("record %d was written to its end, and then damaged%s",
 			found.Records+1, formatLogEnd(log, found.End))}

@@ -18,6 +18,9 @@ import (
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
+// maxRepairRecordBytes is the largest log that a repair copies into one record, whose length has 32 bits.
+const maxRepairRecordBytes = 1 << 30
+
 // RepairPlan describes how a damaged data directory will be repaired. The directory stays locked until Close.
 type RepairPlan struct {
 	// Damage says what is wrong.
@@ -36,11 +39,11 @@ type RepairPlan struct {
 	Backup string
 
 	dir *files.Dir
-	// state is what can be saved. Its snapshot and base, a checkpoint record that writer encodes, replace the damaged
-	// WAL. A single record could not hold the entries of a large one.
-	state  *machine.Machine
+	// base is the checkpoint record that will replace the damaged WAL, and writer encodes it.
 	base   raft.Base
 	writer wal.Writer
+	// state is set if base needs a new snapshot of it, because the old one is damaged or the entries are too large.
+	state *machine.Machine
 	// corrected is the set of the names of the snapshots that have a single damaged byte.
 	corrected map[string]bool
 	// newestSnapshot is the highest index of any snapshot, usable or not.
@@ -116,10 +119,13 @@ func (r *RepairPlan) plan(path string) error {
 	}
 
 	var report Report
-	if r.state, err = report.replay(path, &wal.Recovery{Base: &r.base}, replica.RepairSnapshot); err != nil {
+	state, err := report.replay(path, &wal.Recovery{Base: &r.base}, replica.RepairSnapshot)
+	if err != nil {
 		return err
 	}
-	r.base.Snapshot.Last, r.base.Entries = end, nil
+	if r.CorrectsByte || log.Size() > maxRepairRecordBytes {
+		r.state, r.base.Snapshot.Last, r.base.Entries = state, end, nil
+	}
 	r.Revision = report.Revision
 	r.Keys = report.Keys
 	r.AuthEnabled = report.AuthEnabled
@@ -196,7 +202,7 @@ func (r *RepairPlan) Apply() error {
 		return fmt.Errorf("server: can't make a copy before the repair, and nothing was changed: %w", err)
 	}
 
-	if s := &r.base.Snapshot; s.Last.Index > 0 {
+	if s := &r.base.Snapshot; r.state != nil && s.Last.Index > 0 {
 		if err := r.dir.SaveSnapshot(func(w io.Writer) (name string, err error) {
 			s.Size, s.Checksum, err = (&replica.SnapshotJob{State: r.state}).Encode(w)
 			return snapshotName(s), err

@@ -16,6 +16,35 @@ import (
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
+// After the loss of its end and of the marker, a repair can't know which numbers the log has used.
+func TestLogFromBeforeRepair(t *testing.T) {
+	n := open(t, Config{Dir: t.TempDir()})
+	dir := n.config.Dir
+	for i := range 30 {
+		put(t, n, fmt.Sprint(i), "v")
+	}
+	if err := n.Close(); err != nil {
+		t.Fatal(err)
+	}
+
+	before := readImage(t, dir)
+	const file = "log/00000000000000000001/00000000000000000001"
+	image{file: before[file][:1000]}.write(t, dir)
+	plan, err := PlanRepair(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(plan.Apply(), plan.Close()); err != nil {
+		t.Fatal(err)
+	}
+
+	before[files.MarkerFile] = readImage(t, dir)[files.MarkerFile]
+	before.write(t, dir)
+	if _, err := Verify(dir); !errors.As(err, new(*DamagedError)) {
+		t.Errorf("Verify: %v", err)
+	}
+}
+
 // All damage that Verify detects can be repaired. The node then serves one of its earlier states.
 func TestRepairEveryDamage(t *testing.T) {
 	depth.SkipIfShort(t, "it repairs a directory twice for each of its bytes")
