@@ -1,5 +1,6 @@
 import { useComputed } from "@preact/signals";
 import { useCallback, useEffect, useState } from "preact/hooks";
+import { downloads } from "../engine/load";
 import { Announcer } from "../shared/announcer";
 import { EngineStopped } from "../shared/engine-stopped";
 import type { Player } from "../shared/playback/player";
@@ -86,6 +87,7 @@ function LoadingScreen({ player }: { player: Player }) {
  * Says that the engine is starting, or that a saved run is being restored, with a button to discard the run.
  */
 function LoadingMessage({ player }: { player: Player }) {
+  if (Object.values(downloads.value).some((download) => download.failure)) return null; // a banner says so
   if (!player.restoring.value) return <p>The engine is starting …</p>;
   const discard = () => {
     deleteVisit();
