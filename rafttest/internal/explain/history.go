@@ -109,7 +109,6 @@ type selection struct {
 // history selects the events that may show how the findings of a run came about.
 func history(run *trace.Run) []*trace.Event {
 	h := selection{run.Events, map[*trace.Event]bool{}}
-	end := len(h.all)
 	for _, f := range append([]*trace.Finding{run.Finding}, run.Deviations...) {
 		s := subjectOf(f)
 		for _, e := range f.Events {
@@ -127,17 +126,28 @@ func history(run *trace.Run) []*trace.Event {
 		}
 	}
 
-	if len(h.isSelected) == 0 { // the finding points at no member
-		for id := range run.Members {
-			h.addRecent(id, end, false)
-			h.addLast(2, end, func(e *trace.Event) bool { return e.Member == id && touchesLog(e) })
-		}
-		h.addLast(end, end, func(e *trace.Event) bool { return e.Kind == trace.Paused && e.Until >= h.all[end-1].At })
-		h.addLast(1, end, func(e *trace.Event) bool {
-			return e.Kind == trace.RequestArrived || e.Kind == trace.ReplyArrived
-		})
+	if len(h.isSelected) == 0 { // the finding points at no moment
+		h.addEnd(run)
 	}
 	return slices.DeleteFunc(slices.Clone(h.all), func(e *trace.Event) bool { return !h.isSelected[e] })
+}
+
+// addEnd adds what has last happened at each member that the finding of run may concern.
+func (h selection) addEnd(run *trace.Run) {
+	end, property := len(h.all), run.Finding.Property
+	for id := range run.Members {
+		if property != trace.NoDeadlock || subjectOf(run.Finding).members[id] {
+			h.addRecent(id, end, false)
+		}
+		if property == trace.NoPanic {
+			h.addLast(2, end, func(e *trace.Event) bool { return e.Member == id && touchesLog(e) })
+		}
+	}
+
+	h.addLast(end, end, func(e *trace.Event) bool { return e.Kind == trace.Paused && e.Until >= h.all[end-1].At })
+	h.addLast(1, end, func(e *trace.Event) bool {
+		return e.Kind == trace.RequestArrived || e.Kind == trace.ReplyArrived
+	})
 }
 
 // touchesLog reports whether e changes a log, or is about a snapshot.
@@ -166,7 +176,9 @@ func (h selection) addRecent(member, n int, isElection bool) {
 	}
 
 	// These two are rare enough to be worth a look: an index that moves backward, and a snapshot from the leader.
-	h.addLast(1, n, func(e *trace.Event) bool { return e.Member == member && slices.ContainsFunc(e.Changes, movesBack) })
+	h.addLast(1, n, func(e *trace.Event) bool {
+		return e.Member == member && slices.ContainsFunc(e.Changes, movesBack)
+	})
 	h.addSnapshot(member, n)
 }
 
@@ -177,7 +189,9 @@ func (h selection) addSnapshot(member, n int) {
 			continue
 		}
 
-		isMeanwhile := func(e *trace.Event) bool { return e.Member == member && e.At >= reply.Since && e.Changes != nil }
+		isMeanwhile := func(e *trace.Event) bool {
+			return e.Member == member && e.At >= reply.Since && e.Changes != nil
+		}
 		if slices.ContainsFunc(h.all[:i], isMeanwhile) {
 			h.addLast(2, i, isMeanwhile)
 			return

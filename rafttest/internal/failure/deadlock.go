@@ -39,6 +39,10 @@ func followWait(w locks.Wait, waits []locks.Wait, all []goruntime.Goroutine) (ev
 	for visited := map[int]bool{}; !visited[w.Waiter.Goroutine]; {
 		visited[w.Waiter.Goroutine] = true
 		add(trace.AwaitsMutex, w.Waiter, Lines(w.Waiter.Stack))
+		if slices.ContainsFunc(stackOf(w.Waiter.Stack).Frames, isPanic) {
+			events[len(events)-1].Value = ", in a deferred call during a panic"
+		}
+
 		holder := w.Holder
 		if holder == nil || holder.Goroutine == 0 {
 			return events, false
@@ -61,6 +65,8 @@ func followWait(w locks.Wait, waits []locks.Wait, all []goruntime.Goroutine) (ev
 	}
 	return events, true
 }
+
+func isPanic(f goruntime.Frame) bool { return f.Function == "runtime.gopanic" }
 
 // Blocked returns the event that says where g, a goroutine of a member, is.
 func Blocked(member int, g goruntime.Goroutine) *trace.Event {

@@ -72,6 +72,21 @@ func TestDeadlock(t *testing.T) {
 	}
 }
 
+// The line at which a function panics would otherwise seem to have taken the lock.
+func TestDeadlockDuringPanic(t *testing.T) {
+	goruntime.SkipIfUnknown(t)
+	events, _ := deadlockCase{run: func(a, _ *raft) {
+		go func() {
+			defer a.mu.Lock()
+			a.mu.Lock()
+			panic("out of range")
+		}()
+	}}.diagnose(t)
+	if len(events) == 0 || !strings.HasSuffix(events[0].String(), "during a panic") {
+		t.Errorf("got %v", events)
+	}
+}
+
 // Without readable stacks, only a cycle of known goroutines is certain.
 func TestUnreadableDumpIsNoEvidence(t *testing.T) {
 	goruntime.SkipIfUnknown(t)

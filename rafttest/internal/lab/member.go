@@ -2,6 +2,7 @@ package lab
 
 import (
 	"reflect"
+	"slices"
 	"sync/atomic"
 )
 
@@ -54,11 +55,8 @@ func (l *RaftAdapter) Start(n Node) Member {
 	m.raft = raft[0].Interface().(studentRaft)
 	go m.forwardApplied(applied)
 
-	switch r := m.raft.(type) {
-	case interface{ Snapshot(int, []byte) }:
-		return snapshottingMember{m, r.Snapshot}
-	case interface{ Snapshot(int, []byte) bool }:
-		return snapshottingMember{m, func(index int, snapshot []byte) { r.Snapshot(index, snapshot) }}
+	if snapshot := m.method("Snapshot", 0, []byte{}); snapshot.IsValid() {
+		return snapshottingMember{m, snapshot}
 	}
 	return m
 }
@@ -85,15 +83,26 @@ func (m *raftMember) PersistedState() (state, snapshot []byte) {
 }
 
 // RPCReceivers returns the only value whose methods handle the member's RPCs: the student's Raft.
+// method returns the student's method with a name if it can be called with args, and otherwise the zero Value. Unlike
+// an interface, it allows any results, and a named type for the bytes of a snapshot.
+func (m *raftMember) method(name string, args ...any) reflect.Value {
+	method := reflect.ValueOf(m.raft).MethodByName(name)
+	accepts := func(parameter reflect.Type, arg any) bool { return reflect.TypeOf(arg).AssignableTo(parameter) }
+	if !method.IsValid() || !slices.EqualFunc(slices.Collect(method.Type().Ins()), args, accepts) {
+		return reflect.Value{}
+	}
+	return method
+}
+
 func (m *raftMember) RPCReceivers() []any { return []any{m.raft} }
 
 // snapshottingMember is a member whose Raft has the method Snapshot, as in the labs since 2021.
 type snapshottingMember struct {
 	*raftMember
-	snapshot func(index int, snapshot []byte)
+	snapshot reflect.Value
 }
 
-func (m snapshottingMember) Snapshot(index int, snapshot []byte) { m.snapshot(index, snapshot) }
+func (m snapshottingMember) Snapshot(index int, snapshot []byte) { call(m.snapshot, index, snapshot) }
 
 // forwardApplied passes each ApplyMsg from applyCh to the state machine, until the channel is closed.
 func (m *raftMember) forwardApplied(applyCh reflect.Value) {
@@ -133,11 +142,14 @@ func (m *raftMember) applyMessage(message reflect.Value) {
 // shouldInstall reports whether the state machine should install a snapshot that arrived on applyCh. It asks the
 // Raft's CondInstallSnapshot (labs of 2021 and 2022); without that method, the answer is true.
 func (m *raftMember) shouldInstall(term, index int, snapshot []byte) bool {
-	r, hasMethod := m.raft.(interface {
-		CondInstallSnapshot(term, index int, snapshot []byte) bool
-	})
-	accepted := !hasMethod || r.CondInstallSnapshot(term, index, snapshot)
-	if hasMethod && accepted {
+	install := m.method("CondInstallSnapshot", term, index, snapshot)
+	if !install.IsValid() {
+		return true
+	}
+
+	results := call(install, term, index, snapshot)
+	accepted := len(results) == 0 || !results[0].IsZero()
+	if accepted {
 		m.installed = index
 	}
 	return accepted

@@ -37,6 +37,7 @@ func TestReadVariables(t *testing.T) {
 	r.self, r.disk.log = r, []loggedCommand{{0, nil}, {2, 7}, {2, 8}}
 	r.role.Store(2)
 	r.state.Store("leader")
+	r.vote = atomic.Value{} // it has no value to show
 
 	var got string
 	for _, v := range ReadVariables(r, r) {

@@ -123,7 +123,7 @@ func (e *Event) String() string {
 	case e.Kind <= Changed:
 		return fmt.Sprintf("member %d %s", e.Member, e.formatAction())
 	case e.Kind <= GoroutineEnded:
-		return fmt.Sprintf("goroutine %d of member %d %s", e.Goroutine, e.Member, phrases[e.Kind])
+		return fmt.Sprintf("goroutine %d of member %d %s", e.Goroutine, e.Member, phrases[e.Kind]+e.Value)
 	case e.Kind == Unanswered:
 		return fmt.Sprintf("member %d has not replied to one %s, got at %s", e.Member, e.Value, FormatTime(e.Since))
 	case e.Kind == ClientReturned:

@@ -170,8 +170,8 @@ var mistakeScripts = []struct {
 	},
 	{
 		trace.EntryTerms, "prevLogTerm before known entry",
-		func(s script) { s.electSecondLeader("b2 c2"); s.send(2, 2, "b1 c2", 1, 0) },
-		func(s script) { s.electSecondLeader("b2 c2"); s.send(2, 2, "b2 c2", 1, 0) },
+		func(s script) { s.electSecondLeader(); s.send(2, 2, "b1 c2", 1, 0) },
+		func(s script) { s.electSecondLeader(); s.send(2, 2, "b2 c2", 1, 0) },
 	},
 	{
 		trace.EntryTerms, "wrong snapshot term",

@@ -36,8 +36,8 @@ func TestProperties(t *testing.T) {
 		},
 		{
 			"LogMatching", "other entries before it",
-			func(s script) { s.electSecondLeader("b2 c2"); s.send(2, 2, "a1 c2", 0, 0) },
-			func(s script) { s.electSecondLeader("b2 c2"); s.send(2, 2, "b2 c2", 0, 0) },
+			func(s script) { s.electSecondLeader(); s.send(2, 2, "a1 c2", 0, 0) },
+			func(s script) { s.electSecondLeader(); s.send(2, 2, "b2 c2", 0, 0) },
 		},
 		{
 			"LeaderCompleteness", "a leader replaces an entry",
@@ -121,10 +121,10 @@ func (s script) commitFirstEntry() {
 }
 
 // electSecondLeader lets member 2 win term 2 without the entry of member 0, and write its own log.
-func (s script) electSecondLeader(log string) {
+func (s script) electSecondLeader() {
 	s.replicate("a1")
 	s.elect(2, 2, "", 3, 4)
-	s.send(2, 2, log, 0, 0)
+	s.send(2, 2, "b2 c2", 0, 0)
 }
 
 // A request whose numbers contradict Propose says nothing about a log.
@@ -148,7 +148,7 @@ func TestRequestOfDeposedLeader(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newScript()
-			s.electSecondLeader("b2 c2")
+			s.electSecondLeader()
 			depose(s)
 			s.sendDropped(0, mixed)
 			s.call(0, 3, mixed, rejected(2))
