@@ -85,7 +85,8 @@ func findDamage(dir string, log files.Log, found replica.OpenReport) error {
 	}
 	// A repair may use the numbers of lost records again, so an older log can reach the marker.
 	if volume := log.Marker.Volume; log.NewestVolume < volume && found.Records >= volume {
-		return &DamagedError{dir, fmt.Sprintf("record %d should begin a directory of its log, which is missing", volume)}
+		return &DamagedError{dir, fmt.Sprintf(
+			"the directory of its log that begins with record %d is missing", volume)}
 	}
 	if found.Torn && !files.IsTorn(log.Segments, found.End) {
 		return &DamagedError{dir, fmt.Sprintf("record %d was written to its end, and then damaged%s",

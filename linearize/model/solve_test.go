@@ -180,8 +180,11 @@ func TestReasonsOfSetsAndCounters(t *testing.T) {
 		{"set", "contains 1 true; add 1", "the element 1 is unexpected", []int{0, 1}},
 		{"set", "add 1; add 2; remove 1; read nil []", "; the element 2 is missing", []int{3}},
 		{"set", "add 1; add 2; remove 2; read nil [1 2]", "; the element 2 is unexpected", []int{3}},
-		{"counter", "add 2; read nil 2; add 3; add 0; add 1; read nil 5; add 1",
-			"had been 2, and 2 adds called and acknowledged since then raised it by 4 to at least 6", []int{5, 1, 2, 4}},
+		{
+			"counter", "add 2; read nil 2; add 3; add 0; add 1; read nil 5; add 1",
+			"had been 2, and 2 adds called and acknowledged since then raised it by 4 to at least 6",
+			[]int{5, 1, 2, 4},
+		},
 		{"counter", "add 2; read nil 2; read nil 1", "had been 2 before, and no add is negative", []int{2, 1}},
 		{"counter", "add 2; add-and-get 3 4", "by 2 to at least 2, so this result must be at least 5", []int{1, 0}},
 	} {
