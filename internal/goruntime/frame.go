@@ -29,6 +29,9 @@ func (f Frame) Source() string {
 	return ""
 }
 
+// IsPanic reports whether f, a frame from runtime.Callers, runs the deferred calls of a panic.
+func (f Frame) IsPanic() bool { return f.Function == "runtime.gopanic" }
+
 // stdlibDir is the directory of the standard library as it appears in stack traces.
 var stdlibDir = func() string {
 	f := runtime.FuncForPC(reflect.ValueOf(strings.ToLower).Pointer())

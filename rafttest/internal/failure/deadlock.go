@@ -39,7 +39,7 @@ func followWait(w locks.Wait, waits []locks.Wait, all []goruntime.Goroutine) (ev
 	for visited := map[int]bool{}; !visited[w.Waiter.Goroutine]; {
 		visited[w.Waiter.Goroutine] = true
 		add(trace.AwaitsMutex, w.Waiter, Lines(w.Waiter.Stack))
-		if slices.ContainsFunc(stackOf(w.Waiter.Stack).Frames, isPanic) {
+		if slices.ContainsFunc(stackOf(w.Waiter.Stack).Frames, goruntime.Frame.IsPanic) {
 			events[len(events)-1].Value = ", in a deferred call during a panic"
 		}
 
@@ -65,8 +65,6 @@ func followWait(w locks.Wait, waits []locks.Wait, all []goruntime.Goroutine) (ev
 	}
 	return events, true
 }
-
-func isPanic(f goruntime.Frame) bool { return f.Function == "runtime.gopanic" }
 
 // Blocked returns the event that says where g, a goroutine of a member, is.
 func Blocked(member int, g goruntime.Goroutine) *trace.Event {
