@@ -218,8 +218,8 @@ func TestCoverage(t *testing.T) {
 		checked int
 		gaps    []string
 	}{
-		{"complete", Labrpc(mutex.Make), false, 8, nil},
-		{"no crashes", Labrpc(mutex.Make), true, 8, []string{"persistence"}},
+		{"complete", Labrpc(mutex.Make), false, 9, nil},
+		{"no crashes", Labrpc(mutex.Make), true, 9, []string{"persistence"}},
 		{"service", LabKV(kv.StartKVServer, kv.MakeClerk), false, 3, []string{"a service hides it"}},
 		{
 			"elections", electorConfig{timeout: time.Second, spread: time.Second}.start, true, 2,

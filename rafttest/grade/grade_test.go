@@ -206,7 +206,7 @@ func TestParts(t *testing.T) {
 	writeSubmission(t, dir+"/panics", snapshot, snapshot+`panic("to do")`, "rafts.None", "rafts.ApplyUnderLock")
 	writeSubmission(t, dir+"/download", `"slices"`, `"slices"; _ "example.com/missing"`)
 	for _, c := range []struct{ id, part, result, remark string }{
-		{"stub", "snapshots", resultIncomplete, "Not checked: snapshots, because no member has saved one with"},
+		{"stub", "snapshots", resultIncomplete, "Not checked: snapshots, because no member has saved one with a method Snapshot(int, []byte)."},
 		{"panics", "persistence", resultPassed, ""},
 		{"download", "log", resultUntestable, ""},
 	} {
