@@ -17,8 +17,8 @@ import (
 // minSnapshotLogBytes is how much the log must grow before the next snapshot.
 const minSnapshotLogBytes = 16 << 20
 
-// writeReplayCost is how much longer it takes to replay a write than to load it from a snapshot, as the number of bytes
-// that take about as long.
+// writeReplayCost is the part of each write, in bytes, that counts toward a snapshot even if it has grown the store.
+// Values of 256 bytes load faster from a snapshot than from the log, so it is chosen above their size.
 const writeReplayCost = 512
 
 // A failed log write stops the node, so it keeps some space on the disk free. As the disk fills up, it first refuses
