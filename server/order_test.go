@@ -85,6 +85,9 @@ func (s *countingStorage) Append(records []wal.Encoded) error {
 	return nil
 }
 
+// Mark waits at the same gate as Sync.
+func (s *countingStorage) Mark(uint64) error { return s.Sync() }
+
 // With one thread, writes that arrive before a job has begun join it. Each is still written exactly once.
 func TestLaterRecordsShareASync(t *testing.T) {
 	for singleThreaded, want := range map[bool][]int{false: {1, 2}, true: {3}} {
@@ -94,7 +97,7 @@ func TestLaterRecordsShareASync(t *testing.T) {
 			synctest.Wait()
 			disk.counts = nil
 			disk.syncGate <- struct{}{}
-			time.Sleep(syncMarkerDelay) // the storage goroutine now waits in the sync for the marker
+			time.Sleep(syncMarkerDelay) // the storage goroutine now waits in Mark
 			synctest.Wait()
 			var clients sync.WaitGroup
 			for _, key := range []string{"a", "b", "c"} {
@@ -102,6 +105,9 @@ func TestLaterRecordsShareASync(t *testing.T) {
 			}
 
 			synctest.Wait()
+			if len(disk.counts) > 0 {
+				t.Error("a job has begun before all writes have arrived")
+			}
 			<-disk.syncGate
 			clients.Wait()
 			synctest.Wait()
