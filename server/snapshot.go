@@ -99,24 +99,33 @@ func (n *Node) fitsQuota(growth int64) bool {
 // wantsSnapshot reports whether a snapshot is due: the WAL has grown by more than the size of the last snapshot, and
 // by more than minSnapshotLogBytes. Each key that a replay would visit counts as a byte, which takes about as long.
 //
-// Large values that have grown the store count as if they were in that snapshot. Writing them again would neither
-// free space nor shorten a restart. But on a small disk, a snapshot that doesn't fit is what raises the alarm NoSpace
-// while there is still room to recover.
+// Large values that have grown the store count as if they were in that snapshot, and what the store has lost since
+// counts as if it were in the WAL.
 func (n *Node) wantsSnapshot() bool {
 	if !n.snapshot.isIdle() || n.isDiskFull() {
 		return false
 	}
 
-	entries := int64(n.replica.Applied() - n.replica.Node().Snapshot().Last.Index) //nolint:gosec // a count
-	writes := max(entries, n.replica.Store().Changes()-n.snapshot.storeChanges)
-	growth := n.replica.Store().Size() - n.snapshot.storeSize
-	kept := max(0, min(n.logBytes, growth-writes*writeReplayCost))
-	if n.freeBytes.Load() < 2*n.replica.Store().Size()+minFreeToGrow {
-		kept = 0
+	growth := n.liveGrowth()
+	return n.logBytes-growth+n.snapshot.replayCost > max(n.config.snapshotBytes, n.snapshot.size+growth)
+}
+
+// liveGrowth returns the bytes in the WAL that a snapshot would only write again, without freeing space or shortening
+// a restart. If the store has shrunk since the last snapshot, it returns that change, which is negative.
+func (n *Node) liveGrowth() int64 {
+	store := n.replica.Store()
+	growth := store.Size() - n.snapshot.storeSize
+	if growth <= 0 {
+		return growth
+	}
+	// On a small disk, a snapshot that doesn't fit is what raises the alarm NoSpace while there is room to recover.
+	if n.freeBytes.Load() < 2*store.Size()+minFreeToGrow {
+		return 0
 	}
 
-	kept = min(kept, growth) // if the store has shrunk, a part of the last snapshot is garbage too
-	return n.logBytes-kept+n.snapshot.replayCost > max(n.config.snapshotBytes, n.snapshot.size+kept)
+	entries := int64(n.replica.Applied() - n.replica.Node().Snapshot().Last.Index) //nolint:gosec // a count
+	writes := max(entries, store.Changes()-n.snapshot.storeChanges)
+	return max(0, min(n.logBytes, growth-writes*writeReplayCost))
 }
 
 // outrunsSnapshot reports whether the log grows too fast for the snapshot that is being written. The checkpoint after
