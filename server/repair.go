@@ -18,8 +18,9 @@ import (
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
-// maxRepairRecordBytes is the largest log that a repair copies into one record, whose length has 32 bits.
-const maxRepairRecordBytes = 1 << 30
+// maxRepairRecordBytes is the largest log that a repair copies into one record, whose length has 32 bits. Tests
+// lower it.
+var maxRepairRecordBytes int64 = 1 << 30
 
 // RepairPlan describes how a damaged data directory will be repaired. The directory stays locked until Close.
 type RepairPlan struct {

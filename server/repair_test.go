@@ -16,6 +16,8 @@ import (
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
+const firstLogFile = "log/00000000000000000001/00000000000000000001"
+
 // After the loss of its end and of the marker, a repair can't know which numbers the log has used.
 func TestLogFromBeforeRepair(t *testing.T) {
 	n := open(t, Config{Dir: t.TempDir()})
@@ -28,8 +30,7 @@ func TestLogFromBeforeRepair(t *testing.T) {
 	}
 
 	before := readImage(t, dir)
-	const file = "log/00000000000000000001/00000000000000000001"
-	image{file: before[file][:1000]}.write(t, dir)
+	image{firstLogFile: before[firstLogFile][:1000]}.write(t, dir)
 	plan, err := PlanRepair(dir)
 	if err != nil {
 		t.Fatal(err)
@@ -148,42 +149,51 @@ func TestRepairInterrupted(t *testing.T) {
 	for i := range 5 {
 		put(t, n, fmt.Sprint("k", i), "v")
 	}
+	crashed := crashImage(t, n, true)
 
-	damaged := crashImage(t, n, true)
-	logs, err := filepath.Glob(filepath.Join(damaged, "log/*/*"))
-	if err != nil || len(logs) != 1 {
-		t.Fatal(logs, err)
+	flipped := readImage(t, crashed)
+	for _, name := range []string{firstLogFile, files.IdentityFile} {
+		flipped[name][writtenBytes(flipped[name])*3/4] ^= 1
 	}
+	truncated := readImage(t, crashed)
+	truncated[firstLogFile] = truncated[firstLogFile][:writtenBytes(truncated[firstLogFile])*3/4]
+	delete(truncated, files.MarkerFile)
 
-	for _, file := range []string{logs[0], filepath.Join(damaged, files.IdentityFile)} {
-		data, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		data[len(bytes.TrimRight(data, "\x00"))*3/4] ^= 1
-		if err := os.WriteFile(file, data, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
+	t.Run("flipped bits", func(t *testing.T) { interruptEveryStep(t, flipped) })
+	t.Run("no end and no marker", func(t *testing.T) { interruptEveryStep(t, truncated) })
+	t.Run("too large for a record", func(t *testing.T) {
+		defer func(limit int64) { maxRepairRecordBytes = limit }(maxRepairRecordBytes)
+		maxRepairRecordBytes = 0
+		interruptEveryStep(t, truncated)
+	})
+}
 
+// interruptEveryStep interrupts the repair of a directory that has lost some of its five keys, finishes it if
+// necessary, and starts a node.
+func interruptEveryStep(t *testing.T, damaged image) {
+	t.Helper()
 	for steps := 0; ; steps++ {
 		dir := filepath.Join(t.TempDir(), "data")
-		if err := os.CopyFS(dir, os.DirFS(damaged)); err != nil {
-			t.Fatal(err)
-		}
-
-		planned, err := interruptedRepair(t, dir, steps)
-		report, verifyErr := Verify(dir)
-		if verifyErr != nil {
+		damaged.write(t, dir)
+		planned, interruption := interruptedRepair(t, dir, steps)
+		if _, err := Verify(dir); err != nil {
 			if _, err := interruptedRepair(t, dir, 1000); err != nil {
 				t.Fatalf("again after %d steps: %v", steps, err)
 			}
-			report, verifyErr = Verify(dir)
 		}
-		if verifyErr != nil || report.Keys != planned || planned == 0 || planned == 5 {
-			t.Fatalf("interrupted after %d steps: %+v, %v; want %d keys", steps, report, verifyErr, planned)
+
+		n := open(t, Config{Dir: dir})
+		if served := len(allPairs(t, n)); int64(served) != planned || planned == 0 || planned == 5 {
+			t.Fatalf("interrupted after %d steps: %d keys, want %d", steps, served, planned)
 		}
-		if err == nil {
+		if !bytes.Equal(readImage(t, dir+".damaged-1")[firstLogFile], damaged[firstLogFile]) {
+			t.Fatalf("interrupted after %d steps: the copy of the damaged log has changed", steps)
+		}
+		if err := n.Close(); err != nil {
+			t.Fatal(err)
+		}
+
+		if interruption == nil {
 			if steps < 10 {
 				t.Errorf("a repair has only %d steps", steps)
 			}

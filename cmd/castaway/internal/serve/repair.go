@@ -74,6 +74,7 @@ func repair(dir, backupDir string, skipPrompt bool, stdin io.Reader, stdout io.W
 		access = "Authentication will be on, with the users, passwords and permissions of that time."
 	}
 	if _, err := fmt.Fprintf(stdout, "%s is damaged: %s.\nIt can go back to revision %d, with %s. %s\n%s\n"+
+		"Later revisions will be used again: restart clients that watch, or that remember what they have read.\n"+
 		"The directory as it is now will be kept in %s.\n",
 		dir, r.Damage.Detail, r.Revision, english.Count(int(r.Keys), "key"), lost, access, r.Backup); err != nil {
 		return err
@@ -91,8 +92,7 @@ func repair(dir, backupDir string, skipPrompt bool, stdin io.Reader, stdout io.W
 	if err := r.Apply(); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(stdout, "%s is repaired\nRevisions after %d will be used again: "+
-		"restart clients that watch, or that remember what they have read.\n", dir, r.Revision)
+	_, err = fmt.Fprintf(stdout, "%s is repaired\n", dir)
 	return err
 }
 
