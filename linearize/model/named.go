@@ -123,6 +123,8 @@ type adapter[S, I, O any] struct {
 	markFirstObservers func([]linearize.Event[I, O])
 	// projections, if not nil, lists the aspects of a history that can be checked on their own.
 	projections func([]linearize.Event[I, O]) []projection[I, O]
+	// formatMismatch, if not nil, says how the response of op is wrong about the aspect of the i-th projection.
+	formatMismatch func(i int, op *linearize.Event[I, O]) string
 }
 
 // prepared implements Prepared for a model with state S, input I and output O. ops holds the converted entries.
@@ -132,8 +134,9 @@ type prepared[S, I, O any] struct {
 	options Options
 	model   linearize.Model[S, I, O]
 	ops     []linearize.Event[I, O]
-	// projections is that of the adapter.
-	projections func([]linearize.Event[I, O]) []projection[I, O]
+	// projections and formatMismatch are those of the adapter.
+	projections    func([]linearize.Event[I, O]) []projection[I, O]
+	formatMismatch func(i int, op *linearize.Event[I, O]) string
 }
 
 // prepareWith returns the implementation of Named.Prepare for the model and parser that newAdapter creates. It hides
@@ -185,7 +188,7 @@ func prepareWith[S, I, O any](newAdapter func([]history.Entry, Initial) *adapter
 		if relaxed.Init, err = a.initialState(observedInitial.allKeys); err == nil {
 			m.FromAnyState = &relaxed
 		}
-		return &prepared[S, I, O]{n, entries, options, m, ops, a.projections}, nil
+		return &prepared[S, I, O]{n, entries, options, m, ops, a.projections, a.formatMismatch}, nil
 	}
 }
 
@@ -233,7 +236,7 @@ func (p *prepared[S, I, O]) check(opts linearize.Options, needsReason bool) line
 	case p.projections == nil, v.Err != nil:
 	case v.Result == linearize.Undecided:
 		p.checkProjections(&v, opts)
-	case needsReason && v.Result == linearize.Violation && v.Algorithm != linearize.Solver:
+	case needsReason && p.formatMismatch != nil && v.Result == linearize.Violation && v.Algorithm != linearize.Solver:
 		p.addMismatch(&v, opts)
 	}
 	return v

@@ -13,10 +13,8 @@ import (
 // Timeouts that change different parts of a state multiply its possible values: 20 adds to a set give a million. A
 // projection drops most of them, so it can prove a violation where the search gives up.
 type projection[I, O any] struct {
-	// subject names the aspect, such as "the key x".
+	// subject names the aspect, such as "the key x". It is not needed if the adapter has formatMismatch.
 	subject string
-	// mismatch, if not nil, replaces subject. It says how the response of op is wrong about the aspect.
-	mismatch func(op *linearize.Event[I, O]) string
 	// apply reduces a copy of an operation to the aspect. It returns false if the operation is irrelevant to it.
 	apply func(*linearize.Event[I, O]) bool
 }
@@ -28,7 +26,7 @@ const opsPerStep = 16
 // It has as many steps as the search had.
 func (p *prepared[S, I, O]) checkProjections(v *linearize.Verdict, opts linearize.Options) {
 	opts.Steps = max(opts.Steps, v.Steps)
-	for _, x := range p.projections(p.ops) {
+	for i, x := range p.projections(p.ops) {
 		if opts.Steps <= 0 || (opts.Poll != nil && !opts.Poll(v.Steps)) {
 			return
 		}
@@ -53,8 +51,8 @@ func (p *prepared[S, I, O]) checkProjections(v *linearize.Verdict, opts lineariz
 		v.Result, v.Rule, v.Algorithm = linearize.Violation, found.Rule, found.Algorithm
 		v.Rationale = "the whole history has too many orders, but a part of it fits none"
 		reason := " about " + x.subject
-		if x.mismatch != nil {
-			reason = ": " + x.mismatch(&p.ops[blamed])
+		if p.formatMismatch != nil {
+			reason = ": " + p.formatMismatch(i, &p.ops[blamed])
 		}
 		v.Reason = format.Operation(blamed, client, p.Describe(blamed)) + " can't be right" + reason
 		return
@@ -69,8 +67,8 @@ func (p *prepared[S, I, O]) addMismatch(v *linearize.Verdict, opts linearize.Opt
 	}
 
 	blamed := v.Conflict[0]
-	for _, x := range p.projections(p.ops) {
-		if x.mismatch == nil || opts.Steps <= 0 || (opts.Poll != nil && !opts.Poll(v.Steps)) {
+	for i, x := range p.projections(p.ops) {
+		if opts.Steps <= 0 || (opts.Poll != nil && !opts.Poll(v.Steps)) {
 			return
 		}
 
@@ -78,7 +76,7 @@ func (p *prepared[S, I, O]) addMismatch(v *linearize.Verdict, opts linearize.Opt
 		found := linearize.CheckModel(p.model, ops, opts)
 		opts.Steps -= found.Steps + int64(len(p.ops)/opsPerStep)
 		if found.Result == linearize.Violation && indices[found.Conflict[0]] == blamed {
-			v.Reason += "; " + x.mismatch(&p.ops[blamed])
+			v.Reason += "; " + p.formatMismatch(i, &p.ops[blamed])
 			return
 		}
 	}

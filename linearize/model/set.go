@@ -123,8 +123,9 @@ func setAdapter([]history.Entry, Initial) *adapter[setState, setInput, setOutput
 			Solve:     solveSet,
 			Describe:  elements.describe,
 		},
-		parse:       elements.parse,
-		projections: elements.projections,
+		parse:          elements.parse,
+		projections:    elements.projections,
+		formatMismatch: elements.formatMismatch,
 		initialState: func(initial initialValue) (setState, error) {
 			list, err := initial.list()
 			if err != nil {
@@ -142,7 +143,7 @@ func setAdapter([]history.Entry, Initial) *adapter[setState, setInput, setOutput
 	}
 }
 
-// projections follows each element on its own.
+// projections follows each element on its own. The n-th projection is that of element n.
 func (e *setElements) projections([]linearize.Event[setInput, setOutput]) (list []projection[setInput, setOutput]) {
 	for n := range e.values {
 		apply := func(op *linearize.Event[setInput, setOutput]) bool {
@@ -152,8 +153,7 @@ func (e *setElements) projections([]linearize.Event[setInput, setOutput]) (list 
 			}
 			return op.Input.element == n
 		}
-		mismatch := func(op *linearize.Event[setInput, setOutput]) string { return e.formatMismatch(n, op) }
-		list = append(list, projection[setInput, setOutput]{apply: apply, mismatch: mismatch})
+		list = append(list, projection[setInput, setOutput]{apply: apply})
 	}
 	return list
 }
