@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/spacetime"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/internal/spacetime"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 

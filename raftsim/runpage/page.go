@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/markup"
-	"github.com/castaway-kv/castaway/internal/spacetime"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/internal/spacetime"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
@@ -285,7 +285,7 @@ func (p *runDiagram) writeStrips(w *markup.Writer) {
 func (p *runDiagram) writeLegend(w *markup.Writer) {
 	w.Printf(`<div class="legend">`)
 	spacetime.StateLegend(w)
-	spacetime.MessageLegend(w, spacetime.AllClasses())
+	spacetime.MessageLegend(w)
 	for _, k := range []struct{ kind, words string }{
 		{"succeeded", "succeeded"},
 		{"failed", "a compare failed"},

@@ -1,12 +1,11 @@
 package runpage
 
 import (
-	"fmt"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/spacetime"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/internal/spacetime"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
@@ -167,8 +166,7 @@ func (r *Recorder) recordMark(e *trace.Event) {
 	if len(r.marks) < maxMarks || score >= 10_000 {
 		text, _ := e.Sentence()
 		drawn := spacetime.Mark{
-			At: time.Duration(e.Time), Member: int(e.Member), Text: text,
-			Sign: eventSymbols[e.Kind], Class: fmt.Sprintf("k%d", e.Kind),
+			At: time.Duration(e.Time), Member: int(e.Member), Text: text, Sign: eventSymbols[e.Kind],
 		}
 		r.marks = append(r.marks, mark{Mark: drawn, kind: e.Kind, score: score})
 	}

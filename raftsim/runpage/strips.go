@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/spacetime"
+	"github.com/castaway-kv/castaway/raftsim/internal/spacetime"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 

@@ -267,8 +267,8 @@ func (v *stripRenderer) drawStateLabels() {
 func (v *stripRenderer) drawMarks() {
 	for _, m := range v.Marks {
 		if m.Sign != "" && v.laneIndex(m.Member) >= 0 && v.contains(m.At) {
-			v.Printf(`<text class="sign %s" x="%d" y="%d">%s<title>%s, %s</title></text>`,
-				m.Class, v.x(m.At), v.memberY(m.Member)+5, m.Sign, FormatTime(m.At), m.Text)
+			v.Printf(`<text class="sign" x="%d" y="%d">%s<title>%s, %s</title></text>`,
+				v.x(m.At), v.memberY(m.Member)+5, m.Sign, FormatTime(m.At), m.Text)
 		}
 	}
 }
@@ -337,13 +337,11 @@ func StateLegend(w *markup.Writer) {
 	}
 }
 
-// MessageLegend writes an HTML legend for the line styles of the message kinds in classes.
-func MessageLegend(w *markup.Writer, classes ClassSet) {
+// MessageLegend writes an HTML legend for the line styles of messages.
+func MessageLegend(w *markup.Writer) {
 	for c := range NumClasses {
-		if classes[c] {
-			w.Printf(`<span><svg class="key" viewBox="0 0 260 120"><path class="%s" d="M10 110L250 10"/>`+
-				`</svg>%s</span>`, classStyle[c], c)
-		}
+		w.Printf(`<span><svg class="key" viewBox="0 0 260 120"><path class="%s" d="M10 110L250 10"/>`+
+			`</svg>%s</span>`, classStyle[c], c)
 	}
 	w.Printf(`<span><svg class="key" viewBox="0 0 260 120"><path class="lost" d="M100 30l60 60m0 -60l-60 60"/>` +
 		`</svg>dropped</span>`)

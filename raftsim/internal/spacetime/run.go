@@ -94,8 +94,6 @@ type Message struct {
 	Class       Class
 	// Status says whether the message arrived, was lost, or is in flight.
 	Status Status
-	// Text is the message's tooltip. Messages without one are merged into a single SVG element.
-	Text string
 }
 
 // Status is the delivery status of a message.
@@ -122,9 +120,7 @@ type Mark struct {
 	Member int
 	// Sign is the symbol, such as "✕", that is drawn on the member's lane, or "" for none.
 	Sign string
-	// Class is an additional CSS class for the event's symbol.
-	Class string
-	Text  string
+	Text string
 }
 
 // Operation is a request of a client. Each client has a lane below those of the members.
