@@ -4,9 +4,8 @@ import "slices"
 
 // Profile is a named set of fault types, options and workloads for generated cases. Each case enables a random subset.
 type Profile struct {
-	Name        string
-	Description string
-	features    []feature
+	Name     string
+	features []feature
 }
 
 // feature is a fault type, option or workload that a run can enable. It is unrelated to the features of
@@ -59,36 +58,30 @@ var commonFeatures = []feature{
 // Profiles lists the predefined fuzzing profiles. The last profile enables every fault type, option and workload.
 var Profiles = []Profile{
 	{
-		Name:        "elections",
-		Description: "partitions, crashes, timeouts, transfers",
-		features:    commonFeaturesAnd(flaps, slowLinks, transfers, slowDisks),
+		Name:     "elections",
+		features: commonFeaturesAnd(flaps, slowLinks, transfers, slowDisks),
 	},
 	{
-		Name:        "disks",
-		Description: "failed and lost syncs, bit flips, wiped and full disks",
-		features:    commonFeaturesAnd(slowDisks, failedSyncs, lostSyncs, diskDamage, fullDisks, wipes, snapshots),
+		Name:     "disks",
+		features: commonFeaturesAnd(slowDisks, failedSyncs, lostSyncs, diskDamage, fullDisks, wipes, snapshots),
 	},
 	{
-		Name:        "membership",
-		Description: "adding and removing members",
-		features:    commonFeaturesAnd(membershipChanges, transfers, snapshots, wipes),
+		Name:     "membership",
+		features: commonFeaturesAnd(membershipChanges, transfers, snapshots, wipes),
 	},
 	{
-		Name:        "reads",
-		Description: "lease reads, clocks, transfers",
-		features:    commonFeaturesAnd(transfers, clockFaults, leaseReads, slowDisks, retries),
+		Name:     "reads",
+		features: commonFeaturesAnd(transfers, clockFaults, leaseReads, slowDisks, retries),
 	},
 	{
-		Name:        "leases",
-		Description: "leases, locks, elections, watches, paused clients",
+		Name: "leases",
 		features: commonFeaturesAnd(
 			slowDisks, clientPauses, locks, elections, leases, mixedWorkload, watches, retries,
 		),
 	},
 	{
-		Name:        "everything",
-		Description: "all faults and workloads",
-		features:    allFeatures(),
+		Name:     "everything",
+		features: allFeatures(),
 	},
 }
 
