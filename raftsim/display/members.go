@@ -61,7 +61,6 @@ func memberState(w *raftsim.World, v *raftsim.MemberView) Member {
 		ID: int(v.ID), Name: raft.Name(v.ID), Role: RoleDown,
 		Term: uint64(v.Term), Vote: int(v.Vote),
 		Last: uint64(v.Last.Index), Durable: uint64(v.Durable), Commit: uint64(v.Commit),
-		Applied: uint64(v.Applied), Revision: int64(v.Revision),
 		DiskBytes: v.DiskBytes, UnsyncedBytes: v.UnsyncedBytes, Isolated: v.Isolated,
 		Paused: v.Paused, ClockOffset: int64(v.Clock - w.Now()), ClockRate: v.ClockRate,
 		DiskState: formatDiskFaults(&v.Disk), SnapshotIndex: uint64(v.Snapshot), LostLog: FormatLostLog(v.Lost),
@@ -77,7 +76,6 @@ func memberState(w *raftsim.World, v *raftsim.MemberView) Member {
 	}
 	if v.Up {
 		m.Role = Role(v.Role.String())
-		m.Leader = int(v.Leader)
 		m.TimerFrom, m.TimerUntil = int64(v.TimerFrom), int64(v.TimerUntil)
 	}
 	return m

@@ -20,8 +20,6 @@ type Member struct {
 	Term uint64 `json:"term"`
 	// Vote is the candidate that the member voted for in this term, or 0 if there is none.
 	Vote int `json:"vote"`
-	// Leader is the leader as far as this member knows, or 0 if there is none.
-	Leader int `json:"leader"`
 	// Isolated means that the member can't reach a majority.
 	Isolated bool `json:"isolated"`
 	// Stranded means that its log ends in a client's write that no leader is able to commit at present.
@@ -30,18 +28,14 @@ type Member struct {
 	// timer, both 0 if there is none.
 	TimerFrom  int64 `json:"timerFrom"`
 	TimerUntil int64 `json:"timerUntil"`
-	// Last, Durable, Commit and Applied are the indexes of the member's last appended, last synced, last committed
-	// and last applied log entry.
+	// Last, Durable and Commit are the indexes of the member's last appended, last synced and last committed entry.
 	Last    uint64 `json:"last"`
 	Durable uint64 `json:"durable"`
 	Commit  uint64 `json:"commit"`
-	Applied uint64 `json:"applied"`
 	// Missing counts the last entries up to Durable that a power failure would lose, because the disk is faulty.
 	Missing uint64 `json:"missing,omitempty"`
 	// Peers lists a leader's replication progress for each follower, or the votes that a candidate has received.
 	Peers []Peer `json:"peers,omitempty"`
-	// Revision is the current revision of the member's store.
-	Revision int64 `json:"revision"`
 	// Log is the tail of the member's Raft log. The same index range is used for all members, so that they line up.
 	Log []Entry `json:"log"`
 	// LogPatch, if set, is sent instead of Log to save space. It lists the entries removed and added since the

@@ -2,7 +2,7 @@
 // types, and the page renders them without further logic. It has no dependencies, so that each engine can link it.
 package view
 
-// Lesson is the state of a lesson after some moves.
+// Lesson is the state of a CAS lesson after some moves.
 type Lesson struct {
 	// Question asks for a prediction before the first move. It is nil if the lesson has none.
 	Question *Question `json:"question,omitempty"`

@@ -4,7 +4,7 @@ package protocol
 type Command struct {
 	Kind CommandKind `json:"kind"`
 	// Text is the command's string argument, whose meaning depends on Kind:
-	//   - CmdOpen, CmdEdit, CmdCheckText: a scenario.
+	//   - CmdOpen, CmdEdit: a scenario.
 	//   - CmdOpenLink: a share link.
 	//   - CmdAct: an action, such as "crash S2".
 	//   - CmdComplete: a partly typed etcdctl command.
@@ -99,8 +99,6 @@ const (
 	CmdSetView CommandKind = "setView"
 	// CmdComplete returns completions of a console command in Frame.Completions.
 	CmdComplete CommandKind = "complete"
-	// CmdCheckText parses Command.Text as a scenario without running it, and reports any error in Frame.Problem.
-	CmdCheckText CommandKind = "check"
 	// CmdShare encodes the current run as a shareable link, and returns it in Frame.Link.
 	CmdShare CommandKind = "share"
 	// CmdGrade is like CmdShare, and also checks the run as castaway grade would check that link. Command.Text is the

@@ -37,8 +37,8 @@ type Frame struct {
 	Summary string `json:"summary"`
 	// Caption is the narration from the scenario's latest `say` line, or "" for none.
 	Caption string `json:"caption,omitempty"`
-	// Lesson has the goals of the scenario, and is nil if there are none.
-	Lesson *view.Lesson `json:"lesson,omitempty"`
+	// Goals are those of the scenario, if it has any.
+	Goals []view.Goal `json:"goals,omitempty"`
 	// Notice is a message to show once, such as whether a shared link reproduced the original run.
 	Notice  string           `json:"notice,omitempty"`
 	Members []display.Member `json:"members"`

@@ -60,7 +60,7 @@ func populate(v reflect.Value, depth int) (hasNil bool) {
 
 // No nil slice or pointer is encoded as null, however deeply it is nested.
 func TestMarshalWritesNoNull(t *testing.T) {
-	frames := []*Frame{{}, {Members: []display.Member{{}}, Comparison: &Comparison{}, Lesson: &view.Lesson{}}}
+	frames := []*Frame{{}, {Members: []display.Member{{}}, Comparison: &Comparison{}, Goals: []view.Goal{{}}}}
 	for depth, hasNil := 0, true; hasNil; depth++ {
 		f := &Frame{}
 		hasNil = populate(reflect.ValueOf(f).Elem(), depth)

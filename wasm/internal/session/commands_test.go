@@ -334,7 +334,7 @@ func TestEdit(t *testing.T) {
 	if f = s.Do(protocol.Command{Kind: protocol.CmdEdit, Text: "castaway 1\nmembers 3\nbug\nrun 1s\n"}); f.Problem == nil || f.Problem.Line != 3 || f.Problem.Column != 4 {
 		t.Errorf("an error is at %+v", f.Problem)
 	}
-	if f = s.Do(protocol.Command{Kind: protocol.CmdCheckText, Text: "castaway 1\nrun no\n"}); f.Problem == nil || f.Problem.Line != 2 || f.Problem.Column != 5 {
+	if f = s.Do(protocol.Command{Kind: protocol.CmdEdit, Text: "castaway 1\nrun no\n"}); f.Problem == nil || f.Problem.Line != 2 || f.Problem.Column != 5 {
 		t.Errorf("an error is at %+v", f.Problem)
 	}
 }

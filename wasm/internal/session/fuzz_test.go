@@ -15,7 +15,7 @@ const maxFrameBytes = 3 << 20
 
 var commandKinds = []protocol.CommandKind{
 	protocol.CmdOpen, protocol.CmdOpenLink, protocol.CmdEdit, protocol.CmdInjectBug, protocol.CmdAdvance, protocol.CmdSeek, protocol.CmdStep, protocol.CmdFind, protocol.CmdAct, protocol.CmdUndo, protocol.CmdRedo, protocol.CmdSwitchBranch, protocol.CmdDropBranch, protocol.CmdCompare, protocol.CmdShowViolation, protocol.CmdSetView,
-	protocol.CmdComplete, protocol.CmdCheckText, protocol.CmdShare, protocol.CmdExport, protocol.CmdRestore, "", "egg",
+	protocol.CmdComplete, protocol.CmdShare, protocol.CmdExport, protocol.CmdRestore, "", "egg",
 }
 
 var hostileTexts = []string{

@@ -14,20 +14,20 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// taskView returns the goals of sc for the lab. The lab has no buttons for the offers, so a last hint lists them.
-func taskView(sc *scenario.Scenario, w *raftsim.World) *view.Lesson {
-	l := &view.Lesson{Goals: raftplay.Goals(sc, w)}
+// listGoals returns the goals of sc for the lab. The lab has no buttons for the offers, so a last hint lists them.
+func listGoals(sc *scenario.Scenario, w *raftsim.World) []view.Goal {
+	goals := raftplay.Goals(sc, w)
 	for i, g := range sc.Goals() {
 		var actions []string
 		for _, o := range g.Offers {
 			actions = append(actions, o.ActionText)
 		}
 		if len(actions) > 0 {
-			l.Goals[i].Hints = append(l.Goals[i].Hints,
+			goals[i].Hints = append(goals[i].Hints,
 				"The task offers these actions: "+strings.Join(actions, "; ")+".")
 		}
 	}
-	return l
+	return goals
 }
 
 // grade stores the link to the current run in s.result, and the grade that it would get for the task in taskText.

@@ -57,7 +57,7 @@ func TestGradeInSession(t *testing.T) {
 
 func TestOffersBecomeAHint(t *testing.T) {
 	const text = "castaway 1\nrun 1s\ngoal G is value x 2\nhint H\noffer O client you@S1 put x 2\n"
-	hints := New().Do(protocol.Command{Kind: protocol.CmdOpen, Text: text}).Lesson.Goals[0].Hints
+	hints := New().Do(protocol.Command{Kind: protocol.CmdOpen, Text: text}).Goals[0].Hints
 	if got := strings.Join(hints, " "); got != "H The task offers these actions: client you@S1 put x 2." {
 		t.Error(got)
 	}

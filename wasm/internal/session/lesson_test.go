@@ -24,7 +24,7 @@ offer 'write x = 2' client B@leader put x 2
 // reachedGoals lists which goals of the frame are reached, such as "10".
 func reachedGoals(f *protocol.Frame) string {
 	text := ""
-	for _, g := range f.Lesson.Goals {
+	for _, g := range f.Goals {
 		text += map[bool]string{true: "1", false: "0"}[g.Reached]
 	}
 	return text
@@ -33,8 +33,8 @@ func reachedGoals(f *protocol.Frame) string {
 // User actions reach goals. The goals remain unreached at earlier times and in other branches.
 func TestGoals(t *testing.T) {
 	s, f := mustOpen(t, twoLeaders)
-	if f.Lesson.Goals[1].Hints[0] != "A writes to S1." {
-		t.Errorf("the lesson is %+v", f.Lesson)
+	if f.Goals[1].Hints[0] != "A writes to S1." {
+		t.Errorf("the goals are %+v", f.Goals)
 	}
 
 	seekTo(t, s, second)
@@ -45,7 +45,7 @@ func TestGoals(t *testing.T) {
 
 	f = seekTo(t, s, 3*second)
 	if reachedGoals(&f) != "10" {
-		t.Errorf("after the partition: %+v", f.Lesson)
+		t.Errorf("after the partition: %+v", f.Goals)
 	}
 
 	for _, write := range []string{"client A@S1 put x 1", "client B@leader put x 2"} {
@@ -54,7 +54,7 @@ func TestGoals(t *testing.T) {
 	f = seekTo(t, s, 5*second)
 	const at = 5 * second
 	if reachedGoals(&f) != "11" {
-		t.Errorf("after the writes: %+v", f.Lesson)
+		t.Errorf("after the writes: %+v", f.Goals)
 	}
 
 	for _, back := range []struct {

@@ -118,9 +118,7 @@ func (s *Session) frame() protocol.Frame {
 	})
 
 	br := s.currentBranch()
-	if len(br.scenario.Goals()) > 0 {
-		f.Lesson = taskView(br.scenario, s.timeline.World())
-	}
+	f.Goals = listGoals(br.scenario, s.timeline.World())
 
 	f.Branches = s.listBranches()
 	f.CanUndo = br.canUndo()
@@ -168,9 +166,6 @@ func (s *Session) dispatch(c protocol.Command) error {
 		return s.follow(&c)
 	case protocol.CmdExtend:
 		return s.extend(&c)
-	case protocol.CmdCheckText:
-		_, err := scenario.Parse(c.Text)
-		return err
 	default:
 		if s.timeline == nil {
 			return errors.New("nothing is open: open a scenario first")

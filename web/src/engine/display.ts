@@ -9,8 +9,6 @@ export interface Member {
   term: number;
   /** Vote is the candidate that the member voted for in this term, or 0 if there is none. */
   vote: number;
-  /** Leader is the leader as far as this member knows, or 0 if there is none. */
-  leader: number;
   /** Isolated means that the member can't reach a majority. */
   isolated: boolean;
   /** Stranded means that its log ends in a client's write that no leader is able to commit at present. */
@@ -21,20 +19,14 @@ export interface Member {
    */
   timerFrom: number;
   timerUntil: number;
-  /**
-   * Last, Durable, Commit and Applied are the indexes of the member's last appended, last synced, last committed
-   * and last applied log entry.
-   */
+  /** Last, Durable and Commit are the indexes of the member's last appended, last synced and last committed entry. */
   last: number;
   durable: number;
   commit: number;
-  applied: number;
   /** Missing counts the last entries up to Durable that a power failure would lose, because the disk is faulty. */
   missing?: number;
   /** Peers lists a leader's replication progress for each follower, or the votes that a candidate has received. */
   peers?: Peer[];
-  /** Revision is the current revision of the member's store. */
-  revision: number;
   /** Log is the tail of the member's Raft log. The same index range is used for all members, so that they line up. */
   log: Entry[];
   /**

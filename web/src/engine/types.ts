@@ -9,7 +9,7 @@ export interface Command {
   kind: CommandKind;
   /**
    * Text is the command's string argument, whose meaning depends on Kind:
-   *   - CmdOpen, CmdEdit, CmdCheckText: a scenario.
+   *   - CmdOpen, CmdEdit: a scenario.
    *   - CmdOpenLink: a share link.
    *   - CmdAct: an action, such as "crash S2".
    *   - CmdComplete: a partly typed etcdctl command.
@@ -97,8 +97,8 @@ export interface Frame {
   summary: string;
   /** Caption is the narration from the scenario's latest `say` line, or "" for none. */
   caption?: string;
-  /** Lesson has the goals of the scenario, and is nil if there are none. */
-  lesson?: view.Lesson;
+  /** Goals are those of the scenario, if it has any. */
+  goals?: view.Goal[];
   /** Notice is a message to show once, such as whether a shared link reproduced the original run. */
   notice?: string;
   members: display.Member[];
@@ -295,8 +295,6 @@ export type CommandKind =
   | "setView"
   /** CmdComplete returns completions of a console command in Frame.Completions. */
   | "complete"
-  /** CmdCheckText parses Command.Text as a scenario without running it, and reports any error in Frame.Problem. */
-  | "check"
   /** CmdShare encodes the current run as a shareable link, and returns it in Frame.Link. */
   | "share"
   /**

@@ -15,9 +15,9 @@ interface Submission extends Grade {
 
 /** The goals of a scenario, whether the run reaches them, and how to hand it in. */
 export function Task({ player }: { player: Player }) {
-  const ticks = useFrameSelector(player, (f) => f.lesson?.goals.map((g) => Number(g.reached)).join("") ?? "");
+  const ticks = useFrameSelector(player, (f) => f.goals?.map((g) => Number(g.reached)).join("") ?? "");
   const submission = useSubmission(player, ticks !== "" && !ticks.includes("0"));
-  const goals = player.frame.peek()?.lesson?.goals ?? [];
+  const goals = player.frame.peek()?.goals ?? [];
   if (goals.length === 0) return <BugGoal player={player} />;
 
   const next = goals.find((g) => !g.reached);
