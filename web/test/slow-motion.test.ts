@@ -12,7 +12,7 @@ it("never advances by more than a second, however long the cluster was idle", as
   const playback = new SlowMotion(player as unknown as Player, false, () => 0);
   await playback.update(() => Promise.resolve());
   for (let i = 0; i < 600; i++) {
-    playback.tick(100, i < 500 ? 1 / 40 : undefined); // somebody reads for a while, and then acts
+    playback.tick(100);
     await new Promise((done) => setTimeout(done));
   }
   expect(commands).toHaveLength(600);

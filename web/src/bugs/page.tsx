@@ -98,7 +98,6 @@ function State({ page, step }: { page: Page; step: Step }) {
       caption={step.caption}
       clients={step.clients}
       focus={page.focus}
-      minIndexes={1}
       progress={step.members.length > 1}
     />
   );

@@ -142,7 +142,7 @@ function isFigureSticky(): boolean {
 function Part(props: {
   section: Section;
   isCurrent?: boolean;
-  onShow?: (() => void) | false | undefined;
+  onShow?: (() => void) | undefined;
   children?: ComponentChildren;
 }) {
   const { section, isCurrent = false, onShow } = props;

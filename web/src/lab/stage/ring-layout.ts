@@ -6,8 +6,6 @@ export interface Ring extends FigureLayout {
   /** The IDs of the members that are drawn, clockwise from the top. */
   ids: number[];
   center: Point;
-  /** The distance between the centers of two clients. */
-  clientPitch: number;
 }
 
 /** The smallest radius of a member, in pixels, at which its name is still readable. */
@@ -58,7 +56,6 @@ export function layOutRing(ids: number[], clientCount: number, width: number, he
     clients,
     ids,
     center: centroid(points),
-    clientPitch,
   };
 }
 

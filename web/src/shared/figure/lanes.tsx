@@ -5,17 +5,11 @@ import { type Band, type LanesLayout, layOutLanes, leaseOutline, type PlacedArro
 import { toneClass } from "./signs";
 import { Cross, fittingLabel, Label, Pill, pillWidth, textWidth } from "./svg-signs";
 
-interface Props {
-  lanes: Lanes;
-  /** A period to emphasize, in milliseconds. */
-  highlight?: { from: number; to: number } | undefined;
-}
-
 /** Leases, keys and clients over time. It takes the width of its parent, and the height that its lanes need. */
-export function LanesFigure({ lanes, highlight }: Props) {
+export function LanesFigure({ lanes }: { lanes: Lanes }) {
   const ref = useRef<HTMLDivElement>(null);
   const layout = layOutLanes(lanes, useSize(ref, { width: 800, height: 0 }).width);
-  const { x, fontSize, left, width, height } = layout;
+  const { fontSize, left, width, height } = layout;
   const hatch = useId();
   return (
     <div class="k-drawing" ref={ref}>
@@ -23,16 +17,6 @@ export function LanesFigure({ lanes, highlight }: Props) {
         <pattern id={hatch} width="8" height="8" patternUnits="userSpaceOnUse" patternTransform="rotate(45)">
           <path class="k-hatch" d="M4 0v8" />
         </pattern>
-        {highlight && (
-          <rect
-            class="k-highlight"
-            x={x(highlight.from) - 4}
-            y={-6}
-            width={Math.max(0, x(highlight.to) - x(highlight.from)) + 8}
-            height={height + 6}
-            rx="14"
-          />
-        )}
         {layout.bands.map((band, i) => {
           const lane = lanes.lanes?.[i];
           const y = (band.top + band.bottom) / 2;

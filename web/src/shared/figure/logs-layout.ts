@@ -8,16 +8,7 @@ export type LogRow = Pick<Member, "id" | "name"> &
   Partial<
     Pick<
       Member,
-      | "role"
-      | "term"
-      | "commit"
-      | "durable"
-      | "missing"
-      | "snapshotIndex"
-      | "peers"
-      | "kind"
-      | "paused"
-      | "diskState"
+      "role" | "term" | "commit" | "durable" | "missing" | "snapshotIndex" | "peers" | "kind" | "diskState"
     >
   > & { log: readonly LogEntry[] };
 

@@ -29,13 +29,13 @@ interface SmallLogsProps {
   rows: readonly LogRow[];
   /** The index that the figure is about. It is always visible. */
   focus?: number | undefined;
-  /** The number of indexes to leave room for, so that the figure keeps its shape while the logs grow. */
-  minIndexes?: number | undefined;
   marks?: readonly LogMark[] | undefined;
 }
 
 /** What only the large figure draws. */
 interface LogsProps extends SmallLogsProps {
+  /** The number of indexes to leave room for, so that the figure keeps its shape while the logs grow. */
+  minIndexes?: number;
   blocked?: readonly BlockedLink[] | undefined;
   /** A remark below the focus, such as "on 1 of 3 disks". */
   caption?: { text: string; bad?: boolean } | undefined;
@@ -47,12 +47,11 @@ interface LogsProps extends SmallLogsProps {
 /** The members' logs, one row each. The bar below a log is the disk, and the post is its commitIndex. */
 export function Logs(props: LogsProps) {
   const { rows, focus, marks = [], caption, progress } = props;
-  const indexes = visibleIndexes(rows, focus, props.minIndexes ?? 4);
+  const indexes = visibleIndexes(rows, focus, props.minIndexes ?? 1);
   const { lines, notes } = layOutPartitions(rows, props.blocked ?? []);
   const leaders = rows.filter((r) => r.role === "leader").sort((a, b) => (b.term ?? 0) - (a.term ?? 0));
   const leader = progress ? leaders[0] : undefined;
   const firstDisk = rows.find((r) => (r.durable ?? 0) - (r.missing ?? 0) >= (indexes[0] ?? 1));
-  const unchanged = indexes.filter((i) => rows.some((r) => r.log.some((e) => e.index === i && e.unchanged)));
   const length = indexes.length > 5 ? "long" : indexes.length < 5 && "short";
   return (
     <div class="logs-box">
@@ -71,9 +70,6 @@ export function Logs(props: LogsProps) {
             </div>
           );
         })}
-        {unchanged.map((i) => (
-          <Caption key={i} text={`entry ${i} changed nothing`} indexes={indexes} focus={i} />
-        ))}
         {caption && <Caption {...caption} indexes={indexes} focus={focus} />}
         <ConfigurationList rows={rows} indexes={indexes} />
         {props.clients?.map((client) => (
@@ -85,12 +81,12 @@ export function Logs(props: LogsProps) {
 }
 
 /**
- * The logs in miniature, like a panel of the paper's Figure 8. Unless `labelled` is set, an entry has only its term,
- * and only bad marks appear.
+ * The logs in miniature, like a panel of the paper's Figure 8. An entry has only its term, and only bad
+ * marks appear.
  */
 export function SmallLogs(props: SmallLogsProps) {
-  const { rows, focus, minIndexes = 1, marks = [] } = props;
-  const indexes = visibleIndexes(rows, focus, minIndexes);
+  const { rows, focus, marks = [] } = props;
+  const indexes = visibleIndexes(rows, focus, 1);
   return (
     <span class={classes("small-logs", rows.length > 3 && "dense")} aria-hidden="true">
       {rows.map((row) => {
@@ -101,7 +97,7 @@ export function SmallLogs(props: SmallLogsProps) {
               {row.role === "leader" && <Crown />}
               {row.name}
             </span>
-            <Track row={row} indexes={indexes} marks={own} small post={false} />
+            <Track row={row} indexes={indexes} marks={own} small />
             <Notes marks={own.slice(0, 1)} />
           </span>
         );
@@ -181,10 +177,8 @@ function Track(props: {
   marks: readonly LogMark[];
   peer?: Peer | undefined;
   small?: boolean;
-  /** Whether to draw the commitIndex. */
-  post?: boolean;
 }) {
-  const { row, indexes, marks, peer, small, post = !small } = props;
+  const { row, indexes, marks, peer, small } = props;
   const entryAt = (i: number) => row.log.find((e) => e.index === i);
   const inSnapshot = indexes.filter((i) => i <= (row.snapshotIndex ?? 0) && !entryAt(i));
   const { commit } = row;
@@ -209,7 +203,7 @@ function Track(props: {
             {snapshot && <Snapshot last={row.snapshotIndex ?? i} small={small} />}
             {entry && <EntryBox entry={entry} committed={committed} small={small} />}
             {mark && !entry && !snapshot && <span class="logs-entry gone">×</span>}
-            {post && i === commit && row.role !== "down" && (
+            {!small && i === commit && row.role !== "down" && (
               <CommitPost index={i} flipped={i === indexes[0]} />
             )}
           </span>
@@ -338,22 +332,16 @@ const kindLabels: Partial<Record<string, string>> = {
 };
 
 /** The line below a log: what is unusual about the member, its disk or its links. */
-function Status(props: {
-  row: LogRow;
-  partition: string;
-  labelsDisk: boolean;
-  children?: ComponentChildren;
-}) {
+function Status(props: { row: LogRow; partition: string; labelsDisk: boolean }) {
   const { row, partition, labelsDisk } = props;
   const disk = row.missing ? "not really on disk" : row.diskState && `disk: ${row.diskState}`;
   const faults = [partition, disk].filter(Boolean).join(", ");
-  const states = [row.paused && "paused", kindLabels[row.kind ?? ""]].filter(Boolean).join(", ");
+  const kind = kindLabels[row.kind ?? ""];
   return (
     <span class="logs-status">
       {labelsDisk && <span>on disk</span>}
-      {states && <b>{states}</b>}
+      {kind && <b>{kind}</b>}
       {faults && <b class="bad">{faults}</b>}
-      {props.children}
     </span>
   );
 }

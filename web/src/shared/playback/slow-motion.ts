@@ -56,7 +56,7 @@ export class SlowMotion {
   }
 
   /** Advances playback by `milliseconds` of real time. Does nothing before the first call of update(). */
-  tick(milliseconds: number, maxIdleSpeed = Number.POSITIVE_INFINITY): void {
+  tick(milliseconds: number): void {
     // A hidden tab gets no ticks. That time does not count, since nobody was waiting.
     if (this.#outcome) this.#waitedMs += Math.min(milliseconds, 1000);
     if (this.#updates !== 0) return;
@@ -67,7 +67,7 @@ export class SlowMotion {
     }
     const messages = this.#player.frame.peek()?.messages ?? [];
     const speed = slowSpeed * 2 ** (waitedMs / doublingMs);
-    const { time, idle } = this.#pacer.step(messages, milliseconds, speed, maxIdleSpeed);
+    const { time, idle } = this.#pacer.step(messages, milliseconds, speed, Number.POSITIVE_INFINITY);
     if (time === 0) return;
     // Steps keep growing while the cluster is idle, and would overflow the simulator's clock without a limit.
     const step = Math.min(idle && waitedMs > impatientMs ? 20 * time : time, second);
