@@ -216,8 +216,6 @@ type GoalResult struct {
 	Text    string
 	Reached bool
 	At      unit.Time
-	// Progress counts the completed steps and the events seen towards the next one.
-	Progress [2]int
 }
 
 // goalState records how many steps of a lesson's Goal a run has completed, and when that progress last changed.
@@ -271,18 +269,15 @@ func (s *Scenario) GoalsAt(w *raftsim.World) []GoalResult {
 	var list []GoalResult
 	for i := range s.goals {
 		g := GoalResult{Text: s.goals[i].Text}
-		if states != nil {
-			g.Progress = [2]int{states[i].Steps, states[i].Seen}
-			if s.goals[i].isReached(states[i].goalProgress) {
-				g.Reached, g.At = true, states[i].at
-			}
+		if states != nil && s.goals[i].isReached(states[i].goalProgress) {
+			g.Reached, g.At = true, states[i].at
 		}
 		list = append(list, g)
 	}
 	return list
 }
 
-// Offer is a suggested action that leads to a goal. A lesson shows it as a button labeled Text.
+// Offer is a suggested action that leads to a goal. The lab lists it in a task's last hint.
 type Offer struct {
 	Text string
 	// Action is the suggested fault or request. ActionText is the same in scenario syntax, such as `crash S2`.
