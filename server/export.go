@@ -55,8 +55,8 @@ func prepareImport(state *machine.Machine, bump kv.Revision) error {
 // Import fails beyond the quota, and with ErrNotNew, ErrRevisionTooHigh, kv.ErrNoSpace, mvcc.ErrDamaged or an error of
 // r. If the disk fails or times out, the node stops, and the next start has either all of the snapshot or nothing.
 func (n *Node) Import(ctx context.Context, r io.Reader) error {
-	state := machine.New(n.replicaConfig().Machine)
-	if err := state.Restore(r); err != nil {
+	state, err := machine.Load(n.replicaConfig().Machine, r)
+	if err != nil {
 		return fmt.Errorf("this is not a complete export (a snapshot of etcd needs castaway restore): %w", err)
 	}
 	if err := new(state.Auth()).RequireRoot(Caller(ctx)); err != nil {
@@ -81,7 +81,7 @@ func (n *Node) Import(ctx context.Context, r io.Reader) error {
 	// still empty, so this one deletes nothing.
 	n.snapshot.imported = state
 	n.snapshot.importIndex = n.replica.Node().Last().Index + 1
-	err := n.stepAndUnlock(ctx, replica.Request{Request: kv.DeleteRangeRequest{Span: kv.Prefix("")}}, load{}).Err
+	err = n.stepAndUnlock(ctx, replica.Request{Request: kv.DeleteRangeRequest{Span: kv.Prefix("")}}, load{}).Err
 	if err == nil {
 		err = n.Defragment(ctx)
 	}

@@ -49,6 +49,9 @@ func TestExportAndImport(t *testing.T) {
 	if err := n.Import(t.Context(), bytes.NewReader(snapshot[:len(snapshot)-1])); !errors.Is(err, mvcc.ErrDamaged) {
 		t.Errorf("an incomplete snapshot: %v", err)
 	}
+	if err := n.Import(t.Context(), bytes.NewReader(bytes.Repeat(snapshot, 2))); !errors.Is(err, mvcc.ErrDamaged) {
+		t.Errorf("two snapshots in one file: %v", err)
+	}
 	if err := n.Import(t.Context(), bytes.NewReader(snapshot)); err != nil || n.Status().Revision != 3 {
 		t.Fatalf("%v, at revision %d", err, n.Status().Revision)
 	}

@@ -81,6 +81,24 @@ func (m *Machine) Restore(r io.Reader) error {
 	return nil
 }
 
+// Load returns a new machine with the state in file. It fails like Restore, and also if anything follows that state,
+// because that could be a newer one.
+func Load(config Config, file io.Reader) (*Machine, error) {
+	m := New(config)
+	if err := m.Restore(file); err != nil {
+		return nil, err
+	}
+
+	extra, err := io.Copy(io.Discard, io.LimitReader(file, 1))
+	if err != nil {
+		return nil, err
+	}
+	if extra > 0 {
+		return nil, fmt.Errorf("snapshot: %w: more data follows its end", mvcc.ErrDamaged)
+	}
+	return m, nil
+}
+
 // Assemble builds a machine from leases, users and a store, of which it takes ownership. It fails if a lease can't be
 // granted, or if a key is attached to a lease that is not listed.
 func Assemble(

@@ -109,8 +109,8 @@ func (o *restoreOptions) loadExport(file string) (*machine.Machine, error) {
 		return nil, cmp.Or(err, etcddb.ErrNotSnapshot)
 	}
 
-	state := machine.New(machine.DefaultConfig(0))
-	if err = state.Restore(bytes.NewReader(data)); err == nil && o.DropAuth {
+	state, err := machine.Load(machine.DefaultConfig(0), bytes.NewReader(data))
+	if err == nil && o.DropAuth {
 		_, err = state.Apply(0, kv.AuthRequest{Action: kv.AuthDisable})
 	}
 	return state, err
