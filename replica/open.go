@@ -114,7 +114,7 @@ func (r *Replica) restore(log *wal.Recovery, contents DiskContents, report *Open
 func (r *Replica) readSnapshot(s raft.Snapshot, contents DiskContents) error {
 	file, err := contents.Snapshot(s)
 	if err == nil {
-		r.machine, err = r.loadSnapshot(s, file)
+		r.machine, err = LoadSnapshot(r.config.Machine, s, file)
 	}
 	if err != nil {
 		r.machine = machine.New(r.config.Machine)

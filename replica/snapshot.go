@@ -91,20 +91,21 @@ func (r *Replica) maybeSnapshot() {
 
 // handleSnapshotReceived loads a snapshot file from the leader, and tells Raft whether it is intact.
 func (r *Replica) handleSnapshotReceived(now time.Duration, in SnapshotReceived) {
-	m, err := r.loadSnapshot(in.Snapshot, in.File)
+	m, err := LoadSnapshot(r.config.Machine, in.Snapshot, in.File)
 	r.receivedState = m
 	r.stepRaft(now, raft.SnapshotReceived{Snapshot: in.Snapshot, OK: err == nil})
 	r.receivedState = nil
 }
 
-// loadSnapshot decodes file into a new state machine, and verifies the size and checksum against s.
-func (r *Replica) loadSnapshot(s raft.Snapshot, file io.Reader) (*machine.Machine, error) {
+// LoadSnapshot decodes the snapshot at the beginning of file into a new state machine. It returns ErrChecksum if that
+// is not s, or an error of machine.Machine.Restore.
+func LoadSnapshot(config machine.Config, s raft.Snapshot, file io.Reader) (*machine.Machine, error) {
 	if file == nil {
 		return nil, errors.New("replica: there is no snapshot file")
 	}
 
 	sum := &checksumWriter{}
-	m := machine.New(r.config.Machine)
+	m := machine.New(config)
 	if err := m.Restore(io.TeeReader(file, sum)); err != nil {
 		return nil, fmt.Errorf("replica: %w", err)
 	}

@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"testing"
@@ -70,6 +71,22 @@ func TestSnapshotWithoutLog(t *testing.T) {
 	if err := cmp.Or(os.RemoveAll(filepath.Join(dir, "log")), os.Remove(filepath.Join(dir, "synced.json"))); err != nil {
 		t.Fatal(err)
 	}
+	expectRepaired(t, dir)
+}
+
+// Like a node, Verify and a repair ignore what follows a snapshot in its file.
+func TestExtendedSnapshot(t *testing.T) {
+	dir := withSnapshot(t)
+	extended := readImage(t, dir)
+	names, _ := fs.Glob(os.DirFS(dir), "snapshot/*")
+	extended[names[0]] = append(extended[names[0]], '\n')
+	extended.write(t, dir)
+	if report, err := Verify(dir); err != nil || report.Keys != 3 {
+		t.Errorf("Verify: %+v, %v", report, err)
+	}
+
+	delete(extended, "synced.json")
+	extended.write(t, dir)
 	expectRepaired(t, dir)
 }
 

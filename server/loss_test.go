@@ -120,7 +120,7 @@ func useDirectory(t *testing.T, rt *rapid.T, dir string) (u usedDirectory) {
 	return u
 }
 
-// damage returns the last image, with any files deleted, emptied, truncated or replaced by an older copy.
+// damage returns the last image, with any files deleted, emptied, truncated, extended or replaced by an older copy.
 func (u *usedDirectory) damage(rt *rapid.T) image {
 	damaged := maps.Clone(u.images[len(u.images)-1])
 	all := image{}
@@ -130,7 +130,7 @@ func (u *usedDirectory) damage(rt *rapid.T) image {
 
 	// Old copies from one moment fit together best, and so are hardest to detect.
 	backup := u.images[rapid.IntRange(0, len(u.images)-1).Draw(rt, "backup")]
-	changes := []string{"backup", "backup", "delete", "empty", "truncate", "older"}
+	changes := []string{"backup", "backup", "delete", "empty", "truncate", "extend", "older"}
 	changes = append(changes, slices.Repeat([]string{"keep"}, rapid.IntRange(1, 20).Draw(rt, "weight of keep"))...)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		data, exists := damaged[name]
@@ -145,6 +145,8 @@ func (u *usedDirectory) damage(rt *rapid.T) image {
 			data = nil
 		case "truncate":
 			data = data[:rapid.IntRange(0, len(data)).Draw(rt, "size")]
+		case "extend":
+			data = slices.Concat(data, make([]byte, rapid.IntRange(1, 1000).Draw(rt, "zeros")))
 		}
 
 		damaged[name] = data

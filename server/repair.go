@@ -1,6 +1,7 @@
 package server
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -120,7 +121,7 @@ func (r *RepairPlan) plan(path string) error {
 	}
 
 	var report Report
-	state, err := report.replay(path, &wal.Recovery{Base: &r.base}, replica.RepairSnapshot)
+	state, err := report.replay(path, &wal.Recovery{Base: &r.base}, r.CorrectsByte)
 	if err != nil {
 		return err
 	}
@@ -168,6 +169,7 @@ func (r *RepairPlan) usableSnapshots(path string, names []string) (usable []raft
 		if err != nil && !errors.Is(err, syscall.EIO) {
 			return nil, err
 		}
+		data = trimSnapshot(data)
 		s.Size = uint64(len(data))
 		if !replica.IsSnapshotIntact(&s, data) {
 			if !replica.RepairSnapshot(&s, data) {
@@ -178,6 +180,15 @@ func (r *RepairPlan) usableSnapshots(path string, names []string) (usable []raft
 		usable = append(usable, s)
 	}
 	return usable, nil
+}
+
+// trimSnapshot returns the part of a snapshot's file that a node reads, or all of it if it can't be decoded.
+func trimSnapshot(file []byte) []byte {
+	rest := bytes.NewReader(file)
+	if machine.New(machine.DefaultConfig(1)).Restore(rest) != nil {
+		return file
+	}
+	return file[:len(file)-rest.Len()]
 }
 
 // unusedBackupPath returns the first name of the form path.damaged-N that does not exist.

@@ -67,15 +67,12 @@ func Verify(dir string) (Report, error) {
 
 	r.Bytes = size
 	r.Torn = files.TornBytes(log.Segments, recovered.End)
-	_, err = r.replay(dir, recovered, replica.IsSnapshotIntact)
+	_, err = r.replay(dir, recovered, false)
 	return r, err
 }
 
-// snapshotCheck is replica.IsSnapshotIntact or replica.RepairSnapshot.
-type snapshotCheck func(*raft.Snapshot, []byte) bool
-
 // replay applies log to its snapshot in dir, returns the resulting state, and describes it in r.
-func (r *Report) replay(dir string, log *wal.Recovery, check snapshotCheck) (*machine.Machine, error) {
+func (r *Report) replay(dir string, log *wal.Recovery, correctsByte bool) (*machine.Machine, error) {
 	if log.Base == nil {
 		return nil, nil //nolint:nilnil // nothing was ever acknowledged
 	}
@@ -87,9 +84,10 @@ func (r *Report) replay(dir string, log *wal.Recovery, check snapshotCheck) (*ma
 	// Index 0 means that there is no snapshot.
 	if s := log.Base.Snapshot; s.Last.Index > 0 {
 		r.Last = s.Last
-		name := snapshotName(&s)
-		if err := readState(dir, name, &s, state, check); err != nil {
-			return nil, &DamagedError{dir, fmt.Sprintf("the snapshot %s, on which the log depends: %v", name, err)}
+		var err error
+		if state, err = readState(dir, s, config, correctsByte); err != nil {
+			return nil, &DamagedError{dir, fmt.Sprintf(
+				"the snapshot %s, on which the log depends: %v", snapshotName(&s), err)}
 		}
 	}
 
@@ -130,14 +128,15 @@ func logEntries(log *wal.Recovery) (all []raft.Entry) {
 	return all
 }
 
-// readState verifies the snapshot file called name against s, and restores it into m.
-func readState(dir, name string, s *raft.Snapshot, m *machine.Machine, check snapshotCheck) error {
-	data, err := os.ReadFile(filepath.Join(dir, "snapshot", name))
+// readState loads the snapshot s from dir, as a node does. If correctsByte is set, one byte of it may be damaged.
+func readState(dir string, s raft.Snapshot, config machine.Config, correctsByte bool) (*machine.Machine, error) {
+	data, err := os.ReadFile(filepath.Join(dir, "snapshot", snapshotName(&s)))
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if !check(s, data) {
-		return replica.ErrChecksum
+
+	if correctsByte {
+		replica.RepairSnapshot(&s, data) // LoadSnapshot notices a failure
 	}
-	return m.Restore(bytes.NewReader(data))
+	return replica.LoadSnapshot(config, s, bytes.NewReader(data))
 }
