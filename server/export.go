@@ -55,9 +55,9 @@ func prepareImport(state *machine.Machine, bump kv.Revision) error {
 // Import fails beyond the quota, and with ErrNotNew, ErrRevisionTooHigh, kv.ErrNoSpace, mvcc.ErrDamaged or an error of
 // r. If the disk fails or times out, the node stops, and the next start has either all of the snapshot or nothing.
 func (n *Node) Import(ctx context.Context, r io.Reader) error {
-	state, err := machine.Load(n.replicaConfig().Machine, r)
+	state, err := machine.LoadExport(n.replicaConfig().Machine, r)
 	if err != nil {
-		return fmt.Errorf("this is not a complete export (a snapshot of etcd needs castaway restore): %w", err)
+		return fmt.Errorf("this is not a valid export (a snapshot of etcd needs castaway restore): %w", err)
 	}
 	if err := new(state.Auth()).RequireRoot(Caller(ctx)); err != nil {
 		return fmt.Errorf("the export has authentication enabled, which would lock you out; "+

@@ -169,26 +169,29 @@ func (r *RepairPlan) usableSnapshots(path string, names []string) (usable []raft
 		if err != nil && !errors.Is(err, syscall.EIO) {
 			return nil, err
 		}
-		data = trimSnapshot(data)
+
 		s.Size = uint64(len(data))
-		if !replica.IsSnapshotIntact(&s, data) {
-			if !replica.RepairSnapshot(&s, data) {
+		switch {
+		case replica.IsSnapshotIntact(&s, data):
+		case replica.RepairSnapshot(&s, data):
+			r.corrected[name] = true
+		default: // a node ignores what follows an intact snapshot in its file
+			s.Size = decodedSize(data)
+			if !replica.IsSnapshotIntact(&s, data[:s.Size]) {
 				continue
 			}
-			r.corrected[name] = true
 		}
 		usable = append(usable, s)
 	}
 	return usable, nil
 }
 
-// trimSnapshot returns the part of a snapshot's file that a node reads, or all of it if it can't be decoded.
-func trimSnapshot(file []byte) []byte {
+// decodedSize returns how many bytes of a snapshot's file a node reads.
+func decodedSize(file []byte) uint64 {
 	rest := bytes.NewReader(file)
-	if machine.New(machine.DefaultConfig(1)).Restore(rest) != nil {
-		return file
-	}
-	return file[:len(file)-rest.Len()]
+	_ = machine.New(machine.DefaultConfig(1)).Restore(rest) // after an error, the checksum won't match
+
+	return uint64(len(file) - rest.Len()) //nolint:gosec // rest is a part of file
 }
 
 // unusedBackupPath returns the first name of the form path.damaged-N that does not exist.

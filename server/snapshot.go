@@ -99,8 +99,8 @@ func (n *Node) fitsQuota(growth int64) bool {
 // wantsSnapshot reports whether a snapshot is due: the WAL has grown by more than the size of the last snapshot, and
 // by more than minSnapshotLogBytes. Each key that a replay would visit counts as a byte, which takes about as long.
 //
-// Large values that have grown the store count as if they were in that snapshot, and what the store has lost since
-// counts as if it were in the WAL.
+// Large values that have grown the store count as if they were in that snapshot, and the bytes by which it has
+// shrunk count as if they were in the WAL.
 func (n *Node) wantsSnapshot() bool {
 	if !n.snapshot.isIdle() || n.isDiskFull() {
 		return false

@@ -81,9 +81,9 @@ func (m *Machine) Restore(r io.Reader) error {
 	return nil
 }
 
-// Load returns a new machine with the state in file. It fails like Restore, and also if anything follows that state,
-// because that could be a newer one.
-func Load(config Config, file io.Reader) (*Machine, error) {
+// LoadExport returns a new machine with the state that Save wrote to file. It fails like Restore. The error also wraps
+// mvcc.ErrDamaged if more data follows, which could be a newer export that was appended by mistake.
+func LoadExport(config Config, file io.Reader) (*Machine, error) {
 	m := New(config)
 	if err := m.Restore(file); err != nil {
 		return nil, err

@@ -279,6 +279,7 @@ func (s *Scenario) GoalsAt(w *raftsim.World) []GoalResult {
 
 // Offer is a suggested action that leads to a goal. The lab lists it in a task's last hint.
 type Offer struct {
+	// Text is the label in the scenario.
 	Text string
 	// Action is the suggested fault or request. ActionText is the same in scenario syntax, such as `crash S2`.
 	Action     action.Action
@@ -288,7 +289,7 @@ type Offer struct {
 // maxOffers is the maximum number of suggested actions (`offer` lines) per goal.
 const maxOffers = 20
 
-// parseOfferStatement reads the rest of `offer TEXT ACTION`, a button that helps to reach the preceding `goal`.
+// parseOfferStatement reads the rest of `offer TEXT ACTION`, which helps to reach the preceding `goal`.
 func parseOfferStatement(r *parser) (string, error) {
 	text, err := r.NonEmpty("a button label in quotes")
 	if err != nil {

@@ -14,8 +14,7 @@ type Salvage struct {
 	// TermVote and Last are the term, vote and last log position in the newest readable record.
 	TermVote raft.TermVote
 	Last     raft.Position
-	// Writer appends after the highest known record number, and skips one, so that the damaged log never counts as
-	// complete up to its first record. That record must be a checkpoint (raft.Base).
+	// Writer appends after the highest known record number. Its first record must be a checkpoint (raft.Base).
 	Writer Writer
 }
 
@@ -53,6 +52,8 @@ func ReadDamaged(segments [][]byte, lastUsedNumber uint64) (Salvage, error) {
 		s.add(entries)
 	}
 
+	// Before the server writes a checkpoint, it notes that the log must reach the preceding record. If that one doesn't
+	// exist, the log stays damaged until the checkpoint is durable.
 	s.Writer.number++
 	return s, nil
 }

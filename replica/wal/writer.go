@@ -8,7 +8,7 @@ import (
 
 // Encoded is a serialized WAL record. Data is immutable and can be kept.
 type Encoded struct {
-	// Number is the record's sequence number. There are no gaps.
+	// Number is the record's sequence number. Only a repair leaves a gap.
 	Number uint64
 	Data   []byte
 	// Base is set for a checkpoint record, which starts a new segment. Once it is durable, older segments are

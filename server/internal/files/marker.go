@@ -18,7 +18,7 @@ var ErrChecksum = errors.New("wrong checksum")
 // It is written before anything else in a directory, and before each new volume. So a marker that is missing or older
 // than the newest volume is itself evidence of damage.
 type Marker struct {
-	// Record is the number of a record that was synced. Later ones may have been synced too.
+	// Record is the number of a record that the log must reach. Later ones may have been synced too.
 	Record uint64 `json:"record"`
 	// Volume is the number of the newest volume that may exist. It is 0 in directories from before this field.
 	Volume uint64 `json:"volume,omitempty"`

@@ -109,7 +109,7 @@ func (o *restoreOptions) loadExport(file string) (*machine.Machine, error) {
 		return nil, cmp.Or(err, etcddb.ErrNotSnapshot)
 	}
 
-	state, err := machine.Load(machine.DefaultConfig(0), bytes.NewReader(data))
+	state, err := machine.LoadExport(machine.DefaultConfig(0), bytes.NewReader(data))
 	if err == nil && o.DropAuth {
 		_, err = state.Apply(0, kv.AuthRequest{Action: kv.AuthDisable})
 	}
