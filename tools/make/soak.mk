@@ -50,7 +50,7 @@ soak-npm: npm ## The npm package under 100 kills, in Firefox (FIREFOX: its path)
 	$(WITH_BROWSER) RUNS=$(call runs,100) $(PACKAGE) test:browser -- kills
 	$(WITH_BROWSER) $(PACKAGE) test -- test/tools/
 	@$(NEED) "testing the npm package in Firefox" "$(FIREFOX)" firefox-esr
-	FIREFOX="$$(command -v "$(FIREFOX)")" RUNS=$(call runs,20) $(PACKAGE) test:browser
+	FIREFOX="$$(command -v "$(FIREFOX)")" RUNS=$(call runs,20) $(PACKAGE) test:browser -- test/browser
 
 soak-kubernetes: kubernetes-programs ## A real kube-apiserver on castaway serve and on castaway cluster.
 	cd tools/compat/kubernetes && $(SOAK_TEST) -v $(ARGS)
