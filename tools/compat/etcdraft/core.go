@@ -52,8 +52,8 @@ type Core struct {
 	reads []raft.RequestID
 	// readLeader identifies the leader, and its term, to which the pending ReadIndex requests were sent.
 	readLeader leadership
-	// deferredReads lists the reads that wait until this leader has committed an entry in its term.
-	deferredReads []raft.RequestID
+	// deferredReads lists the MsgReadIndex messages that wait until this leader has committed an entry in its term.
+	deferredReads []*pb.Message
 
 	// forwarded holds the IDs of the proposals that followers have forwarded, to detect duplicates.
 	forwarded map[raft.RequestID]bool
@@ -187,17 +187,19 @@ func (c *Core) read(request raft.RequestID) {
 		c.refuse(request, raft.NoLeader)
 	case c.Role() != raft.Leader && !c.config.Options.Forward:
 		c.refuse(request, raft.NotLeader)
-	case c.mustDeferReads():
-		c.deferredReads = append(c.deferredReads, request)
 	default:
-		c.requestReadIndex(request)
+		c.reads = append(c.reads, request)
+		c.requestReadIndex(toEtcd(c.config.ID, c.config.ID, &raft.ReadIndex{Request: request}))
 	}
 }
 
-// requestReadIndex calls RawNode.ReadIndex for request, and tracks the read as pending.
-func (c *Core) requestReadIndex(request raft.RequestID) {
-	c.reads = append(c.reads, request)
-	c.node.ReadIndex(encodeRequest(request))
+// requestReadIndex passes the MsgReadIndex of this member or of a follower to RawNode, as soon as that is safe.
+func (c *Core) requestReadIndex(m *pb.Message) {
+	if c.mustDeferReads() {
+		c.deferredReads = append(c.deferredReads, m)
+		return
+	}
+	c.stepNode(m)
 }
 
 // mustDeferReads reports whether this member is a leader that has not yet committed an entry in its term, and so may
@@ -209,12 +211,12 @@ func (c *Core) mustDeferReads() bool {
 // submitDeferredReads requests a read index for the reads that arrived before this leader had committed an entry in
 // its term. It does nothing until such an entry is committed.
 func (c *Core) submitDeferredReads() {
-	if len(c.deferredReads) == 0 || c.mustDeferReads() {
+	if len(c.deferredReads) == 0 || c.Role() != raft.Leader || c.mustDeferReads() {
 		return
 	}
 
-	for _, request := range c.deferredReads {
-		c.requestReadIndex(request)
+	for _, m := range c.deferredReads {
+		c.stepNode(m)
 	}
 	c.deferredReads = nil
 }
@@ -253,11 +255,8 @@ func (c *Core) receive(senderID raft.ID, m raft.Message) {
 	case *raft.AppendEntriesReply:
 		c.recordFollowerApplied(senderID, m)
 	case *raft.ReadIndex:
-		// Drop a forwarded read while this leader may not know the commit index.
-		if c.mustDeferReads() {
-			c.out.Ignored = raft.Stale
-			return
-		}
+		c.requestReadIndex(toEtcd(senderID, c.config.ID, m))
+		return
 	}
 	c.stepNode(toEtcd(senderID, c.config.ID, m))
 }

@@ -119,7 +119,7 @@ func (c *Core) abortReads() {
 	c.readLeader = now
 	// The followers' reports also count only for one leader and term.
 	clear(c.followersApplied)
-	for _, request := range slices.Concat(c.reads, c.deferredReads) {
+	for _, request := range c.reads {
 		c.refuse(request, raft.LeaderChanged)
 	}
 	c.reads, c.deferredReads = nil, nil

@@ -45,3 +45,21 @@ func expectViolation(t *testing.T, c fuzz.Case, core *generate.Core, want string
 		t.Errorf("%+v, %v", got, err)
 	}
 }
+
+// A new leader defers the reads that followers forward, like its own, because nobody would send them again. Here, S2
+// syncs the leader's first entry and forwards a read before a majority has that entry.
+func TestForwardedReadBeforeCommit(t *testing.T) {
+	c, err := fuzz.Parse(`castaway 1
+members 5
+seed 1
+rules paper forward noop
+disk sync 1ms..20ms
+at 10ms timeout S1
+at 35ms client you@S2 get x
+run 5s
+`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	expectViolation(t, c, Options{}.Core(), "")
+}
