@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"runtime"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
@@ -117,6 +118,10 @@ func (n *Node) liveGrowth() int64 {
 	growth := store.Size() - n.snapshot.storeSize
 	if growth <= 0 {
 		return growth
+	}
+	// In WebAssembly, a replay takes about twice the time and memory of loading a snapshot.
+	if runtime.GOARCH == "wasm" {
+		return 0
 	}
 	// On a small disk, a snapshot that doesn't fit is what raises the alarm NoSpace while there is room to recover.
 	if n.freeBytes.Load() < 2*store.Size()+minFreeToGrow {
