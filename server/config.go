@@ -45,8 +45,8 @@ type Config struct {
 	snapshotBytes int64
 	// syncMarkerDelay lets tests override how soon after a write the WAL's synced position is saved to synced.json.
 	syncMarkerDelay time.Duration
-	// singleThreaded enables addLaterRecords. It is set in WebAssembly, and by tests.
-	singleThreaded bool
+	// wasm is set in WebAssembly, and by tests of what differs there: see addLaterRecords and liveGrowth.
+	wasm bool
 	// open lets tests replace the function that opens the data directory.
 	open func(dir string) (storage, error)
 }
@@ -59,7 +59,7 @@ func (c Config) withDefaults() Config {
 	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
 	c.snapshotBytes = cmp.Or(c.snapshotBytes, minSnapshotLogBytes)
 	c.syncMarkerDelay = cmp.Or(c.syncMarkerDelay, syncMarkerDelay)
-	c.singleThreaded = c.singleThreaded || runtime.GOARCH == "wasm"
+	c.wasm = c.wasm || runtime.GOARCH == "wasm"
 	return c
 }
 

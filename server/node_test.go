@@ -250,6 +250,23 @@ func TestSnapshotsOnlyIfTheyFreeSpace(t *testing.T) {
 	}
 }
 
+// In WebAssembly, even large values load faster from a snapshot than from the log.
+func TestSnapshotsOfGrowthInWasm(t *testing.T) {
+	const valueBytes = 100_000
+	for _, wasm := range []bool{false, true} {
+		c := Config{Dir: t.TempDir(), snapshotBytes: 2 * valueBytes, wasm: wasm}
+		n := open(t, c)
+		for i := range 5 {
+			put(t, n, fmt.Sprint(i), strings.Repeat("v", valueBytes))
+			awaitIdle(t, n)
+		}
+
+		if size := bytesIn(filepath.Join(c.Dir, "snapshot")); (size > valueBytes) != wasm {
+			t.Errorf("wasm: %t: %d bytes of snapshots", wasm, size)
+		}
+	}
+}
+
 // Small values load faster from a snapshot than from the log, even if they came in large transactions.
 func TestSnapshotsOfSmallValues(t *testing.T) {
 	n := open(t, Config{snapshotBytes: 10_000})

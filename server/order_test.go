@@ -90,10 +90,10 @@ func (s *countingStorage) Mark(uint64) error { return s.Sync() }
 
 // With one thread, writes that arrive before a job has begun join it. Each is still written exactly once.
 func TestLaterRecordsShareASync(t *testing.T) {
-	for singleThreaded, want := range map[bool][]int{false: {1, 2}, true: {3}} {
+	for wasm, want := range map[bool][]int{false: {1, 2}, true: {3}} {
 		synctest.Test(t, func(t *testing.T) {
 			disk := &countingStorage{gatedStorage: gatedStorage{syncGate: make(chan struct{}, 1)}}
-			n := open(t, Config{singleThreaded: singleThreaded, open: func(string) (storage, error) { return disk, nil }})
+			n := open(t, Config{wasm: wasm, open: func(string) (storage, error) { return disk, nil }})
 			synctest.Wait()
 			disk.counts = nil
 			disk.syncGate <- struct{}{}
@@ -112,7 +112,7 @@ func TestLaterRecordsShareASync(t *testing.T) {
 			clients.Wait()
 			synctest.Wait()
 			if !slices.Equal(disk.counts, want) {
-				t.Errorf("single-threaded: %t: the appends have %v writes, want %v", singleThreaded, disk.counts, want)
+				t.Errorf("wasm: %t: the appends have %v writes, want %v", wasm, disk.counts, want)
 			}
 		})
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"runtime"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
@@ -120,7 +119,7 @@ func (n *Node) liveGrowth() int64 {
 		return growth
 	}
 	// In WebAssembly, a replay takes about twice the time and memory of loading a snapshot.
-	if runtime.GOARCH == "wasm" {
+	if n.config.wasm {
 		return 0
 	}
 	// On a small disk, a snapshot that doesn't fit is what raises the alarm NoSpace while there is room to recover.

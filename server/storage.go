@@ -152,7 +152,7 @@ func (n *Node) runStorage() {
 // addLaterRecords lets the requests that have arrived together share one sync in WebAssembly. With only one thread, the
 // first of them starts the job before the others have run. The job that the replica requests for them is then empty.
 func (n *Node) addLaterRecords(j *storageJob) {
-	if !n.config.singleThreaded || len(j.records) == 0 {
+	if !n.config.wasm || len(j.records) == 0 {
 		return
 	}
 
