@@ -48,7 +48,7 @@ type Core struct {
 
 	// followersApplied holds the applied indexes that followers have reported in this term.
 	followersApplied map[raft.ID]raft.Index
-	// reads lists the pending ReadIndex requests.
+	// reads lists this member's pending ReadIndex requests, including deferred ones.
 	reads []raft.RequestID
 	// readLeader identifies the leader, and its term, to which the pending ReadIndex requests were sent.
 	readLeader leadership
@@ -202,14 +202,16 @@ func (c *Core) requestReadIndex(m *pb.Message) {
 	c.stepNode(m)
 }
 
-// mustDeferReads reports whether this member is a leader that has not yet committed an entry in its term, and so may
-// not know the commit index (§8). etcd's Raft checks that itself, except for a single voter.
+// mustDeferReads reports whether this member leads as the only voter and has not yet committed an entry in its term,
+// and so may not know the commit index (§8). With more voters, etcd's Raft checks that itself.
 func (c *Core) mustDeferReads() bool {
-	return c.Role() == raft.Leader && c.position(c.commit).Term != c.Term() && !c.options.ReadBeforeCommit
+	members := c.Members()
+	leadsAlone := c.Role() == raft.Leader && len(members.Voters) == 1 && len(members.Outgoing) == 0
+	return leadsAlone && c.position(c.commit).Term != c.Term() && !c.options.ReadBeforeCommit
 }
 
 // submitDeferredReads requests a read index for the reads that arrived before this leader had committed an entry in
-// its term. It does nothing until such an entry is committed.
+// its term. It does nothing until such an entry is committed. A deposed leader leaves them to abortReads.
 func (c *Core) submitDeferredReads() {
 	if len(c.deferredReads) == 0 || c.Role() != raft.Leader || c.mustDeferReads() {
 		return

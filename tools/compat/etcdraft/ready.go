@@ -109,7 +109,8 @@ func (c *Core) releaseReads(readStates []etcd.ReadState) {
 	}
 }
 
-// abortReads rejects all pending ReadIndex requests if the term or the leader has changed since the last call.
+// abortReads rejects all pending ReadIndex requests if the term or the leader has changed since the last call. It
+// drops the deferred ones of other members, which reject them when they notice the same change.
 func (c *Core) abortReads() {
 	now := leadership{c.Term(), c.Leader()}
 	if c.readLeader == now {

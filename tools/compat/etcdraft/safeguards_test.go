@@ -2,10 +2,13 @@ package etcdraft
 
 import (
 	"os"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/fuzz/generate"
+	"github.com/castaway-kv/castaway/raft"
 )
 
 // Each scenario violates a property if one of the adapter's safeguards is disabled, and none otherwise or with our
@@ -46,20 +49,40 @@ func expectViolation(t *testing.T, c fuzz.Case, core *generate.Core, want string
 	}
 }
 
-// A new leader defers the reads that followers forward, like its own, because nobody would send them again. Here, S2
-// syncs the leader's first entry and forwards a read before a majority has that entry.
+// A new single voter defers the reads that learners forward, like its own, because nobody would send them again.
 func TestForwardedReadBeforeCommit(t *testing.T) {
-	c, err := fuzz.Parse(`castaway 1
-members 5
-seed 1
-rules paper forward noop
-disk sync 1ms..20ms
-at 10ms timeout S1
-at 35ms client you@S2 get x
-run 5s
-`)
+	members := raft.Configuration{Voters: []raft.ID{1}, Learners: []raft.ID{2}}
+	config := raft.DefaultConfig(1)
+	config.ElectionTimeout = func(raft.ID, raft.Term, int) time.Duration { return config.MinElectionTimeout }
+	core, err := Options{}.Restore(config, raft.Base{Snapshot: raft.Snapshot{Members: members}}, nil, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	expectViolation(t, c, Options{}.Core(), "")
+
+	var lastWrite raft.Written
+	var readIndexes []raft.Index
+	step := func(in raft.Input) {
+		out := core.Step(0, in)
+		for _, w := range out.Writes {
+			lastWrite.Number = w.Number
+		}
+		for _, s := range out.Sends {
+			if reply, ok := s.Message.(*raft.ReadIndexReply); ok {
+				readIndexes = append(readIndexes, reply.Index)
+			}
+		}
+	}
+
+	step(raft.Campaign{})
+	step(lastWrite) // the vote
+	if core.Role() != raft.Leader || core.Commit() != 0 {
+		t.Fatalf("a %v with commit index %d, want a leader with 0", core.Role(), core.Commit())
+	}
+
+	request := raft.RequestID{Member: 2, Incarnation: 1, Sequence: 1}
+	step(raft.Receive{From: 2, Message: &raft.ReadIndex{Term: core.Term(), Request: request}})
+	step(lastWrite) // the first entry
+	if !slices.Equal(readIndexes, []raft.Index{1}) {
+		t.Errorf("the learner got the read indexes %v, want [1]", readIndexes)
+	}
 }
