@@ -3,6 +3,7 @@ package raftplay
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 	"unicode"
 
@@ -165,8 +166,9 @@ func formatEntries(entries []raft.Entry) string {
 	if first == last {
 		return fmt.Sprintf("#%d %s", first.Index, formatEntry(first))
 	}
-	if len(entries) == 2 {
-		return fmt.Sprintf("#%d %s + %s", first.Index, formatEntry(first), formatEntry(last))
+	// "y = 2 + y = 3" would read as a sum.
+	if both := formatEntry(first) + " + " + formatEntry(last); len(entries) == 2 && !strings.Contains(both, "=") {
+		return fmt.Sprintf("#%d %s", first.Index, both)
 	}
 	return fmt.Sprintf("#%d to #%d", first.Index, last.Index)
 }
