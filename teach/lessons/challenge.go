@@ -59,6 +59,9 @@ func buildChallenge(b *bugs.Bug) (*scenario.Scenario, error) {
 	goal := "One rule of this cluster is wrong. Make it violate " + b.Violates + "."
 	setup += fmt.Sprintf("run 60s\ngoal %s is violated %s\nhint %s\n",
 		kv.Quote(goal), b.Violates, kv.Quote(b.Violates+" means: "+check.Meaning(b.Violates)))
+	if example.Config().Benign {
+		setup += "hint 'Tied elections are not the bug: timeouts are not random here. Make a member time out.'\n"
+	}
 
 	task, err := scenario.Parse(setup)
 	if err != nil {

@@ -36,6 +36,7 @@ test("a homework link shows its task, and the link of a run that is done gets fu
   const panel = page.getByRole("region", { name: "Task" });
   const reached = panel.getByRole("img", { name: "Done:" });
   await expect(panel).toContainText("Crash S4.");
+  await expect(page.locator(".first-steps"), "the console sets no other task").toHaveCount(0);
   await expect(reached).toHaveCount(0);
   await panel.getByText("Hint").click();
   await expect(panel.getByText("Click on it.")).toBeVisible();
