@@ -26,6 +26,7 @@ func snapshots(t testing.TB) (all [][]byte) {
 	for _, r := range []kv.Request{
 		kv.LeaseGrantRequest{ID: -1, TTL: 60},
 		kv.LeaseGrantRequest{ID: 7, TTL: 5},
+		kv.LeaseCheckpointRequest{ID: 7, Time: 1e18},
 		kv.PutRequest{Key: "a", Value: "1", Lease: 7},
 		kv.PutRequest{Key: "a", Value: "2", Lease: -1},
 		kv.PutRequest{Key: "b", Value: "\x00", Lease: 7},
