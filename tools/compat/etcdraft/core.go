@@ -206,7 +206,7 @@ func (c *Core) requestReadIndex(m *pb.Message) {
 // and so may not know the commit index (§8). With more voters, etcd's Raft checks that itself.
 func (c *Core) mustDeferReads() bool {
 	members := c.Members()
-	leadsAlone := c.Role() == raft.Leader && len(members.Voters) == 1 && len(members.Outgoing) == 0
+	leadsAlone := c.Role() == raft.Leader && len(members.Voters) == 1 && !members.Joint()
 	return leadsAlone && c.position(c.commit).Term != c.Term() && !c.options.ReadBeforeCommit
 }
 

@@ -86,3 +86,21 @@ func TestForwardedReadBeforeCommit(t *testing.T) {
 		t.Errorf("the learner got the read indexes %v, want [1]", readIndexes)
 	}
 }
+
+// With more voters, the adapter must pass a forwarded read on to etcd's Raft, which defers it. Here, S2
+// syncs the leader's first entry and forwards a read before a majority has that entry.
+func TestForwardedReadWithFiveVoters(t *testing.T) {
+	c, err := fuzz.Parse(`castaway 1
+members 5
+seed 1
+rules paper forward noop
+disk sync 1ms..20ms
+at 10ms timeout S1
+at 35ms client you@S2 get x
+run 5s
+`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	expectViolation(t, c, Options{}.Core(), "")
+}
