@@ -44,6 +44,8 @@ func (n *Node) Apply(index int, command any) {
 	e := n.newEvent(trace.Applied, trace.Entry{Index: index, Command: text})
 	c.post(n.id, func() { c.entryApplied(e, hash) })
 	if s, ok := raft.(Snapshotter); ok && snapshotDue {
+		// From the event loop, this would come after the changes that Snapshot makes.
+		c.recorder.add(&trace.Event{At: c.now(), Kind: trace.SnapshotTaken, Member: n.id, Entry: e.Entry})
 		c.post(n.id, func() { c.snapshotTaken(n, index) })
 		s.Snapshot(index, encodeSnapshot(index, hash))
 	}
@@ -64,6 +66,7 @@ func (n *Node) ApplySnapshot(index int, snapshot []byte) {
 	}
 
 	e := n.newEvent(trace.SnapshotApplied, trace.Entry{Index: index})
+	e.SnapshotIndex = contained
 	c.post(n.id, func() {
 		want, isKnown := c.appliedHashes[contained]
 		switch {
@@ -127,12 +130,11 @@ func (c *cluster) entryApplied(e *trace.Event, hash uint64) {
 	c.trackRecovery(e.Member, e.Entry.Index, e.Entry.Command)
 }
 
-// snapshotTaken records that node n has taken a snapshot of the log up to index.
+// snapshotTaken notes that node n has taken a snapshot of the log up to index.
 func (c *cluster) snapshotTaken(n *Node, index int) {
 	m := c.members[n.id]
 	m.maxSnapshotIndex = max(m.maxSnapshotIndex, index)
 	c.countSnapshot(m)
-	c.record(&trace.Event{Kind: trace.SnapshotTaken, Member: n.id, Entry: &trace.Entry{Index: index}})
 }
 
 // snapshotApplied notes that n has installed a snapshot that ends at index.

@@ -23,7 +23,7 @@ type recorder struct {
 	stream       func(workerRecord)
 	streamEvents bool
 
-	// mu guards events, to which inspectors add in the members' goroutines.
+	// mu guards events, to which the members' goroutines add what is neither hashed nor checked.
 	mu     sync.Mutex
 	events []*trace.Event
 }
@@ -115,9 +115,13 @@ func (c *cluster) proposalAccepted(node *Node, entry *trace.Entry, code []string
 
 // buildTrace returns the trace of the finished run.
 func (c *cluster) buildTrace() *trace.Run {
+	c.recorder.mu.Lock() // the members have not been stopped yet
+	events := c.recorder.events
+	c.recorder.mu.Unlock()
+
 	run := &trace.Run{
 		Seed: c.seed, Members: len(c.members), Length: c.now(), Faults: c.recorder.faults, Finding: c.recorder.finding,
-		Hash: fmt.Sprintf("%012x", c.recorder.hash.Sum()&(1<<48-1)), Events: c.recorder.events,
+		Hash: fmt.Sprintf("%012x", c.recorder.hash.Sum()&(1<<48-1)), Events: events,
 	}
 	if run.Finding == nil {
 		return run

@@ -29,7 +29,6 @@ soak-go: ## The simulator, etcdtest and rafttest with thousands of seeds, the fu
 	done
 	$(SOAK_TEST) ./rafttest/internal/rafts -run '^TestRaft$$' $(SEEDS)=$(call runs,2000)
 	$(SOAK_TEST) ./rafttest/internal/rafts/practical -run '^TestVariants$$' $(SEEDS)=$(call runs,200)
-	$(SOAK_TEST) ./rafttest/internal/rafts -run '^TestMistakes$$' -castaway.shrink=1m
 	tools/scripts/fuzz $(or $(FUZZTIME),10s)
 	@$(NEED) "the race detector" gcc gcc libc6-dev
 	$(SOAK_TEST) -race $(filter-out ./etcdtest,$(CONCURRENT))

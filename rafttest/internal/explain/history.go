@@ -118,6 +118,9 @@ func history(run *trace.Run) []*trace.Event {
 			if e.Kind == trace.Started {
 				h.addRestart(e.Member, e.Number)
 			}
+			if e.Entry != nil && (e.Kind == trace.Started || e.Kind == trace.SnapshotApplied) {
+				h.addSnapshotOrigin(cmp.Or(e.SnapshotIndex, e.Entry.Index), e.Number)
+			}
 		}
 		for _, concerns := range []func(trace.Change) bool{s.isInLog, s.isCrossed} {
 			h.addLast(4, f.Last().Number, func(e *trace.Event) bool {
@@ -199,6 +202,19 @@ func (h selection) addSnapshot(member, n int) {
 	}
 }
 
+// addSnapshotOrigin adds, within the first n events, where snapshots of an index were taken, and what the members did
+// with them. Their bytes are equal, so any of them may be the one that was applied.
+func (h selection) addSnapshotOrigin(index, n int) {
+	for i, taken := range h.all[:n] {
+		if taken.Kind != trace.SnapshotTaken || taken.Entry.Index != index {
+			continue
+		}
+
+		h.isSelected[taken] = true
+		h.addFirst(h.all[i+1:n], func(e *trace.Event) bool { return e.Member == taken.Member && touchesLog(e) })
+	}
+}
+
 // addRestart adds, for a start that is the n-th event, the crash before it, a pause that the crash has cut short, and
 // the variables with which the member begins.
 func (h selection) addRestart(member, n int) {
@@ -210,14 +226,18 @@ func (h selection) addRestart(member, n int) {
 		}
 	}
 
-	isReading := func(e *trace.Event) bool { return e.Member == member && e.Kind == trace.Changed }
-	if i := slices.IndexFunc(h.all[n:], isReading); i >= 0 {
-		h.isSelected[h.all[n+i]] = true
-	}
+	h.addFirst(h.all[n:], func(e *trace.Event) bool { return e.Member == member && e.Kind == trace.Changed })
 }
 
 func movesBack(c trace.Change) bool {
 	return movesIndex(c, func(from, to int) bool { return 0 < to && to < from })
+}
+
+// addFirst adds the first match among events.
+func (h selection) addFirst(events []*trace.Event, matches func(*trace.Event) bool) {
+	if i := slices.IndexFunc(events, matches); i >= 0 {
+		h.isSelected[events[i]] = true
+	}
 }
 
 // addLast adds the last matches, up to a limit, within the first n events, and their inputs.

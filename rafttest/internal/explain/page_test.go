@@ -60,3 +60,24 @@ func TestHistoryOfEntry(t *testing.T) {
 		t.Errorf("got %d events, or not the first two", len(got))
 	}
 }
+
+// A snapshot is followed back to the member that has taken it, even if another one uses it much later.
+func TestHistoryOfSnapshot(t *testing.T) {
+	compaction := []trace.Change{{Name: "terms(log)", Commands: []string{"a"}}}
+	run := &trace.Run{Members: 2, Events: []*trace.Event{
+		{Kind: trace.SnapshotTaken, Entry: &trace.Entry{Index: 4}},
+		{Kind: trace.Changed, Changes: compaction},
+		{Kind: trace.SnapshotTaken, Entry: &trace.Entry{Index: 5}},
+		{Kind: trace.Changed, Changes: compaction},
+	}}
+
+	for _, use := range []*trace.Event{
+		{Number: 4, Member: 1, Kind: trace.SnapshotApplied, Entry: &trace.Entry{Index: 5}, SnapshotIndex: 4},
+		{Number: 4, Member: 1, Kind: trace.Started, Entry: &trace.Entry{Index: 4}},
+	} {
+		run.Finding = trace.NewFinding(trace.StateMachineSafety, use)
+		if got := history(run); !slices.Equal(got, run.Events[:2]) {
+			t.Errorf("%v: got %v, want the first two events", use, got)
+		}
+	}
+}

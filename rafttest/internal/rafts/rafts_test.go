@@ -16,7 +16,6 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/internal/goruntime"
-	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/rafttest"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/labrpc"
@@ -224,12 +223,12 @@ func TestMistakes(t *testing.T) {
 					goruntime.SkipIfUnknown(t)
 				}
 				flags := []string{"-test.run=^TestRaft$/^" + style.name + "$", "-mistake=" + string(known.Mistake)}
-				shrinks := gotest.IsSet("castaway.shrink") || (isSample && depth.Complete())
-				if !shrinks {
-					flags = append(flags, "-castaway.shrink=0") // it takes far longer than the search
+				shrink := "-castaway.shrink=0" // it takes far longer than the search
+				if depth.Complete() {
+					shrink = "-castaway.shrink=1h" // to the end, so that the report is the same on a slow machine
 				}
 
-				output, err := exec.Command(os.Args[0], flags...).CombinedOutput()
+				output, err := exec.Command(os.Args[0], append(flags, shrink)...).CombinedOutput()
 				if err == nil {
 					t.Fatal("the mistake is not found")
 				}
@@ -240,6 +239,7 @@ func TestMistakes(t *testing.T) {
 					t.Errorf("the pause is not named:\n%s", output)
 				}
 
+				flags = append(flags, "-castaway.shrink=0")
 				flags = append(flags, strings.Fields(repeatFlags.FindString(string(output)))...)
 				if again, err := exec.Command(os.Args[0], flags...).CombinedOutput(); err == nil {
 					t.Errorf("the command in the report does not repeat it:\n%s\n%s", output, again)

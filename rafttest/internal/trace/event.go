@@ -25,6 +25,8 @@ type Event struct {
 	IsUnsaved bool `json:",omitempty"`
 	// Entry has the values of a call such as Apply. For a message in a finding, it is the entry that matters.
 	Entry *Entry `json:",omitempty"`
+	// SnapshotIndex is the index at which the snapshot of a SnapshotApplied was taken, according to its bytes.
+	SnapshotIndex int `json:",omitempty"`
 	// Value is the formatted content of other events, such as the message of a panic.
 	Value   string   `json:",omitempty"`
 	Changes []Change `json:",omitempty"`
