@@ -53,7 +53,9 @@ web/engine/bugs: bin/wasm/castaway.wasm $(wildcard examples/bugs/* teach/interna
 	$(Q)go run ./teach/internal/bugsgen -pages -out $@
 	@touch $@
 
-web/engine/lessons: bin/wasm/search.wasm bin/wasm/tasks.wasm $(wildcard teach/lessons/*.go teach/lessons/en/* teach/internal/*/*.go)
+# It waits for the bug pages, because two go commands at once would each compile the simulator.
+web/engine/lessons: bin/wasm/search.wasm bin/wasm/tasks.wasm $(wildcard teach/lessons/*.go teach/lessons/en/* teach/internal/*/*.go) \
+		| web/engine/bugs
 	@echo "build $@"
 	$(Q)go run ./teach/internal/lessonsgen -pages $@
 	@touch $@
