@@ -21,6 +21,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/metadata"
 
 	"github.com/castaway-kv/castaway/internal/certtest"
@@ -84,11 +85,17 @@ func TestUsersSurviveRestart(t *testing.T) {
 		login, err := s.Client().Authenticate(t.Context(), "alice", alicePassword)
 		check(t, errors.Join(err, s.Close()))
 		s = start(t, config)
+		alice.ActiveConnection().ResetConnectBackoff()
+
+		// clientv3 would retry the old token for seconds.
+		plain, err := grpc.NewClient(config.ClientURLs[0], grpc.WithTransportCredentials(insecure.NewCredentials()))
+		check(t, err)
+		t.Cleanup(func() { _ = plain.Close() })
 		old := metadata.AppendToOutgoingContext(t.Context(), "token", login.Token)
 		got := [...]error{
 			errOf(alice.Get(t.Context(), "app/k")), errOf(alice.Put(t.Context(), "other", "")),
 			errOf(s.Client().Get(t.Context(), "app/k")),
-			rpctypes.Error(errOf(pb.NewKVClient(s.Client().ActiveConnection()).Range(old, &pb.RangeRequest{Key: []byte("app/k")}))),
+			rpctypes.Error(errOf(pb.NewKVClient(plain).Range(old, &pb.RangeRequest{Key: []byte("app/k")}))),
 		}
 		if got != [...]error{nil, rpctypes.ErrPermissionDenied, rpctypes.ErrUserEmpty, rpctypes.ErrInvalidAuthToken} {
 			t.Errorf("after a restart: %v", got)
