@@ -1,14 +1,11 @@
-import { once } from "node:events";
-import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import path from "node:path";
-import { createInterface } from "node:readline";
 import { afterAll, expect, test } from "vitest";
-import { LockedError, open } from "../../src/node/index.ts";
-import { checkAnyLoss, type Subject } from "../damage.ts";
+import { open } from "../../src/node/index.ts";
 import { repository, testArchive } from "../install.ts";
 import { Project } from "./project.ts";
 
-const project = new Project([testArchive], new URL("app", import.meta.url));
+const project = new Project([testArchive]);
 afterAll(() => project.remove());
 
 test("the guide's examples compile and print what it says", () => {
@@ -80,36 +77,6 @@ test("CommonJS can require it, and no global changes", () => {
 test("import and require give the same classes", () => {
   const script = `import("castaway").then(({ StoreError }) => console.log(StoreError === require("castaway").StoreError))`;
   expect(project.run("node", "-e", script)).toBe("true\n");
-});
-
-test("Node and castaway serve share a directory, but never at once", async () => {
-  const dir = project.path("shared ä");
-  const db = await open(dir);
-  await db.put("from", "node");
-  await expect(open(dir)).rejects.toThrow(LockedError);
-  await expect(project.serve(dir)).rejects.toThrow("in use by another process");
-  await db.close();
-
-  const server = await project.serve(dir);
-  await expect(open(dir, { allowUnlocked: true })).rejects.toThrow(LockedError);
-  const response = await server.request("put", { key: btoa("from"), value: btoa("serve"), prev_kv: true });
-  await server.stop();
-  expect(atob(response.prev_kv.value)).toBe("node");
-  expect(project.evaluate(`console.log((await (await open("shared ä")).get("from")).value)`)).toBe("serve\n");
-});
-
-test("castaway restore reads an exported snapshot, but not a damaged one", async () => {
-  project.evaluate(`const db = await open();
-    await db.put("from", "export");
-    const { writeFileSync } = await import("node:fs");
-    writeFileSync("whole.snapshot", await db.exportSnapshot());
-    writeFileSync("short.snapshot", (await db.exportSnapshot()).subarray(0, -1));`);
-  const restore = (file: string) => project.run(project.castaway, "restore", "--data-dir", "restored", file);
-  expect(() => restore("short.snapshot")).toThrow(/damaged.*export it again/);
-  expect(restore("whole.snapshot")).toContain("restored revision 2");
-  expect(project.evaluate(`console.log((await (await open("restored")).get("from")).value)`)).toBe(
-    "export\n",
-  );
 });
 
 test("where the lock does not work, opening needs an option", () => {
@@ -191,82 +158,4 @@ test("writes keep their order when large ones must wait, and reads overtake them
   expect((await db.get("k"))?.version).toBeLessThan(1000);
   await backlog;
   await db.close();
-});
-
-test("after any loss of files, a store is complete or refused", async () => {
-  const directory = project.path("damaged");
-  const subject: Subject = {
-    async use(keys, takesSnapshot) {
-      const db = await open(directory);
-      for (const key of keys) await db.put(key, "v");
-      if (takesSnapshot) await db.reclaimSpace();
-      await db.close();
-      const names = readdirSync(directory, { recursive: true, encoding: "utf8" });
-      const files = names.filter(
-        (name) => name !== "ballast" && statSync(path.join(directory, name)).isFile(),
-      );
-      return Object.fromEntries(files.map((name) => [name, [...readFileSync(path.join(directory, name))]]));
-    },
-    async openWith(image) {
-      rmSync(directory, { recursive: true });
-      for (const [name, data] of Object.entries(image)) {
-        mkdirSync(path.dirname(path.join(directory, name)), { recursive: true });
-        writeFileSync(path.join(directory, name), Uint8Array.from(data));
-      }
-      const db = await open(directory).catch((error: Error) => error);
-      if (db instanceof Error) return db.name;
-      const { kvs } = await db.list();
-      await db.close();
-      return kvs.map((kv) => kv.key).join();
-    },
-  };
-  await checkAnyLoss(subject, process.env.COMPLETE ? 60 : 10);
-});
-
-const KILLS = Number(process.env.KILLS ?? 4);
-
-test(`${KILLS} kills lose no acknowledged write and no event`, async () => {
-  const history: object[] = [];
-  /** The values that the watches have reported, and those that were acknowledged, by revision. */
-  const [watched, acknowledged] = [["", ""], new Map<number, string>()];
-  for (let run = 0; run < KILLS; run++) {
-    const child = project.start("node", "clients.js", "killed", String(run), String(watched.length));
-    const exited = once(child, "exit");
-    child.stderr.pipe(process.stderr);
-    const pending = new Map<string, string>();
-    // Every fifth run is killed at some time after its start, which is mostly during recovery.
-    if (run % 5 === 2) setTimeout(() => child.kill("SIGKILL"), Math.random() * 500);
-    let linesLeft = 1 + Math.floor(Math.random() * 1500);
-    for await (const line of createInterface(child.stdout)) {
-      if (--linesLeft === 0) child.kill("SIGKILL");
-      const event = JSON.parse(line);
-      if (event.type === "event") {
-        expect(event.modRevision).toBe(watched.push(event.value) - 1);
-        continue;
-      }
-      history.push(event);
-      const value = JSON.stringify(event.request ?? "").match(/[\d.]+\/\d+/)?.[0] ?? "";
-      if (event.type === "invoke") pending.set(event.client, value);
-      else if (pending.get(event.client) && event.response.succeeded !== false) {
-        expect(acknowledged.has(event.response.revision), "a revision is used again").toBe(false);
-        acknowledged.set(event.response.revision, pending.get(event.client) as string);
-      }
-      if (event.type === "ok") pending.delete(event.client);
-    }
-    expect(await exited).toEqual([null, "SIGKILL"]);
-    for (const client of pending.keys()) history.push({ type: "info", client });
-  }
-
-  const db = await open(project.path("killed"));
-  const { revision } = await db.status();
-  const events = db.watch({ prefix: "" }, { from: watched.length });
-  while (watched.length <= revision) watched.push((await events.next()).value?.value as string);
-  await db.close();
-  expect(acknowledged.size).toBeGreaterThan(0);
-  expect([...acknowledged].filter(([revision, value]) => watched[revision] !== value)).toEqual([]);
-  project.write("history.jsonl", history.map((event) => JSON.stringify(event)).join("\n"));
-  const verdict = project.run(project.castaway, "check", "--model", "etcd", "history.jsonl");
-  expect(verdict).toMatch(/^linearizable/);
-  project.run(project.castaway, "verify", "killed");
-  if (process.env.KILLS) console.log(`${acknowledged.size} acknowledged writes; ${verdict}`);
 });

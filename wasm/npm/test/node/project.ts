@@ -20,7 +20,7 @@ export class Project {
   get castaway(): string {
     const program = this.path("castaway");
     if (!existsSync(program))
-      execFileSync("go", ["build", "-o", program, "./cmd/castaway"], { cwd: repository });
+      execFileSync("go", ["build", "-ldflags=-w", "-o", program, "./cmd/castaway"], { cwd: repository });
     return program;
   }
 
