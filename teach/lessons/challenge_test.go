@@ -22,6 +22,9 @@ func TestChallenges(t *testing.T) {
 		if text := challenge.String(); strings.Contains(text, b.Name) || strings.Contains(text, "#") {
 			t.Errorf("the challenge reveals the bug:\n%s", text)
 		}
+		if hasHint := strings.Contains(challenge.String(), "Tied elections"); hasHint != challenge.Config().Benign {
+			t.Errorf("want the hint about ties exactly if timeouts are fixed:\n%s", challenge)
+		}
 		checkUnearned(t, withLength(t, challenge))
 	}
 
