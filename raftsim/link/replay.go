@@ -44,7 +44,7 @@ func (r *Replay) Describe(engineVersion string) string {
 	case len(r.link.Marks) == 0:
 		return "the link has no hashes in the current format, so this run was not compared with the one that was shared"
 	case !r.Differs:
-		return "this is exactly the run that was shared"
+		return "the link reproduces exactly the run that was shared"
 	}
 
 	at := r.link.Marks[r.Passed].At

@@ -374,7 +374,7 @@ func TestLinks(t *testing.T) {
 
 	other := New()
 	f := mustDo(t, other, protocol.Command{Kind: protocol.CmdOpenLink, Text: "https://example.org/" + link})
-	if f.Scenario != busyScenario || f.Notice != "This is exactly the run that was shared." {
+	if f.Scenario != busyScenario || f.Notice != "The link reproduces exactly the run that was shared." {
 		t.Errorf("opened: %q, %q", f.Scenario, f.Notice)
 	}
 	if f = mustDo(t, other, protocol.Command{Kind: protocol.CmdAdvance, Time: 1}); f.Notice != "" {
