@@ -238,7 +238,12 @@ function CheckItem({ check }: { check: CheckResult }) {
         <b>{check.name}</b>
         <span class="visually-hidden"> {check.result}</span>
         {check.reason && <> {check.reason}.</>}
-        {meanings[check.name] && <span class="soft"> {meanings[check.name]}</span>}
+        {meanings[check.name] && (
+          <span class="soft">
+            {check.reason ? " The rule: " : " "}
+            {meanings[check.name]}
+          </span>
+        )}
       </span>
     </li>
   );
