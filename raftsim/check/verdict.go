@@ -58,6 +58,11 @@ func checkUntil(
 	w *raftsim.World, logicalTime int64, invariants []linearize.Property, options linearize.Options,
 ) Verdict {
 	recorded := w.Record().GuaranteeInput(logicalTime)
+	if options.ClientName == nil {
+		clients := w.Config().Clients
+		options.ClientName = func(client int) string { return clients[client].Name }
+	}
+	recorded.ClientName = options.ClientName
 	if options.Poll != nil {
 		recorded.Poll = func() { options.Poll(0) }
 	}

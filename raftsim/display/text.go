@@ -11,17 +11,11 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// Sentence capitalizes and punctuates text, and replaces each "client N" by the name of that client in w.
+// Sentence capitalizes and punctuates text. The names of the clients of w keep their case.
 func Sentence(w *raftsim.World, text string) string {
-	text = strings.TrimSpace(text)
-	clients := w.Config().Clients
-	for i := len(clients) - 1; i >= 0; i-- { // replace "client 12" before "client 1"
-		text = strings.ReplaceAll(text, fmt.Sprintf("client %d", i), clients[i].Name)
-	}
-
-	text = Clip(text)
+	text = Clip(strings.TrimSpace(text))
 	first, _, _ := strings.Cut(text, " ")
-	isClient := slices.ContainsFunc(clients, func(c raftsim.Client) bool { return c.Name == first })
+	isClient := slices.ContainsFunc(w.Config().Clients, func(c raftsim.Client) bool { return c.Name == first })
 	if r, size := utf8.DecodeRuneInString(text); size > 0 && !isClient {
 		text = string(unicode.ToUpper(r)) + text[size:]
 	}

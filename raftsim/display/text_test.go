@@ -44,7 +44,7 @@ func TestSentence(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for in, want := range map[string]string{"client 0 reads": "anna reads.", "a read by client 0.": "A read by anna."} {
+	for in, want := range map[string]string{"anna reads": "anna reads.", "it is 'client 0'.": "It is 'client 0'."} {
 		if got := Sentence(w, in); got != want {
 			t.Errorf("Sentence(%q) = %q, want %q", in, got, want)
 		}
