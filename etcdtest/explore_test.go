@@ -186,16 +186,16 @@ var schedulesSeen atomic.Int64
 
 const noVerdict = "here is no verdict"
 
-// failsEarly saves the search for further failures, which takes seconds.
-var failsEarly = []string{"-castaway.schedules=30"}
+// fewSchedules cuts short the search for further failures, which takes seconds.
+var fewSchedules = []string{"-castaway.schedules=30"}
 
 var exploredSubjects = map[string]subject{
 	"lost-update": {
-		test: addTwice(programs.AddBlindly, false), flags: failsEarly, fails: true, readsStacks: true,
+		test: addTwice(programs.AddBlindly, false), flags: fewSchedules, fails: true, readsStacks: true,
 		want: []string{"with 1 departure", "an update is lost", `1\. c2: get n → no such key \(counter.go:\d+ ← .*explore_test.go:\d+`, `\* +2\. c3: get n`},
 	},
 	"lost-update-in-one-client": {
-		test: addTwice(programs.AddBlindly, true), flags: failsEarly, fails: true, want: []string{"with 1 departure"},
+		test: addTwice(programs.AddBlindly, true), flags: fewSchedules, fails: true, want: []string{"with 1 departure"},
 	},
 	"compare-and-swap": {
 		test: addTwice(programs.Add, false),
@@ -224,13 +224,13 @@ var exploredSubjects = map[string]subject{
 	},
 	"expired-lease": {slow: true, test: lockTwice(false), fails: true, want: []string{`\*.*c1’s lease expires`}},
 	"stale-holder": {
-		test: touchLocked, flags: failsEarly, fails: true, want: []string{"the lock was lost", "is suspended", "lease expires"},
+		test: touchLocked, flags: fewSchedules, fails: true, want: []string{"the lock was lost", "is suspended", "lease expires"},
 	},
 	"watch-gap": {
-		test: awaitKey("revision"), flags: failsEarly, fails: true, readsStacks: true,
+		test: awaitKey("revision"), flags: fewSchedules, fails: true, readsStacks: true,
 		want: []string{"has not ended after 25h", `c1: watch ready \(explore_test.go:\d+\)`},
 	},
-	"compacted-watch": {test: awaitKey("retry"), flags: failsEarly, fails: true, want: []string{"has been compacted", `\*.* compacts`}},
+	"compacted-watch": {test: awaitKey("retry"), flags: fewSchedules, fails: true, want: []string{"has been compacted", `\*.* compacts`}},
 	"resumed-watch":   {test: awaitKey(""), want: []string{"All ", "compaction", "warning: a watch does not require a leader"}},
 	"lost-read": {fails: true, want: []string{"get k → missed deadline: the request is lost"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -265,7 +265,7 @@ var exploredSubjects = map[string]subject{
 			t.Error(r)
 		}
 	}},
-	"order-of-tokens": {flags: failsEarly, fails: true, want: []string{"stale, and then"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"order-of-tokens": {flags: fewSchedules, fails: true, want: []string{"stale, and then"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		a, b := cluster.Client(), cluster.Client()
 		var stale error
 		concurrently(
@@ -292,7 +292,7 @@ var exploredSubjects = map[string]subject{
 			_, _ = client.Get(ctx, "k")
 		}
 	}},
-	"expiry-during-work": {flags: failsEarly, fails: true, want: []string{"the session has ended"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"expiry-during-work": {flags: fewSchedules, fails: true, want: []string{"the session has ended"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		session := retry(func() (*concurrency.Session, error) {
 			return concurrency.NewSession(cluster.Client(), concurrency.WithTTL(10))
 		})
@@ -584,7 +584,7 @@ func TestReplay(t *testing.T) {
 		return steps, rest
 	}
 
-	steps, rest := run(failsEarly...)
+	steps, rest := run(fewSchedules...)
 	page, err := os.ReadFile(strings.Fields(rest + " none")[0])
 	if n := strings.Count(steps, "\n") - 1; err != nil || strings.Count(string(page), "<li ") != n {
 		t.Fatalf("the page does not have these %d steps (%v):%s", n, err, steps)
