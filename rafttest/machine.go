@@ -44,7 +44,7 @@ func (n *Node) Apply(index int, command any) {
 	e := n.newEvent(trace.Applied, trace.Entry{Index: index, Command: text})
 	c.post(n.id, func() { c.entryApplied(e, hash) })
 	if s, ok := raft.(Snapshotter); ok && snapshotDue {
-		// From the event loop, this would come after the changes that Snapshot makes.
+		// Recorded at once, and so even before e: the event loop would put it after the changes that Snapshot makes.
 		c.recorder.add(&trace.Event{At: c.now(), Kind: trace.SnapshotTaken, Member: n.id, Entry: e.Entry})
 		c.post(n.id, func() { c.snapshotTaken(n, index) })
 		s.Snapshot(index, encodeSnapshot(index, hash))

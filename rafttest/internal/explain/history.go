@@ -202,16 +202,20 @@ func (h selection) addSnapshot(member, n int) {
 	}
 }
 
-// addSnapshotOrigin adds, within the first n events, where snapshots of an index were taken, and what the members did
-// with them. Their bytes are equal, so any of them may be the one that was applied.
+// addSnapshotOrigin adds, within the first n events, where each member has last taken a snapshot of an index, and what
+// has next happened to its log. A snapshot does not say which of them it comes from.
 func (h selection) addSnapshotOrigin(index, n int) {
-	for i, taken := range h.all[:n] {
-		if taken.Kind != trace.SnapshotTaken || taken.Entry.Index != index {
+	seen := map[int]bool{}
+	for i, taken := range slices.Backward(h.all[:n]) {
+		if taken.Kind != trace.SnapshotTaken || taken.Entry.Index != index || seen[taken.Member] {
 			continue
 		}
+		seen[taken.Member] = true
 
 		h.isSelected[taken] = true
-		h.addFirst(h.all[i+1:n], func(e *trace.Event) bool { return e.Member == taken.Member && touchesLog(e) })
+		h.addFirst(h.all[i+1:n], func(e *trace.Event) bool {
+			return e.Member == taken.Member && (e.Kind == trace.Crashed || touchesLog(e))
+		})
 	}
 }
 

@@ -225,7 +225,7 @@ func TestMistakes(t *testing.T) {
 				flags := []string{"-test.run=^TestRaft$/^" + style.name + "$", "-mistake=" + string(known.Mistake)}
 				shrink := "-castaway.shrink=0" // it takes far longer than the search
 				if depth.Complete() {
-					shrink = "-castaway.shrink=1h" // to the end, so that the report is the same on a slow machine
+					shrink = "-castaway.shrink=20m" // to the end, so that the report is the same on a slow machine
 				}
 
 				output, err := exec.Command(os.Args[0], append(flags, shrink)...).CombinedOutput()

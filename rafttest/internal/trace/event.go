@@ -167,7 +167,7 @@ func (e *Event) formatAction() string {
 	case Applied:
 		return fmt.Sprintf("applies %q with index %d", markup.Clip(x.Command, 80), x.Index)
 	case SnapshotTaken:
-		return fmt.Sprintf("gets a snapshot of index %d from its state machine", x.Index)
+		return fmt.Sprintf("gets a snapshot of index %d from its state machine, as it applies that entry", x.Index)
 	case SnapshotApplied:
 		return fmt.Sprintf("applies %s with index %d", e.Value, x.Index)
 	default:
