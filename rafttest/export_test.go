@@ -20,8 +20,5 @@ func TraceOf(t *testing.T, start Start, seed uint64) *trace.Run {
 // Progress returns the number that the watchdog expects to change.
 var Progress = progress.Load
 
-// EncodeSnapshot returns the snapshot of a state machine.
-var EncodeSnapshot = encodeSnapshot
-
 // MaxShrinkTime limits the shrinking.
 var MaxShrinkTime = maxShrinkTime

@@ -1,8 +1,6 @@
 package rafttest
 
 import (
-	"bytes"
-	"encoding/binary"
 	"fmt"
 
 	"github.com/castaway-kv/castaway/internal/mix"
@@ -47,7 +45,7 @@ func (n *Node) Apply(index int, command any) {
 		// Recorded at once, and so even before e: the event loop would put it after the changes that Snapshot makes.
 		c.recorder.add(&trace.Event{At: c.now(), Kind: trace.SnapshotTaken, Member: n.id, Entry: e.Entry})
 		c.post(n.id, func() { c.snapshotTaken(n, index) })
-		s.Snapshot(index, encodeSnapshot(index, hash))
+		s.Snapshot(index, message.EncodeSnapshot(index, hash))
 	}
 	n.pause(faults.SlowApply)
 }
@@ -56,7 +54,7 @@ func (n *Node) Apply(index int, command any) {
 func (n *Node) ApplySnapshot(index int, snapshot []byte) {
 	c := n.cluster
 	// contained is the last index according to the snapshot itself, which must agree with the Raft's index.
-	contained, hash, ok := decodeSnapshot(snapshot)
+	contained, hash, ok := message.DecodeSnapshot(snapshot)
 	c.mu.Lock()
 	n.machine = stateMachine{hash: hash}
 	crashed := n.crashed
@@ -91,33 +89,13 @@ func (n *Node) newEvent(kind trace.Kind, entry trace.Entry) *trace.Event {
 
 // restoreSnapshot loads the saved snapshot into the state machine, and returns its last index, or nil if there is none.
 func (n *Node) restoreSnapshot() *trace.Entry {
-	index, hash, ok := decodeSnapshot(n.snapshot)
+	index, hash, ok := message.DecodeSnapshot(n.snapshot)
 	if !ok || len(n.cluster.clients) > 0 { // a key-value service has its own format
 		return nil
 	}
 
 	n.machine = stateMachine{hash: hash}
 	return &trace.Entry{Index: index}
-}
-
-// snapshotMagic tells a snapshot from other bytes. A Raft may save it in a wrapping of its own, and apply it at its
-// start.
-const snapshotMagic = "\xffsnap"
-
-// encodeSnapshot serializes a state machine: its last applied index, and the hash of all commands up to that index.
-func encodeSnapshot(index int, hash uint64) []byte {
-	return binary.AppendUvarint(binary.AppendVarint([]byte(snapshotMagic), int64(index)), hash)
-}
-
-// decodeSnapshot returns a snapshot's last index and its hash of all commands. ok is false if data is malformed.
-func decodeSnapshot(data []byte) (index int, hash mix.Hash, ok bool) {
-	data, ok = bytes.CutPrefix(data, []byte(snapshotMagic))
-	i, n := binary.Varint(data)
-	if !ok || n <= 0 {
-		return 0, 0, false
-	}
-	h, k := binary.Uvarint(data[n:])
-	return int(i), mix.Hash(h), k > 0
 }
 
 // entryApplied records that a member has applied an entry. hash covers all commands up to it.

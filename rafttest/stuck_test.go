@@ -12,6 +12,7 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/rafttest"
+	"github.com/castaway-kv/castaway/rafttest/internal/message"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/peers"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
@@ -158,7 +159,7 @@ func TestEndlessRetriesGetAVerdict(t *testing.T) {
 
 func TestSnapshotWithAnotherIndex(t *testing.T) {
 	f := rafttest.TraceOf(t, func(n *rafttest.Node) rafttest.Raft {
-		n.ApplySnapshot(4, rafttest.EncodeSnapshot(2, 0))
+		n.ApplySnapshot(4, message.EncodeSnapshot(2, 0))
 		return peers.Start("")(n)
 	}, 7).Finding
 	if f == nil || f.Property != "StateMachineSafety" || !strings.HasSuffix(f.Last().String(), "bytes of snapshot 2 with index 4") {

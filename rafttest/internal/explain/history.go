@@ -117,8 +117,9 @@ func history(run *trace.Run) []*trace.Event {
 			}
 			if e.Kind == trace.Started {
 				h.addRestart(e.Member, e.Number)
+				h.addLostSnapshot(&e)
 			}
-			if e.Entry != nil && (e.Kind == trace.Started || e.Kind == trace.SnapshotApplied) {
+			if hasSnapshot(&e) {
 				h.addSnapshotOrigin(cmp.Or(e.SnapshotIndex, e.Entry.Index), e.Number)
 			}
 		}
@@ -202,21 +203,49 @@ func (h selection) addSnapshot(member, n int) {
 	}
 }
 
-// addSnapshotOrigin adds, within the first n events, where each member has last taken a snapshot of an index, and what
-// has next happened to its log. A snapshot does not say which of them it comes from.
+// addSnapshotOrigin adds, within the first n events, where each member has last taken a snapshot of an index, and the
+// last variables that it has passed through. A snapshot does not say from which member it comes.
 func (h selection) addSnapshotOrigin(index, n int) {
 	seen := map[int]bool{}
-	for i, taken := range slices.Backward(h.all[:n]) {
-		if taken.Kind != trace.SnapshotTaken || taken.Entry.Index != index || seen[taken.Member] {
+	for i, e := range slices.Backward(h.all[:n]) {
+		if e.Kind == trace.SnapshotTaken && e.Entry.Index == index && !seen[e.Member] {
+			seen[e.Member] = true
+			h.addWithEffect(h.all[i:n])
+		}
+	}
+
+	value := message.FormatSnapshot(index)
+	storesIt := func(c trace.Change) bool { return c.Old != "" && c.New == value }
+	h.addLast(3, n, func(e *trace.Event) bool { return slices.ContainsFunc(e.Changes, storesIt) })
+}
+
+// addLostSnapshot adds the last snapshot of a member's state machine before a start, unless it loads that one again.
+func (h selection) addLostSnapshot(start *trace.Event) {
+	before := h.all[:start.Number-1]
+	for i, e := range slices.Backward(before) {
+		if e.Member != start.Member || !hasSnapshot(e) {
 			continue
 		}
-		seen[taken.Member] = true
 
-		h.isSelected[taken] = true
-		h.addFirst(h.all[i+1:n], func(e *trace.Event) bool {
-			return e.Member == taken.Member && (e.Kind == trace.Crashed || touchesLog(e))
-		})
+		if !hasSnapshot(start) || start.Entry.Index != e.Entry.Index {
+			h.addWithEffect(before[i:])
+		}
+		return
 	}
+}
+
+// hasSnapshot reports whether a state machine takes, applies or loads a snapshot in e. Its Entry then has the index.
+func hasSnapshot(e *trace.Event) bool {
+	loads := e.Kind == trace.Started && e.Entry != nil
+	return loads || e.Kind == trace.SnapshotTaken || e.Kind == trace.SnapshotApplied
+}
+
+// addWithEffect adds the first of events, and what next happens to the log of its member.
+func (h selection) addWithEffect(events []*trace.Event) {
+	h.isSelected[events[0]] = true
+	h.addFirst(events[1:], func(e *trace.Event) bool {
+		return e.Member == events[0].Member && (e.Kind == trace.Crashed || touchesLog(e))
+	})
 }
 
 // addRestart adds, for a start that is the n-th event, the crash before it, a pause that the crash has cut short, and

@@ -61,23 +61,30 @@ func TestHistoryOfEntry(t *testing.T) {
 	}
 }
 
-// A snapshot is followed back to the member that has taken it, even if another one uses it much later.
+// A snapshot is followed back through all members, and a start shows the snapshot that it has not loaded.
 func TestHistoryOfSnapshot(t *testing.T) {
 	compaction := []trace.Change{{Name: "terms(log)", Commands: []string{"a"}}}
-	run := &trace.Run{Members: 2, Events: []*trace.Event{
-		{Kind: trace.SnapshotTaken, Entry: &trace.Entry{Index: 4}},
+	four, five := &trace.Entry{Index: 4}, &trace.Entry{Index: 5}
+	events := []*trace.Event{
+		{Kind: trace.SnapshotTaken, Entry: four},
 		{Kind: trace.Changed, Changes: compaction},
-		{Kind: trace.SnapshotTaken, Entry: &trace.Entry{Index: 5}},
+		{Kind: trace.Changed, Member: 2, Changes: []trace.Change{{Old: "(snapshot 5)", New: "(snapshot 4)"}}},
+		{Kind: trace.SnapshotTaken, Entry: five},
 		{Kind: trace.Changed, Changes: compaction},
-	}}
+	}
 
-	for _, use := range []*trace.Event{
-		{Number: 4, Member: 1, Kind: trace.SnapshotApplied, Entry: &trace.Entry{Index: 5}, SnapshotIndex: 4},
-		{Number: 4, Member: 1, Kind: trace.Started, Entry: &trace.Entry{Index: 4}},
+	for _, c := range []struct {
+		last trace.Event
+		want []*trace.Event
+	}{
+		{trace.Event{Member: 1, Kind: trace.SnapshotApplied, Entry: five, SnapshotIndex: 4}, events[:3]},
+		{trace.Event{Member: 1, Kind: trace.Started, Entry: four}, events[:3]},
+		{trace.Event{Member: 0, Kind: trace.Started, Entry: four}, events},
 	} {
-		run.Finding = trace.NewFinding(trace.StateMachineSafety, use)
-		if got := history(run); !slices.Equal(got, run.Events[:2]) {
-			t.Errorf("%v: got %v, want the first two events", use, got)
+		c.last.Number = len(events) + 1
+		run := &trace.Run{Events: append(events, &c.last), Finding: trace.NewFinding(trace.ApplyOrder, &c.last)}
+		if got := history(run); !slices.Equal(got, c.want) {
+			t.Errorf("%v: got %v, want %v", &c.last, got, c.want)
 		}
 	}
 }

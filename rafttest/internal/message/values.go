@@ -39,7 +39,7 @@ func formatValue(v reflect.Value, withNames bool) string {
 		return "{" + strings.Join(parts, " ") + "}"
 	case reflect.Slice:
 		if v.Type().Elem().Kind() == reflect.Uint8 {
-			return fmt.Sprintf("(%d bytes)", v.Len())
+			return formatBytes(v.Bytes())
 		}
 		for i := 0; i < v.Len(); i++ {
 			if i == 1 && v.Len() > 3 {
@@ -52,6 +52,13 @@ func formatValue(v reflect.Value, withNames bool) string {
 	default:
 		return markup.Clip(fmt.Sprint(v), 40)
 	}
+}
+
+func formatBytes(data []byte) string {
+	if index, _, ok := DecodeSnapshot(data); ok {
+		return FormatSnapshot(index)
+	}
+	return fmt.Sprintf("(%d bytes)", len(data))
 }
 
 // Variable is a field of the Raft under test, such as "log.offset". The value of a log is the list of its terms.
