@@ -2,6 +2,7 @@ package rafttest
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
@@ -14,6 +15,8 @@ type stateMachine struct {
 	hash mix.Hash
 	// sinceSnapshot counts the entries applied after the last snapshot.
 	sinceSnapshot int
+	// replacedAt is the time of the last ApplySnapshot.
+	replacedAt time.Duration
 }
 
 // Apply passes a committed entry to the state machine. Call it in index order; the first index may be 0 or 1. Entries
@@ -32,7 +35,7 @@ func (n *Node) Apply(index int, command any) {
 	s.hash.String(text)
 	s.sinceSnapshot++
 	hash := s.hash.Sum()
-	raft := n.raft
+	raft, isJustReplaced := n.raft, s.replacedAt == c.now()
 	snapshotDue := c.snapshotEvery > 0 && s.sinceSnapshot >= c.snapshotEvery+n.id%3 // so that the snapshots differ
 	if snapshotDue {
 		s.sinceSnapshot = 0
@@ -43,7 +46,13 @@ func (n *Node) Apply(index int, command any) {
 	c.post(n.id, func() { c.entryApplied(e, hash) })
 	if s, ok := raft.(Snapshotter); ok && snapshotDue {
 		// Recorded at once, and so even before e: the event loop would put it after the changes that Snapshot makes.
-		c.recorder.add(&trace.Event{At: c.now(), Kind: trace.SnapshotTaken, Member: n.id, Entry: e.Entry})
+		// But it must not overtake an ApplySnapshot, which would then seem to go backward.
+		taken := &trace.Event{At: c.now(), Kind: trace.SnapshotTaken, Member: n.id, Entry: e.Entry}
+		if isJustReplaced {
+			c.post(n.id, func() { c.recorder.add(taken) })
+		} else {
+			c.recorder.add(taken)
+		}
 		c.post(n.id, func() { c.snapshotTaken(n, index) })
 		s.Snapshot(index, message.EncodeSnapshot(index, hash))
 	}
@@ -56,7 +65,7 @@ func (n *Node) ApplySnapshot(index int, snapshot []byte) {
 	// contained is the last index according to the snapshot itself, which must agree with the Raft's index.
 	contained, hash, ok := message.DecodeSnapshot(snapshot)
 	c.mu.Lock()
-	n.machine = stateMachine{hash: hash}
+	n.machine = stateMachine{hash: hash, replacedAt: c.now()}
 	crashed := n.crashed
 	c.mu.Unlock()
 	if crashed {

@@ -167,6 +167,23 @@ func TestSnapshotWithAnotherIndex(t *testing.T) {
 	}
 }
 
+func TestSnapshotsKeepTheirOrder(t *testing.T) {
+	const seedWithSnapshotOfEachEntry = 13
+	run := rafttest.TraceOf(t, func(n *rafttest.Node) rafttest.Raft {
+		go func() {
+			time.Sleep(50 * time.Millisecond)
+			n.ApplySnapshot(4, message.EncodeSnapshot(4, 0))
+			n.Apply(5, "never proposed")
+		}()
+		return loopRaft{peers.Start("")(n).(*peers.Raft), make(chan bool, 1)}
+	}, seedWithSnapshotOfEachEntry)
+
+	i := slices.IndexFunc(run.Events, func(e *trace.Event) bool { return e.Entry != nil })
+	if i < 0 || run.Events[i].Kind != trace.SnapshotApplied {
+		t.Errorf("got %v, want the applied snapshot before the one that is taken later", run.Events)
+	}
+}
+
 // The labs of 2026 have no method Kill, so their goroutines keep polling after the last event of a run. The watchdog
 // must see progress then, or it blames one of them for a busy loop.
 func TestPollingIsProgress(t *testing.T) {
