@@ -71,9 +71,9 @@ func runWorker(t *testing.T, start Start, task workerTask) {
 	}
 	defer func() { _ = out.Close() }()
 
-	lines := json.NewEncoder(out)
+	// The event loop, the members and the watchdog all write, so they can't share an encoder.
 	write := func(l workerRecord) {
-		if err := lines.Encode(l); err != nil {
+		if err := json.NewEncoder(out).Encode(l); err != nil {
 			t.Fatal(err)
 		}
 	}
