@@ -119,7 +119,7 @@ func history(run *trace.Run) []*trace.Event {
 				h.addRestart(e.Member, e.Number)
 				h.addLostSnapshot(&e)
 			}
-			if hasSnapshot(&e) {
+			if isSnapshotEvent(&e) {
 				h.addSnapshotOrigin(cmp.Or(e.SnapshotIndex, e.Entry.Index), e.Number)
 			}
 		}
@@ -215,7 +215,7 @@ func (h selection) addSnapshotOrigin(index, n int) {
 	}
 
 	value := message.FormatSnapshot(index)
-	storesIt := func(c trace.Change) bool { return c.Old != "" && c.New == value }
+	storesIt := func(c trace.Change) bool { return c.New == value }
 	h.addLast(3, n, func(e *trace.Event) bool { return slices.ContainsFunc(e.Changes, storesIt) })
 }
 
@@ -223,19 +223,19 @@ func (h selection) addSnapshotOrigin(index, n int) {
 func (h selection) addLostSnapshot(start *trace.Event) {
 	before := h.all[:start.Number-1]
 	for i, e := range slices.Backward(before) {
-		if e.Member != start.Member || !hasSnapshot(e) {
+		if e.Member != start.Member || !isSnapshotEvent(e) {
 			continue
 		}
 
-		if !hasSnapshot(start) || start.Entry.Index != e.Entry.Index {
+		if !isSnapshotEvent(start) || start.Entry.Index != e.Entry.Index {
 			h.addWithEffect(before[i:])
 		}
 		return
 	}
 }
 
-// hasSnapshot reports whether a state machine takes, applies or loads a snapshot in e. Its Entry then has the index.
-func hasSnapshot(e *trace.Event) bool {
+// isSnapshotEvent reports whether a state machine takes, applies or loads a snapshot in e. Its Entry has the index.
+func isSnapshotEvent(e *trace.Event) bool {
 	loads := e.Kind == trace.Started && e.Entry != nil
 	return loads || e.Kind == trace.SnapshotTaken || e.Kind == trace.SnapshotApplied
 }

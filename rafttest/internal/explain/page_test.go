@@ -80,6 +80,7 @@ func TestHistoryOfSnapshot(t *testing.T) {
 		{trace.Event{Member: 1, Kind: trace.SnapshotApplied, Entry: five, SnapshotIndex: 4}, events[:3]},
 		{trace.Event{Member: 1, Kind: trace.Started, Entry: four}, events[:3]},
 		{trace.Event{Member: 0, Kind: trace.Started, Entry: four}, events},
+		{trace.Event{Member: 0, Kind: trace.Started}, slices.Concat(events[1:2], events[3:])},
 	} {
 		c.last.Number = len(events) + 1
 		run := &trace.Run{Events: append(events, &c.last), Finding: trace.NewFinding(trace.ApplyOrder, &c.last)}
