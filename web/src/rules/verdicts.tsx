@@ -142,7 +142,8 @@ function Refutation({ answer, run }: RunProps) {
       </ol>
       {!isPaper && (
         <p class="w-property">
-          This violates <b>{property.replace(/(?<=.)[A-Z]/g, " $&")}</b>: {run.detail}. {meanings[property]}
+          This violates <b>{property.replace(/(?<=.)[A-Z]/g, " $&")}</b>: {run.detail}.
+          {meanings[property] && ` The property: ${meanings[property]}`}
         </p>
       )}
       <p class="w-buttons">
