@@ -5,7 +5,9 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/internal/admission"
 )
 
 // audience says who may call a method while authentication is enabled. Whatever the method then requests from the
@@ -33,6 +35,14 @@ func (s *service) admit(ctx context.Context, a audience) (context.Context, error
 		return ctx, state.RequireRoot(server.Caller(ctx))
 	}
 	return ctx, state.RequireUser(server.Caller(ctx))
+}
+
+// logInvalidToken logs the client of c, if an invalid token is the reason for which its call or watcher has ended. As
+// in etcd's clients, the text identifies the error: locks, elections and watchers report it without a status code.
+func (s *service) logInvalidToken(c *admission.Conn, reason string) {
+	if reason == auth.ErrInvalidToken.Error() {
+		s.log.Warn("rejected a token that is unknown, expired or revoked", "remote-addr", c.RemoteHost())
+	}
 }
 
 // guard returns m with each call passed through admit, and with a status code for each error of its handler.

@@ -56,8 +56,12 @@ func (s *Server) describe(forGateway bool) func(*grpc.ServiceDesc, string, *meth
 			StreamName: name, ServerStreams: m.stream != nil, ClientStreams: m.is(manyRequests),
 			Handler: func(_ any, stream grpc.ServerStream) error {
 				counter.started.Inc()
-				err := (&call{ServerStream: stream, server: s, method: m}).serve(forGateway)
+				c := &call{ServerStream: stream, server: s, method: m}
+				err := c.serve(forGateway)
 				counter.countHandled(err)
+				if err != nil {
+					s.service.logInvalidToken(c.conn, status.Convert(err).Message())
+				}
 				return err
 			},
 		})

@@ -10,6 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/internal/admission"
 )
 
 // Watch serves a watch stream. One goroutine receives requests while this one sends responses.
@@ -51,6 +52,7 @@ func (s *service) sendWatchResponse(stream pb.Watch_WatchServer, r watch.Respons
 	events := r.Events
 	r.Events = nil
 	if r.Reason != "" && auth.DenialByText(r.Reason) != nil {
+		s.logInvalidToken(admission.FromContext(stream.Context()), r.Reason)
 		r.Reason = wireError(auth.DenialByText(r.Reason)).Error() // etcd sends the text of the whole status
 	}
 

@@ -315,6 +315,30 @@ func TestFailedLoginsAreLogged(t *testing.T) {
 	s.expectLog(t, "user=alice remote-addr=127.0.0.1 count=1")
 }
 
+func TestInvalidTokensAreLogged(t *testing.T) {
+	s := start(t, embed.Config{Auth: cheapHashes, ClientURLs: []string{freePort}})
+	enableForAlice(t, s.Client())
+
+	for _, token := range []string{"", "guess.1"} { // a client without a token is not counted
+		for path, body := range map[string]string{
+			"kv/range": `{"key":"YQ=="}`, "lock/lock": `{"name":"YQ=="}`, "maintenance/snapshot": `{}`,
+			"auth/user/add": `{"name":"a"}`, "watch": `{"create_request":{"key":"YQ=="}}`,
+		} {
+			request, err := http.NewRequest(http.MethodPost, s.ClientURLs()[0]+"/v3/"+path, strings.NewReader(body))
+			check(t, err)
+			if token != "" {
+				request.Header.Set("Authorization", token)
+			}
+
+			response, err := http.DefaultClient.Do(request)
+			check(t, err)
+			check(t, errOf(response.Body.Read(make([]byte, 1)))) // a watch never ends
+			check(t, response.Body.Close())
+		}
+	}
+	s.expectLog(t, `revoked" remote-addr=127.0.0.1 count=1`, `revoked" remote-addr=127.0.0.1 count=4`)
+}
+
 func TestStrangersHaveFewPlaces(t *testing.T) {
 	depth.SkipIfShort(t, "it opens 2,500 streams")
 	s := start(t, embed.Config{ClientURLs: []string{freePort}, Auth: cheapHashes})
