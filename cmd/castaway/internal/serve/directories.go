@@ -35,7 +35,7 @@ func hasEtcdData(dir string) bool {
 	return errDir == nil && (err == nil || errors.Is(err, fs.ErrPermission))
 }
 
-// checkDirectories makes sure that the server does not overlook the data that etcd would serve from etcdDir. In etcd's
+// checkDirectories makes sure that the server does not overlook data in etcdDir, which etcd would use. In etcd's
 // place, it must not start empty, and so without authentication. embed rejects etcd's data in --data-dir itself.
 func (o *serveOptions) checkDirectories(etcdDir string) (warnings []string, err error) {
 	dir := o.config.Dir
@@ -55,15 +55,19 @@ func (o *serveOptions) checkDirectories(etcdDir string) (warnings []string, err 
 		warnings = []string{"--wal-dir has no effect: the log is always in " + filepath.Join(dir, "log")}
 	}
 
+	wouldStartEmpty := o.asEtcd && !hasData(dir)
 	switch {
-	case etcdDir == dir || !hasEtcdData(etcdDir):
+	case etcdDir == dir || (!hasEtcdData(etcdDir) && !hasData(etcdDir)):
 		return warnings, nil
-	case o.asEtcd && !hasData(dir):
+	case wouldStartEmpty && hasData(etcdDir):
+		return nil, fmt.Errorf("%[1]s is a data directory of castaway, and %[2]s would be empty: nothing was changed; "+
+			"to serve it, set --data-dir %[1]s; to start empty, move it away", etcdDir, dir)
+	case wouldStartEmpty:
 		return nil, fmt.Errorf("%[1]s is a data directory of etcd, and %[2]s would be empty: nothing was changed; "+
 			"to take over etcd's data, run castaway restore %[3]s --skip-hash-check --data-dir %[2]s; "+
 			"to start empty, move %[1]s away", etcdDir, dir, filepath.Join(etcdDir, "member", "snap", "db"))
 	}
-	return append(warnings, fmt.Sprintf("etcd's data in %s is not served: the data directory is %s", etcdDir, dir)), nil
+	return append(warnings, fmt.Sprintf("the data in %s is not served: the data directory is %s", etcdDir, dir)), nil
 }
 
 // isWithin reports whether path is dir or below it, going by their names.

@@ -42,6 +42,9 @@ func (o *serveOptions) resolve(table []*setting, flags []assignment, environ []s
 		}
 	}
 
+	if o.memory && o.config.Dir != "" {
+		r.warnings = append(r.warnings, "--data-dir has no effect: with --memory, nothing is read or kept")
+	}
 	if err := o.finishConfig(); err != nil {
 		return nil, err
 	}

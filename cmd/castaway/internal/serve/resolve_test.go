@@ -264,7 +264,7 @@ func TestAcceptedInput(t *testing.T) {
 		{input{flags: "--host-whitelist a --host-whitelist b"}, "--host-whitelist b", "given more than once"},
 		{input{flags: "--experimental-watch-progress-notify-interval 1ns"}, "--watch-progress-notify-interval 100ms", ""},
 		{input{flags: "--host-whitelist ,a,"}, "--host-whitelist a", ""},
-		{input{flags: "--memory --data-dir a"}, "--memory", ""},
+		{input{flags: "--memory --data-dir a"}, "--memory", "--data-dir has no effect"},
 
 		{input{environment: "ETCD_NAME= ETCDCTL_CERT=a ETCD_CLIENT_CERT_AUTH="}, "", ""},
 		{input{environment: "ETCD_VERSION=3.7.1"}, "", "ETCD_VERSION has no effect"},
@@ -308,7 +308,7 @@ func TestDataOfEtcd(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.CopyFS(".", fstest.MapFS{
 		"default.etcd/member/snap/db": {}, "a.etcd/member/snap/db": {}, "a.castaway/lock": {}, "split/wal/0.wal": {},
-		"moved.etcd/member/snap/db": {}, "moved.castaway/log/1/1": {},
+		"moved.etcd/member/snap/db": {}, "moved.castaway/log/1/1": {}, "restored.etcd/log/1/1": {},
 	}); err != nil {
 		t.Fatal(err)
 	}
@@ -323,5 +323,14 @@ func TestDataOfEtcd(t *testing.T) {
 		if _, _, err := in.resolve(t); (err != nil) != isRefused || (isRefused && !strings.Contains(err.Error(), "castaway restore")) {
 			t.Errorf("%+v: the error is %v", in, err)
 		}
+	}
+
+	// The data may also have been restored to the place that etcd uses.
+	_, _, err := input{flags: "--name restored"}.resolve(t)
+	if err == nil || !strings.Contains(err.Error(), "set --data-dir restored.etcd") {
+		t.Errorf("beside a restored directory, the error is %v", err)
+	}
+	if _, _, err := (input{flags: "--data-dir restored.etcd"}).resolve(t); err != nil {
+		t.Error(err)
 	}
 }
