@@ -57,17 +57,24 @@ func (o *serveOptions) checkDirectories(etcdDir string) (warnings []string, err 
 
 	wouldStartEmpty := o.asEtcd && !hasData(dir)
 	switch {
-	case etcdDir == dir || (!hasEtcdData(etcdDir) && !hasData(etcdDir)):
+	case isSameFile(etcdDir, dir), !hasEtcdData(etcdDir) && !hasData(etcdDir):
 		return warnings, nil
-	case wouldStartEmpty && hasData(etcdDir):
-		return nil, fmt.Errorf("%[1]s is a data directory of castaway, and %[2]s would be empty: nothing was changed; "+
-			"to serve it, set --data-dir %[1]s; to start empty, move it away", etcdDir, dir)
-	case wouldStartEmpty:
+	case wouldStartEmpty && hasEtcdData(etcdDir):
 		return nil, fmt.Errorf("%[1]s is a data directory of etcd, and %[2]s would be empty: nothing was changed; "+
 			"to take over etcd's data, run castaway restore %[3]s --skip-hash-check --data-dir %[2]s; "+
 			"to start empty, move %[1]s away", etcdDir, dir, filepath.Join(etcdDir, "member", "snap", "db"))
+	case wouldStartEmpty:
+		return nil, fmt.Errorf("%[1]s is a data directory of castaway, and %[2]s would be empty: nothing was changed; "+
+			"to serve it, set --data-dir %[1]s; to start empty, move it away", etcdDir, dir)
 	}
 	return append(warnings, fmt.Sprintf("the data in %s is not served: the data directory is %s", etcdDir, dir)), nil
+}
+
+// isSameFile reports whether a and b lead to one file that exists.
+func isSameFile(a, b string) bool {
+	infoA, errA := os.Stat(a)
+	infoB, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
 }
 
 // isWithin reports whether path is dir or below it, going by their names.

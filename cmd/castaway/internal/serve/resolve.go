@@ -43,7 +43,7 @@ func (o *serveOptions) resolve(table []*setting, flags []assignment, environ []s
 	}
 
 	if o.memory && o.config.Dir != "" {
-		r.warnings = append(r.warnings, "--data-dir has no effect: with --memory, nothing is read or kept")
+		r.warnings = append(r.warnings, "--data-dir has no effect: with --memory, it is neither read nor written")
 	}
 	if err := o.finishConfig(); err != nil {
 		return nil, err

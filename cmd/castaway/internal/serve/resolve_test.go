@@ -308,7 +308,7 @@ func TestDataOfEtcd(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.CopyFS(".", fstest.MapFS{
 		"default.etcd/member/snap/db": {}, "a.etcd/member/snap/db": {}, "a.castaway/lock": {}, "split/wal/0.wal": {},
-		"moved.etcd/member/snap/db": {}, "moved.castaway/log/1/1": {}, "restored.etcd/log/1/1": {},
+		"moved.etcd/member/snap/db": {}, "moved.castaway/log/1/1": {}, "restored.etcd/log/1/1": {}, "a.etcd/log/etcd.log": {},
 	}); err != nil {
 		t.Fatal(err)
 	}
@@ -330,7 +330,8 @@ func TestDataOfEtcd(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "set --data-dir restored.etcd") {
 		t.Errorf("beside a restored directory, the error is %v", err)
 	}
-	if _, _, err := (input{flags: "--data-dir restored.etcd"}).resolve(t); err != nil {
-		t.Error(err)
+	_, warnings, err := input{flags: "--data-dir ./restored.etcd", file: "name: restored"}.resolve(t)
+	if err != nil || len(warnings) > 0 {
+		t.Errorf("in a restored directory, got %v and the warnings %q", err, warnings)
 	}
 }
