@@ -45,8 +45,8 @@ func (n *Node) Apply(index int, command any) {
 	e := n.newEvent(trace.Applied, trace.Entry{Index: index, Command: text})
 	c.post(n.id, func() { c.entryApplied(e, hash) })
 	if s, ok := raft.(Snapshotter); ok && snapshotDue {
-		// Recorded at once, and so even before e: the event loop would put it after the changes that Snapshot makes.
-		// But it must not overtake an ApplySnapshot, which would then seem to go backward.
+		// The event loop would record this after the changes that Snapshot makes, so it is recorded at once, even
+		// before e. It waits only behind an ApplySnapshot, which would otherwise seem to go backward.
 		taken := &trace.Event{At: c.now(), Kind: trace.SnapshotTaken, Member: n.id, Entry: e.Entry}
 		if isJustReplaced {
 			c.post(n.id, func() { c.recorder.add(taken) })

@@ -167,16 +167,28 @@ func TestSnapshotWithAnotherIndex(t *testing.T) {
 	}
 }
 
+// countingRaft counts the calls of Snapshot.
+type countingRaft struct {
+	rafttest.Raft
+	snapshots *atomic.Int32
+}
+
+func (r countingRaft) Snapshot(int, []byte) { r.snapshots.Add(1) }
+
 func TestSnapshotsKeepTheirOrder(t *testing.T) {
 	const seedWithSnapshotOfEachEntry = 13
+	var snapshots atomic.Int32
 	run := rafttest.TraceOf(t, func(n *rafttest.Node) rafttest.Raft {
 		go func() {
 			time.Sleep(50 * time.Millisecond)
 			n.ApplySnapshot(4, message.EncodeSnapshot(4, 0))
 			n.Apply(5, "never proposed")
 		}()
-		return loopRaft{peers.Start("")(n).(*peers.Raft), make(chan bool, 1)}
+		return countingRaft{peers.Start("")(n), &snapshots}
 	}, seedWithSnapshotOfEachEntry)
+	if snapshots.Load() == 0 {
+		t.Fatal("no snapshot was taken: choose another seed")
+	}
 
 	i := slices.IndexFunc(run.Events, func(e *trace.Event) bool { return e.Entry != nil })
 	if i < 0 || run.Events[i].Kind != trace.SnapshotApplied {

@@ -68,7 +68,7 @@ func TestHistoryOfSnapshot(t *testing.T) {
 	events := []*trace.Event{
 		{Kind: trace.SnapshotTaken, Entry: four},
 		{Kind: trace.Changed, Changes: compaction},
-		{Kind: trace.Changed, Member: 2, Changes: []trace.Change{{Old: "(snapshot 5)", New: "(snapshot 4)"}}},
+		{Kind: trace.Changed, Member: 2, Changes: []trace.Change{{Name: "pending", New: "(snapshot 4)"}}},
 		{Kind: trace.SnapshotTaken, Entry: five},
 		{Kind: trace.Changed, Changes: compaction},
 	}
