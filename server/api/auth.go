@@ -37,9 +37,9 @@ func (s *service) admit(ctx context.Context, a audience) (context.Context, error
 	return ctx, state.RequireUser(server.Caller(ctx))
 }
 
-// logInvalidToken logs the client of c, if an invalid token is the reason for which its call or watcher has ended. As
+// logIfInvalidToken logs the client of c, if an invalid token is the reason for which its call or watcher has ended. As
 // in etcd's clients, the text identifies the error: locks, elections and watchers report it without a status code.
-func (s *service) logInvalidToken(c *admission.Conn, reason string) {
+func (s *service) logIfInvalidToken(c *admission.Conn, reason string) {
 	if reason == auth.ErrInvalidToken.Error() {
 		s.log.Warn("rejected a token that is unknown, expired or revoked", "remote-addr", c.RemoteHost())
 	}

@@ -60,7 +60,7 @@ func (s *Server) describe(forGateway bool) func(*grpc.ServiceDesc, string, *meth
 				err := c.serve(forGateway)
 				counter.countHandled(err)
 				if err != nil {
-					s.service.logInvalidToken(c.conn, status.Convert(err).Message())
+					s.service.logIfInvalidToken(c.conn, status.Convert(err).Message())
 				}
 				return err
 			},

@@ -52,7 +52,7 @@ func (s *service) sendWatchResponse(stream pb.Watch_WatchServer, r watch.Respons
 	events := r.Events
 	r.Events = nil
 	if r.Reason != "" && auth.DenialByText(r.Reason) != nil {
-		s.logInvalidToken(admission.FromContext(stream.Context()), r.Reason)
+		s.logIfInvalidToken(admission.FromContext(stream.Context()), r.Reason)
 		r.Reason = wireError(auth.DenialByText(r.Reason)).Error() // etcd sends the text of the whole status
 	}
 
