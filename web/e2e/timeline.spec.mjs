@@ -314,6 +314,7 @@ test("the verdict lists all checks, and Show me seeks to the violation", async (
   await p.playTo(4500);
   await expect(p.verdict()).toContainText("Violation");
   await page.locator("#verdict-chip").click();
+  await expect(panel.locator(".checks")).toContainText(/No verdict on .*: checking has stopped/);
   await panel.getByRole("button", { name: "Show me" }).click();
   const cause = page.getByRole("region", { name: "Cause" });
   await expect(cause).toBeVisible();

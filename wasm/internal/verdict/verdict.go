@@ -74,50 +74,61 @@ var listedGuarantees = slices.Clip(guarantee.Names())
 func listChecks(
 	w *raftsim.World, v *check.Verdict, guaranteeNames []linearize.PropertyName,
 	wasTested map[linearize.PropertyName]bool,
-) (list []protocol.Check) {
+) []protocol.Check {
+	var safety checkList
 	for _, name := range safetyProperties {
-		list = append(list, protocol.Check{Name: name, Result: protocol.ResultLinearizable})
+		safety.set(name, protocol.ResultLinearizable, "")
 	}
 	if x := w.Violation(); x != nil {
-		violated := protocol.Check{Name: x.Property, Result: protocol.ResultViolation, Reason: display.Clip(x.Detail)}
-		if i := slices.Index(safetyProperties, x.Property); i >= 0 {
-			list[i] = violated
+		safety.setViolated(x.Property, x.Detail)
+	}
+
+	var client checkList
+	if passedOrSkipped(v) || v.Store.Result == linearize.Linearizable {
+		client.set(linearizability, protocol.ResultLinearizable, "")
+	} else {
+		client.set(linearizability, protocol.ResultUndecided, v.Store.Reason)
+	}
+	for _, name := range guaranteeNames {
+		if wasTested[name] {
+			client.set(string(name), protocol.ResultLinearizable, "")
 		} else {
-			list = append(list, violated)
+			client.set(string(name), protocol.ResultUndecided, "there was nothing to check")
 		}
 	}
 
-	c := protocol.Check{Name: linearizability, Result: protocol.ResultLinearizable}
 	if v.Store.Result == linearize.Violation {
-		c.Result, c.Reason = protocol.ResultViolation, display.Clip(v.Store.Reason)
-	} else if !passedOrSkipped(v) && !clientChecksFailed(v) {
-		c.Result, c.Reason = protocol.ResultUndecided, display.Clip(v.Store.Reason)
-	}
-	list = append(list, c)
-
-	for _, name := range guaranteeNames {
-		list = append(list, guaranteeCheck(name, v, wasTested[name]))
+		client.setViolated(linearizability, v.Store.Reason)
 	}
 	for _, p := range v.Guarantees {
-		if p.Result == linearize.Violated && !slices.Contains(guaranteeNames, p.Name) {
-			list = append(list, guaranteeCheck(p.Name, v, true))
+		if p.Result == linearize.Violated {
+			client.setViolated(string(p.Name), p.Reason)
 		}
 	}
-	return list
+	return append(safety, client...)
 }
 
-// guaranteeCheck returns v's result for the named guarantee, for display. If wasTested is false, no operation tested
-// the guarantee, and it is reported as undecided instead of passed.
-func guaranteeCheck(name linearize.PropertyName, v *check.Verdict, wasTested bool) protocol.Check {
-	for _, p := range v.Guarantees {
-		if p.Name == name && p.Result == linearize.Violated {
-			return protocol.Check{Name: string(name), Result: protocol.ResultViolation, Reason: display.Clip(p.Reason)}
+// checkList holds the results of properties that are checked together, until the first of them is violated.
+type checkList []protocol.Check
+
+// set adds or replaces the result of a property.
+func (l *checkList) set(name string, result protocol.VerdictResult, reason string) {
+	c := protocol.Check{Name: name, Result: result, Reason: display.Clip(reason)}
+	if i := slices.IndexFunc(*l, func(c protocol.Check) bool { return c.Name == name }); i >= 0 {
+		(*l)[i] = c
+	} else {
+		*l = append(*l, c)
+	}
+}
+
+// setViolated adds a violation. No other property passes then, because the run may violate it later, unnoticed.
+func (l *checkList) setViolated(name, reason string) {
+	for _, c := range *l {
+		if c.Result == protocol.ResultLinearizable {
+			l.set(c.Name, protocol.ResultUndecided, "checking has stopped at the first violation")
 		}
 	}
-	if wasTested {
-		return protocol.Check{Name: string(name), Result: protocol.ResultLinearizable}
-	}
-	return protocol.Check{Name: string(name), Result: protocol.ResultUndecided, Reason: "there was nothing to check"}
+	l.set(name, protocol.ResultViolation, reason)
 }
 
 // explainSafetyViolation describes the violation that has stopped w, with the members involved.

@@ -55,6 +55,51 @@ func TestEveryViolationIsListed(t *testing.T) {
 	}
 }
 
+// A run can go on after a violation, and violate properties that are no longer checked. None of them may pass.
+func TestNoPassAfterViolation(t *testing.T) {
+	const isolated = "castaway 1\nclient Ann Bob manual\nat 0s partition S1 | S2 | S3\n" +
+		"at 3s client Bob@S1 put x 1\nat 4s client Ann@S2 get x\n"
+	for _, test := range []struct {
+		settings                   string
+		electionSafety, durability protocol.VerdictResult
+	}{
+		{"", protocol.ResultLinearizable, protocol.ResultLinearizable},
+		// All three members lead term 1, but CommittedIsDurable is violated first.
+		{"rule quorum true\ncontinue-after-violation\n", protocol.ResultUndecided, protocol.ResultViolation},
+	} {
+		sc, err := scenario.Parse(isolated + test.settings + "run 5s\n")
+		if err != nil {
+			t.Fatal(err)
+		}
+		result, err := scenario.Run(sc, scenario.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		checks := NewChecker(5*unit.Second).Verdict(result.World, false).Checks
+		if resultOf(checks, "ElectionSafety") != test.electionSafety || resultOf(checks, "CommittedIsDurable") != test.durability {
+			t.Errorf("with %q, got %+v", test.settings, checks)
+		}
+	}
+
+	// The history is not checked beyond a violated guarantee, which leaves the cluster's own properties unaffected.
+	w, err := raftsim.New(raftsim.DefaultConfig(3))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, store := range []linearize.Verdict{{Result: linearize.Linearizable}, {}} {
+		v := check.Verdict{Store: store, Guarantees: []linearize.Property{{Name: "total", Result: linearize.Violated}}}
+		checks := listChecks(w, &v, nil, nil)
+		if resultOf(checks, linearizability) != protocol.ResultUndecided || resultOf(checks, "LogMatching") != protocol.ResultLinearizable {
+			t.Errorf("got %+v", checks)
+		}
+	}
+}
+
+func resultOf(checks []protocol.Check, name string) protocol.VerdictResult {
+	return checks[slices.IndexFunc(checks, func(c protocol.Check) bool { return c.Name == name })].Result
+}
+
 // If the checkers disagree, the verdict is undecided.
 func TestCrossCheckDisagreement(t *testing.T) {
 	v := protocol.Verdict{Result: protocol.ResultLinearizable}

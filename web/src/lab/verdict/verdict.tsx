@@ -207,23 +207,24 @@ function Violation({ player }: { player: Player }) {
   );
 }
 
-/** The exact text by which the engine marks a check that does not apply to the run so far. */
-const notApplicableReason = "there was nothing to check";
-
-/** Lists the result for each checked property, followed by the properties with nothing to check yet. */
+/** Lists the result for each checked property, followed by the properties without one, grouped by the reason. */
 function Checks({ checks }: { checks: readonly CheckResult[] }) {
   if (checks.length === 0) return null;
-  const skipped = checks.filter((c) => c.reason === notApplicableReason);
+  const undecided = checks.filter((c) => c.result === "undecided");
+  const namesWith = (reason?: string) => undecided.filter((c) => c.reason === reason).map((c) => c.name);
   return (
     <ul class="checks" aria-label="Checks">
       {checks
-        .filter((c) => c.reason !== notApplicableReason)
+        .filter((c) => c.result !== "undecided")
         .map((check) => (
           <CheckItem key={check.name} check={check} />
         ))}
-      {skipped.length > 0 && (
-        <li class="unchecked">Not checked yet: {skipped.map((c) => c.name).join(", ")}.</li>
-      )}
+      {[...new Set(undecided.map((c) => c.reason))].map((reason) => (
+        <li key={reason} class="unchecked">
+          No verdict on {namesWith(reason).join(", ")}
+          {reason && `: ${reason}`}.
+        </li>
+      ))}
     </ul>
   );
 }
