@@ -3,14 +3,18 @@ package compat
 import (
 	"context"
 	"crypto/tls"
+	"io"
 	"net"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"go.etcd.io/etcd/api/v3/version"
 )
 
 // beforeTimeout returns a context that ends shortly before the -timeout of go test, the only time limit of these tests.
@@ -104,6 +108,25 @@ func httpClient(socket string) *http.Client {
 	}}
 }
 
+// responds reports whether a GET request for path succeeds, with a body that contains want.
+func (p process) responds(path, want string) bool {
+	response, err := httpClient(p.plain).Get("http://localhost" + path)
+	if err != nil {
+		return false
+	}
+
+	body, err := io.ReadAll(response.Body)
+	_ = response.Body.Close()
+	return err == nil && response.StatusCode == http.StatusOK && strings.Contains(string(body), want)
+}
+
+// isReady reports whether the server has finished starting. A new etcd is healthy before it has upgraded its storage
+// from version 3.5, which it does in the background.
+func (p process) isReady() bool {
+	storage := `"storage":"` + version.Cluster(version.Version) + "."
+	return p.responds("/health", "") && p.responds("/version", storage)
+}
+
 func start(t *testing.T, program string, args ...string) process {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "compat") // t.TempDir's path can be too long for a socket
@@ -129,16 +152,10 @@ func start(t *testing.T, program string, args ...string) process {
 		_ = os.RemoveAll(dir)
 	})
 
-	for ; ; time.Sleep(10 * time.Millisecond) {
-		response, err := httpClient(p.plain).Get("http://localhost/health")
-		if err == nil {
-			_ = response.Body.Close()
-			if response.StatusCode == http.StatusOK {
-				return p
-			}
-		}
+	for ; !p.isReady(); time.Sleep(10 * time.Millisecond) {
 		if running.Err() != nil {
 			t.Fatalf("%s exited before it was ready: %v", program, context.Cause(running))
 		}
 	}
+	return p
 }
