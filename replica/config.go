@@ -22,9 +22,11 @@ type Config struct {
 	// FirstStart means that this member has never been started before. Any other member must not start
 	// with an empty disk, because it would not remember its votes and acknowledged entries.
 	FirstStart bool
-	Machine    machine.Config
-	Wal        wal.Rules
-	Rules      Rules
+	// LogSeed is passed to wal.NewWriter if the disk has no log yet.
+	LogSeed uint32
+	Machine machine.Config
+	Wal     wal.Rules
+	Rules   Rules
 	// DeferReads keeps long reads out of Step. The caller must then pass the responses in Effects.Replies and
 	// Effects.Applied to mvcc.Finisher.Finish before it uses them, at any time and on any goroutine.
 	DeferReads bool

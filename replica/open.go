@@ -27,6 +27,8 @@ type DiskContents struct {
 type OpenReport struct {
 	// Records is the sequence number of the last WAL record that was recovered.
 	Records uint64
+	// CRCs holds the checksums of those records, from the one before the newest checkpoint on.
+	CRCs wal.CRCs
 	// Last is the index of the last entry that those records contain.
 	Last raft.Index
 	// Torn is set if the WAL ends in a torn write. The caller must durably truncate the WAL at End before appending.
@@ -44,7 +46,7 @@ type OpenReport struct {
 // ReportLog returns the part of an OpenReport that depends only on the log.
 func ReportLog(log *wal.Recovery) OpenReport {
 	return OpenReport{
-		Records: log.Writer.Number(), Last: log.Writer.Last(),
+		Records: log.Writer.Number(), CRCs: log.CRCs, Last: log.Writer.Last(),
 		Torn: log.Torn, End: log.End, Loss: log.Loss, Lost: log.Lost,
 	}
 }
@@ -69,6 +71,9 @@ func Open(config Config, contents DiskContents) (*Replica, OpenReport, error) {
 	}
 	if !config.Rules.MayStart(log.Base == nil, !config.FirstStart) {
 		return nil, OpenReport{}, ErrWiped
+	}
+	if log.Base == nil {
+		log.Writer = wal.NewWriter(config.LogSeed)
 	}
 
 	r := &Replica{

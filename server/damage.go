@@ -12,7 +12,8 @@ import (
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
-// DamagedError means that acknowledged data is missing from a data directory. The directory was not modified.
+// DamagedError means that acknowledged data is missing from a data directory, or that its files do not belong
+// together. The directory was not modified.
 type DamagedError struct {
 	Dir string
 	// Detail describes the damage and its location.
@@ -24,13 +25,22 @@ func (e *DamagedError) Error() string {
 		e.Dir, e.Detail, e.Dir)
 }
 
-// asDamagedError converts err to a *DamagedError if it says that the WAL's checkpoint record is lost. It returns other
-// errors unchanged.
+// mixedFilesAdvice ends the description of files that are intact, but do not belong together.
+const mixedFilesAdvice = "so a file is from another directory or backup " +
+	"(put the original back if you can, because a repair may combine the data of both)"
+
+// asDamagedError converts err to a *DamagedError if it says that the WAL's checkpoint record is lost, or that records
+// contradict each other. It returns other errors unchanged.
 func asDamagedError(dir string, log files.Log, err error) error {
 	if x, ok := errors.AsType[*wal.NoBaseError](err); ok {
 		return &DamagedError{dir, fmt.Sprintf(
 			"the records of the log before record %d are damaged or missing: see %s before byte %d",
 			x.First, log.Files[x.Segment], x.Offset)}
+	}
+	if x, ok := errors.AsType[*wal.ContradictionError](err); ok {
+		return &DamagedError{dir, fmt.Sprintf("record %d, in %s at byte %d, is intact, but %v "+
+			"(unless the files of two directories were mixed, this is a bug: please report it)",
+			x.Number, log.Files[x.Segment], x.Offset, x.Reason)}
 	}
 	return err
 }
@@ -64,6 +74,10 @@ func checkSmallFiles(dir string, log *files.Log) (Identity, error) {
 	if log.Marker.Volume != 0 && log.Marker.Volume < log.NewestVolume {
 		return Identity{}, &DamagedError{dir, filepath.Join(dir, files.MarkerFile) + " is older than the log"}
 	}
+	if hasIdentity && log.Marker.Cluster != 0 && log.Marker.Cluster != identity.Cluster {
+		return Identity{}, &DamagedError{dir, fmt.Sprintf("%s and %s have different cluster IDs, %s",
+			files.MarkerFile, files.IdentityFile, mixedFilesAdvice)}
+	}
 	return identity, nil
 }
 
@@ -87,6 +101,12 @@ func findDamage(dir string, log files.Log, found replica.OpenReport) error {
 	if volume := log.Marker.Volume; log.NewestVolume < volume && found.Records >= volume {
 		return &DamagedError{dir, fmt.Sprintf(
 			"the directory of its log that begins with record %d is missing", volume)}
+	}
+	// A crash during the first start leaves a marker with a checksum, and no record that could confirm it.
+	isComparable := log.Marker.RecordCRC != 0 && found.Records > 0
+	if isComparable && !found.CRCs.Has(log.Marker.Record, log.Marker.RecordCRC) {
+		return &DamagedError{dir, fmt.Sprintf("its log is not the one that %s describes, %s",
+			files.MarkerFile, mixedFilesAdvice)}
 	}
 	if found.Torn && !files.IsTorn(log.Segments, found.End) {
 		return &DamagedError{dir, fmt.Sprintf("record %d was written to its end, and then damaged%s",

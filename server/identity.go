@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/castaway-kv/castaway/replica/wal"
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
@@ -33,6 +34,11 @@ func (i Identity) checksum() uint32 {
 	return crc32.ChecksumIEEE(fmt.Appendf(nil, "%x %x", i.Cluster, i.Member))
 }
 
+// marker returns the marker that ties i to a log with the given record.
+func (i Identity) marker(synced wal.Encoded) files.Marker {
+	return files.Marker{Record: synced.Number, RecordCRC: synced.CRC, Cluster: i.Cluster}
+}
+
 // readIdentity reads the identity of a data directory. The error matches fs.ErrNotExist if it has none.
 func readIdentity(dir string) (Identity, error) {
 	data, err := os.ReadFile(filepath.Join(dir, files.IdentityFile))
@@ -47,17 +53,14 @@ func readIdentity(dir string) (Identity, error) {
 	return saved.Identity, nil
 }
 
-// writeIdentity persists the cluster and member IDs in files.IdentityFile.
-func writeIdentity(to storage, i Identity) error {
-	data, _ := json.Marshal(savedIdentity{i, i.checksum()}) // can't fail
-	return to.WriteFile(files.IdentityFile, append(data, '\n'))
-}
-
-// initialize writes the first files of a new directory, whose log must reach the given record. checkSmallFiles relies
-// on their order: the marker, the identity, and then the rest.
-func initialize(dir storage, i Identity, record uint64) error {
-	if err := dir.Mark(record); err != nil {
+// writeSmallFiles gives a directory the identity i, and the marker m with its cluster ID. checkSmallFiles relies on the
+// order: the marker, the identity, and then the rest.
+func writeSmallFiles(dir storage, i Identity, m files.Marker) error {
+	m.Cluster = i.Cluster
+	if err := dir.Mark(m); err != nil {
 		return err
 	}
-	return writeIdentity(dir, i)
+
+	data, _ := json.Marshal(savedIdentity{i, i.checksum()}) // can't fail
+	return dir.WriteFile(files.IdentityFile, append(data, '\n'))
 }

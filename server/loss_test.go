@@ -73,7 +73,8 @@ type usedDirectory struct {
 	states   [][]kv.KeyValue
 }
 
-// useDirectory lets a node take random steps in dir. Each put gives a state that there has not been before.
+// useDirectory lets a node take random steps in dir. Each put gives a state that there has not been before, in this or
+// another directory.
 func useDirectory(t *testing.T, rt *rapid.T, dir string) (u usedDirectory) {
 	t.Helper()
 	config := Config{Dir: dir, syncMarkerDelay: time.Hour}
@@ -86,11 +87,12 @@ func useDirectory(t *testing.T, rt *rapid.T, dir string) (u usedDirectory) {
 	steps := []string{"put", "put", "put", "large put", "snapshot", "restart", "crash"}
 	for i, step := range rapid.SliceOfN(rapid.SampledFrom(steps), 1, 8).Draw(rt, "steps") {
 		var err error
+		key := fmt.Sprint(filepath.Base(dir), i)
 		switch step {
 		case "put":
-			put(t, n, fmt.Sprint("k", i), "v")
+			put(t, n, key, "v")
 		case "large put": // it fills a file of the log
-			put(t, n, fmt.Sprint("k", i), strings.Repeat("v", files.SegmentSize))
+			put(t, n, key, strings.Repeat("v", files.SegmentSize))
 		case "snapshot":
 			err = n.Defragment(t.Context())
 		case "restart":
@@ -244,4 +246,136 @@ func (u *usedDirectory) check(t *testing.T, rt *rapid.T, dir string, damaged ima
 		rt.Fatalf("the node has lost the put of step %d, although %s shows that", firstLost, evidence)
 	}
 	return "earlier"
+}
+
+// With any mixture of the files of two directories, the node refuses to start, or serves only keys that belong to its
+// identity. A repair may combine the data of both, but the node starts afterward.
+func TestAnyMixtureOfDirectories(t *testing.T) {
+	useTmpfs(t)
+	base := t.TempDir()
+	refused := 0
+	rapid.Check(t, func(rt *rapid.T) {
+		var images []image
+		states := map[Identity][][]kv.KeyValue{}
+		for _, name := range []string{"first", "second"} {
+			dir := filepath.Join(base, name)
+			image{}.write(t, dir)
+			u := useDirectory(t, rt, dir)
+			images = append(images, u.images[len(u.images)-1])
+			states[u.identity] = u.states
+		}
+
+		dir := filepath.Join(base, "mixed")
+		images[0].write(t, dir)
+		if isRefused(t, rt, dir, states) {
+			rt.Fatal("an unmixed directory is refused")
+		}
+		for range 4 {
+			mix(rt, images).write(t, dir)
+			if isRefused(t, rt, dir, states) {
+				refused++
+				repairMixture(rt, dir)
+			}
+		}
+	})
+
+	if refused == 0 {
+		t.Error("no mixture was refused")
+	}
+}
+
+// isRefused reports whether Open and Verify call dir damaged. Otherwise the node must serve a state of its identity.
+func isRefused(t *testing.T, rt *rapid.T, dir string, states map[Identity][][]kv.KeyValue) bool {
+	t.Helper()
+	_, verifyErr := Verify(dir)
+	n, err := Open(Config{Dir: dir})
+	if errors.As(err, new(*DamagedError)) && errors.As(verifyErr, new(*DamagedError)) {
+		return true
+	}
+	if err != nil || verifyErr != nil {
+		rt.Fatalf("Open: %v\nVerify: %v", err, verifyErr)
+	}
+
+	served := allPairs(t, n)
+	if err := n.Close(); err != nil {
+		rt.Fatal(err)
+	}
+	if !slices.ContainsFunc(states[n.Identity()], func(s []kv.KeyValue) bool { return reflect.DeepEqual(s, served) }) {
+		rt.Fatalf("the node serves %d keys that it never had together", len(served))
+	}
+	return false
+}
+
+// repairMixture checks that dir can be repaired and opened.
+func repairMixture(rt *rapid.T, dir string) {
+	plan, err := PlanRepair(dir)
+	if err != nil {
+		rt.Fatal(err)
+	}
+	if err := errors.Join(plan.Apply(), plan.Close(), os.RemoveAll(plan.Backup)); err != nil {
+		rt.Fatal(err)
+	}
+
+	n, err := Open(Config{Dir: dir})
+	if err != nil {
+		rt.Fatal("after the repair: ", err)
+	}
+	if err := n.Close(); err != nil {
+		rt.Fatal(err)
+	}
+}
+
+// mix takes each file, or its absence, from one of the images.
+func mix(rt *rapid.T, images []image) image {
+	mixed := image{}
+	for _, m := range images {
+		maps.Copy(mixed, m)
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(mixed)) {
+		data, exists := images[rapid.IntRange(0, len(images)-1).Draw(rt, name)][name]
+		mixed[name] = data
+		if !exists {
+			delete(mixed, name)
+		}
+	}
+	return mixed
+}
+
+// Two directories can have the same past, and logs of the same length. The log of one is still refused in the other.
+func TestLogOfRelatedDirectory(t *testing.T) {
+	original := withSnapshot(t)
+	n := open(t, Config{Dir: original})
+	state, err := n.State(t.Context())
+	if err := errors.Join(err, n.Close()); err != nil {
+		t.Fatal(err)
+	}
+
+	for name, create := range map[string]func(dir string) error{
+		"copied":   func(dir string) error { return os.CopyFS(dir, os.DirFS(original)) },
+		"restored": func(dir string) error { return Restore(dir, state.Clone(), 0) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			ours, theirs := t.TempDir(), t.TempDir()
+			for _, dir := range []string{ours, theirs} {
+				if err := create(dir); err != nil {
+					t.Fatal(err)
+				}
+				n := open(t, Config{Dir: dir})
+				put(t, n, "k1", dir)
+				if err := n.Close(); err != nil {
+					t.Fatal(err)
+				}
+			}
+
+			log := filepath.Join(ours, "log")
+			if err := errors.Join(os.RemoveAll(log), os.Rename(filepath.Join(theirs, "log"), log)); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := Verify(ours); !strings.Contains(fmt.Sprint(err), "its log is not the one that synced.json describes") {
+				t.Errorf("Verify: %v", err)
+			}
+			expectRepaired(t, ours)
+		})
+	}
 }

@@ -81,9 +81,9 @@ type Node struct {
 	storageBusySince atomic.Int64
 
 	jobs chan storageJob
-	// lastSynced is the number of the last synced WAL record. lastMarked is the value of lastSynced that was last
+	// lastSynced is the marker for the last synced WAL record. lastMarked is the value of lastSynced that was last
 	// saved to synced.json. Only the storage goroutine may access them.
-	lastSynced, lastMarked uint64
+	lastSynced, lastMarked files.Marker
 	workers                sync.WaitGroup
 	status                 atomic.Pointer[Status]
 	// ready is closed once the node can serve clients: it has become leader and applied its recovered log.
@@ -97,7 +97,7 @@ type Node struct {
 }
 
 // Open starts a node and returns when it can serve. Close it to release its directory. It returns ErrLocked,
-// ErrNoLock, a *DamagedError if acknowledged data is missing, or an error of the file system.
+// ErrNoLock, a *DamagedError, or an error of the file system.
 func Open(config Config) (*Node, error) {
 	n := &Node{
 		config:    config.withDefaults(),
@@ -160,7 +160,7 @@ func (n *Node) open() (logFiles int, err error) {
 	if err := n.openReplica(log); err != nil || !isNew {
 		return len(log.Files), err
 	}
-	return 0, initialize(n.storage, n.identity, 0)
+	return 0, writeSmallFiles(n.storage, n.identity, files.Marker{})
 }
 
 // openReplica recovers the replica from its log.
@@ -239,6 +239,7 @@ func (n *Node) replicaConfig() replica.Config {
 	c.DeferReads = true    // Do finishes them; during replay nobody does
 	c.Standalone = true
 	c.NewLeaseID = newLeaseID
+	c.LogSeed = n.identity.checksum()
 
 	c.Machine = machine.DefaultConfig(n.identity.Member)
 	c.Machine.Lease.MinTTL = lease.MinTTL(n.config.ElectionTimeout)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/replica/wal"
+	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
 // Writes that each start once the previous one is admitted keep their order, although a slow disk holds back only the
@@ -86,7 +87,7 @@ func (s *countingStorage) Append(records []wal.Encoded) error {
 }
 
 // Mark waits at the same gate as Sync.
-func (s *countingStorage) Mark(uint64) error { return s.Sync() }
+func (s *countingStorage) Mark(files.Marker) error { return s.Sync() }
 
 // With one thread, writes that arrive before a job has begun join it. Each is still written exactly once.
 func TestLaterRecordsShareASync(t *testing.T) {

@@ -141,16 +141,17 @@ func longestPrefix(snapshots []raft.Snapshot, entries []raft.Entry) (best raft.B
 	for _, s := range append([]raft.Snapshot{{}}, snapshots...) {
 		s.Members = raft.Configuration{Voters: []raft.ID{memberID}}
 		next := raft.Base{Snapshot: s}
-		last := s.Last.Index
+		last := s.Last
 		for _, e := range entries {
-			if e.Index == last+1 {
+			// A lower term is from another directory, and Raft would reject the log.
+			if e.Index == last.Index+1 && e.Term >= last.Term {
 				next.Entries = append(next.Entries, e)
-				last++
+				last = e.Position()
 			}
 		}
 		// On a tie the later snapshot wins, which leaves fewer entries to replay.
-		if last >= end {
-			best, end = next, last
+		if last.Index >= end {
+			best, end = next, last.Index
 		}
 	}
 	return best
@@ -235,13 +236,8 @@ func (r *RepairPlan) Apply() error {
 		return err
 	}
 
-	if err := r.dir.Mark(base.Number); err != nil {
+	if err := r.rewriteSmallFiles(base); err != nil {
 		return err
-	}
-	if _, err := readIdentity(r.Damage.Dir); err != nil {
-		if err := writeIdentity(r.dir, newIdentity()); err != nil {
-			return err
-		}
 	}
 
 	// A snapshot that is ahead of the new log would still count as damage.
@@ -249,6 +245,14 @@ func (r *RepairPlan) Apply() error {
 		return err
 	}
 	return r.dir.Trim(base.Number)
+}
+
+// rewriteSmallFiles writes the marker for a log that ends with base, and a new identity if the old one is lost.
+func (r *RepairPlan) rewriteSmallFiles(base wal.Encoded) error {
+	if identity, err := readIdentity(r.Damage.Dir); err == nil {
+		return r.dir.Mark(identity.marker(base))
+	}
+	return writeSmallFiles(r.dir, newIdentity(), files.Marker{Record: base.Number, RecordCRC: base.CRC})
 }
 
 // Close unlocks the directory.

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -30,7 +31,7 @@ func TestLogFromBeforeRepair(t *testing.T) {
 	}
 
 	before := readImage(t, dir)
-	image{firstLogFile: before[firstLogFile][:1000]}.write(t, dir)
+	image{firstLogFile: before[firstLogFile][:1000], files.IdentityFile: before[files.IdentityFile]}.write(t, dir)
 	plan, err := PlanRepair(dir)
 	if err != nil {
 		t.Fatal(err)
@@ -41,7 +42,7 @@ func TestLogFromBeforeRepair(t *testing.T) {
 
 	before[files.MarkerFile] = readImage(t, dir)[files.MarkerFile]
 	before.write(t, dir)
-	if _, err := Verify(dir); !errors.As(err, new(*DamagedError)) {
+	if _, err := Verify(dir); !errors.As(err, new(*DamagedError)) || !strings.Contains(err.Error(), "is missing") {
 		t.Errorf("Verify: %v", err)
 	}
 }

@@ -22,7 +22,7 @@ var ErrNotEmpty = errors.New("the directory is not empty, and nothing was change
 
 // Restore creates a data directory at path that contains state, with new cluster and member IDs. bump is added to the
 // revision; see replica.Backup. It returns ErrRevisionTooHigh, and ErrNotEmpty unless the directory is empty or absent.
-// If Restore fails midway, Open rejects the directory.
+// If Restore fails before all data is durable, Open rejects the directory.
 func Restore(path string, state *machine.Machine, bump kv.Revision) error {
 	if err := prepareImport(state, bump); err != nil {
 		return err
@@ -57,7 +57,8 @@ func restore(dst storage, state *machine.Machine, revisionBump kv.Revision) erro
 	// The marker demands the two records before they exist, so that an interrupted restore leaves a directory that
 	// looks damaged rather than empty.
 	const records = 2
-	if err := initialize(dst, newIdentity(), records); err != nil {
+	identity := newIdentity()
+	if err := writeSmallFiles(dst, identity, files.Marker{Record: records}); err != nil {
 		return err
 	}
 
@@ -74,9 +75,13 @@ func restore(dst storage, state *machine.Machine, revisionBump kv.Revision) erro
 		return err
 	}
 
-	var log wal.Writer
-	if err := dst.Append([]wal.Encoded{log.Append(base), log.AppendStart(1)}); err != nil {
+	writer := wal.NewWriter(identity.checksum())
+	log := []wal.Encoded{writer.Append(base), writer.AppendStart(1)}
+	if err := dst.Append(log); err != nil {
 		return err
 	}
-	return dst.Sync()
+	if err := dst.Sync(); err != nil {
+		return err
+	}
+	return dst.Mark(identity.marker(log[records-1]))
 }

@@ -21,7 +21,7 @@ type storage interface {
 	Truncate(wal.LogEnd) error
 	Append([]wal.Encoded) error
 	Sync() error
-	Mark(record uint64) error
+	Mark(files.Marker) error
 	Trim(number uint64) error
 	SaveSnapshot(save func(io.Writer) (name string, err error)) error
 	OpenSnapshot(name string) (*os.File, error)
@@ -40,7 +40,7 @@ func (nopStorage) Load() (files.Log, error)                { return files.Log{},
 func (nopStorage) Truncate(wal.LogEnd) error               { return nil }
 func (nopStorage) Append([]wal.Encoded) error              { return nil }
 func (nopStorage) Sync() error                             { return nil }
-func (nopStorage) Mark(uint64) error                       { return nil }
+func (nopStorage) Mark(files.Marker) error                 { return nil }
 func (nopStorage) Trim(uint64) error                       { return nil }
 func (nopStorage) OpenSnapshot(string) (*os.File, error)   { return nil, os.ErrNotExist }
 func (nopStorage) RemoveSnapshots(string, ...string) error { return nil }
@@ -210,7 +210,7 @@ func (n *Node) perform(j storageJob) error {
 			n.config.OnSync(time.Since(began).Seconds())
 		}
 	}
-	n.lastSynced = j.records[len(j.records)-1].Number
+	n.lastSynced = n.identity.marker(j.records[len(j.records)-1])
 	return nil
 }
 

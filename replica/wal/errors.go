@@ -33,8 +33,8 @@ func (e *VersionError) Error() string {
 		e.Offset, e.Segment, e.Version, Version)
 }
 
-// ContradictionError means that a record is undamaged but contradicts earlier ones. Only a bug
-// can cause that, not a crash or a damaged disk.
+// ContradictionError means that a record is undamaged but contradicts earlier ones. Only a bug or a mixture of two
+// logs can cause that, not a crash or a damaged disk.
 type ContradictionError struct {
 	Number uint64
 	Location

@@ -16,6 +16,8 @@ type Recovery struct {
 	Tail []raft.Record
 	// Incarnation is the member's highest start count in any intact WAL record.
 	Incarnation raft.Incarnation
+	// CRCs holds the checksums of the replayed records, and of the record before Base.
+	CRCs CRCs
 
 	// Loss is non-nil if synced records are provably missing. The caller must then write a new checkpoint (raft.Base)
 	// of the recovered state, in a new segment, instead of truncating.
@@ -29,6 +31,17 @@ type Recovery struct {
 	End LogEnd
 	// Writer encodes new records so that they follow the recovered ones.
 	Writer Writer
+}
+
+// CRCs holds the checksums of consecutive records.
+type CRCs struct {
+	first  uint64
+	values []uint32
+}
+
+// Has reports whether the record with the given number is one of them, and has the checksum crc.
+func (c CRCs) Has(number uint64, crc uint32) bool {
+	return number >= c.first && number-c.first < uint64(len(c.values)) && c.values[number-c.first] == crc
 }
 
 // LogEnd is where the intact part of a WAL ends: after Size bytes of segment number Segment. Later data is discarded.
@@ -127,6 +140,7 @@ func (c *chain) replay(segments [][]byte) error {
 		return &ContradictionError{c.last.number, c.last.at, err}
 	}
 	c.recovery.Base = &base
+	c.recovery.CRCs = CRCs{c.last.number - 1, []uint32{c.last.previousCRC, c.last.crc}}
 
 	for i := c.base + 1; i < len(c.records); i++ {
 		r := &c.records[i]
@@ -199,6 +213,7 @@ func (c *chain) add(r *record) error {
 		return errSyncedTooEarly
 	}
 	c.last = r
+	c.recovery.CRCs.values = append(c.recovery.CRCs.values, r.crc)
 	return nil
 }
 

@@ -53,7 +53,8 @@ func ReadDamaged(segments [][]byte, lastUsedNumber uint64) (Salvage, error) {
 	}
 
 	// Before the server writes a checkpoint, it notes that the log must reach the preceding record. If that one doesn't
-	// exist, the log stays damaged until the checkpoint is durable.
+	// exist, the log stays damaged until the checkpoint is durable. It has no checksum either, so the checkpoint's
+	// PreviousCRC is 0.
 	s.Writer.number++
 	return s, nil
 }

@@ -14,6 +14,8 @@ type Encoded struct {
 	// Base is set for a checkpoint record, which starts a new segment. Once it is durable, older segments are
 	// obsolete.
 	Base bool
+	// CRC is the record's checksum. It covers PreviousCRC, which is that of the record before, or 0 after a gap.
+	CRC, PreviousCRC uint32
 }
 
 // Writer encodes WAL records in order. The zero Writer starts a new log. In a new log, and after synced records were
@@ -29,6 +31,10 @@ type Writer struct {
 	synced uint64
 	state  memberState
 }
+
+// NewWriter starts a new log whose first record has seed as its PreviousCRC. Logs with different seeds have different
+// checksums, even if their contents are equal.
+func NewWriter(seed uint32) Writer { return Writer{crc: seed} }
 
 // Number returns the number of the last record.
 func (w *Writer) Number() uint64 { return w.number }
@@ -85,8 +91,9 @@ func (w *Writer) begin(kind uint16, payloadSize int) []byte {
 
 // finish fills in the length, mask and CRC of a record that w.begin started, once its payload has been appended.
 func (w *Writer) finish(kind uint16, record []byte) Encoded {
-	w.crc = seal(record)
-	return Encoded{Number: w.number, Data: record, Base: kind == kindBase}
+	e := Encoded{Number: w.number, Data: record, Base: kind == kindBase, CRC: seal(record), PreviousCRC: w.crc}
+	w.crc = e.CRC
+	return e
 }
 
 // baseState returns the header state (term, vote, last position) for the checkpoint record r.

@@ -2,7 +2,7 @@
 //
 //	lock                         held while the member runs
 //	ballast                      reserved space, which a start on a full disk uses (Linux)
-//	synced.json                  how much the log must contain; see Marker
+//	synced.json                  what the log must contain; see Marker
 //	identity.json                the member's IDs
 //	log/00000000000000000001/    a volume: records from number 1 on
 //	log/00000000000000000042/    … and from 42 on

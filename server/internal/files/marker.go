@@ -1,6 +1,7 @@
 package files
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,21 +14,29 @@ import (
 // ErrChecksum is returned when a small file is malformed, or its checksum is wrong.
 var ErrChecksum = errors.New("wrong checksum")
 
-// Marker says how much the log must contain. In the log alone, a missing end looks like writes that never happened.
+// Marker says what the log must contain. In the log alone, a missing end looks like writes that never happened, and
+// the log of another directory looks intact.
 //
 // It is written before anything else in a directory, and before each new volume. So a marker that is missing or older
 // than the newest volume is itself evidence of damage.
 type Marker struct {
 	// Record is the number of a record that the log must reach. Later ones may have been synced too.
 	Record uint64 `json:"record"`
+	// RecordCRC is the checksum of that record, which depends on those before it. It is 0 if it is unknown.
+	RecordCRC uint32 `json:"record_crc,omitempty"`
 	// Volume is the number of the newest volume that may exist. It is 0 in directories from before this field.
 	Volume uint64 `json:"volume,omitempty"`
+	// Cluster is the cluster ID that IdentityFile must hold. It is 0 if it is unknown.
+	Cluster uint64 `json:"cluster_id,string,omitempty"`
 }
 
 func (m Marker) checksum() uint32 {
 	text := fmt.Append(nil, m.Record)
 	if m.Volume != 0 {
 		text = fmt.Append(text, " ", m.Volume)
+	}
+	if m.RecordCRC != 0 || m.Cluster != 0 {
+		text = fmt.Append(text, " ", m.RecordCRC, " ", m.Cluster)
 	}
 	return crc32.ChecksumIEEE(text)
 }
@@ -74,14 +83,18 @@ func (d *Dir) keepMarker() error {
 	return nil
 }
 
-// Mark durably notes that the log must reach the given record, which the caller has synced.
-func (d *Dir) Mark(record uint64) error {
-	return d.mutate("writing "+MarkerFile, func() error { return d.advanceMarker(Marker{Record: record, Volume: 1}) })
+// Mark durably notes that the log must contain m.Record, which the caller has synced. The caller need not set m.Volume.
+func (d *Dir) Mark(m Marker) error {
+	return d.mutate("writing "+MarkerFile, func() error { return d.advanceMarker(m) })
 }
 
-// advanceMarker raises each field of the marker to that of m, and writes the marker if it has changed.
+// advanceMarker writes m if it adds to the current marker, whose numbers never decrease.
 func (d *Dir) advanceMarker(m Marker) error {
-	m = Marker{Record: max(m.Record, d.marker.Record), Volume: max(m.Volume, d.marker.Volume)}
+	if m.Record < d.marker.Record {
+		m.Record, m.RecordCRC = d.marker.Record, d.marker.RecordCRC
+	}
+	m.Volume = max(m.Volume, d.marker.Volume, 1)
+	m.Cluster = cmp.Or(m.Cluster, d.marker.Cluster)
 	if m == d.marker {
 		return nil
 	}

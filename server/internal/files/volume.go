@@ -171,7 +171,7 @@ func (d *Dir) Append(records []wal.Encoded) error {
 		for len(records) > 0 {
 			n := d.log.countAppendable(records)
 			if n == 0 {
-				if err := d.startVolume(records[0].Number); err != nil {
+				if err := d.startVolume(&records[0]); err != nil {
 					return err
 				}
 				n = max(1, d.log.countAppendable(records))
@@ -246,17 +246,17 @@ func (v *volumeLog) trackSize(r *wal.Encoded) {
 	}
 }
 
-// startVolume closes the current tidwall/wal log (volume), and creates one whose first record has the given number. It
+// startVolume closes the current tidwall/wal log (volume), and creates one that will begin with the record first. It
 // replaces an existing volume of that name, which can't contain any records.
-func (d *Dir) startVolume(number uint64) error {
-	v := &d.log
+func (d *Dir) startVolume(first *wal.Encoded) error {
+	v, number := &d.log, first.Number
 	if err := d.sync(); err != nil { // closing would not sync the names of new files, which the marker relies on
 		return err
 	}
 	if err := d.step("close", v.close); err != nil {
 		return err
 	}
-	if err := d.advanceMarker(Marker{Record: number - 1, Volume: number}); err != nil {
+	if err := d.advanceMarker(Marker{Record: number - 1, RecordCRC: first.PreviousCRC, Volume: number}); err != nil {
 		return err
 	}
 

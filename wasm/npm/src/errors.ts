@@ -48,7 +48,10 @@ export class LockedError extends StoreError {
   override name = "LockedError";
 }
 
-/** Acknowledged data is missing from the directory. `castaway verify` and `castaway repair` can examine it. */
+/**
+ * Acknowledged data is missing from the directory, or its files do not belong together. `castaway verify` and
+ * `castaway repair` can examine it.
+ */
 export class DamagedError extends StoreError {
   override name = "DamagedError";
 }

@@ -52,3 +52,15 @@ export async function checkAnyLoss(subject: Subject, rounds: number): Promise<vo
     expect(allowed, `round ${round}`).toContain(await subject.openWith(damaged));
   }
 }
+
+/** Gives a store the log of another one, which has the same length. The store must be refused. */
+export async function checkForeignLog(subject: Subject): Promise<void> {
+  const createStore = async (key: string) => {
+    expect(await subject.openWith({})).toBe("");
+    return subject.use([key], false);
+  };
+  const [ours, theirs] = [await createStore("a"), await createStore("b")];
+
+  const theirLog = Object.entries(theirs).filter(([name]) => name.startsWith("log"));
+  expect(await subject.openWith({ ...ours, ...Object.fromEntries(theirLog) })).toBe("DamagedError");
+}

@@ -1,6 +1,6 @@
 import type { Browser, Page } from "puppeteer-core";
 import { afterAll, afterEach, beforeAll, describe, expect, inject, test } from "vitest";
-import { checkAnyLoss, type Image, type Subject } from "../damage.ts";
+import { checkAnyLoss, checkForeignLog, type Image, type Subject } from "../damage.ts";
 import { crash, INSECURE_HOST, isFirefox, launch, newTab, openStore, ownsStore, prepare } from "./browser.ts";
 
 const ports = inject("ports");
@@ -133,13 +133,14 @@ describe("one tab", () => {
     expect(results).toEqual(["v", 0]);
   });
 
-  test("after any loss of files, a store is complete or refused", async () => {
+  test("after any loss or exchange of files, a store is complete or refused", async () => {
     const page = await tab();
     const subject: Subject = {
       use: (...args) => page.evaluate(useStore, ...args),
       openWith: (image) => page.evaluate(openWith, image),
     };
     await checkAnyLoss(subject, 20);
+    await checkForeignLog(subject);
   });
 });
 

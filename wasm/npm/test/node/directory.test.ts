@@ -5,7 +5,7 @@ import path from "node:path";
 import { createInterface } from "node:readline";
 import { afterAll, expect, test } from "vitest";
 import { LockedError, open } from "../../src/node/index.ts";
-import { checkAnyLoss, type Subject } from "../damage.ts";
+import { checkAnyLoss, checkForeignLog, type Subject } from "../damage.ts";
 import { testArchive } from "../install.ts";
 import { Project } from "./project.ts";
 
@@ -42,7 +42,7 @@ test("castaway restore reads an exported snapshot, but not a damaged one", async
   );
 });
 
-test("after any loss of files, a store is complete or refused", async () => {
+test("after any loss or exchange of files, a store is complete or refused", async () => {
   const directory = project.path("damaged");
   const subject: Subject = {
     async use(keys, takesSnapshot) {
@@ -70,6 +70,7 @@ test("after any loss of files, a store is complete or refused", async () => {
     },
   };
   await checkAnyLoss(subject, process.env.COMPLETE ? 60 : 10);
+  await checkForeignLog(subject);
 });
 
 const KILLS = Number(process.env.KILLS ?? 4);
