@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
-	"syscall"
 
+	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
 	"github.com/castaway-kv/castaway/server/internal/files"
@@ -45,6 +45,15 @@ func asDamagedError(dir string, log files.Log, err error) error {
 	return err
 }
 
+// snapshotError describes the failure to load the named snapshot. It is a *DamagedError only if the file is missing or
+// has wrong contents. After any other error, such as a lack of permission, the data may well be intact.
+func snapshotError(dir, name string, err error) error {
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, mvcc.ErrDamaged) || errors.Is(err, replica.ErrChecksum) {
+		return &DamagedError{dir, fmt.Sprintf("%s, on which the log depends: %v", name, err)}
+	}
+	return fmt.Errorf("server: reading %s: %w", name, err)
+}
+
 // checkSmallFiles returns the identity of a directory, which is zero if it is new. It returns a *DamagedError unless
 // the marker and the identity are as a node may have left them beside log. Only then can findDamage trust the marker.
 func checkSmallFiles(dir string, log *files.Log) (Identity, error) {
@@ -64,17 +73,17 @@ func checkSmallFiles(dir string, log *files.Log) (Identity, error) {
 		switch isMissing := errors.Is(f.err, fs.ErrNotExist); {
 		case isMissing && f.isRequired:
 			return Identity{}, &DamagedError{dir, file + " is missing"}
-		case errors.Is(f.err, files.ErrChecksum), errors.Is(f.err, syscall.EIO):
-			return Identity{}, &DamagedError{dir, file + " can't be read"}
+		case errors.Is(f.err, files.ErrChecksum):
+			return Identity{}, &DamagedError{dir, file + " is corrupt"}
 		case f.err != nil && !isMissing:
 			return Identity{}, f.err
 		}
 	}
 
-	if log.Marker.Volume != 0 && log.Marker.Volume < log.NewestVolume {
+	if log.Marker.Volume < log.NewestVolume {
 		return Identity{}, &DamagedError{dir, filepath.Join(dir, files.MarkerFile) + " is older than the log"}
 	}
-	if hasIdentity && log.Marker.Cluster != 0 && log.Marker.Cluster != identity.Cluster {
+	if hasIdentity && log.Marker.Cluster != identity.Cluster {
 		return Identity{}, &DamagedError{dir, fmt.Sprintf("%s and %s have different cluster IDs, %s",
 			files.MarkerFile, files.IdentityFile, mixedFilesAdvice)}
 	}
@@ -89,7 +98,7 @@ func findDamage(dir string, log files.Log, found replica.OpenReport) error {
 			x.Number, log.Files[x.Segment], x.Offset, x.Proof)}
 	}
 	if found.SnapshotErr != nil {
-		return &DamagedError{dir, fmt.Sprintf("the snapshot on which the log depends: %v", found.SnapshotErr)}
+		return snapshotError(dir, "the snapshot", found.SnapshotErr)
 	}
 
 	if found.Records < log.Marker.Record {
@@ -97,14 +106,13 @@ func findDamage(dir string, log files.Log, found replica.OpenReport) error {
 			"its log was synced up to record %d, and is intact only up to record %d%s",
 			log.Marker.Record, found.Records, formatLogEnd(log, found.End))}
 	}
-	// A repair may use the numbers of lost records again, so an older log can reach the marker.
+	// Record numbers are used again after a repair or a torn write, so an older log can reach the marker.
 	if volume := log.Marker.Volume; log.NewestVolume < volume && found.Records >= volume {
 		return &DamagedError{dir, fmt.Sprintf(
 			"the directory of its log that begins with record %d is missing", volume)}
 	}
 	// A crash during the first start leaves a marker with a checksum, and no record that could confirm it.
-	isComparable := log.Marker.RecordCRC != 0 && found.Records > 0
-	if isComparable && !found.CRCs.Has(log.Marker.Record, log.Marker.RecordCRC) {
+	if found.Records > 0 && !found.CRCs.Has(log.Marker.Record, log.Marker.RecordCRC) {
 		return &DamagedError{dir, fmt.Sprintf("its log is not the one that %s describes, %s",
 			files.MarkerFile, mixedFilesAdvice)}
 	}

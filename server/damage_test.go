@@ -1,6 +1,7 @@
 package server
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -73,11 +74,12 @@ func crashImage(t *testing.T, n *Node, noted bool) string {
 	t.Helper()
 	for noted {
 		log, err := recoverLog(n.config.Dir)
-		found, err2 := n.storage.(*files.Dir).ReadLog()
-		if err := errors.Join(err, err2); err != nil {
+		data, err2 := os.ReadFile(filepath.Join(n.config.Dir, files.MarkerFile))
+		var marker files.Marker
+		if err := errors.Join(err, err2, json.Unmarshal(data, &marker)); err != nil {
 			t.Fatal(err)
 		}
-		noted = found.Marker.Record < log.Writer.Number()
+		noted = marker.Record < log.Writer.Number()
 		time.Sleep(time.Millisecond)
 	}
 

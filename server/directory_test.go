@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
 // A client that outlives a wipe, or talks to a copy, must not find its lease ID in use by another client.
@@ -58,7 +57,6 @@ func expectRepaired(t *testing.T, dir string) {
 		t.Fatal(err)
 	}
 
-	plan.Backup = filepath.Join(t.TempDir(), "backup")
 	if err := cmp.Or(plan.Apply(), plan.Close()); err != nil {
 		t.Fatal(err)
 	}
@@ -100,28 +98,6 @@ func TestMarkerWithTemporaryName(t *testing.T) {
 	}
 	if got := count(t, open(t, Config{Dir: dir}), "k"); got != 3 {
 		t.Errorf("%d keys, want 3", got)
-	}
-}
-
-// A directory whose marker lacks the newer fields opens, and gets them.
-func TestOlderMarkers(t *testing.T) {
-	for _, marker := range []string{
-		`{"record":7,"checksum":1790921346}`,
-		`{"record":7,"volume":8,"checksum":1675867707}`,
-	} {
-		dir := withSnapshot(t)
-		if err := os.WriteFile(filepath.Join(dir, files.MarkerFile), []byte(marker), 0o600); err != nil {
-			t.Fatal(err)
-		}
-
-		n := open(t, Config{Dir: dir})
-		if got := count(t, n, "k"); got != 3 || n.Close() != nil {
-			t.Fatalf("%s: %d keys, want 3", marker, got)
-		}
-		log, err := files.Read(dir)
-		if err != nil || log.Marker.RecordCRC == 0 || log.Marker.Cluster != n.Identity().Cluster {
-			t.Errorf("%s has become %+v, %v", marker, log.Marker, err)
-		}
 	}
 }
 

@@ -53,11 +53,10 @@ func readIdentity(dir string) (Identity, error) {
 	return saved.Identity, nil
 }
 
-// writeSmallFiles gives a directory the identity i, and the marker m with its cluster ID. checkSmallFiles relies on the
-// order: the marker, the identity, and then the rest.
-func writeSmallFiles(dir storage, i Identity, m files.Marker) error {
-	m.Cluster = i.Cluster
-	if err := dir.Mark(m); err != nil {
+// writeSmallFiles gives a new directory the identity i. checkSmallFiles relies on the order: the marker, the identity,
+// and then the rest.
+func writeSmallFiles(dir storage, i Identity) error {
+	if err := dir.Mark(files.Marker{Cluster: i.Cluster}); err != nil {
 		return err
 	}
 

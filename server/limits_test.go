@@ -574,13 +574,13 @@ func TestStartsDoNotAddUp(t *testing.T) {
 		}
 		put(t, n, fmt.Sprint("k", i), "")
 		_ = n.Close()
-		if log, err := files.Read(c.Dir); err != nil || len(log.Files) > 26 {
-			t.Fatalf("after %d starts, the log has %d files (%v)", i, len(log.Files), err)
+		if log, err := filepath.Glob(filepath.Join(c.Dir, "log/*/*")); err != nil || len(log) > 26 {
+			t.Fatalf("after %d starts, the log has %d files (%v)", i, len(log), err)
 		}
 	}
 }
 
-// Only the owner has access, also to a directory from an earlier version. A shared directory keeps its own mode.
+// Only the owner has access, also to a directory that was copied carelessly. A shared directory keeps its own mode.
 func TestPermissions(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("there are no permission bits")
@@ -601,7 +601,7 @@ func TestPermissions(t *testing.T) {
 		return paths
 	}
 
-	for _, name := range []string{"a new directory", "an old directory"} {
+	for _, name := range []string{"a new directory", "a copied directory"} {
 		if paths := accessible(); paths != nil {
 			t.Errorf("%s: others have access to %v", name, paths)
 		}

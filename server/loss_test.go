@@ -217,9 +217,6 @@ func (u *usedDirectory) check(t *testing.T, rt *rapid.T, dir string, damaged ima
 			rt.Fatalf("Open: %v\nVerify: %v", err, verifyErr)
 		}
 		checkRepair(t, err.Error(), dir, u.states)
-		if err := os.RemoveAll(dir + ".damaged-1"); err != nil {
-			rt.Fatal(err)
-		}
 		return "refused"
 	}
 
@@ -312,7 +309,7 @@ func repairMixture(rt *rapid.T, dir string) {
 	if err != nil {
 		rt.Fatal(err)
 	}
-	if err := errors.Join(plan.Apply(), plan.Close(), os.RemoveAll(plan.Backup)); err != nil {
+	if err := errors.Join(plan.Apply(), plan.Close()); err != nil {
 		rt.Fatal(err)
 	}
 

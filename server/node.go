@@ -97,7 +97,7 @@ type Node struct {
 }
 
 // Open starts a node and returns when it can serve. Close it to release its directory. It returns ErrLocked,
-// ErrNoLock, a *DamagedError, or an error of the file system.
+// ErrNoLock, a *DamagedError, or an error of the file system. It also refuses a directory in which Restore has failed.
 func Open(config Config) (*Node, error) {
 	n := &Node{
 		config:    config.withDefaults(),
@@ -160,7 +160,7 @@ func (n *Node) open() (logFiles int, err error) {
 	if err := n.openReplica(log); err != nil || !isNew {
 		return len(log.Files), err
 	}
-	return 0, writeSmallFiles(n.storage, n.identity, files.Marker{})
+	return 0, writeSmallFiles(n.storage, n.identity)
 }
 
 // openReplica recovers the replica from its log.

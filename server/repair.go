@@ -3,13 +3,8 @@ package server
 import (
 	"bytes"
 	"errors"
-	"fmt"
-	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
-	"strconv"
-	"syscall"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
@@ -18,10 +13,6 @@ import (
 	"github.com/castaway-kv/castaway/replica/wal"
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
-
-// maxRepairRecordBytes is the largest log that a repair copies into one record, whose length has 32 bits. Tests
-// lower it.
-var maxRepairRecordBytes int64 = 1 << 30
 
 // RepairPlan describes how a damaged data directory will be repaired. The directory stays locked until Close.
 type RepairPlan struct {
@@ -37,152 +28,156 @@ type RepairPlan struct {
 	// CorrectsByte is set if a single damaged byte of the snapshot will be corrected. LosesSnapshot is set if the log
 	// has had entries, but neither its beginning nor a usable snapshot is left, so that the store would be empty.
 	CorrectsByte, LosesSnapshot bool
-	// Backup is the path to which the directory is copied before the repair.
-	Backup string
+	// KeptIn is the subdirectory to which the damaged store will be moved. Links lists its parts that are symbolic
+	// links. They are moved too, so the repaired store does not use their targets.
+	KeptIn string
+	Links  []string
 
-	dir *files.Dir
-	// base is the checkpoint record that will replace the damaged WAL, and writer encodes it.
-	base   raft.Base
-	writer wal.Writer
-	// state is set if base needs a new snapshot of it, because the old one is damaged or the entries are too large.
-	state *machine.Machine
-	// corrected is the set of the names of the snapshots that have a single damaged byte.
-	corrected map[string]bool
-	// newestSnapshot is the highest index of any snapshot, usable or not.
-	newestSnapshot raft.Index
+	dir      *files.Offline
+	salvaged initialStore
 }
 
-// PlanRepair determines what can be salvaged from a data directory, without modifying it. It returns nil if the
-// directory is not damaged, and any error of Verify that a repair can't fix.
+// PlanRepair determines what can be salvaged from a data directory. It changes nothing, except that it completes an
+// interrupted repair or restore as Open would. It returns nil if the directory is not damaged, and any error of Verify
+// that a repair can't fix. Run as root, it refuses a store of another user.
 func PlanRepair(path string) (*RepairPlan, error) {
-	r := &RepairPlan{corrected: map[string]bool{}}
-	if _, err := Verify(path); err == nil || !errors.As(err, &r.Damage) {
+	dir, err := files.OpenOffline(path, nil)
+	if err != nil {
 		return nil, err
 	}
 
-	var err error
-	if r.dir, err = files.Open(path); err != nil {
+	r, err := planRepair(dir)
+	if r == nil {
+		return nil, errors.Join(err, dir.Close())
+	}
+	return r, nil
+}
+
+func planRepair(dir *files.Offline) (*RepairPlan, error) {
+	if err := dir.FinishReplace(); err != nil {
 		return nil, err
 	}
-	if err = r.plan(path); err == nil {
-		r.Backup, err = unusedBackupPath(path)
+
+	r := &RepairPlan{dir: dir}
+	if _, err := verify(dir); !errors.As(err, &r.Damage) {
+		return nil, err
 	}
+
+	replacement, err := dir.PlanReplace()
 	if err != nil {
-		_ = r.Close() // report the first error
+		return nil, err
+	}
+	r.KeptIn, r.Links = replacement.KeptIn, replacement.Links
+
+	if r.salvaged.identity, err = salvageIdentity(dir.Path()); err != nil {
+		return nil, err
+	}
+	if err := r.salvageState(); err != nil {
 		return nil, err
 	}
 	return r, nil
 }
 
-// plan fills in r with the newest state that the intact snapshots and WAL records under path can rebuild.
-func (r *RepairPlan) plan(path string) error {
+// Apply restores the salvaged state in place of the damaged store, whose files it moves to KeptIn unchanged. It is
+// atomic, so after any failure the repair can be planned and applied again.
+func (r *RepairPlan) Apply() error { return r.dir.Replace(r.salvaged.write) }
+
+// Close unlocks the directory.
+func (r *RepairPlan) Close() error { return r.dir.Close() }
+
+// salvageIdentity returns the identity of a directory, or a new one if that is lost.
+func salvageIdentity(dir string) (Identity, error) {
+	identity, err := readIdentity(dir)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, files.ErrChecksum) {
+		return newIdentity(), nil
+	}
+	return identity, err
+}
+
+// salvageState fills in r with the newest state that the intact snapshots and WAL records can rebuild.
+func (r *RepairPlan) salvageState() error {
 	log, err := r.dir.ReadLog()
-	// An unreadable sector is damage like any other, so continue with what could be read.
-	if err != nil && !errors.Is(err, syscall.EIO) {
-		return err
-	}
-
-	// If the marker is unreadable, rely on the numbers in the log.
-	number := max(log.Marker.Record, log.NewestVolume)
-	// A file of the log is named after the number of its first record.
-	if n := len(log.Files); n > 0 {
-		first, err := strconv.ParseUint(filepath.Base(log.Files[n-1]), 10, 64)
-		if err != nil {
-			return err
-		}
-		number = max(number, first)
-	}
-
-	salvage, err := wal.ReadDamaged(log.Segments, number)
 	if err != nil {
 		return err
 	}
-	snapshots, err := r.usableSnapshots(path, log.Snapshots)
+	readable, err := wal.ReadDamaged(log.Segments)
+	if err != nil {
+		return err
+	}
+	snapshots, err := usableSnapshots(r.dir.Path(), log.Snapshots)
 	if err != nil {
 		return err
 	}
 
-	r.writer = salvage.Writer
-	r.base = longestPrefix(snapshots, salvage.Entries)
-	r.base.TermVote = salvage.TermVote
-	r.CorrectsByte = r.corrected[snapshotName(&r.base.Snapshot)]
-	r.LosesSnapshot = salvage.Last.Index > 0 && r.base.Snapshot.Last.Index == 0 && len(r.base.Entries) == 0
-
-	end := r.base.Snapshot.Last
-	if n := len(r.base.Entries); n > 0 {
-		end = r.base.Entries[n-1].Position()
-	}
-	// A member's term must not be below that of its last entry.
-	if r.base.Term < end.Term {
-		r.base.TermVote = raft.TermVote{Term: end.Term}
-	}
-	if salvage.Last.Index > end.Index {
-		r.First, r.Last = end.Index+1, salvage.Last.Index
-	}
-
-	var report Report
-	state, err := report.replay(path, &wal.Recovery{Base: &r.base}, r.CorrectsByte)
+	snapshot, entries := longestPrefix(snapshots, readable.Entries)
+	state, report, err := replay(r.dir.Path(), snapshot, entries)
 	if err != nil {
 		return err
 	}
-	if r.CorrectsByte || log.Size() > maxRepairRecordBytes {
-		r.state, r.base.Snapshot.Last, r.base.Entries = state, end, nil
+
+	end := report.Last
+	r.salvaged.state = state
+	// Clients see the term, and some take a lower one for the response of a stale member.
+	r.salvaged.last = raft.Position{Term: max(readable.Term, end.Term, 1), Index: max(end.Index, 1)}
+
+	r.Revision, r.Keys, r.AuthEnabled = report.Revision, report.Keys, report.AuthEnabled
+	r.CorrectsByte = snapshot.corrected != nil
+	hadEntries := readable.Last.Index > 0 || len(log.Snapshots) > 0
+	r.LosesSnapshot = hadEntries && end.Index == 0
+	if readable.Last.Index > end.Index {
+		r.First, r.Last = end.Index+1, readable.Last.Index
 	}
-	r.Revision = report.Revision
-	r.Keys = report.Keys
-	r.AuthEnabled = report.AuthEnabled
 	return nil
 }
 
-// longestPrefix returns a checkpoint of the newest recoverable state. It consists of a snapshot (or the empty state)
-// and the consecutive log entries that follow it.
-func longestPrefix(snapshots []raft.Snapshot, entries []raft.Entry) (best raft.Base) {
+// longestPrefix returns the parts of the newest recoverable state: a snapshot, which is zero for the empty state, and
+// the consecutive log entries that follow it.
+func longestPrefix(snapshots []snapshotFile, entries []raft.Entry) (best snapshotFile, afterBest []raft.Entry) {
 	var end raft.Index
-	for _, s := range append([]raft.Snapshot{{}}, snapshots...) {
-		s.Members = raft.Configuration{Voters: []raft.ID{memberID}}
-		next := raft.Base{Snapshot: s}
+	for _, s := range append([]snapshotFile{{}}, snapshots...) {
+		var after []raft.Entry
 		last := s.Last
 		for _, e := range entries {
-			// A lower term is from another directory, and Raft would reject the log.
+			// A lower term is from another directory.
 			if e.Index == last.Index+1 && e.Term >= last.Term {
-				next.Entries = append(next.Entries, e)
+				after = append(after, e)
 				last = e.Position()
 			}
 		}
+
 		// On a tie the later snapshot wins, which leaves fewer entries to replay.
 		if last.Index >= end {
-			best, end = next, last.Index
+			best, afterBest, end = s, after, last.Index
 		}
 	}
-	return best
+	return best, afterBest
 }
 
 // usableSnapshots returns the snapshots of a directory that are intact or can be corrected.
-func (r *RepairPlan) usableSnapshots(path string, names []string) (usable []raft.Snapshot, err error) {
+func usableSnapshots(dir string, names []string) (usable []snapshotFile, err error) {
 	for _, name := range names {
 		s, ok := parseSnapshotName(name)
 		if !ok {
 			continue
 		}
-		r.newestSnapshot = max(r.newestSnapshot, s.Last.Index)
-
-		data, err := os.ReadFile(filepath.Join(path, "snapshot", name))
-		if err != nil && !errors.Is(err, syscall.EIO) {
+		data, err := os.ReadFile(snapshotPath(dir, &s))
+		if err != nil {
 			return nil, err
 		}
 
+		var corrected []byte
 		s.Size = uint64(len(data))
 		switch {
 		case replica.IsSnapshotIntact(&s, data):
 		case replica.RepairSnapshot(&s, data):
-			r.corrected[name] = true
+			corrected = data
 		default: // a node ignores what follows an intact snapshot in its file
 			s.Size = decodedSize(data)
 			if !replica.IsSnapshotIntact(&s, data[:s.Size]) {
 				continue
 			}
 		}
-		usable = append(usable, s)
+		usable = append(usable, snapshotFile{s, corrected})
 	}
 	return usable, nil
 }
@@ -194,66 +189,3 @@ func decodedSize(file []byte) uint64 {
 
 	return uint64(len(file) - rest.Len()) //nolint:gosec // rest is a part of file
 }
-
-// unusedBackupPath returns the first name of the form path.damaged-N that does not exist.
-func unusedBackupPath(path string) (string, error) {
-	path, err := filepath.Abs(path)
-	if err != nil {
-		return "", err
-	}
-
-	for i := 1; ; i++ {
-		name := fmt.Sprintf("%s.damaged-%d", path, i)
-		if _, err := os.Lstat(name); errors.Is(err, fs.ErrNotExist) {
-			return name, nil
-		} else if err != nil {
-			return "", err
-		}
-	}
-}
-
-// Apply backs up the directory and repairs it. An interrupted repair loses no further data, and can be repeated.
-func (r *RepairPlan) Apply() error {
-	if err := r.dir.Backup(r.Backup); err != nil {
-		return fmt.Errorf("server: can't make a copy before the repair, and nothing was changed: %w", err)
-	}
-
-	if s := &r.base.Snapshot; r.state != nil && s.Last.Index > 0 {
-		if err := r.dir.SaveSnapshot(func(w io.Writer) (name string, err error) {
-			s.Size, s.Checksum, err = (&replica.SnapshotJob{State: r.state}).Encode(w)
-			return snapshotName(s), err
-		}); err != nil {
-			return err
-		}
-	}
-
-	// The new checkpoint must be durable before Trim removes the damaged log.
-	base := r.writer.Append(r.base)
-	if err := r.dir.Append([]wal.Encoded{base}); err != nil {
-		return err
-	}
-	if err := r.dir.Sync(); err != nil {
-		return err
-	}
-
-	if err := r.rewriteSmallFiles(base); err != nil {
-		return err
-	}
-
-	// A snapshot that is ahead of the new log would still count as damage.
-	if err := removeSnapshotsUpTo(r.dir, r.newestSnapshot, snapshotName(&r.base.Snapshot)); err != nil {
-		return err
-	}
-	return r.dir.Trim(base.Number)
-}
-
-// rewriteSmallFiles writes the marker for a log that ends with base, and a new identity if the old one is lost.
-func (r *RepairPlan) rewriteSmallFiles(base wal.Encoded) error {
-	if identity, err := readIdentity(r.Damage.Dir); err == nil {
-		return r.dir.Mark(identity.marker(base))
-	}
-	return writeSmallFiles(r.dir, newIdentity(), files.Marker{Record: base.Number, RecordCRC: base.CRC})
-}
-
-// Close unlocks the directory.
-func (r *RepairPlan) Close() error { return r.dir.Close() }

@@ -1,15 +1,16 @@
 package server
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
+	"runtime"
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/depth"
@@ -19,7 +20,7 @@ import (
 
 const firstLogFile = "log/00000000000000000001/00000000000000000001"
 
-// After the loss of its end and of the marker, a repair can't know which numbers the log has used.
+// A repair keeps the identity, and uses the numbers of records again. The old log is still not taken for the new one.
 func TestLogFromBeforeRepair(t *testing.T) {
 	n := open(t, Config{Dir: t.TempDir()})
 	dir := n.config.Dir
@@ -42,7 +43,7 @@ func TestLogFromBeforeRepair(t *testing.T) {
 
 	before[files.MarkerFile] = readImage(t, dir)[files.MarkerFile]
 	before.write(t, dir)
-	if _, err := Verify(dir); !errors.As(err, new(*DamagedError)) || !strings.Contains(err.Error(), "is missing") {
+	if _, err := Verify(dir); !errors.As(err, new(*DamagedError)) || !strings.Contains(err.Error(), "is not the one") {
 		t.Errorf("Verify: %v", err)
 	}
 }
@@ -123,7 +124,7 @@ func checkRepair(t *testing.T, what, dir string, states [][]kv.KeyValue) int {
 	if err != nil || report.Revision != r.Revision || report.Keys != r.Keys {
 		t.Fatalf("%s: %+v is planned, and there is %+v, %v", what, r, report, err)
 	}
-	if _, err := Verify(r.Backup); !errors.As(err, new(*DamagedError)) {
+	if _, err := Verify(r.KeptIn); !errors.As(err, new(*DamagedError)) {
 		t.Fatalf("%s: the copy of the damaged directory: %v", what, err)
 	}
 
@@ -143,129 +144,67 @@ func checkRepair(t *testing.T, what, dir string, states [][]kv.KeyValue) int {
 	return 0
 }
 
-// A repair that is interrupted at any step can be done again, and saves as much as one that is not.
-func TestRepairInterrupted(t *testing.T) {
-	useTmpfs(t)
-	n := open(t, Config{Dir: t.TempDir()})
-	for i := range 5 {
-		put(t, n, fmt.Sprint("k", i), "v")
-	}
-	crashed := crashImage(t, n, true)
+// A repair changes nothing that the damage has spared.
+func TestRepairKeepsState(t *testing.T) { synctest.Test(t, testRepairKeepsState) }
 
-	flipped := readImage(t, crashed)
-	for _, name := range []string{firstLogFile, files.IdentityFile} {
-		flipped[name][writtenBytes(flipped[name])*3/4] ^= 1
+func testRepairKeepsState(t *testing.T) {
+	config := Config{Dir: t.TempDir(), ElectionTimeout: time.Millisecond}
+	readImage(t, fixtureDir).write(t, config.Dir)
+	before := open(t, config)
+	shortest := kv.LeaseGrantRequest{TTL: 1} // below the default minimum
+	if _, err := before.Do(WithFullAccess(t.Context()), shortest); err != nil {
+		t.Fatal(err)
 	}
-	truncated := readImage(t, crashed)
-	truncated[firstLogFile] = truncated[firstLogFile][:writtenBytes(truncated[firstLogFile])*3/4]
-	delete(truncated, files.MarkerFile)
+	state, status := stateOf(t, before), before.Status()
+	if err := errors.Join(before.Close(), os.Remove(filepath.Join(config.Dir, files.MarkerFile))); err != nil {
+		t.Fatal(err)
+	}
 
-	t.Run("flipped bits", func(t *testing.T) { interruptEveryStep(t, flipped) })
-	t.Run("no end and no marker", func(t *testing.T) { interruptEveryStep(t, truncated) })
-	t.Run("too large for a record", func(t *testing.T) {
-		defer func(limit int64) { maxRepairRecordBytes = limit }(maxRepairRecordBytes)
-		maxRepairRecordBytes = 0
-		interruptEveryStep(t, truncated)
-	})
+	plan, err := PlanRepair(config.Dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Open(config); !errors.Is(err, ErrLocked) {
+		t.Errorf("a start during the repair: %v", err)
+	}
+	if err := errors.Join(plan.Apply(), plan.Close()); err != nil {
+		t.Fatal(err)
+	}
+
+	after := open(t, config)
+	if stateOf(t, after).Hash() != state.Hash() || after.Identity() != before.Identity() {
+		t.Error("the state or the identity has changed")
+	}
+	if term := after.Status().Term; term <= status.Term {
+		t.Errorf("term %d follows term %d", term, status.Term)
+	}
 }
 
-// interruptEveryStep interrupts the repair of a directory that has lost some of its five keys, finishes it if
-// necessary, and starts a node.
-func interruptEveryStep(t *testing.T, damaged image) {
-	t.Helper()
-	for steps := 0; ; steps++ {
-		dir := filepath.Join(t.TempDir(), "data")
-		damaged.write(t, dir)
-		planned, interruption := interruptedRepair(t, dir, steps)
-		if _, err := Verify(dir); err != nil {
-			if _, err := interruptedRepair(t, dir, 1000); err != nil {
-				t.Fatalf("again after %d steps: %v", steps, err)
-			}
-		}
-
-		n := open(t, Config{Dir: dir})
-		if served := len(allPairs(t, n)); int64(served) != planned || planned == 0 || planned == 5 {
-			t.Fatalf("interrupted after %d steps: %d keys, want %d", steps, served, planned)
-		}
-		if !bytes.Equal(readImage(t, dir+".damaged-1")[firstLogFile], damaged[firstLogFile]) {
-			t.Fatalf("interrupted after %d steps: the copy of the damaged log has changed", steps)
-		}
-		if err := n.Close(); err != nil {
+// A file that can't be read may be intact, so it is no reason to roll the store back.
+func TestReadErrorIsNotDamage(t *testing.T) {
+	expect := func(name, target, want string) {
+		dir := t.TempDir()
+		readImage(t, fixtureDir).write(t, dir)
+		path := filepath.Join(dir, name)
+		if err := errors.Join(os.RemoveAll(path), os.Symlink(target, path)); err != nil {
 			t.Fatal(err)
 		}
 
-		if interruption == nil {
-			if steps < 10 {
-				t.Errorf("a repair has only %d steps", steps)
+		for command, err := range tryCommands(dir) {
+			if text := fmt.Sprint(err); !strings.Contains(text, want) || strings.Contains(text, "damaged") {
+				t.Errorf("%s, with %s leading to %s: %v", command, name, target, err)
 			}
-			return
 		}
 	}
-}
 
-// interruptedRepair repairs a directory, but is interrupted after some steps. It returns how many keys were to be
-// saved.
-func interruptedRepair(t *testing.T, dir string, steps int) (int64, error) {
-	t.Helper()
-	r, err := PlanRepair(dir)
-	if err != nil {
-		t.Fatal(err)
+	for _, name := range []string{"log", "snapshot"} {
+		expect(name, name, syscall.ELOOP.Error())
+		expect(name, "/not/mounted", "whose target does not exist")
 	}
-	if err := r.Close(); err != nil {
-		t.Fatal(err)
-	}
-
-	begun := false
-	r.dir, err = files.OpenWith(dir, files.Options{Hook: func(_ string, do func() error) error {
-		if begun {
-			steps--
+	for name := range readImage(t, fixtureDir) {
+		expect(name, filepath.Base(name), syscall.ELOOP.Error())
+		if runtime.GOOS == "linux" && name != "lock" {
+			expect(name, "/proc/self/mem", syscall.EIO.Error()) // its beginning fails like a bad sector
 		}
-		if steps < 0 {
-			return errPower
-		}
-		return do()
-	}})
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	begun = true
-	err = r.Apply()
-	_ = r.Close() // the error of Apply is the relevant one
-	return r.Keys, err
-}
-
-// An unreadable file counts as damage, and the records before it are salvaged.
-func TestRepairUnreadable(t *testing.T) {
-	const unreadable = "/proc/self/mem" // at its beginning nothing is mapped
-	if _, err := os.ReadFile(unreadable); !errors.Is(err, syscall.EIO) {
-		t.Skip("there is no file here that fails like a bad sector")
-	}
-
-	n := open(t, Config{Dir: t.TempDir()})
-	put(t, n, "a", "v")
-	states := [][]kv.KeyValue{nil, allPairs(t, n)}
-	if err := n.Close(); err != nil {
-		t.Fatal(err)
-	}
-
-	n = open(t, n.config)
-	put(t, n, "b", "v")
-	if err := n.Close(); err != nil {
-		t.Fatal(err)
-	}
-
-	logs, err := filepath.Glob(filepath.Join(n.config.Dir, "log/*/*"))
-	if err != nil || len(logs) != 2 {
-		t.Fatal(logs, err)
-	}
-	if err := errors.Join(os.Remove(logs[1]), os.Symlink(unreadable, logs[1])); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := Open(n.config); !errors.Is(err, syscall.EIO) {
-		t.Errorf("a node on an unreadable log: %v", err)
-	}
-	if at := checkRepair(t, "an unreadable file", n.config.Dir, states); at != 1 {
-		t.Errorf("moment %d was saved", at)
 	}
 }

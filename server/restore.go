@@ -5,9 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
-	"slices"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
@@ -20,68 +18,93 @@ import (
 // ErrNotEmpty is returned by Restore if the target directory already contains files.
 var ErrNotEmpty = errors.New("the directory is not empty, and nothing was changed")
 
-// Restore creates a data directory at path that contains state, with new cluster and member IDs. bump is added to the
-// revision; see replica.Backup. It returns ErrRevisionTooHigh, and ErrNotEmpty unless the directory is empty or absent.
-// If Restore fails before all data is durable, Open rejects the directory.
+// Restore creates a data directory at path that contains state, with new cluster and member IDs. If bump is not 0, it
+// is added to the revision, and the store is compacted there.
+//
+// Restore is atomic, and can be repeated after any failure. Until then, Open finds all of state or refuses to start.
+// It returns ErrRevisionTooHigh, ErrLocked, and ErrNotEmpty unless the directory is absent, empty, or the unused result
+// of the same call. Run as root, it refuses a directory of another user.
 func Restore(path string, state *machine.Machine, bump kv.Revision) error {
 	if err := prepareImport(state, bump); err != nil {
 		return err
 	}
-
-	entries, err := os.ReadDir(path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	// A freshly formatted volume already has lost+found.
-	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != "lost+found" }) {
-		return fmt.Errorf("%s: %w", path, ErrNotEmpty)
+	if bump > 0 {
+		if err := state.Store().BumpRevision(bump); err != nil {
+			return err
+		}
 	}
 
-	dir, err := files.Open(path)
+	dir, err := files.OpenOffline(path, nil)
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(restore(dir, state, bump), dir.Close()); err != nil {
-		return fmt.Errorf("%s is incomplete, so remove it: %w", path, err)
-	}
-	return nil
+	return cmp.Or(restore(dir, state), dir.Close())
 }
 
-// restore writes state to dst as a snapshot and a new WAL, after adding revisionBump to its revision. dst must be
-// empty.
-func restore(dst storage, state *machine.Machine, revisionBump kv.Revision) error {
-	if _, err := dst.Load(); err != nil {
+// restore gives an empty directory a store with the given state.
+func restore(dir *files.Offline, state *machine.Machine) error {
+	if err := dir.FinishReplace(); err != nil {
 		return err
 	}
 
-	// The marker demands the two records before they exist, so that an interrupted restore leaves a directory that
-	// looks damaged rather than empty.
-	const records = 2
-	identity := newIdentity()
-	if err := writeSmallFiles(dst, identity, files.Marker{Record: records}); err != nil {
+	store := initialStore{identity: newIdentity(), state: state, last: raft.Position{Term: 1, Index: 1}}
+	switch isEmpty, err := dir.IsEmpty(); {
+	case err != nil:
+		return err
+	case isEmpty:
+		return dir.Replace(store.write)
+	case store.isIn(dir): // an earlier attempt was interrupted too late to matter
+		return nil
+	}
+	return fmt.Errorf("%s: %w", dir.Path(), ErrNotEmpty)
+}
+
+// initialStore is what a restore or a repair writes: a snapshot, and a new log that begins after it.
+type initialStore struct {
+	identity Identity
+	state    *machine.Machine
+	// last is the position of the snapshot in the Raft log. Its index is not 0, which would mean that there is none.
+	last raft.Position
+}
+
+// encode writes the snapshot to w, and returns the first record of the log.
+func (s *initialStore) encode(w io.Writer) (raft.Base, error) {
+	backup := replica.Backup{Last: s.last, Members: raft.Configuration{Voters: []raft.ID{memberID}}}
+	return backup.Bootstrap(s.state, w)
+}
+
+// write durably fills an empty directory.
+func (s *initialStore) write(dir *files.Dir) error {
+	if err := writeSmallFiles(dir, s.identity); err != nil {
 		return err
 	}
 
-	backup := replica.Backup{
-		Last:    raft.Position{Term: 1, Index: 1},
-		Members: raft.Configuration{Voters: []raft.ID{memberID}},
-		Bump:    revisionBump,
-	}
 	var base raft.Base
-	if err := dst.SaveSnapshot(func(w io.Writer) (name string, err error) {
-		base, err = backup.Bootstrap(state, w)
+	if err := dir.SaveSnapshot(func(w io.Writer) (name string, err error) {
+		base, err = s.encode(w)
 		return snapshotName(&base.Snapshot), err
 	}); err != nil {
 		return err
 	}
 
-	writer := wal.NewWriter(identity.checksum())
+	writer := wal.NewWriter(s.identity.checksum())
 	log := []wal.Encoded{writer.Append(base), writer.AppendStart(1)}
-	if err := dst.Append(log); err != nil {
+	if err := dir.Append(log); err != nil {
 		return err
 	}
-	if err := dst.Sync(); err != nil {
+	if err := dir.Sync(); err != nil {
 		return err
 	}
-	return dst.Mark(identity.marker(log[records-1]))
+	return dir.Mark(s.identity.marker(log[len(log)-1]))
+}
+
+// isIn reports whether dir is intact and holds s, under any identity, and no node has used it.
+func (s *initialStore) isIn(dir *files.Offline) bool {
+	base, _ := s.encode(io.Discard) // only the writer can fail
+	if _, err := os.Stat(snapshotPath(dir.Path(), &base.Snapshot)); err != nil {
+		return false
+	}
+
+	report, err := verify(dir)
+	return err == nil && report.Last == s.last
 }

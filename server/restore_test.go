@@ -7,7 +7,6 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
-	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
 func stateOf(t *testing.T, n *Node) *machine.Machine {
@@ -33,11 +32,13 @@ func TestRestore(t *testing.T) {
 	put(t, old, "a", "1")
 	state := stateOf(t, old)
 	later := grant(t, old, 0)
-	if err := Restore(dir, state, 100); err != nil {
-		t.Fatal(err)
+	for range 2 {
+		if err := Restore(dir, state.Clone(), 100); err != nil {
+			t.Fatal(err)
+		}
 	}
-	if err := Restore(dir, state, 0); !errors.Is(err, ErrNotEmpty) {
-		t.Errorf("a second time: %v", err)
+	if err := Restore(dir, state.Clone(), 0); !errors.Is(err, ErrNotEmpty) {
+		t.Errorf("with another state: %v", err)
 	}
 
 	n := open(t, Config{Dir: dir})
@@ -55,40 +56,10 @@ func TestRestore(t *testing.T) {
 	if err := n.Close(); err != nil {
 		t.Fatal(err)
 	}
+	if err := Restore(dir, state, 100); !errors.Is(err, ErrNotEmpty) {
+		t.Errorf("after a node has used it: %v", err)
+	}
 	if r, err := Verify(dir); err != nil || r.Revision != 103 || r.Keys != 2 {
 		t.Errorf("%+v, %v", r, err)
-	}
-}
-
-// Wherever a restore ends, a node starts with all of the state or not at all. Only the very first write may be missing.
-func TestInterruptedRestore(t *testing.T) {
-	old := open(t, Config{})
-	put(t, old, "a", "1")
-	for limit, finished := 0, false; !finished; limit++ {
-		path, steps := t.TempDir(), 0
-		dir, err := files.OpenWith(path, files.Options{Hook: func(name string, do func() error) error {
-			if steps > 0 || name == "sync name" {
-				steps++
-			}
-			if steps > limit {
-				return errors.New("interrupted")
-			}
-			return do()
-		}})
-		if err != nil {
-			t.Fatal(err)
-		}
-
-		finished = errors.Join(restore(dir, stateOf(t, old), 0), dir.Close()) == nil
-		n, err := Open(Config{Dir: path})
-		if errors.As(err, new(*DamagedError)) && !finished {
-			continue
-		}
-		if err != nil || count(t, n, "a") != 1 {
-			t.Fatalf("after %d steps the node lacks its key: %v", limit, err)
-		}
-		if err := n.Close(); err != nil {
-			t.Fatal(err)
-		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"io"
 	"math"
 	"os"
+	"path/filepath"
 	"runtime"
 	"time"
 
@@ -56,6 +57,11 @@ func (nopStorage) SaveSnapshot(save func(io.Writer) (string, error)) error {
 // snapshotName is the name of a snapshot's file.
 func snapshotName(s *raft.Snapshot) string {
 	return fmt.Sprintf("%016x-%016x-%016x", uint64(s.Last.Index), uint64(s.Last.Term), s.Checksum)
+}
+
+// snapshotPath is the path of a snapshot's file in the data directory dir.
+func snapshotPath(dir string, s *raft.Snapshot) string {
+	return filepath.Join(dir, "snapshot", snapshotName(s))
 }
 
 // parseSnapshotName is the inverse of snapshotName. The result has no size.

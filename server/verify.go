@@ -2,12 +2,10 @@ package server
 
 import (
 	"bytes"
-	"errors"
+	"cmp"
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
-	"syscall"
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
@@ -36,64 +34,64 @@ type Report struct {
 	Torn int64
 }
 
-// Verify checks the integrity of a data directory without modifying it. If data is corrupt or missing, the error says
-// what and where.
-func Verify(dir string) (Report, error) {
-	var r Report
-	log, err := files.Read(dir)
-	if errors.Is(err, syscall.EIO) {
-		return r, &DamagedError{dir, err.Error()}
+// Verify checks the integrity of a data directory without modifying it. If data is corrupt or missing, it returns a
+// *DamagedError. An error of the file system is returned as it is.
+func Verify(path string) (Report, error) {
+	dir, err := files.OpenOffline(path, nil)
+	if err != nil {
+		return Report{}, err
 	}
+
+	report, err := verify(dir)
+	return report, cmp.Or(err, dir.Close())
+}
+
+func verify(dir *files.Offline) (r Report, err error) {
+	path := dir.Path()
+	log, err := dir.ReadLog()
 	if err != nil {
 		return r, err
 	}
 
-	identity, err := checkSmallFiles(dir, &log)
+	identity, err := checkSmallFiles(path, &log)
 	if err != nil {
 		return r, err
 	}
 	size := log.Size()
 	recovered, err := wal.Consume(log.Segments, wal.StandardRules())
 	if err != nil {
-		return r, asDamagedError(dir, log, err)
+		return r, asDamagedError(path, log, err)
 	}
-	if err := findDamage(dir, log, replica.ReportLog(recovered)); err != nil {
+	if err := findDamage(path, log, replica.ReportLog(recovered)); err != nil {
 		return r, err
 	}
 	if identity == (Identity{}) {
 		return r, fmt.Errorf("server: %s is not a data directory of castaway: %s: %w",
-			dir, files.IdentityFile, fs.ErrNotExist)
+			path, files.IdentityFile, fs.ErrNotExist)
 	}
 
+	var snapshot snapshotFile
+	if recovered.Base != nil { // otherwise nothing was ever acknowledged
+		snapshot.Snapshot = recovered.Base.Snapshot
+	}
+	_, r, err = replay(path, snapshot, logEntries(recovered))
 	r.Bytes = size
 	r.Torn = files.TornBytes(log.Segments, recovered.End)
-	_, err = r.replay(dir, recovered, false)
 	return r, err
 }
 
-// replay applies log to its snapshot in dir, returns the resulting state, and describes it in r.
-func (r *Report) replay(dir string, log *wal.Recovery, correctsByte bool) (*machine.Machine, error) {
-	if log.Base == nil {
-		return nil, nil //nolint:nilnil // nothing was ever acknowledged
-	}
-
+// replay applies entries to a snapshot in dir, and returns the resulting state with its description.
+func replay(dir string, snapshot snapshotFile, entries []raft.Entry) (*machine.Machine, Report, error) {
 	config := machine.DefaultConfig(1)
-	// Logged requests have passed the quota and the limits already, so the replay has none.
-	config.Quota, config.Limits = -1, unlimited
-	state := machine.New(config)
-	// Index 0 means that there is no snapshot.
-	if s := log.Base.Snapshot; s.Last.Index > 0 {
-		r.Last = s.Last
-		var err error
-		if state, err = readState(dir, s, config, correctsByte); err != nil {
-			return nil, &DamagedError{dir, fmt.Sprintf(
-				"the snapshot %s, on which the log depends: %v", snapshotName(&s), err)}
-		}
+	// Logged requests have passed the quota and the limits already. A node applies its minimum TTL at each start.
+	config.Quota, config.Limits, config.Lease.MinTTL = -1, unlimited, 1
+	state, err := snapshot.load(dir, config)
+	if err != nil {
+		return nil, Report{}, snapshotError(dir, "the snapshot "+snapshotName(&snapshot.Snapshot), err)
 	}
 
-	all := logEntries(log)
-	r.Entries = len(all)
-	for _, e := range all {
+	r := Report{Entries: len(entries), Last: snapshot.Last}
+	for _, e := range entries {
 		r.Last = e.Position()
 		if e.Kind != raft.Normal {
 			continue
@@ -101,7 +99,7 @@ func (r *Report) replay(dir string, log *wal.Recovery, correctsByte bool) (*mach
 
 		in, err := replica.DecodeEntry(e.Data)
 		if err != nil {
-			return nil, fmt.Errorf("server: the entry %v: %w", e.Position(), err)
+			return nil, Report{}, fmt.Errorf("server: the entry %v: %w", e.Position(), err)
 		}
 		// A request that fails now also failed originally. Without a budget, its reads are never executed.
 		if state.Authorize(in.Caller, in.Request) == nil {
@@ -112,7 +110,7 @@ func (r *Report) replay(dir string, log *wal.Recovery, correctsByte bool) (*mach
 	r.Revision = state.Store().Revision()
 	r.Keys = state.Store().Len()
 	r.AuthEnabled = new(state.Auth()).Enabled()
-	return state, nil
+	return state, r, nil
 }
 
 // logEntries returns all Raft entries in log. It ignores truncations, which never occur in a single-member cluster.
@@ -128,15 +126,26 @@ func logEntries(log *wal.Recovery) (all []raft.Entry) {
 	return all
 }
 
-// readState loads the snapshot s from dir, as a node does. If correctsByte is set, one byte of it may be damaged.
-func readState(dir string, s raft.Snapshot, config machine.Config, correctsByte bool) (*machine.Machine, error) {
-	data, err := os.ReadFile(filepath.Join(dir, "snapshot", snapshotName(&s)))
+// snapshotFile is a snapshot in a data directory. The zero value stands for the empty state.
+type snapshotFile struct {
+	raft.Snapshot
+	// corrected, if it is not nil, is read instead of the file, in which one byte is damaged.
+	corrected []byte
+}
+
+// load reads the snapshot as a node does.
+func (s *snapshotFile) load(dir string, config machine.Config) (*machine.Machine, error) {
+	switch {
+	case s.Last.Index == 0:
+		return machine.New(config), nil
+	case s.corrected != nil:
+		return replica.LoadSnapshot(config, s.Snapshot, bytes.NewReader(s.corrected))
+	}
+
+	file, err := os.Open(snapshotPath(dir, &s.Snapshot))
 	if err != nil {
 		return nil, err
 	}
-
-	if correctsByte {
-		replica.RepairSnapshot(&s, data) // LoadSnapshot notices a failure
-	}
-	return replica.LoadSnapshot(config, s, bytes.NewReader(data))
+	defer file.Close() //nolint:errcheck // read-only
+	return replica.LoadSnapshot(config, s.Snapshot, file)
 }

@@ -56,11 +56,16 @@ func TestScripts(t *testing.T) {
 		Setup: func(env *testscript.Env) error {
 			// Without the other option, each program sleeps a second before it exits.
 			env.Setenv("GORACE", "atexit_sleep_ms=10 log_path="+filepath.Join(races, "race"))
-			examples, err := os.ReadFile("../../examples/cas-counter.scenario")
-			if err != nil {
-				return err
+			for _, path := range []string{"examples/cas-counter.scenario", "server/testdata/directory.export"} {
+				data, err := os.ReadFile("../../" + path)
+				if err != nil {
+					return err
+				}
+				if err := os.WriteFile(filepath.Join(env.WorkDir, filepath.Base(path)), data, 0o644); err != nil {
+					return err
+				}
 			}
-			return os.WriteFile(env.WorkDir+"/cas-counter.scenario", examples, 0o644)
+			return nil
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"status": scriptStatus,

@@ -11,19 +11,16 @@ import (
 type Salvage struct {
 	// Entries lists the readable Raft entries in index order. Damaged records may leave gaps in the indexes.
 	Entries []raft.Entry
-	// TermVote and Last are the term, vote and last log position in the newest readable record.
-	TermVote raft.TermVote
-	Last     raft.Position
-	// Writer appends after the highest known record number. Its first record must be a checkpoint (raft.Base).
-	Writer Writer
+	// Term and Last are the term and the last log position in the newest readable record.
+	Term raft.Term
+	Last raft.Position
 }
 
-// ReadDamaged reads all intact records of a WAL, skipping damaged ones. New records will be numbered above both these
-// records and lastUsedNumber. Like Recover, it can return a *VersionError.
+// ReadDamaged reads all intact records of a WAL, skipping damaged ones. Like Recover, it can return a *VersionError.
 //
 // Only a single-member cluster can safely continue from the result: other members may have seen the missing entries.
-func ReadDamaged(segments [][]byte, lastUsedNumber uint64) (Salvage, error) {
-	s := Salvage{Writer: Writer{number: lastUsedNumber}}
+func ReadDamaged(segments [][]byte) (Salvage, error) {
+	var s Salvage
 	records, err := scan(segments)
 	if err != nil {
 		return s, err
@@ -32,9 +29,7 @@ func ReadDamaged(segments [][]byte, lastUsedNumber uint64) (Salvage, error) {
 	slices.SortStableFunc(records, func(a, b record) int { return cmp.Compare(a.number, b.number) })
 	for i := range records {
 		r := &records[i]
-		s.Writer.number = max(s.Writer.number, r.number)
-		s.Writer.state.incarnation = max(s.Writer.state.incarnation, r.incarnation)
-		s.TermVote = r.termVote()
+		s.Term = r.term
 		s.Last = r.last
 
 		var entries []raft.Entry
@@ -51,11 +46,6 @@ func ReadDamaged(segments [][]byte, lastUsedNumber uint64) (Salvage, error) {
 		}
 		s.add(entries)
 	}
-
-	// Before the server writes a checkpoint, it notes that the log must reach the preceding record. If that one doesn't
-	// exist, the log stays damaged until the checkpoint is durable. It has no checksum either, so the checkpoint's
-	// PreviousCRC is 0.
-	s.Writer.number++
 	return s, nil
 }
 

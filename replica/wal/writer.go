@@ -8,13 +8,13 @@ import (
 
 // Encoded is a serialized WAL record. Data is immutable and can be kept.
 type Encoded struct {
-	// Number is the record's sequence number. Only a repair leaves a gap.
+	// Number is the record's sequence number.
 	Number uint64
 	Data   []byte
 	// Base is set for a checkpoint record, which starts a new segment. Once it is durable, older segments are
 	// obsolete.
 	Base bool
-	// CRC is the record's checksum. It covers PreviousCRC, which is that of the record before, or 0 after a gap.
+	// CRC is the record's checksum. It covers PreviousCRC, which is that of the record before.
 	CRC, PreviousCRC uint32
 }
 

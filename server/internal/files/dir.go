@@ -1,6 +1,7 @@
 package files
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -27,6 +28,13 @@ const (
 const (
 	IdentityFile = "identity.json"
 	MarkerFile   = "synced.json"
+)
+
+// The other entries of a directory.
+const (
+	lockName    = "lock"
+	logDir      = "log"
+	snapshotDir = "snapshot"
 )
 
 // ballastFile holds disk space for the next start, which must write to the log even if the disk has filled up.
@@ -65,7 +73,8 @@ type Options struct {
 }
 
 // Open opens a directory and locks it. It creates the directory if necessary, and removes incomplete snapshots. It
-// returns ErrLocked if another process has opened the directory, and ErrNoLock if the host can't tell.
+// returns ErrLocked if another process has opened the directory, ErrNoLock if the host can't tell, ErrOldFormat and
+// ErrUnfinished.
 func Open(path string) (*Dir, error) { return OpenWith(path, Options{}) }
 
 // OpenWith is like Open, with options.
@@ -81,15 +90,23 @@ func OpenWith(path string, o Options) (*Dir, error) {
 }
 
 // prepare creates, locks and syncs the data directory, and removes incomplete snapshots.
-func (d *Dir) prepare(allowUnlocked bool) error {
-	for _, path := range []string{d.path, d.logPath(), d.snapshotPath()} {
-		if err := os.MkdirAll(path, dirMode); err != nil {
-			return err
-		}
+func (d *Dir) prepare(allowUnlocked bool) (err error) {
+	if err := makeDirs(d.path); err != nil {
+		return err
+	}
+	if d.lock, err = lockDir(d.path, os.O_CREATE|os.O_RDWR, allowUnlocked); err != nil {
+		return err
 	}
 
-	var err error
-	if d.lock, err = lockDir(d.path, os.O_CREATE|os.O_RDWR, allowUnlocked); err != nil {
+	if err := d.finishReplace(); err != nil {
+		return err
+	}
+	if err := cmp.Or(checkFinished(d.path), checkFormat(d.path)); err != nil {
+		return err
+	}
+	_ = os.RemoveAll(filepath.Join(d.path, stagingDir)) // what an abandoned repair has left only wastes space
+
+	if err := cmp.Or(makeDirs(d.logPath()), makeDirs(d.snapshotPath())); err != nil {
 		return err
 	}
 	if err := d.removePartialSnapshots(); err != nil {
@@ -100,16 +117,10 @@ func (d *Dir) prepare(allowUnlocked bool) error {
 	d.growBallast(minFreeBesideBallast)
 
 	d.restrictAccess()
-	// The parent is synced too, because the data directory itself may be new. That needs the permission to read it.
-	if err := d.stepOn("sync", syncDir, filepath.Dir(d.path)); err != nil && !errors.Is(err, fs.ErrPermission) {
+	if err := d.syncParent(d.path); err != nil {
 		return err
 	}
-	for _, path := range []string{d.path, d.snapshotPath()} {
-		if err := d.stepOn("sync", syncDir, path); err != nil {
-			return err
-		}
-	}
-	return nil
+	return d.syncDirs(d.path, d.snapshotPath())
 }
 
 // restrictAccess removes the permissions of the group and of others from the log and the snapshots, and from the whole
@@ -120,7 +131,7 @@ func (d *Dir) restrictAccess() {
 	entries, _ := os.ReadDir(d.path)
 	for _, e := range entries {
 		switch strings.TrimSuffix(e.Name(), partSuffix) {
-		case "log", "snapshot", "lock", ballastFile, IdentityFile, MarkerFile, "peer-urls", "lost+found":
+		case logDir, snapshotDir, lockName, ballastFile, IdentityFile, MarkerFile, "peer-urls", "lost+found":
 		default: // something else uses the directory
 			roots = []string{d.logPath(), d.snapshotPath()}
 		}
@@ -141,10 +152,10 @@ func (d *Dir) restrictAccess() {
 }
 
 // logPath returns the subdirectory that holds the WAL.
-func (d *Dir) logPath() string { return filepath.Join(d.path, "log") }
+func (d *Dir) logPath() string { return filepath.Join(d.path, logDir) }
 
 // snapshotPath returns the subdirectory that holds the snapshots.
-func (d *Dir) snapshotPath() string { return filepath.Join(d.path, "snapshot") }
+func (d *Dir) snapshotPath() string { return filepath.Join(d.path, snapshotDir) }
 
 // mutate runs the write operation f under the mutex. If f fails, this and all later calls return its error, prefixed
 // with opName.
@@ -224,10 +235,40 @@ func (d *Dir) publish(path, finalPath string) error {
 	if err := d.stepOn("sync file", syncFile, path); err != nil {
 		return err
 	}
-	if err := d.step("rename", func() error { return os.Rename(path, finalPath) }); err != nil {
+	if err := d.rename(path, finalPath); err != nil {
 		return err
 	}
 	return d.stepOn("sync name", syncDir, filepath.Dir(finalPath))
+}
+
+func (d *Dir) rename(from, to string) error {
+	return d.step("rename", func() error { return os.Rename(from, to) })
+}
+
+// makeDirs creates a directory and its parents, unless they exist.
+func makeDirs(path string) error {
+	if err := os.MkdirAll(path, dirMode); err != nil {
+		return cmp.Or(checkLink(path), err)
+	}
+	return nil
+}
+
+// syncParent makes the name of a new directory durable, if it has the permission to read the parent.
+func (d *Dir) syncParent(path string) error {
+	if err := d.syncDirs(filepath.Dir(path)); !errors.Is(err, fs.ErrPermission) {
+		return err
+	}
+	return nil
+}
+
+// syncDirs syncs directories in the given order.
+func (d *Dir) syncDirs(paths ...string) error {
+	for _, path := range paths {
+		if err := d.stepOn("sync", syncDir, path); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // syncDir makes the entries of a directory durable, except on Windows, which can't sync directories.

@@ -8,6 +8,7 @@
 //	log/00000000000000000042/    … and from 42 on
 //	snapshot/…                   complete snapshots
 //	snapshot/….part              a snapshot that is being written
+//	damaged-1/                   the store from before a repair
 //
 // A volume is a log of github.com/tidwall/wal, whose index is the number of the record. That library does not survive
 // every crash: it can't open a log with a torn tail, it returns flipped bits, it does not sync its directory, and after
@@ -21,4 +22,18 @@
 // After a failed write or sync, the content of the disk is unknown. So the error is permanent: all other methods return
 // it too, until the directory is opened again. After a failed sync, the operating system may still return data that is
 // not on the disk, and never write it. So Load writes it once more.
+//
+// # Replacing the store
+//
+// A restore and a repair both use [Offline.Replace]. The data directory may be a mount point, or have a parent that its
+// user can't write, so it can't be renamed, and all steps happen within it:
+//
+//  1. The new store is written to restore.part/new, and synced. The old store is still the valid one. If there is none,
+//     restore.part keeps a member from starting empty.
+//  2. restore.part is renamed to restore.swap. From now on the new store is the valid one, and whoever opens the
+//     directory after a crash does the remaining steps.
+//  3. The old store's files move into restore.swap, and the new ones take their places.
+//  4. restore.swap is renamed to damaged-N, or removed if it is empty.
+//
+// No file of the old store is ever written or removed.
 package files

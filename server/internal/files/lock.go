@@ -28,7 +28,7 @@ type dirLock struct {
 // lockDir locks a data directory until the result is closed or the process ends. openFlags are those of os.OpenFile for
 // the lock file. It returns ErrLocked, or ErrNoLock unless allowUnlocked is set.
 func lockDir(path string, openFlags int, allowUnlocked bool) (lock dirLock, err error) {
-	lock.path = filepath.Join(path, "lock")
+	lock.path = filepath.Join(path, lockName)
 	lock.Closer, err = lockFile(lock.path, openFlags)
 	switch {
 	case allowUnlocked && errors.Is(err, ErrNoLock):

@@ -14,6 +14,9 @@ import (
 // ErrChecksum is returned when a small file is malformed, or its checksum is wrong.
 var ErrChecksum = errors.New("wrong checksum")
 
+// ErrOldFormat is returned for a directory from before the first release.
+var ErrOldFormat = errors.New("it was written in an older format, by a development version of castaway")
+
 // Marker says what the log must contain. In the log alone, a missing end looks like writes that never happened, and
 // the log of another directory looks intact.
 //
@@ -22,23 +25,16 @@ var ErrChecksum = errors.New("wrong checksum")
 type Marker struct {
 	// Record is the number of a record that the log must reach. Later ones may have been synced too.
 	Record uint64 `json:"record"`
-	// RecordCRC is the checksum of that record, which depends on those before it. It is 0 if it is unknown.
-	RecordCRC uint32 `json:"record_crc,omitempty"`
-	// Volume is the number of the newest volume that may exist. It is 0 in directories from before this field.
-	Volume uint64 `json:"volume,omitempty"`
-	// Cluster is the cluster ID that IdentityFile must hold. It is 0 if it is unknown.
-	Cluster uint64 `json:"cluster_id,string,omitempty"`
+	// RecordCRC is the checksum of that record, which depends on those before it.
+	RecordCRC uint32 `json:"record_crc"`
+	// Volume is the number of the newest volume that may exist.
+	Volume uint64 `json:"volume"`
+	// Cluster is the cluster ID that IdentityFile must hold.
+	Cluster uint64 `json:"cluster_id,string"`
 }
 
 func (m Marker) checksum() uint32 {
-	text := fmt.Append(nil, m.Record)
-	if m.Volume != 0 {
-		text = fmt.Append(text, " ", m.Volume)
-	}
-	if m.RecordCRC != 0 || m.Cluster != 0 {
-		text = fmt.Append(text, " ", m.RecordCRC, " ", m.Cluster)
-	}
-	return crc32.ChecksumIEEE(text)
+	return crc32.ChecksumIEEE(fmt.Appendf(nil, "%d %d %d %d", m.Record, m.Volume, m.RecordCRC, m.Cluster))
 }
 
 // savedMarker is the content of MarkerFile.
@@ -53,8 +49,8 @@ func readMarker(path string) (Marker, error) {
 	m, err := readMarkerFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		// A browser may replace a file by removing it first, and be killed in between.
-		if next, err := readMarkerFile(path + partSuffix); err == nil {
-			return next, nil
+		if next, err := readMarkerFile(path + partSuffix); !errors.Is(err, ErrChecksum) {
+			return next, err
 		}
 	}
 	return m, err
@@ -66,11 +62,25 @@ func readMarkerFile(path string) (Marker, error) {
 		return Marker{}, err
 	}
 
+	// The old format had at most three fields. A damaged byte does not remove a field from valid JSON.
+	var fields map[string]uint64
+	if json.Unmarshal(data, &fields) == nil && fields["checksum"] != 0 && len(fields) <= 3 {
+		return Marker{}, ErrOldFormat
+	}
+
 	var saved savedMarker
 	if json.Unmarshal(data, &saved) != nil || saved.Checksum != saved.checksum() {
 		return Marker{}, ErrChecksum
 	}
 	return saved.Marker, nil
+}
+
+// checkFormat returns ErrOldFormat if the directory at path has a marker of that format.
+func checkFormat(path string) error {
+	if _, err := readMarker(path); errors.Is(err, ErrOldFormat) {
+		return fmt.Errorf("%s: %w: nothing was changed; save a snapshot with that version, and restore it", path, err)
+	}
+	return nil
 }
 
 // keepMarker gives the marker its final name if readMarker has found it under the temporary one, which the next write

@@ -1,12 +1,14 @@
 package files
 
 import (
-	"cmp"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
+	"strings"
 )
 
 // Log holds the raw contents of a directory's log files, and the evidence of how much they must contain.
@@ -31,44 +33,61 @@ func (l *Log) Size() (size int64) {
 	return size
 }
 
-// Read reads the log of a directory without changing anything. It returns ErrLocked if a member uses the directory. If
-// there is no directory, the log is empty.
-func Read(path string) (l Log, err error) {
-	// Reading damages nothing, so it is allowed on a host without locks. A member can't write without the lock file.
-	switch lock, lockErr := lockDir(path, os.O_RDONLY, true); {
-	case lockErr == nil:
-		defer func() { err = errors.Join(err, lock.Close()) }()
-	case !errors.Is(lockErr, fs.ErrNotExist):
-		return l, lockErr
-	}
-	return readLog(path)
-}
-
-// ReadLog returns the readable part of the log, and the first error. It modifies nothing.
-func (d *Dir) ReadLog() (Log, error) { return readLog(d.path) }
-
-// readLog reads the log of the directory at path. It continues after errors, and returns the first one with what it
-// could read.
-func readLog(path string) (l Log, firstErr error) {
+// readLog reads the log of the directory at path.
+func readLog(path string) (l Log, err error) {
 	l.Marker, l.MarkerErr = readMarker(path)
-	l.Snapshots, _ = fs.Glob(os.DirFS(filepath.Join(path, "snapshot")), "*-*-*") // the pattern is valid
-
-	volumes, firstErr := listNumbered(filepath.Join(path, "log"))
-	if errors.Is(firstErr, fs.ErrNotExist) {
-		return l, nil
+	if l.Snapshots, err = listNames(filepath.Join(path, snapshotDir)); err != nil {
+		return l, err
 	}
+	l.Snapshots = slices.DeleteFunc(l.Snapshots, func(name string) bool { return strings.Count(name, "-") < 2 })
 
+	volumes, err := listNumbered(filepath.Join(path, logDir))
+	if err != nil {
+		return l, err
+	}
 	for _, volume := range volumes {
 		l.NewestVolume, _ = strconv.ParseUint(volume, 10, 64) // listNumbered has checked it
-		names, err := listNumbered(filepath.Join(path, "log", volume))
-		firstErr = cmp.Or(firstErr, err)
+		names, err := listNumbered(filepath.Join(path, logDir, volume))
+		if err != nil {
+			return l, err
+		}
 		for _, name := range names {
-			file := filepath.Join(path, "log", volume, name)
-			data, err := os.ReadFile(file) // returns partial data on error
-			firstErr = cmp.Or(firstErr, err)
-			l.Files = append(l.Files, file)
-			l.Segments = append(l.Segments, data)
+			l.Files = append(l.Files, filepath.Join(path, logDir, volume, name))
 		}
 	}
-	return l, firstErr
+
+	l.Segments = make([][]byte, len(l.Files))
+	for i, file := range l.Files {
+		if l.Segments[i], err = os.ReadFile(file); err != nil {
+			return l, err
+		}
+	}
+	return l, nil
+}
+
+// listNames returns the sorted names in a directory, or none if it does not exist.
+func listNames(path string) (names []string, err error) {
+	entries, err := os.ReadDir(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, checkLink(path)
+	}
+
+	for _, e := range entries {
+		names = append(names, e.Name())
+	}
+	return names, err
+}
+
+// checkLink returns an error if path is a symbolic link that leads nowhere. Its data is probably not lost, but on a
+// disk that is not mounted.
+func checkLink(path string) error {
+	if _, err := os.Lstat(path); err != nil {
+		return nil //nolint:nilerr // there is no link
+	}
+
+	_, err := os.Stat(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%s is a symbolic link whose target does not exist: mount or create that first", path)
+	}
+	return err
 }

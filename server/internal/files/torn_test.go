@@ -24,7 +24,7 @@ func TestIsTorn(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	after, err := m.dir.ReadLog()
+	after, err := readLog(path)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -47,14 +47,12 @@ type volumeLog struct {
 func volumeName(number uint64) string { return fmt.Sprintf("%020d", number) }
 
 // listNumbered returns the sorted names in path that are record numbers: WAL directories, or the files in one.
-func listNumbered(path string) (names []string, err error) {
-	entries, err := os.ReadDir(path)
-	for _, e := range entries {
-		if number, err := strconv.ParseUint(e.Name(), 10, 64); err == nil && e.Name() == volumeName(number) {
-			names = append(names, e.Name())
-		}
-	}
-	return names, err // ReadDir sorts
+func listNumbered(path string) ([]string, error) {
+	names, err := listNames(path)
+	return slices.DeleteFunc(names, func(name string) bool {
+		number, err := strconv.ParseUint(name, 10, 64)
+		return err != nil || name != volumeName(number)
+	}), err
 }
 
 // Load returns all files of the log, for wal.Recover, and makes them durable: if the process died but the machine did
@@ -89,12 +87,8 @@ func (d *Dir) Load() (l Log, err error) {
 			}
 		}
 
-		for _, volume := range slices.Backward(volumes) {
-			if err := d.stepOn("sync", syncDir, volume); err != nil {
-				return err
-			}
-		}
-		return nil
+		slices.Reverse(volumes)
+		return d.syncDirs(volumes...)
 	})
 	return l, err
 }

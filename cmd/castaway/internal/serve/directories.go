@@ -22,10 +22,11 @@ func etcdDir(assignments []assignment) string {
 	return cmp.Or(values["data-dir"], cmp.Or(values["name"], "default")+".etcd")
 }
 
-// hasData reports whether dir is a data directory of castaway that has been used.
+// hasData reports whether dir is a data directory of castaway that has been used, or in which a restore has begun.
 func hasData(dir string) bool {
 	volumes, _ := os.ReadDir(filepath.Join(dir, "log")) // server.Open reports a directory that can't be read
-	return dir != "" && len(volumes) > 0
+	restores, _ := fs.Glob(os.DirFS(dir), "restore.*")
+	return dir != "" && len(volumes)+len(restores) > 0
 }
 
 // hasEtcdData reports whether etcd has used dir. If it can't be read, it probably belongs to the user that ran etcd.

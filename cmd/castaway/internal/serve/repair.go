@@ -2,7 +2,6 @@ package serve
 
 import (
 	"bufio"
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -18,32 +17,31 @@ import (
 // newRepairCommand returns castaway repair, which rolls a damaged data directory back to its last intact state.
 func newRepairCommand() *cobra.Command {
 	var yes bool
-	var backup string
 	cmd := &cobra.Command{
 		Use:   "repair DIR",
 		Short: "Repair the data directory of a stopped server",
 		Long: `Roll a damaged data directory back to its last intact state, so that castaway serve
 can start again. The command shows what would be lost and asks for confirmation
-before it changes anything. It keeps a copy of the damaged directory.
+before it changes anything. The damaged files are moved to DIR/damaged-N unchanged.
+Run it as the server's user. If it fails or is interrupted, run it again.
 
 Exit status: 0 if the directory is now intact, 1 if not.`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := repair(args[0], backup, yes, cmd.InOrStdin(), cmd.OutOrStdout()); err != nil {
+			if err := repair(args[0], yes, cmd.InOrStdin(), cmd.OutOrStdout()); err != nil {
 				return cli.Failure(fmt.Errorf("castaway repair: %w", err))
 			}
 			return nil
 		},
 	}
 
-	cmd.Flags().StringVar(&backup, "backup", "", "keep the copy in this new `directory` (default: DIR.damaged-1)")
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	return cmd
 }
 
-// repair rolls the damaged data directory dir back to its last intact state, and keeps a copy in backupDir (a default
-// path if ""). Unless skipPrompt is set, it first reads a confirmation from stdin.
-func repair(dir, backupDir string, skipPrompt bool, stdin io.Reader, stdout io.Writer) (err error) {
+// repair rolls the damaged data directory dir back to its last intact state. Unless skipPrompt is set, it first reads a
+// confirmation from stdin.
+func repair(dir string, skipPrompt bool, stdin io.Reader, stdout io.Writer) (err error) {
 	r, err := server.PlanRepair(dir)
 	if err != nil {
 		return err
@@ -53,30 +51,13 @@ func repair(dir, backupDir string, skipPrompt bool, stdin io.Reader, stdout io.W
 		return err
 	}
 	defer func() { err = errors.Join(err, r.Close()) }()
-	r.Backup = cmp.Or(backupDir, r.Backup)
 	if r.LosesSnapshot {
 		return fmt.Errorf("%s is damaged: %s. No key can be saved, so nothing was changed: make a new directory "+
 			"from a backup with castaway restore, or move this one away to start with an empty store",
 			dir, r.Damage.Detail)
 	}
 
-	lost := "Later writes are lost, if there were any."
-	// Last is 0 if no lost entry is known.
-	if r.Last > 0 {
-		lost = fmt.Sprintf("Later writes are lost: the entries %d to %d of the log, and others if there were any.",
-			r.First, r.Last)
-	}
-	if r.CorrectsByte {
-		lost = "The damaged byte of the snapshot will be corrected. " + lost
-	}
-	access := "Authentication will be off: every client may read and write everything."
-	if r.AuthEnabled {
-		access = "Authentication will be on, with the users, passwords and permissions of that time."
-	}
-	if _, err := fmt.Fprintf(stdout, "%s is damaged: %s.\nIt can go back to revision %d, with %s. %s\n%s\n"+
-		"Later revisions will be used again: restart clients that watch, or that remember what they have read.\n"+
-		"The directory as it is now will be kept in %s.\n",
-		dir, r.Damage.Detail, r.Revision, english.Count(int(r.Keys), "key"), lost, access, r.Backup); err != nil {
+	if _, err := io.WriteString(stdout, formatPlan(dir, r)); err != nil {
 		return err
 	}
 
@@ -94,6 +75,33 @@ func repair(dir, backupDir string, skipPrompt bool, stdin io.Reader, stdout io.W
 	}
 	_, err = fmt.Fprintf(stdout, "%s is repaired\n", dir)
 	return err
+}
+
+// formatPlan returns the lines that say what a repair of dir will do.
+func formatPlan(dir string, r *server.RepairPlan) string {
+	lost := "Later writes are lost, if there were any."
+	// Last is 0 if no lost entry is known.
+	if r.Last > 0 {
+		lost = fmt.Sprintf("Later writes are lost: the entries %d to %d of the log, and others if there were any.",
+			r.First, r.Last)
+	}
+	if r.CorrectsByte {
+		lost = "The damaged byte of the snapshot will be corrected. " + lost
+	}
+
+	access := "Authentication will be off: every client may read and write everything."
+	if r.AuthEnabled {
+		access = "Authentication will be on, with the users, passwords and permissions of that time."
+	}
+
+	text := fmt.Sprintf("%s is damaged: %s.\nIt can go back to revision %d, with %s. %s\n%s\n"+
+		"Later revisions will be used again: restart clients that watch, or that remember what they have read.\n"+
+		"The files as they are now will be kept in %s.\n",
+		dir, r.Damage.Detail, r.Revision, english.Count(int(r.Keys), "key"), lost, access, r.KeptIn)
+	for _, link := range r.Links {
+		text += fmt.Sprintf("That includes the symbolic link %s: the new files will be in %s itself.\n", link, dir)
+	}
+	return text
 }
 
 // newVerifyCommand returns castaway verify, which checks the data directory of a stopped server.

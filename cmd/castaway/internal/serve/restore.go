@@ -39,6 +39,7 @@ func newRestoreCommand() *cobra.Command {
 		Long: `Create a data directory for castaway serve from the output of etcdctl snapshot save,
 or of exportSnapshot in JavaScript. Keys, revisions, leases, users, roles and the history
 since the last compaction are kept. The directory must be empty or not exist.
+Run it as the server's user. If it fails or is interrupted, run it again.
 
 Exit status: 0 if the directory is ready, 1 if it can't be written, 2 for invalid
 input.`,
@@ -95,10 +96,13 @@ func (o *restoreOptions) restore(file string, out io.Writer) error {
 	if state.Size() > machine.DefaultQuota/2 {
 		quota = fmt.Sprint(" --quota-backend-bytes ", 2*state.Size())
 	}
+	notes := formatAuth(state.Auth())
+	if os.Geteuid() == 0 {
+		notes += "The files belong to root. If the server runs as another user: chown -RH USER " + o.dataDir + "\n"
+	}
 	_, err = fmt.Fprintf(out, "restored revision %d, with the history from revision %d on; keys: %d, leases: %d\n%s"+
 		"To serve it: castaway serve --data-dir %s%s\n",
-		store.Revision(), max(1, store.Compacted()), store.Len(), state.Leases().Len(), formatAuth(state.Auth()),
-		o.dataDir, quota)
+		store.Revision(), max(1, store.Compacted()), store.Len(), state.Leases().Len(), notes, o.dataDir, quota)
 	return err
 }
 

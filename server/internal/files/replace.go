@@ -1,0 +1,210 @@
+package files
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+)
+
+// The directories that Replace uses. The package comment shows their contents.
+const (
+	stagingDir = "restore.part"
+	swapDir    = "restore.swap"
+	// newDir is within those two.
+	newDir = "new"
+)
+
+// storeParts are the entries of a data directory that make up its store.
+var storeParts = []string{MarkerFile, IdentityFile, logDir, snapshotDir}
+
+func isStorePart(name string) bool { return slices.Contains(storeParts, name) }
+
+// ErrUnfinished is returned when a directory has no complete store, because Replace was interrupted or has failed.
+var ErrUnfinished = errors.New("a restore or repair did not finish")
+
+// checkFinished returns ErrUnfinished if the directory at path would otherwise look empty or damaged.
+func checkFinished(path string) error {
+	names, err := listNames(path)
+	switch {
+	case slices.Contains(names, swapDir):
+		return fmt.Errorf("%s: %w, but its data is complete: repeat the command, or start the server",
+			path, ErrUnfinished)
+	case slices.Contains(names, stagingDir) && !slices.ContainsFunc(names, isStorePart):
+		return fmt.Errorf("%s: %w: repeat castaway restore, or remove %s to start with an empty store",
+			path, ErrUnfinished, filepath.Join(path, stagingDir))
+	}
+	return err
+}
+
+// Replace atomically gives the directory a new store, with which write fills an empty Dir. It creates the directory if
+// necessary. The old store is kept as PlanReplace describes.
+func (o *Offline) Replace(write func(*Dir) error) error {
+	d := &o.dir
+	if _, err := o.PlanReplace(); err != nil {
+		return err
+	}
+	if err := d.beginStaging(); err != nil {
+		return err
+	}
+
+	staging := filepath.Join(d.path, stagingDir)
+	if err := d.stage(filepath.Join(staging, newDir), write); err != nil {
+		// The disk may be full. stagingDir itself stays, so that no member starts with an empty store.
+		_ = d.stepOn("remove", os.RemoveAll, filepath.Join(staging, newDir)) // the next attempt removes it too
+		if cause, ok := errors.AsType[*fs.PathError](err); ok {
+			err = cause // without the advice for a running member
+		}
+		return fmt.Errorf("%w; no data was changed, so fix that and repeat the command", err)
+	}
+
+	// This rename is the moment at which the new store replaces the old one.
+	if err := d.rename(staging, filepath.Join(d.path, swapDir)); err != nil {
+		return err
+	}
+	return o.FinishReplace()
+}
+
+// beginStaging durably creates stagingDir, and locks the directory if OpenOffline found no lock file.
+func (d *Dir) beginStaging() (err error) {
+	if err := d.checkWritable("replacing the store"); err != nil {
+		return err
+	}
+
+	existing := existingAncestor(d.path)
+	if err := d.stepOn("make", makeDirs, filepath.Join(d.path, stagingDir)); err != nil {
+		return err
+	}
+	for created := d.path; created != existing; created = filepath.Dir(created) {
+		if err := d.syncParent(created); err != nil {
+			return err
+		}
+	}
+	if err := d.syncDirs(d.path); err != nil || d.lock.Closer != nil {
+		return err
+	}
+
+	// If the lock file has appeared, somebody may have changed what the caller has read.
+	d.lock, err = lockDir(d.path, os.O_CREATE|os.O_EXCL|os.O_RDWR, false)
+	if errors.Is(err, fs.ErrExist) {
+		return ErrLocked
+	}
+	return err
+}
+
+// stage lets write fill a new directory at path, in place of that of an earlier attempt.
+func (d *Dir) stage(path string, write func(*Dir) error) error {
+	if err := d.stepOn("remove", os.RemoveAll, path); err != nil {
+		return err
+	}
+
+	staged, err := OpenWith(path, Options{Hook: d.hook})
+	if err != nil {
+		return err
+	}
+	return cmp.Or(write(staged), staged.Close(), d.lock.check())
+}
+
+// FinishReplace completes a Replace that was interrupted after its new store was durable. Otherwise it does nothing.
+func (o *Offline) FinishReplace() error { return o.dir.finishReplace() }
+
+func (d *Dir) finishReplace() error {
+	names, err := listNames(d.path)
+	if err != nil || !slices.Contains(names, swapDir) {
+		return err
+	}
+
+	if err := d.swap(names); err != nil {
+		return fmt.Errorf("%w; the old and the new data are both complete, so fix that and repeat the command", err)
+	}
+	return nil
+}
+
+// swap exchanges the parts of the old store for those in swapDir, from wherever an earlier call has stopped. names are
+// the entries of the directory.
+func (d *Dir) swap(names []string) error {
+	swap := filepath.Join(d.path, swapDir)
+	staged := filepath.Join(swap, newDir)
+	stagedNames, err := listNames(staged)
+	if err != nil {
+		return err
+	}
+	pending := slices.DeleteFunc(stagedNames, func(name string) bool { return !isStorePart(name) })
+
+	// A part is old as long as its replacement is pending. A marker may also have its temporary name: see readMarker.
+	if err := d.syncDirs(d.path); err != nil {
+		return err
+	}
+	for _, name := range names {
+		if slices.Contains(pending, name) || name == MarkerFile+partSuffix {
+			if err := d.moveToSwap(name); err != nil {
+				return err
+			}
+		}
+	}
+	if err := d.syncDirs(swap, d.path); err != nil {
+		return err
+	}
+
+	for _, name := range pending {
+		if err := d.rename(filepath.Join(staged, name), filepath.Join(d.path, name)); err != nil {
+			return err
+		}
+	}
+	if err := d.syncDirs(d.path); err != nil {
+		return err
+	}
+	return d.retireSwap(unusedKeptName(names))
+}
+
+// moveToSwap moves an entry of the directory into swapDir. A symbolic link keeps leading to the same file.
+func (d *Dir) moveToSwap(name string) error {
+	from, to := filepath.Join(d.path, name), filepath.Join(d.path, swapDir, name)
+	target, err := os.Readlink(from)
+	if isRelativeLink := err == nil && !filepath.IsAbs(target); !isRelativeLink {
+		return d.rename(from, to)
+	}
+
+	err = d.step("link", func() error { return os.Symlink(".."+string(filepath.Separator)+target, to) })
+	if err != nil && !errors.Is(err, fs.ErrExist) { // an earlier attempt may have created it
+		return err
+	}
+	if err := d.syncDirs(filepath.Dir(to)); err != nil {
+		return err
+	}
+	return d.stepOn("remove", os.Remove, from)
+}
+
+// retireSwap renames swapDir, which now holds the old store, to keptName. If there was no old store, it removes it.
+func (d *Dir) retireSwap(keptName string) error {
+	swap := filepath.Join(d.path, swapDir)
+	if err := d.stepOn("remove", os.RemoveAll, filepath.Join(swap, newDir)); err != nil {
+		return err
+	}
+	old, err := listNames(swap)
+	if err != nil {
+		return err
+	}
+
+	if len(old) == 0 {
+		err = d.stepOn("remove", os.Remove, swap)
+	} else {
+		err = d.rename(swap, filepath.Join(d.path, keptName))
+	}
+	if err != nil {
+		return err
+	}
+	return d.syncDirs(d.path)
+}
+
+// unusedKeptName returns the first name of the form damaged-N that is not among names.
+func unusedKeptName(names []string) string {
+	for i := 1; ; i++ {
+		if name := fmt.Sprint("damaged-", i); !slices.Contains(names, name) {
+			return name
+		}
+	}
+}
