@@ -4,12 +4,19 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime/debug"
 	"strings"
 	"syscall"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -17,7 +24,7 @@ import (
 const idleTime = 30 * time.Second
 
 // measureLarge writes many keys to s, and reports the time taken, the memory used while writing, idling and
-// sending a snapshot, and the restart time.
+// sending a snapshot, and the restart time before and after a defragmentation.
 func measureLarge(s *server, keys, valueBytes int) error {
 	clients, err := s.connect()
 	if err != nil {
@@ -56,10 +63,30 @@ func measureLarge(s *server, keys, valueBytes int) error {
 		return err
 	}
 
+	// With large values, castaway restarts from its log at first, and from a snapshot after a defragmentation.
+	if err := measureRestart(s, "loaded"); err != nil {
+		return err
+	}
+	if err := measureDefragment(s); err != nil {
+		return err
+	}
+	return measureRestart(s, "defragmented")
+}
+
+// measureRestart reports the time and the memory of a restart, and the time that merely reading the files takes.
+func measureRestart(s *server, store string) error {
 	if err := s.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		return err
 	}
 	_ = s.cmd.Wait() // etcd exits with an error status after SIGTERM
+
+	began := time.Now()
+	if err := readAndChecksum(s.dataDir); err != nil {
+		return err
+	}
+	s.report("ReadFiles/store="+store, time.Since(began).Seconds(), "sec/op")
+	debug.FreeOSMemory() // so that the next reading also needs new memory, as a new process does
+
 	if err := s.start(); err != nil {
 		return err
 	}
@@ -71,8 +98,47 @@ func measureLarge(s *server, keys, valueBytes int) error {
 	if err := get(context.Background(), restarted[0], 0); err != nil {
 		return err
 	}
-	s.report("RestartToFirstGet", time.Since(s.began).Seconds(), "sec/op")
-	return reportMemory("PeakDuringRestart", "VmHWM")
+	s.report("RestartToFirstGet/store="+store, time.Since(s.began).Seconds(), "sec/op")
+	return s.reportMemory("PeakDuringRestart/store="+store, "VmHWM", "MB")
+}
+
+// readAndChecksum reads all files under dir into memory, one after the other, and computes their CRC-32C.
+func readAndChecksum(dir string) error {
+	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // the contents stay in memory
+	return filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		data, err := os.ReadFile(path)
+		crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli))
+		return err
+	})
+}
+
+// measureDefragment reports the slowest put of one client while s rewrites its store, which in castaway is a snapshot.
+func measureDefragment(s *server) error {
+	clients, err := s.connect()
+	if err != nil {
+		return err
+	}
+
+	done := make(chan error, 1)
+	go func() {
+		_, err := clients[0].Defragment(context.Background(), s.url)
+		done <- err
+	}()
+
+	var slowest time.Duration
+	for len(done) == 0 {
+		began := time.Now()
+		// etcd serves nothing meanwhile, so its put may time out.
+		if err := put(context.Background(), clients[1], 0); err != nil && !errors.Is(err, rpctypes.ErrTimeout) {
+			return err
+		}
+		slowest = max(slowest, time.Since(began))
+	}
+	s.report("SlowestPutDuringDefragment", slowest.Seconds(), "sec/op")
+	return <-done
 }
 
 // fill writes keys in transactions of up to 100 puts and 200 kB, using all clients concurrently.

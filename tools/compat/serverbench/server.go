@@ -25,6 +25,7 @@ type server struct {
 	name    string
 	command []string
 	url     string
+	dataDir string
 	cmd     *exec.Cmd
 	began   time.Time
 	// clients lists all that connect has returned, for withServer to close.
@@ -45,8 +46,8 @@ func (i implementation) withServer(scheme string, f func(*server) error) error {
 		return err
 	}
 
-	s := &server{name: i.name, url: scheme + "://" + address}
-	s.command = append(slices.Clone(i.command), "--data-dir", filepath.Join(dir, "data"), "--log-level", "error",
+	s := &server{name: i.name, url: scheme + "://" + address, dataDir: filepath.Join(dir, "data")}
+	s.command = append(slices.Clone(i.command), "--data-dir", s.dataDir, "--log-level", "error",
 		"--listen-client-urls", s.url, "--advertise-client-urls", s.url, "--listen-peer-urls", "http://"+peerAddress,
 		"--quota-backend-bytes", "8589934592")
 	if scheme == "https" {
