@@ -16,7 +16,7 @@ import (
 //
 // The member keeps its whole log, because it can't know which entries are committed.
 func ForceNewCluster(config Config, contents DiskContents) (wal.Encoded, error) {
-	log, err := wal.Recover(contents.Log, config.Wal)
+	log, err := contents.recoverLog(config.Wal)
 	if err != nil {
 		return wal.Encoded{}, err
 	}

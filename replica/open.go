@@ -19,8 +19,17 @@ var ErrWiped = errors.New("replica: the disk is empty, but this member has been 
 type DiskContents struct {
 	// Log holds the segments of the log, oldest first.
 	Log [][]byte
+	// Scanned replaces Log if the host has passed the segments to wal.Scan itself.
+	Scanned []wal.Segment
 	// Snapshot opens the file of a snapshot. It may be nil if there are no snapshots.
 	Snapshot func(raft.Snapshot) (io.Reader, error)
+}
+
+func (c DiskContents) recoverLog(rules wal.Rules) (*wal.Recovery, error) {
+	if c.Scanned != nil {
+		return wal.RecoverScanned(c.Scanned, rules)
+	}
+	return wal.Recover(c.Log, rules)
 }
 
 // OpenReport reports what Open found on the disk.
@@ -61,11 +70,7 @@ func Open(config Config, contents DiskContents) (*Replica, OpenReport, error) {
 		return nil, OpenReport{}, err
 	}
 
-	read := wal.Recover
-	if config.Standalone {
-		read = wal.Consume
-	}
-	log, err := read(contents.Log, config.Wal)
+	log, err := contents.recoverLog(config.Wal)
 	if err != nil {
 		return nil, OpenReport{}, err
 	}

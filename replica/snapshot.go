@@ -25,11 +25,16 @@ func (s *SnapshotJob) Encode(w io.Writer) (size, checksum uint64, err error) {
 }
 
 // checksumWriter computes the size and checksum of the data written to it.
-type checksumWriter struct{ size, crc uint64 }
+type checksumWriter struct {
+	size, crc uint64
+	sizeOnly  bool
+}
 
 func (s *checksumWriter) Write(b []byte) (int, error) {
 	s.size += uint64(len(b))
-	s.crc = crc64.Update(s.crc, crcTable, b)
+	if !s.sizeOnly {
+		s.crc = crc64.Update(s.crc, crcTable, b)
+	}
 	return len(b), nil
 }
 
@@ -104,15 +109,36 @@ func LoadSnapshot(config machine.Config, s raft.Snapshot, file io.Reader) (*mach
 		return nil, errors.New("replica: there is no snapshot file")
 	}
 
-	sum := &checksumWriter{}
+	external, isExternal := file.(ChecksummedFile)
+	sum := &checksumWriter{sizeOnly: isExternal}
 	m := machine.New(config)
-	if err := m.Restore(io.TeeReader(file, sum)); err != nil {
+	err := m.Restore(io.TeeReader(file, sum))
+	if err == nil && isExternal {
+		sum.crc, err = external.Checksum()
+	}
+
+	if err != nil {
 		return nil, fmt.Errorf("replica: %w", err)
 	}
 	if sum.size != s.Size || sum.crc != s.Checksum {
 		return nil, ErrChecksum
 	}
 	return m, nil
+}
+
+// ChecksummedFile is a snapshot file whose checksum the host computes for LoadSnapshot. With large values, that takes
+// as long as decoding them, and a host can do it on another CPU.
+type ChecksummedFile struct {
+	io.Reader
+	// Checksum waits for the SnapshotChecksum of the file's first raft.Snapshot.Size bytes.
+	Checksum func() (uint64, error)
+}
+
+// SnapshotChecksum returns the checksum of all data in r. It fails only if r does.
+func SnapshotChecksum(r io.Reader) (uint64, error) {
+	sum := &checksumWriter{}
+	_, err := io.Copy(sum, r)
+	return sum.crc, err
 }
 
 // installSnapshot replaces the state machine with the leader's snapshot s. Watchers keep their positions. Pending

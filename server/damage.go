@@ -116,9 +116,15 @@ func findDamage(dir string, log files.Log, found replica.OpenReport) error {
 		return &DamagedError{dir, fmt.Sprintf("its log is not the one that %s describes, %s",
 			files.MarkerFile, mixedFilesAdvice)}
 	}
-	if found.Torn && !files.IsTorn(log.Segments, found.End) {
-		return &DamagedError{dir, fmt.Sprintf("record %d was written to its end, and then damaged%s",
-			found.Records+1, formatLogEnd(log, found.End))}
+	if found.Torn {
+		tail, err := log.ReadTail(found.End)
+		if err != nil {
+			return err
+		}
+		if !tail.IsTorn() {
+			return &DamagedError{dir, fmt.Sprintf("record %d was written to its end, and then damaged%s",
+				found.Records+1, formatLogEnd(log, found.End))}
+		}
 	}
 
 	for _, name := range log.Snapshots {

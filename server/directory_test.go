@@ -1,11 +1,13 @@
 package server
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"testing"
 
 	"github.com/castaway-kv/castaway/kv"
@@ -119,5 +121,28 @@ func TestDamagedSnapshot(t *testing.T) {
 	plan, err := PlanRepair(damage(func(data []byte) { data[0], data[9] = ^data[0], ^data[9] }))
 	if err != nil || !plan.LosesSnapshot || plan.CorrectsByte || plan.Close() != nil {
 		t.Errorf("with two damaged bytes: %+v, %v", plan, err)
+	}
+}
+
+// Only the checksum of the whole file reveals an intact snapshot of another store. One CPU or two, it is checked.
+func TestSnapshotOfAnotherStore(t *testing.T) {
+	other := open(t, Config{})
+	for _, key := range []string{"k1", "k2", "k3"} {
+		put(t, other, key, "other")
+	}
+
+	dir := withSnapshot(t)
+	paths, _ := filepath.Glob(filepath.Join(dir, "snapshot", "*"))
+	var sameSize bytes.Buffer
+	if err := cmp.Or(other.Export(t.Context(), &sameSize), os.WriteFile(paths[0], sameSize.Bytes(), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
+	for _, cpus := range []int{1, 2} {
+		runtime.GOMAXPROCS(cpus)
+		if _, err := Open(Config{Dir: dir}); !errors.As(err, new(*DamagedError)) {
+			t.Errorf("with %d CPUs: %v", cpus, err)
+		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"sync"
 	"time"
 
 	"github.com/castaway-kv/castaway/raft"
@@ -92,9 +93,23 @@ func recoverReplica(c replica.Config, log files.Log, s storage) (*replica.Replic
 			return nil, err
 		}
 		opened = append(opened, file)
-		return file, nil
+		return checksumInBackground(file, name.Size), nil
 	}
-	return replica.Open(c, replica.DiskContents{Log: log.Segments, Snapshot: openSnapshot})
+	return replica.Open(c, replica.DiskContents{Scanned: log.Segments, Snapshot: openSnapshot})
+}
+
+// checksumInBackground prepares a snapshot's file of the given size for replica.LoadSnapshot. If there is a second CPU,
+// it computes the checksum there. Closing the file stops that.
+func checksumInBackground(file *os.File, size uint64) io.Reader {
+	if runtime.GOMAXPROCS(0) == 1 {
+		return file
+	}
+
+	checksum := sync.OnceValues(func() (uint64, error) {
+		return replica.SnapshotChecksum(io.NewSectionReader(file, 0, int64(size))) //nolint:gosec // a file's size
+	})
+	go checksum() //nolint:errcheck // the next call returns the same results
+	return replica.ChecksummedFile{Reader: file, Checksum: checksum}
 }
 
 // storageJob is work for the goroutine that owns the storage: records to append and sync, or the record before which

@@ -57,8 +57,7 @@ func verify(dir *files.Offline) (r Report, err error) {
 	if err != nil {
 		return r, err
 	}
-	size := log.Size()
-	recovered, err := wal.Consume(log.Segments, wal.StandardRules())
+	recovered, err := wal.RecoverScanned(log.Segments, wal.StandardRules())
 	if err != nil {
 		return r, asDamagedError(path, log, err)
 	}
@@ -74,9 +73,12 @@ func verify(dir *files.Offline) (r Report, err error) {
 	if recovered.Base != nil { // otherwise nothing was ever acknowledged
 		snapshot.Snapshot = recovered.Base.Snapshot
 	}
-	_, r, err = replay(path, snapshot, logEntries(recovered))
-	r.Bytes = size
-	r.Torn = files.TornBytes(log.Segments, recovered.End)
+	if _, r, err = replay(path, snapshot, logEntries(recovered)); err != nil {
+		return r, err
+	}
+
+	tail, err := log.ReadTail(recovered.End)
+	r.Bytes, r.Torn = log.Size(), tail.WrittenBytes()
 	return r, err
 }
 
@@ -147,5 +149,5 @@ func (s *snapshotFile) load(dir string, config machine.Config) (*machine.Machine
 		return nil, err
 	}
 	defer file.Close() //nolint:errcheck // read-only
-	return replica.LoadSnapshot(config, s.Snapshot, file)
+	return replica.LoadSnapshot(config, s.Snapshot, checksumInBackground(file, s.Size))
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"strings"
 )
 
 // Reader reads and verifies a stream of checksummed blocks from a Writer. Errors are sticky: after the first, every
@@ -91,6 +92,10 @@ func (r *Reader) decodeCanonical(b []byte, limit uint64) uint64 {
 	return 0
 }
 
+// maxPreallocatedBytes bounds the memory that a string gets before its bytes are read, because its length may be
+// forged. It covers all values within etcd's default limit.
+const maxPreallocatedBytes = 2 << 20
+
 // Text reads a string of at most limit bytes.
 func (r *Reader) Text(limit int) string {
 	length := int(r.Uvarint(uint64(limit)))
@@ -103,18 +108,22 @@ func (r *Reader) Text(limit int) string {
 		return s
 	}
 
-	// The string continues in the next blocks. Grow the buffer as they are read, so that a corrupt length can't cause
-	// a huge allocation.
-	var parts []byte
-	for len(parts) < length && r.fill() {
-		n := min(length-len(parts), len(r.block))
-		parts = append(parts, r.block[:n]...)
+	// The string continues in the next blocks.
+	var text strings.Builder
+	text.Grow(min(length, maxPreallocatedBytes))
+	for text.Len() < length && r.fill() {
+		n := min(length-text.Len(), len(r.block))
+		text.Write(r.block[:n])
 		r.block = r.block[n:]
 	}
-	if r.err != nil {
+
+	switch {
+	case r.err != nil:
 		return ""
+	case length > maxPreallocatedBytes: // growing has left spare capacity, which the string would keep alive
+		return strings.Clone(text.String())
 	}
-	return string(parts)
+	return text.String()
 }
 
 // More reports whether there is data before the end-of-stream marker.

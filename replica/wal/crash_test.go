@@ -3,6 +3,7 @@ package wal
 import (
 	"bytes"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -229,26 +230,22 @@ func TestRules(t *testing.T) {
 	}
 }
 
-// Consume releases the segments that it has replayed, and none that its caller needs to examine a torn tail.
-func TestConsume(t *testing.T) {
-	b := newLog()
-	for range 3 {
-		b.write(raft.TermVote{Term: 7})
+// A host may scan all segments in the same buffer.
+func TestScanKeepsNoBytes(t *testing.T) {
+	var w Writer
+	records := []raft.Record{raft.Base{Snapshot: raft.Snapshot{Members: raft.Configuration{Voters: []raft.ID{1}}}}}
+	for i, data := range []string{strings.Repeat("long", 1000), "masked " + magic, magic + " again"} {
+		records = append(records, &raft.Append{Entries: []raft.Entry{{Index: raft.Index(i + 1), Data: data}}})
 	}
-	var segments [][]byte
-	for _, w := range b.written {
-		segments = append(segments, b.segments[0][w.at:w.end])
-	}
-	last := len(segments) - 1
-	segments[last] = segments[last][:headerSize/2]
 
-	r, err := Consume(segments, StandardRules())
-	if err != nil || !r.Torn || r.End.Segment != last-1 {
-		t.Fatalf("%+v, %v", r, err)
+	var buffer []byte
+	for _, r := range records {
+		buffer = append(buffer, w.Append(r).Data...)
 	}
-	for i, segment := range segments {
-		if isReleased := segment == nil; isReleased != (i < r.End.Segment) {
-			t.Errorf("segment %d is released: %t", i, isReleased)
-		}
+	segment := Scan(0, buffer)
+	clear(buffer)
+
+	if r, err := RecoverScanned([]Segment{segment}, StandardRules()); err != nil || !reflect.DeepEqual(r.Tail, records[1:]) {
+		t.Errorf("%+v, %v", r, err)
 	}
 }

@@ -8,13 +8,14 @@ import (
 
 // Describe formats the last maxRecords records of a WAL segment, one line each. It skips damaged records.
 func Describe(segment []byte, maxRecords int) []string {
-	records, err := scan([][]byte{segment})
+	records, err := findRecords(0, segment)
 	if err != nil {
 		return []string{err.Error()}
 	}
 
 	var lines []string
 	for i := max(0, len(records)-maxRecords); i < len(records); i++ {
+		records[i].decode(new([]byte))
 		lines = append(lines, records[i].describe())
 	}
 	return lines
@@ -25,7 +26,7 @@ func (r *record) describe() string {
 	text := ""
 	switch r.kind {
 	case kindBase:
-		b, _ := decodeBase(r.payload(), r.memberState)
+		b := r.base
 		text = fmt.Sprintf("a log begins: term %d, vote %s", r.term, formatVote(r.vote))
 		if b.Snapshot.Last.Index > 0 {
 			text += fmt.Sprintf(", a snapshot up to %v", b.Snapshot.Last)
@@ -38,8 +39,7 @@ func (r *record) describe() string {
 	case kindTermVote:
 		text = fmt.Sprintf("term %d, vote %s", r.term, formatVote(r.vote))
 	case kindAppend:
-		entries, _ := raft.DecodeEntries(r.payload())
-		text = formatEntries(entries)
+		text = formatEntries(r.entries)
 	case kindTruncate:
 		text = fmt.Sprintf("the log ends at %v", r.last)
 	case kindLoss:

@@ -13,11 +13,16 @@ func applyMask(payload []byte, mask uint32) {
 	if mask == 0 {
 		return
 	}
-	for ; len(payload) >= 4; payload = payload[4:] {
-		binary.LittleEndian.PutUint32(payload, binary.LittleEndian.Uint32(payload)^mask)
+
+	twice := uint64(mask)<<32 | uint64(mask)
+	for ; len(payload) >= 32; payload = payload[32:] { // unrolled, because a restart may unmask gigabytes
+		binary.LittleEndian.PutUint64(payload, binary.LittleEndian.Uint64(payload)^twice)
+		binary.LittleEndian.PutUint64(payload[8:], binary.LittleEndian.Uint64(payload[8:])^twice)
+		binary.LittleEndian.PutUint64(payload[16:], binary.LittleEndian.Uint64(payload[16:])^twice)
+		binary.LittleEndian.PutUint64(payload[24:], binary.LittleEndian.Uint64(payload[24:])^twice)
 	}
 	for i := range payload {
-		payload[i] ^= byte(mask >> (8 * i))
+		payload[i] ^= byte(mask >> (8 * (i % 4)))
 	}
 }
 

@@ -2,7 +2,6 @@ package wal
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/castaway-kv/castaway/raft"
 )
@@ -64,16 +63,19 @@ type Loss struct {
 // It returns a *NoBaseError if too much is lost to start at all, a *VersionError or
 // *ContradictionError for undamaged records that it can't use, and no error after a mere crash.
 func Recover(segments [][]byte, rules Rules) (*Recovery, error) {
-	return Consume(slices.Clone(segments), rules)
+	scanned := make([]Segment, len(segments))
+	for i, data := range segments {
+		scanned[i] = Scan(i, data)
+	}
+	return RecoverScanned(scanned, rules)
 }
 
-// Consume is like Recover, but sets each segment to nil once it has replayed it, so that a large log is not in memory
-// twice. The segment Recovery.End.Segment and later ones are kept, for the caller to examine a torn tail.
-func Consume(segments [][]byte, rules Rules) (*Recovery, error) {
+// RecoverScanned is like Recover, for a caller that has passed each segment to Scan.
+func RecoverScanned(segments []Segment, rules Rules) (*Recovery, error) {
 	if rules.ProvesLoss == nil || rules.MayTruncateTail == nil {
 		return nil, errRules
 	}
-	records, err := scan(segments)
+	records, err := allRecords(segments)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +88,7 @@ func Consume(segments [][]byte, rules Rules) (*Recovery, error) {
 	if !c.findBase() {
 		return c.recoverWithoutBase(segments, rules)
 	}
-	if err := c.replay(segments); err != nil {
+	if err := c.replay(); err != nil {
 		return nil, err
 	}
 
@@ -98,9 +100,9 @@ func Consume(segments [][]byte, rules Rules) (*Recovery, error) {
 
 // findLossProof returns the first record whose header says that the unreadable record missingNumber had been synced,
 // or nil. Such a record proves data loss rather than a torn write.
-func findLossProof(records []record, missingNumber uint64, rules Rules) *record {
-	for i := range records {
-		if r := &records[i]; r.number > missingNumber && rules.ProvesLoss(r.synced, missingNumber) {
+func findLossProof(records []*record, missingNumber uint64, rules Rules) *record {
+	for _, r := range records {
+		if r.number > missingNumber && rules.ProvesLoss(r.synced, missingNumber) {
 			return r
 		}
 	}
@@ -110,7 +112,7 @@ func findLossProof(records []record, missingNumber uint64, rules Rules) *record 
 // chain replays the WAL from its newest checkpoint (raft.Base), for as long as record numbers and CRCs link up.
 type chain struct {
 	// records holds all intact WAL records, in file order.
-	records []record
+	records []*record
 	// base is the index of the newest checkpoint (raft.Base) in the records slice.
 	base int
 	// last is the newest record that has been replayed.
@@ -121,35 +123,26 @@ type chain struct {
 
 // findBase selects the WAL's newest checkpoint record as the start of replay, and reports whether there is one.
 func (c *chain) findBase() bool {
-	for i := range c.records {
-		if r := &c.records[i]; r.kind == kindBase && (c.last == nil || r.number > c.last.number) {
+	for i, r := range c.records {
+		if r.kind == kindBase && (c.last == nil || r.number > c.last.number) {
 			c.base, c.last = i, r
 		}
 	}
 	return c.last != nil
 }
 
-// replay decodes the checkpoint record and the consecutive records after it into c.recovery. It releases the segments
-// that it has passed.
-func (c *chain) replay(segments [][]byte) error {
-	base, err := decodeBase(c.last.payload(), c.last.memberState)
-	if err == nil {
-		err = c.checkBase(base)
-	}
-	if err != nil {
+// replay adds the checkpoint record and the consecutive records after it to c.recovery.
+func (c *chain) replay() error {
+	if err := c.checkBase(); err != nil {
 		return &ContradictionError{c.last.number, c.last.at, err}
 	}
-	c.recovery.Base = &base
+	c.recovery.Base = c.last.base
 	c.recovery.CRCs = CRCs{c.last.number - 1, []uint32{c.last.previousCRC, c.last.crc}}
 
-	for i := c.base + 1; i < len(c.records); i++ {
-		r := &c.records[i]
+	for _, r := range c.records[c.base+1:] {
 		if r.number != c.last.number+1 || r.previousCRC != c.last.crc {
 			continue // not the successor of the last replayed record
 		}
-
-		clear(segments[c.last.at.Segment:r.at.Segment])
-		c.last.data = nil
 		if err := c.add(r); err != nil {
 			return &ContradictionError{r.number, r.at, err}
 		}
@@ -157,10 +150,12 @@ func (c *chain) replay(segments [][]byte) error {
 	return nil
 }
 
-// checkBase returns an error if base, a decoded WAL checkpoint, contradicts the header of the record that held it.
-func (c *chain) checkBase(base raft.Base) error {
+// checkBase returns an error if the checkpoint record c.last is malformed, or its payload contradicts its header.
+func (c *chain) checkBase() error {
 	switch {
-	case baseState(base, c.last.incarnation) != c.last.memberState:
+	case c.last.isMalformed:
+		return errPayload
+	case baseState(*c.last.base, c.last.incarnation) != c.last.memberState:
 		return errState
 	case c.last.synced >= c.last.number:
 		return errSyncedTooEarly
@@ -170,7 +165,6 @@ func (c *chain) checkBase(base raft.Base) error {
 
 // add replays the intact WAL record r. It returns an error if r contradicts the records replayed before it.
 func (c *chain) add(r *record) error {
-	payload := r.payload()
 	s := c.last.memberState
 
 	// Derive the member's state after r, to compare it with the one in r's header.
@@ -187,13 +181,11 @@ func (c *chain) add(r *record) error {
 		s.term, s.vote = r.term, r.vote
 		c.appendTail(r.termVote())
 	case kindAppend:
-		entries, err := raft.DecodeEntries(payload)
-		if err != nil || len(entries) == 0 {
+		if r.isMalformed {
 			return errPayload
 		}
-		payload = nil // fully decoded, so the check for trailing bytes below passes
-		s.last = entries[len(entries)-1].Position()
-		c.appendTail(&raft.Append{Entries: entries})
+		s.last = r.entries[len(r.entries)-1].Position()
+		c.appendTail(&raft.Append{Entries: r.entries})
 	case kindTruncate:
 		s.last = r.last
 		c.appendTail(raft.Truncate{Last: r.last})
@@ -205,7 +197,7 @@ func (c *chain) add(r *record) error {
 	}
 
 	switch {
-	case len(payload) > 0:
+	case r.isMalformed:
 		return errPayload
 	case s != r.memberState:
 		return errState
@@ -221,7 +213,7 @@ func (c *chain) add(r *record) error {
 func (c *chain) appendTail(r raft.Record) { c.recovery.Tail = append(c.recovery.Tail, r) }
 
 // recoverIntact completes the recovery of a log that has lost at most a torn tail.
-func (c *chain) recoverIntact(segments [][]byte, rules Rules) (*Recovery, error) {
+func (c *chain) recoverIntact(segments []Segment, rules Rules) (*Recovery, error) {
 	r := &c.recovery
 	if err := r.setEnd(segments, LogEnd{c.last.at.Segment, c.last.end()}, c.last.number+1, rules); err != nil {
 		return nil, err
@@ -235,10 +227,10 @@ func (c *chain) recoverIntact(segments [][]byte, rules Rules) (*Recovery, error)
 
 // recoverAfterLoss completes the recovery of a log that has provably lost records. The member's state comes from the
 // header of the newest surviving record. Numbering continues after that record, so that no number is reused.
-func (c *chain) recoverAfterLoss(segments [][]byte, proof *record) (*Recovery, error) {
+func (c *chain) recoverAfterLoss(segments []Segment, proof *record) (*Recovery, error) {
 	newest := c.last
-	for i := range c.records {
-		if x := &c.records[i]; x.number > newest.number {
+	for _, x := range c.records {
+		if x.number > newest.number {
 			newest = x
 		}
 	}
@@ -255,16 +247,16 @@ func (c *chain) recoverAfterLoss(segments [][]byte, proof *record) (*Recovery, e
 	c.appendTail(raft.Loss{Last: r.Lost})
 
 	// Nothing is truncated: the caller continues with a Base in a new segment.
-	r.End = LogEnd{len(segments) - 1, int64(len(segments[len(segments)-1]))}
+	r.End = LogEnd{len(segments) - 1, segments[len(segments)-1].Size}
 	r.Writer = Writer{number: newest.number, crc: newest.crc, synced: newest.number, state: newest.memberState}
 	return r, nil
 }
 
 // recoverWithoutBase recovers a WAL without a checkpoint record. The result is an empty log if nothing was ever
 // synced, and otherwise a *NoBaseError.
-func (c *chain) recoverWithoutBase(segments [][]byte, rules Rules) (*Recovery, error) {
+func (c *chain) recoverWithoutBase(segments []Segment, rules Rules) (*Recovery, error) {
 	if findLossProof(c.records, 1, rules) != nil {
-		first := &c.records[0]
+		first := c.records[0]
 		return nil, &NoBaseError{len(c.records), first.number, first.at}
 	}
 
@@ -276,10 +268,10 @@ func (c *chain) recoverWithoutBase(segments [][]byte, rules Rules) (*Recovery, e
 
 // setEnd records that the intact log stops at logEnd, and sets Torn if any bytes follow. missingNumber identifies the
 // first unreadable record in the returned error.
-func (r *Recovery) setEnd(segments [][]byte, logEnd LogEnd, missingNumber uint64, rules Rules) error {
+func (r *Recovery) setEnd(segments []Segment, logEnd LogEnd, missingNumber uint64, rules Rules) error {
 	r.End = logEnd
 	for i := logEnd.Segment; i < len(segments); i++ {
-		size := int64(len(segments[i]))
+		size := segments[i].Size
 		isLaterSegmentWithData := i > logEnd.Segment && size > 0
 		if size > logEnd.Size || isLaterSegmentWithData {
 			r.Torn = true

@@ -19,32 +19,24 @@ type Salvage struct {
 // ReadDamaged reads all intact records of a WAL, skipping damaged ones. Like Recover, it can return a *VersionError.
 //
 // Only a single-member cluster can safely continue from the result: other members may have seen the missing entries.
-func ReadDamaged(segments [][]byte) (Salvage, error) {
+func ReadDamaged(segments []Segment) (Salvage, error) {
 	var s Salvage
-	records, err := scan(segments)
+	records, err := allRecords(segments)
 	if err != nil {
 		return s, err
 	}
 
-	slices.SortStableFunc(records, func(a, b record) int { return cmp.Compare(a.number, b.number) })
-	for i := range records {
-		r := &records[i]
-		s.Term = r.term
-		s.Last = r.last
-
-		var entries []raft.Entry
-		switch r.kind {
-		case kindBase:
-			var base raft.Base
-			base, err = decodeBase(r.payload(), r.memberState)
-			entries = base.Entries
-		case kindAppend:
-			entries, err = raft.DecodeEntries(r.payload())
+	slices.SortStableFunc(records, func(a, b *record) int { return cmp.Compare(a.number, b.number) })
+	for _, r := range records {
+		s.Term, s.Last = r.term, r.last
+		switch {
+		case r.isMalformed:
+			return s, &ContradictionError{r.number, r.at, errPayload}
+		case r.kind == kindBase:
+			s.add(r.base.Entries)
+		default:
+			s.add(r.entries)
 		}
-		if err != nil {
-			return s, &ContradictionError{r.number, r.at, err}
-		}
-		s.add(entries)
 	}
 	return s, nil
 }

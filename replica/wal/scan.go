@@ -3,6 +3,9 @@ package wal
 import (
 	"bytes"
 	"encoding/binary"
+	"slices"
+
+	"github.com/castaway-kv/castaway/raft"
 )
 
 // Location is a byte position in a log.
@@ -17,53 +20,105 @@ type record struct {
 	header
 	crc  uint32
 	at   Location
+	size int64
+	// data holds the record's bytes until it is decoded.
 	data []byte
+
+	// The payload is base in a checkpoint, and entries in an append. isMalformed is set if it does not decode.
+	base        *raft.Base
+	entries     []raft.Entry
+	isMalformed bool
 }
 
 // end returns the offset just after the record.
-func (r *record) end() int64 { return r.at.Offset + int64(len(r.data)) }
+func (r *record) end() int64 { return r.at.Offset + r.size }
 
-// payload returns the WAL record's bytes after its header. It undoes the XOR mask that keeps the record magic out of
-// stored payloads.
-func (r *record) payload() []byte {
-	b := r.data[headerSize:]
+// decode replaces the record's bytes by its payload. It unmasks them in buffer, which it grows as needed.
+func (r *record) decode(buffer *[]byte) {
+	payload := r.data[headerSize:]
 	if m := binary.LittleEndian.Uint32(r.data[maskOffset:]); m != 0 {
-		b = bytes.Clone(b)
-		applyMask(b, m)
+		*buffer = append((*buffer)[:0], payload...)
+		payload = *buffer
+		applyMask(payload, m)
 	}
-	return b
+	r.data = nil
+
+	switch r.kind {
+	case kindBase:
+		base, err := decodeBase(payload, r.memberState)
+		r.base, r.isMalformed = &base, err != nil
+	case kindAppend:
+		entries, err := raft.DecodeEntries(payload)
+		r.entries, r.isMalformed = entries, err != nil || len(entries) == 0
+	default:
+		r.isMalformed = len(payload) > 0
+	}
 }
 
-// scan returns all intact records in file order. It returns a *VersionError if there is a record of another version.
-func scan(segments [][]byte) ([]record, error) {
-	var found []record
-	for s, data := range segments {
-		for at := 0; ; {
-			i := bytes.Index(data[at:], magicBytes)
-			if i < 0 {
-				break
-			}
-			at += i
-			frame := frameAt(data[at:])
-			if frame == nil {
-				at++ // the record is damaged, so its length can't be trusted
-				continue
-			}
+// Segment holds the decoded, intact records of one segment of a log.
+type Segment struct {
+	// Size is the length of the segment in bytes, including those that belong to no intact record.
+	Size    int64
+	records []record
+	err     error
+}
 
-			place := Location{s, int64(at)}
-			if v := binary.LittleEndian.Uint16(frame[versionOffset:]); v != Version {
-				return nil, &VersionError{place, v}
-			}
-			if len(frame) < headerSize {
-				return nil, &ContradictionError{0, place, errHeader}
-			}
+// Scan checks and decodes the segment with the given index, counted from 0. The result does not refer to data. So a
+// host can read a large log through a small buffer, and scan its segments in parallel.
+func Scan(index int, data []byte) Segment {
+	records, err := findRecords(index, data)
+	var buffer []byte
+	for i := range records {
+		records[i].decode(&buffer)
+	}
+	return Segment{int64(len(data)), records, err}
+}
 
-			crc := binary.LittleEndian.Uint32(frame[crcOffset:])
-			found = append(found, record{decodeHeader(frame), crc, place, frame})
-			at += len(frame)
+// allRecords returns the records of segments in file order, or the first error that Scan has met.
+func allRecords(segments []Segment) ([]*record, error) {
+	var all []*record
+	for _, s := range segments {
+		if s.err != nil {
+			return nil, s.err
+		}
+		all = slices.Grow(all, len(s.records))
+		for i := range s.records {
+			all = append(all, &s.records[i])
 		}
 	}
-	return found, nil
+	return all, nil
+}
+
+// findRecords returns the intact records of a segment, not decoded yet. It returns a *VersionError if there is a record
+// of another version.
+func findRecords(index int, data []byte) ([]record, error) {
+	var found []record
+	for at := 0; ; {
+		i := bytes.Index(data[at:], magicBytes)
+		if i < 0 {
+			return found, nil
+		}
+		at += i
+		frame := frameAt(data[at:])
+		if frame == nil {
+			at++ // the record is damaged, so its length can't be trusted
+			continue
+		}
+
+		place := Location{index, int64(at)}
+		if v := binary.LittleEndian.Uint16(frame[versionOffset:]); v != Version {
+			return nil, &VersionError{place, v}
+		}
+		if len(frame) < headerSize {
+			return nil, &ContradictionError{0, place, errHeader}
+		}
+
+		found = append(found, record{
+			header: decodeHeader(frame), crc: binary.LittleEndian.Uint32(frame[crcOffset:]),
+			at: place, size: int64(len(frame)), data: frame,
+		})
+		at += len(frame)
+	}
 }
 
 // frameAt returns the intact record, of any version, at the start of data, or nil if there is none.

@@ -46,7 +46,7 @@ func start(path string, kill func(string) error) (*member, *wal.Recovery, error)
 		return m, nil, err
 	}
 
-	r, err := wal.Recover(log.Segments, wal.StandardRules())
+	r, err := wal.RecoverScanned(log.Segments, wal.StandardRules())
 	if err != nil {
 		return m, nil, err
 	}
@@ -88,6 +88,16 @@ func beforeEachStep(kill func(step string) error) StepHook {
 		}
 		return do()
 	}
+}
+
+// readSegments returns the bytes of a log's files.
+func readSegments(t *testing.T, log Log) [][]byte {
+	t.Helper()
+	all, err := log.ReadTail(wal.LogEnd{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return all.files
 }
 
 func lastOf(r *wal.Recovery) (last raft.Position) {
@@ -191,7 +201,7 @@ func TestSameRecords(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	segments := log.Segments
+	segments := readSegments(t, log)
 	real, err := wal.Recover(segments, wal.StandardRules())
 	if err != nil {
 		t.Fatal(err)
@@ -353,7 +363,7 @@ func tryDamage(t *testing.T, m *member, path, file string, contents []byte, cont
 		t.Fatal(err)
 	}
 
-	r, err := wal.Recover(log.Segments, wal.StandardRules())
+	r, err := wal.RecoverScanned(log.Segments, wal.StandardRules())
 	if err != nil {
 		if !errors.As(err, new(*wal.NoBaseError)) {
 			t.Fatalf("%d bytes of %s: %v", len(contents), file, err)

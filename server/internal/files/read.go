@@ -1,21 +1,30 @@
 package files
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/castaway-kv/castaway/replica/wal"
 )
 
-// Log holds the raw contents of a directory's log files, and the evidence of how much they must contain.
+// Log holds the records of a directory's log files, and the evidence of how much they must contain.
 type Log struct {
 	// Files are the paths of the segments, oldest first, and Segments their contents.
 	Files    []string
-	Segments [][]byte
+	Segments []wal.Segment
+	// newest holds the bytes of the last file.
+	newest []byte
 	// NewestVolume is the number of the newest volume, even if that has no files, or 0.
 	NewestVolume uint64
 	// Snapshots are the names of the complete snapshots, in order.
@@ -28,7 +37,7 @@ type Log struct {
 // Size returns the bytes in l's segments.
 func (l *Log) Size() (size int64) {
 	for _, segment := range l.Segments {
-		size += int64(len(segment))
+		size += segment.Size
 	}
 	return size
 }
@@ -56,13 +65,54 @@ func readLog(path string) (l Log, err error) {
 		}
 	}
 
-	l.Segments = make([][]byte, len(l.Files))
-	for i, file := range l.Files {
-		if l.Segments[i], err = os.ReadFile(file); err != nil {
-			return l, err
+	err = l.scanFiles()
+	return l, err
+}
+
+// scanFiles fills in l.Segments. Getting new memory from the system takes most of the time, so the buffers are reused.
+func (l *Log) scanFiles() error {
+	buffers := sync.Pool{New: func() any { return new(bytes.Buffer) }}
+	l.Segments = make([]wal.Segment, len(l.Files))
+	return inParallel(l.Files, func(i int, file string) error {
+		buffer := buffers.Get().(*bytes.Buffer)
+		if err := readInto(buffer, file); err != nil {
+			return err
 		}
+		l.Segments[i] = wal.Scan(i, buffer.Bytes())
+
+		if i == len(l.Files)-1 {
+			l.newest = buffer.Bytes()
+		} else {
+			buffers.Put(buffer)
+		}
+		return nil
+	})
+}
+
+// readInto replaces the contents of buffer by those of a file.
+func readInto(buffer *bytes.Buffer, path string) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return err
 	}
-	return l, nil
+	defer f.Close() //nolint:errcheck // read-only
+
+	buffer.Reset()
+	if info, err := f.Stat(); err == nil {
+		buffer.Grow(int(min(info.Size(), 1<<30)) + bytes.MinRead)
+	}
+	_, err = buffer.ReadFrom(f)
+	return err
+}
+
+// inParallel calls do for each file, on all CPUs, and returns one of the errors. A large log has thousands of files.
+func inParallel(files []string, do func(i int, file string) error) error {
+	var group errgroup.Group
+	group.SetLimit(runtime.GOMAXPROCS(0))
+	for i, file := range files {
+		group.Go(func() error { return do(i, file) })
+	}
+	return group.Wait()
 }
 
 // listNames returns the sorted names in a directory, or none if it does not exist.

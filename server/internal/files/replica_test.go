@@ -127,7 +127,7 @@ func (s *mirroredMember) start(now time.Duration) {
 		t.Fatal(err)
 	}
 
-	real, opening, err := replica.Open(s.config(), replica.DiskContents{Log: log.Segments, Snapshot: func(x raft.Snapshot) (io.Reader, error) {
+	real, opening, err := replica.Open(s.config(), replica.DiskContents{Scanned: log.Segments, Snapshot: func(x raft.Snapshot) (io.Reader, error) {
 		return s.dir.OpenSnapshot(snapshotName(&x))
 	}})
 	if err != nil {

@@ -3,6 +3,7 @@ package files
 import (
 	"bytes"
 	"encoding/binary"
+	"os"
 
 	"github.com/castaway-kv/castaway/replica/wal"
 )
@@ -10,30 +11,46 @@ import (
 // sectorSize is the smallest unit that a disk writes atomically.
 const sectorSize = 512
 
-// IsTorn reports whether the bytes after the end of a log look like a torn write, in which some sectors are missing
-// or zero. Otherwise the record was written completely and damaged later.
-func IsTorn(segments [][]byte, end wal.LogEnd) bool {
-	for i := end.Segment; i < len(segments); i++ {
-		from := int64(0)
-		if i == end.Segment {
-			from = end.Size
+// Tail is what follows the intact records of a log.
+type Tail struct {
+	// files holds the file in which the records end at offset, and all later files.
+	files  [][]byte
+	offset int64
+}
+
+// ReadTail reads what follows end in the log's files.
+func (l *Log) ReadTail(end wal.LogEnd) (Tail, error) {
+	t := Tail{offset: end.Size}
+	for _, file := range l.Files[end.Segment:] {
+		data, err := os.ReadFile(file)
+		if err != nil {
+			return Tail{}, err
 		}
+		t.files = append(t.files, data)
+	}
+	return t, nil
+}
+
+// IsTorn reports whether t looks like a torn write, in which some sectors are missing or zero. Otherwise the record
+// was written completely and damaged later.
+func (t Tail) IsTorn() bool {
+	from := t.offset
+	for _, file := range t.files {
 		// The first file with data after the end decides.
-		if data := trimAllocated(segments[i]); from < int64(len(data)) {
+		if data := trimAllocated(file); from < int64(len(data)) {
 			return endsMidRecord(data[from:]) || hasEmptySector(data, from)
 		}
+		from = 0
 	}
 	return true
 }
 
-// TornBytes returns the size of what was written after the end of a log, without the zeros that were only allocated.
-func TornBytes(segments [][]byte, end wal.LogEnd) (size int64) {
-	for i := end.Segment; i < len(segments); i++ {
-		rest := segments[i]
-		if i == end.Segment {
-			rest = rest[end.Size:]
-		}
-		size += int64(len(bytes.TrimRight(rest, "\x00")))
+// WrittenBytes returns the size of t, without the zeros that were only allocated.
+func (t Tail) WrittenBytes() (size int64) {
+	from := t.offset
+	for _, file := range t.files {
+		size += max(0, int64(len(bytes.TrimRight(file, "\x00")))-from)
+		from = 0
 	}
 	return size
 }

@@ -29,15 +29,17 @@ func TestIsTorn(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	last := len(after.Segments) - 1
-	whole, zeros := after.Segments[last], make([]byte, 3*sectorSize)
+	written := readSegments(t, after)
+	last := len(written) - 1
+	whole, zeros := written[last], make([]byte, 3*sectorSize)
 	check := func(what string, at int, data []byte, want bool) {
-		segments := append(slices.Clone(after.Segments[:last]), data)
+		segments := append(slices.Clone(written[:last]), data)
 		r, err := wal.Recover(segments, wal.StandardRules())
 		if err != nil || r.Loss != nil {
 			t.Fatalf("%s %d: %+v, %v", what, at, r, err)
 		}
-		if r.Torn && r.End.Size < int64(len(whole)) && IsTorn(segments, r.End) != want {
+		tail := Tail{segments[r.End.Segment:], r.End.Size}
+		if r.Torn && r.End.Size < int64(len(whole)) && tail.IsTorn() != want {
 			t.Errorf("%s %d: torn is %v", what, at, !want)
 		}
 	}

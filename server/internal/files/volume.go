@@ -55,7 +55,7 @@ func listNumbered(path string) ([]string, error) {
 	}), err
 }
 
-// Load returns all files of the log, for wal.Recover, and makes them durable: if the process died but the machine did
+// Load returns all files of the log, for recovery, and makes them durable: if the process died but the machine did
 // not, parts of them may exist only in the page cache. Load must not be called after Append.
 func (d *Dir) Load() (l Log, err error) {
 	err = d.mutate("loading the log", func() error {
@@ -71,17 +71,20 @@ func (d *Dir) Load() (l Log, err error) {
 		}
 
 		if n := len(l.Files); n > 0 {
-			if err := d.step("rewrite", func() error { return rewrite(l.Files[n-1], l.Segments[n-1]) }); err != nil {
+			if err := d.step("rewrite", func() error { return rewrite(l.Files[n-1], l.newest) }); err != nil {
 				return err
 			}
 		}
 
 		// Sync from the inside out: the files, then their directories (volumes), and last the log's directory.
+		if err := d.step("sync", func() error {
+			return inParallel(l.Files, func(_ int, file string) error { return syncFile(file) })
+		}); err != nil {
+			return err
+		}
+
 		volumes := []string{d.logPath()}
 		for _, file := range l.Files {
-			if err := d.stepOn("sync", syncFile, file); err != nil {
-				return err
-			}
 			if volume := filepath.Dir(file); volume != volumes[len(volumes)-1] {
 				volumes = append(volumes, volume)
 			}
