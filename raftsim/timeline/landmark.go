@@ -18,6 +18,9 @@ type Landmark struct {
 	trace.Event
 	// Count is the number of the simulation step that emitted the event, as accepted by Timeline.SeekEvent.
 	Count int64
+	// Faults lists what is in effect after that step. It is omitted if the event has a Client: those are many, and they
+	// neither start nor end a fault.
+	Faults []Fault
 }
 
 // landmarkList stores a branch's notable events (landmarks) compactly, in order. Nearly all are calls and returns of
@@ -25,7 +28,7 @@ type Landmark struct {
 type landmarkList struct {
 	list cow.Vector[packedLandmark]
 	// fullEvents holds the events that must be stored whole, because no recorded client operation can reproduce them.
-	fullEvents cow.Vector[trace.Event]
+	fullEvents cow.Vector[Landmark]
 	// recent holds the newest events uncompressed, because l.ops may not include their client operations yet.
 	recent []trace.Event
 	// ops is a periodically refreshed copy of the run's client operations, from which compressed events are rebuilt.
@@ -84,7 +87,11 @@ func (l *landmarkList) add(w *raftsim.World, e *trace.Event) {
 	if !canRebuild(e) {
 		// A negative ref points into fullEvents instead of the history.
 		x.ref = int32(-1 - l.fullEvents.Len())
-		l.fullEvents.Append(*e)
+		m := Landmark{Event: *e, Count: w.Steps()}
+		if e.Client == "" {
+			m.Faults = currentFaults(w)
+		}
+		l.fullEvents.Append(m)
 	}
 
 	l.list.Append(x)
@@ -127,11 +134,11 @@ func (l *landmarkList) at(i int) Landmark {
 	x := l.list.At(i)
 	// A negative ref is -1 minus an index into fullEvents.
 	if x.ref < 0 {
-		return Landmark{l.fullEvents.At(int(-1 - x.ref)), int64(x.count)}
+		return l.fullEvents.At(int(-1 - x.ref))
 	}
 	// The newest events are kept whole, because l.ops may not have their operations yet.
 	if k := i - (l.list.Len() - len(l.recent)); k >= 0 {
-		return Landmark{l.recent[k], int64(x.count)}
+		return Landmark{Event: l.recent[k], Count: int64(x.count)}
 	}
 
 	op := l.ops.At(int(x.ref))
@@ -147,5 +154,5 @@ func (l *landmarkList) at(i int) Landmark {
 	default:
 		// OpInvoked and OpUnknown events carry neither a response nor an error.
 	}
-	return Landmark{e, int64(x.count)}
+	return Landmark{Event: e, Count: int64(x.count)}
 }

@@ -37,7 +37,7 @@ func runReference(t interface{ Fatal(...any) }, c raftsim.Config, until unit.Tim
 				s.unhashed[int(w.Steps())] += fmt.Sprint(e.Action, e.Err)
 			}
 			if e.IsLandmark() {
-				s.landmarks = append(s.landmarks, formatLandmark(&Landmark{e, w.Steps()}))
+				s.landmarks = append(s.landmarks, formatLandmark(&Landmark{Event: e, Count: w.Steps()}))
 			}
 		}
 	}

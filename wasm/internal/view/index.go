@@ -1,7 +1,6 @@
 package view
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/castaway-kv/castaway/internal/cow"
@@ -45,14 +44,10 @@ type runIndex struct {
 	clients, manualClients []string
 	// watchDeliveries maps a client's name to the indexes of the events (landmarks) that delivered its watch events.
 	watchDeliveries map[string][]int32
-	// These arrays map a member ID to its ongoing periods, so that a later event can end them. roleSpan points into
-	// runIndex.roles; downSpan (crashes) and pauseSpan point into runIndex.faults. Indexes are 1-based; 0 means none.
-	roleSpan, downSpan, pauseSpan [action.MaxIDs + 1]int
-	// partitions lists the network partitions in effect.
-	partitions []activePartition
-	// flapSpans tracks partitions that repeatedly form and heal, keyed by the text of their `flap` action. Each value
-	// is the 1-based index of the current outage in runIndex.faults, or 0 while the partition is healed.
-	flapSpans map[string]int
+	// roleSpan maps a member ID to the 1-based index of its current role in runIndex.roles, or to 0 if it has had none.
+	roleSpan [action.MaxIDs + 1]int
+	// openBands lists the periods of faults that have not ended.
+	openBands []openBand
 	// numEffects counts the client operations whose apply time and store revision have been indexed so far.
 	numEffects int
 	// numEnds counts the completed client operations that have been checked for staleness so far.
@@ -73,16 +68,6 @@ type indexedOp struct {
 	effectEvent int64
 	isStale     bool
 }
-
-// activePartition is a network partition that has not healed completely. fault is its index in runIndex.faults, and
-// pairs lists the members that it separates.
-type activePartition struct {
-	fault int
-	pairs []memberPair
-}
-
-// memberPair is two members that a partition separates, with a < b.
-type memberPair struct{ a, b action.Target }
 
 // playhead is a playback position: a simulator state, and the timeline branch that it belongs to. Passing them
 // together prevents updating one branch's runIndex from another branch's state.
@@ -117,7 +102,6 @@ func (b *Builder) updateIndex(pos playhead) *runIndex {
 // newRunIndex returns an empty index of a run's role changes, faults and client operations.
 func newRunIndex() *runIndex {
 	return &runIndex{
-		flapSpans:         map[string]int{},
 		cachedOps:         map[int]protocol.Op{},
 		lineCache:         map[int32]protocol.TraceLine{},
 		watchDeliveries:   map[string][]int32{},
@@ -238,19 +222,11 @@ func (idx *runIndex) addLandmark(m *timeline.Landmark) {
 
 	switch m.Kind {
 	case trace.MemberStarted:
-		idx.addRole(m, display.RoleFollower)
-		idx.closeFault(&idx.downSpan[m.Member], m)
+		idx.addRole(m, m.Member, display.RoleFollower, uint64(m.Term))
 	case trace.RoleChanged:
-		idx.addRole(m, display.Role(m.Role.String()))
-	case trace.MemberCrashed, trace.MemberRemoved, trace.DiskFailed:
-		idx.closeFault(&idx.pauseSpan[m.Member], m)
-		idx.addOutage(m)
+		idx.addRole(m, m.Member, display.Role(m.Role.String()), uint64(m.Term))
 	case trace.PropertyViolated:
 		idx.safetyViolationAt = m.Time
-	case trace.LinkFlapped:
-		idx.addFlap(m)
-	case trace.ActionDone:
-		idx.addAction(m)
 	case trace.OpInvoked:
 		if m.Client == scenario.ConsoleClient {
 			idx.console = append(idx.console, idx.ops.Len())
@@ -262,76 +238,31 @@ func (idx *runIndex) addLandmark(m *timeline.Landmark) {
 		idx.ops.Set(m.Op, x)
 		delete(idx.cachedOps, m.Op)
 	default:
-		// Other events don't start or end a role, a fault or an operation.
+		// Other events don't start or end an operation, or announce a role.
+	}
+
+	if m.Client == "" {
+		idx.updateBands(m)
+		idx.addDownRoles(m)
 	}
 }
 
-// openFault appends to idx.faults a fault of members that starts at event m, and stores its 1-based index in *span. It
-// does nothing if *span is nonzero, which means that the fault is already ongoing.
-func (idx *runIndex) openFault(span *int, m *timeline.Landmark, label string, members ...int) {
-	if *span == 0 {
-		idx.faults = append(idx.faults, protocol.FaultSpan{
-			From:    int64(m.Time),
-			Members: members,
-			Label:   display.Clip(label),
-		})
-		*span = len(idx.faults)
+// addRole records that member id takes role r at the time of event m, which ends its previous role.
+func (idx *runIndex) addRole(m *timeline.Landmark, id raft.ID, r display.Role, term uint64) {
+	if k := idx.roleSpan[id]; k > 0 {
+		idx.roles[k-1].Until = endTime(m)
 	}
+	idx.roles = append(idx.roles, protocol.RoleSpan{Member: int(id), From: int64(m.Time), Role: r, Term: term})
+	idx.roleSpan[id] = len(idx.roles)
 }
 
-// closeFault ends the fault idx.faults[*span-1] at the time of event m, and zeroes *span. It does nothing if *span is
-// 0.
-func (idx *runIndex) closeFault(span *int, m *timeline.Landmark) {
-	if *span > 0 {
-		idx.faults[*span-1].Until = int64(m.Time)
-		*span = 0
-	}
-}
-
-// addRole records that m.Member takes role r at the time of event m, which ends its previous role.
-func (idx *runIndex) addRole(m *timeline.Landmark, r display.Role) {
-	// k is the 1-based index of the member's current role, or 0 if it has had none.
-	if k := idx.roleSpan[m.Member]; k > 0 {
-		idx.roles[k-1].Until = int64(m.Time)
-	}
-	idx.roles = append(idx.roles, protocol.RoleSpan{
-		Member: int(m.Member),
-		From:   int64(m.Time),
-		Role:   r,
-		Term:   uint64(m.Term),
-	})
-	idx.roleSpan[m.Member] = len(idx.roles)
-}
-
-// addOutage records that m.Member goes down at the time of event m.
-func (idx *runIndex) addOutage(m *timeline.Landmark) {
-	idx.addRole(m, display.RoleDown)
-	idx.openFault(&idx.downSpan[m.Member], m, raft.Name(m.Member)+" down", int(m.Member))
-}
-
-// addAction records the start or end of the faults that m.Action, such as a partition or a heal, injects or removes.
-func (idx *runIndex) addAction(m *timeline.Landmark) {
-	targets := affectedMembers(m.Action)
-	if len(targets) == 1 {
-		m.Member = raft.ID(targets[0])
-	}
-
-	switch a := m.Action.(type) {
-	case action.Partition:
-		idx.addPartition(m, targets, pairsBetween(a.A, a.B), a.String())
-	case action.Heal:
-		idx.heal(m, a)
-	case action.Settle:
-		idx.healAll(m)
-	case action.Ring:
-		// No pair of members matches this one, so only healing everything ends a ring.
-		idx.addPartition(m, nil, []memberPair{{}}, "ring")
-	case action.Kill:
-		idx.addOutage(m)
-	case action.Pause:
-		idx.openFault(&idx.pauseSpan[m.Member], m, raft.Name(m.Member)+" paused", int(m.Member))
-	case action.Resume:
-		idx.closeFault(&idx.pauseSpan[m.Member], m)
+// addDownRoles ends the roles of the members that are down at m.
+func (idx *runIndex) addDownRoles(m *timeline.Landmark) {
+	for _, f := range m.Faults {
+		k := idx.roleSpan[f.Member]
+		if f.Kind == timeline.MemberDown && k > 0 && idx.roles[k-1].Role != display.RoleDown {
+			idx.addRole(m, raft.ID(f.Member), display.RoleDown, idx.roles[k-1].Term)
+		}
 	}
 }
 
@@ -357,71 +288,4 @@ func smallerSide(a, b []action.Target) []action.Target {
 		return b
 	}
 	return a
-}
-
-// addPartition records a network partition that starts at event m. The UI draws it on shownMembers. It ends when all
-// cutPairs are reconnected.
-func (idx *runIndex) addPartition(
-	m *timeline.Landmark, shownMembers []action.Target, cutPairs []memberPair, label string,
-) {
-	span := protocol.FaultSpan{From: int64(m.Time), Label: display.Clip(label)}
-	for _, id := range shownMembers {
-		span.Members = append(span.Members, int(id))
-	}
-	idx.partitions = append(idx.partitions, activePartition{len(idx.faults), cutPairs})
-	idx.faults = append(idx.faults, span)
-}
-
-// addFlap records that a flapping partition has cut (m.N == 1) or restored its links at event m.
-func (idx *runIndex) addFlap(m *timeline.Landmark) {
-	label := fmt.Sprint(m.Action)
-	span := idx.flapSpans[label]
-	if m.N == 1 {
-		idx.openFault(&span, m, label)
-	} else {
-		idx.closeFault(&span, m)
-	}
-	idx.flapSpans[label] = span
-}
-
-// heal ends each recorded partition whose links are all restored by healAction. The end time is that of event m.
-func (idx *runIndex) heal(m *timeline.Landmark, healAction action.Heal) {
-	// A heal of the whole network has two equal groups.
-	if slices.Equal(healAction.A, healAction.B) {
-		idx.healAll(m)
-		return
-	}
-
-	healed := pairsBetween(healAction.A, healAction.B)
-	idx.partitions = slices.DeleteFunc(idx.partitions, func(c activePartition) bool {
-		for _, p := range c.pairs {
-			if !slices.Contains(healed, p) {
-				return false
-			}
-		}
-		idx.faults[c.fault].Until = int64(m.Time)
-		return true
-	})
-}
-
-// healAll ends all recorded partitions, including flapping ones, at the time of event m.
-func (idx *runIndex) healAll(m *timeline.Landmark) {
-	for _, c := range idx.partitions {
-		idx.faults[c.fault].Until = int64(m.Time)
-	}
-	idx.partitions = nil
-	for _, span := range idx.flapSpans {
-		idx.closeFault(&span, m)
-	}
-	clear(idx.flapSpans)
-}
-
-// pairsBetween returns every pair of one member from a and one from b.
-func pairsBetween(a, b []action.Target) (list []memberPair) {
-	for _, x := range a {
-		for _, y := range b {
-			list = append(list, memberPair{min(x, y), max(x, y)})
-		}
-	}
-	return list
 }

@@ -5,6 +5,8 @@ import (
 	"math"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -33,7 +35,7 @@ type player struct {
 	view protocol.ViewOptions
 }
 
-func newPlayer(t *testing.T, text string) *player {
+func newPlayer(t rapid.TB, text string) *player {
 	t.Helper()
 	sc, err := scenario.Parse(text)
 	if err != nil {
