@@ -15,6 +15,11 @@ type Option struct {
 	Flag     *bool
 	Set      func(text string) error
 	Repeated bool
+
+	// The other fields are only for help texts and completion. IsInt says that the value is an integer, and Suggested
+	// is the value to offer, if any.
+	IsInt           bool
+	Help, Suggested string
 }
 
 // ValueError reports that an option's Set has refused a value.
@@ -104,14 +109,16 @@ func takeOption(arg string, options []Option, seen map[string]bool, r *Reader) e
 
 // findOption returns the option spelled name, including its dashes, or an error that suggests valid options.
 func findOption(name string, options []Option) (Option, error) {
-	var valid []string
 	for _, o := range options {
-		if name == "--"+o.Name || (o.Short != "" && name == "-"+o.Short) {
+		if strings.TrimPrefix(name, "--") == o.Name || (o.Short != "" && name[1:] == o.Short) {
 			return o, nil
 		}
-		valid = append(valid, "--"+o.Name)
 	}
 
+	var valid []string
+	for _, o := range options {
+		valid = append(valid, "--"+o.Name)
+	}
 	const hint = " (quote an argument that begins with a dash)"
 	if len(valid) == 0 {
 		return Option{}, fmt.Errorf("unknown option %s: there are none%s", Quote(name), hint)

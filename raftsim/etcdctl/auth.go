@@ -121,8 +121,8 @@ var accessNames = []string{"read", "write", "readwrite"}
 
 // parsePermission reads `ROLE ACCESS KEY [END]` for a grant, or `ROLE KEY [END]` for a revocation.
 func parsePermission(r *syntax.Reader, a kv.AuthAction) (x kv.AuthRequest, err error) {
-	var span spanOptions
-	args, err := (&syntax.OptionSet{Options: span.options(nil)}).Parse(r)
+	var v flagValues
+	args, err := (&syntax.OptionSet{Options: v.options(a.String())}).Parse(r)
 	switch {
 	case err != nil:
 		return x, err
@@ -141,6 +141,6 @@ func parsePermission(r *syntax.Reader, a kv.AuthAction) (x kv.AuthRequest, err e
 		x.Permission.Access = kv.Access(i)
 		args = args[1:]
 	}
-	x.Permission.Span, err = span.span(args)
+	x.Permission.Span, err = v.span(args)
 	return x, err
 }

@@ -107,10 +107,8 @@ func parseCommand(r *syntax.Reader, depth int) (Command, error) {
 	switch name {
 	case "put":
 		err = c.parsePut(r)
-	case "get":
-		err = c.parseGet(r)
-	case "del":
-		err = c.parseDel(r)
+	case "get", "del":
+		err = c.parseKeys(r, name)
 	case "txn":
 		err = c.parseTxn(r, depth)
 	case "lease":
@@ -132,32 +130,23 @@ func parseCommand(r *syntax.Reader, depth int) (Command, error) {
 	return c, nil
 }
 
-// writeOutOption returns the --write-out option, which sets c.JSON.
-func (c *Command) writeOutOption() syntax.Option {
-	return syntax.Option{Name: "write-out", Short: "w", Set: func(text string) error {
-		if text != "json" {
-			return syntax.UnknownWord("output", text, []string{"json"})
-		}
-		c.JSON = true
-		return nil
-	}}
+// parseFlags reads the flags of command into v, and returns its other arguments.
+func (c *Command) parseFlags(r *syntax.Reader, command string, v *flagValues) ([]string, error) {
+	args, err := (&syntax.OptionSet{Options: v.options(command)}).Parse(r)
+	c.JSON = v.json
+	return args, err
 }
 
 // parsePut reads the arguments of `put`.
 func (c *Command) parsePut(r *syntax.Reader) error {
-	var put kv.PutRequest
-	set := syntax.OptionSet{Options: []syntax.Option{
-		{Name: "lease", Set: leaseIDSetter(&put.Lease)},
-		{Name: "prev-kv", Flag: &put.PrevKV},
-		{Name: "ignore-value", Flag: &put.IgnoreValue},
-		{Name: "ignore-lease", Flag: &put.IgnoreLease},
-		c.writeOutOption(),
-	}}
-	args, err := set.Parse(r)
+	var v flagValues
+	args, err := c.parseFlags(r, "put", &v)
 	if err != nil {
 		return err
 	}
 
+	put := v.put
+	put.PrevKV = v.prevKV
 	if put.IgnoreValue && len(args) == 1 {
 		args = append(args, "")
 	}
@@ -170,26 +159,23 @@ func (c *Command) parsePut(r *syntax.Reader) error {
 	return nil
 }
 
-// parseDel reads the arguments of `del`.
-func (c *Command) parseDel(r *syntax.Reader) error {
-	var del kv.DeleteRangeRequest
-	err := c.parseKeys(r, &del.Span, []syntax.Option{{Name: "prev-kv", Flag: &del.PrevKV}})
-	c.Request = del
-	return err
-}
-
-// parseKeys reads the keys of `get` or `del` into span, along with the command's own options and the shared ones.
-func (c *Command) parseKeys(r *syntax.Reader, span *kv.Span, own []syntax.Option) error {
-	var flags spanOptions
-	set := syntax.OptionSet{Options: append(flags.options(own), c.writeOutOption())}
-	args, err := set.Parse(r)
+// parseKeys reads the arguments of command, which is `get` or `del`.
+func (c *Command) parseKeys(r *syntax.Reader, command string) error {
+	var v flagValues
+	args, err := c.parseFlags(r, command, &v)
 	if err != nil {
 		return err
 	}
 
-	*span, err = flags.span(args)
+	span, err := v.span(args)
 	// Two keys that happen to span a prefix must not be formatted with --prefix later.
-	c.Ranged = len(args) == 2 && *span == kv.Prefix(args[0])
+	c.Ranged = len(args) == 2 && span == kv.Prefix(args[0])
+	if command == "get" {
+		v.get.Span = span
+		c.Request = v.get
+	} else {
+		c.Request = kv.DeleteRangeRequest{Span: span, PrevKV: v.prevKV}
+	}
 	return err
 }
 
@@ -234,39 +220,26 @@ func wrongArguments(expected string, args []string) error {
 	return fmt.Errorf("expected %s, found %s", expected, english.Count(len(args), "word"))
 }
 
-// spanOptions holds the --prefix and --from-key flags, which widen a key argument to a key range.
-type spanOptions struct {
-	prefix, fromKey bool
-}
-
-// options returns the definitions of --prefix and --from-key, which set o's fields, followed by extraOptions.
-func (o *spanOptions) options(extraOptions []syntax.Option) []syntax.Option {
-	return append([]syntax.Option{
-		{Name: "prefix", Flag: &o.prefix},
-		{Name: "from-key", Flag: &o.fromKey},
-	}, extraOptions...)
-}
-
-// span returns the key range that the positional arguments args select, given the flags in o.
-func (o *spanOptions) span(args []string) (kv.Span, error) {
+// span returns the key range that the positional arguments args select, given the flags in v.
+func (v *flagValues) span(args []string) (kv.Span, error) {
 	switch {
 	case len(args) > 2:
 		return kv.Span{}, fmt.Errorf(
 			"expected a key, or a key and the end of a range, found %d words: use one command for each key", len(args))
 	case len(args) == 0:
 		return kv.Span{}, fmt.Errorf("expected a key, or a key and the end of a range, found 0 words")
-	case o.prefix && o.fromKey:
+	case v.prefix && v.fromKey:
 		return kv.Span{}, ErrPrefixAndFromKey
-	case len(args) == 2 && (o.prefix || o.fromKey):
+	case len(args) == 2 && (v.prefix || v.fromKey):
 		return kv.Span{}, ErrTwoKeys
 	case len(args) == 2:
 		return kv.Span{Key: args[0], End: args[1]}, nil
-	case o.prefix:
+	case v.prefix:
 		return kv.Prefix(args[0]), nil
-	case o.fromKey && args[0] == "":
+	case v.fromKey && args[0] == "":
 		// A range can't start at the empty key, so use the range of all keys.
 		return kv.Prefix(""), nil
-	case o.fromKey:
+	case v.fromKey:
 		// As in etcd, this End means that there is no upper bound.
 		return kv.Span{Key: args[0], End: "\x00"}, nil
 	default:

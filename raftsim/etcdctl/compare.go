@@ -76,7 +76,7 @@ func setOperand(c *kv.Compare, text string) (err error) {
 // cutKeys parses a comparison's key range into c. s starts just after the "(", and rest is the text after the ")". The
 // range is one key, two keys, or --prefix or --from-key with a key.
 func cutKeys(c *kv.Compare, s string) (rest string, err error) {
-	var span spanOptions
+	var span flagValues
 	rest, span.prefix = strings.CutPrefix(strings.TrimSpace(s), "--prefix ")
 	if !span.prefix {
 		rest, span.fromKey = strings.CutPrefix(rest, "--from-key ")

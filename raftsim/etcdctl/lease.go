@@ -22,35 +22,30 @@ func parseLeaseCommand(r *syntax.Reader) (kv.Request, error) {
 
 // parseLeaseArguments reads the arguments of the `lease` subcommand called name, such as "grant".
 func parseLeaseArguments(r *syntax.Reader, name string) (kv.Request, error) {
-	var id kv.LeaseID
-	readID := func(options ...syntax.Option) error {
-		return parseSoleArgument(r, "the id of a lease", leaseIDSetter(&id), options...)
-	}
-
+	var v flagValues
+	options := v.options("lease " + name)
 	switch name {
+	case "list":
+		return kv.LeaseListRequest{}, r.ExpectEnd()
 	case "grant":
 		var ttl kv.TTL
-		idOption := syntax.Option{Name: "id", Set: leaseIDSetter(&id)} // etcdctl lacks it
-		err := parseSoleArgument(r, "a time to live in seconds", intSetter(&ttl), idOption)
-		return kv.LeaseGrantRequest{ID: id, TTL: ttl}, err
+		err := parseSoleArgument(r, "a time to live in seconds", intSetter(&ttl), options)
+		return kv.LeaseGrantRequest{ID: v.lease, TTL: ttl}, err
+	}
+
+	err := parseSoleArgument(r, "the id of a lease", leaseIDSetter(&v.lease), options)
+	switch name {
 	case "revoke":
-		err := readID()
-		return kv.LeaseRevokeRequest{ID: id}, err
+		return kv.LeaseRevokeRequest{ID: v.lease}, err
 	case "keep-alive":
-		// --once is accepted but ignored: the command always sends a single keep-alive.
-		err := readID(syntax.Option{Name: "once", Flag: new(bool)})
-		return kv.LeaseKeepAliveRequest{ID: id}, err
-	case "timetolive":
-		var keys bool
-		err := readID(syntax.Option{Name: "keys", Flag: &keys})
-		return kv.LeaseTimeToLiveRequest{ID: id, Keys: keys}, err
+		return kv.LeaseKeepAliveRequest{ID: v.lease}, err
 	default:
-		return kv.LeaseListRequest{}, r.ExpectEnd()
+		return kv.LeaseTimeToLiveRequest{ID: v.lease, Keys: v.leaseKeys}, err
 	}
 }
 
 // parseSoleArgument reads options and one argument, which may be a negative number. It passes the argument to set.
-func parseSoleArgument(r *syntax.Reader, expected string, set func(string) error, options ...syntax.Option) error {
+func parseSoleArgument(r *syntax.Reader, expected string, set func(string) error, options []syntax.Option) error {
 	args, err := (&syntax.OptionSet{Dashes: true, Options: options}).Parse(r)
 	if err != nil {
 		return err

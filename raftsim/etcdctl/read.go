@@ -17,32 +17,6 @@ var (
 	sortTargets = []kv.SortTarget{kv.SortByKey, kv.SortByVersion, kv.SortByCreate, kv.SortByMod, kv.SortByValue}
 )
 
-// parseGet reads the arguments of `get`.
-func (c *Command) parseGet(r *syntax.Reader) error {
-	var get kv.RangeRequest
-	err := c.parseKeys(r, &get.Span, []syntax.Option{
-		{Name: "rev", Set: intSetter(&get.Revision)},
-		{Name: "limit", Set: intSetter(&get.Limit)},
-		{Name: "order", Set: enumSetter("order", sortOrders, &get.Order)},
-		{Name: "sort-by", Set: enumSetter("target", sortTargets, &get.Target)},
-		{Name: "min-mod-rev", Set: intSetter(&get.MinModRevision)},
-		{Name: "max-mod-rev", Set: intSetter(&get.MaxModRevision)},
-		{Name: "min-create-rev", Set: intSetter(&get.MinCreateRevision)},
-		{Name: "max-create-rev", Set: intSetter(&get.MaxCreateRevision)},
-		{Name: "keys-only", Flag: &get.KeysOnly},
-		{Name: "count-only", Flag: &get.CountOnly},
-		{Name: "consistency", Set: func(text string) error {
-			if text != "l" && text != "s" {
-				return syntax.UnknownWord("consistency", text, []string{"l", "s"})
-			}
-			get.Serializable = text == "s"
-			return nil
-		}},
-	})
-	c.Request = get
-	return err
-}
-
 // enumSetter returns a setter for an option with a fixed set of values. It matches their names case-insensitively,
 // and stores the result in field. Errors describe the option as kind.
 func enumSetter[T fmt.Stringer](kind string, values []T, field *T) func(string) error {
@@ -59,15 +33,10 @@ func enumSetter[T fmt.Stringer](kind string, values []T, field *T) func(string) 
 
 // ReadWatch reads the arguments of a watch command, up to the end of the line or an unquoted word in stopWords.
 func ReadWatch(r *syntax.Reader, stopWords []string) (action.Watch, error) {
-	var watch action.Watch
-	var span spanOptions
-	set := syntax.OptionSet{Stops: stopWords, Options: span.options([]syntax.Option{
-		{Name: "rev", Set: intSetter(&watch.Start)},
-		{Name: "prev-kv", Flag: &watch.PrevKV},
-		{Name: "require-leader", Flag: &watch.RequireLeader},
-		{Name: "once", Flag: &watch.Once},
-	})}
-	args, err := set.Parse(r)
+	var v flagValues
+	args, err := (&syntax.OptionSet{Stops: stopWords, Options: v.options("watch")}).Parse(r)
+	watch := v.watch
+	watch.PrevKV = v.prevKV
 	if err != nil {
 		return watch, err
 	}
@@ -75,7 +44,7 @@ func ReadWatch(r *syntax.Reader, stopWords []string) (action.Watch, error) {
 	if watch.Start < 0 {
 		return watch, fmt.Errorf(`--rev: expected a number of at least 0, found "%d"`, watch.Start)
 	}
-	if watch.Span, err = span.span(args); err != nil {
+	if watch.Span, err = v.span(args); err != nil {
 		return watch, err
 	}
 

@@ -33,20 +33,14 @@ func (c *Command) parseTxn(r *syntax.Reader, depth int) error {
 		return fmt.Errorf("transactions are nested more than %d levels deep", kv.MaxTxnOps)
 	}
 
-	t := txnBuilder{depth: depth}
-	args, err := (&syntax.OptionSet{Options: []syntax.Option{
-		{Name: "compare", Repeated: true, Set: t.addCompare},
-		{Name: "then", Repeated: true, Set: t.branchSetter(&t.Success, "--then")},
-		{Name: "else", Repeated: true, Set: t.branchSetter(&t.Failure, "--else")},
-		{Name: "key", Repeated: true, Set: t.setKey},
-		{Name: "action", Repeated: true, Set: t.addAction},
-		c.writeOutOption(),
-	}}).Parse(r)
+	v := flagValues{txn: txnBuilder{depth: depth}}
+	args, err := c.parseFlags(r, "txn", &v)
 	if err == nil && len(args) > 0 {
 		err = fmt.Errorf("unexpected %s: expected --compare, --then, --else, --key or --action before it",
 			syntax.Quote(args[0]))
 	}
 
+	t := &v.txn
 	c.Request, c.Then = t.TxnRequest, t.then
 	if t.short {
 		c.ShortForm = "txn" + t.canonical.String()

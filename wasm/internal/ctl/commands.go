@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/castaway-kv/castaway/raftsim/etcdctl"
 )
 
 // command is a command of etcdctl, or a group of them such as lease.
@@ -55,6 +57,24 @@ func unlisted(kind flagKind, names string) (flags []flag) {
 	return flags
 }
 
+// requestFlags returns the flags that the parser of requests has for command. It omits --write-out, which is global
+// here, and those that only scenarios have.
+func requestFlags(command string, scenarioOnly ...string) (flags []flag) {
+	for _, o := range etcdctl.Flags(command) {
+		kind := textFlag
+		switch {
+		case o.Name == "write-out" || slices.Contains(scenarioOnly, o.Name):
+			continue
+		case o.Flag != nil:
+			kind = boolFlag
+		case o.IsInt:
+			kind = intFlag
+		}
+		flags = append(flags, flag{o.Name, o.Short, kind, o.Help})
+	}
+	return flags
+}
+
 // root is the command etcdctl. Its children have the order in which etcdctl suggests them after a typing error. It is
 // set by init, because help refers to it.
 var root *command
@@ -65,12 +85,7 @@ const (
 	noFiles   = "this terminal has no files"
 )
 
-var (
-	prefixFlag  = flag{"prefix", "", boolFlag, "all keys that begin with the key"}
-	fromKeyFlag = flag{"from-key", "", boolFlag, "the key and all keys after it"}
-	prevKVFlag  = flag{"prev-kv", "", boolFlag, "also print what was stored before"}
-	clusterFlag = flag{"cluster", "", boolFlag, "all members, of which there is one"}
-)
+var clusterFlag = flag{"cluster", "", boolFlag, "all members, of which there is one"}
 
 var globalFlags = slices.Concat(
 	[]flag{
@@ -91,35 +106,17 @@ var globalFlags = slices.Concat(
 func operationCommands() []*command {
 	return []*command{{
 		name: "get", arguments: "KEY [END]", summary: "Read a key, or the keys from KEY up to but not including END",
-		run: (*call).runOperation, inLab: true, flags: []flag{
-			prefixFlag, fromKeyFlag,
-			{"rev", "", intFlag, "read the store as it was at this revision"},
-			{"limit", "", intFlag, "at most this many keys"},
-			{"sort-by", "", textFlag, "KEY, VALUE, VERSION, CREATE or MODIFY"},
-			{"order", "", textFlag, "ASCEND or DESCEND"},
-			{"keys-only", "", boolFlag, "omit the values"},
-			{"print-value-only", "", boolFlag, "omit the keys"},
-			{"count-only", "", boolFlag, "only count the keys; needs -w fields"},
-			{"min-create-rev", "", intFlag, "only keys created at this revision or later"},
-			{"max-create-rev", "", intFlag, "only keys created at this revision or earlier"},
-			{"min-mod-rev", "", intFlag, "only keys last changed at this revision or later"},
-			{"max-mod-rev", "", intFlag, "only keys last changed at this revision or earlier"},
-			{"consistency", "", textFlag, "l for a linearizable read, s for a serializable one"},
-			{"stream", "", boolFlag, ""},
-		},
+		details: "--count-only needs -w fields.\n",
+		run:     (*call).runOperation, inLab: true, flags: append(requestFlags("get"),
+			flag{"print-value-only", "", boolFlag, "omit the keys"}, flag{"stream", "", boolFlag, ""}),
 	}, {
 		name: "put", arguments: "KEY [VALUE]", summary: "Set a key",
 		details: "Without VALUE, it is read from standard input. Write -- before a value that begins with a dash.\n",
-		run:     (*call).runOperation, inLab: true, flags: []flag{
-			{"lease", "", textFlag, "attach the key to the lease with this ID"},
-			prevKVFlag,
-			{"ignore-value", "", boolFlag, "keep the key's value"},
-			{"ignore-lease", "", boolFlag, "keep the key's lease"},
-		},
+		run:     (*call).runOperation, inLab: true, flags: requestFlags("put"),
 	}, {
 		name: "del", arguments: "KEY [END]", summary: "Delete a key, or the keys from KEY up to but not including END",
 		run: (*call).runOperation, inLab: true,
-		flags: []flag{prefixFlag, fromKeyFlag, prevKVFlag, {"range", "", boolFlag, "with END: skip the warning"}},
+		flags: append(requestFlags("del"), flag{"range", "", boolFlag, "with END: skip the warning"}),
 	}}
 }
 
@@ -144,12 +141,12 @@ func leaseCommands() []*command {
 		{name: "revoke", arguments: "ID", summary: "Delete a lease and its keys", run: (*call).runRevoke, inLab: true},
 		{
 			name: "timetolive", arguments: "ID", summary: "Print how long a lease has left", run: (*call).runTimeToLive,
-			inLab: true, flags: []flag{{"keys", "", boolFlag, "also print its keys"}},
+			inLab: true, flags: requestFlags("lease timetolive"),
 		},
 		{name: "list", summary: "Print the IDs of all leases", run: (*call).runLeaseList, inLab: true},
 		{
 			name: "keep-alive", arguments: "ID", summary: "Renew a lease until you stop it", run: (*call).runKeepAlive,
-			inLab: true, flags: []flag{{"once", "", boolFlag, "renew it once"}},
+			inLab: true, flags: requestFlags("lease keep-alive"),
 		},
 	}
 }
@@ -186,13 +183,10 @@ func init() {
 	}}, refused(oneMember, "move-leader"), []*command{{
 		name: "watch", arguments: "KEY [END] [-- COMMAND]", summary: "Print changes as they happen",
 		details: "COMMAND runs after each event, with ETCD_WATCH_KEY, _VALUE, _EVENT_TYPE and _REVISION set.\n",
-		run:     (*call).runWatch, inLab: true, flags: []flag{
-			prefixFlag,
-			{"rev", "", intFlag, "begin at this revision"},
-			prevKVFlag,
-			{"interactive", "i", boolFlag, `read the commands "watch KEY" and "progress" from standard input`},
-			{"progress-notify", "", boolFlag, ""},
-		},
+		run:     (*call).runWatch, inLab: true,
+		flags: append(requestFlags("watch", "from-key", "require-leader", "once"),
+			flag{"interactive", "i", boolFlag, `read the commands "watch KEY" and "progress" from standard input`},
+			flag{"progress-notify", "", boolFlag, ""}),
 	}, {
 		name: "version", summary: "Print the version that is imitated", run: (*call).runVersion, isLocal: true,
 	}, {

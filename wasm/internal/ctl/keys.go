@@ -15,15 +15,12 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/shell"
 )
 
-// clientFlags don't change the request, so the parser of requests does not have them.
-var clientFlags = []string{"print-value-only", "stream", "range", "physical", "interactive", "progress-notify"}
-
 // parse returns the request of a command line, with args in place of its arguments.
 func (l *commandLine) parse(args ...string) (etcdctl.Command, error) {
 	options := l.command.path()[1:]
-	for _, f := range l.command.flags {
+	for _, f := range requestFlags(strings.Join(options, " ")) {
 		switch value := l.value(f.name); {
-		case !l.has(f.name) || slices.Contains(clientFlags, f.name):
+		case !l.has(f.name):
 		// An empty value for these two selects the default.
 		case value == "" && (f.name == "order" || f.name == "sort-by"):
 		case f.kind != boolFlag:

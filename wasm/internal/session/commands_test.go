@@ -428,6 +428,7 @@ func TestComplete(t *testing.T) {
 	for text, want := range map[string]string{
 		"": "get", "g": "get", "lease ": "lease grant", "lease gr": "lease grant", "get ": "get n", "get n --con": "get n --consistency=s",
 		"put n 5 --le": "put n 5 --lease=", "txn --comp": "txn --compare ", "del --pre": "del --prefix",
+		"get n --min-m": "get n --min-mod-rev=", "put n 5 --w": "put n 5 --write-out=json", "watch n --o": "watch n --once",
 	} {
 		f := mustDo(t, s, protocol.Command{Kind: protocol.CmdComplete, Text: text})
 		if len(f.Completions) == 0 || f.Completions[0].Text != want || f.Completions[0].Hint == "" {

@@ -41,46 +41,7 @@ var (
 		{"list", "show all leases"},
 	}
 	alarmSuggestions = []suggestion{{"list", "show the active alarms"}, {"disarm", "clear all alarms"}}
-	keyRangeFlags    = []suggestion{
-		{"--prefix", "all keys with this prefix"},
-		{"--from-key", "this key and all after it"},
-	}
 )
-
-// flagSuggestions maps each etcdctl command to the flags that autocomplete offers. A flag ending in = takes a value.
-var flagSuggestions = map[string][]suggestion{
-	"get": slices.Concat(keyRangeFlags, []suggestion{
-		{"--consistency=s", "serializable: read locally, perhaps stale data"},
-		{"--rev=", "read an older revision"},
-		{"--limit=", "the maximum number of keys"},
-		{"--keys-only", "omit the values"},
-		{"--count-only", "only count the keys"},
-		{"--order=", "ASCEND or DESCEND"},
-		{"--sort-by=", "KEY, VERSION, CREATE, MODIFY or VALUE"},
-		{"--write-out=json", "also show revisions, versions and leases"},
-	}),
-	"put": {
-		{"--lease=", "attach the key to a lease"},
-		{"--prev-kv", "also return the previous value"},
-		{"--ignore-value", "keep the value"},
-		{"--ignore-lease", "keep the lease"},
-	},
-	"del": slices.Concat(keyRangeFlags, []suggestion{{"--prev-kv", "also return the deleted values"}}),
-	"watch": slices.Concat(keyRangeFlags, []suggestion{
-		{"--rev=", "start at a revision"},
-		{"--prev-kv", "also return the previous values"},
-		{"--require-leader", "cancel the watch if the member has no leader"},
-	}),
-	"txn": {
-		{"--compare ", `a condition such as 'value("counter") = "5"'`},
-		{"--then ", "what to do if all conditions are true, such as 'put counter 6'"},
-		{"--else ", "what to do if one is false"},
-		{"--key=", "the key for short conditions"},
-		{"--action=", "a short form of --then"},
-	},
-	"lease timetolive": {{"--keys", "also show its keys"}},
-	"lease grant":      {{"--id=", "choose its ID"}},
-}
 
 // previewTxn returns an if/then/else rendering of text, an etcdctl txn command that the user is typing. It returns ""
 // if text is too long or not a valid transaction.
@@ -142,10 +103,15 @@ func (s *Session) suggest(words []string, last string) (list []suggestion) {
 		}
 	}
 
-	for _, next := range flagSuggestions[command] {
-		// Only the flags of txn can be repeated.
-		if command == "txn" || !slices.Contains(arguments, next.word) {
-			list = append(list, next)
+	for _, f := range etcdctl.Flags(command) {
+		word := "--" + f.Name
+		if f.Repeated {
+			word += " "
+		} else if f.Set != nil {
+			word += "=" + f.Suggested
+		}
+		if f.Repeated || !slices.Contains(arguments, word) {
+			list = append(list, suggestion{word, f.Help})
 		}
 	}
 	return list
