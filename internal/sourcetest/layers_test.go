@@ -29,6 +29,7 @@ var impure = []string{
 	"internal/goruntime",
 	"internal/seedtest",
 	"internal/seedtest/gotest",
+	"kv/naive",
 	"kv/requesttest",
 	"linearize/internal/kvtest",
 	"raftsim/internal/simtestutil",
@@ -43,7 +44,7 @@ func isPure(path string) bool {
 // specification that shared code with the store would share its bugs. The layer
 // internal is always allowed.
 var sees = map[string][]string{
-	"linearize": {module + "/kv"},
+	"linearize": {module + "/kv", module + "/kv/naive"}, // the latter only in test helpers, because it is listed as impure
 }
 
 // alone lists the packages that import nothing of this module but internal packages,

@@ -40,7 +40,7 @@ func TestBudgetsAgainstModel(t *testing.T) {
 
 			budget := Budget(rapid.IntRange(0, 4).Draw(t, "budget"))
 			got, gotErr := w.store.ExecuteValid(r, someLeases, &budget)
-			want, wantErr := w.model.apply(r)
+			want, wantErr := w.applyToModel(r)
 			checks = append(checks, func() {
 				if gotErr == nil {
 					got, gotErr = Finisher{}.Finish(got)

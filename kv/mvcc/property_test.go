@@ -12,22 +12,31 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/naive"
 )
 
 // world is a store and its reference model.
 type world struct {
 	store *Store
-	model *model
+	model *naive.Store
 }
 
-func newWorld() world { return world{New(), newModel()} }
+func newWorld() world { return world{New(), naive.New(someLeases...)} }
 
-func (w world) clone() world { return world{w.store.Clone(), w.model.clone()} }
+func (w world) clone() world { return world{w.store.Clone(), w.model.Clone()} }
+
+// applyToModel applies r, which may be invalid, to the model only.
+func (w world) applyToModel(r kv.Request) (kv.Response, error) {
+	if err := kv.Validate(r); err != nil {
+		return nil, err
+	}
+	return w.model.Apply(r)
+}
 
 // step applies one request to both and compares the responses.
 func (w world) step(t rapid.TB, r kv.Request) {
 	got, gotErr := w.store.Execute(r, someLeases)
-	want, wantErr := w.model.apply(r)
+	want, wantErr := w.applyToModel(r)
 	if !errors.Is(gotErr, wantErr) || !reflect.DeepEqual(got, want) {
 		t.Fatalf("%v\ngot  %#v (%v)\nwant %#v (%v)", r, got, gotErr, want, wantErr)
 	}
@@ -35,15 +44,16 @@ func (w world) step(t rapid.TB, r kv.Request) {
 
 // remove deletes keys as the end of a lease does.
 func (w world) remove(t *rapid.T, keys []string) {
-	txn := &modelTxn{model: w.model, now: maps.Clone(w.model.now())}
-	want := int64(0)
+	var txn kv.TxnRequest
 	for _, key := range keys {
-		if _, found := txn.now[key]; found {
-			txn.remove(key)
-			want++
-		}
+		txn.Success = append(txn.Success, kv.Delete(key))
 	}
-	txn.commit()
+	before := w.model.Pairs(w.model.Revision())
+	if _, err := w.model.Apply(txn); err != nil {
+		t.Fatal(err)
+	}
+
+	want := int64(len(before) - len(w.model.Pairs(w.model.Revision())))
 	if got := w.store.Delete(keys); got != want {
 		t.Fatalf("%d of %q deleted, want %d", got, keys, want)
 	}
@@ -51,28 +61,29 @@ func (w world) remove(t *rapid.T, keys []string) {
 
 // check compares everything that can be read.
 func (w world) check(t *rapid.T) {
-	if w.store.Revision() != w.model.revision() || w.store.Compacted() != w.model.compacted {
-		t.Fatalf("revision %d compacted at %d, want %d at %d", w.store.Revision(), w.store.Compacted(), w.model.revision(), w.model.compacted)
+	if w.store.Revision() != w.model.Revision() || w.store.Compacted() != w.model.Compacted() {
+		t.Fatalf("revision %d compacted at %d, want %d at %d", w.store.Revision(), w.store.Compacted(), w.model.Revision(), w.model.Compacted())
 	}
 	checkStore(t, w.store)
 	checkRebuild(t, w.store, slices.Collect(w.store.Versions()))
-	for i, state := range w.model.states {
-		w.checkState(t, kv.Revision(i+1), state)
+	for r := range w.model.Revision() {
+		w.checkState(t, r+1)
 	}
 	w.checkEvents(t)
 }
 
-func (w world) checkState(t *rapid.T, revision kv.Revision, state map[string]kv.KeyValue) {
+func (w world) checkState(t *rapid.T, revision kv.Revision) {
 	got, err := w.store.Range(at(all(), revision))
 	hash, hashErr := w.store.HashAt(revision)
-	if revision < w.model.compacted {
+	if revision < w.model.Compacted() {
 		if !errors.Is(err, kv.ErrCompacted) || !errors.Is(hashErr, kv.ErrCompacted) {
 			t.Fatalf("at the compacted revision %d: %v and %v", revision, err, hashErr)
 		}
 		return
 	}
-	var want []kv.KeyValue
 
+	var want []kv.KeyValue
+	state := w.model.Pairs(revision)
 	for _, key := range slices.Sorted(maps.Keys(state)) {
 		want = append(want, state[key])
 	}
@@ -85,14 +96,14 @@ func (w world) checkState(t *rapid.T, revision kv.Revision, state map[string]kv.
 }
 
 func (w world) checkEvents(t *rapid.T) {
-	if got, want := w.store.LatestEvents(), w.model.expectedEvents(w.model.revision()); !reflect.DeepEqual(got, want) {
-		t.Fatalf("events of the newest revision %d: %v, want %v", w.model.revision(), got, want)
+	if got, want := w.store.LatestEvents(), w.model.Events(w.model.Revision()); !reflect.DeepEqual(got, want) {
+		t.Fatalf("events of the newest revision %d: %v, want %v", w.model.Revision(), got, want)
 	}
-	if _, err := w.store.Events(w.model.compacted - 1); !errors.Is(err, kv.ErrCompacted) {
+	if _, err := w.store.Events(w.model.Compacted() - 1); !errors.Is(err, kv.ErrCompacted) {
 		t.Fatalf("events before the compacted revision: %v", err)
 	}
 
-	for since := w.model.compacted; since <= w.model.revision()+1; since++ {
+	for since := w.model.Compacted(); since <= w.model.Revision()+1; since++ {
 		events, err := w.store.Events(since)
 		if err != nil {
 			t.Fatal(err)
@@ -100,16 +111,16 @@ func (w world) checkEvents(t *rapid.T) {
 
 		next := max(since, 2)
 		for revision, got := range events {
-			for next < revision && len(w.model.expectedEvents(next)) == 0 {
+			for next < revision && len(w.model.Events(next)) == 0 {
 				next++ // a compaction may leave nothing of a revision
 			}
-			if want := w.model.expectedEvents(next); revision != next || !reflect.DeepEqual(got, want) {
+			if want := w.model.Events(next); revision != next || !reflect.DeepEqual(got, want) {
 				t.Fatalf("events since %d: revision %d %v, want %d %v", since, revision, got, next, want)
 			}
 			next++
 		}
-		if next <= w.model.revision() && len(w.model.expectedEvents(next)) > 0 {
-			t.Fatalf("events since %d end before revision %d of %d", since, next, w.model.revision())
+		if next <= w.model.Revision() && len(w.model.Events(next)) > 0 {
+			t.Fatalf("events since %d end before revision %d of %d", since, next, w.model.Revision())
 		}
 	}
 }
@@ -248,8 +259,8 @@ func TestClonesAreIsolated(t *testing.T) {
 		}
 
 		for _, w := range worlds {
-			w.checkState(t, w.store.Revision(), w.model.now())
-			w.checkState(t, max(1, w.store.Compacted()), w.model.states[max(1, w.store.Compacted())-1])
+			w.checkState(t, w.store.Revision())
+			w.checkState(t, max(1, w.store.Compacted()))
 			checkStore(t, w.store)
 		}
 	})

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/kv/naive"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
@@ -17,10 +18,10 @@ import (
 // linearizableByBruteForce tries every order that real time allows, with every subset of the operations with an
 // unknown outcome.
 func linearizableByBruteForce(h linearize.History) bool {
-	return bruteForce(h, make([]bool, len(h)), kvtest.NewNaiveStore())
+	return bruteForce(h, make([]bool, len(h)), naive.New())
 }
 
-func bruteForce(h linearize.History, done []bool, store *kvtest.NaiveStore) bool {
+func bruteForce(h linearize.History, done []bool, store *naive.Store) bool {
 	pending, soonest := false, int64(0)
 	for i, op := range h {
 		if !done[i] && op.Outcome == linearize.Completed && (!pending || op.Return < soonest) {
@@ -36,7 +37,7 @@ func bruteForce(h linearize.History, done []bool, store *kvtest.NaiveStore) bool
 			continue
 		}
 		next := store.Clone()
-		resp := next.Apply(op.Request)
+		resp, _ := next.Apply(op.Request)
 		if op.Outcome == linearize.Completed && (resp == nil || !reflect.DeepEqual(resp, op.Response)) {
 			continue
 		}
@@ -90,7 +91,7 @@ func countUnknownWrites(h linearize.History) int {
 
 // findOrderError replays a linearization on the naive store.
 func findOrderError(h linearize.History, order []int) string {
-	store := kvtest.NewNaiveStore()
+	store := naive.New()
 	placed := make(map[int]bool)
 	for i, at := range order {
 		for _, later := range order[i:] {
@@ -98,7 +99,7 @@ func findOrderError(h linearize.History, order []int) string {
 				return "against real time"
 			}
 		}
-		resp := store.Apply(h[at].Request)
+		resp, _ := store.Apply(h[at].Request)
 		if h[at].Outcome == linearize.Completed && (resp == nil || !reflect.DeepEqual(resp, h[at].Response)) {
 			return "another response"
 		}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/naive"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
@@ -29,7 +30,7 @@ func TestValuesAgainstBruteForce(t *testing.T) {
 			})
 
 			want := linearize.Violation
-			if bruteForceValues(h, make([]bool, len(h)), kvtest.NewNaiveStore()) {
+			if bruteForceValues(h, make([]bool, len(h)), naive.New()) {
 				want = linearize.Linearizable
 			}
 			wantFromPorcupine(t, crosscheck.ForValues, h, want)
@@ -46,7 +47,7 @@ func TestValuesAgainstBruteForce(t *testing.T) {
 
 			core := findCore(h, v, linearize.Options{})
 			if rest := (&coreMinimizer{history: h}).relaxedHistory(core.Operations); len(core.Operations) == 0 ||
-				(core.Minimal && bruteForceValues(rest, make([]bool, len(rest)), kvtest.NewNaiveStore())) {
+				(core.Minimal && bruteForceValues(rest, make([]bool, len(rest)), naive.New())) {
 				t.Fatalf("%v, seed %d: %v is no contradiction\n%s", f, seed, core, kvtest.Format(h))
 			}
 		}
@@ -56,7 +57,7 @@ func TestValuesAgainstBruteForce(t *testing.T) {
 	}
 }
 
-func bruteForceValues(h linearize.History, done []bool, s *kvtest.NaiveStore) bool {
+func bruteForceValues(h linearize.History, done []bool, s *naive.Store) bool {
 	pending, soonest := false, int64(math.MaxInt64)
 	for i, op := range h {
 		if !done[i] && op.Outcome == linearize.Completed {
@@ -72,7 +73,7 @@ func bruteForceValues(h linearize.History, done []bool, s *kvtest.NaiveStore) bo
 			continue
 		}
 		next := s.Clone()
-		resp := next.Apply(op.Request)
+		resp, _ := next.Apply(op.Request)
 		if op.Outcome == linearize.Completed && !reflect.DeepEqual(stripRevisions(resp), stripRevisions(op.Response)) {
 			continue
 		}
@@ -86,7 +87,7 @@ func bruteForceValues(h linearize.History, done []bool, s *kvtest.NaiveStore) bo
 	return false
 }
 
-// stripRevisions returns a copy of a NaiveStore's response without revisions and versions.
+// stripRevisions returns a copy of a naive.Store's response without revisions and versions.
 func stripRevisions(resp kv.Response) kv.Response {
 	switch resp := resp.(type) {
 	case kv.PutResponse:

@@ -68,7 +68,7 @@ func readSource(patterns []string) (*source, error) {
 
 // unmutatedFile matches the files that only format text, help tests or assert. A weaker assertion needs a second bug to
 // matter.
-var unmutatedFile = regexp.MustCompile(`^kv/format\.go$|/kvtest/|/(describe|invariant)\.go$`)
+var unmutatedFile = regexp.MustCompile(`^kv/format\.go$|/(kvtest|naive)/|/(describe|invariant)\.go$`)
 
 // sample returns up to n mutants that compile and that include accepts. The seed decides which.
 func (s *source) sample(seed uint64, n int, include func(*mutant) bool) (list []*mutant) {

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/naive"
 	"github.com/castaway-kv/castaway/linearize"
 )
 
@@ -62,12 +63,12 @@ type Params struct {
 	PastReads bool
 }
 
-// Generate runs random requests sequentially on a NaiveStore, and gives each an interval around its execution time.
+// Generate runs random requests sequentially on a naive.Store, and gives each an interval around its execution time.
 // Without a fault, the history is therefore linearizable by construction.
 func Generate(choose Chooser, r Params) linearize.History {
-	store := NewNaiveStore()
+	store := naive.New()
 	// older is an earlier state of store, from which a stale read is served.
-	older := NewNaiveStore()
+	older := naive.New()
 	free := make([]int64, r.Clients) // when each client may call again
 	var h linearize.History
 
@@ -82,7 +83,7 @@ func Generate(choose Chooser, r Params) linearize.History {
 	var late []kv.Request // timed-out requests that will take effect later
 	for i := range r.Operations {
 		if len(late) > 0 && choose(3) == 0 {
-			store.Apply(late[0])
+			_, _ = store.Apply(late[0])
 			late = late[1:]
 		}
 
@@ -97,7 +98,7 @@ func Generate(choose Chooser, r Params) linearize.History {
 			// The request takes effect now, later or never.
 			switch choose(3) {
 			case 0:
-				store.Apply(op.Request)
+				_, _ = store.Apply(op.Request)
 			case 1:
 				late = append(late, op.Request)
 			}
@@ -106,13 +107,14 @@ func Generate(choose Chooser, r Params) linearize.History {
 		}
 
 		before := store.Clone()
-		op.Outcome, op.Response = linearize.Completed, store.Apply(op.Request)
+		op.Outcome = linearize.Completed
+		op.Response, _ = store.Apply(op.Request)
 		if i == at {
 			store = injectFault(r.Fault, &op, older, before, store)
 			free[op.Client] = op.Return
 		}
 		if op.Response == nil {
-			// A NaiveStore refuses only reads of future revisions.
+			// Of these requests, the store refuses only reads of future revisions.
 			op.Outcome, op.Err = linearize.Refused, kv.ErrFutureRevision
 		}
 
@@ -126,14 +128,14 @@ func Generate(choose Chooser, r Params) linearize.History {
 
 // injectFault corrupts op with bug f, and returns the store to continue with. preOp and postOp are the store's states
 // before and after op. Stale reads are served from staleStore.
-func injectFault(f Fault, op *linearize.Operation, staleStore, preOp, postOp *NaiveStore) *NaiveStore {
+func injectFault(f Fault, op *linearize.Operation, staleStore, preOp, postOp *naive.Store) *naive.Store {
 	switch f {
 	case StaleRead:
-		op.Response = staleStore.Clone().Apply(op.Request)
+		op.Response, _ = staleStore.Clone().Apply(op.Request)
 	case LostWrite:
 		return preOp
 	case DoubledWrite:
-		postOp.Apply(op.Request)
+		_, _ = postOp.Apply(op.Request)
 	case PhantomValue:
 		if get, ok := op.Response.(kv.RangeResponse); ok && len(get.KVs) > 0 {
 			get.KVs[0].Value += "?"
@@ -173,7 +175,7 @@ func freeClient(choose Chooser, idleAt []int64, now int64) int {
 
 // RandomRequest returns a random put, delete, range or transaction on one of r.Keys keys. If r.PastReads is set, it
 // may read at any revision that store has reached.
-func RandomRequest(choose Chooser, r Params, store *NaiveStore) kv.Request {
+func RandomRequest(choose Chooser, r Params, store *naive.Store) kv.Request {
 	key := string(rune('a' + choose(r.Keys)))
 	value := fmt.Sprint(choose(4))
 	switch choose(8) {
@@ -186,7 +188,7 @@ func RandomRequest(choose Chooser, r Params, store *NaiveStore) kv.Request {
 		return kv.RangeRequest{Span: kv.Span{Key: "a", End: "\x00"}, Limit: int64(choose(3))}
 	case 4:
 		if r.PastReads {
-			return kv.RangeRequest{Span: kv.Span{Key: key}, Revision: kv.Revision(choose(len(store.states) + 1))}
+			return kv.RangeRequest{Span: kv.Span{Key: key}, Revision: kv.Revision(choose(int(store.Revision()) + 1))}
 		}
 	case 5, 6:
 		return kv.TxnRequest{

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/naive"
 	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
@@ -248,7 +249,7 @@ func TestDigest(t *testing.T) {
 // Undo restores the keys, the revision and the digest.
 func TestUndo(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		choose, model := kvtest.RapidChooser(t), kvtest.NewNaiveStore()
+		choose, model := kvtest.RapidChooser(t), naive.New()
 		st := (&immutableStore{}).build()
 		type saved struct {
 			mark     int
@@ -271,7 +272,7 @@ func TestUndo(t *testing.T) {
 		var marks []saved
 		for range rapid.IntRange(1, 20).Draw(t, "requests") {
 			r := kvtest.RandomRequest(choose, kvtest.Params{Keys: 3, PastReads: true}, model)
-			model.Apply(r)
+			_, _ = model.Apply(r)
 			response := readAll()
 			marks = append(marks, saved{st.Mark(), st.Revision(), st.Digest(), response})
 			st.Apply(r) //nolint:errcheck // some are refused
@@ -289,10 +290,10 @@ func TestUndo(t *testing.T) {
 // The specification agrees with the independently written naive store.
 func TestAgainstNaiveStore(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		choose, store, model := kvtest.RapidChooser(t), kvtest.NewNaiveStore(), newImmutableStore()
+		choose, store, model := kvtest.RapidChooser(t), naive.New(), newImmutableStore()
 		for range rapid.IntRange(1, 30).Draw(t, "requests") {
 			r := kvtest.RandomRequest(choose, kvtest.Params{Keys: 3, PastReads: true}, store)
-			want := store.Apply(r)
+			want, _ := store.Apply(r)
 			next, got, err := model.Apply(r)
 			if (err != nil && (want != nil || next != model)) || (err == nil && !reflect.DeepEqual(got, want)) {
 				t.Fatalf("%s: model %v, %v; naive %v", r, got, err, want)
