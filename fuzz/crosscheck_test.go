@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/fuzz/generate"
+	"github.com/castaway-kv/castaway/internal/draw"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
@@ -36,9 +36,9 @@ func TestCheckersAgreeOnMutatedHistories(t *testing.T) {
 		}
 
 		w := c.Replay(func(w *raftsim.World) { w.RunUntil(c.Length) })
-		rng := mix.NewSource(seed)
+		mutations := anyMutations(len(w.History()))
 		for range 20 {
-			h := mutateHistory(w.History(), rng)
+			h := mutateHistory(w.History(), mutations.Draw(t, "mutations"))
 			for _, log := range [][]linearize.AppliedEntry{nil, w.Record().AppliedLog()} {
 				main := kvcheck.Check(h, linearize.Options{Applied: log})
 				switch check := crosscheck.Run(h, main.Result); check.Agreement() {
@@ -58,20 +58,31 @@ func TestCheckersAgreeOnMutatedHistories(t *testing.T) {
 	}
 }
 
-func mutateHistory(h linearize.History, rng generate.Source) linearize.History {
+// mutation changes operation op of a history. Depending on kind, it refuses it, moves it, or loses its response.
+type mutation struct{ op, kind, shift, duration int }
+
+func anyMutations(numOps int) *rapid.Generator[[]mutation] {
+	return draw.List(func(rng mix.Source) (func() mutation, int) {
+		return func() mutation {
+			return mutation{rng("operation", numOps), rng("kind", 12), rng("shift", 17) - 8, rng("duration", 8)}
+		}, 8
+	})
+}
+
+func mutateHistory(h linearize.History, mutations []mutation) linearize.History {
 	h = slices.Clone(h)
 	for i := range h {
 		h[i].Client = i // so that a moved operation overlaps no other of its client
 	}
 
-	for range 1 + rng("mutations", 12) {
-		op := &h[rng("operation", len(h))]
-		switch kind := rng("kind", 12); {
-		case kind == 0:
+	for _, m := range mutations {
+		op := &h[m.op]
+		switch {
+		case m.kind == 0:
 			op.Outcome, op.Response, op.Err, op.Return = linearize.Refused, nil, kv.ErrNoLeader, op.Call+1
-		case kind <= 3:
-			op.Call = max(1, op.Call+int64(rng("shift", 17)-8))
-			op.Return = op.Call + 1 + int64(rng("duration", 8))
+		case m.kind <= 3:
+			op.Call = max(1, op.Call+int64(m.shift))
+			op.Return = op.Call + 1 + int64(m.duration)
 		default:
 			op.Outcome, op.Response, op.Err = linearize.Unknown, nil, nil
 		}

@@ -25,6 +25,7 @@ var impure = []string{
 	"internal/certtest",
 	"internal/cputime",
 	"internal/depth",
+	"internal/draw",
 	"internal/golden",
 	"internal/goruntime",
 	"internal/seedtest",

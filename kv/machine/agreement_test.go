@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/castaway-kv/castaway/internal/draw"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/kvgen"
@@ -16,12 +17,15 @@ import (
 
 // Members with different clocks and roles agree if they apply the same writes.
 func TestMembersAgree(t *testing.T) {
+	requests := draw.List(func(rng mix.Source) (func() kv.Request, int) {
+		g := kvgen.WellFormed(rng, []string{"a", "b", "ba", "c", "\xff"})
+		return g.Request, g.Length
+	})
 	rapid.Check(t, func(t *rapid.T) {
-		rng := mix.NewSource(rapid.Uint64().Draw(t, "seed"))
 		leader, follower := machine.New(testConfig()), machine.New(testConfig())
 		leader.Promote(0, 0)
 
-		for i, r := range kvgen.WellFormed(rng, []string{"a", "b", "ba", "c", "\xff"}).Requests() {
+		for i, r := range requests.Draw(t, "requests") {
 			now := time.Duration(i) * time.Second
 			got, err := leader.Apply(now, r)
 			if _, isKeepAlive := r.(kv.LeaseKeepAliveRequest); isKeepAlive || kv.ReadOnly(r) {

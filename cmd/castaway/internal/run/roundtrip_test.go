@@ -18,6 +18,7 @@ import (
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/internal/draw"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
@@ -161,7 +162,7 @@ func TestRoundTripOfGeneratedRuns(t *testing.T) {
 	checkHistory := commandRunner(t, "check", "--quiet")
 	rapid.Check(t, func(t *rapid.T) {
 		profile := rapid.SampledFrom(generate.Profiles).Draw(t, "profile")
-		c := generate.Case(&profile, mix.NewSource(rapid.Uint64().Draw(t, "seed")))
+		c := draw.Value(func(rng mix.Source) fuzz.Case { return generate.Case(&profile, rng) }).Draw(t, "case")
 		c.Bug = rapid.SampledFrom([]string{"", "quorum-miscounted", "local-leader-read"}).Draw(t, "bug")
 		c.Length = unit.Time(rapid.IntRange(500, 3000).Draw(t, "milliseconds")) * unit.Millisecond
 		c.Config.Schedule = slices.DeleteFunc(c.Config.Schedule, func(s action.Scheduled) bool { return s.At > c.Length })
