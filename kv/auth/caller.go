@@ -39,7 +39,7 @@ type Caller struct {
 const callerTag = 0x7f
 
 // AppendRequest appends the encoding of a request and its caller to dst. For an anonymous caller, that is just
-// kv.AppendRequest, so logs from before there was authentication stay valid.
+// kv.AppendRequest, so a store without authentication pays nothing for it.
 func AppendRequest(dst []byte, c Caller, r kv.Request) []byte {
 	if c.Credential != Anonymous {
 		dst = append(dst, callerTag, byte(c.Credential))
