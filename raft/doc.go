@@ -17,7 +17,7 @@
 //
 //   - to start a member: [Restore], [DefaultConfig], [Config], [Options], [Configuration]
 //   - to run it: [Node.Step], [Input], [Output]
-//   - on the network: [Message], [AppendMessage], [DecodeMessage]
+//   - on the network: [Message]
 //   - on the disk: [Record], [Snapshot]; package replica/wal encodes records and recovers them
 //   - to inspect a member, and to inject bugs: [State], [Violation], [Rules]
 //

@@ -52,16 +52,3 @@ func Example() {
 	// member 2 applies "x = 1"
 	// member 3 applies "x = 1"
 }
-
-// A message crosses the network as bytes. The receiver passes the result to Step.
-func ExampleDecodeMessage() {
-	data := raft.AppendMessage(nil, 1, 2, &raft.RequestVoteReply{Term: 7, Granted: true})
-	in, err := raft.DecodeMessage(data, 2)
-	fmt.Printf("from member %d: %+v, %v\n", in.From, in.Message, err)
-
-	_, err = raft.DecodeMessage(data[:len(data)-1], 2)
-	fmt.Println(err)
-	// Output:
-	// from member 1: &{Term:7 Granted:true}, <nil>
-	// raft: malformed encoding: a message of 14 bytes arrived as 13 bytes
-}

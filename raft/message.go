@@ -5,8 +5,7 @@ import "time"
 // Message is sent from one member to another. Messages are immutable, so that sender, network
 // and receivers can share them.
 type Message interface {
-	// encodeOrDecode writes the message's fields to a codec, or reads them if the codec is decoding.
-	encodeOrDecode(*codec)
+	isMessage()
 	// MessageTerm returns the sender's term. For a pre-vote it is the term of the election that the sender would start.
 	MessageTerm() Term
 }
@@ -178,3 +177,16 @@ func (m *ReadIndex) MessageTerm() Term { return m.Term }
 
 // MessageTerm implements Message.
 func (m *ReadIndexReply) MessageTerm() Term { return m.Term }
+
+func (*RequestVote) isMessage()          {}
+func (*RequestVoteReply) isMessage()     {}
+func (*RequestPreVote) isMessage()       {}
+func (*RequestPreVoteReply) isMessage()  {}
+func (*AppendEntries) isMessage()        {}
+func (*AppendEntriesReply) isMessage()   {}
+func (*InstallSnapshot) isMessage()      {}
+func (*InstallSnapshotReply) isMessage() {}
+func (*TimeoutNow) isMessage()           {}
+func (*ForwardProposal) isMessage()      {}
+func (*ReadIndex) isMessage()            {}
+func (*ReadIndexReply) isMessage()       {}

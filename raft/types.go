@@ -2,6 +2,7 @@ package raft
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"math"
 	"time"
@@ -75,7 +76,10 @@ func (e *Entry) canFollow(prev Position, current Term) bool {
 	return e.Index == prev.Index+1 && prev.Term <= e.Term && e.Term <= current
 }
 
-// EncodeEntries appends the encoding of entries to dst, for messages and for logs on disk.
+// ErrMalformed means that the input is not a valid encoding.
+var ErrMalformed = errors.New("raft: malformed encoding")
+
+// EncodeEntries appends the encoding of entries to dst, for logs on disk.
 func EncodeEntries(dst []byte, entries []Entry) []byte {
 	dst = binary.AppendUvarint(dst, uint64(len(entries)))
 	for i := range entries {

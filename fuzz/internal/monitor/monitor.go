@@ -42,8 +42,6 @@ type monitor struct {
 	forwarded  forwardedReads
 	clients    clients
 	background background
-	// received counts the messages from other members.
-	received int
 	// rng chooses when and how to probe.
 	rng mix.Hash
 
@@ -70,11 +68,8 @@ func (m *monitor) Step(now time.Duration, in raft.Input) *raft.Output {
 	m.now = max(m.now, now)
 	m.in = in
 	m.before = m.after
-	r, isMessage := in.(raft.Receive)
+	r, _ := in.(raft.Receive)
 	m.from, m.message = r.From, r.Message
-	if isMessage {
-		m.checkCodec()
-	}
 	log := m.inspectLog()
 
 	m.out = m.Node.Step(now, in)
