@@ -60,9 +60,6 @@ func chaosConfig(choose chooser) raft.Config {
 	case 1:
 		config.MaxMessageBytes, config.MaxInflightBytes = 3, 6
 	}
-	if choose("priority", 4) == 0 {
-		config.Priority = func(id raft.ID) int { return int(id % 3) }
-	}
 	return config
 }
 

@@ -38,11 +38,8 @@ type Config struct {
 	// ClockDrift is the largest assumed difference between the rates of two members' clocks, in
 	// millionths. Lease reads are linearizable only if this assumption holds.
 	ClockDrift int64
-	// Priority returns a member's priority. A leader transfers leadership to a voter with a higher
-	// priority that has caught up. If Priority is nil, all members are equal.
-	Priority func(ID) int
-	Options  Options
-	Rules    Rules
+	Options    Options
+	Rules      Rules
 	// CheckInvariants makes every Step verify the node's internal consistency, and report failures in
 	// Output.Violation.
 	CheckInvariants bool

@@ -10,7 +10,7 @@ import (
 // FuzzStep feeds a member arbitrary inputs, including forged messages, which may violate invariants. It must never
 // panic, and Output.Wake must never be in the past.
 func FuzzStep(f *testing.F) {
-	f.Add([]byte{0x01, 4, 2, 1, 1, 1, 8, 1, 1, 0, 0, 1, 1, 1, 0})
+	f.Add([]byte{0x01, 4, 2, 1, 1, 8, 1, 1, 0, 0, 1, 1, 1, 0})
 	f.Fuzz(func(t *testing.T, data []byte) { stepThrough(t, data) })
 }
 
@@ -159,9 +159,6 @@ func (b *fuzzBytes) config() raft.Config {
 	config := testConfig(options)
 	config.KeepEntries, config.MaxChunk = int(b.next()%4), 1+int(b.next()%4)
 	config.MaxUncommittedBytes, config.MaxInflightBytes = 4, 4
-	if b.flag() {
-		config.Priority = func(id raft.ID) int { return int(id) }
-	}
 	return config
 }
 

@@ -58,7 +58,7 @@ func (e *electionState) hash(h *mix.Hash) {
 
 func (l *leaderState) hash(h *mix.Hash) {
 	hashUints(h, uint64(l.nextHeartbeat), uint64(l.nextQuorumCheck), l.round, uint64(l.uncommitted),
-		uint64(l.transfer.to), uint64(l.transfer.deadline), boolToUint(l.transfer.failed), boolToUint(l.leaseEnded),
+		uint64(l.transfer.to), uint64(l.transfer.deadline), boolToUint(l.leaseEnded),
 		uint64(l.catchUp.goal), uint64(l.catchUp.startedAt), uint64(len(l.progress)))
 	l.committedBy.hash(h)
 	for i := range l.progress {

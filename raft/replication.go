@@ -12,8 +12,7 @@ type leaderState struct {
 	progress []progress
 	// nextHeartbeat is when the next heartbeat is due (§5.2).
 	nextHeartbeat time.Duration
-	// nextQuorumCheck is when the leader next checks whether it hears from a majority (thesis §6.2)
-	// and whether a member with a higher priority should lead.
+	// nextQuorumCheck is when the leader next checks whether it hears from a majority (thesis §6.2).
 	nextQuorumCheck time.Duration
 	// round numbers the latest round of heartbeats sent to confirm leadership for ReadIndex (thesis §6.4).
 	round uint64
@@ -106,9 +105,7 @@ func (n *Node) checkQuorum() {
 	heard := quorumValue(n, n.now, func(p *progress) time.Duration { return p.lastContact })
 	if n.config.Options.CheckQuorum && n.now >= heard+n.config.MinElectionTimeout {
 		n.becomeFollower(n.term, 0)
-		return
 	}
-	n.yieldToPriority()
 }
 
 // heartbeat sends a message to every follower (§5.2). It carries entries if the follower may

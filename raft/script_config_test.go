@@ -43,8 +43,6 @@ func (s *script) cluster(args []string) error {
 			voters = atoi(value)
 		case "drift":
 			config.ClockDrift = int64(atoi(value))
-		case "prefer":
-			config.Priority = func(id raft.ID) int { return map[string]int{value: 1}[memberName(id)] }
 		case "rule":
 			if !s.standardRules {
 				replacements[value](&config.Rules)

@@ -13,9 +13,9 @@ import (
 
 // script runs the commands of a transcript on a cluster and records their output.
 //
-//	cluster N paper|etcd|lease [voters N] [rule NAME] [prefer S] [BOUND N ...]
+//	cluster N paper|etcd|lease [voters N] [rule NAME] [BOUND N ...]
 //	                       N members, not started; the first voters of them; a
-//	                       replaced rule (see replacements); who should lead; and
+//	                       replaced rule (see replacements); and
 //	                       bounds: entries, message (bytes), window (messages),
 //	                       bytes (in the window), uncommitted, chunk, keep, max-keep, drift
 //	disk S term T [vote S] log T T T

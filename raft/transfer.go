@@ -9,9 +9,6 @@ type leaderTransfer struct {
 	to ID
 	// deadline is when the leader gives up and continues to lead.
 	deadline time.Duration
-	// failed means that a transfer has failed in this term. The leader then starts no more by
-	// itself, because a member that can't take over would block all proposals again and again.
-	failed bool
 }
 
 // transferTo starts a leadership transfer to targetID, or to the most up-to-date voter if targetID is 0. It does
@@ -75,32 +72,6 @@ func (n *Node) handleTimeoutNow(from ID, m *TimeoutNow) {
 // tickTransfer aborts the leadership transfer if its deadline has passed.
 func (n *Node) tickTransfer() {
 	if t := &n.lead.transfer; t.to != 0 && n.now >= t.deadline {
-		*t = leaderTransfer{failed: true}
-	}
-}
-
-// yieldToPriority transfers leadership to the responsive, caught-up voter with the highest Config.Priority, if that
-// exceeds this member's priority.
-func (n *Node) yieldToPriority() {
-	if n.config.Priority == nil || n.lead.transfer.failed {
-		return
-	}
-
-	caughtUp := func(p *progress) bool {
-		return containsID(n.members.Voters, p.id) && p.match == n.log.last.Index &&
-			n.now < p.lastContact+n.config.MinElectionTimeout
-	}
-
-	var best ID
-	priority := n.config.Priority(n.config.ID)
-	for i := range n.lead.progress {
-		p := &n.lead.progress[i]
-		if x := n.config.Priority(p.id); x > priority && caughtUp(p) {
-			best, priority = p.id, x
-		}
-	}
-
-	if best != 0 {
-		n.transferTo(best)
+		*t = leaderTransfer{}
 	}
 }

@@ -124,8 +124,6 @@ func StandardRules() Rules {
 // RaftLimits holds the fields of raft.Config with the same names. 0 means the default.
 type RaftLimits struct {
 	MaxMessageBytes, MaxInflight, MaxInflightBytes, MaxUncommittedBytes, MaxKeepEntries int
-	// Priorities is the number of different priorities as leader. That of member i is i modulo Priorities.
-	Priorities int
 }
 
 // applyTo sets the limits in c.
@@ -136,9 +134,6 @@ func (l RaftLimits) applyTo(c *raft.Config) {
 	c.MaxInflightBytes = cmp.Or(l.MaxInflightBytes, c.MaxInflightBytes)
 	c.MaxUncommittedBytes = cmp.Or(l.MaxUncommittedBytes, c.MaxUncommittedBytes)
 	c.MaxKeepEntries = cmp.Or(l.MaxKeepEntries, c.MaxKeepEntries)
-	if l.Priorities > 1 {
-		c.Priority = func(id raft.ID) int { return int(id) % l.Priorities }
-	}
 }
 
 // Timing holds the members' Raft election timeout and heartbeat interval.

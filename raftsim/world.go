@@ -115,7 +115,7 @@ func New(c Config) (*World, error) {
 
 	// Responsiveness is not checked if the configuration alone can lose or hold up a request.
 	w.responses.disabled = c.Network.Drop > 0 || c.Network.Bandwidth > 0 ||
-		c.RaftLimits.MaxUncommittedBytes > 0 || c.RaftLimits.Priorities > 1 // the leader may drop forwarded proposals
+		c.RaftLimits.MaxUncommittedBytes > 0 // the leader may drop forwarded proposals
 
 	for i := range c.Members {
 		w.addHost(raft.ID(i + 1))

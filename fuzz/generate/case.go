@@ -65,7 +65,7 @@ func FaultFree(p *Profile, rng Source) fuzz.Case {
 	c.Schedule = nil
 	c.Network.Drop = 0
 	c.Network.Bandwidth = 0
-	c.RaftLimits.MaxUncommittedBytes, c.RaftLimits.Priorities = 0, 0 // they allow the leader to drop proposals
+	c.RaftLimits.MaxUncommittedBytes = 0 // it allows the leader to drop proposals
 
 	at := c.Timing.Election.Max + millis(rng, "burst at", 100, 400)
 	addBurst(rng, &c, at, 1+rng("burst size", 256), settleLimit/2, func(int) int { return rng("burst key", 8) })

@@ -29,7 +29,7 @@ func randomizeRaftLimits(c *raftsim.Config) {
 	c.RaftLimits = raftsim.RaftLimits{
 		MaxMessageBytes: limit("message", 8), MaxInflight: limit("inflight", 3),
 		MaxInflightBytes: limit("inflight bytes", 8), MaxUncommittedBytes: limit("uncommitted", 9),
-		MaxKeepEntries: limit("max keep", 5), Priorities: limit("priorities", 3),
+		MaxKeepEntries: limit("max keep", 5),
 	}
 
 	if c.Network.Latency.Max <= 2*ms && c.Network.Drop == 0 { // otherwise a snapshot would take minutes

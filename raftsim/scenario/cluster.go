@@ -72,7 +72,6 @@ func clusterSettings(keyword string, c *raftsim.Config) []setting {
 			sizeSetting("inflight-bytes", &c.RaftLimits.MaxInflightBytes),
 			sizeSetting("uncommitted", &c.RaftLimits.MaxUncommittedBytes),
 			countSetting("max-keep", &c.RaftLimits.MaxKeepEntries),
-			countSetting("priorities", &c.RaftLimits.Priorities),
 		}
 	}
 	panic("scenario: no settings for " + keyword)

@@ -12,14 +12,14 @@ type leader struct {
 	followers []follower
 	// firstIndex is the first index of this term.
 	firstIndex raft.Index
-	// nextReview is when the leader next looks at its quorum and at priorities, once per election timeout.
+	// nextReview is when the leader next looks at its quorum, once per election timeout.
 	nextReview time.Duration
 	// reviewed holds the end of the log at the last two reviews, the older one first.
 	reviewed [2]raft.Index
 	// transferDeadline is the end of the running transfer.
 	transferDeadline time.Duration
-	// transferFailed is set once a transfer has timed out, and leaseEnded once a TimeoutNow was sent.
-	transferFailed, leaseEnded bool
+	// leaseEnded is set once a TimeoutNow was sent.
+	leaseEnded bool
 	// round is the newest round of heartbeats, and previousRound what it was before this step.
 	round, previousRound uint64
 	reads                []queuedRead
@@ -62,7 +62,7 @@ func (m *monitor) checkLeader() {
 		replied = l.follower(m.from)
 	}
 
-	// A review is the leader's check of its quorum and of priorities, once per election timeout.
+	// A review is the leader's check of its quorum, once per election timeout.
 	review := m.now >= l.nextReview
 	m.checkStepDown(review)
 	if a.Role != raft.Leader {
@@ -84,7 +84,7 @@ func (m *monitor) checkLeader() {
 	}
 	m.checkCommit(replied)
 	m.checkReads(replied)
-	m.checkTransfer(replied, review)
+	m.checkTransfer(replied)
 }
 
 // updateFollowers makes the list of followers match the configuration.
@@ -200,8 +200,8 @@ func (m *monitor) checkPromotion() {
 }
 
 // checkTransfer checks the start, the TimeoutNow and the deadline of a leadership transfer (thesis §3.10).
-// replied is the follower whose reply is the input, or nil. review is set once per election timeout.
-func (m *monitor) checkTransfer(replied *follower, review bool) {
+// replied is the follower whose reply is the input, or nil.
+func (m *monitor) checkTransfer(replied *follower) {
 	l, b, a := &m.lead, &m.before, &m.after
 	target := b.TransferTo
 	if in, ok := m.in.(raft.Transfer); ok && target == 0 {
@@ -210,11 +210,6 @@ func (m *monitor) checkTransfer(replied *follower, review bool) {
 	}
 	if target != 0 && m.now >= l.transferDeadline {
 		target = 0
-		l.transferFailed = true
-	}
-	if target == 0 && review && !l.transferFailed {
-		target = m.preferredLeader()
-		l.transferDeadline = m.now + m.timeout
 	}
 	expect(m, timers, "transfers its leadership to S%d instead of S%d (S0 means none)", a.TransferTo, target)
 
@@ -257,26 +252,4 @@ func (m *monitor) transferTarget(id raft.ID) raft.ID {
 		return 0
 	}
 	return best.id
-}
-
-// preferredLeader returns the first voter with the highest priority that could take over now, or 0 if that is the
-// leader.
-func (m *monitor) preferredLeader() raft.ID {
-	priority := m.config.Raft.Priority
-	best := m.ID()
-	if priority == nil {
-		return 0
-	}
-
-	for _, id := range m.after.Members.Voters {
-		f := m.lead.follower(id)
-		isReady := f != nil && f.match == m.after.Last.Index && m.isResponsive(f)
-		if isReady && priority(id) > priority(best) {
-			best = id
-		}
-	}
-	if best == m.ID() {
-		return 0
-	}
-	return best
 }
