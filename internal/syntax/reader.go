@@ -10,10 +10,6 @@ import (
 
 // Reader consumes the words of a line one by one, and tracks the position for errors.
 type Reader struct {
-	// Aliases maps alternative spellings to keywords. Accept and Choice recognize an alias wherever its keyword is
-	// valid.
-	Aliases map[string]string
-
 	remaining []Word
 	// at is the byte offset in the line of the most recently read word.
 	at int
@@ -62,7 +58,7 @@ func (r *Reader) Next(expected string) (string, error) {
 
 // Accept consumes the next word if it is the given keyword without quotes, and reports whether it did.
 func (r *Reader) Accept(text string) bool {
-	if r.Done() || r.remaining[0].Literal || (r.Peek() != text && r.Aliases[r.Peek()] != text) {
+	if r.Done() || r.remaining[0].Literal || r.Peek() != text {
 		return false
 	}
 
@@ -90,9 +86,6 @@ func (r *Reader) Choice(kind string, validWords ...string) (string, error) {
 	text, _ := r.Next("")
 	if slices.Contains(validWords, text) {
 		return text, nil
-	}
-	if keyword, ok := r.Aliases[text]; ok && slices.Contains(validWords, keyword) {
-		return keyword, nil
 	}
 	return "", UnknownWord(kind, text, validWords)
 }

@@ -40,14 +40,12 @@ func TestErrorColumnCountsCharacters(t *testing.T) {
 
 func TestChoice(t *testing.T) {
 	for line, want := range map[string]string{
-		"crash":  "crash",
-		"reboot": "restart",
-		"crsh":   `unknown action "crsh": did you mean "crash"?`,
-		"sleep":  `unknown action "sleep": expected crash or restart`,
-		"":       "the line ends too early: expected crash or restart",
+		"crash": "crash",
+		"crsh":  `unknown action "crsh": did you mean "crash"?`,
+		"sleep": `unknown action "sleep": expected crash or restart`,
+		"":      "the line ends too early: expected crash or restart",
 	} {
 		r := newTestReader(t, line)
-		r.Aliases = map[string]string{"reboot": "restart", "sleep": "pause"}
 		got, err := r.Choice("action", "crash", "restart")
 		if err != nil {
 			got = err.Error()

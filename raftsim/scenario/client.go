@@ -312,7 +312,7 @@ func formatEndpoint(t action.Target) string {
 
 // watchStopWords returns the setting names, which end the etcdctl arguments in a `client NAME watch …` line.
 func watchStopWords(c *raftsim.Client) []string {
-	return append(settingNames(acceptedSettings(c)), endpointAlias)
+	return settingNames(acceptedSettings(c))
 }
 
 func findClientKind(keyword string) *clientKind {

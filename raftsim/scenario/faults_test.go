@@ -25,7 +25,7 @@ func genFaults() *rapid.Generator[string] {
 		for range rapid.IntRange(0, 10).Draw(t, "actions") {
 			at += unit.Time(rapid.Int64Range(0, 500).Draw(t, "later")) * unit.Millisecond
 			member := action.Target(rapid.IntRange(1, members).Draw(t, "member")).String()
-			act := pick("action", "crash leader", "crash "+member, "restart", "isolate leader", "cut "+member, "heal",
+			act := pick("action", "crash leader", "crash "+member, "restart", "isolate leader", "isolate "+member, "heal",
 				"client you@"+member+" get n", "client you@"+member+" get n --consistency=s")
 			fmt.Fprintf(&text, "at %s %s\n", at.String(), act)
 		}

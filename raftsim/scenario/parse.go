@@ -40,9 +40,7 @@ type parser struct {
 
 // newParser returns a parser for words, a statement of sc. end is the byte offset at which the statement ends.
 func newParser(sc *Scenario, words []syntax.Word, end int) *parser {
-	r := &parser{Reader: syntax.NewReader(words, end), sc: sc}
-	r.Aliases = aliases
-	return r
+	return &parser{Reader: syntax.NewReader(words, end), sc: sc}
 }
 
 // parseWord converts the next word with parse. If there is none, the error says "expected " + errorHint.
@@ -266,10 +264,6 @@ func findStatementKind(keyword string) (*statementKind, error) {
 		if statementKinds[i].keyword == keyword {
 			return &statementKinds[i], nil
 		}
-	}
-
-	if i := slices.Index(statementKeywords(), aliases[keyword]); i >= 0 {
-		return &statementKinds[i], nil
 	}
 	return nil, syntax.UnknownWord("word", keyword, statementKeywords())
 }

@@ -82,7 +82,7 @@ func genCluster() *rapid.Generator[[]string] {
 			maybe("client R register r keys 3 writes 12.5% serializable 50% requests 9 endpoint S2 retries 3"),
 			maybe("client M mixed m keys 4 serializable 1% compact 2% leases 3% ttl 9s requests 10 think 1ms"),
 			maybe("client K bank b/ accounts 2 balance 7 transfers 3 endpoint leader"),
-			maybe("client L fenced-lock l r ttl 3s work 1ms..2ms writes 2 rounds 1", "client L lock 'the lock' r entry any"),
+			maybe("client L fenced-lock l r ttl 3s work 1ms..2ms writes 2 rounds 1", "client L lock 'the lock' r endpoint any"),
 			maybe("client E election e/ ttl 2s term 1s..2s pause 0s terms 4"),
 			maybe("client S lease s/ ttl 2s lifetime 1s expire 100% rounds 1"),
 			maybe("client V watch k --prefix --rev=3 window 3 progress", `client V watch a "think" think 1ms`, "client V watch think --prev-kv timeout 3s"),

@@ -13,7 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// vocabulary returns every keyword of the language, except for aliases and property names.
+// vocabulary returns every keyword of the language, except for property names.
 func vocabulary() []string {
 	words := slices.Concat(
 		statementKeywords(), timedKeywords, etcdctl.Commands(), workloadNames(), keywordsOf(expectations), keywordsOf(conditions), trace.EventNames(), diskFaults,

@@ -253,7 +253,6 @@ func TestViolation(t *testing.T) {
 func TestEndFaultsStopsRandomFaults(t *testing.T) {
 	for _, test := range []struct{ args, file, command string }{
 		{command: "end-faults"},
-		{command: "calm"},
 		{command: "settle 60s"},
 		{args: "FILE", file: "at 29s end-faults\nrun 30s", command: "status"},
 		{args: "--faults-for 25s", command: "status"},

@@ -23,13 +23,11 @@ const maxDiffEvents = 50_000_000
 var eventFilters = map[string]func(*trace.Event) bool{
 	"elections": func(e *trace.Event) bool { return e.Kind == trace.RoleChanged && e.Role == raft.Leader },
 	"responses": endsOperation,
-	"answers":   endsOperation, // the old name of "responses"
 	"applied":   func(e *trace.Event) bool { return e.Kind == trace.EntryApplied },
 	"printed":   isPrinted,
-	"told":      isPrinted, // the old name of "printed"
 }
 
-// eventFilterNames lists the values of --only that the help text shows, without deprecated aliases.
+// eventFilterNames lists the values of --only in the order of the help text.
 var eventFilterNames = []string{"elections", "responses", "applied", "printed"}
 
 // endsOperation reports whether e ends a client request, with a response, a refusal or an unknown outcome.
