@@ -104,6 +104,7 @@ func TestBadLinks(t *testing.T) {
 		"empty":           {"", ErrNoLink},
 		"an address":      {"https://example.org/", ErrNoLink},
 		"a scenario":      {"castaway 1\nrun 1.5s\n", ErrNoLink},
+		"older":           {strings.Replace(good, "#s=2.", "#s=1.", 1), ErrVersion},
 		"newer":           {"#s=3.AAAA", ErrVersion},
 		"cut short":       {good[:len(good)-5], ErrDamaged},
 		"another letter":  {good[:20] + "A" + good[21:], ErrDamaged},
@@ -178,16 +179,5 @@ func BenchmarkBomb(b *testing.B) {
 		if _, err := Parse(bomb); err == nil {
 			b.Fatal("no error")
 		}
-	}
-}
-
-func TestFormat1OpensWithoutHashes(t *testing.T) {
-	l, err := Parse("#s=1.Uioz0DPQM9A1MjAyMzQyMjWwMDY3MdRNtjCxTLFMSrVINEjhODD9xSbG6FP69WDG47rOrWBGYPQkczAjZOa0R2DGZpeVFWDGUatzV8CM6rjVymDGEZXDnkgJFjn2oJEBDmhoGAECAAD__6Xukwk")
-	if err != nil {
-		t.Fatal(err)
-	}
-	const want = "castaway 1\nat 1s cut S1\nat 2s heal\nrun 3s\n"
-	if got := l.Scenario.String(); got != want || len(l.Marks) != 0 {
-		t.Errorf("got %d marks and %q, want no marks and %q", len(l.Marks), got, want)
 	}
 }

@@ -42,7 +42,7 @@ func (r *Replay) Observe(w *raftsim.World) {
 func (r *Replay) Describe(engineVersion string) string {
 	switch {
 	case len(r.link.Marks) == 0:
-		return "the link has no hashes in the current format, so this run was not compared with the one that was shared"
+		return "the link has no hashes, so this run was not compared with the one that was shared"
 	case !r.Differs:
 		return "the link reproduces exactly the run that was shared"
 	}

@@ -19,9 +19,6 @@ import (
 const (
 	prefix  = "#s="
 	version = "2."
-	// oldVersion marks links of format 1. Their scenario is still readable, but their run hashes were computed
-	// differently and are ignored.
-	oldVersion = "1."
 )
 
 // maxHeader is the maximum size in bytes of a link's decompressed contents besides the scenario.
@@ -30,7 +27,7 @@ const maxHeader = MaxEngine + 16*MaxMarks + 16
 // Parse returns these errors for a share link that it can't decode. An invalid scenario yields a *scenario.Error.
 var (
 	ErrNoLink   = errors.New("this is not a link to a run: it must contain #s=2.…")
-	ErrVersion  = errors.New("the link has a newer format: use a newer version of castaway")
+	ErrVersion  = errors.New("the link has an unsupported format: open it with the version of castaway that made it")
 	ErrDamaged  = errors.New("the link is damaged or incomplete: copy it again")
 	ErrTooLarge = errors.New("the link is too large")
 )
@@ -66,8 +63,8 @@ func (l *Link) payload() []byte {
 	return append(b, l.Scenario.String()...)
 }
 
-// Parse decodes a link from a complete URL, from its "#s=…" fragment, or from the fragment's value. A link of format 1
-// is returned without Marks. The error matches one of this package's Err variables, or is a *scenario.Error.
+// Parse decodes a link from a complete URL, from its "#s=…" fragment, or from the fragment's value. The error matches
+// one of this package's Err variables, or is a *scenario.Error.
 func Parse(text string) (*Link, error) { return ParseAtMost(text, scenario.MaxBytes) }
 
 // ParseAtMost is like [Parse], but returns ErrTooLarge without parsing a scenario that is much longer than maxBytes.
@@ -86,7 +83,7 @@ func ParseAtMost(text string, maxBytes int) (*Link, error) {
 	switch {
 	case !ok || number == "" || strings.Trim(number, "0123456789") != "":
 		return nil, ErrNoLink
-	case number+"." != version && number+"." != oldVersion:
+	case number+"." != version:
 		return nil, ErrVersion
 	}
 
@@ -94,12 +91,7 @@ func ParseAtMost(text string, maxBytes int) (*Link, error) {
 	if err != nil {
 		return nil, err
 	}
-
-	l, err := decodePayload(payload)
-	if err == nil && number+"." == oldVersion {
-		l.Marks = nil
-	}
-	return l, err
+	return decodePayload(payload)
 }
 
 // unpack base64-decodes and decompresses data, up to maxPayload bytes, and verifies its checksum.
