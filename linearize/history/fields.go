@@ -30,7 +30,7 @@ var (
 	}
 	responseFields = []string{
 		"revision", "kvs", "more", "count", "prev_kv", "deleted", "prev_kvs", "succeeded", "responses",
-		"id", "ttl", "granted", "granted_ttl", "keys", "leases",
+		"id", "ttl", "granted", "keys", "leases",
 		"key", "value", "create_revision", "mod_revision", "version", "lease",
 	}
 )

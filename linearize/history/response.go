@@ -27,8 +27,6 @@ type responseJSON struct {
 	Granted   kv.TTL         `json:"granted,omitempty"`
 	Keys      []byteString   `json:"keys,omitempty"`
 	Leases    []leaseID      `json:"leases,omitempty"`
-	// GrantedTTL is the name of Granted in older history files. It is only read.
-	GrantedTTL kv.TTL `json:"granted_ttl,omitempty"`
 }
 
 // leaseID is the JSON form of a lease ID: a number or, on input only, a hexadecimal string as etcdctl prints it.
@@ -125,10 +123,7 @@ func (j *responseJSON) response(r kv.Request) (kv.Response, error) {
 	case kv.LeaseKeepAliveRequest:
 		return kv.LeaseKeepAliveResponse{Header: h, ID: kv.LeaseID(j.ID), TTL: j.TTL}, nil
 	case kv.LeaseTimeToLiveRequest:
-		resp := kv.LeaseTimeToLiveResponse{
-			// GrantedTTL is the name of Granted in older files.
-			Header: h, ID: kv.LeaseID(j.ID), TTL: j.TTL, Granted: max(j.Granted, j.GrantedTTL),
-		}
+		resp := kv.LeaseTimeToLiveResponse{Header: h, ID: kv.LeaseID(j.ID), TTL: j.TTL, Granted: j.Granted}
 		for _, k := range j.Keys {
 			resp.Keys = append(resp.Keys, string(k))
 		}
