@@ -30,7 +30,7 @@ goal 'Elect one' becomes-leader
 
 	tests := []struct{ old, text, want string }{
 		{"run 3s", "at 2s isolate S1\nrun 4s", ""},
-		{"'Elect one'", "'Wählt eins'", ""},
+		{"'Elect one'", "'Elect a leader'", ""},
 		{"seed 2\nrules paper", "rules paper # a comment\nseed 2", ""},
 		{"members 5", "members 3", `the task has "members 5", but this run does not`},
 		{"seed 2", "seed 3", `the task has "seed 2", but this run has "seed 3"`},

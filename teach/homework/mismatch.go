@@ -10,7 +10,7 @@ import (
 )
 
 // mismatch explains why run is not an attempt at task, or returns "" if it is one. Both must have the same cluster,
-// clients, bug, seed and goals. The student may add actions, change the length, and use a translation.
+// clients, bug, seed and goals. The student may add actions and change the length.
 func mismatch(task, run *scenario.Scenario) string {
 	if !slices.Equal(goalConditions(task), goalConditions(run)) {
 		return "its goals are not those of the task"
@@ -72,7 +72,7 @@ func canonicalLines(sc *scenario.Scenario) (cluster, schedule []string) {
 	return cluster, schedule
 }
 
-// goalConditions returns sc's `goal` lines without their descriptions, so that translations compare equal.
+// goalConditions returns sc's `goal` lines without their descriptions, which don't affect the grade.
 func goalConditions(sc *scenario.Scenario) []string {
 	var lines []string
 	for _, g := range sc.Goals() {

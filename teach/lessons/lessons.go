@@ -18,11 +18,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
-//go:embed */*.md */*.scenario
+//go:embed en/*.md en/*.scenario
 var files embed.FS
-
-// English is the language that all others are translated from.
-const English = "en"
 
 // Lesson is an interactive tutorial for the playground.
 type Lesson struct {
@@ -35,9 +32,9 @@ type Lesson struct {
 	Markdown []byte
 }
 
-// Find returns an English lesson by its name, or by the number that the name begins with.
+// Find returns a lesson by its name, or by the number that the name begins with.
 func Find(name string) (*Lesson, error) {
-	all, err := All(English)
+	all, err := All()
 	if err != nil {
 		return nil, err
 	}
@@ -53,16 +50,16 @@ func Find(name string) (*Lesson, error) {
 	return nil, fmt.Errorf("there is no lesson %q: expected one of %s", name, strings.Join(names, ", "))
 }
 
-// All returns the lessons of a language in their order.
-func All(language string) ([]*Lesson, error) {
-	pages, _ := fs.Glob(files, language+"/*.md") // a malformed pattern matches nothing
-	if pages == nil {
-		return nil, fmt.Errorf("lessons: there is no language %q", language)
+// All returns the lessons in their order.
+func All() ([]*Lesson, error) {
+	pages, err := fs.Glob(files, "en/*.md")
+	if err != nil {
+		return nil, err
 	}
 
 	var list []*Lesson
 	for _, page := range pages {
-		l, err := readLesson(files, language, strings.TrimSuffix(path.Base(page), ".md"))
+		l, err := readLesson(files, strings.TrimSuffix(page, ".md"))
 		if err != nil {
 			return nil, err
 		}
@@ -71,14 +68,13 @@ func All(language string) ([]*Lesson, error) {
 	return list, nil
 }
 
-// readLesson loads the scenario and the Markdown text of the lesson called name. Its errors begin with the file name.
-func readLesson(fsys fs.FS, language, name string) (*Lesson, error) {
-	base := path.Join(language, name)
+// readLesson loads a lesson from the files base.md and base.scenario. Its errors begin with the file name.
+func readLesson(fsys fs.FS, base string) (*Lesson, error) {
 	text, err := fs.ReadFile(fsys, base+".md")
 	if err != nil {
 		return nil, err
 	}
-	l := &Lesson{Name: name, Markdown: text}
+	l := &Lesson{Name: path.Base(base), Markdown: text}
 
 	// Only the Raft track has scenarios.
 	if source, err := fs.ReadFile(fsys, base+".scenario"); err == nil {

@@ -9,7 +9,6 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/teach/internal/markdown"
 )
 
@@ -24,9 +23,9 @@ func parseText(l *Lesson) (*parsedLesson, error) {
 	return &parsedLesson{l, page}, err
 }
 
-func mustParseAll(t *testing.T, language string) (parsed []*parsedLesson) {
+func mustParseAll(t *testing.T) (parsed []*parsedLesson) {
 	t.Helper()
-	list, err := All(language)
+	list, err := All()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,23 +33,11 @@ func mustParseAll(t *testing.T, language string) (parsed []*parsedLesson) {
 	for _, l := range list {
 		p, err := parseText(l)
 		if err != nil {
-			t.Fatalf("%s/%s.md:%v", language, l.Name, err)
+			t.Fatalf("%s.md:%v", l.Name, err)
 		}
 		parsed = append(parsed, p)
 	}
 	return parsed
-}
-
-func languages(t *testing.T) (names []string) {
-	t.Helper()
-	list, err := files.ReadDir(".")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, dir := range list {
-		names = append(names, dir.Name())
-	}
-	return names
 }
 
 // boldTerms returns the terms that a lesson introduces, in lower case.
@@ -65,7 +52,7 @@ func boldTerms(l *parsedLesson) (terms []string) {
 // The course teaches the terms that a student will meet elsewhere, and introduces each in bold: at most five per lesson.
 func TestStandardTerms(t *testing.T) {
 	var all []string
-	for _, l := range mustParseAll(t, English) {
+	for _, l := range mustParseAll(t) {
 		terms := boldTerms(l)
 		if len(terms) > 5 {
 			t.Errorf("%s introduces %d terms: %q", l.Name, len(terms), terms)
@@ -87,7 +74,7 @@ func TestStandardTerms(t *testing.T) {
 // No Raft lesson uses a term that only a later one introduces.
 func TestNamesComeLast(t *testing.T) {
 	earlier := ""
-	for _, l := range mustParseAll(t, English) {
+	for _, l := range mustParseAll(t) {
 		if l.Scenario == nil {
 			continue
 		}
@@ -106,86 +93,15 @@ func TestNamesComeLast(t *testing.T) {
 
 // A lesson builds only on earlier ones.
 func TestBuildsOnEarlierLessons(t *testing.T) {
-	for _, language := range languages(t) {
-		var earlier []string
-		for _, l := range mustParseAll(t, language) {
-			for _, number := range l.Page.BuildsOn {
-				if !slices.Contains(earlier, number) {
-					t.Errorf("%s/%s builds on %q, which is not an earlier lesson: there are %v", language, l.Name, number, earlier)
-				}
-			}
-			number, _, _ := strings.Cut(l.Name, "-")
-			earlier = append(earlier, number)
-		}
-	}
-}
-
-// withoutTexts returns a scenario without its texts.
-func withoutTexts(sc *scenario.Scenario) string {
-	if sc == nil {
-		return ""
-	}
-	config := sc.Config()
-	lines := []string{scenario.Describe(&config, sc.Length(), sc.Bug())}
-	for _, m := range sc.Marks() {
-		lines = append(lines, fmt.Sprint("mark at ", m.At))
-	}
-	for _, c := range sc.Captions() {
-		lines = append(lines, fmt.Sprint("say at ", c.At))
-	}
-	for _, g := range sc.Goals() {
-		g.Text = ""
-		lines = append(lines, g.String(), fmt.Sprint(len(g.Hints), " hints"))
-	}
-	return strings.Join(lines, "\n")
-}
-
-// translationMismatch returns how a translation differs from the original in more than language, or "".
-func translationMismatch(l, original *parsedLesson) string {
-	a, b := withoutTexts(l.Scenario), withoutTexts(original.Scenario)
-	switch {
-	case l.Name != original.Name:
-		return "its name is not " + original.Name
-	case a != b:
-		return fmt.Sprintf("the scenarios differ in more than their texts:\n%s\n\nand\n\n%s", a, b)
-	case l.Page.Minutes != original.Page.Minutes || !slices.Equal(l.Page.BuildsOn, original.Page.BuildsOn):
-		return "the minutes or the earlier lessons differ"
-	}
-	return ""
-}
-
-// A translation differs from the English lesson only in its texts.
-func TestTranslations(t *testing.T) {
-	english := mustParseAll(t, English)
-	for _, language := range languages(t) {
-		translated := mustParseAll(t, language)
-		if len(translated) != len(english) {
-			t.Errorf("%s has %d lessons, and %s has %d", language, len(translated), English, len(english))
-			continue
-		}
-		for i, l := range translated {
-			if reason := translationMismatch(l, english[i]); reason != "" {
-				t.Errorf("%s/%s: %s", language, l.Name, reason)
+	var earlier []string
+	for _, l := range mustParseAll(t) {
+		for _, number := range l.Page.BuildsOn {
+			if !slices.Contains(earlier, number) {
+				t.Errorf("%s builds on %q, which is not an earlier lesson: there are %v", l.Name, number, earlier)
 			}
 		}
-	}
-
-	original, err := readOne(validScenario+"at 2s mark Crash\n", validPage)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	for _, test := range []struct {
-		mark, minutes string
-		right         bool
-	}{{"at 2s mark Absturz", "2", true}, {"at 3s mark Absturz", "2", false}, {"at 2s mark Absturz", "3", false}} {
-		l, err := readOne(strings.Replace(validScenario, "Elect a leader", "Wählt jemanden", 1)+test.mark+"\n", strings.Replace(validPage, "Minutes: 2", "Minutes: "+test.minutes, 1))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if reason := translationMismatch(l, original); (reason == "") != test.right {
-			t.Errorf("%+v: %q", test, reason)
-		}
+		number, _, _ := strings.Cut(l.Name, "-")
+		earlier = append(earlier, number)
 	}
 }
 
@@ -209,7 +125,7 @@ const (
 
 func readOne(sc, page string) (*parsedLesson, error) {
 	dir := fstest.MapFS{"en/01-x.scenario": {Data: []byte(sc)}, "en/01-x.md": {Data: []byte(page)}}
-	l, err := readLesson(dir, English, "01-x")
+	l, err := readLesson(dir, "en/01-x")
 	if err != nil {
 		return nil, err
 	}

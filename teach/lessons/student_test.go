@@ -51,7 +51,7 @@ func checkUnearned(t *testing.T, task *scenario.Scenario) {
 
 // With a personal seed, a lesson gives nothing away, and its moves solve it.
 func TestLessonsAsHomework(t *testing.T) {
-	all, err := All(English)
+	all, err := All()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -24,7 +24,7 @@ const (
 // forEachLesson runs a test for each lesson file.
 func forEachLesson(t *testing.T, test func(t *testing.T, name, source string, lesson *Lesson)) {
 	t.Helper()
-	paths, _ := filepath.Glob("../lessons/*/[0-9]*.task")
+	paths, _ := filepath.Glob("../lessons/en/[0-9]*.task")
 	if len(paths) == 0 {
 		t.Fatal("found no lessons")
 	}

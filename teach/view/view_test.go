@@ -18,7 +18,7 @@ const maxMoves = 6
 
 // The page renders a view without further logic, so the engine of the CAS track must fill it in as documented.
 func TestEngineKeepsTheContract(t *testing.T) {
-	all, err := lessons.All(lessons.English)
+	all, err := lessons.All()
 	if err != nil {
 		t.Fatal(err)
 	}

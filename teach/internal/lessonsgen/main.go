@@ -1,4 +1,4 @@
-// Command lessonsgen converts the Markdown of the English lessons to TypeScript data for the playground.
+// Command lessonsgen converts the Markdown of the lessons to TypeScript data for the playground.
 package main
 
 import (
@@ -58,7 +58,7 @@ func writeTexts() error {
 
 // writePages writes a JSON file for each lesson.
 func writePages() error {
-	all, err := lessons.All(lessons.English)
+	all, err := lessons.All()
 	if err := errors.Join(err, os.MkdirAll(filepath.Join(*pages, "cas"), 0o755)); err != nil {
 		return err
 	}
@@ -68,7 +68,7 @@ func writePages() error {
 			write = writeOpening
 		}
 		if err := write(l); err != nil {
-			return fmt.Errorf("teach/lessons/%s/%s.md: %w", lessons.English, l.Name, err)
+			return fmt.Errorf("teach/lessons/en/%s.md: %w", l.Name, err)
 		}
 	}
 	return nil
@@ -88,7 +88,7 @@ func writePage(l *lessons.Lesson) error {
 
 // writeOpening writes the first figure of a CAS lesson, which the page shows while its engine loads.
 func writeOpening(l *lessons.Lesson) error {
-	source, err := os.ReadFile(filepath.Join("teach/lessons", lessons.English, l.Name+".task"))
+	source, err := os.ReadFile(filepath.Join("teach/lessons/en", l.Name+".task"))
 	if err != nil {
 		return err
 	}
@@ -109,7 +109,7 @@ func writeJSON(name string, value any) error {
 
 // generate returns the TypeScript source, with one line per lesson.
 func generate() ([]byte, error) {
-	all, err := lessons.All(lessons.English)
+	all, err := lessons.All()
 	if err != nil {
 		return nil, err
 	}
@@ -118,7 +118,7 @@ func generate() ([]byte, error) {
 	for _, l := range all {
 		text, err := convert(l)
 		if err != nil {
-			return nil, fmt.Errorf("teach/lessons/%s/%s.md:%w", lessons.English, l.Name, err)
+			return nil, fmt.Errorf("teach/lessons/en/%s.md:%w", l.Name, err)
 		}
 		object, err := json.Marshal(text)
 		if err != nil {

@@ -25,7 +25,7 @@ func build(l *lessons.Lesson) (*Page, error) {
 }
 
 func buildAll(t *testing.T) (names []string, pages []*Page) {
-	all, err := lessons.All(lessons.English)
+	all, err := lessons.All()
 	if err != nil {
 		t.Fatal(err)
 	}
