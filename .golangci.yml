@@ -81,9 +81,9 @@ linters:
       # Tests quote long lines of output, and existing links depend on the bytes of the dictionary.
       - linters: [lll]
         path: _test\.go|raftsim/link/dictionary\.go
-      # Only World.exec and action.Retarget must handle every action. Other switches select a few.
+      # Only World.exec must handle every action. Other switches select a few.
       - linters: [gochecksumtype]
-        path-except: raftsim/(exec|action/retarget)\.go
+        path-except: raftsim/exec\.go
       # A first attempt leaves parameters for the student to use.
       - linters: [unparam]
         path: examples/exercises/

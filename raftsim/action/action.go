@@ -19,6 +19,8 @@ type Action interface {
 	String() string
 	// validate returns an error if the action is malformed, or names a member, client or event that the run lacks.
 	validate(Scope) error
+	// retarget returns a copy of the action with its members replaced, as Retarget describes.
+	retarget(renamer) Action
 }
 
 // Types returns the zero value of each type of action.

@@ -74,6 +74,11 @@ func (a Invoke) validate(s Scope) error {
 	return cmp.Or(validateClient(s, a.Client), validateCaller(a.Caller), a.Member.Validate(s))
 }
 
+func (a Invoke) retarget(r renamer) Action {
+	a.Member = r.one(a.Member)
+	return a
+}
+
 // disarmsAllAlarms reports whether a is `etcdctl alarm disarm`, which lists the alarms and then disarms each one.
 func (a Invoke) disarmsAllAlarms() bool {
 	return a.Request == kv.Request(kv.AlarmRequest{}) && a.Then == kv.Request(disarmAll)
@@ -149,6 +154,8 @@ func (a PauseClient) validate(s Scope) error {
 	return nil
 }
 
+func (a PauseClient) retarget(renamer) Action { return a }
+
 // RequestFault drops or delays a client's current request, or the response to it. Neither the client nor the member
 // is notified.
 type RequestFault struct {
@@ -191,6 +198,8 @@ func (a RequestFault) validate(s Scope) error {
 	return validateClient(s, a.Client)
 }
 
+func (a RequestFault) retarget(renamer) Action { return a }
+
 // Disconnect breaks a client's connection. The outcome of its current request becomes unknown, and its watch stream
 // ends.
 type Disconnect struct{ Client string }
@@ -198,6 +207,8 @@ type Disconnect struct{ Client string }
 func (a Disconnect) String() string { return "disconnect " + a.Client }
 
 func (a Disconnect) validate(s Scope) error { return validateClient(s, a.Client) }
+
+func (a Disconnect) retarget(renamer) Action { return a }
 
 // CheckClientName returns an error unless a scenario can have a client of that name: 1 to 32 letters, digits, -, _ and
 // /, not starting with -.

@@ -95,6 +95,11 @@ func (a Reconfigure) validate(s Scope) error {
 	return nil
 }
 
+func (a Reconfigure) retarget(r renamer) Action {
+	a.Promote, a.Remove = r.all(a.Promote), r.all(a.Remove)
+	return a
+}
+
 // MaxBump is the most that RestoreSnapshot.Bump may add to the revision of a restored store.
 const MaxBump = 1_000_000_000_000
 
@@ -113,6 +118,11 @@ func (a SaveSnapshot) validate(s Scope) error {
 		return errors.New("snapshot: the name is missing")
 	}
 	return a.Member.Validate(s)
+}
+
+func (a SaveSnapshot) retarget(r renamer) Action {
+	a.Member = r.one(a.Member)
+	return a
 }
 
 // RestoreSnapshot replaces the data of some members by a saved state and starts them as a new
@@ -144,6 +154,10 @@ func (a RestoreSnapshot) validate(s Scope) error {
 	return validateGroups(s, a.Members, nil)
 }
 
+func (a RestoreSnapshot) retarget(r renamer) Action {
+	return RestoreSnapshot{a.Name, r.all(a.Members), a.Bump}
+}
+
 // ForceNewCluster restarts a member as a single-member cluster with its own data, like etcd's --force-new-cluster. It
 // is the last resort after a permanent loss of quorum. Entries that only other members had are lost, and those
 // members must never rejoin.
@@ -152,3 +166,5 @@ type ForceNewCluster struct{ Member Target }
 func (a ForceNewCluster) String() string { return "force-new-cluster " + a.Member.String() }
 
 func (a ForceNewCluster) validate(s Scope) error { return a.Member.Validate(s) }
+
+func (a ForceNewCluster) retarget(r renamer) Action { return ForceNewCluster{r.one(a.Member)} }

@@ -63,6 +63,14 @@ func (a When) validate(s Scope) error {
 	return Validate(s, a.Action)
 }
 
+func (a When) retarget(r renamer) Action {
+	if a.Member != 0 {
+		a.Member = raft.ID(max(1, r(Target(a.Member)))) // a Pattern needs a member ID, not Leader
+	}
+	a.Action = Retarget(a.Action, r)
+	return a
+}
+
 // Innermost unwraps any nested When actions in a, and returns the action that they finally execute.
 func Innermost(a Action) Action {
 	for {
@@ -133,6 +141,8 @@ func (a Each) validate(s Scope) error {
 	return nil
 }
 
+func (a Each) retarget(r renamer) Action { return Each{Retarget(a.Action, r), r.all(a.Members)} }
+
 // Expand returns a copy of a.Action for each of a.Members, directed at that member.
 func (a Each) Expand() (list []Action) {
 	for _, t := range a.Members {
@@ -157,6 +167,8 @@ func (a Settle) validate(Scope) error {
 	return nil
 }
 
+func (a Settle) retarget(renamer) Action { return a }
+
 // EndFaults ends all injected faults: it heals the network, repairs disks and restarts members. Unlike Settle, it sets
 // no deadline for recovery, and workloads continue.
 type EndFaults struct{}
@@ -164,3 +176,5 @@ type EndFaults struct{}
 func (EndFaults) String() string { return "end-faults" }
 
 func (EndFaults) validate(Scope) error { return nil }
+
+func (a EndFaults) retarget(renamer) Action { return a }

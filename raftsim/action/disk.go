@@ -25,6 +25,8 @@ func (a SlowDisk) validate(s Scope) error {
 	return a.Member.Validate(s)
 }
 
+func (a SlowDisk) retarget(r renamer) Action { return SlowDisk{r.one(a.Member), a.Factor} }
+
 // FillDisk limits the free space on Member's disk to Bytes. A write that needs more fails, and the member stops. A
 // negative Bytes removes the limit.
 type FillDisk struct {
@@ -41,6 +43,8 @@ func (a FillDisk) String() string {
 
 func (a FillDisk) validate(s Scope) error { return a.Member.Validate(s) }
 
+func (a FillDisk) retarget(r renamer) Action { return FillDisk{r.one(a.Member), a.Bytes} }
+
 // FailSync makes a member's next fsync fail. The member stops, because it can't know which data
 // is durable.
 type FailSync struct{ Member Target }
@@ -48,6 +52,8 @@ type FailSync struct{ Member Target }
 func (a FailSync) String() string { return fmt.Sprintf("disk %v fail-sync", a.Member) }
 
 func (a FailSync) validate(s Scope) error { return a.Member.Validate(s) }
+
+func (a FailSync) retarget(r renamer) Action { return FailSync{r.one(a.Member)} }
 
 // LoseSync makes a member's next fsync report success without making anything durable. A crash
 // then loses the data, unless another fsync has succeeded since.
@@ -57,6 +63,8 @@ func (a LoseSync) String() string { return fmt.Sprintf("disk %v lose-sync", a.Me
 
 func (a LoseSync) validate(s Scope) error { return a.Member.Validate(s) }
 
+func (a LoseSync) retarget(r renamer) Action { return LoseSync{r.one(a.Member)} }
+
 // RepairDisk makes all sectors of Member's disk readable again, and ends FillDisk and SlowDisk. Corrupted data stays
 // corrupted.
 type RepairDisk struct{ Member Target }
@@ -65,6 +73,8 @@ func (a RepairDisk) String() string { return fmt.Sprintf("disk %v repair", a.Mem
 
 func (a RepairDisk) validate(s Scope) error { return a.Member.Validate(s) }
 
+func (a RepairDisk) retarget(r renamer) Action { return RepairDisk{r.one(a.Member)} }
+
 // Wipe erases a member's disk, and stops the member first if it is running. The member can't
 // start again and must be replaced.
 type Wipe struct{ Member Target }
@@ -72,6 +82,8 @@ type Wipe struct{ Member Target }
 func (a Wipe) String() string { return fmt.Sprintf("disk %v wipe", a.Member) }
 
 func (a Wipe) validate(s Scope) error { return a.Member.Validate(s) }
+
+func (a Wipe) retarget(r renamer) Action { return Wipe{r.one(a.Member)} }
 
 // DiskPart selects the file that a corruption fault damages: a member's WAL or its snapshot.
 type DiskPart uint8
@@ -99,6 +111,8 @@ func (a FlipBit) String() string { return formatDamage("flip", a.Member, a.Part,
 
 func (a FlipBit) validate(s Scope) error { return a.Part.validate(s, a.Member) }
 
+func (a FlipBit) retarget(r renamer) Action { return FlipBit{r.one(a.Member), a.Part, a.FromEnd} }
+
 // UnreadableSector makes reads of one sector of Member's WAL or snapshot fail. The member detects that at its next
 // start.
 type UnreadableSector struct {
@@ -114,6 +128,10 @@ func (a UnreadableSector) String() string {
 }
 
 func (a UnreadableSector) validate(s Scope) error { return a.Part.validate(s, a.Member) }
+
+func (a UnreadableSector) retarget(r renamer) Action {
+	return UnreadableSector{r.one(a.Member), a.Part, a.FromEnd}
+}
 
 // validate checks the target of a corruption fault: d must be a known DiskPart, and member must be in scope s.
 func (d DiskPart) validate(s Scope, member Target) error {
@@ -141,6 +159,8 @@ func (a CopyDisk) String() string { return "disk " + a.Member.String() + " copy"
 
 func (a CopyDisk) validate(s Scope) error { return a.Member.Validate(s) }
 
+func (a CopyDisk) retarget(r renamer) Action { return CopyDisk{r.one(a.Member)} }
+
 // RevertDisk stops a member and replaces its files with the copy from CopyDisk. The member loses everything that it
 // has written since, and can't detect that.
 type RevertDisk struct{ Member Target }
@@ -148,6 +168,8 @@ type RevertDisk struct{ Member Target }
 func (a RevertDisk) String() string { return "disk " + a.Member.String() + " revert" }
 
 func (a RevertDisk) validate(s Scope) error { return a.Member.Validate(s) }
+
+func (a RevertDisk) retarget(r renamer) Action { return RevertDisk{r.one(a.Member)} }
 
 // CorruptValue flips a bit of a key's value in the store of one member. The member then saves a snapshot, so the
 // corruption survives a restart. This is beyond the fault model; raftsim.Config.CorruptCheckTime lets members detect
@@ -167,3 +189,5 @@ func (a CorruptValue) validate(s Scope) error {
 	}
 	return a.Member.Validate(s)
 }
+
+func (a CorruptValue) retarget(r renamer) Action { return CorruptValue{r.one(a.Member), a.Key} }

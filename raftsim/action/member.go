@@ -22,6 +22,8 @@ func (a Crash) String() string {
 
 func (a Crash) validate(s Scope) error { return a.Member.Validate(s) }
 
+func (a Crash) retarget(r renamer) Action { return Crash{r.one(a.Member), a.Torn} }
+
 // Kill kills a member's process. Nothing that it has written is lost, because the machine keeps
 // running.
 type Kill struct{ Member Target }
@@ -30,12 +32,16 @@ func (a Kill) String() string { return "kill " + a.Member.String() }
 
 func (a Kill) validate(s Scope) error { return a.Member.Validate(s) }
 
+func (a Kill) retarget(r renamer) Action { return Kill{r.one(a.Member)} }
+
 // Restart starts Member from its disk if it is down. AllMembers restarts every member that is down.
 type Restart struct{ Member Target }
 
 func (a Restart) String() string { return formatOptionalTarget("restart", a.Member) }
 
 func (a Restart) validate(s Scope) error { return validateOrAll(s, a.Member) }
+
+func (a Restart) retarget(r renamer) Action { return Restart{r.one(a.Member)} }
 
 // Pause suspends a member's process. Its clock continues, and messages to it wait.
 type Pause struct{ Member Target }
@@ -44,12 +50,16 @@ func (a Pause) String() string { return "pause " + a.Member.String() }
 
 func (a Pause) validate(s Scope) error { return a.Member.Validate(s) }
 
+func (a Pause) retarget(r renamer) Action { return Pause{r.one(a.Member)} }
+
 // Resume continues Member after a Pause. AllMembers resumes every paused member.
 type Resume struct{ Member Target }
 
 func (a Resume) String() string { return formatOptionalTarget("resume", a.Member) }
 
 func (a Resume) validate(s Scope) error { return validateOrAll(s, a.Member) }
+
+func (a Resume) retarget(r renamer) Action { return Resume{r.one(a.Member)} }
 
 // Timeout makes a member's election timer expire now. With lease reads, a member that has heard
 // from its leader recently still waits.
@@ -59,12 +69,16 @@ func (a Timeout) String() string { return "timeout " + a.Member.String() }
 
 func (a Timeout) validate(s Scope) error { return a.Member.Validate(s) }
 
+func (a Timeout) retarget(r renamer) Action { return Timeout{r.one(a.Member)} }
+
 // Transfer makes the leader transfer its leadership to a member (thesis §3.10).
 type Transfer struct{ To Target }
 
 func (a Transfer) String() string { return "transfer " + a.To.String() }
 
 func (a Transfer) validate(s Scope) error { return a.To.Validate(s) }
+
+func (a Transfer) retarget(r renamer) Action { return Transfer{r.one(a.To)} }
 
 // ClockRate makes a member's clock run fast by Rate parts per million, or slow if Rate is negative.
 type ClockRate struct {
@@ -83,6 +97,8 @@ func (a ClockRate) validate(s Scope) error {
 	}
 	return a.Member.Validate(s)
 }
+
+func (a ClockRate) retarget(r renamer) Action { return ClockRate{r.one(a.Member), a.Rate} }
 
 // ClockJump moves a member's monotonic clock forward or backward, as a hypervisor may do after it
 // has suspended a virtual machine. After a jump backward, the clock stands still until it reaches
@@ -103,6 +119,8 @@ func (a ClockJump) validate(s Scope) error {
 	return a.Member.Validate(s)
 }
 
+func (a ClockJump) retarget(r renamer) Action { return ClockJump{r.one(a.Member), a.By} }
+
 // SetWallClock sets a member's wall clock forward or backward, as NTP does. No member reads that
 // clock: elections, timeouts and leases use the monotonic one. etcd has done the same since 3.1.
 type SetWallClock struct {
@@ -115,6 +133,8 @@ func (a SetWallClock) String() string {
 }
 
 func (a SetWallClock) validate(s Scope) error { return ClockJump(a).validate(s) }
+
+func (a SetWallClock) retarget(r renamer) Action { return SetWallClock{r.one(a.Member), a.By} }
 
 // formatSigned formats t with an explicit sign, such as "+20ms" or "-1s".
 func formatSigned(t unit.Time) string {

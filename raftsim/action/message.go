@@ -72,3 +72,9 @@ func (a MessageFault) validate(s Scope) error {
 	}
 	return nil
 }
+
+func (a MessageFault) retarget(r renamer) Action {
+	a.Message.From = raft.ID(r.one(Target(a.Message.From)))
+	a.Message.To = raft.ID(r.one(Target(a.Message.To)))
+	return a
+}

@@ -32,6 +32,10 @@ func (a Partition) validate(s Scope) error {
 	return validateGroups(s, a.A, a.B)
 }
 
+func (a Partition) retarget(r renamer) Action {
+	return Partition{r.all(a.A), r.all(a.B), a.OneWay}
+}
+
 // MultiPartition splits the network into the member groups in Parts, and blocks all links between different groups.
 // Members that are in no group keep their links.
 type MultiPartition struct{ Parts [][]Target }
@@ -60,6 +64,14 @@ func (a MultiPartition) validate(s Scope) error {
 	return nil
 }
 
+func (a MultiPartition) retarget(r renamer) Action {
+	parts := slices.Clone(a.Parts)
+	for i := range parts {
+		parts[i] = r.all(parts[i])
+	}
+	return MultiPartition{parts}
+}
+
 // Heal ends the network partitions between the member groups A and B, including flapping ones. If both groups are
 // empty, it ends all partitions.
 type Heal struct {
@@ -71,12 +83,16 @@ func (a Heal) String() string { return formatGroups("heal", a.A, a.B, a.OneWay) 
 
 func (a Heal) validate(s Scope) error { return validateGroups(s, a.A, a.B) }
 
+func (a Heal) retarget(r renamer) Action { return Heal{r.all(a.A), r.all(a.B), a.OneWay} }
+
 // Bridge partitions all members except Member into two halves. Member stays connected to both halves.
 type Bridge struct{ Member Target }
 
 func (a Bridge) String() string { return "bridge " + a.Member.String() }
 
 func (a Bridge) validate(s Scope) error { return a.Member.Validate(s) }
+
+func (a Bridge) retarget(r renamer) Action { return Bridge{r.one(a.Member)} }
 
 // Ring partitions the network so that each member reaches only the members with the next lower and higher ID,
 // wrapping around.
@@ -85,6 +101,8 @@ type Ring struct{}
 func (Ring) String() string { return "ring" }
 
 func (Ring) validate(Scope) error { return nil }
+
+func (a Ring) retarget(renamer) Action { return a }
 
 // Flap alternately blocks and unblocks the links between A and B, each time for Period, until Heal ends it.
 type Flap struct {
@@ -105,6 +123,10 @@ func (a Flap) validate(s Scope) error {
 		return fmt.Errorf("flap: a period of %d ns is not between 1 ms and 1 h", a.Period)
 	}
 	return validateGroups(s, a.A, a.B)
+}
+
+func (a Flap) retarget(r renamer) Action {
+	return Flap{r.all(a.A), r.all(a.B), a.OneWay, a.Period}
 }
 
 // SetLink applies Link to every link between A and B; a nil Link restores the network's
@@ -131,6 +153,10 @@ func (a SetLink) validate(s Scope) error {
 		}
 	}
 	return validateGroups(s, a.A, a.B)
+}
+
+func (a SetLink) retarget(r renamer) Action {
+	return SetLink{r.all(a.A), r.all(a.B), a.OneWay, a.Link}
 }
 
 // Link holds the settings of a one-way network link between members: latency, loss, duplication, reordering and

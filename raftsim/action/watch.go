@@ -26,12 +26,19 @@ func (a StartWatch) validate(s Scope) error {
 	return cmp.Or(validateManualClient(s, a.Client), a.Watch.Validate(), validateCaller(a.Caller), a.Member.Validate(s))
 }
 
+func (a StartWatch) retarget(r renamer) Action {
+	a.Member = r.one(a.Member)
+	return a
+}
+
 // StopWatch cancels the watch that StartWatch opened for Client.
 type StopWatch struct{ Client string }
 
 func (a StopWatch) String() string { return "client " + a.Client + " unwatch" }
 
 func (a StopWatch) validate(s Scope) error { return validateManualClient(s, a.Client) }
+
+func (a StopWatch) retarget(renamer) Action { return a }
 
 // RequestProgress makes a watching client request a progress notification. The member sends none while it still has
 // events to deliver.
@@ -40,6 +47,8 @@ type RequestProgress struct{ Client string }
 func (a RequestProgress) String() string { return "client " + a.Client + " progress" }
 
 func (a RequestProgress) validate(s Scope) error { return validateManualClient(s, a.Client) }
+
+func (a RequestProgress) retarget(renamer) Action { return a }
 
 // validateManualClient returns an error unless the named client exists and is driven only by scheduled actions, with
 // no configured workload or watch.
