@@ -22,8 +22,7 @@ type Command struct {
 	Events int `json:"events,omitempty"`
 	// Heads holds, for each timeline branch of a saved session, the simulated time up to which CmdRestore replays it.
 	Heads []int64 `json:"heads,omitempty"`
-	// Counts holds, for each timeline branch of a saved session, the number of events that CmdRestore replays. If it
-	// is empty, branch i is replayed through all events at time Heads[i].
+	// Counts holds, for each timeline branch of a saved session, the number of events that CmdRestore replays.
 	Counts []int64 `json:"counts,omitempty"`
 	// StopAtActivity makes CmdAdvance stop early when a member changes its role, or when a message other than a
 	// routine heartbeat is sent (see Message.Significant).

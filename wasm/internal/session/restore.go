@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"math"
 
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
@@ -85,7 +84,7 @@ func (s *Session) stopRestoring() {
 // newRestoreJob decodes the saved session in c.Text, and returns a job that is ready to replay it.
 func newRestoreJob(c *protocol.Command) (*restoreJob, error) {
 	in := &saveReader{rest: c.Text}
-	if len(c.Text) > maxSavedBytes || in.readString() != savedFormat {
+	if len(c.Text) > maxSavedBytes || len(c.Counts) != len(c.Heads) || in.readString() != savedFormat {
 		return nil, errCorruptSave
 	}
 
@@ -183,12 +182,8 @@ func (b *savedBranch) buildScenario(pause func() bool) error {
 // savedHead returns how far timeline branch i had been simulated when the session was saved. It returns defaultPos
 // unless the restore command c lists that position for all numBranches branches.
 func savedHead(c *protocol.Command, i, numBranches int, defaultPos position) position {
-	switch {
-	case len(c.Heads) != numBranches: // only the current branch was saved
+	if len(c.Heads) != numBranches { // only the current branch was saved
 		return defaultPos
-	case len(c.Counts) != numBranches:
-		// Without a count, include all events at that time.
-		return newPosition(c.Heads[i], math.MaxInt64)
 	}
 	return newPosition(c.Heads[i], c.Counts[i])
 }

@@ -16,10 +16,7 @@ func reload(t interface{ Fatalf(string, ...any) }, saved string, f *protocol.Fra
 	for _, b := range f.Branches {
 		c.Heads, c.Counts = append(c.Heads, b.Head), append(c.Counts, b.Events)
 	}
-	return mustRestore(t, c)
-}
 
-func mustRestore(t interface{ Fatalf(string, ...any) }, c protocol.Command) (*Session, protocol.Frame) {
 	for s := New(); ; {
 		if f := mustDo(t, s, c); !f.Restoring {
 			return s, f
@@ -107,7 +104,7 @@ func TestReload(t *testing.T) {
 }
 
 // The playhead, or the head of a branch, can be between two events of the same time. A reload
-// preserves that. If the event counts were not saved, the run is restored all the same.
+// preserves that. It needs the event counts for that, so a run without them is refused.
 func TestReloadBetweenSimultaneousEvents(t *testing.T) {
 	for name, commands := range map[string][]protocol.Command{
 		"playhead":      {{Kind: protocol.CmdAct, Text: "crash S1"}, {Kind: protocol.CmdSeek}, {Kind: protocol.CmdAct, Text: "restart"}, {Kind: protocol.CmdStep, Events: -1}},
@@ -127,14 +124,13 @@ func TestReloadBetweenSimultaneousEvents(t *testing.T) {
 				t.Errorf("branches\n%s\nwere\n%s", formatBranchTree(&g), formatBranchTree(&f))
 			}
 
-			older := protocol.Command{Kind: protocol.CmdRestore, Text: s.save(), Time: f.Time, Events: int(f.Events)}
+			noCounts := protocol.Command{Kind: protocol.CmdRestore, Text: s.save(), Time: f.Time, Events: int(f.Events)}
 			for _, b := range f.Branches {
-				older.Heads = append(older.Heads, b.Head)
+				noCounts.Heads = append(noCounts.Heads, b.Head)
 			}
 
-			_, g = mustRestore(t, older)
-			if g.Hash != f.Hash || len(g.Branches) != len(f.Branches) {
-				t.Errorf("without counts it is after event %d in %d branches, and was after %d in %d", g.Events, len(g.Branches), f.Events, len(f.Branches))
+			if New().Do(noCounts).Problem == nil {
+				t.Error("a run without event counts is restored")
 			}
 		})
 	}
@@ -170,7 +166,7 @@ func TestRestoreCorruptInput(t *testing.T) {
 		}
 
 		s := New()
-		f := s.Do(protocol.Command{Kind: protocol.CmdRestore, Text: string(b), Time: second, Events: 1 << 60, Heads: []int64{-5, 2 * second}})
+		f := s.Do(protocol.Command{Kind: protocol.CmdRestore, Text: string(b), Time: second, Events: 1 << 60, Heads: []int64{-5, 2 * second}, Counts: []int64{1 << 60, 1 << 60}})
 		for n := 0; f.Restoring; n++ {
 			f = s.Do(protocol.Command{Kind: protocol.CmdRestore})
 			if n > 10_000 {

@@ -32,10 +32,7 @@ export interface Command {
   events?: number;
   /** Heads holds, for each timeline branch of a saved session, the simulated time up to which CmdRestore replays it. */
   heads?: number[];
-  /**
-   * Counts holds, for each timeline branch of a saved session, the number of events that CmdRestore replays. If it
-   * is empty, branch i is replayed through all events at time Heads[i].
-   */
+  /** Counts holds, for each timeline branch of a saved session, the number of events that CmdRestore replays. */
   counts?: number[];
   /**
    * StopAtActivity makes CmdAdvance stop early when a member changes its role, or when a message other than a

@@ -89,7 +89,7 @@ async function resumeVisit(player: Player, saved: SavedVisit): Promise<boolean> 
   currentExample.value = examples.some((s) => s.name === saved.chosen) ? saved.chosen : "";
   const speed = saved.speed ?? maxSpeed;
   if (speeds.some((s) => s.value === speed)) player.speed.value = speed;
-  player.skipIdle.value = saved.hurry ?? true;
+  player.skipIdle.value = saved.hurry;
   if (saved.edited !== "") draft.value = { text: saved.edited, problem: null };
   return true;
 }

@@ -22,8 +22,8 @@ export interface SavedVisit extends SavedRun {
   link: string;
   /** The playback speed in simulated seconds per second; null for Infinity, which JSON can't encode. */
   speed: number | null;
-  /** Whether playback fast-forwards while the cluster is idle. Absent in data saved by older versions. */
-  hurry?: boolean;
+  /** Whether playback fast-forwards while the cluster is idle. */
+  hurry: boolean;
   view: ViewState;
   /** The user's unapplied text in the scenario editor, or "" if there is none. */
   edited: string;
@@ -55,11 +55,12 @@ function isVisit(value: unknown): value is SavedVisit {
     Number.isFinite(v.events) &&
     Array.isArray(v.heads) &&
     v.heads.every(Number.isFinite) &&
-    (v.counts === undefined || (Array.isArray(v.counts) && v.counts.every(Number.isFinite))) &&
+    Array.isArray(v.counts) &&
+    v.counts.every(Number.isFinite) &&
     typeof v.chosen === "string" &&
     typeof v.link === "string" &&
     (v.speed === null || Number.isFinite(v.speed)) &&
-    (v.hurry === undefined || typeof v.hurry === "boolean") &&
+    typeof v.hurry === "boolean" &&
     typeof v.edited === "string" &&
     v.edited.length <= maxScenarioBytes &&
     typeof v.view === "object" &&

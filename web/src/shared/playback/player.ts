@@ -16,11 +16,8 @@ export interface SavedRun {
   events: number;
   /** For each branch (alternative continuation) of the run, the latest time simulated, in nanoseconds. */
   heads: number[];
-  /**
-   * The number of simulator events in each branch (alternative continuation) of the run. Absent in data
-   * saved by older versions.
-   */
-  counts?: number[];
+  /** The number of simulator events in each branch (alternative continuation) of the run. */
+  counts: number[];
 }
 
 /** A connection to a running `castaway cluster` process, whose simulation is replayed in the browser. */
@@ -138,7 +135,7 @@ export class Player {
   }
 
   /** Restores a saved run and its playback position. On failure, keeps the previous run. */
-  restore({ run, time, events, heads, counts = [] }: SavedRun): Promise<Problem | undefined> {
+  restore({ run, time, events, heads, counts }: SavedRun): Promise<Problem | undefined> {
     return this.#openRun({ kind: "restore", text: run, time, events, heads, counts });
   }
 
