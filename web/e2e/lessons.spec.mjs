@@ -158,20 +158,17 @@ async function followEmbed(page) {
   await page.goto(url.replaceAll("&amp;", "&"));
 }
 
-test("the overview fits a sheet, and old links lead to the new lessons", async ({ page }) => {
+test("the overview fits a sheet, and says if a link names no lesson", async ({ page }) => {
   await page.goto("lessons.html");
   await expect(page.locator(".lesson-groups ol a")).toHaveCount(22);
   await audit(page, "the overview");
   const pdf = (await page.pdf({ format: "A4" })).toString("latin1");
   expect(pdf.match(/\/Type \/Page\b/g).length).toBe(1);
 
-  for (const url of [
-    "lessons/10-figure-8.html",
-    "lessons.html#11-no-op",
-    "lessons.html?figure#10-figure-8&move=heal",
-  ]) {
+  await expect(page.getByRole("alert")).toHaveCount(0);
+  for (const url of ["lessons.html#11-no-op", "lessons.html?figure#11-no-op&move=heal"]) {
     await page.goto(url);
-    await expect(key(page)).toHaveText("Can you lose a write that a quorum has?");
+    await expect(page.getByRole("alert")).toContainText("There is no lesson “11-no-op”.");
   }
   await page.goto("lessons.html#lessons/07-two-leaders&homework=5");
   await expect(page.getByRole("alert")).toContainText("outdated");

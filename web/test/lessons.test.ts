@@ -33,7 +33,7 @@ describe("the text of a lesson", () => {
 });
 
 it("lesson URLs resolve in the single-file build", () => {
-  expect(pageOf("", "#lessons/07-two-leaders")).toBe("lessons");
+  expect(pageOf("", "#lessons/07-leftover")).toBe("lessons");
   expect(pageOf("", "#lessons/")).toBe("lessons");
 });
 

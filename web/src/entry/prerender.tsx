@@ -10,7 +10,7 @@ import { type ExerciseFile, exerciseSubpage, exercises } from "../exercises/cata
 import { ExercisePage } from "../exercises/page";
 import { FrontPage } from "../front/front";
 import { initialScene } from "../front/scene";
-import { findLesson, formerNames, lessons } from "../lessons/lessons";
+import { lessons } from "../lessons/lessons";
 import { LessonPage } from "../lessons/page";
 import { RaftLesson } from "../lessons/raft/page";
 import { StoreRun } from "../lessons/store/run";
@@ -23,12 +23,7 @@ export function prerender(): string {
 
 /** Returns the prerendered HTML and metadata of the page of every bug, lesson and exercise. */
 export function subpages(): Subpage[] {
-  const former = Object.keys(formerNames).map((name) => ({
-    ...lessonSubpage(findLesson(name) as LessonText),
-    name,
-    html: "",
-  }));
-  return [...bugSubpages(), ...former, ...lessons.map(lessonSubpage), ...exercises.map(prerenderExercise)];
+  return [...bugSubpages(), ...lessons.map(lessonSubpage), ...exercises.map(prerenderExercise)];
 }
 
 /** The data of all bug pages, by path. A browser loads only the one that it shows. */

@@ -26,8 +26,11 @@ const parts = [
   },
 ];
 
-/** The list of lessons. Completed ones have a solid border, and the next one has a ring. */
-export function Overview() {
+/**
+ * The list of lessons. Completed ones have a solid border, and the next one has a ring. `unknownName` is
+ * what the URL names instead of a lesson, or "".
+ */
+export function Overview({ unknownName }: { unknownName: string }) {
   const next = lessons.find((l) => !completedLessons.value.includes(l.name));
   const count = lessons.filter((l) => completedLessons.value.includes(l.name)).length;
   return (
@@ -37,6 +40,9 @@ export function Overview() {
         <div class="head">
           <div>
             <h1>Learn Raft and compare-and-swap</h1>
+            {unknownName && (
+              <p role="alert">There is no lesson “{unknownName}”. Choose one from the list below.</p>
+            )}
             <p>
               {lessons.length} lessons in two tracks. You can start with either.
               {count > 0 && ` You have done ${count}.`}{" "}

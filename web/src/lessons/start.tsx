@@ -7,7 +7,7 @@ import { registerServiceWorker } from "../shared/offline";
 import { applyFigureOnly, currentSubpage } from "../shared/site";
 import { readSetting, writeSetting } from "../shared/storage";
 import { applyTheme } from "../shared/theme";
-import { findLesson } from "./lessons";
+import { lessons } from "./lessons";
 import { Overview } from "./overview";
 import { LessonPage } from "./page";
 import { RaftLesson } from "./raft/page";
@@ -29,7 +29,7 @@ export function startLessons(root: HTMLElement): void {
     const { hash } = location;
     const name = currentSubpage("lessons").replace(/&.*/, "");
     const link = new URLSearchParams(hash.replace(/^[^&]*/, ""));
-    const text = findLesson(name);
+    const text = lessons.find((l) => l.name === name);
     document.title = `${text?.title ?? "Lessons"} · Castaway`;
 
     // The reader may have moved on by the time that a page is loaded.
@@ -46,7 +46,7 @@ export function startLessons(root: HTMLElement): void {
         <p role="alert">This homework link is outdated or incomplete. Ask your lecturer for a new one.</p>,
         root,
       );
-    else if (!text) render(<Overview />, root);
+    else if (!text) render(<Overview unknownName={name} />, root);
     else if (text.track === "cas") showStoreLesson(text, link, root);
     else
       await whenLoaded(pages[`../../engine/lessons/${text.name}.json`]?.(), (page) =>
@@ -61,7 +61,7 @@ export function startLessons(root: HTMLElement): void {
   });
 }
 
-/** Whether a link names a present Raft lesson and a seed. A former lesson had another task. */
+/** Whether a link names a Raft lesson and a seed. */
 const isHomework = (name: string, link: URLSearchParams) =>
   `../../engine/lessons/${name}.json` in pages && /^[1-9]\d{0,8}$/.test(link.get("homework") ?? "");
 

@@ -8,7 +8,7 @@ const figureOnlyQuery = "?figure";
 
 /**
  * Returns the page that a URL's query (`search`) and fragment (`hash`) select. URLs with a run or other
- * parameters go to the lab, so that old links keep working.
+ * parameters go to the lab, so that a run's link can follow the address of the site or of the single file.
  */
 export function pageOf(search: string, hash: string): Page {
   if (hash.startsWith("#bugs")) return "bugs";
@@ -29,7 +29,7 @@ function prerenderedSubpage(): string | undefined {
 
 /** Returns the name of the bug or lesson in the current URL, "" for none. */
 export function currentSubpage(page: Page): string {
-  return prerenderedSubpage() ?? location.hash.replace("#", "").replace(`${page}/`, "");
+  return prerenderedSubpage() ?? location.hash.replace("#", "").replace(RegExp(`^${page}(/|$)`), "");
 }
 
 /** Returns the URL of a page, or of an item on it: a run, a bug, a lesson, or a section of the front page. */
