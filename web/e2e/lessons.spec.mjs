@@ -8,9 +8,8 @@ import { findFigureProblems } from "./layout.mjs";
 
 test.use({ manualClock: false });
 
-const names = readdirSync(join(root, "teach", "lessons", "en"))
-  .filter((file) => file.endsWith(".scenario"))
-  .map((file) => file.replace(".scenario", ""));
+const files = readdirSync(join(root, "teach", "lessons", "en"));
+const names = files.filter((file) => file.endsWith(".scenario")).map((file) => file.replace(".scenario", ""));
 
 const button = (page, name) => page.getByRole("button", { name });
 const next = (page) => page.locator(".story-buttons .primary-button");
@@ -160,7 +159,8 @@ async function followEmbed(page) {
 
 test("the overview fits a sheet, and says if a link names no lesson", async ({ page }) => {
   await page.goto("lessons.html");
-  await expect(page.locator(".lesson-groups ol a")).toHaveCount(22);
+  const texts = files.filter((file) => file.endsWith(".md"));
+  await expect(page.locator(".lesson-groups ol a")).toHaveCount(texts.length);
   await audit(page, "the overview");
   const pdf = (await page.pdf({ format: "A4" })).toString("latin1");
   expect(pdf.match(/\/Type \/Page\b/g).length).toBe(1);

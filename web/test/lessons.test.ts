@@ -43,7 +43,7 @@ describe("the place in a Raft lesson", () => {
   );
 
   it("survives a reload after any clicks, and the main button then leads to the remedy", () => {
-    expect(pages).toHaveLength(14);
+    expect(pages).toHaveLength(lessons.filter((l) => l.track === "raft").length);
     for (const page of pages) {
       const reachable = new Map([[formatPlace(opening), opening]]);
       for (const [link, place] of reachable) {
