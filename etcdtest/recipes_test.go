@@ -3,6 +3,7 @@ package etcdtest_test
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -18,29 +19,36 @@ func TestLock(t *testing.T) {
 	checkDeterministic(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		ledger := cluster.Lock("ledger")
 		var workers sync.WaitGroup
+		var uses atomic.Int64
 		for range 3 {
 			client := cluster.Client()
 			client.KV = namespace.NewKV(client.KV, "app/")
 			client.Watcher, client.Lease = namespace.NewWatcher(client.Watcher, "app/"), namespace.NewLease(client.Lease, "app/")
 			workers.Go(func() {
 				for range 10 {
-					useLedger(t, client, ledger)
+					if useLedger(t, client, ledger) {
+						uses.Add(1)
+					}
 				}
 			})
 		}
 		workers.Wait()
+		if uses.Load() == 0 {
+			t.Error("no client got the lock")
+		}
 	})
 }
 
-func useLedger(t *testing.T, client *clientv3.Client, ledger *etcdtest.Lock) {
+// useLedger reports whether the client got the lock.
+func useLedger(t *testing.T, client *clientv3.Client, ledger *etcdtest.Lock) bool {
 	session, err := concurrency.NewSession(client, concurrency.WithTTL(2))
 	if err != nil {
-		return
+		return false
 	}
 	defer session.Close() //nolint:errcheck // otherwise the lease expires
 	mutex := concurrency.NewMutex(session, "lock")
 	if mutex.Lock(clientv3.WithRequireLeader(t.Context())) != nil {
-		return
+		return false
 	}
 
 	for range 5 {
@@ -53,6 +61,7 @@ func useLedger(t *testing.T, client *clientv3.Client, ledger *etcdtest.Lock) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
 	_ = mutex.Unlock(ctx) // otherwise the lease expires
+	return true
 }
 
 // A watch misses no event, whatever the faults, unless it is told that they were compacted.
@@ -87,7 +96,7 @@ func TestWatch(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		cancel()
 		watching.Wait()
-		if len(seen) < puts && !compacted {
+		if puts == 0 || (len(seen) < puts && !compacted) {
 			t.Errorf("%d puts succeeded, and the watch has seen %d events", puts, len(seen))
 		}
 	})

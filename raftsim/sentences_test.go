@@ -220,6 +220,9 @@ func TestSentencesAreTrue(t *testing.T) {
 		for range 60 {
 			before, at := w.Clone(), w.Now()+1
 			if err := w.Schedule(action.Scheduled{At: at, Action: randomAction(r)}); err != nil {
+				if !strings.Contains(err.Error(), "does not exist") {
+					t.Fatalf("seed %d: %v", seed, err)
+				}
 				continue // it names a member that no action has added
 			}
 

@@ -552,8 +552,12 @@ func TestDefragmentErasesDeletedValues(t *testing.T) {
 		}
 	}
 
-	walkFiles(c.Dir, func(path string, _ fs.FileInfo) {
-		if data, _ := os.ReadFile(path); bytes.Contains(data, []byte("a secret")) {
+	walkFiles(c.Dir, func(path string, info fs.FileInfo) {
+		data, err := os.ReadFile(path)
+		if err != nil && !info.IsDir() && !errors.Is(err, fs.ErrNotExist) {
+			t.Fatal(err)
+		}
+		if bytes.Contains(data, []byte("a secret")) {
 			t.Errorf("%s still has the deleted value", path)
 		}
 	})

@@ -100,10 +100,11 @@ func TestRulesAreNeeded(t *testing.T) {
 		l := New(Config{MinTTL: 1, Rules: rules})
 		l.Promote(0, 0)
 		mustGrant(t, l, 0, 1, 10)
-		held := 10 * time.Second
-		if ttl, err := l.Renew(4*time.Second, 1); err == nil {
-			held = 4*time.Second + time.Duration(ttl)*time.Second
+		ttl, err := l.Renew(4*time.Second, 1)
+		if err != nil {
+			t.Fatal(err)
 		}
+		held := 4*time.Second + time.Duration(ttl)*time.Second
 
 		// Leadership goes away and comes back.
 		l.Demote()

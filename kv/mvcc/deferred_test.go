@@ -18,6 +18,7 @@ import (
 // With any budget, and however far Reclaim has got, a store behaves like the model. Deferred reads are finished only at
 // the end, after all later writes and compactions.
 func TestBudgetsAgainstModel(t *testing.T) {
+	compared := 0
 	rapid.Check(t, func(t *rapid.T) {
 		worlds := []world{newWorld()}
 		var checks []func()
@@ -53,11 +54,16 @@ func TestBudgetsAgainstModel(t *testing.T) {
 
 		for _, check := range checks {
 			check()
+			compared++
 		}
 		for _, w := range worlds {
 			w.check(t)
 		}
 	})
+
+	if compared == 0 {
+		t.Error("no generated request was valid")
+	}
 }
 
 // storeWithKeys returns a store in which each of n keys k0000, k0001, … was put the given number of times.

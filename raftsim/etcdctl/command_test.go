@@ -265,6 +265,9 @@ func FuzzCommand(f *testing.F) {
 		`txn --compare 'mod(--prefix "a b")>1' --then 'put a 1' --else 'get "" --prefix'`,
 		"txn --key=k --compare=value= --action=k,create,v --action=compaction,7", "watch a --from-key --rev=3", "compact 7",
 	} {
+		if _, err := etcdctl.Parse(text); err != nil {
+			f.Fatalf("the seed %q tests nothing: %v", text, err)
+		}
 		f.Add(text)
 	}
 

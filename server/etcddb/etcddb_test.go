@@ -201,6 +201,10 @@ func TestSaveLeavesNoFile(t *testing.T) {
 // Damage is refused. Without a checksum not all of it can be seen, but bbolt's panics become errors.
 func TestDamage(t *testing.T) {
 	whole := saved(t, someState(t, 30))
+	if !checkAccepted(t, file(t, withoutChecksum(whole))) {
+		t.Fatal("the undamaged file is refused")
+	}
+
 	for i := 0; i < len(whole); i += 127 {
 		flipped := bytes.Clone(whole)
 		flipped[i] ^= 1 << (i % 8)
@@ -214,16 +218,17 @@ func TestDamage(t *testing.T) {
 	}
 }
 
-// checkAccepted checks that a server can start with what Load accepts.
-func checkAccepted(t *testing.T, path string) {
+// checkAccepted checks that a server can start with what Load accepts, and reports whether it accepted the file.
+func checkAccepted(t *testing.T, path string) bool {
 	m, err := Load(path, Options{NoChecksum: true})
 	if err != nil {
-		return
+		return false
 	}
 	var own bytes.Buffer
 	if err := errors.Join(m.Save(&own), m.Restore(&own)); err != nil {
 		t.Fatal(err)
 	}
+	return true
 }
 
 func FuzzRecord(f *testing.F) {

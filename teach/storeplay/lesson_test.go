@@ -46,8 +46,14 @@ func TestParseErrors(t *testing.T) {
 // No lesson file makes the engine panic, whichever moves are made.
 func FuzzPlay(f *testing.F) {
 	paths, _ := filepath.Glob("../lessons/en/*.task")
+	if len(paths) == 0 {
+		f.Fatal("found no lessons")
+	}
 	for _, path := range paths {
-		source, _ := os.ReadFile(path)
+		source, err := os.ReadFile(path)
+		if err != nil {
+			f.Fatal(err)
+		}
 		f.Add(string(source), []byte{0, 0, 1, 2, 0, 3, 4, 4, 4, 1, 1, 2, 0})
 	}
 

@@ -15,7 +15,7 @@ import (
 // Explore also works with this module's clientv3, whose messages have other types than those of 3.6.
 func TestExplore(t *testing.T) {
 	etcdtest.Explore(t, func(t *testing.T, cluster *etcdtest.Cluster) {
-		var holders atomic.Int64
+		var holders, locks atomic.Int64
 		var all sync.WaitGroup
 		for range 2 {
 			all.Go(func() {
@@ -31,6 +31,7 @@ func TestExplore(t *testing.T) {
 				if concurrency.NewMutex(session, "lock").Lock(t.Context()) != nil {
 					return
 				}
+				locks.Add(1)
 				if holders.Add(1) > 1 {
 					t.Error("two clients hold the lock")
 				}
@@ -39,5 +40,8 @@ func TestExplore(t *testing.T) {
 			})
 		}
 		all.Wait()
+		if locks.Load() == 0 {
+			t.Error("no client got the lock")
+		}
 	}, etcdtest.Without(faults.LeaseOutage), etcdtest.MaxStall(0), etcdtest.MaxSchedules(500))
 }

@@ -2,6 +2,7 @@ package compat
 
 import (
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"go.etcd.io/etcd/client/v3/concurrency"
@@ -14,6 +15,7 @@ func TestNewerClient(t *testing.T) {
 	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		ledger := cluster.Lock("ledger")
 		var workers sync.WaitGroup
+		var uses atomic.Int64
 		for range 3 {
 			client := cluster.Client()
 			workers.Go(func() {
@@ -24,6 +26,7 @@ func TestNewerClient(t *testing.T) {
 					}
 					mutex := concurrency.NewMutex(session, "lock")
 					if mutex.Lock(t.Context()) == nil {
+						uses.Add(1)
 						_ = ledger.TouchFenced(mutex.Header().Revision) // whoever has lost the lock is refused
 					}
 					_ = session.Close() // else the lease ends
@@ -31,5 +34,8 @@ func TestNewerClient(t *testing.T) {
 			})
 		}
 		workers.Wait()
+		if uses.Load() == 0 {
+			t.Error("no client got the lock")
+		}
 	}, etcdtest.Seeds(10))
 }

@@ -73,6 +73,9 @@ func TestWatchOutlastsLimits(t *testing.T) {
 // No input makes the terminal panic or leak a goroutine, and Ctrl-C always leads back to a working prompt.
 func FuzzTerminal(f *testing.F) {
 	files, _ := filepath.Glob("testdata/*.txt")
+	if len(files) == 0 {
+		f.Fatal("found no transcripts")
+	}
 	for _, file := range files {
 		inputs := readInputs(f, file)
 		for _, input := range inputs {

@@ -391,8 +391,15 @@ func TestExport(t *testing.T) {
 		seekTo(t, s, 3*second)
 		mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
 		f := s.Do(protocol.Command{Kind: protocol.CmdExport})
+		seekTo(t, s, 3*second)
+		if s.timeline.World().Record().NumOps() == 0 {
+			if f.Problem == nil || !strings.Contains(f.Problem.Text, "the history is empty") {
+				t.Errorf("%s has no operations, but the problem is %+v", name, f.Problem)
+			}
+			continue
+		}
 		if f.Problem != nil {
-			continue // the example has no operations
+			t.Fatalf("%s: %+v", name, f.Problem)
 		}
 
 		file, err := recorded.Read(strings.NewReader(f.History), recorded.Options{})
@@ -405,7 +412,6 @@ func TestExport(t *testing.T) {
 			got = append(got, e.Operation)
 		}
 
-		seekTo(t, s, 3*second)
 		want := slices.DeleteFunc(s.timeline.World().History(), func(op linearize.Operation) bool {
 			_, isAuth := op.Request.(kv.AuthRequest) // readers skip these
 			return isAuth
