@@ -1,0 +1,49 @@
+package scenario
+
+import (
+	"os"
+	"slices"
+	"testing"
+)
+
+// savedScenarios stand for the files that users keep. Never edit them: if one no longer parses, the language needs a new
+// version. Add a file for a new keyword. No flag updates the hashes; see "Formats that users keep" in CONTRIBUTING.md.
+var savedScenarios = []struct {
+	file string
+	hash uint64
+	// unmet is the number of expectations that are false.
+	unmet int
+}{
+	{"testdata/version-1/main.scenario", 0xaff75aa3d2014843, 0},
+	{"testdata/version-1/alternatives.scenario", 0x4149ac654b7b5486, 17},
+}
+
+// Saved scenarios still parse, and mean the same runs. Together they use every keyword.
+func TestSavedScenarios(t *testing.T) {
+	var used []string
+	for _, saved := range savedScenarios {
+		text, err := os.ReadFile(saved.file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		used = append(used, wordsOf(string(text))...)
+
+		r, _ := run(t, string(text))
+		unmet := 0
+		for _, e := range r.Expectations {
+			if !e.Holds {
+				unmet++
+			}
+		}
+		if hash := r.World.Hash(); hash != saved.hash || unmet != saved.unmet {
+			t.Errorf("%s has the hash %#x and %d unmet expectations, want %#x and %d:\n%v",
+				saved.file, hash, unmet, saved.hash, saved.unmet, r)
+		}
+	}
+
+	for _, word := range append(vocabulary(), propertyNames()...) {
+		if !slices.Contains(used, word) {
+			t.Errorf("no saved scenario uses %s: add one to savedScenarios", word)
+		}
+	}
+}
