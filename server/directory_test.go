@@ -133,9 +133,13 @@ func TestSnapshotOfAnotherStore(t *testing.T) {
 
 	dir := withSnapshot(t)
 	paths, _ := filepath.Glob(filepath.Join(dir, "snapshot", "*"))
+	original, _ := os.ReadFile(paths[0])
 	var sameSize bytes.Buffer
 	if err := cmp.Or(other.Export(t.Context(), &sameSize), os.WriteFile(paths[0], sameSize.Bytes(), 0o600)); err != nil {
 		t.Fatal(err)
+	}
+	if sameSize.Len() != len(original) {
+		t.Fatal("the size alone reveals it")
 	}
 
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))

@@ -578,7 +578,7 @@ func TestStartsDoNotAddUp(t *testing.T) {
 		}
 		put(t, n, fmt.Sprint("k", i), "")
 		_ = n.Close()
-		if log, err := filepath.Glob(filepath.Join(c.Dir, "log/*/*")); err != nil || len(log) > 26 {
+		if log, err := filepath.Glob(filepath.Join(c.Dir, "log/*/*")); err != nil || len(log) == 0 || len(log) > 26 {
 			t.Fatalf("after %d starts, the log has %d files (%v)", i, len(log), err)
 		}
 	}

@@ -48,6 +48,21 @@ func TestLogFromBeforeRepair(t *testing.T) {
 	}
 }
 
+// After a crash, a new volume reuses the numbers of records that were not durable. These can't stand in for it.
+func TestLogFromBeforeCrash(t *testing.T) {
+	n := open(t, Config{Dir: t.TempDir(), syncMarkerDelay: time.Hour})
+	restarted := Config{Dir: crashImage(t, n, false), syncMarkerDelay: time.Hour}
+	open(t, restarted)
+	put(t, n, "not durable", "v")
+
+	dir, mixed := t.TempDir(), readImage(t, n.config.Dir)
+	mixed[files.MarkerFile] = readImage(t, restarted.Dir)[files.MarkerFile]
+	mixed.write(t, dir)
+	if _, err := Verify(dir); !strings.Contains(fmt.Sprint(err), "the directory of its log that begins with record") {
+		t.Errorf("Verify: %v", err)
+	}
+}
+
 // All damage that Verify detects can be repaired. The node then serves one of its earlier states.
 func TestRepairEveryDamage(t *testing.T) {
 	depth.SkipIfShort(t, "it repairs a directory twice for each of its bytes")
@@ -125,7 +140,7 @@ func checkRepair(t *testing.T, what, dir string, states [][]kv.KeyValue) int {
 		t.Fatalf("%s: %+v is planned, and there is %+v, %v", what, r, report, err)
 	}
 	if _, err := Verify(r.KeptIn); !errors.As(err, new(*DamagedError)) {
-		t.Fatalf("%s: the copy of the damaged directory: %v", what, err)
+		t.Fatalf("%s: the kept files: %v", what, err)
 	}
 
 	n := open(t, Config{Dir: dir})

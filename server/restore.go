@@ -21,7 +21,9 @@ var ErrNotEmpty = errors.New("the directory is not empty, and nothing was change
 // Restore creates a data directory at path that contains state, with new cluster and member IDs. If bump is not 0, it
 // is added to the revision, and the store is compacted there.
 //
-// Restore is atomic, and can be repeated after any failure. Until then, Open finds all of state or refuses to start.
+// Restore is atomic, and can be repeated after any failure. Once it has begun to write, Open either finds all of state
+// or refuses to start.
+//
 // It returns ErrRevisionTooHigh, ErrLocked, and ErrNotEmpty unless the directory is absent, empty, or the unused result
 // of the same call. Run as root, it refuses a directory of another user.
 func Restore(path string, state *machine.Machine, bump kv.Revision) error {

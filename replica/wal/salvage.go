@@ -30,8 +30,7 @@ func ReadDamaged(segments []Segment) (Salvage, error) {
 	for _, r := range records {
 		s.Term, s.Last = r.term, r.last
 		switch {
-		case r.isMalformed:
-			return s, &ContradictionError{r.number, r.at, errPayload}
+		case r.isMalformed: // it leaves a gap, as a damaged record does
 		case r.kind == kindBase:
 			s.add(r.base.Entries)
 		default:

@@ -130,8 +130,9 @@ func (d *Dir) restrictAccess() {
 	roots := []string{d.path}
 	entries, _ := os.ReadDir(d.path)
 	for _, e := range entries {
-		switch strings.TrimSuffix(e.Name(), partSuffix) {
-		case logDir, snapshotDir, lockName, ballastFile, IdentityFile, MarkerFile, "peer-urls", "lost+found":
+		switch name := strings.TrimSuffix(e.Name(), partSuffix); {
+		case isStorePart(name), strings.HasPrefix(name, keptPrefix):
+		case name == lockName, name == ballastFile, name == "peer-urls", name == "lost+found":
 		default: // something else uses the directory
 			roots = []string{d.logPath(), d.snapshotPath()}
 		}

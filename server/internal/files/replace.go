@@ -16,6 +16,8 @@ const (
 	swapDir    = "restore.swap"
 	// newDir is within those two.
 	newDir = "new"
+	// keptPrefix and a number are the name of an old store.
+	keptPrefix = "damaged-"
 )
 
 // storeParts are the entries of a data directory that make up its store.
@@ -68,22 +70,34 @@ func (o *Offline) Replace(write func(*Dir) error) error {
 	return o.FinishReplace()
 }
 
-// beginStaging durably creates stagingDir, and locks the directory if OpenOffline found no lock file.
-func (d *Dir) beginStaging() (err error) {
+// beginStaging durably creates stagingDir. That precedes even the lock file, because it keeps a member from starting
+// with an empty store.
+func (d *Dir) beginStaging() error {
 	if err := d.checkWritable("replacing the store"); err != nil {
 		return err
 	}
-
-	existing := existingAncestor(d.path)
 	if err := d.stepOn("make", makeDirs, filepath.Join(d.path, stagingDir)); err != nil {
 		return err
 	}
-	for created := d.path; created != existing; created = filepath.Dir(created) {
-		if err := d.syncParent(created); err != nil {
+
+	// This attempt or an earlier one may have created any directory on the way, up to the file system's root.
+	for path := d.path; path != filepath.Dir(path) && !isMountPoint(path); path = filepath.Dir(path) {
+		if err := d.syncParent(path); err != nil {
 			return err
 		}
 	}
-	if err := d.syncDirs(d.path); err != nil || d.lock.Closer != nil {
+	if err := d.syncDirs(d.path); err != nil {
+		return err
+	}
+	return d.requireLock()
+}
+
+// requireLock locks the directory if OpenOffline found no lock file.
+func (d *Dir) requireLock() (err error) {
+	if d.lock.Closer != nil {
+		return nil
+	}
+	if err := checkOwner(d.path); err != nil {
 		return err
 	}
 
@@ -117,6 +131,9 @@ func (d *Dir) finishReplace() error {
 		return err
 	}
 
+	if err := d.requireLock(); err != nil {
+		return err
+	}
 	if err := d.swap(names); err != nil {
 		return fmt.Errorf("%w; the old and the new data are both complete, so fix that and repeat the command", err)
 	}
@@ -154,7 +171,8 @@ func (d *Dir) swap(names []string) error {
 			return err
 		}
 	}
-	if err := d.syncDirs(d.path); err != nil {
+	// An earlier call may have removed staged already.
+	if err := d.syncDirs(d.path, existingAncestor(staged)); err != nil {
 		return err
 	}
 	return d.retireSwap(unusedKeptName(names))
@@ -203,7 +221,7 @@ func (d *Dir) retireSwap(keptName string) error {
 // unusedKeptName returns the first name of the form damaged-N that is not among names.
 func unusedKeptName(names []string) string {
 	for i := 1; ; i++ {
-		if name := fmt.Sprint("damaged-", i); !slices.Contains(names, name) {
+		if name := fmt.Sprint(keptPrefix, i); !slices.Contains(names, name) {
 			return name
 		}
 	}

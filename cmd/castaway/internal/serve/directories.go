@@ -25,8 +25,9 @@ func etcdDir(assignments []assignment) string {
 // hasData reports whether dir is a data directory of castaway that has been used, or in which a restore has begun.
 func hasData(dir string) bool {
 	volumes, _ := os.ReadDir(filepath.Join(dir, "log")) // server.Open reports a directory that can't be read
-	restores, _ := fs.Glob(os.DirFS(dir), "restore.*")
-	return dir != "" && len(volumes)+len(restores) > 0
+	_, errStaging := os.Stat(filepath.Join(dir, "restore.part"))
+	_, errSwap := os.Stat(filepath.Join(dir, "restore.swap"))
+	return dir != "" && (len(volumes) > 0 || errStaging == nil || errSwap == nil)
 }
 
 // hasEtcdData reports whether etcd has used dir. If it can't be read, it probably belongs to the user that ran etcd.
