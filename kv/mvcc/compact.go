@@ -25,6 +25,13 @@ func (s *Store) compact(r kv.Revision) error {
 	return nil
 }
 
+// CompactableBytes returns by how much a compaction at revision r would reduce Size.
+func (s *Store) CompactableBytes(r kv.Revision) int64 {
+	trial := *s          // compact changes nothing that the copy shares
+	_ = trial.compact(r) // a compaction that fails frees nothing
+	return s.size - trial.size
+}
+
 // compactAndReclaim compacts at revision r, and frees the memory at once.
 func (s *Store) compactAndReclaim(r kv.Revision) error {
 	err := s.compact(r)
