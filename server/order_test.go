@@ -71,6 +71,31 @@ func TestDoInOrderAdmitsOnce(t *testing.T) {
 	check(t.Context(), kv.PutRequest{Key: "k"}, ErrStopped)
 }
 
+// The first put exceeds the quota, and the second one finds the alarm.
+func TestDoInOrderAdmitsNoWriteWithoutSpace(t *testing.T) {
+	n := open(t, Config{Limits: Limits{Quota: 1}})
+	for i := range 2 {
+		_, err := n.DoInOrder(t.Context(), kv.PutRequest{Key: "k"}, func() { t.Errorf("put %d is admitted", i) })
+		if !errors.Is(err, kv.ErrNoSpace) {
+			t.Errorf("put %d has the error %v, want %v", i, err, kv.ErrNoSpace)
+		}
+	}
+}
+
+func TestDoInOrderAdmitsNoWriteBehindAnAlarm(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, disk := openGated(t, Config{})
+		disk.syncGate <- struct{}{}
+		n.locked(func() { n.endSnapshot(nil, files.ErrAborted) })
+		time.AfterFunc(time.Millisecond, func() { <-disk.syncGate })
+
+		_, err := n.DoInOrder(t.Context(), kv.PutRequest{Key: "k"}, func() { t.Error("the put is admitted") })
+		if !errors.Is(err, kv.ErrNoSpace) {
+			t.Errorf("the put has the error %v, want %v", err, kv.ErrNoSpace)
+		}
+	})
+}
+
 // countingStorage is a gatedStorage that counts how often each append contains the word "counted".
 type countingStorage struct {
 	gatedStorage

@@ -46,6 +46,9 @@ func (n *Node) Do(ctx context.Context, request kv.Request) (kv.Response, error) 
 
 // DoInOrder is like Do, and lets a caller pipeline writes without having them reordered. It calls admitted once, as
 // soon as no write that starts later can overtake this request. admitted must not block or use the node.
+//
+// The exception is a write that is refused with kv.ErrNoSpace before it enters the log. admitted is not called then, so
+// that the caller can make space, and repeat the write ahead of the later ones.
 func (n *Node) DoInOrder(ctx context.Context, request kv.Request, admitted func()) (kv.Response, error) {
 	if err := cmp.Or(n.config.Limits.Validate(request), n.revokeExpired(ctx)); err != nil {
 		admitted()
@@ -132,8 +135,8 @@ func (n *Node) execute(ctx context.Context, request kv.Request, admitted func())
 		isTooExpensive := !n.updateCost(&w) // then it is refused below, and need not wait
 		return isTooExpensive || n.hasCapacity(&w)
 	})
-	admitted()
 	if err != nil {
+		admitted()
 		return replica.Reply{Err: err}
 	}
 
@@ -146,6 +149,7 @@ func (n *Node) execute(ctx context.Context, request kv.Request, admitted func())
 	case isAlarm && alarm.Action == kv.RaiseAlarm && len(n.status.Load().Alarms) >= maxAlarms:
 		refusal = kv.ErrTooManyAlarms
 	case n.hasSpace(&w):
+		admitted()
 		keys := n.maxKeys(&w)
 		n.snapshot.replayCost += keys
 		if keys > machine.DefaultBudget {
@@ -163,6 +167,9 @@ func (n *Node) execute(ctx context.Context, request kv.Request, admitted func())
 	}
 
 	n.mu.Unlock()
+	if !errors.Is(refusal, kv.ErrNoSpace) {
+		admitted()
+	}
 	return replica.Reply{Err: refusal}
 }
 
@@ -218,6 +225,8 @@ func (n *Node) hasCapacity(w *write) bool {
 		return false
 	case w.growth > 0 && n.fitsQuota(w.growth) && !n.fitsQuota(n.ahead.growth+n.maxGrowth(w)):
 		return false // these are upper estimates, so only applying the writes ahead shows whether w fits
+	case w.growth > 0 && n.replica.Applied() < n.snapshot.alarmIndex:
+		return false // behind the alarm, it would enter the log only to fail
 	}
 	return len(n.waiting) < maxWaitingForWrite && n.snapshot.imported == nil
 }

@@ -38,12 +38,16 @@ type snapshotState struct {
 	// saving is set while a snapshot is being written, and written counts its bytes so far.
 	saving  bool
 	written int64
+	// unappliedBytes is the size of the writes that were in the log when that snapshot began, but are not in it.
+	unappliedBytes int64
 	// replayCost counts the keys that the comparisons and deletions since the last snapshot visit.
 	replayCost int64
 	// trimmed is the index of the newest snapshot whose predecessors and log records have been deleted.
 	trimmed raft.Index
 	// aborted counts the snapshots for which there was no space.
 	aborted int
+	// alarmIndex is the index of the alarm NoSpace that the last aborted snapshot has raised.
+	alarmIndex raft.Index
 	// imported is set during Import. From importIndex on, snapshots contain it instead of the replica's empty state.
 	imported    *machine.Machine
 	importIndex raft.Index
@@ -85,9 +89,17 @@ func (n *Node) isDiskFull() bool { return n.freeBytes.Load() < minFreeToShrink }
 func (n *Node) hasSpace(w *write) bool {
 	need := n.unsyncedBytes + w.bytes + minFreeToShrink
 	if kv.Grows(w.request) {
-		need += minFreeToGrow - minFreeToShrink
+		need += minFreeToGrow - minFreeToShrink + n.checkpointBytes()
 	}
 	return n.freeBytes.Load() >= need && n.fitsQuota(w.growth)
+}
+
+// checkpointBytes returns the size of the entries that the log will repeat after the snapshot that is being written.
+func (n *Node) checkpointBytes() int64 {
+	if !n.snapshot.saving {
+		return 0
+	}
+	return n.snapshot.unappliedBytes + n.logBytes
 }
 
 // fitsQuota reports whether the store may grow by the given number of bytes.
@@ -174,6 +186,7 @@ func (n *Node) Defragment(ctx context.Context) error {
 func (n *Node) saveSnapshot(s *replica.SnapshotJob) {
 	n.snapshot.saving = true
 	n.snapshot.written = 0
+	n.snapshot.unappliedBytes = n.ahead.bytes
 	n.snapshot.replayCost = 0
 	n.logBytes = 0
 	if n.snapshot.imported != nil && s.Last.Index >= n.snapshot.importIndex {
@@ -187,7 +200,11 @@ func (n *Node) saveSnapshot(s *replica.SnapshotJob) {
 			if err := n.syncIfDeferred(); err != nil { // a snapshot that is ahead of the log counts as damage
 				return "", err
 			}
-			size, checksum, err := s.Encode(&snapshotWriter{node: n, to: w})
+			writer := &snapshotWriter{node: n, to: w}
+			size, checksum, err := s.Encode(writer)
+			if err == nil {
+				err = writer.check(minFreeToShrink) // even a tiny snapshot can have a large checkpoint
+			}
 			taken = raft.Snapshot{Last: s.Last, Size: size, Checksum: checksum}
 			return snapshotName(&taken), err
 		})
@@ -222,6 +239,7 @@ func (n *Node) endSnapshot(taken *raft.Snapshot, err error) {
 			// Nobody waits for the reply to this ticket.
 			n.lastTicket++
 			n.step(replica.Request{Ticket: n.lastTicket, Request: n.noSpaceAlarm(), Caller: fullAccess})
+			n.snapshot.alarmIndex = n.replica.Node().Last().Index
 		}
 	default:
 		n.fail(err)
@@ -240,7 +258,7 @@ func (w *snapshotWriter) Write(b []byte) (int, error) {
 	const checkEvery = 1 << 20
 	w.unchecked += int64(len(b))
 	if w.unchecked >= checkEvery {
-		if err := w.check(); err != nil {
+		if err := w.check(minFreeToSnapshot); err != nil {
 			return 0, err
 		}
 		w.unchecked = 0
@@ -248,14 +266,15 @@ func (w *snapshotWriter) Write(b []byte) (int, error) {
 	return w.to.Write(b)
 }
 
-// check reports the writer's progress, and returns an error if it must not continue.
-func (w *snapshotWriter) check() error {
+// check reports the writer's progress, and returns an error if the node has stopped or fewer than minFree bytes
+// would stay free.
+func (w *snapshotWriter) check(minFree int64) error {
 	n := w.node
-	need := w.unchecked + minFreeToSnapshot
+	need := w.unchecked + minFree
 	if !n.locked(func() {
 		n.snapshot.written += w.unchecked
 		n.reportProgress()
-		need += n.logBytes // for the checkpoint
+		need += n.unsyncedBytes + n.checkpointBytes()
 	}) {
 		return fmt.Errorf("%w: %w", files.ErrAborted, ErrStopped)
 	}
