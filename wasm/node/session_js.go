@@ -24,8 +24,10 @@ type options struct {
 	AllowUnlocked bool   `json:"allowUnlocked"`
 	// Quota is the size limit of the store in bytes.
 	Quota int64 `json:"quota"`
-	// History is how many revisions automatic compaction keeps at least. 0 keeps all.
+	// History is how many revisions automatic compaction keeps if there is space. 0 keeps all.
 	History kv.Revision `json:"history"`
+	// MinHistory is how many revisions it keeps even if writes then fail for lack of space.
+	MinHistory kv.Revision `json:"minHistory"`
 }
 
 // session serves calls on a node.
@@ -38,8 +40,11 @@ type session struct {
 	// closing is closed by the call Close.
 	closing   chan struct{}
 	closeOnce sync.Once
-	// compacting is held during an automatic compaction.
+	// compacting is held during a compaction by limitHistoryLength.
 	compacting sync.Mutex
+	// admittedWrites counts the writes that the node has admitted, but not finished.
+	admittedWrites sync.WaitGroup
+	space          spaceState
 
 	// mu guards watches, which holds the running watches by the ID of their call.
 	mu      sync.Mutex
@@ -55,7 +60,7 @@ func open(o options, send func(uint32, nodewire.Reply)) *session {
 		RequestTimeout: time.Hour, // a blocked event loop looks like a stalled disk, and callers can abort
 	})
 	if err != nil {
-		send(lifecycleID, nodewire.Reply{Err: lifecycleError(err)})
+		send(lifecycleID, nodewire.Reply{Err: lifecycleError(o.Dir, err)})
 		return nil
 	}
 	return &session{
@@ -71,7 +76,7 @@ func (s *session) run() {
 	case <-s.closing:
 	case <-s.node.Stopped():
 	}
-	s.send(lifecycleID, nodewire.Reply{Err: lifecycleError(s.node.Close())})
+	s.send(lifecycleID, nodewire.Reply{Err: lifecycleError(s.Dir, s.node.Close())})
 }
 
 // receive starts a call. It does not block.
@@ -81,9 +86,9 @@ func (s *session) receive(id uint32, message []byte) {
 	case err != nil:
 		s.reply(id, nil, err, false)
 	case c.Kind == nodewire.Request && replica.IsRead(c.Request):
-		s.reads.run(func(startNext func()) { s.execute(id, c.Request, startNext) })
+		s.reads.run(func(startNext func()) { s.serveRead(id, c.Request, startNext) })
 	case c.Kind == nodewire.Request:
-		s.writes.run(func(startNext func()) { s.execute(id, c.Request, startNext) })
+		s.writes.run(func(startNext func()) { s.serveWrite(id, c.Request, startNext) })
 	case c.Kind == nodewire.Watch:
 		s.startWatch(id, c.Watch)
 	case c.Kind == nodewire.Cancel, c.Kind == nodewire.Next:
@@ -125,61 +130,22 @@ func (s *session) export(id uint32) {
 	s.send(id, nodewire.Reply{Snapshot: new(snapshot.String())})
 }
 
-// execute serves a request and replies. admitted is called once the request's place in the order is fixed.
-func (s *session) execute(id uint32, request kv.Request, admitted func()) {
+func (s *session) serveRead(id uint32, request kv.Request, startNext func()) {
+	response, err := s.node.DoInOrder(context.Background(), request, startNext)
+	s.reply(id, response, err, false)
+}
+
+func (s *session) serveWrite(id uint32, request kv.Request, startNext func()) {
 	if _, isCompaction := request.(kv.CompactRequest); isCompaction {
 		// Give the watches a revision to resume from that survives the compaction.
 		s.requestProgress()
 	}
 
-	response, err := s.node.DoInOrder(context.Background(), request, admitted)
-	isWrite := !replica.IsRead(request)
-	s.reply(id, response, err, isWrite)
-	if isWrite && s.History > 0 {
-		s.compactIfDue()
+	response, err := s.write(request, startNext)
+	s.reply(id, response, err, true)
+	if s.History > 0 {
+		s.limitHistoryLength()
 	}
-}
-
-// compactIfDue compacts the history once it is twice as long as required. server.Compaction goes by the clock instead,
-// but a page may be open only for seconds, and WebAssembly never returns the memory that it has used meanwhile.
-func (s *session) compactIfDue() {
-	status := s.node.Status()
-	if (status.Revision-status.Compacted)/2 < s.History || !s.compacting.TryLock() {
-		return
-	}
-	defer s.compacting.Unlock()
-	_ = s.compact(status.Revision - s.History) // the next write tries again
-}
-
-// compact compacts the history before a revision, unless that has been done.
-func (s *session) compact(revision kv.Revision) error {
-	s.requestProgress()
-	_, err := s.node.Do(context.Background(), kv.CompactRequest{Revision: revision})
-	if errors.Is(err, kv.ErrCompacted) {
-		return nil
-	}
-	return err
-}
-
-// reclaim takes the steps of etcd's maintenance guide for a store that has run out of space.
-func (s *session) reclaim() error {
-	ctx := context.Background()
-	if err := s.compact(s.node.Status().Revision); err != nil {
-		return err
-	}
-	if err := s.node.Defragment(ctx); err != nil {
-		return err
-	}
-
-	for _, a := range s.node.Status().Alarms {
-		if a.Alarm == kv.NoSpace {
-			disarm := kv.AlarmRequest{Action: kv.DisarmAlarm, Member: a.Member, Alarm: a.Alarm}
-			if _, err := s.node.Do(ctx, disarm); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
 }
 
 func (s *session) status() *nodewire.Status {
@@ -218,7 +184,7 @@ func (s *session) reply(id uint32, response kv.Response, err error, isWrite bool
 }
 
 // lifecycleError classifies an error of opening or closing the node, or returns nil for nil.
-func lifecycleError(err error) *nodewire.Error {
+func lifecycleError(dir string, err error) *nodewire.Error {
 	if err == nil {
 		return nil
 	}
@@ -228,6 +194,7 @@ func lifecycleError(err error) *nodewire.Error {
 		e.Code = nodewire.Damaged
 	} else if errors.Is(err, server.ErrLocked) {
 		e.Code = nodewire.Locked
+		e.Text = dir + " is locked" // the host knows better who else can have opened it
 	}
 	return e
 }

@@ -152,8 +152,15 @@ const ERRORS: ((message: string, revision: number) => StoreError)[] = [
   (message) => new FutureRevisionError(message),
   (message) => new LeaseNotFoundError(message),
   (message) =>
-    new NoSpaceError(`${message}: delete keys, and then call reclaimSpace(); ${MIN_BROWSER_SPACE}`),
-  (message) => new LockedError(message),
+    new NoSpaceError(
+      `${message}: the quota or the disk is too small for the keys, and for the history if you have set that option; ` +
+        `delete keys, and call reclaimSpace(), which discards all history; ${MIN_BROWSER_SPACE}`,
+    ),
+  (message) =>
+    new LockedError(
+      `${message} by another thread or process, such as a worker: close the store there first; ` +
+        "calls of open share a store only within one thread and one global object",
+    ),
   (message) => new DamagedError(message),
   (message) => new UnavailableError(message.replace("AllowUnlocked", "allowUnlocked")),
 ];

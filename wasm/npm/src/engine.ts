@@ -14,6 +14,7 @@ export interface NodeOptions {
   allowUnlocked: boolean;
   quota: number;
   history: number;
+  minHistory: number;
 }
 
 /** A store of this size needs several times as much memory during a snapshot, and WebAssembly has 4 GiB. */
@@ -28,13 +29,21 @@ export function nodeOptions(dir: string, options: OpenOptions): NodeOptions {
   }
   if (checkInteger("quota", quota, 1) > MAX_QUOTA)
     throw invalidArgument("quota", `at most ${MAX_QUOTA}`, quota);
+  const revisions = history === Infinity ? 0 : checkInteger("history", history, 1);
   return {
     dir,
     noSync: durability === "relaxed",
     allowUnlocked: allowUnlocked === true,
     quota,
-    history: history === Infinity ? 0 : checkInteger("history", history, 1),
+    history: revisions,
+    minHistory: options.history === undefined ? 0 : revisions,
   };
+}
+
+/** Describes the options on which all who share a store must agree. */
+export function formatOptions({ noSync, quota, history, minHistory }: NodeOptions): string {
+  const revisions = minHistory < history ? `${history} by default` : history || Infinity;
+  return `durability: "${noSync ? "relaxed" : "strict"}", quota: ${quota}, history: ${revisions}`;
 }
 
 export interface EngineOptions {
@@ -112,7 +121,9 @@ class Engine implements Connection {
 
   send(id: number, call: Uint8Array): void {
     if (this.#hasStopped) return;
-    if (this.#held.length > 0 || this.#unansweredBytes > MAX_UNANSWERED_BYTES) this.#held.push([id, call]);
+    const isCongested = this.#held.length > 0 || this.#unansweredBytes > MAX_UNANSWERED_BYTES;
+    // If acknowledgements waited for the writes, a watch would stand still until its events are compacted.
+    if (isCongested && call[0] !== CallKind.next) this.#held.push([id, call]);
     else this.#enqueue(id, call);
   }
 

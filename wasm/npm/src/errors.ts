@@ -1,3 +1,5 @@
+import { brandClasses } from "./brand.ts";
+
 /** The base class of the store's errors. Except after OutcomeUnknownError and EncodingError, nothing was written. */
 export class StoreError extends Error {
   override name = "StoreError";
@@ -43,7 +45,7 @@ export class NoSpaceError extends StoreError {
   override name = "NoSpaceError";
 }
 
-/** Another store or process has opened the directory. */
+/** Another thread or process has opened the directory. */
 export class LockedError extends StoreError {
   override name = "LockedError";
 }
@@ -65,3 +67,17 @@ export class UnavailableError extends StoreError {
 export class EncodingError extends StoreError {
   override name = "EncodingError";
 }
+
+brandClasses({
+  StoreError,
+  InvalidRequestError,
+  OutcomeUnknownError,
+  CompactedError,
+  FutureRevisionError,
+  LeaseNotFoundError,
+  NoSpaceError,
+  LockedError,
+  DamagedError,
+  UnavailableError,
+  EncodingError,
+});

@@ -73,7 +73,7 @@ export class Store<T extends Data = string> {
 
   /**
    * Yields the keys of a range in ascending order. Unlike `list`, it holds only a few of them in memory at a time. All
-   * come from the revision at which it begins, so it throws CompactedError if more writes follow than `history` keeps.
+   * come from the revision at which it begins, so it throws CompactedError if later writes push that out of the history.
    */
   async *iterate(
     keys: Exclude<Keys, Data> = { prefix: "" },
@@ -214,7 +214,8 @@ export class Store<T extends Data = string> {
   /**
    * Waits for the requests that have been sent, and releases the store. An `update` that has not sent its write yet
    * fails. Watches end, even if you have not read all their events. If the store has failed, it is released all the
-   * same, and this throws the cause. Not calling it loses no data.
+   * same, and this throws the cause. Not calling it loses no data. Others who have opened the same store can
+   * continue to use it.
    */
   close(): Promise<void> {
     return this.#client.close();

@@ -23,7 +23,10 @@ export interface OpenOptions {
   durability?: "strict" | "relaxed" | undefined;
   /** The size limit of the store in bytes, including its history. All of it is in memory. The default is 256 MiB. */
   quota?: number | undefined;
-  /** How many revisions stay readable at least. Older ones are compacted. The default is 10,000; Infinity keeps all. */
+  /**
+   * How many revisions stay readable at least, even if writes then fail for lack of space. Infinity keeps all. Without
+   * this option, the store keeps 10,000, or fewer if they are large.
+   */
   history?: number | undefined;
   /** Opens a directory even if the host can't lock it. Then you must make sure that nobody else opens it. */
   allowUnlocked?: boolean | undefined;

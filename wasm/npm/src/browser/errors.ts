@@ -1,9 +1,12 @@
+import { brandClasses } from "../brand.ts";
 import { UnavailableError } from "../errors.ts";
 
 /** The browser gives this page no storage. A store in memory still works. */
 export class NoStorageError extends UnavailableError {
   override name = "NoStorageError";
 }
+
+brandClasses({ NoStorageError });
 
 /** The store was destroyed or cleared. It is not part of the package's API, and so keeps its parent's name. */
 export class DestroyedError extends UnavailableError {}

@@ -1,7 +1,6 @@
-import { type Connection, nextId } from "../connection.ts";
-import { isWatchResponse } from "../decode.ts";
-import { CANCEL, CallKind } from "../encode.ts";
+import type { Connection } from "../connection.ts";
 import { readMessages } from "../framing.ts";
+import { type Caller, Router } from "../router.ts";
 import {
   type Batch,
   BatchWriter,
@@ -15,12 +14,9 @@ export interface Port {
   postMessage(message: ToClient): void;
 }
 
-interface Session {
+interface Session extends Caller {
   id: string;
   attempt: number;
-  replies: BatchWriter;
-  /** Maps the client's ID of each watch to the node's. */
-  watches: Map<number, number>;
 }
 
 /** How long an owner that leaves waits for its clients to confirm that. A frozen tab never does. */
@@ -28,19 +24,16 @@ const FAREWELL_MS = 1000;
 
 /** Serves the clients of all tabs on one connection to the node. */
 export class Owner {
-  readonly #node: Connection;
+  readonly #router: Router;
   readonly #options: string;
   /** The clients by their IDs. */
   readonly #clients = new Map<string, { port: Port; session?: Session }>();
-  /** Where the replies go, by the node's ID of the call. */
-  readonly #routes = new Map<number, { session: Session; id: number }>();
-  #lastId = 0;
   #lastBatchOverlapped = false;
   /** Set once the owner leaves. It is called whenever what `leave` waits for may have happened. */
   #onProgress: (() => void) | undefined;
 
   constructor(node: Connection, options: string) {
-    this.#node = node;
+    this.#router = new Router(node);
     this.#options = options;
   }
 
@@ -64,12 +57,12 @@ export class Owner {
       return;
     }
     if (!client.session || client.session.attempt < attempt) {
-      this.#cancelWatches(client.session);
+      this.#router.cancelWatches(client.session);
       const session = crypto.randomUUID();
       const replies = new BatchWriter((messages) => {
         if (this.#clients.has(id)) client.port.postMessage({ type: "batch", session, messages });
       });
-      client.session = { id: session, attempt, replies, watches: new Map() };
+      client.session = { id: session, attempt, reply: replies.add.bind(replies), watches: new Map() };
     }
     client.port.postMessage({ type: "welcome", attempt: client.session.attempt, session: client.session.id });
   }
@@ -79,18 +72,12 @@ export class Owner {
     const session = this.#clients.get(client)?.session;
     if (session?.id !== batch.session || this.#onProgress) return;
     this.#lastBatchOverlapped = batch.overlaps === true;
-    readMessages(batch.messages, (id, call) => this.#forward(session, id, call));
+    readMessages(batch.messages, (id, call) => this.#router.send(session, id, call));
   }
 
   /** Passes a reply of the node to its client. */
   reply(nodeId: number, reply: Uint8Array): void {
-    const route = this.#routes.get(nodeId);
-    if (!route) return;
-    if (!isWatchResponse(reply)) {
-      this.#routes.delete(nodeId);
-      route.session.watches.delete(route.id);
-    }
-    route.session.replies.add(route.id, reply);
+    this.#router.reply(nodeId, reply);
     this.#onProgress?.();
   }
 
@@ -99,7 +86,7 @@ export class Owner {
    * `ownClient` is that of the worker's tab, which is not waited for.
    */
   async leave(ownClient: string): Promise<void> {
-    await this.#until(() => [...this.#routes.values()].every(({ session, id }) => session.watches.has(id)));
+    await this.#until(() => this.#router.isIdle);
     for (const [id, { port, session }] of this.#clients) {
       if (session) port.postMessage({ type: "farewell", session: session.id });
       if (!session || id === ownClient) this.#forget(id);
@@ -125,32 +112,15 @@ export class Owner {
     return options === this.#options ? undefined : `with other options (${this.#options})`;
   }
 
-  #forward(session: Session, id: number, call: Uint8Array): void {
-    if (call[0] === CallKind.next || call[0] === CallKind.cancel) {
-      const nodeId = session.watches.get(id);
-      if (nodeId !== undefined) this.#node.send(nodeId, call);
-      return;
-    }
-    do this.#lastId = nextId(this.#lastId);
-    while (this.#routes.has(this.#lastId));
-    this.#routes.set(this.#lastId, { session, id });
-    if (call[0] === CallKind.watch) session.watches.set(id, this.#lastId);
-    this.#node.send(this.#lastId, call);
-  }
-
   /** Listens to a client of another tab for as long as that exists. */
   #openChannel(client: string): Port {
     const channel = new BroadcastChannel(clientName(client));
     channel.onmessage = ({ data }: MessageEvent<Batch>) => this.receive(client, data);
     void navigator.locks.request(clientName(client), () => {
-      this.#cancelWatches(this.#clients.get(client)?.session);
+      this.#router.cancelWatches(this.#clients.get(client)?.session);
       this.#forget(client);
       channel.close();
     });
     return channel;
-  }
-
-  #cancelWatches(session: Session | undefined): void {
-    for (const nodeId of session?.watches.values() ?? []) this.#node.send(nodeId, CANCEL);
   }
 }

@@ -13,7 +13,10 @@
 import type { NodeOptions } from "../engine.ts";
 import { HEADER_BYTES, writeMessage } from "../framing.ts";
 
-/** Tabs may run different releases of the package. Increase this when these messages or nodewire's change. */
+/**
+ * Those who share a store may run different releases of the package. Increase this when these messages, nodewire's, or
+ * the registry of node/shared.ts change.
+ */
 export const PROTOCOL_VERSION = 4;
 
 /** Returns the names of a store's directory, locks and channel. */

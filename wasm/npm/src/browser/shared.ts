@@ -1,7 +1,7 @@
 import type { Connection, Listener } from "../connection.ts";
 import { type Deferred, deferred } from "../deferred.ts";
 import { CallKind } from "../encode.ts";
-import type { NodeOptions } from "../engine.ts";
+import { formatOptions, type NodeOptions } from "../engine.ts";
 import { UnavailableError } from "../errors.ts";
 import { readMessages } from "../framing.ts";
 import { Candidate } from "./candidate.ts";
@@ -212,14 +212,12 @@ export class SharedConnection implements Connection {
   }
 
   #joinRequest(): Join {
-    const { noSync, quota, history } = this.#setup.options;
-    const options = `durability: "${noSync ? "relaxed" : "strict"}", quota: ${quota}, history: ${history || Infinity}`;
     return {
       type: "join",
       version: PROTOCOL_VERSION,
       client: this.#client,
       attempt: this.#attempt,
-      options,
+      options: formatOptions(this.#setup.options),
     };
   }
 

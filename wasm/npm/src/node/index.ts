@@ -1,7 +1,8 @@
 import { readFile } from "node:fs/promises";
 import path from "node:path";
 import timers from "node:timers";
-import type { Connection, Listener } from "../connection.ts";
+import { fileURLToPath } from "node:url";
+import type { Connection } from "../connection.ts";
 import { isWatchResponse } from "../decode.ts";
 import { CallKind, invalidArgument } from "../encode.ts";
 import { type NodeOptions, nodeOptions, startEngine } from "../engine.ts";
@@ -11,6 +12,7 @@ import { Store } from "../store.ts";
 import type { OpenOptions } from "../types.ts";
 import { unfaked } from "../unfaked.ts";
 import { nodeFiles } from "./files.ts";
+import { connectShared, type NodeListener } from "./shared.ts";
 import { realNow } from "./time.ts";
 
 export * from "../api.ts";
@@ -18,9 +20,9 @@ export * from "../api.ts";
 /**
  * Opens a store. In Node, `name` is a directory, which is created if necessary; `castaway serve` can open it too. In a
  * browser, it names a store in the origin's private file system, which all tabs share. Without a name, the store is
- * in memory.
+ * in memory. All calls for one directory or name share the store, and must have the same options.
  *
- * It throws LockedError if the directory is open elsewhere, DamagedError, or UnavailableError.
+ * It throws LockedError if the directory is open in another thread or process, DamagedError, or UnavailableError.
  */
 export async function open(name?: string, options: OpenOptions = {}): Promise<Store> {
   if (name !== undefined && (typeof name !== "string" || name === "")) {
@@ -31,13 +33,25 @@ export async function open(name?: string, options: OpenOptions = {}): Promise<St
   if (dir.startsWith("//"))
     throw invalidArgument("open", "a path with a drive letter, not a network path", name);
   const settings = nodeOptions(dir, options);
-  return Store.connect((listener) => connect(settings, listener));
+  return Store.connect((listener) =>
+    dir === "" ? startNode(settings, listener) : connectShared(settings, listener, startNode),
+  );
 }
 
 let compiled: Promise<WebAssembly.Module> | undefined;
 
 async function compile(): Promise<WebAssembly.Module> {
-  return WebAssembly.compile(await readFile(new URL("../../modules/node.wasm", import.meta.url)));
+  return WebAssembly.compile(await readModule());
+}
+
+async function readModule() {
+  try {
+    // Bundlers recognize this expression, and copy the file to their output.
+    return await readFile(new URL("../../modules/node.wasm", import.meta.url));
+  } catch {
+    // Next.js makes it an address for browsers instead, but its import.meta.url is that of the installed file.
+    return readFile(path.join(path.dirname(fileURLToPath(import.meta.url)), "../../modules/node.wasm"));
+  }
 }
 
 const [setTimeout, clearTimeout] = [unfaked(timers, "setTimeout"), unfaked(timers, "clearTimeout")];
@@ -55,7 +69,7 @@ const environment = {
 const hostProcess = { __proto__: process, cwd: () => "" };
 
 /** Starts a node. It keeps the process alive only while a call is pending or a watch is open. */
-async function connect(options: NodeOptions, listener: Listener): Promise<Connection> {
+async function startNode(options: NodeOptions, listener: NodeListener): Promise<Connection> {
   compiled ??= compile();
   const module = await compiled.catch((cause) => {
     compiled = undefined;

@@ -429,6 +429,20 @@ test("after the quota is reached, a store can be read, reopened and emptied", as
   ]);
 });
 
+test.runIf(!isFirefox)("history gives way before the store's quota, and before the origin's", async () => {
+  const url = `http://history.localhost:${ports.built}`;
+  const page = await tab(undefined, url);
+  const session = await page.createCDPSession();
+  await session.send("Storage.overrideQuotaForOrigin", { origin: url, quotaSize: 40 << 20 });
+  for (const options of [{ quota: 2 << 20 }, {}]) {
+    await openStore(page, "history", options);
+    await page.evaluate(async () => {
+      for (let i = 0; i < 150; i++) await db.put("document", "x".repeat(400_000));
+      await db.close();
+    });
+  }
+});
+
 // Only Chromium's quota can change while it runs.
 test.runIf(!isFirefox)("a store stays readable if the quota shrinks by more than its reserve", async () => {
   const url = `http://shrinking.localhost:${ports.built}`;

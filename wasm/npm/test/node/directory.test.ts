@@ -16,7 +16,7 @@ test("Node and castaway serve share a directory, but never at once", async () =>
   const dir = project.path("shared ä");
   const db = await open(dir);
   await db.put("from", "node");
-  await expect(open(dir)).rejects.toThrow(LockedError);
+  expect(() => project.evaluate(`await open("shared ä")`)).toThrow("LockedError");
   await expect(project.serve(dir)).rejects.toThrow("in use by another process");
   await db.close();
 
