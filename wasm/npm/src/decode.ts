@@ -159,7 +159,8 @@ const ERRORS: ((message: string, revision: number) => StoreError)[] = [
   (message) =>
     new LockedError(
       `${message} by another thread or process, such as a worker: close the store there first; ` +
-        "calls of open share a store only within one thread and one global object",
+        "calls of open share a store only within one thread and one global object; " +
+        "in Next.js, open it during a request, not at the top level of a module",
     ),
   (message) => new DamagedError(message),
   (message) => new UnavailableError(message.replace("AllowUnlocked", "allowUnlocked")),
