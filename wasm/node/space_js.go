@@ -16,9 +16,9 @@ type spaceState struct {
 	requiredSize int64
 	// exceededQuota is set if the quota, and not the disk, is known to be the reason for the alarm NoSpace.
 	exceededQuota bool
-	// After a failure to free disk space at failedRevision, the next attempt waits for another revision or retryAt.
-	failedRevision kv.Revision
-	retryAt        time.Time
+	// After an attempt to free disk space at attemptRevision, the next one waits for another revision or retryAt.
+	attemptRevision kv.Revision
+	retryAt         time.Time
 }
 
 // write executes a request that is not a read, and makes space for it if necessary. It calls startNext once.
@@ -34,7 +34,7 @@ func (s *session) write(request kv.Request, startNext func()) (kv.Response, erro
 		startNext()
 	}
 
-	// Only a write for which there is no space is not admitted. The first remedy keeps some history, the second none.
+	// Only a write for which there is no space is not admitted. makeSpace keeps some history if it can.
 	response, err := s.node.DoInOrder(context.Background(), request, admitted)
 	if !isAdmitted && s.History > 0 && s.makeSpace(request) {
 		response, err = s.node.DoInOrder(context.Background(), request, admitted)
@@ -93,7 +93,7 @@ func (s *session) makeSpace(request kv.Request) bool {
 	}
 
 	// The disk is full, or the alarm is older than this session. A snapshot that fits shows that writes may continue.
-	if !s.isDiskKnownFull() && s.defragmentAndDisarm() == nil {
+	if !s.hasTriedRecently() && s.defragmentAndDisarm() == nil {
 		return true
 	}
 	return s.freeDisk()
@@ -101,7 +101,7 @@ func (s *session) makeSpace(request kv.Request) bool {
 
 // freeDisk removes all optional history from the disk, and reports whether writes are allowed again.
 func (s *session) freeDisk() bool {
-	if s.isDiskKnownFull() {
+	if s.hasTriedRecently() {
 		return false
 	}
 
@@ -114,14 +114,14 @@ func (s *session) freeDisk() bool {
 	// If the revision stays the same, this has not helped. A program that keeps trying must not spend most of its time
 	// on snapshots.
 	const pauseFactor = 20
-	s.space.failedRevision = revision
+	s.space.attemptRevision = revision
 	s.space.retryAt = time.Now().Add(pauseFactor * time.Since(began))
 	return err == nil
 }
 
-// isDiskKnownFull reports whether freeDisk has run recently, and no key has changed since.
-func (s *session) isDiskKnownFull() bool {
-	return s.node.Status().Revision == s.space.failedRevision && time.Now().Before(s.space.retryAt)
+// hasTriedRecently reports whether freeDisk has run recently, and no key has changed since.
+func (s *session) hasTriedRecently() bool {
+	return s.node.Status().Revision == s.space.attemptRevision && time.Now().Before(s.space.retryAt)
 }
 
 // measure returns the state after all admitted writes, and updates requiredSize.
