@@ -119,7 +119,7 @@ func TestDamagedSnapshot(t *testing.T) {
 	expectRepaired(t, damage(func(data []byte) { data[len(data)-1] ^= 0x80 }))
 
 	plan, err := PlanRepair(damage(func(data []byte) { data[0], data[9] = ^data[0], ^data[9] }))
-	if err != nil || !plan.LosesSnapshot || plan.CorrectsByte || plan.Close() != nil {
+	if err != nil || !plan.SavesNothing || plan.CorrectsByte || plan.Close() != nil {
 		t.Errorf("with two damaged bytes: %+v, %v", plan, err)
 	}
 }

@@ -25,9 +25,9 @@ type RepairPlan struct {
 	AuthEnabled bool
 	// First and Last are the range of log indexes that the repair is known to lose, or 0 if there is none.
 	First, Last raft.Index
-	// CorrectsByte is set if a single damaged byte of the snapshot will be corrected. LosesSnapshot is set if the log
-	// has had entries, but neither its beginning nor a usable snapshot is left, so that the store would be empty.
-	CorrectsByte, LosesSnapshot bool
+	// CorrectsByte is set if a single damaged byte of the snapshot will be corrected. SavesNothing is set if
+	// neither the beginning of the log nor a usable snapshot is left, so that the store would be empty.
+	CorrectsByte, SavesNothing bool
 	// KeptIn is the subdirectory to which the damaged store will be moved. Links lists its parts that are symbolic
 	// links. They are moved too, so the repaired store does not use their targets.
 	KeptIn string
@@ -122,8 +122,7 @@ func (r *RepairPlan) salvageState() error {
 
 	r.Revision, r.Keys, r.AuthEnabled = report.Revision, report.Keys, report.AuthEnabled
 	r.CorrectsByte = snapshot.corrected != nil
-	hadEntries := readable.Last.Index > 0 || len(log.Snapshots) > 0
-	r.LosesSnapshot = hadEntries && end.Index == 0
+	r.SavesNothing = end.Index == 0
 	if readable.Last.Index > end.Index {
 		r.First, r.Last = end.Index+1, readable.Last.Index
 	}

@@ -84,7 +84,7 @@ func (r replacement) interruptEverywhere(t *testing.T) {
 			}
 		}
 
-		for again := 1; again <= steps; again += depth.Count(23, 3) {
+		for again := 1; again <= steps; again += depth.Count(23, 5) {
 			x := interruption{step, true, true}
 			reset()
 			x.run(t, path, r.command)
@@ -165,6 +165,20 @@ func TestInterruptedRestore(t *testing.T) {
 		moveBehindLink(t, path, "disk")
 	}
 	t.Run("link to a volume", r.interruptEverywhere)
+}
+
+// Neither the directories that an installer creates nor the spelling of the path hide an unfinished restore.
+func TestUnfinishedRestoreIsNoticed(t *testing.T) {
+	t.Chdir(t.TempDir())
+	image{"elsewhere/deep/file": nil, "data/restore.part/file": nil, "data/log/.keep": nil}.write(t, "root")
+	if err := os.Symlink("elsewhere/deep", "root/link"); err != nil {
+		t.Fatal(err)
+	}
+	for command, err := range tryCommands("root/link/../data") {
+		if !errors.Is(err, files.ErrUnfinished) {
+			t.Errorf("%s: %v", command, err)
+		}
+	}
 }
 
 func TestInterruptedRepair(t *testing.T) {

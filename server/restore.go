@@ -55,8 +55,11 @@ func restore(dir *files.Offline, state *machine.Machine) error {
 		return err
 	case isEmpty:
 		return dir.Replace(store.write)
-	case store.isIn(dir): // an earlier attempt was interrupted too late to matter
-		return nil
+	}
+
+	// An earlier attempt may have been interrupted too late to matter.
+	if isDone, err := store.isIn(dir); isDone || err != nil {
+		return err
 	}
 	return fmt.Errorf("%s: %w", dir.Path(), ErrNotEmpty)
 }
@@ -100,13 +103,13 @@ func (s *initialStore) write(dir *files.Dir) error {
 	return dir.Mark(s.identity.marker(log[len(log)-1]))
 }
 
-// isIn reports whether dir is intact and holds s, under any identity, and no node has used it.
-func (s *initialStore) isIn(dir *files.Offline) bool {
+// isIn reports whether dir holds s, under any identity, and no node has used it. It returns the errors of Verify.
+func (s *initialStore) isIn(dir *files.Offline) (bool, error) {
 	base, _ := s.encode(io.Discard) // only the writer can fail
 	if _, err := os.Stat(snapshotPath(dir.Path(), &base.Snapshot)); err != nil {
-		return false
+		return false, nil //nolint:nilerr // the directory holds something else
 	}
 
 	report, err := verify(dir)
-	return err == nil && report.Last == s.last
+	return report.Last == s.last, err
 }

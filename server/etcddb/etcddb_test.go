@@ -218,6 +218,12 @@ func TestDamage(t *testing.T) {
 	}
 }
 
+func TestReadErrorIsNotDamage(t *testing.T) {
+	if _, err := Load(t.TempDir(), Options{}); !errors.As(err, new(*os.PathError)) {
+		t.Errorf("a file that opens, but can't be read: %v", err)
+	}
+}
+
 // checkAccepted checks that a server can start with what Load accepts, and reports whether it accepted the file.
 func checkAccepted(t *testing.T, path string) bool {
 	m, err := Load(path, Options{NoChecksum: true})

@@ -14,6 +14,7 @@ import (
 	"os"
 	"runtime/debug"
 	"slices"
+	"syscall"
 	"time"
 
 	"go.etcd.io/bbolt"
@@ -68,13 +69,13 @@ func Load(path string, o Options) (state *machine.Machine, err error) {
 	if errors.Is(err, berrors.ErrTimeout) {
 		return nil, ErrInUse
 	} else if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
+		return nil, asDamage(err)
 	}
 	defer db.Close() //nolint:errcheck // read-only
 
 	err = db.View(func(tx *bbolt.Tx) error {
 		if err := checkPages(tx); err != nil {
-			return fmt.Errorf("%w: %w", ErrDamaged, err)
+			return asDamage(err)
 		}
 		if err := checkSupported(tx); err != nil {
 			return err
@@ -87,6 +88,14 @@ func Load(path string, o Options) (state *machine.Machine, err error) {
 	return state, err
 }
 
+// asDamage wraps err in ErrDamaged, unless it comes from the system and so says nothing about the file's contents.
+func asDamage(err error) error {
+	if errors.As(err, new(syscall.Errno)) {
+		return err
+	}
+	return fmt.Errorf("%w: %w", ErrDamaged, err)
+}
+
 // verifyChecksum checks that a file is a bbolt database with the right checksum.
 func verifyChecksum(path string) error {
 	const magic, magicOffset, sector = 0xed0cdaed, 16, 512
@@ -97,7 +106,10 @@ func verifyChecksum(path string) error {
 	defer file.Close() //nolint:errcheck // read-only
 
 	var word [4]byte
-	if _, err := file.ReadAt(word[:], magicOffset); err != nil || binary.NativeEndian.Uint32(word[:]) != magic {
+	if _, err := file.ReadAt(word[:], magicOffset); err != nil && !errors.Is(err, io.EOF) {
+		return err
+	}
+	if binary.NativeEndian.Uint32(word[:]) != magic {
 		return ErrNotSnapshot
 	}
 

@@ -79,7 +79,7 @@ func Open(path string) (*Dir, error) { return OpenWith(path, Options{}) }
 
 // OpenWith is like Open, with options.
 func OpenWith(path string, o Options) (*Dir, error) {
-	d := &Dir{path: path, hasBallast: o.Ballast, hook: o.Hook}
+	d := &Dir{path: filepath.Clean(path), hasBallast: o.Ballast, hook: o.Hook}
 	if err := d.prepare(o.AllowUnlocked); err != nil {
 		if d.lock.Closer != nil {
 			_ = d.lock.Close() // return the first error
@@ -246,8 +246,10 @@ func (d *Dir) rename(from, to string) error {
 	return d.step("rename", func() error { return os.Rename(from, to) })
 }
 
-// makeDirs creates a directory and its parents, unless they exist.
+// makeDirs creates a directory and its parents, unless they exist. Others may enter the parents, so that it is enough
+// to change the owner of the directory itself.
 func makeDirs(path string) error {
+	_ = os.MkdirAll(filepath.Dir(path), 0o755) // the next call reports an error
 	if err := os.MkdirAll(path, dirMode); err != nil {
 		return cmp.Or(checkLink(path), err)
 	}

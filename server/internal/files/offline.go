@@ -55,7 +55,9 @@ func (o *Offline) ReadLog() (Log, error) {
 func (o *Offline) IsEmpty() (bool, error) {
 	names, err := listNames(o.dir.path)
 	// A freshly formatted volume already has lost+found.
-	isData := func(name string) bool { return name != "lost+found" && name != lockName && name != stagingDir }
+	isData := func(name string) bool {
+		return !slices.Contains([]string{"lost+found", lockName, ballastFile, stagingDir}, name)
+	}
 	return !slices.ContainsFunc(names, isData), err
 }
 

@@ -45,10 +45,9 @@ func (l *Log) Size() (size int64) {
 // readLog reads the log of the directory at path.
 func readLog(path string) (l Log, err error) {
 	l.Marker, l.MarkerErr = readMarker(path)
-	if l.Snapshots, err = listNames(filepath.Join(path, snapshotDir)); err != nil {
+	if l.Snapshots, err = listSnapshots(path); err != nil {
 		return l, err
 	}
-	l.Snapshots = slices.DeleteFunc(l.Snapshots, func(name string) bool { return strings.Count(name, "-") < 2 })
 
 	volumes, err := listNumbered(filepath.Join(path, logDir))
 	if err != nil {
@@ -113,6 +112,12 @@ func inParallel(files []string, do func(i int, file string) error) error {
 		group.Go(func() error { return do(i, file) })
 	}
 	return group.Wait()
+}
+
+// listSnapshots returns the sorted names of the complete snapshots of the data directory at path.
+func listSnapshots(path string) ([]string, error) {
+	names, err := listNames(filepath.Join(path, snapshotDir))
+	return slices.DeleteFunc(names, func(name string) bool { return strings.Count(name, "-") < 2 }), err
 }
 
 // listNames returns the sorted names in a directory, or none if it does not exist.

@@ -35,11 +35,19 @@ func checkFinished(path string) error {
 	case slices.Contains(names, swapDir):
 		return fmt.Errorf("%s: %w, but its data is complete: repeat the command, or start the server",
 			path, ErrUnfinished)
-	case slices.Contains(names, stagingDir) && !slices.ContainsFunc(names, isStorePart):
+	case slices.Contains(names, stagingDir) && !hasStore(path, names):
 		return fmt.Errorf("%s: %w: repeat castaway restore, or remove %s to start with an empty store",
 			path, ErrUnfinished, filepath.Join(path, stagingDir))
 	}
 	return err
+}
+
+// hasStore reports whether the directory at path, whose entries are names, has any file of a store.
+func hasStore(path string, names []string) bool {
+	// After an error, the caller refuses the directory, which is safe.
+	volumes, _ := listNumbered(filepath.Join(path, logDir))
+	snapshots, _ := listSnapshots(path)
+	return slices.Contains(names, IdentityFile) || slices.Contains(names, MarkerFile) || len(volumes)+len(snapshots) > 0
 }
 
 // Replace atomically gives the directory a new store, with which write fills an empty Dir. It creates the directory if
@@ -76,7 +84,9 @@ func (d *Dir) beginStaging() error {
 	if err := d.checkWritable("replacing the store"); err != nil {
 		return err
 	}
-	if err := d.stepOn("make", makeDirs, filepath.Join(d.path, stagingDir)); err != nil {
+	if err := d.step("make", func() error {
+		return cmp.Or(makeDirs(d.path), makeDirs(filepath.Join(d.path, stagingDir)))
+	}); err != nil {
 		return err
 	}
 
@@ -181,8 +191,14 @@ func (d *Dir) swap(names []string) error {
 // moveToSwap moves an entry of the directory into swapDir. A symbolic link keeps leading to the same file.
 func (d *Dir) moveToSwap(name string) error {
 	from, to := filepath.Join(d.path, name), filepath.Join(d.path, swapDir, name)
-	target, err := os.Readlink(from)
-	if isRelativeLink := err == nil && !filepath.IsAbs(target); !isRelativeLink {
+	target, err := relativeTarget(from)
+	if err != nil {
+		return err
+	}
+	if target == "" {
+		if _, err := os.Lstat(to); err == nil {
+			return fmt.Errorf("%s was created after the repair began, and must be moved away", from)
+		}
 		return d.rename(from, to)
 	}
 
@@ -194,6 +210,19 @@ func (d *Dir) moveToSwap(name string) error {
 		return err
 	}
 	return d.stepOn("remove", os.Remove, from)
+}
+
+// relativeTarget returns the target of path if that is a relative symbolic link, and otherwise "".
+func relativeTarget(path string) (string, error) {
+	if info, err := os.Lstat(path); err != nil || info.Mode().Type() != fs.ModeSymlink {
+		return "", err
+	}
+
+	target, err := os.Readlink(path)
+	if filepath.IsAbs(target) {
+		return "", nil
+	}
+	return target, err
 }
 
 // retireSwap renames swapDir, which now holds the old store, to keptName. If there was no old store, it removes it.

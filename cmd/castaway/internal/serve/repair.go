@@ -5,6 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -47,13 +50,13 @@ func repair(dir string, skipPrompt bool, stdin io.Reader, stdout io.Writer) (err
 		return err
 	}
 	if r == nil {
-		_, err := fmt.Fprintf(stdout, "%s is intact: there is nothing to repair\n", dir)
+		_, err := io.WriteString(stdout, formatIntact(dir))
 		return err
 	}
 	defer func() { err = errors.Join(err, r.Close()) }()
-	if r.LosesSnapshot {
+	if r.SavesNothing {
 		return fmt.Errorf("%s is damaged: %s. No key can be saved, so nothing was changed: make a new directory "+
-			"from a backup with castaway restore, or move this one away to start with an empty store",
+			"from a backup with castaway restore, or move this one's files away to start with an empty store",
 			dir, r.Damage.Detail)
 	}
 
@@ -73,8 +76,18 @@ func repair(dir string, skipPrompt bool, stdin io.Reader, stdout io.Writer) (err
 	if err := r.Apply(); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(stdout, "%s is repaired\n", dir)
+	_, err = fmt.Fprintf(stdout, "%s%s is repaired\n", formatOwner(dir), dir)
 	return err
+}
+
+// formatIntact returns the lines for a directory without damage. An interrupted repair may have rolled it back.
+func formatIntact(dir string) string {
+	text := dir + " is intact: there is nothing to repair\n"
+	kept, _ := fs.Glob(os.DirFS(dir), "damaged-*") // the pattern is valid
+	for _, name := range kept {
+		text += fmt.Sprintf("The files from before an earlier repair are in %s.\n", filepath.Join(dir, name))
+	}
+	return text
 }
 
 // formatPlan returns the lines that say what a repair of dir will do.

@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -96,10 +97,7 @@ func (o *restoreOptions) restore(file string, out io.Writer) error {
 	if state.Size() > machine.DefaultQuota/2 {
 		quota = fmt.Sprint(" --quota-backend-bytes ", 2*state.Size())
 	}
-	notes := formatAuth(state.Auth())
-	if os.Geteuid() == 0 {
-		notes += "The files belong to root. If the server runs as another user: chown -RH USER " + o.dataDir + "\n"
-	}
+	notes := formatAuth(state.Auth()) + formatOwner(o.dataDir)
 	_, err = fmt.Fprintf(out, "restored revision %d, with the history from revision %d on; keys: %d, leases: %d\n%s"+
 		"To serve it: castaway serve --data-dir %s%s\n",
 		store.Revision(), max(1, store.Compacted()), store.Len(), state.Leases().Len(), notes, o.dataDir, quota)
@@ -118,6 +116,14 @@ func (o *restoreOptions) loadExport(file string) (*machine.Machine, error) {
 		_, err = state.Apply(0, kv.AuthRequest{Action: kv.AuthDisable})
 	}
 	return state, err
+}
+
+// formatOwner returns a line of advice if root has written the store in dir, and otherwise "".
+func formatOwner(dir string) string {
+	if os.Geteuid() != 0 {
+		return ""
+	}
+	return "Only root can use the new files. If the server runs as another user: chown -RH USER " + dir + "\n"
 }
 
 // formatAuth returns a line that says whether the data is protected, or "" if there are no users and roles.
@@ -140,6 +146,8 @@ func snapshotError(file string, err error) error {
 	switch {
 	case errors.As(err, new(*fs.PathError)):
 		return err
+	case errors.As(err, new(syscall.Errno)):
+		return fmt.Errorf("%s: %w", file, err)
 	case errors.Is(err, mvcc.ErrDamaged):
 		advice = "export it again, and keep it as binary data"
 	case errors.Is(err, etcddb.ErrNoChecksum):
