@@ -80,12 +80,17 @@ func measureRestart(s *server, store string) error {
 	}
 	_ = s.cmd.Wait() // etcd exits with an error status after SIGTERM
 
-	began := time.Now()
-	if err := readAndChecksum(s.dataDir); err != nil {
-		return err
+	// The first reading only warms up the machine, which would otherwise favor the restart.
+	var reading time.Duration
+	for range 2 {
+		began := time.Now()
+		if err := readAndChecksum(s.dataDir); err != nil {
+			return err
+		}
+		reading = time.Since(began)
+		debug.FreeOSMemory() // so that the next reading also needs new memory, as a new process does
 	}
-	s.report("ReadFiles/store="+store, time.Since(began).Seconds(), "sec/op")
-	debug.FreeOSMemory() // so that the next reading also needs new memory, as a new process does
+	s.report("ReadFiles/store="+store, reading.Seconds(), "sec/op")
 
 	if err := s.start(); err != nil {
 		return err
