@@ -113,6 +113,9 @@ func findRecords(index int, data []byte) ([]record, error) {
 			return nil, &ContradictionError{0, place, errHeader}
 		}
 
+		if len(found) == cap(found) { // append would grow by only a quarter, and records are costly to copy
+			found = slices.Grow(found, len(found))
+		}
 		found = append(found, record{
 			header: decodeHeader(frame), crc: binary.LittleEndian.Uint32(frame[crcOffset:]),
 			at: place, size: int64(len(frame)), data: frame,
