@@ -1,6 +1,6 @@
 // The tests of a Jest project. release.test.ts runs them in the environments node and jsdom, and as a module.
 const { run, SeedError, startCluster, startNode } = require("castaway/test");
-const { CompactedError, LockedError, open, StoreError } = require("castaway");
+const { CompactedError, open, StoreError } = require("castaway");
 const browser = require("castaway/browser");
 const { Etcd3 } = require("etcd3");
 const { once } = require("node:events");
@@ -21,7 +21,9 @@ test("a store keeps strings and bytes in a directory", async () => {
   await db.put("text", "grün");
   await db.put("array", Uint8Array.of(0, 255));
   await db.put("buffer", Buffer.of(1, 254));
-  await expect(open(directory)).rejects.toThrow(LockedError);
+  const second = await open(directory);
+  expect((await second.bytes.get("array")).value).toHaveLength(2);
+  await second.close();
   await db.close();
 
   db = await open(directory);
