@@ -320,7 +320,7 @@ func (w *World) stepMember(h *host, input replica.Input) {
 	h.wakeAt = e.Wake
 	w.armMemberTimer(h)
 
-	w.reportViolation(w.safety.AdvanceCommit(h.id, h.replica.Node()))
+	w.reportViolation(w.safety.AdvanceCommit(h.id, h.replica.Node(), w.now))
 	if e.Violation != nil {
 		w.violate(e.Violation.Name, []raft.ID{h.id}, "%v", e.Violation)
 	}

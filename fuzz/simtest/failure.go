@@ -10,6 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/runpage"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
 // shrunkFailure is a minimized run that violates a property.
@@ -19,6 +20,7 @@ type shrunkFailure struct {
 	steps string
 	// traceTail holds the last lines of the trace.
 	traceTail []string
+	evidence  []trace.Table
 	html      []byte
 }
 
@@ -43,6 +45,9 @@ func explainFailure(c *fuzz.Case, o fuzz.Outcome) *shrunkFailure {
 	}
 	const maxTailLines = 12
 	f.traceTail = f.traceTail[max(0, len(f.traceTail)-maxTailLines):]
+	if v := w.Violation(); v != nil {
+		f.evidence = v.Evidence
+	}
 
 	var page bytes.Buffer
 	err = recorder.WorldHTML(&page, runpage.Page{
@@ -58,8 +63,9 @@ func explainFailure(c *fuzz.Case, o fuzz.Outcome) *shrunkFailure {
 
 // String formats the failure for the test's output.
 func (f *shrunkFailure) String() string {
-	return fmt.Sprintf("The smallest failing run found:\n%s\nIts last events:\n%s",
+	text := fmt.Sprintf("The smallest failing run found:\n%s\nIts last events:\n%s",
 		indent(strings.TrimSuffix(f.steps, "\n")), indent(strings.Join(f.traceTail, "\n")))
+	return strings.TrimSuffix(text+"\n"+trace.FormatTables(f.evidence, ""), "\n")
 }
 
 // indent prefixes every line of text with spaces.

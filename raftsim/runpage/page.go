@@ -99,13 +99,14 @@ func writeRerun(w *markup.Writer, info Page, s *scenario.Scenario) {
 }
 
 // write renders the violation as HTML, followed by the lines of scenario s, if not nil, as the steps to reproduce it.
-func (b *Violation) write(w *markup.Writer, s *scenario.Scenario) {
+func (b *Violation) write(w *markup.Writer, s *scenario.Scenario, evidence []trace.Table) {
 	w.Verdict("violation", b.Property+" is violated", "")
 	w.Printf("<p>%s</p>\n", b.Detail)
 	writeMeaning(w, b.Property)
 	if b.Excuse != "" {
 		w.Printf("<p class=\"soft\">It is excused by a fault that no replication survives: %s.</p>\n", b.Excuse)
 	}
+	writeEvidence(w, evidence)
 
 	if s != nil {
 		w.Printf("<h2>Steps to reproduce</h2>\n<table class=\"steps\">\n")
@@ -120,7 +121,7 @@ func (b *Violation) write(w *markup.Writer, s *scenario.Scenario) {
 // as the seed.
 func writeSummary(w *markup.Writer, info Page, s *scenario.Scenario, result *scenario.Result) {
 	if info.Violation != nil {
-		info.Violation.write(w, s)
+		info.Violation.write(w, s, result.Evidence())
 	}
 	if info.Steps != "" {
 		w.Printf("<h2>Steps to reproduce</h2>\n<pre>%s</pre>\n", info.Steps)
@@ -131,6 +132,10 @@ func writeSummary(w *markup.Writer, info Page, s *scenario.Scenario, result *sce
 
 	if info.Violation == nil || !strings.Contains(result.Reason(), info.Violation.Detail) {
 		writeVerdict(w, result)
+	}
+	if info.Violation == nil && len(result.Evidence()) > 0 {
+		writeEvidence(w, result.Evidence())
+		w.Printf("<h2>The run</h2>\n")
 	}
 
 	c := result.World.Config()
@@ -143,6 +148,35 @@ func writeSummary(w *markup.Writer, info Page, s *scenario.Scenario, result *sce
 		w.Printf("<dt>engine</dt><dd>castaway %s</dd>", info.Engine)
 	}
 	w.Printf("</dl>\n")
+}
+
+// writeEvidence writes the tables of a violation. On a narrow screen, each scrolls on its own.
+func writeEvidence(w *markup.Writer, tables []trace.Table) {
+	if len(tables) > 0 {
+		w.Printf("<h2>Evidence</h2>\n")
+	}
+	for _, t := range tables {
+		w.Printf(`<h3>%s</h3><div class="evidence" tabindex="0"><table>`, t.Title)
+		if t.MarkedColumn > 0 {
+			w.Printf(`<colgroup><col span="%d"/><col class="marked"/></colgroup>`, t.MarkedColumn)
+		}
+
+		w.Printf("<tr>")
+		for _, heading := range t.Header {
+			w.Printf(`<th scope="col">%s</th>`, heading)
+		}
+		for _, row := range t.Rows {
+			w.Printf("</tr>\n<tr>")
+			for _, cell := range row {
+				w.Printf("<td>%s</td>", cell)
+			}
+		}
+		w.Printf("</tr></table></div>\n")
+
+		if t.Legend != "" {
+			w.Printf("<p class=\"soft\">%s</p>\n", t.Legend)
+		}
+	}
 }
 
 // writeMeaning writes an HTML paragraph that explains the named property, such as ElectionSafety, if it is a built-in

@@ -14,9 +14,11 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// String returns a summary of the run in a few lines. The last two are the verdict and the hash.
+// String returns a summary of the run, after the evidence of any violation. The last two lines are the verdict and
+// the hash.
 func (r *Result) String() string {
 	var text strings.Builder
+	text.WriteString(trace.FormatTables(r.Evidence(), ""))
 	fmt.Fprintf(&text, "elections: %d won\n", r.Elections)
 	for _, c := range r.Counters {
 		fmt.Fprintf(&text, "%v\n", c)
@@ -63,6 +65,14 @@ func (r *Result) Reason() string {
 		return "the checkers disagree, which is a bug in Castaway"
 	}
 	return r.Verdict.Reason
+}
+
+// Evidence returns what the simulator observed when a property of the cluster was violated, or nil.
+func (r *Result) Evidence() []trace.Table {
+	if violation := r.World.Violation(); violation != nil {
+		return violation.Evidence
+	}
+	return nil
 }
 
 // violatesLinearizability reports whether the history has a violation that porcupine does not dispute.

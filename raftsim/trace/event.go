@@ -269,6 +269,10 @@ type Violation struct {
 	// Excuse, if not empty, describes an earlier fault that Raft is not designed to survive. The violation then does
 	// not indicate a bug.
 	Excuse string
+	// Index is the log index in question, or 0 if the check names none.
+	Index raft.Index
+	// Evidence is what the simulator observed at the end of Step, such as the members' logs.
+	Evidence []Table
 }
 
 func (v *Violation) Error() string {

@@ -23,6 +23,8 @@ type Checker struct {
 	seen cow.Sequence[[]termDigest]
 	// committed[i-1] is a hash of the committed log up to index i.
 	committed cow.Sequence[uint64]
+	// commits[i-1] says who committed index i. It is only evidence: no check depends on it.
+	commits cow.Sequence[Commit]
 	// commitTerm is the term in which the cluster's commit index last advanced.
 	commitTerm raft.Term
 	// applied holds, for each log index, a digest of the applied entry and its result. The digest is 0 if it is
@@ -70,6 +72,7 @@ func New(n int) Checker {
 	c := Checker{
 		seen:      cow.NewPaged(termDigestsCodec{}),
 		committed: cow.NewPaged(digestCodec{}),
+		commits:   cow.NewPaged(commitCodec{}),
 		applied:   cow.NewPaged(digestCodec{}),
 	}
 	for i := range n {
@@ -94,6 +97,7 @@ func (c *Checker) Clone() Checker {
 	d.seen = c.seen.Clone()
 	d.applied = c.applied.Clone()
 	d.committed = c.committed.Clone()
+	d.commits = c.commits.Clone()
 	return d
 }
 
@@ -111,6 +115,13 @@ func (c *Checker) member(id raft.ID) *member { return &c.members[id-1] }
 // newViolation returns a violation of the named property by member id, with a description built from format and args.
 func newViolation(property string, id raft.ID, format string, args ...any) *trace.Violation {
 	return &trace.Violation{Property: property, Members: []raft.ID{id}, Detail: fmt.Sprintf(format, args...)}
+}
+
+// newViolationAt is newViolation for a violation that concerns log index i.
+func newViolationAt(property string, id raft.ID, i raft.Index, format string, args ...any) *trace.Violation {
+	v := newViolation(property, id, format, args...)
+	v.Index = i
+	return v
 }
 
 // Started records that member id has started with the recovered Raft node n, and checks n's log for LogMatching.
@@ -171,7 +182,7 @@ func (c *Checker) checkLeaderCompleteness(id raft.ID) *trace.Violation {
 	if term <= c.commitTerm || c.HasCommitted(id, last) {
 		return nil
 	}
-	return newViolation("LeaderCompleteness", id,
+	return newViolationAt("LeaderCompleteness", id, c.firstMissing(id),
 		"%s leads term %d, but its log lacks an entry that was committed, at or before index %d",
 		raft.Name(id), term, last)
 }
@@ -192,6 +203,7 @@ func (c *Checker) NewCluster(config raft.Configuration, lastKept, snapshotIndex 
 	}
 
 	c.committed.Truncate(int(lastKept))
+	c.commits.Truncate(int(lastKept))
 	c.applied.Truncate(min(int(lastKept), c.applied.Len()))
 	for c.applied.Len() < int(snapshotIndex) {
 		// A digest of 0 means that the entry's result is unknown.

@@ -63,7 +63,7 @@ func elect(c *Checker, id raft.ID, term raft.Term) *trace.Violation {
 // whose votes arrive late, because it can't commit anything.
 func TestLateLeader(t *testing.T) {
 	c := newChecker(t, "a", "abc", "abc")
-	expect(t, c.AdvanceCommit(2, fakeCore{commit: 3}), "")
+	expect(t, c.AdvanceCommit(2, fakeCore{commit: 3}, 0), "")
 	expect(t, elect(c, 1, 1), "")
 	expect(t, elect(c, 1, 2), "")
 	expect(t, elect(c, 1, 3), "LeaderCompleteness")
@@ -72,7 +72,7 @@ func TestLateLeader(t *testing.T) {
 func TestViolations(t *testing.T) {
 	c := newChecker(t, "abc", "ab", "a")
 	expect(t, elect(c, 1, 2), "")
-	expect(t, c.AdvanceCommit(1, fakeCore{commit: 2}), "")
+	expect(t, c.AdvanceCommit(1, fakeCore{commit: 2}, 0), "")
 	expect(t, c.Applied(1, &replica.AppliedEntry{Position: raft.Position{Index: 1}}), "")
 
 	clone := func() *Checker { d := c.Clone(); return &d }
@@ -81,8 +81,8 @@ func TestViolations(t *testing.T) {
 	expect(t, clone().RoleChanged(1, raft.Follower, 1), "MonotonicTerm")
 	expect(t, clone().LogChanged(3, fakeCore{log: "ax"}, 2), "LogMatching")
 	expect(t, clone().LogChanged(1, fakeCore{log: "abc"}, 3), "LeaderAppendOnly")
-	expect(t, clone().AdvanceCommit(1, fakeCore{commit: 3}), "CommittedIsDurable")
-	expect(t, clone().AdvanceCommit(3, fakeCore{commit: 3}), "CommittedLogAppendOnly")
+	expect(t, clone().AdvanceCommit(1, fakeCore{commit: 3}, 0), "CommittedIsDurable")
+	expect(t, clone().AdvanceCommit(3, fakeCore{commit: 3}, 0), "CommittedLogAppendOnly")
 	expect(t, clone().SnapshotInstalled(3, 3), "StateMachineSafety")
 	expect(t, c.Applied(2, &replica.AppliedEntry{Position: raft.Position{Index: 1}, Revision: 7}), "StateMachineSafety")
 }

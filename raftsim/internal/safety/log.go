@@ -3,10 +3,12 @@ package safety
 import (
 	"cmp"
 	"slices"
+	"sort"
 
 	"github.com/castaway-kv/castaway/internal/cow"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
 )
 
@@ -27,6 +29,23 @@ type termDigest struct {
 	digest uint64
 }
 
+// Commit says which member first counted an entry as committed, in which term, and when.
+type Commit struct {
+	Member raft.ID
+	Term   raft.Term
+	Time   unit.Time
+	// EntryTerm is the term of the entry, or 0 if it was not in the member's log.
+	EntryTerm raft.Term
+}
+
+// CommitOf returns how index i was committed, or false if it was not.
+func (c *Checker) CommitOf(i raft.Index) (Commit, bool) {
+	if i == 0 || i > c.CommitIndex() {
+		return Commit{}, false
+	}
+	return c.commits.At(int(i - 1)), true
+}
+
 // CommitIndex returns the highest index that any member knows to be committed.
 func (c *Checker) CommitIndex() raft.Index { return raft.Index(c.committed.Len()) }
 
@@ -44,6 +63,11 @@ func (c *Checker) CommittedDigest(i raft.Index) uint64 {
 // HasCommitted reports whether the log of member id equals the committed log up to index i.
 func (c *Checker) HasCommitted(id raft.ID, i raft.Index) bool {
 	return c.digestAt(&c.member(id).log, i) == c.CommittedDigest(i)
+}
+
+// firstMissing returns the index of the first committed entry that the log of member id lacks.
+func (c *Checker) firstMissing(id raft.ID) raft.Index {
+	return raft.Index(sort.Search(c.committed.Len(), func(i int) bool { return !c.HasCommitted(id, raft.Index(i)) }))
 }
 
 // digestAt returns the cumulative hash of a member's log entries up to index i, or 0 if the log ends before i.
@@ -97,7 +121,7 @@ func (c *Checker) LogChanged(id raft.ID, n replica.Core, firstWritten raft.Index
 	log := &m.log
 	if firstWritten > 0 {
 		if firstWritten <= log.lastIndex() && m.role == raft.Leader && n.Role() == raft.Leader {
-			v = newViolation("LeaderAppendOnly", id,
+			v = newViolationAt("LeaderAppendOnly", id, firstWritten,
 				"%s leads term %d and replaces index %d of its own log", raft.Name(id), m.term, firstWritten)
 		}
 		log.digests.Truncate(int(max(firstWritten-1, log.base) - log.base))
@@ -133,7 +157,7 @@ func (c *Checker) extendChain(id raft.ID, chain *hashChain, n replica.Core) (v *
 		digest := e.Hash(c.digestAt(chain, i-1))
 		chain.digests.Append(digest)
 		if !c.recordDigest(i, e.Term, digest) && v == nil {
-			v = newViolation("LogMatching", id,
+			v = newViolationAt("LogMatching", id, i,
 				"the log of %s has index %d of term %d like another member's, "+
 					"but differs from it at or before that index",
 				raft.Name(id), i, e.Term)
@@ -163,7 +187,7 @@ func (c *Checker) recordDigest(i raft.Index, term raft.Term, digest uint64) bool
 
 // AdvanceCommit extends the committed log up to a member's commit index. It checks CommittedLogAppendOnly,
 // LeaderCompleteness, and CommittedIsDurable: an entry is on the disks of a quorum when it is committed.
-func (c *Checker) AdvanceCommit(id raft.ID, n replica.Core) (v *trace.Violation) {
+func (c *Checker) AdvanceCommit(id raft.ID, n replica.Core, now unit.Time) (v *trace.Violation) {
 	m := c.member(id)
 	commit := n.Commit()
 	before := c.CommitIndex()
@@ -172,13 +196,15 @@ func (c *Checker) AdvanceCommit(id raft.ID, n replica.Core) (v *trace.Violation)
 	}
 
 	if !c.HasCommitted(id, before) {
-		v = newViolation("CommittedLogAppendOnly", id,
+		v = newViolationAt("CommittedLogAppendOnly", id, c.firstMissing(id),
 			"%s considers index %d committed, but its log differs from what was committed up to %d",
 			raft.Name(id), commit, before)
 	}
 
 	for i := before + 1; i <= commit; i++ {
 		c.committed.Append(c.digestAt(&m.log, i))
+		e, _ := n.Entry(i)
+		c.commits.Append(Commit{Member: id, Term: m.term, Time: now, EntryTerm: e.Term})
 	}
 	c.commitTerm = m.term
 
@@ -194,7 +220,7 @@ func (c *Checker) AdvanceCommit(id raft.ID, n replica.Core) (v *trace.Violation)
 	}
 
 	if config := n.CommittedBy(); v == nil && !IsQuorum(holders, config) {
-		v = newViolation("CommittedIsDurable", id,
+		v = newViolationAt("CommittedIsDurable", id, commit,
 			"%s considers index %d committed, but only %d of the %d voters have it on disk",
 			raft.Name(id), commit, len(holders), len(config.Voters))
 	}

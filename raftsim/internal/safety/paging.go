@@ -2,9 +2,11 @@ package safety
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"github.com/castaway-kv/castaway/internal/cow"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // recentDigests is how many digests of each list stay in memory. Only a member that lags far behind needs older ones.
@@ -14,6 +16,7 @@ const recentDigests = 4096
 func (c *Checker) PageOut(store cow.Store) {
 	c.seen.PageOut(store, recentDigests)
 	c.committed.PageOut(store, recentDigests)
+	c.commits.PageOut(store, recentDigests)
 	c.applied.PageOut(store, recentDigests)
 }
 
@@ -65,4 +68,24 @@ func (termDigestsCodec) Unpack(block cow.Block) (lists [][]termDigest) {
 		words = words[1+2*len(list):]
 	}
 	return lists
+}
+
+// commitCodec packs each commit as four words.
+type commitCodec struct{}
+
+// Pack implements cow.Codec.
+func (commitCodec) Pack(commits []Commit) cow.Block {
+	words := make([]uint64, 0, 4*len(commits))
+	for _, c := range commits {
+		words = append(words, uint64(c.Member), uint64(c.Term), uint64(c.Time), uint64(c.EntryTerm))
+	}
+	return digestCodec{}.Pack(words)
+}
+
+// Unpack implements cow.Codec.
+func (commitCodec) Unpack(block cow.Block) (commits []Commit) {
+	for w := range slices.Chunk(digestCodec{}.Unpack(block), 4) {
+		commits = append(commits, Commit{raft.ID(w[0]), raft.Term(w[1]), unit.Time(w[2]), raft.Term(w[3])})
+	}
+	return commits
 }

@@ -50,7 +50,7 @@ func (c *Checker) Applied(id raft.ID, a *replica.AppliedEntry) *trace.Violation 
 		// The result was unknown, because disaster recovery started from a snapshot that covers the entry.
 		c.applied.Set(i, h.Sum())
 	} else if first != h.Sum() && !c.storesMayDiffer {
-		return newViolation("StateMachineSafety", id,
+		return newViolationAt("StateMachineSafety", id, a.Position.Index,
 			"%s applied a different entry at index %d than another member, or got a different result",
 			raft.Name(id), a.Position.Index)
 	}
@@ -71,7 +71,7 @@ func (c *Checker) SnapshotSaved(id raft.ID, s *raft.Snapshot) *trace.Violation {
 	if !found {
 		c.snapshots = slices.Insert(c.snapshots, i, snapshotChecksum{index, s.Checksum})
 	} else if c.snapshots[i].checksum != s.Checksum && !c.storesMayDiffer {
-		return newViolation("StateMachineSafety", id,
+		return newViolationAt("StateMachineSafety", id, index,
 			"the state of %s after index %d differs from another member's", raft.Name(id), index)
 	}
 	return nil
@@ -87,7 +87,7 @@ func (c *Checker) SnapshotInstalled(id raft.ID, index raft.Index) *trace.Violati
 
 	m.log = hashChain{base: index}
 	if index > c.CommitIndex() {
-		return newViolation("StateMachineSafety", id,
+		return newViolationAt("StateMachineSafety", id, index,
 			"%s installs a snapshot up to index %d, which is not committed", raft.Name(id), index)
 	}
 	return nil

@@ -266,5 +266,6 @@ func (d *campaignDir) otherShards(list []*campaign.Campaign) (others []*campaign
 // without the extension.
 func (d *campaignDir) saveFinding(x *fuzz.Case, label string) (name string, err error) {
 	name = filepath.Join(d.path, foundDir, label+"-"+x.Digest()[:8])
-	return name, d.write(name+".scenario", []byte(x.Annotated()))
+	text, _ := formatFinding(x)
+	return name, d.write(name+".scenario", []byte(text))
 }

@@ -188,7 +188,11 @@ func writeRuns(w *markup.Writer, list []listedFinding) {
 			whole = append(whole, f)
 			continue
 		}
-		w.Printf("<pre>%s</pre>\n", strings.TrimSpace(f.shrunk))
+		steps, evidence, hasEvidence := strings.Cut(strings.TrimSpace(f.shrunk), "\n\n")
+		w.Printf("<pre>%s</pre>\n", steps)
+		if hasEvidence {
+			w.Printf(`<pre class="evidence" tabindex="0">%s</pre>`+"\n", evidence)
+		}
 		if f.scenarioFile != "" {
 			w.Printf("<p>%s</p>\n", f.links())
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/fuzz/shrink"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -52,6 +53,8 @@ type reportedFinding struct {
 	Scenario string `json:"scenario"`
 	// File is the path at which the minimized failing scenario was saved. It is empty unless --out is set.
 	File string `json:"file,omitempty"`
+
+	Evidence []trace.Table `json:"evidence,omitempty"`
 }
 
 const (
@@ -227,8 +230,9 @@ func (s *search) reportFinding(c *campaign.Campaign, f *campaign.Finding) error 
 	x.Run()
 	t := reportedFinding{
 		Property: f.Outcome.Property, Detail: x.Outcome.Detail, Run: f.Run, Shard: c.Shard.I, Shards: c.Shard.N,
-		Lines: x.Lines(), Scenario: x.Best.Annotated(),
+		Lines: x.Lines(),
 	}
+	t.Scenario, t.Evidence = formatFinding(&x.Best)
 
 	if s.dir != nil {
 		name, err := s.dir.saveFinding(&x.Best, f.Outcome.Property)

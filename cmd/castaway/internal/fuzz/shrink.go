@@ -14,8 +14,10 @@ import (
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/fuzz/shrink"
+	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/runpage"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
 // shrinkFlags holds the flags of castaway fuzz shrink.
@@ -126,7 +128,7 @@ func readFailingCase(file string, stdin io.Reader) (fuzz.Case, fuzz.Outcome, err
 // writeShrunk prints the smallest failing case that s has found. Unless basePath is "", it also writes the case to
 // basePath.scenario and a report to basePath.html.
 func writeShrunk(cmd *cobra.Command, s *shrink.Shrinker, basePath string) error {
-	text := s.Best.Annotated()
+	text, _ := formatFinding(&s.Best)
 	_, failed := io.WriteString(cmd.OutOrStdout(), text)
 	if failed != nil {
 		failed = fmt.Errorf("can't write the output: %w", failed)
@@ -139,6 +141,19 @@ func writeShrunk(cmd *cobra.Command, s *shrink.Shrinker, basePath string) error 
 		return cli.Failure(errors.Join(failed, err))
 	}
 	return cli.Failure(errors.Join(failed, saveReport(cli.WriteFileAtomic, &s.Best, &s.Outcome, basePath)))
+}
+
+// formatFinding returns the annotated scenario of c, and the evidence of its violation, if any. The text ends with that
+// evidence as comments, after an empty line.
+func formatFinding(c *fuzz.Case) (text string, evidence []trace.Table) {
+	text = c.Annotated()
+	w := c.Replay(func(w *raftsim.World) { w.RunUntil(c.Length) })
+	if w == nil || w.Violation() == nil || len(w.Violation().Evidence) == 0 {
+		return text, nil
+	}
+
+	evidence = w.Violation().Evidence
+	return text + "\n" + trace.FormatTables(evidence, "# "), evidence
 }
 
 // renderReport reruns the failing fuzz case c, and returns an HTML page with diagrams of the run and of the violation

@@ -129,6 +129,7 @@ type resultLine struct {
 	Hash       string `json:"hash"`
 
 	CrossCheck crossCheckResult `json:"cross_check"`
+	Evidence   []trace.Table    `json:"evidence,omitempty"`
 }
 
 // crossCheckResult is the JSON form of the verdicts of our linearizability checker and of porcupine, with porcupine's
@@ -156,6 +157,7 @@ func (j *jsonPrinter) end(r *scenario.Result) error {
 			Agreement: string(r.CrossCheck.Agreement()), Castaway: r.CrossCheck.Main.String(),
 			Porcupine: r.CrossCheck.Porcupine.Result.String(), Steps: r.CrossCheck.Porcupine.Steps,
 		},
+		Evidence: r.Evidence(),
 	})
 	return j.err
 }

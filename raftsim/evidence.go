@@ -1,0 +1,246 @@
+package raftsim
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"unicode/utf8"
+
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/replica"
+)
+
+const (
+	// evidenceMargin is how many entries are shown before and after each index of interest.
+	evidenceMargin = 2
+	// maxEntryText is the number of characters shown of an entry's request.
+	maxEntryText = 48
+	// emptyCell stands for a value or an entry that a member does not have.
+	emptyCell = "-"
+)
+
+// addEvidence adds the members' states and logs to v, which the current step has found. It runs at the end of the
+// step, because the checker learns of a commit only after it has checked the applied entries.
+func (w *World) addEvidence(v *trace.Violation) {
+	switch v.Property {
+	case "Liveness", "Responsiveness", "Progress": // these are about what has not happened
+	case "ElectionSafety", "OneVote", "MonotonicTerm":
+		v.Evidence = append(v.Evidence, w.membersTable())
+	default:
+		v.Evidence = append(v.Evidence, w.membersTable())
+		if indexes := w.evidenceIndexes(v); len(indexes) > 0 {
+			v.Evidence = append(v.Evidence, w.logsTable(indexes, v.Index), w.entriesTable(indexes))
+		}
+	}
+}
+
+// membersTable shows each member's role and term, and how far its log reaches.
+func (w *World) membersTable() trace.Table {
+	t := trace.Table{
+		Title:  fmt.Sprint("The members at ", w.now),
+		Header: []string{"member", "state", "term", "vote", "snapshot", "last", "synced", "commit", "applied"},
+	}
+	for _, id := range w.MemberIDs() {
+		h, m := w.host(id), w.Member(id)
+		vote := emptyCell
+		if m.Vote != 0 {
+			vote = raft.Name(m.Vote)
+		}
+
+		row := []string{raft.Name(id), w.formatState(&m)}
+		if h.core() != nil {
+			row = append(row, fmt.Sprint(m.Term), vote, fmt.Sprint(m.Snapshot), fmt.Sprint(m.Last.Index))
+		}
+		if m.Up {
+			row = append(row, fmt.Sprint(h.lastSynced()), fmt.Sprint(m.Commit), fmt.Sprint(m.Applied))
+		} else {
+			t.Legend = "A member that is down is shown as it would restart from its files."
+		}
+		t.Rows = append(t.Rows, append(row, slices.Repeat([]string{emptyCell}, len(t.Header)-len(row))...))
+	}
+	return t
+}
+
+// formatState returns the role of m, and whatever is unusual about it.
+func (w *World) formatState(m *MemberView) string {
+	h, text := w.host(m.ID), "down"
+	if m.Up {
+		text = m.Role.String()
+	}
+
+	note := func(applies bool, words string) {
+		if applies {
+			text += ", " + words
+		}
+	}
+	note(h.paused, "paused")
+	note(h.stalled, "stalled")
+	note(h.core() == nil, "can't start")
+	note(!m.Up && m.UnsyncedBytes > 0, "has unsynced writes")
+	note(m.Lost.Index > 0, fmt.Sprint("lost entries up to ", m.Lost.Index))
+	note(w.isAbandoned(h), "in a former cluster")
+	note(h.core() != nil && !m.Members.IsVoter(m.ID), "not a voter")
+	return text
+}
+
+// lastSynced returns the last index that running member h has synced, even if it claims more.
+func (h *host) lastSynced() raft.Index {
+	n := h.core()
+	return min(n.Durable(), max(h.syncedIndex, n.Snapshot().Last.Index))
+}
+
+// evidenceIndexes returns the log indexes to show for v, in ascending order. They surround the index in question, the
+// cluster's commit index, and the first entry in which the violating member differs from another.
+func (w *World) evidenceIndexes(v *trace.Violation) (indexes []raft.Index) {
+	last := w.safety.CommitIndex()
+	centers := []raft.Index{v.Index, last}
+	for _, id := range w.MemberIDs() {
+		n := w.host(id).core()
+		if n == nil {
+			continue
+		}
+		last = max(last, n.Last().Index)
+		if slices.Contains(v.Members, id) {
+			// A member's own invariants name no index, but compare its commit index and the end of its log.
+			centers = append(centers, w.firstConflict(n), cmp.Or(v.Index, n.Commit()), cmp.Or(v.Index, n.Last().Index))
+		}
+	}
+
+	for _, center := range centers {
+		if center == 0 {
+			continue
+		}
+		for i := center - min(center-1, evidenceMargin); i <= min(center+evidenceMargin, last); i++ {
+			indexes = append(indexes, i)
+		}
+	}
+	slices.Sort(indexes)
+	return slices.Compact(indexes)
+}
+
+// firstConflict returns the first index at which n and some member have different entries, or 0 if there is none.
+func (w *World) firstConflict(n replica.Core) raft.Index {
+	ids := w.MemberIDs()
+	for i := n.First(); i <= n.Last().Index; i++ {
+		own, _ := n.Entry(i)
+		for _, id := range ids {
+			if other, ok := w.Inspector().Entry(id, i); ok && other != own {
+				return i
+			}
+		}
+	}
+	return 0
+}
+
+// logsTable shows the terms of each member's entries at indexes, like the figures of the Raft paper.
+func (w *World) logsTable(indexes []raft.Index, marked raft.Index) trace.Table {
+	t := trace.Table{
+		Title:  "Their logs, with the term of each entry",
+		Header: []string{"index"},
+		Legend: "* not synced yet, s only in the snapshot, - no entry, ? unreadable",
+	}
+	ids := w.MemberIDs()
+	for _, id := range ids {
+		t.Rows = append(t.Rows, []string{raft.Name(id)})
+	}
+	addColumn := func(heading string, cell func(*host) string) {
+		t.Header = append(t.Header, heading)
+		for k, id := range ids {
+			t.Rows[k] = append(t.Rows[k], cell(w.host(id)))
+		}
+	}
+
+	for k, i := range indexes {
+		if k > 0 && i > indexes[k-1]+1 {
+			addColumn("…", func(*host) string { return "" })
+		}
+		if i == marked {
+			t.MarkedColumn = len(t.Header)
+		}
+		addColumn(fmt.Sprint(i), func(h *host) string { return h.formatLogCell(i) })
+	}
+	return t
+}
+
+// formatLogCell returns what the log of h has at index i, in the symbols of logsTable.
+func (h *host) formatLogCell(i raft.Index) string {
+	n := h.core()
+	if n == nil {
+		return "?"
+	}
+
+	e, ok := n.Entry(i)
+	switch {
+	case !ok && i <= n.Snapshot().Last.Index:
+		return "s"
+	case !ok:
+		return emptyCell
+	case h.replica != nil && i > h.lastSynced():
+		return fmt.Sprint(e.Term, "*")
+	}
+	return fmt.Sprint(e.Term)
+}
+
+// entriesTable shows each distinct entry at indexes: who committed it, who has it, and what it contains.
+func (w *World) entriesTable(indexes []raft.Index) trace.Table {
+	t := trace.Table{
+		Title: "These entries", Header: []string{"index", "term", "first committed", "in the log of", "contents"},
+	}
+	for _, i := range indexes {
+		c, lacksCommitRow := w.safety.CommitOf(i)
+		commit := fmt.Sprintf("by %s in term %d at %v", raft.Name(c.Member), c.Term, c.Time)
+
+		entries, holders := w.entriesAt(i)
+		for _, e := range entries {
+			status := emptyCell
+			isCommitted := e.Hash(w.safety.CommittedDigest(i-1)) == w.safety.CommittedDigest(i) ||
+				// A member that commits on top of a wrong log breaks the chain of digests.
+				(e.Term == c.EntryTerm && slices.Contains(holders[e], c.Member) && w.safety.HasCommitted(c.Member, i))
+			if isCommitted {
+				status, lacksCommitRow = commit, false
+			}
+			t.Rows = append(t.Rows,
+				[]string{fmt.Sprint(i), fmt.Sprint(e.Term), status, raft.Names(holders[e]), formatContents(&e)})
+		}
+		if lacksCommitRow {
+			t.Rows = append(t.Rows, []string{fmt.Sprint(i), fmt.Sprint(c.EntryTerm), commit, emptyCell, emptyCell})
+		}
+	}
+	return t
+}
+
+// entriesAt returns the distinct entries that the members have at index i, and who has each.
+func (w *World) entriesAt(i raft.Index) (entries []raft.Entry, holders map[raft.Entry][]raft.ID) {
+	holders = map[raft.Entry][]raft.ID{}
+	for _, id := range w.MemberIDs() {
+		if e, ok := w.Inspector().Entry(id, i); ok {
+			if holders[e] == nil {
+				entries = append(entries, e)
+			}
+			holders[e] = append(holders[e], id)
+		}
+	}
+	return entries, holders
+}
+
+// formatContents returns the configuration in e, or the beginning of its request.
+func formatContents(e *raft.Entry) string {
+	switch e.Kind {
+	case raft.NoOp:
+		return "no-op"
+	case raft.ConfigChange:
+		if c, err := raft.DecodeConfiguration(e.Data); err == nil {
+			return c.String()
+		}
+	case raft.Normal:
+		if in, err := replica.DecodeEntry(e.Data); err == nil {
+			text := fmt.Sprint(in.Request)
+			if utf8.RuneCountInString(text) > maxEntryText {
+				return fmt.Sprintf("%.*s…", maxEntryText-1, text)
+			}
+			return text
+		}
+	}
+	return fmt.Sprint(len(e.Data), " bytes")
+}
