@@ -190,6 +190,7 @@ func describeMessage(m raft.Message) string {
 var annotatedKinds = []trace.Kind{
 	trace.StartFailed, trace.DataLossDetected, trace.DataLossUndetected, trace.DiskFailed, trace.SnapshotInstalled,
 	trace.MembersChanged, trace.MemberRemoved, trace.Settled, trace.BeyondModel, trace.FaultSkipped, trace.QuorumLost,
+	trace.LivenessUnchecked,
 }
 
 // eventNote describes e for a comment in a scenario, such as "S1 leads term 2". It returns "" unless e is a leader

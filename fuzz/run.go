@@ -46,10 +46,10 @@ type Outcome struct {
 	Hash uint64
 	// Leaders is the number of elections won, and Operations is the number of client requests.
 	Leaders, Operations int
-	// Settled reports whether the cluster recovered after all faults had been repaired.
+	// Settled reports whether the cluster recovered after action.Settle.
 	Settled bool
-	// QuorumLost is set if the cluster could not recover because too many members had lost data.
-	QuorumLost bool
+	// LivenessUnchecked is set if it did not, but Raft does not guarantee that, for example without a quorum.
+	LivenessUnchecked bool
 	// Undecided is set if the linearizability checker gave up on the history. Detail says why.
 	Undecided bool
 	// Agreement records whether porcupine confirmed the verdict of our own linearizability checker. It is empty
@@ -126,14 +126,14 @@ func RunWith(c *Case, options Options) (o Outcome, err error) {
 	return o, nil
 }
 
-// simulate runs w until the time end, or until the cluster has settled or lost its quorum.
+// simulate runs w until the time end, or until the check of an action.Settle has ended.
 func (o *Outcome) simulate(w *raftsim.World, end unit.Time, options Options, permissions *permission.Checker) error {
 	observer := options.Observer
 	if observer != nil {
 		observer.Attach(w)
 	}
 
-	for steps := 1; !o.Settled && !o.QuorumLost; steps++ {
+	for steps := 1; !w.HasFinishedSettling(); steps++ {
 		if !w.HasStepBy(end) {
 			break
 		}
@@ -152,10 +152,8 @@ func (o *Outcome) simulate(w *raftsim.World, end unit.Time, options Options, per
 			switch {
 			case e.Kind == trace.RoleChanged && e.Role == raft.Leader:
 				o.Leaders++
-			case e.Kind == trace.Settled:
-				o.Settled = true
-			case e.Kind == trace.QuorumLost:
-				o.QuorumLost = true
+			case e.Kind.EndsSettle():
+				o.Settled, o.LivenessUnchecked = e.Kind == trace.Settled, e.Kind != trace.Settled
 			}
 		}
 	}

@@ -142,6 +142,29 @@ type ReadIndexReply struct {
 	Result string
 }
 
+// headerSize is the estimated size of a message without its entries or data, in bytes.
+const headerSize = 64
+
+// WireSize estimates the size of m on a network, in bytes.
+func WireSize(m Message) int {
+	switch m := m.(type) {
+	case *AppendEntries:
+		size := headerSize
+		for i := range m.Entries {
+			size += m.Entries[i].WireSize()
+		}
+		return size
+	case *InstallSnapshot:
+		return headerSize + int(m.Length)
+	case *ForwardProposal:
+		return headerSize + len(m.Data)
+	}
+	return headerSize
+}
+
+// WireSize estimates the bytes that e adds to a message: its data, and 32 for its other fields.
+func (e *Entry) WireSize() int { return 32 + len(e.Data) }
+
 // MessageTerm implements Message.
 func (m *RequestVote) MessageTerm() Term { return m.Term }
 

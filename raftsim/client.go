@@ -302,8 +302,12 @@ func (w *World) isAwaiting(client int, a attempt) bool {
 	return w.clients[client].op == a.opIndex() && w.record.Op(a.opIndex()).Retries == a.retries()
 }
 
-// sendReply sends member's reply r to the client, or the simulated operator, that r.Ticket identifies.
+// sendReply sends member's reply r to the client, the simulated operator or the probe that r.Ticket identifies.
 func (w *World) sendReply(member raft.ID, r replica.Reply) {
+	if r.Ticket >= probeTicket {
+		w.handleProbeReply(w.host(member), r)
+		return
+	}
 	if r.Ticket >= operatorTicket {
 		w.handleOperatorReply(r.Ticket, r.Err)
 		return
@@ -441,15 +445,15 @@ func (w *World) invokeQueued(i int) bool {
 
 // mayRetry reports whether op's client retries it: retries remain, the failure is transient, and resending is safe.
 func (w *World) mayRetry(op record.Op) bool {
-	return op.Retries < w.config.Clients[op.Client].Retries && isTransient(op) &&
+	return op.Retries < w.config.Clients[op.Client].Retries &&
+		(op.Outcome == linearize.Unknown || isTransient(op.Err)) &&
 		w.config.Rules.Client.MayRetry(op.Request, op.Outcome)
 }
 
-// isTransient reports whether op failed in a way that a retry may fix. An error from the store itself is final.
-func isTransient(op record.Op) bool {
-	_, notLeader := errors.AsType[*replica.NotLeaderError](op.Err)
-	isCause := func(err error) bool { return errors.Is(op.Err, err) }
-	return op.Outcome == linearize.Unknown || notLeader || slices.ContainsFunc(transientErrors, isCause)
+// isTransient reports whether a retry may avoid err. An error from the store itself is final.
+func isTransient(err error) bool {
+	_, notLeader := errors.AsType[*replica.NotLeaderError](err)
+	return notLeader || slices.ContainsFunc(transientErrors, func(cause error) bool { return errors.Is(err, cause) })
 }
 
 var transientErrors = []error{

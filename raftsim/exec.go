@@ -15,6 +15,12 @@ func (w *World) runAction(a action.Action) {
 	}
 	if cause := w.exec(a); cause != trace.NoCause {
 		w.emit(trace.Event{Kind: trace.ActionSkipped, Action: a, Cause: cause})
+		return
+	}
+
+	if _, isTimeout := a.(action.Timeout); w.settle.isRunning && (isTimeout || disturbsCluster(a)) {
+		w.startSettleCheck(w.settle.within)
+		w.settle.wasDisturbed = true
 	}
 }
 
@@ -62,7 +68,7 @@ func (w *World) exec(a action.Action) (skipReason trace.Cause) {
 	case action.MessageFault:
 		return w.execMessageFault(a)
 	case action.SlowDisk:
-		return w.onDisk(a.Member, a, func(h *host) { w.setDiskSlowdown(h, a.Factor) })
+		return w.onDisk(a.Member, a, func(h *host) { w.setDiskSlowdown(h, a) })
 	case action.FillDisk:
 		return w.onDisk(a.Member, a, func(h *host) { h.storage.LimitFreeSpace(a.Bytes) })
 	case action.FailSync:

@@ -11,7 +11,7 @@ import (
 
 // repairDisk restores the normal speed of h's disk and clears its injected faults. Corrupted data stays corrupted.
 func (w *World) repairDisk(h *host) {
-	w.setDiskSlowdown(h, 1)
+	w.setDiskSlowdown(h, action.SlowDisk{})
 	h.storage.ClearFaults()
 }
 

@@ -17,7 +17,6 @@ func (w *World) execCrash(a action.Crash) (skipReason trace.Cause) {
 			return trace.CauseDown
 		}
 		w.crashMember(h, a.Torn)
-		h.crashedOnRequest = true
 		return trace.NoCause
 	})
 }
@@ -175,6 +174,7 @@ func (w *World) setClock(h *host, rate int64, delta unit.Time) (skipReason trace
 		w.traceAction(action.ClockRate{Member: action.Target(h.id), Rate: rate})
 	}
 
+	h.hasClockFault = true
 	h.clock.Jump(w.now, delta)
 	h.clock.SetRate(w.now, rate)
 	w.armMemberTimer(h)

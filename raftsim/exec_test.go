@@ -45,7 +45,7 @@ func TestWhen(t *testing.T) {
 	}
 
 	w.Run(5 * unit.Second)
-	if !w.HasSettled() || w.Replica(1) == nil {
+	if !w.HasFinishedSettling() || w.Replica(1) == nil {
 		t.Error("Settle did not cancel the trigger")
 	}
 }

@@ -26,9 +26,6 @@ func (w *World) IsBlocked(from, to raft.ID) bool { return w.network.IsBlocked(fr
 
 func (w *World) IsAbandoned(id raft.ID) bool { return w.isAbandoned(w.host(id)) }
 
-// HasSettled reports whether a Settle action has completed.
-func (w *World) HasSettled() bool { return w.draining && w.settleDeadline == 0 }
-
 // MinResponseDeadline returns the time after which a request is overdue in a cluster without a backlog.
 func (c *Config) MinResponseDeadline() unit.Time { return maxResponseRounds * c.responseRound() }
 

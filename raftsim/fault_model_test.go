@@ -243,7 +243,7 @@ func TestOldCopiesWithFaults(t *testing.T) {
 		c := generate.StressConfig(rng)
 		addDiskCopies(rng, &c)
 		w := simtestutil.NewWorld(t, c)
-		for w.Violation() == nil && w.Now() <= generate.FaultPeriod+generate.SettleTimeout && !w.HasSettled() {
+		for w.Violation() == nil && w.Now() <= generate.FaultPeriod+generate.SettleTimeout && !w.HasFinishedSettling() {
 			w.Step()
 			for _, e := range w.Events() {
 				seen[e.Kind]++

@@ -11,6 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/internal/clock"
 	"github.com/castaway-kv/castaway/raftsim/internal/safety"
 	"github.com/castaway-kv/castaway/raftsim/internal/storage"
@@ -41,8 +42,11 @@ type host struct {
 	replica *replica.Replica
 	storage storage.Storage
 	clock   clock.Clock
-	// crashedOnRequest is set by action.Crash, until the faults end. The cluster must settle without such a member.
-	crashedOnRequest bool
+	// mustRun is set from the end of the member's faults until its next stop, even if it fails to start.
+	mustRun bool
+	// hasClockFault is set from a change of the clock until its repair.
+	hasClockFault bool
+	probe         probe
 	// paused reports that the process is suspended. Its events wait in inbox.
 	paused bool
 	// stalled is set while a slow WAL fsync blocks the member from handling messages and timers.
@@ -65,8 +69,8 @@ type host struct {
 	transferTo raft.ID
 	// wakeAt is the deadline of the replica's next timeout, on the member's own clock.
 	wakeAt time.Duration
-	// diskSlowdown multiplies the duration of all disk operations.
-	diskSlowdown int64
+	// slowDisk is the fault that slows down the disk, if any.
+	slowDisk action.SlowDisk
 	// logSyncs counts the WAL syncs since the member last started, so that each gets its own random latency.
 	logSyncs uint64
 	// syncingIndex is where the log ended when the latest WAL sync began. syncedIndex is the same for the latest one
@@ -123,7 +127,6 @@ func (w *World) addHost(id raft.ID) {
 	h := w.host(id)
 	h.absent = false
 	h.cluster = w.cluster
-	h.diskSlowdown = 1
 
 	k := random.Key{Purpose: random.ClockOffset, From: uint16(id)}
 	offset := unit.Time(w.rng.Choose(k, uint64(w.config.Clocks.Offset)+1))
@@ -242,6 +245,7 @@ func (w *World) crashMember(h *host, torn bool) {
 // stopMember ends a member's process without changing its disk.
 func (w *World) stopMember(h *host) {
 	h.replica = nil
+	h.mustRun = false
 	h.inbox = nil
 	h.paused, h.stalled = false, false
 	h.timer.deadline = never
@@ -299,6 +303,7 @@ func (w *World) stepMember(h *host, input replica.Input) {
 		w.reportViolation(w.safety.SnapshotInstalled(h.id, s.Last.Index))
 	}
 	w.checkDurable(h)
+	w.trackLargestEntry(h, e.Appended)
 	w.reportViolation(w.safety.LogChanged(h.id, h.replica.Node(), e.Appended))
 
 	unreadable := false

@@ -180,7 +180,7 @@ func (w *World) replaceDisk(h *host, snapshot *raft.Snapshot, data string, log w
 		w.stopMember(h)
 	}
 	h.storage = storage.FromBackup(snapshot, data, log)
-	h.diskSlowdown = 1
+	h.slowDisk = action.SlowDisk{}
 	h.offlineCore = w.readOfflineCore(h)
 }
 

@@ -1,32 +1,231 @@
 package raftsim
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 
-	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
-	"github.com/castaway-kv/castaway/raftsim/internal/safety"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
-	"github.com/castaway-kv/castaway/replica"
+)
+
+// The property Liveness, which docs/reference/faults.md defines, has three parts:
+//
+//   - liveness_progress.go observes what the cluster has achieved under its current leader;
+//   - liveness_conditions.go decides from the faults and the settings whether Raft guarantees any progress;
+//   - this file polls both after an action.Settle, and gives the verdict.
+//
+// None of them reads a leader's view of its followers, or any timer, so they apply to other Raft implementations too.
+
+// settleCheck is the state of the check that action.Settle starts. Each later fault starts it again.
+type settleCheck struct {
+	isRunning bool
+	// number counts the starts, to recognize the polls of an earlier one.
+	number uint64
+	// The cluster must have settled at start+within.
+	start, within unit.Time
+	// wasDisturbed is set if a fault has followed the action.Settle.
+	wasDisturbed bool
+	tenure       tenure
+	// deposed counts the leaders that were replaced after a write had completed, although they could reach a quorum.
+	deposed int
+	// transferTime is the longest time that was allowed for transferring data; see World.transferTime.
+	transferTime unit.Time
+	// exemption is a condition of Liveness that did not hold at some time in the second half of the check, or "".
+	exemption string
+}
+
+const (
+	// settlePollInterval is how often the check looks at the cluster.
+	settlePollInterval = 50 * unit.Millisecond
+	// quorumTimeout is how long the check waits without a quorum. Waiting longer would prove nothing.
+	quorumTimeout = 5 * unit.Second
+	// maxDeposed is the number of working leaders that may be deposed. It is not 0, because a member or a late message
+	// can bring a higher term from the time of the faults.
+	maxDeposed = 5
 )
 
 // execSettle ends all injected faults, and starts checking that the cluster recovers within a.Within.
 func (w *World) execSettle(a action.Settle) (skipReason trace.Cause) {
 	w.traceAction(a)
-	w.settleDeadline = w.now + a.Within
 	w.draining = true
-	w.quorumDeadline = min(w.settleDeadline, w.now+quorumTimeout)
 	w.endFaults()
-	w.queue.add(w.now+settleCheckInterval, scheduledEvent{kind: doSettleCheck})
+	w.startSettleCheck(a.Within)
 	return trace.NoCause
 }
 
+// startSettleCheck gives the cluster that much time from now to settle.
+func (w *World) startSettleCheck(within unit.Time) {
+	s := &w.settle
+	*s = settleCheck{isRunning: true, number: s.number + 1, start: w.now, within: within}
+	ids := w.MemberIDs()
+	for _, from := range ids {
+		for _, to := range ids {
+			if backlog := w.network.Backlog(w.now, from, to); backlog > s.transferTime && w.areConnected(from, to) {
+				s.transferTime = backlog
+			}
+		}
+	}
+	w.queue.add(w.now+min(within, settlePollInterval), scheduledEvent{kind: doSettleCheck, number: s.number})
+}
+
+// pollSettle observes the cluster for the check with that number, and ends the check if its result is known.
+func (w *World) pollSettle(number uint64) {
+	s := &w.settle
+	if number != s.number {
+		return
+	}
+	for i := range w.hosts {
+		w.replaceIfDead(&w.hosts[i])
+	}
+
+	w.observeTenure()
+	waiting := w.observeProgress()
+	if w.now >= s.start+s.within/2 && s.exemption == "" {
+		s.exemption = w.livenessExemption()
+	}
+
+	deadline := s.start + s.within
+	lacksQuorum := func() bool { return !s.tenure.hasQuorum() && !w.canElect(w.runningMembers()) }
+	s.isRunning = false
+	switch {
+	case w.violation != nil: // there is nothing left to check
+	case len(waiting) == 0 && (w.now >= deadline || w.isStableAndIdle()):
+		w.traceSettled()
+	case w.now >= min(deadline, s.start+quorumTimeout) && lacksQuorum():
+		w.emit(trace.Event{Kind: trace.QuorumLost})
+	case w.now >= deadline:
+		w.failSettle(waiting, cmp.Or(s.exemption, w.deadlineExemption()))
+	case (s.deposed > maxDeposed || w.isCatchUpOverdue()) && w.livenessExemption() == "":
+		w.failSettle(waiting, "")
+	default:
+		s.isRunning = true
+		w.queue.add(min(w.sendProbes(), deadline), scheduledEvent{kind: doSettleCheck, number: number})
+	}
+}
+
+// HasFinishedSettling reports whether the check of an [action.Settle] has ended, with any result, and no scheduled
+// action remains. The rest of the run is then of no interest.
+func (w *World) HasFinishedSettling() bool {
+	return w.draining && !w.settle.isRunning && w.actionsDone == len(w.config.Schedule)
+}
+
+// traceSettled reports that the cluster has settled, and without which members.
+func (w *World) traceSettled() {
+	t := &w.settle.tenure
+	e := trace.Event{Kind: trace.Settled, Member: t.leader, N: uint64(w.now)}
+	if others := without(t.config.Members(), t.connected); len(others) > 0 {
+		e.Err = errors.New("without " + raft.Names(others))
+	}
+	w.emit(e)
+}
+
+// failSettle reports that the cluster has not settled. That violates Liveness, unless there is an exemption.
+func (w *World) failSettle(waiting []string, exemption string) {
+	if exemption != "" {
+		w.emit(trace.Event{Kind: trace.LivenessUnchecked, Err: errors.New(exemption)})
+		return
+	}
+
+	state := "all faults have ended"
+	if w.settle.wasDisturbed {
+		majority := w.connectedMajority(w.runningMembers())
+		state = fmt.Sprintf("%s %s a connected majority", raft.Names(majority), english.Plural(len(majority), "is", "are"))
+	}
+	w.reportViolation(&trace.Violation{
+		Property: "Liveness", Members: w.committedMembers(), Detail: state + ", but " + waiting[0],
+		Evidence: []trace.Table{w.reachabilityTable(), w.waitingTable(waiting)},
+	})
+}
+
+// reachabilityTable shows the state of each member, and of its links to the others.
+func (w *World) reachabilityTable() trace.Table {
+	ids := slices.DeleteFunc(w.MemberIDs(), func(id raft.ID) bool { return w.host(id).isRemoved() })
+	t := trace.Table{Title: "Who could reach whom", Header: []string{"from", "state"}}
+	for _, from := range ids {
+		t.Header = append(t.Header, "to "+raft.Name(from))
+		row := []string{raft.Name(from), w.formatHostState(w.host(from))}
+		for _, to := range ids {
+			row = append(row, w.formatLinkState(from, to))
+		}
+		t.Rows = append(t.Rows, row)
+	}
+	return t
+}
+
+// formatHostState returns the role, term and faults of member h.
+func (w *World) formatHostState(h *host) string {
+	if h.replica == nil {
+		return "down"
+	}
+
+	text := fmt.Sprintf("%v in term %d", h.role, h.term)
+	if h.paused {
+		text += ", paused"
+	}
+	if h.slowDisk.Factor > 1 {
+		text += ", slow disk"
+	}
+	if h.hasClockFault {
+		text += ", wrong clock"
+	}
+	return text
+}
+
+// formatLinkState says whether messages get from one member to another, and what hinders them.
+func (w *World) formatLinkState(from, to raft.ID) string {
+	switch {
+	case from == to:
+		return "-"
+	case w.network.FlapPeriod(from, to) > 0:
+		return "flapping"
+	case w.network.IsBlocked(from, to), w.host(from).replica == nil, w.host(to).replica == nil,
+		w.host(from).cluster != w.host(to).cluster:
+		return "no"
+	}
+
+	text, link := "yes", w.network.Settings(from, to)
+	if link.Drop > 0 {
+		text = fmt.Sprintf("drops %v", link.Drop)
+	}
+	if link.Latency != w.config.Network.Latency {
+		text += fmt.Sprintf(", %v", link.Latency.Range)
+	}
+	if link.Bandwidth > 0 {
+		text += fmt.Sprintf(", %s/s", unit.FormatSize(link.Bandwidth))
+	}
+	if backlog := w.network.Backlog(w.now, from, to); backlog >= w.config.Timing.Heartbeat {
+		text += fmt.Sprintf(", %v queued", wholeMillis(backlog))
+	}
+	return text
+}
+
+// waitingTable lists what the check was waiting for, and the first of the clients that were waiting.
+func (w *World) waitingTable(waiting []string) trace.Table {
+	const maxRows = 20
+	t := trace.Table{Title: fmt.Sprintf("What was waiting after %v", wholeMillis(w.now-w.settle.start))}
+	for _, text := range waiting {
+		t.Rows = append(t.Rows, []string{text})
+	}
+	for i := range w.clients {
+		if c := &w.clients[i]; c.op >= 0 && len(t.Rows) < maxRows {
+			op := w.record.Op(c.op)
+			t.Rows = append(t.Rows, []string{fmt.Sprintf("client %s has no response from %s to its request at %v",
+				op.Name, raft.Name(op.Member), wholeMillis(op.Called))})
+		}
+	}
+	return t
+}
+
+func wholeMillis(t unit.Time) unit.Time { return t - t%unit.Millisecond }
+
 // endFaults heals the network, repairs and restarts members, resumes clients, and disarms pending When actions.
 func (w *World) endFaults() {
-	w.network.EndFaults()
+	w.network.EndFaults(w.now)
 	for i := range w.hosts {
 		if h := &w.hosts[i]; !h.absent {
 			w.endMemberFaults(h)
@@ -49,17 +248,10 @@ func (w *World) execEndFaults(a action.EndFaults) (skipReason trace.Cause) {
 	return trace.NoCause
 }
 
-// settleCheckInterval is how often action.Settle checks whether the cluster has recovered from its faults.
-const settleCheckInterval = 50 * unit.Millisecond
-
-// quorumTimeout is how long action.Settle waits for recovery if no quorum of voters still has all its acknowledged
-// data. Such a cluster may rightly stay leaderless, so waiting longer would prove nothing.
-const quorumTimeout = 5 * unit.Second
-
 // endMemberFaults repairs member h's disk and clock, and resumes or restarts h. If h can never start again, a new
 // member replaces it.
 func (w *World) endMemberFaults(h *host) {
-	h.crashedOnRequest = false
+	h.mustRun, h.hasClockFault = true, false
 	w.repairDisk(h)
 	h.clock.Repair(w.now)
 	switch {
@@ -82,143 +274,4 @@ func (w *World) replaceIfDead(h *host) {
 			Add: []action.Target{action.Target(len(w.hosts) + 1)}, Remove: []action.Target{action.Target(h.id)},
 		})
 	}
-}
-
-// checkSettled polls whether the cluster has recovered after action.Settle. Missing the deadline violates Liveness.
-func (w *World) checkSettled() {
-	for i := range w.hosts {
-		w.replaceIfDead(&w.hosts[i])
-	}
-	w.proposeNoOp()
-
-	missing := w.whyNotSettled()
-	switch {
-	case w.violation != nil: // there is nothing left to check
-	case missing == "":
-		w.emit(trace.Event{Kind: trace.Settled, Member: w.Leader(), N: uint64(w.now)})
-		w.settleDeadline = 0
-	case w.now >= w.quorumDeadline && !w.hasIntactQuorum():
-		// Too many members have lost data to elect a leader safely, which is not a violation.
-		w.emit(trace.Event{Kind: trace.QuorumLost})
-		w.settleDeadline = 0
-	case w.now >= w.settleDeadline:
-		state := "all faults have ended"
-		if slices.ContainsFunc(w.hosts, func(h host) bool { return h.crashedOnRequest }) {
-			state = "a majority is up"
-		}
-		w.violate("Liveness", w.committedMembers(), "%s, but %s", state, missing)
-	default:
-		w.queue.add(min(w.now+settleCheckInterval, w.settleDeadline), scheduledEvent{kind: doSettleCheck})
-	}
-}
-
-// proposeNoOp proposes an entry if the leader has none in its term. Without raft.Options.NoOp, it could otherwise
-// never commit earlier entries; in a real cluster, a client would send a request sooner or later. Lease 0 never
-// exists, so revoking it changes nothing.
-func (w *World) proposeNoOp() {
-	if h := w.resolveTarget(action.Leader); h != nil && h.isResponsive() && h.core().Last().Term < h.term {
-		// No operator request has the bare operatorTicket, so the reply is ignored.
-		w.stepMember(h, replica.Request{Ticket: operatorTicket, Request: kv.LeaseRevokeRequest{}})
-	}
-}
-
-// hasIntactQuorum reports whether enough voters have all the data that they ever acknowledged. Otherwise the cluster
-// may have to stay without a leader: after a detected loss, it gives up availability to preserve safety.
-func (w *World) hasIntactQuorum() bool {
-	var intact []raft.ID
-	for i := range w.hosts {
-		h := &w.hosts[i]
-		// Lost is zero unless the member knows that it is missing entries.
-		if h.replica != nil && !w.isAbandoned(h) && h.replica.Node().State().Lost == (raft.Position{}) {
-			intact = append(intact, h.id)
-		}
-	}
-
-	// Members can disagree on the configuration. Each one that is in use needs a quorum.
-	for i := range w.hosts {
-		h := &w.hosts[i]
-		if n := h.core(); n != nil && !h.isRemoved() && !w.isAbandoned(h) && !safety.IsQuorum(intact, n.Members()) {
-			return false
-		}
-	}
-
-	return w.Leader() != 0 || slices.ContainsFunc(intact, func(id raft.ID) bool { return w.canWinElection(id, intact) })
-}
-
-// canWinElection reports whether member id can be elected by intactMembers, which are up and have lost no data. A
-// majority of them is not always enough: during a membership change, only a learner may have the newest entries, and
-// learners never campaign (etcd#10998). Removed members do campaign (thesis §4.2.2).
-func (w *World) canWinElection(id raft.ID, intactMembers []raft.ID) bool {
-	n := w.host(id).replica.Node()
-	var votes []raft.ID
-	for _, other := range intactMembers {
-		if raft.UpToDate(n.Last(), w.host(other).replica.Node().Last()) {
-			votes = append(votes, other)
-		}
-	}
-	return !slices.Contains(n.Members().Learners, id) && safety.IsQuorum(votes, n.Members())
-}
-
-// whyNotSettled describes why the cluster has not fully recovered, such as a lagging member, or returns "" if it has.
-// As a side effect, it reports a violation if the members' copies of Config.Machine differ.
-func (w *World) whyNotSettled() string {
-	leader := w.Leader()
-	switch {
-	case leader == 0:
-		return "there is no leader"
-	// A removed leader must step down, but only after it has committed an entry of its own term.
-	case !w.safety.Config().IsVoter(leader) && w.safety.CommitTerm() >= w.host(leader).term:
-		return raft.Name(leader) + " leads and is no voter any more"
-	case len(w.operator.changes) > 0:
-		return "a membership change is not complete"
-	case w.safety.IsReconfiguring():
-		return "the configuration is still changing"
-	}
-
-	for i := range w.clients {
-		c := &w.config.Clients[i]
-		if w.clients[i].op >= 0 {
-			return fmt.Sprintf("client %s has no response, and its timeout of %v has not passed", c.Name, c.Timeout)
-		}
-	}
-	if pending := w.responses.pending; len(pending) > 0 {
-		return w.formatPending(pending[0])
-	}
-
-	last := w.host(leader).replica.Node().Last()
-	for _, id := range w.committedMembers() {
-		if h := w.host(id); h.crashedOnRequest && h.replica == nil {
-			continue
-		}
-		if text := w.describeLag(w.host(id), last); text != "" {
-			return text
-		}
-		if m, want := w.Replica(id).Machine(), w.Replica(leader).Machine(); !w.hasSettledState(m, want) {
-			w.checkUserState(id, leader)
-			return fmt.Sprintf("%s has a different state than %s", raft.Name(id), raft.Name(leader))
-		}
-	}
-	return ""
-}
-
-// describeLag describes how member h lags behind the leader, whose log ends at leaderLast. It returns "" if h is
-// caught up.
-func (w *World) describeLag(h *host, leaderLast raft.Position) string {
-	if h.replica == nil {
-		return raft.Name(h.id) + " is down"
-	}
-
-	n := h.replica.Node()
-	if last := n.Last(); last != leaderLast {
-		return fmt.Sprintf("the log of %s ends at index %d of term %d, and the leader's at index %d of term %d",
-			raft.Name(h.id), last.Index, last.Term, leaderLast.Index, leaderLast.Term)
-	}
-	if h.replica.Applied() != leaderLast.Index || n.Durable() != leaderLast.Index {
-		return fmt.Sprintf("%s has stored %d and applied %d of the %d entries in its log",
-			raft.Name(h.id), n.Durable(), h.replica.Applied(), leaderLast.Index)
-	}
-	if n.Leader() != w.Leader() {
-		return fmt.Sprintf("%s does not know that %s leads", raft.Name(h.id), raft.Name(w.Leader()))
-	}
-	return w.safety.WhyNotRecovered(h.id, n)
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/disk"
 	"github.com/castaway-kv/castaway/raftsim/internal/storage"
 	"github.com/castaway-kv/castaway/raftsim/random"
@@ -55,7 +56,7 @@ func (w *World) scheduleSyncEnd(h *host, syncID uint64, x scheduledEvent) unit.T
 	duration := w.rng.Duration(k, w.config.Disk.Write)
 	k.Purpose = random.DiskSync
 	duration += w.rng.Duration(k, w.config.Disk.Sync)
-	duration *= unit.Time(h.diskSlowdown)
+	duration *= slowdown(h.slowDisk, x.kind)
 
 	x.member, x.incarnation = h.id, h.incarnation
 	w.queue.add(w.now+duration, x)
@@ -250,11 +251,19 @@ func (w *World) endStall(h *host, x scheduledEvent) bool {
 	return true
 }
 
-// setDiskSlowdown makes h's disk factor times slower than normal. Fsyncs in progress are rescheduled to match.
-func (w *World) setDiskSlowdown(h *host, factor int64) {
-	before := h.diskSlowdown
-	h.diskSlowdown = factor
-	if factor == before {
+// slowdown returns the factor by which fault prolongs an fsync that ends with an event of the given kind.
+func slowdown(fault action.SlowDisk, kind scheduledKind) unit.Time {
+	if fault.SnapshotsOnly && kind == doLogSynced {
+		return 1
+	}
+	return unit.Time(max(1, fault.Factor))
+}
+
+// setDiskSlowdown makes h's disk as slow as fault says. Fsyncs in progress are rescheduled to match.
+func (w *World) setDiskSlowdown(h *host, fault action.SlowDisk) {
+	before := h.slowDisk
+	h.slowDisk = fault
+	if max(before.Factor, fault.Factor) <= 1 {
 		return
 	}
 
@@ -264,7 +273,7 @@ func (w *World) setDiskSlowdown(h *host, factor int64) {
 			return at
 		}
 
-		remaining := (at - w.now) / unit.Time(before) * unit.Time(factor)
+		remaining := (at - w.now) / slowdown(before, x.kind) * slowdown(fault, x.kind)
 		if x.kind == doLogSynced && h.replica != nil {
 			w.stall(h, remaining)
 		}

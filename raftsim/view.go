@@ -52,7 +52,7 @@ func (w *World) Member(id raft.ID) MemberView {
 		ClockRate:     h.clock.Rate(),
 		DeadReason:    h.fatalErr,
 		// The slowdown is 0 for a member that does not exist yet.
-		Disk: DiskView{max(1, h.diskSlowdown), h.storage.Faults()},
+		Disk: DiskView{max(1, h.slowDisk.Factor), h.storage.Faults()},
 	}
 
 	if n := h.core(); n != nil {

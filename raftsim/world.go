@@ -63,10 +63,9 @@ type World struct {
 	record        record.Log
 	safety        safety.Checker
 	responses     responseCheck
-	// settleDeadline is when the cluster must have recovered after all faults were ended, or 0 if there is no deadline.
-	settleDeadline unit.Time
-	// quorumDeadline is when to stop waiting for recovery if too many voters have lost data to form a quorum.
-	quorumDeadline unit.Time
+	settle        settleCheck
+	// largestEntry is the size of the largest log entry so far, in bytes.
+	largestEntry int
 	// draining stops workloads from sending new requests, so that the cluster can quiesce after all faults end.
 	draining bool
 	// lastStepped is the member whose replica ran last. A panic in the user's state machine is attributed to it.
@@ -250,7 +249,7 @@ func (w *World) handleEvent(x scheduledEvent) {
 	case doOperatorStep:
 		w.stepOperator()
 	case doSettleCheck:
-		w.checkSettled()
+		w.pollSettle(x.number)
 	case doConnect:
 		w.connectRemovedMember(x)
 	case doRequest:

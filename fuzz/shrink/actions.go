@@ -160,7 +160,7 @@ func rounderNumbers(a action.Action) (list []action.Action) {
 	case action.SlowDisk:
 		for _, f := range []int64{100, 10} {
 			if a.Factor > 10 && a.Factor != f {
-				list = append(list, action.SlowDisk{Member: a.Member, Factor: f})
+				list = append(list, action.SlowDisk{Member: a.Member, Factor: f, SnapshotsOnly: a.SnapshotsOnly})
 			}
 		}
 	case action.FillDisk:

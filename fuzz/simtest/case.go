@@ -32,21 +32,21 @@ func (r *runner) newCase(seed uint64) fuzz.Case {
 		}
 	}
 
-	var last, length unit.Time
-	for _, s := range config.Schedule {
-		last = max(last, s.At)
+	var last, within unit.Time
+	for _, s := range action.Sorted(config.Schedule) {
+		last = s.At
 		if a, ok := s.Action.(action.Settle); ok {
-			length = max(length, s.At+a.Within)
+			within = a.Within
 		}
 	}
-	if length == 0 {
-		end := action.Scheduled{At: last + settleAfter, Action: action.Settle{Within: settleWithin}}
+	if within == 0 {
+		last, within = last+settleAfter, settleWithin
+		end := action.Scheduled{At: last, Action: action.Settle{Within: within}}
 		config.Schedule = append(slices.Clip(config.Schedule), end)
-		length = end.At + settleWithin
 	}
 
 	check := func(w *raftsim.World) (property, detail string) { return checkRun(w, r.checks) }
-	return fuzz.Case{Config: config, Length: length, Check: check}
+	return fuzz.Case{Config: config, Length: last + within, Check: check}
 }
 
 // varySnapshots replaces the default settings in s, with which a run would end before its first snapshot.

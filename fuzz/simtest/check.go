@@ -6,7 +6,6 @@ import (
 	"math"
 	"reflect"
 	"runtime"
-	"slices"
 	"strings"
 
 	"github.com/castaway-kv/castaway/fuzz"
@@ -75,8 +74,7 @@ func simulate(c *fuzz.Case, p *probe) (w *raftsim.World, err error) {
 		return nil, err
 	}
 
-	isEnd := func(e trace.Event) bool { return e.Kind == trace.Settled || e.Kind == trace.QuorumLost }
-	for w.HasStepBy(c.Length) && !slices.ContainsFunc(w.Events(), isEnd) {
+	for w.HasStepBy(c.Length) && !w.HasFinishedSettling() {
 		w.Step()
 	}
 	return w, nil

@@ -13,9 +13,17 @@ import (
 type SlowDisk struct {
 	Member Target
 	Factor int64
+	// SnapshotsOnly gives the log its normal speed. Snapshots are large files, whose fsync can take much longer.
+	SnapshotsOnly bool
 }
 
-func (a SlowDisk) String() string { return fmt.Sprintf("disk %v slow %d", a.Member, a.Factor) }
+func (a SlowDisk) String() string {
+	text := fmt.Sprintf("disk %v slow %d", a.Member, a.Factor)
+	if a.SnapshotsOnly {
+		text += " " + SnapshotPart.String()
+	}
+	return text
+}
 
 func (a SlowDisk) validate(s Scope) error {
 	const maxFactor = 1_000_000
@@ -25,7 +33,9 @@ func (a SlowDisk) validate(s Scope) error {
 	return a.Member.Validate(s)
 }
 
-func (a SlowDisk) retarget(r renamer) Action { return SlowDisk{r.one(a.Member), a.Factor} }
+func (a SlowDisk) retarget(r renamer) Action {
+	return SlowDisk{r.one(a.Member), a.Factor, a.SnapshotsOnly}
+}
 
 // FillDisk limits the free space on Member's disk to Bytes. A write that needs more fails, and the member stops. A
 // negative Bytes removes the limit.

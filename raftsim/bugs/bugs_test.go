@@ -49,7 +49,7 @@ func TestScenarios(t *testing.T) {
 			}
 
 			settle(&c)
-			if end, err := fuzz.Run(&c); err != nil || end.Property != "" || (!end.Settled && !end.QuorumLost) {
+			if end, err := fuzz.Run(&c); err != nil || end.Property != "" || (!end.Settled && !end.LivenessUnchecked) {
 				t.Errorf("without the bug, after the faults: %+v, %v", end, err)
 			}
 			if lines := strings.Count(c.String(), "\n"); lines > 27 {

@@ -153,7 +153,7 @@ func (r *Recorder) recordMark(e *trace.Event) {
 		score = 50
 	case trace.MemberCrashed, trace.StartFailed, trace.DiskFailed, trace.DataLossDetected, trace.DataLossUndetected,
 		trace.BeyondModel, trace.SnapshotDamaged, trace.ActionDone, trace.MembersChanged, trace.AlarmRaised,
-		trace.ReconfigureBlocked, trace.QuorumLost,
+		trace.ReconfigureBlocked, trace.QuorumLost, trace.LivenessUnchecked,
 		trace.DiskStalled, trace.MemberRemoved, trace.ClusterCreated, trace.OpLost, trace.ClusterSplit:
 		score = 80
 	case trace.OpUnknown, trace.OpRefused, trace.SnapshotInstalled, trace.Settled:

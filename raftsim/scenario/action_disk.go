@@ -26,7 +26,8 @@ func parseDisk(r *parser) (action.Action, error) {
 	switch fault {
 	case "slow":
 		factor, err := r.Int("a slowdown factor", 1, 1_000_000)
-		return action.SlowDisk{Member: member, Factor: factor}, err
+		snapshotsOnly := err == nil && r.Accept(action.SnapshotPart.String())
+		return action.SlowDisk{Member: member, Factor: factor, SnapshotsOnly: snapshotsOnly}, err
 	case "full":
 		return parseDiskFull(r, member)
 	case "flip":

@@ -92,6 +92,8 @@ const (
 	CauseNothingApplied
 	// CauseUsedID: the ID to add belongs to a machine that never joined, or that disaster recovery left behind.
 	CauseUsedID
+	// CauseQueueFull: too many messages are waiting for a link with limited bandwidth.
+	CauseQueueFull
 )
 
 // Name returns c's stable identifier in JSON output, such as "no-leader".
@@ -102,6 +104,7 @@ var causeNames = [...]string{
 	NoCause:             "",
 	CausePartition:      "cut",
 	CauseLoss:           "loss",
+	CauseQueueFull:      "queue-full",
 	CauseDown:           "down",
 	CauseUp:             "up",
 	CauseNoLeader:       "no-leader",
@@ -146,6 +149,7 @@ var causeTemplates = [...]string{
 	NoCause:             "the reason is unknown",
 	CausePartition:      "the link is partitioned",
 	CauseLoss:           "the network lost it",
+	CauseQueueFull:      "the link's queue is full",
 	CauseDown:           "% is down",
 	CauseUp:             "% is up",
 	CauseNoLeader:       "there is no running leader",

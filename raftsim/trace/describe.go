@@ -25,7 +25,7 @@ func (e *Event) Sentence() (string, bool) {
 		return e.memberSentence(), true
 	case StartFailed, DataLossDetected, DataLossUndetected, FaultSkipped, BeyondModel,
 		MemberCrashed, DiskFailed, DiskStalled, SnapshotDamaged, SnapshotInstalled, MembersChanged, AlarmRaised,
-		Settled, QuorumLost, MemberRemoved, ClusterCreated, ClusterSplit:
+		Settled, QuorumLost, LivenessUnchecked, MemberRemoved, ClusterCreated, ClusterSplit:
 		return e.memberSentence(), true
 	case RoleChanged:
 		return e.roleSentence()
@@ -97,10 +97,14 @@ func (e *Event) memberSentence() string {
 		}
 		return name + " was removed from the cluster: it stops permanently"
 	case Settled:
-		return fmt.Sprintf("the cluster has settled: %s leads, all requests have completed, and all members agree",
-			name)
+		if e.Err != nil {
+			return fmt.Sprintf("the cluster has settled %v: %s leads, and reads and writes complete", e.Err, name)
+		}
+		return fmt.Sprintf("the cluster has settled: %s leads, reads and writes complete, and all members agree", name)
 	case QuorumLost:
-		return "the cluster must stay without a leader: the voters with intact data can't elect one"
+		return "the cluster has lost its quorum: the running voters with intact data can't elect a leader"
+	case LivenessUnchecked:
+		return fmt.Sprintf("the cluster has not settled, and Raft does not guarantee that it does: %v", e.Err)
 	case ClusterCreated:
 		return e.newClusterSentence()
 	case ClusterSplit:
@@ -329,6 +333,9 @@ func formatTargetsWithVerb(ts []action.Target) string {
 func diskSentence(a action.Action) string {
 	switch a := a.(type) {
 	case action.SlowDisk:
+		if a.SnapshotsOnly && a.Factor > 1 {
+			return fmt.Sprintf("the disk of %v is %d times slower for snapshots", a.Member, a.Factor)
+		}
 		if a.Factor == 1 {
 			return fmt.Sprintf("the disk of %v has its normal speed", a.Member)
 		}

@@ -139,10 +139,11 @@ const (
 	ActionDone
 	// ActionSkipped reports that Event.Action was impossible, like crashing a stopped member. Event.Cause says why.
 	ActionSkipped
-	// Settled: all faults have ended, and the cluster has recovered with Member as its leader.
+	// Settled: the cluster has recovered after action.Settle, with Member as its leader. Err, if set, names the members
+	// that faults still keep from it.
 	Settled
-	// QuorumLost: the cluster did not recover after all faults ended. That is no violation, because the voters with
-	// intact data can't elect a leader.
+	// QuorumLost: the cluster did not recover after action.Settle. That is no violation, because the running voters
+	// with intact data can't elect a leader.
 	QuorumLost
 	// PropertyViolated: a check failed; Err is the *Violation.
 	PropertyViolated
@@ -170,10 +171,16 @@ const (
 	TransferBlocked
 	// TransferAborted: Member has given up a leadership transfer to Peer. The event does not affect the run's hash.
 	TransferAborted
+	// LivenessUnchecked: the cluster did not recover after action.Settle. That is no violation, because Raft does not
+	// guarantee it under the conditions that Err describes.
+	LivenessUnchecked
 )
 
+// EndsSettle reports whether k ends the check of an action.Settle without a violation.
+func (k Kind) EndsSettle() bool { return k == Settled || k == QuorumLost || k == LivenessUnchecked }
+
 // numKinds is the number of event kinds.
-const numKinds = int(TransferAborted) + 1
+const numKinds = int(LivenessUnchecked) + 1
 
 // Kinds returns all kinds of events.
 func Kinds() []Kind {
@@ -236,6 +243,7 @@ func (k Kind) String() string {
 		ClusterSplit:        "cluster-split",
 		TransferBlocked:     "transfer-blocked",
 		TransferAborted:     "transfer-aborted",
+		LivenessUnchecked:   "liveness-unchecked",
 	}[k]
 }
 
@@ -248,7 +256,7 @@ func (e *Event) IsLandmark() bool {
 		AlarmRaised, RoleChanged, ActionDone, ActionSkipped, ReconfigureBlocked, Settled, QuorumLost, PropertyViolated,
 		ActionWithoutEffect, DiskStalled, MemberRemoved, OpInvoked, OpRetried, OpCompleted, OpRefused, OpUnknown,
 		WatchOpened, WatchDelivered, WatchClosed, LockClaimed, LockReleased, ClientResumed, ClusterCreated, OpLost,
-		ClusterSplit, TransferBlocked, TransferAborted:
+		ClusterSplit, TransferBlocked, TransferAborted, LivenessUnchecked:
 		return true
 	case TimerFired, MessageSent, MessageDelivered, MessageDropped, DiskWritten, DiskSynced, EntryApplied, OpArrived:
 		return false

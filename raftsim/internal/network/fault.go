@@ -1,6 +1,7 @@
 package network
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/castaway-kv/castaway/raft"
@@ -56,29 +57,35 @@ func (n *Network) IsBlocked(from, to raft.ID) bool { return n.link(from, to).blo
 // SetLink gives the links in s their own latency, loss and bandwidth settings, or restores the defaults if settings
 // is nil.
 func (n *Network) SetLink(s LinkSet, settings *action.Link) {
+	settings = cmp.Or(settings, &n.defaults)
 	n.forEachLink(s, func(l *link) {
-		l.hasOverride = settings != nil
-		if l.hasOverride {
-			l.override = *settings
+		if settings.Bandwidth != l.settings.Bandwidth {
+			l.busyUntil = 0 // the queued messages keep their arrival times, but don't use the new bandwidth
 		}
+		l.settings = *settings
 	})
 }
 
 // Override returns the settings that SetLink gave the directed link from→to, or nil if the link has the default
 // settings.
 func (n *Network) Override(from, to raft.ID) *action.Link {
-	if l := n.link(from, to); l.hasOverride && l.override != n.defaults {
-		return &l.override
+	if l := n.link(from, to); l.settings != n.defaults {
+		return &l.settings
 	}
 	return nil
 }
 
-// EndFaults heals all links, and gives them the default settings but without drops or duplicates.
-func (n *Network) EndFaults() {
+// EndFaults heals all links, and gives them the default settings but without drops or duplicates. Messages that a
+// fault has delayed still arrive, but no longer hold up others.
+func (n *Network) EndFaults(now unit.Time) {
 	all, reliable := LinkSet{A: Everyone, B: Everyone}, n.defaults
 	reliable.Drop, reliable.Duplicate = 0, 0
+	n.newLink = reliable
 	n.Heal(all)
 	n.SetLink(all, &reliable)
+	n.forEachLink(all, func(l *link) {
+		l.lastOrderedArrival = min(l.lastOrderedArrival, max(now, l.busyUntil)+reliable.Latency.Max)
+	})
 }
 
 // Flap is a flapping network partition: its links toggle between blocked and unblocked every Period.

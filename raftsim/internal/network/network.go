@@ -15,6 +15,8 @@ type Network struct {
 	rng *random.Source
 	// defaults holds the latency, loss and bandwidth of every link that SetLink has not changed.
 	defaults action.Link
+	// newLink holds the settings for the links of a new member: defaults, or what EndFaults has made of them.
+	newLink action.Link
 	// members is the number of members attached to the network.
 	members int
 	// links holds the state of each one-way connection between members, as a square matrix with one row per sender.
@@ -27,10 +29,8 @@ type Network struct {
 // link carries messages from one member to another.
 type link struct {
 	// blocked is set while a partition drops all messages.
-	blocked bool
-	// hasOverride is set if this network link has its own latency, loss and bandwidth instead of the defaults.
-	hasOverride bool
-	override    action.Link
+	blocked  bool
+	settings action.Link
 	// lastOrderedArrival is the arrival time of the last message that must not be overtaken. busyUntil is the time at
 	// which a link with limited bandwidth has transmitted all previous messages.
 	lastOrderedArrival, busyUntil unit.Time
@@ -46,7 +46,7 @@ type messageCounter struct {
 // New returns a simulated network with no members yet. defaults sets the latency and loss of its links, which are
 // drawn from rng.
 func New(rng *random.Source, defaults action.Link) Network {
-	return Network{rng: rng, defaults: defaults}
+	return Network{rng: rng, defaults: defaults, newLink: defaults}
 }
 
 // Clone returns an independent copy.
@@ -60,7 +60,7 @@ func (n *Network) Clone() Network {
 func (n *Network) AddMember() {
 	old := n.links
 	n.members++
-	n.links = make([]link, n.members*n.members)
+	n.links = slices.Repeat([]link{{settings: n.newLink}}, n.members*n.members)
 
 	// links is a square matrix with one row per sender, so every row moves when it grows.
 	for i := range old {
@@ -72,6 +72,26 @@ func (n *Network) AddMember() {
 // link returns the state of the directed link from→to.
 func (n *Network) link(from, to raft.ID) *link {
 	return &n.links[(int(from)-1)*n.members+int(to)-1]
+}
+
+// maxQueueTime bounds the queue of a link with limited bandwidth. A message that would wait longer is dropped.
+const maxQueueTime = 10 * unit.Second
+
+// Settings returns the latency, loss and bandwidth of the link from→to. The caller must not change them.
+func (n *Network) Settings(from, to raft.ID) *action.Link { return &n.link(from, to).settings }
+
+// Backlog returns how long earlier messages hold up one that is sent on the link from→to now, beyond its latency.
+func (n *Network) Backlog(now unit.Time, from, to raft.ID) unit.Time {
+	l := n.link(from, to)
+	return max(now, l.busyUntil, l.lastOrderedArrival-l.settings.Latency.Max) - now
+}
+
+// TransmissionTime returns how long a link with these settings takes to transmit a number of bytes.
+func TransmissionTime(settings *action.Link, bytes int64) unit.Time {
+	if settings.Bandwidth == 0 {
+		return 0
+	}
+	return unit.Time(bytes * int64(unit.Second) / settings.Bandwidth)
 }
 
 // NextID returns a new ID for a message.
@@ -100,9 +120,9 @@ func (n *Network) Route(now unit.Time, from, to raft.ID, m raft.Message) (r Rout
 		return Route{Dropped: trace.CausePartition}
 	}
 
-	settings := &n.defaults
-	if l.hasOverride {
-		settings = &l.override
+	settings := &l.settings
+	if l.busyUntil > now+maxQueueTime {
+		return Route{Dropped: trace.CauseQueueFull}
 	}
 	key.Purpose = random.Drop
 	if n.rng.Happens(key, settings.Drop) {
@@ -137,7 +157,7 @@ func (l *link) nextKey(from, to raft.ID, m raft.Message) random.Key {
 func (n *Network) arrivalTime(now unit.Time, l *link, settings *action.Link, key random.Key, m raft.Message) unit.Time {
 	at := now
 	if settings.Bandwidth > 0 {
-		l.busyUntil = max(l.busyUntil, now) + unit.Time(messageBytes(m)*int64(unit.Second)/settings.Bandwidth)
+		l.busyUntil = max(l.busyUntil, now) + TransmissionTime(settings, int64(raft.WireSize(m)))
 		at = l.busyUntil
 	}
 
@@ -151,23 +171,4 @@ func (n *Network) arrivalTime(now unit.Time, l *link, settings *action.Link, key
 		return l.lastOrderedArrival
 	}
 	return at
-}
-
-// messageBytes estimates the size of a message on the wire.
-func messageBytes(m raft.Message) int64 {
-	const header = 64
-	switch m := m.(type) {
-	case *raft.AppendEntries:
-		n := int64(header)
-		for i := range m.Entries {
-			// Allow 32 bytes for an entry's fields other than its data.
-			n += 32 + int64(len(m.Entries[i].Data))
-		}
-		return n
-	case *raft.InstallSnapshot:
-		return header + int64(len(m.Data))
-	case *raft.ForwardProposal:
-		return header + int64(len(m.Data))
-	}
-	return header
 }

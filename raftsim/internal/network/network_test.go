@@ -51,7 +51,7 @@ func TestEndFaultsEndsFlaps(t *testing.T) {
 	}
 
 	clone := n.Clone()
-	n.EndFaults()
+	n.EndFaults(0)
 	if _, ok := n.ToggleFlap(id); ok || n.IsBlocked(2, 1) {
 		t.Error("the link still flaps")
 	}

@@ -1,0 +1,209 @@
+package raftsim
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/internal/network"
+	"github.com/castaway-kv/castaway/raftsim/internal/safety"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// livenessExemption describes a condition of Liveness that does not hold now, or returns "" if all do.
+func (w *World) livenessExemption() string {
+	majority := w.connectedMajority(w.runningMembers())
+	if majority == nil {
+		return "no majority with working disks and clocks is connected by reliable and timely links"
+	}
+
+	for _, a := range majority {
+		for _, b := range majority {
+			if !w.isTimely(a, b) {
+				return "the network or the disks are too slow for the timeouts (§5.6)"
+			}
+			timeouts := w.config.Timing.Election
+			if a != b && w.Leader() == 0 && timeouts.Max-timeouts.Min < w.messageDelay(a, b) {
+				return "the election timeouts vary too little to end split votes (§5.2)"
+			}
+		}
+	}
+
+	for _, id := range without(w.runningMembers(), majority) {
+		if text := w.describeDisruptor(id, majority); text != "" {
+			return text
+		}
+	}
+	return ""
+}
+
+// deadlineExemption returns a reason why the time of the action.Settle was too short for a verdict, or "".
+func (w *World) deadlineExemption() string {
+	if s := &w.settle; s.transferTime > max(s.within/2, w.config.Timing.Election.Max) {
+		return fmt.Sprintf("the data to transfer needs more time; use at least settle %v",
+			(2*s.transferTime/unit.Second+1)*unit.Second)
+	}
+	return ""
+}
+
+// describeDisruptor says how member id, which runs outside of a connected majority, may keep it from settling. It
+// returns "" if Raft must prevent that.
+func (w *World) describeDisruptor(id raft.ID, majority []raft.ID) string {
+	o, t, name := &w.config.Options, &w.settle.tenure, raft.Name(id)
+	reaches := func(other raft.ID) bool { return w.mayDeliver(id, other) }
+	switch {
+	case !slices.ContainsFunc(majority, reaches):
+	case id == t.leader && !t.hasQuorum() && safety.IsQuorum(w.peersInContact(id), t.config):
+		return name + " leads in spite of its faults, and Raft does not replace a leader for being slow"
+	case !w.isMember(id):
+		if !o.Stickiness && w.host(id).core().Members().IsVoter(id) {
+			return name + " is no member but does not know it, and can force elections without stickiness (§6)"
+		}
+	case !o.PreVote || !o.CheckQuorum || !o.Stickiness:
+		return name + " has faults but reaches the majority, which needs pre-vote, check-quorum and stickiness"
+	}
+	return ""
+}
+
+// isMember reports whether id is in the committed configuration, or about to be added.
+func (w *World) isMember(id raft.ID) bool {
+	return w.safety.Config().IsMember(id) || w.operator.hasPendingAdd(id)
+}
+
+// runningMembers returns the members of the current cluster that are neither down nor paused.
+func (w *World) runningMembers() []raft.ID {
+	return slices.DeleteFunc(w.MemberIDs(), func(id raft.ID) bool {
+		h := w.host(id)
+		return h.replica == nil || h.paused || w.isAbandoned(h)
+	})
+}
+
+// peersInContact returns id, and the running members with which it can exchange at least some messages.
+func (w *World) peersInContact(id raft.ID) []raft.ID {
+	return slices.DeleteFunc(w.runningMembers(), func(other raft.ID) bool {
+		return !w.mayDeliver(id, other) || !w.mayDeliver(other, id)
+	})
+}
+
+// mayDeliver reports whether the link from→to delivers any messages, now or after its next flap.
+func (w *World) mayDeliver(from, to raft.ID) bool {
+	isOpen := !w.network.IsBlocked(from, to) || w.network.FlapPeriod(from, to) > 0
+	return from == to || (isOpen && w.network.Settings(from, to).Drop < unit.Always)
+}
+
+// connectedMajority returns some of the candidates that are all connected to each other and can elect a leader, or nil
+// if there are none.
+func (w *World) connectedMajority(candidates []raft.ID) []raft.ID {
+	if !safety.IsQuorum(candidates, w.safety.Config()) {
+		return nil
+	}
+
+	for _, a := range candidates {
+		peers := slices.DeleteFunc(slices.Clone(candidates), func(b raft.ID) bool { return !w.areConnected(a, b) })
+		if len(peers) == len(candidates) {
+			continue
+		}
+
+		// A connected majority consists either of a and its peers, or of members other than a.
+		if found := w.connectedMajority(peers); found != nil {
+			return found
+		}
+		return w.connectedMajority(without(candidates, []raft.ID{a}))
+	}
+
+	if !w.canElect(candidates) {
+		return nil
+	}
+	return slices.DeleteFunc(candidates, func(id raft.ID) bool { return !w.isMember(id) })
+}
+
+// areConnected reports whether no fault hinders members a and b, or the messages between them. They may be the same.
+func (w *World) areConnected(a, b raft.ID) bool {
+	return w.sendsReliably(a, b) && w.sendsReliably(b, a)
+}
+
+// sendsReliably is one direction of areConnected. A fault that only slows things down is harmless within the timeouts.
+func (w *World) sendsReliably(from, to raft.ID) bool {
+	h, link, normal := w.host(from), w.network.Settings(from, to), &w.config.Network
+	isDown := h.fatalErr != nil || (h.replica == nil && !h.mustRun)
+	if isDown || h.paused || h.hasClockFault || w.isAbandoned(h) {
+		return false
+	}
+
+	losesMessages := w.network.IsBlocked(from, to) || w.network.FlapPeriod(from, to) > 0 || link.Drop > 0
+	isSlowed := h.slowDisk.Factor > 1 || link.Latency != normal.Latency || link.Bandwidth != normal.Bandwidth
+	return (from == to || !losesMessages) && (!isSlowed || w.isTimely(from, to))
+}
+
+// minMessageSize is the size of a message, in bytes, that a link must be able to transmit in time.
+const minMessageSize = 1 << 10
+
+// isTimely reports whether the link from→to and the disks at its ends meet the timing requirement of §5.6.
+func (w *World) isTimely(from, to raft.ID) bool {
+	t, link := &w.config.Timing, w.network.Settings(from, to)
+	delay := w.messageDelay(from, to)
+	if from == to {
+		return 2*delay <= t.Election.Min
+	}
+
+	largest := network.TransmissionTime(link, int64(max(minMessageSize, w.largestEntry)))
+	carriesHeartbeats := network.TransmissionTime(link, minMessageSize) <= t.Heartbeat
+	return carriesHeartbeats && max(t.Heartbeat, delay)+delay+largest <= t.Election.Min
+}
+
+// messageDelay returns the longest latency of the link from→to, plus the longest sync at either end.
+func (w *World) messageDelay(from, to raft.ID) unit.Time {
+	factor := max(1, w.host(from).slowDisk.Factor, w.host(to).slowDisk.Factor)
+	sync := min((w.config.Disk.Write.Max+w.config.Disk.Sync.Max)*unit.Time(factor), unit.MaxDuration)
+	if from == to {
+		return sync
+	}
+	return sync + w.network.Settings(from, to).Latency.Max
+}
+
+// trackLargestEntry updates w.largestEntry after h has appended entries from index first on, or none if that is 0.
+func (w *World) trackLargestEntry(h *host, first raft.Index) {
+	if first == 0 || h.role != raft.Leader {
+		return
+	}
+	for i, n := first, h.core(); i <= n.Last().Index; i++ {
+		e, _ := n.Entry(i)
+		w.largestEntry = max(w.largestEntry, e.WireSize())
+	}
+}
+
+// canElect reports whether enough of the running members in group have all the data that they ever acknowledged.
+// Otherwise they may have to stay without a leader: after a detected loss, Raft gives up availability for safety.
+func (w *World) canElect(group []raft.ID) bool {
+	// Lost is zero unless the member knows that it is missing entries.
+	intact := slices.DeleteFunc(slices.Clone(group), func(id raft.ID) bool {
+		return w.host(id).core().State().Lost != raft.Position{}
+	})
+
+	// Members can disagree on the configuration. Each one that is in use needs a quorum.
+	for _, id := range group {
+		if !safety.IsQuorum(intact, w.host(id).core().Members()) {
+			return false
+		}
+	}
+	return slices.ContainsFunc(intact, func(id raft.ID) bool { return id == w.Leader() || w.canWinElection(id, intact) })
+}
+
+// canWinElection reports whether member id can be elected by intactMembers, which are up and have lost no data. A
+// majority of them is not always enough: during a membership change, only a learner may have the newest entries, and
+// learners never campaign (etcd#10998). Removed members do campaign (thesis §4.2.2).
+func (w *World) canWinElection(id raft.ID, intactMembers []raft.ID) bool {
+	n := w.host(id).replica.Node()
+	var votes []raft.ID
+	for _, other := range intactMembers {
+		if raft.UpToDate(n.Last(), w.host(other).replica.Node().Last()) {
+			votes = append(votes, other)
+		}
+	}
+	return !slices.Contains(n.Members().Learners, id) && safety.IsQuorum(votes, n.Members())
+}
+
+// without returns the members of list that are not excluded.
+func without(list, excluded []raft.ID) []raft.ID {
+	return slices.DeleteFunc(slices.Clone(list), func(id raft.ID) bool { return slices.Contains(excluded, id) })
+}
