@@ -24,7 +24,7 @@ var notGenerated = map[string]string{
 // markChanged adds the name of each setting in x to changed, and marks those that differ from the default.
 func markChanged(changed map[string]bool, name string, x, standard reflect.Value) {
 	switch {
-	case x.Kind() == reflect.Func: // a scenario can't express it
+	case x.Kind() == reflect.Func, !x.CanInterface(): // a scenario can't express it
 	case x.Kind() != reflect.Struct || x.Type().Name() == "Range":
 		changed[name] = changed[name] || !reflect.DeepEqual(x.Interface(), standard.Interface())
 	default:
@@ -53,6 +53,37 @@ func TestEverythingIsGenerated(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(generated)) {
 		if !generated[name] && notGenerated[name] == "" {
 			t.Errorf("%s is never generated: add it to package generate, or to notGenerated with a reason", name)
+		}
+	}
+}
+
+// A campaign varies every parameter of clients, watches and workloads.
+func TestClientsAreVaried(t *testing.T) {
+	varied := map[string]bool{
+		// Mere names, and the fence without which a lock violates its invariant.
+		"Bank.Prefix": true, "Election.Prefix": true, "Lock.Key": true, "Lock.Resource": true, "Lock.Fenced": true,
+	}
+	first := map[reflect.Type]reflect.Value{}
+	c := Campaign{Profile: generate.Everything, Shard: Shard{0, 1}}
+	for ; c.Runs < 1000; c.Runs++ {
+		x, _, _ := c.nextCase()
+		for _, client := range x.Config.Clients {
+			for _, part := range []any{client, client.Watch, client.Workload} {
+				v := reflect.Indirect(reflect.ValueOf(part))
+				if !v.IsValid() {
+					continue
+				}
+				if !first[v.Type()].IsValid() {
+					first[v.Type()] = v
+				}
+				markChanged(varied, v.Type().Name(), v, first[v.Type()])
+			}
+		}
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(varied)) {
+		if !varied[name] {
+			t.Errorf("%s is the same in all runs: vary it in package generate", name)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -78,7 +79,7 @@ func (s *scheduleBuilder) recoverCluster(end unit.Time) {
 			s.at = min(s.at+millis(s.rng, "age", 1, 300), end)
 		}
 		if s.rng("bump", 6) == 5 {
-			restore.Bump = 1000
+			restore.Bump = vary[kv.Revision](s.rng, "bump", 1000, 1, action.MaxBump)
 		}
 		if s.rng("stop old", 4) > 0 {
 			// onEach repeats the action for all members. Member 1 is only the first of them.

@@ -59,9 +59,9 @@ func TestEveryFault(t *testing.T) {
 	for seed := range uint64(2000) {
 		c := Case(&Profiles[seed%uint64(len(Profiles))], mix.NewSource(seed))
 		for _, s := range c.Config.Schedule {
-			members := c.Config.Members
-			if r, ok := s.Action.(action.Reconfigure); ok && len(r.Add)+len(r.AddLearner) == 0 {
-				members = action.MaxIDs // it may name members that an earlier change adds
+			members := action.MaxIDs // it may name members that an earlier change adds
+			if r, ok := s.Action.(action.Reconfigure); ok && len(r.NewMembers()) > 0 {
+				members = int(r.NewMembers()[0]) - 1
 			}
 			generated[strings.TrimPrefix(fmt.Sprintf("%T", s.Action), "action.")] = example{s.Action, members}
 		}

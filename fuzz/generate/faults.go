@@ -7,6 +7,8 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -42,15 +44,26 @@ func randomSchedule(rng Source, s *featureSet, c *raftsim.Config, end unit.Time,
 		a := mix.Pick(rng, "fault", possible...).generate(&x)
 		x.add(a)
 
-		// A sync that the disk only pretended to do has no effect until a power failure, so add a crash half the
-		// time.
-		if lost, ok := a.(action.LoseSync); ok && rng.CoinFlip("power") {
+		if next := followUp(a); next != nil && rng.CoinFlip("follow up") {
 			x.at = min(x.at+millis(rng, "soon", 1, 40), end-1)
-			x.add(action.Crash{Member: lost.Member})
+			x.add(next)
 		}
 	}
 
 	return action.Sorted(x.actions)
+}
+
+// followUp returns an action that is of special interest just after a, or nil.
+func followUp(a action.Action) action.Action {
+	switch a := a.(type) {
+	case action.LoseSync: // it has no effect until a power failure
+		return action.Crash{Member: a.Member}
+	case action.Reconfigure:
+		if changing := slices.Concat(a.Remove, a.Promote); len(changing) > 0 {
+			return action.Transfer{To: changing[0]}
+		}
+	}
+	return nil
 }
 
 // Faults returns a fault schedule for c that uses a random subset of all fault types. The faults stop at end,
@@ -71,17 +84,22 @@ func (p *Profile) AllFaults(c *raftsim.Config, faultsEnd unit.Time, maxPause int
 	return randomSchedule(rng, &s, c, faultsEnd, maxPause)
 }
 
-// randomTarget returns the target of a fault: the leader with probability 1/3, otherwise a random initial member.
+// randomTarget returns the target of a fault: the leader with probability 1/3, otherwise a random member.
 func (s *scheduleBuilder) randomTarget() action.Target {
 	if s.rng.OneInThree("leader") {
 		return action.Leader
 	}
-	return randomMember(s.rng, s.config)
+	return mix.Pick(s.rng, "member", append(initialMembers(s.config), action.NewMembers(s.actions)...)...)
 }
 
-// randomEndpoints generates the two ends of a link and whether only one direction is affected. An empty b
-// stands for all other members.
+// randomEndpoints generates the two ends of some links, usually of one, and whether only one direction is affected. An
+// empty b stands for all other members.
 func (s *scheduleBuilder) randomEndpoints() (a, b []action.Target, oneWay bool) {
+	if all := initialMembers(s.config); len(all) > 2 && isUnusual(s.rng, "groups") {
+		split := 1 + s.rng("split", len(all)-1)
+		return all[:split:split], all[split:], s.rng.CoinFlip("one way")
+	}
+
 	x, y := s.randomTarget(), s.randomTarget()
 	if x == y {
 		return targets(x), nil, false
@@ -106,11 +124,11 @@ var faults = []faultGenerator{
 	{crashes, restartAction},
 	{crashes, randomOutage},
 	{crashes, randomConditionalCrash},
-	{crashes, always(action.EndFaults{})},
-	{kills, onRandomTarget[action.Kill]},
+	{crashes, func(*scheduleBuilder) action.Action { return action.EndFaults{} }},
+	{kills, usuallyOnOne[action.Kill]},
 	{kills, restartAction},
-	{pauses, onRandomTarget[action.Pause]},
-	{pauses, always(action.Resume{})},
+	{pauses, usuallyOnOne[action.Pause]},
+	{pauses, usuallyOnAll[action.Resume]},
 	{partitions, func(s *scheduleBuilder) action.Action {
 		return action.Partition{A: targets(s.randomTarget())}
 	}},
@@ -119,7 +137,8 @@ var faults = []faultGenerator{
 	{partialPartitions, healAction},
 	{flaps, func(s *scheduleBuilder) action.Action {
 		a, b, oneWay := s.randomEndpoints()
-		return action.Flap{A: a, B: b, OneWay: oneWay, Period: millis(s.rng, "period", 1, 300)}
+		period := vary(s.rng, "period", millis(s.rng, "period", 1, 300), ms, 10*unit.Second)
+		return action.Flap{A: a, B: b, OneWay: oneWay, Period: period}
 	}},
 	{flaps, healAction},
 	{slowLinks, randomLinkFault},
@@ -127,7 +146,8 @@ var faults = []faultGenerator{
 	{timeouts, onRandomTarget[action.Timeout]},
 	{transfers, func(s *scheduleBuilder) action.Action { return action.Transfer{To: s.randomTarget()} }},
 	{slowDisks, func(s *scheduleBuilder) action.Action {
-		return action.SlowDisk{Member: s.randomTarget(), Factor: int64(1 + s.rng("factor", 100))}
+		factor := vary(s.rng, "factor", int64(1+s.rng("factor", 100)), 1, 1_000_000)
+		return action.SlowDisk{Member: s.randomTarget(), Factor: factor}
 	}},
 	{failedSyncs, onRandomTarget[action.FailSync]},
 	{failedSyncs, restartAction},
@@ -138,7 +158,8 @@ var faults = []faultGenerator{
 	{diskDamage, func(s *scheduleBuilder) action.Action { return action.Crash{Member: s.randomTarget()} }},
 	{diskDamage, onRandomTarget[action.RepairDisk]},
 	{fullDisks, func(s *scheduleBuilder) action.Action {
-		return action.FillDisk{Member: s.randomTarget(), Bytes: int64(s.rng("bytes", 4000))}
+		free := vary(s.rng, "bytes", int64(s.rng("bytes", 4000)), 0, 1<<20) - 1 // -1 removes the limit
+		return action.FillDisk{Member: s.randomTarget(), Bytes: free}
 	}},
 	{fullDisks, onRandomTarget[action.RepairDisk]},
 	{fullDisks, restartAction},
@@ -151,11 +172,6 @@ var faults = []faultGenerator{
 	{membershipChanges, randomReconfigure},
 }
 
-// always returns a generator of the action a.
-func always(a action.Action) func(*scheduleBuilder) action.Action {
-	return func(*scheduleBuilder) action.Action { return a }
-}
-
 // onRandomTarget returns an action of type A on a random member.
 func onRandomTarget[A memberAction](s *scheduleBuilder) action.Action { return A{s.randomTarget()} }
 
@@ -165,11 +181,34 @@ type memberAction interface {
 	action.Action
 }
 
-// These repairs restart all stopped members, and heal all partitions.
-var (
-	restartAction = always(action.Restart{})
-	healAction    = always(action.Heal{})
-)
+// usuallyOnAll returns a repair of type A for all members or, sometimes, for one.
+func usuallyOnAll[A memberAction](s *scheduleBuilder) action.Action {
+	if isUnusual(s.rng, "one member") {
+		return A{randomMember(s.rng, s.config)}
+	}
+	return A{action.AllMembers}
+}
+
+// usuallyOnOne returns a fault of type A for one member or, sometimes, for several.
+func usuallyOnOne[A memberAction](s *scheduleBuilder) action.Action {
+	if isUnusual(s.rng, "several members") {
+		members := s.randomMembers()
+		return onEach(members, A{members[0]})
+	}
+	return A{s.randomTarget()}
+}
+
+// restartAction restarts stopped members.
+var restartAction = usuallyOnAll[action.Restart]
+
+// healAction heals all partitions or, sometimes, only some links.
+func healAction(s *scheduleBuilder) action.Action {
+	if isUnusual(s.rng, "some links") {
+		a, b, oneWay := s.randomEndpoints()
+		return action.Heal{A: a, B: b, OneWay: oneWay}
+	}
+	return action.Heal{}
+}
 
 // randomPartialPartition returns an action that blocks only some links: a bridge or ring topology, or a single link.
 func randomPartialPartition(s *scheduleBuilder) action.Action {
@@ -237,25 +276,43 @@ func onEach(members []action.Target, a action.Action) action.Action {
 // randomConditionalCrash returns an action that crashes a member right after one of its next events of a random kind.
 func randomConditionalCrash(s *scheduleBuilder) action.Action {
 	events := []string{"disk-written", "disk-synced", "snapshot-saved", "snapshot-installed", "member-started"}
+	if isUnusual(s.rng, "any event") {
+		events = trace.EventNames()
+	}
+
 	member := randomMember(s.rng, s.config)
 	return action.When{
 		Pattern: action.Pattern{Event: mix.Pick(s.rng, "event", events...), Member: raft.ID(member)},
-		Times:   s.rng("times", 4),
+		Times:   vary(s.rng, "times", s.rng("times", 4), 0, 100),
 		Action:  action.Crash{Member: member, Torn: s.rng.CoinFlip("torn")},
 	}
 }
 
-// randomLinkFault returns an action that makes a link slow and lossy or, with probability 1/3, resets all links.
+// randomLinkFault returns an action that changes some links, usually to slow and lossy ones. With probability 1/3, it
+// resets links instead.
 func randomLinkFault(s *scheduleBuilder) action.Action {
-	if s.rng.OneInThree("normal") {
-		return action.SetLink{}
+	var set action.SetLink
+	isReset := s.rng.OneInThree("normal")
+	// Typically, a fault affects some links and a reset all.
+	if isReset == isUnusual(s.rng, "links") {
+		set.A, set.B, set.OneWay = s.randomEndpoints()
+	}
+	if isReset {
+		return set
 	}
 
-	slow := s.config.Network
-	slow.Latency.Range = unit.Range{Min: ms, Max: millis(s.rng, "slow", 1, 400)}
-	slow.Drop = unit.PerMillion(s.rng("loss", 500_000))
-	a, b, oneWay := s.randomEndpoints()
-	return action.SetLink{A: a, B: b, OneWay: oneWay, Link: &slow}
+	// The latency and the bandwidth are bounded, because messages in flight hold up later ones after the fault.
+	link := s.config.Network
+	slow := unit.Range{Min: ms, Max: millis(s.rng, "slow", 1, 400)}
+	link.Latency.Range = varyRange(s.rng, "latency", slow, 100*unit.Microsecond, 4*unit.Second)
+	link.Latency.Min = max(link.Latency.Min, action.MinLatency)
+	link.Latency.Shape = random.Shape(s.rng("shape", 3))
+	link.Bandwidth = vary(s.rng, "bandwidth", link.Bandwidth, 4<<10, 16<<20)
+	link.Drop = varyShare(s.rng, "loss", unit.PerMillion(s.rng("loss", 500_000)))
+	link.Duplicate = varyShare(s.rng, "duplicate", link.Duplicate)
+	link.Reorder = varyShare(s.rng, "reorder", link.Reorder)
+	set.Link = &link
+	return set
 }
 
 // randomMessageFault returns an action that drops, delays or duplicates a Raft message. The message's endpoints, kind
@@ -268,7 +325,7 @@ func randomMessageFault(s *scheduleBuilder) action.Action {
 		return action.Timeout{Member: action.Target(from)}
 	}
 	return action.MessageFault{
-		Fault: action.DeliveryFault(s.rng("edit", 3)), By: millis(s.rng, "by", 1, 1000),
+		Fault: action.DeliveryFault(s.rng("edit", 3)), By: varyTime(s.rng, "by", millis(s.rng, "by", 1, 1000)),
 		Message: action.MessageName{
 			From: raft.ID(from), To: raft.ID(to), Kind: mix.Pick(s.rng, "kind", raft.MessageKinds()...),
 			Term: raft.Term(1 + s.rng("term", 8)), Ordinal: uint64(1 + s.rng("ordinal", 8)),
@@ -289,29 +346,35 @@ func randomDiskDamage(s *scheduleBuilder) action.Action {
 
 // randomClockFault returns an action that makes a random member's clock jump or change its rate.
 func randomClockFault(s *scheduleBuilder) action.Action {
-	if s.rng("wall", 8) == 7 {
-		return action.SetWallClock{Member: s.randomTarget(), By: millis(s.rng, "by", -5000, 5000)}
+	by := varySigned(s.rng, "by", millis(s.rng, "by", -500, 500)/ms, unit.MaxDuration/ms) * ms
+	if isUnusual(s.rng, "wall") {
+		return action.SetWallClock{Member: s.randomTarget(), By: by}
 	}
 	if s.rng.CoinFlip("jump") {
-		by := millis(s.rng, "by", -500, 500)
-		if s.rng("far", 8) == 7 {
-			by *= 500
-		}
 		return action.ClockJump{Member: s.randomTarget(), By: by}
 	}
 
-	// The rate is in parts per million: up to 2% slow or fast.
-	return action.ClockRate{Member: s.randomTarget(), Rate: int64(s.rng("rate", 40_000) - 20_000)}
+	// The rate is in parts per million: typically up to 2% slow or fast.
+	rate := varySigned(s.rng, "rate", int64(s.rng("rate", 40_000)-20_000), unit.MaxDrift)
+	return action.ClockRate{Member: s.randomTarget(), Rate: rate}
 }
 
 // randomReconfigure returns a random membership change. Without leader stickiness it removes no member, and adds only
 // learners at first; see fuzz.Case.IsFair.
 func randomReconfigure(s *scheduleBuilder) action.Action {
 	old := []action.Target{action.Target(1 + s.rng("old", s.newestID))}
+	if isUnusual(s.rng, "leader") {
+		old[0] = action.Leader
+	}
 	const remove, addLearner, replaceOne, replaceTwo, promote = 0, 1, 2, 3, 5 // 4 adds a member
 	kind := s.rng("change", 6)
 	if kind == promote {
 		return action.Reconfigure{Promote: old}
+	}
+
+	// Sometimes the operator adds a member again.
+	if int(old[0]) > s.config.Members && s.rng.OneInThree("again") {
+		return action.Reconfigure{Add: old}
 	}
 
 	if !s.config.Options.Stickiness {
@@ -323,24 +386,30 @@ func randomReconfigure(s *scheduleBuilder) action.Action {
 		return action.Heal{}
 	}
 
-	switch kind {
-	case remove:
+	changesTwo := kind == replaceTwo || (kind != replaceOne && isUnusual(s.rng, "two"))
+	if changesTwo && old != nil && old[0] != action.Leader && s.newestID > 1 {
+		// Also remove the member with the next ID, wrapping around to 1.
+		old = append(old, 1+old[0]%action.Target(s.newestID))
+	}
+	if kind == remove {
 		return action.Reconfigure{Remove: old}
+	}
+
+	added := s.newMemberIDs(1)
+	if changesTwo {
+		added = append(added, s.newMemberIDs(1)...)
+	}
+	notStarted := isUnusual(s.rng, "not started")
+	switch kind {
 	case addLearner:
-		return action.Reconfigure{AddLearner: s.newMemberIDs(1)}
-	case replaceOne:
-		return action.Reconfigure{Add: s.newMemberIDs(1), Remove: old}
-	case replaceTwo:
-		if old != nil && s.newestID > 1 {
-			// Also remove the member with the next ID, wrapping around to 1.
-			old = append(old, 1+old[0]%action.Target(s.newestID))
-		}
-		return action.Reconfigure{Add: s.newMemberIDs(2), Remove: old}
+		return action.Reconfigure{AddLearner: added, NotStarted: notStarted}
+	case replaceOne, replaceTwo:
+		return action.Reconfigure{Add: added, Remove: old, NotStarted: notStarted}
 	}
 	if s.rng.OneInThree("at once") && s.config.Options.Stickiness {
-		return action.Reconfigure{AddVoter: s.newMemberIDs(1), NotStarted: s.rng.CoinFlip("not started")}
+		return action.Reconfigure{AddVoter: added, NotStarted: s.rng.CoinFlip("not started")}
 	}
-	return action.Reconfigure{Add: s.newMemberIDs(1)}
+	return action.Reconfigure{Add: added, NotStarted: notStarted}
 }
 
 // newMemberIDs allocates the IDs of n new members.

@@ -122,6 +122,7 @@ func scheduleRequests(c *raftsim.Config, g *storeGenerator) (end unit.Time) {
 func (g *storeGenerator) watch() action.Watch {
 	x := action.Watch{
 		Span: g.Span(), PrevKV: g.rng.CoinFlip("prev kv"), RequireLeader: g.rng.OneInThree("require leader"),
+		Once: isUnusual(g.rng, "once"),
 	}
 	if x.Validate() != nil {
 		x.Span = kv.Prefix("")
