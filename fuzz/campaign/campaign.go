@@ -180,6 +180,9 @@ func (c *Campaign) nextCase() (x fuzz.Case, adversary fuzz.Observer, isSpecial b
 		x = generate.Case(c.Profile, rng)
 		adversary = generate.AcrossElections(c.Core, rng, &x)
 		return x, adversary, false
+	case run%16 == 6 && c.Bug == "":
+		x, adversary = generate.AcrossRoles(c.Profile, c.Core, rng)
+		return x, adversary, false
 	}
 
 	if len(c.Corpus) > 0 && rng("mutate", 5) == 4 {

@@ -145,7 +145,7 @@ func (a *adversary) advance(s *sequence, e *trace.Event) {
 		a.inject(x, s, e)
 	}
 
-	if !a.matches(step, s, e) {
+	if e.Time < s.lastStepAt+step.wait || !a.matches(step, s, e) {
 		return
 	}
 	if s.skipped < step.skip {

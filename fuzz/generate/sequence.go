@@ -38,6 +38,8 @@ type step struct {
 	sameTerm bool
 	// skip is the number of matching events to ignore before the step fires.
 	skip int
+	// wait is how long after the previous step this one ignores all events.
+	wait unit.Time
 	// maxDelay bounds the random delay between the triggering event and the injected faults.
 	maxDelay unit.Time
 	do       injection
@@ -130,6 +132,7 @@ const (
 	initialMember                       // a random initial member, other than self, peer and first
 	newest                              // the most recently added member
 	anyOther                            // a random member, except the member that fired the current step
+	notFirst                            // a random member, except first
 )
 
 // resolve returns the ID of the member that x selects, or 0 if there is none.
@@ -155,6 +158,8 @@ func (in injector) resolve(x memberSelector) raft.ID {
 	case initialMember:
 		others := in.membersExcept(in.member, in.peer, in.first)
 		return in.pickMember(slices.DeleteFunc(others, func(id raft.ID) bool { return id > in.initialMembers }))
+	case notFirst:
+		return in.pickMember(in.membersExcept(in.first))
 	case newest:
 		return in.newest
 	default:
