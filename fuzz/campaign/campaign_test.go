@@ -27,6 +27,7 @@ func TestCampaign(t *testing.T) {
 					t.Fatalf("run %d: %+v in\n%s", found.Run, found.Outcome, found.Case.Annotated())
 				}
 			}
+			checkImpossible(t, c.Counts)
 			if c.Coverage.Size() < 100 || len(c.Corpus) < 10 {
 				t.Errorf("%s: %d features, %d kept", c.Profile.Name, c.Coverage.Size(), len(c.Corpus))
 			}

@@ -64,12 +64,14 @@ func (c Counts) add(key string, n Count) {
 type Row struct {
 	Label string
 	Count
+	// WhyImpossible, if not empty, says why this can't occur in a correct cluster within the fault model.
+	WhyImpossible string
 }
 
-// Rows returns the counts of a topic, those of the most runs first. It includes what is possible but never occurred,
-// except for Refusals, of which there is no list.
+// Rows returns the counts of a topic, those of the most runs first. It includes what never occurred, except for
+// Refusals, of which there is no list.
 func (c Counts) Rows(t Topic) (rows []Row) {
-	labels := t.labels()
+	labels, reasons := t.labels(), t.impossible()
 	for _, key := range slices.Sorted(maps.Keys(c)) {
 		if name, ok := strings.CutPrefix(key, t.key("")); ok && labels[name] == "" {
 			labels[name] = name
@@ -77,7 +79,7 @@ func (c Counts) Rows(t Topic) (rows []Row) {
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(labels)) {
-		rows = append(rows, Row{labels[name], c[t.key(name)]})
+		rows = append(rows, Row{labels[name], c[t.key(name)], reasons[name]})
 	}
 	slices.SortStableFunc(rows, func(a, b Row) int { return cmp.Compare(b.Runs, a.Runs) })
 	return rows
@@ -122,9 +124,23 @@ func deliveryOf(m raft.Message, term raft.Term, role raft.Role) delivery {
 	return delivery(3*int(raft.KindOf(m))+1+cmp.Compare(m.MessageTerm(), term))*numRoles + delivery(role)
 }
 
+// relativeTerm says how a message's term compares with its receiver's.
+type relativeTerm string
+
+const (
+	earlierTerm relativeTerm = "an earlier"
+	sameTerm    relativeTerm = "the same"
+	laterTerm   relativeTerm = "a later"
+)
+
+func (d delivery) split() (raft.MessageKind, relativeTerm, raft.Role) {
+	term := [...]relativeTerm{earlierTerm, sameTerm, laterTerm}[d/numRoles%3]
+	return raft.MessageKind(d / numRoles / 3), term, raft.Role(d % numRoles)
+}
+
 func (d delivery) String() string {
-	term := [...]string{"an earlier", "the same", "a later"}[d/numRoles%3]
-	return fmt.Sprintf("%v of %s term to a %v", raft.MessageKind(d/numRoles/3), term, raft.Role(d%numRoles))
+	kind, term, role := d.split()
+	return fmt.Sprintf("%v of %s term to a %v", kind, term, role)
 }
 
 func actionName(a action.Action) string { return reflect.TypeOf(a).Name() }

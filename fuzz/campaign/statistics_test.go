@@ -6,6 +6,9 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/generate"
+	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/internal/mix"
 )
 
 func TestCounts(t *testing.T) {
@@ -37,14 +40,14 @@ run 4s
 	}
 
 	for topic, rows := range map[Topic][]Row{
-		Actions: {{"crash", Count{2, 4}}, {"restart", Count{2, 4}}, {"kill", Count{2, 2}}, {"flip bit", Count{}}},
-		Events:  {{"action-skipped", Count{2, 2}}, {"snapshot-installed", Count{}}},
-		Causes:  {{"the network lost it", Count{}}},
+		Actions: {{"crash", Count{2, 4}, ""}, {"restart", Count{2, 4}, ""}, {"kill", Count{2, 2}, ""}, {"flip bit", Count{}, ""}},
+		Events:  {{"action-skipped", Count{2, 2}, ""}, {"snapshot-installed", Count{}, ""}},
+		Causes:  {{"the network lost it", Count{}, ""}},
 		Messages: {
-			{"TimeoutNow of the same term to a follower", Count{}},
-			{"RequestVote of an earlier term to a leader", Count{}},
+			{"TimeoutNow of the same term to a follower", Count{}, ""},
+			{"RequestVote of an earlier term to a leader", Count{}, ""},
 		},
-		Refusals: {{"etcdserver: mvcc: required revision is a future revision", Count{2, 2}}},
+		Refusals: {{"etcdserver: mvcc: required revision is a future revision", Count{2, 2}, ""}},
 	} {
 		got := counts.Rows(topic)
 		for _, want := range rows {
@@ -74,5 +77,36 @@ func TestStatisticsAreBounded(t *testing.T) {
 	counts.add(Events.key("new"), Count{1, 1})
 	if len(counts) != maxCounts+1 {
 		t.Errorf("%d counts", len(counts))
+	}
+}
+
+// checkImpossible fails the test if counts has something that is claimed to be impossible.
+func checkImpossible(t *testing.T, counts Counts) {
+	t.Helper()
+	for _, row := range slices.Concat(counts.Rows(Messages), counts.Rows(Causes)) {
+		if row.Runs > 0 && row.WhyImpossible != "" {
+			t.Errorf("%q occurred in %d runs, contrary to this: %s", row.Label, row.Runs, row.WhyImpossible)
+		}
+	}
+}
+
+// A few hundred runs deliver nearly all messages that are possible, and no others.
+func TestDeliveries(t *testing.T) {
+	counts := Counts{}
+	for seed := range depth.Seeds(200, 1000) {
+		x, adversary := generate.AcrossRoles(generate.Everything, nil, mix.NewSource(seed))
+		c := newCounter(adversary)
+		o, err := fuzz.RunWith(&x, fuzz.Options{Observer: c})
+		if err != nil || o.Property != "" {
+			t.Fatalf("seed %d: %+v, %v", seed, o, err)
+		}
+		c.addTo(counts, x.Config.Schedule, o.At)
+	}
+	checkImpossible(t, counts)
+
+	// The rarest ones take thousands of runs.
+	missing := slices.DeleteFunc(counts.Rows(Messages), func(r Row) bool { return r.Runs > 0 || r.WhyImpossible != "" })
+	if len(missing) > int(numDeliveries)/8 {
+		t.Errorf("%d kinds of deliveries never occurred: %v", len(missing), missing)
 	}
 }

@@ -103,6 +103,7 @@ func (r *campaignReport) render() string {
 	r.writeFindings(w)
 	r.writeCoverage(w)
 	r.writeNeverReached(w)
+	r.writeImpossible(w)
 	r.writeCounts(w)
 	return w.String()
 }
@@ -298,16 +299,49 @@ var topics = []struct {
 // writeNeverReached lists what a run can contain, but none did.
 func (r *campaignReport) writeNeverReached(w *markup.Writer) {
 	w.Printf(`<h2>Never reached</h2><p class="soft">The simulator knows these, but no run contained them, ` +
-		`so the campaign says nothing about them. Some messages can't occur in a correct cluster.</p>` +
-		`<dl class="never">` + "\n")
+		`so the campaign says nothing about them.</p><dl class="never">` + "\n")
+	isEmpty := true
 	for _, t := range topics {
-		rows := slices.DeleteFunc(r.total.Counts.Rows(t.topic), func(row campaign.Row) bool { return row.Runs > 0 })
+		rows := slices.DeleteFunc(r.total.Counts.Rows(t.topic), func(row campaign.Row) bool {
+			return row.Runs > 0 || row.WhyImpossible != ""
+		})
 		if len(rows) == 0 {
 			continue
 		}
+
+		isEmpty = false
 		w.Printf("<dt>%s</dt><dd>", t.heading)
 		for _, row := range rows {
 			w.Printf("<span>%s</span> ", row.Label)
+		}
+		w.Printf("</dd>\n")
+	}
+	w.Printf("</dl>\n")
+	if isEmpty {
+		w.Printf("<p>None.</p>\n")
+	}
+}
+
+// writeImpossible lists what no run should contain, by reason.
+func (r *campaignReport) writeImpossible(w *markup.Writer) {
+	byReason := map[string][]campaign.Row{}
+	for _, t := range topics {
+		for _, row := range r.total.Counts.Rows(t.topic) {
+			byReason[row.WhyImpossible] = append(byReason[row.WhyImpossible], row)
+		}
+	}
+	delete(byReason, "")
+
+	w.Printf(`<h2>Impossible</h2><p class="soft">These can't occur without a bug or a fault beyond the model.</p>` +
+		`<dl class="never impossible">` + "\n")
+	for _, reason := range slices.Sorted(maps.Keys(byReason)) {
+		w.Printf("<dt>%s</dt><dd>", reason)
+		for _, row := range byReason[reason] {
+			w.Printf("<span>%s", row.Label)
+			if row.Runs > 0 {
+				w.Printf(`: <b class="rare">occurred in %s of the runs</b>`, english.Number(row.Runs))
+			}
+			w.Printf("</span> ")
 		}
 		w.Printf("</dd>\n")
 	}
