@@ -8,7 +8,6 @@ import (
 	"github.com/castaway-kv/castaway/fuzz/internal/monitor"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raftsim"
-	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -89,15 +88,4 @@ func (c *Case) Clone() Case {
 		}
 	}
 	return x
-}
-
-// IsFair reports whether a correct cluster can be expected to pass the case. Without leader stickiness, a case is
-// unfair if it can leave a member outside the cluster that takes itself for a voter, because that member may disrupt
-// the cluster forever (Raft paper, §6). A removal can do that. So can adding a voter in one step, if the new member
-// receives the configuration and a later leader overwrites it.
-func (c *Case) IsFair() bool {
-	return c.Config.Options.Stickiness || !slices.ContainsFunc(c.Config.Schedule, func(x action.Scheduled) bool {
-		r, ok := x.Action.(action.Reconfigure)
-		return ok && len(r.Remove)+len(r.AddVoter) > 0
-	})
 }

@@ -50,8 +50,8 @@ run 11s
 		}
 
 		c.Config.Options.Stickiness = stickiness
-		if o, err := Run(&c); err != nil || o.Settled != stickiness || c.IsFair() != stickiness {
-			t.Errorf("stickiness %v: settled %v, fair %v, error %v", stickiness, o.Settled, c.IsFair(), err)
+		if o, err := Run(&c); err != nil || o.Settled != stickiness || o.LivenessUnchecked == stickiness {
+			t.Errorf("stickiness %v: %+v, error %v", stickiness, o, err)
 		}
 	}
 }

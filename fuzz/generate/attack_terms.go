@@ -32,9 +32,7 @@ func holdAcrossElections(rng Source) sequence {
 	isSent := func(_ *adversary, e *trace.Event) bool { return raft.KindOf(e.Message) == kind }
 	when, hold, release := trigger{trace.MessageSent, isSent}, injection(holdMessage), injection(releaseHeld)
 	if rng.OneInThree("write") {
-		when = mix.Pick(rng, "write", writesDisk, receivesEntries, receivesSnapshot, truncatesLog(), learnsTerm)
-		release = setDiskFactor(1)
-		hold = together(setDiskFactor(1000), after(unit.Second, release))
+		when, hold, release = holdWrite(rng)
 	}
 
 	// The message or write concerns first and firstPeer, and usually one of them was the leader.
@@ -50,9 +48,31 @@ func holdAcrossElections(rng Source) sequence {
 	return sequence{repeats: 4, timeout: longDelay, steps: steps}
 }
 
-// setDiskFactor returns an injection that slows down the disk of the member whose event began the sequence.
-func setDiskFactor(factor int64) injection {
-	return onMember(first, func(in injector, id action.Target) {
-		in.schedule(action.SlowDisk{Member: id, Factor: factor})
+// holdWrite returns a trigger for the start of some kind of write, and injections that hold back and release the sync
+// of the member whose event began the sequence. The log may stay fast while a snapshot is held.
+func holdWrite(rng Source) (when trigger, hold, release injection) {
+	isSnapshot := rng.CoinFlip("snapshot")
+	when = mix.Pick(rng, "write", writesDisk, receivesEntries, receivesSnapshot, truncatesLog(), learnsTerm)
+	if isSnapshot {
+		when = mix.Pick(rng, "snapshot", receivesSnapshot, receivesSnapshot, appliesEntry)
+	}
+
+	release = onMember(first, func(in injector, id action.Target) {
+		in.schedule(action.SlowDisk{Member: id, Factor: 1})
 	})
+	hold = onMember(first, func(in injector, id action.Target) {
+		in.schedule(action.SlowDisk{Member: id, Factor: 1000, SnapshotsOnly: isSnapshot})
+	})
+	return when, together(hold, after(unit.Second, release)), release
+}
+
+// holdWriteAcrossRoles returns a sequence that holds back a write until the member's role has changed. It relies on the
+// other faults of the run for most elections.
+func holdWriteAcrossRoles(rng Source) sequence {
+	when, hold, release := holdWrite(rng)
+	until := mix.Pick(rng, "until", isElected, isElected, startsElection, learnsTerm)
+	return sequence{repeats: 4, timeout: unit.Second, steps: []step{
+		{when: when, do: together(hold, maybe(afterUpTo(longDelay, forceTimeout(self))))},
+		{when: until, member: firstMember, do: release},
+	}}
 }

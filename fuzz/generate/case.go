@@ -30,9 +30,15 @@ func Case(p *Profile, rng Source) fuzz.Case {
 	randomizeOptions(rng, &s, &c)
 	randomizeCluster(rng, &s, &c)
 	randomizeRaftLimits(&c)
+	if isUnusual(rng, "settings") {
+		varySettings(rng, &c)
+	}
 
 	length := millis(rng, "length", 300, 600<<rng("longer", 4))
 	addRandomClients(rng, &s, &c, length)
+	if isUnusual(rng, "bulk data") {
+		addBulkData(rng, &c)
+	}
 	c.Schedule = randomSchedule(rng, &s, &c, length, randomPace(rng))
 	return settledCase(c, length)
 }

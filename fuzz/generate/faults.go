@@ -66,12 +66,18 @@ func followUp(a action.Action) action.Action {
 	return nil
 }
 
-// Faults returns a fault schedule for c that uses a random subset of all fault types. The faults stop at end,
-// and the cluster must then recover.
+// Faults returns a fault schedule for c that uses a random subset of all fault types. The faults stop at faultsEnd, and
+// the cluster must then recover. Sometimes a majority must first do so alone, while the faults of the others last.
 func Faults(c *raftsim.Config, faultsEnd unit.Time, rng Source) []action.Scheduled {
-	s := Everything.randomSubset(rng)
-	settle := action.Scheduled{At: faultsEnd, Action: action.Settle{Within: settleLimit}}
-	return append(randomSchedule(rng, &s, c, faultsEnd, randomPace(rng)), settle)
+	s, x := Everything.randomSubset(rng), *c
+	x.Schedule = randomSchedule(rng, &s, c, faultsEnd, randomPace(rng))
+	if within := 30 * c.Timing.Election.Max; within <= settleLimit && rng.OneInThree("lasting faults") {
+		addAction(&x, faultsEnd, action.Settle{Within: within})
+		AddLastingFaults(Everything, rng, &x)
+		faultsEnd += within + ms
+	}
+	addAction(&x, faultsEnd, action.Settle{Within: settleLimit})
+	return x.Schedule
 }
 
 // AllFaults returns c.Schedule merged with faults and repairs of all types in p, rather than of a random subset. They
@@ -297,22 +303,24 @@ func randomLinkFault(s *scheduleBuilder) action.Action {
 	if isReset == isUnusual(s.rng, "links") {
 		set.A, set.B, set.OneWay = s.randomEndpoints()
 	}
-	if isReset {
-		return set
+	if !isReset {
+		set.Link = randomLink(s)
 	}
+	return set
+}
 
-	// The latency and the bandwidth are bounded, because messages in flight hold up later ones after the fault.
+// randomLink returns the settings of a link that is usually slow and lossy.
+func randomLink(s *scheduleBuilder) *action.Link {
 	link := s.config.Network
 	slow := unit.Range{Min: ms, Max: millis(s.rng, "slow", 1, 400)}
-	link.Latency.Range = varyRange(s.rng, "latency", slow, 100*unit.Microsecond, 4*unit.Second)
+	link.Latency.Range = varyRange(s.rng, "latency", slow, 100*unit.Microsecond, 100*unit.Second)
 	link.Latency.Min = max(link.Latency.Min, action.MinLatency)
 	link.Latency.Shape = random.Shape(s.rng("shape", 3))
-	link.Bandwidth = vary(s.rng, "bandwidth", link.Bandwidth, 4<<10, 16<<20)
+	link.Bandwidth = vary(s.rng, "bandwidth", link.Bandwidth, 1, 16<<20)
 	link.Drop = varyShare(s.rng, "loss", unit.PerMillion(s.rng("loss", 500_000)))
 	link.Duplicate = varyShare(s.rng, "duplicate", link.Duplicate)
 	link.Reorder = varyShare(s.rng, "reorder", link.Reorder)
-	set.Link = &link
-	return set
+	return &link
 }
 
 // randomMessageFault returns an action that drops, delays or duplicates a Raft message. The message's endpoints, kind
@@ -360,7 +368,7 @@ func randomClockFault(s *scheduleBuilder) action.Action {
 }
 
 // randomReconfigure returns a random membership change. Without leader stickiness it removes no member, and adds only
-// learners at first; see fuzz.Case.IsFair.
+// learners at first: a former voter could disrupt the cluster forever (§6), so liveness would not be checked.
 func randomReconfigure(s *scheduleBuilder) action.Action {
 	old := []action.Target{action.Target(1 + s.rng("old", s.newestID))}
 	if isUnusual(s.rng, "leader") {

@@ -13,6 +13,7 @@ import (
 // The result may fail Config.Validate.
 func Mutate(c, donor *fuzz.Case, rng Source) fuzz.Case {
 	x := c.Clone()
+	truncateAfterSettle(&x)
 	for range 1 + rng("changes", 4) {
 		mix.Pick(rng, "mutation", mutations...)(&x, donor, rng)
 		// Keep Settle last, where no mutation picks it. A case without it would run for the whole settleLimit, and so

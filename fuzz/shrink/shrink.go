@@ -172,9 +172,7 @@ func (s *Shrinker) trySameSeed(editFn func(*fuzz.Case)) bool {
 
 	// The candidate must have a fault outside the fault model (an excuse) exactly if the original has one.
 	failsAlike := err == nil && o.Property == s.property && (o.Excuse != "") == s.excused
-	// In an unfair case, even a correct cluster may fail.
-	isUnfair := c.Bug == "" && !c.IsFair()
-	if !failsAlike || isUnfair || (s.RequireBug && !s.passesWithoutBug(&c)) {
+	if !failsAlike || (s.RequireBug && !s.passesWithoutBug(&c)) {
 		return false
 	}
 	if _, err := c.Text(); err != nil && !s.hasCustomCode {

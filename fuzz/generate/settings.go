@@ -1,0 +1,86 @@
+package generate
+
+import (
+	"strings"
+
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/raftsim/workload"
+)
+
+// varySettings moves a few settings of the cluster to any order of magnitude. Raft depends on the ratios between
+// times rather than on their values, so most ranges are relative to the election timeout or the heartbeat interval.
+// They include clusters that are too slow to keep a leader, for which only safety is checked.
+func varySettings(rng Source, c *raftsim.Config) {
+	c.Members = vary(rng, "members", c.Members, 6, action.MaxMembers)
+	varyOptions(rng, c)
+
+	t := &c.Timing
+	timeout := vary(rng, "election", t.Election.Min, 10*ms, 3*unit.Second)
+	t.Heartbeat = vary(rng, "heartbeat", timeout/(t.Election.Min/t.Heartbeat), timeout/30, timeout-ms)
+	t.Heartbeat = max(t.Heartbeat, 2*ms)
+	t.Election = unit.Range{Min: timeout, Max: timeout + vary(rng, "spread", 100, 0, unit.Time(200))*timeout/100}
+
+	n := &c.Network
+	n.Latency.Range = varyRange(rng, "latency", n.Latency.Range, 200*unit.Microsecond, 2*timeout)
+	n.Latency.Min = max(n.Latency.Min, action.MinLatency)
+	n.Drop = varyShare(rng, "drop", n.Drop)
+	n.Duplicate = varyShare(rng, "duplicate", n.Duplicate)
+	n.Reorder = varyShare(rng, "reorder", n.Reorder)
+	n.Bandwidth = vary(rng, "bandwidth", n.Bandwidth, 256, 1<<30)
+
+	c.Disk.Write = varyRange(rng, "write", c.Disk.Write, unit.Microsecond, timeout)
+	c.Disk.Sync = varyRange(rng, "sync", c.Disk.Sync, 100*unit.Microsecond, 3*t.Election.Max)
+	c.Clocks.Offset = varyTime(rng, "offset", c.Clocks.Offset)
+	c.Clocks.Drift = vary(rng, "drift", c.Clocks.Drift, 1, unit.MaxDrift)
+	c.StepBudget = vary(rng, "step budget", c.StepBudget, 1, 1<<16)
+	c.CorruptCheckTime = vary(rng, "corrupt check time", c.CorruptCheckTime, 5*ms, 10*unit.Second)
+	varySizes(rng, c)
+}
+
+// varyOptions turns a few options of Raft on or off, whatever the others are.
+func varyOptions(rng Source, c *raftsim.Config) {
+	o := &c.Options
+	for _, option := range []*bool{
+		&o.PreVote, &o.CheckQuorum, &o.Stickiness, &o.FastBacktrack, &o.Forward, &o.EmptyHeartbeat, &o.StopAndWait,
+		&o.NoOp, &o.BlockingSync,
+	} {
+		*option = *option != isUnusual(rng, "option")
+	}
+	o.LeaseRead = o.LeaseRead && o.CheckQuorum && o.Stickiness
+}
+
+// varySizes moves a few limits of messages, snapshots and the log to any size up to their defaults, or beyond.
+func varySizes(rng Source, c *raftsim.Config) {
+	s, l := &c.Snapshots, &c.RaftLimits
+	c.Batch = vary(rng, "batch", c.Batch, 1, raftsim.MaxBatch)
+	s.Every = vary(rng, "snapshots", s.Every, 0, 1000)
+	s.Keep = vary(rng, "keep", s.Keep, 0, 1000)
+	s.Chunk = vary(rng, "chunk", s.Chunk, 16, 1<<20)
+	l.MaxMessageBytes = vary(rng, "message", l.MaxMessageBytes, 1, 1<<20)
+	l.MaxInflight = vary(rng, "inflight", l.MaxInflight, 1, 1024)
+	l.MaxInflightBytes = vary(rng, "inflight bytes", l.MaxInflightBytes, 1, 1<<24)
+	l.MaxUncommittedBytes = vary(rng, "uncommitted", l.MaxUncommittedBytes, 1, 1<<20)
+	l.MaxKeepEntries = vary(rng, "max keep", l.MaxKeepEntries, 1, 1000)
+}
+
+// addBulkData adds a client that writes up to a few hundred kilobytes, and limits the bandwidth, so that a batch or a
+// chunk takes anything from a fraction of a heartbeat interval to several election timeouts.
+func addBulkData(rng Source, c *raftsim.Config) {
+	perHeartbeat := int64(1024+rng("bandwidth", 1024)) << rng("more bandwidth", 7)
+	c.Network.Bandwidth = perHeartbeat * int64(unit.Second) / int64(c.Timing.Heartbeat)
+
+	c.Snapshots = raftsim.DefaultConfig(1).Snapshots
+	if rng.CoinFlip("snapshots") {
+		c.Snapshots.Every, c.Snapshots.Keep = 10+rng("every", 50), rng("keep", 10)
+	}
+	varySizes(rng, c)
+	c.Snapshots.Chunk = max(c.Snapshots.Chunk, 256)
+
+	prefix := "bulk/" + strings.Repeat("x", 32<<rng("key size", 7))
+	c.Clients = append([]raftsim.Client{{
+		Name: "bulk", Endpoint: action.Leader, Timeout: 300 * ms, Think: unit.Range{Min: ms, Max: ms},
+		Workload: &workload.Register{Keys: 1000, Prefix: prefix, Writes: unit.Always, Requests: 150},
+	}}, c.Clients...)
+}
