@@ -8,6 +8,7 @@ import (
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
 )
 
@@ -35,11 +36,13 @@ func (w *World) addEvidence(v *trace.Violation) {
 	}
 }
 
-// membersTable shows each member's role and term, and how far its log reaches.
+// membersTable shows each member's role and term, how far its log reaches, and whom it counts as voters.
 func (w *World) membersTable() trace.Table {
 	t := trace.Table{
-		Title:  fmt.Sprint("The members at ", w.now),
-		Header: []string{"member", "state", "term", "vote", "snapshot", "last", "synced", "commit", "applied"},
+		Title: "The members at " + formatSeconds(w.now),
+		Header: []string{
+			"member", "state", "term", "vote", "snapshot", "last", "synced", "commit", "applied", "voters",
+		},
 	}
 	for _, id := range w.MemberIDs() {
 		h, m := w.host(id), w.Member(id)
@@ -57,9 +60,23 @@ func (w *World) membersTable() trace.Table {
 		} else {
 			t.Legend = "A member that is down is shown as it would restart from its files."
 		}
-		t.Rows = append(t.Rows, append(row, slices.Repeat([]string{emptyCell}, len(t.Header)-len(row))...))
+		row = append(row, slices.Repeat([]string{emptyCell}, len(t.Header)-1-len(row))...)
+		t.Rows = append(t.Rows, append(row, formatVoters(&m.Members)))
 	}
 	return t
+}
+
+// formatSeconds formats t like the times of the trace, so that a reader can find it there.
+func formatSeconds(t unit.Time) string {
+	return fmt.Sprintf("%d.%06d s", int64(t/unit.Second), int64(t%unit.Second/unit.Microsecond))
+}
+
+// formatVoters returns the voters of c, after the outgoing ones if c is joint.
+func formatVoters(c *raft.Configuration) string {
+	if c.Joint() {
+		return raft.Names(c.Outgoing) + " → " + raft.Names(c.Voters)
+	}
+	return cmp.Or(raft.Names(c.Voters), emptyCell)
 }
 
 // formatState returns the role of m, and whatever is unusual about it.
@@ -80,7 +97,6 @@ func (w *World) formatState(m *MemberView) string {
 	note(!m.Up && m.UnsyncedBytes > 0, "has unsynced writes")
 	note(m.Lost.Index > 0, fmt.Sprint("lost entries up to ", m.Lost.Index))
 	note(w.isAbandoned(h), "in a former cluster")
-	note(h.core() != nil && !m.Members.IsVoter(m.ID), "not a voter")
 	return text
 }
 
@@ -138,7 +154,7 @@ func (w *World) logsTable(indexes []raft.Index, marked raft.Index) trace.Table {
 	t := trace.Table{
 		Title:  "Their logs, with the term of each entry",
 		Header: []string{"index"},
-		Legend: "* not synced yet, s only in the snapshot, - no entry, ? unreadable",
+		Legend: "(*) not synced yet, (s) only in the snapshot, (-) no entry, (?) unreadable",
 	}
 	ids := w.MemberIDs()
 	for _, id := range ids {
@@ -189,7 +205,7 @@ func (w *World) entriesTable(indexes []raft.Index) trace.Table {
 	}
 	for _, i := range indexes {
 		c, lacksCommitRow := w.safety.CommitOf(i)
-		commit := fmt.Sprintf("by %s in term %d at %v", raft.Name(c.Member), c.Term, c.Time)
+		commit := fmt.Sprintf("by %s in term %d at %s", raft.Name(c.Member), c.Term, formatSeconds(c.Time))
 
 		entries, holders := w.entriesAt(i)
 		for _, e := range entries {

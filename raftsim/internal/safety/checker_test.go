@@ -2,6 +2,7 @@ package safety
 
 import (
 	"cmp"
+	"slices"
 	"testing"
 
 	"github.com/castaway-kv/castaway/raft"
@@ -98,5 +99,12 @@ func TestToleratesLoss(t *testing.T) {
 		if got := c.ToleratesLoss(1, recovered, nil); got != (third == "ab") {
 			t.Errorf("S3 has %q: ToleratesLoss = %v", third, got)
 		}
+	}
+}
+
+func TestCommitCodec(t *testing.T) {
+	commits := []Commit{{Member: 1, Term: 3, Time: 1 << 40, EntryTerm: 2}, {Member: 5}}
+	if got := (commitCodec{}).Unpack(commitCodec{}.Pack(commits)); !slices.Equal(got, commits) {
+		t.Errorf("got %v, want %v", got, commits)
 	}
 }
