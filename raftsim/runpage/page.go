@@ -267,7 +267,7 @@ func (p *runDiagram) writeCloseUps(w *markup.Writer) {
 	w.Printf("<h2>A closer look</h2>\n")
 	p.VisibleClasses = spacetime.AllClasses()
 	for _, s := range list {
-		w.Printf(`<h3>%s: %s</h3><div class="strips" tabindex="0">`, spacetime.FormatTime(s.from), s.title)
+		w.Printf(`<h3>%s</h3><div class="strips" tabindex="0">`, s.title)
 		p.Draw(w, s.from, s.to)
 		w.Printf("</div>\n")
 	}

@@ -84,7 +84,7 @@ func TestFindingReport(t *testing.T) {
 }
 
 // tags matches the only elements that a report may contain.
-var tags = regexp.MustCompile(`^<(/?(html|title|style|h1|h2|h3|p|span|b|ul|li|dl|dt|dd|code|pre|div|svg|text|g|rect|line|path|circle|table|tr|td)|meta|!doctype)[ >/]`)
+var tags = regexp.MustCompile(`^<(/?(html|title|style|h1|h2|h3|p|span|b|ul|li|dl|dt|dd|code|pre|div|svg|text|g|rect|line|path|circle|table|colgroup|col|tr|th|td)|meta|!doctype)[ >/]`)
 
 // checkPage checks that a page is complete, contains only its own markup, and loads
 // nothing.
@@ -313,5 +313,14 @@ func BenchmarkHTML(b *testing.B) {
 			b.Fatal(err)
 		}
 		b.SetBytes(int64(page.Len()))
+	}
+}
+
+// The heading of a close-up has the time of its event, as the trace does.
+func TestCloseUpHeading(t *testing.T) {
+	page := pageOf(t, "calm", "castaway 1\nrun 1s\n", nil)
+	m := regexp.MustCompile(`<h3>(\S+ s): (S\d leads term \d)</h3>`).FindStringSubmatch(page)
+	if m == nil || !strings.Contains(page, "<td>"+m[1]+"</td><td>"+m[2]) {
+		t.Errorf("the trace lacks the heading %q", m)
 	}
 }

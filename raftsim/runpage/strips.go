@@ -107,7 +107,7 @@ func (p *runDiagram) closeUps() []strip {
 		if k := len(list); k < maxCloseUps && (k == 0 || list[k-1].to < at || list[k-1].conflict) {
 			from := max(0, at-before)
 			from -= from % time.Millisecond
-			list = append(list, strip{from: from, to: from + size, title: title})
+			list = append(list, strip{from: from, to: from + size, title: spacetime.FormatTime(at) + ": " + title})
 		}
 	}
 
@@ -127,7 +127,7 @@ func (p *runDiagram) closeUps() []strip {
 // there are none, or if they are too far apart to draw in detail.
 func (p *runDiagram) conflictStrip() []strip {
 	const limit = 2 * time.Second
-	s := strip{from: p.End, title: "the operations that contradict each other", conflict: true}
+	s := strip{from: p.End, conflict: true}
 	for _, o := range p.Operations {
 		if o.Conflict {
 			s.from, s.to = min(s.from, o.From), max(s.to, o.To)
@@ -137,6 +137,8 @@ func (p *runDiagram) conflictStrip() []strip {
 		return nil
 	}
 
+	s.title = fmt.Sprintf("%s to %s: the operations that contradict each other",
+		spacetime.FormatTime(s.from), spacetime.FormatTime(s.to))
 	margin := (s.to - s.from) / 4
 	s.from, s.to = max(0, s.from-margin), s.to+margin
 	s.from -= s.from % time.Millisecond
