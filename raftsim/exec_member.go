@@ -131,7 +131,11 @@ func transferRefusal(leader, h *host) trace.Cause {
 // transferObstacle returns why member h can't receive leader's messages now, or NoCause. That may change in time for
 // a transfer.
 func (w *World) transferObstacle(leader, h *host) trace.Cause {
-	if h.isResponsive() && w.network.IsBlocked(leader.id, h.id) {
+	// The leader needs a reply only if h has yet to acknowledge its last entry.
+	s := leader.core().State()
+	lags := func(f raft.FollowerState) bool { return f.ID == h.id && f.Match < s.Last.Index }
+	missesReply := w.network.IsBlocked(h.id, leader.id) && slices.ContainsFunc(s.Followers, lags)
+	if h.isResponsive() && (missesReply || w.network.IsBlocked(leader.id, h.id)) {
 		return trace.CausePartition
 	}
 	return h.unresponsiveCause()

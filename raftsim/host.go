@@ -362,7 +362,7 @@ func (w *World) traceRoleChange(h *host) {
 		return
 	}
 
-	before := h.role
+	before, termBefore := h.role, h.term
 	w.reportViolation(w.safety.RoleChanged(h.id, n.Role(), n.Term()))
 	h.role, h.term = n.Role(), n.Term()
 	w.responses.excusePending()
@@ -374,6 +374,9 @@ func (w *World) traceRoleChange(h *host) {
 		// Without a no-op entry, this many entries stay uncommitted until the next proposal.
 		e.N = uint64(n.Last().Index - n.Commit())
 	}
+	if h.role == raft.Follower && before != raft.Follower {
+		e.Reason = w.whyFollower(n.State(), before == raft.Leader, termBefore)
+	}
 	w.emit(e)
 
 	switch {
@@ -383,6 +386,27 @@ func (w *World) traceRoleChange(h *host) {
 	default:
 		w.reportViolation(w.safety.Elected(h.id))
 	}
+}
+
+// whyFollower returns the trace.Event.Reason for a leader or candidate of termBefore that is now in state s.
+func (w *World) whyFollower(s raft.State, wasLeader bool, termBefore raft.Term) string {
+	switch {
+	case s.Leader != 0 && !wasLeader:
+		return ""
+	case s.Leader != 0:
+		return "it has heard from the leader " + raft.Name(s.Leader)
+	case s.Term > termBefore:
+		return "it has learned of this newer term"
+	case !wasLeader && s.Vote != 0 && s.Vote != s.ID:
+		return "it has voted for " + raft.Name(s.Vote)
+	case !wasLeader:
+		return "it still has no leader"
+	case !s.Members.IsVoter(s.ID) && s.MembersAt <= s.Commit:
+		return "it is no longer a voter"
+	case w.config.Options.CheckQuorum:
+		return "it has not heard from a majority for an election timeout"
+	}
+	return ""
 }
 
 // traceApplied emits EntryApplied for entry a on member h, and checks that a agrees with what other members applied.

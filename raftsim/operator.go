@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/raft"
@@ -158,7 +159,8 @@ func (w *World) traceObstacle() {
 	if w.now < o.startedAt+operatorTimeout || w.isChangeComplete(o.changes[0]) {
 		return
 	}
-	if text := w.describeObstacle(); text != o.lastObstacle {
+	// A sentence that only lacks the last clauses of the previous one gives no new reason.
+	if text := w.describeObstacle(); !strings.HasPrefix(o.lastObstacle+";", text+";") {
 		o.lastObstacle = text
 		w.emit(trace.Event{Kind: trace.ReconfigureBlocked, Action: o.changes[0], Err: errors.New(text)})
 	}
@@ -176,9 +178,10 @@ func (w *World) describeObstacle() string {
 		case s.Commit < s.MembersAt:
 		case len(lagging) > 0:
 			verb := english.Plural(len(lagging), "has", "have")
-			return fmt.Sprintf("until %s %s caught up", raft.Names(lagging), verb) + w.describeUnresponsive(lagging)
+			return fmt.Sprintf("until %s %s caught up", raft.Names(lagging), verb) + w.describeHindrances(lagging)
 		case s.TransferTo != 0:
-			return fmt.Sprintf("until the transfer to %s has ended", raft.Name(s.TransferTo))
+			return fmt.Sprintf("until the transfer to %s has ended", raft.Name(s.TransferTo)) +
+				w.describeHindrances([]raft.ID{s.TransferTo})
 		}
 	}
 
@@ -186,7 +189,7 @@ func (w *World) describeObstacle() string {
 	if c.Joint() {
 		text = fmt.Sprintf("for a majority of %s and one of %s", raft.Names(c.Outgoing), raft.Names(c.Voters))
 	}
-	return text + w.describeUnresponsive(slices.Concat(c.Outgoing, c.Voters))
+	return text + w.describeHindrances(slices.Concat(c.Outgoing, c.Voters))
 }
 
 // laggingLearners returns the learners that hold up their promotion by leader: those that have not acknowledged the
@@ -202,22 +205,6 @@ func laggingLearners(leader *raft.State) (lagging []raft.ID) {
 		}
 	}
 	return lagging
-}
-
-// describeUnresponsive returns clauses such as "; S1 S2 are down; S3 is paused" for the members in list.
-func (w *World) describeUnresponsive(list []raft.ID) (text string) {
-	describe := func(cause trace.Cause, state string) {
-		ids := slices.DeleteFunc(w.MemberIDs(), func(id raft.ID) bool {
-			return !slices.Contains(list, id) || w.host(id).unresponsiveCause() != cause
-		})
-		if len(ids) > 0 {
-			text += fmt.Sprintf("; %s %s %s", raft.Names(ids), english.Plural(len(ids), "is", "are"), state)
-		}
-	}
-	describe(trace.CauseDown, "down")
-	describe(trace.CausePaused, "paused")
-	describe(trace.CauseDiskStalled, "stalled")
-	return text
 }
 
 // newestConfig returns the newest configuration in the log of any member, committed or not.

@@ -92,7 +92,9 @@ var claims = []struct {
 	{"@ is not in the leader's latest configuration", func(s statement) bool { return !s.leader().Members.IsMember(s.id) }},
 	{"a transfer is already in progress", func(s statement) bool { return s.leader().TransferTo != 0 }},
 	{"transfer (?:to )?@ (waits|has ended)", func(s statement) bool { return s.leader().TransferTo == s.id }},
-	{"@ waits: the link is partitioned", func(s statement) bool { return s.IsBlocked(s.Leader(), s.id) }},
+	{"@ waits: the link is partitioned", func(s statement) bool {
+		return s.IsBlocked(s.Leader(), s.id) || s.IsBlocked(s.id, s.Leader())
+	}},
 	{"@ gives up the transfer", func(s statement) bool {
 		return s.member().Role == raft.Leader && s.member().TransferTo == 0
 	}},

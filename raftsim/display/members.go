@@ -170,7 +170,7 @@ func FormatLostLog(p raft.Position) string {
 	if p == (raft.Position{}) {
 		return ""
 	}
-	return fmt.Sprintf("it has lost a part of its log, which had reached index %d of term %d", p.Index, p.Term)
+	return fmt.Sprintf("it has lost entries from its log or snapshot, up to index %d of term %d", p.Index, p.Term)
 }
 
 // memberWithNewestConfig returns the member whose Raft configuration the UI displays. That is the leader or, if there

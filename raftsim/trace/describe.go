@@ -141,14 +141,18 @@ func (e *Event) newClusterSentence() string {
 	return text + fmt.Sprintf("%d acknowledged writes are lost", e.N)
 }
 
-// lossSentence says in English that e.Member has detected the loss of a part of its log.
+// lossSentence says in English that e.Member has detected the loss of its snapshot, or of a part of its log.
 func (e *Event) lossSentence() string {
-	text := fmt.Sprintf("%s finds that its disk has lost a part of its log, which had reached index %d: "+
-		"until it has that part again, it votes only for members that have it", raft.Name(e.Member), e.Index)
-	if e.Err != nil {
-		text += fmt.Sprintf(" (%v)", e.Err)
+	name := raft.Name(e.Member)
+	switch {
+	case e.Err != nil:
+		return fmt.Sprintf("%s can't read its snapshot (%v), and discards its log, which had reached index %d: "+
+			"until it has those entries again, it votes only for members that have them", name, e.Err, e.Index)
+	case e.Index == 0:
+		return name + " finds that its disk has lost records of its log, but no entries"
 	}
-	return text
+	return fmt.Sprintf("%s finds that its disk has lost a part of its log, which had reached index %d: "+
+		"until it has that part again, it votes only for members that have it", name, e.Index)
 }
 
 // formatConfig describes membership configuration c in English: its voters, learners and any change in progress.
@@ -186,9 +190,28 @@ func (e *Event) roleSentence() (string, bool) {
 	case raft.PreCandidate:
 		return fmt.Sprintf("%s has no leader and requests pre-votes in term %d", name, e.Term), true
 	case raft.Follower:
-		return fmt.Sprintf("%s follows in term %d", name, e.Term), e.Before != raft.Follower
+		return e.followerSentence(), e.Before != raft.Follower
 	}
 	panic(fmt.Sprintf("trace: unknown role %d", e.Role))
+}
+
+// followerSentence describes a RoleChanged event after which the member is a follower, with or without a leader.
+func (e *Event) followerSentence() string {
+	verb := "follows in"
+	switch {
+	case e.Before == raft.Follower:
+		verb = "enters"
+	case e.Before == raft.Leader:
+		verb = "steps down in"
+	case e.Reason != "":
+		verb = "stops campaigning in"
+	}
+
+	text := fmt.Sprintf("%s %s term %d", raft.Name(e.Member), verb, e.Term)
+	if e.Reason != "" {
+		text += ": " + e.Reason
+	}
+	return text
 }
 
 // opSentence describes the retry, outcome or loss of a client operation in English.
@@ -454,7 +477,7 @@ func (e *Event) Describe() string {
 	case WatchDelivered:
 		return fmt.Sprintf("%s receives from %s: %v", e.Client, name, e.WatchResponse)
 	case RoleChanged:
-		return fmt.Sprintf("%s follows in term %d", name, e.Term)
+		return e.followerSentence()
 	case MemberStarted:
 		return name + " starts"
 	case DiskWritten:

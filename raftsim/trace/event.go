@@ -28,6 +28,9 @@ type Event struct {
 	Cause Cause
 	// Role and Before are the member's new and previous Raft roles, in a RoleChanged event.
 	Role, Before raft.Role
+	// Reason says why a leader or a candidate has become a follower, in a RoleChanged event. It is empty for a
+	// candidate that has found a leader. The run's hash ignores it.
+	Reason string
 	// Message that was sent, delivered or dropped.
 	Message raft.Message
 	// Sent is the time at which a delivered or dropped message was sent. The run's hash ignores it.
@@ -166,7 +169,7 @@ const (
 	OpLost
 	// ClusterSplit: Member leads a cluster that disaster recovery has replaced (split brain).
 	ClusterSplit
-	// TransferBlocked: Member has begun a leadership transfer to Peer, which can't hear it now because of Cause. The
+	// TransferBlocked: Member has begun a leadership transfer to Peer, which can't proceed now because of Cause. The
 	// event does not affect the run's hash.
 	TransferBlocked
 	// TransferAborted: Member has given up a leadership transfer to Peer. The event does not affect the run's hash.

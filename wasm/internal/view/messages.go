@@ -228,7 +228,7 @@ func (f *fieldList) addReplyHeader(e raft.ReplyHeader) {
 	f.add("round", e.Round)
 	f.add("incarnation", e.Incarnation)
 	if e.Lost {
-		f.add("lost", "a part of its log")
+		f.add("lost", "entries from its log or snapshot")
 	}
 }
 

@@ -1,0 +1,117 @@
+package scenario
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/castaway-kv/castaway/examples"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+)
+
+// runObserved runs the scenario in text.
+func runObserved(t *testing.T, text string, options Options) *Result {
+	t.Helper()
+	s, err := Parse(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := Run(s, options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+// The evidence of each known bug names the commits that an observer of the run has seen.
+func TestEvidenceOfKnownBugs(t *testing.T) {
+	for name, text := range examples.Bugs() {
+		commits := map[string]string{}
+		r := runObserved(t, text, Options{AfterStep: func(w *raftsim.World) {
+			if v := w.Violation(); v != nil && v.Step < w.Steps() {
+				return
+			}
+			for raft.Index(len(commits)) < w.Inspector().CommitIndex() {
+				m := w.Member(w.Inspector().LastStepped())
+				now := strings.TrimSpace(FormatTraceLine(w.Now(), ""))
+				commits[fmt.Sprint(len(commits)+1)] = fmt.Sprintf("by S%d in term %d at %s", m.ID, m.Term, now)
+			}
+		}})
+		v := r.World.Violation()
+		if v == nil || v.Property == "Liveness" || v.Property == "ElectionSafety" {
+			continue
+		}
+		if len(v.Evidence) != 3 {
+			t.Fatalf("%s: want the members, logs and entries in\n%v", name, r)
+		}
+
+		for _, index := range v.Evidence[1].Header {
+			got := ""
+			for _, row := range v.Evidence[2].Rows {
+				if row[0] == index && row[2] != "-" {
+					got += row[2]
+				}
+			}
+			if got != commits[index] {
+				t.Errorf("%s: index %s was committed %q, but the summary is\n%v", name, index, commits[index], r)
+			}
+		}
+	}
+}
+
+// Of long logs, only the first missing entry and the newest commit are shown, also for a member that is down.
+func TestEvidenceOfLongLogs(t *testing.T) {
+	r := runObserved(t, `castaway 1
+members 3
+rules paper
+bug wiped-disk-same-id
+client A cas-counter k think 1ms
+at 0s timeout S1
+at 100ms crash S3
+at 2s crash S1 S2
+at 2s disk S2 wipe
+at 3s restart S2 S3
+run 9s`, Options{})
+	if len(r.Evidence()) != 3 {
+		t.Fatal(r)
+	}
+	logs := r.Evidence()[1]
+	marked := logs.MarkedColumn
+	if marked == 0 || len(logs.Header) > 12 || !slices.Contains(logs.Header, "…") ||
+		logs.Rows[0][marked] != "1" || logs.Rows[2][marked] != "-" || logs.Rows[2][marked-1] == "-" {
+		t.Error(r)
+	}
+}
+
+func TestTraceGivesReasons(t *testing.T) {
+	const change = "\nat 1s members remove S4"
+	for _, test := range [][2]string{
+		{"at 1s isolate S2\nat 1s crash S3" + change, "S1 S2 S3 S5; S3 is down; S2 is isolated\n"},
+		{"at 1s partition S1 S2 | S3 S5 | S4" + change, "; S1 S2 can't reach S3 S5; S3 S5 can't reach S1 S2\n"},
+		{"at 1s pause S3 S4\nat 1s partition S2 > S1 S5" + change, "; S3 is paused; S2 can't reach S1 S5\n"},
+		{"at 1s crash S3 S4\nat 1s link S1 S5 > S2 drop 100%" + change, "; S1 S5 can lose messages to S2\n"},
+		{"rules paper noop\nat 1s crash S3\nat 1s disk S2 slow 10000" + change, "; S2 is on a slow disk"},
+		{"at 1s members add S6\nat 1s link S1 > S6 latency 5s", "S6 has caught up; S1 can only slowly reach S6\n"},
+		{"at 1s partition S2 > S1\nat 1s client you@S1 put x 1\nat 2s transfer S2", "S2 waits: the link is partitioned"},
+		{"at 1s isolate S1", "S1 steps down in term 1: it has not heard from a majority"},
+		{"at 1s members remove S1", "S1 steps down in term 1: it is no longer a voter"},
+		{"at 1s transfer S2", "S1 steps down in term 2: it has learned of this newer term"},
+		{
+			"snapshots every 5\nclient A cas-counter k\nat 1s crash S2\nat 1s disk S2 flip snapshot\nat 2s restart S2",
+			"S2 can't read its snapshot",
+		},
+	} {
+		var lines strings.Builder
+		runObserved(t, "castaway 1\nmembers 5\nat 0s timeout S1\n"+test[0]+"\nrun 3s", Options{Observe: func(e *trace.Event) {
+			if text, ok := e.Sentence(); ok && e.Client == "" {
+				lines.WriteString(text + "\n")
+			}
+		}})
+		if !strings.Contains(lines.String(), test[1]) {
+			t.Errorf("want %q in\n%s", test[1], &lines)
+		}
+	}
+}
