@@ -20,19 +20,19 @@ func TestParseSettings(t *testing.T) {
 		problem  string
 	}{
 		{want: Plan{First: 1, Count: 20, Shards: 1}},
-		{settings: Settings{"0", "7", "2/3", "1m"}, want: Plan{Count: 7, Shard: 2, Shards: 3, Budget: time.Minute}},
+		{settings: Settings{First: "0", Count: "7", Shard: "2/3", Budget: "1m"}, want: Plan{Count: 7, Shard: 2, Shards: 3, Budget: time.Minute}},
 		{settings: Settings{Budget: "1s"}, want: Plan{First: 1, Shards: 1, Budget: time.Second}},
 		{settings: Settings{Budget: "0"}, want: Plan{First: 1, Count: 20, Shards: 1}},
 		{settings: Settings{First: "random"}, want: Plan{First: uint64(randomSeed()), IsRandom: true, Count: 20, Shards: 1}},
 		{settings: Settings{First: "random", Shard: "0/2"}, problem: "the same number"},
-		{settings: Settings{First: "-1"}, problem: firstVariable},
-		{settings: Settings{Count: "0"}, problem: countVariable},
-		{settings: Settings{Budget: "10"}, problem: budgetVariable},
-		{settings: Settings{Shard: "4/4"}, problem: shardVariable},
-		{settings: Settings{Shard: "1"}, problem: shardVariable},
-		{settings: Settings{Shard: "0/99999999999999999999"}, problem: shardVariable},
+		{settings: Settings{First: "-1"}, problem: "--seed: "},
+		{settings: Settings{Count: "0"}, problem: "--seeds: "},
+		{settings: Settings{Budget: "10"}, problem: "--for: "},
+		{settings: Settings{Shard: "4/4"}, problem: "--shard: "},
+		{settings: Settings{Shard: "1"}, problem: "--shard: "},
+		{settings: Settings{Shard: "0/99999999999999999999"}, problem: "--shard: "},
 	} {
-		got, err := test.settings.Parse(1, 20)
+		got, err := test.settings.FromFlags("--", "seed").Parse(1, 20)
 		if (err == nil) != (test.problem == "") || (err == nil && got != test.want) ||
 			!strings.Contains(fmt.Sprint(err), test.problem) {
 			t.Errorf("%+v: got %+v, %v", test.settings, got, err)

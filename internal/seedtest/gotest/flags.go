@@ -42,7 +42,7 @@ func readPlan(count int) (seedtest.Plan, error) {
 	if seed, ok := SingleSeed(); ok {
 		return seedtest.Plan{First: seed, Count: 1}, nil
 	}
-	return planFlags.OrEnvironment(os.Getenv).Parse(0, count)
+	return planFlags.FromFlags("-castaway.", "first-seed").OrEnvironment(os.Getenv).Parse(0, count)
 }
 
 // Members returns the cluster size to test: the value of -castaway.members, or defaultSize if that flag is not set.

@@ -238,7 +238,11 @@ func (o *options) complete(cmd *cobra.Command, args []string) (err error) {
 // seedSettings returns the flags that select seeds, completed from the environment. The variables apply neither to a
 // cluster without a command, nor to --seed alone, which is how a failure is repeated.
 func (o *options) seedSettings() seedtest.Settings {
-	f := o.planFlags
+	firstFlag := "seed"
+	if o.planFlags.First != "" {
+		firstFlag = "first-seed"
+	}
+	f := o.planFlags.FromFlags("--", firstFlag)
 	f.First = cmp.Or(f.First, o.seed)
 	if len(o.command) == 0 || (o.seed != "" && f.Count == "" && f.Budget == "") {
 		return f
