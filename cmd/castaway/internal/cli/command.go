@@ -78,6 +78,7 @@ func Main(root *cobra.Command) {
 func Execute(ctx context.Context, root *cobra.Command, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	root.SilenceErrors, root.SilenceUsage = true, true
 	root.SetFlagErrorFunc(flagError)
+	rejectUnknownTopics(root)
 	root.SetArgs(args)
 	root.SetIn(stdin)
 	root.SetOut(stdout)
@@ -132,7 +133,7 @@ func ArgCount(minArgs, maxArgs int) cobra.PositionalArgs {
 		case n >= minArgs && (n <= maxArgs || maxArgs < 0):
 			return nil
 		case cmd.HasSubCommands():
-			return unknownCommand(cmd, args[0])
+			return unknownName(cmd, "command", args[0])
 		case n == 1:
 			return fmt.Errorf("expected %q, found 1 argument: see %s --help", usage(cmd), cmd.CommandPath())
 		default:
@@ -144,13 +145,30 @@ func ArgCount(minArgs, maxArgs int) cobra.PositionalArgs {
 // usage returns the command line of a command, such as "castaway run FILE".
 func usage(cmd *cobra.Command) string { return cmd.Parent().CommandPath() + " " + cmd.Use }
 
-// unknownCommand returns the error for a subcommand that does not exist.
-func unknownCommand(cmd *cobra.Command, name string) error {
+// unknownName returns the error for a subcommand or a help topic of cmd that does not exist.
+func unknownName(cmd *cobra.Command, kind, name string) error {
 	cmd.SuggestionsMinimumDistance = 2
 	if near := cmd.SuggestionsFor(name); len(near) > 0 {
-		return fmt.Errorf("unknown command %q: did you mean %q?", name, near[0])
+		return fmt.Errorf("unknown %s %q: did you mean %q?", kind, name, near[0])
 	}
-	return fmt.Errorf("unknown command %q: see %s --help", name, cmd.CommandPath())
+	return fmt.Errorf("unknown %s %q: see %s --help", kind, name, cmd.CommandPath())
+}
+
+// rejectUnknownTopics makes "help TOPIC" fail if there is no such topic. Cobra would print some other help instead.
+func rejectUnknownTopics(root *cobra.Command) {
+	root.InitDefaultHelpCmd()
+	help, _, err := root.Find([]string{"help"})
+	if err != nil || help == root { // a command without subcommands has no help command
+		return
+	}
+
+	help.Args = func(_ *cobra.Command, args []string) error {
+		parent, rest, err := root.Find(args)
+		if err != nil || len(rest) == 0 {
+			return err
+		}
+		return unknownName(parent, "help topic", rest[0])
+	}
 }
 
 // flagError appends "see COMMAND --help" to err, an error from parsing the flags of cmd.

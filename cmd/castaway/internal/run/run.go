@@ -30,7 +30,7 @@ type printer interface {
 func Commands() []*cobra.Command {
 	return []*cobra.Command{
 		newRunCommand(), newLinkCommand(), newOpenCommand(), newDiffCommand(), newFmtCommand(), newGradeCommand(),
-		newExercisesCommand(),
+		newExercisesCommand(), newScenarioTopic(),
 	}
 }
 
@@ -41,7 +41,7 @@ func newRunCommand() *cobra.Command {
 		Use:   "run FILE",
 		Short: "Run a scenario and check its history",
 		Long: `Run a scenario: a text file that describes a cluster, its clients and its faults
-(docs/reference/scenario.md). Print the important events, such as elections, faults and
+(see castaway help scenario). Print the important events, such as elections, faults and
 responses. Then print the results of the scenario's expectations, the verdict on the
 clients' history, and the hash of all events. If FILE is "-", read the standard
 input.
