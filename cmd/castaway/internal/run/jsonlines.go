@@ -67,10 +67,12 @@ type eventLine struct {
 	Role     string `json:"role,omitempty"`
 	Number   uint64 `json:"number,omitempty"`
 	Message  string `json:"message,omitempty"`
+	Contents object `json:"contents,omitempty"`
 	Client   string `json:"client,omitempty"`
 	Op       *int   `json:"op,omitempty"`
 	Request  string `json:"request,omitempty"`
 	Response any    `json:"response,omitempty"`
+	Watch    object `json:"watch,omitempty"`
 	Error    string `json:"error,omitempty"`
 	Action   string `json:"action,omitempty"`
 	Cause    string `json:"cause,omitempty"`
@@ -96,6 +98,10 @@ func (j *jsonPrinter) event(e *trace.Event) {
 	}
 	if e.Message != nil {
 		line.Message = messageNames[raft.KindOf(e.Message)]
+		line.Contents = messageContents(e.Message)
+	}
+	if e.WatchResponse != nil {
+		line.Watch = watchContents(e.WatchResponse)
 	}
 
 	// These are the events of client operations. Op is a pointer, so that operation 0 is not omitted.
