@@ -84,7 +84,8 @@ func disturb(w *raftsim.World, rng mix.Source) {
 	schedule := func(a action.Action) {
 		_ = w.Schedule(action.Scheduled{At: w.Now() + 1, Action: a}) // invalid actions are skipped
 	}
-	for _, m := range w.Inspector().InFlight() {
+	inFlight := w.Inspector().InFlight()
+	for _, m := range inFlight[:min(len(inFlight), maxHeadStart)] { // a congested link can hold thousands
 		if m.Message != nil && rng("message", 4) == 0 {
 			schedule(action.MessageFault{Fault: mix.Pick(rng, "fault", action.Drop, action.Deliver), Message: m.Name})
 		}

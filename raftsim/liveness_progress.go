@@ -23,6 +23,8 @@ type tenure struct {
 	start  unit.Time
 	// connected lists the members that are connected to the leader, including itself unless it has a fault.
 	connected []raft.ID
+	// earlierProbes counts the probes that were sent before the tenure, whose replies prove nothing about it.
+	earlierProbes uint64
 	// written is the index of the first probe that was committed, or 0.
 	written raft.Index
 
@@ -43,7 +45,7 @@ func (t *tenure) isReplicated() bool { return t.written > 0 && t.reached >= t.wr
 // observeTenure starts a new tenure if the leader, its term or its configuration has changed.
 func (w *World) observeTenure() {
 	s := &w.settle
-	now := tenure{leader: w.Leader(), start: w.now}
+	now := tenure{leader: w.Leader(), start: w.now, earlierProbes: w.probesSent}
 	if now.leader != 0 {
 		now.term, now.config = w.host(now.leader).term, w.host(now.leader).core().Members()
 	}
@@ -251,7 +253,7 @@ type probe struct {
 	refusal error
 }
 
-// probeTicket marks the request IDs (tickets) of probes. Their other bits hold the start of the tenure, and a 1 for a
+// probeTicket marks the request IDs (tickets) of probes. Their other bits hold the probe's number, and a 1 for a
 // read.
 const probeTicket = operatorTicket | 1<<62
 
@@ -298,7 +300,8 @@ func (w *World) probeIfDue(h *host) {
 
 func (w *World) sendProbe(h *host, request kv.Request) {
 	if h.isResponsive() {
-		ticket := probeTicket | uint64(w.settle.tenure.start)<<1 | bit(replica.IsRead(request))
+		w.probesSent++
+		ticket := probeTicket | w.probesSent<<1 | bit(replica.IsRead(request))
 		w.stepMember(h, replica.Request{Ticket: ticket, Request: request})
 	}
 }
@@ -306,7 +309,7 @@ func (w *World) sendProbe(h *host, request kv.Request) {
 // handleProbeReply records the reply r of member h to a probe.
 func (w *World) handleProbeReply(h *host, r replica.Reply) {
 	t, p := &w.settle.tenure, &h.probe
-	if unit.Time(r.Ticket&^probeTicket>>1) != t.start {
+	if t.leader == 0 || r.Ticket&^probeTicket>>1 <= t.earlierProbes {
 		return
 	}
 

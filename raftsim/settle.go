@@ -44,6 +44,8 @@ const (
 	settlePollInterval = 50 * unit.Millisecond
 	// quorumTimeout is how long the check waits without a quorum. Waiting longer would prove nothing.
 	quorumTimeout = 5 * unit.Second
+	// stallTimeouts is how many election timeouts the check waits for a write if Raft does not guarantee one.
+	stallTimeouts = 30
 	// maxDeposed is the number of working leaders that may be deposed. It is not 0, because a member or a late message
 	// can bring a higher term from the time of the faults.
 	maxDeposed = 5
@@ -91,6 +93,7 @@ func (w *World) pollSettle(number uint64) {
 
 	deadline := s.start + s.within
 	lacksQuorum := func() bool { return !s.tenure.hasQuorum() && !w.canElect(w.runningMembers()) }
+	isStalled := s.tenure.written == 0 && w.now >= s.start+stallTimeouts*w.config.Timing.Election.Max
 	s.isRunning = false
 	switch {
 	case w.violation != nil: // there is nothing left to check
@@ -100,8 +103,8 @@ func (w *World) pollSettle(number uint64) {
 		w.emit(trace.Event{Kind: trace.QuorumLost})
 	case w.now >= deadline:
 		w.failSettle(waiting, cmp.Or(s.exemption, w.deadlineExemption()))
-	case (s.deposed > maxDeposed || w.isCatchUpOverdue()) && w.livenessExemption() == "":
-		w.failSettle(waiting, "")
+	case s.deposed > maxDeposed || w.isCatchUpOverdue() || (isStalled && w.livenessExemption() != ""):
+		w.failSettle(waiting, w.livenessExemption())
 	default:
 		s.isRunning = true
 		w.queue.add(min(w.sendProbes(), deadline), scheduledEvent{kind: doSettleCheck, number: number})

@@ -64,6 +64,7 @@ type World struct {
 	safety        safety.Checker
 	responses     responseCheck
 	settle        settleCheck
+	probesSent    uint64
 	// largestEntry is the size of the largest log entry so far, in bytes.
 	largestEntry int
 	// draining stops workloads from sending new requests, so that the cluster can quiesce after all faults end.
