@@ -72,8 +72,5 @@ func attackSequences(p *Profile, rng Source, newCase *fuzz.Case) (list []sequenc
 	if list == nil || rng.OneInThree("random sequences") {
 		list = append(list, randomSequences(p, rng)...)
 	}
-	if slices.Contains(p.features, slowDisks) && rng("hold a write", 4) == 3 {
-		list = append(list, holdWriteAcrossRoles(rng))
-	}
 	return list
 }

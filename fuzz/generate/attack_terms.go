@@ -10,7 +10,8 @@ import (
 )
 
 // AcrossElections replaces the faults of c, a result of Case, by those of the observer that it returns. That holds back
-// a message of any kind, or the writes of a member, over one or two elections. Often the first leader wins the second.
+// a message of any kind, the writes of a member, or both, over one or two elections. Often the first leader wins the
+// second.
 func AcrossElections(core *Core, rng Source, c *fuzz.Case) fuzz.Observer {
 	c.Config.Schedule = []action.Scheduled{*lastAction(&c.Config)}
 	c.Config.Options.BlockingSync = false // a member must see the elections while it waits for its disk
@@ -21,8 +22,12 @@ func AcrossElections(core *Core, rng Source, c *fuzz.Case) fuzz.Observer {
 	if rng.OneInThree("lagging") { // only then are snapshots sent, and logs truncated
 		sequences = laggingMembers(rng)
 	}
+	if rng.OneInThree("snapshots") {
+		smallSnapshots(rng, &c.Config)
+	}
 	for range 3 {
-		sequences = append(sequences, holdAcrossElections(rng))
+		hold := mix.Pick(rng, "hold", holdAcrossElections, holdAcrossElections, holdBothAcrossElection)
+		sequences = append(sequences, hold(rng))
 	}
 	return &adversary{rng: rng, core: core, sequences: sequences}
 }
@@ -66,13 +71,18 @@ func holdWrite(rng Source) (when trigger, hold, release injection) {
 	return when, together(hold, after(unit.Second, release)), release
 }
 
-// holdWriteAcrossRoles returns a sequence that holds back a write until the member's role has changed. It relies on the
-// other faults of the run for most elections.
-func holdWriteAcrossRoles(rng Source) sequence {
-	when, hold, release := holdWrite(rng)
-	until := mix.Pick(rng, "until", isElected, isElected, startsElection, learnsTerm)
-	return sequence{repeats: 4, timeout: unit.Second, steps: []step{
-		{when: when, do: together(hold, maybe(afterUpTo(longDelay, forceTimeout(self))))},
-		{when: until, member: firstMember, do: release},
+// holdBothAcrossElection returns a sequence that holds back the messages of one kind to a member, and then also one of
+// its writes. The messages arrive around the start of an election, and the write ends during or after it.
+func holdBothAcrossElection(rng Source) sequence {
+	sent := mix.Pick(rng, "kind", mix.Pick(rng, "any kind", messageTriggers...), sendsEntries)
+	writes, hold, release := holdWrite(rng)
+	elect := forceTimeout(mix.Pick(rng, "candidate", first, anyOther))
+	return sequence{repeats: 4, timeout: longDelay, steps: []step{
+		{when: sent, skip: rng("skip", 8), do: holdMessage},
+		{
+			when: writes, member: heldRecipient, whileWaiting: &step{when: sent, member: firstPair, do: holdMessage},
+			do: together(bindFirst, hold, afterUpTo(5*ms, releaseHeld), afterUpTo(10*ms, elect)),
+		},
+		{when: mix.Pick(rng, "until", isElected, isElected, startsElection), maxDelay: randomDelay(rng), do: release},
 	}}
 }
