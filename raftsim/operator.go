@@ -142,6 +142,10 @@ func (w *World) dropSupersededChange() {
 			if len(a.Add) > 0 {
 				a.Remove = slices.Concat(a.Remove, o.changes[0].Remove)
 			}
+			// The canceled change has already removed its learners.
+			a.Remove = slices.DeleteFunc(slices.Clone(a.Remove), func(t action.Target) bool {
+				return !w.safety.Config().IsMember(raft.ID(t))
+			})
 			o.changes[0] = a
 			// i counts from the second change, so a was at i+1.
 			o.changes = slices.Delete(o.changes, i+1, i+2)
