@@ -149,7 +149,8 @@ func (c *chaos) nextUnserved(done map[raft.ID]bool) *member {
 // commitThrough proposes through a member, or through the leader if members don't
 // forward, and reports whether the proposal was taken and committed.
 func (c *chaos) commitThrough(m *member) bool {
-	if !c.config.Options.Forward {
+	// The leader ignores a member whose removal it can commit only with the next proposal.
+	if !c.config.Options.Forward || !c.leader().node.Members().IsMember(m.id) {
 		m = c.leader()
 	}
 	id := c.propose(m, "after")
