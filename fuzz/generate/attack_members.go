@@ -81,11 +81,11 @@ func conflictingChanges(rng Source) []sequence {
 // members receive. A then follows a new leader B, and is partitioned from B while B makes a different change.
 func revertedChanges(rng Source) []sequence {
 	begins := partialChangeStep(rng)
-	begins.do = partitionFromInitial(self, oneWay)
+	begins.do = together(partitionFromInitial(self, oneWay), slowSnapshots(self, 1))
 	return []sequence{
 		reaction(0, step{when: isElected, maxDelay: 50 * ms, do: together(
 			addUnreachable,
-			slowDisk(self, longDelay),
+			slowSnapshots(self, 1000),
 			repeated(writeAt(self), longDelay, longDelay, longDelay, longDelay),
 		)}),
 		{timeout: 700 * ms, steps: []step{

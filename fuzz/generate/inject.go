@@ -144,6 +144,13 @@ func slowDisk(x memberSelector, limit unit.Time) injection {
 	})
 }
 
+// slowSnapshots returns an injection that makes member x take factor times as long to sync a snapshot.
+func slowSnapshots(x memberSelector, factor int64) injection {
+	return onMember(x, func(in injector, id action.Target) {
+		in.schedule(action.SlowDisk{Member: id, Factor: factor, SnapshotsOnly: true})
+	})
+}
+
 // loseSync returns an injection that makes the disk of member x acknowledge an fsync without persisting the data. To
 // expose the loss, x crashes and restarts within roughly maxDelay.
 func loseSync(x memberSelector, maxDelay unit.Time) injection {
