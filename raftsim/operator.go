@@ -291,7 +291,7 @@ func (w *World) execReconfigure(a action.Reconfigure) (skipReason trace.Cause) {
 	}
 
 	// A canceled change may have left the cluster above MaxMembers, so reject only changes that enlarge it further.
-	if n := w.clusterSizeAfter(a); n > action.MaxMembers && n > len(w.committedMembers()) {
+	if n := w.clusterSizeAfter(a); n > action.MaxMembers && n > w.clusterSizeAfter(action.Reconfigure{}) {
 		return trace.CauseTooMany
 	}
 
