@@ -24,7 +24,7 @@ type Config struct {
 	MaxEntries int
 	// MaxMessageBytes bounds the data in one message. A single entry may be larger.
 	MaxMessageBytes int
-	// MaxInflight and MaxInflightBytes bound the number and payload of unacknowledged AppendEntries per follower.
+	// MaxInflight and MaxInflightBytes bound the number and payload of unacknowledged messages per follower.
 	MaxInflight, MaxInflightBytes int
 	// MaxUncommittedBytes bounds the data in a leader's uncommitted entries. Above it, proposals are refused.
 	MaxUncommittedBytes int

@@ -78,6 +78,9 @@ func formatGranted(yes bool) string {
 // formatReplyHeader formats the round and the loss flag, if they are set.
 func formatReplyHeader(e raft.ReplyHeader) string {
 	text := formatRound(e.Round)
+	if e.Buffered {
+		text += ", buffered"
+	}
 	if e.Lost {
 		text += fmt.Sprintf(", incarnation %d has lost entries", e.Incarnation)
 	}

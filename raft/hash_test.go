@@ -1,6 +1,10 @@
 package raft
 
-import "github.com/castaway-kv/castaway/internal/mix"
+import (
+	"fmt"
+
+	"github.com/castaway-kv/castaway/internal/mix"
+)
 
 // Hash returns a hash of the state. Members with the same configuration and state have the same
 // hash, however they got there. Tests use it to compare clones.
@@ -17,6 +21,7 @@ func (n *Node) Hash() uint64 {
 	n.lead.hash(&h)
 	n.reads.hash(&h)
 	n.incoming.hash(&h)
+	h.String(fmt.Sprint(n.earlyEntries))
 	hashUints(&h, n.numForwarded, uint64(len(n.forwards)))
 	for _, o := range n.forwards {
 		hashUints(&h, uint64(o.member), uint64(o.incarnation), o.next, uint64(len(o.gaps)))
@@ -69,11 +74,9 @@ func (l *leaderState) hash(h *mix.Hash) {
 func (p *progress) hash(h *mix.Hash) {
 	hashUints(h, uint64(p.id), uint64(p.match), uint64(p.next), uint64(p.state), boolToUint(p.paused),
 		uint64(p.sentCommit), p.ackedRound, uint64(p.ackedSendTime), uint64(p.lastContact), uint64(p.incarnation),
-		p.offset, uint64(len(p.inflight)))
+		p.offset, uint64(p.offsetAt))
 	p.pendingSnapshot.hash(h)
-	for _, f := range p.inflight {
-		hashUints(h, uint64(f.last), uint64(f.bytes))
-	}
+	h.String(fmt.Sprint(p.window))
 }
 
 func (r *readState) hash(h *mix.Hash) {
@@ -94,6 +97,7 @@ func (r *readState) hash(h *mix.Hash) {
 func (x *incomingSnapshot) hash(h *mix.Hash) {
 	x.snapshot.hash(h)
 	hashUints(h, x.offset, uint64(x.from))
+	h.String(fmt.Sprint(x.earlyChunks))
 }
 
 func (s *Snapshot) hash(h *mix.Hash) {

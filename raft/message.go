@@ -53,6 +53,8 @@ type AppendEntries struct {
 	Round uint64
 	// Sent is the send time by the leader's clock. If a quorum replies, the leader's read lease starts at this time.
 	Sent time.Duration
+	// Bulk asks the follower to keep the entries if they arrive before earlier ones, because many are in flight.
+	Bulk bool
 }
 
 // AppendEntriesReply is the reply to AppendEntries.
@@ -78,9 +80,11 @@ type ReplyHeader struct {
 	Incarnation Incarnation
 	// Lost is set if the replying member's disk has lost log entries that it has not received again yet.
 	Lost bool
+	// Buffered is set if the request's entries or chunk came too early, and the member keeps them for later.
+	Buffered bool
 }
 
-// InstallSnapshot carries one chunk of a snapshot (Figure 13).
+// InstallSnapshot carries one chunk of a snapshot (Figure 13). Without data it is a heartbeat.
 type InstallSnapshot struct {
 	Term     Term
 	Snapshot Snapshot
@@ -98,8 +102,8 @@ type InstallSnapshotReply struct {
 	Term Term
 	// Checksum identifies the snapshot.
 	Checksum uint64
-	// Offset is where the next chunk must start.
-	Offset uint64
+	// Start echoes InstallSnapshot.Offset. Offset is where the next chunk must start.
+	Start, Offset uint64
 	// Match is 0 until the snapshot is installed. Then it is the last index up to which the log
 	// agrees with the leader's.
 	Match Index

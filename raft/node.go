@@ -37,6 +37,8 @@ type Node struct {
 	reads    readState
 	forwards forwardTracker
 	incoming incomingSnapshot
+	// earlyEntries holds entries from the leader of this term that don't continue the log yet.
+	earlyEntries reorderBuffer[[]Entry]
 	// numForwarded counts the proposals that this member has forwarded to a leader since it last started.
 	numForwarded uint64
 
@@ -256,6 +258,9 @@ func (n *Node) setTermVote(term Term, vote ID) {
 		n.write(TermVote{n.term, vote}) // only with an injected bug
 	}
 
+	if term != n.term {
+		n.earlyEntries = nil
+	}
 	n.term, n.vote = term, vote
 	if k := len(n.out.Writes); k > 0 && n.out.Writes[k-1].Number == n.termWrite {
 		n.out.Writes[k-1].Record = TermVote{term, vote} // the driver has not seen this write yet

@@ -1,9 +1,6 @@
 package raft
 
-import (
-	"slices"
-	"time"
-)
+import "time"
 
 // progress is what a leader knows about one other member (Figure 2, nextIndex and matchIndex).
 type progress struct {
@@ -13,14 +10,10 @@ type progress struct {
 	// next is the index of the next log entry to send to the follower.
 	next  Index
 	state progressState
-	// paused is set while a probe or a snapshot chunk is in flight. The next heartbeat clears it, to allow a retry.
+	// paused is set while a probe awaits a reply.
 	paused bool
-	// rejectedAt is when a rejection last ended pipelining while the follower lacked more than maxCheapBacklog entries.
-	rejectedAt time.Duration
-	// inflight lists the unacknowledged AppendEntries messages that carry entries, oldest first.
-	inflight []inflightAppend
-	// inflightBytes is the total payload of the unacknowledged AppendEntries messages (invariant 13).
-	inflightBytes int
+	// window holds the messages in flight, except for a probe that is cheap enough for heartbeats to repeat it.
+	window window
 	// sentCommit is the highest commit index sent to the member.
 	sentCommit Index
 	// ackedRound is the highest ReadIndex heartbeat round that the follower has acknowledged.
@@ -33,14 +26,10 @@ type progress struct {
 	incarnation Incarnation
 	// pendingSnapshot is the snapshot being sent to the follower. It stays set until the follower has caught up.
 	pendingSnapshot Snapshot
-	// offset is the byte at which the next snapshot chunk starts. It never exceeds the file's size (invariant 12).
+	// offset counts the bytes of the snapshot that the follower has. It never exceeds the file's size (invariant 12).
 	offset uint64
-}
-
-// inflightAppend is an unacknowledged message with entries.
-type inflightAppend struct {
-	last  Index
-	bytes int
+	// offsetAt is when offset last grew.
+	offsetAt time.Duration
 }
 
 // progressState is a leader's replication mode for one follower: probing, pipelining entries, or sending a snapshot.
@@ -53,7 +42,7 @@ const (
 	// replicating: entries are sent without waiting for replies, up to the limits in Config (thesis §10.2.2).
 	replicating
 	// snapshotting: the leader's log no longer contains the entries that the member needs, so a
-	// snapshot is sent, one chunk at a time.
+	// snapshot is sent in chunks.
 	snapshotting
 )
 
@@ -61,25 +50,22 @@ func (s progressState) String() string {
 	return [...]string{"probe", "replicate", "snapshot"}[s]
 }
 
-// advanceMatch records that the follower's log matches up to matchIndex, and resumes pipelining. A follower that still
-// needs entries before firstIndex, the start of the leader's log, keeps receiving its snapshot.
-func (p *progress) advanceMatch(matchIndex, firstIndex Index) {
-	p.match = max(p.match, matchIndex)
-	p.next = max(p.next, matchIndex+1)
-	if p.state == snapshotting && p.next < firstIndex {
-		return // a reply to a message from before the snapshot
+// advanceMatch records that the follower's log matches up to index r.received, and resumes pipelining. A follower that
+// still needs entries before firstIndex, the start of the leader's log, keeps receiving its snapshot.
+func (p *progress) advanceMatch(r receipt, firstIndex Index, now time.Duration) {
+	p.match = max(p.match, Index(r.received))
+	p.next = max(p.next, p.match+1)
+	if p.state == snapshotting {
+		if p.next < firstIndex {
+			return // a reply to a message from before the snapshot
+		}
+		p.window.reset()
 	}
 
 	p.state = replicating
 	p.paused = false
-
-	// The acknowledged messages no longer count for flow control.
-	k := 0
-	for k < len(p.inflight) && p.inflight[k].last <= matchIndex {
-		p.inflightBytes -= p.inflight[k].bytes
-		k++
-	}
-	p.inflight = slices.Delete(p.inflight, 0, k)
+	p.window.acknowledge(r, now)
+	p.next = max(p.next, Index(p.window.end())+1) // a probe may still be in flight
 }
 
 // becomeProbing stops pipelining, and probes backward from nextIndex for the last entry that both logs share.
@@ -87,8 +73,7 @@ func (p *progress) becomeProbing(nextIndex Index) {
 	p.next = max(p.match+1, nextIndex)
 	p.state = probing
 	p.paused = false
-	p.inflight = p.inflight[:0]
-	p.inflightBytes = 0
+	p.window.reset()
 }
 
 // becomeSnapshotting starts sending a snapshot.
@@ -99,26 +84,34 @@ func (p *progress) becomeSnapshotting(s Snapshot) {
 	p.offset = 0
 }
 
-// trackSent records, for flow control, an in-flight AppendEntries that ends at lastIndex.
-func (p *progress) trackSent(lastIndex Index, payloadBytes int) {
+// trackSent records an AppendEntries with entries, for flow control.
+func (p *progress) trackSent(s segment) {
+	if p.state == replicating || s.size > maxCheapBytes {
+		p.window.add(s)
+	}
 	if p.state == probing {
 		p.paused = true
 		return
 	}
 
 	// Assume that the message arrives, so that the next one need not wait for its reply (thesis §10.2.2).
-	p.next = lastIndex + 1
-	p.inflight = append(p.inflight, inflightAppend{lastIndex, payloadBytes})
-	p.inflightBytes += payloadBytes
+	p.next = Index(s.end) + 1
 }
 
-// canSend reports whether flow control allows another AppendEntries with entries to this follower.
+// canSend reports whether flow control allows another message with data to this follower.
 func (p *progress) canSend(c *Config) bool {
-	if p.state == replicating {
-		return len(p.inflight) < c.MaxInflight && p.inflightBytes < c.MaxInflightBytes
+	inflight := len(p.window.segments)
+	if p.paused || p.window.isCongested(c) || (c.Options.StopAndWait && inflight > 0) {
+		return false
 	}
-	return !p.paused
+	return inflight < c.MaxInflight && p.window.payload < c.MaxInflightBytes
 }
+
+// hasCheapProbe reports whether the follower has yet to reply to a probe that heartbeats repeat.
+func (p *progress) hasCheapProbe() bool { return p.paused && len(p.window.segments) == 0 }
+
+// nextOffset returns the byte at which the next chunk of the snapshot starts.
+func (p *progress) nextOffset() uint64 { return max(p.offset, p.window.end()) }
 
 // observeIncarnation records the follower's restart count from a reply, and returns false if the reply predates a
 // restart. A restarted follower is probed from scratch, because its disk may have lost acknowledged entries.
@@ -133,11 +126,4 @@ func (p *progress) observeIncarnation(header ReplyHeader) bool {
 	}
 	p.incarnation = header.Incarnation
 	return true
-}
-
-// advancesSnapshot reports whether m moves the snapshot transfer to a new offset. Replies to duplicate chunks do not:
-// if each triggered another chunk, the duplicates would multiply.
-func (p *progress) advancesSnapshot(m *InstallSnapshotReply) bool {
-	isThisTransfer := p.state == snapshotting && m.Checksum == p.pendingSnapshot.Checksum
-	return isThisTransfer && m.Offset <= p.pendingSnapshot.Size && m.Offset != p.offset
 }

@@ -142,8 +142,25 @@ func (n *Node) startRound() {
 		n.reads.queue[i].round = n.lead.round
 		n.reads.queue[i].index = n.commit // thesis §6.4, step 2
 	}
-	n.heartbeat() // step 3
+
+	// Step 3. Rounds follow each other as fast as the quickest majority replies, which can be too much for the links to
+	// the others. So a round repeats no data, and skips followers that are far behind.
+	replacesHeartbeat := true
+	for i := range n.lead.progress {
+		p := &n.lead.progress[i]
+		isSkipped := n.lead.round-p.ackedRound > maxUnackedRounds
+		replacesHeartbeat = replacesHeartbeat && !isSkipped && !p.paused
+		if !isSkipped {
+			n.sendHeartbeat(p)
+		}
+	}
+	if replacesHeartbeat {
+		n.lead.nextHeartbeat = n.now + n.config.HeartbeatInterval
+	}
 }
+
+// maxUnackedRounds bounds the rounds of heartbeats for reads that are in flight to one follower.
+const maxUnackedRounds = 32
 
 // releaseReads completes the queued reads whose heartbeat round a quorum has acknowledged.
 func (n *Node) releaseReads() {

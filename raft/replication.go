@@ -42,6 +42,7 @@ func (n *Node) becomeLeader() {
 	n.role = Leader
 	n.leader = n.config.ID
 	n.forwards = nil
+	n.incoming = incomingSnapshot{} // a leader has all committed entries (§5.4), and commits only by counting
 	n.lead = leaderState{
 		nextQuorumCheck: n.now + n.config.MinElectionTimeout,
 		// Figure 2: nextIndex starts after the leader's last entry, and matchIndex at 0.
@@ -108,23 +109,33 @@ func (n *Node) checkQuorum() {
 	}
 }
 
-// heartbeat sends a message to every follower (§5.2). It carries entries if the follower may
-// receive some, unless EmptyHeartbeat is set.
+// heartbeat sends a message to every follower (§5.2).
 func (n *Node) heartbeat() {
 	n.lead.nextHeartbeat = n.now + n.config.HeartbeatInterval
 
 	for i := range n.lead.progress {
 		p := &n.lead.progress[i]
-		p.paused = false // repeat a probe or chunk that may have been lost
-
-		needsSnapshot := p.next < n.log.first()
-		canSendEntries := p.next <= n.log.last.Index && p.canSend(&n.config)
-		carriesEntries := canSendEntries && !n.config.Options.EmptyHeartbeat
-		if needsSnapshot || carriesEntries {
-			n.replicate(p)
-		} else {
-			n.sendAppend(p, nil)
+		if p.hasCheapProbe() {
+			p.paused = false // it may have been lost
 		}
+		n.sendHeartbeat(p)
+	}
+}
+
+// sendHeartbeat sends follower p at least one message. That carries entries if p may receive some, unless
+// EmptyHeartbeat is set.
+func (n *Node) sendHeartbeat(p *progress) {
+	sent := len(n.out.Sends)
+	if p.next < n.log.first() || !n.config.Options.EmptyHeartbeat {
+		n.replicate(p)
+	}
+
+	switch {
+	case len(n.out.Sends) > sent:
+	case p.state == snapshotting:
+		n.sendChunk(p, p.nextOffset(), 0)
+	default:
+		n.sendAppend(p, p.next, nil)
 	}
 }
 
@@ -139,57 +150,71 @@ func (n *Node) replicateAll() {
 // contains them. It also sends the commit index if no message with entries did.
 func (n *Node) replicate(p *progress) {
 	if p.next < n.log.first() {
-		n.sendChunk(p) // §7
+		n.sendSnapshot(p) // §7
 		return
 	}
 
 	// A leader that probes has one message outstanding, and leaves nextIndex alone until the reply.
-	if n.config.Options.StopAndWait && p.state == replicating {
+	if n.config.Options.StopAndWait && len(p.window.segments) == 0 {
 		p.state = probing
 	}
 
 	// Figure 2, Leaders: if the last log index ≥ nextIndex, send the entries from nextIndex on.
 	for p.canSend(&n.config) && p.next <= n.log.last.Index {
-		entries, bytes := n.nextBatch(p.next)
-		n.sendAppend(p, entries)
-		p.trackSent(entries[len(entries)-1].Index, bytes)
+		entries, s := n.nextBatch(p)
+		isSearching := p.state == probing && p.match+1 < p.next && !n.config.Options.FastBacktrack
+		if isSearching && s.size > maxCheapBytes {
+			entries, s.size = nil, 0 // there may be a probe for every entry, and nearly all are rejected
+		}
+		p.trackSent(s)
+		n.sendAppend(p, Index(s.start)+1, entries)
 	}
 
 	// Don't make the follower wait for the next heartbeat before it can apply what it has.
 	if p.sentCommit < min(n.commit, p.match) {
-		n.sendAppend(p, nil)
+		n.sendAppend(p, p.next, nil)
 	}
 }
 
-// nextBatch returns as many entries from index i on as fit in one AppendEntries, and the size of their data.
-func (n *Node) nextBatch(i Index) (entries []Entry, bytes int) {
-	entries = n.log.slice(i, n.config.MaxEntries)
+// nextBatch returns as many entries from p.next on as fit in one AppendEntries, and their segment.
+func (n *Node) nextBatch(p *progress) ([]Entry, segment) {
+	entries := n.log.slice(p.next, n.config.MaxEntries)
+	maxSize := p.window.messageBytes(&n.config)
+	s := segment{start: uint64(p.next - 1), sentAt: n.now}
 	for k := range entries {
-		bytes += len(entries[k].Data)
-		if bytes > n.config.MaxMessageBytes && k > 0 { // the first entry is sent even if it is too large
-			return entries[:k:k], bytes - len(entries[k].Data)
+		e := &entries[k]
+		payload, size := s.payload+len(e.Data), s.size+e.WireSize()
+		if k > 0 && (payload > n.config.MaxMessageBytes || size > maxSize) { // the first may be too large
+			return entries[:k:k], s
 		}
+		s.end, s.payload, s.size = uint64(e.Index), payload, size
 	}
-	return entries, bytes
+	return entries, s
 }
 
-// sendAppend sends an AppendEntries that starts at p.next.
-func (n *Node) sendAppend(p *progress, entries []Entry) {
-	prev := Position{Index: p.next - 1}
+// sendAppend sends an AppendEntries that starts at index first.
+func (n *Node) sendAppend(p *progress, first Index, entries []Entry) {
+	prev := Position{Index: first - 1}
 	prev.Term, _ = n.log.term(prev.Index)
 
 	// The follower will commit no further than the end of this message (AppendEntries 5).
 	end := prev.Index + Index(len(entries))
 	p.sentCommit = max(p.sentCommit, min(n.commit, end))
-	n.send(p.id, n.appendMessage(prev, entries))
+	n.send(p.id, n.appendMessage(prev, entries, len(entries) > 0 && n.isBulk(p)))
+}
+
+// isBulk reports whether entries are pipelined to follower p, and are too many to send them again after a rejection.
+func (n *Node) isBulk(p *progress) bool {
+	isMuch := p.window.size > maxCheapBytes || n.log.last.Index-p.match > maxCheapEntries
+	return isMuch && p.state == replicating && len(p.window.segments) > 0
 }
 
 // appendMessage returns an AppendEntries with entries after prev. It reuses the previous message if that is identical,
 // so that followers at the same index share one allocation.
-func (n *Node) appendMessage(prev Position, entries []Entry) *AppendEntries {
+func (n *Node) appendMessage(prev Position, entries []Entry, isBulk bool) *AppendEntries {
 	m := n.appends.newest()
 	sameEntries := m != nil && m.Term == n.term && m.Prev == prev && len(m.Entries) == len(entries)
-	if sameEntries && m.Commit == n.commit && m.Round == n.lead.round && m.Sent == n.now {
+	if sameEntries && m.Commit == n.commit && m.Round == n.lead.round && m.Sent == n.now && m.Bulk == isBulk {
 		return m
 	}
 
@@ -200,6 +225,7 @@ func (n *Node) appendMessage(prev Position, entries []Entry) *AppendEntries {
 	m.Commit = n.commit
 	m.Round = n.lead.round
 	m.Sent = n.now
+	m.Bulk = isBulk
 	return m
 }
 
@@ -239,18 +265,16 @@ func (n *Node) handleAppendEntries(from ID, m *AppendEntries) {
 		return
 	}
 	if term, exists := n.log.term(m.Prev.Index); !exists || !rules.PrevMatches(term, m.Prev.Term) {
-		n.send(from, &AppendEntriesReply{
-			Term: n.term, Prev: m.Prev.Index, Conflict: n.log.conflictHint(m.Prev.Index),
-			ReplyHeader: n.replyHeader(m.Round, m.Sent),
-		})
+		n.reject(from, m)
 		return
 	}
 
 	// AppendEntries 3 and 4: remove conflicting entries, and append the new ones.
-	if len(m.Entries) > 0 && !n.mergeEntries(m.Entries) {
+	entries := n.withBuffered(m.Entries)
+	if len(entries) > 0 && !n.mergeEntries(entries) {
 		return
 	}
-	verified := m.Prev.Index + Index(len(m.Entries))
+	verified := m.Prev.Index + Index(len(entries))
 	if verified < n.log.last.Index && rules.TruncatesAfterAppend(len(m.Entries)) {
 		n.truncate(verified) // only with an injected bug
 	}
@@ -259,6 +283,35 @@ func (n *Node) handleAppendEntries(from ID, m *AppendEntries) {
 	last := n.log.last.Index
 	n.commitTo(min(rules.CommitBound(m.Commit, verified, last), last))
 	n.acknowledge(from, m, rules.AckIndex(verified, last))
+}
+
+// reject replies that the log lacks the entry before those of m. If m is part of a bulk transfer and has merely come
+// too early, its entries are kept until the gap is filled.
+func (n *Node) reject(leaderID ID, m *AppendEntries) {
+	reply := &AppendEntriesReply{
+		Term: n.term, Prev: m.Prev.Index, Conflict: n.log.conflictHint(m.Prev.Index),
+		ReplyHeader: n.replyHeader(m.Round, m.Sent),
+	}
+	if m.Bulk && m.Prev.Index > n.log.last.Index {
+		start := uint64(m.Prev.Index)
+		early := piece[[]Entry]{start, start + uint64(len(m.Entries)), m.Entries}
+		reply.Buffered = n.earlyEntries.add(early, n.config.MaxInflight)
+	}
+	n.send(leaderID, reply)
+}
+
+// withBuffered returns entries, followed by those that the same leader has sent later but that arrived earlier.
+func (n *Node) withBuffered(entries []Entry) []Entry {
+	entries = slices.Clip(entries) // the message is shared
+	for len(entries) > 0 && len(n.earlyEntries) > 0 {
+		end := uint64(entries[len(entries)-1].Index)
+		next, ok := n.earlyEntries.take(end)
+		if !ok {
+			break
+		}
+		entries = append(entries, next.data[end-next.start:]...)
+	}
+	return entries
 }
 
 // commitTo raises a follower's commit index to i, if i is higher (Figure 2, AppendEntries 5).
@@ -357,16 +410,13 @@ func (n *Node) handleAppendEntriesReply(from ID, m *AppendEntriesReply) {
 	}
 
 	switch {
-	case m.Success && p.state == probing && m.Sent < p.rejectedAt:
-		// Only a reply to a probe resumes pipelining. If messages are reordered, successes and rejections from the
-		// abandoned pipeline alternate. If each such pair sent a whole window again, the messages would multiply.
-		p.match = max(p.match, m.Match)
-		p.next = max(p.next, m.Match+1)
-	case m.Success && n.config.Options.StopAndWait && p.paused && m.Match < p.next:
+	case m.Success && n.config.Options.StopAndWait && p.hasCheapProbe() && m.Match < p.next:
 		// This is not the reply to the outstanding message. If it released another, the messages would multiply.
 		p.match = max(p.match, m.Match)
 	case m.Success:
-		p.advanceMatch(m.Match, n.log.first())
+		p.advanceMatch(receipt{m.ReplyHeader, uint64(m.Prev), uint64(m.Match)}, n.log.first(), n.now)
+	case n.isGapInWindow(p, m):
+		n.resendEntries(p, receipt{m.ReplyHeader, uint64(m.Prev), uint64(m.Conflict.Index - 1)})
 	default:
 		n.backtrack(p, m)
 	}
@@ -425,8 +475,30 @@ func (n *Node) afterReply(p *progress) {
 	}
 }
 
-// maxCheapBacklog is the most entries that a leader sends again without waiting for the reply to a probe.
-const maxCheapBacklog = 16
+// isGapInWindow reports whether the rejection m only shows that some messages of a bulk transfer are late or lost.
+func (n *Node) isGapInWindow(p *progress, m *AppendEntriesReply) bool {
+	if !n.isBulk(p) || !m.isTooShort() {
+		return false
+	}
+	received := uint64(max(p.match, m.Conflict.Index-1))
+	return received >= p.window.segments[0].start && !p.window.hasVanished(received, m.Sent-n.config.MinElectionTimeout)
+}
+
+// resendEntries sends follower p those entries of a bulk transfer again that the rejection r proves to be lost.
+func (n *Node) resendEntries(p *progress, r receipt) {
+	lost, needsCheck := p.window.findLost(r, n.now)
+	for _, s := range lost {
+		first := Index(max(s.start, r.received)) + 1
+		if first < n.log.first() {
+			p.becomeProbing(first) // the follower now needs a snapshot
+			return
+		}
+		n.sendAppend(p, first, n.log.between(first-1, Index(s.end)))
+	}
+	if needsCheck {
+		n.sendHeartbeat(p)
+	}
+}
 
 // backtrack lowers p.next after the rejection m, unless m is stale (§5.3).
 func (n *Node) backtrack(p *progress, m *AppendEntriesReply) {
@@ -435,10 +507,6 @@ func (n *Node) backtrack(p *progress, m *AppendEntriesReply) {
 	if p.state == snapshotting || !isOutstanding || isEarlierProbe {
 		n.ignore(Stale)
 		return
-	}
-
-	if p.state == replicating && n.log.last.Index-p.match > maxCheapBacklog {
-		p.rejectedAt = n.now
 	}
 
 	// Figure 2, Leaders: decrement nextIndex and retry.
@@ -452,7 +520,15 @@ func (n *Node) backtrack(p *progress, m *AppendEntriesReply) {
 		next = p.match + 1
 	}
 	p.becomeProbing(next)
+
+	// A log that is just much too short nearly always matches, so don't spend a round trip on a probe.
+	if n.config.Options.FastBacktrack && m.isTooShort() && n.log.last.Index >= p.next+maxCheapEntries {
+		p.state = replicating
+	}
 }
+
+// isTooShort reports whether m is a rejection by a follower whose log ends before Prev, at Conflict.Index-1.
+func (m *AppendEntriesReply) isTooShort() bool { return m.Conflict.Term == 0 && m.Conflict.Index > 0 }
 
 // skipConflict returns the next index to try: the one after our last entry of the conflicting
 // term, or the follower's first index of that term if we have none (§5.3).

@@ -7,6 +7,8 @@ type incomingSnapshot struct {
 	offset uint64
 	// from is the leader that is sending the snapshot.
 	from ID
+	// earlyChunks holds chunks that start after offset.
+	earlyChunks reorderBuffer[string]
 }
 
 // handleSnapshotTaken compacts the log after a local snapshot (§7). It persists a checkpoint record (Base), which
@@ -75,23 +77,35 @@ func (n *Node) compact(i Index) {
 	n.configurations = n.configurations[n.findConfiguration(n.log.base.Index):]
 }
 
-// sendChunk sends follower p the next snapshot chunk, unless one is in flight. A transfer that is making progress
+// sendSnapshot sends follower p as many chunks as flow control allows. A transfer that is making progress
 // switches to a newer snapshot only if the entries after the old snapshot were compacted.
-func (n *Node) sendChunk(p *progress) {
+func (n *Node) sendSnapshot(p *progress) {
 	outdated := !n.isReceiving(p) && !p.pendingSnapshot.sameFile(&n.snapshot)
-	leavesGap := p.pendingSnapshot.Last.Index < n.log.base.Index
-	if p.state != snapshotting || outdated || leavesGap {
+	if p.state != snapshotting || outdated || n.leavesGap(&p.pendingSnapshot) {
 		p.becomeSnapshotting(n.snapshot)
 	}
 
-	if p.paused {
-		return
+	for start := p.nextOffset(); start < p.pendingSnapshot.Size && p.canSend(&n.config); start = p.nextOffset() {
+		size := min(n.config.MaxChunk, p.window.messageBytes(&n.config))
+		length := min(uint64(size), p.pendingSnapshot.Size-start)
+		hasJustReplied := p.lastContact == n.now
+		if start == 0 && !hasJustReplied { // the follower may be down, so probe with a small chunk
+			n.sendChunk(p, 0, min(length, maxCheapBytes))
+			p.paused = true
+			return
+		}
+		n.sendChunk(p, start, length)
+		p.window.add(segment{start: start, end: start + length, payload: int(length), size: int(length), sentAt: n.now})
 	}
-	p.paused = true
+}
+
+// leavesGap reports whether entries after snapshot s were compacted.
+func (n *Node) leavesGap(s *Snapshot) bool { return s.Last.Index < n.log.base.Index }
+
+// sendChunk sends follower p a part of its snapshot.
+func (n *Node) sendChunk(p *progress, offset, length uint64) {
 	n.send(p.id, &InstallSnapshot{
-		Term: n.term, Snapshot: p.pendingSnapshot, Offset: p.offset,
-		Length: min(uint64(n.config.MaxChunk), p.pendingSnapshot.Size-p.offset),
-		Round:  n.lead.round, Sent: n.now,
+		Term: n.term, Snapshot: p.pendingSnapshot, Offset: offset, Length: length, Round: n.lead.round, Sent: n.now,
 	})
 }
 
@@ -150,7 +164,7 @@ func (m *InstallSnapshot) wellFormed() bool {
 	return validChunk && validLast && s.Members.Validate() == nil
 }
 
-// receiveChunk passes m's snapshot chunk to the driver if it starts at the expected offset, and replies with the next
+// receiveChunk passes m's snapshot chunk to the driver once all earlier bytes have come, and replies with the next
 // offset. An interrupted transfer of the same file resumes, even under another leader.
 func (n *Node) receiveChunk(from ID, m *InstallSnapshot, header ReplyHeader) {
 	// InstallSnapshot 2: a chunk of another snapshot starts a new file.
@@ -160,14 +174,22 @@ func (n *Node) receiveChunk(from ID, m *InstallSnapshot, header ReplyHeader) {
 	}
 	in.from = from
 
-	// InstallSnapshot 3: write the data at its offset. An empty chunk counts only if it is the whole file.
-	if m.Offset == in.offset && (m.Length > 0 || m.Snapshot.Size == 0) {
-		n.out.Chunks = append(n.out.Chunks, Chunk{m.Snapshot, m.Offset, m.Data})
-		in.offset += m.Length
+	// InstallSnapshot 3: write the data at its offset. The driver can only append, so a chunk after a gap has to wait.
+	// An empty chunk counts only if it is the whole file.
+	chunk := piece[string]{m.Offset, m.Offset + m.Length, m.Data}
+	if chunk.start > in.offset && m.Length > 0 {
+		header.Buffered = in.earlyChunks.add(chunk, n.config.MaxInflight)
+	}
+	isNext := (chunk.start <= in.offset && in.offset < chunk.end) || m.Snapshot.Size == 0
+	for ; isNext; chunk, isNext = in.earlyChunks.take(in.offset) {
+		n.out.Chunks = append(n.out.Chunks, Chunk{m.Snapshot, in.offset, chunk.data[in.offset-chunk.start:]})
+		in.offset = chunk.end
 	}
 
 	// InstallSnapshot 4: reply, and wait for more chunks.
-	n.replySnapshot(from, &m.Snapshot, in.offset, 0, header)
+	n.send(from, &InstallSnapshotReply{
+		Term: n.term, Checksum: m.Snapshot.Checksum, Start: m.Offset, Offset: in.offset, ReplyHeader: header,
+	})
 }
 
 // handleSnapshotReceived installs a snapshot once its whole file is durable. The reply echoes no heartbeat round,
@@ -183,7 +205,7 @@ func (n *Node) handleSnapshotReceived(in SnapshotReceived) {
 
 	header := n.replyHeader(0, 0)
 	if !in.OK {
-		n.replySnapshot(sender, &in.Snapshot, 0, 0, header) // request the file again, from offset 0
+		n.replySnapshot(sender, &in.Snapshot, 0, 0, header) // the leader starts again after its next heartbeat
 		return
 	}
 
@@ -231,7 +253,7 @@ func (n *Node) replySnapshot(leaderID ID, s *Snapshot, nextOffset uint64, matchI
 	n.sendAfter(leaderID, reply, n.log.writeCovering(min(matchIndex, n.log.last.Index)))
 }
 
-// handleInstallSnapshotReply sends the next snapshot chunk, or resumes log replication if the snapshot is installed.
+// handleInstallSnapshotReply sends further chunks, or resumes log replication if the snapshot is installed.
 func (n *Node) handleInstallSnapshotReply(from ID, m *InstallSnapshotReply) {
 	p := n.acceptReply(from, m.Term, m.Match, m.ReplyHeader)
 	if p == nil {
@@ -240,13 +262,40 @@ func (n *Node) handleInstallSnapshotReply(from ID, m *InstallSnapshotReply) {
 
 	switch {
 	case m.Match > 0:
-		p.advanceMatch(m.Match, n.log.first())
-	case p.advancesSnapshot(m):
-		p.offset = m.Offset
-		p.paused = m.Offset == p.pendingSnapshot.Size // after the last chunk, wait for the installation
+		p.advanceMatch(receipt{received: uint64(m.Match)}, n.log.first(), n.now)
+	case p.state == snapshotting && m.Checksum == p.pendingSnapshot.Checksum && m.Offset <= p.pendingSnapshot.Size:
+		n.advanceSnapshot(p, receipt{m.ReplyHeader, m.Start, m.Offset})
 	default:
 		n.ignore(Stale)
 	}
 
 	n.afterReply(p)
+}
+
+// advanceSnapshot records how much of its snapshot follower p has, and sends lost chunks again.
+func (n *Node) advanceSnapshot(p *progress, r receipt) {
+	switch {
+	case r.received > p.offset:
+		p.offset, p.offsetAt = r.received, n.now
+	case r.received < p.offset && r.Sent > p.offsetAt:
+		// This is no late reply: the follower has discarded the file, for example because it was damaged.
+		p.becomeSnapshotting(n.snapshot)
+		return
+	}
+	p.paused = false
+	p.window.acknowledge(r, n.now)
+
+	lost, needsCheck := p.window.findLost(r, n.now)
+	// If the first chunk never arrives, the driver may have found the file damaged, and saved a new one.
+	isReplaced := len(lost) > 0 && p.offset == 0 && !p.pendingSnapshot.sameFile(&n.snapshot)
+	if isReplaced || n.leavesGap(&p.pendingSnapshot) {
+		p.becomeSnapshotting(n.snapshot)
+		return
+	}
+	for _, s := range lost {
+		n.sendChunk(p, s.start, s.end-s.start)
+	}
+	if needsCheck {
+		n.sendHeartbeat(p)
+	}
 }

@@ -37,6 +37,8 @@ type State struct {
 	Granted, Refused []ID
 	// Reads counts the reads that wait for the leader to confirm them.
 	Reads int
+	// Round is a leader's latest round of heartbeats for reads.
+	Round uint64
 }
 
 // FollowerState is what a leader knows about one other member.
@@ -59,7 +61,7 @@ func (n *Node) State() State {
 		TimerFrom: n.election.resetAt, TimerUntil: n.election.deadline,
 		First: n.log.first(), Snapshot: n.snapshot.Last.Index, Lost: n.lost,
 		Members: n.members, MembersAt: n.membersIndex,
-		TransferTo: n.lead.transfer.to, Reads: len(n.reads.queue) + len(n.reads.forwarded),
+		TransferTo: n.lead.transfer.to, Reads: len(n.reads.queue) + len(n.reads.forwarded), Round: n.lead.round,
 	}
 
 	if n.role == Candidate || n.role == PreCandidate {
@@ -73,7 +75,7 @@ func (n *Node) State() State {
 	for i := range n.lead.progress {
 		p := &n.lead.progress[i]
 		s.Followers = append(s.Followers,
-			FollowerState{p.id, p.incarnation, p.match, p.next, p.state.String(), len(p.inflight)})
+			FollowerState{p.id, p.incarnation, p.match, p.next, p.state.String(), len(p.window.segments)})
 	}
 	return s
 }

@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"slices"
 	"time"
 
 	"github.com/castaway-kv/castaway/raft"
@@ -21,6 +22,31 @@ type incoming struct {
 	snapshot raft.Snapshot
 	offset   uint64
 	from     raft.ID
+	early    buffered
+}
+
+// buffered lists the start and end of the entries or chunks that a member has promised to keep for later.
+type buffered [][2]uint64
+
+// extend returns how far data that ends at end reaches together with the buffered data, and forgets what that uses.
+func (b *buffered) extend(end uint64) uint64 {
+	for {
+		i := slices.IndexFunc(*b, func(span [2]uint64) bool { return span[0] <= end })
+		if i < 0 {
+			return end
+		}
+		end = max(end, (*b)[i][1])
+		*b = slices.Delete(*b, i, i+1)
+	}
+}
+
+// checkBuffered checks that the member keeps data that has come early unless its buffer is full, and adds that to b.
+func (m *monitor) checkBuffered(b *buffered, start, length uint64, isBuffered bool) {
+	if isBuffered {
+		*b = append(*b, [2]uint64{start, start + length})
+	} else if len(*b) < m.config.Raft.MaxInflight {
+		m.fail(messages, "discards data of a bulk transfer that has come early")
+	}
 }
 
 // inspectLog collects the facts about the log that the step will change.
@@ -76,20 +102,27 @@ func (m *monitor) header(round uint64, sent time.Duration) raft.ReplyHeader {
 func (m *monitor) checkFollower(log logFacts) {
 	b, a := &m.before, &m.after
 	commit := b.Commit
-	chunks := 0
+	var accepted, written uint64
+	if isFromLeader(m.message) && m.message.MessageTerm() > m.earlyTerm {
+		m.earlyEntries, m.earlyTerm = nil, m.message.MessageTerm()
+	}
+
 	switch x := m.message.(type) {
 	case *raft.AppendEntries:
 		commit = max(commit, m.checkAppend(x, log))
 	case *raft.InstallSnapshot:
 		var match raft.Index
-		match, chunks = m.checkChunk(x, log)
+		match, accepted = m.checkChunk(x, log)
 		commit = max(commit, match)
 	}
 	if in, ok := m.in.(raft.SnapshotReceived); ok {
 		commit = max(commit, m.checkInstall(in, log))
 	}
 
-	expect(m, messages, "writes %d chunks of a snapshot, but has accepted %d", len(m.out.Chunks), chunks)
+	for i := range m.out.Chunks {
+		written += uint64(len(m.out.Chunks[i].Data))
+	}
+	expect(m, messages, "writes %d bytes of a snapshot, but has accepted %d", written, accepted)
 	if b.Role != raft.Leader && a.Role != raft.Leader {
 		expect(m, messages, "has the commit index %d, but has learned %d from leaders", a.Commit, commit)
 	}
@@ -112,8 +145,15 @@ func (m *monitor) checkAppend(x *raft.AppendEntries, log logFacts) (commit raft.
 		want.Success, want.Match = true, b.Commit
 	case !log.contains:
 		want.Conflict = log.conflict
+		if reply, n := sent[*raft.AppendEntriesReply](m, m.from); n > 0 && x.Bulk && x.Prev.Index > b.Last.Index {
+			want.Buffered = reply.Buffered
+			m.checkBuffered(&m.earlyEntries, uint64(x.Prev.Index), uint64(len(x.Entries)), reply.Buffered)
+		}
 	default:
 		want.Success, want.Match = true, x.Prev.Index+raft.Index(len(x.Entries))
+		if len(x.Entries) > 0 {
+			want.Match = raft.Index(m.earlyEntries.extend(uint64(want.Match)))
+		}
 		commit = min(x.Commit, want.Match)
 		if n := len(x.Entries); n > 0 && !m.contains(x.Entries[n-1].Position()) {
 			m.fail(messages, "lacks the entries that it has accepted")
@@ -128,8 +168,8 @@ func (m *monitor) checkAppend(x *raft.AppendEntries, log logFacts) (commit raft.
 }
 
 // checkChunk checks the reply to x (Figure 13). It returns the index that x shows to be committed, and the number of
-// chunks to write.
-func (m *monitor) checkChunk(x *raft.InstallSnapshot, log logFacts) (commit raft.Index, chunks int) {
+// bytes to write.
+func (m *monitor) checkChunk(x *raft.InstallSnapshot, log logFacts) (commit raft.Index, bytes uint64) {
 	b, in, s := &m.before, &m.incoming, &x.Snapshot
 	want := raft.InstallSnapshotReply{Term: x.Term, Checksum: s.Checksum, ReplyHeader: m.header(x.Round, x.Sent)}
 	switch {
@@ -144,14 +184,19 @@ func (m *monitor) checkChunk(x *raft.InstallSnapshot, log logFacts) (commit raft
 			*in = incoming{snapshot: *s}
 		}
 		in.from = m.from
-		if x.Offset == in.offset && x.Length > 0 {
-			in.offset += x.Length
-			chunks = 1
+		before := in.offset
+		switch reply, n := sent[*raft.InstallSnapshotReply](m, m.from); {
+		case n == 0 || x.Length == 0:
+		case x.Offset > in.offset:
+			want.Buffered = reply.Buffered
+			m.checkBuffered(&in.early, x.Offset, x.Length, reply.Buffered)
+		default:
+			in.offset = in.early.extend(max(in.offset, x.Offset+x.Length))
 		}
-		want.Offset = in.offset
+		want.Start, want.Offset, bytes = x.Offset, in.offset, in.offset-before
 	}
 	expectMessage(m, m.from, want)
-	return want.Match, chunks
+	return want.Match, bytes
 }
 
 // checkInstall checks that a complete snapshot is installed if it is needed, and that its sender learns the result. It

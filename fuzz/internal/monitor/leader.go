@@ -45,6 +45,7 @@ func (m *monitor) checkLeader() {
 		return
 	}
 	if b.Role != raft.Leader {
+		m.incoming = incoming{}
 		last := b.Last.Index
 		*l = leader{
 			firstIndex: last + 1, nextReview: m.now + m.timeout, reviewed: [2]raft.Index{last, last},
@@ -124,39 +125,20 @@ func (m *monitor) checkStepDown(review bool) {
 func (m *monitor) checkHeartbeat() bool {
 	l, b, a := &m.lead, &m.before, &m.after
 	beat := b.Role != raft.Leader || m.now >= b.TimerUntil
-	round := l.round
-	for _, s := range m.out.Sends {
-		switch x := s.Message.(type) {
-		case *raft.AppendEntries:
-			round = x.Round
-		case *raft.InstallSnapshot:
-			round = x.Round
-		}
-	}
-
-	// Without followers, no message shows a round, so any step may start one. Reads count from the last one seen.
-	if len(b.Followers) == 0 || len(a.Followers) == 0 {
-		for i := range l.reads {
-			l.reads[i].after = round
-		}
-		l.previousRound, l.round = round, round
-		return true
-	}
-
-	if round != l.round {
-		_, arrives := m.arrivingRead()
-		isNeeded := len(l.reads) > 0 || arrives
-		if round != l.round+1 || !isNeeded {
-			m.fail(messages, "starts round %d of heartbeats, which no read needs", round)
-		}
-		beat = true
-	}
-	l.previousRound, l.round = l.round, round
-
 	want := b.TimerUntil
 	if beat {
 		want = m.now + m.config.Raft.HeartbeatInterval
 	}
+
+	l.previousRound, l.round = l.round, a.Round
+	if l.round != l.previousRound {
+		_, arrives := m.arrivingRead()
+		if len(l.reads) == 0 && !arrives {
+			m.fail(messages, "starts round %d of heartbeats, which no read needs", l.round)
+		}
+		return true // it may stand in for the next heartbeat; checkReplication notices if that comes too late
+	}
+
 	expect(m, timers, "schedules its next heartbeat for %v instead of %v", a.TimerUntil, want)
 	return beat
 }

@@ -42,6 +42,9 @@ type monitor struct {
 	forwarded  forwardedReads
 	clients    clients
 	background background
+	// earlyEntries are from the leader of earlyTerm.
+	earlyEntries buffered
+	earlyTerm    raft.Term
 	// rng chooses when and how to probe.
 	rng mix.Hash
 

@@ -10,8 +10,11 @@ import (
 // The values of raft.FollowerState.State.
 const probing, replicating, snapshotting = "probe", "replicate", "snapshot"
 
-// maxCheapBacklog is the most entries that a leader may send again without waiting for the reply to a probe.
-const maxCheapBacklog = 16
+// A leader may send this many bytes or entries again without evidence that they were lost.
+const maxCheapBytes, maxCheapEntries = 512, 16
+
+// minWindow is the bytes in flight below which a leader must send all that its limits allow.
+const minWindow = 64 << 10
 
 // follower is the account of what a leader has exchanged with one member.
 type follower struct {
@@ -20,28 +23,33 @@ type follower struct {
 	// restarted is set if the last reply was the first since a restart.
 	restarted           bool
 	lastReply, lastSent time.Duration
-	// rejectedAt is when a rejection last ended pipelining with a backlog above maxCheapBacklog.
-	rejectedAt time.Duration
 	// match, round and sent are the highest index, round and send time that the member has acknowledged.
 	match raft.Index
 	round uint64
 	sent  time.Duration
 	// commit is the highest commit index that the member can have learned.
 	commit raft.Index
-	// inflight lists the pipelined messages without an acknowledgement, and inflightBytes is their payload.
-	inflight      []inflight
-	inflightBytes int
-	// waiting is set while a probe or a chunk has no reply, and sentChunk if that was a chunk.
-	waiting, sentChunk bool
-	// snapshot and offset describe the last chunk.
+	// inflight lists the messages with entries that have no acknowledgement, except for small probes.
+	inflight []inflight
+	// waiting is set while a probe has no reply.
+	waiting bool
+	// snapshot is the one that was sent last, up to byte offset.
 	snapshot raft.Snapshot
 	offset   uint64
 }
 
-// inflight is an AppendEntries with entries up to last.
+// inflight is an AppendEntries with entries up to last. payload counts their data, and size all their bytes.
 type inflight struct {
-	last  raft.Index
-	bytes int
+	last          raft.Index
+	payload, size int
+}
+
+// total returns the end and the sums of f's messages in flight.
+func (f *follower) total() (sum inflight) {
+	for _, x := range f.inflight {
+		sum = inflight{x.last, sum.payload + x.payload, sum.size + x.size}
+	}
+	return sum
 }
 
 // recordReply adds the input to the account if it is a current reply of a follower, and reports whether it is.
@@ -65,7 +73,7 @@ func (m *monitor) recordReply() bool {
 	f.restarted = f.incarnation > 0 && h.Incarnation > f.incarnation
 	if f.restarted {
 		f.match = 0
-		f.inflight, f.inflightBytes = nil, 0
+		f.inflight = nil
 	}
 	f.incarnation = h.Incarnation
 	f.lastReply = m.now
@@ -74,18 +82,19 @@ func (m *monitor) recordReply() bool {
 	f.match = max(f.match, acknowledged(m.message))
 
 	for len(f.inflight) > 0 && f.inflight[0].last <= acknowledged(m.message) {
-		f.inflightBytes -= f.inflight[0].bytes
 		f.inflight = f.inflight[1:]
 	}
 
-	// Any reply ends the wait for a probe or chunk, except a stale one from the same incarnation.
+	// Any reply ends the wait for a probe, except a stale one from the same incarnation.
 	f.waiting = f.waiting && !f.restarted && m.out.Ignored == raft.Stale
 	return true
 }
 
 // hasRoom reports whether flow control allows another pipelined message to f.
 func (m *monitor) hasRoom(f *follower) bool {
-	return len(f.inflight) < m.config.Raft.MaxInflight && f.inflightBytes < m.config.Raft.MaxInflightBytes
+	c := &m.config.Raft
+	mayPipeline := !c.Options.StopAndWait || len(f.inflight) == 0
+	return mayPipeline && len(f.inflight) < c.MaxInflight && f.total().payload < c.MaxInflightBytes
 }
 
 // checkReplication checks that a leader sends follower s all that it needs and flow control allows, and no more. beat
@@ -99,142 +108,165 @@ func (m *monitor) checkReplication(s *raft.FollowerState, replied *follower, bea
 		return
 	}
 
-	if s.State != replicating {
-		f.inflight, f.inflightBytes = nil, 0
+	var reply raft.Message
+	if f == replied {
+		reply = m.message
 	}
+	startsOver := m.startsOver(f, s, reply)
+	if startsOver || s.State == snapshotting {
+		f.inflight = nil
+	}
+
 	f.waiting = f.waiting && !beat
-	snapshot, offset := f.snapshot, f.offset // before this step's chunks
 	payloads := 0
 	for _, send := range m.out.Sends {
 		if send.To == s.ID && isFromLeader(send.Message) {
 			f.lastSent = m.now
-			payloads += m.checkSend(f, s, send.Message, beat)
+			payloads += m.checkSend(f, s, send.Message, reply, beat)
 		}
 	}
 
 	expect(m, messages, "has the match index %d for a follower that has acknowledged %d", s.Match, f.match)
-	expect(m, limits, "counts %d AppendEntries in flight to a follower, but %d are", s.Inflight, len(f.inflight))
+	if s.State != snapshotting {
+		expect(m, limits, "counts %d AppendEntries in flight to a follower, but %d are", s.Inflight, len(f.inflight))
+	} else if s.Inflight > m.config.Raft.MaxInflight {
+		m.fail(limits, "has %d chunks in flight to %s", s.Inflight, raft.Name(s.ID))
+	}
 	m.expectWake(f.lastSent+m.config.Raft.HeartbeatInterval, "a heartbeat")
 	switch {
 	case s.Next < a.First: // the entries are compacted
-	case s.State == replicating && s.Next <= a.Last.Index && m.hasRoom(f):
+	case s.State == replicating && s.Next <= a.Last.Index && m.hasRoom(f) && f.total().size < minWindow:
 		m.fail(messages, "holds back entries for %s", raft.Name(s.ID))
 	case f.commit < min(a.Commit, f.match):
 		m.fail(messages, "does not tell %s that index %d is committed", raft.Name(s.ID), min(a.Commit, f.match))
 	}
 
-	if replied == nil || replied.id != s.ID {
-		return
-	}
-	i := slices.IndexFunc(m.before.Followers, func(x raft.FollowerState) bool { return x.ID == s.ID })
-	switch x := m.message.(type) {
+	switch x := reply.(type) {
 	case *raft.AppendEntriesReply:
-		m.checkAppendReply(x, f, &m.before.Followers[i], s, payloads)
+		m.checkAppendReply(x, f, s, startsOver, payloads)
 	case *raft.InstallSnapshotReply:
-		isCurrent := m.before.Followers[i].State == snapshotting && !f.restarted && m.out.Ignored != raft.Stale
-		isSameSnapshot := x.Checksum == snapshot.Checksum && isSameFile(&snapshot, &f.snapshot)
-		// Match is 0 until the follower has the whole snapshot, or needs none.
-		advances := x.Match == 0 && x.Offset > offset && x.Offset < snapshot.Size
-		if isCurrent && isSameSnapshot && advances {
-			expect(m, messages, "continues a snapshot at byte %d, but the follower expects %d", f.offset, x.Offset)
-		}
 		if x.Match > 0 && s.Next >= a.First && !m.config.Raft.Options.StopAndWait {
 			expect(m, messages, "has a follower in the mode %q after its snapshot, not %q", s.State, replicating)
 		}
 	}
 }
 
-// checkSentChunk checks a chunk of a snapshot for f against the limits, and adds it to the account.
-func (m *monitor) checkSentChunk(f *follower, x *raft.InstallSnapshot, beat bool) {
-	expect(m, limits, "sends a chunk of %d bytes instead of %d",
-		x.Length, min(uint64(m.config.Raft.MaxChunk), x.Snapshot.Size-x.Offset))
-	expect(m, messages, "stamps a chunk with the time %v, but sends it at %v", x.Sent, m.now)
+// stateBefore returns the leader's view of f before the step.
+func (m *monitor) stateBefore(f *follower) *raft.FollowerState {
+	i := slices.IndexFunc(m.before.Followers, func(x raft.FollowerState) bool { return x.ID == f.id })
+	return &m.before.Followers[i]
+}
 
-	switch {
-	case !isSameFile(&f.snapshot, &x.Snapshot):
-		expect(m, messages, "sends snapshot %d, but its latest is %d", x.Snapshot.Last.Index, m.after.Snapshot)
-		expect(m, messages, "begins to send a snapshot at byte %d instead of %d", x.Offset, 0)
-	case beat: // a heartbeat may repeat a chunk
-	case f.waiting && f.sentChunk:
-		m.fail(limits, "sends %s a chunk while another is in flight", raft.Name(f.id))
-	case !slices.ContainsFunc(m.Snapshots(), func(s raft.Snapshot) bool { return isSameFile(&s, &f.snapshot) }):
-		m.fail(messages, "may delete the snapshot that it is sending")
+// startsOver reports whether reply is a rejection after which the leader abandons its messages in flight to f. It must
+// do so unless the rejection is stale or shows only a gap in a bulk transfer. a is its view of f after the step.
+func (m *monitor) startsOver(f *follower, a *raft.FollowerState, reply raft.Message) bool {
+	x, ok := reply.(*raft.AppendEntriesReply)
+	if !ok || x.Success {
+		return false
 	}
 
-	f.snapshot, f.offset = x.Snapshot, x.Offset
-	f.waiting, f.sentChunk = true, true
+	b := m.stateBefore(f)
+	isOtherProbe := b.State == probing && x.Prev != b.Next-1
+	if b.State == snapshotting || x.Prev <= b.Match || x.Prev >= b.Next || isOtherProbe {
+		return false
+	}
+	isBulk := f.total().size > maxCheapBytes || m.before.Last.Index > b.Match+maxCheapEntries
+	isGap := b.State == replicating && isBulk && x.Conflict.Term == 0
+	return !isGap || a.State != b.State || a.Next != b.Next || a.Inflight != b.Inflight
+}
+
+// checkSentChunk checks a chunk of a snapshot for f against the limits, and adds it to the account.
+func (m *monitor) checkSentChunk(f *follower, x *raft.InstallSnapshot, hasReplied bool) {
+	expect(m, messages, "stamps a chunk with the time %v, but sends it at %v", x.Sent, m.now)
+	isSent := func(s raft.Snapshot) bool { return isSameFile(&s, &x.Snapshot) }
+
+	switch {
+	case x.Length > uint64(m.config.Raft.MaxChunk):
+		m.fail(limits, "sends a chunk of %d bytes", x.Length)
+	case !isSent(f.snapshot):
+		expect(m, messages, "sends snapshot %d, but its latest is %d", x.Snapshot.Last.Index, m.after.Snapshot)
+		expect(m, messages, "begins to send a snapshot at byte %d instead of %d", x.Offset, 0)
+		f.offset = 0
+	case x.Length > 0 && x.Offset+x.Length > maxCheapBytes && x.Offset < f.offset && !hasReplied:
+		m.fail(limits, "sends %s a chunk again, although no reply says that it is missing", raft.Name(f.id))
+	case !slices.ContainsFunc(m.Snapshots(), isSent):
+		m.fail(messages, "may delete the snapshot that it is sending")
+	}
+	f.snapshot, f.offset = x.Snapshot, max(f.offset, x.Offset+x.Length)
 }
 
 // checkSend checks one message to a follower against the limits, and returns 1 if it has entries or a chunk, or else 0.
-func (m *monitor) checkSend(f *follower, s *raft.FollowerState, message raft.Message, beat bool) (payloads int) {
+// reply is the input of the step if it comes from that follower, or nil.
+func (m *monitor) checkSend(f *follower, s *raft.FollowerState, message, reply raft.Message, beat bool) (payloads int) {
 	c := &m.config.Raft
 	if x, ok := message.(*raft.InstallSnapshot); ok {
-		m.checkSentChunk(f, x, beat)
+		m.checkSentChunk(f, x, reply != nil)
+		f.waiting = false
 		return 1
 	}
 
 	x := message.(*raft.AppendEntries)
-	n, bytes := len(x.Entries), 0
+	n := len(x.Entries)
+	batch := inflight{last: x.Prev.Index + raft.Index(n)}
 	for _, e := range x.Entries {
-		bytes += len(e.Data)
+		batch.payload += len(e.Data)
+		batch.size += e.WireSize()
 	}
 
-	last := x.Prev.Index + raft.Index(n)
-	// Between heartbeats, a message without entries is allowed only to announce a higher commit index.
-	news := min(x.Commit, last) > f.commit
-	f.commit = max(f.commit, min(x.Commit, last))
+	// Between heartbeats, a message without entries must announce a higher commit index, or check on a gap.
+	news := min(x.Commit, batch.last) > f.commit
+	f.commit = max(f.commit, min(x.Commit, batch.last))
+	rejection, wasRejected := reply.(*raft.AppendEntriesReply)
+	wasRejected = wasRejected && !rejection.Success
 
 	expect(m, messages, "stamps an AppendEntries with the time %v, but sends it at %v", x.Sent, m.now)
 	switch {
-	case n == 0 && !beat && !news:
+	case n == 0 && s.State == probing && !f.waiting && !c.Options.FastBacktrack:
+		return 1 // a probe need not have entries
+	case n == 0 && !beat && !news && !wasRejected:
 		m.fail(timers, "sends %s a heartbeat that is not due", raft.Name(f.id))
 	case n == 0:
 		return 0
-	case n > c.MaxEntries || (n > 1 && bytes > c.MaxMessageBytes):
-		m.fail(limits, "sends %d entries of %d bytes in one message", n, bytes)
-	case s.State == replicating && !m.hasRoom(f), s.State == probing && f.waiting && !beat:
+	case n > c.MaxEntries || (n > 1 && batch.payload > c.MaxMessageBytes):
+		m.fail(limits, "sends %d entries of %d bytes in one message", n, batch.payload)
+	case batch.last <= f.total().last:
+		if !wasRejected || batch.last < rejection.Conflict.Index {
+			m.fail(limits, "sends %s entries again, although no reply says that they are missing", raft.Name(f.id))
+		}
+	case !m.hasRoom(f), s.State == probing && f.waiting && !beat:
 		m.fail(limits, "sends %s entries while too many are in flight", raft.Name(f.id))
-	case s.State == replicating:
-		f.inflight = append(f.inflight, inflight{last, bytes})
-		f.inflightBytes += bytes
+	case s.State == replicating || batch.size > maxCheapBytes:
+		f.inflight = append(f.inflight, batch)
 	}
 
 	// An empty heartbeat later in the step allows another probe.
 	f.waiting = s.State == probing && (!beat || !c.Options.EmptyHeartbeat)
-	f.sentChunk = false
 	return 1
 }
 
-// checkAppendReply checks that a success resumes pipelining, and that a current rejection leads to a probe of an
-// earlier index (§5.3). b and a are the leader's view of the follower before and after the step.
-// payloads counts the messages with entries or a chunk that the step sends to the follower.
-func (m *monitor) checkAppendReply(x *raft.AppendEntriesReply, f *follower, b, a *raft.FollowerState, payloads int) {
-	isOtherProbe := b.State == probing && x.Prev != b.Next-1
-	late := b.State == snapshotting || x.Prev <= b.Match || x.Prev >= b.Next || isOtherProbe
-	endsPipeline := !x.Success && !late && !f.restarted && b.State == replicating
-	if endsPipeline && m.before.Last.Index > b.Match+maxCheapBacklog {
-		f.rejectedAt = m.now
-	}
-
+// checkAppendReply checks that a success resumes pipelining, and that a leader that starts over tries an earlier index
+// (§5.3). a is its view of the follower after the step, in which it sends payloads messages with entries or a chunk.
+func (m *monitor) checkAppendReply(
+	x *raft.AppendEntriesReply, f *follower, a *raft.FollowerState, startsOver bool, payloads int,
+) {
+	b := m.stateBefore(f)
 	switch {
-	case x.Success && x.Sent < f.rejectedAt: // it may belong to an abandoned pipeline, which must not multiply
-		if b.State == probing && a.State != probing && a.Next >= m.after.First {
-			m.fail(limits, "resumes pipelining to %s without the reply to a probe", raft.Name(f.id))
-		}
 	case a.Next < m.after.First || (f.restarted && !x.Success):
-		// The follower needs a snapshot, or the leader starts over with it.
+		// The follower needs a snapshot, or the leader has forgotten what it had.
 	case x.Success && m.config.Raft.Options.StopAndWait: // it never pipelines
 	case x.Success:
 		expect(m, messages, "has a follower whose log matches in the mode %q, not %q", a.State, replicating)
-	case late:
+	case !startsOver:
 		expect(m, messages, "puts a follower in the mode %q after a stale rejection; it was %q", a.State, b.State)
 		if b.State == probing {
 			expect(m, messages, "sets a next index to %d after a stale rejection; it was %d", a.Next, b.Next)
 		}
 	default:
-		expect(m, messages, "has a follower in the mode %q after its rejection, not %q", a.State, probing)
 		m.expectAction(messages, "send earlier entries after a rejection", payloads > 0, true)
-		if next, ok := m.nextProbe(x, b); ok {
+		if x.Conflict.Term != 0 {
+			expect(m, messages, "has a follower in the mode %q after a conflict, not %q", a.State, probing)
+		}
+		if next, ok := m.nextProbe(x, b); ok && a.State == probing {
 			expect(m, messages, "backs up to index %d after a rejection, not to %d", a.Next, max(next, b.Match+1))
 		}
 	}

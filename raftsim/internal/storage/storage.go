@@ -165,7 +165,7 @@ func (s *Storage) Trim(firstKept uint64, n replica.Core) {
 func (s *Storage) ReadChunk(m *raft.InstallSnapshot) (string, bool) {
 	name := SnapshotName(&m.Snapshot)
 	// Verify the whole file once per transfer, with its first chunk.
-	if m.Offset == 0 {
+	if m.Offset == 0 && m.Length > 0 {
 		if data, err := s.Read(name); err != nil || !replica.IsSnapshotIntact(&m.Snapshot, data) {
 			return "", false
 		}

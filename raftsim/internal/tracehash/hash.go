@@ -80,7 +80,7 @@ func hashMessage(h *mix.Hash, m raft.Message) {
 		h.Word(bit(m.Granted))
 	case *raft.AppendEntries:
 		hashPosition(h, m.Prev)
-		h.Word(uint64(m.Commit))
+		h.Word(uint64(m.Commit) | bit(m.Bulk)<<63)
 		h.Word(m.Round)
 		for i := range m.Entries {
 			*h = mix.Hash(m.Entries[i].Hash(h.Sum()))
@@ -98,6 +98,7 @@ func hashMessage(h *mix.Hash, m raft.Message) {
 		h.Word(m.Round)
 	case *raft.InstallSnapshotReply:
 		h.Word(m.Checksum)
+		h.Word(m.Start)
 		h.Word(m.Offset)
 		h.Word(uint64(m.Match))
 		hashReplyHeader(h, m.ReplyHeader)
@@ -121,7 +122,7 @@ func hashMessage(h *mix.Hash, m raft.Message) {
 // hashReplyHeader adds the fields that AppendEntries and InstallSnapshot replies share to h.
 func hashReplyHeader(h *mix.Hash, e raft.ReplyHeader) {
 	h.Word(e.Round)
-	h.Word(uint64(e.Incarnation)<<1 | bit(e.Lost))
+	h.Word(uint64(e.Incarnation)<<1 | bit(e.Lost) | bit(e.Buffered)<<63)
 }
 
 // Response adds the complete response to the hash. It adds nothing for nil.

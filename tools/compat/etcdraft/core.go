@@ -58,6 +58,11 @@ type Core struct {
 	// forwarded holds the IDs of the proposals that followers have forwarded, to detect duplicates.
 	forwarded map[raft.RequestID]bool
 
+	// leaderSent is the send time of the latest AppendEntries from package raft, which expects it in a rejection.
+	leaderSent time.Duration
+	// chunks holds what has arrived of a snapshot from package raft.
+	chunks raft.InstallSnapshot
+
 	out raft.Output
 	// panicked is set if etcd's Raft has panicked.
 	panicked *raft.Violation

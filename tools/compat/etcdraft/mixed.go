@@ -21,10 +21,11 @@ func (o Options) runsCastaway(id raft.ID) bool { return slices.Contains(o.Castaw
 func (c *Core) receiveFromCastaway(senderID raft.ID, m raft.Message) {
 	switch m := m.(type) {
 	case *raft.AppendEntries:
+		c.leaderSent = m.Sent
 		c.receive(senderID, m)
 		c.stepHeartbeat(senderID, m.Term, m.Round, m.Sent)
 	case *raft.InstallSnapshot:
-		c.receive(senderID, m)
+		c.receiveChunk(senderID, m)
 		c.stepHeartbeat(senderID, m.Term, m.Round, m.Sent)
 	case *raft.AppendEntriesReply:
 		// In a rejected AppendEntries, Castaway's Raft reports the first conflicting index, but etcd's expects the last
@@ -46,6 +47,30 @@ func (c *Core) receiveFromCastaway(senderID raft.ID, m raft.Message) {
 		}
 	default:
 		c.receive(senderID, m)
+	}
+}
+
+// receiveChunk collects the chunks of a snapshot, because the adapter installs only whole ones.
+func (c *Core) receiveChunk(from raft.ID, m *raft.InstallSnapshot) {
+	whole := *m
+	whole.Offset, whole.Data = 0, ""
+	if c.chunks.Snapshot.Checksum == m.Snapshot.Checksum {
+		whole.Data = c.chunks.Data
+	}
+	if have := uint64(len(whole.Data)); m.Offset <= have && have < m.Offset+m.Length {
+		whole.Data += m.Data[have-m.Offset:]
+	}
+	whole.Length = uint64(len(whole.Data))
+	c.chunks = whole
+
+	if whole.Length == m.Snapshot.Size {
+		c.receive(from, &whole)
+	} else if m.Term == c.Term() {
+		reply := &raft.InstallSnapshotReply{
+			Term: m.Term, Checksum: m.Snapshot.Checksum, Start: m.Offset, Offset: whole.Length,
+			ReplyHeader: raft.ReplyHeader{Sent: m.Sent},
+		}
+		c.out.Sends = append(c.out.Sends, raft.Send{To: from, After: c.pendingWrite(c.lastWrite), Message: reply})
 	}
 }
 
@@ -79,6 +104,10 @@ func (c *Core) toCastawayMember(m *pb.Message) raft.Message {
 		} else if !x.Success {
 			// etcd's hint is the last index that may match, but package raft expects the first that conflicts.
 			x.Conflict = raft.Position{Index: x.Conflict.Index + 1}
+			x.Sent = c.leaderSent
+			if x.Prev <= c.Last().Index && x.Prev >= c.First() { // a term of 0 would mean that the log is too short
+				x.Conflict.Term = c.position(x.Prev).Term
+			}
 		}
 	}
 	return converted

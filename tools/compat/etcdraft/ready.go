@@ -69,16 +69,20 @@ func (c *Core) deferResponses(list []*pb.Message) {
 // send adds m to the output. The message is sent once the disk write with sequence number writeSeq is durable, or
 // immediately if writeSeq is 0.
 func (c *Core) send(m *pb.Message, writeSeq uint64) {
-	if writeSeq <= c.durableWrite {
-		writeSeq = 0
-	}
-
 	to := raft.ID(m.GetTo())
 	convert := c.toCastaway
 	if c.options.runsCastaway(to) {
 		convert = c.toCastawayMember
 	}
-	c.out.Sends = append(c.out.Sends, raft.Send{To: to, After: writeSeq, Message: convert(m)})
+	c.out.Sends = append(c.out.Sends, raft.Send{To: to, After: c.pendingWrite(writeSeq), Message: convert(m)})
+}
+
+// pendingWrite returns writeSeq, or 0 if that write is durable.
+func (c *Core) pendingWrite(writeSeq uint64) uint64 {
+	if writeSeq <= c.durableWrite {
+		return 0
+	}
+	return writeSeq
 }
 
 // apply adds the committed entries of the MsgStorageApply m to the output, applies configuration changes, and

@@ -107,6 +107,9 @@ func describeRaftMessage(m *protocol.Message, x raft.Message) {
 		if !x.Success {
 			m.Label = fmt.Sprintf("does not have the entry at index %d", x.Prev)
 		}
+		if x.Buffered {
+			m.Label += " yet, and keeps the later ones"
+		}
 	case *raft.ForwardProposal:
 		m.Kind, m.Label = protocol.MsgForward, "forwards a client's request to the leader"
 	case *raft.ReadIndex:
@@ -124,6 +127,9 @@ func describeRaftMessage(m *protocol.Message, x raft.Message) {
 		m.Kind = protocol.MsgSnapshotChunk
 		m.Label = fmt.Sprintf("a snapshot up to index %d, %d of %d bytes",
 			x.Snapshot.Last.Index, x.Offset+x.Length, x.Snapshot.Size)
+		if x.Length == 0 {
+			m.Label = "a heartbeat, which asks how much of the snapshot has arrived"
+		}
 	case *raft.InstallSnapshotReply:
 		m.Kind, m.Positive = protocol.MsgSnapshotReply, true
 		m.Label = fmt.Sprintf("has %d bytes of the snapshot", x.Offset)

@@ -29,7 +29,9 @@ func messageContents(m raft.Message) object {
 			entries[i] = position(e.Position())
 			_, entries[i]["text"] = display.FormatEntry(&e)
 		}
-		return object{"prev": position(m.Prev), "entries": entries, "commit": m.Commit, "round": m.Round}
+		return object{
+			"prev": position(m.Prev), "entries": entries, "commit": m.Commit, "round": m.Round, "bulk": m.Bulk,
+		}
 	case *raft.AppendEntriesReply:
 		return withHeader(m.ReplyHeader,
 			object{"success": m.Success, "prev_index": m.Prev, "match": m.Match, "conflict": position(m.Conflict)})
@@ -39,7 +41,7 @@ func messageContents(m raft.Message) object {
 			"round": m.Round,
 		}
 	case *raft.InstallSnapshotReply:
-		return withHeader(m.ReplyHeader, object{"offset": m.Offset, "match": m.Match})
+		return withHeader(m.ReplyHeader, object{"start": m.Start, "offset": m.Offset, "match": m.Match})
 	case *raft.ForwardProposal:
 		_, text := display.FormatEntry(&raft.Entry{Data: m.Data})
 		return object{"id": requestID(m.Request), "text": text}
@@ -56,6 +58,7 @@ func messageContents(m raft.Message) object {
 // withHeader adds the fields that all replies to a leader have to reply.
 func withHeader(h raft.ReplyHeader, reply object) object {
 	reply["round"], reply["incarnation"], reply["lost"] = h.Round, h.Incarnation, h.Lost
+	reply["buffered"] = h.Buffered
 	return reply
 }
 

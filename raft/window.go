@@ -1,0 +1,196 @@
+package raft
+
+import (
+	"slices"
+	"time"
+)
+
+// The paper's leader repeats a request with every heartbeat, and starts over after every rejection. That is fine for a
+// few entries, but floods the link to a follower that lacks much. So entries or chunks of more than
+// maxCheapBytes are a bulk transfer, which follows three rules that TCP has too:
+//
+//   - Messages are small enough to arrive within a heartbeat interval, because heartbeats queue up behind them. They
+//     start at minMessageBytes, and grow with the throughput that the acknowledgements prove. Many are in flight.
+//   - The follower keeps a message that has overtaken another in a reorderBuffer, and says so in its reply.
+//   - The leader sends data again only if it is lost. A gap may just be reordering, so the leader first sends a message
+//     without data. What the follower still lacks when it replies to that, a round trip later, counts as lost.
+const (
+	maxCheapBytes   = 512
+	minMessageBytes = 1 << 10
+	// maxCheapEntries is the most entries that can fit in maxCheapBytes.
+	maxCheapEntries = 16
+)
+
+// window holds the messages with entries or chunks that one follower has not acknowledged.
+type window struct {
+	// segments are contiguous and in ascending order.
+	segments []segment
+	// payload and size are the sums over the segments.
+	payload, size int
+
+	// The window has not been empty since busySince, and deliveredBytes have arrived since then.
+	busySince      time.Duration
+	deliveredBytes int
+	// timePerByte is the average over that period, or 0 if unknown. It includes idle time, so the link was no slower.
+	timePerByte time.Duration
+
+	// While isChecking is set, the leader awaits the reply to a message from checkedAt or later. That decides whether
+	// the segments that were sent up to suspectedUntil are lost.
+	isChecking                bool
+	checkedAt, suspectedUntil time.Duration
+}
+
+// segment is one message in a window. It extends the follower's log from index start to end, or its snapshot file from
+// start bytes to end.
+type segment struct {
+	start, end uint64
+	// payload counts the bytes of data, which Config limits. size includes the entries' other fields.
+	payload, size int
+	sentAt        time.Duration
+	// isBuffered is set if the message waits in the follower's reorderBuffer.
+	isBuffered bool
+}
+
+// receipt is what a reply says about a window.
+type receipt struct {
+	ReplyHeader
+	// start is where the request began, and received how far the follower's data reaches without a gap.
+	start, received uint64
+}
+
+// isCongested reports whether the link has enough to do for several round trips. More would only queue up.
+func (w *window) isCongested(c *Config) bool {
+	const minBytes = 64 * minMessageBytes
+	maxTime := 4 * min(c.MinElectionTimeout, time.Second)
+	return w.size >= minBytes && w.timePerByte > maxTime/time.Duration(w.size)
+}
+
+// hasVanished reports whether many messages from before oldest have all failed to arrive, as after a partition, given
+// how far the follower's log reaches. Starting over is then faster than repeating them one by one.
+func (w *window) hasVanished(received uint64, oldest time.Duration) bool {
+	const many = 16
+	missing := 0
+	for _, s := range w.segments {
+		if s.isBuffered {
+			return false
+		}
+		if s.end > received && s.sentAt < oldest {
+			missing++
+		}
+	}
+	return missing > many
+}
+
+// end returns the end of the newest segment, or 0 if there is none.
+func (w *window) end() uint64 {
+	if len(w.segments) == 0 {
+		return 0
+	}
+	return w.segments[len(w.segments)-1].end
+}
+
+// reset forgets the messages in flight, and the throughput.
+func (w *window) reset() { *w = window{segments: w.segments[:0]} }
+
+// add records a message that was just sent.
+func (w *window) add(s segment) {
+	if len(w.segments) == 0 {
+		w.busySince, w.deliveredBytes = s.sentAt, 0
+	}
+	w.segments = append(w.segments, s)
+	w.payload += s.payload
+	w.size += s.size
+}
+
+// acknowledge removes the segments that the follower has received, and measures the throughput.
+func (w *window) acknowledge(r receipt, now time.Duration) {
+	k := 0
+	for ; k < len(w.segments) && w.segments[k].end <= r.received; k++ {
+		s := &w.segments[k]
+		w.payload -= s.payload
+		w.size -= s.size
+		// Otherwise the follower may have the data from an earlier attempt, while s is still queued.
+		if s.isBuffered || (s.sentAt <= r.Sent && s.start <= r.start) {
+			w.deliveredBytes += s.size
+		}
+	}
+	w.segments = slices.Delete(w.segments, 0, k)
+
+	if k > 0 && w.deliveredBytes > 0 {
+		w.timePerByte = 1 + (now-w.busySince)/time.Duration(w.deliveredBytes)
+	}
+}
+
+// messageBytes returns a size for the next message that leaves time for heartbeats, at the measured throughput.
+func (w *window) messageBytes(c *Config) int {
+	if w.timePerByte == 0 {
+		return minMessageBytes
+	}
+	allowed := min(c.HeartbeatInterval, (c.MinElectionTimeout-c.HeartbeatInterval)/2, time.Second)
+	return max(minMessageBytes, int(allowed/w.timePerByte))
+}
+
+// findLost returns the segments that r proves to be lost, which the caller must send again now. If needsCheck is set,
+// others are missing, and the caller must send a message without data.
+func (w *window) findLost(r receipt, now time.Duration) (lost []segment, needsCheck bool) {
+	endsCheck := w.isChecking && r.Sent >= w.checkedAt
+	hasGap := false
+	for i := range w.segments {
+		s := &w.segments[i]
+		s.isBuffered = s.isBuffered || (r.Buffered && s.start == r.start && s.sentAt == r.Sent)
+		// A segment that the follower needs next can't be in its buffer any more.
+		isMissing := s.end > r.received && (!s.isBuffered || s.start <= r.received)
+		wasOvertaken := s.sentAt < r.Sent || (s.sentAt == r.Sent && s.start < r.start)
+
+		switch {
+		case isMissing && endsCheck && s.sentAt <= w.suspectedUntil:
+			s.sentAt, s.isBuffered = now, false
+			lost = append(lost, *s)
+		case isMissing && wasOvertaken && s.sentAt < now:
+			hasGap = true
+		}
+	}
+
+	w.isChecking = w.isChecking && !endsCheck
+	if w.isChecking || !hasGap {
+		return lost, false
+	}
+	// Exclude the present, so that messages can't multiply while the clock stands still.
+	w.isChecking, w.checkedAt, w.suspectedUntil = true, now, min(r.Sent, now-1)
+	return lost, true
+}
+
+// reorderBuffer holds the entries or chunks of a bulk transfer that a follower has received after a gap, by ascending
+// start. Using them later is as safe as if the network had delayed them.
+type reorderBuffer[T any] []piece[T]
+
+// piece is the data of one message. Its start and end are those of a segment.
+type piece[T any] struct {
+	start, end uint64
+	data       T
+}
+
+// add keeps p, and returns true, unless the buffer has limit pieces already.
+func (b *reorderBuffer[T]) add(p piece[T], limit int) bool {
+	i := len(*b)
+	for i > 0 && (*b)[i-1].start > p.start {
+		i--
+	}
+
+	isDuplicate := i > 0 && (*b)[i-1].end >= p.end
+	if isDuplicate || len(*b) >= limit {
+		return isDuplicate
+	}
+	*b = slices.Insert(*b, i, p)
+	return true
+}
+
+// take removes and returns a piece that continues the data at position at. The piece may begin earlier.
+func (b *reorderBuffer[T]) take(at uint64) (p piece[T], ok bool) {
+	for !ok && len(*b) > 0 && (*b)[0].start <= at {
+		p = (*b)[0]
+		*b = slices.Delete(*b, 0, 1)
+		ok = p.end > at
+	}
+	return p, ok
+}
