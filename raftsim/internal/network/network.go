@@ -135,7 +135,8 @@ func (n *Network) Route(now unit.Time, from, to raft.ID, m raft.Message) (r Rout
 	key.Purpose = random.Duplicate
 	if n.rng.Happens(key, settings.Duplicate) {
 		key.Purpose = random.DuplicateLatency
-		r.DuplicateArrival = now + n.rng.Sample(key, settings.Latency.Range, settings.Latency.Shape)
+		departure := max(now, l.busyUntil) // the copy is made on the way, after the link's queue
+		r.DuplicateArrival = departure + n.rng.Sample(key, settings.Latency.Range, settings.Latency.Shape)
 	}
 	return r
 }

@@ -104,3 +104,20 @@ func TestKeysAreIndependentOfOtherKinds(t *testing.T) {
 		}
 	}
 }
+
+func TestQueueIsBounded(t *testing.T) {
+	m := &raft.AppendEntries{}
+	n := New(random.New(random.Options{}), action.Link{Bandwidth: int64(raft.WireSize(m))})
+	n.AddMember()
+	n.AddMember()
+
+	// Each message takes a second, so message i has to wait for i seconds.
+	for i := range 20 {
+		if r := n.Route(0, 1, 2, m); (r.Dropped == trace.CauseQueueFull) != (i > 10) {
+			t.Errorf("message %d: %+v", i, r)
+		}
+	}
+	if r := n.Route(unit.Second, 1, 2, m); r.Arrival != 12*unit.Second {
+		t.Errorf("once there is room again: %+v", r)
+	}
+}
