@@ -260,7 +260,7 @@ func TestReplacedRules(t *testing.T) {
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			const seeds = 400
+			const seeds = 2000
 			for seed := range uint64(seeds) {
 				c := generate.CrashConfig(mix.NewSource(seed))
 				test.change(&c.Rules.Raft)

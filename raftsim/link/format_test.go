@@ -10,7 +10,7 @@ import (
 // in CONTRIBUTING.md. The test does not compare the result of String, which depends on Go's compressor.
 func TestSavedLink(t *testing.T) {
 	const (
-		saved = "#s=2.YtdISS1LzdHkPDD9xSbG28EWJmBGtnvwCTCjVvWh1IGLD5XFFa5GNhxr62e0mKHBBpZ5Ly2cBmYkfL_xFsyQt30mCGbcau0-gSV1GiMnCtKTBCzK0YLcUM-oWCE3sSgbIpOaAo1ctGDHHTyAAAAA___a5Opq"
+		saved = "#s=2.YtdISS1LzdHkPDD9xSbGGb-zf4MZ8Uv_5YEZfufD4g9cfKhs8MQzs-FYWz_j85fn-8AyKkZbBcCMXyer1oMZvHvDloIZL1V4ZbCkTmPkREF6koBFOVqQG-oZFSvkJhZlQ2RSU6CRixbsuIMHEAAA__9D_T5Q"
 		text  = `castaway 1
 members 3
 client A B cas-counter counter increments 20 think 20ms..80ms

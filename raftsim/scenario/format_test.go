@@ -14,7 +14,7 @@ var savedScenarios = []struct {
 	// unmet is the number of expectations that are false.
 	unmet int
 }{
-	{"testdata/version-1/main.scenario", 0xaff75aa3d2014843, 0},
+	{"testdata/version-1/main.scenario", 0xe3ed11c9cfd58a2f, 0},
 	{"testdata/version-1/alternatives.scenario", 0x4149ac654b7b5486, 17},
 }
 

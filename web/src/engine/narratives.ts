@@ -87,9 +87,9 @@ export const narrativeTexts: Readonly<Record<string, NarrativeText>> = {
     steps: [
       { title: "S3 is isolated", text: "It misses entry 2, and starts one election after another. Each one raises its term.", at: 850000000 },
       { title: "S3 is reconnected", text: "It drops S1’s messages, because term 1 is old. S1 and S2 ignore its requests for votes.", at: 1100000000 },
-      { title: "Nothing changes", text: "Five seconds later, S1 still leads term 1, and S3 still lacks entry 2. B’s read at S3 has timed out.", at: 5900000000 },
+      { title: "Nothing changes", text: "Five seconds later, S1 still leads term 1, and S3 still lacks entry 2. B’s read at S3 has timed out.", at: 3950000000 },
     ],
-    until: 5900000000,
+    until: 3950000000,
   },
   "partial-partition": {
     title: "One failed link, endless elections",
