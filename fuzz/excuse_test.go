@@ -20,7 +20,7 @@ at 200ms disk S2 corrupt-value k
 		excused        bool
 	}{
 		{recovery + "at 2s client you get k\n", Linearizability, true},
-		{recovery + "at 301ms settle 1ms\n", "Liveness", false},
+		{recovery + "at 301ms settle 4s\nrule follower-commit 0\n", "Liveness", false},
 		{corruption + "at 1s client you@S2 get k\n", Linearizability, true},
 		{corruption + "at 1s settle 2s\n", "Liveness", true},
 		{corruption + "at 1s settle 2s\ncorrupt-check-time 10s\n", "Liveness", false},

@@ -21,19 +21,32 @@ const (
 	emptyCell = "-"
 )
 
-// addEvidence adds the members' states and logs to v, which the current step has found. It runs at the end of the
-// step, because the checker learns of a commit only after it has checked the applied entries.
-func (w *World) addEvidence(v *trace.Violation) {
+// Evidence describes the cluster at the end of the step that violated a property, for example by the members' logs. It
+// returns nil if there is no violation, or nothing to show. If the run has continued, Evidence repeats it up to there.
+func (w *World) Evidence() []trace.Table {
+	v := w.violation
+	if v != nil && w.config.ContinueAfterViolation {
+		c := w.Config()
+		c.ContinueAfterViolation, c.OnChoice = false, nil
+		again, _ := New(c) // it was valid for w
+		again.RunUntil(v.Time)
+		return again.Evidence()
+	}
+	if v == nil || w.halted { // a panic leaves the step unfinished
+		return nil
+	}
+
+	tables := []trace.Table{w.membersTable()}
 	switch v.Property {
-	case "Liveness", "Responsiveness", "Progress": // these are about what has not happened
 	case "ElectionSafety", "OneVote", "MonotonicTerm":
-		v.Evidence = append(v.Evidence, w.membersTable())
+	case "Liveness", "Responsiveness":
+		tables = append(tables, w.reachabilityTable(), w.waitingTable())
 	default:
-		v.Evidence = append(v.Evidence, w.membersTable())
 		if indexes := w.evidenceIndexes(v); len(indexes) > 0 {
-			v.Evidence = append(v.Evidence, w.logsTable(indexes, v.Index), w.entriesTable(indexes))
+			tables = append(tables, w.logsTable(indexes, v.Index), w.entriesTable(indexes))
 		}
 	}
+	return slices.DeleteFunc(tables, func(t trace.Table) bool { return len(t.Rows) == 0 })
 }
 
 // membersTable shows each member's role and term, how far its log reaches, and whom it counts as voters.
@@ -93,6 +106,9 @@ func (w *World) formatState(m *MemberView) string {
 	}
 	note(h.paused, "paused")
 	note(h.stalled, "stalled")
+	note(h.slowDisk.Factor > 1, "slow disk")
+	note(h.hasClockFault, "wrong clock")
+	note(len(m.Granted) > 0, "has the votes of "+raft.Names(m.Granted))
 	note(h.core() == nil, "can't start")
 	note(!m.Up && m.UnsyncedBytes > 0, "has unsynced writes")
 	note(m.Lost.Index > 0, fmt.Sprint("lost entries up to ", m.Lost.Index))
@@ -259,4 +275,75 @@ func formatContents(e *raft.Entry) string {
 		}
 	}
 	return fmt.Sprint(len(e.Data), " bytes")
+}
+
+// reachabilityTable shows the state of each link.
+func (w *World) reachabilityTable() trace.Table {
+	ids := slices.DeleteFunc(w.MemberIDs(), func(id raft.ID) bool { return w.host(id).isRemoved() })
+	t := trace.Table{Title: "Who could reach whom", Header: []string{"from"}}
+	if bandwidth := w.config.Network.Bandwidth; bandwidth > 0 {
+		t.Legend = fmt.Sprintf("The usual bandwidth is %s/s.", unit.FormatSize(bandwidth))
+	}
+
+	for _, from := range ids {
+		t.Header = append(t.Header, "to "+raft.Name(from))
+		row := []string{raft.Name(from)}
+		for _, to := range ids {
+			row = append(row, w.formatLinkState(from, to))
+		}
+		t.Rows = append(t.Rows, row)
+	}
+	return t
+}
+
+// formatLinkState says whether messages get from one member to another, and what hinders them.
+func (w *World) formatLinkState(from, to raft.ID) string {
+	switch {
+	case from == to:
+		return "-"
+	case w.network.FlapPeriod(from, to) > 0:
+		return "flapping"
+	case w.network.IsBlocked(from, to), w.host(from).replica == nil, w.host(to).replica == nil,
+		w.host(from).cluster != w.host(to).cluster:
+		return "no"
+	}
+
+	text, link := "yes", w.network.Settings(from, to)
+	if link.Drop > 0 {
+		text = fmt.Sprintf("drops %v", link.Drop)
+	}
+	if link.Duplicate > 0 {
+		text += fmt.Sprintf(", duplicates %v", link.Duplicate)
+	}
+	if link.Latency != w.config.Network.Latency {
+		text += fmt.Sprintf(", %v", link.Latency.Range)
+	}
+	if link.Bandwidth > 0 && link.Bandwidth != w.config.Network.Bandwidth {
+		text += fmt.Sprintf(", %s/s", unit.FormatSize(link.Bandwidth))
+	}
+	if backlog := w.network.Backlog(w.now, from, to); backlog >= w.config.Timing.Heartbeat {
+		text += fmt.Sprintf(", %v queued", wholeMillis(backlog))
+	}
+	return text
+}
+
+// waitingTable lists what the check of Liveness was waiting for, and the first waiting clients.
+func (w *World) waitingTable() trace.Table {
+	const maxRows = 20
+	t := trace.Table{Title: fmt.Sprintf("What was waiting after %v", wholeMillis(w.now-w.settle.start))}
+	if len(w.settle.unmet) > 0 && w.isCatchUpOverdue() {
+		t.Legend = fmt.Sprintf("For this much data, catching up may take %v.", wholeMillis(w.catchUpLimit()))
+	}
+
+	for _, text := range w.settle.unmet {
+		t.Rows = append(t.Rows, []string{text})
+	}
+	for i := range w.clients {
+		if c := &w.clients[i]; c.op >= 0 && len(t.Rows) < maxRows {
+			op := w.record.Op(c.op)
+			t.Rows = append(t.Rows, []string{fmt.Sprintf("client %s has no response from %s to its request at %v",
+				op.Name, raft.Name(op.Member), wholeMillis(op.Called))})
+		}
+	}
+	return t
 }

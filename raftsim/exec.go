@@ -18,9 +18,9 @@ func (w *World) runAction(a action.Action) {
 		return
 	}
 
-	if _, isTimeout := a.(action.Timeout); w.settle.isRunning && (isTimeout || disturbsCluster(a)) {
-		w.startSettleCheck(w.settle.within)
-		w.settle.wasDisturbed = true
+	_, isTimeout := a.(action.Timeout)
+	if w.draining && w.now <= w.settle.start+w.settle.within && (isTimeout || disturbsCluster(a)) {
+		w.startSettleCheck(w.settle.within, true)
 	}
 }
 

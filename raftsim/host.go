@@ -380,6 +380,8 @@ func (w *World) traceRoleChange(h *host) {
 	w.emit(e)
 
 	switch {
+	case h.role == raft.Candidate:
+		w.settle.candidacies++
 	case h.role != raft.Leader:
 	case w.isAbandoned(h):
 		w.reportSplitBrain(h)

@@ -22,10 +22,6 @@ func (w *World) livenessExemption() string {
 			if !w.isTimely(a, b) {
 				return "the network or the disks are too slow for the timeouts (§5.6)"
 			}
-			timeouts := w.config.Timing.Election
-			if a != b && w.Leader() == 0 && timeouts.Max-timeouts.Min < w.messageDelay(a, b) {
-				return "the election timeouts vary too little to end split votes (§5.2)"
-			}
 		}
 	}
 
@@ -39,11 +35,61 @@ func (w *World) livenessExemption() string {
 
 // deadlineExemption returns a reason why the time of the action.Settle was too short for a verdict, or "".
 func (w *World) deadlineExemption() string {
-	if s := &w.settle; s.transferTime > max(s.within/2, w.config.Timing.Election.Max) {
-		return fmt.Sprintf("the data to transfer needs more time; use at least settle %v",
-			(2*s.transferTime/unit.Second+1)*unit.Second)
+	s, t, timing := &w.settle, &w.settle.tenure, &w.config.Timing
+	majority := w.connectedMajority(w.runningMembers())
+	needed := max(2*s.maxTransferTime, minHeartbeats*(timing.Heartbeat+w.maxDelay(majority)))
+	needed = max(needed, unit.Time(len(w.operator.changes))*operatorTimeout)
+
+	hadLeader := t.hasQuorum && !s.isInSecondHalf(t.start) && w.host(t.leader).transferTo == 0
+	if !hadLeader {
+		timeouts := minTimeouts
+		if s.candidacies > 1 {
+			timeouts += w.maxSplitVotes(majority)
+		}
+		if timeouts > maxTimeouts {
+			return "the election timeouts vary too little to end split votes (§5.2)"
+		}
+		needed = max(needed, unit.Time(timeouts)*timing.Election.Max)
 	}
-	return ""
+
+	if s.within >= needed {
+		return ""
+	}
+	return fmt.Sprintf("a correct cluster may need more time; use at least settle %v",
+		(needed/unit.Second+1)*unit.Second)
+}
+
+// A cluster gets at least minHeartbeats heartbeats to settle, and minTimeouts election timeouts to elect a leader. If
+// that may take more than maxTimeouts, it need not settle.
+const minHeartbeats, minTimeouts, maxTimeouts = 10, 3, 1000
+
+// maxDelay returns the longest messageDelay between any two members.
+func (w *World) maxDelay(members []raft.ID) (delay unit.Time) {
+	for _, a := range members {
+		for _, b := range members {
+			delay = max(delay, w.messageDelay(a, b))
+		}
+	}
+	return delay
+}
+
+// maxSplitVotes returns how many split votes in a row are less likely than one in a million, up to maxTimeouts. It
+// assumes the worst: that votes split whenever a second member times out before it hears from the first (thesis §9.2).
+func (w *World) maxSplitVotes(members []raft.ID) (n int) {
+	const certain = 1 << 30
+	spread := w.config.Timing.Election.Max - w.config.Timing.Election.Min
+	if w.config.Benign || spread < unit.Microsecond {
+		return maxTimeouts
+	}
+
+	wins, delay := int64(certain), w.maxDelay(members)
+	for range members {
+		wins = wins * int64(max(0, spread-delay)/unit.Microsecond) / int64(spread/unit.Microsecond)
+	}
+	for allSplit := int64(certain); allSplit > certain/1_000_000 && n < maxTimeouts; n++ {
+		allSplit = allSplit * (certain - wins) / certain
+	}
+	return n
 }
 
 // describeDisruptor says how member id, which runs outside of a connected majority, may keep it from settling. It
@@ -53,11 +99,11 @@ func (w *World) describeDisruptor(id raft.ID, majority []raft.ID) string {
 	reaches := func(other raft.ID) bool { return w.mayDeliver(id, other) }
 	switch {
 	case !slices.ContainsFunc(majority, reaches):
-	case id == t.leader && !t.hasQuorum() && safety.IsQuorum(w.peersInContact(id), t.config):
+	case id == t.leader && !t.hasQuorum && safety.IsQuorum(t.connected, t.config):
 		return name + " leads in spite of its faults, and Raft does not replace a leader for being slow"
 	case !w.isMember(id):
-		if !o.Stickiness && w.host(id).core().Members().IsVoter(id) {
-			return name + " is no member but does not know it, and can force elections without stickiness (§6)"
+		if !o.Stickiness {
+			return name + " still runs although it is no member, and can force elections without stickiness (§6)"
 		}
 	case !o.PreVote || !o.CheckQuorum || !o.Stickiness:
 		return name + " has faults but reaches the majority, which needs pre-vote, check-quorum and stickiness"
@@ -80,8 +126,8 @@ func (w *World) runningMembers() []raft.ID {
 
 // peersInContact returns id, and the running members with which it can exchange at least some messages.
 func (w *World) peersInContact(id raft.ID) []raft.ID {
-	return slices.DeleteFunc(w.runningMembers(), func(other raft.ID) bool {
-		return !w.mayDeliver(id, other) || !w.mayDeliver(other, id)
+	return selectIDs(w.runningMembers(), func(other raft.ID) bool {
+		return w.mayDeliver(id, other) && w.mayDeliver(other, id)
 	})
 }
 
@@ -99,7 +145,7 @@ func (w *World) connectedMajority(candidates []raft.ID) []raft.ID {
 	}
 
 	for _, a := range candidates {
-		peers := slices.DeleteFunc(slices.Clone(candidates), func(b raft.ID) bool { return !w.areConnected(a, b) })
+		peers := selectIDs(candidates, func(b raft.ID) bool { return w.areConnected(a, b) })
 		if len(peers) == len(candidates) {
 			continue
 		}
@@ -114,7 +160,7 @@ func (w *World) connectedMajority(candidates []raft.ID) []raft.ID {
 	if !w.canElect(candidates) {
 		return nil
 	}
-	return slices.DeleteFunc(candidates, func(id raft.ID) bool { return !w.isMember(id) })
+	return selectIDs(candidates, w.isMember)
 }
 
 // areConnected reports whether no fault hinders members a and b, or the messages between them. They may be the same.
@@ -125,7 +171,7 @@ func (w *World) areConnected(a, b raft.ID) bool {
 // sendsReliably is one direction of areConnected. A fault that only slows things down is harmless within the timeouts.
 func (w *World) sendsReliably(from, to raft.ID) bool {
 	h, link, normal := w.host(from), w.network.Settings(from, to), &w.config.Network
-	isDown := h.fatalErr != nil || (h.replica == nil && !h.mustRun)
+	isDown := h.fatalErr != nil || (h.replica == nil && !h.mustRun && w.settle.wasDisturbed)
 	if isDown || h.paused || h.hasClockFault || w.isAbandoned(h) {
 		return false
 	}
@@ -172,13 +218,16 @@ func (w *World) trackLargestEntry(h *host, first raft.Index) {
 	}
 }
 
+// hasLostQuorum reports whether the running members can't elect a leader, even if they reach each other.
+func (w *World) hasLostQuorum() bool {
+	return !w.canElect(w.runningMembers()) && w.connectedMajority(w.runningMembers()) == nil
+}
+
 // canElect reports whether enough of the running members in group have all the data that they ever acknowledged.
 // Otherwise they may have to stay without a leader: after a detected loss, Raft gives up availability for safety.
 func (w *World) canElect(group []raft.ID) bool {
 	// Lost is zero unless the member knows that it is missing entries.
-	intact := slices.DeleteFunc(slices.Clone(group), func(id raft.ID) bool {
-		return w.host(id).core().State().Lost != raft.Position{}
-	})
+	intact := selectIDs(group, func(id raft.ID) bool { return w.host(id).core().State().Lost == raft.Position{} })
 
 	// Members can disagree on the configuration. Each one that is in use needs a quorum.
 	for _, id := range group {
@@ -186,7 +235,8 @@ func (w *World) canElect(group []raft.ID) bool {
 			return false
 		}
 	}
-	return slices.ContainsFunc(intact, func(id raft.ID) bool { return id == w.Leader() || w.canWinElection(id, intact) })
+	return slices.Contains(intact, w.Leader()) ||
+		slices.ContainsFunc(intact, func(id raft.ID) bool { return w.canWinElection(id, intact) })
 }
 
 // canWinElection reports whether member id can be elected by intactMembers, which are up and have lost no data. A
@@ -205,5 +255,5 @@ func (w *World) canWinElection(id raft.ID, intactMembers []raft.ID) bool {
 
 // without returns the members of list that are not excluded.
 func without(list, excluded []raft.ID) []raft.ID {
-	return slices.DeleteFunc(slices.Clone(list), func(id raft.ID) bool { return slices.Contains(excluded, id) })
+	return selectIDs(list, func(id raft.ID) bool { return !slices.Contains(excluded, id) })
 }

@@ -3,10 +3,7 @@ package raftsim
 import (
 	"cmp"
 	"errors"
-	"fmt"
-	"slices"
 
-	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -15,7 +12,8 @@ import (
 
 // The property Liveness, which docs/reference/faults.md defines, has three parts:
 //
-//   - liveness_progress.go observes what the cluster has achieved under its current leader;
+//   - liveness_progress.go observes what the cluster has achieved under its current leader, including the requests of
+//     liveness_probe.go;
 //   - liveness_conditions.go decides from the faults and the settings whether Raft guarantees any progress;
 //   - this file polls both after an action.Settle, and gives the verdict.
 //
@@ -28,16 +26,22 @@ type settleCheck struct {
 	number uint64
 	// The cluster must have settled at start+within.
 	start, within unit.Time
+	// candidacies counts how often a member has requested votes.
+	candidacies int
 	// wasDisturbed is set if a fault has followed the action.Settle.
 	wasDisturbed bool
 	tenure       tenure
 	// deposed counts the leaders that were replaced after a write had completed, although they could reach a quorum.
 	deposed int
-	// transferTime is the longest time that was allowed for transferring data; see World.transferTime.
-	transferTime unit.Time
+	// maxTransferTime is the longest time that was allowed for transferring data; see World.timeToTransfer.
+	maxTransferTime unit.Time
 	// exemption is a condition of Liveness that did not hold at some time in the second half of the check, or "".
 	exemption string
+	// unmet describes the requirements that have made the check fail.
+	unmet []string
 }
+
+func (s *settleCheck) isInSecondHalf(now unit.Time) bool { return now >= s.start+s.within/2 }
 
 const (
 	// settlePollInterval is how often the check looks at the cluster.
@@ -56,22 +60,26 @@ func (w *World) execSettle(a action.Settle) (skipReason trace.Cause) {
 	w.traceAction(a)
 	w.draining = true
 	w.endFaults()
-	w.startSettleCheck(a.Within)
+	w.startSettleCheck(a.Within, false)
 	return trace.NoCause
 }
 
 // startSettleCheck gives the cluster that much time from now to settle.
-func (w *World) startSettleCheck(within unit.Time) {
+func (w *World) startSettleCheck(within unit.Time, wasDisturbed bool) {
 	s := &w.settle
-	*s = settleCheck{isRunning: true, number: s.number + 1, start: w.now, within: within}
+	*s = settleCheck{isRunning: true, number: s.number + 1, start: w.now, within: within, wasDisturbed: wasDisturbed}
 	ids := w.MemberIDs()
 	for _, from := range ids {
 		for _, to := range ids {
-			if backlog := w.network.Backlog(w.now, from, to); backlog > s.transferTime && w.areConnected(from, to) {
-				s.transferTime = backlog
+			if backlog := w.network.Backlog(w.now, from, to); backlog > s.maxTransferTime && w.areConnected(from, to) {
+				s.maxTransferTime = backlog
 			}
 		}
 	}
+
+	// Set the limit for catching up now, so that the leader can't extend it by filling a link's queue.
+	w.observeTenure()
+	w.observeProgress()
 	w.queue.add(w.now+min(within, settlePollInterval), scheduledEvent{kind: doSettleCheck, number: s.number})
 }
 
@@ -86,29 +94,47 @@ func (w *World) pollSettle(number uint64) {
 	}
 
 	w.observeTenure()
-	waiting := w.observeProgress()
-	if w.now >= s.start+s.within/2 && s.exemption == "" {
+	if s.isInSecondHalf(w.now) && s.exemption == "" {
 		s.exemption = w.livenessExemption()
 	}
+	if w.violation != nil || w.concludeSettle(w.observeProgress()) {
+		s.isRunning = false
+		return
+	}
+	w.queue.add(min(w.sendProbes(), s.start+s.within), scheduledEvent{kind: doSettleCheck, number: number})
+}
 
-	deadline := s.start + s.within
-	lacksQuorum := func() bool { return !s.tenure.hasQuorum() && !w.canElect(w.runningMembers()) }
-	isStalled := s.tenure.written == 0 && w.now >= s.start+stallTimeouts*w.config.Timing.Election.Max
-	s.isRunning = false
+// concludeSettle reports the result of the check, given what it is waiting for, or returns false if it has to continue.
+func (w *World) concludeSettle(waiting []string) bool {
+	s, t := &w.settle, &w.settle.tenure
+	elapsed := w.now - s.start
+	isOver := elapsed >= s.within
+	isStalled := (t.written == 0 || !t.hasQuorum) && elapsed >= stallTimeouts*w.config.Timing.Election.Max
+
+	if len(waiting) == 0 && (isOver || w.isStableAndIdle()) {
+		if waiting = w.describeDifferences(); len(waiting) == 0 {
+			w.traceSettled()
+			return true
+		}
+		if isOver && w.excuse == "" { // only a corrupted store needs further progress, to raise the alarm
+			w.failSettle(waiting, "")
+			return true
+		}
+	}
+
 	switch {
-	case w.violation != nil: // there is nothing left to check
-	case len(waiting) == 0 && (w.now >= deadline || w.isStableAndIdle()):
-		w.traceSettled()
-	case w.now >= min(deadline, s.start+quorumTimeout) && lacksQuorum():
+	case len(waiting) == 0:
+		return false
+	case (isOver || elapsed >= quorumTimeout) && !t.hasQuorum && w.hasLostQuorum():
 		w.emit(trace.Event{Kind: trace.QuorumLost})
-	case w.now >= deadline:
+	case isOver:
 		w.failSettle(waiting, cmp.Or(s.exemption, w.deadlineExemption()))
 	case s.deposed > maxDeposed || w.isCatchUpOverdue() || (isStalled && w.livenessExemption() != ""):
-		w.failSettle(waiting, w.livenessExemption())
+		w.failSettle(waiting, cmp.Or(s.exemption, w.livenessExemption()))
 	default:
-		s.isRunning = true
-		w.queue.add(min(w.sendProbes(), deadline), scheduledEvent{kind: doSettleCheck, number: number})
+		return false
 	}
+	return true
 }
 
 // HasFinishedSettling reports whether the check of an [action.Settle] has ended, with any result, and no scheduled
@@ -120,7 +146,7 @@ func (w *World) HasFinishedSettling() bool {
 // traceSettled reports that the cluster has settled, and without which members.
 func (w *World) traceSettled() {
 	t := &w.settle.tenure
-	e := trace.Event{Kind: trace.Settled, Member: t.leader, N: uint64(w.now)}
+	e := trace.Event{Kind: trace.Settled, Member: t.leader, Index: t.reached, N: uint64(w.now)}
 	if others := without(t.config.Members(), t.connected); len(others) > 0 {
 		e.Err = errors.New("without " + raft.Names(others))
 	}
@@ -136,92 +162,13 @@ func (w *World) failSettle(waiting []string, exemption string) {
 
 	state := "all faults have ended"
 	if w.settle.wasDisturbed {
-		majority := w.connectedMajority(w.runningMembers())
-		state = fmt.Sprintf("%s %s a connected majority", raft.Names(majority), english.Plural(len(majority), "is", "are"))
-	}
-	w.reportViolation(&trace.Violation{
-		Property: "Liveness", Members: w.committedMembers(), Detail: state + ", but " + waiting[0],
-		Evidence: []trace.Table{w.reachabilityTable(), w.waitingTable(waiting)},
-	})
-}
-
-// reachabilityTable shows the state of each member, and of its links to the others.
-func (w *World) reachabilityTable() trace.Table {
-	ids := slices.DeleteFunc(w.MemberIDs(), func(id raft.ID) bool { return w.host(id).isRemoved() })
-	t := trace.Table{Title: "Who could reach whom", Header: []string{"from", "state"}}
-	for _, from := range ids {
-		t.Header = append(t.Header, "to "+raft.Name(from))
-		row := []string{raft.Name(from), w.formatHostState(w.host(from))}
-		for _, to := range ids {
-			row = append(row, w.formatLinkState(from, to))
-		}
-		t.Rows = append(t.Rows, row)
-	}
-	return t
-}
-
-// formatHostState returns the role, term and faults of member h.
-func (w *World) formatHostState(h *host) string {
-	if h.replica == nil {
-		return "down"
-	}
-
-	text := fmt.Sprintf("%v in term %d", h.role, h.term)
-	if h.paused {
-		text += ", paused"
-	}
-	if h.slowDisk.Factor > 1 {
-		text += ", slow disk"
-	}
-	if h.hasClockFault {
-		text += ", wrong clock"
-	}
-	return text
-}
-
-// formatLinkState says whether messages get from one member to another, and what hinders them.
-func (w *World) formatLinkState(from, to raft.ID) string {
-	switch {
-	case from == to:
-		return "-"
-	case w.network.FlapPeriod(from, to) > 0:
-		return "flapping"
-	case w.network.IsBlocked(from, to), w.host(from).replica == nil, w.host(to).replica == nil,
-		w.host(from).cluster != w.host(to).cluster:
-		return "no"
-	}
-
-	text, link := "yes", w.network.Settings(from, to)
-	if link.Drop > 0 {
-		text = fmt.Sprintf("drops %v", link.Drop)
-	}
-	if link.Latency != w.config.Network.Latency {
-		text += fmt.Sprintf(", %v", link.Latency.Range)
-	}
-	if link.Bandwidth > 0 {
-		text += fmt.Sprintf(", %s/s", unit.FormatSize(link.Bandwidth))
-	}
-	if backlog := w.network.Backlog(w.now, from, to); backlog >= w.config.Timing.Heartbeat {
-		text += fmt.Sprintf(", %v queued", wholeMillis(backlog))
-	}
-	return text
-}
-
-// waitingTable lists what the check was waiting for, and the first of the clients that were waiting.
-func (w *World) waitingTable(waiting []string) trace.Table {
-	const maxRows = 20
-	t := trace.Table{Title: fmt.Sprintf("What was waiting after %v", wholeMillis(w.now-w.settle.start))}
-	for _, text := range waiting {
-		t.Rows = append(t.Rows, []string{text})
-	}
-	for i := range w.clients {
-		if c := &w.clients[i]; c.op >= 0 && len(t.Rows) < maxRows {
-			op := w.record.Op(c.op)
-			t.Rows = append(t.Rows, []string{fmt.Sprintf("client %s has no response from %s to its request at %v",
-				op.Name, raft.Name(op.Member), wholeMillis(op.Called))})
+		state = "a majority is up"
+		if majority := w.connectedMajority(w.runningMembers()); len(majority) > 1 {
+			state = raft.Names(majority) + " are a connected majority"
 		}
 	}
-	return t
+	w.settle.unmet = waiting
+	w.violate("Liveness", w.committedMembers(), "%s, but %s", state, waiting[0])
 }
 
 func wholeMillis(t unit.Time) unit.Time { return t - t%unit.Millisecond }

@@ -215,9 +215,6 @@ func (w *World) Step() {
 		w.violate("Progress", nil, "one simulated second takes more than %d steps", w.config.MaxSteps)
 	}
 	w.checkResponses()
-	if v := w.violation; v != nil && v.Step == w.steps {
-		w.addEvidence(v)
-	}
 	w.skipEarlyTimers()
 	if w.derive != nil {
 		w.derived = w.derive(w, w.derived)

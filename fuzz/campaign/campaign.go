@@ -108,15 +108,7 @@ const maxCorpus = 400
 // Step executes the next run, and returns a finding if it violated a property. If Stop aborted the run, the
 // error is fuzz.ErrStopped, and the next Step repeats the run.
 func (c *Campaign) Step() (*Finding, error) {
-	h := mix.Hash(c.Seed)
-	h.Word(uint64(c.Shard.I)<<32 | uint64(c.Shard.N))
-	h.Word(uint64(c.Runs))
-	rng := mix.NewSource(h.Sum())
-
-	x, adversary, isSpecial := c.nextCase(rng)
-	if !isSpecial && rng.OneInThree("lasting faults") {
-		generate.AddLastingFaults(c.Profile, rng, &x.Config)
-	}
+	x, adversary, isSpecial := c.nextCase()
 	x.Bug = c.Bug
 	x.CrossCheck = c.CrossCheckEvery > 0 && c.Runs%c.CrossCheckEvery == 0
 	x.Clones = c.testsOwnCode() && c.Runs%clonesEvery == clonesEvery-1
@@ -167,7 +159,21 @@ func (c *Campaign) testsOwnCode() bool { return c.Bug == "" && c.Core == nil }
 //
 // Special cases stay out of the corpus. The many clients of a burst would slow down every mutation, a disaster would
 // pass its excuse on, and coverage does not measure what the cases for the store or with users vary.
-func (c *Campaign) nextCase(rng mix.Source) (x fuzz.Case, adversary fuzz.Observer, isSpecial bool) {
+func (c *Campaign) nextCase() (x fuzz.Case, adversary fuzz.Observer, isSpecial bool) {
+	h := mix.Hash(c.Seed)
+	h.Word(uint64(c.Shard.I)<<32 | uint64(c.Shard.N))
+	h.Word(uint64(c.Runs))
+	rng := mix.NewSource(h.Sum())
+
+	x, adversary, isSpecial = c.chooseCase(rng)
+	if !isSpecial && rng.OneInThree("lasting faults") {
+		generate.AddLastingFaults(c.Profile, rng, &x.Config)
+	}
+	return x, adversary, isSpecial
+}
+
+// chooseCase is nextCase up to the end of the faults.
+func (c *Campaign) chooseCase(rng mix.Source) (x fuzz.Case, adversary fuzz.Observer, isSpecial bool) {
 	// The remainders are chosen so that no run matches two cases.
 	run := c.Runs + 1
 	switch {

@@ -60,6 +60,12 @@ func (c Counts) add(key string, n Count) {
 	}
 }
 
+// Liveness returns the number of runs that have settled, and of those that did not have to.
+func (c Counts) Liveness() (settled, unchecked int) {
+	runs := func(k trace.Kind) int { return c[Events.key(k.String())].Runs }
+	return runs(trace.Settled), runs(trace.QuorumLost) + runs(trace.LivenessUnchecked)
+}
+
 // Row is a Count with a label for people.
 type Row struct {
 	Label string

@@ -45,9 +45,7 @@ func explainFailure(c *fuzz.Case, o fuzz.Outcome) *shrunkFailure {
 	}
 	const maxTailLines = 12
 	f.traceTail = f.traceTail[max(0, len(f.traceTail)-maxTailLines):]
-	if v := w.Violation(); v != nil {
-		f.evidence = v.Evidence
-	}
+	f.evidence = w.Evidence()
 
 	var page bytes.Buffer
 	err = recorder.WorldHTML(&page, runpage.Page{

@@ -68,8 +68,8 @@ func Check(check func(*raftsim.World) error) Option {
 // effect long after their clients have timed out.
 //
 // A configuration without a schedule gets random faults of all kinds for five seconds. Then the cluster must recover,
-// and the run ends with the checks. A schedule can end its faults with a Settle action; without one, they end a second
-// after its last action.
+// in some seeds first while the faults of a minority last, and the run ends with the checks. A schedule can end its
+// faults with a Settle action; without one, they end a second after its last action.
 //
 // Run calls config several times for each seed, from several goroutines: it must return new values each time.
 func Run(t *testing.T, config func(seed uint64) raftsim.Config, options ...Option) {
@@ -129,6 +129,8 @@ type runner struct {
 	reported sync.Map
 	// hasQueries is set once a client has sent a query to the user's state machine.
 	hasQueries atomic.Bool
+	// hasSettled is set once the cluster has recovered in some seed.
+	hasSettled atomic.Bool
 	// clockGap says why the clock was not checked, or is nil. It continues the sentence "the child process …".
 	clockGap atomic.Pointer[string]
 
@@ -231,6 +233,7 @@ func (r *runner) abort(t *testing.T, seed uint64, reason string) {
 
 // addOutcome records the outcome of seed. It skips the rest of t if another seed has violated the same property.
 func (r *runner) addOutcome(t *testing.T, seed uint64, o *fuzz.Outcome) {
+	r.hasSettled.CompareAndSwap(false, o.Settled)
 	r.suite.Add(r.assess(seed, o))
 	if _, isReported := r.reported.LoadOrStore(o.Property, nil); isReported && o.Property != "" {
 		t.Skipf("seed %d: %s: already reported for another seed", seed, o.Property)
@@ -292,6 +295,10 @@ func (r *runner) summarize(t *testing.T) {
 // It warns of what could not be checked.
 func (r *runner) reportPass(t *testing.T, seeds string) {
 	t.Helper()
+	const warning = "simtest: warning: Not checked: "
+	if !r.hasSettled.Load() {
+		gotest.Announce(t, warning+"liveness, because no seed met its conditions; see docs/reference/faults.md.")
+	}
 	if len(r.calls) == 0 {
 		t.Logf("simtest: %s passed.", seeds)
 		return
@@ -314,7 +321,6 @@ func (r *runner) reportPass(t *testing.T, seeds string) {
 	}
 	t.Logf("simtest: %s passed. %s", seeds, calls)
 
-	const warning = "simtest: warning: Not checked: "
 	if !r.hasQueries.Load() {
 		gotest.Announce(t, warning+"Query, because no client has sent a kv.CommandRequest with Query: true.")
 	}

@@ -153,9 +153,10 @@ func (a Each) Expand() (list []Action) {
 
 // Settle ends all faults and requires the cluster to recover. It heals partitions, makes links and disks fast and
 // reliable, corrects clock rates, restarts or resumes members, replaces those that can never start again, resumes
-// paused clients and cancels triggers. Workloads send no new requests. Liveness is violated if, after Within, there
-// is no leader, a client still waits for a response, or members differ. A member that a later Crash stops need
-// not catch up, so that a run can require progress while a minority is down.
+// paused clients and cancels triggers. Workloads send no new requests. Faults that follow remain in effect.
+//
+// Liveness is violated if, Within after the last fault, a connected majority has no stable leader, completes no read or
+// write, or has not caught up. docs/reference/faults.md states the conditions.
 type Settle struct{ Within unit.Time }
 
 func (a Settle) String() string { return "settle " + a.Within.String() }

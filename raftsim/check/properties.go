@@ -19,7 +19,7 @@ var clusterProperties = [...]property{
 	{"ToleranceIsKept", "During a membership change, the cluster tolerates as many failures as before or after it."},
 	{"SyncedIsKept", "A member whose disk works still has after a restart what it had saved."},
 	{"MonotonicTerm", "The term of a member never goes back."},
-	{"Liveness", "Once all faults have ended, the cluster has a leader again, and every client gets a response."},
+	{"Liveness", "A connected majority keeps a leader and completes requests, and connected members catch up."},
 	{"Responsiveness", "Without faults, every request gets a response."},
 	{"Progress", "Time passes: the members never keep each other or themselves busy without end."},
 	{"StateIsPossible", "A member never gets into a state that Raft rules out."},

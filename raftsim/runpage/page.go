@@ -121,7 +121,7 @@ func (b *Violation) write(w *markup.Writer, s *scenario.Scenario, evidence []tra
 // as the seed.
 func writeSummary(w *markup.Writer, info Page, s *scenario.Scenario, result *scenario.Result) {
 	if info.Violation != nil {
-		info.Violation.write(w, s, result.Evidence())
+		info.Violation.write(w, s, result.World.Evidence())
 	}
 	if info.Steps != "" {
 		w.Printf("<h2>Steps to reproduce</h2>\n<pre>%s</pre>\n", info.Steps)
@@ -133,8 +133,8 @@ func writeSummary(w *markup.Writer, info Page, s *scenario.Scenario, result *sce
 	if info.Violation == nil || !strings.Contains(result.Reason(), info.Violation.Detail) {
 		writeVerdict(w, result)
 	}
-	if info.Violation == nil && len(result.Evidence()) > 0 {
-		writeEvidence(w, result.Evidence())
+	if info.Violation == nil && len(result.World.Evidence()) > 0 {
+		writeEvidence(w, result.World.Evidence())
 		w.Printf("<h2>The run</h2>\n")
 	}
 

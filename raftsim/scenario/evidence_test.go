@@ -44,13 +44,14 @@ func TestEvidenceOfKnownBugs(t *testing.T) {
 		if v == nil || v.Property == "Liveness" || v.Property == "ElectionSafety" {
 			continue
 		}
-		if len(v.Evidence) != 3 {
+		evidence := r.World.Evidence()
+		if len(evidence) != 3 {
 			t.Fatalf("%s: want the members, logs and entries in\n%v", name, r)
 		}
 
-		for _, index := range v.Evidence[1].Header {
+		for _, index := range evidence[1].Header {
 			got := ""
-			for _, row := range v.Evidence[2].Rows {
+			for _, row := range evidence[2].Rows {
 				if row[0] == index && row[2] != "-" {
 					got += row[2]
 				}
@@ -75,10 +76,10 @@ at 2s crash S1 S2
 at 2s disk S2 wipe
 at 3s restart S2 S3
 run 9s`, Options{})
-	if len(r.Evidence()) != 3 {
+	if len(r.World.Evidence()) != 3 {
 		t.Fatal(r)
 	}
-	logs := r.Evidence()[1]
+	logs := r.World.Evidence()[1]
 	marked := logs.MarkedColumn
 	if marked == 0 || len(logs.Header) > 12 || !slices.Contains(logs.Header, "…") ||
 		logs.Rows[0][marked] != "1" || logs.Rows[2][marked] != "-" || logs.Rows[2][marked-1] == "-" {

@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/state"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -50,8 +51,10 @@ type Result struct {
 	Expectations []Expectation
 	// Goals says for each `goal` statement, in source order, whether and when it was reached.
 	Goals []GoalResult
-	// SettledAt is when the cluster recovered after a `settle` action ended all faults, or 0 if it never did.
+	// SettledAt is when the cluster recovered after the last `settle` action, or 0 if it did not.
 	SettledAt unit.Time
+	// unsettled says why the last `settle` action has no result, or is "".
+	unsettled string
 
 	scenario *Scenario
 	// counts[i] is how many events matched the ith `expect count` line.
@@ -224,7 +227,14 @@ func (r *Result) observe(e *trace.Event, forward func(*trace.Event)) {
 	case e.Kind == trace.RoleChanged && e.Role == raft.Leader:
 		r.Elections++
 	case e.Kind == trace.Settled:
-		r.SettledAt = e.Time
+		r.SettledAt, r.unsettled = e.Time, ""
+	case e.Kind.EndsSettle():
+		r.SettledAt = 0
+		r.unsettled, _ = e.Sentence()
+	case e.Kind == trace.ActionDone:
+		if _, ok := e.Action.(action.Settle); ok {
+			r.SettledAt, r.unsettled = 0, "the run ended before the cluster had settled"
+		}
 	}
 
 	for i := range r.scenario.countPatterns {

@@ -18,13 +18,16 @@ import (
 // the hash.
 func (r *Result) String() string {
 	var text strings.Builder
-	text.WriteString(trace.FormatTables(r.Evidence(), ""))
+	text.WriteString(trace.FormatTables(r.World.Evidence(), ""))
 	fmt.Fprintf(&text, "elections: %d won\n", r.Elections)
 	for _, c := range r.Counters {
 		fmt.Fprintf(&text, "%v\n", c)
 	}
 	for _, a := range r.World.Inspector().PendingTriggers() {
 		fmt.Fprintf(&text, "%v: this never happened\n", a)
+	}
+	if r.unsettled != "" && r.World.Violation() == nil {
+		fmt.Fprintf(&text, "liveness is not checked: %s\n", r.unsettled)
 	}
 	for _, g := range r.Goals {
 		fmt.Fprintf(&text, "%v\n", g)
@@ -65,14 +68,6 @@ func (r *Result) Reason() string {
 		return "the checkers disagree, which is a bug in Castaway"
 	}
 	return r.Verdict.Reason
-}
-
-// Evidence returns what the simulator observed when a property of the cluster was violated, or nil.
-func (r *Result) Evidence() []trace.Table {
-	if violation := r.World.Violation(); violation != nil {
-		return violation.Evidence
-	}
-	return nil
 }
 
 // violatesLinearizability reports whether the history has a violation that porcupine does not dispute.

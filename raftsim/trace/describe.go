@@ -100,7 +100,8 @@ func (e *Event) memberSentence() string {
 		if e.Err != nil {
 			return fmt.Sprintf("the cluster has settled %v: %s leads, and reads and writes complete", e.Err, name)
 		}
-		return fmt.Sprintf("the cluster has settled: %s leads, reads and writes complete, and all members agree", name)
+		return fmt.Sprintf("the cluster has settled: %s leads, reads and writes complete, and all agree up to index %d",
+			name, e.Index)
 	case QuorumLost:
 		return "the cluster has lost its quorum: the running voters with intact data can't elect a leader"
 	case LivenessUnchecked:

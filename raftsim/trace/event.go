@@ -142,8 +142,8 @@ const (
 	ActionDone
 	// ActionSkipped reports that Event.Action was impossible, like crashing a stopped member. Event.Cause says why.
 	ActionSkipped
-	// Settled: the cluster has recovered after action.Settle, with Member as its leader. Err, if set, names the members
-	// that faults still keep from it.
+	// Settled: the cluster has recovered after action.Settle, with Member as its leader, and has applied Index. Err, if
+	// set, names the members that faults still keep from it.
 	Settled
 	// QuorumLost: the cluster did not recover after action.Settle. That is no violation, because the running voters
 	// with intact data can't elect a leader.
@@ -282,8 +282,6 @@ type Violation struct {
 	Excuse string
 	// Index is the log index in question, or 0 if the check names none.
 	Index raft.Index
-	// Evidence is what the simulator observed at the end of Step, such as the members' logs.
-	Evidence []Table
 }
 
 func (v *Violation) Error() string {

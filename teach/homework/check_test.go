@@ -75,8 +75,9 @@ func TestViolations(t *testing.T) {
 		noTime     = "at 1s crash S1\nat 1s settle 1ms\n"
 		single     = "castaway 1\nmembers 1\nrun 9s\n"
 		corruption = "at 1s disk S1 lose-sync\nat 1.1s client you put k 1\nat 2s crash S1\nat 3s restart\n"
-		stuck      = "castaway 1\nrules etcd no-pre-vote\nbug prevote-deadlock\nclient A register k\nrun 8s\n" +
-			"goal G is violated Liveness\n"
+		stuck      = "castaway 1\nrules etcd no-pre-vote\nbug prevote-deadlock\nclient A register k\nrun 8s\n"
+		liveness   = "goal G is violated Liveness\n"
+		rejoins    = "at 300ms isolate S3\nat 1s settle 5s\n"
 	)
 
 	puts := ""
@@ -88,15 +89,15 @@ func TestViolations(t *testing.T) {
 		{"the bug", cluster + quorumBug + anything, twoOfFour, ""},
 		{"the bug among harmless actions", cluster + quorumBug + anything, "at 0.5s heal\n" + twoOfFour + "at 9s restart\n", ""},
 		{"untouched", cluster + quorumBug + anything, "", "not reached: G"},
-		{"no time to recover", cluster + quorumBug + anything, noTime, "the cluster only missed a deadline"},
-		{"the same without a bug", cluster + anything, noTime, "the cluster only missed a deadline"},
-		{"the same as an event", cluster + quorumBug + "goal G property-violated\n", noTime, "the cluster only missed"},
-		{"the bug, but also without it", cluster + quorumBug + anything, twoOfFour + "at 2s settle 1ms\n", "the same actions also"},
+		{"no time to recover", cluster + quorumBug + anything, noTime, "not reached: G"},
+		{"liveness for safety", stuck + anything, rejoins, "the cluster only missed a deadline"},
+		{"the same as an event", stuck + "goal G property-violated\n", rejoins, "the cluster only missed"},
+		{"the bug, but also without it", cluster + quorumBug + "max-steps 500\n" + anything, twoOfFour + "at 2s flap 1ms S1 | S2\n", "the same actions also"},
 		{"beyond the model", single + quorumBug + "beyond-model\n" + anything, corruption, "the run has a fault that no cluster"},
 		{"a bug that is a fault", single + "bug lying-fsync\n" + anything, corruption, "the run has a fault that no cluster"},
 		{"a task about such faults", single + "beyond-model\n" + anything, corruption, ""},
-		{"liveness", stuck, "at 300ms isolate S3\nat 1s settle 5s\n", ""},
-		{"liveness with a short deadline", stuck, "at 300ms isolate S3\nat 1s when message-sent settle 90ms\n", "settle must give"},
+		{"liveness", stuck + liveness, rejoins, ""},
+		{"liveness with a short deadline", stuck + liveness, "at 300ms isolate S3\nat 1s when message-sent settle 2s\n", "settle must give"},
 		{"a storm", cluster + quorumBug + anything, strings.Repeat("at 0.5s isolate S2\nat 0.5s heal\n", 5) + twoOfFour, "more than 8 of"},
 		{
 			"many actions that are all needed", cluster + "goal G op-completed times 20\n",

@@ -322,6 +322,8 @@ func (s *search) printSummary(total *campaign.Total, report string) error {
 func formatTotal(t *campaign.Total) string {
 	text := fmt.Sprintf("runs: %d\nsimulated: %d s\nfeatures: %d\nundecided: %d\n",
 		t.Runs, t.Simulated, t.Features, t.Undecided)
+	settled, unchecked := t.Counts.Liveness()
+	text += fmt.Sprintf("liveness: %d settled, %d not checked\n", settled, unchecked)
 	text += fmt.Sprintf("porcupine: %d agreed, %d disagreed, %d out of budget, %d not compared\n",
 		t.CrossChecks.Agreed, t.CrossChecks.Disagreed, t.CrossChecks.OutOfBudget, t.CrossChecks.NotCompared)
 	for _, reason := range t.Incomplete {

@@ -147,12 +147,13 @@ func writeShrunk(cmd *cobra.Command, s *shrink.Shrinker, basePath string) error 
 // evidence as comments, after an empty line.
 func formatFinding(c *fuzz.Case) (text string, evidence []trace.Table) {
 	text = c.Annotated()
-	w := c.Replay(func(w *raftsim.World) { w.RunUntil(c.Length) })
-	if w == nil || w.Violation() == nil || len(w.Violation().Evidence) == 0 {
+	c.Replay(func(w *raftsim.World) {
+		w.RunUntil(c.Length)
+		evidence = w.Evidence()
+	})
+	if len(evidence) == 0 {
 		return text, nil
 	}
-
-	evidence = w.Violation().Evidence
 	return text + "\n" + trace.FormatTables(evidence, "# "), evidence
 }
 

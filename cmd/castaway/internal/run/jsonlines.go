@@ -163,7 +163,7 @@ func (j *jsonPrinter) end(r *scenario.Result) error {
 			Agreement: string(r.CrossCheck.Agreement()), Castaway: r.CrossCheck.Main.String(),
 			Porcupine: r.CrossCheck.Porcupine.Result.String(), Steps: r.CrossCheck.Porcupine.Steps,
 		},
-		Evidence: r.Evidence(),
+		Evidence: r.World.Evidence(),
 	})
 	return j.err
 }

@@ -1,0 +1,115 @@
+package raftsim
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/replica"
+)
+
+// probe tracks the write and the read that the check sends to one member in one tenure, like a client next to it. They
+// are not part of the history.
+type probe struct {
+	hasWritten, hasRead bool
+	// retryAt is when the requests without a response are sent again. It is 0 before the first attempt.
+	retryAt unit.Time
+	// refusal is the member's latest error, if any.
+	refusal error
+}
+
+// probeTicket marks the request IDs (tickets) of probes. Their other bits hold the probe's number, and a 1 for a
+// read.
+const probeTicket = operatorTicket | 1<<62
+
+// sendProbes sends the probes that are due, and returns the time of the next poll.
+func (w *World) sendProbes() unit.Time {
+	t := &w.settle.tenure
+	interval := settlePollInterval
+	if t.leader == 0 {
+		return w.now + interval
+	}
+
+	for _, id := range t.connected {
+		switch {
+		case id == t.leader:
+		case t.isReplicated():
+			w.probeIfDue(w.host(id))
+		case w.lags(id) && w.network.Settings(t.leader, id).Bandwidth > 0:
+			interval = min(settlePollInterval, w.config.Timing.Heartbeat) / 4
+		}
+	}
+	if interval < settlePollInterval { // reads must not keep a member from catching up
+		w.sendProbe(w.host(t.leader), kv.Get("probe"))
+	}
+	w.probeIfDue(w.host(t.leader))
+	return w.now + interval
+}
+
+// probeIfDue sends member h the write and the read that it has not completed, unless they are still in flight.
+func (w *World) probeIfDue(h *host) {
+	p := &h.probe
+	if w.now < p.retryAt || !h.isResponsive() {
+		return
+	}
+
+	p.retryAt = w.now + min(w.config.Timing.Election.Max, w.settle.within/4)
+	if !p.hasWritten {
+		// This goes through the log like any write, but changes nothing, because lease 0 never exists.
+		w.sendProbe(h, kv.LeaseRevokeRequest{})
+	}
+	if !p.hasRead {
+		w.sendProbe(h, kv.Get("probe"))
+	}
+}
+
+func (w *World) sendProbe(h *host, request kv.Request) {
+	if h.isResponsive() {
+		w.probesSent++
+		ticket := probeTicket | w.probesSent<<1 | bit(replica.IsRead(request))
+		w.stepMember(h, replica.Request{Ticket: ticket, Request: request})
+	}
+}
+
+// handleProbeReply records the reply r of member h to a probe.
+func (w *World) handleProbeReply(h *host, r replica.Reply) {
+	t, p := &w.settle.tenure, &h.probe
+	if t.leader == 0 || (r.Ticket&^probeTicket)>>1 <= t.earlierProbes {
+		return
+	}
+
+	// A follower need not forward requests (§8), and a learner serves none.
+	redirect, _ := errors.AsType[*replica.NotLeaderError](r.Err)
+	declines := (redirect != nil && redirect.Leader == t.leader) || errors.Is(r.Err, kv.ErrNotSupportedForLearner)
+	mayDecline := declines && h.id != t.leader
+
+	switch isRead := r.Ticket&1 == 1; {
+	case isRead && (mayDecline || !isTransient(r.Err)):
+		p.hasRead = true // even if the store then denies access
+	case !isRead && (mayDecline || r.Index > 0):
+		p.hasWritten = true
+		t.written = cmp.Or(t.written, r.Index)
+	default:
+		p.refusal = r.Err
+	}
+}
+
+// describeProbe says which kind of request h has not completed, or returns "" if it has completed both.
+func (h *host) describeProbe() string {
+	p, kind := &h.probe, "write"
+	switch {
+	case p.hasWritten && p.hasRead:
+		return ""
+	case p.hasWritten:
+		kind = "read"
+	}
+
+	text := fmt.Sprintf("no %s at %s has completed", kind, raft.Name(h.id))
+	if p.refusal != nil {
+		text += fmt.Sprintf(" (%v)", p.refusal)
+	}
+	return text
+}

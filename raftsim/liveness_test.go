@@ -1,0 +1,152 @@
+package raftsim_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/castaway-kv/castaway/raft"
+	. "github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/replica"
+)
+
+// brokenCore passes each step of a Raft node through a function.
+type brokenCore struct {
+	*raft.Node
+	step brokenStep
+}
+
+type brokenStep func(n *raft.Node, now time.Duration, in raft.Input) *raft.Output
+
+func (c brokenCore) Step(now time.Duration, in raft.Input) *raft.Output {
+	return c.step(c.Node, now, in)
+}
+
+// ignores is a brokenStep that drops the inputs and messages of type T.
+func ignores[T any](n *raft.Node, now time.Duration, in raft.Input) *raft.Output {
+	r, _ := in.(raft.Receive)
+	_, isInput := in.(T)
+	if _, isMessage := r.Message.(T); isInput || isMessage {
+		in = raft.Wake{}
+	}
+	return n.Step(now, in)
+}
+
+// abdicates is a brokenStep with which a leader hands over to another member every 400 ms.
+func abdicates(n *raft.Node, now time.Duration, in raft.Input) *raft.Output {
+	if _, wakes := in.(raft.Wake); wakes && now%(400*time.Millisecond) < 50*time.Millisecond {
+		in = raft.Transfer{}
+	}
+	return n.Step(now, in)
+}
+
+// floods is a brokenStep that sends each chunk of a snapshot ten times.
+func floods(n *raft.Node, now time.Duration, in raft.Input) *raft.Output {
+	out := n.Step(now, in)
+	var sends []raft.Send
+	for _, s := range out.Sends {
+		copies := 1
+		if m, ok := s.Message.(*raft.InstallSnapshot); ok && m.Length > 512 {
+			copies = 10
+		}
+		sends = append(sends, slices.Repeat([]raft.Send{s}, copies)...)
+	}
+	out.Sends = sends
+	return out
+}
+
+// settleResult runs a scenario whose lines are separated by semicolons, and returns the result of its settle.
+func settleResult(t *testing.T, lines string, step brokenStep) string {
+	t.Helper()
+	s, err := scenario.Parse("castaway 1\nat 0s timeout S1\nrun 100s\n" + strings.ReplaceAll(lines, "; ", "\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	c := s.Config()
+	if step != nil {
+		c.Core = func(c raft.Config, base raft.Base, tail []raft.Record, i raft.Incarnation) (replica.Core, error) {
+			n, err := raft.Restore(c, base, tail, i)
+			return brokenCore{n, step}, err
+		}
+	}
+	w, err := New(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	w.RunWhile(func(w *World) bool { return !w.HasFinishedSettling() }, s.Length())
+	if v := w.Violation(); v != nil {
+		return v.Error() + "\n" + trace.FormatTables(w.Evidence(), "")
+	}
+	sentence, _ := w.Events()[len(w.Events())-1].Sentence()
+	return sentence
+}
+
+// laggard makes S3 miss about 70 kB, on a slow link.
+var laggard = "network bandwidth 64KiB; snapshots every 100 keep 0; at 100ms crash S3; client A register " +
+	strings.Repeat("k", 200) + " keys 100000 writes 100% think 1ms requests 310 endpoint S1; "
+
+func TestLivenessAcceptsCorrectClusters(t *testing.T) {
+	const settle = "at 1s settle 20s; "
+	for lines, want := range map[string]string{
+		settle:                                                                 "has settled: S1 leads",
+		settle + "at 1s isolate S3":                                            "settled without S3",
+		settle + "at 1s kill leader":                                           "settled without S1",
+		settle + "at 1.2s pause S2":                                            "settled without S2",
+		settle + "at 1s partition S2 S3 > S1":                                  "settled without S1",
+		settle + "at 1s disk S1 slow 100000":                                   "settled without S1",
+		settle + "at 1s disk S2 full 0B":                                       "settled without S2",
+		settle + "at 1s disk S2 slow 2":                                        "has settled: S1 leads",
+		settle + "at 1s link S3 drop 90%":                                      "settled without S3",
+		settle + "at 1s isolate S1; rules paper":                               "settled without S1",
+		settle + "at 5s isolate S3":                                            "settled without S3",
+		settle + "at 1s link drop 10%":                                         "all agree",
+		settle + "at 1s members add S4":                                        "has settled: S1 leads",
+		"at 1s settle 500ms; at 1.499s crash S1":                               "settled without S1",
+		laggard + "at 9s settle 60s; at 9s crash S2; at 9s link duplicate 20%": "settled without S2",
+		laggard + "at 9s settle 60s":                                           "has settled: S1 leads",
+		laggard + "at 9s settle 60s; rules paper":                              "has settled: S1 leads",
+
+		settle + "at 1s crash S1 S2":                       "lost its quorum",
+		settle + "at 1s partition S1 | S2 | S3":            "does: no majority",
+		settle + "at 1s partition S1 S3 > S2; rules paper": "needs pre-vote",
+		settle + "at 1s members remove S3; rules paper":    "S3 still runs although it is no member",
+		"at 1s settle 100ms; at 1s crash S1":               "need more time",
+		settle + "network latency 400ms":                   "too slow for the timeouts",
+		settle + "at 1s crash S1; benign":                  "timeouts vary too little",
+		laggard + "at 9s settle 500ms":                     "need more time",
+	} {
+		if got := settleResult(t, lines, nil); !strings.Contains(got, want) {
+			t.Errorf("%s\ngot %q, want %q", lines, got, want)
+		}
+	}
+}
+
+func TestLivenessRejectsBrokenClusters(t *testing.T) {
+	const settle = "at 1s settle 20s; "
+	for _, test := range []struct {
+		lines string
+		step  brokenStep
+		want  string
+	}{
+		{settle, ignores[raft.Propose], "all faults have ended, but no write at S1 has completed"},
+		{settle, ignores[raft.Read], "no read at S1"},
+		{settle, ignores[*raft.ForwardProposal], "no write at S2"},
+		{settle, ignores[*raft.ReadIndex], "no read at S2"},
+		{settle, abdicates, "working leaders were deposed"},
+		{settle + "at 1s isolate S3", abdicates, "S1 S2 are a connected majority, but"},
+		{settle + "at 1s isolate S3", ignores[raft.Propose], "S1    -      yes    no\n"},
+		{settle + "at 1s kill S3; rule quorum votes == members", nil, "S1 S2 are a connected majority, but"},
+		{laggard + "at 9s settle 60s", ignores[*raft.InstallSnapshot], "S3 has stored"},
+		{laggard + "at 9s settle 60s", floods, "queued"},
+	} {
+		got := settleResult(t, test.lines, test.step)
+		if !strings.HasPrefix(got, "Liveness is violated") || !strings.Contains(got, test.want) {
+			t.Errorf("%s\ngot %s\nwant a violation with %q", test.lines, got, test.want)
+		}
+	}
+}
