@@ -40,8 +40,12 @@ func runCampaign(t *testing.T, p *generate.Profile, core *generate.Core) {
 			t.Errorf("run %d: %+v in\n%s", found.Run, found.Outcome, found.Case.Annotated())
 		}
 	}
-	t.Logf("%d runs, %d s simulated, %d undecided, %d features",
-		c.Runs, c.Simulated/unit.Second, c.Undecided, c.Coverage.Size())
+	settled, unchecked := c.Counts.Liveness()
+	if settled < 5*unchecked {
+		t.Errorf("liveness is not checked in %d runs", unchecked)
+	}
+	t.Logf("%d runs, %d s simulated, %d undecided, %d features, %d settled",
+		c.Runs, c.Simulated/unit.Second, c.Undecided, c.Coverage.Size(), settled)
 }
 
 func step(t *testing.T, c *campaign.Campaign) *campaign.Finding {

@@ -4,6 +4,7 @@ import (
 	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Core returns the adapter that makes a fuzz campaign run etcd's Raft with these options, omitting the faults that it
@@ -12,6 +13,9 @@ func (o Options) Core() *generate.Core {
 	return &generate.Core{Restore: o.Restore, Restrict: o.restrict, Tolerates: o.tolerates}
 }
 
+// minSnapshotBandwidth is the bytes per second at which a campaign's snapshots fit in one message.
+const minSnapshotBandwidth = 1_000_000
+
 // restrict changes the Raft and snapshot options in c to a combination that etcd's Raft supports.
 func (o Options) restrict(c *raftsim.Config) {
 	c.Options.NoOp = true
@@ -19,6 +23,14 @@ func (o Options) restrict(c *raftsim.Config) {
 	c.Snapshots.Chunk = 1 << 30
 	c.RaftLimits = raftsim.RaftLimits{}
 	c.CorruptCheckTime = 0
+	if c.Network.Bandwidth > 0 && c.Network.Bandwidth < minSnapshotBandwidth && !o.LargeMessages {
+		c.Snapshots.Every, c.RaftLimits.MaxMessageBytes = 0, 512
+	}
+	// Ticks can't express timeouts that are only a few ticks apart.
+	t := &c.Timing
+	if min(t.Heartbeat, (t.Election.Min-t.Heartbeat)/3, (t.Election.Max-t.Election.Min)/3) < unit.Time(tick) {
+		c.Timing = raftsim.DefaultConfig(1).Timing
+	}
 
 	c.Options.LeaseRead = c.Options.LeaseRead && o.LeaseReads
 	// etcd has one option for CheckQuorum and stickiness, and its lease reads require it.
