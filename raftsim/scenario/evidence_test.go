@@ -57,7 +57,7 @@ func TestEvidenceOfKnownBugs(t *testing.T) {
 				}
 			}
 			if got != commits[index] {
-				t.Errorf("%s: index %s was committed %q, but the summary is\n%v", name, index, commits[index], r)
+				t.Errorf("%s: index %s was committed %q, but the evidence is\n%v", name, index, commits[index], evidence)
 			}
 		}
 	}

@@ -14,11 +14,9 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// String returns a summary of the run, after the evidence of any violation. The last two lines are the verdict and
-// the hash.
+// String returns a summary of the run in a few lines. The last two are the verdict and the hash.
 func (r *Result) String() string {
 	var text strings.Builder
-	text.WriteString(trace.FormatTables(r.World.Evidence(), ""))
 	fmt.Fprintf(&text, "elections: %d won\n", r.Elections)
 	for _, c := range r.Counters {
 		fmt.Fprintf(&text, "%v\n", c)

@@ -52,7 +52,7 @@ func (s *textPrinter) end(r *scenario.Result) error {
 	s.printCaptions(math.MaxInt64)
 	s.lines.flush()
 
-	_, err := fmt.Fprint(s.out, r)
+	_, err := fmt.Fprint(s.out, trace.FormatTables(r.World.Evidence(), ""), r)
 	if err == nil && s.marks != nil {
 		_, err = fmt.Fprintf(s.out, "link: %s\n", s.marks.Describe("castaway "+cli.Version()))
 	}
