@@ -33,6 +33,11 @@ func editedRun(t *testing.T, bug string, seed uint64) (fuzz.Case, fuzz.Outcome) 
 		{Name: "c0", Timeout: 300 * ms, Think: unit.Range{Min: ms, Max: 20 * ms}, Workload: &workload.Register{Keys: 1, Prefix: "k", Writes: unit.Always / 2}},
 		{Name: "c1", Timeout: 300 * ms, Think: unit.Range{Min: ms, Max: 20 * ms}, Workload: &workload.CASCounter{Key: "n"}},
 	}
+	if bug == "heartbeat-truncates" {
+		// This bug shows within a few writes, so let edits of other messages pile up first.
+		config.Clients[0].Workload = &workload.Register{Keys: 1, Prefix: "k"}
+		config.Schedule = []action.Scheduled{{Action: action.PauseClient{Client: "c1", For: 3 * unit.Second}}}
+	}
 	c := fuzz.Case{Config: config, Length: 4 * unit.Second, Bug: bug}
 	injected := c.WithBugApplied()
 	w, err := raftsim.New(injected.Config)
