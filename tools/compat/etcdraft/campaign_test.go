@@ -85,7 +85,7 @@ func TestCampaignsFindMissingSafeguards(t *testing.T) {
 		within        int
 	}{
 		{"ack-before-sync", "disks", Options{AckBeforeSync: true}, 20},
-		{"send-before-sync", "elections", Options{SendBeforeSync: true}, 400},
+		{"send-before-sync", "elections", Options{SendBeforeSync: true}, 3000}, // it takes about 350 on average
 	} {
 		t.Run(x.name, func(t *testing.T) {
 			p, _ := generate.FindProfile(x.profile)
