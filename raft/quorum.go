@@ -57,7 +57,7 @@ func (n *Node) isMajority(list, voters []ID) bool {
 // majority has, if its entry is from the current term (§5.3, §5.4.2).
 func (n *Node) advanceCommit() {
 	own := n.config.Rules.LeaderMatch(n.log.durable, n.log.last.Index) // only its durable entries count
-	index := quorumValue(n, own, func(p *progress) Index { return p.match })
+	index := n.config.Rules.Replicated(quorumValue(n, own, func(p *progress) Index { return p.match }), own)
 	if index <= n.commit {
 		return
 	}

@@ -368,8 +368,11 @@ func (n *Node) mergeEntries(entries []Entry) bool {
 		// AppendEntries 3: the same index with another term is a conflict. Remove that entry and all after it (§5.3).
 		if exists {
 			if e.Index <= n.commit {
-				n.committedConflict = e.Index // Leader Completeness rules this out; see invariant 8
-				return false
+				if n.config.Rules.KeepsCommitted() {
+					n.committedConflict = e.Index // Leader Completeness rules this out; see invariant 8
+					return false
+				}
+				n.commit, n.delivered = e.Index-1, min(n.delivered, e.Index-1) // only with an injected bug
 			}
 			entries = n.withTail(entries)
 			n.truncate(e.Index - 1)

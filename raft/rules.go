@@ -62,6 +62,12 @@ type Rules struct {
 	// CommitBound returns how far a follower may commit: min(leaderCommit, lastNew), as in Figure 2, AppendEntries 5.
 	// The end of its log, last, must not matter.
 	CommitBound func(leaderCommit, lastNew, last Index) Index
+	// Replicated returns the index up to which a leader's log is stored widely enough to commit it, given the index
+	// that a quorum has and the leader's own. It must be the former (Figure 2, Leaders).
+	Replicated func(quorum, own Index) Index
+	// KeepsCommitted reports whether a follower refuses to replace entries that it has committed. Figure 2 has no such
+	// check, because its rules exclude that case. Without it, another wrong rule shows its harm sooner.
+	KeepsCommitted func() bool
 	// MayCommit reports whether a leader may commit an entry by counting replicas: only if the entry is from the
 	// current term (§5.4.2). Earlier entries are then committed indirectly.
 	MayCommit func(entry, current Term) bool
@@ -132,6 +138,8 @@ func StandardRules() Rules {
 		TruncatesAfterAppend: func(int) bool { return false },
 		AckIndex:             func(verified, _ Index) Index { return verified },
 		CommitBound:          func(leaderCommit, lastNew, _ Index) Index { return min(leaderCommit, lastNew) },
+		Replicated:           func(quorum, _ Index) Index { return quorum },
+		KeepsCommitted:       func() bool { return true },
 		MayCommit:            func(entry, current Term) bool { return entry == current },
 
 		MayRead:           func(committed, current Term) bool { return committed == current },
@@ -163,10 +171,11 @@ func (r *Rules) allSet() bool {
 		r.MayVote != nil && r.VoteCounts != nil && r.MayCampaign != nil && r.IsQuorum != nil && r.SendAfter != nil
 	replication := r.RepliesToStaleTerm != nil && r.LeaderMatch != nil && r.FollowerAppends != nil &&
 		r.TruncatesOnNewTerm != nil && r.PrevMatches != nil && r.MustTruncate != nil && r.ConflictRemovesTail != nil &&
-		r.TruncatesAfterAppend != nil && r.AckIndex != nil && r.CommitBound != nil && r.MayCommit != nil
+		r.TruncatesAfterAppend != nil && r.AckIndex != nil && r.CommitBound != nil
+	commits := r.Replicated != nil && r.KeepsCommitted != nil && r.MayCommit != nil
 	reads := r.MayRead != nil && r.ReadConfirmed != nil && r.LeaseHolds != nil && r.TransferEndsLease != nil
 	membership := r.MayChange != nil && r.ConfigurationCounts != nil && r.RemovalWaits != nil && r.MustStepDown != nil
 	snapshots := r.SnapshotIsRedundant != nil && r.InstallKeepsLog != nil && r.SnapshotMembers != nil
 
-	return election && replication && reads && membership && snapshots
+	return election && replication && commits && reads && membership && snapshots
 }

@@ -294,6 +294,10 @@ func (w *World) deliverRequest(x scheduledEvent) {
 	if x.caller != nil {
 		in.Caller = *x.caller
 	}
+	if read, ok := in.Request.(kv.RangeRequest); ok && !w.config.Rules.Host.ConfirmsReads() {
+		read.Serializable = true
+		in.Request = read
+	}
 	w.stepMember(h, in)
 }
 

@@ -117,7 +117,7 @@ func StandardRules() Rules {
 		Lease:   lease.StandardRules(),
 		Watch:   watch.StandardRules(),
 		Client:  ClientRules{mayRetry, mustRead},
-		Host:    HostRules{trustsDisk},
+		Host:    standardHostRules(),
 	}
 }
 

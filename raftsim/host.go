@@ -21,15 +21,34 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// HostRules holds the function that decides how a member reacts to a failed fsync. Replacing it injects a bug.
+// HostRules holds the decisions of the program around a replica. Replacing one injects a bug.
 type HostRules struct {
 	// TrustsDisk reports whether a member keeps running after an fsync returned err. The standard rule stops on any
 	// error: a failed fsync can lose data even though the page cache still has it and the next fsync succeeds.
 	TrustsDisk func(err error) bool
+	// RestoresVote reports whether a member that starts reads its vote from its disk (Figure 2, persistent state).
+	RestoresVote func() bool
+	// ConfirmsReads reports whether a linearizable read goes through Raft (§8). Otherwise any member serves it from
+	// its own store.
+	ConfirmsReads func() bool
 }
 
-// trustsDisk is the standard HostRules.TrustsDisk: a member keeps running only if its fsync succeeded.
-func trustsDisk(err error) bool { return err == nil }
+func standardHostRules() HostRules {
+	always := func() bool { return true }
+	succeeded := func(err error) bool { return err == nil }
+	return HostRules{TrustsDisk: succeeded, RestoresVote: always, ConfirmsReads: always}
+}
+
+// restoreWithoutVote is the replica.RestoreFunc of a member that keeps its vote only in memory.
+func restoreWithoutVote(c raft.Config, base raft.Base, tail []raft.Record, i raft.Incarnation) (replica.Core, error) {
+	base.Vote, tail = 0, slices.Clone(tail)
+	for k, record := range tail {
+		if saved, ok := record.(raft.TermVote); ok {
+			tail[k] = raft.TermVote{Term: saved.Term}
+		}
+	}
+	return raft.Restore(c, base, tail, i)
+}
 
 // host is the simulated machine of one member: its disk, its clock and, while the member is up, its replica.
 type host struct {
@@ -172,8 +191,13 @@ func (w *World) replicaConfig(h *host) replica.Config {
 	state.Watch.Rules = c.Rules.Watch
 	state.User = wrapUserMachine(c.Machine)
 
+	restore := c.Core
+	if !c.Rules.Host.RestoresVote() {
+		restore = restoreWithoutVote
+	}
+
 	return replica.Config{
-		Raft: core, Core: c.Core, Members: members, FirstStart: !w.safety.HasSynced(h.id), Machine: state,
+		Raft: core, Core: restore, Members: members, FirstStart: !w.safety.HasSynced(h.id), Machine: state,
 		Wal: c.Rules.Wal, Rules: c.Rules.Replica, SnapshotEvery: c.Snapshots.Every,
 		CorruptCheckTime: time.Duration(c.CorruptCheckTime), DeferReads: true, Monitor: c.Monitor,
 	}

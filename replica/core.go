@@ -40,6 +40,7 @@ type RestoreFunc func(
 func (r *Replica) restoreRaft(base raft.Base, tail []raft.Record) (err error) {
 	if r.config.Core != nil {
 		r.node, err = r.config.Core(r.config.Raft, base, tail, r.incarnation)
+		r.raftNode, _ = r.node.(*raft.Node)
 		return err
 	}
 

@@ -56,6 +56,11 @@ const Separator = "; "
 // InstallRules makes the expressions of `rule` statements decide their rules in c.
 func InstallRules(c *raftsim.Config, statements string) error {
 	for statement := range strings.SplitSeq(statements, Separator) {
+		if omit, ok := findOmission(statement); ok {
+			omit(&c.Rules)
+			continue
+		}
+
 		r, f, err := rule.Parse(statement)
 		if err != nil {
 			return err

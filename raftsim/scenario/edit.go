@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	"cmp"
 	"errors"
 	"slices"
 	"strconv"
@@ -124,12 +123,27 @@ func parseBugStatement(r *parser) (text string, err error) {
 
 // parseRuleStatement reads the rest of `rule NAME EXPRESSION`. All such statements together are the scenario's bug.
 func parseRuleStatement(r *parser) (string, error) {
-	name, err := r.Choice("rule", rule.Names()...)
+	name, err := r.Choice("rule", append(rule.Names(), bugs.OmittableRules()...)...)
 	switch {
 	case err != nil:
 		return "", err
 	case r.sc.findLine("bug") >= 0:
 		return "", errors.New("a scenario has either a bug or its own rules: remove one of the lines")
+	}
+
+	statement, err := parseRuleExpression(r, name)
+	if err != nil {
+		return "", err
+	}
+	r.sc.bug = strings.TrimPrefix(r.sc.bug+bugs.Separator+statement, bugs.Separator)
+	return strings.TrimPrefix(statement, "rule "), bugs.InstallRules(new(raftsim.Config), r.sc.bug)
+}
+
+// parseRuleExpression reads the expression for the rule with a name, and returns the whole statement.
+func parseRuleExpression(r *parser, name string) (statement string, err error) {
+	if slices.Contains(bugs.OmittableRules(), name) {
+		value, err := r.Choice("value", "false")
+		return joinWords("rule", name, value), err
 	}
 
 	words := r.Remaining()
@@ -141,10 +155,7 @@ func parseRuleStatement(r *parser) (string, error) {
 	for _, err = r.Next("an expression"); !r.Done(); {
 		_, err = r.Next("")
 	}
-
-	statement := blank.Statement(text)
-	r.sc.bug = strings.TrimPrefix(r.sc.bug+bugs.Separator+statement, bugs.Separator)
-	return strings.TrimPrefix(statement, "rule "), cmp.Or(err, bugs.InstallRules(new(raftsim.Config), r.sc.bug))
+	return blank.Statement(text), err
 }
 
 func bugNames() []string {
