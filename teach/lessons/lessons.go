@@ -1,9 +1,8 @@
 // Package lessons embeds the playground's lessons, and has the helpers with which `castaway grade` checks homework.
 //
-// A lesson is a page of Markdown and a run. In the Raft track, the run is a scenario, which package raftplay
-// records. In the track on transactions, it is a task file, which package storeplay plays. Package quiz generates the
-// closing questions. Runs are deterministic, so a submission for a Raft lesson is just a scenario: package homework
-// replays it to see which goals it earns.
+// A lesson is a page of Markdown and a run. In the Raft track, the run is a scenario, which the learner attacks
+// with package level, or which package raftplay records. In the track on transactions, it is a task file, which package
+// storeplay plays. Package quiz generates the closing questions.
 //
 // docs/teach/lessons.md explains how to write a lesson, and docs/teach/homework.md how to grade one.
 package lessons
@@ -25,8 +24,8 @@ var files embed.FS
 type Lesson struct {
 	// Name is the base name of the lesson's files, such as 02-lost-write.
 	Name string
-	// Scenario is the run in which a Raft lesson's rule is missing. Each mark begins a move. It is nil in the other
-	// track, which needs no cluster.
+	// Scenario is the run in which a Raft lesson's rule is missing: the opening of a level, and then the recorded
+	// moves, if any, each of which begins with a mark. It is nil in the other track, which needs no cluster.
 	Scenario *scenario.Scenario
 	// Markdown is the source of the lesson's text. Package markdown parses it at build time.
 	Markdown []byte
@@ -80,9 +79,6 @@ func readLesson(fsys fs.FS, base string) (*Lesson, error) {
 	if source, err := fs.ReadFile(fsys, base+".scenario"); err == nil {
 		if l.Scenario, err = scenario.Parse(string(source)); err != nil {
 			return nil, fmt.Errorf("%s.scenario: %w", base, err)
-		}
-		if len(l.Scenario.Marks()) == 0 {
-			return nil, fmt.Errorf("%s.scenario has no moves: begin each with a line like at 1s mark 'Crash S1'", base)
 		}
 	}
 	return l, nil

@@ -86,7 +86,7 @@ func TestNamesComeLast(t *testing.T) {
 
 		earlier += strings.ToLower(fmt.Sprintln(l.Page.Intro, l.Scenario.Marks(), l.Page.Summary.Blocks))
 		for _, run := range l.Page.Goals {
-			earlier += strings.ToLower(fmt.Sprintln(run.Title, run.Blocks, run.Cards))
+			earlier += strings.ToLower(fmt.Sprintln(run.Title, run.Blocks, run.Cards, run.Hint))
 		}
 	}
 }

@@ -2,48 +2,87 @@ package lessons
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
-	"github.com/castaway-kv/castaway/teach/view"
+	"github.com/castaway-kv/castaway/teach/internal/markdown"
+	"github.com/castaway-kv/castaway/teach/level"
+	"github.com/castaway-kv/castaway/teach/raftplay"
 )
 
-// Task returns the scenario of a Raft lesson as homework: with its goals, up to the first move.
-func (l *Lesson) Task() (*scenario.Scenario, error) {
-	start := l.Scenario.Marks()[0].At
-	lines := slices.DeleteFunc(l.statements(), func(line string) bool {
-		return timeOf(line) >= start || hasPrefix(line, "expect") || hasPrefix(line, "run")
-	})
-	return scenario.Parse(strings.Join(append(lines, "run "+start.String()), "\n"))
+// Level returns a Raft lesson as a level, under the rule of the section with the given index. The first is the dare, and
+// the first without an attack is the remedy. Level returns nil if the lesson is guided, or that section is a recording.
+func (l *Lesson) Level(section int) (*level.Level, error) {
+	text, err := markdown.ParseLesson(l.Markdown)
+	if err != nil || len(text.Wishes) == 0 || isRecording(text.Goals[section]) {
+		return nil, err
+	}
+
+	holds := func(s markdown.Section) bool { return len(s.Moves) == 0 && !isRecording(s) }
+	remedy := slices.IndexFunc(text.Goals, holds)
+	if remedy < 1 {
+		return nil, errors.New(`in a level, the dare and all wrong fixes have a line "show", and one fix has none`)
+	}
+
+	own := &text.Goals[section]
+	result := &level.Level{Attack: own.Moves, Clients: parseWishes(text.Wishes)}
+	for _, name := range text.Features {
+		result.Features = append(result.Features, level.Feature(name))
+	}
+
+	var errs [4]error
+	result.Topics, errs[0] = raftplay.ParseTopics(slices.Concat(text.Figure, own.Topics))
+	result.Scenario, errs[1] = l.opening(own.Changes)
+	result.Dare, errs[2] = l.opening(text.Goals[0].Changes)
+	result.Remedy, errs[3] = l.opening(text.Goals[remedy].Changes)
+	return result, cmp.Or(errs[:]...)
 }
 
-// Moves returns the moves of a Raft lesson, in the form of raftplay.Play. In this order, they solve its Task.
-func (l *Lesson) Moves() (moves []view.Offer) {
-	config, marks := l.Scenario.Config(), l.Scenario.Marks()
-	marks = append(slices.Clip(marks), scenario.Mark{At: l.Scenario.Length()})
-	for i, mark := range marks[:len(marks)-1] {
-		now, end, move := mark.At, marks[i+1].At, ""
-		for _, s := range config.Schedule {
-			if s.At >= mark.At && s.At < end {
-				words := strings.SplitN(scenario.FormatScheduled(&config.Network, s), " ", 3) // at TIME ACTION
-				move += fmt.Sprintf("wait %v; %s; ", s.At-now, words[2])
-				now = s.At
+// isRecording reports whether a section begins with a sentence for each recorded move.
+func isRecording(s markdown.Section) bool { return s.Blocks[0].Kind != markdown.Paragraph }
+
+// parseWishes reads lines such as "Ann: lunch sushi, read".
+func parseWishes(lines []string) (clients []level.Client) {
+	for _, line := range lines {
+		name, wishes, _ := strings.Cut(line, ": ")
+		c := level.Client{Name: name}
+		for wish := range strings.SplitSeq(wishes, ", ") {
+			if key, value, _ := strings.Cut(wish, " "); wish == "read" {
+				c.Reads = true
+			} else {
+				c.Writes = append(c.Writes, level.Write{Key: key, Value: value})
 			}
 		}
-		moves = append(moves, view.Offer{Text: mark.Name, Move: fmt.Sprint(move, "wait ", end-now)})
+		clients = append(clients, c)
 	}
-	return moves
+	return clients
 }
 
-// Variant returns the scenario of a Raft lesson with some changes, and without its goals and expectations. A change is
-// a statement to add, or "no TEXT", which removes the statements that begin with TEXT in canonical form.
-func (l *Lesson) Variant(changes []string) (*scenario.Scenario, error) {
-	lines := slices.DeleteFunc(l.statements(), func(line string) bool {
-		return hasPrefix(line, "goal") || hasPrefix(line, "hint") || hasPrefix(line, "expect")
+// opening returns the text of a Variant, up to its first recorded move.
+func (l *Lesson) opening(changes []string) (string, error) {
+	s, err := l.Variant(changes)
+	if err != nil {
+		return "", err
+	}
+
+	end := s.Length()
+	if marks := s.Marks(); len(marks) > 0 {
+		end = marks[0].At
+	}
+	lines := slices.DeleteFunc(statements(s), func(line string) bool {
+		return timeOf(line) >= end || hasPrefix(line, "run")
 	})
+	return strings.Join(append(lines, "run "+end.String()), "\n"), nil
+}
+
+// Variant returns the scenario of a Raft lesson with some changes, and without its expectations. A change is a
+// statement to add, or "no TEXT", which removes the statements that begin with TEXT in canonical form.
+func (l *Lesson) Variant(changes []string) (*scenario.Scenario, error) {
+	lines := slices.DeleteFunc(statements(l.Scenario), func(line string) bool { return hasPrefix(line, "expect") })
 
 	for _, change := range changes {
 		prefix, removes := strings.CutPrefix(change, "no ")
@@ -62,8 +101,8 @@ func (l *Lesson) Variant(changes []string) (*scenario.Scenario, error) {
 	return scenario.Parse(strings.Join(lines, "\n"))
 }
 
-func (l *Lesson) statements() (lines []string) {
-	for line := range l.Scenario.Lines() {
+func statements(s *scenario.Scenario) (lines []string) {
+	for line := range s.Lines() {
 		if line != "" {
 			lines = append(lines, line)
 		}

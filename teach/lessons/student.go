@@ -10,15 +10,21 @@ import (
 	"github.com/castaway-kv/castaway/teach/homework"
 )
 
+// SeedFor returns the seed that is derived from a student's id.
+func SeedFor(id string) uint64 {
+	const numSeeds = 1_000_000
+	h := fnv.New64a()
+	h.Write([]byte(strings.ToLower(strings.TrimSpace(id))))
+	return 1 + h.Sum64()%numSeeds
+}
+
 // ForStudent returns task with a seed derived from the student's id. It skips the seeds that make the task easier:
 // those with which it earns a goal by itself, or yields to another generic submission.
 func ForStudent(task *scenario.Scenario, id string) (*scenario.Scenario, error) {
-	const numSeeds, maxAttempts = 1_000_000, 100
-	h := fnv.New64a()
-	h.Write([]byte(strings.ToLower(strings.TrimSpace(id))))
-	first := 1 + h.Sum64()%numSeeds
+	const maxAttempts = 100
+	first := SeedFor(id)
 
-	// No lesson or challenge has a weakness. A lecturer's own task may, and then usually has it with every seed.
+	// No challenge has a weakness. A lecturer's own task may, and then usually has it with every seed.
 	known := Weaknesses(task)
 	isNew := func(weakness string) bool { return !slices.Contains(known, weakness) }
 	for i := range uint64(maxAttempts) {

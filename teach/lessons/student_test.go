@@ -5,11 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/teach/homework"
-	"github.com/castaway-kv/castaway/teach/raftplay"
 )
 
 func parseTask(t *testing.T, text string) *scenario.Scenario {
@@ -47,57 +45,6 @@ func checkUnearned(t *testing.T, task *scenario.Scenario) {
 			t.Errorf("this earns %v:\n%v", r.Earned, run)
 		}
 	}
-}
-
-// With a personal seed, a lesson gives nothing away, and its moves solve it.
-func TestLessonsAsHomework(t *testing.T) {
-	all, err := All()
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	for _, l := range all {
-		if l.Scenario == nil {
-			continue
-		}
-		t.Run(l.Name, func(t *testing.T) {
-			if result, err := scenario.Run(l.Scenario, scenario.Options{}); err != nil || !result.OK() {
-				t.Errorf("castaway run fails: %v (error %v)", result, err)
-			}
-			task, err := l.Task()
-			if err != nil {
-				t.Fatal(err)
-			}
-			// ForStudent skips the seeds that add a weakness, so this holds for every personal seed.
-			if names := Weaknesses(task); len(names) > 0 {
-				t.Errorf("generic submissions solve it: %q", names)
-			}
-			checkUnearned(t, task)
-
-			var moves []string
-			for _, m := range l.Moves() {
-				moves = append(moves, m.Move)
-			}
-			for seed := range depth.Seeds(2, 20) {
-				if reason := grade(t, task.WithSeed(seed), moves); reason != "" {
-					t.Errorf("with seed %d, its moves don't count: %s", seed, reason)
-				}
-			}
-			slices.Reverse(moves)
-			if grade(t, task, moves) == "" {
-				t.Error("its moves also count in reverse order")
-			}
-		})
-	}
-}
-
-// grade returns why some moves don't solve task, or "".
-func grade(t *testing.T, task *scenario.Scenario, moves []string) string {
-	_, run, err := raftplay.Play(task, nil, moves)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return homework.Check(task, run, nil).Reason
 }
 
 // Here, S1 wins the first election by itself with every third seed.

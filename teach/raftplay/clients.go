@@ -22,15 +22,15 @@ func relayOf(client string) (member string, ok bool) {
 	return member, ok
 }
 
-// hasCard reports whether a client is drawn. The console's client prepares a run, and is not.
-func hasCard(client string) bool {
+// HasCard reports whether a client is drawn. The console's client prepares a run, and is not.
+func HasCard(client string) bool {
 	_, isRelay := relayOf(client)
 	return !isRelay && client != scenario.ConsoleClient
 }
 
 func (r *Recorder) drawClients() (clients []Client) {
 	for _, c := range r.world.Config().Clients {
-		if hasCard(c.Name) {
+		if HasCard(c.Name) {
 			clients = append(clients, Client{Name: c.Name})
 		}
 	}
@@ -45,21 +45,22 @@ func (r *Recorder) drawClients() (clients []Client) {
 
 func (r *Recorder) drawRequest(i int) Request {
 	op := r.world.Record().Op(i)
-	request := Request{formatRequest(&op), formatResponse(&op), choose(hasSucceeded(&op), ToneYes, ToneNo)}
+	request := Request{formatRequest(&op), formatResponse(&op), choose(HasSucceeded(&op), ToneYes, ToneNo)}
 	if r.harm == nil {
 		return request
 	}
 
 	// If two clients read at once and get different values, it harms both.
 	read := r.world.Record().Op(r.harm.Read)
-	isSameRequest := hasSucceeded(&op) && op.Called == read.Called && request.Text == formatRequest(&read)
+	isSameRequest := HasSucceeded(&op) && op.Called == read.Called && request.Text == formatRequest(&read)
 	if isSameRequest || i == r.harm.Earlier {
 		request.Tone = ToneHarm
 	}
 	return request
 }
 
-func hasSucceeded(op *record.Op) bool { return op.Ended && op.Outcome == linearize.Completed }
+// HasSucceeded reports whether op has ended with a response that is no error.
+func HasSucceeded(op *record.Op) bool { return op.Ended && op.Outcome == linearize.Completed }
 
 // access returns the key of a put or a get, and the value that it has written or read. That of a missing key is "".
 func access(op *record.Op) (key, value string, isWrite bool) {
@@ -125,14 +126,14 @@ func FindHarm(w *raftsim.World) *Harm {
 func harmOf(w *raftsim.World, i int) *Harm {
 	read := w.Record().Op(i)
 	key, value, isWrite := access(&read)
-	if isWrite || !hasSucceeded(&read) || !hasCard(read.Name) {
+	if isWrite || !HasSucceeded(&read) || !HasCard(read.Name) {
 		return nil
 	}
 
 	for j := range i {
 		earlier := w.Record().Op(j)
 		otherKey, other, isWrite := access(&earlier)
-		differs := otherKey == key && other != value && hasCard(earlier.Name)
+		differs := otherKey == key && other != value && HasCard(earlier.Name)
 		if differs && precedes(&earlier, &read) && isWrittenBefore(w, &read, &earlier) {
 			told := choose(isWrite, "OK for ", "") + "“" + formatPair(key, other) + "”"
 			text := fmt.Sprintf("%s was told %s, but then %s read “%s”.",
@@ -144,7 +145,7 @@ func harmOf(w *raftsim.World, i int) *Harm {
 }
 
 // precedes reports whether a had succeeded when b was sent.
-func precedes(a, b *record.Op) bool { return hasSucceeded(a) && a.Returned < b.Called }
+func precedes(a, b *record.Op) bool { return HasSucceeded(a) && a.Returned < b.Called }
 
 // isWrittenBefore reports whether every write that read may have seen had taken effect when limit was sent.
 func isWrittenBefore(w *raftsim.World, read, limit *record.Op) bool {

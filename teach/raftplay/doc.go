@@ -13,6 +13,5 @@
 // can't draw what its lesson has not introduced. A turn's narration only compares two pictures, and gives no reasons,
 // so it stays true under a wrong rule.
 //
-// [FindHarm] decides from the clients' requests and responses alone whether one was wronged. [Play] continues a
-// scenario with the learner's own moves.
+// [FindHarm] decides from the clients' requests and responses alone whether one was wronged.
 package raftplay

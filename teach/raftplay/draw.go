@@ -20,7 +20,7 @@ const minIndexes, maxIndexes = 2, 5
 // draw returns the picture of the world, with its timers as they will be at the time now.
 func (r *Recorder) draw(members memberViews, now unit.Time) Cluster {
 	c := Cluster{Clients: r.drawClients()}
-	if r.shows(Logs) {
+	if r.Shows(Logs) {
 		c.Indexes = chooseIndexes(members)
 	}
 
@@ -32,7 +32,7 @@ func (r *Recorder) draw(members memberViews, now unit.Time) Cluster {
 	}
 
 	for _, link := range display.BlockedLinks(r.world) {
-		if r.shows(Leaders) && members[raft.ID(link.From)].Up && members[raft.ID(link.To)].Up {
+		if r.Shows(Leaders) && members[raft.ID(link.From)].Up && members[raft.ID(link.To)].Up {
 			c.Blocked = append(c.Blocked, link)
 		}
 	}
@@ -64,26 +64,26 @@ func (r *Recorder) drawMember(v *raftsim.MemberView, now unit.Time) Member {
 	case !v.Up:
 		m.Role = display.RoleDown
 		return m
-	case v.Role == raft.Leader && r.shows(Leaders):
+	case v.Role == raft.Leader && r.Shows(Leaders):
 		m.Role = display.RoleLeader
-	case v.Role == raft.Candidate && r.shows(Elections):
+	case v.Role == raft.Candidate && r.Shows(Elections):
 		m.Role, m.Votes = display.RoleCandidate, len(v.Granted)
 	}
 
-	if r.shows(Terms) {
+	if r.Shows(Terms) {
 		m.Term = uint64(v.Term)
 	}
-	if r.shows(Values) {
+	if r.Shows(Values) {
 		value, _ := state.Value(r.world.Store(v.ID), LunchKey)
 		m.Value = formatPair(LunchKey, value)
 	}
-	if r.shows(Timers) && v.Role != raft.Leader && v.TimerUntil > v.TimerFrom {
+	if r.Shows(Timers) && v.Role != raft.Leader && v.TimerUntil > v.TimerFrom {
 		m.Elapsed = int(100 * (time.Duration(now) - v.TimerFrom) / (v.TimerUntil - v.TimerFrom))
 	}
-	if r.shows(Disks) && v.Vote != 0 {
+	if r.Shows(Disks) && v.Vote != 0 {
 		m.Disk = choose(v.UnsyncedBytes == 0, "saved", "not saved yet")
 	}
-	if r.shows(Indexes) {
+	if r.Shows(Indexes) {
 		m.Commit = uint64(v.Commit)
 		for _, f := range v.Followers {
 			m.Peers = append(m.Peers, display.Peer{ID: int(f.ID), Next: uint64(f.Next), Match: uint64(f.Match)})
@@ -101,10 +101,10 @@ func (r *Recorder) notes(v *raftsim.MemberView) (notes []string) {
 		return notes
 	}
 
-	if r.shows(Votes) && v.Vote != v.ID {
+	if r.Shows(Votes) && v.Vote != v.ID {
 		notes = append(notes, choose(v.Vote == 0, "is free to vote", "last vote: "+raft.Name(v.Vote)))
 	}
-	if r.shows(Commits) && v.Role == raft.Leader && v.Last.Index > v.Commit && v.Last.Term == v.Term {
+	if r.Shows(Commits) && v.Role == raft.Leader && v.Last.Index > v.Commit && v.Last.Term == v.Term {
 		// This is what the leader knows. A copy whose reply is still on its way does not count.
 		copies := 1
 		for _, f := range v.Followers {
@@ -113,7 +113,7 @@ func (r *Recorder) notes(v *raftsim.MemberView) (notes []string) {
 			}
 		}
 		last, _ := r.world.Inspector().Entry(v.ID, v.Last.Index)
-		notes = append(notes, fmt.Sprintf("%s: %d of %d confirmed", formatEntry(&last), copies, len(v.Members.Voters)))
+		notes = append(notes, fmt.Sprintf("%s: %d of %d confirmed", FormatEntry(&last), copies, len(v.Members.Voters)))
 	}
 	return notes
 }
@@ -121,7 +121,7 @@ func (r *Recorder) notes(v *raftsim.MemberView) (notes []string) {
 func (r *Recorder) drawLog(v *raftsim.MemberView, indexes []uint64) (log []Entry) {
 	for _, index := range indexes {
 		e, ok := r.world.Inspector().Entry(v.ID, raft.Index(index))
-		if !ok {
+		if !ok || e.Index > v.Last.Index {
 			if raft.Index(index) <= v.Snapshot {
 				log = append(log, Entry{Index: index, Label: "gone"})
 			}
@@ -130,8 +130,8 @@ func (r *Recorder) drawLog(v *raftsim.MemberView, indexes []uint64) (log []Entry
 
 		put, isPut := state.Put(&e)
 		log = append(log, Entry{
-			Index: index, Term: choose(r.shows(Terms), uint64(e.Term), 0), Label: formatEntry(&e),
-			Tentative: r.shows(Commits) && e.Index > r.knownCommit(v),
+			Index: index, Term: choose(r.Shows(Terms), uint64(e.Term), 0), Label: FormatEntry(&e),
+			Tentative: r.Shows(Commits) && e.Index > r.knownCommit(v),
 			Missed:    isPut && r.harm != nil && put.Key == r.harm.Key && put.Value == r.harm.missedValue,
 		})
 	}
@@ -147,8 +147,8 @@ func (r *Recorder) knownCommit(v *raftsim.MemberView) raft.Index {
 	return r.commits[v.ID]
 }
 
-// formatEntry returns what an entry does, such as "sushi".
-func formatEntry(e *raft.Entry) string {
+// FormatEntry returns what an entry does, such as "sushi".
+func FormatEntry(e *raft.Entry) string {
 	switch put, ok := state.Put(e); {
 	case ok:
 		return formatPair(put.Key, put.Value)
@@ -164,10 +164,10 @@ func formatEntry(e *raft.Entry) string {
 func formatEntries(entries []raft.Entry) string {
 	first, last := &entries[0], &entries[len(entries)-1]
 	if first == last {
-		return fmt.Sprintf("#%d %s", first.Index, formatEntry(first))
+		return fmt.Sprintf("#%d %s", first.Index, FormatEntry(first))
 	}
 	// "y = 2 + y = 3" would read as a sum.
-	if both := formatEntry(first) + " + " + formatEntry(last); len(entries) == 2 && !strings.Contains(both, "=") {
+	if both := FormatEntry(first) + " + " + FormatEntry(last); len(entries) == 2 && !strings.Contains(both, "=") {
 		return fmt.Sprintf("#%d %s", first.Index, both)
 	}
 	return fmt.Sprintf("#%d to #%d", first.Index, last.Index)

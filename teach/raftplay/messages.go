@@ -25,7 +25,7 @@ func (r *Recorder) describeEvent(e *trace.Event, before memberViews) (m Message,
 	case trace.OpCompleted, trace.OpRefused:
 		if !r.arrived[e.Op] {
 			m = r.describeRequest(e.Op, Lost)
-		} else if hasCard(e.Client) {
+		} else if HasCard(e.Client) {
 			request := r.drawRequest(e.Op)
 			m = Message{From: raft.Name(e.Member), To: e.Client, Label: request.Response, Tone: request.Tone}
 		}
@@ -56,7 +56,7 @@ func (r *Recorder) describeRequest(i int, fate Fate) Message {
 	op := r.world.Record().Op(i)
 	key, value, isWrite := access(&op)
 	sender, isRelay := relayOf(op.Name)
-	if !isRelay && !hasCard(op.Name) {
+	if !isRelay && !HasCard(op.Name) {
 		return Message{}
 	}
 	return Message{
@@ -89,7 +89,7 @@ type repetition struct {
 }
 
 func (r *Recorder) describeRaft(f flight) (m Message) {
-	if !r.shows(Leaders) {
+	if !r.Shows(Leaders) {
 		return m
 	}
 
@@ -103,9 +103,9 @@ func (r *Recorder) describeRaft(f flight) (m Message) {
 	case *raft.InstallSnapshotReply:
 		m = Message{Label: choose(message.Match > 0, "got it", ""), Tone: ToneYes}
 	case *raft.ForwardProposal:
-		m = Message{Label: formatEntry(&raft.Entry{Data: message.Data}), Tone: ToneRequest}
+		m = Message{Label: FormatEntry(&raft.Entry{Data: message.Data}), Tone: ToneRequest}
 	default:
-		if r.shows(Elections) {
+		if r.Shows(Elections) {
 			m = r.describeElection(&f)
 		}
 	}
@@ -126,10 +126,10 @@ func (r *Recorder) describeRaft(f flight) (m Message) {
 }
 
 func (r *Recorder) describeElection(f *flight) Message {
-	term := choose(r.shows(Terms), fmt.Sprint("term ", f.message.MessageTerm()), "")
+	term := choose(r.Shows(Terms), fmt.Sprint("term ", f.message.MessageTerm()), "")
 	switch m := f.message.(type) {
 	case *raft.RequestVote:
-		if r.shows(LastEntry) {
+		if r.Shows(LastEntry) {
 			term = choose(m.Last.Index == 0, "my log is empty", "my last: "+formatPosition(m.Last))
 		}
 		return Message{Label: "vote?", Detail: term, Tone: ToneVote}
@@ -157,10 +157,10 @@ func formatPosition(p raft.Position) string { return fmt.Sprintf("#%d of term %d
 // describeAppend names an AppendEntries after its entries, or else after what it tells its receiver.
 func (r *Recorder) describeAppend(f *flight, request *raft.AppendEntries) Message {
 	var details []string
-	if r.shows(PreviousEntry) && request.Prev.Index > 0 {
+	if r.Shows(PreviousEntry) && request.Prev.Index > 0 {
 		details = append(details, "after "+formatPosition(request.Prev))
 	}
-	if r.shows(Indexes) {
+	if r.Shows(Indexes) {
 		details = append(details, fmt.Sprint("committed: ", request.Commit))
 	}
 
@@ -168,45 +168,50 @@ func (r *Recorder) describeAppend(f *flight, request *raft.AppendEntries) Messag
 	matches := prev.Term == request.Prev.Term || request.Prev.Index < f.to.First
 	hasArrived := f.fate == "" && request.Term >= f.to.Term
 	// A message that has not arrived has had no effect, so only its content can tell.
-	commits := choose(f.fate == "", r.world.Member(f.to.ID).Commit > f.to.Commit,
-		f.to.Up && matches && min(request.Commit, request.Prev.Index) > f.to.Commit)
+	commits := choose(f.fate == "", r.member(f.to.ID).Commit > f.to.Commit,
+		f.to.Up && matches && min(request.Commit, request.Prev.Index, f.to.Last.Index) > f.to.Commit)
 	isNewLeader := f.to.Leader == 0 || f.to.Term != request.Term
 
 	heartbeat := func(label string, isMinor bool) Message {
 		return Message{Label: label, Tone: ToneEntry, Minor: isMinor}
 	}
+	entries := request.Entries
+	for len(entries) > 0 && r.isHidden(entries[len(entries)-1]) {
+		entries = entries[:len(entries)-1]
+	}
+
 	switch {
-	case len(request.Entries) > 0:
-		label := choose(r.shows(Logs), formatEntries(request.Entries), formatEntry(&lastN(request.Entries, 1)[0]))
+	case len(entries) > 0:
+		label := choose(r.Shows(Logs), formatEntries(entries), FormatEntry(&entries[len(entries)-1]))
 		return Message{Label: label, Detail: strings.Join(details, ", "), Tone: ToneEntry}
 	case r.showsHeartbeats && f.fate == "":
 		return Message{Label: "heartbeat", Detail: strings.Join(details, ", "), Tone: ToneEntry}
-	case r.shows(Reads) && f.from.Reads+r.world.Member(f.from.ID).Reads > 0:
+	case r.Shows(Reads) && f.from.Reads+r.world.Member(f.from.ID).Reads > 0:
 		return Message{Label: "do I still lead?", Tone: ToneVote}
-	case r.shows(PreviousEntry) && hasArrived && !matches:
+	case r.Shows(PreviousEntry) && hasArrived && !matches:
 		return Message{Label: formatPosition(request.Prev) + "?", Tone: ToneEntry}
-	case r.shows(Commits) && commits:
-		label := choose(r.shows(Logs), fmt.Sprintf("#%d is safe", request.Commit), "it’s safe")
-		return heartbeat(label, !r.shows(Indexes))
-	case r.shows(Timers) && f.to.Up:
+	case r.Shows(Commits) && commits:
+		label := choose(r.Shows(Logs), fmt.Sprintf("#%d is safe", min(request.Commit, f.from.Last.Index)), "it’s safe")
+		return heartbeat(label, !r.Shows(Indexes))
+	case r.Shows(Timers) && f.to.Up:
 		return heartbeat("I’m here", true)
-	case r.shows(Elections) && hasArrived && isNewLeader:
+	case r.Shows(Elections) && hasArrived && isNewLeader:
 		return heartbeat("I lead", true)
 	}
 	return Message{}
 }
 
 func (r *Recorder) describeAppendReply(f *flight, reply *raft.AppendEntriesReply) Message {
-	if r.shows(Terms) && f.fate == "" && reply.Term > f.to.Term {
+	if r.Shows(Terms) && f.fate == "" && reply.Term > f.to.Term {
 		return Message{Label: fmt.Sprint("it’s term ", reply.Term), Tone: ToneNo}
 	}
 	isAwaited := r.showsHeartbeats || r.awaited[appendID{f.to.ID, f.from.ID, reply.Prev, reply.Sent}]
-	if !r.shows(Commits) || !isAwaited {
+	if !r.Shows(Commits) || !isAwaited {
 		return Message{}
 	}
 
 	yes := "got it"
-	if r.shows(Indexes) {
+	if r.Shows(Indexes) {
 		yes = fmt.Sprint("I have up to #", reply.Match)
 	} else if reply.Match == reply.Prev {
 		yes = "yes"

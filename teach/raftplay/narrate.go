@@ -31,7 +31,7 @@ func (r *Recorder) narrateEvent(e *trace.Event) {
 				verb, a.Message.Kind, raft.Name(a.Message.From), raft.Name(a.Message.To)))
 		}
 	case trace.MessageSent:
-		if reply, ok := e.Message.(*raft.RequestVoteReply); ok && reply.Granted && r.shows(Elections) {
+		if reply, ok := e.Message.(*raft.RequestVoteReply); ok && reply.Granted && r.Shows(Elections) {
 			r.votes.add(raft.Name(e.Member), "voted for "+raft.Name(e.Peer))
 		}
 	default:
@@ -52,7 +52,7 @@ func (r *Recorder) narrate(end Cluster, logs map[raft.ID][]raft.Entry) []string 
 	for i, before := range r.start.Members {
 		after := end.Members[i]
 		roles.add(after.Name, r.describeRole(before, after))
-		if r.shows(Logs) {
+		if r.Shows(Logs) {
 			id := raft.ID(after.ID)
 			entries.add(after.Name, describeLog(r.startLogs[id], logs[id], r.world.Member(id).Snapshot))
 		}
@@ -85,7 +85,7 @@ func (r *Recorder) narrateRequests() (sentences []string) {
 
 // describeRole says how a member's role has changed, or returns "".
 func (r *Recorder) describeRole(before, after Member) string {
-	term := choose(r.shows(Terms), fmt.Sprint(" in term ", after.Term), "")
+	term := choose(r.Shows(Terms), fmt.Sprint(" in term ", after.Term), "")
 	switch {
 	case after.Role == before.Role && after.Term == before.Term && after.Votes == before.Votes:
 	case after.Role == display.RoleLeader:

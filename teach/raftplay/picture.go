@@ -1,6 +1,7 @@
 package raftplay
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/castaway-kv/castaway/raftsim/display"
@@ -28,6 +29,8 @@ const (
 	// LastEntry is the end of a candidate's log, and PreviousEntry the consistency check of AppendEntries.
 	LastEntry     Topic = "last-entry"
 	PreviousEntry Topic = "previous-entry"
+	// NoOps are the empty entries at the end of a log. One that has others after it is always drawn.
+	NoOps Topic = "no-ops"
 	// Reads are the messages with which a leader confirms a read.
 	Reads Topic = "reads"
 	// Indexes are nextIndex, matchIndex and leaderCommit.
@@ -36,7 +39,19 @@ const (
 
 // AllTopics lists every Topic.
 var AllTopics = []Topic{
-	Values, Leaders, Logs, Commits, Elections, Votes, Terms, Timers, Disks, LastEntry, PreviousEntry, Reads, Indexes,
+	Values, Leaders, Logs, Commits, Elections, Votes, Terms, Timers, Disks, LastEntry, PreviousEntry,
+	NoOps, Reads, Indexes,
+}
+
+// ParseTopics returns the topics with the given names.
+func ParseTopics(names []string) (topics []Topic, err error) {
+	for _, name := range names {
+		if !slices.Contains(AllTopics, Topic(name)) {
+			return nil, fmt.Errorf("a figure can't draw %q: expected one of %v", name, AllTopics)
+		}
+		topics = append(topics, Topic(name))
+	}
+	return topics, nil
 }
 
 // LunchKey is the key that the lessons are about.

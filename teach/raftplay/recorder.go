@@ -2,11 +2,13 @@ package raftplay
 
 import (
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/state"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -56,7 +58,20 @@ func NewRecorder(w *raftsim.World, topics []Topic) *Recorder {
 	return r
 }
 
-func (r *Recorder) shows(t Topic) bool { return slices.Contains(r.topics, t) }
+// Clone returns a copy of r for w, a clone of its world. It must be called between two turns.
+func (r *Recorder) Clone(w *raftsim.World) *Recorder {
+	c := *r
+	c.world, c.ops = w, slices.Clip(r.ops)
+	c.commits, c.narrated, c.arrived = maps.Clone(r.commits), maps.Clone(r.narrated), maps.Clone(r.arrived)
+	c.shown, c.awaited = maps.Clone(r.shown), maps.Clone(r.awaited)
+	return &c
+}
+
+// Shows reports whether t is among the recorder's topics.
+func (r *Recorder) Shows(t Topic) bool { return slices.Contains(r.topics, t) }
+
+// Beat returns the index in this turn of the beat that shows the last step.
+func (r *Recorder) Beat() int { return len(r.beats) }
 
 // RunBefore records all steps before the time end.
 func (r *Recorder) RunBefore(end unit.Time) {
@@ -84,7 +99,7 @@ func (r *Recorder) SkipBefore(end unit.Time) {
 // trackClients keeps the cards up to date with e.
 func (r *Recorder) trackClients(e *trace.Event) {
 	switch {
-	case e.Kind == trace.OpInvoked && hasCard(e.Client):
+	case e.Kind == trace.OpInvoked && HasCard(e.Client):
 		r.ops = append(r.ops, e.Op)
 	case e.Kind == trace.OpArrived:
 		r.arrived[e.Op] = true
@@ -144,8 +159,11 @@ func (r *Recorder) StepAlone() Turn {
 // beginsBeat reports whether e changes the picture without a message.
 func beginsBeat(e *trace.Event) bool {
 	switch e.Kind {
-	case trace.MemberCrashed, trace.MemberStarted, trace.ActionDone, trace.OpInvoked, trace.OpUnknown:
+	case trace.MemberCrashed, trace.MemberStarted, trace.OpInvoked, trace.OpUnknown:
 		return true
+	case trace.ActionDone:
+		fault, isFault := e.Action.(action.MessageFault)
+		return !isFault || fault.Fault != action.Drop // a dropped message is drawn
 	default:
 		return e.Kind == trace.RoleChanged && e.Role == raft.Candidate
 	}
@@ -197,7 +215,20 @@ type memberViews map[raft.ID]raftsim.MemberView
 func (r *Recorder) members() memberViews {
 	views := memberViews{}
 	for _, id := range r.world.MemberIDs() {
-		views[id] = r.world.Member(id)
+		views[id] = r.member(id)
 	}
 	return views
 }
+
+// member returns the state of a member, without the entries at the end of its log that are not drawn.
+func (r *Recorder) member(id raft.ID) raftsim.MemberView {
+	v := r.world.Member(id)
+	for e, ok := r.world.Inspector().Entry(id, v.Last.Index); ok && r.isHidden(e); {
+		e, ok = r.world.Inspector().Entry(id, e.Index-1)
+		v.Last = e.Position()
+	}
+	v.Commit = min(v.Commit, v.Last.Index)
+	return v
+}
+
+func (r *Recorder) isHidden(e raft.Entry) bool { return e.Kind == raft.NoOp && !r.Shows(NoOps) }

@@ -1,6 +1,7 @@
 package raftplay
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,7 +10,9 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // cluster has a leader, S1, and two clients.
@@ -23,16 +26,30 @@ at 0s timeout S1
 run 100ms
 `
 
-func play(t rapid.TB, settings string, topics []Topic, moves ...string) (*Position, *scenario.Scenario) {
+// play continues the cluster with actions and waits, which are separated by "; ", and records all of them as one turn.
+func play(t rapid.TB, settings string, topics []Topic, script string) (Turn, *raftsim.World, *scenario.Scenario) {
 	s, err := scenario.Parse(cluster + settings)
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, run, err := Play(s, topics, moves)
+
+	start, now := s.Length(), s.Length()
+	for part := range strings.SplitSeq(script, "; ") {
+		if part == "wait 1s" {
+			now += unit.Second
+		} else if s, err = s.WithAction(now, part); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	w, err := raftsim.New(s.Config())
 	if err != nil {
 		t.Fatal(err)
 	}
-	return p, run
+	r := NewRecorder(w, topics)
+	r.SkipBefore(start)
+	r.RunBefore(now)
+	return r.EndTurn(), w, s
 }
 
 func TestHarm(t *testing.T) {
@@ -50,8 +67,9 @@ func TestHarm(t *testing.T) {
 		"A@S1 put x 1 and drop request of Ann, B@S2 get x":          "",
 		"A@S1 put x 1 and disconnect Ann, B@S2 put x 2, A@S1 get x": "",
 	} {
-		if p, _ := play(t, "rule quorum true", nil, split+expand.Replace(requests)+"; wait 1s"); p.Harm != want {
-			t.Errorf("%s: got %q, want %q", requests, p.Harm, want)
+		_, w, _ := play(t, "rule quorum true", nil, split+expand.Replace(requests)+"; wait 1s")
+		if harm := cmp.Or(FindHarm(w), &Harm{}); harm.Text != want {
+			t.Errorf("%s: got %q, want %q", requests, harm.Text, want)
 		}
 	}
 }
@@ -60,12 +78,18 @@ func TestHarm(t *testing.T) {
 func TestRandomMoves(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rule := rapid.SampledFrom([]string{"rule quorum true", "rule up-to-date true", "rule truncate false"}).Draw(t, "rule")
-		moves := []string{"isolate S1; timeout S2; wait 100ms"}
-		p, run := play(t, rule, AllTopics, moves...)
-		for range 8 {
-			moves = append(moves, rapid.SampledFrom(p.Offers).Draw(t, "move").Move)
-			p, run = play(t, rule, AllTopics, moves...)
-			for _, m := range p.Turn.Still().Messages {
+		script := "isolate S1; timeout S2; wait 1s"
+		for i := range 8 {
+			move := rapid.SampledFrom([]string{
+				"crash S#", "restart S#", "isolate S#", "heal S#", "timeout S#", "client Bob@S# get lunch",
+				fmt.Sprint("client Ann@S# put lunch dish", i),
+			}).Draw(t, "move")
+			script += "; " + strings.Replace(move, "#", fmt.Sprint(rapid.IntRange(1, 3).Draw(t, "member")), 1) + "; wait 1s"
+		}
+
+		turn, w, run := play(t, rule, AllTopics, script)
+		for _, beat := range turn.Beats {
+			for _, m := range beat.Messages {
 				ends := []string{"S1", "S2", "S3", "Ann", "Bob"}
 				if m.From == m.To || !slices.Contains(ends, m.From) || !slices.Contains(ends, m.To) {
 					t.Fatalf("the arrow %+v", m)
@@ -74,35 +98,17 @@ func TestRandomMoves(t *testing.T) {
 		}
 
 		result, err := scenario.Run(run, scenario.Options{})
-		if err != nil || (p.Harm != "" && result.Verdict.Result != linearize.Violation) {
-			t.Fatalf("%s But the result is %v (error %v)", p.Harm, result, err)
+		if harm := FindHarm(w); err != nil || (harm != nil && result.Verdict.Result != linearize.Violation) {
+			t.Fatalf("%v But the result is %v (error %v)", harm, result, err)
 		}
 	})
 }
 
 func TestPictureHasOnlyItsTopics(t *testing.T) {
-	p, _ := play(t, "", []Topic{Values}, "isolate S1; timeout S2; wait 1s; client Ann@S2 put lunch soup; wait 1s")
-	still := p.Turn.Still()
+	turn, _, _ := play(t, "", []Topic{Values}, "isolate S1; timeout S2; wait 1s; client Ann@S2 put lunch soup; wait 1s")
+	still := turn.Still()
 	want := Member{ID: 2, Name: "S2", Role: "follower", Value: "soup"}
 	if fmt.Sprint(still.Cluster.Members[1]) != fmt.Sprint(want) || still.Cluster.Blocked != nil || len(still.Messages) != 2 {
 		t.Errorf("got %+v", still)
-	}
-}
-
-func TestInvalidMoves(t *testing.T) {
-	_, s := play(t, "", nil)
-	for _, moves := range [][]string{
-		{"crash S9"},
-		{"client Ann del x"},
-		{strings.Repeat("heal; ", 99) + "heal"},
-		{""},
-		{"wait"},
-		{"wait -1s"},
-		{"wait 50m"},
-		slices.Repeat([]string{"wait 1ms"}, maxMoves+1),
-	} {
-		if _, _, err := Play(s, AllTopics, moves); err == nil {
-			t.Errorf("%q is accepted", moves)
-		}
 	}
 }

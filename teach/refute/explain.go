@@ -70,7 +70,7 @@ func (v *Verdict) replay(limit int) (used []Evaluation, violated bool) {
 // topics are what the figure of a counterexample shows.
 var topics = []raftplay.Topic{
 	raftplay.Leaders, raftplay.Logs, raftplay.Commits, raftplay.Elections, raftplay.Terms,
-	raftplay.LastEntry, raftplay.PreviousEntry, raftplay.Indexes,
+	raftplay.LastEntry, raftplay.PreviousEntry, raftplay.NoOps, raftplay.Indexes,
 }
 
 // Narrate runs c, and returns a turn with a single beat for each of its moves. The simulator step with the number

@@ -132,8 +132,9 @@ async function slowLine() {
 
   await visit("", ".primary-button");
   await visit("lessons/16-cas-counter.html", "text=Step A");
-  await visit("lessons/01-two-answers.html", ".primary-button", async (page, url, line) => {
-    await page.getByRole("button", { name: "Back" }).waitFor();
+  await visit("lessons/01-two-answers.html", "[data-target=Ann]", async (page, url, line) => {
+    await page.getByRole("menuitem").first().click();
+    await page.locator(".story-steps .current").waitFor();
     report("lesson 1 answers its first move", await page.evaluate(() => performance.now()), "ms", 2000);
 
     await page.evaluate(() => navigator.serviceWorker.ready); // it has all scripts and recorded runs

@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { binary } from "./browser.mjs";
 import { audit, expect, screenshot, test } from "./fixtures.mjs";
+import { makeMove } from "./level.mjs";
 
 const task = `castaway 1
 members 4
@@ -68,16 +69,17 @@ test("a homework link shows its task, and the link of a run that is done gets fu
 });
 
 test("a lesson as homework is done on its page, with the student's seed", async ({ page, site }) => {
+  await page.emulateMedia({ reducedMotion: "reduce" });
   const links = castaway("grade", "2", "--seed-from-id", "--links", "--base", "lessons.html", "anna");
   await page.goto(/^anna,(.*)$/m.exec(links)[1]);
   await expect(page.getByText("Homework: lesson 2")).toBeVisible();
-  for (const name of ["Isolate", "Let Ann write", "Crash S1", "Let Bob read"]) {
+  await expect(page.getByRole("button", { name: /Hint|Show me/ })).toHaveCount(0);
+  for (const move of ["cut S1", "write Ann sushi S1", "crash S1", "read Bob S3"]) {
     await expect(page.getByLabel("Hand in this link")).toHaveCount(0);
-    await page.getByRole("button", { name }).click();
+    await makeMove(page, move);
     await site.settled();
   }
-  await expect(page.locator(".story-steps, .strip")).toHaveCount(0);
-  await expect(page.locator("main")).not.toContainText("is value");
+  await expect(page.locator(".strip")).toHaveCount(0);
   await audit(page, "homework that is done");
 
   const link = await page.getByLabel("Hand in this link").inputValue();

@@ -1,124 +1,210 @@
-// The Raft lessons, played by mouse and by keyboard. go test ./teach/internal/raftpage checks what their runs do.
+// The Raft lessons, played by mouse and by keyboard. go test ./teach/... checks what their runs do.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "./browser.mjs";
 import { audit, expect, main, screenshot, test } from "./fixtures.mjs";
 import { gifComment, recording } from "./gif.mjs";
 import { findFigureProblems } from "./layout.mjs";
+import { makeMove, pageOf } from "./level.mjs";
+import { Site } from "./site.mjs";
 
 test.use({ manualClock: false });
 
 const files = readdirSync(join(root, "teach", "lessons", "en"));
 const names = files.filter((file) => file.endsWith(".scenario")).map((file) => file.replace(".scenario", ""));
 
+const levels = names.filter((name) => pageOf(name).runs[0].level);
+
 const button = (page, name) => page.getByRole("button", { name });
 const next = (page) => page.locator(".story-buttons .primary-button");
 const key = (page) => page.locator(".story-key");
+const steps = (page) => page.locator(".story-steps li:not(.next)");
+const settled = (page) => new Site(page).settled();
 
 /** Opens a lesson. Unlike its prerendered page, this address shows it only once it responds. */
 async function open(page, name) {
   await page.goto("about:blank");
   await page.goto(`lessons.html#${name}`);
-  await next(page).waitFor();
+  await page.locator(".story-buttons").waitFor();
   await page.evaluate(() => document.fonts.ready);
 }
 
-/** Presses a key until the main button has one of the given labels, and calls `visit` in each state. */
-async function playUntil(page, label, visit = () => {}, press = "Enter") {
-  for (await visit(); !label.test(await next(page).textContent()); await visit())
-    await next(page).press(press);
+async function makeMoves(page, moves, press) {
+  for (const move of moves.split("; ")) {
+    await makeMove(page, move, press);
+    await settled(page);
+  }
+}
+
+/** Presses the main button until another one appears. Motion must be reduced. */
+async function watchUntil(page, name) {
+  for (await settled(page); !(await button(page, name).count()); await settled(page))
+    await next(page).click();
+}
+
+/** Returns what overlaps, is cut short or is off the screen. */
+async function layoutProblems(page, where) {
+  await settled(page);
+  await screenshot(page, where);
+  const onScreen = ".f-scene, .story-key, .story-buttons button, .strip a, [data-target], .move-menu";
+  const found = await page.evaluate(findFigureProblems, onScreen);
+  return found.map((problem) => `${where}: ${problem}`);
 }
 
 for (const [device, width, height] of [
   ["laptop", 1280, 720],
   ["phone", 390, 664],
-  ["projector", 1280, 720],
 ]) {
-  test(`every state of every lesson fits a ${device}`, async ({ page }) => {
+  test(`a slide remote steps through every lesson, and each state fits a ${device}`, async ({ page }) => {
     await page.setViewportSize({ width, height });
-    await page.emulateMedia({
-      reducedMotion: "reduce",
-      colorScheme: device === "projector" ? "dark" : "light",
-    });
+    await page.emulateMedia({ reducedMotion: "reduce", colorScheme: "dark" });
     const problems = [];
 
     for (const name of names) {
       await open(page, name);
-      if (device === "projector" && name === names[0]) await page.keyboard.press("P");
-      let state = 0;
-      const visit = async () => {
-        const where = `${name}-${String(state++).padStart(2, "0")}`;
-        const found = await page.evaluate(
-          findFigureProblems,
-          ".f-scene, .story-key, .primary-button, .strip a",
-        );
-        problems.push(...found.map((problem) => `${where}: ${problem}`));
-        await screenshot(page, `${device}-${where}`);
-      };
-
-      await playUntil(page, /^Replay/, visit);
-      const fixes = await page.getByRole("radio").count();
-      for (let fix = 0; fix < fixes; fix++) {
-        await page.getByRole("radio").nth(fix).check();
-        await page.keyboard.press("Enter");
-        await playUntil(page, /^(Keep|Try another)/, visit);
-        const isRemedy = (await next(page).textContent()).startsWith("Keep");
-        expect((await page.locator(".f-client.harm").count()) === 0, `${name}, fix ${fix}`).toBe(isRemedy);
-
-        await next(page).press("Enter");
-        await visit();
-        if (fix < fixes - 1) await playUntil(page, /^Replay/, undefined, "ArrowLeft");
+      if (name === names[0]) await page.keyboard.press("P");
+      for (let state = 0; ; state++) {
+        problems.push(...(await layoutProblems(page, `${device}-${name}-${String(state).padStart(2, "0")}`)));
+        if (await page.locator(".story-rule.kept").count()) break;
+        await page.keyboard.press("PageDown");
       }
+      await expect(page.locator(".f-client.harm"), name).toHaveCount(0);
+    }
+    expect(problems).toEqual([]);
+  });
+
+  test(`random taps fit a ${device}, and the hints then lead to a win`, async ({ page }) => {
+    await page.setViewportSize({ width, height });
+    await page.emulateMedia({ reducedMotion: "reduce" });
+    const problems = [];
+    let random = width;
+    const pick = async (locator) => {
+      random = (random * 48271) % 2147483647;
+      return locator.nth(random % (await locator.count()));
+    };
+
+    for (const name of levels) {
+      await open(page, name);
+      const things = page.locator("[data-target]");
+      for (let tap = 0; tap < 8 && (await things.count()); tap++) {
+        await (await pick(things)).click();
+        if (await page.getByRole("menu").count()) {
+          problems.push(...(await layoutProblems(page, `${device}-${name}-menu-${tap}`)));
+          await (await pick(page.getByRole("menuitem"))).click();
+        }
+        problems.push(...(await layoutProblems(page, `${device}-${name}-tap-${tap}`)));
+      }
+      await followHints(page);
     }
     expect(problems).toEqual([]);
   });
 }
 
-test("a lesson by keyboard alone, with free moves, and the same run in the lab", main, async ({ page }) => {
+/** Does only what the screen points at, until the dare is won. */
+async function followHints(page) {
+  for (await settled(page); !(await button(page, "Find a fix").count()); await settled(page)) {
+    if (await button(page, /^Hint/).count()) await button(page, /^Hint/).click();
+    await button(page, "Next hint").click();
+    await expect(page.locator(".story-note")).toContainText(/ win/);
+    if (await next(page).count()) {
+      await next(page).click(); // it takes moves back
+    } else {
+      await page.locator(".pointed").click();
+      if (await page.getByRole("menu").count()) await page.locator(".move-menu .hinted").click();
+    }
+  }
+}
+
+test("a level by keyboard alone: a win, a lucky fix, the right one, and the lab", main, async ({ page }) => {
   await page.emulateMedia({ reducedMotion: "reduce" });
   await open(page, "02-lost-write");
-  await playUntil(page, /^Find a fix/);
-  await expect(key(page)).toHaveText("Ann was told OK, but her write is gone.");
-  await expect(page.getByRole("img")).toHaveAccessibleName(
+  const press = (thing) => thing.press("Enter");
+  await makeMoves(page, "write Ann sushi S1", press);
+  await expect(page.locator(".story-steps")).toContainText("S1 to S2: #2 sushi, in flight.");
+  await button(page, "The message from S1 to S2").press("Enter");
+  await audit(page, "a menu");
+  await page.keyboard.press("Enter");
+  await expect(page.locator(".story-note")).toContainText("They all have sushi now");
+
+  await button(page, "Undo").press("Enter");
+  await makeMoves(page, "crash S1; read Bob S3", press);
+  await expect(key(page)).toHaveText("Ann was told OK for “sushi”, but then Bob read “pizza”.");
+  await expect(page.locator(".story-note")).toContainText(
+    "You broke it in 3 moves. There is no shorter way.",
+  );
+  await expect(page.locator(".f-scene > svg")).toHaveAccessibleName(
     /S1, is down.*Ann, write sushi: OK. Bob, read lunch: pizza/,
   );
-  await expect(page.locator(".story-steps")).toContainText("S1 to S2: #2 sushi, lost.");
   await audit(page, "the harm");
 
-  // The focus goes to the fixes, and back to the button.
-  for (const press of ["Enter", "ArrowUp", ...Array(6).fill("Enter")]) await page.keyboard.press(press);
+  // Neither key that has led to the choice makes it.
+  await expect(next(page)).toBeFocused();
+  for (const name of ["Enter", "Enter", "ArrowRight"]) await page.keyboard.press(name);
+  await button(page, "Wait a moment").press("Enter");
+  await watchUntil(page, "Attack it");
+  await button(page, "Keep this rule").press("Enter");
+  await expect(key(page)).toHaveText("Not so fast. Here is our attack on it.");
+  await watchUntil(page, "Try another rule");
+  await next(page).press("Enter");
+  await expect(page.locator(".story-choice small")).toHaveText(
+    "The OK came later, but the write is still gone.",
+  );
+
+  await button(page, "two of three").press("Enter");
+  await watchUntil(page, "Attack it");
+  await button(page, "Keep this rule").press("Enter");
   await expect(page.getByRole("heading")).toHaveText("You just invented the quorum");
   await expect(page.locator(".strip .earned")).toHaveText([/One leader/, /Quorum/]);
   await audit(page, "the names");
 
-  await button(page, "Try to break it again").press("Enter");
-  await button(page, "Restart").press("Enter");
-  await expect(button(page, "Crash")).toBeFocused();
-  await button(page, "Reconnect").press("Enter");
-  await expect(page.locator(".story-news")).toContainText("S1 erased #2 sushi and stored #2 sushi");
-  await audit(page, "free moves");
-
   await page.getByRole("link", { name: "Open in the lab" }).press("Enter");
-  await expect(page.locator(".diagram .f-member.follower")).toHaveCount(2);
+  await expect(page.locator(".diagram .f-member.follower")).toHaveCount(1);
 });
 
-test("the front page leads into lesson 1, where a click skips a flight", async ({ page }) => {
+test.describe("by touch", () => {
+  test.use({ hasTouch: true, viewport: { width: 390, height: 664 } });
+
+  test("a fix replays the learner's own attack, and stops where it decides", async ({ page }) => {
+    await page.clock.install();
+    await open(page, "06-wrong-winner");
+    const attack = "write Ann sushi S1; cut S1; join S3; ask S3; read Bob S3";
+    await makeMoves(page, attack, (thing) => thing.tap()); // each tap interrupts an animation
+    await button(page, "Find a fix").tap();
+    await button(page, "ends in an older term").tap();
+
+    const isStopped = async () => {
+      await page.clock.fastForward(8000);
+      await settled(page);
+      return key(page).textContent();
+    };
+    await expect.poll(isStopped, { intervals: [0] }).toBe("S2 says no: its log is newer.");
+    expect(await isStopped()).toBe("S2 says no: its log is newer.");
+    await expect(steps(page).nth(1)).toContainText("S1 is cut off");
+    await expect(page.locator(".f-message.no")).toHaveText("no");
+
+    await button(page, "Continue").tap();
+    await expect.poll(isStopped, { intervals: [0] }).toBe("It stops this attack. Does it stop every attack?");
+  });
+});
+
+test("the front page leads into lesson 1, whose first taps need no engine", async ({ page }) => {
   await page.goto("");
   await page.getByRole("link", { name: "Invent Raft yourself" }).click();
-  await expect(key(page)).toHaveText("Can you send Ann and Bob to different lunches?");
+  await expect(key(page)).toHaveText("Can you make the servers contradict each other?");
 
+  await page.route(/\.wasm$/, () => {});
   await page.clock.install({ time: 0 });
   await page.clock.pauseAt(3_600_000);
   await open(page, names[0]);
-  await next(page).click();
-  await page.clock.runFor(800);
+  await makeMove(page, "write Ann pizza S1");
+  await page.clock.runFor(700);
   await expect(page.locator(".f-message")).toHaveText(["pizza"]);
-  await expect(page.locator(".f-request")).toContainText("waiting");
-  await expect(page.locator(".story-steps")).toHaveCount(0);
 
-  await next(page).click();
-  await expect(page.locator(".f-message")).toHaveText(["OK", "pizza"]);
-  await expect(page.locator(".story-steps li")).toHaveCount(1);
+  await makeMove(page, "write Bob sushi S3");
+  await page.clock.runFor(3000);
+  await expect(steps(page)).toContainText(["Ann sends pizza to S1.", "S3 says OK at once."]);
+  await makeMove(page, "read Ann S1");
+  await expect(page.locator(".story-steps .next")).toHaveText("Let Ann read at S1 …");
 });
 
 test("the README's recording is up to date", main, () => {
@@ -129,16 +215,19 @@ test("the README's recording is up to date", main, () => {
 test("a reload and an embedded figure keep the place", async ({ page }) => {
   await page.emulateMedia({ reducedMotion: "reduce", colorScheme: "dark" });
   await open(page, "07-leftover");
-  await playUntil(page, /^Try another/);
+  await makeMoves(page, "write Ann sushi S1; ask S2; join S3; read Bob S3; read Bob S2");
+  await next(page).click();
+  await button(page, "Overwrite whatever").click();
+  await watchUntil(page, "Try another rule");
   await next(page).click();
   await audit(page, "a failed fix, dark");
   await page.reload();
-  await expect(page.locator(".story-choice small")).toHaveText("The drink is right, but the tacos stay.");
+  await expect(page.locator(".story-choice small")).toContainText("the one before it stays wrong.");
 
   await followEmbed(page);
   await expect(page.locator(".story-choice small")).toHaveCount(1);
   await expect(page.locator(".strip")).toBeHidden();
-  expect(await page.evaluate(findFigureProblems, ".f-scene, .primary-button")).toEqual([]);
+  expect(await page.evaluate(findFigureProblems, ".f-scene, .story-choice")).toEqual([]);
 
   await page.goto("lessons/16-cas-counter.html");
   await page.locator(".offer").first().waitFor();
@@ -148,6 +237,17 @@ test("a reload and an embedded figure keep the place", async ({ page }) => {
   await followEmbed(page);
   await expect(page.locator(".k-keys")).toHaveText(keys);
   await expect(page.locator(".lesson-text")).toBeHidden();
+});
+
+test("a level starts over if it does not know the stored moves", async ({ page }) => {
+  await open(page, "02-lost-write");
+  const stale = "phase=run&run=0&source=you&moves=crash-S1.ask-S2";
+  await page.evaluate((place) => sessionStorage.setItem("castaway.lesson.02-lost-write.0", place), stale);
+  await page.reload();
+  await page.locator(".story-buttons").waitFor();
+  await settled(page);
+  await makeMoves(page, "cut S2");
+  await expect(steps(page)).toHaveText([/^S2 is cut off/]);
 });
 
 async function followEmbed(page) {

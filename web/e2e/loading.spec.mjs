@@ -15,7 +15,7 @@ async function hold(page, pattern) {
 
 for (const [path, first, then] of [
   ["./", ".primary-button", "Reconnect S1"],
-  ["lessons/01-two-answers.html", ".primary-button", "Back"],
+  ["lessons/02-lost-write.html", "[data-target=Ann]", "Undo"],
   ["lessons/16-cas-counter.html", "text=Step A", "Undo"],
 ]) {
   test(`${path} has a figure before any script, and keeps a click`, async ({ page }) => {

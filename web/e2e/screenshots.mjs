@@ -4,6 +4,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { root, servePlayground, startBrowser } from "./browser.mjs";
 import { encodeGif, recording } from "./gif.mjs";
+import { makeMove } from "./level.mjs";
 import { frontPreview } from "./previews.mjs";
 
 /** The times in milliseconds between frames, after which a move has ended, and for reading its result. */
@@ -24,22 +25,27 @@ async function captureMove(page, shots) {
   shots.at(-1).delay = readingTime;
 }
 
-/** Plays the dare, and then the fix that holds. */
+/** Wins the dare by hand, and then replays that attack under the fix that holds. */
 async function captureLesson(page) {
-  const next = page.locator(".story-buttons .primary-button");
-  await next.waitFor();
+  await page.locator(".story-buttons").waitFor();
   await page.evaluate(() => document.fonts.ready);
 
   const shots = [];
-  await captureMove(page, shots);
-  while (!(await page.getByRole("heading", { name: "You just invented" }).count())) {
-    if (await page.getByRole("radio").count()) {
-      await page.getByRole("radio").last().check();
-      await captureMove(page, shots);
-    }
-    await next.click();
+  const press = async (thing) => {
+    await thing.click();
     await captureMove(page, shots);
+  };
+  const button = (name) => page.getByRole("button", { name });
+
+  await captureMove(page, shots);
+  for (const move of ["write Ann pizza S2", "read Ann S3"]) await makeMove(page, move, press);
+  await press(button("Find a fix"));
+  await press(button("One server puts"));
+  while (!(await button("Keep this rule").count())) {
+    if (await button("Continue").count()) await press(button("Continue"));
+    else await captureMove(page, shots); // it may wait for the engine
   }
+  await press(button("Keep this rule"));
   shots.at(-1).delay = 3 * readingTime;
   return shots;
 }

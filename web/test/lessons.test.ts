@@ -4,12 +4,14 @@ import { describe, expect, it } from "vitest";
 import type { Page } from "../src/engine/raft-page";
 import { lessons, sourceOf } from "../src/lessons/lessons";
 import {
+  afterBroken,
+  afterKeeping,
+  begin,
+  fixesOf,
   formatPlace,
-  opening,
+  openingOf,
   type Place,
   parsePlace,
-  placeAfter,
-  placeBefore,
 } from "../src/lessons/raft/place";
 import { type Block, Prose } from "../src/shared/prose";
 import { pageOf } from "../src/shared/site";
@@ -42,27 +44,33 @@ describe("the place in a Raft lesson", () => {
     import.meta.glob<Page>("../engine/lessons/*.json", { import: "default", eager: true }),
   );
 
-  it("survives a reload after any clicks, and the main button then leads to the remedy", () => {
+  it("survives a reload, and only the remedy can be kept", () => {
     expect(pages).toHaveLength(lessons.filter((l) => l.track === "raft").length);
     for (const page of pages) {
-      const reachable = new Map([[formatPlace(opening), opening]]);
-      for (const [link, place] of reachable) {
-        expect(parsePlace(page, new URLSearchParams(link))).toEqual(place);
-        let end = place;
-        for (let clicks = 0; clicks < 40; clicks++) end = placeAfter(page, end) ?? end;
-        expect([end.phase, page.runs[end.run]?.isRemedy]).toEqual(["named", true]);
+      const atEnd = (place: Place): Place => ({
+        ...place,
+        moves: page.runs[place.run]?.script ?? place.attack,
+      });
+      const choice = afterBroken(page, atEnd(openingOf(page)));
+      const replays = fixesOf(page).map((fix) => atEnd(begin(page, choice, fix, "replay")));
+      const kept = replays.map((place) => afterKeeping(page, place));
+      expect(kept.filter(({ phase }) => phase === "named")).toHaveLength(1);
 
-        const picks =
-          place.phase === "choose" ? page.runs.map((_, run): Place => ({ ...place, run })).slice(1) : [];
-        for (const to of [placeAfter(page, place), placeBefore(page, place), ...picks]) {
-          if (to) reachable.set(formatPlace(to), to);
-        }
-      }
+      for (const place of [openingOf(page), choice, ...replays, ...kept])
+        expect(parsePlace(page, new URLSearchParams(formatPlace(place)))).toEqual(place);
     }
   });
 
-  it.each(["", "{", "phase=named", "phase=play&run=9", "phase=play&step=-1", "phase=free&run=1&step=3"])(
-    "is the opening for %j",
-    (link) => expect(parsePlace(pages[0] as Page, new URLSearchParams(link))).toBe(opening),
-  );
+  it.each([
+    "",
+    "{",
+    "phase=named&source=you&run=0",
+    "phase=run&source=you&run=9",
+    "phase=run&source=me&run=0",
+    "phase=run&source=you&run=1",
+    "phase=run&source=show&run=1&moves=0.7",
+  ])("is the opening for %j", (link) => {
+    const page = pages[0] as Page;
+    expect(parsePlace(page, new URLSearchParams(link))).toEqual(openingOf(page));
+  });
 });

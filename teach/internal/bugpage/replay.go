@@ -58,7 +58,8 @@ func newReplay(text string, spec figureSpec) (*replay, error) {
 		lastLogs: map[int][]display.Entry{}, roles: map[raft.ID][]figure.Bar{},
 	}
 	if spec.kind == KindVotes {
-		r.recorder = raftplay.NewRecorder(w, []raftplay.Topic{raftplay.Leaders, raftplay.Elections, raftplay.Terms})
+		topics := []raftplay.Topic{raftplay.Leaders, raftplay.Elections, raftplay.Terms, raftplay.NoOps}
+		r.recorder = raftplay.NewRecorder(w, topics)
 	}
 	return r, nil
 }

@@ -10,10 +10,15 @@ import (
 // Lesson is the parsed Markdown text of a lesson. docs/teach/lessons.md has a template. A comment at the end of a
 // section has these lines:
 //
-//	show MOVE; MOVE     in the CAS track: what Show does, after the moves of the earlier sections
+//	show MOVE; MOVE     in the CAS track: what Show does, after the moves of the earlier sections;
+//	                    in a level: the shortest win
 //	with CHANGE         in the Raft track: how the section's run differs from the lesson's scenario
 //	draw TOPIC, TOPIC   what its figure shows, besides what the notes for the lecturer list under "Figure"
 //	card NAME: TEXT     the caption of a client; in a section with a run, at the end of that run
+//	level NAME, NAME    before the first section: the features of a level
+//	wish NAME: A, B     before the first section: what a client of a level writes, as KEY VALUE, and "read"
+//	hint TEXT           the first hint in a level
+//	improves            the section's rule is no answer to the question, but improves on the remedy
 //
 // "Ends with" is "quiz KIND" (see package quiz), "exercise NAME" or "nothing".
 type Lesson struct {
@@ -33,6 +38,8 @@ type Lesson struct {
 	// Figure lists what the figure shows, and Cards has the clients' captions at the start.
 	Figure []string          `json:"-"`
 	Cards  map[string]string `json:"-"`
+	// Features and Wishes make a Raft lesson a level. Without wishes, it is guided.
+	Features, Wishes []string `json:"-"`
 	// Quiz names the kind of generated question that ends the lesson, and Exercises the exercises that follow it.
 	Quiz      string   `json:"-"`
 	Exercises []string `json:"exercises"`
@@ -72,7 +79,7 @@ func ParseLesson(source []byte) (*Lesson, error) {
 	}
 
 	l := &Lesson{Title: intro.Title, Intro: intro.Blocks, Goals: rest[:n:n], Summary: rest[n], Reference: rest[n+1]}
-	l.Cards = intro.Cards
+	l.Cards, l.Features, l.Wishes = intro.Cards, intro.Features, intro.Wishes
 	if !l.Reference.hasSpan(func(s Span) bool { return s.URL != "" }) ||
 		!l.Reference.hasSpan(func(s Span) bool { return s.Code }) {
 		return nil, fmt.Errorf("%d: the reference must have a link to its source, and a `command`", l.Reference.line)
@@ -99,8 +106,17 @@ func (s *Section) readComment() error {
 		case "card":
 			name, caption, _ := strings.Cut(text, ": ")
 			s.Cards[name] = caption
+		case "level":
+			s.Features = strings.Split(text, ", ")
+		case "wish":
+			s.Wishes = append(s.Wishes, text)
+		case "hint":
+			s.Hint = text
+		case "improves":
+			s.Improves = true
 		default:
-			return fmt.Errorf("%d: expected show, with, draw or card in the comment, found %q", s.line, line)
+			const keywords = "show, with, draw, card, level, wish, hint or improves"
+			return fmt.Errorf("%d: expected %s in the comment, found %q", s.line, keywords, line)
 		}
 	}
 	return nil

@@ -70,6 +70,10 @@ type Section struct {
 	// Changes, Topics and Cards are the lines "with", "draw" and "card" of a Raft lesson.
 	Changes, Topics []string          `json:"-"`
 	Cards           map[string]string `json:"-"`
+	// Features, Wishes, Hint and Improves are the lines "level", "wish", "hint" and "improves" of a level.
+	Features, Wishes []string `json:"-"`
+	Hint             string   `json:"-"`
+	Improves         bool     `json:"-"`
 
 	// line is the line number of the heading.
 	line int

@@ -67,7 +67,7 @@ func TestLessonErrors(t *testing.T) {
 		{"minutes", "Minutes: 2", "Minutes: two", `18: minutes: expected a number, found "two"`},
 		{"no command", "`etcd`", "etcd", "14: the reference must have a link to its source, and a `command`"},
 		{"ending", "quiz votes", "a quiz", `18: ends with: expected "quiz KIND", "exercise NAME" or "nothing", found "a quiz"`},
-		{"comment", "Just wait.", "Wait.\n\n<!--\nplay wait\n-->", `6: expected show, with, draw or card in the comment, found "play wait"`},
+		{"comment", "Just wait.", "Wait.\n\n<!--\nplay wait\n-->", `6: expected show, with, draw, card, level, wish, hint or improves in the comment, found "play wait"`},
 		{"image", "Just wait.", "![a](a.png)", "8: " + unsupported},
 		{"HTML", "Just wait.", "<script>a</script>", "8: " + unsupported},
 		{"nested list", "Just wait.", "- a\n  - b", "8: each list item must be a single paragraph"},

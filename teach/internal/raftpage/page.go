@@ -1,157 +1,209 @@
-// Package raftpage builds the page of a Raft lesson: it runs the lesson's moves without its rule, and with each fix.
+// Package raftpage builds the page of a Raft lesson: its dare, and a run for each fix.
 //
-// The text only supplies the words. Which fix is the remedy, and whose card turns red, follows from the responses that
-// the clients get. Build fails if those don't fit the form of a lesson. It runs at build time, so a page needs no
-// engine until the learner makes moves of their own. docs/teach/lessons.md describes the text.
+// A run is either a level, which the learner plays, or a recording. The page has the views of all recordings, and those
+// of a level that are needed before the engine has loaded. Build fails if a run does not end as the form of a lesson
+// demands. docs/teach/lessons.md describes the text.
 package raftpage
 
 import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
+	"strconv"
 
 	"github.com/castaway-kv/castaway/raftsim"
-	"github.com/castaway-kv/castaway/raftsim/link"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/teach/internal/markdown"
 	"github.com/castaway-kv/castaway/teach/lessons"
+	"github.com/castaway-kv/castaway/teach/level"
 	"github.com/castaway-kv/castaway/teach/raftplay"
-	"github.com/castaway-kv/castaway/teach/view"
 )
 
 // Page has the runs of a Raft lesson.
 type Page struct {
-	// Moves are the same in all runs, except for their consequences, such as a retry.
-	Moves []view.Offer `json:"moves"`
 	// Runs begins with the one in which the rule is missing. The others answer Question.
 	Runs     []Run  `json:"runs"`
 	Question string `json:"question"`
-	// Task is the scenario of the first run, up to its first move.
-	Task string `json:"task"`
+	// Marks names the moves of the recordings. Their moves are called "0", "1" and so on.
+	Marks []string `json:"marks,omitempty"`
 }
 
-// Run is the lesson's moves under one rule.
+// Run is the lesson's cluster under one rule.
 type Run struct {
 	// Title is the dare or the fix. Outcome is the key sentence at the end, and Why explains it.
 	Title   string `json:"title"`
 	Outcome string `json:"outcome"`
 	Why     string `json:"why"`
-	// IsRemedy is set if all clients are served.
-	IsRemedy bool `json:"isRemedy"`
-	// Steps has the opening picture, and then a step for each move.
-	Steps []Step `json:"steps"`
-	Cards []Card `json:"cards"`
-	// Scenario and Topics continue the run in raftplay.Play, and Link is its URL fragment in the lab.
-	Scenario string           `json:"scenario"`
-	Topics   []raftplay.Topic `json:"topics"`
-	Link     string           `json:"link"`
+	// Hint is a question that leads to an attack.
+	Hint string `json:"hint,omitempty"`
+	// Holds is set if no attack succeeds. Improves is set if the run is no choice, but follows the remedy.
+	Holds    bool `json:"holds"`
+	Improves bool `json:"improves,omitempty"`
+	// Level is absent from a recording. Script has the moves of a recording, or the shortest win.
+	Level  *level.Level     `json:"level,omitempty"`
+	Script []string         `json:"script,omitempty"`
+	Topics []raftplay.Topic `json:"topics"`
+	Views  []KnownView      `json:"views"`
+	Cards  []Card           `json:"cards"`
 }
 
-// Step is what a move leads to.
-type Step struct {
-	Text string        `json:"text"`
-	Turn raftplay.Turn `json:"turn"`
-	// End is when the step ends, in simulated nanoseconds.
-	End int64 `json:"end"`
+// KnownView is the view after some moves.
+type KnownView struct {
+	Moves []string   `json:"moves,omitempty"`
+	View  level.View `json:"view"`
 }
 
 // Card has a client's captions at the start and at the end of a run.
 type Card struct {
-	Name     string `json:"name"`
-	Wish     string `json:"wish"`
-	Ending   string `json:"ending"`
-	IsServed bool   `json:"isServed"`
+	Name   string `json:"name"`
+	Wish   string `json:"wish"`
+	Ending string `json:"ending"`
 }
 
 // Build returns the page of a Raft lesson with the given text.
 func Build(l *lessons.Lesson, text *markdown.Lesson) (*Page, error) {
-	task, err := l.Task()
-	if err != nil {
-		return nil, err
-	}
 	dare := text.Goals[0].Blocks
-	p := &Page{Moves: l.Moves(), Task: task.String(), Question: dare[len(dare)-1].Items[0].String()}
+	p := &Page{Question: dare[len(dare)-1].Items[0].String()}
+	for _, mark := range l.Scenario.Marks() {
+		p.Marks = append(p.Marks, mark.Name)
+	}
 
 	var remedies []string
-	for _, section := range text.Goals {
-		run, err := buildRun(l, text, &section)
+	for i, section := range text.Goals {
+		run, err := buildRun(l, text, i)
 		if err != nil {
 			return nil, fmt.Errorf("%q: %w", section.Title, err)
 		}
-		p.Runs = append(p.Runs, run)
-		if run.IsRemedy {
+		p.Runs = append(p.Runs, *run)
+		if run.Holds && !run.Improves {
 			remedies = append(remedies, run.Title)
 		}
 	}
 
-	if len(remedies) != 1 || p.Runs[0].IsRemedy {
-		return p, fmt.Errorf("exactly one fix must serve all clients, but these runs do: %q", remedies)
+	if len(remedies) != 1 || p.Runs[0].Holds {
+		return p, fmt.Errorf("exactly one fix must hold, but these runs do: %q", remedies)
 	}
 	return p, nil
 }
 
-// labCaption explains a run with a wrong rule to a learner who opens it in the lab.
-const labCaption = "at 0s say 'The injected bug is the rule from the lesson. " +
-	"The lab reports the first moment at which it is unsafe, which may be before your moves.'"
-
-func buildRun(l *lessons.Lesson, text *markdown.Lesson, section *markdown.Section) (run Run, err error) {
-	s, err := l.Variant(section.Changes)
-	if err == nil && s.Bug() != "" && len(s.Captions()) == 0 {
-		s, err = l.Variant(append(slices.Clip(section.Changes), labCaption))
+func buildRun(l *lessons.Lesson, text *markdown.Lesson, index int) (run *Run, err error) {
+	section := &text.Goals[index]
+	run = &Run{Title: section.Title, Hint: section.Hint, Improves: section.Improves}
+	if run.Topics, err = raftplay.ParseTopics(slices.Concat(text.Figure, section.Topics)); err != nil {
+		return nil, err
 	}
-	if err != nil {
-		return run, err
-	}
-	blocks, marks := section.Blocks, l.Scenario.Marks()
-	if !slices.Equal(s.Marks(), marks) {
-		return run, errors.New("the moves differ from those of the lesson's scenario")
-	}
-	if len(blocks) < 3 || len(blocks[0].Items) != len(marks) {
-		return run, fmt.Errorf("expected a list of %d steps, and paragraphs with the outcome and the reason",
-			len(marks))
+	if run.Level, err = l.Level(index); err != nil {
+		return nil, err
 	}
 
-	run = Run{
-		Title: section.Title, Outcome: blocks[1].Items[0].String(), Why: blocks[2].Items[0].String(),
-		Scenario: s.String(), Link: strings.TrimPrefix((&link.Link{Scenario: s}).String(), "#"),
+	paragraphs := section.Blocks
+	if run.Level != nil {
+		err = run.addLevelViews(index == 0)
+	} else {
+		err, paragraphs = run.addRecording(l, section), paragraphs[1:]
 	}
-	for _, name := range slices.Concat(text.Figure, section.Topics) {
-		if !slices.Contains(raftplay.AllTopics, raftplay.Topic(name)) {
-			return run, fmt.Errorf("a figure can't draw %q: expected one of %v", name, raftplay.AllTopics)
-		}
-		run.Topics = append(run.Topics, raftplay.Topic(name))
-	}
-
-	if run.Steps, err = record(s, run.Topics); err != nil {
-		return run, err
-	}
-	for i, sentence := range blocks[0].Items {
-		run.Steps[i+1].Text = sentence.String()
-	}
-
-	for _, c := range run.Steps[len(marks)].Turn.Still().Cluster.Clients {
-		run.Cards = append(run.Cards, Card{c.Name, text.Cards[c.Name], section.Cards[c.Name], c.IsServed()})
-	}
-	run.IsRemedy = len(run.Cards) > 0 && !slices.ContainsFunc(run.Cards, func(c Card) bool { return !c.IsServed })
-	return run, nil
-}
-
-// record runs s. It returns a step that ends at each mark, and one that ends with the run.
-func record(s *scenario.Scenario, topics []raftplay.Topic) (steps []Step, err error) {
-	w, err := raftsim.New(s.Config())
 	if err != nil {
 		return nil, err
 	}
-	r := raftplay.NewRecorder(w, topics)
-	r.SkipBefore(s.Marks()[0].At - s.Config().Timing.Heartbeat) // the opening may show heartbeats
+	if len(paragraphs) < 2 {
+		return nil, errors.New("expected paragraphs with the outcome and the reason")
+	}
 
-	for _, mark := range append(slices.Clip(s.Marks()), scenario.Mark{At: s.Length()}) {
+	run.Outcome, run.Why = paragraphs[0].Items[0].String(), paragraphs[1].Items[0].String()
+	for _, c := range run.Views[0].View.Turn.Still().Cluster.Clients {
+		run.Cards = append(run.Cards, Card{c.Name, text.Cards[c.Name], section.Cards[c.Name]})
+	}
+	return run, nil
+}
+
+// addLevelViews adds the opening of a level, and checks its attack. For a dare, it also adds the steps of that attack.
+func (run *Run) addLevelViews(isDare bool) error {
+	run.Script, run.Holds = run.Level.Attack, len(run.Level.Attack) == 0
+	game, err := level.New(*run.Level)
+	if err != nil {
+		return err
+	}
+
+	var wanted [][]string
+	for count := range len(run.Script) + 1 {
+		v, err := game.View(level.Query{Moves: run.Script[:count]})
+		if err != nil {
+			return err
+		}
+		if isLast := count > 0 && count == len(run.Script); isLast != (v.Win != nil) {
+			return fmt.Errorf("the attack must win with its last move, but after %d it has won: %v", count, v.Win != nil)
+		}
+		if count == 0 || isDare {
+			wanted = append(wanted, run.Script[:count:count])
+		}
+	}
+
+	// A level without faults is a visitor's first, and is so small that two taps need not wait for the engine.
+	tapsAhead := 0
+	if isDare && len(run.Level.Features) == 0 {
+		tapsAhead = 2
+	}
+	for ; len(wanted) > 0; wanted = wanted[1:] {
+		moves := wanted[0]
+		if slices.ContainsFunc(run.Views, func(k KnownView) bool { return slices.Equal(k.Moves, moves) }) {
+			continue
+		}
+		v, err := game.View(level.Query{Moves: moves})
+		if err != nil {
+			return err
+		}
+		run.Views = append(run.Views, KnownView{moves, *v})
+		for _, offer := range v.Offers {
+			if len(moves) < tapsAhead {
+				wanted = append(wanted, append(slices.Clip(moves), offer))
+			}
+		}
+	}
+	return nil
+}
+
+// addRecording runs the lesson's marked moves under the rule of a section, and adds the view after each.
+func (run *Run) addRecording(l *lessons.Lesson, section *markdown.Section) error {
+	s, err := l.Variant(section.Changes)
+	if err != nil {
+		return err
+	}
+	sentences, marks := section.Blocks[0].Items, l.Scenario.Marks()
+	switch {
+	case len(marks) == 0:
+		return errors.New("the scenario has no moves: begin each with a line like at 1s mark 'Crash S1'")
+	case !slices.Equal(s.Marks(), marks):
+		return errors.New("the moves differ from those of the lesson's scenario")
+	case len(sentences) != len(marks):
+		return fmt.Errorf("expected a list of %d steps", len(marks))
+	}
+
+	w, err := raftsim.New(s.Config())
+	if err != nil {
+		return err
+	}
+	r := raftplay.NewRecorder(w, run.Topics)
+	r.SkipBefore(marks[0].At - s.Config().Timing.Heartbeat) // the opening may show heartbeats
+
+	var v level.View
+	for i, mark := range append(slices.Clip(marks), scenario.Mark{At: s.Length()}) {
 		r.RunBefore(mark.At)
-		steps = append(steps, Step{Turn: r.EndTurn(), End: int64(w.Now())})
+		v.Turn = r.EndTurn()
+		if v.Link, err = level.LabLink(s.String(), w.Now()); err != nil {
+			return err
+		}
+		if i > 0 {
+			note := level.Note{Text: sentences[i-1].String(), Beat: len(v.Turn.Beats) - 1}
+			v.Story = append(slices.Clip(v.Story), level.Step{Notes: []level.Note{note}})
+			run.Script = append(slices.Clip(run.Script), strconv.Itoa(i-1))
+		}
+		run.Views = append(run.Views, KnownView{run.Script, v})
 	}
 	if w.HasEnded() {
-		return nil, fmt.Errorf("add continue-after-violation to the scenario: %w", w.Violation())
+		return fmt.Errorf("add continue-after-violation to the scenario: %w", w.Violation())
 	}
-	return steps, nil
+
+	clients := v.Turn.Still().Cluster.Clients
+	run.Holds = len(clients) > 0 && !slices.ContainsFunc(clients, func(c raftplay.Client) bool { return !c.IsServed() })
+	return nil
 }

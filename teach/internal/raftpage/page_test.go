@@ -7,8 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"pgregory.net/rapid"
-
 	"github.com/castaway-kv/castaway/internal/golden"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/teach/internal/markdown"
@@ -44,7 +42,7 @@ func buildAll(t *testing.T) (names []string, pages []*Page) {
 	return names, pages
 }
 
-func parse(t rapid.TB, text string) *scenario.Scenario {
+func parse(t *testing.T, text string) *scenario.Scenario {
 	s, err := scenario.Parse(text)
 	if err != nil {
 		t.Fatal(err)
@@ -52,23 +50,49 @@ func parse(t rapid.TB, text string) *scenario.Scenario {
 	return s
 }
 
-// A transcript has each sentence of a lesson above what really happens, down to the clients' responses. If one changes,
-// check that the sentence is still true.
+// A transcript has each sentence of a recording above what really happens, down to the clients' responses. If one
+// changes, check that the sentence is still true. Package level has the transcripts of the levels.
 func TestTranscripts(t *testing.T) {
 	names, pages := buildAll(t)
 	for i, p := range pages {
 		var b strings.Builder
 		for _, run := range p.Runs {
+			if run.Level != nil {
+				continue
+			}
 			fmt.Fprintln(&b, "#", run.Title)
-			for _, step := range run.Steps[1:] {
-				fmt.Fprintln(&b, step.Text)
-				writeTurn(&b, step.Turn)
+			for step, known := range run.Views[1:] {
+				fmt.Fprintln(&b, known.View.Story[step].Notes[0].Text)
+				writeTurn(&b, known.View.Turn)
 			}
 			for _, c := range run.Cards {
-				fmt.Fprintf(&b, "%s: %s (served: %v)\n", c.Name, c.Ending, c.IsServed)
+				fmt.Fprintf(&b, "%s: %s\n", c.Name, c.Ending)
+			}
+			fmt.Fprintln(&b, "holds:", run.Holds)
+		}
+		if b.Len() > 0 {
+			golden.Check(t, "testdata/"+names[i]+".txt", b.String())
+		}
+	}
+}
+
+// Neither the place of a fix in its list nor its length gives the remedy away.
+func TestRemediesHide(t *testing.T) {
+	_, pages := buildAll(t)
+	counts := map[string]int{}
+	for _, p := range pages {
+		fixes := slices.DeleteFunc(slices.Clone(p.Runs[1:]), func(r Run) bool { return r.Improves })
+		longest := slices.MaxFunc(fixes, func(a, b Run) int { return len(a.Title) - len(b.Title) })
+		for place, run := range map[string]Run{"first": fixes[0], "last": fixes[len(fixes)-1], "longest": longest} {
+			if run.Holds {
+				counts[place]++
 			}
 		}
-		golden.Check(t, "testdata/"+names[i]+".txt", b.String())
+	}
+	for place, count := range counts {
+		if 2*count > len(pages) {
+			t.Errorf("the remedy is the %s fix in %d of %d lessons", place, count, len(pages))
+		}
 	}
 }
 
@@ -85,71 +109,6 @@ func writeTurn(b *strings.Builder, turn raftplay.Turn) {
 	fmt.Fprintf(b, "\t%s\n", strings.Join(append([]string{"="}, turn.Narration...), " "))
 }
 
-// After the remedy, no order of free moves harms a client, and there is always a way back to a cluster that serves
-// one. The checker of `castaway run` must agree.
-func TestFreeMoves(t *testing.T) {
-	_, pages := buildAll(t)
-	rapid.Check(t, func(t *rapid.T) {
-		p := pages[rapid.IntRange(0, len(pages)-1).Draw(t, "lesson")]
-		remedy := p.Runs[slices.IndexFunc(p.Runs, func(r Run) bool { return r.IsRemedy })]
-		l := &learner{t: t, run: parse(t, remedy.Scenario)}
-		l.play()
-		for range rapid.IntRange(1, 10).Draw(t, "moves") {
-			l.play(rapid.SampledFrom(l.Offers).Draw(t, "move").Move)
-		}
-
-		if !l.recovers() {
-			t.Fatalf("no member serves Ann any more:\n%v", l.run)
-		}
-		if result, err := scenario.Run(l.run, scenario.Options{}); err != nil || !result.OK() {
-			t.Fatalf("%v (error %v) in\n%v", result, err, l.run)
-		}
-	})
-}
-
-// learner makes only the moves that the page offers.
-type learner struct {
-	*raftplay.Position
-	t   *rapid.T
-	run *scenario.Scenario
-}
-
-func (l *learner) play(moves ...string) {
-	var err error
-	if l.Position, l.run, err = raftplay.Play(l.run, raftplay.AllTopics, moves); err != nil {
-		l.t.Fatal(err)
-	}
-	if l.Harm != "" {
-		l.t.Fatalf("%s\n%v", l.Harm, l.run)
-	}
-}
-
-// click makes a member's move, if it is on offer.
-func (l *learner) click(member int, text string) bool {
-	for _, o := range l.Offers {
-		if o.Member == member && strings.HasPrefix(o.Text, text) {
-			l.play(o.Move)
-			return true
-		}
-	}
-	return false
-}
-
-func (l *learner) recovers() bool {
-	members := l.Turn.Still().Cluster.Members
-	for _, m := range members {
-		l.click(m.ID, "Restart")
-		l.click(m.ID, "Reconnect")
-	}
-	for _, m := range slices.Repeat(members, 2) {
-		l.click(m.ID, "Ask for votes")
-		if l.click(m.ID, "Ann writes") && l.Turn.Still().Cluster.Clients[0].IsServed() {
-			return true
-		}
-	}
-	return false
-}
-
 // The template of the guide is a lesson, and stops being one if its runs don't end as the form demands.
 func TestTemplate(t *testing.T) {
 	guide, err := os.ReadFile("../../../docs/teach/lessons.md")
@@ -159,11 +118,12 @@ func TestTemplate(t *testing.T) {
 
 	for _, test := range []struct{ old, new, want string }{
 		{"", "", "<nil>"},
-		{"with members 3", "with members 2", "exactly one fix must serve all clients"},
-		{"\nmembers 2", "\nmembers 3", "exactly one fix must serve all clients"},
-		{"with no members", "with no member", `no statement of the scenario begins with "member"`},
-		{"with no members", "with no members\nwith no at 1s", "the moves differ"},
-		{"1. S2 is down.\n", "", "expected a list of 2 steps"},
+		{"show crash S2; write Ann pizza S1", "show write Ann pizza S1", "must win with its last move"},
+		{"show crash S2; write Ann pizza S1", "show cut S2", `has no move "cut S2"`},
+		{"with no rule", "with no rule\nshow crash S2", "one fix has none"},
+		{"with no rule", "with no rul", `no statement of the scenario begins with "rul"`},
+		{"level crash", "level crush", `has no feature "crush"`},
+		{"wish Ann", "wish Eve", "has no manual client Eve"},
 		{"Figure: values", "Figure: value", `a figure can't draw "value"`},
 	} {
 		block := func(kind string) string {

@@ -2,6 +2,7 @@ package protocol
 
 import (
 	"github.com/castaway-kv/castaway/raftsim/display"
+	"github.com/castaway-kv/castaway/teach/level"
 	"github.com/castaway-kv/castaway/teach/raftplay"
 	"github.com/castaway-kv/castaway/teach/view"
 )
@@ -588,31 +589,18 @@ type SearchCommand struct {
 	Runs int `json:"runs"`
 }
 
-// Play makes a learner's own moves in a Raft lesson.
+// Play asks for the view of a level after some moves.
 type Play struct {
-	// Text is the scenario to continue. Seed, if it is not 0, replaces its seed.
-	Text   string           `json:"text"`
-	Seed   int              `json:"seed"`
-	Moves  []string         `json:"moves"`
-	Topics []raftplay.Topic `json:"topics"`
-}
-
-// Played is the result of a Play.
-type Played struct {
-	Position raftplay.Position `json:"position"`
-	// Link is the fragment of a link to the run, which ends at the simulated time End.
-	Link string `json:"link"`
-	End  int64  `json:"end"`
-	// Grade is set once all goals are reached.
-	Grade *Grade `json:"grade,omitempty"`
+	Level level.Level `json:"level"`
+	Query level.Query `json:"query"`
 }
 
 // SearchState is the response to a SearchCommand: the progress of the search.
 type SearchState struct {
 	// Problem says why the command failed. If it is set, no other field is.
-	Problem string  `json:"problem,omitempty"`
-	Played  *Played `json:"played,omitempty"`
-	Bug     string  `json:"bug"`
+	Problem string      `json:"problem,omitempty"`
+	Played  *level.View `json:"played,omitempty"`
+	Bug     string      `json:"bug"`
 	// Runs is the number of simulations that the fuzzer has run so far.
 	Runs int `json:"runs"`
 	// Simulated is the total simulated time of the fuzzer's runs, in nanoseconds.

@@ -13,6 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/bugs"
 	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/rule"
+	"github.com/castaway-kv/castaway/teach/level"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -25,13 +26,17 @@ type Engine struct {
 	// next continues the search by one run, and stop abandons it.
 	next func() (struct{}, bool)
 	stop func()
+
+	// game is the level of the last Play.
+	game  *level.Game
+	level level.Level
 }
 
 // Do executes up to c.Runs more fuzzing or shrinking runs to expose c.Bug, and returns the progress. It starts over
 // if the bug has changed. A search is deterministic.
 func (e *Engine) Do(c protocol.SearchCommand) protocol.SearchState {
 	if c.Play != nil {
-		played, err := play(c.Play)
+		played, err := e.play(c.Play)
 		if err != nil {
 			return protocol.SearchState{Problem: display.Truncate(err.Error(), 400)}
 		}

@@ -7,6 +7,8 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/internal/golden"
+	"github.com/castaway-kv/castaway/teach/lessons"
+	"github.com/castaway-kv/castaway/teach/level"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 	"github.com/castaway-kv/castaway/wasm/internal/search"
 )
@@ -89,18 +91,27 @@ func TestEveryViolationIsNarrated(t *testing.T) {
 	}
 }
 
-// A lesson is graded once its goals are reached.
+// One engine plays one level after another, and reports an invalid move.
 func TestPlay(t *testing.T) {
-	after := func(moves ...string) protocol.SearchState {
-		p := &protocol.Play{Text: "castaway 1\nrun 1s\ngoal G member-crashed at S1\n", Seed: 7, Moves: moves}
-		return new(search.Engine).Do(protocol.SearchCommand{Play: p})
-	}
+	var engine search.Engine
+	for _, name := range []string{"2", "6", "2"} {
+		lesson, err := lessons.Find(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		dare, err := lesson.Level(0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		after := func(moves ...string) protocol.SearchState {
+			return engine.Do(protocol.SearchCommand{Play: &protocol.Play{Level: *dare, Query: level.Query{Moves: moves}}})
+		}
 
-	start, end := after().Played, after("crash S1; wait 1s").Played
-	if start.Grade != nil || end.Grade == nil || end.Grade.Reason != "" || end.Link == start.Link {
-		t.Errorf("the grade is %v, and the link %s", end.Grade, end.Link)
-	}
-	if after("crash S9").Problem == "" {
-		t.Error("an invalid move is accepted")
+		if end, start := after(dare.Attack...).Played, after().Played; end.Win == nil || start.Win != nil {
+			t.Errorf("lesson %s: the attack gives %v, and no move %v", name, end.Win, start.Win)
+		}
+		if after("crash S9").Problem == "" {
+			t.Error("an invalid move is accepted")
+		}
 	}
 }

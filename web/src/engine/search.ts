@@ -1,4 +1,4 @@
-// The engine of the fuzzer, and of free moves in the Raft lessons. The lab downloads it only for a search.
+// The engine of the fuzzer, and of the levels in the Raft lessons. The lab downloads it only for a search.
 import wasm from "../../engine/search.wasm?url";
 import { WorkerEngine } from "./client";
 import { loadModule, startWorker } from "./load";

@@ -10,8 +10,9 @@ import { applyTheme } from "../shared/theme";
 import { lessons } from "./lessons";
 import { Overview } from "./overview";
 import { LessonPage } from "./page";
+import { parseMoves } from "./raft/moves";
 import { RaftLesson } from "./raft/page";
-import { formatPlace, opening, type Place, parsePlace } from "./raft/place";
+import { formatPlace, openingOf, type Place, parsePlace } from "./raft/place";
 import { loadLesson, saveLesson } from "./saved-lesson";
 import { StoreRun } from "./store/run";
 import type { LessonText } from "./text-types";
@@ -41,11 +42,7 @@ export function startLessons(root: HTMLElement): void {
 
     if (showExercise(name, root)) return;
     if (name === "rules") await whenLoaded(import("../rules/page"), ({ showRules }) => showRules(link, root));
-    else if (link.has("homework") && !isHomework(name, link))
-      render(
-        <p role="alert">This homework link is outdated or incomplete. Ask your lecturer for a new one.</p>,
-        root,
-      );
+    else if (link.has("homework") && !isHomework(name, link)) render(<BadHomework />, root);
     else if (!text) render(<Overview unknownName={name} />, root);
     else if (text.track === "cas") showStoreLesson(text, link, root);
     else
@@ -59,6 +56,10 @@ export function startLessons(root: HTMLElement): void {
     replayEarlyClick();
     setTimeout(registerServiceWorker, 500); // an effect may still begin to load an engine
   });
+}
+
+function BadHomework() {
+  return <p role="alert">This homework link is outdated or incomplete. Ask your lecturer for a new one.</p>;
 }
 
 /** Whether a link names a Raft lesson and a seed. */
@@ -88,7 +89,14 @@ function showRaftLesson(text: LessonText, page: Page, link: URLSearchParams, roo
   );
   const save = (place: Place) => isEmbedded() || writeSetting(key, formatPlace(place), "sessionStorage");
 
-  const initial: Place = homework ? { ...opening, phase: "free", moves: saved.moves } : saved;
+  if (homework && !page.runs[0]?.level) {
+    render(<BadHomework />, root);
+    return;
+  }
+
+  // A link that has been handed in shows its moves.
+  const moves = link.has("moves") ? parseMoves(link.get("moves")) : saved.moves;
+  const initial: Place = homework ? { ...openingOf(page), moves } : saved;
   render(
     <RaftLesson
       key={location.hash}

@@ -17,6 +17,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/teach/exercises"
 	"github.com/castaway-kv/castaway/teach/lessons"
+	"github.com/castaway-kv/castaway/teach/level"
 )
 
 // newGradeCommand returns castaway grade, which grades students' solutions to a lesson.
@@ -25,17 +26,21 @@ func newGradeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "grade LESSON SUBMISSION…",
 		Short: "Grade students' submissions for a lesson",
-		Long: `Replay the runs that students submit, and print as CSV which goals of the lesson
-each one reaches. LESSON is a lesson's number or name, or a scenario with goals.
+		Long: `Replay the runs that students submit, and print as CSV how many goals each one
+reaches. LESSON is a lesson's number or name, or a scenario with goals.
 
 SUBMISSION is a file with a link or a scenario, or a directory with a file or folder
 for each student. Its name is the student's ID, whatever the file says. If a student
 hands in several runs, the best one counts. A single .csv file is a table
 with a row for each student, and the ID in the column "id" or else in the first one.
 
-A run is rejected if its members, rules, bug, seed, clients or goals differ from the
-lesson's. A violation counts only if the same actions do no harm without the bug. The
-column "reason" says what is missing.
+A lesson has one goal: a client is harmed or unserved, and would not be with the
+lesson's rule. Any attack counts. It is replayed on the lesson's own cluster, and
+followed by reads at every member.
+
+For a scenario with goals, a run is rejected if its members, rules, bug, seed,
+clients or goals differ. A violation counts only if the same actions do no harm
+without the bug. The column "reason" says what is missing.
 
 With --seed-from-id, each student gets a different seed, derived from the ID. To
 create the students' links, first run the command with --links and their IDs. This
@@ -114,9 +119,7 @@ func (g *grader) openLesson(nameOrPath string, stderr io.Writer) (err error) {
 		if l.Scenario == nil {
 			return fmt.Errorf("lesson %s has no run to hand in: set a Raft lesson, or an exercise", l.Name)
 		}
-		g.page = l.Name
-		g.lesson, err = l.Task()
-		return err
+		return g.openLevel(l)
 	}
 
 	if g.lesson, err = cli.ReadScenario(nameOrPath, nil); err != nil {
@@ -139,14 +142,15 @@ func (g *grader) openLesson(nameOrPath string, stderr io.Writer) (err error) {
 // grader implements castaway grade: it replays students' submissions and reports, as CSV, which goals of a lesson they
 // reach.
 type grader struct {
-	// Exactly one of lesson, exercise and rules is set.
+	// Exactly one of level, lesson, exercise and rules is set.
+	level             *level.Game
 	lesson            *scenario.Scenario
 	exercise          *exercises.Task
 	rules             []*rule.Rule
 	seedFromID, links bool
 	base              string
 	table             *csv.Writer
-	// page is the name of a built-in lesson, which students play on its own page. Any other task opens in the lab.
+	// page is the name of the level's lesson, which students play on its own page. Any other task opens in the lab.
 	page string
 }
 
@@ -163,11 +167,7 @@ func (g *grader) assignedScenario(id string) (*scenario.Scenario, error) {
 func (g *grader) printLinks(ids []string) error {
 	g.writeRow("id", "link")
 	for _, id := range ids {
-		task, err := g.assignedScenario(id)
-		if err != nil {
-			return err
-		}
-		url, err := g.taskURL(task)
+		url, err := g.taskURL(id)
 		if err != nil {
 			return err
 		}
@@ -176,14 +176,18 @@ func (g *grader) printLinks(ids []string) error {
 	return nil
 }
 
-// taskURL returns the address at which a student works on task. The base may name either of the two pages.
-func (g *grader) taskURL(task *scenario.Scenario) (string, error) {
+// taskURL returns the address at which student id works. The base may name either of the two pages.
+func (g *grader) taskURL(id string) (string, error) {
 	base := strings.TrimSuffix(g.base, "#")
 	if g.page != "" {
 		base = strings.Replace(base, "lab.html", "lessons.html", 1)
-		return fmt.Sprintf("%s#lessons/%s&homework=%d", base, g.page, task.Config().Seed), nil
+		return fmt.Sprintf("%s#lessons/%s&homework=%d", base, g.page, max(1, g.levelSeed(id))), nil
 	}
 
+	task, err := g.assignedScenario(id)
+	if err != nil {
+		return "", err
+	}
 	l, err := link.Make(task, cli.Version())
 	if err != nil {
 		return "", err
@@ -276,9 +280,13 @@ func (g *grader) gradeSubmission(s submission) (r gradeResult) {
 	if g.rules != nil {
 		return gradeRules(g.rules, texts)
 	}
+	if g.level != nil {
+		return gradeRuns(texts, func(a attempt) gradeResult { return g.gradeAttack(a, g.levelSeed(s.id)) })
+	}
+
 	task, err := g.assignedScenario(s.id)
 	if err != nil {
 		return gradeResult{reason: err.Error()}
 	}
-	return gradeRuns(task, texts)
+	return gradeRuns(texts, func(a attempt) gradeResult { return a.grade(task) })
 }

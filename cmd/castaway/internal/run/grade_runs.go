@@ -22,19 +22,21 @@ var linkPattern = regexp.MustCompile(`(?:#|%23)s(?:=|%3[dD])([0-9]+\.[A-Za-z0-9_
 
 var scenarioPattern = regexp.MustCompile(`^\s*castaway\s+[0-9]`)
 
-// attempt is one run in a submission: a link's data, or the text of a scenario.
+// attempt is one run in a submission: a link's data, the text of a scenario, or the moves in a lesson's link.
 type attempt struct {
 	file, text string
 	isLink     bool
+	// lesson and seed are set for moves.
+	lesson, seed string
 }
 
 // gradeRuns grades the links and scenarios in texts, and returns the best result. So it does no harm if a message also
 // quotes the task's link, or an earlier try.
-func gradeRuns(task *scenario.Scenario, texts []submittedText) gradeResult {
+func gradeRuns(texts []submittedText, grade func(attempt) gradeResult) gradeResult {
 	attempts := findAttempts(texts)
 	switch {
 	case len(attempts) == 0:
-		return gradeResult{reason: `it contains neither a link with #s=… nor a scenario that begins with "castaway 1"`}
+		return gradeResult{reason: `it contains neither a link to a run nor a scenario that begins with "castaway 1"`}
 	case len(attempts) > maxAttempts:
 		return gradeResult{reason: fmt.Sprintf("it contains more than %d runs", maxAttempts)}
 	}
@@ -43,7 +45,7 @@ func gradeRuns(task *scenario.Scenario, texts []submittedText) gradeResult {
 	for _, a := range attempts {
 		// Of equal results, prefer one that was not rejected, and then the later one.
 		// A rejected run has no hash.
-		r := a.grade(task)
+		r := grade(a)
 		winsTie := r.hash != "" || best.hash == ""
 		if r.goals > best.goals || (r.goals == best.goals && winsTie) {
 			best = r
@@ -60,6 +62,9 @@ func findAttempts(texts []submittedText) []attempt {
 		for _, m := range linkPattern.FindAllStringSubmatch(t.text, -1) {
 			found = append(found, attempt{text: m[1], isLink: true})
 		}
+		for _, m := range movesPattern.FindAllStringSubmatch(t.text, -1) {
+			found = append(found, attempt{lesson: m[1], seed: m[2], text: m[3]})
+		}
 		if scenarioPattern.MatchString(t.text) {
 			found = append(found, attempt{file: t.name, text: strings.TrimSpace(t.text)})
 		}
@@ -73,6 +78,9 @@ func findAttempts(texts []submittedText) []attempt {
 }
 
 func (a attempt) parse() (*link.Link, error) {
+	if a.lesson != "" {
+		return nil, fmt.Errorf("the link is for lesson %s", a.lesson)
+	}
 	if !a.isLink {
 		if len(a.text) > homework.MaxBytes { // before parsing, which can take long
 			return nil, fmt.Errorf("%s: the scenario is longer than %d bytes", a.file, homework.MaxBytes)

@@ -69,10 +69,22 @@ describe.each(Object.entries(drivers))("%s", (engine, start) => {
     await see(/exactly the run that was shared/i);
   });
 
-  test("Raft lesson", async () => {
-    await open("lessons/01-two-answers.html");
-    await click('//button[@class="primary-button"]');
-    await see("Back");
+  test.each([
+    ["a Raft level", "lessons.html#02-lost-write"],
+    ["a Raft level in the single file", `${root}bin/site/castaway.html#lessons/02-lost-write`],
+  ])("%s", async (_, url) => {
+    const tap = (name: string) => click(`//*[@data-target="${name}"]`);
+    await open(url);
+    await tap("Ann");
+    await see("Time stands still");
+    await tap("S1");
+    await press("Cut off"); // the page has not computed this move in advance
+    await see("S2 and S3 don’t get sushi");
+    await tap("S1");
+    await press("Crash");
+    await see("S3 takes over");
+    await tap("Bob");
+    await see("You broke it in 4 moves");
   });
 
   test("CAS lesson", async () => {

@@ -1,68 +1,112 @@
-import type { Page } from "../../engine/raft-page";
+import type { View } from "../../engine/level";
+import type { Page, Run } from "../../engine/raft-page";
+import { formatMoves, parseMoves } from "./moves";
+
+const sources = ["you", "show", "replay", "counter"] as const;
 
 /** Where the learner is in a Raft lesson. */
 export interface Place {
-  /** The loop of a lesson: make the moves, choose a fix, and learn its name. Free moves are the learner's own. */
-  phase: "play" | "choose" | "named" | "free";
-  /** An index into Page.runs. While choosing, it is the selected fix. */
+  /** The loop of a lesson: attack a rule or watch an attack, choose a fix, and learn the name of the one that holds. */
+  phase: "run" | "choose" | "named";
+  /** An index into Page.runs. While choosing, it is the rule that has just failed. */
   run: number;
-  /** How many of the lesson's moves have been made. */
-  step: number;
+  /** Who makes the moves: the learner, the lesson's script, the last attack under a fix, or a counterattack. */
+  source: (typeof sources)[number];
+  moves: readonly string[];
+  /** The last attack that has won, and whether it was the learner's own. */
+  attack: readonly string[];
+  isOwnAttack: boolean;
   /** The fixes that have failed. */
   tried: readonly number[];
-  moves: readonly string[];
 }
 
-export const opening: Place = { phase: "play", run: 0, step: 0, tried: [], moves: [] };
+export const runOf = (page: Page, place: Place) => page.runs[place.run] as Run;
 
-/** Returns where the main button leads, or undefined if it leaves the lesson. */
-export function placeAfter(page: Page, place: Place): Place | undefined {
-  const { phase, run, step } = place;
-  if (phase === "free" && run === 0) return { ...place, phase: "play", moves: [] };
-  if (phase === "choose") return { ...place, phase: "play", step: 0 };
-  if (phase !== "play") return undefined;
-  if (step < page.moves.length) return { ...place, step: step + 1 };
-  if (page.runs[run]?.isRemedy) return { ...place, phase: "named" };
+export const openingOf = (page: Page): Place => ({
+  phase: "run",
+  run: 0,
+  source: page.runs[0]?.level ? "you" : "show",
+  moves: [],
+  attack: [],
+  isOwnAttack: false,
+  tried: [],
+});
 
-  const tried = [...new Set([...place.tried, run])];
+/** Returns the start of a run. A recording has only its own script. */
+export const begin = (page: Page, place: Place, run: number, source: Place["source"]): Place => ({
+  ...place,
+  phase: "run",
+  run,
+  source: page.runs[run]?.level ? source : "show",
+  moves: [],
+});
+
+export const withMove = (place: Place, move: string): Place => ({ ...place, moves: [...place.moves, move] });
+
+export const withoutMoves = (place: Place, count: number): Place => ({
+  ...place,
+  moves: place.moves.slice(0, -count),
+});
+
+/** Returns the moves that the learner is yet to watch. A replay ends with a retry if a client needs one. */
+export function plannedMoves(page: Page, place: Place, view: View): readonly string[] {
+  const { phase, source, moves, attack } = place;
+  if (phase !== "run" || source === "you" || view.win) return [];
+  if (source !== "replay") return runOf(page, place).script?.slice(moves.length) ?? [];
+  return moves.length === attack.length && view.needsRetry ? ["retry"] : attack.slice(moves.length);
+}
+
+/** Returns whether the rule of a run has been broken, or has held to the end of the moves, or neither is known yet. */
+export function resultOf(page: Page, place: Place, view: View): "broken" | "held" | undefined {
+  const run = runOf(page, place);
+  if (view.win) return "broken";
+  if (place.source === "you" || plannedMoves(page, place, view).length > 0) return undefined;
+  return run.level || run.holds ? "held" : "broken";
+}
+
+/** Returns the choice of fixes after a rule has been broken. */
+export function afterBroken(page: Page, place: Place): Place {
+  const isNewAttack = runOf(page, place).level && place.source !== "replay";
   return {
     ...place,
+    ...(isNewAttack && { attack: place.moves, isOwnAttack: place.source === "you" }),
     phase: "choose",
-    tried,
-    run: page.runs.findIndex((_, i) => i > 0 && !tried.includes(i)),
+    tried: [...new Set([...place.tried, place.run])],
   };
 }
 
-/** Returns where Back leads, or undefined at the opening. */
-export function placeBefore(page: Page, place: Place): Place | undefined {
-  const { phase, run, step, moves } = place;
-  if (moves.length > 0) return { ...place, moves: moves.slice(0, -1) };
-  if (phase === "free") return { ...place, phase: run === 0 ? "play" : "named" };
-  if (phase === "named") return { ...place, phase: "play" };
-  if (phase === "choose") return { ...place, phase: "play", run: 0 };
-  if (step > 0) return { ...place, step: step - 1 };
-  return run === 0 ? undefined : { ...place, phase: "choose", step: page.moves.length };
+/** Returns where keeping the rule of a run leads: to its name, or else to its counterattack. */
+export function afterKeeping(page: Page, place: Place): Place {
+  const { holds, level } = runOf(page, place);
+  if (!holds) return begin(page, place, place.run, "counter");
+  return { ...place, phase: "named", ...(level && { source: "replay", moves: [...place.attack, "retry"] }) };
 }
+
+/** Returns the indexes of the runs that the learner can choose from. */
+export const fixesOf = (page: Page) => [...page.runs.keys()].filter((i) => i > 0 && !page.runs[i]?.improves);
 
 /** Returns a place as the parameters of a link. */
-export function formatPlace({ phase, run, step, tried, moves }: Place): string {
-  const params = new URLSearchParams({ phase, run: String(run), step: String(step), tried: tried.join("") });
-  for (const move of moves) params.append("move", move);
-  return String(params);
+export function formatPlace({ phase, run, source, moves, attack, isOwnAttack, tried }: Place): string {
+  const params = { phase, run: String(run), source, moves: formatMoves(moves), attack: formatMoves(attack) };
+  return String(new URLSearchParams({ ...params, own: String(Number(isOwnAttack)), tried: tried.join("") }));
 }
 
-/** Reads what formatPlace has written, perhaps for another version of the lesson. Anything else is the opening. */
+/**
+ * Reads what formatPlace has written, perhaps for another version of the lesson. Anything else is the opening. Only
+ * the engine can tell whether a level knows the moves.
+ */
 export function parsePlace(page: Page, params: URLSearchParams): Place {
-  const [phase, run, step] = [params.get("phase"), Number(params.get("run")), Number(params.get("step"))];
-  const isOver = step === page.moves.length;
-  const isSolved = isOver && page.runs[run]?.isRemedy;
-  const isValid =
-    phase === "play" ||
-    (phase === "choose" && isOver && run > 0) ||
-    (phase === "named" && isSolved) ||
-    (phase === "free" && (isSolved || run + step === 0));
-  if (!isValid || !page.runs[run]?.steps[step]) return opening;
+  const [phase, index] = [params.get("phase"), Number(params.get("run"))];
+  const source = sources.find((name) => name === params.get("source"));
+  const [run, moves] = [page.runs[index], parseMoves(params.get("moves"))];
 
-  const tried = [...(params.get("tried") ?? "")].map(Number).filter((i) => page.runs[i]?.isRemedy === false);
-  return { phase, run, step, tried, moves: phase === "free" ? params.getAll("move") : [] } as Place;
+  const isRecorded =
+    source === "show" && run?.views.some((known) => String(known.moves ?? "") === String(moves));
+  const fitsPhase =
+    phase === "run" || (phase === "choose" && !run?.holds) || (phase === "named" && run?.holds);
+  if (!source || !fitsPhase || !(run?.level || isRecorded)) return openingOf(page);
+
+  const tried = [...(params.get("tried") ?? "")].map(Number).filter((i) => page.runs[i]?.holds === false);
+  const attack = parseMoves(params.get("attack"));
+  return { phase, run: index, source, moves, attack, isOwnAttack: params.get("own") === "1", tried };
 }

@@ -1,72 +1,157 @@
 // The text beside the figure, for each phase of a lesson.
 import type { ComponentChildren } from "preact";
-import type { Page, Run } from "../../engine/raft-page";
 import { describeMessages } from "../../shared/figure/scene";
+import { Icon } from "../../shared/figure/targets";
+import { HandInLink } from "../../shared/goal";
 import { Prose } from "../../shared/prose";
+import { pageUrl } from "../../shared/site";
 import { LecturerNotes } from "../lecturer";
 import type { LessonText } from "../text-types";
-import type { Place } from "./place";
+import { hintedMove } from "./board";
+import type { Lesson } from "./lesson";
+import { describeMove, formatMoves } from "./moves";
+import { begin, fixesOf } from "./place";
 import { messagesOf } from "./playback";
 
-/** The rule that is being tried, and a sentence for each of the first `count` moves. */
-export function Moves(props: { text: LessonText; page: Page; run: Run; count: number }) {
-  const { text, page, run, count } = props;
-  const isFix = run !== page.runs[0];
+/** The rule that is under attack, a sentence for each move, and what the learner should know now. */
+export function Moves({ lesson }: { lesson: Lesson }) {
+  const { text, page, place, run, result, homework } = lesson;
   return (
     <>
-      {isFix ? (
+      {place.run > 0 && (
         <p class="story-rule">
           <small>{page.question}</small> {run.title}
         </p>
-      ) : (
-        <Prose blocks={text.intro} />
       )}
-      {isFix && count === 0 && <p>Make the same moves again.</p>}
-      {count > 0 && (
-        <ol class="story-steps">
-          {run.steps.slice(1, count + 1).map((step, i) => (
-            <li key={i}>
-              {step.text} <span class="visually-hidden">{describeMessages(messagesOf(step.turn.beats))}</span>
-            </li>
-          ))}
-        </ol>
+      {place.run === 0 && !result && <Prose blocks={text.intro} />}
+      <Steps lesson={lesson} />
+      <Advice lesson={lesson} />
+      {result === "broken" && place.source === "you" && <Score lesson={lesson} />}
+      {result === "broken" && homework > 0 && <HandInLink url={handInUrl(lesson)} />}
+      {(result === "broken" || (result === "held" && (!run.level || run.improves))) && !homework && (
+        <p>
+          {result === "broken" && run.level && <b>{run.outcome} </b>}
+          {run.why}
+        </p>
       )}
-      {count === run.steps.length - 1 && <p>{run.why}</p>}
     </>
   );
 }
 
-/** The fixes. One that has failed keeps its verdict. */
-export function Choice(props: {
-  page: Page;
-  place: Place;
-  onPick: (run: number) => void;
-  onEnter: () => void;
-}) {
-  const { page, place, onPick, onEnter } = props;
-  const onKeyDown = (event: KeyboardEvent) => {
-    if (event.key !== "Enter") return;
-    event.preventDefault(); // the focus moves to the button, which this key must not press too
-    onEnter();
-  };
+function handInUrl({ text, homework, place }: Lesson): string {
+  const overview = pageUrl("lessons");
+  const params = `${text.name}&homework=${homework}&moves=${formatMoves(place.moves)}`;
+  return new URL(`${overview}${overview.includes("#") ? "" : "#"}${params}`, location.href).href;
+}
 
+function Steps({ lesson }: { lesson: Lesson }) {
+  const { page, place, run, view, finishedBeats, isPlaying, isOwnTurn, pendingMove } = lesson;
+  const steps = (view.story ?? []).map(({ notes }, i, all) =>
+    notes.filter((note) => i < all.length - 1 || note.beat < finishedBeats).map((note) => note.text),
+  );
+  const name = (move: string) => describeMove(move, page, run.level, place.source === "replay");
+
+  let next = "";
+  if (pendingMove) next = `${name(pendingMove)} …`;
+  else if (isOwnTurn && !isPlaying) next = promptOf(lesson);
+  if (steps.length === 0 && !next) return null;
+
+  return (
+    <ol class="story-steps">
+      {steps.map((sentences, i) => (
+        <li key={i} class={i === steps.length - 1 ? "current" : ""}>
+          {sentences.join(" ") || `${name(place.moves[i] ?? "")} …`}
+          {i === steps.length - 1 && !isPlaying && (
+            <span class="visually-hidden"> {describeMessages(messagesOf(view.turn.beats))}</span>
+          )}
+        </li>
+      ))}
+      {next && <li class="next">{next}</li>}
+    </ol>
+  );
+}
+
+/** Returns the invitation to make a move. The first lessons also say how. */
+function promptOf({ text, place, run, view }: Lesson): string {
+  const isFirst = place.moves.length === 0;
+  if (place.run > 0) return "Your move.";
+  if (isFirst && text.number === 1) return "Your move. Tap Ann to begin.";
+  if (isFirst)
+    return `Your move: tap a ${text.number === 2 ? "server" : "member"} or a client. It can be done in ${run.script?.length}.`;
+  if (view.offers?.includes("wait") && text.number === 2)
+    return "Time stands still. Tap a server to make trouble.";
+  return "Your move.";
+}
+
+/** A hint, a dead end, or a problem with the engine. */
+function Advice({ lesson }: { lesson: Lesson }) {
+  if (lesson.problem) {
+    return (
+      <p role="alert">
+        That did not work, because the engine has stopped: {lesson.problem}.{" "}
+        <button type="button" class="link-button" onClick={lesson.tryAgain}>
+          Try again
+        </button>
+      </p>
+    );
+  }
+
+  const advice = lesson.isOwnTurn && !lesson.isPlaying && !lesson.isPending && adviceOf(lesson);
+  return (
+    advice && (
+      <p class="story-note">
+        <Icon name="hint" />
+        {advice}
+      </p>
+    )
+  );
+}
+
+function adviceOf(lesson: Lesson): string | undefined {
+  const { hint, run, view } = lesson;
+  if (hint === "question") return run.hint;
+  if (hint === "searching") return "Let’s see …";
+  if (!hint) {
+    if (view.deadEnd) return `${view.deadEnd} Undo, and try something else.`;
+    return view.witness && `Now let ${view.witness} find out.`;
+  }
+
+  if (!hint.moves) return "We know no attack on this rule.";
+  if (hint.undo > 0)
+    return `We see no quick win from here. Take back ${hint.undo > 1 ? `${hint.undo} moves` : "your last move"}.`;
+  const rest = hint.moves.length > 1 ? `You can win in ${hint.moves.length} moves.` : "That wins.";
+  return `${hintedMove(lesson)?.text}. ${rest}`;
+}
+
+/** Compares the learner's win with the shortest. */
+function Score({ lesson: { place, run } }: { lesson: Lesson }) {
+  const [count, shortest] = [place.moves.length, run.script?.length ?? 0];
+  return (
+    <p class={`story-note won${count <= shortest ? " best" : ""}`}>
+      <Icon name="star" />
+      <span>
+        You broke it in {count} {count === 1 ? "move" : "moves"}.{" "}
+        <small>{count <= shortest ? "There is no shorter way." : `It can be done in ${shortest}.`}</small>
+      </span>
+    </p>
+  );
+}
+
+/** The fixes, of which none is selected. One that has failed keeps its verdict. */
+export function Choice({ lesson: { page, place, go } }: { lesson: Lesson }) {
+  const hasLevels = page.runs[0]?.level;
   return (
     <fieldset class="story-choice">
       <legend>{page.question}</legend>
-      {[...page.runs.entries()].slice(1).map(([i, run]) => (
-        <label key={i}>
-          <input
-            type="radio"
-            name="fix"
-            checked={i === place.run}
-            onChange={() => onPick(i)}
-            onKeyDown={onKeyDown}
-          />
-          <span>
-            {run.title} {place.tried.includes(i) && <small>{run.outcome}</small>}
-          </span>
-        </label>
+      {fixesOf(page).map((i) => (
+        <button key={i} type="button" onClick={() => go(begin(page, place, i, "replay"))}>
+          {page.runs[i]?.title} {place.tried.includes(i) && <small>{page.runs[i]?.outcome}</small>}
+        </button>
       ))}
+      <p class="soft">
+        Pick one, and it faces{" "}
+        {hasLevels ? `${place.isOwnAttack ? "your" : "that"} attack` : "the same moves"}.
+      </p>
     </fieldset>
   );
 }

@@ -118,7 +118,7 @@ function memberButtonLabel(m: FigureMember, isolated: boolean): string {
 type ButtonAttributes = SVGAttributes<SVGGElement>;
 
 /** Returns the attributes that make an SVG group a button, since SVG has no button element. */
-function svgButton(onPress: () => void): ButtonAttributes {
+export function svgButton(onPress: () => void): ButtonAttributes {
   return {
     role: "button",
     tabindex: 0,

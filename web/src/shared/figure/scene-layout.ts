@@ -23,8 +23,17 @@ const places: Record<number, [number, number][]> = {
   5: [[0.5, 0], [0, 0.52], [1, 0.52], [0.24, 1], [0.76, 1]],
 };
 
-/** Lays a cluster out anew for a box, so that text is never scaled. Each card has room for `rows` requests. */
-export function layOutScene(cluster: Cluster, rows: number, width: number, height: number): SceneLayout {
+/**
+ * Lays a cluster out anew for a box, so that text is never scaled. Each card has room for `rows` requests, and is at
+ * least `minRows` high.
+ */
+export function layOutScene(
+  cluster: Cluster,
+  rows: number,
+  width: number,
+  height: number,
+  minRows = 0,
+): SceneLayout {
   const { members, clients = [], indexes = [] } = cluster;
   const isSmall = width < 560 || height < 300;
   const fontSize = isSmall ? 12.5 : 15;
@@ -37,7 +46,7 @@ export function layOutScene(cluster: Cluster, rows: number, width: number, heigh
   const isRowBelow = !hasFaces && members.length <= 3;
   const card = {
     width: Math.min(214, width / Math.max(2, clients.length) - 6),
-    height: cardHeight(rows, fontSize, hasFaces),
+    height: cardHeight(Math.max(minRows, rows), fontSize, hasFaces),
   };
   const rowSpace = hasFaces || clients.length === 0 ? 0 : card.height + (isRowBelow ? 54 - 12 * rows : 8);
   const pitch = fontSize * (members.length > 3 ? 1.6 : 1.85);
@@ -77,7 +86,7 @@ export function layOutScene(cluster: Cluster, rows: number, width: number, heigh
   }
 
   for (const [i, { name, requests = [] }] of clients.entries()) {
-    const used = cardHeight(Math.min(rows, requests.length), fontSize, hasFaces);
+    const used = cardHeight(Math.max(minRows, Math.min(rows, requests.length)), fontSize, hasFaces);
     const x = 1 + card.width / 2 + (i * (width - 2 - card.width)) / Math.max(1, clients.length - 1);
     const y = isRowBelow ? height - 1 - used : logHeight ? logHeight + 14 : 1;
     shapes.set(name, { x, y: y + used / 2, width: card.width, height: used });

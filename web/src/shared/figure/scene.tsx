@@ -1,6 +1,6 @@
 import { useMemo, useRef, useState } from "preact/hooks";
 import type { Cluster, Member, Message, Request, Tone } from "../../engine/play";
-import { heading, px } from "../geometry";
+import { centroid, heading, px } from "../geometry";
 import { useSize } from "../size";
 import { type Arrow, Arrows, translate } from "./arrows";
 import { ClientCard } from "./client";
@@ -9,6 +9,7 @@ import { circleAt, leftOf, pathOf, pointOn, type Router, type Shape, samplesOf, 
 import { layOutScene, type SceneLayout } from "./scene-layout";
 import { SceneLog, SceneMember } from "./scene-member";
 import { textWidth } from "./svg-signs";
+import { attributesOf, badgeOf, type Target, TargetButton } from "./targets";
 
 export interface SceneProps {
   cluster: Cluster;
@@ -23,30 +24,51 @@ export interface SceneProps {
   rows?: number;
   /** The magnification, for projectors. */
   zoom?: number;
+  /** What can be tapped. If it is set, each card has room for a button. */
+  targets?: readonly Target[];
+  /** A few words to show between the members, if there is room. */
+  notice?: string | undefined;
 }
+
+/** The height of a card's button, in rows. */
+const buttonRows = 1.6;
 
 /** Above this number of arrows between members, only those of one member have labels. */
 const maxLabelled = 8;
 
 /** A moment of a recorded run: members, logs, clients, and an arrow for each message. It fills its box. */
 export function Scene(props: SceneProps) {
-  const { cluster, captions, rows = 2 } = props;
+  const { cluster, captions, rows = 2, targets } = props;
   const box = useRef<HTMLDivElement>(null);
   const size = useSize(box, { width: 760, height: 500 });
   const zoom = Math.max(props.zoom ?? 1, Math.min(size.width / 840, size.height / 620));
   const [width, height] = [size.width / zoom, size.height / zoom];
-  const layout = useMemo(() => layOutScene(cluster, rows, width, height), [cluster, rows, width, height]);
+  const minRows = targets ? buttonRows : 0;
+  const layout = useMemo(
+    () => layOutScene(cluster, rows, width, height, minRows),
+    [cluster, rows, width, height, minRows],
+  );
   const [focus, setFocus] = useState("");
 
   const { router, fontSize } = layout;
   const arrows = arrowsOf(props, focus);
-  const crowns = cluster.members
-    .filter((m) => m.role === "leader")
-    .map((m) => crownOf(router.shapes.get(m.name) as Shape));
-  const notes = placeNotes(cluster, layout, arrows, crowns);
+  const isTarget = (name: string) => targets?.some((target) => target.name === name);
+  const signs = cluster.members.flatMap((m) => {
+    const shape = router.shapes.get(m.name) as Shape;
+    return [
+      ...(m.role === "leader" ? [crownOf(shape)] : []),
+      ...(isTarget(m.name) ? [badgeOf(shape, width)] : []),
+    ];
+  });
+  const notes = placeNotes(cluster, layout, arrows, signs);
+  const notice = props.notice && placeNotice(props.notice, cluster, layout, [...signs, ...notes]);
   return (
     <div class={`figure f-scene${cluster.members.length > 5 ? " large" : ""}`} ref={box}>
-      <svg role="img" aria-label={describeCluster(cluster)} viewBox={`0 0 ${px(width)} ${px(height)}`}>
+      <svg
+        role={targets ? "group" : "img"}
+        aria-label={describeCluster(cluster)}
+        viewBox={`0 0 ${px(width)} ${px(height)}`}
+      >
         <Links cluster={cluster} router={router} arrows={arrows} scale={fontSize / 15} />
         {cluster.members.map((m) => {
           const log = router.shapes.get(`${m.name} log`);
@@ -76,12 +98,41 @@ export function Scene(props: SceneProps) {
             name={name}
             caption={captions?.[name]?.text ?? ""}
             tone={captions?.[name]?.tone ?? (requests.some((r) => r.tone === "harm") ? "harm" : "request")}
-            requests={latest(requests, rows)}
+            requests={isTarget(name) ? [] : latest(requests, rows)}
             size={fontSize}
             hasFace={layout.hasFaces}
           />
         ))}
-        <Arrows router={router} arrows={arrows} size={fontSize} reserved={[...crowns, ...notes]} />
+        {targets?.map((target) => {
+          const shape = router.shapes.get(target.name);
+          return (
+            shape && (
+              <TargetButton
+                key={target.name}
+                target={target}
+                shape={shape}
+                badge={badgeOf(shape, width)}
+                size={fontSize}
+              />
+            )
+          );
+        })}
+        <Arrows
+          router={router}
+          arrows={arrows}
+          size={fontSize}
+          reserved={[...signs, ...notes, ...(notice ? [notice] : [])]}
+        />
+        {notice && (
+          <text
+            class="f-note f-notice"
+            x={px(notice.x)}
+            y={px(notice.y + fontSize * 0.36)}
+            font-size={fontSize}
+          >
+            {props.notice}
+          </text>
+        )}
         {notes.map((note) => (
           <MemberNote key={note.member.id} note={note} size={fontSize} />
         ))}
@@ -97,43 +148,47 @@ function latest(requests: readonly Request[], count: number): Request[] {
   return requests.filter((request) => kept.includes(request));
 }
 
+/** Returns the place for a notice: between the members, or else beside the first of them. */
+function placeNotice(
+  text: string,
+  cluster: Cluster,
+  { router, fontSize, hasFaces }: SceneLayout,
+  taken: Shape[],
+) {
+  const size = { width: textWidth(text, fontSize), height: fontSize * 1.3 };
+  const members = cluster.members.map((m) => router.shapes.get(m.name) as Shape);
+  const center = { ...centroid(members), ...size };
+  return hasFaces && router.isFree(center, taken)
+    ? center
+    : router.placesBeside(members[0] as Shape, size, taken)[0];
+}
+
 const crownOf = ({ x, y, width }: Shape) => circleAt({ x, y: y - width * 0.55 }, width * 0.16);
 
-/** Returns an arrow for each link in use. It stands for the message on its way, or else for the first and the last. */
-function arrowsOf({ cluster, messages = [], flying = [], progress }: SceneProps, focus: string): Arrow[] {
-  const links = new Map<string, Message[]>();
+/** Returns an arrow for each link in use. It stands for one message: the last, unless that is a mere heartbeat. */
+function arrowsOf(
+  { cluster, messages = [], flying = [], progress, targets }: SceneProps,
+  focus: string,
+): Arrow[] {
+  const links = new Map<string, Message>();
   for (const m of [...messages, ...flying]) {
     const link = `${m.from} ${m.to}`;
-    const earlier = links.get(link)?.filter((other) => !other.minor) ?? [];
-    if (flying.includes(m)) links.set(link, [m]);
-    else if (!m.minor || earlier.length === 0) links.set(link, [...earlier, m]);
+    const isOnItsWay = flying.includes(m) || m.fate === "in flight";
+    if (isOnItsWay || !m.minor || (links.get(link)?.minor ?? !links.has(link))) links.set(link, m);
   }
 
   const idOf = (name: string) => cluster.members.find((m) => m.name === name)?.id;
-  const arrows = [...links].map(([key, list]): Arrow => {
-    const [first, last] = [list[0], list.at(-1)] as [Message, Message];
+  const arrows = [...links].map(([key, last]): Arrow => {
     const isFlying = flying.includes(last);
     const isBlocked = cluster.blocked?.some((l) => l.from === idOf(last.from) && l.to === idOf(last.to));
     const lostAt = last.fate === "lost" ? (isBlocked ? 0.48 : 0.9) : undefined;
     const dotted = last.fate === "in flight";
+    const labels = [[last.label, ...(last.detail?.split(", ") ?? [])], [last.label]];
+    const target = targets?.find(({ name }) => name === key);
 
-    const linesOf = (m: Message) => [m.label, ...(m.detail?.split(", ") ?? [])];
-    const isSeries = first.label !== last.label && idOf(last.from) && idOf(last.to);
-    const then = `then ${last.label}`;
-    const labels = [
-      ...(isSeries
-        ? [
-            [...linesOf(first), then],
-            [first.label, then],
-          ]
-        : [linesOf(last)]),
-      [last.label],
-    ];
-
-    // A response can turn out to be wrong after it has arrived. A "no, then yes" has neither colour.
+    // A response can turn out to be wrong after it has arrived.
     const request = isFlying ? undefined : cluster.clients?.find((c) => c.name === last.to)?.requests?.at(-1);
-    const ownTone = isSeries && first.tone === "no" ? "" : last.tone;
-    const tone = request?.tone === "harm" ? "harm" : ownTone;
+    const tone = request?.tone === "harm" ? "harm" : last.tone;
     const travelled = isFlying ? (progress ?? 0) * (lostAt ?? (dotted ? 0.5 : 1)) : undefined;
     return {
       key,
@@ -144,6 +199,7 @@ function arrowsOf({ cluster, messages = [], flying = [], progress }: SceneProps,
       lostAt,
       dotted,
       progress: travelled,
+      ...(target && { attributes: attributesOf(target) }),
     };
   });
 
@@ -158,7 +214,8 @@ function arrowsOf({ cluster, messages = [], flying = [], progress }: SceneProps,
   }
 
   // The best places go to what a client is told, and then to the replies.
-  const rank = (a: Arrow) => (a.progress !== undefined ? 0 : inner.includes(a) ? (a.lostAt ? 3 : 2) : 1);
+  const rank = (a: Arrow) =>
+    a.progress !== undefined || a.attributes ? 0 : inner.includes(a) ? (a.lostAt ? 3 : 2) : 1;
   return arrows.toReversed().sort((a, b) => rank(a) - rank(b));
 }
 
@@ -208,7 +265,7 @@ function Links(props: { cluster: Cluster; router: Router; arrows: Arrow[]; scale
 type PlacedNote = Shape & { member: Member; lines: string[] };
 
 /** Puts each member's notes beside it: away from the center, and if possible from all arrows. */
-function placeNotes(cluster: Cluster, layout: SceneLayout, arrows: Arrow[], crowns: Shape[]): PlacedNote[] {
+function placeNotes(cluster: Cluster, layout: SceneLayout, arrows: Arrow[], signs: Shape[]): PlacedNote[] {
   const { router, fontSize } = layout;
   const lineDots = arrows.flatMap((a) => {
     const curve = router.route(a.from, a.to);
@@ -230,7 +287,7 @@ function placeNotes(cluster: Cluster, layout: SceneLayout, arrows: Arrow[], crow
       height: fontSize * 1.25 * (lines.length + (member.disk ? 1.2 : 0)),
     };
 
-    const boxes = router.placesBeside(shape, size, [...crowns, ...placed]);
+    const boxes = router.placesBeside(shape, size, [...signs, ...placed]);
     const box = boxes.find((b) => router.isFree(b, lineDots)) ?? boxes[0];
     if (box) placed.push({ ...box, member, lines });
   }

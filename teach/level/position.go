@@ -1,0 +1,401 @@
+package level
+
+import (
+	"cmp"
+	"math/bits"
+	"slices"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/disk"
+	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/record"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/teach/raftplay"
+)
+
+// position is a cluster after some moves.
+type position struct {
+	game  *Game
+	world *raftsim.World
+	moves []move
+	// cut lists the members that are cut off, or on the other side.
+	cut []raft.ID
+	// isPaused is set if time has stopped early.
+	isPaused bool
+	// failed is the request of the last move, if that has not succeeded.
+	failed *action.Invoke
+	// lostSectors are the choices with which a scenario's crashes lose what those of the level have lost.
+	lostSectors []random.Choice
+	// narrator is nil in a search.
+	narrator *narrator
+}
+
+// milk is what a reader writes with the feature Milk.
+var milk = kv.PutRequest{Key: "drink", Value: "milk"}
+
+// clone returns a copy of p without a narrator.
+func (p *position) clone() *position {
+	c := *p
+	c.world, c.moves, c.cut, c.narrator = p.world.Clone(), slices.Clip(p.moves), slices.Clone(p.cut), nil
+	c.lostSectors = slices.Clip(p.lostSectors)
+	return &c
+}
+
+// play makes a move, which may be from a game under another rule.
+func (p *position) play(m move) {
+	p.moves, p.failed = append(p.moves, m), nil
+	if p.isPaused && !m.isFault() {
+		p.rest(false)
+	}
+
+	switch {
+	case m.verb == wait:
+	case m.verb == retry:
+		p.retryAll()
+	case m.isRequest():
+		p.playRequest(m)
+	default:
+		p.playOnMember(m)
+	}
+	if p.narrator != nil {
+		p.narrator.endMove()
+	}
+}
+
+func (p *position) playOnMember(m move) {
+	if obstacle := p.obstacle(m); obstacle != "" {
+		p.say(raft.Name(m.member) + " " + obstacle + ", so this move is skipped.")
+		return
+	}
+
+	target := action.Target(m.member)
+	switch m.verb {
+	case cut, split, join:
+		p.rewire(m)
+	case crash:
+		p.crash(m.member)
+	case reboot:
+		p.crash(m.member)
+		p.runUntil(p.world.Now() + 2*linkLatency)
+		p.do(action.Restart{Member: target})
+	case restart:
+		p.do(action.Restart{Member: target})
+	case ask:
+		p.do(action.Timeout{Member: target})
+	}
+	if p.game.hasTimers() {
+		p.awaitLeader()
+	}
+	p.rest(true)
+
+	if p.game.has(Takeovers) && p.world.Leader() == 0 && p.elect() == 0 {
+		p.say("Too few are left to take over.")
+	}
+}
+
+// rewire makes a move that changes whom a member can reach.
+func (p *position) rewire(m move) {
+	p.say(raft.Name(m.member) + map[string]string{
+		cut: " is cut off, and doesn’t know it.", split: " moves to the other side.", join: " is reconnected.",
+	}[m.verb])
+	p.cut = slices.DeleteFunc(p.cut, func(id raft.ID) bool { return id == m.member })
+
+	var reached, lost []action.Target
+	for _, id := range p.members(func(id raft.ID) bool { return id != m.member }) {
+		isCut := slices.Contains(p.cut, id)
+		if (m.verb == join && !isCut) || (m.verb == split && isCut) {
+			reached = append(reached, action.Target(id))
+		} else {
+			lost = append(lost, action.Target(id))
+		}
+	}
+
+	self := []action.Target{action.Target(m.member)}
+	if len(lost) > 0 {
+		p.do(action.Partition{A: self, B: lost})
+	}
+	if len(reached) > 0 {
+		p.do(action.Heal{A: self, B: reached})
+	}
+	if m.verb != join {
+		p.cut = append(p.cut, m.member)
+	}
+}
+
+// crash stops a member, and drops its messages, as if they had not left its machine yet.
+func (p *position) crash(id raft.ID) {
+	if unsynced := p.world.Member(id).UnsyncedBytes; unsynced > 0 {
+		key := random.Key{Purpose: random.SectorLoss, From: uint16(id), Term: 1}
+		for _, s := range p.world.Config().Schedule {
+			if a, ok := s.Action.(action.Restart); ok && a.Member == action.Target(id) {
+				key.Term++ // it counts the member's starts
+			}
+		}
+		// The bytes may begin and end within a sector.
+		for key.Ordinal = range uint64(unsynced/disk.SectorSize + 2) {
+			p.lostSectors = append(p.lostSectors, random.Choice{Key: key, Value: 1})
+		}
+	}
+
+	p.do(action.Crash{Member: action.Target(id)})
+	for _, m := range p.world.Inspector().InFlight() {
+		if m.Message != nil && m.From == id {
+			p.do(action.MessageFault{Fault: action.Drop, Message: m.Name})
+		}
+	}
+}
+
+func (p *position) playRequest(m move) {
+	// Under another rule, another member may lead.
+	if servers := p.servers(m.verb); !slices.Contains(servers, m.member) {
+		m.member = cmp.Or(p.world.Leader(), servers[0])
+	}
+
+	invoke := action.Invoke{Client: m.client, Member: action.Target(m.member), Request: kv.Get(raftplay.LunchKey)}
+	for _, c := range p.game.level.Clients {
+		for _, w := range c.Writes {
+			if w.Value == m.value {
+				invoke.Request = kv.PutRequest{Key: w.Key, Value: w.Value}
+			}
+		}
+	}
+	if !p.send(invoke, true) {
+		p.failed = &invoke
+	}
+}
+
+// send lets a client give up its last request and send another, and reports whether that succeeds. A write may still
+// succeed after a later move, but a read is given up at once.
+func (p *position) send(invoke action.Invoke, mayPause bool) bool {
+	_, isRead := invoke.Request.(kv.RangeRequest)
+	if isRead && p.game.has(Milk) && p.needsNoOp(raft.ID(invoke.Member)) {
+		p.send(action.Invoke{Client: invoke.Client, Member: invoke.Member, Request: milk}, false)
+	}
+
+	p.giveUp(invoke.Client)
+	p.do(invoke)
+	p.rest(mayPause)
+	if isRead {
+		p.giveUp(invoke.Client)
+	}
+	op, _ := p.lastRequest(invoke.Client)
+	return raftplay.HasSucceeded(&op)
+}
+
+func (p *position) giveUp(client string) {
+	if op, ok := p.lastRequest(client); ok && !op.Ended {
+		p.do(action.Disconnect{Client: client})
+	}
+}
+
+// needsNoOp reports whether a leader can't serve a read before it has appended an entry of its own term (§8).
+func (p *position) needsNoOp(id raft.ID) bool {
+	if !p.leads(id) {
+		return false
+	}
+	n := p.world.Replica(id).Node()
+	return n.Last().Term < n.Term() && n.Commit() < n.Last().Index
+}
+
+// elect returns a leader within a connected majority, or 0. If there is none, those members ask for votes in turn,
+// beginning with the most up-to-date one. A member that has missed a term only learns of it in its first election.
+func (p *position) elect() raft.ID {
+	voters := p.majority()
+	node := func(id raft.ID) raft.State { return p.world.Replica(id).Node().State() }
+	slices.SortFunc(voters, func(a, b raft.ID) int {
+		x, y := node(a).Last, node(b).Last
+		return cmp.Or(cmp.Compare(y.Term, x.Term), cmp.Compare(y.Index, x.Index), cmp.Compare(b, a))
+	})
+
+	for _, candidate := range slices.Repeat(voters, 2) {
+		if slices.ContainsFunc(voters, p.leads) {
+			break
+		}
+		if p.game.hasTimers() {
+			p.awaitLeader()
+		} else {
+			p.do(action.Timeout{Member: action.Target(candidate)})
+		}
+		p.rest(false)
+	}
+
+	if i := slices.IndexFunc(voters, p.leads); i >= 0 {
+		return voters[i]
+	}
+	return 0
+}
+
+// resend gives a request the fair chance, and reports whether it succeeds.
+func (p *position) resend(invoke action.Invoke) bool {
+	leader := p.elect()
+	invoke.Member = action.Target(cmp.Or(leader, p.servers(write)[0]))
+	return p.send(invoke, false)
+}
+
+// retryAll gives the fair chance to each client that has not been served, and lets the readers see the result.
+func (p *position) retryAll() {
+	if !p.needsRetry() {
+		return
+	}
+
+	p.say("The faults stay, but the cluster gets another chance.")
+	for _, c := range p.game.level.Clients {
+		invoke := action.Invoke{Client: c.Name, Request: kv.Get(raftplay.LunchKey)}
+		if op, wasSent := p.lastRequest(c.Name); wasSent && !raftplay.HasSucceeded(&op) && op.Request != milk {
+			invoke.Request = op.Request
+		} else if !c.Reads {
+			continue
+		}
+		if !p.resend(invoke) {
+			p.failed = &invoke
+			return
+		}
+	}
+}
+
+// needsRetry reports whether a client has not been served, although a majority is connected.
+func (p *position) needsRetry() bool {
+	isUnserved := func(c Client) bool {
+		op, wasSent := p.lastRequest(c.Name)
+		return wasSent && !raftplay.HasSucceeded(&op)
+	}
+	return slices.ContainsFunc(p.game.level.Clients, isUnserved) && p.majority() != nil
+}
+
+// rest runs the cluster until nothing but heartbeats happen. With mayPause, it stops at a promise instead.
+func (p *position) rest(mayPause bool) {
+	w, timing := p.world, &p.game.config.Timing
+	p.game.rests++
+	p.isPaused = false
+
+	// A wrong rule can keep members busy for ever.
+	quiet, end := timing.Heartbeat+3*linkLatency, w.Now()+unit.Second
+	for until := w.Now() + quiet; w.HasStepBy(min(until, end)); {
+		p.step()
+		if mayPause && slices.ContainsFunc(w.Events(), p.isPromise) {
+			p.isPaused = true
+			return
+		}
+		if slices.ContainsFunc(w.Events(), isProgress) {
+			until = w.Now() + quiet
+		}
+	}
+
+	// Let the last heartbeats arrive. With several leaders, there may always be some.
+	for end := w.Now() + timing.Heartbeat; len(w.Inspector().InFlight()) > 0 && w.HasStepBy(end); {
+		p.step()
+	}
+}
+
+// awaitLeader lets the members' timers run until one of them leads, but at most twice.
+func (p *position) awaitLeader() {
+	end := p.world.Now() + 2*p.game.config.Timing.Election.Max
+	for p.world.Leader() == 0 && p.world.HasStepBy(end) {
+		p.step()
+	}
+}
+
+func (p *position) isPromise(e trace.Event) bool {
+	_, isOK := e.Response.(kv.PutResponse)
+	isElected := e.Kind == trace.RoleChanged && e.Role == raft.Leader
+	// Time stops only if a fault could make use of that.
+	hasFaults := len(p.game.level.Features) > 0 && !p.game.hasTimers()
+	return (e.Kind == trace.OpCompleted && isOK && hasFaults) || (isElected && p.game.has(Reboots))
+}
+
+func isProgress(e trace.Event) bool {
+	reply, isReply := e.Message.(*raft.AppendEntriesReply)
+	changes := []trace.Kind{trace.DiskWritten, trace.DiskSynced, trace.RoleChanged, trace.EntryApplied}
+	return slices.Contains(changes, e.Kind) || (isReply && !reply.Success)
+}
+
+// do executes a, like World.Do. That fails only if the run has ended, which the view reports.
+func (p *position) do(a action.Action) {
+	at := p.world.Now() + 1
+	if p.world.Schedule(action.Scheduled{At: at, Action: a}) == nil {
+		p.runUntil(at)
+	}
+}
+
+func (p *position) runUntil(end unit.Time) {
+	for p.world.HasStepBy(end) {
+		p.step()
+	}
+	p.world.RunUntil(end)
+}
+
+func (p *position) step() {
+	if p.narrator != nil {
+		p.narrator.step()
+	} else {
+		p.world.Step()
+	}
+}
+
+func (p *position) say(sentence string) {
+	if p.narrator != nil {
+		p.narrator.add(sentence)
+	}
+}
+
+func (p *position) isUp(id raft.ID) bool { return p.world.Replica(id) != nil }
+
+func (p *position) leads(id raft.ID) bool {
+	return p.isUp(id) && p.world.Replica(id).Node().Role() == raft.Leader
+}
+
+func (p *position) members(isWanted func(raft.ID) bool) []raft.ID {
+	return slices.DeleteFunc(p.world.MemberIDs(), func(id raft.ID) bool { return !isWanted(id) })
+}
+
+// reachable returns the members that no partition separates from id, including id itself.
+func (p *position) reachable(id raft.ID) []raft.ID {
+	links := p.world.Inspector()
+	return p.members(func(peer raft.ID) bool { return !links.IsBlocked(id, peer) && !links.IsBlocked(peer, id) })
+}
+
+// majority returns the largest group of running members that all reach each other, or nil if that is no majority.
+func (p *position) majority() (best []raft.ID) {
+	running, size := p.members(p.isUp), p.game.config.Members
+	for subset := range uint(1) << len(running) {
+		if bits.OnesCount(subset) <= max(size/2, len(best)) {
+			continue
+		}
+
+		var group []raft.ID
+		for i, id := range running {
+			isBlocked := func(peer raft.ID) bool { return !slices.Contains(p.reachable(id), peer) }
+			if subset>>i&1 == 1 && !slices.ContainsFunc(group, isBlocked) {
+				group = append(group, id)
+			}
+		}
+		if len(group) > max(size/2, len(best)) {
+			best = group
+		}
+	}
+	return best
+}
+
+func (p *position) lastRequest(client string) (record.Op, bool) {
+	return lastOp(p.world, func(op *record.Op) bool { return op.Name == client })
+}
+
+func (p *position) lastWrite(w Write) (record.Op, bool) {
+	return lastOp(p.world, func(op *record.Op) bool {
+		put, _ := op.Request.(kv.PutRequest)
+		return put.Value == w.Value && raftplay.HasCard(op.Name)
+	})
+}
+
+func lastOp(w *raftsim.World, matches func(*record.Op) bool) (record.Op, bool) {
+	for i := w.Record().NumOps() - 1; i >= 0; i-- {
+		if op := w.Record().Op(i); matches(&op) {
+			return op, true
+		}
+	}
+	return record.Op{}, false
+}

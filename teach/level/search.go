@@ -1,0 +1,129 @@
+package level
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim/state"
+	"github.com/castaway-kv/castaway/teach/raftplay"
+)
+
+// Hint is the way to a win. All its fields are zero if no attack is known.
+type Hint struct {
+	// Undo is the number of moves to take back first. It is 0 if a win was found from here.
+	Undo int `json:"undo"`
+	// Moves win from there.
+	Moves []string `json:"moves,omitempty"`
+}
+
+// The budgets of the two searches for a hint, in Game.rests. Together they take well under a second in a browser.
+const wideBudget, narrowBudget = 250, 450
+
+// hint looks for a short win with any moves, and then for a longer one that resembles the level's attack. Failing that,
+// it takes moves back until the rest of that attack wins.
+func (g *Game) hint(moves []move) *Hint {
+	attack, _ := g.parseMoves(g.level.Attack) // New has checked it
+	if len(attack) == 0 {
+		return &Hint{}
+	}
+
+	isLikely := func(m move) bool {
+		return slices.Contains(attack, m) || m.isRequest() || m.verb == join || m.verb == restart
+	}
+	p := g.after(moves)
+	win := g.search(p, maxMoves, wideBudget, func(move) bool { return true }, g.wins)
+	if win == nil {
+		win = g.search(p, maxMoves, narrowBudget, isLikely, g.wins)
+	}
+
+	for undo := range len(moves) + 1 {
+		if win == nil {
+			win = g.finish(g.after(moves[:len(moves)-undo]), attack)
+		}
+		if win != nil {
+			return &Hint{undo, formatMoves(win)}
+		}
+	}
+	return &Hint{}
+}
+
+// finish returns the shortest end of attack that is on offer in p, and wins.
+func (g *Game) finish(p *position, attack []move) []move {
+	for first := len(attack) - 1; first >= 0; first-- {
+		q := p
+		for i := first; i < len(attack) && slices.Contains(q.offers(), attack[i]); i++ {
+			q = q.clone()
+			q.play(attack[i])
+			if g.wins(q) {
+				return attack[first : i+1]
+			}
+		}
+	}
+	return nil
+}
+
+func (g *Game) wins(p *position) bool { return g.win(p) != nil }
+
+// search returns the shortest way from start to a goal, with up to depth allowed moves. It returns nil if it finds none
+// within the budget.
+func (g *Game) search(
+	start *position, depth, budget int, isAllowed func(move) bool, isGoal func(*position) bool,
+) []move {
+	limit := g.rests + budget
+	seen := map[string]bool{start.key(): true}
+	for queue := []*position{start}; len(queue) > 0 && g.rests < limit; queue = queue[1:] {
+		p := queue[0]
+		queue[0] = nil // a world is large
+		isLast := len(p.moves)+1-len(start.moves) == depth
+
+		for _, m := range p.offers() {
+			if !isAllowed(m) || (isLast && !m.isRequest()) { // only a request can win
+				continue
+			}
+			next := p.clone()
+			next.play(m)
+			if isGoal(next) {
+				return next.moves[len(start.moves):]
+			}
+			if key := next.key(); !isLast && !seen[key] {
+				seen[key] = true
+				queue = append(queue, next)
+			}
+		}
+	}
+	return nil
+}
+
+// key is equal for positions in which the same moves are expected to have the same effects.
+func (p *position) key() string {
+	b := fmt.Append(nil, p.isPaused)
+	for _, id := range p.world.MemberIDs() {
+		m := p.world.Member(id)
+		b = append(b, '|', byte(m.Role), byte(m.Term), byte(m.Vote), byte(m.Commit), byte(m.Leader))
+		b = append(b, byte(min(m.UnsyncedBytes, 1)), byte(min(slices.Index(p.cut, id), 0)))
+		if m.Up {
+			value, _ := state.Value(p.world.Store(id), raftplay.LunchKey)
+			b = append(append(b, '='), value...)
+		}
+		for _, f := range m.Followers {
+			b = append(b, byte(f.Match), byte(f.Next))
+		}
+		for _, e := range state.Log(p.world, id) {
+			b = append(append(b, byte(e.Term)), raftplay.FormatEntry(&e)...)
+		}
+	}
+
+	// Of the history, only the writes and the changes of the clients' view can matter.
+	var told string
+	for i := range p.world.Record().NumOps() {
+		op := p.world.Record().Op(i)
+		if put, ok := op.Request.(kv.PutRequest); ok && op.Err == nil {
+			b = fmt.Append(b, put.Value, op.Ended, raftplay.HasSucceeded(&op))
+		} else if r, ok := op.Response.(kv.RangeResponse); ok && len(r.KVs) > 0 && r.KVs[0].Value != told {
+			told = r.KVs[0].Value
+			b = append(b, told...)
+		}
+	}
+	return string(b)
+}

@@ -1,0 +1,194 @@
+package level
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/link"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/state"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/teach/raftplay"
+)
+
+// Query asks for the view after some moves.
+type Query struct {
+	Moves []string `json:"moves"`
+	// IsReplay asks for View.Decision, and WantsHint for View.Hint.
+	IsReplay  bool `json:"isReplay,omitempty"`
+	WantsHint bool `json:"wantsHint,omitempty"`
+}
+
+// View is what the page shows after some moves.
+type View struct {
+	// Story has the narration of each move, and Turn the pictures of the last one.
+	Story []Step        `json:"story,omitempty"`
+	Turn  raftplay.Turn `json:"turn"`
+	// Offers are the moves that make sense now.
+	Offers []string `json:"offers,omitempty"`
+	Win    *Win     `json:"win,omitempty"`
+	// DeadEnd says why only an undo leads on, if that is obvious.
+	DeadEnd string `json:"deadEnd,omitempty"`
+	// Witness names a client who only has to read to notice the damage.
+	Witness string `json:"witness,omitempty"`
+	// NeedsRetry is set if a replay should end with the move "retry", because a client has not been served.
+	NeedsRetry bool `json:"needsRetry,omitempty"`
+	// Decision is set if the last move is the first in which this rule makes a difference.
+	Decision *Note `json:"decision,omitempty"`
+	Hint     *Hint `json:"hint,omitempty"`
+	// Link is the URL fragment that opens this moment in the lab.
+	Link string `json:"link"`
+}
+
+// Step is the narration of one move.
+type Step struct {
+	Notes []Note `json:"notes"`
+}
+
+// Note is a sentence about a move.
+type Note struct {
+	Text string `json:"text"`
+	// Beat is the index of the beat after which it is true.
+	Beat int `json:"beat"`
+
+	// isDecision is set if it reports how a member has applied a rule.
+	isDecision bool
+}
+
+// View returns the response to q, or an error if it has a move that the level does not know.
+func (g *Game) View(q Query) (*View, error) {
+	moves, err := g.parseMoves(q.Moves)
+	if err != nil {
+		return nil, err
+	}
+
+	p := g.after(moves)
+	v := &View{Story: p.narrator.story, Turn: p.narrator.turn, Win: g.win(p), NeedsRetry: p.needsRetry()}
+	if v.Link, err = p.link(); err != nil {
+		return nil, err
+	}
+	if q.IsReplay {
+		v.Decision = g.decision(moves)
+	}
+	if v.Win != nil {
+		return v, nil
+	}
+
+	v.Offers, v.DeadEnd, v.Witness = formatMoves(p.offers()), p.deadEnd(), g.witness(p)
+	if q.WantsHint {
+		v.Hint = g.hint(moves)
+	}
+	return v, nil
+}
+
+// decision returns the first note in which a member decides otherwise than without the rule, or than with the remedy. It
+// returns nil unless that is about the last of the moves.
+func (g *Game) decision(moves []move) *Note {
+	decisions := func(game *Game, count int) []Note {
+		notes := game.after(moves[:count]).narrator.story[count-1].Notes
+		return slices.DeleteFunc(slices.Clone(notes), func(n Note) bool { return !n.isDecision })
+	}
+
+	// Only some of the runs need a retry, so it can't be compared.
+	for count := 1; count <= len(moves) && moves[count-1].verb != retry; count++ {
+		for i, note := range decisions(g, count) {
+			for _, variant := range []string{g.level.Dare, g.level.Remedy} {
+				others := decisions(g.variants[variant], count)
+				switch {
+				case i < len(others) && others[i].Text == note.Text:
+				case count < len(moves):
+					return nil
+				default:
+					return withMessages(note, g.after(moves).narrator.turn)
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// withMessages moves a note on to the next beat that has messages, if there is one.
+func withMessages(note Note, turn raftplay.Turn) *Note {
+	hasMessages := func(b raftplay.Beat) bool { return len(b.Messages) > 0 }
+	note.Beat += max(0, slices.IndexFunc(turn.Beats[note.Beat:], hasMessages))
+	return &note
+}
+
+// witness returns a client that would be harmed by its next read, or "".
+func (g *Game) witness(p *position) string {
+	for _, m := range p.offers() {
+		if m.verb == read {
+			next := p.clone()
+			next.play(m)
+			if raftplay.FindHarm(next.world) != nil {
+				return m.client
+			}
+		}
+	}
+	return ""
+}
+
+// deadEnd returns View.DeadEnd. Under a fix, it says nothing about the clients, because they may still be left unserved.
+func (p *position) deadEnd() string {
+	g := p.game
+	switch {
+	case p.world.HasEnded():
+		return "The members are in a state from which they can’t continue."
+	case len(p.moves) >= maxMoves:
+		return "This game has no room for more moves."
+	}
+
+	var served []Write
+	for _, c := range g.level.Clients {
+		for _, w := range c.Writes {
+			if op, _ := p.lastWrite(w); !raftplay.HasSucceeded(&op) {
+				return ""
+			}
+			served = append(served, w)
+		}
+	}
+
+	lunch := served[0].Value
+	lacksLunch := func(id raft.ID) bool {
+		if !p.isUp(id) {
+			return g.has(Crashes) && !state.HasLogged(p.world, id, raftplay.LunchKey, lunch)
+		}
+		value, _ := state.Value(p.world.Store(id), raftplay.LunchKey)
+		return value != lunch
+	}
+	switch {
+	case !slices.ContainsFunc(g.level.Clients, func(c Client) bool { return c.Reads }):
+		return "Everybody has been served."
+	case g.level.Scenario == g.level.Dare && len(p.members(lacksLunch)) == 0:
+		return "They all have " + lunch + " now, so nobody can miss it."
+	}
+	return ""
+}
+
+// link returns View.Link.
+func (p *position) link() (string, error) {
+	c, now := p.world.Config(), p.world.Now()
+	c.Choices = slices.Concat(c.Choices, p.lostSectors)
+	return LabLink(scenario.Describe(&c, (now/unit.Second+1)*unit.Second, c.Bug), now)
+}
+
+// labCaption explains a run with a wrong rule to a learner who opens it in the lab.
+const labCaption = "at 0s say 'The injected bug is the rule from the lesson. " +
+	"The lab reports the first moment at which it is unsafe, which may be before your moves.'"
+
+// LabLink returns the URL fragment, without its #, that opens the scenario of a lesson in the lab at the given time.
+func LabLink(text string, at unit.Time) (string, error) {
+	hasWrongRule := strings.Contains(text, "\nrule ") || strings.Contains(text, "\nbug ")
+	if hasWrongRule && !strings.Contains(text, " say ") {
+		text = strings.Replace(text, "\nat ", "\n"+labCaption+"\nat ", 1)
+	}
+
+	s, err := scenario.Parse(text)
+	if err != nil {
+		return "", err
+	}
+	fragment := strings.TrimPrefix((&link.Link{Scenario: s}).String(), "#")
+	return fmt.Sprintf("%s&at=%d.%09ds", fragment, at/unit.Second, at%unit.Second), nil
+}

@@ -1,0 +1,141 @@
+// The buttons below a lesson's text, and what a slide remote does.
+import { Icon, type IconName } from "../../shared/figure/targets";
+import { pageUrl, rulesUrl } from "../../shared/site";
+import { presenter } from "../../shared/theme";
+import { coreLessons, lessons } from "../lessons";
+import type { Lesson } from "./lesson";
+import { describeMove } from "./moves";
+import { afterBroken, afterKeeping, begin, fixesOf, withoutMoves } from "./place";
+
+interface Action {
+  label: string;
+  icon?: IconName;
+  /** It is undefined while the button is disabled. */
+  press: (() => void) | undefined;
+  isPrimary?: boolean;
+  /** Whether the key for "next" presses it. */
+  isNext?: boolean;
+}
+
+export function actionsOf(lesson: Lesson): Action[] {
+  const { page, place, run, result, go, homework } = lesson;
+  const back: Action[] = lesson.back ? [{ label: "Back", icon: "undo", press: lesson.back }] : [];
+  const primary = (label: string, press: () => void): Action => ({
+    label,
+    press,
+    isPrimary: true,
+    isNext: true,
+  });
+  const attack = () => go(begin(page, place, place.run, "you"));
+
+  if (place.phase === "choose") return back;
+  if (place.phase === "named" || (result === "held" && run.improves)) return endingActions(lesson);
+  if (homework) return [undoAction(lesson)];
+  if (result === "broken") {
+    const choose = primary(place.run === 0 ? "Find a fix" : "Try another rule", () =>
+      go(afterBroken(page, place)),
+    );
+    const again: Action = {
+      label: place.source === "you" ? "Again" : "Let me try",
+      icon: "restart",
+      press: attack,
+    };
+    return [choose, ...(run.level ? [again] : back)];
+  }
+
+  // A right rule and a lucky one look the same here.
+  const keep = () => go(afterKeeping(page, place));
+  if (result === "held") {
+    if (!run.level) return [primary("Keep this rule", keep), ...back];
+    return [
+      { label: "Attack it", icon: "crash", press: attack },
+      { label: "Keep this rule", icon: "keep", press: keep, isNext: true },
+    ];
+  }
+  if (place.source !== "you") return watchingActions(lesson, back);
+
+  const showMe = () => go(begin(page, place, 0, "show"));
+  return [
+    undoAction(lesson),
+    {
+      label: lesson.hasAsked ? "Next hint" : "Hint",
+      icon: "hint",
+      press: lesson.isOwnTurn ? lesson.askForHint : undefined,
+    },
+    place.run === 0
+      ? { label: "Show me", icon: "play", press: showMe, isNext: true }
+      : { label: "Keep it", icon: "keep", press: keep, isNext: true },
+  ];
+}
+
+function undoAction({ place, view, hint, go, isPlaying }: Lesson): Action {
+  const count = typeof hint === "object" ? hint.undo : 0;
+  return {
+    label: count > 1 ? `Undo ${count}` : "Undo",
+    icon: "undo",
+    press: place.moves.length > 0 ? () => go(withoutMoves(place, Math.max(1, count))) : undefined,
+    isPrimary: count > 0 || (!!view.deadEnd && !isPlaying),
+  };
+}
+
+function watchingActions(lesson: Lesson, back: Action[]): Action[] {
+  const { page, place, run, planned, isPlaying, isAtDecision, advance, go } = lesson;
+  const move = describeMove(planned[0] ?? "", page, run.level, place.source === "replay");
+  const label = isPlaying ? "Skip" : isAtDecision || !planned[0] ? "Continue" : move;
+  const takeOver: Action = { label: "My turn", press: () => go({ ...place, source: "you" }) };
+  const mayTakeOver = run.level && place.source !== "replay";
+  return [{ label, press: advance, isPrimary: true, isNext: true }, ...(mayTakeOver ? [takeOver] : back)];
+}
+
+/** Returns the way to what follows a lesson, and to an improvement or a fix that has not been broken yet. */
+function endingActions({ text, page, place, go }: Lesson): Action[] {
+  const following = lessons[lessons.indexOf(text) + 1];
+  let [label, url] = ["All lessons", pageUrl("lessons")];
+  if (text === coreLessons.at(-1)) [label, url] = ["Write Figure 2", rulesUrl()];
+  else if (following?.track === "raft")
+    [label, url] = [`Next: ${following.title}`, pageUrl("lessons", following.name)];
+  const next: Action = { label, press: () => location.assign(url), isPrimary: true, isNext: true };
+
+  const improvement = page.runs.findIndex((run) => run.improves);
+  if (improvement > 0 && improvement !== place.run)
+    return [
+      next,
+      { label: "Improve it", icon: "star", press: () => go(begin(page, place, improvement, "replay")) },
+    ];
+
+  const bonus = fixesOf(page).find((i) => page.runs[i]?.level?.attack && !place.tried.includes(i));
+  return bonus
+    ? [next, { label: "Bonus", icon: "star", press: () => go(begin(page, place, bonus, "you")) }]
+    : [next];
+}
+
+/** Returns what the key for "next" does. Only for a lecturer does it choose a fix: the wrong ones first. */
+export function nextAction(lesson: Lesson): (() => void) | undefined {
+  const { page, place, go } = lesson;
+  if (place.phase !== "choose") return actionsOf(lesson).find((action) => action.isNext)?.press;
+  if (!presenter.value) return undefined;
+
+  const untried = fixesOf(page).filter((i) => !place.tried.includes(i));
+  const fix = untried.find((i) => !page.runs[i]?.holds) ?? untried[0];
+  return fix ? () => go(begin(page, place, fix, "replay")) : undefined;
+}
+
+/** Keyed by position, a button keeps the focus when its label changes. */
+export function Buttons({ lesson }: { lesson: Lesson }) {
+  return (
+    <div class="story-buttons">
+      {actionsOf(lesson).map(({ label, icon, press, isPrimary }, i) => (
+        <button
+          key={i}
+          type="button"
+          class={isPrimary ? "primary-button" : "story-button"}
+          aria-disabled={!press}
+          onClick={press}
+        >
+          {icon && <Icon name={icon} />}
+          {label}
+        </button>
+      ))}
+    </div>
+  );
+}

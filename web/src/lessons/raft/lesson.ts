@@ -1,0 +1,146 @@
+import { useLayoutEffect, useMemo, useState } from "preact/hooks";
+import type { Hint } from "../../engine/level";
+import type { Cluster } from "../../engine/play";
+import type { Page } from "../../engine/raft-page";
+import { prefersReducedMotion } from "../../shared/motion";
+import { presenter } from "../../shared/theme";
+import { markCompleted } from "../progress";
+import type { LessonText } from "../text-types";
+import { openingOf, type Place, plannedMoves, resultOf, runOf, withMove, withoutMoves } from "./place";
+import { endOf, usePlayback } from "./playback";
+import { play, useView } from "./views";
+
+export interface RaftLessonProps {
+  text: LessonText;
+  page: Page;
+  initial?: Place;
+  onPlace?: (place: Place) => void;
+  /** A student's seed. In homework, the learner wins the dare without help, and hands in a link. */
+  homework?: number;
+}
+
+/** How the learner has come to a place. */
+interface Visit {
+  place: Place;
+  /** The picture before the last move, if that has just been made. */
+  start?: Cluster | undefined;
+  previous?: Visit | undefined;
+  /** Whether a replay has continued beyond the message on which its rule decides. */
+  isPastDecision?: boolean;
+  /** Whether a replay makes its next move by itself. It does not after going back. */
+  isRunning?: boolean;
+  /** The hint that has been asked for here: the level's question, or the result of a search. */
+  hint?: "question" | "searching" | Hint;
+}
+
+/** The time between two moves of a replay, in milliseconds. */
+const replayPauseMs = 900;
+
+/** Follows the learner through a lesson, and returns what to show and the ways to go on. */
+export function useLesson({ text, page, initial, onPlace, homework = 0 }: RaftLessonProps) {
+  const [visit, setVisit] = useState<Visit>({ place: initial ?? openingOf(page) });
+  const [askedRun, setAskedRun] = useState(-1);
+  const enter = (next: Visit) => {
+    setVisit(next);
+    if (next.place.phase === "named") markCompleted(text.name);
+    onPlace?.(next.place);
+  };
+
+  const { place, view, isPending, ...engine } = useView(page, visit.place, () =>
+    enter({ place: openingOf(page) }),
+  );
+  const run = runOf(page, place);
+  const go = (to: Place) => {
+    const isMove = to.phase === "run" && to.run === place.run && to.moves.length === place.moves.length + 1;
+    enter({
+      place: to,
+      start: isMove ? endOf(view.turn.beats) : undefined,
+      previous: visit,
+      isRunning: true,
+    });
+  };
+
+  // A replay stops after the beat in which its rule decides.
+  const decision = place.phase === "run" ? view.decision : undefined;
+  const isAtDecision = decision !== undefined && !visit.isPastDecision && !isPending;
+  const cut = decision ? decision.beat + 1 : 0;
+  const firstBeat = isAtDecision || cut === view.turn.beats.length ? 0 : cut;
+  const beats = useMemo(
+    () => view.turn.beats.slice(firstBeat, isAtDecision ? cut : undefined),
+    [view, firstBeat, isAtDecision, cut],
+  );
+  const playback = usePlayback(beats, isPending ? undefined : visit.start);
+
+  // The result, and the next move, wait until the messages have arrived.
+  const isStill = !playback.isPlaying && !isPending;
+  const planned = plannedMoves(page, place, view);
+  const result = isStill && !isAtDecision ? resultOf(page, place, view) : undefined;
+  const advance = () => {
+    if (playback.isPlaying) playback.skip();
+    else if (isAtDecision)
+      setVisit({
+        ...visit,
+        start: cut < view.turn.beats.length ? endOf(beats) : undefined,
+        isPastDecision: true,
+      });
+    else if (planned[0] && !isPending) go(withMove(place, planned[0]));
+  };
+
+  const isAutomatic =
+    place.source === "replay" && visit.isRunning && !presenter.value && !prefersReducedMotion;
+  useLayoutEffect(() => {
+    if (!isAutomatic || !isStill || isAtDecision) return;
+    const timer = setTimeout(advance, replayPauseMs);
+    return () => clearTimeout(timer);
+  }, [visit, isAutomatic, isStill, isAtDecision]);
+
+  const askForHint = () => {
+    playback.skip();
+    if (askedRun !== place.run || !run.level) {
+      setAskedRun(place.run);
+      return setVisit({ ...visit, hint: "question" });
+    }
+
+    const searching: Visit = { ...visit, hint: "searching" };
+    const show = (hint: Visit["hint"]) =>
+      setVisit((now) => (now === searching ? ({ ...visit, hint } as Visit) : now));
+    setVisit(searching);
+    play(run.level, { moves: [...place.moves], wantsHint: true }).then(
+      (response) => show(response.hint),
+      () => show("question"),
+    );
+  };
+
+  const earlier =
+    visit.previous?.place ?? (place.phase === "run" && place.moves[0] && withoutMoves(place, 1));
+  const back = () => earlier && enter({ place: earlier, previous: visit.previous?.previous });
+
+  return {
+    ...playback,
+    ...engine,
+    finishedBeats: firstBeat + playback.finishedBeats,
+    text,
+    page,
+    homework,
+    place,
+    run,
+    view,
+    planned,
+    result,
+    /** The move that waits for the engine, or "". */
+    pendingMove: isPending ? (visit.place.moves[place.moves.length] ?? "") : "",
+    isPending,
+    /** Whether the learner can make a move. That never waits for an animation. */
+    isOwnTurn: place.phase === "run" && place.source === "you" && !view.win,
+    decision: isAtDecision && isStill ? decision : undefined,
+    isAtDecision,
+    hint: visit.hint,
+    hasAsked: askedRun === place.run,
+    go,
+    advance,
+    askForHint,
+    back: earlier ? back : undefined,
+  };
+}
+
+export type Lesson = ReturnType<typeof useLesson>;
