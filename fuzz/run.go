@@ -46,7 +46,7 @@ type Outcome struct {
 	Hash uint64
 	// Leaders is the number of elections won, and Operations is the number of client requests.
 	Leaders, Operations int
-	// Settled reports whether the cluster recovered after action.Settle.
+	// Settled reports whether the cluster recovered after action.Settle, and after the faults that follow it.
 	Settled bool
 	// LivenessUnchecked is set if it did not, but Raft does not guarantee that, for example without a quorum.
 	LivenessUnchecked bool
@@ -149,13 +149,14 @@ func (o *Outcome) simulate(w *raftsim.World, end unit.Time, options Options, per
 			if observer != nil {
 				observer.Observe(e)
 			}
-			switch {
-			case e.Kind == trace.RoleChanged && e.Role == raft.Leader:
+			if e.Kind == trace.RoleChanged && e.Role == raft.Leader {
 				o.Leaders++
-			case e.Kind.EndsSettle():
-				o.Settled, o.LivenessUnchecked = e.Kind == trace.Settled, e.Kind != trace.Settled
 			}
 		}
+	}
+
+	if e, _ := w.Inspector().SettleResult(); e != nil {
+		o.Settled, o.LivenessUnchecked = e.Kind == trace.Settled, e.Kind != trace.Settled
 	}
 	return nil
 }

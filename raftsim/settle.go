@@ -39,6 +39,8 @@ type settleCheck struct {
 	exemption string
 	// unmet describes the requirements that have made the check fail.
 	unmet []string
+	// result is the event that has ended the check without a violation, or nil.
+	result *trace.Event
 }
 
 func (s *settleCheck) isInSecondHalf(now unit.Time) bool { return now >= s.start+s.within/2 }
@@ -126,7 +128,7 @@ func (w *World) concludeSettle(waiting []string) bool {
 	case len(waiting) == 0:
 		return false
 	case (isOver || elapsed >= quorumTimeout) && !t.hasQuorum && w.hasLostQuorum():
-		w.emit(trace.Event{Kind: trace.QuorumLost})
+		w.endSettle(trace.Event{Kind: trace.QuorumLost})
 	case isOver:
 		w.failSettle(waiting, cmp.Or(s.exemption, w.deadlineExemption()))
 	case s.deposed > maxDeposed || w.isCatchUpOverdue() || (isStalled && w.livenessExemption() != ""):
@@ -143,6 +145,20 @@ func (w *World) HasFinishedSettling() bool {
 	return w.draining && !w.settle.isRunning && w.actionsDone == len(w.config.Schedule)
 }
 
+// SettleResult returns the event that has ended the latest check of an [action.Settle]; see [trace.Kind.EndsSettle].
+// The event is nil if that check is unfinished or has found a violation, and hasStarted is false if there was none.
+// Earlier events of these kinds prove nothing about the run, because a fault starts the check again.
+func (in Inspector) SettleResult() (e *trace.Event, hasStarted bool) {
+	return in.world.settle.result, in.world.settle.number > 0
+}
+
+// endSettle emits e as the result of the check.
+func (w *World) endSettle(e trace.Event) {
+	e.Time = w.now
+	w.settle.result = &e
+	w.emit(e)
+}
+
 // traceSettled reports that the cluster has settled, and without which members.
 func (w *World) traceSettled() {
 	t := &w.settle.tenure
@@ -150,13 +166,13 @@ func (w *World) traceSettled() {
 	if others := without(t.config.Members(), t.connected); len(others) > 0 {
 		e.Err = errors.New("without " + raft.Names(others))
 	}
-	w.emit(e)
+	w.endSettle(e)
 }
 
 // failSettle reports that the cluster has not settled. That violates Liveness, unless there is an exemption.
 func (w *World) failSettle(waiting []string, exemption string) {
 	if exemption != "" {
-		w.emit(trace.Event{Kind: trace.LivenessUnchecked, Err: errors.New(exemption)})
+		w.endSettle(trace.Event{Kind: trace.LivenessUnchecked, Err: errors.New(exemption)})
 		return
 	}
 

@@ -134,7 +134,7 @@ func (c *Campaign) Step() (*Finding, error) {
 	if !isSpecial && c.Coverage.add(&counts.coverage) && o.Property == "" {
 		c.addToCorpus(x, &counts.coverage)
 	}
-	c.recordStatistics(counts, &x, o.At)
+	c.recordStatistics(counts, &x, &o)
 
 	// A fault outside the fault model excuses a violation, but some injected bugs need such a fault.
 	if o.Property == "" || (o.Excuse != "" && c.Bug == "") {

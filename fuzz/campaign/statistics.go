@@ -60,10 +60,20 @@ func (c Counts) add(key string, n Count) {
 	}
 }
 
-// Liveness returns the number of runs that have settled, and of those that did not have to.
-func (c Counts) Liveness() (settled, unchecked int) {
-	runs := func(k trace.Kind) int { return c[Events.key(k.String())].Runs }
-	return runs(trace.Settled), runs(trace.QuorumLost) + runs(trace.LivenessUnchecked)
+// The keys for the result of each run's latest check of liveness. The events would count earlier checks too.
+const settledKey, uncheckedKey = "liveness/settled", "liveness/unchecked"
+
+// Liveness returns the number of runs that have settled, and of those that did not have to, or ended too early.
+func (c Counts) Liveness() (settled, unchecked int) { return c[settledKey].Runs, c[uncheckedKey].Runs }
+
+// addLiveness counts the result of a run's check of liveness, unless a violation has ended that check.
+func (c Counts) addLiveness(o *fuzz.Outcome) {
+	switch {
+	case o.Settled:
+		c.add(settledKey, Count{1, 1})
+	case o.LivenessUnchecked || o.Property == "":
+		c.add(uncheckedKey, Count{1, 1})
+	}
 }
 
 // Row is a Count with a label for people.
@@ -255,12 +265,13 @@ type Sample struct {
 // doubles, so a billion runs leave fewer than 250 samples.
 func isSampled(runs int) bool { return bits.Len(uint(runs))-bits.TrailingZeros(uint(runs)) <= 4 }
 
-// recordStatistics adds the run of x that has just ended at the given time to c.Counts and c.Growth.
-func (c *Campaign) recordStatistics(run *counter, x *fuzz.Case, end unit.Time) {
+// recordStatistics adds the run of x that has just ended with o to c.Counts and c.Growth.
+func (c *Campaign) recordStatistics(run *counter, x *fuzz.Case, o *fuzz.Outcome) {
 	if c.Counts == nil {
 		c.Counts = Counts{}
 	}
-	run.addTo(c.Counts, x.Config.Schedule, end)
+	run.addTo(c.Counts, x.Config.Schedule, o.At)
+	c.Counts.addLiveness(o)
 	if isSampled(c.Runs) {
 		c.Growth = append(c.Growth, Sample{c.Runs, c.Coverage.Size()})
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
 func TestCounts(t *testing.T) {
@@ -108,5 +109,31 @@ func TestDeliveries(t *testing.T) {
 	missing := slices.DeleteFunc(counts.Rows(Messages), func(r Row) bool { return r.Runs > 0 || r.WhyImpossible != "" })
 	if len(missing) > int(numDeliveries)/8 {
 		t.Errorf("%d kinds of deliveries never occurred: %v", len(missing), missing)
+	}
+}
+
+// A fault starts the check of liveness again, so that an earlier result no longer counts.
+func TestOnlyTheLatestSettleCounts(t *testing.T) {
+	for lines, want := range map[string][2]int{
+		"at 3s crash S3\nrun 9s":                               {1, 0},
+		"at 3s crash S3\nrun 3.1s":                             {0, 1},
+		"at 3s crash S2 S3\nrun 9s":                            {0, 1},
+		"at 3s crash S3\nrun 9s\nrule quorum votes == members": {0, 0},
+	} {
+		x, err := fuzz.Parse("castaway 1\nat 1s settle 5s\n" + lines)
+		if err != nil {
+			t.Fatal(err)
+		}
+		run := newCounter(nil)
+		o, err := fuzz.RunWith(&x, fuzz.Options{Observer: run})
+		if err != nil || run.kinds[trace.Settled] == 0 {
+			t.Fatalf("%s\nthe first check did not settle: %+v, %v", lines, o, err)
+		}
+
+		var c Campaign
+		c.recordStatistics(run, &x, &o)
+		if settled, unchecked := c.Counts.Liveness(); [2]int{settled, unchecked} != want {
+			t.Errorf("%s\n%d settled and %d unchecked, want %v", lines, settled, unchecked, want)
+		}
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
-	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/state"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -51,7 +50,7 @@ type Result struct {
 	Expectations []Expectation
 	// Goals says for each `goal` statement, in source order, whether and when it was reached.
 	Goals []GoalResult
-	// SettledAt is when the cluster recovered after the last `settle` action, or 0 if it did not.
+	// SettledAt is when the cluster recovered after the last `settle` action and the faults that follow it, or 0.
 	SettledAt unit.Time
 	// unsettled says why the last `settle` action has no result, or is "".
 	unsettled string
@@ -124,12 +123,26 @@ func Run(s *Scenario, options Options) (*Result, error) {
 		}
 	}
 
+	r.collectSettleResult()
 	r.collectCounters(s)
 	for _, e := range s.expects {
 		found, holds := e.check(r)
 		r.Expectations = append(r.Expectations, Expectation{e.text, holds, found})
 	}
 	return r, nil
+}
+
+// collectSettleResult sets r.SettledAt or r.unsettled from the latest check of liveness, if there was one.
+func (r *Result) collectSettleResult() {
+	switch e, hasStarted := r.World.Inspector().SettleResult(); {
+	case !hasStarted:
+	case e == nil:
+		r.unsettled = "the run ended before the cluster had settled"
+	case e.Kind == trace.Settled:
+		r.SettledAt = e.Time
+	default:
+		r.unsettled, _ = e.Sentence()
+	}
 }
 
 // collectCounters sets r.Counters, with one entry for each key of a cas-counter workload.
@@ -223,18 +236,8 @@ func (r *Result) Hash() string {
 
 // observe counts e as an election or for `expect count`, and then passes it to forward, which may be nil.
 func (r *Result) observe(e *trace.Event, forward func(*trace.Event)) {
-	switch {
-	case e.Kind == trace.RoleChanged && e.Role == raft.Leader:
+	if e.Kind == trace.RoleChanged && e.Role == raft.Leader {
 		r.Elections++
-	case e.Kind == trace.Settled:
-		r.SettledAt, r.unsettled = e.Time, ""
-	case e.Kind.EndsSettle():
-		r.SettledAt = 0
-		r.unsettled, _ = e.Sentence()
-	case e.Kind == trace.ActionDone:
-		if _, ok := e.Action.(action.Settle); ok {
-			r.SettledAt, r.unsettled = 0, "the run ended before the cluster had settled"
-		}
 	}
 
 	for i := range r.scenario.countPatterns {

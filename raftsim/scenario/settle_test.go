@@ -1,0 +1,27 @@
+package scenario
+
+import (
+	"strings"
+	"testing"
+)
+
+// checkSummaries runs scenarios whose lines are separated by semicolons, and looks for a text in each summary.
+func checkSummaries(t *testing.T, tests [][2]string) {
+	t.Helper()
+	for _, test := range tests {
+		r := runObserved(t, "castaway 1\n"+strings.ReplaceAll(test[0], "; ", "\n"), Options{})
+		if !strings.Contains(r.String(), test[1]) {
+			t.Errorf("%s\nwant %q in\n%v", test[0], test[1], r)
+		}
+	}
+}
+
+func TestOnlyTheLatestSettleCounts(t *testing.T) {
+	const restarted = "at 1s settle 5s; at 2s crash S3; expect settled; "
+	checkSummaries(t, [][2]string{
+		{restarted + "run 8s", "expect settled: holds: at 2."},
+		{restarted + "run 2.1s", "expect settled: FAILS"},
+		{restarted + "run 2.1s", "liveness is not checked: the run ended before"},
+		{restarted + "run 8s; rule quorum votes == members", "expect settled: FAILS"},
+	})
+}
