@@ -18,10 +18,7 @@ func (w *World) runAction(a action.Action) {
 		return
 	}
 
-	_, isTimeout := a.(action.Timeout)
-	if w.draining && w.now <= w.settle.start+w.settle.within && (isTimeout || disturbsCluster(a)) {
-		w.startSettleCheck(w.settle.within, true)
-	}
+	w.restartSettleCheck(a)
 }
 
 // traceAction records in the run's trace that action a was executed.

@@ -142,6 +142,10 @@ func TestLivenessRejectsBrokenClusters(t *testing.T) {
 		{settle + "at 1s isolate S3", ignores[raft.Propose], "S1    -      yes    no\n"},
 		{settle + "at 1s kill S3; rule quorum votes == members", nil, "S1 S2 are a connected majority, but"},
 		{laggard + "at 9s settle 60s", ignores[*raft.InstallSnapshot], "S3 has stored"},
+		{
+			laggard + "at 9s settle 60s; at 9s isolate S3; at 12s end-faults", ignores[*raft.InstallSnapshot],
+			"all faults have ended, but S3 has stored",
+		},
 		{laggard + "at 9s settle 60s", floods, "queued"},
 	} {
 		got := settleResult(t, test.lines, test.step)

@@ -19,7 +19,7 @@ import (
 //
 // None of them reads a leader's view of its followers, or any timer, so they apply to other Raft implementations too.
 
-// settleCheck is the state of the check that action.Settle starts. Each later fault starts it again.
+// settleCheck is the state of the check that action.Settle starts. Each later fault or repair starts it again.
 type settleCheck struct {
 	isRunning bool
 	// number counts the starts, to recognize the polls of an earlier one.
@@ -28,7 +28,7 @@ type settleCheck struct {
 	start, within unit.Time
 	// candidacies counts how often a member has requested votes.
 	candidacies int
-	// wasDisturbed is set if a fault has followed the action.Settle.
+	// wasDisturbed is set if a fault has followed the action.Settle, and no action.EndFaults has followed that.
 	wasDisturbed bool
 	tenure       tenure
 	// deposed counts the leaders that were replaced after a write had completed, although they could reach a quorum.
@@ -64,6 +64,27 @@ func (w *World) execSettle(a action.Settle) (skipReason trace.Cause) {
 	w.endFaults()
 	w.startSettleCheck(a.Within, false)
 	return trace.NoCause
+}
+
+// restartSettleCheck starts the check again if action a has been executed within its time. Any action may change who is
+// connected, unless it is listed here.
+func (w *World) restartSettleCheck(a action.Action) {
+	s := &w.settle
+	if !w.draining || w.now > s.start+s.within {
+		return
+	}
+
+	switch a.(type) {
+	case action.Invoke, action.StartWatch, action.StopWatch, action.RequestProgress, action.SaveSnapshot:
+	case action.When, action.Each: // their inner actions get here too
+	case action.Settle: // it has started its own check
+	case action.EndFaults:
+		if s.wasDisturbed { // otherwise there was no fault to end
+			w.startSettleCheck(s.within, false)
+		}
+	default:
+		w.startSettleCheck(s.within, true)
+	}
 }
 
 // startSettleCheck gives the cluster that much time from now to settle.
