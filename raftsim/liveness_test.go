@@ -154,3 +154,19 @@ func TestLivenessRejectsBrokenClusters(t *testing.T) {
 		}
 	}
 }
+
+func TestSettledNamesProblemsOfStores(t *testing.T) {
+	const (
+		full    = "quota-backend-bytes 1KiB; client A register r keys 50 writes 100% think 1ms; at 3s settle 5s; "
+		corrupt = "beyond-model; corrupt-check-time 500ms; at 1s client you put a b; at 1.2s disk S2 corrupt-value a; "
+	)
+	for _, test := range [][2]string{
+		{full, "settled: S1 leads and commits entries, but the alarm NOSPACE refuses puts"},
+		{full + "at 3s crash S3", "settled without S3: S1 leads and commits entries, but the alarm NOSPACE"},
+		{corrupt + "at 3s settle 5s", "but the alarm CORRUPT refuses writes, and the store of S2 differs"},
+	} {
+		if got := settleResult(t, test[0], nil); !strings.Contains(got, test[1]) {
+			t.Errorf("%s\ngot %q, want %q", test[0], got, test[1])
+		}
+	}
+}

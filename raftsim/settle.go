@@ -3,7 +3,10 @@ package raftsim
 import (
 	"cmp"
 	"errors"
+	"slices"
+	"strings"
 
+	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -184,10 +187,37 @@ func (w *World) endSettle(e trace.Event) {
 func (w *World) traceSettled() {
 	t := &w.settle.tenure
 	e := trace.Event{Kind: trace.Settled, Member: t.leader, Index: t.reached, N: uint64(w.now)}
+	e.Reason = strings.Join(w.describeStoreProblems(), ", and ")
 	if others := without(t.config.Members(), t.connected); len(others) > 0 {
 		e.Err = errors.New("without " + raft.Names(others))
 	}
 	w.endSettle(e)
+}
+
+// describeStoreProblems describes what is wrong with the stores of a settled cluster. That does not violate Liveness,
+// because only an operator can repair it.
+func (w *World) describeStoreProblems() (list []string) {
+	t := &w.settle.tenure
+	leader := w.Replica(t.leader)
+	isRaised := func(alarm kv.Alarm) bool {
+		return slices.ContainsFunc(leader.Machine().Alarms(), func(a kv.MemberAlarm) bool { return a.Alarm == alarm })
+	}
+	if isRaised(kv.NoSpace) {
+		list = append(list, "the alarm NOSPACE refuses puts")
+	}
+	if isRaised(kv.Corrupt) {
+		list = append(list, "the alarm CORRUPT refuses writes")
+	}
+
+	// Only a fault beyond the model can make the stores of a settled cluster differ.
+	for _, id := range t.connected {
+		r := w.Replica(id)
+		isComparable := w.excuse != "" && r != nil && r.Applied() == leader.Applied()
+		if isComparable && r.Store().Hash() != leader.Store().Hash() {
+			list = append(list, "the store of "+raft.Name(id)+" differs from the leader's")
+		}
+	}
+	return list
 }
 
 // failSettle reports that the cluster has not settled. That violates Liveness, unless there is an exemption.

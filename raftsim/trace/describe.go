@@ -97,11 +97,7 @@ func (e *Event) memberSentence() string {
 		}
 		return name + " was removed from the cluster: it stops permanently"
 	case Settled:
-		if e.Err != nil {
-			return fmt.Sprintf("the cluster has settled %v: %s leads, and reads and writes complete", e.Err, name)
-		}
-		return fmt.Sprintf("the cluster has settled: %s leads, reads and writes complete, and all agree up to index %d",
-			name, e.Index)
+		return e.settledSentence(name)
 	case QuorumLost:
 		return "the cluster has lost its quorum: the running voters with intact data can't elect a leader"
 	case LivenessUnchecked:
@@ -123,6 +119,22 @@ func alarmSentence(name string, alarm kv.Alarm) string {
 	}
 	return fmt.Sprintf("%s raises the alarm %v: its store differs from the leader's, "+
 		"and until the alarm is disarmed, keys can only be read", name, alarm)
+}
+
+// settledSentence describes a Settled event.
+func (e *Event) settledSentence(leader string) string {
+	text := "the cluster has settled"
+	if e.Err != nil {
+		text += " " + e.Err.Error()
+	}
+
+	switch {
+	case e.Reason != "":
+		return fmt.Sprintf("%s: %s leads and commits entries, but %s", text, leader, e.Reason)
+	case e.Err != nil:
+		return fmt.Sprintf("%s: %s leads, and reads and writes complete", text, leader)
+	}
+	return fmt.Sprintf("%s: %s leads, reads and writes complete, and all agree up to index %d", text, leader, e.Index)
 }
 
 // newClusterSentence describes a ClusterCreated event: the members after disaster recovery, and how many writes were

@@ -29,7 +29,7 @@ type Event struct {
 	// Role and Before are the member's new and previous Raft roles, in a RoleChanged event.
 	Role, Before raft.Role
 	// Reason says why a leader or a candidate has become a follower, in a RoleChanged event. It is empty for a
-	// candidate that has found a leader. The run's hash ignores it.
+	// candidate that has found a leader. Settled has one too. The run's hash ignores it.
 	Reason string
 	// Message that was sent, delivered or dropped.
 	Message raft.Message
@@ -143,7 +143,7 @@ const (
 	// ActionSkipped reports that Event.Action was impossible, like crashing a stopped member. Event.Cause says why.
 	ActionSkipped
 	// Settled: the cluster has recovered after action.Settle, with Member as its leader, and has applied Index. Err, if
-	// set, names the members that faults still keep from it.
+	// set, names the members that faults still keep from it. Reason, if set, names alarms and stores that differ.
 	Settled
 	// QuorumLost: the cluster did not recover after action.Settle. That is no violation, because the running voters
 	// with intact data can't elect a leader.
