@@ -178,7 +178,9 @@ func (w *World) setClock(h *host, rate int64, delta unit.Time) (skipReason trace
 		w.traceAction(action.ClockRate{Member: action.Target(h.id), Rate: rate})
 	}
 
-	h.hasClockFault = true
+	if delta != 0 || max(rate, -rate) > maxHarmlessRate {
+		h.hasClockFault = true
+	}
 	h.clock.Jump(w.now, delta)
 	h.clock.SetRate(w.now, rate)
 	w.armMemberTimer(h)

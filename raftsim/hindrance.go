@@ -12,11 +12,21 @@ import (
 // describeHindrances returns clauses such as "; S1 S2 are down; S3 can't reach S4", for all that keeps the awaited
 // members from working with the leader, or with each other if there is none. The trace repeats a sentence for each
 // new reason, so the clauses contain nothing that changes often, such as an index.
-func (w *World) describeHindrances(awaited []raft.ID) (text string) {
+func (w *World) describeHindrances(awaited []raft.ID) string {
 	var leader raft.State
 	if h := w.resolveTarget(action.Leader); h != nil {
 		leader = h.core().State()
 	}
+
+	text := w.describeHindrancesWith(leader, awaited)
+	if text == "" && leader.ID == 0 {
+		return "; there is no leader"
+	}
+	return text
+}
+
+// describeHindrancesWith is describeHindrances for the given leader, which is zero for none. It may return "".
+func (w *World) describeHindrancesWith(leader raft.State, awaited []raft.ID) (text string) {
 	ids := selectIDs(w.MemberIDs(), func(id raft.ID) bool { return id == leader.ID || slices.Contains(awaited, id) })
 
 	describe := func(state string, applies func(raft.ID) bool) {
@@ -42,9 +52,6 @@ func (w *World) describeHindrances(awaited []raft.ID) (text string) {
 	})
 	if drop := w.config.Network.Drop; drop > 0 {
 		text += fmt.Sprintf("; the network drops %v of the messages", drop)
-	}
-	if text == "" && leader.ID == 0 {
-		return "; there is no leader"
 	}
 	return text
 }

@@ -14,7 +14,8 @@ import (
 func (w *World) livenessExemption() string {
 	majority := w.connectedMajority(w.runningMembers())
 	if majority == nil {
-		return "no majority with working disks and clocks is connected by reliable and timely links"
+		return "no majority with working disks and clocks is connected by reliable and timely links" +
+			w.describeFaults()
 	}
 
 	for _, a := range majority {
@@ -31,6 +32,17 @@ func (w *World) livenessExemption() string {
 		}
 	}
 	return ""
+}
+
+// describeFaults returns clauses such as "; S1 has a wrong clock; S3 is isolated", for the members of the cluster.
+func (w *World) describeFaults() (text string) {
+	members := selectIDs(w.MemberIDs(), w.isMember)
+	for _, id := range members {
+		if w.host(id).hasClockFault {
+			text += "; " + raft.Name(id) + " has a wrong clock"
+		}
+	}
+	return text + w.describeHindrancesWith(raft.State{}, members)
 }
 
 // deadlineExemption returns a reason why the time of the action.Settle was too short for a verdict, or "".
@@ -184,17 +196,29 @@ func (w *World) sendsReliably(from, to raft.ID) bool {
 // minMessageSize is the size of a message, in bytes, that a link must be able to transmit in time.
 const minMessageSize = 1 << 10
 
+// maxHarmlessRate is the largest error of a clock's rate, in parts per million, that is no fault for Liveness. It is
+// ten times that of a real clock. isTimely allows for it, and the deadlines of the check have far more slack. That
+// would not be true of Clocks.Drift, which may be 90%.
+const maxHarmlessRate = 1000
+
 // isTimely reports whether the link from→to and the disks at its ends meet the timing requirement of §5.6.
 func (w *World) isTimely(from, to raft.ID) bool {
 	t, link := &w.config.Timing, w.network.Settings(from, to)
 	delay := w.messageDelay(from, to)
+
+	// A fast clock shortens the election timeout, and a slow one delays the heartbeats.
+	rateError := func(id raft.ID) unit.Time {
+		rate := w.host(id).clock.Rate()
+		return unit.Time(min(max(rate, -rate), maxHarmlessRate))
+	}
+	timeout := t.Election.Min - t.Election.Min*(rateError(from)+rateError(to))/1_000_000
 	if from == to {
-		return 2*delay <= t.Election.Min
+		return 2*delay <= timeout
 	}
 
 	largest := network.TransmissionTime(link, int64(max(minMessageSize, w.largestEntry)))
 	carriesHeartbeats := network.TransmissionTime(link, minMessageSize) <= t.Heartbeat
-	return carriesHeartbeats && max(t.Heartbeat, delay)+delay+largest <= t.Election.Min
+	return carriesHeartbeats && max(t.Heartbeat, delay)+delay+largest <= timeout
 }
 
 // messageDelay returns the longest latency of the link from→to, plus the longest sync at either end.

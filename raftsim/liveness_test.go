@@ -170,3 +170,17 @@ func TestSettledNamesProblemsOfStores(t *testing.T) {
 		}
 	}
 }
+
+func TestLivenessWithWrongClocks(t *testing.T) {
+	const settle, broken = "at 1s settle 20s; at 1s isolate S3; ", "rule quorum false; "
+	for _, test := range [][2]string{
+		{settle + "at 1s clock S1 rate -1000ppm; at 1s clock S2 rate +1000ppm", "settled without S3:"},
+		{settle + broken + "at 1s clock S1 rate +1ppm", "Liveness is violated"},
+		{settle + broken + "at 1s clock S1 rate -1001ppm", "links; S1 has a wrong clock; S3 is isolated"},
+		{settle + broken + "at 1s clock S2 jump +1s", "links; S2 has a wrong clock; S3 is isolated"},
+	} {
+		if got := settleResult(t, test[0], nil); !strings.Contains(got, test[1]) {
+			t.Errorf("%s\ngot %q, want %q", test[0], got, test[1])
+		}
+	}
+}
