@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -65,7 +66,7 @@ func parseExpectHolds(r *parser) (expectation, error) {
 
 		found, violated := run.findViolation(property)
 		isUndecided := property == linearizability && run.Verdict.Result == linearize.Undecided
-		return found, !violated && !isUndecided
+		return found, !violated && !isUndecided && !run.lacksSettle(property)
 	}}, err
 }
 
@@ -105,12 +106,17 @@ func (r *Result) findViolation(property string) (string, bool) {
 		return "undecided", false
 	case violation != nil && violation.Property == property:
 		return violation.Detail, true
+	case r.lacksSettle(property):
+		return "it is not checked: " + cmp.Or(r.unsettled, "there was no settle"), false
 	case violation != nil && property != linearizability:
 		return fmt.Sprintf("it holds until a violation of %s ends the run", violation.Property), false
 	default:
 		return "it holds", false
 	}
 }
+
+// lacksSettle reports whether property is Liveness, and the run has not shown that it holds.
+func (r *Result) lacksSettle(property string) bool { return property == "Liveness" && r.SettledAt == 0 }
 
 // checkSettled checks `expect settled`: the cluster recovered in the time that the `settle` action allowed.
 func checkSettled(r *Result) (actual string, met bool) {

@@ -15,7 +15,7 @@ var savedScenarios = []struct {
 	unmet int
 }{
 	{"testdata/version-1/main.scenario", 0xe3ed11c9cfd58a2f, 0},
-	{"testdata/version-1/alternatives.scenario", 0x4149ac654b7b5486, 17},
+	{"testdata/version-1/alternatives.scenario", 0x4149ac654b7b5486, 18},
 }
 
 // Saved scenarios still parse, and mean the same runs. Together they use every keyword.

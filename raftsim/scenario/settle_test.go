@@ -25,3 +25,15 @@ func TestOnlyTheLatestSettleCounts(t *testing.T) {
 		{restarted + "run 8s; rule quorum votes == members", "expect settled: FAILS"},
 	})
 }
+
+func TestLivenessHoldsOnlyIfChecked(t *testing.T) {
+	const holds, fails = "expect holds Liveness; ", "FAILS: it is not checked: "
+	checkSummaries(t, [][2]string{
+		{holds + "at 1s settle 5s; run 3s", "Liveness: holds"},
+		{holds + "run 3s", fails + "there was no settle"},
+		{holds + "at 1s settle 5s; run 1.1s", fails + "the run ended before"},
+		{holds + "at 1s settle 5s; at 1s crash S1 S2; run 7s", fails + "the cluster has lost its quorum"},
+		{holds + "at 1s settle 5s; rule quorum false; run 7s", "FAILS: all faults have ended, but"},
+		{"expect violated Liveness; run 1s", fails + "there was no settle"},
+	})
+}
