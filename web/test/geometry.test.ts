@@ -125,8 +125,9 @@ describe("partitions", () => {
   it("are drawn around neighbours, also across the ring's beginning", () => {
     const r = layOutRing(members, 4, 640, 470);
     expect(partitionBoundary(r, [1])).not.toBeNull();
-    expect(partitionBoundary(r, [1, 5])).not.toBeNull();
-    expect(partitionBoundary(r, [1, 3])).toBeNull();
+    expect(partitionBoundary(r, [1, 2])).not.toBeNull();
+    expect(partitionBoundary(r, [1, 4])).toBeNull();
+    expect(r.clockwise).toEqual([1, 3, 5, 4, 2]);
   });
 
   it.each(counts.slice(1))("are drawn between every member and the rest of %d", (count) => {

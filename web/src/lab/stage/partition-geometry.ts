@@ -98,8 +98,8 @@ export function partitionBoundary(r: Ring, group: number[]): Curve | null {
 
 /** Returns the ID of the member drawn next to `member`, clockwise (1) or counterclockwise (-1). */
 function neighbour(r: Ring, member: number, step: 1 | -1): number {
-  const count = r.ids.length;
-  return r.ids[(r.ids.indexOf(member) + step + count) % count] ?? member;
+  const count = r.clockwise.length;
+  return r.clockwise[(r.clockwise.indexOf(member) + step + count) % count] ?? member;
 }
 
 /**

@@ -1,10 +1,12 @@
-import { type FigureLayout, ringPoints } from "../../shared/figure/layout";
+import { type FigureLayout, memberPoints, memberPosition } from "../../shared/figure/layout";
 import { centroid, type Point } from "../../shared/geometry";
 
 /** The layout of the lab's cluster. Removed members leave holes in `members`. */
 export interface Ring extends FigureLayout {
-  /** The IDs of the members that are drawn, clockwise from the top. */
+  /** The IDs of the members that are drawn. */
   ids: number[];
+  /** The same IDs, clockwise from the top. */
+  clockwise: number[];
   center: Point;
 }
 
@@ -12,7 +14,7 @@ export interface Ring extends FigureLayout {
 const minRadius = 18;
 
 /**
- * Places the members `ids` on an ellipse in `width` by `height` pixels, as large as possible. The clients
+ * Places the members `ids` in `width` by `height` pixels, as large as possible. The clients
  * stand in a column on the right or, if the figure is narrow, in a row below.
  */
 export function layOutRing(ids: number[], clientCount: number, width: number, height: number): Ring {
@@ -24,18 +26,21 @@ export function layOutRing(ids: number[], clientCount: number, width: number, he
   const pointsAt = (radius: number): Point[] => {
     const left = radius + (compact ? 8 : 40);
     const box = { left, right: right - radius, top: radius + 20 * scale, bottom: bottom - radius };
-    if (ids.length > 2) return ringPoints(ids.length, box);
-    return ids.map((_, i) => ({
-      x: left + ((i + 0.5) * (box.right - left)) / ids.length,
-      y: (box.top + box.bottom) / 2,
-    }));
+    return memberPoints(ids.length, box);
   };
-  let radius = Math.max(minRadius, Math.floor(Math.min(58 * scale, bottom / 6.6, right / 9)));
+  let radius = Math.max(minRadius, Math.floor(Math.min(58 * scale, bottom / 6.6, right / 10)));
   while (radius > minRadius && minDistance(pointsAt(radius)) < 2.8 * radius) radius--;
 
   const points = pointsAt(radius);
   const members: Point[] = [];
   for (const [i, point] of points.entries()) members[(ids[i] ?? 0) - 1] = point;
+
+  const center = centroid(points);
+  const angleOf = (id: number) => {
+    const { x, y } = memberPosition({ members }, id);
+    // Rounding must not move the top member to the end of the circle.
+    return (Math.atan2(x - center.x, center.y - y) + 2.01 * Math.PI) % (2 * Math.PI);
+  };
 
   const clientPitch = compact
     ? width / Math.max(1, clientCount)
@@ -55,7 +60,8 @@ export function layOutRing(ids: number[], clientCount: number, width: number, he
     members,
     clients,
     ids,
-    center: centroid(points),
+    clockwise: ids.toSorted((a, b) => angleOf(a) - angleOf(b)),
+    center,
   };
 }
 

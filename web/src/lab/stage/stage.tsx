@@ -172,11 +172,11 @@ function Badges({ member, ring }: { member: Member; ring: Ring }) {
 
 /** Invites the first click. It points at a member from the top left corner, if that is free. */
 function ClickHint({ ring }: { ring: Ring }) {
-  const { x, y } = memberPosition(ring, ring.ids.at(-1) ?? 0);
+  const { x, y } = memberPosition(ring, ring.clockwise.at(-1) ?? 0);
   const { radius, scale } = ring;
   const isLarge = ring.width >= 840;
   const size = isLarge ? 17 * scale : ring.compact ? 13.5 : 15;
-  const inCorner = ring.ids.length <= 5 && ring.ids.length !== 4;
+  const inCorner = ring.ids.length <= 5;
   const at = inCorner ? { x: 0, y: size * 1.2 } : ring.center;
   const align = inCorner ? "f-start" : "";
   const rest = isLarge ? "to crash it, isolate it or talk to it." : "to crash or isolate it.";

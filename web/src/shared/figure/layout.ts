@@ -11,7 +11,7 @@ export interface FigureLayout {
   scale: number;
   /** The outer radius of the circle that represents a member, in pixels. */
   radius: number;
-  /** The centers of the members, indexed by ID - 1. On a ring they run clockwise from the top. */
+  /** The centers of the members, indexed by ID - 1. */
   members: Point[];
   /** The clients' cards. */
   clients: Shape[];
@@ -32,14 +32,14 @@ export function layOutFigure(width: number, height: number, count: number): Figu
   const radius = Math.min(compact ? 41 : 66 * scale, height / 8.6);
   const [left, right] = compact ? [16, 16] : [57 * scale, 57 * scale];
   const [top, bottom] = compact ? [18, 22] : [26 * scale, 30 * scale];
-  const members = ringPoints(count, {
+  const members = memberPoints(count, {
     left: left + radius,
     right: width - radius - right,
     top: top + radius,
     bottom: height - radius - bottom,
   });
   const card = compact
-    ? { width: Math.min(116, width * 0.31), height: 42 }
+    ? { width: Math.min(124, width * 0.34), height: 42 }
     : { width: 184 * scale, height: 53 * scale };
   const clients = [card.width / 2 + 2, width - card.width / 2 - 2].map((x) => ({
     x,
@@ -57,8 +57,27 @@ interface Box {
   bottom: number;
 }
 
+/** The members of a small cluster in reading order, as parts of the ring's width and height. */
+// biome-ignore format: a line for each size
+const places: Record<number, [number, number][]> = {
+  1: [[0.5, 0.5]],
+  2: [[0, 0.7], [1, 0.7]],
+  3: [[0.5, 0], [0, 1], [1, 1]],
+  4: [[0.5, 0], [0, 0.7], [1, 0.7], [0.5, 1]],
+  5: [[0.5, 0], [0, 0.52], [1, 0.52], [0.24, 1], [0.76, 1]],
+};
+
+/** Returns the centers of `count` members in `box`. Every figure uses it, so that members keep their places. */
+export function memberPoints(count: number, box: Box): Point[] {
+  const points = places[count]?.map(([x, y]) => ({
+    x: box.left + x * (box.right - box.left),
+    y: box.top + y * (box.bottom - box.top),
+  }));
+  return points ?? ringPoints(count, box);
+}
+
 /** Returns `count` points on an ellipse, clockwise from the top, stretched to fill `box`. */
-export function ringPoints(count: number, box: Box): Point[] {
+function ringPoints(count: number, box: Box): Point[] {
   const unitCircle = Array.from({ length: count }, (_, i) => {
     const angle = (i * 2 * Math.PI) / count;
     return { x: Math.sin(angle), y: -Math.cos(angle) };

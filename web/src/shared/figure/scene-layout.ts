@@ -1,6 +1,6 @@
 import type { Cluster } from "../../engine/play";
 import { cardHeight } from "./client";
-import { ringPoints } from "./layout";
+import { memberPoints } from "./layout";
 import { circleAt, Router, type Shape } from "./routes";
 
 /** Where the parts of a Scene stand. */
@@ -13,15 +13,6 @@ export interface SceneLayout {
   /** Whether the logs form a table. Otherwise each stands at its member. */
   hasTable: boolean;
 }
-
-/** The members of a small cluster in reading order, as parts of the ring's width and height. */
-// biome-ignore format: a line for each size
-const places: Record<number, [number, number][]> = {
-  2: [[0, 0.7], [1, 0.7]],
-  3: [[0.5, 0], [0, 1], [1, 1]],
-  4: [[0.5, 0], [0, 0.7], [1, 0.7], [0.5, 1]],
-  5: [[0.5, 0], [0, 0.52], [1, 0.52], [0.24, 1], [0.76, 1]],
-};
 
 /**
  * Lays a cluster out anew for a box, so that text is never scaled. Each card has room for `rows` requests, and is at
@@ -61,11 +52,7 @@ export function layOutScene(
       : Math.min(76, Math.max(29, room / (members.length > 3 ? 8 : 6)));
   const left = hasFaces ? width * (members.length > 3 ? 0.18 : 0.245) : radius + width * 0.05;
   const ring = { left, right: width - left, top: top + radius, bottom: bottom - radius };
-  const points =
-    places[members.length]?.map(([x, y]) => ({
-      x: left + x * (width - 2 * left),
-      y: ring.top + y * (ring.bottom - ring.top),
-    })) ?? ringPoints(members.length, ring);
+  const points = memberPoints(members.length, ring);
 
   for (const [i, at] of points.entries()) {
     const name = members[i]?.name ?? "";
