@@ -57,12 +57,14 @@ func (b *Builder) store(pos playhead) protocol.Store {
 	return out
 }
 
-// busiestKey returns the one of the first maxKeys keys that was written most often, or "" if there is none.
+// busiestKey returns the one of the first maxKeys keys that was written most often, or "" if there is none. In a
+// tie it returns the oldest, so that a new key does not displace the one that the members show.
 func busiestKey(w *raftsim.World) string {
 	found, _ := w.CommittedStore().Range(kv.RangeRequest{Span: kv.Prefix(""), Limit: maxKeys})
 	var busiest kv.KeyValue
 	for _, k := range found.KVs {
-		if k.Version > busiest.Version {
+		isOlder := k.CreateRevision < busiest.CreateRevision
+		if k.Version > busiest.Version || (k.Version == busiest.Version && isOlder) {
 			busiest = k
 		}
 	}
