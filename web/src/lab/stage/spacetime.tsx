@@ -325,8 +325,9 @@ function EventMarks({
         const x = layout.members.get(point.member);
         if (x === undefined) return null;
         const y = offsetFromOrigin(layout, point.time);
-        const free = y - (lowest.get(point.member) ?? -Infinity) >= 13 && maxChars >= 6;
-        if (free) lowest.set(point.member, y);
+        const isFree = y - (lowest.get(point.member) ?? -Infinity) >= lineHeight;
+        const lines = isFree ? wrap(point.text, maxChars) : [];
+        if (lines.length > 0) lowest.set(point.member, y + lineHeight * (lines.length - 1));
         return (
           // biome-ignore lint/a11y/noStaticElementInteractions: keyboard users select an event from the Messages tab.
           <g
@@ -338,14 +339,23 @@ function EventMarks({
             <title>{point.text}</title>
             <circle class="point-background" r="9" />
             <EventMark kind={point.kind} />
-            {free && (
-              <text x="12" y="4">
-                {point.text.length > maxChars ? `${point.text.slice(0, maxChars - 1)}…` : point.text}
+            {lines.map((line, k) => (
+              <text key={k} x="12" y={4 + lineHeight * k}>
+                {line}
               </text>
-            )}
+            ))}
           </g>
         );
       })}
     </g>
   );
+}
+
+const lineHeight = 13;
+const maxLines = 3;
+
+/** Breaks a text into lines of `maxChars` characters. If it does not fit as a whole, there are none. */
+function wrap(text: string, maxChars: number): string[] {
+  const lines = text.match(new RegExp(`\\S.{0,${Math.max(0, maxChars - 1)}}(?= |$)`, "g")) ?? [];
+  return lines.length <= maxLines && lines.join(" ") === text ? lines : [];
 }

@@ -231,9 +231,9 @@ function Marks({ tracks, scale, rows }: Pick<TracksProps, "tracks" | "scale" | "
             <title>{m.text}</title>
             <path class="mark-line" d={`M0.5 14V${rows.axis}`} />
             <path class="mark-flag" d="M0.5 15V4l8 4-8 4" />
-            {maxChars > 3 && (
+            {m.text.length <= maxChars && (
               <text x="12" y="12">
-                {m.text.length > maxChars ? `${m.text.slice(0, maxChars - 1)}…` : m.text}
+                {m.text}
               </text>
             )}
           </g>
