@@ -2,6 +2,7 @@
 // lab, the lessons and the bug pages all use the same data and wording.
 //
 // Keys and values come from users and shared links, and may be huge or not UTF-8. The descriptions are truncated and
-// valid UTF-8, which bounds the size of a frame. For example, the log entry of "put users/anna 123456" has the label
-// "a=123…".
+// valid UTF-8, which bounds the size of a frame. A label is never truncated, because half a key or value would be
+// another one. Instead it comes in several lengths, of which a figure shows the longest that fits. For example, the log
+// entry of "put lunch pizza" has the labels "lunch = pizza" and "pizza".
 package display

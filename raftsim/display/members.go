@@ -127,8 +127,10 @@ func (c *EntryCache) logEntries(
 			continue // the entry has been compacted into a snapshot
 		}
 
-		entry := Entry{Index: uint64(i), Term: uint64(e.Term)}
-		entry.Label, entry.Detail = c.describe(&e)
+		label, detail := c.describe(&e)
+		entry := Entry{
+			Index: uint64(i), Term: uint64(e.Term), Label: label.Long, ShortLabel: label.Short, Detail: detail,
+		}
 		// Another entry may have been committed at that index.
 		entry.Unchanged = slices.Contains(failed, i) && slices.ContainsFunc(w.MemberIDs(), func(id raft.ID) bool {
 			theirs, _ := w.Inspector().Entry(id, i)
@@ -224,29 +226,34 @@ func memberKind(c *raft.Configuration, id raft.ID) MemberKind {
 	return MemberOutsider
 }
 
-// EntryCache maps a log entry's data to its short label and full description. It avoids decoding the same entries for
+// EntryCache maps a log entry's data to its label and full description. It avoids decoding the same entries for
 // every member in every UI frame.
-type EntryCache map[string][2]string
+type EntryCache map[string]entryText
+
+type entryText struct {
+	label  Label
+	detail string
+}
 
 // maxCachedEntries is the maximum number of entries in an EntryCache.
 const maxCachedEntries = 500
 
-// describe returns a short label and the full description of e, from the cache if possible.
-func (c *EntryCache) describe(e *raft.Entry) (label, detail string) {
+// describe returns the label and the full description of e, from the cache if possible.
+func (c *EntryCache) describe(e *raft.Entry) (label Label, detail string) {
 	// Only a normal entry is described by its data alone, which is the cache's key.
 	if e.Kind != raft.Normal {
 		return FormatEntry(e)
 	}
 
-	parts, ok := (*c)[e.Data]
+	text, ok := (*c)[e.Data]
 	if !ok {
 		if *c == nil || len(*c) >= maxCachedEntries {
 			*c = EntryCache{}
 		}
-		parts[0], parts[1] = FormatEntry(e)
-		(*c)[e.Data] = parts
+		text.label, text.detail = FormatEntry(e)
+		(*c)[e.Data] = text
 	}
-	return parts[0], parts[1]
+	return text.label, text.detail
 }
 
 // isStranded reports whether the log of v ends in a client's write that no leader is able to commit at present.

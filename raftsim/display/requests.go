@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
@@ -16,28 +15,28 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// FormatEntry returns a label of a few characters for a log entry, and its full description.
-func FormatEntry(e *raft.Entry) (label, detail string) {
+// FormatEntry returns the label of a log entry, and its full description.
+func FormatEntry(e *raft.Entry) (label Label, detail string) {
 	if e.Kind == raft.NoOp {
-		return "∅", fmt.Sprintf("the empty entry with which a leader starts term %d", e.Term)
+		return newLabel("no-op"), fmt.Sprintf("the empty entry with which a leader starts term %d", e.Term)
 	}
 
 	if e.Kind == raft.ConfigChange {
 		members, err := raft.DecodeConfiguration(e.Data)
 		if err != nil {
-			return "?", err.Error()
+			return newLabel("?"), err.Error()
 		}
-		return "cfg", "configuration: " + members.String()
+		return newLabel("config"), "configuration: " + members.String()
 	}
 
 	in, err := replica.DecodeEntry(e.Data)
 	if err != nil {
-		return "?", err.Error()
+		return newLabel("?"), err.Error()
 	}
 	if r, ok := in.Request.(kv.LeaseRevokeRequest); ok && r.ID == 0 {
-		return "∅", "a request without effect, which shows that the leader can commit"
+		return newLabel("no-op"), "a request without effect, which shows that the leader can commit"
 	}
-	return requestLabel(in.Request), Clip(fmt.Sprint(in.Request))
+	return commandLabel(in.Request), Clip(fmt.Sprint(in.Request))
 }
 
 // Request formats r for display. A transaction gets one line per comparison and operation, each starting with "if",
@@ -83,38 +82,6 @@ func formatLines[T any](keyword string, list []T) (text string) {
 		keyword = "and"
 	}
 	return text
-}
-
-// requestLabel abbreviates r to a few characters, such as "x=4". A transaction is labeled by its first write.
-func requestLabel(r kv.Request) string {
-	switch r := r.(type) {
-	case kv.PutRequest:
-		return abbreviateKey(r.Key) + "=" + Truncate(r.Value, 4)
-	case kv.DeleteRangeRequest:
-		return "−" + abbreviateKey(r.Key)
-	case kv.TxnRequest:
-		for _, op := range r.Success {
-			if !kv.ReadOnly(op) {
-				return requestLabel(op)
-			}
-		}
-		return "txn"
-	case kv.RangeRequest:
-		return "get"
-	}
-	name, _, _ := strings.Cut(fmt.Sprint(r), " ")
-	return name
-}
-
-// abbreviateKey returns key if it has at most three characters, and otherwise the first character of its last path
-// segment: "a…" for "users/anna". The ellipsis keeps it from being read as another key.
-func abbreviateKey(key string) string {
-	if utf8.RuneCountInString(key) <= 3 {
-		return Truncate(key, 3)
-	}
-	key = key[strings.LastIndexByte(key, '/')+1:]
-	// The last segment is empty if the key ends with a slash.
-	return string([]rune(Truncate(key, 3))[:min(1, len(key))]) + "…"
 }
 
 // OpResult returns the outcome of a completed operation and a description of its response.

@@ -25,9 +25,6 @@ func TestRequest(t *testing.T) {
 	}
 
 	mixed := kv.TxnRequest{Success: []kv.Request{staleGet, put}}
-	if got, want := requestLabel(mixed), "a…=123…"; got != want {
-		t.Errorf("requestLabel = %q, want %q", got, want)
-	}
 	if IsSerializable(mixed) || !IsSerializable(kv.TxnRequest{Success: []kv.Request{staleGet}}) {
 		t.Error("a transaction must be serializable exactly if all its requests are")
 	}

@@ -95,8 +95,10 @@ type Membership struct {
 type Entry struct {
 	Index uint64 `json:"index"`
 	Term  uint64 `json:"term"`
-	// Label abbreviates the entry's command, such as "x=4". It is "∅" for a new leader's no-op entry.
+	// Label names the entry's command, such as "lunch = pizza" or "no-op".
 	Label string `json:"label"`
+	// ShortLabel replaces Label where that does not fit, such as "pizza". It has at most seven characters.
+	ShortLabel string `json:"shortLabel"`
 	// Detail describes the entry's command without abbreviation.
 	Detail string `json:"detail"`
 	// Voters lists the voters of a configuration entry, such as "S1 S2 S3". During joint consensus, it lists the old

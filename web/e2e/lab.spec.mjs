@@ -328,7 +328,7 @@ for (const [width, height] of [
     await p.open("lab.html");
     await p.runUntilShown(".f-card");
     await p.runUntilShown(".client.succeeded");
-    await p.runUntilShown(".log-table", " = ");
+    await p.runUntilShown('.logs-entry[title*="put counter"]');
     const controls = page.locator(
       ":is(main, footer) :is(a, button, input, select, textarea, summary, [tabindex]):visible",
     );
@@ -378,21 +378,26 @@ test("the example of a stale read says so at its end", async ({ page, p }) => {
   await expectStaleRead(page, "S3 gave B a stale response");
   await expect((await p.eventLog()).locator(".stale")).toContainText("x=old (stale)");
   await p.closePanel();
-  await expect(page.locator(".client.stale")).toContainText("x=old");
+  await expect(page.locator(".client.stale .f-request text")).toHaveText(["read x", "old"]);
 });
 
 test("failed transactions and unknown outcomes are marked", async ({ page, p }) => {
   await p.open("lab.html?at=0.955s");
   const log = page.locator(".log-table tbody tr").first();
-  await expect(log.locator(".logs-entry b:not(:has(s))")).toHaveText(["c… = 5", "c… = 6", "c… = 7"]);
-  await expect(log.locator(".logs-entry s")).toHaveText(["c… = 5", "c… = 6", "c… = 6", "c… = 7"]);
+  await expect(log.locator(".logs-entry b:not(:has(s))")).toHaveText(["counter = 6", "counter = 7"]);
+  await expect(log.locator(".logs-entry s")).toHaveText([
+    "counter = 5",
+    "counter = 6",
+    "counter = 6",
+    "counter = 7",
+  ]);
   await expect(page.locator(".log-table")).toContainText("changed nothing");
   await expect(page.locator(".client.failed")).toContainText("compare failed");
   await expect(page.locator(".overview text.failed")).toHaveText("compare failed");
   await expect(p.verdict()).toContainText("A failed compare");
 
   await p.playUntil(".client.unknown", { speed: "1/5" });
-  await expect(page.locator(".client.unknown").first()).toContainText("outcome unknown");
+  await expect(page.locator(".client.unknown").first()).toContainText("no response");
   await expect(page.locator(".overview text.unknown")).toHaveText("outcome unknown");
   await expect(p.verdict()).toContainText("An unknown outcome");
 });

@@ -13,12 +13,13 @@ function log(terms: string, labels: string[]): Entry[] {
     index: 21 + i,
     term: Number(term),
     label: labels[i] ?? "",
+    shortLabel: labels[i] ?? "",
     detail: `put counter ${labels[i]}`,
   }));
 }
 
-const staleLabels = ["c=4", "c=5", "∅", "c=6", "c=7"];
-const currentLabels = ["c=4", "c=5", "∅", "∅", "c=6", "c=7", "c=8"];
+const staleLabels = ["c = 4", "c = 5", "no-op", "c = 6", "c = 7"];
+const currentLabels = ["c = 4", "c = 5", "no-op", "no-op", "c = 6", "c = 7", "c = 8"];
 
 function member(id: number, role: Role, term: number, terms: string, rest: Partial<Member> = {}): Member {
   const entries = log(terms, term === 4 ? staleLabels : currentLabels);

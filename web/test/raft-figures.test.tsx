@@ -7,6 +7,8 @@ import { layOutFigure, routerOf } from "../src/shared/figure/layout";
 import { Logs } from "../src/shared/figure/logs";
 import type { LogRow } from "../src/shared/figure/logs-layout";
 import { distance, samplesOf } from "../src/shared/figure/routes";
+import { layOutScene } from "../src/shared/figure/scene-layout";
+import type { Point } from "../src/shared/geometry";
 import { frame } from "./fixture";
 
 describe("messages on the ring", () => {
@@ -15,7 +17,7 @@ describe("messages on the ring", () => {
     const props = { layout: layOutFigure(780, 580, 5), isolated: [], onMessage };
     return renderToString(<Figure frame={{ ...frame, messages }} {...props} />);
   };
-  const entry = { index: 7, term: 2, label: "x=4", detail: "" };
+  const entry = { index: 7, term: 2, label: "x = 4", shortLabel: "x = 4", detail: "" };
 
   it.each<[Partial<Message>, RegExp]>([
     [{ kind: "entries", count: 3, entry }, /f-message entries entry t2.*>x = 4 \+2</],
@@ -33,6 +35,24 @@ describe("messages on the ring", () => {
     expect(draw(vote, () => {})).toMatch(/role="button"[^>]*><title>vote, from S2 to S3/);
   });
 });
+
+it.each([2, 3, 4, 5, 7])(
+  "%i members stand in the same order in a lesson, the lab and the front page",
+  (count) => {
+    const ids = Array.from({ length: count }, (_, i) => i + 1);
+    const members = ids.map((id) => ({ id, name: `S${id}`, role: "follower" as const }));
+    const { shapes } = layOutScene({ members }, 1, 760, 500).router;
+    const directions = (points: Point[]) =>
+      points.flatMap((a) =>
+        points.map((b) => [a.x - b.x, a.y - b.y].map((d) => (d > 1 ? "after" : "not after"))),
+      );
+
+    const lesson = directions(members.map((m) => shapes.get(m.name) as Point));
+    expect(directions(layOutRing(ids, 3, 755, 380).members)).toEqual(lesson);
+    expect(directions(layOutRing(ids, 3, 366, 335).members)).toEqual(lesson);
+    expect(directions(layOutFigure(780, 580, count).members)).toEqual(lesson);
+  },
+);
 
 describe("logs", () => {
   const log = [1, 2, 3, 4].map((index) => ({ index, term: 1 }));

@@ -1,12 +1,14 @@
 import { renderToString } from "preact-render-to-string";
 import { describe, expect, it } from "vitest";
 import type { Member, MemberKind } from "../src/engine/display";
-import type { Frame } from "../src/engine/types";
+import type { ClientState, Frame } from "../src/engine/types";
 import { DiskView } from "../src/lab/inspector/disk";
 import { Leases } from "../src/lab/inspector/leases";
 import { describeMembership } from "../src/lab/inspector/membership";
 import { RaftState } from "../src/lab/inspector/raft-state";
 import { formatClockOffset, formatClockRate, memberBadges } from "../src/lab/stage/badges";
+import { ClientNode } from "../src/lab/stage/clients";
+import { layOutColumns } from "../src/lab/stage/log-columns";
 import { ringMembers } from "../src/lab/stage/member-status";
 import {
   clusterItems,
@@ -169,14 +171,58 @@ describe("menu items", () => {
 });
 
 describe("clients", () => {
-  it.each([
-    ["stale", /f-client vote.*>stale<.*>x=old</],
-    ["failed", /f-client vote.*>compare failed</],
-    ["unknown", /f-client no.*>outcome unknown</],
-  ] as const)("show the outcome %s", (outcome, want) => {
-    const client = { name: "A", member: 1, request: "", since: 0, serializable: false, paused: false };
-    expect(renderCluster({ ...frame, clients: [{ ...client, outcome, response: "x=old" }] })).toMatch(want);
+  const idle = {
+    name: "Ann",
+    member: 1,
+    request: "",
+    response: "",
+    since: 0,
+    serializable: false,
+    paused: false,
+  };
+  const read = { request: ["read lunch", "read"], response: ["pizza", "OK"] };
+  const swap = { request: ["if 17, make it 18", "if 17, then 18", "17 → 18", "swap"] };
+
+  /** Returns the texts on the card of a client in a figure of `width` pixels with `count` clients. */
+  function card(change: Pick<ClientState, "outcome"> & Partial<ClientState>, width = 856, count = 3): string {
+    const client = { ...idle, ...change, watches: [] };
+    const html = renderToString(
+      <ClientNode client={client} index={0} ring={layOutRing([1], count, width, 400)} />,
+    );
+    return [...html.matchAll(/>([^<]+)</g)].map((match) => match[1]).join("|");
+  }
+
+  it("show a response beside its request", () => {
+    expect(card({ outcome: "stale", latest: read })).toBe("Ann|stale|read lunch|pizza");
+    expect(card({ outcome: "succeeded", latest: { ...swap, response: ["OK"] } })).toBe(
+      "Ann|if 17, make it 18|OK",
+    );
+    expect(card({ outcome: "failed", latest: swap })).toBe("Ann|compare failed|if 17, make it 18");
+    expect(card({ outcome: "failed", latest: { ...swap, response: ["it was 19"] } })).toContain("it was 19");
+    expect(card({ outcome: "unknown", latest: swap })).toContain("no response");
+    expect(card({ outcome: "failed", request: "txn", latest: swap })).toBe("Ann|waiting|if 17, make it 18");
   });
+
+  it("choose shorter labels instead of truncating one", () => {
+    expect(card({ outcome: "succeeded", latest: read }, 366)).toBe("Ann|OK|read|pizza");
+    for (let width = 300; width < 1400; width += 7) {
+      for (const count of [1, 3, 4]) {
+        expect(card({ outcome: "stale", latest: read }, width, count)).not.toContain("…");
+        expect(card({ outcome: "unknown", latest: swap }, width, count)).not.toContain("…");
+      }
+    }
+  });
+});
+
+it("the logs have fewer columns for longer labels, and then short labels", () => {
+  const entry = (label: string) => ({ index: 1, term: 1, label, shortLabel: "short", detail: "" });
+  const layOut = (label: string, width: number) => {
+    const { count, labelOf } = layOutColumns([entry(label)], width, 13);
+    return [count, labelOf(entry(label))];
+  };
+  expect(layOut("x = 1", 856)).toEqual([7, "x = 1"]);
+  expect(layOut("lunch = pizza", 856)).toEqual([5, "lunch = pizza"]);
+  expect(layOut("lunch = pizza", 366)).toEqual([4, "short"]);
 });
 
 const withPastMessages: Frame = {

@@ -12,6 +12,9 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/record"
 )
 
+// maxLabelLength is the length of the longest label that fits into an entry of the logs figure.
+const maxLabelLength = 8
+
 // newMember returns what the figures draw of m.
 func newMember(m *display.Member, withLog bool) Member {
 	out := Member{ID: m.ID, Name: m.Name, Role: m.Role, Term: m.Term, Log: []Entry{}}
@@ -28,7 +31,11 @@ func newMember(m *display.Member, withLog bool) Member {
 		out.Kind = m.Kind
 	}
 	for _, e := range m.Log {
-		out.Log = append(out.Log, Entry{e.Index, e.Term, e.Label, e.Voters, e.Learners})
+		label := e.Label
+		if len(label) > maxLabelLength {
+			label = e.ShortLabel
+		}
+		out.Log = append(out.Log, Entry{e.Index, e.Term, label, e.Voters, e.Learners})
 	}
 	return out
 }

@@ -139,19 +139,18 @@ type ClientState struct {
 	// Response describes the response to the client's last completed operation, or is "" if none has completed.
 	Response string `json:"response"`
 	Paused   bool   `json:"paused"`
-	// Swap is set if the pending request is a compare-and-swap of a value.
-	Swap *Swap `json:"swap,omitempty"`
-	// Conflict is the value that the last completed operation has read, if that was a transaction that failed.
-	Conflict string `json:"conflict,omitempty"`
+	// Latest is the pending operation, or else the last completed one. It is not set before the first request.
+	Latest *Exchange `json:"latest,omitempty"`
 	// Workload describes the client's program and its progress. It is "" for a client that only sends scheduled or
 	// typed commands.
 	Workload string `json:"workload,omitempty"`
 }
 
-// Swap is a compare-and-swap: if the value is Expected, it becomes Next.
-type Swap struct {
-	Expected string `json:"expected"`
-	Next     string `json:"next"`
+// Exchange labels one request and its own response, for a client's card. Each list has alternatives, longest first.
+type Exchange struct {
+	Request []string `json:"request"`
+	// Response is empty while the request is pending, and if the outcome says it all.
+	Response []string `json:"response,omitempty"`
 }
 
 // ReadKind is the consistency level of a read-only operation.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/display"
+	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
@@ -57,21 +58,25 @@ func clientState(w *raftsim.World, i int) protocol.ClientState {
 		Workload: display.Clip(v.Workload),
 	}
 
-	// Op and LastOp are the history indexes of the pending and the last completed operation, or -1.
-	if v.Op >= 0 {
-		op := w.Record().Op(v.Op)
-		c.Request = display.Request(op.Request)
-		c.Swap = swapOf(op.Request)
-		c.Since = int64(op.Called)
-		c.Serializable = display.IsSerializable(op.Request)
-	}
+	// LastOp and Op are the history indexes of the last completed and the pending operation, or -1.
 	if v.LastOp >= 0 {
 		op := w.Record().Op(v.LastOp)
 		c.Outcome, c.Response = display.OpResult(&op)
-		c.Conflict = conflictOf(op.Response)
+		c.Latest = exchangeOf(&op)
 		if op.Stale {
 			c.Outcome = display.OpStale
 		}
 	}
+	if v.Op >= 0 {
+		op := w.Record().Op(v.Op)
+		c.Request = display.Request(op.Request)
+		c.Latest = exchangeOf(&op)
+		c.Since = int64(op.Called)
+		c.Serializable = display.IsSerializable(op.Request)
+	}
 	return c
+}
+
+func exchangeOf(op *record.Op) *protocol.Exchange {
+	return &protocol.Exchange{Request: display.RequestLabels(op.Request), Response: display.ResponseLabels(op)}
 }

@@ -2,9 +2,8 @@ package view
 
 import (
 	"slices"
+	"strings"
 	"testing"
-
-	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // A frame says who can commit, and whose write is stranded, while an isolated leader is replaced and returns.
@@ -47,18 +46,30 @@ run 4s
 	}
 }
 
-func TestSwapAndConflict(t *testing.T) {
+func TestLatestExchange(t *testing.T) {
 	p := newPlayer(t, `castaway 1
 benign
 at 1ms timeout S1
 at 100ms client you put x 7
 at 1s client you txn --compare 'value(x) = 5' --then 'put x 6' --else 'get x'
-run 2s
+at 2s client you get x
+at 3s client you get y
+run 4s
 `)
-	if c := p.seek(second + 1).Clients[0]; c.Swap == nil || *c.Swap != (protocol.Swap{Expected: "5", Next: "6"}) {
-		t.Errorf("the pending swap is %+v", c.Swap)
-	}
-	if c := p.seek(2 * second).Clients[0]; c.Swap != nil || c.Conflict != "7" {
-		t.Errorf("after the response, the swap is %+v and the conflict %q", c.Swap, c.Conflict)
+	for _, tt := range []struct {
+		at                int64
+		request, response string
+	}{
+		{second / 2, "write x = 7", "OK"},
+		{second + 1, "if 5, make it 6", ""},
+		{2*second - 1, "if 5, make it 6", "no: it was 7|it was 7"},
+		{2*second + 1, "read x", ""},
+		{3*second - 1, "read x", "7|OK"},
+		{4 * second, "read y", "not found|none"},
+	} {
+		got := p.seek(tt.at).Clients[0].Latest
+		if got.Request[0] != tt.request || strings.Join(got.Response, "|") != tt.response {
+			t.Errorf("at %d: %q, want %q and %q", tt.at, *got, tt.request, tt.response)
+		}
 	}
 }

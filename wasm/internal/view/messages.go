@@ -99,7 +99,8 @@ func describeRaftMessage(m *protocol.Message, x raft.Message) {
 			noun := english.Plural(m.Count, "entry", "entries")
 			m.Label = fmt.Sprintf("%d %s after %v; commit index %d", m.Count, noun, x.Prev, x.Commit)
 			m.Entry = entryAt(x.Entries[0].Position())
-			m.Entry.Label, _ = display.FormatEntry(&x.Entries[0])
+			label, _ := display.FormatEntry(&x.Entries[0])
+			m.Entry.Label, m.Entry.ShortLabel = label.Long, label.Short
 		}
 	case *raft.AppendEntriesReply:
 		m.Kind, m.Positive = protocol.MsgAppendReply, x.Success
@@ -258,10 +259,10 @@ func formatFirst[T any](items []T, format func(*T) string) string {
 	return text
 }
 
-// formatEntry returns the position and the short label of e.
+// formatEntry returns the position and the label of e.
 func formatEntry(e *raft.Entry) string {
 	label, _ := display.FormatEntry(e)
-	return fmt.Sprintf("%v %s", e.Position(), label)
+	return fmt.Sprintf("%v %s", e.Position(), label.Long)
 }
 
 // describeClientMessage fills in m's kind, label and fields from x, the request or the response of operation op.

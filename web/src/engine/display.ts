@@ -117,8 +117,10 @@ export interface Peer {
 export interface Entry {
   index: number;
   term: number;
-  /** Label abbreviates the entry's command, such as "x=4". It is "∅" for a new leader's no-op entry. */
+  /** Label names the entry's command, such as "lunch = pizza" or "no-op". */
   label: string;
+  /** ShortLabel replaces Label where that does not fit, such as "pizza". It has at most seven characters. */
+  shortLabel: string;
   /** Detail describes the entry's command without abbreviation. */
   detail: string;
   /**

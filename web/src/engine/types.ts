@@ -355,10 +355,8 @@ export interface ClientState {
   /** Response describes the response to the client's last completed operation, or is "" if none has completed. */
   response: string;
   paused: boolean;
-  /** Swap is set if the pending request is a compare-and-swap of a value. */
-  swap?: Swap;
-  /** Conflict is the value that the last completed operation has read, if that was a transaction that failed. */
-  conflict?: string;
+  /** Latest is the pending operation, or else the last completed one. It is not set before the first request. */
+  latest?: Exchange;
   /**
    * Workload describes the client's program and its progress. It is "" for a client that only sends scheduled or
    * typed commands.
@@ -636,10 +634,11 @@ export interface Counterexample {
   turn: number;
 }
 
-/** Swap is a compare-and-swap: if the value is Expected, it becomes Next. */
-export interface Swap {
-  expected: string;
-  next: string;
+/** Exchange labels one request and its own response, for a client's card. Each list has alternatives, longest first. */
+export interface Exchange {
+  request: string[];
+  /** Response is empty while the request is pending, and if the outcome says it all. */
+  response?: string[];
 }
 
 /** MessageKind is the type of a message, which determines how it is drawn. */

@@ -1,9 +1,9 @@
 import type { ReadonlySignal } from "@preact/signals";
 import { useMemo, useRef, useState } from "preact/hooks";
-import { Figure, LogEntry, Note, scissorsPath } from "../shared/figure/figure";
+import { Figure, isolationCurve, LogEntry, Note, scissorsPath } from "../shared/figure/figure";
 import { quorumSize } from "../shared/figure/frame";
-import { type FigureLayout, layOutFigure, routerOf } from "../shared/figure/layout";
-import type { Shape } from "../shared/figure/routes";
+import { type FigureLayout, layOutFigure, memberPosition, routerOf } from "../shared/figure/layout";
+import { circleAt, type Shape } from "../shared/figure/routes";
 import { pageUrl } from "../shared/site";
 import { SiteHeader } from "../shared/site-header";
 import { useMediaQuery, useSize } from "../shared/size";
@@ -120,7 +120,7 @@ function Cluster({ scene, onToggle, preview }: ClusterProps) {
         previewed={preview && scene.isolated.length === 0 ? (scene.leader?.id ?? 0) : 0}
         reserved={notes}
         onMember={onToggle}
-        background={<Clients scene={scene} layout={layout} />}
+        background={<Clients frame={scene.frame} layout={layout} />}
       >
         {notes.map((note) => (
           <Annotation key={note.id} note={note} scale={layout.scale} />
@@ -144,6 +144,9 @@ function placeNotes(scene: Scene, layout: FigureLayout): MemberNote[] {
   const { frame, isolated } = scene;
   const router = routerOf(layout);
   const size = layout.compact ? 14 : 17 * layout.scale;
+  const scissors = isolated.map((id) =>
+    circleAt(isolationCurve(layout, memberPosition(layout, id))[0], size),
+  );
   const notes: MemberNote[] = [];
   for (const { id, name } of frame.members) {
     const stranded = scene.stranded?.member === id ? scene.stranded : undefined;
@@ -154,7 +157,8 @@ function placeNotes(scene: Scene, layout: FigureLayout): MemberNote[] {
         : [];
 
     const room = { width: size * 6.6, height: size * (1.3 * lines.length + (stranded ? 2 : 0)) };
-    const [box] = room.height > 0 ? router.placesBeside(router.shapes.get(name) as Shape, room, notes) : [];
+    const boxes = room.height > 0 ? router.placesBeside(router.shapes.get(name) as Shape, room, notes) : [];
+    const box = boxes.find((b) => router.isFree(b, scissors)) ?? boxes[0];
     if (box) notes.push({ ...box, id, lines, kind, size, stranded });
   }
   return notes;

@@ -1,5 +1,5 @@
 import type { Entry } from "../engine/display";
-import type { Frame, Swap } from "../engine/types";
+import type { ClientState, Frame } from "../engine/types";
 import { type FigureFrame, type FigureMember, quorumSize } from "../shared/figure/frame";
 import { millisecond } from "../shared/time";
 
@@ -17,8 +17,6 @@ export interface Scene {
   wasStopped: boolean;
   /** A write that an isolated leader could not commit, and whether a later leader has replaced it. */
   stranded?: { member: number; entry: Entry; replaced: boolean } | undefined;
-  /** Each client's latest compare-and-swap, which stays visible after its response. */
-  swaps: (Swap | undefined)[];
   /** The client whose compare-and-swap has just failed, and when. */
   failure?: { client: string; at: number } | undefined;
 }
@@ -45,7 +43,6 @@ export function candidates({ frame, isolated, leader }: Scene): FigureMember[] {
 /** Returns the scene that follows `before`, for the engine's next frame. */
 export function nextScene(before: Scene, frame: Frame, isolated: readonly number[]): Scene {
   const scene = { ...before, frame, isolated, leader: frame.members.find((m) => m.id === frame.leader) };
-  scene.swaps = frame.clients.map((c, i) => c.swap ?? before.swaps[i]);
 
   // The visitor's last click is forgotten after two more increments.
   if (isolated !== before.isolated) {
@@ -56,11 +53,13 @@ export function nextScene(before: Scene, frame: Frame, isolated: readonly number
   scene.wasStopped ||= isStopped(scene);
   scene.stranded = nextStranded(scene, frame);
 
-  const failed = frame.clients.find((c, i) => c.conflict && c.conflict !== before.frame.clients[i]?.conflict);
+  const failed = frame.clients.find((c, i) => hasFailed(c) && !hasFailed(before.frame.clients[i]));
   if (failed && before !== initialScene) scene.failure = { client: failed.name, at: frame.time };
   if (scene.failure && frame.time - scene.failure.at >= failureTime) scene.failure = undefined;
   return scene;
 }
+
+const hasFailed = (client?: ClientState) => client?.outcome === "failed" && client.request === "";
 
 /** Follows a stranded write. Once it is replaced, it stays as long as its member counts as just reconnected. */
 function nextStranded({ stranded, returned }: Scene, frame: Frame): Scene["stranded"] {
@@ -86,9 +85,12 @@ function placeholderMember(id: number): FigureMember {
 
 /** Returns an idle client to show until the engine has loaded. */
 function placeholderClient(name: string) {
-  const last = { request: "", since: 0, serializable: false, outcome: "succeeded", response: "" } as const;
+  const last = { request: "", since: 0, serializable: false, outcome: "pending", response: "" } as const;
   return { name, member: 1, ...last, paused: false };
 }
+
+/** The request that is pending when the demo starts. */
+const firstIncrement = { request: "increment", latest: { request: ["if 17, make it 18", "if 17, then 18"] } };
 
 /** The static cluster state that the front page shows until the WebAssembly simulator has loaded. */
 export const initialScene: Scene = {
@@ -96,7 +98,7 @@ export const initialScene: Scene = {
     time: 15,
     blockedLinks: [],
     messages: [],
-    clients: [placeholderClient("A"), placeholderClient("B")],
+    clients: [{ ...placeholderClient("A"), ...firstIncrement }, placeholderClient("B")],
     members: [1, 2, 3, 4, 5].map(placeholderMember),
   },
   isolated: [],
@@ -104,5 +106,4 @@ export const initialScene: Scene = {
   countAtClick: 17,
   returned: [],
   wasStopped: false,
-  swaps: [{ expected: "17", next: "18" }],
 };

@@ -1,21 +1,25 @@
-import { useRef } from "preact/hooks";
-import type { Member } from "../../engine/display";
+import { useMemo, useRef } from "preact/hooks";
+import type { Entry, Member } from "../../engine/display";
 import { Crown, classes, EntryBox } from "../../shared/figure/logs";
 import { visibleIndexes } from "../../shared/figure/logs-layout";
 import type { Player } from "../../shared/playback/player";
 import { useSize } from "../../shared/size";
 import { useDiagramFrame } from "../ui/frame-hooks";
+import { layOutColumns } from "./log-columns";
 import { ringMembers } from "./member-status";
-
-/** The width, in pixels, that an entry needs for its term and its command. */
-const entryWidth = 112;
 
 /** The ends of all logs, aligned by index so that differences are visible. */
 export function LogTable({ player }: { player: Player }) {
   const box = useRef<HTMLElement>(null);
   const { width } = useSize(box, { width: 856, height: 0 });
+  // The font grows with the window.
+  const fontSize = useMemo(
+    () => (box.current ? Number.parseFloat(getComputedStyle(box.current).fontSize) : 13),
+    [width],
+  );
   const members = ringMembers(useDiagramFrame(player, "members").members);
-  const count = Math.min(7, Math.max(4, Math.floor((width - 50) / entryWidth)));
+  const entries = members.flatMap((m) => m.log);
+  const { count, labelOf, isNarrow } = layOutColumns(entries, width, fontSize);
   const indexes = visibleIndexes(members, undefined, count).slice(-count);
 
   const shown = members.map((m) => ({ m, log: m.log.filter((e) => indexes.includes(e.index)) }));
@@ -23,7 +27,11 @@ export function LogTable({ player }: { player: Player }) {
   const hasUncommitted = shown.some(({ m, log }) => log.some((e) => e.index > m.commit));
   const hasUnsynced = shown.some(({ m, log }) => log.some((e) => e.index > m.durable));
   return (
-    <section class={members.length > 5 ? "log-table many" : "log-table"} aria-label="Logs" ref={box}>
+    <section
+      class={classes("log-table", members.length > 5 && "many", isNarrow && "narrow")}
+      aria-label="Logs"
+      ref={box}
+    >
       <table>
         <thead>
           <tr>
@@ -38,7 +46,7 @@ export function LogTable({ player }: { player: Player }) {
         </thead>
         <tbody>
           {members.map((member) => (
-            <Row key={member.id} member={member} indexes={indexes} />
+            <Row key={member.id} member={member} indexes={indexes} labelOf={labelOf} />
           ))}
         </tbody>
       </table>
@@ -51,8 +59,14 @@ export function LogTable({ player }: { player: Player }) {
   );
 }
 
+interface RowProps {
+  member: Member;
+  indexes: number[];
+  labelOf: (entry: Entry) => string;
+}
+
 /** One log. An entry shows its term where that changes. */
-function Row({ member, indexes }: { member: Member; indexes: number[] }) {
+function Row({ member, indexes, labelOf }: RowProps) {
   const entryAt = (index: number | undefined) => member.log.find((e) => e.index === index);
   const isBehind = member.last < (indexes[0] ?? 1) && member.last > 0;
   return (
@@ -75,7 +89,13 @@ function Row({ member, indexes }: { member: Member; indexes: number[] }) {
                 entry && index > member.durable && "unsynced",
               )}
             >
-              {entry && <EntryBox entry={entry} committed={index <= member.commit} small={false} />}
+              {entry && (
+                <EntryBox
+                  entry={{ ...entry, label: labelOf(entry) }}
+                  committed={index <= member.commit}
+                  small={false}
+                />
+              )}
               {!entry && index <= member.snapshotIndex && <span class="logs-entry snapshot">snapshot</span>}
             </td>
           );

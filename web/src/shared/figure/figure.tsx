@@ -178,7 +178,7 @@ export const scissorsPath =
   "M5.7 4a2.2 2.2 0 1 1-4.4 0a2.2 2.2 0 1 1 4.4 0zM5.7 12a2.2 2.2 0 1 1-4.4 0a2.2 2.2 0 1 1 4.4 0zM5.3 5.3 14 11.5M5.3 10.7 14 4.5";
 
 /** Returns the quadratic Bézier curve that separates the member drawn at `at` from the other members. */
-function isolationCurve({ members, radius }: FigureLayout, at: Point): Curve {
+export function isolationCurve({ members, radius }: FigureLayout, at: Point): Curve {
   const middle = {
     x: members.reduce((sum, p) => sum + p.x, 0) / members.length,
     y: members.reduce((sum, p) => sum + p.y, 0) / members.length,

@@ -62,6 +62,3 @@ export function layOutPartitions(rows: readonly LogRow[], blocked: readonly Bloc
   });
   return { lines, notes };
 }
-
-/** Spells out the label of an entry: "x=1" as "x = 1", and "∅" as "no-op". */
-export const formatCommand = (label: string) => (label === "∅" ? "no-op" : label.replace("=", " = "));

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from "preact";
 import type { BlockedLink, OpOutcome, Peer } from "../../engine/display";
 import { termClass } from "../term";
-import { formatCommand, type LogEntry, type LogRow, layOutPartitions, visibleIndexes } from "./logs-layout";
+import { type LogEntry, type LogRow, layOutPartitions, visibleIndexes } from "./logs-layout";
 
 /** A note beside a member's log. */
 export interface LogMark {
@@ -252,13 +252,12 @@ export function EntryBox(props: { entry: LogEntry; committed: boolean; small: bo
       {entry.term}
     </small>
   );
-  const command = formatCommand(entry.label);
   return (
     <span class={kind} title={entry.detail}>
       {entry.voters && <Configuration voters={entry.voters} learners={entry.learners} term={term} />}
       <span class={entry.voters ? "logs-narrow" : undefined}>
         {term}
-        <b>{entry.voters ? "config" : entry.unchanged ? <s>{command}</s> : command}</b>
+        <b>{entry.unchanged ? <s>{entry.label}</s> : entry.label}</b>
       </span>
     </span>
   );

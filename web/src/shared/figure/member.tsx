@@ -138,11 +138,9 @@ function TermLabel({ member, radius, isolated, valueKey }: LabelProps & { valueK
   );
 }
 
-/** Formats a value as "x = 19". If that does not fit into a member, the key is omitted: half a key would be another one. */
-function formatValue(key: string, value: string, radius: number): string {
-  const maxLength = Math.floor(radius / 4.3);
-  const text = key.length + value.length + 3 > maxLength ? value : `${key} = ${value}`;
-  return text.length > maxLength ? `${text.slice(0, maxLength - 1)}…` : text;
+/** Formats a value as "x = 19", or as "19" if only that fits into a member. Half a value would be another one. */
+function formatValue(key: string, value: string, radius: number): string | undefined {
+  return [`${key} = ${value}`, value].find((text) => text.length <= radius / 4.3);
 }
 
 /** Returns the label for a role. An isolated leader gets a question mark, because it may have been deposed. */

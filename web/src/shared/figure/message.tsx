@@ -1,7 +1,6 @@
 import type { Message } from "../../engine/types";
 import { termClass } from "../term";
 import { type Arrow, Pill } from "./arrows";
-import { formatCommand } from "./logs-layout";
 
 /** The fields of a message that its card shows. */
 export type CardMessage = Pick<
@@ -18,6 +17,8 @@ export function isRoutine(m: CardMessage): boolean {
   return isPlainSuccess || m.kind === "heartbeat";
 }
 
+const countEntries = (count: number) => (count > 1 ? `${count} entries` : "entry");
+
 function cardOf({ kind, term, count, positive, read, entry }: CardMessage): Card {
   const reply = (yes: string, no: string): Card => (positive ? ["yes", yes] : ["no", no]);
   const last = entry?.index ? `last entry ${entry.index}, term ${entry.term}` : "";
@@ -26,12 +27,8 @@ function cardOf({ kind, term, count, positive, read, entry }: CardMessage): Card
     case "heartbeat":
       return ["", "heartbeat"];
     case "entries": {
-      const first = formatCommand(entry?.label ?? "");
-      const text = first
-        ? `${first}${count > 1 ? ` +${count - 1}` : ""}`
-        : count > 1
-          ? `${count} entries`
-          : "entry";
+      const more = count > 1 ? ` +${count - 1}` : "";
+      const text = entry?.label ? entry.label + more : countEntries(count);
       return [`entry ${termClass(entry?.term ?? term)}`, text];
     }
     case "append-reply":
@@ -73,7 +70,9 @@ export const messageName = (m: CardMessage) => cardOf(m)[1];
 /** Returns the colour and the labels of a message's arrow. A routine message has no label. */
 export function styleOf(m: CardMessage): Pick<Arrow, "tone" | "labels"> {
   const [tone, name, detail] = cardOf(m);
-  const labels = [...(detail ? [[name, detail]] : []), [name], [name.replace(" request", "?")]];
+  const shortEntries = (m.count === 1 && m.entry?.shortLabel) || countEntries(m.count);
+  const short = m.kind === "entries" ? shortEntries : name.replace(" request", "?");
+  const labels = [...(detail ? [[name, detail]] : []), [name], [short]];
   return { tone: `${m.kind} ${tone}`, labels: isRoutine(m) ? [] : labels };
 }
 
