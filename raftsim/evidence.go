@@ -22,13 +22,11 @@ const (
 )
 
 // Evidence describes the cluster at the end of the step that violated a property, for example by the members' logs. It
-// returns nil if there is no violation, or nothing to show. If the run has continued, Evidence repeats it up to there.
+// returns nil if there is no violation, or nothing to show. Evidence may repeat the run up to that step.
 func (w *World) Evidence() []trace.Table {
 	v := w.violation
 	if v != nil && w.config.ContinueAfterViolation {
-		c := w.Config()
-		c.ContinueAfterViolation, c.OnChoice = false, nil
-		again, _ := New(c) // it was valid for w
+		again := w.newReplay()
 		again.RunUntil(v.Time)
 		return again.Evidence()
 	}
@@ -36,7 +34,7 @@ func (w *World) Evidence() []trace.Table {
 		return nil
 	}
 
-	tables := []trace.Table{w.membersTable()}
+	tables := []trace.Table{w.membersTable(), w.startErrorsTable()}
 	switch v.Property {
 	case "ElectionSafety", "OneVote", "MonotonicTerm":
 	case "Liveness", "Responsiveness":
@@ -45,6 +43,7 @@ func (w *World) Evidence() []trace.Table {
 		if indexes := w.evidenceIndexes(v); len(indexes) > 0 {
 			tables = append(tables, w.logsTable(indexes, v.Index), w.entriesTable(indexes))
 		}
+		tables = append(tables, w.witnessTable(v))
 	}
 	return slices.DeleteFunc(tables, func(t trace.Table) bool { return len(t.Rows) == 0 })
 }
@@ -75,6 +74,22 @@ func (w *World) membersTable() trace.Table {
 		}
 		row = append(row, slices.Repeat([]string{emptyCell}, len(t.Header)-1-len(row))...)
 		t.Rows = append(t.Rows, append(row, formatVoters(&m.Members)))
+	}
+	return t
+}
+
+// startErrorsTable says why members can't start.
+func (w *World) startErrorsTable() trace.Table {
+	t := trace.Table{Title: "Who can't start, and why"}
+	for _, id := range w.MemberIDs() {
+		h := w.host(id)
+		err := h.fatalErr
+		if err == nil && h.core() == nil {
+			_, _, err = w.openUnchecked(h)
+		}
+		if err != nil {
+			t.Rows = append(t.Rows, []string{raft.Name(id), err.Error()})
+		}
 	}
 	return t
 }
@@ -267,14 +282,18 @@ func formatContents(e *raft.Entry) string {
 		}
 	case raft.Normal:
 		if in, err := replica.DecodeEntry(e.Data); err == nil {
-			text := fmt.Sprint(in.Request)
-			if utf8.RuneCountInString(text) > maxEntryText {
-				return fmt.Sprintf("%.*s…", maxEntryText-1, text)
-			}
-			return text
+			return shorten(fmt.Sprint(in.Request))
 		}
 	}
 	return fmt.Sprint(len(e.Data), " bytes")
+}
+
+// shorten limits text to maxEntryText characters.
+func shorten(text string) string {
+	if utf8.RuneCountInString(text) > maxEntryText {
+		return fmt.Sprintf("%.*s…", maxEntryText-1, text)
+	}
+	return text
 }
 
 // reachabilityTable shows the state of each link.
@@ -331,7 +350,8 @@ func (w *World) formatLinkState(from, to raft.ID) string {
 func (w *World) waitingTable() trace.Table {
 	const maxRows = 20
 	t := trace.Table{Title: fmt.Sprintf("What was waiting after %v", wholeMillis(w.now-w.settle.start))}
-	if len(w.settle.unmet) > 0 && w.isCatchUpOverdue() {
+	isCatchingUp := func(id raft.ID) bool { return w.Replica(id) != nil && w.lags(id) }
+	if len(w.settle.unmet) > 0 && w.isCatchUpOverdue() && slices.ContainsFunc(w.settle.tenure.connected, isCatchingUp) {
 		t.Legend = fmt.Sprintf("For this much data, catching up may take %v.", wholeMillis(w.catchUpLimit()))
 	}
 

@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -45,7 +46,7 @@ func TestEvidenceOfKnownBugs(t *testing.T) {
 			continue
 		}
 		evidence := r.World.Evidence()
-		if len(evidence) != 3 {
+		if len(evidence) < 3 {
 			t.Fatalf("%s: want the members, logs and entries in\n%v", name, r)
 		}
 
@@ -84,6 +85,40 @@ run 9s`, Options{})
 	if marked == 0 || len(logs.Header) > 12 || !slices.Contains(logs.Header, "…") ||
 		logs.Rows[0][marked] != "1" || logs.Rows[2][marked] != "-" || logs.Rows[2][marked-1] == "-" {
 		t.Error(r)
+	}
+}
+
+// The evidence shows both sides of a comparison, even if one is no longer in any member, and why a member is down.
+func TestEvidenceShowsWhatIsClaimed(t *testing.T) {
+	for _, test := range [][2]string{
+		{
+			`seed 509697242; rules paper forward; network latency 5ms; bug conflict-tail-kept; client A register k
+client B cas-counter n think 1ms..40ms; client h2 h3 manual timeout 200ms; at 230ms crash leader; at 300ms restart S3
+at 460ms partition leader | S3; at 500ms client h2@leader put k0 cast1; at 500ms client h3@S3 get k0
+at 500ms client h3@leader put k0 cast3; at 610ms drop S1>S2 AppendEntries 2.13`,
+			`5 +S1 at [\d.]+ s +2 +put k0 A.4\n +5 +S1 now +4 +put k0 cast3\n +6 +S1 at [\d.]+ s +2 `,
+		},
+		{
+			`members 2; snapshots every 1; bug applied-index-first; at 0s timeout S2; at 500ms client you@S2 put k 1
+at 600ms client you@S2 put k 2; at 1s disk S1 flip snapshot; at 1s crash S1; at 1s restart S1
+at 1s client you@S2 put k 3`,
+			`S2 +[\d.]+ s +1 +put k 3 +4 +OK\n +S1 +[\d.]+ s +1 +put k 3 +2 +OK\n`,
+		},
+		{
+			`seed 16; rules paper; network drop 20%; bug rollback-on-follow; client h1 manual
+at 1s client h1@leader put k0 cast3; at 1s timeout S3; at 1s timeout S3; at 2s settle 5s`,
+			`1 +S1 at [\d.]+ s +1 +put k0 cast3\n +1 +S1 now +4 +lease revoke 0\n`,
+		},
+		{
+			`timing election 50ms..100ms heartbeat 15ms; bug torn-tail-rejected; at 100ms disk leader flip log 91
+at 500ms crash leader; at 1s settle 5s`,
+			`(?s)S1 +wal: record \d+ [^\n]* is torn\n.*S1 is down\n$`,
+		},
+	} {
+		r := runObserved(t, "castaway 1\nrun 3s\n"+strings.ReplaceAll(test[0], "; ", "\n"), Options{})
+		if got := trace.FormatTables(r.World.Evidence(), ""); !regexp.MustCompile(test[1]).MatchString(got) {
+			t.Errorf("want %s in\n%s%v", test[1], got, r)
+		}
 	}
 }
 

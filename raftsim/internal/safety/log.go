@@ -158,7 +158,7 @@ func (c *Checker) extendChain(id raft.ID, chain *hashChain, n replica.Core) (v *
 		chain.digests.Append(digest)
 		if !c.recordDigest(i, e.Term, digest) && v == nil {
 			v = newViolationAt("LogMatching", id, i,
-				"the log of %s has index %d of term %d like another member's, "+
+				"the log of %s has index %d of term %d like an earlier log, "+
 					"but differs from it at or before that index",
 				raft.Name(id), i, e.Term)
 		}
