@@ -74,7 +74,7 @@ func (l *leaderState) hash(h *mix.Hash) {
 func (p *progress) hash(h *mix.Hash) {
 	hashUints(h, uint64(p.id), uint64(p.match), uint64(p.next), uint64(p.state), boolToUint(p.paused),
 		uint64(p.sentCommit), p.ackedRound, uint64(p.ackedSendTime), uint64(p.lastContact), uint64(p.incarnation),
-		p.offset, uint64(p.offsetAt))
+		p.offset, uint64(p.offsetAt), boolToUint(p.isUnreadable))
 	p.pendingSnapshot.hash(h)
 	h.String(fmt.Sprint(p.window))
 }

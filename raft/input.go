@@ -1,7 +1,8 @@
 package raft
 
 // Input is an event for a member to process: a value of one of the types Wake, Campaign, Receive,
-// Propose, ProposeBatch, Read, QueryResponse, Change, Transfer, Written, SnapshotTaken and SnapshotReceived.
+// Propose, ProposeBatch, Read, QueryResponse, Change, Transfer, Written, SnapshotTaken, SnapshotUnreadable and
+// SnapshotReceived.
 type Input interface{ isInput() }
 
 // Wake is the input that fires expired timers. Pass it to Step no later than Output.Wake. An early one does no harm.
@@ -71,6 +72,10 @@ type SnapshotTaken struct {
 	Checksum uint64
 }
 
+// SnapshotUnreadable reports that the driver has dropped an InstallSnapshot, because it could not read the chunk. The
+// driver must save a new snapshot. The transfers in progress then start again with that one.
+type SnapshotUnreadable struct{}
+
 // SnapshotReceived reports on a snapshot that arrived in Output.Chunks. OK means that the
 // complete file is durable and has the right checksum. Otherwise the leader sends it again.
 type SnapshotReceived struct {
@@ -78,15 +83,16 @@ type SnapshotReceived struct {
 	OK       bool
 }
 
-func (Wake) isInput()             {}
-func (Campaign) isInput()         {}
-func (Receive) isInput()          {}
-func (Propose) isInput()          {}
-func (ProposeBatch) isInput()     {}
-func (Read) isInput()             {}
-func (QueryResponse) isInput()    {}
-func (Change) isInput()           {}
-func (Transfer) isInput()         {}
-func (Written) isInput()          {}
-func (SnapshotTaken) isInput()    {}
-func (SnapshotReceived) isInput() {}
+func (Wake) isInput()               {}
+func (Campaign) isInput()           {}
+func (Receive) isInput()            {}
+func (Propose) isInput()            {}
+func (ProposeBatch) isInput()       {}
+func (Read) isInput()               {}
+func (QueryResponse) isInput()      {}
+func (Change) isInput()             {}
+func (Transfer) isInput()           {}
+func (Written) isInput()            {}
+func (SnapshotTaken) isInput()      {}
+func (SnapshotUnreadable) isInput() {}
+func (SnapshotReceived) isInput()   {}

@@ -91,6 +91,8 @@ func (n *Node) Step(now time.Duration, in Input) *Output {
 		n.handleWritten(in.Number)
 	case SnapshotTaken:
 		n.handleSnapshotTaken(in)
+	case SnapshotUnreadable:
+		n.handleSnapshotUnreadable()
 	case SnapshotReceived:
 		n.handleSnapshotReceived(in)
 	default:

@@ -30,6 +30,8 @@ type progress struct {
 	offset uint64
 	// offsetAt is when offset last grew.
 	offsetAt time.Duration
+	// isUnreadable is set if the driver has failed to read a snapshot since this transfer began.
+	isUnreadable bool
 }
 
 // progressState is a leader's replication mode for one follower: probing, pipelining entries, or sending a snapshot.
@@ -82,6 +84,7 @@ func (p *progress) becomeSnapshotting(s Snapshot) {
 	p.state = snapshotting
 	p.pendingSnapshot = s
 	p.offset = 0
+	p.isUnreadable = false
 }
 
 // trackSent records an AppendEntries with entries, for flow control.

@@ -78,10 +78,10 @@ func (n *Node) compact(i Index) {
 }
 
 // sendSnapshot sends follower p as many chunks as flow control allows. A transfer that is making progress
-// switches to a newer snapshot only if the entries after the old snapshot were compacted.
+// switches to a newer snapshot only if it must.
 func (n *Node) sendSnapshot(p *progress) {
 	outdated := !n.isReceiving(p) && !p.pendingSnapshot.sameFile(&n.snapshot)
-	if p.state != snapshotting || outdated || n.leavesGap(&p.pendingSnapshot) {
+	if p.state != snapshotting || outdated || n.mustSwitchSnapshot(p) {
 		p.becomeSnapshotting(n.snapshot)
 	}
 
@@ -99,8 +99,21 @@ func (n *Node) sendSnapshot(p *progress) {
 	}
 }
 
-// leavesGap reports whether entries after snapshot s were compacted.
-func (n *Node) leavesGap(s *Snapshot) bool { return s.Last.Index < n.log.base.Index }
+// mustSwitchSnapshot reports whether follower p needs the newest snapshot instead of the one that it is receiving,
+// because that is unreadable, or the entries after it were compacted.
+func (n *Node) mustSwitchSnapshot(p *progress) bool {
+	isReplaced := p.isUnreadable && !p.pendingSnapshot.sameFile(&n.snapshot)
+	return isReplaced || p.pendingSnapshot.Last.Index < n.log.base.Index
+}
+
+// handleSnapshotUnreadable marks the transfers in progress. They continue until there is another snapshot, because
+// starting again with the same file would only repeat its readable chunks.
+func (n *Node) handleSnapshotUnreadable() {
+	for i := range n.lead.progress {
+		p := &n.lead.progress[i]
+		p.isUnreadable = p.state == snapshotting
+	}
+}
 
 // sendChunk sends follower p a part of its snapshot.
 func (n *Node) sendChunk(p *progress, offset, length uint64) {
@@ -285,13 +298,12 @@ func (n *Node) advanceSnapshot(p *progress, r receipt) {
 	p.paused = false
 	p.window.acknowledge(r, n.now)
 
-	lost, needsCheck := p.window.findLost(r, n.now)
-	// If the first chunk never arrives, the driver may have found the file damaged, and saved a new one.
-	isReplaced := len(lost) > 0 && p.offset == 0 && !p.pendingSnapshot.sameFile(&n.snapshot)
-	if isReplaced || n.leavesGap(&p.pendingSnapshot) {
+	if n.mustSwitchSnapshot(p) {
 		p.becomeSnapshotting(n.snapshot)
 		return
 	}
+
+	lost, needsCheck := p.window.findLost(r, n.now)
 	for _, s := range lost {
 		n.sendChunk(p, s.start, s.end-s.start)
 	}

@@ -86,6 +86,8 @@ func (r *Replica) callCustomRaft(now time.Duration, raftInput raft.Input) *raft.
 		return r.node.Step(now, raftInput)
 	case raft.SnapshotTaken:
 		return r.node.Step(now, raftInput)
+	case raft.SnapshotUnreadable:
+		return r.node.Step(now, raftInput)
 	case raft.SnapshotReceived:
 		return r.node.Step(now, raftInput)
 	}

@@ -86,7 +86,10 @@ func (r *Replica) Step(now time.Duration, in Input) *Effects {
 		r.stepRaft(now, raft.SnapshotTaken(in))
 	case SnapshotAborted:
 		r.saving = false
-	case SnapshotUnreadable, TakeSnapshot:
+	case SnapshotUnreadable:
+		r.snapshotRequested = true
+		r.stepRaft(now, raft.SnapshotUnreadable{})
+	case TakeSnapshot:
 		r.snapshotRequested = true
 	case SnapshotReceived:
 		r.handleSnapshotReceived(now, in)

@@ -137,6 +137,7 @@ func (c *Core) handleInput(input raft.Input) {
 		c.markDurable(input.Number)
 	case raft.SnapshotTaken:
 		c.snapshotTaken(input)
+	case raft.SnapshotUnreadable: // retrySnapshots starts again with the newest one
 	case raft.SnapshotReceived:
 		c.snapshotReceived(input)
 	default:
