@@ -104,7 +104,8 @@ func (p *progress) trackSent(s segment) {
 // canSend reports whether flow control allows another message with data to this follower.
 func (p *progress) canSend(c *Config) bool {
 	inflight := len(p.window.segments)
-	if p.paused || p.window.isCongested(c) || (c.Options.StopAndWait && inflight > 0) {
+	isCongested := int64(p.window.size) >= p.window.maxBytes(c)
+	if p.paused || isCongested || (c.Options.StopAndWait && inflight > 0) {
 		return false
 	}
 	return inflight < c.MaxInflight && p.window.payload < c.MaxInflightBytes

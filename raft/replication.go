@@ -444,6 +444,9 @@ func (n *Node) acceptReply(followerID ID, term Term, match Index, header ReplyHe
 	}
 
 	p.lastContact = n.now
+	if 0 < header.Sent && header.Sent <= n.now { // not every reply echoes a send time
+		p.window.observeRoundTrip(n.now - header.Sent)
+	}
 	p.ackedRound = max(p.ackedRound, min(header.Round, n.lead.round)) // a reply can't confirm what was not sent yet
 	p.ackedSendTime = max(p.ackedSendTime, min(header.Sent, n.now))
 

@@ -10,7 +10,8 @@ import (
 // maxCheapBytes are a bulk transfer, which follows three rules that TCP has too:
 //
 //   - Messages are small enough to arrive within a heartbeat interval, because heartbeats queue up behind them. They
-//     start at minMessageBytes, and grow with the throughput that the acknowledgements prove. Many are in flight.
+//     start at minMessageBytes, and grow with the throughput that the acknowledgements prove.
+//     Enough are in flight to keep the link busy, but not many more, because reads wait for the heartbeats too.
 //   - The follower keeps a message that has overtaken another in a reorderBuffer, and says so in its reply.
 //   - The leader sends data again only if it is lost. A gap may just be reordering, so the leader first sends a message
 //     without data. What the follower still lacks when it replies to that, a round trip later, counts as lost.
@@ -19,6 +20,8 @@ const (
 	minMessageBytes = 1 << 10
 	// maxCheapEntries is the most entries that can fit in maxCheapBytes.
 	maxCheapEntries = 16
+	// minWindowBytes may be in flight whatever the throughput, unless heartbeats are very rare.
+	minWindowBytes = 8 << 10
 )
 
 // window holds the messages with entries or chunks that one follower has not acknowledged.
@@ -33,6 +36,8 @@ type window struct {
 	deliveredBytes int
 	// timePerByte is the average over that period, or 0 if unknown. It includes idle time, so the link was no slower.
 	timePerByte time.Duration
+	// roundTrip is how long a reply takes if no data is queued before the request, or 0 if unknown.
+	roundTrip time.Duration
 
 	// While isChecking is set, the leader awaits the reply to a message from checkedAt or later. That decides whether
 	// the segments that were sent up to suspectedUntil are lost.
@@ -58,11 +63,30 @@ type receipt struct {
 	start, received uint64
 }
 
-// isCongested reports whether the link has enough to do for several round trips. More would only queue up.
-func (w *window) isCongested(c *Config) bool {
-	const minBytes = 64 * minMessageBytes
-	maxTime := 4 * min(c.MinElectionTimeout, time.Second)
-	return w.size >= minBytes && w.timePerByte > maxTime/time.Duration(w.size)
+// maxQueueTime returns how long the data in flight may take to arrive. With two round trips the window can double in
+// each. The election timeout covers the follower's sync, and a latency that has grown since it was measured.
+func (w *window) maxQueueTime(c *Config) time.Duration {
+	return 2*w.roundTrip + min(c.MinElectionTimeout, time.Second)
+}
+
+// maxBytes returns the size of the window at which the link has enough to do. More would only queue up.
+func (w *window) maxBytes(c *Config) int64 {
+	// The slowest link that Raft must cope with transmits minMessageBytes per heartbeat. Don't block it for long.
+	const maxBlindTime = 4 * time.Second
+	maxBlindBytes := minMessageBytes * int64(1+maxBlindTime/c.HeartbeatInterval)
+
+	if w.timePerByte == 0 {
+		// Guess 1 MB per second. A distant link then starts with much, and a near one is soon measured.
+		return min(maxBlindBytes, minWindowBytes+w.roundTrip.Microseconds())
+	}
+	return max(min(maxBlindBytes, minWindowBytes), int64(w.maxQueueTime(c)/w.timePerByte))
+}
+
+// observeRoundTrip records how long a reply took. Behind data, that is only an upper bound.
+func (w *window) observeRoundTrip(d time.Duration) {
+	if len(w.segments) == 0 || d < w.roundTrip {
+		w.roundTrip = d
+	}
 }
 
 // hasVanished reports whether many messages from before oldest have all failed to arrive, as after a partition, given
@@ -90,7 +114,7 @@ func (w *window) end() uint64 {
 }
 
 // reset forgets the messages in flight, and the throughput.
-func (w *window) reset() { *w = window{segments: w.segments[:0]} }
+func (w *window) reset() { *w = window{segments: w.segments[:0], roundTrip: w.roundTrip} }
 
 // add records a message that was just sent.
 func (w *window) add(s segment) {

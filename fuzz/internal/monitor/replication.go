@@ -13,8 +13,11 @@ const probing, replicating, snapshotting = "probe", "replicate", "snapshot"
 // A leader may send this many bytes or entries again without evidence that they were lost.
 const maxCheapBytes, maxCheapEntries = 512, 16
 
-// minWindow is the bytes in flight below which a leader must send all that its limits allow.
-const minWindow = 64 << 10
+// minWindow returns the bytes in flight below which a leader must send all that its limits allow: 8 KiB, or what a link
+// transmits in 4 s at 1 KiB per heartbeat.
+func (m *monitor) minWindow() int {
+	return int(min(8, 1+4*time.Second/m.config.Raft.HeartbeatInterval)) << 10
+}
 
 // follower is the account of what a leader has exchanged with one member.
 type follower struct {
@@ -135,7 +138,7 @@ func (m *monitor) checkReplication(s *raft.FollowerState, replied *follower, bea
 	m.expectWake(f.lastSent+m.config.Raft.HeartbeatInterval, "a heartbeat")
 	switch {
 	case s.Next < a.First: // the entries are compacted
-	case s.State == replicating && s.Next <= a.Last.Index && m.hasRoom(f) && f.total().size < minWindow:
+	case s.State == replicating && s.Next <= a.Last.Index && m.hasRoom(f) && f.total().size < m.minWindow():
 		m.fail(messages, "holds back entries for %s", raft.Name(s.ID))
 	case f.commit < min(a.Commit, f.match):
 		m.fail(messages, "does not tell %s that index %d is committed", raft.Name(s.ID), min(a.Commit, f.match))
