@@ -54,7 +54,7 @@ func (s progressState) String() string {
 
 // advanceMatch records that the follower's log matches up to index r.received, and resumes pipelining. A follower that
 // still needs entries before firstIndex, the start of the leader's log, keeps receiving its snapshot.
-func (p *progress) advanceMatch(r receipt, firstIndex Index, now time.Duration) {
+func (p *progress) advanceMatch(c *Config, r receipt, firstIndex Index, now time.Duration) {
 	p.match = max(p.match, Index(r.received))
 	p.next = max(p.next, p.match+1)
 	if p.state == snapshotting {
@@ -66,7 +66,7 @@ func (p *progress) advanceMatch(r receipt, firstIndex Index, now time.Duration) 
 
 	p.state = replicating
 	p.paused = false
-	p.window.acknowledge(r, now)
+	p.window.acknowledge(c, r, now)
 	p.next = max(p.next, Index(p.window.end())+1) // a probe may still be in flight
 }
 

@@ -149,6 +149,7 @@ func (n *Node) replicateAll() {
 // replicate sends a follower the entries that it lacks, up to the limits in Config, or a snapshot if the log no longer
 // contains them. It also sends the commit index if no message with entries did.
 func (n *Node) replicate(p *progress) {
+	p.window.forgetIfIdle(&n.config, n.now)
 	if p.next < n.log.first() {
 		n.sendSnapshot(p) // §7
 		return
@@ -417,7 +418,7 @@ func (n *Node) handleAppendEntriesReply(from ID, m *AppendEntriesReply) {
 		// This is not the reply to the outstanding message. If it released another, the messages would multiply.
 		p.match = max(p.match, m.Match)
 	case m.Success:
-		p.advanceMatch(receipt{m.ReplyHeader, uint64(m.Prev), uint64(m.Match)}, n.log.first(), n.now)
+		p.advanceMatch(&n.config, receipt{m.ReplyHeader, uint64(m.Prev), uint64(m.Match)}, n.log.first(), n.now)
 	case n.isGapInWindow(p, m):
 		n.resendEntries(p, receipt{m.ReplyHeader, uint64(m.Prev), uint64(m.Conflict.Index - 1)})
 	default:

@@ -275,7 +275,7 @@ func (n *Node) handleInstallSnapshotReply(from ID, m *InstallSnapshotReply) {
 
 	switch {
 	case m.Match > 0:
-		p.advanceMatch(receipt{received: uint64(m.Match)}, n.log.first(), n.now)
+		p.advanceMatch(&n.config, receipt{received: uint64(m.Match)}, n.log.first(), n.now)
 	case p.state == snapshotting && m.Checksum == p.pendingSnapshot.Checksum && m.Offset <= p.pendingSnapshot.Size:
 		n.advanceSnapshot(p, receipt{m.ReplyHeader, m.Start, m.Offset})
 	default:
@@ -296,10 +296,15 @@ func (n *Node) advanceSnapshot(p *progress, r receipt) {
 		return
 	}
 	p.paused = false
-	p.window.acknowledge(r, n.now)
+	p.window.acknowledge(&n.config, r, n.now)
 
 	if n.mustSwitchSnapshot(p) {
 		p.becomeSnapshotting(n.snapshot)
+		return
+	}
+
+	if p.window.hasVanished(r.received, r.Sent-n.config.MinElectionTimeout) {
+		p.window.reset()
 		return
 	}
 

@@ -36,6 +36,8 @@ type window struct {
 	deliveredBytes int
 	// timePerByte is the average over that period, or 0 if unknown. It includes idle time, so the link was no slower.
 	timePerByte time.Duration
+	// measuredAt is when timePerByte was last updated.
+	measuredAt time.Duration
 	// roundTrip is how long a reply takes if no data is queued before the request, or 0 if unknown.
 	roundTrip time.Duration
 
@@ -89,20 +91,22 @@ func (w *window) observeRoundTrip(d time.Duration) {
 	}
 }
 
-// hasVanished reports whether many messages from before oldest have all failed to arrive, as after a partition, given
-// how far the follower's log reaches. Starting over is then faster than repeating them one by one.
+// hasVanished reports whether many or large messages from before oldest have all failed to arrive, as after a
+// partition, given how far the follower's data reaches. Starting over is then faster than repeating them one by one,
+// and safer, because the link may be too slow for their size by now.
 func (w *window) hasVanished(received uint64, oldest time.Duration) bool {
 	const many = 16
-	missing := 0
+	missing, hasLarge := 0, false
 	for _, s := range w.segments {
 		if s.isBuffered {
 			return false
 		}
 		if s.end > received && s.sentAt < oldest {
 			missing++
+			hasLarge = hasLarge || s.size > minMessageBytes
 		}
 	}
-	return missing > many
+	return missing > many || hasLarge
 }
 
 // end returns the end of the newest segment, or 0 if there is none.
@@ -116,6 +120,13 @@ func (w *window) end() uint64 {
 // reset forgets the messages in flight, and the throughput.
 func (w *window) reset() { *w = window{segments: w.segments[:0], roundTrip: w.roundTrip} }
 
+// forgetIfIdle forgets the throughput if nothing was in flight for a heartbeat interval. The link may have changed.
+func (w *window) forgetIfIdle(c *Config, now time.Duration) {
+	if len(w.segments) == 0 && now-w.measuredAt > c.HeartbeatInterval {
+		w.timePerByte = 0
+	}
+}
+
 // add records a message that was just sent.
 func (w *window) add(s segment) {
 	if len(w.segments) == 0 {
@@ -127,7 +138,15 @@ func (w *window) add(s segment) {
 }
 
 // acknowledge removes the segments that the follower has received, and measures the throughput.
-func (w *window) acknowledge(r receipt, now time.Duration) {
+func (w *window) acknowledge(c *Config, r receipt, now time.Duration) {
+	if len(w.segments) == 0 || w.segments[0].end > r.received {
+		return
+	}
+	if w.measuredAt > w.busySince && now-w.measuredAt > w.maxQueueTime(c) {
+		// The whole window should have arrived since. The link has slowed down, which the average would hide for long.
+		w.busySince, w.deliveredBytes = w.measuredAt, 0
+	}
+
 	k := 0
 	for ; k < len(w.segments) && w.segments[k].end <= r.received; k++ {
 		s := &w.segments[k]
@@ -140,8 +159,9 @@ func (w *window) acknowledge(r receipt, now time.Duration) {
 	}
 	w.segments = slices.Delete(w.segments, 0, k)
 
-	if k > 0 && w.deliveredBytes > 0 {
+	if w.deliveredBytes > 0 {
 		w.timePerByte = 1 + (now-w.busySince)/time.Duration(w.deliveredBytes)
+		w.measuredAt = now
 	}
 }
 
