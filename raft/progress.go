@@ -101,10 +101,11 @@ func (p *progress) trackSent(s segment) {
 	p.next = Index(s.end) + 1
 }
 
-// canSend reports whether flow control allows another message with data to this follower.
-func (p *progress) canSend(c *Config) bool {
+// canSend reports whether flow control allows another message with data to this follower. The window may exceed
+// what the link needs by extraBytes.
+func (p *progress) canSend(c *Config, extraBytes int) bool {
 	inflight := len(p.window.segments)
-	isCongested := int64(p.window.size) >= p.window.maxBytes(c)
+	isCongested := int64(p.window.size-extraBytes) >= p.window.maxBytes(c)
 	if p.paused || isCongested || (c.Options.StopAndWait && inflight > 0) {
 		return false
 	}

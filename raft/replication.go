@@ -127,7 +127,8 @@ func (n *Node) heartbeat() {
 func (n *Node) sendHeartbeat(p *progress) {
 	sent := len(n.out.Sends)
 	if p.next < n.log.first() || !n.config.Options.EmptyHeartbeat {
-		n.replicate(p)
+		// Heartbeats get room for one more message. On a slow link they then carry the entries, which saves headers.
+		n.replicateBeyond(p, p.window.messageBytes(&n.config))
 	}
 
 	switch {
@@ -148,7 +149,10 @@ func (n *Node) replicateAll() {
 
 // replicate sends a follower the entries that it lacks, up to the limits in Config, or a snapshot if the log no longer
 // contains them. It also sends the commit index if no message with entries did.
-func (n *Node) replicate(p *progress) {
+func (n *Node) replicate(p *progress) { n.replicateBeyond(p, 0) }
+
+// replicateBeyond is like replicate, but lets extraBytes more of entries queue up on the link.
+func (n *Node) replicateBeyond(p *progress, extraBytes int) {
 	p.window.forgetIfIdle(&n.config, n.now)
 	if p.next < n.log.first() {
 		n.sendSnapshot(p) // §7
@@ -161,7 +165,7 @@ func (n *Node) replicate(p *progress) {
 	}
 
 	// Figure 2, Leaders: if the last log index ≥ nextIndex, send the entries from nextIndex on.
-	for p.canSend(&n.config) && p.next <= n.log.last.Index {
+	for p.canSend(&n.config, extraBytes) && p.next <= n.log.last.Index {
 		entries, s := n.nextBatch(p)
 		isSearching := p.state == probing && p.match+1 < p.next && !n.config.Options.FastBacktrack
 		if isSearching && s.size > maxCheapBytes {

@@ -85,7 +85,7 @@ func (n *Node) sendSnapshot(p *progress) {
 		p.becomeSnapshotting(n.snapshot)
 	}
 
-	for start := p.nextOffset(); start < p.pendingSnapshot.Size && p.canSend(&n.config); start = p.nextOffset() {
+	for start := p.nextOffset(); start < p.pendingSnapshot.Size && p.canSend(&n.config, 0); start = p.nextOffset() {
 		size := min(n.config.MaxChunk, p.window.messageBytes(&n.config))
 		length := min(uint64(size), p.pendingSnapshot.Size-start)
 		hasJustReplied := p.lastContact == n.now
