@@ -37,8 +37,8 @@ type Node struct {
 	reads    readState
 	forwards forwardTracker
 	incoming incomingSnapshot
-	// earlyEntries holds entries from the leader of this term that don't continue the log yet.
-	earlyEntries reorderBuffer[[]Entry]
+	// earlyEntries holds messages from the leader of this term that don't continue the log yet.
+	earlyEntries reorderBuffer[AppendEntries]
 	// numForwarded counts the proposals that this member has forwarded to a leader since it last started.
 	numForwarded uint64
 

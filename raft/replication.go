@@ -299,8 +299,11 @@ func (n *Node) reject(leaderID ID, m *AppendEntries) {
 	}
 	if m.Bulk && m.Prev.Index > n.log.last.Index {
 		start := uint64(m.Prev.Index)
-		early := piece[[]Entry]{start, start + uint64(len(m.Entries)), m.Entries}
-		reply.Buffered = n.earlyEntries.add(early, n.config.MaxInflight)
+		early := piece[AppendEntries]{start: start, end: start + uint64(len(m.Entries)), data: *m}
+		for i := range m.Entries {
+			early.payload += len(m.Entries[i].Data)
+		}
+		reply.Buffered = n.earlyEntries.add(&n.config, early)
 	}
 	n.send(leaderID, reply)
 }
@@ -309,12 +312,20 @@ func (n *Node) reject(leaderID ID, m *AppendEntries) {
 func (n *Node) withBuffered(entries []Entry) []Entry {
 	entries = slices.Clip(entries) // the message is shared
 	for len(entries) > 0 && len(n.earlyEntries) > 0 {
-		end := uint64(entries[len(entries)-1].Index)
-		next, ok := n.earlyEntries.take(end)
+		last := entries[len(entries)-1].Position()
+		next, ok := n.earlyEntries.take(uint64(last.Index))
 		if !ok {
 			break
 		}
-		entries = append(entries, next.data[end-next.start:]...)
+
+		// AppendEntries 2, for the part of that message that is new.
+		prev, overlap := next.data.Prev, last.Index-next.data.Prev.Index
+		if overlap > 0 {
+			prev = next.data.Entries[overlap-1].Position()
+		}
+		if prev == last {
+			entries = append(entries, next.data.Entries[overlap:]...)
+		}
 	}
 	return entries
 }
@@ -324,6 +335,9 @@ func (n *Node) commitTo(i Index) {
 	if i > n.commit {
 		n.commit = i
 		n.refreshMembers()
+		if n.incoming.snapshot.Last.Index <= i {
+			n.incoming.earlyChunks = nil // that snapshot is redundant now, so the gap will never be filled
+		}
 	}
 }
 

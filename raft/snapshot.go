@@ -189,9 +189,9 @@ func (n *Node) receiveChunk(from ID, m *InstallSnapshot, header ReplyHeader) {
 
 	// InstallSnapshot 3: write the data at its offset. The driver can only append, so a chunk after a gap has to wait.
 	// An empty chunk counts only if it is the whole file.
-	chunk := piece[string]{m.Offset, m.Offset + m.Length, m.Data}
+	chunk := piece[string]{m.Offset, m.Offset + m.Length, len(m.Data), m.Data}
 	if chunk.start > in.offset && m.Length > 0 {
-		header.Buffered = in.earlyChunks.add(chunk, n.config.MaxInflight)
+		header.Buffered = in.earlyChunks.add(&n.config, chunk)
 	}
 	isNext := (chunk.start <= in.offset && in.offset < chunk.end) || m.Snapshot.Size == 0
 	for ; isNext; chunk, isNext = in.earlyChunks.take(in.offset) {

@@ -211,22 +211,32 @@ type reorderBuffer[T any] []piece[T]
 // piece is the data of one message. Its start and end are those of a segment.
 type piece[T any] struct {
 	start, end uint64
-	data       T
+	// payload counts the bytes of data, as in a segment.
+	payload int
+	data    T
 }
 
-// add keeps p, and returns true, unless the buffer has limit pieces already.
-func (b *reorderBuffer[T]) add(p piece[T], limit int) bool {
+// add keeps p, and returns true, unless the buffer already holds all that a leader may have in flight.
+func (b *reorderBuffer[T]) add(c *Config, p piece[T]) bool {
 	i := len(*b)
 	for i > 0 && (*b)[i-1].start > p.start {
 		i--
 	}
 
 	isDuplicate := i > 0 && (*b)[i-1].end >= p.end
-	if isDuplicate || len(*b) >= limit {
+	if isDuplicate || len(*b) >= c.MaxInflight || b.payload() >= c.MaxInflightBytes {
 		return isDuplicate
 	}
 	*b = slices.Insert(*b, i, p)
 	return true
+}
+
+// payload returns the sum over the pieces.
+func (b *reorderBuffer[T]) payload() (sum int) {
+	for i := range *b {
+		sum += (*b)[i].payload
+	}
+	return sum
 }
 
 // take removes and returns a piece that continues the data at position at. The piece may begin earlier.

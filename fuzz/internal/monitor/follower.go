@@ -25,26 +25,39 @@ type incoming struct {
 	early    buffered
 }
 
-// buffered lists the start and end of the entries or chunks that a member has promised to keep for later.
-type buffered [][2]uint64
+// buffered lists the entries or chunks that a member has promised to keep for later.
+type buffered []span
+
+// span is the range of indexes or bytes in one message. payload counts its data.
+type span struct {
+	start, end uint64
+	payload    int
+}
 
 // extend returns how far data that ends at end reaches together with the buffered data, and forgets what that uses.
 func (b *buffered) extend(end uint64) uint64 {
 	for {
-		i := slices.IndexFunc(*b, func(span [2]uint64) bool { return span[0] <= end })
+		i := slices.IndexFunc(*b, func(s span) bool { return s.start <= end })
 		if i < 0 {
 			return end
 		}
-		end = max(end, (*b)[i][1])
+		end = max(end, (*b)[i].end)
 		*b = slices.Delete(*b, i, i+1)
 	}
 }
 
 // checkBuffered checks that the member keeps data that has come early unless its buffer is full, and adds that to b.
-func (m *monitor) checkBuffered(b *buffered, start, length uint64, isBuffered bool) {
+func (m *monitor) checkBuffered(b *buffered, early span, isBuffered bool) {
 	if isBuffered {
-		*b = append(*b, [2]uint64{start, start + length})
-	} else if len(*b) < m.config.Raft.MaxInflight {
+		*b = append(*b, early)
+		return
+	}
+
+	payload := 0
+	for _, s := range *b {
+		payload += s.payload
+	}
+	if c := &m.config.Raft; len(*b) < c.MaxInflight && payload < c.MaxInflightBytes {
 		m.fail(messages, "discards data of a bulk transfer that has come early")
 	}
 }
@@ -147,7 +160,11 @@ func (m *monitor) checkAppend(x *raft.AppendEntries, log logFacts) (commit raft.
 		want.Conflict = log.conflict
 		if reply, n := sent[*raft.AppendEntriesReply](m, m.from); n > 0 && x.Bulk && x.Prev.Index > b.Last.Index {
 			want.Buffered = reply.Buffered
-			m.checkBuffered(&m.earlyEntries, uint64(x.Prev.Index), uint64(len(x.Entries)), reply.Buffered)
+			early := span{start: uint64(x.Prev.Index), end: uint64(x.Prev.Index) + uint64(len(x.Entries))}
+			for _, e := range x.Entries {
+				early.payload += len(e.Data)
+			}
+			m.checkBuffered(&m.earlyEntries, early, reply.Buffered)
 		}
 	default:
 		want.Success, want.Match = true, x.Prev.Index+raft.Index(len(x.Entries))
@@ -189,7 +206,7 @@ func (m *monitor) checkChunk(x *raft.InstallSnapshot, log logFacts) (commit raft
 		case n == 0 || x.Length == 0:
 		case x.Offset > in.offset:
 			want.Buffered = reply.Buffered
-			m.checkBuffered(&in.early, x.Offset, x.Length, reply.Buffered)
+			m.checkBuffered(&in.early, span{x.Offset, x.Offset + x.Length, len(x.Data)}, reply.Buffered)
 		default:
 			in.offset = in.early.extend(max(in.offset, x.Offset+x.Length))
 		}
