@@ -78,8 +78,10 @@ func (w *window) maxBytes(c *Config) int64 {
 	maxBlindBytes := minMessageBytes * int64(1+maxBlindTime/c.HeartbeatInterval)
 
 	if w.timePerByte == 0 {
-		// Guess 1 MB per second. A distant link then starts with much, and a near one is soon measured.
-		return min(maxBlindBytes, minWindowBytes+w.roundTrip.Microseconds())
+		// Guess 1 MB per second. A distant link then starts with much, and a near one is soon measured. On a slow link,
+		// up to half a heartbeat interval of the round trip was spent on transmitting the probe.
+		latency := max(0, w.roundTrip-c.HeartbeatInterval/2)
+		return min(maxBlindBytes, minWindowBytes+latency.Microseconds())
 	}
 	return max(min(maxBlindBytes, minWindowBytes), int64(w.maxQueueTime(c)/w.timePerByte))
 }
