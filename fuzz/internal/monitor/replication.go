@@ -36,9 +36,9 @@ type follower struct {
 	inflight []inflight
 	// waiting is set while a probe has no reply.
 	waiting bool
-	// snapshot is the one that was sent last, up to byte offset.
-	snapshot raft.Snapshot
-	offset   uint64
+	// snapshot is the one that was sent last, up to byte offset. The member has acknowledged up to byte received.
+	snapshot         raft.Snapshot
+	offset, received uint64
 }
 
 // inflight is an AppendEntries with entries up to last. payload counts their data, and size all their bytes.
@@ -148,6 +148,9 @@ func (m *monitor) checkReplication(s *raft.FollowerState, replied *follower, bea
 	case *raft.AppendEntriesReply:
 		m.checkAppendReply(x, f, s, startsOver, payloads)
 	case *raft.InstallSnapshotReply:
+		if x.Checksum == f.snapshot.Checksum {
+			f.received = max(f.received, x.Offset)
+		}
 		if x.Match > 0 && s.Next >= a.First && !m.config.Raft.Options.StopAndWait {
 			expect(m, messages, "has a follower in the mode %q after its snapshot, not %q", s.State, replicating)
 		}
@@ -175,13 +178,25 @@ func (m *monitor) startsOver(f *follower, a *raft.FollowerState, reply raft.Mess
 	}
 	isBulk := f.total().size > maxCheapBytes || m.before.Last.Index > b.Match+maxCheapEntries
 	isGap := b.State == replicating && isBulk && x.Conflict.Term == 0
-	return !isGap || a.State != b.State || a.Next != b.Next || a.Inflight != b.Inflight
+
+	// A leader that keeps its messages in flight may add to them.
+	next, inflight := b.Next, b.Inflight
+	for _, send := range m.out.Sends {
+		y, ok := send.Message.(*raft.AppendEntries)
+		if ok && send.To == f.id && len(y.Entries) > 0 && y.Prev.Index+1 == next {
+			next += raft.Index(len(y.Entries))
+			inflight++
+		}
+	}
+	return !isGap || a.State != b.State || a.Next != next || a.Inflight != inflight
 }
 
-// checkSentChunk checks a chunk of a snapshot for f against the limits, and adds it to the account.
-func (m *monitor) checkSentChunk(f *follower, x *raft.InstallSnapshot, hasReplied bool) {
+// checkSentChunk checks a chunk of a snapshot for f against the limits, and adds it to the account. reply is the input
+// of the step if it comes from f, or nil.
+func (m *monitor) checkSentChunk(f *follower, x *raft.InstallSnapshot, reply raft.Message) {
 	expect(m, messages, "stamps a chunk with the time %v, but sends it at %v", x.Sent, m.now)
 	isSent := func(s raft.Snapshot) bool { return isSameFile(&s, &x.Snapshot) }
+	isResent := x.Length > 0 && x.Offset < f.offset
 
 	switch {
 	case x.Length > uint64(m.config.Raft.MaxChunk):
@@ -189,8 +204,10 @@ func (m *monitor) checkSentChunk(f *follower, x *raft.InstallSnapshot, hasReplie
 	case !isSent(f.snapshot):
 		expect(m, messages, "sends snapshot %d, but its latest is %d", x.Snapshot.Last.Index, m.after.Snapshot)
 		expect(m, messages, "begins to send a snapshot at byte %d instead of %d", x.Offset, 0)
-		f.offset = 0
-	case x.Length > 0 && x.Offset+x.Length > maxCheapBytes && x.Offset < f.offset && !hasReplied:
+		f.offset, f.received = 0, 0
+	case isResent && x.Offset+x.Length <= m.confirmedOffset(f, reply):
+		m.fail(limits, "sends %s a chunk again, although its reply says that it has arrived", raft.Name(f.id))
+	case isResent && x.Offset+x.Length > maxCheapBytes && reply == nil:
 		m.fail(limits, "sends %s a chunk again, although no reply says that it is missing", raft.Name(f.id))
 	case !slices.ContainsFunc(m.Snapshots(), isSent):
 		m.fail(messages, "may delete the snapshot that it is sending")
@@ -198,12 +215,25 @@ func (m *monitor) checkSentChunk(f *follower, x *raft.InstallSnapshot, hasReplie
 	f.snapshot, f.offset = x.Snapshot, max(f.offset, x.Offset+x.Length)
 }
 
+// confirmedOffset returns how many bytes of the snapshot in transfer f has, according to reply. It returns 0 if the
+// leader may start the transfer again instead: after a restart of f, or if f may have discarded the file.
+func (m *monitor) confirmedOffset(f *follower, reply raft.Message) uint64 {
+	x, ok := reply.(*raft.InstallSnapshotReply)
+	if !ok || x.Checksum != f.snapshot.Checksum || x.Match > 0 || m.stateBefore(f).State != snapshotting {
+		return 0
+	}
+	if f.restarted || x.Offset < f.received {
+		return 0
+	}
+	return x.Offset
+}
+
 // checkSend checks one message to a follower against the limits, and returns 1 if it has entries or a chunk, or else 0.
 // reply is the input of the step if it comes from that follower, or nil.
 func (m *monitor) checkSend(f *follower, s *raft.FollowerState, message, reply raft.Message, beat bool) (payloads int) {
 	c := &m.config.Raft
 	if x, ok := message.(*raft.InstallSnapshot); ok {
-		m.checkSentChunk(f, x, reply != nil)
+		m.checkSentChunk(f, x, reply)
 		f.waiting = false
 		return 1
 	}
