@@ -173,6 +173,7 @@ func TestEmptyInputs(t *testing.T) {
 		raft.Transfer{},
 		raft.Written{},
 		raft.SnapshotTaken{},
+		raft.SnapshotUnreadable{},
 		raft.SnapshotReceived{},
 		raft.SnapshotReceived{OK: true},
 	} {
