@@ -159,7 +159,11 @@ func TestSnapshotTransfer(t *testing.T) {
 				link.name, i, took, limit(c.chunks), c.chunks, strictLimit)
 
 			isLate := c.link.Drop == 0 && took > min(limit(c.chunks), strictLimit*115/100)
-			if size == 0 || isLate || int64(c.bytes) > 3*size/2 || c.timeouts > 0 {
+			maxBytes := 5 * size / 4
+			if c.link.Drop > 0 {
+				maxBytes += 64 << 10 // the largest chunk may be lost, which is half of this snapshot
+			}
+			if size == 0 || isLate || int64(c.bytes) > maxBytes || c.timeouts > 0 {
 				t.Errorf("%s link with %q: %+v", link.name, settings, c)
 			}
 		}
