@@ -7,7 +7,7 @@ import { root } from "./browser.mjs";
 /** The target is stated for brotli's best quality, which takes a minute. */
 export const best = { quality: 11, maxBytes: 1_500_000 };
 /** Quality 9 takes seconds, and its result is 15.6% larger. */
-export const quick = { quality: 9, maxBytes: 1_730_000 };
+export const quick = { quality: 9, maxBytes: 1_734_000 };
 
 const dist = join(root, "web", "dist");
 
