@@ -286,8 +286,8 @@ func (n *Node) handleAppendEntries(from ID, m *AppendEntries) {
 
 	// AppendEntries 5. Entries after verified may differ from the leader's: neither commit nor acknowledge them.
 	last := n.log.last.Index
-	n.commitTo(min(rules.CommitBound(m.Commit, verified, last), last))
-	n.acknowledge(from, m, rules.AckIndex(verified, last))
+	n.commitTo(min(rules.CommitBound(m.Commit, m.Prev.Index, verified, last), last))
+	n.acknowledge(from, m, rules.AckIndex(m.Prev.Index, verified, last))
 }
 
 // reject replies that the log lacks the entry before those of m. If m is part of a bulk transfer and has merely come

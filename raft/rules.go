@@ -57,11 +57,11 @@ type Rules struct {
 	// number of entries. True injects a bug (Figure 2, AppendEntries).
 	TruncatesAfterAppend func(entries int) bool
 	// AckIndex returns the index that a follower acknowledges: the last one that the AppendEntries verified, not the
-	// end of the follower's log (§5.3).
-	AckIndex func(verified, last Index) Index
+	// end of the follower's log (§5.3). prev is the message's prevLogIndex.
+	AckIndex func(prev, verified, last Index) Index
 	// CommitBound returns how far a follower may commit: min(leaderCommit, lastNew), as in Figure 2, AppendEntries 5.
 	// The end of its log, last, must not matter.
-	CommitBound func(leaderCommit, lastNew, last Index) Index
+	CommitBound func(leaderCommit, prev, lastNew, last Index) Index
 	// Replicated returns the index up to which a leader's log is stored widely enough to commit it, given the index
 	// that a quorum has and the leader's own. It must be the former (Figure 2, Leaders).
 	Replicated func(quorum, own Index) Index
@@ -136,8 +136,8 @@ func StandardRules() Rules {
 		MustTruncate:         func(existing, incoming Term) bool { return existing != incoming },
 		ConflictRemovesTail:  func() bool { return true },
 		TruncatesAfterAppend: func(int) bool { return false },
-		AckIndex:             func(verified, _ Index) Index { return verified },
-		CommitBound:          func(leaderCommit, lastNew, _ Index) Index { return min(leaderCommit, lastNew) },
+		AckIndex:             func(_, verified, _ Index) Index { return verified },
+		CommitBound:          func(leaderCommit, _, lastNew, _ Index) Index { return min(leaderCommit, lastNew) },
 		Replicated:           func(quorum, _ Index) Index { return quorum },
 		KeepsCommitted:       func() bool { return true },
 		MayCommit:            func(entry, current Term) bool { return entry == current },

@@ -28,8 +28,8 @@ var replacements = map[string]func(*raft.Rules){
 
 	"MustTruncate=always": func(r *raft.Rules) { r.MustTruncate = func(_, _ raft.Term) bool { return true } },
 	"MustTruncate=never":  func(r *raft.Rules) { r.MustTruncate = func(_, _ raft.Term) bool { return false } },
-	"AckIndex=last":       func(r *raft.Rules) { r.AckIndex = func(_, last raft.Index) raft.Index { return last } },
-	"CommitBound=leader":  func(r *raft.Rules) { r.CommitBound = func(leader, _, _ raft.Index) raft.Index { return leader } },
+	"AckIndex=last":       func(r *raft.Rules) { r.AckIndex = func(_, _, last raft.Index) raft.Index { return last } },
+	"CommitBound=leader":  func(r *raft.Rules) { r.CommitBound = func(leader, _, _, _ raft.Index) raft.Index { return leader } },
 	"MayCommit=always":    func(r *raft.Rules) { r.MayCommit = func(_, _ raft.Term) bool { return true } },
 
 	"MayRead=always":       func(r *raft.Rules) { r.MayRead = func(_, _ raft.Term) bool { return true } },

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -41,10 +40,33 @@ func (r *Rule) Compile(text string) (Func, error) {
 		return nil, fmt.Errorf("an expression has at most %d characters", maxLength)
 	}
 	e, err := r.compile(text)
-	if err == nil && e.Type != r.Result {
-		err = fmt.Errorf("this is %s, but the rule needs %s", e.Type, r.Result)
+	switch {
+	case err != nil:
+		return nil, err
+	case e.Type != r.Result:
+		return nil, fmt.Errorf("this is %s, but the rule needs %s", e.Type, r.Result)
+	case e.isFractional:
+		return nil, errors.New("this can be a fraction, but the rule needs an index: round it with floor or ceil")
 	}
-	return func(a Arguments) int64 { return max(0, e.eval(a)) }, err
+	return e.result, nil
+}
+
+// ParseAnswer is like Parse, but for a statement that gets a verdict. It refuses one that would be the paper's rule if
+// its / did not round, such as votes >= (members + 1) / 2: whether that is right depends on what its author meant.
+func ParseAnswer(statement string) (*Rule, Func, error) {
+	r, f, err := Parse(statement)
+	if err != nil || !strings.Contains(statement, "/") {
+		return r, f, err
+	}
+
+	p := r.newParser(strings.TrimPrefix(statement, "rule "+r.Name))
+	p.isExact = true
+	exact, _ := p.parse() // as it did for Parse
+	if !exact.isFractional && len(r.Differences(exact.result, statement)) == 0 && len(r.Differences(f, statement)) > 0 {
+		return r, f, errors.New("here it matters whether / rounds down, as in Go, or not, as in Python: " +
+			"write // to round down, or a number such as 2.0 to keep the fraction")
+	}
+	return r, f, nil
 }
 
 // Format returns a value as an expression would name it, or a member's name.
@@ -60,68 +82,74 @@ func (t Type) Format(value int64) string {
 	return raft.Name(raft.ID(value))
 }
 
-// expr is a compiled part of an expression.
-type expr struct {
-	Type
-	eval Func
-}
-
-func constant(t Type, value int64) expr { return expr{t, func(Arguments) int64 { return value }} }
-
-func fromBool(b bool) int64 {
-	if b {
-		return 1
-	}
-	return 0
-}
-
-// operators has the spellings of Go, C and Python, and those of the transaction exercises.
-var operators = [][]string{
-	{"or", "||"}, {"and", "&&"}, {"==", "!=", "<=", ">=", "=", "<", ">"}, {"+", "-"}, {"*", "/", "%"},
-}
-
 type parser struct {
-	syntax.ExprParser[expr]
+	syntax.ExprParser[*expr]
+	text      string
 	variables []Variable
+	// isExact is set if / keeps the fraction. Otherwise it rounds towards zero.
+	isExact bool
+	// hasFractions is set once floor, ceil, int or a decimal point has been read.
+	hasFractions bool
+	// onVariable, if set, is called with the index of each variable that is read, and its place in text.
+	onVariable func(i, start, length int)
 }
 
-func (r *Rule) compile(text string) (expr, error) {
-	p := &parser{variables: r.Variables}
-	p.ExprParser = syntax.ExprParser[expr]{
-		Rest: strings.TrimSpace(text), Operators: operators, Operand: p.operand, Apply: apply,
+func (r *Rule) newParser(text string) *parser {
+	p := &parser{text: strings.TrimSpace(text), variables: r.Variables}
+	p.ExprParser = syntax.ExprParser[*expr]{Operators: operators, Operand: p.operand, Apply: p.apply}
+	return p
+}
+
+// compile reads an expression of any type. The package's comment says when its divisions are exact.
+func (r *Rule) compile(text string) (*expr, error) {
+	p := r.newParser(text)
+	e, err := p.parse()
+	if err == nil && (p.hasFractions || strings.Contains(text, "//")) {
+		p.isExact = true
+		e, err = p.parse()
 	}
-	e, err := p.conditional()
-	if err = cmp.Or(err, p.ExpectEnd()); err != nil {
+	if err != nil {
 		return e, syntax.ErrorAt(len(text)-len(p.Rest), err)
 	}
 	return e, nil
 }
 
-// conditional reads an expression that may have the form CONDITION ? A : B.
-func (p *parser) conditional() (expr, error) {
-	condition, err := p.Expr()
-	if err != nil || !p.Accept("?") {
-		return condition, err
-	}
-	a, err := p.until(":")
-	if err != nil {
-		return a, err
-	}
-	b, err := p.conditional()
-	if err == nil && (condition.Type != Condition || a.Type != b.Type) {
-		err = errors.New("? needs a condition before it, and two values of the same kind after it")
+// parse reads the whole text, from its start.
+func (p *parser) parse() (*expr, error) {
+	p.Rest = p.text
+	e, err := p.conditional()
+	return e, cmp.Or(err, p.ExpectEnd())
+}
+
+// conditional reads an expression that may have the form CONDITION ? A : B, or A if CONDITION else B.
+func (p *parser) conditional() (*expr, error) {
+	first, err := p.Expr()
+	keyword, separator := "?", ":"
+	switch {
+	case err != nil:
+		return first, err
+	case p.Accept("if"):
+		keyword, separator = "if", "else"
+	case !p.Accept("?"):
+		return first, nil
 	}
 
-	return expr{a.Type, func(x Arguments) int64 {
-		if condition.eval(x) != 0 {
-			return a.eval(x)
-		}
-		return b.eval(x)
-	}}, err
+	second, err := p.until(separator)
+	if err != nil {
+		return second, err
+	}
+	third, err := p.conditional()
+	if err != nil {
+		return third, err
+	}
+	if keyword == "if" {
+		first, second = second, first
+	}
+	return choose(keyword, first, second, third)
 }
 
 // until reads an expression, and the sign that ends it.
-func (p *parser) until(end string) (expr, error) {
+func (p *parser) until(end string) (*expr, error) {
 	e, err := p.conditional()
 	if err != nil {
 		return e, err
@@ -129,131 +157,125 @@ func (p *parser) until(end string) (expr, error) {
 	return e, p.Expect(end)
 }
 
-func (p *parser) operand() (expr, error) {
-	if p.Accept("(") {
-		return p.until(")")
-	}
-	if isNot := p.Accept("!"); isNot || p.Accept("-") {
-		e, err := p.operand()
-		switch {
-		case err != nil:
-			return e, err
-		case isNot:
-			return apply("not", e)
-		}
-		return apply("-", constant(Number, 0), e)
+func (p *parser) operand() (*expr, error) {
+	switch {
+	case p.Accept("("):
+		return p.group(")")
+	case p.Accept("["):
+		return p.group("]")
+	case p.Accept("⌊"):
+		return p.rounded("floor", "⌋")
+	case p.Accept("⌈"):
+		return p.rounded("ceil", "⌉")
+	case p.hasMembers() && p.Accept("-1"): // the usual votedFor of a member that has not voted
+		return constant(Member, 0), nil
+	case p.Accept("!"), p.Accept("¬"), p.Accept("NOT"):
+		return p.prefixed("not")
+	case p.Accept("-"), p.Accept("−"):
+		return p.prefixed("-", constant(Number, 0))
 	}
 	if digits := p.Digits(); digits != "" {
-		n, err := syntax.ParseInt(digits, 0, 999)
+		return p.number(digits)
+	}
+	return p.named()
+}
+
+// group reads what follows an opening bracket: an expression, or a list of several.
+func (p *parser) group(end string) (*expr, error) {
+	var items []*expr
+	for len(items) == 0 || p.Accept(",") {
+		item, err := p.conditional()
+		if err != nil {
+			return item, err
+		}
+		items = append(items, item)
+		if len(items) > 1 && (item.Type != items[0].Type || item.Type == listType) {
+			return nil, errors.New("a list needs values of the same kind, and can't contain a list")
+		}
+	}
+
+	if len(items) == 1 {
+		return items[0], p.Expect(end)
+	}
+	return &expr{Type: listType, items: items}, p.Expect(end)
+}
+
+// prefixed reads the last operand of an operator.
+func (p *parser) prefixed(operator string, operands ...*expr) (*expr, error) {
+	e, err := p.operand()
+	if err != nil {
+		return e, err
+	}
+	return p.apply(operator, append(operands, e)...)
+}
+
+// number reads the rest of a number, which may have decimal places.
+func (p *parser) number(digits string) (*expr, error) {
+	const maxNumber, maxPlaces = 999, 3
+	n, err := syntax.ParseInt(digits, 0, maxNumber)
+	if err != nil || !p.Accept(".") {
 		return constant(Number, n), err
 	}
 
+	places, scale := p.Digits(), int64(1)
+	if len(places) > maxPlaces {
+		return nil, fmt.Errorf("a number has at most %d decimal places", maxPlaces)
+	}
+	for _, digit := range places {
+		n, scale = 10*n+int64(digit-'0'), 10*scale
+	}
+	p.hasFractions = true
+	value := newFraction(n, scale)
+	return &expr{Type: Number, isFractional: true, eval: func(Arguments) fraction { return value }}, nil
+}
+
+// named reads a constant, a call or a variable.
+func (p *parser) named() (*expr, error) {
 	start := p.Rest
-	name := p.Name()
-	if name != "" && p.Accept("[") {
-		name += "[" + p.Name() + "]"
-		if err := p.Expect("]"); err != nil {
-			return expr{}, err
-		}
-	}
-	if name != "" && p.Accept(".") {
-		name += "." + p.Name()
-	}
-	switch name {
-	case "":
-		return expr{}, p.Unexpected("a variable or a number")
-	case "true", "false":
-		return constant(Condition, fromBool(name == "true")), nil
-	case "none", "null", "nil", "None":
-		return constant(Member, 0), nil
-	case "min", "max":
-		return p.call(name)
+	name, err := p.path()
+	if err != nil {
+		return nil, err
 	}
 
-	var names []string
-	for _, v := range p.variables {
-		names = append(names, v.Name)
-	}
-	i := slices.IndexFunc(p.variables, func(v Variable) bool {
-		return v.Name == name || slices.Contains(v.Aliases, name)
-	})
-	if i < 0 {
-		if p.variables[0].Type == Member {
-			names = append(names, "none")
+	switch word := strings.TrimPrefix(name, "math."); word {
+	case "true", "false":
+		return constant(Condition, fromBool(word == "true")), nil
+	case "none", "null", "nil":
+		return constant(Member, 0), nil
+	case "min", "max":
+		return p.call(word)
+	case "floor", "ceil", "int":
+		if err := p.Expect("("); err != nil {
+			return nil, err
 		}
-		p.Rest = start // the error points there
-		return expr{}, syntax.UnknownWord("variable", name, names)
+		return p.rounded(word, ")")
 	}
-	return expr{p.variables[i].Type, func(x Arguments) int64 { return x[i] }}, nil
+	return p.variable(name, start)
+}
+
+// rounded reads the argument of floor, ceil or int, and the sign that ends it.
+func (p *parser) rounded(function, end string) (*expr, error) {
+	p.hasFractions = true
+	e, err := p.until(end)
+	if err != nil {
+		return e, err
+	}
+	return round(function, e)
 }
 
 // call reads the two or more arguments of min or max.
-func (p *parser) call(function string) (result expr, err error) {
+func (p *parser) call(function string) (result *expr, err error) {
 	if err = p.Expect("("); err == nil {
 		result, err = p.until(",")
 	}
 	for err == nil {
-		var next expr
+		var next *expr
 		if next, err = p.conditional(); err == nil {
-			result, err = apply(function, result, next)
+			result, err = p.apply(function, result, next)
 		}
 		if err == nil && !p.Accept(",") {
 			return result, p.Expect(")")
 		}
 	}
 	return result, err
-}
-
-// apply checks the types of an operator's operands, and compiles it.
-func apply(operator string, operands ...expr) (expr, error) {
-	a, b := operands[0], operands[len(operands)-1]
-	needed, result := Number, Number
-	switch operator {
-	case "not", "or", "||", "and", "&&":
-		needed, result = Condition, Condition
-	case "==", "=", "!=":
-		needed, result = a.Type, Condition
-	case "<", "<=", ">", ">=":
-		result = Condition
-	}
-
-	for _, e := range operands {
-		if e.Type != needed {
-			return e, fmt.Errorf("%s needs %s here, but gets %s", operator, needed, e.Type)
-		}
-	}
-	return expr{result, func(x Arguments) int64 {
-		if operator == "not" {
-			return 1 - a.eval(x)
-		}
-		return compute(a.eval(x), operator, b.eval(x))
-	}}, nil
-}
-
-// compute applies a binary operator. Division rounds towards zero, and gives 0 if b is 0.
-func compute(a int64, operator string, b int64) int64 {
-	switch operator {
-	case "max", "or", "||":
-		return max(a, b)
-	case "min", "and", "&&":
-		return min(a, b)
-	case "+":
-		return a + b
-	case "-":
-		return a - b
-	case "*":
-		return a * b
-	case "/", "%":
-		if b == 0 {
-			return 0
-		} else if operator == "/" {
-			return a / b
-		}
-		return a % b
-	case "!=":
-		return fromBool(a != b)
-	}
-
-	// Each character of a comparison names an order in which it holds.
-	return fromBool(strings.IndexByte(operator, "<=>"[cmp.Compare(a, b)+1]) >= 0)
 }

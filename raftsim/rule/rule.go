@@ -3,7 +3,12 @@
 //
 //	rule up-to-date candidate.lastIndex >= my.lastIndex
 //
-// An expression has whole numbers and conditions, and no loops. It is compiled to closures.
+// An expression has numbers and conditions, and no loops. It is compiled to closures. Students copy from the paper
+// and from code, so operators and variables have the spellings of mathematics, Go, Python and JavaScript.
+//
+// These disagree about division. Here, / rounds towards zero, as in Go, so votes >= members/2 + 1 is a majority. But
+// an expression that has floor, ceil, int, // or a decimal point shows that its author expects fractions. Then every /
+// in it is exact, so votes >= ceil((members+1)/2) is a majority too.
 package rule
 
 import (
@@ -19,7 +24,7 @@ import (
 // Rule is a blank in Figure 2.
 type Rule struct {
 	Name string `json:"name"`
-	// Variables are what an expression can refer to, in the order of Arguments.
+	// Variables are what an expression can refer to, in the order of Arguments. Derived ones come last.
 	Variables []Variable `json:"variables"`
 	// Result is Number or Condition.
 	Result Type `json:"result"`
@@ -33,22 +38,56 @@ type Rule struct {
 type Variable struct {
 	Name string `json:"name"`
 	Type Type   `json:"type"`
-	// Aliases are its names in the paper and in the lessons.
-	Aliases []string `json:"aliases"`
+
+	// spellings are all its names, also those in the paper and in code, in the form that parser.path returns.
+	spellings []string
+	// derive is set if the variable is no argument itself, but follows from them.
+	derive Func
+	// isAuxiliary is set if the variable is only there for another way to write the rule.
+	isAuxiliary bool
+}
+
+// valueAt returns the value of the variable, which has index i in its rule.
+func (v *Variable) valueAt(i int, a Arguments) int64 {
+	if v.derive != nil {
+		return v.derive(a)
+	}
+	return a[i]
+}
+
+// FormatValues returns the value of each variable.
+func (r *Rule) FormatValues(a Arguments) (values []string) {
+	for i, v := range r.Variables {
+		values = append(values, v.Type.Format(v.valueAt(i, a)))
+	}
+	return values
 }
 
 // variable returns a variable, given its name and its aliases, separated by spaces.
 func variable(t Type, names string) Variable {
-	list := strings.Fields(names)
-	return Variable{list[0], t, list[1:]}
+	name, _, _ := strings.Cut(names, " ")
+	return Variable{Name: name, Type: t, spellings: strings.Fields(strings.ToLower(names))}
 }
 
 // The variables that several rules have.
 const (
 	myTerm       = "my.term currentTerm my.currentTerm"
-	myLastIndex  = "my.lastIndex my.lastLogIndex"
-	lastNewIndex = "lastNewIndex lastNewEntry indexOfLastNewEntry"
+	myLastIndex  = "my.lastIndex my.lastLogIndex myLastIndex myLastLogIndex"
+	lastNewIndex = "lastNewIndex lastNewEntry lastNewEntryIndex indexOfLastNewEntry"
+	prevLogIndex = "prevLogIndex args.prevLogIndex prevIndex"
+	numEntries   = "len(entries) entries.length args.entries.length"
 )
+
+// followerVariables returns the given variables, and then those of a follower that has appended a message's entries.
+// The last two are prevLogIndex and len(entries), whose sum is lastNewIndex.
+func followerVariables(first ...string) []Variable {
+	variables := numbers(append(first, lastNewIndex, myLastIndex+" lastLogIndex", prevLogIndex, numEntries)...)
+	lastNewAt := len(first)
+	prevAt := lastNewAt + 2
+	variables[prevAt].isAuxiliary = true
+	variables[prevAt+1].derive = func(a Arguments) int64 { return a[lastNewAt] - a[prevAt] }
+	return variables
+}
 
 // Type is the type of a value. All values are integers: false and none are 0, true is 1, and a member is its ID.
 type Type string
@@ -82,8 +121,9 @@ func numbers(names ...string) (list []Variable) {
 // All lists the rules in the order of the page. raft.Rules says where the paper states them.
 var All = []Rule{
 	{
-		Name: "forget-vote", Result: Condition, Variables: numbers("request.term term args.term T", myTerm),
-		paper: "request.term > my.term", possible: "request.term >= max(my.term, 1)",
+		Name: "forget-vote", Result: Condition,
+		Variables: numbers("request.term term args.term T candidate.term", myTerm),
+		paper:     "request.term > my.term", possible: "request.term >= max(my.term, 1)",
 		install: func(r *raft.Rules, f Func) {
 			r.ForgetsVote = func(received, own raft.Term) bool { return f.holds(int64(received), int64(own)) }
 		},
@@ -92,7 +132,7 @@ var All = []Rule{
 		Name: "free-to-vote", Result: Condition,
 		Variables: []Variable{
 			variable(Member, "my.vote votedFor my.votedFor"),
-			variable(Member, "candidate candidateId args.candidateId"),
+			variable(Member, "candidate candidateId args.candidateId candidate.id"),
 		},
 		paper: "my.vote == none or my.vote == candidate", possible: "candidate != none",
 		install: func(r *raft.Rules, f Func) {
@@ -104,7 +144,7 @@ var All = []Rule{
 		Variables: numbers(
 			"candidate.lastTerm lastLogTerm args.lastLogTerm candidate.lastLogTerm",
 			"candidate.lastIndex lastLogIndex args.lastLogIndex candidate.lastLogIndex",
-			"my.lastTerm my.lastLogTerm", myLastIndex),
+			"my.lastTerm my.lastLogTerm myLastTerm myLastLogTerm", myLastIndex),
 		paper: "candidate.lastTerm > my.lastTerm or " +
 			"candidate.lastTerm == my.lastTerm and candidate.lastIndex >= my.lastIndex",
 		possible: "(candidate.lastTerm == 0) == (candidate.lastIndex == 0) and " +
@@ -117,16 +157,19 @@ var All = []Rule{
 	},
 	{
 		Name: "consistent", Result: Condition,
-		Variables: numbers("existing.term log[prevLogIndex].term", "prevLogTerm args.prevLogTerm"),
-		paper:     "existing.term == prevLogTerm", possible: "(existing.term == 0) == (prevLogTerm == 0)",
+		Variables: numbers(
+			"existing.term log[prevLogIndex].term my.log[prevLogIndex].term", "prevLogTerm args.prevLogTerm prevTerm"),
+		paper: "existing.term == prevLogTerm", possible: "(existing.term == 0) == (prevLogTerm == 0)",
 		install: func(r *raft.Rules, f Func) {
 			r.PrevMatches = func(existing, prev raft.Term) bool { return f.holds(int64(existing), int64(prev)) }
 		},
 	},
 	{
 		Name: "truncate", Result: Condition,
-		Variables: numbers("existing.term log[index].term log[i].term", "incoming.term new.term entries[i].term"),
-		paper:     "existing.term != incoming.term", possible: "min(existing.term, incoming.term) > 0",
+		Variables: numbers(
+			"existing.term log[index].term log[i].term my.log[index].term my.log[i].term",
+			"incoming.term new.term entry.term entries[i].term args.entries[i].term"),
+		paper: "existing.term != incoming.term", possible: "min(existing.term, incoming.term) > 0",
 		install: func(r *raft.Rules, f Func) {
 			r.MustTruncate = func(existing, incoming raft.Term) bool {
 				return f.holds(int64(existing), int64(incoming))
@@ -134,26 +177,32 @@ var All = []Rule{
 		},
 	},
 	{
-		Name: "acknowledge", Result: Number, Variables: numbers(lastNewIndex, myLastIndex+" lastLogIndex"),
-		paper: "lastNewIndex", possible: "lastNewIndex <= my.lastIndex",
+		Name: "acknowledge", Result: Number,
+		Variables: followerVariables(),
+		paper:     "lastNewIndex", possible: "prevLogIndex <= lastNewIndex and lastNewIndex <= my.lastIndex",
 		install: func(r *raft.Rules, f Func) {
-			r.AckIndex = func(lastNew, last raft.Index) raft.Index { return f.index(int64(lastNew), int64(last)) }
+			r.AckIndex = func(prev, lastNew, last raft.Index) raft.Index {
+				return f.index(int64(lastNew), int64(last), int64(prev))
+			}
 		},
 	},
 	{
 		Name: "follower-commit", Result: Number,
-		Variables: numbers("leaderCommit args.leaderCommit", lastNewIndex, myLastIndex+" lastLogIndex"),
-		paper:     "min(leaderCommit, lastNewIndex)", possible: "lastNewIndex <= my.lastIndex",
+		Variables: followerVariables("leaderCommit args.leaderCommit"),
+		paper:     "min(leaderCommit, lastNewIndex)",
+		possible:  "prevLogIndex <= lastNewIndex and lastNewIndex <= my.lastIndex",
 		install: func(r *raft.Rules, f Func) {
-			r.CommitBound = func(leaderCommit, lastNew, last raft.Index) raft.Index {
-				return f.index(int64(leaderCommit), int64(lastNew), int64(last))
+			r.CommitBound = func(leaderCommit, prev, lastNew, last raft.Index) raft.Index {
+				return f.index(int64(leaderCommit), int64(lastNew), int64(last), int64(prev))
 			}
 		},
 	},
 	{
 		Name: "count-vote", Result: Condition,
-		Variables: append(numbers("reply.term term", myTerm), variable(Condition, "alreadyCounted")),
-		paper:     "reply.term == my.term and not alreadyCounted", possible: "0 < reply.term and reply.term <= my.term",
+		Variables: append(
+			numbers("reply.term term response.term resp.term", myTerm), variable(Condition, "alreadyCounted")),
+		paper:    "reply.term == my.term and not alreadyCounted",
+		possible: "0 < reply.term and reply.term <= my.term",
 		install: func(r *raft.Rules, f Func) {
 			r.VoteCounts = func(reply, own raft.Term, counted bool) bool {
 				return f.holds(int64(reply), int64(own), fromBool(counted))
@@ -161,15 +210,19 @@ var All = []Rule{
 		},
 	},
 	{
-		Name: "quorum", Result: Condition, Variables: numbers("votes copies", "members servers"),
+		Name: "quorum", Result: Condition,
+		Variables: numbers(
+			"votes copies count voteCount votesReceived votesGranted my.votes len(votes) len(votesGranted)",
+			"members servers N clusterSize len(members) len(servers)"),
 		paper: "votes > members / 2", possible: "0 < votes and votes <= members",
 		install: func(r *raft.Rules, f Func) {
 			r.IsQuorum = func(votes, voters int) bool { return f.holds(int64(votes), int64(voters)) }
 		},
 	},
 	{
-		Name: "leader-commit", Result: Condition, Variables: numbers("entry.term log[N].term", myTerm),
-		paper: "entry.term == my.term", possible: "0 < entry.term and entry.term <= my.term",
+		Name: "leader-commit", Result: Condition,
+		Variables: numbers("entry.term log[N].term my.log[N].term", myTerm),
+		paper:     "entry.term == my.term", possible: "0 < entry.term and entry.term <= my.term",
 		install: func(r *raft.Rules, f Func) {
 			r.MayCommit = func(entry, own raft.Term) bool { return f.holds(int64(entry), int64(own)) }
 		},
@@ -199,7 +252,7 @@ func (r *Rule) Install(rules *raft.Rules, f Func) { r.install(rules, f) }
 // Paper returns the rule as the paper states it.
 func (r *Rule) Paper() Func {
 	e, _ := r.compile(r.paper) // a test checks the table
-	return e.eval
+	return e.wholeValue
 }
 
 // tried are the values that Differences gives each variable.
@@ -222,7 +275,8 @@ func valuesFor(text string) []int64 {
 }
 
 // Differences returns arguments on which f, which was compiled from text, differs from the paper's rule, ordered by
-// their sum. It skips those that can't occur, such as more votes than members.
+// their sum. It skips those that can't occur, such as more votes than members. Of those that differ only in an
+// auxiliary variable, it returns the first.
 func (r *Rule) Differences(f Func, text string) (list []Arguments) {
 	paper, values := r.Paper(), valuesFor(text)
 	possible, _ := r.compile(r.possible)
@@ -230,13 +284,17 @@ func (r *Rule) Differences(f Func, text string) (list []Arguments) {
 	// search tries all values of the variables from the ith on.
 	var search func(a Arguments, i int)
 	search = func(a Arguments, i int) {
-		if i == len(r.Variables) {
-			if f(a) != paper(a) && possible.eval(a) != 0 {
+		if i == len(r.Variables) || r.Variables[i].derive != nil {
+			if f(a) != paper(a) && possible.wholeValue(a) != 0 {
 				list = append(list, a)
 			}
 			return
 		}
+		before := len(list)
 		for _, a[i] = range values {
+			if r.Variables[i].isAuxiliary && len(list) > before {
+				return
+			}
 			if a[i] <= 1 || r.Variables[i].Type != Condition {
 				search(a, i+1)
 			}

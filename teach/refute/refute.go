@@ -56,7 +56,7 @@ type Verdict struct {
 // Check returns the verdict on a statement `rule NAME EXPRESSION`, or an error if it is invalid. It calls proceed
 // between runs with the verdict so far, and returns early if that returns false.
 func Check(statement string, proceed func(*Verdict) bool) (v Verdict, err error) {
-	if v.Rule, v.Func, err = rule.Parse(statement); err != nil {
+	if v.Rule, v.Func, err = rule.ParseAnswer(statement); err != nil {
 		return v, err
 	}
 	v.Differences = v.Rule.Differences(v.Func, statement)

@@ -627,6 +627,15 @@ type Evaluation struct {
 	Values   []string `json:"values"`
 	Result   string   `json:"result"`
 	Expected string   `json:"expected"`
+	// Parts are the student's expression, cut into its variables and the text between them.
+	Parts []ExpressionPart `json:"parts"`
+}
+
+// ExpressionPart is a piece of the text of a student's rule.
+type ExpressionPart struct {
+	Text string `json:"text"`
+	// Variable is the index of the variable that Text names, or -1.
+	Variable int `json:"variable"`
 }
 
 // Counterexample is a run that violates a property under a student's rule, and none under the paper's.

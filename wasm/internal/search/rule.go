@@ -1,6 +1,8 @@
 package search
 
 import (
+	"strings"
+
 	"github.com/castaway-kv/castaway/raftsim/link"
 	"github.com/castaway-kv/castaway/raftsim/rule"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -22,7 +24,7 @@ func searchRule(state *protocol.SearchState, proceed func() bool) error {
 		return nil
 	}
 	if v.Counterexample == nil {
-		state.Evaluation = evaluate(&v, v.Differences[0])
+		state.Evaluation = evaluate(&v, state.Bug, v.Differences[0])
 		return nil
 	}
 
@@ -42,7 +44,7 @@ func searchRule(state *protocol.SearchState, proceed func() bool) error {
 	paper, _ := refute.Narrate(&control, 0)
 
 	state.Property, state.Scenario = v.Outcome.Property, s.String()
-	state.Evaluation = evaluate(&v, culprit.Arguments)
+	state.Evaluation = evaluate(&v, state.Bug, culprit.Arguments)
 	state.Counterexample = &protocol.Counterexample{
 		Detail: v.Outcome.Detail, Harm: v.Harm, Link: l.String(), Wrong: wrong, Paper: paper,
 		Member: int(culprit.Member), Turn: turn,
@@ -50,11 +52,13 @@ func searchRule(state *protocol.SearchState, proceed func() bool) error {
 	return nil
 }
 
-func evaluate(v *refute.Verdict, a rule.Arguments) *protocol.Evaluation {
+func evaluate(v *refute.Verdict, statement string, a rule.Arguments) *protocol.Evaluation {
 	format := v.Rule.Result.Format
-	e := &protocol.Evaluation{Result: format(v.Func(a)), Expected: format(v.Rule.Paper()(a))}
-	for i, variable := range v.Rule.Variables {
-		e.Values = append(e.Values, variable.Type.Format(a[i]))
+	e := &protocol.Evaluation{
+		Values: v.Rule.FormatValues(a), Result: format(v.Func(a)), Expected: format(v.Rule.Paper()(a)),
+	}
+	for _, part := range v.Rule.Split(strings.TrimPrefix(statement, v.Rule.Statement(""))) {
+		e.Parts = append(e.Parts, protocol.ExpressionPart(part))
 	}
 	return e
 }

@@ -66,7 +66,7 @@ type searchFunc func(state *protocol.SearchState, proceed func() bool) error
 
 func findSearch(bug string) (searchFunc, error) {
 	if rule.IsStatement(bug) {
-		_, _, err := rule.Parse(bug)
+		_, _, err := rule.ParseAnswer(bug)
 		return searchRule, err
 	}
 	if b, ok := bugs.Find(bug); !ok || b.Name != bug { // a search for a challenge's alias would solve it

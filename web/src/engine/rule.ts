@@ -4,7 +4,7 @@
 /** Rule is a blank in Figure 2. */
 export interface Rule {
   name: string;
-  /** Variables are what an expression can refer to, in the order of Arguments. */
+  /** Variables are what an expression can refer to, in the order of Arguments. Derived ones come last. */
   variables: Variable[];
   /** Result is Number or Condition. */
   result: Type;
@@ -14,8 +14,6 @@ export interface Rule {
 export interface Variable {
   name: string;
   type: Type;
-  /** Aliases are its names in the paper and in the lessons. */
-  aliases: string[];
 }
 
 /** Type is the type of a value. All values are integers: false and none are 0, true is 1, and a member is its ID. */

@@ -617,6 +617,8 @@ export interface Evaluation {
   values: string[];
   result: string;
   expected: string;
+  /** Parts are the student's expression, cut into its variables and the text between them. */
+  parts: ExpressionPart[];
 }
 
 /** Counterexample is a run that violates a property under a student's rule, and none under the paper's. */
@@ -839,4 +841,11 @@ export interface FaultSpan {
 export interface Mark {
   time: number;
   text: string;
+}
+
+/** ExpressionPart is a piece of the text of a student's rule. */
+export interface ExpressionPart {
+  text: string;
+  /** Variable is the index of the variable that Text names, or -1. */
+  variable: number;
 }
