@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { binary, root } from "./browser.mjs";
 import { audit, expect, main, screenshot, test } from "./fixtures.mjs";
-import { expectFitsWidth } from "./layout.mjs";
+import { expectFitsWidth, findFigureProblems } from "./layout.mjs";
 
 const castaway = (...args) => execFileSync(binary, args, { encoding: "utf8" });
 const button = (page, name) => page.getByRole("button", { name, exact: true });
@@ -29,7 +29,7 @@ test("a wrong rule is refuted as it is natively, by keyboard", main, async ({ pa
   await screenshot(page, "rules");
 
   await expect(page.locator(".story-key")).toContainText("was told OK");
-  await page.locator(".w-story button").last().press("Enter");
+  await page.locator(".w-step-buttons button").last().press("Enter");
   await expect(page.locator(".f-client.harm").first()).toBeVisible();
   await button(page, "Replay with the paper’s rule").press("Enter");
   await expect(page.locator(".f-client.harm")).toHaveCount(0);
@@ -87,3 +87,63 @@ test("a bug's page opens its rule, and the fuzzer is not downloaded before", asy
   await edit.click();
   await expect(page.getByRole("textbox")).toHaveValue("my.lastIndex");
 });
+
+/** Wrong answers whose counterexamples have three members, five members, and a long expression. */
+const wrongAnswers = [
+  ["leader-commit", "true"],
+  ["count-vote", "true"],
+  ["follower-commit", "args.PrevLogIndex + len(args.Entries)"],
+  ["up-to-date", "candidate.lastTerm > my.lastTerm or candidate.lastIndex >= my.lastIndex"],
+];
+
+for (const viewport of [
+  { width: 1280, height: 720 },
+  { width: 390, height: 664 },
+]) {
+  test(`the button and the deciding step are on a screen ${viewport.width} wide`, async ({ page }) => {
+    const expectOnScreen = (locator) => expect(locator).toBeInViewport({ ratio: 0.97 });
+    const submit = button(page, "Try to break it");
+    await page.setViewportSize(viewport);
+    await page.goto("lessons.html#rules");
+    await expectOnScreen(submit);
+    await screenshot(page, `rules-${viewport.width}`);
+    for (const field of await page.getByRole("textbox").all()) {
+      await field.focus();
+      await expect(field).toHaveAccessibleDescription(/\w/);
+      await expectOnScreen(submit);
+      await expectOnScreen(page.locator(".w-line.open"));
+      const [line, bar] = [page.locator(".w-line.open"), page.locator(".w-bar")];
+      const { y, height } = await line.boundingBox();
+      expect(y + height, "the buttons do not cover the blank").toBeLessThanOrEqual(
+        (await bar.boundingBox()).y,
+      );
+    }
+
+    const acknowledge = page.locator("#rule-acknowledge");
+    await acknowledge.fill("prevLogIndex + len(entries)");
+    await submit.click();
+    await expectOnScreen(mark(page, "the paper’s rule"));
+
+    for (const [name, answer] of wrongAnswers) {
+      const field = page.locator(`#rule-${name}`);
+      await field.fill(answer);
+      await submit.click();
+      await expect(page.locator(".w-evaluation")).toContainText(answer.split(" ")[0]);
+      await expectOnScreen(page.locator(".w-verdicts h2"));
+      await screenshot(page, `rules-${viewport.width}-${name}`);
+      await expectOnScreen(page.locator(".w-story"));
+      await expectOnScreen(page.locator(".f-scene"));
+      const figure = await page.locator(".f-scene").boundingBox();
+      const story = await page.locator(".w-story").boundingBox();
+      expect(figure.y + figure.height, "the step does not cover the figure").toBeLessThanOrEqual(story.y + 1);
+      expect(await page.evaluate(findFigureProblems), name).toEqual([]);
+      await expectFitsWidth(page);
+      await field.fill("");
+    }
+
+    await acknowledge.focus();
+    await button(page, "Syntax").click();
+    await expectOnScreen(page.locator(".w-help"));
+    await screenshot(page, `rules-${viewport.width}-syntax`);
+  });
+}

@@ -50,6 +50,8 @@ export class Answers {
   readonly running = signal<Answer | undefined>(undefined);
   /** The answer whose counterexample to show, if it has one. */
   readonly selected = signal<Answer | undefined>(undefined);
+  /** Counts the calls of reveal. */
+  readonly reveals = signal(0);
   /** The error that has stopped the engine, or "". */
   readonly failure = signal("");
   readonly #newEngine: () => SearchEngine;
@@ -92,21 +94,46 @@ export class Answers {
     if (bug === answer.statement) answer.problem.value = state?.problem ?? "";
   }
 
-  /** Checks every answer that has no verdict yet. */
-  async start(): Promise<void> {
+  /**
+   * Checks every answer that has no verdict yet. The counterexample of `preferred` is shown before others.
+   * A right or invalid answer is marked in its blank, so the verdicts only come into view if they have more to say.
+   */
+  async start(preferred?: Answer): Promise<void> {
     const round = ++this.#round;
-    this.selected.value = undefined;
+    this.selected.value = preferred;
+    let isRevealed = preferred?.state.value?.evaluation !== undefined;
+    if (isRevealed) this.reveal();
+
     for (const answer of this.list) {
       while (round === this.#round && !answer.isEmpty && !answer.problem.value && !answer.state.value?.done) {
         this.running.value = answer;
         const state = await this.#call({ bug: answer.statement, runs: 50 });
         if (round !== this.#round) return;
-        if (!state) return this.stop();
+        if (!state) {
+          this.reveal();
+          return this.stop();
+        }
         answer.problem.value = state.problem ?? "";
         answer.state.value = state;
+
+        const differs = !state.problem && !state.agrees;
+        if (answer === this.shown || (differs && !isRevealed)) this.reveal();
+        isRevealed ||= differs;
       }
     }
+    if (this.list.every((a) => a.state.value?.agrees)) this.reveal();
     this.stop();
+  }
+
+  /** The answer whose counterexample is shown, if any has one. */
+  get shown(): Answer | undefined {
+    const refuted = this.list.filter((a) => markOf(a.state.value) === "refuted");
+    return refuted.find((a) => a === this.selected.value) ?? refuted[0];
+  }
+
+  /** Brings the verdicts into view. */
+  reveal(): void {
+    this.reveals.value++;
   }
 
   stop(): void {

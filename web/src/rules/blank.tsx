@@ -1,6 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { classes } from "../shared/figure/logs";
+import { Marked } from "../shared/prose";
 import type { Mark } from "./answers";
 import type { Blank } from "./sheet";
 
@@ -19,12 +20,14 @@ export function MarkSign({ mark }: { mark: Mark }) {
   );
 }
 
+export const fieldId = (blank: Blank) => `rule-${blank.name}`;
+
 interface BlankLineProps {
   blank: Blank;
   text: string;
   problem?: string;
   mark?: Mark | undefined;
-  /** Whether to list the variables. */
+  /** Whether to explain the blank, and list its variables. */
   isOpen: boolean;
   onText: (text: string) => void;
   onFocus?: () => void;
@@ -46,7 +49,14 @@ export function BlankLine({ blank, text, problem, mark, isOpen, onText, onFocus,
     return () => removeEventListener("resize", resize);
   });
 
-  const id = `rule-${blank.name}`;
+  // A blank that opens, or gets an error, must not grow behind the buttons.
+  const line = useRef<HTMLLIElement>(null);
+  useLayoutEffect(() => {
+    const hasFocus = document.activeElement === field.current;
+    if (isOpen && hasFocus) line.current?.scrollIntoView({ block: "nearest" });
+  }, [isOpen, problem]);
+
+  const id = fieldId(blank);
   const names = blank.variables.map((v) => v.name);
 
   /** Returns the unfinished name before the cursor, and the variables that begin with it. */
@@ -72,7 +82,7 @@ export function BlankLine({ blank, text, problem, mark, isOpen, onText, onFocus,
 
   const [next] = completions()[1];
   return (
-    <li class={classes("w-line", mark, isOpen && "open")}>
+    <li ref={line} class={classes("w-line", mark, isOpen && "open")}>
       <i>{blank.number}</i>
       <label for={id}>{blank.text}</label>
       <textarea
@@ -82,7 +92,8 @@ export function BlankLine({ blank, text, problem, mark, isOpen, onText, onFocus,
         value={text}
         placeholder={blank.result === "a number" ? "an index" : blank.result}
         aria-invalid={Boolean(problem)}
-        aria-describedby={`${id}-problem`}
+        aria-describedby={`${id}-problem ${id}-about`}
+        enterkeyhint="go"
         autocomplete="off"
         autocapitalize="off"
         autoCorrect="off"
@@ -92,6 +103,9 @@ export function BlankLine({ blank, text, problem, mark, isOpen, onText, onFocus,
         onFocus={onFocus}
       />
       {mark && <MarkSign mark={mark} />}
+      <p id={`${id}-about`} class="w-given" hidden={!isOpen}>
+        <Marked text={blank.about} />
+      </p>
       {isOpen && (
         <p class="w-variables">
           Use

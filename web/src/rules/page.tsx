@@ -41,7 +41,7 @@ function RulesPage({ link }: { link: URLSearchParams }) {
 
   const submit = (event: Event) => {
     event.preventDefault();
-    void answers.start();
+    void answers.start(open);
   };
   const toggle = (name: string) => (
     <button
@@ -65,35 +65,35 @@ function RulesPage({ link }: { link: URLSearchParams }) {
             {answers.list.length < blanks.length && <a href={rulesUrl()}>All blanks</a>}
           </p>
           <Sheet answers={answers} open={open} onOpen={setOpen} />
-          <div class="w-buttons">
-            {answers.running.value ? (
-              <button type="button" class="primary-button" onClick={cancel(answers)}>
-                Stop
-              </button>
-            ) : (
-              <button type="submit" class="primary-button">
-                Try to break it
-              </button>
+          <p class="w-score">
+            {matches} of {answers.list.length} match the paper. Empty blanks use its rule.
+          </p>
+          <div class="w-bar">
+            <div class="w-buttons">
+              {answers.running.value ? (
+                <button type="button" class="primary-button" onClick={cancel(answers)}>
+                  Stop
+                </button>
+              ) : (
+                <button type="submit" class="primary-button">
+                  Try to break it
+                </button>
+              )}
+              {["Syntax", "Hint", "Share"].map(toggle)}
+            </div>
+            {help === "Syntax" && <Syntax />}
+            {help === "Hint" && open && <Hint answer={open} />}
+            {help === "Share" && (
+              <label class="hand-in">
+                This link has your answers. For homework, hand it in:
+                <input
+                  readOnly
+                  value={new URL(rulesUrl(answers.params), location.href).href}
+                  onFocus={(event) => event.currentTarget.select()}
+                />
+              </label>
             )}
-            {["Syntax", "Hint", "Share"].map(toggle)}
-            <small>
-              {matches} of {answers.list.length} match the paper.
-              <br />
-              Empty blanks use its rule.
-            </small>
           </div>
-          {help === "Syntax" && <Syntax />}
-          {help === "Hint" && open && <Hint answer={open} />}
-          {help === "Share" && (
-            <label class="hand-in">
-              This link has your answers. For homework, hand it in:
-              <input
-                readOnly
-                value={new URL(rulesUrl(answers.params), location.href).href}
-                onFocus={(event) => event.currentTarget.select()}
-              />
-            </label>
-          )}
           <p>
             <a href={pageUrl("lessons", further?.name)}>Going further: {further?.title} →</a>
           </p>
@@ -202,9 +202,10 @@ function Syntax() {
         text={[
           "Compare with `==`, `!=`, `<`, `<=`, `>` and `>=`.",
           "Combine with `and`, `or` and `not`, or with `&&`, `||` and `!`, and choose with `a ? b : c`.",
-          "Numbers are whole, and have `+`, `-`, `*`, `/`, `%`, `min(a, b)` and `max(a, b)`. Division rounds towards 0.",
+          "Numbers have `+`, `-`, `*`, `/`, `%`, `min(a, b)`, `max(a, b)`, `floor(a)` and `ceil(a)`.",
+          "As in Go, `5 / 2` is 2, but it is 2.5 in an answer that has `floor`, `ceil`, `int`, `//` or a decimal point.",
           "The constants are `true`, `false` and, for a member, `none` or `null`.",
-          "The paper’s names work too, such as `votedFor`, `currentTerm` and `lastLogTerm`.",
+          "Names from the paper and from code work too, such as `votedFor`, `args.Term` and `self.current_term`.",
         ].join(" ")}
       />
     </p>

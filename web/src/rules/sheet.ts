@@ -2,11 +2,13 @@
 import type { Rule } from "../engine/rule";
 import { rules } from "../lessons/texts";
 
-/** A numbered sentence. If it ends in a blank, it has the name of that rule, and of the lesson that teaches it. */
+/** A numbered sentence. If it ends in a blank, it has the name of that rule, and of the core lesson that leads to it. */
 interface Line {
   text: string;
   name?: string;
   lesson?: string;
+  /** What each variable means, and all else that the answer needs and the core lessons do not teach. */
+  about?: string;
   hint?: string;
 }
 
@@ -20,18 +22,24 @@ const sections: { title: string; about: string; lines: Line[] }[] = [
         text: "Adopt its term, and forget my vote, if",
         name: "forget-vote",
         lesson: "03-two-crowns",
-        hint: "This applies to every request, also to one from the leader of my own term. How long must a vote last?",
+        about:
+          "Every request carries its sender’s term, `request.term`. It may be later than `my.term`, or the same.",
+        hint: "How long must a vote last? What could happen if I forgot it within one term?",
       },
       {
         text: "I am free to vote if",
         name: "free-to-vote",
         lesson: "03-two-crowns",
-        hint: "`my.vote` is a member, or `none`. A candidate may ask twice, if my first reply was lost.",
+        about:
+          "`my.vote` is the member that has my vote in this term, or `none`. The same `candidate` may ask again, if my reply was lost.",
+        hint: "There are two cases in which a yes does not give a second member my vote.",
       },
       {
         text: "Then grant the vote if",
         name: "up-to-date",
         lesson: "06-wrong-winner",
+        about:
+          "An entry’s number is its **index**. The candidate’s last entry has `candidate.lastTerm` and `candidate.lastIndex`, and mine has `my.lastTerm` and `my.lastIndex`.",
         hint: "The candidate’s log must be at least as up to date as mine. One of the two numbers decides first.",
       },
     ],
@@ -40,30 +48,38 @@ const sections: { title: string; about: string; lines: Line[] }[] = [
     title: "AppendEntries",
     about: "the leader sends me entries",
     lines: [
-      { text: "Refuse an earlier term, or if I have no entry at prevLogIndex." },
+      { text: "Refuse an earlier term, or if I lack entry prevLogIndex." },
       {
         text: "That entry matches if",
         name: "consistent",
         lesson: "07-leftover",
-        hint: "`existing.term` is the term of my entry at prevLogIndex. At the start of the log, both terms are 0.",
+        about:
+          "The leader’s entry just before the new ones has the term `prevLogTerm`. My entry with that number has `existing.term`.",
+        hint: "When are two entries with the same number the same entry? At the start of the log, both terms are 0.",
       },
       {
-        text: "Truncate at an entry if",
+        text: "Delete an entry, and all after it, if",
         name: "truncate",
         lesson: "07-leftover",
-        hint: "I already have an entry at the index of an incoming one. The message may be a late copy of an old one.",
+        about:
+          "My entry, of `existing.term`, has the same number as one in the message, of `incoming.term`. A message can arrive late or twice, after I have said “got it” for newer entries.",
+        hint: "A leftover must go. But what would I lose if I deleted an entry that is the leader’s own?",
       },
       {
-        text: "Append; confirm up to",
+        text: "Add new entries; say “got it” up to",
         name: "acknowledge",
-        lesson: "13-bookkeeping",
-        hint: "`lastNewIndex` is where the message ends. My log can go on beyond it. What do I know about that part?",
+        lesson: "07-leftover",
+        about:
+          "The leader counts me as a copy of all entries up to the number that I give. Its message ends at `lastNewIndex`, which is `prevLogIndex` + `len(entries)`. My log ends at `my.lastIndex`, maybe later, with leftovers.",
+        hint: "One match vouches for the log up to there. What do I know about my entries beyond the end of the message?",
       },
       {
         text: "Raise my commitIndex to",
         name: "follower-commit",
-        lesson: "13-bookkeeping",
-        hint: "An entry must be committed, and I must know that mine is the leader’s. commitIndex never falls or passes my log.",
+        lesson: "07-leftover",
+        about:
+          "Only the leader counts copies, so it sends its commitIndex as `leaderCommit`. That may lie before or beyond the end of the message, `lastNewIndex`, which is `prevLogIndex` + `len(entries)`. After that end, up to `my.lastIndex`, I may have leftovers.",
+        hint: "An entry must be committed, and I must know that mine is the leader’s. `min(a, b)` is the smaller of two numbers.",
       },
     ],
   },
@@ -75,19 +91,24 @@ const sections: { title: string; about: string; lines: Line[] }[] = [
         text: "Count a vote for me if",
         name: "count-vote",
         lesson: "03-two-crowns",
-        hint: "The network can delay a reply until my next election, and can deliver it twice. My own vote counts too.",
+        about:
+          "A yes was given in `reply.term`, and I am a candidate in `my.term`. It can arrive an election late, or twice: `alreadyCounted` is true if I have this member’s vote.",
+        hint: "A vote is for one term, and a quorum consists of different members. My own vote is counted by this rule too.",
       },
       {
         text: "I have a quorum if",
         name: "quorum",
         lesson: "02-lost-write",
-        hint: "Any two quorums must share a member, also in a cluster of four. `votes` also counts copies of an entry.",
+        about:
+          "Of all `members`, `votes` have voted for me, or have a copy of an entry. Both numbers include me. A cluster can have any size.",
+        hint: "Any two quorums must share a member, also in a cluster of four.",
       },
       {
         text: "With a quorum, commit if",
         name: "leader-commit",
         lesson: "08-still-lost",
-        hint: "The entry is the last one that a quorum has stored. Can a later leader still overwrite it?",
+        about: "A quorum has an entry that was written in `entry.term`. I lead `my.term`.",
+        hint: "Can a later leader still overwrite the entry?",
       },
     ],
   },
