@@ -32,6 +32,13 @@ test("a bug page replays its run under either rule, and opens it in the lab", ma
   await expect(page.locator(".diagram .member.leader")).toHaveCount(2);
 });
 
+test("a bug page links to its lesson", async ({ page }) => {
+  await page.goto("bugs/commit-old-term.html");
+  await screenshot(page, "bug-with-lesson");
+  await page.getByRole("link", { name: "lesson 8" }).click();
+  await expect(page).toHaveURL(/\/lessons\/08-still-lost\.html/);
+});
+
 /** One bug for each kind of figure, and what its figure says under the wrong and the right rule. */
 const figures = [
   ["ack-before-fsync", "put x 9 → OK", "put x 9 → no response"],

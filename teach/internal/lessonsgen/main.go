@@ -49,11 +49,11 @@ func main() {
 }
 
 func writeTexts() error {
-	code, err := generate()
-	if err != nil {
-		return err
+	files, err := generate()
+	for path, code := range files {
+		err = errors.Join(err, os.WriteFile(path, code, 0o644))
 	}
-	return os.WriteFile("../../../web/src/lessons/texts.ts", code, 0o644)
+	return err
 }
 
 // writePages writes a JSON file for each lesson.
@@ -107,19 +107,40 @@ func writeJSON(name string, value any) error {
 	return os.WriteFile(filepath.Join(*pages, name+".json"), data, 0o644)
 }
 
-// generate returns the TypeScript source, with one line per lesson.
-func generate() ([]byte, error) {
+// generate returns the TypeScript files by their paths.
+func generate() (map[string][]byte, error) {
 	all, err := lessons.All()
 	if err != nil {
 		return nil, err
 	}
 
-	code := []byte(header)
+	var texts []*lessonText
 	for _, l := range all {
 		text, err := convert(l)
 		if err != nil {
 			return nil, fmt.Errorf("teach/lessons/en/%s.md:%w", l.Name, err)
 		}
+		texts = append(texts, text)
+	}
+
+	textsCode, err := formatTexts(texts)
+	if err != nil {
+		return nil, err
+	}
+	linksCode, err := formatBugLinks(texts)
+	if err != nil {
+		return nil, err
+	}
+	return map[string][]byte{
+		"../../../web/src/lessons/texts.ts":      textsCode,
+		"../../../web/src/engine/lesson-bugs.ts": linksCode,
+	}, nil
+}
+
+// formatTexts returns the TypeScript source of the texts, with one line per lesson.
+func formatTexts(texts []*lessonText) ([]byte, error) {
+	code := []byte(header)
+	for _, text := range texts {
 		object, err := json.Marshal(text)
 		if err != nil {
 			return nil, err

@@ -20,7 +20,8 @@ import (
 //	hint TEXT           the first hint in a level
 //	improves            the section's rule is no answer to the question, but improves on the remedy
 //
-// "Ends with" is "quiz KIND" (see package quiz), "exercise NAME" or "nothing".
+// "Ends with" is "quiz KIND" (see package quiz), "exercise NAME" or "nothing". It may be followed by "Bugs", with the
+// names of known bugs, or "nothing".
 type Lesson struct {
 	Title string `json:"title"`
 	// Intro is the text before the first goal.
@@ -43,6 +44,8 @@ type Lesson struct {
 	// Quiz names the kind of generated question that ends the lesson, and Exercises the exercises that follow it.
 	Quiz      string   `json:"-"`
 	Exercises []string `json:"exercises"`
+	// Bugs names the known bugs that break what the lesson teaches. The lesson and their pages link to each other.
+	Bugs []string `json:"bugs"`
 	// Notes are the remaining notes for the lecturer.
 	Notes []Note `json:"notes"`
 }
@@ -135,6 +138,7 @@ func (l *Lesson) setNotes(blocks []Block) error {
 	for _, block := range blocks {
 		items = append(items, block.Items...)
 	}
+	items = l.cutBugs(items)
 
 	for i, label := range noteLabels {
 		if i >= len(items) || len(items[i]) == 0 || !strings.HasPrefix(items[i][0].Text, label+": ") {
@@ -164,6 +168,24 @@ func (l *Lesson) setNotes(blocks []Block) error {
 		l.BuildsOn = slices.Sorted(strings.SplitSeq(buildsOn, ", "))
 	}
 	return l.setEnding(note("Ends with"))
+}
+
+// cutBugs parses the optional note "Bugs", such as "ack-own-tail, commit-past-verified", and returns the other notes.
+func (l *Lesson) cutBugs(items []Text) []Text {
+	l.Bugs = []string{}
+	i := slices.Index(noteLabels, "Ends with") + 1
+	if i >= len(items) {
+		return items
+	}
+	names, ok := strings.CutPrefix(items[i].String(), "Bugs: ")
+	if !ok {
+		return items
+	}
+
+	if names != "nothing" {
+		l.Bugs = strings.Split(strings.Join(strings.Fields(names), " "), ", ")
+	}
+	return slices.Delete(items, i, i+1)
 }
 
 // setEnding parses the note "Ends with", such as "exercise counter, exercise transfer".

@@ -29,6 +29,18 @@ func TestParseLesson(t *testing.T) {
 	}
 }
 
+func TestBugs(t *testing.T) {
+	for note, want := range map[string]string{"": "[]", "- Bugs: nothing\n": "[]", "- Bugs: a-b,\n  c\n": `["a-b" "c"]`} {
+		l, err := ParseLesson([]byte(strings.Replace(validLesson, "- Ask first", note+"- Ask first", 1)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := fmt.Sprintf("%q", l.Bugs); got != want || len(l.Notes) != 5 {
+			t.Errorf("%q: got %s, want %s, and the notes %v", note, got, want, l.Notes)
+		}
+	}
+}
+
 func TestComment(t *testing.T) {
 	const comment = "Just wait.\n\n<!--\nshow step A; step B\nwith no rule\ndraw logs, terms\ncard Ann: eats alone\n-->"
 	l, err := ParseLesson([]byte(strings.Replace(validLesson, "Just wait.", comment, 1)))

@@ -2,6 +2,7 @@ import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import type { Page, Run, Span, Step } from "../engine/bug-page";
 import { bugs } from "../engine/bugs";
+import { lessonBugs } from "../engine/lesson-bugs";
 import { EmbedButton } from "../shared/embed-button";
 import { HistoryFigure, HistoryHeadings } from "../shared/figure/history";
 import { LanesFigure } from "../shared/figure/lanes";
@@ -44,6 +45,7 @@ export function BugPage({ name, page }: { name: string; page: Page }) {
             <p class="bug-note">
               <Sentence spans={page.intro} />
             </p>
+            <LessonLink bug={name} />
           </div>
           <Stack page={page} shown={step} draw={(s) => <State page={page} step={s} />} />
         </section>
@@ -164,6 +166,21 @@ function LabLinks({ name, page, run, at }: { name: string; page: Page; run: Run;
         <p class="bug-note">The lab ends a run at its first violation.</p>
       )}
     </div>
+  );
+}
+
+/** The link to the lesson that teaches the rule which a bug breaks, if there is one. */
+function LessonLink({ bug }: { bug: string }) {
+  const link = lessonBugs[bug];
+  if (!link) return null;
+  return (
+    <p class="bug-note bug-lesson">
+      See{" "}
+      <a href={pageUrl("lessons", link.lesson)}>
+        lesson {Number.parseInt(link.lesson, 10)}, {link.lessonTitle}
+      </a>
+      .
+    </p>
   );
 }
 

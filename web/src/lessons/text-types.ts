@@ -31,6 +31,8 @@ export interface LessonText {
   /** The lesson ends with some of these generated questions, or with these exercises. */
   questions: QuizQuestion[];
   exercises: string[];
+  /** The names of the known bugs that break what the lesson teaches. */
+  bugs: string[];
   /** Teaching notes for a lecturer who presents this lesson. */
   notes: { label: string; text: Span[] }[];
 }

@@ -5,6 +5,7 @@ import { Icon } from "../../shared/figure/targets";
 import { HandInLink } from "../../shared/goal";
 import { Prose } from "../../shared/prose";
 import { pageUrl } from "../../shared/site";
+import { LessonBugs } from "../bugs";
 import { LecturerNotes } from "../lecturer";
 import type { LessonText } from "../text-types";
 import { hintedMove } from "./board";
@@ -165,6 +166,7 @@ export function Names({ text, children }: { text: LessonText; children: Componen
       </p>
       <Prose blocks={text.summary.blocks} />
       {children}
+      <LessonBugs text={text} />
       <details class="notes">
         <summary>{text.reference.title}</summary>
         <Prose blocks={text.reference.blocks} />
