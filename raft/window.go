@@ -38,6 +38,10 @@ type window struct {
 	timePerByte time.Duration
 	// measuredAt is when timePerByte was last updated.
 	measuredAt time.Duration
+	// lastSize is the size of the last message that was acknowledged, and lastDelay how much longer than roundTrip that
+	// took. With few messages in flight, a distant link is mostly idle, and only these show how fast it is.
+	lastSize  int
+	lastDelay time.Duration
 	// roundTrip is how long a reply takes if no data is queued before the request, or 0 if unknown.
 	roundTrip time.Duration
 
@@ -157,6 +161,7 @@ func (w *window) acknowledge(c *Config, r receipt, now time.Duration) {
 		// Otherwise the follower may have the data from an earlier attempt, while s is still queued.
 		if s.isBuffered || (s.sentAt <= r.Sent && s.start <= r.start) {
 			w.deliveredBytes += s.size
+			w.lastSize, w.lastDelay = s.size, now-s.sentAt-w.roundTrip
 		}
 	}
 	w.segments = slices.Delete(w.segments, 0, k)
@@ -173,7 +178,11 @@ func (w *window) messageBytes(c *Config) int {
 		return minMessageBytes
 	}
 	allowed := min(c.HeartbeatInterval, (c.MinElectionTimeout-c.HeartbeatInterval)/2, time.Second)
-	return max(minMessageBytes, int(allowed/w.timePerByte))
+	size := max(minMessageBytes, int(allowed/w.timePerByte))
+	if w.lastDelay <= allowed/2 {
+		return max(size, 2*w.lastSize)
+	}
+	return size
 }
 
 // findLost returns the segments that r proves to be lost, which the caller must send again now. If needsCheck is set,

@@ -34,3 +34,25 @@ func TestMessagesShrinkAfterStall(t *testing.T) {
 		t.Errorf("messages have %d bytes on the fast link, and %d at 32 KiB/s", fast, slow)
 	}
 }
+
+// With one message in flight, the throughput of a distant link is that of its round trip. Messages must still grow, but
+// only as far as the bandwidth allows.
+func TestMessagesGrowOnDistantLink(t *testing.T) {
+	const roundTrip, timePerByte = 120 * time.Millisecond, time.Microsecond
+	c := DefaultConfig(1)
+	w := window{roundTrip: roundTrip}
+	var now time.Duration
+	for range 20 {
+		size := w.messageBytes(&c)
+		s := segment{end: uint64(size), size: size, sentAt: now}
+		w.add(s)
+		now += roundTrip + time.Duration(size)*timePerByte
+		w.acknowledge(&c, receipt{ReplyHeader{Sent: s.sentAt}, s.start, s.end}, now)
+		if time.Duration(size)*timePerByte > c.HeartbeatInterval {
+			t.Fatalf("a message of %d bytes delays a heartbeat for too long", size)
+		}
+	}
+	if size := w.messageBytes(&c); size < 8*minMessageBytes {
+		t.Errorf("messages have only %d bytes", size)
+	}
+}
