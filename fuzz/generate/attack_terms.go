@@ -10,8 +10,7 @@ import (
 )
 
 // AcrossElections replaces the faults of c, a result of Case, by those of the observer that it returns. That holds back
-// a message of any kind, the writes of a member, or both, over one or two elections. Often the first leader wins the
-// second.
+// a message of any kind, or the writes of a member, over one or two elections. Often the first leader wins the second.
 func AcrossElections(core *Core, rng Source, c *fuzz.Case) fuzz.Observer {
 	c.Config.Schedule = []action.Scheduled{*lastAction(&c.Config)}
 	c.Config.Options.BlockingSync = false // a member must see the elections while it waits for its disk
@@ -26,8 +25,7 @@ func AcrossElections(core *Core, rng Source, c *fuzz.Case) fuzz.Observer {
 		smallSnapshots(rng, &c.Config)
 	}
 	for range 3 {
-		hold := mix.Pick(rng, "hold", holdAcrossElections, holdAcrossElections, holdBothAcrossElection)
-		sequences = append(sequences, hold(rng))
+		sequences = append(sequences, holdAcrossElections(rng))
 	}
 	return &adversary{rng: rng, core: core, sequences: sequences}
 }
@@ -69,20 +67,4 @@ func holdWrite(rng Source) (when trigger, hold, release injection) {
 		in.schedule(action.SlowDisk{Member: id, Factor: 1000, SnapshotsOnly: isSnapshot})
 	})
 	return when, together(hold, after(unit.Second, release)), release
-}
-
-// holdBothAcrossElection returns a sequence that holds back the messages of one kind to a member, and then also one of
-// its writes. The messages arrive around the start of an election, and the write ends during or after it.
-func holdBothAcrossElection(rng Source) sequence {
-	sent := mix.Pick(rng, "kind", mix.Pick(rng, "any kind", messageTriggers...), sendsEntries)
-	writes, hold, release := holdWrite(rng)
-	elect := forceTimeout(mix.Pick(rng, "candidate", first, anyOther))
-	return sequence{repeats: 4, timeout: longDelay, steps: []step{
-		{when: sent, skip: rng("skip", 8), do: holdMessage},
-		{
-			when: writes, member: heldRecipient, whileWaiting: &step{when: sent, member: firstPair, do: holdMessage},
-			do: together(bindFirst, hold, afterUpTo(5*ms, releaseHeld), afterUpTo(10*ms, elect)),
-		},
-		{when: mix.Pick(rng, "until", isElected, isElected, startsElection), maxDelay: randomDelay(rng), do: release},
-	}}
 }
