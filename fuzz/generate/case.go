@@ -20,7 +20,7 @@ const (
 )
 
 // Case returns a random test case that uses a random subset of the fault types, options and workloads in p. The faults
-// end after a few seconds, and the cluster must then recover.
+// usually end after a few seconds, and the cluster must then recover.
 func Case(p *Profile, rng Source) fuzz.Case {
 	s := p.randomSubset(rng)
 	c := raftsim.DefaultConfig(mix.Pick(rng, "members", clusterSizes...))
@@ -30,7 +30,8 @@ func Case(p *Profile, rng Source) fuzz.Case {
 	randomizeOptions(rng, &s, &c)
 	randomizeCluster(rng, &s, &c)
 	randomizeRaftLimits(&c)
-	if isUnusual(rng, "settings") {
+	hasUnusualSettings := isUnusual(rng, "settings")
+	if hasUnusualSettings {
 		varySettings(rng, &c)
 	}
 
@@ -40,6 +41,9 @@ func Case(p *Profile, rng Source) fuzz.Case {
 		addBulkData(rng, &c)
 	}
 	c.Schedule = randomSchedule(rng, &s, &c, length, randomPace(rng))
+	if hasUnusualSettings && rng.CoinFlip("stretch") {
+		length = stretchToTimeouts(&c, length)
+	}
 	return settledCase(c, length)
 }
 

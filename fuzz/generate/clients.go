@@ -32,13 +32,13 @@ func addRandomClients(rng Source, s *featureSet, c *raftsim.Config, faultsEnd un
 			x.Retries = vary(rng, "retries", rng("retries", 3), 0, min(10, int(maxClientWait/x.Timeout)))
 		}
 		if rng.OneInThree("entry") {
-			x.Endpoint = randomEndpoint(rng)
+			x.Endpoint = randomEndpoint(rng, c)
 		}
 		c.Clients = append(c.Clients, x)
 	}
 	if s[watches] {
 		for _, x := range watchClients() {
-			varyWatcher(rng, &x)
+			varyWatcher(rng, c, &x)
 			c.Clients = append(c.Clients, x)
 		}
 	}
@@ -55,8 +55,21 @@ func addRandomClients(rng Source, s *featureSet, c *raftsim.Config, faultsEnd un
 	}
 }
 
-// randomEndpoint returns the leader or the first member, which exists even if an attack makes the cluster smaller.
-func randomEndpoint(rng Source) action.Target { return mix.Pick(rng, "which", action.Leader, 1) }
+// randomEndpoint returns the leader or one of the initial members.
+func randomEndpoint(rng Source, c *raftsim.Config) action.Target {
+	if n := rng("which", 2*c.Members); n%2 == 1 {
+		return action.Target(1 + n/2)
+	}
+	return action.Leader
+}
+
+// setMembers changes the number of initial members, and moves the clients whose endpoint no longer exists.
+func setMembers(c *raftsim.Config, n int) {
+	c.Members = n
+	for i := range c.Clients {
+		c.Clients[i].Endpoint = min(c.Clients[i].Endpoint, action.Target(n))
+	}
+}
 
 // varyPace sometimes changes the timeout and the think time of x.
 func varyPace(rng Source, x *raftsim.Client) {
@@ -200,11 +213,11 @@ func watchClients() []raftsim.Client {
 	}
 }
 
-// varyWatcher changes a few parameters of x, a client with a watch.
-func varyWatcher(rng Source, x *raftsim.Client) {
+// varyWatcher changes a few parameters of x, a client of c with a watch.
+func varyWatcher(rng Source, c *raftsim.Config, x *raftsim.Client) {
 	varyPace(rng, x)
 	if isUnusual(rng, "entry") {
-		x.Endpoint = randomEndpoint(rng)
+		x.Endpoint = randomEndpoint(rng, c)
 	}
 
 	w := x.Watch

@@ -131,13 +131,13 @@ var faults = []faultGenerator{
 	{crashes, randomOutage},
 	{crashes, randomConditionalCrash},
 	{crashes, func(*scheduleBuilder) action.Action { return action.EndFaults{} }},
-	{kills, usuallyOnOne[action.Kill]},
+	{kills, sometimesAtEvent(usuallyOnOne[action.Kill])},
 	{kills, restartAction},
-	{pauses, usuallyOnOne[action.Pause]},
+	{pauses, sometimesAtEvent(usuallyOnOne[action.Pause])},
 	{pauses, usuallyOnAll[action.Resume]},
-	{partitions, func(s *scheduleBuilder) action.Action {
+	{partitions, sometimesAtEvent(func(s *scheduleBuilder) action.Action {
 		return action.Partition{A: targets(s.randomTarget())}
-	}},
+	})},
 	{partitions, healAction},
 	{partialPartitions, randomPartialPartition},
 	{partialPartitions, healAction},
@@ -149,13 +149,12 @@ var faults = []faultGenerator{
 	{flaps, healAction},
 	{slowLinks, randomLinkFault},
 	{heldMessages, randomMessageFault},
-	{timeouts, onRandomTarget[action.Timeout]},
-	{transfers, func(s *scheduleBuilder) action.Action { return action.Transfer{To: s.randomTarget()} }},
-	{slowDisks, func(s *scheduleBuilder) action.Action {
-		factor := vary(s.rng, "factor", int64(1+s.rng("factor", 100)), 1, 1_000_000)
-		return action.SlowDisk{Member: s.randomTarget(), Factor: factor}
-	}},
-	{failedSyncs, onRandomTarget[action.FailSync]},
+	{timeouts, sometimesAtEvent(onRandomTarget[action.Timeout])},
+	{transfers, sometimesAtEvent(func(s *scheduleBuilder) action.Action {
+		return action.Transfer{To: s.randomTarget()}
+	})},
+	{slowDisks, sometimesAtEvent(randomSlowDisk)},
+	{failedSyncs, sometimesAtEvent(onRandomTarget[action.FailSync])},
 	{failedSyncs, restartAction},
 	{lostSyncs, onRandomTarget[action.LoseSync]},
 	{lostSyncs, restartAction},
@@ -176,6 +175,24 @@ var faults = []faultGenerator{
 	{clockFaults, randomClockFault},
 	{membershipChanges, randomReconfigure},
 	{membershipChanges, randomReconfigure},
+}
+
+// maxSlowdown is the largest factor by which a disk slows down.
+const maxSlowdown = 1_000_000
+
+// factorFor returns the factor by which a disk must slow down for a sync to take up to d.
+func (s *scheduleBuilder) factorFor(d unit.Time) int64 {
+	return min(1+int64(d/max(s.config.Disk.Sync.Max, unit.Microsecond)), maxSlowdown)
+}
+
+// randomSlowDisk returns an action that slows down a member's disk, or only its snapshots. One time in three, a sync
+// then takes up to between two and sixteen election timeouts.
+func randomSlowDisk(s *scheduleBuilder) action.Action {
+	factor := vary(s.rng, "factor", int64(1+s.rng("factor", 100)), 1, maxSlowdown)
+	if s.rng.OneInThree("stall") {
+		factor = s.factorFor(2 * s.config.Timing.Election.Max << s.rng("timeouts", 4))
+	}
+	return action.SlowDisk{Member: s.randomTarget(), Factor: factor, SnapshotsOnly: s.rng.OneInThree("snapshots")}
 }
 
 // onRandomTarget returns an action of type A on a random member.
@@ -291,6 +308,23 @@ func randomConditionalCrash(s *scheduleBuilder) action.Action {
 		Pattern: action.Pattern{Event: mix.Pick(s.rng, "event", events...), Member: raft.ID(member)},
 		Times:   vary(s.rng, "times", s.rng("times", 4), 0, 100),
 		Action:  action.Crash{Member: member, Torn: s.rng.CoinFlip("torn")},
+	}
+}
+
+// sometimesAtEvent returns a generator of the same faults as generate, some of which wait for a random event.
+func sometimesAtEvent(generate func(*scheduleBuilder) action.Action) func(*scheduleBuilder) action.Action {
+	events := []string{
+		"becomes-candidate", "becomes-leader", "becomes-follower", "entry-committed", "disk-written", "disk-synced",
+		"snapshot-saved", "snapshot-installed", "member-started", "op-arrived",
+	}
+	return func(s *scheduleBuilder) action.Action {
+		a := generate(s)
+		if !isUnusual(s.rng, "at event") {
+			return a
+		}
+		return action.When{
+			Pattern: action.Pattern{Event: mix.Pick(s.rng, "event", events...)}, Times: s.rng("times", 4), Action: a,
+		}
 	}
 }
 

@@ -45,6 +45,9 @@ var cleanFaults = []lastingFault{
 	{crashes, func(s *scheduleBuilder, m action.Target) { s.add(action.Crash{Member: m}) }},
 	{pauses, func(s *scheduleBuilder, m action.Target) { s.add(action.Pause{Member: m}) }},
 	{partitions, func(s *scheduleBuilder, m action.Target) { s.add(action.Partition{A: targets(m)}) }},
+	// A member stops at the first write or sync that fails.
+	{fullDisks, func(s *scheduleBuilder, m action.Target) { s.add(action.FillDisk{Member: m}) }},
+	{failedSyncs, func(s *scheduleBuilder, m action.Target) { s.add(action.FailSync{Member: m}) }},
 }
 
 // partialFaults leave a member able to disturb the others.

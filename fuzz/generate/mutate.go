@@ -76,7 +76,7 @@ var mutations = []func(c, other *fuzz.Case, rng Source){
 	func(c, _ *fuzz.Case, rng Source) {
 		c.Config.Options = mix.Pick(rng, "rules", raft.EtcdOptions(), raft.PaperOptions())
 	},
-	func(c, _ *fuzz.Case, rng Source) { c.Config.Members = 1 + rng("members", 7) },
+	func(c, _ *fuzz.Case, rng Source) { setMembers(&c.Config, 1+rng("members", 7)) },
 }
 
 // pickAction returns the index of a random action in the schedule of c, excluding the final action.Settle. It returns

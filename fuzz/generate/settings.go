@@ -3,6 +3,7 @@ package generate
 import (
 	"strings"
 
+	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -36,19 +37,40 @@ func varySettings(rng Source, c *raftsim.Config) {
 	c.Clocks.Drift = vary(rng, "drift", c.Clocks.Drift, 1, unit.MaxDrift)
 	c.StepBudget = vary(rng, "step budget", c.StepBudget, 1, 1<<16)
 	c.CorruptCheckTime = vary(rng, "corrupt check time", c.CorruptCheckTime, 5*ms, 10*unit.Second)
+	c.Quota = vary(rng, "quota", c.Quota, 1, 1<<33)
+	t.MinTTL = vary(rng, "min ttl", t.MinTTL, 1, 3600)
 	varySizes(rng, c)
+}
+
+// stretchToTimeouts slows down the schedule and the clients of c by as much as its election timeout exceeds the
+// default, so that faults outlast elections. It returns the new time of faultsEnd.
+func stretchToTimeouts(c *raftsim.Config, faultsEnd unit.Time) unit.Time {
+	factor := max(1, c.Timing.Election.Min/defaultTiming.Election.Min)
+	for i := range c.Schedule {
+		c.Schedule[i].At *= factor
+	}
+	for i := range c.Clients {
+		c.Clients[i].Think.Min *= factor
+		c.Clients[i].Think.Max *= factor
+	}
+	return faultsEnd * factor
 }
 
 // varyOptions turns a few options of Raft on or off, whatever the others are.
 func varyOptions(rng Source, c *raftsim.Config) {
 	o := &c.Options
-	for _, option := range []*bool{
-		&o.PreVote, &o.CheckQuorum, &o.Stickiness, &o.FastBacktrack, &o.Forward, &o.EmptyHeartbeat, &o.StopAndWait,
-		&o.NoOp, &o.BlockingSync,
-	} {
+	for _, option := range independentOptions(o) {
 		*option = *option != isUnusual(rng, "option")
 	}
 	o.LeaseRead = o.LeaseRead && o.CheckQuorum && o.Stickiness
+}
+
+// independentOptions returns the options in o that are valid in any combination.
+func independentOptions(o *raft.Options) []*bool {
+	return []*bool{
+		&o.PreVote, &o.CheckQuorum, &o.Stickiness, &o.FastBacktrack, &o.Forward, &o.EmptyHeartbeat, &o.StopAndWait,
+		&o.NoOp, &o.BlockingSync,
+	}
 }
 
 // varySizes moves a few limits of messages, snapshots and the log to any size up to their defaults, or beyond.
@@ -65,7 +87,7 @@ func varySizes(rng Source, c *raftsim.Config) {
 	l.MaxKeepEntries = vary(rng, "max keep", l.MaxKeepEntries, 1, 1000)
 }
 
-// addBulkData adds a client that writes up to a few hundred kilobytes, and limits the bandwidth, so that a batch or a
+// addBulkData adds a client that writes up to about a megabyte, and limits the bandwidth, so that a batch or a
 // chunk takes anything from a fraction of a heartbeat interval to several election timeouts.
 func addBulkData(rng Source, c *raftsim.Config) {
 	perHeartbeat := int64(1024+rng("bandwidth", 1024)) << rng("more bandwidth", 7)
@@ -78,7 +100,11 @@ func addBulkData(rng Source, c *raftsim.Config) {
 	varySizes(rng, c)
 	c.Snapshots.Chunk = max(c.Snapshots.Chunk, 256)
 
-	prefix := "bulk/" + strings.Repeat("x", 32<<rng("key size", 7))
+	keySize := 32 << rng("key size", 7)
+	if keySize >= 1024 && isUnusual(rng, "larger keys") { // rarely, because these runs are the most expensive
+		keySize *= 4
+	}
+	prefix := "bulk/" + strings.Repeat("x", keySize)
 	c.Clients = append([]raftsim.Client{{
 		Name: "bulk", Endpoint: action.Leader, Timeout: 300 * ms, Think: unit.Range{Min: ms, Max: ms},
 		Workload: &workload.Register{Keys: 1000, Prefix: prefix, Writes: unit.Always, Requests: 150},

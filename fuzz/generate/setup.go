@@ -31,7 +31,7 @@ func prepareForAttack(c *raftsim.Config, rng Source) {
 
 // noPreVote configures c without PreVote, so that members become candidates even if they cannot win.
 func noPreVote(rng Source, c *raftsim.Config) {
-	c.Members = mix.Pick(rng, "members", 3, 3, 4, 5, 5)
+	setMembers(c, mix.Pick(rng, "members", 3, 3, 4, 5, 5))
 	c.Options.PreVote = false
 	if rng("no stickiness", 4) > 0 { // usually disable leader stickiness too
 		c.Options.Stickiness, c.Options.LeaseRead = false, false
@@ -45,7 +45,7 @@ func noPreVote(rng Source, c *raftsim.Config) {
 // delayed votes.
 func longElections(rng Source, c *raftsim.Config) {
 	noPreVote(rng, c)
-	c.Members = mix.Pick(rng, "members", 3, 3, 5)
+	setMembers(c, mix.Pick(rng, "members", 3, 3, 5))
 	if c.Timing != longTiming && rng("long", 4) > 0 {
 		c.Timing = longTiming
 		prepareForAttack(c, rng)
@@ -54,7 +54,7 @@ func longElections(rng Source, c *raftsim.Config) {
 
 // smallBatches configures c to favor one or two entries per AppendEntries and long election timeouts.
 func smallBatches(rng Source, c *raftsim.Config) {
-	c.Members = mix.Pick(rng, "members", 3, 3, 4, 5)
+	setMembers(c, mix.Pick(rng, "members", 3, 3, 4, 5))
 	c.Batch = mix.Pick(rng, "batch", 1, 1, 2, 64)
 	c.Options.PreVote = rng("pre-vote", 4) == 3
 	c.Options.Stickiness, c.Options.LeaseRead = false, false
@@ -75,7 +75,7 @@ func enableForwarding(rng Source, c *raftsim.Config) {
 
 // evenCluster configures c with four or six members, so that neither half of the cluster is a majority.
 func evenCluster(rng Source, c *raftsim.Config) {
-	c.Members = mix.Pick(rng, "members", 4, 4, 4, 4, 4, 6)
+	setMembers(c, mix.Pick(rng, "members", 4, 4, 4, 4, 4, 6))
 	c.Options.PreVote = rng.CoinFlip("pre-vote")
 	c.Options.LeaseRead = false
 	c.Timing = mix.Pick(rng, "timing", defaultTiming, shortTiming)
@@ -109,7 +109,7 @@ func driftingClocks(rng Source, c *raftsim.Config) {
 
 // tinyCluster configures c with one or two initial members, so that adding a member changes what a quorum is.
 func tinyCluster(rng Source, c *raftsim.Config) {
-	c.Members = mix.Pick(rng, "members", 1, 1, 2)
+	setMembers(c, mix.Pick(rng, "members", 1, 1, 2))
 	prepareForAttack(c, rng)
 }
 
@@ -128,7 +128,7 @@ func lockClients(rng Source, c *raftsim.Config) {
 // and drop no messages at random.
 func frequentSnapshots(rng Source, c *raftsim.Config) {
 	prepareForAttack(c, rng)
-	c.Members = mix.Pick(rng, "members", 3, 3, 5)
+	setMembers(c, mix.Pick(rng, "members", 3, 3, 5))
 	c.Network.Drop = 0
 	c.Snapshots = raftsim.Snapshots{Every: 1 + rng("every", 3), Keep: mix.Pick(rng, "keep", 0, 0, 1), Chunk: 4096}
 }

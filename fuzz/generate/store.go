@@ -34,7 +34,7 @@ func Store(p *Profile, rng Source) fuzz.Case {
 	}
 
 	c.StepBudget = mix.Pick(rng, "budget", 0, 1+rng("step budget", 4), 1+rng("step budget", 64))
-	c.Timing.MinTTL = mix.Pick[kv.TTL](rng, "min ttl", 0, 0, 1, 2)
+	c.Timing.MinTTL = vary(rng, "min ttl", mix.Pick[kv.TTL](rng, "min ttl", 0, 0, 1, 2), 1, 3600)
 	if rng("quota", 4) == 3 {
 		c.Quota = int64(1 + rng("quota", 256<<rng("more quota", 8)))
 	}
