@@ -151,6 +151,9 @@ func (c *Campaign) Step() (*Finding, error) {
 // They are prime, so that all kinds of runs get both checks.
 const clonesEvery, auditEvery = 23, 61
 
+// churnEvery is the interval, in runs, between the cases of generate.Churn.
+const churnEvery = 4
+
 // testsOwnCode reports whether the runs use package raft without an injected bug.
 func (c *Campaign) testsOwnCode() bool { return c.Bug == "" && c.Core == nil }
 
@@ -158,7 +161,7 @@ func (c *Campaign) testsOwnCode() bool { return c.Bug == "" && c.Core == nil }
 // during that run (see generate.Adversary), or nil.
 //
 // Special cases stay out of the corpus. The many clients of a burst would slow down every mutation, a disaster would
-// pass its excuse on, and coverage does not measure what the cases for the store or with users vary.
+// pass its excuse on, and coverage does not measure what the cases for the store, with users or with churn vary.
 func (c *Campaign) nextCase() (x fuzz.Case, adversary fuzz.Observer, isSpecial bool) {
 	h := mix.Hash(c.Seed)
 	h.Word(uint64(c.Shard.I)<<32 | uint64(c.Shard.N))
@@ -174,8 +177,16 @@ func (c *Campaign) nextCase() (x fuzz.Case, adversary fuzz.Observer, isSpecial b
 
 // chooseCase is nextCase up to the end of the faults.
 func (c *Campaign) chooseCase(rng mix.Source) (x fuzz.Case, adversary fuzz.Observer, isSpecial bool) {
-	// The remainders are chosen so that no run matches two cases.
 	run := c.Runs + 1
+	if c.Bug == "" {
+		// These runs are cheap, so they come in addition to the others, which keep their proportions.
+		if run%churnEvery == 0 {
+			return generate.Churn(c.Profile, rng), nil, true
+		}
+		run -= run / churnEvery
+	}
+
+	// The remainders are chosen so that no run matches two cases.
 	switch {
 	case run%64 == 0:
 		return generate.FaultFree(c.Profile, rng), nil, true

@@ -37,7 +37,11 @@ func (x *afterUsers) Observe(e *trace.Event) {
 func TestUsersMeetFaults(t *testing.T) {
 	c := Campaign{Profile: generate.Everything, Shard: Shard{0, 1}}
 	runs := map[trace.Kind]int{}
-	for ; c.Runs < 160; c.Runs += 4 {
+	for ; c.Runs < 220; c.Runs++ {
+		if run := c.Runs + 1; run%churnEvery == 0 || (run-run/churnEvery)%4 != 1 {
+			continue // it has no users
+		}
+
 		x, adversary, _ := c.nextCase()
 		observer := &afterUsers{Observer: adversary, kinds: map[trace.Kind]bool{}}
 		if o, err := fuzz.RunWith(&x, fuzz.Options{Observer: observer}); err != nil || o.Property != "" {
