@@ -8,23 +8,34 @@ import (
 	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/fuzz/shrink"
 	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
-// A campaign without a bug finds nothing and is deterministic.
+// A campaign without a bug finds nothing and is deterministic. Most of its runs settle, also despite lasting faults:
+// a run in which liveness is not checked passes without having shown any.
 func TestCampaign(t *testing.T) {
-	runs := depth.Count(20, 50)
+	runs := depth.Count(28, 64)
 
+	var all, lasting settledShare
 	for i := range generate.Profiles {
 		var hashes [2]uint64
 		for k := range hashes {
 			c := Campaign{Profile: &generate.Profiles[i], Shard: Shard{0, 1}}
 			for range runs {
+				next, _, _ := c.nextCase()
+				settledBefore, _ := c.Counts.Liveness()
 				found, err := c.Step()
 				if err != nil {
 					t.Fatal(err)
 				}
 				if found != nil {
 					t.Fatalf("run %d: %+v in\n%s", found.Run, found.Outcome, found.Case.Annotated())
+				}
+
+				settled, _ := c.Counts.Liveness()
+				all.add(settled > settledBefore)
+				if hasLastingFaults(&next) {
+					lasting.add(settled > settledBefore)
 				}
 			}
 			checkImpossible(t, c.Counts)
@@ -38,6 +49,33 @@ func TestCampaign(t *testing.T) {
 			t.Errorf("%s: the second campaign differs from the first", generate.Profiles[i].Name)
 		}
 	}
+
+	all.check(t, "runs", 90)
+	lasting.check(t, "runs with lasting faults", 70)
+}
+
+// settledShare counts runs, and those of them that have settled.
+type settledShare struct{ runs, settled int }
+
+func (s *settledShare) add(hasSettled bool) {
+	s.runs++
+	if hasSettled {
+		s.settled++
+	}
+}
+
+func (s *settledShare) check(t *testing.T, name string, minPercent int) {
+	t.Helper()
+	t.Logf("%d of %d %s have settled", s.settled, s.runs, name)
+	if s.runs == 0 || 100*s.settled < minPercent*s.runs {
+		t.Errorf("fewer than %d%% of the %s have settled", minPercent, name)
+	}
+}
+
+// hasLastingFaults reports whether any action follows the action.Settle of the generated case x.
+func hasLastingFaults(x *fuzz.Case) bool {
+	_, endsWithSettle := x.Config.Schedule[len(x.Config.Schedule)-1].Action.(action.Settle)
+	return !endsWithSettle
 }
 
 // Shards make different runs.
