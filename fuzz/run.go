@@ -50,6 +50,8 @@ type Outcome struct {
 	Settled bool
 	// LivenessUnchecked is set if it did not, but Raft does not guarantee that, for example without a quorum.
 	LivenessUnchecked bool
+	// QuorumLost is set if the reason for LivenessUnchecked is that the intact voters can't elect a leader.
+	QuorumLost bool
 	// Undecided is set if the linearizability checker gave up on the history. Detail says why.
 	Undecided bool
 	// Agreement records whether porcupine confirmed the verdict of our own linearizability checker. It is empty
@@ -157,6 +159,7 @@ func (o *Outcome) simulate(w *raftsim.World, end unit.Time, options Options, per
 
 	if e, _ := w.Inspector().SettleResult(); e != nil {
 		o.Settled, o.LivenessUnchecked = e.Kind == trace.Settled, e.Kind != trace.Settled
+		o.QuorumLost = e.Kind == trace.QuorumLost
 	}
 	return nil
 }

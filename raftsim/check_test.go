@@ -260,6 +260,8 @@ func TestReplacedRules(t *testing.T) {
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
+			// Most rules fail within 100 seeds. "The longer log is up to date" needs a deposed leader with a longer log
+			// to win an election, which can take over 1,000, and each change of the simulator shuffles the runs.
 			const seeds = 2000
 			for seed := range uint64(seeds) {
 				c := generate.CrashConfig(mix.NewSource(seed))

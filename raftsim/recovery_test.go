@@ -22,7 +22,9 @@ func TestNewClusters(t *testing.T) {
 		settled := false
 		for next, ok := w.NextStepTime(); ok && next <= generate.FaultPeriod+generate.SettleTimeout && !settled; next, ok = w.NextStepTime() {
 			w.Step()
-			settled = slices.ContainsFunc(w.Events(), func(e trace.Event) bool { return e.Kind.EndsSettle() })
+			settled = slices.ContainsFunc(w.Events(), func(e trace.Event) bool {
+				return e.Kind == trace.Settled || e.Kind == trace.QuorumLost
+			})
 		}
 		if w.Violation() != nil || !settled {
 			t.Fatalf("settled: %v; %v", settled, w.Violation())

@@ -29,7 +29,7 @@ func runStress(t testingT, c Config) *World {
 	for next, ok := w.NextStepTime(); ok && next <= generate.FaultPeriod+generate.SettleTimeout && !settled; next, ok = w.NextStepTime() {
 		w.Step()
 		for _, e := range w.Events() {
-			settled = settled || e.Kind.EndsSettle()
+			settled = settled || e.Kind == trace.Settled || e.Kind == trace.QuorumLost
 		}
 	}
 	if w.Violation() != nil {

@@ -29,6 +29,10 @@ func loadScenario(t *testing.T, name string) fuzz.Case {
 	return c
 }
 
+// hasDisruptiveMember lists the bugs whose scenarios need not settle. They leave a removed member running without
+// stickiness, so that it can force elections forever (§6).
+var hasDisruptiveMember = map[string]bool{"single-change-2015": true, "voters-removed-first": true}
+
 // Each bug's scenario violates the documented property. Without the bug, the same run violates nothing and settles.
 func TestScenarios(t *testing.T) {
 	for _, b := range bugs.All() {
@@ -49,7 +53,9 @@ func TestScenarios(t *testing.T) {
 			}
 
 			settle(&c)
-			if end, err := fuzz.Run(&c); err != nil || end.Property != "" || (!end.Settled && !end.LivenessUnchecked) {
+			end, err := fuzz.Run(&c)
+			isExempt := end.QuorumLost || (end.LivenessUnchecked && hasDisruptiveMember[b.Name])
+			if err != nil || end.Property != "" || (!end.Settled && !isExempt) {
 				t.Errorf("without the bug, after the faults: %+v, %v", end, err)
 			}
 			if lines := strings.Count(c.String(), "\n"); lines > 27 {
