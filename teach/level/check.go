@@ -1,8 +1,10 @@
 package level
 
 import (
+	"slices"
 	"sync"
 
+	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/teach/raftplay"
 )
 
@@ -26,7 +28,8 @@ func check(p *position, withRemedy func() *position) *Win {
 
 	isServed := func(q *position) bool {
 		if p.game.has(NoRetry) {
-			return q.failed == nil
+			// A client that has picked a member outside of the majority has only itself to blame.
+			return q.failed == nil || (q == p && !slices.Contains(p.majority(), raft.ID(p.failed.Member)))
 		}
 		q = q.clone()
 		q.rest(false)

@@ -11,6 +11,7 @@
 //   - A client is harmed: it gets a response that contradicts an earlier one; see raftplay.FindHarm.
 //   - A client is unserved: its request fails although a majority is connected, and fails again after a fair chance, in
 //     which those members ask for votes in turn. Without that, losing one election would win most levels.
+//     Only a level with the feature NoRetry is won by the first failure.
 //
 // Hints come from a breadth-first search. It merges positions that differ only in the phase of their timers, so finding
 // no win is evidence, not proof. docs/teach/lessons.md says how to write a level.

@@ -17,16 +17,21 @@ import (
 // Limits on a scenario that is graded. None of them depends on the machine, so neither does a grade.
 const (
 	maxActions = 200
-	maxLength  = 10 * 60 * unit.Second
-	maxSteps   = 1_000_000
+	maxLength  = 2 * 60 * unit.Second
+	maxSteps   = 200_000
+	// maxEndings is how many of an attack's beginnings are checked, from the longest down.
+	maxEndings = 20
 )
+
+// labClient takes over the requests of clients that a lesson would not draw, such as the lab's console.
+const labClient = "Cleo"
 
 // Grade is the result of an attack that was handed in.
 type Grade struct {
 	// Win is nil if the attack does not count, and Reason then says why.
 	Win    *Win
 	Reason string
-	// Hash is the fingerprint of the run.
+	// Hash is the fingerprint of the whole run.
 	Hash uint64
 }
 
@@ -36,63 +41,114 @@ func (g *Game) GradeMoves(texts []string) (Grade, error) {
 	if err != nil {
 		return Grade{}, err
 	}
-	return grade(g.replay(moves), g.variants[g.level.Remedy].replay(moves)), nil
+	return grade(len(moves), func(count int) (p, control *position, err error) {
+		return g.replay(moves[:count]), g.variants[g.level.Remedy].replay(moves[:count]), nil
+	})
 }
 
 // GradeScenario checks an attack that was made in the lab. It takes only the clients and the actions from s, and adds
-// them to the level's own cluster and opening. It returns an error if they don't fit there, or are too many.
+// them to the level's own cluster and opening. It returns an error if they are not allowed there, or too many.
 func (g *Game) GradeScenario(s *scenario.Scenario) (Grade, error) {
 	submitted := s.Config()
-	var attack []action.Scheduled
-	for _, a := range submitted.Schedule {
-		line := scenario.FormatScheduled(&submitted.Network, a)
-		isSame := func(b action.Scheduled) bool { return scenario.FormatScheduled(&g.config.Network, b) == line }
-		if !slices.ContainsFunc(g.config.Schedule, isSame) {
-			attack = append(attack, a)
-		}
-	}
-
-	switch i := slices.IndexFunc(attack, isUncheckable); {
-	case i >= 0:
-		return Grade{}, fmt.Errorf("a lesson's clients can only put, and get one key linearizably: remove %q",
-			scenario.FormatScheduled(&submitted.Network, attack[i]))
+	attack, err := g.attackOf(&submitted)
+	switch {
+	case err != nil:
+		return Grade{}, err
 	case len(attack) > maxActions:
 		return Grade{}, fmt.Errorf("the run adds %d actions, but at most %d are allowed", len(attack), maxActions)
 	case s.Length() > maxLength:
 		return Grade{}, fmt.Errorf("the run lasts %v, but at most %v are allowed", s.Length(), maxLength)
 	}
 
-	p, err := g.runAttack(submitted.Clients, attack, s.Length())
-	if err != nil {
-		return Grade{}, err
-	}
-	control, err := g.variants[g.level.Remedy].runAttack(submitted.Clients, attack, s.Length())
-	if err != nil {
-		return Grade{}, err
-	}
-	markFailure(p, control)
-	return grade(p, control), nil
+	return grade(len(attack), func(count int) (p, control *position, err error) {
+		end := s.Length()
+		if count < len(attack) {
+			end = attack[count].At
+		}
+		if p, err = g.runAttack(submitted.Clients, attack[:count], end); err != nil {
+			return nil, nil, err
+		}
+		if control, err = g.variants[g.level.Remedy].runAttack(submitted.Clients, attack[:count], end); err == nil {
+			markFailure(p, control)
+		}
+		return p, control, err
+	})
 }
 
-// isUncheckable reports whether s is a request whose response raftplay.FindHarm could misjudge.
-func isUncheckable(s action.Scheduled) bool {
-	invoke, _ := action.Innermost(s.Action).(action.Invoke)
-	switch r := invoke.Request.(type) {
-	case nil:
-		return false
-	case kv.PutRequest:
-		return r != kv.PutRequest{Key: r.Key, Value: r.Value} || invoke.Then != nil
-	case kv.RangeRequest:
-		return r != kv.Get(r.Key) || invoke.Then != nil
+// grade checks an attack of some length. It also checks its beginnings, because later moves may hide the damage. after
+// returns the positions after a beginning, without and with the remedy.
+func grade(length int, after func(count int) (p, control *position, err error)) (result Grade, _ error) {
+	for count := length; count >= max(0, length-maxEndings) && result.Win == nil; count-- {
+		p, control, err := after(count)
+		if err != nil {
+			return Grade{}, err
+		}
+		if count == length {
+			result.Hash = p.world.Hash()
+		}
+
+		withRemedy := func() *position { return control }
+		if result.Win = check(p, withRemedy); result.Win == nil {
+			p.readEverything()
+			control.readEverything()
+			result.Win = check(p, withRemedy)
+		}
 	}
-	return true
+
+	if result.Win == nil {
+		result.Reason = "no client is harmed or unserved for lack of the rule, even if it reads at every member"
+	}
+	return result, nil
 }
 
-// runAttack returns the position after the level's opening and some timed actions.
-func (g *Game) runAttack(clients []raftsim.Client, attack []action.Scheduled, length unit.Time) (*position, error) {
+// attackOf returns the actions that c adds to the level's opening.
+func (g *Game) attackOf(c *raftsim.Config) (attack []action.Scheduled, _ error) {
+	for _, s := range c.Schedule {
+		line := scenario.FormatScheduled(&c.Network, s)
+		isSame := func(own action.Scheduled) bool { return scenario.FormatScheduled(&g.config.Network, own) == line }
+		if slices.ContainsFunc(g.config.Schedule, isSame) {
+			continue
+		}
+		if !isAllowed(s.Action) {
+			return nil, fmt.Errorf("remove %q: a lesson allows only crashes, restarts, timeouts, partitions, latency, "+
+				"faults of single messages, puts, and linearizable gets of one key", line)
+		}
+
+		if invoke, ok := s.Action.(action.Invoke); ok && !raftplay.HasCard(invoke.Client) {
+			invoke.Client = labClient
+			s.Action = invoke
+		}
+		attack = append(attack, s)
+	}
+	return attack, nil
+}
+
+// isAllowed reports whether correct Raft survives a, and whether check can tell from its links who is connected.
+// Otherwise a client could suffer for another reason than the missing rule, and the control could escape by luck.
+func isAllowed(a action.Action) bool {
+	switch a := a.(type) {
+	case action.Crash, action.Kill, action.Restart, action.Timeout, action.Partition, action.MultiPartition,
+		action.Bridge, action.Heal, action.EndFaults, action.MessageFault, action.Disconnect:
+		return true
+	case action.Each:
+		return isAllowed(a.Action)
+	case action.SetLink:
+		return a.Link == nil || *a.Link == action.Link{Latency: a.Link.Latency, Reorder: a.Link.Reorder}
+	case action.Invoke:
+		put, isPut := a.Request.(kv.PutRequest)
+		get, isGet := a.Request.(kv.RangeRequest)
+		isPlain := (isPut && put == kv.PutRequest{Key: put.Key, Value: put.Value}) || (isGet && get == kv.Get(get.Key))
+		return isPlain && a.Then == nil
+	}
+	return false
+}
+
+// runAttack returns the position after the level's opening and some timed actions, once the cluster is at rest.
+func (g *Game) runAttack(clients []raftsim.Client, attack []action.Scheduled, end unit.Time) (*position, error) {
 	c := g.config
-	c.Choose, c.Clients, c.Schedule = nil, nil, action.Sorted(slices.Concat(c.Schedule, attack))
-	for _, client := range slices.Concat(clients, g.config.Clients) {
+	c.Clients, c.Schedule = nil, action.Sorted(slices.Concat(c.Schedule, attack))
+	extra := raftsim.Client{Name: labClient, Manual: true, Timeout: unit.Second}
+	for _, client := range slices.Concat(clients, g.config.Clients, []raftsim.Client{extra}) {
 		if !client.Manual {
 			return nil, errors.New("a lesson's clients are manual: remove the client " + client.Name)
 		}
@@ -105,10 +161,15 @@ func (g *Game) runAttack(clients []raftsim.Client, attack []action.Scheduled, le
 	if err != nil {
 		return nil, fmt.Errorf("it does not fit the lesson's cluster: %w", err)
 	}
-	if w.RunWhile(func(w *raftsim.World) bool { return w.Steps() < maxSteps }, length); w.Steps() >= maxSteps {
+	end = max(end, g.path[0].world.Now())
+	if w.RunWhile(func(w *raftsim.World) bool { return w.Steps() < maxSteps }, end); w.Steps() >= maxSteps {
 		return nil, fmt.Errorf("the run has more than %d events", maxSteps)
 	}
-	return &position{game: g, world: w}, nil
+
+	p := &position{game: g, world: w}
+	p.do(action.SetLink{}) // a slow link would spoil the fair chance
+	p.rest(false)
+	return p, nil
 }
 
 // markFailure selects the request that check examines: preferably one that fails in p, but not in control.
@@ -119,29 +180,14 @@ func markFailure(p, control *position) {
 			continue
 		}
 
-		p.failed = &action.Invoke{Client: op.Name, Request: op.Request}
+		p.failed = &action.Invoke{Client: op.Name, Member: action.Target(op.Member), Request: op.Request}
+		control.failed = nil
 		twin, _ := lastOp(control.world, func(o *record.Op) bool { return o.Name == op.Name && o.Called <= op.Called })
-		if control.failed = nil; raftplay.HasSucceeded(&twin) {
+		if raftplay.HasSucceeded(&twin) {
 			return
 		}
 		control.failed = p.failed
 	}
-}
-
-// grade checks an attack as it is, and then with final reads, in case the student has not let a client look.
-func grade(p, control *position) Grade {
-	result := Grade{Hash: p.world.Hash()}
-	withRemedy := func() *position { return control }
-	if result.Win = check(p, withRemedy); result.Win != nil {
-		return result
-	}
-
-	p.readEverything()
-	control.readEverything()
-	if result.Win = check(p, withRemedy); result.Win == nil {
-		result.Reason = "no client is harmed or unserved for lack of the rule, even if it reads everywhere at the end"
-	}
-	return result
 }
 
 // readEverything lets a client read each key that was written at each member. The second round catches a member that

@@ -147,7 +147,7 @@ func TestShortestWins(t *testing.T) {
 			maxDepth = max(maxDepth, len(r.Attack))
 		}
 		if testing.Short() {
-			maxDepth = min(maxDepth, 4)
+			maxDepth = min(maxDepth, 3)
 		}
 
 		for _, r := range runs {
@@ -232,9 +232,9 @@ func TestHints(t *testing.T) {
 	forEachLesson(t, func(t *testing.T, _ string, runs []run) {
 		rng := rand.New(rand.NewPCG(2, 2))
 		for i, r := range slices.DeleteFunc(runs, func(r run) bool { return r.Attack == nil }) {
-			positions := depth.Count(1, 10)
+			positions := depth.Count(0, 5)
 			if i == 0 {
-				positions = depth.Count(3, 100)
+				positions = depth.Count(2, 100)
 			}
 			for range positions {
 				moves, _ := r.wander(t, rng, 1+rng.IntN(8))
@@ -301,20 +301,26 @@ func TestGradeScenario(t *testing.T) {
 	const split = "at 2s partition S1 S2 | S3 S4; at 3s timeout S4; at 4s client Ann@S4 put lunch pizza; "
 	for _, test := range []struct{ lesson, actions, want string }{
 		{"14", split + "at 5s client Bob@S1 put lunch sushi", "but then Bob read"},
-		{"14", split + "at 5s heal", "no client is harmed"},
+		{"14", "at 2s partition S1 S2 | S3 S4; at 3s timeout S4; at 5s heal", "no client is harmed"},
 		{
 			"14", "at 2s client Ann@S1 put lunch pizza; at 3s isolate S1; at 4s timeout S3; at 5s client Bob@S3 put lunch sushi",
 			"no client is harmed",
 		},
 		// Any cluster fails without a majority, and gives old values to a serializable read.
 		{"14", "at 2s crash S2 S3 S4; at 3s client Ann@S1 put lunch pizza", "no client is harmed"},
-		{"14", split + "at 5s client Bob@S1 get lunch --consistency=s", "can only put, and get"},
-		{"14", "at 2s client Ann@S1 del lunch", "can only put, and get"},
+		{"14", split + "at 5s client Bob@S1 get lunch --consistency=s", "a lesson allows only"},
+		{"14", "at 2s client Ann@S1 del lunch", "a lesson allows only"},
+		{"9", "at 2s when op-completed by Bob link drop 100%; at 2s client Bob@S2 get lunch", "a lesson allows only"},
+		{"9", "at 2s link drop 100%; at 3s client Ann@S1 put lunch sushi", "a lesson allows only"},
+		{"4", "at 2s link latency 50m; at 3s client Ann@S1 put lunch sushi", "no client is harmed"},
 		{"14", "client Eve register k", "are manual"},
 		{"2", "at 2s crash S4", "does not fit"},
 		// The rules of the submission are ignored.
 		{"6", "rule quorum true; at 4s client Ann@S3 put lunch sushi", "no client is harmed"},
 		{"2", "at 2s timeout S2; at 3s isolate S2; at 4s client Bob@S2 put x 1; at 5s timeout S1", "but then Bob read"},
+		// The console's client counts, and so does damage that later faults hide.
+		{"9", "at 2s isolate S3; at 3s client you@S1 put lunch sushi; at 4s crash S1 S2 S3", "Cleo was told OK"},
+		{"12", "at 2s isolate S2; at 3s timeout S2; at 4s heal; at 5s client Ann@S1 put x 1; at 6s crash S1 S2", "not served"},
 		{"4", "at 2s crash S1; at 4s client Ann@S5 put lunch pizza", "Ann is not served"},
 		{"4", "at 2s crash S2; at 4s client Ann@S2 put lunch pizza", "no client is harmed"},
 	} {

@@ -66,7 +66,7 @@ func (n *narrator) describeVote(voter, candidate raft.ID, m *raft.RequestVote) {
 	case after.Term > m.Term:
 		n.addReply(voter, "says no: that election is over", "say no: that election is over")
 	case after.Term < m.Term && n.world.Config().Options.Stickiness:
-		n.addReply(voter, "ignores that: its leader is alive", "ignore that: their leader is alive")
+		n.addReply(voter, "ignores that: the leader is alive", "ignore that: the leader is alive")
 	case after.Term < m.Term:
 		n.addReply(voter, "ignores that: it has no vote left", "ignore that: they have no vote left")
 	case hadVoted && !n.rules.MayGrantVote(before.Vote, candidate):
@@ -98,20 +98,26 @@ func (n *narrator) refuseLog(voter raft.ID, candidate, own raft.Position) {
 }
 
 func (n *narrator) describePreVote(e *trace.Event, m *raft.RequestPreVote) {
-	voter := n.members[e.Peer]
-	switch {
+	isGrant := func(other trace.Event) bool {
+		reply, ok := other.Message.(*raft.RequestPreVoteReply)
+		return ok && reply.Granted
+	}
+
+	switch voter := n.members[e.Peer]; {
 	case e.Kind == trace.MessageSent:
 		n.candidates = append(n.candidates, e.Member)
 		n.addAbout(e.Member, "asks whether it could win", "ask whether they could win").isDecision = true
 		return
 	case e.Kind == trace.MessageDropped:
 		return
+	case slices.ContainsFunc(n.world.Events(), isGrant):
+		n.addReply(e.Peer, "says that it could", "say that it could")
 	case m.Term <= voter.Term:
 		n.addReply(e.Peer, "says no: that term has begun already", "say no: that term has begun already")
 	case !n.rules.UpToDate(m.Last, voter.Last):
 		n.refuseLog(e.Peer, m.Last, voter.Last)
 	default:
-		n.addReply(e.Peer, "says that it could", "say that it could")
+		n.addReply(e.Peer, "says no: the leader is alive", "say no: the leader is alive")
 	}
 	n.heard = append(n.heard, e.Member)
 }

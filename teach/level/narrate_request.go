@@ -124,7 +124,7 @@ func (n *narrator) describeCommit(leader *raft.State, e raft.Entry) {
 
 	name, value, copies := raft.Name(leader.ID), raftplay.FormatEntry(&e), countCopies(leader, e.Index)
 	last, _ := n.world.Inspector().Entry(leader.ID, leader.Commit)
-	text := fmt.Sprintf("%d of %d have %s, so %s says OK.", copies, len(n.members), value, name)
+	text := fmt.Sprintf("%s knows that %d of %d have %s, and says OK.", name, copies, len(n.members), value)
 	switch {
 	case copies == 1 && n.world.Now()-op.Called > 2*linkLatency:
 		text = name + " waits a moment, and says OK, although nobody has replied."
@@ -135,7 +135,7 @@ func (n *narrator) describeCommit(leader *raft.State, e raft.Entry) {
 	case e.Term < leader.Term && last.Term == leader.Term:
 		text = fmt.Sprintf("%s commits an entry of its own term, and %s with it. %s gets OK.", name, value, op.Name)
 	case e.Term < leader.Term:
-		text = fmt.Sprintf("%d of %d have %s from term %d, so %s says OK.", copies, len(n.members), value, e.Term, name)
+		text = fmt.Sprintf("%s counts %d copies of %s from term %d, and says OK.", name, copies, value, e.Term)
 	}
 	n.add(text).isDecision = n.shows(raftplay.Leaders)
 }
@@ -167,8 +167,8 @@ func (n *narrator) describeWaitingWrites() {
 			text = fmt.Sprintf("%d of %d have %s, but it is from term %d, so %s does not count them. %s keeps waiting.",
 				copies, len(n.members), put.Value, entry.Term, name, op.Name)
 		default:
-			text = fmt.Sprintf("Only %d of %d %s %s, so %s gets no OK.",
-				copies, len(n.members), english.Plural(copies, "has", "have"), put.Value, op.Name)
+			text = fmt.Sprintf("%s knows of only %d %s of %s, so %s gets no OK.",
+				name, copies, english.Plural(copies, "copy", "copies"), put.Value, op.Name)
 		}
 		n.add(text).isDecision = true
 	}

@@ -293,8 +293,13 @@ func (p *position) rest(mayPause bool) {
 
 // awaitLeader lets the members' timers run until one of them leads, but at most twice.
 func (p *position) awaitLeader() {
+	voters := p.majority()
+	if voters == nil {
+		voters = p.world.MemberIDs()
+	}
+
 	end := p.world.Now() + 2*p.game.config.Timing.Election.Max
-	for p.world.Leader() == 0 && p.world.HasStepBy(end) {
+	for !slices.ContainsFunc(voters, p.leads) && p.world.HasStepBy(end) {
 		p.step()
 	}
 }

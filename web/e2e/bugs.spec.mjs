@@ -115,8 +115,8 @@ test("castaway.html leads from the front page to a lesson and a bug, and from th
   await page.goto(`file://${join(root, "bin", "site", "castaway.html")}`);
   await page.getByRole("link", { name: "Learn" }).first().click();
   await page.getByRole("link", { name: "Find the bug" }).click();
-  await page.getByText("Make your own moves").click();
-  await expect(page.locator(".offer").first()).toBeVisible();
+  await page.getByRole("button", { name: "Ann: Write pizza" }).click();
+  await expect(page.locator(".story-steps")).toContainText("Ann sends pizza to S1.");
   await page.getByRole("link", { name: "castaway" }).click();
   await page.getByRole("link", { name: "Bugs" }).first().click();
   await page.getByRole("link", { name: "A vote forgotten in a crash" }).click();

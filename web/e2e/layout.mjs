@@ -109,7 +109,9 @@ export async function findFigureProblems(onScreen) {
   const texts = [...svg.querySelectorAll("text")].filter((text) => text.textContent);
   const shapes = [...svg.querySelectorAll("rect")];
   for (const [i, text] of texts.entries()) {
-    const own = text.closest(".f-card, .f-client, .f-slot, .f-member")?.querySelector("rect, circle");
+    // The button of a card is drawn on top of it.
+    const card = text.closest(".f-tap") && shapes.find((shape) => isInside(box(text), box(shape)));
+    const own = card ?? text.closest(".f-card, .f-client, .f-slot, .f-member")?.querySelector("rect, circle");
     const fits = isInside(box(text), box(own ?? svg)) && isInside(box(text), box(svg));
     if (!fits || text.textContent.includes("…")) found.push(`clipped: ${text.textContent}`);
     for (const other of [...texts.slice(i + 1), ...shapes.filter((shape) => shape !== own)]) {

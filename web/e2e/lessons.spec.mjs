@@ -121,7 +121,7 @@ test("a level by keyboard alone: a win, a lucky fix, the right one, and the lab"
   const press = (thing) => thing.press("Enter");
   await makeMoves(page, "write Ann sushi S1", press);
   await expect(page.locator(".story-steps")).toContainText("S1 to S2: #2 sushi, in flight.");
-  await button(page, "The message from S1 to S2").press("Enter");
+  await button(page, "#2 sushi from S1 to S2").press("Enter");
   await audit(page, "a menu");
   await page.keyboard.press("Enter");
   await expect(page.locator(".story-note")).toContainText("They all have sushi now");

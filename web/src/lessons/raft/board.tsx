@@ -30,9 +30,9 @@ export function Board({ lesson }: { lesson: Lesson }) {
       if (hasMenu) open(name === menuName ? "" : name);
       else make(first);
     };
-    const label = isClient
-      ? `${name}: ${first.short}`
-      : name.replace(/(.+) (.+)/, "The message from $1 to $2");
+    const message = hangingMessages(lesson).findLast((m) => name === `${m.from} ${m.to}`);
+    let label = isClient ? `${name}: ${first.short}` : name;
+    if (message) label = `${message.label} ${message.detail ?? ""} from ${message.from} to ${message.to}`;
     const icon = !isClient && moves.length > 1 ? "crash" : first.icon;
     const isPointed = pointed.includes(name) && !menuName;
     return { name, label, icon, action: first.short, hasMenu, isOpen: name === menuName, isPointed, onTap };

@@ -5,7 +5,7 @@ import { presenter } from "../../shared/theme";
 import { coreLessons, lessons } from "../lessons";
 import type { Lesson } from "./lesson";
 import { describeMove } from "./moves";
-import { afterBroken, afterKeeping, begin, fixesOf, withoutMoves } from "./place";
+import { afterBroken, afterKeeping, begin, fixesOf } from "./place";
 
 interface Action {
   label: string;
@@ -19,7 +19,7 @@ interface Action {
 
 export function actionsOf(lesson: Lesson): Action[] {
   const { page, place, run, result, go, homework } = lesson;
-  const back: Action[] = lesson.back ? [{ label: "Back", icon: "undo", press: lesson.back }] : [];
+  const back: Action[] = lesson.back ? [{ label: "Back", icon: "undo", press: () => lesson.back?.() }] : [];
   const primary = (label: string, press: () => void): Action => ({
     label,
     press,
@@ -60,20 +60,20 @@ export function actionsOf(lesson: Lesson): Action[] {
     {
       label: lesson.hasAsked ? "Next hint" : "Hint",
       icon: "hint",
-      press: lesson.isOwnTurn ? lesson.askForHint : undefined,
+      press: lesson.isOwnTurn && !lesson.isPending ? lesson.askForHint : undefined,
     },
     place.run === 0
-      ? { label: "Show me", icon: "play", press: showMe, isNext: true }
-      : { label: "Keep it", icon: "keep", press: keep, isNext: true },
+      ? { label: "Show me", icon: "play", press: showMe, isNext: presenter.value }
+      : { label: "Keep it", icon: "keep", press: keep, isNext: presenter.value },
   ];
 }
 
-function undoAction({ place, view, hint, go, isPlaying }: Lesson): Action {
+function undoAction({ view, hint, undo, isPlaying }: Lesson): Action {
   const count = typeof hint === "object" ? hint.undo : 0;
   return {
     label: count > 1 ? `Undo ${count}` : "Undo",
     icon: "undo",
-    press: place.moves.length > 0 ? () => go(withoutMoves(place, Math.max(1, count))) : undefined,
+    press: undo && (() => undo(Math.max(1, count))),
     isPrimary: count > 0 || (!!view.deadEnd && !isPlaying),
   };
 }

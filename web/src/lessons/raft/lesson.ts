@@ -51,13 +51,12 @@ export function useLesson({ text, page, initial, onPlace, homework = 0 }: RaftLe
   );
   const run = runOf(page, place);
   const go = (to: Place) => {
-    const isMove = to.phase === "run" && to.run === place.run && to.moves.length === place.moves.length + 1;
-    enter({
-      place: to,
-      start: isMove ? endOf(view.turn.beats) : undefined,
-      previous: visit,
-      isRunning: true,
-    });
+    const isSameRun = to.phase === "run" && place.phase === "run" && to.run === place.run;
+    const isMove = isSameRun && to.moves.length === place.moves.length + 1;
+    // The learner's own moves are taken back by undoing them.
+    const isOwn = isSameRun && to.source === "you" && place.source === "you";
+    const start = isMove ? endOf(view.turn.beats) : undefined;
+    enter({ place: to, start, previous: isOwn ? visit.previous : visit, isRunning: true });
   };
 
   // A replay stops after the beat in which its rule decides.
@@ -111,9 +110,14 @@ export function useLesson({ text, page, initial, onPlace, homework = 0 }: RaftLe
     );
   };
 
-  const earlier =
-    visit.previous?.place ?? (place.phase === "run" && place.moves[0] && withoutMoves(place, 1));
-  const back = () => earlier && enter({ place: earlier, previous: visit.previous?.previous });
+  // A move that waits for the engine can be taken back too.
+  const wanted = visit.place;
+  const undo =
+    wanted.phase === "run" && wanted.moves.length > 0
+      ? (count = 1) => enter({ place: withoutMoves(wanted, count), previous: visit.previous })
+      : undefined;
+  const { previous } = visit;
+  const leave = previous && (() => enter({ place: previous.place, previous: previous.previous }));
 
   return {
     ...playback,
@@ -139,7 +143,8 @@ export function useLesson({ text, page, initial, onPlace, homework = 0 }: RaftLe
     go,
     advance,
     askForHint,
-    back: earlier ? back : undefined,
+    undo,
+    back: wanted.source === "you" ? (undo ?? leave) : (leave ?? undo),
   };
 }
 
