@@ -177,14 +177,18 @@ func (n *narrator) endMove() {
 	n.turn.Narration = nil
 
 	var notes []Note
+	var lastSubjects []string
 	beat := 0
 	for _, s := range n.sentences {
 		// Sentences appear in their order, and at the latest with the last beat.
 		beat = min(max(beat, s.Beat), len(n.turn.Beats)-1)
 		s.Beat = beat
-		if len(s.subjects) > 0 {
+		if len(s.subjects) > 2 && slices.Equal(s.subjects, lastSubjects) {
+			s.Text = "They " + s.plural + "."
+		} else if len(s.subjects) > 0 {
 			s.Text = english.List(s.subjects) + " " + english.Plural(len(s.subjects), s.Text, s.plural) + "."
 		}
+		lastSubjects = s.subjects
 		notes = append(notes, s.Note)
 	}
 	n.story, n.thisMove = append(n.story, Step{notes}), thisMove{}

@@ -34,6 +34,11 @@ func (n *narrator) describeStepDown(e *trace.Event) {
 	} else if n.shows(raftplay.Elections) {
 		news = "a later election"
 	}
+	for _, cause := range n.world.Events() {
+		if cause.Kind == trace.MessageDelivered {
+			news += " from " + raft.Name(cause.Member)
+		}
+	}
 	n.add(fmt.Sprintf("%s learns of %s, and gives up its crown.", raft.Name(e.Member), news))
 }
 
@@ -42,7 +47,7 @@ func (n *narrator) describeRole(e *trace.Event) {
 	switch {
 	case e.Role == raft.Leader && n.shows(raftplay.Elections):
 		before := n.members[e.Member]
-		text := fmt.Sprintf("%s wins with %d of %d votes.", name, len(before.Granted)+1, len(n.members))
+		text := fmt.Sprintf("%s wins as soon as it has %d of %d votes.", name, len(before.Granted)+1, len(n.members))
 		n.add(text).isDecision = true
 	case e.Role == raft.Leader:
 		n.add(name + " takes over.")
@@ -69,6 +74,9 @@ func (n *narrator) describeVote(voter, candidate raft.ID, m *raft.RequestVote) {
 		n.addReply(voter, "ignores that: the leader is alive", "ignore that: the leader is alive")
 	case after.Term < m.Term:
 		n.addReply(voter, "ignores that: it has no vote left", "ignore that: they have no vote left")
+	case hadVoted && !n.rules.MayGrantVote(before.Vote, candidate) && before.Vote == voter:
+		term := n.inTerm(m.Term)
+		n.addReply(voter, "says no: it has voted for itself"+term, "say no: each has voted for itself"+term)
 	case hadVoted && !n.rules.MayGrantVote(before.Vote, candidate):
 		term := n.inTerm(m.Term)
 		n.addReply(voter, "says no: it has voted"+term+" already", "say no: they have voted"+term+" already")
@@ -90,6 +98,11 @@ func (n *narrator) describeVote(voter, candidate raft.ID, m *raft.RequestVote) {
 
 // refuseLog says which part of the voter's own log has made it refuse a candidate.
 func (n *narrator) refuseLog(voter raft.ID, candidate, own raft.Position) {
+	if !n.shows(raftplay.Logs) {
+		n.addReply(voter, "says no: the candidate has missed a write", "say no: the candidate has missed a write")
+		return
+	}
+
 	reason := "newer"
 	if own.Index > candidate.Index && n.rules.UpToDate(raft.Position{Term: candidate.Term, Index: own.Index}, own) {
 		reason = "longer"

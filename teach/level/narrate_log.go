@@ -80,14 +80,14 @@ func (n *narrator) describeRejection(follower, leader raft.ID, m *raft.AppendEnt
 	name := raft.Name(leader)
 	switch {
 	case n.shows(raftplay.PreviousEntry) && hasPrev:
-		reason := fmt.Sprintf(" #%d is from another term, so %s steps back", m.Prev.Index, name)
+		reason := fmt.Sprintf(" #%d is from another term, so %s starts earlier", m.Prev.Index, name)
 		n.addReply(follower, "says no: its"+reason, "say no: their"+reason)
 	case n.shows(raftplay.PreviousEntry):
-		reason := fmt.Sprintf(" no #%d, so %s steps back", m.Prev.Index, name)
+		reason := fmt.Sprintf(" no #%d, so %s starts earlier", m.Prev.Index, name)
 		n.addReply(follower, "says no: it has"+reason, "say no: they have"+reason)
 	case n.shows(raftplay.Commits) && listEntries(m.Entries) != "":
-		lack := " earlier entries from " + name + " first"
-		n.addAbout(follower, "needs"+lack, "need"+lack).Beat++
+		rest := " not have the same log as " + name + ", which sends more of its own"
+		n.addAbout(follower, "does"+rest, "do"+rest).Beat++
 	}
 }
 

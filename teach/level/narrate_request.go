@@ -25,7 +25,7 @@ func (n *narrator) describeRequest(e *trace.Event) {
 	switch {
 	case put == milk:
 		if e.Kind == trace.OpInvoked {
-			n.add(op.Name + " adds milk first.")
+			n.add(op.Name + " first adds milk, because a new leader answers only after a write of its own.")
 		}
 	case e.Kind == trace.OpInvoked && isWrite:
 		n.hasWriteNews = true
@@ -62,7 +62,7 @@ func (n *narrator) describeAnswer(op *record.Op) {
 		return put.Value == value && raftplay.HasSucceeded(o)
 	})
 	if !isAcknowledged && raftplay.FindHarm(n.world) == nil {
-		n.add(fmt.Sprintf("That alone is no contradiction: the write of %s may just have come late.", value))
+		n.add(fmt.Sprintf("That alone proves nothing: the write of %s may just have taken effect late.", value))
 	}
 }
 
@@ -84,10 +84,13 @@ func (n *narrator) describeRead(id raft.ID) {
 
 func (n *narrator) formatRefusal(op *record.Op) string {
 	member := raft.Name(op.Member)
-	_, isNotLeader := errors.AsType[*replica.NotLeaderError](op.Err)
+	redirect, isNotLeader := errors.AsType[*replica.NotLeaderError](op.Err)
 	switch {
 	case n.world.Replica(op.Member) == nil:
 		return fmt.Sprintf("%s is down, so %s can’t connect.", member, op.Name)
+	case isNotLeader && redirect.Leader != 0 && n.world.Replica(redirect.Leader) == nil:
+		return fmt.Sprintf("%s does not lead, and points %s to %s, which is down.",
+			member, op.Name, raft.Name(redirect.Leader))
 	case n.world.Leader() == 0:
 		return fmt.Sprintf("Nobody leads, so %s turns %s away.", member, op.Name)
 	case isNotLeader || errors.Is(op.Err, kv.ErrNoLeader):
@@ -96,9 +99,22 @@ func (n *narrator) formatRefusal(op *record.Op) string {
 	return fmt.Sprintf("The leader has changed, so %s tells %s that the request has failed.", member, op.Name)
 }
 
+// lastEntryOf returns the newest entry for put in a member's log, or the zero entry. A retry adds another one.
+func (n *narrator) lastEntryOf(id raft.ID, put kv.PutRequest) (last raft.Entry) {
+	for _, e := range n.logs[id] {
+		if logged, _ := state.Put(&e); logged == put {
+			last = e
+		}
+	}
+	return last
+}
+
 // waitingWrite returns the request of a client with a card that waits at a leader for entry e.
 func (n *narrator) waitingWrite(leader raft.ID, e raft.Entry) (record.Op, bool) {
 	put, _ := state.Put(&e)
+	if n.lastEntryOf(leader, put) != e {
+		return record.Op{}, false
+	}
 	return lastOp(n.world, func(op *record.Op) bool {
 		return !op.Ended && op.Member == leader && op.Request == put && put != milk && raftplay.HasCard(op.Name)
 	})
@@ -124,7 +140,7 @@ func (n *narrator) describeCommit(leader *raft.State, e raft.Entry) {
 
 	name, value, copies := raft.Name(leader.ID), raftplay.FormatEntry(&e), countCopies(leader, e.Index)
 	last, _ := n.world.Inspector().Entry(leader.ID, leader.Commit)
-	text := fmt.Sprintf("%s knows that %d of %d have %s, and says OK.", name, copies, len(n.members), value)
+	text := fmt.Sprintf("%s says OK as soon as it knows that %d of %d have %s.", name, copies, len(n.members), value)
 	switch {
 	case copies == 1 && n.world.Now()-op.Called > 2*linkLatency:
 		text = name + " waits a moment, and says OK, although nobody has replied."
@@ -150,14 +166,8 @@ func (n *narrator) describeWaitingWrites() {
 			continue
 		}
 
-		var entry raft.Entry
-		for _, e := range n.logs[m.ID] {
-			if logged, _ := state.Put(&e); logged == put {
-				entry = e
-			}
-		}
-
 		var text string
+		entry := n.lastEntryOf(m.ID, put)
 		switch name, copies := raft.Name(m.ID), countCopies(&m.State, entry.Index); {
 		case entry.Index == 0 && n.isNews("erased", i):
 			text = fmt.Sprintf("%s has erased %s, so %s gets no OK.", name, put.Value, op.Name)

@@ -100,7 +100,7 @@ func (p *position) playOnMember(m move) {
 // rewire makes a move that changes whom a member can reach.
 func (p *position) rewire(m move) {
 	p.say(raft.Name(m.member) + map[string]string{
-		cut: " is cut off, and doesn’t know it.", split: " moves to the other side.", join: " is reconnected.",
+		cut: " is cut off, and doesn’t know it.", split: " changes sides.", join: " is reconnected.",
 	}[m.verb])
 	p.cut = slices.DeleteFunc(p.cut, func(id raft.ID) bool { return id == m.member })
 
@@ -123,6 +123,9 @@ func (p *position) rewire(m move) {
 	}
 	if m.verb != join {
 		p.cut = append(p.cut, m.member)
+	}
+	if p.game.has(Splits) && len(p.cut) > 0 {
+		p.say("On the other side: " + raft.Names(slices.Sorted(slices.Values(p.cut))) + ".")
 	}
 }
 
@@ -242,7 +245,7 @@ func (p *position) retryAll() {
 		return
 	}
 
-	p.say("The faults stay, but the cluster gets another chance.")
+	p.say("The faults stay, but everybody gets another try.")
 	for _, c := range p.game.level.Clients {
 		invoke := action.Invoke{Client: c.Name, Request: kv.Get(raftplay.LunchKey)}
 		if op, wasSent := p.lastRequest(c.Name); wasSent && !raftplay.HasSucceeded(&op) && op.Request != milk {

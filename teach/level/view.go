@@ -152,11 +152,12 @@ func (p *position) deadEnd() string {
 
 	lunch := served[0].Value
 	lacksLunch := func(id raft.ID) bool {
-		if !p.isUp(id) {
-			return g.has(Crashes) && !state.HasLogged(p.world, id, raftplay.LunchKey, lunch)
+		if g.has(ReadsAnywhere) && p.isUp(id) {
+			value, _ := state.Value(p.world.Store(id), raftplay.LunchKey)
+			return value != lunch
 		}
-		value, _ := state.Value(p.world.Store(id), raftplay.LunchKey)
-		return value != lunch
+		mayServe := p.isUp(id) || g.has(Crashes)
+		return mayServe && !state.HasLogged(p.world, id, raftplay.LunchKey, lunch)
 	}
 	switch {
 	case !slices.ContainsFunc(g.level.Clients, func(c Client) bool { return c.Reads }):

@@ -190,7 +190,7 @@ test.describe("by touch", () => {
 test("the front page leads into lesson 1, whose first taps need no engine", async ({ page }) => {
   await page.goto("");
   await page.getByRole("link", { name: "Invent Raft yourself" }).click();
-  await expect(key(page)).toHaveText("Can you make the servers contradict each other?");
+  await expect(key(page)).toHaveText("Can you get Ann or Bob a wrong answer?");
 
   await page.route(/\.wasm$/, () => {});
   await page.clock.install({ time: 0 });
@@ -222,7 +222,7 @@ test("a reload and an embedded figure keep the place", async ({ page }) => {
   await next(page).click();
   await audit(page, "a failed fix, dark");
   await page.reload();
-  await expect(page.locator(".story-choice small")).toContainText("the one before it stays wrong.");
+  await expect(page.locator(".story-choice small")).toContainText("was never overwritten.");
 
   await followEmbed(page);
   await expect(page.locator(".story-choice small")).toHaveCount(1);

@@ -33,7 +33,7 @@ export function Board({ lesson }: { lesson: Lesson }) {
     const message = hangingMessages(lesson).findLast((m) => name === `${m.from} ${m.to}`);
     let label = isClient ? `${name}: ${first.short}` : name;
     if (message) label = `${message.label} ${message.detail ?? ""} from ${message.from} to ${message.to}`;
-    const icon = !isClient && moves.length > 1 ? "crash" : first.icon;
+    const icon = moves.some((move) => move.icon === "crash") ? "crash" : first.icon;
     const isPointed = pointed.includes(name) && !menuName;
     return { name, label, icon, action: first.short, hasMenu, isOpen: name === menuName, isPointed, onTap };
   });
@@ -126,10 +126,14 @@ function pointedAt(lesson: Lesson, choices: Map<string, Move[]>): string[] {
   return isNewToMembers(lesson) && !view.deadEnd ? members.map(([name]) => name) : [];
 }
 
-/** Returns the arrows to keep. Those of a read would be lost among the messages before it. */
-function keptMessages({ picture, place, run, isAtDecision }: Lesson): readonly Message[] {
+/** Returns the arrows to keep. Those of a read, or those that hang in the air, would be lost among the earlier ones. */
+function keptMessages(lesson: Lesson): readonly Message[] {
+  const { picture, place, run, isAtDecision } = lesson;
   const { messages = [] } = picture;
   if (place.phase === "named") return [];
+
+  const hangs = lesson.isOwnTurn && hangingMessages(lesson).length > 0;
+  if (hangs) return messages.filter((m) => m.fate || picture.cluster.clients?.some((c) => c.name === m.to));
 
   const { icon, client } = parseMove(place.moves.at(-1) ?? "");
   if (icon !== "read" || isAtDecision || run.topics.includes("reads")) return messages;

@@ -5,7 +5,7 @@ import { presenter } from "../../shared/theme";
 import { coreLessons, lessons } from "../lessons";
 import type { Lesson } from "./lesson";
 import { describeMove } from "./moves";
-import { afterBroken, afterKeeping, begin, fixesOf } from "./place";
+import { afterBonus, afterBroken, afterKeeping, begin, fixesOf } from "./place";
 
 interface Action {
   label: string;
@@ -28,9 +28,11 @@ export function actionsOf(lesson: Lesson): Action[] {
   });
   const attack = () => go(begin(page, place, place.run, "you"));
 
-  if (place.phase === "choose") return back;
+  if (place.phase === "choose") return []; // a button here would catch the second click of a double click
   if (place.phase === "named" || (result === "held" && run.improves)) return endingActions(lesson);
   if (homework) return [undoAction(lesson)];
+  if (result === "broken" && place.isSolved)
+    return [primary("Back to your rule", () => go(afterBonus(page, place)))];
   if (result === "broken") {
     const choose = primary(place.run === 0 ? "Find a fix" : "Try another rule", () =>
       go(afterBroken(page, place)),
@@ -54,7 +56,7 @@ export function actionsOf(lesson: Lesson): Action[] {
   }
   if (place.source !== "you") return watchingActions(lesson, back);
 
-  const showMe = () => go(begin(page, place, 0, "show"));
+  const showMe = () => go(begin(page, place, place.run, "show"));
   return [
     undoAction(lesson),
     {
@@ -62,7 +64,7 @@ export function actionsOf(lesson: Lesson): Action[] {
       icon: "hint",
       press: lesson.isOwnTurn && !lesson.isPending ? lesson.askForHint : undefined,
     },
-    place.run === 0
+    place.run === 0 || place.isSolved
       ? { label: "Show me", icon: "play", press: showMe, isNext: presenter.value }
       : { label: "Keep it", icon: "keep", press: keep, isNext: presenter.value },
   ];

@@ -31,8 +31,7 @@ export function RaftLesson(props: RaftLessonProps) {
             {place.phase === "run" && <Moves lesson={lesson} />}
             {place.phase === "choose" && <Choice lesson={lesson} />}
             {place.phase === "named" && (
-              <Names text={text}>
-                {run.level && <p class="soft">{run.why}</p>}
+              <Names text={text} why={run.why}>
                 <LabLink lesson={lesson} />
               </Names>
             )}
@@ -49,7 +48,7 @@ export function RaftLesson(props: RaftLessonProps) {
           <Board lesson={lesson} />
         </section>
       </main>
-      {!homework && <Strip current={text} isSolved={place.phase === "named" || !!run.improves} />}
+      {!homework && <Strip current={text} isSolved={place.isSolved} />}
     </div>
   );
 }
@@ -87,7 +86,7 @@ function LabLink({ lesson }: { lesson: Lesson }) {
 }
 
 /** Returns the sentence above the figure, and its class: first the dare, and then the outcome. */
-function keyOf({ place, run, view, result, decision }: Lesson): [string, string] {
+function keyOf({ page, place, run, view, result, decision }: Lesson): [string, string] {
   if (place.phase === "named") return [run.outcome, "good"];
   if (result === "broken") return [view.win?.text ?? run.outcome, "bad"];
   if (result === "held" && (!run.level || run.improves)) return [run.outcome, "good"];
@@ -96,8 +95,8 @@ function keyOf({ place, run, view, result, decision }: Lesson): [string, string]
   if (place.run === 0) return [run.title, ""];
 
   const sentences = {
-    you: "Can you break this rule?",
-    show: "Same moves, new rule. Does it hold?",
+    you: place.isSolved ? "Bonus: can you break the rule that you rejected?" : "Can you break this rule?",
+    show: page.runs[0]?.level ? "This time, we make the moves." : "Same moves, new rule. Does it hold?",
     replay: `${place.isOwnAttack ? "Your" : "The same"} attack, new rule. Does it hold?`,
     counter: "Not so fast. Here is our attack on it.",
   };

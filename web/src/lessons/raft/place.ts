@@ -18,6 +18,8 @@ export interface Place {
   isOwnAttack: boolean;
   /** The fixes that have failed. */
   tried: readonly number[];
+  /** Whether the right fix has been kept. Any further run is a bonus. */
+  isSolved: boolean;
 }
 
 export const runOf = (page: Page, place: Place) => page.runs[place.run] as Run;
@@ -30,6 +32,7 @@ export const openingOf = (page: Page): Place => ({
   attack: [],
   isOwnAttack: false,
   tried: [],
+  isSolved: false,
 });
 
 /** Returns the start of a run. A recording has only its own script. */
@@ -79,16 +82,32 @@ export function afterBroken(page: Page, place: Place): Place {
 export function afterKeeping(page: Page, place: Place): Place {
   const { holds, level } = runOf(page, place);
   if (!holds) return begin(page, place, place.run, "counter");
-  return { ...place, phase: "named", ...(level && { source: "replay", moves: [...place.attack, "retry"] }) };
+  return {
+    ...place,
+    phase: "named",
+    isSolved: true,
+    ...(level && { source: "replay", moves: [...place.attack, "retry"] }),
+  };
+}
+
+/** Returns the way back from a bonus to the rule that has been kept. */
+export function afterBonus(page: Page, place: Place): Place {
+  const run = page.runs.findIndex(({ holds, improves }) => holds && !improves);
+  return afterKeeping(page, { ...afterBroken(page, place), run });
 }
 
 /** Returns the indexes of the runs that the learner can choose from. */
 export const fixesOf = (page: Page) => [...page.runs.keys()].filter((i) => i > 0 && !page.runs[i]?.improves);
 
 /** Returns a place as the parameters of a link. */
-export function formatPlace({ phase, run, source, moves, attack, isOwnAttack, tried }: Place): string {
-  const params = { phase, run: String(run), source, moves: formatMoves(moves), attack: formatMoves(attack) };
-  return String(new URLSearchParams({ ...params, own: String(Number(isOwnAttack)), tried: tried.join("") }));
+export function formatPlace(place: Place): string {
+  const { phase, run, source, moves, attack, tried } = place;
+  const params = new URLSearchParams({ phase, run: String(run), source, tried: tried.join("") });
+  params.set("moves", formatMoves(moves));
+  params.set("attack", formatMoves(attack));
+  if (place.isOwnAttack) params.set("own", "1");
+  if (place.isSolved) params.set("solved", "1");
+  return String(params);
 }
 
 /**
@@ -108,5 +127,6 @@ export function parsePlace(page: Page, params: URLSearchParams): Place {
 
   const tried = [...(params.get("tried") ?? "")].map(Number).filter((i) => page.runs[i]?.holds === false);
   const attack = parseMoves(params.get("attack"));
-  return { phase, run: index, source, moves, attack, isOwnAttack: params.get("own") === "1", tried };
+  const [isOwnAttack, isSolved] = [params.has("own"), params.has("solved")];
+  return { phase, run: index, source, moves, attack, isOwnAttack, tried, isSolved };
 }

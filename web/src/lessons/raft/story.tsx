@@ -109,12 +109,16 @@ function Advice({ lesson }: { lesson: Lesson }) {
 }
 
 function adviceOf(lesson: Lesson): string | undefined {
-  const { hint, run, view } = lesson;
+  const { hint, place, run, view } = lesson;
   if (hint === "question") return run.hint;
   if (hint === "searching") return "Let’s see …";
   if (!hint) {
     if (view.deadEnd) return `${view.deadEnd} Undo, and try something else.`;
-    return view.witness && `Now let ${view.witness} find out.`;
+    const hasJustRead = place.moves.at(-1)?.startsWith(`read ${view.witness} `);
+    if (view.witness) return `Now let ${view.witness} ${hasJustRead ? "ask somebody else" : "find out"}.`;
+    const isLost =
+      place.run === 0 && run.script && place.moves.length > run.script.length + 1 && !lesson.homework;
+    return isLost ? "Not getting anywhere? Undo some moves, or take a hint." : undefined;
   }
 
   if (!hint.moves) return "We know no attack on this rule.";
@@ -140,7 +144,7 @@ function Score({ lesson: { place, run } }: { lesson: Lesson }) {
 
 /** The fixes, of which none is selected. One that has failed keeps its verdict. */
 export function Choice({ lesson: { page, place, go } }: { lesson: Lesson }) {
-  const hasLevels = page.runs[0]?.level;
+  const isReplayed = fixesOf(page).every((i) => page.runs[i]?.level);
   return (
     <fieldset class="story-choice">
       <legend>{page.question}</legend>
@@ -150,20 +154,29 @@ export function Choice({ lesson: { page, place, go } }: { lesson: Lesson }) {
         </button>
       ))}
       <p class="soft">
-        Pick one, and it faces{" "}
-        {hasLevels ? `${place.isOwnAttack ? "your" : "that"} attack` : "the same moves"}.
+        Pick one, and{" "}
+        {isReplayed ? `it faces ${place.isOwnAttack ? "your" : "that"} attack` : "see whether it holds"}.
       </p>
     </fieldset>
   );
 }
 
 /** The standard names for what the learner has found, and where to read more. */
-export function Names({ text, children }: { text: LessonText; children: ComponentChildren }) {
+export function Names({
+  text,
+  why,
+  children,
+}: {
+  text: LessonText;
+  why: string;
+  children: ComponentChildren;
+}) {
   return (
     <>
       <p class="story-rule kept">
         <small>Your rule</small> {text.rule}
       </p>
+      <p>{why}</p>
       <Prose blocks={text.summary.blocks} />
       {children}
       <LessonBugs text={text} />
