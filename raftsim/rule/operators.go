@@ -54,9 +54,22 @@ var operators = [][]string{
 
 // synonyms has the other spellings of operators.
 var synonyms = []struct{ spelling, operator string }{
-	{"||", "or"}, {"OR", "or"}, {"∨", "or"}, {"&&", "and"}, {"AND", "and"}, {"∧", "and"}, {"−", "-"}, {"×", "*"},
-	{"===", "=="}, {"=", "=="}, {"is", "=="}, {"!==", "!="}, {"≠", "!="}, {"is not", "!="},
-	{"≤", "<="}, {"≥", ">="},
+	{"||", "or"},
+	{"OR", "or"},
+	{"∨", "or"},
+	{"&&", "and"},
+	{"AND", "and"},
+	{"∧", "and"},
+	{"−", "-"},
+	{"×", "*"},
+	{"===", "=="},
+	{"=", "=="},
+	{"is", "=="},
+	{"!==", "!="},
+	{"≠", "!="},
+	{"is not", "!="},
+	{"≤", "<="},
+	{"≥", ">="},
 }
 
 // canonicalOperator returns the spelling of an operator that apply and compute use.

@@ -14,8 +14,8 @@ import (
 	"github.com/castaway-kv/castaway/teach/raftplay"
 )
 
-// Level returns a Raft lesson as a level, under the rule of the section with the given index. The first is the dare, and
-// the first without an attack is the remedy. Level returns nil if the lesson is guided, or that section is a recording.
+// Level returns a Raft lesson as a level, under the rule of the section with the given index. The first is the dare,
+// and the first without an attack is the remedy. It returns nil if the lesson is guided, or the section is a recording.
 func (l *Lesson) Level(section int) (*level.Level, error) {
 	text, err := markdown.ParseLesson(l.Markdown)
 	if err != nil || len(text.Wishes) == 0 || isRecording(text.Goals[section]) {

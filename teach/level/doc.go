@@ -1,10 +1,10 @@
 // Package level lets a learner attack a cluster that lacks one rule of Raft. The lessons' page and `castaway grade`
 // both use it, so one check decides a level.
 //
-// A move names a verb and a member, never a time: "crash S1", "write Ann sushi S1". After a move, the cluster runs until
-// it is at rest. Only when a client gets an OK does time stop early, with the leader's other messages still on their
-// way. A fault overtakes those, and any other move lets them arrive first. Because moves have no times, an attack can be
-// replayed under another rule: a request goes to whoever leads there, and a move that makes no sense is skipped.
+// A move names a verb and a member, never a time: "crash S1", "write Ann sushi S1". After a move, the cluster runs
+// until it is at rest. Only when a client gets an OK does time stop early, with the leader's other messages still on
+// their way. A fault overtakes those, and any other move lets them arrive first. Because moves have no times, an attack
+// can be replayed under another rule: a request goes to whoever leads there, and a move that makes no sense is skipped.
 //
 // An attack wins if one of these holds, and does not hold after the same moves with the lesson's remedy:
 //

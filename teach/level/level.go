@@ -62,7 +62,7 @@ const (
 	NoRetry Feature = "no-retry"
 )
 
-// linkLatency exceeds a lesson's latency to the clients plus a sync, so an OK arrives before the leader's other messages.
+// linkLatency exceeds a lesson's latency to the clients plus a sync, so an OK overtakes the leader's other messages.
 const linkLatency = 8 * unit.Millisecond
 
 // Game plays a Level. It remembers the positions of its last moves, so one more move or an undo is cheap.

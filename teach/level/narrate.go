@@ -1,7 +1,6 @@
 package level
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -44,7 +43,7 @@ type thisMove struct {
 	hasWriteNews bool
 }
 
-// sentence is a Note whose subjects are still being collected. Its Text is the predicate for one, and plural for several.
+// sentence is a Note whose subjects are still being collected. Its Text is the predicate for a single one.
 type sentence struct {
 	Note
 	subjects []string
@@ -158,10 +157,12 @@ func (n *narrator) describeMessage(e *trace.Event) {
 	case *raft.RequestPreVote:
 		n.describePreVote(e, m)
 	case *raft.AppendEntries:
-		if e.Kind == trace.MessageDelivered {
+		switch e.Kind {
+		case trace.MessageDelivered:
 			n.describeAppend(e.Peer, e.Member, m)
-		} else if e.Kind == trace.MessageDropped {
+		case trace.MessageDropped:
 			n.describeLoss(e.Peer, e.Member, m)
+		default:
 		}
 	}
 }
@@ -204,8 +205,8 @@ func (n *narrator) inTerm(term raft.Term) string {
 
 // entry returns the entry that a member had at index i before this step.
 func (n *narrator) entry(id raft.ID, i raft.Index) (raft.Entry, bool) {
-	k, ok := slices.BinarySearchFunc(n.logs[id], i, func(e raft.Entry, i raft.Index) int { return cmp.Compare(e.Index, i) })
-	if !ok {
+	k := slices.IndexFunc(n.logs[id], func(e raft.Entry) bool { return e.Index == i })
+	if k < 0 {
 		return raft.Entry{}, false
 	}
 	return n.logs[id][k], true

@@ -83,8 +83,8 @@ func (g *Game) View(q Query) (*View, error) {
 	return v, nil
 }
 
-// decision returns the first note in which a member decides otherwise than without the rule, or than with the remedy. It
-// returns nil unless that is about the last of the moves.
+// decision returns the first note in which a member decides otherwise than without the rule, or than with the remedy.
+// It returns nil unless that is about the last of the moves.
 func (g *Game) decision(moves []move) *Note {
 	decisions := func(game *Game, count int) []Note {
 		notes := game.after(moves[:count]).narrator.story[count-1].Notes
@@ -130,7 +130,7 @@ func (g *Game) witness(p *position) string {
 	return ""
 }
 
-// deadEnd returns View.DeadEnd. Under a fix, it says nothing about the clients, because they may still be left unserved.
+// deadEnd returns View.DeadEnd. Under a fix, a write that all have is no dead end: a client may still go unserved.
 func (p *position) deadEnd() string {
 	g := p.game
 	switch {

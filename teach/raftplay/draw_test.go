@@ -1,6 +1,7 @@
 package raftplay
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -12,7 +13,7 @@ func TestFormatEntries(t *testing.T) {
 	for _, value := range []string{"tea", "cola", "1", "2"} {
 		moves = append(moves, "client Ann@S1 put x "+value+"; wait 1s")
 	}
-	_, run := play(t, "", nil, moves...)
+	_, _, run := play(t, "", nil, strings.Join(moves, "; "))
 	result, err := scenario.Run(run, scenario.Options{})
 	if err != nil {
 		t.Fatal(err)

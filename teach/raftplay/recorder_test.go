@@ -35,11 +35,16 @@ func play(t rapid.TB, settings string, topics []Topic, script string) (Turn, *ra
 
 	start, now := s.Length(), s.Length()
 	for part := range strings.SplitSeq(script, "; ") {
-		if part == "wait 1s" {
-			now += unit.Second
-		} else if s, err = s.WithAction(now, part); err != nil {
+		var wait unit.Time
+		if text, isWait := strings.CutPrefix(part, "wait "); isWait {
+			wait, err = unit.ParseTime(text)
+		} else {
+			s, err = s.WithAction(now, part)
+		}
+		if err != nil {
 			t.Fatal(err)
 		}
+		now += wait
 	}
 
 	w, err := raftsim.New(s.Config())

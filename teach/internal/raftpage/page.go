@@ -131,7 +131,7 @@ func (run *Run) addLevelViews(isDare bool) error {
 			return err
 		}
 		if isLast := count > 0 && count == len(run.Script); isLast != (v.Win != nil) {
-			return fmt.Errorf("the attack must win with its last move, but after %d it has won: %v", count, v.Win != nil)
+			return fmt.Errorf("the attack must win with its last move and no sooner: check move %d", count)
 		}
 		if count == 0 || isDare {
 			wanted = append(wanted, run.Script[:count:count])
