@@ -51,9 +51,10 @@ func parseWishes(lines []string) (clients []level.Client) {
 		name, wishes, _ := strings.Cut(line, ": ")
 		c := level.Client{Name: name}
 		for wish := range strings.SplitSeq(wishes, ", ") {
-			if key, value, _ := strings.Cut(wish, " "); wish == "read" {
+			if wish == "read" {
 				c.Reads = true
 			} else {
+				key, value, _ := strings.Cut(wish, " ")
 				c.Writes = append(c.Writes, level.Write{Key: key, Value: value})
 			}
 		}

@@ -162,7 +162,8 @@ func (g *Game) runAttack(clients []raftsim.Client, attack []action.Scheduled, en
 		return nil, fmt.Errorf("it does not fit the lesson's cluster: %w", err)
 	}
 	end = max(end, g.path[0].world.Now())
-	if w.RunWhile(func(w *raftsim.World) bool { return w.Steps() < maxSteps }, end); w.Steps() >= maxSteps {
+	w.RunWhile(func(w *raftsim.World) bool { return w.Steps() < maxSteps }, end)
+	if w.Steps() >= maxSteps {
 		return nil, fmt.Errorf("the run has more than %d events", maxSteps)
 	}
 
