@@ -5,6 +5,8 @@ import (
 	"slices"
 	"sort"
 	"strings"
+
+	"github.com/castaway-kv/castaway/internal/smallsort"
 )
 
 // Validate returns an error if the state machine does not accept r. It follows etcd's rules and the order of etcd's
@@ -239,7 +241,7 @@ func sortedConcat(a, b []string) []string {
 
 // mergeSpans sorts the spans and merges those that overlap or touch.
 func mergeSpans(spans []Span) []Span {
-	slices.SortFunc(spans, func(a, b Span) int { return strings.Compare(a.Key, b.Key) })
+	smallsort.Stable(spans, func(a, b Span) int { return strings.Compare(a.Key, b.Key) })
 	joined := spans[:0]
 	for _, s := range spans {
 		if last := len(joined) - 1; last >= 0 && s.Key <= joined[last].End {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/smallsort"
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
@@ -180,7 +181,7 @@ func (q *queue) remove(matches func(*scheduledEvent) bool) []timedEvent {
 			found = append(found, k)
 		}
 	}
-	slices.SortFunc(found, func(a, b heapKey) int {
+	smallsort.Stable(found, func(a, b heapKey) int {
 		return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.order, b.order))
 	})
 

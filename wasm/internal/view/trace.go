@@ -1,10 +1,11 @@
 package view
 
 import (
-	"slices"
+	"cmp"
 	"sort"
 
 	"github.com/castaway-kv/castaway/internal/cow"
+	"github.com/castaway-kv/castaway/internal/smallsort"
 	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
@@ -26,7 +27,7 @@ func (b *Builder) traceLines() []protocol.TraceLine {
 		}
 	}
 
-	slices.Sort(all)
+	smallsort.Stable(all, cmp.Compare)
 	var list []protocol.TraceLine
 	for _, number := range all {
 		list = append(list, b.traceLine(idx, number))
