@@ -112,6 +112,7 @@ test("“Open in the lab” says what was violated, without overlapping text", a
 test("castaway.html leads from the front page to a lesson and a bug, and from there into the lab", async ({
   page,
 }) => {
+  await page.emulateMedia({ reducedMotion: "reduce" });
   await page.goto(`file://${join(root, "bin", "site", "castaway.html")}`);
   await page.getByRole("link", { name: "Learn" }).first().click();
   await page.getByRole("link", { name: "Find the bug" }).click();
