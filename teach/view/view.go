@@ -1,4 +1,4 @@
-// Package view defines what the playground shows of a lesson in progress. The engines of both tracks fill in these
+// Package view defines what the playground shows of a CAS lesson or a task in progress. The engines fill in these
 // types, and the page renders them without further logic. It has no dependencies, so that each engine can link it.
 package view
 
@@ -33,8 +33,7 @@ type Offer struct {
 	Text string `json:"text"`
 	// Move identifies the move to the engine.
 	Move string `json:"move"`
-	// Member and Client say where the move takes effect. They are 0 and "" if it concerns no member or client.
-	Member int    `json:"member"`
+	// Client says where the move takes effect, or is "".
 	Client string `json:"client"`
 }
 

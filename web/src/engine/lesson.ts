@@ -40,8 +40,7 @@ export interface Offer {
   text: string;
   /** Move identifies the move to the engine. */
   move: string;
-  /** Member and Client say where the move takes effect. They are 0 and "" if it concerns no member or client. */
-  member: number;
+  /** Client says where the move takes effect, or is "". */
   client: string;
 }
 
