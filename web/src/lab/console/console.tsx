@@ -44,7 +44,7 @@ export function Console({ player }: { player: Player }) {
   const [isUsed, setUsed] = useState(false);
   const member = consoleMember.value;
   useFrameSelector(player, selectOptionsKey);
-  const hasViolation = useFrameSelector(player, (f) => Boolean(f.verdict.cause));
+  const isBroken = useFrameSelector(player, (f) => Boolean(f.bug || f.verdict.cause));
   const hasGoals = useFrameSelector(player, (f) => Boolean(f.goals?.length));
   const frame = useTextFrame(player, chosen === defaultClient ? "console" : "time", "store", "key");
   const client = clientNames(frame).includes(chosen) ? chosen : defaultClient;
@@ -75,10 +75,9 @@ export function Console({ player }: { player: Player }) {
   return (
     <section class="console" aria-label="Console">
       <h2>Console</h2>
-      {client === defaultClient &&
-        !hasGoals &&
-        !hasViolation &&
-        !ops.some((op) => op.outcome === "stale") && <StaleReadSteps frame={frame} />}
+      {client === defaultClient && !hasGoals && !isBroken && !ops.some((op) => op.outcome === "stale") && (
+        <StaleReadSteps frame={frame} />
+      )}
       <Transcript ops={ops} client={client} frame={frame} txnPreview={useTxnPreview(player, text)} />
       <ShellReply reply={reply} onCancel={() => void cancel()} />
       {problem && (
