@@ -57,7 +57,16 @@ async function webkitTab(): Promise<Tab> {
   return {
     goto: (url) => driver.get(url),
     evaluate: (expression) => driver.executeScript(`return ${expression}`),
-    click: (xpath) => driver.findElement(By.xpath(xpath)).click(),
+    // The driver's own click refuses SVG groups, so this moves the mouse, as Puppeteer does.
+    click: async (xpath) => {
+      const center = await driver.executeScript(
+        `arguments[0].scrollIntoView({ block: "nearest", behavior: "instant" });
+        const { x, y, width, height } = arguments[0].getBoundingClientRect();
+        return { x: Math.round(x + width / 2), y: Math.round(y + height / 2) };`,
+        await driver.findElement(By.xpath(xpath)),
+      );
+      await driver.actions().move(center).click().perform();
+    },
     type: (text) => driver.switchTo().activeElement().sendKeys(text.replaceAll("\n", "\uE007")),
     close: () => driver.quit().finally(() => service.kill()),
   };
