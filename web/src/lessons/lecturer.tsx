@@ -2,7 +2,7 @@ import { InlineText } from "../shared/prose";
 import type { LessonText } from "./text-types";
 
 /** A collapsed section with the lesson's teaching notes. */
-export function LecturerNotes({ text }: { text: LessonText }) {
+export function LecturerNotes({ text }: { text: Pick<LessonText, "notes"> }) {
   return (
     <details class="notes lecturer">
       <summary>For the lecturer</summary>

@@ -5,7 +5,6 @@ import { showExercise } from "../exercises/start";
 import { LoadFailure, replayEarlyClick, showDownloads } from "../shared/loading";
 import { registerServiceWorker } from "../shared/offline";
 import { applyFigureOnly, currentSubpage } from "../shared/site";
-import { readSetting, writeSetting } from "../shared/storage";
 import { applyTheme } from "../shared/theme";
 import { lessons } from "./lessons";
 import { Overview } from "./overview";
@@ -14,6 +13,7 @@ import { parseMoves } from "./raft/moves";
 import { RaftLesson } from "./raft/page";
 import { formatPlace, openingOf, type Place, parsePlace } from "./raft/place";
 import { loadLesson, saveLesson } from "./saved-lesson";
+import { savedPlace } from "./saved-place";
 import { StoreRun } from "./store/run";
 import type { LessonText } from "./text-types";
 
@@ -82,12 +82,8 @@ function showStoreLesson(text: LessonText, link: URLSearchParams, root: HTMLElem
 
 function showRaftLesson(text: LessonText, page: Page, link: URLSearchParams, root: HTMLElement): void {
   const homework = Number(link.get("homework")) || 0;
-  const key = `castaway.lesson.${text.name}.${homework}`;
-  const saved = parsePlace(
-    page,
-    isEmbedded() ? link : new URLSearchParams(readSetting(key, "sessionStorage") ?? ""),
-  );
-  const save = (place: Place) => isEmbedded() || writeSetting(key, formatPlace(place), "sessionStorage");
+  const { params, save } = savedPlace(`${text.name}.${homework}`, link);
+  const saved = parsePlace(page, params);
 
   if (homework && !page.runs[0]?.level) {
     render(<BadHomework />, root);
@@ -103,7 +99,7 @@ function showRaftLesson(text: LessonText, page: Page, link: URLSearchParams, roo
       text={text}
       page={page}
       initial={initial}
-      onPlace={save}
+      onPlace={(place) => save(formatPlace(place))}
       homework={homework}
     />,
     root,

@@ -1,79 +1,56 @@
-import type { RefObject } from "preact";
-import { useLayoutEffect, useRef } from "preact/hooks";
 import { EmbedButton } from "../../shared/embed-button";
 import { pageUrl } from "../../shared/site";
-import { coreLessons } from "../lessons";
-import { useShortcuts } from "../shortcuts";
+import { formatPosition, raftTrack } from "../course";
+import { Frame } from "../frame";
+import { Strip } from "../strip";
+import { actionsOf, nextAction } from "./actions";
 import { Board } from "./board";
-import { Buttons, nextAction } from "./buttons";
 import { type Lesson, type RaftLessonProps, useLesson } from "./lesson";
 import { formatPlace } from "./place";
 import { Choice, Moves, Names } from "./story";
-import { Strip } from "./strip";
 
 /** A Raft lesson: break the system, try fixes against that attack, and learn the name of the one that holds. */
 export function RaftLesson(props: RaftLessonProps) {
   const lesson = useLesson(props);
-  const { text, place, run, homework } = lesson;
-  useShortcuts({ next: nextAction(lesson), back: lesson.back });
-  const story = useRef<HTMLDivElement>(null);
-  useAttention(story, lesson);
-
-  const [sentence, tone] = keyOf(lesson);
+  const { text, place, run, homework, hint, isPending } = lesson;
+  const hasNews = place.phase === "run" && (place.moves.length > 0 || !!hint || isPending);
+  const controls = (
+    <>
+      <EmbedButton key={formatPlace(place)} title={text.title} label="Embed" state={formatPlace(place)} />
+      <LabLink lesson={lesson} />
+    </>
+  );
   return (
-    <div class="invent">
-      <Header lesson={lesson} />
-      <main>
-        <div class="story" ref={story}>
-          {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it can scroll. */}
-          <section class="story-text" aria-label="The lesson" aria-live="polite" tabIndex={0}>
-            <h1>{place.phase === "named" ? text.summary.title : text.title}</h1>
-            {place.phase === "run" && <Moves lesson={lesson} />}
-            {place.phase === "choose" && <Choice lesson={lesson} />}
-            {place.phase === "named" && (
-              <Names text={text} why={run.why}>
-                <LabLink lesson={lesson} />
-              </Names>
-            )}
-          </section>
-          <Buttons lesson={lesson} />
-        </div>
-        <section
-          class={`story-stage${run.topics.includes("indexes") ? " aligned" : ""}`}
-          aria-label="The run"
-        >
-          <p class={`story-key ${tone}`} role="status">
-            {sentence}
-          </p>
-          <Board lesson={lesson} />
-        </section>
-      </main>
-      {!homework && <Strip current={text} isSolved={place.isSolved} />}
-    </div>
+    <Frame
+      position={positionOf(lesson)}
+      title={place.phase === "named" ? text.summary.title : text.title}
+      controls={!homework && controls}
+      actions={actionsOf(lesson)}
+      next={nextAction(lesson)}
+      back={lesson.back}
+      keySentence={keyOf(lesson)}
+      figure={<Board lesson={lesson} />}
+      stageClass={run.topics.includes("indexes") ? "aligned" : ""}
+      strip={!homework && <Strip track={raftTrack} current={text} isSolved={place.isSolved} />}
+      attention={place.phase === "choose" ? "choice" : hasNews ? "end" : "start"}
+      changes={[place, lesson.result, hint, lesson.finishedBeats, isPending, lesson.isPlaying]}
+    >
+      {place.phase === "run" && <Moves lesson={lesson} />}
+      {place.phase === "choose" && <Choice lesson={lesson} />}
+      {place.phase === "named" && (
+        <Names text={text} why={run.why}>
+          <LabLink lesson={lesson} />
+        </Names>
+      )}
+    </Frame>
   );
 }
 
-function Header({ lesson }: { lesson: Lesson }) {
-  const { text, place, homework } = lesson;
-  const where = coreLessons.includes(text)
-    ? `Invent Raft · Lesson ${text.number} of ${coreLessons.length}`
+function positionOf({ text, homework }: Lesson): string {
+  if (homework) return `Homework: lesson ${text.number}`;
+  return raftTrack.entries.includes(text)
+    ? formatPosition(raftTrack, text)
     : `Going further · Lesson ${text.number}`;
-  return (
-    <header class="site-header">
-      <a class="brand" href={pageUrl("front")}>
-        cas<b>taway</b>
-      </a>
-      <a class="back" href={pageUrl("lessons")} title="All lessons">
-        {homework ? `Homework: lesson ${text.number}` : where}
-      </a>
-      {!homework && (
-        <div class="controls">
-          <EmbedButton key={formatPlace(place)} title={text.title} label="Embed" state={formatPlace(place)} />
-          <LabLink lesson={lesson} />
-        </div>
-      )}
-    </header>
-  );
 }
 
 /** Opens the run in the lab, at the moment that the figure shows. */
@@ -101,22 +78,4 @@ function keyOf({ page, place, run, view, result, decision }: Lesson): [string, s
     counter: "Not so fast. Here is our attack on it.",
   };
   return [sentences[place.source], ""];
-}
-
-/** Scrolls the newest text into view, and keeps the focus where the next key press is needed. */
-function useAttention(story: RefObject<HTMLElement | null>, lesson: Lesson): void {
-  const { place, result, hint, finishedBeats, isPending, isPlaying } = lesson;
-  const hasNews = place.phase === "run" && (place.moves.length > 0 || !!hint || isPending);
-  const isFirst = useRef(true);
-  useLayoutEffect(() => {
-    const find = (selector: string) => story.current?.querySelector<HTMLElement>(selector);
-    const box = find(".story-text");
-    box?.scrollTo(0, hasNews ? box.scrollHeight : 0);
-
-    // No fix gets the focus, because a second press of the same key would choose it.
-    const hasLostFocus = document.activeElement === document.body;
-    if (!isFirst.current && place.phase === "choose") box?.focus();
-    else if (!isFirst.current && hasLostFocus) (find(".primary-button") ?? box)?.focus();
-    isFirst.current = false;
-  }, [story, hasNews, place, result, hint, finishedBeats, isPending, isPlaying]);
 }

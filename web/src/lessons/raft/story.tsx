@@ -6,6 +6,7 @@ import { HandInLink } from "../../shared/goal";
 import { Prose } from "../../shared/prose";
 import { pageUrl } from "../../shared/site";
 import { LessonBugs } from "../bugs";
+import { Hint } from "../frame";
 import { LecturerNotes } from "../lecturer";
 import type { LessonText } from "../text-types";
 import { hintedMove } from "./board";
@@ -98,14 +99,7 @@ function Advice({ lesson }: { lesson: Lesson }) {
   }
 
   const advice = lesson.isOwnTurn && !lesson.isPlaying && !lesson.isPending && adviceOf(lesson);
-  return (
-    advice && (
-      <p class="story-note">
-        <Icon name="hint" />
-        {advice}
-      </p>
-    )
-  );
+  return advice && <Hint>{advice}</Hint>;
 }
 
 function adviceOf(lesson: Lesson): string | undefined {

@@ -3,35 +3,10 @@ import type { Member } from "../../engine/play";
 import { px } from "../geometry";
 import { termClass } from "../term";
 import { translate } from "./arrows";
+import { dishes } from "./drawings";
 import { MemberShape } from "./member";
 import type { Shape } from "./routes";
 import { fittingLabel } from "./svg-signs";
-
-/** Pictures of the lessons' lunches, about 32 pixels wide. */
-const dishes: Record<string, () => ComponentChild> = {
-  pizza: () => (
-    <>
-      <path d="M-13-9Q0-16 13-9L0 17z" fill="#fbe2a0" />
-      <path d="M-15-11Q0-20 15-11L13-6Q0-13-13-6z" fill="#dc9c4e" />
-      <circle cx="-4" cy="-3" r="2.4" fill="#cf5546" />
-      <circle cx="4.5" cy="-2" r="2" fill="#cf5546" />
-      <circle cy="6" r="2" fill="#cf5546" />
-    </>
-  ),
-  sushi: () => (
-    <>
-      <path d="M-15-6V7C-15 17 15 17 15 7V-6z" fill="#2f4a3c" />
-      <ellipse cy="-6" rx="15" ry="9" fill="#fff" />
-      <ellipse cy="-6" rx="7" ry="4" fill="#f08a6c" />
-    </>
-  ),
-  tacos: () => (
-    <>
-      <path d="M-17 7q-4-8 3-10q0-9 8-7q6-7 12 0q8-2 8 7q7 2 3 10z" fill="#7fb069" />
-      <path d="M-16 12a16 18 0 0 1 32 0z" fill="#f3c969" />
-    </>
-  ),
-};
 
 /** A member with what the lesson has introduced: its lunch, its term, and a dot for each vote. */
 export function SceneMember({ member, shape, voters }: { member: Member; shape: Shape; voters: number }) {

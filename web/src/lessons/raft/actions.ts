@@ -1,40 +1,24 @@
 // The buttons below a lesson's text, and what a slide remote does.
-import { Icon, type IconName } from "../../shared/figure/targets";
 import { pageUrl, rulesUrl } from "../../shared/site";
 import { presenter } from "../../shared/theme";
+import { type Action, hintAction, primaryAction, undoAction } from "../frame";
 import { coreLessons, lessons } from "../lessons";
 import type { Lesson } from "./lesson";
 import { describeMove } from "./moves";
 import { afterBonus, afterBroken, afterKeeping, begin, fixesOf } from "./place";
 
-interface Action {
-  label: string;
-  icon?: IconName;
-  /** It is undefined while the button is disabled. */
-  press: (() => void) | undefined;
-  isPrimary?: boolean;
-  /** Whether the key for "next" presses it. */
-  isNext?: boolean;
-}
-
 export function actionsOf(lesson: Lesson): Action[] {
   const { page, place, run, result, go, homework } = lesson;
   const back: Action[] = lesson.back ? [{ label: "Back", icon: "undo", press: () => lesson.back?.() }] : [];
-  const primary = (label: string, press: () => void): Action => ({
-    label,
-    press,
-    isPrimary: true,
-    isNext: true,
-  });
   const attack = () => go(begin(page, place, place.run, "you"));
 
   if (place.phase === "choose") return []; // a button here would catch the second click of a double click
   if (place.phase === "named" || (result === "held" && run.improves)) return endingActions(lesson);
-  if (homework) return [undoAction(lesson)];
+  if (homework) return [undoOf(lesson)];
   if (result === "broken" && place.isSolved)
-    return [primary("Back to your rule", () => go(afterBonus(page, place)))];
+    return [primaryAction("Back to your rule", () => go(afterBonus(page, place)))];
   if (result === "broken") {
-    const choose = primary(place.run === 0 ? "Find a fix" : "Try another rule", () =>
+    const choose = primaryAction(place.run === 0 ? "Find a fix" : "Try another rule", () =>
       go(afterBroken(page, place)),
     );
     const again: Action = {
@@ -48,7 +32,7 @@ export function actionsOf(lesson: Lesson): Action[] {
   // A right rule and a lucky one look the same here.
   const keep = () => go(afterKeeping(page, place));
   if (result === "held") {
-    if (!run.level) return [primary("Keep this rule", keep), ...back];
+    if (!run.level) return [primaryAction("Keep this rule", keep), ...back];
     return [
       { label: "Attack it", icon: "crash", press: attack },
       { label: "Keep this rule", icon: "keep", press: keep, isNext: true },
@@ -58,26 +42,17 @@ export function actionsOf(lesson: Lesson): Action[] {
 
   const showMe = () => go(begin(page, place, place.run, "show"));
   return [
-    undoAction(lesson),
-    {
-      label: lesson.hasAsked ? "Next hint" : "Hint",
-      icon: "hint",
-      press: lesson.isOwnTurn && !lesson.isPending ? lesson.askForHint : undefined,
-    },
+    undoOf(lesson),
+    hintAction(lesson.isOwnTurn && !lesson.isPending ? lesson.askForHint : undefined, lesson.hasAsked),
     place.run === 0 || place.isSolved
       ? { label: "Show me", icon: "play", press: showMe, isNext: presenter.value }
       : { label: "Keep it", icon: "keep", press: keep, isNext: presenter.value },
   ];
 }
 
-function undoAction({ view, hint, undo, isPlaying }: Lesson): Action {
-  const count = typeof hint === "object" ? hint.undo : 0;
-  return {
-    label: count > 1 ? `Undo ${count}` : "Undo",
-    icon: "undo",
-    press: undo && (() => undo(Math.max(1, count))),
-    isPrimary: count > 0 || (!!view.deadEnd && !isPlaying),
-  };
+function undoOf({ view, hint, undo, isPlaying }: Lesson): Action {
+  const action = undoAction(undo, typeof hint === "object" ? hint.undo : 0);
+  return view.deadEnd && !isPlaying ? { ...action, isPrimary: true } : action;
 }
 
 function watchingActions(lesson: Lesson, back: Action[]): Action[] {
@@ -86,7 +61,7 @@ function watchingActions(lesson: Lesson, back: Action[]): Action[] {
   const label = isPlaying ? "Skip" : isAtDecision || !planned[0] ? "Continue" : move;
   const takeOver: Action = { label: "My turn", press: () => go({ ...place, source: "you" }) };
   const mayTakeOver = run.level && place.source !== "replay";
-  return [{ label, press: advance, isPrimary: true, isNext: true }, ...(mayTakeOver ? [takeOver] : back)];
+  return [primaryAction(label, advance), ...(mayTakeOver ? [takeOver] : back)];
 }
 
 /** Returns the way to what follows a lesson, and to an improvement or a fix that has not been broken yet. */
@@ -96,7 +71,7 @@ function endingActions({ text, page, place, go }: Lesson): Action[] {
   if (text === coreLessons.at(-1)) [label, url] = ["Write Figure 2", rulesUrl()];
   else if (following?.track === "raft")
     [label, url] = [`Next: ${following.title}`, pageUrl("lessons", following.name)];
-  const next: Action = { label, press: () => location.assign(url), isPrimary: true, isNext: true };
+  const next = primaryAction(label, () => location.assign(url));
 
   const improvement = page.runs.findIndex((run) => run.improves);
   if (improvement > 0 && improvement !== place.run)
@@ -120,24 +95,4 @@ export function nextAction(lesson: Lesson): (() => void) | undefined {
   const untried = fixesOf(page).filter((i) => !place.tried.includes(i));
   const fix = untried.find((i) => !page.runs[i]?.holds) ?? untried[0];
   return fix ? () => go(begin(page, place, fix, "replay")) : undefined;
-}
-
-/** Keyed by position, a button keeps the focus when its label changes. */
-export function Buttons({ lesson }: { lesson: Lesson }) {
-  return (
-    <div class="story-buttons">
-      {actionsOf(lesson).map(({ label, icon, press, isPrimary }, i) => (
-        <button
-          key={i}
-          type="button"
-          class={isPrimary ? "primary-button" : "story-button"}
-          aria-disabled={!press}
-          onClick={press}
-        >
-          {icon && <Icon name={icon} />}
-          {label}
-        </button>
-      ))}
-    </div>
-  );
 }

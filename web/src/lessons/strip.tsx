@@ -1,15 +1,14 @@
-import { pageUrl, rulesUrl } from "../../shared/site";
-import { coreLessons } from "../lessons";
-import { completedLessons } from "../progress";
-import type { LessonText } from "../text-types";
+import { pageUrl, rulesUrl } from "../shared/site";
+import { type Entry, raftTrack, type Track } from "./course";
+import { completedLessons } from "./progress";
 
-/** The rules of the core path, as far as the current lesson has them or the learner has found them. */
-export function Strip({ current, isSolved }: { current: LessonText; isSolved: boolean }) {
+/** The rules of a track, as far as the current lesson has them or the learner has found them. */
+export function Strip({ track, current, isSolved }: { track: Track; current: Entry; isSolved: boolean }) {
   return (
-    <nav class="strip" aria-label="Your algorithm so far">
-      <b>Your algorithm so far</b>
+    <nav class="strip" aria-label={track.collection}>
+      <b>{track.collection}</b>
       <ol>
-        {coreLessons.map((lesson) => {
+        {track.entries.map((lesson) => {
           const isCurrent = lesson === current;
           const isEarned = isCurrent
             ? isSolved
@@ -28,7 +27,7 @@ export function Strip({ current, isSolved }: { current: LessonText; isSolved: bo
           );
         })}
       </ol>
-      <a href={rulesUrl()}>Write Figure 2 →</a>
+      {track === raftTrack && <a href={rulesUrl()}>Write Figure 2 →</a>}
     </nav>
   );
 }
