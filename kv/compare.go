@@ -1,6 +1,9 @@
 package kv
 
-import "cmp"
+import (
+	"cmp"
+	"strconv"
+)
 
 // Number returns the field of pair that t selects: its version, one of its revisions, or its lease. It is 0 for
 // TargetValue.
@@ -19,6 +22,14 @@ func (t Target) Number(pair KeyValue) int64 {
 	}
 }
 
+// FieldName returns the name of the field that t selects, such as "mod revision".
+func (t Target) FieldName() string {
+	if t == TargetCreate || t == TargetMod {
+		return t.String() + " revision"
+	}
+	return t.String()
+}
+
 // Holds reports whether c is true for one key. For a key that does not exist, all numbers in pair are 0.
 func (c Compare) Holds(pair KeyValue) bool {
 	// As in etcd, an unknown target compares as equal.
@@ -32,8 +43,12 @@ func (c Compare) Holds(pair KeyValue) bool {
 		}
 		order = cmp.Compare(pair.Value, c.Value)
 	}
+	return c.Operator.accepts(order)
+}
 
-	switch c.Operator {
+// accepts reports whether o holds for a result of cmp.Compare.
+func (o Operator) accepts(order int) bool {
+	switch o {
 	case Equal:
 		return order == 0
 	case Greater:
@@ -45,4 +60,81 @@ func (c Compare) Holds(pair KeyValue) bool {
 	default:
 		return true // as in etcd
 	}
+}
+
+// Finding is the result of a compare, with the key that decided it and the cause.
+type Finding struct {
+	Compare
+	Failed bool
+	// Pair is the first pair for which the compare is false. If there is none, it is a pair with the cause ByteOrder,
+	// or else the first one. For a missing key or an empty range, only its Key is set.
+	Pair  KeyValue
+	Cause Cause
+	// Meant is the field that has the expected number, if Cause is WrongField.
+	Meant Target
+}
+
+// Cause says why a compare has its result for one pair. It is 0 if the compare holds, as it appears to.
+type Cause uint8
+
+const (
+	// Missing means that the key does not exist, or that the range is empty.
+	Missing Cause = iota + 1
+	// Stale means that the key is not in the expected state, and that no other cause applies.
+	Stale
+	// ByteOrder means that both values are integers, and that comparing them as such gives the opposite result. It is
+	// the only cause that a true compare can have, such as "9" > "10".
+	ByteOrder
+	// WrongField means that the field has not had the expected number since the key's creation, but another field has
+	// it. That suggests a mix-up, rather than a lost race.
+	WrongField
+)
+
+// Explain evaluates c on the pairs in its span.
+func (c Compare) Explain(pairs []KeyValue) (result Finding) {
+	if len(pairs) == 0 {
+		return c.explainPair(KeyValue{Key: c.Key})
+	}
+
+	for i, pair := range pairs {
+		f := c.explainPair(pair)
+		if f.Failed {
+			return f
+		}
+		if i == 0 || f.Cause == ByteOrder {
+			result = f
+		}
+	}
+	return result
+}
+
+func (c Compare) explainPair(pair KeyValue) Finding {
+	f := Finding{Compare: c, Pair: pair, Failed: !c.Holds(pair)}
+	actual, errActual := strconv.ParseInt(pair.Value, 10, 64)
+	expected, errExpected := strconv.ParseInt(c.Value, 10, 64)
+	comparesIntegers := c.Target == TargetValue && errActual == nil && errExpected == nil
+
+	switch {
+	case comparesIntegers && c.Operator.accepts(cmp.Compare(actual, expected)) == f.Failed:
+		f.Cause = ByteOrder
+	case !f.Failed:
+	case pair.Version == 0:
+		f.Cause = Missing
+	default:
+		f.Cause = Stale
+		for _, other := range []Target{TargetCreate, TargetVersion, TargetMod} {
+			if c.Operator == Equal && other.Number(pair) == c.Number && c.expectsImpossibleNumber(pair) {
+				f.Cause, f.Meant = WrongField, other
+			}
+		}
+	}
+	return f
+}
+
+// expectsImpossibleNumber reports whether c names a version or revision that pair has not had since its creation.
+func (c Compare) expectsImpossibleNumber(pair KeyValue) bool {
+	if c.Target == TargetMod {
+		return c.Number < int64(pair.CreateRevision)
+	}
+	return (c.Target == TargetVersion || c.Target == TargetCreate) && c.Number > c.Target.Number(pair)
 }

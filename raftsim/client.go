@@ -493,7 +493,7 @@ func (w *World) nextEndpoint(id raft.ID) raft.ID { return id%raft.ID(len(w.hosts
 
 // failedCompares returns the comparisons that made a transaction fail, or nil if response is not a failed
 // transaction.
-func (w *World) failedCompares(request kv.Request, response kv.Response) []trace.FailedCompare {
+func (w *World) failedCompares(request kv.Request, response kv.Response) []kv.Finding {
 	txn, isTxn := request.(kv.TxnRequest)
 	result, ok := response.(kv.TxnResponse)
 	if !isTxn || !ok || result.Succeeded {

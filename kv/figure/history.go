@@ -4,7 +4,6 @@ import (
 	"cmp"
 	_ "embed" // for HistoryStyle
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -79,7 +78,7 @@ type Comparison struct {
 	// Operator is the compare's operator: "=", "≠", "<" or ">".
 	Operator string `json:"operator"`
 	Expected Value  `json:"expected"`
-	// Actual is "no key" for the value of a missing key, and "several" for a range of several keys.
+	// Actual is "no key" for the value of a missing key, and "several" if the compare holds for several keys.
 	Actual Value `json:"actual"`
 	Holds  bool  `json:"holds,omitempty"`
 }
@@ -206,27 +205,28 @@ func InitialRows(store *mvcc.Store, owners LeaseOwners) (rows []Row) {
 	return rows
 }
 
-// Compare evaluates one compare on a store.
+// Compare evaluates one compare on a store. If a key of a range makes it false, that key becomes the subject.
 func Compare(store *mvcc.Store, c kv.Compare, owners LeaseOwners) Comparison {
 	found, _ := store.Range(kv.RangeRequest{Span: c.Span()})
-	pairs := found.KVs
-	if len(pairs) == 0 {
-		pairs = []kv.KeyValue{{}} // the zero pair stands for a missing key
-	}
+	f := c.Explain(found.KVs)
 
-	actual := side(c.Target, c.Target.Number(pairs[0]), pairs[0].Value, owners)
-	if len(pairs) > 1 {
+	subject := c.Span()
+	actual := side(c.Target, c.Target.Number(f.Pair), f.Pair.Value, owners)
+	switch {
+	case f.Failed && f.Cause != kv.Missing:
+		subject = kv.Span{Key: f.Pair.Key}
+	case len(found.KVs) > 1:
 		actual = Value{Text: "several"}
-	} else if len(found.KVs) == 0 && c.Target == kv.TargetValue {
+	case f.Failed && c.Target == kv.TargetValue:
 		actual = Value{Text: "no key"}
 	}
 
 	return Comparison{
-		Subject:  fmt.Sprintf("%v(%v)", c.Target, c.Span()),
+		Subject:  fmt.Sprintf("%v(%v)", c.Target, subject),
 		Operator: formatOperator(c.Operator),
 		Expected: side(c.Target, c.Number, c.Value, owners),
 		Actual:   actual,
-		Holds:    !slices.ContainsFunc(pairs, func(p kv.KeyValue) bool { return !c.Holds(p) }),
+		Holds:    !f.Failed,
 	}
 }
 

@@ -46,7 +46,7 @@ type Event struct {
 	// keys were written as "start end" (Ranged), and its response should be printed in full (JSON).
 	Manual, Ranged, JSON bool
 	// FailedCompares lists the comparisons that made a scripted transaction fail. It does not affect the run's hash.
-	FailedCompares []FailedCompare
+	FailedCompares []kv.Finding
 	// First is set in an EntryApplied event if Member is the first to apply the entry. The run's hash ignores it.
 	First bool
 	// Claim is the distributed lock that a client acquired or gave up, in a LockClaimed or LockReleased event.

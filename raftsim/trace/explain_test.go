@@ -61,6 +61,8 @@ func TestFailedCompareHints(t *testing.T) {
 		{compareOf("k", kv.TargetCreate, kv.Equal, 4), "(create(k) is 3; its mod revision is 4: did you mean mod=4?)"},
 		{compareOf("k", kv.TargetLease, kv.Greater, 0), "(lease(k) is 0)"},
 		{compareOf("j", kv.TargetMod, kv.NotEqual, 0), "(j does not exist: its mod is 0)"},
+		{kv.TxnRequest{Compare: []kv.Compare{{Key: "a", End: "z", Target: kv.TargetMod, Number: 4}}}, "(mod(other) is 2)"},
+		{kv.TxnRequest{Compare: []kv.Compare{{Key: "a", End: "c", Number: 1}}}, "(the range has no keys)"},
 		{changing, `(value(k) is "v")`},
 	} {
 		first := action.Invoke{Request: kv.PutRequest{Key: "other", Value: "v"}}

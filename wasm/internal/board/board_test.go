@@ -289,9 +289,8 @@ func TestExplain(t *testing.T) {
 				nothing,
 		},
 		{
-			`'value("k") > "c"'`, "the value of k is b, not greater than c (values are compared as bytes, not as numbers)",
-			"`value(\"k\") > \"c\"` was false: `k` had been set to `b` at revision 3 " +
-				"(values are compared as bytes, not as numbers)." + nothing,
+			`'value("k") > "c"'`, "the value of k is b, not greater than c",
+			"`value(\"k\") > \"c\"` was false: `k` had been set to `b` at revision 3." + nothing,
 		},
 		{
 			`'lease("k") = "0"'`, "the lease of k is 000000000000001f, not 0",
@@ -303,6 +302,13 @@ func TestExplain(t *testing.T) {
 		if text := formatText(figures(t, b).Failure); note != c.note || text != "The compare "+c.text {
 			t.Errorf("%s:\n%s\n%s", c.txn, note, text)
 		}
+	}
+}
+
+func TestNumbersAsBytes(t *testing.T) {
+	note := run(t, New(newNode()), "put k 10", `txn --compare 'value("k") > "9"'`)
+	if note != "the value of k is 10, not greater than 9 (values are compared as bytes, not as numbers)" {
+		t.Error(note)
 	}
 }
 

@@ -99,13 +99,9 @@ func (f *Failure) describeBranch(requests []kv.Request) {
 }
 
 // mismatch is a compare that was false.
-type mismatch struct {
-	kv.Compare
-	// pair is the key for which it was false. If the key did not exist, only Key is set.
-	pair kv.KeyValue
-}
+type mismatch kv.Finding
 
-func (m mismatch) exists() bool { return m.pair.Version > 0 }
+func (m mismatch) exists() bool { return m.Cause != kv.Missing }
 
 // findMismatch returns the first compare that was false at a revision.
 func (b *Board) findMismatch(ctx context.Context, compares []kv.Compare, at kv.Revision) (mismatch, bool) {
@@ -117,14 +113,8 @@ func (b *Board) findMismatch(ctx context.Context, compares []kv.Compare, at kv.R
 		if err != nil {
 			break
 		}
-		if len(r.KVs) == 0 {
-			// A pair with version 0 stands for a missing key.
-			r.KVs = []kv.KeyValue{{Key: c.Key}}
-		}
-		for _, pair := range r.KVs {
-			if !c.Holds(pair) {
-				return mismatch{c, pair}, true
-			}
+		if f := c.Explain(r.KVs); f.Failed {
+			return mismatch(f), true
 		}
 	}
 	return mismatch{}, false
@@ -148,11 +138,11 @@ func (m mismatch) sign(number int64, value string) figure.Value {
 // differenceStart returns how many bytes of the two values to omit, so that their difference survives shortening.
 func (m mismatch) differenceStart() int {
 	n := 0
-	for n < min(len(m.Value), len(m.pair.Value)) && m.Value[n] == m.pair.Value[n] {
+	for n < min(len(m.Value), len(m.Pair.Value)) && m.Value[n] == m.Pair.Value[n] {
 		n++
 	}
 
-	if n < maxShortText || m.Value == m.pair.Value {
+	if n < maxShortText || m.Value == m.Pair.Value {
 		return 0
 	}
 	// Keep some of the common text before the difference, and start at a whole character.
@@ -169,19 +159,12 @@ func (m mismatch) actual() figure.Value {
 	if m.Target == kv.TargetValue && !m.exists() {
 		return figure.Value{Text: "no key"}
 	}
-	return m.sign(m.Target.Number(m.pair), m.pair.Value)
-}
-
-func (m mismatch) fieldName() string {
-	if m.Target == kv.TargetCreate || m.Target == kv.TargetMod {
-		return m.Target.String() + " revision"
-	}
-	return m.Target.String()
+	return m.sign(m.Target.Number(m.Pair), m.Pair.Value)
 }
 
 // note returns the reason in a few words.
 func (m mismatch) note() string {
-	key := display(m.pair.Key, maxShortText)
+	key := display(m.Pair.Key, maxShortText)
 	switch {
 	case !m.exists() && m.End != "":
 		return "the range has no keys"
@@ -192,7 +175,7 @@ func (m mismatch) note() string {
 		return key + " already exists"
 	}
 
-	text := fmt.Sprintf("the %s of %s is %s", m.fieldName(), key, m.actual().Text)
+	text := fmt.Sprintf("the %s of %s is %s", m.Target.FieldName(), key, m.actual().Text)
 	switch expected := m.expected().Text; {
 	case m.Operator == kv.Greater:
 		return text + ", not greater than " + expected + m.orderRemark()
@@ -208,9 +191,9 @@ func (m mismatch) note() string {
 	}
 }
 
-// orderRemark explains why 10 is less than 9, if the compare orders values.
+// orderRemark explains why 10 is less than 9, if that made the compare false.
 func (m mismatch) orderRemark() string {
-	if m.Target == kv.TargetValue && (m.Operator == kv.Greater || m.Operator == kv.Less) {
+	if m.Cause == kv.ByteOrder {
 		return " (values are compared as bytes, not as numbers)"
 	}
 	return ""
@@ -223,13 +206,13 @@ func (m mismatch) explain(f *Failure) {
 		subject = fmt.Sprintf("%v(%s)", m.Target, display(m.Span().String(), maxShortText))
 	}
 
-	f.key = m.pair.Key
+	f.key = m.Pair.Key
 	f.Comparison = &figure.Comparison{
 		Subject: subject, Operator: strings.Replace(m.Operator.String(), "!=", "≠", 1),
 		Expected: m.expected(), Actual: m.actual(),
 	}
 	if m.actual().IsRevision && m.Operator == kv.Equal {
-		f.expected, f.actual = kv.Revision(m.Number), kv.Revision(m.Target.Number(m.pair))
+		f.expected, f.actual = kv.Revision(m.Number), kv.Revision(m.Target.Number(m.Pair))
 	}
 
 	operand := m.Value
@@ -242,7 +225,7 @@ func (m mismatch) explain(f *Failure) {
 	if m.End != "" && !m.exists() {
 		f.say("the range had no keys")
 	} else {
-		f.code(display(m.pair.Key, maxShortText))
+		f.code(display(m.Pair.Key, maxShortText))
 	}
 	m.describeKey(f)
 	f.say(". ")
@@ -253,11 +236,11 @@ func (m mismatch) describeKey(f *Failure) {
 	if !m.exists() && m.End == "" {
 		f.say(" did not exist")
 	}
-	switch p := m.pair; {
+	switch p := m.Pair; {
 	case !m.exists() && m.Target == kv.TargetValue:
 		f.say(", and then every compare of the value is false")
 	case !m.exists():
-		f.say(", so the %s counted as 0", m.fieldName())
+		f.say(", so the %s counted as 0", m.Target.FieldName())
 	case m.Target == kv.TargetCreate:
 		f.say(" existed, and was created at revision %d", p.CreateRevision)
 	case m.Target == kv.TargetVersion && p.Version == 1:

@@ -273,7 +273,7 @@ export interface Comparison {
   /** Operator is the compare's operator: "=", "≠", "<" or ">". */
   operator: string;
   expected: Value;
-  /** Actual is "no key" for the value of a missing key, and "several" for a range of several keys. */
+  /** Actual is "no key" for the value of a missing key, and "several" if the compare holds for several keys. */
   actual: Value;
   holds?: boolean;
 }
