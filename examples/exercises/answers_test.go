@@ -3,7 +3,9 @@ package exercises
 import (
 	"flag"
 	"fmt"
+	"maps"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -165,7 +167,7 @@ func TestAnswer(t *testing.T) {
 		extraOptions = []etcdtest.Option{etcdtest.WithoutReduction()}
 	}
 
-	for _, name := range browser.Names() {
+	for _, name := range slices.Sorted(maps.Keys(answers)) {
 		for i, a := range answers[name] {
 			t.Run(fmt.Sprint(name, "-", i), a.test)
 		}
@@ -196,15 +198,15 @@ func verdicts(t *testing.T, name string, i int, flags ...string) (inBrowser, inG
 // Explore and the exercises' own search agree on every answer, and at least three of each exercise are wrong.
 func TestSameVerdicts(t *testing.T) {
 	depth.SkipIfShort(t, "it explores thirty programs")
-	for _, name := range browser.Names() {
+	for _, name := range slices.Sorted(maps.Keys(answers)) {
 		t.Run(name, func(t *testing.T) {
 			var wrong int
 			for i := range answers[name] {
 				inBrowser, inGo := verdicts(t, name, i)
-				if !strings.HasSuffix(inBrowser, "pass") {
+				if !strings.HasSuffix(inBrowser, "hold.") {
 					wrong++
 				}
-				if inGo == "" || strings.HasPrefix(inGo, "All") != strings.HasSuffix(inBrowser, "pass") {
+				if inGo == "" || strings.HasPrefix(inGo, "All") != strings.HasSuffix(inBrowser, "hold.") {
 					t.Errorf("answer %d: the browser says %q, and Explore %q", i, inBrowser, inGo)
 				}
 			}
@@ -221,7 +223,7 @@ func TestSameCounts(t *testing.T) {
 	depth.SkipIfShort(t, "it runs 17,000 schedules")
 	for _, name := range []string{"aba", "counter", "pay-once", "transfer"} {
 		t.Run(name, func(t *testing.T) {
-			if inBrowser, inGo := verdicts(t, name, 0, "-unreduced"); inBrowser != inGo+" pass" {
+			if inBrowser, inGo := verdicts(t, name, 0, "-unreduced"); inBrowser != inGo+" hold." {
 				t.Errorf("the browser says %q, and Explore %q", inBrowser, inGo)
 			}
 		})

@@ -1,7 +1,8 @@
-// Package figure defines the data of the three figures that show the store. The components in web/src/shared/figure
-// draw them, and know nothing about where a run came from: a lesson, an exercise or the simulator.
+// Package figure defines the data of the figures that show the store. The components in web/src/shared/figure
+// draw them, and know nothing about where a run came from: a test, the Terminal or the simulator.
 //
-//   - [Store] shows two client programs, the keys, and the [History] of revisions between the clients' requests.
+//   - [History] shows the revisions between the clients' requests.
+//   - [Store] shows the keys between two clients of a lock.
 //   - [Lanes] shows leases, keys and clients over time.
 //   - [Revisions] shows each key's values by revision.
 //

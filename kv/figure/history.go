@@ -193,18 +193,6 @@ func RevisionRow(events []kv.Event, owners LeaseOwners) Row {
 	return row
 }
 
-// InitialRows returns a row for each revision that a store still has, or one row that says that it is empty.
-func InitialRows(store *mvcc.Store, owners LeaseOwners) (rows []Row) {
-	revisions, _ := store.Events(store.Compacted()) // fails only below the compacted revision
-	for _, events := range revisions {
-		rows = append(rows, RevisionRow(events, owners))
-	}
-	if len(rows) == 0 && store.Len() == 0 {
-		rows = []Row{{Kind: WriteRow, Revision: int64(store.Revision()), Changes: []string{"no keys"}}}
-	}
-	return rows
-}
-
 // Compare evaluates one compare on a store. If a key of a range makes it false, that key becomes the subject.
 func Compare(store *mvcc.Store, c kv.Compare, owners LeaseOwners) Comparison {
 	found, _ := store.Range(kv.RangeRequest{Span: c.Span()})

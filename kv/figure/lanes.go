@@ -26,9 +26,7 @@ func (f *Lanes) Index(name string) int {
 type Lane struct {
 	Name string `json:"name"`
 	// Dotted draws a dotted line behind the bars, as for a client or a member.
-	Dotted bool `json:"dotted,omitempty"`
-	// Tall reserves the height for leases, even while there are none.
-	Tall   bool        `json:"tall,omitempty"`
+	Dotted bool        `json:"dotted,omitempty"`
 	Bars   []Bar       `json:"bars,omitempty"`
 	Leases []LeaseSpan `json:"leases,omitempty"`
 }

@@ -19,6 +19,8 @@ const (
 	Arrive
 	// Expire: the client's lease expires. The client does not notice.
 	Expire
+	// Crash: the client stops forever, between two requests.
+	Crash
 )
 
 // TimesOut reports whether the client gets no response.

@@ -5,37 +5,39 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/castaway-kv/castaway/teach/internal/interleave"
 )
 
-// search checks an answer whose lines are separated by semicolons.
-func search(t testing.TB, name, text string) *interleave.Search {
+func open(t testing.TB, name string) *Task {
 	t.Helper()
 	source, _ := Source(name)
 	task, err := Parse(source)
 	if err != nil {
-		t.Fatal(err)
+		t.Fatal(name, ": ", err)
 	}
+	return task
+}
 
-	answer, _, err := interleave.ParseAnswer("txn " + task.Blanks[0].Name + "\n" + strings.ReplaceAll(text, ";", "\n"))
+// grade checks an answer whose lines are separated by semicolons.
+func grade(t testing.TB, name, text string) *Result {
+	t.Helper()
+	task := open(t, name)
+	r, err := Grade(task, "txn "+task.Blanks[0].Name+"\n"+strings.ReplaceAll(text, ";", "\n"))
 	if err != nil {
-		t.Fatal(err)
+		t.Fatalf("%s: %v", text, err)
 	}
+	return r
+}
 
-	filled, mistakes := task.Fill(answer)
-	if mistakes != nil {
-		t.Fatalf("%s: %v", text, mistakes[0].Err)
+// expect checks that an answer passes if want is "", and otherwise that its counterexample says want.
+func expect(t *testing.T, name, text, want string) {
+	t.Helper()
+	r, got := grade(t, name, text), ""
+	if r.Harm != nil {
+		got = r.Variant + " " + r.Harm.Headline + " " + r.Harm.Explanation
 	}
-
-	s, err := interleave.NewSearch(filled)
-	if err != nil {
-		t.Fatal(err)
+	if (r.Status == Passed) != (want == "") || !strings.Contains(got, want) {
+		t.Errorf("%s: %s: %s, %q; want %q", name, text, r.Status, got, want)
 	}
-
-	for !s.Advance(1000) {
-	}
-	return s
 }
 
 const (
@@ -45,12 +47,86 @@ const (
 	pay      = `; then put balance $v-$price; then put receipt/$ME yes`
 	deposit  = `; then put balance $v+$amount`
 	publish  = `; then put live $text`
+	order    = `; then put pizzas seen+1; choose If not, start over`
+	both     = `; then put $mine a-owed; then put $theirs b+owed`
+	charge   = `; then put card seen-price; then put receipt/$ME 1; choose After a timeout, start over`
+	claim    = `; then put caller $ME; else get caller`
+	take     = `if create(oven) = 0; then put oven $ME --lease=$LEASE; txn leave; `
+	leave    = `; txn leave; if value(oven) = ME; then del oven`
+	choose   = `; then put lunch $dish`
 )
 
 // answers maps each exercise to answers, each with a part of the explanation of its shortest counterexample. That is
 // empty for a correct answer.
 var answers = map[string][][2]string{
+	"cas-1-missing-pizza": {
+		{`if mod(pizzas) = changed` + order, ""},
+		{`if version(pizzas) < writes+1; else get pizzas; then put log/$ME 1` + order, ""},
+		{`if value(pizzas) != seen+1` + order, "third guest"},
+		{`if value(pizzas) < seen+1` + order, "“10” is less than “9”"},
+		{`if version(pizzas) = seen-2` + order, "Eight pizzas"},
+		{`if mod(pizzas) = seen-1` + order, "Eight pizzas"},
+		{`if value(pizzas) = seen; if mod(pizzas) < 1000000` + order, "Eight pizzas"},
+		{`if value(pizzas) = seen; else put pizzas seen+2` + order, "was told no"},
+		{`if value(pizzas) = "seen"` + order, "`seen` is plain text"},
+		{`choose If not, give up`, "still says 3"},
+	},
+	"cas-2-fresh-milk": {
+		{`if create(jug) = created; if version(jug) = writes; then del jug`, ""},
+		{`if mod(jug) != changed; else del jug`, ""},
+		{`if mod(jug) < changed+1; then del j --prefix`, ""},
+		{`if mod(jug) = 2; then del jug`, "left the sour jug"},
+		{`if create(jug) = changed; if version(jug) = 1; then del jug`, "left the sour jug"},
+		{`if mod(jug) < changed+2; then del jug`, "fresh milk"},
+		{`if mod(jug) != changed+1; if mod(jug) != changed+2; if mod(jug) != changed+4; then del jug`, "next refill"},
+		{`if mod(jug) = changed; then del "" --prefix`, "butter"},
+		{``, "left the sour jug"},
+	},
+	"cas-3-half-a-payment": {
+		{`if value($mine) = a; if value($theirs) = b; then put log $ME` + both, ""},
+		{`if mod($mine) = ra; if mod($theirs) = ra` + both, "can never pay"},
+		{`if value(bob) = 20` + both, "can never pay"},
+		{`if mod($mine) = ra; if mod($theirs) = rb; then put $mine a-owed`, "did not write"},
+		{``, "has not paid"},
+	},
+	"cas-4-paid-twice": {
+		{`if value(card) = seen; if version(receipt/$ME) < 1` + charge, ""},
+		{`if mod(card) = changed; if value(card) != 50-price; if value(card) != 25` + charge, "paid twice"},
+		{`if mod(card) = changed; if value(receipt/$ME) != 1` + charge, "missing key has no value"},
+		{`if mod(card) = changed; if mod(receipt/$ME) = 0; else put receipt/$ME 1` + charge, "without a payment"},
+	},
+	"cas-5-two-deliveries": {
+		{`if version(caller) < 1; then put caller ME; else get c --prefix`, ""},
+		{`if mod(caller) != 2` + claim, "both called"},
+		{`if create(--prefix "") = 0` + claim, "Nobody called"},
+		{`if create(caller) = 0; then put caller Ann; else get caller`, "can’t find out"},
+		{`if create(caller) = 0` + claim + `; else del caller`, "can’t find out"},
+	},
+	"cas-6-locked-out": {
+		{`if lease(oven) = 0; then put oven hot --lease=$LEASE; txn leave; if lease(oven) = $LEASE; then del oven`, ""},
+		{strings.ReplaceAll(take+`if value(oven) = ME; then del oven`, "oven", "lock"), ""},
+		{strings.ReplaceAll(take+`then del oven`, "oven", "lock"), "unlocked the oven"},
+		{take, "locked out"},
+		{take + `if value(oven) = ME; then del "" --prefix`, "menu"},
+		{`if create(oven) = 0; then put oven $ME --lease=a` + leave, "locked out"},
+		{`if create(oven) = 0; then put oven $ME --lease=99` + leave, "locked out"},
+		{`if lease(oven) != a; if lease(oven) != b; then put oven $ME --lease=$LEASE` + leave, "another lunch"},
+		{``, "another lunch"},
+	},
+	"cas-7-long-nap": {
+		{`if mod(lock) = token; then del lock` + choose, ""},
+		{`if create(lock) > 0; if create(lock) < token+1` + choose, ""},
+		{`if create(lock) < token+1` + choose, "last, but gets"},
+		{`if lease(lock) = LEASE` + choose, "The turn was not"},
+		{`if mod(lunch) < token` + choose, "holds the lock"},
+		{`if create(lock) = token; else del lock` + choose, "without holding it"},
+		{`if create(lock) = token; then put lock $ME` + choose, "never expires"},
+		{`if create(lock) = token` + choose + ` --lease=$LEASE`, "no lunch at all"},
+	},
 	"counter": {
+		{`if mod(n) = r; if create(n) = 2; then put n v+1`, "starts at 7"},
+		{`if value(n) = "v"; then put n v+1`, "`v` is plain text"},
+		{`if value(n) > 100; then put n v`, "“100” is less than “98”"},
 		{`if mod("n") = "$r"; then put n $v+1`, ""},
 		{`if value(n) = v; then put n v+1; else get n`, ""},
 		{`if m('n') < "$((r + 1))"; then put n "$(( $v + 1 ))"; then put last $ME`, ""},
@@ -74,7 +150,7 @@ var answers = map[string][][2]string{
 		{`then del n`, "deleted the counter"},
 		{`if mod(n) < 0; then put n v+1`, "should have succeeded"},
 		{`if mod(n) = r; then put n v+1; then put n v+1`, "duplicate key"},
-		{`if mod(n) = ME; then put n v+1`, "can't send its request"},
+		{`if mod(n) = ME; then put n v+1`, "can’t send the request"},
 	},
 	"leader": {
 		{campaign + `if value("leader") = "$ME"; then del leader`, ""},
@@ -106,6 +182,8 @@ var answers = map[string][][2]string{
 		{`if mod(${from}) = ${ra}; if mod(${to}) = ${rb}; then put $from ${a}-${amount}; then put $to ${b}+$amount`, ""},
 		{`if value($from) != a+30; if value($from) != a+60; if value($to) != b-20; if value($to) != b-40` + puts, "particular"},
 		{`if mod($from) = ra; if create($to) > 0; if value($to) != b-20; if value($to) != b-40` + puts, "set `bob` to"},
+		{`if mod($from) = ra; if mod("to") = rb` + puts, "`to` is plain text"},
+		{`if mod($from) = ra; if mod($to) = rb; then put moved yes` + puts, ""},
 		{puts, "overwrote a newer balance"},
 		{`if mod($from) = ra` + puts, "from `bob`"},
 		{`if mod($to) = rb` + puts, "from `bob`"},
@@ -175,85 +253,87 @@ func TestAnswers(t *testing.T) {
 	for name, cases := range answers {
 		t.Run(name, func(t *testing.T) {
 			for _, c := range cases {
-				s := search(t, name, c[0])
-				got, want := explain(t, s), c[1]
-				if !s.Complete() || (s.Verdict() == interleave.Passed) != (want == "") || !strings.Contains(got, want) {
-					t.Errorf("%s: complete %v, verdict %d, %q; want %q", c[0], s.Complete(), s.Verdict(), got, want)
-				}
+				expect(t, name, c[0], c[1])
 			}
 		})
 	}
 }
 
-func explain(t *testing.T, s *interleave.Search) string {
-	steps, err := s.Start().Replay(s.Counterexample())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(steps) == 0 {
-		return ""
-	}
-	last := steps[len(steps)-1]
-	return last.Violations[0].Explain(last)
-}
+var exerciseNames = []string{"aba", "counter", "fenced-write", "leader", "pay-once", "transfer"}
 
 func TestDoingNothingFailsEveryExercise(t *testing.T) {
-	for _, name := range Names() {
-		if s := search(t, name, ""); s.Verdict() != interleave.Failed {
-			t.Errorf("%s: the empty answer has the verdict %d", name, s.Verdict())
+	for _, name := range exerciseNames {
+		if r := grade(t, name, ""); r.Status != Failed {
+			t.Errorf("%s: the empty answer is %s", name, r.Status)
 		}
 	}
+}
+
+// rightAnswer returns the first correct answer to an exercise.
+func rightAnswer(name string) string {
+	return answers[name][slices.IndexFunc(answers[name], func(c [2]string) bool { return c[1] == "" })][0]
 }
 
 // A correct answer stays correct if it also reads a key that is none of its business, but not if it writes one.
 func TestUnrelatedKey(t *testing.T) {
-	for _, name := range Names() {
-		for extra, want := range map[string]string{
-			"then get other": "", "then put other 1": "unrelated key", "then del o --prefix": "unrelated key",
-		} {
-			got := explain(t, search(t, name, answers[name][0][0]+";"+extra))
-			if (got == "") != (want == "") || !strings.Contains(got, want) {
-				t.Errorf("%s with %s: %q; want %q", name, extra, got, want)
-			}
-		}
+	for _, name := range exerciseNames {
+		expect(t, name, rightAnswer(name)+"; then get other", "")
+		expect(t, name, rightAnswer(name)+"; then put other 1", "unrelated key")
+		expect(t, name, rightAnswer(name)+"; then del o --prefix", "unrelated key")
 	}
 }
 
 // The counts come from an independent model of this exercise, which has one key and no store.
 func TestLeaderCounts(t *testing.T) {
-	s := search(t, "leader", campaign+`if create("leader") > "0"; then del leader`)
-	if total, failing := s.Schedules(), s.Failing(0, s.Schedules()); total != 68 || failing != 8 {
-		t.Errorf("%d of %d schedules fail; want 8 of 68", failing, total)
-	}
-
-	var rules []interleave.Verdict
-	for i := range 4 {
-		rules = append(rules, s.RuleVerdict(i))
-	}
-	if p := interleave.Passed; !slices.Equal(rules, []interleave.Verdict{p, p, p, interleave.Failed}) {
-		t.Errorf("the verdicts of the rules are %v; want only the last to fail", rules)
-	}
-	if n := len(s.Counterexample()); n != 4 {
-		t.Errorf("the shortest counterexample has %d steps; want 4", n)
-	}
-
-	s = search(t, "leader", campaign+`if value("leader") = "$ME"; then del leader`)
-	if s.Schedules() != 68 || s.Verdict() != interleave.Passed {
-		t.Errorf("%d schedules, verdict %d; want all 68 to pass", s.Schedules(), s.Verdict())
+	if r := grade(t, "leader", campaign+`if create("leader") > "0"; then del leader`); r.Total != 68 || r.Failing != 8 {
+		t.Errorf("%s; want 8 of 68", r.Headline)
 	}
 }
 
-// BenchmarkExercise checks the first answer to each exercise, which is correct.
+func TestRemarksOnlyWhereTheyApply(t *testing.T) {
+	for _, text := range []string{`if value(n) < 50`, `if mod(none) > 0`} {
+		if got := grade(t, "counter", text).Harm.Explanation; got != "Nobody had changed `n` since A read it." {
+			t.Errorf("%s: %q", text, got)
+		}
+	}
+}
+
+func TestLimitIsNeverAPass(t *testing.T) {
+	const source = "title t\nclient A\nclient B\nlimit 40\nblank t\nprogram A B\n1 txn t\n2 n = n+1\n" +
+		"when n < rounds: go to 1\nrule r\nnever 0\nvariant long\nclient A rounds=40\nclient B rounds=40"
+	task, err := Parse(source)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r, err := Grade(task, "txn t"); err != nil || r.Status != Undecided {
+		t.Errorf("%+v, %v", r, err)
+	}
+}
+
+func TestAnswerFileErrors(t *testing.T) {
+	for file, want := range map[string]string{
+		"txn order":                 `leaves a choice open: add a line such as "choose If not, give up"`,
+		"choose If not, start ovre": `did you mean "If not, start over"?`,
+		"txn order\ntxn order":      `line 2, column 1: the transaction "order" is defined twice`,
+		"choose If not, give up\nchoose If not, start over":             "line 2, column 1: this choice is made twice",
+		"choose Write only if the store sees 3 as it writes\ntxn order": "takes the place of this choice",
+		"choose If not, give up\ntxn order\nif mod(pizzas) == 3":        "line 3, column 1: etcd compares only",
+	} {
+		if _, err := Grade(open(t, "cas-1-missing-pizza"), file); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: error %v; want %q", file, err, want)
+		}
+	}
+}
+
+// BenchmarkExercise checks a correct answer to each exercise.
 func BenchmarkExercise(b *testing.B) {
-	for _, name := range Names() {
+	for _, name := range exerciseNames {
 		b.Run(name, func(b *testing.B) {
-			var s *interleave.Search
+			var r *Result
 			for b.Loop() {
-				s = search(b, name, answers[name][0][0])
+				r = grade(b, name, rightAnswer(name))
 			}
-			b.ReportMetric(float64(s.Schedules()), "schedules")
-			b.ReportMetric(float64(s.Schedules())*float64(b.N)/b.Elapsed().Seconds(), "schedules/s")
-			b.ReportMetric(float64(s.States()), "states")
+			b.ReportMetric(float64(r.Total), "schedules")
 		})
 	}
 }
@@ -272,9 +352,9 @@ func TestExampleInTheDocs(t *testing.T) {
 	}
 
 	for answer, want := range map[string]string{
-		"if create(name) = 0\nthen put name $ME": "All 2 schedules pass",
-		"if create(name) = 0\nthen put name A":   "1 of 2 schedules fails",
-		"":                                       "All 2 schedules fail",
+		"if create(name) = 0\nthen put name $ME": "All 2 schedules hold.",
+		"if create(name) = 0\nthen put name A":   "1 of 2 schedules does harm.",
+		"":                                       "All 2 schedules do harm.",
 	} {
 		if r, err := Grade(task, "txn claim\n"+answer); err != nil || r.Headline != want {
 			t.Errorf("%q: %+v, %v; want %q", answer, r, err, want)
@@ -282,73 +362,32 @@ func TestExampleInTheDocs(t *testing.T) {
 	}
 }
 
-// A variable without its $ is pointed out if the answer fails, and is no obstacle if it is correct.
-func TestUnmarkedVariable(t *testing.T) {
-	const compares = `if mod($from) = ra; if mod($to) = rb`
-	for _, c := range []struct {
-		exercise, answer string
-		status           Status
-		variable         string
-	}{
-		{"transfer", `if mod(from) = ra; if mod($to) = rb` + puts, Failed, "from"},
-		{"transfer", `if mod($from) = ra; if mod("to") = rb` + puts, Failed, "to"},
-		{"transfer", compares + `; then put from a-amount; then put $to b+amount`, Failed, "from"},
-		{"transfer", compares + puts + `; then put moved yes`, Passed, ""},
-		{"transfer", `if mod($from) = ra` + puts, Failed, ""},
-		{"pay-once", `if create(receipt/ME) = 0; if mod(balance) = r` + pay, Failed, "ME"},
-		{"counter", `if value(n) = "v"; then put n v+1`, Failed, "v"},
-	} {
-		source, _ := Source(c.exercise)
+// No task, answer or sequence of taps makes the engine panic.
+func FuzzPlay(f *testing.F) {
+	for _, name := range levelNames() {
+		source, _ := Source(name)
+		task := open(f, name)
+		f.Add(source, task.model.FormatAnswer(task.combinations()[0]), []byte{0, 3, 1, 2, 0, 1})
+	}
+	source, _ := Source("leader")
+	f.Add(source, "txn campaign\nif mod(--prefix l) < 3\nthen put leader $((tries))\nelse get a z", []byte{0, 1, 1})
+
+	f.Fuzz(func(_ *testing.T, source, file string, taps []byte) {
 		task, err := Parse(source)
 		if err != nil {
-			t.Fatal(err)
+			return
+		}
+		answer, _, _ := task.model.ParseAnswer(file)
+		c, _, _ := task.newCheck(answer)
+		if c == nil || !c.advance() {
+			return
 		}
 
-		r, err := Grade(task, "txn "+task.Blanks[0].Name+"\n"+strings.ReplaceAll(c.answer, ";", "\n"))
-		if err != nil {
-			t.Fatal(err)
+		v := c.view(Query{})
+		for _, tap := range taps {
+			if offers := offersOf(v.Figure); len(offers) > 0 {
+				v = c.view(Query{Moves: append(v.Moves, offers[int(tap)%len(offers)])})
+			}
 		}
-
-		variable, found := strings.CutSuffix(r.Schedule.Violation, "` is plain text in your answer.")
-		if r.Status != c.status || found != (c.variable != "") || (found && variable != "`"+c.variable) {
-			t.Errorf("%s: %s, %q; want %s and the variable %q", c.answer, r.Status, r.Schedule.Violation, c.status, c.variable)
-		}
-	}
-}
-
-// Where etcd's rules for values have decided the branch, the counterexample begins with them.
-func TestSurprisingCompares(t *testing.T) {
-	const (
-		asBytes = "Values are compared as bytes, not as numbers."
-		missing = "A compare of a missing key’s value is always false."
-	)
-	for _, c := range [][4]string{
-		{"transfer", `if value($from) > $amount-1` + puts, asBytes, "“100” in `alice` is less than “29”"},
-		{"counter", `if value(n) < v+1; then put n v+1`, asBytes, "“99” in `n` is greater than “100”"},
-		{"counter", `if value(n) > 100; then put n v`, asBytes, "“98” in `n` is greater than “100”"},
-		{"pay-once", `if value(receipt/$ME) != paid` + pay, missing, "`receipt/A` did not exist"},
-		{"pay-once", `if value(receipt/$ME) = 0` + pay, missing, "should have succeeded"},
-		{"leader", `if value(leader) = ""`, missing, "the key was free"},
-		{"leader", `if value(leader) = none`, "A lost, although the key was free.", missing},
-		{"counter", `if value(n) > 100; if mod(n) = 0`, "A’s transaction should have succeeded.", asBytes},
-		{"counter", `if value(n) < 50`, "A’s transaction should have succeeded.", ""},
-		{"counter", `if mod(none) > 0`, "A’s transaction should have succeeded.", ""},
-	} {
-		source, _ := Source(c[0])
-		task, err := Parse(source)
-		if err != nil {
-			t.Fatal(err)
-		}
-
-		r, err := Grade(task, "txn "+task.Blanks[0].Name+"\n"+strings.ReplaceAll(c[1], ";", "\n"))
-		if err != nil {
-			t.Fatal(err)
-		}
-
-		s := r.Schedule
-		if s.Violation != c[2] || !strings.Contains(s.Explanation, c[3]) ||
-			(c[3] == "" && strings.Contains(s.Explanation, "compare")) {
-			t.Errorf("%s: %q, %q; want %q, %q", c[1], s.Violation, s.Explanation, c[2], c[3])
-		}
-	}
+	})
 }

@@ -1,8 +1,7 @@
 // Package lessons embeds the playground's lessons, and has the helpers with which `castaway grade` checks homework.
 //
-// A lesson is a page of Markdown and a run. In the Raft track, the run is a scenario, which the learner attacks
-// with package level, or which package raftplay records. In the track on transactions, it is a task file, which package
-// storeplay plays. Package quiz generates the closing questions.
+// A Raft lesson is a page of Markdown and a scenario, which the learner attacks with package level, or which package
+// raftplay records. Package exercises has the other track, on compare-and-swap.
 //
 // docs/teach/lessons.md explains how to write a lesson, and docs/teach/homework.md how to grade one.
 package lessons
@@ -25,7 +24,7 @@ type Lesson struct {
 	// Name is the base name of the lesson's files, such as 02-lost-write.
 	Name string
 	// Scenario is the run in which a Raft lesson's rule is missing: the opening of a level, and then the recorded
-	// moves, if any, each of which begins with a mark. It is nil in the other track, which needs no cluster.
+	// moves, if any, each of which begins with a mark.
 	Scenario *scenario.Scenario
 	// Markdown is the source of the lesson's text. Package markdown parses it at build time.
 	Markdown []byte
@@ -75,11 +74,12 @@ func readLesson(fsys fs.FS, base string) (*Lesson, error) {
 	}
 	l := &Lesson{Name: path.Base(base), Markdown: text}
 
-	// Only the Raft track has scenarios.
-	if source, err := fs.ReadFile(fsys, base+".scenario"); err == nil {
-		if l.Scenario, err = scenario.Parse(string(source)); err != nil {
-			return nil, fmt.Errorf("%s.scenario: %w", base, err)
-		}
+	source, err := fs.ReadFile(fsys, base+".scenario")
+	if err != nil {
+		return nil, err
+	}
+	if l.Scenario, err = scenario.Parse(string(source)); err != nil {
+		return nil, fmt.Errorf("%s.scenario: %w", base, err)
 	}
 	return l, nil
 }

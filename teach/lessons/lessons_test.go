@@ -61,7 +61,7 @@ func TestStandardTerms(t *testing.T) {
 	}
 
 	const standard = "consensus, raft, leader, followers, candidate, heartbeat, term, quorum, committed, state machine, " +
-		"no-op, snapshot, learner, linearizable, serializable, revision, lease, transaction"
+		"no-op, snapshot, learner, linearizable, serializable"
 	const figure2 = "votedfor, log, commitindex, lastapplied, nextindex, matchindex, appendentries, " +
 		"leadercommit, prevlogindex, prevlogterm, requestvote"
 	for term := range strings.SplitSeq(standard+", "+figure2, ", ") {
@@ -75,9 +75,6 @@ func TestStandardTerms(t *testing.T) {
 func TestNamesComeLast(t *testing.T) {
 	earlier := ""
 	for _, l := range mustParseAll(t) {
-		if l.Scenario == nil {
-			continue
-		}
 		for _, term := range boldTerms(l) {
 			if term != "raft" && regexp.MustCompile(`\b`+strings.TrimSuffix(term, "s")+`s?\b`).MatchString(earlier) {
 				t.Errorf("%s introduces %q, which an earlier lesson has used", l.Name, term)
@@ -120,7 +117,7 @@ const (
 	validScenario = "castaway 1\nrun 3s\ngoal 'Elect a leader' becomes-leader\nat 1s mark Wait\n"
 	validPage     = "# Who leads?\n\nNobody leads\nyet.\n\n## Wait\n\nJust wait.\n\n## Summary\n\nOne leads.\n\n" +
 		"## Reference\n\n[Raft](https://raft.github.io), `etcd`\n\n## For the lecturer\n\n- After it: Wait.\n- Minutes: 2\n" +
-		"- Builds on: nothing\n- Figure: ring\n- Ends with: quiz votes\n- Ask first: Who?\n- Likely answers: Me.\n- Say: S1.\n"
+		"- Builds on: nothing\n- Figure: ring\n- Ask first: Who?\n- Likely answers: Me.\n- Say: S1.\n"
 )
 
 func readOne(sc, page string) (*parsedLesson, error) {

@@ -28,8 +28,8 @@ type shellResult struct {
 
 func (r shellResult) String() string { return fmt.Sprintf("%sexit status %d", r.output, r.status) }
 
-// runInBash runs commands in one shell, with the real etcdctl and a new etcd.
-func runInBash(t *testing.T, commands []shellCommand) (results []shellResult) {
+// runInBash runs commands in one shell, with the real etcdctl.
+func runInBash(t *testing.T, server process, commands []shellCommand) (results []shellResult) {
 	t.Helper()
 	var script strings.Builder
 	script.WriteString(shellFunctions + "exec 2>&1 </dev/null\n")
@@ -41,7 +41,7 @@ func runInBash(t *testing.T, commands []shellCommand) (results []shellResult) {
 		fmt.Fprintf(&script, "%s\nprintf '\\036%%d\\036' $?\n", c.text)
 	}
 
-	client := etcdctl{buildEtcdctl(t), startRealEtcd(t).endpoint(), t.TempDir()}
+	client := etcdctl{buildEtcdctl(t), server.endpoint(), t.TempDir()}
 	cmd := client.command(beforeTimeout(t), "exec bash -c \"$script\"")
 	cmd.Env = append(cmd.Env, "script="+script.String())
 	out, err := cmd.Output()
@@ -124,7 +124,7 @@ func TestTerminal(t *testing.T) {
 		t.Fatalf("found only %d commands", len(commands))
 	}
 
-	wants, gots := runInBash(t, commands), runInTerminal(t, commands)
+	wants, gots := runInBash(t, startRealEtcd(t), commands), runInTerminal(t, commands)
 	for i, c := range commands {
 		if want, got := wants[i].normalized(c.text), gots[i].normalized(c.text); got != want {
 			t.Errorf("%s\nprints with etcdctl\n%s\nand in the terminal\n%s",
@@ -163,7 +163,7 @@ func TestTutorialsPage(t *testing.T) {
 		t.Fatalf("found only %d commands", len(commands))
 	}
 	for name, results := range map[string][]shellResult{
-		"etcdctl": runInBash(t, commands), "the terminal": runInTerminal(t, commands),
+		"etcdctl": runInBash(t, startRealEtcd(t), commands), "the terminal": runInTerminal(t, commands),
 	} {
 		for i, c := range commands {
 			got, want := results[i].normalized(c.text), shellResult{output: printed[i]}.normalized(c.text)

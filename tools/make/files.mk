@@ -55,7 +55,7 @@ web/engine/bugs: bin/wasm/castaway.wasm $(wildcard examples/bugs/* teach/interna
 
 # It waits for the bug pages, because two go commands at once would each compile the simulator.
 web/engine/lessons: bin/wasm/search.wasm bin/wasm/tasks.wasm $(wildcard teach/lessons/*.go teach/lessons/en/* teach/internal/*/*.go) \
-		| web/engine/bugs
+		$(wildcard teach/exercises/*.task) | web/engine/bugs
 	@echo "build $@"
 	$(Q)go run ./teach/internal/lessonsgen -pages $@
 	@touch $@
@@ -64,7 +64,7 @@ web/engine/lessons: bin/wasm/search.wasm bin/wasm/tasks.wasm $(wildcard teach/le
 
 page: web/dist/index.html
 
-web/src/lessons/texts.ts: teach/lessons/en $(wildcard teach/lessons/en/*.md)
+web/src/lessons/texts.ts: teach/lessons/en $(wildcard teach/lessons/en/*.md teach/exercises/*.task)
 	$(Q)go generate ./teach/internal/lessonsgen
 
 web/dist/index.html: $(WEB_DEPENDENCIES) $(ENGINE) \

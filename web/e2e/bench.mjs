@@ -131,7 +131,7 @@ async function slowLine() {
   };
 
   await visit("", ".primary-button");
-  await visit("lessons/16-cas-counter.html", "text=Step A");
+  await visit("lessons/cas-1-missing-pizza.html", "[data-move=send-Ann]");
   await visit("lessons/01-two-answers.html", "[data-target=Ann]", async (page, url, line) => {
     await page.getByRole("menuitem").first().click();
     await page.locator(".story-steps .current").waitFor();
@@ -142,7 +142,8 @@ async function slowLine() {
       await page.evaluate((path) => fetch(path).then((response) => response.text()), name);
     }
     await page.goto(`${url}lessons/exercise-counter.html`);
-    await page.getByText("Check every schedule").waitFor();
+    await page.getByText("Attack my fix").click();
+    await page.locator(".c-tally").waitFor();
     await page.goto(`${url}lessons.html#rules&quorum=true&run`);
     await page.getByText("is not safe").first().waitFor();
     report("the whole course", line.bytes / 1e6, "MB", 4);

@@ -228,15 +228,6 @@ test("a reload and an embedded figure keep the place", async ({ page }) => {
   await expect(page.locator(".story-choice small")).toHaveCount(1);
   await expect(page.locator(".strip")).toBeHidden();
   expect(await page.evaluate(findFigureProblems, ".f-scene, .story-choice")).toEqual([]);
-
-  await page.goto("lessons/16-cas-counter.html");
-  await page.locator(".offer").first().waitFor();
-  await button(page, "Show: A transaction").click();
-  await expect(button(page, "Undo")).toBeEnabled();
-  const keys = await page.locator(".k-keys").textContent();
-  await followEmbed(page);
-  await expect(page.locator(".k-keys")).toHaveText(keys);
-  await expect(page.locator(".lesson-text")).toBeHidden();
 });
 
 test("a level starts over if it does not know the stored moves", async ({ page }) => {
@@ -259,8 +250,10 @@ async function followEmbed(page) {
 
 test("the overview fits a sheet, and says if a link names no lesson", async ({ page }) => {
   await page.goto("lessons.html");
-  const texts = files.filter((file) => file.endsWith(".md"));
-  await expect(page.locator(".lesson-groups ol a")).toHaveCount(texts.length);
+  const pages = readdirSync(join(root, "web", "dist", "lessons")).filter(
+    (file) => !file.startsWith("exercise"),
+  );
+  await expect(page.locator(".lesson-groups ol a")).toHaveCount(pages.length);
   await audit(page, "the overview");
   const pdf = (await page.pdf({ format: "A4" })).toString("latin1");
   expect(pdf.match(/\/Type \/Page\b/g).length).toBe(1);
@@ -272,43 +265,4 @@ test("the overview fits a sheet, and says if a link names no lesson", async ({ p
   }
   await page.goto("lessons.html#lessons/07-two-leaders&homework=5");
   await expect(page.getByRole("alert")).toContainText("outdated");
-});
-
-test("a CAS lesson starts over if its stored moves are stale or malformed", async ({ page, site }) => {
-  const storageKey = "castaway.lesson.16-cas-counter";
-  for (const stored of [
-    JSON.stringify({ moves: ["step A", "crash S9"], guess: "<b>no such choice" }),
-    JSON.stringify({ moves: Array(2000).fill("step A") }),
-    JSON.stringify({ moves: [1, null], guess: {} }),
-    "null",
-    "{",
-  ]) {
-    await page.goto("lessons.html#");
-    await expect(page.locator(".overview")).toBeVisible();
-    await page.evaluate(([k, v]) => sessionStorage.setItem(k, v), [storageKey, stored]);
-    await page.goto("lessons.html#16-cas-counter");
-    await expect(page.locator(".offer").first(), stored.slice(0, 60)).toBeVisible();
-    await site.settled();
-    expect(await page.evaluate((k) => JSON.parse(sessionStorage.getItem(k)).moves, storageKey)).toEqual([]);
-    await expect(page.locator(".dead-end")).toHaveCount(0);
-  }
-});
-
-test("wrong answers to a quiz don't complete its lesson", async ({ page }) => {
-  await page.goto("lessons.html#19-leases");
-  await button(page, "Test yourself").click();
-  await audit(page, "a quiz");
-
-  const solutions = new Map();
-  const progress = () => page.evaluate(() => localStorage.getItem("castaway.lessons"));
-  while (!(await page.getByRole("link", { name: /^Next/ }).isVisible())) {
-    expect(await progress()).toBeNull();
-    if (solutions.size > 0) await button(page, "Another question").click();
-    const question = await page.locator(".stage").textContent();
-    const known = solutions.get(question);
-    await (known ? page.getByLabel(known, { exact: true }) : page.locator(".quiz input").first()).click();
-    await button(page, "Check").click();
-    solutions.set(question, await page.locator(".quiz .correct").textContent());
-  }
-  expect(await progress()).toBe("19-leases");
 });

@@ -16,12 +16,12 @@ async function hold(page, pattern) {
 for (const [path, first, then] of [
   ["./", ".primary-button", "Reconnect S1"],
   ["lessons/02-lost-write.html", "[data-target=Ann]", "Undo"],
-  ["lessons/16-cas-counter.html", "text=Step A", "Undo"],
+  ["lessons/cas-1-missing-pizza.html", "[data-move=send-Ann]", "Ann: write 3 + 1"],
 ]) {
   test(`${path} has a figure before any script, and keeps a click`, async ({ page }) => {
     const release = await hold(page, /\.(js|wasm)$/);
     await page.goto(path, { waitUntil: "commit" });
-    await expect(page.locator(".f-member, .scene .offer").first()).toBeVisible();
+    await expect(page.locator(".f-member, .c-store").first()).toBeVisible();
     await page.locator(first).last().click();
     release();
     await expect(page.getByRole("button", { name: then, exact: true }).first()).toBeEnabled();
@@ -31,12 +31,12 @@ for (const [path, first, then] of [
 test("a download shows progress, and a move survives its failure", async ({ page }) => {
   const release = await hold(page, /\.wasm$/);
   await page.route(/\.wasm$/, (route) => route.abort(), { times: 1 });
-  await page.goto("lessons/16-cas-counter.html");
-  await page.getByRole("button", { name: "Step A" }).click();
+  await page.goto("lessons/cas-1-missing-pizza.html");
+  await page.getByRole("button", { name: "Ann: read pizzas" }).click();
   await page.getByRole("button", { name: "Try again" }).click();
   await expect(page.getByRole("progressbar", { name: "Loading the engine" })).toBeVisible();
   release();
-  await expect(page.getByRole("button", { name: "Undo" })).toBeEnabled();
+  await expect(page.getByText("Ann reads 3.")).toBeVisible();
 });
 
 test("a script that fails to load offers a retry", async ({ page }) => {
@@ -72,14 +72,14 @@ test("the address has the last answer, although the browser limits changes", asy
 });
 
 test("saved moves survive an engine that does not start", async ({ page }) => {
-  const undo = page.getByRole("button", { name: "Undo" });
-  await page.goto("lessons/16-cas-counter.html");
-  await page.getByRole("button", { name: "Step A" }).click();
-  await expect(undo).toBeEnabled();
+  const step = page.getByText("Ann reads 3.");
+  await page.goto("lessons/cas-1-missing-pizza.html");
+  await page.getByRole("button", { name: "Ann: read pizzas" }).click();
+  await expect(step).toBeVisible();
 
   await page.route(/worker-.*\.js$/, (route) => route.abort(), { times: 1 });
   await page.reload();
   await expect(page.getByText("the engine has stopped")).toBeVisible();
   await page.reload();
-  await expect(undo).toBeEnabled();
+  await expect(step).toBeVisible();
 });

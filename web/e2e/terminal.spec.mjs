@@ -217,17 +217,26 @@ test("a pasted tutorial, the keys of a shell, and copying", async ({ page }) => 
 test("a lesson's commands run on an empty node of their own", async ({ page }) => {
   await open(page);
   await run(page, "put n saved");
-  await page.goto("lessons/16-cas-counter.html");
-  for (const step of ["A", "B", "B", "A", "Add a compare", "B", "A", "B", "A", "A"]) {
-    await button(page, step.length === 1 ? `Step ${step}` : step).click();
-    await page.evaluate(() => globalThis.control.settled());
-  }
-  await page.getByRole("link", { name: "Run these commands in your browser" }).click();
-  for (const step of [1, 2, 3]) {
-    await expect(page.locator(".hint")).toContainText(`${step} of 3`);
+  await page.goto("lessons.html#cas-1-missing-pizza");
+  const steps = [
+    "Ann:",
+    "Bob:",
+    "Ann:",
+    "Bob:",
+    "Find a fix",
+    "sees no change",
+    "start over",
+    "Attack",
+    "Keep",
+    "etcdctl",
+  ];
+  for (const name of steps) await page.getByRole("button", { name }).click();
+  await page.getByRole("link", { name: "Open in the Terminal" }).click();
+  for (const step of [1, 2, 3, 4]) {
+    await expect(page.locator(".hint")).toContainText(`${step} of 4`);
     await enter(page);
   }
-  await expect(output(page).getByText(/^(SUCCESS|FAILURE)$/)).toHaveText(["SUCCESS", "FAILURE"]);
+  await expect(output(page).getByText(/^(SUCCESS|FAILURE)$/)).toHaveText(["FAILURE"]);
   await page.getByRole("link", { name: "Open your own node" }).click();
   await expect(keys(page)).toHaveAccessibleName("Keys by revision. n: saved at revision 2");
 });

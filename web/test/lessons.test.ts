@@ -2,7 +2,7 @@ import { h } from "preact";
 import { renderToString } from "preact-render-to-string";
 import { describe, expect, it } from "vitest";
 import type { Page } from "../src/engine/raft-page";
-import { lessons, sourceOf } from "../src/lessons/lessons";
+import { lessons } from "../src/lessons/lessons";
 import {
   afterBroken,
   afterKeeping,
@@ -27,10 +27,8 @@ describe("the text of a lesson", () => {
     );
   });
 
-  it("is numbered without gaps, and has a source with goals", () => {
+  it("is numbered without gaps", () => {
     expect(lessons.map((l) => l.number)).toEqual(lessons.map((_, i) => i + 1));
-    for (const l of lessons.filter((l) => l.track === "cas"))
-      expect(sourceOf(l.name), l.name).toMatch(/^goal /m);
   });
 });
 
@@ -45,7 +43,7 @@ describe("the place in a Raft lesson", () => {
   );
 
   it("survives a reload, and only the remedy can be kept", () => {
-    expect(pages).toHaveLength(lessons.filter((l) => l.track === "raft").length);
+    expect(pages).toHaveLength(lessons.length);
     for (const page of pages) {
       const atEnd = (place: Place): Place => ({
         ...place,

@@ -306,16 +306,17 @@ func (r *replay) holders() *figure.Store {
 	}
 
 	w := r.world
-	store := &figure.Store{Keys: figure.NewKeys(w.CommittedStore(), nil, figure.CreateColumn)}
+	store := &figure.Store{Revision: int64(w.CommittedStore().Revision())}
 	// The valid fencing token is the create revision of the key "lock".
 	var current kv.Revision
-	for i, row := range store.Keys.Rows {
-		if row.Key == "lock" {
-			current = kv.Revision(row.Create)
+	for pair := range w.CommittedStore().All() {
+		if pair.Key == "lock" {
+			current = pair.CreateRevision
 		} else {
 			// Take the shorter of the two labels.
-			store.Keys.Rows[i].Value = r.formatValue(&kv.KeyValue{Value: row.Value})[1]
+			pair.Value = r.formatValue(&kv.KeyValue{Value: pair.Value})[1]
 		}
+		store.Keys = append(store.Keys, figure.Key{Key: pair.Key, Value: pair.Value, Create: int64(pair.CreateRevision)})
 	}
 
 	for i, config := range w.Config().Clients {
@@ -323,12 +324,12 @@ func (r *replay) holders() *figure.Store {
 			continue
 		}
 		c := w.Inspector().Client(i)
-		client := figure.Client{Name: c.Name, Status: "no lock", Variables: []figure.Variable{{Name: "token"}}}
+		client := figure.Client{Name: c.Name, Status: "no lock"}
 		if token := c.Claim.Token; token != 0 {
 			client.Status = "“I hold the lock”"
-			client.Variables[0].Value = figure.Revision(token)
+			client.Token = figure.Revision(token)
 			if token != current {
-				client.Variables[0].Value.Tone = figure.Stale
+				client.Token.Tone = figure.Stale
 			}
 		}
 		client.Lease = r.leaseOf(c.Name)

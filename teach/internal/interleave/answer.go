@@ -9,21 +9,29 @@ import (
 	"github.com/castaway-kv/castaway/internal/syntax"
 )
 
-// Answer is what a learner wrote in the blanks of a task.
-type Answer []AnswerLine
-
-// AnswerLine is a compare or a request in etcdctl's syntax.
-type AnswerLine struct {
-	// Blank names the transaction, and Part is if, then or else.
-	Blank, Part string
-	Text        string
+// Answer is a learner's fix.
+type Answer struct {
+	// Picks has the label of the chosen option for each of Task.Choices.
+	Picks []string `json:"picks,omitempty"`
+	// Typed holds the blank transactions, unless it is empty. The choices that fill a blank are then ignored.
+	Typed []Line `json:"typed,omitempty"`
 }
 
-// LineError is a mistake in a line of an answer.
-type LineError struct {
-	// Index is the position of the line in the answer.
-	Index int
-	Err   error
+// Line is a compare or a request in etcdctl's syntax.
+type Line struct {
+	// Blank names the transaction.
+	Blank string `json:"blank"`
+	// Part is "if", "then" or "else".
+	Part string `json:"part"`
+	// Text may be empty.
+	Text string `json:"text"`
+}
+
+// Mistake is an error in a line of an answer.
+type Mistake struct {
+	// Line is an index into Answer.Typed.
+	Line int    `json:"line"`
+	Text string `json:"text"`
 }
 
 // txnParts are the parts of a transaction, in order.
@@ -32,50 +40,108 @@ var txnParts = []string{"if", "then", "else"}
 // maxAnswerLines bounds the cost of one step.
 const maxAnswerLines = 40
 
-// Fill returns a copy of the task whose blanks are filled from the answer, or else the answer's mistakes. Empty lines
-// are ignored. An answer can read the client's variables, but never assign them, because the rules rely on them.
-func (t *Task) Fill(answer Answer) (*Task, []LineError) {
-	if len(answer) > maxAnswerLines {
-		return nil, []LineError{{maxAnswerLines, fmt.Errorf("an answer has at most %d lines", maxAnswerLines)}}
+// Fill returns a copy of the task with the answer in its programs, or else the mistakes in the typed lines. Without an
+// answer, it returns the broken program that a level starts with. The error says which choice is open.
+//
+// An answer can read the client's variables, but never assign them, because the rules rely on them.
+func (t *Task) Fill(answer *Answer) (*Task, []Mistake, error) {
+	options, err := t.optionsOf(answer)
+	if err != nil {
+		return nil, nil, err
 	}
-	for i, line := range answer {
-		if t.blankIndex(line.Blank) < 0 || !slices.Contains(txnParts, line.Part) {
-			return nil, []LineError{{i, fmt.Errorf("this exercise has no transaction %s with a part %s",
-				syntax.Quote(line.Blank), syntax.Quote(line.Part))}}
-		}
+	var all Option
+	for _, o := range options {
+		all.Lines = append(all.Lines, o.Lines...)
+		all.replacements = append(all.replacements, o.replacements...)
 	}
 
-	var mistakes []LineError
-	txns := make([]Statement, len(t.Blanks))
-	// Compile part by part, because compares must precede the branches, whatever the order of the answer.
-	for _, part := range txnParts {
-		for i, line := range answer {
-			text := strings.TrimSpace(line.Text)
-			if line.Part != part || text == "" {
-				continue
-			}
-			if err := t.fillLine(&txns[t.blankIndex(line.Blank)], part, text); err != nil {
-				mistakes = append(mistakes, LineError{i, err})
-			}
-		}
-	}
-	if mistakes != nil {
-		return nil, mistakes
+	txns, mistakes := t.compileBlanks(all.Lines)
+	if mistakes != nil && !answer.IsTyped() {
+		return nil, nil, errors.New(mistakes[0].Text)
+	} else if mistakes != nil {
+		return nil, mistakes, nil
 	}
 
 	filled := *t
 	filled.Clients = slices.Clone(t.Clients)
 	for i := range filled.Clients {
 		program := slices.Clone(filled.Clients[i].Program)
-		for j, s := range program {
-			if s.Blank != "" {
-				program[j] = txns[t.blankIndex(s.Blank)]
-				program[j].Kind, program[j].Blank = Txn, s.Blank
+		for j := range program {
+			if s := &program[j]; s.Blank != "" {
+				txn := txns[t.blankIndex(s.Blank)]
+				s.compares, s.success, s.failure = txn.compares, txn.success, txn.failure
 			}
 		}
 		filled.Clients[i].Program = program
 	}
-	return &filled, nil
+	for _, r := range all.replacements {
+		for _, i := range r.clients {
+			filled.Clients[i].Program[r.index] = r.statement
+		}
+	}
+	return &filled, nil, nil
+}
+
+// IsTyped reports whether there is an answer, and the learner has written its transactions.
+func (a *Answer) IsTyped() bool { return a != nil && len(a.Typed) > 0 }
+
+// needs reports whether a choice is part of the answer.
+func (a *Answer) needs(c *Choice) bool { return !a.IsTyped() || !c.FillsBlank() }
+
+// optionsOf returns all that an answer does to the task.
+func (t *Task) optionsOf(answer *Answer) ([]*Option, error) {
+	if answer == nil {
+		return []*Option{&t.Given, &t.broken}, nil
+	}
+	options := []*Option{&t.Given}
+	if answer.IsTyped() {
+		options[0] = &Option{Lines: answer.Typed}
+	}
+
+	for i, c := range t.Choices {
+		if !answer.needs(c) {
+			continue
+		}
+		j := slices.IndexFunc(c.Options, func(o *Option) bool { return i < len(answer.Picks) && o.Label == answer.Picks[i] })
+		if j < 0 {
+			return nil, fmt.Errorf(`the answer leaves a choice open: add a line such as "choose %s %s"`,
+				c.Prompt, c.Options[0].Label)
+		}
+		options = append(options, c.Options[j])
+	}
+	return options, nil
+}
+
+// compileBlanks returns a transaction for each of t.Blanks.
+func (t *Task) compileBlanks(lines []Line) (txns []Statement, mistakes []Mistake) {
+	count := 0
+	for i, line := range lines {
+		if line.Text != "" {
+			count++
+		}
+		if count > maxAnswerLines {
+			return nil, []Mistake{{i, fmt.Sprintf("an answer has at most %d lines", maxAnswerLines)}}
+		}
+		if t.blankIndex(line.Blank) < 0 || !slices.Contains(txnParts, line.Part) {
+			return nil, []Mistake{{i, fmt.Sprintf("this task has no transaction %s with a part %s",
+				syntax.Quote(line.Blank), syntax.Quote(line.Part))}}
+		}
+	}
+
+	txns = make([]Statement, len(t.Blanks))
+	// Compile part by part, because compares must precede the branches, whatever the order of the answer.
+	for _, part := range txnParts {
+		for i, line := range lines {
+			text := strings.TrimSpace(line.Text)
+			if line.Part != part || text == "" {
+				continue
+			}
+			if err := t.fillLine(&txns[t.blankIndex(line.Blank)], part, text); err != nil {
+				mistakes = append(mistakes, Mistake{i, err.Error()})
+			}
+		}
+	}
+	return txns, mistakes
 }
 
 // fillLine checks a line of an answer, and adds it to the transaction s. part is if, then or else.
@@ -89,11 +155,6 @@ func (t *Task) fillLine(s *Statement, part, text string) error {
 	if part != "if" && isAssignment(text) {
 		return errors.New("a transaction can't set variables: write only the request, such as get n")
 	}
-
-	if part == "if" && len(s.compares) > 0 {
-		part = "and"
-	}
-	s.Lines = append(s.Lines, part+" "+text)
 	return t.compileTxnLine(s, part, text)
 }
 
@@ -120,10 +181,16 @@ func checkTypography(text string) error {
 	return nil
 }
 
-// String returns the answer in the format of [ParseAnswer].
-func (a Answer) String() (text string) {
+// FormatAnswer returns an answer that [Task.Fill] has accepted, in the format of [Task.ParseAnswer].
+func (t *Task) FormatAnswer(a *Answer) (text string) {
+	for i, c := range t.Choices {
+		if a.needs(c) {
+			text += fmt.Sprintf("choose %s %s\n", c.Prompt, a.Picks[i])
+		}
+	}
+
 	blank := ""
-	for _, line := range a {
+	for _, line := range a.Typed {
 		if line.Blank != blank {
 			blank = line.Blank
 			text += "txn " + blank + "\n"
@@ -135,16 +202,19 @@ func (a Answer) String() (text string) {
 	return text
 }
 
-// ParseAnswer reads an answer file, and returns the file's line for each line of the answer. The error is a
-// *syntax.Error. The format is
+// ParseAnswer reads an answer file, and returns the file's line for each typed line. The error is a *syntax.Error. The
+// format is
 //
+//	choose If not, start over
 //	txn resign
 //	  if   value("leader") = "$ME"
 //	  then del leader
-func ParseAnswer(text string) (answer Answer, source []SourceLine, err error) {
+func (t *Task) ParseAnswer(text string) (answer *Answer, source []SourceLine, err error) {
 	// After an error there are no lines, and the last statement returns err.
 	lines, err := splitLines(text)
+	isTyped := slices.ContainsFunc(lines, func(l SourceLine) bool { return l.Keyword == "txn" })
 
+	answer = &Answer{Picks: make([]string, len(t.Choices))}
 	blank, defined := "", map[string]int{}
 	for _, line := range lines {
 		part := line.Keyword
@@ -153,22 +223,48 @@ func ParseAnswer(text string) (answer Answer, source []SourceLine, err error) {
 		}
 
 		switch {
+		case part == "choose" && len(t.Choices) > 0:
+			if err := t.parsePick(answer.Picks, line.Text, isTyped); err != nil {
+				return nil, nil, line.Error(err)
+			}
+			continue
 		case part == "txn" && defined[line.Text] > 0:
 			return nil, nil, line.Error(fmt.Errorf("the transaction %s is defined twice, here and in line %d: keep one",
 				syntax.Quote(line.Text), defined[line.Text]))
 		case part == "txn" && line.Text != "":
 			blank = line.Text
-			defined[line.Text] = line.Number
+			defined[blank] = line.Number
+			part, line.Text = "if", "" // an empty transaction is a typed one too
 		case blank == "":
 			return nil, nil, line.Error(errors.New(`not an answer: expected "txn" and the name of a transaction`))
 		case !slices.Contains(txnParts, part):
 			return nil, nil, line.Error(syntax.UnknownWord("part", part, txnParts))
-		default:
-			answer = append(answer, AnswerLine{blank, part, line.Text})
-			source = append(source, line)
 		}
+		answer.Typed = append(answer.Typed, Line{blank, part, line.Text})
+		source = append(source, line)
 	}
 	return answer, source, err
+}
+
+// parsePick records the option of a sentence such as "If not, start over".
+func (t *Task) parsePick(picks []string, sentence string, isTyped bool) error {
+	var sentences []string
+	for i, c := range t.Choices {
+		for _, o := range c.Options {
+			switch own := c.Prompt + " " + o.Label; {
+			case own != sentence:
+				sentences = append(sentences, own)
+			case picks[i] != "":
+				return errors.New("this choice is made twice: keep one line")
+			case isTyped && c.FillsBlank():
+				return errors.New(`a typed transaction takes the place of this choice: remove this line, or the "txn"`)
+			default:
+				picks[i] = o.Label
+				return nil
+			}
+		}
+	}
+	return syntax.UnknownWord("choice", sentence, sentences)
 }
 
 // UnmarkedVariables returns the variables that the answer in a task from [Task.Fill] names as plain text, as in

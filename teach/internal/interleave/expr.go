@@ -85,6 +85,37 @@ func (t Text) hasVariables() bool {
 	return slices.ContainsFunc(t, func(e *Expr) bool { return !e.literal })
 }
 
+// Phrase is a list of alternative texts, of which the first applies whose condition holds.
+type Phrase []alternative
+
+type alternative struct {
+	when *Expr
+	text Text
+}
+
+// Add reads another alternative: `TEXT`, or `when CONDITION: TEXT`.
+func (p *Phrase) Add(t *Task, source string) error {
+	condition := "1"
+	if colon := indexUnquoted(source, ':'); colon >= 0 && strings.HasPrefix(source, "when ") {
+		condition, source = source[len("when "):colon], strings.TrimSpace(source[colon+1:])
+	}
+
+	when, whenErr := t.ParseExpr(condition)
+	text, textErr := t.ParseText(source)
+	*p = append(*p, alternative{when, text})
+	return cmp.Or(whenErr, textErr)
+}
+
+// Format returns the text that applies to a step, or "" if none does.
+func (p Phrase) Format(step *Step) string {
+	for _, a := range p {
+		if a.when.Holds(step) {
+			return a.text.Format(step)
+		}
+	}
+	return ""
+}
+
 func literal(value string) *Expr {
 	return &Expr{eval: func(scope) string { return value }, literal: true}
 }

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
@@ -25,33 +24,31 @@ var stepFacts = map[string]func(scope) bool{
 	"finished": func(s scope) bool { return len(s.state.Moves()) == 0 },
 }
 
-// stepNumbers are the numbers that a rule can refer to by name. The statement of an expiry is 0.
+// stepNumbers are the numbers that a rule can refer to by name. The statement of an expiry or a crash is 0.
 var stepNumbers = map[string]func(scope) int64{
-	"revision":  func(s scope) int64 { return int64(s.state.machine.Store().Revision()) },
+	"revision":  func(s scope) int64 { return int64(s.state.Store().Revision()) },
 	"statement": func(s scope) int64 { return int64(s.step.Statement + 1) },
-	"now":       func(s scope) int64 { return int64(s.state.Now / time.Second) },
 }
 
 // clientFacts are the fields of a client besides its variables and counters.
 var clientFacts = map[string]func(s *State, client int) string{
-	"done":     func(s *State, client int) string { return formatBool(s.Done(client)) },
-	"watching": func(s *State, client int) string { return formatBool(s.Clients[client].Watching) },
-	"paused":   func(s *State, client int) string { return formatNumber(s.Clients[client].Paused) },
+	"done":    func(s *State, client int) string { return formatBool(s.Done(client)) },
+	"crashed": func(s *State, client int) string { return formatBool(s.Clients[client].Crashed) },
 }
 
 // keyFunctions are the functions of a key or a prefix that a rule can call.
 var keyFunctions = map[string]func(s scope, key string) string{
-	"value":   func(s scope, key string) string { return s.state.get(key).Value },
-	"mod":     func(s scope, key string) string { return formatNumber(s.state.get(key).ModRevision) },
-	"create":  func(s scope, key string) string { return formatNumber(s.state.get(key).CreateRevision) },
-	"version": func(s scope, key string) string { return formatNumber(s.state.get(key).Version) },
-	"lease":   func(s scope, key string) string { return s.state.get(key).Lease.String() },
-	"exists":  func(s scope, key string) string { return formatBool(s.state.get(key).Version > 0) },
-	"writer":  func(s scope, key string) string { return s.state.writer(s.state.get(key).ModRevision) },
+	"value":   func(s scope, key string) string { return s.state.Get(key).Value },
+	"mod":     func(s scope, key string) string { return formatNumber(s.state.Get(key).ModRevision) },
+	"create":  func(s scope, key string) string { return formatNumber(s.state.Get(key).CreateRevision) },
+	"version": func(s scope, key string) string { return formatNumber(s.state.Get(key).Version) },
+	"lease":   func(s scope, key string) string { return s.state.Get(key).Lease.String() },
+	"exists":  func(s scope, key string) string { return formatBool(s.state.Get(key).Version > 0) },
+	"writer":  func(s scope, key string) string { return s.state.Writer(s.state.Get(key).ModRevision) },
 	"wrote": func(s scope, key string) string {
 		return formatBool(slices.ContainsFunc(s.step.Events, func(e kv.Event) bool { return e.KV.Key == key }))
 	},
-	"read":  func(s scope, key string) string { return formatBool(readsKey(s.step.Request, s.step.Response, key)) },
+	"read":  func(s scope, key string) string { return formatBool(s.step.reads(key)) },
 	"count": func(s scope, prefix string) string { return formatNumber(len(s.state.withPrefix(prefix))) },
 	"sum": func(s scope, prefix string) string {
 		sum := "0"
@@ -63,49 +60,38 @@ var keyFunctions = map[string]func(s scope, key string) string{
 	"overlooked": func(s scope, key string) string { return s.step.overlooked(key) },
 }
 
-// overlooked returns a value that could have been put into a key just before the step without making its transaction
-// fail, or "". It examines only transactions that rule out a value with !=. The clients of a task write few values, so
+// overlooked returns a value that others could have put into a key just before the step without making its transaction
+// fail, or "". It examines only transactions that rule something out with !=. The clients of a task make few writes, so
 // a list of them passes every schedule. Other weak compares are left to the schedules, which show the actual harm.
 func (s *Step) overlooked(key string) string {
 	txn, _ := s.Request.(kv.TxnRequest)
-	rulesOut := func(c kv.Compare) bool { return c.Target == kv.TargetValue && c.Operator == kv.NotEqual }
+	rulesOut := func(c kv.Compare) bool { return c.Operator == kv.NotEqual }
 	if s.outcome() != succeeded || !slices.ContainsFunc(txn.Compare, rulesOut) {
 		return ""
 	}
 
-	// Find a value that no compare mentions. The starting point is arbitrary.
-	value := "1000"
-	for slices.ContainsFunc(txn.Compare, func(c kv.Compare) bool { return c.Value == value }) {
-		value = operate(value, "+", "1")
+	// Each put has a new value, revision and version, so each != can rule out only one of them.
+	store := s.Before.Store().Clone()
+	for i := range len(txn.Compare) + 1 {
+		value := formatNumber(1000 + i)
+		if _, err := store.Apply(kv.PutRequest{Key: key, Value: value}); err != nil {
+			return ""
+		}
+		response, _ := store.Apply(kv.TxnRequest{Compare: txn.Compare})
+		if r, _ := response.(kv.TxnResponse); r.Succeeded {
+			return value
+		}
 	}
-
-	store := s.Before.machine.Store().Clone()
-	if _, err := store.Apply(kv.PutRequest{Key: key, Value: value}); err != nil {
-		return ""
-	}
-	response, _ := store.Apply(kv.TxnRequest{Compare: txn.Compare})
-	if r, _ := response.(kv.TxnResponse); !r.Succeeded {
-		return ""
-	}
-	return value
+	return ""
 }
 
-// readsKey reports whether a request obtained the current value of a key.
-func readsKey(request kv.Request, response kv.Response, key string) bool {
-	switch r := response.(type) {
-	case kv.RangeResponse:
-		get := request.(kv.RangeRequest)
-		return !get.KeysOnly && get.Revision <= 0 &&
-			slices.ContainsFunc(r.KVs, func(p kv.KeyValue) bool { return p.Key == key })
-	case kv.TxnResponse:
-		ops := request.(kv.TxnRequest).Failure
-		if r.Succeeded {
-			ops = request.(kv.TxnRequest).Success
-		}
-		for i, op := range ops {
-			if readsKey(op, r.Responses[i], key) {
-				return true
-			}
+// reads reports whether the step obtained the current value of a key.
+func (s *Step) reads(key string) bool {
+	for request, response := range s.Operations() {
+		get, isGet := request.(kv.RangeRequest)
+		if isGet && !get.KeysOnly && get.Revision <= 0 &&
+			slices.ContainsFunc(response.(kv.RangeResponse).KVs, func(p kv.KeyValue) bool { return p.Key == key }) {
+			return true
 		}
 	}
 	return false
@@ -114,7 +100,7 @@ func readsKey(request kv.Request, response kv.Response, key string) bool {
 // isReserved reports whether a name has a meaning of its own in expressions or programs.
 func isReserved(name string) bool {
 	return stepFacts[name] != nil || stepNumbers[name] != nil || clientFacts[name] != nil ||
-		slices.Contains([]string{"and", "or", "not", "when", "stop"}, name)
+		slices.Contains(builtInVariables, name) || slices.Contains([]string{"and", "or", "not", "when", "stop"}, name)
 }
 
 // observation reads an operand of a rule that begins with name, and is not one of the acting client's variables.

@@ -17,6 +17,8 @@ type Statement struct {
 	Lines []string
 	// Blank names the learner's transaction that the statement sends, or is "".
 	Blank string
+	// Label says in words what the statement does.
+	Label Phrase
 
 	compares []comparePattern
 	// success holds the operations of the then branch, or the request of a statement that is not a transaction.
@@ -76,7 +78,7 @@ func (s Statement) handles(o outcome) bool {
 // beginProgram reads `program A B`.
 func (p *parser) beginProgram(line SourceLine) error {
 	// The named clients become p.runners, which share the statements on the following lines.
-	p.program = nil
+	p.program, p.runners, p.inProgram = nil, nil, true
 	for name := range strings.FieldsSeq(line.Text) {
 		i := p.clientIndex(name)
 		if i < 0 {
@@ -103,6 +105,10 @@ func (p *parser) parseProgramLine(line SourceLine) error {
 		}
 	case syntax.IsDigits(line.Keyword) || len(p.program) == 0:
 		return fmt.Errorf("expected statement number %s, found %s", next, syntax.Quote(line.Keyword))
+	case line.Keyword == "label" && !isAssignment(text):
+		client, index := p.runners[0], len(p.program)-1
+		p.later(line, func() error { return p.Clients[client].Program[index].Label.Add(p.Task, line.Text) })
+		return nil
 	default:
 		last := p.program[len(p.program)-1]
 		// A line that is no statement and resembles a keyword is probably a misspelled declaration.
@@ -293,6 +299,33 @@ func (t *Task) parseDecision(text string, length int) (d decision, err error) {
 		}
 	}
 	return d, nil
+}
+
+// Requests returns the indexes of the statements that send a request, except those that the program always jumps over.
+func (c *Client) Requests() (indexes []int) {
+	visited := make([]bool, len(c.Program))
+	var visit func(int)
+	visit = func(i int) {
+		if i == noJump || i == len(c.Program) || visited[i] {
+			return
+		}
+		visited[i] = true
+		for _, d := range c.Program[i].decisions {
+			visit(d.target)
+			if d.target != noJump && d.on == noOutcome && d.when == nil {
+				return
+			}
+		}
+		visit(i + 1)
+	}
+
+	visit(0)
+	for i := range c.Program {
+		if visited[i] && c.Program[i].Kind != Local {
+			indexes = append(indexes, i)
+		}
+	}
+	return indexes
 }
 
 // maxLocalStatements is the number of local statements that may run between two requests.

@@ -19,9 +19,9 @@ var (
 	branchCommands  = requestCommands[:3]
 )
 
-// RevisionVariable names the variable that receives the store's revision from a response, wherever it stands in an
+// revisionVariable names the variable that receives the store's revision from a response, wherever it stands in an
 // assignment. From a watch, it receives the revision of the last event.
-const RevisionVariable = "REV"
+const revisionVariable = "REV"
 
 var errTooLong = fmt.Errorf("a key or a value is longer than %d bytes", maxValueBytes)
 
@@ -138,7 +138,7 @@ type operation struct {
 	constant kv.Request
 	// targets are the variables that receive the response. -1 skips a field.
 	targets []int
-	// revisionTarget is the index of RevisionVariable if the operation assigns it, and otherwise 0.
+	// revisionTarget is the index of revisionVariable if the operation assigns it, and otherwise 0.
 	revisionTarget int
 }
 
@@ -148,7 +148,7 @@ func (t *Task) parseOperation(text string, commands []string) (op operation, err
 	for _, name := range names {
 		// The name _ is never declared, so its index is -1, which skips the field.
 		op.targets = append(op.targets, slices.Index(t.Variables, name))
-		if name == RevisionVariable {
+		if name == revisionVariable {
 			op.revisionTarget = slices.Index(t.Variables, name)
 		}
 	}
@@ -165,11 +165,8 @@ func (t *Task) parseOperation(text string, commands []string) (op operation, err
 		return op, err
 	}
 
-	// Any variable could be 1, so this finds the mistakes that do not depend on the run.
-	parsed, err := op.command(slices.Repeat([]string{"1"}, len(t.Variables)))
-	if parsed.Watch != nil && parsed.Watch.Start == 0 {
-		err = errors.New("a watch needs the revision to start from, such as --rev=REV+1")
-	}
+	// This finds the mistakes that do not depend on the run.
+	parsed, err := op.command(t.sampleVars())
 	if err != nil {
 		if slices.ContainsFunc(op.words, func(w syntax.Word) bool { return w.Text == "+" || w.Text == "-" }) {
 			err = fmt.Errorf("%w: write a sum without spaces, such as $v+1", err)
@@ -319,8 +316,8 @@ func (t *Task) parseCompare(text string) (p comparePattern, err error) {
 		return p, err
 	}
 
-	// Any variable could be 1, so this finds the mistakes that do not depend on the run.
-	_, err = p.expand(slices.Repeat([]string{"1"}, len(t.Variables)))
+	// This finds the mistakes that do not depend on the run.
+	_, err = p.expand(t.sampleVars())
 	if err != nil && slices.Contains(t.Variables, c.Value) {
 		err = fmt.Errorf(`%w: for the variable, write "$%s"`, err, c.Value)
 	}

@@ -1,6 +1,7 @@
 package interleave
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
@@ -17,7 +18,7 @@ func parse(t *testing.T, text string) *Task {
 
 func newSearch(t *testing.T, text string) *Search {
 	t.Helper()
-	s, err := NewSearch(parse(t, text))
+	s, err := NewSearch(parse(t, text), 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,7 +33,7 @@ func finish(s *Search) *Search {
 
 // listed is a schedule with the length of its first violation, which is 0 if it passes.
 type listed struct {
-	path   Path
+	steps  []*Step
 	failAt int
 }
 
@@ -42,10 +43,11 @@ func list(s *State, prefix listed) (all []listed) {
 	if len(moves) == 0 {
 		return []listed{prefix}
 	}
-	for i, m := range moves {
-		step, next := s.apply(m), listed{append(slices.Clip(prefix.path), i), prefix.failAt}
-		if step.Violations != nil && next.failAt == 0 {
-			next.failAt = len(next.path)
+	for _, m := range moves {
+		step := s.Apply(m)
+		next := listed{append(slices.Clip(prefix.steps), step), prefix.failAt}
+		if step.Harm() != nil && next.failAt == 0 {
+			next.failAt = len(next.steps)
 		}
 		all = append(all, list(step.After, next)...)
 	}
@@ -68,6 +70,8 @@ var mergeTasks = map[string]string{
 	"delayed requests": "fault timeout 2\nprogram A B\n1 put k $ME\n2 TIMEOUT: go to 3\n3 get k\n" +
 		"rule r\nnever late and B.done and ME = \"A\"",
 	"timeouts": "fault timeout 1\nprogram A B\n1 put k 1\n2 TIMEOUT: go to 3\n3 get k\nrule r\nnever late",
+	"crashes":  "fault crash\nprogram A B\n1 get k\n2 get k\nrule r\nnever finished and A.crashed",
+	"watches":  "program A\n1 k = get k\n2 v = watch x$k\n3 k = 0\nprogram B\n1 put k 1\n2 put x1 1\nrule r\nnever A.v",
 	"requests sent": "client C\nprogram A B\n1 v = get k\n2 when v = \"\": go to 1\nprogram C\n1 put k 1\n" +
 		"rule r\nnever 0",
 }
@@ -77,65 +81,61 @@ func TestSearchAgreesWithEnumeration(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := finish(newSearch(t, twoClients+text))
 			all := list(s.Start(), listed{})
-			total := int64(len(all))
-			if !s.Complete() || s.Schedules() != total {
-				t.Fatalf("complete %v with %d schedules; want %d", s.Complete(), s.Schedules(), total)
+			failed := slices.DeleteFunc(slices.Clone(all), func(l listed) bool { return l.failAt == 0 })
+			if len(failed) == 0 || len(failed) == len(all) {
+				t.Fatalf("%d of %d fail, so the task tests nothing", len(failed), len(all))
+			}
+			if total, failing := s.Schedules(); !s.Complete() || int(total) != len(all) || int(failing) != len(failed) {
+				t.Fatalf("complete %v, and %d of %d fail; want %d of %d", s.Complete(), failing, total, len(failed), len(all))
 			}
 
-			var failing int64
-			shortest, nextFailing := 100, int64(-1)
-			for i, want := range slices.Backward(all) {
-				number := int64(i)
-				if want.failAt > 0 {
-					failing, shortest, nextFailing = failing+1, min(shortest, want.failAt), number
-				}
-				if path, _ := s.Schedule(number); !slices.Equal(path, want.path) || s.Number(path) != number {
-					t.Fatalf("schedule %d is %v with the number %d; want %v", i, path, s.Number(path), want.path)
-				}
-				if got := s.Failing(number, total); got != failing {
-					t.Fatalf("%d schedules from %d on fail; want %d", got, i, failing)
-				}
-				if got := s.FirstFailing(number, total); got != max(number, nextFailing) {
-					t.Fatalf("the first failing schedule from %d on is %d; want %d", i, got, nextFailing)
+			// Schedules with the same beginning share its steps, so a state stands for the steps before it.
+			distances := map[*State]int{}
+			for _, l := range failed {
+				for i, step := range l.steps[:l.failAt] {
+					distances[step.Before] = min(l.failAt-i, cmp.Or(distances[step.Before], l.failAt))
 				}
 			}
-
-			if failing == 0 || failing == total {
-				t.Fatalf("%d of %d fail, so the task tests nothing", failing, total)
-			}
-			path := s.Counterexample()
-			if failAt := all[s.Number(path)].failAt; len(path) != shortest || failAt != shortest {
-				t.Errorf("the counterexample %v fails at step %d; want %d", path, failAt, shortest)
+			for _, l := range all {
+				for i, step := range l.steps[:cmp.Or(l.failAt, len(l.steps))] {
+					got, want := s.Counterexample(l.steps[:i]), distances[step.Before]
+					if len(got) != want || (want > 0 && got[want-1].Harm() == nil) {
+						t.Fatalf("after %d steps, the counterexample has %d more; want %d, and harm", i, len(got), want)
+					}
+				}
 			}
 		})
 	}
 }
 
-func TestLimitIsNeverAPass(t *testing.T) {
+func TestLimits(t *testing.T) {
 	const reader = "1 get k\n2 n = n+1\nwhen n < 40: go to 1\nrule r\nnever 0\n"
 	tooManyStates := newSearch(t, "client A\nlimit 40\nprogram A\n"+reader)
 	tooManyStates.maxStates = 20
 	for name, test := range map[string]struct {
 		search *Search
-		want   Verdict
+		want   string
 	}{
-		"within the limits":  {newSearch(t, "client A\nlimit 40\nprogram A\n"+reader), Passed},
-		"too many requests":  {newSearch(t, "client A\nlimit 39\nprogram A\n"+reader), Failed},
-		"too many states":    {tooManyStates, Undecided},
-		"too many schedules": {newSearch(t, "client A\nclient B\nlimit 40\nprogram A B\n"+reader), Undecided},
-		"local loop":         {newSearch(t, "client A\nlimit 9\nprogram A\n1 get k\n2 go to 2\nrule r\nnever 0"), Failed},
+		"within the limits":  {newSearch(t, "client A\nlimit 40\nprogram A\n"+reader), "passed"},
+		"too many requests":  {newSearch(t, "client A\nlimit 39\nprogram A\n"+reader), "failed"},
+		"too many states":    {tooManyStates, "undecided"},
+		"too many schedules": {newSearch(t, "client A\nclient B\nlimit 40\nprogram A B\n"+reader), "undecided"},
+		"local loop":         {newSearch(t, "client A\nlimit 9\nprogram A\n1 get k\n2 go to 2\nrule r\nnever 0"), "failed"},
 		"growing value": {
-			newSearch(t, "client A\nlimit 99\nprogram A\n1 v = get k\n2 put k x$v$v\n3 go to 1\nrule r\nnever 0"), Failed,
+			newSearch(t, "client A\nlimit 99\nprogram A\n1 v = get k\n2 put k x$v$v\n3 go to 1\nrule r\nnever 0"), "failed",
 		},
 	} {
-		if test.search.Verdict() == Passed {
-			t.Errorf("%s: passed before it began", name)
+		if test.search.Complete() {
+			t.Errorf("%s: complete before it began", name)
 		}
-		if got := finish(test.search).Verdict(); got != test.want {
-			t.Errorf("%s: verdict %d; want %d", name, got, test.want)
+		got := "undecided"
+		if s := finish(test.search); s.Counterexample(nil) != nil {
+			got = "failed"
+		} else if s.Complete() {
+			got = "passed"
 		}
-		if got := test.search.RuleVerdict(0); (got == Passed) != (test.want == Passed) {
-			t.Errorf("%s: the rule has the verdict %d", name, got)
+		if got != test.want {
+			t.Errorf("%s: %s; want %s", name, got, test.want)
 		}
 	}
 }
@@ -151,7 +151,7 @@ func TestOutcomesOfATimeout(t *testing.T) {
 
 	var got []string
 	for _, schedule := range list(s.Start(), listed{}) {
-		steps, _ := s.Start().Replay(schedule.path)
+		steps := schedule.steps
 		got = append(got, strings.ReplaceAll(outcome.Format(steps[len(steps)-1]), "empty", "-"))
 	}
 

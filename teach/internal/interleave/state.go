@@ -2,15 +2,14 @@ package interleave
 
 import (
 	"encoding/binary"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/kv/mvcc"
 )
 
 // State is a moment of a schedule. [State.Apply] returns a new state, and leaves the old one as it is.
@@ -19,14 +18,15 @@ type State struct {
 	Clients []ClientState
 	// Delayed lists the requests that have timed out and are still on their way, oldest first.
 	Delayed []DelayedRequest
-	// Now is the store's clock. Moves do not advance it.
-	Now time.Duration
 
 	machine *machine.Machine
 	// pairs holds the machine's current keys in order. Rules read them often.
 	pairs []kv.KeyValue
-	// writers[r] is 1 + the index of the client that caused revision r, or 0 if none did.
+	// writers holds the index of the client that caused each revision since the start.
 	writers []byte
+	// skipped is the number of revisions before the setup, and limit that of the requests which each client may send.
+	skipped kv.Revision
+	limit   int
 	// timeouts is the number of requests that have timed out.
 	timeouts int
 }
@@ -38,13 +38,11 @@ type ClientState struct {
 	// Vars holds the values of Task.Variables. They start as "".
 	Vars []string
 	// Sent is the number of requests that the client has sent.
-	Sent int
-	// Watching is set while the client's watch is open, and Paused is how many seconds it has been paused in all. Only
-	// lessons have watches and pauses.
-	Watching bool
-	Paused   int
+	Sent    int
+	Crashed bool
 
-	counts []int
+	watch  *openWatch
+	counts []int64
 }
 
 // DelayedRequest is a request that may still reach the store, although its client no longer waits for it.
@@ -64,7 +62,9 @@ func (c *ClientState) set(variable int, value string) {
 
 // leaseID returns the ID of the lease that a client gets with its n-th request, or starts with if n is 0. The last
 // hexadecimal digit is a for the first client, b for the second, and so on.
-func leaseID(client, n int) kv.LeaseID { return kv.LeaseID(n<<4 + 0xa + client) }
+func (s *State) leaseID(client, n int) kv.LeaseID {
+	return (kv.LeaseID(s.skipped)+kv.LeaseID(n))<<4 + 0xa + kv.LeaseID(client)
+}
 
 // LeaseOwner returns the name of the client that was granted a lease, or "" if there is none.
 func (t *Task) LeaseOwner(id kv.LeaseID) string {
@@ -75,84 +75,25 @@ func (t *Task) LeaseOwner(id kv.LeaseID) string {
 	return ""
 }
 
-// newMachine returns a store with the clients' leases, to which setup has been applied.
-func (t *Task) newMachine(setup []kv.Request) (*machine.Machine, error) {
-	m := machine.New(machine.DefaultConfig(1))
-	// Only a leader's machine tracks when leases expire.
-	m.Promote(0, 0)
+// Store returns the store, which must not be modified.
+func (s *State) Store() *mvcc.Store { return s.machine.Store() }
 
-	var grants []kv.Request
-	for i := 0; i < len(t.Clients) && t.leaseTTL > 0; i++ {
-		grants = append(grants, kv.LeaseGrantRequest{ID: leaseID(i, 0), TTL: t.leaseTTL})
-	}
-	for _, request := range append(grants, setup...) {
-		if _, err := m.Apply(0, request); err != nil {
-			return nil, fmt.Errorf("the store rejects this request: %w", err)
-		}
-	}
-	return m, nil
-}
+// TTL returns the TTL with which a lease was granted.
+func (s *State) TTL(id kv.LeaseID) kv.TTL { return s.machine.Leases().TTL(id) }
 
-// Start returns the state before the first move. A blank that has not been filled is an empty transaction. The error
-// says which program can't reach its first request.
-func (t *Task) Start() (*State, error) {
-	m, err := t.newMachine(t.setup)
-	if err != nil {
-		return nil, err
-	}
-
-	s := &State{Task: t, machine: m, pairs: slices.Collect(m.Store().All())}
-	for i, client := range t.Clients {
-		c := ClientState{Vars: make([]string, len(t.Variables)), counts: make([]int, len(t.counters))}
-		// Variable 0 is ME.
-		c.Vars[0] = client.Name
-		if t.leaseTTL > 0 {
-			c.Vars[slices.Index(t.Variables, "LEASE")] = leaseID(i, 0).String()
-		}
-		for _, a := range client.initial {
-			c.Vars[a.variable] = a.value.eval(scope{})
-		}
-
-		if err := c.runLocal(client.Program, noOutcome); err != nil {
-			return nil, fmt.Errorf("client %s can't start: %w", client.Name, err)
-		}
-		s.Clients = append(s.Clients, c)
-	}
-	return s, nil
-}
-
-// Machine returns the store with its leases and watchers. Only that of a [State.Clone] may be modified.
-func (s *State) Machine() *machine.Machine { return s.machine }
-
-// Clone returns a copy whose clock, clients and watchers the caller may change. Keys change only by moves.
-func (s *State) Clone() *State {
-	c := *s
-	c.machine = s.machine.Clone()
-	c.Clients = slices.Clone(s.Clients)
-	return &c
-}
-
-// Done reports whether a client has reached the end of its program.
+// Done reports whether a client has reached the end of its program, or has crashed.
 func (s *State) Done(client int) bool {
 	return s.Clients[client].Next == len(s.Task.Clients[client].Program)
 }
 
-// Var returns the value of a client's variable, or "" if there is none.
-func (s *State) Var(client int, name string) string {
-	if i := slices.Index(s.Task.Variables, name); i >= 0 {
-		return s.Clients[client].Vars[i]
-	}
-	return ""
-}
-
-// Lease returns the lease in a client's variable LEASE, and whether it still exists.
-func (s *State) Lease(client int) (id kv.LeaseID, exists bool) {
-	n, err := strconv.ParseInt(s.Var(client, "LEASE"), 16, 64)
+// lease returns the lease in a client's variable LEASE, and whether it still exists.
+func (s *State) lease(client int) (id kv.LeaseID, exists bool) {
+	n, err := strconv.ParseInt(s.Clients[client].Vars[slices.Index(s.Task.Variables, "LEASE")], 16, 64)
 	return kv.LeaseID(n), err == nil && s.machine.Leases().Granted(kv.LeaseID(n))
 }
 
-// get returns a key's current pair, which is zero if the key does not exist.
-func (s *State) get(key string) kv.KeyValue {
+// Get returns a key's current pair, which is zero if the key does not exist.
+func (s *State) Get(key string) kv.KeyValue {
 	for _, pair := range s.pairs {
 		if pair.Key == key {
 			return pair
@@ -166,12 +107,13 @@ func (s *State) withPrefix(prefix string) []kv.KeyValue {
 	return slices.DeleteFunc(slices.Clone(s.pairs), lacksPrefix)
 }
 
-// writer returns the name of the client that caused a revision, or "" if none did.
-func (s *State) writer(r kv.Revision) string {
-	if int(r) >= len(s.writers) || s.writers[r] == 0 {
+// Writer returns the name of the client that caused a revision, or "" if none did.
+func (s *State) Writer(r kv.Revision) string {
+	age := s.Store().Revision() - r
+	if age >= kv.Revision(len(s.writers)) {
 		return ""
 	}
-	return s.Task.Clients[s.writers[r]-1].Name
+	return s.Task.Clients[s.writers[len(s.writers)-1-int(age)]].Name
 }
 
 // appendIdentity appends everything that can influence the future of s or a rule, so that states with the same
@@ -180,12 +122,16 @@ func (s *State) appendIdentity(b []byte, withHistory bool) []byte {
 	store := s.machine.Store()
 	b = appendNumbers(b, int64(store.Revision()), int64(store.Compacted()), int64(s.timeouts), int64(len(s.pairs)))
 	for _, pair := range s.pairs {
-		b = appendStrings(appendPair(b, pair), s.writer(pair.ModRevision))
+		b = appendStrings(appendPair(b, pair), s.Writer(pair.ModRevision))
 	}
 
 	for _, c := range s.Clients {
 		b = appendStrings(appendNumbers(b, c.Next, c.Sent), c.Vars...)
 		b = appendNumbers(b, c.counts...)
+		b = appendStrings(b, formatBool(c.Crashed), formatBool(c.watch != nil))
+		if c.watch != nil {
+			b = appendStrings(appendNumbers(b, c.watch.statement), c.watch.span.Key, c.watch.span.End)
+		}
 	}
 
 	b = appendNumbers(b, len(s.Delayed), s.machine.Leases().Len())

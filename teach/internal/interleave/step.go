@@ -1,8 +1,7 @@
 package interleave
 
 import (
-	"errors"
-	"fmt"
+	"iter"
 	"slices"
 
 	"github.com/castaway-kv/castaway/kv"
@@ -23,7 +22,7 @@ type Move struct {
 type Step struct {
 	Move          Move
 	Before, After *State
-	// Statement is the index of the statement that sent the request, or -1 for an expiry.
+	// Statement is the index of the statement that sent the request, or -1 if there is none.
 	Statement int
 	// Request is nil if the client's variables did not make a valid request. That of an expiry revokes the lease.
 	Request kv.Request
@@ -33,25 +32,20 @@ type Step struct {
 	Err error
 	// Events are the changes of the revision that the step created, if any.
 	Events []kv.Event
-	// Watch is set instead of Request if the statement is a watch, and Received holds the events that it got.
-	Watch    *watch.CreateRequest
-	Received []kv.Event
-	// Violations lists the rules that the step violates, in order.
-	Violations []Violation
+	// Watch is set instead of Request if the statement is a watch.
+	Watch      *watch.CreateRequest
+	Deliveries []Delivery
 
+	// violated is the first check that the step violates, or nil.
+	violated *check
 	// sentWith holds the client's variables at the time of sending.
 	sentWith []string
 }
 
-// Violation says how a step violates a rule.
-type Violation struct {
-	// Rule is an index into Task.Rules, or len(Task.Rules) for the rule that every client finishes its program.
-	Rule int
-	say  Text
+// Idle returns a step in which a client does nothing, so that a [Phrase] can describe that client in the state s.
+func (s *State) Idle(client int) *Step {
+	return &Step{Move: Move{Client: client}, Before: s, After: s, Statement: -1, sentWith: s.Clients[client].Vars}
 }
-
-// Explain describes the violation in a few sentences. It returns "" if the task has none for it.
-func (v Violation) Explain(step *Step) string { return v.say.Format(step) }
 
 // Blank returns the name of the learner's transaction that the step sent, or "".
 func (s *Step) Blank() string {
@@ -88,12 +82,32 @@ func (s *Step) outcome() outcome {
 // Failed reports whether the step ran the else branch of a transaction.
 func (s *Step) Failed() bool { return s.outcome() == failed }
 
+// Operations yields what the store has executed, with the responses: the request, or one branch of a transaction.
+func (s *Step) Operations() iter.Seq2[kv.Request, kv.Response] {
+	requests, responses := []kv.Request{s.Request}, []kv.Response{s.Response}
+	if txn, ok := s.Response.(kv.TxnResponse); ok {
+		requests, responses = s.Request.(kv.TxnRequest).Failure, txn.Responses
+		if txn.Succeeded {
+			requests = s.Request.(kv.TxnRequest).Success
+		}
+	}
+
+	return func(yield func(kv.Request, kv.Response) bool) {
+		for i, response := range responses {
+			if response == nil || !yield(requests[i], response) {
+				return
+			}
+		}
+	}
+}
+
 // Moves returns what can happen next, by client. It is empty at the end of a schedule.
 func (s *State) Moves() (moves []Move) {
 	t := s.Task
 	for i := range s.Clients {
-		if t.expireWhen != nil && isTrue(t.expireWhen.eval(scope{vars: s.Clients[i].Vars})) {
-			if _, exists := s.Lease(i); exists {
+		allows := func(when *Expr) bool { return when != nil && isTrue(when.eval(scope{vars: s.Clients[i].Vars})) }
+		if allows(t.expireWhen) {
+			if _, exists := s.lease(i); exists {
 				moves = append(moves, Move{Client: i, Kind: move.Expire})
 			}
 		}
@@ -101,10 +115,13 @@ func (s *State) Moves() (moves []Move) {
 		if !s.Done(i) {
 			moves = append(moves, Move{Client: i})
 			// A request can time out only if the program has a TIMEOUT line for it.
-			mayTimeOut := s.timeouts < t.timeouts && s.expects(i, timedOut)
+			mayTimeOut := s.timeouts < t.Timeouts && s.expects(i, timedOut)
 			if mayTimeOut && !t.Clients[i].Program[s.Clients[i].Next].isWatch() {
 				moves = append(moves,
 					Move{i, move.LoseResponse, 0}, Move{i, move.LoseRequest, 0}, Move{i, move.Delay, 0})
+			}
+			if allows(t.crashWhen) {
+				moves = append(moves, Move{Client: i, Kind: move.Crash})
 			}
 		}
 
@@ -124,27 +141,18 @@ func (s *State) expects(client int, o outcome) bool {
 	return after < len(program) && program[after].handles(o)
 }
 
-// ErrImpossibleMove is returned for a move that is not among [State.Moves].
-var ErrImpossibleMove = errors.New("that move is not possible now")
-
-// Apply makes a move, and checks the rules. The error is ErrImpossibleMove.
-func (s *State) Apply(m Move) (*Step, error) {
-	if !slices.Contains(s.Moves(), m) {
-		return nil, ErrImpossibleMove
-	}
-	return s.apply(m), nil
-}
-
-// apply makes a move that must be among s.Moves, and checks the rules.
-func (s *State) apply(m Move) *Step {
+// Apply makes a move, which must be among [State.Moves], and checks the rules.
+func (s *State) Apply(m Move) *Step {
 	after := *s
 	after.Clients = slices.Clone(s.Clients)
 	step := &Step{Move: m, Before: s, After: &after, Statement: -1, sentWith: s.Clients[m.Client].Vars}
 
-	var stuck string
+	c := &after.Clients[m.Client]
 	switch m.Kind {
+	case move.Crash:
+		c.Crashed, c.watch = true, nil
 	case move.Expire:
-		id, _ := s.Lease(m.Client)
+		id, _ := s.lease(m.Client)
 		step.Request = kv.LeaseRevokeRequest{ID: id}
 		step.execute()
 	case move.Arrive:
@@ -155,40 +163,45 @@ func (s *State) apply(m Move) *Step {
 		step.sentWith = d.vars
 		step.execute()
 	default:
-		if stuck = step.send(); stuck != "" {
-			// A client that can't continue skips to the end of its program.
-			after.Clients[m.Client].Next = len(s.Task.Clients[m.Client].Program)
-		}
+		step.violated = step.send()
 	}
 
-	step.check(stuck)
+	// A client that can't continue skips to the end of its program, so that the schedule ends.
+	if c.Crashed || step.violated != nil {
+		c.Next = len(s.Task.Clients[m.Client].Program)
+	}
+	step.updateCounters()
+	// If the client is stuck, rules about its result would mislead.
+	if step.violated == nil {
+		step.violated = step.firstViolation()
+	}
 	return step
 }
 
 // send sends the client's next request, and runs its program up to the one after. If the client can't continue, send
-// returns a sentence that says why.
-func (s *Step) send() (stuck string) {
+// returns why.
+func (s *Step) send() *check {
 	i, kind := s.Move.Client, s.Move.Kind
 	c := &s.After.Clients[i]
 	client := s.Before.Task.Clients[i]
-	c.Watching = false
 	s.Statement = c.Next
 	statement := &client.Program[c.Next]
 	c.Next++
 	c.Sent++
 
 	if statement.isWatch() {
-		return s.watch(statement)
+		s.Err = s.openWatch(statement)
+		return s.proceed(s.outcome())
 	}
 
 	request, err := statement.request(c.Vars)
 	s.Err = err
 	if err != nil {
-		return fmt.Sprintf("%s can't send its request. It is not valid: %v.", client.Name, err)
+		return stuck("%s can’t send the request. It is not valid: %v.", client.Name, err)
 	}
 	// Choose an ID from which LeaseOwner can tell the client.
 	if grant, ok := request.(kv.LeaseGrantRequest); ok && grant.ID == 0 {
-		request = kv.LeaseGrantRequest{ID: leaseID(i, c.Sent), TTL: grant.TTL}
+		request = kv.LeaseGrantRequest{ID: s.Before.leaseID(i, c.Sent), TTL: grant.TTL}
 	}
 	s.Request = request
 
@@ -210,22 +223,23 @@ func (s *Step) send() (stuck string) {
 }
 
 // proceed runs the client's program up to its next request, given what it has seen. The result is that of send.
-func (s *Step) proceed(seen outcome) (stuck string) {
+func (s *Step) proceed(seen outcome) *check {
 	i, task := s.Move.Client, s.Before.Task
 	c := &s.After.Clients[i]
 	client := task.Clients[i]
 
 	if seen == rejected && !s.Before.expects(i, rejected) {
-		return fmt.Sprintf("The store rejected %s’s request. The error is “%v”.", client.Name, s.Err)
+		return stuck("The store rejected %s’s request. The error is “%v”.", client.Name, s.Err)
 	}
 	if err := c.runLocal(client.Program, seen); err != nil {
-		return fmt.Sprintf("%s can't continue. The reason: %v.", client.Name, err)
+		return stuck("%s can’t continue. The reason: %v.", client.Name, err)
 	}
-	// A Limit of 0 means none, and never matches, because Sent is at least 1.
-	if c.Sent == task.Limit && !s.After.Done(i) {
-		return fmt.Sprintf("%s has not finished after %d requests. That is the limit.", client.Name, c.Sent)
+	if c.Sent == s.After.limit && !s.After.Done(i) {
+		violated := task.overLimit
+		violated.rule = stuck("%s has not finished after %d requests. That is the limit.", client.Name, c.Sent).rule
+		return &violated
 	}
-	return ""
+	return nil
 }
 
 // execute applies the step's request to the store.
@@ -238,44 +252,13 @@ func (s *Step) execute() {
 
 	store := state.machine.Store()
 	before := store.Revision()
-	s.Response, s.Err = state.machine.Apply(state.Now, s.Request)
+	s.Response, s.Err = state.machine.Apply(0, s.Request)
 	if store.Revision() == before {
 		return
 	}
 
 	s.Events = store.LatestEvents()
 	state.pairs = slices.Collect(store.All())
-	state.writers = make([]byte, store.Revision()+1)
-	copy(state.writers, s.Before.writers)
-	// Add 1, because 0 means that no client caused the revision.
-	state.writers[store.Revision()] = byte(s.Move.Client + 1)
-}
-
-// check updates the counters, and records the violations. stuck is the result of send.
-func (s *Step) check(stuck string) {
-	task := s.Before.Task
-	c := &s.After.Clients[s.Move.Client]
-	for i, counter := range task.counters {
-		if counter.when.Holds(s) {
-			c.counts = slices.Clone(c.counts)
-			// A "count" line adds 1, and a "remember" line has a value to store.
-			n := int64(c.counts[i] + 1)
-			if counter.value != nil {
-				n, _ = toNumber(counter.value.eval(s.scope()))
-			}
-			c.counts[i] = int(n)
-		}
-	}
-
-	// A client that is stuck counts as done only so that the schedule ends. Rules about its result would mislead.
-	if stuck != "" {
-		s.Violations = []Violation{{len(task.Rules), Text{literal(stuck)}}}
-		return
-	}
-
-	for i, rule := range task.Rules {
-		if j := slices.IndexFunc(rule.checks, func(c check) bool { return c.never.Holds(s) }); j >= 0 {
-			s.Violations = append(s.Violations, Violation{i, rule.checks[j].say})
-		}
-	}
+	state.writers = append(slices.Clip(state.writers), byte(s.Move.Client))
+	s.notifyWatchers()
 }

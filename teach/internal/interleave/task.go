@@ -9,6 +9,7 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/move"
 	"github.com/castaway-kv/castaway/raftsim/etcdctl"
 )
 
@@ -19,7 +20,7 @@ const (
 	maxLineBytes = 500
 	maxClients   = 4
 	maxVariables = 32
-	maxRules     = 16
+	maxVariants  = 4
 	maxTimeouts  = 4
 	maxRequests  = 100
 	// maxValueBytes limits a key, a value or a variable, which a program could otherwise double in every step.
@@ -28,36 +29,42 @@ const (
 
 // Task is a parsed task file.
 type Task struct {
-	Title string
-	// About, Hints and Passed are paragraphs: the problem, its hints, and the remark on a correct answer.
-	About, Hints, Passed []string
-	// Notes explain the variables that an answer may use, and Scope what the schedules consist of.
-	Notes, Scope []string
-	Clients      []Client
-	Blanks       []Blank
-	Rules        []Rule
-	// Variables names the variables of all programs. The first is ME, the client's name.
+	Clients []Client
+	Blanks  []Blank
+	Choices []*Choice
+	// Given is part of every answer that consists of options.
+	Given Option
+	// Variants has at least one element.
+	Variants []*Variant
+	// Rules are the sentences of the "rule" lines.
+	Rules []string
+	// Variables names the variables of all programs, beginning with builtInVariables.
 	Variables []string
-	// Limit is the number of requests that each client may send, or 0 if there is no limit.
-	Limit int
+	// Timeouts is the number of requests that may time out in one schedule, or math.MaxInt.
+	Timeouts int
 	// Extra holds the lines that begin with one of the caller's keywords; see [Parse].
 	Extra []SourceLine
 
-	setup []kv.Request
+	// broken holds the "start" lines.
+	broken Option
+	checks []*check
+	// overLimit has the task's words for a client that needs too many requests.
+	overLimit check
 	// leaseTTL is the TTL of the lease that each client starts with, or 0 if there is none.
 	leaseTTL kv.TTL
-	// timeouts is the number of requests that may time out in one schedule.
-	timeouts int
-	// expireWhen says when a client's lease may expire. It is nil if leases never expire.
-	expireWhen *Expr
-	counters   []counter
+	// expireWhen and crashWhen say when a client may suffer these faults. They are nil if it never does.
+	expireWhen, crashWhen *Expr
+	counters              []counter
 }
+
+// builtInVariables are the client's name, and the store's revision before the first move.
+var builtInVariables = []string{"ME", "START"}
 
 // SourceLine is a line of a file, without its indentation.
 type SourceLine struct {
 	// Number counts from 1.
 	Number int
-	// Keyword is the first word, and Text is the rest.
+	// Keyword is the first word, and Text is the rest. A fenced block counts as one line, with a Keyword such as "```go".
 	Keyword, Text string
 }
 
@@ -65,27 +72,13 @@ type SourceLine struct {
 type Client struct {
 	Name    string
 	Program []Statement
-	// initial holds the assignments of the client's declaration, such as amount=30.
-	initial []assignment
 }
 
 // Blank is a transaction that the learner writes.
 type Blank struct {
-	Name string
-	// Note says when the transaction runs. Verb describes a client that sends it, as in "A campaigns".
-	Note, Verb string
-}
-
-// Rule is a requirement on every schedule.
-type Rule struct {
-	Text   string
-	checks []check
-}
-
-// check is one way to violate a rule.
-type check struct {
-	never *Expr
-	say   Text
+	Name string `json:"name"`
+	// Note says when the transaction runs.
+	Note string `json:"note"`
 }
 
 // counter is a number for each client that changes with the steps that satisfy a condition. Programs can't read it.
@@ -98,8 +91,8 @@ type counter struct {
 
 // taskKeywords are the words that can begin a line outside a program.
 var taskKeywords = []string{
-	"title", "about", "note", "scope", "hint", "passed", "setup", "client", "lease", "program", "blank", "verb",
-	"fault", "limit", "count", "remember", "rule", "never", "say",
+	"setup", "client", "lease", "variant", "program", "blank", "given", "start", "choice", "option", "with",
+	"fault", "limit", "count", "remember", "rule", "never", "say", "harms",
 }
 
 // Parse reads a task. Lines that begin with one of extraKeywords are left to the caller, in Task.Extra. The error is a
@@ -110,7 +103,8 @@ func Parse(text string, extraKeywords ...string) (*Task, error) {
 		return nil, err
 	}
 
-	p := parser{Task: &Task{Variables: []string{"ME"}}, extraKeywords: extraKeywords}
+	task := &Task{Variables: slices.Clone(builtInVariables), Variants: []*Variant{{}}}
+	p := parser{Task: task, extraKeywords: extraKeywords}
 	for _, line := range lines {
 		if err := p.parseLine(line); err != nil {
 			return nil, line.Error(err)
@@ -141,19 +135,33 @@ func splitLines(text string) (lines []SourceLine, err error) {
 		return nil, SourceLine{Number: 1}.Error(fmt.Errorf("the file is larger than %d KiB", MaxTextBytes>>10))
 	}
 
-	for i, text := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
-		line := SourceLine{Number: i + 1}
-		if text = strings.TrimSpace(text); text == "" || text[0] == '#' {
-			continue
-		}
-		if err := checkLine(text); err != nil {
-			return nil, line.Error(err)
-		}
+	var block *SourceLine
+	for i, raw := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
+		line, text := SourceLine{Number: i + 1}, strings.TrimSpace(raw)
 		line.Keyword, line.Text = cutWord(text)
-		lines = append(lines, line)
+		switch err := checkLine(text); {
+		case block == nil && (text == "" || text[0] == '#'):
+		case err != nil:
+			return nil, line.Error(err)
+		case block != nil && text == fence:
+			lines, block = append(lines, *block), nil
+		case block != nil:
+			block.Text += strings.TrimSuffix(raw, "\r") + "\n"
+		case strings.HasPrefix(text, fence):
+			block = &line
+		default:
+			lines = append(lines, line)
+		}
+	}
+
+	if block != nil {
+		return nil, block.Error(errors.New("this block is never closed: end it with a line " + fence))
 	}
 	return lines, nil
 }
+
+// fence begins and ends a block of code, as in Markdown.
+const fence = "```"
 
 func checkLine(text string) error {
 	if len(text) > maxLineBytes {
@@ -174,9 +182,12 @@ func cutWord(text string) (word, rest string) {
 type parser struct {
 	*Task
 	extraKeywords []string
-	// runners are the indexes of the clients whose program is being read, or nil outside a program.
-	runners []int
-	program []Statement
+	// program is the latest program, and runners are the indexes of its clients.
+	program   []Statement
+	runners   []int
+	inProgram bool
+	// rule is the latest rule, and described is what "say" and "harms" refer to.
+	rule, described *check
 	// deferred is the second pass. The jobs in last follow it, because they examine the compiled programs.
 	deferred, last []deferredJob
 }
@@ -194,37 +205,31 @@ func (p *parser) later(line SourceLine, run func() error) {
 func (p *parser) parseLine(line SourceLine) error {
 	extra := slices.Contains(p.extraKeywords, line.Keyword)
 	isKeyword := extra || slices.Contains(taskKeywords, line.Keyword)
-	// runners is set within a program. A keyword ends the program, unless it names a variable, as in `count = 1`.
-	if p.runners != nil && (!isKeyword || isAssignment(line.Keyword+" "+line.Text)) {
+	// A keyword ends a program, unless it names a variable, as in `count = 1`.
+	if p.inProgram && (!isKeyword || isAssignment(line.Keyword+" "+line.Text)) {
 		return p.parseProgramLine(line)
 	}
 
-	p.runners = nil
+	p.inProgram = false
 	switch {
-	case extra:
-		p.Extra = append(p.Extra, line)
-		return nil
 	case !isKeyword:
 		return syntax.UnknownWord("keyword", line.Keyword, slices.Concat(taskKeywords, p.extraKeywords))
 	case line.Text == "":
 		return fmt.Errorf("the line ends too early: expected more after %q", line.Keyword)
+	case extra:
+		p.Extra = append(p.Extra, line)
+		return nil
 	}
 	return p.parseDeclaration(line)
 }
 
 func (p *parser) parseDeclaration(line SourceLine) error {
-	text := line.Text
-	paragraphs := map[string]*[]string{
-		"about": &p.About, "note": &p.Notes, "scope": &p.Scope, "hint": &p.Hints, "passed": &p.Passed,
-	}[line.Keyword]
-	if paragraphs != nil {
-		*paragraphs = append(*paragraphs, text)
-		return nil
-	}
-
-	switch line.Keyword {
-	case "title":
-		p.Title = text
+	switch text := line.Text; line.Keyword {
+	case "variant":
+		if len(p.Variants) > maxVariants {
+			return fmt.Errorf("a task has at most %d variants", maxVariants)
+		}
+		p.Variants = append(p.Variants, &Variant{Text: text})
 	case "setup":
 		return p.parseSetup(line)
 	case "client":
@@ -235,76 +240,127 @@ func (p *parser) parseDeclaration(line SourceLine) error {
 		return errors.Join(err, p.declare("LEASE"))
 	case "program":
 		return p.beginProgram(line)
-	case "blank", "verb":
+	case "given":
+		return p.parseEdit(&p.Given, line)
+	case "start":
+		return p.parseEdit(&p.broken, line)
+	case "choice", "option", "with":
+		return p.parseChoice(line)
+	case "blank":
 		return p.parseBlank(line)
 	case "fault":
 		return p.parseFault(line)
 	case "limit":
 		n, err := syntax.ParseInt(strings.TrimSuffix(text, " requests"), 1, maxRequests)
-		p.Limit = int(n)
+		p.variant().limit = int(n)
+		p.described = &p.overLimit
 		return err
 	case "count", "remember":
 		return p.parseCounter(line)
+	case "rule":
+		p.parseRule(line)
+	case "never":
+		return p.parseNever(line)
 	default:
-		return p.parseRule(line)
+		return p.parseHarm(line)
 	}
 	return nil
 }
 
+// variant returns the starting state that is being read.
+func (p *parser) variant() *Variant { return p.Variants[len(p.Variants)-1] }
+
 func (p *parser) parseSetup(line SourceLine) error {
 	request, err := etcdctl.ParseRequest(line.Text)
-	p.setup = append(p.setup, request)
-	n := len(p.setup)
-	if n > maxRequests {
+	v := p.variant()
+	v.setup = append(v.setup, request)
+	if len(v.setup) > maxRequests {
 		return fmt.Errorf("a task has at most %d setup requests", maxRequests)
 	}
 
 	// Try the setup up to this request, so that a rejection is reported at its line.
-	p.later(line, func() error {
-		_, err := p.newMachine(p.setup[:n])
-		return err
-	})
+	setup := v.setup
+	p.later(line, func() error { return (&State{Task: p.Task}).setUp(setup) })
 	return err
 }
 
-// parseClient reads `client A amount=30`.
+// parseClient reads `client A amount=30`. In a variant, the line only sets variables.
 func (p *parser) parseClient(line SourceLine) error {
 	words, _, err := syntax.Split(line.Text)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case len(words) == 0 || !syntax.IsName(words[0].Text):
+	}
+	if len(words) == 0 || !syntax.IsName(words[0].Text) {
 		return errors.New("expected a client's name, such as A")
-	case p.clientIndex(words[0].Text) >= 0:
-		return fmt.Errorf("client %s is declared twice", words[0].Text)
+	}
+
+	name := words[0].Text
+	switch isKnown, inVariant := p.clientIndex(name) >= 0, len(p.Variants) > 1; {
+	case inVariant && !isKnown:
+		return fmt.Errorf(`unknown client %s: declare it before the first "variant"`, name)
+	case inVariant:
+	case isKnown:
+		return fmt.Errorf("client %s is declared twice", name)
 	case len(p.Clients) == maxClients:
 		return fmt.Errorf("a task has at most %d clients", maxClients)
+	default:
+		p.Clients = append(p.Clients, Client{Name: name})
 	}
 
-	c := Client{Name: words[0].Text}
-	for _, word := range words[1:] {
-		name, value, ok := strings.Cut(word.Text, "=")
-		if !ok {
-			return fmt.Errorf("expected a variable and its value, such as amount=30, found %s", syntax.Quote(word.Text))
-		}
-		if err := p.declare(name); err != nil {
-			return err
-		}
-		c.initial = append(c.initial, assignment{slices.Index(p.Variables, name), literal(value)})
-	}
-	p.Clients = append(p.Clients, c)
-
+	i := p.clientIndex(name)
 	p.later(line, func() error {
-		if len(p.Clients[p.clientIndex(c.Name)].Program) == 0 {
-			return fmt.Errorf(`client %s has no program: add "program %[1]s" and its statements`, c.Name)
+		if len(p.Clients[i].Program) == 0 {
+			return fmt.Errorf(`client %s has no program: add "program %[1]s" and its statements`, name)
 		}
 		return nil
 	})
-	return nil
+	p.variant().initial[i], err = p.parseInitialValues(words[1:])
+	return err
 }
 
-// LeasesExpire reports whether the task has a line "fault expiry".
-func (t *Task) LeasesExpire() bool { return t.expireWhen != nil }
+func (p *parser) parseInitialValues(words []syntax.Word) (initial []assignment, err error) {
+	for _, word := range words {
+		name, value, ok := strings.Cut(word.Text, "=")
+		if !ok {
+			return nil, fmt.Errorf("expected a variable and its value, such as amount=30, found %s", syntax.Quote(word.Text))
+		}
+		if err := p.declare(name); err != nil {
+			return nil, err
+		}
+		initial = append(initial, assignment{slices.Index(p.Variables, name), literal(value)})
+	}
+	return initial, nil
+}
+
+// Faults returns the kinds of faults that the task declares.
+func (t *Task) Faults() (kinds []move.Kind) {
+	if t.crashWhen != nil {
+		kinds = append(kinds, move.Crash)
+	}
+	if t.expireWhen != nil {
+		kinds = append(kinds, move.Expire)
+	}
+	if t.Timeouts > 0 {
+		kinds = append(kinds, move.LoseRequest, move.LoseResponse, move.Delay)
+	}
+	return kinds
+}
+
+// compares returns the compares of all programs, as they would be if every variable were 1.
+func (t *Task) compares() (compares []kv.Compare) {
+	for _, client := range t.Clients {
+		for _, s := range client.Program {
+			for _, pattern := range s.compares {
+				c, _ := pattern.expand(t.sampleVars()) // parseCompare has done the same
+				compares = append(compares, c)
+			}
+		}
+	}
+	return compares
+}
+
+// sampleVars returns a value for each variable that is valid wherever a variable may stand.
+func (t *Task) sampleVars() []string { return slices.Repeat([]string{"1"}, len(t.Variables)) }
 
 // hasStatement reports whether some program has a statement that matches.
 func (t *Task) hasStatement(matches func(Statement) bool) bool {
@@ -326,7 +382,7 @@ func (t *Task) counterIndex(name string) int {
 // declare adds a variable, unless it exists.
 func (p *parser) declare(name string) error {
 	switch {
-	case !syntax.IsName(name) || name == "ME" || isReserved(name) || p.counterIndex(name) >= 0:
+	case !syntax.IsName(name) || isReserved(name) || p.counterIndex(name) >= 0:
 		return fmt.Errorf("%s can't be the name of a variable: choose another", syntax.Quote(name))
 	case slices.Contains(p.Variables, name):
 	case len(p.Variables) == maxVariables:
@@ -337,21 +393,13 @@ func (p *parser) declare(name string) error {
 	return nil
 }
 
-// parseBlank reads `blank NAME NOTE`, or the `verb` line after it.
+// parseBlank reads `blank NAME NOTE`.
 func (p *parser) parseBlank(line SourceLine) error {
-	if line.Keyword == "verb" {
-		if len(p.Blanks) == 0 {
-			return errors.New(`expected a "blank" line before "verb"`)
-		}
-		p.Blanks[len(p.Blanks)-1].Verb = line.Text
-		return nil
-	}
-
 	name, note := cutWord(line.Text)
 	if !syntax.IsName(name) || p.blankIndex(name) >= 0 {
 		return fmt.Errorf("expected a new name for the transaction, found %s", syntax.Quote(name))
 	}
-	p.Blanks = append(p.Blanks, Blank{Name: name, Note: note, Verb: "runs " + name})
+	p.Blanks = append(p.Blanks, Blank{Name: name, Note: note})
 	p.later(line, func() error {
 		if !p.hasStatement(func(s Statement) bool { return s.Blank == name }) {
 			return fmt.Errorf(`no program runs this transaction: add a statement "txn %s"`, name)
@@ -361,15 +409,15 @@ func (p *parser) parseBlank(line SourceLine) error {
 	return nil
 }
 
-// parseFault reads `fault timeout [N]` or `fault expiry [when CONDITION]`.
+// parseFault reads `fault timeout [N]`, `fault expiry [when CONDITION]` or `fault crash [when CONDITION]`.
 func (p *parser) parseFault(line SourceLine) error {
 	switch kind, rest := cutWord(line.Text); kind {
 	case "timeout":
 		n, err := syntax.ParseInt(rest, 1, maxTimeouts)
-		p.timeouts = int(n)
+		p.Timeouts = int(n)
 		// Without N, any number of requests may time out.
 		if rest == "" {
-			p.timeouts, err = math.MaxInt, nil
+			p.Timeouts, err = math.MaxInt, nil
 		}
 		p.last = append(p.last, deferredJob{line, func() error {
 			if !p.hasStatement(func(s Statement) bool { return s.handles(timedOut) }) {
@@ -378,7 +426,7 @@ func (p *parser) parseFault(line SourceLine) error {
 			return nil
 		}})
 		return err
-	case "expiry":
+	case "expiry", "crash":
 		condition, ok := strings.CutPrefix(rest, "when ")
 		if rest == "" {
 			// This condition is always true.
@@ -387,6 +435,10 @@ func (p *parser) parseFault(line SourceLine) error {
 			return fmt.Errorf(`expected "when" and a condition, found %s`, syntax.Quote(rest))
 		}
 		p.later(line, func() (err error) {
+			if kind == "crash" {
+				p.crashWhen, err = p.parseExpr(condition, programScope)
+				return err
+			}
 			if !slices.Contains(p.Variables, "LEASE") {
 				return errors.New(`the clients have no leases: add a line such as "lease 10"`)
 			}
@@ -395,7 +447,7 @@ func (p *parser) parseFault(line SourceLine) error {
 		})
 		return nil
 	default:
-		return syntax.UnknownWord("fault", kind, []string{"timeout", "expiry"})
+		return syntax.UnknownWord("fault", kind, []string{"timeout", "expiry", "crash"})
 	}
 }
 
@@ -419,47 +471,6 @@ func (p *parser) parseCounter(line SourceLine) error {
 	p.later(line, func() (err error) {
 		if p.counters[i].when, err = p.ParseExpr(condition); err == nil && hasValue {
 			p.counters[i].value, err = p.ParseExpr(value)
-		}
-		return err
-	})
-	return nil
-}
-
-// parseRule reads a `rule` line, or one of the `never` and `say` lines after it.
-func (p *parser) parseRule(line SourceLine) error {
-	// r is the latest rule before this line, or -1. A new rule gets the index r+1.
-	r := len(p.Rules) - 1
-	if line.Keyword == "rule" {
-		if len(p.Rules) == maxRules {
-			return fmt.Errorf("a task has at most %d rules", maxRules)
-		}
-		p.Rules = append(p.Rules, Rule{Text: line.Text})
-		p.later(line, func() error {
-			if len(p.Rules[r+1].checks) == 0 {
-				return errors.New(`nothing can violate this rule: add a line "never CONDITION" after it`)
-			}
-			return nil
-		})
-		return nil
-	}
-
-	if r < 0 {
-		return fmt.Errorf(`expected a "rule" line before %q`, line.Keyword)
-	}
-	if line.Keyword == "never" {
-		p.Rules[r].checks = append(p.Rules[r].checks, check{})
-	}
-	c := len(p.Rules[r].checks) - 1
-	if c < 0 {
-		return errors.New(`expected a "never" line before "say"`)
-	}
-
-	p.later(line, func() (err error) {
-		check := &p.Rules[r].checks[c]
-		if line.Keyword == "never" {
-			check.never, err = p.ParseExpr(line.Text)
-		} else {
-			check.say, err = p.ParseText(line.Text)
 		}
 		return err
 	})

@@ -11,7 +11,7 @@ func TestParseErrors(t *testing.T) {
 	const program = "client A\nprogram A\n1 v = get k\n"
 	for _, c := range [][2]string{
 		{"", "no clients"},
-		{"titel x", `line 1, column 1: unknown keyword "titel": did you mean "title"?`},
+		{"clinet x", `line 1, column 1: unknown keyword "clinet": did you mean "client"?`},
 		{"client A", "has no program"},
 		{"client A\nclient A", "declared twice"},
 		{"client A x", "such as amount=30"},
@@ -35,6 +35,14 @@ func TestParseErrors(t *testing.T) {
 		{program + "rule x\nnever (v", "expected )"},
 		{program + "rule x\nnever v\nsay {v", "never closed"},
 		{program + "fault timeout 1", "no request can time out"},
+		{program + "rule x\nnever v\nharms B: is sad", "expected a client and a caption"},
+		{program + "label when w: x", `unknown name "w"`},
+		{program + "variant x\nclient B", "unknown client B"},
+		{program + "option x", `expected a "choice" line`},
+		{program + "choice x\noption y", "nothing to choose from"},
+		{program + "start 1: stop", "only a local statement"},
+		{program + "given t: then get k", `no transaction "t"`},
+		{program + "```go\nx", "line 4, column 1: this block is never closed"},
 		{program + "fault expiry", "no leases"},
 		{program + "setup put k 1 --lease=9", "line 4, column 1: the store rejects"},
 	} {
@@ -93,13 +101,13 @@ func TestAnswerSyntax(t *testing.T) {
 		{"then", `put k 1; put j 2`, "one request per line"},
 		{"then", `put k ` + strings.Repeat("x", 201), "longer than 200 bytes"},
 	} {
-		filled, mistakes := task.Fill(Answer{{"t", c[0], c[1]}})
+		filled, mistakes, _ := task.Fill(&Answer{Typed: []Line{{"t", c[0], c[1]}}})
 		var got string
 		if mistakes != nil {
-			got = mistakes[0].Err.Error()
+			got = mistakes[0].Text
 		} else {
-			start, _ := filled.Start()
-			txn := start.apply(Move{}).Request.(kv.TxnRequest)
+			start, _ := filled.Start(0)
+			txn := start.Apply(Move{}).Request.(kv.TxnRequest)
 			got = kv.Command(txn)
 			for _, op := range append(txn.Success, txn.Failure...) {
 				got = op.String()
@@ -111,24 +119,10 @@ func TestAnswerSyntax(t *testing.T) {
 	}
 }
 
-func TestTransactionDefinedTwice(t *testing.T) {
-	const two = "txn a\nthen get k\ntxn b\n"
-	if _, _, err := ParseAnswer(two); err != nil {
-		t.Error(err)
-	}
-	const want = `line 4, column 1: the transaction "a" is defined twice, here and in line 1`
-	if _, _, err := ParseAnswer(two + "txn a"); err == nil || !strings.Contains(err.Error(), want) {
-		t.Errorf("error %v; want %q", err, want)
-	}
-}
-
 func TestExpressions(t *testing.T) {
 	task := parse(t, "setup put p/a 2\nsetup put p/b 3\nclient A x=9\nclient B x=10\nprogram A B\n1 put p/a 5\n2 x = x+1")
-	start, _ := task.Start()
-	step, err := start.Apply(Move{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	start, _ := task.Start(0)
+	step := start.Apply(Move{})
 
 	for _, c := range [][2]string{
 		{"{1 - 2 - 3} {9 < 10} {\"9x\" < \"10x\"} {2 <= 2} {2 > 2}", "-4 1 0 1 0"},
@@ -143,41 +137,4 @@ func TestExpressions(t *testing.T) {
 			t.Errorf("%s: got %q, %v; want %q", c[0], text.Format(step), err, c[1])
 		}
 	}
-
-	if _, err := step.After.Apply(Move{}); err == nil {
-		t.Error("a client that is done can move")
-	}
-}
-
-// No task or answer makes the package panic.
-func FuzzTask(f *testing.F) {
-	for _, text := range mergeTasks {
-		f.Add(twoClients+text, "")
-	}
-	f.Add(blankTask+"limit 1\nrule r\nnever read(k)\nsay {old(v)}", "txn t\nif mod(--prefix k) < r+1\nthen put k $((v))\nelse get k")
-	f.Fuzz(func(_ *testing.T, text, answerText string) {
-		task, err := Parse(text)
-		answer, _, answerErr := ParseAnswer(answerText)
-		if err != nil || answerErr != nil {
-			return
-		}
-		if task, _ = task.Fill(answer); task == nil {
-			return
-		}
-
-		s, err := NewSearch(task)
-		if err != nil {
-			return
-		}
-
-		s.Advance(50)
-		steps, _ := s.Start().Replay(s.Counterexample())
-		s.Start().DrawHistory(steps)
-		for _, step := range steps {
-			step.After.DrawClient(step.Move.Client, steps)
-			for _, v := range step.Violations {
-				v.Explain(step)
-			}
-		}
-	})
 }

@@ -10,9 +10,8 @@ import (
 // Lesson is the parsed Markdown text of a lesson. docs/teach/lessons.md has a template. A comment at the end of a
 // section has these lines:
 //
-//	show MOVE; MOVE     in the CAS track: what Show does, after the moves of the earlier sections;
-//	                    in a level: the shortest win
-//	with CHANGE         in the Raft track: how the section's run differs from the lesson's scenario
+//	show MOVE; MOVE     in a level: the shortest win
+//	with CHANGE         how the section's run differs from the lesson's scenario
 //	draw TOPIC, TOPIC   what its figure shows, besides what the notes for the lecturer list under "Figure"
 //	card NAME: TEXT     the caption of a client; in a section with a run, at the end of that run
 //	level NAME, NAME    before the first section: the features of a level
@@ -20,14 +19,13 @@ import (
 //	hint TEXT           the first hint in a level
 //	improves            the section's rule is no answer to the question, but improves on the remedy
 //
-// "Ends with" is "quiz KIND" (see package quiz), "exercise NAME" or "nothing". It may be followed by "Bugs", with the
-// names of known bugs, or "nothing".
+// In the notes for the lecturer, "Figure" may be followed by "Bugs", with the names of known bugs, or "nothing".
 type Lesson struct {
 	Title string `json:"title"`
 	// Intro is the text before the first goal.
 	Intro []Block `json:"intro"`
-	// Goals has the text for each goal of a CAS lesson, or for each run of a Raft lesson.
-	Goals []Section `json:"goals"`
+	// Goals has the text for each run.
+	Goals []Section `json:"-"`
 	// Reference links to the paper or to etcd's documentation, and shows a real command.
 	Summary   Section `json:"summary"`
 	Reference Section `json:"reference"`
@@ -41,9 +39,6 @@ type Lesson struct {
 	Cards  map[string]string `json:"-"`
 	// Features and Wishes make a Raft lesson a level. Without wishes, it is guided.
 	Features, Wishes []string `json:"-"`
-	// Quiz names the kind of generated question that ends the lesson, and Exercises the exercises that follow it.
-	Quiz      string   `json:"-"`
-	Exercises []string `json:"exercises"`
 	// Bugs names the known bugs that break what the lesson teaches. The lesson and their pages link to each other.
 	Bugs []string `json:"bugs"`
 	// Notes are the remaining notes for the lecturer.
@@ -58,7 +53,7 @@ type Note struct {
 
 // noteLabels lists the labels that the notes for the lecturer must have, in order.
 var noteLabels = []string{
-	"After it", "Minutes", "Builds on", "Figure", "Ends with", "Ask first", "Likely answers", "Say",
+	"After it", "Minutes", "Builds on", "Figure", "Ask first", "Likely answers", "Say",
 }
 
 // ParseLesson parses the text of a lesson.
@@ -146,8 +141,8 @@ func (l *Lesson) setNotes(blocks []Block) error {
 				label, strings.Join(noteLabels, ", "))
 		}
 		items[i][0].Text = strings.TrimPrefix(items[i][0].Text, label+": ")
-		// The page shows these three elsewhere.
-		if label != "After it" && label != "Figure" && label != "Ends with" {
+		// The page shows these two elsewhere.
+		if label != "After it" && label != "Figure" {
 			l.Notes = append(l.Notes, Note{label, items[i]})
 		}
 	}
@@ -167,13 +162,13 @@ func (l *Lesson) setNotes(blocks []Block) error {
 	if buildsOn := note("Builds on"); buildsOn != "nothing" {
 		l.BuildsOn = slices.Sorted(strings.SplitSeq(buildsOn, ", "))
 	}
-	return l.setEnding(note("Ends with"))
+	return nil
 }
 
 // cutBugs parses the optional note "Bugs", such as "ack-own-tail, commit-past-verified", and returns the other notes.
 func (l *Lesson) cutBugs(items []Text) []Text {
 	l.Bugs = []string{}
-	i := slices.Index(noteLabels, "Ends with") + 1
+	i := slices.Index(noteLabels, "Figure") + 1
 	if i >= len(items) {
 		return items
 	}
@@ -186,20 +181,4 @@ func (l *Lesson) cutBugs(items []Text) []Text {
 		l.Bugs = strings.Split(strings.Join(strings.Fields(names), " "), ", ")
 	}
 	return slices.Delete(items, i, i+1)
-}
-
-// setEnding parses the note "Ends with", such as "exercise counter, exercise transfer".
-func (l *Lesson) setEnding(text string) error {
-	l.Exercises = []string{}
-	for item := range strings.SplitSeq(text, ", ") {
-		switch kind, name, _ := strings.Cut(item, " "); {
-		case kind == "quiz" && name != "" && l.Quiz == "":
-			l.Quiz = name
-		case kind == "exercise" && name != "":
-			l.Exercises = append(l.Exercises, name)
-		case item != "nothing":
-			return fmt.Errorf(`ends with: expected "quiz KIND", "exercise NAME" or "nothing", found %q`, item)
-		}
-	}
-	return nil
 }

@@ -65,8 +65,8 @@ type Block struct {
 type Section struct {
 	Title  string  `json:"title"`
 	Blocks []Block `json:"blocks"`
-	// Moves take a lesson's figure to what the section is about. Those of a goal continue those of the earlier goals.
-	Moves []string `json:"moves,omitempty"`
+	// Moves are the shortest win in the section's level.
+	Moves []string `json:"-"`
 	// Changes, Topics and Cards are the lines "with", "draw" and "card" of a Raft lesson.
 	Changes, Topics []string          `json:"-"`
 	Cards           map[string]string `json:"-"`

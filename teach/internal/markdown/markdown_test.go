@@ -10,19 +10,19 @@ import (
 const validLesson = "# Who leads?\n\nNobody leads\nyet.\n\n## Wait\n\nJust wait.\n\n## Summary\n\n**One** leads.\n\n" +
 	"## Reference\n\n[Raft](https://raft.github.io), `etcd`\n\n" +
 	"## For the lecturer\n\n- After it: Wait.\n- Minutes: 2\n- Builds on: 03, 01\n- Figure: ring\n" +
-	"- Ends with: quiz votes, exercise a, exercise b\n- Ask first: Who?\n" +
+	"- Ask first: Who?\n" +
 	"- Likely answers: Me.\n- Say: One thing: count.\n"
 
 func TestParseLesson(t *testing.T) {
 	const want = "Who leads?|[{p [Nobody leads yet.]}]|Wait [{p [Just wait.]}]|Summary [{p [One leads.]}]|" +
-		"[ring] votes [a b]|Wait.|2|[01 03]|[{Minutes 2} {Builds on 03, 01} {Ask first Who?} {Likely answers Me.} {Say One thing: count.}]"
+		"[ring]|Wait.|2|[01 03]|[{Minutes 2} {Builds on 03, 01} {Ask first Who?} {Likely answers Me.} {Say One thing: count.}]"
 	for _, newline := range []string{"\n", "\r\n"} {
 		l, err := ParseLesson([]byte(strings.ReplaceAll(validLesson, "\n", newline)))
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := fmt.Sprintf("%v|%v|%v %v|%v %v|%v %v %v|%v|%v|%v|%v", l.Title, l.Intro, l.Goals[0].Title, l.Goals[0].Blocks,
-			l.Summary.Title, l.Summary.Blocks, l.Figure, l.Quiz, l.Exercises, l.Objective, l.Minutes, l.BuildsOn, l.Notes)
+		got := fmt.Sprintf("%v|%v|%v %v|%v %v|%v|%v|%v|%v|%v", l.Title, l.Intro, l.Goals[0].Title, l.Goals[0].Blocks,
+			l.Summary.Title, l.Summary.Blocks, l.Figure, l.Objective, l.Minutes, l.BuildsOn, l.Notes)
 		if got != want {
 			t.Errorf("got  %q\nwant %q", got, want)
 		}
@@ -75,10 +75,9 @@ func TestLessonErrors(t *testing.T) {
 		{"no section", "## Wait\n\nJust wait.\n\n", "", `1: found 3 sections that begin with ##: expected one for each goal, then the summary, the reference, and the notes for the lecturer`},
 		{"no text", "Just wait.", "", `6: there is no text below this title`},
 		{"table", "Just wait.", "| a |", "8: " + unsupported},
-		{"label", "- Minutes", "- Time", `18: the notes for the lecturer lack "Minutes": expected a list with After it, Minutes, Builds on, Figure, Ends with, Ask first, Likely answers, Say, in this order`},
+		{"label", "- Minutes", "- Time", `18: the notes for the lecturer lack "Minutes": expected a list with After it, Minutes, Builds on, Figure, Ask first, Likely answers, Say, in this order`},
 		{"minutes", "Minutes: 2", "Minutes: two", `18: minutes: expected a number, found "two"`},
 		{"no command", "`etcd`", "etcd", "14: the reference must have a link to its source, and a `command`"},
-		{"ending", "quiz votes", "a quiz", `18: ends with: expected "quiz KIND", "exercise NAME" or "nothing", found "a quiz"`},
 		{"comment", "Just wait.", "Wait.\n\n<!--\nplay wait\n-->", `6: expected show, with, draw, card, level, wish, hint or improves in the comment, found "play wait"`},
 		{"image", "Just wait.", "![a](a.png)", "8: " + unsupported},
 		{"HTML", "Just wait.", "<script>a</script>", "8: " + unsupported},

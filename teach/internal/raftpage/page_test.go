@@ -28,9 +28,6 @@ func buildAll(t *testing.T) (names []string, pages []*Page) {
 		t.Fatal(err)
 	}
 	for _, l := range all {
-		if l.Scenario == nil {
-			continue
-		}
 		p, err := build(l)
 		if err != nil {
 			t.Errorf("%s: %v", l.Name, err)

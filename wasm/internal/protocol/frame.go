@@ -4,7 +4,6 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/teach/level"
 	"github.com/castaway-kv/castaway/teach/raftplay"
-	"github.com/castaway-kv/castaway/teach/view"
 )
 
 // Frame is everything that the playground shows at one point of a run. Times are simulated nanoseconds since the
@@ -39,7 +38,7 @@ type Frame struct {
 	// Caption is the narration from the scenario's latest `say` line, or "" for none.
 	Caption string `json:"caption,omitempty"`
 	// Goals are those of the scenario, if it has any.
-	Goals []view.Goal `json:"goals,omitempty"`
+	Goals []Goal `json:"goals,omitempty"`
 	// Notice is a message to show once, such as whether a shared link reproduced the original run.
 	Notice  string           `json:"notice,omitempty"`
 	Members []display.Member `json:"members"`
@@ -651,4 +650,12 @@ type Counterexample struct {
 	// Member makes the evaluation that leads to the violation, at the end of Wrong[Turn].
 	Member int `json:"member"`
 	Turn   int `json:"turn"`
+}
+
+// Goal is a task for the learner.
+type Goal struct {
+	Text    string `json:"text"`
+	Reached bool   `json:"reached"`
+	// Hints are revealed one at a time.
+	Hints []string `json:"hints"`
 }

@@ -11,7 +11,6 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/castaway-kv/castaway/raftsim/display"
-	"github.com/castaway-kv/castaway/teach/view"
 )
 
 // The UI can reconstruct each list from the previous one and the patch.
@@ -60,7 +59,7 @@ func populate(v reflect.Value, depth int) (hasNil bool) {
 
 // No nil slice or pointer is encoded as null, however deeply it is nested.
 func TestMarshalWritesNoNull(t *testing.T) {
-	frames := []*Frame{{}, {Members: []display.Member{{}}, Comparison: &Comparison{}, Goals: []view.Goal{{}}}}
+	frames := []*Frame{{}, {Members: []display.Member{{}}, Comparison: &Comparison{}, Goals: []Goal{{}}}}
 	for depth, hasNil := 0, true; hasNil; depth++ {
 		f := &Frame{}
 		hasNil = populate(reflect.ValueOf(f).Elem(), depth)

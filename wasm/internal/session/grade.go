@@ -9,15 +9,14 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/teach/homework"
-	"github.com/castaway-kv/castaway/teach/view"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // listGoals returns the goals of sc for the lab. The lab has no buttons for the offers, so a last hint lists them.
-func listGoals(sc *scenario.Scenario, w *raftsim.World) (goals []view.Goal) {
+func listGoals(sc *scenario.Scenario, w *raftsim.World) (goals []protocol.Goal) {
 	for i, result := range sc.GoalsAt(w) {
 		g := sc.Goals()[i]
-		goals = append(goals, view.Goal{Text: result.Text, Reached: result.Reached, Hints: g.Hints})
+		goals = append(goals, protocol.Goal{Text: result.Text, Reached: result.Reached, Hints: g.Hints})
 
 		var actions []string
 		for _, o := range g.Offers {

@@ -10,7 +10,7 @@ let engine: WorkerEngine<Command, Reply> | undefined;
  * Executes a command, and starts the engine if necessary. It never rejects: if the engine stops, the reply
  * has a problem, and the next call starts a new one.
  */
-export async function callTasks(command: Command): Promise<Reply & { hasStopped?: true }> {
+export async function callTasks(command: Command): Promise<Reply> {
   engine ??= new WorkerEngine(startWorker(loadModule("tasks", wasm)));
   const called = engine;
   try {
@@ -19,7 +19,6 @@ export async function callTasks(command: Command): Promise<Reply & { hasStopped?
     if (engine === called) engine = undefined;
     return {
       problem: `the engine has stopped: ${error instanceof Error ? error.message : error}`,
-      hasStopped: true,
     };
   }
 }

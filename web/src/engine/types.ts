@@ -3,7 +3,6 @@
 import type * as display from "./display";
 import type * as level from "./level";
 import type * as raftplay from "./play";
-import type * as view from "./lesson";
 
 /** Command is a request from the playground's UI to its WebAssembly engine. Kind determines which other fields apply. */
 export interface Command {
@@ -96,7 +95,7 @@ export interface Frame {
   /** Caption is the narration from the scenario's latest `say` line, or "" for none. */
   caption?: string;
   /** Goals are those of the scenario, if it has any. */
-  goals?: view.Goal[];
+  goals?: Goal[];
   /** Notice is a message to show once, such as whether a shared link reproduced the original run. */
   notice?: string;
   members: display.Member[];
@@ -329,6 +328,14 @@ export interface ViewOptions {
   until: number;
   /** Key is a store key whose local value is displayed on every member. The default is the busiest key. */
   key?: string;
+}
+
+/** Goal is a task for the learner. */
+export interface Goal {
+  text: string;
+  reached: boolean;
+  /** Hints are revealed one at a time. */
+  hints: string[];
 }
 
 /** LinkState describes a network link whose latency, loss or other settings a fault has changed. */

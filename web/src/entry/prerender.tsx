@@ -5,16 +5,15 @@ import type { Subpage } from "../../build/subpages";
 import { BugPage } from "../bugs/page";
 import { narratives } from "../bugs/texts";
 import type { Page } from "../engine/bug-page";
+import type { Page as TaskData } from "../engine/exercise";
 import type { Page as RaftPage } from "../engine/raft-page";
-import { type ExerciseFile, exerciseSubpage, exercises } from "../exercises/catalog";
-import { ExercisePage } from "../exercises/page";
 import { FrontPage } from "../front/front";
 import { initialScene } from "../front/scene";
+import { TaskPage } from "../lessons/cas/page";
 import { lessons } from "../lessons/lessons";
-import { LessonPage } from "../lessons/page";
 import { RaftLesson } from "../lessons/raft/page";
-import { StoreRun } from "../lessons/store/run";
-import type { LessonText } from "../lessons/text-types";
+import type { LessonText, TaskEntry } from "../lessons/text-types";
+import { tasks } from "../lessons/texts";
 
 /** Returns the HTML of the front page in its initial state. */
 export function prerender(): string {
@@ -23,7 +22,7 @@ export function prerender(): string {
 
 /** Returns the prerendered HTML and metadata of the page of every bug, lesson and exercise. */
 export function subpages(): Subpage[] {
-  return [...bugSubpages(), ...lessons.map(lessonSubpage), ...exercises.map(prerenderExercise)];
+  return [...bugSubpages(), ...lessons.map(lessonSubpage), ...tasks.map(taskSubpage)];
 }
 
 /** The data of all bug pages, by path. A browser loads only the one that it shows. */
@@ -52,29 +51,29 @@ const raftPages = import.meta.glob<RaftPage>("../../engine/lessons/*.json", {
 
 /** Prerenders the opening of one lesson. */
 function lessonSubpage(text: LessonText): Subpage {
-  const page = raftPages[`../../engine/lessons/${text.name}.json`];
+  const page = raftPages[`../../engine/lessons/${text.name}.json`] as RaftPage;
   return {
     page: "lessons",
     name: text.name,
     title: text.title,
     description: text.objective,
-    html: renderToString(
-      page ? (
-        <RaftLesson text={text} page={page} />
-      ) : (
-        <LessonPage text={text} run={new StoreRun(text.name)} />
-      ),
-    ),
+    html: renderToString(<RaftLesson text={text} page={page} />),
   };
 }
 
-/** Prerenders the title and the problem of an exercise. */
-function prerenderExercise(file: ExerciseFile): Subpage {
+const taskPages = import.meta.glob<TaskData>("../../engine/lessons/tasks/*.json", {
+  import: "default",
+  eager: true,
+});
+
+/** Prerenders the opening of a compare-and-swap level or an exercise. */
+function taskSubpage({ name, title, objective }: TaskEntry): Subpage {
+  const page = taskPages[`../../engine/lessons/tasks/${name}.json`] as TaskData;
   return {
     page: "lessons",
-    name: exerciseSubpage(file.name),
-    title: file.title,
-    description: file.about.replaceAll("`", ""),
-    html: renderToString(<ExercisePage file={file} attempt={null} />),
+    name,
+    title,
+    description: objective || String(page.text.about?.[0]).replaceAll("`", ""),
+    html: renderToString(<TaskPage name={name} page={page} />),
   };
 }

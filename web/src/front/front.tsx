@@ -28,9 +28,14 @@ export function FrontPage({ scene: now, onToggle }: FrontProps) {
   const button = <IsolateButton scene={scene} onToggle={onToggle} onPreview={setPreview} />;
   const state = <Status scene={scene} />;
   const invitation = (
-    <a class="link-button invitation" href={pageUrl("lessons", "01-two-answers")}>
-      Invent Raft yourself →
-    </a>
+    <>
+      <a class="link-button invitation" href={pageUrl("lessons", "01-two-answers")}>
+        Invent Raft yourself →
+      </a>
+      <a class="link-button invitation" href={pageUrl("lessons", "cas-1-missing-pizza")}>
+        Invent compare-and-swap →
+      </a>
+    </>
   );
   return (
     <>

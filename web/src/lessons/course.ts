@@ -1,19 +1,8 @@
 // The order of the course. Either track can be taken first.
+import { pageUrl } from "../shared/site";
 import { coreLessons } from "./lessons";
-
-/** What the overview and the strip show of a lesson. */
-export interface Entry {
-  /** Names the lesson in URLs, and in the record of progress. */
-  name: string;
-  /** The position in its track, from 1. */
-  number: number;
-  title: string;
-  minutes: number;
-  objective: string;
-  /** The rule that the learner finds, and its short name. */
-  rule?: string;
-  ruleName?: string;
-}
+import type { Entry } from "./text-types";
+import { tasks } from "./texts";
 
 export interface Track {
   title: string;
@@ -41,9 +30,28 @@ export const checkerLesson: Entry = {
 export const casTrack: Track = {
   title: "Invent compare-and-swap",
   collection: "Your toolbox so far",
-  entries: [checkerLesson],
+  entries: [
+    ...tasks.filter((task) => task.rule).map((task, i) => ({ ...task, number: i + 1 })),
+    checkerLesson,
+  ],
 };
 
 /** Returns where a lesson is in its track, for the page's header. */
 export const formatPosition = (track: Track, entry: Entry) =>
   `${track.title} · Lesson ${entry.number} of ${track.entries.length}`;
+
+/** Returns the name of an exercise's page. */
+export const exerciseName = (name = "") => `exercise-${name}`;
+
+const levelOf = (name: string) => casTrack.entries.find((level) => exerciseName(level.practice) === name);
+
+/** The exercises, in the order of the levels that lead to them. */
+export const exercises = tasks
+  .filter((task) => !task.rule)
+  .sort((a, b) => (levelOf(a.name) ?? checkerLesson).number - (levelOf(b.name) ?? checkerLesson).number);
+
+/** Returns the URL of the page that opens a lecturer's task file. */
+export function ownTaskUrl(): string {
+  const overview = pageUrl("lessons");
+  return `${overview}${overview.includes("#") ? "" : "#"}exercise`;
+}

@@ -1,14 +1,14 @@
-import { exercises, exerciseUrl, isSolved } from "../exercises/catalog";
 import { pageUrl, rulesUrl } from "../shared/site";
 import { SiteHeader } from "../shared/site-header";
 import { termClass } from "../shared/term";
+import { casTrack, exercises, ownTaskUrl, raftTrack } from "./course";
 import { coreLessons, lessons } from "./lessons";
 import { completedLessons } from "./progress";
 
 /** The parts of the course. */
 const parts = [
   {
-    title: "Invent Raft",
+    title: raftTrack.title,
     text: "Break it and fix it, eight times.",
     list: coreLessons,
     End: FinalExercise,
@@ -16,23 +16,30 @@ const parts = [
   {
     title: "Going further",
     text: "What a real cluster needs as well.",
-    list: lessons.filter((l) => l.track === "raft" && !coreLessons.includes(l)),
+    list: lessons.filter((l) => !coreLessons.includes(l)),
   },
   {
-    title: "Transactions and CAS",
+    title: casTrack.title,
     text: "How to write correct clients. It needs no Raft.",
-    list: lessons.filter((l) => l.track === "cas"),
+    list: casTrack.entries,
     End: ExerciseList,
   },
 ];
 
 /**
- * The list of lessons. Completed ones have a solid border, and the next one has a ring. `unknownName` is
+ * The list of lessons. Completed ones have a solid border, and the next one of each track has a ring. `unknownName` is
  * what the URL names instead of a lesson, or "".
  */
 export function Overview({ unknownName }: { unknownName: string }) {
-  const next = lessons.find((l) => !completedLessons.value.includes(l.name));
-  const count = lessons.filter((l) => completedLessons.value.includes(l.name)).length;
+  const isDone = ({ name }: { name: string }) => completedLessons.value.includes(name);
+  const all = [...lessons, ...casTrack.entries];
+  const count = all.filter(isDone).length;
+  const tracks = Object.entries({ Raft: lessons, "compare-and-swap": casTrack.entries }).map(
+    ([subject, list]) => ({
+      label: `${list.some(isDone) ? "Continue" : "Start"} ${subject}`,
+      next: list.find((l) => !isDone(l)),
+    }),
+  );
   return (
     <>
       <SiteHeader current="lessons" />
@@ -44,17 +51,20 @@ export function Overview({ unknownName }: { unknownName: string }) {
               <p role="alert">There is no lesson “{unknownName}”. Choose one from the list below.</p>
             )}
             <p>
-              {lessons.length} lessons in two tracks. You can start with either.
+              {all.length} lessons in two tracks. You can start with either.
               {count > 0 && ` You have done ${count}.`}{" "}
               <button type="button" class="link-button print" onClick={() => print()}>
                 Print
               </button>
             </p>
           </div>
-          {next && (
-            <a class="primary-button" href={pageUrl("lessons", next.name)}>
-              {count === 0 ? "Start" : "Continue"} with lesson {next.number}
-            </a>
+          {tracks.map(
+            ({ label, next }) =>
+              next && (
+                <a key={label} class="primary-button" href={pageUrl("lessons", next.name)}>
+                  {label}
+                </a>
+              ),
           )}
         </div>
         <div class="lesson-groups">
@@ -64,15 +74,15 @@ export function Overview({ unknownName }: { unknownName: string }) {
               <p>{text}</p>
               <ol class={termClass(i + 1)}>
                 {list.map((l) => {
-                  const isDone = completedLessons.value.includes(l.name);
+                  const isNext = tracks.some(({ next }) => l === next);
                   return (
-                    <li key={l.name} class={isDone ? "done" : l === next ? "now" : ""}>
+                    <li key={l.name} class={isDone(l) ? "done" : isNext ? "now" : ""}>
                       <a href={pageUrl("lessons", l.name)}>
                         <i>{l.number}</i>
                         <b>
                           {l.title} <small>{l.minutes} min</small>
                         </b>
-                        {isDone && <span class="visually-hidden">Done.</span>}
+                        {isDone(l) && <span class="visually-hidden">Done.</span>}
                         <span>{l.objective}</span>
                       </a>
                     </li>
@@ -101,24 +111,19 @@ function FinalExercise() {
   );
 }
 
-/** The transaction exercises, in the order of the lessons that lead to them. */
 function ExerciseList() {
-  const order = lessons.flatMap((l) => l.exercises);
-  const position = (name: string) => (order.includes(name) ? order.indexOf(name) : order.length);
   return (
     <div class="exercise-list">
       <h3>Exercises</h3>
       <ul>
-        {exercises
-          .toSorted((a, b) => position(a.name) - position(b.name))
-          .map(({ name, title }) => (
-            <li key={name}>
-              <a href={exerciseUrl(name)}>{title}</a>
-              {isSolved(name) && <small> solved</small>}
-            </li>
-          ))}
+        {exercises.map(({ name, title }) => (
+          <li key={name}>
+            <a href={pageUrl("lessons", name)}>{title}</a>
+            {completedLessons.value.includes(name) && <small> solved</small>}
+          </li>
+        ))}
         <li>
-          <a href={exerciseUrl("")}>Open a task file</a>
+          <a href={ownTaskUrl()}>Open a task file</a>
         </li>
       </ul>
     </div>

@@ -7,13 +7,17 @@ export interface SavedPlace {
   save: (params: string) => void;
 }
 
-/** Returns the place in the lesson `name` in this tab. An embedded figure takes it from its link, and saves none. */
-export function savedPlace(name: string, link: URLSearchParams): SavedPlace {
+/** Returns the place in the lesson `name`. An embedded figure takes it from its link, and saves none. */
+export function savedPlace(
+  name: string,
+  link: URLSearchParams,
+  area: "sessionStorage" | "localStorage" = "sessionStorage",
+): SavedPlace {
   if (document.documentElement.hasAttribute("data-figure")) return { params: link, save: () => {} };
 
   const key = `castaway.lesson.${name}`;
   return {
-    params: new URLSearchParams(readSetting(key, "sessionStorage") ?? ""),
-    save: (params) => writeSetting(key, params, "sessionStorage"),
+    params: new URLSearchParams(readSetting(key, area) ?? ""),
+    save: (params) => writeSetting(key, params, area),
   };
 }

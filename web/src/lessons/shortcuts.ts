@@ -5,19 +5,14 @@ import { presenter, togglePresenter } from "../shared/theme";
 interface Shortcuts {
   next?: (() => void) | undefined;
   back?: (() => void) | undefined;
-  /** Handles any other key, and reports whether it has a meaning. */
-  other?: (key: string) => boolean;
 }
 
 /** Installs a lesson's keyboard shortcuts. Page Up and Page Down, which slide remotes send, need the presenter theme. */
-export function useShortcuts({ next, back, other }: Shortcuts): void {
+export function useShortcuts({ next, back }: Shortcuts): void {
   useLayoutEffect(() => {
     const onKeyDown = (event: KeyboardEvent) => {
       if (event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return;
-      const consumers = event.key.startsWith("Arrow")
-        ? "input, textarea"
-        : "input:not([type=radio]), textarea";
-      if ((event.target as Element).closest?.(consumers)) return;
+      if ((event.target as Element).closest?.("input, textarea")) return;
 
       const remote = presenter.value ? { PageDown: next, PageUp: back } : {};
       const actions: Record<string, Shortcuts["next"]> = {
@@ -28,11 +23,10 @@ export function useShortcuts({ next, back, other }: Shortcuts): void {
         ...remote,
       };
       const action = actions[event.key];
-      const isHandled = other?.(event.key);
-      if (!isHandled) action?.();
-      if (isHandled || action) event.preventDefault();
+      action?.();
+      if (action) event.preventDefault();
     };
     addEventListener("keydown", onKeyDown);
     return () => removeEventListener("keydown", onKeyDown);
-  }, [next, back, other]);
+  }, [next, back]);
 }

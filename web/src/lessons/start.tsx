@@ -1,24 +1,22 @@
-import { effect } from "@preact/signals";
 import { render } from "preact";
+import type { Page as TaskData } from "../engine/exercise";
 import type { Page } from "../engine/raft-page";
-import { showExercise } from "../exercises/start";
 import { LoadFailure, replayEarlyClick, showDownloads } from "../shared/loading";
 import { registerServiceWorker } from "../shared/offline";
 import { applyFigureOnly, currentSubpage } from "../shared/site";
 import { applyTheme } from "../shared/theme";
 import { lessons } from "./lessons";
 import { Overview } from "./overview";
-import { LessonPage } from "./page";
 import { parseMoves } from "./raft/moves";
 import { RaftLesson } from "./raft/page";
 import { formatPlace, openingOf, type Place, parsePlace } from "./raft/place";
-import { loadLesson, saveLesson } from "./saved-lesson";
 import { savedPlace } from "./saved-place";
-import { StoreRun } from "./store/run";
 import type { LessonText } from "./text-types";
+import { tasks } from "./texts";
 
-/** Loaders of the Raft lessons' runs, which teach/internal/lessonsgen writes during the build. */
+/** Loaders of the Raft lessons' runs and of the tasks, which teach/internal/lessonsgen writes during the build. */
 const pages = import.meta.glob<Page>("../../engine/lessons/*.json", { import: "default" });
+const taskPages = import.meta.glob<TaskData>("../../engine/lessons/tasks/*.json", { import: "default" });
 
 /** Renders the lesson that the URL names, or else the overview. */
 export function startLessons(root: HTMLElement): void {
@@ -31,7 +29,8 @@ export function startLessons(root: HTMLElement): void {
     const name = currentSubpage("lessons").replace(/&.*/, "");
     const link = new URLSearchParams(hash.replace(/^[^&]*/, ""));
     const text = lessons.find((l) => l.name === name);
-    document.title = `${text?.title ?? "Lessons"} · Castaway`;
+    const task = tasks.find((t) => t.name === name);
+    document.title = `${(text ?? task)?.title ?? "Lessons"} · Castaway`;
 
     // The reader may have moved on by the time that a page is loaded.
     const whenLoaded = <T,>(loading: Promise<T> | undefined, then: (loaded: T) => void) =>
@@ -40,11 +39,11 @@ export function startLessons(root: HTMLElement): void {
         () => hash === location.hash && render(<LoadFailure />, root),
       );
 
-    if (showExercise(name, root)) return;
     if (name === "rules") await whenLoaded(import("../rules/page"), ({ showRules }) => showRules(link, root));
+    else if (task || /^exercise(=|$)/.test(name))
+      await whenLoaded(loadTask(name, link), (page) => render(page, root));
     else if (link.has("homework") && !isHomework(name, link)) render(<BadHomework />, root);
     else if (!text) render(<Overview unknownName={name} />, root);
-    else if (text.track === "cas") showStoreLesson(text, link, root);
     else
       await whenLoaded(pages[`../../engine/lessons/${text.name}.json`]?.(), (page) =>
         showRaftLesson(text, page, link, root),
@@ -66,18 +65,18 @@ function BadHomework() {
 const isHomework = (name: string, link: URLSearchParams) =>
   `../../engine/lessons/${name}.json` in pages && /^[1-9]\d{0,8}$/.test(link.get("homework") ?? "");
 
-/** An embedded figure takes its state from its link, and saves none. */
-const isEmbedded = () => document.documentElement.hasAttribute("data-figure");
+/** Returns the page of a level, of an exercise, or of a lecturer's own task. */
+async function loadTask(name: string, link: URLSearchParams) {
+  const loadData = taskPages[`../../engine/lessons/tasks/${name}.json`];
+  if (!loadData) {
+    const { OwnTask } = await import("./cas/own-task");
+    return <OwnTask key={name} encoded={name.slice("exercise=".length)} link={link} />;
+  }
 
-function showStoreLesson(text: LessonText, link: URLSearchParams, root: HTMLElement): void {
-  const run = new StoreRun(text.name);
-  render(<LessonPage key={location.hash} text={text} run={run} />, root);
-  if (location.hash) scrollTo(0, 0); // on a prerendered page, the reader may have scrolled already
-
-  effect(() => {
-    if (run.moves.value && !isEmbedded()) saveLesson(text.name, { moves: run.moves.value });
-  });
-  void run.start(isEmbedded() ? link.getAll("move") : loadLesson(text.name).moves);
+  const [{ TaskPage }, page] = await Promise.all([import("./cas/page"), loadData()]);
+  // Homework must outlast the tab.
+  const saved = savedPlace(name, link, page.text.dare ? "sessionStorage" : "localStorage");
+  return <TaskPage key={location.hash} name={name} page={page} saved={saved} />;
 }
 
 function showRaftLesson(text: LessonText, page: Page, link: URLSearchParams, root: HTMLElement): void {

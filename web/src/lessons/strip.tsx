@@ -1,6 +1,7 @@
 import { pageUrl, rulesUrl } from "../shared/site";
-import { type Entry, raftTrack, type Track } from "./course";
+import { raftTrack, type Track } from "./course";
 import { completedLessons } from "./progress";
+import type { Entry } from "./text-types";
 
 /** The rules of a track, as far as the current lesson has them or the learner has found them. */
 export function Strip({ track, current, isSolved }: { track: Track; current: Entry; isSolved: boolean }) {

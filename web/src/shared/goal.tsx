@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import type { Goal } from "../engine/lesson";
+import type { Goal } from "../engine/types";
 import { Marked, noBreakEquations } from "./prose";
 
 /** SVG path data for the icon of each state of a goal. */

@@ -1,5 +1,5 @@
 import type { ComponentChild } from "preact";
-import { CodeText, RevisionPill } from "./figure/signs";
+import { CodeText } from "./figure/signs";
 
 /** A run of text with uniform formatting. This and the following types mirror the Go package teach/internal/markdown. */
 export interface Span {
@@ -56,14 +56,12 @@ export function Prose({ blocks }: { blocks: readonly Block[] }) {
   );
 }
 
-/** Renders a paragraph from the engine, with its **bold** text, `code`, and revisions such as {7 stale}. */
+/** Renders a paragraph from the engine, with its **bold** text and `code`. */
 export function Marked({ text }: { text: string }) {
-  const parts = text.split(/(\*\*.+?\*\*|`.+?`|\{\d+(?: stale)?\})/).map((part, i) => {
+  const parts = text.split(/(\*\*.+?\*\*|`.+?`)/).map((part, i) => {
     if (i % 2 === 0) return noBreakEquations(part);
     if (part.startsWith("`")) return renderSpan({ text: part.slice(1, -1), code: true });
-    if (part.startsWith("*")) return renderSpan({ text: part.slice(2, -2), bold: true });
-    const tone = part.includes("stale") ? "stale" : undefined;
-    return <RevisionPill key={i} revision={Number.parseInt(part.slice(1), 10)} tone={tone} />;
+    return renderSpan({ text: part.slice(2, -2), bold: true });
   });
   return <>{parts}</>;
 }

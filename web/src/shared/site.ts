@@ -75,7 +75,7 @@ export function embedSnippet(title: string, state?: string): string {
   if (url.hash === "#test") url.hash = "";
   if (state) url.hash = `${url.hash.replace(/&.*/, "")}&${state}`;
   const size = `width="960" height="${state === undefined ? 600 : 760}"`;
-  return `<iframe src="${url.href.replaceAll("&", "&amp;")}" title="${title}" ${size} style="border: 0"></iframe>`;
+  return `<iframe src="${url.href.replaceAll("&", "&amp;")}" title="${title.replaceAll('"', "&quot;")}" ${size} style="border: 0"></iframe>`;
 }
 
 /** Returns the URL of a file in Castaway's repository. */

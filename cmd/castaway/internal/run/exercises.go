@@ -16,9 +16,9 @@ import (
 func newExercisesCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "exercises [NAME]",
-		Short: "List the transaction exercises, or print the task file of one",
-		Long: `List the transaction exercises of the playground. With a name, print that
-exercise's task file, which you can edit to make your own. castaway grade checks
+		Short: "List the compare-and-swap lessons and exercises, or print the task file of one",
+		Long: `List the compare-and-swap lessons and exercises of the playground. With a name,
+print that task file, which you can edit to make your own. castaway grade checks
 answers to either.`,
 		Example: `  castaway exercises counter > mine.task`,
 		Args:    cli.ArgCount(0, 1),
@@ -48,7 +48,7 @@ func formatExercises(args []string) (text string, err error) {
 		if err != nil {
 			return "", err
 		}
-		text += fmt.Sprintf("%-14s %s\n", name, task.Title)
+		text += fmt.Sprintf("%-21s %s\n", name, task.Title)
 	}
 	return text, nil
 }
@@ -87,11 +87,14 @@ func gradeAnswers(task *exercises.Task, texts []submittedText) gradeResult {
 			best.reason = cli.FileError(t.name, err).Error()
 		case err != nil:
 		case result.Status == exercises.Passed:
-			return gradeResult{goals: 1}
+			return gradeResult{goals: 1, reason: result.Headline + " " + result.Scope}
 		case result.Status == exercises.Failed:
-			best.reason = result.Headline + ": " + result.Schedule.Violation
+			best.reason = result.Headline + " " + result.Harm.Headline
+			if result.Variant != "" {
+				best.reason += " That is from another starting state: " + result.Variant
+			}
 		default:
-			best.reason = "grade this one by hand: " + result.Remark
+			best.reason = "grade this one by hand: " + result.Scope
 		}
 	}
 	return best

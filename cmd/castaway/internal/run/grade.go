@@ -46,9 +46,9 @@ With --seed-from-id, each student gets a different seed, derived from the ID. To
 create the students' links, first run the command with --links and their IDs. This
 does not prevent copying: the same actions often work with another seed.
 
-LESSON can also be the name of a transaction exercise, or a .task file. A submission
-is then the answer that its page offers for download. It reaches the one goal if
-every schedule passes. See castaway exercises.
+LESSON can also be the name of a compare-and-swap lesson or exercise, or a .task
+file. A submission is then the answer that its page offers for download. It reaches
+the one goal if every schedule holds. See castaway exercises.
 
 LESSON can also be "rules" for the page Write Figure 2, or some of its blanks, as in
 rules:up-to-date,quorum. A submission is then the page's link, or "rule" statements.
@@ -115,9 +115,6 @@ func (g *grader) openLesson(nameOrPath string, stderr io.Writer) (err error) {
 		if err != nil {
 			return fmt.Errorf("%w, an exercise (%s), or a file that ends in .scenario or .task",
 				err, strings.Join(exercises.Names(), ", "))
-		}
-		if l.Scenario == nil {
-			return fmt.Errorf("lesson %s has no run to hand in: set a Raft lesson, or an exercise", l.Name)
 		}
 		return g.openLevel(l)
 	}

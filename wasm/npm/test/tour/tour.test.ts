@@ -88,15 +88,16 @@ describe.each(Object.entries(drivers))("%s", (engine, start) => {
   });
 
   test("CAS lesson", async () => {
-    await open("lessons/16-cas-counter.html");
-    await press("Step A");
-    await poll('document.querySelector(".controls button").getAttribute("aria-disabled")').toBe("false");
+    await open("lessons.html#cas-1-missing-pizza");
+    for (const name of ["Ann", "Bob", "Ann", "Bob"]) await click(`//button[@data-move="send-${name}"]`);
+    for (const label of ["Find a fix", "sees no change", "start over", "Attack my fix"]) await press(label);
+    await see("All 6 schedules hold");
   });
 
   test("exercise", async () => {
     await open("lessons/exercise-counter.html");
-    await press("Check every schedule");
-    await poll('document.querySelector(".x-failed, [aria-invalid=true]") !== null').toBe(true);
+    await press("Attack my fix");
+    await see("Castaway breaks your fix");
   });
 
   test("Write Figure 2", async () => {

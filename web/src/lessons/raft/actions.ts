@@ -69,8 +69,7 @@ function endingActions({ text, page, place, go }: Lesson): Action[] {
   const following = lessons[lessons.indexOf(text) + 1];
   let [label, url] = ["All lessons", pageUrl("lessons")];
   if (text === coreLessons.at(-1)) [label, url] = ["Write Figure 2", rulesUrl()];
-  else if (following?.track === "raft")
-    [label, url] = [`Next: ${following.title}`, pageUrl("lessons", following.name)];
+  else if (following) [label, url] = [`Next: ${following.title}`, pageUrl("lessons", following.name)];
   const next = primaryAction(label, () => location.assign(url));
 
   const improvement = page.runs.findIndex((run) => run.improves);

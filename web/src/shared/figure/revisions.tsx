@@ -19,14 +19,12 @@ interface Props {
   revisions: Revisions;
   /** If set, each revision's column is a button that calls it. */
   onPick?: ((revision: number) => void) | undefined;
-  /** The revision whose column is outlined. */
-  picked?: number | undefined;
   /** Lets the user point at a version to see its fields. A revision is then picked by its pill. */
   detailed?: boolean;
 }
 
 /** Each key's values by revision. It takes the width of its parent, and the height that its keys need. */
-export function RevisionsFigure({ revisions, onPick, picked, detailed = false }: Props) {
+export function RevisionsFigure({ revisions, onPick, detailed = false }: Props) {
   const ref = useRef<HTMLDivElement>(null);
   const { width } = useSize(ref, { width: 800, height: 0 });
   const { current, compacted = 0, markers = [] } = revisions;
@@ -55,7 +53,7 @@ export function RevisionsFigure({ revisions, onPick, picked, detailed = false }:
   const footer = top + keys.length * pitch + (roomy ? 2 : 6);
   const line = size + 4;
   const labels = placeLabels(revisions, grid, detailed);
-  // In a lesson, each marker reserves a line, so that the figure keeps its height as they move.
+  // On a bug's page, each marker reserves a line, so that the figure keeps its height as they move.
   const height = footer + line * (detailed ? Math.max(0, ...labels.map((l) => l.line + 1)) : labels.length);
   const shadeHeight = detailed ? height - 6 : footer - 10;
   const shown = Array.from({ length: current - first + 1 }, (_, i) => first + i);
@@ -118,11 +116,10 @@ export function RevisionsFigure({ revisions, onPick, picked, detailed = false }:
             type="button"
             class="k-column"
             aria-label={`Read at revision ${revision}`}
-            aria-pressed={revision === picked}
             style={{
               left: `${x(revision) - 2}px`,
               width: `${x(revision + 1) - x(revision) + 2}px`,
-              height: `${detailed ? top - 2 : footer - 10}px`,
+              height: `${top - 2}px`,
             }}
             onClick={() => onPick(revision)}
           />

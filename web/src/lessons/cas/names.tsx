@@ -1,0 +1,86 @@
+import { downloadText } from "../../shared/download";
+import { pageUrl, terminalUrl } from "../../shared/site";
+import { exerciseName, exercises } from "../course";
+import { Tabs } from "../frame";
+import { LecturerNotes } from "../lecturer";
+import type { Level } from "./level";
+import { Paragraphs } from "./story";
+
+/** Splits a line such as "Ask first: Who?" at its first colon. */
+function splitLabel(line: string): [label: string, text: string] {
+  const [label = "", ...rest] = line.split(": ");
+  return [label, rest.join(": ")];
+}
+
+/** The standard names for what the learner has found, and the same fix in etcdctl and Go. */
+export function Names({ level }: { level: Level }) {
+  const { keep, passed, commands, go } = level.text;
+  const names = (
+    <>
+      {keep && (
+        <p class="story-rule kept">
+          <small>Your rule</small> {splitLabel(keep)[1]}
+        </p>
+      )}
+      <Paragraphs texts={passed} class="c-about" />
+    </>
+  );
+  if (!commands && !go)
+    return (
+      <>
+        {names}
+        <More level={level} />
+      </>
+    );
+
+  const etcdctl = commands && (
+    <>
+      <Code
+        source={commands
+          .map(({ text, prints }) => (prints ? `${text}\n# prints ${prints}` : text))
+          .join("\n")}
+      />
+      <a class="link-button c-link" href={terminalUrl(commands.map(({ text }) => text))}>
+        Open in the Terminal
+      </a>
+    </>
+  );
+  return (
+    <Tabs panels={{ Names: names, etcdctl, Go: go && <Code source={go} />, More: <More level={level} /> }} />
+  );
+}
+
+/** A snippet, with its compares marked. */
+function Code({ source }: { source: string }) {
+  const parts = source.trimEnd().split(/(v3\.Compare\(.*\)|^(?:value|mod|create|version)\(.*)/m);
+  return <pre>{parts.map((part, i) => (i % 2 === 1 ? <mark key={i}>{part}</mark> : part))}</pre>;
+}
+
+function More({ level: { name, text, view } }: { level: Level }) {
+  const practice = exercises.find((e) => e.name === exerciseName(text.practice));
+  const notes = text.lecturer?.map(splitLabel).map(([label, note]) => ({ label, text: [{ text: note }] }));
+  return (
+    <>
+      <p class="c-scope">{view?.result.scope}</p>
+      {practice && (
+        <a class="link-button c-link" href={pageUrl("lessons", practice.name)}>
+          Exercise: {practice.title}
+        </a>
+      )}
+      {/* The task may come from anybody's link. */}
+      {text.reference.startsWith("https://") && (
+        <a class="link-button c-link" href={text.reference}>
+          Read more
+        </a>
+      )}
+      <button
+        type="button"
+        class="link-button c-link"
+        onClick={() => downloadText(`${name}.txt`, view?.result.file ?? "")}
+      >
+        Download your answer
+      </button>
+      {notes && <LecturerNotes text={{ notes }} />}
+    </>
+  );
+}

@@ -1,0 +1,54 @@
+import { useEffect, useState } from "preact/hooks";
+import type { Reply } from "../../engine/task-types";
+import { callTasks } from "../../engine/tasks";
+import { SiteHeader } from "../../shared/site-header";
+import { ownTaskUrl } from "../course";
+import { savedPlace } from "../saved-place";
+import { decodeTask, encodeTask, maxTaskBytes } from "./link";
+import { TaskPage } from "./page";
+
+/** The lecturer's task that is encoded in a link, or else the form that makes such a link. */
+export function OwnTask({ encoded, link }: { encoded: string; link: URLSearchParams }) {
+  const [reply, setReply] = useState<Reply | undefined>(encoded ? undefined : {});
+  useEffect(() => {
+    const damaged: Reply = { problem: "This link is damaged. Check that all of it was copied." };
+    const open = async (source: string | null) =>
+      setReply(source === null ? damaged : await callTasks({ source }));
+    if (encoded) void decodeTask(encoded).then(open);
+  }, [encoded]);
+
+  // The link ends in a checksum of the file, which keeps the saved answers to different files apart.
+  const name = `exercise-${encoded.slice(-8)}`;
+  if (!reply) return null;
+  if (reply.page)
+    return <TaskPage name={name} page={reply.page} saved={savedPlace(name, link, "localStorage")} />;
+
+  const choose = async (input: HTMLInputElement) => {
+    const file = input.files?.[0];
+    if (!file) return;
+    // One byte beyond the limit is enough for the engine to reject the file.
+    const source = await file.slice(0, maxTaskBytes + 1).text();
+    input.value = ""; // so that the corrected file can be chosen again
+    const { problem } = await callTasks({ source });
+    if (problem) setReply({ problem: `${file.name}: ${problem}` });
+    else location.assign(`${ownTaskUrl()}=${await encodeTask(source)}`);
+  };
+  return (
+    <>
+      <SiteHeader current="lessons" />
+      <main class="overview c-chooser">
+        <h1>Your own exercise</h1>
+        <p>
+          Choose a task file to open it as an exercise. The address of that page contains the whole file, so
+          you can give it to your students as it is. Nothing is uploaded.
+        </p>
+        <input type="file" aria-label="Task file" onChange={(event) => void choose(event.currentTarget)} />
+        <p role="alert">{reply.problem}</p>
+        <p>
+          The format is described in <code>docs/teach/exercises.md</code>. For a file to start from, run{" "}
+          <code>castaway exercises counter</code>.
+        </p>
+      </main>
+    </>
+  );
+}
