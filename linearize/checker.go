@@ -206,15 +206,15 @@ func (mc *modelChecker[S, I, O]) searchSegments(v *Verdict, unfinished []*segmen
 	v.Result, v.Order = Linearizable, mc.mergeOrders(orders)
 }
 
-// reportRegisterViolation marks v as not linearizable, and copies into it the reason and the conflicting operations of
+// reportRegisterViolation marks v as not linearizable, and copies into it the conflicting operations of
 // violation. seg is the part of a register's history in which the violation was found.
-func (mc *modelChecker[S, I, O]) reportRegisterViolation(v *Verdict, seg segment[S], violation *registerViolation) {
+func (mc *modelChecker[S, I, O]) reportRegisterViolation(v *Verdict, seg segment[S], violation registerViolation) {
 	v.Algorithm, v.Rationale = UniqueValues, rationales[UniqueValues]
 	v.Result, v.Rule = Violation, RuleNoOrder
 	v.Order = seg.before.order()
-	v.Reason = mc.describeOp(violation.conflict[0].index) + " " + violation.reason
+	v.Reason = mc.describeOp(violation[0].index) + fitsNowhere
 
-	for _, op := range violation.conflict {
+	for _, op := range violation {
 		// Index −1 is the synthetic write of the initial value, which is not in the history.
 		if op.index >= 0 && !slices.Contains(v.Conflict, op.index) {
 			v.Conflict = append(v.Conflict, op.index)

@@ -1,6 +1,7 @@
 package linearize
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -61,7 +62,7 @@ func NewExplanation(v Verdict, c Contradiction, describeOp func(i int) CoreOpera
 	e := Explanation{
 		Result: v.Result.String(), Algorithm: v.Algorithm.String(), Rationale: v.Rationale,
 		Operations: v.Operations, Refused: v.Refused,
-		Serializable: v.Serializable, Steps: v.Steps, Rule: v.Rule.String(), Reason: v.Reason,
+		Serializable: v.Serializable, Steps: v.Steps, Rule: v.Rule.String(), Reason: cmp.Or(c.Reason, v.Reason),
 		Unconditional: c.Unconditional, Minimal: c.Minimal, Order: v.Order,
 	}
 

@@ -264,10 +264,10 @@ func TestReasonNamesPossibleStates(t *testing.T) {
 		others     []Event[cellInput, int]
 	}{
 		{"one", "only be 1", []Event[cellInput, int]{write(1, 1, 2, 1, Completed), write(1, 7, 8, 2, Completed)}},
-		{"written meanwhile", "be 1 or 2", []Event[cellInput, int]{write(1, 1, 2, 1, Completed), write(1, 4, 5, 2, Completed)}},
+		{"written meanwhile", "only be 1 or 2", []Event[cellInput, int]{write(1, 1, 2, 1, Completed), write(1, 4, 5, 2, Completed)}},
 		{
 			"written without a response",
-			"be 1 or 2",
+			"only be 1 or 2",
 			[]Event[cellInput, int]{write(1, 1, 2, 1, Completed), write(3, 1, 0, 2, Unknown)},
 		},
 		{"overwritten in time", "only be 2", []Event[cellInput, int]{write(1, 0, 1, 1, Completed), write(1, 2, 2, 2, Completed)}},

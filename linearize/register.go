@@ -2,7 +2,6 @@ package linearize
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"slices"
 )
@@ -58,18 +57,14 @@ type valueBlock struct {
 	firstToReturn, lastCalled *registerOp
 }
 
-// registerViolation explains why a register's history is not linearizable. It lists the conflicting operations, and
-// says what is wrong with the first of them.
-type registerViolation struct {
-	reason   string
-	conflict []*registerOp
-}
+// registerViolation lists conflicting operations of a register's history, beginning with the one to blame.
+type registerViolation []*registerOp
 
 // checkRegister checks the operations in seg without a search, if the model is a register whose written values are
 // unique. It returns a linearization (as history indices) or a violation. Both are nil if it can't decide.
 func checkRegister[S, I, O any](
 	mc *modelChecker[S, I, O], seg segment[S],
-) (order []int, violation *registerViolation) {
+) (order []int, violation registerViolation) {
 	if mc.Access == nil {
 		return nil, nil
 	}
@@ -114,7 +109,7 @@ func checkRegister[S, I, O any](
 
 // check builds a linearization in r.order, unless it finds a violation or can't decide. initialWrite is a synthetic
 // operation that sets the register's initial value.
-func (r *registerChecker) check(initialWrite *registerOp) (decided bool, violation *registerViolation) {
+func (r *registerChecker) check(initialWrite *registerOp) (decided bool, violation registerViolation) {
 	if decided, violation = r.groupByValue(initialWrite); !decided || violation != nil {
 		return decided, violation
 	}
@@ -134,7 +129,7 @@ func (r *registerChecker) check(initialWrite *registerOp) (decided bool, violati
 
 // groupByValue groups each read with the write of its value, which may be initialWrite. A value that was read but
 // never written is a violation. It can't decide if a value that was read has several writers.
-func (r *registerChecker) groupByValue(initialWrite *registerOp) (decided bool, violation *registerViolation) {
+func (r *registerChecker) groupByValue(initialWrite *registerOp) (decided bool, violation registerViolation) {
 	var readers []*registerOp
 	for n := range r.ops {
 		op := &r.ops[n]
@@ -165,9 +160,7 @@ func (r *registerChecker) groupByValue(initialWrite *registerOp) (decided bool, 
 			decided = false // ambiguous writer; continue, because another value may have no writer
 			continue
 		case group == nil && len(writers) == 0:
-			// Operations before the segment may have written it.
-			reason := "found " + formatState(op.Read) + ", which was never written, or had been replaced"
-			return true, &registerViolation{reason, []*registerOp{op}}
+			return true, registerViolation{op}
 		case group == nil:
 			w := writers[0]
 			group = r.newGroup(w)
@@ -205,7 +198,7 @@ func (r *registerChecker) newGroup(writer *registerOp) *valueGroup {
 
 // linkGroups links each value to the value that replaced it by a compare-and-swap. It returns a violation if the same
 // value was replaced twice.
-func (r *registerChecker) linkGroups() *registerViolation {
+func (r *registerChecker) linkGroups() registerViolation {
 	for _, group := range r.groups {
 		if !group.writer.Reads {
 			continue
@@ -213,9 +206,7 @@ func (r *registerChecker) linkGroups() *registerViolation {
 
 		before := r.byValue[group.writer.Read]
 		if before.next != nil {
-			reason := fmt.Sprintf("replaced %s, which was written only once and had already been replaced",
-				formatState(group.writer.Read))
-			return &registerViolation{reason, []*registerOp{group.writer, before.next.writer}}
+			return registerViolation{group.writer, before.next.writer}
 		}
 		before.next = group
 	}
@@ -224,7 +215,7 @@ func (r *registerChecker) linkGroups() *registerViolation {
 
 // sortedBlocks groups each write with the reads and compare-and-swaps that depend on it, because no other write can
 // come between them. It sorts these blocks by real time. A cycle of compare-and-swaps is a violation.
-func (r *registerChecker) sortedBlocks() ([]valueBlock, *registerViolation) {
+func (r *registerChecker) sortedBlocks() ([]valueBlock, registerViolation) {
 	blocks := make([]valueBlock, 0, len(r.groups))
 	for _, group := range r.groups {
 		if group.writer.Reads {
@@ -245,8 +236,7 @@ func (r *registerChecker) sortedBlocks() ([]valueBlock, *registerViolation) {
 
 	for _, group := range r.groups {
 		if !group.inBlock {
-			reason := "found " + formatState(group.writer.Read) + ", which could only result from its own write"
-			return nil, &registerViolation{reason, []*registerOp{group.writer}}
+			return nil, registerViolation{group.writer}
 		}
 	}
 
@@ -281,7 +271,7 @@ func (b *valueBlock) tieBreak() int {
 
 // concatenate stores the operations of all blocks, one block after another, as the linearization r.order. It returns a
 // violation if that order contradicts real time.
-func (r *registerChecker) concatenate(blocks []valueBlock) *registerViolation {
+func (r *registerChecker) concatenate(blocks []valueBlock) registerViolation {
 	// latest is the operation with the latest call among those already in r.order.
 	var latest *registerOp
 	var latestBlock *valueBlock
@@ -302,17 +292,12 @@ func (r *registerChecker) concatenate(blocks []valueBlock) *registerViolation {
 
 // realTimeViolation returns the violation that the register's values force lateOp to precede earlyOp, although lateOp
 // was called after earlyOp returned. lateOp belongs to block a, and earlyOp to block b.
-func realTimeViolation(a *valueBlock, lateOp *registerOp, b *valueBlock, earlyOp *registerOp) *registerViolation {
-	violation := &registerViolation{conflict: []*registerOp{lateOp, earlyOp}}
+func realTimeViolation(a *valueBlock, lateOp *registerOp, b *valueBlock, earlyOp *registerOp) registerViolation {
 	if a == b {
-		violation.reason = "had to come before an operation that had already returned"
-		return violation
+		return registerViolation{lateOp, earlyOp}
 	}
-
-	violation.reason = "found a value that was written once and had been replaced"
 	// Also list the write that starts each block, and the operations that force a to precede b.
-	violation.conflict = append(violation.conflict, a.ops[0], a.firstToReturn, b.ops[0], b.lastCalled)
-	return violation
+	return registerViolation{lateOp, earlyOp, a.ops[0], a.firstToReturn, b.ops[0], b.lastCalled}
 }
 
 // insertFailedSwaps inserts each failed compare-and-swap into r.order at a position where the register differs from

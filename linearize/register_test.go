@@ -101,7 +101,7 @@ func verifyRegisterChecker(t tester, choose chooser) (decided bool, want Result)
 			}
 			verifyOrder(t, m, h, order)
 		case wrong != nil && want != Violation:
-			t.Fatalf("%s, but brute force found an order\n%+v", wrong.reason, h)
+			t.Fatalf("operation %d is blamed, but brute force found an order\n%+v", wrong[0].index, h)
 		}
 		decided = order != nil || wrong != nil
 	}
@@ -166,7 +166,7 @@ func TestValueFromBeforeTheSegment(t *testing.T) {
 		{Call: 3, Return: 4, Outcome: Completed, Input: cellInput{f: cellWrite, arg: 9}},
 		{Call: 99, Return: 99, Outcome: Completed, Output: 8},
 	}...)
-	if v := CheckModel(registerModel(0), h, Options{}); !strings.HasSuffix(v.Reason, "or had been replaced") {
+	if v := CheckModel(registerModel(0), h, Options{}); !strings.HasSuffix(v.Reason, fitsNowhere) {
 		t.Error(v)
 	}
 }

@@ -389,7 +389,7 @@ func (s *sweep[S, I, O]) remainingSegment(partitionSize int) *segment[S] {
 }
 
 // reportViolation stores in v that operation s.stuck can't be linearized. The message lists possibleStates, the states
-// that the operation could have observed.
+// that the operation could have observed, if they are known and none of them allows its response.
 func (s *sweep[S, I, O]) reportViolation(v *Verdict, possibleStates []S) {
 	longest := s.checkpoint.last
 	for _, c := range s.configs {
@@ -401,9 +401,25 @@ func (s *sweep[S, I, O]) reportViolation(v *Verdict, possibleStates []S) {
 	v.Result, v.Rule = Violation, RuleNoOrder
 	v.Order = longest.order()
 	v.Conflict = []int{s.stuck}
-	v.Reason = fmt.Sprintf("%s can't be right: between its call and its return the state could %s",
-		s.describeOp(s.stuck), formatStates(possibleStates))
+	v.Reason = s.describeOp(s.stuck) + fitsNowhere
+
+	var texts []string
+	for _, state := range possibleStates {
+		if _, fits := s.step(state, s.stuck); fits {
+			// Its effect contradicts another response, as with two swaps from one value. The states explain nothing.
+			return
+		}
+		texts = append(texts, formatState(state))
+	}
+	if len(texts) > 0 {
+		v.Reason = s.describeOp(s.stuck) + " can't be right: between its call and its return the state could only be " +
+			formatAlternatives(texts)
+	}
 }
+
+// fitsNowhere follows the blamed operation in a reason, if nothing more specific is known.
+const fitsNowhere = " fits nowhere: wherever it takes effect between its call and its return, " +
+	"its own response or another one is wrong"
 
 // extendOrder appends opIndex to the partial linearization prefix. It returns nil if s does not record linearizations.
 func (s *sweep[S, I, O]) extendOrder(prefix *orderList, opIndex int) *orderList {
@@ -488,7 +504,7 @@ func (mc *modelChecker[S, I, O]) possibleStates(opIndices []int, probeIndex int)
 	return states
 }
 
-// formatState formats a state of a model, or the value of a register.
+// formatState formats a state of a model.
 func formatState(state any) string {
 	if state == nil {
 		return "nil"
@@ -496,22 +512,15 @@ func formatState(state any) string {
 	return format.Shorten(fmt.Sprint(state))
 }
 
-// formatStates completes the sentence "the state could …", for example with "be 1, 2 or 3".
-func formatStates[S any](states []S) string {
+// formatAlternatives returns a list such as "1, 2 or 3".
+func formatAlternatives(texts []string) string {
 	const maxListed = 4
-	texts := make([]string, 0, maxListed)
-	for _, s := range states[:min(len(states), maxListed)] {
-		texts = append(texts, formatState(s))
+	last := len(texts) - 1
+	switch {
+	case last == 0:
+		return texts[0]
+	case last > maxListed:
+		return fmt.Sprintf("%s or %d others", strings.Join(texts[:maxListed], ", "), len(texts)-maxListed)
 	}
-
-	switch n := len(states); {
-	case n == 0:
-		// An empty list means that there were too many states to track.
-		return "have many values, none of which fits"
-	case n == 1:
-		return "only be " + texts[0]
-	case n > maxListed:
-		return fmt.Sprintf("be %s or %d more", strings.Join(texts, ", "), n-maxListed)
-	}
-	return "be " + strings.Join(texts[:len(texts)-1], ", ") + " or " + texts[len(texts)-1]
+	return strings.Join(texts[:last], ", ") + " or " + texts[last]
 }

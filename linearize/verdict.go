@@ -195,4 +195,6 @@ type Contradiction struct {
 	Unconditional bool
 	// Minimal means that removing any one of the operations removes the contradiction.
 	Minimal bool
+	// Reason, if set, explains the contradiction in plainer words than Verdict.Reason, and is displayed in its place.
+	Reason string
 }

@@ -249,7 +249,9 @@ func (p *prepared[S, I, O]) Porcupine() *crosscheck.Checker {
 
 // Core implements Prepared. It returns a small set of operations whose responses cause violation v.
 func (p *prepared[S, I, O]) Core(v linearize.Verdict, opts linearize.Options) linearize.Contradiction {
-	return linearize.FindModelCore(p.modelForSubset(), p.ops, v, opts)
+	c := linearize.FindModelCore(p.modelForSubset(), p.ops, v, opts)
+	c.Reason = p.registerReason(c.Operations, opts)
+	return c
 }
 
 // modelForSubset returns a variant of p's model for checking only some of the history's operations. If the initial

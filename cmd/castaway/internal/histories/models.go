@@ -26,7 +26,7 @@ func (c *fileChecker) checkEntries() error {
 
 	c.describe = p.Describe
 	if c.flags.checker == porcupineChecker {
-		return c.checkWithPorcupine(p.Porcupine())
+		return c.checkWithPorcupine(p.Porcupine(), p)
 	}
 
 	options := c.options()
@@ -90,7 +90,7 @@ func (c *fileChecker) checkStore() error {
 		check, newPorcupine = kvcheck.CheckValues, crosscheck.ForValues
 	}
 	if c.flags.checker == porcupineChecker {
-		return c.checkWithPorcupine(newPorcupine(h))
+		return c.checkWithPorcupine(newPorcupine(h), nil)
 	}
 
 	v := check(h, options)

@@ -13,6 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
+	"github.com/castaway-kv/castaway/linearize/model"
 )
 
 // The values of --checker.
@@ -21,14 +22,20 @@ const (
 	porcupineChecker = "porcupine"
 )
 
-// checkWithPorcupine checks the history with porcupine only, and reports the verdict.
-func (c *fileChecker) checkWithPorcupine(checker *crosscheck.Checker) error {
+// checkWithPorcupine checks the history with porcupine only, and reports the verdict. p, unless it is nil, may put a
+// violation into plain words.
+func (c *fileChecker) checkWithPorcupine(checker *crosscheck.Checker, p model.Prepared) error {
 	v := checker.Check(c.options())
 	if v.Err != nil {
 		return cli.FileError(c.name, v.Err)
 	}
 
-	e := linearize.NewExplanation(v, linearize.Contradiction{}, nil)
+	var contradiction linearize.Contradiction
+	if p != nil {
+		contradiction.Reason = p.Core(v, c.options()).Reason
+	}
+
+	e := linearize.NewExplanation(v, contradiction, nil)
 	var render func(io.Writer) error
 	if model, partitions := checker.Decided(); len(partitions) > 0 {
 		render = func(w io.Writer) error { return c.visualize(w, model, partitions) }
