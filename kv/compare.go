@@ -91,50 +91,46 @@ const (
 )
 
 // Explain evaluates c on the pairs in its span.
-func (c Compare) Explain(pairs []KeyValue) (result Finding) {
+func (c Compare) Explain(pairs []KeyValue) Finding {
 	if len(pairs) == 0 {
-		return c.explainPair(KeyValue{Key: c.Key})
+		pairs = []KeyValue{{Key: c.Key}}
 	}
 
-	for i, pair := range pairs {
-		f := c.explainPair(pair)
-		if f.Failed {
-			return f
-		}
-		if i == 0 || f.Cause == ByteOrder {
+	var result *Finding
+	for _, pair := range pairs {
+		f := &Finding{Compare: c, Pair: pair, Failed: !c.Holds(pair)}
+		f.findCause()
+		if result == nil || f.Cause != 0 {
 			result = f
 		}
+		if f.Failed {
+			break
+		}
 	}
-	return result
+	return *result
 }
 
-func (c Compare) explainPair(pair KeyValue) Finding {
-	f := Finding{Compare: c, Pair: pair, Failed: !c.Holds(pair)}
-	actual, errActual := strconv.ParseInt(pair.Value, 10, 64)
-	expected, errExpected := strconv.ParseInt(c.Value, 10, 64)
-	comparesIntegers := c.Target == TargetValue && errActual == nil && errExpected == nil
+// findCause sets f.Cause and f.Meant.
+func (f *Finding) findCause() {
+	actual, errActual := strconv.ParseInt(f.Pair.Value, 10, 64)
+	expected, errExpected := strconv.ParseInt(f.Value, 10, 64)
+	comparesIntegers := f.Target == TargetValue && errActual == nil && errExpected == nil
 
 	switch {
-	case comparesIntegers && c.Operator.accepts(cmp.Compare(actual, expected)) == f.Failed:
+	case comparesIntegers && f.Operator.accepts(cmp.Compare(actual, expected)) == f.Failed:
 		f.Cause = ByteOrder
 	case !f.Failed:
-	case pair.Version == 0:
+	case f.Pair.Version == 0:
 		f.Cause = Missing
 	default:
 		f.Cause = Stale
+		created := int64(f.Pair.CreateRevision)
+		neverHadNumber := (f.Target == TargetMod && f.Number < created) ||
+			(f.Target == TargetCreate && f.Number > created) || (f.Target == TargetVersion && f.Number > f.Pair.Version)
 		for _, other := range []Target{TargetCreate, TargetVersion, TargetMod} {
-			if c.Operator == Equal && other.Number(pair) == c.Number && c.expectsImpossibleNumber(pair) {
+			if f.Operator == Equal && neverHadNumber && other.Number(f.Pair) == f.Number {
 				f.Cause, f.Meant = WrongField, other
 			}
 		}
 	}
-	return f
-}
-
-// expectsImpossibleNumber reports whether c names a version or revision that pair has not had since its creation.
-func (c Compare) expectsImpossibleNumber(pair KeyValue) bool {
-	if c.Target == TargetMod {
-		return c.Number < int64(pair.CreateRevision)
-	}
-	return (c.Target == TargetVersion || c.Target == TargetCreate) && c.Number > c.Target.Number(pair)
 }
