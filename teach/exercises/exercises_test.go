@@ -1,6 +1,7 @@
 package exercises
 
 import (
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -344,13 +345,19 @@ func TestExampleInTheDocs(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	_, source, _ := strings.Cut(string(page), "```task\n")
-	source, _, _ = strings.Cut(source, "```")
+	source := ""
+	for _, rest := range strings.Split(string(page), "```task\n")[1:] {
+		block, _, _ := strings.Cut(rest, "```")
+		source += block
+	}
 	task, err := Parse(source)
 	if err != nil {
 		t.Fatal(err)
 	}
 
+	if got := fmt.Sprint(task.Demo()); got != "[[is empty] [does not exist]]" {
+		t.Errorf("the wrong and the right fix are %s", got)
+	}
 	for answer, want := range map[string]string{
 		"if create(name) = 0\nthen put name $ME": "All 2 schedules hold.",
 		"if create(name) = 0\nthen put name A":   "1 of 2 schedules does harm.",

@@ -17,17 +17,27 @@ func (t *Task) Page() *Page {
 	return &Page{Source: t.source, Text: t.Text, Opening: c.newSchedule().draw()}
 }
 
-// Demo returns the picks of the first combination of options that fails, and of the first that holds.
-func (t *Task) Demo() (picks [][]string) {
-	for _, status := range []Status{Failed, Passed} {
+// Demo returns the picks of a fix that fails only by its first choice, and of one that holds. It returns nil if the task
+// has no such fixes.
+func (t *Task) Demo() [][]string {
+	find := func(status Status, laterPicks []string) []string {
 		for _, answer := range t.combinations() {
-			if c, _, _ := t.newCheck(answer); answer.Picks != nil && c != nil && c.result().Status == status {
-				picks = append(picks, answer.Picks)
-				break
+			if answer.Picks == nil || (laterPicks != nil && !slices.Equal(answer.Picks[1:], laterPicks)) {
+				continue
+			}
+			if c, _, _ := t.newCheck(answer); c != nil && c.result().Status == status {
+				return answer.Picks
 			}
 		}
+		return nil
 	}
-	return picks
+
+	if right := find(Passed, nil); right != nil {
+		if wrong := find(Failed, right[1:]); wrong != nil {
+			return [][]string{wrong, right}
+		}
+	}
+	return nil
 }
 
 // Player responds to a page's queries. It keeps its last search, so that a move needs no new one. The zero value is

@@ -16,7 +16,7 @@ const stories = { dare: Dare, repair: Repair, attack: Attack, named: Names };
 /** A compare-and-swap level: break a program, repair it, and watch the search attack. An exercise skips the first. */
 export function TaskPage(props: LevelProps) {
   const level = useLevel(props);
-  const { name, text, place, view } = level;
+  const { name, text, place } = level;
   const entry = casTrack.entries.find((e) => e.name === name);
   const isNamed = place.phase === "named";
   const isPlaying = place.phase === "dare" || place.phase === "attack";
@@ -44,7 +44,7 @@ export function TaskPage(props: LevelProps) {
       stageClass={`cas ${place.phase}${isPlaying ? "" : " brief"}`}
       strip={entry && <Strip track={casTrack} current={entry} isSolved={isNamed} />}
       attention={hasNews ? "end" : "start"}
-      changes={[place.phase, view, level.hintCount]}
+      changes={[place.phase, place.moves.length, level.hintCount]}
     >
       <Story level={level} />
       {level.problem && <p role="alert">That did not work: {level.problem}.</p>}

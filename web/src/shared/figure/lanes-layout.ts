@@ -33,7 +33,7 @@ type Interval = [from: number, to: number];
 
 const overlaps = (a: Interval, b: Interval) => a[0] < b[1] && b[0] < a[1];
 
-const holdsLeases = (lane: Lane | undefined) => Boolean(lane?.tall || lane?.leases);
+const holdsLeases = (lane: Lane | undefined) => Boolean(lane?.leases);
 
 /** Returns the index of the lane below which an arrow's label stands: the gap next to the arrow's tail. */
 const labelGap = (arrow: Arrow) => (arrow.from < arrow.to ? arrow.from : arrow.from - 1);
