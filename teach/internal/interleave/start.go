@@ -24,7 +24,7 @@ type Variant struct {
 // an empty transaction. The error says which program can't reach its first request.
 func (t *Task) Start(variant int) (*State, error) {
 	first, v := t.Variants[0], t.Variants[variant]
-	s := &State{Task: t, limit: cmp.Or(v.limit, first.limit)}
+	s := &State{Task: t, results: resultCache{}, limit: cmp.Or(v.limit, first.limit)}
 	if variant > 0 {
 		s.skipped = t.unmentionedRevision()
 	}

@@ -20,6 +20,8 @@ type State struct {
 	Delayed []DelayedRequest
 
 	machine *machine.Machine
+	// results is shared by all states with the same start.
+	results resultCache
 	// pairs holds the machine's current keys in order. Rules read them often.
 	pairs []kv.KeyValue
 	// writers holds the index of the client that caused each revision since the start.

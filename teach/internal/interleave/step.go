@@ -241,24 +241,3 @@ func (s *Step) proceed(seen outcome) *check {
 	}
 	return nil
 }
-
-// execute applies the step's request to the store.
-func (s *Step) execute() {
-	state := s.After
-	// The machine is shared with the previous state until a request may change it.
-	if !kv.ReadOnly(s.Request) {
-		state.machine = state.machine.Clone()
-	}
-
-	store := state.machine.Store()
-	before := store.Revision()
-	s.Response, s.Err = state.machine.Apply(0, s.Request)
-	if store.Revision() == before {
-		return
-	}
-
-	s.Events = store.LatestEvents()
-	state.pairs = slices.Collect(store.All())
-	state.writers = append(slices.Clip(state.writers), byte(s.Move.Client))
-	s.notifyWatchers()
-}
