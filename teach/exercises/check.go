@@ -103,7 +103,8 @@ func (c *check) result() *Result {
 }
 
 func formatHeadline(r *Result) string {
-	switch total := english.Number(r.Total); {
+	total := english.Number(r.Total)
+	switch {
 	case r.Status == Undecided:
 		return "There are too many schedules to check. That is not a pass."
 	case r.Total == 0:

@@ -3,6 +3,7 @@ package exercises
 import (
 	"fmt"
 	"regexp"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -167,6 +168,7 @@ func TestNamesComeLast(t *testing.T) {
 
 // BenchmarkLevel runs every search that a level's options lead to, and reports the slowest.
 func BenchmarkLevel(b *testing.B) {
+	defer debug.SetGCPercent(debug.SetGCPercent(800)) // as in wasm/tasks
 	for _, name := range levelNames() {
 		b.Run(name, func(b *testing.B) {
 			task, slowest := open(b, name), 0.0

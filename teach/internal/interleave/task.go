@@ -224,7 +224,8 @@ func (p *parser) parseLine(line SourceLine) error {
 }
 
 func (p *parser) parseDeclaration(line SourceLine) error {
-	switch text := line.Text; line.Keyword {
+	text := line.Text
+	switch line.Keyword {
 	case "variant":
 		if len(p.Variants) > maxVariants {
 			return fmt.Errorf("a task has at most %d variants", maxVariants)

@@ -33,13 +33,13 @@ func TestGradeExercise(t *testing.T) {
 	})
 
 	const want = `id,goals,all,hash,seed,reason
-anna,1,yes,,,
-ben,0,no,,,774 of 924 schedules fail: An update is lost.
-cleo,0,no,,,All 924 schedules fail: A added nothing.
-dan,1,yes,,,
+anna,1,yes,,,"All 4,506 schedules hold. We tried every order of the requests, with no faults. The fix also holds from 1 other starting state."
+ben,0,no,,,774 of 924 schedules do harm. An update is lost.
+cleo,0,no,,,All 924 schedules do harm. A added nothing.
+dan,1,yes,,,"All 4,506 schedules hold. We tried every order of the requests, with no faults. The fix also holds from 1 other starting state."
 eve,0,no,,,"eve.answer:2:1: a transaction can't set variables: write only the request, such as get n"
 fay,0,no,,,"fay.answer:1:1: not an answer: expected ""txn"" and the name of a transaction"
-gus,0,no,,,"All 2,704,156 schedules fail: A’s transaction should have succeeded."
+gus,0,no,,,"All 2,704,156 schedules do harm. A’s transaction should have succeeded."
 `
 
 	source, err := outputOf(newExercisesCommand(), "counter")
