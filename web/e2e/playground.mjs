@@ -5,6 +5,12 @@ import { Site } from "./site.mjs";
 export class Playground extends Site {
   frameTime = 1000 / 60;
 
+  /** Also waits for the components that are loaded on demand. */
+  async settled() {
+    await super.settled();
+    await expect(this.page.locator(".lazy")).toHaveCount(0);
+  }
+
   /** Opens the lab, by default paused at the start of the first scenario. */
   async open(url = "lab.html?at=0s") {
     await this.page.goto(url);

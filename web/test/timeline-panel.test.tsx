@@ -1,5 +1,5 @@
 import { renderToString } from "preact-render-to-string";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import type { Engine } from "../src/engine/client";
 import type { OpOutcome } from "../src/engine/display";
 import type { Frame, Op } from "../src/engine/types";
@@ -39,7 +39,9 @@ describe("timeline panel", () => {
     expect(html).toContain("delete this branch");
   });
 
-  it("puts two branches on one axis, with the difference in words", () => {
+  it("puts two branches on one axis, with the difference in words", async () => {
+    panel(forked); // starts to load the comparison
+    await vi.dynamicImportSettled();
     const html = panel(forked);
     expect(html.split('class="timeline"')).toHaveLength(3);
     expect(html.split('class="difference"')).toHaveLength(3);

@@ -8,7 +8,6 @@ import { formatProblem, openFile } from "../state/open-scenario";
 import { urlParams } from "../state/url-params";
 import { Dots } from "../ui/icons";
 import { memoized } from "../ui/memoized";
-import { exportPng, exportSvg } from "./export-image";
 
 /** The props of the main menu. `player` controls the simulation, and `onHelp` opens the help dialog. */
 export interface MainMenuProps {
@@ -94,23 +93,22 @@ function OpenButton({ player, onDone }: { player: Player; onDone: () => void }) 
 function ImageExportButtons({ closeAnd }: { closeAnd: (action: () => unknown) => () => void }) {
   return (
     <>
-      <button
-        type="button"
-        onClick={closeAnd(() => downloadText(fileName(".svg"), exportSvg(), "image/svg+xml"))}
-      >
+      <button type="button" onClick={closeAnd(() => saveImage(".svg"))}>
         Save the diagram as SVG
       </button>
-      <button type="button" onClick={closeAnd(savePng)}>
+      <button type="button" onClick={closeAnd(() => saveImage(".png"))}>
         Save the diagram as PNG
       </button>
     </>
   );
 }
 
-/** Downloads the main diagram as a PNG at twice its size on screen, for print and projectors. */
-async function savePng(): Promise<void> {
+/** Downloads the main diagram. A PNG has twice its size on screen, for print and projectors. */
+async function saveImage(type: ".svg" | ".png"): Promise<void> {
   try {
-    downloadBlob(fileName(".png"), await exportPng(2));
+    const { exportPng, exportSvg } = await import("./export-image");
+    if (type === ".svg") downloadText(fileName(type), exportSvg(), "image/svg+xml");
+    else downloadBlob(fileName(type), await exportPng(2));
   } catch (error) {
     showNotice(`The diagram can't be saved: ${error instanceof Error ? error.message : String(error)}`);
   }

@@ -3,17 +3,19 @@ import type { Player } from "../../shared/playback/player";
 import { useSize } from "../../shared/size";
 import { EventLog } from "../inspector/event-log";
 import { MessageList } from "../stage/message-list";
-import { SpaceTimeDiagram } from "../stage/spacetime";
 import { layOutSpaceTime, timeWindows } from "../stage/spacetime-layout";
 import { activeTab } from "../state/active-tabs";
 import { spaceTimeWindow } from "../state/view-options";
 import { useDiagramFrame, useFrame, useFrameSelector } from "../ui/frame-hooks";
+import { lazy } from "../ui/lazy";
 import { TabPanel } from "../ui/panel";
-import { BranchComparison } from "./comparison";
 import { TracksLegend } from "./legend";
 import { SeekButtons, SpeedControls } from "./playback-controls";
 import { Timeline } from "./timeline";
 import { ZoomButtons } from "./zoom-buttons";
+
+const SpaceTimeDiagram = lazy(async () => (await import("../stage/spacetime")).SpaceTimeDiagram);
+const BranchComparison = lazy(async () => (await import("./comparison")).BranchComparison);
 
 /** The run over time: as a space-time diagram, as a history, and as lists. */
 export function TimePanel({ player }: { player: Player }) {

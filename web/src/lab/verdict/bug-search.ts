@@ -82,3 +82,6 @@ export class BugSearch {
 
 /** The page's single fuzzer instance, which searches for a run that triggers a known bug. */
 export const bugSearch = new BugSearch();
+
+/** A reader's own rules are named by their statements, which are too long for a button. */
+export const shortName = (bug: string) => (bug.includes(" ") ? "own rule" : bug);
