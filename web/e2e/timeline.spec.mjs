@@ -321,8 +321,8 @@ test("the verdict lists all checks, and Show me seeks to the violation", async (
   await p.settled();
   await expect.poll(() => p.time()).toBeGreaterThan(3000);
   await expect.poll(() => p.time()).toBeLessThan(3500);
-  await expect(cause).toContainText("get x");
-  await expect(cause).toContainText("put x new");
+  await expect(cause.locator(".h-blamed")).toContainText("read x old");
+  await expect(cause).toContainText("write x = new OK");
   await expect
     .poll(() => page.locator(".op .halo").count(), "the operations are ringed")
     .toBeGreaterThanOrEqual(2);

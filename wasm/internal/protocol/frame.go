@@ -452,6 +452,23 @@ type Cause struct {
 	Ops []int `json:"ops"`
 	// Members holds the IDs of the cluster members involved in the violation.
 	Members []int `json:"members"`
+	// Bars holds the operations to draw, if the property is linearizability. Text is then one sentence.
+	Bars []Bar `json:"bars,omitempty"`
+}
+
+// Bar is an operation in the figure of a violation of linearizability.
+type Bar struct {
+	Client string `json:"client"`
+	Member int    `json:"member"`
+	// Call and Return are logical times, so no two are equal. Return and Revision are 0 if the outcome is unknown.
+	Call     int64 `json:"call"`
+	Return   int64 `json:"return"`
+	Revision int64 `json:"revision"`
+	// Request and Response are labels, such as "read lunch" and "pizza".
+	Request  string `json:"request"`
+	Response string `json:"response"`
+	// Blamed marks the response that the checker could not explain.
+	Blamed bool `json:"blamed"`
 }
 
 // Problem is the error that the UI shows when the engine rejects a Command.

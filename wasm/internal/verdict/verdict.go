@@ -152,11 +152,11 @@ func explainViolation(w *raftsim.World, v *check.Verdict) *protocol.Cause {
 
 	p := linearize.FirstViolated(v.Guarantees)
 	switch {
+	case v.Store.Result == linearize.Violation && len(c.Ops) > 0:
+		c.Bars = conflictBars(w, v)
+		c.Text = []string{formatConflict(v.Store.Rule, c.Bars)}
 	case v.Store.Result == linearize.Violation:
 		c.Text = append(c.Text, display.Sentence(w, v.Store.Reason))
-		if rule := v.Store.Rule.String(); rule != "" {
-			c.Text = append(c.Text, display.Sentence(w, "the violated rule: "+rule))
-		}
 	case p != nil:
 		c.Property = string(p.Name)
 		c.Text = append(c.Text, display.Sentence(w, p.Reason))
@@ -164,7 +164,9 @@ func explainViolation(w *raftsim.World, v *check.Verdict) *protocol.Cause {
 
 	for _, i := range c.Ops {
 		op := w.Record().Op(i)
-		c.Text = append(c.Text, display.Sentence(w, formatOp(&op, i)))
+		if c.Bars == nil {
+			c.Text = append(c.Text, display.Sentence(w, formatOp(&op, i)))
+		}
 		if id := int(op.Member); id > 0 && !slices.Contains(c.Members, id) {
 			c.Members = append(c.Members, id)
 		}

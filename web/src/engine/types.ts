@@ -765,6 +765,8 @@ export interface Cause {
   ops: number[];
   /** Members holds the IDs of the cluster members involved in the violation. */
   members: number[];
+  /** Bars holds the operations to draw, if the property is linearizability. Text is then one sentence. */
+  bars?: Bar[];
 }
 
 /** CrossCheck says whether porcupine confirms the verdict on the linearizability of the history. */
@@ -855,4 +857,19 @@ export interface ExpressionPart {
   text: string;
   /** Variable is the index of the variable that Text names, or -1. */
   variable: number;
+}
+
+/** Bar is an operation in the figure of a violation of linearizability. */
+export interface Bar {
+  client: string;
+  member: number;
+  /** Call and Return are logical times, so no two are equal. Return and Revision are 0 if the outcome is unknown. */
+  call: number;
+  return: number;
+  revision: number;
+  /** Request and Response are labels, such as "read lunch" and "pizza". */
+  request: string;
+  response: string;
+  /** Blamed marks the response that the checker could not explain. */
+  blamed: boolean;
 }

@@ -3,10 +3,13 @@ import type { OpOutcome } from "../../engine/display";
 import { meanings } from "../../engine/properties";
 import type { Check as CheckResult, Frame, Verdict, VerdictResult } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
+import { TermLink } from "../../shared/term-link";
 import { formatTime } from "../../shared/time";
+import { highlightedViolation } from "../state/highlighted-violation";
 import { closeOverlay, overlay } from "../state/overlay";
 import { useTextFrame } from "../ui/frame-hooks";
 import { Check, Cross, Question } from "../ui/icons";
+import { Conflict } from "./conflict";
 import { explainViolation, PropertyDefinition } from "./violation-banner";
 
 /** The icon for each result of the linearizability check. */
@@ -21,7 +24,7 @@ export function VerdictMark({ verdict }: { verdict: Pick<Verdict, "result"> }) {
   const Mark = resultIcons[verdict.result];
   return (
     <span class={`verdict-label ${verdict.result}`}>
-      <Mark /> {verdict.result}
+      <Mark /> <TermLink term={verdict.result} />
     </span>
   );
 }
@@ -63,7 +66,15 @@ export function VerdictSummary({ frame }: { frame: Frame }) {
         {verdict.cause && ` of ${verdict.cause.property}`}
         {verdict.excusedBy && " (excused)"}
       </button>
-      {checked && (
+      {verdict.cause?.bars && !highlightedViolation.value && (
+        <>
+          <Conflict ops={verdict.cause.bars} />
+          <p>
+            Not <TermLink term="linearizable" />: {verdict.cause.text}
+          </p>
+        </>
+      )}
+      {checked && !verdict.cause?.bars && (
         <p>
           {verdict.reason ?? (
             <>
@@ -169,6 +180,7 @@ function AllChecks({ player }: { player: Player }) {
 
 /** Returns the checker's reason for `verdict`, or else a general explanation of its result. */
 function explainVerdict(verdict: Verdict): string {
+  if (verdict.cause?.bars) return verdict.cause.text.join(" ");
   if (verdict.reason) return verdict.reason;
   switch (verdict.result) {
     case "linearizable":
@@ -236,7 +248,9 @@ function CheckItem({ check }: { check: CheckResult }) {
     <li class={check.result}>
       <Mark />
       <span>
-        <b>{check.name}</b>
+        <b>
+          <TermLink term={check.name} />
+        </b>
         <span class="visually-hidden"> {check.result}</span>
         {check.reason && <> {check.reason}.</>}
         {meanings[check.name] && (

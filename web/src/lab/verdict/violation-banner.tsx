@@ -6,12 +6,14 @@ import { meanings } from "../../engine/properties";
 import type { Cause } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
 import { pageUrl } from "../../shared/site";
+import { TermLink } from "../../shared/term-link";
 import { formatTime } from "../../shared/time";
 import { selectTab } from "../state/active-tabs";
 import { highlightedViolation } from "../state/highlighted-violation";
 import { closeOverlay } from "../state/overlay";
 import { useFrameSelector } from "../ui/frame-hooks";
 import { Cross } from "../ui/icons";
+import { Conflict } from "./conflict";
 
 /**
  * Lazily loads the step-by-step explanation and the scenario text (`run`) of `bug`. Returns null until
@@ -51,9 +53,14 @@ export function ViolationBanner({ cause, player }: { cause: Cause; player: Playe
     <section class="cause" aria-label="Cause">
       <div class="cause-text" role="status">
         <p>
-          <b>{cause.property}</b> was violated at {formatTime(cause.time)}.{" "}
-          <PropertyDefinition property={cause.property} />
+          <b>
+            <TermLink term={cause.property} />
+          </b>{" "}
+          was violated at {formatTime(cause.time)}.{" "}
+          {!cause.bars && <PropertyDefinition property={cause.property} />}
         </p>
+        {cause.bars && <Conflict ops={cause.bars} />}
+        {cause.bars && <p>{cause.text}</p>}
         {narrative ? (
           <NarrativeSteps narrative={narrative} player={player} />
         ) : (
@@ -106,13 +113,11 @@ function CheckerExplanation({ cause, bug }: { cause: Cause; bug: string }) {
   const injected = bugs.find((b) => b.name === bug);
   return (
     <ul>
-      {cause.text.map((sentence) => (
-        <li key={sentence}>{sentence}</li>
-      ))}
+      {!cause.bars && cause.text.map((sentence) => <li key={sentence}>{sentence}</li>)}
       {injected && (
         <li>
-          This cluster has an injected bug: {injected.summary}{" "}
-          <a href={pageUrl("bugs", bug)}>How it breaks a cluster, in three steps</a>
+          {!cause.bars && `This cluster has an injected bug: ${injected.summary} `}
+          <a href={pageUrl("bugs", bug)}>How the bug breaks a cluster, in three steps</a>
         </li>
       )}
     </ul>
