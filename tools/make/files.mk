@@ -55,7 +55,7 @@ web/engine/bugs: bin/wasm/castaway.wasm $(wildcard examples/bugs/* teach/interna
 
 # It waits for the bug pages, because two go commands at once would each compile the simulator.
 web/engine/lessons: bin/wasm/search.wasm bin/wasm/tasks.wasm $(wildcard teach/lessons/*.go teach/lessons/en/* teach/internal/*/*.go) \
-		$(wildcard teach/exercises/*.task) | web/engine/bugs
+		$(wildcard teach/exercises/*.task examples/histories/puzzles/*) | web/engine/bugs
 	@echo "build $@"
 	$(Q)go run ./teach/internal/lessonsgen -pages $@
 	@touch $@

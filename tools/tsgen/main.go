@@ -33,6 +33,7 @@ var outputs = []output{
 	{"teach/raftplay", "play", []string{"Turn", "Topic"}},
 	{"teach/level", "level", []string{"Level", "Query", "View"}},
 	{"teach/internal/raftpage", "raft-page", []string{"Page"}},
+	{"teach/internal/lessonsgen", "checker-page", []string{"CheckerPage"}},
 	{"raftsim/rule", "rule", []string{"Rule"}},
 	{"teach/internal/bugpage", "bug-page", []string{"Page"}},
 	{"kv/figure", "figure", []string{"Store", "History", "Lanes", "Revisions"}},

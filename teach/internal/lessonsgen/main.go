@@ -68,7 +68,7 @@ func writePages() error {
 			return fmt.Errorf("teach/lessons/en/%s.md: %w", l.Name, err)
 		}
 	}
-	return writeTaskPages()
+	return errors.Join(writeTaskPages(), writeCheckerPage(*pages))
 }
 
 func writePage(l *lessons.Lesson) error {

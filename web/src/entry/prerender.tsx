@@ -10,6 +10,8 @@ import type { Page as RaftPage } from "../engine/raft-page";
 import { FrontPage } from "../front/front";
 import { initialScene } from "../front/scene";
 import { TaskPage } from "../lessons/cas/page";
+import { CheckerLesson } from "../lessons/checker/page";
+import { checkerLesson } from "../lessons/course";
 import { lessons } from "../lessons/lessons";
 import { RaftLesson } from "../lessons/raft/page";
 import type { LessonText, TaskEntry } from "../lessons/text-types";
@@ -22,7 +24,12 @@ export function prerender(): string {
 
 /** Returns the prerendered HTML and metadata of the page of every bug, lesson and exercise. */
 export function subpages(): Subpage[] {
-  return [...bugSubpages(), ...lessons.map(lessonSubpage), ...tasks.map(taskSubpage)];
+  return [...bugSubpages(), ...lessons.map(lessonSubpage), checkerSubpage(), ...tasks.map(taskSubpage)];
+}
+
+function checkerSubpage(): Subpage {
+  const { name, title, objective } = checkerLesson;
+  return { page: "lessons", name, title, description: objective, html: renderToString(<CheckerLesson />) };
 }
 
 /** The data of all bug pages, by path. A browser loads only the one that it shows. */

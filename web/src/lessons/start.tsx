@@ -5,6 +5,7 @@ import { LoadFailure, replayEarlyClick, showDownloads } from "../shared/loading"
 import { registerServiceWorker } from "../shared/offline";
 import { applyFigureOnly, currentSubpage } from "../shared/site";
 import { applyTheme } from "../shared/theme";
+import { checkerLesson } from "./course";
 import { lessons } from "./lessons";
 import { Overview } from "./overview";
 import { parseMoves } from "./raft/moves";
@@ -43,6 +44,11 @@ export function startLessons(root: HTMLElement): void {
     else if (task || /^exercise(=|$)/.test(name))
       await whenLoaded(loadTask(name, link), (page) => render(page, root));
     else if (link.has("homework") && !isHomework(name, link)) render(<BadHomework />, root);
+    else if (name === checkerLesson.name)
+      await whenLoaded(import("./checker/page"), ({ CheckerLesson }) => {
+        document.title = `${checkerLesson.title} · Castaway`;
+        render(<CheckerLesson key={hash} saved={savedPlace(name, link)} />, root);
+      });
     else if (!text) render(<Overview unknownName={name} />, root);
     else
       await whenLoaded(pages[`../../engine/lessons/${text.name}.json`]?.(), (page) =>
