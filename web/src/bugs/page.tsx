@@ -12,6 +12,7 @@ import { Scene } from "../shared/figure/scene";
 import { StoreFigure } from "../shared/figure/store";
 import { pageUrl, rulesUrl } from "../shared/site";
 import { SiteHeader } from "../shared/site-header";
+import { TermLink } from "../shared/term-link";
 import { MemberRow } from "./member-row";
 import { Sources } from "./sources";
 import { Steps } from "./steps";
@@ -148,7 +149,8 @@ function LabLinks({ name, page, run, at }: { name: string; page: Page; run: Run;
   const end = run.endsAt ?? at;
   // The last step leads to the violation, even if that is only detected later, as one of Liveness is.
   const moment = at === run.steps.at(-1)?.at ? end : Math.min(at, end);
-  const [, rule, expression] = bugs.find((b) => b.name === name)?.statement?.match(/^rule (\S+) (.*)/) ?? [];
+  const bug = bugs.find((b) => b.name === name);
+  const [, rule, expression] = bug?.statement?.match(/^rule (\S+) (.*)/) ?? [];
   return (
     <div class="lab-links">
       <a class="primary-button" href={pageUrl("lab", `${page.sandbox}&goal=bug`)}>
@@ -161,6 +163,11 @@ function LabLinks({ name, page, run, at }: { name: string; page: Page; run: Run;
         <a class="link-button" href={rulesUrl({ only: rule, [rule]: expression })}>
           Edit the rule
         </a>
+      )}
+      {bug?.violates === "Linearizability" && (
+        <p class="bug-note">
+          The wrong run is not <TermLink term="linearizable" />.
+        </p>
       )}
       {end < (run.steps.at(-1)?.at ?? 0) && run.endsAt && (
         <p class="bug-note">The lab ends a run at its first violation.</p>

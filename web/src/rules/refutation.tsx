@@ -7,6 +7,7 @@ import { Scene } from "../shared/figure/scene";
 import { Marked, noBreakEquations } from "../shared/prose";
 import { pageUrl } from "../shared/site";
 import { useMediaQuery } from "../shared/size";
+import { TermLink } from "../shared/term-link";
 import type { Answer } from "./answers";
 import { fieldId } from "./blank";
 
@@ -84,8 +85,11 @@ export function Refutation({ answer, run }: RunProps) {
       </div>
       {!isPaper && (
         <p class="w-property">
-          This violates <b>{property.replace(/(?<=.)[A-Z]/g, " $&")}</b>: {run.detail}.
-          {meanings[property] && ` The property: ${meanings[property]}`}
+          This violates{" "}
+          <b>
+            <TermLink term={property.replace(/(?<=.)[A-Z]/g, " $&")} />
+          </b>
+          : {run.detail}.{meanings[property] && ` The property: ${meanings[property]}`}
         </p>
       )}
     </>
