@@ -1,6 +1,5 @@
 import { useState } from "preact/hooks";
 import type { Player } from "../../shared/playback/player";
-import { ScenarioEditor } from "../console/scenario-editor";
 import {
   currentExample,
   exampleSummary,
@@ -11,9 +10,12 @@ import {
 import { openExample } from "../state/open-scenario";
 import { urlParams } from "../state/url-params";
 import { useTextFrame } from "../ui/frame-hooks";
+import { lazy } from "../ui/lazy";
 import { BugPill } from "../verdict/bug-dialog";
 import { SeedInput } from "./seed";
 import { ShareButton } from "./share";
+
+const ScenarioEditor = lazy(async () => (await import("../console/scenario-editor")).ScenarioEditor);
 
 /** The examples, the run's settings, and its text. */
 export function ScenarioPanel({ player }: { player: Player }) {
