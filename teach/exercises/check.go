@@ -75,7 +75,12 @@ func (c *check) advance() (ended bool) {
 }
 
 // variant returns the starting state that the page shows: the first that has not passed, or else the usual one.
-func (c *check) variant() int { return c.passed % len(c.searches) }
+func (c *check) variant() int {
+	if c.passed == len(c.searches) {
+		return 0
+	}
+	return c.passed
+}
 
 func (c *check) search() *interleave.Search { return c.searches[c.variant()] }
 
@@ -99,6 +104,12 @@ func (c *check) result() *Result {
 		r.Total, r.Failing = s.Schedules()
 	}
 	r.Headline, r.Scope = formatHeadline(r), c.formatScope()
+
+	for _, b := range c.task.Blanks {
+		if r.Status == Passed && !s.Ran(b.Name) {
+			r.Status, r.Headline = Undecided, "No schedule runs “"+b.Name+"”, so it was not tested."
+		}
+	}
 	return r
 }
 
@@ -150,6 +161,8 @@ func (c *check) formatScope() string {
 	text := "We tried every order of the requests, with " + english.List(faults) + "."
 	if others := len(c.searches) - 1; c.passed > others && others > 0 {
 		text += " The fix also holds from " + english.Count(others, "other starting state") + "."
+	} else if c.passed > others && c.answer.IsTyped() {
+		text += " The task has only this starting state."
 	}
 	return text
 }
@@ -160,9 +173,8 @@ func (c *check) explainHarm(steps []*interleave.Step) *Harm {
 		return nil
 	}
 
-	// The first sentence is the headline.
 	last := steps[len(steps)-1]
-	sentences := strings.SplitAfterN(last.Harm().Text, ". ", 2)
+	sentences := []string{last.Harm().Explanation}
 	for _, step := range slices.Backward(steps) {
 		if surprise := explainSurprise(step); surprise != "" {
 			sentences = append(sentences, surprise)
@@ -173,7 +185,7 @@ func (c *check) explainHarm(steps []*interleave.Step) *Harm {
 		sentences = append(sentences,
 			fmt.Sprintf("`%s` is plain text in your answer. For the variable, write `$%[1]s`.", names[0]))
 	}
-	return &Harm{strings.TrimSpace(sentences[0]), strings.Join(sentences[1:], " ")}
+	return &Harm{last.Harm().Headline, strings.TrimSpace(strings.Join(sentences, " "))}
 }
 
 // combinations returns an answer for each way to complete the task's choices.

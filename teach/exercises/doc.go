@@ -32,7 +32,8 @@
 // Without these lines, the figure shows all keys, and describes each request by what the store did.
 //
 //	draw KEY PICTURE FIELD…      always shows the key, with a [Picture], and with its mod, create or version
-//	offer pause delay            only these faults get buttons; also crash, lose-request and lose-response
+//	offer pause delay            only these faults get buttons, and must suffice to win; the others are crash,
+//	                             lose-request and lose-response
 //	caption TEXT, happy TEXT     what stands below a client's name; the second also makes it smile
 //	narrate TEXT                 the sentence for a step without a timeout, unless the learner has typed its request
 //

@@ -63,7 +63,8 @@ var answers = map[string][][2]string{
 	"cas-1-missing-pizza": {
 		{`if mod(pizzas) = changed` + order, ""},
 		{`if version(pizzas) < writes+1; else get pizzas; then put log/$ME 1` + order, ""},
-		{`if value(pizzas) != seen+1` + order, "third guest"},
+		{`if value(pizzas) != seen+1` + order, "gets no pizza"},
+		{`if value(pizzas) != seen+1; if value(pizzas) != seen+2` + order, "third guest"},
 		{`if value(pizzas) < seen+1` + order, "“10” is less than “9”"},
 		{`if version(pizzas) = seen-2` + order, "Eight pizzas"},
 		{`if mod(pizzas) = seen-1` + order, "Eight pizzas"},
@@ -88,7 +89,8 @@ var answers = map[string][][2]string{
 		{`if mod($mine) = ra; if mod($theirs) = ra` + both, "can never pay"},
 		{`if value(bob) = 20` + both, "can never pay"},
 		{`if mod($mine) = ra; if mod($theirs) = rb; then put $mine a-owed`, "did not write"},
-		{``, "has not paid"},
+		{``, "not charged exactly"},
+		{`if mod($mine) = ra; if value($theirs) > b-1` + both, "Both owe the cook"},
 	},
 	"cas-4-paid-twice": {
 		{`if value(card) = seen; if version(receipt/$ME) < 1` + charge, ""},
@@ -105,14 +107,14 @@ var answers = map[string][][2]string{
 	},
 	"cas-6-locked-out": {
 		{`if lease(oven) = 0; then put oven hot --lease=$LEASE; txn leave; if lease(oven) = $LEASE; then del oven`, ""},
-		{strings.ReplaceAll(take+`if value(oven) = ME; then del oven`, "oven", "lock"), ""},
-		{strings.ReplaceAll(take+`then del oven`, "oven", "lock"), "unlocked the oven"},
+		{`if lease(lock) = 0; then put lock $ME --lease=$LEASE; txn leave; then put lock free`, "looks free"},
+		{take + `then del oven; then put free/$ME yes`, "unlocked the oven"},
 		{take, "locked out"},
 		{take + `if value(oven) = ME; then del "" --prefix`, "menu"},
 		{`if create(oven) = 0; then put oven $ME --lease=a` + leave, "locked out"},
 		{`if create(oven) = 0; then put oven $ME --lease=99` + leave, "locked out"},
 		{`if lease(oven) != a; if lease(oven) != b; then put oven $ME --lease=$LEASE` + leave, "another lunch"},
-		{``, "another lunch"},
+		{``, "looks free"},
 	},
 	"cas-7-long-nap": {
 		{`if mod(lock) = token; then del lock` + choose, ""},
@@ -120,7 +122,8 @@ var answers = map[string][][2]string{
 		{`if create(lock) < token+1` + choose, "last, but gets"},
 		{`if lease(lock) = LEASE` + choose, "The turn was not"},
 		{`if mod(lunch) < token` + choose, "holds the lock"},
-		{`if create(lock) = token; else del lock` + choose, "without holding it"},
+		{`if create(lock) = token; else del lock` + choose, "in mid-turn"},
+		{`if value(fence) > token; else put fence $token; else put lunch $dish`, "“101” is less than “98”"},
 		{`if create(lock) = token; then put lock $ME` + choose, "never expires"},
 		{`if create(lock) = token` + choose + ` --lease=$LEASE`, "no lunch at all"},
 	},
@@ -197,6 +200,7 @@ var answers = map[string][][2]string{
 		{`if mod($from) = 0` + puts, "should have succeeded"},
 	},
 	"pay-once": {
+		{`if mod(balance) = r; if version(receipt/$ME) != 1` + pay, ""},
 		{`if mod("balance") = "$r"; if create("receipt/$ME") = "0"` + pay, ""},
 		{`if version(receipt/$ME) < 1; if value(balance) = v; then put receipt/$ME ""; then put balance v-price`, ""},
 		{`if mod(balance) = r; if mod(seen/$ME) = 0; then put seen/$ME 1` + pay, ""},
@@ -299,21 +303,24 @@ func TestRemarksOnlyWhereTheyApply(t *testing.T) {
 	}
 }
 
-func TestLimitIsNeverAPass(t *testing.T) {
-	const source = "title t\nclient A\nclient B\nlimit 40\nblank t\nprogram A B\n1 txn t\n2 n = n+1\n" +
-		"when n < rounds: go to 1\nrule r\nnever 0\nvariant long\nclient A rounds=40\nclient B rounds=40"
-	task, err := Parse(source)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if r, err := Grade(task, "txn t"); err != nil || r.Status != Undecided {
-		t.Errorf("%+v, %v", r, err)
+func TestNoPassWithoutEvidence(t *testing.T) {
+	for program, want := range map[string]string{
+		"1 txn t\n2 n = n+1\nwhen n < rounds: go to 1\nvariant long\nclient A rounds=40\nclient B rounds=40": "too many",
+		"1 get k\n2 stop\n3 txn t": "No schedule runs “t”",
+	} {
+		task, err := Parse("title t\nclient A\nclient B\nlimit 40\nblank t\nrule r\nnever 0\nprogram A B\n" + program)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r, err := Grade(task, "txn t"); err != nil || r.Status != Undecided || !strings.Contains(r.Headline, want) {
+			t.Errorf("%+v, %v; want %q", r, err, want)
+		}
 	}
 }
 
 func TestAnswerFileErrors(t *testing.T) {
 	for file, want := range map[string]string{
-		"txn order":                 `leaves a choice open: add a line such as "choose If not, give up"`,
+		"txn order":                 `leaves a choice open: add a line "choose If not," that ends in`,
 		"choose If not, start ovre": `did you mean "If not, start over"?`,
 		"txn order\ntxn order":      `line 2, column 1: the transaction "order" is defined twice`,
 		"choose If not, give up\nchoose If not, start over":             "line 2, column 1: this choice is made twice",

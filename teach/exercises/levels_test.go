@@ -46,12 +46,12 @@ func TestEveryCombination(t *testing.T) {
 	for _, name := range levelNames() {
 		task := open(t, name)
 		broken := newCheck(t, task, nil)
-		attack := broken.view(Query{}).Attack
+		attack := broken.view(Query{}).Counterexample
 		text := transcript("the broken program", broken.view(Query{Moves: attack}))
 
 		for _, answer := range task.combinations() {
 			c, fix := newCheck(t, task, answer), strings.Join(answer.Picks, " / ")
-			v := c.view(Query{Moves: c.view(Query{}).Attack})
+			v := c.view(Query{Moves: c.view(Query{}).Counterexample})
 			if v.Result.Status == Passed {
 				held = append(held, fix)
 				v = c.view(Query{Moves: attack, Finish: true})
@@ -71,7 +71,7 @@ func TestEveryCombination(t *testing.T) {
 
 func transcript(title string, v *View) string {
 	text := fmt.Sprintf("== %s\n%s\n", title, v.Result.Headline)
-	for i, sentence := range v.Story {
+	for i, sentence := range v.Narrative {
 		text += fmt.Sprintf("  %-18s %s\n", v.Moves[i], sentence)
 	}
 	if v.Harm != nil {
@@ -113,7 +113,7 @@ func TestHintsFromAnyPosition(t *testing.T) {
 			}
 
 			v = c.view(Query{Moves: v.Moves[:len(v.Moves)-v.Undo]})
-			for _, m := range v.Attack {
+			for _, m := range v.Counterexample {
 				if !slices.Contains(offersOf(v.Figure), m) {
 					t.Fatalf("after %v, no button offers %s", v.Moves, m)
 				}

@@ -75,7 +75,7 @@ func describeExecution(step *interleave.Step, subject, object string) string {
 		}
 		return refusal + " " + sentence
 	case effects == nil:
-		return subject + " changes nothing."
+		return subject + " changes no key."
 	default:
 		return sentence
 	}
@@ -87,24 +87,27 @@ func effectsOf(step *interleave.Step) (effects []string) {
 		return []string{fmt.Sprintf("listens for changes to `%v` %s", step.Watch.Span, formatWatchStart(step.Watch.Start))}
 	}
 
-	for _, e := range step.Events {
-		if e.Kind == kv.EventDelete {
-			effects = append(effects, fmt.Sprintf("deletes `%s`", e.KV.Key))
-		} else {
-			effects = append(effects, fmt.Sprintf("writes %s to `%s`", formatValue(e.KV.Value), e.KV.Key))
+	addDeletions := func(span kv.Span) {
+		for _, e := range step.Events {
+			if e.Kind == kv.EventDelete && span.Contains(e.KV.Key) {
+				effects = append(effects, fmt.Sprintf("deletes `%s`", e.KV.Key))
+			}
 		}
 	}
 	for request, response := range step.Operations() {
 		switch r := request.(type) {
+		case kv.PutRequest:
+			effects = append(effects, fmt.Sprintf("writes %s to `%s`", formatValue(step.After.Get(r.Key).Value), r.Key))
+		case kv.DeleteRangeRequest:
+			addDeletions(r.Span)
+		case kv.LeaseRevokeRequest:
+			addDeletions(kv.Prefix(""))
 		case kv.RangeRequest:
 			effects = append(effects, fmt.Sprintf("finds %s in `%v`", formatRead(response.(kv.RangeResponse)), r.Span))
 		case kv.CompactRequest:
 			effects = append(effects, fmt.Sprint("clears the history before #", r.Revision))
-		case kv.PutRequest, kv.DeleteRangeRequest:
 		default:
-			if step.Move.Kind != move.Expire {
-				effects = append(effects, "sends `"+figure.FormatRequest(r, step.Before.Task.LeaseOwner)+"`")
-			}
+			effects = append(effects, "sends `"+figure.FormatRequest(r, step.Before.Task.LeaseOwner)+"`")
 		}
 	}
 	return effects
@@ -156,6 +159,9 @@ func explainSurprise(step *interleave.Step) string {
 		switch {
 		case f.Cause == kv.Missing && f.Target == kv.TargetValue && appearsToHold:
 			return "A missing key has no value, so every compare of its value is false."
+		case f.Cause == kv.WrongField:
+			return fmt.Sprintf("%d is the %s of `%s`, not its %s.",
+				f.Number, f.Meant.FieldName(), f.Pair.Key, f.Target.FieldName())
 		case f.Cause == kv.ByteOrder:
 			return fmt.Sprintf("Values are compared as text, not as numbers: “%s” is less than “%s”.",
 				min(f.Pair.Value, f.Value), max(f.Pair.Value, f.Value))

@@ -65,7 +65,7 @@ func (p *Player) Play(source string, q Query) (*Response, error) {
 	}
 	v := p.check.view(q)
 	if q.Answer == nil && (v.Result.Status != Failed || v.Result.Variant != "") {
-		return nil, errors.New(`the search finds no way to win the dare: change the task's "start" lines`)
+		return nil, errors.New(`the search finds no way to win the dare: break the "start" lines, or make the task smaller`)
 	}
 	return &Response{View: v}, nil
 }
@@ -83,14 +83,14 @@ func (c *check) view(q Query) *View {
 	v.Figure, v.Harm = s.draw(), c.explainHarm(s.steps)
 	for i, step := range s.steps {
 		v.Moves = append(v.Moves, c.moveID(step.Move))
-		v.Story = append(v.Story, s.narrate(i))
+		v.Narrative = append(v.Narrative, s.narrate(i))
 	}
 	if v.Harm != nil || v.Result.Status != Failed {
 		return v
 	}
 
 	for _, step := range c.search().Counterexample(s.steps) {
-		v.Attack = append(v.Attack, c.moveID(step.Move))
+		v.Counterexample = append(v.Counterexample, c.moveID(step.Move))
 	}
 	for c.search().Counterexample(s.steps[:len(s.steps)-v.Undo]) == nil {
 		v.Undo++

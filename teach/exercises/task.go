@@ -86,11 +86,27 @@ func Parse(source string) (t *Task, err error) {
 
 // lineReaders returns the functions that read the lines of the package comment, by keyword.
 func (t *Task) lineReaders() map[string]func(text string) error {
-	readers := map[string]func(string) error{"draw": t.readDraw, "offer": t.readOffer, "```sh": t.readCommands}
+	readers := map[string]func(string) error{
+		"draw": t.readDraw, "offer": t.readOffer, "```sh": t.readCommands,
+		"minutes": func(text string) (err error) {
+			t.Minutes, err = syntax.ParseInt(text, 1, 180)
+			return err
+		},
+		"keep": func(text string) error {
+			note, err := parseNote(text)
+			t.Keep = &note
+			return err
+		},
+		"lecturer": func(text string) error {
+			note, err := parseNote(text)
+			t.Lecturer = append(t.Lecturer, note)
+			return err
+		},
+	}
+
 	for keyword, field := range map[string]*string{
 		"title": &t.Title, "dare": &t.Dare, "how": &t.How, "question": &t.Question, "invents": &t.Invents,
-		"keep": &t.Keep, "practice": &t.Practice, "objective": &t.Objective, "minutes": &t.Minutes,
-		"reference": &t.Reference, "```go": &t.Go,
+		"practice": &t.Practice, "objective": &t.Objective, "reference": &t.Reference, "```go": &t.Go,
 	} {
 		readers[keyword] = func(text string) error {
 			*field = text
@@ -98,7 +114,7 @@ func (t *Task) lineReaders() map[string]func(text string) error {
 		}
 	}
 	for keyword, list := range map[string]*[]string{
-		"about": &t.About, "hint": &t.Hints, "note": &t.Notes, "passed": &t.Passed, "lecturer": &t.Lecturer,
+		"about": &t.About, "hint": &t.Hints, "note": &t.Notes, "passed": &t.Passed,
 	} {
 		readers[keyword] = func(text string) error {
 			*list = append(*list, text)
@@ -111,6 +127,14 @@ func (t *Task) lineReaders() map[string]func(text string) error {
 		readers[keyword] = func(text string) error { return phrase.Add(t.model, text) }
 	}
 	return readers
+}
+
+func parseNote(line string) (Note, error) {
+	label, text, found := strings.Cut(line, ": ")
+	if !found {
+		return Note{}, errors.New(`expected a label and a colon before the text, as in "Ask first: Who wins?"`)
+	}
+	return Note{label, text}, nil
 }
 
 // drawableFields are the numbers that the figure can show beside a key.

@@ -23,14 +23,14 @@ type Text struct {
 	Question  string    `json:"question"`
 	Notes     []string  `json:"notes,omitempty"`
 	Invents   string    `json:"invents"`
-	Keep      string    `json:"keep"`
+	Keep      *Note     `json:"keep,omitempty"`
 	Passed    []string  `json:"passed,omitempty"`
 	Commands  []Command `json:"commands,omitempty"`
 	Go        string    `json:"go"`
 	Practice  string    `json:"practice"`
 	Objective string    `json:"objective"`
-	Minutes   string    `json:"minutes"`
-	Lecturer  []string  `json:"lecturer,omitempty"`
+	Minutes   int64     `json:"minutes"`
+	Lecturer  []Note    `json:"lecturer,omitempty"`
 	Reference string    `json:"reference"`
 
 	Rules   []string           `json:"rules"`
@@ -38,6 +38,12 @@ type Text struct {
 	Choices []Choice           `json:"choices,omitempty"`
 	// Given holds the lines that all options share.
 	Given []interleave.Line `json:"given,omitempty"`
+}
+
+// Note is a line of the form "Label: Text".
+type Note struct {
+	Label string `json:"label"`
+	Text  string `json:"text"`
 }
 
 // Command is a shell command.
@@ -82,15 +88,15 @@ type Response struct {
 // View is a moment of one schedule, and the verdict on all of them.
 type View struct {
 	Result Result `json:"result"`
-	// Moves are those that were made, and Story has a few sentences for each.
-	Moves  []string `json:"moves,omitempty"`
-	Story  []string `json:"story,omitempty"`
-	Figure Figure   `json:"figure"`
+	// Moves are those that were made, and Narrative has a few sentences for each.
+	Moves     []string `json:"moves,omitempty"`
+	Narrative []string `json:"narrative,omitempty"`
+	Figure    Figure   `json:"figure"`
 	// Harm is set if the last move has violated a rule.
 	Harm *Harm `json:"harm,omitempty"`
-	// Attack is a shortest way to harm from here. If there is none, Undo is the number of moves since there was one.
-	Attack []string `json:"attack,omitempty"`
-	Undo   int      `json:"undo,omitempty"`
+	// Counterexample is a shortest way to harm from here. If there is none, Undo is the number of moves since there was one.
+	Counterexample []string `json:"counterexample,omitempty"`
+	Undo           int      `json:"undo,omitempty"`
 }
 
 // Status is the verdict on a program.
@@ -98,7 +104,7 @@ type Status string
 
 // The verdicts.
 const (
-	// Undecided means that the search hit a limit before it found a violation.
+	// Undecided means that the search hit a limit before it found a violation, or never ran a blank.
 	Undecided Status = "undecided"
 	Passed    Status = "passed"
 	Failed    Status = "failed"

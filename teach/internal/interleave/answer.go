@@ -102,12 +102,15 @@ func (t *Task) optionsOf(answer *Answer) ([]*Option, error) {
 		if !answer.needs(c) {
 			continue
 		}
-		j := slices.IndexFunc(c.Options, func(o *Option) bool { return i < len(answer.Picks) && o.Label == answer.Picks[i] })
-		if j < 0 {
-			return nil, fmt.Errorf(`the answer leaves a choice open: add a line such as "choose %s %s"`,
-				c.Prompt, c.Options[0].Label)
+		var labels []string
+		for _, o := range c.Options {
+			labels = append(labels, o.Label)
 		}
-		options = append(options, c.Options[j])
+		if i >= len(answer.Picks) || !slices.Contains(labels, answer.Picks[i]) {
+			return nil, fmt.Errorf(`the answer leaves a choice open: add a line "choose %s" that ends in one of %q`,
+				c.Prompt, labels)
+		}
+		options = append(options, c.Options[slices.Index(labels, answer.Picks[i])])
 	}
 	return options, nil
 }

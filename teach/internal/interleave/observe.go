@@ -71,8 +71,11 @@ func (s *Step) overlooked(key string) string {
 	}
 
 	// Each put has a new value, revision and version, so each != can rule out only one of them.
-	store := s.Before.Store().Clone()
-	for i := range len(txn.Compare) + 1 {
+	store, puts := s.Before.Store().Clone(), len(txn.Compare)+1
+	if s.Before.Get(key).Version == 0 {
+		puts = 1 // the question is whether the transaction notices its creation
+	}
+	for i := range puts {
 		value := formatNumber(1000 + i)
 		if _, err := store.Apply(kv.PutRequest{Key: key, Value: value}); err != nil {
 			return ""

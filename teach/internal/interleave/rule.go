@@ -8,22 +8,23 @@ import (
 	"strings"
 )
 
-// check is one way to violate a rule, and the words for it.
-type check struct {
+// clause is one way to violate a rule, and the words for it.
+type clause struct {
 	never *Expr
-	say   Text
+	// headline is the first sentence of a "say" line, and explanation the rest.
+	headline, explanation Text
 	// victim is the name of the harmed client, and caption says how that client fares.
 	victim, caption Text
-	// rule has the words that the check lacks.
-	rule *check
+	// rule has the words that the clause lacks.
+	rule *clause
 }
 
 // Harm describes a violation.
 type Harm struct {
 	// Victim is an index into Task.Clients.
 	Victim int
-	// Text has a few sentences, of which the first is the headline. Caption follows the victim's name.
-	Text, Caption string
+	// Headline is one sentence. Caption follows the victim's name.
+	Headline, Explanation, Caption string
 }
 
 // Harm returns how the step violates a rule, or nil if it does not.
@@ -37,16 +38,24 @@ func (s *Step) Harm() *Harm {
 	if victim < 0 {
 		victim = s.Move.Client
 	}
+	said := c
+	if said.headline == nil {
+		said = c.rule
+	}
 	return &Harm{
-		Victim:  victim,
-		Text:    cmp.Or(c.say.Format(s), c.rule.say.Format(s)),
-		Caption: cmp.Or(c.caption.Format(s), c.rule.caption.Format(s), "is harmed"),
+		Victim:      victim,
+		Headline:    said.headline.Format(s),
+		Explanation: said.explanation.Format(s),
+		Caption:     cmp.Or(c.caption.Format(s), c.rule.caption.Format(s), "is harmed"),
 	}
 }
 
 // stuck returns a violation of the built-in rule that every client finishes its program.
-func stuck(format string, args ...any) *check {
-	return &check{rule: &check{say: Text{literal(fmt.Sprintf(format, args...))}, caption: Text{literal("is stuck")}}}
+func stuck(headline string, reason any) *clause {
+	return &clause{rule: &clause{
+		headline: Text{literal(headline)}, explanation: Text{literal(fmt.Sprintf("The reason: %v.", reason))},
+		caption: Text{literal("is stuck")},
+	}}
 }
 
 // updateCounters applies the task's "count" and "remember" lines to the acting client.
@@ -65,9 +74,9 @@ func (s *Step) updateCounters() {
 	}
 }
 
-// firstViolation returns the first check that the step violates, or nil.
-func (s *Step) firstViolation() *check {
-	for _, c := range s.Before.Task.checks {
+// firstViolation returns the first clause that the step violates, or nil.
+func (s *Step) firstViolation() *clause {
+	for _, c := range s.Before.Task.clauses {
 		if c.never.Holds(s) {
 			return c
 		}
@@ -77,11 +86,11 @@ func (s *Step) firstViolation() *check {
 
 // parseRule reads a `rule` line.
 func (p *parser) parseRule(line SourceLine) {
-	rule := &check{say: Text{literal("The last step violates a rule. " + line.Text)}}
+	rule := &clause{headline: Text{literal("The last step violates a rule.")}, explanation: Text{literal(line.Text)}}
 	p.Rules = append(p.Rules, line.Text)
 	p.rule, p.described = rule, rule
 	p.later(line, func() error {
-		if !slices.ContainsFunc(p.checks, func(c *check) bool { return c.rule == rule }) {
+		if !slices.ContainsFunc(p.clauses, func(c *clause) bool { return c.rule == rule }) {
 			return errors.New(`nothing can violate this rule: add a line "never CONDITION" after it`)
 		}
 		return nil
@@ -94,8 +103,8 @@ func (p *parser) parseNever(line SourceLine) error {
 		return errors.New(`expected a "rule" line before "never"`)
 	}
 
-	c := &check{rule: p.rule}
-	p.checks = append(p.checks, c)
+	c := &clause{rule: p.rule}
+	p.clauses = append(p.clauses, c)
 	p.described = c
 	p.later(line, func() (err error) {
 		c.never, err = p.ParseExpr(line.Text)
@@ -118,7 +127,9 @@ func (p *parser) parseHarm(line SourceLine) error {
 	}
 
 	if line.Keyword == "say" {
-		parseInto(&c.say, line.Text)
+		_, rest, _ := strings.Cut(line.Text, ". ")
+		parseInto(&c.headline, strings.TrimSuffix(line.Text, " "+rest))
+		parseInto(&c.explanation, rest)
 		return nil
 	}
 	victim, caption, found := strings.Cut(line.Text, ": ")

@@ -33,7 +33,9 @@ type Search struct {
 	levelBytes int
 	identity   []byte
 	// tried has a bit for each kind of move that occurs.
-	tried     uint
+	tried uint
+	// ran holds the names of the blanks that some step sends.
+	ran       map[string]bool
 	maxStates int
 	overflow  bool
 }
@@ -68,7 +70,7 @@ func NewSearch(t *Task, variant int) (*Search, error) {
 	}
 	return &Search{
 		start: start, withHistory: t.readsHistory(), maxStates: maxStates,
-		nodes: []node{{}}, queue: []*State{start}, level: map[string]int32{},
+		nodes: []node{{}}, queue: []*State{start}, level: map[string]int32{}, ran: map[string]bool{},
 	}, nil
 }
 
@@ -104,6 +106,7 @@ func (s *Search) expand() {
 		step := state.Apply(m)
 		s.edges = append(s.edges, edge{s.find(step.After), step.violated != nil})
 		s.tried |= 1 << m.Kind
+		s.ran[step.Blank()] = true
 	}
 	s.nodes[from].last = int32(len(s.edges))
 }
@@ -173,6 +176,9 @@ func (s *Search) Schedules() (total, failing int64) {
 
 // Tried reports whether some schedule has a move of this kind.
 func (s *Search) Tried(kind move.Kind) bool { return s.tried&(1<<kind) != 0 }
+
+// Ran reports whether some schedule sends the transaction of a blank.
+func (s *Search) Ran(blank string) bool { return s.ran[blank] }
 
 // Counterexample returns a shortest way to a violation after some steps from the start, or nil if the search has found
 // none. The search must have ended.

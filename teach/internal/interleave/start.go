@@ -26,7 +26,7 @@ func (t *Task) Start(variant int) (*State, error) {
 	first, v := t.Variants[0], t.Variants[variant]
 	s := &State{Task: t, results: resultCache{}, limit: cmp.Or(v.limit, first.limit)}
 	if variant > 0 {
-		s.skipped = t.unmentionedRevision()
+		s.skipped = t.revisionsToSkip(v)
 	}
 	if err := s.setUp(v.setup); err != nil {
 		return nil, err
@@ -50,17 +50,22 @@ func (t *Task) Start(variant int) (*State, error) {
 	return s, nil
 }
 
-// unmentionedRevision returns a revision that no number in a compare exceeds. If the store has already passed it, no
-// answer can rely on particular revisions, not even by listing them.
-func (t *Task) unmentionedRevision() kv.Revision {
-	// The minimum differs visibly from a new store, and the maximum leaves room for the sums of toNumber.
-	const minRevision, maxRevision = 40, 1e14
+// revisionsToSkip returns the age of a variant's store before its setup. No number in a compare exceeds it, so no
+// answer can rely on particular revisions, not even by listing them. The third write of a schedule then reaches a power
+// of ten, which exposes revisions that are compared as text.
+func (t *Task) revisionsToSkip(v *Variant) kv.Revision {
+	const maxPower = 1e14 // toNumber accepts 15 digits
 
-	highest := int64(minRevision)
+	highest := int64(1)
 	for _, c := range t.compares() {
-		highest = max(highest, min(c.Number, maxRevision))
+		highest = max(highest, c.Number)
 	}
-	return kv.Revision(highest)
+	// A new store is at revision 1.
+	power, writes := int64(100), int64(1+len(v.setup)+3)
+	for power-writes < highest && power < maxPower {
+		power *= 10
+	}
+	return kv.Revision(power - writes)
 }
 
 // setUp gives s a store with the clients' leases, to which setup has been applied.

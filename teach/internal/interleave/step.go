@@ -36,8 +36,8 @@ type Step struct {
 	Watch      *watch.CreateRequest
 	Deliveries []Delivery
 
-	// violated is the first check that the step violates, or nil.
-	violated *check
+	// violated is the first clause that the step violates, or nil.
+	violated *clause
 	// sentWith holds the client's variables at the time of sending.
 	sentWith []string
 }
@@ -180,7 +180,7 @@ func (s *State) Apply(m Move) *Step {
 
 // send sends the client's next request, and runs its program up to the one after. If the client can't continue, send
 // returns why.
-func (s *Step) send() *check {
+func (s *Step) send() *clause {
 	i, kind := s.Move.Client, s.Move.Kind
 	c := &s.After.Clients[i]
 	client := s.Before.Task.Clients[i]
@@ -197,7 +197,7 @@ func (s *Step) send() *check {
 	request, err := statement.request(c.Vars)
 	s.Err = err
 	if err != nil {
-		return stuck("%s can’t send the request. It is not valid: %v.", client.Name, err)
+		return stuck(client.Name+" can’t send the request.", err)
 	}
 	// Choose an ID from which LeaseOwner can tell the client.
 	if grant, ok := request.(kv.LeaseGrantRequest); ok && grant.ID == 0 {
@@ -223,20 +223,20 @@ func (s *Step) send() *check {
 }
 
 // proceed runs the client's program up to its next request, given what it has seen. The result is that of send.
-func (s *Step) proceed(seen outcome) *check {
+func (s *Step) proceed(seen outcome) *clause {
 	i, task := s.Move.Client, s.Before.Task
 	c := &s.After.Clients[i]
 	client := task.Clients[i]
 
 	if seen == rejected && !s.Before.expects(i, rejected) {
-		return stuck("The store rejected %s’s request. The error is “%v”.", client.Name, s.Err)
+		return stuck("The store rejected "+client.Name+"’s request.", s.Err)
 	}
 	if err := c.runLocal(client.Program, seen); err != nil {
-		return stuck("%s can’t continue. The reason: %v.", client.Name, err)
+		return stuck(client.Name+" can’t continue.", err)
 	}
 	if c.Sent == s.After.limit && !s.After.Done(i) {
 		violated := task.overLimit
-		violated.rule = stuck("%s has not finished after %d requests. That is the limit.", client.Name, c.Sent).rule
+		violated.rule = stuck(client.Name+" does not finish.", "the limit is "+formatNumber(c.Sent)+" requests").rule
 		return &violated
 	}
 	return nil

@@ -46,10 +46,10 @@ type Task struct {
 	Extra []SourceLine
 
 	// broken holds the "start" lines.
-	broken Option
-	checks []*check
+	broken  Option
+	clauses []*clause
 	// overLimit has the task's words for a client that needs too many requests.
-	overLimit check
+	overLimit clause
 	// leaseTTL is the TTL of the lease that each client starts with, or 0 if there is none.
 	leaseTTL kv.TTL
 	// expireWhen and crashWhen say when a client may suffer these faults. They are nil if it never does.
@@ -187,7 +187,7 @@ type parser struct {
 	runners   []int
 	inProgram bool
 	// rule is the latest rule, and described is what "say" and "harms" refer to.
-	rule, described *check
+	rule, described *clause
 	// deferred is the second pass. The jobs in last follow it, because they examine the compiled programs.
 	deferred, last []deferredJob
 }

@@ -2,8 +2,6 @@ package main
 
 import (
 	"fmt"
-	"strconv"
-	"strings"
 
 	"github.com/castaway-kv/castaway/teach/exercises"
 )
@@ -12,7 +10,7 @@ import (
 type taskEntry struct {
 	Name      string `json:"name"`
 	Title     string `json:"title"`
-	Minutes   int    `json:"minutes"`
+	Minutes   int64  `json:"minutes"`
 	Objective string `json:"objective"`
 	Rule      string `json:"rule,omitempty"`
 	RuleName  string `json:"ruleName,omitempty"`
@@ -24,6 +22,9 @@ func openTask(name string) (task *exercises.Task, pageName string, err error) {
 	source, _ := exercises.Source(name)
 	if task, err = exercises.Parse(source); err != nil {
 		return nil, "", fmt.Errorf("teach/exercises/%s.task: %w", name, err)
+	}
+	if (task.Dare == "") != (task.Keep == nil) {
+		return nil, "", fmt.Errorf(`teach/exercises/%s.task: a level needs both "dare" and "keep"`, name)
 	}
 	if task.Dare == "" {
 		name = "exercise-" + name
@@ -38,9 +39,12 @@ func listTasks() (entries []taskEntry, err error) {
 			return nil, err
 		}
 
-		e := taskEntry{Name: pageName, Title: task.Title, Objective: task.Objective, Practice: task.Practice}
-		e.Minutes, _ = strconv.Atoi(task.Minutes) // an exercise has none
-		e.RuleName, e.Rule, _ = strings.Cut(task.Keep, ": ")
+		e := taskEntry{
+			Name: pageName, Title: task.Title, Minutes: task.Minutes, Objective: task.Objective, Practice: task.Practice,
+		}
+		if task.Keep != nil {
+			e.RuleName, e.Rule = task.Keep.Label, task.Keep.Text
+		}
 		entries = append(entries, e)
 	}
 	return entries, nil

@@ -89,12 +89,13 @@ func gradeAnswers(task *exercises.Task, texts []submittedText) gradeResult {
 		case result.Status == exercises.Passed:
 			return gradeResult{goals: 1, reason: result.Headline + " " + result.Scope}
 		case result.Status == exercises.Failed:
-			best.reason = result.Headline + " " + result.Harm.Headline
+			best.reason = result.Headline + " " + result.Harm.Headline + " " + result.Harm.Explanation
 			if result.Variant != "" {
 				best.reason += " That is from another starting state: " + result.Variant
 			}
 		default:
-			best.reason = "grade this one by hand: " + result.Scope
+			best.reason = "grade this one by hand: " + result.Headline
+			best.unrefuted = 1
 		}
 	}
 	return best

@@ -34,12 +34,12 @@ func TestGradeExercise(t *testing.T) {
 
 	const want = `id,goals,all,hash,seed,reason
 anna,1,yes,,,"All 4,506 schedules hold. We tried every order of the requests, with no faults. The fix also holds from 1 other starting state."
-ben,0,no,,,774 of 924 schedules do harm. An update is lost.
-cleo,0,no,,,All 924 schedules do harm. A added nothing.
+ben,0,no,,,"774 of 924 schedules do harm. An update is lost. B added 1 to the 98 that it had read, but ` + "`n`" + ` was already 99. Both clients were told that they succeeded."
+cleo,0,no,,,"All 924 schedules do harm. A added nothing. Its transaction succeeded, but did not write ` + "`n`" + `."
 dan,1,yes,,,"All 4,506 schedules hold. We tried every order of the requests, with no faults. The fix also holds from 1 other starting state."
 eve,0,no,,,"eve.answer:2:1: a transaction can't set variables: write only the request, such as get n"
 fay,0,no,,,"fay.answer:1:1: not an answer: expected ""txn"" and the name of a transaction"
-gus,0,no,,,"All 2,704,156 schedules do harm. A’s transaction should have succeeded."
+gus,0,no,,,"All 2,704,156 schedules do harm. A’s transaction should have succeeded. Nobody had changed ` + "`n`" + ` since A read it."
 `
 
 	source, err := outputOf(newExercisesCommand(), "counter")

@@ -253,7 +253,7 @@ func (g *grader) goals() int {
 
 // gradeResult is the result of one submission. reason explains a rejection, or the first goal that was not earned.
 type gradeResult struct {
-	// unrefuted counts the answers for Figure 2 that are neither the paper's nor refuted.
+	// unrefuted counts the answers that are neither known to be right nor refuted.
 	unrefuted          int
 	goals              int
 	hash, seed, reason string
