@@ -226,7 +226,7 @@ test("a reload and an embedded figure keep the place, and a forged one earns not
   const forged = {
     phase: "named",
     moves: ["crash-S9"],
-    attack: [],
+    winningMoves: [],
     picks,
     typed: [],
     broken: [],

@@ -39,14 +39,14 @@ export interface Text {
   question: string;
   notes?: string[];
   invents: string;
-  keep: string;
+  keep?: Note;
   passed?: string[];
   commands?: Command[];
   go: string;
   practice: string;
   objective: string;
-  minutes: string;
-  lecturer?: string[];
+  minutes: number;
+  lecturer?: Note[];
   reference: string;
   rules: string[];
   blanks?: interleave.Blank[];
@@ -67,15 +67,21 @@ export interface Figure {
 /** View is a moment of one schedule, and the verdict on all of them. */
 export interface View {
   result: Result;
-  /** Moves are those that were made, and Story has a few sentences for each. */
+  /** Moves are those that were made, and Narrative has a few sentences for each. */
   moves?: string[];
-  story?: string[];
+  narrative?: string[];
   figure: Figure;
   /** Harm is set if the last move has violated a rule. */
   harm?: Harm;
-  /** Attack is a shortest way to harm from here. If there is none, Undo is the number of moves since there was one. */
-  attack?: string[];
+  /** Counterexample is a shortest way to harm from here. If there is none, Undo is the number of moves since there was one. */
+  counterexample?: string[];
   undo?: number;
+}
+
+/** Note is a line of the form "Label: Text". */
+export interface Note {
+  label: string;
+  text: string;
 }
 
 /** Command is a shell command. */
@@ -209,7 +215,7 @@ export interface Message {
 
 /** Status is the verdict on a program. */
 export type Status =
-  /** Undecided means that the search hit a limit before it found a violation. */
+  /** Undecided means that the search hit a limit before it found a violation, or never ran a blank. */
   | "undecided"
   | "passed"
   | "failed";

@@ -4,7 +4,7 @@ import { presenter } from "../../shared/theme";
 import { casTrack, exerciseName } from "../course";
 import { type Action, hintAction, primaryAction, undoAction } from "../frame";
 import type { Level } from "./level";
-import { mustType, withTyping } from "./place";
+import { mustType, withoutTyping, withTyping } from "./place";
 
 export function actionsOf(level: Level): Action[] {
   const { text, place, view, undo, go, edit } = level;
@@ -16,7 +16,7 @@ export function actionsOf(level: Level): Action[] {
   if (place.phase === "dare") {
     if (view?.harm)
       return [
-        primaryAction("Find a fix", () => edit({ phase: "repair", attack: place.moves })),
+        primaryAction("Find a fix", () => edit({ phase: "repair", winningMoves: place.moves })),
         undoAction(undo),
       ];
     const again: Action = { label: "Try again", icon: "restart", press: () => go({ moves: [] }) };
@@ -26,10 +26,10 @@ export function actionsOf(level: Level): Action[] {
 
   const change: Action = { label: "Edit", press: repair };
   if (level.holds) {
-    const keep = () => go({ phase: "named", moves: place.attack });
+    const keep = () => go({ phase: "named", moves: place.winningMoves });
     return [primaryAction(text.keep ? "Keep this rule" : "Finish", keep), undoAction(undo), change];
   }
-  const [next, ...rest] = view?.attack ?? [];
+  const [next, ...rest] = view?.counterexample ?? [];
   if (!next) return [primaryAction("Change my fix", repair), undoAction(undo)];
 
   // Unlike a tap, this does not build on a move that waits for the engine, which would leave the counterexample.
@@ -45,7 +45,7 @@ function repairActions(level: Level, back: Action): Action[] {
 
   const actions = [primaryAction("Attack my fix", level.submit)];
   if (text.blanks && !mustType(text)) {
-    const toggle = () => edit(place.isTyping ? { isTyping: false } : withTyping(text, place));
+    const toggle = () => edit((place.isTyping ? withoutTyping : withTyping)(text, place));
     actions.push({ label: place.isTyping ? "Tap it" : "Type it", press: toggle });
   }
   if (text.dare) return [...actions, back];
@@ -65,9 +65,9 @@ function nextLessonAction({ name }: Level): Action {
 }
 
 export function backOf({ text, place, undo, go, edit }: Level): (() => void) | undefined {
-  if (place.phase === "named") return () => go({ phase: "attack", moves: place.attack });
+  if (place.phase === "named") return () => go({ phase: "attack", moves: place.winningMoves });
   if (place.phase === "repair")
-    return text.dare ? () => go({ phase: "dare", moves: place.attack, checked: undefined }) : undefined;
+    return text.dare ? () => go({ phase: "dare", moves: place.winningMoves, checked: undefined }) : undefined;
   if (undo) return () => undo();
   return place.phase === "attack" ? () => edit({ phase: "repair" }) : undefined;
 }
@@ -77,7 +77,7 @@ export function presenterAction(level: Level): (() => void) | undefined {
   const { page, place, view, go, edit } = level;
   if (!presenter.value) return undefined;
   if (place.phase === "dare" && view && !view.harm) {
-    const [next] = view.attack ?? [];
+    const [next] = view.counterexample ?? [];
     return () => go({ moves: next ? [...place.moves, next] : [] });
   }
 

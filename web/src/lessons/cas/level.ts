@@ -23,7 +23,7 @@ interface Shown {
   hasHint?: boolean;
 }
 
-/** Follows the learner through a level or an exercise, and returns what to show and the ways to go on. */
+/** Follows the learner through a level or an exercise, and returns what to show and the ways to continue. */
 export function useLevel({ name, page, saved }: LevelProps) {
   const { text } = page;
   const [restored] = useState(() => parsePlace(text, saved?.params ?? new URLSearchParams()));
@@ -34,7 +34,7 @@ export function useLevel({ name, page, saved }: LevelProps) {
   const [hintCount, setHintCount] = useState(0);
   /** The place that waits for the engine. A response for any other one is ignored. */
   const pending = useRef<Place | undefined>(undefined);
-  const [, setWaiting] = useState<Place>();
+  const [, setWaiting] = useState<Place>(); // a change of the ref alone would not be rendered
   const { place, view } = shown;
 
   const show = (next: Shown) => {
@@ -54,7 +54,10 @@ export function useLevel({ name, page, saved }: LevelProps) {
       const { response, problem } = await callTasks({ source: page.source, query: queryOf(to) });
       if (pending.current !== to) return undefined;
       if (response?.view) return response.view;
-      if (!response?.progress) return void show({ place, view, problem, mistakes: response?.mistakes });
+      if (!response?.progress) {
+        show({ place, view, problem, mistakes: response?.mistakes });
+        return undefined;
+      }
       setProgress(response.progress);
     }
   };
@@ -72,8 +75,9 @@ export function useLevel({ name, page, saved }: LevelProps) {
     const to: Place = { ...place, phase: "attack", checked: answerOf(place), moves: [] };
     const start = await request(to);
     if (!start) return;
-    const broken = start.attack && !place.isTyping ? [...place.broken, String(place.picks)] : place.broken;
-    await go({ ...to, broken, moves: start.attack?.slice(0, 1) ?? place.attack });
+    const broken =
+      start.counterexample && !place.isTyping ? [...place.broken, String(place.picks)] : place.broken;
+    await go({ ...to, broken, moves: start.counterexample?.slice(0, 1) ?? place.winningMoves });
   };
 
   useLayoutEffect(() => {
@@ -87,10 +91,11 @@ export function useLevel({ name, page, saved }: LevelProps) {
 
   // Taps may be faster than the engine, so they continue from the place that waits for it.
   const withMoves = (change: (moves: readonly string[]) => readonly string[]) => {
-    const from = pending.current ?? place;
+    // Until a saved place is shown, a tap refers to the opening.
+    const from = (pending.current !== restored && pending.current) || place;
     void go({ ...from, moves: change(from.moves) });
   };
-  const canUndo = (pending.current ?? place).moves.length > 0;
+  const canUndo = place.moves.length > 0;
   const holds = place.phase !== "repair" && view?.result.status === "passed";
 
   return {
@@ -124,5 +129,5 @@ export type Level = ReturnType<typeof useLevel>;
 /** Returns the move that a hint points at. The task's own hints come first. */
 export function hintedMove({ text, place, view, hasHint, hintCount }: Level): string | undefined {
   const isDue = place.phase === "dare" && hasHint && hintCount > (text.hints?.length ?? 0);
-  return isDue ? view?.attack?.[0] : undefined;
+  return isDue ? view?.counterexample?.[0] : undefined;
 }

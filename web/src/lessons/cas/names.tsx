@@ -1,16 +1,10 @@
 import { downloadText } from "../../shared/download";
-import { pageUrl, terminalUrl } from "../../shared/site";
+import { pageUrl, repositoryUrl, terminalUrl } from "../../shared/site";
 import { exerciseName, exercises } from "../course";
 import { Tabs } from "../frame";
 import { LecturerNotes } from "../lecturer";
 import type { Level } from "./level";
 import { Paragraphs } from "./story";
-
-/** Splits a line such as "Ask first: Who?" at its first colon. */
-function splitLabel(line: string): [label: string, text: string] {
-  const [label = "", ...rest] = line.split(": ");
-  return [label, rest.join(": ")];
-}
 
 /** The standard names for what the learner has found, and the same fix in etcdctl and Go. */
 export function Names({ level }: { level: Level }) {
@@ -19,7 +13,7 @@ export function Names({ level }: { level: Level }) {
     <>
       {keep && (
         <p class="story-rule kept">
-          <small>Your rule</small> {splitLabel(keep)[1]}
+          <small>Your rule</small> {keep.text}
         </p>
       )}
       <Paragraphs texts={passed} class="c-about" />
@@ -58,13 +52,18 @@ function Code({ source }: { source: string }) {
 
 function More({ level: { name, text, view } }: { level: Level }) {
   const practice = exercises.find((e) => e.name === exerciseName(text.practice));
-  const notes = text.lecturer?.map(splitLabel).map(([label, note]) => ({ label, text: [{ text: note }] }));
+  const notes = text.lecturer?.map(({ label, text: note }) => ({ label, text: [{ text: note }] }));
   return (
     <>
       <p class="c-scope">{view?.result.scope}</p>
       {practice && (
         <a class="link-button c-link" href={pageUrl("lessons", practice.name)}>
           Exercise: {practice.title}
+        </a>
+      )}
+      {exercises.some((e) => e.name === name) && (
+        <a class="link-button c-link" href={repositoryUrl("examples/exercises")}>
+          The same exercise as a Go test
         </a>
       )}
       {/* The task may come from anybody's link. */}

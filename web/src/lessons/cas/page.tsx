@@ -63,8 +63,8 @@ function keyOf({ text, place, view, holds, progress }: Level): [string, string] 
   if (view?.harm) return [view.harm.headline, "bad"];
   if (!view || place.phase === "dare") return [text.dare, ""];
   if (holds) return [`${view.result.headline} ${text.dare && text.rules[0]}`, "good"];
-  if (!view.attack) return [view.result.headline, "open"];
+  if (!view.counterexample) return [view.result.headline, "open"];
 
-  const count = place.moves.length + view.attack.length;
+  const count = place.moves.length + view.counterexample.length;
   return [`Castaway breaks your fix in ${count} ${count === 1 ? "move" : "moves"}.`, ""];
 }

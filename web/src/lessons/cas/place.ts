@@ -11,7 +11,7 @@ export interface Place {
   moves: readonly string[];
   checked?: Answer | undefined;
   /** The moves with which the learner has won the dare. */
-  attack: readonly string[];
+  winningMoves: readonly string[];
   /** The fix that is being edited: an option's label or "" for each choice, and the lines of "Type it". */
   picks: readonly string[];
   typed: readonly Line[];
@@ -23,7 +23,7 @@ export interface Place {
 export function openingOf(text: Text): Place {
   const picks = (text.choices ?? []).map(() => "");
   const phase = text.dare ? "dare" : "repair";
-  const place: Place = { phase, moves: [], attack: [], picks, typed: [], isTyping: false, broken: [] };
+  const place: Place = { phase, moves: [], winningMoves: [], picks, typed: [], isTyping: false, broken: [] };
   return mustType(text) ? withTyping(text, place) : place;
 }
 
@@ -46,6 +46,13 @@ export function withTyping(text: Text, place: Place): Place {
     }),
   );
   return { ...place, typed, isTyping: true };
+}
+
+/** Switches to the options. Lines that the learner has not changed are dropped, so that they follow later picks. */
+export function withoutTyping(text: Text, place: Place): Place {
+  const fresh = { ...place, typed: [] };
+  const isUnchanged = JSON.stringify(withTyping(text, fresh).typed) === JSON.stringify(place.typed);
+  return { ...(isUnchanged ? fresh : place), isTyping: false };
 }
 
 /** Returns the choices that the fix consists of, with their indexes. Typing takes the place of some. */
@@ -73,7 +80,7 @@ export function parsePlace(text: Text, params: URLSearchParams): Place {
     const place: Place = JSON.parse(params.get("place") ?? "");
     const lists = [
       place.moves,
-      place.attack,
+      place.winningMoves,
       place.picks,
       place.broken,
       place.typed.map((line) => line.text),
@@ -82,7 +89,9 @@ export function parsePlace(text: Text, params: URLSearchParams): Place {
       lists.every((list) => list.every((item) => typeof item === "string")) &&
       place.picks.length === opening.picks.length &&
       phases.includes(place.phase) &&
-      (place.phase === "repair" || (place.phase === "dare") === !place.checked);
+      (place.phase === "repair" ||
+        JSON.stringify(place.checked) ===
+          JSON.stringify(place.phase === "dare" ? undefined : answerOf(place)));
     if (isValid) return place.isTyping ? withTyping(text, place) : place;
   } catch {
     // It has another shape.

@@ -46,8 +46,7 @@ function Sentences({ level: { text, place, edit } }: { level: Level }) {
   const [current, setCurrent] = useState(choices[0]?.[0] ?? 0);
   const choice = text.choices?.[current];
   const pick = (label: string) => {
-    // The next "Type it" begins with this option's lines.
-    edit({ picks: place.picks.with(current, label), ...(choice?.fillsBlank && { typed: [] }) });
+    edit({ picks: place.picks.with(current, label) });
     setCurrent(choices.find(([i]) => i > current)?.[0] ?? current);
   };
   const isBroken = (label: string) =>

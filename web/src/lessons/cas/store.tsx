@@ -9,7 +9,8 @@ const ticksPerCycle = 10;
 /** The strip of revisions, and the keys: now, or at the revision that has been tapped. */
 export function Store({ figure }: { figure: Figure }) {
   const { people, expired } = figure;
-  const [readAt, setReadAt] = useState<Revision>();
+  const [tapped, setTapped] = useState(0);
+  const readAt = figure.revisions?.find((r) => r.number === tapped);
   const ticks = useTicks(people.some((p) => p.ttl));
 
   // Until the time has run out, the store is as it was before the expiry.
@@ -30,7 +31,11 @@ export function Store({ figure }: { figure: Figure }) {
 
   return (
     <>
-      <Strip revisions={revisions} readAt={readAt} onTap={(r) => setReadAt(r === readAt ? undefined : r)} />
+      <RevisionStrip
+        revisions={revisions}
+        readAt={readAt}
+        onTap={(r) => setTapped(r === readAt ? 0 : r.number)}
+      />
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it can scroll. */}
       <section class={`c-store${readAt ? " past" : ""}`} aria-label="The store" tabIndex={0}>
         <small>The store{readAt && ` at #${readAt.number}`}</small>
@@ -87,7 +92,7 @@ function Timer({ ttl, share, isKeptAlive }: { ttl: number; share: number; isKept
   );
 }
 
-function Strip(props: {
+function RevisionStrip(props: {
   revisions: Revision[];
   readAt: Revision | undefined;
   onTap: (revision: Revision) => void;

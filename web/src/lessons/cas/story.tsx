@@ -48,13 +48,13 @@ function adviceOf(level: Level): string | undefined {
     ...[...rows, ...faults].filter((o) => o.move === move).map((o) => `Tap ${name}’s “${o.label}”.`),
     ...delayed.filter((o) => o.move === move).map(() => `Deliver ${name}’s old request.`),
   ]);
-  const count = view?.attack?.length ?? 0;
+  const count = view?.counterexample?.length ?? 0;
   return `${step ?? ""} ${count > 1 ? `You can win in ${count} moves.` : "That wins."}`;
 }
 
 /** A sentence for each move, and why the last one did harm. */
 function Steps({ level: { place, view, pending } }: { level: Level }) {
-  const story = view?.story ?? [];
+  const story = view?.narrative ?? [];
   const isWaiting = !view && pending && pending.moves.length > place.moves.length;
   return (
     <>
@@ -75,7 +75,7 @@ function Steps({ level: { place, view, pending } }: { level: Level }) {
 export function Attack({ level }: { level: Level }) {
   const { text, place, view, holds } = level;
   const typed = place.isTyping ? place.typed.filter((line) => line.text.trim()) : [];
-  const isOwnAttack = place.attack.length > 0 && place.moves.length > 0;
+  const isOwnAttack = place.winningMoves.length > 0 && place.moves.length > 0;
   return (
     <>
       <p class="story-rule c-fix c-wide">
