@@ -227,7 +227,7 @@ func TestForbiddenImportsAreFound(t *testing.T) {
 		{"wasm", "cmd/castaway", true},
 		{"internal/mix", "kv", true},
 		{"fuzz", "fuzz/internal/audit", false},
-		{"teach/internal/quiz", "raftsim", false},
+		{"teach/internal/bugpage", "raftsim", false},
 		{"raftsim", "fuzz/internal/audit", true},
 		{"linearize", "kv/queue", true},
 		{"attic", "kv", true},

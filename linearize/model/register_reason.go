@@ -93,13 +93,14 @@ func (op registerOp) refute(initial any, all []registerOp) string {
 
 		var reason string
 		switch {
-		case missed && writtenBy < other.call:
+		case missed && writtenBy < other.call: // every source of the value precedes other
 			reason = fmt.Sprintf("%s before %s %s, yet %s, and nobody can have written %s in between",
 				other.formatPast(), op.client, asked, claim, needed)
 		case missed && hasOneSource && (seenBy < other.call || other.replaces(op.Read)):
+			// The source may still be in flight, but somebody has seen its effect before other took effect.
 			reason = fmt.Sprintf("%s before %s %s, yet %s, and the only write that could bring %s back had "+
 				"already been seen", other.formatPast(), op.client, asked, claim, value)
-		case rival && (hasOneSource || writtenBy < min(op.call, other.call)):
+		case rival && (hasOneSource || writtenBy < min(op.call, other.call)): // no source fits between the two
 			reason = fmt.Sprintf("%v and %v both succeeded, but whichever went second can't have found %s",
 				other, op, value)
 		default:

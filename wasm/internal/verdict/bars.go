@@ -43,9 +43,9 @@ func conflictBars(w *raftsim.World, v *check.Verdict) (bars []protocol.Bar) {
 }
 
 // relatedOp returns the index of an operation to compare blamed with, or -1. That is the last one that sent a value
-// which blamed has read, or that read blamed's value at an earlier revision. Otherwise, it is the preceding write.
+// which blamed has read, or that read blamed's value at an earlier revision.
 func relatedOp(h linearize.History, blamed *linearize.Operation) int {
-	sameValue, preceding := -1, -1
+	related := -1
 	for i := range h {
 		op := &h[i]
 		if op == blamed || op.Call > blamed.Return || op.Outcome == linearize.Refused {
@@ -54,17 +54,10 @@ func relatedOp(h linearize.History, blamed *linearize.Operation) int {
 
 		isEarlier := op.Response != nil && blamed.Response != nil && op.Response.At() < blamed.Response.At()
 		if showsPut(blamed.Response, op.Request) || (isEarlier && showsPut(op.Response, blamed.Request)) {
-			sameValue = i
-		}
-		if isEarlier && !kv.ReadOnly(op.Request) && (preceding < 0 || op.Response.At() > h[preceding].Response.At()) {
-			preceding = i
+			related = i
 		}
 	}
-
-	if sameValue >= 0 {
-		return sameValue
-	}
-	return preceding
+	return related
 }
 
 // showsPut reports whether response contains a key and value that request puts if it succeeds.
@@ -82,7 +75,8 @@ func showsPut(response kv.Response, request kv.Request) bool {
 	return put.Value != "" && slices.ContainsFunc(read.KVs, matches) // a read of only keys has empty values too
 }
 
-// formatConflict says what the clients in bars have observed that violates rule.
+// formatConflict says what the clients in bars have observed that violates rule, or returns "" if the bars alone
+// don't show it.
 func formatConflict(rule linearize.Rule, bars []protocol.Bar) string {
 	var blamed, other protocol.Bar
 	for _, bar := range bars {
@@ -106,5 +100,5 @@ func formatConflict(rule linearize.Rule, bars []protocol.Bar) string {
 		return fmt.Sprintf("%s saw revision %d, but the run's writes can't account for all revisions up to it.",
 			blamed.Client, revision)
 	}
-	return fmt.Sprintf("No order of the run's operations explains the response to %s.", blamed.Client)
+	return ""
 }

@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -154,7 +155,7 @@ func explainViolation(w *raftsim.World, v *check.Verdict) *protocol.Cause {
 	switch {
 	case v.Store.Result == linearize.Violation && len(c.Ops) > 0:
 		c.Bars = conflictBars(w, v)
-		c.Text = []string{formatConflict(v.Store.Rule, c.Bars)}
+		c.Text = []string{cmp.Or(formatConflict(v.Store.Rule, c.Bars), display.Sentence(w, v.Store.Reason))}
 	case v.Store.Result == linearize.Violation:
 		c.Text = append(c.Text, display.Sentence(w, v.Store.Reason))
 	case p != nil:
