@@ -71,9 +71,9 @@ func (s *schedule) formatRevision(events []kv.Event, deletion string) string {
 		case !isOnlyKey || value == writer:
 			changes = append(changes, e.KV.Key+": "+value)
 		case writer == "":
-			changes = append(changes, value+" at first")
+			changes = append(changes, "at first "+value)
 		default:
-			changes = append(changes, value+" from "+writer)
+			changes = append(changes, writer+": "+value)
 		}
 	}
 	return strings.Join(changes, ", ")

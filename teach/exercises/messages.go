@@ -59,7 +59,7 @@ func formatRequest(request kv.Request) string {
 			text = formatRequest(r.Success[0])
 		}
 		if len(r.Success) > 1 {
-			text += ", …"
+			text += " etc."
 		}
 		return text + formatCondition(r.Compare)
 	}
@@ -71,7 +71,9 @@ func formatCondition(compares []kv.Compare) string {
 		return ""
 	}
 	switch c := compares[0]; {
-	case len(compares) > 1 || c.Operator != kv.Equal || c.Target == kv.TargetLease:
+	case len(compares) > 1:
+		return fmt.Sprintf(", %d checks", len(compares))
+	case c.Operator != kv.Equal || c.Target == kv.TargetLease:
 		return " if …"
 	case c.Target != kv.TargetValue && c.Number == 0:
 		return " if none"

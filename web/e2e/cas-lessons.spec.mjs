@@ -36,7 +36,7 @@ async function makeMoves(page, moves, press = (thing) => thing.click()) {
 }
 
 async function watchAttack(page) {
-  for (await settled(page); await button(page, /^Move \d/).count(); await settled(page))
+  for (await settled(page); await button(page, "Show move").count(); await settled(page))
     await next(page).click();
 }
 
@@ -101,7 +101,7 @@ for (const [device, width, height] of [
         await press(button(page, /^(Find a|Change my) fix/));
         for (const pick of picks) await press(page.locator(".c-options button", { hasText: pick }));
         await press(button(page, "Attack my fix"));
-        while (await button(page, /^Move \d/).count()) await press(next(page));
+        while (await button(page, "Show move").count()) await press(next(page));
       }
       await tapAtRandom(2);
       for (const label of ["Keep this rule", "etcdctl", /^Go$/, "More"]) await press(button(page, label));

@@ -34,8 +34,8 @@ export function actionsOf(level: Level): Action[] {
 
   // Unlike a tap, this does not build on a move that waits for the engine, which would leave the counterexample.
   const moves = [...place.moves, next];
-  const label = `Move ${moves.length} of ${moves.length + rest.length}`;
-  return [{ ...primaryAction(label, () => go({ moves })), icon: "play" }, undoAction(undo), change];
+  const label = `Show move ${moves.length} of ${moves.length + rest.length}`;
+  return [primaryAction(label, () => go({ moves })), undoAction(undo), change];
 }
 
 function repairActions(level: Level, back: Action): Action[] {

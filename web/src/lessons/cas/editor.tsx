@@ -123,7 +123,7 @@ export function SyntaxHelp() {
     ["del k", "Deletes a key. It also takes --prefix."],
   ];
   return (
-    <details class="notes">
+    <details class="notes" onToggle={(event) => event.currentTarget.scrollIntoView({ block: "nearest" })}>
       <summary>What can I type? Enter adds a line.</summary>
       <dl>
         {rows.map(([code, meaning]) => (

@@ -47,7 +47,8 @@ function Sentences({ level: { text, place, edit } }: { level: Level }) {
   const choice = text.choices?.[current];
   const pick = (label: string) => {
     edit({ picks: place.picks.with(current, label) });
-    setCurrent(choices.find(([i]) => i > current)?.[0] ?? current);
+    const needsLook = (i: number) => i > current || (i < current && !place.picks[i]);
+    setCurrent(choices.find(([i]) => needsLook(i))?.[0] ?? current);
   };
   const isBroken = (label: string) =>
     !place.isTyping && place.broken.includes(String(place.picks.with(current, label)));

@@ -64,7 +64,7 @@ function Steps({ level: { place, view, pending } }: { level: Level }) {
             <Marked text={sentence} />
           </li>
         ))}
-        {isWaiting && <li class="next">Waiting for the engine …</li>}
+        {isWaiting && <li class="next">Loading your moves …</li>}
       </ol>
       <Paragraphs texts={[view?.harm?.explanation]} class="c-moral" />
     </>

@@ -60,7 +60,7 @@ export function Names() {
       <>
         <p>
           The bars are a <b>history</b>, and your dots are <b>linearization points</b>. If they can explain
-          every response, the history is <b>linearizable</b>: the cluster looked like one store.
+          every response, the history is <b>linearizable</b>: the store’s servers acted as one.
         </p>
         <p>
           “Old news” was a <b>stale read</b>. Castaway solves this puzzle for every run.
@@ -71,12 +71,12 @@ export function Names() {
     Price: (
       <>
         <p>
-          A server must hear from a majority first. That takes time, and one that is cut off can’t answer at
-          all. These trade-offs are called <b>PACELC</b> and <b>CAP</b>.
+          Each server must first hear from most of the others. That takes time (the trade-off called{" "}
+          <b>PACELC</b>), and one that is cut off can’t answer at all (<b>CAP</b>).
         </p>
         <p>
-          etcd’s <b>serializable</b> reads skip that, and may be stale. <b>Sequential consistency</b> allows
-          “Old news” too: it keeps only each person’s own order.
+          etcd pays that price, except for <b>serializable</b> reads, which may be stale.{" "}
+          <b>Sequential consistency</b> allows “Old news” too: it keeps only each person’s own order.
         </p>
       </>
     ),
