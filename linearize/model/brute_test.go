@@ -37,9 +37,9 @@ func product(values ...any) [][]any {
 }
 
 // fromTo lists the numbers from a up to b, then those from c up to a.
-func fromTo(a, b, c int64) []any {
+func upTo(b, c int64) []any {
 	var all []any
-	for n := a; n < b; n++ {
+	for n := range b {
 		all = append(all, n)
 	}
 	for n := c; n < a; n++ {
@@ -275,7 +275,7 @@ func randomBank(r *rand.Rand) (string, any) {
 
 var (
 	small   = []any{nil, int64(0), int64(1), int64(2), int64(9)}
-	numbers = fromTo(0, 20, -20)
+	numbers = upTo(20, -20)
 	texts   = []any{"", "a", "b", "aa", "ab", "ba", "bb", "z"}
 	subsets = [][]any{{}, {int64(0)}, {int64(1)}, {int64(2)}, {int64(0), int64(1)}, {int64(0), int64(2)}, {int64(1), int64(2)}, {int64(0), int64(1), int64(2)}}
 )
@@ -309,7 +309,7 @@ var naiveModels = []naiveModel{
 	{"reentrant-lock", nil, [][]any{nil}, randomLock, applyPermits(100, true)},
 	{"semaphore", []string{"2"}, [][]any{nil}, randomLock, applyPermits(2, false)},
 	{"semaphore", []string{"3"}, [][]any{nil}, randomPermits, applyManyPermits},
-	{"bank", nil, product(fromTo(0, 10, -10)...), randomBank, applyBank},
+	{"bank", nil, product(upTo(10, -10)...), randomBank, applyBank},
 }
 
 // randomHistory returns a random linearizable history of n operations. If corrupt is set, occasionally an effect is

@@ -68,7 +68,7 @@ func TestRegisterReasonsAreTrue(t *testing.T) {
 		h := arbitraryRegisterHistory(rand.New(rand.NewPCG(seed, 3)))
 		flag, starts := "0", []any{int64(0)}
 		if seed%4 == 0 {
-			flag, starts = "observed", append(fromTo(0, 4, 0), nil)
+			flag, starts = "observed", append(upTo(4, 0), nil)
 		}
 		initial, _ := model.ParseInitial([]string{flag})
 		p, err := m.Prepare(h, model.Options{Initial: initial})
@@ -120,7 +120,7 @@ func TestRegisterReasonsAreTrue(t *testing.T) {
 		}
 
 		// The response does depend on the value that the sentence names.
-		for _, value := range append(fromTo(0, 4, 0), nil) {
+		for _, value := range append(upTo(4, 0), nil) {
 			_, result, _ := applyRegister([]any{value}, &h[last])
 			require((result == h[last].Result) == isNeeded(value))
 		}

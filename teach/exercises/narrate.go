@@ -84,7 +84,8 @@ func describeExecution(step *interleave.Step, subject, object string) string {
 // effectsOf returns a phrase such as "writes 4 to `n`" for each key that a step has read or written.
 func effectsOf(step *interleave.Step) (effects []string) {
 	if step.Watch != nil {
-		return []string{fmt.Sprintf("listens for changes to `%v` %s", step.Watch.Span, formatWatchStart(step.Watch.Start))}
+		start := formatWatchStart(step.Watch.Start)
+		return []string{fmt.Sprintf("listens for changes to `%v` %s", step.Watch.Span, start)}
 	}
 
 	addDeletions := func(span kv.Span) {

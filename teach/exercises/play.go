@@ -17,8 +17,8 @@ func (t *Task) Page() *Page {
 	return &Page{Source: t.source, Text: t.Text, Opening: c.newSchedule().draw()}
 }
 
-// Demo returns the picks of a fix that fails only by its first choice, and of one that holds. It returns nil if the task
-// has no such fixes.
+// Demo returns the picks of a fix that fails only by its first choice, and of one that holds. It returns nil if the
+// task has no such fixes.
 func (t *Task) Demo() [][]string {
 	find := func(status Status, laterPicks []string) []string {
 		for _, answer := range t.combinations() {
@@ -65,7 +65,7 @@ func (p *Player) Play(source string, q Query) (*Response, error) {
 	}
 	v := p.check.view(q)
 	if q.Answer == nil && (v.Result.Status != Failed || v.Result.Variant != "") {
-		return nil, errors.New(`the search finds no way to win the dare: break the "start" lines, or make the task smaller`)
+		return nil, errors.New(`the search finds no way to win the dare: break the "start" lines, or shrink the task`)
 	}
 	return &Response{View: v}, nil
 }

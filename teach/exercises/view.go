@@ -94,7 +94,8 @@ type View struct {
 	Figure    Figure   `json:"figure"`
 	// Harm is set if the last move has violated a rule.
 	Harm *Harm `json:"harm,omitempty"`
-	// Counterexample is a shortest way to harm from here. If there is none, Undo is the number of moves since there was one.
+	// Counterexample is a shortest way to harm from here. If there is none, Undo is the number of moves
+	// since there was one.
 	Counterexample []string `json:"counterexample,omitempty"`
 	Undo           int      `json:"undo,omitempty"`
 }

@@ -316,7 +316,8 @@ func (r *replay) holders() *figure.Store {
 			// Take the shorter of the two labels.
 			pair.Value = r.formatValue(&kv.KeyValue{Value: pair.Value})[1]
 		}
-		store.Keys = append(store.Keys, figure.Key{Key: pair.Key, Value: pair.Value, Create: int64(pair.CreateRevision)})
+		key := figure.Key{Key: pair.Key, Value: pair.Value, Create: int64(pair.CreateRevision)}
+		store.Keys = append(store.Keys, key)
 	}
 
 	for i, config := range w.Config().Clients {

@@ -87,7 +87,7 @@ func (p *parser) parseEdit(o *Option, line SourceLine) error {
 	clients, length := p.runners, len(p.program)
 	n, err := syntax.ParseInt(target, 1, int64(length))
 	if err != nil || p.program[n-1].Kind != Local || kindOf(text) != Local {
-		return errors.New(`only a local statement of the program above can be replaced, by another one such as "go to 1"`)
+		return errors.New(`only a local statement of the program above can be replaced, by another such as "go to 1"`)
 	}
 	p.later(line, func() error {
 		r := replacement{clients: clients, index: int(n) - 1}

@@ -21,8 +21,8 @@
 // A [State] is the store together with each client's place in its program. A [Move] is one thing that can happen next:
 // a client's next request is served or times out, a delayed request arrives, a lease expires, or a client crashes. A
 // schedule is a sequence of moves from the start until none is left. The learner chooses one schedule with
-// [State.Moves] and [State.Apply]. [Task.Fill] puts the learner's [Answer] into the programs, and a [Search] then checks
-// all schedules.
+// [State.Moves] and [State.Apply]. [Task.Fill] puts the learner's [Answer] into the programs, and a [Search] then
+// checks all schedules.
 //
 // The package is deterministic, and has no clock, goroutines or I/O. A task and its states must be used by one
 // goroutine at a time.

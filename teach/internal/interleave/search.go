@@ -59,7 +59,7 @@ type edge struct {
 func NewSearch(t *Task, variant int) (*Search, error) {
 	switch {
 	case t.Variants[0].limit == 0:
-		return nil, errors.New(`schedules could be endless: add a line such as "limit 10 requests" before any "variant"`)
+		return nil, errors.New(`schedules could be endless: add a line such as "limit 10 requests" before any variant`)
 	case len(t.Rules) == 0:
 		return nil, errors.New(`there is nothing to check: add a "rule"`)
 	}

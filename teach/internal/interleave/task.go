@@ -64,7 +64,8 @@ var builtInVariables = []string{"ME", "START"}
 type SourceLine struct {
 	// Number counts from 1.
 	Number int
-	// Keyword is the first word, and Text is the rest. A fenced block counts as one line, with a Keyword such as "```go".
+	// Keyword is the first word, and Text is the rest. A fenced block counts as one line, with a Keyword
+	// such as "```go".
 	Keyword, Text string
 }
 
@@ -323,7 +324,8 @@ func (p *parser) parseInitialValues(words []syntax.Word) (initial []assignment, 
 	for _, word := range words {
 		name, value, ok := strings.Cut(word.Text, "=")
 		if !ok {
-			return nil, fmt.Errorf("expected a variable and its value, such as amount=30, found %s", syntax.Quote(word.Text))
+			return nil, fmt.Errorf("expected a variable and its value, such as amount=30, found %s",
+				syntax.Quote(word.Text))
 		}
 		if err := p.declare(name); err != nil {
 			return nil, err

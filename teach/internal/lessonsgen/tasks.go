@@ -40,7 +40,8 @@ func listTasks() (entries []taskEntry, err error) {
 		}
 
 		e := taskEntry{
-			Name: pageName, Title: task.Title, Minutes: task.Minutes, Objective: task.Objective, Practice: task.Practice,
+			Name: pageName, Title: task.Title, Minutes: task.Minutes,
+			Objective: task.Objective, Practice: task.Practice,
 		}
 		if task.Keep != nil {
 			e.RuleName, e.Rule = task.Keep.Label, task.Keep.Text
