@@ -60,7 +60,7 @@ func parseEdited(lines []line) (*Scenario, error) {
 // first action goes before `run`. Comments directly above a line stay with that line.
 func (s *Scenario) insertionIndex(actionTime unit.Time) int {
 	for i, l := range slices.Backward(s.lines) {
-		if l.kind != nil && l.kind.keyword == "at" && l.at <= actionTime {
+		if l.is("at") && l.at <= actionTime {
 			return i + 1
 		}
 	}
@@ -198,6 +198,6 @@ func (s *Scenario) WithoutBug() *Scenario {
 		return s
 	}
 	return s.mustParse(slices.DeleteFunc(slices.Clone(s.lines), func(l line) bool {
-		return l.kind != nil && (l.kind.keyword == "bug" || l.kind.keyword == "rule")
+		return l.is("bug") || l.is("rule")
 	}))
 }

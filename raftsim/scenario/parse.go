@@ -139,6 +139,8 @@ var statementKinds = []statementKind{
 	{keyword: "hint", parse: parseHintStatement, repeatable: true, phase: phaseExpectations},
 	{keyword: "offer", parse: parseOfferStatement, repeatable: true, phase: phaseExpectations},
 	{keyword: "expect", parse: parseExpectStatement, repeatable: true, phase: phaseExpectations},
+	{keyword: "variant", parse: parseVariantStatement, repeatable: true, phase: phaseExpectations},
+	{keyword: "with", parse: parseWithStatement, repeatable: true, phase: phaseExpectations},
 }
 
 // clusterStatement returns the kind of a statement whose settings are in clusterSettings.
@@ -160,6 +162,9 @@ type line struct {
 	at        unit.Time
 	scheduled parsedAction
 }
+
+// is reports whether the line is a statement with this keyword.
+func (l *line) is(keyword string) bool { return l.kind != nil && l.kind.keyword == keyword }
 
 // Read parses a scenario from r, up to MaxBytes. The error is an *Error, or an error of r.
 func Read(r io.Reader) (*Scenario, error) {
@@ -357,7 +362,7 @@ func (s *Scenario) findJoining() {
 		l := &s.lines[i]
 		words := syntax.Texts(l.args)
 		from := slices.Index(words, "members")
-		if l.kind == nil || l.kind.keyword != "at" || from < 0 {
+		if !l.is("at") || from < 0 {
 			continue
 		}
 
@@ -399,5 +404,5 @@ func (s *Scenario) checkStatementCounts() error {
 
 // findLine returns the index of the first line whose keyword is word, or -1 if there is none.
 func (s *Scenario) findLine(word string) int {
-	return slices.IndexFunc(s.lines, func(l line) bool { return l.kind != nil && l.kind.keyword == word })
+	return slices.IndexFunc(s.lines, func(l line) bool { return l.is(word) })
 }

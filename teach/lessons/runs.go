@@ -3,7 +3,6 @@ package lessons
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -80,26 +79,15 @@ func (l *Lesson) opening(changes []string) (string, error) {
 	return strings.Join(append(lines, "run "+end.String()), "\n"), nil
 }
 
-// Variant returns the scenario of a Raft lesson with some changes, and without its expectations. A change is a
-// statement to add, or "no TEXT", which removes the statements that begin with TEXT in canonical form.
+// Variant returns the scenario of a Raft lesson with some changes, and without its expectations. See
+// [scenario.Scenario.WithChanges].
 func (l *Lesson) Variant(changes []string) (*scenario.Scenario, error) {
 	lines := slices.DeleteFunc(statements(l.Scenario), func(line string) bool { return hasPrefix(line, "expect") })
-
-	for _, change := range changes {
-		prefix, removes := strings.CutPrefix(change, "no ")
-		matches := func(line string) bool { return hasPrefix(line, prefix) }
-		switch {
-		case !removes:
-			lines = append(lines, change)
-		case slices.ContainsFunc(lines, matches):
-			lines = slices.DeleteFunc(lines, matches)
-		default:
-			return nil, fmt.Errorf("no statement of the scenario begins with %q", prefix)
-		}
+	s, err := scenario.Parse(strings.Join(lines, "\n"))
+	if err != nil {
+		return nil, err
 	}
-
-	slices.SortStableFunc(lines, func(a, b string) int { return cmp.Compare(timeOf(a), timeOf(b)) })
-	return scenario.Parse(strings.Join(lines, "\n"))
+	return s.WithChanges(changes)
 }
 
 func statements(s *scenario.Scenario) (lines []string) {

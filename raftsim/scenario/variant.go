@@ -1,0 +1,187 @@
+package scenario
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/castaway-kv/castaway/internal/syntax"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// maxVariants bounds the work of [Scenario.Variants], which parses the text once for each.
+const maxVariants = 32
+
+// Variant is a scenario with the changes of one `variant` statement. It has no variants of its own.
+type Variant struct {
+	Name     string
+	Scenario *Scenario
+}
+
+// parseVariantStatement reads the NAME of `variant NAME`.
+func parseVariantStatement(r *parser) (string, error) {
+	name, err := r.NonEmpty("a name in quotes")
+	return kv.Quote(name), err
+}
+
+// parseWithStatement reads the CHANGE of `with CHANGE`. Only [Scenario.Variants] can tell whether it is valid.
+func parseWithStatement(r *parser) (text string, err error) {
+	for _, err = r.Next("a statement"); !r.Done(); {
+		_, err = r.Next("")
+	}
+	if err != nil {
+		return "", err
+	}
+	text = strings.TrimRight(r.line.text[r.line.args[0].Offset:], "\r\n")
+	return strings.TrimRight(strings.TrimSuffix(text, r.line.comment), " \t"), nil
+}
+
+// Variants returns a scenario for each `variant` statement. Without any, it returns s under the name "". The error is
+// an *Error at the line that makes a variant invalid.
+func (s *Scenario) Variants() (variants []Variant, err error) {
+	var starts []int
+	var changes [][]draftLine
+	for i, l := range s.lines {
+		switch {
+		case l.is("variant") && len(starts) == maxVariants:
+			return nil, s.errorInLine(i, 0, fmt.Errorf("a scenario has at most %d variants", maxVariants))
+		case l.is("variant"):
+			starts, changes = append(starts, i), append(changes, nil)
+		case l.is("with") && starts == nil:
+			return nil, s.errorInLine(i, 0, errors.New(`with: expected a line such as "variant 'five members'" before it`))
+		case l.is("with"):
+			last := &changes[len(changes)-1]
+			*last = append(*last, draftLine{text: l.canonicalArgs, number: i + 1, indent: l.args[0].Offset})
+		}
+	}
+	if starts == nil {
+		return []Variant{{Scenario: s}}, nil
+	}
+
+	for i, start := range starts {
+		v := Variant{Name: s.lines[start].args[0].Text}
+		if slices.ContainsFunc(variants, func(other Variant) bool { return other.Name == v.Name }) {
+			return nil, s.errorInLine(start, 0, fmt.Errorf("there is already a variant %s", syntax.Quote(v.Name)))
+		}
+
+		var problem *Error
+		if v.Scenario, problem = s.applyChanges(changes[i]); problem != nil {
+			problem.Line, problem.Column = cmp.Or(problem.Line, start+1), max(problem.Column, 1)
+			problem.Text = "variant " + syntax.Quote(v.Name) + ": " + problem.Text
+			return nil, problem
+		}
+		variants = append(variants, v)
+	}
+	return variants, nil
+}
+
+// WithChanges returns a copy of s with some changes, and without its variants. A change is what follows `with`: a
+// statement to add, or "no WORDS", which removes the statements that begin with those words. The error is an *Error.
+func (s *Scenario) WithChanges(changes []string) (*Scenario, error) {
+	var lines []draftLine
+	for _, change := range changes {
+		lines = append(lines, draftLine{text: change})
+	}
+	changed, problem := s.applyChanges(lines)
+	if problem != nil {
+		return nil, problem
+	}
+	return changed, nil
+}
+
+// draftLine is a line of a variant before it is parsed.
+type draftLine struct {
+	text string
+	// canonical is the statement's canonical form, if it is one of the scenario's own.
+	canonical string
+	// number is the line in the source, from 1, and indent is the length of the "with " before a change.
+	number, indent int
+}
+
+// beginsWith reports whether the line begins with some words, as it is written or in canonical form.
+func (l draftLine) beginsWith(words ...string) bool {
+	return slices.ContainsFunc([]string{l.text, l.canonical}, func(text string) bool {
+		own := strings.Fields(text)
+		return len(own) >= len(words) && slices.Equal(own[:len(words)], words)
+	})
+}
+
+// time returns the time of an `at` line, and -1 for any other.
+func (l draftLine) time() unit.Time {
+	if words := strings.Fields(l.text); len(words) > 1 && words[0] == "at" {
+		if at, err := unit.ParseLongTime(words[1]); err == nil {
+			return at
+		}
+	}
+	return -1
+}
+
+// applyChanges returns s with some changes. The error has a position only if one of the changes is at fault.
+func (s *Scenario) applyChanges(changes []draftLine) (*Scenario, *Error) {
+	var draft []draftLine
+	for i, l := range s.lines {
+		if !l.is("variant") && !l.is("with") {
+			draft = append(draft, draftLine{strings.TrimRight(l.text, "\r\n"), s.canonicalLine(i), i + 1, 0})
+		}
+	}
+	for _, change := range changes {
+		var err error
+		if draft, err = applyChange(draft, change); err != nil {
+			return nil, &Error{Line: change.number, Column: change.indent + 1, Text: err.Error()}
+		}
+	}
+
+	text := strings.Join(namesOf(draft, func(l draftLine) string { return l.text }), "\n")
+	changed, err := parse(strings.TrimRight(text, "\n")+"\n", s.long)
+	problem, isInvalid := errors.AsType[*Error](err)
+	if !isInvalid {
+		return changed, nil
+	}
+
+	l := draft[min(problem.Line, len(draft))-1]
+	if l.indent > 0 || l.number == 0 {
+		return nil, &Error{Line: l.number, Column: l.indent + problem.Column, Text: problem.Text}
+	}
+	return nil, &Error{Text: fmt.Sprintf("line %d: %s", l.number, problem.Text)}
+}
+
+func applyChange(draft []draftLine, change draftLine) ([]draftLine, error) {
+	words := strings.Fields(change.text)
+	if len(words) == 0 || (words[0] == "no" && len(words) == 1) {
+		return nil, errors.New(`expected a statement, or "no" and the first words of one`)
+	}
+	if words[0] == "no" {
+		matches := func(l draftLine) bool { return l.beginsWith(words[1:]...) }
+		if !slices.ContainsFunc(draft[1:], matches) { // line 0 is the version
+			return nil, fmt.Errorf("no statement begins with %q", strings.Join(words[1:], " "))
+		}
+		return slices.DeleteFunc(draft, matches), nil
+	}
+
+	kind, err := findStatementKind(words[0])
+	hasSameKeyword := func(l draftLine) bool { return l.beginsWith(words[0]) }
+	switch {
+	case err != nil:
+		return nil, err
+	case kind.keyword == "variant" || kind.keyword == "with":
+		return nil, errors.New("a variant can't have variants")
+	case !kind.repeatable && slices.ContainsFunc(draft, hasSameKeyword):
+		return nil, fmt.Errorf(`the scenario already has this statement: add "with no %s" before this line`, words[0])
+	}
+
+	// The line follows the last one that is parsed no later, so clients, actions and hints keep their order.
+	at := 1
+	for i, l := range draft {
+		if change.time() >= 0 && l.time() > change.time() {
+			break
+		}
+		isParsedNoLater := func(k statementKind) bool { return k.phase <= kind.phase && l.beginsWith(k.keyword) }
+		if slices.ContainsFunc(statementKinds, isParsedNoLater) && !l.beginsWith("run") {
+			at = i + 1
+		}
+	}
+	return slices.Insert(draft, at, change), nil
+}
