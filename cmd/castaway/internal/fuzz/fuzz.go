@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"runtime/debug"
 	"strings"
 	"time"
 
@@ -98,7 +97,7 @@ func profileNames() (names []string) {
 
 // runFuzz implements castaway fuzz: it runs one campaign shard per --jobs in parallel, and prints a summary.
 func runFuzz(cmd *cobra.Command, flags *fuzzFlags) error {
-	debug.SetGCPercent(fuzzGCPercent)
+	cli.CollectRarely()
 	plan, err := flags.planFlags.FromFlags("--", "seed").OrEnvironment(os.Getenv).Parse(0, 0)
 	if err != nil {
 		return err

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"runtime/debug"
 	"slices"
 	"time"
 
@@ -59,10 +58,6 @@ passes without the bug. A bug is skipped if its first three searches fail.`,
 	return cmd
 }
 
-// fuzzGCPercent is the GOGC value for fuzzing. The live heap is small, so collecting less often saves CPU time at
-// little cost in memory.
-const fuzzGCPercent = 400
-
 // bugScore records, over repeated fuzzer searches for one injected bug, how much work it took to find the bug and to
 // minimize the failing scenario.
 type bugScore struct {
@@ -76,7 +71,7 @@ type bugScore struct {
 
 // printTable searches for each selected bug, and prints the results as a Markdown table with one row per bug.
 func (s *scoreCommand) printTable(cmd *cobra.Command) error {
-	debug.SetGCPercent(fuzzGCPercent)
+	cli.CollectRarely()
 	out := cmd.OutOrStdout()
 	const header = "| bug | violates | found | runs | seconds | lines | seconds to shrink |\n" +
 		"|---|---|---|---|---|---|---|\n"

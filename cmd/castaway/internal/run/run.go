@@ -5,12 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"strconv"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/experiment"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/link"
 	"github.com/castaway-kv/castaway/raftsim/runpage"
@@ -35,7 +36,8 @@ func Commands() []*cobra.Command {
 }
 
 func newRunCommand() *cobra.Command {
-	var seed, reportPath string
+	var flags experimentFlags
+	var reportPath string
 	var asJSON, clones bool
 	cmd := &cobra.Command{
 		Use:   "run FILE",
@@ -46,21 +48,30 @@ responses. Then print the results of the scenario's expectations, the verdict on
 clients' history, and the hash of all events. If FILE is "-", read the standard
 input.
 
+With --seeds or --for, run and check each variant of the scenario with many seeds.
+Print the failing seeds, and the percentiles of what was measured from the first mark
+on. A ">" marks a lower bound: some runs ended too early to tell. Ctrl-C prints the
+seeds that have finished.
+
 Exit status: 0 if all expectations and the verdict hold, 1 if not, 2 for invalid
 input. Errors begin with FILE:LINE:COLUMN.`,
-		Example: "  castaway run examples/cas-counter.scenario",
-		Args:    cli.ArgCount(1, 1),
+		Example: `  castaway run examples/cas-counter.scenario
+  castaway run examples/timeouts.scenario --seeds 100 --measure no-leader`,
+		Args: cli.ArgCount(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			plan, err := flags.parsePlan(cmd)
+			if err != nil {
+				return err
+			}
 			s, err := cli.ReadLongScenario(args[0], cmd.InOrStdin())
 			if err != nil {
 				return err
 			}
-			if seed != "" {
-				n, err := strconv.ParseUint(seed, 10, 64)
-				if err != nil {
-					return fmt.Errorf("--seed: expected a number from 0 to 18446744073709551615, found %q", seed)
-				}
-				s = s.WithSeed(n)
+			if plan != nil {
+				return flags.runExperiment(cmd, s, args[0], *plan)
+			}
+			if s, err = flags.selectRun(s, args[0]); err != nil {
+				return err
 			}
 
 			out := cli.Buffered(cmd.OutOrStdout())
@@ -68,13 +79,15 @@ input. Errors begin with FILE:LINE:COLUMN.`,
 			if asJSON {
 				r = newJSONPrinter(out)
 			}
-			return execute(s, &runOutput{printer: r, out: out, name: args[0], reportPath: reportPath, clones: clones})
+			return execute(s, &runOutput{
+				printer: r, out: out, name: args[0], reportPath: reportPath, clones: clones, measure: flags.measure,
+			})
 		},
 	}
-	cmd.Flags().StringVar(&seed, "seed", "", "replace the scenario's seed by this `number`")
 	cmd.Flags().StringVar(&reportPath, "report", "", "also write a report with diagrams to this HTML `file`")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print all events and the history as JSON lines")
 	cmd.Flags().BoolVar(&clones, "clones", false, "also check that cloning the simulation does not change the run")
+	flags.register(cmd)
 	return cmd
 }
 
@@ -85,6 +98,7 @@ type runOutput struct {
 	name       string // display name of the scenario, usually its file name
 	reportPath string // output file for the HTML report, or "" for none
 	clones     bool   // whether to check fuzz.ClonesAreIndependent
+	measure    string // the name of an experiment.Measure to print, or ""
 	// observers are called after every step of the simulator.
 	observers []func(*raftsim.World)
 }
@@ -97,6 +111,8 @@ func execute(s *scenario.Scenario, r *runOutput) error {
 	if r.reportPath != "" {
 		r.observers = append(r.observers, recorder.Observe, marker.Observe)
 	}
+	meter := experiment.NewMeter(s)
+	r.observers = append(r.observers, meter.AfterStep)
 
 	options := scenario.Options{Observe: r.event}
 	options.AfterStep = func(w *raftsim.World) {
@@ -110,7 +126,10 @@ func execute(s *scenario.Scenario, r *runOutput) error {
 		return err
 	}
 
-	if err := errors.Join(r.end(result), r.out.Flush()); err != nil {
+	if i := slices.Index(experiment.MeasureNames[:], r.measure); i >= 0 {
+		_, err = fmt.Fprintf(r.out, "%s: %s\n", r.measure, experiment.Measure(i).Format(meter.Values(result.World)[i]))
+	}
+	if err := errors.Join(err, r.end(result), r.out.Flush()); err != nil {
 		return cli.Failure(err)
 	}
 	if r.reportPath != "" {

@@ -1,0 +1,242 @@
+package run
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"runtime"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/fuzz/experiment"
+	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/internal/syntax"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+)
+
+// maxJobs bounds --jobs, because each job keeps a simulation in memory.
+const maxJobs = 1024
+
+// experimentFlags are the flags of castaway run that concern seeds, variants and measurements.
+type experimentFlags struct {
+	plan             seedtest.Settings
+	seed             string
+	variant, measure string
+	jobs             int
+	csv              bool
+}
+
+func (e *experimentFlags) register(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.StringVar(&e.seed, "seed", "", "replace the scenario's seed by this `number`")
+	f.StringVar(&e.variant, "variant", "", "run only the variant with this `number`, from 1, or name")
+	f.StringVar(&e.plan.Count, "seeds", "", "run each variant with this `number` of seeds, and print a table")
+	f.StringVar(&e.plan.Budget, "for", "", "like --seeds, but start new seeds for this `time`")
+	f.StringVar(&e.plan.First, "first-seed", "", "begin with this `seed` instead of 1: a number, or random")
+	f.StringVar(&e.plan.Shard, "shard", "", "run only part `i/n` of the seeds, counting from 0")
+	f.IntVar(&e.jobs, "jobs", runtime.GOMAXPROCS(0), "`number` of parallel runs")
+	f.StringVar(&e.measure, "measure", "", "print only this `measure`: "+syntax.OneOf(experiment.MeasureNames[:]))
+	f.BoolVar(&e.csv, "csv", false, "instead of tables, print a row of CSV for each run")
+
+	cmd.MarkFlagsMutuallyExclusive("seed", "first-seed")
+	cmd.MarkFlagsMutuallyExclusive("csv", "measure")
+	cmd.MarkFlagsMutuallyExclusive("json", "measure")
+}
+
+// parsePlan returns the seeds to run, or nil for a single run.
+func (e *experimentFlags) parsePlan(cmd *cobra.Command) (*seedtest.Plan, error) {
+	settings := e.plan.FromFlags("--", "first-seed")
+	if e.seed != "" {
+		settings = e.plan.FromFlags("--", "seed")
+		settings.First = e.seed
+	}
+	// The environment does not apply to --seed alone, which is how a failure is repeated.
+	if e.seed == "" || settings.Count != "" || settings.Budget != "" {
+		settings = settings.OrEnvironment(os.Getenv)
+	}
+
+	hasManySeeds := settings.Count != "" || settings.Budget != ""
+	misplaced, reason := []string{"first-seed", "shard", "jobs", "csv"}, "needs --seeds or --for"
+	if hasManySeeds {
+		misplaced, reason = []string{"report", "json", "clones"}, "needs a single run: select one with --seed alone"
+	}
+	switch i := slices.IndexFunc(misplaced, cmd.Flags().Changed); {
+	case i >= 0:
+		return nil, fmt.Errorf("--%s %s", misplaced[i], reason)
+	case e.jobs < 1 || e.jobs > maxJobs:
+		return nil, fmt.Errorf("--jobs: expected a number from 1 to %d, found %d", maxJobs, e.jobs)
+	case e.measure != "" && !slices.Contains(experiment.MeasureNames[:], e.measure):
+		return nil, syntax.UnknownWord("measure", e.measure, experiment.MeasureNames[:])
+	case !hasManySeeds:
+		return nil, nil
+	}
+
+	plan, err := settings.Parse(1, 1)
+	return &plan, err
+}
+
+// series is a variant and its runs.
+type series struct {
+	scenario.Variant
+	// number counts from 1 among all variants of the file.
+	number int
+	runs   []experiment.Run
+}
+
+// selectVariants returns all variants of the scenario in the file at path, or the one that --variant names.
+func (e *experimentFlags) selectVariants(s *scenario.Scenario, path string) (all []*series, err error) {
+	variants, err := s.Variants()
+	if err != nil {
+		return nil, cli.FileError(path, err)
+	}
+	var names []string
+	for i, v := range variants {
+		all, names = append(all, &series{Variant: v, number: i + 1}), append(names, v.Name)
+	}
+
+	// A number takes precedence over a name, so that the printed commands are never ambiguous.
+	n, _ := strconv.Atoi(e.variant)
+	if n < 1 || n > len(all) {
+		n = slices.Index(names, e.variant) + 1
+	}
+	switch {
+	case e.variant == "":
+		return all, nil
+	case names[0] == "":
+		return nil, fmt.Errorf("--variant: %s has no line that begins with variant", cli.DisplayName(path))
+	case n == 0:
+		return nil, fmt.Errorf("--variant: expected a number from 1 to %d or one of %q, found %q",
+			len(all), names, e.variant)
+	}
+	return all[n-1 : n], nil
+}
+
+// selectRun applies --variant and --seed to the scenario of a single run.
+func (e *experimentFlags) selectRun(s *scenario.Scenario, path string) (*scenario.Scenario, error) {
+	if e.variant != "" {
+		selected, err := e.selectVariants(s, path)
+		if err != nil {
+			return nil, err
+		}
+		s = selected[0].Scenario
+	}
+	if e.seed == "" {
+		return s, nil
+	}
+
+	n, err := strconv.ParseUint(e.seed, 10, 64)
+	if err != nil {
+		return nil, fmt.Errorf("--seed: expected a number from 0 to 18446744073709551615, found %q", e.seed)
+	}
+	return s.WithSeed(n), nil
+}
+
+// runExperiment implements castaway run --seeds.
+func (e *experimentFlags) runExperiment(cmd *cobra.Command, s *scenario.Scenario, path string, plan seedtest.Plan) error {
+	all, err := e.selectVariants(s, path)
+	if err != nil {
+		return err
+	}
+
+	cli.CollectRarely()
+	wasGraceful := cli.SetGracefulShutdown(true)
+	runSeeds(cmd.Context(), all, plan, e.jobs, cli.NewProgress(cmd.ErrOrStderr(), false))
+	cli.SetGracefulShutdown(wasGraceful)
+
+	interruption := context.Cause(cmd.Context())
+	if len(all[0].runs) == 0 {
+		cmd.PrintErrln("no seed has finished, so nothing was checked")
+		return cmp.Or(interruption, error(cli.ExitStatus(cli.StatusUndecided)))
+	}
+
+	r := results{all: all, path: path, measure: e.measure, isInterrupted: interruption != nil}
+	out := cli.Buffered(cmd.OutOrStdout())
+	if e.csv {
+		err = r.writeCSV(out)
+		defer cmd.PrintErr(r.formatVerdict())
+	} else {
+		_, err = fmt.Fprint(out, r.formatTables(), r.formatVerdict(), r.formatReplay())
+	}
+	if err := errors.Join(err, out.Flush()); err != nil {
+		return cli.Failure(err)
+	}
+
+	if r.count(hasFailed) > 0 {
+		return cli.ErrCheckFailed
+	}
+	return interruption
+}
+
+// runSeeds fills in the runs of all variants, in the order of their seeds. When ctx is canceled, it returns at once,
+// with the seeds that have finished in every variant.
+func runSeeds(ctx context.Context, all []*series, plan seedtest.Plan, jobs int, progress *cli.Progress) {
+	suite := seedtest.NewSuite[*seedtest.Outcome](plan)
+	finished := make(chan []experiment.Run, jobs)
+	go func() {
+		defer close(finished)
+		suite.Run(jobs, func(seed uint64) {
+			runs := make([]experiment.Run, len(all))
+			for i, v := range all {
+				runs[i] = executeOrRecover(v.Scenario, seed)
+			}
+			select {
+			case finished <- runs:
+			case <-ctx.Done():
+			}
+		})
+	}()
+
+	collect(ctx, all, finished, func(seeds, failures int) {
+		status := english.Number(seeds)
+		if plan.Count > 0 && plan.Shards <= 1 {
+			status += " of " + english.Number(plan.Count)
+		}
+		progress.ShowStatus(status + " seeds, " + english.Count(failures, "failing run"))
+	})
+	suite.Stop()
+	progress.Clear()
+
+	for _, v := range all {
+		slices.SortFunc(v.runs, func(a, b experiment.Run) int { return cmp.Compare(a.Seed, b.Seed) })
+	}
+}
+
+// collect adds finished seeds to their variants, and reports the progress regularly.
+func collect(ctx context.Context, all []*series, finished <-chan []experiment.Run, report func(seeds, failures int)) {
+	ticks, failures := time.Tick(200*time.Millisecond), 0
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticks:
+			report(len(all[0].runs), failures)
+		case runs, more := <-finished:
+			if !more {
+				return
+			}
+			for i, r := range runs {
+				all[i].runs = append(all[i].runs, r)
+				if hasFailed(r) {
+					failures++
+				}
+			}
+		}
+	}
+}
+
+// executeOrRecover makes a panic the failure of its seed, whose single run then shows the stack.
+func executeOrRecover(s *scenario.Scenario, seed uint64) (r experiment.Run) {
+	defer func() {
+		if recover() != nil {
+			r = experiment.Run{Seed: seed, Failure: "Castaway panics, which is a bug"}
+		}
+	}()
+	return experiment.Execute(s, seed)
+}

@@ -1,0 +1,225 @@
+package experiment
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/record"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// Run is the result of one seed of one variant.
+type Run struct {
+	Seed uint64
+	// Failure names the violated property or the unmet expectation. If it is set, all values are empty.
+	Failure string
+	// Operations is the number of the clients' operations that were checked.
+	Operations int
+	// MissedAction is set if an action was skipped, or still waited for its event at the end.
+	MissedAction bool
+	Values       [NumMeasures]Value
+}
+
+// Start returns the time from which runs of s are measured.
+func Start(s *scenario.Scenario) unit.Time {
+	if marks := s.Marks(); len(marks) > 0 {
+		return marks[0].At
+	}
+	return 0
+}
+
+// Execute runs s with a seed, with all checks of a single castaway run. It is safe for concurrent use.
+func Execute(s *scenario.Scenario, seed uint64) Run {
+	m := NewMeter(s)
+	result, err := fuzz.RunScenario(s.WithSeed(seed), scenario.Options{AfterStep: m.AfterStep})
+	if err != nil {
+		return Run{Seed: seed, Failure: err.Error()}
+	}
+
+	r := Run{Seed: seed, Operations: result.Verdict.Operations}
+	r.MissedAction = m.hasSkipped || len(result.World.Inspector().PendingTriggers()) > 0
+	if result.OK() {
+		r.Values = m.Values(result.World)
+	} else {
+		r.Failure = describeFailure(result)
+	}
+	return r
+}
+
+func describeFailure(r *scenario.Result) string {
+	if property := r.ViolatedProperty(); property != "" {
+		return property + " is violated"
+	}
+	for _, e := range r.Expectations {
+		if !e.Holds && r.OverallResult() == linearize.Linearizable {
+			return e.Text + " does not hold"
+		}
+	}
+	return "the verdict is " + r.VerdictName()
+}
+
+// Meter measures one run.
+type Meter struct {
+	start unit.Time
+	// noLeader has the intervals without a leader. The last one is open unless hasLeader is set.
+	noLeader  gaps
+	hasLeader bool
+	// term is the highest term so far, and termAtStart the highest before the start.
+	term, termAtStart raft.Term
+	hasSkipped        bool
+}
+
+// NewMeter returns a meter for a run of s.
+func NewMeter(s *scenario.Scenario) *Meter {
+	return &Meter{start: Start(s), noLeader: gaps{since: Start(s)}}
+}
+
+// AfterStep must be called after each step of the run.
+func (m *Meter) AfterStep(w *raftsim.World) {
+	if !m.hasLeader && w.Leader() != 0 {
+		m.hasLeader = true
+		m.noLeader.end(w.Now())
+	} else if m.hasLeader && w.Leader() == 0 {
+		m.hasLeader = false
+		m.noLeader.since = max(m.start, w.Now())
+	}
+
+	for i := range w.Events() {
+		e := &w.Events()[i]
+		m.hasSkipped = m.hasSkipped || e.Kind == trace.ActionSkipped
+		if e.Kind == trace.RoleChanged {
+			m.term = max(m.term, e.Term)
+		}
+	}
+	if w.Now() < m.start {
+		m.termAtStart = m.term
+	}
+}
+
+// Values returns the measurements at the end of the run.
+func (m *Meter) Values(w *raftsim.World) (v [NumMeasures]Value) {
+	// An expected violation ends a run early.
+	if w.Now() <= m.start {
+		return v
+	}
+
+	v[NoLeader] = Value{Exact, int64(m.noLeader.longest)}
+	if !m.hasLeader {
+		v[NoLeader] = m.noLeader.openUntil(w.Now())
+	}
+	v[Terms] = Value{Exact, int64(m.term-m.termAtStart) * million}
+
+	t := tally{start: m.start, end: w.Now()}
+	for i := range w.Record().NumOps() {
+		t.add(w.Record().Op(i))
+	}
+	v[WriteGap], v[Latency] = t.writeGap(), t.latency()
+	v[Errors], v[FailedCompares] = ratio(t.errors, len(t.latencies)), ratio(t.failedTxns, t.succeededTxns)
+	return v
+}
+
+// gaps finds the longest of a series of intervals.
+type gaps struct {
+	// since is the beginning of the current interval.
+	since, longest unit.Time
+}
+
+// end ends the current interval, and begins the next.
+func (g *gaps) end(at unit.Time) {
+	g.longest = max(g.longest, at-g.since)
+	g.since = max(g.since, at)
+}
+
+// openUntil returns the longest interval, given that the current one lasts until the end of the run.
+func (g *gaps) openUntil(end unit.Time) Value {
+	if end-g.since > g.longest {
+		return Value{LowerBound, int64(end - g.since)}
+	}
+	return Value{Exact, int64(g.longest)}
+}
+
+// tally counts the operations that had not ended by the start.
+type tally struct {
+	start, end unit.Time
+	// writes holds the times of the acknowledged writes.
+	writes    []unit.Time
+	hasWriter bool
+	// latencies are those of the ended operations, and waits those of the pending ones.
+	latencies, waits                  []Value
+	errors, failedTxns, succeededTxns int
+}
+
+func (t *tally) add(op record.Op) {
+	// An earlier write counts too: its client may now be stuck at the read before its next one.
+	t.hasWriter = t.hasWriter || isWrite(op.Request)
+	switch {
+	case !op.Ended:
+		t.waits = append(t.waits, Value{LowerBound, int64(t.end - op.Called)})
+		return
+	case op.Returned < t.start:
+		return
+	case op.Outcome != linearize.Completed:
+		t.errors++
+		t.latencies = append(t.latencies, errorLatency)
+		return
+	}
+
+	t.latencies = append(t.latencies, Value{Exact, int64(op.Returned - op.Called)})
+	txn, isTxn := op.Response.(kv.TxnResponse)
+	if isTxn && !txn.Succeeded {
+		t.failedTxns++
+		return
+	}
+	if isTxn {
+		t.succeededTxns++
+	}
+	if isWrite(op.Request) {
+		t.writes = append(t.writes, op.Returned)
+	}
+}
+
+func isWrite(request kv.Request) bool {
+	switch request.(type) {
+	case kv.PutRequest, kv.DeleteRangeRequest, kv.TxnRequest:
+		return !kv.ReadOnly(request)
+	}
+	return false
+}
+
+func (t *tally) writeGap() Value {
+	if !t.hasWriter {
+		return Value{}
+	}
+
+	g := gaps{since: t.start}
+	slices.Sort(t.writes)
+	for _, at := range t.writes {
+		g.end(at)
+	}
+	return g.openUntil(t.end)
+}
+
+func (t *tally) latency() Value {
+	slices.SortFunc(t.latencies, compareValues)
+	slices.SortFunc(t.waits, compareValues)
+	return cmp.Or(percentile(t.latencies, 50), percentile(t.waits, 50))
+}
+
+// ratio returns n for each of per. If per is 0, the ratio would be at least n once the first of them came.
+func ratio(n, per int) Value {
+	switch {
+	case per > 0:
+		return Value{Exact, int64(n) * million / int64(per)}
+	case n > 0:
+		return Value{LowerBound, int64(n) * million}
+	default:
+		return Value{}
+	}
+}
