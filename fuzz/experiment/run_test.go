@@ -1,0 +1,90 @@
+package experiment
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+)
+
+func mustParse(t testing.TB, text string) *scenario.Scenario {
+	t.Helper()
+	s, err := scenario.Parse(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// Every message takes 10 ms and nothing happens by itself, so the values can be worked out by hand: an election takes
+// 20 ms, and a request 40 ms.
+func TestMeasures(t *testing.T) {
+	const cluster = "castaway 1\nrules paper\ntiming election 1000s heartbeat 50ms\nnetwork latency 10ms\n" +
+		"disk write 1us sync 1us\nclient A manual timeout 500ms\nclient B manual timeout 100s\nrun 3s\nat 0s timeout S1\n"
+	const swap = `txn --compare 'version("k") = "0"' --then 'put k 1'`
+	for _, c := range []struct{ actions, want string }{
+		{"", "20 ms, -, -, -, 1, -"},
+		{"1s mark m; 1s isolate S1", "0 ms, -, -, -, 0, -"},
+		{"1s mark m; 1s crash S1; 1.5s timeout S2", "520 ms, -, -, -, 1, -"},
+		{"500ms crash S1; 1s mark m; 1.5s timeout S2", "520 ms, -, -, -, 1, -"},
+		{"1s mark m; 2s crash S1 S2; 2.1s timeout S3; 2.2s timeout S3", ">1 s, -, -, -, 2, -"},
+		{"2s mark m; 2.6s client A@S1 put k 1", "0 ms, 640 ms, 40 ms, 0%, 0, -"},
+		{"1s mark m; 1s client A@S1 " + swap + "; 2s client A@S1 " + swap, "0 ms, >1.9 s, 40 ms, 0%, 0, 1"},
+		{"500ms client A@S1 put k 1; 1s mark m; 2s client A@S1 " + swap, "0 ms, >2 s, 40 ms, 0%, 0, >1"},
+		{"1s mark m; 1s isolate S1; 1s client A@S1 put k 1", "0 ms, >2 s, error, 100%, 0, -"},
+		{"1s mark m; 1s isolate S1; 2s client B@S1 put k 1", "0 ms, >2 s, >1 s, -, 0, -"},
+	} {
+		text := cluster
+		if c.actions != "" {
+			text += "at " + strings.ReplaceAll(c.actions, "; ", "\nat ")
+		}
+
+		r := Execute(mustParse(t, text), 1)
+		var values []string
+		for m := range NumMeasures {
+			values = append(values, m.Format(r.Values[m]))
+		}
+		if got := strings.Join(values, ", "); got != c.want || r.Failure != "" {
+			t.Errorf("%s: %s %s; want %s", c.actions, got, r.Failure, c.want)
+		}
+	}
+}
+
+// Whatever the unfinished runs would have taken, an exact percentile is the true one, and a lower bound is not above it.
+func TestPercentilesAreTrue(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		truth := rapid.SliceOfN(rapid.Int64Range(0, 20), 1, 120).Draw(t, "true values")
+		runs := []Run{{Failure: "not measured"}}
+		for _, n := range truth {
+			v := Value{Exact, n}
+			if end := rapid.Int64Range(10, 25).Draw(t, "end"); end < n {
+				v = Value{LowerBound, end}
+			}
+			runs = append(runs, Run{Seed: uint64(len(runs)), Values: [NumMeasures]Value{NoLeader: v}})
+		}
+
+		s := Summarize(runs, NoLeader)
+		slices.Sort(truth)
+		for i, got := range []Value{s.Median, s.P99, s.Max} {
+			rank := 1
+			for 100*rank < []int{50, 99, 100}[i]*len(truth) {
+				rank++
+			}
+			want, mustBeExact := truth[rank-1], got.Kind == Exact || s.Unfinished == 0
+			if got.N > want || (mustBeExact && got != Value{Exact, want}) {
+				t.Fatalf("rank %d is %v; in truth %d", rank, got, want)
+			}
+		}
+
+		if s.Measured != len(truth) || runs[s.WorstSeed].Values[NoLeader].N != s.Max.N {
+			t.Fatalf("%+v", s)
+		}
+		slices.Reverse(runs)
+		if reversed := Summarize(runs, NoLeader); reversed != s {
+			t.Fatalf("%+v, but in reverse order %+v", s, reversed)
+		}
+	})
+}
