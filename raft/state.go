@@ -72,6 +72,9 @@ func (n *Node) State() State {
 		s.TimerUntil = n.lead.nextHeartbeat
 		s.TimerFrom = s.TimerUntil - n.config.HeartbeatInterval
 	}
+	if len(n.lead.progress) > 0 {
+		s.Followers = make([]FollowerState, 0, len(n.lead.progress))
+	}
 	for i := range n.lead.progress {
 		p := &n.lead.progress[i]
 		s.Followers = append(s.Followers,

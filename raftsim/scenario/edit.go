@@ -15,11 +15,21 @@ import (
 
 // WithSeed returns a copy of s whose `seed` line is set to seed.
 func (s *Scenario) WithSeed(seed uint64) *Scenario {
+	// Experiments call this for every run. No other statement depends on the seed, so none is parsed again.
+	seeded := *s
+	seeded.config.Seed = seed
+	i := s.findLine("seed")
 	text := "seed " + formatNumber(seed)
-	if i := s.findLine("seed"); i >= 0 {
-		return s.mustParse(s.replaceLine(i, text))
+	if i >= 0 {
+		seeded.lines = s.replaceLine(i, text)
+	} else {
+		i = 1 // line 0 must remain the version line
+		seeded.lines = s.insertLine(i, text)
 	}
-	return s.mustParse(s.insertLine(1, text)) // line 0 must remain the version line
+
+	seeded.lines[i], _ = splitLine(seeded.lines[i].text, false) // every number is a valid seed
+	seeded.lines[i].canonicalArgs = formatNumber(seed)
+	return &seeded
 }
 
 // WithLength returns a copy of s that runs for length. The error is an *Error, as for an action after that time.

@@ -81,6 +81,9 @@ func (a *auditor) replayWatches(requests []kv.Request, config machine.Config) {
 	config.Watch.TotalBuffer = a.limit(8000 * scale * pause)
 	if a.oneIn(4) {
 		config.Watch.Buffer, config.Watch.TotalBuffer = unlimited, unlimited
+	} else if config.Budget == 0 {
+		// With the default budget, every overflow of a tiny buffer restarts all watchers, which can take seconds.
+		x.maxBurst, x.maxActive = min(x.maxBurst, 20), min(x.maxActive, 20)
 	}
 	a.setting = fmt.Sprintf(" (budget %d, watch buffer %d, in total %d)",
 		config.Budget, config.Watch.Buffer, config.Watch.TotalBuffer)
