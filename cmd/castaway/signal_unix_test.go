@@ -34,6 +34,7 @@ func TestSignals(t *testing.T) {
 		{"run", "run input", longScenario, true, true, syscall.SIGINT, 130},
 		{"run as JSON", "run --json input", longScenario, true, true, syscall.SIGTERM, 143},
 		{"run with a report", "run --report page.html input", longScenario, true, true, syscall.SIGINT, 130},
+		{"run with many seeds", "run --seeds 9 input", longScenario, true, false, syscall.SIGINT, 130},
 		{"run without its input", "run input", "castaway 1\n", false, false, syscall.SIGTERM, 143},
 		{"link", "link input", longScenario, true, false, syscall.SIGINT, 130},
 		{"diff", "diff input same", longScenario, true, false, syscall.SIGTERM, 143},

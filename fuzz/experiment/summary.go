@@ -63,7 +63,7 @@ var Columns = []string{
 	"latency_ms", "errors", "terms", "failed_compares",
 }
 
-// Cells returns the run as a row of a CSV file, without rounding. A lower bound without a column for that begins with >.
+// Cells returns the run as a row of CSV, without rounding. A lower bound without a column for that begins with >.
 func (r *Run) Cells(variant string) []string {
 	cells := []string{variant, strconv.FormatUint(r.Seed, 10), strconv.FormatBool(r.Failure == "")}
 	for m := range NumMeasures {

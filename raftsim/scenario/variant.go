@@ -87,7 +87,7 @@ func (s *Scenario) WithChanges(changes []string) (*Scenario, error) {
 	}
 	changed, problem := s.applyChanges(lines)
 	if problem != nil {
-		return nil, problem
+		return nil, &Error{Text: problem.Text} // a change has no place in the text
 	}
 	return changed, nil
 }
@@ -174,6 +174,9 @@ func applyChange(draft []draftLine, change draftLine) ([]draftLine, error) {
 
 	// The line follows the last one that is parsed no later, so clients, actions and hints keep their order.
 	at := 1
+	for at < len(draft) && strings.HasPrefix(draft[at].text, "#") { // the opening comment stays first
+		at++
+	}
 	for i, l := range draft {
 		if change.time() >= 0 && l.time() > change.time() {
 			break

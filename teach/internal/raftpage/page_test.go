@@ -118,7 +118,7 @@ func TestTemplate(t *testing.T) {
 		{"show crash S2; write Ann pizza S1", "show write Ann pizza S1", "must win with its last move"},
 		{"show crash S2; write Ann pizza S1", "show cut S2", `has no move "cut S2"`},
 		{"with no rule", "with no rule\nshow crash S2", "one fix has none"},
-		{"with no rule", "with no rul", `no statement of the scenario begins with "rul"`},
+		{"with no rule", "with no rul", `no statement begins with "rul"`},
 		{"level crash", "level crush", `has no feature "crush"`},
 		{"wish Ann", "wish Eve", "has no manual client Eve"},
 		{"Figure: values", "Figure: value", `a figure can't draw "value"`},

@@ -139,7 +139,9 @@ func (e *experimentFlags) selectRun(s *scenario.Scenario, path string) (*scenari
 }
 
 // runExperiment implements castaway run --seeds.
-func (e *experimentFlags) runExperiment(cmd *cobra.Command, s *scenario.Scenario, path string, plan seedtest.Plan) error {
+func (e *experimentFlags) runExperiment(
+	cmd *cobra.Command, s *scenario.Scenario, path string, plan seedtest.Plan,
+) error {
 	all, err := e.selectVariants(s, path)
 	if err != nil {
 		return err

@@ -127,8 +127,11 @@ func (r *results) formatVerdict() (text string) {
 	if r.isInterrupted {
 		text = "interrupted: only the seeds that had finished are counted\n"
 	}
+	if slices.ContainsFunc(r.all, func(v *series) bool { return v.Scenario.Config().Benign }) {
+		text += "warning: with the statement benign, every seed gives the same run\n"
+	}
 	if n := r.count(func(run experiment.Run) bool { return run.MissedAction && !hasFailed(run) }); n > 0 {
-		text += fmt.Sprintf("warning: in %s, an action was skipped or its event never happened\n", english.Count(n, "run"))
+		text += "warning: in " + english.Count(n, "run") + ", an action was skipped or its event never happened\n"
 	}
 
 	operations, failures := 0, ""
