@@ -36,13 +36,13 @@ func product(values ...any) [][]any {
 	return all
 }
 
-// fromTo lists the numbers from a up to b, then those from c up to a.
+// upTo lists the numbers from 0 up to b, then those from c up to 0.
 func upTo(b, c int64) []any {
 	var all []any
 	for n := range b {
 		all = append(all, n)
 	}
-	for n := c; n < a; n++ {
+	for n := c; n < 0; n++ {
 		all = append(all, n)
 	}
 	return all
