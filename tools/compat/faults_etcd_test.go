@@ -23,7 +23,7 @@ import (
 // etcdCluster is a faultyCluster of etcd processes with their default timing. Clients reach them on Unix sockets, and
 // other members through a relay that stands still during a partition.
 type etcdCluster struct {
-	t            *testing.T
+	t            testing.TB
 	ctx          context.Context //nolint:containedctx // ends the processes
 	program, dir string
 	processes    []*exec.Cmd
@@ -35,7 +35,7 @@ type etcdCluster struct {
 	isolated string
 }
 
-func startEtcdCluster(t *testing.T, program string) *etcdCluster {
+func startEtcdCluster(t testing.TB, program string) *etcdCluster {
 	dir, err := os.MkdirTemp("", "compat") // t.TempDir's path can be too long for a socket
 	if err != nil {
 		t.Fatal(err)

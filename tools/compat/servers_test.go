@@ -19,8 +19,13 @@ import (
 
 // beforeTimeout returns a context that ends shortly before the -timeout of go test, the only time limit of these tests.
 // A test that hangs can then still name the command, and stop its servers.
-func beforeTimeout(t *testing.T) context.Context {
-	deadline, ok := t.Deadline()
+func beforeTimeout(t testing.TB) context.Context {
+	test, ok := t.(*testing.T)
+	if !ok {
+		return t.Context() // a benchmark has no deadline
+	}
+
+	deadline, ok := test.Deadline()
 	if !ok {
 		return t.Context()
 	}
@@ -33,7 +38,7 @@ func beforeTimeout(t *testing.T) context.Context {
 var built sync.Map
 
 // build returns the path of a program. It stays in the project's bin, so that the next run need not link it again.
-func build(t *testing.T, name, dir, pkg string) string {
+func build(t testing.TB, name, dir, pkg string) string {
 	t.Helper()
 	path, err := filepath.Abs(filepath.Join("../../bin/compat", name))
 	if err != nil {
@@ -62,7 +67,7 @@ func buildCastaway(t *testing.T) string {
 	return build(t, "castaway", "../..", "./cmd/castaway")
 }
 
-func buildEtcd(t *testing.T) string {
+func buildEtcd(t testing.TB) string {
 	t.Helper()
 	return build(t, "etcd", ".", "go.etcd.io/etcd/server/v3")
 }
