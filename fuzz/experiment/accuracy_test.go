@@ -1,0 +1,290 @@
+package experiment_test
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/castaway-kv/castaway/fuzz/experiment"
+	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/internal/golden"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+const (
+	accuracyPage      = "../../docs/reference/accuracy.md"
+	accuracyScenarios = "../../docs/reference/accuracy/"
+)
+
+// comparison is one table of the page, and the scenario of the same name.
+type comparison struct {
+	name  string
+	seeds int
+	rows  []comparisonRow
+}
+
+// comparisonRow sets a statistic of one variant beside an outside figure. The page gives the sources.
+type comparisonRow struct {
+	variant   string
+	statistic statistic
+	reference float64
+	// tolerance is the allowed difference in percent of the reference, or notMatched.
+	tolerance float64
+}
+
+// notMatched marks a figure that the page prints without claiming that it agrees.
+const notMatched = 0
+
+var comparisons = []comparison{
+	// These tolerances are three standard errors of the published rate.
+	{"split-votes", 2000, []comparisonRow{
+		{"1 ms", splitVoteRate, 0.06, 275},
+		{"10 ms", splitVoteRate, 5.2, 29},
+		{"20 ms", splitVoteRate, 18.1, 14},
+		{"10–20 ms", splitVoteRate, 16, 15},
+		{"20 ms and two down", splitVoteRate, 48.8, 7},
+	}},
+	{"wan", 2000, []comparisonRow{
+		{"one down", meanTime, 469, 5},
+		{"two down", meanTime, 632, 5},
+		{"one down", quantileTime("p99", 990), 1007, 15},
+		{"two down", quantileTime("p99", 990), 1933, 15},
+	}},
+	// The references are from BenchmarkFailover in tools/compat.
+	{"etcd", 1000, []comparisonRow{
+		{"1000–2000 ms", quantileTime("p10", 100), 968, 5},
+		{"1000–2000 ms", medianTime, 1209, 5},
+		{"1000–2000 ms", quantileTime("p90", 900), 1648, 5},
+	}},
+	{"round-trip", 200, []comparisonRow{
+		{"150–155 ms", medianTime, 287, notMatched},
+		{"150–175 ms", medianTime, 141, notMatched},
+		{"150–200 ms", medianTime, 146, notMatched},
+		{"150–300 ms", medianTime, 171, notMatched},
+		{"50–100 ms", medianTime, 67, notMatched},
+		{"12–24 ms", meanTime, 35, notMatched},
+	}},
+	{"disks", 200, []comparisonRow{
+		{"15 ms", medianTime, 287, notMatched},
+		{"5 ms", medianTime, 287, notMatched},
+		{"2 ms", medianTime, 287, notMatched},
+		{"1 ms", medianTime, 287, notMatched},
+	}},
+	{"sync", 300, []comparisonRow{
+		{"150–151 ms", medianTime, 1199, notMatched},
+		{"150–155 ms", medianTime, 287, 20},
+		{"150–175 ms", medianTime, 141, 10},
+		{"150–200 ms", medianTime, 146, 10},
+		{"150–300 ms", medianTime, 171, 10},
+		{"50–100 ms", medianTime, 67, 10},
+		{"12–24 ms", meanTime, 35, notMatched},
+		{"150–155 ms", quantileTime("p90", 900), 609, notMatched},
+		{"150–200 ms", maxTime, 513, notMatched},
+		{"12–24 ms", maxTime, 152, notMatched},
+	}},
+}
+
+// TestAccuracy holds the simulator to the outside figures that it matches. With COMPLETE, it also checks the page's
+// tables, or rewrites them with -update.
+func TestAccuracy(t *testing.T) {
+	for _, c := range comparisons {
+		t.Run(c.name, c.check)
+	}
+}
+
+func (c comparison) check(t *testing.T) {
+	// A sixteenth of the seeds has four times the sampling error.
+	seeds, slack := depth.Seeds(c.seeds/16, c.seeds), float64(depth.Count(4, 1))
+	runs := map[string]func() []experiment.Run{}
+	for _, v := range readVariants(t, c.name) {
+		runs[v.Name] = sync.OnceValue(func() []experiment.Run { return runElections(t, v, seeds) })
+	}
+
+	table := "| variant | statistic | reference | simulator | tolerance |\n|---|---|--:|--:|--:|\n"
+	for _, row := range c.rows {
+		if row.tolerance == notMatched && !depth.Complete() {
+			continue
+		}
+
+		got, isLowerBound := row.statistic.compute(runs[row.variant]())
+		text, allowed := row.format(got, isLowerBound), slack*row.maxDifference()
+		agrees := !isLowerBound && math.Abs(got-row.reference) <= allowed
+		if row.tolerance != notMatched && !agrees {
+			t.Errorf("with %d seeds, the difference must be at most %.2f:\n%s", seeds, allowed, text)
+		}
+		table += text
+	}
+	if depth.Complete() {
+		checkTable(t, c, table)
+	}
+}
+
+// The experiment of Figure 16 needs four followers with different logs, which its scenarios arrange by timing.
+func TestAccuracyScenariosHaveUnevenLogs(t *testing.T) {
+	for _, name := range []string{"round-trip", "disks", "sync"} {
+		for _, v := range readVariants(t, name) {
+			w := newSeededWorld(t, v.Scenario, 1)
+			w.RunUntil(experiment.Start(v.Scenario))
+			shortest := w.Member(2).Last.Index
+			for i, id := range w.MemberIDs()[1:] {
+				if m := w.Member(id); m.Leader != 1 || m.Last.Index != shortest+raft.Index(i) {
+					t.Errorf("%s, %s: %v follows %v, and its log ends at %v", name, v.Name, id, m.Leader, m.Last)
+				}
+			}
+		}
+	}
+}
+
+func (r comparisonRow) maxDifference() float64 { return r.reference * r.tolerance / 100 }
+
+func (r comparisonRow) format(got float64, isLowerBound bool) string {
+	s := r.statistic
+	simulated, tolerance := fmt.Sprintf(s.format, got), "none"
+	if isLowerBound {
+		simulated = ">" + fmt.Sprintf(s.format, math.Floor(got))
+	}
+	if r.tolerance != notMatched {
+		tolerance = "±" + fmt.Sprintf(s.format, r.maxDifference())
+	}
+	return fmt.Sprintf("| %s | %s | %s | %s | %s |\n",
+		r.variant, s.name, fmt.Sprintf(s.format, r.reference), simulated, tolerance)
+}
+
+// checkTable checks the table that follows the comparison's command on the page.
+func checkTable(t *testing.T, c comparison, table string) {
+	page, err := os.ReadFile(accuracyPage)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	command := fmt.Sprintf("/%s.scenario --seeds %d ", c.name, c.seeds)
+	before, rest, _ := strings.Cut(string(page), command)
+	between, rest, _ := strings.Cut(rest, "\n|")
+	_, after, found := strings.Cut(rest, "|\n\n")
+	if !found {
+		t.Fatalf("%s has no table after %q", accuracyPage, command)
+	}
+	golden.Check(t, accuracyPage, before+command+between+"\n"+table+"\n"+after)
+}
+
+func readVariants(t *testing.T, name string) []scenario.Variant {
+	text, err := os.ReadFile(accuracyScenarios + name + ".scenario")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := scenario.Parse(string(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	variants, err := s.Variants()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return variants
+}
+
+func newSeededWorld(t *testing.T, s *scenario.Scenario, seed uint64) *raftsim.World {
+	config := s.Config()
+	config.Seed = seed
+	w, err := raftsim.New(config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return w
+}
+
+// runElections measures the seeds from 1 on, and returns the runs in the order of their time without a leader.
+func runElections(t *testing.T, v scenario.Variant, seeds uint64) (runs []experiment.Run) {
+	for seed := uint64(1); seed <= seeds; seed++ {
+		values := measureElection(newSeededWorld(t, v.Scenario, seed), v.Scenario)
+		runs = append(runs, experiment.Run{Seed: seed, Values: values})
+	}
+
+	whole := experiment.Execute(v.Scenario, 1)
+	for _, m := range []experiment.Measure{experiment.NoLeader, experiment.Terms} {
+		if got, want := runs[0].Values[m], whole.Values[m]; got != want {
+			t.Errorf("%s: %v is %v, but %v in castaway run", v.Name, m, got, want)
+		}
+	}
+
+	slices.SortFunc(runs, func(a, b experiment.Run) int { return cmp.Compare(noLeaderTime(a), noLeaderTime(b)) })
+	return runs
+}
+
+// measureElection is a cheap experiment.Execute. It skips the checker, and ends the run once all running members follow
+// a new leader, because the scenarios have no later faults.
+func measureElection(w *raftsim.World, s *scenario.Scenario) [experiment.NumMeasures]experiment.Value {
+	meter := experiment.NewMeter(s)
+	isCrash := func(e trace.Event) bool { return e.Kind == trace.MemberCrashed }
+	for hasCrashed := false; w.HasStepBy(s.Length()); {
+		w.Step()
+		meter.AfterStep(w)
+		hasCrashed = hasCrashed || slices.ContainsFunc(w.Events(), isCrash)
+		if hasCrashed && allFollowLeader(w) {
+			return meter.Values(w)
+		}
+	}
+	w.RunUntil(s.Length())
+	return meter.Values(w)
+}
+
+func allFollowLeader(w *raftsim.World) bool {
+	leader := w.Leader()
+	return leader != 0 && !slices.ContainsFunc(w.MemberIDs(), func(id raft.ID) bool {
+		m := w.Member(id)
+		return m.Up && m.Leader != leader
+	})
+}
+
+// statistic reduces the result of runElections to one number.
+type statistic struct {
+	name, format string
+	compute      func(runs []experiment.Run) (value float64, isLowerBound bool)
+}
+
+var splitVoteRate = statistic{"split votes", "%.2f%%", func(runs []experiment.Run) (float64, bool) {
+	const oneTerm = 1_000_000 // counts are in millionths
+	splits := 0.0
+	for _, r := range runs {
+		if r.Values[experiment.Terms].N > oneTerm {
+			splits++
+		}
+	}
+	return 100 * splits / float64(len(runs)), false
+}}
+
+var meanTime = statistic{"mean", "%.0f ms", func(runs []experiment.Run) (float64, bool) {
+	sum := 0.0
+	for _, r := range runs {
+		sum += noLeaderTime(r)
+	}
+	return sum / float64(len(runs)), slices.ContainsFunc(runs, isUnfinished)
+}}
+
+var medianTime, maxTime = quantileTime("median", 500), quantileTime("max", 1000)
+
+// quantileTime returns the statistic for the time with the nearest rank.
+func quantileTime(name string, perMille int) statistic {
+	return statistic{name, "%.0f ms", func(runs []experiment.Run) (float64, bool) {
+		rank := (len(runs)*perMille + 999) / 1000
+		return noLeaderTime(runs[rank-1]), slices.ContainsFunc(runs[:rank], isUnfinished)
+	}}
+}
+
+// noLeaderTime is in milliseconds.
+func noLeaderTime(r experiment.Run) float64 {
+	return float64(r.Values[experiment.NoLeader].N) / float64(unit.Millisecond)
+}
+
+func isUnfinished(r experiment.Run) bool {
+	return r.Values[experiment.NoLeader].Kind == experiment.LowerBound
+}
