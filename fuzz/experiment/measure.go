@@ -15,7 +15,7 @@ type Measure int
 const (
 	// NoLeader is the longest time without a leader. An isolated leader still leads.
 	NoLeader Measure = iota
-	// WriteGap is the longest time without an acknowledged write. A failed compare is none.
+	// WriteGap is the longest time without an acknowledged write, until the writers stop. A failed compare is none.
 	WriteGap
 	// Latency is the median time from a call to its response, including retries. Errors rank slowest. Requests that are
 	// pending at the end count only if no request has ended.

@@ -116,7 +116,7 @@ func (m *Meter) Values(w *raftsim.World) (v [NumMeasures]Value) {
 	}
 	v[Terms] = Value{Exact, int64(m.term-m.termAtStart) * million}
 
-	t := tally{start: m.start, end: w.Now()}
+	t := tally{start: m.start, end: w.Now(), writers: map[string]bool{}}
 	for i := range w.Record().NumOps() {
 		t.add(w.Record().Op(i))
 	}
@@ -137,7 +137,7 @@ func (g *gaps) end(at unit.Time) {
 	g.since = max(g.since, at)
 }
 
-// openUntil returns the longest interval, given that the current one lasts until the end of the run.
+// openUntil returns the longest interval, given that the current one is still open at the end.
 func (g *gaps) openUntil(end unit.Time) Value {
 	if end-g.since > g.longest {
 		return Value{LowerBound, int64(end - g.since)}
@@ -149,16 +149,25 @@ func (g *gaps) openUntil(end unit.Time) Value {
 type tally struct {
 	start, end unit.Time
 	// writes holds the times of the acknowledged writes.
-	writes    []unit.Time
-	hasWriter bool
+	writes []unit.Time
+	// writers has the clients that have sent a write, and writersBusyUntil is when the last of their requests ended.
+	writers          map[string]bool
+	writersBusyUntil unit.Time
 	// latencies are those of the ended operations, and waits those of the pending ones.
 	latencies, waits                  []Value
 	errors, failedTxns, succeededTxns int
 }
 
 func (t *tally) add(op record.Op) {
-	// An earlier write counts too: its client may now be stuck at the read before its next one.
-	t.hasWriter = t.hasWriter || isWrite(op.Request)
+	if !op.Ended {
+		op.Returned = t.end
+	}
+	// A writer's reads count too, because it may be stuck at the read before its next write.
+	if t.writers[op.Name] || isWrite(op.Request) {
+		t.writers[op.Name] = true
+		t.writersBusyUntil = max(t.writersBusyUntil, op.Returned)
+	}
+
 	switch {
 	case !op.Ended:
 		t.waits = append(t.waits, Value{LowerBound, int64(t.end - op.Called)})
@@ -194,7 +203,7 @@ func isWrite(request kv.Request) bool {
 }
 
 func (t *tally) writeGap() Value {
-	if !t.hasWriter {
+	if t.writersBusyUntil <= t.start {
 		return Value{}
 	}
 
@@ -203,7 +212,8 @@ func (t *tally) writeGap() Value {
 	for _, at := range t.writes {
 		g.end(at)
 	}
-	return g.openUntil(t.end)
+	// Once the writers have stopped, as they do at `settle`, the lack of writes is no outage.
+	return g.openUntil(t.writersBusyUntil)
 }
 
 func (t *tally) latency() Value {

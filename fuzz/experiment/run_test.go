@@ -31,10 +31,11 @@ func TestMeasures(t *testing.T) {
 		{"1s mark m; 1s crash S1; 1.5s timeout S2", "520 ms, -, -, -, 1, -"},
 		{"500ms crash S1; 1s mark m; 1.5s timeout S2", "520 ms, -, -, -, 1, -"},
 		{"1s mark m; 2s crash S1 S2; 2.1s timeout S3; 2.2s timeout S3", ">1 s, -, -, -, 2, -"},
+		{"1s mark m; 1s client A@S1 put k 1", "0 ms, 40 ms, 40 ms, 0%, 0, -"},
 		{"2s mark m; 2.6s client A@S1 put k 1", "0 ms, 640 ms, 40 ms, 0%, 0, -"},
-		{"1s mark m; 1s client A@S1 " + swap + "; 2s client A@S1 " + swap, "0 ms, >1.9 s, 40 ms, 0%, 0, 1"},
-		{"500ms client A@S1 put k 1; 1s mark m; 2s client A@S1 " + swap, "0 ms, >2 s, 40 ms, 0%, 0, >1"},
-		{"1s mark m; 1s isolate S1; 1s client A@S1 put k 1", "0 ms, >2 s, error, 100%, 0, -"},
+		{"1s mark m; 1s client A@S1 " + swap + "; 2010ms client A@S1 " + swap, "0 ms, >1 s, 40 ms, 0%, 0, 1"},
+		{"500ms client A@S1 put k 1; 1s mark m; 2s client A@S1 " + swap, "0 ms, >1 s, 40 ms, 0%, 0, >1"},
+		{"1s mark m; 1s isolate S1; 1s client A@S1 put k 1", "0 ms, >500 ms, error, 100%, 0, -"},
 		{"1s mark m; 1s isolate S1; 2s client B@S1 put k 1", "0 ms, >2 s, >1 s, -, 0, -"},
 	} {
 		text := cluster

@@ -44,10 +44,6 @@ func (e *experimentFlags) register(cmd *cobra.Command) {
 	f.IntVar(&e.jobs, "jobs", runtime.GOMAXPROCS(0), "`number` of parallel runs")
 	f.StringVar(&e.measure, "measure", "", "print only this `measure`: "+syntax.OneOf(experiment.MeasureNames[:]))
 	f.BoolVar(&e.csv, "csv", false, "instead of tables, print a row of CSV for each run")
-
-	cmd.MarkFlagsMutuallyExclusive("seed", "first-seed")
-	cmd.MarkFlagsMutuallyExclusive("csv", "measure")
-	cmd.MarkFlagsMutuallyExclusive("json", "measure")
 }
 
 // parsePlan returns the seeds to run, or nil for a single run.
@@ -70,6 +66,10 @@ func (e *experimentFlags) parsePlan(cmd *cobra.Command) (*seedtest.Plan, error) 
 	switch i := slices.IndexFunc(misplaced, cmd.Flags().Changed); {
 	case i >= 0:
 		return nil, fmt.Errorf("--%s %s", misplaced[i], reason)
+	case e.seed != "" && e.plan.First != "":
+		return nil, errors.New("--first-seed contradicts --seed: omit one")
+	case e.measure != "" && (e.csv || cmd.Flags().Changed("json")):
+		return nil, errors.New("--measure applies only to text: omit it with --csv or --json")
 	case e.jobs < 1 || e.jobs > maxJobs:
 		return nil, fmt.Errorf("--jobs: expected a number from 1 to %d, found %d", maxJobs, e.jobs)
 	case e.measure != "" && !slices.Contains(experiment.MeasureNames[:], e.measure):
@@ -85,9 +85,9 @@ func (e *experimentFlags) parsePlan(cmd *cobra.Command) (*seedtest.Plan, error) 
 // series is a variant and its runs.
 type series struct {
 	scenario.Variant
-	// number counts from 1 among all variants of the file.
-	number int
-	runs   []experiment.Run
+	// selector is the value of --variant for it: its number from 1, unless another variant has that as its name.
+	selector string
+	runs     []experiment.Run
 }
 
 // selectVariants returns all variants of the scenario in the file at path, or the one that --variant names.
@@ -97,25 +97,27 @@ func (e *experimentFlags) selectVariants(s *scenario.Scenario, path string) (all
 		return nil, cli.FileError(path, err)
 	}
 	var names []string
+	for _, v := range variants {
+		names = append(names, v.Name)
+	}
 	for i, v := range variants {
-		all, names = append(all, &series{Variant: v, number: i + 1}), append(names, v.Name)
+		all = append(all, &series{Variant: v, selector: strconv.Itoa(i + 1)})
+		if slices.Contains(names, all[i].selector) {
+			all[i].selector = v.Name
+		}
 	}
 
-	// A number takes precedence over a name, so that the printed commands are never ambiguous.
-	n, _ := strconv.Atoi(e.variant)
-	if n < 1 || n > len(all) {
-		n = slices.Index(names, e.variant) + 1
-	}
+	i := slices.IndexFunc(all, func(v *series) bool { return e.variant == v.Name || e.variant == v.selector })
 	switch {
 	case e.variant == "":
 		return all, nil
 	case names[0] == "":
 		return nil, fmt.Errorf("--variant: %s has no line that begins with variant", cli.DisplayName(path))
-	case n == 0:
+	case i < 0:
 		return nil, fmt.Errorf("--variant: expected a number from 1 to %d or one of %q, found %q",
 			len(all), names, e.variant)
 	}
-	return all[n-1 : n], nil
+	return all[i : i+1], nil
 }
 
 // selectRun applies --variant and --seed to the scenario of a single run.

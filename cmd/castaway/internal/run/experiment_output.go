@@ -130,8 +130,13 @@ func (r *results) formatVerdict() (text string) {
 	if slices.ContainsFunc(r.all, func(v *series) bool { return v.Scenario.Config().Benign }) {
 		text += "warning: with the statement benign, every seed gives the same run\n"
 	}
-	if n := r.count(func(run experiment.Run) bool { return run.MissedAction && !hasFailed(run) }); n > 0 {
-		text += "warning: in " + english.Count(n, "run") + ", an action was skipped or its event never happened\n"
+	missedAction := func(run experiment.Run) bool { return run.MissedAction && !hasFailed(run) }
+	for _, v := range r.all {
+		if i := slices.IndexFunc(v.runs, missedAction); i >= 0 {
+			text += fmt.Sprintf("warning: in %s, an action was skipped or its event never happened\n  see: %s\n",
+				english.Count(r.count(missedAction), "run"), r.command(v, v.runs[i].Seed))
+			break
+		}
 	}
 
 	operations, failures := 0, ""
@@ -197,7 +202,7 @@ func (r *results) formatReplay() string {
 func (r *results) command(v *series, seed uint64) string {
 	text := "castaway run " + syntax.ShellQuote(r.path)
 	if v.Name != "" {
-		text += fmt.Sprint(" --variant ", v.number)
+		text += " --variant " + syntax.ShellQuote(v.selector)
 	}
 	return text + fmt.Sprint(" --seed ", seed)
 }
