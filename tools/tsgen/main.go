@@ -40,6 +40,8 @@ var outputs = []output{
 	{"teach/internal/interleave", "answer", []string{"Answer", "Blank", "Mistake"}},
 	{"teach/exercises", "exercise", []string{"Page", "Query", "Response"}},
 	{"wasm/internal/tasks", "task-types", []string{"Command", "Reply"}},
+	{"teach/plot", "plot", []string{"Row"}},
+	{"wasm/internal/manyruns", "many-runs", []string{"Command", "Response"}},
 	{"wasm/internal/shell", "shell", []string{"Event"}},
 	{"wasm/internal/board", "board", []string{"Figures"}},
 	{"wasm/internal/terminal", "terminal-types", []string{"Command", "Message"}},

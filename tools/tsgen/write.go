@@ -148,7 +148,7 @@ func (w *writer) tsTypeName(name string) string {
 		return "string"
 	case "bool":
 		return "boolean"
-	case "int", "int8", "int16", "int32", "int64", "uint", "uint8", "uint16", "uint32", "uint64":
+	case "int", "int8", "int16", "int32", "int64", "float64", "uint", "uint8", "uint16", "uint32", "uint64":
 		return "number"
 	}
 

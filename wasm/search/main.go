@@ -2,7 +2,7 @@
 
 // Command search is the playground's fuzzer. It is separate from the lab's engine, because most visitors never need it.
 // It exports one function to JavaScript, castaway(command), which takes a protocol.SearchCommand and returns a
-// protocol.SearchState, both as JSON.
+// protocol.SearchState, both as JSON. For {"experiment": manyruns.Command}, it returns a manyruns.Response.
 package main
 
 import (
@@ -10,9 +10,16 @@ import (
 	"runtime/debug"
 	"syscall/js"
 
+	"github.com/castaway-kv/castaway/wasm/internal/manyruns"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 	"github.com/castaway-kv/castaway/wasm/internal/search"
 )
+
+// command adds experiments to the protocol, whose package must not import them: the lab's engine would grow.
+type command struct {
+	protocol.SearchCommand
+	Experiment *manyruns.Command `json:"experiment"`
+}
 
 func main() {
 	// A run allocates much and keeps little, so it would otherwise spend most of its time collecting a tiny heap.
@@ -20,13 +27,21 @@ func main() {
 	debug.SetMemoryLimit(256 << 20)
 
 	var engine search.Engine
+	var experiments manyruns.Engine
 	js.Global().Set("castaway", js.FuncOf(func(_ js.Value, args []js.Value) any {
-		state := protocol.SearchState{Problem: "castaway takes one command as a JSON string"}
-		var c protocol.SearchCommand
-		if len(args) == 1 && json.Unmarshal([]byte(args[0].String()), &c) == nil {
-			state = engine.Do(c)
+		var c command
+		if len(args) != 1 || json.Unmarshal([]byte(args[0].String()), &c) != nil {
+			return string(protocol.Marshal(&protocol.SearchState{Problem: "castaway takes one command as a JSON string"}))
 		}
-		return string(protocol.Marshal(&state))
+		if c.Experiment == nil {
+			return string(protocol.Marshal(new(engine.Do(c.SearchCommand))))
+		}
+
+		response, err := json.Marshal(experiments.Do(c.Experiment))
+		if err != nil {
+			panic(err)
+		}
+		return string(response)
 	}))
 	select {} // run until the page terminates the worker
 }

@@ -1,0 +1,65 @@
+package manyruns
+
+import (
+	"github.com/castaway-kv/castaway/teach/plot"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
+)
+
+// Command is a request to an Engine.
+type Command struct {
+	Kind CommandKind `json:"kind"`
+	Text string      `json:"text,omitempty"`
+	// Variant counts from 0. The page's seeds count from 1, so JavaScript's numbers hold them.
+	Variant int      `json:"variant,omitempty"`
+	Seed    int      `json:"seed,omitempty"`
+	Records []string `json:"records,omitempty"`
+}
+
+// CommandKind selects what a Command does.
+type CommandKind string
+
+// The commands.
+const (
+	// CmdOpen begins an experiment with the scenario in Text, and returns its Outline.
+	CmdOpen CommandKind = "open"
+	// CmdRun returns the Run of Variant with Seed.
+	CmdRun CommandKind = "run"
+	// CmdCollect adds the Records of some runs, and returns the Summaries of all so far.
+	CmdCollect CommandKind = "collect"
+	// CmdCSV returns the collected runs as Text.
+	CmdCSV CommandKind = "csv"
+	// CmdReplay returns Variant with Seed as the Text of an ordinary scenario, and its Start.
+	CmdReplay CommandKind = "replay"
+	// CmdShare returns a link to the scenario as Text.
+	CmdShare CommandKind = "share"
+)
+
+// Response is the result of a Command.
+type Response struct {
+	Problem *protocol.Problem `json:"problem,omitempty"`
+	Outline *Outline          `json:"outline,omitempty"`
+	Run     *Run              `json:"run,omitempty"`
+	// Summaries is indexed by variant, and then by measure.
+	Summaries [][]plot.Summary `json:"summaries,omitempty"`
+	Text      string           `json:"text,omitempty"`
+	// Start is the time from which the run is measured, in nanoseconds.
+	Start int64 `json:"start,omitempty"`
+}
+
+// Outline is what is known of an experiment before it runs.
+type Outline struct {
+	Variants []string `json:"variants"`
+	Measures []string `json:"measures"`
+	// ExpectsOtherVerdict is set if a run can pass without being linearizable.
+	ExpectsOtherVerdict bool `json:"expectsOtherVerdict"`
+}
+
+// Run is the result of one seed of one variant.
+type Run struct {
+	// Values is indexed by measure.
+	Values       []plot.Value `json:"values"`
+	Operations   int          `json:"operations"`
+	MissedAction bool         `json:"missedAction"`
+	// Record is the run for CmdCollect. It is a string, because JavaScript would round its 64-bit numbers.
+	Record string `json:"record"`
+}
