@@ -1,8 +1,9 @@
 import { createHash } from "node:crypto";
 import type { Plugin } from "vite";
 
-/** The modules are large, and few visitors need all of them. */
-const isOnDemand = (file: string) => file.endsWith(".wasm");
+/** The modules are large, and few visitors need all of them, or the plot. Its scripts call keepOffline. */
+const isOnDemand = (file: string) =>
+  file.endsWith(".wasm") || /\/(many-runs|dot-plot|randomness)-/.test(file);
 
 /** Injects the list of files to cache, and a hash of their contents, into the service worker. */
 export function precache(): Plugin {

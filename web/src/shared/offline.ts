@@ -5,6 +5,11 @@ import { pageUrl } from "./site";
 
 let isRegistered = false;
 
+/** Adds a script to the offline cache that the service worker does not download by itself; see build/precache.ts. */
+export function keepOffline(url: string): void {
+  loadedModules.value = [...loadedModules.peek(), url];
+}
+
 /**
  * Makes the site work offline, with the modules that the visitor has used. Call it once the page works: the service
  * worker downloads all other pages.
