@@ -117,7 +117,7 @@ test("one panel is open at a time, in place of the logs, and stays open after a 
 }) => {
   await p.open();
   const opened = page.locator(".drawer-buttons [aria-expanded=true]");
-  await expect(page.locator(".drawer-buttons [aria-expanded=false]")).toHaveCount(4);
+  await expect(page.locator(".drawer-buttons [aria-expanded=false]")).toHaveCount(5);
 
   await p.forEachTab(async (name) => {
     await expect(opened, name).toHaveCount(1);

@@ -1,5 +1,5 @@
 import { renderToString } from "preact-render-to-string";
-import { afterEach, describe, expect, it, vi } from "vitest";
+import { afterEach, beforeAll, describe, expect, it, vi } from "vitest";
 import type { Engine } from "../src/engine/client";
 import type { OpOutcome } from "../src/engine/display";
 import type { Frame, Op } from "../src/engine/types";
@@ -25,6 +25,11 @@ const panel = (f: Frame) => {
   selectTab("time", "history");
   return renderToString(<Workspace player={at(f)} onHelp={() => {}} />);
 };
+
+beforeAll(async () => {
+  panel(frame); // starts to load the panel
+  await vi.dynamicImportSettled();
+});
 
 afterEach(() => {
   highlightedViolation.value = null;

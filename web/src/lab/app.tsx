@@ -14,6 +14,7 @@ import { handleShortcut } from "./shell/shortcuts";
 import { Watchdog } from "./shell/watchdog";
 import { Workspace } from "./shell/workspace";
 import { ContextMenu } from "./stage/context-menu";
+import { isManyRunsOpen } from "./state/active-tabs";
 import { highlightedViolation } from "./state/highlighted-violation";
 import { showNotice } from "./state/notice";
 import { deleteVisit } from "./state/saved-visit";
@@ -120,6 +121,7 @@ function useShortcuts(player: Player, help: () => void): void {
         speeds[Math.min(speeds.length - 1, Math.max(0, now + steps))]?.value ?? player.speed.value;
     };
     const onKey = (event: KeyboardEvent) => {
+      if (isManyRunsOpen.value) return; // the keys would change a run that is not on the screen
       if (handleShortcut(event, player, { help, changeSpeed })) event.preventDefault();
     };
     document.addEventListener("keydown", onKey);

@@ -43,7 +43,8 @@ async function openInitialRun(player: Player): Promise<void> {
     deleteVisit();
     showNotice("The run of your last visit can't be read, so a new one was started.");
   }
-  const mayResume = urlParams.at === null || isRevisit();
+  // With a link to an experiment, the saved run may be the replay of a single seed.
+  const mayResume = urlParams.measure === "" && (urlParams.at === null || isRevisit());
   if (saved && saved !== "bad" && !urlParams.file && saved.link === urlParams.link && mayResume) {
     if (await resumeVisit(player, saved)) return;
   }

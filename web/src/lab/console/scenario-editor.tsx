@@ -89,7 +89,7 @@ interface EditorProps {
 }
 
 /** A plain text field with line numbers beside it. */
-function Editor({ area, text, problem, onText, onApply }: EditorProps) {
+export function Editor({ area, text, problem, onText, onApply }: EditorProps) {
   const gutter = useRef<HTMLDivElement>(null);
   const [scroll, setScroll] = useState({ top: 0, left: 0 });
   const error = problem && problem.line > 0 ? problem : null;
@@ -170,7 +170,7 @@ function InlineError({ problem, scroll }: { problem: Problem; scroll: { top: num
 }
 
 /** Moves the cursor of the scenario editor's text area to the line and column of an error. */
-function moveCursorTo(area: HTMLTextAreaElement, { line, column }: Problem): void {
+export function moveCursorTo(area: HTMLTextAreaElement, { line, column }: Problem): void {
   if (line < 1) return;
   const before = area.value.split("\n").slice(0, line - 1);
   const start = before.reduce((sum, l) => sum + l.length + 1, 0) + Math.max(0, column - 1);

@@ -19,15 +19,18 @@ const inheritedProperties = [
 /** Matches hit areas, focus rings and other elements that an image does not need. */
 const interactiveSelector = ".hit-area, .f-hit, .link-handle, .click-hint, .drag";
 
-/** Returns the space-time diagram as SVG, or the cluster if that is closed, in the current colours. */
-export function exportSvg(): string {
-  return new XMLSerializer().serializeToString(buildSvg());
+/** Returns the space-time diagram, or the cluster if that is closed. */
+const mainDiagram = () => document.querySelector(".space-time") ?? document.querySelector(".diagram > svg");
+
+/** Returns a diagram as SVG, in the current colours. */
+export function exportSvg(source = mainDiagram()): string {
+  return new XMLSerializer().serializeToString(buildSvg(source));
 }
 
 /** Rasterizes the result of exportSvg at the given scale. */
-export async function exportPng(scale: number): Promise<Blob> {
+export async function exportPng(scale: number, source = mainDiagram()): Promise<Blob> {
   const image = new Image();
-  image.src = `data:image/svg+xml;charset=utf-8,${encodeURIComponent(exportSvg())}`;
+  image.src = `data:image/svg+xml;charset=utf-8,${encodeURIComponent(exportSvg(source))}`;
   await image.decode();
   const canvas = document.createElement("canvas");
   canvas.width = Math.round(image.naturalWidth * scale);
@@ -38,9 +41,8 @@ export async function exportPng(scale: number): Promise<Blob> {
   });
 }
 
-/** Returns a self-contained SVG copy of the visible diagram. Throws if no diagram is visible. */
-function buildSvg(): Element {
-  const source = document.querySelector(".space-time") ?? document.querySelector(".diagram > svg");
+/** Returns a self-contained SVG copy of a diagram. Throws if there is none. */
+function buildSvg(source: Element | null): Element {
   if (!source) throw new Error("there is no diagram on the screen");
   const copy = source.cloneNode(true) as Element;
   inlineStyles(source, copy, null);

@@ -106,7 +106,7 @@ export function shareUrl(link: string, startTime: number | null, hide: boolean):
  * Copies `text` and returns a status message. If the browser denies access, selects `field` for manual
  * copying.
  */
-async function copyToClipboard(text: string, field: HTMLTextAreaElement | null): Promise<string> {
+export async function copyToClipboard(text: string, field: HTMLTextAreaElement | null): Promise<string> {
   try {
     await navigator.clipboard.writeText(text);
     return "Copied.";

@@ -7,7 +7,7 @@ import { StoreView } from "../inspector/store";
 import { Headline } from "../stage/headline";
 import { LogTable } from "../stage/log-table";
 import { Stage } from "../stage/stage";
-import { openGroup, openTab, visibleGroups } from "../state/active-tabs";
+import { isManyRunsOpen, openGroup, openTab, visibleGroups } from "../state/active-tabs";
 import { highlightedViolation } from "../state/highlighted-violation";
 import { groupLabels, type TabGroup } from "../state/tabs";
 import { isViewEnabled, urlParams } from "../state/url-params";
@@ -15,42 +15,58 @@ import { spaceTimeWindow, viewOptions } from "../state/view-options";
 import { Task } from "../task/task";
 import { Branches } from "../timeline/branches";
 import { TimeBar } from "../timeline/playback-controls";
-import { TimePanel } from "../timeline/time-panel";
 import { followPlayhead, viewport } from "../timeline/viewport";
+import { lazy } from "../ui/lazy";
 import { RunVerdict } from "../verdict/verdict";
 import { ViolationBanner } from "../verdict/violation-banner";
 import { MainMenu, type MainMenuProps } from "./main-menu";
 import { ScenarioPanel } from "./scenario-panel";
+
+const TimePanel = lazy(async () => (await import("../timeline/time-panel")).TimePanel);
+const ManyRuns = lazy(async () => (await import("../many-runs/many-runs")).ManyRuns);
 
 /** Lays out the lab. When it is embedded, it shows only the views that the URL selects. */
 export function Workspace({ player, onHelp }: MainMenuProps) {
   useViewOptionsSync(player);
   useSignalEffect(() => followPlayhead(player.frame.value?.time ?? 0));
 
+  const hasTimeline = isViewEnabled("timeline") && !isManyRunsOpen.value;
+  return (
+    <>
+      {isManyRunsOpen.value ? (
+        <main class="many-runs">
+          <ManyRuns player={player} />
+        </main>
+      ) : (
+        <SingleRun player={player} onHelp={onHelp} />
+      )}
+      <footer>
+        {hasTimeline && <Branches player={player} />}
+        {hasTimeline && <TimeBar player={player} />}
+        {visibleGroups.length > 1 && <DrawerButtons player={player} />}
+      </footer>
+    </>
+  );
+}
+
+function SingleRun({ player, onHelp }: MainMenuProps) {
   const group = openGroup.value;
   const cause = highlightedViolation.value;
   return (
-    <>
-      <main>
-        <div class="figures">
-          {isViewEnabled("cluster") && <Stage player={player} />}
-          {group && <Drawer key={group} group={group} player={player} onHelp={onHelp} />}
-          {isViewEnabled("logs") && (!group || urlParams.embed) && <LogTable player={player} />}
-        </div>
-        <div class="side">
-          <Headline player={player} />
-          {cause && <ViolationBanner cause={cause} player={player} />}
-          {!urlParams.embed && <Task player={player} />}
-          {isViewEnabled("console") && <Console player={player} />}
-          {isViewEnabled("verdict") && <RunVerdict player={player} />}
-        </div>
-      </main>
-      <footer>
-        {isViewEnabled("timeline") && <Branches player={player} />}
-        {isViewEnabled("timeline") && <TimeBar player={player} />}
-        {visibleGroups.length > 1 && <DrawerButtons />}
-      </footer>
-    </>
+    <main>
+      <div class="figures">
+        {isViewEnabled("cluster") && <Stage player={player} />}
+        {group && <Drawer key={group} group={group} player={player} onHelp={onHelp} />}
+        {isViewEnabled("logs") && (!group || urlParams.embed) && <LogTable player={player} />}
+      </div>
+      <div class="side">
+        <Headline player={player} />
+        {cause && <ViolationBanner cause={cause} player={player} />}
+        {!urlParams.embed && <Task player={player} />}
+        {isViewEnabled("console") && <Console player={player} />}
+        {isViewEnabled("verdict") && <RunVerdict player={player} />}
+      </div>
+    </main>
   );
 }
 
@@ -74,22 +90,36 @@ function Drawer({ group, player, onHelp }: MainMenuProps & { group: TabGroup }) 
 }
 
 /** A button for each panel, which opens or closes it. */
-function DrawerButtons() {
+function DrawerButtons({ player }: { player: Player }) {
+  const shown = isManyRunsOpen.value ? undefined : openGroup.value;
+  const hasManyRuns = !urlParams.embed && !urlParams.hideScenario && !player.live.value;
   return (
     <div class="drawer-buttons">
       {visibleGroups.map((group) => (
         <button
           key={group}
           type="button"
-          aria-expanded={openGroup.value === group}
+          aria-expanded={shown === group}
           aria-controls="drawer"
           onClick={() => {
-            openGroup.value = openGroup.value === group ? undefined : group;
+            openGroup.value = shown === group ? undefined : group;
+            isManyRunsOpen.value = false;
           }}
         >
           <b>{groupLabels[group][0]}</b> <span>{groupLabels[group][1]}</span>
         </button>
       ))}
+      {hasManyRuns && (
+        <button
+          type="button"
+          aria-expanded={isManyRunsOpen.value}
+          onClick={() => {
+            isManyRunsOpen.value = !isManyRunsOpen.value;
+          }}
+        >
+          <b>Many runs</b>
+        </button>
+      )}
     </div>
   );
 }

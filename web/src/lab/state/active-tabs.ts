@@ -18,6 +18,9 @@ export const visibleGroups = tabGroups.filter((group) => visibleTabs(group).leng
 /** The panel that is open in place of the logs. A slide that asks for a tab starts with it open. */
 export const openGroup = signal(urlParams.embed ? visibleGroups[0] : undefined);
 
+/** Whether "Many runs" has taken the place of the stage and the panels. */
+export const isManyRunsOpen = signal(false);
+
 /** Returns the tab that is on the screen, if a panel is open. */
 export function openTab(): Tab | undefined {
   return openGroup.value && activeTab(openGroup.value);
@@ -32,6 +35,7 @@ export function activeTab<G extends TabGroup>(group: G): Tab<G> | undefined {
 /** Opens the panel `group` at `tab`. */
 export function selectTab<G extends TabGroup>(group: G, tab: Tab<G>): void {
   (selectedTabs[group] as Signal<Tab>).value = tab;
+  isManyRunsOpen.value = false;
   if (visibleGroups.includes(group)) openGroup.value = group;
 }
 

@@ -1,7 +1,7 @@
 import type { Problem } from "../../engine/types";
 import { prefersReducedMotion } from "../../shared/motion";
 import type { Player } from "../../shared/playback/player";
-import { selectTab } from "./active-tabs";
+import { isManyRunsOpen, selectTab } from "./active-tabs";
 import { draft } from "./draft";
 import { currentExample, examples } from "./examples";
 import { highlightedViolation } from "./highlighted-violation";
@@ -16,6 +16,7 @@ export const maxScenarioBytes = 4 << 20;
 async function startPlayback(player: Player): Promise<void> {
   const { at } = parseUrlParams(location.search, location.hash);
   player.pause();
+  isManyRunsOpen.value = false;
   if (at !== null) {
     await player.simulateTo(at);
     // A link to the moment of a violation explains it, as playing up to that moment would.
@@ -99,6 +100,7 @@ export async function openLink(player: Player, link: string): Promise<boolean> {
   draft.value = null;
   openedTask.value = link;
   await startPlayback(player);
+  if (parseUrlParams("", location.hash).measure !== "") isManyRunsOpen.value = true;
   return true;
 }
 

@@ -1,3 +1,4 @@
+import type { Frame } from "../../engine/types";
 import type { Player, SavedRun } from "../../shared/playback/player";
 import { draft } from "./draft";
 import { currentExample } from "./examples";
@@ -100,6 +101,17 @@ export function deleteVisit(): void {
   }
 }
 
+/** Returns what the player needs to restore the run of `frame`. */
+export function captureRun(frame: Frame): SavedRun {
+  return {
+    run: frame.saved ?? "",
+    time: frame.time,
+    events: frame.events,
+    heads: frame.branches.map((b) => b.head),
+    counts: frame.branches.map((b) => b.events),
+  };
+}
+
 /**
  * Saves the run and UI state every second if they changed, and when the page closes. `link` returns the
  * share link in the current URL.
@@ -111,11 +123,7 @@ export function startAutosave(player: Player, link: () => string): void {
     if (!frame?.saved || player.fatalError.peek() !== "" || player.live.peek()) return;
     const visit: SavedVisit = {
       version,
-      run: frame.saved,
-      time: frame.time,
-      events: frame.events,
-      heads: frame.branches.map((b) => b.head),
-      counts: frame.branches.map((b) => b.events),
+      ...captureRun(frame),
       chosen: currentExample.peek(),
       link: link(),
       speed: player.speed.peek(),

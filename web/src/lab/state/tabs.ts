@@ -41,7 +41,7 @@ export type EmbeddableView = (typeof embeddableViews)[number];
 
 /** The title of each group's button at the bottom of the lab, and what the group contains. */
 export const groupLabels: Record<TabGroup, [title: string, contents: string]> = {
-  scenario: ["Scenario", "examples, seed, rules, bugs, share"],
+  scenario: ["Scenario", "examples, bugs, share"],
   members: ["Members", "Raft state, disk, clients"],
   store: ["Store", "keys, leases, watchers"],
   time: ["Space-time", "speed, messages, events"],

@@ -19,6 +19,10 @@ interface UrlParams {
   hideScenario: boolean;
   /** Whether to ask the user to violate the property that the injected bug breaks. */
   showBugGoal: boolean;
+  /** What to plot if the link is to an experiment, and otherwise "". */
+  measure: string;
+  /** The experiment's number of seeds. */
+  seeds: number;
 }
 
 /**
@@ -43,6 +47,8 @@ export function parseUrlParams(search: string, hash: string): UrlParams {
     shortcuts: get("keys") !== "off",
     hideScenario: get("hide") === "scenario",
     showBugGoal: get("goal") === "bug",
+    measure: get("measure") ?? "",
+    seeds: Number(get("seeds")),
   };
 }
 

@@ -1,0 +1,149 @@
+import { useLayoutEffect, useMemo, useState } from "preact/hooks";
+import { keepOffline } from "../../shared/offline";
+import type { Player } from "../../shared/playback/player";
+import type { PlotData } from "../../shared/plot/layout";
+import { formatCount, measures } from "../../shared/plot/measures";
+import { formatProblem } from "../state/open-scenario";
+import { Experiment } from "./experiment";
+import { Progress } from "./progress";
+import { describeScenario, readyQuestions, seedCounts } from "./questions";
+import { RunPicker } from "./run-picker";
+import { ShareExperiment, saveCsv } from "./sharing";
+import {
+  ask,
+  begin,
+  experiment as current,
+  enter,
+  labQuestion,
+  leave,
+  measure,
+  selectMeasure,
+} from "./state";
+import { SummaryTable } from "./table";
+import { VariantEditor } from "./variant-editor";
+
+keepOffline(import.meta.url);
+
+/** The tab that runs a scenario with many seeds. It takes the place of the whole stage. */
+export function ManyRuns({ player }: { player: Player }) {
+  useLayoutEffect(() => {
+    void enter(player);
+    return leave;
+  }, [player]);
+  return current.value && <ExperimentView experiment={current.value} player={player} />;
+}
+
+function ExperimentView({ experiment, player }: { experiment: Experiment; player: Player }) {
+  const [view, setView] = useState<"plot" | "table" | "editor">("plot");
+  const { heading, caption } = describeScenario(experiment.text);
+  const data = useMemo(
+    () => ({ rows: experiment.rows(measure.value.name), measure: measure.value, seeds: experiment.seeds }),
+    [experiment, experiment.results.value, measure.value],
+  );
+  const isEmpty = data.rows.length === 0;
+  const toggle = (to: typeof view, label: string) => (
+    <button
+      type="button"
+      class="link-button"
+      aria-pressed={view === to}
+      onClick={() => setView(view === to ? "plot" : to)}
+    >
+      {label}
+    </button>
+  );
+
+  return (
+    <>
+      <h1>{heading}</h1>
+      <div class="runs-about">
+        <p class="runs-caption">{caption}</p>
+        {experiment.isComplete && view === "plot" && <p class="runs-legend">Each dot is one run.</p>}
+        <Progress experiment={experiment} />
+      </div>
+      <Warnings experiment={experiment} data={data} />
+      {view === "plot" && isEmpty && (
+        <p class="plot-box soft">{experiment.isRunning.value && "The first runs are starting …"}</p>
+      )}
+      {view === "plot" && !isEmpty && <RunPicker data={data} player={player} />}
+      {view === "table" && <SummaryTable data={data} />}
+      {view === "editor" && (
+        <VariantEditor key={experiment.text} experiment={experiment} onDone={() => setView("plot")} />
+      )}
+      <div class="runs-controls">
+        <Choices experiment={experiment} />
+        <div class="runs-links">
+          {toggle("editor", "Edit variants")}
+          {toggle("table", "Table")}
+          <button type="button" class="link-button" disabled={isEmpty} onClick={() => saveCsv(experiment)}>
+            Save CSV
+          </button>
+          <ShareExperiment experiment={experiment} data={data} />
+        </div>
+      </div>
+    </>
+  );
+}
+
+/** Says why the plot may show less than the user expects. */
+function Warnings({ experiment, data }: { experiment: Experiment; data: PlotData }) {
+  const problem = experiment.problem.value;
+  if (problem)
+    return (
+      <p class="problem" role="alert">
+        The experiment can't run: {formatProblem(problem)}
+      </p>
+    );
+
+  const missed = experiment.results.value.runs.filter((run) => run.missedAction).length;
+  const empty = data.rows.flatMap((row) => row.values).filter((value) => value.kind === "empty").length;
+  return (
+    <p class="soft">
+      {missed > 0 &&
+        `In ${formatCount(missed)} of the runs, an action was skipped or its event never happened. `}
+      {empty > 0 && `In ${formatCount(empty)} of the runs, this measurement has no value.`}
+    </p>
+  );
+}
+
+function Choices({ experiment }: { experiment: Experiment }) {
+  const questions = [...new Set([...readyQuestions, labQuestion.value])];
+  const index = questions.findIndex((question) => question.text === experiment.text);
+  return (
+    <>
+      <select
+        aria-label="Question"
+        value={index}
+        onChange={(event) => ask(questions[Number(event.currentTarget.value)] ?? labQuestion.value)}
+      >
+        {questions.map(({ title }, i) => (
+          <option key={title} value={i}>
+            {title}
+          </option>
+        ))}
+        {index < 0 && <option value={index}>Your variants</option>}
+      </select>
+      <select
+        aria-label="Measurement"
+        value={measure.value.name}
+        onChange={(event) => selectMeasure(event.currentTarget.value)}
+      >
+        {measures.map(({ name, title }) => (
+          <option key={name} value={name}>
+            {title}
+          </option>
+        ))}
+      </select>
+      <select
+        aria-label="Seeds"
+        value={experiment.seeds}
+        onChange={(event) => begin(new Experiment(experiment.text, Number(event.currentTarget.value)))}
+      >
+        {seedCounts.map((n) => (
+          <option key={n} value={n}>
+            {formatCount(n)} seeds
+          </option>
+        ))}
+      </select>
+    </>
+  );
+}

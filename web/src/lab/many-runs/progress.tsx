@@ -1,0 +1,44 @@
+import { isFailed } from "../../shared/plot/layout";
+import { formatCount } from "../../shared/plot/measures";
+import { TermLink } from "../../shared/term-link";
+import type { Experiment } from "./experiment";
+
+/** What the checkers have found so far, and a button that stops or continues the runs. */
+export function Progress({ experiment }: { experiment: Experiment }) {
+  const isRunning = experiment.isRunning.value;
+  return (
+    <div class="runs-progress">
+      <p role="status" aria-busy={isRunning}>
+        <Verdict experiment={experiment} />
+      </p>
+      {!experiment.isComplete && !experiment.problem.value && (
+        <button type="button" onClick={() => (isRunning ? experiment.stop() : experiment.start())}>
+          {isRunning ? "Stop" : "Continue"}
+        </button>
+      )}
+    </div>
+  );
+}
+
+function Verdict({ experiment }: { experiment: Experiment }) {
+  const { runs } = experiment.results.value;
+  const count = formatCount(runs.length);
+  const failing = runs.filter((run) => run.values.some(isFailed)).length;
+  if (runs.length === 0) return null;
+  if (failing > 0)
+    return (
+      <b class="problem">
+        {formatCount(failing)} of {count} failed
+      </b>
+    );
+
+  let result = "linearizable";
+  if (experiment.outline.value?.expectsOtherVerdict) result = "ended as expected";
+  else if (runs.every((run) => run.operations === 0)) result = "passed, without requests";
+  return (
+    <b class="runs-passed">
+      {experiment.isComplete ? `All ${count}` : `First ${count} of ${formatCount(experiment.numRuns)}`}{" "}
+      <TermLink term={result} />
+    </b>
+  );
+}

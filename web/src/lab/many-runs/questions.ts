@@ -1,0 +1,50 @@
+import type { Player } from "../../shared/playback/player";
+import { currentExample, examples } from "../state/examples";
+
+/** A scenario, with the measure and the number of seeds that answer it. */
+export interface Question {
+  title: string;
+  text: string;
+  measure: string;
+  seeds: number;
+}
+
+export const seedCounts = [10, 20, 50, 100, 1000];
+
+const textOf = (name: string) => examples.find((example) => example.name === name)?.text ?? "";
+
+export const firstQuestion: Question = {
+  title: "Election timeouts",
+  text: textOf("timeouts"),
+  measure: "no-leader",
+  seeds: 50,
+};
+
+/** A costly question has fewer seeds, so that each is answered within seconds. */
+export const readyQuestions: readonly Question[] = [
+  firstQuestion,
+  { title: "3 or 5 members", text: textOf("regions"), measure: "latency", seeds: 20 },
+  { title: "PreVote", text: textOf("pre-vote"), measure: "write-gap", seeds: 20 },
+  { title: "CAS retries", text: textOf("contention"), measure: "failed-compares", seeds: 10 },
+];
+
+/** Returns the run that is open in the lab, including the user's actions. */
+export function ownQuestion(player: Player): Question {
+  const scenario = player.frame.peek()?.scenario ?? "";
+  // An example's expectations, such as the number of elections, hold only for its own seed and faults.
+  const text = currentExample.peek() === "" ? scenario : scenario.replace(/^expect .*\n?/gm, "");
+  const own = { title: "This scenario", text, measure: "no-leader", seeds: 20 };
+  return readyQuestions.find((question) => question.text === scenario) ?? own;
+}
+
+/** The longest first sentence that is still a heading. */
+const maxHeadingLength = 60;
+
+/** Divides the first comment of a scenario into a heading and a caption. */
+export function describeScenario(text: string): { heading: string; caption: string } {
+  const comment = (/(^#.*\r?\n)+/m.exec(text)?.[0] ?? "").replace(/\s*^#+/gm, "").trim();
+  const [first = "", second = ""] = comment.split(/(?<=[.?!]) (.*)/);
+  if (first === "" || first.length > maxHeadingLength)
+    return { heading: "This scenario, with many seeds", caption: first };
+  return { heading: first, caption: second };
+}

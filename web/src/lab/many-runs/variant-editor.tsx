@@ -1,0 +1,64 @@
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { Editor, moveCursorTo } from "../console/scenario-editor";
+import { Experiment } from "./experiment";
+import { begin } from "./state";
+
+const example = `
+# To compare two variants, remove the # from these lines.
+# variant 'as it is'
+# variant 'lossy links'
+# with at 0s link S1 | S2 S3 drop 20%
+`;
+
+const firstVariant = /^(# )?variant /m;
+
+/** Edits the scenario of an experiment. The results stay until a valid text replaces them. */
+export function VariantEditor({ experiment, onDone }: { experiment: Experiment; onDone: () => void }) {
+  const area = useRef<HTMLTextAreaElement>(null);
+  const [text, setText] = useState(experiment.text + (firstVariant.test(experiment.text) ? "" : example));
+  const [problem, setProblem] = useState(experiment.problem.value ?? null);
+
+  useLayoutEffect(() => {
+    const line = text.split("\n").findIndex((l) => firstVariant.test(l)) + 1;
+    if (area.current) moveCursorTo(area.current, { line, column: 1, text: "" });
+  }, []);
+  useLayoutEffect(() => {
+    if (area.current && problem) moveCursorTo(area.current, problem);
+  }, [problem]);
+
+  const run = async () => {
+    const edited = new Experiment(text, experiment.seeds);
+    await edited.opened;
+    setProblem(edited.problem.value ?? null);
+    if (edited.problem.value) return edited.close();
+
+    begin(edited);
+    onDone();
+  };
+  const onText = (changed: string) => {
+    setText(changed);
+    setProblem(null);
+  };
+
+  return (
+    <div class="panel scenario">
+      <Editor area={area} text={text} problem={problem} onText={onText} onApply={run} />
+      <div class="scenario-foot">
+        <button type="button" class="primary" onClick={run}>
+          Run
+        </button>
+        <button type="button" onClick={onDone}>
+          Cancel
+        </button>
+        <p class="hint">
+          <code>with</code> adds a statement to a variant, and <code>with no</code> removes one.
+        </p>
+        {problem?.line === 0 && (
+          <p class="problem" role="alert">
+            {problem.text}
+          </p>
+        )}
+      </div>
+    </div>
+  );
+}
