@@ -103,7 +103,7 @@ export async function findFigureProblems(onScreen) {
       found.push(`off the screen: ${e.textContent}`);
   }
 
-  const svg = [...document.querySelectorAll(".f-scene svg")].find((e) =>
+  const svg = [...document.querySelectorAll(".f-scene svg, svg.plot")].find((e) =>
     e.checkVisibility({ visibilityProperty: true }),
   );
   const texts = [...svg.querySelectorAll("text")].filter((text) => text.textContent);

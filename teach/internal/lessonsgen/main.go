@@ -77,6 +77,9 @@ func writePage(l *lessons.Lesson) error {
 		return err
 	}
 	page, err := raftpage.Build(l, text)
+	if err == nil && l.Name == randomnessLesson {
+		err = writeRandomness(l)
+	}
 	if err != nil {
 		return err
 	}

@@ -1,3 +1,5 @@
+import type { FunctionComponent } from "preact";
+import { useLayoutEffect, useState } from "preact/hooks";
 import { EmbedButton } from "../../shared/embed-button";
 import { pageUrl } from "../../shared/site";
 import { formatPosition, raftTrack } from "../course";
@@ -14,6 +16,7 @@ export function RaftLesson(props: RaftLessonProps) {
   const lesson = useLesson(props);
   const { text, place, run, homework, hint, isPending } = lesson;
   const hasNews = place.phase === "run" && (place.moves.length > 0 || !!hint || isPending);
+  const Slider = useSlider(lesson);
   const controls = (
     <>
       <EmbedButton key={formatPlace(place)} title={text.title} label="Embed" state={formatPlace(place)} />
@@ -28,8 +31,8 @@ export function RaftLesson(props: RaftLessonProps) {
       actions={actionsOf(lesson)}
       next={nextAction(lesson)}
       back={lesson.back}
-      keySentence={keyOf(lesson)}
-      figure={<Board lesson={lesson} />}
+      keySentence={Slider ? ["How much randomness is enough?", "open"] : keyOf(lesson)}
+      figure={Slider ? <Slider /> : <Board lesson={lesson} />}
       stageClass={run.topics.includes("indexes") ? "aligned" : ""}
       strip={!homework && <Strip track={raftTrack} current={text} isSolved={place.isSolved} />}
       attention={place.phase === "choose" ? "choice" : hasNews ? "end" : "start"}
@@ -44,6 +47,17 @@ export function RaftLesson(props: RaftLessonProps) {
       )}
     </Frame>
   );
+}
+
+/** Returns the figure that ends the lesson on random timeouts, once it is due and has been loaded. */
+function useSlider({ text, place, run }: Lesson): FunctionComponent | undefined {
+  const [loaded, setLoaded] = useState<{ Randomness: FunctionComponent }>();
+  const hasRightFix = text.name === "04-nobody-wins" && run.holds;
+  useLayoutEffect(() => {
+    // If the download fails, the lesson ends with the cluster, as the others do.
+    if (hasRightFix) import("./randomness").then(setLoaded, () => {});
+  }, [hasRightFix]);
+  return hasRightFix && place.phase === "named" ? loaded?.Randomness : undefined;
 }
 
 function positionOf({ text, homework }: Lesson): string {
