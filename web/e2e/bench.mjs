@@ -314,7 +314,51 @@ async function memory() {
   });
 }
 
-const benchmarks = { front, firstFrame, download, slowLine, frames, seeks, memory };
+/** Measures each ready question of "Many runs". The first one includes loading the plot and its engine. */
+async function manyRuns() {
+  const server = await servePlayground();
+  const results = { "Election timeouts": [], "3 or 5 members": [], PreVote: [], "CAS retries": [] };
+  for (let i = 0; i < rounds; i++) {
+    const browser = await startBrowser();
+    const page = await browser.newPage({ viewport: { width: 1280, height: 720 } });
+    await page.goto(`${server.url}lab.html`);
+    await page.getByRole("button", { name: "Many runs" }).waitFor();
+    for (const [title, list] of Object.entries(results)) list.push(await page.evaluate(timeQuestion, title));
+    await browser.close();
+  }
+  server.stop();
+
+  for (const [title, list] of Object.entries(results)) {
+    const typical = (name) => median(list.map((result) => result[name]));
+    report(`${title}: first dots`, typical("first"), "ms", 1000);
+    report(`${title}: all runs`, typical("all"), "ms", 10_000);
+    report(`${title}: longest frame`, typical("longestFrame"), "ms", 100);
+  }
+}
+
+/** Runs in the browser: selects a question, or opens the tab with the first one, and waits for all runs. */
+async function timeQuestion(title) {
+  const began = performance.now();
+  const menu = document.querySelector("[aria-label=Question]");
+  if (menu) {
+    menu.selectedIndex = [...menu.options].findIndex((option) => option.text === title);
+    menu.dispatchEvent(new Event("change"));
+  } else {
+    document.querySelector(".drawer-buttons > :last-child").click();
+  }
+
+  const times = { all: 0, longestFrame: 0 };
+  do {
+    await new Promise(requestAnimationFrame);
+    const elapsed = performance.now() - began;
+    times.longestFrame = Math.max(times.longestFrame, elapsed - times.all);
+    times.all = elapsed;
+    if (document.querySelector(".plot")) times.first ??= elapsed;
+  } while (!document.querySelector(".runs-progress [aria-busy=false]"));
+  return times;
+}
+
+const benchmarks = { front, firstFrame, download, slowLine, frames, seeks, memory, manyRuns };
 const only = process.argv[2];
 if (process.env.BUSY !== "ignore") {
   const busy = Number(execFileSync("cat", ["/proc/loadavg"], { encoding: "utf8" }).split(" ")[0]);

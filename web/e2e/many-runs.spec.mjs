@@ -1,0 +1,144 @@
+// The lab's experiments, and the slider of lesson 4.
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { binary, root } from "./browser.mjs";
+import { audit, expect, screenshot, test } from "./fixtures.mjs";
+import { expectCleanLayout, findFigureProblems } from "./layout.mjs";
+
+const button = (page, name) => page.getByRole("button", { name, exact: true });
+const verdict = (page) => page.locator(".runs-progress p");
+const plot = (page) => page.getByRole("application");
+const editor = (page) => page.getByRole("textbox", { name: "Scenario" });
+
+const timeouts = join(root, "examples", "timeouts.scenario");
+const inTerminal = (...flags) =>
+  execFileSync(binary, ["run", timeouts, "--seeds", "20", ...flags], { encoding: "utf8", stdio: "pipe" });
+
+async function download(page, name) {
+  const [file] = await Promise.all([page.waitForEvent("download"), button(page, name).click()]);
+  return readFileSync(await file.path());
+}
+
+async function runEdited(page, text) {
+  if ((await editor(page).count()) === 0) await button(page, "Edit variants").click();
+  await editor(page).fill(text);
+  await button(page, "Run").click();
+}
+
+/** Opens the tab, and stops it before the first run. */
+async function openStopped(p) {
+  await p.withEngineHeld(async () => {
+    await button(p.page, "Many runs").click();
+    await p.page.getByLabel("Seeds").selectOption("20");
+    await button(p.page, "Stop").click();
+  });
+}
+
+async function checkLooks(page, name) {
+  for (const [width, height, colorScheme] of [
+    [390, 664, "dark"],
+    [1280, 720, "light"],
+  ]) {
+    await page.setViewportSize({ width, height });
+    await page.emulateMedia({ colorScheme });
+    await expectCleanLayout(page, name);
+    await screenshot(page, `${name}-${width}`);
+    await expect.poll(() => page.evaluate(findFigureProblems, ".plot, .run-card, input"), name).toEqual([]);
+    await audit(page, name);
+  }
+}
+
+test("a ready question has the terminal's numbers, and a dot replays its run", async ({ page, p }) => {
+  await p.open("lab.html");
+  await openStopped(p);
+  await button(page, "Continue").click();
+  await expect(verdict(page)).toHaveText("All 100 linearizable");
+  expect(String(await download(page, "Save CSV"))).toBe(inTerminal("--csv"));
+
+  const cells = /^150–155 ms.*/m.exec(inTerminal("--measure", "no-leader"))[0].split(/ {2,}/);
+  await button(page, "Table").click();
+  await expect(page.getByRole("row", { name: cells[0] }).locator("> *")).toHaveText([...cells, "20", "0"]);
+  await audit(page, "the table");
+  await button(page, "Table").click();
+
+  const [name, , , max, worstSeed] = cells;
+  for (const key of ["Home", "ArrowDown", "ArrowDown", "End"]) await plot(page).press(key);
+  await checkLooks(page, "many-runs");
+  await plot(page).press("Enter");
+  await expect(page.locator(".notice")).toContainText(
+    `Seed ${worstSeed} of “${name}”: ${max} without a leader`,
+  );
+  expect(await p.time()).toBe(300);
+  await expect(p.playButton()).toHaveText("Play");
+  await p.panel("Scenario");
+  await expect(editor(page)).toHaveValue(new RegExp(`^seed ${worstSeed}$`, "m"));
+  await expect(editor(page)).toHaveValue(/^timing election 150ms..155ms/m);
+
+  await p.withEngineHeld(async () => {
+    await page.goBack();
+    await expect(verdict(page)).toHaveText("All 100 linearizable");
+  });
+  await p.settled();
+  await page.locator(".p-selected .p-accent").click();
+  await expect(page.locator(".notice")).toContainText(`Seed ${worstSeed} of`);
+});
+
+test("the user's own run can be varied and shared, and survives a replay", async ({ page, p, other }) => {
+  await p.open("lab.html");
+  await p.pause();
+  await p.pick(2, "Crash");
+  await openStopped(p);
+  await button(page, "Edit variants").click();
+  await expect(editor(page)).toHaveValue(/crash S2/);
+  await expect(editor(page)).not.toHaveValue(/expect elections/);
+
+  const text = "castaway 1\nmembers 3\nat 0s timeout S1\nrun 200ms\nvariant calm\nvariant crash\n";
+  await runEdited(page, `${text}with at 100ms crash S9\n`);
+  await expect(page.getByRole("alert")).toContainText("line 7");
+  await runEdited(
+    page,
+    `${text}with at 190ms crash S1\nwith at 195ms mark late\nvariant wrong\nwith expect elections 9\n`,
+  );
+  await expect(verdict(page)).toHaveText("20 of 60 failed");
+  for (const key of ["Home", "ArrowDown", "ArrowDown"]) await plot(page).press(key);
+  await expect(page.locator(".run-card")).toContainText("elections 9 does not hold");
+  await checkLooks(page, "many-runs-failing");
+
+  await page.getByLabel("Measurement").selectOption("terms");
+  await button(page, "Share").click();
+  expect((await download(page, "Save the plot as PNG")).readUInt32BE(16), "the image's width").toBe(2560);
+  const { hash } = new URL(await page.getByLabel("Link").inputValue());
+  await other.page.goto(`file://${join(root, "bin", "site", "castaway.html")}${hash}`);
+  await expect(verdict(other.page)).toHaveText("20 of 60 failed");
+  await expect(other.page.getByLabel("Measurement")).toHaveValue("terms");
+  await button(page, "Close").click();
+
+  await plot(page).press("Enter");
+  await expect(page.locator(".member")).toHaveCount(3);
+  await page.goBack();
+  await expect(plot(page)).toBeFocused();
+  await p.panel("Scenario");
+  await expect(editor(page)).toHaveValue(/crash S2/);
+});
+
+test("lesson 4 ends with a slider, and loads the plot only then", async ({ page, site }) => {
+  const requests = [];
+  page.on("request", (request) => requests.push(request.url()));
+  await page.emulateMedia({ reducedMotion: "reduce" });
+  await page.goto("lessons.html#04-nobody-wins");
+  await page.locator(".story-buttons").waitFor();
+  await site.settled();
+  expect(requests.join()).not.toContain("dot-plot");
+
+  await site.key("P");
+  while ((await page.locator(".story-rule.kept").count()) === 0) await site.key("PageDown");
+  await site.key("P");
+  await expect(page.getByRole("slider")).toBeVisible();
+  expect(requests.join()).toContain("dot-plot");
+  await checkLooks(page, "randomness");
+  await page.getByRole("slider").press("Home");
+  await expect(page.locator(".randomness")).toContainText("In 200 of 200 runs, nobody has won");
+  await page.getByRole("slider").press("End");
+  await expect(page.locator(".randomness")).toContainText("All 200 runs have a winner");
+});
