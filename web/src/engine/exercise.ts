@@ -73,7 +73,10 @@ export interface View {
   figure: Figure;
   /** Harm is set if the last move has violated a rule. */
   harm?: Harm;
-  /** Counterexample is a shortest way to harm from here. If there is none, Undo is the number of moves since there was one. */
+  /**
+   * Counterexample is a shortest way to harm from here. If there is none, Undo is the number of moves
+   * since there was one.
+   */
   counterexample?: string[];
   undo?: number;
 }
