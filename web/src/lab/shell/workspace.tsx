@@ -2,8 +2,6 @@ import { useSignalEffect } from "@preact/signals";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import type { Player } from "../../shared/playback/player";
 import { Console } from "../console/console";
-import { Inspector } from "../inspector/inspector";
-import { StoreView } from "../inspector/store";
 import { Headline } from "../stage/headline";
 import { LogTable } from "../stage/log-table";
 import { Stage } from "../stage/stage";
@@ -22,6 +20,8 @@ import { ViolationBanner } from "../verdict/violation-banner";
 import { MainMenu, type MainMenuProps } from "./main-menu";
 import { ScenarioPanel } from "./scenario-panel";
 
+const Inspector = lazy(async () => (await import("../inspector/inspector")).Inspector);
+const StoreView = lazy(async () => (await import("../inspector/store")).StoreView);
 const TimePanel = lazy(async () => (await import("../timeline/time-panel")).TimePanel);
 const ManyRuns = lazy(async () => (await import("../many-runs/many-runs")).ManyRuns);
 
