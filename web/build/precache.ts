@@ -1,9 +1,14 @@
 import { createHash } from "node:crypto";
 import type { Plugin } from "vite";
 
-/** The modules are large, and few visitors need all of them, or the plot. Its scripts call keepOffline. */
-const isOnDemand = (file: string) =>
-  file.endsWith(".wasm") || /\/(many-runs|dot-plot|randomness)-/.test(file);
+/** The scripts of the plot, and those that are useless without the terminal's modules. Each is passed to keepOffline. */
+const onDemandScripts = /\/(many-runs|dot-plot|randomness|terminal|node-worker)-.*\.js$/;
+
+/** The modules are large, and few visitors need all of them. */
+const isOnDemand = (file: string) => file.endsWith(".wasm") || onDemandScripts.test(file);
+
+/** The front page contains its style sheet, so nothing requests this file. */
+const isInlined = (file: string) => /\/index-.*\.css$/.test(file);
 
 /** Injects the list of files to cache, and a hash of their contents, into the service worker. */
 export function precache(): Plugin {
@@ -16,7 +21,7 @@ export function precache(): Plugin {
       if (sw?.type !== "chunk") throw new Error("the build has no sw.js");
       const names = Object.keys(bundle).sort();
       const pages = names.filter((f) => f.endsWith(".html"));
-      const files = names.filter((f) => f !== "sw.js" && !pages.includes(f));
+      const files = names.filter((f) => f !== "sw.js" && !pages.includes(f) && !isInlined(f));
       const onDemand = files.filter(isOnDemand);
       // Asset names already contain a content hash.
       const contents = createHash("sha256").update(files.join());

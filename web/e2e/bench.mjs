@@ -141,6 +141,10 @@ async function slowLine() {
     for (const name of readdirSync(join(root, "web", "dist", "lessons"))) {
       await page.evaluate((path) => fetch(path).then((response) => response.text()), name);
     }
+    for (const name of readdirSync(join(root, "web", "dist", "assets"))) {
+      if (!/^(dot-plot|randomness)-/.test(name)) continue; // lesson 4 loads these at its end
+      await page.evaluate((path) => fetch(path).then((response) => response.text()), `../assets/${name}`);
+    }
     await page.goto(`${url}lessons/exercise-counter.html`);
     await page.getByText("Attack my fix").click();
     await page.locator(".c-tally").waitFor();

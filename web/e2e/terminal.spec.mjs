@@ -283,13 +283,14 @@ test.describe(() => {
       page.evaluate(async () => {
         await navigator.serviceWorker.ready;
         const requests = await (await caches.open((await caches.keys())[0])).keys();
-        return requests.flatMap(({ url }) => url.match(/(\w+)-.{8}\.wasm$/)?.[1] ?? []).sort();
+        const onDemand = /(\w+)-.{8}(\.wasm)$|(terminal|node-worker)-.{8}(\.js)$/;
+        return requests.flatMap(({ url }) => url.match(onDemand)?.slice(1).join("") ?? []).sort();
       });
     await page.goto(`${server.url}lessons.html`);
     expect(await cachedModules()).toEqual([]);
     await open(page, `${server.url}terminal.html`);
     await run(page, "put a 1");
-    await expect.poll(cachedModules).toEqual(["node", "terminal"]);
+    await expect.poll(cachedModules).toEqual(["node-worker.js", "node.wasm", "terminal.js", "terminal.wasm"]);
     server.stop();
     await page.reload();
     await expect(keys(page)).toHaveAccessibleName(/a: 1 at revision 2/);

@@ -6,7 +6,10 @@ import type { Connection, Listener } from "../../../wasm/npm/src/connection.ts";
 import { nodeOptions, startEngine } from "../../../wasm/npm/src/engine.ts";
 import { isSingleFile, loadModule } from "../engine/load";
 import { trustedScriptUrl } from "../engine/trusted-types";
+import { keepOffline } from "../shared/offline";
 import workerUrl from "./node-worker.ts?worker&url";
+
+keepOffline(workerUrl);
 
 const storeName = "castaway-terminal";
 

@@ -1,5 +1,6 @@
 import { render } from "preact";
 import { showDownloads } from "../shared/loading";
+import { keepOffline } from "../shared/offline";
 import { currentSubpage } from "../shared/site";
 import { applyTheme } from "../shared/theme";
 import { TerminalPage } from "./page";
@@ -8,6 +9,7 @@ import { Session } from "./session";
 
 /** Starts the Terminal page. Commands in the URL get an empty node in memory, so they can't harm saved data. */
 export function startTerminal(root: HTMLElement): void {
+  keepOffline(import.meta.url);
   applyTheme();
   showDownloads();
   document.title = "etcd in your browser · Castaway";
