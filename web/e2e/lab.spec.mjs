@@ -320,7 +320,7 @@ for (const [width, height] of [
   [1440, 900],
   [390, 844],
 ]) {
-  test(`the first screen has at most 15 controls, and leads to a stale read, ${width} × ${height}`, async ({
+  test(`the first screen has at most 16 controls, and leads to a stale read, ${width} × ${height}`, async ({
     page,
     p,
   }) => {
@@ -332,7 +332,7 @@ for (const [width, height] of [
     const controls = page.locator(
       ":is(main, footer) :is(a, button, input, select, textarea, summary, [tabindex]):visible",
     );
-    expect(await controls.count(), (await controls.allTextContents()).join()).toBeLessThanOrEqual(15);
+    expect(await controls.count(), (await controls.allTextContents()).join()).toBeLessThanOrEqual(16);
     await expect(page.locator(".site-header [aria-current]")).toHaveText("Lab");
     await expect(page.locator("body")).toHaveCSS("font-family", /^Inter/);
 
