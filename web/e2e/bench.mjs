@@ -322,7 +322,8 @@ async function memory() {
 async function manyRuns() {
   const server = await servePlayground();
   const results = { "Election timeouts": [], "3 or 5 members": [], PreVote: [], "CAS retries": [] };
-  for (let i = 0; i < rounds; i++) {
+  // A round takes half a minute.
+  for (let i = 0; i < 3; i++) {
     const browser = await startBrowser();
     const page = await browser.newPage({ viewport: { width: 1280, height: 720 } });
     await page.goto(`${server.url}lab.html`);

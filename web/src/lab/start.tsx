@@ -7,6 +7,7 @@ import { Player } from "../shared/playback/player";
 import { applyTheme } from "../shared/theme";
 import { maxSpeed, speeds } from "../shared/time";
 import { App } from "./app";
+import { isManyRunsOpen } from "./state/active-tabs";
 import { draft } from "./state/draft";
 import { currentExample, defaultExample, examples, fetchServedScenario } from "./state/examples";
 import { LiveCluster } from "./state/live-cluster";
@@ -43,10 +44,12 @@ async function openInitialRun(player: Player): Promise<void> {
     deleteVisit();
     showNotice("The run of your last visit can't be read, so a new one was started.");
   }
-  // With a link to an experiment, the saved run may be the replay of a single seed.
-  const mayResume = urlParams.measure === "" && (urlParams.at === null || isRevisit());
+  const mayResume = (urlParams.measure === "" && urlParams.at === null) || isRevisit();
   if (saved && saved !== "bad" && !urlParams.file && saved.link === urlParams.link && mayResume) {
-    if (await resumeVisit(player, saved)) return;
+    if (await resumeVisit(player, saved)) {
+      if (urlParams.measure !== "") isManyRunsOpen.value = true;
+      return;
+    }
   }
   // The first fault is the visitor's. Only a link to a moment or to a panel expects a run in which something happens.
   const isPlainVisit = urlParams.at === null && !urlParams.embed;

@@ -31,8 +31,9 @@ export const readyQuestions: readonly Question[] = [
 /** Returns the run that is open in the lab, including the user's actions. */
 export function ownQuestion(player: Player): Question {
   const scenario = player.frame.peek()?.scenario ?? "";
-  // An example's expectations, such as the number of elections, hold only for its own seed and faults.
-  const text = currentExample.peek() === "" ? scenario : scenario.replace(/^expect .*\n?/gm, "");
+  // Apart from the verdict, an example's expectations hold only for its own seed and faults.
+  const text =
+    currentExample.peek() === "" ? scenario : scenario.replace(/^expect (?!verdict |violated ).*\n?/gm, "");
   const own = { title: "This scenario", text, measure: "no-leader", seeds: 20 };
   return readyQuestions.find((question) => question.text === scenario) ?? own;
 }

@@ -8,7 +8,7 @@ import { draft } from "../state/draft";
 import { currentExample } from "../state/examples";
 import { highlightedViolation } from "../state/highlighted-violation";
 import { showNotice } from "../state/notice";
-import { captureRun } from "../state/saved-visit";
+import { captureRun, unsavedScenario } from "../state/saved-visit";
 import { parseUrlParams } from "../state/url-params";
 import { Experiment } from "./experiment";
 import { firstQuestion, ownQuestion, type Question, seedCounts } from "./questions";
@@ -35,7 +35,8 @@ export function begin(next: Experiment): void {
   experiment.value?.close();
   experiment.value = next;
   selection.value = null;
-  if (isManyRunsOpen.value) next.start();
+  isSuspended = !isManyRunsOpen.value;
+  if (!isSuspended) next.start();
 }
 
 export function ask(question: Question): void {
@@ -48,8 +49,10 @@ export async function enter(player: Player): Promise<void> {
   player.pause();
   const link = parseUrlParams("", location.hash === lastHash ? "" : location.hash);
   lastHash = location.hash;
-  const isReturn = replayed !== null;
-  if (isReturn) await endReplay(player);
+  // After the Back button, the history's entry is the plot's again.
+  const isReturn =
+    replayed !== null && (history.state === "plot" || replayed.text === player.frame.value?.scenario);
+  if (replayed) await endReplay(player);
 
   const own = ownQuestion(player);
   const hasChanged = own.text !== labQuestion.value.text;
@@ -79,6 +82,7 @@ export async function replay(player: Player, { variant, seed }: Dot, description
 
   const { text = "", start = 0 } = response;
   replayed = { text, run: captureRun(frame), example: currentExample.value, draft: draft.value };
+  unsavedScenario.value = text;
   const problem = response.problem ?? (await player.open(text));
   if (problem) {
     replayed = null;
@@ -111,6 +115,7 @@ function onPopState({ state }: PopStateEvent): void {
 async function endReplay(player: Player): Promise<void> {
   const ended = replayed;
   replayed = null;
+  unsavedScenario.value = "";
   showNotice("");
   if (!ended || ended.text !== player.frame.value?.scenario) return;
 

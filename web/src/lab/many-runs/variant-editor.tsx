@@ -26,9 +26,21 @@ export function VariantEditor({ experiment, onDone }: { experiment: Experiment; 
     if (area.current && problem) moveCursorTo(area.current, problem);
   }, [problem]);
 
+  // Only the latest Run counts, and none after the editor has been closed.
+  const latest = useRef<Experiment | null>(null);
+  useLayoutEffect(
+    () => () => {
+      latest.current = null;
+    },
+    [],
+  );
+
   const run = async () => {
     const edited = new Experiment(text, experiment.seeds);
+    latest.current = edited;
     await edited.opened;
+    if (latest.current !== edited) return edited.close();
+
     setProblem(edited.problem.value ?? null);
     if (edited.problem.value) return edited.close();
 

@@ -1,3 +1,4 @@
+import { signal } from "@preact/signals";
 import type { Frame } from "../../engine/types";
 import type { Player, SavedRun } from "../../shared/playback/player";
 import { draft } from "./draft";
@@ -101,6 +102,9 @@ export function deleteVisit(): void {
   }
 }
 
+/** The text of a replay from "Many runs". Until the user changes it, it does not replace their own saved run. */
+export const unsavedScenario = signal("");
+
 /** Returns what the player needs to restore the run of `frame`. */
 export function captureRun(frame: Frame): SavedRun {
   return {
@@ -121,6 +125,7 @@ export function startAutosave(player: Player, link: () => string): void {
   const save = () => {
     const frame = player.frame.peek();
     if (!frame?.saved || player.fatalError.peek() !== "" || player.live.peek()) return;
+    if (frame.scenario === unsavedScenario.peek()) return;
     const visit: SavedVisit = {
       version,
       ...captureRun(frame),
