@@ -36,14 +36,21 @@ func Start(s *scenario.Scenario) unit.Time {
 }
 
 // Execute runs s with a seed, with all checks of a single castaway run. It is safe for concurrent use.
-func Execute(s *scenario.Scenario, seed uint64) Run {
+func Execute(s *scenario.Scenario, seed uint64) (r Run) {
+	// A panic is the failure of one seed, whose single run then shows the stack.
+	defer func() {
+		if recover() != nil {
+			r = Run{Seed: seed, Failure: "Castaway panics, which is a bug"}
+		}
+	}()
+
 	m := NewMeter(s)
 	result, err := fuzz.RunScenario(s.WithSeed(seed), scenario.Options{AfterStep: m.AfterStep})
 	if err != nil {
 		return Run{Seed: seed, Failure: err.Error()}
 	}
 
-	r := Run{Seed: seed, Operations: result.Verdict.Operations}
+	r = Run{Seed: seed, Operations: result.Verdict.Operations}
 	r.MissedAction = m.hasSkipped || len(result.World.Inspector().PendingTriggers()) > 0
 	if result.OK() {
 		r.Values = m.Values(result.World)
@@ -150,9 +157,9 @@ type tally struct {
 	start, end unit.Time
 	// writes holds the times of the acknowledged writes.
 	writes []unit.Time
-	// writers has the clients that have sent a write, and writersBusyUntil is when the last of their requests ended.
-	writers          map[string]bool
-	writersBusyUntil unit.Time
+	// writers has the clients that have sent a write. Until lastSetback, one of them waited or was turned down.
+	writers     map[string]bool
+	lastSetback unit.Time
 	// latencies are those of the ended operations, and waits those of the pending ones.
 	latencies, waits                  []Value
 	errors, failedTxns, succeededTxns int
@@ -162,10 +169,13 @@ func (t *tally) add(op record.Op) {
 	if !op.Ended {
 		op.Returned = t.end
 	}
+	txn, isTxn := op.Response.(kv.TxnResponse)
+	lostRace := isTxn && !txn.Succeeded
+
 	// A writer's reads count too, because it may be stuck at the read before its next write.
-	if t.writers[op.Name] || isWrite(op.Request) {
-		t.writers[op.Name] = true
-		t.writersBusyUntil = max(t.writersBusyUntil, op.Returned)
+	t.writers[op.Name] = t.writers[op.Name] || isWrite(op.Request)
+	if t.writers[op.Name] && (!op.Ended || op.Outcome != linearize.Completed || lostRace) {
+		t.lastSetback = max(t.lastSetback, op.Returned)
 	}
 
 	switch {
@@ -181,8 +191,7 @@ func (t *tally) add(op record.Op) {
 	}
 
 	t.latencies = append(t.latencies, Value{Exact, int64(op.Returned - op.Called)})
-	txn, isTxn := op.Response.(kv.TxnResponse)
-	if isTxn && !txn.Succeeded {
+	if lostRace {
 		t.failedTxns++
 		return
 	}
@@ -203,7 +212,7 @@ func isWrite(request kv.Request) bool {
 }
 
 func (t *tally) writeGap() Value {
-	if t.writersBusyUntil <= t.start {
+	if t.writes == nil && t.lastSetback <= t.start {
 		return Value{}
 	}
 
@@ -213,7 +222,7 @@ func (t *tally) writeGap() Value {
 		g.end(at)
 	}
 	// Once the writers have stopped, as they do at `settle`, the lack of writes is no outage.
-	return g.openUntil(t.writersBusyUntil)
+	return g.openUntil(t.lastSetback)
 }
 
 func (t *tally) latency() Value {

@@ -31,7 +31,7 @@ func TestMeasures(t *testing.T) {
 		{"1s mark m; 1s crash S1; 1.5s timeout S2", "520 ms, -, -, -, 1, -"},
 		{"500ms crash S1; 1s mark m; 1.5s timeout S2", "520 ms, -, -, -, 1, -"},
 		{"1s mark m; 2s crash S1 S2; 2.1s timeout S3; 2.2s timeout S3", ">1 s, -, -, -, 2, -"},
-		{"1s mark m; 1s client A@S1 put k 1", "0 ms, 40 ms, 40 ms, 0%, 0, -"},
+		{"1s mark m; 1s client A@S1 put k 1; 2s client A@S1 get k", "0 ms, 40 ms, 40 ms, 0%, 0, -"},
 		{"2s mark m; 2.6s client A@S1 put k 1", "0 ms, 640 ms, 40 ms, 0%, 0, -"},
 		{"1s mark m; 1s client A@S1 " + swap + "; 2010ms client A@S1 " + swap, "0 ms, >1 s, 40 ms, 0%, 0, 1"},
 		{"500ms client A@S1 put k 1; 1s mark m; 2s client A@S1 " + swap, "0 ms, >1 s, 40 ms, 0%, 0, >1"},

@@ -53,8 +53,8 @@ func (e *experimentFlags) parsePlan(cmd *cobra.Command) (*seedtest.Plan, error) 
 		settings = e.plan.FromFlags("--", "seed")
 		settings.First = e.seed
 	}
-	// The environment does not apply to --seed alone, which is how a failure is repeated.
-	if e.seed == "" || settings.Count != "" || settings.Budget != "" {
+	// The environment alone must not replace the seed of a saved failure.
+	if e.plan != (seedtest.Settings{}) {
 		settings = settings.OrEnvironment(os.Getenv)
 	}
 
@@ -188,7 +188,7 @@ func runSeeds(ctx context.Context, all []*series, plan seedtest.Plan, jobs int, 
 		suite.Run(jobs, func(seed uint64) {
 			runs := make([]experiment.Run, len(all))
 			for i, v := range all {
-				runs[i] = executeOrRecover(v.Scenario, seed)
+				runs[i] = experiment.Execute(v.Scenario, seed)
 			}
 			select {
 			case finished <- runs:
@@ -233,14 +233,4 @@ func collect(ctx context.Context, all []*series, finished <-chan []experiment.Ru
 			}
 		}
 	}
-}
-
-// executeOrRecover makes a panic the failure of its seed, whose single run then shows the stack.
-func executeOrRecover(s *scenario.Scenario, seed uint64) (r experiment.Run) {
-	defer func() {
-		if recover() != nil {
-			r = experiment.Run{Seed: seed, Failure: "Castaway panics, which is a bug"}
-		}
-	}()
-	return experiment.Execute(s, seed)
 }
