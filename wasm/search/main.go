@@ -31,7 +31,8 @@ func main() {
 	js.Global().Set("castaway", js.FuncOf(func(_ js.Value, args []js.Value) any {
 		var c command
 		if len(args) != 1 || json.Unmarshal([]byte(args[0].String()), &c) != nil {
-			return string(protocol.Marshal(&protocol.SearchState{Problem: "castaway takes one command as a JSON string"}))
+			const usage = "castaway takes one command as a JSON string"
+			return string(protocol.Marshal(&protocol.SearchState{Problem: usage}))
 		}
 		if c.Experiment == nil {
 			return string(protocol.Marshal(new(engine.Do(c.SearchCommand))))
