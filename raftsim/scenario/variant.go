@@ -51,7 +51,7 @@ func (s *Scenario) Variants() (variants []Variant, err error) {
 		case l.is("variant"):
 			starts, changes = append(starts, i), append(changes, nil)
 		case l.is("with") && starts == nil:
-			return nil, s.errorInLine(i, 0, errors.New(`with: expected a line such as "variant 'five members'" before it`))
+			return nil, s.errorInLine(i, 0, errors.New(`with: expected a line such as "variant slow" before it`))
 		case l.is("with"):
 			last := &changes[len(changes)-1]
 			*last = append(*last, draftLine{text: l.canonicalArgs, number: i + 1, indent: l.args[0].Offset})

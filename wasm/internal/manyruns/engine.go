@@ -1,5 +1,6 @@
 // Package manyruns runs experiments for the lab's "Many runs" tab. The page opens the same scenario in several engines,
-// each in a worker. One collects and summarizes the runs that the others execute, so it responds however long a run takes.
+// each in a worker. One collects and summarizes the runs that the others execute, so it responds
+// however long a run takes.
 package manyruns
 
 import (
