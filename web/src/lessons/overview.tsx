@@ -20,7 +20,7 @@ const parts = [
   },
   {
     title: casTrack.title,
-    text: "How to write correct clients. It needs no Raft.",
+    text: "Write correct clients. It needs no Raft.",
     list: casTrack.entries,
     End: ExerciseList,
   },

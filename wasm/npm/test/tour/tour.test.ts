@@ -94,6 +94,18 @@ describe.each(Object.entries(drivers))("%s", (engine, start) => {
     await see("All 6 schedules hold");
   });
 
+  test("Be the checker", async () => {
+    await open("lessons.html#cas-9-be-the-checker");
+    await press("No order fits");
+    await see("One does");
+  });
+
+  test("Many runs", async () => {
+    await open("lab.html");
+    await press("Many runs");
+    await poll('document.querySelector(".plot") !== null').toBe(true);
+  });
+
   test("exercise", async () => {
     await open("lessons/exercise-counter.html");
     await press("Attack my fix");
