@@ -275,13 +275,13 @@ test("a bad scenario names its line and reason, a good one runs", async ({ page,
   await expect(area).toHaveValue(/castaway 1/);
   const lines = counter.split("\n");
   await area.fill([...lines.slice(0, 2), "nonsense here", ...lines.slice(2)].join("\n"));
-  await page.getByRole("button", { name: "Run" }).click();
+  await page.getByRole("button", { name: "Run from the start" }).click();
   const alert = page.locator(".scenario .problem");
   await expect(alert).toContainText("line 3");
   await expect(alert).toContainText("nonsense");
   await expect(page.locator(".gutter .wrong")).toHaveText("3");
   await area.fill(counter);
-  await page.getByRole("button", { name: "Run" }).click();
+  await page.getByRole("button", { name: "Run from the start" }).click();
   await expect(p.playButton()).toHaveText("Pause");
   await expect(alert).toHaveCount(0);
   await expect(page.locator(".diagram")).toBeVisible();
