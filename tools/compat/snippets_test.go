@@ -63,7 +63,7 @@ func TestEtcdctlSnippets(t *testing.T) {
 // The levels' Go code compiles, and does the same on both servers.
 func TestGoSnippets(t *testing.T) {
 	t.Parallel()
-	source, err := os.ReadFile("testdata/snippets.go.txt")
+	source, err := os.ReadFile("testdata/snippets/main.go.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,6 +82,6 @@ func TestGoSnippets(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v\n%s", err, out)
 		}
-		golden.Check(t, "testdata/snippets.txt", string(out))
+		golden.Check(t, "testdata/snippets/output.txt", string(out))
 	}
 }
