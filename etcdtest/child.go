@@ -3,11 +3,8 @@ package etcdtest
 import (
 	"cmp"
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -25,8 +22,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// taskEnv is the environment variable with the task of a child process, in JSON.
-const taskEnv = "CASTAWAY_ETCDTEST_TASK"
+var protocol = gotest.NewChild[task, record]("CASTAWAY_ETCDTEST")
 
 // task tells a child process what to run. Flags select the seed's faults.
 type task struct {
@@ -46,19 +42,9 @@ type task struct {
 	Timeout time.Duration
 	// RealTime, unless it is 0, is the time that the seed may take without a bubble.
 	RealTime time.Duration
-	// Dir is where the child writes recordsFile and, after a failure or with Save, scenarioFile.
-	Dir  string
+	// Save records the scenario even if the seed passes.
 	Save bool
 }
-
-const recordsFile, scenarioFile = "records", "scenario"
-
-// ownTask is the task of this process, or nil if it is not a child. Processes that it starts don't inherit it.
-var ownTask = func() (t *task) {
-	_ = json.Unmarshal([]byte(os.Getenv(taskEnv)), &t) // fails if the variable is not set
-	_ = os.Unsetenv(taskEnv)
-	return t
-}()
 
 // ending is how a seed has ended.
 type ending string
@@ -99,13 +85,14 @@ func (e ending) verdict() seedtest.Verdict {
 	}
 }
 
-// record is a line of recordsFile. The child writes it at once, because it may crash at any time. Each field that is
-// set replaces its earlier value, except that faults, steps and traces add up.
+// record is a message to the parent. The child writes it at once, because it may crash at any time. Each field that
+// is set replaces its earlier value, except that faults, steps and traces add up.
 type record struct {
 	Ending    ending          `json:",omitempty"`
 	Text      string          `json:",omitempty"`
 	Fault     *seedtest.Fault `json:",omitempty"`
 	Narrative string          `json:",omitempty"`
+	Scenario  string          `json:",omitempty"`
 	Result    *inject.Result  `json:",omitempty"`
 	Step      *explore.Step   `json:",omitempty"`
 	Trace     *explore.Trace  `json:",omitempty"`
@@ -123,7 +110,6 @@ const (
 // child runs the seed of a child process.
 type child struct {
 	*task
-	records *os.File
 	cluster atomic.Pointer[Cluster]
 	// virtualTime is the time of the simulation's last event. For schedules, it only grows with their progress.
 	virtualTime atomic.Int64
@@ -136,14 +122,9 @@ type child struct {
 	ended, returned atomic.Bool
 }
 
-// runChild runs ownTask.
+// runChild runs the task of this process.
 func runChild(t *testing.T, test func(*testing.T, *Cluster), s *settings) {
-	records, err := os.Create(filepath.Join(ownTask.Dir, recordsFile))
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	c := &child{task: ownTask, records: records, markFailed: sync.OnceFunc(func() { fmt.Print(failedMarker) })}
+	c := &child{task: protocol.Task, markFailed: sync.OnceFunc(func() { fmt.Print(failedMarker) })}
 	s.seed = c.Seed
 	s.timeout = cmp.Or(s.timeout, c.Timeout)
 	c.faultsEnd.Store(new(time.Now()))
@@ -200,7 +181,7 @@ func runInBubble(t *testing.T, test func(*testing.T)) {
 // run runs test with a new cluster. It leaves the cluster running, because many libraries panic or spin if their client
 // is closed under them.
 func (c *child) run(t *testing.T, test func(*testing.T, *Cluster), s *settings) {
-	c.write(record{Ending: crashed}) // until a later record says otherwise
+	protocol.Write(record{Ending: crashed}) // until a later record says otherwise
 
 	// The simulation outlives the test, and must then leave t alone. Its lock guards isRunning.
 	isRunning := true
@@ -211,12 +192,12 @@ func (c *child) run(t *testing.T, test func(*testing.T, *Cluster), s *settings) 
 			c.markFailed()
 		}
 		if e.Kind == trace.PropertyViolated { // in case the program crashes because of it
-			c.write(record{Ending: castawayBug, Text: fmt.Sprintf("%v: %v", simserver.ErrBug, e.Err)})
+			protocol.Write(record{Ending: castawayBug, Text: fmt.Sprintf("%v: %v", simserver.ErrBug, e.Err)})
 		}
 	}
 	onFault := func(f seedtest.Fault, length time.Duration) {
 		c.faultsEnd.Store(new(time.Now().Add(length)))
-		c.write(record{Fault: &f})
+		protocol.Write(record{Fault: &f})
 	}
 	cluster := startCluster(t, s, inject.Config{
 		Length:  c.RealTime / 2, // leaves time without faults, in which a hang shows
@@ -224,7 +205,7 @@ func (c *child) run(t *testing.T, test func(*testing.T, *Cluster), s *settings) 
 	})
 	c.supervise(cluster)
 	isOver := func() bool { return !isRunning || cluster.hasFailed() }
-	cluster.sim.WatchNarrative(isOver, func(text string) { c.write(record{Narrative: text}) })
+	cluster.sim.WatchNarrative(isOver, func(text string) { protocol.Write(record{Narrative: text}) })
 
 	ctx, cancel := context.WithCancel(context.Background())
 	t.Cleanup(func() { // after those of the test
@@ -245,14 +226,14 @@ func (c *child) explore(t *testing.T, test func(*testing.T, *Cluster), s *settin
 	if c.Describe {
 		config.OnStep = func(step explore.Step) {
 			if !c.cluster.Load().hasFailed() {
-				c.write(record{Step: &step})
+				protocol.Write(record{Step: &step})
 			}
 		}
 	}
 
 	for _, config.Schedule = range c.Schedules {
 		c.ended.Store(false)
-		c.write(record{Ending: crashed})
+		protocol.Write(record{Ending: crashed})
 		fmt.Print(scheduleMarker)
 
 		var hasPassed bool
@@ -262,7 +243,7 @@ func (c *child) explore(t *testing.T, test func(*testing.T, *Cluster), s *settin
 			t.Cleanup(func() {
 				trace := cluster.stopExploration()
 				hasPassed = cluster.result().Verdict == seedtest.Passed
-				c.write(record{Trace: &trace})
+				protocol.Write(record{Trace: &trace})
 				c.finish(completed, "")
 			})
 			callTest(t, test, cluster)
@@ -307,18 +288,19 @@ func (c *child) finish(e ending, text string) {
 			c.markFailed()
 		}
 		if cluster.sim != nil && (c.Save || r.Ending.verdict().IsFailure()) {
-			c.save(cluster)
+			r.Scenario = scenarioOf(cluster)
 		}
 	}
-	c.write(r)
+	protocol.Write(r)
 }
 
-// save writes scenarioFile. A report can do without it, so errors only remove it.
-func (c *child) save(cluster *Cluster) {
-	name := filepath.Join(c.Dir, scenarioFile)
-	if file, err := os.Create(name); err == nil && errors.Join(cluster.sim.WriteScenario(file), file.Close()) != nil {
-		_ = os.Remove(name)
+// scenarioOf returns the run so far, or "" after an error, because a report can do without it.
+func scenarioOf(cluster *Cluster) string {
+	var text strings.Builder
+	if cluster.sim.WriteScenario(&text) != nil {
+		return ""
 	}
+	return text.String()
 }
 
 // abort ends the process because the test will never return. If the test has returned after all, only goroutines that
@@ -334,12 +316,6 @@ func (c *child) abort(e ending, text string) {
 
 // abortStatus is the exit status after abort.
 const abortStatus = 3
-
-func (c *child) write(r record) {
-	if err := json.NewEncoder(c.records).Encode(r); err != nil {
-		panic(fmt.Sprintf("etcdtest: %v", err))
-	}
-}
 
 // watchClock aborts the seed if virtual time stops.
 func (c *child) watchClock() {

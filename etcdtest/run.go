@@ -89,6 +89,7 @@ type runner struct {
 // serveParent reports whether this is a child process. It does its task in one call of Run or Explore, and skips all
 // others.
 func (r *runner) serveParent() bool {
+	ownTask := protocol.Task
 	if ownTask != nil && ownTask.Call == r.call && !ownTask.NoSeed {
 		runChild(r.t, r.test, &r.settings)
 	}

@@ -1,15 +1,12 @@
 package etcdtest
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/json"
-	"errors"
+	"context"
 	"flag"
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -22,7 +19,6 @@ import (
 	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
-	"github.com/castaway-kv/castaway/internal/tail"
 )
 
 // result is what a child process has found.
@@ -61,31 +57,20 @@ func (r *runner) spawn(t task, only seedtest.Selection) *result {
 	t.Call = r.call
 	x := newResult(t)
 
-	var err error
-	if x.task.Dir, err = os.MkdirTemp("", "castaway-seed-"); err != nil {
-		x.Raise(seedtest.Undecided, err.Error())
-		return x
-	}
-	defer os.RemoveAll(x.task.Dir) //nolint:errcheck // temporary
-
-	var output tail.Buffer
-	command := r.command(&x.task, only)
-	command.Stdout, command.Stderr = &output, &output
 	began := time.Now()
-	err = command.Run()
+	exit, err := protocol.Run(context.Background(), r.command(&t, only), t)
 	x.elapsed = time.Since(began)
-	// A child that has failed, or left its output open, has still run.
-	if _, exited := errors.AsType[*exec.ExitError](err); err != nil && !exited && !errors.Is(err, exec.ErrWaitDelay) {
+	if err != nil {
 		x.Raise(seedtest.Undecided, fmt.Sprintf("can't start a process: %v; try -castaway.isolate=false", err))
 		return x
 	}
 
-	numBegun := x.readRecords()
+	numBegun := x.addRecords(exit.Records)
 	if x.ending == stalledByDead {
 		return r.spawnUnwinding(t, only)
 	}
 
-	x.interpret(string(output.Bytes()), command.ProcessState)
+	x.interpret(exit.Output, exit.State)
 	if x.ending != completed && x.Verdict != seedtest.Bug { // the output explains more than the child could
 		x.Verdict, x.Reason = x.ending.verdict(), x.text
 		x.Signature = append(x.Signature, string(x.ending))
@@ -112,9 +97,6 @@ func (r *runner) spawnUnwinding(t task, only seedtest.Selection) *result {
 	return alone
 }
 
-// startDir is the working directory before any test has changed it, or "" if that is unknown.
-var startDir, _ = os.Getwd()
-
 // command returns the command that performs t.
 func (r *runner) command(t *task, only seedtest.Selection) *exec.Cmd {
 	flags := []string{"-test.v", gotest.SeedFlag(t.Seed)}
@@ -138,25 +120,15 @@ func (r *runner) command(t *task, only seedtest.Selection) *exec.Cmd {
 		debug += "tracebackancestors=5,"
 	}
 
-	text, _ := json.Marshal(t) // can't fail
 	// One thread is faster in a bubble, and makes the order of goroutines more repeatable.
-	command.Env = append(command.Env, taskEnv+"="+string(text), "GOMAXPROCS=1",
-		"GOGC="+cmp.Or(os.Getenv("GOGC"), "400"), "GODEBUG="+debug+os.Getenv("GODEBUG"),
-		"GORACE=atexit_sleep_ms=0 "+os.Getenv("GORACE"))
-	command.Dir = startDir
-	command.WaitDelay = time.Second // a process that the test has started may keep the output open
+	command.Env = append(command.Env, "GOMAXPROCS=1",
+		"GOGC="+cmp.Or(os.Getenv("GOGC"), "400"), "GODEBUG="+debug+os.Getenv("GODEBUG"))
 	return command
 }
 
-// readRecords reads the files of the child. They may be missing or incomplete. It returns how many schedules have
-// begun.
-func (x *result) readRecords() (numBegun int) {
-	text, _ := os.ReadFile(filepath.Join(x.task.Dir, recordsFile))
-	for decoder := json.NewDecoder(bytes.NewReader(text)); ; {
-		var r record
-		if decoder.Decode(&r) != nil {
-			break
-		}
+// addRecords completes x from the records of the child. It returns how many schedules have begun.
+func (x *result) addRecords(records []record) (numBegun int) {
+	for _, r := range records {
 		// unreached is the zero value, so such a record says nothing about the ending.
 		if r.Ending != unreached {
 			x.ending, x.text = r.Ending, r.Text
@@ -165,6 +137,7 @@ func (x *result) readRecords() (numBegun int) {
 			numBegun++
 		}
 		x.Narrative = cmp.Or(r.Narrative, x.Narrative)
+		x.scenario = cmp.Or(r.Scenario, x.scenario)
 		if r.Fault != nil {
 			x.Faults = append(x.Faults, *r.Fault)
 		}
@@ -178,9 +151,6 @@ func (x *result) readRecords() (numBegun int) {
 			x.Result = *r.Result
 		}
 	}
-
-	text, _ = os.ReadFile(filepath.Join(x.task.Dir, scenarioFile))
-	x.scenario = string(text)
 	return numBegun
 }
 

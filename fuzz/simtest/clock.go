@@ -1,14 +1,10 @@
 package simtest
 
 import (
-	"bytes"
-	"encoding/gob"
 	"fmt"
 	"os"
-	"path/filepath"
 	"regexp"
 	"runtime"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -20,21 +16,20 @@ import (
 // crosses the boundary of a bubble, which happens in correct machines with a pool or a shared worker. So bubbles exist
 // only in a child process, which runs the user's test up to the same call of Run.
 
-const (
-	// clockCallVariable tells a child which call of Run is meant; see gotest.IdentifyCall.
-	clockCallVariable = "CASTAWAY_SIMTEST_CALL"
-	// clockTimeout ends a child whose clock stands still, because a goroutine waits for something outside the bubble.
-	clockTimeout = time.Minute
-)
+var clockChild = gotest.NewChild[clockTask, clockResult]("CASTAWAY_SIMTEST")
 
-// clockTask is the standard input of a child.
+// clockTimeout ends a child whose clock stands still, because a goroutine waits for something outside the bubble.
+const clockTimeout = time.Minute
+
 type clockTask struct {
+	// Call says which call of Run is meant; see gotest.IdentifyCall.
+	Call string
 	Seed uint64
-	// Steps holds the statement and argument of each step.
-	Steps [][2]string
-	// ResultFile gets a line with the finding, and then the detail.
-	ResultFile string
+	// Steps holds the statement and argument of each step. JSON would alter a string that is not UTF-8.
+	Steps [][2][]byte
 }
+
+type clockResult struct{ Finding, Detail string }
 
 var crashLine = regexp.MustCompile(`(?m)^(fatal error|panic): .+`)
 
@@ -44,50 +39,40 @@ func (r *runner) auditClockInChild(t *testing.T, seed uint64, script []step) (fi
 		return "", ""
 	}
 
-	task := clockTask{Seed: seed, ResultFile: filepath.Join(t.TempDir(), "result")}
+	task := clockTask{Call: r.call, Seed: seed}
 	for _, s := range script {
-		task.Steps = append(task.Steps, [2]string{string(s.statement), s.argument})
-	}
-	var input bytes.Buffer
-	if err := gob.NewEncoder(&input).Encode(task); err != nil {
-		panic(err) // gob supports all its types
+		task.Steps = append(task.Steps, [2][]byte{[]byte(s.statement), []byte(s.argument)})
 	}
 
 	child := gotest.Reexec(r.testName, clockTimeout, gotest.SeedFlag(seed), fmt.Sprint("-test.short=", testing.Short()))
-	child.Stdin = &input
-	child.Env = append(child.Env, clockCallVariable+"="+r.call, "GORACE=atexit_sleep_ms=0 "+os.Getenv("GORACE"))
-	output, exitErr := child.CombinedOutput()
-	if result, err := os.ReadFile(task.ResultFile); err == nil {
-		finding, detail, _ = strings.Cut(string(result), "\n")
-		return finding, detail
+	exit, err := clockChild.Run(t.Context(), child, task)
+	if len(exit.Records) > 0 {
+		return exit.Records[0].Finding, exit.Records[0].Detail
 	}
 
 	gap := "did not reach this call of Run"
-	if crash := crashLine.Find(output); crash != nil {
+	switch crash := crashLine.FindString(exit.Output); {
+	case err != nil:
+		gap = "failed: " + err.Error()
+	case crash != "":
 		gap = fmt.Sprintf("ended with %q. Usual cause: instances share a channel or goroutine, "+
 			"which testing/synctest forbids", crash)
-	} else if exitErr != nil {
-		gap = "failed: " + exitErr.Error()
+	case !exit.State.Success():
+		gap = "failed: " + exit.State.String()
 	}
 	r.clockGap.Store(&gap)
 	return "", ""
 }
 
 // serveClockTask is the child's side of auditClockInChild. It skips the rest of the user's test.
-func (r *runner) serveClockTask(t *testing.T) {
-	var task clockTask
-	if err := gob.NewDecoder(os.Stdin).Decode(&task); err != nil {
-		t.Fatal(err)
-	}
+func (r *runner) serveClockTask(t *testing.T, task *clockTask) {
 	var script []step
 	for _, s := range task.Steps {
-		script = append(script, step{statement: statement(s[0]), argument: s[1]})
+		script = append(script, step{statement: statement(s[0]), argument: string(s[1])})
 	}
 
 	respond := func(finding, detail string) {
-		if err := os.WriteFile(task.ResultFile, []byte(finding+"\n"+detail), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		clockChild.Write(clockResult{finding, detail})
 		t.SkipNow()
 	}
 

@@ -24,7 +24,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -87,9 +86,9 @@ func Run(t *testing.T, config func(seed uint64) raftsim.Config, options ...Optio
 		option(r)
 	}
 
-	if call, isChild := os.LookupEnv(clockCallVariable); isChild {
-		if call == r.call {
-			r.serveClockTask(t)
+	if task := clockChild.Task; task != nil {
+		if task.Call == r.call {
+			r.serveClockTask(t, task)
 		}
 		return
 	}

@@ -13,6 +13,7 @@ import (
 	"runtime/debug"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/internal/tail"
 	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
@@ -69,7 +70,7 @@ func (g *grader) build(ctx context.Context, r raftPackage, dir string) (program 
 		return "", nil, err
 	}
 	withOverlay := func(replace map[string]string, args ...string) *exec.Cmd {
-		overlay, err := locks.WriteOverlay(dir, replace)
+		overlay, err := gotest.WriteOverlay(dir, replace)
 		cmd := goCommand(ctx, dir, r.dir, append(args, "-mod=readonly", "-overlay", overlay, ".")...)
 		cmd.Err = cmp.Or(cmd.Err, err)
 		return cmd

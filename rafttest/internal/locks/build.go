@@ -1,21 +1,17 @@
 package locks
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha256"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"regexp"
-	"runtime/debug"
 	"slices"
 	"strings"
-	"sync"
+
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 )
 
 const ownModule = "github.com/castaway-kv/castaway"
@@ -56,97 +52,46 @@ func Rewrite(list []byte, dir string, replace map[string]string) error {
 	return nil
 }
 
-// WriteOverlay writes the file for go build -overlay into dir, and returns its name.
-func WriteOverlay(dir string, replace map[string]string) (string, error) {
-	name := filepath.Join(dir, "overlay.json")
-	text, err := json.Marshal(map[string]any{"Replace": replace})
-	return name, errors.Join(err, os.WriteFile(name, text, 0o600))
-}
-
-// building keeps parallel tests from building the same program.
-var building sync.Mutex
-
 // Rebuild returns the path of this test binary with substituted mutexes. It builds that with the same flags if
 // necessary, using dir for temporary files. If debugFile is set, it writes a build for a debugger there.
 func Rebuild(ctx context.Context, dir, debugFile string) (string, error) {
-	building.Lock()
-	defer building.Unlock()
-	self, err := os.Executable()
-	if err != nil || (Substituted && debugFile == "") {
-		return self, err
-	}
-
-	// The go command removes its own directory after the test. Until then, all tests and child processes share a build.
-	program := filepath.Join(filepath.Dir(self), "locks-"+filepath.Base(self))
-	inGoBuildDir := strings.HasPrefix(filepath.Base(filepath.Dir(filepath.Dir(self))), "go-build") // go-build123/b001/x
-	if debugFile != "" || !inGoBuildDir {
-		program = cmp.Or(debugFile, filepath.Join(dir, filepath.Base(program)))
-	} else if _, err := os.Stat(program); err == nil {
-		return program, nil
-	}
-
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return "", errors.New("the test was built without modules")
-	}
-
-	// Repeat the flags of this binary: they are the settings whose keys begin with a dash.
-	flags := []string{"-ldflags=-w"}
-	for _, s := range info.Settings {
-		// The flag -N turns off optimizations, as in a build for a debugger.
-		if s.Key == "-gcflags" && strings.Contains(s.Value, "-N") && debugFile == "" {
-			return "", errors.New("breakpoints would not work in another process; use -castaway.debug")
-		}
-		if strings.HasPrefix(s.Key, "-") && s.Key != "-cover" {
-			flags = append(flags, s.Key+"="+s.Value)
-		}
-	}
 	if debugFile != "" {
-		flags = append(flags, "-ldflags=", "-gcflags=all=-N -l")
+		return debugFile, buildForDebugger(ctx, dir, debugFile)
+	}
+	if Substituted {
+		return os.Executable()
 	}
 
-	replace := map[string]string{}
-	run := func(args ...string) ([]byte, error) {
-		var stderr bytes.Buffer
-		args = slices.Concat(args, flags, []string{strings.TrimSuffix(info.Path, ".test")})
-		cmd := exec.CommandContext(ctx, "go", args...) //nolint:gosec // the flags of this binary
-		cmd.Stderr = &stderr
-		out, err := cmd.Output()
-		if err != nil {
-			err = fmt.Errorf("go %s: %s", args[0], cmp.Or(firstError(stderr.String(), replace), err.Error()))
+	return gotest.Rebuild(ctx, "locks", dir, func(ctx context.Context, b *gotest.Build) error {
+		if slices.ContainsFunc(b.Flags, isForDebugger) {
+			return errors.New("breakpoints would not work in another process; use -castaway.debug")
 		}
-		return out, err
-	}
-
-	list, err := run(ListFiles...)
-	if err != nil {
-		return "", err
-	}
-	// If there is nothing to substitute, this binary will do.
-	if err := Rewrite(list, dir, replace); err != nil || (len(replace) == 0 && debugFile == "") {
-		return self, err
-	}
-	overlay, err := WriteOverlay(dir, replace)
-	if err != nil {
-		return "", err
-	}
-
-	// Build under another name, so that no other process finds a half-written program.
-	partial := fmt.Sprint(program, os.Getpid())
-	if _, err := run("test", "-c", "-vet=off", "-overlay", overlay, "-o", partial); err != nil {
-		return "", err
-	}
-	return program, os.Rename(partial, program)
+		return substituteAll(ctx, b)
+	})
 }
 
-// firstError returns the first error in the output of the go command on one line, with the user's names for the files
-// of an overlay.
-func firstError(output string, replace map[string]string) string {
-	for name, copied := range replace {
-		output = strings.ReplaceAll(output, copied, name)
-	}
-	return strings.Join(strings.Fields(errorWithDetails.FindString(output)), " ")
+// isForDebugger reports whether a flag of the go command turns off optimizations.
+func isForDebugger(flag string) bool {
+	return strings.HasPrefix(flag, "-gcflags") && strings.Contains(flag, "-N")
 }
 
-// errorWithDetails matches a line that is not the heading of a package, and the indented lines after it.
-var errorWithDetails = regexp.MustCompile(`(?m)^[^#\n].*(\n\t.*)*`)
+func buildForDebugger(ctx context.Context, dir, program string) error {
+	b, err := gotest.NewBuild(dir)
+	if err != nil {
+		return err
+	}
+
+	b.Flags = append(b.Flags, "-ldflags=", "-gcflags=all=-N -l")
+	if err := substituteAll(ctx, b); err != nil {
+		return err
+	}
+	return b.Link(ctx, program)
+}
+
+func substituteAll(ctx context.Context, b *gotest.Build) error {
+	list, err := b.Go(ctx, ListFiles...)
+	if err != nil {
+		return err
+	}
+	return Rewrite(list, b.Dir, b.Overlay)
+}

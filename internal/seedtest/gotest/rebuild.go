@@ -1,0 +1,137 @@
+package gotest
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// Build describes another build of this test binary. It begins with the flags of this one, except for -cover.
+type Build struct {
+	// Dir is for temporary files.
+	Dir string
+	// Flags and Env are passed to the go command.
+	Flags, Env []string
+	// Overlay maps source files to the files that replace them.
+	Overlay map[string]string
+
+	pkg string
+}
+
+// NewBuild returns a build like that of this test binary.
+func NewBuild(dir string) (*Build, error) {
+	info, ok := debug.ReadBuildInfo()
+	if !ok {
+		return nil, errors.New("the test was built without modules")
+	}
+
+	b := &Build{Dir: dir, Flags: []string{"-ldflags=-s -w"}, Overlay: map[string]string{}}
+	b.pkg = strings.TrimSuffix(info.Path, ".test")
+	if b.pkg == "command-line-arguments" {
+		return nil, errors.New("go test was given files instead of a package")
+	}
+	for _, s := range info.Settings {
+		if strings.HasPrefix(s.Key, "-") && s.Key != "-cover" {
+			b.Flags = append(b.Flags, s.Key+"="+s.Value)
+		}
+	}
+	return b, nil
+}
+
+// Go runs a go command, such as list, on the test's package, and returns its output.
+func (b *Build) Go(ctx context.Context, args ...string) ([]byte, error) {
+	return b.run(ctx, slices.Concat(args, b.Flags, []string{b.pkg})...)
+}
+
+func (b *Build) run(ctx context.Context, args ...string) ([]byte, error) {
+	var stderr bytes.Buffer
+	cmd := exec.CommandContext(ctx, "go", args...) //nolint:gosec // the flags of this binary
+	cmd.Stderr, cmd.Dir = &stderr, startDir
+	cmd.Env = append(cmd.Environ(), b.Env...)
+	out, err := cmd.Output()
+	if err != nil {
+		err = fmt.Errorf("go %s: %s", args[0], cmp.Or(firstError(stderr.String(), b.Overlay), err.Error()))
+	}
+	return out, err
+}
+
+// Link builds the test binary into the named file.
+func (b *Build) Link(ctx context.Context, program string) error {
+	overlay, err := WriteOverlay(b.Dir, b.Overlay)
+	if err != nil {
+		return err
+	}
+
+	// Build under another name, so that no other process finds a half-written program.
+	partial, err := filepath.Abs(fmt.Sprint(program, os.Getpid()))
+	if err != nil {
+		return err
+	}
+	if _, err := b.Go(ctx, "test", "-c", "-vet=off", "-overlay", overlay, "-o", partial); err != nil {
+		return err
+	}
+	return os.Rename(partial, program)
+}
+
+// building keeps parallel tests from building the same program.
+var building sync.Mutex
+
+// Rebuild returns the path of a variant of this test binary. Unless the variant with that name exists, it builds it,
+// after prepare has filled in the overlay. If that stays empty, the result is this binary. dir is for temporary files,
+// and must exist while the result is in use.
+func Rebuild(ctx context.Context, name, dir string, prepare func(context.Context, *Build) error) (string, error) {
+	building.Lock()
+	defer building.Unlock()
+	self, err := os.Executable()
+	if err != nil {
+		return "", err
+	}
+
+	// The go command removes its own directory after the test. Until then, all tests and child processes share a build.
+	program := filepath.Join(filepath.Dir(self), name+"-"+filepath.Base(self))
+	inGoBuildDir := strings.HasPrefix(filepath.Base(filepath.Dir(filepath.Dir(self))), "go-build") // go-build123/b001/x
+	if !inGoBuildDir {
+		program = filepath.Join(dir, filepath.Base(program))
+	} else if _, err := os.Stat(program); err == nil {
+		return program, nil
+	}
+
+	b, err := NewBuild(dir)
+	if err != nil {
+		return "", err
+	}
+	if err := prepare(ctx, b); err != nil || len(b.Overlay) == 0 {
+		return self, err
+	}
+	return program, b.Link(ctx, program)
+}
+
+// WriteOverlay writes the file for go build -overlay into dir, and returns its name.
+func WriteOverlay(dir string, replace map[string]string) (string, error) {
+	name := filepath.Join(dir, "overlay.json")
+	text, err := json.Marshal(map[string]any{"Replace": replace})
+	return name, errors.Join(err, os.WriteFile(name, text, 0o600))
+}
+
+// firstError returns the first error in the output of the go command on one line, with the user's names for the files
+// of an overlay.
+func firstError(output string, replace map[string]string) string {
+	for name, copied := range replace {
+		output = strings.ReplaceAll(output, copied, name)
+	}
+	return strings.Join(strings.Fields(errorWithDetails.FindString(output)), " ")
+}
+
+// errorWithDetails matches a line that is not the heading of a package, and the indented lines after it.
+var errorWithDetails = regexp.MustCompile(`(?m)^[^#\n].*(\n\t.*)*`)
