@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"os/signal"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -38,6 +39,8 @@ type task struct {
 	TracesOrigins bool
 	// NoSeed makes Run return at once.
 	NoSeed bool
+	// Rehearses runs all seeds or schedules without supervision, as the parent is about to.
+	Rehearses bool
 	// Timeout, unless it is 0, replaces the default of the option Timeout.
 	Timeout time.Duration
 	// RealTime, unless it is 0, is the time that the seed may take without a bubble.
@@ -96,6 +99,8 @@ type record struct {
 	Result    *inject.Result  `json:",omitempty"`
 	Step      *explore.Step   `json:",omitempty"`
 	Trace     *explore.Trace  `json:",omitempty"`
+	// WaitsForMutex is set if that has stopped virtual time.
+	WaitsForMutex bool `json:",omitempty"`
 }
 
 // The child prints these lines before and after the seed, before each schedule, and soon after the test has
@@ -164,8 +169,18 @@ func unfinishedEnding(withoutFaults time.Duration) ending {
 	return hung
 }
 
+// startSignalHandling starts the goroutines of os/signal. In a bubble, they would stop the clock.
+var startSignalHandling = sync.OnceFunc(func() {
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, os.Interrupt)
+	signal.Stop(signals)
+})
+
 // runInBubble is like synctest.Test, but abandons the goroutines that are still blocked when test has ended.
 func runInBubble(t *testing.T, test func(*testing.T)) {
+	startSignalHandling()
+	goruntime.AbandonMutexes()
+
 	var ended atomic.Bool
 	defer func() {
 		if ended.Load() {
@@ -242,9 +257,8 @@ func (c *child) explore(t *testing.T, test func(*testing.T, *Cluster), s *settin
 			c.supervise(cluster)
 			t.Cleanup(func() {
 				trace := cluster.stopExploration()
-				hasPassed = cluster.result().Verdict == seedtest.Passed
 				protocol.Write(record{Trace: &trace})
-				c.finish(completed, "")
+				hasPassed = c.finish(completed, "")
 			})
 			callTest(t, test, cluster)
 		})
@@ -270,11 +284,11 @@ func callTest(t *testing.T, test func(*testing.T, *Cluster), cluster *Cluster) {
 
 // finish records how the seed has ended, unless that is already known. An earlier failure takes precedence over e. It
 // must not block on anything in the bubble.
-func (c *child) finish(e ending, text string) {
+func (c *child) finish(e ending, text string) (hasPassed bool) {
 	c.finishing.Lock()
 	defer c.finishing.Unlock()
 	if c.ended.Load() {
-		return
+		return false
 	}
 	// Set last: once it is set, the watchdog may end the process within moments.
 	defer c.ended.Store(true)
@@ -287,11 +301,32 @@ func (c *child) finish(e ending, text string) {
 			r.Ending, r.Text = failed, r.Result.Reason
 			c.markFailed()
 		}
+		c.examineMutexes(&r)
 		if cluster.sim != nil && (c.Save || r.Ending.verdict().IsFailure()) {
 			r.Scenario = scenarioOf(cluster)
 		}
 	}
 	protocol.Write(r)
+	return r.Ending == completed && r.Result.Verdict == seedtest.Passed
+}
+
+// examineMutexes corrects the last record of a run in which a dead process holds a mutex: a real crash would have reset
+// that. After any other failure, it prints the waits for mutexes, which may be a deadlock.
+func (c *child) examineMutexes(r *record) {
+	lines := stall.MutexWaits(isBlockedByDead)
+	switch {
+	case len(lines) > 0 && !c.Unwinds:
+		r.Ending = stalledByDead
+	case !r.Ending.verdict().IsFailure():
+	case len(lines) > 0:
+		r.Ending = undecided
+		r.Text = "a goroutine waits at " + lines[0] + " for a mutex that a crashed process holds. " +
+			"Create the mutex inside Process, or unlock it with defer"
+	default:
+		for _, line := range stall.MutexWaits(isLivingWaiter) {
+			fmt.Println("a goroutine still waits for a mutex, perhaps in a deadlock, at", line)
+		}
+	}
 }
 
 // scenarioOf returns the run so far, or "" after an error, because a report can do without it.
@@ -322,6 +357,9 @@ func (c *child) watchClock() {
 	s := stall.Await(c.virtualTime.Load, c.ended.Load)
 	cluster := c.cluster.Load()
 	mayBeHeldByDead := s.Cause == goruntime.Mutex && cluster != nil && cluster.hasDeadProcess()
+	if s.Cause == goruntime.Mutex && !c.ended.Load() {
+		protocol.Write(record{WaitsForMutex: true})
+	}
 
 	switch {
 	case s.Cause == goruntime.Busy:

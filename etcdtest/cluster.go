@@ -40,6 +40,8 @@ type Cluster struct {
 	// deadProcesses ends when the goroutines of crashed processes should exit, which unwind brings about.
 	deadProcesses context.Context //nolint:containedctx // a signal, not the context of a request
 	unwind        context.CancelFunc
+	watchDeadOnce sync.Once
+	numExits      atomic.Int64
 	// abort ends a test that can't return. It is nil unless the test has a process of its own.
 	abort func(ending, string)
 	// hasUsedRandom reports whether a program under Explore has used a seeded source.

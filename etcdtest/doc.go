@@ -29,7 +29,8 @@
 // Libraries keep global state, leak goroutines, panic and hang, and a bubble survives none of that. So Run starts the
 // test binary again for each seed. The child process runs the test up to the same call of Run, runs its one seed, and
 // appends what happens to a file. A goroutine outside the bubble watches the virtual clock. If the clock stops because
-// of a mutex, the parent repeats the seed in real time. After a failure, it repeats the seed with fewer faults.
+// of a mutex, the parent rebuilds the test with mutexes that let time pass, and starts over. If it stops for another
+// reason, the parent repeats the seed in real time. After a failure, it repeats the seed with fewer faults.
 //
 // [The guide] begins with a first test and continues with common mistakes.
 //

@@ -39,7 +39,7 @@ func init() {
 // about maintenance, end the test without a verdict.
 //
 // The test must be deterministic, and end by itself. Explore fails without a verdict if it often is not, if
-// virtual time stalls because a mutex is held during a request, or if there is only one schedule. As with Run, the test
+// it waits for real I/O, or if there is only one schedule. As with Run, the test
 // runs in other processes, but each of them runs many schedules unless the test has global state.
 //
 // [the guide]: https://github.com/castaway-kv/castaway/blob/main/docs/test/every-schedule.md
@@ -53,9 +53,15 @@ func Explore(t *testing.T, test func(t *testing.T, cluster *Cluster), options ..
 
 	e := &explorer{runner: r, plan: gotest.ReadPlan(t, 0)}
 	if *isolateFlag {
-		e.chooseBatchSize()
+		var isOver bool
+		r.searchWithRebuild(func() {
+			t.Helper()
+			e = &explorer{runner: r, plan: e.plan}
+			e.chooseBatchSize()
+			isOver = !r.needsRebuild.Load() && e.search(gotest.Workers(), e.runInChild)
+		})
 		// The search also ends if the test does not get as far as Explore in a child process.
-		if !e.search(gotest.Workers(), e.runInChild) && (t.Failed() || e.failuresAroundRun == nil) {
+		if !isOver && (t.Failed() || e.failuresAroundRun == nil) {
 			return
 		}
 	}
@@ -110,7 +116,7 @@ func (e *explorer) chooseBatchSize() {
 	e.maxBatch = maxBatch
 	for range attempts {
 		x := e.runInChild([]explore.Schedule{{}, {}})
-		if len(x.traces) == 0 {
+		if e.stopsForRebuild(x) || len(x.traces) == 0 {
 			return
 		}
 		if len(x.traces) == 2 && slices.Equal(x.traces[0].Forks, x.traces[1].Forks) {
@@ -150,7 +156,7 @@ func (e *explorer) usual(schedule explore.Schedule, trace explore.Trace) (_ expl
 func (e *explorer) search(workers int, run func([]explore.Schedule) *result) bool {
 	e.t.Helper()
 	if gotest.IsSet("castaway.schedule") {
-		if x := run([]explore.Schedule{scheduleFlag}); e.hasBegun(x) {
+		if x := run([]explore.Schedule{scheduleFlag}); !e.stopsForRebuild(x) && e.hasBegun(x) {
 			e.reportReplay(x)
 		}
 		return false
@@ -161,7 +167,7 @@ func (e *explorer) search(workers int, run func([]explore.Schedule) *result) boo
 	}
 	e.schedules = s
 	isOver := e.runRounds(workers, run)
-	if len(e.failures) > 0 {
+	if len(e.failures) > 0 && !e.needsRebuild.Load() {
 		e.reportFailures()
 		return false
 	}
@@ -227,6 +233,10 @@ func (e *explorer) runRound(batches [][]explore.Schedule, run func([]explore.Sch
 		if !e.hasBegun(x) {
 			return false
 		}
+		if x.waitsForMutex && len(x.traces) > 0 && !e.mayRebuild {
+			e.maxBatch = 1 // an earlier schedule of the batch may have left a global mutex locked
+			break
+		}
 		if x.Verdict != seedtest.Passed {
 			return e.addFailure(batches[i][len(x.traces)], x)
 		}
@@ -243,6 +253,10 @@ const minFurtherSchedules, maxFailures = 1000, 50
 
 // addFailure records that the next schedule of the search has not passed, and reports whether the search continues.
 func (e *explorer) addFailure(schedule explore.Schedule, x *result) bool {
+	if e.stopsForRebuild(x) {
+		return false
+	}
+
 	s := e.schedules
 	s.Add(x.failedTrace.AfterFailure())
 	x.schedule, x.scheduleNumber = schedule, s.Finished

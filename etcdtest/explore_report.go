@@ -23,8 +23,11 @@ func (e *explorer) conclude() {
 	case !s.HasChoices():
 		e.t.Error("etcdtest: nothing was explored: there is one schedule. Allow faults, or run clients concurrently")
 	case !s.IsComplete():
-		gotest.Announce(e.t, "etcdtest: warning: "+e.formatPass()+
-			" To get further, use fewer requests, MaxStall(0), or a higher -castaway.schedules.")
+		advice := " To get further, use fewer requests or a higher -castaway.schedules."
+		if bounds.Stall > 0 {
+			advice = " To get further, use fewer requests, MaxStall(0), or a higher -castaway.schedules."
+		}
+		gotest.Announce(e.t, "etcdtest: warning: "+e.formatPass()+advice)
 		e.t.Log(s.FormatCoverage(bounds))
 	default:
 		e.t.Log("etcdtest: " + e.formatPass() + "\n" + s.FormatCoverage(bounds))
@@ -56,7 +59,7 @@ func (e *explorer) reportFailures() {
 }
 
 func (e *explorer) commandFor(schedule explore.Schedule) string {
-	return gotest.Command(e.t.Name(), "-castaway.schedule="+schedule.String())
+	return e.repeatCommand("-castaway.schedule=" + schedule.String())
 }
 
 func (e *explorer) formatPass() string { return e.schedules.FormatPass(e.settings.bounds()) }
@@ -102,6 +105,9 @@ func (e *explorer) reportSchedule(name string, schedule explore.Schedule, first 
 	x := e.describe(schedule)
 	if x.ending == unreached { // the test only works in this process, whose output has the failure
 		x = first
+	}
+	if x.ending == stalled {
+		x.Reason = e.locateStall(x)
 	}
 
 	departures := english.Count(len(schedule.Departures), "departure")

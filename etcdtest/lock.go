@@ -9,8 +9,7 @@ import (
 )
 
 // Lock models a resource outside etcd, such as a file, that only the holder of a distributed lock may access. Just
-// before an access, the fault faults.ProgramPause can suspend the caller for longer than its lease. So don't hold a
-// mutex during one, which would stop virtual time, or else omit that kind.
+// before an access, the fault faults.ProgramPause can suspend the caller for longer than its lease.
 type Lock struct {
 	cluster *Cluster
 	name    string

@@ -65,7 +65,7 @@ func (r *runner) reportFailures(c seedtest.Conclusion[*result]) {
 			r.printHeading(groups, i, fmt.Sprintf("%d seeds, from seed %d on", len(results), group[0].Seed))
 		}
 		if i >= maxReports {
-			r.print("To see it: " + gotest.Command(r.t.Name(), gotest.SeedFlag(group[0].Seed)) + "\n")
+			r.print("To see it: " + r.repeatCommand(gotest.SeedFlag(group[0].Seed)) + "\n")
 			continue
 		}
 
@@ -160,7 +160,7 @@ func (r *runner) reportFailure(group []*result, limit time.Duration) *seedtest.S
 	if len(x.Faults) < len(shrunk.Original.Faults) {
 		flags = append(flags, gotest.FaultsFlag(x.Selection()))
 	}
-	text += "To repeat it: " + gotest.Command(r.t.Name(), flags...) + "\n"
+	text += "To repeat it: " + r.repeatCommand(flags...) + "\n"
 	if inRealTime {
 		text += "In real time, that repeats the faults, but not the order of the program's requests.\n"
 	}
@@ -227,7 +227,8 @@ func describeDivergence(a, b []string) string {
 	for i := range min(len(a), len(b)) {
 		if a[i] != b[i] {
 			return fmt.Sprintf("The first difference:\n    %s\n    %s\n", a[i], b[i]) +
-				"Does it depend on math/rand/v2, on the order of a map, or on that in which goroutines run?\n"
+				"Does it depend on math/rand/v2, on the order of a map, or on that in which goroutines run?\n" +
+				"Sort the keys of the map, and use math/rand or a source with a fixed seed.\n"
 		}
 	}
 	return ""

@@ -4,15 +4,18 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"regexp"
 	"runtime"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/castaway-kv/castaway/etcdtest/inject"
+	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 )
@@ -36,8 +39,9 @@ var (
 // seeds, Run also runs the seeds in this process. An assertion that holds for no seed at all and for each seed alone,
 // such as an upper bound on a sum, needs -castaway.isolate=false.
 //
-// A seed hangs if it computes for five seconds without waiting, or exceeds the [Timeout]. A seed in which virtual time
-// stalls, usually because a mutex is held during a request, is repeated in real time, within -castaway.realtime.
+// A seed hangs if it computes for five seconds without waiting, or exceeds the [Timeout]. If a mutex stops virtual time,
+// Run rebuilds the test binary with mutexes that don't. A seed in which time still stops, for example because of real
+// I/O, is repeated in real time, within -castaway.realtime.
 func Run(t *testing.T, test func(t *testing.T, cluster *Cluster), options ...Option) {
 	t.Helper()
 	s := applyOptions(t, settings{seeds: gotest.DefaultSeeds(100), faults: true, inProcess: true}, options)
@@ -52,7 +56,7 @@ func Run(t *testing.T, test func(t *testing.T, cluster *Cluster), options ...Opt
 	}
 
 	if *isolateFlag {
-		r.runIsolated()
+		r.searchWithRebuild(r.runIsolated)
 		inject.WarnOfStorm(r.suite.Conclude().Tested, r.furtherTime(), r.rerun)
 		if c := r.suite.Conclude(); c.Verdict.IsFailure() {
 			r.reportFailures(c)
@@ -78,6 +82,11 @@ type runner struct {
 	realTimeEnd time.Time
 	suite       *seedtest.Suite[*result]
 
+	// program is the rebuilt test binary, or "". mayRebuild is set until that has been tried; see searchWithRebuild.
+	program      string
+	mayRebuild   bool
+	needsRebuild atomic.Bool
+
 	mu sync.Mutex
 	// longest is the real time of the slowest seed so far. finished counts the seeds, and stalls those that stalled.
 	longest          time.Duration
@@ -87,13 +96,19 @@ type runner struct {
 }
 
 // serveParent reports whether this is a child process. It does its task in one call of Run or Explore, and skips all
-// others.
+// others. A rehearsal continues like a parent.
 func (r *runner) serveParent() bool {
 	ownTask := protocol.Task
-	if ownTask != nil && ownTask.Call == r.call && !ownTask.NoSeed {
+	switch {
+	case ownTask == nil:
+		return false
+	case ownTask.Call != r.call || ownTask.NoSeed:
+	case ownTask.Rehearses:
+		return false
+	default:
 		runChild(r.t, r.test, &r.settings)
 	}
-	return ownTask != nil
+	return true
 }
 
 // runIsolated runs each seed in a child process, and then those that have stalled in real time.
@@ -114,11 +129,15 @@ func (r *runner) runIsolated() {
 		if r.suite.Count == 0 || !r.alwaysStalls() {
 			x = r.spawn(x.task, nil)
 		}
+		if r.stopsForRebuild(x) {
+			r.suite.Stop()
+			t.SkipNow()
+		}
 		r.endSubtest(t, x)
 	})
 
 	stalls := r.stalledSeeds()
-	if len(stalls) == 0 || r.suite.Conclude().Verdict.IsFailure() {
+	if len(stalls) == 0 || r.needsRebuild.Load() || r.suite.Conclude().Verdict.IsFailure() {
 		return
 	}
 	r.t.Logf("etcdtest: virtual time stalls, so %d of the seeds need real time. In seed %d, %s.",
@@ -250,17 +269,52 @@ func (r *runner) needsSameProcess(children []*result) bool {
 	// A child that runs no seed finds out what would happen in this process.
 	all := slices.Concat([]*result{r.spawn(task{NoSeed: true}, nil)}, children)
 	i := slices.IndexFunc(all, func(x *result) bool { return x.failsAroundRun })
-	switch {
-	case i < 0:
-		return false
-	case !r.realTimeEnd.IsZero():
-		// Some seeds have needed real time, which runInThisProcess does not offer.
-		r.t.Errorf("etcdtest: the code around Run must not depend on the seeds, which need processes of their own:\n%s",
-			all[i].outsideOutput)
+	if i < 0 {
 		return false
 	}
+
+	// This process offers neither real time nor durable mutexes.
+	if !r.realTimeEnd.IsZero() || r.program != "" {
+		r.rejectSharedState(all[i].outsideOutput)
+	}
+	r.rehearse()
 	r.t.Log("etcdtest: the code around the test fails unless all runs share its process, so they do that too.")
 	return true
+}
+
+// rehearse ends the test unless a child survives all runs in one process. A crash or a hang in this one would end all
+// other tests too.
+func (r *runner) rehearse() {
+	r.t.Helper()
+	ctx, cancel := context.WithCancel(r.t.Context())
+	defer cancel()
+	if deadline, ok := r.t.Deadline(); ok { // the same work follows here
+		defer time.AfterFunc(time.Until(deadline)/2, cancel).Stop()
+	}
+
+	t := task{Call: r.call, Rehearses: true}
+	exit, err := protocol.Run(ctx, r.command(&t, nil), t)
+	switch {
+	case ctx.Err() != nil:
+		r.rejectSharedState("in one process, they did not end within half of -timeout")
+	case err != nil:
+		r.t.Fatalf("etcdtest: can't start a process: %v", err)
+	case !finalLine.MatchString(exit.Output):
+		r.rejectSharedState(exit.Output)
+	}
+}
+
+// finalLine matches what a test binary prints when all its tests have returned.
+var finalLine = regexp.MustCompile(`(?m)^(PASS|FAIL)$`)
+
+// rejectSharedState ends a test whose runs can neither share a process nor do without, given the output that shows it.
+func (r *runner) rejectSharedState(output string) {
+	r.t.Helper()
+	if p, ok := goruntime.LastPanic(output); ok && p.CrossesBubble() {
+		r.t.Fatalf("etcdtest: there is no verdict: %s.", describeCrossing(p))
+	}
+	r.t.Fatalf("etcdtest: there is no verdict: the code around the test must not depend on its runs, "+
+		"which need processes of their own:\n%s", cleanOutput(output))
 }
 
 // runInThisProcess runs the seeds without supervision.

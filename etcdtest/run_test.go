@@ -27,6 +27,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
+	"google.golang.org/grpc"
 
 	"github.com/castaway-kv/castaway/etcdtest"
 	"github.com/castaway-kv/castaway/etcdtest/faults"
@@ -35,7 +36,6 @@ import (
 	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
-	"google.golang.org/grpc"
 )
 
 var runSubjects = flag.Bool("subjects", false, "run TestSubject, whose subtests fail on purpose")
@@ -51,6 +51,8 @@ type subject struct {
 	fails bool
 	// slow subjects are skipped with -short.
 	slow bool
+	// rebuilds is set if it needs durable mutexes. The others run as if a rebuild were impossible.
+	rebuilds bool
 	// readsStacks is set if the output depends on the format of stack dumps.
 	readsStacks bool
 	// want holds regular expressions that the output must match.
@@ -238,7 +240,7 @@ var subjects = map[string]subject{
 	},
 	"exits": {
 		options: severalFaults,
-		fails:   true, want: []string{"giving up", `has ended during the test \(exit status 1\)`, "these suffice"},
+		fails:   true, want: []string{"giving up", `exited during the test \(exit status 1\)`, "these suffice"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			putForAMinute(t, cluster, func() { log.Fatal("giving up") })
 		},
@@ -667,15 +669,21 @@ func TestVerdicts(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(subjects)) {
 		t.Run(name, func(t *testing.T) {
 			s := subjects[name]
-			if s.readsStacks {
+			if s.readsStacks || s.rebuilds {
 				goruntime.SkipIfUnknown(t)
 			}
 			if s.slow {
 				depth.SkipIfShort(t, "it takes seconds to detect")
 			}
+			flags := append([]string{"-subjects", "-test.v"}, s.flags...)
+			if s.rebuilds {
+				depth.SkipIfShort(t, "it compiles gRPC again")
+			} else {
+				flags = append(flags, "-castaway.rebuild=false")
+			}
 
 			t.Parallel()
-			child := gotest.Reexec("TestSubject/"+name, 10*time.Minute, append(s.flags, "-subjects", "-test.v")...)
+			child := gotest.Reexec("TestSubject/"+name, 20*time.Minute, flags...)
 			child.Env = append(child.Env, "TMPDIR="+t.TempDir())
 			out, err := child.CombinedOutput()
 			if (err != nil) != s.fails {
@@ -692,6 +700,26 @@ func TestVerdicts(t *testing.T) {
 			}
 			t.Logf("%s", out)
 		})
+	}
+}
+
+// Without the go command, a mutex falls back to real time, and other programs notice nothing.
+func TestWithoutGoCommand(t *testing.T) {
+	goruntime.SkipIfUnknown(t)
+	// A copy does not find the rebuild of another test.
+	program := filepath.Join(t.TempDir(), filepath.Base(os.Args[0]))
+	text, err := os.ReadFile(os.Args[0])
+	if err := errors.Join(err, os.WriteFile(program, text, 0o700)); err != nil { //nolint:gosec // a program
+		t.Fatal(err)
+	}
+
+	for name, needsRebuild := range map[string]bool{"mutex": true, "leaks": false} {
+		child := gotest.Reexec("TestSubject/"+name, 10*time.Minute, "-subjects")
+		child.Path, child.Env = program, append(child.Env, "PATH=")
+		out, err := child.CombinedOutput()
+		if err != nil || regexp.MustCompile(`warning: .*rebuild.*not found`).Match(out) != needsRebuild {
+			t.Errorf("%s ends with %v:\n%s", name, err, out)
+		}
 	}
 }
 

@@ -42,7 +42,9 @@ type result struct {
 	output, outsideOutput string
 	// failsAroundRun is set if the seed has not failed, but the test in the child has, or has not called Run.
 	failsAroundRun bool
-	elapsed        time.Duration
+	// waitsForMutex is set if that has stopped virtual time.
+	waitsForMutex bool
+	elapsed       time.Duration
 }
 
 // newResult returns the result of a task that has not run yet.
@@ -100,6 +102,9 @@ func (r *runner) spawnUnwinding(t task, only seedtest.Selection) *result {
 // command returns the command that performs t.
 func (r *runner) command(t *task, only seedtest.Selection) *exec.Cmd {
 	flags := []string{"-test.v", gotest.SeedFlag(t.Seed)}
+	if t.Rehearses {
+		flags = []string{"-castaway.isolate=false"}
+	}
 	if only != nil {
 		flags = append(flags, gotest.FaultsFlag(only))
 	}
@@ -114,6 +119,7 @@ func (r *runner) command(t *task, only seedtest.Selection) *exec.Cmd {
 		timeout = max(time.Until(deadline), time.Second)
 	}
 	command := gotest.Reexec(r.t.Name(), timeout, flags...)
+	command.Path = cmp.Or(r.program, command.Path)
 
 	debug := "randseednop=0,"
 	if t.TracesOrigins {
@@ -138,6 +144,7 @@ func (x *result) addRecords(records []record) (numBegun int) {
 		}
 		x.Narrative = cmp.Or(r.Narrative, x.Narrative)
 		x.scenario = cmp.Or(r.Scenario, x.scenario)
+		x.waitsForMutex = x.waitsForMutex || r.WaitsForMutex
 		if r.Fault != nil {
 			x.Faults = append(x.Faults, *r.Fault)
 		}
@@ -184,9 +191,9 @@ func (x *result) interpret(output string, state *os.ProcessState) {
 		x.interpretPanic(lastPanic)
 		inside = goruntime.BeforePanic(inside)
 	case !ended:
-		x.ending, x.text = crashed, fmt.Sprintf("the process has ended during the test (%v)", state)
+		x.ending, x.text = crashed, fmt.Sprintf("the process exited during the test (%v)\n%s", state, exitHint)
 	case !x.ending.verdict().IsFailure() && goruntime.HasRace(inside):
-		x.ending, x.text = failed, "the race detector has found a data race"
+		x.ending, x.text = failed, "the race detector found a data race"
 	case x.ending == failed && x.text == "":
 		// The test has failed by itself. The signature lets shrinking recognize the same failure.
 		untilFailure, _, _ := strings.Cut(inside, failedMarker)
@@ -232,7 +239,7 @@ func (x *result) interpretPanic(p goruntime.Panic) {
 	case p.Message == "wait already in progress" && len(x.task.Schedules) > 0:
 		x.ending, x.text = undecided, "the test calls synctest.Wait, which Explore needs for itself; sleep instead"
 	case p.CrossesBubble(): // for example, a goroutine from init has used a channel of the bubble
-		x.ending, x.text = stalled, "a goroutine from outside the test takes part ("+p.Message+")"
+		x.ending, x.text = stalled, describeCrossing(p)
 	}
 	if f, ok := stall.ProgramFrame(p.Goroutine); ok {
 		x.Signature = []string{f.String()}
@@ -246,6 +253,18 @@ func (x *result) interpretPanic(p goruntime.Panic) {
 			x.text += "\n    at " + f.String()
 		}
 	}
+	if x.ending == crashed && !p.IsFromRuntime {
+		x.text += "\n" + exitHint
+	}
+}
+
+// describeCrossing describes a panic for which CrossesBubble is true.
+func describeCrossing(p goruntime.Panic) string {
+	text := "goroutines inside and outside the test share something (" + p.Message + ")"
+	if f, ok := stall.ProgramFrame(p.Goroutine); ok {
+		text += " at " + f.String()
+	}
+	return text + ". " + stall.Remedy
 }
 
 // maxOutputLines is how many lines of a seed's output are shown at most, from the beginning and from the end.

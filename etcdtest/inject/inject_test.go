@@ -111,12 +111,12 @@ func TestLongOutage(t *testing.T) {
 				took = time.Since(began)
 			})
 
-			end := denseTime
+			end, secondOutage := denseTime, time.Duration(0)
 			if i := slices.IndexFunc(list, func(f timedFault) bool { return f.length > ttl*time.Second }); i >= 0 {
 				outages++
-				end = list[i].at + list[i].length
+				end, secondOutage = list[i].at+list[i].length, maxPatience+maxLength
 			}
-			if (took - end).Abs() > time.Second {
+			if took < end-time.Second || took > end+secondOutage+time.Second {
 				t.Errorf("seed %d: the faults end after %v instead of %v: %v", seed, took, end, list)
 			}
 		}
@@ -223,7 +223,7 @@ func TestEachKindHasAGenerator(t *testing.T) {
 	for _, k := range callFaults {
 		generated = append(generated, k.kind)
 	}
-	if missing := allBut(generated...); len(missing) > 0 || len(callFaults) >= pauseStream {
+	if missing := allBut(generated...); len(missing) > 0 || len(callFaults) >= recoveryStream {
 		t.Errorf("there are generators for %v, and none for %v", generated, missing)
 	}
 }

@@ -24,6 +24,8 @@ type outage struct {
 	Length time.Duration
 	// Hint says how to survive a permanent fault, and is "" for others. Member is the member that it affects, if any.
 	Hint, Member string
+	// Trigger describes the call at which the outage begins, if it has waited for one.
+	Trigger string
 }
 
 // String describes f on one line.
@@ -34,7 +36,12 @@ func (f outage) String() string {
 	case f.End == "":
 		return f.Begin
 	}
-	return f.Begin + "; " + f.End + " after " + f.Length.Round(100*time.Millisecond).String()
+
+	text := f.Begin + "; " + f.End + " after " + f.Length.Round(100*time.Millisecond).String()
+	if f.Trigger != "" {
+		text += ", beginning during " + f.Trigger
+	}
+	return text
 }
 
 // never is the index of a fault that a seed does not have.
@@ -60,6 +67,7 @@ func (r *round) injectOutages() {
 	if rng.IntN(2) == 0 && r.config.Kinds.Has(faults.Replacement) {
 		replacementAt = 1 + rng.IntN(3)
 	}
+	secondOutages := 3 * rng.IntN(2) // they take the time of others, so only half of the seeds have any
 
 	for index := 1; r.AwaitActivity(r.transient) == nil; index++ {
 		number, rng := r.newRNG(0, index)
@@ -92,11 +100,16 @@ func (r *round) injectOutages() {
 			f = g.leaseOutage()
 			f.Kind = faults.LeaseOutage
 			f.Length = max(f.Length, pick(g, []time.Duration{0, 0, time.Minute}))
-			r.outlast(f.Length)
+			r.outlast(f.Length + time.Millisecond) // so that strikeAgain can extend it
 			leaseOutageFrom = never
 		}
-		if f.Begin != "" {
-			r.injectOutage(number, f, func() {})
+		if f.Begin == "" {
+			continue
+		}
+
+		r.injectOutage(number, f, func() {})
+		if secondOutages > 0 && r.strikeAgain(index, f) {
+			secondOutages--
 		}
 	}
 }

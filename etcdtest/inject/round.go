@@ -77,9 +77,9 @@ func (r *round) isSparse() bool {
 	}
 }
 
-// The streams are that of the outages, those of callFaults, and that of the program's pauses. maxStreams leaves room,
-// so that a new kind does not change the faults of all seeds.
-const pauseStream, maxStreams = 19, 20
+// The streams are that of the outages, those of callFaults, that of strikeAgain, and that of the program's pauses.
+// maxStreams leaves room, so that a new kind does not change the faults of all seeds.
+const recoveryStream, pauseStream, maxStreams = 18, 19, 20
 
 // newRNG returns the number and the random source of a stream's fault with the given index. The streams take turns in
 // the numbers, so that none depends on how far the others have come.

@@ -9,6 +9,8 @@ import (
 // Panic is a panic, or a fatal error of the runtime.
 type Panic struct {
 	Message string
+	// IsFromRuntime is set for a fatal error, or a panic such as that of a nil pointer.
+	IsFromRuntime bool
 	// Goroutine has no frames if its stack trace can't be read.
 	Goroutine Goroutine
 }
@@ -35,7 +37,9 @@ func LastPanic(output string) (Panic, bool) {
 		message, _, _ = strings.Cut(message, "\n")
 		message, _, _ = strings.Cut(message, " [recovered")
 		first, _, _ := strings.Cut(dump, "\n\n")
-		p := Panic{strings.TrimPrefix(message, "runtime error: "), parseGoroutine("goroutine " + first)}
+		message, isRuntimeError := strings.CutPrefix(message, "runtime error: ")
+		isFatal := strings.HasPrefix(output[place[0]:], "fatal")
+		p := Panic{message, isRuntimeError || isFatal, parseGoroutine("goroutine " + first)}
 
 		// Without a dump, the program may have printed the line itself. But a verdict depends on CrossesBubble, so that
 		// must not need a readable dump.

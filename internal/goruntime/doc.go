@@ -13,4 +13,21 @@
 // outside stops the clock. If what it waits for takes virtual time, as a response does, the bubble is stuck although
 // the program is correct. A goroutine that never blocks stops the clock too. A [Watchdog] notices from outside the
 // bubble that nothing progresses, and [Diagnose] tells these cases apart.
+//
+// # Durable mutexes
+//
+// Go can't count a wait for a mutex as durable, because it does not know the holder. If that is a goroutine outside the
+// bubble, time would jump while it works. [DurableMutexFiles] is a build overlay that tells the two cases apart: it
+// puts a queue before each sync.Mutex and sync.RWMutex, and so before each sync.Once.
+//
+//	goroutines in the bubble ──> queue (durable) ──┐
+//	                                               ├──> Go's mutex (stops the clock)
+//	other goroutines ──────────────────────────────┘
+//
+// A goroutine keeps its place in the queue until it unlocks. So those of the bubble wait for each other only in the
+// queue, and for an outsider only at the mutex. The queue is first come, first served. Go's own order depends on how
+// long a goroutine has waited in real time, so a seed would not repeat.
+//
+// Only one bubble may run at a time. If a mutex that was locked inside is unlocked from outside while another goroutine
+// is in the queue, the runtime ends the process, as it does for a channel.
 package goruntime

@@ -39,6 +39,9 @@ var stdlibDir = func() string {
 	return strings.TrimSuffix(file, "strings/strings.go")
 }()
 
+// GorootLink is the name of the symbolic link through which a rebuilt test may have reached the standard library.
+const GorootLink = "castaway-goroot"
+
 // modules holds the paths of this program's modules. Like a standard package, a local one needs no dot in its path.
 var modules = func() (paths []string) {
 	if info, ok := debug.ReadBuildInfo(); ok {
@@ -60,7 +63,7 @@ func (f Frame) IsStandard() bool {
 		inModule := func(module string) bool { return strings.HasPrefix(f.File, module+"/") }
 		return !strings.Contains(root, ".") && !slices.ContainsFunc(modules, inModule)
 	}
-	return strings.HasPrefix(f.File, stdlibDir)
+	return strings.HasPrefix(f.File, stdlibDir) || strings.Contains(f.File, "/"+GorootLink+"/src/")
 }
 
 var (

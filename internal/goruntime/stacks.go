@@ -18,9 +18,8 @@ type Goroutine struct {
 	Frames []Frame
 	// Creator is the location of the go statement that started the goroutine.
 	Creator Frame
-	// Origins has the calls that led to that statement, with GODEBUG=tracebackancestors.
-	Origins []Frame
 
+	origins []Frame
 	// bubble is the ID of the goroutine's testing/synctest bubble, or 0 if it is in none.
 	bubble int
 	// durable is set if the goroutine is blocked in a way that lets virtual time pass.
@@ -93,6 +92,16 @@ func CurrentID() int {
 	return id
 }
 
+// FromCallers returns a goroutine with the frames of a result of runtime.Callers.
+func FromCallers(counters []uintptr) (g Goroutine) {
+	for frames, more := runtime.CallersFrames(counters), len(counters) > 0; more; {
+		var f runtime.Frame
+		f, more = frames.Next()
+		g.Frames = append(g.Frames, Frame{f.Function, f.File, f.Line})
+	}
+	return g
+}
+
 // Parse returns the goroutines in the output of a process. It skips what it can't read, so a goroutine's absence from
 // the result proves nothing.
 func Parse(output string) (all []Goroutine) {
@@ -130,9 +139,31 @@ func parseGoroutine(text string) (g Goroutine) {
 	g.Frames = parseFrames(calls)
 	if creators := parseFrames(creation); len(creators) > 0 {
 		g.Creator = creators[0]
-		g.Origins = append(g.Origins, creators[1:]...)
+		g.origins = append(g.origins, creators[1:]...)
 	}
 	return g
+}
+
+// Origins returns the calls that led to the go statement of g, with GODEBUG=tracebackancestors.
+func (g Goroutine) Origins() (frames []Frame) {
+	callee := g.Creator
+	for _, f := range g.origins {
+		frames, callee = append(frames, atCallOf(callee, f)), f
+	}
+	return frames
+}
+
+// atCallOf corrects the line of an ancestor's frame. The runtime prints that of the return address, which is often the
+// statement after the call.
+func atCallOf(callee, f Frame) Frame {
+	const maxDistance = 5
+	call := callee.Function[strings.LastIndex(callee.Function, ".")+1:] + "("
+	for earlier := f; earlier.Line >= f.Line-maxDistance; earlier.Line-- {
+		if strings.Contains(earlier.Source(), call) {
+			return earlier
+		}
+	}
+	return f
 }
 
 // parseFrames reads pairs of lines such as "raft.(*Raft).send(0xc000012008, 0x3)" and "/home/me/raft.go:7 +0x91".

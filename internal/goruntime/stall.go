@@ -140,7 +140,8 @@ func (w Watchdog) exceedsLimit(s *Stall, blocked, cpu time.Duration) bool {
 	tooBusy := w.MaxCPU > 0 && cpu > w.MaxCPU
 	switch s.Cause {
 	case Mutex:
-		return blocked >= gracePeriod
+		// With durable mutexes, the holder is known to be outside.
+		return blocked >= w.MaxWait || (blocked >= gracePeriod && !HasDurableMutexes())
 	case Outside:
 		return blocked >= w.MaxWait
 	case Busy:

@@ -68,7 +68,7 @@ test-compat: bin/tools/testreport test-clients ## The store, the server and the 
 	$(Q)cd tools/compat && RAPID_CHECKS=300 $(GO_TEST) $(SHORT) $(or $(ARGS),./...)
 
 CONCURRENT := ./cmd/... ./etcdtest ./rafttest/internal/failure ./server ./server/{api,embed,internal/{admission,apiv2,throttle}} \
-	./linearize ./linearize/{crosscheck,kvcheck,model}
+	./internal/seedtest/gotest ./linearize ./linearize/{crosscheck,kvcheck,model}
 
 # By default, the race detector lets each child process sleep for a second before it exits.
 test-race: bin/tools/testreport ## The quick tests of the concurrent packages, with the race detector.
@@ -84,5 +84,5 @@ test-platforms: bin/tools/testreport ## Equal hashes on 32 bits, arm64 and wasm,
 	done
 
 # Hashes, slim, stack traces, virtual time and net/http. The GODEBUG above is that of a module that declares go 1.27.
-DEPENDS_ON_RUNTIME := ./examples ./wasm ./tools/slim ./internal/goruntime ./server/api \
+DEPENDS_ON_RUNTIME := ./examples ./wasm ./tools/slim ./internal/{goruntime,seedtest/gotest} ./server/api \
 	./rafttest/internal/{failure,locks,rafts,virtual}

@@ -67,6 +67,7 @@ const (
 	LongDeadline
 	SilentWatch
 	Scheduler
+	MutexOrder
 )
 
 var caveatTexts = []string{
@@ -75,6 +76,7 @@ var caveatTexts = []string{
 	"a watch does not require a leader, so it would fall silent at an isolated member. Only Run tests that. " +
 		"Use clientv3.WithRequireLeader, or accept it with Without(faults.IsolatedMember)",
 	"the program depends on the order of goroutines, a map or a select. Only its usual order was explored",
+	"goroutines compete for a mutex. Where no request decides which of them gets it, only one order was explored",
 }
 
 // Warnings has a sentence for each caveat, and for each kind that b asks for in vain.

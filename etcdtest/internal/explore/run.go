@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
+	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/figure"
@@ -81,8 +82,8 @@ type Run struct {
 	// isDeparture is set if the current move is one, until it has been described.
 	isDeparture bool
 	trace       Trace
-	// decisions is a hash of the choices that the current move has made so far.
-	decisions mix.Hash
+	// decisions is a hash of the choices that the current move has made so far, and path one of all choices.
+	decisions, path mix.Hash
 }
 
 // lease is what the run knows of a lease.
@@ -215,6 +216,7 @@ func (r *Run) decide(others [numRanks]int) (index int) {
 		r.trace.Forks = append(r.trace.Forks, fork)
 	}
 	r.decisions.Word(uint64(1 + index)) //nolint:gosec // positive
+	r.path.Word(uint64(1 + index))      //nolint:gosec // likewise
 
 	r.steps++
 	if r.steps > maxSteps {
@@ -255,6 +257,12 @@ func (r *Run) hash(numChoices int) mix.Hash {
 		h.Word(uint64(m.client.number)) //nolint:gosec // positive
 		h.Word(m.identity.Sum())
 		h.Word(uint64(m.stalledUntil)) //nolint:gosec // not negative
+	}
+
+	// The requests don't show the order in the queue for a mutex, so such a state equals none of another schedule.
+	if len(goruntime.MutexWaits()) > 0 {
+		h.Word(r.path.Sum())
+		r.trace.Caveats |= MutexOrder
 	}
 	h.Word(uint64(numChoices)) //nolint:gosec // positive
 	return h

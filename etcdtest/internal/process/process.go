@@ -12,6 +12,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+	"unsafe"
 
 	"google.golang.org/grpc"
 
@@ -59,8 +60,11 @@ func New(config Config) *Process {
 var byLabels sync.Map
 
 // Current returns the process of the calling goroutine, or nil.
-func Current() *Process {
-	found, _ := byLabels.Load(goruntime.Labels())
+func Current() *Process { return WithLabels(goruntime.Labels()) }
+
+// WithLabels returns the process of a goroutine with that result of goruntime.Labels, or nil.
+func WithLabels(labels unsafe.Pointer) *Process {
+	found, _ := byLabels.Load(labels)
 	p, _ := found.(*Process)
 	return p
 }

@@ -33,8 +33,12 @@ func Await(now func() int64, isOver func() bool) Stall {
 	w := goruntime.Watchdog{Progress: now, MaxWait: 2 * time.Second, MaxCPU: maxBusyCPU, IsLoop: isLoop, IsOver: isOver}
 	s, _ := w.Await(context.Background())
 
-	return Stall{s.Cause, s.Cause == goruntime.Mutex && isDeadlock(s.Bubble), describe(s)}
+	mayBeHeldInside := s.Cause == goruntime.Mutex && !goruntime.HasDurableMutexes()
+	return Stall{s.Cause, mayBeHeldInside && isDeadlock(s.Bubble), describe(s)}
 }
+
+// Remedy is the advice for something that goroutines inside and outside of virtual time share.
+const Remedy = "Create it, and start the goroutines that use it, inside the function that Run or Explore calls"
 
 func describe(s goruntime.Stall) string {
 	where := at(locations(s.Culprits, func(goruntime.Goroutine) bool { return true }))
@@ -42,6 +46,9 @@ func describe(s goruntime.Stall) string {
 	case goruntime.Busy:
 		return fmt.Sprintf("a goroutine has computed for %v without waiting%s", maxBusyCPU, where)
 	case goruntime.Mutex:
+		if goruntime.HasDurableMutexes() {
+			return "a goroutine waits for a mutex" + where + ", which one from outside the test holds or wants. " + Remedy
+		}
 		if holders := locations(s.Bubble, waitsForResponse); len(holders) > 0 {
 			where += ", while another waits for a response at " + strings.Join(holders[:min(len(holders), 3)], " or ")
 		} else {
@@ -53,7 +60,7 @@ func describe(s goruntime.Stall) string {
 			return "a goroutine waits for the real network" + where +
 				". Use one in memory, such as httptest.NewTestServer (Go 1.27), net.Pipe or gRPC's bufconn"
 		}
-		return "a goroutine waits for I/O, or for a channel that was made outside the test" + where
+		return "a goroutine waits for I/O, or for a channel that was made outside the test" + where + ". " + Remedy
 	default:
 		return fmt.Sprintf("a goroutine waits or computes somewhere (%v)", goruntime.ErrUnreadable)
 	}
@@ -107,6 +114,17 @@ func Waiting(function string) (lines []string) {
 	return lines
 }
 
+// MutexWaits returns the lines of the program in the durable waits that match.
+func MutexWaits(matches func(*goruntime.MutexWait) bool) []string {
+	var waiters []goruntime.Goroutine
+	for _, w := range goruntime.MutexWaits() {
+		if matches(w) {
+			waiters = append(waiters, w.Goroutine())
+		}
+	}
+	return locations(waiters, func(goruntime.Goroutine) bool { return true })
+}
+
 // Caller returns the innermost lines of the program in the calling goroutine, or "" if there is none.
 func Caller() string { return fileAndLine(current()) }
 
@@ -114,14 +132,9 @@ func Caller() string { return fileAndLine(current()) }
 func IsInKeepAliveOnce() bool { return current().Calls(etcdClient + "v3.(*lessor).KeepAliveOnce") }
 
 // current returns the stack of the calling goroutine.
-func current() (g goruntime.Goroutine) {
+func current() goruntime.Goroutine {
 	counters := make([]uintptr, 64)
-	for frames, more := runtime.CallersFrames(counters[:runtime.Callers(1, counters)]), true; more; {
-		var f runtime.Frame
-		f, more = frames.Next()
-		g.Frames = append(g.Frames, goruntime.Frame{Function: f.Function, File: f.File, Line: f.Line})
-	}
-	return g
+	return goruntime.FromCallers(counters[:runtime.Callers(1, counters)])
 }
 
 // WatchCaller is like Caller, for a request that clientv3 sends on behalf of a goroutine that is in its method Watch.
@@ -161,7 +174,7 @@ func locations(all []goruntime.Goroutine, matches func(goruntime.Goroutine) bool
 		if !matches(g) {
 			continue
 		}
-		g.Frames = slices.Concat(g.Frames, g.Origins)
+		g.Frames = slices.Concat(g.Frames, g.Origins())
 		if f, ok := ProgramFrame(g); ok {
 			list = append(list, formatFrame(f))
 		}

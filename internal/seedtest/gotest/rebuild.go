@@ -21,12 +21,13 @@ import (
 type Build struct {
 	// Dir is for temporary files.
 	Dir string
-	// Flags and Env are passed to the go command.
-	Flags, Env []string
+	// Flags are passed to the go command.
+	Flags []string
 	// Overlay maps source files to the files that replace them.
 	Overlay map[string]string
 
-	pkg string
+	pkg, goCommand string
+	env            []string
 }
 
 // NewBuild returns a build like that of this test binary.
@@ -36,17 +37,30 @@ func NewBuild(dir string) (*Build, error) {
 		return nil, errors.New("the test was built without modules")
 	}
 
-	b := &Build{Dir: dir, Flags: []string{"-ldflags=-s -w"}, Overlay: map[string]string{}}
+	b := &Build{Dir: dir, Flags: []string{"-ldflags=-s -w"}, Overlay: map[string]string{}, goCommand: "go"}
 	b.pkg = strings.TrimSuffix(info.Path, ".test")
 	if b.pkg == "command-line-arguments" {
 		return nil, errors.New("go test was given files instead of a package")
 	}
+	if match := unrecordedFlag.FindStringSubmatch(goCommandLine()); match != nil {
+		return nil, fmt.Errorf("go test was given -%s, without which it would build other code", match[1])
+	}
+
 	for _, s := range info.Settings {
 		if strings.HasPrefix(s.Key, "-") && s.Key != "-cover" {
 			b.Flags = append(b.Flags, s.Key+"="+s.Value)
 		}
 	}
 	return b, nil
+}
+
+// unrecordedFlag matches the flags that change the code, but are missing from the build information.
+var unrecordedFlag = regexp.MustCompile(`[\x00 ]--?(overlay|modfile|toolexec)[\x00=]`)
+
+// goCommandLine returns GOFLAGS and, on Linux, the arguments of the parent process.
+func goCommandLine() string {
+	args, _ := os.ReadFile(fmt.Sprint("/proc/", os.Getppid(), "/cmdline"))
+	return string(args) + " " + os.Getenv("GOFLAGS")
 }
 
 // Go runs a go command, such as list, on the test's package, and returns its output.
@@ -56,9 +70,9 @@ func (b *Build) Go(ctx context.Context, args ...string) ([]byte, error) {
 
 func (b *Build) run(ctx context.Context, args ...string) ([]byte, error) {
 	var stderr bytes.Buffer
-	cmd := exec.CommandContext(ctx, "go", args...) //nolint:gosec // the flags of this binary
+	cmd := exec.CommandContext(ctx, b.goCommand, args...) //nolint:gosec // the flags of this binary
 	cmd.Stderr, cmd.Dir = &stderr, startDir
-	cmd.Env = append(cmd.Environ(), b.Env...)
+	cmd.Env = append(cmd.Environ(), b.env...)
 	out, err := cmd.Output()
 	if err != nil {
 		err = fmt.Errorf("go %s: %s", args[0], cmp.Or(firstError(stderr.String(), b.Overlay), err.Error()))

@@ -1,0 +1,73 @@
+package etcdtest
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"time"
+
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
+)
+
+var rebuildFlag = flag.Bool("castaway.rebuild", false,
+	"etcdtest: whether to rebuild the test with mutexes that work in virtual time (default: if a mutex stops time)")
+
+// searchWithRebuild calls search. If that ends because a mutex stops virtual time, it rebuilds the test binary with
+// durable mutexes, and calls search again. Starting over keeps the results independent of which run has stalled first.
+func (r *runner) searchWithRebuild(search func()) {
+	r.t.Helper()
+	if !*rebuildFlag {
+		r.mayRebuild = !gotest.IsSet("castaway.rebuild")
+		search()
+		if !r.needsRebuild.Swap(false) {
+			return
+		}
+	}
+
+	r.mayRebuild = false
+	program, err := r.rebuild()
+	if err != nil {
+		gotest.Announce(r.t, fmt.Sprintf("etcdtest: warning: mutexes need a rebuild of the test, which failed: %v", err))
+	} else {
+		r.program = program
+	}
+	search()
+}
+
+// rebuild returns the path of this test binary with durable mutexes.
+func (r *runner) rebuild() (string, error) {
+	r.t.Helper()
+	ctx, cancel := context.WithCancel(r.t.Context())
+	defer cancel()
+	if deadline, ok := r.t.Deadline(); ok { // leave time for the runs
+		defer time.AfterFunc(time.Until(deadline)*3/4, cancel).Stop()
+	}
+
+	program, err := gotest.Rebuild(ctx, "mutexes", r.t.TempDir(), func(ctx context.Context, b *gotest.Build) error {
+		gotest.Announce(r.t, "etcdtest: rebuilding the test, so that its mutexes work in virtual time. "+
+			"The first time, that compiles all dependencies.")
+		return b.UseDurableMutexes(ctx)
+	})
+	if err != nil && ctx.Err() != nil {
+		err = errors.New("it took too long; raise -timeout, or run the test again to continue it")
+	}
+	return program, err
+}
+
+// stopsForRebuild reports whether the search must end without a report, because x needs durable mutexes.
+func (r *runner) stopsForRebuild(x *result) bool {
+	if r.mayRebuild && x.waitsForMutex {
+		r.needsRebuild.Store(true)
+	}
+	return r.needsRebuild.Load()
+}
+
+// repeatCommand returns the go test command that repeats a run. In the two builds, goroutines can get a mutex in
+// different orders.
+func (r *runner) repeatCommand(flags ...string) string {
+	if r.program != "" {
+		flags = append(flags, "-castaway.rebuild")
+	}
+	return gotest.Command(r.t.Name(), flags...)
+}

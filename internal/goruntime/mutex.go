@@ -1,0 +1,85 @@
+package goruntime
+
+import (
+	_ "embed" // for claims.go.txt
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"sync"
+	"unsafe"
+)
+
+//go:embed claims.go.txt
+var claimsSource []byte
+
+// mutexEdits are the changes to existing files of the standard library. They keep the line numbers.
+var mutexEdits = []struct{ file, pattern, replacement string }{
+	// claims.go.txt wraps these methods.
+	{"sync/mutex.go", `(?m)^func \(m \*Mutex\) (Lock|TryLock|Unlock)\(`, "func (m *Mutex) plain${1}("},
+	{"sync/rwmutex.go", `(?m)(^func \(rw \*RWMutex\) |rw\.w\.)(R?Lock|TryR?Lock|R?Unlock)\(`, "${1}plain${2}("},
+	// Which goroutine reaches a mutex first must not be random: neither with -race, nor after simultaneous timers.
+	{"runtime/proc.go", `const randomizeScheduler = raceenabled`, "const randomizeScheduler = false"},
+	{"runtime/time.go", `t\.rand = cheaprand\(\)`, "t.rand = 0"},
+}
+
+// DurableMutexFiles returns the files that give the standard library in goroot durable mutexes, by their paths.
+func DurableMutexFiles(goroot string) (map[string][]byte, error) {
+	files := map[string][]byte{filepath.Join(goroot, "src", "sync", "claims.go"): claimsSource}
+	for _, edit := range mutexEdits {
+		name := filepath.Join(goroot, "src", edit.file)
+		text, err := os.ReadFile(name)
+		if err != nil {
+			return nil, err
+		}
+
+		pattern := regexp.MustCompile(edit.pattern)
+		if !pattern.Match(text) {
+			return nil, fmt.Errorf("this version of Castaway does not know %s of %s", edit.file, Release)
+		}
+		files[name] = pattern.ReplaceAll(text, []byte(edit.replacement))
+	}
+	return files, nil
+}
+
+// claims is nil unless this program was built with DurableMutexFiles.
+var claims, _ = any(new(sync.Mutex)).(interface {
+	CastawayAbandonClaims()
+	CastawayWaits(visit func(waiterLabels, holderLabels unsafe.Pointer, stack [32]uintptr))
+})
+
+// HasDurableMutexes reports whether this program was built with [DurableMutexFiles].
+func HasDurableMutexes() bool { return claims != nil }
+
+// AbandonMutexes must be called between two bubbles. The goroutines that are left of the first then count as outside
+// the second.
+func AbandonMutexes() {
+	if HasDurableMutexes() {
+		claims.CastawayAbandonClaims()
+	}
+}
+
+// MutexWait is a durable wait of one goroutine for another.
+type MutexWait struct {
+	// Waiter and Holder are the [Labels] of the two.
+	Waiter, Holder unsafe.Pointer
+
+	stack [32]uintptr
+}
+
+// Goroutine returns the innermost frames of the waiter.
+func (w *MutexWait) Goroutine() Goroutine {
+	isUnused := func(pc uintptr) bool { return pc == 0 }
+	return FromCallers(slices.DeleteFunc(w.stack[:], isUnused))
+}
+
+// MutexWaits returns the present waits, in no particular order. Without durable mutexes, there are none.
+func MutexWaits() (waits []*MutexWait) {
+	if HasDurableMutexes() {
+		claims.CastawayWaits(func(waiter, holder unsafe.Pointer, stack [32]uintptr) {
+			waits = append(waits, &MutexWait{waiter, holder, stack})
+		})
+	}
+	return waits
+}
