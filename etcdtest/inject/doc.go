@@ -7,7 +7,7 @@
 //   - Outages come one at a time, with pauses in which programs can recover. Each waits until it would meet a request,
 //     a watch or a lease, and is aimed at those (simserver.Activity). In some seeds the first has begun when the
 //     program connects, and in some one never heals, so no other follows.
-//   - In half of the seeds, up to three outages are followed by a second one, at a call of the program's recovery.
+//   - Each lease outage, and some of the others, are followed by a second one, at a call of the program's recovery.
 //   - Each kind of fault that hits one call, such as a lost response, has a stream of its own. After a pause, it waits
 //     for its call (simserver.Cluster.Hold). In some seeds the first does so from the start.
 //

@@ -24,8 +24,10 @@ type outage struct {
 	Length time.Duration
 	// Hint says how to survive a permanent fault, and is "" for others. Member is the member that it affects, if any.
 	Hint, Member string
-	// Trigger describes the call at which the outage begins, if it has waited for one.
+	// Trigger describes the call at which the outage begins, if it has waited for one. That call hangs for Delay
+	// before Begin.
 	Trigger string
+	Delay   time.Duration
 }
 
 // String describes f on one line.
@@ -67,7 +69,7 @@ func (r *round) injectOutages() {
 	if rng.IntN(2) == 0 && r.config.Kinds.Has(faults.Replacement) {
 		replacementAt = 1 + rng.IntN(3)
 	}
-	secondOutages := 3 * rng.IntN(2) // they take the time of others, so only half of the seeds have any
+	strikesTwice := rng.IntN(2) == 0 // second outages take the time of others
 
 	for index := 1; r.AwaitActivity(r.transient) == nil; index++ {
 		number, rng := r.newRNG(0, index)
@@ -108,8 +110,9 @@ func (r *round) injectOutages() {
 		}
 
 		r.injectOutage(number, f, func() {})
-		if secondOutages > 0 && r.strikeAgain(index, f) {
-			secondOutages--
+		// A lease outage is rare, and often ends after the faults have become sparse.
+		if f.Kind == faults.LeaseOutage || (strikesTwice && !r.isSparse()) {
+			r.strikeAgain(index, f)
 		}
 	}
 }
@@ -163,10 +166,13 @@ func (r *round) injectStartupOutage() {
 // injectOutage begins f, calls onBegin, and ends f on time or with the round. If f is omitted, it still takes its time,
 // so that later outages stay as they were.
 func (r *round) injectOutage(number int, f outage, onBegin func()) (isInjected bool) {
-	end := time.Now().Add(f.Length)
+	end := time.Now().Add(f.Delay + f.Length)
 	isInjected = r.admit(number, f.Kind, f.String(), f.Length)
 	if !isInjected {
 		f = outage{}
+	}
+	if f.Delay > 0 {
+		sleep(r.transient, f.Delay)
 	}
 	r.execAll(f.Begin)
 	onBegin()

@@ -3,6 +3,7 @@ package inject
 import (
 	"context"
 	"math"
+	"strings"
 	"time"
 
 	"github.com/castaway-kv/castaway/etcdtest/faults"
@@ -12,7 +13,11 @@ import (
 
 // secondKinds are the outages that make a call fail whichever member it goes to.
 var secondKinds = []weightedKind{
-	{faults.QuorumLoss, 3, (*generator).quorumLoss},
+	// After the others, one of the attempts often takes effect late, and hides that the program has given up.
+	{faults.QuorumLoss, 4, func(g *generator) outage {
+		return g.lasting("crash "+strings.Join(g.members, " "), "restart")
+	}},
+	{faults.QuorumLoss, 1, (*generator).quorumLoss},
 	{faults.ClientPartition, 1, func(g *generator) outage { return g.lasting("partition client all", "heal") }},
 }
 
@@ -28,35 +33,35 @@ func grantsLease(_ *round, c simserver.Call) bool {
 	return ok
 }
 
-// maxPatience is how long a second outage waits for its call.
-const maxPatience = 20 * time.Second
+// maxPatience is how long a second outage waits for its call, and maxDelay how long it then holds that back.
+const maxPatience, maxDelay = 20 * time.Second, 900 * time.Millisecond
 
 // strikeAgain may begin a second outage at one of the first calls after an outage has ended. A recovery takes only
-// milliseconds, so an outage after a pause would rarely hit it. It reports whether it has tried.
-func (r *round) strikeAgain(index int, first outage) bool {
-	// Once faults are sparse, a program gets time to recover. But an outage for a long lease always ends that late.
-	isAfterLease := first.Kind == faults.LeaseOutage
-	if r.isSparse() && !isAfterLease {
-		return false
-	}
-
+// milliseconds, so an outage after a pause would rarely hit it.
+func (r *round) strikeAgain(index int, first outage) {
 	number, rng := r.newRNG(recoveryStream, index)
 	g := r.newGenerator(rng)
 	target, skip := pick(g, recoveryTargets[first.Kind]), 0
 	f := g.choose(secondKinds, r.config.Kinds)
 	if f.Begin == "" || (target == nil && g.IntN(4) > 0) {
-		return false
+		return
 	}
 
 	if target == nil || g.IntN(4) == 0 {
 		target, skip = ofKind(simserver.AnyCall&^simserver.Connect), g.IntN(5)
 	}
-	f.Length = logUniform(rng, maxLength/4, maxLength) // mostly longer than a few retries
+	if g.IntN(3) > 0 {
+		f.Length = logUniform(rng, maxLength/2, maxLength) // longer than a few retries
+	}
+	// clientv3 sends the first renewal of a lease within 500 ms. If that fails too, a program simply starts over.
+	if g.IntN(3) > 0 {
+		f.Delay = logUniform(rng, 600*time.Millisecond, maxDelay)
+	}
 
 	// The longer the first outage, the longer a client backs off before it connects again.
 	patience := min(3*time.Second+first.Length/2, maxPatience)
-	end := time.Now().Add(patience + f.Length)
-	if isAfterLease {
+	end := time.Now().Add(patience + f.Delay + f.Length)
+	if first.Kind == faults.LeaseOutage {
 		r.outlast(time.Until(end))
 	}
 
@@ -68,5 +73,4 @@ func (r *round) strikeAgain(index int, first outage) bool {
 		r.injectOutage(number, f, func() { call.Release(simserver.CallFault{}) })
 	}
 	sleep(r.transient, time.Until(end)) // so that later outages don't depend on the call
-	return true
 }
