@@ -24,7 +24,7 @@ export function SiteLinks() {
         <h2>Test your own</h2>
         <p>
           Run your program with etcd's own client, against a cluster with injected faults. Add your clone of
-          Castaway to your Go module, and import <code>etcdtest</code>:
+          Castaway to a new Go module, and import <code>etcdtest</code>:
         </p>
         <pre>
           <i>$ </i>go work init . ~/castaway
