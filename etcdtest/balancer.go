@@ -2,12 +2,14 @@ package etcdtest
 
 import (
 	"context"
-	"maps"
+	"fmt"
 	"slices"
 	"strings"
 
 	"google.golang.org/grpc/balancer"
 	"google.golang.org/grpc/balancer/base"
+
+	"github.com/castaway-kv/castaway/raft"
 )
 
 // balancerName is the name of a load balancer that works like clientv3's, round_robin, but without its random start and
@@ -18,21 +20,39 @@ func init() {
 	balancer.Register(balancerBuilder{base.NewBalancerBuilder(balancerName, roundRobin{}, base.Config{})})
 }
 
-// turnKey is the context key of the number by which roundRobin picks a member for a call.
+// turn is the number by which roundRobin picks a member for a call, with the record that learns of the result.
+type turn struct {
+	number uint64
+	record interface{ SetMember(raft.ID) }
+}
+
+// turnKey is the context key of a turn.
 type turnKey struct{}
 
-func withTurn(ctx context.Context, turn uint64) context.Context {
-	return context.WithValue(ctx, turnKey{}, turn)
+func withTurn(ctx context.Context, t turn) context.Context {
+	return context.WithValue(ctx, turnKey{}, t)
 }
 
 // roundRobin holds the connections that are ready, in the order of their addresses.
-type roundRobin []balancer.SubConn
+type roundRobin []readyConn
+
+type readyConn struct {
+	conn    balancer.SubConn
+	address string
+	// member is 0 if the address names none.
+	member raft.ID
+}
 
 // Build implements base.PickerBuilder.
 func (roundRobin) Build(info base.PickerBuildInfo) balancer.Picker {
-	return roundRobin(slices.SortedFunc(maps.Keys(info.ReadySCs), func(a, b balancer.SubConn) int {
-		return strings.Compare(info.ReadySCs[a].Address.Addr, info.ReadySCs[b].Address.Addr)
-	}))
+	var ready roundRobin
+	for conn, details := range info.ReadySCs {
+		c := readyConn{conn: conn, address: details.Address.Addr}
+		_, _ = fmt.Sscanf(c.address, "s%d.", &c.member)
+		ready = append(ready, c)
+	}
+	slices.SortFunc(ready, func(a, b readyConn) int { return strings.Compare(a.address, b.address) })
+	return ready
 }
 
 // Pick implements balancer.Picker.
@@ -40,8 +60,13 @@ func (ready roundRobin) Pick(info balancer.PickInfo) (balancer.PickResult, error
 	if len(ready) == 0 {
 		return balancer.PickResult{}, balancer.ErrNoSubConnAvailable
 	}
-	turn, _ := info.Ctx.Value(turnKey{}).(uint64)
-	return balancer.PickResult{SubConn: ready[turn%uint64(len(ready))]}, nil
+
+	t, hasTurn := info.Ctx.Value(turnKey{}).(turn)
+	picked := ready[t.number%uint64(len(ready))]
+	if hasTurn {
+		t.record.SetMember(picked.member)
+	}
+	return balancer.PickResult{SubConn: picked.conn}, nil
 }
 
 // balancerBuilder adapts package base, which reads a resolver's addresses, to clientv3, which provides endpoints.

@@ -16,6 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/inject"
 	"github.com/castaway-kv/castaway/etcdtest/internal/explore"
 	"github.com/castaway-kv/castaway/etcdtest/internal/stall"
+	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/internal/seedtest"
@@ -30,9 +31,12 @@ type task struct {
 	// Call says which call of Run is meant; see gotest.IdentifyCall.
 	Call string
 	Seed uint64
-	// Schedules, unless it is empty, replaces the seed. Describe records their steps.
+	// Schedules, unless it is empty, replaces the seed.
 	Schedules []explore.Schedule
-	Describe  bool
+	// Describe records the steps of schedules, or the lines of more watches of a seed.
+	Describe bool
+	// ExpectsCrash is set if the seed has panicked or exited before.
+	ExpectsCrash bool
 	// Unwinds lets the goroutines of a crashed Process run their deferred calls.
 	Unwinds bool
 	// TracesOrigins records where each goroutine was started, which is slow.
@@ -47,7 +51,12 @@ type task struct {
 	RealTime time.Duration
 	// Save records the scenario even if the seed passes.
 	Save bool
+	// SaveAt, unless it is 0, is a time of the cluster at which to record the scenario, because a crash follows.
+	SaveAt time.Duration
 }
+
+// sendsAllSteps reports whether each step of a seed is worth a record of its own.
+func (t *task) sendsAllSteps() bool { return t.ExpectsCrash || t.RealTime > 0 }
 
 // ending is how a seed has ended.
 type ending string
@@ -63,6 +72,8 @@ const (
 	stalled ending = "stalled"
 	// stalledByDead is one that waits for a mutex after a Process has crashed, which may have held it.
 	stalledByDead ending = "stalled-by-dead"
+	// cutOff is a run for which the timeout of go test has left too little time.
+	cutOff ending = "cut-off"
 	// undecided is a schedule that can't be followed to an end.
 	undecided   ending = "undecided"
 	failed      ending = "failed"
@@ -79,7 +90,7 @@ func (e ending) verdict() seedtest.Verdict {
 		return seedtest.NotRun
 	case completed:
 		return seedtest.Passed
-	case stalled, stalledByDead, undecided:
+	case stalled, stalledByDead, cutOff, undecided:
 		return seedtest.Undecided
 	case castawayBug:
 		return seedtest.Bug
@@ -91,16 +102,23 @@ func (e ending) verdict() seedtest.Verdict {
 // record is a message to the parent. The child writes it at once, because it may crash at any time. Each field that
 // is set replaces its earlier value, except that faults, steps and traces add up.
 type record struct {
-	Ending    ending          `json:",omitempty"`
-	Text      string          `json:",omitempty"`
-	Fault     *seedtest.Fault `json:",omitempty"`
-	Narrative string          `json:",omitempty"`
-	Scenario  string          `json:",omitempty"`
-	Result    *inject.Result  `json:",omitempty"`
-	Step      *explore.Step   `json:",omitempty"`
-	Trace     *explore.Trace  `json:",omitempty"`
+	Ending   ending          `json:",omitempty"`
+	Text     string          `json:",omitempty"`
+	Fault    *seedtest.Fault `json:",omitempty"`
+	Failure  *earlyFailure   `json:",omitempty"`
+	Scenario string          `json:",omitempty"`
+	Result   *inject.Result  `json:",omitempty"`
+	Step     *steps.Step     `json:",omitempty"`
+	Trace    *explore.Trace  `json:",omitempty"`
 	// WaitsForMutex is set if that has stopped virtual time.
 	WaitsForMutex bool `json:",omitempty"`
+}
+
+// earlyFailure describes a seed that has failed but not ended, in case it never gets to.
+type earlyFailure struct {
+	// Text is "" if the test's own output explains the failure.
+	Text  string
+	Steps steps.List
 }
 
 // The child prints these lines before and after the seed, before each schedule, and soon after the test has
@@ -200,11 +218,12 @@ func (c *child) run(t *testing.T, test func(*testing.T, *Cluster), s *settings) 
 
 	// The simulation outlives the test, and must then leave t alone. Its lock guards isRunning.
 	isRunning := true
+	sendFailure := sync.OnceFunc(c.sendFailure)
 	onEvent := func(e *trace.Event) {
 		isNewInstant := c.virtualTime.Swap(int64(e.Time)) != int64(e.Time)
 		// Virtual time has moved, so the test has printed all messages of the instant in which it failed.
-		if isNewInstant && isRunning && t.Failed() {
-			c.markFailed()
+		if cluster := c.cluster.Load(); isNewInstant && isRunning && cluster != nil && cluster.hasFailed() {
+			sendFailure()
 		}
 		if e.Kind == trace.PropertyViolated { // in case the program crashes because of it
 			protocol.Write(record{Ending: castawayBug, Text: fmt.Sprintf("%v: %v", simserver.ErrBug, e.Err)})
@@ -219,14 +238,14 @@ func (c *child) run(t *testing.T, test func(*testing.T, *Cluster), s *settings) 
 		OnEvent: onEvent, OnFault: onFault,
 	})
 	c.supervise(cluster)
-	isOver := func() bool { return !isRunning || cluster.hasFailed() }
-	cluster.sim.WatchNarrative(isOver, func(text string) { protocol.Write(record{Narrative: text}) })
+	c.startRecording(cluster)
 
 	ctx, cancel := context.WithCancel(context.Background())
 	t.Cleanup(func() { // after those of the test
 		cancel()
 		c.finish(completed, "")
 		cluster.sim.Locked(func() { isRunning = false })
+		cluster.sim.Recorder().Supervise(func() bool { return true }, nil)
 	})
 	// In real time, runChild enforces the limit instead.
 	if c.RealTime == 0 {
@@ -239,7 +258,7 @@ func (c *child) run(t *testing.T, test func(*testing.T, *Cluster), s *settings) 
 func (c *child) explore(t *testing.T, test func(*testing.T, *Cluster), s *settings) {
 	config := explore.Config{Progress: &c.virtualTime}
 	if c.Describe {
-		config.OnStep = func(step explore.Step) {
+		config.OnStep = func(step steps.Step) {
 			if !c.cluster.Load().hasFailed() {
 				protocol.Write(record{Step: &step})
 			}
@@ -303,7 +322,7 @@ func (c *child) finish(e ending, text string) (hasPassed bool) {
 		}
 		c.examineMutexes(&r)
 		if cluster.sim != nil && (c.Save || r.Ending.verdict().IsFailure()) {
-			r.Scenario = scenarioOf(cluster)
+			r.Scenario, r.Result.Steps = scenarioOf(cluster), cluster.sim.Recorder().Steps()
 		}
 	}
 	protocol.Write(r)

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/url"
+	"path"
 	"runtime/pprof"
 	"slices"
 	"strings"
@@ -25,8 +26,11 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/process"
+	"github.com/castaway-kv/castaway/etcdtest/internal/stall"
+	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 )
@@ -209,6 +213,8 @@ type client struct {
 	nextTurn uint64
 	// logins holds the calls of Authenticate that are in flight.
 	logins map[loginKey]*sharedLogin
+	// brokenWatches has the lines of the watchers that clientv3 may resume.
+	brokenWatches map[kv.Span]string
 }
 
 // newClient names a new client.
@@ -239,6 +245,8 @@ func (c *Cluster) clientAt(address string, isReliable bool) *client {
 	}
 	x.address = address
 	x.logins = map[loginKey]*sharedLogin{}
+	x.brokenWatches = map[kv.Span]string{}
+	c.sim.LeaveRecordingTo(x.name)
 	return x
 }
 
@@ -342,15 +350,19 @@ func (x *client) interceptUnary(
 	ctx context.Context, method string, request, reply any,
 	conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
 ) error {
+	from := steps.Origin{Client: x.name, Source: stall.Caller()}
 	send := func(label string) error {
 		ctx := ctx
 		if label != "" {
 			ctx = metadata.AppendToOutgoingContext(ctx, simserver.LabelKey, label)
 		}
-		turn := x.takeTurn(conn, &call{method: method, label: label, request: request})
-		err := invoke(withTurn(ctx, turn), method, request, reply, conn, options...)
+		number := x.takeTurn(conn, &call{method: method, label: label, request: request})
+
+		recorded := x.cluster.sim.Recorder().Begin(from, simserver.RecordedRequest(method, request))
+		err := invoke(withTurn(ctx, turn{number, recorded}), method, request, reply, conn, options...)
+		recorded.End(recordedResponse(reply), err)
 		if code := status.Code(err); code == codes.Unavailable || code == codes.DeadlineExceeded {
-			x.maySkipTurn(turn)
+			x.maySkipTurn(number)
 		}
 
 		// The member's copy of the deadline can expire in the same instant as ctx. If its error came first, clientv3
@@ -378,8 +390,18 @@ func (x *client) interceptStream(
 	// Without a delay, clientv3's timers for renewing leases and for expiring them would fire at the same instant.
 	time.Sleep(10 * time.Microsecond)
 	md, _ := metadata.FromOutgoingContext(ctx)
-	turn := x.takeTurn(conn, &call{method: method, label: pprofLabels(ctx), request: md})
-	return open(withTurn(ctx, turn), d, conn, method, options...)
+	number := x.takeTurn(conn, &call{method: method, label: pprofLabels(ctx), request: md})
+
+	// Without a connection, opening blocks. That is a step only if it fails, or lasts until the end.
+	s := x.newRecordedStream(md)
+	opening := x.cluster.sim.Recorder().Begin(s.origin, "open a stream for "+path.Base(method))
+	var err error
+	if s.ClientStream, err = open(withTurn(ctx, turn{number, s}), d, conn, method, options...); err != nil {
+		opening.End(nil, err)
+		return nil, err
+	}
+	opening.Discard()
+	return s, nil
 }
 
 // pprofLabels formats the runtime/pprof labels of ctx, in the characters that gRPC's metadata allows.

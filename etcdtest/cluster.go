@@ -14,6 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/inject"
 	"github.com/castaway-kv/castaway/etcdtest/internal/explore"
 	"github.com/castaway-kv/castaway/etcdtest/internal/process"
+	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
@@ -34,6 +35,8 @@ type Cluster struct {
 	inProcess bool
 	// numClients counts the clients, and joined those whose names the simulation knows.
 	numClients, joined atomic.Int64
+	// watchLookups is how many more watches get their line.
+	watchLookups atomic.Int64
 	// lockViolation describes the first use of a lock with a stale fencing token.
 	lockViolation atomic.Pointer[string]
 
@@ -127,7 +130,8 @@ func startCluster(t testing.TB, s *settings, injection inject.Config) *Cluster {
 		injection.Only = gotest.Faults(s.seed)
 	}
 	c.sim = inject.NewSession(world, injection)
-	c.sim.WatchNarrative(c.hasFailed, nil)
+	c.sim.Recorder().Supervise(c.hasFailed, nil)
+	c.watchLookups.Store(maxWatchLookups)
 	c.sim.Advertise(c.memberURL)
 	if s.tokenTTL != 0 {
 		c.sim.SetTokenTTL(s.tokenTTL)
@@ -145,9 +149,11 @@ func (c *Cluster) hasFailed() bool { return c.t.Failed() || c.lockViolation.Load
 // their goroutines is left. repeatCommand is the go test command that runs the test again.
 func (c *Cluster) finish(repeatCommand string) {
 	if c.t.Failed() {
-		text, err := c.Scenario()
-		report := inject.FormatNarrative(c.sim.Narrative()) + saveScenario(c.t, text, err)
-		fmt.Fprintln(c.t.Output(), report+"To repeat it: "+repeatCommand) //nolint:errcheck // a log
+		report := steps.Report{
+			Verdict: "The test has failed; its messages are in the output of go test.",
+			Steps:   c.sim.Recorder().Steps(), Command: repeatCommand,
+		}
+		fmt.Fprint(c.t.Output(), publish(c.t, report, scenarioOf(c))) //nolint:errcheck // a log
 	}
 
 	c.sim.StopFaults()

@@ -50,6 +50,7 @@ func Explore(t *testing.T, test func(t *testing.T, cluster *Cluster), options ..
 	if r.serveParent() {
 		return
 	}
+	r.reserveReportTime()
 
 	e := &explorer{runner: r, plan: gotest.ReadPlan(t, 0)}
 	if *isolateFlag {
@@ -86,6 +87,8 @@ type explorer struct {
 	// schedules that have diverged and were run again.
 	usualTrace *explore.Trace
 	repeated   int
+	// firstRun is a run of the default schedule that has not passed, or nil.
+	firstRun *result
 
 	// failures holds the schedules that have not passed. The search ends at the first without a verdict.
 	failures []*result
@@ -113,10 +116,11 @@ const attempts = 4
 // chooseBatchSize finds out whether a schedule leaves something behind that changes the next one in its process.
 func (e *explorer) chooseBatchSize() {
 	e.t.Helper()
-	e.maxBatch = maxBatch
+	e.maxBatch, e.firstRun = maxBatch, nil
 	for range attempts {
 		x := e.runInChild([]explore.Schedule{{}, {}})
 		if e.stopsForRebuild(x) || len(x.traces) == 0 {
+			e.firstRun = x
 			return
 		}
 		if len(x.traces) == 2 && slices.Equal(x.traces[0].Forks, x.traces[1].Forks) {
@@ -221,6 +225,14 @@ func (e *explorer) runRound(batches [][]explore.Schedule, run func([]explore.Sch
 	}
 	workers.Wait()
 
+	// The search ends at a batch that was cut off, which must not hide a failure in a later one.
+	if slices.ContainsFunc(results, func(x *result) bool { return x.ending == cutOff }) {
+		if i := slices.IndexFunc(results, func(x *result) bool { return x.Verdict.IsFailure() }); i >= 0 {
+			e.addFailure(batches[i][len(results[i].traces)], results[i])
+			return false
+		}
+	}
+
 	for i, x := range results {
 		for j, trace := range x.traces {
 			trace, failure := e.usual(batches[i][j], trace)
@@ -279,7 +291,11 @@ func (e *explorer) hasBegun(x *result) bool {
 }
 
 func (e *explorer) runInChild(batch []explore.Schedule) *result {
-	return e.spawn(task{Schedules: batch}, nil)
+	x := e.spawn(task{Schedules: batch}, nil)
+	if x.ending == cutOff && len(batch[0].Departures) == 0 && e.firstRun != nil {
+		return e.firstRun // which has the output of the test
+	}
+	return x
 }
 
 // runInThisProcess runs schedules without supervision.

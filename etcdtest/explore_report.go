@@ -3,9 +3,9 @@ package etcdtest
 import (
 	"cmp"
 	"fmt"
-	"strings"
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/explore"
+	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
 	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
@@ -41,6 +41,7 @@ func (e *explorer) conclude() {
 // reportFailures reports each distinct failure, or else the schedule that has had no verdict.
 func (e *explorer) reportFailures() {
 	report := func(x *result) { e.reportSchedule(fmt.Sprint("schedule ", x.scheduleNumber), x.schedule, x) }
+	e.limitReruns()
 	groups := groupFailures(e.failures)
 	if len(groups) == 0 {
 		report(e.failures[0])
@@ -103,7 +104,11 @@ func (e *explorer) findDivergence(schedule explore.Schedule) (text string) {
 func (e *explorer) reportSchedule(name string, schedule explore.Schedule, first *result) {
 	e.t.Fail()
 	x := e.describe(schedule)
-	if x.ending == unreached { // the test only works in this process, whose output has the failure
+	var note string
+	if x.ending == cutOff && first.ending != cutOff {
+		note = "Its steps need a rerun, but " + cutOffText + ".\n"
+	}
+	if x.ending == unreached || x.ending == cutOff { // unreached: the test only works in this process
 		x = first
 	}
 	if x.ending == stalled {
@@ -111,10 +116,10 @@ func (e *explorer) reportSchedule(name string, schedule explore.Schedule, first 
 	}
 
 	departures := english.Count(len(schedule.Departures), "departure")
-	page := explore.Page{
-		Test: e.t.Name(), Output: strings.TrimRight(x.output+x.Reason, "\n"), Steps: explore.Fold(x.steps),
+	page := steps.Report{
+		Output: x.output + x.Reason, Steps: x.steps.Fold(),
 		Verdict: fmt.Sprintf("The program fails in %s, with %s from the default order:", name, departures),
-		Command: e.commandFor(schedule),
+		Command: e.commandFor(schedule), IsSchedule: true, Faults: note,
 	}
 	switch {
 	case x.Verdict != first.Verdict:
@@ -126,13 +131,5 @@ func (e *explorer) reportSchedule(name string, schedule explore.Schedule, first 
 		page.Verdict = "There is no verdict, because of " + name + ":"
 	}
 
-	text := page.Verdict + "\n"
-	for line := range strings.Lines(page.Output + "\n") {
-		text += "    " + line
-	}
-	if len(page.Steps) > 0 {
-		text += "What happened (* is a departure):\n" + explore.FormatSteps(page.Steps)
-		text += "To see it: " + gotest.SaveReport(e.t, ".html", page.HTML()) + "\n"
-	}
-	e.print(text + "To repeat it: " + page.Command + "\n")
+	e.print(publish(e.t, page, ""))
 }

@@ -77,7 +77,11 @@ func (c *Cluster) Eventually(limit time.Duration, check func(context.Context) er
 			return
 		}
 		if elapsed >= limit {
-			c.t.Fatalf("%v after the end of the faults: %v", limit, err)
+			var remaining string
+			if c.sim != nil {
+				remaining = c.sim.FormatRemainingFault()
+			}
+			c.t.Fatalf("%v after the end of the faults%s: %v", limit, remaining, err)
 		}
 	}
 }

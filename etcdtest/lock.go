@@ -81,4 +81,7 @@ func (l *Lock) mayPause(token int64) {
 		l.cluster.sim.BeforeTouch(text)
 	}
 	caller.BlockIfDead()
+	if l.cluster.sim != nil {
+		l.cluster.addStep("a goroutine " + text)
+	}
 }

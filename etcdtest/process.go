@@ -63,6 +63,7 @@ func (c *Cluster) Exit() {
 		if c.numExits.Add(1) > maxExits {
 			c.t.Fatalf("etcdtest: the program has exited %d times", maxExits)
 		}
+		c.addStep("a process exits")
 		p.Crash(c.t.Context(), restartDelay)
 	}
 	<-c.deadProcesses.Done()

@@ -97,7 +97,7 @@ func init() {
 	for name, s := range map[string]subject{
 		"two-writes": {
 			test: finishJob(programs.FinishInTwoSteps), fails: true,
-			want: []string{"the job is lost", `program-crash: c\d: txn|\*.*the process of c1 crashes`},
+			want: []string{"the job is lost", `program-crash: c\d: del todo/job|\*.*the process of c1 crashes`},
 		},
 		"one-write": {test: finishJob(programs.Finish)},
 		"afterlife": {test: watchAfterlife},

@@ -9,9 +9,13 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/etcdtest/inject"
+	"github.com/castaway-kv/castaway/etcdtest/internal/steppage"
+	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
 	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
+	"github.com/castaway-kv/castaway/raftsim/link"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
 // maxFurtherTime limits each search for more than the first failure, and maxReports the failures that get a full
@@ -58,6 +62,7 @@ func (r *runner) print(text string) { fmt.Fprint(r.t.Output(), text) } //nolint:
 
 // reportFailures reports each distinct failure of the suite, and its warnings.
 func (r *runner) reportFailures(c seedtest.Conclusion[*result]) {
+	r.limitReruns()
 	results := r.suite.Results()
 	groups := groupFailures(results)
 	for i, group := range groups {
@@ -79,6 +84,17 @@ func (r *runner) reportFailures(c seedtest.Conclusion[*result]) {
 	}
 	for _, warning := range c.Warnings {
 		r.print(warning + "\n")
+	}
+}
+
+// reportUnrepeated reports a failure from before a rebuild, unless the seeds after that have had one too. There may
+// have been no time for them.
+func (r *runner) reportUnrepeated(before seedtest.Conclusion[*result]) {
+	x := before.Cause
+	if before.Verdict.IsFailure() && !r.suite.Conclude().Verdict.IsFailure() {
+		report := x.Report(x.output, seedtest.Unshrunk(x).String())
+		report.Steps, report.Command = x.recordedSteps(), gotest.Command(r.t.Name(), gotest.SeedFlag(x.Seed))
+		r.print(publish(r.t, report, x.scenario))
 	}
 }
 
@@ -151,16 +167,18 @@ func (r *runner) reportFailure(group []*result, limit time.Duration) *seedtest.S
 		x.Reason = "nothing was tested, because no seed has ended in time: " + x.Reason
 	}
 
-	text := x.FormatFailure(x.output, shrunk.String()+divergence)
-	if x.scenario != "" {
-		text += saveScenario(r.t, x.scenario, nil)
+	if x.scenario == "" {
+		x.scenario = r.scenarioBeforeCrash(x)
 	}
 
 	flags := []string{gotest.SeedFlag(x.Seed)}
 	if len(x.Faults) < len(shrunk.Original.Faults) {
 		flags = append(flags, gotest.FaultsFlag(x.Selection()))
 	}
-	text += "To repeat it: " + r.repeatCommand(flags...) + "\n"
+	report := x.Report(x.output, shrunk.String()+divergence)
+	report.Steps, report.Command = x.recordedSteps(), r.repeatCommand(flags...)
+
+	text := publish(r.t, report, x.scenario)
 	if inRealTime {
 		text += "In real time, that repeats the faults, but not the order of the program's requests.\n"
 	}
@@ -168,12 +186,31 @@ func (r *runner) reportFailure(group []*result, limit time.Duration) *seedtest.S
 	return shrunk
 }
 
-// saveScenario saves a run that was written with the given error, and says how to open it.
-func saveScenario(t testing.TB, scenario string, err error) string {
-	if err != nil {
-		return fmt.Sprintf("The run can't be saved: %v\n", err)
+// publish saves the page of a report and, unless it is "", the scenario of its run. It returns the text for the log.
+func publish(t testing.TB, report steps.Report, run string) string {
+	report.Test, report.LabURL = t.Name(), labURL(run)
+	text := report.String() + "To see it: " + gotest.SaveReport(t, ".html", steppage.HTML(report)) + "\n"
+	if run != "" {
+		text += "To replay the cluster: castaway play " + gotest.SaveReport(t, ".scenario", []byte(run)) + "\n"
 	}
-	return "To see it: castaway play " + gotest.SaveReport(t, ".scenario", []byte(scenario)) + "\n"
+	return text + "To repeat it: " + report.Command + "\n"
+}
+
+// labURL returns the address at which castaway play shows a run, or "" if there is none, or it is too long for a link.
+func labURL(run string) string {
+	const lab, maxScenarioBytes = "http://127.0.0.1:8473/lab.html", 1 << 20
+	if len(run) > maxScenarioBytes {
+		return ""
+	}
+	s, err := scenario.Parse(run)
+	if err != nil {
+		return ""
+	}
+
+	if url := lab + (&link.Link{Scenario: s}).String(); len(url) <= link.MaxText {
+		return url
+	}
+	return ""
 }
 
 // shrink repeats a failed seed with fewer faults. If the same faults give different results in virtual time, divergence
@@ -183,7 +220,7 @@ func (r *runner) shrink(failure *result, limit time.Duration) (shrunk *seedtest.
 		return r.shrinkInRealTime(failure), ""
 	}
 
-	rerun := task{Seed: failure.Seed}
+	rerun := task{Seed: failure.Seed, Describe: true, ExpectsCrash: failure.ending == crashed}
 	if failure.ending == hung {
 		rerun.Timeout = maxBusyTime // saves time; only the result is run with the full limit
 	}
@@ -194,11 +231,14 @@ func (r *runner) shrink(failure *result, limit time.Duration) (shrunk *seedtest.
 		Suspects: failure.Selection(), Workers: gotest.Workers(),
 	}.Shrink(ctx, failure)
 
-	repeat := func() *result { return r.spawn(task{Seed: failure.Seed, Save: true}, shrunk.Smallest.Selection()) }
+	repeat := func() *result {
+		return r.spawn(task{Seed: failure.Seed, Describe: true, Save: true}, shrunk.Smallest.Selection())
+	}
 	if shrunk.Smallest.ending == hung {
 		shrunk.Smallest = repeat()
 		if !shrunk.Smallest.FailsLike(&failure.Outcome) {
 			shrunk = seedtest.Unshrunk(failure)
+			shrunk.StoppedEarly = true
 		}
 	}
 	if shrunk.IsFlaky() {

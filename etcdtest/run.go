@@ -54,6 +54,7 @@ func Run(t *testing.T, test func(t *testing.T, cluster *Cluster), options ...Opt
 	if r.serveParent() {
 		return
 	}
+	r.reserveReportTime()
 
 	if *isolateFlag {
 		r.searchWithRebuild(r.runIsolated)
@@ -80,7 +81,9 @@ type runner struct {
 	call     string
 	// realTimeEnd is when the time for seeds in real time is over.
 	realTimeEnd time.Time
-	suite       *seedtest.Suite[*result]
+	// cutOff, unless it is zero, is when child processes are killed.
+	cutOff time.Time
+	suite  *seedtest.Suite[*result]
 
 	// program is the rebuilt test binary, or "". mayRebuild is set until that has been tried; see searchWithRebuild.
 	program      string
@@ -242,6 +245,9 @@ func (r *runner) endSubtest(t *testing.T, x *result) {
 	if x.ending == stalled {
 		r.stalls++
 	}
+	if x.ending == cutOff {
+		r.suite.Stop()
+	}
 	if x.Verdict.IsFailure() && r.firstFailure.IsZero() {
 		r.firstFailure = time.Now()
 	} else if !r.firstFailure.IsZero() && time.Since(r.firstFailure) > r.furtherTime() {
@@ -255,7 +261,9 @@ func (r *runner) endSubtest(t *testing.T, x *result) {
 	if x.Verdict.IsFailure() && testing.Verbose() {
 		t.FailNow()
 	}
-	if testing.Verbose() {
+	if x.ending == cutOff {
+		r.print(x.output) // it may have failed in its last instant
+	} else if testing.Verbose() {
 		fmt.Fprint(t.Output(), x.output) //nolint:errcheck // a log
 	}
 	if x.Verdict != seedtest.Passed {

@@ -214,7 +214,7 @@ var subjects = map[string]subject{
 		},
 	},
 	"has-wrong-password": {
-		fails: true, want: []string{"c1: login → etcdserver: authentication failed", "without any random fault"},
+		fails: true, want: []string{"c1 via S.: login → error: authentication failed", "without any random fault"},
 		test: func(_ *testing.T, cluster *etcdtest.Cluster) {
 			cluster.AddUser("anna", "secret", "a/")
 			cluster.ClientAs("anna", "wrong")
@@ -231,7 +231,7 @@ var subjects = map[string]subject{
 	"panics": {
 		options:     severalFaults,
 		readsStacks: true,
-		fails:       true, want: []string{`panic: oh no\n +at run_test.go:\d+`, "these suffice", "c1: put k v → "},
+		fails:       true, want: []string{`panic: oh no\n +at run_test.go:\d+`, "these suffice", "c1 via S.: put k v → error", "To replay"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			var all sync.WaitGroup
 			all.Go(func() { putForAMinute(t, cluster, func() { panic("oh no") }) })
@@ -472,7 +472,7 @@ var subjects = map[string]subject{
 		cluster.Eventually(time.Minute, func(context.Context) error { time.Sleep(11 * time.Second); return nil })
 	}},
 	"recovers-too-late": {
-		slow: true, fails: true, want: []string{"1m0s after the end of the faults: the check has succeeded only after 1h"},
+		slow: true, fails: true, want: []string{"1m0s after the end of the faults.*: the check has succeeded only after 1h"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			putOnce(t, cluster)
 			cluster.Eventually(time.Minute, func(context.Context) error { time.Sleep(time.Hour); return nil })
@@ -511,7 +511,7 @@ var subjects = map[string]subject{
 		t.Run("put", func(t *testing.T) { putWithoutFaults(t, cluster) })
 	}},
 	"never-recovers": {
-		fails: true, want: []string{`run_test.go:\d+: 1m0s after the end of the faults: not yet`},
+		fails: true, want: []string{`run_test.go:\d+: 1m0s after the end of the faults.*: not yet`},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			putOnce(t, cluster)
 			cluster.Eventually(time.Minute, func(context.Context) error { return errors.New("not yet") })
@@ -583,7 +583,7 @@ var subjects = map[string]subject{
 	// Without faults it fails too, but elsewhere, so shrinking must keep the outage.
 	"fails-in-two-ways": {
 		fails: true, options: []etcdtest.Option{etcdtest.Seeds(10), only(faults.LeaseOutage)},
-		want: []string{"not registered", "lease-outage: ", `lease \w+ expires`},
+		want: []string{"not registered", "lease-outage: ", `lease c1 expires`},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			session, err := concurrency.NewSession(cluster.Client(), concurrency.WithTTL(5))
 			if err != nil {

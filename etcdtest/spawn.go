@@ -3,6 +3,7 @@ package etcdtest
 import (
 	"cmp"
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -15,6 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/inject"
 	"github.com/castaway-kv/castaway/etcdtest/internal/explore"
 	"github.com/castaway-kv/castaway/etcdtest/internal/stall"
+	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/internal/seedtest"
@@ -30,9 +32,10 @@ type result struct {
 	text string
 	// scenario is "" if the run was not saved.
 	scenario string
-	// traces are those of the schedules that have passed, and steps what task.Describe has recorded.
-	traces []explore.Trace
-	steps  []explore.Step
+	// traces are those of the schedules that have passed, and steps those that the child has sent one by one.
+	traces  []explore.Trace
+	steps   steps.List
+	failure *earlyFailure
 	// schedule is the one that has not passed, with its position in the search, and its trace if it has ended.
 	schedule       explore.Schedule
 	scheduleNumber int
@@ -59,10 +62,13 @@ func (r *runner) spawn(t task, only seedtest.Selection) *result {
 	t.Call = r.call
 	x := newResult(t)
 
+	ctx, cancel := r.childContext()
+	defer cancel()
 	began := time.Now()
-	exit, err := protocol.Run(context.Background(), r.command(&t, only), t)
+	exit, err := protocol.Run(ctx, r.command(&t, only), t)
 	x.elapsed = time.Since(began)
-	if err != nil {
+	isCutOff := errors.Is(err, context.DeadlineExceeded)
+	if err != nil && !isCutOff {
 		x.Raise(seedtest.Undecided, fmt.Sprintf("can't start a process: %v; try -castaway.isolate=false", err))
 		return x
 	}
@@ -72,10 +78,17 @@ func (r *runner) spawn(t task, only seedtest.Selection) *result {
 		return r.spawnUnwinding(t, only)
 	}
 
-	x.interpret(exit.Output, exit.State)
+	if isCutOff {
+		x.interpretCutOff(exit)
+	} else {
+		x.interpret(exit.Output, exit.State)
+	}
 	if x.ending != completed && x.Verdict != seedtest.Bug { // the output explains more than the child could
 		x.Verdict, x.Reason = x.ending.verdict(), x.text
 		x.Signature = append(x.Signature, string(x.ending))
+	}
+	if x.Verdict == seedtest.Passed && !t.Describe {
+		x.steps = nil // a suite can have many seeds
 	}
 	if last := len(x.traces) - 1; x.Verdict != seedtest.Passed && last >= 0 && last == numBegun-1 {
 		x.traces, x.failedTrace = x.traces[:last], x.traces[last]
@@ -142,7 +155,7 @@ func (x *result) addRecords(records []record) (numBegun int) {
 		if r.Ending == crashed {
 			numBegun++
 		}
-		x.Narrative = cmp.Or(r.Narrative, x.Narrative)
+		x.failure = cmp.Or(r.Failure, x.failure)
 		x.scenario = cmp.Or(r.Scenario, x.scenario)
 		x.waitsForMutex = x.waitsForMutex || r.WaitsForMutex
 		if r.Fault != nil {

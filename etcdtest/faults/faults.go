@@ -88,7 +88,8 @@ const (
 const (
 	// SilentMember makes a member unreachable, without closing its connections. A client needs a gRPC keep-alive.
 	SilentMember Kind = "silent-member"
-	// IsolatedMember cuts a member off from its peers, but not from clients, which need clientv3.WithRequireLeader.
+	// IsolatedMember cuts a member off from its peers, but not from clients. A watch needs
+	// clientv3.WithRequireLeader. Round robin keeps sending requests there, so each must be retried by itself.
 	IsolatedMember Kind = "isolated-member"
 	// DeadConnection lets no more data pass on the connections of a client. New ones work. It needs a gRPC keep-alive.
 	DeadConnection Kind = "dead-connection"

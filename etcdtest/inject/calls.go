@@ -133,7 +133,7 @@ func (r *round) lateWrite(g *generator, call *simserver.HeldCall) (string, func(
 	disconnects, delay := g.IntN(2) == 0, logUniform(g.Rand, time.Millisecond, 5*time.Millisecond)
 	calls, limit := 1+g.IntN(1<<g.IntN(5)), logUniform(g.Rand, 100*time.Millisecond, 10*time.Second)
 	return formatDisconnect(disconnects), func() {
-		r.Narrate(call.Text + " is delayed in the network")
+		r.RecordFault(call.Text + " is delayed in the network")
 		if disconnects && sleep(r.transient, delay) {
 			call.Disconnect()
 		}
@@ -143,7 +143,7 @@ func (r *round) lateWrite(g *generator, call *simserver.HeldCall) (string, func(
 			r.awaitCallCount(r.Traffic().Calls+calls, limit)
 		case <-r.transient.Done():
 		}
-		r.Narrate(call.Text + " arrives late")
+		r.RecordFault(call.Text + " arrives late")
 		call.Release(simserver.CallFault{})
 	}
 }
@@ -156,7 +156,7 @@ func (r *round) watchGap(g *generator, call *simserver.HeldCall) (string, func()
 	}
 
 	return formatDelay(delay) + commands, func() {
-		r.Narrate(call.Text + " is delayed in the network")
+		r.RecordFault(call.Text + " is delayed in the network")
 		if sleep(r.transient, delay) {
 			r.execAll(commands)
 		}
@@ -168,11 +168,11 @@ func (r *round) watchGap(g *generator, call *simserver.HeldCall) (string, func()
 func (r *round) watchLag(g *generator, call *simserver.HeldCall) (string, func()) {
 	delay, disconnects := g.length()/2, g.IntN(4) == 0
 	return formatDelay(delay) + formatDisconnect(disconnects), func() {
-		r.Narrate("the watch of " + call.Client + " lags")
+		r.RecordFault("the watch of " + call.Client + " lags")
 		if sleep(r.transient, delay) && disconnects {
 			call.Disconnect()
 		} else {
-			r.Narrate(call.Client + " gets its backlog, with the newest revision in each header")
+			r.RecordFault(call.Client + " gets its backlog, with the newest revision in each header")
 		}
 		call.Release(simserver.CallFault{IsLagging: true})
 	}
@@ -224,7 +224,7 @@ func (r *round) deleteKey(g *generator, call *simserver.HeldCall) (string, func(
 	return ", and then " + text, func() {
 		call.Release(delayResponse(2 * commitTime))
 		if sleep(r.transient, commitTime) && slices.Contains(r.LeasedKeys(), key) && r.Operate(kv.Delete(key)) == nil {
-			r.Narrate(text)
+			r.RecordFault(text)
 		}
 	}
 }

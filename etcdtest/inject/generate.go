@@ -43,12 +43,16 @@ var permanentKinds = []weightedKind{
 	}},
 	// It has twice the weight, because the other two kinds both find a missing keep-alive.
 	{faults.IsolatedMember, 2, func(g *generator) outage {
-		return g.withoutMember("isolate %s", "a watch notices that only if it requires a leader")
+		return g.withoutMember("isolate %s", isolationHint)
 	}},
 	{faults.DeadConnection, 1, (*generator).deadConnection},
 }
 
-const keepAliveHint = "only a gRPC keep-alive or a deadline notices that"
+const (
+	keepAliveHint = "only a gRPC keep-alive or a deadline notices that"
+	isolationHint = "it still gets its share of the requests, which fail if they need a quorum; " +
+		"a watch there is silent unless it requires a leader"
+)
 
 const (
 	// maxTTL is the longest TTL that an outage outlasts. Above maxRegularTTL, that happens once in a seed at most.

@@ -196,9 +196,11 @@ func (r *round) injectPermanent(number int, f outage) {
 	}
 	r.execAll(f.Begin)
 
+	r.remaining.Store(&f)
 	ctx, onEnd := context.WithCancel(r.transient)
 	r.permanentFault.Go(func() {
 		defer onEnd()
+		defer r.remaining.Store(nil)
 		for sleep(r.permanent, 250*time.Millisecond) {
 			if f.Member != "" && !r.CanSpare(f.Member) {
 				break

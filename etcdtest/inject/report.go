@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/seedtest"
@@ -24,32 +24,21 @@ type Result struct {
 	// IsCrossChecked is set if porcupine has confirmed that the history is linearizable.
 	IsCrossChecked bool
 	Summary        simserver.Summary
-	// Narrative is that of simserver.Cluster.
-	Narrative string
+	// Steps are left to the caller of Session.Result, because only a failure needs them.
+	Steps steps.List
 	// Storms are those of simserver.Cluster.
 	Storms map[string]string
 }
 
 func (r *Result) result() *Result { return r }
 
-// FormatFailure describes a failed run, given what the program has printed and what shrinking has found.
-func (r *Result) FormatFailure(output, shrinking string) string {
-	text := fmt.Sprintf("The program fails with seed %d:\n", r.Seed)
+// Report describes a failed run, given what the program has printed and what shrinking has found.
+func (r *Result) Report(output, shrinking string) steps.Report {
+	verdict := fmt.Sprintf("The program fails with seed %d:", r.Seed)
 	if r.Verdict != seedtest.Failed {
-		text = fmt.Sprintf("Seed %d says nothing about the program:\n", r.Seed)
+		verdict = fmt.Sprintf("Seed %d says nothing about the program:", r.Seed)
 	}
-	for line := range strings.SplitSeq(strings.TrimRight(output+r.Reason, "\n"), "\n") {
-		text += "    " + line + "\n"
-	}
-	return text + shrinking + FormatNarrative(r.Narrative)
-}
-
-// FormatNarrative puts a heading above a narrative, unless that is "".
-func FormatNarrative(narrative string) string {
-	if narrative == "" {
-		return ""
-	}
-	return "What happened:\n" + narrative
+	return steps.Report{Verdict: verdict, Output: output + r.Reason, Faults: shrinking, Steps: r.Steps}
 }
 
 // resultPointer is a pointer to a struct that embeds Result.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/internal/seedtest"
@@ -51,6 +52,8 @@ type Session struct {
 	// idleFaults counts those of the injected faults that have met no traffic.
 	idleFaults atomic.Int64
 
+	// remaining is the permanent fault while it lasts, or nil.
+	remaining atomic.Pointer[outage]
 	// round is the latest round of random faults, or nil.
 	round atomic.Pointer[round]
 }
@@ -138,8 +141,17 @@ func (s *Session) WaitForFaults() {
 	}
 	s.EndTransientFaults()
 	if len(s.Faults()) > 0 {
-		s.Narrate("the random faults end, unless one is permanent")
+		s.Recorder().Add(steps.Event("the random faults end" + s.FormatRemainingFault()))
 	}
+}
+
+// FormatRemainingFault returns a clause such as ", except for isolated-member (isolate S2)" while a permanent fault
+// lasts, and otherwise "".
+func (s *Session) FormatRemainingFault() string {
+	if f := s.remaining.Load(); f != nil && f.Begin != "" {
+		return fmt.Sprintf(", except for %s (%s)", f.Kind, f.Begin)
+	}
+	return ""
 }
 
 // IsInjecting reports whether a round has been started and not finished.
@@ -158,7 +170,7 @@ func (s *Session) Faults() (list []seedtest.Fault) {
 func (s *Session) Result() Result {
 	r := Result{
 		Outcome: seedtest.Outcome{Seed: s.config.Seed, Verdict: seedtest.Passed, Faults: s.Faults()},
-		Summary: s.Summary(), Narrative: s.Narrative(), Storms: s.Storms(),
+		Summary: s.Summary(), Storms: s.Storms(),
 	}
 	r.HasFaults = len(r.Faults) > int(s.idleFaults.Load())
 

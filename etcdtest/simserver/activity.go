@@ -192,20 +192,18 @@ func (a *activity) endLease(id kv.LeaseID, now unit.Time) {
 	delete(a.leases, id)
 }
 
-// noteError adds a request that has failed to the summary and the narrative. The simulator's own event won't do,
+// noteError adds a request that has failed to the summary. The simulator's own event won't do,
 // because etcd's error can be another one, and come later.
-func (c *Cluster) noteError(client string, request kv.Request, err error) {
+func (c *Cluster) noteError(request kv.Request, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	isUnknown := !replica.IsRead(request) && isAmbiguous(err)
-	if isUnknown {
+	if !replica.IsRead(request) && isAmbiguous(err) {
 		c.activity.summary.UnknownOutcomes++
 	}
 	if auth.DenialByText(err.Error()) != nil && !errors.Is(err, auth.ErrUserNotFound) && !isHealthCheck(request) {
 		c.activity.summary.Denied++
 	}
-	c.narrative.AddError(c.now(), client, request, err, isUnknown)
 }
 
 // Summary returns the counts for the run so far.
@@ -273,29 +271,6 @@ func (c *Cluster) Activity() (now Activity) {
 	return now
 }
 
-// WatchNarrative omits from Narrative the events that occur while isOver returns true, for example those after a test
-// has failed. It calls onChange with the narrative after the first faults and consequences, before clients learn of
-// them. Both may be nil, and must not call the Cluster's methods.
-func (c *Cluster) WatchNarrative(isOver func() bool, onChange func(text string)) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.narrative.IsOver, c.narrative.OnChange = isOver, onChange
-}
-
-// Narrate adds a line to the narrative.
-func (c *Cluster) Narrate(text string) {
-	c.Locked(func() { c.narrative.AddText(c.now(), text) })
-}
-
-// Caption is like Narrate for an event outside the cluster. The saved scenario shows it too.
-func (c *Cluster) Caption(text string) {
-	c.Narrate(text)
-	c.Locked(func() {
-		c.actions.save(c.world) // the lines must be in the order of time
-		c.actions.lines.append(fmt.Sprintf("at %v say %s\n", c.world.Now(), kv.Quote(text)))
-	})
-}
-
 // LeasedKeys returns the keys of the leases that real clients hold, in order.
 func (c *Cluster) LeasedKeys() (keys []string) {
 	c.mu.Lock()
@@ -308,13 +283,4 @@ func (c *Cluster) LeasedKeys() (keys []string) {
 
 	slices.Sort(keys)
 	return keys
-}
-
-// Narrative describes the run so far in a few lines: the first and last faults and their consequences, such as new
-// leaders, failed requests and expired leases, and the last events.
-// A line with "…" stands for omitted events.
-func (c *Cluster) Narrative() string {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.narrative.String()
 }

@@ -5,11 +5,16 @@ import (
 	"testing"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/grpc/metadata"
+
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/server/api"
 )
 
-// The summary counts a lost session and an unknown outcome only if there is one, and the narrative explains both.
-func TestSummaryAndNarrative(t *testing.T) {
+// The summary counts a lost session and an unknown outcome only if there is one, and the steps explain both.
+func TestSummaryAndSteps(t *testing.T) {
 	inBubble(t, func(t *testing.T, c testCluster) {
 		do := func(request kv.Request) error {
 			_, err := c.Member(1).Do(c.clientContext(), request)
@@ -45,10 +50,36 @@ func TestSummaryAndNarrative(t *testing.T) {
 			t.Errorf("with faults: %v, want %v", got, want)
 		}
 
-		text := c.Narrative()
-		for _, want := range []string{"the response to c1 is dropped", "1 expires", "it may have taken effect", "…", "put last v"} {
+		text := c.Recorder().Steps().String()
+		for _, want := range []string{
+			"the response to c1 is dropped", "lease c1 expires, last renewal", "lease c1#3 expires, no renewal",
+			"but it was executed", "put last v → OK [revision 104]",
+		} {
 			if !strings.Contains(text, want) || strings.Count(text, "\n") > 20 {
-				t.Errorf("want a short narrative with %q:\n%s", want, text)
+				t.Errorf("want a few steps with %q:\n%s", want, text)
+			}
+		}
+	})
+}
+
+// The members record the watches and the refusals of a client in another process.
+func TestStepsOfOtherProcesses(t *testing.T) {
+	inBubble(t, func(t *testing.T, c testCluster) {
+		c.Member(2).Watch(c.clientContext()).Create(watch.CreateRequest{Span: kv.Span{Key: "k"}, Start: 1})
+		must(t, c.put(1, "k"))
+		time.Sleep(time.Second)
+		must(t, c.Exec("isolate S2"))
+		time.Sleep(10 * time.Second)
+
+		ctx := metadata.NewIncomingContext(t.Context(), metadata.Pairs(api.ClientKey, "c1", "hasleader", "true"))
+		_ = c.Member(2).Intercept(ctx, api.Call{Method: "Range", Request: &pb.RangeRequest{Key: []byte("k")}}, nil)
+
+		text := c.Recorder().Steps().String()
+		for _, want := range []string{
+			"c1 via S2: watch k --rev=1 → k = v at revision 2", "c1 via S2: get k → error: no leader", "still open",
+		} {
+			if !strings.Contains(text, want) {
+				t.Errorf("want %q in:\n%s", want, text)
 			}
 		}
 	})

@@ -2,12 +2,9 @@ package simserver
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
-
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -29,6 +26,10 @@ func (c *Cluster) SetTokenTTL(ttl time.Duration) { c.tokens.SetTTL(ttl) }
 // awaitLogin waits until the member knows the users and roles with which the token of a call was issued. Like etcd, a
 // member that lags must not deny a new user.
 func (m *Member) awaitLogin(ctx context.Context) error {
+	if !m.cluster.tokens.HasIssued() {
+		return nil
+	}
+
 	caller := server.Caller(m.Authenticator().Identify(ctx))
 	if caller.Credential != auth.Token {
 		return nil
@@ -41,16 +42,6 @@ func (m *Member) awaitLogin(ctx context.Context) error {
 		state := r.Machine().Auth()
 		return !state.Enabled() || state.Revision() >= caller.Revision
 	})
-}
-
-// noteFailedLogin returns the error of a call. It adds a wrong password to the narrative, because the simulation sees
-// only the read with which a login begins.
-func (m *Member) noteFailedLogin(ctx context.Context, err error) error {
-	if errors.Is(err, rpctypes.ErrGRPCAuthFailed) {
-		client, _ := identifyClient(ctx)
-		m.cluster.Narrate(client + ": login → " + auth.ErrFailed.Error())
-	}
-	return err
 }
 
 // simulatedCaller returns the caller of an action. The cluster's own requests are anonymous as long as there are no
@@ -73,11 +64,11 @@ func (c *Cluster) expireTokens(names []string) error {
 	if err != nil {
 		return fmt.Errorf("expire-tokens: %w", err)
 	}
-	return c.submitAndWait(input{content: "expire-tokens"}, func(at unit.Time) error {
+	return c.submitAndWait(input{content: "expire-tokens"}, func(unit.Time) error {
 		for _, id := range members {
 			c.tokens.Forget(id)
 		}
-		c.narrative.AddText(at, "all tokens expire at "+where)
+		c.recordFault("all tokens expire at " + where)
 		return nil
 	})
 }

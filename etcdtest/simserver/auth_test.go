@@ -154,7 +154,7 @@ func TestOutputsHaveNoSecrets(t *testing.T) {
 		var saved, all strings.Builder
 		must(t, c.WriteScenario(&saved))
 		must(t, c.WriteHistory(&all))
-		all.WriteString(saved.String() + c.Narrative())
+		all.WriteString(saved.String() + c.Recorder().Steps().String())
 		c.Observe(func(w *raftsim.World) {
 			must(t, w.Replica(1).Machine().Save(&all))
 			if replay(t, saved.String()).Hash() != w.Hash() {

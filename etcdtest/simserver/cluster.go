@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -37,6 +38,9 @@ type Cluster struct {
 	tokens    *tokenTable
 	// reliableRequests is a read-write lock that virtual time can wait for. Those requests share it; faults don't.
 	reliableRequests *semaphore.Weighted
+	recorder         *steps.Recorder
+	// selfRecording is the set of the names that were passed to LeaveRecordingTo.
+	selfRecording sync.Map
 
 	// mu guards the fields below, and all state of the simulation.
 	mu      sync.Mutex
@@ -66,7 +70,7 @@ type Cluster struct {
 	endpoints  endpoints
 	discarded  discardedEvents
 	activity   activity
-	narrative  *narrative
+	recording  recording
 	onEvent    func(*trace.Event)
 	// waiters holds the calls of Await that are blocked until their condition is true.
 	waiters []conditionWaiter
@@ -121,7 +125,7 @@ func Start(w *raftsim.World, observe func(*trace.Event)) *Cluster {
 		pausedClients:    map[string]bool{},
 		partitions:       map[link]bool{},
 		activity:         newActivity(),
-		narrative:        &narrative{surprised: map[string]bool{}},
+		recording:        recording{writes: map[int]*steps.Call{}, revision: w.CommittedStore().Revision()},
 		tokens:           newTokenTable(),
 		onEvent:          observe,
 		config:           w.Config(),
@@ -130,6 +134,7 @@ func Start(w *raftsim.World, observe func(*trace.Event)) *Cluster {
 		endpoints:        endpoints{ofClient: map[string]*memberSet{}, lastNeeded: map[raft.ID]time.Time{}},
 		reliableRequests: semaphore.NewWeighted(allRequests),
 	}
+	c.recorder = steps.NewRecorder(func() time.Duration { return time.Since(c.epoch) })
 	c.records.indexes = map[string]int{}
 	for _, client := range c.config.Clients {
 		c.simulatedNames[client.Name] = true
@@ -318,7 +323,7 @@ func (c *Cluster) dispatch(e *trace.Event) {
 		client = sub.client
 	}
 	c.activity.observe(e, client)
-	c.narrative.Observe(e, client)
+	c.recordEvent(e, sub)
 	if sub != nil && !sub.handleEvent(e) {
 		c.unsubscribe(e.Client)
 	}

@@ -110,7 +110,7 @@ func (c *Cluster) partitionClient(args []string) error {
 		return fmt.Errorf("partition client: %w", err)
 	}
 
-	return c.submitAndWait(input{client: client, content: "partition"}, func(at unit.Time) error {
+	return c.submitAndWait(input{client: client, content: "partition"}, func(unit.Time) error {
 		subject := client + " is"
 		if client == allClients {
 			subject = "all clients are"
@@ -124,14 +124,14 @@ func (c *Cluster) partitionClient(args []string) error {
 		for x := range c.conns {
 			c.updateConn(x)
 		}
-		c.narrative.AddText(at, subject+" partitioned from "+from)
+		c.recordFault(subject + " partitioned from " + from)
 		return nil
 	})
 }
 
 // blackhole executes "blackhole": the client's connections are dead, as if a firewall had forgotten them.
 func (c *Cluster) blackhole(client string) error {
-	return c.submitAndWait(input{client: client, content: "blackhole"}, func(at unit.Time) error {
+	return c.submitAndWait(input{client: client, content: "blackhole"}, func(unit.Time) error {
 		if !c.hasClient(client) {
 			return fmt.Errorf("blackhole: there is no client %q", client)
 		}
@@ -140,7 +140,7 @@ func (c *Cluster) blackhole(client string) error {
 			x.isDead = x.isDead || x.client == client
 			c.updateConn(x)
 		}
-		c.narrative.AddText(at, "the connections of "+client+" are dead, but stay open")
+		c.recordFault("the connections of " + client + " are dead, but stay open")
 		return nil
 	})
 }
@@ -180,7 +180,7 @@ func (c *Cluster) CompactTo(revision kv.Revision) kv.Revision {
 		return 0
 	}
 
-	c.Narrate(fmt.Sprint("the store is compacted up to revision ", revision))
+	c.RecordFault(fmt.Sprint("the store is compacted up to revision ", revision))
 	return revision
 }
 

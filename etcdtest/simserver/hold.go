@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -41,12 +42,12 @@ type Call struct {
 	Content any
 }
 
-// String names the client and the content.
-func (c Call) String() string {
+// format names the client and the content.
+func (c Call) format(recorder *steps.Recorder) string {
 	if r, ok := c.Content.(watch.Response); ok {
 		return fmt.Sprintf("%s: the watch event of revision %d", c.Client, r.Events[0].KV.ModRevision)
 	}
-	return fmt.Sprintf("%s: %.100s", c.Client, fmt.Sprint(c.Content))
+	return c.Client + ": " + recorder.FormatRequest(c.Content)
 }
 
 // Matches reports whether c has one of the kinds.
@@ -120,7 +121,7 @@ func (m *Member) hold(ctx context.Context, call Call, proceed func(unit.Time, Ca
 		}
 
 		isHeld = true
-		h.held <- &HeldCall{call, call.String(), ctx.Done(), m, proceed}
+		h.held <- &HeldCall{call, call.format(c.recorder), ctx.Done(), m, proceed}
 		return true
 	})
 	return isHeld

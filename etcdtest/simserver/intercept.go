@@ -2,7 +2,10 @@ package simserver
 
 import (
 	"context"
+	"errors"
 	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server"
@@ -35,13 +38,20 @@ func (m *Member) Intercept(ctx context.Context, call api.Call, handle func(conte
 		err = m.awaitLogin(ctx)
 	}
 	if err != nil {
+		m.recordRefusal(ctx, call, err)
 		return err
 	}
+
 	// Only a stream that requires a leader gets this context.
 	if leaderless == nil {
-		return m.noteFailedLogin(ctx, handle(ctx))
+		err = handle(ctx)
+	} else {
+		err = handleUntil(ctx, leaderless, handle, kv.ErrNoLeader)
 	}
-	return handleUntil(ctx, leaderless, handle, kv.ErrNoLeader)
+	if errors.Is(err, rpctypes.ErrGRPCAuthFailed) || (leaderless != nil && errors.Is(err, kv.ErrNoLeader)) {
+		m.recordRefusal(ctx, call, err)
+	}
+	return err
 }
 
 // interceptReliable admits every call of the reliable client. A stream runs at the leader. If that is cut off, the

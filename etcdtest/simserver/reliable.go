@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
+	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/kv/watch"
@@ -82,9 +83,11 @@ func (c *Cluster) retryAtLeader(ctx context.Context, attempt func(leader *Member
 }
 
 // doReliably executes a request of the reliable client.
-func (c *Cluster) doReliably(ctx context.Context, request kv.Request) (response kv.Response, err error) {
+func (c *Cluster) doReliably(
+	ctx context.Context, request kv.Request, recorded *steps.Call,
+) (response kv.Response, err error) {
 	err = c.retryAtLeader(ctx, func(leader *Member) (err error) {
-		response, err = leader.do(server.WithFullAccess(ctx), request)
+		response, err = leader.do(server.WithFullAccess(ctx), request, recorded)
 		if replica.IsRead(request) && isAmbiguous(err) {
 			return errTryAgain
 		}
@@ -160,6 +163,6 @@ const maxOperationTime = 10 * time.Second
 func (c *Cluster) Operate(request kv.Request) error {
 	ctx, cancel := context.WithTimeout(context.Background(), maxOperationTime)
 	defer cancel()
-	_, err := c.doReliably(metadata.NewIncomingContext(ctx, metadata.Pairs(api.ClientKey, Reliable)), request)
+	_, err := c.doReliably(metadata.NewIncomingContext(ctx, metadata.Pairs(api.ClientKey, Reliable)), request, nil)
 	return err
 }

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -39,22 +40,29 @@ func connectionError(cause trace.Cause) error {
 
 // Do implements server.Backend, with etcd's errors and their timing. After a connection error or a timeout, the request
 // may or may not have taken effect.
-func (m *Member) Do(ctx context.Context, request kv.Request) (kv.Response, error) {
+func (m *Member) Do(ctx context.Context, request kv.Request) (response kv.Response, err error) {
 	request = m.cluster.passwords.Conceal(request)
-	client, _ := identifyClient(ctx)
-	if client == Reliable {
-		return m.cluster.doReliably(ctx, request)
+	from, mustRecord := m.origin(ctx)
+	var recorded *steps.Call
+	if _, isAboutUsers := request.(kv.AuthRequest); !mustRecord && !isAboutUsers {
+		recorded = m.cluster.recorder.Find(from, request)
+	} else if mustRecord && !isHealthCheck(request) {
+		recorded = m.cluster.recorder.Begin(from, request)
+		defer func() { recorded.End(response, err) }()
 	}
 
-	response, err := m.do(ctx, request)
+	if from.Client == Reliable {
+		return m.cluster.doReliably(ctx, request, recorded)
+	}
+	response, err = m.do(ctx, request, recorded)
 	if err != nil {
-		m.cluster.noteError(client, request, err)
+		m.cluster.noteError(request, err)
 	}
 	return response, err
 }
 
-// do is Do without concealing passwords and recording errors.
-func (m *Member) do(ctx context.Context, request kv.Request) (kv.Response, error) {
+// do is Do without concealing passwords and counting errors. recorded may be nil.
+func (m *Member) do(ctx context.Context, request kv.Request, recorded *steps.Call) (kv.Response, error) {
 	if err := kv.Validate(request); err != nil {
 		return nil, err
 	}
@@ -72,6 +80,7 @@ func (m *Member) do(ctx context.Context, request kv.Request) (kv.Response, error
 	}
 
 	call.client, call.label = identifyClient(ctx)
+	call.recorded = recorded
 	call.reply = make(chan callResult, 1)
 	call.content = string(auth.AppendRequest(nil, caller, request))
 	c.submit(input{member: m.id, client: call.client, label: call.label, content: call.content, schedule: call.begin})
@@ -115,6 +124,7 @@ type pendingCall struct {
 	client, label string
 	caller        auth.Caller
 	request       kv.Request
+	recorded      *steps.Call
 	// content is an encoding of the caller and the request.
 	content string
 	route   route

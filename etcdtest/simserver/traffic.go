@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -112,7 +113,7 @@ func (c *Cluster) noteRefusal(ctx context.Context, client string, call api.Call,
 func (a *activity) noteStorm(client, request string, r *repetition) {
 	command, _, _ := strings.Cut(request, " ")
 	a.storms[command] = cmp.Or(a.storms[command],
-		fmt.Sprintf("%s has sent `%.100s` %d times per second", client, request, r.count))
+		fmt.Sprintf("%s has sent `%s` %d times per second", client, steps.Clip(request), r.count))
 }
 
 // Storms describes the first storm of each command, such as "get" or "watch".

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
+	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
@@ -29,6 +30,9 @@ type watchStream struct {
 	member  raft.ID
 	// ctx identifies the client. Each watcher checks its token again, because that can expire while the stream is open.
 	ctx context.Context //nolint:containedctx // that of the stream
+	// recorded is nil if the client records its own watches.
+	recorded *steps.Stream
+	origin   steps.Origin
 
 	// Cluster.mu guards the remaining fields, and the watchers.
 
@@ -117,10 +121,14 @@ const responseBuffer = 16
 
 // Watch implements server.Backend. It opens a watch stream, initially without watchers, for the client of ctx.
 func (m *Member) Watch(ctx context.Context) server.WatchStream {
-	return &watchStream{
+	s := &watchStream{
 		cluster: m.cluster, member: m.orLeader(ctx).id, ctx: ctx,
 		responses: make(chan watch.Response, responseBuffer), watchers: map[watch.ID]*watcher{},
 	}
+	if from, mustRecord := m.origin(ctx); mustRecord {
+		s.recorded, s.origin = m.cluster.recorder.NewStream(requiresLeader(ctx)), from
+	}
+	return s
 }
 
 // submit makes the simulation call f soon, with the lock held. sortKey orders the calls of one instant.
@@ -217,6 +225,7 @@ func (s *watchStream) flush() {
 			// Drop a progress notification that is older than a delivered event. Next requests a new one.
 			s.progressOvertaken = true
 		} else {
+			s.recorded.Receive(r)
 			s.responses <- r
 		}
 	}
@@ -264,6 +273,7 @@ func (s *watchStream) finish(err error) {
 	if !s.ended {
 		s.ended, s.err = true, err
 		s.queue = nil
+		s.recorded.End(err)
 		close(s.responses)
 	}
 }
@@ -273,6 +283,7 @@ func (s *watchStream) Create(r watch.CreateRequest) {
 	if r.Key == "" {
 		r.Key = "\x00" // as in etcd
 	}
+	s.recorded.Create(s.origin, r)
 	x := &watcher{stream: s, id: r.ID, create: r}
 	var err error
 	s.cluster.Locked(func() { err = s.add(x) })
@@ -349,6 +360,7 @@ func (s *watchStream) remove(x *watcher, at unit.Time) {
 
 // Cancel implements server.WatchStream.
 func (s *watchStream) Cancel(id watch.ID) {
+	s.recorded.Cancel(id)
 	var x *watcher
 	s.cluster.Locked(func() {
 		if x = s.watchers[id]; x != nil {

@@ -156,8 +156,12 @@ func (s *Shrunk[R]) String() string {
 	default:
 		text = fmt.Sprintf("Of %d faults, these suffice:\n", total)
 	}
-	for _, f := range faults {
+	const maxListed = 30
+	for _, f := range faults[:min(len(faults), maxListed)] {
 		text += "    " + f.Text + "\n"
+	}
+	if len(faults) > maxListed {
+		text += fmt.Sprintf("    and %d more\n", len(faults)-maxListed)
 	}
 
 	if s.StoppedEarly && len(faults) > 0 {

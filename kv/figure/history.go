@@ -218,6 +218,22 @@ func Compare(store *mvcc.Store, c kv.Compare, owners LeaseOwners) Comparison {
 	}
 }
 
+// Mismatch is like Compare, for a compare that is known to be false.
+func Mismatch(f kv.Finding, owners LeaseOwners) Comparison {
+	subject, actual := kv.Span{Key: f.Pair.Key}, side(f.Target, f.Target.Number(f.Pair), f.Pair.Value, owners)
+	if f.Cause == kv.Missing {
+		subject = f.Span()
+		if f.Target == kv.TargetValue {
+			actual = Value{Text: "no key"}
+		}
+	}
+
+	return Comparison{
+		Subject: fmt.Sprintf("%v(%v)", f.Target, subject), Operator: formatOperator(f.Operator),
+		Expected: side(f.Target, f.Number, f.Value, owners), Actual: actual,
+	}
+}
+
 // side returns one side of a compare: the value if values are compared, and otherwise the number.
 func side(target kv.Target, number int64, value string, owners LeaseOwners) Value {
 	switch target {

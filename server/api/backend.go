@@ -27,6 +27,9 @@ type Member struct {
 
 // Call describes a call of etcd's API.
 type Call struct {
+	// Method is the name of the gRPC method, or "" for other calls. Request is the message of a unary one.
+	Method  string
+	Request any
 	// Stream is set for a streaming method.
 	Stream bool
 	// ServedByLearner is set for the few calls that a learner serves, such as serializable reads.

@@ -88,7 +88,7 @@ func (m method) interceptedBy(b ClusterBackend) method {
 		m.unary = func(ctx context.Context, request any) (response any, err error) {
 			_, isStatus := request.(*pb.StatusRequest)
 			read, _ := request.(*pb.RangeRequest)
-			call := Call{ServedByLearner: isStatus || read.GetSerializable()}
+			call := Call{Method: m.name, Request: request, ServedByLearner: isStatus || read.GetSerializable()}
 			err = b.Intercept(ctx, call, func(ctx context.Context) (err error) {
 				response, err = unary(ctx, request)
 				return err
@@ -98,7 +98,7 @@ func (m method) interceptedBy(b ClusterBackend) method {
 		return m
 	}
 
-	call := Call{Stream: true, ServedByLearner: m.name == "Snapshot"}
+	call := Call{Method: m.name, Stream: true, ServedByLearner: m.name == "Snapshot"}
 	m.stream = func(s grpc.ServerStream) error {
 		return wireError(b.Intercept(s.Context(), call, func(ctx context.Context) error {
 			return stream(withContext(s, ctx))

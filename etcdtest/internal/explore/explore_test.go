@@ -21,7 +21,6 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/internal/goruntime"
-	"github.com/castaway-kv/castaway/kv/figure"
 )
 
 func init() { goruntime.EtcdValCtxCh = nil } // as in etcdtest
@@ -262,28 +261,6 @@ func TestParseSchedule(t *testing.T) {
 	} {
 		if err := new(Schedule).Set(text); (err == nil) != isValid {
 			t.Errorf("%q: %v", text, err)
-		}
-	}
-}
-
-func TestFold(t *testing.T) {
-	for steps, want := range map[string]string{
-		"a a a":             "a×3",
-		"a b a b a b a":     "a×1 b×3 a×3",
-		"a a new a a":       "a×2 new×1 a×2",
-		"a fault a fault a": "a×1 fault×1 a×1 fault×1 a×1",
-	} {
-		var list []Step
-		for title := range strings.FieldsSeq(steps) {
-			list = append(list, Step{Row: figure.Row{Title: title}, IsDeparture: title == "fault"})
-		}
-
-		var got []string
-		for _, s := range Fold(list) {
-			got = append(got, fmt.Sprint(s.Title, "×", 1+s.Repeats))
-		}
-		if strings.Join(got, " ") != want {
-			t.Errorf("%s: got %v, want %s", steps, got, want)
 		}
 	}
 }

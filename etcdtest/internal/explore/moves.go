@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
+	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/figure"
 	"github.com/castaway-kv/castaway/kv/machine"
@@ -90,10 +91,11 @@ func (r *Run) serve(m *message, member *machine.Machine) {
 		}
 		r.respond(m, result{})
 	case watch.CreateRequest:
-		r.describe(m, figure.Row{Kind: figure.ReadRow, Title: title, Request: formatWatch(body), Tone: figure.Muted})
+		request := steps.FormatWatch(body)
+		r.describe(m, figure.Row{Kind: figure.ReadRow, Title: title, Request: request, Tone: figure.Muted})
 		r.createWatcher(m, body, member.Store().Revision())
 	case watch.Response:
-		r.describe(m, watchRow(body))
+		r.describe(m, steps.WatchRow(body))
 		r.deliver(m, body)
 	case resumption:
 		r.describe(m, figure.Row{Kind: figure.ReadRow, Title: "its watch resumes", Tone: figure.Muted})

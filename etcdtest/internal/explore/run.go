@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
+	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
 	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
@@ -27,7 +28,7 @@ type Config struct {
 	// Progress grows as long as steps are made or virtual time passes.
 	Progress *atomic.Int64
 	// OnStep, unless it is nil, is called for each step before a client notices it. That makes the run slower.
-	OnStep func(Step)
+	OnStep func(steps.Step)
 	// Abort is called if the run can't have a verdict, and must not return.
 	Abort func(reason string)
 }

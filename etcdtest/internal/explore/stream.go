@@ -3,6 +3,7 @@ package explore
 import (
 	"cmp"
 	"context"
+	"strings"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -89,7 +90,7 @@ func (s *stream) SendMsg(request any) error {
 		create := api.WatchFromWire(w.GetCreateRequest())
 		m := s.newMessage(create, outcome.NeedsHistory.If(create.Start > 0)|outcome.Local.If(create.Start == 0))
 		if r.config.OnStep != nil {
-			m.source = stall.WatchCaller()
+			m.source = strings.Join(stall.WatchCallers(), " or ")
 		}
 		content, err := api.Marshal(w)
 		s.client.post(m, content)

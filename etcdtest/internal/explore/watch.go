@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
+	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/figure"
@@ -19,8 +20,9 @@ import (
 type watcher struct {
 	// request has the revision at which clientv3 would resume.
 	request watch.CreateRequest
-	// identity is that of the message that has created the watcher.
+	// identity and source are those of the message that has created the watcher.
 	identity mix.Hash
+	source   string
 	// createdAt is the revision of its member at that time.
 	createdAt   kv.Revision
 	isConfirmed bool
@@ -87,7 +89,7 @@ func (r *Run) cancelStream(s *stream, err error) {
 		m.identity += w.identity
 	}
 
-	r.describe(m, watchRow(watch.Response{Canceled: true, Reason: status.Convert(err).Message()}))
+	r.describe(m, steps.WatchRow(watch.Response{Canceled: true, Reason: status.Convert(err).Message()}))
 	for len(s.results) > 0 { // unread responses are lost
 		<-s.results
 	}
@@ -105,7 +107,7 @@ func (r *Run) createWatcher(m *message, request watch.CreateRequest, revision kv
 	request.Fragment = false // there is no limit on the size of a message
 	s.lastID++
 	request.ID = cmp.Or(request.ID, s.lastID)
-	w := &watcher{request: request, identity: m.identity, createdAt: revision}
+	w := &watcher{request: request, identity: m.identity, source: m.source, createdAt: revision}
 	s.watchers = append(s.watchers, w)
 	if request.Start == 0 {
 		w.request.Start = revision // clientv3 resumes one revision early
@@ -176,7 +178,7 @@ func (r *Run) deliverWithoutPrevKV(m *message) {
 
 // deliverInstead delivers another response than that of m. The title tells it apart.
 func (r *Run) deliverInstead(m *message, response watch.Response, title string) {
-	row := watchRow(response)
+	row := steps.WatchRow(response)
 	row.Title = title
 	r.describe(m, row)
 
@@ -251,7 +253,7 @@ func (s *stream) takeResponse() *message {
 			s.next.traits |= outcome.Events | outcome.NeedsHistory | outcome.PrevKV.If(response.Events[0].Prev != nil)
 		}
 		if w := s.watcher(response.ID); w != nil {
-			s.next.identity = w.identity
+			s.next.identity, s.next.source = w.identity, w.source
 		}
 		response.ID, response.Events = 0, sorted(response.Events)
 		s.next.identity.String(fmt.Sprint(response))

@@ -4,8 +4,6 @@ package stall
 import (
 	"context"
 	"fmt"
-	"path"
-	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -123,49 +121,6 @@ func MutexWaits(matches func(*goruntime.MutexWait) bool) []string {
 		}
 	}
 	return locations(waiters, func(goruntime.Goroutine) bool { return true })
-}
-
-// Caller returns the innermost lines of the program in the calling goroutine, or "" if there is none.
-func Caller() string { return fileAndLine(current()) }
-
-// IsInKeepAliveOnce reports whether the calling goroutine is in that method of clientv3.
-func IsInKeepAliveOnce() bool { return current().Calls(etcdClient + "v3.(*lessor).KeepAliveOnce") }
-
-// current returns the stack of the calling goroutine.
-func current() goruntime.Goroutine {
-	counters := make([]uintptr, 64)
-	return goruntime.FromCallers(counters[:runtime.Callers(1, counters)])
-}
-
-// WatchCaller is like Caller, for a request that clientv3 sends on behalf of a goroutine that is in its method Watch.
-// If there are several, it names them all.
-func WatchCaller() string {
-	var lines []string
-	all, _ := goruntime.Goroutines() // without stacks, there is no line
-	for _, g := range all {
-		if g.Calls(etcdClient + "v3.(*watcher).Watch") {
-			lines = append(lines, fileAndLine(g))
-		}
-	}
-	slices.Sort(lines)
-	return strings.Join(slices.Compact(lines), " or ")
-}
-
-// fileAndLine returns the innermost lines of the program in g, so that calls through a wrapper differ.
-func fileAndLine(g goruntime.Goroutine) string {
-	const maxLines = 3
-	var lines []string
-	var lastFile string
-	for _, f := range g.Frames {
-		switch {
-		case !isProgram(f) || len(lines) == maxLines:
-		case f.File == lastFile:
-			lines = append(lines, fmt.Sprint(f.Line))
-		default:
-			lines, lastFile = append(lines, fmt.Sprint(path.Base(f.File), ":", f.Line)), f.File
-		}
-	}
-	return strings.Join(lines, " ← ")
 }
 
 // locations returns the innermost lines of the program in the goroutines that match, sorted and without duplicates.

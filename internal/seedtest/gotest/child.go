@@ -61,8 +61,12 @@ type Exit[Record any] struct {
 var startDir, _ = os.Getwd()
 
 // Run gives a task to a command from [Reexec], and waits for it to exit. A child that fails or crashes is not an error.
-// If ctx ends first, Run kills the child, and returns the error of ctx.
+// If ctx ends first, Run kills the child, and returns what it has left behind with the error of ctx.
 func (c *Child[Task, Record]) Run(ctx context.Context, command *exec.Cmd, task Task) (exit Exit[Record], err error) {
+	if ctx.Err() != nil {
+		return exit, ctx.Err()
+	}
+
 	file, err := os.CreateTemp("", "castaway-task-")
 	if err != nil {
 		return exit, err
@@ -82,11 +86,12 @@ func (c *Child[Task, Record]) Run(ctx context.Context, command *exec.Cmd, task T
 
 	stopKill := context.AfterFunc(ctx, func() { _ = command.Process.Kill() })
 	_ = command.Wait() // the state has the result
-	if !stopKill() {
-		return exit, ctx.Err()
-	}
+	wasKilled := !stopKill()
 
 	records, err := readRecords[Record](file.Name())
+	if wasKilled {
+		err = ctx.Err()
+	}
 	return Exit[Record]{records, string(output.Bytes()), command.ProcessState}, err
 }
 

@@ -95,8 +95,8 @@ type Report struct {
 	Warning string `json:"warning"`
 	// Hash covers everything that has happened in the cluster. It has 16 hexadecimal digits.
 	Hash string `json:"hash"`
-	// Narrative has a line for each of the first faults and their consequences, and for the last events.
-	Narrative string `json:"narrative"`
+	// Steps has a line for each request, watch event and fault, with repetitions folded.
+	Steps string `json:"steps"`
 	// Scenario repeats the run in castaway run, to the same hash.
 	Scenario string `json:"scenario"`
 	// Faults describes each random fault so far.

@@ -89,7 +89,7 @@ func shrink(ctx context.Context, failed *attemptResult, run func(Trial) *attempt
 		note += "Does the program use real I/O, node:crypto, or state from an earlier seed?\n"
 	}
 	return &Conclusion{
-		Text: r.FormatFailure("", note),
+		Text: r.Report("", note).String(),
 		Failure: &Failure{
 			Attempt: r.index, Trial: Trial{r.Seed, r.Selection().String()}, IsBug: r.Verdict == seedtest.Bug,
 		},

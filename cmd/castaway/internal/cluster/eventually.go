@@ -75,7 +75,7 @@ func repeatCheck(ctx context.Context, check []string, limit time.Duration) error
 			return err
 		}
 		if time.Since(began) >= limit {
-			return fmt.Errorf("%v after the end of the faults, %s still ends with %s:\n%s",
+			return fmt.Errorf("%v after the end of the transient faults, %s still ends with %s:\n%s",
 				limit, syntax.ShellJoin(check), failure, lastLines(string(output.Bytes()), maxPrintedLines))
 		}
 	}

@@ -115,7 +115,7 @@ func (s *suite) formatRepetition(r *result) string {
 		printf(&text, "\n%v", failure)
 	}
 	if smallest := failure.Smallest; smallest.HasFaults && !s.verbose {
-		printf(&text, "\nWhat happened in the cluster:\n%s\n", omitMiddle(smallest.Narrative))
+		printf(&text, "\nWhat happened in the cluster (* is a fault, or its end):\n%v", smallest.Steps)
 	}
 	if s.random || len(r.Faults) > 0 {
 		printf(&text, "\nTo run it again:\n  %s\n%s\n", s.repeatCommand(failure), realTimeNotice)
@@ -132,13 +132,3 @@ func (s *suite) shrunk(r *result) *seedtest.Shrunk[*result] {
 }
 
 func indent(text string) string { return "  | " + strings.ReplaceAll(text, "\n", "\n  | ") }
-
-// omitMiddle shortens a narrative to its beginning, which has the first fault, and its end.
-func omitMiddle(narrative string) string {
-	const head, tail = 10, 8
-	lines := strings.Split(strings.TrimRight(narrative, "\n"), "\n")
-	if n := len(lines) - head - tail; n > 1 {
-		lines = slices.Replace(lines, head, head+n, fmt.Sprintf("  … %d more lines", n))
-	}
-	return strings.Join(lines, "\n")
-}

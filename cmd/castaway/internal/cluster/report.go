@@ -141,7 +141,7 @@ func (s *suite) writeFailure(w *markup.Writer, failure *seedtest.Shrunk[*result]
 	w.Printf("</li></ul>\n")
 
 	for _, section := range []struct{ title, text string }{
-		{"The end of the command's output", r.output}, {"What happened in the cluster", r.Narrative},
+		{"The end of the command's output", r.output}, {"What happened in the cluster", r.Steps.String()},
 	} {
 		if section.text == "" {
 			continue

@@ -209,10 +209,10 @@ func (s *suite) runTrial(ctx context.Context, t trial, label string, fileName fu
 		err = session.saveFiles()
 	}
 	if r.Verdict == seedtest.Passed {
-		r.Narrative = "" // a suite can have many seeds
 		return r
 	}
 
+	r.Steps = session.cluster.Recorder().Steps()
 	r.output = colorCodes.ReplaceAllString(lastLines(output, maxReportedLines), "")
 	if s.out != "" {
 		r.name = fileName(r)

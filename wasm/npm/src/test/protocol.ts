@@ -110,8 +110,8 @@ export interface Report {
   warning: string;
   /** Hash covers everything that has happened in the cluster. It has 16 hexadecimal digits. */
   hash: string;
-  /** Narrative has a line for each of the first faults and their consequences, and for the last events. */
-  narrative: string;
+  /** Steps has a line for each request, watch event and fault, with repetitions folded. */
+  steps: string;
   /** Scenario repeats the run in castaway run, to the same hash. */
   scenario: string;
   /** Faults describes each random fault so far. */

@@ -171,7 +171,7 @@ test("a mistake in the first write is found", async () => {
     const response = await claim().catch(() => undefined);
     expect(response?.succeeded).not.toBe(false); // etcd3 retries by itself
   };
-  expect((await failure(program, {})).message).toMatch(/(lost-response|late-write): c1: txn/);
+  expect((await failure(program, {})).message).toMatch(/(lost-response|late-write): c1: if /);
 });
 
 test("the reliable client works during faults, and eventually waits for a check", async () => {

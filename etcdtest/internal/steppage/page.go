@@ -1,4 +1,6 @@
-package explore
+// Package steppage draws a report as a page. It is separate from package steps, so that the npm package does not
+// contain html/template.
+package steppage
 
 import (
 	"bytes"
@@ -7,6 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/markup"
 	"github.com/castaway-kv/castaway/kv/figure"
 )
@@ -20,17 +24,10 @@ var (
 	pageBody string
 )
 
-// Page is the report of a schedule that has not passed.
-type Page struct {
-	// Test is the name of the test, Output what it has printed, and Command what repeats the schedule.
-	Test, Verdict, Output, Command string
-	Steps                          []Step
-}
-
-// Sides returns the clients in the left and in the right column, which they take alternately by their names.
-func (p Page) Sides() (sides [2][]string) {
+// sidesOf returns the clients in the left and in the right column, which they take alternately by their names.
+func sidesOf(list steps.List) (sides [2][]string) {
 	var names []string
-	for _, s := range p.Steps {
+	for _, s := range list {
 		if s.Client != "" {
 			names = append(names, s.Client)
 		}
@@ -44,10 +41,10 @@ func (p Page) Sides() (sides [2][]string) {
 }
 
 // HTML returns a document that loads nothing else.
-func (p Page) HTML() []byte {
+func HTML(p steps.Report) []byte {
 	functions := template.FuncMap{
-		"contains": slices.Contains[[]string], "join": strings.Join,
-		"place": Step.place, "number": func(i int) int { return i + 1 },
+		"sides": sidesOf, "contains": slices.Contains[[]string], "join": strings.Join,
+		"count": english.Count, "number": func(i int) int { return i + 1 },
 	}
 	page := bytes.NewBufferString(markup.NewPage(p.Test, figure.HistoryStyle+pageStyle).String())
 	if err := template.Must(template.New("").Funcs(functions).Parse(pageBody)).Execute(page, p); err != nil {

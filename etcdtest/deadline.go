@@ -1,0 +1,52 @@
+package etcdtest
+
+import (
+	"context"
+	"time"
+
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
+)
+
+// maxReportTime is the time before the timeout of go test that is reserved for the report. At the timeout itself, go
+// test panics, and discards what the test has logged.
+const maxReportTime = 10 * time.Second
+
+// reserveReportTime sets the time at which child processes are killed.
+func (r *runner) reserveReportTime() {
+	if deadline, ok := r.t.Deadline(); ok {
+		r.cutOff = deadline.Add(-min(maxReportTime, time.Until(deadline)/5))
+	}
+}
+
+// limitReruns leaves half of the remaining time to the tests after one that has failed.
+func (r *runner) limitReruns() {
+	if !r.cutOff.IsZero() {
+		r.cutOff = time.Now().Add(time.Until(r.cutOff) / 2)
+	}
+}
+
+// childContext returns a context that ends when child processes must.
+func (r *runner) childContext() (context.Context, context.CancelFunc) {
+	if r.cutOff.IsZero() {
+		return context.WithCancel(context.Background())
+	}
+	return context.WithDeadline(context.Background(), r.cutOff)
+}
+
+const cutOffText = "the timeout of go test has left too little time: raise -timeout"
+
+// interpretCutOff is like interpret, for a child that was killed or never started. A failure before that still counts.
+func (x *result) interpretCutOff(exit gotest.Exit[record]) {
+	switch {
+	case x.ending != unreached && x.ending != crashed: // the run itself has ended
+	case x.failure != nil:
+		x.ending, x.text = failed, x.failure.Text
+	default:
+		x.ending, x.text = cutOff, cutOffText
+	}
+
+	if exit.State != nil {
+		x.interpret(exit.Output+endMarker, exit.State)
+	}
+	x.failsAroundRun = false
+}

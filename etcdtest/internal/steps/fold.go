@@ -1,0 +1,202 @@
+package steps
+
+import (
+	"cmp"
+	"hash/maphash"
+	"slices"
+)
+
+// maxExact is the number of steps up to which only equal ones are merged.
+const maxExact = 30
+
+// Fold returns at most maxSteps steps that stand for all of l; see the package's comment.
+func (l List) Fold() List { return slices.Clone(l).fold() }
+
+// fold is like Fold, but overwrites l.
+func (l List) fold() List {
+	l = l.merge(l.keys((*Step).exactKey), make([]bool, len(l)))
+	if len(l) > maxExact || slices.ContainsFunc(l, func(s Step) bool { return s.Varies }) {
+		shapes := l.keys((*Step).shapeKey)
+		l = l.merge(shapes, l.nearTrouble(shapes))
+	}
+
+	kept, omitted := l[:0], 0
+	for i, isKept := range l.choose(maxSteps) {
+		if isKept {
+			l[i].Omitted += omitted
+			kept, omitted = append(kept, l[i]), 0
+		} else {
+			omitted += 1 + l[i].Omitted
+		}
+	}
+	return kept
+}
+
+// key is a hash that is equal for steps which count as the same.
+type key uint64
+
+var keySeed = maphash.MakeSeed()
+
+func (k key) with(text string) key { return k*31 + key(maphash.String(keySeed, text)) }
+
+// withShape is like with, but ignores each word with a digit, other than 0.
+func (k key) withShape(text string) key {
+	start, hasDigit := 0, false
+	for i := 0; i <= len(text); i++ {
+		switch {
+		case i < len(text) && '0' <= text[i] && text[i] <= '9':
+			hasDigit = true
+		case i < len(text) && text[i] >= 'A':
+		default:
+			if word := text[start:i]; !hasDigit || word == "0" {
+				k = k.with(word)
+			}
+			start, hasDigit = i+1, false
+		}
+	}
+	return k
+}
+
+// siteKey tells apart the lines of the program, and their kinds of results.
+func (s *Step) siteKey() key { return key(0).with(s.Source).with(string(s.Kind)).with(s.Status) }
+
+func (s *Step) shapeKey() key {
+	k := s.siteKey().with(s.Client).withShape(s.Title).withShape(s.Request).withShape(s.Response)
+	if s.IsTrouble() {
+		k += key(s.Member)
+	}
+	return k
+}
+
+// exactKey ignores only times, and the revision at which a read has had the same result.
+func (s *Step) exactKey() key {
+	k := (s.siteKey() + key(s.Member)).with(s.Client).with(s.Title).with(s.Request).with(s.Response)
+	if s.Mismatch != nil {
+		k = k.with(s.Mismatch.Actual.Text)
+	}
+	return k + key(s.Revision) //nolint:gosec // a hash
+}
+
+func (l List) keys(of func(*Step) key) []key {
+	keys := make([]key, len(l))
+	for i := range l {
+		keys[i] = of(&l[i])
+	}
+	return keys
+}
+
+// merge merges each step that is not exempt into one with the same key, unless something new has happened since that.
+// So a loop is shown twice at most, and no step is lost that differs from those around it. It overwrites l.
+func (l List) merge(keys []key, isExempt []bool) List {
+	merged := l[:0]
+	// latest has the last index in merged of each key. lastNew is that of the last new step.
+	latest, lastNew := map[key]int{}, 0
+	for i := range l {
+		s := &l[i]
+		j, isKnown := latest[keys[i]]
+		if !isKnown || s.IsFault || s.Omitted > 0 {
+			lastNew = len(merged)
+		}
+		if !isKnown || j < lastNew || isExempt[i] {
+			latest[keys[i]] = len(merged)
+			merged = append(merged, *s)
+			continue
+		}
+
+		first := &merged[j]
+		first.Repeats += 1 + s.Repeats
+		first.LastAt = max(first.LastAt, s.At, s.LastAt)
+		first.Varies = first.Varies || s.Varies || first.exactKey() != s.exactKey()
+	}
+	return merged
+}
+
+// nearTrouble marks the faults, the first error of each shape after a fault, and each client's steps around those and
+// before the end.
+func (l List) nearTrouble(shapes []key) []bool {
+	const before, after = 2, 3
+	isTrouble, isKnown := make([]bool, len(l)), map[key]bool{}
+	for i := range l {
+		if l[i].IsFault {
+			clear(isKnown)
+		}
+		if l[i].IsTrouble() {
+			isTrouble[i] = !isKnown[shapes[i]]
+			isKnown[shapes[i]] = true
+		}
+	}
+
+	isNear, distances := slices.Clone(isTrouble), map[string]int{}
+	visit := func(i, maxDistance int) {
+		if isTrouble[i] {
+			clear(distances)
+		} else if distances[l[i].Client] < maxDistance {
+			distances[l[i].Client]++
+			isNear[i] = true
+		}
+	}
+	for i := range slices.Backward(l) {
+		visit(i, before)
+	}
+	for i := slices.Index(isTrouble, true); 0 <= i && i < len(l); i++ {
+		visit(i, after)
+	}
+	return isNear
+}
+
+// choose marks the steps to keep, if there is only room for limit. The last one is always among them.
+func (l List) choose(limit int) []bool {
+	if len(l) <= limit {
+		return slices.Repeat([]bool{true}, len(l))
+	}
+
+	// A step is the more redundant, the more of its kind there are both before and after it.
+	shapes := l.keys((*Step).shapeKey)
+	inSite, inShape, isNear := depths(l.keys((*Step).siteKey)), depths(shapes), l.nearTrouble(shapes)
+	redundancy, order := make([]int, len(l)), make([]int, len(l))
+	for i := range l {
+		n := min(inSite[i], 4+inSite[i]/8) + 2*inShape[i]
+		switch {
+		case l[i].IsFault:
+			n /= 4
+		case isNear[i]:
+			n = min(inSite[i], 4) + inShape[i]
+		default:
+			n *= 3
+		}
+		order[i], redundancy[i] = i, n
+	}
+
+	// Gaps hurt most at the end and around the faults, so each of these gets a quarter of the room.
+	keep := func(from, to int) {
+		for i := max(from, 0); i < min(to, len(l)); i++ {
+			redundancy[i] = -1
+		}
+	}
+	keep(len(l)-limit/4, len(l))
+	faults := slices.DeleteFunc(slices.Clone(order), func(i int) bool { return !l[i].IsFault })
+	for _, i := range faults {
+		share := limit / 4 / len(faults)
+		keep(i-share/4, i-share/4+share)
+	}
+
+	slices.SortFunc(order, func(i, j int) int { return cmp.Or(redundancy[i]-redundancy[j], j-i) })
+	isKept := make([]bool, len(l))
+	for _, i := range order[:limit] {
+		isKept[i] = true
+	}
+	return isKept
+}
+
+// depths returns, for each key, the number of equal ones before it or after it, whichever is less.
+func depths(keys []key) []int {
+	list, counts := make([]int, len(keys)), map[key]int{}
+	for i, k := range keys {
+		list[i] = counts[k]
+		counts[k]++
+	}
+	for i, k := range keys {
+		list[i] = min(list[i], counts[k]-1-list[i])
+	}
+	return list
+}

@@ -1,0 +1,133 @@
+package steps
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/kv/figure"
+	"github.com/castaway-kv/castaway/raft"
+)
+
+// Step is a line of a report.
+type Step struct {
+	figure.Row
+	// IsFault is set for a fault or its end and, under Explore, for any other departure from the default order.
+	IsFault bool `json:",omitempty"`
+	// Source has the line of the program that has sent the request, and its callers. It may be "".
+	Source string `json:",omitempty"`
+	// Member is where a watch runs, or where a request has failed or waits. Otherwise it is 0.
+	Member raft.ID `json:",omitempty"`
+	// At is the time of the step on the cluster's clock. Waited is how long a slow request has taken until then.
+	At, Waited time.Duration `json:",omitempty"`
+
+	// Repeats is the number of steps that have been merged into this one, of which the last was at LastAt. Varies is
+	// set if some had other numbers.
+	Repeats int           `json:",omitempty"`
+	LastAt  time.Duration `json:",omitempty"`
+	Varies  bool          `json:",omitempty"`
+	// Omitted is the number of steps that are missing before this one.
+	Omitted int `json:",omitempty"`
+}
+
+// Event returns a step that is neither a request nor a response.
+func Event(title string) Step {
+	return Step{Row: figure.Row{Kind: figure.EventRow, Title: title, Tone: figure.Unknown}}
+}
+
+// Fault is like Event, for a fault or its end.
+func Fault(title string) Step {
+	s := Event(title)
+	s.IsFault = true
+	return s
+}
+
+// IsTrouble reports whether s is a fault, another event, or an error.
+func (s *Step) IsTrouble() bool { return s.IsFault || s.Tone == figure.Unknown }
+
+// Sender returns the client with its member, if any, such as "c1 via S2".
+func (s Step) Sender() string {
+	if s.Member == 0 {
+		return s.Client
+	}
+	return s.Client + " via " + raft.Name(s.Member)
+}
+
+// Place returns the step's lines in the program, its time and its repetitions, as far as it has them.
+func (s Step) Place() string {
+	text := s.Source
+	if s.At > 0 {
+		text += " at " + formatTime(s.At)
+	}
+	if s.Waited > 0 {
+		text += ", sent " + formatTime(s.Waited) + " earlier"
+	}
+
+	if s.Repeats > 0 {
+		text += ", and " + english.Count(s.Repeats, "more time")
+	}
+	if s.Varies {
+		text += " with other numbers"
+	}
+	if s.LastAt > s.At {
+		text += " until " + formatTime(s.LastAt)
+	}
+	return strings.TrimLeft(text, ", ")
+}
+
+func formatTime(d time.Duration) string { return d.Round(time.Millisecond).String() }
+
+// String describes the step on one line.
+func (s Step) String() string {
+	text := s.Title + " " + Clip(s.Request)
+	if s.Kind != figure.EventRow {
+		text = s.Sender() + ": " + text
+	}
+
+	if response := strings.Trim(s.Status+": "+Clip(s.Response), ": "); response != "" {
+		text += " → " + response
+	}
+	if s.Mismatch != nil {
+		text += fmt.Sprintf("; a compare is false, as %s is %s", s.Mismatch.Subject, Clip(s.Mismatch.Actual.Text))
+	}
+	if s.Revision > 0 {
+		text += fmt.Sprintf(" [revision %d]", s.Revision)
+	} else if s.ReadAt > 0 {
+		text += fmt.Sprintf(" [read at revision %d]", s.ReadAt)
+	}
+	if s.Place() != "" {
+		text += " (" + s.Place() + ")"
+	}
+	return printable(strings.Join(strings.Fields(text), " "))
+}
+
+// List holds steps in the order of time.
+type List []Step
+
+// maxLines limits the steps of a text, and maxSteps those of a page.
+const maxLines, maxSteps = 80, 500
+
+// String returns a numbered line for each step, with a star at the faults. Of a long list, it omits some.
+func (l List) String() string {
+	var text strings.Builder
+	omitted := 0
+	for i, isKept := range l.choose(maxLines) {
+		omitted += l[i].Omitted
+		if !isKept {
+			omitted++
+			continue
+		}
+
+		if omitted > 0 {
+			fmt.Fprintf(&text, "        … %s\n", english.Count(omitted, "step"))
+			omitted = 0
+		}
+		mark := ' '
+		if l[i].IsFault {
+			mark = '*'
+		}
+		fmt.Fprintf(&text, "  %c%3d. %v\n", mark, i+1, l[i])
+	}
+	return text.String()
+}

@@ -1,0 +1,93 @@
+package steps
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/figure"
+)
+
+func TestFold(t *testing.T) {
+	for titles, want := range map[string]string{
+		"a a a":             "a×3",
+		"a b a b a b a":     "a×1 b×3 a×3",
+		"a a new a a":       "a×2 new×1 a×2",
+		"a fault a fault a": "a×1 fault×1 a×1 fault×1 a×1",
+		"1 2 3 4 5":         "1×1 2×1 3×1 4×1 5×1",
+
+		numbers(1, 50) + "fault " + numbers(51, 99): "1×48 49×1 50×1 fault×1 51×1 52×1 53×45 98×1 99×1",
+		numbers(1, 50) + "0 " + numbers(51, 99):     "1×50 0×1 51×47 98×1 99×1",
+	} {
+		var list List
+		for title := range strings.FieldsSeq(titles) {
+			list = append(list, Step{Row: figure.Row{Title: title}, IsFault: title == "fault"})
+		}
+
+		var got []string
+		for _, s := range list.Fold() {
+			got = append(got, fmt.Sprint(s.Title, "×", 1+s.Repeats))
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%s: got %v, want %s", titles, got, want)
+		}
+	}
+}
+
+func numbers(first, last int) (text string) {
+	for n := first; n <= last; n++ {
+		text += fmt.Sprint(n, " ")
+	}
+	return text
+}
+
+// Among thousands of steps that can't be folded, a fault, the step after it and that of a rare line remain.
+func TestLongRun(t *testing.T) {
+	var now time.Duration
+	r := NewRecorder(func() time.Duration { return now })
+	put := func(source, key string) {
+		now += time.Millisecond
+		r.Begin(Origin{Client: "c1", Source: source}, kv.PutRequest{Key: key}).End(nil, nil)
+	}
+	for i := range 10_000 {
+		put("busy.go:1", strings.Map(func(digit rune) rune { return digit - '0' + 'a' }, fmt.Sprint(i)))
+		switch i {
+		case 3000:
+			now++
+			r.Add(Fault("the fault"))
+			put("busy.go:1", "afterwards")
+		case 6000:
+			put("rare.go:1", "once")
+		}
+	}
+
+	text := r.Steps().String()
+	for _, want := range []string{"the fault", "put afterwards", "put once", "put jjjj", " steps\n"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("want %q in:\n%s", want, text)
+		}
+	}
+	if lines := strings.Count(text, ". "); lines > maxLines || cap(r.list) > 6*maxSteps {
+		t.Errorf("%d steps are shown, and there is room for %d in memory", lines, cap(r.list))
+	}
+}
+
+func TestClip(t *testing.T) {
+	words := []string{"if", "mod(key)", "then", "put", "else", "get", "…"}
+	for n := range 20 {
+		text := strings.Repeat("if mod(key) then put else get ", n)
+		clipped := Clip(text)
+		isCut := func(word string) bool { return !slices.Contains(words, word) }
+		if slices.ContainsFunc(strings.Fields(clipped), isCut) || (clipped == text) != (len(text) <= maxTextBytes) {
+			t.Errorf("%d bytes become %q", len(text), clipped)
+		}
+	}
+
+	got := Clip("put k " + strings.Repeat("é", 1000) + " --lease=c1")
+	if len(got) > maxTextBytes || !strings.HasSuffix(got, "é --lease=c1") {
+		t.Error(got)
+	}
+}

@@ -1,0 +1,204 @@
+package etcdtest
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
+
+	"github.com/castaway-kv/castaway/etcdtest/internal/stall"
+	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/figure"
+	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/server/api"
+)
+
+// addStep records something that the calling goroutine does outside etcd, with its line.
+func (c *Cluster) addStep(text string) {
+	s := steps.Event(text)
+	s.Source, s.Tone = stall.Caller(), figure.Muted
+	if c.exploration != nil {
+		c.exploration.AddStep(s)
+	} else {
+		c.sim.Recorder().Add(s)
+	}
+}
+
+// recordedResponse converts the fields of a reply that a step shows. It returns nil if there are none.
+func recordedResponse(reply any) kv.Response {
+	switch r := reply.(type) {
+	case *pb.RangeResponse:
+		pairs := r.Kvs[:min(len(r.Kvs), steps.MaxPairs)] // saves copying the rest
+		return api.ResponseFromWire(&pb.RangeResponse{Header: r.Header, Kvs: pairs, Count: r.Count})
+	case *pb.DeleteRangeResponse, *pb.TxnResponse:
+		return api.ResponseFromWire(r)
+	case *pb.LeaseGrantResponse:
+		return kv.LeaseGrantResponse{ID: kv.LeaseID(r.ID), TTL: kv.TTL(r.TTL)}
+	case *pb.LeaseRevokeResponse:
+		return kv.LeaseRevokeResponse{}
+	case *pb.LeaseKeepAliveResponse:
+		return kv.LeaseKeepAliveResponse{ID: kv.LeaseID(r.ID), TTL: kv.TTL(r.TTL)}
+	case *pb.LeaseTimeToLiveResponse:
+		return kv.LeaseTimeToLiveResponse{ID: kv.LeaseID(r.ID), TTL: kv.TTL(r.TTL), Granted: kv.TTL(r.GrantedTTL)}
+	}
+	return nil
+}
+
+// recordedStream records the watchers or the renewals of a stream, as its client sees them.
+type recordedStream struct {
+	grpc.ClientStream
+	client  *client
+	watches *steps.Stream
+
+	mu     sync.Mutex
+	origin steps.Origin
+	// renewals holds the oldest renewal of each lease that has had no response.
+	renewals map[int64]*steps.Call
+	// sources has the line of the last watcher of each span.
+	sources map[kv.Span]string
+}
+
+// newRecordedStream returns the record of a stream that the calling goroutine is about to open.
+func (x *client) newRecordedStream(md metadata.MD) *recordedStream {
+	return &recordedStream{
+		client: x, origin: steps.Origin{Client: x.name, Source: stall.Caller()},
+		watches:  x.cluster.sim.Recorder().NewStream(len(md[rpctypes.MetadataRequireLeaderKey]) > 0),
+		renewals: map[int64]*steps.Call{}, sources: map[kv.Span]string{},
+	}
+}
+
+// SetMember records where the stream runs.
+func (s *recordedStream) SetMember(id raft.ID) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.origin.Member = id
+}
+
+// SendMsg implements grpc.ClientStream.
+func (s *recordedStream) SendMsg(request any) error {
+	s.recordRequest(request)
+	return s.ClientStream.SendMsg(request)
+}
+
+func (s *recordedStream) recordRequest(request any) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	switch r := request.(type) {
+	case *pb.LeaseKeepAliveRequest:
+		if s.renewals[r.ID] == nil {
+			s.renewals[r.ID] = s.client.cluster.sim.Recorder().Begin(s.origin, api.RequestFromWire(r))
+		}
+	case *pb.WatchRequest:
+		if cancel := r.GetCancelRequest(); cancel != nil {
+			s.watches.Cancel(watch.ID(cancel.WatchId))
+		} else if r.GetCreateRequest() != nil {
+			s.recordWatcher(api.WatchFromWire(r.GetCreateRequest()))
+		}
+	}
+}
+
+func (s *recordedStream) recordWatcher(request watch.CreateRequest) {
+	from, isResumed := s.origin, false
+	if from.Source == "" { // clientv3 has opened the stream
+		from.Source, isResumed = s.client.watchSource(request.Span)
+	}
+	if from.Source != "" {
+		s.sources[request.Span] = from.Source
+	}
+
+	if isResumed {
+		from.Source = "resumed by clientv3 for " + from.Source
+	}
+	s.watches.Create(from, request)
+}
+
+// RecvMsg implements grpc.ClientStream.
+func (s *recordedStream) RecvMsg(reply any) error {
+	err := s.ClientStream.RecvMsg(reply)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err != nil {
+		s.recordEnd(err)
+		return err
+	}
+
+	switch r := reply.(type) {
+	case *pb.LeaseKeepAliveResponse:
+		s.renewals[r.ID].End(recordedResponse(r), nil)
+		delete(s.renewals, r.ID)
+	case *pb.WatchResponse:
+		s.watches.Receive(recordedWatchResponse(r))
+	}
+	return nil
+}
+
+func (s *recordedStream) recordEnd(err error) {
+	s.watches.End(err)
+	for _, call := range s.renewals {
+		call.End(nil, err)
+	}
+	clear(s.renewals)
+
+	if status.Code(err) != codes.Canceled {
+		s.client.mu.Lock()
+		defer s.client.mu.Unlock()
+		maps.Copy(s.client.brokenWatches, s.sources)
+	}
+}
+
+// Finding the line of a watch takes the stacks of all goroutines. A cluster does that for its first watches only, or
+// for many more in the rerun of a failure.
+const maxWatchLookups, maxWatchLookupsInRerun = 50, 2000
+
+// watchSource returns the lines that may have requested a watcher which clientv3 creates or resumes now.
+func (x *client) watchSource(span kv.Span) (source string, isResumed bool) {
+	x.mu.Lock()
+	resumed := x.brokenWatches[span]
+	delete(x.brokenWatches, span)
+	x.mu.Unlock()
+	if x.cluster.watchLookups.Add(-1) < 0 {
+		return "", false
+	}
+
+	lines := stall.WatchCallers()
+	isResumed = resumed != "" && len(lines) == 0
+	if resumed != "" {
+		lines = slices.DeleteFunc(lines, func(line string) bool { return strings.Contains(resumed, line) })
+		lines = append(lines, resumed)
+	}
+	return strings.Join(lines, " or "), isResumed
+}
+
+// recordedWatchResponse converts the fields of r that a step shows.
+func recordedWatchResponse(r *pb.WatchResponse) watch.Response {
+	events := make([]kv.Event, len(r.Events))
+	for i, e := range r.Events {
+		events[i] = kv.Event{Kind: kv.EventPut, KV: kv.KeyValue{
+			Key: string(e.Kv.Key), Value: string(e.Kv.Value),
+			ModRevision: kv.Revision(e.Kv.ModRevision), Version: e.Kv.Version,
+		}}
+		if e.Type == mvccpb.DELETE {
+			events[i].Kind = kv.EventDelete
+		}
+		if e.PrevKv != nil {
+			events[i].Prev = &kv.KeyValue{}
+		}
+	}
+
+	return watch.Response{
+		ID: watch.ID(r.WatchId), Revision: kv.Revision(r.Header.GetRevision()), Events: events,
+		Created: r.Created, Canceled: r.Canceled,
+		CompactRevision: kv.Revision(r.CompactRevision), Reason: r.CancelReason,
+	}
+}
