@@ -46,7 +46,7 @@ func (r *runner) scenarioBeforeCrash(x *result) string {
 	return ""
 }
 
-// A child can't hand over its steps after a panic or an exit, and sending each at once is slow. So unless that ending is
+// A child can't hand over its steps after a panic or an exit, and sending each at once is slow. So unless that is
 // expected, it sends only its first steps, and some faults and errors after those.
 const maxEarlySteps, maxLaterSteps = 100, 50
 

@@ -13,7 +13,7 @@ import (
 
 // FormatWatch returns a request for a watcher in the style of etcdctl.
 func FormatWatch(r watch.CreateRequest) string {
-	text := "watch " + r.Span.String()
+	text := fmt.Sprint("watch ", r.Span)
 	if r.Start != 0 {
 		text += fmt.Sprint(" --rev=", r.Start)
 	}
