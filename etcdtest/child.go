@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -329,25 +330,6 @@ func (c *child) finish(e ending, text string) (hasPassed bool) {
 	return r.Ending == completed && r.Result.Verdict == seedtest.Passed
 }
 
-// examineMutexes corrects the last record of a run in which a dead process holds a mutex: a real crash would have reset
-// that. After any other failure, it prints the waits for mutexes, which may be a deadlock.
-func (c *child) examineMutexes(r *record) {
-	lines := stall.MutexWaits(isBlockedByDead)
-	switch {
-	case len(lines) > 0 && !c.Unwinds:
-		r.Ending = stalledByDead
-	case !r.Ending.verdict().IsFailure():
-	case len(lines) > 0:
-		r.Ending = undecided
-		r.Text = "a goroutine waits at " + lines[0] + " for a mutex that a crashed process holds. " +
-			"Create the mutex inside Process, or unlock it with defer"
-	default:
-		for _, line := range stall.MutexWaits(isLivingWaiter) {
-			fmt.Println("a goroutine still waits for a mutex, perhaps in a deadlock, at", line)
-		}
-	}
-}
-
 // scenarioOf returns the run so far, or "" after an error, because a report can do without it.
 func scenarioOf(cluster *Cluster) string {
 	var text strings.Builder
@@ -373,7 +355,7 @@ const abortStatus = 3
 
 // watchClock aborts the seed if virtual time stops.
 func (c *child) watchClock() {
-	s := stall.Await(c.virtualTime.Load, c.ended.Load)
+	s, _ := stall.Await(context.Background(), c.virtualTime.Load, c.ended.Load)
 	cluster := c.cluster.Load()
 	mayBeHeldByDead := s.Cause == goruntime.Mutex && cluster != nil && cluster.hasDeadProcess()
 	if s.Cause == goruntime.Mutex && !c.ended.Load() {
@@ -414,7 +396,8 @@ func awaitHang(ctx context.Context, cluster *Cluster, timeout time.Duration, onH
 			return
 		case <-time.After(step):
 		}
-		if timeout > 0 || elapsed >= maxIdleTime || cluster.sim.Summary().Requests > maxBusyRequests {
+		hasDeadlock := slices.ContainsFunc(goruntime.MutexWaits(), isHopeless)
+		if timeout > 0 || elapsed >= maxIdleTime || hasDeadlock || cluster.sim.Summary().Requests > maxBusyRequests {
 			onHang(describeHang(fmt.Sprintf("%v of virtual time (etcdtest.Timeout)", elapsed)))
 			return
 		}

@@ -3,7 +3,6 @@ package etcdtest
 import (
 	"cmp"
 	"flag"
-	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -92,6 +91,8 @@ type explorer struct {
 
 	// failures holds the schedules that have not passed. The search ends at the first without a verdict.
 	failures []*result
+	// warning is the first of any schedule.
+	warning string
 }
 
 // maxBatch limits the memory of the goroutines that the schedules of one process leave behind.
@@ -171,7 +172,7 @@ func (e *explorer) search(workers int, run func([]explore.Schedule) *result) boo
 	}
 	e.schedules = s
 	isOver := e.runRounds(workers, run)
-	if len(e.failures) > 0 && !e.needsRebuild.Load() {
+	if len(e.failures) > 0 {
 		e.reportFailures()
 		return false
 	}
@@ -234,6 +235,7 @@ func (e *explorer) runRound(batches [][]explore.Schedule, run func([]explore.Sch
 	}
 
 	for i, x := range results {
+		e.warning = cmp.Or(e.warning, x.Warning)
 		for j, trace := range x.traces {
 			trace, failure := e.usual(batches[i][j], trace)
 			if failure != nil {
@@ -265,7 +267,7 @@ const minFurtherSchedules, maxFailures = 1000, 50
 
 // addFailure records that the next schedule of the search has not passed, and reports whether the search continues.
 func (e *explorer) addFailure(schedule explore.Schedule, x *result) bool {
-	if e.stopsForRebuild(x) {
+	if len(e.failures) == 0 && e.stopsForRebuild(x) { // a failure is reported first
 		return false
 	}
 
@@ -298,34 +300,40 @@ func (e *explorer) runInChild(batch []explore.Schedule) *result {
 	return x
 }
 
-// runInThisProcess runs schedules without supervision.
+// runInThisProcess runs schedules without child processes.
 func (e *explorer) runInThisProcess(batch []explore.Schedule) *result {
 	defer explore.UseOneThread()()
 	x := &result{}
 	e.t.Run("schedules", func(t *testing.T) {
-		for _, schedule := range batch {
-			abort := func(_ ending, text string) {
-				panic(fmt.Sprintf("etcdtest: %s, with -castaway.schedule=%v: %s", e.t.Name(), schedule, text))
+		text := runOrAbandon(func(progress *atomic.Int64, abandon func(string)) {
+			for _, schedule := range batch {
+				config := explore.Config{Schedule: schedule, Progress: progress}
+				runInBubble(t, func(t *testing.T) { e.runScheduleHere(t, config, x, abandon) })
+				if x.Verdict != seedtest.Passed {
+					return
+				}
 			}
-			runInBubble(t, func(t *testing.T) {
-				config := explore.Config{Schedule: schedule, Progress: new(atomic.Int64)}
-				cluster := startExploration(t, &e.settings, config, abort)
-				t.Cleanup(func() {
-					trace := cluster.stopExploration()
-					cluster.closeClients() // this process may run any number of schedules
-					x.Result = cluster.result()
-					if x.Verdict == seedtest.Passed {
-						x.traces = append(x.traces, trace)
-					}
-				})
-				callTest(t, e.test, cluster)
-			})
-			if x.Verdict != seedtest.Passed {
-				return
-			}
+		})
+		if text != "" {
+			x.traces = x.traces[:min(len(x.traces), len(batch)-1)] // the last may have stalled after its end
+			x.Raise(seedtest.Undecided, text)
 		}
 	})
 	return x
+}
+
+// runScheduleHere adds the result of a schedule to x.
+func (e *explorer) runScheduleHere(t *testing.T, config explore.Config, x *result, abandon func(string)) {
+	cluster := startExploration(t, &e.settings, config, func(_ ending, text string) { abandon(text) })
+	t.Cleanup(func() {
+		trace := cluster.stopExploration()
+		cluster.closeClients() // this process may run any number of schedules
+		x.Result = cluster.result()
+		if x.Verdict == seedtest.Passed {
+			x.traces = append(x.traces, trace)
+		}
+	})
+	callTest(t, e.test, cluster)
 }
 
 // startExploration returns a cluster that follows a schedule. abort is called if the test can't end normally.

@@ -33,7 +33,11 @@ func (e *explorer) conclude() {
 		e.t.Log("etcdtest: " + e.formatPass() + "\n" + s.FormatCoverage(bounds))
 	}
 
-	for _, warning := range s.Caveats.Warnings(bounds) {
+	warnings := s.Caveats.Warnings(bounds)
+	if e.warning != "" {
+		warnings = append(warnings, e.warning)
+	}
+	for _, warning := range warnings {
 		gotest.Announce(e.t, "etcdtest: warning: "+warning)
 	}
 }

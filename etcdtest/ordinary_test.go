@@ -93,6 +93,46 @@ func init() {
 				compete(t, cluster.Client(), &globalMutex)
 			},
 		},
+		"deadlock-in-background": {
+			rebuilds: true, fails: true, want: []string{`deadlock: .* at ordinary_test.go:\d+ .*second.Lock`},
+			test: putTwice(func(*testing.T, *etcdtest.Cluster) {
+				lockBoth := func(first, second *sync.Mutex) {
+					first.Lock()
+					time.Sleep(time.Second)
+					second.Lock()
+				}
+				var a, b sync.Mutex
+				go lockBoth(&a, &b)
+				go lockBoth(&b, &a)
+				time.Sleep(2 * time.Second)
+			}),
+		},
+		"semaphore": {
+			rebuilds: true, want: []string{`warning: .*still waits for a mutex.* at ordinary_test.go`},
+			test: putTwice(func(*testing.T, *etcdtest.Cluster) {
+				go func() {
+					for semaphore := new(sync.Mutex); ; time.AfterFunc(time.Minute, semaphore.Unlock) {
+						semaphore.Lock()
+					}
+				}()
+			}),
+		},
+		"dead-in-once": {
+			slow: true, readsStacks: true, fails: true, want: []string{noVerdict, "its deferred calls failed"},
+			test: func(_ *testing.T, cluster *etcdtest.Cluster) {
+				once := sync.OnceFunc(cluster.Exit)
+				cluster.Process(func(*clientv3.Client) { once() })
+			},
+		},
+		"mutex-with-exclusive-fixture": {
+			before: func(t *testing.T) {
+				if err := os.Mkdir(os.TempDir()+"/taken", 0o700); err != nil {
+					t.Fatal(err)
+				}
+			},
+			test:  func(t *testing.T, cluster *etcdtest.Cluster) { compete(t, cluster.Client(), new(sync.Mutex)) },
+			fails: true, readsStacks: true, want: []string{"taken", noVerdict, "waits for a mutex at ordinary_test.go", "\nFAIL\n"},
+		},
 		"dead-holder-unlocks": {rebuilds: true, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			var mu sync.Mutex
 			compete(t, cluster.Client(), &mu)

@@ -1,6 +1,7 @@
 package etcdtest
 
 import (
+	"cmp"
 	"runtime"
 	"slices"
 	"time"
@@ -55,7 +56,7 @@ func (c *Cluster) Exit() {
 	c.t.Helper()
 	p := process.Current()
 	if p == nil {
-		c.giveUp("Exit was called at " + stall.Caller() + ", outside the goroutines of a Process. " +
+		c.giveUp("Exit was called at " + cmp.Or(stall.Caller(), "a timer") + ", outside the goroutines of a Process. " +
 			"In the function of a timer, close a channel instead, and let one of those goroutines call Exit")
 	}
 
@@ -72,23 +73,6 @@ func (c *Cluster) Exit() {
 
 // exitHint is for a test whose program may have ended the real process on purpose.
 const exitHint = "If the program does that on purpose, run it in cluster.Process, and let it call cluster.Exit instead."
-
-// watchDeadHolders ends the run once a dead process keeps a durable mutex from the living, so that it is repeated with
-// unwinding. A plain mutex would stop the clock instead.
-func (c *Cluster) watchDeadHolders() {
-	for c.deadProcesses.Err() == nil && c.t.Context().Err() == nil {
-		if slices.ContainsFunc(goruntime.MutexWaits(), isBlockedByDead) {
-			c.abort(stalledByDead, "")
-		}
-		time.Sleep(time.Second)
-	}
-}
-
-func isLivingWaiter(w *goruntime.MutexWait) bool { return !process.WithLabels(w.Waiter).IsDead() }
-
-func isBlockedByDead(w *goruntime.MutexWait) bool {
-	return isLivingWaiter(w) && process.WithLabels(w.Holder).IsDead()
-}
 
 // onReuse ends a test in which a client has outlived its process.
 func (c *Cluster) onReuse() {

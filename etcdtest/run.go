@@ -1,10 +1,8 @@
 package etcdtest
 
 import (
-	"context"
 	"flag"
 	"fmt"
-	"regexp"
 	"runtime"
 	"slices"
 	"sync"
@@ -15,7 +13,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/castaway-kv/castaway/etcdtest/inject"
-	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 )
@@ -119,6 +116,7 @@ func (r *runner) runIsolated() {
 	r.t.Helper()
 	r.suite = gotest.NewSuite[*result](r.t, r.settings.seeds)
 	r.suite.KeepGoing = true
+	r.finished, r.stalls, r.firstFailure = 0, 0, time.Time{} // from before a rebuild
 	gotest.RunSubtests(r.t, r.suite, func(t *testing.T, seed uint64) {
 		if deadline, ok := r.t.Deadline(); ok && !r.fitsBefore(deadline) { // that timeout would end all tests
 			r.suite.Stop()
@@ -269,83 +267,4 @@ func (r *runner) endSubtest(t *testing.T, x *result) {
 	if x.Verdict != seedtest.Passed {
 		t.SkipNow()
 	}
-}
-
-// needsSameProcess reports whether the code around Run has failed in one of the child processes, and logs that.
-func (r *runner) needsSameProcess(children []*result) bool {
-	r.t.Helper()
-	// A child that runs no seed finds out what would happen in this process.
-	all := slices.Concat([]*result{r.spawn(task{NoSeed: true}, nil)}, children)
-	i := slices.IndexFunc(all, func(x *result) bool { return x.failsAroundRun })
-	if i < 0 {
-		return false
-	}
-
-	// This process offers neither real time nor durable mutexes.
-	if !r.realTimeEnd.IsZero() || r.program != "" {
-		r.rejectSharedState(all[i].outsideOutput)
-	}
-	r.rehearse()
-	r.t.Log("etcdtest: the code around the test fails unless all runs share its process, so they do that too.")
-	return true
-}
-
-// rehearse ends the test unless a child survives all runs in one process. A crash or a hang in this one would end all
-// other tests too.
-func (r *runner) rehearse() {
-	r.t.Helper()
-	ctx, cancel := context.WithCancel(r.t.Context())
-	defer cancel()
-	if deadline, ok := r.t.Deadline(); ok { // the same work follows here
-		defer time.AfterFunc(time.Until(deadline)/2, cancel).Stop()
-	}
-
-	t := task{Call: r.call, Rehearses: true}
-	exit, err := protocol.Run(ctx, r.command(&t, nil), t)
-	switch {
-	case ctx.Err() != nil:
-		r.rejectSharedState("in one process, they did not end within half of -timeout")
-	case err != nil:
-		r.t.Fatalf("etcdtest: can't start a process: %v", err)
-	case !finalLine.MatchString(exit.Output):
-		r.rejectSharedState(exit.Output)
-	}
-}
-
-// finalLine matches what a test binary prints when all its tests have returned.
-var finalLine = regexp.MustCompile(`(?m)^(PASS|FAIL)$`)
-
-// rejectSharedState ends a test whose runs can neither share a process nor do without, given the output that shows it.
-func (r *runner) rejectSharedState(output string) {
-	r.t.Helper()
-	if p, ok := goruntime.LastPanic(output); ok && p.CrossesBubble() {
-		r.t.Fatalf("etcdtest: there is no verdict: %s.", describeCrossing(p))
-	}
-	r.t.Fatalf("etcdtest: there is no verdict: the code around the test must not depend on its runs, "+
-		"which need processes of their own:\n%s", cleanOutput(output))
-}
-
-// runInThisProcess runs the seeds without supervision.
-func (r *runner) runInThisProcess() {
-	r.suite = gotest.NewSuite[*result](r.t, r.settings.seeds)
-	gotest.RunSubtests(r.t, r.suite, func(t *testing.T, seed uint64) {
-		s := r.settings
-		s.seed = seed
-		runInBubble(t, func(t *testing.T) {
-			cluster := startCluster(t, &s, inject.Config{})
-			ctx, cancel := context.WithCancel(context.Background())
-			t.Cleanup(func() {
-				cancel()
-				x := &result{Result: cluster.result()}
-				r.suite.Add(x)
-				if x.Verdict.IsFailure() && x.Reason != "" {
-					t.Errorf("etcdtest: %s", x.Reason)
-				}
-				cluster.finish(gotest.Command(r.t.Name(), gotest.SeedFlag(seed)))
-			})
-
-			go awaitHang(ctx, cluster, s.timeout, func(text string) { panic("etcdtest: " + t.Name() + ": " + text) })
-			callTest(t, r.test, cluster)
-		})
-	})
 }

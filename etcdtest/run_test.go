@@ -46,9 +46,9 @@ type subject struct {
 	explores bool
 	options  []etcdtest.Option
 	flags    []string
-	// after, if not nil, runs after Run.
-	after func(*testing.T)
-	fails bool
+	// before and after, if not nil, run around Run.
+	before, after func(*testing.T)
+	fails         bool
 	// slow subjects are skipped with -short.
 	slow bool
 	// rebuilds is set if it needs durable mutexes. The others run as if a rebuild were impossible.
@@ -655,6 +655,9 @@ func TestSubject(t *testing.T) {
 			run := etcdtest.Run
 			if s.explores {
 				run = etcdtest.Explore
+			}
+			if s.before != nil {
+				s.before(t)
 			}
 			run(t, s.test, append([]etcdtest.Option{etcdtest.Seeds(3)}, s.options...)...)
 			if s.after != nil {

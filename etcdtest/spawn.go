@@ -168,6 +168,7 @@ func (x *result) addRecords(records []record) (numBegun int) {
 			x.steps = append(x.steps, *r.Step)
 		}
 		if r.Result != nil {
+			r.Result.Warning = cmp.Or(x.Warning, r.Result.Warning) // of any schedule
 			x.Result = *r.Result
 		}
 	}
@@ -251,6 +252,10 @@ func (x *result) interpretPanic(p goruntime.Panic) {
 			"); call t.Run and t.Parallel around Run or Explore, not inside"
 	case p.Message == "wait already in progress" && len(x.task.Schedules) > 0:
 		x.ending, x.text = undecided, "the test calls synctest.Wait, which Explore needs for itself; sleep instead"
+	case x.task.Unwinds && p.Goroutine.Calls("runtime.Goexit"):
+		x.ending = undecided
+		x.text = "a crashed process held a mutex, and its deferred calls failed to release that (" + p.Message +
+			"). Create the mutex inside Process"
 	case p.CrossesBubble(): // for example, a goroutine from init has used a channel of the bubble
 		x.ending, x.text = stalled, describeCrossing(p)
 	}

@@ -26,13 +26,13 @@ const maxBusyCPU = 5 * time.Second
 
 // Await returns when the only bubble of the process has stalled. now returns its virtual time, or any other number that
 // changes with it. Once isOver returns true, the bubble has only moments to end. Await must be called outside the
-// bubble.
-func Await(now func() int64, isOver func() bool) Stall {
+// bubble. It returns false if ctx ends first.
+func Await(ctx context.Context, now func() int64, isOver func() bool) (Stall, bool) {
 	w := goruntime.Watchdog{Progress: now, MaxWait: 2 * time.Second, MaxCPU: maxBusyCPU, IsLoop: isLoop, IsOver: isOver}
-	s, _ := w.Await(context.Background())
+	s, ok := w.Await(ctx)
 
 	mayBeHeldInside := s.Cause == goruntime.Mutex && !goruntime.HasDurableMutexes()
-	return Stall{s.Cause, mayBeHeldInside && isDeadlock(s.Bubble), describe(s)}
+	return Stall{s.Cause, mayBeHeldInside && isDeadlock(s.Bubble), describe(s)}, ok
 }
 
 // Remedy is the advice for something that goroutines inside and outside of virtual time share.
@@ -112,15 +112,15 @@ func Waiting(function string) (lines []string) {
 	return lines
 }
 
-// MutexWaits returns the lines of the program in the durable waits that match.
-func MutexWaits(matches func(*goruntime.MutexWait) bool) []string {
+// MutexWaits returns the lines of the program in the durable waits that match, or "" if there are none.
+func MutexWaits(matches func(*goruntime.MutexWait) bool) string {
 	var waiters []goruntime.Goroutine
 	for _, w := range goruntime.MutexWaits() {
 		if matches(w) {
 			waiters = append(waiters, w.Goroutine())
 		}
 	}
-	return locations(waiters, func(goruntime.Goroutine) bool { return true })
+	return strings.Join(locations(waiters, func(goruntime.Goroutine) bool { return true }), " and ")
 }
 
 // locations returns the innermost lines of the program in the goroutines that match, sorted and without duplicates.

@@ -27,6 +27,11 @@ func Command(test string, flags ...string) string {
 
 	words := []string{"go test -run", "'" + runPattern(test) + "'"}
 	if info, ok := debug.ReadBuildInfo(); ok {
+		for _, s := range info.Settings {
+			if s.Key == "-tags" { // the test may not exist without them
+				words = append(words, "-tags="+s.Value)
+			}
+		}
 		if path, ok := strings.CutSuffix(info.Path, ".test"); ok && path != "command-line-arguments" { // go test FILE
 			words = append(words, path)
 		}
@@ -75,7 +80,7 @@ func IdentifyCall(t *testing.T) string {
 	}
 
 	if _, repeated := calls.LoadOrStore(id, nil); repeated {
-		t.Fatal("castaway: Run is called in a loop: give each call a subtest of its own, with t.Run")
+		t.Fatal("castaway: Run or Explore is called in a loop: give each call a subtest of its own, with t.Run")
 	}
 	t.Cleanup(func() { calls.Delete(id) })
 	return id

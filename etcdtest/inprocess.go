@@ -1,0 +1,137 @@
+package etcdtest
+
+import (
+	"context"
+	"regexp"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/castaway-kv/castaway/etcdtest/inject"
+	"github.com/castaway-kv/castaway/etcdtest/internal/stall"
+	"github.com/castaway-kv/castaway/internal/goruntime"
+	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+)
+
+// needsSameProcess reports whether the code around Run has failed in one of the child processes, and logs that.
+func (r *runner) needsSameProcess(children []*result) bool {
+	r.t.Helper()
+	// A child that runs no seed finds out what would happen in this process.
+	all := slices.Concat([]*result{r.spawn(task{NoSeed: true}, nil)}, children)
+	i := slices.IndexFunc(all, func(x *result) bool { return x.failsAroundRun })
+	if i < 0 {
+		return false
+	}
+
+	// This process offers neither real time nor durable mutexes.
+	if !r.realTimeEnd.IsZero() || r.program != "" {
+		r.rejectSharedState(all[i].outsideOutput)
+	}
+	r.rehearse()
+	r.t.Log("etcdtest: the code around the test fails unless all runs share its process, so they do that too. " +
+		"In another process, it printed:\n" + all[i].outsideOutput)
+	return true
+}
+
+// rehearse ends the test unless a child survives all runs in one process. A crash or a hang in this one would end all
+// other tests too.
+func (r *runner) rehearse() {
+	r.t.Helper()
+	ctx, cancel := context.WithCancel(r.t.Context())
+	defer cancel()
+	if deadline, ok := r.t.Deadline(); ok { // the same work follows here
+		defer time.AfterFunc(time.Until(deadline)/2, cancel).Stop()
+	}
+
+	t := task{Call: r.call, Rehearses: true}
+	exit, err := protocol.Run(ctx, r.command(&t, nil), t)
+	switch {
+	case ctx.Err() != nil:
+		r.rejectSharedState("in one process, they did not end within half of -timeout")
+	case err != nil:
+		r.t.Fatalf("etcdtest: can't start a process: %v", err)
+	case !finalLine.MatchString(exit.Output):
+		r.rejectSharedState(exit.Output)
+	}
+}
+
+// finalLine matches what a test binary prints when all its tests have returned.
+var finalLine = regexp.MustCompile(`(?m)^(PASS|FAIL)$`)
+
+// rejectSharedState ends a test whose runs can neither share a process nor do without, given the output that shows it.
+func (r *runner) rejectSharedState(output string) {
+	r.t.Helper()
+	if p, ok := goruntime.LastPanic(output); ok && p.CrossesBubble() {
+		r.t.Fatalf("etcdtest: there is no verdict: %s.", describeCrossing(p))
+	}
+	r.t.Fatalf("etcdtest: there is no verdict: the code around the test must not depend on its runs, "+
+		"which need processes of their own:\n%s", cleanOutput(output))
+}
+
+// runInThisProcess runs the seeds without child processes.
+func (r *runner) runInThisProcess() {
+	r.suite = gotest.NewSuite[*result](r.t, r.settings.seeds)
+	gotest.RunSubtests(r.t, r.suite, func(t *testing.T, seed uint64) {
+		text := runOrAbandon(func(progress *atomic.Int64, abandon func(string)) {
+			runInBubble(t, func(t *testing.T) { r.runSeedHere(t, seed, progress, abandon) })
+		})
+		if text != "" {
+			x := newResult(task{Seed: seed})
+			x.Raise(seedtest.Undecided, text)
+			r.suite.Add(x)
+			r.suite.Stop()
+			t.Fail()
+		}
+	})
+}
+
+func (r *runner) runSeedHere(t *testing.T, seed uint64, progress *atomic.Int64, abandon func(string)) {
+	s := r.settings
+	s.seed = seed
+	cluster := startCluster(t, &s, inject.Config{OnEvent: func(e *trace.Event) { progress.Store(int64(e.Time)) }})
+
+	ctx, cancel := context.WithCancel(context.Background())
+	t.Cleanup(func() {
+		cancel()
+		x := &result{Result: cluster.result()}
+		r.suite.Add(x)
+		if x.Verdict.IsFailure() && x.Reason != "" {
+			t.Errorf("etcdtest: %s", x.Reason)
+		}
+		cluster.finish(gotest.Command(r.t.Name(), gotest.SeedFlag(seed)))
+	})
+
+	go awaitHang(ctx, cluster, s.timeout, abandon)
+	callTest(t, r.test, cluster)
+}
+
+// runOrAbandon waits for run, and returns "". If virtual time stalls, or run calls abandon, it leaves the bubble behind,
+// and returns why. So the other tests of this process can continue.
+func runOrAbandon(run func(progress *atomic.Int64, abandon func(text string))) string {
+	var progress atomic.Int64
+	ended, never := make(chan string, 2), make(chan bool)
+	go func() {
+		defer func() { ended <- "" }() // also after t.FailNow
+		run(&progress, func(text string) {
+			ended <- text
+			<-never // a channel from outside stops the clock
+		})
+	}()
+
+	ctx, cancel := context.WithCancel(context.Background())
+	var watchdog sync.WaitGroup
+	if *isolateFlag { // or else a breakpoint would look like a stall
+		watchdog.Go(func() {
+			if s, ok := stall.Await(ctx, progress.Load, nil); ok {
+				ended <- s.Text + ". That needs a process of its own, in which the code around the test fails"
+			}
+		})
+	}
+	defer watchdog.Wait()
+	defer cancel()
+	return <-ended
+}
