@@ -179,6 +179,9 @@ func (h selection) addRecent(member, n int, isElection bool) {
 		return
 	}
 
+	// Counters and flags must not push the last change of the log out of the report.
+	h.addLast(1, n, func(e *trace.Event) bool { return e.Member == member && e.Changes != nil && touchesLog(e) })
+
 	// These two are rare enough to be worth a look: an index that moves backward, and a snapshot from the leader.
 	h.addLast(1, n, func(e *trace.Event) bool {
 		return e.Member == member && slices.ContainsFunc(e.Changes, movesBack)

@@ -76,8 +76,8 @@ func (v Variable) Commands() (list []string) {
 	return list
 }
 
-// ReadVariables returns those fields of the given structs, and of the structs in them, that are named like a part of
-// Raft's state. It calls none of their code, and skips maps, which a preempted goroutine may be writing.
+// ReadVariables returns the plain fields of the given structs, and of the structs in them, except for clocks. It calls
+// none of their code, and skips maps, which a preempted goroutine may be writing.
 func ReadVariables(roots ...any) []Variable {
 	r := variableReader{seen: map[reflect.Value]bool{}}
 	for _, root := range roots {
@@ -115,6 +115,10 @@ func (r *variableReader) read(name string, v reflect.Value, depth int) {
 		r.list = append(r.list, Variable{Name: name, Value: formatValue(v, false)})
 	case (kind == reflect.Slice || kind == reflect.Array) && v.Len() <= maxElements:
 		r.readElements(name, v, depth)
+	case isTimestamp(v):
+		r.list = append(r.list, Variable{Name: name, Value: "(a time)"})
+	case v.CanFloat():
+		r.list = append(r.list, Variable{Name: name, Value: strconv.FormatFloat(v.Float(), 'g', -1, v.Type().Bits())})
 	case v.CanInt():
 		r.list = append(r.list, Variable{Name: name, Value: strconv.FormatInt(v.Int(), 10)})
 	case v.CanUint():
@@ -130,7 +134,7 @@ func (r *variableReader) read(name string, v reflect.Value, depth int) {
 func (r *variableReader) readElements(name string, v reflect.Value, depth int) {
 	var numbers []int
 	for i := range v.Len() {
-		if x := v.Index(i); x.CanInt() || x.CanUint() {
+		if x := v.Index(i); (x.CanInt() || x.CanUint()) && !isTimestamp(x) {
 			numbers = append(numbers, Int(x))
 		} else {
 			r.read(name+"["+strconv.Itoa(i)+"]", x, depth)
@@ -141,11 +145,20 @@ func (r *variableReader) readElements(name string, v reflect.Value, depth int) {
 	}
 }
 
+// isTimestamp reports whether v is a Unix time, in any usual unit, of the day on which virtual time begins.
+func isTimestamp(v reflect.Value) bool {
+	const begin, day = 946_684_800, 24 * 60 * 60
+	return v.CanInt() && slices.ContainsFunc([]int64{1, 1e3, 1e6, 1e9}, func(perSecond int64) bool {
+		return begin <= v.Int()/perSecond && v.Int()/perSecond < begin+day
+	})
+}
+
 var (
-	stateName = regexp.MustCompile(
-		`(?i)term|vote|stat|role|lead|ident|log|entr|ind|idx|commit|appl|next|match|snap|offset|base|include|^v$`)
-	// otherName matches a field's name and type. Clocks would change all the time.
-	otherName = regexp.MustCompile(`(?i)time|tick|elapsed|heart|persister|logger| .*\b(sync|locks|rafttest|\w*rpc)\.`)
+	// tickCounter matches the name of a number that serves as a clock.
+	tickCounter = regexp.MustCompile(`(?i)elapsed|ticks?$`)
+	// foreignType matches the path and name of a struct that belongs to the standard library or to the surroundings.
+	foreignType = regexp.MustCompile(`^sync\.|^(bufio|bytes|container|encoding|log|math|net|os|reflect|testing)[./]|` +
+		`/rafttest(/shim|/internal/locks)?\.|(labrpc|grpc|deadlock)\.|(Persister|Logger|ClientEnd|Clnt)$`)
 
 	stateFieldCache sync.Map // reflect.Type → []reflect.StructField
 )
@@ -158,7 +171,7 @@ func stateFields(t reflect.Type) (list []reflect.StructField) {
 
 	for f := range t.Fields() {
 		isNested := Field(reflect.Zero(f.Type)).Kind() == reflect.Struct && f.Type.PkgPath() != "sync/atomic"
-		if (isNested || stateName.MatchString(f.Name)) && !otherName.MatchString(f.Name+" "+f.Type.String()) {
+		if isState(f) {
 			if (f.Anonymous && isNested) || t.PkgPath() == "sync/atomic" {
 				f.Name = ""
 			}
@@ -167,6 +180,23 @@ func stateFields(t reflect.Type) (list []reflect.StructField) {
 	}
 	stateFieldCache.Store(t, list)
 	return list
+}
+
+// isState reports whether f is neither a clock, which would change all the time, nor a foreign struct.
+func isState(f reflect.StructField) bool {
+	t := f.Type
+	for t.Name() == "" && slices.Contains([]reflect.Kind{reflect.Pointer, reflect.Slice, reflect.Array}, t.Kind()) {
+		t = t.Elem()
+	}
+
+	switch {
+	case f.Name == "_", t.PkgPath() == "time":
+		return false
+	case t.Kind() == reflect.Struct && t.PkgPath() != "sync/atomic":
+		return !foreignType.MatchString(t.PkgPath() + "." + t.Name())
+	default:
+		return t.Kind() == reflect.Bool || !tickCounter.MatchString(f.Name)
+	}
 }
 
 // isEntry reports whether t looks like a log entry. An ApplyMsg has flags beside its term.

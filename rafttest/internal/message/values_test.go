@@ -2,6 +2,8 @@ package message
 
 import (
 	"fmt"
+	"math/rand"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -44,6 +46,25 @@ func TestReadVariables(t *testing.T) {
 		got += fmt.Sprintf("%s=%s%v ", v.Name, v.Value, v.Commands())
 	}
 	if want := `role=2[] state="leader"[] nextIndex=[4 5][] terms(disk.log)=[0 2×2][nil 7 8] `; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+// No name is needed for a field to be read. Only clocks and the insides of the standard library are left out.
+func TestReadsAllPlainFields(t *testing.T) {
+	var got string
+	for _, v := range ReadVariables(&struct {
+		First, stabled, timesVoted, ticket int
+		gotHeartbeat                       bool
+		share                              float32
+		electionElapsed, heard             int64
+		deadlines                          []time.Time
+		rng                                *rand.Rand
+		mu                                 sync.Mutex
+	}{heard: 946_684_801_000, deadlines: make([]time.Time, 1), rng: rand.New(rand.NewSource(1)), share: 0.1}) {
+		got += v.Name + "=" + v.Value + " "
+	}
+	if want := "First=0 stabled=0 timesVoted=0 ticket=0 gotHeartbeat=false share=0.1 heard=(a time) "; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
