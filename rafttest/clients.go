@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/clients"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/lab"
+	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
@@ -45,10 +46,16 @@ func (c *cluster) serviceStarted(m *member, s *lab.Server) {
 			currentOp:        &clients.Operation{Client: i},
 			observedVersions: map[string]uint64{},
 		}
+		client.node.goroutines = locks.NewMember(client.node.id, func() { progress.Add(1) })
+		if c.inspects {
+			client.node.inspector = newInspector(client.node)
+		}
 		c.clients = append(c.clients, client)
 
 		start := func() {
+			client.node.goroutines.Enter()
 			clerk := s.NewClient(labNode{client.node})
+			client.node.inspector.attach(clerk.Clerk())
 			c.post(client.node.id, func() { c.startOperation(client, clerk) })
 		}
 		c.after(startDelay(i), func() { go start() }) // staggered, so that random client IDs are reproducible
@@ -78,6 +85,8 @@ func (c *cluster) startOperation(client *serviceClient, clerk lab.Client) {
 	o.Called = c.record(&trace.Event{Kind: trace.ClientCalled, Member: -1, Value: text})
 
 	go func() {
+		client.node.goroutines.Enter()
+		client.node.inspector.callers() // so that it knows this goroutine
 		response, outcome := clerk.Do(o)
 		c.post(client.node.id, func() {
 			o.Response, o.Outcome = response, outcome
@@ -137,7 +146,9 @@ func (c *cluster) operationReturned(client *serviceClient, o *clients.Operation)
 
 	text := fmt.Sprintf("%s → %s (requests: %d, last reply: member %d)",
 		o.Called.Value, o.FormatResult(), o.Attempts, o.Member)
-	o.Returned = c.record(&trace.Event{Kind: trace.ClientReturned, Member: o.Member, Since: o.Call, Value: text})
+	o.Returned = c.record(&trace.Event{
+		Kind: trace.ClientReturned, Member: o.Member, Peer: client.node.id, Since: o.Call, Value: text,
+	})
 	c.leaderSeen() // in case no message can be read
 	for _, m := range c.members {
 		c.countSnapshot(m)
@@ -157,6 +168,7 @@ func (c *cluster) observeClientMessage(call *rpcCall, kind trace.Kind) {
 	switch {
 	case kind == trace.RequestSent:
 		call.operation.Attempts++
+		call.caller.inspector.read(locks.Stack{})
 	case kind == trace.RequestArrived && c.checker.IsLeader(call.to):
 		c.fireTrigger(triggerEvent{faults.OnPropose, call.to, -1})
 	case kind == trace.ReplySent && call.arrived < c.now(): // a round trip to another member takes virtual time
@@ -164,6 +176,66 @@ func (c *cluster) observeClientMessage(call *rpcCall, kind trace.Kind) {
 	case kind == trace.ReplyArrived:
 		call.operation.Member = call.to
 	}
+}
+
+// retryDelay slows down the requests of an operation that has sent very many, so that a client which never waits
+// reaches the end of its run. o is nil for a member's request.
+func (c *cluster) retryDelay(o *clients.Operation) time.Duration {
+	if o == nil || o.Attempts <= 200 {
+		return 0
+	}
+	return min(c.electionTimeout()/20, 10*time.Millisecond)
+}
+
+// stuckClient returns the awaited client with the oldest operation, or nil if no client is awaited.
+func (c *cluster) stuckClient() (oldest *serviceClient) {
+	for _, k := range c.clients {
+		if c.recovery.waitingFor[k.node.id] && (oldest == nil || k.currentOp.Call < oldest.currentOp.Call) {
+			oldest = k
+		}
+	}
+	return oldest
+}
+
+// lastAttempts returns the call of a client's operation, its last request, and the last reply of each member.
+func (c *cluster) lastAttempts(k *serviceClient) []*trace.Event {
+	isOwn := func(e *trace.Event, kind trace.Kind) bool {
+		return e.Kind == kind && e.Member == k.node.id && e.Request.Sent >= k.currentOp.Call
+	}
+
+	request := c.recorder.lastMatch(func(e *trace.Event) bool { return isOwn(e, trace.RequestSent) })
+	events := []*trace.Event{k.currentOp.Called, k.currentOp.Returned, request}
+	for _, m := range c.members {
+		isReply := func(e *trace.Event) bool { return isOwn(e, trace.ReplyArrived) && e.Peer == m.id }
+		events = append(events, c.recorder.lastMatch(isReply))
+		if m.node == nil {
+			events = append(events, c.recorder.last(trace.Crashed, m.id))
+		}
+	}
+	return events
+}
+
+// lateCommits returns two requests between which the commit index has risen in the second half of the recovery, or nil.
+func (c *cluster) lateCommits() []*trace.Event {
+	commits := func(e *trace.Event) bool {
+		return e.Kind == trace.RequestSent && e.Request.Commit > 0 && e.At > (c.recovery.start+c.now())/2
+	}
+	last := c.recorder.lastMatch(commits)
+	earlier := c.recorder.lastMatch(func(e *trace.Event) bool {
+		return commits(e) && e.Member == last.Member && e.Peer == last.Peer && e.Request.Commit < last.Request.Commit
+	})
+	if earlier == nil {
+		return nil
+	}
+	return []*trace.Event{earlier, last}
+}
+
+// node returns the node of a member or a client, or nil if it is down.
+func (c *cluster) node(id int) *Node {
+	if id >= len(c.members) {
+		return c.clients[id-len(c.members)].node
+	}
+	return c.members[id].node
 }
 
 // isolatedClients returns the node IDs of the clients that partition f isolates along with its target members. It

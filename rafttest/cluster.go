@@ -107,6 +107,7 @@ func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 		decode:        func(message any) any { return message },
 		startTime:     time.Now(),
 		checker:       verify.New(plan.Members),
+		recorder:      recorder{members: plan.Members},
 		network:       network{linkCounts: map[link]uint64{}, rejections: map[rejection]int{}},
 		wake:          make(chan struct{}, 1),
 		lateReplies:   map[triggerEvent][]func(){},

@@ -1,6 +1,7 @@
 package rafttest
 
 import (
+	"cmp"
 	"maps"
 	"runtime/debug"
 	"slices"
@@ -14,7 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// inspector reads the variables of one incarnation of a member, and the lines at which its goroutines are. That is
+// inspector reads the variables of a client or an incarnation of a member, and where its goroutines are. That is
 // slow, so only a run that will be reported has inspectors. No verdict depends on them. The methods accept nil.
 type inspector struct {
 	node *Node
@@ -46,15 +47,15 @@ func newInspector(n *Node) *inspector {
 	return i
 }
 
-// attach begins to read the variables of raft.
-func (i *inspector) attach(raft Raft) {
+// attach begins to read the variables of roots.
+func (i *inspector) attach(roots ...any) {
 	if i == nil {
 		return
 	}
 
 	i.mu.Lock()
-	i.roots = rpcReceivers(raft)
-	if d, ok := raft.(interface{ drivenCore() any }); ok {
+	i.roots = roots
+	if d, ok := cmp.Or(roots...).(interface{ drivenCore() any }); ok {
 		i.roots = []any{d.drivenCore()}
 	}
 	i.mu.Unlock()

@@ -1,14 +1,18 @@
 package rafttest
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/rafttest/internal/explain"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/kv"
+	"github.com/castaway-kv/castaway/rafttest/internal/rafts/labrpc"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
@@ -66,6 +70,42 @@ func TestLabReportsUnusableFunctions(t *testing.T) {
 		_, err := simulate(t, start, 0, faults.Plan{Members: 3}, func(*cluster) {})
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("error = %v, want %q", err, want)
+		}
+	}
+}
+
+// deafClerk repeats each Get forever, whatever the replies say.
+type deafClerk struct {
+	*kv.Clerk
+	pause time.Duration
+}
+
+func (c deafClerk) Get(key string) string {
+	for {
+		c.Clerk.Get(key)
+		time.Sleep(c.pause)
+	}
+}
+
+// A stuck client is not reported as a stuck Raft, whether or not it still sends requests.
+func TestStuckClient(t *testing.T) {
+	goruntime.SkipIfUnknown(t)
+	for _, pause := range []time.Duration{5 * time.Second, time.Hour} {
+		start := LabKV(kv.StartKVServer, func(ends []*labrpc.ClientEnd) Clerk {
+			return deafClerk{kv.MakeClerk(ends), pause}
+		})
+		run, err := simulate(t, start, 0, faults.Plan{Members: 3}, func(c *cluster) { c.inspects = true })
+		if err != nil || run.Finding == nil {
+			t.Fatalf("got the error %v, and no finding", err)
+		}
+
+		want := `(?s)^ClientProgress is violated.*a call begins: client .: Get.*` +
+			`client . gets member .'s reply {[^\n]*Done:true[^\n]* to Do{[^\n]*Kind:Get`
+		if slices.ContainsFunc(run.Events, func(e *trace.Event) bool { return e.Changes != nil }) { // not with -race
+			want += `.*of client . waits or sleeps here:\n[^\n]*lab_test.go:\d+ in Get`
+		}
+		if text := explain.Text(run); !regexp.MustCompile(want).MatchString(text) {
+			t.Errorf("want %s:\n%s", want, text)
 		}
 	}
 }

@@ -49,7 +49,7 @@ func (c *cluster) boot(m *member) {
 	go func() {
 		node.goroutines.Enter()
 		raft := c.start(node)
-		node.inspector.attach(raft)
+		node.inspector.attach(rpcReceivers(raft)...)
 		c.mu.Lock()
 		node.raft = raft
 		c.mu.Unlock()

@@ -134,7 +134,7 @@ func (c *cluster) sendRequest(call *rpcCall) {
 	const maxBytes, overhead = 20 << 20, 300
 	if c.network.bytes += len(call.args) + overhead; c.network.bytes > maxBytes {
 		c.finished = true
-		c.undecided = "the members send more than 20 MB. Do they repeat a request without waiting?"
+		c.undecided = "the requests add up to more than 20 MB. Is one repeated without waiting?"
 	}
 	if call.caller.crashed {
 		c.failCall(call)
@@ -147,7 +147,11 @@ func (c *cluster) sendRequest(call *rpcCall) {
 	}
 	call.request = &trace.Message{Message: message.Message{Class: message.OtherRPC}, Method: call.method, Sent: c.now()}
 	args := c.newArgumentsFor(call.method)
-	if args != nil && call.operation == nil && gobDecode(call.args, args) == nil {
+	switch {
+	case args == nil || gobDecode(call.args, args) != nil:
+	case call.operation != nil:
+		call.request.Value = args
+	default:
 		call.request.Value = c.decode(args)
 		call.request.Message = message.ReadRequest(call.method, call.request.Value)
 	}
@@ -160,6 +164,7 @@ func (c *cluster) sendRequest(call *rpcCall) {
 
 	rng := c.network.newRNG(link{from: call.from, to: call.to})
 	delay, dropped := c.route(call, false, rng)
+	delay += c.retryDelay(call.operation)
 	if dropped {
 		c.after(delay, func() {
 			c.recordMessage(call, trace.RequestLost)
@@ -228,13 +233,14 @@ func (c *cluster) sendReply(h handledCall) {
 
 	// Without crashes, persistence is not checked, so everything counts as saved.
 	call.unsaved = !c.noCrashes && c.members[call.to].diskHash() == call.diskHashOnArrival
-	call.reply, call.handlerCode = &trace.Message{}, h.code
+	call.reply, call.handlerCode = &trace.Message{Value: h.value}, h.code
 	if call.operation == nil {
 		call.reply.Value = c.decode(h.value)
 		call.reply.Message = message.ReadReply(call.method, &call.request.Message, call.reply.Value)
 		c.noteUnreadable(call.reply)
 	}
-	if e := c.recordMessage(call, trace.ReplySent); e != nil {
+	e := c.recordMessage(call, trace.ReplySent)
+	if call.operation == nil {
 		c.observeReply(call, e)
 	}
 

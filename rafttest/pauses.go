@@ -190,7 +190,7 @@ func (s *pauseSchedule) nextLength(n *Node, fault int, longest time.Duration) ti
 // for a deadlock.
 func (c *cluster) recordLockWaits() (events []*trace.Event, isCertain bool) {
 	waits := slices.DeleteFunc(locks.Stuck(5*time.Second), func(w locks.Wait) bool {
-		n := c.members[w.Waiter.Member.ID].node
+		n := c.node(w.Waiter.Member.ID)
 		return n == nil || n.goroutines != w.Waiter.Member
 	})
 	if len(waits) == 0 {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/rafttest/internal/clients"
 	"github.com/castaway-kv/castaway/rafttest/internal/explain"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
@@ -15,6 +16,7 @@ import (
 
 // recorder collects the trace of a run.
 type recorder struct {
+	members int
 	hash    mix.Hash
 	faults  []trace.Fault
 	finding *trace.Finding
@@ -43,7 +45,9 @@ func (c *cluster) record(e *trace.Event) *trace.Event {
 	}
 
 	c.recorder.add(e)
-	c.checker.Observe(e)
+	if e.MemberName == "" && e.PeerName == "" { // Raft's rules do not apply to clients
+		c.checker.Observe(e)
+	}
 	return e
 }
 
@@ -52,6 +56,7 @@ func (s *recorder) add(e *trace.Event) {
 	defer s.mu.Unlock()
 	s.events = append(s.events, e)
 	e.Number = len(s.events)
+	e.MemberName, e.PeerName = s.clientName(e.Member), s.clientName(e.Peer)
 
 	if s.streamEvents {
 		e.Request.Format()
@@ -60,12 +65,25 @@ func (s *recorder) add(e *trace.Event) {
 	}
 }
 
+// clientName returns "client a" for the ID of the first client, and "" for that of a member.
+func (s *recorder) clientName(id int) string {
+	if id < s.members {
+		return ""
+	}
+	return "client " + clients.Name(id-s.members)
+}
+
 // last returns the latest event of a kind at a member, or nil.
 func (s *recorder) last(kind trace.Kind, member int) *trace.Event {
+	return s.lastMatch(func(e *trace.Event) bool { return e.Kind == kind && e.Member == member })
+}
+
+// lastMatch returns the latest event that matches, or nil.
+func (s *recorder) lastMatch(matches func(*trace.Event) bool) *trace.Event {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, e := range slices.Backward(s.events) {
-		if e.Kind == kind && e.Member == member {
+		if matches(e) {
 			return e
 		}
 	}
@@ -80,11 +98,10 @@ func (s *recorder) addFault(f trace.Fault) {
 	}
 }
 
-// recordMessage records that a request or reply was sent, delivered or dropped. It returns nil for that of a client.
+// recordMessage records that a request or reply was sent, delivered or dropped.
 func (c *cluster) recordMessage(call *rpcCall, kind trace.Kind) *trace.Event {
 	if call.operation != nil {
 		c.observeClientMessage(call, kind)
-		return nil
 	}
 
 	e := &trace.Event{Kind: kind, Member: call.to, Peer: call.from, Request: call.request}
@@ -144,14 +161,15 @@ func (c *cluster) buildTrace() *trace.Run {
 	return run
 }
 
-// lastReplies returns a member's last reply for each method that it has answered after the given time.
+// lastReplies returns a member's last reply to another member for each method, after the given time.
 func (s *recorder) lastReplies(member int, after time.Duration) (replies []*trace.Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
 	seen := map[string]bool{}
 	for _, e := range slices.Backward(s.events) {
-		if e.Kind == trace.ReplySent && e.Member == member && e.At > after && !seen[e.Request.Method] {
+		isToMember := e.Kind == trace.ReplySent && e.Peer < s.members
+		if isToMember && e.Member == member && e.At > after && !seen[e.Request.Method] {
 			seen[e.Request.Method] = true
 			replies = append(replies, e)
 		}

@@ -261,7 +261,7 @@ func (c *cluster) keepForReplay(sentCall *rpcCall) {
 }
 
 // noProgress returns the finding of a run whose time is over: a mutex that is not released, or else a request without
-// a reply, or else the last actions of the members.
+// a reply, or else the last actions of the members. For a service, it has those of a client, too.
 func (c *cluster) noProgress() *trace.Finding {
 	if f := c.checkHistory(); f != nil {
 		return f
@@ -272,6 +272,7 @@ func (c *cluster) noProgress() *trace.Finding {
 	}
 
 	awaited, member := c.formatAwaited()
+	client := c.stuckClient()
 	if len(events) > 0 {
 		member = events[0].Member
 	} else if call := c.oldestStuckCall(); call != nil {
@@ -279,19 +280,33 @@ func (c *cluster) noProgress() *trace.Finding {
 		events = append(events, c.record(&trace.Event{
 			Kind: trace.Unanswered, Member: member, Value: call.method, Since: call.arrived,
 		}))
-	} else {
+	} else if events = c.lateCommits(); client == nil || events == nil {
 		events = c.lastActions()
 	}
 
-	if n := c.members[member].node; n != nil {
-		for _, e := range n.inspector.blocked() {
-			if !slices.ContainsFunc(events, func(shown *trace.Event) bool { return shown.Goroutine == e.Goroutine }) {
-				events = append(events, c.record(e))
-			}
-		}
+	property := trace.Liveness
+	events = c.appendBlocked(events, c.node(member))
+	if client != nil {
+		property = trace.ClientProgress
+		events = append(c.appendBlocked(events, client.node), c.lastAttempts(client)...)
 	}
 	end := c.record(&trace.Event{Kind: trace.TimedOut, Member: -1, Value: awaited})
-	return trace.NewFinding(trace.Liveness, append(events, c.recorder.last(trace.AllFaultsEnded, -1), end)...)
+	f := trace.NewFinding(property, append(events, c.recorder.last(trace.AllFaultsEnded, -1), end)...)
+	f.Events = slices.CompactFunc(f.Events, func(a, b trace.Event) bool { return a.Number == b.Number })
+	return f
+}
+
+// appendBlocked records where the goroutines of n are, unless events show that already. n may be nil.
+func (c *cluster) appendBlocked(events []*trace.Event, n *Node) []*trace.Event {
+	if n == nil {
+		return events
+	}
+	for _, e := range n.inspector.blocked() {
+		if !slices.ContainsFunc(events, func(shown *trace.Event) bool { return shown.Goroutine == e.Goroutine }) {
+			events = append(events, c.record(e))
+		}
+	}
+	return events
 }
 
 // formatAwaited says what the test is waiting for, and returns a member that may have to do with it.

@@ -339,7 +339,7 @@ func isSameFailure(a, b *trace.Run) bool {
 
 // blameTimers says why the finding of a run is no verdict, or returns "". Only the rebuilt test has realistic timers.
 func blameTimers(run *trace.Run, rebuildFailure string) string {
-	if run == nil || run.Finding.Property != trace.Liveness || rebuildFailure == "" {
+	if run == nil || !run.Finding.Property.IsLiveness() || rebuildFailure == "" {
 		return ""
 	}
 	return fmt.Sprintf("Seed %d makes no progress, but its timers are more exact than real ones, because %s",

@@ -58,7 +58,7 @@ func subjectOf(f *trace.Finding) subject {
 		s.members[e.Member] = true
 		if x := e.Entry; x != nil && e.Kind != trace.Started {
 			s.term = cmp.Or(x.Term, s.term)
-			if !s.isElection && f.Property != trace.Liveness {
+			if !s.isElection && !f.Property.IsLiveness() {
 				s.commands = append(s.commands, x.Command)
 				s.minIndex, s.maxIndex = min(s.minIndex, x.Index), max(s.maxIndex, x.Index)
 			}
@@ -112,7 +112,7 @@ func history(run *trace.Run) []*trace.Event {
 	for _, f := range append([]*trace.Finding{run.Finding}, run.Deviations...) {
 		s := subjectOf(f)
 		for _, e := range f.Events {
-			if e.Member >= 0 && e.Kind < trace.Changed && f.Property != trace.Liveness {
+			if e.Member >= 0 && e.Kind < trace.Changed && !f.Property.IsLiveness() {
 				h.addRecent(e.Member, e.Number, s.isElection)
 			}
 			if e.Kind == trace.Started {
@@ -133,12 +133,28 @@ func history(run *trace.Run) []*trace.Event {
 	if len(h.isSelected) == 0 { // the finding points at no moment
 		h.addEnd(run)
 	}
+	for _, e := range run.Finding.Events {
+		if e.Kind == trace.ClientReturned {
+			h.addReplies(&e)
+		}
+	}
 	return slices.DeleteFunc(slices.Clone(h.all), func(e *trace.Event) bool { return !h.isSelected[e] })
+}
+
+// addReplies adds the last replies to the requests of an operation that has returned.
+func (h selection) addReplies(returned *trace.Event) {
+	h.addLast(2, returned.Number, func(e *trace.Event) bool {
+		return e.Member == returned.Peer && e.Reply != nil && e.Request.Sent >= returned.Since
+	})
 }
 
 // addEnd adds what has last happened at each member that the finding of run may concern.
 func (h selection) addEnd(run *trace.Run) {
 	end, property := len(h.all), run.Finding.Property
+	if property == trace.ClientProgress {
+		return // the finding has the last messages
+	}
+
 	for id := range run.Members {
 		if property != trace.NoDeadlock || subjectOf(run.Finding).members[id] {
 			h.addRecent(id, end, false)
@@ -308,14 +324,24 @@ func (h selection) addInput(i int) {
 
 var inputs = []trace.Kind{trace.RequestArrived, trace.ReplyArrived, trace.Started}
 
-// lastVariables returns a line for each member, with the last value that was read of each variable.
+// countNodes returns the number of members and clients.
+func countNodes(run *trace.Run) int {
+	n := run.Members
+	for _, e := range run.Events {
+		n = max(n, e.Member+1)
+	}
+	return n
+}
+
+// lastVariables returns a line for each member and client, with the last value that was read of each variable.
 func lastVariables(run *trace.Run) (lines []string) {
-	for id := range run.Members {
+	for id := range countNodes(run) {
 		last, prefix := trace.Event{Kind: trace.Changed, Member: id}, ""
 		for _, e := range run.Events {
 			if e.Member != id {
 				continue
 			}
+			last.MemberName = e.MemberName
 			if e.Kind == trace.Started {
 				last.Changes, prefix = nil, ""
 			}

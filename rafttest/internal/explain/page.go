@@ -4,6 +4,7 @@ import (
 	"cmp"
 	_ "embed"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/markup"
@@ -46,15 +47,16 @@ const laneWidth = 36
 
 // writeEvents writes a sequence diagram, with a row for each event and its description.
 func writeEvents(w *markup.Writer, run *trace.Run, events []*trace.Event) {
+	lanes := countNodes(run)
 	x := func(member int) int { return member*laneWidth + laneWidth/2 }
 	for _, e := range events {
 		class := ""
 		if slices.ContainsFunc(run.Finding.Events, func(f trace.Event) bool { return f.Number == e.Number }) {
 			class = "evidence"
 		}
-		w.Printf(`<div class="event %s" style="--members:%d"><div class="lanes">`, class, run.Members)
+		w.Printf(`<div class="event %s" style="--members:%d"><div class="lanes">`, class, lanes)
 
-		w.Printf(`<svg viewBox="0 0 %d 40" aria-hidden="true">`, run.Members*laneWidth)
+		w.Printf(`<svg viewBox="0 0 %d 40" aria-hidden="true">`, lanes*laneWidth)
 		if e.Request != nil && e.Member != e.Peer {
 			// The arrow ends at the edge of the member's circle.
 			from, to := x(e.Member)+12*cmp.Compare(e.Peer, e.Member), x(e.Peer)
@@ -65,8 +67,9 @@ func writeEvents(w *markup.Writer, run *trace.Run, events []*trace.Event) {
 			w.Printf(`<path d="M%d 20H%dM%d 15L%d 20 %d 25"/>`, from, to, barb, to, barb)
 		}
 		if e.Member >= 0 {
-			w.Printf(`<circle cx="%d" cy="20" r="11"/><text x="%d" y="25">%d</text>`,
-				x(e.Member), x(e.Member), e.Member)
+			name := cmp.Or(e.MemberName, strconv.Itoa(e.Member))
+			w.Printf(`<circle cx="%d" cy="20" r="11"/><text x="%d" y="25">%s</text>`,
+				x(e.Member), x(e.Member), name[strings.LastIndexAny(name, " -")+1:])
 		}
 
 		w.Printf("</svg></div><p><time>%s</time> %s <code>%s</code></p></div>\n",

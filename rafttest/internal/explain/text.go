@@ -55,6 +55,9 @@ func sections(run *trace.Run) []section {
 func findingSection(title string, f *trace.Finding) section {
 	d := trace.Properties[f.Property]
 	s := section{title: title, introduction: d.Statement, advice: "Usual causes in Rafts in general: " + d.UsualCauses}
+	if f.Property == trace.ClientProgress || f.Property == trace.Linearizability {
+		s.advice = "Usual causes in services in general: " + d.UsualCauses
+	}
 	for i := range f.Events {
 		s.events = append(s.events, &f.Events[i])
 	}

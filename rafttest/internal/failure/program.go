@@ -17,6 +17,8 @@ func isUserCode(f goruntime.Frame) bool {
 	switch {
 	case f.IsStandard(), strings.Contains(f.Function, "(*ClientEnd)."), strings.HasPrefix(f.Function, helperPath):
 		return false
+	case strings.Contains(f.Function, ".(*Clnt).Call"): // the clerks of 2025 call labrpc through this
+		return false
 	case strings.HasPrefix(f.Function, rafttestPath):
 		// rafttest's own tests and sample Rafts count as code under test.
 		return strings.HasSuffix(f.File, "_test.go") || strings.HasPrefix(f.Function, rafttestPath+"/internal/rafts/")

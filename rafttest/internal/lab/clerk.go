@@ -12,6 +12,8 @@ import (
 type Client interface {
 	// Do performs an operation and waits for its response.
 	Do(o *clients.Operation) (clients.Response, clients.Outcome)
+	// Clerk returns the student's own value.
+	Clerk() any
 }
 
 // canMakeClerk reports whether the student's client constructor, MakeClerk, has the signature of some year's MIT lab.
@@ -96,7 +98,7 @@ func (l *ServiceAdapter) newClient(m *raftMember) Client {
 	for made.Kind() == reflect.Interface {
 		made = made.Elem()
 	}
-	return versionedClient{made.MethodByName("Get"), made.MethodByName("Put")}
+	return versionedClient{made, made.MethodByName("Get"), made.MethodByName("Put")}
 }
 
 // appendClerk is the key-value client (Clerk) of MIT's labs until 2024, with Get, Put and Append. It is the same as
@@ -109,6 +111,8 @@ type appendClerk interface {
 
 // appendClient implements Client for a Clerk with Get, Put and Append, as in MIT's labs until 2024.
 type appendClient struct{ appendClerk }
+
+func (c appendClient) Clerk() any { return c.appendClerk }
 
 // Do executes o with the Get, Put or Append method of the student's client. Those methods block until they succeed, so
 // the outcome is always Completed.
@@ -127,7 +131,9 @@ func (c appendClient) Do(o *clients.Operation) (response clients.Response, outco
 
 // versionedClient implements Client for a student's Clerk whose Put is a compare-and-swap on the key's version, as in
 // MIT's labs since 2025. It calls Get and Put by reflection.
-type versionedClient struct{ get, put reflect.Value }
+type versionedClient struct{ clerk, get, put reflect.Value }
+
+func (c versionedClient) Clerk() any { return c.clerk.Interface() }
 
 // Do executes o with the student's client: either a Get, or a Put that succeeds only if the key's version equals
 // o.Version. The outcome is Indeterminate if Put returns ErrMaybe.

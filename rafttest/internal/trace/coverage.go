@@ -114,7 +114,7 @@ func (c *Coverage) Checked() []string {
 	add(c.Commits > 0 && c.CommitsFollowed >= c.Commits/2, "LogMatching", "LeaderCompleteness")
 	add(c.Commits > 0, "StateMachineSafety", "ApplyOrder", "AppliedOnce", "Index")
 	add(c.Commits > 0 && c.VotesFollowed, "LeaderTerm")
-	add(c.Operations > 0, "Linearizability")
+	add(c.Operations > 0, "Linearizability", "ClientProgress")
 	return list
 }
 

@@ -15,8 +15,11 @@ type Event struct {
 	Number int
 	At     time.Duration
 	Kind   Kind
-	// Member is where the event happened, or -1. Peer is the other end of a message.
+	// Member is where the event happened, or -1. Peer is the other end of a message, or the client of an
+	// operation. The IDs of clients follow those of the members.
 	Member, Peer int
+	// MemberName and PeerName are set for those that are not called "member 2", such as "client a".
+	MemberName, PeerName string `json:",omitempty"`
 	// Request is also set for a reply.
 	Request, Reply *Message `json:",omitempty"`
 	// Since is when the request of a ReplySent arrived, or when an operation was called. Until is the end of a pause.
@@ -123,9 +126,9 @@ func (e *Event) String() string {
 	case e.Kind <= ReplyLost:
 		return e.formatMessage()
 	case e.Kind <= Changed:
-		return fmt.Sprintf("member %d %s", e.Member, e.formatAction())
+		return fmt.Sprintf("%s %s", e.formatMember(), e.formatAction())
 	case e.Kind <= GoroutineEnded:
-		return fmt.Sprintf("goroutine %d of member %d %s", e.Goroutine, e.Member, phrases[e.Kind]+e.Value)
+		return fmt.Sprintf("goroutine %d of %s %s", e.Goroutine, e.formatMember(), phrases[e.Kind]+e.Value)
 	case e.Kind == Unanswered:
 		return fmt.Sprintf("member %d has not replied to one %s, got at %s", e.Member, e.Value, FormatTime(e.Since))
 	case e.Kind == ClientReturned:
@@ -134,6 +137,8 @@ func (e *Event) String() string {
 		return phrases[e.Kind] + e.Value
 	}
 }
+
+func (e *Event) formatMember() string { return cmp.Or(e.MemberName, fmt.Sprint("member ", e.Member)) }
 
 var phrases = map[Kind]string{
 	AwaitsMutex:    "waits for a mutex",
@@ -181,7 +186,8 @@ func (e *Event) formatMessage() string {
 	if e.At-e.Request.Sent > 10*time.Millisecond {
 		request += ", sent at " + FormatTime(e.Request.Sent)
 	}
-	text := fmt.Sprintf(messageFormats[e.Kind], e.Member, e.Peer, request, cmp.Or(e.Reply, &Message{}).Fields)
+	peer := cmp.Or(e.PeerName, fmt.Sprint("member ", e.Peer))
+	text := fmt.Sprintf(messageFormats[e.Kind], e.formatMember(), peer, request, cmp.Or(e.Reply, &Message{}).Fields)
 
 	if x := e.Entry; x != nil {
 		text += fmt.Sprintf(", whose entry %d is %q of term %d", x.Index, markup.Clip(x.Command, 80), x.Term)
@@ -194,12 +200,12 @@ func (e *Event) formatMessage() string {
 
 // messageFormats take the member, the peer, the request and the reply.
 var messageFormats = map[Kind]string{
-	RequestSent:    "member %d sends member %d %[3]s",
-	RequestArrived: "member %d gets member %d's %[3]s",
-	RequestLost:    "member %d does not get one copy of member %d's %[3]s",
-	ReplySent:      "member %d replies %[4]s to member %[2]d's %s",
-	ReplyArrived:   "member %d gets member %d's reply %[4]s to %[3]s",
-	ReplyLost:      "member %d does not get member %d's reply %[4]s to %[3]s",
+	RequestSent:    "%s sends %s %[3]s",
+	RequestArrived: "%s gets %s's %[3]s",
+	RequestLost:    "%s does not get one copy of %s's %[3]s",
+	ReplySent:      "%s replies %[4]s to %[2]s's %s",
+	ReplyArrived:   "%s gets %s's reply %[4]s to %[3]s",
+	ReplyLost:      "%s does not get %s's reply %[4]s to %[3]s",
 }
 
 // FormatTime formats a virtual time.

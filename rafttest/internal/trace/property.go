@@ -15,6 +15,7 @@ const (
 	LeaderTerm         Property = "LeaderTerm"
 	Linearizability    Property = "Linearizability"
 	Liveness           Property = "Liveness"
+	ClientProgress     Property = "ClientProgress"
 	NoDeadlock         Property = "NoDeadlock"
 	NoPanic            Property = "NoPanic"
 	NoDataRace         Property = "NoDataRace"
@@ -27,6 +28,9 @@ const (
 	LeaderCommit   Property = "LeaderCommit"
 	FollowerCommit Property = "FollowerCommit"
 )
+
+// IsLiveness reports whether p is violated by something that does not happen in time.
+func (p Property) IsLiveness() bool { return p == Liveness || p == ClientProgress }
 
 // Definition is the fixed text of a property.
 type Definition struct {
@@ -100,6 +104,13 @@ var Properties = map[Property]Definition{
 		UsualCauses: "A mutex is held during an RPC or a send on a channel. The election timer is not restarted, or " +
 			"is reset by rejected requests. nextIndex is stuck at a rejection or a snapshot. The goroutine " +
 			"that applies is not woken.",
+	},
+	ClientProgress: {
+		Statement: "While a majority runs and can communicate, each operation of a client returns. The events have " +
+			"the oldest unfinished one, its last request, and the last reply of each member to it.",
+		UsualCauses: "A clerk reuses a reply, in which gob leaves old values, or it does not try every server. A " +
+			"server does not answer a repeated request, or waits forever for an entry that was replaced. The " +
+			"goroutine that applies is blocked. If nothing is committed, test the Raft alone.",
 	},
 	NoDeadlock: {
 		Statement: "Each mutex is unlocked again.",
