@@ -47,6 +47,7 @@ func (c *cluster) serviceStarted(m *member, s *lab.Server) {
 			observedVersions: map[string]uint64{},
 		}
 		client.node.goroutines = locks.NewMember(client.node.id, func() { progress.Add(1) })
+		client.node.goroutines.OnPoll = client.node.poll
 		if c.inspects {
 			client.node.inspector = newInspector(client.node)
 		}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/rafttest/internal/clients"
+	"github.com/castaway-kv/castaway/rafttest/internal/failure"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
@@ -51,6 +52,8 @@ type cluster struct {
 	schedule atomic.Pointer[pauseSchedule]
 	// locked is set once a member has taken a substituted mutex.
 	locked atomic.Bool
+	// pollUnit is a copy of electionTimeout for the members' goroutines.
+	pollUnit atomic.Int64
 	// inspects gives each member an inspector.
 	inspects bool
 	// measuredTimeout estimates the Raft's election timeout, the unit of all fault durations. It is 0 until the first
@@ -89,6 +92,8 @@ type cluster struct {
 	newReplies []handledCall
 	callbacks  []callback
 	wake       chan struct{}
+	// polling has the loops that were slowed down.
+	polling failure.Polling
 }
 
 // callback is a function that a member's goroutine has posted to the event loop.
@@ -187,9 +192,9 @@ func (c *cluster) processOutputs() {
 		s.runTurns()
 	}
 	progress.Add(1)
+	c.pollUnit.Store(int64(c.electionTimeout()))
 	for _, m := range c.members {
 		if m.node != nil {
-			m.node.lockCount.Store(0)
 			m.node.inspector.read(locks.Stack{})
 		}
 	}
@@ -225,6 +230,13 @@ func (c *cluster) processOutputs() {
 // finish ends the run with the violation f. If f is nil, it passes, unless there is a deadlock.
 func (c *cluster) finish(f *trace.Finding) {
 	c.finished = true
+	// The loop may be a long computation, which would have ended at its real speed.
+	if loops := c.polling.Lines(); f != nil && f.Property.IsLiveness() && len(loops) > 0 {
+		c.undecided = fmt.Sprintf("%v. But it has slowed down a loop that does not wait, at %s. "+
+			"Let that loop sleep or wait, and test again.", f.Last(), loops[0])
+		return
+	}
+
 	if f == nil {
 		if events, isCertain := c.recordLockWaits(); isCertain {
 			f = trace.NewFinding(trace.NoDeadlock, events...)

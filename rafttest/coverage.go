@@ -50,6 +50,7 @@ func (c *cluster) finalCoverage() (all trace.Coverage) {
 	if all.VotesFollowed, logs = c.checker.Followed(); logs {
 		all.CommitsFollowed = all.Commits
 	}
+	all.Polling = c.polling.Lines()
 	all.Locked = c.locked.Load()
 	return all
 }

@@ -37,6 +37,7 @@ func (c *cluster) boot(m *member) {
 		cluster: c, id: m.id, pendingCalls: map[*rpcCall]bool{}, state: m.state, snapshot: m.snapshot,
 	}
 	node.goroutines = locks.NewMember(m.id, node.beforeLock)
+	node.goroutines.OnPoll = node.poll
 	if c.inspects {
 		node.inspector = newInspector(node)
 	}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/rpc"
 	"slices"
-	"sync/atomic"
 
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/locks"
@@ -47,8 +46,6 @@ type Node struct {
 	inspector  *inspector
 	// pendingCalls has the requests that the member is still handling.
 	pendingCalls map[*rpcCall]bool
-	// lockCount counts the locks since the last step.
-	lockCount atomic.Int32
 	// The fields below are guarded by cluster.mu. raft is nil until the Start function has returned.
 	raft            Raft
 	crashed         bool

@@ -1,6 +1,7 @@
 package rafttest
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -76,10 +77,23 @@ func (s *pauseSchedule) runTurns() {
 // beforeLock is called by a goroutine of n that is about to take a substituted mutex.
 func (n *Node) beforeLock() {
 	n.cluster.locked.Store(true)
-	if n.lockCount.Add(1)%10_000 == 0 { // a loop may spin until the clock moves, as a real one soon does
-		time.Sleep(time.Microsecond)
-	}
+	progress.Add(1) // a loop that locks is no stall: it gets to poll
 	n.pause(faults.Pauses)
+}
+
+// poll lets time pass in a loop that does not wait, as if its goroutine got the CPU 50 times per election timeout.
+func (n *Node) poll(at locks.Stack) {
+	c := n.cluster
+	if n.hasCrashed() {
+		time.Sleep(time.Hour) // many loops ignore Kill
+		return
+	}
+
+	c.polling.Add(at)
+	interval := time.Duration(cmp.Or(c.pollUnit.Load(), int64(minObservation))) / 50
+	h := mix.Hash(c.now()) //nolint:gosec // any bits do
+	h.String(failure.Function(at))
+	time.Sleep(time.Duration((0.5 + fraction(h)) * float64(interval))) // loops must not wake in step
 }
 
 // pause may delay the calling goroutine of n, if the run has a fault with the given action.

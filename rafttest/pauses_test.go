@@ -111,3 +111,47 @@ func TestPausesIgnoreGoScheduler(t *testing.T) {
 		t.Errorf("want the same order twice, with some goroutines delayed; got %v", orders)
 	}
 }
+
+// A loop that polls gets a warning and a verdict, and one that ends gets no warning.
+func TestPolling(t *testing.T) {
+	lock := func(times int) {
+		for r := new(lockingRaft); times > 0; times-- {
+			r.first()
+		}
+	}
+	spin := func(times int) {
+		for loop := new(locks.Loop); times > 0; loop.Next() {
+			times--
+		}
+	}
+
+	const forever = 1 << 30
+	for name, test := range map[string]struct {
+		work                    func(*Node)
+		warnings                int
+		isViolated, isUndecided bool
+	}{
+		"work":        {work: func(*Node) { lock(2000); spin(100_000) }},
+		"mutex":       {work: func(*Node) { go func() { lock(forever) }() }, warnings: 1},
+		"no mutex":    {work: func(*Node) { go func() { spin(forever) }() }, warnings: 1},
+		"with a bug":  {work: func(n *Node) { spin(270_000); n.Apply(7, 1) }, warnings: 1, isViolated: true},
+		"computation": {work: func(*Node) { spin(forever) }, warnings: 1, isUndecided: true},
+	} {
+		start := func(n *Node) Raft {
+			if n.ID() == 0 {
+				test.work(n)
+			}
+			return Labrpc(mutex.Make)(n)
+		}
+		var c *cluster
+		run, err := simulate(t, start, 0, faults.Plan{Members: 3}, func(made *cluster) { c = made })
+		if err != nil || run.Finding.IsViolation() != test.isViolated || (c.undecided != "") != test.isUndecided {
+			t.Errorf("%s: error %v, finding %v, undecided %q", name, err, run.Finding, c.undecided)
+		}
+
+		coverage := c.finalCoverage()
+		if text, _ := coverage.Format(trace.Log); strings.Count(text, "Warning: pauses_test.go:") != test.warnings {
+			t.Errorf("%s: want %d warnings:\n%s", name, test.warnings, text)
+		}
+	}
+}

@@ -148,6 +148,7 @@ func (c *cluster) buildTrace() *trace.Run {
 		run.Deviations = explain.SelectDeviations(run.Finding, c.checker.Deviations())
 	}
 	run.Unreadable, run.Unexported = c.coverage.Unreadable, message.ProtocolFields(c.unexportedFields)
+	run.Polling = c.polling.Lines()
 	run.HasEmptyDisks = c.coverage.Restarts > 0 && !slices.ContainsFunc(c.members, (*member).hasSaved)
 
 	// A run continues after a deviation, and a history is checked only at its end.

@@ -21,6 +21,7 @@ func init() { locks.Substituted = true }
 type (
 	Mutex   = locks.Mutex
 	RWMutex = locks.RWMutex
+	Loop    = locks.Loop
 	Timer   time.Timer
 	Ticker  time.Ticker
 )

@@ -103,7 +103,7 @@ func formatNotes(run *trace.Run) (list []string) {
 	if run.HasEmptyDisks {
 		list = append(list, "No member has any saved state. If your Raft can't save yet, use -castaway.part=log.")
 	}
-	return list
+	return append(list, trace.FormatPolling(run.Polling)...)
 }
 
 // Text describes a run with a finding for the test's output.

@@ -85,11 +85,14 @@ func Declaration(receiver any, name string) []string {
 
 // InPersister reports whether stack is in the disk of MIT's labs, which has a mutex of its own.
 func InPersister(stack locks.Stack) bool {
-	return strings.Contains(userFrame(stackOf(stack)).Function, "(*Persister).")
+	return strings.Contains(Function(stack), "(*Persister).")
 }
 
 // CallingLine returns the innermost line of the code under test in stack: "raft.go:214 in (*Raft).ticker".
 func CallingLine(stack locks.Stack) string { return userFrame(stackOf(stack)).String() }
+
+// Function returns the innermost function of the code under test in stack.
+func Function(stack locks.Stack) string { return userFrame(stackOf(stack)).Function }
 
 // stackOf resolves the program counters of stack.
 func stackOf(stack locks.Stack) (g goruntime.Goroutine) {

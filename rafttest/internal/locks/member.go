@@ -35,6 +35,7 @@ func BeginRun() {
 	currentRun.Add(1)
 	members.Clear()
 	waits.Clear()
+	currentCounter.Store(&lockCounter{counts: map[Stack]int{}, isPolling: map[Stack]bool{}})
 	NewMember(-1, nil).Enter()
 }
 
@@ -43,6 +44,8 @@ type Member struct {
 	ID int
 	// OnLock, if set, is called just after a goroutine has locked a mutex, and just before it unlocks one.
 	OnLock func(isUnlock bool)
+	// OnPoll, if set, is called again and again by a goroutine that loops without waiting. It must sleep.
+	OnPoll func(at Stack)
 
 	labels context.Context //nolint:containedctx // only a container of labels
 	pause  func()

@@ -74,6 +74,9 @@ func (m *RWMutex) acquire(try func() bool, block func()) bool {
 		// schedules.
 		member.pause()
 		call = newCall(member)
+		if member.OnPoll != nil && currentCounter.Load().add(call.Stack) {
+			member.OnPoll(call.Stack)
+		}
 	}
 
 	// Don't overtake the queue, unless the lock is external: used outside the synctest bubble, so that callers don't

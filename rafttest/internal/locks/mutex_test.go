@@ -94,6 +94,11 @@ func TestSubstitute(t *testing.T) {
 		`package a; import "time"; func f(time time.Time) { time.After(time) }`: "",
 		`package labgob; import "sync"; var x sync.Mutex`:                       "",
 		`package a; import "sync"; var x sync.Mutex {`:                          "",
+		`package a; func f() { for i := 0; i < 9; i++ {} }`:                     "",
+		`package porcupine; func f() { for {} }`:                                "",
+
+		`package a; func f() { for ; g(); {} }`: "package a" + shim +
+			`; func f() { for castawayLoop := (castawayShim.Loop{}); g(); castawayLoop.Next() {} }`,
 	} {
 		if got := string(substitute([]byte(source))); got != want {
 			t.Errorf("%s\nbecomes %q, want %q", source, got, want)

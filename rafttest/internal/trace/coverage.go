@@ -42,6 +42,8 @@ type Coverage struct {
 	CommitsFollowed int
 	// Unreadable says which messages could not be read, and why. Add sorts it.
 	Unreadable []string
+	// Polling has the lines of the loops that were slowed down because they did not wait. Add sorts it.
+	Polling []string
 	// Unexplored says why goroutines were not paused at locks and saves. It is empty if they were.
 	Unexplored string
 	// Locked is set if a member has taken a substituted mutex. Only there can a goroutine be paused.
@@ -60,6 +62,7 @@ func (c *Coverage) Add(o Coverage) {
 	c.CommitsFollowed += o.CommitsFollowed
 	c.Locked = c.Locked || o.Locked
 	c.Unreadable = slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.Unreadable, o.Unreadable))))
+	c.Polling = slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.Polling, o.Polling))))
 	c.Unexplored = max(c.Unexplored, o.Unexplored) // any reason will do, but the order of runs must not matter
 }
 
@@ -119,7 +122,7 @@ func (c *Coverage) Checked() []string {
 }
 
 // Remarks returns a sentence for each of gaps, and one if no goroutine could be paused at a lock. That is no gap, since
-// a Raft needs no locks.
+// a Raft needs no locks. The warnings about polling follow.
 func (c *Coverage) Remarks(gaps []string) (list []string) {
 	for _, gap := range gaps {
 		list = append(list, "Not checked: "+gap+".")
@@ -128,10 +131,20 @@ func (c *Coverage) Remarks(gaps []string) (list []string) {
 		list = append(list,
 			"Not explored: goroutine schedules, because no member has locked a mutex of your own module.")
 	}
-	return list
+	return append(list, FormatPolling(c.Polling)...)
 }
 
-// Format describes a pass of a Raft that was tested up to the given part. complete is false if anything is unchecked.
+// FormatPolling returns a warning for each line of a loop that does not wait.
+func FormatPolling(lines []string) (warnings []string) {
+	for _, line := range lines {
+		warnings = append(warnings, "Warning: "+line+" ran thousands of times without waiting, so the test slowed "+
+			"it down. A loop that polls keeps a CPU busy: let it sleep, or wait for a sync.Cond.")
+	}
+	return warnings
+}
+
+// Format describes a pass of a Raft that was tested up to the given part. complete is false if anything is unchecked,
+// or if the text has a warning.
 func (c *Coverage) Format(tested Part) (text string, complete bool) {
 	work := fmt.Sprint(c.Commits, " commits")
 	if c.Operations > 0 {
@@ -150,5 +163,5 @@ func (c *Coverage) Format(tested Part) (text string, complete bool) {
 	if len(c.Unreadable) > 0 {
 		text += "\nDeclare the fields of these messages with rafttest.Decode."
 	}
-	return text, len(gaps) == 0
+	return text, len(gaps)+len(c.Polling) == 0
 }

@@ -27,6 +27,8 @@ type Run struct {
 	Deviations []*Finding `json:",omitempty"`
 	// Unreadable says which messages could not be read. Unexported lists the fields of messages that gob omits.
 	Unreadable, Unexported []string `json:",omitempty"`
+	// Polling has the lines of the loops that were slowed down because they did not wait.
+	Polling []string `json:",omitempty"`
 	// HasEmptyDisks is set if members were restarted, but none has anything on its disk.
 	HasEmptyDisks bool `json:",omitempty"`
 	// Unrepeatable is set if the same seed and faults gave another run when they were tried again.
