@@ -2,7 +2,6 @@ package rafttest
 
 import (
 	"context"
-	"encoding/json"
 	"flag"
 	"fmt"
 	"os"
@@ -71,10 +70,9 @@ func Run(t *testing.T, start Start, options ...Option) {
 	virtual.OutsideBubble(t, func() {
 		t.Helper()
 		// A child process runs the same test, and finds its task in the environment.
-		var task workerTask
-		if json.Unmarshal([]byte(os.Getenv(taskEnv)), &task) == nil {
+		if task := worker.Task; task != nil {
 			if task.Call == call {
-				runWorker(t, start, task)
+				runWorker(t, start, *task)
 				os.Exit(0)
 			}
 			return

@@ -13,13 +13,11 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
-	"github.com/castaway-kv/castaway/internal/tail"
 	"github.com/castaway-kv/castaway/rafttest/internal/explain"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
@@ -57,7 +55,6 @@ type seedSearch struct {
 	coverage   trace.Coverage
 	dataRace   *trace.Finding
 	setupError string
-	fileCount  atomic.Int64
 	// program is the test binary that workers run. rebuildFailure says why it is this one, or is empty.
 	program, rebuildFailure string
 	// undecidedRuns counts the runs without a verdict.
@@ -238,37 +235,28 @@ func (s *seedSearch) findFailure() *trace.Run {
 // spawnWorker runs a task in a child process and returns its results.
 func (s *seedSearch) spawnWorker(t workerTask) workerResults {
 	t.Call, t.Members, t.NoCrashes = s.call, s.settings.members, s.settings.noCrashes
-	t.ResultFile = filepath.Join(s.dir, fmt.Sprint(s.fileCount.Add(1)))
-	text, err := json.Marshal(t)
-	if err != nil {
-		return workerResults{setupError: err.Error()}
+	t.Dir = s.dir
+	ctx := context.Background()
+	if t.Inspect {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, maxInspectionTime)
+		defer cancel()
 	}
 
-	var output tail.Buffer
 	// With the flag, another harness in the same test function does not spend its whole budget in each worker.
 	run := gotest.Reexec(s.t.Name(), 0, gotest.SeedFlag(t.From))
 	run.Path = s.program
-	run.Env = append(run.Env, taskEnv+"="+string(text), "GOTRACEBACK=all")
-	run.Stdout, run.Stderr = &output, &output
-	if err := run.Start(); err != nil {
-		return workerResults{setupError: "rafttest: can't start a worker process: " + err.Error()}
-	}
-
-	var limit *time.Timer
-	if t.Inspect {
-		limit = time.AfterFunc(maxInspectionTime, func() { _ = run.Process.Kill() })
-	}
-	_ = run.Wait() // the result file shows how far the worker got
-	if limit != nil && !limit.Stop() {
+	run.Env = append(run.Env, "GOTRACEBACK=all")
+	exit, err := worker.Run(ctx, run, t)
+	switch {
+	case errors.Is(err, context.DeadlineExceeded):
 		return workerResults{}
+	case err != nil:
+		return workerResults{setupError: "rafttest: can't run a worker process: " + err.Error()}
+	case len(exit.Records) == 0:
+		return workerResults{setupError: "rafttest: the worker process exited before its first run:\n" + exit.Output}
 	}
-
-	lines, err := readRecords(t.ResultFile)
-	if err != nil {
-		return workerResults{setupError: fmt.Sprintf("rafttest: the worker process exited before its first run: %v\n%s",
-			err, output.Bytes())}
-	}
-	return collectResults(t, lines, output.Bytes())
+	return collectResults(t, exit.Records[1:], []byte(exit.Output))
 }
 
 // logProgress shows with -v, at most every ten seconds, that the search continues.

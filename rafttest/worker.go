@@ -1,8 +1,6 @@
 package rafttest
 
 import (
-	"bytes"
-	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,13 +8,14 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/internal/goruntime"
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/rafttest/internal/failure"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// taskEnv is the environment variable that passes a workerTask to a child process, as JSON.
-const taskEnv = "CASTAWAY_RAFTTEST"
+// worker is the protocol between Run and its child processes.
+var worker = gotest.NewChild[workerTask, workerRecord]("CASTAWAY_RAFTTEST")
 
 // workerTask describes the runs that one child process executes.
 type workerTask struct {
@@ -29,8 +28,8 @@ type workerTask struct {
 	NoCrashes bool
 	// Plan, if set, replaces the faults that the seed generates. It is used to retry a failing run with fewer faults.
 	Plan *faults.Plan
-	// ResultFile is the path of the file in which the worker process records the start and the end of each run.
-	ResultFile string
+	// Dir is the directory of failedSeedFile.
+	Dir string
 	// Pauses enables the faults that pause goroutines.
 	Pauses bool
 	// Stream writes every event immediately, so that the trace survives a crash of the process.
@@ -39,7 +38,7 @@ type workerTask struct {
 	Inspect bool
 }
 
-// workerRecord is one line of JSON in a worker's result file. Unless one of StartedMembers, Event, Fault, Stall and
+// workerRecord is what a worker sends to its parent. Unless one of StartedMembers, Event, Fault, Stall and
 // SetupError is set, it marks the end of a run.
 type workerRecord struct {
 	Seed uint64
@@ -65,19 +64,8 @@ type workerRecord struct {
 // violation or no verdict.
 func runWorker(t *testing.T, start Start, task workerTask) {
 	t.Helper()
-	out, err := os.OpenFile(task.ResultFile, os.O_APPEND|os.O_WRONLY|os.O_CREATE, 0o600)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = out.Close() }()
-
-	// The event loop, the members and the watchdog all write, so they can't share an encoder.
-	write := func(l workerRecord) {
-		if err := json.NewEncoder(out).Encode(l); err != nil {
-			t.Fatal(err)
-		}
-	}
-
+	write := worker.Write
+	write(workerRecord{}) // the first record only shows that the test has called Run
 	go watchForStall(t.Context(), func(stall goruntime.Stall) {
 		write(workerRecord{Stall: failure.FormatStall(stall), IsBusyLoop: stall.Cause == goruntime.Busy})
 		os.Exit(0)
@@ -119,12 +107,12 @@ func runWorker(t *testing.T, start Start, task workerTask) {
 	})
 }
 
-// failedSeedFile is the name of a file beside the result files. Once a seed has failed, it holds that seed.
+// failedSeedFile is the name of a file that all workers read. Once a seed has failed, it holds that seed.
 const failedSeedFile = "failed"
 
 // isSuperseded reports whether a seed before the task has failed, whose report must not wait for this worker.
 func (t *workerTask) isSuperseded() bool {
-	text, _ := os.ReadFile(filepath.Join(t.ResultFile, "..", failedSeedFile))
+	text, _ := os.ReadFile(filepath.Join(t.Dir, failedSeedFile))
 	seed, err := strconv.ParseUint(string(text), 10, 64)
 	return err == nil && seed < t.From
 }
@@ -152,20 +140,6 @@ func (t *workerTask) forEachSeed(run func(seed uint64) (f *trace.Finding, ok boo
 	}
 }
 
-// readRecords parses the named file, in which a worker process has written its results as JSON lines. It ignores an
-// incomplete last line, which a killed worker may leave.
-func readRecords(name string) (list []workerRecord, err error) {
-	text, err := os.ReadFile(name)
-	for line := range bytes.Lines(text[:bytes.LastIndexByte(text, '\n')+1]) {
-		var l workerRecord
-		if err := json.Unmarshal(line, &l); err != nil {
-			return list, err
-		}
-		list = append(list, l)
-	}
-	return list, err
-}
-
 // workerResults summarizes the runs of one child process.
 type workerResults struct {
 	// runs counts the test runs that ended or crashed.
@@ -189,7 +163,7 @@ type workerResults struct {
 	dataRace *trace.Finding
 }
 
-// collectResults summarizes the lines of a worker's result file. If the worker died during a run, the cause is taken
+// collectResults summarizes the records of a worker. If the worker died during a run, the cause is taken
 // from output, its stdout and stderr.
 func collectResults(t workerTask, lines []workerRecord, output []byte) workerResults {
 	r := workerResults{nextSeed: t.From}

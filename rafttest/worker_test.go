@@ -1,7 +1,6 @@
 package rafttest
 
 import (
-	"path/filepath"
 	"testing"
 
 	"github.com/castaway-kv/castaway/internal/seedtest"
@@ -21,7 +20,7 @@ func TestStallBetweenRuns(t *testing.T) {
 func TestFailureSupersedesLaterBatches(t *testing.T) {
 	s := &seedSearch{dir: t.TempDir(), suite: seedtest.NewSuite[*result](seedtest.Plan{})}
 	isSuperseded := func(from uint64) bool {
-		return (&workerTask{From: from, ResultFile: filepath.Join(s.dir, "1")}).isSuperseded()
+		return (&workerTask{From: from, Dir: s.dir}).isSuperseded()
 	}
 
 	s.addFinding(&trace.Run{Seed: 20, Finding: &trace.Finding{Property: trace.SingleVote}})
