@@ -44,6 +44,7 @@ func (c *cluster) boot(m *member) {
 	m.node = node
 	if m.incarnation++; m.incarnation > 1 {
 		c.coverage.Restarts++
+		c.coverage.Restores += min(len(m.state), 1)
 	}
 	c.record(&trace.Event{Kind: trace.Started, Member: m.id, Entry: node.restoreSnapshot()})
 

@@ -50,6 +50,8 @@ type seedSearch struct {
 
 	mu   sync.Mutex
 	runs int
+	// failedRuns counts the runs with a violation.
+	failedRuns int
 	// warnings holds, for each rule, the run with the lowest seed that deviated from Figure 2 without a violation.
 	warnings   []*trace.Run
 	coverage   trace.Coverage
@@ -186,6 +188,7 @@ func (s *seedSearch) addResults(t workerTask, r workerResults) (next uint64) {
 // addFinding records a run with a violation or a warning. The caller holds s.mu.
 func (s *seedSearch) addFinding(run *trace.Run) {
 	if run.Finding.IsViolation() {
+		s.failedRuns++
 		s.suite.Add(newFailure(run))
 		// If this fails, the other workers only finish their batches.
 		_ = os.WriteFile(filepath.Join(s.dir, failedSeedFile), fmt.Append(nil, faults.BaseSeed(run.Seed)), 0o600)
@@ -355,9 +358,29 @@ func (s *seedSearch) rerun(run *trace.Run, only seedtest.Selection, inspect bool
 
 	mayBeOwnPanic := inspect && r.findings[0].Finding.Property == trace.NoPanic
 	if !mayBeOwnPanic && r.findings[0].Finding.IsViolation() && !s.hasViolation() {
+		s.runs++
+		s.failedRuns++
 		s.suite.Add(newFailure(r.findings[0]))
 	}
 	return r.findings[0]
+}
+
+// survey continues a search that has failed early. One run can't tell an unfinished Raft from one with a rare bug.
+func (s *seedSearch) survey() trace.Survey {
+	const minRuns, maxFailed = 20, 5 // a run that fails may be slow
+	all := trace.Survey{Runs: s.runs, Failed: s.failedRuns, Coverage: s.coverage}
+	for seed := s.suite.End() + 1; all.Runs < minRuns && all.Failed < maxFailed; seed++ {
+		r := s.spawnWorker(workerTask{
+			From: seed, To: seed + 1, Plan: new(s.settings.plan(seed, nil)), Pauses: s.coverage.Unexplored == "",
+		})
+		if r.runs == 0 || r.undecided != "" {
+			break
+		}
+		all.Runs++
+		all.Failed += 1 - len(r.passed)
+		all.Coverage.Add(r.coverage)
+	}
+	return all
 }
 
 var jsonFlag = flag.String("castaway.json", "", "rafttest: append the result to this `file`, as a line of JSON")
@@ -375,7 +398,7 @@ func (s *seedSearch) writeJSON(failedRun *trace.Run, untestable string) {
 	} else {
 		run := *failedRun
 		run.Events = nil
-		r.Failure = &run
+		r.Failure, r.Survey = &run, s.survey()
 	}
 	for _, run := range s.warnings {
 		r.Warnings = append(r.Warnings, *run)

@@ -126,6 +126,7 @@ func readResult(name string) (all trace.Result, err error) {
 		all.Runs += r.Runs
 		all.Coverage.Add(r.Coverage)
 		all.Warnings = append(all.Warnings, r.Warnings...)
+		all.Survey = r.Survey
 		all.Failure, all.SetupError, all.Untestable = r.Failure, r.SetupError, r.Untestable
 	}
 	return all, err
@@ -133,7 +134,7 @@ func readResult(name string) (all trace.Result, err error) {
 
 // passRow converts r, in which no run has failed, to a row of results.csv.
 func (g *grader) passRow(r trace.Result) row {
-	x := row{Result: resultPassed, Runs: r.Runs}
+	x := row{Result: resultPassed, Runs: r.Runs, Exercised: strings.Join(r.Coverage.Exercised(), ", ")}
 	missing := r.Coverage.Unexercised(g.part)
 	if g.part == trace.Service && r.Coverage.Operations == 0 {
 		missing = append(missing, "the service, because the test has no clients")
@@ -150,13 +151,25 @@ func (g *grader) passRow(r trace.Result) row {
 	return x
 }
 
+// findingRow quotes the events of a short finding, and only the last of a long one.
 func findingRow(f *trace.Finding, runs int) row {
-	return row{Result: resultFailed, Property: string(f.Property), Sentence: f.Last().String(), Runs: runs}
+	const maxEvents = 3
+	var quotes []string
+	for i, e := range f.Events {
+		if len(f.Events) <= maxEvents || i == len(f.Events)-1 {
+			quotes = append(quotes, e.String())
+		}
+	}
+	return row{Result: resultFailed, Property: string(f.Property), Sentence: strings.Join(quotes, "; "), Runs: runs}
 }
 
 // failureRow converts r, the result of a failed test, to a row of results.csv. r.Failure must not be nil.
 func failureRow(r trace.Result) row {
-	x := findingRow(r.Failure.Finding, r.Runs)
+	x := findingRow(r.Failure.Finding, r.Survey.Runs)
+	x.FailedRuns, x.Exercised = r.Survey.Failed, strings.Join(r.Survey.Coverage.Exercised(), ", ")
+	if r.Failure.Finding.Property == trace.NoPanic {
+		x.Remark = "What a run has exercised before a panic is not counted."
+	}
 	x.Seed = strconv.FormatUint(r.Failure.Seed, 10)
 	if first := cmp.Or(r.Failure.Deviations...); first != nil {
 		x.Deviation = string(first.Property)

@@ -216,6 +216,24 @@ func TestParts(t *testing.T) {
 	}
 }
 
+// Two labs that fail differ in how much of them works.
+func TestUnfinishedOrRareBug(t *testing.T) {
+	depth.SkipIfShort(t, "it compiles and shrinks two submissions")
+	goOffline(t)
+	dir := t.TempDir()
+	writeSubmission(t, dir+"/elects", "func (rf *Raft) persist() {", "func (rf *Raft) persist() {\nreturn",
+		"func (rf *Raft) Start(",
+		"func (rf *Raft) Start(any) (int, int, bool) { return -1, -1, true }\nfunc (rf *Raft) unused(")
+	writeSubmission(t, dir+"/complete", "rafts.None", "rafts.VoteNotSaved")
+
+	rows := grade(t, t.TempDir(), "-runs", "100", dir+"/elects", dir+"/complete")
+	for id, want := range map[string]string{"elects": "elections", "complete": "elections, log, persistence, snapshots"} {
+		if r := rows[id]; r.Property != "ElectionSafety" || r.Exercised != want || r.FailedRuns == 0 {
+			t.Errorf("got %+v, want a violation of ElectionSafety, and %s", r, want)
+		}
+	}
+}
+
 const endlessInit = `func init() {
 	for i := 0; ; i++ {
 	}

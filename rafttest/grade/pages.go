@@ -61,9 +61,9 @@ func writeIndex(name string, rows []row) error {
 	}
 
 	w.Printf("<h2>All submissions</h2>\n")
-	w.Table("runs", "Submission", "Result", "Property", "What happened")
+	w.Table("runs", "Submission", "Result", "Exercised", "Failed runs", "Property", "What happened")
 	for _, r := range rows {
-		w.Row("", link(r), r.Result, r.Property, cmp.Or(r.Sentence, r.Remark))
+		w.Row("", link(r), r.Result, r.Exercised, r.formatFailedRuns(), r.Property, cmp.Or(r.Sentence, r.Remark))
 	}
 	w.EndTable()
 	return os.WriteFile(name, []byte(w.String()), 0o644)

@@ -24,13 +24,15 @@ const (
 // row is the line of results.csv for one submission.
 type row struct {
 	ID, Result string
-	// Property is the violated property, and Sentence the last event that contradicts it, or an error. Deviation is a
+	// Property is the violated property, and Sentence the events that contradict it, or an error. Deviation is a
 	// rule of Figure 2 from which the same run deviates. All are empty if the submission passed.
 	Property, Deviation, Sentence string
 	// Seed and Faults are the values of -castaway.seed and -castaway.faults that reproduce the failing run.
-	Seed, Faults string
-	Runs         int
-	Seconds      float64
+	Seed, Faults     string
+	Runs, FailedRuns int
+	// Exercised lists the parts of the lab of which something has worked in these runs.
+	Exercised string
+	Seconds   float64
 	// Page is the file name of the HTML report, or empty.
 	Page string
 	// Remark has the warnings about a submission that has not failed, and says what was not checked.
@@ -40,6 +42,7 @@ type row struct {
 // columns is the header row of results.csv.
 var columns = []string{
 	"id", "result", "property", "deviation", "sentence", "seed", "faults", "runs", "seconds", "page", "remark",
+	"failed runs", "exercised",
 }
 
 // fields returns r as a CSV record, in the order of columns.
@@ -47,6 +50,7 @@ func (r *row) fields() []string {
 	return []string{
 		r.ID, r.Result, r.Property, sanitizeCell(r.Deviation), sanitizeCell(r.Sentence), r.Seed, r.Faults,
 		strconv.Itoa(r.Runs), fmt.Sprintf("%.1f", r.Seconds), r.Page, sanitizeCell(r.Remark),
+		strconv.Itoa(r.FailedRuns), r.Exercised,
 	}
 }
 
@@ -60,7 +64,19 @@ func (r *row) groupName() string {
 
 // formatResult summarizes a submission's result for the line that is printed when it has been graded.
 func (r *row) formatResult() string {
+	if r.FailedRuns > 0 {
+		return fmt.Sprintf("%s: %s (failed runs: %s; exercised: %s)",
+			r.Result, r.Property, r.formatFailedRuns(), cmp.Or(r.Exercised, "nothing recorded"))
+	}
 	return strings.TrimSuffix(r.Result+": "+cmp.Or(r.Property, r.Sentence, r.Remark), ": ")
+}
+
+// formatFailedRuns returns "1 of 137", or "" if no run has failed.
+func (r *row) formatFailedRuns() string {
+	if r.FailedRuns == 0 {
+		return ""
+	}
+	return fmt.Sprint(r.FailedRuns, " of ", r.Runs)
 }
 
 // parseRow parses one record of results.csv. Its fields are in the order of columns.
@@ -68,7 +84,10 @@ func parseRow(fields []string) (r row, err error) {
 	for i, f := range []*string{&r.ID, &r.Result, &r.Property, &r.Deviation, &r.Sentence, &r.Seed, &r.Faults} {
 		*f = fields[i]
 	}
-	r.Page, r.Remark = fields[9], fields[10]
+	r.Page, r.Remark, r.Exercised = fields[9], fields[10], fields[12]
+	if r.FailedRuns, err = strconv.Atoi(fields[11]); err != nil {
+		return r, err
+	}
 	if r.Runs, err = strconv.Atoi(fields[7]); err != nil {
 		return r, err
 	}

@@ -36,6 +36,8 @@ func (p *Part) Set(name string) error {
 type Coverage struct {
 	// Elections counts the terms that had a leader, and Operations those of a key-value service's clients.
 	Elections, Commits, Restarts, SnapshotsTaken, SnapshotsInstalled, Operations int
+	// Restores counts the restarts of members that had saved something.
+	Restores int
 	// VotesFollowed is set if the checker could read votes. CommitsFollowed counts the commits of the runs in which it
 	// could read the entries in the messages.
 	VotesFollowed   bool
@@ -54,6 +56,7 @@ type Coverage struct {
 func (c *Coverage) Add(o Coverage) {
 	c.Elections += o.Elections
 	c.Commits += o.Commits
+	c.Restores += o.Restores
 	c.Restarts += o.Restarts
 	c.SnapshotsTaken += o.SnapshotsTaken
 	c.SnapshotsInstalled += o.SnapshotsInstalled
@@ -64,6 +67,20 @@ func (c *Coverage) Add(o Coverage) {
 	c.Unreadable = slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.Unreadable, o.Unreadable))))
 	c.Polling = slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.Polling, o.Polling))))
 	c.Unexplored = max(c.Unexplored, o.Unexplored) // any reason will do, but the order of runs must not matter
+}
+
+// Exercised returns the names of the parts of which something has worked in some run.
+func (c *Coverage) Exercised() (names []string) {
+	commands := c.Commits + c.Operations
+	for part, count := range []int{
+		Elections: c.Elections, Log: commands, Persistence: min(commands, c.Restores),
+		Snapshots: c.SnapshotsInstalled, Service: c.Operations,
+	} {
+		if count > 0 {
+			names = append(names, Part(part).String())
+		}
+	}
+	return names
 }
 
 // Unexercised says which parts of a Raft, up to the required one, the runs have not exercised, and why.
