@@ -21,10 +21,26 @@ import (
 )
 
 // simulate executes one run in a synctest bubble and returns its trace. It calls configure before the run starts.
+func simulate(t *testing.T, start Start, seed uint64, plan faults.Plan, configure func(*cluster)) (*trace.Run, error) {
+	var run *trace.Run
+	var setupErr error
+	inBubble(t, faults.BaseSeed(seed), func() {
+		c := newCluster(start, faults.BaseSeed(seed), plan)
+		configure(c)
+		c.run()
+		setupErr = c.setupErr
+		run = c.buildTrace()
+		run.Seed = seed
+		c.stop()
+	})
+	return run, setupErr
+}
+
+// inBubble calls f in a synctest bubble, with seeded random sources.
 //
 // Many Rafts leak goroutines, for which synctest.Test would wait forever. In that case the bubble is abandoned: its
 // main goroutine blocks on a channel from outside, which freezes its clock.
-func simulate(t *testing.T, start Start, seed uint64, plan faults.Plan, configure func(*cluster)) (*trace.Run, error) {
+func inBubble(t *testing.T, seed uint64, f func()) {
 	// A run is reproducible only if rand.Seed takes effect and all goroutines are scheduled on a single CPU.
 	old := os.Getenv("GODEBUG")
 	_ = os.Setenv("GODEBUG", "randseednop=0,"+old) //nolint:usetesting // t.Setenv refuses parallel tests
@@ -34,28 +50,19 @@ func simulate(t *testing.T, start Start, seed uint64, plan faults.Plan, configur
 	crand.Reader = seededReader{}
 
 	done, never := make(chan struct{}), make(chan struct{})
-	var run *trace.Run
-	var setupErr error
 	before := runtime.NumGoroutine()
 	go synctest.Test(t, func(*testing.T) {
-		rand.Seed(int64(faults.BaseSeed(seed))) //nolint:staticcheck,gosec // only Seed controls the global source
+		rand.Seed(int64(seed)) //nolint:staticcheck,gosec // only Seed controls the global source
 		locks.BeginRun()
 		countTime()
-		c := newCluster(start, faults.BaseSeed(seed), plan)
-		configure(c)
-		c.run()
-		setupErr = c.setupErr
-		run = c.buildTrace()
-		run.Seed = seed
+		f()
 
-		c.stop()
 		done <- struct{}{}
 		if runtime.NumGoroutine() > before+2 { // the bubble's main goroutine, and the one that waits for it
 			<-never
 		}
 	})
 	<-done
-	return run, setupErr
 }
 
 // progress increases with each simulated event that this process completes, and as virtual time passes.
@@ -71,18 +78,19 @@ func countTime() {
 const (
 	// maxEventTime is how long one simulated event may compute, or wait for real I/O.
 	maxEventTime = 20 * time.Second
-	// maxLoopCPU is how long a single goroutine may keep running. It normally needs less than a millisecond.
+	// maxLoopCPU is how long the goroutines of one go statement may keep running without taking a lock.
 	maxLoopCPU = 2 * time.Second
 )
 
 // watchForStall calls onStall if virtual time stalls before ctx is done. It must run outside the bubble.
 func watchForStall(ctx context.Context, onStall func(goruntime.Stall)) {
-	runningSince := map[int]time.Duration{} // by the ID of the goroutine
+	// The key is the go statement, because a loop may start a new goroutine for each attempt.
+	runningSince := map[goruntime.Frame]time.Duration{}
 	watchdog := goruntime.Watchdog{
 		Progress: progress.Load, MaxWait: maxEventTime, MaxCPU: maxLoopCPU / 2,
 		IsLoop: func(g goruntime.Goroutine, cpu time.Duration) bool {
-			runningSince[g.ID] = cmp.Or(runningSince[g.ID], cpu)
-			return failure.InUserCode(g) && cpu > min(runningSince[g.ID]+maxLoopCPU, maxEventTime)
+			runningSince[g.Creator] = cmp.Or(runningSince[g.Creator], cpu)
+			return failure.InUserCode(g) && cpu > min(runningSince[g.Creator]+maxLoopCPU, maxEventTime)
 		},
 	}
 	for stall, ok := watchdog.Await(ctx); ok; stall, ok = watchdog.Await(ctx) {

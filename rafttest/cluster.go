@@ -189,7 +189,7 @@ func (c *cluster) step() {
 func (c *cluster) processOutputs() {
 	synctest.Wait()
 	if s := c.schedule.Load(); s != nil {
-		s.runTurns()
+		s.turns.Run()
 	}
 	progress.Add(1)
 	c.pollUnit.Store(int64(c.electionTimeout()))

@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
+	"github.com/castaway-kv/castaway/rafttest/internal/virtual"
 )
 
 // activeFault is a fault in progress, together with the members and clients that it affects.
@@ -33,10 +34,10 @@ type triggerEvent struct {
 func (c *cluster) scheduleFaults() {
 	if c.mayPause && slices.ContainsFunc(c.plan.Faults, faults.Fault.IsPause) {
 		c.schedule.Store(&pauseSchedule{
-			end:     c.now() + c.electionTimeouts(faults.PhaseLength) - 1,
-			lineOf:  map[locks.Stack]string{},
-			counts:  map[[2]int]uint64{},
-			waiting: map[int]chan struct{}{},
+			end:    c.now() + c.electionTimeouts(faults.PhaseLength) - 1,
+			lineOf: map[locks.Stack]string{},
+			counts: map[[2]int]uint64{},
+			turns:  virtual.Turns{Wake: c.wakeLoop},
 		})
 	}
 

@@ -35,8 +35,7 @@ type inspector struct {
 
 // newInspector returns nil with the race detector, which would blame the program for the inspector's reads.
 func newInspector(n *Node) *inspector {
-	info, ok := debug.ReadBuildInfo()
-	if ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+	if hasRaceDetector() {
 		return nil
 	}
 
@@ -45,6 +44,11 @@ func newInspector(n *Node) *inspector {
 	}
 	n.goroutines.OnLock = i.onLock
 	return i
+}
+
+func hasRaceDetector() bool {
+	info, ok := debug.ReadBuildInfo()
+	return ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
 }
 
 // attach begins to read the variables of roots.
@@ -101,9 +105,7 @@ func (i *inspector) read(at locks.Stack) {
 		}
 		i.values[v.Name] = v.Value
 		if v.Value != old[v.Name] {
-			before, after := i.commands[v.Name], slices.Sorted(slices.Values(v.Commands()))
-			i.commands[v.Name] = after
-			moved := slices.Concat(without(before, after), without(after, before))
+			moved := i.movedCommands(v)
 			changes = append(changes, trace.Change{Name: v.Name, Old: old[v.Name], New: v.Value, Commands: moved})
 		}
 		delete(old, v.Name)
@@ -117,6 +119,16 @@ func (i *inspector) read(at locks.Stack) {
 			At: c.now(), Kind: trace.Changed, Member: i.node.id, Changes: changes, Code: failure.Lines(at),
 		})
 	}
+}
+
+// movedCommands returns the commands that a log has gained or lost since its last reading.
+func (i *inspector) movedCommands(v message.Variable) []string {
+	if len(i.node.cluster.clients) > 0 { // no finding names the commands of a service, and its log can be long
+		return nil
+	}
+	before, after := i.commands[v.Name], slices.Sorted(slices.Values(v.Commands()))
+	i.commands[v.Name] = after
+	return slices.Concat(without(before, after), without(after, before))
 }
 
 // without returns the elements of list that sorted lacks.

@@ -2,11 +2,9 @@ package rafttest
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
-	"testing/synctest"
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/goruntime"
@@ -15,6 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
+	"github.com/castaway-kv/castaway/rafttest/internal/virtual"
 )
 
 // pauseSchedule decides when goroutines of the code under test are delayed as they lock, save or apply. A scheduler, a
@@ -22,6 +21,8 @@ import (
 type pauseSchedule struct {
 	// end is when all pauses end: just before the other faults, because Go fires simultaneous timers in random order.
 	end time.Duration
+	// turns is needed because the order of the goroutines decides which one pauses.
+	turns virtual.Turns
 
 	mu sync.Mutex
 	// lines holds the lines that take a lock, in the order of their first use. Unlike a line number, that order does
@@ -31,47 +32,6 @@ type pauseSchedule struct {
 	lineOf map[locks.Stack]string
 	// counts numbers the opportunities to pause, for each member and fault.
 	counts map[[2]int]uint64
-	// waiting holds the goroutines in awaitTurn, by ID. running is the one whose turn it is, or 0.
-	waiting map[int]chan struct{}
-	running int
-}
-
-// awaitTurn blocks the calling goroutine until runTurns releases it, at the same virtual time.
-//
-// Which goroutine pauses depends on the order in which they run. Go's own order changes whenever it preempts one, or
-// several timers fire together, so a seed would not repeat.
-func (s *pauseSchedule) awaitTurn(c *cluster) {
-	id := goruntime.CurrentID()
-	s.mu.Lock()
-	if id == s.running || id == 0 {
-		s.mu.Unlock()
-		return
-	}
-	turn := make(chan struct{})
-	s.waiting[id] = turn
-	s.mu.Unlock()
-
-	c.wakeLoop()
-	<-turn
-}
-
-// runTurns runs the goroutines in awaitTurn one at a time, the oldest first, until none is left. All goroutines are
-// blocked before and after it.
-func (s *pauseSchedule) runTurns() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for len(s.waiting) > 0 {
-		for _, id := range slices.Sorted(maps.Keys(s.waiting)) {
-			s.running = id
-			close(s.waiting[id])
-			delete(s.waiting, id)
-
-			s.mu.Unlock()
-			synctest.Wait()
-			s.mu.Lock()
-		}
-	}
-	s.running = 0
 }
 
 // beforeLock is called by a goroutine of n that is about to take a substituted mutex.
@@ -113,7 +73,7 @@ func (n *Node) pause(action faults.Action) {
 		return
 	}
 
-	s.awaitTurn(c) // also after the faults, because the last pauses all end at once
+	s.turns.Await(goruntime.CurrentID()) // also after the faults, because the last pauses all end at once
 	if c.now() >= s.end || n.hasCrashed() {
 		return
 	}
@@ -136,7 +96,7 @@ func (n *Node) pause(action faults.Action) {
 	})
 	time.Sleep(length)
 	if !n.hasCrashed() {
-		s.awaitTurn(c)
+		s.turns.Await(goruntime.CurrentID())
 	}
 }
 

@@ -13,7 +13,6 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/failure"
 	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
-	"github.com/castaway-kv/castaway/rafttest/internal/virtual"
 )
 
 // Option configures Run.
@@ -51,6 +50,11 @@ func Decode(decode func(message any) any) Option { return func(s *settings) { s.
 // let it pause goroutines. No source file is changed.
 func Run(t *testing.T, start Start, options ...Option) {
 	t.Helper()
+	if testWorker.Task != nil { // bubbles can't be nested
+		testWorker.Write(testRecord{CallsRun: true})
+		os.Exit(0)
+	}
+
 	s := settings{seeds: gotest.DefaultSeeds(500)}
 	for _, option := range options {
 		option(&s)
@@ -67,33 +71,36 @@ func Run(t *testing.T, start Start, options ...Option) {
 	}
 
 	call := gotest.IdentifyCall(t)
-	virtual.OutsideBubble(t, func() {
-		t.Helper()
-		// A child process runs the same test, and finds its task in the environment.
-		if task := worker.Task; task != nil {
-			if task.Call == call {
-				runWorker(t, start, *task)
-				os.Exit(0)
-			}
-			return
+	// A child process runs the same test, and finds its task in the environment.
+	if task := worker.Task; task != nil {
+		if task.Call == call {
+			runWorker(t, start, *task)
+			os.Exit(0)
 		}
+		return
+	}
 
-		if *debugFlag != "" {
-			if _, err := locks.Rebuild(t.Context(), t.TempDir(), *debugFlag); err != nil {
-				t.Fatal(err)
-			}
-			t.Skipf("built %s", *debugFlag)
-		}
+	prepareSearch(t)
+	if seed, ok := gotest.SingleSeed(); ok {
+		runSingleSeed(t, start, seed, s)
+	} else {
+		newSeedSearch(t, call, s).run()
+	}
+}
 
-		if _, err := goruntime.Goroutines(); err != nil {
-			fmt.Fprintf(os.Stderr, "warning: %v, so it can't explain deadlocks, stalls and panics.\n", err)
+// prepareSearch warns of an unknown Go. With -castaway.debug, it builds the test, and skips t.
+func prepareSearch(t *testing.T) {
+	t.Helper()
+	if *debugFlag != "" {
+		if _, err := locks.Rebuild(t.Context(), t.TempDir(), *debugFlag); err != nil {
+			t.Fatal(err)
 		}
-		if seed, ok := gotest.SingleSeed(); ok {
-			runSingleSeed(t, start, seed, s)
-		} else {
-			newSeedSearch(t, call, s).run()
-		}
-	})
+		t.Skipf("built %s", *debugFlag)
+	}
+
+	if _, err := goruntime.Goroutines(); err != nil {
+		fmt.Fprintf(os.Stderr, "warning: %v, so it can't explain deadlocks, stalls and panics.\n", err)
+	}
 }
 
 var debugFlag = flag.String("castaway.debug", "", "rafttest: build the test for a debugger, as this `file`")
@@ -156,13 +163,3 @@ func runSingleSeed(t *testing.T, start Start, seed uint64, s settings) {
 	}
 	reportFailure(t, run)
 }
-
-// VirtualTime runs the tests of a package in virtual time, so that tests which mostly sleep take seconds instead of
-// minutes. The tests need no change. It is called by TestMain:
-//
-//	func TestMain(m *testing.M) { rafttest.VirtualTime(m) }
-//
-// It builds the test again, with timers that fire slightly late, as real ones do.
-// Everything must happen within the process: virtual time stalls while a test waits for a network, a file or another
-// process. If a new version of Go makes this impossible, the tests run in real time, with a warning.
-func VirtualTime(m *testing.M) { virtual.RunTests(m) }

@@ -10,10 +10,12 @@ package shim
 
 import (
 	"context"
+	"runtime"
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/rafttest/internal/locks"
+	"github.com/castaway-kv/castaway/rafttest/internal/virtual"
 )
 
 func init() { locks.Substituted = true }
@@ -32,15 +34,39 @@ func late(d time.Duration) time.Duration {
 		return d
 	}
 	jitter := time.Duration(mix.Bits(uint64(time.Now().Add(d).UnixNano())) % 100_000) //nolint:gosec // any bits do
-	return max(d, d+time.Millisecond+jitter)                                          // the sum may overflow
+	if t := virtual.Current(); t != nil {
+		jitter = t.Jitter(100_000)
+	}
+	return max(d, d+time.Millisecond+jitter) // the sum may overflow
 }
 
-func Sleep(d time.Duration)                      { time.Sleep(late(d)) }
-func After(d time.Duration) <-chan time.Time     { return time.After(late(d)) }
-func AfterFunc(d time.Duration, f func()) *Timer { return (*Timer)(time.AfterFunc(late(d), f)) }
-func NewTimer(d time.Duration) *Timer            { return (*Timer)(time.NewTimer(late(d))) }
-func (t *Timer) Reset(d time.Duration) bool      { return (*time.Timer)(t).Reset(late(d)) }
-func (t *Timer) Stop() bool                      { return (*time.Timer)(t).Stop() }
+func Sleep(d time.Duration)                  { time.Sleep(late(d)) }
+func After(d time.Duration) <-chan time.Time { return time.After(late(d)) }
+func NewTimer(d time.Duration) *Timer        { return (*Timer)(time.NewTimer(late(d))) }
+func (t *Timer) Reset(d time.Duration) bool  { return (*time.Timer)(t).Reset(late(d)) }
+func (t *Timer) Stop() bool                  { return (*time.Timer)(t).Stop() }
+
+func AfterFunc(d time.Duration, f func()) *Timer {
+	if t := virtual.Current(); t != nil {
+		f = t.Adopt(f)
+	}
+	return (*Timer)(time.AfterFunc(late(d), f))
+}
+
+func Now() time.Time {
+	if t := virtual.Current(); t != nil {
+		return t.Now()
+	}
+	return time.Now()
+}
+
+// GOMAXPROCS ignores a course's tester that asks for more CPUs, with which a seed would not repeat.
+func GOMAXPROCS(n int) int {
+	if virtual.Current() != nil {
+		n = 0
+	}
+	return runtime.GOMAXPROCS(n)
+}
 
 // period is like late, but adds at most 1%, because the delays of a ticker add up.
 func period(d time.Duration) time.Duration { return max(d, min(late(d), d+d/100)) }
@@ -66,5 +92,19 @@ func WithDeadlineCause(parent context.Context, t time.Time, cause error) (contex
 	return WithTimeoutCause(parent, time.Until(t), cause)
 }
 
-// WithCaller is called by labrpc's Call, so that a report can name the line that has sent a request.
-func WithCaller(method string) string { return locks.WithCaller(method) }
+// Call is called when labrpc's Call begins, and its result when that returns. So a report can name the line that has
+// sent a request.
+func Call(end any, method *string, args, reply any) (returned func(ok *bool)) {
+	if t := virtual.Current(); t != nil {
+		return t.Call(end, *method, args, reply)
+	}
+	*method = locks.WithCaller(*method)
+	return func(*bool) {}
+}
+
+// Observe is called when some other functions of labrpc begin.
+func Observe(function string, args ...any) {
+	if t := virtual.Current(); t != nil {
+		t.Observe(function, args...)
+	}
+}

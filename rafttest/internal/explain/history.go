@@ -173,7 +173,7 @@ func (h selection) addEnd(run *trace.Run) {
 // touchesLog reports whether e changes a log, or is about a snapshot.
 func touchesLog(e *trace.Event) bool {
 	return e.Kind == trace.SnapshotTaken || slices.ContainsFunc(e.Changes, func(c trace.Change) bool {
-		return len(c.Commands) > 0 || strings.Contains(strings.ToLower(c.Name), "snap")
+		return strings.HasPrefix(c.Name, "terms(") || strings.Contains(strings.ToLower(c.Name), "snap")
 	})
 }
 
@@ -328,7 +328,7 @@ var inputs = []trace.Kind{trace.RequestArrived, trace.ReplyArrived, trace.Starte
 func countNodes(run *trace.Run) int {
 	n := run.Members
 	for _, e := range run.Events {
-		n = max(n, e.Member+1)
+		n = max(n, e.Member+1, e.Peer+1)
 	}
 	return n
 }

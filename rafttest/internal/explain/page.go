@@ -3,6 +3,7 @@ package explain
 import (
 	"cmp"
 	_ "embed"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,11 +19,13 @@ var style string
 const maxListed = 3000
 
 // HTML returns the report of a run that has a finding. command is shown as the way to repeat the run.
-func HTML(run *trace.Run, command string) string {
-	w := markup.NewPage(Headline(run.Finding)+" · "+run.Test, style)
+func HTML(run *trace.Run, command string) string { return formatPage(run, sections(run), command) }
+
+func formatPage(run *trace.Run, list []section, command string) string {
+	w := markup.NewPage(list[0].title+" · "+run.Test, style)
 	w.Printf("<header><b>castaway</b> %s, seed %d</header>\n<main>", run.Test, run.Seed)
 
-	for i, s := range sections(run) {
+	for i, s := range list {
 		level := min(i+1, 2)
 		w.Printf("<section><h%d>%s</h%d>\n<p>%s</p>\n", level, s.title, level, s.introduction)
 		writeEvents(w, run, s.events)
@@ -36,11 +39,14 @@ func HTML(run *trace.Run, command string) string {
 	if all := run.Events; len(all) > 0 {
 		listed := all[max(0, len(all)-maxListed):]
 		w.Printf("<details><summary>The last %d of %d events</summary><pre>%s</pre></details>\n",
-			len(listed), len(all), formatEvents(listed))
+			len(listed), max(len(all), all[len(all)-1].Number), formatEvents(listed))
 	}
 	w.Printf("</section></main>\n")
 	return w.String()
 }
+
+// laneLabel matches what fits into a circle of a name such as "client a" or "server-0-2".
+var laneLabel = regexp.MustCompile(`\b\w\d?$`)
 
 // laneWidth is the distance between the members in a diagram, in pixels.
 const laneWidth = 36
@@ -51,7 +57,8 @@ func writeEvents(w *markup.Writer, run *trace.Run, events []*trace.Event) {
 	x := func(member int) int { return member*laneWidth + laneWidth/2 }
 	for _, e := range events {
 		class := ""
-		if slices.ContainsFunc(run.Finding.Events, func(f trace.Event) bool { return f.Number == e.Number }) {
+		isSame := func(f trace.Event) bool { return f.Number == e.Number }
+		if run.Finding != nil && slices.ContainsFunc(run.Finding.Events, isSame) {
 			class = "evidence"
 		}
 		w.Printf(`<div class="event %s" style="--members:%d"><div class="lanes">`, class, lanes)
@@ -69,7 +76,7 @@ func writeEvents(w *markup.Writer, run *trace.Run, events []*trace.Event) {
 		if e.Member >= 0 {
 			name := cmp.Or(e.MemberName, strconv.Itoa(e.Member))
 			w.Printf(`<circle cx="%d" cy="20" r="11"/><text x="%d" y="25">%s</text>`,
-				x(e.Member), x(e.Member), name[strings.LastIndexAny(name, " -")+1:])
+				x(e.Member), x(e.Member), laneLabel.FindString(name))
 		}
 
 		w.Printf("</svg></div><p><time>%s</time> %s <code>%s</code></p></div>\n",

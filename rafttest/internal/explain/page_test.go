@@ -14,7 +14,7 @@ import (
 // allKinds returns a run with an event of each kind, in which all that comes from the program is quote.
 func allKinds(quote string) *trace.Run {
 	run := &trace.Run{Test: quote, Members: 3, Faults: []trace.Fault{{Text: quote}}, Unexported: []string{quote}}
-	for kind := trace.RequestSent; kind <= trace.Raced; kind++ {
+	for kind := trace.RequestSent; kind <= trace.CallFailed; kind++ {
 		run.Events = append(run.Events, &trace.Event{
 			Number: int(kind), At: time.Duration(kind) * 2 * time.Millisecond, Kind: kind, Member: 1, Peer: 2, Goroutine: 7,
 			Request: &trace.Message{Method: "Request", Fields: quote}, Reply: &trace.Message{Fields: "{reply}"}, Value: quote,

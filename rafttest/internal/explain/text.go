@@ -107,9 +107,11 @@ func formatNotes(run *trace.Run) (list []string) {
 }
 
 // Text describes a run with a finding for the test's output.
-func Text(run *trace.Run) string {
+func Text(run *trace.Run) string { return formatSections(sections(run)) }
+
+func formatSections(list []section) string {
 	var parts []string
-	for _, s := range sections(run) {
+	for _, s := range list {
 		text := strings.TrimSpace(s.title+". "+s.introduction) + "\n" + formatEvents(s.events)
 		for _, line := range s.lines {
 			text += "  " + line + "\n"

@@ -70,6 +70,12 @@ func Rebuild(ctx context.Context, dir, debugFile string) (string, error) {
 	})
 }
 
+// IsDebugBuild reports whether this test binary was built for a debugger.
+func IsDebugBuild() bool {
+	b, err := gotest.NewBuild("")
+	return err == nil && slices.ContainsFunc(b.Flags, isForDebugger)
+}
+
 // isForDebugger reports whether a flag of the go command turns off optimizations.
 func isForDebugger(flag string) bool {
 	return strings.HasPrefix(flag, "-gcflags") && strings.Contains(flag, "-N")

@@ -46,6 +46,8 @@ type Member struct {
 	OnLock func(isUnlock bool)
 	// OnPoll, if set, is called again and again by a goroutine that loops without waiting. It must sleep.
 	OnPoll func(at Stack)
+	// Schedule, if set, is called before a goroutine locks a mutex, and again if it has had to wait.
+	Schedule func(goroutine int)
 
 	labels context.Context //nolint:containedctx // only a container of labels
 	pause  func()

@@ -74,8 +74,10 @@ func (m *RWMutex) acquire(try func() bool, block func()) bool {
 		// schedules.
 		member.pause()
 		call = newCall(member)
+		call.schedule()
 		if member.OnPoll != nil && currentCounter.Load().add(call.Stack) {
 			member.OnPoll(call.Stack)
+			call.schedule()
 		}
 	}
 
@@ -86,6 +88,7 @@ func (m *RWMutex) acquire(try func() bool, block func()) bool {
 			return false
 		}
 		m.wait(call, try, block)
+		call.schedule()
 	}
 	m.setHolder(call)
 	m.notify(false)
@@ -102,7 +105,7 @@ func (m *RWMutex) notify(isUnlock bool) {
 // identify prepares m for the calling goroutine, and returns that goroutine's member, or nil.
 func (m *RWMutex) identify() *Member {
 	member := currentMember()
-	if member == nil && (currentRun.Load() == 0 || !inBubble()) {
+	if member == nil && (currentRun.Load() == 0 || !InBubble()) {
 		m.external.Store(true)
 		return nil
 	}
@@ -130,8 +133,8 @@ func (m *RWMutex) identify() *Member {
 	return member
 }
 
-// inBubble reports whether the caller is in a synctest bubble, whose clock starts in 2000.
-func inBubble() bool { return time.Now().Year() <= 2020 }
+// InBubble reports whether the caller is in a synctest bubble, whose clock starts in 2000.
+func InBubble() bool { return time.Now().Year() <= 2020 }
 
 // wait queues the caller until it has taken m.inner.
 func (m *RWMutex) wait(call *Call, try func() bool, block func()) {
@@ -176,7 +179,7 @@ func (m *RWMutex) release(unlock func()) {
 	unlock()
 
 	// A goroutine outside the synctest bubble can't wake one inside.
-	if m.waiting.Load() > 0 && inBubble() {
+	if m.waiting.Load() > 0 && InBubble() {
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		if len(m.queue) > 0 {
@@ -196,6 +199,13 @@ type Call struct {
 	Member    *Member
 	Goroutine int // 0 if it is unknown
 	Stack     Stack
+}
+
+// schedule calls the Schedule of the member, if there is one. c may be nil.
+func (c *Call) schedule() {
+	if c != nil && c.Member.Schedule != nil {
+		c.Member.Schedule(c.Goroutine)
+	}
 }
 
 // Stack holds the program counters of a goroutine's innermost calls.

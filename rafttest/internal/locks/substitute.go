@@ -7,6 +7,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,7 +16,8 @@ import (
 // substitutes has the names that package shim replaces, by their standard package.
 var substitutes = map[string][]string{
 	"sync":    {"Mutex", "RWMutex"},
-	"time":    {"Sleep", "After", "AfterFunc", "NewTimer", "Timer", "Tick", "NewTicker", "Ticker"},
+	"time":    {"Now", "Sleep", "After", "AfterFunc", "NewTimer", "Timer", "Tick", "NewTicker", "Ticker"},
+	"runtime": {"GOMAXPROCS"},
 	"context": {"WithTimeout", "WithDeadline", "WithTimeoutCause", "WithDeadlineCause"},
 }
 
@@ -63,7 +65,7 @@ func substitute(source []byte) []byte {
 const shim = "castawayShim"
 
 // anyType has a type of each package in substitutes, to keep its import in use.
-var anyType = map[string]string{"sync": "Locker", "time": "Duration", "context": "Context"}
+var anyType = map[string]string{"sync": "Locker", "time": "Duration", "context": "Context", "runtime": "Error"}
 
 // editor collects changes to a file, which must not overlap.
 type editor struct {
@@ -119,19 +121,38 @@ func (e *editor) hookLabrpc(f *ast.FuncDecl) {
 		return
 	}
 
-	name, fields := f.Name.Name, f.Type.Params.List
-	if f.Recv != nil && len(f.Recv.List) == 1 {
-		name = e.text(f.Recv.List[0].Type.Pos(), f.Recv.List[0].Type.End()) + "." + name
-		fields = slices.Concat(f.Recv.List, fields)
+	receiver, parameters := fieldNames(f.Recv), fieldNames(f.Type.Params)
+	arguments, hook := strings.Join(parameters, ", "), ""
+	count, isObserved := observed[f.Name.Name]
+	switch {
+	case slices.Contains(parameters, "_"):
+		return
+	case isObserved && len(parameters) == count:
+		hook = fmt.Sprintf("%s.Observe(%q, %s);", shim, f.Name.Name, arguments)
+	case len(receiver) == 1 && len(parameters) == 3 && callSignature.MatchString(e.text(f.Pos(), f.Body.Lbrace)):
+		result := cmp.Or(cmp.Or(fieldNames(f.Type.Results)...), "castawayOK")
+		e.replace(f.Type.Results.Pos(), f.Type.Results.End(), "("+result+" bool)")
+		hook = fmt.Sprintf("defer %s.Call(%s, &%s)(&%s);", shim, receiver[0], arguments, result)
+	default:
+		return
 	}
-	var parameters []any
-	for _, field := range fields {
+	e.replace(f.Body.Lbrace, f.Body.Lbrace+1, "{ "+hook)
+}
+
+var (
+	// observed has the number of parameters of each function of labrpc that calls shim.Observe.
+	observed = map[string]int{
+		"MakeNetwork": 0, "MakeEnd": 1, "Connect": 2, "MakeService": 1, "AddServer": 2, "processReq": 1,
+	}
+	callSignature = regexp.MustCompile(`(?s)\*ClientEnd\) Call\(\s*\w+ string,.*\) (bool|\(\w+ bool\))\s*$`)
+)
+
+// fieldNames returns the names in list, which may be nil.
+func fieldNames(list *ast.FieldList) (names []string) {
+	for _, field := range cmp.Or(list, &ast.FieldList{}).List {
 		for _, ident := range field.Names {
-			parameters = append(parameters, ident.Name)
+			names = append(names, ident.Name)
 		}
 	}
-
-	if name == "*ClientEnd.Call" && len(parameters) == 4 {
-		e.replace(f.Body.Lbrace, f.Body.Lbrace+1, fmt.Sprintf("{ %[2]s = "+shim+".WithCaller(%[2]s);", parameters...))
-	}
+	return names
 }

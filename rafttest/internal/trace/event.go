@@ -74,6 +74,9 @@ const (
 	Panicked
 	Exited
 	Raced
+
+	CallReturned
+	CallFailed
 )
 
 // Message is a request or a reply.
@@ -123,7 +126,7 @@ func (e *Event) WithEntry(i int) *Event {
 // String describes the event. Everything that a report says about a member comes from here.
 func (e *Event) String() string {
 	switch {
-	case e.Kind <= ReplyLost:
+	case e.Kind <= ReplyLost, e.Kind >= CallReturned:
 		return e.formatMessage()
 	case e.Kind <= Changed:
 		return fmt.Sprintf("%s %s", e.formatMember(), e.formatAction())
@@ -200,6 +203,8 @@ func (e *Event) formatMessage() string {
 
 // messageFormats take the member, the peer, the request and the reply.
 var messageFormats = map[Kind]string{
+	CallReturned:   "%s has the reply %[4]s after calling %[2]s with %[3]s",
+	CallFailed:     "%s gets no reply from %s to %[3]s",
 	RequestSent:    "%s sends %s %[3]s",
 	RequestArrived: "%s gets %s's %[3]s",
 	RequestLost:    "%s does not get one copy of %s's %[3]s",

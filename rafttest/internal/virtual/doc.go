@@ -1,10 +1,11 @@
-// Package virtual runs other people's code in the virtual time of testing/synctest.
+// Package virtual makes a seed control a test that was written for real time, such as one of MIT's labs.
 //
-// In a synctest bubble, time advances only when every goroutine is durably blocked. Code that was not written for that
-// causes two problems:
+// The test runs in a synctest bubble, in a build whose mutexes, timers and labrpc call the current [Test] through
+// package shim. Three things differ from a plain bubble:
 //
-//   - It leaks goroutines, for which synctest.Test would wait forever. [RunTests] therefore abandons each bubble when
-//     its test returns: the bubble's main goroutine blocks on a channel from outside, which freezes its clock.
-//   - Waiting for a sync.Mutex is not durable. For example, if one goroutine sleeps while holding a lock that another
-//     one wants, the sleep never ends. [RunTests] notices that from outside the bubble, and fails the test.
+//   - Goroutines take [Turns]. Go's own order changes with each preemption, so at each mutex, timer and RPC, a
+//     goroutine waits until all others are blocked. The seed chooses who continues.
+//   - Nothing happens at exactly the same time. Timers are late by a random amount, and no two calls of time.Now have
+//     the same result. Otherwise members that seed their timeouts with the clock would split every vote.
+//   - An RPC takes time. Otherwise a clerk that retries at once would stop the clock, and never see a leader.
 package virtual

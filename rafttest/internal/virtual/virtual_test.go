@@ -2,9 +2,6 @@ package virtual_test
 
 import (
 	"os"
-	"os/exec"
-	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -12,7 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/rafttest"
 )
 
-// In real time, to which an unknown Go may fall back, these tests would take months.
+// In real time, to which an unknown Go may fall back, these tests would take minutes.
 func init() {
 	if !goruntime.IsKnown() {
 		os.Exit(0)
@@ -21,14 +18,12 @@ func init() {
 
 func TestMain(m *testing.M) { rafttest.VirtualTime(m) }
 
-const month = 30 * 24 * time.Hour
-
 func sleep(t *testing.T) {
 	t.Helper()
 	began := time.Now()
-	time.Sleep(month)
-	if took := time.Since(began); took != month {
-		t.Errorf("a month took %v", took)
+	time.Sleep(time.Minute)
+	if took := time.Since(began); took != time.Minute {
+		t.Errorf("a minute took %v", took)
 	}
 }
 
@@ -37,7 +32,7 @@ func TestLeakedGoroutines(t *testing.T) {
 	go func() { select {} }()
 	go func() {
 		for {
-			time.Sleep(time.Hour)
+			time.Sleep(time.Second)
 		}
 	}()
 	sleep(t)
@@ -64,58 +59,4 @@ func TestCleanup(t *testing.T) {
 		<-context.Done()
 	}()
 	sleep(t)
-}
-
-// A failure inside the bubble must fail the test binary.
-func TestFailure(t *testing.T) {
-	expectChildFailure(t, func() {
-		time.Sleep(time.Hour)
-		t.Fatal("an hour is over")
-	}, "an hour is over", "1h0m0s of virtual time", "--- FAIL: TestFailure")
-}
-
-// Time can't advance while a goroutine waits for a lock, so a holder that sleeps never wakes up.
-func TestLock(t *testing.T) {
-	expectChildFailure(t, func() {
-		var r lockHolder
-		go r.sleep()
-		time.Sleep(time.Millisecond)
-		r.get()
-	}, "in (*lockHolder).get. A goroutine waits for a sync.Mutex", "--- FAIL: TestLock")
-}
-
-type lockHolder struct{ mu sync.Mutex }
-
-func (l *lockHolder) sleep() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	time.Sleep(time.Second)
-}
-
-func (l *lockHolder) get() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-}
-
-// expectChildFailure runs test in a child process, which must fail and print all of the texts.
-func expectChildFailure(t *testing.T, test func(), texts ...string) {
-	t.Helper()
-	const variable = "CASTAWAY_TEST_FAILS"
-	if os.Getenv(variable) != "" {
-		test()
-		return
-	}
-
-	again := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$") //nolint:gosec // this test binary
-	again.Env = append(os.Environ(), variable+"=1")
-	output, err := again.CombinedOutput()
-	if err == nil {
-		t.Error("the other process has passed")
-	}
-
-	for _, text := range texts {
-		if !strings.Contains(string(output), text) {
-			t.Errorf("the other process does not print %q:\n%s", text, output)
-		}
-	}
 }

@@ -1,0 +1,182 @@
+package rafttest
+
+import (
+	"cmp"
+	"context"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/castaway-kv/castaway/internal/goruntime"
+	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
+	"github.com/castaway-kv/castaway/rafttest/internal/locks"
+	"github.com/castaway-kv/castaway/rafttest/internal/virtual"
+)
+
+// VirtualTime runs each test of a package with many seeds, in virtual time. The tests need no change. It is called by
+// TestMain:
+//
+//	func TestMain(m *testing.M) { rafttest.VirtualTime(m) }
+//
+// A seed controls math/rand, crypto/rand, timers, and the order in which goroutines lock. The default is 10 seeds, or
+// one with -short, and -castaway.seeds sets another number. A failure is reported with the command that repeats it,
+// and with the last messages if the test uses the package labrpc of MIT's labs.
+//
+// As with [Run], the seeds run in child processes, in a second build of the test. Everything must happen within that
+// process: virtual time stalls while a test waits for a network or another process. A test that calls Run is left as it
+// is. If a new version of Go makes all this impossible, the tests run in real time, with a warning.
+func VirtualTime(m *testing.M) {
+	tests, ok := goruntime.Tests(m)
+	if !ok {
+		fmt.Fprintf(os.Stderr,
+			"warning: rafttest.VirtualTime does not work with %s yet, so the tests run in real time.\n",
+			runtime.Version())
+	}
+
+	for i, test := range tests {
+		switch {
+		case testWorker.Task != nil && testWorker.Task.Test != test.Name: // an alternative in -run may select it
+			tests[i].F = func(*testing.T) {}
+		case testWorker.Task != nil:
+			tests[i].F = func(t *testing.T) { runTestWorker(t, test.F, *testWorker.Task, testWorker.Write) }
+		default:
+			tests[i].F = func(t *testing.T) {
+				if worker.Task != nil || !searchTest(t, test.F) {
+					test.F(t) // a worker of Run recognizes its call by the stack, so the parent must use the same line
+				}
+			}
+		}
+	}
+	m.Run()
+}
+
+// testSearch looks for the lowest seed with which one of the user's tests fails.
+type testSearch struct {
+	t *testing.T
+	// program is the test binary that workers run. rebuildFailure says why it is this one, or is empty.
+	program, rebuildFailure string
+}
+
+// testResult is the outcome of a testTask. Its record combines all of the worker's.
+type testResult struct {
+	seedtest.Outcome
+	testRecord
+	task   testTask
+	output string
+}
+
+// searchTest runs test with the selected seeds, and reports the result. It returns false if test calls Run.
+func searchTest(t *testing.T, test func(*testing.T)) bool {
+	prepareSearch(t)
+	s := testSearch{t: t}
+	s.program, s.rebuildFailure = rebuild(t)
+	suite := gotest.NewSuite[*testResult](t, gotest.DefaultSeeds(10))
+	suite.Run(gotest.Workers(), func(seed uint64) {
+		r := s.run(testTask{Seed: seed})
+		if r.StallCause == goruntime.Mutex { // its holder may have waited for its turn
+			r = s.run(testTask{Seed: seed, NoTurns: true})
+		}
+		suite.Add(r)
+		if r.Verdict == seedtest.Undecided {
+			suite.Stop()
+		}
+	})
+
+	switch c := suite.Conclude(); {
+	case c.Cause.CallsRun:
+		return false
+	case isSingleSeed() && locks.IsDebugBuild(): // breakpoints work only in this process
+		runTestWorker(t, test, c.Cause.task, func(r testRecord) { fmt.Print(r.Stall) })
+	case c.Verdict == seedtest.Untested:
+		t.Skip("The test has skipped itself with each seed.")
+	case c.Verdict == seedtest.Passed:
+		s.reportPass(c)
+	default:
+		s.reportFailure(c.Cause, len(c.Tested))
+	}
+	return true
+}
+
+func isSingleSeed() bool {
+	_, ok := gotest.SingleSeed()
+	return ok
+}
+
+// command returns the command for a worker, which selects the same subtests as this process.
+func (s *testSearch) command() *exec.Cmd {
+	var timeout time.Duration
+	if deadline, ok := s.t.Deadline(); ok { // later than this process, so that the timeout is not blamed on a seed
+		timeout = time.Until(deadline) + 5*time.Second
+	}
+
+	cmd := gotest.Reexec(s.t.Name(), timeout, s.selectionFlags()...)
+	cmd.Path = s.program
+	cmd.Args = append(cmd.Args, fmt.Sprint("-test.v=", testing.Verbose() && isSingleSeed()))
+	return cmd
+}
+
+// selectionFlags returns the flags of this process that decide which parts of the test run.
+func (s *testSearch) selectionFlags() (flags []string) {
+	if _, subtests, ok := strings.Cut(flag.Lookup("test.run").Value.String(), "/"); ok {
+		flags = append(flags, "-test.run=^"+s.t.Name()+"$/"+subtests)
+	}
+	if skip := flag.Lookup("test.skip").Value.String(); strings.Contains(skip, "/") {
+		flags = append(flags, "-test.skip="+skip)
+	}
+	if testing.Short() {
+		flags = append(flags, "-test.short")
+	}
+	return flags
+}
+
+// run runs a task in a child process.
+func (s *testSearch) run(task testTask) *testResult {
+	task.Test = s.t.Name()
+	exit, err := testWorker.Run(context.Background(), s.command(), task)
+	r := &testResult{Outcome: seedtest.Outcome{Seed: task.Seed}, task: task, output: exit.Output}
+	for _, record := range exit.Records {
+		r.add(record)
+	}
+
+	crash, _ := goruntime.LastPanic(exit.Output)
+	switch {
+	case err != nil:
+		r.Raise(seedtest.Undecided, "A worker process can't be run: "+err.Error()+".")
+	case r.CallsRun, r.Stall != "":
+		r.Raise(seedtest.Undecided, r.Stall)
+	case r.End != nil && !r.End.Failed && exit.State.Success():
+		r.Verdict = seedtest.Passed
+		if r.End.Skipped {
+			r.Raise(seedtest.Untested, "the test has skipped itself")
+		}
+		if !isSingleSeed() {
+			r.output = "" // the suite keeps every result
+		}
+	case crash.CrossesBubble():
+		r.Raise(seedtest.Undecided, "It does something that virtual time does not support.")
+	case r.End != nil && r.End.TimedOut && r.Polling != nil:
+		r.Raise(seedtest.Undecided, "It has not ended in time, but one of its loops was slowed down.")
+	case s.rebuildFailure != "":
+		r.Raise(seedtest.Undecided, "It fails, but its timers are more exact than real ones, because "+s.rebuildFailure+".")
+	default:
+		r.Verdict = seedtest.Failed
+	}
+	return r
+}
+
+// add adds a later record of the same run.
+func (r *testRecord) add(later testRecord) {
+	r.CallsRun = r.CallsRun || later.CallsRun
+	r.Events = append(r.Events[max(0, len(r.Events)-virtual.MaxEvents):], later.Events...)
+	r.Stall, r.StallCause = cmp.Or(r.Stall, later.Stall), cmp.Or(r.StallCause, later.StallCause)
+	r.End = cmp.Or(r.End, later.End)
+	if later.Polling != nil {
+		r.Polling = later.Polling
+	}
+}

@@ -1,0 +1,123 @@
+package rafttest
+
+import (
+	"context"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/castaway-kv/castaway/internal/goruntime"
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
+	"github.com/castaway-kv/castaway/rafttest/internal/failure"
+	"github.com/castaway-kv/castaway/rafttest/internal/locks"
+	"github.com/castaway-kv/castaway/rafttest/internal/trace"
+	"github.com/castaway-kv/castaway/rafttest/internal/virtual"
+)
+
+// testWorker is the protocol between VirtualTime and its child processes.
+var testWorker = gotest.NewChild[testTask, testRecord]("CASTAWAY_VIRTUAL_TIME")
+
+// testTask is one run of one of the user's tests. Each gets a process, so that no global variable outlasts it.
+type testTask struct {
+	Test string
+	Seed uint64
+	// NoTurns leaves the order of goroutines to Go.
+	NoTurns bool
+	// Stream writes every event immediately, so that it survives a crash of the process.
+	Stream bool
+}
+
+// testRecord is what a child process of VirtualTime sends to its parent.
+type testRecord struct {
+	// CallsRun is set if the test calls Run, which has its own seeds.
+	CallsRun bool           `json:",omitempty"`
+	Events   []*trace.Event `json:",omitempty"`
+	// Polling has the lines of all loops so far that did not wait.
+	Polling []string `json:",omitempty"`
+	// Stall says where and why virtual time has stopped advancing.
+	Stall      string          `json:",omitempty"`
+	StallCause goruntime.Cause `json:",omitempty"`
+	End        *testEnd        `json:",omitempty"`
+}
+
+// testEnd describes a test that has neither crashed nor stalled.
+type testEnd struct {
+	Length                    time.Duration
+	Failed, Skipped, TimedOut bool
+	// Waits shows a mutex that has not been released for seconds.
+	Waits []*trace.Event
+}
+
+// runTestWorker runs test in a bubble. The test gets the outer t, because the bubble's own prints nothing until the
+// bubble ends, which it never does.
+func runTestWorker(t *testing.T, test func(*testing.T), task testTask, write func(testRecord)) {
+	ctx, stopWatching := context.WithCancel(context.Background())
+	defer stopWatching()
+	go watchForStall(ctx, func(stall goruntime.Stall) {
+		write(testRecord{Stall: failure.FormatStall(stall), StallCause: stall.Cause})
+		os.Exit(1)
+	})
+
+	config := virtual.Config{
+		Seed: task.Seed, NoTurns: task.NoTurns, HasFailed: t.Failed,
+		OnLock:    func() { progress.Add(1) },
+		OnPolling: func(lines []string) { write(testRecord{Polling: lines}) },
+	}
+	if task.Stream {
+		config.OnEvent = func(e *trace.Event) { write(testRecord{Events: []*trace.Event{e}}) }
+	}
+
+	inBubble(t, task.Seed, func() {
+		running := virtual.Begin(config)
+		record := testRecord{End: awaitTest(t, test, running)}
+		if goruntime.HasParallelSubtests(t) {
+			write(testRecord{Stall: "Its subtests can't run in parallel in virtual time. Remove t.Parallel from them."})
+			os.Exit(1)
+		}
+		if record.End.Failed {
+			record.Events = running.Events(!hasRaceDetector())
+			record.End.Waits = findLockWaits()
+		}
+		write(record)
+	})
+}
+
+// awaitTest runs test until it returns, or its virtual time is over.
+func awaitTest(t *testing.T, test func(*testing.T), running *virtual.Test) *testEnd {
+	ended := make(chan bool, 1)
+	go func() {
+		hasReturned := false
+		defer func() {
+			if p := recover(); p != nil { // it must end the process before the test counts as ended
+				panic(p)
+			}
+			ended <- hasReturned
+		}()
+		defer goruntime.RunCleanups(t) // inside the bubble, because they close channels that were made there
+		test(t)
+		hasReturned = true
+	}()
+
+	var end testEnd
+	select {
+	case hasReturned := <-ended:
+		if !hasReturned && !t.Skipped() {
+			t.Fail()
+		}
+	case <-running.Timeout.C:
+		end.TimedOut = true
+		t.Fail()
+	}
+	end.Length, end.Failed, end.Skipped = running.Elapsed(), t.Failed(), t.Skipped()
+	return &end
+}
+
+// findLockWaits returns who waits for a mutex that has not been released for seconds, and who holds it.
+func findLockWaits() []*trace.Event {
+	all, _ := goruntime.Goroutines() // Deadlock can do without
+	events, _ := failure.Deadlock(all, locks.Stuck(5*time.Second))
+	for _, e := range events {
+		e.MemberName = "the test"
+	}
+	return events
+}
