@@ -179,13 +179,14 @@ func (c *cluster) observeClientMessage(call *rpcCall, kind trace.Kind) {
 	}
 }
 
-// retryDelay slows down the requests of an operation that has sent very many, so that a client which never waits
+// retryDelay slows down some requests of an operation that has sent very many, so that a client which never waits
 // reaches the end of its run. o is nil for a member's request.
 func (c *cluster) retryDelay(o *clients.Operation) time.Duration {
-	if o == nil || o.Attempts <= 200 {
+	// Most requests stay fast, or else a client with a short timeout could never succeed.
+	if o == nil || o.Attempts <= 200 || o.Attempts%11 != 0 {
 		return 0
 	}
-	return min(c.electionTimeout()/20, 10*time.Millisecond)
+	return 2 * c.electionTimeout()
 }
 
 // stuckClient returns the awaited client with the oldest operation, or nil if no client is awaited.
