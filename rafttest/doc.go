@@ -12,6 +12,8 @@
 // faults that matter. It links to an HTML report, and ends with the command that repeats the run. The guide is at
 // https://github.com/castaway-kv/castaway/blob/main/docs/teach/your-raft.md.
 //
+// [VirtualTime] runs the course's own tests with many seeds instead, and repeats the one that fails.
+//
 // # Reading messages
 //
 // Requests and replies need the fields of Figure 2. Their names may differ a little, such as PrevIndex for
@@ -37,7 +39,9 @@
 //
 // The child processes run a second build of the test, in which an overlay substitutes the mutexes and timers of the
 // main module. The mutexes let virtual time advance while a goroutine waits, and let the simulation pause a goroutine
-// before it locks. The timers fire about a millisecond late, as real ones do.
+// before it locks. The timers fire about a millisecond late, as real ones do. A loop that polls without
+// waiting is made to sleep, with a warning. Some requests of a client that has retried 200 times are delayed.
+//
 // That build reads the files as they are at that moment, and ignores the flag -overlay. Mutexes in the module cache or
 // behind a replace directive remain. If one of them stalls a pause, the test continues without pauses, and says so.
 package rafttest

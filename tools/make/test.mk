@@ -85,4 +85,4 @@ test-platforms: bin/tools/testreport ## Equal hashes on 32 bits, arm64 and wasm,
 
 # Hashes, slim, stack traces, virtual time and net/http. The GODEBUG above is that of a module that declares go 1.27.
 DEPENDS_ON_RUNTIME := ./examples ./wasm ./tools/slim ./internal/{goruntime,seedtest/gotest} ./server/api \
-	./rafttest/internal/{failure,locks,rafts,virtual}
+	./rafttest/internal/{failure,locks,rafts,rafts/course,virtual}
