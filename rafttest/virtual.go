@@ -163,7 +163,8 @@ func (s *testSearch) run(task testTask) *testResult {
 	case r.End != nil && r.End.TimedOut && r.Polling != nil:
 		r.Raise(seedtest.Undecided, "It has not ended in time, but one of its loops was slowed down.")
 	case s.rebuildFailure != "":
-		r.Raise(seedtest.Undecided, "It fails, but its timers are more exact than real ones, because "+s.rebuildFailure+".")
+		r.Raise(seedtest.Undecided,
+			"It fails, but its timers are more exact than real ones, because "+s.rebuildFailure+".")
 	default:
 		r.Verdict = seedtest.Failed
 	}

@@ -118,7 +118,8 @@ func (r *testResult) formatHeadline() string {
 		return fmt.Sprintf("With seed %d, the test has not ended after %v of virtual time",
 			r.Seed, r.End.Length.Round(time.Second))
 	default:
-		return fmt.Sprintf("The test fails with seed %d, after %s of virtual time", r.Seed, trace.FormatTime(r.End.Length))
+		return fmt.Sprintf("The test fails with seed %d, after %s of virtual time",
+			r.Seed, trace.FormatTime(r.End.Length))
 	}
 }
 

@@ -227,7 +227,9 @@ func TestUnfinishedOrRareBug(t *testing.T) {
 	writeSubmission(t, dir+"/complete", "rafts.None", "rafts.VoteNotSaved")
 
 	rows := grade(t, t.TempDir(), "-runs", "100", dir+"/elects", dir+"/complete")
-	for id, want := range map[string]string{"elects": "elections", "complete": "elections, log, persistence, snapshots"} {
+	for id, want := range map[string]string{
+		"elects": "elections", "complete": "elections, log, persistence, snapshots",
+	} {
 		if r := rows[id]; r.Property != "ElectionSafety" || r.Exercised != want || r.FailedRuns == 0 {
 			t.Errorf("got %+v, want a violation of ElectionSafety, and %s", r, want)
 		}

@@ -88,10 +88,12 @@ func (t *Test) Observe(function string, args ...any) {
 func (n *network) observe(function string, args []any) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	switch goroutine := goruntime.CurrentID(); function {
+	goroutine := goruntime.CurrentID()
+	switch function {
 	case "Connect":
 		// The lab with a single server has tests of its memory, with very many clients.
-		if id := n.serverID(args[1]); len(n.servers) > 1 || len(n.to) < 100 {
+		id := n.serverID(args[1])
+		if len(n.servers) > 1 || len(n.to) < 100 {
 			n.to[fmt.Sprint(args[0])] = id
 		}
 	case "MakeService":

@@ -82,7 +82,8 @@ var programs = map[string]struct {
 		t.Error("no agreement")
 		r.send(2, 9)
 	}, `in 2 of 2 further runs.*no agreement.*server 1 has the reply {Index:-7} after calling server 0 with ` +
-		`Raft.Probe{Index:7}\s+labrpc_test.go:\d+ .*server 1 gets no reply from server 2 to Raft.Probe{Index:8}.*--- FAIL`},
+		`Raft.Probe{Index:7}\s+labrpc_test.go:\d+ .*` +
+		`server 1 gets no reply from server 2 to Raft.Probe{Index:8}.*--- FAIL`},
 	"panics": {func(*testing.T) {
 		startCluster().send(0, 7)
 		panic("no entry")
@@ -106,7 +107,8 @@ func TestVerdicts(t *testing.T) {
 		return
 	}
 	for name, p := range programs {
-		if output := runProgram(t, name, "-castaway.seeds=2"); !regexp.MustCompile("(?s)" + p.want).MatchString(output) {
+		output := runProgram(t, name, "-castaway.seeds=2")
+		if !regexp.MustCompile("(?s)" + p.want).MatchString(output) {
 			t.Errorf("%s: want %s:\n%s", name, p.want, output)
 		}
 	}
@@ -134,7 +136,8 @@ func TestRareFailureRepeats(t *testing.T) {
 	}
 
 	output := runProgram(t, "rare", "-castaway.seeds=200")
-	found := regexp.MustCompile(`(?s)(order \[.*?]).*To repeat it.*(-castaway.seed=[1-9]\d*)`).FindStringSubmatch(output)
+	report := regexp.MustCompile(`(?s)(order \[.*?]).*To repeat it.*(-castaway.seed=[1-9]\d*)`)
+	found := report.FindStringSubmatch(output)
 	if found == nil {
 		t.Fatal(output)
 	}
