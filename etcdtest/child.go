@@ -111,8 +111,8 @@ type record struct {
 	Result   *inject.Result  `json:",omitempty"`
 	Step     *steps.Step     `json:",omitempty"`
 	Trace    *explore.Trace  `json:",omitempty"`
-	// WaitsForMutex is set if that has stopped virtual time.
-	WaitsForMutex bool `json:",omitempty"`
+	// Stall says what has stopped virtual time.
+	Stall *stall.Stall `json:",omitempty"`
 }
 
 // earlyFailure describes a seed that has failed but not ended, in case it never gets to.
@@ -358,8 +358,8 @@ func (c *child) watchClock() {
 	s, _ := stall.Await(context.Background(), c.virtualTime.Load, c.ended.Load)
 	cluster := c.cluster.Load()
 	mayBeHeldByDead := s.Cause == goruntime.Mutex && cluster != nil && cluster.hasDeadProcess()
-	if s.Cause == goruntime.Mutex && !c.ended.Load() {
-		protocol.Write(record{WaitsForMutex: true})
+	if !c.ended.Load() {
+		protocol.Write(record{Stall: &s})
 	}
 
 	switch {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/explore"
+	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 )
@@ -247,7 +248,7 @@ func (e *explorer) runRound(batches [][]explore.Schedule, run func([]explore.Sch
 		if !e.hasBegun(x) {
 			return false
 		}
-		if x.waitsForMutex && len(x.traces) > 0 && !e.mayRebuild {
+		if x.stall.Cause == goruntime.Mutex && len(x.traces) > 0 && !e.mayRebuild {
 			e.maxBatch = 1 // an earlier schedule of the batch may have left a global mutex locked
 			break
 		}

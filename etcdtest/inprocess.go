@@ -74,8 +74,7 @@ func (r *runner) rejectSharedState(output string) {
 
 // runInThisProcess runs the seeds without child processes.
 func (r *runner) runInThisProcess() {
-	r.suite = gotest.NewSuite[*result](r.t, r.settings.seeds)
-	gotest.RunSubtests(r.t, r.suite, func(t *testing.T, seed uint64) {
+	r.runSuite(false, func(t *testing.T, seed uint64) {
 		text := runOrAbandon(func(progress *atomic.Int64, abandon func(string)) {
 			runInBubble(t, func(t *testing.T) { r.runSeedHere(t, seed, progress, abandon) })
 		})
@@ -109,8 +108,8 @@ func (r *runner) runSeedHere(t *testing.T, seed uint64, progress *atomic.Int64, 
 	callTest(t, r.test, cluster)
 }
 
-// runOrAbandon waits for run, and returns "". If virtual time stalls, or run calls abandon, it leaves the bubble behind,
-// and returns why. So the other tests of this process can continue.
+// runOrAbandon waits for run, and returns "". If virtual time stalls, or run calls abandon, it leaves the bubble
+// behind, and returns why. So the other tests of this process can continue.
 func runOrAbandon(run func(progress *atomic.Int64, abandon func(text string))) string {
 	var progress atomic.Int64
 	ended, never := make(chan string, 2), make(chan bool)

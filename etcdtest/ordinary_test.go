@@ -87,7 +87,7 @@ func init() {
 			}
 		}},
 		"deadlock": {
-			rebuilds: true, fails: true, want: []string{"The program fails", `deadlock, at ordinary_test.go:\d+ in compete`},
+			rebuilds: true, fails: true, want: []string{"The program fails", `deadlock, at ordinary_test.go:\d+.*mu.Lock`},
 			test: func(t *testing.T, cluster *etcdtest.Cluster) {
 				globalMutex.Lock()
 				compete(t, cluster.Client(), &globalMutex)
@@ -183,6 +183,19 @@ func init() {
 		subjects["explore-ordinary-"+name] = s
 	}
 
+	subjects["one-seed-after-rebuild"] = subject{
+		rebuilds: true, flags: []string{"-test.run=TestSubject/one-seed-after-rebuild/^seed=1$"},
+		test: subjects["fails-in-real-time"].test, fails: true, want: []string{"seed 1:\n.*is wrong"},
+	}
+	subjects["fails-only-before-rebuild"] = subject{
+		rebuilds: true, flags: []string{"-test.parallel=1"}, fails: true, want: []string{"seed 0:\n.*it fails once"},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			if os.Mkdir(os.TempDir()+"/ran", 0o700) == nil {
+				t.Fatal("it fails once")
+			}
+			putUnderMutex(t, cluster)
+		},
+	}
 	subjects["explore-order-at-mutex"] = subject{
 		explores: true, rebuilds: true, options: onlyOrders, fails: true, want: []string{"the second has overtaken"},
 		test: queueBehindSleeper,

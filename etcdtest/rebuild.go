@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"flag"
-	"fmt"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 )
 
@@ -32,7 +32,7 @@ func (r *runner) searchWithRebuild(search func()) {
 	r.mayRebuild = false
 	program, err := r.rebuild()
 	if err != nil {
-		gotest.Announce(r.t, fmt.Sprintf("etcdtest: warning: mutexes need a rebuild of the test, which failed: %v", err))
+		gotest.Announce(r.t, "etcdtest: warning: mutexes need a rebuild of the test, which failed: "+err.Error())
 	} else {
 		r.program = program
 	}
@@ -61,7 +61,7 @@ func (r *runner) rebuild() (string, error) {
 
 // stopsForRebuild reports whether the search must end without a report, because x needs durable mutexes.
 func (r *runner) stopsForRebuild(x *result) bool {
-	if r.mayRebuild && x.waitsForMutex {
+	if r.mayRebuild && x.stall.Cause == goruntime.Mutex {
 		r.needsRebuild.Store(true)
 	}
 	return r.needsRebuild.Load()

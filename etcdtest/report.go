@@ -34,7 +34,7 @@ func (r *runner) furtherTime() time.Duration {
 func isSameFailure(a, b *result) bool {
 	const maxLines = 3
 	linesOf := func(x *result) []string { return goLine.FindAllString(x.text, maxLines) }
-	return a.FailsLike(&b.Outcome) && slices.Equal(linesOf(a), linesOf(b))
+	return a.FailsLike(&b.Outcome) && (a.stall.Loop != "" || slices.Equal(linesOf(a), linesOf(b)))
 }
 
 // groupFailures returns the results that have failed, grouped by their signature. The order stays the same, except that

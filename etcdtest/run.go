@@ -36,9 +36,9 @@ var (
 // seeds, Run also runs the seeds in this process. An assertion that holds for no seed at all and for each seed alone,
 // such as an upper bound on a sum, needs -castaway.isolate=false.
 //
-// A seed hangs if it computes for five seconds without waiting, or exceeds the [Timeout]. If a mutex stops virtual time,
-// Run rebuilds the test binary with mutexes that don't. A seed in which time still stops, for example because of real
-// I/O, is repeated in real time, within -castaway.realtime.
+// A seed hangs if it computes for five seconds without waiting, or exceeds the [Timeout]. If a mutex stops virtual
+// time, Run rebuilds the test binary with mutexes that don't. A seed in which time still stops, for example because of
+// real I/O, is repeated in real time, within -castaway.realtime.
 func Run(t *testing.T, test func(t *testing.T, cluster *Cluster), options ...Option) {
 	t.Helper()
 	s := applyOptions(t, settings{seeds: gotest.DefaultSeeds(100), faults: true, inProcess: true}, options)
@@ -111,13 +111,30 @@ func (r *runner) serveParent() bool {
 	return true
 }
 
+// runSuite replaces the suite, and calls test for each of its seeds, in a subtest.
+func (r *runner) runSuite(keepGoing bool, test func(t *testing.T, seed uint64)) {
+	r.t.Helper()
+	// go test would rename a second seed=1 to seed=1#01, which a pattern for the first may not match.
+	var suffix string
+	if r.suite != nil {
+		suffix = "/again"
+	}
+
+	r.suite = gotest.NewSuite[*result](r.t, r.settings.seeds)
+	r.suite.KeepGoing = keepGoing
+	r.suite.Run(gotest.Workers(), func(seed uint64) {
+		r.t.Run(gotest.SubtestName(seed)+suffix, func(t *testing.T) { test(t, seed) })
+	})
+	if suffix != "" && len(r.suite.Results()) == 0 && !r.t.Failed() {
+		r.t.Error("etcdtest: nothing was tested: the seeds must run again, but -run or -skip excludes that")
+	}
+}
+
 // runIsolated runs each seed in a child process, and then those that have stalled in real time.
 func (r *runner) runIsolated() {
 	r.t.Helper()
-	r.suite = gotest.NewSuite[*result](r.t, r.settings.seeds)
-	r.suite.KeepGoing = true
 	r.finished, r.stalls, r.firstFailure = 0, 0, time.Time{} // from before a rebuild
-	gotest.RunSubtests(r.t, r.suite, func(t *testing.T, seed uint64) {
+	r.runSuite(true, func(t *testing.T, seed uint64) {
 		if deadline, ok := r.t.Deadline(); ok && !r.fitsBefore(deadline) { // that timeout would end all tests
 			r.suite.Stop()
 			t.Fatalf("etcdtest: seed %d and those after it were not tested: raise -timeout, or use fewer seeds", seed)

@@ -45,9 +45,9 @@ type result struct {
 	output, outsideOutput string
 	// failsAroundRun is set if the seed has not failed, but the test in the child has, or has not called Run.
 	failsAroundRun bool
-	// waitsForMutex is set if that has stopped virtual time.
-	waitsForMutex bool
-	elapsed       time.Duration
+	// stall is zero unless virtual time has stopped.
+	stall   stall.Stall
+	elapsed time.Duration
 }
 
 // newResult returns the result of a task that has not run yet.
@@ -157,7 +157,9 @@ func (x *result) addRecords(records []record) (numBegun int) {
 		}
 		x.failure = cmp.Or(r.Failure, x.failure)
 		x.scenario = cmp.Or(r.Scenario, x.scenario)
-		x.waitsForMutex = x.waitsForMutex || r.WaitsForMutex
+		if r.Stall != nil {
+			x.stall = *r.Stall
+		}
 		if r.Fault != nil {
 			x.Faults = append(x.Faults, *r.Fault)
 		}
@@ -212,6 +214,8 @@ func (x *result) interpret(output string, state *os.ProcessState) {
 		// The test has failed by itself. The signature lets shrinking recognize the same failure.
 		untilFailure, _, _ := strings.Cut(inside, failedMarker)
 		x.Signature = failurePlaces(untilFailure)
+	case x.ending == stuck && x.stall.Loop != "":
+		x.Signature = []string{x.stall.Loop}
 	case x.ending.verdict().IsFailure():
 		x.Signature = append(x.Signature, goLine.FindAllString(x.text, 1)...)
 	default:

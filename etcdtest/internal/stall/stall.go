@@ -2,6 +2,7 @@
 package stall
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -19,6 +20,8 @@ type Stall struct {
 	IsDeadlock bool
 	// Text describes the cause, with lines of the program.
 	Text string
+	// Loop identifies a busy goroutine by its outermost function. Its line in Text depends on when it was seen.
+	Loop string
 }
 
 // maxBusyCPU is the CPU time that one instant of virtual time may take.
@@ -32,7 +35,19 @@ func Await(ctx context.Context, now func() int64, isOver func() bool) (Stall, bo
 	s, ok := w.Await(ctx)
 
 	mayBeHeldInside := s.Cause == goruntime.Mutex && !goruntime.HasDurableMutexes()
-	return Stall{s.Cause, mayBeHeldInside && isDeadlock(s.Bubble), describe(s)}, ok
+	return Stall{s.Cause, mayBeHeldInside && isDeadlock(s.Bubble), describe(s), loopOf(s)}, ok
+}
+
+func loopOf(s goruntime.Stall) (function string) {
+	if s.Cause != goruntime.Busy || len(s.Culprits) == 0 {
+		return ""
+	}
+	for _, f := range s.Culprits[0].Frames {
+		if isProgram(f) {
+			function = f.Function
+		}
+	}
+	return function
 }
 
 // Remedy is the advice for something that goroutines inside and outside of virtual time share.
@@ -45,7 +60,8 @@ func describe(s goruntime.Stall) string {
 		return fmt.Sprintf("a goroutine has computed for %v without waiting%s", maxBusyCPU, where)
 	case goruntime.Mutex:
 		if goruntime.HasDurableMutexes() {
-			return "a goroutine waits for a mutex" + where + ", which one from outside the test holds or wants. " + Remedy
+			return "a goroutine waits for a mutex" + where +
+				", which one from outside the test holds or wants. " + Remedy
 		}
 		if holders := locations(s.Bubble, waitsForResponse); len(holders) > 0 {
 			where += ", while another waits for a response at " + strings.Join(holders[:min(len(holders), 3)], " or ")
@@ -114,13 +130,18 @@ func Waiting(function string) (lines []string) {
 
 // MutexWaits returns the lines of the program in the durable waits that match, or "" if there are none.
 func MutexWaits(matches func(*goruntime.MutexWait) bool) string {
-	var waiters []goruntime.Goroutine
+	var lines []string
 	for _, w := range goruntime.MutexWaits() {
-		if matches(w) {
-			waiters = append(waiters, w.Goroutine())
+		if !matches(w) {
+			continue
+		}
+		g := w.Goroutine()
+		if f, ok := ProgramFrame(g); ok {
+			lines = append(lines, fmt.Sprintf("%s (%s)", formatLines(g.Frames), cmp.Or(f.Source(), f.FuncName())))
 		}
 	}
-	return strings.Join(locations(waiters, func(goruntime.Goroutine) bool { return true }), " and ")
+	slices.Sort(lines)
+	return strings.Join(slices.Compact(lines), " and ")
 }
 
 // locations returns the innermost lines of the program in the goroutines that match, sorted and without duplicates.

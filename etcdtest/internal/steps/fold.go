@@ -159,6 +159,8 @@ func (l List) choose(limit int) []bool {
 		switch {
 		case l[i].IsFault:
 			n /= 4
+		case l[i].IsTrouble() && l[i].Revision > 0: // a change of which its client does not know
+			n = inShape[i]/2 - 1
 		case isNear[i]:
 			n = min(inSite[i], 4) + inShape[i]
 		default:

@@ -144,8 +144,9 @@ func firstError(output string, replace map[string]string) string {
 	for name, copied := range replace {
 		output = strings.ReplaceAll(output, copied, name)
 	}
-	return strings.Join(strings.Fields(errorWithDetails.FindString(output)), " ")
+	text := cmp.Or(compileError.FindString(output), output)
+	return strings.Join(strings.Fields(text), " ")
 }
 
-// errorWithDetails matches a line that is not the heading of a package, and the indented lines after it.
-var errorWithDetails = regexp.MustCompile(`(?m)^[^#\n].*(\n\t.*)*`)
+// compileError matches a line with a position in a file, and the indented lines after it.
+var compileError = regexp.MustCompile(`(?m)^.*\.go:\d+.*(\n\t.*)*`)
