@@ -396,7 +396,7 @@ func awaitHang(ctx context.Context, cluster *Cluster, timeout time.Duration, onH
 			return
 		case <-time.After(step):
 		}
-		hasDeadlock := slices.ContainsFunc(goruntime.MutexWaits(), isHopeless)
+		hasDeadlock := slices.ContainsFunc(goruntime.MutexWaits(), isLongCycle)
 		if timeout > 0 || elapsed >= maxIdleTime || hasDeadlock || cluster.sim.Summary().Requests > maxBusyRequests {
 			onHang(describeHang(fmt.Sprintf("%v of virtual time (etcdtest.Timeout)", elapsed)))
 			return

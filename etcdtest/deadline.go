@@ -33,6 +33,14 @@ func (r *runner) childContext() (context.Context, context.CancelFunc) {
 	return context.WithDeadline(context.Background(), r.cutOff)
 }
 
+// withShareOfTime returns a context that ends after a fraction of the time that go test has left.
+func (r *runner) withShareOfTime(share float64) (context.Context, context.CancelFunc) {
+	if deadline, ok := r.t.Deadline(); ok {
+		return context.WithTimeout(r.t.Context(), time.Duration(share*float64(time.Until(deadline))))
+	}
+	return context.WithCancel(r.t.Context())
+}
+
 const cutOffText = "the timeout of go test has left too little time: raise -timeout"
 
 // interpretCutOff is like interpret, for a child that was killed or never started. A failure before that still counts.

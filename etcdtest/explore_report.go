@@ -58,7 +58,7 @@ func (e *explorer) reportFailures() {
 		if i < maxReports {
 			report(group[0])
 		} else {
-			e.print("To see it: " + e.commandFor(group[0].schedule) + "\n")
+			e.print("To repeat it: " + e.commandFor(group[0].schedule) + "\n")
 		}
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/castaway-kv/castaway/etcdtest/inject"
 	"github.com/castaway-kv/castaway/etcdtest/internal/stall"
@@ -38,14 +37,11 @@ func (r *runner) needsSameProcess(children []*result) bool {
 }
 
 // rehearse ends the test unless a child survives all runs in one process. A crash or a hang in this one would end all
-// other tests too.
+// other tests too. If no child gets as far as the runs, a panic of the program still does that, as in any test.
 func (r *runner) rehearse() {
 	r.t.Helper()
-	ctx, cancel := context.WithCancel(r.t.Context())
+	ctx, cancel := r.withShareOfTime(0.5) // the same work follows here
 	defer cancel()
-	if deadline, ok := r.t.Deadline(); ok { // the same work follows here
-		defer time.AfterFunc(time.Until(deadline)/2, cancel).Stop()
-	}
 
 	t := task{Call: r.call, Rehearses: true}
 	exit, err := protocol.Run(ctx, r.command(&t, nil), t)
@@ -74,7 +70,12 @@ func (r *runner) rejectSharedState(output string) {
 
 // runInThisProcess runs the seeds without child processes.
 func (r *runner) runInThisProcess() {
-	r.runSuite(false, func(t *testing.T, seed uint64) {
+	workers := gotest.Workers()
+	if hasWatchdog() { // it watches one bubble
+		workers = 1
+	}
+
+	r.runSuite(workers, false, func(t *testing.T, seed uint64) {
 		text := runOrAbandon(func(progress *atomic.Int64, abandon func(string)) {
 			runInBubble(t, func(t *testing.T) { r.runSeedHere(t, seed, progress, abandon) })
 		})
@@ -108,6 +109,9 @@ func (r *runner) runSeedHere(t *testing.T, seed uint64, progress *atomic.Int64, 
 	callTest(t, r.test, cluster)
 }
 
+// hasWatchdog is false if the user has asked for one process, because a breakpoint would look like a stall.
+func hasWatchdog() bool { return *isolateFlag || protocol.Task != nil }
+
 // runOrAbandon waits for run, and returns "". If virtual time stalls, or run calls abandon, it leaves the bubble
 // behind, and returns why. So the other tests of this process can continue.
 func runOrAbandon(run func(progress *atomic.Int64, abandon func(text string))) string {
@@ -123,7 +127,7 @@ func runOrAbandon(run func(progress *atomic.Int64, abandon func(text string))) s
 
 	ctx, cancel := context.WithCancel(context.Background())
 	var watchdog sync.WaitGroup
-	if *isolateFlag { // or else a breakpoint would look like a stall
+	if hasWatchdog() {
 		watchdog.Go(func() {
 			if s, ok := stall.Await(ctx, progress.Load, nil); ok {
 				ended <- s.Text + ". That needs a process of its own, in which the code around the test fails"

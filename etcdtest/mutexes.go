@@ -21,11 +21,11 @@ func (c *child) examineMutexes(r *record) {
 	case behindDead != "" && hasFailed: // a real crash would have reset the mutex
 		r.Ending = undecided
 		r.Text = "a goroutine waits at " + behindDead + " for a mutex that a crashed process holds. " +
-			"Create the mutex inside Process, or unlock it with defer"
+			"Create the mutex inside Process, or unlock it with defer.\n" + r.Text
 	case deadlock != "" && r.Ending == completed:
 		r.Ending, r.Text = stuck, "deadlock: goroutines wait for each other's mutexes at "+deadlock
 	default:
-		lines := stall.MutexWaits(isSuspicious)
+		lines := stall.MutexWaits(mayBeEndless)
 		if lines == "" {
 			return
 		}
@@ -56,11 +56,11 @@ func isBlockedByDead(w *goruntime.MutexWait) bool {
 // isDeadlocked does not count a goroutine that waits for its own mutex: it may use that as a semaphore.
 func isDeadlocked(w *goruntime.MutexWait) bool { return isLivingWaiter(w) && w.CycleLength() > 1 }
 
-func isSuspicious(w *goruntime.MutexWait) bool {
-	return isLivingWaiter(w) && (w.Length >= time.Minute || w.CycleLength() > 0)
+func mayBeEndless(w *goruntime.MutexWait) bool {
+	return isLivingWaiter(w) && (w.Length >= time.Minute || w.CycleLength() > 0 || isBlockedByDead(w))
 }
 
-// isHopeless reports whether a test that has not ended for an hour can be spared the rest of maxIdleTime.
-func isHopeless(w *goruntime.MutexWait) bool {
+// isLongCycle reports whether a test that has not ended for an hour can be spared the rest of maxIdleTime.
+func isLongCycle(w *goruntime.MutexWait) bool {
 	return isLivingWaiter(w) && w.Length >= maxBusyTime/2 && w.CycleLength() > 0
 }

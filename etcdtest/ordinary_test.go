@@ -183,6 +183,8 @@ func init() {
 		subjects["explore-ordinary-"+name] = s
 	}
 
+	delete(subjects, "ordinary-mutex-left-locked") // seeds share no process
+
 	subjects["one-seed-after-rebuild"] = subject{
 		rebuilds: true, flags: []string{"-test.run=TestSubject/one-seed-after-rebuild/^seed=1$"},
 		test: subjects["fails-in-real-time"].test, fails: true, want: []string{"seed 1:\n.*is wrong"},

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"flag"
-	"time"
 
 	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
@@ -42,11 +41,8 @@ func (r *runner) searchWithRebuild(search func()) {
 // rebuild returns the path of this test binary with durable mutexes.
 func (r *runner) rebuild() (string, error) {
 	r.t.Helper()
-	ctx, cancel := context.WithCancel(r.t.Context())
+	ctx, cancel := r.withShareOfTime(0.75) // leave time for the runs
 	defer cancel()
-	if deadline, ok := r.t.Deadline(); ok { // leave time for the runs
-		defer time.AfterFunc(time.Until(deadline)*3/4, cancel).Stop()
-	}
 
 	program, err := gotest.Rebuild(ctx, "mutexes", r.t.TempDir(), func(ctx context.Context, b *gotest.Build) error {
 		gotest.Announce(r.t, "etcdtest: rebuilding the test, so that its mutexes work in virtual time. "+
@@ -59,9 +55,9 @@ func (r *runner) rebuild() (string, error) {
 	return program, err
 }
 
-// stopsForRebuild reports whether the search must end without a report, because x needs durable mutexes.
+// stopsForRebuild reports whether the search must end, because x needs durable mutexes.
 func (r *runner) stopsForRebuild(x *result) bool {
-	if r.mayRebuild && x.stall.Cause == goruntime.Mutex {
+	if r.mayRebuild && x.stall.Cause == goruntime.Mutex && x.ending != failed {
 		r.needsRebuild.Store(true)
 	}
 	return r.needsRebuild.Load()

@@ -70,7 +70,7 @@ func (r *runner) reportFailures(c seedtest.Conclusion[*result]) {
 			r.printHeading(groups, i, fmt.Sprintf("%d seeds, from seed %d on", len(results), group[0].Seed))
 		}
 		if i >= maxReports {
-			r.print("To see it: " + r.repeatCommand(gotest.SeedFlag(group[0].Seed)) + "\n")
+			r.print("To repeat it: " + r.repeatCommand(gotest.SeedFlag(group[0].Seed)) + "\n")
 			continue
 		}
 

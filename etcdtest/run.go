@@ -100,6 +100,8 @@ type runner struct {
 func (r *runner) serveParent() bool {
 	ownTask := protocol.Task
 	switch {
+	case *rebuildFlag && !*isolateFlag && ownTask == nil:
+		r.t.Fatal("etcdtest: a rebuilt test runs in other processes: omit -castaway.isolate=false")
 	case ownTask == nil:
 		return false
 	case ownTask.Call != r.call || ownTask.NoSeed:
@@ -112,7 +114,7 @@ func (r *runner) serveParent() bool {
 }
 
 // runSuite replaces the suite, and calls test for each of its seeds, in a subtest.
-func (r *runner) runSuite(keepGoing bool, test func(t *testing.T, seed uint64)) {
+func (r *runner) runSuite(workers int, keepGoing bool, test func(t *testing.T, seed uint64)) {
 	r.t.Helper()
 	// go test would rename a second seed=1 to seed=1#01, which a pattern for the first may not match.
 	var suffix string
@@ -122,7 +124,7 @@ func (r *runner) runSuite(keepGoing bool, test func(t *testing.T, seed uint64)) 
 
 	r.suite = gotest.NewSuite[*result](r.t, r.settings.seeds)
 	r.suite.KeepGoing = keepGoing
-	r.suite.Run(gotest.Workers(), func(seed uint64) {
+	r.suite.Run(workers, func(seed uint64) {
 		r.t.Run(gotest.SubtestName(seed)+suffix, func(t *testing.T) { test(t, seed) })
 	})
 	if suffix != "" && len(r.suite.Results()) == 0 && !r.t.Failed() {
@@ -134,7 +136,7 @@ func (r *runner) runSuite(keepGoing bool, test func(t *testing.T, seed uint64)) 
 func (r *runner) runIsolated() {
 	r.t.Helper()
 	r.finished, r.stalls, r.firstFailure = 0, 0, time.Time{} // from before a rebuild
-	r.runSuite(true, func(t *testing.T, seed uint64) {
+	r.runSuite(gotest.Workers(), true, func(t *testing.T, seed uint64) {
 		if deadline, ok := r.t.Deadline(); ok && !r.fitsBefore(deadline) { // that timeout would end all tests
 			r.suite.Stop()
 			t.Fatalf("etcdtest: seed %d and those after it were not tested: raise -timeout, or use fewer seeds", seed)
@@ -149,7 +151,9 @@ func (r *runner) runIsolated() {
 		}
 		if r.stopsForRebuild(x) {
 			r.suite.Stop()
-			t.SkipNow()
+			if !x.Verdict.IsFailure() {
+				t.SkipNow()
+			}
 		}
 		r.endSubtest(t, x)
 	})

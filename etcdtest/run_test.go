@@ -669,6 +669,9 @@ func TestSubject(t *testing.T) {
 
 // Correct programs pass however unusual they are, and each kind of failure is reported as what it is.
 func TestVerdicts(t *testing.T) {
+	// The subjects share the result, but would each start a build of their own. If it fails, so do they.
+	rebuild := sync.OnceFunc(func() { _ = gotest.Reexec("TestSubject/mutex", 20*time.Minute, "-subjects").Run() })
+
 	for _, name := range slices.Sorted(maps.Keys(subjects)) {
 		t.Run(name, func(t *testing.T) {
 			s := subjects[name]
@@ -686,6 +689,9 @@ func TestVerdicts(t *testing.T) {
 			}
 
 			t.Parallel()
+			if s.rebuilds {
+				rebuild()
+			}
 			child := gotest.Reexec("TestSubject/"+name, 20*time.Minute, flags...)
 			child.Env = append(child.Env, "TMPDIR="+t.TempDir())
 			out, err := child.CombinedOutput()

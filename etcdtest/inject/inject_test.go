@@ -114,7 +114,7 @@ func TestLongOutage(t *testing.T) {
 			end, secondOutage := denseTime, time.Duration(0)
 			if i := slices.IndexFunc(list, func(f timedFault) bool { return f.length > ttl*time.Second }); i >= 0 {
 				outages++
-				end, secondOutage = list[i].at+list[i].length, maxPatience+maxDelay+maxLength
+				end, secondOutage = list[i].at+list[i].length, maxCallWait+maxDelay+maxLength
 			}
 			if took < end-time.Second || took > end+secondOutage+time.Second {
 				t.Errorf("seed %d: the faults end after %v instead of %v: %v", seed, took, end, list)

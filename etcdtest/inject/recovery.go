@@ -33,8 +33,8 @@ func grantsLease(_ *round, c simserver.Call) bool {
 	return ok
 }
 
-// maxPatience is how long a second outage waits for its call, and maxDelay how long it then holds that back.
-const maxPatience, maxDelay = 20 * time.Second, 900 * time.Millisecond
+// maxCallWait is how long a second outage waits for its call, and maxDelay how long it then holds that back.
+const maxCallWait, maxDelay = 20 * time.Second, 900 * time.Millisecond
 
 // strikeAgain may begin a second outage at one of the first calls after an outage has ended. A recovery takes only
 // milliseconds, so an outage after a pause would rarely hit it.
@@ -59,7 +59,7 @@ func (r *round) strikeAgain(index int, first outage) {
 	}
 
 	// The longer the first outage, the longer a client backs off before it connects again.
-	patience := min(3*time.Second+first.Length/2, maxPatience)
+	patience := min(3*time.Second+first.Length/2, maxCallWait)
 	end := time.Now().Add(patience + f.Delay + f.Length)
 	if first.Kind == faults.LeaseOutage {
 		r.outlast(time.Until(end))

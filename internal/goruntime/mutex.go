@@ -125,9 +125,10 @@ func MutexWaits() (waits []*MutexWait) {
 	}
 
 	holders := map[uint64][]uint64{}
-	claims.CastawayWaits(func(waiter, holder claimOwner, length int64, stack [32]uintptr) {
+	claims.CastawayWaits(func(waiter, holder claimOwner, nanoseconds int64, stack [32]uintptr) {
+		length := time.Duration(nanoseconds)
 		holders[waiter.ID] = append(holders[waiter.ID], holder.ID)
-		waits = append(waits, &MutexWait{waiter.Labels, holder.Labels, time.Duration(length), stack, waiter.ID, holders})
+		waits = append(waits, &MutexWait{waiter.Labels, holder.Labels, length, stack, waiter.ID, holders})
 	})
 	return waits
 }

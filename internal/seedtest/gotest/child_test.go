@@ -32,12 +32,22 @@ func TestChildCrashes(t *testing.T) {
 
 func TestChildIsKilled(t *testing.T) {
 	if echo.Task != nil {
+		echo.Write("begun")
+		_ = os.Remove(*echo.Task)
 		time.Sleep(time.Hour)
 	}
 
 	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
-	if _, err := echo.Run(ctx, Reexec(t.Name(), 0), ""); !errors.Is(err, context.Canceled) {
-		t.Errorf("got %v", err)
+	untilBegun := t.TempDir()
+	go func() {
+		defer cancel()
+		for err := error(nil); err == nil; time.Sleep(time.Millisecond) {
+			_, err = os.Stat(untilBegun)
+		}
+	}()
+
+	exit, err := echo.Run(ctx, Reexec(t.Name(), 0), untilBegun)
+	if !errors.Is(err, context.Canceled) || len(exit.Records) != 1 {
+		t.Errorf("got %q and %v", exit.Records, err)
 	}
 }

@@ -76,6 +76,7 @@ func (b *Build) keepCoverage(ctx context.Context) error {
 			packages = append(packages, path.Dir(file))
 		}
 	}
-	b.Flags = append(b.Flags, "-covermode="+testing.CoverMode(), "-coverpkg="+strings.Join(slices.Compact(packages), ","))
+	packages = slices.Compact(packages)
+	b.Flags = append(b.Flags, "-covermode="+testing.CoverMode(), "-coverpkg="+strings.Join(packages, ","))
 	return nil
 }

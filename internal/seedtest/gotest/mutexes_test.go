@@ -44,6 +44,8 @@ func TestDurableMutexes(t *testing.T) {
 	t.Run("order", func(t *testing.T) { synctest.Test(t, testOrder) })
 	t.Run("once", func(t *testing.T) { synctest.Test(t, testOnce) })
 	t.Run("try", func(t *testing.T) { synctest.Test(t, testTry) })
+	t.Run("reset", func(t *testing.T) { synctest.Test(t, testReset) })
+	t.Run("cycle", func(t *testing.T) { synctest.Test(t, testCycle) })
 	t.Run("outsiders", testOutsiders)
 	t.Run("handover", testHandover)
 }
@@ -97,6 +99,36 @@ func testTry(t *testing.T) {
 	}
 }
 
+func testReset(t *testing.T) {
+	var mu sync.Mutex
+	mu.Lock()
+	mu = sync.Mutex{}
+	if !mu.TryLock() {
+		t.Error("the new mutex is locked")
+	}
+}
+
+// A reader that locks again waits for a writer, which waits for it.
+func testCycle(t *testing.T) {
+	var mu sync.RWMutex
+	go func() {
+		mu.RLock()
+		time.Sleep(2 * time.Second)
+		mu.RLock()
+	}()
+	time.AfterFunc(time.Second, func() {
+		mu.Lock()
+		defer mu.Unlock()
+	})
+
+	time.Sleep(time.Minute)
+	waits := goruntime.MutexWaits()
+	if len(waits) != 2 || waits[1].CycleLength() != 2 || waits[1].Length != 58*time.Second {
+		t.Errorf("the waits are %v", waits)
+	}
+	mu.RUnlock()
+}
+
 // Time stands still while goroutines outside the bubble have the mutex, whether they sleep or run.
 func testOutsiders(t *testing.T) {
 	const rounds = 100
@@ -143,7 +175,12 @@ func testHandover(t *testing.T) {
 	synctest.Test(t, func(*testing.T) { mu.Lock() })
 	goruntime.AbandonMutexes()
 
-	time.AfterFunc(20*time.Millisecond, mu.Unlock)
+	go func() {
+		defer mu.Unlock()
+		for all := []goruntime.Goroutine{}; goruntime.Diagnose(all).Cause != goruntime.Mutex; time.Sleep(time.Millisecond) {
+			all, _ = goruntime.Goroutines()
+		}
+	}()
 	synctest.Test(t, func(t *testing.T) {
 		defer time.AfterFunc(time.Nanosecond, func() { t.Error("time has jumped") }).Stop()
 		mu.Lock()
@@ -155,7 +192,7 @@ func TestDurableMutexesHideNoRace(t *testing.T) {
 	if !goruntime.HasDurableMutexes() {
 		info, _ := debug.ReadBuildInfo()
 		detectsRaces := slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
-		if output, _ := runRebuilt(t); goruntime.HasRace(output) != detectsRaces {
+		if output, err := runRebuilt(t); goruntime.HasRace(output) != detectsRaces || (err != nil) != detectsRaces {
 			t.Errorf("the output is:\n%s", output)
 		}
 		return
