@@ -130,6 +130,9 @@ func (s *seedSearch) run() {
 		s.t.Fatal(s.setupError)
 	case found != nil:
 		reportFailure(s.t, found)
+		if *jsonFlag != "" {
+			s.survey() // last, so that a timeout does not lose the violation
+		}
 	case untestable != "":
 		s.t.Error("This Raft could not be tested.", untestable)
 	default:
@@ -366,24 +369,25 @@ func (s *seedSearch) rerun(run *trace.Run, only seedtest.Selection, inspect bool
 }
 
 // survey continues a search that has failed early. One run can't tell an unfinished Raft from one with a rare bug.
-func (s *seedSearch) survey() trace.Survey {
+// It appends a result for each run.
+func (s *seedSearch) survey() {
 	const minRuns, maxFailed = 20, 5 // a run that fails may be slow
-	all := trace.Survey{Runs: s.runs, Failed: s.failedRuns, Coverage: s.coverage}
-	for seed := s.suite.End() + 1; all.Runs < minRuns && all.Failed < maxFailed; seed++ {
+	for seed := s.suite.End() + 1; s.runs < minRuns && s.failedRuns < maxFailed; seed++ {
 		r := s.spawnWorker(workerTask{
 			From: seed, To: seed + 1, Plan: new(s.settings.plan(seed, nil)), Pauses: s.coverage.Unexplored == "",
 		})
 		if r.runs == 0 || r.undecided != "" {
 			break
 		}
-		all.Runs++
-		all.Failed += 1 - len(r.passed)
-		all.Coverage.Add(r.coverage)
+
+		failed := 1 - len(r.passed)
+		s.runs++
+		s.failedRuns += failed
+		s.appendJSON(trace.Result{Test: s.t.Name(), Runs: 1, FailedRuns: failed, Coverage: r.coverage})
 	}
-	return all
 }
 
-var jsonFlag = flag.String("castaway.json", "", "rafttest: append the result to this `file`, as a line of JSON")
+var jsonFlag = flag.String("castaway.json", "", "rafttest: append the result to this `file`, as lines of JSON")
 
 // writeJSON appends the test's result to the file that -castaway.json names, if any. failedRun is nil if no seed
 // has failed. untestable says why that is no pass, or is "".
@@ -398,13 +402,16 @@ func (s *seedSearch) writeJSON(failedRun *trace.Run, untestable string) {
 	} else {
 		run := *failedRun
 		run.Events = nil
-		r.Failure, r.Survey = &run, s.survey()
+		r.Failure, r.FailedRuns = &run, s.failedRuns
 	}
 	for _, run := range s.warnings {
 		r.Warnings = append(r.Warnings, *run)
 		r.Warnings[len(r.Warnings)-1].Events = nil
 	}
+	s.appendJSON(r)
+}
 
+func (s *seedSearch) appendJSON(r trace.Result) {
 	file, err := os.OpenFile(*jsonFlag, os.O_APPEND|os.O_WRONLY|os.O_CREATE, 0o600)
 	if err == nil {
 		err = errors.Join(json.NewEncoder(file).Encode(r), file.Close())

@@ -97,21 +97,20 @@ func (g *grader) runTest(ctx context.Context, program, dir string) (outcome, err
 	if cmd.Process == nil {
 		return outcome{}, failed
 	}
-	if ctx.Err() != nil {
-		return g.timeoutOutcome(), nil
-	}
 
 	r, err := readResult(result)
 	text, _ := os.ReadFile(page) // the row is useful even without a report
 	switch {
+	case r.Failure != nil && r.SetupError == "": // even if the runs after it have timed out
+		return outcome{failureRow(r), text}, nil
+	case ctx.Err() != nil:
+		return g.timeoutOutcome(), nil
 	case err == nil && r.SetupError+r.Untestable != "":
 		return untestable(cmp.Or(r.SetupError, r.Untestable), ""), nil
-	case err != nil, r.Runs == 0, r.Failure == nil && failed != nil: // the test binary crashed or exited early
+	case err != nil, r.Runs == 0, failed != nil: // the test binary crashed or exited early
 		return fallbackOutcome(findingRow(failure.Crash(output), r.Runs), output), nil
-	case r.Failure == nil:
-		return outcome{g.passRow(r), text}, nil
 	}
-	return outcome{failureRow(r), text}, nil
+	return outcome{g.passRow(r), text}, nil
 }
 
 // readResult merges the per-test results in the named file, which -castaway.json wrote. Because of -test.failfast,
@@ -126,8 +125,8 @@ func readResult(name string) (all trace.Result, err error) {
 		all.Runs += r.Runs
 		all.Coverage.Add(r.Coverage)
 		all.Warnings = append(all.Warnings, r.Warnings...)
-		all.Survey = r.Survey
-		all.Failure, all.SetupError, all.Untestable = r.Failure, r.SetupError, r.Untestable
+		all.FailedRuns += r.FailedRuns
+		all.Failure, all.SetupError, all.Untestable = cmp.Or(all.Failure, r.Failure), r.SetupError, r.Untestable
 	}
 	return all, err
 }
@@ -165,8 +164,8 @@ func findingRow(f *trace.Finding, runs int) row {
 
 // failureRow converts r, the result of a failed test, to a row of results.csv. r.Failure must not be nil.
 func failureRow(r trace.Result) row {
-	x := findingRow(r.Failure.Finding, r.Survey.Runs)
-	x.FailedRuns, x.Exercised = r.Survey.Failed, strings.Join(r.Survey.Coverage.Exercised(), ", ")
+	x := findingRow(r.Failure.Finding, r.Runs)
+	x.FailedRuns, x.Exercised = r.FailedRuns, strings.Join(r.Coverage.Exercised(), ", ")
 	if r.Failure.Finding.Property == trace.NoPanic {
 		x.Remark = "What a run has exercised before a panic is not counted."
 	}

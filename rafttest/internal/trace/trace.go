@@ -89,7 +89,8 @@ func (f *Finding) IsViolation() bool { return f != nil && !Properties[f.Property
 // Last returns the event that completes the contradiction.
 func (f *Finding) Last() *Event { return &f.Events[len(f.Events)-1] }
 
-// Result is the outcome of one call of rafttest.Run, as -castaway.json writes it.
+// Result is the outcome of one call of rafttest.Run, as -castaway.json writes it. One with a Failure may be followed
+// by those of further runs, which have only counts and coverage.
 type Result struct {
 	Test string
 	// Runs is the number of seeds that were run.
@@ -98,19 +99,12 @@ type Result struct {
 	Coverage Coverage
 	// Failure is the failed run that the test reported, without its events. It is nil if no run failed.
 	Failure *Run
-	// Survey says how much of a Raft with a Failure works.
-	Survey Survey `json:",omitzero"`
+	// FailedRuns counts the runs with a violation.
+	FailedRuns int `json:",omitempty"`
 	// Warnings holds a run without events for each rule of Figure 2 with a deviation. It is empty if a run failed.
 	Warnings []Run `json:",omitempty"`
 	// Untestable says why the Raft could not be tested, although it may be correct. Failure is nil then.
 	Untestable string
 	// SetupError is set if the Raft can't be started at all.
 	SetupError string
-}
-
-// Survey counts the runs of a search that was continued after its first violation.
-type Survey struct {
-	Runs, Failed int
-	// Coverage lacks the runs that have crashed their process.
-	Coverage Coverage
 }
