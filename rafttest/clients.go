@@ -220,7 +220,7 @@ func (c *cluster) lastAttempts(k *serviceClient) []*trace.Event {
 // lateCommits returns two requests between which the commit index has risen in the second half of the recovery, or nil.
 func (c *cluster) lateCommits() []*trace.Event {
 	commits := func(e *trace.Event) bool {
-		return e.Kind == trace.RequestSent && e.Request.Commit > 0 && e.At > (c.recovery.start+c.now())/2
+		return e.Kind == trace.RequestSent && e.Request.Commit > 0 && c.isLate(e.At)
 	}
 	last := c.recorder.lastMatch(commits)
 	earlier := c.recorder.lastMatch(func(e *trace.Event) bool {
@@ -230,6 +230,25 @@ func (c *cluster) lateCommits() []*trace.Event {
 		return nil
 	}
 	return []*trace.Event{earlier, last}
+}
+
+// hasIdleLeader reports whether the second half of the recovery had a single term, whose leader has committed
+// something, and has shown no uncommitted entry of that term. Older entries may have to wait for a new one (§5.4.2).
+func (c *cluster) hasIdleLeader() bool {
+	lastRequest := func(matches func(*trace.Message) bool) *trace.Event {
+		return c.recorder.lastMatch(func(e *trace.Event) bool {
+			return e.Kind == trace.RequestSent && e.Request.Readable && c.isLate(e.At) && matches(e.Request)
+		})
+	}
+
+	last := lastRequest(func(m *trace.Message) bool { return m.Commit > 0 })
+	return last != nil && lastRequest(func(m *trace.Message) bool {
+		lastIndex, lastTerm := m.Index+len(m.Entries), m.EntryTerm
+		if len(m.Entries) > 0 {
+			lastTerm = m.Entries[len(m.Entries)-1].Term
+		}
+		return m.Term != last.Request.Term || (lastTerm == m.Term && lastIndex > last.Request.Commit)
+	}) == nil
 }
 
 // node returns the node of a member or a client, or nil if it is down.

@@ -94,6 +94,8 @@ type cluster struct {
 	wake       chan struct{}
 	// polling has the loops that were slowed down.
 	polling failure.Polling
+	// lastPoll is the virtual time at which that has last happened.
+	lastPoll atomic.Int64
 }
 
 // callback is a function that a member's goroutine has posted to the event loop.
@@ -231,9 +233,9 @@ func (c *cluster) processOutputs() {
 func (c *cluster) finish(f *trace.Finding) {
 	c.finished = true
 	// The loop may be a long computation, which would have ended at its real speed.
-	if loops := c.polling.Lines(); f != nil && f.Property.IsLiveness() && len(loops) > 0 {
+	if f != nil && f.Property.IsLiveness() && c.isLate(time.Duration(c.lastPoll.Load())) {
 		c.undecided = fmt.Sprintf("%v. But it has slowed down a loop that does not wait, at %s. "+
-			"Let that loop sleep or wait, and test again.", f.Last(), loops[0])
+			"Let that loop sleep or wait, and test again.", f.Last(), c.polling.Lines()[0])
 		return
 	}
 

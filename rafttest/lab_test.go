@@ -109,3 +109,21 @@ func TestStuckClient(t *testing.T) {
 		}
 	}
 }
+
+// Clients are not blamed for a cluster that has no leader.
+func TestLeaderlessService(t *testing.T) {
+	depth.SkipIfShort(t, "clients retry for 100 election timeouts")
+	run, err := simulate(t, LabKV(kv.StartKVServer, kv.MakeClerk), 0, faults.Plan{Members: 3}, func(c *cluster) {
+		var crashLeaders func()
+		crashLeaders = func() {
+			if leader := c.checker.Leader(); c.recovery.start > 0 && leader >= 0 {
+				c.crash(c.members[leader])
+			}
+			c.after(10*time.Millisecond, crashLeaders)
+		}
+		crashLeaders()
+	})
+	if err != nil || run.Finding == nil || run.Finding.Property != trace.Liveness {
+		t.Errorf("got the error %v and the finding %+v, want Liveness", err, run.Finding)
+	}
+}

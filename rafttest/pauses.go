@@ -50,6 +50,7 @@ func (n *Node) poll(at locks.Stack) {
 	}
 
 	c.polling.Add(at)
+	c.lastPoll.Store(int64(c.now()))
 	interval := time.Duration(cmp.Or(c.pollUnit.Load(), int64(minObservation))) / 50
 	h := mix.Hash(c.now()) //nolint:gosec // any bits do
 	h.String(failure.Function(at))

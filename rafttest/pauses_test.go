@@ -136,6 +136,12 @@ func TestPolling(t *testing.T) {
 		"no mutex":    {work: func(*Node) { go func() { spin(forever) }() }, warnings: 1},
 		"with a bug":  {work: func(n *Node) { spin(270_000); n.Apply(7, 1) }, warnings: 1, isViolated: true},
 		"computation": {work: func(*Node) { spin(forever) }, warnings: 1, isUndecided: true},
+		"stuck after a burst": {work: func(*Node) {
+			for times := 10_010; ; times = 20 {
+				lock(times)
+				time.Sleep(time.Second)
+			}
+		}, warnings: 1, isViolated: true},
 	} {
 		start := func(n *Node) Raft {
 			if n.ID() == 0 {

@@ -287,7 +287,9 @@ func (c *cluster) noProgress() *trace.Finding {
 	property := trace.Liveness
 	events = c.appendBlocked(events, c.node(member))
 	if client != nil {
-		property = trace.ClientProgress
+		if c.lateCommits() != nil || c.hasIdleLeader() {
+			property = trace.ClientProgress
+		}
 		events = append(c.appendBlocked(events, client.node), c.lastAttempts(client)...)
 	}
 	end := c.record(&trace.Event{Kind: trace.TimedOut, Member: -1, Value: awaited})
@@ -295,6 +297,9 @@ func (c *cluster) noProgress() *trace.Finding {
 	f.Events = slices.CompactFunc(f.Events, func(a, b trace.Event) bool { return a.Number == b.Number })
 	return f
 }
+
+// isLate reports whether a time is in the second half of the recovery so far, or of the wait for the first leader.
+func (c *cluster) isLate(at time.Duration) bool { return at > (c.recovery.start+c.now())/2 }
 
 // appendBlocked records where the goroutines of n are, unless events show that already. n may be nil.
 func (c *cluster) appendBlocked(events []*trace.Event, n *Node) []*trace.Event {

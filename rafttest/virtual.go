@@ -3,6 +3,7 @@ package rafttest
 import (
 	"cmp"
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -39,15 +40,19 @@ func VirtualTime(m *testing.M) {
 			runtime.Version())
 	}
 
+	began := time.Now()
 	for i, test := range tests {
 		switch {
 		case testWorker.Task != nil && testWorker.Task.Test != test.Name: // an alternative in -run may select it
 			tests[i].F = func(*testing.T) {}
 		case testWorker.Task != nil:
-			tests[i].F = func(t *testing.T) { runTestWorker(t, test.F, *testWorker.Task, testWorker.Write) }
+			tests[i].F = func(t *testing.T) {
+				_ = flag.Set("test.run", "^$") // for examples and fuzz tests, which are selected after the tests
+				runTestWorker(t, test.F, *testWorker.Task, testWorker.Write)
+			}
 		default:
 			tests[i].F = func(t *testing.T) {
-				if worker.Task != nil || !searchTest(t, test.F) {
+				if worker.Task != nil || !searchTest(t, test.F, began) {
 					test.F(t) // a worker of Run recognizes its call by the stack, so the parent must use the same line
 				}
 			}
@@ -61,6 +66,8 @@ type testSearch struct {
 	t *testing.T
 	// program is the test binary that workers run. rebuildFailure says why it is this one, or is empty.
 	program, rebuildFailure string
+	// cutOff is when workers are killed, or zero. At its own timeout, go test discards what a test has logged.
+	cutOff time.Time
 }
 
 // testResult is the outcome of a testTask. Its record combines all of the worker's.
@@ -69,12 +76,27 @@ type testResult struct {
 	testRecord
 	task   testTask
 	output string
+	// isCutOff is set if the worker had no verdict at testSearch.cutOff.
+	isCutOff bool
 }
 
-// searchTest runs test with the selected seeds, and reports the result. It returns false if test calls Run.
-func searchTest(t *testing.T, test func(*testing.T)) bool {
+// maxReportTime is the time before the timeout of go test that is reserved for reports.
+const maxReportTime = 10 * time.Second
+
+const timeoutAdvice = "Raise -timeout, or select less with -run or -castaway.seeds."
+
+// searchTest runs test with the selected seeds, and reports the result. It returns false if test calls Run. The
+// first test of this process has started at began.
+func searchTest(t *testing.T, test func(*testing.T), began time.Time) bool {
 	prepareSearch(t)
 	s := testSearch{t: t}
+	if deadline, ok := t.Deadline(); ok {
+		s.cutOff = deadline.Add(-min(maxReportTime, deadline.Sub(began)/5))
+		if time.Now().After(s.cutOff) {
+			t.Fatal("This test has no verdict: go test has no time left for it.", timeoutAdvice)
+		}
+	}
+
 	s.program, s.rebuildFailure = rebuild(t)
 	suite := gotest.NewSuite[*testResult](t, gotest.DefaultSeeds(10))
 	suite.Run(gotest.Workers(), func(seed uint64) {
@@ -123,11 +145,10 @@ func (s *testSearch) command() *exec.Cmd {
 
 // selectionFlags returns the flags of this process that decide which parts of the test run.
 func (s *testSearch) selectionFlags() (flags []string) {
-	if _, subtests, ok := strings.Cut(flag.Lookup("test.run").Value.String(), "/"); ok {
-		flags = append(flags, "-test.run=^"+s.t.Name()+"$/"+subtests)
-	}
-	if skip := flag.Lookup("test.skip").Value.String(); strings.Contains(skip, "/") {
-		flags = append(flags, "-test.skip="+skip)
+	for _, name := range []string{"test.run", "test.skip"} {
+		if pattern := flag.Lookup(name).Value.String(); strings.Contains(pattern, "/") {
+			flags = append(flags, "-"+name+"="+pattern)
+		}
 	}
 	if testing.Short() {
 		flags = append(flags, "-test.short")
@@ -137,30 +158,53 @@ func (s *testSearch) selectionFlags() (flags []string) {
 
 // run runs a task in a child process.
 func (s *testSearch) run(task testTask) *testResult {
+	ctx := s.t.Context()
+	if !s.cutOff.IsZero() {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadline(ctx, s.cutOff)
+		defer cancel()
+	}
+
 	task.Test = s.t.Name()
-	exit, err := testWorker.Run(context.Background(), s.command(), task)
+	exit, err := testWorker.Run(ctx, s.command(), task)
+	return s.interpret(task, exit, err)
+}
+
+// interpret derives a verdict from the results of testWorker.Run.
+func (s *testSearch) interpret(task testTask, exit gotest.Exit[testRecord], err error) *testResult {
 	r := &testResult{Outcome: seedtest.Outcome{Seed: task.Seed}, task: task, output: exit.Output}
 	for _, record := range exit.Records {
 		r.add(record)
 	}
 
-	crash, _ := goruntime.LastPanic(exit.Output)
+	crash, hasPanicked := goruntime.LastPanic(exit.Output)
 	switch {
+	case errors.Is(err, context.DeadlineExceeded):
+		r.isCutOff = true
+		r.Raise(seedtest.Undecided, "It has not ended before the timeout of go test. "+timeoutAdvice)
 	case err != nil:
 		r.Raise(seedtest.Undecided, "A worker process can't be run: "+err.Error()+".")
 	case r.CallsRun, r.Stall != "":
 		r.Raise(seedtest.Undecided, r.Stall)
+	case !r.Began:
+		r.Raise(seedtest.Undecided, fmt.Sprintf("Its process has ended before the test began (%v). "+
+			"Each seed runs init and TestMain again.", exit.State))
+	case exit.State.ExitCode() < 0 && !hasPanicked && (r.End == nil || !r.End.Failed):
+		r.Raise(seedtest.Undecided, fmt.Sprintf("Its process was ended (%v), perhaps for lack of memory.", exit.State))
 	case r.End != nil && !r.End.Failed && exit.State.Success():
 		r.Verdict = seedtest.Passed
 		if r.End.Skipped {
 			r.Raise(seedtest.Untested, "the test has skipped itself")
+		}
+		if task.NoTurns {
+			r.Warning = "goroutine schedules were not explored, because they stall the test at the mutex of a library."
 		}
 		if !isSingleSeed() {
 			r.output = "" // the suite keeps every result
 		}
 	case crash.CrossesBubble():
 		r.Raise(seedtest.Undecided, "It does something that virtual time does not support.")
-	case r.End != nil && r.End.TimedOut && r.Polling != nil:
+	case r.End != nil && r.End.Slowed:
 		r.Raise(seedtest.Undecided, "It has not ended in time, but one of its loops was slowed down.")
 	case s.rebuildFailure != "":
 		r.Raise(seedtest.Undecided,
@@ -173,7 +217,7 @@ func (s *testSearch) run(task testTask) *testResult {
 
 // add adds a later record of the same run.
 func (r *testRecord) add(later testRecord) {
-	r.CallsRun = r.CallsRun || later.CallsRun
+	r.Began, r.CallsRun = r.Began || later.Began, r.CallsRun || later.CallsRun
 	r.Events = append(r.Events[max(0, len(r.Events)-virtual.MaxEvents):], later.Events...)
 	r.Stall, r.StallCause = cmp.Or(r.Stall, later.Stall), cmp.Or(r.StallCause, later.StallCause)
 	r.End = cmp.Or(r.End, later.End)

@@ -2,6 +2,7 @@ package rafttest
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -44,17 +45,22 @@ func (s *testSearch) reportFailure(r *testResult, passed int) {
 	if r.Verdict == seedtest.Failed {
 		// The log of a test is lost if it is interrupted, unlike its standard output.
 		fmt.Printf("%s: seed %d fails. Running it again.\n", s.t.Name(), r.Seed)
-		var repeated int
-		r, repeated = s.repeat(r)
+		var repeated, runs int
+		r, repeated, runs = s.repeat(r)
 		f.Headline = r.formatHeadline()
 		f.Summary = fmt.Sprintf("It failed in the same way in %d of %d further runs. %s passed.",
-			repeated, repetitions, english.Count(passed, "other seed"))
-		if repeated == repetitions {
+			repeated, runs, english.Count(passed, "other seed"))
+		switch repeated {
+		case repetitions:
 			label = "To repeat it"
-		} else {
+		case runs:
+			f.Notes = []string{"The timeout of go test has left no time for more runs."}
+		default:
 			f.Notes = []string{"The command may pass. In general, the seed does not control select, the order of " +
 				"maps, math/rand/v2, the mutexes of libraries, or a build with -race."}
 		}
+	} else if passed > 0 {
+		f.Summary += " " + english.Count(passed, "other seed") + " passed."
 	}
 
 	f.Causes, f.Output, f.Events = r.causes(), selectOutput(r.output), r.Events
@@ -83,13 +89,16 @@ func (s *testSearch) formatCommand(seed uint64) string {
 // repetitions is how often a failing seed is run again.
 const repetitions = 2
 
-// repeat counts how often the seed of r fails in the same way again. It returns r, or if that has crashed, a
-// repetition with its events.
-func (s *testSearch) repeat(r *testResult) (best *testResult, repeated int) {
-	for range repetitions {
+// repeat counts in how many of its runs the seed of r fails in the same way again. It returns r, or if that has
+// crashed, a repetition with its events.
+func (s *testSearch) repeat(r *testResult) (best *testResult, repeated, runs int) {
+	for ; runs < repetitions; runs++ {
 		task := r.task
 		task.Stream = r.End == nil && !task.Stream
 		again := s.run(task)
+		if again.isCutOff {
+			break
+		}
 		if again.Verdict != seedtest.Failed || again.signature() != r.signature() {
 			continue
 		}
@@ -99,13 +108,19 @@ func (s *testSearch) repeat(r *testResult) (best *testResult, repeated int) {
 			r = again
 		}
 	}
-	return r, repeated
+	return r, repeated, runs
 }
 
-// signature identifies a failure by its exact virtual time, or else by the message of its crash.
+var (
+	// testLogLine matches the first line of a message of t.Error or t.Log.
+	testLogLine = regexp.MustCompile(`(?m) {4}\S+\.go:\d+: .*$`)
+	address     = regexp.MustCompile(`0x[0-9a-f]+`)
+)
+
+// signature identifies a failure by its exact virtual time and the test's log, or else by the message of its crash.
 func (r *testResult) signature() string {
 	if r.End != nil {
-		return r.End.Length.String()
+		return fmt.Sprint(r.End.Length, testLogLine.FindAllString(address.ReplaceAllString(r.output, ""), -1))
 	}
 	return failure.Crash([]byte(r.output)).Last().String()
 }
@@ -128,7 +143,7 @@ func (r *testResult) causes() (events []*trace.Event) {
 	if r.End != nil {
 		events = r.End.Waits
 	}
-	if (r.End == nil && r.Stall == "") || goruntime.HasRace(r.output) {
+	if (r.End == nil && r.Stall == "" && !r.isCutOff) || goruntime.HasRace(r.output) {
 		for _, e := range failure.Crash([]byte(r.output)).Events {
 			events = append(events, &e)
 		}

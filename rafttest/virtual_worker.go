@@ -29,6 +29,8 @@ type testTask struct {
 
 // testRecord is what a child process of VirtualTime sends to its parent.
 type testRecord struct {
+	// Began is set once the process has reached the test.
+	Began bool `json:",omitempty"`
 	// CallsRun is set if the test calls Run, which has its own seeds.
 	CallsRun bool           `json:",omitempty"`
 	Events   []*trace.Event `json:",omitempty"`
@@ -44,6 +46,8 @@ type testRecord struct {
 type testEnd struct {
 	Length                    time.Duration
 	Failed, Skipped, TimedOut bool
+	// Slowed is set if the timeout is the only failure, and a loop that was slowed down may have caused it.
+	Slowed bool
 	// Waits shows a mutex that has not been released for seconds.
 	Waits []*trace.Event
 }
@@ -51,6 +55,7 @@ type testEnd struct {
 // runTestWorker runs test in a bubble. The test gets the outer t, because the bubble's own prints nothing until the
 // bubble ends, which it never does.
 func runTestWorker(t *testing.T, test func(*testing.T), task testTask, write func(testRecord)) {
+	write(testRecord{Began: true})
 	ctx, stopWatching := context.WithCancel(context.Background())
 	defer stopWatching()
 	go watchForStall(ctx, func(stall goruntime.Stall) {
@@ -105,7 +110,7 @@ func awaitTest(t *testing.T, test func(*testing.T), running *virtual.Test) *test
 			t.Fail()
 		}
 	case <-running.Timeout.C:
-		end.TimedOut = true
+		end.TimedOut, end.Slowed = true, !t.Failed() && running.IsSlowed()
 		t.Fail()
 	}
 	end.Length, end.Failed, end.Skipped = running.Elapsed(), t.Failed(), t.Skipped()

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/castaway-kv/castaway/internal/goruntime"
 )
@@ -35,7 +36,7 @@ func BeginRun() {
 	currentRun.Add(1)
 	members.Clear()
 	waits.Clear()
-	currentCounter.Store(&lockCounter{counts: map[Stack]int{}, isPolling: map[Stack]bool{}})
+	currentCounter.Store(&lockCounter{counts: map[lockSite]int{}, resumed: map[Stack]time.Time{}})
 	NewMember(-1, nil).Enter()
 }
 

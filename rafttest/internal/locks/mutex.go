@@ -75,8 +75,9 @@ func (m *RWMutex) acquire(try func() bool, block func()) bool {
 		member.pause()
 		call = newCall(member)
 		call.schedule()
-		if member.OnPoll != nil && currentCounter.Load().add(call.Stack) {
+		if counter := currentCounter.Load(); member.OnPoll != nil && counter.add(member, call.Stack) {
 			member.OnPoll(call.Stack)
+			counter.resume(call.Stack)
 			call.schedule()
 		}
 	}

@@ -105,3 +105,17 @@ func TestSubstitute(t *testing.T) {
 		}
 	}
 }
+
+func TestLocksAreCountedPerMember(t *testing.T) {
+	inRun(t, func() {
+		for id := range 3 {
+			member := NewMember(id, nil)
+			for range maxLocks / 2 {
+				if currentCounter.Load().add(member, Stack{}) {
+					t.Errorf("member %d counts as polling", id)
+					return
+				}
+			}
+		}
+	})
+}

@@ -9,8 +9,9 @@ import (
 // Computing takes no virtual time, so a loop that polls without waiting would stop the clock. Once a loop has gone on
 // for far longer than any work on a log needs, it counts as polling, and Member.OnPoll lets time pass in it.
 const (
-	// maxLocks is how often one line may lock in an instant. From then on, it may do so locksPerPoll times.
-	maxLocks, locksPerPoll = 10_000, 4
+	// maxLocks is how often a member may lock at one line in an instant. The limit is locksPerPoll until that loop ends
+	// or waits, and maxLocksAgain after that, because counting to maxLocks is slow.
+	maxLocks, locksPerPoll, maxLocksAgain = 10_000, 4, 500
 	// maxIterations and iterationsPerPoll are the same for a loop that takes no lock.
 	maxIterations, iterationsPerPoll = 1 << 18, 64
 )
@@ -19,15 +20,21 @@ const (
 type lockCounter struct {
 	mu sync.Mutex
 	// counts has the locks at the time instant.
-	instant   time.Time
-	counts    map[Stack]int
-	isPolling map[Stack]bool
+	instant time.Time
+	counts  map[lockSite]int
+	// resumed has the time at which each line has last returned from Member.OnPoll.
+	resumed map[Stack]time.Time
+}
+
+type lockSite struct {
+	member *Member
+	at     Stack
 }
 
 var currentCounter atomic.Pointer[lockCounter]
 
 // add counts a lock, and reports whether time must pass first.
-func (c *lockCounter) add(at Stack) bool {
+func (c *lockCounter) add(member *Member, at Stack) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if now := time.Now(); !now.Equal(c.instant) {
@@ -35,11 +42,23 @@ func (c *lockCounter) add(at Stack) bool {
 		clear(c.counts)
 	}
 
-	c.counts[at]++
-	if c.counts[at] >= maxLocks {
-		c.isPolling[at] = true
+	limit := maxLocks
+	if resumed, ok := c.resumed[at]; resumed.Equal(c.instant) {
+		limit = locksPerPoll
+	} else if ok {
+		limit = maxLocksAgain
 	}
-	return c.isPolling[at] && c.counts[at] >= locksPerPoll
+
+	site := lockSite{member, at}
+	c.counts[site]++
+	return c.counts[site] >= limit
+}
+
+// resume notes that a line continues after it was slowed down.
+func (c *lockCounter) resume(at Stack) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.resumed[at] = time.Now()
 }
 
 // Loop watches one execution of a for statement.

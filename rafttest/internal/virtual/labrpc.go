@@ -76,6 +76,7 @@ func (t *Test) Observe(function string, args ...any) {
 	switch function {
 	case "MakeNetwork":
 		t.Timeout.Reset(maxLabTime)
+		t.pollingSeconds.Store(0)
 	case "MakeEnd": // so that no two members start at the same instant
 		t.sleep(10 * time.Microsecond)
 	case "processReq":

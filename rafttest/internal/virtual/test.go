@@ -37,6 +37,8 @@ type Test struct {
 	turns      Turns
 	goroutines *locks.Member
 	polling    failure.Polling
+	// pollingSeconds counts the virtual seconds in which a loop was slowed down. lastPoll is the last, in Unix time.
+	pollingSeconds, lastPoll atomic.Int64
 	// lastNow is the last result of Now, in Unix nanoseconds.
 	lastNow atomic.Int64
 	rng     *rand.Rand
@@ -44,6 +46,7 @@ type Test struct {
 }
 
 // A test may take maxTime, or maxLabTime after it has made a labrpc network. MIT's testers allow two minutes.
+// Polling is expensive, so it is limited to maxLabTime in any test.
 const maxTime, maxLabTime = 24 * time.Hour, 3 * time.Minute
 
 var current atomic.Pointer[Test]
@@ -130,8 +133,16 @@ func (t *Test) poll(at locks.Stack) {
 	if t.polling.Add(at) {
 		t.config.OnPolling(t.polling.Lines())
 	}
+
+	second := time.Now().Unix()
+	if t.lastPoll.Swap(second) != second && t.pollingSeconds.Add(1) > int64(maxLabTime/time.Second) {
+		t.Timeout.Reset(0)
+	}
 	t.sleep(time.Millisecond)
 }
+
+// IsSlowed reports whether a loop was slowed down in the second half of the test so far.
+func (t *Test) IsSlowed() bool { return time.Since(time.Unix(t.lastPoll.Load(), 0)) < t.Elapsed()/2 }
 
 // Now is like time.Now, but adds nanoseconds so that each result is later than the one before.
 func (t *Test) Now() time.Time {

@@ -26,6 +26,9 @@ func TestMain(m *testing.M) {
 		m.Run()
 		return
 	}
+	if os.Getenv(programEnv) == "starts only once" && os.Mkdir(os.Getenv("TMPDIR")+"/lock", 0o700) != nil {
+		os.Exit(1)
+	}
 	rafttest.VirtualTime(m)
 }
 
@@ -33,7 +36,7 @@ func TestMain(m *testing.M) {
 func runProgram(t *testing.T, name string, flags ...string) string {
 	t.Helper()
 	goruntime.SkipIfUnknown(t)
-	child := exec.Command(os.Args[0], append(flags, "-test.v", "-test.run=^"+t.Name()+"$")...)
+	child := exec.Command(os.Args[0], append([]string{"-test.v", "-test.run=^" + t.Name() + "$"}, flags...)...)
 	child.Env = append(os.Environ(), programEnv+"="+name, "TMPDIR="+t.TempDir())
 	output, err := child.CombinedOutput()
 	if (err == nil) != bytes.Contains(output, []byte("\nPASS\n")) {
@@ -99,6 +102,8 @@ var programs = map[string]struct {
 		time.Sleep(time.Duration(os.Getpid()))
 		t.Fail()
 	}, `in 0 of 2 further runs.*To try it again.*--- FAIL`},
+	"fails differently": {func(t *testing.T) { t.Error(os.Getpid()) }, `in 0 of 2 further runs`},
+	"starts only once":  {func(*testing.T) {}, `no verdict.*before the test began`},
 }
 
 func TestVerdicts(t *testing.T) {
@@ -110,6 +115,58 @@ func TestVerdicts(t *testing.T) {
 		output := runProgram(t, name, "-castaway.seeds=2")
 		if !regexp.MustCompile("(?s)" + p.want).MatchString(output) {
 			t.Errorf("%s: want %s:\n%s", name, p.want, output)
+		}
+	}
+}
+
+// A run that does not end by itself gets a report, and counts as a failure only if the test has failed.
+func TestUnfinishedRuns(t *testing.T) {
+	depth.SkipIfShort(t, "it polls for three virtual minutes, and waits for a stall")
+	switch os.Getenv(programEnv) {
+	case "fails and polls":
+		t.Error("no agreement")
+		startCluster()
+		time.Sleep(179 * time.Second) // cheaper than polling
+		fallthrough
+	case "polls":
+		for time.Now().Year() > 0 {
+		}
+	case "is killed":
+		self, _ := os.FindProcess(os.Getpid())
+		t.Fatal(self.Kill())
+	case "stalls with turns":
+		var once sync.Once // its mutex is not substituted
+		var mu sync.Mutex
+		go once.Do(mu.Lock)
+		once.Do(mu.Lock)
+		return
+	}
+
+	wants := map[string]string{
+		"polls":             `no verdict.*slowed down.*Warning: course_test.go`,
+		"fails and polls":   `has not ended after.*no agreement.*To repeat it`,
+		"stalls with turns": `schedules were not explored.*--- PASS`,
+	}
+	if runtime.GOOS != "windows" { // it has no signals
+		wants["is killed"] = `no verdict.*signal: killed`
+	}
+	for name, want := range wants {
+		if output := runProgram(t, name, "-castaway.seeds=1"); !regexp.MustCompile("(?s)" + want).MatchString(output) {
+			t.Errorf("%s: want %s:\n%s", name, want, output)
+		}
+	}
+}
+
+// A subtest in one alternative of -run does not restrict the other.
+func TestAlternatives(t *testing.T) {
+	if os.Getenv(programEnv) != "" {
+		t.Run("sub", (*testing.T).FailNow)
+		return
+	}
+	for pattern, want := range map[string]string{"|TestOther/x": "fails with seed 0", "/x": "1 seed passed"} {
+		output := runProgram(t, "subtest", "-castaway.seeds=1", "-test.run="+t.Name()+pattern)
+		if !strings.Contains(output, want) {
+			t.Errorf("%s: want %q:\n%s", pattern, want, output)
 		}
 	}
 }
