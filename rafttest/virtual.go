@@ -105,6 +105,9 @@ func searchTest(t *testing.T, test func(*testing.T), began time.Time) bool {
 			r = s.run(testTask{Seed: seed, NoTurns: true})
 		}
 		suite.Add(r)
+		if testing.Verbose() && seed%100 == 99 {
+			logf(t, "Searching, at seed %d.", seed+1)
+		}
 		if r.Verdict == seedtest.Undecided {
 			suite.Stop()
 		}
@@ -116,7 +119,7 @@ func searchTest(t *testing.T, test func(*testing.T), began time.Time) bool {
 	case isSingleSeed() && locks.IsDebugBuild(): // breakpoints work only in this process
 		runTestWorker(t, test, c.Cause.task, func(r testRecord) { fmt.Print(r.Stall) })
 	case c.Verdict == seedtest.Untested:
-		t.Skip("The test has skipped itself with each seed.")
+		t.Skip("The test has skipped itself with each seed, or -run matches none of its subtests.")
 	case c.Verdict == seedtest.Passed:
 		s.reportPass(c)
 	default:
@@ -195,6 +198,9 @@ func (s *testSearch) interpret(task testTask, exit gotest.Exit[testRecord], err 
 		r.Verdict = seedtest.Passed
 		if r.End.Skipped {
 			r.Raise(seedtest.Untested, "the test has skipped itself")
+		}
+		if strings.Contains(exit.Output, "testing: warning: no tests to run") {
+			r.Raise(seedtest.Untested, "-run matches none of its subtests")
 		}
 		if task.NoTurns {
 			r.Warning = "goroutine schedules were not explored, because they stall the test at the mutex of a library."

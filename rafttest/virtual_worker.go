@@ -3,6 +3,7 @@ package rafttest
 import (
 	"context"
 	"os"
+	"slices"
 	"testing"
 	"time"
 
@@ -91,6 +92,7 @@ func runTestWorker(t *testing.T, test func(*testing.T), task testTask, write fun
 func awaitTest(t *testing.T, test func(*testing.T), running *virtual.Test) *testEnd {
 	ended := make(chan bool, 1)
 	go func() {
+		go expireAtDeadlock(goruntime.CurrentID(), running.Timeout)
 		hasReturned := false
 		defer func() {
 			if p := recover(); p != nil { // it must end the process before the test counts as ended
@@ -115,6 +117,28 @@ func awaitTest(t *testing.T, test func(*testing.T), running *virtual.Test) *test
 	}
 	end.Length, end.Failed, end.Skipped = running.Elapsed(), t.Failed(), t.Skipped()
 	return &end
+}
+
+// expireAtDeadlock fires the timeout of a test once its own goroutine is stuck at a mutex, and there is a deadlock.
+// RPCs pile up behind that, so the remaining virtual minutes would take real ones. Without such a pile,
+// the test gets its full time, because a timer may still unlock the mutex.
+func expireAtDeadlock(testGoroutine int, timeout *time.Timer) {
+	const minWait, minWaiters = 10 * time.Second, 50
+	isTest := func(w locks.Wait) bool { return w.Waiter.Goroutine == testGoroutine }
+	for {
+		time.Sleep(2*time.Second + time.Nanosecond) // an instant in which nothing else runs
+		waits := locks.Stuck(minWait)
+		if len(waits) < minWaiters || !slices.ContainsFunc(waits, isTest) {
+			continue
+		}
+
+		all, _ := goruntime.Goroutines() // Deadlock can do without
+		if _, isCertain := failure.Deadlock(all, waits); isCertain {
+			timeout.Reset(0)
+			return
+		}
+		time.Sleep(time.Minute) // that was expensive
+	}
 }
 
 // findLockWaits returns who waits for a mutex that has not been released for seconds, and who holds it.

@@ -98,6 +98,14 @@ var programs = map[string]struct {
 		var mu sync.Mutex
 		retry(mu.Lock)
 	}, `has not ended after 3m0s.*holds that mutex.*--- FAIL`},
+	"calls pile up": {func(*testing.T) {
+		var mu sync.Mutex
+		mu.Lock()
+		for range 100 {
+			go mu.Lock()
+		}
+		retry(mu.Lock)
+	}, `has not ended after 10s.*holds that mutex.*--- FAIL`},
 	"does not repeat": {func(t *testing.T) {
 		time.Sleep(time.Duration(os.Getpid()))
 		t.Fail()
@@ -163,7 +171,7 @@ func TestAlternatives(t *testing.T) {
 		t.Run("sub", (*testing.T).FailNow)
 		return
 	}
-	for pattern, want := range map[string]string{"|TestOther/x": "fails with seed 0", "/x": "1 seed passed"} {
+	for pattern, want := range map[string]string{"|TestOther/x": "fails with seed 0", "/x": "matches none of its subtests"} {
 		output := runProgram(t, "subtest", "-castaway.seeds=1", "-test.run="+t.Name()+pattern)
 		if !strings.Contains(output, want) {
 			t.Errorf("%s: want %q:\n%s", pattern, want, output)
