@@ -9,7 +9,14 @@ permissions: {}
 
 # Only the jobs after build may publish, and they run none of the project's code. Each can be repeated alone.
 jobs:
+  # Every other job depends on this one, so nothing is published unless the tagged commit passes CI.
+  ci:
+    uses: ./.github/workflows/ci.yml
+    permissions:
+      contents: read
+
   build:
+    needs: ci
     runs-on: ubuntu-24.04 # has zip, and a browser for the link previews
     timeout-minutes: 60
     permissions:
@@ -22,6 +29,7 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version: "1.27"
+          check-latest: true
           cache: false
       - uses: actions/setup-node@v5
         with:

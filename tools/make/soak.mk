@@ -13,6 +13,19 @@ runs = $(or $(RUNS),$(1))
 soak-fuzz: ## The fuzzer, for ten minutes (ARGS: other flags of castaway fuzz).
 	go run ./cmd/castaway fuzz --seed $(SEED) $(or $(ARGS),--for 10m)
 
+soak-vulncheck: ## govulncheck, which reports the known vulnerabilities that our code reaches (ARGS: its flags).
+	go run golang.org/x/vuln/cmd/govulncheck@latest $(ARGS) ./...
+
+# etcdtest depends on private names of these modules (etcdtest/linkname.go), and users choose their versions.
+NEWEST := google.golang.org/grpc go.etcd.io/etcd/client/v3
+
+# A second module in a workspace raises the versions, as a user's module does, and leaves our go.mod unchanged.
+soak-newest: ## etcdtest with the newest releases of gRPC and clientv3 (ARGS: flags of go test).
+	rm -rf bin/newest && mkdir -p bin/newest
+	cd bin/newest && go mod init newest && go get $(NEWEST:=@latest) && GOWORK= go work init . ../..
+	GOWORK="$(CURDIR)/bin/newest/go.work" go list -m $(NEWEST)
+	GOWORK="$(CURDIR)/bin/newest/go.work" go test -count=1 -timeout 1h ./etcdtest/... $(ARGS)
+
 soak-mutants: ## The fuzzer and the tests against 100 mutants (ARGS: flags and packages; see go doc ./tools/mutate).
 	go run ./tools/mutate -n $(call runs,100) $(ARGS)
 
