@@ -16,7 +16,7 @@ func TestDocs(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	_, text, _ := strings.Cut(string(page), "```\ncastaway 1\n")
+	_, text, _ := strings.Cut(string(page), "```scenario\ncastaway 1\n")
 	text, _, ok := strings.Cut("castaway 1\n"+text, "```")
 	c, err := fuzz.Parse(text)
 	if err != nil || !ok {
