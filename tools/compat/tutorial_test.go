@@ -23,7 +23,7 @@ func TestTutorial(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	_, block, found := strings.Cut(string(text), "```shell\n$ castaway serve &\n")
+	_, block, found := strings.Cut(string(text), "```console\n$ castaway serve &\n")
 	if !found {
 		t.Fatal("the guide has no such steps")
 	}
