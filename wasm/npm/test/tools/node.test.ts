@@ -1,4 +1,4 @@
-// Checks what docs/javascript says about compilers, bundlers and test runners in Node.
+// Checks what the documentation says about compilers, bundlers and test runners in Node.
 import { rmSync } from "node:fs";
 import path from "node:path";
 import { expect, onTestFinished, test } from "vitest";
