@@ -52,7 +52,7 @@ func Samples(t testing.TB) []kv.Request {
 	}
 
 	if unset := UnsetFields(samples...); len(unset) > 0 {
-		t.Fatalf("no sample in kv/requesttest sets %v: see CONTRIBUTING.md, \"Adding a field to a request\"", unset)
+		t.Fatalf("no sample in kv/requesttest sets %v: see docs/internals/extending.md", unset)
 	}
 	return samples
 }

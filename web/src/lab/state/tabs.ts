@@ -1,6 +1,6 @@
 /**
  * The titles of the lab's tabs, by group and in display order. Types, labels, the saved view state and the
- * embeddable views all derive from this list. CONTRIBUTING.md describes how to add a tab.
+ * embeddable views all derive from this list. docs/internals/extending.md describes how to add a tab.
  */
 export const tabs = {
   scenario: { scenario: "Scenario" },
