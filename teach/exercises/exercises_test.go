@@ -347,7 +347,7 @@ func BenchmarkExercise(b *testing.B) {
 }
 
 func TestExampleInTheDocs(t *testing.T) {
-	page, err := os.ReadFile("../../docs/teach/exercises.md")
+	page, err := os.ReadFile("../../docs/reference/exercise-format.md")
 	if err != nil {
 		t.Fatal(err)
 	}

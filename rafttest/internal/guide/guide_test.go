@@ -1,4 +1,4 @@
-// Package guide tests the code and output in docs/teach/your-raft.md.
+// Package guide tests the code and output in docs/teach/your-raft.md and docs/reference/rafttest.md.
 package guide
 
 import (
@@ -16,15 +16,16 @@ import (
 )
 
 const (
-	guidePath = "../../../docs/teach/your-raft.md"
+	guidePath     = "../../../docs/teach/your-raft.md"
+	referencePath = "../../../docs/reference/rafttest.md"
 	// driveExample runs in the module that may depend on etcd's raft.
 	driveExample = "../../../tools/compat/libraries/etcd_test.go"
 )
 
-// TestCode compares the code on the guide with the files of the examples.
+// TestCode compares the code in the guide and the reference with the files of the examples.
 func TestCode(t *testing.T) {
 	code := readAll(t, "testdata/*/*.go", "../virtual/*.go", driveExample)
-	blocks := strings.Split(read(t, guidePath), "```go\n")[1:]
+	blocks := strings.Split(read(t, guidePath)+read(t, referencePath), "```go\n")[1:]
 	for _, block := range blocks {
 		if block, _, _ = strings.Cut(block, "```"); !strings.Contains(code, block) {
 			t.Errorf("no file has this code:\n%s", block)
@@ -40,8 +41,8 @@ func TestDriveExampleIsShort(t *testing.T) {
 	if lines := strings.Count(code, "\n") - strings.Count(code, "\n\n"); lines > 50 {
 		t.Errorf("the glue has %d lines that are not blank, want at most 50", lines)
 	}
-	if !strings.Contains(read(t, guidePath), code) {
-		t.Error("the guide does not show all of the glue")
+	if !strings.Contains(read(t, referencePath), code) {
+		t.Error("the reference does not show all of the glue")
 	}
 }
 
@@ -89,10 +90,10 @@ func TestOutput(t *testing.T) {
 	}
 }
 
-func TestGuideNamesEachProperty(t *testing.T) {
+func TestReferenceNamesEachProperty(t *testing.T) {
 	for p := range trace.Properties {
-		if !strings.Contains(read(t, guidePath), "\n| "+string(p)+" |") {
-			t.Errorf("the guide does not explain %s", p)
+		if !strings.Contains(read(t, referencePath), "\n| "+string(p)+" |") {
+			t.Errorf("the reference does not explain %s", p)
 		}
 	}
 }

@@ -106,9 +106,9 @@ func writeTurn(b *strings.Builder, turn raftplay.Turn) {
 	fmt.Fprintf(b, "\t%s\n", strings.Join(append([]string{"="}, turn.Narration...), " "))
 }
 
-// The template of the guide is a lesson, and stops being one if its runs don't end as the form demands.
+// The template in the reference is a lesson, and stops being one if its runs don't end as the form demands.
 func TestTemplate(t *testing.T) {
-	guide, err := os.ReadFile("../../../docs/teach/lessons.md")
+	guide, err := os.ReadFile("../../../docs/reference/lesson-format.md")
 	if err != nil {
 		t.Fatal(err)
 	}
