@@ -1,6 +1,8 @@
 package programs_test
 
 import (
+	"cmp"
+	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,6 +16,9 @@ import (
 
 const runGuide, exploreGuide = "../../../docs/test/etcd-clients.md", "../../../docs/test/every-schedule.md"
 
+// testdataImportPath stands for the reader's own module.
+const testdataImportPath = "github.com/castaway-kv/castaway/etcdtest/internal/programs/testdata"
+
 // TestGuideCode checks that the code in the guides and the README exists in this directory.
 func TestGuideCode(t *testing.T) {
 	var code strings.Builder
@@ -23,7 +28,7 @@ func TestGuideCode(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, name := range names {
-			code.WriteString(read(t, name))
+			code.WriteString(strings.ReplaceAll(read(t, name), testdataImportPath, "example.com/seats"))
 		}
 	}
 
@@ -45,43 +50,86 @@ func TestGuideCode(t *testing.T) {
 // TestGuideOutput runs the tests that the guides show, and compares their output.
 func TestGuideOutput(t *testing.T) {
 	depth.SkipIfShort(t, "it repeats each test many times, to find the faults that matter")
-	checkOutput(t, runGuide, "testdata/seats")
-	checkOutput(t, exploreGuide, "testdata/status")
+	checkOutput(t, runGuide)
+	checkOutput(t, exploreGuide)
 }
 
-// checkOutput checks the commands of a guide, whose reader has pasted the test in dir.
-func checkOutput(t *testing.T, guidePath, dir string) {
+// testDirs says where in testdata each test of the guides is.
+var testDirs = map[string]string{
+	"TestBook": "seats", "TestRegistry": "service", "TestStatus": "status", "TestClaim": "claim",
+}
+
+var guideStep = regexp.MustCompile("(?s)```(diff\n|console\n\\$ go test )(.*?)```")
+
+// checkOutput follows a guide: it applies each diff, and runs each command. Every command links a test binary, so
+// without COMPLETE only the first one runs.
+func checkOutput(t *testing.T, guidePath string) {
 	text := read(t, guidePath)
-	now := text
-	blocks := strings.Split(text, "```console\n$ go test ")[1:]
-	for _, block := range blocks {
-		block, _, _ = strings.Cut(block, "```")
-		flags, shown, _ := strings.Cut(block, "\n")
-		printed := runGoTest(t, dir, flags)
-		if equalOutput(printed, shown) {
-			continue
-		}
-		now = strings.Replace(now, block, flags+"\n"+printed, 1)
-	}
-	if len(blocks) == 0 {
+	steps := guideStep.FindAllStringSubmatch(text, depth.Count(1, -1))
+	if len(steps) == 0 {
 		t.Error("the guide shows no output")
 	}
-	golden.Check(t, guidePath, now)
+
+	edited := map[string]string{}
+	for _, step := range steps {
+		kind, block := step[1], step[2]
+		if kind == "diff\n" {
+			applyDiff(t, block, edited)
+			continue
+		}
+
+		flags, shown, _ := strings.Cut(block, "\n")
+		if printed := runGoTest(t, flags, edited); !equalOutput(printed, lastLines.ReplaceAllString(shown, "")) {
+			text = strings.Replace(text, block, flags+"\n"+printed, 1)
+		}
+	}
+	golden.Check(t, guidePath, text)
 }
 
-// runGoTest returns the output of go test with the given flags. For this package, it reuses the test binary.
-func runGoTest(t *testing.T, dir, flags string) string {
+// applyDiff edits a copy of the file in testdata that the diff fits. edited maps the paths of files to their copies.
+func applyDiff(t *testing.T, diff string, edited map[string]string) {
 	t.Helper()
-	command := "go test " + flags
-	if rest, ours := strings.CutPrefix(flags, "./internal/programs "); ours {
-		command, dir = "'"+os.Args[0]+"'"+strings.ReplaceAll(" "+rest, " -", " -test."), "."
+	before := regexp.MustCompile(`(?m)^(\+.*\n|.)`).ReplaceAllString(diff, "")
+	after := regexp.MustCompile(`(?m)^(-.*\n|.)`).ReplaceAllString(diff, "")
+
+	names, _ := filepath.Glob("testdata/*/*.go")
+	for _, name := range names {
+		path, _ := filepath.Abs(name)
+		if code := read(t, cmp.Or(edited[path], path)); strings.Contains(code, before) {
+			edited[path] = writeTemp(t, strings.Replace(code, before, after, 1))
+			return
+		}
+	}
+	t.Fatalf("no file has this code:\n%s", before)
+}
+
+// runGoTest returns the output of go test on the edited files. The flags begin with -run and the name of a test.
+func runGoTest(t *testing.T, flags string, edited map[string]string) string {
+	t.Helper()
+	overlay, err := json.Marshal(map[string]any{"Replace": edited})
+	if err != nil {
+		t.Fatal(err)
 	}
 
-	shell := exec.CommandContext(t.Context(), "sh", "-c", command)
-	shell.Dir = dir
-	out, _ := shell.CombinedOutput() // the output says whether it has failed
-	return lastLines.ReplaceAllString(string(out), "")
+	command := `go test -vet=off -overlay "$0" ` + flags
+	shell := exec.CommandContext(t.Context(), "sh", "-c", command, writeTemp(t, string(overlay)))
+	shell.Dir = filepath.Join("testdata", testDirs[strings.Fields(flags)[1]])
+	shell.Env = append(os.Environ(), "CASTAWAY_SEEDS=10") // instead of the 100 that a reader gets
+	out, _ := shell.CombinedOutput()                      // the output says whether it has failed
+	return lastLines.ReplaceAllString(progressLine.ReplaceAllString(string(out), ""), "")
 }
+
+func writeTemp(t *testing.T, text string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "file")
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// progressLine matches what a search prints only on a slow machine.
+var progressLine = regexp.MustCompile(`.*etcdtest: so far: .*\n`)
 
 // lastLines matches the name of the package and its duration.
 var lastLines = regexp.MustCompile(`(?ms)^(FAIL|PASS)$.*`)
