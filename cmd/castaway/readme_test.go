@@ -11,7 +11,7 @@ import (
 )
 
 // testedDocuments are the documents whose commands are run.
-var testedDocuments = []string{"README.md", "docs/test/histories.md"}
+var testedDocuments = []string{"README.md", "docs/test/histories.md", "docs/reference/histories.md"}
 
 // TestReadme runs what the documents show: each line of a console block that
 // begins with "$ " is a command, and what follows is all that it prints.

@@ -11,7 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/depth"
 )
 
-// Each Go block in docs/test/state-machines.md is a complete file: in another module, it compiles and its tests pass.
+// Each Go block in the guide and the reference is a complete file: in another module, it compiles and its tests pass.
 func TestTestingPage(t *testing.T) {
 	depth.SkipIfShort(t, "it compiles the code of the guide")
 	root, err := filepath.Abs("../..")
@@ -33,7 +33,7 @@ func TestTestingPage(t *testing.T) {
 			fmt.Sprintf("\nrequire %s v0.0.0\nreplace %s => %q\n", module, module, root),
 		"go.sum": read("go.sum"),
 	}
-	blocks := strings.Split(read("docs/test/state-machines.md"), "```go\n")[1:]
+	blocks := strings.Split(read("docs/test/state-machines.md")+read("docs/reference/simtest.md"), "```go\n")[1:]
 	for i, block := range blocks {
 		code, _, _ := strings.Cut(block, "```")
 		files[fmt.Sprintf("part%d/part_test.go", i)] = code
