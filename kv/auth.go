@@ -72,8 +72,8 @@ type Permission struct {
 // String returns the permission as the arguments of `etcdctl role grant-permission`.
 func (p Permission) String() string { return p.Access.String() + " " + p.Span.String() }
 
-// PasswordLabel begins an AuthRequest.Hash that only labels a password, and reveals nothing about it. Simulated
-// clusters use labels, so that their runs can be saved and shared.
+// PasswordLabel is the prefix of an AuthRequest.Hash that is a placeholder instead of a real hash, and so reveals
+// nothing about the password. Simulated clusters use such placeholders, so that their runs can be saved and shared.
 const PasswordLabel = "label:"
 
 // AuthRequest reads or changes users, roles, or whether authentication is enabled. Each action ignores the fields that

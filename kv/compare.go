@@ -62,19 +62,20 @@ func (o Operator) accepts(order int) bool {
 	}
 }
 
-// Finding is the result of a compare, with the key that decided it and the cause.
+// Finding explains the result of a comparison: which key decided the result, and why. [Compare.Explain] returns it.
 type Finding struct {
 	Compare
 	Failed bool
-	// Pair is the first pair for which the compare is false. If there is none, it is a pair with the cause ByteOrder,
-	// or else the first one. For a missing key or an empty range, only its Key is set.
+	// Pair is the first key-value pair for which the comparison is false. If the comparison holds, Pair is a pair with
+	// the cause ByteOrder if there is one, and otherwise the first pair. For a missing key or an empty range, only
+	// Pair.Key is set.
 	Pair  KeyValue
 	Cause Cause
-	// Meant is the field that has the expected number, if Cause is WrongField.
+	// Meant is the field that the caller probably meant to compare. It is set only if Cause is WrongField.
 	Meant Target
 }
 
-// Cause says why a compare has its result for one pair. It is 0 if the compare holds, as it appears to.
+// Cause says why a comparison failed for a key, or why its success may be a surprise. It is 0 for an ordinary success.
 type Cause uint8
 
 const (
@@ -82,15 +83,17 @@ const (
 	Missing Cause = iota + 1
 	// Stale means that the key is not in the expected state, and that no other cause applies.
 	Stale
-	// ByteOrder means that both values are integers, and that comparing them as such gives the opposite result. It is
-	// the only cause that a true compare can have, such as "9" > "10".
+	// ByteOrder means that both values look like integers, and that comparing them as numbers would give the opposite
+	// result. Values are compared byte by byte, so "9" > "10" is true. ByteOrder is the only cause that a successful
+	// comparison can have.
 	ByteOrder
-	// WrongField means that the field has not had the expected number since the key's creation, but another field has
-	// it. That suggests a mix-up, rather than a lost race.
+	// WrongField means that the comparison probably tests the wrong field, such as the version instead of the mod
+	// revision. The tested field has not had the expected number since the key was created, but another field has that
+	// number now.
 	WrongField
 )
 
-// Explain evaluates c on the pairs in its span.
+// Explain evaluates c and says why it holds or fails. pairs must be the key-value pairs that exist in c's span.
 func (c Compare) Explain(pairs []KeyValue) Finding {
 	if len(pairs) == 0 {
 		pairs = []KeyValue{{Key: c.Key}}

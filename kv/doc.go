@@ -1,9 +1,17 @@
 // Package kv defines the requests, responses and errors of Castaway's key-value store, which follow etcd's v3 API.
 // Import it to build a [Request] for a server, a simulated cluster or a history, and to read the [Response].
 //
-// The package has no state. [github.com/castaway-kv/castaway/kv/machine] applies requests to a store with leases and
-// watchers, as the example shows, and [github.com/castaway-kv/castaway/server] keeps that store on a disk.
+// Start with [PutRequest], [Get] and [Delete]. A [TxnRequest] runs several of them atomically if a condition holds. For
+// example, this compare-and-swap sets the key "size" to 5 only if its value is still 3:
 //
-// Keys and values are Go strings. They can contain any bytes and are compared bytewise.
-// They are immutable, so that stores, logs, messages and clones can share them.
+//	swap := kv.TxnRequest{
+//		Compare: []kv.Compare{{Key: "size", Target: kv.TargetValue, Operator: kv.Equal, Value: "3"}},
+//		Success: []kv.Request{kv.PutRequest{Key: "size", Value: "5"}},
+//	}
+//
+// Requests are plain values, and this package does not execute them. [github.com/castaway-kv/castaway/kv/machine]
+// applies them to a store in memory, as the example shows, and [github.com/castaway-kv/castaway/server] keeps that
+// store on disk.
+//
+// Keys and values are Go strings. They can contain any bytes, and are compared byte by byte.
 package kv

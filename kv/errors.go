@@ -24,7 +24,7 @@ var (
 	// ErrResponseTooLarge is returned by a server in place of a response that is much larger than the whole store. etcd
 	// has no such limit.
 	ErrResponseTooLarge = errors.New("castaway: the response is too large: read fewer keys in one transaction")
-	// ErrResponseLost takes the place of ErrResponseTooLarge for a request that writes. It has been executed.
+	// ErrResponseLost is returned instead of ErrResponseTooLarge if the request writes. The write has taken effect.
 	ErrResponseLost = errors.New("castaway: the transaction was executed, but its response is too large to send")
 	// ErrTooExpensive is returned by a server for a write whose comparisons and deletions would scan the store many
 	// times, and so block all other clients. etcd has no such limit.

@@ -14,7 +14,7 @@ func (id LeaseID) String() string { return strconv.FormatInt(int64(id), 16) }
 // TTL is a time to live, in whole seconds.
 type TTL int64
 
-// Duration converts the TTL, which must not exceed MaxTTL.
+// Duration returns t as a [time.Duration]. t must not exceed MaxTTL.
 func (t TTL) Duration() time.Duration { return time.Duration(t) * time.Second }
 
 // MaxTTL is the longest time to live that can be requested, as in etcd.
@@ -49,10 +49,12 @@ type LeaseTimeToLiveRequest struct {
 // LeaseListRequest lists all leases.
 type LeaseListRequest struct{}
 
-// LeaseCheckpointRequest records by when a lease was last granted or renewed, so that its deadline survives a restart.
-// Clients don't send it: a single node logs it for itself. Its response is an empty LeaseKeepAliveResponse.
+// LeaseCheckpointRequest records that a lease was last granted or renewed no later than Time, so that the lease's
+// deadline survives a restart. Clients don't send this request: a single node writes it to its own log. The response is
+// an empty LeaseKeepAliveResponse.
 type LeaseCheckpointRequest struct {
-	// ID 0 limits the times of all leases to Time, which also replaces unknown ones. So the zero request forgets them.
+	// ID is the lease that was renewed. If ID is 0, the request applies to all leases: Time replaces each recorded time
+	// that is later or unknown. A request whose ID and Time are both 0 therefore erases all recorded times.
 	ID   LeaseID
 	Time WallTime
 }

@@ -44,11 +44,11 @@ type Span struct {
 	End string
 }
 
-// RangeRequest reads the keys of its span.
+// RangeRequest reads one key or a range of keys, like `etcdctl get`. [Get] builds the request for one key.
 //
-// It first removes keys outside the bounds on revisions, then sorts the rest, and then applies the limit. There is one
-// exception, as in etcd: with a target other than the key, the order SortNone and no bounds, only the first Limit+1
-// keys in ascending order are sorted.
+// The store first applies the revision filters, such as MinModRevision, then sorts the remaining keys, and then applies
+// Limit. There is one exception, as in etcd. If Target is not SortByKey, Order is SortNone and no revision filter is
+// set, the store sorts only the first Limit+1 keys of the range.
 type RangeRequest struct {
 	Span
 	// Revision is the store revision to read. Zero or less means the newest. As in etcd, a value below -1 fails with
@@ -206,10 +206,13 @@ const (
 	NotEqual
 )
 
-// Compare is a condition of a transaction, which is tested on the state before it. It must hold for every key of its
-// span. If the key or all keys of the span are missing, version, revisions and lease count as 0, and a comparison of
-// the value is false, even with NotEqual. As in etcd, an unknown target compares as equal, and an unknown operator
-// always holds.
+// Compare is a condition of a transaction, such as "the value of x equals 3". It is tested on the state before the
+// transaction, and must hold for every key of its span.
+//
+// If the span contains no key, the version, the revisions and the lease count as 0. So to test that a key does not
+// exist, compare its create revision with 0. A comparison of a missing key's value is always false, even with NotEqual.
+//
+// As in etcd, an unknown target compares as equal, and an unknown operator always holds.
 type Compare struct {
 	Key string
 	// End makes the comparison apply to all keys in [Key, End). "\x00" means no upper bound, and "" means only Key.

@@ -6,6 +6,9 @@
 // Correctness Condition for Concurrent Objects", 1990). An operation whose outcome is [Unknown], for example after
 // a timeout, may take effect at any time after its call, or never.
 //
+// To check a system, describe its correct behavior as a [Model], record each operation of its clients as an [Event],
+// and pass that list, the history, to [CheckModel]:
+//
 //	verdict := linearize.CheckModel(model, history, linearize.Options{})
 //	if verdict.Result != linearize.Linearizable {
 //		fmt.Println(linearize.ExplainModel(model, history, verdict, linearize.Options{}))
@@ -22,6 +25,10 @@
 //	model       registers, locks, queues and other common models, by name
 //	history     readers and a writer for history files
 //	report      verdicts as HTML
+//
+// # How the checker works
+//
+// The remaining sections explain the algorithms. You don't need them to use the package.
 //
 // [CheckModel] checks each partition of the state separately, and tries the following three algorithms in order,
 // after the model's own (Model.Solve) if there is one.

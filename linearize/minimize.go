@@ -20,9 +20,12 @@ const (
 	maxCoreCandidates = 400
 )
 
-// FindModelCore returns, for a violation v, operations whose responses contradict each other even if all other
-// outcomes were unknown. If that set is too large or too expensive to find, it returns the operation that can't be
-// linearized, and the writes that began and ended the last state in which its response would have been valid.
+// FindModelCore reduces the violation v, a verdict of [CheckModel], to a core: a few operations whose responses
+// contradict each other, even if the outcomes of all other operations were unknown.
+//
+// If the core is too large or too expensive to find, FindModelCore returns the operation that can't be linearized
+// instead. It adds the writes that began and ended the last state in which that operation's response would have been
+// valid.
 func FindModelCore[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdict, opts Options) Contradiction {
 	if v.Result != Violation || len(v.Conflict) == 0 {
 		return Contradiction{}

@@ -2,8 +2,10 @@ package linearize
 
 import "fmt"
 
-// Model is a sequential specification: S is the state, I the input of an operation and O
-// its output. Step must return a new state and never change the old one.
+// Model describes how a system behaves if it executes one operation at a time (a sequential specification). S is the
+// type of the state, I the input of an operation, and O its output.
+//
+// Most models need only Init and Step. Step must return a new state and never change the old one.
 type Model[S, I, O any] struct {
 	// Init is the model's initial state. If the model is partitioned, each partition starts in this state.
 	Init S
@@ -35,13 +37,14 @@ type Model[S, I, O any] struct {
 	// Value returns the value that a register holds in the given state, if known. If both Access and Value are set, a
 	// history whose written values are unique is checked without a search.
 	Value func(S) (value any, known bool)
-	// Solve, if not nil, is an algorithm for this model that is tried before the general ones, which continue if it is
-	// undecided. It receives the operations of a partition in call order, without refused ones and reads that have no
-	// response. If it searches, it must call spend for each step, and give up when that returns false.
+	// Solve, if not nil, is a checking algorithm that is specific to this model. [CheckModel] tries it first, and falls
+	// back to the general algorithms if its result is Undecided. Solve receives the operations of one partition in call
+	// order, except for refused operations and for reads without a response. If Solve searches, it must call spend for
+	// each step, and give up when spend returns false.
 	Solve func(start S, ops []Event[I, O], spend func() bool) Solution
-	// FromAnyState, if not nil, is this model with an unknown initial state: it must accept every history that this
-	// one accepts from some state. With it, a few neighboring operations can prove a violation in a history that is
-	// too hard to search.
+	// FromAnyState, if not nil, is a variant of this model whose initial state is unknown. The variant must accept
+	// every history that this model accepts from some state. If a history is too hard to search as a whole, the checker
+	// uses the variant to look for a violation in short parts. See "Windows" in the package documentation.
 	FromAnyState *Model[S, I, O]
 	// Describe formats an operation. If it is nil, the input and output are printed with %v.
 	Describe func(in I, out *O) string
@@ -107,8 +110,9 @@ func (op *Event[I, O]) output() *O {
 // microsecond, depending on the model.
 func DefaultModelSteps(n int) int64 { return 1<<22 + 64*int64(n) }
 
-// CheckModel decides whether a history is linearizable with respect to a model. Of the options it uses Steps, Poll
-// and ClientName. The result is Undecided if the budget runs out or the history is malformed.
+// CheckModel decides whether history is linearizable with respect to the model m. It uses the options Steps, Poll and
+// ClientName, and ignores the others. The result is [Undecided] if the check runs out of steps or memory, or if the
+// history is malformed. Pass the verdict to [ExplainModel] to see which operations contradict each other.
 func CheckModel[S, I, O any](m Model[S, I, O], history []Event[I, O], opts Options) Verdict {
 	if err := ValidateEvents(history); err != nil {
 		return Verdict{Err: err, Reason: err.Error()}

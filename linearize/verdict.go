@@ -188,7 +188,8 @@ func (r Rule) String() string {
 type Contradiction struct {
 	// Operations holds indices into the history, in ascending order.
 	Operations []int
-	// Timeouts holds, in the same way, writes with an unknown outcome that explain what those operations saw.
+	// Timeouts holds the history indices of writes with an unknown outcome that explain the responses in Operations, in
+	// ascending order.
 	Timeouts []int
 	// Unconditional means that no other operation, even an unrecorded one, could resolve the contradiction. If it is
 	// false, the contradiction assumes that the history lists every request that was sent.

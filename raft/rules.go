@@ -66,7 +66,8 @@ type Rules struct {
 	// that a quorum has and the leader's own. It must be the former (Figure 2, Leaders).
 	Replicated func(quorum, own Index) Index
 	// KeepsCommitted reports whether a follower refuses to replace entries that it has committed. Figure 2 has no such
-	// check, because its rules exclude that case. Without it, another wrong rule shows its harm sooner.
+	// check, because its rules exclude that case. Turning the check off makes the effect of another injected bug
+	// visible sooner.
 	KeepsCommitted func() bool
 	// MayCommit reports whether a leader may commit an entry by counting replicas: only if the entry is from the
 	// current term (§5.4.2). Earlier entries are then committed indirectly.

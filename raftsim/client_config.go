@@ -9,11 +9,12 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Client configures one simulated client, which has at most one operation in progress. It runs a Workload, runs a
-// Watch, or is otherwise idle (Manual). Every client also sends the requests that action.Invoke schedules for it.
+// Client configures one simulated client, which has at most one operation in progress. Set Workload to generate
+// requests, Watch to watch keys, or Manual to send requests yourself with [World.Send]. Every client also sends the
+// requests that [action.Invoke] schedules for it.
 //
-// Partitions between members do not affect clients: they can reach every member. A connection
-// preserves the order of messages in each direction. It breaks only when the member crashes.
+// Partitions between members do not affect clients, which can reach every member. A connection preserves the order of
+// messages in each direction. It breaks when the member crashes, or on [action.Disconnect].
 type Client struct {
 	// Name identifies the client. It must be unique and have no spaces. A name such as "A/2" denotes an additional
 	// connection of client "A", so event filters for "A" also match it.
@@ -24,14 +25,16 @@ type Client struct {
 	Watch *action.Watch
 	// Manual means that the client is idle except for scheduled actions, such as action.Invoke and action.StartWatch.
 	Manual bool
-	// Endpoint is the member to which the client sends its requests. With action.AnyMember it starts with a random one,
-	// follows refusals to the leader, and tries the next member if there is no reply. With action.Leader it chooses the
-	// current leader for each request, or any member that is up if there is no leader.
+	// Endpoint is the member to which the client sends its requests. With [action.AnyMember], the default, the client
+	// starts at a random member. It moves to the leader if an error names one, and to the next member if it gets no
+	// response. With [action.Leader], the client sends each request to the current leader, or to any running member if
+	// there is no leader.
 	Endpoint action.Target
 	// Think is the range of the random think time between a reply and the client's next request. For a watching
 	// client, it is the time to process one watch response.
 	Think unit.Range
-	// Timeout is how long the client waits for a reply before it treats the request's outcome as unknown.
+	// Timeout is how long the client waits for a response before it treats the request's outcome as unknown. There is
+	// no default: Timeout must be positive, and at most one hour.
 	Timeout unit.Time
 	// Retries is how often the client repeats a request after a timeout, a broken connection or a temporary refusal, as
 	// client libraries do. Each attempt has its own timeout, and the pauses between them become longer. The client

@@ -33,17 +33,19 @@ const (
 const never = unit.Time(1<<63 - 1)
 
 // Config describes a simulation run: cluster, network, disks, clients and faults. Equal Configs give identical runs.
+// The zero value is not valid, so start from [DefaultConfig].
 type Config struct {
 	// Members is the initial size of the cluster, from 1 to action.MaxMembers. The members are called S1, S2, …
 	Members int
-	// Seed of all random choices.
+	// Seed determines all random choices, such as latencies and election timeouts. Change it to get a different run.
 	Seed uint64
-	// Choices fixes the outcomes of individual random draws, such as one message's latency. Keys must be unique.
+	// Choices fixes the outcomes of individual random choices, such as one message's latency. Keys must be unique.
 	Choices []random.Choice
-	// Benign turns randomness off: unless overridden, each random draw yields the shortest delay and no loss.
+	// Benign turns randomness off: every delay is as short as possible, and no message is lost at random. Choices and
+	// Choose still apply.
 	Benign bool
-	// Choose, if set, supplies the random draws that Choices does not fix, for example from a fuzzer's input. It
-	// returns a value below n for the draw that k identifies, or false to keep the default. It must always return the
+	// Choose, if set, decides the random choices that Choices does not fix, for example from a fuzzer's input. It
+	// returns a value below n for the choice that k identifies, or false to keep the default. It must always return the
 	// same value for the same k, even in clones of the simulation.
 	Choose func(k random.Key, n uint64) (value uint64, ok bool)
 	// OnChoice, if set, is called for each random choice whose value is not 0 (the harmless default). It can be
@@ -71,28 +73,32 @@ type Config struct {
 	Snapshots Snapshots
 	// Quota limits the store of each member, in bytes. 0 means machine.DefaultQuota.
 	Quota int64
-	// StepBudget is the most work that a member does in one step; see machine.Config.Budget. 0 means the default.
+	// StepBudget limits a member's work in one step, counted in keys, versions or watchers visited. 0 means
+	// [machine.DefaultBudget].
 	StepBudget int
-	// MaxSteps, if positive, limits the steps within one simulated second. A run that needs more violates Progress.
+	// MaxSteps, if positive, limits the number of simulation steps per second of virtual time, to detect endless loops
+	// of messages. A run that exceeds the limit ends with a violation of the property Progress.
 	MaxSteps int
 	// CorruptCheckTime is the interval at which members' stores are compared with the leader's; 0 disables that.
 	CorruptCheckTime unit.Time
 	// Machine is an optional state machine of the user's own. The cluster replicates it in
 	// addition to the store, and clients access it with kv.CommandRequest.
-	Machine  machine.StateMachine
-	Clients  []Client
+	Machine machine.StateMachine
+	// Clients lists the simulated clients.
+	Clients []Client
+	// Schedule lists the faults and other actions, each with the virtual time at which it happens.
 	Schedule []action.Scheduled
 	// BeyondModel permits faults that Raft is not designed to survive, such as a disk that silently loses synced
 	// data. Violations after such a fault are still reported, but are marked as not indicating a bug.
 	BeyondModel bool
-	// ContinueAfterViolation lets a run go on after a violation, to show the harm that follows. World.Violation
-	// remains the first one. MaxSteps still ends the run.
+	// ContinueAfterViolation keeps the simulation running after a violation, to show the consequences for clients.
+	// [World.Violation] still returns the first violation. Exceeding MaxSteps still ends the run.
 	ContinueAfterViolation bool
 	// SkipInvariants disables each Raft node's internal assertions, so that a run with an injected bug continues
 	// until the bug causes real damage, such as data loss. Cluster-wide safety properties are still checked.
 	SkipInvariants bool
-	// RulesMayPanic turns a panic during a step into a violation of StateIsPossible. A wrong rule can lead to states
-	// for which neither Raft nor the simulator is prepared.
+	// RulesMayPanic reports a panic during a step as a violation of the property StateIsPossible. Set it if Rules
+	// contains a bug that can lead to states for which neither Raft nor the simulator is prepared.
 	RulesMayPanic bool
 }
 
@@ -121,7 +127,8 @@ func StandardRules() Rules {
 	}
 }
 
-// RaftLimits holds the fields of raft.Config with the same names. 0 means the default.
+// RaftLimits limits the size of Raft's messages and buffers. [raft.Config] documents the fields, which have the same
+// names there. 0 means the default.
 type RaftLimits struct {
 	MaxMessageBytes, MaxInflight, MaxInflightBytes, MaxUncommittedBytes, MaxKeepEntries int
 }
@@ -142,7 +149,8 @@ type Timing struct {
 	Election unit.Range
 	// Heartbeat is the time between two heartbeats of a leader.
 	Heartbeat unit.Time
-	// MinTTL is the shortest lease that members grant. If it is not positive, it is lease.MinTTL of Election.Max.
+	// MinTTL is the shortest time to live that members grant a lease, in seconds. If it is not positive, the minimum is
+	// 1.5 × Election.Max, rounded up to whole seconds.
 	MinTTL kv.TTL
 }
 
@@ -171,8 +179,9 @@ type Snapshots struct {
 	Chunk int
 }
 
-// DefaultConfig returns a cluster with the paper's timeouts (§9.3), and with network and disk latencies typical of a
-// data center.
+// DefaultConfig returns the configuration of a cluster with the given number of members, without clients or faults. The
+// members use etcd's Raft options, the election timeout of the Raft paper (150 to 300 ms, §9.3), and a heartbeat
+// interval of 50 ms. A message takes 1 to 5 ms, and an fsync 0.5 to 2 ms.
 func DefaultConfig(members int) Config {
 	return Config{
 		Members: members,

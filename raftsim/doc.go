@@ -2,6 +2,9 @@
 // clients in virtual time, in one goroutine. Import it to test a state machine or a client under faults, as the [guide]
 // shows. [github.com/castaway-kv/castaway/fuzz/simtest] runs such a test with many seeds.
 //
+// Virtual time is the simulation's own clock. It jumps from one event to the next, so a run never waits for a real
+// timer. Each step of the simulation takes the earliest event from a queue:
+//
 //	schedule ─┐
 //	clients ──┼─► queue, by (time, sequence) ─► one event ─► replica.Step ─► effects
 //	network ──┤                                    │                           │

@@ -10,8 +10,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/record"
 )
 
-// Driver has the controls for a program that keeps a World running for somebody else, such as a timeline that rewrites
-// the future, or a server that must bound its memory. A test does not need them.
+// Driver edits the schedule of a running [World], adds clients to it, and bounds its memory. It is for tools that are
+// built on the simulator, such as package timeline or a long-running server. A test does not need it.
 type Driver struct{ world *World }
 
 // Driver returns the controls for editing the schedule, adding clients and bounding memory.
@@ -57,8 +57,9 @@ func (d Driver) ShareSchedule(schedule []action.Scheduled) {
 // ActionsDone returns how many of the timed actions in Config.Schedule have been executed or skipped.
 func (d Driver) ActionsDone() int { return d.world.actionsDone }
 
-// ForgetActions removes the executed actions from Config.Schedule, which then no longer reproduces the run. It keeps
-// membership changes, to which later actions may refer, and faults of clocks, which the check of leases looks for.
+// ForgetActions frees memory by removing the executed actions from Config.Schedule. The Config then no longer
+// reproduces the run. Membership changes are kept, because later actions may refer to the new members. Clock faults are
+// kept, because the check of lease expiry takes them into account.
 func (d Driver) ForgetActions() {
 	w := d.world
 	kept := slices.DeleteFunc(slices.Clone(w.config.Schedule[:w.actionsDone]), func(s action.Scheduled) bool {

@@ -21,7 +21,8 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// HostRules holds the decisions of the program around a replica. Replacing one injects a bug.
+// HostRules holds the safety-critical decisions of the server process that runs a replica, such as how it handles a
+// disk error. A test can replace one function to inject a bug.
 type HostRules struct {
 	// TrustsDisk reports whether a member keeps running after an fsync returned err. The standard rule stops on any
 	// error: a failed fsync can lose data even though the page cache still has it and the next fsync succeeds.

@@ -56,13 +56,12 @@ func (w *World) RunWhile(condition func(*World) bool, duration unit.Time) bool {
 	return false
 }
 
-// Send makes a client send a request to a member, runs the world until the response arrives, and returns it. If the
-// client is busy, Send first waits for its current operation to end.
+// Send makes the named client send a request to a member, runs the simulation until the response arrives, and returns
+// the response. If the client is busy, Send first waits for the client's current operation to end. Scheduling an
+// [action.Invoke] instead gives the same run.
 //
-// Send returns the store's error if the request was refused and had no effect, ErrUnknownOutcome if there was no
-// response, and ErrRunEnded if the run has ended before. Other errors say why the request is not valid.
-//
-// A schedule with [action.Invoke] gives the same run.
+// Send returns the store's error if the request was refused and had no effect, [ErrUnknownOutcome] if no response
+// arrived, and [ErrRunEnded] if a violation ended the run first. Any other error says why the request is not valid.
 func (w *World) Send(client string, member action.Target, request kv.Request) (kv.Response, error) {
 	invoke := action.Invoke{Client: client, Member: member, Request: request}
 	if err := w.validateNewAction(invoke); err != nil {

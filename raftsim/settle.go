@@ -163,15 +163,18 @@ func (w *World) concludeSettle(waiting []string) bool {
 	return true
 }
 
-// HasFinishedSettling reports whether the check of an [action.Settle] has ended, with any result, and no scheduled
-// action remains. The rest of the run is then of no interest.
+// HasFinishedSettling reports whether the recovery check that [action.Settle] starts has ended, with any result, and no
+// scheduled action remains. A caller that runs the simulation to find violations can stop at that point.
 func (w *World) HasFinishedSettling() bool {
 	return w.draining && !w.settle.isRunning && w.actionsDone == len(w.config.Schedule)
 }
 
-// SettleResult returns the event that has ended the latest check of an [action.Settle]; see [trace.Kind.EndsSettle].
-// The event is nil if that check is unfinished or has found a violation, and hasStarted is false if there was none.
-// Earlier events of these kinds prove nothing about the run, because a fault starts the check again.
+// SettleResult returns the result of the latest recovery check that [action.Settle] started, as the event that ended
+// the check (see [trace.Kind.EndsSettle]). The event is nil if the check is still running or found a violation.
+// hasStarted is false if no check has started.
+//
+// Use SettleResult instead of searching the trace. A new fault restarts the check, so an earlier event may be out of
+// date.
 func (in Inspector) SettleResult() (e *trace.Event, hasStarted bool) {
 	return in.world.settle.result, in.world.settle.number > 0
 }

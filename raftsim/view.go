@@ -78,21 +78,21 @@ func (w *World) MemberIDs() []raft.ID {
 	return list
 }
 
-// Inspector shows the details of a World that a figure or an adversary needs: logs, messages, files, leases and
-// clients. It always shows the current state, and changes nothing.
+// Inspector gives read-only access to the details of a [World]: logs, messages, files, leases and clients. Use it to
+// draw the cluster, or to choose the next fault. It always shows the current state.
 type Inspector struct{ world *World }
 
 // Inspector returns a view of the logs, the network, the disks and the clients.
 func (w *World) Inspector() Inspector { return Inspector{w} }
 
-// IsResponsive reports whether a member is up, and neither paused nor stalled on its disk.
+// IsResponsive reports whether a member is up, is not paused, and is not blocked by a slow disk.
 func (in Inspector) IsResponsive(id raft.ID) bool { return in.world.host(id).isResponsive() }
 
 // LastStepped returns the member whose replica has most recently handled an input, or 0 if none has.
 func (in Inspector) LastStepped() raft.ID { return in.world.lastStepped }
 
-// PendingTriggers returns the conditional actions that have not fired, even those that [action.EndFaults] or
-// [action.Settle] disarmed.
+// PendingTriggers returns the conditional actions ([action.When]) that have not fired. The list includes those that
+// [action.EndFaults] or [action.Settle] canceled.
 func (in Inspector) PendingTriggers() (list []action.When) {
 	for _, x := range in.world.triggers {
 		// A Times of 0 means 1.

@@ -74,8 +74,8 @@ func NewTurn(seed uint64) *Turn {
 	return &Turn{Name: "client", source: &turnSource{rng: random.New(random.Options{Seed: seed})}}
 }
 
-// Choose returns a random number below n, for n > 0. If one of the options is the most
-// harmless, make it 0, because a failing run is shrunk towards it.
+// Choose returns a random number from 0 to n-1. n must be positive. Let 0 stand for the simplest option, because the
+// fuzzer simplifies (shrinks) a failing run by replacing random choices with 0.
 func (t *Turn) Choose(n uint64) uint64 {
 	t.source.choices++
 	key := random.Key{Purpose: random.Workload, From: uint16(t.Client), Ordinal: t.source.choices}
@@ -104,10 +104,12 @@ func (t *Turn) ID() int64 {
 type Invariant struct {
 	// Name of the property, such as BankKeepsMoney.
 	Name linearize.PropertyName
-	// Observe is called for every request that takes effect, no matter which client sent it: for a write when it is
-	// applied, even if its client never learns that, and for other requests when their response arrives. If the
-	// invariant is violated, Observe returns the rest of a sentence that begins with "operation 7 of ann": "gets job
-	// 3, which bob has". Otherwise it returns "".
+	// Observe is called for every request that takes effect, no matter which client sent it. A write is observed when
+	// the cluster applies it, even if its client gets no response. Other requests are observed when their response
+	// arrives.
+	//
+	// Observe returns "" if the invariant holds. Otherwise it describes the violation, such as "gets job 3, which bob
+	// has". The report puts the subject in front: "operation 7 of ann gets job 3, which bob has".
 	Observe func(r kv.Request, response kv.Response) string
 }
 

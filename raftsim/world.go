@@ -94,7 +94,8 @@ type World struct {
 	derived any
 }
 
-// New returns a world at time 0, in which nothing has happened yet.
+// New returns a simulation at time 0, in which nothing has happened yet. It returns an error if c is not valid; see
+// [Config.Validate].
 func New(c Config) (*World, error) {
 	if err := c.Validate(); err != nil {
 		return nil, fmt.Errorf("raftsim: %w", err)
@@ -152,8 +153,9 @@ func (w *World) Config() Config {
 // Violation returns the first violation of a property, or nil if there was none.
 func (w *World) Violation() *trace.Violation { return w.violation }
 
-// Excuse describes the first injected fault that Raft is not designed to survive, such as silent corruption of a
-// store, or returns "". It also returns "" after a violation that the fault can't explain, which indicates a bug.
+// Excuse describes the first injected fault that Raft is not designed to survive, such as silent corruption of a store.
+// A violation that such a fault causes does not indicate a bug. Excuse returns "" if there was no such fault, or if the
+// run has a violation that the fault can't explain.
 func (w *World) Excuse() string { return w.excuse }
 
 // Events returns the trace events that the last Step emitted. The slice is valid until the next Step.
@@ -272,7 +274,8 @@ func (w *World) emit(e trace.Event) {
 	}
 }
 
-// Clone returns an independent copy, or nil if Config.Core is set, because a foreign Raft can't be cloned.
+// Clone returns an independent copy of the simulation. It returns nil if Config.Core is set, because a custom Raft
+// implementation can't be cloned.
 func (w *World) Clone() *World {
 	if w.config.Core != nil {
 		return nil

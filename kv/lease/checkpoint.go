@@ -32,8 +32,8 @@ func (l *Lessor) RenewedAt(id kv.LeaseID) kv.WallTime {
 	return at
 }
 
-// Resume follows Promote. It gives each lease only the time that is left since its checkpoint, if the wall clock shows
-// wall at now. A lease whose checkpoint is missing or in the future gets its full TTL.
+// Resume shortens each lease to the time that it has left since its last checkpoint. Call it after Promote. wall is the
+// reading of the wall clock at the time now. A lease whose checkpoint is missing or in the future gets its full TTL.
 func (l *Lessor) Resume(now time.Duration, wall kv.WallTime) {
 	for id, ttl := range l.leases.All() {
 		left := ttl.Duration()

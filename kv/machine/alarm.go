@@ -76,8 +76,9 @@ func (m *Machine) fitsQuota(r kv.Request, quota int64) bool {
 	return need == 0 || m.Size()+need < quota
 }
 
-// Growth returns an upper estimate of the bytes that r would add to Size now. copies counts its puts with IgnoreValue,
-// which add more if an earlier write makes their values longer.
+// Growth returns an upper estimate of the bytes that r would add to Size if it were applied now. copies is the number
+// of puts in r that set IgnoreValue. Such a put copies the key's current value, so it can exceed the estimate if
+// another write makes that value longer before r is applied.
 func (m *Machine) Growth(r kv.Request) (bytes, copies int64) {
 	bytes, copies = m.copiedValues(r)
 	return bytes + quotaCost(r), copies

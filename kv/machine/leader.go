@@ -15,7 +15,8 @@ const retryInterval = 3 * time.Second
 // terms are applied. Every lease is reset to its TTL plus gracePeriod.
 func (m *Machine) Promote(now, gracePeriod time.Duration) { m.leases.Promote(now, gracePeriod) }
 
-// Resume follows Promote, and shortens the leases to the time that they have left; see lease.Lessor.Resume.
+// Resume shortens each lease to the time that it has left according to the wall clock. Call it after Promote when a
+// single node restarts. See [lease.Lessor.Resume].
 func (m *Machine) Resume(now time.Duration, wall kv.WallTime) { m.leases.Resume(now, wall) }
 
 // Demote tells the machine that its member no longer leads, so that it stops expiring leases.

@@ -21,8 +21,8 @@ type Config struct {
 	Quota int64
 	// Limits bounds the size of a request and the number of operations in a transaction.
 	Limits kv.Limits
-	// Budget is the most work that one call does, except for one atomic write, in keys, versions or watchers visited.
-	// The rest is left to Work; see also ApplyWithin. 0 means DefaultBudget.
+	// Budget limits the work of one call, counted in keys, versions or watchers visited. Only a single atomic write can
+	// exceed the limit. [Machine.Work] does the work that is left over. 0 means DefaultBudget.
 	Budget int
 	Lease  lease.Config
 	Watch  watch.Config

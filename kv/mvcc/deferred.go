@@ -72,7 +72,8 @@ func (s *Store) compareCost(compares []kv.Compare, budget *Budget) (keys int) {
 type WriteCost struct {
 	// Keys is how many of the store's keys its comparisons and deletions visit.
 	Keys int64
-	// Ranges is how many times it would visit a key that is put before it, in addition. Puts counts its own puts.
+	// Ranges is the number of additional visits that the write needs for each key that is added before it runs. Puts is
+	// the number of puts in the write itself.
 	Ranges, Puts int64
 	// Clones counts its reads that may be deferred, each with a clone of the store.
 	Clones int64

@@ -24,11 +24,12 @@ type History interface {
 type Config struct {
 	// Buffer limits the unread responses of one stream, in bytes. Only a single response can exceed it.
 	Buffer int
-	// TotalBuffer limits the unread events of all streams together, in bytes. Those that have been read but not
-	// acknowledged are limited to half of it in addition, plus one response per stream.
+	// TotalBuffer limits the unread events of all streams together, in bytes. Events that have been read but not
+	// acknowledged have a separate limit: half of TotalBuffer, plus one response per stream.
 	TotalBuffer int
-	// MaxWatchers limits the number of watchers. A watcher counts once more for every 256 bytes of its span. The
-	// last tenth is reserved for clients that have at most a thousandth, so that one client can't lock out the others.
+	// MaxWatchers limits the number of watchers. A watcher counts once more for every 256 bytes of its span. The last
+	// 10% of the limit is reserved for clients that use at most 0.1% of it, so that one client can't lock out the
+	// others.
 	MaxWatchers int
 	// Budget limits the work of one step, in units such as one event looked up or one watcher visited.
 	Budget int

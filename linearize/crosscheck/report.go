@@ -45,8 +45,9 @@ func Run(h linearize.History, mainResult linearize.Result) Report {
 	return Report{Main: mainResult, Porcupine: c.Check(linearize.Options{Steps: maxRunSteps})}
 }
 
-// Fallback returns own, the verdict of Castaway's own checker under opts, unless that is undecided and porcupine
-// decides within the same budget. newChecker is only called then.
+// Fallback gives porcupine a try if Castaway's own checker was undecided. own is that checker's verdict under opts. If
+// own is undecided, Fallback calls newChecker, and returns porcupine's verdict if porcupine decides within the same
+// budget. In all other cases it returns own.
 func Fallback(own linearize.Verdict, newChecker func() *Checker, opts linearize.Options) linearize.Verdict {
 	if own.Result != linearize.Undecided || own.Err != nil || (opts.Poll != nil && !opts.Poll(own.Steps)) {
 		return own

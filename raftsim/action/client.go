@@ -17,7 +17,7 @@ type Invoke struct {
 	Client  string
 	Member  Target
 	Request kv.Request
-	// Caller is who the member takes the client for. It matters only while authentication is enabled.
+	// Caller is the authenticated identity of the client. It matters only while authentication is enabled.
 	Caller auth.Caller
 	// Then is an optional second request, sent after the response to Request. A compaction is sent only if Request
 	// was a successful transaction, and defaults to that transaction's revision. A request to disarm an alarm is sent
@@ -48,7 +48,7 @@ func (a Invoke) String() string {
 	return text
 }
 
-// FormatAs is like String, with another spelling of the command.
+// FormatAs is like String, but prints command in place of the request's own etcdctl command.
 func (a Invoke) FormatAs(command string) string {
 	return fmt.Sprintf("client %s@%v %s%s", a.Client, a.Member, FormatCaller(a.Caller), command)
 }

@@ -30,8 +30,8 @@ func (a When) String() string {
 	return text + " " + a.Action.String()
 }
 
-// ReliableClient names the client whose events a When ignores, unless its Pattern names that client. Tests of real
-// programs use it for their setup and their checks.
+// ReliableClient is the name of the client that tests of real programs use for their setup and their assertions. Its
+// events do not trigger a [When], unless the Pattern names this client.
 const ReliableClient = "reliable"
 
 // MaxWhenDepth is how deeply conditional (When) actions may nest, and so the longest sequence of events that one can

@@ -13,7 +13,8 @@ import (
 type SlowDisk struct {
 	Member Target
 	Factor int64
-	// SnapshotsOnly gives the log its normal speed. Snapshots are large files, whose fsync can take much longer.
+	// SnapshotsOnly slows only snapshot files, and lets the log run at normal speed. On a real disk, the fsync of a
+	// large snapshot can take much longer than that of the log.
 	SnapshotsOnly bool
 }
 

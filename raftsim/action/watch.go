@@ -14,7 +14,7 @@ type StartWatch struct {
 	Client string
 	Member Target
 	Watch  Watch
-	// Caller is who the member takes the client for. It matters only while authentication is enabled.
+	// Caller is the authenticated identity of the client. It matters only while authentication is enabled.
 	Caller auth.Caller
 }
 

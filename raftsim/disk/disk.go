@@ -188,7 +188,7 @@ func (d *Disk) Remove(name string) {
 const maxRemovedFiles, maxRemovedBytes = 64, 1 << 20
 
 // PersistOldRemovals makes the removal of files whose names begin with prefix durable without a sync, as a file system
-// does after a while, and so frees their memory. It spares the last few by name.
+// does after a while, and so frees their memory. It skips the few files whose names sort last.
 func (d *Disk) PersistOldRemovals(prefix string) {
 	files, bytes := 0, int64(0)
 	for i := len(d.files) - 1; i >= 0; i-- {

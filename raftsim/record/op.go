@@ -29,8 +29,9 @@ type Op struct {
 	Retries int
 	// Cause says why the outcome is unknown: a timeout or a lost connection.
 	Cause trace.Cause
-	// Stale is set for a read that has missed a change which was committed before the client sent it. That is not
-	// known, and so not set, if the revision of that time was compacted before the response arrived.
+	// Stale is set for a read that missed a change which was committed before the client sent the read. If the revision
+	// at the time of sending was compacted before the response arrived, staleness can't be determined, and Stale is
+	// false.
 	Stale bool
 	// Effect records whether and where the cluster really applied the operation, which the client may not know.
 	Effect Effect

@@ -12,9 +12,8 @@ type Store interface {
 // recentRecords is how many records of a list stay in memory, because a checker that follows the run reads them next.
 const recentRecords = 64
 
-// PageOut moves old records to store, so that the memory of a long run levels off. They stay readable, so nothing else
-// changes. It keeps more of them the more clients there are, because those may all have an operation or a watch in
-// progress.
+// PageOut moves old records to store, so that the memory use of a long run levels off. The moved records stay readable.
+// With more clients, more records stay in memory, because each client may have an operation or a watch in progress.
 func (l *Log) PageOut(store Store, clients int) {
 	// Each change of a paged operation stores its whole block again. So wait for those in flight, unless they hang.
 	// An operation counts as hung once this many later ones have begun.

@@ -32,7 +32,8 @@ func (s *Scenario) WithSeed(seed uint64) *Scenario {
 	return &seeded
 }
 
-// WithLength returns a copy of s that runs for length. The error is an *Error, as for an action after that time.
+// WithLength returns a copy of s that runs for length of virtual time. It returns an *Error if the copy is not valid,
+// for example because an action is scheduled after the new end.
 func (s *Scenario) WithLength(length unit.Time) (*Scenario, error) {
 	return parseEdited(s.replaceLine(s.findLine("run"), "run "+length.String()))
 }
@@ -180,8 +181,8 @@ func (s *Scenario) injectBug() {
 	}
 }
 
-// Bug returns the name of the injected bug, or "" if there is none. That of `rule` statements is their text, joined
-// by "; ".
+// Bug returns the name of the injected bug, or "" if there is none. If `rule` statements inject the bug, Bug returns
+// their text, joined by "; ".
 func (s *Scenario) Bug() string { return s.bug }
 
 // WithBug returns a copy of s that injects the bug called name, replacing any other bug. For an unknown name, the

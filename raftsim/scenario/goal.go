@@ -82,7 +82,8 @@ func (g *Goal) nextStep(p goalProgress) *goalStep {
 // isReached reports whether p has completed all steps of g.
 func (g *Goal) isReached(p goalProgress) bool { return p.Steps == len(g.steps) }
 
-// Requires reports whether a step of g is the event, or has a condition that begins with the words, such as "lost".
+// Requires reports whether a step of g waits for the event that words names, or has a condition that begins with words,
+// such as "lost".
 func (g *Goal) Requires(words string) bool {
 	return slices.ContainsFunc(g.steps, func(s goalStep) bool {
 		return s.event.Event == words ||

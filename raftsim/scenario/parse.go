@@ -179,7 +179,8 @@ func Read(r io.Reader) (*Scenario, error) {
 // Parse reads a scenario and checks everything that can be known before it runs. The error is an *Error.
 func Parse(text string) (*Scenario, error) { return parse(text, false) }
 
-// ParseLong is like Parse, but limits neither the text nor the run's length, as a saved run of real clients requires.
+// ParseLong is like [Parse], but limits neither the size of the text nor the length of the run. Use it for saved runs
+// of real clients, which can exceed both limits.
 func ParseLong(text string) (*Scenario, error) { return parse(text, true) }
 
 // parse implements Parse and ParseLong.

@@ -25,9 +25,10 @@ type Options struct {
 	AfterStep func(*raftsim.World)
 	// Check configures the linearizability checker.
 	Check linearize.Options
-	// Monitor becomes raftsim.Config.Monitor.
+	// Monitor, if set, checks each step of each member. See the field of the same name in [raftsim.Config].
 	Monitor replica.MonitorFunc
-	// Audit is a further check of a run that has violated nothing else. It returns the violated property, or nil.
+	// Audit, if set, is an additional check that runs if all other checks found no violation. It returns the violated
+	// property, or nil.
 	Audit func(*raftsim.World) *linearize.Property
 }
 

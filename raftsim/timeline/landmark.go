@@ -18,8 +18,8 @@ type Landmark struct {
 	trace.Event
 	// Count is the number of the simulation step that emitted the event, as accepted by Timeline.SeekEvent.
 	Count int64
-	// Faults lists what is in effect after that step. It is omitted if the event has a Client: those are many, and they
-	// neither start nor end a fault.
+	// Faults lists the faults that are in effect after the event's step. It is not set for the events of clients, which
+	// are numerous and never start or end a fault.
 	Faults []Fault
 }
 

@@ -28,8 +28,8 @@ type Event struct {
 	Cause Cause
 	// Role and Before are the member's new and previous Raft roles, in a RoleChanged event.
 	Role, Before raft.Role
-	// Reason says why a leader or a candidate has become a follower, in a RoleChanged event. It is empty for a
-	// candidate that has found a leader. Settled has one too. The run's hash ignores it.
+	// Reason says why a leader or a candidate became a follower, in a RoleChanged event. It is empty for a candidate
+	// that found a leader. For its meaning in a Settled event, see [Settled]. Reason does not affect the run's hash.
 	Reason string
 	// Message that was sent, delivered or dropped.
 	Message raft.Message
@@ -39,8 +39,8 @@ type Event struct {
 	Request  kv.Request
 	Response kv.Response
 	Err      error
-	// Caller is the sender of a request or watch that is sent, or of an applied entry. It is nil if that is anonymous.
-	// The run's hash ignores it.
+	// Caller identifies the user behind a request, a watch or an applied entry. It is nil for an anonymous client, and
+	// does not affect the run's hash.
 	Caller *auth.Caller
 	// Display hints, which do not affect the run's hash: the request was scripted rather than generated (Manual), its
 	// keys were written as "start end" (Ranged), and its response should be printed in full (JSON).
@@ -142,8 +142,9 @@ const (
 	ActionDone
 	// ActionSkipped reports that Event.Action was impossible, like crashing a stopped member. Event.Cause says why.
 	ActionSkipped
-	// Settled: the cluster has recovered after action.Settle, with Member as its leader, and has applied Index. Err, if
-	// set, names the members that faults still keep from it. Reason, if set, names alarms and stores that differ.
+	// Settled reports that the cluster recovered after [action.Settle]. Event.Member is the leader, and Event.Index the
+	// applied index. Event.Err, if set, names the members that can't catch up because of remaining faults.
+	// Event.Reason, if set, names the raised alarms and the stores that differ.
 	Settled
 	// QuorumLost: the cluster did not recover after action.Settle. That is no violation, because the running voters
 	// with intact data can't elect a leader.
@@ -280,7 +281,7 @@ type Violation struct {
 	// Excuse, if not empty, describes an earlier fault that Raft is not designed to survive. The violation then does
 	// not indicate a bug.
 	Excuse string
-	// Index is the log index in question, or 0 if the check names none.
+	// Index is the log index at which the property is violated, or 0 if the violation concerns no particular entry.
 	Index raft.Index
 }
 

@@ -7,14 +7,15 @@ import (
 	"unicode/utf8"
 )
 
-// Table is a part of a violation's evidence. Its texts are for people, and have one line each.
+// Table shows a part of the cluster's state at a violation, such as the members' logs. Each of its strings is one line
+// of text for display.
 type Table struct {
 	Title  string     `json:"title"`
 	Header []string   `json:"header,omitempty"`
 	Rows   [][]string `json:"rows,omitempty"`
 	// Legend explains the symbols in the cells, if there are any.
 	Legend string `json:"legend,omitempty"`
-	// MarkedColumn is the index of the column in question, or 0 for none.
+	// MarkedColumn is the index of the column that shows the violation, or 0 if no column is highlighted.
 	MarkedColumn int `json:"marked_column,omitempty"`
 }
 

@@ -17,7 +17,7 @@ var timeSuffixes = map[string]Time{
 // ParseTime reads a time such as 20ms or 1.5s, at most MaxDuration.
 func ParseTime(text string) (Time, error) { return parseTime(text, MaxDuration, "an hour") }
 
-// ParseLongTime is like ParseTime, but accepts any time within a run with real clients.
+// ParseLongTime is like [ParseTime], but accepts times beyond MaxDuration, which occur in saved runs of real clients.
 func ParseLongTime(text string) (Time, error) { return parseTime(text, maxRunLength, "100 years") }
 
 // maxRunLength leaves room for the fastest clock in the range of Time.
